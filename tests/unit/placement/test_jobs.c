@@ -337,14 +337,19 @@ static void job_pauses_resumes_and_is_cancelled(void **state)
     arena_fini(&mem);
 }
 
-static bool are_read_only(void *arg)
+static size_t count_read_only(void)
 {
     size_t n = 0;
 
-    (void)arg;
     for (size_t i = 0; i < WORLD_NODES; i++)
         n += store_read_only(w.node[i].store);
-    return n == WORLD_NODES;
+    return n;
+}
+
+static bool are_read_only(void *arg)
+{
+    (void)arg;
+    return count_read_only() == WORLD_NODES;
 }
 
 static enum status write_one(struct err *err)
@@ -355,12 +360,13 @@ static enum status write_one(struct err *err)
     return commit(t, NULL, err);
 }
 
+/* One write alone proves nothing: a new leader takes some until it has heard that its followers' disks are still full. */
 static bool is_writable(void *arg)
 {
     struct err err;
 
     (void)arg;
-    return write_one(&err) == ST_OK;
+    return count_read_only() == 0 && write_one(&err) == ST_OK;
 }
 
 /* An index that was being built when the disks filled up would never go otherwise. */
