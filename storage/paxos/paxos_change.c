@@ -127,6 +127,14 @@ static size_t count_changes(const struct paxos_config *have, const struct paxos_
     return n;
 }
 
+/* P21: only an ack of the present configuration says what a learner holds. An older one may be from before it was removed, and
+ * a replica that is no member gives up its rows without telling anybody. */
+static bool has_caught_up(const struct paxos *p, const struct peer *learner, slot_no within)
+{
+    return keeps_up(p, learner, within) &&
+           (learner == p->self || learner->match >= px_config_slot(p));
+}
+
 /* Voters that come must have caught up; and of the voters that are wanted a quorum must be with us, or the change
  * would be the last thing this group does. */
 static enum paxos_verdict judge(struct paxos *p, const struct paxos_config *want)
@@ -149,10 +157,10 @@ static enum paxos_verdict judge(struct paxos *p, const struct paxos_config *want
         if (old->part != PAXOS_PART_VOTER && !m->witness && !spares_witnesses(p, peer) &&
             !MUTATED(&p->o, promote_before_catch_up))
             return PAXOS_BEHIND;
-        if (keeps_up(p, peer, catch_up) || MUTATED(&p->o, promote_before_catch_up))
-            up++;
-        else if (old->part != PAXOS_PART_VOTER)
+        if (old->part != PAXOS_PART_VOTER && !has_caught_up(p, peer, catch_up) &&
+            !MUTATED(&p->o, promote_before_catch_up))
             return PAXOS_BEHIND;
+        up += keeps_up(p, peer, catch_up) || MUTATED(&p->o, promote_before_catch_up);
     }
     if (count_changes(have, want) > 0 && !spares_data(p, want, catch_up) &&
         !MUTATED(&p->o, witness_beside_laggard))

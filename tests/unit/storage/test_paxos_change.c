@@ -152,6 +152,34 @@ static void learner_catches_up_and_is_promoted(void **state)
     calm_free(c);
 }
 
+/* What it said before it was removed is void: it may have given up its rows since. */
+static void learner_that_returns_is_promoted_by_what_it_says_now(void **state)
+{
+    struct cluster *c = calm_new_of(4);
+    node_id id = calm_wait_leader(c, 400 * MS);
+    struct paxos_config three = calm_voters(3, first_three);
+    struct paxos_config learns = calm_with(three, 4, PAXOS_PART_LEARNER);
+    struct paxos_config four = calm_with(three, 4, PAXOS_PART_VOTER);
+
+    (void)state;
+    calm_start(c, 4);
+    calm_change_now(c, id, learns);
+    calm_run(c, NS_PER_S);
+    calm_isolate(c, 4, true);
+    calm_isolate(c, id % N + 1,
+                 true); /* beside a voter that lags as much, its log is long enough */
+    calm_change_now(c, id, three);
+    calm_change_now(c, id, learns);
+    for (int i = 0; i < 100; i++) {
+        assert_int_not_equal(calm_change(c, id, four), PAXOS_TAKEN);
+        calm_run(c, 10 * MS);
+    }
+    calm_isolate(c, 4, false);
+    calm_run(c, NS_PER_S);
+    calm_change_now(c, id, four);
+    calm_free(c);
+}
+
 static void learner_counts_in_no_quorum(void **state)
 {
     struct cluster *c = calm_new_of(4);
@@ -683,6 +711,7 @@ int main(void)
         cmocka_unit_test(candidate_below_the_head_gives_up_and_follows),
         cmocka_unit_test(blank_node_takes_part_in_nothing),
         cmocka_unit_test(learner_catches_up_and_is_promoted),
+        cmocka_unit_test(learner_that_returns_is_promoted_by_what_it_says_now),
         cmocka_unit_test(learner_counts_in_no_quorum),
         cmocka_unit_test(new_node_behind_the_head_learns_by_snapshot),
         cmocka_unit_test(witness_gets_no_vote_beside_a_voter_that_is_behind),
