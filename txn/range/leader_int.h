@@ -87,6 +87,7 @@ struct lgrant {
     uint64_t recalled; /* the fence of the change that froze them; 0: not asked for */
     bool returned;
     bool mute;          /* it did not answer: its lease is not prolonged until it does */
+    bool unconfirmed;   /* not heard of since the change was announced */
     int64_t heard_mono; /* that it is there */
     int64_t asked_mono; /* whether it is */
 };

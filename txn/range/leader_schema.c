@@ -80,7 +80,7 @@ static enum status note_grant_locked(struct leader *l, node_id gateway, tstamp u
             continue;
         g->until = until > g->until ? until : g->until;
         g->heard_mono = leader_mono(l);
-        g->mute = false;
+        g->mute = g->unconfirmed = false;
         return ST_OK;
     }
     if (l->schema.n_grants == LEADER_GATEWAYS_MAX)
@@ -211,7 +211,7 @@ void leader_returned(struct leader *l, node_id gateway, uint64_t term, uint64_t 
         if (g->gateway != gateway)
             continue;
         g->heard_mono = leader_mono(l);
-        g->mute = false;
+        g->mute = g->unconfirmed = false;
         if (l->schema.change == CHANGE_FROZEN && fence != 0 && g->recalled == fence) {
             g->returned = true;
             if (bound + 1 < g->until)
@@ -226,7 +226,8 @@ void leader_returned(struct leader *l, node_id gateway, uint64_t term, uint64_t 
 /* Will it answer, or is its lease of no matter any more? */
 static bool is_there(const struct lgrant *g, tstamp latest, int64_t mono)
 {
-    return g->until <= latest || (!g->mute && mono - g->heard_mono < THERE_MS * NS_PER_MS);
+    return g->until <= latest ||
+           (!g->mute && !g->unconfirmed && mono - g->heard_mono < THERE_MS * NS_PER_MS);
 }
 
 /* The next gateway to be asked: for its leases, or whether it is there. 0: none. */
@@ -282,6 +283,15 @@ static bool all_there_locked(const struct leader *l)
     return true;
 }
 
+/* Each gateway has to answer once more before the leases are called back: one that has just fallen silent would make all others wait. */
+static void announce_locked(struct leader *l)
+{
+    for (size_t i = 0; i < l->schema.n_grants; i++) {
+        l->schema.grants[i].unconfirmed = true;
+        l->schema.grants[i].asked_mono = 0;
+    }
+}
+
 static enum status change_locked(struct leader *l, struct leader_ref *ref, struct err *err)
 {
     struct ltxn *x;
@@ -299,6 +309,8 @@ static enum status change_locked(struct leader *l, struct leader_ref *ref, struc
         goto out;
     }
     if (l->schema.change <= CHANGE_ANNOUNCED) { /* of an earlier one this has taken the lock away */
+        if (l->schema.change == CHANGE_NONE || !txn_id_eq(l->schema.changer, ref->id))
+            announce_locked(l);
         l->schema.change = CHANGE_ANNOUNCED;
         l->schema.changer = ref->id;
     }
@@ -337,7 +349,7 @@ enum status leader_schema_freeze(struct leader *l, struct leader_ref *ref, struc
     struct tt_interval now;
     enum status st;
 
-    for (int i = 0; i < 2; i++) { /* twice: this node's own gateway answers at once */
+    for (int i = 0; i < 3; i++) { /* this node's own gateway answers each question at once */
         leader_lock_mu(l);
         st = change_locked(l, ref, err);
         leader_unlock_mu(l);

@@ -393,6 +393,14 @@ static bool is_announced(void *arg)
     return change_of(arg) == CHANGE_ANNOUNCED;
 }
 
+/* Speaks for a gateway that is cut off: that it is there is its last word before the leases are called back. */
+static void fall_silent_between_questions(struct leader *l, node_id gateway)
+{
+    world_wait(is_announced, l, "the change asks who is there");
+    leader_returned(l, gateway, atomic_load(&l->term), 0, 0);
+    world_wait(is_frozen, l, "the change calls the leases back");
+}
+
 /* A change that waits for leases cannot be wounded any more: a split would take its locks away, and it would not hear of it. */
 static void split_waits_for_a_frozen_change(void **state)
 {
@@ -415,7 +423,7 @@ static void split_waits_for_a_frozen_change(void **state)
     assert_int_equal(put_str(t, "catalog", "never"), ST_OK);
     txn_set_deadline(t, mono_now() + 1000 * (int64_t)NS_PER_MS);
     pthread_create(&thread, NULL, commit_change, t);
-    world_wait(is_frozen, s->system, "the change waits for a lease");
+    fall_silent_between_questions(s->system, w.node[other].id);
     how.deadline_mono_ns = mono_now() + 300 * (int64_t)NS_PER_MS;
     st = txn_split(s, bytes_str("p"), false, &how, &err);
     if (is_frozen(s->system)) /* else this thread was held up */
@@ -441,7 +449,12 @@ static void silent_gateway_delays_only_the_change(void **state)
     must(txn_schema_change(t, &err), &err);
     assert_int_equal(put_str(t, "catalog", "new"), ST_OK);
     pthread_create(&thread, NULL, commit_change, t);
-    world_wait(is_frozen, s->system, "the change calls the leases back");
+    world_wait(is_announced, s->system, "the change waits for the gateway");
+    must(txn_schema_lease(s, NULL, &lease, &err),
+         &err); /* it was heard of just now, but not since */
+    if (tt_now(w.tt).latest < silent.until)
+        assert_true(is_announced(s->system));
+    fall_silent_between_questions(s->system, w.node[other].id);
     leader_returned(s->system, w.node[other].id, atomic_load(&s->system->term), 1,
                     0); /* late: of an earlier one */
     world_wait(is_announced, s->system, "the change gives up waiting for all");
