@@ -294,6 +294,17 @@ static enum status check_arbiters(const struct dml *d, const struct write_confli
     return err_table(err, d->table->schema_name, d->table->name, NULL, d->late_arbiter->name);
 }
 
+/* SERIALIZABLE has no snapshot to look in, and its clients expect to run a transaction again. */
+static enum status lock_rows_first(struct node *n, struct datum *const *rows, size_t n_rows,
+                                   struct arena *mem, struct err *err)
+{
+    struct write_env w = env_of(n);
+
+    if (dml_of(n)->conflict != CONFLICT_UPDATE || txn_isolation_of(w.txn) == TXN_SERIALIZABLE)
+        return ST_OK;
+    return write_lock_rows_first(&w, rows, n_rows, dml_of(n)->arbiters, mem, err);
+}
+
 /* *out_done: a row was inserted or updated. */
 enum status dml_insert_row(struct node *n, bool *out_done, struct err *err)
 {
@@ -308,6 +319,8 @@ enum status dml_insert_row(struct node *n, bool *out_done, struct err *err)
         TRY(write_insert(&w, row, err));
         return note_foreign(n, NULL, row, err);
     }
+    if (n->dml.proposed == NULL)
+        TRY(lock_rows_first(n, &row, 1, n->row_mem, err));
     TRY(write_find_conflict(&w, row, d->arbiters, d->conflict == CONFLICT_UPDATE, &conflict, err));
     TRY(check_arbiters(d, &conflict, err));
     if (conflict.index == NULL) {
@@ -431,6 +444,7 @@ static enum status gather_proposed(struct node *n, struct proposed *p, struct er
 {
     const struct datum *row = n->frame->slots + dml_of(n)->new_slot;
     struct write_env w = env_of(n);
+    enum status st = ST_OK;
 
     arena_reset(p->mem);
     p->rows = (struct row_store){0};
@@ -449,8 +463,11 @@ static enum status gather_proposed(struct node *n, struct proposed *p, struct er
     }
     if (p->lines != NULL && p->end == ST_REJECT)
         n->run->o.feed->blame(n->run->o.feed->arg, 0, &p->why);
-    return p->rows.n < 2 ? ST_OK
-                         : write_look_ahead(&w, p->rows.rows, p->rows.n, 0, p->mem, &p->known, err);
+    TRY(lock_rows_first(n, p->rows.rows, p->rows.n, p->mem, err));
+    if (p->rows.n >= 2)
+        st = write_look_ahead(&w, p->rows.rows, p->rows.n, 0, p->mem, &p->known, err);
+out:
+    return st;
 }
 
 /* The next row to be inserted, into its slots. */

@@ -241,6 +241,48 @@ out:
     return st;
 }
 
+/* The rows that have these keys in a secondary index, as far as the snapshot shows. */
+static enum status lock_rows_behind(struct write_env *w, const struct index *ix,
+                                    struct datum *const *rows, size_t n, struct arena *mem,
+                                    struct err *err)
+{
+    struct mvcc_item *items = arena_alloc(mem, n * sizeof *items);
+    size_t n_entries = 0, n_rows = 0;
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < n; i++) {
+        if (!must_be_free(w, ix, rows[i]))
+            continue;
+        TRY(entry_key(w, &w->pool->key, ix, rows[i], err));
+        items[n_entries++] = (struct mvcc_item){.key = arena_copy(mem, buf_bytes(&w->pool->key))};
+    }
+    qsort(items, n_entries, sizeof *items, by_key);
+    TRY(get_all(w, items, n_entries, TXN_LOCK_LOOSE, mem, err));
+    for (size_t i = 0; i < n_entries; i++) {
+        struct bytes key;
+
+        if (!items[i].found)
+            continue;
+        TRY(write_row_key_of_entry(w, ix, items[i].key, items[i].value, &key, err));
+        items[n_rows++] = (struct mvcc_item){.key = key};
+    }
+    qsort(items, n_rows, sizeof *items, by_key);
+    st = get_all(w, items, n_rows, TXN_LOCK_EXCLUSIVE, mem, err);
+out:
+    return st;
+}
+
+enum status write_lock_rows_first(struct write_env *w, struct datum *const *rows, size_t n,
+                                  uint64_t arbiters, struct arena *mem, struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (size_t i = 1; i < w->table->n_indexes && st == ST_OK; i++)
+        if (w->table->indexes[i].unique && (arbiters == 0 || (arbiters >> i & 1) != 0))
+            st = lock_rows_behind(w, &w->table->indexes[i], rows, n, mem, err);
+    return st;
+}
+
 /* Those that are there stay as they are. */
 static enum status lock_missing(struct write_env *w, const struct known_keys *k, struct arena *mem,
                                 struct err *err)

@@ -42,6 +42,11 @@ struct write_conflict {
 enum status write_look_ahead(struct write_env *w, struct datum *const *rows, size_t n, size_t fresh,
                              struct arena *mem, struct known_keys *out,
                              struct err *err) MRD_CHECKED;
+/* ON CONFLICT DO UPDATE, before these rows are looked for: locks the rows that have their keys in the secondary indexes of `arbiters` (0: in any).
+ * UPDATE and DELETE lock a row and then its entries; the other way round would close a circle with them that PostgreSQL does not have. */
+enum status write_lock_rows_first(struct write_env *w, struct datum *const *rows, size_t n,
+                                  uint64_t arbiters, struct arena *mem,
+                                  struct err *err) MRD_CHECKED;
 /* Looks in the indexes of `first` (bit i: index i) before the other unique ones. lock: the row that is in the way in one of `first` (0: in any) is locked, and
  * told; otherwise only the index is. */
 enum status write_find_conflict(struct write_env *w, const struct datum *row, uint64_t first,
