@@ -112,18 +112,18 @@ struct txn {
     enum txn_mode mode;
     enum txn_state state;
     enum txn_isolation isolation;
-    tstamp read_ts;          /* READ_ONLY, and READ_WRITE while it is lockless */
-    bool lockless;           /* plain reads are at read_ts */
-    struct txn_wants *wants; /* the caller's, or NULL */
-    struct readset reads;    /* SERIALIZABLE and lockless: what it has read so */
-    struct txn_id id;        /* of its outcome */
-    bool own_id;             /* the caller's: never replaced */
-    bool named;              /* somebody was told the id: it stays */
-    struct leader_ref ref;   /* READ_WRITE; but for what each part has of its own */
-    struct txn_part part;    /* the first group; group 0: none yet */
-    bool lost_locks;         /* a leader took it for a new one, where it had some */
-    bool past;               /* it reads what was before, as STALE_NS has it */
-    unsigned n_journeys;     /* answers from another node, and one more for a read of the past */
+    tstamp read_ts;        /* READ_ONLY, and READ_WRITE while it is lockless */
+    bool lockless;         /* plain reads are at read_ts */
+    struct wants *wants;   /* the caller's, or NULL */
+    struct readset reads;  /* SERIALIZABLE and lockless: what it has read so */
+    struct txn_id id;      /* of its outcome */
+    bool own_id;           /* the caller's: never replaced */
+    bool named;            /* somebody was told the id: it stays */
+    struct leader_ref ref; /* READ_WRITE; but for what each part has of its own */
+    struct txn_part part;  /* the first group; group 0: none yet */
+    bool lost_locks;       /* a leader took it for a new one, where it had some */
+    bool past;             /* it reads what was before, as STALE_NS has it */
+    unsigned n_journeys;   /* answers from another node, and one more for a read of the past */
     int64_t deadline_mono_ns, lock_timeout_ns;
     const bool *cancel;
     tstamp schema_until;

@@ -39,6 +39,8 @@ enum status txn_begin(struct txn_space *s, const struct txn_options *opts, struc
     t->isolation = opts->isolation;
     t->lockless = false;
     t->wants = opts->wants;
+    if (t->wants != NULL)
+        wants_begin(t->wants);
     t->reads = (struct readset){0};
     t->state = TXN_OPEN;
     t->read_ts = opts->read_ts != 0 ? opts->read_ts : now;

@@ -27,6 +27,7 @@
 #include "storage/store.h"
 #include "timesvc/tt.h"
 #include "txn/core/load.h"
+#include "txn/core/wants.h"
 #include "txn/mutant.h"
 #include "txn/proof.h"
 
@@ -104,13 +105,6 @@ enum txn_lock {
 /* Of plain reads. The two weaker ones are snapshot isolation as PostgreSQL has it: what is locked and written is safe, what was only read is not. */
 enum txn_isolation { TXN_SERIALIZABLE, TXN_REPEATABLE_READ, TXN_READ_COMMITTED };
 
-/* Keys that an attempt has written, or wanted to: the next one locks them as it reads them, rather than to be in others' way twice. */
-enum { TXN_WANTS_MAX = 64 };
-struct txn_wants {
-    unsigned n;
-    uint64_t keys[TXN_WANTS_MAX]; /* hashes */
-};
-
 struct txn_options {
     enum txn_mode mode;
     enum txn_isolation isolation;
@@ -119,8 +113,8 @@ struct txn_options {
     struct txn_id id; /* READ_WRITE: the caller's own id, for idempotent commit; start 0: minted */
     int64_t deadline_mono_ns; /* of each operation; 0: op_timeout from the operation's start */
     const bool *cancel;       /* set by another thread to interrupt waits (57014); may be NULL */
-    struct txn_wants *
-        wants; /* SERIALIZABLE: read, and added to; the caller's, until the transaction is freed. NULL: none */
+    /* What earlier attempts wanted to write: read, and added to. The caller's, until the transaction is freed. NULL: nothing. */
+    struct wants *wants;
 };
 
 /* Who asks outside a transaction waits for op_timeout at most, and no longer than this. `how` may be NULL wherever it is asked
@@ -138,6 +132,11 @@ enum status txn_begin(struct txn_space *s, const struct txn_options *opts, struc
                       struct err *err) MRD_CHECKED;
 struct txn_id txn_id_of(const struct txn *t);
 tstamp txn_read_ts(struct txn *t); /* READ_ONLY: its timestamp, chosen at begin */
+
+/* Of an attempt that follows a failure, before its first read: locks the hot keys of txn_options.wants, in their order (T25). They are only a
+ * guess, so one that is not to be had within TXN_PRECLAIM_S, or the lock timeout, is done without, and so are those behind it. */
+enum { TXN_PRECLAIM_S = 3 };
+enum status txn_preclaim(struct txn *t, struct err *err) MRD_CHECKED;
 
 /*
  * A read-write transaction's plain reads see the state of this moment from now on, and neither lock nor wait for locks. READ_COMMITTED: each call takes

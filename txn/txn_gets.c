@@ -180,6 +180,8 @@ static enum status get_many(struct txn *t, struct mvcc_item *items, size_t n, en
         ASSERT(i == 0 || bytes_cmp(items[i - 1].key, items[i].key) <= 0);
         TRY(txn_check_key(items[i].key, err));
         TRY(txn_take_wanted(t, items[i].key, lock, err));
+        if ((lock == TXN_LOCK_EXCLUSIVE || lock == TXN_LOCK_ROW_AND_KEY) && way.wait == TXN_WAITS)
+            txn_want(t, items[i].key);
     }
     if (txn_lock_mode(t, lock) != 0)
         TRY(txn_validate(t, err));

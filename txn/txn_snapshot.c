@@ -1,5 +1,6 @@
 /* Reads of read-write transactions that take no locks, and the moment when these are made up for: T19. */
 #include "base/check.h"
+#include "base/clock.h"
 #include "txn/space_int.h"
 
 /* Reads at this moment will go by the schema that is set. */
@@ -82,32 +83,38 @@ tstamp txn_nearest(struct txn_space *s, struct bytes start, struct bytes end)
     return nearest;
 }
 
-static bool is_wanted(const struct txn_wants *w, uint64_t hash)
-{
-    for (unsigned i = 0; i < w->n; i++)
-        if (w->keys[i] == hash)
-            return true;
-    return false;
-}
-
 void txn_want(struct txn *t, struct bytes key)
 {
-    struct txn_wants *w = t->wants;
-    uint64_t hash;
+    if (t->wants != NULL && !local_has(t->local, key))
+        wants_add(t->wants, key);
+}
 
-    if (w == NULL || w->n == TXN_WANTS_MAX)
-        return;
-    hash = key_hash(key);
-    if (!is_wanted(w, hash))
-        w->keys[w->n++] = hash;
+enum status txn_preclaim(struct txn *t, struct err *err)
+{
+    const int64_t longest_ns = TXN_PRECLAIM_S * (int64_t)NS_PER_S, timeout_ns = t->lock_timeout_ns;
+    struct bytes hot[WANTS_MAX];
+    size_t n = t->wants == NULL ? 0 : wants_hot(t->wants, hot);
+    struct err why;
+    enum status st = ST_OK;
+
+    if (timeout_ns == 0 || timeout_ns > longest_ns)
+        t->lock_timeout_ns = longest_ns;
+    for (size_t i = 0; i < n && st == ST_OK; i++)
+        st = txn_lock_key(t, hot[i], TXN_LOCK_EXCLUSIVE, &why);
+    t->lock_timeout_ns = timeout_ns;
+    if (st == ST_OK || memcmp(why.sqlstate, SQLSTATE_LOCK_NOT_AVAILABLE, 5) == 0)
+        return ST_OK;
+    if (err != NULL)
+        *err = why;
+    return st;
 }
 
 int txn_key_mode(const struct txn *t, struct bytes key, enum txn_lock lock)
 {
-    bool may = lock == TXN_LOCK_PLAIN && t->wants != NULL && t->wants->n > 0 &&
-               t->mode == TXN_READ_WRITE && t->isolation == TXN_SERIALIZABLE;
+    bool may = lock == TXN_LOCK_PLAIN && t->wants != NULL && t->mode == TXN_READ_WRITE &&
+               t->isolation == TXN_SERIALIZABLE;
 
-    return may && is_wanted(t->wants, key_hash(key)) ? LOCK_EXCLUSIVE : txn_lock_mode(t, lock);
+    return may && wants_has(t->wants, key) ? LOCK_EXCLUSIVE : txn_lock_mode(t, lock);
 }
 
 enum status txn_take_wanted(struct txn *t, struct bytes key, enum txn_lock lock, struct err *err)

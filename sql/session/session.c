@@ -188,6 +188,7 @@ void session_close(struct session *s)
     session_close_sequences(s);
     session_close_locks(s);
     txn_local_free(s->local);
+    wants_clear(&s->wants);
     free(s->on_commit);
     free(s->used);
     func_regex_free(s->env.regex);

@@ -158,9 +158,8 @@ static enum status change_in_block(struct session *s, struct ddl_env *env, const
     enum status st = try_in_block(s, env, stmt, err);
 
     for (int i = 1; st == ST_ABORT && session_may_begin_again(s) && i < AUTOCOMMIT_TRIES; i++) {
-        session_rollback_own(s);
+        TRY(session_begin_again(s, err));
         session_back_off(s, i);
-        TRY(session_begin(s, TXN_READ_WRITE, 0, s->last_age, err));
         st = try_in_block(s, env, stmt, err);
     }
     s->touched = true;

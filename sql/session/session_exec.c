@@ -127,10 +127,8 @@ static enum status enter_block(struct session *s, const struct prepared *p, stru
     tstamp at;
     enum status st = session_renew(s, err);
 
-    if (st == ST_ABORT && session_may_begin_again(s)) {
-        session_rollback_own(s);
-        st = session_begin(s, s->mode, 0, s->last_age, err);
-    }
+    if (st == ST_ABORT && session_may_begin_again(s))
+        st = session_begin_again(s, err);
     TRY(st);
     if (p->stmt->kind == STMT_SELECT && p->stmt->select->as_of != NULL) {
         TRY(session_as_of(s, p->stmt->select->as_of, p->stmt->select, &at, err));
@@ -352,26 +350,37 @@ static enum status deliver_held(struct attempt *a, struct err *err)
     return ST_OK;
 }
 
+/* The first statement of a block has failed with 40001. The weak levels owe the client PostgreSQL's errors, so they hide only those of
+ * locks that it has not asked for, which are taken before the block is touched. */
+static bool block_may_run_again(const struct session *s)
+{
+    return s->txn != NULL && s->mode == TXN_READ_WRITE && s->feed == NULL &&
+           (!s->touched || txn_isolation_of(s->txn) == TXN_SERIALIZABLE);
+}
+
 enum status session_run_planned(struct session *s, struct prepared *p, const struct datum *params,
                                 const struct row_out *out, const struct stats_room *stats,
                                 uint64_t *out_count, struct err *err)
 {
     struct attempt a = {.s = s, .p = p, .params = params, .out = out, .stats = stats};
-    bool alone = s->txn == NULL;
+    bool alone = s->txn == NULL, first = session_may_begin_again(s);
     tstamp age = 0;
     enum status st;
 
     a.held_mem = run_pool_take(&s->pool);
     for (int i = 0;; i++) {
         st = attempt_once(&a, age, err);
-        if (st != ST_ABORT || !alone || !a.own || a.delivered || i + 1 >= AUTOCOMMIT_TRIES ||
-            __atomic_load_n(&s->cancel, __ATOMIC_RELAXED) ||
+        if (st != ST_ABORT || !(first ? block_may_run_again(s) : alone && a.own) || a.delivered ||
+            i + 1 >= AUTOCOMMIT_TRIES || __atomic_load_n(&s->cancel, __ATOMIC_RELAXED) ||
             (s->feed != NULL && !s->feed->again(s->feed->arg)))
             break;
         if (s->db->retries != NULL)
             metric_add(s->db->retries, 1);
         age = s->mode == TXN_READ_WRITE ? s->last_age : 0;
+        s->gave_way = age != 0;
         a.n_held = 0;
+        if (first && (st = session_begin_again(s, err)) != ST_OK)
+            break;
         session_back_off(s, i);
     }
     if (st == ST_OK && a.hold)

@@ -200,9 +200,10 @@ struct session {
     } left_commit; /* on its way; what a failure needs of the batch, which is over */
     tstamp last_commit;
     tstamp last_age;
-    struct txn_wants wants; /* of txn, and of those before it while there is contention */
-    int contended;          /* so many transactions more begin with what the last ones wanted */
-    tstamp failed_age;      /* of the last transaction, if it ended with 40001; 0: it did not */
+    struct wants wants; /* of txn, and of those before it while there is contention */
+    int contended;      /* so many transactions more begin with what the last ones wanted */
+    bool gave_way;      /* the last attempt has, and the next one has not read yet */
+    tstamp failed_age;  /* of the last transaction, if it ended with 40001; 0: it did not */
     int64_t failed_mono_ns;
     struct prepared *statements;
     size_t kept; /* bytes of their trees and plans together: not more than one statement may use */
@@ -301,6 +302,8 @@ enum status session_follow(struct session *s, struct txn_schema_lease *io,
 enum status session_renew(struct session *s, struct err *err) MRD_CHECKED;
 /* A block that has done nothing yet: nobody has seen which transaction it is. */
 bool session_may_begin_again(const struct session *s);
+/* The block goes on in a new transaction, as old as the one that it gives up. */
+enum status session_begin_again(struct session *s, struct err *err) MRD_CHECKED;
 enum status session_txn_stmt(struct session *s, const struct txn_stmt *t, const char **out_tag,
                              struct err *err) MRD_CHECKED;
 /* READ ONLY at any time, the others before the first query only (25001). */

@@ -2,7 +2,8 @@
  * Isolation levels: what a transaction is asked for, and what its plain reads see from statement to statement.
  *
  * Outside of a block a statement has the session's default. Under SERIALIZABLE a block reads without locks until it writes; one that follows a
- * failure with 40001 locks from the start, keeps the age of the one that failed, and so comes through.
+ * failure with 40001 locks from the start, keeps the age of the one that failed, and so comes through. At any level it
+ * first locks the rows that its predecessors have wanted again and again.
  */
 #include <strings.h>
 
@@ -59,6 +60,10 @@ enum status session_take_snapshot(struct session *s, bool writes, struct err *er
 
     if (s->mode == TXN_READ_ONLY)
         return ST_OK;
+    session_limit_waits(s);
+    if (s->gave_way && s->aged && !s->no_writes)
+        TRY(txn_preclaim(s->txn, err));
+    s->gave_way = false;
     if (reads_lock(s, writes))
         return txn_validate(s->txn, err);
     for (int i = 0; i < LEASE_TRIES; i++) {
@@ -76,6 +81,7 @@ void session_keep_age(struct session *s, enum status st)
 {
     if (st != ST_ABORT || s->mode != TXN_READ_WRITE)
         return;
+    s->gave_way = true;
     s->contended = CONTENDED_TXNS;
     s->failed_age = s->last_age;
     s->failed_mono_ns = mono_now();

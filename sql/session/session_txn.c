@@ -167,8 +167,8 @@ static enum status begin_once(struct session *s, enum txn_mode mode, tstamp read
                                .wants = &s->wants};
     enum status st = ST_OK;
 
-    if (age == 0 && (s->contended == 0 || s->wants.n == TXN_WANTS_MAX))
-        s->wants.n = 0;
+    if (age == 0 && s->contended == 0)
+        wants_clear(&s->wants);
     s->contended -= age == 0 && s->contended > 0;
     *out_again = false;
     TRY(read_ts != 0 ? take_catalog_as_of(s, read_ts, err)
@@ -441,6 +441,12 @@ enum status session_check_alone(const struct session *s, const char *what, struc
 bool session_may_begin_again(const struct session *s)
 {
     return s->state == SESSION_IN_TXN && !s->touched && !s->named && s->n_savepoints == 0;
+}
+
+enum status session_begin_again(struct session *s, struct err *err)
+{
+    session_rollback_own(s);
+    return session_begin(s, s->mode, 0, s->last_age, err);
 }
 
 enum status session_renew(struct session *s, struct err *err)

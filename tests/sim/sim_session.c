@@ -16,6 +16,7 @@
 enum {
     TRIES = 6,
     ROWS_MAX = 4,
+    WANTS_EVERY = 4,        /* seeds: attempts go by what those before them have wanted (T25) */
     LARGE_EVERY = 50,       /* values */
     LARGE_BYTES = 33 * 1024 /* more than a commit may have that hands its locks on (T11) */
 };
@@ -407,9 +408,13 @@ static enum status read_write(struct session *s, tstamp *io_age, struct err *err
     enum status st;
 
     s->x.kind = SIM_READ_WRITE;
+    if (w->o.seed % WANTS_EVERY == 0)
+        o.wants = &s->wants;
     TRY(begin(s, &o, &t, err));
     if (*io_age == 0)
         *io_age = txn_id_of(t).start;
+    else
+        TRY(txn_preclaim(t, err));
     if (s->changes_schema) {
         s->x.changes_schema = true;
         TRY(txn_schema_change(t, err));
@@ -563,6 +568,7 @@ static void run(void *arg)
     if (!s->given_up)
         client_answer(w, s->client, s->node->up ? &s->x : NULL);
     s->over = true;
+    wants_clear(&s->wants);
     arena_fini(&s->mem);
 }
 

@@ -19,6 +19,7 @@ struct session {
     bool cancelled, given_up, over;
     struct sim_put own[KEYS];
     tstamp sees_at; /* sim_seen.at of the present read */
+    struct wants wants;
     struct arena mem;
     struct session *next; /* all that there were */
 };

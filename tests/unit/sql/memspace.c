@@ -288,6 +288,13 @@ void txn_snapshot_use(struct txn *t, tstamp ts)
         t->snapshot = ts;
 }
 
+enum status txn_preclaim(struct txn *t, struct err *err)
+{
+    (void)t; /* there are no locks here */
+    (void)err;
+    return ST_OK;
+}
+
 enum status txn_validate(struct txn *t, struct err *err)
 {
     (void)t; /* at its commit all that it has read must be as it was */

@@ -155,7 +155,7 @@ static void weak_levels_see_their_snapshots(void **state)
 static void range_that_is_read_again_is_locked_where_it_will_be_written(void **state)
 {
     struct txn_space *s = world_space(&w, world_leader(&w));
-    struct txn_wants wants = {0};
+    struct wants wants = {0};
     const struct txn_options o = {.mode = TXN_READ_WRITE, .wants = &wants};
     const struct txn_locking how = {TXN_LOCK_SHARED, TXN_SKIPS, 0};
     const struct txn_scan_options all = {
@@ -189,7 +189,38 @@ static void range_that_is_read_again_is_locked_where_it_will_be_written(void **s
             must(put_str(t, "want2", "c"), &err);
         txn_free(t);
     }
+    wants_clear(&wants);
     arena_fini(&mem);
+}
+
+/* T25 */
+static void hot_key_that_is_not_to_be_had_is_done_without(void **state)
+{
+    struct txn_space *s = world_space(&w, world_leader(&w));
+    struct wants wants = {0};
+    const struct txn_options o = {.mode = TXN_READ_WRITE, .wants = &wants};
+    struct txn *holder = begin_rw(s), *t;
+    struct err err;
+
+    (void)state;
+    for (int attempt = 0; attempt < 2; attempt++) {
+        must(txn_begin(s, &o, &t, &err), &err);
+        must(put_str(t, "hot2", "x"), &err);
+        must(put_str(t, "hot1", "x"), &err);
+        txn_free(t);
+    }
+    assert_reads(holder, "hot2", TXN_LOCK_EXCLUSIVE, "-");
+    must(txn_begin(s, &o, &t, &err), &err);
+    txn_set_lock_timeout(t, 20 * NS_PER_MS);
+    must(txn_preclaim(t, &err), &err);
+    txn_free(holder);
+    holder = begin_rw(s);
+    txn_set_lock_timeout(holder, 20 * NS_PER_MS);
+    assert_reads(holder, "hot1", TXN_LOCK_SHARED, "55P03");
+    assert_reads(holder, "hot2", TXN_LOCK_SHARED, "-");
+    txn_free(holder);
+    txn_free(t);
+    wants_clear(&wants);
 }
 
 int main(void)
@@ -198,6 +229,7 @@ int main(void)
         cmocka_unit_test(reader_neither_waits_nor_hinders),
         cmocka_unit_test(what_was_read_must_stand_when_it_writes),
         cmocka_unit_test(phantom_is_a_change),
+        cmocka_unit_test(hot_key_that_is_not_to_be_had_is_done_without),
         cmocka_unit_test(write_skew_needs_a_weak_level),
         cmocka_unit_test(weak_levels_see_their_snapshots),
         cmocka_unit_test(range_that_is_read_again_is_locked_where_it_will_be_written),
