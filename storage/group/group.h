@@ -105,7 +105,7 @@ bool group_is_over(
     const struct group
         *g); /* another group has its keys, and always will: nobody asks it anything */
 
-/* Another group's snapshot has keys that this one holds here. */
+/* Another group's snapshot has keys that this one holds here, and members_leave has not been tried since. */
 bool group_in_the_way(struct group *g);
 
 /* What members a group has, a change of them, or of who leads. Leaders alone know how far each is. */

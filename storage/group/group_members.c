@@ -125,7 +125,6 @@ static enum paxos_verdict leave(struct group *g)
     }
     atomic_store(&g->install,
                  GROUP_INSTALL_GRANTED); /* should it come back, a snapshot is asked for */
-    atomic_store(&g->in_the_way, false);
     store_place_group(g->store, g);
     log_event(g->store->o.log, LOG_INFO, "group.gives_way", "group=%llu",
               (unsigned long long)g->number);

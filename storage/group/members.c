@@ -489,6 +489,8 @@ enum status members_leave(struct group *g, const struct members_wait *wait, stru
     struct group_ask a;
     enum status st;
 
+    /* Mostly it only lags behind a split. If it stays in the way, the next offer that is refused says so again. */
+    atomic_store(&g->in_the_way, false);
     TRY(members_ask(g, wait, &a, err));
     if (!a.settled || a.config.joint || find(&a.config, g->store->o.node) != NULL)
         return err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE, "node %u has a part in group %llu",
