@@ -1,4 +1,6 @@
 /* ALTER TABLE t SPLIT AT VALUES (...), UNSPLIT AT, MERGE: where a tablet ends and the next one begins. No part of the schema, so no transaction either. */
+#include <stdlib.h>
+
 #include "base/check.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/row.h"
@@ -105,10 +107,39 @@ out:
     return st;
 }
 
+static int descending(const void *a, const void *b)
+{
+    return bytes_cmp(*(const struct bytes *)b, *(const struct bytes *)a);
+}
+
+/*
+ * Splits go from the last border to the first: then all of one tablet stand in its own log. The other way round each would stand in the log of the
+ * tablet that the one before has made, wait for its election, and leave a follower that is late once a snapshot to fetch for each of the rest.
+ */
+static enum status move_borders(struct session *s, const struct split_stmt *t,
+                                const struct border *at, struct arena *mem, struct err *err)
+{
+    struct bytes *keys = arena_alloc(mem, t->at->n_rows * sizeof *keys);
+    struct buf key = {0};
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < t->at->n_rows; i++) {
+        buf_reset(&key);
+        TRY(put_key(s, at, &t->at->rows[i], mem, &key, err));
+        keys[i] = arena_copy(mem, buf_bytes(&key));
+    }
+    if (!t->unsplit)
+        qsort(keys, t->at->n_rows, sizeof *keys, descending);
+    for (size_t i = 0; i < t->at->n_rows; i++)
+        TRY(move_border(s, t, keys[i], err));
+out:
+    buf_fini(&key);
+    return st;
+}
+
 enum status session_split(struct session *s, const struct split_stmt *t, struct err *err)
 {
     struct border at = {NULL, NULL};
-    struct buf key = {0};
     struct arena mem;
     enum status st;
 
@@ -121,17 +152,8 @@ enum status session_split(struct session *s, const struct split_stmt *t, struct 
     if (st != ST_OK || at.table == NULL)
         goto out;
     TRY(session_check_owner(s, catalog_object_by_id(s->catalog, at.table->id), err));
-    if (t->at == NULL) {
-        st = merge(s, t, &at, &mem, err);
-        goto out;
-    }
-    for (size_t i = 0; i < t->at->n_rows; i++) {
-        buf_reset(&key);
-        TRY(put_key(s, &at, &t->at->rows[i], &mem, &key, err));
-        TRY(move_border(s, t, buf_bytes(&key), err));
-    }
+    st = t->at == NULL ? merge(s, t, &at, &mem, err) : move_borders(s, t, &at, &mem, err);
 out:
-    buf_fini(&key);
     arena_fini(&mem);
     return st;
 }
