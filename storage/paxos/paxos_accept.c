@@ -283,6 +283,9 @@ bool px_is_spared(const struct paxos *p, const struct peer *peer)
 
 static void replicate(struct paxos *p, struct peer *peer)
 {
+    /* Who has left learns that, and no row that is written afterwards: it may be in a place where those must not be. */
+    slot_no last = peer->left != 0 && peer->left < p->log.last ? peer->left : p->log.last;
+
     if (peer->n_flight > 0 && p->mono - peer->sent_mono >= p->o.resend_ns) {
         peer->probing = true;
         peer->n_flight = 0;
@@ -290,12 +293,12 @@ static void replicate(struct paxos *p, struct peer *peer)
         px_send_accept(p, peer, NULL, 0);
     }
     while (!peer->probing && !peer->wants_snapshot && !px_is_spared(p, peer) &&
-           !flight_full(p, peer) && peer->next <= p->log.last && peer->next >= p->log.first) {
+           !flight_full(p, peer) && peer->next <= last && peer->next >= p->log.first) {
         size_t n;
-        const struct paxos_entry *entries = px_entries(p, peer->next, p->log.last, &n);
+        const struct paxos_entry *entries = px_entries(p, peer->next, last, &n);
 
         if (n == 0) {
-            px_load(p, LOAD_ACCEPT, peer->node, peer->next, p->log.last, p->ballot);
+            px_load(p, LOAD_ACCEPT, peer->node, peer->next, last, p->ballot);
             break;
         }
         px_send_accept(p, peer, entries, n);

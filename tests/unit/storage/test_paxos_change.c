@@ -326,6 +326,28 @@ static void whole_group_moves_and_its_old_nodes_know_that_they_left(void **state
     calm_free(c);
 }
 
+static void removed_node_gets_no_entry_behind_its_removal(void **state)
+{
+    struct cluster *c = calm_new_of(4);
+    node_id id = calm_wait_leader(c, 400 * MS);
+    struct paxos_config three = calm_voters(3, first_three);
+    slot_no removal;
+
+    (void)state;
+    calm_start(c, 4);
+    calm_change_now(c, id, calm_with(three, 4, PAXOS_PART_LEARNER));
+    calm_run(c, NS_PER_S);
+    calm_isolate(c, 4, true);
+    calm_change_now(c, id, three);
+    removal = c->node[id].last;
+    calm_propose_many(c, id, 5);
+    calm_isolate(c, 4, false);
+    calm_run(c, NS_PER_S);
+    assert_int_equal(c->node[4].last, removal);
+    assert_int_equal(c->node[4].out.chosen, removal);
+    calm_free(c);
+}
+
 /* A node that was removed behind its back asks, and is told by the log; the leader stays. */
 static void removed_node_leaves_the_group_alone(void **state)
 {
@@ -717,6 +739,7 @@ int main(void)
         cmocka_unit_test(witness_gets_no_vote_beside_a_voter_that_is_behind),
         cmocka_unit_test(second_change_waits_for_the_lease),
         cmocka_unit_test(whole_group_moves_and_its_old_nodes_know_that_they_left),
+        cmocka_unit_test(removed_node_gets_no_entry_behind_its_removal),
         cmocka_unit_test(removed_node_leaves_the_group_alone),
         cmocka_unit_test(candidate_goes_on_to_the_quorum_of_the_configuration_it_finds),
         cmocka_unit_test(transfer_is_quick_and_keeps_leases_apart),
