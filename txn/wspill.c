@@ -28,6 +28,8 @@ struct wspill {
     uint64_t bytes;          /* of keys and values in all rows, at least */
     uint64_t
         held; /* ... that the last sweep left although they are not the last ones of their key */
+    struct buf
+        highest; /* no row has a key above it: a load in order of key asks the engine nothing */
     struct buf key, value;
 };
 
@@ -72,6 +74,7 @@ void wspill_free(struct wspill *s)
                              bytes_of(end, PREFIX), NULL);
     (void)st; /* what is left is removed when the space opens again */
     free(s->gone);
+    buf_fini(&s->highest);
     buf_fini(&s->key);
     buf_fini(&s->value);
     free(s);
@@ -188,6 +191,8 @@ enum status wspill_get(struct wspill *s, struct bytes key, uint64_t seq, struct 
     enum status st;
     bool end;
 
+    if (bytes_cmp(key, buf_bytes(&s->highest)) > 0)
+        return ST_NOTFOUND;
     seq = least(seq, s->upto);
     do { /* again, if the engine takes its snapshot back */
         engine_cursor_close(c);
@@ -290,6 +295,8 @@ enum status wspill_write(struct wspill_writer *x, struct bytes key, const struct
     struct wspill *s = x->s;
     enum status st;
 
+    if (bytes_cmp(key, buf_bytes(&s->highest)) > 0)
+        buf_assign(&s->highest, key);
     buf_reset(&s->value);
     buf_put_u8(&s->value, v->tombstone);
     buf_put_bytes(&s->value, v->moved);
