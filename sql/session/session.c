@@ -372,6 +372,7 @@ enum status session_run(struct session *s, const char *text, const struct sql_si
 
     session_start_call(s, sink);
     activity_work(s->activity, text);
+    s->text = text;
     arena_reset(&s->text_mem);
     (void)session_drop_prepared(s, "", NULL); /* as PostgreSQL does; mostly there is none */
     TRY(sql_parse(bytes_str(text), &s->text_mem, &list, err));

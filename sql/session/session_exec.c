@@ -168,13 +168,13 @@ enum status session_enter(struct session *s, struct prepared *p, tstamp age, boo
         *out_own = alone;
         s->batch.shared |= !alone;
     }
-    TRY(session_take_snapshot(s, writes_or_locks(p), err));
+    TRY(session_take_snapshot(s, p, writes_or_locks(p), err));
     TRY(prepared_plan(s, p, s->catalog, err));
     /* FOR UPDATE further inside only shows once the statement is bound. */
     if (*out_own && s->mode == TXN_READ_ONLY && p->bound.locks && s->as_of == 0) {
         session_rollback_own(s);
         TRY(session_begin(s, TXN_READ_WRITE, 0, age, err));
-        TRY(session_take_snapshot(s, true, err));
+        TRY(session_take_snapshot(s, p, true, err));
         TRY(prepared_plan(s, p, s->catalog, err));
     }
     TRY(check_mode(s, p, err));
@@ -350,12 +350,14 @@ static enum status deliver_held(struct attempt *a, struct err *err)
     return ST_OK;
 }
 
-/* The first statement of a block has failed with 40001. The weak levels owe the client PostgreSQL's errors, so they hide only those of
- * locks that it has not asked for, which are taken before the block is touched. */
-static bool block_may_run_again(const struct session *s)
+/* The first statement of a block has given way. REPEATABLE READ owes its client the 40001 of a row that has changed since the snapshot; a
+ * deadlock, or a failure before the snapshot was taken, says nothing of that kind. */
+static bool block_may_run_again(const struct session *s, const struct err *why)
 {
-    return s->txn != NULL && s->mode == TXN_READ_WRITE && s->feed == NULL &&
-           (!s->touched || txn_isolation_of(s->txn) == TXN_SERIALIZABLE);
+    if (s->txn == NULL || s->mode != TXN_READ_WRITE || s->feed != NULL)
+        return false;
+    return txn_isolation_of(s->txn) != TXN_REPEATABLE_READ || !s->touched ||
+           (why != NULL && memcmp(why->sqlstate, SQLSTATE_DEADLOCK_DETECTED, 5) == 0);
 }
 
 enum status session_run_planned(struct session *s, struct prepared *p, const struct datum *params,
@@ -370,8 +372,9 @@ enum status session_run_planned(struct session *s, struct prepared *p, const str
     a.held_mem = run_pool_take(&s->pool);
     for (int i = 0;; i++) {
         st = attempt_once(&a, age, err);
-        if (st != ST_ABORT || !(first ? block_may_run_again(s) : alone && a.own) || a.delivered ||
-            i + 1 >= AUTOCOMMIT_TRIES || __atomic_load_n(&s->cancel, __ATOMIC_RELAXED) ||
+        if (st != ST_ABORT || !(first ? block_may_run_again(s, err) : alone && a.own) ||
+            a.delivered || i + 1 >= AUTOCOMMIT_TRIES ||
+            __atomic_load_n(&s->cancel, __ATOMIC_RELAXED) ||
             (s->feed != NULL && !s->feed->again(s->feed->arg)))
             break;
         if (s->db->retries != NULL)

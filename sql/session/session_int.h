@@ -200,13 +200,15 @@ struct session {
     } left_commit; /* on its way; what a failure needs of the batch, which is over */
     tstamp last_commit;
     tstamp last_age;
-    struct wants wants; /* of txn, and of those before it while there is contention */
-    int contended;      /* so many transactions more begin with what the last ones wanted */
-    bool gave_way;      /* the last attempt has, and the next one has not read yet */
-    tstamp failed_age;  /* of the last transaction, if it ended with 40001; 0: it did not */
+    struct wants wants;   /* of txn, and of those before it while there is contention */
+    int contended;        /* so many transactions more begin with what the last ones wanted */
+    bool gave_way;        /* the last attempt has, and the next one has not read yet */
+    uint64_t first_shape; /* of the first statement of the last attempt under contention */
+    tstamp failed_age;    /* of the last transaction, if it ended with 40001; 0: it did not */
     int64_t failed_mono_ns;
     struct prepared *statements;
     size_t kept; /* bytes of their trees and plans together: not more than one statement may use */
+    const char *text;       /* what session_run runs; borrowed for that call */
     struct prepared simple; /* the statement of session_run() at hand */
     struct arena text_mem;  /* its text's trees */
     struct portal *portals;
@@ -261,10 +263,12 @@ enum status session_set_value(struct session *s, const char *name, const char *v
 enum isolation session_isolation(const struct session *s); /* never UNSET */
 enum txn_isolation session_txn_isolation(const struct session *s);
 /* A statement begins in the open transaction: what its plain reads see. writes: it writes, or locks rows. */
-enum status session_take_snapshot(struct session *s, bool writes, struct err *err) MRD_CHECKED;
+enum status session_take_snapshot(struct session *s, const struct prepared *p, bool writes,
+                                  struct err *err) MRD_CHECKED;
 /* The transaction has failed with st: whoever runs it again is as old. */
 void session_keep_age(struct session *s, enum status st);
-tstamp session_kept_age(const struct session *s); /* 0: none */
+void session_forget_contention(struct session *s); /* the next transaction repeats none */
+tstamp session_kept_age(const struct session *s);  /* 0: none */
 
 /* session_set.c */
 /* What ALTER ROLE and ALTER DATABASE ... SET say of a new session. The client's own name (or NULL) stays. */

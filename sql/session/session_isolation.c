@@ -2,16 +2,18 @@
  * Isolation levels: what a transaction is asked for, and what its plain reads see from statement to statement.
  *
  * Outside of a block a statement has the session's default. Under SERIALIZABLE a block reads without locks until it writes; one that follows a
- * failure with 40001 locks from the start, keeps the age of the one that failed, and so comes through. At any level it
+ * failure with 40001 locks from the start, keeps the age of the one that failed, and so comes through. A repetition
  * first locks the rows that its predecessors have wanted again and again.
  */
+#include <ctype.h>
 #include <strings.h>
 
 #include "base/check.h"
 #include "base/clock.h"
 #include "sql/session/session_int.h"
+#include "txn/core/keytree.h"
 
-enum { CONTENDED_TXNS = 16 };
+enum { CONTENDED_TXNS = 16, SHAPE_BYTES = 256 };
 #define AGE_KEPT_NS (10 * (int64_t)NS_PER_S)
 
 static const char *const names[] = {
@@ -54,16 +56,61 @@ static bool reads_lock(const struct session *s, bool writes)
     return txn_isolation_of(s->txn) == TXN_SERIALIZABLE && (writes || s->batch.apart || s->aged);
 }
 
-enum status session_take_snapshot(struct session *s, bool writes, struct err *err)
+/* Of the beginning of its text, without numbers and strings: drivers put the values of parameters there. */
+static uint64_t shape_of(const struct session *s, const struct prepared *p)
+{
+    struct bytes text = p->text != NULL   ? bytes_str(p->text)
+                        : p == &s->simple ? bytes_of(s->text + p->stmt->begin, p->stmt->len)
+                                          : bytes_str("");
+    uint8_t shape[SHAPE_BYTES];
+    size_t n = 0;
+    bool quoted = false;
+
+    for (size_t i = 0; i < text.len && n < sizeof shape; i++) {
+        quoted ^= text.ptr[i] == '\'';
+        if (!quoted && !isdigit(text.ptr[i]))
+            shape[n++] = text.ptr[i];
+    }
+    return key_hash(bytes_of(shape, n));
+}
+
+static bool will_not_wait(const struct stmt *stmt)
+{
+    for (size_t i = 0; stmt->kind == STMT_SELECT && i < stmt->select->locking.n; i++)
+        if (stmt->select->locking.items[i].wait != LOCK_BLOCK)
+            return true;
+    return false;
+}
+
+/*
+ * p is the first statement of a transaction under contention. Does that repeat the one which has just failed? Nobody says so, and a pool may
+ * have given the session to somebody else: it is taken for one if it begins alike. Clients of READ COMMITTED expect no lock that they have not asked for.
+ */
+static enum status preclaim_if_repeated(struct session *s, const struct prepared *p,
+                                        struct err *err)
+{
+    uint64_t before = s->first_shape;
+    bool repeats;
+
+    s->first_shape = shape_of(s, p);
+    repeats = s->gave_way && s->aged && s->first_shape == before;
+    s->gave_way = false;
+    if (!repeats || s->no_writes || will_not_wait(p->stmt) ||
+        txn_isolation_of(s->txn) == TXN_READ_COMMITTED)
+        return ST_OK;
+    return txn_preclaim(s->txn, err);
+}
+
+enum status session_take_snapshot(struct session *s, const struct prepared *p, bool writes,
+                                  struct err *err)
 {
     enum status st = ST_OK;
 
     if (s->mode == TXN_READ_ONLY)
         return ST_OK;
     session_limit_waits(s);
-    if (s->gave_way && s->aged && !s->no_writes)
-        TRY(txn_preclaim(s->txn, err));
-    s->gave_way = false;
+    if (!s->touched && (s->contended > 0 || s->aged))
+        TRY(preclaim_if_repeated(s, p, err));
     if (reads_lock(s, writes))
         return txn_validate(s->txn, err);
     for (int i = 0; i < LEASE_TRIES; i++) {
@@ -85,6 +132,13 @@ void session_keep_age(struct session *s, enum status st)
     s->contended = CONTENDED_TXNS;
     s->failed_age = s->last_age;
     s->failed_mono_ns = mono_now();
+}
+
+void session_forget_contention(struct session *s)
+{
+    s->gave_way = false;
+    s->contended = 0;
+    s->failed_age = 0;
 }
 
 tstamp session_kept_age(const struct session *s)

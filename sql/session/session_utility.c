@@ -507,6 +507,7 @@ static enum status do_discard(struct session *s, const char *what, char *tag, si
     TRY(session_set_value(s, "session_authorization", NULL, false, err));
     settings_reset_all(s->settings, false);
     session_forget_sequences(s);
+    session_forget_contention(s);
     TRY(session_unlock_all(s, err));
     TRY(do_deallocate(s, NULL, ignored, sizeof ignored, err));
 out:
