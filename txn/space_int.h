@@ -114,6 +114,7 @@ struct txn {
     enum txn_isolation isolation;
     tstamp read_ts;        /* READ_ONLY, and READ_WRITE while it is lockless */
     bool lockless;         /* plain reads are at read_ts */
+    bool repeats;          /* txn_preclaim was called */
     struct wants *wants;   /* the caller's, or NULL */
     struct readset reads;  /* SERIALIZABLE and lockless: what it has read so */
     struct txn_id id;      /* of its outcome */

@@ -37,7 +37,7 @@ enum status txn_begin(struct txn_space *s, const struct txn_options *opts, struc
     t->s = s;
     t->mode = opts->mode;
     t->isolation = opts->isolation;
-    t->lockless = false;
+    t->lockless = t->repeats = false;
     t->wants = opts->wants;
     if (t->wants != NULL)
         wants_begin(t->wants);

@@ -134,7 +134,8 @@ struct txn_id txn_id_of(const struct txn *t);
 tstamp txn_read_ts(struct txn *t); /* READ_ONLY: its timestamp, chosen at begin */
 
 /* Of an attempt that follows a failure, before its first read: locks the hot keys of txn_options.wants, in their order (T25). They are only a
- * guess, so one that is not to be had within TXN_PRECLAIM_S, or the lock timeout, is done without, and so are those behind it. */
+ * guess, so one that is not to be had within TXN_PRECLAIM_S, or the lock timeout, is done without, and so are those behind it. From then on a shared lock of a key
+ * that is among the wants at all is an exclusive one. */
 enum { TXN_PRECLAIM_S = 3 };
 enum status txn_preclaim(struct txn *t, struct err *err) MRD_CHECKED;
 

@@ -179,8 +179,10 @@ static enum status get_many(struct txn *t, struct mvcc_item *items, size_t n, en
     for (size_t i = 0; i < n; i++) {
         ASSERT(i == 0 || bytes_cmp(items[i - 1].key, items[i].key) <= 0);
         TRY(txn_check_key(items[i].key, err));
+        if (way.wait != TXN_WAITS)
+            continue;
         TRY(txn_take_wanted(t, items[i].key, lock, err));
-        if ((lock == TXN_LOCK_EXCLUSIVE || lock == TXN_LOCK_ROW_AND_KEY) && way.wait == TXN_WAITS)
+        if (lock == TXN_LOCK_EXCLUSIVE || lock == TXN_LOCK_ROW_AND_KEY)
             txn_want(t, items[i].key);
     }
     if (txn_lock_mode(t, lock) != 0)
@@ -204,6 +206,11 @@ enum status txn_lock_rows(struct txn *t, struct mvcc_item *items, size_t n,
                           struct err *err)
 {
     struct way way = {.visible = true, .wait = how->wait, .at = how->at};
+    enum status st = get_many(t, items, n, how->lock, way, mem, out_n, err);
 
-    return get_many(t, items, n, how->lock, way, mem, out_n, err);
+    /* A row that has changed since the snapshot ends such a transaction, also one that only wanted to share it. */
+    for (size_t i = 0; st == ST_OK && t->isolation == TXN_REPEATABLE_READ && i < *out_n; i++)
+        if (how->wait == TXN_WAITS && items[i].found && items[i].ts > t->read_ts)
+            txn_want(t, items[i].key);
+    return st;
 }

@@ -97,6 +97,7 @@ enum status txn_preclaim(struct txn *t, struct err *err)
     struct err why;
     enum status st = ST_OK;
 
+    t->repeats = true;
     if (timeout_ns == 0 || timeout_ns > longest_ns)
         t->lock_timeout_ns = longest_ns;
     for (size_t i = 0; i < n && st == ST_OK; i++)
@@ -111,15 +112,17 @@ enum status txn_preclaim(struct txn *t, struct err *err)
 
 int txn_key_mode(const struct txn *t, struct bytes key, enum txn_lock lock)
 {
-    bool may = lock == TXN_LOCK_PLAIN && t->wants != NULL && t->mode == TXN_READ_WRITE &&
-               t->isolation == TXN_SERIALIZABLE;
+    bool may = lock == TXN_LOCK_SHARED ? t->repeats
+                                       : lock == TXN_LOCK_PLAIN && t->mode == TXN_READ_WRITE &&
+                                             t->isolation == TXN_SERIALIZABLE;
 
-    return may && wants_has(t->wants, key) ? LOCK_EXCLUSIVE : txn_lock_mode(t, lock);
+    return may && t->wants != NULL && wants_has(t->wants, key) ? LOCK_EXCLUSIVE
+                                                               : txn_lock_mode(t, lock);
 }
 
 enum status txn_take_wanted(struct txn *t, struct bytes key, enum txn_lock lock, struct err *err)
 {
-    return lock == TXN_LOCK_PLAIN && txn_key_mode(t, key, lock) == LOCK_EXCLUSIVE
+    return txn_key_mode(t, key, lock) != txn_lock_mode(t, lock)
                ? txn_lock_key(t, key, TXN_LOCK_EXCLUSIVE, err)
                : ST_OK;
 }

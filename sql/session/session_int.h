@@ -200,11 +200,12 @@ struct session {
     } left_commit; /* on its way; what a failure needs of the batch, which is over */
     tstamp last_commit;
     tstamp last_age;
-    struct wants wants;   /* of txn, and of those before it while there is contention */
-    int contended;        /* so many transactions more begin with what the last ones wanted */
-    bool gave_way;        /* the last attempt has, and the next one has not read yet */
-    uint64_t first_shape; /* of the first statement of the last attempt under contention */
-    tstamp failed_age;    /* of the last transaction, if it ended with 40001; 0: it did not */
+    struct wants wants;     /* of txn, and of those before it while there is contention */
+    int contended;          /* so many transactions more begin with what the last ones wanted */
+    bool gave_way;          /* the last attempt has, and the next one has not read yet */
+    uint64_t first_shape;   /* of the first statement of the last block, or repetition */
+    unsigned n_repetitions; /* in a row, that one included */
+    tstamp failed_age;      /* of the last transaction, if it ended with 40001; 0: it did not */
     int64_t failed_mono_ns;
     struct prepared *statements;
     size_t kept; /* bytes of their trees and plans together: not more than one statement may use */
@@ -261,7 +262,8 @@ enum status session_set_value(struct session *s, const char *name, const char *v
 
 /* session_isolation.c */
 enum isolation session_isolation(const struct session *s); /* never UNSET */
-enum txn_isolation session_txn_isolation(const struct session *s);
+/* At which a transaction that begins now is run: as asked, or stronger. age: as in txn_options. */
+enum txn_isolation session_txn_isolation(const struct session *s, tstamp age);
 /* A statement begins in the open transaction: what its plain reads see. writes: it writes, or locks rows. */
 enum status session_take_snapshot(struct session *s, const struct prepared *p, bool writes,
                                   struct err *err) MRD_CHECKED;

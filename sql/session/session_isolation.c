@@ -13,7 +13,13 @@
 #include "sql/session/session_int.h"
 #include "txn/core/keytree.h"
 
-enum { CONTENDED_TXNS = 16, SHAPE_BYTES = 256 };
+enum {
+    CONTENDED_TXNS = 16,
+    SHAPE_BYTES = 256,
+    /* A snapshot gives age no advantage: beside steady writers an UPDATE of many rows would never get through. After so many repetitions in
+     * vain REPEATABLE READ is run as SERIALIZABLE, which promises all of that and more. */
+    SNAPSHOT_REPETITIONS = 3
+};
 #define AGE_KEPT_NS (10 * (int64_t)NS_PER_S)
 
 static const char *const names[] = {
@@ -41,10 +47,13 @@ enum isolation session_isolation(const struct session *s)
     return s->isolation != ISOLATION_UNSET ? s->isolation : settings_isolation(s->settings);
 }
 
-enum txn_isolation session_txn_isolation(const struct session *s)
+enum txn_isolation session_txn_isolation(const struct session *s, tstamp age)
 {
     enum isolation level = session_isolation(s);
 
+    if (level == ISOLATION_REPEATABLE_READ && age != 0 && s->gave_way &&
+        s->n_repetitions >= SNAPSHOT_REPETITIONS)
+        return TXN_SERIALIZABLE;
     return level == ISOLATION_SERIALIZABLE      ? TXN_SERIALIZABLE
            : level == ISOLATION_REPEATABLE_READ ? TXN_REPEATABLE_READ
                                                 : TXN_READ_COMMITTED;
@@ -82,10 +91,8 @@ static bool will_not_wait(const struct stmt *stmt)
     return false;
 }
 
-/*
- * p is the first statement of a transaction under contention. Does that repeat the one which has just failed? Nobody says so, and a pool may
- * have given the session to somebody else: it is taken for one if it begins alike. Clients of READ COMMITTED expect no lock that they have not asked for.
- */
+/* p is the first statement of a transaction. Does that repeat the one which has just failed? Nobody says so, and a pool may have given the
+ * session to somebody else: it is taken for a repetition if it begins alike. */
 static enum status preclaim_if_repeated(struct session *s, const struct prepared *p,
                                         struct err *err)
 {
@@ -95,10 +102,8 @@ static enum status preclaim_if_repeated(struct session *s, const struct prepared
     s->first_shape = shape_of(s, p);
     repeats = s->gave_way && s->aged && s->first_shape == before;
     s->gave_way = false;
-    if (!repeats || s->no_writes || will_not_wait(p->stmt) ||
-        txn_isolation_of(s->txn) == TXN_READ_COMMITTED)
-        return ST_OK;
-    return txn_preclaim(s->txn, err);
+    s->n_repetitions = repeats ? s->n_repetitions + 1 : 0;
+    return repeats && !s->no_writes && !will_not_wait(p->stmt) ? txn_preclaim(s->txn, err) : ST_OK;
 }
 
 enum status session_take_snapshot(struct session *s, const struct prepared *p, bool writes,
@@ -109,7 +114,7 @@ enum status session_take_snapshot(struct session *s, const struct prepared *p, b
     if (s->mode == TXN_READ_ONLY)
         return ST_OK;
     session_limit_waits(s);
-    if (!s->touched && (s->contended > 0 || s->aged))
+    if (!s->touched && (s->state == SESSION_IN_TXN || s->gave_way))
         TRY(preclaim_if_repeated(s, p, err));
     if (reads_lock(s, writes))
         return txn_validate(s->txn, err);

@@ -160,7 +160,7 @@ static enum status begin_once(struct session *s, enum txn_mode mode, tstamp read
                               bool *out_again, struct err *err)
 {
     struct txn_options opts = {.mode = mode,
-                               .isolation = session_txn_isolation(s),
+                               .isolation = session_txn_isolation(s, age),
                                .read_ts = read_ts,
                                .age = age,
                                .cancel = &s->cancel,

@@ -21,6 +21,7 @@ LOOKS = {
     'both': ['SELECT n FROM dirs WHERE id IN (1, 2)'],
     'sum': ['SELECT sum(n) FROM dirs'],
     'lock': ['SELECT n FROM dirs WHERE id = %(one)s FOR UPDATE', 'SELECT n FROM dirs WHERE id = %(other)s FOR UPDATE'],
+    'share': ['SELECT n FROM dirs WHERE id = %(one)s FOR SHARE', 'SELECT n FROM dirs WHERE id = %(other)s FOR SHARE'],
     'list': ['SELECT id FROM files WHERE dir = %(one)s LIMIT 20']}
 
 
@@ -88,7 +89,7 @@ def run(args, pool, level, look):
     rate, mean = len(tries) / (time.monotonic() - began), sum(tries) / len(tries)
     cursor.execute('SELECT bool_and(n = (SELECT count(*) FROM files WHERE dir = dirs.id)) FROM dirs')
     right = cursor.fetchone()[0]
-    print('%-15s  %-4s  %5.0f/s  tries %.2f, at worst %2d  counts %s' % (level, look, rate, mean, max(tries), 'right' if right else 'WRONG'), flush=True)
+    print('%-15s  %-5s  %5.0f/s  tries %.2f, at worst %2d  counts %s' % (level, look, rate, mean, max(tries), 'right' if right else 'WRONG'), flush=True)
     return right and not (args.judge and (mean > MEAN_TRIES or max(tries) > WORST_TRIES))
 
 
