@@ -46,6 +46,9 @@ void driver_free(struct driver *d);     /* after the jobs have ended; NULL is fi
 /* Makes the job, or finds the one that there is. 42704: there is no such node; 53000: the others cannot take what it has, and why. */
 enum status driver_drain(struct driver *d, node_id node, uint64_t *out_job,
                          struct err *err) MRD_CHECKED;
+/* The nodes that jobs are emptying, the oldest job first; into `mem`. */
+enum status driver_drained(struct driver *d, struct arena *mem, node_id **out, size_t *out_n,
+                           struct err *err) MRD_CHECKED;
 /* Of one of its jobs, as the row has it. False: it is none, or has no plan yet. */
 bool driver_progress(const struct job *job, struct course_progress *out);
 /* Policies are not kept until further notice, whoever drives. Nodes are drained all the same. */

@@ -14,29 +14,45 @@ static node_id drained_by(const struct job *job)
     return !job_ended(job) && strcmp(job->kind, DRIVER_DRAIN) == 0 ? (node_id)rd_varint(&args) : 0;
 }
 
-/* By the jobs, as they came; before there is one, a node is looked at as if it were the only one. */
-static enum status look_for_drained(struct driver *d, node_id drains, struct view *io,
-                                    struct err *err)
+enum status driver_drained(struct driver *d, struct arena *mem, node_id **out, size_t *out_n,
+                           struct err *err)
 {
     struct txn_options opts = {.mode = TXN_READ_ONLY, .cancel = &d->stop};
     struct txn *t = NULL;
-    bool has_job = drains == 0;
     struct job *jobs;
     size_t n;
     enum status st;
 
     TRY(txn_begin(d->o.space, &opts, &t, err));
-    TRY(jobs_list(t, TXN_LOCK_NONE, &io->mem, &jobs, &n, err));
+    TRY(jobs_list(t, TXN_LOCK_NONE, mem, &jobs, &n, err));
     TRY(txn_answer(t, err));
+    *out = arena_alloc(mem, (n + 1) * sizeof **out);
+    *out_n = 0;
     for (size_t i = 0; i < n; i++)
-        has_job |= drained_by(&jobs[i]) == drains;
+        if (drained_by(&jobs[i]) != 0)
+            (*out)[(*out_n)++] = drained_by(&jobs[i]);
+out:
+    txn_free(t);
+    return st;
+}
+
+/* By the jobs, as they came; before there is one, a node is looked at as if it were the only one. */
+static enum status look_for_drained(struct driver *d, node_id drains, struct view *io,
+                                    struct err *err)
+{
+    bool has_job = drains == 0;
+    node_id *nodes;
+    size_t n;
+    enum status st;
+
+    TRY(driver_drained(d, &io->mem, &nodes, &n, err));
+    for (size_t i = 0; i < n; i++)
+        has_job |= nodes[i] == drains;
     if (!has_job)
         view_drain(io, drains, drains);
     for (size_t i = 0; i < n; i++)
-        if (drained_by(&jobs[i]) != 0)
-            view_drain(io, drained_by(&jobs[i]), drains);
+        view_drain(io, nodes[i], drains);
 out:
-    txn_free(t);
     return st;
 }
 

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/rng.h"
 #include "storage/group/members.h"
 
 enum {
@@ -16,16 +17,15 @@ struct leaders {
     struct leaders_options o;
     group_id last; /* that was handed over: the next one is behind it */
     bool stop;     /* members_wait.cancel */
+    struct rng rng;
     struct metric *m_moved;
 };
 
-/* Who leads how many tablets, as this node knows it. */
+/* Who leads how many tablets. */
 struct shares {
-    struct {
-        node_id node;
-        size_t n;
-    } of[STORE_NODES_MAX];
-    size_t n;
+    size_t own;
+    struct leader_count others[STORE_NODES_MAX];
+    size_t n_others;
 };
 
 struct leaders *leaders_new(const struct leaders_options *opts)
@@ -33,56 +33,47 @@ struct leaders *leaders_new(const struct leaders_options *opts)
     struct leaders *l = xcalloc(1, sizeof *l);
 
     l->o = *opts;
+    rng_seed(&l->rng, opts->node);
     l->m_moved = metrics_counter(opts->metrics, "meridian_tablet_leaders_moved_total",
                                  "Tablets that this node let another one lead, to share the work.");
     return l;
 }
 
-static size_t *share_of(struct shares *s, node_id node)
+size_t leaders_count(struct store *s)
 {
-    size_t i = 0;
+    size_t n = 0;
 
-    while (i < s->n && s->of[i].node != node)
-        i++;
-    if (i == s->n) {
-        ASSERT(s->n < STORE_NODES_MAX);
-        s->of[s->n++].node = node;
-        s->of[i].n = 0;
-    }
-    return &s->of[i].n;
+    for (struct group *g = NULL; (g = store_next_group(s, g)) != NULL;)
+        n += group_term(g) != 0 && !tablet_range(group_tablet(g))->none;
+    return n;
 }
 
-static void count(struct leaders *l, struct shares *out)
+/* NULL: it is to get nothing. */
+static struct leader_count *share_of(struct shares *s, node_id node)
 {
-    out->n = 0;
-    for (struct group *g = NULL; (g = store_next_group(l->o.store, g)) != NULL;) {
-        node_id leader = group_leader(g);
-
-        if (leader != 0 && !tablet_range(group_tablet(g))->none)
-            ++*share_of(out, leader);
-    }
+    for (size_t i = 0; i < s->n_others; i++)
+        if (s->others[i].node == node)
+            return &s->others[i];
+    return NULL;
 }
 
-/* How many it leads above the average of all nodes that it knows. */
-static size_t excess(const struct leaders *l, struct shares *s)
+/* How many it leads above the average. */
+static size_t excess(const struct shares *s)
 {
-    struct store_node nodes[STORE_NODES_MAX];
-    size_t all = 0, n_nodes = store_nodes(l->o.store, nodes, STORE_NODES_MAX);
+    size_t all = s->own, average;
 
-    for (size_t i = 0; i < s->n; i++)
-        all += s->of[i].n;
-    return *share_of(s, l->o.node) - all / (n_nodes > s->n ? n_nodes : s->n);
+    for (size_t i = 0; i < s->n_others; i++)
+        all += s->others[i].n;
+    average = all / (s->n_others + 1);
+    return s->own > average ? s->own - average : 0;
 }
 
-/* Of two that lead as many it is the first one. */
-static bool leads_most(struct shares *s, node_id self)
+static bool has_taker(const struct shares *s)
 {
-    size_t own = *share_of(s, self);
-
-    for (size_t i = 0; i < s->n; i++)
-        if (s->of[i].n > own || (s->of[i].n == own && s->of[i].node < self))
-            return false;
-    return true;
+    for (size_t i = 0; i < s->n_others; i++)
+        if (s->others[i].n + 2 <= s->own)
+            return true;
+    return false;
 }
 
 static bool answers(const struct group_ask *a, node_id node)
@@ -93,44 +84,44 @@ static bool answers(const struct group_ask *a, node_id node)
     return false;
 }
 
-/* The voter that leads the fewest, if that are two less than this node leads; 0: there is none, or somebody has chosen who is to lead. */
-static node_id successor(struct leaders *l, struct group *g, struct shares *s)
+/* The voter that leads the fewest, if that are two less than this node leads; NULL: there is none, or somebody has chosen who is to lead. */
+static struct leader_count *successor(struct leaders *l, struct group *g, struct shares *s)
 {
-    size_t least = *share_of(s, l->o.node) - 1;
+    struct leader_count *best = NULL;
     struct group_ask a;
-    node_id best = 0;
 
     members_look(g, &a);
     for (size_t i = 0; i < a.config.n; i++) {
         const struct paxos_member *m = &a.config.members[i];
+        struct leader_count *share = share_of(s, m->node);
 
         if (m->preference != 0 && !paxos_member_comes(m))
-            return 0;
-        if (m->part != PAXOS_PART_VOTER || m->witness || !answers(&a, m->node) ||
-            store_is_slow(l->o.store, m->node) || *share_of(s, m->node) >= least)
+            return NULL;
+        if (share == NULL || m->part != PAXOS_PART_VOTER || m->witness || !answers(&a, m->node) ||
+            store_is_slow(l->o.store, m->node))
             continue;
-        least = *share_of(s, m->node);
-        best = m->node;
+        if (share->n + 2 <= s->own && (best == NULL || share->n < best->n))
+            best = share;
     }
     return best;
 }
 
-static void hand_over(struct leaders *l, struct group *g, node_id to, struct shares *s)
+static void hand_over(struct leaders *l, struct group *g, struct leader_count *to, struct shares *s)
 {
     struct members_wait wait = {.deadline_mono_ns = mono_now() + PATIENCE_S * (int64_t)NS_PER_S,
                                 .cancel = &l->stop};
     struct err err;
 
     l->last = group_number(g);
-    if (members_lead(g, to, &wait, &err) != ST_OK) {
+    if (members_lead(g, to->node, &wait, &err) != ST_OK) {
         log_err(l->o.log, LOG_DEBUG, "tablet.leader_stays", &err);
         return;
     }
-    --*share_of(s, l->o.node);
-    ++*share_of(s, to);
+    s->own--;
+    to->n++;
     metric_add(l->m_moved, 1);
     log_event(l->o.log, LOG_INFO, "tablet.leader_shared", "group=%llu to=%u",
-              (unsigned long long)l->last, to);
+              (unsigned long long)l->last, to->node);
 }
 
 /* From behind the last one on, so that one that cannot go does not keep the others. */
@@ -144,27 +135,34 @@ static struct group *next_led(struct leaders *l, struct group *g)
     return g;
 }
 
+static void share(struct leaders *l, struct shares *s)
+{
+    struct group *from = l->last == 0 ? NULL : store_group(l->o.store, l->last);
+    size_t n = 1 + excess(s) / PART;
+
+    for (struct group *g = next_led(l, from); g != NULL && n > 0; g = next_led(l, g)) {
+        struct leader_count *to = successor(l, g, s);
+
+        if (to == NULL)
+            continue;
+        hand_over(l, g, to, s);
+        n--;
+    }
+    if (n > 0)
+        l->last = 0; /* from the first one on, next time */
+}
+
 int64_t leaders_round(struct leaders *l)
 {
-    struct group *from = l->last == 0 ? NULL : store_group(l->o.store, l->last), *g;
-    struct shares shares;
-    size_t n = 0;
+    const int64_t pause = LEADERS_PAUSE_MS * (int64_t)NS_PER_MS;
+    struct shares shares = {.own = leaders_count(l->o.store)};
 
-    count(l, &shares);
-    if (leads_most(&shares, l->o.node)) {
-        n = 1 + excess(l, &shares) / PART;
-        for (g = next_led(l, from); g != NULL && n > 0; g = next_led(l, g)) {
-            node_id to = successor(l, g, &shares);
-
-            if (to == 0)
-                continue;
-            hand_over(l, g, to, &shares);
-            n--;
-        }
-        if (n > 0)
-            l->last = 0; /* from the first one on, next time */
-    }
-    return LEADERS_PAUSE_MS * (int64_t)NS_PER_MS;
+    if (shares.own >= 2)
+        shares.n_others = l->o.ask_others(l->o.ask_arg, shares.others);
+    if (has_taker(&shares))
+        share(l, &shares);
+    /* Nodes that went in step would all give to the same one, and again when it has given back. */
+    return rng_between(&l->rng, pause, pause + pause / 10);
 }
 
 void leaders_stop(struct leaders *l)

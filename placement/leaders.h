@@ -1,9 +1,9 @@
 /*
  * leaders.h - the tablets of a database are led by different nodes.
  *
- * The node that leads most of them lets another one lead, one tablet at a time, until no voter leads two less than it does. Only that one acts, so
- * nobody hands back what he was given. The catalog's tablet stays where it is, and so does one whose leader somebody has chosen (a preference). Nodes that
- * are slow (health.h) get nothing.
+ * Each node asks the others how many they lead, and hands a few tablets at a time to voters that lead at least two fewer than it does. It has to ask: of a tablet
+ * that has no replica here a node knows nothing, or what was true once. The catalog's tablet stays where it is, and so does one whose leader somebody has
+ * chosen (a preference). Nodes that are slow (health.h) get nothing.
  *
  * Threads: one steps leaders_round.
  */
@@ -17,8 +17,17 @@ struct leaders;
 
 enum { LEADERS_PAUSE_MS = 10000 /* a hand-over stops the writers of a tablet for a moment */ };
 
+struct leader_count {
+    node_id node;
+    size_t n;
+};
+size_t leaders_count(struct store *s); /* the tablets that this node leads; any thread */
+
 struct leaders_options {
     struct store *store; /* borrowed, as all below */
+    /* leaders_count of the other nodes that answer and may be given more; returns how many they are. May block. */
+    size_t (*ask_others)(void *arg, struct leader_count out[static STORE_NODES_MAX]);
+    void *ask_arg;
     node_id node;
     struct logger *log;
     struct metrics *metrics;

@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "placement/driver.h"
 #include "placement/health.h"
 #include "storage/group/members.h"
 #include "tools/meridiand/node_report.h"
@@ -214,6 +215,10 @@ bool node_info_answer(struct node_info *ni, struct bytes question, struct buf *o
     struct node_report *r;
     struct arena mem;
 
+    if (question.len == 1 && question.ptr[0] == NODE_INFO_LEADERS_QUESTION) {
+        buf_put_varint(out, leaders_count(ni->info->store));
+        return true;
+    }
     if (question.len == 0 || question.ptr[0] != NODE_INFO_QUESTION)
         return false;
     arena_init(&mem, 0);
@@ -491,4 +496,43 @@ static void look(void *arg, struct arena *mem, struct topology *out)
 struct topology_source node_info_source(struct node_info *ni)
 {
     return (struct topology_source){ni, look};
+}
+
+/* How many tablets the others lead: a few bytes each, where a look has all replicas. */
+
+struct counts {
+    struct leader_count *of;
+    size_t n;
+    node_id *drained;
+    size_t n_drained;
+};
+
+static void take_count(void *arg, node_id node, struct bytes answer)
+{
+    struct counts *c = arg;
+    struct rd r = rd_of(answer);
+    uint64_t n = rd_varint(&r);
+
+    for (size_t i = 0; i < c->n_drained; i++)
+        if (c->drained[i] == node)
+            return;
+    if (!r.bad && n <= UINT32_MAX)
+        c->of[c->n++] = (struct leader_count){node, n};
+}
+
+size_t node_info_leaders(struct node_info *ni, struct leader_count out[static STORE_NODES_MAX])
+{
+    const uint8_t question = NODE_INFO_LEADERS_QUESTION;
+    node_id others[RPC_PEERS_MAX];
+    size_t n = ni->peers->nodes(ni->peers->arg, others, RPC_PEERS_MAX);
+    struct counts c = {.of = out};
+    struct arena mem;
+    struct err err;
+
+    arena_init(&mem, 0);
+    if (n > 0 && driver_drained(ni->info->driver, &mem, &c.drained, &c.n_drained, &err) == ST_OK)
+        ni->peers->ask(ni->peers->arg, others, n, bytes_of(&question, 1),
+                       NODE_INFO_WAIT_MS * (int64_t)NS_PER_MS, take_count, &c);
+    arena_fini(&mem);
+    return c.n;
 }

@@ -9,13 +9,14 @@
 #ifndef MRD_TOOLS_MERIDIAND_NODE_INFO_H
 #define MRD_TOOLS_MERIDIAND_NODE_INFO_H
 
-#include "placement/core/topology.h"
+#include "placement/leaders.h"
 #include "tools/meridiand/cluster_info.h"
 #include "tools/meridiand/peers.h"
 
 enum {
     NODE_INFO_WAIT_MS = 400,
-    NODE_INFO_QUESTION = 2 /* first byte; that of sql/activity is 1 */
+    NODE_INFO_QUESTION = 2, /* first byte; that of sql/activity is 1 */
+    NODE_INFO_LEADERS_QUESTION = 5
 };
 
 struct node_info;
@@ -28,6 +29,8 @@ void node_info_round(struct node_info *ni);
 
 /* For sql_database_options. */
 struct topology_source node_info_source(struct node_info *ni);
+/* For leaders_options. Nodes that are drained are left out, and all if that cannot be known. */
+size_t node_info_leaders(struct node_info *ni, struct leader_count out[static STORE_NODES_MAX]);
 /* A question of another node. False: it is not for us. */
 bool node_info_answer(struct node_info *ni, struct bytes question, struct buf *out);
 

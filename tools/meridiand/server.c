@@ -234,6 +234,13 @@ static void *run_jobs(void *arg)
     return NULL;
 }
 
+static size_t ask_for_leaders(void *arg, struct leader_count out[static STORE_NODES_MAX])
+{
+    const struct server *sv = arg;
+
+    return node_info_leaders(sv->nodes, out);
+}
+
 static void open_keepers(struct server *sv, const struct options *o, struct logger *log)
 {
     struct splits_options splits = {
@@ -243,8 +250,12 @@ static void open_keepers(struct server *sv, const struct options *o, struct logg
         .limits = {.bytes = (uint64_t)o->split_bytes, .keys_per_s = (uint64_t)o->split_load},
         .tablets_max = (size_t)o->max_tablets,
         .merge_after_ns = o->merge_after_ns};
-    struct leaders_options leaders = {
-        .store = sv->store, .node = o->node, .log = log, .metrics = sv->metrics};
+    struct leaders_options leaders = {.store = sv->store,
+                                      .ask_others = ask_for_leaders,
+                                      .ask_arg = sv,
+                                      .node = o->node,
+                                      .log = log,
+                                      .metrics = sv->metrics};
     struct health_options health = {
         .store = sv->store, .rpc = sv->rpc, .node = o->node, .log = log, .metrics = sv->metrics};
 

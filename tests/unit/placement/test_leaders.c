@@ -6,12 +6,27 @@ enum { TABLETS = 7, ROUNDS = 30 };
 
 static struct leaders *leaders[WORLD_NODES];
 
+static node_id drained; /* 0: none is */
+
+static size_t ask_others(void *self, struct leader_count out[static STORE_NODES_MAX])
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < WORLD_NODES; i++)
+        if (&w.node[i] != self && w.node[i].id != drained)
+            out[n++] = (struct leader_count){w.node[i].id, leaders_count(w.node[i].store)};
+    return n;
+}
+
 static int open_world(void **state)
 {
     (void)state;
     world_open_calm(&w);
+    drained = 0;
     for (size_t i = 0; i < WORLD_NODES; i++) {
         struct leaders_options o = {.store = w.node[i].store,
+                                    .ask_others = ask_others,
+                                    .ask_arg = &w.node[i],
                                     .node = w.node[i].id,
                                     .log = w.log,
                                     .metrics = w.node[i].metrics};
@@ -102,10 +117,38 @@ static void tablets_are_shared_and_then_stay(void **state)
     assert_int_equal(world_leader(&w), catalog);
 }
 
+static bool two_share(void *arg)
+{
+    size_t *n = arg, sharing = 0;
+
+    rounds();
+    count(n);
+    for (size_t i = 0; i < WORLD_NODES; i++)
+        sharing += n[i] >= TABLETS / 2;
+    return sharing == 2;
+}
+
+static void node_that_is_left_out_gets_nothing(void **state)
+{
+    size_t left_out = (world_leader(&w) + 1) % WORLD_NODES, n[WORLD_NODES];
+
+    (void)state;
+    drained = w.node[left_out].id;
+    for (char at = 'b'; at < 'b' + TABLETS - 1; at++)
+        split_at(at);
+    world_wait(two_share, n, "two nodes lead three tablets each");
+    for (int i = 0; i < ROUNDS; i++)
+        rounds();
+    count(n);
+    assert_int_equal(n[left_out], 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(tablets_are_shared_and_then_stay, open_world, close_world),
+        cmocka_unit_test_setup_teardown(node_that_is_left_out_gets_nothing, open_world,
+                                        close_world),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
