@@ -34,6 +34,7 @@ struct driver_options {
     void *stop_arg;
     node_id node;
     int64_t lost_after_ns;
+    int64_t lease_ns; /* as the store's */
     struct logger *log;
     struct metrics *metrics;
 };

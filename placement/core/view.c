@@ -40,6 +40,13 @@ static int by_group(const void *a, const void *b)
     return (x->group > y->group) - (x->group < y->group);
 }
 
+static int by_start(const void *a, const void *b)
+{
+    const struct topology_tablet *x = a, *y = b;
+
+    return bytes_cmp(x->start, y->start);
+}
+
 static void add_replica(struct view *v, const struct topology_replica *r)
 {
     const struct plan_tablet key = {.group = r->group};
@@ -119,11 +126,12 @@ struct shapes {
     size_t n;
 };
 
-static const struct policy *in_force(const struct view *v, struct bytes key)
+/* How many ranges begin at or below the key. */
+static size_t count_begun(const struct view *v, struct bytes key)
 {
     size_t lo = 0, hi = v->n_wanted;
 
-    while (lo < hi) { /* those before lo begin at or below the key */
+    while (lo < hi) {
         size_t mid = (lo + hi) / 2;
 
         if (bytes_cmp(v->wanted[mid].start, key) <= 0)
@@ -131,9 +139,32 @@ static const struct policy *in_force(const struct view *v, struct bytes key)
         else
             hi = mid;
     }
-    if (lo == 0 || (v->wanted[lo - 1].end.len > 0 && bytes_cmp(key, v->wanted[lo - 1].end) >= 0))
+    return lo;
+}
+
+static const struct policy *in_force(const struct view *v, struct bytes key)
+{
+    size_t n = count_begun(v, key);
+
+    if (n == 0 || (v->wanted[n - 1].end.len > 0 && bytes_cmp(key, v->wanted[n - 1].end) >= 0))
         return NULL;
-    return v->wanted[lo - 1].policy;
+    return v->wanted[n - 1].policy;
+}
+
+/* Keys with a residency begin in the midst of the i-th tablet, by start: it could not be split yet. */
+static bool lacks_cut(const struct view *v, size_t i)
+{
+    struct bytes start = v->t.tablets[i].start;
+
+    while (i < v->t.n_tablets && bytes_eq(v->t.tablets[i].start, start))
+        i++;
+    for (size_t k = count_begun(v, start); k < v->n_wanted; k++) {
+        if (i < v->t.n_tablets && bytes_cmp(v->wanted[k].start, v->t.tablets[i].start) >= 0)
+            break;
+        if (v->wanted[k].policy->residency.n > 0)
+            return true;
+    }
+    return false;
 }
 
 /* What it would take to place a tablet as it is. Most are placed alike, and a policy is large. */
@@ -158,17 +189,17 @@ static node_id drained_from(const struct view *v, const struct plan_tablet *tb)
 }
 
 /* A tablet on a node that is drained is the business of that job alone; what has no policy, or is of no concern, stays where it is. */
-static void place(struct view *v, struct shapes *w, node_id drains, struct bytes start,
+static void place(struct view *v, struct shapes *w, node_id drains, size_t i,
                   struct plan_tablet *tb)
 {
     static const struct policy none;
     struct layout *stay;
 
-    tb->policy = in_force(v, start);
+    tb->policy = in_force(v, v->t.tablets[i].start);
     tb->stays = drains != 0; /* once it has left that node it is another job's */
     if ((drained_from(v, tb) == drains || PLACE_MUTATED(drained_by_two)) &&
         (drains != 0 || tb->policy != NULL)) {
-        if (tb->policy == NULL)
+        if (tb->policy == NULL || lacks_cut(v, i)) /* L10 */
             tb->policy = shape_of(v, w, tb);
         return;
     }
@@ -182,23 +213,18 @@ static void place_all(struct view *v, node_id drains)
 {
     struct shapes shapes = {.all = arena_alloc(&v->mem, (v->n + 1) * sizeof *shapes.all)};
 
+    if (v->n_wanted > 0)
+        qsort(v->t.tablets, v->t.n_tablets, sizeof *v->t.tablets, by_start);
     for (size_t i = 0; i < v->t.n_tablets; i++) {
         const struct plan_tablet key = {.group = v->t.tablets[i].group};
         struct plan_tablet *tb = bsearch(&key, v->tablets, v->n, sizeof *v->tablets, by_group);
 
         if (tb->policy == NULL) /* else it is a twin */
-            place(v, &shapes, drains, v->t.tablets[i].start, tb);
+            place(v, &shapes, drains, i, tb);
     }
 }
 
 /* Keys with a policy get tablets of their own */
-
-static int by_start(const void *a, const void *b)
-{
-    const struct topology_tablet *x = a, *y = b;
-
-    return bytes_cmp(x->start, y->start);
-}
 
 static bool begins(const struct view *v, struct bytes at)
 {

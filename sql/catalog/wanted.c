@@ -163,22 +163,70 @@ static const struct index *next_index(const struct table *t, uint32_t after)
     return next;
 }
 
-/* Ids that no index has any more belong to the one before, so that nothing is cut out for them. */
+/* The residency of the rows at that place, into *out. False: they have none. */
+static bool has_residency(const struct ranges *r, const struct place *p, struct policy *out)
+{
+    struct place whose;
+    const char *text = place_policy(r->c, p, &whose);
+
+    return text != NULL && policy_parse(bytes_str(text), out, NULL) == ST_OK &&
+           out->residency.n > 0;
+}
+
+static bool is_within(const struct policy_list *inner, const struct policy_list *outer)
+{
+    for (size_t i = 0; i < inner->n; i++)
+        if (policy_find(outer, inner->at[i].name) == NULL)
+            return false;
+    return true;
+}
+
+/* Of the table and its values: the one with the narrowest residency; of those that exclude each other, the first. False: none has one. */
+static bool find_strictest(const struct ranges *r, const struct table *t, struct place *out)
+{
+    const struct placed_rows *rows = place_rows(r->c, t);
+    struct policy best, other;
+    bool found;
+
+    *out = (struct place){.table = t};
+    found = has_residency(r, out, &best);
+    for (size_t i = 0; rows != NULL && i < rows->n; i++) {
+        struct place p = {.table = t, .value = &rows->values[i]};
+
+        if (!has_residency(r, &p, &other) ||
+            (found && (other.residency.n == best.residency.n ||
+                       !is_within(&other.residency, &best.residency))))
+            continue;
+        *out = p;
+        best = other;
+        found = true;
+    }
+    return found;
+}
+
+/*
+ * Ids that no index has any more belong to the one before, so that nothing is cut out for them. So do those that none has had yet, unless rows have a residency:
+ * CREATE INDEX, TRUNCATE and ALTER TABLE write rows under new ids before anything can move, and so these keys wait for them inside of it.
+ */
 static enum status add_table(struct ranges *r, const struct table *t, struct err *err)
 {
-    struct place p = {.table = t, .index = next_index(t, 0)};
-    struct bytes at = first_key(r, t->id, 0);
+    struct place p = {.table = t, .index = next_index(t, 0)}, strictest;
+    struct bytes at = first_key(r, t->id, 0), last = first_key(r, t->id + 1, 0);
+    bool has_spare = find_strictest(r, t, &strictest);
     enum status st = ST_OK;
 
     while (p.index != NULL) {
         const struct index *next = next_index(t, p.index->id);
-        struct bytes end =
-            next == NULL ? first_key(r, t->id + 1, 0) : first_key(r, t->id, next->id);
+        struct bytes end = next != NULL ? first_key(r, t->id, next->id)
+                           : has_spare  ? first_key(r, t->id, p.index->id + 1)
+                                        : last;
 
         TRY(add_index(r, &p, at, end, err));
         at = end;
         p.index = next;
     }
+    if (has_spare)
+        TRY(add(r, strictest, at, last, err));
 out:
     return st;
 }

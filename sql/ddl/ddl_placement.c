@@ -61,7 +61,20 @@ out:
     return st;
 }
 
-static enum status prove(const struct ddl_env *env, const struct policy *p, struct err *err)
+/* Of any tablet: which ones the policy is for is known only to whoever moves them. */
+static bool has_replicas_outside(const struct topology *t, const struct policy *p)
+{
+    for (size_t i = 0; i < t->n_replicas && p->residency.n > 0; i++) {
+        size_t at = topology_find(t, t->replicas[i].node);
+
+        if (at < t->n && policy_find(&p->residency, t->nodes[at].at.region) == NULL)
+            return true;
+    }
+    return false;
+}
+
+static enum status prove(const struct ddl_env *env, const struct policy *p, bool *out_outside,
+                         struct err *err)
 {
     const struct topology_source *from = env->env->topology;
     struct topology t = {0};
@@ -72,6 +85,7 @@ static enum status prove(const struct ddl_env *env, const struct policy *p, stru
     if (from != NULL)
         from->look(from->arg, &mem, &t);
     st = policy_prove(&t, p, err);
+    *out_outside = has_replicas_outside(&t, p);
     arena_fini(&mem);
     return st;
 }
@@ -79,7 +93,17 @@ static enum status prove(const struct ddl_env *env, const struct policy *p, stru
 enum status ddl_set_placement(const struct ddl_env *env, const struct placement_stmt *s,
                               tstamp *out_ts, struct err *err)
 {
-    enum status st = s->policy == NULL ? ST_OK : prove(env, s->policy, err);
+    bool outside = false;
+    enum status st;
 
-    return st == ST_OK ? ddl_change(env, change, s, NULL, out_ts, err) : st;
+    if (s->policy != NULL)
+        TRY(prove(env, s->policy, &outside, err));
+    TRY(ddl_change(env, change, s, NULL, out_ts, err));
+    if (outside)
+        ddl_notice(
+            env, SQLSTATE_OK, "NOTICE",
+            "the residency holds once the tablets have moved (meridian placement watch); "
+            "rows that are written before stay in the files of the nodes that have them now");
+out:
+    return st;
 }

@@ -455,6 +455,7 @@ void options_init(struct options *o)
                           .time = xstrdup("auto"),
                           .disk_reserve = -1,
                           .max_connections = FRONTEND_CONNECTIONS,
+                          .lease_ns = OPTIONS_LEASE_S * (int64_t)NS_PER_S,
                           .drain_ns = OPTIONS_DRAIN_S * (int64_t)NS_PER_S,
                           .history_ns = 3600 * 1000000000LL,
                           .split_bytes = SPLITS_BYTES,

@@ -14,6 +14,19 @@ struct check {
     struct json j;
 };
 
+/* placement/README.md has the same at length. */
+static const char *const residency_gaps[] = {
+    "Rows that were written before then stay, whole and readable, in the files of the nodes that "
+    "had them. Only deleting the data directories of those nodes removes them.",
+    "Values of the columns of keys and indexes may stand in the borders of tablets, in the "
+    "addresses of transactions and in jobs, on any node.",
+    "Rows of a table made with LIKE are outside until its tablets have moved.",
+    "Where rows of one table have residencies that exclude each other, CREATE INDEX, TRUNCATE and "
+    "changes of a column's type write all of them in one of these at first.",
+    "Rows pass through the node that a client is connected to, and large statements may spill them "
+    "to its disk."};
+enum { N_RESIDENCY_GAPS = sizeof residency_gaps / sizeof *residency_gaps };
+
 void put_survived(const struct topology *t, const struct policy *p, const struct layout *l,
                   struct buf *out)
 {
@@ -86,12 +99,10 @@ static void print_notes(const struct check *c)
         (void)printf("Note: %zu votes survive no more than %zu do.\n", c->l.n_votes,
                      c->l.n_votes - 1);
     if (p->residency.n > 0)
-        (void)printf(
-            "Note: rows, log and backups stay in the residency. Values of keys may stand "
-            "in the borders of tablets and in the "
-            "addresses of transactions, which all nodes have.\n"
-            "Note: of rows that were elsewhere before the policy, the files of those nodes "
-            "keep traces, until the nodes get new stores.\n");
+        (void)printf("The residency holds for rows that are written after their tablets have "
+                     "moved. It does not hold for these:\n");
+    for (size_t i = 0; i < N_RESIDENCY_GAPS && p->residency.n > 0; i++)
+        (void)printf("- %s\n", residency_gaps[i]);
 }
 
 static void print(struct check *c)
@@ -172,6 +183,10 @@ static void json(struct check *c)
     json_close(&c->j, ']');
     json_open(&c->j, "failures", '[');
     (void)survive_each(t, &c->l, c->domain, 1, json_failure, c);
+    json_close(&c->j, ']');
+    json_open(&c->j, "residency_gaps", '[');
+    for (size_t i = 0; i < N_RESIDENCY_GAPS && c->w->policy.residency.n > 0; i++)
+        json_text(&c->j, NULL, residency_gaps[i]);
     json_close(&c->j, ']');
     json_open(&c->j, "may_be_lost", '{');
     for (int d = DOMAIN_NODE; d <= DOMAIN_REGION; d++) {

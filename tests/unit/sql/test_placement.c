@@ -318,6 +318,8 @@ static void rows_are_placed_by_their_region_column(void **state)
                   "h = 'us': voters (us 1)\n"
                   "1/104/2 10 7f ff ff ff ff ff ff ff..1/104/2 10 80 table public.r where h = "
                   "'eu': voters (eu 1),\n"
+                  "residency (eu)\n"
+                  "1/104/3..1/105 table public.r where h = 'eu': voters (eu 1),\n"
                   "residency (eu)\n");
     expect(t,
            "ALTER TABLE r SET PLACEMENT (voters (asia 1)); ALTER INDEX r_b SET PLACEMENT (voters "
@@ -340,7 +342,9 @@ static void rows_are_placed_by_their_region_column(void **state)
                   "1/104/2 10 7f ff ff ff ff ff ff ff..1/104/2 10 80 table public.r where h = "
                   "'eu': voters (eu 1),\n"
                   "residency (eu)\n"
-                  "1/104/2 10 80..1/105 index public.r_b: voters (us 2)\n");
+                  "1/104/2 10 80..1/104/3 index public.r_b: voters (us 2)\n"
+                  "1/104/3..1/105 table public.r where h = 'eu': voters (eu 1),\n"
+                  "residency (eu)\n");
 }
 
 static void regions_that_are_all_labels_have_nothing_between_them(void **state)
@@ -362,6 +366,30 @@ static void regions_that_are_all_labels_have_nothing_between_them(void **state)
         "1)\n"
         "1/104/2 10 7f ff ff ff..1/105 table public.r where h = 'eu': voters (eu 1),\n"
         "residency (eu)\n");
+}
+
+static void indexes_to_come_begin_in_the_narrowest_residency(void **state)
+{
+    struct sqltest *t = *state;
+
+    expect(t, "ALTER TABLE t SET PLACEMENT (voters (us 1), residency (eu, us))", "ALTER TABLE");
+    expect(t, "ALTER INDEX i SET PLACEMENT (voters (asia 1))", "ALTER INDEX");
+    ranges_are(t, "1/100..1/100/2 table public.t: voters (us 1),\nresidency (eu, us)\n"
+                  "1/100/2..1/100/3 index public.i: voters (asia 1)\n"
+                  "1/100/3..1/101 table public.t: voters (us 1),\nresidency (eu, us)\n");
+    expect(t, "ALTER INDEX i RESET PLACEMENT; ALTER TABLE t RESET PLACEMENT",
+           "ALTER INDEX\nALTER TABLE");
+    expect(t, "CREATE TYPE home AS ENUM ('eu', 'us'); CREATE TABLE r (h home PRIMARY KEY)",
+           "CREATE TYPE\nCREATE TABLE");
+    expect(t, "ALTER TABLE r SET PLACEMENT (voters (us 1), residency (eu, us)) WHERE h = 'us'",
+           "ALTER TABLE");
+    expect(t, "ALTER TABLE r SET PLACEMENT (voters (eu 1), residency (eu)) WHERE h = 'eu'",
+           "ALTER TABLE");
+    ranges_are(t, "1/111..1/111/1 10 80 00 00 00 00 00 00 01 table public.r where h = 'eu': voters "
+                  "(eu 1),\nresidency (eu)\n"
+                  "1/111/1 10 80 00 00 00 00 00 00 01..1/111/2 table public.r where h = 'us': "
+                  "voters (us 1),\nresidency (eu, us)\n"
+                  "1/111/2..1/112 table public.r where h = 'eu': voters (eu 1),\nresidency (eu)\n");
 }
 
 static void regions_follow_their_column(void **state)
@@ -500,8 +528,10 @@ static void dropped_rows_stay_in_their_residency(void **state)
                   "residency (eu)\n"
                   "1/100/3..1/100/4 table public.t: voters (eu 1),\n"
                   "residency (eu)\n"
-                  "1/100/4..1/101 index public.i: voters (us 1),\n"
+                  "1/100/4..1/100/5 index public.i: voters (us 1),\n"
                   "residency (us)\n"
+                  "1/100/5..1/101 table public.t: voters (eu 1),\n"
+                  "residency (eu)\n"
                   "1/101.. database meridian: voters (us 1)\n");
     expect(t, "DROP TABLE t, v", "DROP TABLE");
     ranges_are(t, "..1/100 database meridian: voters (us 1)\n"
@@ -525,6 +555,8 @@ int main(void)
         CASE(ranges_cover_the_keys_that_have_a_policy),
         CASE(rows_are_placed_by_their_region_column),
         CASE(regions_that_are_all_labels_have_nothing_between_them),
+        CASE(indexes_to_come_begin_in_the_narrowest_residency),
+        CASE(region_column_begins_all_indexes),
         CASE(regions_follow_their_column),
         CASE(region_column_begins_all_indexes),
         CASE(values_stay_in_their_residency),
