@@ -1018,6 +1018,7 @@ enum cluster_change {
     CLUSTER_PREFER,  /* nodes[0] should lead; none: nobody in particular */
     CLUSTER_LEADER,  /* nodes[0] leads now */
     CLUSTER_DRAIN,   /* nodes[0] is emptied, and leaves */
+    CLUSTER_DRILL,   /* nodes are cut off for a while, as `drill` says */
     CLUSTER_PAUSE,   /* policies are not kept ... */
     CLUSTER_RESUME   /* ... until then */
 };
@@ -1030,6 +1031,9 @@ struct alter_cluster_stmt {
     uint32_t nodes[CLUSTER_NODES_MAX];
     size_t n_nodes;
     enum cluster_part parts[CLUSTER_NODES_MAX];
+    struct {
+        const char *kill, *length, *abort_if; /* for placement/core/drill.h; the last may be NULL */
+    } drill;
 };
 
 /* CANCEL JOB, PAUSE JOB, RESUME JOB; CANCEL SESSION, CANCEL QUERY */

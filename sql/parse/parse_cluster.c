@@ -9,6 +9,7 @@
  *                             SET LEADER [TO] [NODE] n
  *     ALTER CLUSTER DRAIN NODE n
  *                   {PAUSE | RESUME} PLACEMENT
+ *                   DRILL KILL 'nodes' FOR 'time' [ABORT IF 'rule']
  *
  * and {CANCEL | PAUSE | RESUME} JOB n; and ALTER {TABLE | INDEX} name SPLIT AT VALUES (...), ...
  */
@@ -62,6 +63,27 @@ static void member(struct words *w, struct alter_cluster_stmt *s)
         words_expect(w, "witness");
 }
 
+static const char *string(struct words *w)
+{
+    if (w->at < w->list.n && w->list.items[w->at].kind == TK_SCONST)
+        return w->list.items[w->at++].str;
+    words_refuse(w);
+    return "";
+}
+
+static void drill(struct words *w, struct alter_cluster_stmt *s)
+{
+    s->change = CLUSTER_DRILL;
+    words_expect(w, "kill");
+    s->drill.kill = string(w);
+    words_expect(w, "for");
+    s->drill.length = string(w);
+    if (!words_accept(w, "abort"))
+        return;
+    words_expect(w, "if");
+    s->drill.abort_if = string(w);
+}
+
 /* What concerns all groups, or none. False: it is something else. */
 static bool general_action(struct words *w, struct alter_cluster_stmt *s)
 {
@@ -69,6 +91,10 @@ static bool general_action(struct words *w, struct alter_cluster_stmt *s)
         s->change = CLUSTER_DRAIN;
         words_expect(w, "node");
         node(w, s);
+        return true;
+    }
+    if (words_accept(w, "drill")) {
+        drill(w, s);
         return true;
     }
     if (!words_accept(w, "pause") && !words_accept(w, "resume"))

@@ -116,6 +116,8 @@ struct sql_sink {
     void (*empty)(void *arg);                     /* an empty statement */
     void (*notice)(void *arg, const struct err *note,
                    const char *severity); /* "NOTICE", "WARNING" */
+    /* What was said so far is to leave now: progress, of a statement that is not run again. May be NULL. */
+    void (*flush)(void *arg);
     void (*parameter)(void *arg, const char *name,
                       const char *value); /* only from session_report */
     /* The last commit of the call is about to begin. True: its end need not be waited for. Then, if session_leaves(),

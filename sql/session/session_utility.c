@@ -603,7 +603,11 @@ out:
 
 static void tell_client(void *session, const char *text)
 {
-    session_notice(session, SQLSTATE_OK, "NOTICE", "%s", text);
+    struct session *s = session;
+
+    session_notice(s, SQLSTATE_OK, "NOTICE", "%s", text);
+    if (s->sink != NULL && s->sink->flush != NULL)
+        s->sink->flush(s->sink->arg);
 }
 
 static enum status do_alter_cluster(struct session *s, const struct alter_cluster_stmt *t,

@@ -8,6 +8,7 @@
 #include "sql/session/session.h"
 #include "storage/group/members.h"
 #include "tools/meridiand/cluster_info.h"
+#include "tools/meridiand/drill.h"
 
 enum {
     LOOK_NS = 20 * NS_PER_MS,
@@ -90,9 +91,10 @@ static enum status change_group(struct group *g, const struct alter_cluster_stmt
     case CLUSTER_LEADER:
         return members_lead(g, nodes[0], wait, err);
     case CLUSTER_DRAIN:
+    case CLUSTER_DRILL:
     case CLUSTER_PAUSE:
     case CLUSTER_RESUME:
-        break; /* the driver's */
+        break; /* they concern no single group */
     }
     return ST_OK;
 }
@@ -310,6 +312,9 @@ enum status cluster_change(void *arg, const struct alter_cluster_stmt *what,
     switch (what->change) {
     case CLUSTER_DRAIN:
         return drain(info, what->nodes[0], &news, err);
+    case CLUSTER_DRILL:
+        return drills_run(info->drills, what->drill.kill, what->drill.length, what->drill.abort_if,
+                          how, err);
     case CLUSTER_PAUSE:
         return driver_ask(info->driver, DRIVER_PAUSE, err);
     case CLUSTER_RESUME:

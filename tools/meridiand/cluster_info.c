@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "storage/group/members.h"
+#include "tools/meridiand/drill.h"
 
 enum { ASK_NS = 200 * NS_PER_MS };
 
@@ -176,6 +177,11 @@ static void digest(const struct cluster_info *info, const struct rows *rows)
     }
 }
 
+static void drill(const struct cluster_info *info, const struct rows *rows)
+{
+    drills_report(info->drills, rows->fn, rows->arg);
+}
+
 static void one_metric(void *arg, const char *name, int64_t value)
 {
     put(arg, name, "%" PRId64, value);
@@ -196,6 +202,7 @@ static const struct {
     {"clock_pairs", "each node's clock as each other node sees it", NULL},
     {"clocks", "the clocks of all nodes, and whether they agree", NULL},
     {"digest", "a sum over all rows, from each replica", digest},
+    {"drill", "the report of the last drill that this node was asked for", drill},
     {"group", "the consensus group that holds the data, as this node sees it", group},
     {"groups", "all groups of this node; group_N shows one, log_N its log", NULL},
     {"members", "who votes, learns or witnesses, and how far each is", members},

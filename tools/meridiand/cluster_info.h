@@ -24,6 +24,7 @@ struct cluster_info { /* all borrowed */
     struct jobs *jobs;
     struct driver *driver;
     struct health *health;
+    struct drills *drills;
 };
 
 /* For sql_database_options.cluster_info; "" lists the topics, in either case. "digest" blocks until every node has applied a

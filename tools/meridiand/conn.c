@@ -86,6 +86,7 @@ void conn_error(struct conn *c, const struct err *err)
         err = &stop; /* it was not the user who cancelled it */
     }
     metric_add(c->f->m_errors, 1);
+    seen_error(c);
     encode_error(&c->w, "ERROR", err);
 }
 
@@ -167,6 +168,7 @@ static void follow_idle_setting(struct conn *c, enum session_state state)
 
 bool conn_turn(struct conn *c)
 {
+    seen_answer(c);
     if (!conn_flush(c))
         return false;
     c->seen = false;
@@ -237,6 +239,14 @@ static void sink_notice(void *arg, const struct err *note, const char *severity)
     encode_notice(&c->w, severity, note);
 }
 
+static void sink_flush(void *arg)
+{
+    struct conn *c = arg;
+
+    if (!c->rests)
+        (void)conn_flush(c); /* a client that has gone is noticed by the watcher */
+}
+
 static void sink_parameter(void *arg, const char *name, const char *value)
 {
     struct conn *c = arg;
@@ -252,6 +262,7 @@ struct sql_sink conn_sink(struct conn *c)
                              .complete = sink_complete,
                              .empty = sink_empty,
                              .notice = sink_notice,
+                             .flush = sink_flush,
                              .parameter = sink_parameter,
                              .leave = reply_may_leave,
                              .copy = &conn_copy};
@@ -316,6 +327,7 @@ static bool handle(struct conn *c, const struct wire_msg *msg)
     case 'S':
         return handle_sync(c);
     case 'H':
+        seen_answer(c);
         return conn_flush(c);
     case 'F':
         return handle_function_call(c);
@@ -381,6 +393,7 @@ static void conn_serve(struct conn *c)
         if (r != WIRE_OK && r != WIRE_TOO_BIG)
             break;
         metric_add(c->f->m_messages, 1);
+        seen_message(c);
         arena_reset(&c->msg_mem);
         atomic_store_explicit(&c->at_rest, false, memory_order_relaxed);
         next_turn(c);

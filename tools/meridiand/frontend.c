@@ -373,6 +373,31 @@ void frontend_end_session(void *arg)
     (void)shutdown(c->w.fd, SHUT_RD); /* fails if the client went first, which is as good */
 }
 
+size_t frontend_shut_out(struct frontend *f)
+{
+    size_t n = 0;
+
+    pthread_mutex_lock(&f->mu);
+    f->shut_out = true;
+    for (struct conn *c = f->conns; c != NULL; c = c->next) {
+        if (!c->counted)
+            continue; /* it will be refused, or only cancels */
+        frontend_end_session(c);
+        if (c->s != NULL)
+            f->opts.backend->cancel(c->s);
+        n++;
+    }
+    pthread_mutex_unlock(&f->mu);
+    return n;
+}
+
+void frontend_let_in(struct frontend *f)
+{
+    pthread_mutex_lock(&f->mu);
+    f->shut_out = false;
+    pthread_mutex_unlock(&f->mu);
+}
+
 static int count_locked(const struct frontend *f, uint32_t role)
 {
     int n = 0;
@@ -397,6 +422,8 @@ enum status frontend_admit(struct conn *c, const char *user, const struct sql_lo
     pthread_mutex_lock(&f->mu);
     if (f->closing) {
         st = err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW, "the node is shutting down");
+    } else if (f->shut_out) {
+        st = err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW, "the node is cut off by a drill");
     } else if (login != NULL && !login->superuser &&
                f->n_sessions + reserved(f->opts.max_connections) >= f->opts.max_connections) {
         st = err_set(err, ST_RETRY, SQLSTATE_TOO_MANY_CONNECTIONS,

@@ -95,6 +95,21 @@ enum status frontend_open(const struct frontend_options *opts, struct frontend *
 /* The address that clients can use, with the port that the system gave. Borrowed. */
 const char *frontend_addr(const struct frontend *f);
 enum status frontend_start(struct frontend *f, struct err *err) MRD_CHECKED;
+
+/* For drills; any thread. What clients see, measured from a request's first message until its answer leaves. It is measured only between
+ * frontend_watch, which begins with nothing, and frontend_unwatch. */
+struct frontend_seen {
+    struct hist answered;
+    struct hist waiting; /* requests without an answer, and for how long so far */
+    uint64_t n_errors;   /* of statements */
+};
+void frontend_watch(struct frontend *f);
+void frontend_seen(struct frontend *f, struct frontend_seen *io_sum); /* adds to it */
+void frontend_unwatch(struct frontend *f);
+/* Ends all sessions (57P01), and lets nobody in (57P03) until frontend_let_in. Returns how many there were. */
+size_t frontend_shut_out(struct frontend *f);
+void frontend_let_in(struct frontend *f);
+
 /* Lets nobody in any more: the port is closed, so that clients go to other nodes. */
 void frontend_refuse(struct frontend *f);
 /* After frontend_refuse. Tells each client 57P01 as soon as it is outside a transaction. Returns when all are gone, or at

@@ -1,7 +1,7 @@
 /*
  * frontend_int.h - what the files of the frontend share: frontend.c (who is connected), conn.c (start-up
  * and the message loop of one connection), extended.c (parse, bind, describe, execute, close), reply.c (replies that
- * leave when their commit ends).
+ * leave when their commit ends), frontend_seen.c (what clients see during a drill).
  */
 #ifndef MRD_TOOLS_MERIDIAND_FRONTEND_INT_H
 #define MRD_TOOLS_MERIDIAND_FRONTEND_INT_H
@@ -43,6 +43,7 @@ struct conn {
     _Atomic bool gone;  /* set by a watcher: nobody listens any more */
     _Atomic bool ended; /* set by anybody: somebody who may do so wants the session to end */
     uint32_t turn_seen; /* the watcher's */
+    _Atomic int64_t asked_mono; /* when the request that waits came, if that is measured; else 0 */
 
     /* The rest belongs to the connection's thread. */
     struct wire w;
@@ -81,9 +82,15 @@ struct frontend {
     unsigned n_conns;      /* threads; guarded by mu */
     unsigned n_sessions;   /* of max_connections; guarded by mu */
     uint32_t next_number;  /* guarded by mu: of a session, for its pid */
+    bool shut_out;         /* by a drill; guarded by mu */
     _Atomic bool closing;  /* nobody is let in any more; connections at rest end */
     _Atomic bool stopping; /* all end */
     int64_t watched_mono;  /* the watcher's: the acceptor, then whoever drains */
+
+    /* What clients have seen since frontend_watch; from any thread. */
+    _Atomic bool measures;
+    struct hist answered;
+    _Atomic uint64_t n_errors;
 
     struct metric *m_sessions, *m_connections, *m_messages, *m_bytes_in, *m_bytes_out, *m_errors;
 };
@@ -105,6 +112,11 @@ enum status frontend_admit(struct conn *c, const char *user, const struct sql_lo
                            struct err *err) MRD_CHECKED;
 void frontend_publish_session(struct conn *c, struct session *s); /* NULL: before it is closed */
 void frontend_leave(struct conn *c); /* the connection thread's last call; frees c */
+
+/* frontend_seen.c. A request begins with its first message, on the connection's thread; it ends on any. */
+void seen_message(struct conn *c);
+void seen_answer(struct conn *c);
+void seen_error(struct conn *c);
 
 /* Sends what has gathered. */
 bool conn_flush(struct conn *c);

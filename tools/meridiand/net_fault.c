@@ -23,7 +23,11 @@ struct net_fault {
     /* The thread's. */
     char text[NET_FAULT_BYTES], seen[NET_FAULT_BYTES];
     bool refused; /* and said so; until the file is another one */
+
+    pthread_mutex_t mu; /* guards what follows: the faults that hold */
     struct net_fault_line lines[NET_FAULT_LINES];
+    node_id cuts[RPC_PEERS_MAX];
+    size_t n_lines, n_cuts;
 };
 
 /* Parsing. */
@@ -112,17 +116,30 @@ static void refuse(struct net_fault *nf, const char *why)
     nf->refused = true;
 }
 
-static void apply(struct net_fault *nf, size_t n)
+static void apply_locked(struct net_fault *nf)
 {
-    static const struct rpc_fault none = {0};
+    static const struct rpc_fault none = {0}, cut = {.cut = true};
 
     rpc_set_fault(nf->rpc, 0, &none);
-    for (size_t i = 0; i < n; i++)
+    for (size_t i = 0; i < nf->n_lines; i++)
         rpc_set_fault(nf->rpc, nf->lines[i].peer, &nf->lines[i].fault);
+    for (size_t i = 0; i < nf->n_cuts; i++)
+        rpc_set_fault(nf->rpc, nf->cuts[i], &cut);
+}
+
+void net_fault_cut(struct net_fault *nf, const node_id *peers, size_t n)
+{
+    ASSERT(n <= RPC_PEERS_MAX);
+    pthread_mutex_lock(&nf->mu);
+    for (nf->n_cuts = 0; nf->n_cuts < n; nf->n_cuts++)
+        nf->cuts[nf->n_cuts] = peers[nf->n_cuts];
+    apply_locked(nf);
+    pthread_mutex_unlock(&nf->mu);
 }
 
 static void look(struct net_fault *nf)
 {
+    struct net_fault_line lines[NET_FAULT_LINES];
     const char *why;
     struct err err;
     size_t n;
@@ -135,11 +152,15 @@ static void look(struct net_fault *nf)
         return;
     memcpy(nf->seen, nf->text, sizeof nf->seen);
     nf->refused = false;
-    if (net_fault_parse(nf->text, nf->lines, &n, &err) != ST_OK) {
+    if (net_fault_parse(nf->text, lines, &n, &err) != ST_OK) {
         refuse(nf, err.msg);
         return;
     }
-    apply(nf, n);
+    pthread_mutex_lock(&nf->mu);
+    memcpy(nf->lines, lines, n * sizeof *lines);
+    nf->n_lines = n;
+    apply_locked(nf);
+    pthread_mutex_unlock(&nf->mu);
     log_event(nf->log, LOG_WARN, "net.fault", "lines=%zu", n);
 }
 
@@ -164,8 +185,10 @@ enum status net_fault_start(const char *path, struct rpc *rpc, struct logger *lo
     nf->path = path;
     nf->rpc = rpc;
     nf->log = log;
-    rc = pthread_create(&nf->thread, NULL, run, nf);
+    pthread_mutex_init(&nf->mu, NULL);
+    rc = path == NULL ? 0 : pthread_create(&nf->thread, NULL, run, nf);
     if (rc != 0) {
+        pthread_mutex_destroy(&nf->mu);
         free(nf);
         return err_set(err, ST_FATAL, SQLSTATE_INTERNAL_ERROR, "no thread for the faults: %s",
                        strerror(rc));
@@ -180,6 +203,8 @@ void net_fault_stop(struct net_fault *nf)
         return;
     atomic_store(&nf->stop, true);
     waker_call(&nf->waker);
-    pthread_join(nf->thread, NULL);
+    if (nf->path != NULL)
+        pthread_join(nf->thread, NULL);
+    pthread_mutex_destroy(&nf->mu);
     free(nf);
 }

@@ -1,5 +1,5 @@
 /*
- * net_fault.h - the network of one node goes wrong, live: a file says how. For tests and drills.
+ * net_fault.h - the network of one node goes wrong, live: a file says how, for tests; a drill cuts links on top of that.
  *
  * Each line is one peer (0: every peer), and what this node does to the messages that it sends there:
  *
@@ -10,7 +10,7 @@
  * whoever changes it renames a new one over it. No file: no faults. One that makes no sense, or cannot be read,
  * is reported once, and what held goes on.
  *
- * Threads: one of its own between net_fault_start and net_fault_stop.
+ * Threads: any; one of its own follows the file. `net_fault.mu` is taken before the locks of rpc.
  */
 #ifndef MRD_TOOLS_MERIDIAND_NET_FAULT_H
 #define MRD_TOOLS_MERIDIAND_NET_FAULT_H
@@ -32,9 +32,11 @@ enum status net_fault_parse(char *text, struct net_fault_line lines[NET_FAULT_LI
 
 struct net_fault;
 
-/* Borrows all three until net_fault_stop. */
+/* Borrows all three until net_fault_stop. path NULL: there is no file. */
 enum status net_fault_start(const char *path, struct rpc *rpc, struct logger *log,
                             struct net_fault **out, struct err *err) MRD_CHECKED;
+/* The links to these peers (0: every peer) are cut, whatever the file says, in place of those of the last call. */
+void net_fault_cut(struct net_fault *nf, const node_id *peers, size_t n);
 void net_fault_stop(struct net_fault *nf); /* NULL is fine; before rpc_close */
 
 #endif

@@ -22,6 +22,8 @@ static void on_commit_end(void *arg, bool committed)
 
     if (atomic_exchange(&c->reply, committed ? REPLY_COMMITTED : REPLY_FAILED) != REPLY_READY)
         return; /* it is not written yet: the thread will see */
+    if (committed)
+        seen_answer(c);
     if (committed && wire_send_now(&c->w))
         return;
     c->called = true;

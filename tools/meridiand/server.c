@@ -28,6 +28,7 @@
 #include "tools/meridiand/cluster_change.h"
 #include "tools/meridiand/cluster_info.h"
 #include "tools/meridiand/commit_file.h"
+#include "tools/meridiand/drill.h"
 #include "tools/meridiand/frontend.h"
 #include "tools/meridiand/memory.h"
 #include "tools/meridiand/net_fault.h"
@@ -47,8 +48,8 @@ struct server {
     struct tt *tt;
     struct store *store;
     struct rpc *rpc;
-    struct net_fault *net_fault; /* NULL: none was asked for */
-    struct commit_file *commits; /* likewise */
+    struct net_fault *net_fault;
+    struct commit_file *commits; /* NULL: none was asked for */
     struct txn_space *space;
     struct jobs *jobs;
     pthread_t jobs_thread;
@@ -57,8 +58,10 @@ struct server {
     struct leaders *leaders;
     struct driver *driver;
     struct health *health;
+    struct drill_node *drill_node;
+    struct drills *drills;
     struct rounds split_rounds, leader_rounds, driver_rounds, stats_rounds, lock_rounds,
-        memory_rounds, health_rounds;
+        memory_rounds, health_rounds, drill_rounds;
     bool stats_stop; /* atomic */
     struct peers *peers;
     struct node_info *nodes;
@@ -287,6 +290,11 @@ static int64_t placement_round(void *arg)
     return driver_round(arg);
 }
 
+static int64_t drill_round(void *arg)
+{
+    return drill_node_round(arg);
+}
+
 static int64_t stats_round(void *arg)
 {
     struct server *sv = arg;
@@ -308,6 +316,7 @@ static enum status start_keepers(struct server *sv, struct err *err)
     TRY(rounds_start(&sv->leader_rounds, "mrd-leaders", leader_round, sv, err));
     TRY(rounds_start(&sv->driver_rounds, "mrd-placement", placement_round, sv->driver, err));
     TRY(rounds_start(&sv->health_rounds, "mrd-health", one_health_round, sv->health, err));
+    TRY(rounds_start(&sv->drill_rounds, "mrd-drill", drill_round, sv->drill_node, err));
     TRY(rounds_start(&sv->stats_rounds, "mrd-stats", stats_round, sv, err));
     TRY(rounds_start(&sv->lock_rounds, "mrd-locks", lock_round, sv->db, err));
     st = rounds_start(&sv->memory_rounds, "mrd-memory", memory_round, NULL, err);
@@ -331,6 +340,8 @@ static void stop_keepers(struct server *sv)
     rounds_stop(&sv->lock_rounds);
     rounds_stop(&sv->memory_rounds);
     rounds_stop(&sv->health_rounds);
+    rounds_stop(&sv->drill_rounds);
+    drill_node_stop(sv->drill_node); /* a drill does not go on without this node */
 }
 
 static enum status start_jobs(struct server *sv, struct err *err)
@@ -430,13 +441,30 @@ static void open_driver(struct server *sv, const struct options *o, struct logge
     sv->info.driver = sv->driver;
 }
 
+static void open_drills(struct server *sv, const struct options *o, struct logger *log)
+{
+    struct drill_node_options part = {.node = o->node,
+                                      .store = sv->store,
+                                      .peers = peers_calls(sv->peers),
+                                      .frontend = sv->frontend,
+                                      .net = sv->net_fault,
+                                      .log = log,
+                                      .metrics = sv->metrics};
+    struct drills_options drills = {
+        .node = o->node, .topology = &sv->topology, .lost_after_ns = o->lost_after_ns, .log = log};
+
+    drills.part = sv->drill_node = drill_node_new(&part);
+    sv->info.drills = sv->drills = drills_new(&drills);
+}
+
 static void answer_peer(void *arg, struct bytes question, struct buf *out)
 {
     struct server *sv = arg;
 
     if (question.len == 1 && question.ptr[0] == STOP_QUESTION)
         stop_self();
-    else if (!node_info_answer(sv->nodes, question, out))
+    else if (!node_info_answer(sv->nodes, question, out) &&
+             !drill_node_answer(sv->drill_node, question, out))
         sql_database_answer(sv->db, question, out);
 }
 
@@ -486,11 +514,11 @@ enum status server_open(const struct options *opts, struct logger *log,
     sv->wanted = sql_database_wanted(sv->db);
     TRY(peers_start(sv->peers, answer_peer, sv, err));
     TRY(open_frontend(sv, opts, log, err));
+    TRY(net_fault_start(opts->net_fault, sv->rpc, log, &sv->net_fault, err));
+    open_drills(sv, opts, log);
     store_start(sv->store);
     sv->store_running = true;
     rpc_start(sv->rpc);
-    if (opts->net_fault != NULL)
-        TRY(net_fault_start(opts->net_fault, sv->rpc, log, &sv->net_fault, err));
     TRY(start_jobs(sv, err));
     TRY(start_keepers(sv, err));
     TRY(frontend_start(sv->frontend, err));
@@ -576,6 +604,8 @@ void server_close(struct server *sv)
         txn_space_stop(sv->space);
     frontend_close(sv->frontend);
     peers_stop(sv->peers);
+    drills_free(sv->drills);
+    drill_node_free(sv->drill_node);
     if (sv->db != NULL)
         sql_database_close(sv->db);
     jobs_free(sv->jobs);

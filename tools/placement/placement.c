@@ -10,6 +10,7 @@
 #include "base/units.h"
 #include "tools/placement/carry.h"
 #include "tools/placement/check.h"
+#include "tools/placement/drill.h"
 #include "tools/placement/plan.h"
 #include "tools/placement/predict.h"
 #include "tools/placement/show.h"
@@ -28,6 +29,9 @@ static const char usage[] =
     "file first\n"
     "       meridian placement watch            how far the cluster is with moving replicas by "
     "itself, and the time left\n"
+    "       meridian placement drill --kill WHO --for TIME [--abort-if RULE]\n"
+    "                                           cuts nodes off on purpose, and reports what "
+    "clients saw\n"
     "       meridian placement topology         the cluster as a file for --topology: to change, "
     "and to try\n\n"
     "      --topology FILE  this one in place of a cluster's: no server is needed\n"
@@ -44,14 +48,24 @@ static const char usage[] =
     "in SQL,\n"
     "ALTER {DATABASE | TABLE | INDEX} name SET PLACEMENT (...), with the same text between the "
     "parentheses.\n"
-    "Only apply and rollback change anything. Ctrl-C ends them between steps, a second one at "
+    "Only apply and rollback move anything. Ctrl-C ends them between steps, a second one at "
     "once; a plan starts from where things are.\n"
     "What has a policy in SQL goes back to it by itself: ALTER CLUSTER PAUSE PLACEMENT stops "
     "that. watch shows it, and the nodes\n"
     "that are drained, until nothing has been left to do for 5 s.\n"
-    "Exit codes: 0; 1 the policy cannot be kept; 2 the cluster does not answer, or has not "
+    "\nA drill kills region=NAME, zone=NAME or node=NUMBER: these lose their links and their "
+    "clients. Ask a node that stays.\n"
+    "It is refused unless the cluster is sound and every tablet would survive. RULE joins any of "
+    "p50 > TIME, p99 > TIME,\n"
+    "pause > TIME (of clients' requests in the last second), errors > NUMBER and failover > TIME "
+    "(a tablet has no leader;\n"
+    "15s unless it is given) with \"or\". The servers apply it, and restore the links as well when "
+    "this tool ends.\n\n"
+    "Exit codes: 0; 1 the policy cannot be kept, or the drill is refused; 2 the cluster does not "
+    "answer, or has not "
     "measured what is needed; 3 the plan is not HASH any more,\n"
-    "and nothing was done; 4 steps are left; 64 wrong flags; 65 a file is not there, or makes no "
+    "and nothing was done; 4 steps are left, or the drill was cancelled; 5 it was aborted; 64 "
+    "wrong flags; 65 a file is not there, or makes no "
     "sense.\n";
 
 static enum placement_exit print_topology(struct world *w)
@@ -77,6 +91,7 @@ static const struct verb {
     {"apply", FILE_POLICY, true, placement_apply},
     {"rollback", FILE_SAVED, true, placement_rollback},
     {"watch", FILE_NONE, true, placement_watch},
+    {"drill", FILE_NONE, true, placement_drill},
     {"topology", FILE_NONE, false, print_topology},
 };
 
@@ -104,6 +119,15 @@ static bool take_flag(struct world *w, int ch)
     case 'H':
         w->hash = optarg;
         return true;
+    case 'k':
+        w->drill.kill = optarg;
+        return true;
+    case 'f':
+        w->drill.length = optarg;
+        return true;
+    case 'a':
+        w->drill.abort_if = optarg;
+        return true;
     case 'm':
         st = units_number("--moves", optarg, 1, CARRY_MOVES_MAX, &moves, NULL);
         w->moves = (size_t)moves;
@@ -113,13 +137,29 @@ static bool take_flag(struct world *w, int ch)
     }
 }
 
+/* Flags that one verb needs, and no other takes. */
+static bool has_own_flags(const struct world *w, const struct verb *v)
+{
+    bool drills = v->run == placement_drill;
+
+    return (v->run == placement_apply) == (w->hash != NULL) && drills == (w->drill.kill != NULL) &&
+           drills == (w->drill.length != NULL) && (drills || w->drill.abort_if == NULL);
+}
+
 static const struct verb *parse(struct world *w, int argc, char **argv)
 {
     static const struct option longopts[] = {
-        {"host", required_argument, NULL, 'h'},  {"port", required_argument, NULL, 'p'},
-        {"user", required_argument, NULL, 'U'},  {"topology", required_argument, NULL, 't'},
-        {"json", no_argument, NULL, 'j'},        {"plan", required_argument, NULL, 'H'},
-        {"moves", required_argument, NULL, 'm'}, {NULL, 0, NULL, 0},
+        {"host", required_argument, NULL, 'h'},
+        {"port", required_argument, NULL, 'p'},
+        {"user", required_argument, NULL, 'U'},
+        {"topology", required_argument, NULL, 't'},
+        {"json", no_argument, NULL, 'j'},
+        {"plan", required_argument, NULL, 'H'},
+        {"moves", required_argument, NULL, 'm'},
+        {"kill", required_argument, NULL, 'k'},
+        {"for", required_argument, NULL, 'f'},
+        {"abort-if", required_argument, NULL, 'a'},
+        {NULL, 0, NULL, 0},
     };
     const struct verb *v = NULL;
     int ch;
@@ -137,7 +177,7 @@ static const struct verb *parse(struct world *w, int argc, char **argv)
         w->file_path = argv[optind++];
     if (optind < argc && w->topology_path == NULL)
         w->where.url = argv[optind++];
-    if ((v->run == placement_apply) != (w->hash != NULL))
+    if (!has_own_flags(w, v))
         return NULL;
     return optind < argc || (v->file != FILE_NONE && w->file_path == NULL) ? NULL : v;
 }
@@ -160,6 +200,8 @@ int cmd_placement(int argc, char **argv)
     arena_init(&w.mem, 0);
     if (v->file == FILE_POLICY)
         rc = world_read_policy(&w);
+    else if (v->run == placement_drill)
+        rc = placement_drill_check(&w);
     if (rc == PLACEMENT_OK)
         rc = world_find_topology(&w);
     if (rc == PLACEMENT_OK)

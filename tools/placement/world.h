@@ -15,6 +15,7 @@ enum placement_exit {
     PLACEMENT_NO_ANSWER = 2, /* of a cluster */
     PLACEMENT_CHANGED = 3,   /* the plan is not the one that was agreed to */
     PLACEMENT_UNDONE = 4,    /* steps are left: it was stopped, or one cannot be done */
+    PLACEMENT_ABORTED = 5,   /* a drill */
     PLACEMENT_USAGE = 64,
     PLACEMENT_BAD_FILE = 65 /* there is none, or it makes no sense */
 };
@@ -24,6 +25,9 @@ struct world {
     const char *topology_path, *file_path; /* NULL: the cluster; none */
     const char *hash;                      /* of the plan that is to be carried out */
     size_t moves;                          /* at once */
+    struct {
+        const char *kill, *length, *abort_if; /* NULL: not given */
+    } drill;
     bool json;
 
     struct arena mem;      /* of all below */
