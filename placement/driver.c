@@ -91,7 +91,6 @@ static struct drive *drive_of(struct driver *d, const struct job *job)
     *r = (struct drive){.next = d->drives, .job = job->id};
     (void)driver_progress(job, &r->progress); /* else there was no plan yet */
     course_init(&r->course, drains, &r->progress);
-    r->course.linger_ns = d->o.lease_ns * 3 / 2; /* LEFT_ELECTIONS of storage/paxos */
     d->drives = r;
     d->wanted &= drains != 0;
     return r;

@@ -34,7 +34,6 @@ struct driver_options {
     void *stop_arg;
     node_id node;
     int64_t lost_after_ns;
-    int64_t lease_ns; /* as the store's */
     struct logger *log;
     struct metrics *metrics;
 };

@@ -168,29 +168,11 @@ void course_confirmed(struct course *c, enum status st, const struct err *err)
     c->next = c->leave;
 }
 
-/* People take the end of the job to mean that rows may be written now: so no node outside of a residency must get the log any more. */
-static bool has_to_linger(struct course *c, int64_t now, const struct view *v)
-{
-    bool has_residency = false;
-
-    for (size_t i = 0; i < v->n_wanted; i++)
-        has_residency |= v->wanted[i].policy->residency.n > 0;
-    if (!c->lingers)
-        c->still_mono = now;
-    c->lingers = true;
-    return has_residency && now < c->still_mono + c->linger_ns;
-}
-
 /* Nothing is left to move: the job ends, unless there is something that people should see to. */
 static void end_placement(struct course *c, int64_t now, const struct view *v, int64_t used_ns)
 {
     int64_t pause = COURSE_LOOK_MS * (int64_t)NS_PER_MS;
 
-    if (has_to_linger(c, now, v)) {
-        say(c, "replicas that have gone learn that they have");
-        c->next_mono = c->still_mono + c->linger_ns;
-        return;
-    }
     if (!view_blocked(v, c->waits_for, sizeof c->waits_for)) {
         c->over = true;
         say(c, "");
@@ -208,7 +190,6 @@ void course_planned(struct course *c, int64_t now_mono, const struct view *v, in
     moves_make(v, &c->moves);
     c->hash = view_hash(v);
     c->planned = c->moves.n > 0;
-    c->lingers &= !c->planned;
     c->progress.n_left = c->moves.n;
     c->progress.to_copy = 0;
     for (size_t i = 0; i < c->moves.n; i++)

@@ -28,9 +28,7 @@ enum course_task {
 };
 
 struct course {
-    node_id drains; /* 0: the policies are kept */
-    int64_t
-        linger_ns; /* for so long a leader may send its log to a replica that has gone; the shell sets it */
+    node_id drains;     /* 0: the policies are kept */
     struct moves moves; /* owned */
     struct course_progress progress;
     bool over;
@@ -43,9 +41,7 @@ struct course {
     uint64_t hash;     /* of the view that the moves were made for */
     int64_t next_mono; /* not before that is there a new plan */
     int64_t look_mono, until_mono;
-    bool lingers;       /* nothing has been left to move ... */
-    int64_t still_mono; /* ... since then */
-    size_t at, n_open;  /* of this round: the move, and how many are under way */
+    size_t at, n_open; /* of this round: the move, and how many are under way */
 };
 
 /* was: by those who had the job before. */

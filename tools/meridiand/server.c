@@ -433,7 +433,6 @@ static void open_driver(struct server *sv, const struct options *o, struct logge
                                   .stop_arg = sv,
                                   .node = o->node,
                                   .lost_after_ns = o->lost_after_ns,
-                                  .lease_ns = o->lease_ns,
                                   .log = log,
                                   .metrics = sv->metrics};
 
