@@ -150,7 +150,7 @@ void px_lead_peer(struct paxos *p, struct peer *peer, slot_no last)
     peer->next = last + 1;
     peer->n_flight = 0;
     peer->probing = false;
-    peer->wants_snapshot = peer->answered = false;
+    peer->wants_snapshot = peer->answered = peer->nominated = false;
     peer->lender = 0;
     peer->nacked = 0;
     peer->sent_mono = p->mono;
@@ -341,6 +341,8 @@ static void count_everywhere(struct paxos *p)
 
         if ((px_votes(peer) || px_will_vote(p, peer->node)) && !peer->witness)
             count_data(peer, &all, &kept);
+        else if (peer->match < all && px_awaits_vote(p, peer))
+            all = peer->match;
     }
     for (size_t i = p->n_configs - 1; i > 0 && p->configs[i].slot > p->chosen; i--) {
         const struct paxos_config *before = &p->configs[i - 1].config;

@@ -58,6 +58,17 @@ bool px_will_vote(const struct paxos *p, node_id node)
     return px_change_waits(p) && paxos_config_votes(&p->change, node);
 }
 
+static slot_no catch_up_slots(const struct paxos *p)
+{
+    return p->o.catch_up_slots != 0 ? p->o.catch_up_slots : CATCH_UP_SLOTS;
+}
+
+bool px_awaits_vote(const struct paxos *p, const struct peer *peer)
+{
+    return peer->nominated && peer->part == PAXOS_PART_LEARNER &&
+           keeps_up(p, peer, catch_up_slots(p));
+}
+
 /* A voter with data must not need what a witness has dropped, or might have; nor what the others may drop by now: a witness may come
  * next, and then a snapshot would begin by dropping the voter's data. */
 static bool spares_witnesses(const struct paxos *p, const struct peer *peer)
@@ -140,13 +151,13 @@ static bool has_caught_up(const struct paxos *p, const struct peer *learner, slo
 static enum paxos_verdict judge(struct paxos *p, const struct paxos_config *want)
 {
     const struct paxos_config *have = px_config(p);
-    slot_no catch_up = p->o.catch_up_slots != 0 ? p->o.catch_up_slots : CATCH_UP_SLOTS;
+    slot_no catch_up = catch_up_slots(p);
     size_t up = 0;
 
     for (size_t i = 0; i < want->n; i++) {
         const struct paxos_member *m = &want->members[i];
         const struct paxos_member *old = paxos_config_find(have, m->node);
-        const struct peer *peer = px_peer(p, m->node);
+        struct peer *peer = px_peer(p, m->node);
 
         if (old != NULL && old->witness != m->witness)
             return PAXOS_FLAWED;
@@ -154,6 +165,7 @@ static enum paxos_verdict judge(struct paxos *p, const struct paxos_config *want
             continue;
         if (old == NULL || peer == NULL)
             return PAXOS_BEHIND;
+        peer->nominated = old->part != PAXOS_PART_VOTER && !m->witness;
         if (old->part != PAXOS_PART_VOTER && !m->witness && !spares_witnesses(p, peer) &&
             !MUTATED(&p->o, promote_before_catch_up))
             return PAXOS_BEHIND;

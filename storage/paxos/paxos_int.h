@@ -79,6 +79,7 @@ struct peer {
     bool probing;        /* it does not answer: no entries, only heartbeats, until it does */
     bool wants_snapshot; /* it said that it needs what is truncated: only heartbeats */
     bool may_install;    /* ... and a snapshot may bring it */
+    bool nominated;      /* a learner that this leader was asked to give a vote */
     bool answered;       /* this leader, with an ACK or NACK */
     node_id lender;      /* ... or this one lends it that part of its log; 0: nobody */
     int64_t lender_mono; /* since then it has got on no further by that */
@@ -270,6 +271,8 @@ void px_drop_gone(struct paxos *p);          /* leader: forgets who has left and
 void px_on_reconfigure(struct paxos *p, const struct paxos_config *want);
 void px_change_step(struct paxos *p); /* each step of a leader */
 bool px_change_waits(const struct paxos *p);
+/* A learner that is to vote, and keeps up. `everywhere` waits for it: if it is further away than all voters it would never hold what they do (P15). */
+bool px_awaits_vote(const struct paxos *p, const struct peer *peer);
 bool px_will_vote(const struct paxos *p, node_id node); /* once the change that waits is proposed */
 void px_on_transfer(struct paxos *p, const struct paxos_in *in);
 bool px_answers(const struct paxos *p, const struct peer *peer); /* it lives */

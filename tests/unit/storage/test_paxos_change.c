@@ -180,6 +180,29 @@ static void learner_that_returns_is_promoted_by_what_it_says_now(void **state)
     calm_free(c);
 }
 
+/* It is always some slots behind the voters, as one is that is further away. */
+static void learner_that_trails_steady_writes_is_promoted(void **state)
+{
+    struct cluster *c = calm_new_of(4);
+    node_id id = calm_wait_leader(c, 400 * MS);
+    struct paxos_config three = calm_voters(3, first_three);
+    enum paxos_verdict verdict = PAXOS_BEHIND;
+
+    (void)state;
+    calm_start(c, 4);
+    calm_change_now(c, id, calm_with(three, 4, PAXOS_PART_LEARNER));
+    for (int i = 0; i < 3 && verdict != PAXOS_TAKEN; i++) {
+        calm_run(c, NS_PER_S);
+        calm_isolate(c, 4, true);
+        calm_propose_many(c, id, 3);
+        calm_run(c, 10 * MS);
+        verdict = calm_change(c, id, calm_with(three, 4, PAXOS_PART_VOTER));
+        calm_isolate(c, 4, false);
+    }
+    assert_int_equal(verdict, PAXOS_TAKEN);
+    calm_free(c);
+}
+
 static void learner_counts_in_no_quorum(void **state)
 {
     struct cluster *c = calm_new_of(4);
@@ -734,6 +757,7 @@ int main(void)
         cmocka_unit_test(blank_node_takes_part_in_nothing),
         cmocka_unit_test(learner_catches_up_and_is_promoted),
         cmocka_unit_test(learner_that_returns_is_promoted_by_what_it_says_now),
+        cmocka_unit_test(learner_that_trails_steady_writes_is_promoted),
         cmocka_unit_test(learner_counts_in_no_quorum),
         cmocka_unit_test(new_node_behind_the_head_learns_by_snapshot),
         cmocka_unit_test(witness_gets_no_vote_beside_a_voter_that_is_behind),
