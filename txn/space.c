@@ -172,7 +172,8 @@ static bool idle(struct txn_space *s)
     bool none;
 
     pthread_mutex_lock(&s->mu);
-    none = s->ops == NULL && s->releases == NULL && s->decided == NULL;
+    /* A release whose call is out may have to be sent again, to one node after the other. */
+    none = s->ops == NULL && s->n_releases == 0 && s->decided == NULL;
     pthread_mutex_unlock(&s->mu);
     none = none && !has_open(s) && !atomic_load(&s->gate.used) && service_idle(&s->service);
     for (struct group *g = NULL; none && (g = store_next_group(s->o.store, g)) != NULL;)
