@@ -90,8 +90,10 @@ void calm_serves(struct world *w, struct sim_node *n)
     if (took > transfer_limit(w))
         sim_fail(w, "n%u serves %.1f ms after n%u was named to lead", n->id, (double)took / 1e6,
                  w->handover.to);
-    /* It goes first, but may be overtaken if its disk is slow, or the word comes late. */
-    if (n->id != w->handover.to && w->prof.slow_node == 0 && w->prof.reorder == 0)
+    /* It goes first, but may be overtaken if its disk is slow, or the word comes late. So it may when the leader has had to wait for long:
+     * having stepped down it renews no support, the last of which may have been 3/8 of a lease old, and the voters are free without its word. */
+    if (n->id != w->handover.to && w->prof.slow_node == 0 && w->prof.reorder == 0 &&
+        took < w->prof.lease_ns * 5 / 8)
         sim_fail(w, "n%u serves, and n%u was named to lead", n->id, w->handover.to);
     w->handover.to = 0;
     w->r.n_calm_transfers++;
