@@ -3,22 +3,35 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/clock.h"
 #include "sql/catalog/catalog.h"
 
-enum { CACHE_SNAPSHOTS = 8, LOAD_TRIES = 20, LEASE_TRIES = 100 };
+enum {
+    CACHE_SNAPSHOTS = 8,
+    LEASE_TRIES = 100,
+    LOAD_TRIES = 20,
+    LOAD_WAIT_MS = 200 /* for another thread's load; then each loads within its own deadline */
+};
 
 struct catalog_cache {
     struct txn_space *space;
-    pthread_mutex_t mu;                      /* guards recent */
+    pthread_mutex_t mu;                      /* guards all below */
+    pthread_cond_t loaded;                   /* `loading` has ended */
+    bool loading;                            /* a thread is reading the leased version */
     struct catalog *recent[CACHE_SNAPSHOTS]; /* most recently used first; owns a reference each */
 };
 
 struct catalog_cache *catalog_cache_new(struct txn_space *space)
 {
     struct catalog_cache *c = xcalloc(1, sizeof *c);
+    pthread_condattr_t attr;
 
     c->space = space;
     pthread_mutex_init(&c->mu, NULL);
+    pthread_condattr_init(&attr);
+    pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
+    pthread_cond_init(&c->loaded, &attr);
+    pthread_condattr_destroy(&attr);
     return c;
 }
 
@@ -28,6 +41,7 @@ void catalog_cache_free(struct catalog_cache *c)
         return;
     for (size_t i = 0; i < CACHE_SNAPSHOTS; i++)
         catalog_unref(c->recent[i]);
+    pthread_cond_destroy(&c->loaded);
     pthread_mutex_destroy(&c->mu);
     free(c);
 }
@@ -85,7 +99,7 @@ static void remember(struct catalog_cache *c, struct catalog *snap)
 
 /* Reads the catalog at a timestamp; 0 is now. */
 static enum status load_at(struct catalog_cache *c, tstamp t, const struct txn_patience *how,
-                           tstamp *out_read_ts, struct catalog **out, struct err *err)
+                           struct catalog **out, struct err *err)
 {
     struct txn_options opts = {.mode = TXN_READ_ONLY, .read_ts = t};
     enum status st = ST_OK;
@@ -97,7 +111,6 @@ static enum status load_at(struct catalog_cache *c, tstamp t, const struct txn_p
         opts.cancel = how->cancel;
     }
     TRY(txn_begin(c->space, &opts, &txn, err));
-    *out_read_ts = txn_read_ts(txn);
     TRY(catalog_load(txn, TXN_LOCK_NONE, &snap, err));
     TRY(txn_answer(txn, err));
     *out = catalog_ref(snap);
@@ -107,36 +120,89 @@ out:
     return st;
 }
 
+/* All sessions of a node want a new version at the same moment: one reads it for all. True: that is the caller, who calls end_load(). */
+static bool begin_load(struct catalog_cache *c)
+{
+    struct timespec until = cond_deadline(LOAD_WAIT_MS * (int64_t)NS_PER_MS);
+    bool first;
+
+    pthread_mutex_lock(&c->mu);
+    while (c->loading && pthread_cond_timedwait(&c->loaded, &c->mu, &until) == 0)
+        ;
+    first = !c->loading;
+    c->loading = true;
+    pthread_mutex_unlock(&c->mu);
+    return first;
+}
+
+static void end_load(struct catalog_cache *c)
+{
+    pthread_mutex_lock(&c->mu);
+    c->loading = false;
+    pthread_cond_broadcast(&c->loaded);
+    pthread_mutex_unlock(&c->mu);
+}
+
+/* At the version's own timestamp: a read of the present would wait for the next change, and never catch up with a series of them.
+ * A version older than the history is read at the present, and may turn out to be replaced. */
+static enum status load_version(struct catalog_cache *c, tstamp from,
+                                const struct txn_patience *how, struct catalog **out,
+                                struct err *err)
+{
+    struct err why;
+    enum status st = load_at(c, from, how, out, &why);
+
+    if (st != ST_OK && strcmp(why.sqlstate, SQLSTATE_SNAPSHOT_TOO_OLD) == 0)
+        st = load_at(c, 0, how, out, &why);
+    if (st == ST_OK)
+        remember(c, *out);
+    else if (err != NULL)
+        *err = why;
+    return st;
+}
+
+static enum status find_or_load(struct catalog_cache *c, tstamp from,
+                                const struct txn_patience *how, struct catalog **out,
+                                struct err *err)
+{
+    enum status st = ST_OK;
+    bool first;
+
+    *out = catalog_cache_find(c, from);
+    if (*out != NULL)
+        return ST_OK;
+    first = begin_load(c);
+    *out = catalog_cache_find(c, from);
+    if (*out == NULL)
+        st = load_version(c, from, how, out, err);
+    if (first)
+        end_load(c);
+    return st;
+}
+
 enum status catalog_cache_current(struct catalog_cache *c, const struct txn_patience *how,
                                   struct txn_schema_lease *out_lease, struct catalog **out,
                                   struct err *err)
 {
+    enum status st;
+
     for (int i = 0; i < LOAD_TRIES; i++) {
         struct catalog *snap;
         struct txn_schema_lease lease;
-        tstamp read_ts;
-        enum status st = txn_schema_lease(c->space, how, &lease, err);
 
-        if (st != ST_OK)
-            return st;
-        snap = catalog_cache_find(c, lease.from);
-        if (snap == NULL) {
-            st = load_at(c, 0, how, &read_ts, &snap, err);
-            if (st != ST_OK)
-                return st;
-            /* A change came in between, or the lease ran out: what was read may be of another version. */
-            if (snap->from != lease.from || read_ts >= lease.until) {
-                catalog_unref(snap);
-                continue;
-            }
-            remember(c, snap);
+        TRY(txn_schema_lease(c->space, how, &lease, err));
+        TRY(find_or_load(c, lease.from, how, &snap, err));
+        if (snap->from == lease.from) {
+            *out_lease = lease;
+            *out = snap;
+            return ST_OK;
         }
-        *out_lease = lease;
-        *out = snap;
-        return ST_OK;
+        catalog_unref(snap);
     }
-    return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-                   "the schema changes faster than it can be read");
+    st = err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
+                 "the schema changes faster than it can be read");
+out:
+    return st;
 }
 
 enum status catalog_cache_as_of(struct catalog_cache *c, tstamp t, const struct txn_patience *how,

@@ -80,12 +80,34 @@ out:
     return st;
 }
 
+/* Do the checks from number `first` on look at columns that were there before? Those differ from row to row. */
+static enum status checks_old_columns(struct alter *a, size_t first, bool *out, struct err *err)
+{
+    struct change *ch = a->b.c;
+    struct bind_options opts = {.catalog = ch->catalog, .env = ch->env->env, .mem = ch->mem};
+    const struct table *t = a->b.t;
+    bool *used = arena_alloc(ch->mem, t->n_columns * sizeof *used);
+    struct expr *e;
+    struct bx *cond;
+    enum status st = ST_OK;
+
+    *out = false;
+    for (size_t i = first; i < t->n_constraints; i++) {
+        TRY(sql_parse_expr(bytes_str(t->constraints[i].check_sql), ch->mem, &e, err));
+        TRY(bind_check(&opts, t, e, used, &cond, err));
+        for (size_t k = 0; k < t->n_columns; k++)
+            *out |= used[k] && t->columns[k].id < a->old->next_column_id;
+    }
+out:
+    return st;
+}
+
 static enum status add_column(struct alter *a, const struct alter_action *x, struct err *err)
 {
     struct table *t = a->b.t;
     struct column *c = &a->b.columns[t->n_columns];
     size_t n_indexes = t->n_indexes, n_constraints = t->n_constraints;
-    bool had_pk = a->b.has_pk;
+    bool had_pk = a->b.has_pk, differ;
     enum status st = ST_OK;
 
     if (table_column(t, x->name.name) >= 0) {
@@ -108,7 +130,9 @@ static enum status add_column(struct alter *a, const struct alter_action *x, str
     TRY(fill_column(a, c, err));
     TRY(ddl_add_column_checks(&a->b, x->column, err));
     a->rewrite |= t->n_indexes != n_indexes || a->b.has_pk != had_pk;
-    a->ask |= c->not_null || c->domain != 0 || t->n_constraints != n_constraints;
+    TRY(checks_old_columns(a, n_constraints, &differ, err));
+    a->ask |= differ;
+    a->ask_one |= c->not_null || c->domain != 0 || t->n_constraints != n_constraints;
 out:
     return st;
 }
@@ -344,7 +368,7 @@ static enum status add_references(struct alter *a, const struct alter_action *x,
     if (column < 0 || a->b.columns[column].id < a->old->next_column_id)
         return ST_OK; /* it was there: IF NOT EXISTS */
     TRY(ddl_add_column_references(&a->b, x->column, err));
-    a->ask |= a->b.t->n_constraints != n;
+    a->ask_one |= a->b.t->n_constraints != n;
 out:
     return st;
 }
@@ -507,7 +531,7 @@ static enum status ask_rows(struct alter *a, struct err *err)
     if (a->rewrite)
         settle_order(a);
     TRY(ddl_cut_new(a->b.c, a->old, a->b.t, err));
-    if (a->rewrite || a->ask)
+    if (a->rewrite || a->ask || a->ask_one)
         TRY(ddl_ask_rows(a, err));
     for (size_t i = 0; a->rewrite && i < a->b.t->n_columns; i++)
         a->b.columns[i].missing = NULL; /* every row has them now */

@@ -20,7 +20,8 @@ struct alter {
     size_t n_values;
     size_t *rows_left; /* to be asked; NULL: no matter how many there are */
     bool rewrite;      /* rows get new bytes, under new ids of indexes */
-    bool ask;          /* rows that are there must obey something new */
+    bool ask_one; /* new columns must, which are the same in all these rows: one answers for all */
+    bool ask;     /* rows that are there must obey something new */
 };
 
 /* ddl_alter.c: everything but renaming. *io_rows_left (NULL: all) rows may be asked; if there are more it is 0 afterwards, and

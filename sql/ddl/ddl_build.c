@@ -415,6 +415,16 @@ static void chunk_fini(struct chunk *k)
     buf_fini(&k->pool.value);
 }
 
+/* By rows that share a key, or for which an expression fails. */
+static bool may_be_refused(const struct table *t, const struct index *ix)
+{
+    bool computes = ix->partial;
+
+    for (size_t i = 0; i < ix->n_parts; i++)
+        computes |= t->columns[ix->parts[i].column].computed_sql != NULL;
+    return computes || index_is_unique(ix);
+}
+
 enum status ddl_fill_now(struct change *c, const struct table *t, const struct index *ix, bool *out,
                          struct err *err)
 {
@@ -428,17 +438,11 @@ enum status ddl_fill_now(struct change *c, const struct table *t, const struct i
     TRY(chunk_init(&k, c->catalog, t, ix, c->mem, err));
     k.env.cancel = c->env->cancel;
     k.env.deadline_mono_ns = c->env->deadline_mono_ns;
-    if (catalog_is_temp(t->id)) /* no job would see its rows, which the session's memory limits */
+    /* No job would see temporary rows; and what rows can refuse must be known before COMMIT. */
+    if (catalog_is_temp(t->id) || may_be_refused(t, ix))
         n_max = k.bytes_max = SIZE_MAX;
     row_put_range(&start, &end, t, &t->indexes[0]);
     TRY(fill_rows(&k, buf_bytes(&start), buf_bytes(&end), n_max, err));
-    if (!k.done && index_is_unique(ix)) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
-                      "table \"%s\" is too large to get a unique index in a transaction block",
-                      t->name);
-        st = err_hint(err, "Outside a block it is made while others write.");
-        goto out;
-    }
     *out = k.done;
 out:
     chunk_fini(&k);

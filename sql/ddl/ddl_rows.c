@@ -176,7 +176,8 @@ static enum status too_large(const struct alter *a, enum status st, struct err *
 
 enum status ddl_ask_rows(struct alter *a, struct err *err)
 {
-    struct txn_scan_options o = {.lock = TXN_LOCK_SHARED};
+    bool all = a->rewrite || a->ask;
+    struct txn_scan_options o = {.lock = TXN_LOCK_SHARED, .limit = all ? 0 : 1};
     struct buf start = {0}, end = {0};
     struct txn_scan *scan = NULL;
     struct row_walk w;
@@ -189,9 +190,9 @@ enum status ddl_ask_rows(struct alter *a, struct err *err)
     row_leave_out_others(&o, a->old, &a->old->indexes[0]);
     TRY(walk_init(&w, a, err));
     TRY(txn_scan_open(a->b.c->txn, &o, &scan, err));
-    while ((st = txn_scan_next(scan, &key, &value, err)) == ST_OK)
+    while ((all || w.n_rows == 0) && (st = txn_scan_next(scan, &key, &value, err)) == ST_OK)
         TRY(take_row(&w, key, value, err));
-    if (st == ST_NOTFOUND)
+    if (st == ST_OK || st == ST_NOTFOUND)
         st = ask_end(&w.ask, err);
 out:
     txn_scan_close(scan);

@@ -112,7 +112,8 @@ enum status session_schema_back(struct session *s, bool changed, struct err *err
     s->shared_change = false;
     if (s->mode == TXN_READ_WRITE)
         txn_schema_kept(s->txn);
-    return ST_OK;
+    /* A catalog that has followed another session's change shows the temporary objects of then. */
+    return s->temp_changed && s->as_of == 0 ? own_catalog(s, err) : ST_OK;
 }
 
 void session_forget_own_catalog(struct session *s)

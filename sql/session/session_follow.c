@@ -104,19 +104,39 @@ static struct ids gather_tied(const struct session *s, const struct catalog *c)
     return l;
 }
 
-/* `was` may be NULL. What a type allows is asked by statements that do not name it. Who may do what is asked anew for every statement, and sequences
- * belong to no transaction. */
-static bool matters(const struct ids *tied, const struct object *was, const struct object *is)
+/* Is the column of this enum or domain, or of a domain over it? */
+static bool is_of_type(const struct catalog *c, const struct column *column, uint32_t type)
 {
-    const struct object *o = was != NULL ? was : is;
+    uint32_t id = column->domain;
 
+    while (id != 0 && id != type)
+        id = catalog_object_by_id(c, id)->domain->over;
+    return id == type || type_user_id(column->type) == type;
+}
+
+/* Only values that stand in rows outlast a statement. */
+static bool has_column_of(const struct catalog *c, const struct ids *tied, uint32_t type)
+{
+    for (size_t i = 0; i < tied->n; i++) {
+        const struct table *t = catalog_table_by_id(c, tied->items[i]);
+
+        for (size_t k = 0; t != NULL && k < t->n_columns; k++)
+            if (is_of_type(c, &t->columns[k], type))
+                return true;
+    }
+    return false;
+}
+
+/* Does a change of the object end the block? Who may do what is asked anew for every statement, and sequences belong to no transaction. */
+static bool matters(const struct catalog *was, const struct ids *tied, const struct object *o)
+{
     switch (o->kind) {
     case OBJECT_TABLE:
     case OBJECT_VIEW:
         return is_among(tied, o->id);
     case OBJECT_ENUM:
     case OBJECT_DOMAIN:
-        return was != NULL;
+        return has_column_of(was, tied, o->id);
     case OBJECT_SEQUENCE:
     case OBJECT_SCHEMA:
     case OBJECT_COMMENT:
@@ -161,10 +181,19 @@ static bool leaves_alone(const struct session *s, const struct catalog *was,
         }
         i += a != NULL;
         k += b != NULL;
-        alone = (a != NULL && b != NULL && is_same(a, b)) || !matters(&tied, a, b);
+        alone =
+            (a != NULL && b != NULL && is_same(a, b)) || !matters(was, &tied, a != NULL ? a : b);
     }
     free(tied.items);
     return alone;
+}
+
+/* The block has changed temporary objects: what it would go back to is of the new version, too. */
+static void rebase_own_catalog(struct session *s)
+{
+    session_keep_catalog(s, s->committed);
+    s->committed = catalog_ref(s->catalog);
+    s->temp_changed = true;
 }
 
 enum status session_follow(struct session *s, struct txn_schema_lease *io, struct err *err)
@@ -172,9 +201,11 @@ enum status session_follow(struct session *s, struct txn_schema_lease *io, struc
     struct catalog *was;
     enum status st;
 
-    if (s->committed == NULL) { /* otherwise the block has changes of its own */
+    if (!s->shared_change) {
         was = catalog_ref(s->catalog);
         st = session_take_catalog(s, io, err);
+        if (st == ST_OK && s->committed != NULL)
+            rebase_own_catalog(s);
         if (st == ST_OK && !leaves_alone(s, was, s->catalog))
             st = ST_ABORT;
         if (s->snapped == NULL && txn_isolation_of(s->txn) == TXN_REPEATABLE_READ &&
