@@ -230,14 +230,22 @@ struct merge_action {
 
 /* INSERT, UPDATE, DELETE, MERGE. The block `query` gives the frame; its rte 0 is the target. INSERT: `source` gives rows,
  * copied to source_slot; `values` make the new row in new_slot (also EXCLUDED's columns). */
+/* WITH CHECK OPTION: a view's condition, over the row in the target's slots. */
+struct view_condition {
+    const char *view;
+    struct bx *cond;
+    const struct view_condition *next; /* of a view further up */
+};
+
 struct dml {
     enum dml_kind kind;
     const struct table *table;
     const char *name;  /* as the statement knows the table: a view's, where it writes through one */
     uint16_t *columns; /* those that it can name, in the order of an INSERT without a list */
     size_t n_columns;
-    struct table_rules rules; /* INSERT, UPDATE */
-    bool foreign;             /* its rows refer to others, or others to them */
+    struct table_rules rules;                     /* INSERT, UPDATE */
+    const struct view_condition *view_conditions; /* that new rows must meet; NULL: none */
+    bool foreign;                                 /* its rows refer to others, or others to them */
     struct query *query;
     struct query *source;
     const struct copied *copied; /* instead of source; NULL */
@@ -408,5 +416,8 @@ struct virtual_table {
 };
 extern const struct virtual_table virtual_sequence; /* SELECT * FROM a sequence */
 const struct virtual_table *virtual_table_find(const char *schema, const char *name);
+
+/* Does it give the same for the same row, whenever and in whichever session? */
+bool bind_is_immutable(const struct bx *e);
 
 #endif

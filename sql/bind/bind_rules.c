@@ -55,13 +55,20 @@ static void note_changing(void *arg, const struct bx *e, unsigned level)
                 (e->kind == BX_CAST && !e->cast.cast->immutable);
 }
 
+bool bind_is_immutable(const struct bx *e)
+{
+    bool changes = false;
+
+    bx_walk(e, note_changing, &changes);
+    return !changes;
+}
+
 enum status bind_generated(const struct bind_options *opts, const struct table *t,
                            const struct column *c, const struct expr *e, struct bx **out,
                            struct err *err)
 {
     struct row_binder r;
     struct bx *value;
-    bool changes = false;
     enum status st = ST_OK;
 
     row_binder_init(&r, opts, t, CLAUSE_GENERATED);
@@ -74,8 +81,7 @@ enum status bind_generated(const struct bind_options *opts, const struct table *
                       t->columns[i].name);
         return err_detail(err, "A generated column cannot reference another generated column.");
     }
-    bx_walk(value, note_changing, &changes);
-    if (changes)
+    if (!bind_is_immutable(value))
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_OBJECT_DEFINITION,
                        "generation expression is not immutable");
     TRY(coerce_column(&r.b, value, c, out, err));
@@ -87,7 +93,6 @@ enum status bind_index_expr(const struct bind_options *opts, const struct table 
                             const struct expr *e, bool where, struct bx **out, struct err *err)
 {
     struct row_binder r;
-    bool changes = false;
     enum status st = ST_OK;
 
     row_binder_init(&r, opts, t, where ? CLAUSE_INDEX_WHERE : CLAUSE_INDEX);
@@ -97,8 +102,7 @@ enum status bind_index_expr(const struct bind_options *opts, const struct table 
         TRY(bind_expr(&r.b, &r.k, e, out, err));
         TRY(settle_unknown(&r.b, *out, out, err));
     }
-    bx_walk(*out, note_changing, &changes);
-    if (changes)
+    if (!bind_is_immutable(*out))
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_OBJECT_DEFINITION,
                        "functions in index %s must be marked IMMUTABLE",
                        where ? "predicate" : "expression");
@@ -122,6 +126,9 @@ enum status bind_computed(const struct bind_options *opts, const struct table *t
             continue;
         TRY(sql_parse_expr(bytes_str(t->columns[i].computed_sql), own.mem, &e, err));
         TRY(bind_expr(&r.b, &r.k, e, &values[n].value, err));
+        if (t->columns[i].id == t->rewrite.converted)
+            TRY(coerce_typmod(&r.b, values[n].value, t->columns[i].type, t->columns[i].typmod,
+                              CAST_ASSIGNMENT, &values[n].value, err));
         TRY(settle_unknown(&r.b, values[n].value, &values[n].value, err));
         values[n++].column = i;
     }

@@ -127,6 +127,28 @@ out:
     return st;
 }
 
+enum status kept_check_writable(const struct bind_options *opts, const struct view_def *v,
+                                struct err *err)
+{
+    struct stmt stmt = {.kind = STMT_SELECT};
+    const struct select_stmt *s;
+    struct bound bound;
+    const char *why;
+    enum status st = ST_OK;
+
+    TRY(kept_query_parse(v, opts->mem, &s, err));
+    stmt.select = (struct select_stmt *)(uintptr_t)s; /* only looked at */
+    TRY(bind_stmt(opts, &stmt, &bound, err));
+    why = why_read_only(s, bound.query);
+    if (why == NULL)
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                  "WITH CHECK OPTION is supported only on automatically updatable views");
+    st = err_hint(err, "%s", why);
+out:
+    return st;
+}
+
 /* Writing through a view */
 
 /* A table as one or more views show it. */
@@ -134,6 +156,14 @@ struct shown {
     struct rte *rte;
     uint16_t *columns; /* of the table: column i of the view */
     size_t n;
+    const struct view_condition **conditions; /* where the next one goes */
+};
+
+/* What the views above one ask of it. */
+struct through {
+    enum dml_kind kind;
+    const char *alias;
+    bool cascaded; /* its condition is checked, whatever it says itself */
 };
 
 static enum status show_table(struct binder *b, struct block *k, const struct table *t,
@@ -196,19 +226,54 @@ static bool name_outside(const struct object *view, const struct select_stmt *s,
     return true;
 }
 
+/* WHERE of a view's query, over the table's row. */
+static enum status bind_view_where(struct binder *b, struct block *k, const struct select_stmt *s,
+                                   struct rte *row, struct bx **out, struct err *err)
+{
+    struct block inside = {.query = k->query, .clause = CLAUSE_WHERE};
+    const char *alias = row->alias;
+
+    row->alias = s->from.items[0]->alias.name;
+    scope_add_rte(b, &inside, row);
+    row->alias = alias;
+    return bind_condition(b, &inside, s->where, "WHERE", out, err);
+}
+
+/* It says which rows there are to change, and with a check option what new ones must be like. */
+static enum status add_view_where(struct binder *b, struct block *k, const struct object *view,
+                                  const struct select_stmt *s, struct through how, struct shown *io,
+                                  struct err *err)
+{
+    struct view_condition *checked;
+    struct bx *cond;
+    enum status st = ST_OK;
+
+    if (how.kind != DML_INSERT) {
+        TRY(bind_view_where(b, k, s, io->rte, &cond, err));
+        add_conjuncts(b, cond, &k->query->where, &k->query->n_where);
+    }
+    if (how.kind == DML_DELETE || (!how.cascaded && view->view->check == VIEW_CHECK_NONE))
+        return ST_OK;
+    checked = arena_zalloc(b->mem, sizeof *checked);
+    checked->view = view->name;
+    TRY(bind_view_where(b, k, s, io->rte, &checked->cond, err));
+    *io->conditions = checked;
+    io->conditions = &checked->next;
+out:
+    return st;
+}
+
 static enum status show_view(struct binder *b, struct block *k, const struct object *view,
-                             const char *alias, bool filtered, struct shown *out, bool *out_simple,
+                             struct through how, struct shown *out, bool *out_simple,
                              struct err *err);
 
 static enum status show_below(struct binder *b, struct block *k, const struct object *view,
-                              const char *alias, bool filtered, struct shown *out, bool *out_simple,
+                              struct through how, struct shown *out, bool *out_simple,
                               struct err *err)
 {
     const struct select_stmt *s;
     const struct from_item *item;
     const struct object *below;
-    struct block inside = {.query = k->query, .clause = CLAUSE_WHERE};
-    struct bx *cond;
     enum status st = ST_OK;
 
     *out_simple = false;
@@ -220,20 +285,16 @@ static enum status show_below(struct binder *b, struct block *k, const struct ob
     if (below == NULL || below->sequence != NULL)
         return ST_OK;
     *out_simple = true;
+    how.cascaded |= view->view->check == VIEW_CHECK_CASCADED;
     if (below->view != NULL)
-        TRY(show_view(b, k, below, alias, filtered, out, out_simple, err));
+        TRY(show_view(b, k, below, how, out, out_simple, err));
     else
-        TRY(show_table(b, k, below->table, alias, out, err));
+        TRY(show_table(b, k, below->table, how.alias, out, err));
     if (!*out_simple)
         return ST_OK;
     name_inside(item, below, out);
-    if (filtered && s->where != NULL) {
-        out->rte->alias = item->alias.name;
-        scope_add_rte(b, &inside, out->rte);
-        out->rte->alias = alias;
-        TRY(bind_condition(b, &inside, s->where, "WHERE", &cond, err));
-        add_conjuncts(b, cond, &k->query->where, &k->query->n_where);
-    }
+    if (s->where != NULL)
+        TRY(add_view_where(b, k, view, s, how, out, err));
     *out_simple = name_outside(view, s, out);
     TRY(bind_note_access(b, below, out->rte, b->changes, 0, err));
 out:
@@ -242,7 +303,7 @@ out:
 
 /* What lies below it is changed, and looked at, for the view's owner. */
 static enum status show_view(struct binder *b, struct block *k, const struct object *view,
-                             const char *alias, bool filtered, struct shown *out, bool *out_simple,
+                             struct through how, struct shown *out, bool *out_simple,
                              struct err *err)
 {
     const struct bind_options *opts = b->opts;
@@ -251,7 +312,7 @@ static enum status show_view(struct binder *b, struct block *k, const struct obj
 
     owner.rights = bind_rights_of_view(b, view);
     b->opts = &owner;
-    st = show_below(b, k, view, alias, filtered, out, out_simple, err);
+    st = show_below(b, k, view, how, out, out_simple, err);
     b->opts = opts;
     return st;
 }
@@ -259,12 +320,12 @@ static enum status show_view(struct binder *b, struct block *k, const struct obj
 enum status bind_through_view(struct binder *b, struct block *k, const struct object *view,
                               const char *alias, struct dml *d, struct rte **out, struct err *err)
 {
-    struct shown s = {0};
+    struct through how = {.kind = d->kind, .alias = alias != NULL ? alias : view->name};
+    struct shown s = {.conditions = &d->view_conditions};
     bool simple;
     enum status st = ST_OK;
 
-    TRY(show_view(b, k, view, alias != NULL ? alias : view->name, d->kind != DML_INSERT, &s,
-                  &simple, err));
+    TRY(show_view(b, k, view, how, &s, &simple, err));
     if (!simple)
         return ST_OK;
     TRY(rte_add(k, s.rte, 0, err));

@@ -29,6 +29,9 @@ bool kept_value_needs(const struct catalog *c, const char *text, uint32_t id);
 enum status kept_query(const struct bind_options *opts, const struct select_stmt *s,
                        const struct ident_list *columns, struct view_def *out,
                        struct err *err) MRD_CHECKED;
+/* 0A000 unless rows can be written through the view: it is to have a check option. */
+enum status kept_check_writable(const struct bind_options *opts, const struct view_def *v,
+                                struct err *err) MRD_CHECKED;
 enum status kept_query_parse(const struct view_def *v, struct arena *mem,
                              const struct select_stmt **out, struct err *err) MRD_CHECKED;
 const char *kept_query_show(const struct catalog *c, const struct search_path *path,

@@ -158,6 +158,16 @@ struct key_level {
     size_t n_parts;        /* of that key; those of the next level begin with the same */
 };
 
+/*
+ * A column is getting another type while others write (sql/ddl/ddl_rewrite.c). The indexes that hold it, the primary one among them, are
+ * written a second time under new ids, with the value of a computed column in its place.
+ */
+struct table_rewrite {
+    uint32_t column;      /* id; 0: none is */
+    uint32_t converted;   /* id of the computed column */
+    uint32_t first_index; /* indexes[i] will have the id first_index + i */
+};
+
 struct table {
     uint32_t owner; /* as object has them */
     const struct acl *acl;
@@ -183,6 +193,7 @@ struct table {
     const struct key_level *levels; /* its parents, from the outermost on */
     size_t n_levels;                /* 0: its rows lie in a range of their own */
     bool has_inner;                 /* rows of others lie between its own, or did */
+    struct table_rewrite rewrite;
 };
 
 /* Position of a visible column; -1 if there is none. */
@@ -261,6 +272,7 @@ struct view_def {
     size_t n_columns;
     const struct view_need *needs;
     size_t n_needs;
+    enum view_check check;
 };
 
 /* What a CHECK of a domain calls the value. */

@@ -39,7 +39,8 @@ enum section {
     SECTION_TTL = 9,
     SECTION_DEFERRABLE = 10, /* an index */
     SECTION_INTERLEAVED = 11,
-    SECTION_NULLS_SAME = 12 /* an index */
+    SECTION_NULLS_SAME = 12, /* an index */
+    SECTION_REWRITE = 13
 };
 
 int table_column(const struct table *t, const char *name)
@@ -389,6 +390,12 @@ static void encode_sections(struct buf *out, const struct table *t)
         }
         put_section(out, SECTION_INTERLEAVED, &content);
     }
+    if (t->rewrite.column != 0) {
+        buf_put_varint(&content, t->rewrite.column);
+        buf_put_varint(&content, t->rewrite.converted);
+        buf_put_varint(&content, t->rewrite.first_index);
+        put_section(out, SECTION_REWRITE, &content);
+    }
     encode_index_sections(out, t);
     buf_fini(&content);
 }
@@ -706,6 +713,14 @@ static void decode_ttl(struct rd *r, struct table *t)
     t->ttl_us = (int64_t)rd_varint(r);
 }
 
+static void decode_rewrite(struct rd *r, struct table *t)
+{
+    const struct column *column = get_column(r, t), *converted = get_column(r, t);
+
+    if (!r->bad)
+        t->rewrite = (struct table_rewrite){column->id, converted->id, (uint32_t)rd_varint(r)};
+}
+
 static void decode_reference(struct rd *r, struct table *t)
 {
     struct reference *out = (struct reference *)(uintptr_t)&t->references[t->n_references++];
@@ -753,6 +768,8 @@ static void decode_sections(struct rd *r, struct arena *mem, struct table *t)
             decode_nulls_same(&content, t);
         else if (tag == SECTION_INTERLEAVED)
             decode_interleaved(&content, mem, t);
+        else if (tag == SECTION_REWRITE)
+            decode_rewrite(&content, t);
         else
             r->bad = true;
         r->bad |= content.bad || rd_left(&content) > 0;

@@ -5,6 +5,7 @@
 enum {
     SEQUENCE_FORMAT = 1,
     VIEW_FORMAT = 1,
+    VIEW_CHECKED_FORMAT = 2, /* with a check option at its end */
     ENUM_FORMAT = 1,
     DOMAIN_FORMAT = 1,
     ROLE_FORMAT = 1,
@@ -50,7 +51,7 @@ static bool decode_sequence(struct rd *r, struct sequence *s)
 
 static void encode_view(struct buf *out, const struct view_def *v)
 {
-    buf_put_u8(out, VIEW_FORMAT);
+    buf_put_u8(out, v->check == VIEW_CHECK_NONE ? VIEW_FORMAT : VIEW_CHECKED_FORMAT);
     put_string(out, v->sql);
     buf_put_varint(out, v->n_columns);
     for (size_t i = 0; i < v->n_columns; i++)
@@ -62,6 +63,8 @@ static void encode_view(struct buf *out, const struct view_def *v)
         for (size_t k = 0; k < v->needs[i].n_columns; k++)
             buf_put_varint(out, v->needs[i].columns[k]);
     }
+    if (v->check != VIEW_CHECK_NONE)
+        buf_put_u8(out, (uint8_t)v->check);
 }
 
 static bool decode_view(struct rd *r, struct arena *mem, struct view_def *v)
@@ -84,7 +87,9 @@ static bool decode_view(struct rd *r, struct arena *mem, struct view_def *v)
         for (size_t k = 0; k < needs[i].n_columns; k++)
             needs[i].columns[k] = (uint32_t)rd_varint(r);
     }
-    return !r->bad && format == VIEW_FORMAT && rd_left(r) == 0;
+    v->check = format == VIEW_CHECKED_FORMAT ? (enum view_check)rd_u8(r) : VIEW_CHECK_NONE;
+    return !r->bad && (format == VIEW_FORMAT || format == VIEW_CHECKED_FORMAT) &&
+           v->check <= VIEW_CHECK_CASCADED && rd_left(r) == 0;
 }
 
 static void encode_enum(struct buf *out, const struct enum_def *e)

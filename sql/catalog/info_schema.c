@@ -128,6 +128,9 @@ PG_TABLE(info_views, INFO_VIEWS);
 static enum status fill_views(const struct virtual_source *from, struct virtual_rows *out,
                               struct err *err)
 {
+    static const char *const checks[] = {[VIEW_CHECK_NONE] = "NONE",
+                                         [VIEW_CHECK_LOCAL] = "LOCAL",
+                                         [VIEW_CHECK_CASCADED] = "CASCADED"};
     const struct catalog *c = from->catalog;
     struct sink s = sink_of(from, out);
 
@@ -141,7 +144,7 @@ static enum status fill_views(const struct virtual_source *from, struct virtual_
         row = ROW(&s, views);
         put_names(&s, row, catalog_schema_name(c, o->schema), o->name);
         pg_put_text(&row[pg_info_views_view_definition], pg_view_text(&s.text, o->view));
-        pg_put_text(&row[pg_info_views_check_option], "NONE");
+        pg_put_text(&row[pg_info_views_check_option], checks[o->view->check]);
     }
     return ST_OK;
 }

@@ -100,24 +100,37 @@ static void add_span(struct buf *items, const char *name, int64_t us, struct are
     add_option(items, name, text, mem);
 }
 
-/* {history=7 days,ttl=30 days,ttl_column=created_at} */
-static void put_options(struct datum *cell, const struct virtual_source *from,
-                        const struct table *t, struct arena *mem)
+/* history=7 days,ttl=30 days,ttl_column=created_at; returns how many. */
+static size_t add_table_options(struct buf *items, const struct table *t, struct arena *mem)
 {
-    size_t n = (t->history_ns != 0) + 2 * (size_t)(t->ttl_column != 0);
-    struct array_shape shape = array_shape_of(n);
-    struct buf items = {0};
-
-    if (n == 0)
-        return;
     if (t->history_ns != 0)
-        add_span(&items, "history", t->history_ns / 1000, mem);
+        add_span(items, "history", t->history_ns / 1000, mem);
     if (t->ttl_column != 0) {
-        add_span(&items, "ttl", t->ttl_us, mem);
-        add_option(&items, "ttl_column", t->columns[table_column_of_id(t, t->ttl_column)].name,
-                   mem);
+        add_span(items, "ttl", t->ttl_us, mem);
+        add_option(items, "ttl_column", t->columns[table_column_of_id(t, t->ttl_column)].name, mem);
     }
-    if (array_make(type_array_of(TYPE_TEXT), &shape, &items, from->env, mem, cell, NULL) != ST_OK)
+    return (t->history_ns != 0) + 2 * (size_t)(t->ttl_column != 0);
+}
+
+static size_t add_view_options(struct buf *items, const struct view_def *v, struct arena *mem)
+{
+    if (v->check == VIEW_CHECK_NONE)
+        return 0;
+    add_option(items, "check_option", v->check == VIEW_CHECK_LOCAL ? "local" : "cascaded", mem);
+    return 1;
+}
+
+static void put_options(struct datum *cell, const struct virtual_source *from,
+                        const struct object *o, struct arena *mem)
+{
+    struct buf items = {0};
+    size_t n = o->table != NULL  ? add_table_options(&items, o->table, mem)
+               : o->view != NULL ? add_view_options(&items, o->view, mem)
+                                 : 0;
+    struct array_shape shape = array_shape_of(n);
+
+    if (n > 0 &&
+        array_make(type_array_of(TYPE_TEXT), &shape, &items, from->env, mem, cell, NULL) != ST_OK)
         cell->null = true;
     buf_fini(&items);
 }
@@ -129,8 +142,7 @@ static void put_owned(const struct virtual_source *from, struct virtual_rows *ou
 
     row[pg_class_relowner].i = pg_role_oid(o->owner);
     pg_put_acl(&row[pg_class_relacl], from, o, out->mem);
-    if (o->table != NULL)
-        put_options(&row[pg_class_reloptions], from, o->table, out->mem);
+    put_options(&row[pg_class_reloptions], from, o, out->mem);
 }
 
 static size_t shown_columns(const struct table *t)

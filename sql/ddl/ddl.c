@@ -249,6 +249,13 @@ const struct table *ddl_latest(const struct change *c, const struct table *t)
     return t;
 }
 
+/* Does the table keep what a rewrite that is under way relies on? Names, rights and references may change. */
+static bool keeps_shape(const struct table *was, const struct table *t)
+{
+    return t->n_columns == was->n_columns && t->n_indexes == was->n_indexes &&
+           t->next_index_id == was->next_index_id && t->has_inner == was->has_inner;
+}
+
 enum status put_table(struct change *c, struct table *t, struct err *err)
 {
     const struct table *was = ddl_latest(c, catalog_table_by_id(c->catalog, t->id));
@@ -256,6 +263,8 @@ enum status put_table(struct change *c, struct table *t, struct err *err)
 
     TRY(ddl_check_ttl(t, err));
     TRY(touch_catalog(c, err));
+    if (was != NULL && t->rewrite.column != 0 && !keeps_shape(was, t))
+        TRY(ddl_check_not_rewritten(was, err));
     if (was != NULL) {
         TRY(ddl_check_region(c, was, t, err));
         TRY(ddl_follow_indexes(c, was, t, err));
@@ -439,6 +448,13 @@ static const char *const placed_tags[] = {[PLACED_DATABASE] = "ALTER DATABASE",
                                           [PLACED_TABLE] = "ALTER TABLE",
                                           [PLACED_INDEX] = "ALTER INDEX"};
 
+static const char *alter_table_tag(const struct alter_table_stmt *s)
+{
+    if (s->actions[0].kind == ALTER_REINDEX)
+        return "REINDEX";
+    return s->index ? "ALTER INDEX" : "ALTER TABLE";
+}
+
 const char *ddl_tag(const struct stmt *stmt)
 {
     switch (stmt->kind) {
@@ -449,7 +465,7 @@ const char *ddl_tag(const struct stmt *stmt)
     case STMT_TRUNCATE:
         return "TRUNCATE TABLE";
     case STMT_ALTER_TABLE:
-        return stmt->alter_table->index ? "ALTER INDEX" : "ALTER TABLE";
+        return alter_table_tag(stmt->alter_table);
     case STMT_DROP:
         return stmt->drop->drop == DROP_INDEX      ? "DROP INDEX"
                : stmt->drop->drop == DROP_VIEW     ? "DROP VIEW"
@@ -571,4 +587,5 @@ void ddl_register_jobs(struct ddl_env *env)
     ddl_register_delete(env);
     ddl_register_clear(env);
     ddl_register_verify(env);
+    ddl_register_rewrite(env);
 }

@@ -416,6 +416,7 @@ static enum pass pass_of(const struct alter_action *x)
     case ALTER_USE_INDEX:
     case ALTER_VALIDATE_CONSTRAINT:
     case ALTER_CONSTRAINT:
+    case ALTER_REINDEX:
     case ALTER_RENAME:
     case ALTER_RENAME_COLUMN:
     case ALTER_RENAME_CONSTRAINT:
@@ -459,6 +460,7 @@ static enum status apply(struct alter *a, const struct alter_action *x, struct e
         return set_options(a, x, err);
     case ALTER_USE_INDEX:
         return use_index(a, x, err);
+    case ALTER_REINDEX:
     case ALTER_RENAME:
     case ALTER_RENAME_COLUMN:
     case ALTER_RENAME_CONSTRAINT:
@@ -566,6 +568,7 @@ enum status ddl_alter_actions(struct change *c, const struct table *t,
     enum status st = ST_OK;
 
     TRY(ddl_check_unused(c, t, "ALTER TABLE", err));
+    TRY(ddl_check_not_rewritten(t, err));
     copy_table(&a, c);
     for (size_t i = 0; i < s->n_actions; i++) {
         if (s->actions[i].kind == ALTER_TYPE)
@@ -578,6 +581,12 @@ enum status ddl_alter_actions(struct change *c, const struct table *t,
             if (pass == PASS_FOREIGN && s->actions[i].kind == ALTER_ADD_COLUMN)
                 TRY(add_references(&a, &s->actions[i], err));
         }
+    }
+    if (io_rows_left != NULL && s->actions[0].kind == ALTER_TYPE) {
+        TRY(alter_rewrite_by_job(&a, err));
+        if (c->job != 0)
+            return ST_OK;
+        a.rows_left = NULL;
     }
     TRY(ask_rows(&a, err));
     TRY(ddl_put_sequences(c, err));

@@ -56,6 +56,10 @@ enum status alter_set_identity(struct alter *a, const struct alter_action *x,
                                struct err *err) MRD_CHECKED;
 enum status alter_drop_identity(struct alter *a, const struct alter_action *x,
                                 struct err *err) MRD_CHECKED;
+/* ddl_rewrite.c: the one action has converted a column. If a job can write the rows, and they are many, it is made (change.job), and the table is put. */
+enum status alter_rewrite_by_job(struct alter *a, struct err *err) MRD_CHECKED;
+/* ddl_rows.c: does the table have at least *rows_left rows? They are counted without locks. */
+enum status alter_is_large(const struct alter *a, bool *out, struct err *err) MRD_CHECKED;
 /* ddl_rows.c: looks at every row, under a lock that keeps writers of this table out until the change is committed. */
 enum status ddl_ask_rows(struct alter *a, struct err *err) MRD_CHECKED;
 

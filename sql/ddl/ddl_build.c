@@ -1,12 +1,14 @@
 /*
  * The job that builds an index: entries are made from the rows, in chunks, each a transaction that locks the rows it reads;
- * then the index becomes public. A duplicate found on the way, or any other error, takes it out again.
+ * then the index becomes public, for REINDEX in the place of an older one. A duplicate found on the way, or any other error, takes it out again.
+ * The same chunks copy the rows of a table that is rewritten (ddl_rewrite.c).
  */
 #include <stdlib.h>
 
 #include "base/check.h"
 #include "sql/catalog/row.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/exec/exec_rewrite.h"
 #include "sql/exec/exec_rules.h"
 #include "sql/exec/exec_write.h"
 #include "sql/limits.h"
@@ -32,6 +34,7 @@ struct build {
     const struct ddl_env *env;
     struct job_slice *slice;
     uint32_t table_id, index_id;
+    uint32_t replaced_id; /* REINDEX; 0: none */
 };
 
 static struct build build_of(const struct ddl_env *env, struct job_slice *s)
@@ -41,11 +44,12 @@ static struct build build_of(const struct ddl_env *env, struct job_slice *s)
 
     b.table_id = (uint32_t)rd_varint(&r);
     b.index_id = (uint32_t)rd_varint(&r);
+    b.replaced_id = rd_left(&r) > 0 ? (uint32_t)rd_varint(&r) : 0;
     return b;
 }
 
 enum status ddl_create_build(struct change *c, const struct table *t, const struct index *ix,
-                             struct err *err)
+                             uint32_t replaced_id, struct err *err)
 {
     struct buf args = {0};
     const char *what = arena_printf(c->mem, "%s %s on %s", ix->constraint ? "constraint" : "index",
@@ -54,6 +58,7 @@ enum status ddl_create_build(struct change *c, const struct table *t, const stru
 
     buf_put_varint(&args, t->id);
     buf_put_varint(&args, ix->id);
+    buf_put_varint(&args, replaced_id);
     st = job_create(c->env->jobs, c->txn,
                     &(struct job_order){.kind = build_kind,
                                         .what = what,
@@ -86,6 +91,13 @@ static struct table *copy_table(struct change *c, const struct build *b, struct 
     return copy;
 }
 
+void ddl_remove_index(struct table *copy, const struct index *ix)
+{
+    size_t behind = (size_t)(&copy->indexes[--copy->n_indexes] - ix);
+
+    memmove((struct index *)(uintptr_t)ix, ix + 1, behind * sizeof *ix); /* our own copy */
+}
+
 static enum status change_publish(struct change *c, const void *arg, struct err *err)
 {
     const struct build *b = arg;
@@ -96,6 +108,8 @@ static enum status change_publish(struct change *c, const void *arg, struct err 
     if (copy == NULL)
         return index_gone(err);
     ix->state = INDEX_PUBLIC;
+    if (b->replaced_id != 0)
+        TRY(ddl_replace_index(c, copy, b->replaced_id, b->index_id, err));
     b->slice->job.state = JOB_DONE;
     TRY(put_table(c, copy, err));
     TRY(job_save(b->slice, c->txn, err));
@@ -111,10 +125,7 @@ static enum status change_undo(struct change *c, const void *arg, struct err *er
     enum status st = ST_OK;
 
     if (copy != NULL) {
-        size_t behind = (size_t)(&copy->indexes[copy->n_indexes] - ix) - 1;
-
-        memmove(ix, ix + 1, behind * sizeof *ix);
-        copy->n_indexes--;
+        ddl_remove_index(copy, ix);
         ddl_own_columns(c, copy, 0);
         ddl_forget_computed(c, copy);
         TRY(put_table(c, copy, err));
@@ -170,7 +181,7 @@ static enum status change_adopt(struct change *c, const void *arg, struct err *e
             const struct index *ix = &t->indexes[k];
 
             if (ix->state == INDEX_WRITE_ONLY && !has_job(jobs, n, t, ix))
-                TRY(ddl_create_build(c, t, ix, err));
+                TRY(ddl_create_build(c, t, ix, 0, err));
         }
     }
     b->slice->job.state = JOB_DONE;
@@ -212,13 +223,13 @@ struct row {
 struct chunk {
     struct txn *txn;
     const struct table *table;
-    const struct index *index;
-    struct func_env env;      /* for messages, and computed columns */
-    struct table_rules rules; /* these alone */
-    struct arena *mem;        /* of a batch */
-    struct run_pool pool;     /* its buffers alone */
-    bool *want;               /* columns of the entry */
-    struct row *rows;         /* a batch: BATCH_ROWS */
+    const struct index *index; /* the primary one: the table is rewritten */
+    struct func_env env;       /* for messages, and computed columns */
+    struct table_rules rules;  /* these alone */
+    struct arena *mem;         /* of a batch */
+    struct run_pool pool;      /* its buffers alone */
+    bool *want;                /* columns of the entry */
+    struct row *rows;          /* a batch: BATCH_ROWS */
     size_t n_batch;
     size_t n_rows;    /* dealt with */
     size_t bytes_max; /* of rows */
@@ -292,11 +303,15 @@ static enum status put_batch(struct chunk *k, struct err *err)
     enum status st = ST_OK;
 
     TRY(limit_time(&k->env, err));
-    if (k->n_batch > 0 && k->index->unique)
+    if (k->n_batch > 0 && k->index->unique && !k->index->primary)
         TRY(look_up(k, err));
     for (size_t i = 0; i < k->n_batch; i++) {
         const struct row *r = &k->rows[i];
 
+        if (k->index->primary) {
+            TRY(rewrite_row(&w, NULL, r->values, err));
+            continue;
+        }
         if (!r->look) {
             TRY(write_entry(&w, k->index, r->values, err));
             TRY(ddl_check_key(&w, k->index, r->values, err));
@@ -468,7 +483,9 @@ static enum status fill_chunk(const struct build *b, struct err *err)
     arena_init(&row_mem, 0);
     TRY(catalog_cache_current(b->env->cache, &how, &lease, &catalog, err));
     table = catalog_table_by_id(catalog, b->table_id);
-    ix = table_index_by_id(table, b->index_id);
+    ix = table != NULL && table->rewrite.first_index == b->index_id
+             ? &table->indexes[0]
+             : table_index_by_id(table, b->index_id);
     if (ix == NULL) {
         st = index_gone(err);
         goto out;
@@ -489,15 +506,17 @@ out:
     return st;
 }
 
-static enum status step_build(void *arg, struct job_slice *s, struct err *err)
+bool ddl_is_filled(const struct job_slice *s)
 {
-    struct build b = build_of(arg, s);
+    return s->job.at.len > 0 && s->job.at.ptr[0] == PHASE_PUBLISH;
+}
+
+enum status ddl_fill_slice(const struct ddl_env *env, struct job_slice *s, uint32_t table_id,
+                           uint32_t index_id, struct err *err)
+{
+    struct build b = {.env = env, .slice = s, .table_id = table_id, .index_id = index_id};
     enum status st;
 
-    if (s->job.args.len == 0)
-        return change(&b, change_adopt, err);
-    if (s->job.at.len > 0 && s->job.at.ptr[0] == PHASE_PUBLISH)
-        return change(&b, change_publish, err);
     if (s->pace == 0)
         s->pace = CHUNK_ROWS;
     st = fill_chunk(&b, err);
@@ -506,6 +525,16 @@ static enum status step_build(void *arg, struct job_slice *s, struct err *err)
     else if (st == ST_ABORT && s->pace / 2 >= CHUNK_ROWS_MIN)
         s->pace /= 2;
     return st;
+}
+
+static enum status step_build(void *arg, struct job_slice *s, struct err *err)
+{
+    struct build b = build_of(arg, s);
+
+    if (s->job.args.len == 0)
+        return change(&b, change_adopt, err);
+    return ddl_is_filled(s) ? change(&b, change_publish, err)
+                            : ddl_fill_slice(b.env, s, b.table_id, b.index_id, err);
 }
 
 void ddl_register_build(struct ddl_env *env)

@@ -139,28 +139,36 @@ const char *ddl_index_key(struct change *c, enum object_kind kind, uint32_t inde
                         index_id);
 }
 
-/* `now` has taken the place of index `was`; NULL: none has. */
-static enum status follow(struct change *c, enum object_kind kind, const struct table *t,
-                          const struct index *was, const struct index *now, struct err *err)
+/* What is said under the name `from` stands under `to` from now on; NULL: nowhere. */
+static enum status move_text(struct change *c, enum object_kind kind, const struct table *t,
+                             const char *from, const char *to, struct err *err)
 {
-    const struct object *o = catalog_object(c->catalog, t->id, ddl_index_key(c, kind, was->id));
+    const struct object *o = catalog_object(c->catalog, t->id, from);
     enum status st = ST_OK;
 
     if (o == NULL)
         return ST_OK;
-    TRY(ddl_put_text(c, kind, t->id, o->name, NULL, err));
-    if (now != NULL)
-        TRY(ddl_put_text(c, kind, t->id, ddl_index_key(c, kind, now->id), o->comment, err));
+    TRY(ddl_put_text(c, kind, t->id, from, NULL, err));
+    if (to != NULL)
+        TRY(ddl_put_text(c, kind, t->id, to, o->comment, err));
 out:
     return st;
 }
 
-/* What was said of it goes with it. */
-static enum status forget_constraint(struct change *c, const struct table *t, uint32_t id,
-                                     struct err *err)
+/* `now` has taken the place of index `was`; NULL: none has. */
+static enum status follow(struct change *c, enum object_kind kind, const struct table *t,
+                          const struct index *was, const struct index *now, struct err *err)
 {
-    return ddl_put_text(c, OBJECT_COMMENT, t->id, arena_printf(c->mem, COMMENT_OF_CONSTRAINT, id),
-                        NULL, err);
+    return move_text(c, kind, t, ddl_index_key(c, kind, was->id),
+                     now == NULL ? NULL : ddl_index_key(c, kind, now->id), err);
+}
+
+/* The same for the comment on a constraint, by ids; now 0: it is gone. */
+static enum status follow_constraint(struct change *c, const struct table *t, uint32_t was,
+                                     uint32_t now, struct err *err)
+{
+    return move_text(c, OBJECT_COMMENT, t, arena_printf(c->mem, COMMENT_OF_CONSTRAINT, was),
+                     now == 0 ? NULL : arena_printf(c->mem, COMMENT_OF_CONSTRAINT, now), err);
 }
 
 enum status ddl_follow_indexes(struct change *c, const struct table *was, const struct table *t,
@@ -175,11 +183,11 @@ enum status ddl_follow_indexes(struct change *c, const struct table *was, const 
             continue;
         TRY(follow(c, OBJECT_COMMENT, t, ix, now, err));
         TRY(follow(c, OBJECT_PLACEMENT, t, ix, now, err));
-        TRY(forget_constraint(c, t, ix->id, err));
+        TRY(follow_constraint(c, t, ix->id, now == NULL ? 0 : now->id, err));
     }
     for (size_t i = 0; i < was->n_constraints; i++)
         if (table_constraint_by_id(t, was->constraints[i].id) == NULL)
-            TRY(forget_constraint(c, t, was->constraints[i].id, err));
+            TRY(follow_constraint(c, t, was->constraints[i].id, 0, err));
 out:
     return st;
 }

@@ -351,6 +351,7 @@ static enum status apply(struct work *w, uint32_t id, const struct alter_action 
     case ALTER_SET_OPTIONS:
     case ALTER_CONSTRAINT:
     case ALTER_USE_INDEX:
+    case ALTER_REINDEX:
     case ALTER_RENAME:
     case ALTER_RENAME_COLUMN:
         break;

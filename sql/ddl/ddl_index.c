@@ -129,6 +129,14 @@ out:
     return st;
 }
 
+enum status ddl_check_room(const struct table *t, struct err *err)
+{
+    if (t->n_indexes < CATALOG_INDEXES_MAX)
+        return ST_OK;
+    return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                   "a table may have at most %d indexes", CATALOG_INDEXES_MAX);
+}
+
 /* A copy of the table with the index, which is nobody's yet. */
 static enum status with_index(struct change *c, const struct request *q, const struct table *t,
                               struct table **out, struct err *err)
@@ -138,9 +146,7 @@ static enum status with_index(struct change *c, const struct request *q, const s
     struct index *ix = (struct index *)(uintptr_t)&copy->indexes[copy->n_indexes]; /* our own */
     enum status st = ST_OK;
 
-    if (t->n_indexes == CATALOG_INDEXES_MAX)
-        return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
-                       "a table may have at most %d indexes", CATALOG_INDEXES_MAX);
+    TRY(ddl_check_room(t, err));
     ddl_own_columns(c, copy, s->n_columns + 1);
     *ix = (struct index){.id = copy->next_index_id++,
                          .unique = s->unique && !s->options.deferrable,
@@ -192,7 +198,7 @@ static enum status change_add(struct change *c, const void *arg, struct err *err
         ix->state = INDEX_PUBLIC;
     TRY(put_table(c, copy, err));
     if (!filled)
-        TRY(ddl_create_build(c, copy, ix, err));
+        TRY(ddl_create_build(c, copy, ix, 0, err));
 out:
     return st;
 }

@@ -397,9 +397,15 @@ enum status ddl_set_default(struct building *b, struct column *c, struct expr *e
 /* A table without a primary key is ordered by a hidden row id: time of insertion, and a number to make it unique. */
 void ddl_add_row_id(struct building *b);
 enum status ddl_create_table(struct change *c, const void *stmt, struct err *err) MRD_CHECKED;
-/* ddl_build.c: the job that fills an index and makes it public, or takes it out again. */
+/* ddl_build.c: the job that fills an index and makes it public, or takes it out again. replaced_id: the index that goes then; 0: none. */
 enum status ddl_create_build(struct change *c, const struct table *t, const struct index *ix,
-                             struct err *err) MRD_CHECKED;
+                             uint32_t replaced_id, struct err *err) MRD_CHECKED;
+/* One slice of a job that fills a write-only index, or the table_rewrite whose first_index this is; and whether none is left. */
+enum status ddl_fill_slice(const struct ddl_env *env, struct job_slice *s, uint32_t table_id,
+                           uint32_t index_id, struct err *err) MRD_CHECKED;
+bool ddl_is_filled(const struct job_slice *s);
+/* Out of the list of a table_copy(). */
+void ddl_remove_index(struct table *copy, const struct index *ix);
 /* In a block: all entries at once. *out: false if there are too many rows for that, and a job may do it after COMMIT. */
 enum status ddl_fill_now(struct change *c, const struct table *t, const struct index *ix, bool *out,
                          struct err *err) MRD_CHECKED;
@@ -411,6 +417,16 @@ enum status ddl_duplicated(struct write_env *w, const struct index *ix, const st
 /* The same if the index is deferrable, and another row has this one's key. Both have their entries. */
 enum status ddl_check_key(struct write_env *w, const struct index *ix, const struct datum *row,
                           struct err *err) MRD_CHECKED;
+/* ddl_reindex.c */
+enum status ddl_reindex(const struct ddl_env *env, const struct alter_table_stmt *s, tstamp *out_ts,
+                        struct err *err) MRD_CHECKED;
+/* In a table_copy(): the old index gets the entries of the fresh one, which goes. */
+enum status ddl_replace_index(struct change *c, struct table *copy, uint32_t old_id,
+                              uint32_t fresh_id, struct err *err) MRD_CHECKED;
+/* ddl_rewrite.c: the job that gives a column of a large table another type. */
+void ddl_register_rewrite(const struct ddl_env *env);
+/* 55006 while it is at work on the table. */
+enum status ddl_check_not_rewritten(const struct table *t, struct err *err) MRD_CHECKED;
 /* ddl_rename.c */
 enum status ddl_alter_table(const struct ddl_env *env, const struct alter_table_stmt *s,
                             tstamp *out_ts, struct err *err) MRD_CHECKED;
@@ -434,6 +450,8 @@ void ddl_register_clear(const struct ddl_env *env);
 enum status ddl_verify_action(struct change *c, const void *stmt, struct err *err) MRD_CHECKED;
 void ddl_register_verify(const struct ddl_env *env);
 /* ddl_index.c: CREATE INDEX and ALTER TABLE ADD UNIQUE. */
+/* 54000 if the table can have no other index. */
+enum status ddl_check_room(const struct table *t, struct err *err) MRD_CHECKED;
 /* Until the job has ended; 0: there is none. The client is told of its progress. */
 enum status ddl_wait(const struct ddl_env *env, uint64_t job, struct err *err) MRD_CHECKED;
 /* A constraint, by ALTER TABLE, cannot be dropped as an index. */

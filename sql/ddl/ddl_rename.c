@@ -200,14 +200,14 @@ static enum status change_alter(struct change *c, const void *arg, struct err *e
     return ddl_alter_actions(c, t, s, q->rows_left, err);
 }
 
-/* Only asks rows, and is alone: a job can do that in a large table, while others write. */
+/* Only asks rows or converts a column, and is alone: a job can do that in a large table, while others write. */
 static bool fits_job(const struct ddl_env *env, const struct alter_table_stmt *s)
 {
     const struct alter_action *x = &s->actions[0];
 
     if (env->jobs == NULL || env->txn != NULL || s->n_actions > 1)
         return false;
-    if (x->kind == ALTER_ADD_CONSTRAINT)
+    if (x->kind == ALTER_ADD_CONSTRAINT || x->kind == ALTER_TYPE)
         return true;
     return x->kind == ALTER_SET_NOT_NULL || x->kind == ALTER_VALIDATE_CONSTRAINT;
 }
@@ -308,9 +308,11 @@ static enum status change_or_verify(const struct ddl_env *env, const struct alte
 {
     size_t rows_left = LOCKED_ROWS;
     struct request q = {s, fits_job(env, s) ? &rows_left : NULL};
-    uint64_t job;
-    enum status st = ddl_change(env, change_alter, &q, NULL, out_ts, err);
+    uint64_t job = 0;
+    enum status st = ddl_change(env, change_alter, &q, &job, out_ts, err);
 
+    if (st == ST_OK)
+        return ddl_wait(env, job, err);
     if (st != ST_REJECT || rows_left > 0)
         return st;
     if (s->actions[0].kind == ALTER_ADD_CONSTRAINT &&
@@ -329,6 +331,8 @@ enum status ddl_alter_table(const struct ddl_env *env, const struct alter_table_
     enum status st = ST_OK;
     struct err why;
 
+    if (s->actions[0].kind == ALTER_REINDEX)
+        return ddl_reindex(env, s, out_ts, err);
     if (s->n_actions > 1 || s->actions[0].kind != ALTER_ADD_CONSTRAINT ||
         con->kind != TABLE_UNIQUE || con->columns.n > CATALOG_KEY_PARTS_MAX)
         return change_or_verify(env, s, out_ts, err);

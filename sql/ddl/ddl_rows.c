@@ -147,9 +147,6 @@ static enum status take_row(struct row_walk *w, struct bytes key, struct bytes v
     struct datum *old, *fresh;
     enum status st = ST_OK;
 
-    if (a->rows_left != NULL && --*a->rows_left == 0)
-        return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
-                       "too many rows to be asked at once");
     arena_reset(&w->mem);
     old = arena_alloc(&w->mem, a->old->n_columns * sizeof *old);
     fresh = arena_alloc(&w->mem, a->b.t->n_columns * sizeof *fresh);
@@ -166,7 +163,7 @@ out:
 /* The limits of one transaction, in words that help. */
 static enum status too_large(const struct alter *a, enum status st, struct err *err)
 {
-    if (st == ST_REJECT && a->rewrite && a->rows_left == NULL && err != NULL &&
+    if (st == ST_REJECT && a->rewrite && err != NULL &&
         (strcmp(err->sqlstate, SQLSTATE_PROGRAM_LIMIT_EXCEEDED) == 0 ||
          strcmp(err->sqlstate, SQLSTATE_CONFIGURATION_LIMIT_EXCEEDED) == 0))
         (void)err_hint(err, "This ALTER TABLE writes all rows anew in one transaction. Add a new "
@@ -174,9 +171,39 @@ static enum status too_large(const struct alter *a, enum status st, struct err *
     return st;
 }
 
-enum status ddl_ask_rows(struct alter *a, struct err *err)
+enum status alter_is_large(const struct alter *a, bool *out, struct err *err)
 {
-    bool all = a->rewrite || a->ask;
+    const struct ddl_env *env = a->b.c->env;
+    struct txn_options how = {
+        .mode = TXN_READ_ONLY, .deadline_mono_ns = env->deadline_mono_ns, .cancel = env->cancel};
+    struct txn_scan_options o = {.lock = TXN_LOCK_NONE, .limit = *a->rows_left};
+    struct buf start = {0}, end = {0};
+    struct txn_scan *scan = NULL;
+    struct txn *snapshot = NULL;
+    struct bytes key, value;
+    enum status st = ST_OK;
+
+    row_put_range(&start, &end, a->old, &a->old->indexes[0]);
+    o.start = buf_bytes(&start);
+    o.end = buf_bytes(&end);
+    row_leave_out_others(&o, a->old, &a->old->indexes[0]);
+    TRY(txn_begin(env->space, &how, &snapshot, err));
+    TRY(txn_scan_open(snapshot, &o, &scan, err));
+    for (size_t n = 0; n < *a->rows_left && st == ST_OK; n++)
+        st = txn_scan_next(scan, &key, &value, err);
+    *out = st == ST_OK;
+    st = st == ST_NOTFOUND ? ST_OK : st;
+out:
+    txn_scan_close(scan);
+    txn_free(snapshot);
+    buf_fini(&start);
+    buf_fini(&end);
+    return st;
+}
+
+static enum status walk_rows(struct alter *a, struct err *err)
+{
+    bool all = a->rewrite || a->ask || !a->ask_one;
     struct txn_scan_options o = {.lock = TXN_LOCK_SHARED, .limit = all ? 0 : 1};
     struct buf start = {0}, end = {0};
     struct txn_scan *scan = NULL;
@@ -203,4 +230,20 @@ out:
     buf_fini(&start);
     buf_fini(&end);
     return too_large(a, st, err);
+}
+
+enum status ddl_ask_rows(struct alter *a, struct err *err)
+{
+    bool large = false;
+    enum status st = ST_OK;
+
+    if (a->rows_left != NULL)
+        TRY(alter_is_large(a, &large, err));
+    if (!large)
+        return walk_rows(a, err);
+    *a->rows_left = 0;
+    st = err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                 "too many rows to be asked at once");
+out:
+    return st;
 }

@@ -76,6 +76,9 @@ enum status ddl_create_view(struct change *c, const void *stmt, struct err *err)
     enum status st = ST_OK;
 
     TRY(kept_query(&opts, s->select, &s->columns, &v, err));
+    v.check = s->check;
+    if (v.check != VIEW_CHECK_NONE)
+        TRY(kept_check_writable(&opts, &v, err));
     if (old != NULL && c->env->temp_id != NULL && !catalog_is_temp(old->id))
         old = NULL; /* it is another one, and stays */
     if (old != NULL && s->replace)

@@ -91,6 +91,32 @@ static enum status check_row(struct node *n, const struct datum *row, struct err
     return rules_check(&e, row, err);
 }
 
+/* WITH CHECK OPTION comes after all that the table itself asks. The row is left in the target's slots. */
+static enum status check_views(struct node *n, const struct datum *row, struct err *err)
+{
+    const struct view_condition *c = dml_of(n)->view_conditions;
+    struct rules_env rules;
+    struct eval ev;
+    bool holds;
+    enum status st = ST_OK;
+
+    if (c == NULL)
+        return ST_OK;
+    rules = rules_of(n);
+    ev = node_eval(n);
+    memmove(dml_target_row(n), row, dml_of(n)->table->n_columns * sizeof *row);
+    for (; c != NULL; c = c->next) {
+        TRY(bx_true(c->cond, &ev, &holds, err));
+        if (holds)
+            continue;
+        (void)err_set(err, ST_REJECT, SQLSTATE_WITH_CHECK_OPTION_VIOLATION,
+                      "new row violates check option for view \"%s\"", c->view);
+        return rules_failing_row(&rules, row, err);
+    }
+out:
+    return st;
+}
+
 /* old NULL: inserted; fresh NULL: deleted. */
 static enum status note_foreign(struct node *n, const struct datum *old, const struct datum *fresh,
                                 struct err *err)
@@ -239,6 +265,7 @@ static enum status conflict_update(struct node *n, struct bytes old_key, struct 
     TRY(check_row(n, fresh, err));
     TRY(write_update(&w, old, fresh, err));
     TRY(note_foreign(n, old, fresh, err));
+    TRY(check_views(n, fresh, err));
     memcpy(old, fresh, t->n_columns * sizeof *fresh);
 out:
     return st;
@@ -317,6 +344,7 @@ enum status dml_insert_row(struct node *n, bool *out_done, struct err *err)
     *out_done = true;
     if (is_blind(n)) {
         TRY(write_insert(&w, row, err));
+        TRY(check_views(n, row, err));
         return note_foreign(n, NULL, row, err);
     }
     if (n->dml.proposed == NULL)
@@ -326,6 +354,7 @@ enum status dml_insert_row(struct node *n, bool *out_done, struct err *err)
     if (conflict.index == NULL) {
         TRY(write_insert(&w, row, err));
         TRY(note_foreign(n, NULL, row, err));
+        TRY(check_views(n, row, err));
         memcpy(dml_target_row(n), row, d->table->n_columns * sizeof *row);
     } else if (d->conflict != CONFLICT_NONE && is_arbiter(d, conflict.index)) {
         *out_done = false;
@@ -669,6 +698,8 @@ enum status dml_change_row(struct node *n, const struct datum *old, const struct
         TRY(write_delete(&w, old, err));
     }
     TRY(note_foreign(n, old, fresh, err));
+    if (fresh != NULL)
+        TRY(check_views(n, fresh, err));
     dml_count_row(n, true);
     if (dml_of(n)->returning)
         st = show_returning(n, fresh != NULL ? fresh : old, err);

@@ -50,8 +50,7 @@ bool shown_to_user(const struct func_env *env, const struct table *t)
     return env->catalog->may(env->catalog->arg, &q, &may, NULL) == ST_OK && may;
 }
 
-/* "(1, a, null)" */
-static enum status failing_row(const struct rules_env *e, const struct datum *row, struct err *err)
+enum status rules_failing_row(const struct rules_env *e, const struct datum *row, struct err *err)
 {
     const struct table *t = e->table;
     char shown[SHOWN_ROW_MAX] = "(";
@@ -138,7 +137,7 @@ static enum status check_not_null(const struct rules_env *e, const struct datum 
                       "null value in column \"%s\" of relation \"%s\" violates not-null constraint",
                       t->columns[c].name, t->name);
         (void)err_table(err, t->schema_name, t->name, t->columns[c].name, NULL);
-        return failing_row(e, row, err);
+        return rules_failing_row(e, row, err);
     }
     return ST_OK;
 }
@@ -173,7 +172,7 @@ enum status rules_check(const struct rules_env *e, const struct datum *row, stru
                       "new row for relation \"%s\" violates check constraint \"%s\"", t->name,
                       c->constraint->name);
         (void)err_table(err, t->schema_name, t->name, NULL, c->constraint->name);
-        return failing_row(e, row, err);
+        return rules_failing_row(e, row, err);
     }
 out:
     return st;

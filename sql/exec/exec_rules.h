@@ -32,6 +32,9 @@ enum status rules_check_domains(const struct rules_env *e, const struct datum *r
 enum status rules_check(const struct rules_env *e, const struct datum *row,
                         struct err *err) MRD_CHECKED;
 
+/* "Failing row contains (1, a, null)." as the error's detail, for who may see it. Returns ST_REJECT. */
+enum status rules_failing_row(const struct rules_env *e, const struct datum *row, struct err *err);
+
 /* For messages: appended to what stands in out, as far as there is room. */
 /* May who runs the statement read the table? Only then does an error show values of its rows. */
 bool shown_to_user(const struct func_env *env, const struct table *t);

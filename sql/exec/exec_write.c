@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "sql/exec/exec_freed.h"
 #include "sql/exec/exec_moved.h"
+#include "sql/exec/exec_rewrite.h"
 #include "sql/exec/exec_rules.h"
 #include "sql/limits.h"
 
@@ -191,6 +192,20 @@ out:
     return st;
 }
 
+/* Whatever else follows a row's change. old NULL: inserted; fresh NULL: deleted. */
+static enum status follow_change(struct write_env *w, const struct datum *old,
+                                 const struct datum *fresh, struct err *err)
+{
+    enum status st = ST_OK;
+
+    if (w->table->rewrite.column != 0)
+        TRY(rewrite_row(w, old, fresh, err));
+    if (old != NULL && w->moved != NULL)
+        TRY(moved_note(w->moved, w->table, old, fresh, err));
+out:
+    return st;
+}
+
 enum status write_insert(struct write_env *w, const struct datum *row, struct err *err)
 {
     for (size_t i = 0; i < w->table->n_indexes; i++) {
@@ -199,7 +214,7 @@ enum status write_insert(struct write_env *w, const struct datum *row, struct er
         if (st != ST_OK)
             return st;
     }
-    return ST_OK;
+    return follow_change(w, NULL, row, err);
 }
 
 /* A changed key of a unique index must be free. */
@@ -538,7 +553,7 @@ enum status write_update(struct write_env *w, const struct datum *old, const str
         if (st != ST_OK)
             return st;
     }
-    return w->moved == NULL ? ST_OK : moved_note(w->moved, w->table, old, fresh, err);
+    return follow_change(w, old, fresh, err);
 }
 
 enum status write_delete(struct write_env *w, const struct datum *old, struct err *err)
@@ -551,7 +566,7 @@ enum status write_delete(struct write_env *w, const struct datum *old, struct er
         if (st != ST_OK)
             return st;
     }
-    return w->moved == NULL ? ST_OK : moved_note(w->moved, w->table, old, NULL, err);
+    return follow_change(w, old, NULL, err);
 }
 
 enum status write_is_overtaken(struct write_env *w, uint64_t view, const struct datum *row,

@@ -755,7 +755,11 @@ struct create_as_stmt {
     struct table_options options;
 };
 
+/* WITH CHECK OPTION: which conditions a row must meet that is written through the view. LOCAL: its own; CASCADED: those of the views below it, too. */
+enum view_check { VIEW_CHECK_NONE, VIEW_CHECK_LOCAL, VIEW_CHECK_CASCADED };
+
 struct view_stmt {
+    enum view_check check;
     struct qual_name name;
     struct ident_list columns;
     struct select_stmt *select;
@@ -897,7 +901,8 @@ enum alter_kind {
     ALTER_TYPE,
     ALTER_SET_OPTIONS,
     ALTER_USE_INDEX, /* ADD CONSTRAINT name UNIQUE USING INDEX new_name */
-    ALTER_RENAME,    /* the table, or the index: always alone, as the next two */
+    ALTER_REINDEX,   /* REINDEX of the table, or the index: always alone, as the next three */
+    ALTER_RENAME,
     ALTER_RENAME_COLUMN,
     ALTER_RENAME_CONSTRAINT
 };

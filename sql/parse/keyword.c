@@ -325,7 +325,7 @@ static const struct keyword keywords[] = {
     {"references", TK_REFERENCES, KEYWORD_RESERVED},
     {"referencing", TK_ID, KEYWORD_UNRESERVED},
     {"refresh", TK_ID, KEYWORD_UNRESERVED},
-    {"reindex", TK_ID, KEYWORD_UNRESERVED},
+    {"reindex", TK_REINDEX, KEYWORD_UNRESERVED},
     {"relative", TK_ID, KEYWORD_UNRESERVED},
     {"release", TK_RELEASE, KEYWORD_UNRESERVED},
     {"rename", TK_RENAME, KEYWORD_UNRESERVED},

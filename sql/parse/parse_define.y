@@ -338,6 +338,18 @@ alter_table(A) ::= ALTER TABLE opt_if_exists(E) dml_relation(R) rename(X). {
     a->if_exists = E != 0;
     A = stmt_new(p, STMT_ALTER_TABLE, a);
 }
+alter_table(A) ::= REINDEX(T) reindexed(K) opt_concurrently(C) relation(R). {
+    struct alter_action x = {.kind = ALTER_REINDEX, .pos = T.pos};
+    struct alter_table_stmt *a = alter_add(p, NULL, &x);
+
+    (void)C; /* outside a block it always is */
+    a->table = R;
+    a->index = K == DROP_INDEX;
+    A = stmt_new(p, STMT_ALTER_TABLE, a);
+}
+%type reindexed {enum drop_kind}
+reindexed(A) ::= TABLE. { A = DROP_TABLE; }
+reindexed(A) ::= INDEX. { A = DROP_INDEX; }
 alter_table(A) ::= ALTER INDEX opt_if_exists(E) relation(R) RENAME(T) TO colid(N). {
     struct alter_action x = {.kind = ALTER_RENAME, .new_name = N.name, .pos = T.pos};
     struct alter_table_stmt *a = alter_add(p, NULL, &x);

@@ -274,6 +274,11 @@ struct sequence_option sequence_name(struct parser *p, struct token t, struct to
 struct sequence_option identity_option(struct parser *p, struct sequence_option o);
 /* An option that is ours alone, and no keyword. */
 struct sequence_option sequence_own_word(struct parser *p, struct token t);
+/* CREATE RECURSIVE VIEW: WITH RECURSIVE name (columns) AS (select) SELECT columns FROM name */
+struct select_stmt *view_recursion(struct parser *p, struct qual_name name,
+                                   struct ident_list columns, struct select_stmt *select);
+/* WITH [how] CHECK option; how may be NULL. */
+enum view_check view_check_of(struct parser *p, const struct token *how, struct token option);
 struct stmt *view_new(struct parser *p, struct qual_name name, struct ident_list columns,
                       struct select_stmt *select);
 struct stmt *rename_new(struct parser *p, enum drop_kind kind, struct qual_name name,

@@ -57,7 +57,6 @@ static const struct {
     {"create index", "tablespace"},
     {"create schema", "create"},
     {"create view", "materialized"},
-    {"create view", "recursive"},
     {"create view", "with"},
     {"drop view", "materialized"},
     {"create unique", "tablespace"},

@@ -17,15 +17,31 @@ sequence(A) ::= ALTER SEQUENCE opt_if_exists(E) relation(R) sequence_options(L).
 }
 
 %type view {struct stmt *}
-view(A) ::= CREATE opt_temp(T) VIEW relation(R) opt_names(N) AS select(S). {
-    A = view_new(p, R, N, S);
+view(A) ::= CREATE opt_temp(T) view_body(V). {
+    A = V;
     A->view->temporary = T != 0;
 }
-view(A) ::= CREATE OR REPLACE opt_temp(T) VIEW relation(R) opt_names(N) AS select(S). {
-    A = view_new(p, R, N, S);
+view(A) ::= CREATE OR REPLACE opt_temp(T) view_body(V). {
+    A = V;
     A->view->temporary = T != 0;
     A->view->replace = true;
 }
+%type view_body {struct stmt *}
+view_body(A) ::= VIEW relation(R) opt_names(N) AS select(S) view_check(K). {
+    A = view_new(p, R, N, S);
+    A->view->check = K;
+}
+view_body(A) ::= RECURSIVE(T) VIEW relation(R) LP names(N) RP AS select(S) view_check(K). {
+    A = view_new(p, R, N, view_recursion(p, R, N, S));
+    if (K != VIEW_CHECK_NONE)
+        parser_fail(p, SQLSTATE_FEATURE_NOT_SUPPORTED, T.pos,
+                    "WITH CHECK OPTION not supported on recursive views");
+}
+%type view_check {enum view_check}
+view_check(A) ::= . { A = VIEW_CHECK_NONE; }
+view_check(A) ::= WITH CHECK ID(O). { A = view_check_of(p, NULL, O); }
+view_check(A) ::= WITH LOCAL(W) CHECK ID(O). { A = view_check_of(p, &W, O); }
+view_check(A) ::= WITH ID(W) CHECK ID(O). { A = view_check_of(p, &W, O); }
 
 %type schema {struct stmt *}
 schema(A) ::= CREATE SCHEMA opt_if_not_exists(E) colid(N). { A = schema_new(p, N, E != 0); }

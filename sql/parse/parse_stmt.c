@@ -617,15 +617,6 @@ struct alter_table_stmt *alter_add(struct parser *p, struct alter_table_stmt *a,
     return a;
 }
 
-struct stmt *view_new(struct parser *p, struct qual_name name, struct ident_list columns,
-                      struct select_stmt *select)
-{
-    struct view_stmt *v = arena_zalloc(p->mem, sizeof *v);
-
-    *v = (struct view_stmt){.name = name, .columns = columns, .select = select};
-    return stmt_new(p, STMT_CREATE_VIEW, v);
-}
-
 struct stmt *rename_new(struct parser *p, enum drop_kind kind, struct qual_name name,
                         const char *to, bool if_exists)
 {

@@ -1,0 +1,119 @@
+/*
+ * REINDEX: a second index like the first is made from the rows, as any new one is, and takes its place. The primary index is the rows
+ * themselves, so there is nothing to do for it.
+ */
+#include "sql/catalog/names.h"
+#include "sql/ddl/ddl_int.h"
+
+/* The indexes of a statement. */
+struct reindex {
+    const struct alter_table_stmt *s;
+    uint32_t table_id;
+    uint32_t ids[CATALOG_INDEXES_MAX];
+    size_t n;
+    size_t first, end; /* those of the next change */
+};
+
+static enum status list_indexes(struct change *c, const void *arg, struct err *err)
+{
+    struct reindex *r = *(struct reindex *const *)arg;
+    const struct qual_name *name = &r->s->table;
+    const struct object *o = ddl_find(c, name);
+    const struct index *named = NULL;
+    const struct table *t =
+        o != NULL ? o->table : names_find_index(c->named, c->env->env->path, name, &named);
+    enum status st = ST_OK;
+
+    TRY(ddl_check_schema(c->catalog, name, err));
+    if (o == NULL && t == NULL)
+        return names_missing(&(struct qual_name){.schema = name->schema, .name = name->name}, err);
+    if (t == NULL || r->s->index != (named != NULL))
+        return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not %s", name->name,
+                       r->s->index ? "an index" : "a table or materialized view");
+    r->table_id = t->id;
+    r->n = 0;
+    for (size_t i = 1; i < t->n_indexes; i++) {
+        if ((named == NULL || named == &t->indexes[i]) && t->indexes[i].state == INDEX_PUBLIC)
+            r->ids[r->n++] = t->indexes[i].id;
+    }
+out:
+    return st;
+}
+
+enum status ddl_replace_index(struct change *c, struct table *copy, uint32_t old_id,
+                              uint32_t fresh_id, struct err *err)
+{
+    const struct index *old = table_index_by_id(copy, old_id);
+    enum status st = ST_OK;
+
+    if (old == NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
+                       "the index was dropped while it was made anew");
+    TRY(ddl_forget(c, copy, old_id, err));
+    ddl_remove_index(copy, table_index_by_id(copy, fresh_id));
+    ((struct index *)(uintptr_t)old)->id = fresh_id; /* our own copy */
+out:
+    return st;
+}
+
+static enum status add_twin(struct change *c, uint32_t table_id, uint32_t index_id, struct err *err)
+{
+    const struct table *t = ddl_latest(c, catalog_table_by_id(c->catalog, table_id));
+    const struct index *old = table_index_by_id(t, index_id);
+    struct table *copy;
+    struct index *twin;
+    bool filled = false;
+    enum status st = ST_OK;
+
+    if (old == NULL) /* dropped meanwhile */
+        return ST_OK;
+    TRY(ddl_check_unused(c, t, "REINDEX", err));
+    TRY(ddl_check_room(t, err));
+    c->schema = t->schema;
+    copy = table_copy(c, t, 1);
+    twin = (struct index *)(uintptr_t)&copy->indexes[copy->n_indexes++]; /* our own */
+    *twin = *old;
+    twin->id = copy->next_index_id++;
+    twin->name = free_index_name(c, t, old->name, NULL, "ccnew");
+    twin->state = INDEX_WRITE_ONLY;
+    twin->declared_primary = false;
+    TRY(ddl_cut_new(c, t, copy, err));
+    if (c->env->txn != NULL)
+        TRY(ddl_fill_now(c, copy, twin, &filled, err));
+    if (filled)
+        TRY(ddl_replace_index(c, copy, old->id, twin->id, err));
+    TRY(put_table(c, copy, err));
+    if (!filled)
+        TRY(ddl_create_build(c, copy, twin, old->id, err));
+out:
+    return st;
+}
+
+static enum status add_twins(struct change *c, const void *arg, struct err *err)
+{
+    const struct reindex *r = arg;
+    enum status st = ST_OK;
+
+    for (size_t i = r->first; st == ST_OK && i < r->end; i++)
+        st = add_twin(c, r->table_id, r->ids[i], err);
+    return st;
+}
+
+enum status ddl_reindex(const struct ddl_env *env, const struct alter_table_stmt *s, tstamp *out_ts,
+                        struct err *err)
+{
+    struct reindex r = {.s = s}, *io = &r;
+    uint64_t job;
+    enum status st = ST_OK;
+
+    if (env->jobs == NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED, "this server runs no jobs");
+    TRY(ddl_change(env, list_indexes, &io, NULL, out_ts, err));
+    for (; r.first < r.n; r.first = r.end) {
+        r.end = env->txn != NULL ? r.n : r.first + 1; /* outside a block one job after the other */
+        TRY(ddl_change(env, add_twins, &r, &job, out_ts, err));
+        TRY(ddl_wait(env, job, err));
+    }
+out:
+    return st;
+}
