@@ -8,6 +8,7 @@
 #   history::judge HANDLE                            tests/check; an anomaly is a broken promise. Returns a dict: ok, fail, unknown, anomalies
 #
 # Environment: CHAOS_BIN. ISOLATION: serializable, repeatable read or read committed; what that level allows is no anomaly.
+# CASCADES=1: registers and accounts have a unique index, and are read from a second table that follows them by ON UPDATE CASCADE.
 
 namespace eval history {
     variable n 0

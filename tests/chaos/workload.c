@@ -3,7 +3,7 @@
  * ends; at the end all is read once more. The history (tests/check) goes to standard output, a line when its operation ends.
  *
  * Client I begins at node I mod the number of nodes, and goes on to another one when that is gone. PAUSE_US: between operations of a client,
- * on average. Environment: ISOLATION, as SQL has it; else serializable. Exit 0: the history is whole. 2: it is not, since the tables could not be made or read for a minute.
+ * on average. Environment: ISOLATION, as SQL has it; else serializable. CASCADES: see kind.copied. Exit 0: the history is whole. 2: it is not, since the tables could not be made or read for a minute.
  *
  *     chaos_workload now      the clock of histories, ns
  */
@@ -124,13 +124,25 @@ static void *client_main(void *arg)
 
 static enum mrd_status make_tables(struct mrd_conn *conn, void *arg)
 {
-    const struct kind *k = arg;
+    const struct load *l = arg;
+    const struct kind *k = l->kind;
+    char sql[256];
     enum mrd_status st = MRD_OK;
 
+    if (l->cascades) {
+        (void)snprintf(sql, sizeof sql, "DROP TABLE IF EXISTS %s_copy", k->copied);
+        st = mrd_run(conn, sql, NULL);
+    }
     for (size_t i = 0; i < sizeof k->tables / sizeof k->tables[0] && st == MRD_OK; i++)
         if (k->tables[i] != NULL)
             st = mrd_run(conn, k->tables[i], NULL);
-    return st;
+    if (st != MRD_OK || !l->cascades)
+        return st;
+    (void)snprintf(sql, sizeof sql,
+                   "ALTER TABLE %s ADD UNIQUE (v, k); CREATE TABLE %s_copy (k BIGINT PRIMARY KEY, "
+                   "v BIGINT, FOREIGN KEY (k, v) REFERENCES %s (k, v) ON UPDATE CASCADE)",
+                   k->copied, k->copied, k->copied);
+    return mrd_run(conn, sql, NULL);
 }
 
 /* Does one operation until it has succeeded. MRD_DONE: there was nothing to do. */
@@ -171,7 +183,7 @@ static bool work(struct load *l, int n, uint64_t seed)
         clients[i].link = (struct link){.hosts = &l->hosts, .host = i % l->hosts.n, .roam = true};
         rng_seed(&clients[i].rng, seed * CLIENTS_MAX + (uint64_t)i);
     }
-    ok = link_persist(&first->link, "making tables", make_tables, (void *)(uintptr_t)l->kind);
+    ok = link_persist(&first->link, "making tables", make_tables, l);
     l->begun_ns = mono_now();
     if (ok && l->kind->open != NULL)
         ok = insist(first, l->kind->open) == MRD_OK;
@@ -216,6 +228,7 @@ int main(int argc, char **argv)
         return 2;
     }
     l.kind = k;
+    l.cascades = k->copied != NULL && getenv("CASCADES") != NULL;
     l.pause_ns = strtoll(argv[5], NULL, 10) * NS_PER_US;
     ok = work(&l, (int)n, strtoull(argv[4], NULL, 10));
     hosts_fini(&l.hosts);

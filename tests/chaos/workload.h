@@ -27,6 +27,8 @@ struct kind {
     enum mrd_status (*operate)(struct client *c);
     /* Reads what has the number `i`, from 0 on; the last reads of the history. MRD_DONE: there is no such. */
     enum mrd_status (*look)(struct client *c, int64_t i);
+    /* With load.cascades this table of theirs has a copy that a foreign key to a unique index keeps up to date; reads go to the copy. May be NULL. */
+    const char *copied;
     bool timestamps; /* of its commits are wanted */
 };
 
@@ -37,6 +39,7 @@ struct load {
     const struct kind *kind;
     struct hosts hosts;
     int64_t pause_ns;
+    bool cascades;
     int64_t begun_ns;           /* the tables are there since then */
     int64_t looked_at;          /* how much has been read at the end */
     _Atomic int64_t next_value; /* for whoever writes */

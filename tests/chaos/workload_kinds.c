@@ -20,6 +20,7 @@ enum {
 
 #define ROWS_TABLE(name) "CREATE TABLE " name " (k BIGINT PRIMARY KEY, v BIGINT NOT NULL)"
 #define SET_TABLE(name)  "CREATE TABLE " name " (k BIGINT, v BIGINT, PRIMARY KEY (k, v))"
+#define UPSERT           "INSERT INTO %s VALUES ($1, $2) ON CONFLICT (k) DO UPDATE SET v = excluded.v"
 
 /* -------- statements -------- */
 
@@ -50,8 +51,8 @@ static enum mrd_status read_rows(struct client *c, const char *table, int64_t lo
 
     if (old_ms > 0)
         (void)snprintf(as_of, sizeof as_of, "AS OF SYSTEM TIME '-%" PRId64 "ms'", old_ms);
-    st = query(c, &rows, lo, hi, 2, "SELECT k, v FROM %s %s WHERE k >= $1 AND k <= $2 ORDER BY k",
-               table, as_of);
+    st = query(c, &rows, lo, hi, 2, "SELECT k, v FROM %s%s %s WHERE k >= $1 AND k <= $2 ORDER BY k",
+               table, c->load->cascades ? "_copy" : "", as_of);
     if (st != MRD_OK)
         return st;
     more = mrd_next(rows) == MRD_OK;
@@ -76,9 +77,13 @@ static enum mrd_status write_row(struct client *c, const char *table, int64_t k,
 
     c->writes = true;
     say(c, " w:%" PRId64 "=%" PRId64, k, v);
-    st =
-        query(c, &rows, k, v, 2,
-              "INSERT INTO %s VALUES ($1, $2) ON CONFLICT (k) DO UPDATE SET v = excluded.v", table);
+    if (c->load->cascades)
+        st = query(c, &rows, k, v, 2,
+                   "WITH w AS (" UPSERT " RETURNING k, v) "
+                   "INSERT INTO %s_copy SELECT * FROM w ON CONFLICT DO NOTHING",
+                   table, table);
+    else
+        st = query(c, &rows, k, v, 2, UPSERT, table);
     mrd_rows_close(rows);
     return st;
 }
@@ -344,6 +349,7 @@ static enum mrd_status look_at_skew(struct client *c, int64_t i)
 const struct kind kinds[] = {
     {.name = "register",
      .tables = {"DROP TABLE IF EXISTS wl_register", ROWS_TABLE("wl_register")},
+     .copied = "wl_register",
      .operate = use_registers,
      .look = look_at_register},
     {.name = "fresh",
@@ -357,6 +363,7 @@ const struct kind kinds[] = {
      .look = look_at_list},
     {.name = "bank",
      .tables = {"DROP TABLE IF EXISTS wl_bank", ROWS_TABLE("wl_bank")},
+     .copied = "wl_bank",
      .open = open_accounts,
      .operate = transfer,
      .look = look_at_accounts},

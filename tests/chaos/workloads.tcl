@@ -16,7 +16,7 @@
 #   cut_tablet  six at once: tablets of any tables are cut in two, or joined again
 #   cut_kill    the same, and kill -9 of a leader or of all nodes in the middle of it
 #
-# Environment: BIN, CHAOS_BIN, FAULT_BIN; ISOLATION, see history.tcl. (Counters and registers that are read, then written, mean nothing at read committed.)
+# Environment: BIN, CHAOS_BIN, FAULT_BIN; ISOLATION and CASCADES, see history.tcl. (Counters and registers that are read, then written, mean nothing at read committed.)
 fconfigure stdout -buffering line
 foreach part {{.. harness cluster.tcl} campaign.tcl cases.tcl history.tcl} {
     source [file join [file dirname [info script]] {*}$part]
