@@ -160,17 +160,30 @@ static bool is_thing(const char *words)
     return false;
 }
 
-/* ALTER TABLE and ALTER INDEX have it, so the grammar has found a mistake. */
-static bool is_split(const struct parser *p, const struct token *t)
+/* Is the word in the statement, at or before this offset of the text? */
+static bool has_word(const struct parser *p, size_t last, const char *word)
 {
     struct lexer lx;
     struct token u;
 
     lex_init(&lx, bytes_of(p->text.ptr + p->begin, p->text.len - p->begin), p->mem);
-    while (lex_next(&lx, &u, NULL) == ST_OK && u.kind != 0 && p->begin + u.begin <= t->begin)
-        if (strcmp(u.str, "split") == 0 || strcmp(u.str, "unsplit") == 0)
+    while (lex_next(&lx, &u, NULL) == ST_OK && u.kind != 0 && u.kind != LEX_SEMICOLON &&
+           p->begin + u.begin <= last)
+        if (strcmp(u.str, word) == 0)
             return true;
     return false;
+}
+
+/* ALTER TABLE and ALTER INDEX have it, so the grammar has found a mistake. */
+static bool is_split(const struct parser *p, const struct token *t)
+{
+    return has_word(p, t->begin, "split") || has_word(p, t->begin, "unsplit");
+}
+
+/* PostgreSQL's triggers execute a function. One with a body of its own is of another dialect, and a syntax error there, too. */
+static bool is_foreign_trigger(const struct parser *p, const char *words)
+{
+    return begins_with(words, "create trigger") && !has_word(p, p->text.len, "execute");
 }
 
 static bool is_phrase(struct parser *p, const struct token *t)
@@ -197,6 +210,8 @@ bool parser_refuse_later(struct parser *p, const struct token *t)
     if (t->kind == 0) /* it broke off: a mistake, whatever was to come */
         return false;
     first_words(p, words);
+    if (is_foreign_trigger(p, words))
+        return false;
     if (is_thing(words)) {
         words[strlen(words) - 1] = '\0';
         return refuse(p, t, words, NULL);

@@ -349,10 +349,10 @@ static void schema_change_elsewhere_leaves_a_block_alone(void **state)
                                           "COMMENT ON TABLE kv IS 'ours'",
                                           "CREATE ROLE nobody",
                                           "CREATE TYPE mood AS ENUM ('ok')",
+                                          "ALTER TYPE mood ADD VALUE 'bad'",
                                           "DROP VIEW over_it",
                                           "DROP TABLE aside"};
     static const char *const others[] = {"CREATE TABLE child (k INT REFERENCES kv)",
-                                         "ALTER TYPE mood ADD VALUE 'bad'",
                                          "ALTER TABLE kv ADD w INT"};
     struct sqltest *t = *state;
     struct session *other = sqltest_session(t);
@@ -363,7 +363,7 @@ static void schema_change_elsewhere_leaves_a_block_alone(void **state)
         expect(t, "UPDATE kv SET v = v || 'x' WHERE k = 8", "UPDATE 1");
     }
     expect(t, "COMMIT", "COMMIT");
-    expect_rows(t, "SELECT v FROM kv WHERE k = 8", "xxxxxxxxx");
+    expect_rows(t, "SELECT v FROM kv WHERE k = 8", "xxxxxxxxxx");
     sqltest_run(t, t->s, "CREATE TABLE up (k INT PRIMARY KEY)");
     sqltest_run(t, t->s, "CREATE TABLE down (k INT REFERENCES up DEFERRABLE INITIALLY DEFERRED)");
     expect(t, "BEGIN; INSERT INTO down VALUES (1)", "BEGIN\nINSERT 0 1");
