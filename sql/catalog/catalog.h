@@ -159,12 +159,13 @@ struct key_level {
 };
 
 /*
- * A column is getting another type while others write (sql/ddl/ddl_rewrite.c). The indexes that hold it, the primary one among them, are
- * written a second time under new ids, with the value of a computed column in its place.
+ * The rows are being written anew while others write (sql/ddl/ddl_rewrite.c): the indexes that hold a column, the primary one among them, are
+ * written a second time under new ids. The column is getting another type, and the copy has a computed column's value in its place; or it
+ * is the hidden row id, and the copy goes by the declared primary key instead.
  */
 struct table_rewrite {
     uint32_t column;      /* id; 0: none is */
-    uint32_t converted;   /* id of the computed column */
+    uint32_t converted;   /* id of the computed column; or the row id's */
     uint32_t first_index; /* indexes[i] will have the id first_index + i */
 };
 

@@ -423,7 +423,9 @@ enum status ddl_reindex(const struct ddl_env *env, const struct alter_table_stmt
 /* In a table_copy(): the old index gets the entries of the fresh one, which goes. */
 enum status ddl_replace_index(struct change *c, struct table *copy, uint32_t old_id,
                               uint32_t fresh_id, struct err *err) MRD_CHECKED;
-/* ddl_rewrite.c: the job that gives a column of a large table another type. */
+/* ddl_rewrite.c: the job that writes the rows of a large table anew. */
+/* Makes one for the table of this name, if its rows go by a hidden id although it has a primary key, and a job can change that. */
+enum status ddl_order_by_key(struct change *c, const void *name, struct err *err) MRD_CHECKED;
 void ddl_register_rewrite(const struct ddl_env *env);
 /* 55006 while it is at work on the table. */
 enum status ddl_check_not_rewritten(const struct table *t, struct err *err) MRD_CHECKED;

@@ -277,8 +277,21 @@ static enum status note_nullable(struct change *c, const void *arg, struct err *
     return ST_OK;
 }
 
-/* Of a large table, whose rows stay where they are: its columns become NOT NULL, and get a unique index that is called the
- * primary key. */
+/* The primary key holds already, so the statement has succeeded whatever becomes of this. */
+static void order_by_key(const struct ddl_env *env, const struct alter_table_stmt *s)
+{
+    uint64_t job = 0;
+    struct err why;
+    tstamp ts;
+
+    if (ddl_change(env, ddl_order_by_key, &s->table, &job, &ts, &why) != ST_OK ||
+        ddl_wait(env, job, &why) != ST_OK)
+        ddl_notice(env, SQLSTATE_OK, "WARNING",
+                   "table \"%s\" has its primary key, but its rows are not in that order: %s",
+                   s->table.name, why.msg);
+}
+
+/* Of a large table: its columns become NOT NULL, and get a unique index that is called the primary key. Then the rows are moved there. */
 static enum status add_primary_key(const struct ddl_env *env, const struct alter_table_stmt *s,
                                    tstamp *out_ts, struct err *err)
 {
@@ -294,6 +307,8 @@ static enum status add_primary_key(const struct ddl_env *env, const struct alter
             TRY(alter_column(env, s, ALTER_SET_NOT_NULL, &names->items[i], err));
     }
     st = add_key(env, s, INDEX_PRIMARY, out_ts, err);
+    if (st == ST_OK)
+        order_by_key(env, s);
     for (size_t i = 0; st != ST_OK && i < names->n; i++) {
         if (nullable[i])
             (void)alter_column(env, s, ALTER_DROP_NOT_NULL, &names->items[i], NULL); /* as it was */

@@ -1,7 +1,7 @@
 /*
- * The job that gives a column of a large table another type while others write. The first change adds a computed column with the converted
- * value; from then on every writer keeps a second copy of its rows (sql/exec/exec_rewrite.h), and the job copies the others in chunks. The
- * last change makes the copy the table. A row that cannot be converted fails the job, and the copy is dropped.
+ * The job that writes the rows of a large table anew while others write: because a column gets another type, or so that they go by a primary
+ * key that was added. From the first change on every writer keeps a second copy of its rows (sql/exec/exec_rewrite.h), and the job copies the
+ * others in chunks. The last change makes the copy the table. A row that cannot be converted fails the job, and the copy is dropped.
  */
 #include "base/check.h"
 #include "sql/bind/kept.h"
@@ -34,33 +34,35 @@ enum status ddl_check_not_rewritten(const struct table *t, struct err *err)
 {
     if (t->rewrite.column == 0)
         return ST_OK;
-    (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_IN_USE,
-                  "column \"%s\" of table \"%s\" is getting another type",
-                  t->columns[table_column_of_id(t, t->rewrite.column)].name, t->name);
+    (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_IN_USE, "table \"%s\" is being rewritten",
+                  t->name);
     return err_hint(err, "SHOW JOBS says how far it is.");
 }
 
 /* Which columns it is for: those of whose new values nothing is asked but NOT NULL, as writers of the copy ask nothing. */
 
-static bool indexes_allow(const struct catalog *c, const struct table *t, uint16_t column)
+static bool indexes_allow(const struct catalog *c, const struct table *t)
 {
     for (size_t i = 0; i < t->n_indexes; i++) {
         const struct index *ix = &t->indexes[i];
 
-        if (ix->state != INDEX_PUBLIC || (index_is_unique(ix) && index_has_part(ix, column)) ||
+        if (ix->state != INDEX_PUBLIC ||
             (!ix->primary && place_own(c, &(struct place){.table = t, .index = ix}) != NULL))
             return false;
     }
     return t->n_levels == 0 && !t->has_inner && place_rows(c, t) == NULL;
 }
 
-/* By a constraint, or an expression of an index. */
+/* By a unique key, a constraint, or an expression of an index. */
 static enum status is_mentioned(struct alter *a, const struct column *c, bool *out, struct err *err)
 {
     const struct table *t = a->old;
     enum status st = ST_OK;
 
     *out = false;
+    for (size_t i = 0; i < t->n_indexes; i++)
+        *out |= index_is_unique(&t->indexes[i]) &&
+                index_has_part(&t->indexes[i], table_column_of_id(t, c->id));
     for (size_t i = 0; !*out && i < t->n_constraints; i++) {
         const struct constraint *k = &t->constraints[i];
 
@@ -86,7 +88,7 @@ static enum status job_fits(struct alter *a, uint16_t at, bool *out, struct err 
     *out = false;
     if (c->domain != 0 || type_user_id(c->type) != 0 || c->generated_sql != NULL ||
         c->no_new_null || c->id == a->old->ttl_column || a->old->n_columns >= CATALOG_COLUMNS_MAX ||
-        !bind_is_immutable(a->values[0].value) || !indexes_allow(a->b.c->catalog, a->old, at))
+        !bind_is_immutable(a->values[0].value) || !indexes_allow(a->b.c->catalog, a->old))
         return ST_OK;
     TRY(is_mentioned(a, c, &mentioned, err));
     if (!mentioned)
@@ -118,23 +120,30 @@ out:
     return st;
 }
 
-static enum status make_job(struct change *c, const struct table *t, const struct column *to,
-                            struct err *err)
+/* Puts the table's copy, whose `rewrite` names its columns, and makes the job. */
+static enum status make_job(struct change *c, struct table *t, const char *what,
+                            const char *default_sql, struct err *err)
 {
     struct buf args = {0};
-    enum status st;
+    struct table target;
+    enum status st = ST_OK;
 
+    t->rewrite.first_index = t->next_index_id;
+    t->next_index_id += (uint32_t)t->n_indexes;
+    target = rewrite_target(t, c->mem);
+    TRY(ddl_cut_new(c, t, &target, err));
+    TRY(put_table(c, t, err));
     buf_put_varint(&args, t->id);
     buf_put_varint(&args, t->rewrite.first_index);
-    if (to->default_sql != NULL)
-        buf_put(&args, to->default_sql, strlen(to->default_sql));
-    st = job_create(
-        c->env->jobs, c->txn,
-        &(struct job_order){.kind = rewrite_kind,
-                            .what = arena_printf(c->mem, "type of %s on %s", to->name, t->name),
-                            .args = buf_bytes(&args),
-                            .lock_timeout_ns = c->env->lock_timeout_ns},
-        &c->job, err);
+    if (default_sql != NULL)
+        buf_put(&args, default_sql, strlen(default_sql));
+    TRY(job_create(c->env->jobs, c->txn,
+                   &(struct job_order){.kind = rewrite_kind,
+                                       .what = arena_printf(c->mem, "%s on %s", what, t->name),
+                                       .args = buf_bytes(&args),
+                                       .lock_timeout_ns = c->env->lock_timeout_ns},
+                   &c->job, err));
+out:
     buf_fini(&args);
     return st;
 }
@@ -143,7 +152,7 @@ static enum status begin(struct alter *a, uint16_t at, struct err *err)
 {
     struct change *c = a->b.c;
     const struct column *to = &a->b.columns[at];
-    struct table *t = table_copy(c, a->old, 0), target;
+    struct table *t = table_copy(c, a->old, 0);
     struct column converted = {.id = t->next_column_id++,
                                .name = to->name,
                                .type = to->type,
@@ -154,12 +163,8 @@ static enum status begin(struct alter *a, uint16_t at, struct err *err)
     TRY(conversion_sql(a, at, &converted.computed_sql, err));
     ddl_own_columns(c, t, 1);
     *(struct column *)(uintptr_t)&t->columns[t->n_columns++] = converted; /* our own */
-    t->rewrite = (struct table_rewrite){to->id, converted.id, t->next_index_id};
-    t->next_index_id += (uint32_t)t->n_indexes;
-    target = rewrite_target(t, c->mem);
-    TRY(ddl_cut_new(c, a->old, &target, err));
-    TRY(put_table(c, t, err));
-    TRY(make_job(c, t, to, err));
+    t->rewrite = (struct table_rewrite){.column = to->id, .converted = converted.id};
+    TRY(make_job(c, t, arena_printf(c->mem, "type of %s", to->name), to->default_sql, err));
 out:
     return st;
 }
@@ -180,49 +185,88 @@ out:
     return st;
 }
 
+enum status ddl_order_by_key(struct change *c, const void *name, struct err *err)
+{
+    const struct object *o = ddl_find(c, name);
+    const struct table *t = o == NULL ? NULL : o->table;
+    const struct index *key = t == NULL ? NULL : table_finding_key(t);
+    struct table *copy;
+    uint16_t row_id;
+
+    if (key == NULL || key->primary || t->rewrite.column != 0 || !indexes_allow(c->catalog, t))
+        return ST_OK;
+    row_id = t->indexes[0].parts[0].column;
+    copy = table_copy(c, t, 0);
+    copy->rewrite.column = copy->rewrite.converted = t->columns[row_id].id;
+    return make_job(c, copy, arena_printf(c->mem, "order of %s", key->name), NULL, err);
+}
+
 /* The end */
 
-/* A copy of the table without the computed column. */
+/* A copy of the table as it was before, with columns of its own. */
 static struct table *without_rewrite(struct change *c, const struct table *t)
 {
     struct table *copy = table_copy(c, t, 0);
 
     ddl_own_columns(c, copy, 0);
-    ddl_remove_column(c, copy, table_column_of_id(t, t->rewrite.converted));
+    if (t->rewrite.converted != t->rewrite.column)
+        ddl_remove_column(c, copy, table_column_of_id(t, t->rewrite.converted));
     copy->rewrite = (struct table_rewrite){0};
     return copy;
+}
+
+/* `copy` gets the column's new type, and the new ids of its indexes. */
+static void take_new_type(const struct rewrite *w, const struct table *t, struct table *copy)
+{
+    uint16_t at = table_column_of_id(t, t->rewrite.column);
+    const struct column *converted = &t->columns[table_column_of_id(t, t->rewrite.converted)];
+    struct column *column = (struct column *)(uintptr_t)&copy->columns[at]; /* our own */
+
+    column->type = converted->type;
+    column->typmod = converted->typmod;
+    column->domain = 0;
+    column->domain_items = false;
+    column->default_sql = column->default_sql == NULL ? NULL : w->default_sql;
+    for (uint32_t i = 0; i < t->n_indexes; i++) {
+        if (row_index_covers(t, &t->indexes[i], at))
+            ((struct index *)(uintptr_t)&copy->indexes[i])->id = w->first_index + i;
+    }
+}
+
+/* `copy` loses its row id: all indexes are the new ones. */
+static void take_new_order(struct change *c, const struct table *t, struct table *copy)
+{
+    struct table target = rewrite_target(t, c->mem);
+
+    copy->indexes = target.indexes;
+    copy->n_indexes = target.n_indexes;
+    ddl_remove_column(c, copy, table_column_of_id(t, t->rewrite.column));
 }
 
 static enum status change_publish(struct change *c, const void *arg, struct err *err)
 {
     const struct rewrite *w = arg;
     const struct table *t = catalog_table_by_id(c->catalog, w->table_id);
-    const struct column *converted;
-    struct column *columns;
+    const struct column *column;
     struct table *copy;
-    uint16_t at;
     enum status st = ST_OK;
 
     if (t == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_TABLE,
                        "the table was dropped while it was rewritten");
-    at = table_column_of_id(t, t->rewrite.column);
-    converted = &t->columns[table_column_of_id(t, t->rewrite.converted)];
-    TRY(ddl_refuse_view_column(c, t, &t->columns[at], err)); /* one that was made meanwhile */
+    column = &t->columns[table_column_of_id(t, t->rewrite.column)];
     copy = without_rewrite(c, t);
-    columns = (struct column *)(uintptr_t)copy->columns; /* our own, as the indexes */
-    columns[at].type = converted->type;
-    columns[at].typmod = converted->typmod;
-    columns[at].domain = 0;
-    columns[at].domain_items = false;
-    columns[at].default_sql = columns[at].default_sql == NULL ? NULL : w->default_sql;
-    for (size_t i = 0; i < copy->n_columns; i++)
-        columns[i].missing = NULL; /* every row has them now */
-    for (uint32_t i = 0; i < t->n_indexes; i++) {
-        if (!row_index_covers(t, &t->indexes[i], at))
-            continue;
-        TRY(ddl_forget(c, t, t->indexes[i].id, err));
-        ((struct index *)(uintptr_t)&copy->indexes[i])->id = w->first_index + i;
+    if (column->hidden) {
+        take_new_order(c, t, copy);
+    } else {
+        TRY(ddl_refuse_view_column(c, t, column, err)); /* one that was made meanwhile */
+        take_new_type(w, t, copy);
+    }
+    for (size_t i = 0; i < copy->n_columns; i++) /* every row has them now */
+        ((struct column *)(uintptr_t)&copy->columns[i])->missing = NULL;
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        if (table_index_by_id(copy, t->indexes[i].id) == NULL)
+            TRY(ddl_forget(c, t, t->indexes[i].id, err));
     }
     TRY(put_table(c, copy, err));
     w->slice->job.state = JOB_DONE;

@@ -2,6 +2,19 @@
 
 #include <string.h>
 
+/* The declared primary key takes the place of the index over the row id. */
+static void lead_with_key(struct index *indexes, size_t *io_n)
+{
+    size_t key = 1;
+
+    while (!indexes[key].declared_primary)
+        key++;
+    indexes[0] = indexes[key];
+    indexes[0].primary = true;
+    indexes[0].declared_primary = false;
+    memmove(&indexes[key], &indexes[key + 1], (--*io_n - key) * sizeof *indexes);
+}
+
 struct table rewrite_target(const struct table *t, struct arena *mem)
 {
     uint16_t at = table_column_of_id(t, t->rewrite.column);
@@ -22,6 +35,10 @@ struct table rewrite_target(const struct table *t, struct arena *mem)
             continue;
         indexes[target.n_indexes] = t->indexes[i];
         indexes[target.n_indexes++].id = t->rewrite.first_index + i;
+    }
+    if (columns[at].hidden) {
+        columns[at].computed_sql = ""; /* so no row has it */
+        lead_with_key(indexes, &target.n_indexes);
     }
     return target;
 }
