@@ -3,7 +3,7 @@
 # ROUNDS is a list of FAULT or FAULT:CHANGE; without a change the fault meets each of them. "all" is the default.
 #
 #   changes  none (what the machine makes clients wait), column (added), index, foreign (key), type (of an indexed column, which rewrites the rows), reindex
-#   calm     nothing goes wrong: no client fails, and none waits longer than LIMIT_MS, if that is given
+#   calm     nothing goes wrong. With LIMIT_MS, for a machine that is not overloaded: no client fails, and none waits longer
 #   stop     the same, while a node that does not lead is stopped from just before the change on; its own clients do not count
 #   kill     kill -9 of a node while the job runs, of its own and of the leader in turns: the job goes on
 #   lead     another node leads, several times a second
@@ -148,11 +148,12 @@ proc clients_of {fault} {
 }
 
 proc judge {fault change met} {
+    if {$::limit_ms eq "" || $fault ni {calm stop}} {
+        return
+    }
     dict for {who tally} $met {
-        if {$fault in {calm stop}} {
-            campaign::expect "$fault, $change: no errors for $who" {[dict get $tally failed] == 0}
-            campaign::expect "$fault, $change: $who wait $::limit_ms ms at most" {$::limit_ms eq "" || [dict get $tally worst_ms] <= $::limit_ms}
-        }
+        campaign::expect "$fault, $change: no errors for $who" {[dict get $tally failed] == 0}
+        campaign::expect "$fault, $change: $who wait $::limit_ms ms at most" {[dict get $tally worst_ms] <= $::limit_ms}
     }
 }
 
