@@ -25,7 +25,7 @@ find_package(OpenSSL REQUIRED)
 find_library(PCRE2_LIB pcre2-8 REQUIRED)
 
 # The floors, lowest first. A floor links only what stands below it.
-mrd_floor(base USES Threads::Threads nng::nng ${XXHASH_LIB} OpenSSL::Crypto)
+mrd_floor(base USES Threads::Threads nng::nng ${XXHASH_LIB} OpenSSL::Crypto OpenSSL::SSL)
 mrd_floor(timesvc BELOW base)
 mrd_floor(storage BELOW timesvc USES ${WIREDTIGER_LIB})
 # The engine's library looks for its files by name in the program (storage/engine/engine_wt_files.c).

@@ -83,6 +83,8 @@ struct rpc_peer_addr {
     const char *addr; /* "127.0.0.1:4701"; copied */
 };
 
+struct tls_context; /* base/tls.h */
+
 struct rpc_options {
     const char *cluster; /* a hello with another cluster name is refused */
     node_id node;
@@ -93,7 +95,9 @@ struct rpc_options {
     const struct rpc_peer_addr *peers; /* the others, as far as they are known; itself is ignored */
     size_t n_peers;
     struct rpc_hub *hub; /* NULL: nng. Otherwise the in-process network; addresses are ignored */
-    struct logger *log;  /* borrowed, may be NULL */
+    /* From tls_context_open_peers(); borrowed until rpc_close. NULL: in the clear. Not for the in-process network. */
+    struct tls_context *tls;
+    struct logger *log;      /* borrowed, may be NULL */
     struct metrics *metrics; /* borrowed, may be NULL */
     /* The interval that goes into every frame; false if time is void. Any thread; must not block. */
     bool (*now)(void *arg, int64_t *out_earliest, int64_t *out_latest);

@@ -4,11 +4,14 @@
 
 #include "base/check.h"
 #include "base/rpc_int.h"
+#include "base/tls.h"
 
 /* Nothing but moving bytes: callbacks receive into the connection, hand over what is complete and
  * re-arm; connections are made and buried by the loop alone, since nng's free calls wait for
  * callbacks. nng_init happens inside the first call: signals are blocked and forks done before. */
 enum { URL_BYTES = 300 };
+
+enum { TLS_RECEIVE_BYTES = 64 * 1024, TLS_SEND_BYTES = 256 * 1024 }; /* at a time */
 
 struct dialler {
     struct link *link;
@@ -20,17 +23,36 @@ struct dialler {
 
 struct nng_port {
     struct rpc *rpc;
+    struct tls_context *tls; /* or NULL */
     nng_stream_listener *listener;
     nng_aio *accept_aio;
     struct loop_ev accept_ev; /* the accept has ended; armed again by the loop */
     bool stopped;             /* loop thread only */
 };
 
+/*
+ * TLS lies between the connection's bytes and the stream. It is OpenSSL's, as for SQL clients: nng's own stops at TLS 1.2, and cannot tell a
+ * node's certificate from a client's. Receiving and sending run on different threads and share its state; the handshake, which receiving
+ * drives, has things to send as well.
+ */
+struct tls_layer {
+    pthread_mutex_t mu; /* leaf; guards all but the last two */
+    struct tls *tls;
+    bool established;
+    struct buf handshake; /* of it, what waits to be sent */
+    struct bytes plain;   /* likewise, of the connection's send */
+    bool owes_pump;       /* that send is not complete */
+    bool sending;         /* the stream has `sealed` */
+    struct buf sealed;
+    uint8_t received[TLS_RECEIVE_BYTES]; /* the receiver's */
+};
+
 struct nng_conn {
     struct conn c;
     nng_stream *s;
     nng_aio *rx, *tx;
-    struct bytes left; /* of what is being sent */
+    struct bytes left;       /* of what is being sent */
+    struct tls_layer *layer; /* NULL: in the clear */
 };
 
 /* ---- connections ---- */
@@ -41,9 +63,15 @@ static void on_sent(void *arg);
 static struct conn *nconn_new(struct rpc *r, struct link *l, nng_stream *s)
 {
     struct nng_conn *n = xcalloc(1, sizeof *n);
+    struct nng_port *port = r->port;
 
     conn_init(&n->c, r, l);
     n->s = s;
+    if (port->tls != NULL) {
+        n->layer = xcalloc(1, sizeof *n->layer);
+        pthread_mutex_init(&n->layer->mu, NULL);
+        n->layer->tls = l != NULL ? tls_new_dialled(port->tls) : tls_new(port->tls);
+    }
     ASSERT(nng_aio_alloc(&n->rx, on_received, n) == 0); /* it fails for want of memory alone */
     ASSERT(nng_aio_alloc(&n->tx, on_sent, n) == 0);
     return &n->c;
@@ -57,42 +85,151 @@ static void set_iov(nng_aio *aio, const void *ptr, size_t len)
     ASSERT(nng_aio_set_iov(aio, 1, &iov) == 0);
 }
 
-static void nconn_recv(struct conn *c)
-{
-    struct nng_conn *n = (struct nng_conn *)c;
-    size_t len;
-    uint8_t *room = conn_room(c, &len);
-
-    set_iov(n->rx, room, len);
-    nng_stream_recv(n->s, n->rx);
-}
-
-static void on_received(void *arg)
-{
-    struct nng_conn *n = arg;
-    int rv = nng_aio_result(n->rx);
-
-    if (rv != 0) {
-        conn_doom(&n->c, nng_strerror(rv));
-        return;
-    }
-    n->c.rx.len += nng_aio_count(n->rx);
-    if (conn_input(&n->c))
-        nconn_recv(&n->c);
-}
-
 static void send_left(struct nng_conn *n)
 {
     set_iov(n->tx, n->left.ptr, n->left.len);
     nng_stream_send(n->s, n->tx);
 }
 
+/* Sends what waits, unless something is on its way. Data waits for the end of the handshake. */
+static void layer_flush(struct nng_conn *n)
+{
+    struct tls_layer *t = n->layer;
+    bool good = true, sends = false;
+
+    pthread_mutex_lock(&t->mu);
+    if (!t->sending) {
+        size_t len = !t->established                 ? 0
+                     : t->plain.len < TLS_SEND_BYTES ? t->plain.len
+                                                     : TLS_SEND_BYTES;
+
+        t->sealed.len = 0;
+        buf_put(&t->sealed, t->handshake.ptr, t->handshake.len);
+        t->handshake.len = 0;
+        if (len > 0) {
+            good = tls_seal(t->tls, bytes_of(t->plain.ptr, len), &t->sealed);
+            t->plain = bytes_of(t->plain.ptr + len, t->plain.len - len);
+        }
+        sends = t->sending = good && t->sealed.len > 0;
+    }
+    pthread_mutex_unlock(&t->mu);
+    if (!good)
+        conn_doom(&n->c, "TLS has failed");
+    if (!sends)
+        return;
+    n->left = buf_bytes(&t->sealed);
+    send_left(n);
+}
+
+/* The stream has taken all that was sealed. */
+static void layer_sent(struct nng_conn *n)
+{
+    struct tls_layer *t = n->layer;
+    bool complete;
+
+    pthread_mutex_lock(&t->mu);
+    t->sending = false;
+    complete = t->owes_pump && t->plain.len == 0;
+    t->owes_pump &= !complete;
+    pthread_mutex_unlock(&t->mu);
+    if (complete)
+        conn_pump(&n->c);
+    layer_flush(n);
+}
+
+/* Takes what has come, and goes on with the handshake while there is one. */
+static enum tls_result layer_put(struct nng_conn *n, size_t len)
+{
+    struct tls_layer *t = n->layer;
+    enum tls_result r = TLS_DONE;
+    bool shakes;
+    char why[160];
+
+    pthread_mutex_lock(&t->mu);
+    tls_put(t->tls, bytes_of(t->received, len));
+    shakes = !t->established;
+    if (shakes)
+        r = tls_greet(t->tls, &t->handshake, why, sizeof why);
+    t->established = r == TLS_DONE;
+    pthread_mutex_unlock(&t->mu);
+    if (r == TLS_OVER) {
+        metric_add(n->c.rpc->n.refused, 1);
+        log_event(n->c.rpc->log, LOG_WARN, "rpc.tls", "peer=%u why=\"%s\"",
+                  n->c.link != NULL ? n->c.link->peer->node : 0, why);
+    } else if (shakes) {
+        layer_flush(n);
+    }
+    return r;
+}
+
+/* Hands over all that can be read. False: the connection is dead. */
+static bool layer_received(struct nng_conn *n, size_t len)
+{
+    struct tls_layer *t = n->layer;
+    enum tls_result r = layer_put(n, len);
+
+    while (r == TLS_DONE) {
+        uint8_t *room = conn_room(&n->c, &len);
+
+        pthread_mutex_lock(&t->mu);
+        r = tls_waiting(t->tls) > 0 ? tls_read(t->tls, room, &len) : TLS_WANTS_MORE;
+        pthread_mutex_unlock(&t->mu);
+        n->c.rx.len += r == TLS_DONE ? len : 0;
+        if (r == TLS_DONE && !conn_input(&n->c))
+            return false;
+    }
+    if (r == TLS_OVER)
+        conn_doom(&n->c, "TLS has failed");
+    return r != TLS_OVER;
+}
+
+static void receive(struct nng_conn *n)
+{
+    size_t len = TLS_RECEIVE_BYTES;
+    uint8_t *room = n->layer != NULL ? n->layer->received : conn_room(&n->c, &len);
+
+    set_iov(n->rx, room, len);
+    nng_stream_recv(n->s, n->rx);
+}
+
+static void nconn_recv(struct conn *c)
+{
+    struct nng_conn *n = (struct nng_conn *)c;
+
+    if (n->layer == NULL || layer_received(n, 0)) /* who has dialled begins the handshake */
+        receive(n);
+}
+
+static void on_received(void *arg)
+{
+    struct nng_conn *n = arg;
+    int rv = nng_aio_result(n->rx);
+    size_t len = nng_aio_count(n->rx);
+
+    if (rv != 0) {
+        conn_doom(&n->c, nng_strerror(rv));
+        return;
+    }
+    if (n->layer == NULL)
+        n->c.rx.len += len;
+    if (n->layer != NULL ? layer_received(n, len) : conn_input(&n->c))
+        receive(n);
+}
+
 static enum send_result nconn_send(struct conn *c, struct bytes data)
 {
     struct nng_conn *n = (struct nng_conn *)c;
 
-    n->left = data;
-    send_left(n);
+    if (n->layer == NULL) {
+        n->left = data;
+        send_left(n);
+        return SEND_PENDING;
+    }
+    pthread_mutex_lock(&n->layer->mu);
+    n->layer->plain = data;
+    n->layer->owes_pump = true;
+    pthread_mutex_unlock(&n->layer->mu);
+    layer_flush(n);
     return SEND_PENDING;
 }
 
@@ -111,6 +248,8 @@ static void on_sent(void *arg)
     n->left = bytes_of(n->left.ptr + count, n->left.len - count);
     if (n->left.len > 0)
         send_left(n); /* a part was taken */
+    else if (n->layer != NULL)
+        layer_sent(n);
     else
         conn_pump(&n->c);
 }
@@ -131,6 +270,13 @@ static void nconn_free(struct conn *c)
     nng_aio_free(n->rx);
     nng_aio_free(n->tx);
     nng_stream_free(n->s);
+    if (n->layer != NULL) {
+        tls_free(n->layer->tls);
+        buf_fini(&n->layer->handshake);
+        buf_fini(&n->layer->sealed);
+        pthread_mutex_destroy(&n->layer->mu);
+        free(n->layer);
+    }
     free(n);
 }
 
@@ -289,6 +435,7 @@ static enum status nng_port_open(struct rpc *r, const struct rpc_options *opts, 
 
     r->port = port;
     port->rpc = r;
+    port->tls = opts->tls;
     return open_listener(port, opts->listen_addr, err); /* rpc_close follows a failure, and frees */
 }
 

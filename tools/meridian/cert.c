@@ -23,7 +23,8 @@ static const char usage[] =
     "Makes DIR/server.crt and DIR/server.key for a node that clients reach by these names and\n"
     "addresses, or DIR/USER.crt and DIR/USER.key for a client (meridiand --tls-ca asks for them).\n"
     "The first time also DIR/ca.crt and DIR/ca.key, the authority that signs them: give clients\n"
-    "ca.crt (sslmode=verify-full sslrootcert=ca.crt), and keep ca.key from everybody.\n\n"
+    "ca.crt (sslmode=verify-full sslrootcert=ca.crt), and keep ca.key from everybody.\n"
+    "Between nodes the same three files serve as --rpc-cert, --rpc-key and --rpc-ca.\n\n"
     "  --dir DIR      (default certs)\n"
     "  --days N       how long the new one is good (default 825)\n"
     "  --client USER  for a client\n";

@@ -86,6 +86,21 @@ static enum status set_tls_key(struct options *o, const char *value, struct err 
     return set_string(&o->tls_key, "tls-key", value, err);
 }
 
+static enum status set_rpc_cert(struct options *o, const char *value, struct err *err)
+{
+    return set_string(&o->rpc_cert, "rpc-cert", value, err);
+}
+
+static enum status set_rpc_key(struct options *o, const char *value, struct err *err)
+{
+    return set_string(&o->rpc_key, "rpc-key", value, err);
+}
+
+static enum status set_rpc_ca(struct options *o, const char *value, struct err *err)
+{
+    return set_string(&o->rpc_ca, "rpc-ca", value, err);
+}
+
 static enum status set_tls_ca(struct options *o, const char *value, struct err *err)
 {
     return set_string(&o->tls_ca, "tls-ca", value, err);
@@ -372,6 +387,11 @@ static const struct option_def defs[] = {
      "log schema changes, and each statement that needs a right on a table that ROLE has",
      set_audit},
     {"listen-rpc", "HOST:PORT", "for the other nodes (default 127.0.0.1:4700)", set_listen_rpc},
+    {"rpc-cert", "FILE",
+     "certificate that this node shows other nodes: then they talk by TLS alone", set_rpc_cert},
+    {"rpc-key", "FILE", "its private key", set_rpc_key},
+    {"rpc-ca", "FILE", "the cluster's own authority: who has a server certificate of it is a node",
+     set_rpc_ca},
     {"advertise-rpc", "HOST:PORT", "where the other nodes reach this one (default: listen-rpc)",
      set_advertise_rpc},
     {"locality", "PLACE",
@@ -475,6 +495,9 @@ void options_fini(struct options *o)
     free(o->tls_cert);
     free(o->tls_key);
     free(o->tls_ca);
+    free(o->rpc_cert);
+    free(o->rpc_key);
+    free(o->rpc_ca);
     free(o->audit);
     free(o->listen_rpc);
     free(o->advertise_rpc);
@@ -589,6 +612,32 @@ static bool is_open(const struct options *o, struct err *err)
     return true;
 }
 
+/* Whoever reaches that port in the clear can read and write all data. */
+static bool is_open_to_nodes(const struct options *o, struct err *err)
+{
+    if (o->inspect != NULL || o->auth == AUTH_TRUST || o->rpc_cert != NULL ||
+        listen_is_local_name(o->listen_rpc))
+        return false;
+    (void)err_set(
+        err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+        "--listen-rpc %s lets in other machines: that needs --rpc-cert, --rpc-key and --rpc-ca",
+        o->listen_rpc);
+    (void)err_hint(err, "\"meridian cert HOST\" makes server.crt, server.key and ca.crt; all nodes "
+                        "need the same ca.crt. In a closed network: --auth trust");
+    return true;
+}
+
+/* Of the three that go together; NULL: none is. */
+static const char *missing_for_nodes(const struct options *o)
+{
+    if (o->rpc_cert == NULL && o->rpc_key == NULL && o->rpc_ca == NULL)
+        return NULL;
+    return o->rpc_cert == NULL  ? "rpc-cert"
+           : o->rpc_key == NULL ? "rpc-key"
+           : o->rpc_ca == NULL  ? "rpc-ca"
+                                : NULL;
+}
+
 static enum options_result check(const struct options *o, struct err *err)
 {
     const char *missing = o->node == 0                                ? "node"
@@ -596,14 +645,14 @@ static enum options_result check(const struct options *o, struct err *err)
                           : o->tls_cert != NULL && o->tls_key == NULL ? "tls-key"
                           : o->tls_cert == NULL && (o->tls_key != NULL || o->tls_ca != NULL)
                               ? "tls-cert"
-                              : NULL;
+                              : missing_for_nodes(o);
 
     if (missing != NULL) {
         (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE, "--%s is required",
                       missing);
         return OPTIONS_BAD;
     }
-    return is_open(o, err) ? OPTIONS_BAD : OPTIONS_RUN;
+    return is_open(o, err) || is_open_to_nodes(o, err) ? OPTIONS_BAD : OPTIONS_RUN;
 }
 
 enum options_result options_parse(struct options *o, int argc, char **argv, struct err *err)

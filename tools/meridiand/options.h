@@ -26,6 +26,7 @@ struct options {
     char *socket_dir; /* NULL: none */
     enum frontend_auth auth;
     char *tls_cert, *tls_key, *tls_ca; /* NULL: none */
+    char *rpc_cert, *rpc_key, *rpc_ca; /* between nodes: all three, or none */
     char *audit;                       /* role; NULL: none */
     char *listen_rpc;
     char *advertise_rpc; /* NULL: as listen_rpc */

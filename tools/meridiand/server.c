@@ -14,6 +14,7 @@
 #include "base/clock.h"
 #include "base/fault.h"
 #include "base/rpc.h"
+#include "base/tls.h"
 #include "placement/core/wanted.h"
 #include "placement/driver.h"
 #include "placement/health.h"
@@ -48,6 +49,7 @@ struct server {
     struct tt *tt;
     struct store *store;
     struct rpc *rpc;
+    struct tls_context *rpc_tls; /* or NULL */
     struct net_fault *net_fault;
     struct commit_file *commits; /* NULL: none was asked for */
     struct txn_space *space;
@@ -198,6 +200,10 @@ static enum status open_rpc(struct server *sv, const struct options *o, struct l
                                .now_arg = sv->tt,
                                .admission = &admission};
 
+    if (o->rpc_cert != NULL &&
+        tls_context_open_peers(o->rpc_cert, o->rpc_key, o->rpc_ca, &sv->rpc_tls, err) != ST_OK)
+        return ST_REJECT;
+    opts.tls = sv->rpc_tls;
     return rpc_open(&opts, &sv->rpc, err);
 }
 
@@ -616,6 +622,7 @@ void server_close(struct server *sv)
     net_fault_stop(sv->net_fault);
     if (sv->rpc != NULL)
         rpc_close(sv->rpc);
+    tls_context_close(sv->rpc_tls);
     health_free(sv->health);
     node_info_free(sv->nodes);
     peers_free(sv->peers);

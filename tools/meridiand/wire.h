@@ -12,7 +12,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
-#include "tools/meridiand/tls.h"
+#include "base/tls.h"
 
 enum {
     WIRE_IN_SIZE = 16 * 1024,     /* read buffer of a quiet connection */

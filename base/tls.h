@@ -4,8 +4,8 @@
  * Knows no socket. What the peer has sent is put in, what it said comes out; what is to be said is sealed into a buffer that somebody else
  * sends. Thread: a context is shared by all, a connection belongs to one thread at a time.
  */
-#ifndef MRD_TOOLS_MERIDIAND_TLS_H
-#define MRD_TOOLS_MERIDIAND_TLS_H
+#ifndef MRD_BASE_TLS_H
+#define MRD_BASE_TLS_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -21,6 +21,12 @@ struct tls_context;
 /* Files in PEM form. cert: with those that lead to its authority behind it. ca: clients must have a certificate of these; NULL: they need none. F0000 */
 enum status tls_context_open(const char *cert, const char *key, const char *ca,
                              struct tls_context **out, struct err *err) MRD_CHECKED;
+/*
+ * Between nodes: either side may begin, by TLS 1.3, and each must have a certificate for a server (serverAuth) of the authority. So one
+ * that it gave to a SQL client lets nobody in. Names are not compared: nodes move, and all of them are trusted alike. F0000
+ */
+enum status tls_context_open_peers(const char *cert, const char *key, const char *ca,
+                                   struct tls_context **out, struct err *err) MRD_CHECKED;
 void tls_context_close(struct tls_context *x); /* NULL is fine */
 /* Gives back what OpenSSL keeps for the calling thread, which it does by itself when a thread is gone. */
 void tls_leave_thread(void);
@@ -28,8 +34,9 @@ void tls_leave_thread(void);
 struct bytes tls_context_binding(const struct tls_context *x);
 
 struct tls;
-struct tls *tls_new(struct tls_context *x);
-void tls_free(struct tls *t); /* NULL is fine */
+struct tls *tls_new(struct tls_context *x);         /* for a connection that was accepted */
+struct tls *tls_new_dialled(struct tls_context *x); /* this side begins */
+void tls_free(struct tls *t);                       /* NULL is fine */
 
 /* What came from the peer. */
 void tls_put(struct tls *t, struct bytes received);

@@ -1,9 +1,10 @@
-#include "tools/meridiand/tls.h"
+#include "base/tls.h"
 
 #include <limits.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509.h>
+#include <openssl/x509v3.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -83,7 +84,7 @@ enum status tls_context_open(const char *cert, const char *key, const char *ca,
     struct tls_context *x = xcalloc(1, sizeof *x);
     enum status st = ST_OK;
 
-    x->ctx = SSL_CTX_new(TLS_server_method());
+    x->ctx = SSL_CTX_new(TLS_method());
     ASSERT(x->ctx != NULL); /* it fails for want of memory alone */
     (void)SSL_CTX_set_min_proto_version(x->ctx, TLS1_2_VERSION); /* both are known */
     (void)SSL_CTX_set_options(x->ctx, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION |
@@ -109,6 +110,20 @@ out:
     else
         tls_context_close(x);
     return st;
+}
+
+enum status tls_context_open_peers(const char *cert, const char *key, const char *ca,
+                                   struct tls_context **out, struct err *err)
+{
+    enum status st = tls_context_open(cert, key, ca, out, err);
+
+    if (st != ST_OK)
+        return st;
+    (void)SSL_CTX_set_min_proto_version((*out)->ctx, TLS1_3_VERSION); /* all three are known */
+    (void)SSL_CTX_set_purpose((*out)->ctx, X509_PURPOSE_SSL_SERVER);
+    (void)SSL_CTX_set_num_tickets((*out)->ctx, 0);
+    (void)SSL_CTX_clear_mode((*out)->ctx, SSL_MODE_RELEASE_BUFFERS); /* these are never idle */
+    return ST_OK;
 }
 
 void tls_context_close(struct tls_context *x)
@@ -139,6 +154,14 @@ struct tls *tls_new(struct tls_context *x)
     ASSERT(t->ssl != NULL && t->in != NULL && t->out != NULL); /* memory */
     SSL_set_bio(t->ssl, t->in, t->out);
     SSL_set_accept_state(t->ssl);
+    return t;
+}
+
+struct tls *tls_new_dialled(struct tls_context *x)
+{
+    struct tls *t = tls_new(x);
+
+    SSL_set_connect_state(t->ssl);
     return t;
 }
 
