@@ -17,7 +17,7 @@ enum {
     BIND_WINDOWS_MAX = 100
 }; /* orders of rows, of a whole statement: each is a node that calls the next */
 
-enum rte_kind { RTE_TABLE, RTE_QUERY, RTE_SERIES, RTE_VIRTUAL, RTE_WITH };
+enum rte_kind { RTE_TABLE, RTE_QUERY, RTE_CALLS, RTE_VIRTUAL, RTE_WITH };
 
 /* A query of WITH: bound once, run at most once for each run of the block that it belongs to, whose frame is the one
  * around its own. A writing one is run to its end in any case. */
@@ -38,8 +38,6 @@ struct with_query {
         *plan; /* filled by the planner; NULL: it never runs, or at its only mention */
     struct block_plan *step_plan;
 };
-
-struct func_rows;
 
 struct row_value {
     uint16_t column;
@@ -70,12 +68,12 @@ struct rte {
     bool self;              /* WITH: inside its own step, which sees the last rows alone */
     unsigned up;            /* WITH: so many blocks further out is the one it belongs to */
     struct query **between; /* these blocks, from this one on */
-    struct bx **args;       /* SERIES: generate_series(a, b[, step]) */
-    size_t n_args;
-    const struct func_rows *rows; /* SERIES: or this function */
-    bool ordinality;              /* SERIES: the last column counts the rows */
-    bool by_key;                  /* TABLE: columns are grouped because its primary key is */
-    uint64_t deps;                /* LATERAL: relations of this block that must come first */
+    struct bx **calls;      /* CALLS: functions in FROM, whose rows stand side by side */
+    size_t n_calls;
+    size_t *widths;     /* CALLS: the fields of each one's records; 0: it gives one plain column */
+    bool ordinality;    /* CALLS: the last column counts the rows */
+    bool by_key;        /* TABLE: columns are grouped because its primary key is */
+    uint64_t deps;      /* LATERAL: relations of this block that must come first */
     enum txn_lock lock; /* FOR UPDATE, FOR SHARE: stronger than the statement's own; else NONE */
     enum txn_patience_for_locks wait; /* of these */
     /* FOR UPDATE or DELETE, and other tables refer to this one: nobody may come to refer to its rows */
@@ -115,6 +113,17 @@ struct order_item {
     bool nulls_first;
 };
 
+/* A function that gives rows outside of FROM. Those of one level go on side by side, for each row of the level below. */
+struct row_call {
+    struct bx *call;
+    unsigned slot; /* of its result */
+    unsigned level;
+};
+struct row_calls {
+    struct row_call *items;
+    size_t n;
+};
+
 enum query_kind { QUERY_SELECT, QUERY_VALUES, QUERY_SETOP };
 
 struct query {
@@ -148,6 +157,9 @@ struct query {
 
     struct bx_window **windows;
     size_t n_windows;
+
+    struct row_calls key_calls;    /* in GROUP BY: before rows are grouped */
+    struct row_calls target_calls; /* behind groups and windows */
 
     struct bx **untyped; /* targets as they were before they became text; NULL each otherwise */
     struct bx **targets; /* visible ones first, then those that only ORDER BY needs */
@@ -273,9 +285,11 @@ struct bound {
     struct subquery **subqueries;
     unsigned n_withs; /* of all blocks, in the order of binding */
     struct with_query **withs;
-    bool with_writes; /* one of them changes data */
-    struct bx *as_of; /* AS OF SYSTEM TIME of the outermost SELECT, or NULL */
-    bool locks;       /* FOR UPDATE or FOR SHARE */
+    bool with_writes;               /* one of them changes data */
+    struct bx *as_of;               /* AS OF SYSTEM TIME of the outermost SELECT, or NULL */
+    bool locks;                     /* FOR UPDATE or FOR SHARE */
+    const struct routine *routines; /* all that it may call, through others too */
+    bool calls_write;               /* one of them changes data, or locks rows */
     bool
         impure; /* it may give other rows when it is run again: something volatile or locking is in it */
 };
@@ -284,6 +298,10 @@ struct bound {
 struct bind_params {
     enum sql_type *types;
     size_t n;
+    /* In the body of a function: its name, and those of its parameters (NULL each where there is none). Otherwise NULL. */
+    const char *function;
+    const char *const *names;
+    const int32_t *typmods;
 };
 
 /* An object of the catalog, and where it was mentioned; or what a star stands for. */
@@ -302,12 +320,13 @@ struct bind_literal {
     const char *text; /* says the same to everybody; of an enum the code */
     struct bind_literal *next;
 };
-/* A type of the users', which may be called otherwise by then. */
+/* A type or a function of the users', which may be called otherwise by then. */
 struct bind_type_use {
     const struct type_name *at;
     uint32_t id; /* of the object */
     bool array;
     struct bind_type_use *next;
+    const struct expr_func *call; /* instead of `at` */
 };
 /* For whoever keeps what is bound, and must know what it needs. */
 struct bind_uses {
@@ -328,14 +347,19 @@ struct bind_rights {
 /* Where a value without columns stands: in errors. */
 enum bind_place { PLACE_DEFAULT, PLACE_EXECUTE, PLACE_SPLIT, PLACE_AS_OF };
 
+struct bind_shared; /* bind_int.h */
+struct stats_cache;
+
 struct bind_options {
     const struct bind_rights *rights; /* NULL: nobody asks */
     const struct catalog *catalog;
     const struct func_env *env;
     struct arena *mem;
     struct bind_params *params;
-    struct bind_uses *uses; /* NULL: nobody asks */
-    enum bind_place place;  /* bind_value's */
+    struct bind_uses *uses;         /* NULL: nobody asks */
+    struct stats_cache *statistics; /* for the plans of functions; may be NULL */
+    struct bind_shared *shared;     /* in the body of a function: that of its caller */
+    enum bind_place place;          /* bind_value's */
     bool as_written; /* nothing is computed ahead: the result is to be printed (expr_rule.h) */
 };
 

@@ -20,6 +20,11 @@ static bool is_named(const struct expr *e)
            e->op.left != NULL && e->op.left->kind == EXPR_COLUMN && e->op.left->column.n_names == 1;
 }
 
+const char *call_arg_name(const struct expr *arg)
+{
+    return is_named(arg) ? arg->op.left->column.names[0] : NULL;
+}
+
 bool call_has_names(const struct expr_func *f)
 {
     for (size_t i = 0; i < f->args.n; i++)

@@ -355,8 +355,8 @@ out:
     return st;
 }
 
-enum status bind_func(struct binder *b, struct block *k, const struct expr *e, struct bx **out,
-                      struct err *err)
+static enum status bind_builtin(struct binder *b, struct block *k, const struct expr *e,
+                                struct bx **out, struct err *err)
 {
     const struct expr_func *f = &e->func;
     const struct func *func;
@@ -368,7 +368,7 @@ enum status bind_func(struct binder *b, struct block *k, const struct expr *e, s
 
     if (call_has_names(f)) {
         TRY(call_order_args(b, e, &ordered, err));
-        return bind_func(b, k, &ordered, out, err);
+        return bind_builtin(b, k, &ordered, out, err);
     }
     if (f->over != NULL)
         return bind_over(b, k, e, out, err);
@@ -384,7 +384,7 @@ enum status bind_func(struct binder *b, struct block *k, const struct expr *e, s
                            : f->filter   ? "FILTER"
                                          : "ORDER BY";
 
-        if (func_exists(f->schema, f->name))
+        if (func_exists(f->schema, f->name) || call_may_be_users(b, f))
             (void)err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE,
                           "%s specified, but %s is not an aggregate function", form, f->name);
         else
@@ -392,8 +392,6 @@ enum status bind_func(struct binder *b, struct block *k, const struct expr *e, s
                           f->name);
         return at(err, e->pos);
     }
-    if (call_gives_rows(f))
-        return bind_target_rows(b, k, e, out, err);
     cast = call_of_type(b, e);
     if (cast != NULL)
         return bind_expr(b, k, cast, out, err);
@@ -412,8 +410,28 @@ enum status bind_func(struct binder *b, struct block *k, const struct expr *e, s
         return at(err, e->pos);
     }
     TRY(bind_func_call(b, func, args, f->args.n, e->pos, out, err));
-    if ((*out)->kind == BX_FUNC)
+    if ((*out)->kind == BX_FUNC) {
         (*out)->func.worded = f->form == FUNC_SQL;
+        TRY(bind_call_result(b, k, e, *out, err));
+    }
+out:
+    return st;
+}
+
+enum status bind_func(struct binder *b, struct block *k, const struct expr *e, struct bx **out,
+                      struct err *err)
+{
+    const struct expr_func *f = &e->func;
+    bool plain = f->over == NULL && !f->within_group && !f->star && !f->distinct &&
+                 f->filter == NULL && f->order_by.n == 0 && f->form == FUNC_PLAIN;
+    struct bx *call = NULL;
+    enum status st = ST_OK;
+
+    if (plain && call_may_be_users(b, f))
+        TRY(bind_users_call(b, k, e, &call, err));
+    if (call == NULL)
+        return bind_builtin(b, k, e, out, err);
+    *out = call;
 out:
     return st;
 }

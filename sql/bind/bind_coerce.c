@@ -35,7 +35,8 @@ static bool foldable_kind(const struct bx *e)
 {
     switch (e->kind) {
     case BX_FUNC:
-        return e->func.func->volatility == FUNC_IMMUTABLE;
+        return e->func.func->volatility == FUNC_IMMUTABLE && !e->func.func->gives_rows &&
+               e->func.func->columns == NULL;
     case BX_CAST:
         return e->cast.cast->immutable;
     case BX_AND:

@@ -247,12 +247,29 @@ static bool plain_values(const struct select_stmt *s)
            s->limit == NULL && s->offset == NULL && s->with.n == 0;
 }
 
+/* One row of VALUES may have functions that give rows, as a SELECT without FROM may. */
+static enum status bind_row_as_select(struct binder *b, struct block *k,
+                                      const struct select_stmt *s, struct query **out,
+                                      struct err *err)
+{
+    struct select_stmt *select = arena_zalloc(b->mem, sizeof *select);
+    struct target_list *targets = &select->targets;
+
+    select->pos = s->pos;
+    targets->items = arena_zalloc(b->mem, s->rows[0].n * sizeof *targets->items);
+    for (; targets->n < s->rows[0].n; targets->n++)
+        targets->items[targets->n].expr = s->rows[0].items[targets->n];
+    b->keep_unknown = true;
+    return bind_query(b, k, true, select, out, err);
+}
+
 static enum status bind_source(struct binder *b, struct block *k, const struct insert_stmt *s,
                                struct dml *d, struct err *err)
 {
     const struct table *t = d->table;
     uint16_t *map = NULL;
     size_t n_map = 0, width;
+    bool coerced = false; /* the source's values are of their columns' types already */
     enum status st = ST_OK;
 
     if (s->copy != NULL)
@@ -261,7 +278,11 @@ static enum status bind_source(struct binder *b, struct block *k, const struct i
     d->values = arena_zalloc(b->mem, t->n_columns * sizeof *d->values);
     if (s->source != NULL) {
         if (plain_values(s->source)) {
-            TRY(bind_insert_values(b, k, s, t, map, n_map, &d->source, err));
+            st = bind_insert_values(b, k, s, t, map, n_map, &d->source, err);
+            coerced = st == ST_OK;
+            if (st != ST_OK && b->refused_rows && s->source->n_rows == 1)
+                st = bind_row_as_select(b, k, s->source, &d->source, err);
+            TRY(st);
         } else {
             b->keep_unknown = s->source->kind == SELECT_PLAIN;
             TRY(bind_query(b, k, true, s->source, &d->source, err));
@@ -281,12 +302,11 @@ static enum status bind_source(struct binder *b, struct block *k, const struct i
                                   d->source->names[i]);
 
             v->pos = d->source->targets[i]->pos;
-            if (!plain_values(s->source))
-                TRY(insert_generated(&t->columns[map[i]], err));
-            if (plain_values(s->source)) {
+            if (coerced) {
                 d->values[map[i]] = v;
                 continue;
             }
+            TRY(insert_generated(&t->columns[map[i]], err));
             TRY(identity_value(s, &t->columns[map[i]], &whose, err));
             if (whose == IDENTITY_GIVEN) /* else the default, below */
                 TRY(coerce_column(b, v, &t->columns[map[i]], &d->values[map[i]], err));

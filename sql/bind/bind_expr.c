@@ -93,7 +93,7 @@ enum status bind_func_call(struct binder *b, const struct func *f, struct bx **a
     }
     e->type = func_type_in(&settled, f->result);
     /* Never called, whatever the other arguments are: x / 0 = NULL is no error. */
-    if (null && !f->lax) {
+    if (null && !f->lax && !f->gives_rows) {
         *out = bx_const(b, datum_null(e->type), pos);
         bx_stand_for(*out, e);
         return ST_OK;
@@ -128,6 +128,8 @@ enum status bind_operator(struct binder *b, const char *schema, const char *op, 
     }
     TRY(settle_pair(b, &left, &right, err));
     TRY(oper_resolve(schema, op, left->type, right->type, pos, &f, err));
+    if (f->args[0] == TYPE_RECORD)
+        TRY(check_records_compare(b, left, right, err));
     return bind_func_call(b, f, (struct bx *[]){left, right}, 2, pos, out, err);
 out:
     return st;
@@ -196,6 +198,7 @@ static enum status bind_param(struct binder *b, const struct expr *e, struct bx 
     }
     x = bx_new(b, BX_PARAM, p->types[e->param - 1], e->pos);
     x->param = (unsigned)(e->param - 1);
+    x->typmod = p->typmods != NULL ? p->typmods[x->param] : -1;
     *out = x;
     return ST_OK;
 }
@@ -355,6 +358,22 @@ static struct bx *keep_blanks(struct binder *b, struct bx *arg)
     return bx_fold(b, c, &folded, NULL) == ST_OK ? folded : c;
 }
 
+/* a SIMILAR TO b is a ~ similar_to_escape(b). */
+static enum status bind_similar(struct binder *b, struct bx **args, size_t n, int pos,
+                                struct bx **out, struct err *err)
+{
+    static const enum sql_type texts[] = {TYPE_TEXT, TYPE_TEXT};
+    const struct func *f;
+    struct bx *pattern;
+    enum status st = ST_OK;
+
+    TRY(func_resolve(NULL, "similar_to_escape", texts, n - 1, pos, &f, err));
+    TRY(bind_func_call(b, f, args + 1, n - 1, pos, &pattern, err));
+    TRY(bind_operator(b, NULL, "~", args[0], pattern, pos, out, err));
+out:
+    return st;
+}
+
 static enum status bind_like(struct binder *b, struct block *k, const struct expr *e,
                              struct bx **out, struct err *err)
 {
@@ -362,8 +381,6 @@ static enum status bind_like(struct binder *b, struct block *k, const struct exp
     size_t n = 2;
     enum status st = ST_OK;
 
-    if (e->like.like == LIKE_SIMILAR)
-        return bind_unsupported(err, e->pos, "SIMILAR TO");
     TRY(bind_expr(b, k, e->like.arg, &args[0], err));
     TRY(bind_expr(b, k, e->like.pattern, &args[1], err));
     if (e->like.escape != NULL)
@@ -380,8 +397,11 @@ static enum status bind_like(struct binder *b, struct block *k, const struct exp
     }
     if (args[0]->type == TYPE_BPCHAR)
         args[0] = keep_blanks(b, args[0]);
-    TRY(bind_func_call(b, func_like(e->like.like == LIKE_ILIKE, n == 3), args, n, e->pos, out,
-                       err));
+    if (e->like.like == LIKE_SIMILAR)
+        TRY(bind_similar(b, args, n, e->pos, out, err));
+    else
+        TRY(bind_func_call(b, func_like(e->like.like == LIKE_ILIKE, n == 3), args, n, e->pos, out,
+                           err));
     if (e->like.negated)
         *out = bx_not(b, *out, e->pos);
 out:
@@ -396,6 +416,10 @@ static enum status bind_test(struct binder *b, struct block *k, const struct exp
     enum status st = ST_OK;
 
     TRY(bind_expr(b, k, e->test.arg, &arg, err));
+    if (e->test.test == TEST_NULL && arg->type == TYPE_RECORD) {
+        *out = bx_record_test(b, arg, e->test.negated, e->pos);
+        return ST_OK;
+    }
     if (e->test.test == TEST_NULL && arg->kind == BX_PARAM && arg->type == TYPE_UNKNOWN)
         bx_append(b, &b->loose, &b->n_loose, arg);
     else if (e->test.test == TEST_NULL)
@@ -476,14 +500,36 @@ out:
     return st;
 }
 
+/* x::t, where t is a table or a view: a record with its columns. What is kept as text could not follow their changes. */
+static enum status bind_row_cast(struct binder *b, struct block *k, const struct expr *e,
+                                 const struct object *relation, struct bx **out, struct err *err)
+{
+    struct bx *arg;
+    int32_t shape;
+    enum status st = ST_OK;
+
+    if (b->opts->uses != NULL)
+        return bind_unsupported(err, e->pos,
+                                "a cast to the type of a table's rows in a definition");
+    TRY(shape_of_relation(b, relation, &shape, err));
+    TRY(bind_expr(b, k, e->cast.arg, &arg, err));
+    TRY(coerce_record(b, arg, shape, CAST_EXPLICIT, out, err));
+out:
+    return st;
+}
+
 static enum status bind_cast(struct binder *b, struct block *k, const struct expr *e,
                              struct bx **out, struct err *err)
 {
     struct bx *arg;
     struct named_type to;
-    enum status st = ST_OK;
+    enum status st = bind_type(b, &e->cast.type, &to, err);
+    const struct object *relation =
+        st == ST_OK ? NULL : names_row_type(b->opts->catalog, b->opts->env->path, &e->cast.type);
 
-    TRY(bind_type(b, &e->cast.type, &to, err));
+    if (relation != NULL)
+        return bind_row_cast(b, k, e, relation, out, err);
+    TRY(st);
     if (to.domain == 0 && bind_enum_code(b, e, to.type, out))
         return ST_OK;
     if (e->cast.arg->kind == EXPR_ARRAY && type_is_array(to.type))
@@ -580,6 +626,26 @@ out:
     return st;
 }
 
+/* t.* as an argument or an operand. */
+static enum status bind_star_value(struct binder *b, struct block *k, const struct expr *e,
+                                   struct bx **out, struct err *err)
+{
+    if (e->column.n_names == 0) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR, "\"*\" is not allowed here");
+        return at(err, e->pos);
+    }
+    if (bind_whole_row(b, k, e, out, err) != ST_OK)
+        return ST_REJECT;
+    if (*out == NULL && bind_param_name(b, e, out, err) != ST_OK)
+        return ST_REJECT;
+    if (*out != NULL)
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_TABLE,
+                  "missing FROM-clause entry for table \"%s\"",
+                  e->column.names[e->column.n_names - 1]);
+    return at(err, e->pos);
+}
+
 static enum status bind_node(struct binder *b, struct block *k, const struct expr *e,
                              struct bx **out, struct err *err)
 {
@@ -623,16 +689,13 @@ static enum status bind_node(struct binder *b, struct block *k, const struct exp
     case EXPR_COLLATE:
         return bind_collate(b, k, e, out, err);
     case EXPR_STAR:
-        (void)err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR, "\"*\" is not allowed here");
-        return at(err, e->pos);
+        return bind_star_value(b, k, e, out, err);
     case EXPR_DEFAULT:
         (void)err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR,
                       "DEFAULT is not allowed in this context");
         return at(err, e->pos);
     case EXPR_ROW:
-        (void)bind_unsupported(err, e->pos, "a row value");
-        return err_hint(err, "A row can be compared with a row; name its columns one by one where "
-                             "it would be a result or an argument.");
+        return bind_row_value(b, k, e, out, err);
     case EXPR_ARRAY:
         return bind_array(b, k, e, TYPE_UNKNOWN, out, err);
     case EXPR_SUBSCRIPT:

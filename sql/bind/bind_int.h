@@ -5,6 +5,7 @@
 #define MRD_SQL_BIND_INT_H
 
 #include "sql/bind/bind.h"
+#include "sql/types/record.h"
 
 /* A name that can be seen in a block. */
 struct scope_column {
@@ -74,14 +75,34 @@ struct block {
     size_t n_windows;
     bool keep_unknown; /* targets without a type wait for one */
     struct bind_cte *ctes;
-    size_t n_written; /* targets, with stars as they are */
-    struct rte *rows; /* functions among them that give rows; NULL: none */
+    bool gives_rows;              /* a function that does stands among targets or keys */
+    const struct expr *from_call; /* the function in FROM that is being bound, */
+    int32_t from_shape;           /* and the columns that are written behind it; -1: none are */
+};
+
+/* The fields of a record, as far as the binder knows them: the typmod of an expression of type record is a shape's number, or -1. */
+struct shape {
+    const struct record_field *fields; /* their values are NULL */
+    size_t n;
+    struct datum record; /* of these */
+};
+
+/* What a statement has in common with the bodies of all functions that it calls. */
+struct bind_shared {
+    struct shape **shapes;
+    size_t n_shapes;
+    struct routine *routines;
+    size_t n_routines;
+    bool writes;                  /* one of them changes data, or locks rows */
+    const struct object *created; /* a function that is not in the catalog yet; or NULL */
 };
 
 struct binder {
     const struct bind_options *opts;
     struct arena *mem;
     struct bound *out;
+    struct bind_shared *shared; /* see binder_shared() */
+    bool refused_rows;          /* a function that gives rows stood where none may */
     size_t cap_subqueries;
     unsigned levels;
     unsigned n_windows;
@@ -225,27 +246,85 @@ bool has_window(const struct query *q, const struct bx *e);
 /* bind_args.c */
 bool call_is_cast(const struct expr_func *f, const struct bx *arg, enum sql_type *out);
 bool call_has_names(const struct expr_func *f);
+/* NULL: the argument has no name. */
+const char *call_arg_name(const struct expr *arg);
 /* *out: the call with all arguments in their places. 42883. */
 enum status call_order_args(struct binder *b, const struct expr *e, struct expr *out,
                             struct err *err) MRD_CHECKED;
 
-/* bind_expand.c */
+/* bind_record.c */
+struct bind_shared *binder_shared(struct binder *b);
+/* The number of the shape with these fields. 54011 */
+enum status shape_add(struct binder *b, const struct record_field *fields, size_t n, int32_t *out,
+                      struct err *err) MRD_CHECKED;
+/* That of the rows of a table or a view. */
+enum status shape_of_relation(struct binder *b, const struct object *o, int32_t *out,
+                              struct err *err) MRD_CHECKED;
+const struct shape *shape_at(struct binder *b, int32_t number); /* NULL: -1 */
+/* NULL: it is no record, or nobody knows its fields. */
+const struct shape *shape_of(struct binder *b, const struct bx *e);
+/* A record of these values. names: NULL for f1, f2 ... */
+enum status bx_row(struct binder *b, struct bx **values, const char *const *names, size_t n,
+                   int pos, struct bx **out, struct err *err) MRD_CHECKED;
+/* The values as a record of this shape, which has as many fields. 42846 */
+enum status bx_row_as(struct binder *b, struct bx **values, int32_t shape,
+                      enum cast_context context, struct bx **out, struct err *err) MRD_CHECKED;
+/* A record, or NULL, likewise. */
+enum status coerce_record(struct binder *b, struct bx *e, int32_t shape, enum cast_context context,
+                          struct bx **out, struct err *err) MRD_CHECKED;
+/* ROW(a, b, t.*) */
+enum status bind_row_value(struct binder *b, struct block *k, const struct expr *e, struct bx **out,
+                           struct err *err) MRD_CHECKED;
+/* t or t.* as a value; *out stays NULL if no relation is called so. */
+enum status bind_whole_row(struct binder *b, struct block *k, const struct expr *e, struct bx **out,
+                           struct err *err) MRD_CHECKED;
 /* (x).name */
 enum status bind_field(struct binder *b, struct block *k, const struct expr *e, struct bx **out,
                        struct err *err) MRD_CHECKED;
-/* The targets, with a column for each field of a value that has several. */
-const struct target_list *bind_expand_targets(struct binder *b, const struct block *k,
-                                              const struct target_list *in);
+enum status bx_field(struct binder *b, struct bx *record, const char *name, int pos,
+                     struct bx **out, struct err *err) MRD_CHECKED;
+struct bx *bx_record_test(struct binder *b, struct bx *record, bool negated, int pos);
+/* 42804, 42883 if it is known that these records cannot be compared. */
+enum status check_records_compare(struct binder *b, const struct bx *left, const struct bx *right,
+                                  struct err *err) MRD_CHECKED;
+/* The targets, with one for each field where (x).* stands. */
+enum status bind_expand_targets(struct binder *b, struct block *k, const struct target_list *in,
+                                const struct target_list **out, struct err *err) MRD_CHECKED;
 
-/* bind_series.c */
-/* A function in FROM, as a relation that is none of the block's yet. */
+/* bind_rows.c */
+/* Functions in FROM, as a relation that is none of the block's yet. */
 enum status bind_from_func(struct binder *b, struct block *k, const struct from_item *item,
                            struct rte **out, struct err *err) MRD_CHECKED;
-/* Does a call of this name give rows? */
-bool call_gives_rows(const struct expr_func *f);
-/* SELECT unnest(a): a relation of the block that no name means, and its column. */
-enum status bind_target_rows(struct binder *b, struct block *k, const struct expr *e,
-                             struct bx **out, struct err *err) MRD_CHECKED;
+/* What a call of a built-in function needs that gives rows or records. */
+enum status bind_call_result(struct binder *b, struct block *k, const struct expr *e, struct bx *io,
+                             struct err *err) MRD_CHECKED;
+/* 0A000 unless a function that gives rows may stand where e does. */
+enum status bind_rows_place(struct binder *b, struct block *k, const struct expr *e,
+                            struct err *err) MRD_CHECKED;
+/* Once the query is grouped: such functions leave its keys and targets, and slots stand in their places. */
+enum status bind_row_calls(struct binder *b, struct query *q, struct err *err) MRD_CHECKED;
+
+/* bind_function.c */
+/* Have the users made any function that the call may mean? */
+bool call_may_be_users(struct binder *b, const struct expr_func *f);
+/* *out stays NULL if it means a built-in function. */
+enum status bind_users_call(struct binder *b, struct block *k, const struct expr *e,
+                            struct bx **out, struct err *err) MRD_CHECKED;
+/* A parameter of the function whose body is bound, or a field of one; *out stays NULL if e names none. */
+enum status bind_param_name(struct binder *b, const struct expr *e, struct bx **out,
+                            struct err *err) MRD_CHECKED;
+
+/* bind_routine.c */
+/* The function for arguments of these types and shapes, with its body bound. shape: that the query gives its records, or -1. */
+struct routine_use {
+    const struct object *object;
+    enum sql_type *types;
+    int32_t *typmods;
+    struct func_types settled;
+    int32_t shape;
+};
+enum status routine_for(struct binder *b, const struct routine_use *use, struct routine **out,
+                        struct err *err) MRD_CHECKED;
 
 /* bind_coerce.c */
 enum status coerce(struct binder *b, struct bx *e, enum sql_type to, enum cast_context context,
@@ -283,6 +362,8 @@ void scope_add_rte(struct binder *b, struct block *k, struct rte *r);
 /* Some of them, in this order. */
 void scope_add_columns(struct binder *b, struct block *k, struct rte *r, const uint16_t *columns,
                        size_t n);
+/* Column i of the scope of `home`, as block k sees it. */
+struct bx *scope_value(struct binder *b, struct block *k, struct block *home, size_t i, int pos);
 /* Joins the block's last relation to its FROM. */
 void join_last(struct binder *b, struct block *k);
 /* Makes it one of the block's. 42712 */
@@ -295,6 +376,8 @@ enum status bind_star(struct binder *b, struct block *k, const struct expr *e, s
 enum status bind_query(struct binder *b, struct block *outer, bool opaque,
                        const struct select_stmt *s, struct query **out,
                        struct err *err) MRD_CHECKED;
+/* The relations that an outer join may show without a row. */
+uint64_t nullable_mask(const struct jtree *j);
 unsigned query_slots(struct query *q, size_t n);
 struct query *query_new(struct binder *b);
 enum status bind_targets(struct binder *b, struct block *k, const struct target_list *targets,

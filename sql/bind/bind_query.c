@@ -63,9 +63,11 @@ enum status bind_targets(struct binder *b, struct block *k, const struct target_
     struct bx **items = NULL;
     const char **names = NULL;
     size_t n = 0, cap = 0;
-    size_t *ends = arena_alloc(b->mem, (targets->n + 1) * sizeof *ends);
+    size_t *ends;
     enum status st = ST_OK;
 
+    TRY(bind_expand_targets(b, k, targets, &targets, err));
+    ends = arena_alloc(b->mem, (targets->n + 1) * sizeof *ends);
     cap = targets->n + 8;
     items = arena_zalloc(b->mem, cap * sizeof *items);
     names = arena_zalloc(b->mem, cap * sizeof *names);
@@ -313,8 +315,7 @@ uint64_t jtree_mask(const struct jtree *j)
     return mask;
 }
 
-/* The relations that an outer join may show without a row. */
-static uint64_t nullable_mask(const struct jtree *j)
+uint64_t nullable_mask(const struct jtree *j)
 {
     uint64_t mask = j->kind == JTREE_FULL ? jtree_mask(j) : 0;
 
@@ -339,7 +340,7 @@ static enum status lock_relations(struct query *q, uint64_t which, const struct 
     for (size_t i = 0; i < q->n_rtes; i++) {
         struct rte *r = q->rtes[i];
 
-        if ((which >> i & 1) == 0 || r->kind == RTE_SERIES || r->kind == RTE_WITH)
+        if ((which >> i & 1) == 0 || r->kind == RTE_CALLS || r->kind == RTE_WITH)
             continue;
         if ((nullable >> i & 1) != 0)
             return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
@@ -384,6 +385,10 @@ static enum status bind_locking(struct binder *b, struct block *k, const struct 
         if (q->n_windows > 0)
             return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                            "FOR UPDATE is not allowed with window functions");
+        if (k->gives_rows)
+            return err_set(
+                err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                "FOR UPDATE is not allowed with set-returning functions in the target list");
         TRY(check_locked(q, l, err));
         TRY(lock_relations(q, named_in(q, l), l, err));
         b->out->locks = b->impure = true;
@@ -495,7 +500,6 @@ static enum status bind_plain(struct binder *b, struct block *k, const struct se
                               struct err *err)
 {
     struct query *q = k->query;
-    const struct target_list *targets;
     struct bx *where;
     enum status st = ST_OK;
 
@@ -507,9 +511,7 @@ static enum status bind_plain(struct binder *b, struct block *k, const struct se
     TRY(bind_from(b, k, &s->from, &q->from, err));
     TRY(bind_windows(b, k, s, err));
     k->clause = CLAUSE_TARGET;
-    targets = bind_expand_targets(b, k, &s->targets);
-    k->n_written = targets->n;
-    TRY(bind_targets(b, k, targets, err));
+    TRY(bind_targets(b, k, &s->targets, err));
     TRY(settle_targets(b, k, err));
     if (s->where != NULL) {
         k->clause = CLAUSE_WHERE;
@@ -525,12 +527,11 @@ static enum status bind_plain(struct binder *b, struct block *k, const struct se
     }
     TRY(bind_order(b, k, &s->order_by, err));
     TRY(bind_distinct(b, k, s, err));
-    if ((q->grouped || q->n_windows > 0) && k->rows != NULL)
-        return bind_unsupported(err, k->rows->pos,
-                                "a function that gives rows in a query with groups or windows");
     TRY(check_self_grouped(q, err));
     if (q->grouped && !b->opts->as_written)
         TRY(bind_grouping(b, k, err));
+    if (k->gives_rows && !b->opts->as_written)
+        TRY(bind_row_calls(b, q, err));
     query_outputs(b, q);
 out:
     return st;
@@ -783,6 +784,10 @@ enum status bind_stmt(const struct bind_options *opts, const struct stmt *stmt, 
     TRY(check_params(opts->params, err));
     TRY(bind_check_rights(&b, err));
     out->impure = b.impure;
+    if (b.shared != NULL && opts->shared == NULL) {
+        out->routines = b.shared->routines;
+        out->calls_write = b.shared->writes;
+    }
 out:
     return st;
 }

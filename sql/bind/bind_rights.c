@@ -3,6 +3,7 @@
  * view looks at, it looks at for its owner.
  */
 #include "sql/bind/bind_int.h"
+#include "sql/bind/routine.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/rights.h"
 
@@ -97,4 +98,8 @@ void bind_each_access(const struct bound *b,
 {
     for (const struct bind_access *a = b->accesses; a != NULL; a = a->next)
         fn(arg, a->object, rights_of(a));
+    for (const struct routine *r = b->routines; r != NULL; r = r->next) {
+        for (size_t i = 0; i < r->n_steps; i++)
+            bind_each_access(&r->steps[i].bound, fn, arg);
+    }
 }

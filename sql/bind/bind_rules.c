@@ -102,6 +102,9 @@ enum status bind_index_expr(const struct bind_options *opts, const struct table 
         TRY(bind_expr(&r.b, &r.k, e, out, err));
         TRY(settle_unknown(&r.b, *out, out, err));
     }
+    if (type_is_record((*out)->type))
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_TABLE_DEFINITION,
+                       "an index cannot be over the pseudo-type record");
     if (!bind_is_immutable(*out))
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_OBJECT_DEFINITION,
                        "functions in index %s must be marked IMMUTABLE",

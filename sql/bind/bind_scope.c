@@ -66,19 +66,6 @@ static bool is_of_table(const struct scope_column *c, const char *schema, const 
            (schema == NULL || (c->rte->schema != NULL && strcmp(c->rte->schema, schema) == 0));
 }
 
-/* FROM jsonb_array_elements(d) AS e: e is the function's one column, too, whatever that is called. */
-static struct scope_column *find_function(const struct block *k, const char *name)
-{
-    for (size_t i = k->scope_lo; i < k->scope.n; i++) {
-        struct scope_column *c = &k->scope.cols[i];
-
-        if (c->rte != NULL && c->rte->rows != NULL && c->rte->n_columns == 1 &&
-            strcmp(c->rte->alias, name) == 0)
-            return c;
-    }
-    return NULL;
-}
-
 /* Looks a name up in one block; *out stays NULL if it is not there. */
 static enum status find_in_block(const struct block *k, const char *schema, const char *table,
                                  const char *name, int pos, struct scope_column **out,
@@ -107,8 +94,6 @@ static enum status find_in_block(const struct block *k, const char *schema, cons
         }
         *out = c;
     }
-    if (*out == NULL && table == NULL)
-        *out = find_function(k, name);
     return ST_OK;
 }
 
@@ -220,6 +205,45 @@ static struct bx *bind_tableoid(struct binder *b, const struct block *k, const c
     return NULL;
 }
 
+struct bx *scope_value(struct binder *b, struct block *k, struct block *home, size_t i, int pos)
+{
+    const struct scope_column *c = &home->scope.cols[i];
+    unsigned level = 0;
+    struct bx *e;
+
+    for (; k != home; k = k->outer, level++)
+        k->query->correlated = true;
+    note_dependency(home, c);
+    mark_wanted(home->query, c->value);
+    e = at_level(b, c->value, level);
+    e->pos = pos;
+    return e;
+}
+
+/* What a name means that is no column's: tableoid, a relation's whole row, a parameter of a function. */
+static enum status bind_other_name(struct binder *b, struct block *k, const struct expr *e,
+                                   struct bx **out, struct err *err)
+{
+    int n = e->column.n_names;
+    const char *name = e->column.names[n - 1];
+    const char *table = n > 1 ? e->column.names[n - 2] : NULL;
+    const char *schema = n > 2 ? e->column.names[n - 3] : NULL;
+    struct bx *found = NULL;
+    enum status st = ST_OK;
+
+    if (strcmp(name, "tableoid") == 0)
+        found = bind_tableoid(b, k, schema, table, e->pos);
+    if (found == NULL && table == NULL)
+        TRY(bind_whole_row(b, k, e, &found, err));
+    if (found == NULL)
+        TRY(bind_param_name(b, e, &found, err));
+    if (found == NULL)
+        return no_such_column(k, schema, table, name, e->pos, err);
+    *out = found;
+out:
+    return st;
+}
+
 enum status bind_column(struct binder *b, struct block *k, const struct expr *e, struct bx **out,
                         struct err *err)
 {
@@ -229,11 +253,10 @@ enum status bind_column(struct binder *b, struct block *k, const struct expr *e,
     const char *schema = n > 2 ? e->column.names[n - 3] : NULL;
     struct scope_column *found = NULL;
     struct block *home = k;
-    unsigned level = 0;
     bool opaque = false;
     enum status st = ST_OK;
 
-    for (;; level++) {
+    for (;;) {
         if (!opaque)
             st = find_in_block(home, schema, table, name, e->pos, &found, err);
         if (st != ST_OK)
@@ -243,21 +266,9 @@ enum status bind_column(struct binder *b, struct block *k, const struct expr *e,
         opaque = home->outer_opaque;
         home = home->outer;
     }
-    if (found == NULL) {
-        struct bx *number =
-            strcmp(name, "tableoid") == 0 ? bind_tableoid(b, k, schema, table, e->pos) : NULL;
-
-        if (number == NULL)
-            return no_such_column(k, schema, table, name, e->pos, err);
-        *out = number;
-        return ST_OK;
-    }
-    for (struct block *in = k; in != home; in = in->outer)
-        in->query->correlated = true;
-    note_dependency(home, found);
-    mark_wanted(home->query, found->value);
-    *out = at_level(b, found->value, level);
-    (*out)->pos = e->pos;
+    if (found == NULL)
+        return bind_other_name(b, k, e, out, err);
+    *out = scope_value(b, k, home, (size_t)(found - home->scope.cols), e->pos);
     return ST_OK;
 }
 

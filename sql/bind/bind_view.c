@@ -92,6 +92,8 @@ static const char *why_read_only(const struct select_stmt *s, const struct query
         return "Views that return aggregate functions are not automatically updatable.";
     if (q->n_windows > 0)
         return "Views that return window functions are not automatically updatable.";
+    if (q->target_calls.n > 0)
+        return "Views that return set-returning functions are not automatically updatable.";
     if (s->kind != SELECT_PLAIN || s->from.n != 1 || s->from.items[0]->kind != FROM_TABLE)
         return "Views that do not select from a single table or view are not automatically "
                "updatable.";

@@ -355,7 +355,7 @@ static enum status bind_window_func(struct binder *b, const struct expr *e, stru
 
     for (size_t i = 0; i < f->args.n; i++)
         types[i] = args[i]->type;
-    if (!call_gives_rows(f))
+    if (!call_may_be_users(b, f) || func_exists(f->schema, f->name))
         TRY(func_resolve(f->schema, f->name, types, f->args.n, e->pos, &func, err));
     if (func == NULL || func->window == WINDOW_NONE) {
         (void)err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE,

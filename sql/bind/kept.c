@@ -26,8 +26,13 @@ static struct type_name type_by_id(uint32_t id, bool array, struct arena *mem)
 
 void kept_settle(const struct bind_uses *uses, struct arena *mem)
 {
-    for (const struct bind_type_use *t = uses->types; t != NULL; t = t->next)
-        *(struct type_name *)(uintptr_t)t->at = type_by_id(t->id, t->array, mem);
+    for (const struct bind_type_use *t = uses->types; t != NULL; t = t->next) {
+        if (t->call != NULL)
+            ((struct expr_func *)(uintptr_t)t->call)->schema =
+                arena_printf(mem, NAMES_FUNCTION "%u", t->id);
+        else
+            *(struct type_name *)(uintptr_t)t->at = type_by_id(t->id, t->array, mem);
+    }
     for (const struct bind_literal *l = uses->literals; l != NULL; l = l->next) {
         struct expr *text;
 
@@ -225,6 +230,8 @@ static enum status view_columns(const struct query *q, const struct ident_list *
                                      .name = i < given->n ? given->items[i].name : q->names[i],
                                      .type = q->out_vars[i]->type,
                                      .typmod = q->out_vars[i]->typmod};
+        if (names_check_column_type(columns[i].name, columns[i].type, err) != ST_OK)
+            return ST_REJECT;
         for (size_t k = 0; k < i; k++) {
             if (strcmp(columns[k].name, columns[i].name) == 0)
                 return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_COLUMN,
@@ -239,10 +246,7 @@ static enum status view_columns(const struct query *q, const struct ident_list *
 enum status kept_query(const struct bind_options *opts, const struct select_stmt *s,
                        const struct ident_list *columns, struct view_def *out, struct err *err)
 {
-    struct bind_uses uses = {0};
-    struct bind_options with_uses = *opts;
     struct stmt stmt = {.kind = STMT_SELECT, .select = (struct select_stmt *)(uintptr_t)s};
-    const struct select_stmt *copy;
     struct bound bound;
     enum status st = ST_OK;
 
@@ -256,6 +260,21 @@ enum status kept_query(const struct bind_options *opts, const struct select_stmt
                            ? "views must not contain data-modifying statements in WITH"
                            : "views must not contain AS OF SYSTEM TIME");
     TRY(view_columns(bound.query, columns, opts->mem, out, err));
+    TRY(kept_select(opts, s, out, err));
+out:
+    return st;
+}
+
+enum status kept_select(const struct bind_options *opts, const struct select_stmt *s,
+                        struct view_def *out, struct err *err)
+{
+    struct bind_uses uses = {0};
+    struct bind_options with_uses = *opts;
+    struct stmt stmt = {.kind = STMT_SELECT};
+    const struct select_stmt *copy;
+    struct bound bound;
+    enum status st = ST_OK;
+
     out->sql = deparse_select(s, opts->mem);
     TRY(kept_query_parse(out, opts->mem, &copy, err));
     stmt.select = (struct select_stmt *)(uintptr_t)copy;
@@ -320,12 +339,22 @@ const char *kept_query_show(const struct catalog *c, const struct search_path *p
                             const struct view_def *v, struct arena *mem)
 {
     struct func_env env = {.enums = &c->enums};
+
+    return kept_select_show(&(struct bind_options){.catalog = c, .env = &env, .mem = mem}, path, v);
+}
+
+const char *kept_select_show(const struct bind_options *with, const struct search_path *path,
+                             const struct view_def *v)
+{
+    const struct catalog *c = with->catalog;
+    struct arena *mem = with->mem;
     struct bind_uses uses = {0};
-    struct bind_options opts = {.catalog = c, .env = &env, .mem = mem, .uses = &uses};
+    struct bind_options opts = *with;
     struct stmt stmt = {.kind = STMT_SELECT};
     const struct select_stmt *s;
     struct bound bound;
 
+    opts.uses = &uses;
     if (kept_query_parse(v, mem, &s, NULL) != ST_OK)
         return v->sql;
     stmt.select = (struct select_stmt *)(uintptr_t)s;

@@ -36,5 +36,10 @@ enum status kept_query_parse(const struct view_def *v, struct arena *mem,
                              const struct select_stmt **out, struct err *err) MRD_CHECKED;
 const char *kept_query_show(const struct catalog *c, const struct search_path *path,
                             const struct view_def *v, struct arena *mem);
+/* The same two for a query that has no columns of its own, and may have parameters: the body of a function. */
+enum status kept_select(const struct bind_options *opts, const struct select_stmt *s,
+                        struct view_def *out, struct err *err) MRD_CHECKED;
+const char *kept_select_show(const struct bind_options *opts, const struct search_path *path,
+                             const struct view_def *v);
 
 #endif

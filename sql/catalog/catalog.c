@@ -42,7 +42,7 @@ static int cmp_name(const struct object *o, uint32_t schema, const char *name)
 
 const struct object *catalog_object(const struct catalog *c, uint32_t schema, const char *name)
 {
-    size_t lo = 0, hi = c->n_objects;
+    size_t lo = 0, hi = c->n_objects - c->n_functions;
 
     while (lo < hi) {
         size_t mid = (lo + hi) / 2;
@@ -56,6 +56,25 @@ const struct object *catalog_object(const struct catalog *c, uint32_t schema, co
             hi = mid;
     }
     return NULL;
+}
+
+const struct object *const *catalog_functions(const struct catalog *c, uint32_t schema,
+                                              const char *name, size_t *out_n)
+{
+    size_t lo = c->n_objects - c->n_functions, hi = c->n_objects;
+
+    while (lo < hi) {
+        size_t mid = (lo + hi) / 2;
+
+        if (cmp_name(c->by_name[mid], schema, name) < 0)
+            lo = mid + 1;
+        else
+            hi = mid;
+    }
+    while (hi < c->n_objects && cmp_name(c->by_name[hi], schema, name) == 0)
+        hi++;
+    *out_n = hi - lo;
+    return *out_n == 0 ? NULL : c->by_name + lo;
 }
 
 const struct object *catalog_object_by_id(const struct catalog *c, uint32_t id)
@@ -175,9 +194,13 @@ static void object_key(struct buf *key, uint32_t id)
 
 static int by_name(const void *a, const void *b)
 {
-    const struct object *y = *(const struct object *const *)b;
+    const struct object *x = *(const struct object *const *)a,
+                        *y = *(const struct object *const *)b;
+    int cmp = (x->function != NULL) - (y->function != NULL);
 
-    return cmp_name(*(const struct object *const *)a, y->schema, y->name);
+    if (cmp == 0)
+        cmp = cmp_name(x, y->schema, y->name);
+    return cmp != 0 ? cmp : (x->id > y->id) - (x->id < y->id);
 }
 
 static void gather_enums(struct snapshot *s)
@@ -214,6 +237,9 @@ static void arrange(struct snapshot *s, const struct object *objects, size_t n)
     }
     gather_enums(s);
     s->pub.by_name = names;
+    s->pub.n_functions = 0;
+    for (size_t i = 0; i < n; i++)
+        s->pub.n_functions += objects[i].function != NULL;
     s->pub.tables = tables;
 }
 
@@ -489,6 +515,7 @@ uint32_t catalog_home(const struct catalog *all, const struct object *o)
     case OBJECT_VIEW:
     case OBJECT_ENUM:
     case OBJECT_DOMAIN:
+    case OBJECT_FUNCTION:
     case OBJECT_COMMENT:
     case OBJECT_COLUMN:
     case OBJECT_PLACEMENT:

@@ -276,6 +276,33 @@ struct view_def {
     enum view_check check;
 };
 
+/* Of a function's parameter or result. `type` may be polymorphic (FUNC_ELEMENT and its like). */
+struct function_type {
+    enum sql_type type;
+    uint32_t domain; /* as a column has them */
+    bool domain_items;
+    uint32_t rows_of; /* a record with the columns of this table or view; 0: no */
+};
+
+struct function_arg {
+    const char *name; /* or NULL */
+    enum function_mode mode;
+    struct function_type type;
+    const char *default_sql; /* or NULL */
+};
+
+/* See sql/catalog/function.h. */
+struct function_def {
+    const struct function_arg *args; /* those that come in and those that go out, as written */
+    size_t n_args;
+    struct function_type result; /* a record, where several go out */
+    bool gives_rows, returns_void;
+    struct function_options options; /* none of them is 0 */
+    enum function_form form;
+    /* A string stays as it was written, and needs nothing. The other forms are one query, kept as that of a view is. */
+    struct view_def body;
+};
+
 /* What a CHECK of a domain calls the value. */
 #define DOMAIN_VALUE "value"
 struct domain_check {
@@ -345,9 +372,10 @@ enum object_kind {
     OBJECT_ROLE = 8,
     OBJECT_DATABASE = 9,
     OBJECT_SETTING = 10,
-    OBJECT_DEFAULTS = 12,   /* rights that new objects of a role come with: stands in the role */
-    OBJECT_COLUMN = 11,     /* rights on a column: stands in its table, and its name tells the id */
-    OBJECT_PLACEMENT = 13,  /* a policy: stands in the database or a table */
+    OBJECT_DEFAULTS = 12,  /* rights that new objects of a role come with: stands in the role */
+    OBJECT_COLUMN = 11,    /* rights on a column: stands in its table, and its name tells the id */
+    OBJECT_PLACEMENT = 13, /* a policy: stands in the database or a table */
+    OBJECT_FUNCTION = 15,
     OBJECT_PLACED_ROWS = 14 /* those of a table's rows, by a column */
 };
 #define COLUMN_OBJECT "c%u"
@@ -382,6 +410,7 @@ struct object {
     const struct view_def *view;
     const struct enum_def *labels; /* of an enum */
     const struct domain *domain;
+    const struct function_def *function;
     const struct role *role;
     const struct placed_rows *rows;
     const char *
@@ -393,8 +422,9 @@ struct catalog {
         from; /* the schema change that made it; 0 the empty catalog. Of a session's own: below 0 */
     tstamp version;                      /* the schema change that it rests on */
     const struct object *objects;        /* in order of id */
-    const struct object *const *by_name; /* the same, in order of schema and name */
+    const struct object *const *by_name; /* the same, in order of schema and name; functions last */
     size_t n_objects;
+    size_t n_functions;                /* of them */
     const struct table *const *tables; /* in order of name */
     size_t n_tables;
     struct enum_defs enums;
@@ -407,7 +437,10 @@ const char *column_default_sql(const struct catalog *c, const struct column *col
 
 struct catalog *catalog_ref(struct catalog *c);
 void catalog_unref(struct catalog *c); /* NULL is fine */
+/* Never a function: they have names of their own, and several may share one. */
 const struct object *catalog_object(const struct catalog *c, uint32_t schema, const char *name);
+const struct object *const *catalog_functions(const struct catalog *c, uint32_t schema,
+                                              const char *name, size_t *out_n);
 const struct object *catalog_object_by_id(const struct catalog *c, uint32_t id);
 /* 0: there is none. */
 uint32_t catalog_schema(const struct catalog *c, const char *name);

@@ -1,6 +1,7 @@
 /* Objects as bytes: all kinds but tables. */
 #include "placement/core/policy.h"
 #include "sql/catalog/catalog_int.h"
+#include "sql/catalog/function.h"
 
 enum {
     SEQUENCE_FORMAT = 1,
@@ -9,6 +10,7 @@ enum {
     ENUM_FORMAT = 1,
     DOMAIN_FORMAT = 1,
     ROLE_FORMAT = 1,
+    FUNCTION_FORMAT = 1,
     PLACEMENT_FORMAT = 1, /* the text that policy_print makes */
     PLACED_ROWS_FORMAT = 1
 };
@@ -90,6 +92,89 @@ static bool decode_view(struct rd *r, struct arena *mem, struct view_def *v)
     v->check = format == VIEW_CHECKED_FORMAT ? (enum view_check)rd_u8(r) : VIEW_CHECK_NONE;
     return !r->bad && (format == VIEW_FORMAT || format == VIEW_CHECKED_FORMAT) &&
            v->check <= VIEW_CHECK_CASCADED && rd_left(r) == 0;
+}
+
+static void encode_function_type(struct buf *out, const struct function_type *t)
+{
+    buf_put_varint(out, function_type_is_polymorphic(t->type) ? function_type_oid(t)
+                                                              : type_oid(t->type));
+    buf_put_varint(out, t->domain);
+    buf_put_u8(out, t->domain_items);
+    buf_put_varint(out, t->rows_of);
+}
+
+static void decode_function_type(struct rd *r, struct function_type *t)
+{
+    t->type = function_type_by_oid((uint32_t)rd_varint(r));
+    t->domain = (uint32_t)rd_varint(r);
+    t->domain_items = rd_u8(r) != 0;
+    t->rows_of = (uint32_t)rd_varint(r);
+    r->bad |= t->type == TYPE_UNKNOWN;
+}
+
+/* No name and no expression is empty: that stands for none. */
+static const char *get_optional(struct rd *r, struct arena *mem)
+{
+    const char *s = get_string(r, mem);
+
+    return s[0] == 0 ? NULL : s;
+}
+
+static void encode_function(struct buf *out, const struct function_def *f)
+{
+    const struct function_options *o = &f->options;
+    const char letters[] = {o->volatility, o->parallel, o->strict, o->leakproof};
+    uint64_t bits[2];
+
+    buf_put_u8(out, FUNCTION_FORMAT);
+    buf_put_varint(out, f->n_args);
+    for (const struct function_arg *a = f->args; a < f->args + f->n_args; a++) {
+        put_string(out, a->name != NULL ? a->name : "");
+        buf_put_u8(out, (uint8_t)a->mode);
+        encode_function_type(out, &a->type);
+        put_string(out, a->default_sql != NULL ? a->default_sql : "");
+    }
+    encode_function_type(out, &f->result);
+    buf_put_u8(out, f->gives_rows);
+    buf_put_u8(out, f->returns_void);
+    buf_put(out, letters, sizeof letters);
+    memcpy(bits, (double[]){o->cost, o->rows}, sizeof bits);
+    buf_put_u64(out, bits[0]);
+    buf_put_u64(out, bits[1]);
+    buf_put_u8(out, (uint8_t)f->form);
+    encode_view(out, &f->body);
+}
+
+static bool decode_function(struct rd *r, struct arena *mem, struct function_def *f)
+{
+    uint8_t format = rd_u8(r);
+    struct function_arg *args;
+    uint64_t bits[2];
+
+    f->n_args = get_count(r, FUNCTION_ARGS_MAX);
+    f->args = args = arena_zalloc(mem, (f->n_args + 1) * sizeof *args);
+    for (size_t i = 0; i < f->n_args; i++) {
+        args[i].name = get_optional(r, mem);
+        args[i].mode = (enum function_mode)rd_u8(r);
+        decode_function_type(r, &args[i].type);
+        args[i].default_sql = get_optional(r, mem);
+        r->bad |= args[i].mode > MODE_TABLE;
+    }
+    decode_function_type(r, &f->result);
+    f->gives_rows = rd_u8(r) != 0;
+    f->returns_void = rd_u8(r) != 0;
+    f->options.volatility = (char)rd_u8(r);
+    f->options.parallel = (char)rd_u8(r);
+    f->options.strict = (char)rd_u8(r);
+    f->options.leakproof = (char)rd_u8(r);
+    bits[0] = rd_u64(r);
+    bits[1] = rd_u64(r);
+    memcpy(&f->options.cost, &bits[0], sizeof bits[0]);
+    memcpy(&f->options.rows, &bits[1], sizeof bits[1]);
+    f->form = (enum function_form)rd_u8(r);
+    return format == FUNCTION_FORMAT && f->form <= BODY_ATOMIC &&
+           function_count(f, function_arg_comes_in) <= FUNC_USER_ARGS_MAX &&
+           decode_view(r, mem, &f->body);
 }
 
 static void encode_enum(struct buf *out, const struct enum_def *e)
@@ -281,6 +366,9 @@ void body_encode(struct buf *out, const struct object *o)
     case OBJECT_DOMAIN:
         encode_domain(out, o->domain);
         break;
+    case OBJECT_FUNCTION:
+        encode_function(out, o->function);
+        break;
     case OBJECT_ROLE:
         encode_role(out, o->role);
         break;
@@ -294,6 +382,7 @@ bool body_decode(struct rd *r, struct object *o, struct arena *mem)
     struct view_def *view;
     struct enum_def *labels;
     struct domain *domain;
+    struct function_def *function;
     struct role *role;
     struct placed_rows *rows;
 
@@ -329,6 +418,9 @@ bool body_decode(struct rd *r, struct object *o, struct arena *mem)
     case OBJECT_DOMAIN:
         o->domain = domain = arena_zalloc(mem, sizeof *domain);
         return decode_domain(r, mem, domain);
+    case OBJECT_FUNCTION:
+        o->function = function = arena_zalloc(mem, sizeof *function);
+        return decode_function(r, mem, function);
     case OBJECT_ROLE:
         o->role = role = arena_zalloc(mem, sizeof *role);
         return decode_role(r, mem, role);

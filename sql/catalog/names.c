@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "sql/catalog/function.h"
 #include "sql/parse/deparse.h"
 
 enum { PARTS_MAX = 3, NUMBER_LENGTH_MAX = 10 };
@@ -263,7 +264,8 @@ struct qual_name names_shown(const struct catalog *c, const struct search_path *
 {
     struct qual_name name = {.name = o->name};
 
-    if (o->schema != 0 && find(c, path, &name, object_is_type(o)) != o)
+    if (o->function != NULL ? !function_is_visible(c, path, o)
+                            : o->schema != 0 && find(c, path, &name, object_is_type(o)) != o)
         name.schema = catalog_schema_name(c, o->schema);
     return name;
 }
@@ -271,7 +273,11 @@ struct qual_name names_shown(const struct catalog *c, const struct search_path *
 const char *names_show(const struct catalog *c, const struct search_path *path,
                        const struct object *o, struct arena *mem)
 {
-    return show(names_shown(c, path, o).schema, o->name, mem);
+    const char *name = show(names_shown(c, path, o).schema, o->name, mem);
+
+    return o->function == NULL ? name
+                               : arena_printf(mem, "%s(%s)", name,
+                                              function_types_text(c, path, o->function, ",", mem));
 }
 
 const char *names_show_full(const struct catalog *c, const struct object *o, struct arena *mem)
@@ -312,6 +318,8 @@ const char *object_kind_name(enum object_kind kind)
     case OBJECT_ENUM:
     case OBJECT_DOMAIN:
         return "type";
+    case OBJECT_FUNCTION:
+        return "function";
     case OBJECT_ROLE:
         return "role";
     case OBJECT_DATABASE:

@@ -46,7 +46,8 @@ enum status names_split(struct bytes text, struct arena *mem, struct qual_name *
                         struct err *err) MRD_CHECKED;
 /* 42P01 "relation ... does not exist" */
 enum status names_missing(const struct qual_name *name, struct err *err);
-/* The name as it is written to find the object: quoted where it must be, and with its schema where that is needed. */
+/* The name as it is written to find the object: quoted where it must be, and with its schema where that is needed; of a function
+ * with what it takes. */
 const char *names_show(const struct catalog *c, const struct search_path *path,
                        const struct object *o, struct arena *mem);
 /* The same in parts. */
@@ -67,12 +68,24 @@ enum sql_type named_type_declared(const struct named_type *t);
 enum status names_type(const struct catalog *c, const struct search_path *path,
                        const struct type_name *name, struct named_type *out,
                        struct err *err) MRD_CHECKED;
+/* The table or view whose rows the name means as a type; NULL: there is none. */
+const struct object *names_row_type(const struct catalog *c, const struct search_path *path,
+                                    const struct type_name *name);
+/* 42P16 if no column can be of this type. */
+enum status names_check_column_type(const char *column, enum sql_type type,
+                                    struct err *err) MRD_CHECKED;
 /* A text in which users' types are called by id (see type_called()), with their names and labels of today. */
 const char *names_show_types(const struct catalog *c, const struct search_path *path,
                              const char *text, struct arena *mem);
 /* The same for an error on its way out. */
 void names_show_error(const struct catalog *c, const struct search_path *path, struct err *err);
-/* Does a kept text mention the type? */
+/* In a kept text a function of the users' stands in this schema, behind which comes its id: "meridian.function.105".f(x). Its name is
+ * only what a column of the result is called. names_show_types() puts the names of today there, too. */
+#define NAMES_FUNCTION "meridian.function."
+void names_put_function(struct buf *out, uint32_t id); /* up to the last dot */
+/* The id of the next function that the text mentions, behind which *io_text goes on; 0: there is no more. The text may be NULL. */
+uint32_t names_next_function(const char **io_text);
+/* Does a kept text mention the type, or the function? */
 bool names_mention_type(const char *text, uint32_t id);
 
 /* Is it the database that is always there? "postgres" means it, too. 3D000 */

@@ -76,6 +76,26 @@ enum status names_type(const struct catalog *c, const struct search_path *path,
     return ST_OK;
 }
 
+const struct object *names_row_type(const struct catalog *c, const struct search_path *path,
+                                    const struct type_name *name)
+{
+    const struct object *o =
+        names_find(c, path, &(struct qual_name){.schema = name->schema, .name = name->name});
+
+    return o != NULL && (o->table != NULL || o->view != NULL) && name->array_dims == 0 &&
+                   name->mods.n == 0
+               ? o
+               : NULL;
+}
+
+enum status names_check_column_type(const char *column, enum sql_type type, struct err *err)
+{
+    return !type_is_record(type)
+               ? ST_OK
+               : err_set(err, ST_REJECT, SQLSTATE_INVALID_TABLE_DEFINITION,
+                         "column \"%s\" has pseudo-type %s", column, type_called(type).s);
+}
+
 enum sql_type named_type_declared(const struct named_type *t)
 {
     return column_declared_type(
@@ -109,8 +129,73 @@ static const char *labels_of(const struct catalog *c, enum sql_type type, const 
     return copy;
 }
 
-const char *names_show_types(const struct catalog *c, const struct search_path *path,
-                             const char *text, struct arena *mem)
+void names_put_function(struct buf *out, uint32_t id)
+{
+    char text[sizeof NAMES_FUNCTION + 16];
+
+    buf_put(out, text, (size_t)snprintf(text, sizeof text, "\"" NAMES_FUNCTION "%u\".", id));
+}
+
+uint32_t names_next_function(const char **io_text)
+{
+    const char *at = *io_text;
+
+    while (at != NULL && (at = strstr(at, "\"" NAMES_FUNCTION)) != NULL) {
+        char *end;
+        uint32_t id = (uint32_t)strtoul(at + strlen("\"" NAMES_FUNCTION), &end, 10);
+
+        at = end;
+        if (id != 0 && strncmp(end, "\".", 2) == 0) {
+            *io_text = end + 2;
+            return id;
+        }
+    }
+    return 0;
+}
+
+/* Behind the name that begins here, quoted or not. */
+static const char *skip_name(const char *at)
+{
+    if (*at != '"')
+        return at + strcspn(at, "(");
+    while (*at == '"' && strchr(at + 1, '"') != NULL)
+        at = strchr(at + 1, '"') + 1;
+    return at;
+}
+
+static const char *show_functions(const struct catalog *c, const struct search_path *path,
+                                  const char *text, struct arena *mem)
+{
+    const char *rest = text, *copy;
+    struct buf out = {0};
+
+    for (uint32_t id; (id = names_next_function(&rest)) != 0;) {
+        const struct object *o = catalog_object_by_id(c, id);
+        const char *begin = rest - strlen("\".") - 1;
+        struct qual_name name;
+
+        if (o == NULL || o->function == NULL)
+            continue;
+        while (*begin != '"')
+            begin--;
+        buf_put(&out, text, (size_t)(begin - text));
+        name = names_shown(c, path, o);
+        if (name.schema != NULL) {
+            deparse_ident(&out, name.schema);
+            buf_put_u8(&out, '.');
+        }
+        deparse_ident(&out, name.name);
+        text = rest = skip_name(rest);
+    }
+    if (out.len == 0)
+        return text;
+    copy = arena_printf(mem, "%.*s%s", (int)out.len, (const char *)out.ptr, text);
+    buf_fini(&out);
+    return copy;
+}
+
+static const char *show_types(const struct catalog *c, const struct search_path *path,
+                              const char *text, struct arena *mem)
 {
     const char *at = text == NULL ? NULL : strstr(text, TYPE_BY_ID "\""), *literal, *copy;
     struct buf out = {0};
@@ -145,6 +230,12 @@ const char *names_show_types(const struct catalog *c, const struct search_path *
     return copy;
 }
 
+const char *names_show_types(const struct catalog *c, const struct search_path *path,
+                             const char *text, struct arena *mem)
+{
+    return show_types(c, path, show_functions(c, path, text, mem), mem);
+}
+
 static void show_in(const struct catalog *c, const struct search_path *path, char *text,
                     size_t size)
 {
@@ -170,7 +261,12 @@ void names_show_error(const struct catalog *c, const struct search_path *path, s
 bool names_mention_type(const char *text, uint32_t id)
 {
     char wanted[sizeof TYPE_BY_ID + 16];
+    const char *rest = text;
 
+    for (uint32_t called; (called = names_next_function(&rest)) != 0;) {
+        if (called == id)
+            return true;
+    }
     (void)snprintf(wanted, sizeof wanted, TYPE_BY_ID "\"%u\"", id);
     return text != NULL && strstr(text, wanted) != NULL;
 }

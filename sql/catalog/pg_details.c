@@ -1,6 +1,7 @@
 /* pg_constraint, pg_description, pg_depend: what hangs on the users' objects. */
 #include <stdlib.h>
 
+#include "sql/catalog/function.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/pg_int.h"
 #include "sql/parse/parse.h"
@@ -193,6 +194,10 @@ static bool place_of(const struct catalog *c, const struct object *comment, stru
         out->class = PG_OID_NAMESPACE;
         return o != NULL || comment->schema == CATALOG_PUBLIC;
     }
+    if (o->function != NULL) {
+        out->class = PG_OID_PROC;
+        return true;
+    }
     if (object_is_type(o)) {
         *out = (struct pg_place){PG_OID_TYPE, type_oid(type_user(TYPE_ENUM, o->id)), 0};
         return true;
@@ -304,6 +309,54 @@ static void put_view_needs(struct virtual_rows *out, const struct object *o)
                    &(struct pg_place){PG_OID_CLASS, pg_oid(o->view->needs[i].object), 0}, "n");
 }
 
+/* Each function that a kept text calls. */
+static void put_calls(struct virtual_rows *out, uint32_t class, uint32_t oid, const char *text)
+{
+    for (uint32_t id; (id = names_next_function(&text)) != 0;)
+        put_depend(out, &(struct pg_place){class, oid, 0},
+                   &(struct pg_place){PG_OID_PROC, pg_oid(id), 0}, "n");
+}
+
+static void put_relation_need(struct virtual_rows *out, const struct object *function, uint32_t id)
+{
+    if (id != 0)
+        put_depend(out, &(struct pg_place){PG_OID_PROC, pg_oid(function->id), 0},
+                   &(struct pg_place){PG_OID_CLASS, pg_oid(id), 0}, "n");
+}
+
+/* What calls functions, and what they rest on: by this pg_dump finds the order in which they can be made. */
+static void put_function_needs(struct virtual_rows *out, const struct object *o)
+{
+    const struct function_def *f = o->function;
+    const struct table *t = o->table;
+
+    if (o->view != NULL)
+        put_calls(out, PG_OID_REWRITE, pg_oid(o->id), o->view->sql);
+    for (size_t i = 0; t != NULL && i < t->n_columns; i++) {
+        put_calls(out, PG_OID_ATTRDEF, pg_part_oid(t, t->columns[i].id), t->columns[i].default_sql);
+        put_calls(out, PG_OID_ATTRDEF, pg_part_oid(t, t->columns[i].id),
+                  t->columns[i].generated_sql);
+    }
+    for (size_t i = 0; t != NULL && i < t->n_constraints; i++)
+        put_calls(out, PG_OID_CONSTRAINT, pg_part_oid(t, t->constraints[i].id),
+                  t->constraints[i].check_sql);
+    for (size_t i = 0; o->domain != NULL && i < o->domain->n_checks; i++)
+        put_calls(out, PG_OID_CONSTRAINT, pg_domain_check_oid(o, i), o->domain->checks[i].sql);
+    if (o->domain != NULL)
+        put_calls(out, PG_OID_TYPE, type_oid(type_user(TYPE_ENUM, o->id)), o->domain->default_sql);
+    if (f == NULL)
+        return;
+    put_relation_need(out, o, f->result.rows_of);
+    for (size_t i = 0; i < f->n_args; i++) {
+        put_relation_need(out, o, f->args[i].type.rows_of);
+        put_calls(out, PG_OID_PROC, pg_oid(o->id), f->args[i].default_sql);
+    }
+    for (size_t i = 0; i < f->body.n_needs; i++)
+        put_relation_need(out, o, f->body.needs[i].object);
+    if (f->form != BODY_STRING)
+        put_calls(out, PG_OID_PROC, pg_oid(o->id), f->body.sql);
+}
+
 static enum status fill_depend(const struct virtual_source *from, struct virtual_rows *out,
                                struct err *err)
 {
@@ -324,6 +377,7 @@ static enum status fill_depend(const struct virtual_source *from, struct virtual
             put_defaults(out, c, c->by_name[i]->table);
         if (c->by_name[i]->view != NULL)
             put_view_needs(out, c->by_name[i]);
+        put_function_needs(out, c->by_name[i]);
     }
     return ST_OK;
 }

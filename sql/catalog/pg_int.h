@@ -69,6 +69,10 @@ void pg_put_acl(struct datum *cell, const struct virtual_source *from, const str
 /* An array, or a vector, of whole numbers. */
 void pg_put_numbers(struct datum *cell, const int64_t *items, size_t n, struct arena *mem);
 
+/* pg_function.c: the row of pg_proc of a function that is written in SQL. */
+void pg_put_function(const struct virtual_source *from, struct virtual_rows *out,
+                     const struct object *o);
+
 /* The tables of users that have anything to show; the hidden id of rows without a primary key is no index that anybody made. */
 size_t pg_first_index(const struct table *t);
 

@@ -215,6 +215,7 @@ static void put_func(struct virtual_rows *out, const struct func *f, size_t i)
     for (int k = 0; k < f->n_args; k++)
         args[k] = func_declared(f->args[k]).oid;
     row[pg_proc_proisstrict].b = !f->lax;
+    row[pg_proc_proretset].b = f->gives_rows;
     row[pg_proc_provolatile].s = bytes_str(volatility[f->volatility]);
     row[pg_proc_pronargs].i = f->n_args;
     row[pg_proc_provariadic].i = f->variadic ? args[f->n_args - 1] : 0;
@@ -235,8 +236,11 @@ static enum status fill_proc(const struct virtual_source *from, struct virtual_r
 {
     const struct func *f;
 
-    (void)from;
     (void)err;
+    for (size_t i = 0; i < from->catalog->n_objects; i++) {
+        if (from->catalog->objects[i].function != NULL)
+            pg_put_function(from, out, &from->catalog->objects[i]);
+    }
     for (size_t i = 0; (f = func_at(i)) != NULL; i++)
         put_func(out, f, i);
     (void)each_io(put_io, out);
@@ -266,6 +270,6 @@ static enum status fill_operator(const struct virtual_source *from, struct virtu
     return ST_OK;
 }
 
-static const struct pg_table tables[] = {PG_ENTRY(1255, 'r', proc, fill_proc),
+static const struct pg_table tables[] = {PG_ENTRY(PG_OID_PROC, 'r', proc, fill_proc),
                                          PG_ENTRY(2617, 'r', operator, fill_operator)};
 const struct pg_tables pg_procs = {tables, sizeof tables / sizeof tables[0]};

@@ -8,7 +8,6 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/virtual_pg.h"
 #include "sql/expr/expr_rule.h"
-#include "sql/func/func_rows.h"
 #include "sql/parse/deparse.h"
 #include "sql/parse/parse.h"
 
@@ -141,17 +140,11 @@ static void put_names(struct printer *p, const struct rte *r)
 static void print_call(struct printer *p, const struct from_item *item, const struct rte *r,
                        const char *alias)
 {
-    const char *name = item->func.call->func.name;
-
-    p->failed |= strcmp(name, "generate_subscripts") == 0;
+    p->failed |= r->n_calls > 1 || item->func.rows_from || item->alias.types != NULL ||
+                 !rule_is_call(r->calls[0]);
     put(p, item->func.lateral ? "LATERAL " : "");
-    put(p, name);
-    put(p, "(");
-    for (size_t i = 0; i < r->n_args; i++) {
-        put(p, i > 0 ? ", " : "");
-        put_expr(p, r->args[i], true);
-    }
-    put(p, r->ordinality ? ") WITH ORDINALITY " : ") ");
+    put_expr(p, r->calls[0], true);
+    put(p, r->ordinality ? " WITH ORDINALITY " : " ");
     deparse_ident(p->text.buf, alias);
     put_names(p, r);
 }

@@ -43,6 +43,7 @@ static const char *const type_names[TYPE_ARRAYS] = {[TYPE_UNKNOWN] = "unknown",
                                                     [TYPE_CHAR] = "char",
                                                     [TYPE_INT2VECTOR] = "int2vector",
                                                     [TYPE_OIDVECTOR] = "oidvector",
+                                                    [TYPE_RECORD] = "record",
                                                     [TYPE_ENUM] = "enum"};
 
 const char *pg_type_name(enum sql_type t, struct arena *mem)
@@ -87,7 +88,7 @@ static struct datum *put_type(struct virtual_rows *out, enum sql_type t)
     row[pg_type_typowner].i = PG_OID_OWNER;
     row[pg_type_typlen].i = layout.len;
     row[pg_type_typbyval].b = layout.len > 0 && layout.len <= 8;
-    row[pg_type_typtype].s = bytes_str("b");
+    row[pg_type_typtype].s = bytes_str(type_is_record(t) ? "p" : "b");
     row[pg_type_typcategory].s = pg_letter(out->mem, info->category);
     row[pg_type_typispreferred].b = type_ops(t)->preferred;
     row[pg_type_typisdefined].b = true;

@@ -29,6 +29,8 @@ unsigned rights_of_kind(enum object_kind kind)
         return RIGHT_USAGE | RIGHT_CREATE;
     case OBJECT_DATABASE:
         return RIGHT_CREATE | RIGHT_TEMP | RIGHT_CONNECT;
+    case OBJECT_FUNCTION:
+        return RIGHT_EXECUTE;
     case OBJECT_COLUMN:
         return RIGHT_INSERT | RIGHT_SELECT | RIGHT_UPDATE | RIGHT_REFERENCES;
     case OBJECT_DEFAULTS: /* any of those above: who changes them looks closer */
@@ -49,17 +51,18 @@ unsigned rights_of_kind(enum object_kind kind)
 struct acl rights_list(const struct object *o, struct acl_item room[RIGHTS_DEFAULT_MAX])
 {
     unsigned all = rights_of_kind(o->kind);
-    unsigned everybody = o->kind == OBJECT_DATABASE ? RIGHT_TEMP | RIGHT_CONNECT
-                         : o->id == CATALOG_PUBLIC  ? RIGHT_USAGE
-                                                    : 0;
+    unsigned everybody = o->kind == OBJECT_DATABASE   ? RIGHT_TEMP | RIGHT_CONNECT
+                         : o->kind == OBJECT_FUNCTION ? RIGHT_EXECUTE
+                         : o->id == CATALOG_PUBLIC    ? RIGHT_USAGE
+                                                      : 0;
     size_t n = 0;
 
     if (o->acl != NULL)
         return *o->acl;
-    if (everybody != 0 && o->kind == OBJECT_DATABASE)
+    if (everybody != 0 && o->kind != OBJECT_SCHEMA)
         room[n++] = (struct acl_item){ACL_PUBLIC, o->owner, everybody, 0};
     room[n++] = (struct acl_item){o->owner, o->owner, all, 0};
-    if (everybody != 0 && o->kind != OBJECT_DATABASE)
+    if (everybody != 0 && o->kind == OBJECT_SCHEMA)
         room[n++] = (struct acl_item){ACL_PUBLIC, o->owner, everybody, 0};
     return (struct acl){room, n};
 }

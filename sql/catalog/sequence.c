@@ -88,7 +88,8 @@ enum status sequence_get(struct txn *t, uint32_t id, enum txn_lock lock, struct 
 
     arena_init(&mem, 0);
     state_key(&key, id);
-    TRY(txn_get(t, buf_bytes(&key), lock, &mem, &value, NULL, err));
+    /* Not through the statement's view: that hides the values which it has taken itself. */
+    TRY(txn_get_newest(t, buf_bytes(&key), lock, &mem, &value, err));
     r = rd_of(value);
     format = rd_u8(&r);
     out->last = (int64_t)rd_u64(&r);

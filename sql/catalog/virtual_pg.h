@@ -18,12 +18,14 @@ enum {
     PG_OID_SIGNAL_BACKEND = 4200,
     PG_OID_HEAP = 2,
     PG_OID_BTREE = 403,
-    PG_OID_INTERNAL = 12,
+    PG_OID_INTERNAL = 12, /* languages */
+    PG_OID_SQL = 14,
     PG_OID_COLLATION_DEFAULT = 100,
     PG_OID_COLLATION_C = 950,
     PG_OID_TABLESPACE = 1663,
     PG_OID_CLASS = 1259, /* the tables of pg_catalog that others refer to */
     PG_OID_TYPE = 1247,
+    PG_OID_PROC = 1255,
     PG_OID_NAMESPACE = 2615,
     PG_OID_CONSTRAINT = 2606,
     PG_OID_ATTRDEF = 2604,
@@ -132,5 +134,12 @@ const char *pg_oper_name(int64_t oid); /* NULL: there is none */
 /* "integer, text"; NULL: there is no such function. */
 const char *pg_proc_arguments(int64_t oid, struct arena *mem);
 const char *pg_proc_result(int64_t oid);
+
+/* pg_function.c: those that are written in SQL. */
+/* What pg_get_functiondef() and its like say, also of built-in functions; NULL: nothing. */
+const char *pg_function_text(const struct pg_text_source *from, enum func_fact fact, int64_t oid);
+/* 0: there is none. sig NULL: the first of this name. */
+uint32_t pg_function_named(const struct catalog *c, const struct search_path *path,
+                           const struct qual_name *name, const struct pg_signature *sig);
 
 #endif

@@ -455,6 +455,11 @@ static const char *alter_table_tag(const struct alter_table_stmt *s)
     return s->index ? "ALTER INDEX" : "ALTER TABLE";
 }
 
+static const char *const drop_tags[] = {
+    [DROP_TABLE] = "DROP TABLE",       [DROP_INDEX] = "DROP INDEX",   [DROP_VIEW] = "DROP VIEW",
+    [DROP_SEQUENCE] = "DROP SEQUENCE", [DROP_SCHEMA] = "DROP SCHEMA", [DROP_TYPE] = "DROP TYPE",
+    [DROP_DOMAIN] = "DROP DOMAIN"};
+
 const char *ddl_tag(const struct stmt *stmt)
 {
     switch (stmt->kind) {
@@ -467,13 +472,7 @@ const char *ddl_tag(const struct stmt *stmt)
     case STMT_ALTER_TABLE:
         return alter_table_tag(stmt->alter_table);
     case STMT_DROP:
-        return stmt->drop->drop == DROP_INDEX      ? "DROP INDEX"
-               : stmt->drop->drop == DROP_VIEW     ? "DROP VIEW"
-               : stmt->drop->drop == DROP_SEQUENCE ? "DROP SEQUENCE"
-               : stmt->drop->drop == DROP_SCHEMA   ? "DROP SCHEMA"
-               : stmt->drop->drop == DROP_TYPE     ? "DROP TYPE"
-               : stmt->drop->drop == DROP_DOMAIN   ? "DROP DOMAIN"
-                                                   : "DROP TABLE";
+        return drop_tags[stmt->drop->drop];
     case STMT_COMMENT:
         return "COMMENT";
     case STMT_CREATE_TABLE_AS:
@@ -502,6 +501,8 @@ const char *ddl_tag(const struct stmt *stmt)
         return stmt->role->altered ? "ALTER ROLE" : role_tags[stmt->role->act];
     case STMT_CREATE_TYPE:
         return stmt->type->domain != NULL ? "CREATE DOMAIN" : "CREATE TYPE";
+    case STMT_FUNCTION:
+        return ddl_function_tag(stmt->function);
     case STMT_ALTER_TYPE:
         return stmt->type->action != NULL ? "ALTER DOMAIN" : "ALTER TYPE";
     case STMT_SELECT:
@@ -549,6 +550,8 @@ static enum status run(const struct ddl_env *env, const struct stmt *stmt, tstam
         return ddl_change(env, ddl_database, stmt->database, NULL, out_ts, err);
     if (stmt->kind == STMT_CREATE_TYPE)
         return ddl_change(env, ddl_create_type, stmt->type, NULL, out_ts, err);
+    if (stmt->kind == STMT_FUNCTION)
+        return ddl_change(env, ddl_function, stmt->function, NULL, out_ts, err);
     if (stmt->kind == STMT_ALTER_TYPE)
         return ddl_change(env, ddl_alter_type, stmt->type, NULL, out_ts, err);
     if (stmt->kind == STMT_RENAME)

@@ -238,6 +238,8 @@ enum status ddl_column_type(const struct change *c, const struct type_name *name
     struct named_type t;
     enum status st = names_type(c->catalog, c->env->env->path, name, &t, err);
 
+    if (st == ST_OK)
+        st = names_check_column_type(out->name != NULL ? out->name : "?", t.type, err);
     if (st != ST_OK)
         return st;
     out->type = t.type;

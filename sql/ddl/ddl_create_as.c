@@ -1,4 +1,5 @@
 /* CREATE TABLE AS: the table and its rows in one transaction, so that nobody sees a part of them. */
+#include "sql/catalog/names.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/exec/exec_write.h"
 
@@ -14,6 +15,8 @@ static enum status make_columns(const struct create_as_stmt *s, const struct ddl
                                                           : r->columns[i].name,
                                  .type = r->columns[i].type,
                                  .typmod = r->columns[i].typmod};
+        if (names_check_column_type(out[i].name, out[i].type, err) != ST_OK)
+            return ST_REJECT;
         for (size_t k = 0; k < i; k++) {
             if (strcmp(out[k].name, out[i].name) == 0)
                 return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_COLUMN,

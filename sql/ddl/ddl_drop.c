@@ -1,6 +1,7 @@
 /* DROP: what is named, what belongs to it, and with CASCADE what depends on it. */
 #include "base/check.h"
 #include "sql/bind/kept.h"
+#include "sql/catalog/function.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/sequence.h"
 #include "sql/ddl/ddl_int.h"
@@ -184,8 +185,10 @@ static void add_found(struct drop_set *d, struct dependent found)
 /* column 0: any. */
 static bool view_needs(const struct object *o, uint32_t id, uint32_t column)
 {
-    for (size_t i = 0; o->view != NULL && i < o->view->n_needs; i++) {
-        const struct view_need *n = &o->view->needs[i];
+    const struct view_def *v = o->function != NULL ? &o->function->body : o->view;
+
+    for (size_t i = 0; v != NULL && i < v->n_needs; i++) {
+        const struct view_need *n = &v->needs[i];
         bool found = column == 0;
 
         for (size_t k = 0; k < n->n_columns; k++)
@@ -250,15 +253,20 @@ static void add_dependents(struct drop_set *d, const struct object *on)
     for (size_t i = c->n_objects; i-- > 0;) {
         const struct object *o = &c->objects[i];
         const struct table *t = on->sequence != NULL ? o->table : NULL;
+        bool by_id = object_is_type(on) || on->function != NULL; /* so kept texts name it */
 
         if (goes(d, o->id))
             continue;
-        if (object_is_type(on) && o->table != NULL)
+        if (by_id && o->table != NULL)
             add_type_uses(d, o, on);
-        if (object_is_type(on) && o->domain != NULL && domain_uses(o->domain, on->id))
+        if (by_id && o->domain != NULL && domain_uses(o->domain, on->id))
             add_dependent(d, o, on);
-        if (object_is_type(on) && o->view != NULL && names_mention_type(o->view->sql, on->id))
+        if (by_id && o->view != NULL && names_mention_type(o->view->sql, on->id))
             add_dependent(d, o, on);
+        if (o->function != NULL && on != d->root && function_needs(o->function, on->id)) {
+            add_dependent(d, o, on);
+            continue;
+        }
         for (size_t k = t == NULL ? 0 : t->n_columns; k-- > 0;) {
             if (kept_value_needs(c, t->columns[k].default_sql, on->id))
                 add_found(d, (struct dependent){.object = o, .column = (uint16_t)k, .on = on});
@@ -592,6 +600,21 @@ enum status ddl_drop(struct change *c, const void *stmt, struct err *err)
     if (d.n > 0)
         TRY(drop_all(&d, err));
 out:
+    buf_fini(&d.lines);
+    return st;
+}
+
+enum status ddl_drop_objects(struct change *c, const struct object *const *objects, size_t n,
+                             bool cascade, struct err *err)
+{
+    struct drop_stmt s = {.cascade = cascade, .names.n = n};
+    struct drop_set d = {.c = c, .s = &s};
+    enum status st;
+
+    d.items = arena_alloc(c->mem, (c->catalog->n_objects + 1) * sizeof *d.items);
+    for (size_t i = 0; i < n; i++)
+        add(&d, objects[i]);
+    st = drop_all(&d, err);
     buf_fini(&d.lines);
     return st;
 }

@@ -98,6 +98,9 @@ enum status ddl_check_new(struct change *c, const struct qual_name *name, bool i
 
 /* ddl_drop.c */
 enum status ddl_drop(struct change *c, const void *stmt, struct err *err) MRD_CHECKED;
+/* The same for objects that have been found. */
+enum status ddl_drop_objects(struct change *c, const struct object *const *objects, size_t n,
+                             bool cascade, struct err *err) MRD_CHECKED;
 /* With what rests on it: 2BP01 without CASCADE. */
 enum status ddl_take_out_index(struct change *c, const struct table *t, const struct index *ix,
                                bool cascade, struct err *err) MRD_CHECKED;
@@ -161,6 +164,13 @@ enum status ddl_set_placement(const struct ddl_env *env, const struct placement_
 
 /* ddl_owner.c */
 enum status ddl_owner(struct change *c, const void *stmt, struct err *err) MRD_CHECKED;
+/* OWNER TO, of an object that has been found; o may be NULL. */
+enum status ddl_hand_over(struct change *c, const struct object *o, const struct role_name *to,
+                          struct err *err) MRD_CHECKED;
+
+/* ddl_function.c; it asks for rights by itself. */
+enum status ddl_function(struct change *c, const void *stmt, struct err *err) MRD_CHECKED;
+const char *ddl_function_tag(const struct function_stmt *s);
 
 /* ddl_rights.c */
 /* May the statement's role do it? 42501. What is not there is for the statement to say. */

@@ -62,7 +62,7 @@ static enum status check_heir(const struct change *c, const struct object *o,
 enum status ddl_owner(struct change *c, const void *stmt, struct err *err)
 {
     const struct owner_stmt *s = stmt;
-    const struct object *o = NULL, *heir;
+    const struct object *o = NULL;
     struct object schema;
     enum status st = ST_OK;
 
@@ -75,7 +75,18 @@ enum status ddl_owner(struct change *c, const void *stmt, struct err *err)
     } else {
         TRY(find_relation(c, s, &o, err));
     }
-    TRY(ddl_find_role(c, &s->to, &heir, err));
+    TRY(ddl_hand_over(c, o, &s->to, err));
+out:
+    return st;
+}
+
+enum status ddl_hand_over(struct change *c, const struct object *o, const struct role_name *to,
+                          struct err *err)
+{
+    const struct object *heir;
+    enum status st = ST_OK;
+
+    TRY(ddl_find_role(c, to, &heir, err));
     if (o == NULL || o->owner == heir->id)
         return ST_OK;
     if (o->sequence != NULL && o->sequence->owner != 0) {

@@ -201,8 +201,10 @@ static enum status dispatch(struct node *n, struct err *err)
         return query_next(n, err);
     case PLAN_WITH:
         return with_next(n, err);
-    case PLAN_SERIES:
-        return series_next(n, err);
+    case PLAN_CALLS:
+        return calls_next(n, err);
+    case PLAN_PROJECT_SET:
+        return project_set_next(n, err);
     case PLAN_VIRTUAL:
         return virtual_next(n, err);
     case PLAN_VALUES:
@@ -367,6 +369,8 @@ enum status run_open(const struct run_options *opts, struct run **out, struct er
         r->view = txn_view_open(opts->txn);
         txn_view_use(opts->txn, r->view);
     }
+    r->view_in_use = r->view;
+    r->calls_write = opts->bound->calls_write;
     r->root = block_new(r, opts->plan->root, NULL);
     *out = r;
     return ST_OK;
@@ -403,7 +407,7 @@ static enum status finish(struct run *r, struct err *err)
     if (r->foreign == NULL && r->freed == NULL && r->kept == NULL)
         return ST_OK;
     if (r->view != 0)
-        txn_view_use(r->o.txn, 0);
+        txn_view_use(r->o.txn, r->view_in_use = 0);
     if (r->foreign != NULL)
         st = foreign_settle(r->foreign, err);
     if (st == ST_OK && r->freed != NULL)
@@ -411,12 +415,12 @@ static enum status finish(struct run *r, struct err *err)
     if (st == ST_OK && r->kept != NULL)
         st = freed_lock(r->kept, r->o.txn, err);
     if (r->view != 0)
-        txn_view_use(r->o.txn, r->view);
+        txn_view_use(r->o.txn, r->view_in_use = r->view);
 out:
     return st;
 }
 
-enum status run_next(struct run *r, const struct datum **out_values, struct err *err)
+static enum status next_row(struct run *r, const struct datum **out_values, struct err *err)
 {
     enum status st = run_check(r, err);
 
@@ -430,6 +434,22 @@ enum status run_next(struct run *r, const struct datum **out_values, struct err 
         return rest == ST_OK ? ST_NOTFOUND : rest;
     }
     return st;
+}
+
+enum status run_next(struct run *r, const struct datum **out_values, struct err *err)
+{
+    struct run *before = r->o.pool->running;
+    enum status st;
+
+    r->o.pool->running = r;
+    st = next_row(r, out_values, err);
+    r->o.pool->running = before;
+    return st;
+}
+
+void run_set_view(struct run *r, uint64_t view)
+{
+    r->view_in_use = view;
 }
 
 void run_set_deadline(struct run *r, int64_t deadline_mono_ns)

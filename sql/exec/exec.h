@@ -22,6 +22,7 @@ struct run_pool {
     struct buf key, key2, value; /* scratch for codes of keys and rows */
     size_t budget;               /* for all of the arenas together */
     size_t held;
+    struct run *running; /* the innermost that is making a row now; or NULL */
 };
 void run_pool_init(struct run_pool *p, size_t budget);
 void run_pool_fini(struct run_pool *p); /* all must have come back */
@@ -63,6 +64,7 @@ struct run_options {
     struct moved_rows *moved;         /* NULL: no cursor asks for rows by their keys */
     struct row_feed *feed;            /* of an INSERT that is a COPY; NULL */
     struct node_stats *stats;         /* by node id, zeroed; NULL: nothing is measured */
+    bool read_only;                   /* the functions that it calls must not write */
     bool in_block; /* the transaction goes on: others wait for the rows that the statement writes */
 };
 
@@ -73,11 +75,16 @@ enum status run_open(const struct run_options *opts, struct run **out, struct er
 enum status run_next(struct run *r, const struct datum **out_values, struct err *err) MRD_CHECKED;
 /* A later statement goes on with it: that one's time counts. */
 void run_set_deadline(struct run *r, int64_t deadline_mono_ns);
+/* It reads through this view of its transaction, which its owner has in use whenever it asks for a row. */
+void run_set_view(struct run *r, uint64_t view);
 uint64_t run_affected(const struct run *r); /* rows inserted, updated, deleted */
 void run_close(struct run *r);              /* NULL is fine */
 
 /* For bx_eval(): the value of e, a BX_SUBQUERY, in the frame of ev. */
 enum status run_subquery(struct run *r, const struct bx *e, const struct eval *ev,
                          struct datum *out, struct err *err) MRD_CHECKED;
+/* Likewise, a call of a function that is written in SQL. One whose body is more than an expression needs a run around it (0A000). */
+enum status routine_call(const struct func *f, const struct func_env *env, const struct datum *args,
+                         struct arena *mem, struct datum *out, struct err *err) MRD_CHECKED;
 
 #endif

@@ -5,7 +5,6 @@
 #define MRD_SQL_EXEC_INT_H
 
 #include "sql/exec/exec.h"
-#include "sql/func/func_rows.h"
 
 struct block_run;
 
@@ -74,12 +73,9 @@ struct node {
             struct block_run *block;
         } query;
         struct {
-            int64_t next, stop;
-            struct datum step; /* an integer, or an interval */
-            bool down;
-            struct rows_iter rows; /* of another function */
-            int64_t n;             /* rows so far */
-        } series;
+            struct call_run *items; /* exec_call.c; in keep_mem */
+            int64_t n_rows;
+        } calls;
         struct {
             struct row_store rows;
             size_t at;
@@ -200,6 +196,9 @@ struct run {
     struct arena *mem;  /* nodes and frames */
     struct lent *taken; /* of the pool */
     struct block_run *root;
+    bool calls_write;         /* the outermost run calls a function that writes */
+    const struct run *caller; /* it is a statement of a function that this one calls; or NULL */
+    uint64_t view_in_use;     /* while it runs: its own, or that of its portal or caller; 0 none */
     struct sub_state *subs;
     struct with_state *withs;
     uint64_t view;                   /* of the transaction's writes, in use while it runs; 0 none */
@@ -288,6 +287,11 @@ enum status lookups_lock(struct node *n, struct lookups *l, const struct txn_loc
 /* The next one asked for; NULL: the batch is at its end. */
 const struct mvcc_item *lookups_next(struct lookups *l);
 
+/* exec_routine.c */
+/* All that a function gives that is written in SQL, each result a row of one value; into mem. */
+enum status routine_rows(const struct func *f, const struct func_env *env, const struct datum *args,
+                         struct arena *mem, struct row_store *out, struct err *err) MRD_CHECKED;
+
 /* exec_set.c */
 /* What IN and ANY compare with, each once if that is by equality. */
 enum status subquery_rows(struct run *r, const struct subquery *s, const struct eval *ev,
@@ -342,7 +346,8 @@ enum status lock_note(struct node *n, struct bytes key, struct err *err) MRD_CHE
 bool lock_is_needed(const struct node *n);
 enum status lock_next(struct node *n, struct err *err) MRD_CHECKED;
 
-enum status series_next(struct node *n, struct err *err) MRD_CHECKED;
+enum status calls_next(struct node *n, struct err *err) MRD_CHECKED;
+enum status project_set_next(struct node *n, struct err *err) MRD_CHECKED;
 enum status virtual_next(struct node *n, struct err *err) MRD_CHECKED;
 enum status values_next(struct node *n, struct err *err) MRD_CHECKED;
 enum status query_next(struct node *n, struct err *err) MRD_CHECKED;

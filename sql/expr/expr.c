@@ -53,7 +53,10 @@ static enum status eval_func(const struct bx *e, const struct eval *ev, struct d
             return ST_OK;
         }
     }
-    st = e->func.func->call(ev->env, args, n, ev->mem, out, err);
+    if (e->func.func->call == NULL)
+        st = routine_call(e->func.func, ev->env, args, ev->mem, out, err);
+    else
+        st = e->func.func->call(ev->env, args, n, ev->mem, out, err);
     return st == ST_OK ? limit_memory(ev->mem, err) : st;
 }
 

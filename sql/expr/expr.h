@@ -220,6 +220,12 @@ struct bx {
     };
 };
 
+/* A call that has any number of results. It is never evaluated as other expressions are. */
+static inline bool bx_gives_rows(const struct bx *e)
+{
+    return e->kind == BX_FUNC && e->func.func->gives_rows;
+}
+
 /* A row of one query block, and the rows around it. */
 struct frame {
     struct datum *slots;

@@ -1,9 +1,12 @@
 #include "sql/expr/expr_rule.h"
 
 #include <ctype.h>
+#include <stdio.h>
 #include <strings.h>
 
+#include "sql/catalog/names.h"
 #include "sql/func/func_array.h"
+#include "sql/func/func_record.h"
 #include "sql/parse/deparse.h"
 #include "sql/types/type_name.h"
 
@@ -289,6 +292,8 @@ static void print_call(struct printer *p, const struct bx *e)
         if (e->func.n == 0)
             return;
     } else {
+        if (e->func.func->id != 0) /* gets its name of today together with the types */
+            names_put_function(p->text.buf, e->func.func->id);
         deparse_ident(p->text.buf, name);
     }
     put(p, "(");
@@ -364,6 +369,42 @@ static void print_subscripts(struct printer *p, const struct bx *e)
     }
 }
 
+static void put_name(struct printer *p, struct bytes name)
+{
+    char text[CATALOG_NAME_MAX + 1];
+
+    (void)snprintf(text, sizeof text, "%.*s", (int)name.len, (const char *)name.ptr);
+    deparse_ident(p->text.buf, text);
+}
+
+/* What the binder has made of row values. False: it is none of that. */
+static bool print_record(struct printer *p, const struct bx *e)
+{
+    const struct func *f = e->func.func;
+    struct bx *const *args = e->func.args;
+
+    if (func_makes_row(f) && !args[1]->konst.null) {
+        put_name(p, args[1]->konst.s);
+        put(p, ".*");
+    } else if (func_makes_row(f)) {
+        put(p, "ROW(");
+        print_list(p, args + ROW_FIRST_VALUE, e->func.n - ROW_FIRST_VALUE);
+        put(p, ")");
+    } else if (f == &func_field) {
+        print_part(p, "(", args[0]);
+        put(p, ").");
+        put_name(p, args[2]->konst.s);
+    } else if (f == &func_record_is_null || f == &func_record_is_not_null) {
+        print_part(p, "(", args[0]);
+        put(p, " ");
+        put(p, f->name);
+        put(p, ")");
+    } else {
+        return false;
+    }
+    return true;
+}
+
 static void print_func(struct printer *p, const struct bx *e)
 {
     const char *name = e->func.func->name;
@@ -374,7 +415,9 @@ static void print_func(struct printer *p, const struct bx *e)
         put(p, "]");
     } else if (is_subscript(e)) {
         print_subscripts(p, e);
-    } else if (print_worded(p, e)) {
+    } else if (e->func.func->id != 0) {
+        print_call(p, e);
+    } else if (print_record(p, e) || print_worded(p, e)) {
         return;
     } else if (!is_sign(name)) {
         print_call(p, e);

@@ -116,6 +116,12 @@ static bool same_domain(const struct domain_rules *a, const struct domain_rules 
     return a == NULL || b == NULL ? a == b : a->id == b->id;
 }
 
+/* One that is written in SQL may have been bound twice. */
+static bool same_func(const struct func *a, const struct func *b)
+{
+    return a == b || (a->id != 0 && a->id == b->id);
+}
+
 static bool same_node(const struct bx *a, const struct bx *b)
 {
     switch (a->kind) {
@@ -126,7 +132,7 @@ static bool same_node(const struct bx *a, const struct bx *b)
     case BX_VAR:
         return a->var.level == b->var.level && a->var.slot == b->var.slot;
     case BX_FUNC:
-        return a->func.func == b->func.func && a->func.spread == b->func.spread &&
+        return same_func(a->func.func, b->func.func) && a->func.spread == b->func.spread &&
                a->func.func->volatility != FUNC_VOLATILE;
     case BX_TEST:
         return a->test.test == b->test.test && a->test.negated == b->test.negated;

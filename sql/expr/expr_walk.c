@@ -45,8 +45,13 @@ static void walk_rte(struct walk *w, const struct rte *r)
 {
     if (r->kind == RTE_QUERY)
         walk_query(w, r->query);
-    for (size_t i = 0; i < r->n_args; i++)
-        walk_one(w, r->args[i]);
+    walk_list(w, r->calls, r->n_calls);
+}
+
+static void walk_calls(struct walk *w, const struct row_calls *calls)
+{
+    for (size_t i = 0; i < calls->n; i++)
+        walk_one(w, calls->items[i].call);
 }
 
 static bool each_of(struct bx **items, size_t n, bool (*fn)(void *arg, struct bx **child),
@@ -92,6 +97,8 @@ static void walk_block(struct walk *w, const struct query *q)
     walk_list(w, q->where, q->n_where);
     walk_list(w, q->group_keys, q->n_group_keys);
     walk_one(w, q->having);
+    walk_calls(w, &q->key_calls);
+    walk_calls(w, &q->target_calls);
     walk_jtree(w, q->from);
     for (size_t i = 0; i < q->n_aggs; i++) {
         walk_list(w, q->aggs[i]->args, q->aggs[i]->n_args);

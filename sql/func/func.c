@@ -7,16 +7,17 @@
 #include "sql/func/func_int.h"
 #include "sql/types/cast.h"
 
-enum { CANDIDATES_MAX = 64 };
+enum { CANDIDATES_MAX = 64 + FUNC_OVERLOADS_MAX };
 
 static const struct func_table *const func_tables[] = {
-    &func_math_table,      &func_text_table,      &func_bytes_table,      &func_time_table,
-    &func_extract_table,   &func_session_table,   &func_uuid_table,       &func_sequence_table,
-    &func_lock_table,      &func_to_char_table,   &func_from_char_table,  &func_json_table,
-    &func_json_make_table, &func_json_edit_table, &func_regex_table,      &func_catalog_table,
-    &func_rights_table,    &func_array_table,     &func_array_text_table, &func_quote_table,
-    &func_enum_table,      &func_window_table,    &func_bits_table,       &func_jsonpath_table,
-    &func_pick_table,
+    &func_math_table,      &func_text_table,      &func_bytes_table,       &func_time_table,
+    &func_extract_table,   &func_session_table,   &func_uuid_table,        &func_sequence_table,
+    &func_lock_table,      &func_to_char_table,   &func_from_char_table,   &func_json_table,
+    &func_json_make_table, &func_json_edit_table, &func_regex_table,       &func_catalog_table,
+    &func_rights_table,    &func_array_table,     &func_array_text_table,  &func_quote_table,
+    &func_enum_table,      &func_window_table,    &func_bits_table,        &func_jsonpath_table,
+    &func_pick_table,      &func_rows_table,      &func_json_record_table, &func_trig_table,
+    &func_predicate_table, &func_to_number_table,
 };
 static const struct func_table *const binary_tables[] = {
     &oper_cmp_table,   &oper_arith_table, &oper_time_table, &oper_json_table, &oper_json_edit_table,
@@ -59,7 +60,7 @@ static void gather(const struct func_table *const *tables, size_t n_tables, cons
 
 static bool is_one_type(enum sql_type t)
 {
-    return t != FUNC_ANY && t != TYPE_ENUM && t < TYPE_COUNT;
+    return t != FUNC_ANY && t != TYPE_ENUM && type_kind(t) < TYPE_COUNT;
 }
 
 static bool reachable(enum sql_type from, enum sql_type to)
@@ -228,7 +229,8 @@ static bool ambiguous_elsewhere(const struct call *c)
     static const struct {
         const char *name;
         size_t n;
-    } calls[] = {{"+", 2}, {"-", 2}, {"*", 2}, {"/", 2}, {"-", 1}, {"~", 1}, {"trunc", 1}};
+    } calls[] = {{"+", 2}, {"-", 2}, {"*", 2},     {"/", 2},
+                 {"-", 1}, {"~", 1}, {"trunc", 1}, {"unnest", 1}};
 
     for (size_t i = 0; i < c->n; i++)
         if (c->args[i] != TYPE_UNKNOWN)
@@ -254,8 +256,8 @@ static size_t choose(struct candidates *cs, const struct call *c)
         if (callable(cs->item[i], c))
             cs->item[n++] = cs->item[i];
     cs->n = n;
-    if (cs->n > 1 && ambiguous_elsewhere(c))
-        return cs->n;
+    if (cs->n > 0 && ambiguous_elsewhere(c))
+        return cs->n + 1;
     if (cs->n > 1)
         keep_best(cs, c, exact_args);
     if (cs->n > 1)
@@ -281,6 +283,13 @@ static const char *arg_names(const struct call *c, char *out, size_t size)
 static bool known_schema(const char *schema)
 {
     return schema == NULL || strcmp(schema, "pg_catalog") == 0;
+}
+
+/* The helpers of information_schema have names that begin with _pg_. */
+static bool has_builtins(const char *schema, const char *name)
+{
+    return known_schema(schema) ||
+           (strcmp(schema, "information_schema") == 0 && strncmp(name, "_pg_", 4) == 0);
 }
 
 const struct func *func_at(size_t i)
@@ -425,13 +434,40 @@ bool func_exists(const char *schema, const char *name)
 enum status func_resolve(const char *schema, const char *name, const enum sql_type *args, size_t n,
                          int pos, const struct func **out, struct err *err)
 {
+    return func_choose(&(struct func_choice){.schema = schema, .name = name, .pos = pos}, args, n,
+                       out, err);
+}
+
+static bool is_hidden(const struct candidates *cs, const struct func *f, size_t n)
+{
+    for (size_t k = 0; k < cs->n; k++) {
+        size_t i = 0;
+
+        while (i < n && func_arg_type(cs->item[k], i) == func_arg_type(f, i))
+            i++;
+        if (i == n)
+            return true;
+    }
+    return false;
+}
+
+enum status func_choose(const struct func_choice *among, const enum sql_type *args, size_t n,
+                        const struct func **out, struct err *err)
+{
+    const char *schema = among->schema, *name = among->name;
     struct call c = {name, args, n};
-    struct candidates cs = {.n = 0};
+    struct candidates cs;
     char types[160];
     size_t left;
 
-    if (known_schema(schema))
+    cs.n = 0;
+    if (!among->users_only && has_builtins(schema, name))
         gather(func_tables, sizeof func_tables / sizeof func_tables[0], &c, &cs);
+    ASSERT(cs.n + among->n_users <= CANDIDATES_MAX);
+    for (size_t i = 0; i < among->n_users; i++) {
+        if (!is_hidden(&cs, among->users[i], n))
+            cs.item[cs.n++] = among->users[i];
+    }
     left = choose(&cs, &c);
     if (left == 1) {
         *out = cs.item[0];
@@ -450,7 +486,7 @@ enum status func_resolve(const char *schema, const char *name, const enum sql_ty
         (void)err_hint(err, "No function matches the given name and argument types. You might need "
                             "to add explicit type casts.");
     }
-    return err_position(err, pos);
+    return err_position(err, among->pos);
 }
 
 static enum status no_operator(size_t left, const char *op, const char *l, const char *r, int pos,

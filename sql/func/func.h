@@ -26,11 +26,16 @@ struct enum_defs;
 struct search_path;     /* sql/catalog/names.h */
 struct activities;      /* sql/activity/activity.h */
 struct topology_source; /* placement/core/topology.h */
+struct run_pool;        /* sql/exec/exec.h */
+struct rows_state;      /* sql/func/func_rows.h */
+struct routine;         /* sql/bind/routine.h */
 
 /* How values are written. Zeroed: as they are by default. */
 struct text_style {
     bool bytea_escape; /* bytea_output */
     bool interval_iso; /* IntervalStyle iso_8601 */
+    enum date_form date_form;
+    enum date_order date_order;
     int float_cut; /* 0: floats are exact; n: with n - 1 digits fewer than are sure (extra_float_digits) */
 };
 
@@ -75,7 +80,11 @@ enum func_fact {
     FACT_VIEW,       /* its query */
     FACT_VISIBLE,    /* is the relation found without its schema: "t" or "f" */
     FACT_ARGUMENTS,  /* of a function */
+    FACT_IDENTITY,   /* the same without their defaults */
     FACT_RESULT,
+    FACT_FUNCTION, /* its definition */
+    FACT_BODY,     /* RETURN ..., or BEGIN ATOMIC ... END */
+    FACT_FUNCTION_VISIBLE,
     FACT_COMMENT, /* part: number of a column; about: "pg_class" or another table that has the object */
     FACT_EXPR     /* about: an expression over a row of the relation, wanted in the other form */
 };
@@ -171,6 +180,7 @@ struct func_env {
     const struct func_catalog *catalog;     /* NULL: it is not known */
     struct activities *activities;          /* what sessions do; NULL: there are none */
     const struct topology_source *topology; /* which nodes there are; NULL: nobody knows */
+    struct run_pool *runs;                  /* knows the statement that runs; NULL: none does */
     struct func_regex *regex; /* the session's last pattern; NULL: made anew each time */
     size_t result_max; /* bytes that one text value may have; 0: LIMIT_VALUE_BYTES; more is 54000 */
     const bool *cancel;       /* the statement shall end; NULL: nobody asks */
@@ -180,7 +190,11 @@ struct func_env {
 struct func_regex *func_regex_new(void);
 void func_regex_free(struct func_regex *r); /* NULL is fine */
 
-enum { FUNC_ARGS_MAX = 7 };
+enum {
+    FUNC_ARGS_MAX = 7,        /* that a built-in function is declared with */
+    FUNC_USER_ARGS_MAX = 100, /* likewise, one that is written in SQL */
+    FUNC_OVERLOADS_MAX = 64   /* of those, with one name, that a call may mean */
+};
 
 /* In func.args and agg.args: takes any type as it is. */
 #define FUNC_ANY TYPE_UNKNOWN
@@ -216,11 +230,25 @@ enum func_window {
     WINDOW_NTH_VALUE
 };
 
+/* The columns of a result that has names for them. One column is a plain value, more are a record. */
+struct func_columns {
+    size_t n;
+    const char *names[2];
+    enum sql_type types[2];
+};
+
 struct func {
     const char *name; /* "substr", or an operator's sign */
     int n_args;       /* those in `args`; a variadic function takes n_args - 1 or more */
     enum sql_type args[FUNC_ARGS_MAX];
+    const enum sql_type *user_args; /* instead of `args`; NULL: it is built in */
     enum sql_type result;
+    const struct func_columns *columns; /* or NULL */
+    struct routine *routine;            /* written in SQL: its body, instead of `call` and `next` */
+    uint32_t id;                        /* and its object in the catalog */
+    bool gives_rows;                    /* any number of results */
+    /* Gives records whose fields the query names. They come as one more argument: a record of NULLs. */
+    bool shaped;
     bool lax; /* sees NULL arguments; otherwise the caller answers NULL if any argument is NULL */
     bool sees_unknown; /* a literal without a type stays one, where it takes any */
     bool variadic;     /* the last of `args` may occur any number of times */
@@ -231,6 +259,9 @@ struct func {
      * `lax`, no argument is NULL: see func_call(). */
     enum status (*call)(const struct func_env *env, const struct datum *args, size_t n,
                         struct arena *mem, struct datum *out, struct err *err);
+    /* Instead of `call` where it gives rows: the next one, into mem. ST_NOTFOUND behind the last. */
+    enum status (*next)(struct rows_state *s, struct arena *mem, struct datum *out,
+                        struct err *err);
 };
 
 /* Runs it, with NULL in giving NULL out for strict functions. */
@@ -253,6 +284,8 @@ static inline MRD_CHECKED enum status func_call(const struct func *f, const stru
 /* The type that argument i must have when f is called. FUNC_ANY: whatever it is (an UNKNOWN becomes text). */
 static inline enum sql_type func_arg_type(const struct func *f, size_t i)
 {
+    if (f->user_args != NULL)
+        return f->user_args[i];
     return f->args[(int)i < f->n_args ? i : (size_t)f->n_args - 1];
 }
 
@@ -294,6 +327,18 @@ bool func_exists(const char *schema, const char *name);
  * `pos` goes into the error. */
 enum status func_resolve(const char *schema, const char *name, const enum sql_type *args, size_t n,
                          int pos, const struct func **out, struct err *err) MRD_CHECKED;
+
+/* The same, with the users' functions of this name as further candidates; each of them takes just n arguments, and no two the same ones.
+ * A built-in function goes before one of theirs that takes the same. */
+struct func_choice {
+    const char *schema, *name;
+    const struct func *const *users;
+    size_t n_users;
+    bool users_only;
+    int pos;
+};
+enum status func_choose(const struct func_choice *among, const enum sql_type *args, size_t n,
+                        const struct func **out, struct err *err) MRD_CHECKED;
 
 /* The operator that "left OP right" means; prefix operators have no left: see oper_prefix_resolve(). */
 enum status oper_resolve(const char *schema, const char *op, enum sql_type left,

@@ -14,8 +14,6 @@ extern const struct func func_array_item;
 extern const struct func func_array_slice;
 /* n[i] of a name: byte i, from 0 on, as a "char". */
 extern const struct func func_name_item;
-/* generate_series(a, b[, step]) of integers as an array of them. */
-extern const struct func func_array_series;
 /* UPDATE t SET a[i][j] = v, a[i:j] = b: the array, what is new, then subscripts as above. */
 extern const struct func func_array_set_item;
 extern const struct func func_array_set_slice;

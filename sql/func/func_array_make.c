@@ -147,38 +147,6 @@ const struct func func_array_slice = {.name = "[:]",
                                       .variadic = true,
                                       .call = array_slice};
 
-static enum status array_series(FUNC_ARGS)
-{
-    int64_t at = args[0].i, last = args[1].i, step = n > 2 ? args[2].i : 1;
-    struct buf items = {0};
-    uint64_t work = 0;
-    size_t n_items = 0;
-    bool more = step > 0 ? at <= last : at >= last;
-    struct array_shape shape;
-    enum status st = ST_OK;
-
-    if (step == 0)
-        return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                       "step size cannot equal zero");
-    for (; more; n_items++) {
-        array_put(&items, &(struct datum){.type = args[0].type, .i = at});
-        more = !__builtin_add_overflow(at, step, &at) && (step > 0 ? at <= last : at >= last);
-        TRY(limit_work(env, &work, sizeof(struct datum), err));
-        TRY(limit_length(env, items.len, err));
-    }
-    shape = array_shape_of(n_items);
-    TRY(array_make(type_array_of(args[0].type), &shape, &items, env, mem, out, err));
-out:
-    buf_fini(&items);
-    return st;
-}
-
-const struct func func_array_series = {.name = "generate_series",
-                                       .n_args = 3,
-                                       .args = {FUNC_ANY, FUNC_ANY, FUNC_ANY},
-                                       .result = FUNC_ANY,
-                                       .call = array_series};
-
 static enum status name_item(FUNC_ARGS)
 {
     struct bytes s = args[0].s;

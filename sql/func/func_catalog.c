@@ -27,6 +27,9 @@ DEFINITION(constraint_definition, FACT_CONSTRAINT)
 DEFINITION(view_definition, FACT_VIEW)
 DEFINITION(function_arguments, FACT_ARGUMENTS)
 DEFINITION(function_result, FACT_RESULT)
+DEFINITION(function_identity, FACT_IDENTITY)
+DEFINITION(function_definition, FACT_FUNCTION)
+DEFINITION(function_body, FACT_BODY)
 
 static enum status view_by_name(FUNC_ARGS)
 {
@@ -71,15 +74,25 @@ static enum status comment_of_column(FUNC_ARGS)
     return ST_OK;
 }
 
-static enum status is_visible(FUNC_ARGS)
+static enum status visible(enum func_fact fact, FUNC_ARGS)
 {
-    struct func_question q = {FACT_VISIBLE, args[0].i, 0, {0}, false};
+    struct func_question q = {fact, args[0].i, 0, {0}, false};
     struct datum said;
     enum status st = tell(env, &q, mem, &said);
 
     FUNC_UNUSED;
     *out = said.null ? datum_null(TYPE_BOOL) : datum_bool(said.s.ptr[0] == 't');
     return st;
+}
+
+static enum status is_visible(FUNC_ARGS)
+{
+    return visible(FACT_VISIBLE, env, args, n, mem, out, err);
+}
+
+static enum status function_is_visible(FUNC_ARGS)
+{
+    return visible(FACT_FUNCTION_VISIBLE, env, args, n, mem, out, err);
 }
 
 static enum status always(FUNC_ARGS)
@@ -268,9 +281,10 @@ static const struct func table[] = {
     ASK("pg_get_statisticsobjdef", TEXT, nothing),
     ASK("pg_get_partkeydef", TEXT, nothing),
     ASK("pg_get_function_arguments", TEXT, function_arguments),
-    ASK("pg_get_function_identity_arguments", TEXT, function_arguments),
+    ASK("pg_get_function_identity_arguments", TEXT, function_identity),
     ASK("pg_get_function_result", TEXT, function_result),
-    ASK("pg_get_functiondef", TEXT, nothing),
+    ASK("pg_get_functiondef", TEXT, function_definition),
+    ASK("pg_get_function_sqlbody", TEXT, function_body),
     ASK("pg_tablespace_location", TEXT, nothing),
     ASK("obj_description", TEXT, comment_of),
     F("obj_description", TEXT, comment_of, TYPE_OID, TYPE_NAME),
@@ -278,7 +292,7 @@ static const struct func table[] = {
     F("col_description", TEXT, comment_of_column, TYPE_OID, TYPE_INT4),
     ASK("pg_table_is_visible", BOOL, is_visible),
     ASK("pg_type_is_visible", BOOL, always),
-    ASK("pg_function_is_visible", BOOL, always),
+    ASK("pg_function_is_visible", BOOL, function_is_visible),
     ASK("pg_operator_is_visible", BOOL, always),
     ASK("pg_opclass_is_visible", BOOL, always),
     ASK("pg_opfamily_is_visible", BOOL, always),

@@ -45,6 +45,7 @@ struct reading {
     int year_digits;
     int zone_sign; /* 0: none */
     bool clock_12, fixed;
+    bool exact; /* as the standard has it: text and pattern agree in every character */
     enum { DATES_ANY, DATES_PLAIN, DATES_ISO } dates;
     int extra; /* characters passed over beyond those of the pattern */
 };
@@ -348,6 +349,28 @@ static void pass_char(struct reading *r)
     while ((*r->s & 0xc0) == 0x80);
 }
 
+static enum status read_exactly(struct reading *r, const struct format *f)
+{
+    enum status st = ST_OK;
+
+    for (const struct format_item *item = f->items; item < f->items + f->n; item++) {
+        if (*r->s == '\0')
+            return err_set(r->err, ST_REJECT, SQLSTATE_INVALID_DATETIME_FORMAT,
+                           "input string is too short for datetime format");
+        if (item->kind == FORMAT_CODE)
+            TRY(read_code(r, f, (size_t)(item - f->items)));
+        else if (strncmp(r->s, (const char *)item->text.ptr, item->text.len) == 0)
+            r->s += item->text.len;
+        else
+            return bad(r, item, "unmatched format character");
+    }
+    if (r->s[strspn(r->s, " \t\n")] != '\0')
+        return err_set(r->err, ST_REJECT, SQLSTATE_INVALID_DATETIME_FORMAT,
+                       "trailing characters remain in input string after datetime format");
+out:
+    return st;
+}
+
 static enum status read_all(struct reading *r, const struct format *f)
 {
     enum status st = ST_OK;
@@ -486,9 +509,9 @@ static enum status read_text(const struct datum *args, struct arena *mem, struct
     struct format f = format_read(args[1].s, mem);
     enum status st = ST_OK;
 
-    *r = (struct reading){.s = arena_strndup(mem, (const char *)args[0].s.ptr, args[0].s.len),
-                          .err = err};
-    TRY(read_all(r, &f));
+    r->s = arena_strndup(mem, (const char *)args[0].s.ptr, args[0].s.len);
+    r->err = err;
+    TRY(r->exact ? read_exactly(r, &f) : read_all(r, &f));
     TRY(check_clock(r));
     TRY(make_date(r, args[0].s, out));
     TRY(make_time(r, args[0].s, out));
@@ -502,7 +525,7 @@ out:
 
 static enum status to_date(FUNC_ARGS)
 {
-    struct reading r;
+    struct reading r = {0};
     struct civil c;
     enum status st = read_text(args, mem, &r, &c, err);
 
@@ -516,7 +539,7 @@ static enum status to_date(FUNC_ARGS)
 
 static enum status to_timestamp(FUNC_ARGS)
 {
-    struct reading r;
+    struct reading r = {0};
     struct civil c;
     int64_t local;
     int32_t zone_s;
@@ -530,6 +553,57 @@ static enum status to_timestamp(FUNC_ARGS)
         zone_s = zone_offset_of_local(env->zone, local);
     TRY(civil_to_timestamp(&c, zone_s, &local, err));
     st = func_put_int(TYPE_TIMESTAMPTZ, local, out);
+out:
+    return st;
+}
+
+static enum sql_type type_of_pattern(const struct format *f)
+{
+    bool date = false, time = false, zone = false;
+
+    for (const struct format_item *item = f->items; item < f->items + f->n; item++) {
+        enum format_code c = item->code;
+        bool of_zone = c == CODE_TZH || c == CODE_TZM || c == CODE_TZ || c == CODE_OF;
+        bool of_time = c == CODE_PM_DOTS || c == CODE_PM || c == CODE_FF || c == CODE_HH24 ||
+                       c == CODE_HH12 || c == CODE_MI || c == CODE_MS || c == CODE_SSSS ||
+                       c == CODE_SS || c == CODE_US;
+
+        if (item->kind != FORMAT_CODE || c == CODE_FX)
+            continue;
+        zone |= of_zone;
+        time |= of_time;
+        date |= !of_zone && !of_time;
+    }
+    if (!time)
+        return date && !zone ? TYPE_DATE : TYPE_UNKNOWN;
+    return date ? (zone ? TYPE_TIMESTAMPTZ : TYPE_TIMESTAMP) : zone ? TYPE_TIMETZ : TYPE_TIME;
+}
+
+enum status format_read_exactly(struct bytes text, struct bytes pattern, struct arena *mem,
+                                struct datum *out, int32_t *out_zone_s, struct err *err)
+{
+    const struct datum args[] = {{.type = TYPE_TEXT, .s = text}, {.type = TYPE_TEXT, .s = pattern}};
+    struct format f = format_read(pattern, mem);
+    struct reading r = {.exact = true, .fixed = true};
+    struct civil c;
+    enum status st = ST_OK;
+
+    TRY(read_text(args, mem, &r, &c, err));
+    *out_zone_s = r.zone_sign * (r.v[PART_ZONE_HOUR] * 3600 + r.v[PART_ZONE_MINUTE] * 60);
+    *out = (struct datum){.type = type_of_pattern(&f)};
+    if (out->type == TYPE_UNKNOWN)
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_DATETIME_FORMAT,
+                       "datetime format is neither a date nor a time");
+    if (out->type == TYPE_DATE && !date_ok(civil_days(&c)))
+        return field_range(&r, text);
+    if (out->type == TYPE_DATE)
+        out->i = civil_days(&c);
+    else if (out->type == TYPE_TIME)
+        out->i = civil_time_us(&c);
+    else if (out->type == TYPE_TIMETZ)
+        out->tz = (struct time_tz){civil_time_us(&c), *out_zone_s};
+    else
+        TRY(civil_to_timestamp(&c, *out_zone_s, &out->i, err));
 out:
     return st;
 }

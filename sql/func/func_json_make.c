@@ -7,6 +7,7 @@
 #include "sql/types/array.h"
 #include "sql/types/cast.h"
 #include "sql/types/json.h"
+#include "sql/types/record.h"
 
 /* 2024-02-29T12:00:00+00:00 */
 static void put_iso_time(const struct datum *d, struct bytes text, struct buf *out)
@@ -28,16 +29,24 @@ static void put_iso_time(const struct datum *d, struct bytes text, struct buf *o
     buf_put_u8(out, '"');
 }
 
+/* Dates are in ISO's form, whatever DateStyle says. */
+static struct bytes output(const struct datum *d, const struct func_env *env, struct arena *mem)
+{
+    if (type_info(d->type)->category != 'D')
+        return datum_output(d, env, mem);
+    return datum_output(d, &(struct func_env){.zone = env != NULL ? env->zone : NULL}, mem);
+}
+
 void json_put_key(const struct func_env *env, const struct datum *d, struct arena *mem,
                   struct buf *out)
 {
     json_put_string(out, d->type == TYPE_BOOL ? bytes_str(d->b ? "true" : "false")
-                                              : datum_output(d, env, mem));
+                                              : output(d, env, mem));
 }
 
-/* A json array for each dimension. */
-static void put_array(const struct func_env *env, const struct datum *d, struct arena *mem,
-                      struct buf *out)
+/* A json array for each dimension. between: what follows the commas of the outermost. */
+static void put_array(const struct func_env *env, const struct datum *d, const char *between,
+                      struct arena *mem, struct buf *out)
 {
     struct array_iter it;
     struct datum item;
@@ -48,11 +57,32 @@ static void put_array(const struct func_env *env, const struct datum *d, struct 
 
         buf_put(out, "]]]]]]", i > 0 ? (size_t)begun : 0);
         buf_put(out, ",", i > 0);
+        if (i > 0 && begun == it.shape.n_dims - 1)
+            buf_put(out, between, strlen(between));
         buf_put(out, "[[[[[[", (size_t)begun);
         json_put_datum(env, &item, mem, out);
     }
     buf_put(out, "]]]]]]", (size_t)it.shape.n_dims);
     buf_put(out, "[]", it.n == 0 ? 2 : 0);
+}
+
+/* between: what follows each comma. */
+static void put_record(const struct func_env *env, const struct datum *d, const char *between,
+                       struct arena *mem, struct buf *out)
+{
+    struct record_iter it;
+    struct record_field f;
+
+    record_open(d, &it);
+    buf_put_u8(out, '{');
+    while (record_next(&it, mem, &f)) {
+        buf_put(out, ",", it.at > 1);
+        buf_put(out, between, it.at > 1 ? strlen(between) : 0);
+        json_put_string(out, f.name);
+        buf_put_u8(out, ':');
+        json_put_datum(env, &f.value, mem, out);
+    }
+    buf_put_u8(out, '}');
 }
 
 void json_put_datum(const struct func_env *env, const struct datum *d, struct arena *mem,
@@ -69,10 +99,14 @@ void json_put_datum(const struct func_env *env, const struct datum *d, struct ar
         return;
     }
     if (type_is_array(d->type)) {
-        put_array(env, d, mem, out);
+        put_array(env, d, "", mem, out);
         return;
     }
-    text = datum_output(d, env, mem);
+    if (d->type == TYPE_RECORD) {
+        put_record(env, d, "", mem, out);
+        return;
+    }
+    text = output(d, env, mem);
     if (d->type == TYPE_JSON || d->type == TYPE_JSONB ||
         (type_info(d->type)->category == 'N' && isdigit(text.ptr[text.len - 1])))
         buf_put(out, text.ptr, text.len);
@@ -82,9 +116,8 @@ void json_put_datum(const struct func_env *env, const struct datum *d, struct ar
         json_put_string(out, text);
 }
 
-/* As json it is that text, as jsonb its normal form. Takes the buffer. */
-static enum status put_made(enum sql_type t, const struct func_env *env, struct buf *made_take,
-                            struct arena *mem, struct datum *out, struct err *err)
+enum status json_put_made(enum sql_type t, const struct func_env *env, struct buf *made_take,
+                          struct arena *mem, struct datum *out, struct err *err)
 {
     struct datum d = {.type = t};
     enum status st = ST_OK;
@@ -106,7 +139,7 @@ static enum status make_value(enum sql_type t, FUNC_ARGS)
 
     FUNC_UNUSED;
     json_put_datum(env, &args[0], mem, &made);
-    return put_made(t, env, &made, mem, out, err);
+    return json_put_made(t, env, &made, mem, out, err);
 }
 
 static enum status to_json(FUNC_ARGS)
@@ -117,6 +150,19 @@ static enum status to_json(FUNC_ARGS)
 static enum status to_jsonb(FUNC_ARGS)
 {
     return make_value(TYPE_JSONB, env, args, n, mem, out, err);
+}
+
+/* (array or record [, with line breaks]) */
+static enum status whole_to_json(FUNC_ARGS)
+{
+    const char *between = n > 1 && args[1].b ? "\n " : "";
+    struct buf made = {0};
+
+    if (args[0].type == TYPE_RECORD)
+        put_record(env, &args[0], between, mem, &made);
+    else
+        put_array(env, &args[0], between, mem, &made);
+    return json_put_made(TYPE_JSON, env, &made, mem, out, err);
 }
 
 static enum status make_array(enum sql_type t, FUNC_ARGS)
@@ -130,7 +176,7 @@ static enum status make_array(enum sql_type t, FUNC_ARGS)
         json_put_datum(env, &args[i], mem, &made);
     }
     buf_put_u8(&made, ']');
-    return put_made(t, env, &made, mem, out, err);
+    return json_put_made(t, env, &made, mem, out, err);
 }
 
 static enum status json_build_array(FUNC_ARGS)
@@ -157,7 +203,8 @@ static enum status make_object(enum sql_type t, FUNC_ARGS)
             return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
                            "argument %zu cannot be null", i + 1);
         }
-        if (type_is_array(args[i].type)) {
+        if (type_is_array(args[i].type) || args[i].type == TYPE_RECORD ||
+            args[i].type == TYPE_JSON || args[i].type == TYPE_JSONB) {
             buf_fini(&made);
             return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
                            "key value must be scalar, not array, composite, or json");
@@ -169,7 +216,7 @@ static enum status make_object(enum sql_type t, FUNC_ARGS)
         json_put_datum(env, &args[i + 1], mem, &made);
     }
     buf_put_u8(&made, '}');
-    return put_made(t, env, &made, mem, out, err);
+    return json_put_made(t, env, &made, mem, out, err);
 }
 
 static enum status json_build_object(FUNC_ARGS)
@@ -188,6 +235,11 @@ static enum status jsonb_build_object(FUNC_ARGS)
         .name = fname, .n_args = 1, .args = {a}, .result = TYPE_##r, .volatility = FUNC_STABLE, \
         .call = fn                                                                              \
     }
+#define PRETTY(fname, a)                                                         \
+    {                                                                            \
+        .name = fname, .n_args = 2, .args = {a, TYPE_BOOL}, .result = TYPE_JSON, \
+        .volatility = FUNC_STABLE, .call = whole_to_json                         \
+    }
 #define MAKE(fname, r, fn)                                                               \
     {                                                                                    \
         .name = fname, .n_args = 1, .args = {FUNC_ANY}, .result = TYPE_##r, .lax = true, \
@@ -195,7 +247,10 @@ static enum status jsonb_build_object(FUNC_ARGS)
     }
 
 static const struct func table[] = {
-    TO_JSON("array_to_json", FUNC_ARRAY, JSON, to_json),
+    TO_JSON("array_to_json", FUNC_ARRAY, JSON, whole_to_json),
+    PRETTY("array_to_json", FUNC_ARRAY),
+    TO_JSON("row_to_json", TYPE_RECORD, JSON, whole_to_json),
+    PRETTY("row_to_json", TYPE_RECORD),
     TO_JSON("to_json", FUNC_ELEMENT, JSON, to_json),
     TO_JSON("to_jsonb", FUNC_ELEMENT, JSONB, to_jsonb),
     MAKE("json_build_array", JSON, json_build_array),

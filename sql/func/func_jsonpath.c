@@ -34,6 +34,7 @@ struct walk {
     bool strict;
     bool forgives;  /* what is not there is no error */
     bool silent;    /* errors are not told */
+    bool zoned;     /* the session's time zone may be asked */
     enum status st; /* other than ST_OK: an error that nothing hides */
     uint64_t work;
 };
@@ -41,6 +42,12 @@ struct walk {
 static enum found follow(struct walk *w, const struct jsonpath *p, struct bytes v,
                          struct items *out, bool opens);
 static enum truth judge(struct walk *w, const struct jsonpath *p, struct bytes v);
+
+/* A date or a time is a scalar, and none of json's. */
+static enum json_kind kind_of(struct bytes v)
+{
+    return path_time_is(v) ? JSON_BOOL : json_kind(v);
+}
 
 static bool goes_on(struct walk *w, size_t bytes)
 {
@@ -105,7 +112,7 @@ static enum found each(struct walk *w, const struct jsonpath *p, struct bytes v,
     enum found got = NOTHING;
 
     while (level <= l->last && json_next(&it)) {
-        bool leaf = json_kind(it.value) < JSON_ARRAY;
+        bool leaf = kind_of(it.value) < JSON_ARRAY;
 
         if (!goes_on(w, it.value.len))
             return FAILED;
@@ -151,7 +158,7 @@ static enum found operand(struct walk *w, const struct jsonpath *p, struct bytes
         return follow(w, p, v, out, !w->strict);
     got = follow(w, p, v, &all, true);
     for (size_t i = 0; got != FAILED && i < all.n; i++) {
-        if (json_kind(all.items[i]) == JSON_ARRAY)
+        if (kind_of(all.items[i]) == JSON_ARRAY)
             (void)each_item(w, NULL, all.items[i], out);
         else
             add(w, out, all.items[i]);
@@ -178,7 +185,7 @@ static const struct numeric *number_of(struct walk *w, struct bytes v)
 {
     const struct numeric *n = NULL;
 
-    if (json_kind(v) != JSON_NUMBER || numeric_from_text(v, w->mem, &n, NULL) != ST_OK)
+    if (kind_of(v) != JSON_NUMBER || numeric_from_text(v, w->mem, &n, NULL) != ST_OK)
         return NULL;
     return n;
 }
@@ -277,7 +284,7 @@ static enum found round_number(struct walk *w, const struct jsonpath *p, struct 
 static enum found to_double(struct walk *w, const struct jsonpath *p, struct bytes v,
                             struct items *out)
 {
-    enum json_kind kind = json_kind(v);
+    enum json_kind kind = kind_of(v);
     const struct numeric *n;
     struct datum d;
     struct bytes s = v;
@@ -300,6 +307,19 @@ static enum found to_double(struct walk *w, const struct jsonpath *p, struct byt
     if (numeric_from_text(datum_text(&d, w->mem), w->mem, &n, NULL) != ST_OK)
         return FAILED;
     return go_on(w, p, numeric_text(n, w->mem), out);
+}
+
+static enum found to_datetime(struct walk *w, const struct jsonpath *p, struct bytes v,
+                              struct items *out)
+{
+    struct err why;
+
+    if (kind_of(v) != JSON_STRING || json_string(v, w->mem, &v, NULL) != ST_OK)
+        return fail(w, SQLSTATE_INVALID_ARGUMENT_FOR_SQL_JSON_DATETIME_FUNCTION,
+                    "jsonpath item method .datetime() can only be applied to a string");
+    if (path_time_read(v, p->yes ? &p->text : NULL, w->mem, &v, &why) != ST_OK)
+        return fail(w, why.sqlstate, "%s", why.msg);
+    return go_on(w, p, v, out);
 }
 
 /* Subscripts */
@@ -326,8 +346,8 @@ static enum found subscript(struct walk *w, const struct jsonpath *p, struct byt
 static enum found range(struct walk *w, const struct jsonpath *p, const struct jsonpath_range *r,
                         struct bytes v, struct items *out)
 {
-    bool array = json_kind(v) == JSON_ARRAY;
-    struct json_iter it = json_items(v);
+    bool array = kind_of(v) == JSON_ARRAY;
+    struct json_iter it = array ? json_items(v) : (struct json_iter){0};
     enum found got = NOTHING;
     int64_t from, to;
 
@@ -357,7 +377,7 @@ static enum found some_items(struct walk *w, const struct jsonpath *p, struct by
     size_t around = w->array_size;
     enum found got = NOTHING;
 
-    w->array_size = json_kind(v) == JSON_ARRAY ? json_count(v) : 1;
+    w->array_size = kind_of(v) == JSON_ARRAY ? json_count(v) : 1;
     for (size_t i = 0; i < p->n_items && got != FAILED && !(got == FOUND && out == NULL); i++)
         got = range(w, p, &p->items[i], v, out);
     w->array_size = around;
@@ -371,7 +391,7 @@ static enum found member(struct walk *w, const struct jsonpath *p, struct bytes 
 {
     struct bytes found;
 
-    if (json_kind(v) != JSON_OBJECT)
+    if (kind_of(v) != JSON_OBJECT)
         return w->forgives ? NOTHING
                            : fail(w, SQLSTATE_SQL_JSON_MEMBER_NOT_FOUND,
                                   "jsonpath member accessor can only be applied to an object");
@@ -391,7 +411,7 @@ static enum found keyvalue(struct walk *w, const struct jsonpath *p, struct byte
     bool inside = v.ptr >= w->root.ptr && v.ptr < w->root.ptr + w->root.len;
     enum found got = NOTHING;
 
-    if (json_kind(v) != JSON_OBJECT)
+    if (kind_of(v) != JSON_OBJECT)
         return fail(w, SQLSTATE_SQL_JSON_OBJECT_NOT_FOUND,
                     "jsonpath item method .keyvalue() can only be applied to an object");
     while (json_next(&it)) {
@@ -418,15 +438,21 @@ static enum truth truth_of(bool yes)
 
 static enum truth compare(struct walk *w, const struct jsonpath *p, struct bytes a, struct bytes b)
 {
-    enum json_kind ka = json_kind(a), kb = json_kind(b);
+    enum json_kind ka = kind_of(a), kb = kind_of(b);
     struct bytes x, y;
     int c;
 
     if (ka != kb && (ka == JSON_NULL || kb == JSON_NULL))
         return truth_of(p->kind == JSONPATH_NOT_EQUAL);
-    if (ka != kb || ka >= JSON_ARRAY)
+    if (ka != kb || ka >= JSON_ARRAY || path_time_is(a) != path_time_is(b))
         return UNKNOWN;
-    if (ka == JSON_NUMBER) {
+    if (path_time_is(a)) {
+        enum status st = path_time_cmp(a, b, w->zoned ? w->env : NULL, &c, w->err);
+
+        w->st = st == ST_NOTFOUND ? ST_OK : st;
+        if (st != ST_OK)
+            return UNKNOWN;
+    } else if (ka == JSON_NUMBER) {
         c = numeric_cmp(number_of(w, a), number_of(w, b));
     } else if (ka == JSON_STRING) {
         if (json_string(a, w->mem, &x, NULL) != ST_OK || json_string(b, w->mem, &y, NULL) != ST_OK)
@@ -450,13 +476,13 @@ static enum truth test(struct walk *w, const struct jsonpath *p, struct bytes a,
 
     if (p->kind != JSONPATH_STARTS_WITH && p->kind != JSONPATH_LIKE_REGEX)
         return compare(w, p, a, b);
-    if (json_kind(a) != JSON_STRING || json_string(a, w->mem, &x, NULL) != ST_OK)
+    if (kind_of(a) != JSON_STRING || json_string(a, w->mem, &x, NULL) != ST_OK)
         return UNKNOWN;
     if (p->kind == JSONPATH_LIKE_REGEX) {
         w->st = func_regex_like(w->env, x, p->text, p->flags, w->mem, &yes, w->err);
         return truth_of(yes);
     }
-    if (json_kind(b) != JSON_STRING || json_string(b, w->mem, &y, NULL) != ST_OK)
+    if (kind_of(b) != JSON_STRING || json_string(b, w->mem, &y, NULL) != ST_OK)
         return UNKNOWN;
     return truth_of(y.len <= x.len && memcmp(x.ptr, y.ptr, y.len) == 0);
 }
@@ -588,7 +614,7 @@ static enum found scalar(struct walk *w, const struct jsonpath *p, struct bytes 
 
 static enum found size(struct walk *w, const struct jsonpath *p, struct bytes v, struct items *out)
 {
-    bool array = json_kind(v) == JSON_ARRAY;
+    bool array = kind_of(v) == JSON_ARRAY;
 
     if (!array && w->strict)
         return w->forgives ? NOTHING
@@ -599,7 +625,9 @@ static enum found size(struct walk *w, const struct jsonpath *p, struct bytes v,
 
 static enum found type(struct walk *w, const struct jsonpath *p, struct bytes v, struct items *out)
 {
-    return go_on(w, p, quoted(w, bytes_str(json_kind_name(json_kind(v)))), out);
+    const char *name = path_time_is(v) ? path_time_type(v) : json_kind_name(json_kind(v));
+
+    return go_on(w, p, quoted(w, bytes_str(name)), out);
 }
 
 /* [*], .* and [...] */
@@ -608,9 +636,9 @@ static enum found containers(struct walk *w, const struct jsonpath *p, struct by
 {
     bool keys = p->kind == JSONPATH_ANY_KEY;
 
-    if (json_kind(v) == (keys ? JSON_OBJECT : JSON_ARRAY) && p->kind != JSONPATH_ITEMS)
+    if (kind_of(v) == (keys ? JSON_OBJECT : JSON_ARRAY) && p->kind != JSONPATH_ITEMS)
         return each(w, p->next, v, out, 1, &one_level, !w->strict);
-    if (p->kind == JSONPATH_ITEMS && (json_kind(v) == JSON_ARRAY || !w->strict))
+    if (p->kind == JSONPATH_ITEMS && (kind_of(v) == JSON_ARRAY || !w->strict))
         return some_items(w, p, v, out);
     if (!keys && !w->strict)
         return go_on(w, p, v, out);
@@ -637,16 +665,16 @@ static enum found any_level(struct walk *w, const struct jsonpath *p, struct byt
         if (got == FAILED || (got == FOUND && out == NULL))
             return got;
     }
-    return json_kind(v) < JSON_ARRAY ? got : each(w, p->next, v, out, 1, &levels, !w->strict);
+    return kind_of(v) < JSON_ARRAY ? got : each(w, p->next, v, out, 1, &levels, !w->strict);
 }
 
 static enum found follow(struct walk *w, const struct jsonpath *p, struct bytes v,
                          struct items *out, bool opens)
 {
     static const bool opens_arrays[JSONPATH_KEYVALUE + 1] = {
-        [JSONPATH_KEY] = true,    [JSONPATH_ANY_KEY] = true, [JSONPATH_FILTER] = true,
-        [JSONPATH_ABS] = true,    [JSONPATH_FLOOR] = true,   [JSONPATH_CEILING] = true,
-        [JSONPATH_DOUBLE] = true, [JSONPATH_KEYVALUE] = true};
+        [JSONPATH_KEY] = true,    [JSONPATH_ANY_KEY] = true,  [JSONPATH_FILTER] = true,
+        [JSONPATH_ABS] = true,    [JSONPATH_FLOOR] = true,    [JSONPATH_CEILING] = true,
+        [JSONPATH_DOUBLE] = true, [JSONPATH_DATETIME] = true, [JSONPATH_KEYVALUE] = true};
     static enum found (*const steps[])(struct walk *, const struct jsonpath *, struct bytes,
                                        struct items *) = {[JSONPATH_PLUS] = unary,
                                                           [JSONPATH_MINUS] = unary,
@@ -662,11 +690,12 @@ static enum found follow(struct walk *w, const struct jsonpath *p, struct bytes 
                                                           [JSONPATH_FLOOR] = round_number,
                                                           [JSONPATH_CEILING] = round_number,
                                                           [JSONPATH_DOUBLE] = to_double,
+                                                          [JSONPATH_DATETIME] = to_datetime,
                                                           [JSONPATH_KEYVALUE] = keyvalue};
 
     if (!goes_on(w, 1))
         return FAILED;
-    if (opens && opens_arrays[p->kind] && json_kind(v) == JSON_ARRAY)
+    if (opens && opens_arrays[p->kind] && kind_of(v) == JSON_ARRAY)
         return each_item(w, p, v, out);
     if (p->kind < JSONPATH_OR)
         return scalar(w, p, v, out);
@@ -680,12 +709,14 @@ static enum found follow(struct walk *w, const struct jsonpath *p, struct bytes 
 
 /* Calls: target, path[, vars[, silent]] */
 
+enum manner { TOLD, QUIET, ZONED }; /* of errors; ZONED: told, and it may ask for the time zone */
+
 struct call {
     struct walk w;
     struct jsonpath *path;
 };
 
-static enum status open_call(FUNC_ARGS, bool silent, struct call *c)
+static enum status open_call(FUNC_ARGS, enum manner how, struct call *c)
 {
     enum status st = ST_OK;
 
@@ -696,8 +727,9 @@ static enum status open_call(FUNC_ARGS, bool silent, struct call *c)
                              .vars = n > 2 ? &args[2] : NULL,
                              .root = json_trim(args[0].s),
                              .current = json_trim(args[0].s),
-                             .silent = n > 3 ? args[3].b : silent}};
-    if (n > 2 && json_kind(args[2].s) != JSON_OBJECT)
+                             .zoned = how == ZONED,
+                             .silent = n > 3 ? args[3].b : how == QUIET}};
+    if (n > 2 && kind_of(args[2].s) != JSON_OBJECT)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
                        "\"vars\" argument is not an object");
     TRY(jsonpath_parse(args[1].s, mem, &c->w.strict, &c->path, err));
@@ -706,12 +738,12 @@ out:
     return st;
 }
 
-static enum status path_exists(bool silent, FUNC_ARGS)
+static enum status path_exists(enum manner how, FUNC_ARGS)
 {
     struct items all = {0};
     struct call c;
     enum found got;
-    enum status st = open_call(env, args, n, mem, out, err, silent, &c);
+    enum status st = open_call(env, args, n, mem, out, err, how, &c);
 
     if (st != ST_OK)
         return st;
@@ -721,17 +753,17 @@ static enum status path_exists(bool silent, FUNC_ARGS)
     return c.w.st;
 }
 
-static enum status path_match(bool silent, FUNC_ARGS)
+static enum status path_match(enum manner how, FUNC_ARGS)
 {
     struct items all = {0};
     struct call c;
     enum json_kind kind;
-    enum status st = open_call(env, args, n, mem, out, err, silent, &c);
+    enum status st = open_call(env, args, n, mem, out, err, how, &c);
 
     if (st != ST_OK)
         return st;
     (void)follow(&c.w, c.path, c.w.root, &all, !c.w.strict);
-    kind = all.n == 1 ? json_kind(all.items[0]) : JSON_OBJECT;
+    kind = all.n == 1 && !path_time_is(all.items[0]) ? kind_of(all.items[0]) : JSON_OBJECT;
     *out = kind == JSON_BOOL ? datum_bool(all.items[0].ptr[0] == 't') : datum_null(TYPE_BOOL);
     if (kind != JSON_BOOL && kind != JSON_NULL)
         (void)fail(&c.w, SQLSTATE_SINGLETON_SQL_JSON_ITEM_REQUIRED,
@@ -739,29 +771,20 @@ static enum status path_match(bool silent, FUNC_ARGS)
     return c.w.st;
 }
 
-#define CALL(fname, of, silent)                         \
-    static enum status fname(FUNC_ARGS)                 \
-    {                                                   \
-        return of(silent, env, args, n, mem, out, err); \
-    }
-CALL(exists_told, path_exists, false)
-CALL(exists_quiet, path_exists, true)
-CALL(match_told, path_match, false)
-CALL(match_quiet, path_match, true)
-
-enum status func_jsonpath_query(FUNC_ARGS)
+static enum status path_query(enum manner how, FUNC_ARGS)
 {
     struct items all = {0};
     struct buf text = {0};
     struct call c;
     enum status st = ST_OK;
 
-    TRY(open_call(env, args, n, mem, out, err, false, &c));
+    TRY(open_call(env, args, n, mem, out, err, how, &c));
     (void)follow(&c.w, c.path, c.w.root, &all, !c.w.strict);
     TRY(c.w.st);
     buf_put_u8(&text, '[');
     for (size_t i = 0; i < all.n; i++) {
         buf_put(&text, ", ", i > 0 ? 2 : 0);
+        all.items[i] = path_time_json(all.items[i], mem);
         buf_put(&text, all.items[i].ptr, all.items[i].len);
         TRY(limit_value(env, mem, text.len, err));
     }
@@ -772,19 +795,37 @@ out:
     return st;
 }
 
-static enum status query_first(FUNC_ARGS)
+static enum status path_first(enum manner how, FUNC_ARGS)
 {
     struct items all = {0};
     struct call c;
-    enum status st = open_call(env, args, n, mem, out, err, false, &c);
+    enum status st = open_call(env, args, n, mem, out, err, how, &c);
 
     if (st != ST_OK)
         return st;
     (void)follow(&c.w, c.path, c.w.root, &all, !c.w.strict);
-    *out =
-        all.n == 0 ? datum_null(TYPE_JSONB) : (struct datum){.type = TYPE_JSONB, .s = all.items[0]};
+    *out = all.n == 0 ? datum_null(TYPE_JSONB)
+                      : (struct datum){.type = TYPE_JSONB, .s = path_time_json(all.items[0], mem)};
     return c.w.st;
 }
+
+#define CALL(fname, of, how)                         \
+    enum status fname(FUNC_ARGS)                     \
+    {                                                \
+        return of(how, env, args, n, mem, out, err); \
+    }
+/* clang-format off */
+static CALL(exists_told, path_exists, TOLD)
+static CALL(exists_told_tz, path_exists, ZONED)
+static CALL(exists_quiet, path_exists, QUIET)
+static CALL(match_told, path_match, TOLD)
+static CALL(match_told_tz, path_match, ZONED)
+static CALL(match_quiet, path_match, QUIET)
+static CALL(query_first, path_first, TOLD)
+static CALL(query_first_tz, path_first, ZONED)
+CALL(func_jsonpath_query, path_query, TOLD)
+CALL(func_jsonpath_query_tz, path_query, ZONED)
+/* clang-format on */
 
 #define OP(sign, fn)                                                                         \
     {                                                                                        \
@@ -792,18 +833,20 @@ static enum status query_first(FUNC_ARGS)
         .call = fn                                                                           \
     }
 
-static const struct func opers[] = {OP("@?", exists_quiet), OP("@@", match_quiet)};
+        static const struct func opers[] = {OP("@?", exists_quiet), OP("@@", match_quiet)};
 
 const struct func_table oper_jsonpath_table = {opers, sizeof opers / sizeof opers[0]};
 
-#define FORM(fname, r, fn, count)                                                                  \
-    {                                                                                              \
-        .name = fname, .n_args = count,                                                            \
-        .args = {TYPE_JSONB, TYPE_JSONPATH, TYPE_JSONB, TYPE_BOOL}, .result = TYPE_##r, .call = fn \
+#define FORM(fname, r, fn, v, count)                                                    \
+    {                                                                                   \
+        .name = fname, .n_args = count,                                                 \
+        .args = {TYPE_JSONB, TYPE_JSONPATH, TYPE_JSONB, TYPE_BOOL}, .result = TYPE_##r, \
+        .volatility = v, .call = fn                                                     \
     }
-#define FUNC(fname, r, fn) FORM(fname, r, fn, 2), FORM(fname, r, fn, 3), FORM(fname, r, fn, 4)
-/* Those with _tz may ask the session for its time zone, which no path does yet. */
-#define BOTH(fname, r, fn) FUNC(fname, r, fn), FUNC(fname "_tz", r, fn)
+#define FUNC(fname, r, fn, v) \
+    FORM(fname, r, fn, v, 2), FORM(fname, r, fn, v, 3), FORM(fname, r, fn, v, 4)
+#define BOTH(fname, r, fn) \
+    FUNC(fname, r, fn, FUNC_IMMUTABLE), FUNC(fname "_tz", r, fn##_tz, FUNC_STABLE)
 
 static const struct func table[] = {
     BOTH("jsonb_path_exists", BOOL, exists_told),

@@ -18,7 +18,7 @@ struct func_declared func_declared(enum sql_type t)
         if (polymorphic[i].type == t)
             return polymorphic[i];
     }
-    return (struct func_declared){t, type_info(t)->oid, type_info(t)->name};
+    return (struct func_declared){t, type_oid(t), type_info(t)->name};
 }
 
 /* One of the types that are all the same in a call, or arrays of it. An enum is that, too, where any will do. */
@@ -56,11 +56,11 @@ static bool settle_element(const struct func *f, const enum sql_type *args, size
 static bool settle_compatible(const struct func *f, const enum sql_type *args, size_t n,
                               enum sql_type *out)
 {
-    enum sql_type types[FUNC_ARGS_MAX];
+    enum sql_type types[FUNC_USER_ARGS_MAX];
     size_t n_types = 0;
 
     *out = TYPE_UNKNOWN;
-    for (size_t i = 0; i < n && i < FUNC_ARGS_MAX; i++) {
+    for (size_t i = 0; i < n && i < FUNC_USER_ARGS_MAX; i++) {
         enum sql_type declared = func_arg_type(f, i), t = args[i];
 
         if (declared == FUNC_COMPATIBLE_ARRAY && t != TYPE_UNKNOWN) {
@@ -89,7 +89,7 @@ enum sql_type func_type_in(const struct func_types *t, enum sql_type declared)
         return type_array_of(t->element);
     if (declared == FUNC_ELEMENT || declared == TYPE_ENUM)
         return t->element;
-    if (declared < TYPE_COUNT)
+    if (type_kind(declared) < TYPE_COUNT)
         return declared;
     if (declared == FUNC_COMPATIBLE_ARRAY)
         return type_array_of(t->compatible);
@@ -109,7 +109,7 @@ void oper_sides(const struct func *op, enum sql_type left, enum sql_type right,
 enum status func_check_types(const struct func *f, const struct func_types *t, struct err *err)
 {
     for (int i = 0; i < f->n_args; i++) {
-        if (is_element(f->args[i]) && t->element == TYPE_UNKNOWN)
+        if (is_element(func_arg_type(f, (size_t)i)) && t->element == TYPE_UNKNOWN)
             return err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
                            "could not determine polymorphic type because input has type unknown");
     }

@@ -1,5 +1,5 @@
 /*
- * Regular expressions: ~ ~* !~ !~*, regexp_like and regexp_replace. PCRE2 matches; what PostgreSQL's own dialect writes otherwise is
+ * Regular expressions: ~ ~* !~ !~*, regexp_like, regexp_replace and their like. PCRE2 matches; what PostgreSQL's own dialect writes otherwise is
  * translated. Where several matches begin at one place Perl takes the first that it finds, and PostgreSQL the longest, or the shortest if
  * the quantifiers say so: regexp_replace asks PCRE2's other matcher, which sees them all.
  */
@@ -10,11 +10,14 @@
 
 #include "base/check.h"
 #include "sql/func/func_int.h"
+#include "sql/func/func_rows.h"
+#include "sql/types/type_ops.h"
+#include "sql/types/utf8.h"
 
 enum {
     STEPS_MAX = 2000000, /* of the matcher: some tenths of a second */
     STATES_MAX = 4096,   /* room for those in which the other matcher is at once */
-    GROUPS_MAX = 10      /* that a replacement can name, and the match itself */
+    GROUPS_MAX = 32      /* whose texts can be asked for, and the match itself */
 };
 
 /* In flags: PostgreSQL's dot is any character, unless somebody says otherwise. */
@@ -253,6 +256,7 @@ struct replacing {
     uint32_t flags;
     bool shortest;                 /* of the matches that begin at one place */
     bool groups;                   /* the replacement names some */
+    uint32_t n_groups;             /* that the pattern has; of each_match() */
     size_t start;                  /* bytes that are left alone */
     int64_t number;                /* of the match that is replaced; 0: all */
     PCRE2_SIZE at[2 * GROUPS_MAX]; /* of the match and its groups */
@@ -305,8 +309,7 @@ static enum status find_preference(struct bytes p, bool *out_shortest, struct er
     if (!greedy || !lazy)
         return ST_OK;
     return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                   "regexp_replace() with greedy and non-greedy parts in one regular expression is "
-                   "not supported");
+                   "greedy and non-greedy parts in one regular expression are not supported here");
 }
 
 static int ends_there(pcre2_callout_block *b, void *end)
@@ -520,6 +523,222 @@ out:
     return st;
 }
 
+/* Looking at matches */
+
+/* Calls fn for each match from r->start on, until it gives ST_NOTFOUND. args: the text and the pattern. */
+static enum status each_match(struct replacing *r, const struct datum *args, struct arena *mem,
+                              enum status (*fn)(struct replacing *r, void *arg, struct err *err),
+                              void *arg, struct err *err)
+{
+    struct func_regex *own = r->env->regex == NULL ? func_regex_new() : NULL;
+    uint64_t work = 0;
+    bool found = true;
+    enum status st = ST_OK;
+
+    r->l = own != NULL ? own : r->env->regex;
+    r->text = args[0].s;
+    TRY(find_preference(args[1].s, &r->shortest, err));
+    TRY(compile(r->l, args[1].s, r->flags, mem, err));
+    (void)pcre2_pattern_info(r->l->code, PCRE2_INFO_CAPTURECOUNT, &r->n_groups); /* it is known */
+    r->groups &= r->n_groups > 0;
+    if (r->groups && r->n_groups >= GROUPS_MAX)
+        TRY(err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                    "a regular expression may capture at most %d groups", GROUPS_MAX - 1));
+    for (size_t from = r->start; from <= r->text.len;) {
+        TRY(limit_work(r->env, &work, 64, err));
+        TRY(find_match(r, from, mem, &found, err));
+        if (!found)
+            break;
+        from = r->at[0] == r->at[1] ? next_character(r->text, r->at[1]) : r->at[1];
+        TRY(fn(r, arg, err));
+    }
+out:
+    func_regex_free(own);
+    return st == ST_NOTFOUND ? ST_OK : st;
+}
+
+static struct datum piece(const struct replacing *r, size_t from, size_t to)
+{
+    if (from == PCRE2_UNSET)
+        return datum_null(TYPE_TEXT);
+    return (struct datum){.type = TYPE_TEXT, .s = bytes_of(r->text.ptr + from, to - from)};
+}
+
+/* Stops at match number r->number, which is 0 then. */
+static enum status count_down(struct replacing *r, void *arg, struct err *err)
+{
+    (void)arg;
+    (void)err;
+    return --r->number == 0 ? ST_NOTFOUND : ST_OK;
+}
+
+/* (text, pattern [, start [, number ...]]), with flags as argument number `flags_at`. r->number is 0 if there is such a match. */
+static enum status find_nth(struct replacing *r, const struct datum *args, size_t n,
+                            size_t flags_at, struct arena *mem, struct err *err)
+{
+    enum status st = ST_OK;
+
+    if (n > 2 && flags_at > 2 && args[2].i <= 0)
+        return wrong_value("start", args[2].i, err);
+    if (n > 3 && flags_at > 3 && args[3].i <= 0)
+        return wrong_value("n", args[3].i, err);
+    if (n > 3 && flags_at > 3)
+        r->number = args[3].i;
+    if (n > flags_at)
+        TRY(read_flags(args[flags_at].s, &r->flags, NULL, err));
+    for (int64_t i = 1; n > 2 && flags_at > 2 && i < args[2].i && r->start <= args[0].s.len; i++)
+        r->start = next_character(args[0].s, r->start);
+    TRY(each_match(r, args, mem, count_down, NULL, err));
+out:
+    return st;
+}
+
+static enum status regexp_count(FUNC_ARGS)
+{
+    struct replacing r = {.env = env, .number = -1};
+    enum status st = find_nth(&r, args, n, 3, mem, err);
+
+    return st == ST_OK ? func_put_int(TYPE_INT4, -1 - r.number, out) : st;
+}
+
+/* Where the group begins and ends; NULL: there is none. A pattern without groups is its own first one. */
+static const PCRE2_SIZE *group_at(const struct replacing *r, int64_t group)
+{
+    if (r->number != 0 || group > (r->n_groups > 0 ? r->n_groups : 1))
+        return NULL;
+    group = r->n_groups > 0 ? group : 0;
+    return r->at[2 * group] == PCRE2_UNSET ? NULL : &r->at[2 * group];
+}
+
+/* (text, pattern, start, number, flags, group) */
+static enum status regexp_substr(FUNC_ARGS)
+{
+    int64_t group = n > 5 ? args[5].i : 0;
+    struct replacing r = {.env = env, .number = 1, .groups = group > 0};
+    const PCRE2_SIZE *at;
+    enum status st =
+        group < 0 ? wrong_value("subexpr", group, err) : find_nth(&r, args, n, 4, mem, err);
+
+    at = st == ST_OK ? group_at(&r, group) : NULL;
+    *out = at == NULL ? datum_null(TYPE_TEXT) : piece(&r, at[0], at[1]);
+    return st;
+}
+
+/* (text, pattern, start, number, 1 for the end, flags, group) */
+static enum status regexp_instr(FUNC_ARGS)
+{
+    int64_t group = n > 6 ? args[6].i : 0, end = n > 4 ? args[4].i : 0;
+    struct replacing r = {.env = env, .number = 1, .groups = group > 0};
+    const PCRE2_SIZE *at;
+    enum status st = ST_OK;
+
+    if (group < 0 || (end != 0 && end != 1))
+        return wrong_value(group < 0 ? "subexpr" : "endoption", group < 0 ? group : end, err);
+    TRY(find_nth(&r, args, n, 5, mem, err));
+    at = group_at(&r, group);
+    st = func_put_int(TYPE_INT4,
+                      at == NULL ? 0 : 1 + (int64_t)utf8_count(bytes_of(r.text.ptr, at[end])), out);
+out:
+    return st;
+}
+
+/* substring(text FROM pattern) */
+static enum status first_group(FUNC_ARGS)
+{
+    struct replacing r = {.env = env, .number = 1, .groups = true};
+    enum status st = find_nth(&r, args, n, 2, mem, err);
+    const PCRE2_SIZE *at = st == ST_OK ? group_at(&r, 1) : NULL;
+
+    *out = at == NULL ? datum_null(TYPE_TEXT) : piece(&r, at[0], at[1]);
+    return st;
+}
+
+/* The groups of the match at hand as an array, or the whole match if it has none. */
+static enum status put_groups(const struct replacing *r, struct arena *mem, struct datum *out,
+                              struct err *err)
+{
+    struct array_shape shape = array_shape_of(r->n_groups > 0 ? r->n_groups : 1);
+    struct buf items = {0};
+
+    for (uint32_t i = r->n_groups > 0; i <= r->n_groups; i++) {
+        struct datum text = piece(r, r->at[2 * i], r->at[2 * i + 1]);
+
+        array_put(&items, &text);
+    }
+    return array_make(TYPE_ARRAY_OF(TEXT), &shape, &items, r->env, mem, out, err);
+}
+
+static enum status regexp_match(FUNC_ARGS)
+{
+    struct replacing r = {.env = env, .number = 1, .groups = true};
+    enum status st = find_nth(&r, args, n, 2, mem, err);
+
+    *out = datum_null(TYPE_ARRAY_OF(TEXT));
+    return st == ST_OK && r.number == 0 ? put_groups(&r, mem, out, err) : st;
+}
+
+static enum status regexp_matches(ROWS_ARGS)
+{
+    struct replacing r = {.env = s->env, .number = 1, .groups = true, .start = s->at};
+    bool all = false;
+    enum status st = ST_OK;
+
+    if (s->n_args > 2)
+        TRY(read_flags(s->args[2].s, &r.flags, &all, err));
+    if (s->n_rows > 0 && !all)
+        return ST_NOTFOUND;
+    TRY(each_match(&r, s->args, mem, count_down, NULL, err));
+    if (r.number != 0)
+        return ST_NOTFOUND;
+    s->at = r.at[0] == r.at[1] ? next_character(r.text, r.at[1]) : r.at[1];
+    TRY(put_groups(&r, mem, out, err));
+out:
+    return st;
+}
+
+struct splitting {
+    struct buf items;
+    size_t n, from;
+};
+
+static void add_piece(struct splitting *s, const struct replacing *r, size_t to)
+{
+    struct datum text = piece(r, s->from, to);
+
+    array_put(&s->items, &text);
+    s->n++;
+}
+
+/* An empty match at either end, or right behind another match, splits nothing. */
+static enum status split_here(struct replacing *r, void *arg, struct err *err)
+{
+    struct splitting *s = arg;
+
+    if (r->at[0] == r->text.len || r->at[1] == s->from)
+        return ST_OK;
+    add_piece(s, r, r->at[0]);
+    s->from = r->at[1];
+    return limit_length(r->env, s->items.len, err);
+}
+
+static enum status regexp_split(FUNC_ARGS)
+{
+    struct replacing r = {.env = env};
+    struct splitting s = {0};
+    struct array_shape shape;
+    enum status st = ST_OK;
+
+    if (n > 2)
+        TRY(read_flags(args[2].s, &r.flags, NULL, err));
+    TRY(each_match(&r, args, mem, split_here, &s, err));
+    add_piece(&s, &r, r.text.len);
+    shape = array_shape_of(s.n);
+    TRY(array_make(TYPE_ARRAY_OF(TEXT), &shape, &s.items, env, mem, out, err));
+out:
+    buf_fini(&s.items);
+    return st;
+}
+
 #define OP(sign, fn)                                                                               \
     {                                                                                              \
         .name = sign, .n_args = 2, .args = {TYPE_TEXT, TYPE_TEXT}, .result = TYPE_BOOL, .call = fn \
@@ -538,6 +757,22 @@ static const struct func opers[] = {
         .args = {TYPE_TEXT, TYPE_TEXT, TYPE_TEXT, ##__VA_ARGS__}, .result = TYPE_TEXT, .call = fn \
     }
 
+#define T TYPE_TEXT
+#define I TYPE_INT4
+/* A text, a pattern, and so many of the rest that they are n. */
+#define FN(fname, n, r, fn, ...)                                                         \
+    {                                                                                    \
+        .name = fname, .n_args = n, .args = {T, T, __VA_ARGS__}, .result = r, .call = fn \
+    }
+#define FROM_2(fname, ...) FN(fname, 2, __VA_ARGS__), FN(fname, 3, __VA_ARGS__)
+#define FROM_4(fname, ...) \
+    FN(fname, 4, __VA_ARGS__), FN(fname, 5, __VA_ARGS__), FN(fname, 6, __VA_ARGS__)
+#define MATCHES(n)                                                                               \
+    {                                                                                            \
+        .name = "regexp_matches", .n_args = n, .args = {T, T, T}, .result = TYPE_ARRAY_OF(TEXT), \
+        .gives_rows = true, .next = regexp_matches                                               \
+    }
+
 static const struct func table[] = {
     REPLACE(3, replace_flags),
     REPLACE(4, replace_flags, TYPE_TEXT),
@@ -545,6 +780,18 @@ static const struct func table[] = {
     REPLACE(5, replace_from, TYPE_INT4, TYPE_INT4),
     REPLACE(6, replace_from, TYPE_INT4, TYPE_INT4, TYPE_TEXT),
     OP("regexp_like", match),
+    FROM_2("regexp_count", TYPE_INT4, regexp_count, I, T),
+    FN("regexp_count", 4, TYPE_INT4, regexp_count, I, T),
+    FROM_2("regexp_substr", T, regexp_substr, I),
+    FROM_4("regexp_substr", T, regexp_substr, I, I, T, I),
+    FROM_2("regexp_instr", TYPE_INT4, regexp_instr, I),
+    FROM_4("regexp_instr", TYPE_INT4, regexp_instr, I, I, I, T),
+    FN("regexp_instr", 7, TYPE_INT4, regexp_instr, I, I, I, T, I),
+    FROM_2("regexp_match", TYPE_ARRAY_OF(TEXT), regexp_match, T),
+    FROM_2("regexp_split_to_array", TYPE_ARRAY_OF(TEXT), regexp_split, T),
+    FN("substring", 2, T, first_group, T),
+    MATCHES(2),
+    MATCHES(3),
     {.name = "regexp_like",
      .n_args = 3,
      .args = {TYPE_TEXT, TYPE_TEXT, TYPE_TEXT},

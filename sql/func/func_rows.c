@@ -1,168 +1,305 @@
+/* Functions that give rows: series, and the parts of arrays, texts and json. */
 #include "sql/func/func_rows.h"
 
 #include <string.h>
 
+#include "sql/func/func_int.h"
 #include "sql/func/func_jsonpath.h"
+#include "sql/types/interval.h"
+#include "sql/types/numeric.h"
+#include "sql/types/record.h"
+#include "sql/types/timestamp.h"
 #include "sql/types/type_ops.h"
 
-#define ELEMENTS(fname, t, r)                                                       \
-    {                                                                               \
-        .name = fname, .arg = t, .n_columns = 1, .names = {"value"}, .types = { r } \
-    }
-#define EACH(fname, t, r)                                                              \
-    {                                                                                  \
-        .name = fname, .arg = t, .n_columns = 2, .names = {"key", "value"}, .types = { \
-            TYPE_TEXT,                                                                 \
-            r                                                                          \
-        }                                                                              \
-    }
-#define KEYS(fname, t)                                                  \
-    {                                                                   \
-        .name = fname, .arg = t, .n_columns = 1, .types = { TYPE_TEXT } \
-    }
-#define PATH(fname)                                                              \
-    {                                                                            \
-        .name = fname, .arg = TYPE_JSONB, .n_columns = 1, .types = {TYPE_JSONB}, \
-        .more = {TYPE_JSONPATH, TYPE_JSONB, TYPE_BOOL}, .least_args = 2          \
-    }
+/* Series */
 
-static const struct func_rows table[] = {
-    ELEMENTS("json_array_elements", TYPE_JSON, TYPE_JSON),
-    ELEMENTS("jsonb_array_elements", TYPE_JSONB, TYPE_JSONB),
-    ELEMENTS("json_array_elements_text", TYPE_JSON, TYPE_TEXT),
-    ELEMENTS("jsonb_array_elements_text", TYPE_JSONB, TYPE_TEXT),
-    EACH("json_each", TYPE_JSON, TYPE_JSON),
-    EACH("jsonb_each", TYPE_JSONB, TYPE_JSONB),
-    EACH("json_each_text", TYPE_JSON, TYPE_TEXT),
-    EACH("jsonb_each_text", TYPE_JSONB, TYPE_TEXT),
-    KEYS("json_object_keys", TYPE_JSON),
-    KEYS("jsonb_object_keys", TYPE_JSONB),
-    {.name = "unnest", .arg = FUNC_ARRAY},
-    PATH("jsonb_path_query"),
-    PATH("jsonb_path_query_tz"),
-    /* No table is a partition. */
-    {.name = "pg_partition_ancestors",
-     .arg = TYPE_REGCLASS,
-     .n_columns = 1,
-     .names = {"relid"},
-     .types = {TYPE_REGCLASS}},
-    /* Nothing has options. */
-    {.name = "pg_options_to_table",
-     .arg = TYPE_ARRAY_OF(TEXT),
-     .n_columns = 2,
-     .names = {"option_name", "option_value"},
-     .types = {TYPE_TEXT, TYPE_TEXT}},
-};
-
-const struct func_rows *func_rows_find(const char *name)
+static enum status zero_step(struct err *err)
 {
-    for (size_t i = 0; i < sizeof table / sizeof table[0]; i++)
-        if (strcmp(table[i].name, name) == 0)
-            return &table[i];
-    return NULL;
+    return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE, "step size cannot equal zero");
 }
 
-static bool takes_path(const struct func_rows *f)
+/* s->last is the row, unless it lies beyond the second argument. */
+static enum status within_series(const struct rows_state *s, bool down, struct datum *out)
 {
-    return f->more[0] == TYPE_JSONPATH;
+    int c = datum_cmp(&s->last, &s->args[1]);
+
+    *out = s->last;
+    return (down ? c < 0 : c > 0) ? ST_NOTFOUND : ST_OK;
 }
 
-static bool takes_array(const struct func_rows *f)
+static enum status int_series(ROWS_ARGS)
 {
-    return takes_path(f) || (f->names[0] != NULL && strcmp(f->names[0], "value") == 0);
+    int64_t step = s->n_args > 2 ? s->args[2].i : 1;
+
+    (void)mem;
+    if (step == 0)
+        return zero_step(err);
+    if (s->n_rows == 0)
+        s->last = s->args[0];
+    else if (__builtin_add_overflow(s->last.i, step, &s->last.i))
+        return ST_NOTFOUND;
+    return within_series(s, step < 0, out);
 }
 
-static void open_arrays(const struct datum *args, size_t n, struct arena *mem,
-                        struct rows_iter *out)
+static enum status time_series(ROWS_ARGS)
 {
-    out->arrays = arena_zalloc(mem, (n + 1) * sizeof *out->arrays);
-    out->n_arrays = n;
-    for (size_t i = 0; i < n; i++) {
-        out->arrays[i].item = type_item_of(args[i].type);
-        if (!args[i].null)
-            array_open(&args[i], &out->arrays[i]);
+    const struct interval *step = &s->args[2].span;
+    const struct zone *zone = s->args[0].type == TYPE_TIMESTAMPTZ ? s->env->zone : NULL;
+    enum status st = ST_OK;
+
+    (void)mem;
+    if (interval_total_us(step) == 0)
+        return zero_step(err);
+    if (s->n_rows == 0)
+        s->last = s->args[0];
+    else
+        TRY(timestamp_plus(s->last.i, step, zone, &s->last.i, err));
+    st = within_series(s, interval_total_us(step) < 0, out);
+out:
+    return st;
+}
+
+/* Each row is computed from the start, so that nothing has to be kept. */
+static enum status numeric_series(ROWS_ARGS)
+{
+    static const char *const names[] = {"start value", "stop value", "step size"};
+    const struct numeric *step = s->n_args > 2 ? s->args[2].n : numeric_from_int(1, mem), *way;
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < s->n_args; i++) {
+        if (numeric_is_nan(s->args[i].n) || numeric_is_inf(s->args[i].n))
+            return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE, "%s cannot be %s",
+                           names[i], numeric_is_nan(s->args[i].n) ? "NaN" : "infinity");
     }
+    if (numeric_sign(step) == 0)
+        return zero_step(err);
+    s->last = s->args[0];
+    if (s->n_rows > 0) {
+        TRY(numeric_mul(step, numeric_from_int((int64_t)s->n_rows, mem), mem, &way, err));
+        TRY(numeric_add(s->args[0].n, way, mem, &s->last.n, err));
+    }
+    st = within_series(s, numeric_sign(step) < 0, out);
+out:
+    return st;
 }
 
-/* All that the path finds, at once. */
-static enum status open_path(const struct func_env *env, const struct datum *args, size_t n,
-                             struct arena *mem, struct rows_iter *out, struct err *err)
+/* Arrays and texts */
+
+/* (array, dimension [, backwards]) */
+static enum status subscripts(ROWS_ARGS)
+{
+    const struct array_shape *shape = &s->array.shape;
+    int64_t dim = s->args[1].i - 1, i = (int64_t)s->n_rows;
+
+    (void)mem;
+    (void)err;
+    if (s->n_rows == 0)
+        array_open(&s->args[0], &s->array);
+    if (dim < 0 || dim >= shape->n_dims || i >= shape->len[dim])
+        return ST_NOTFOUND;
+    if (s->n_args > 2 && s->args[2].b)
+        i = shape->len[dim] - 1 - i;
+    return func_put_int(TYPE_INT4, shape->lower[dim] + i, out);
+}
+
+enum status rows_next_item(ROWS_ARGS)
+{
+    (void)err;
+    return array_next(&s->array, mem, out) ? ST_OK : ST_NOTFOUND;
+}
+
+static enum status unnest(ROWS_ARGS)
+{
+    if (s->n_rows == 0)
+        array_open(&s->args[0], &s->array);
+    return rows_next_item(s, mem, out, err);
+}
+
+static enum status put_pair(const struct rows_state *s, struct datum first, struct datum second,
+                            struct arena *mem, struct datum *out, struct err *err)
+{
+    const char *const *names = s->func->columns->names;
+    struct record_field fields[] = {{bytes_str(names[0]), -1, first},
+                                    {bytes_str(names[1]), -1, second}};
+
+    return record_make(fields, 2, s->env, mem, out, err);
+}
+
+/* Each item with its number. JDBC asks for the columns of keys by it. */
+static enum status expand_array(ROWS_ARGS)
+{
+    struct datum item, number = {.type = TYPE_INT4, .i = (int64_t)s->n_rows + 1};
+    enum status st = unnest(s, mem, &item, err);
+
+    return st == ST_OK ? put_pair(s, item, number, mem, out, err) : st;
+}
+
+/* The items of what the function of this name makes of the same arguments. */
+static enum status items_of(const char *name, ROWS_ARGS)
+{
+    static const enum sql_type texts[] = {TYPE_TEXT, TYPE_TEXT, TYPE_TEXT};
+    const struct func *f;
+    struct datum array;
+    enum status st = ST_OK;
+
+    if (s->n_rows == 0) {
+        TRY(func_resolve(NULL, name, texts, s->n_args, 0, &f, err));
+        TRY(func_call(f, s->env, s->args, s->n_args, s->keep, &array, err));
+        if (array.null)
+            return ST_NOTFOUND;
+        array_open(&array, &s->array);
+    }
+    st = rows_next_item(s, mem, out, err);
+out:
+    return st;
+}
+
+static enum status string_to_table(ROWS_ARGS)
+{
+    return items_of("string_to_array", s, mem, out, err);
+}
+
+static enum status regexp_split_to_table(ROWS_ARGS)
+{
+    return items_of("regexp_split_to_array", s, mem, out, err);
+}
+
+/* json */
+
+static enum status next_part(struct rows_state *s, enum json_kind wanted, struct err *err)
+{
+    enum json_kind kind = s->n_rows > 0 ? wanted : json_kind(s->args[0].s);
+
+    if (kind != wanted)
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE, "cannot call %s on %s",
+                       s->func->name,
+                       kind == JSON_ARRAY    ? "an array"
+                       : kind == JSON_OBJECT ? "an object"
+                                             : "a scalar");
+    if (s->n_rows == 0)
+        s->json = json_items(s->args[0].s);
+    return json_next(&s->json) ? ST_OK : ST_NOTFOUND;
+}
+
+/* As json or jsonb; or as text, where a string has no quotes and null is NULL. */
+static enum status put_part(struct bytes part, enum sql_type type, struct arena *mem,
+                            struct datum *out, struct err *err)
+{
+    *out = (struct datum){.type = type, .s = part};
+    if (type != TYPE_TEXT)
+        return ST_OK;
+    out->null = json_kind(part) == JSON_NULL;
+    return json_kind(part) == JSON_STRING ? json_string(part, mem, &out->s, err) : ST_OK;
+}
+
+static enum status json_elements(ROWS_ARGS)
+{
+    enum status st = next_part(s, JSON_ARRAY, err);
+
+    return st == ST_OK ? put_part(s->json.value, s->func->result, mem, out, err) : st;
+}
+
+static enum status json_keys(ROWS_ARGS)
+{
+    enum status st = next_part(s, JSON_OBJECT, err);
+
+    return st == ST_OK ? put_part(s->json.key, TYPE_TEXT, mem, out, err) : st;
+}
+
+static enum status json_each(ROWS_ARGS)
+{
+    struct datum key, value;
+    enum status st = ST_OK;
+
+    TRY(json_keys(s, mem, &key, err));
+    TRY(put_part(s->json.value, s->func->columns->types[1], mem, &value, err));
+    TRY(put_pair(s, key, value, mem, out, err));
+out:
+    return st;
+}
+
+/* All that the path finds is found at once. */
+static enum status path_query(ROWS_ARGS)
 {
     struct datum found;
     enum status st = ST_OK;
 
-    for (size_t i = 0; i < n; i++)
-        if (args[i].null)
-            return ST_OK;
-    TRY(func_jsonpath_query(env, args, n, mem, &found, err));
-    out->json = json_items(found.s);
+    if (s->n_rows == 0) {
+        bool zoned = strcmp(s->func->name, "jsonb_path_query_tz") == 0;
+
+        TRY((zoned ? func_jsonpath_query_tz : func_jsonpath_query)(s->env, s->args, s->n_args,
+                                                                   s->keep, &found, err));
+        s->json = json_items(found.s);
+    }
+    st = json_next(&s->json) ? put_part(s->json.value, TYPE_JSONB, mem, out, err) : ST_NOTFOUND;
 out:
     return st;
 }
 
-enum status func_rows_open(const struct func_rows *f, const struct func_env *env,
-                           const struct datum *args, size_t n, struct arena *mem,
-                           struct rows_iter *out, struct err *err)
+/* What tools ask about things that Meridian does not have: partitions, options of relations. */
+static enum status no_rows(ROWS_ARGS)
 {
-    enum json_kind kind;
-
-    *out = (struct rows_iter){0};
-    if (f->arg == FUNC_ARRAY) {
-        open_arrays(args, n, mem, out);
-        return ST_OK;
-    }
-    if (takes_path(f))
-        return open_path(env, args, n, mem, out, err);
-    if (args[0].null || f->arg == TYPE_REGCLASS || f->arg == TYPE_ARRAY_OF(TEXT))
-        return ST_OK;
-    kind = json_kind(args[0].s);
-    if (kind != (takes_array(f) ? JSON_ARRAY : JSON_OBJECT))
-        return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE, "cannot call %s on %s",
-                       f->name,
-                       kind == JSON_ARRAY    ? "an array"
-                       : kind == JSON_OBJECT ? "an object"
-                                             : "a scalar");
-    out->json = json_items(args[0].s);
-    return ST_OK;
+    (void)s;
+    (void)mem;
+    (void)out;
+    (void)err;
+    return ST_NOTFOUND;
 }
 
-/* A row for each item of the longest array; those that have ended give NULL. */
-static enum status next_items(struct rows_iter *it, struct arena *mem, struct datum *out_row)
-{
-    bool any = false;
+static const struct func_columns value = {1, {"value"}, {0}}, relid = {1, {"relid"}, {0}};
+static const struct func_columns json_pair = {2, {"key", "value"}, {TYPE_TEXT, TYPE_JSON}};
+static const struct func_columns jsonb_pair = {2, {"key", "value"}, {TYPE_TEXT, TYPE_JSONB}};
+static const struct func_columns text_pair = {2, {"key", "value"}, {TYPE_TEXT, TYPE_TEXT}};
+static const struct func_columns numbered = {2, {"x", "n"}, {FUNC_ELEMENT, TYPE_INT4}};
+static const struct func_columns options = {
+    2, {"option_name", "option_value"}, {TYPE_TEXT, TYPE_TEXT}};
 
-    for (size_t i = 0; i < it->n_arrays; i++) {
-        bool there = array_next(&it->arrays[i], mem, &out_row[i]);
-
-        if (!there)
-            out_row[i] = datum_null(it->arrays[i].item);
-        any |= there;
+#define ROWS(fname, r, cols, fn, ...)                                                            \
+    {                                                                                            \
+        .name = fname, .n_args = sizeof((enum sql_type[]){__VA_ARGS__}) / sizeof(enum sql_type), \
+        .args = {__VA_ARGS__}, .result = r, .columns = cols, .gives_rows = true, .next = fn      \
     }
-    return any ? ST_OK : ST_NOTFOUND;
-}
-
-enum status func_rows_next(const struct func_rows *f, struct rows_iter *all, struct arena *mem,
-                           struct datum *out_row, struct err *err)
-{
-    struct json_iter *it = &all->json;
-    struct datum *value;
-    enum status st = ST_OK;
-
-    if (f->arg == FUNC_ARRAY)
-        return next_items(all, mem, out_row);
-    if (!json_next(it))
-        return ST_NOTFOUND;
-    value = &out_row[f->n_columns - 1];
-    *value = (struct datum){.type = f->types[f->n_columns - 1], .s = it->value};
-    if (!takes_array(f)) {
-        out_row[0] = (struct datum){.type = TYPE_TEXT};
-        TRY(json_string(it->key, mem, &out_row[0].s, err));
+#define SERIES(t, fn) \
+    ROWS("generate_series", t, NULL, fn, t, t), ROWS("generate_series", t, NULL, fn, t, t, t)
+#define TIMES(t) ROWS("generate_series", t, NULL, time_series, t, t, TYPE_INTERVAL)
+#define JSON(prefix, t, pair)                                                     \
+    ROWS(prefix "_array_elements", t, &value, json_elements, t),                  \
+        ROWS(prefix "_array_elements_text", TYPE_TEXT, &value, json_elements, t), \
+        ROWS(prefix "_each", TYPE_RECORD, &pair, json_each, t),                   \
+        ROWS(prefix "_each_text", TYPE_RECORD, &text_pair, json_each, t),         \
+        ROWS(prefix "_object_keys", TYPE_TEXT, NULL, json_keys, t)
+#define PATH(fname)                                                                       \
+    ROWS(fname, TYPE_JSONB, NULL, path_query, TYPE_JSONB, TYPE_JSONPATH),                 \
+        ROWS(fname, TYPE_JSONB, NULL, path_query, TYPE_JSONB, TYPE_JSONPATH, TYPE_JSONB), \
+        ROWS(fname, TYPE_JSONB, NULL, path_query, TYPE_JSONB, TYPE_JSONPATH, TYPE_JSONB,  \
+             TYPE_BOOL)
+#define SPLIT(n)                                                                           \
+    {                                                                                      \
+        .name = "string_to_table", .n_args = n, .args = {TYPE_TEXT, TYPE_TEXT, TYPE_TEXT}, \
+        .result = TYPE_TEXT, .gives_rows = true, .lax = true, .next = string_to_table      \
     }
-    if (value->type == TYPE_TEXT && (takes_array(f) || f->n_columns == 2)) {
-        value->null = json_kind(it->value) == JSON_NULL;
-        if (json_kind(it->value) == JSON_STRING)
-            TRY(json_string(it->value, mem, &value->s, err));
-    }
-out:
-    return st;
-}
+
+static const struct func table[] = {
+    SERIES(TYPE_INT4, int_series),
+    SERIES(TYPE_INT8, int_series),
+    SERIES(TYPE_NUMERIC, numeric_series),
+    TIMES(TYPE_TIMESTAMP),
+    TIMES(TYPE_TIMESTAMPTZ),
+    ROWS("generate_subscripts", TYPE_INT4, NULL, subscripts, FUNC_ARRAY, TYPE_INT4),
+    ROWS("generate_subscripts", TYPE_INT4, NULL, subscripts, FUNC_ARRAY, TYPE_INT4, TYPE_BOOL),
+    ROWS("unnest", FUNC_ELEMENT, NULL, unnest, FUNC_ARRAY),
+    ROWS("_pg_expandarray", TYPE_RECORD, &numbered, expand_array, FUNC_ARRAY),
+    SPLIT(2),
+    SPLIT(3),
+    ROWS("regexp_split_to_table", TYPE_TEXT, NULL, regexp_split_to_table, TYPE_TEXT, TYPE_TEXT),
+    ROWS("regexp_split_to_table", TYPE_TEXT, NULL, regexp_split_to_table, TYPE_TEXT, TYPE_TEXT,
+         TYPE_TEXT),
+    JSON("json", TYPE_JSON, json_pair),
+    JSON("jsonb", TYPE_JSONB, jsonb_pair),
+    PATH("jsonb_path_query"),
+    PATH("jsonb_path_query_tz"),
+    ROWS("pg_partition_ancestors", TYPE_REGCLASS, &relid, no_rows, TYPE_REGCLASS),
+    ROWS("pg_options_to_table", TYPE_RECORD, &options, no_rows, TYPE_ARRAY_OF(TEXT)),
+};
+
+const struct func_table func_rows_table = {table, sizeof table / sizeof table[0]};

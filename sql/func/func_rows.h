@@ -1,7 +1,8 @@
 /*
- * func_rows.h - functions in FROM that take a json or arrays apart: a row for each item or member, or for what a path finds there.
+ * func_rows.h - functions that give rows (func.next): what one call keeps between them.
  *
- * generate_series() is the planner's own. Constant table; pure functions.
+ * Whoever calls fills in the first part and zeroes the rest, then asks for rows until ST_NOTFOUND, counting them. Unless the function is
+ * lax, no argument is NULL. A row of several columns is a record. Thread: a state belongs to one.
  */
 #ifndef MRD_SQL_FUNC_ROWS_H
 #define MRD_SQL_FUNC_ROWS_H
@@ -10,32 +11,25 @@
 #include "sql/types/array.h"
 #include "sql/types/json.h"
 
-enum { FUNC_ROWS_COLUMNS_MAX = 2, FUNC_ROWS_MORE_MAX = 3 };
-
-struct func_rows {
-    const char *name;
-    enum sql_type arg; /* FUNC_ARRAY: any number of arrays, each of which is a column */
-    size_t n_columns;
-    const char *names[FUNC_ROWS_COLUMNS_MAX]; /* NULL: as the function, or its alias */
-    enum sql_type types[FUNC_ROWS_COLUMNS_MAX];
-    enum sql_type more[FUNC_ROWS_MORE_MAX]; /* arguments behind the first; UNKNOWN: no more */
-    size_t least_args;                      /* the others may be left out; 0: one */
+struct rows_state {
+    const struct func *func;
+    const struct func_env *env;
+    const struct datum *args; /* stay until the end */
+    size_t n_args;
+    struct arena *keep; /* likewise */
+    uint64_t n_rows;    /* so far; 0: the function has to set up what follows */
+    union {
+        struct datum last;
+        struct json_iter json;
+        struct array_iter array;
+        size_t at;
+    };
 };
 
-/* NULL if there is none of this name. */
-const struct func_rows *func_rows_find(const char *name);
+/* The signature of func.next. */
+#define ROWS_ARGS struct rows_state *s, struct arena *mem, struct datum *out, struct err *err
 
-struct rows_iter {
-    struct json_iter json;
-    struct array_iter *arrays;
-    size_t n_arrays;
-};
-/* `args` must stay until the end; into mem. NULL has no items. 22023 if it is no array, or no object. */
-enum status func_rows_open(const struct func_rows *f, const struct func_env *env,
-                           const struct datum *args, size_t n, struct arena *mem,
-                           struct rows_iter *out, struct err *err) MRD_CHECKED;
-/* ST_NOTFOUND behind the last. */
-enum status func_rows_next(const struct func_rows *f, struct rows_iter *it, struct arena *mem,
-                           struct datum *out_row, struct err *err) MRD_CHECKED;
+/* For a function that gives the items of an array that it has made at its start. */
+enum status rows_next_item(ROWS_ARGS) MRD_CHECKED;
 
 #endif

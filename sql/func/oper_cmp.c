@@ -76,6 +76,7 @@ static const struct func table[] = {
     SAME(TYPE_VARBIT),
     SAME(TYPE_JSONB),
     SAME(TYPE_ENUM),
+    SAME(TYPE_RECORD),
     SAME(TYPE_OID),
     SAME(TYPE_NAME),
     SAME(TYPE_CHAR),

@@ -9,6 +9,7 @@
 
 #include "base/arena.h"
 #include "base/bytes.h"
+#include "sql/types/datum.h"
 
 /* In the order of the table in time_format.c. */
 enum format_code {
@@ -71,6 +72,12 @@ struct format {
 struct format format_read(struct bytes text, struct arena *mem);
 /* Is the code a number? */
 bool format_is_number(enum format_code code);
+
+/* func_from_char.c: text that agrees with the pattern in every character, as the date, time or timestamp that the pattern is for, and
+ * the zone that it names. 22007, 22008 */
+enum status format_read_exactly(struct bytes text, struct bytes pattern, struct arena *mem,
+                                struct datum *out, int32_t *out_zone_s,
+                                struct err *err) MRD_CHECKED;
 
 extern const char *const format_months[12];
 extern const char *const format_weekdays[7]; /* from Sunday */

@@ -305,6 +305,13 @@ struct alias {
     const char *name; /* NULL if none */
     struct ident_list columns;
     int pos;
+    const struct type_name *types; /* of a function in FROM: one for each column; or NULL */
+};
+
+/* One of ROWS FROM (f(x) AS (a int), ...). */
+struct from_call {
+    struct expr *call;
+    struct alias columns; /* without a name */
 };
 
 enum from_kind { FROM_TABLE, FROM_SUBQUERY, FROM_FUNC, FROM_JOIN };
@@ -326,7 +333,9 @@ struct from_item {
             bool lateral;
         } subquery;
         struct {
-            struct expr *call; /* EXPR_FUNC */
+            struct from_call *calls; /* one, unless it is ROWS FROM */
+            size_t n_calls;
+            bool rows_from;
             bool lateral;
             bool ordinality;
         } func;
@@ -862,6 +871,61 @@ struct grant_stmt {
     bool cascade;
 };
 
+enum function_mode { MODE_IN, MODE_OUT, MODE_INOUT, MODE_VARIADIC, MODE_TABLE };
+
+struct function_param {
+    const char *name; /* or NULL */
+    enum function_mode mode;
+    struct type_name type;
+    struct ident_list like;      /* table.column%TYPE instead of `type`; n 0: no */
+    const struct expr *fallback; /* DEFAULT; or NULL */
+};
+
+/* f(int, text), or f alone. */
+struct function_name {
+    struct qual_name name;
+    bool has_params;
+    struct function_param *params;
+    size_t n_params;
+};
+
+enum function_act {
+    FUNCTION_CREATE,
+    FUNCTION_DROP,
+    FUNCTION_ALTER, /* its options */
+    FUNCTION_RENAME,
+    FUNCTION_MOVE, /* SET SCHEMA */
+    FUNCTION_OWNER,
+    FUNCTION_COMMENT,
+    FUNCTION_GRANT
+};
+
+/* As a string; or as the standard has it: RETURN x, BEGIN ATOMIC ... END. */
+enum function_form { BODY_STRING, BODY_RETURN, BODY_ATOMIC };
+
+/* Letters are those of pg_proc; 0: nothing was said. */
+struct function_options {
+    char volatility, parallel;
+    char strict, leakproof; /* 't', 'f' */
+    double cost, rows;
+};
+
+/* Whatever is said about functions. */
+struct function_stmt {
+    enum function_act act;
+    struct function_name *names; /* one, but for DROP and GRANT */
+    size_t n_names;
+    bool routine; /* they are called ROUTINE */
+    bool replace, if_exists, cascade;
+    const struct function_param *result; /* RETURNS, unless it is a TABLE; or NULL */
+    bool gives_rows;
+    struct function_options options;
+    enum function_form form;
+    const char *text; /* the body, a comment (or NULL), a new name or schema */
+    struct role_name owner;
+    const struct grant_stmt *grant; /* without objects */
+};
+
 enum type_change { TYPE_ADD_VALUE, TYPE_RENAME_VALUE };
 
 /* CREATE TYPE name AS ENUM (labels), ALTER TYPE name ADD VALUE label, RENAME VALUE label TO label;
@@ -1138,7 +1202,7 @@ enum maintenance_kind {
     MAINT_UNLISTEN, /* nobody listens: what drivers send to clean up */
     MAINT_LOCK,     /* LOCK TABLE ... IN ACCESS SHARE MODE: what a reader does by itself */
     MAINT_CHECK,    /* CHECK TABLE: indexes against rows */
-    MAINT_ABSENT,   /* DROP ... IF EXISTS of what there never is, as functions; tables: its name */
+    MAINT_ABSENT,   /* DROP of what there never is, as triggers; tables: its name */
     MAINT_EXTENSION /* CREATE EXTENSION of one that is always there; tables: its name */
 };
 
@@ -1156,10 +1220,11 @@ struct analyzed_list {
 struct maintenance_stmt {
     enum maintenance_kind maint;
     bool analyze;                  /* VACUUM ANALYZE */
+    const char *sqlstate;          /* ABSENT: of its error; NULL: IF EXISTS */
     struct analyzed_list analyzed; /* VACUUM, ANALYZE; n 0: all tables */
     struct qual_name_list tables;  /* of the others */
     const char *
-        name; /* ABSENT: "FUNCTION", "MATERIALIZED VIEW"; DISCARD: "all", "plans", "sequences", "temp"; CLOSE: the cursor, NULL is ALL */
+        name; /* ABSENT: "TRIGGER", "MATERIALIZED VIEW"; DISCARD: "all", "plans", "sequences", "temp"; CLOSE: the cursor, NULL is ALL */
 };
 
 enum stmt_kind {
@@ -1184,6 +1249,7 @@ enum stmt_kind {
     STMT_COMMENT,
     STMT_CREATE_TYPE,
     STMT_ALTER_TYPE,
+    STMT_FUNCTION,
     STMT_ROLE,
     STMT_GRANT,
     STMT_ALTER_CLUSTER,
@@ -1230,6 +1296,7 @@ struct stmt {
         struct create_as_stmt *create_as;
         struct comment_stmt *comment;
         struct type_stmt *type;
+        struct function_stmt *function;
         struct role_stmt *role;
         struct grant_stmt *grant;
         struct alter_cluster_stmt *alter_cluster;

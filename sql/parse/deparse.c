@@ -632,12 +632,33 @@ static void put_targets(struct buf *out, const struct target_list *l)
 
 static void put_alias(struct buf *out, const struct alias *a)
 {
-    if (a->name == NULL)
+    if (a->name == NULL && a->types == NULL)
         return;
     put(out, " AS ");
-    deparse_ident(out, a->name);
-    if (a->columns.n > 0)
+    if (a->name != NULL)
+        deparse_ident(out, a->name);
+    if (a->types == NULL && a->columns.n > 0)
         put_idents(out, &a->columns);
+    for (size_t i = 0; a->types != NULL && i < a->columns.n; i++) {
+        put(out, i == 0 ? "(" : ", ");
+        deparse_ident(out, a->columns.items[i].name);
+        put(out, " ");
+        put_type(out, &a->types[i]);
+        put(out, i + 1 == a->columns.n ? ")" : "");
+    }
+}
+
+static void put_calls(struct buf *out, const struct from_item *f)
+{
+    put(out, f->func.lateral ? "LATERAL " : "");
+    put(out, f->func.rows_from ? "ROWS FROM (" : "");
+    for (size_t i = 0; i < f->func.n_calls; i++) {
+        put(out, i > 0 ? ", " : "");
+        put_expr(out, f->func.calls[i].call);
+        put_alias(out, &f->func.calls[i].columns);
+    }
+    put(out, f->func.rows_from ? ")" : "");
+    put(out, f->func.ordinality ? " WITH ORDINALITY" : "");
 }
 
 static void put_from_item(struct buf *out, const struct from_item *f);
@@ -678,9 +699,7 @@ static void put_from_item(struct buf *out, const struct from_item *f)
         put(out, ")");
         break;
     case FROM_FUNC:
-        put(out, f->func.lateral ? "LATERAL " : "");
-        put_expr(out, f->func.call);
-        put(out, f->func.ordinality ? " WITH ORDINALITY" : "");
+        put_calls(out, f);
         break;
     case FROM_JOIN:
         put_join(out, f);
@@ -1043,6 +1062,7 @@ const char *deparse_stmt(const struct stmt *s, struct arena *mem)
     case STMT_COMMENT:
     case STMT_CREATE_TYPE:
     case STMT_ALTER_TYPE:
+    case STMT_FUNCTION:
     case STMT_ROLE:
     case STMT_GRANT:
     case STMT_ALTER_CLUSTER:

@@ -501,6 +501,8 @@ static int operator_kind(const char *s, size_t len)
         return TK_GE;
     if (len == 2 && s[0] == '<' && s[1] == '>')
         return TK_NE;
+    if (len == 2 && s[0] == '=' && s[1] == '>')
+        return TK_NAMED;
     return TK_OP;
 }
 
@@ -582,7 +584,7 @@ static enum status lex_plain(struct lexer *lx, struct token *out, struct err *er
     }
     if (c == ':' && next == '=') { /* an older way to write it */
         lx->at += 2;
-        out->kind = TK_OP;
+        out->kind = TK_NAMED;
         out->str = "=>";
         return ST_OK;
     }

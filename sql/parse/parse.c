@@ -68,6 +68,16 @@ static bool is_interleave(const struct token *t, int last)
            strcmp(t->str, "interleave") == 0;
 }
 
+/* ROWS FROM (: where the grammar has no use for that, it is a name again. */
+static bool begins_rows_from(const struct token *t, struct lexer ahead)
+{
+    struct token next;
+    struct err unsaid; /* it is found again when its turn comes */
+
+    return t->kind == TK_ROWS && lex_next(&ahead, &next, &unsaid) == ST_OK &&
+           next.kind == TK_FROM && lex_next(&ahead, &next, &unsaid) == ST_OK && next.kind == TK_LP;
+}
+
 /* Feeds one statement, up to a semicolon or the end. *out_last is the last token before that; it and the first
  * are the same kind-0 token if there was nothing. */
 static enum status parse_one(struct parser *p, struct lexer *lx, void *machine,
@@ -82,12 +92,19 @@ static enum status parse_one(struct parser *p, struct lexer *lx, void *machine,
         TRY(lex_next(lx, &t, p->err));
         if (t.kind == 0 || t.kind == LEX_SEMICOLON)
             break;
+        if (n == 0 && function_stmt_begins(p, &t, *lx)) {
+            *out_first = t;
+            p->begin = t.begin;
+            return function_stmt_read(p, lx, t, out_last, out_more);
+        }
         if (n == 0 && is_job_verb(&t))
             t.kind = TK_JOB_VERB;
         if (t.kind == TK_CURRENT_LA && before[0] != TK_WHERE) /* a column, and what it is called */
             t.kind = TK_CURRENT;
         if (is_interleave(&t, before[0]))
             t.kind = TK_INTERLEAVE;
+        if (begins_rows_from(&t, *lx))
+            t.kind = TK_ROWS_LA;
         if (is_interval_field(&t, before))
             t.kind = TK_INTERVAL_FIELD;
         if (n > 1 && opens_policy(&t, out_last, before[1]))

@@ -41,7 +41,7 @@ static inline struct expr_list two_exprs(struct parser *p, struct expr *a, struc
 %syntax_error { parser_syntax_error(p, &TOKEN); }
 %stack_overflow { parser_fail(p, SQLSTATE_STATEMENT_TOO_COMPLEX, 0, "statement is too complex"); }
 
-%fallback ID
+%fallback ID ROWS_LA
   ABORT ACTION ADD AFTER ALTER ALWAYS AT AUTHORIZATION BEFORE BEGIN BY CACHE CASCADE CHAIN CHARACTERISTICS CHECKPOINT CLOSE
   COMMENT COMMIT COMMITTED CONCURRENTLY CONFLICT CONSTRAINTS CONTINUE COPY CURRENT CYCLE DATA DEALLOCATE DECLARE DEFERRED DELETE
   DISCARD DOMAIN DOUBLE DROP ENUM ESCAPE EXCLUDE EXECUTE EXPLAIN EXPRESSION FILTER FIRST FOLLOWING FORCE FREEZE GENERATED GROUPS IDENTITY IF ILIKE
@@ -55,6 +55,7 @@ static inline struct expr_list two_exprs(struct parser *p, struct expr *a, struc
 %nonassoc SET.
 %left UNION EXCEPT.
 %left INTERSECT.
+%right NAMED.
 %left OR.
 %left AND.
 %right NOT.
@@ -62,6 +63,7 @@ static inline struct expr_list two_exprs(struct parser *p, struct expr *a, struc
 %nonassoc LT GT EQ LE GE NE.
 %nonassoc BETWEEN IN LIKE ILIKE SIMILAR NOT_LA.
 %nonassoc ESCAPE.
+%left OVERLAPS.
 %nonassoc ID PARTITION.
 %left OP OPERATOR.
 %left PLUS MINUS.

@@ -82,34 +82,79 @@ static struct stmt *say_of(struct parser *p, enum maintenance_kind kind, const c
     return stmt_new(p, STMT_MAINTENANCE, s);
 }
 
-/* DROP kind IF EXISTS name ...; NULL: it is something else. */
+/* Kinds of objects that nobody can make, and what it means to DROP one. Longer ones come first. */
+static const struct {
+    const char *words, *sqlstate;
+} absent_kinds[] = {
+    {"ACCESS METHOD", SQLSTATE_UNDEFINED_OBJECT},
+    {"AGGREGATE", SQLSTATE_UNDEFINED_FUNCTION},
+    {"CAST", SQLSTATE_UNDEFINED_OBJECT},
+    {"COLLATION", SQLSTATE_UNDEFINED_OBJECT},
+    {"CONVERSION", SQLSTATE_UNDEFINED_OBJECT},
+    {"EVENT TRIGGER", SQLSTATE_UNDEFINED_OBJECT},
+    {"EXTENSION", SQLSTATE_UNDEFINED_OBJECT},
+    {"FOREIGN DATA WRAPPER", SQLSTATE_UNDEFINED_OBJECT},
+    {"FOREIGN TABLE", SQLSTATE_UNDEFINED_OBJECT},
+    {"LANGUAGE", SQLSTATE_UNDEFINED_OBJECT},
+    {"MATERIALIZED VIEW", SQLSTATE_UNDEFINED_TABLE},
+    {"OPERATOR CLASS", SQLSTATE_UNDEFINED_OBJECT},
+    {"OPERATOR FAMILY", SQLSTATE_UNDEFINED_OBJECT},
+    {"OPERATOR", SQLSTATE_UNDEFINED_FUNCTION},
+    {"POLICY", SQLSTATE_UNDEFINED_OBJECT},
+    {"PROCEDURE", SQLSTATE_UNDEFINED_FUNCTION},
+    {"PUBLICATION", SQLSTATE_UNDEFINED_OBJECT},
+    {"RULE", SQLSTATE_UNDEFINED_OBJECT},
+    {"SERVER", SQLSTATE_UNDEFINED_OBJECT},
+    {"STATISTICS", SQLSTATE_UNDEFINED_OBJECT},
+    {"SUBSCRIPTION", SQLSTATE_UNDEFINED_OBJECT},
+    {"TEXT SEARCH CONFIGURATION", SQLSTATE_UNDEFINED_OBJECT},
+    {"TEXT SEARCH DICTIONARY", SQLSTATE_UNDEFINED_OBJECT},
+    {"TEXT SEARCH PARSER", SQLSTATE_UNDEFINED_OBJECT},
+    {"TEXT SEARCH TEMPLATE", SQLSTATE_UNDEFINED_OBJECT},
+    {"TRIGGER", SQLSTATE_UNDEFINED_OBJECT},
+};
+
+/* Are `first` and the next words these? Then it goes on behind them. */
+static bool accept_phrase(struct words *w, const struct token *first, const char *phrase)
+{
+    const struct token *t = first;
+
+    for (size_t n = 0;; t = &w->list.items[n++]) {
+        size_t len = strcspn(phrase, " ");
+
+        if (t->str == NULL || strlen(t->str) != len || strncasecmp(t->str, phrase, len) != 0)
+            return false;
+        if (phrase[len] == '\0') {
+            w->at = n;
+            return true;
+        }
+        if (n == w->list.n)
+            return false;
+        phrase += len + 1;
+    }
+}
+
+/* DROP kind [IF EXISTS] name ...; NULL: it is something else. */
 static struct stmt *drop_nothing(struct parser *p, const struct token *what, struct words *w)
 {
-    static const char *const kinds[][2] = {{"function", "FUNCTION"},
-                                           {"procedure", "PROCEDURE"},
-                                           {"routine", "ROUTINE"},
-                                           {"aggregate", "AGGREGATE"},
-                                           {"trigger", "TRIGGER"},
-                                           {"policy", "POLICY"},
-                                           {"rule", "RULE"},
-                                           {"extension", "EXTENSION"},
-                                           {"statistics", "STATISTICS"},
-                                           {"collation", "COLLATION"},
-                                           {"publication", "PUBLICATION"},
-                                           {"subscription", "SUBSCRIPTION"}};
-    size_t i = 0, n = sizeof kinds / sizeof kinds[0];
-    bool view = strcasecmp(what->str, "materialized") == 0 && words_accept(w, "view");
+    size_t i = 0, n = sizeof absent_kinds / sizeof absent_kinds[0];
+    struct stmt *s;
+    bool if_exists;
 
-    if (view && words_are(w, "if", "exists")) {
-        w->at += 2;
-        return say_of(p, MAINT_ABSENT, "MATERIALIZED VIEW", take(w));
-    }
-    while (i < n && strcasecmp(what->str, kinds[i][0]) != 0)
+    while (i < n && !accept_phrase(w, what, absent_kinds[i].words))
         i++;
-    if (i == n || !words_are(w, "if", "exists") || w->list.n < 3)
+    if (i == n)
         return NULL;
-    w->at += 2;
-    return say_of(p, MAINT_ABSENT, kinds[i][1], take(w));
+    if_exists = words_are(w, "if", "exists");
+    w->at += if_exists ? 2 : 0;
+    if (w->at == w->list.n)
+        words_refuse(w);
+    while (w->at + 2 < w->list.n &&
+           (w->list.items[w->at + 1].kind == TK_DOT || words_next(w)->kind == TK_LP))
+        w->at += words_next(w)->kind == TK_LP ? 1 : 2;
+    s = say_of(p, MAINT_ABSENT, absent_kinds[i].words, *words_next(w));
+    s->maintenance->sqlstate = if_exists ? NULL : absent_kinds[i].sqlstate;
+    return s;
 }
 
 /* CREATE EXTENSION [IF NOT EXISTS] of one whose functions, as far as they are here, are always here. */

@@ -97,6 +97,17 @@ expr(A) ::= qual_op(T) expr(X). [OP] {
     A = expr_op(p, T->name, NULL, X, T->pos);
     A->op.schema = T->schema;
 }
+expr(A) ::= expr(L) NAMED(T) expr(R). { A = expr_op(p, T.str, L, R, T.pos); } /* name => value */
+expr(A) ::= expr(L) OVERLAPS(T) expr(R). {
+    struct expr_list ends = two_exprs(p, L, R);
+
+    if (L->kind == EXPR_ROW && L->list.n == 2 && R->kind == EXPR_ROW && R->list.n == 2)
+        ends = list_add(p, list_add(p, two_exprs(p, L->list.items[0], L->list.items[1]), R->list.items[0]),
+                        R->list.items[1]);
+    else
+        parser_fail(p, SQLSTATE_SYNTAX_ERROR, T.pos, "OVERLAPS wants a row of two values on each side");
+    A = expr_func_form(p, "overlaps", FUNC_PLAIN, ends, T.pos);
+}
 expr(A) ::= expr(L) AND(T) expr(R). { A = expr_logic(p, EXPR_AND, L, R, T.pos); }
 expr(A) ::= expr(L) OR(T) expr(R). { A = expr_logic(p, EXPR_OR, L, R, T.pos); }
 expr(A) ::= NOT(T) expr(X). { A = expr_unary(p, EXPR_NOT, X, T.pos); }

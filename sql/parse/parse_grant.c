@@ -126,8 +126,8 @@ static void take_behavior(struct words *w, struct grant_stmt *s)
         (void)words_accept(w, "restrict");
 }
 
-/* All that follows GRANT or REVOKE. */
-static struct stmt *take_grant(struct words *w, struct grant_stmt *s, bool revoke)
+/* What stands before ON. */
+static void take_what(struct words *w, struct grant_stmt *s, bool revoke)
 {
     s->act = revoke ? GRANT_TAKE : GRANT_GIVE;
     if (revoke && words_are(w, "grant", "option")) {
@@ -136,10 +136,11 @@ static struct stmt *take_grant(struct words *w, struct grant_stmt *s, bool revok
         s->option = true;
     }
     take_rights(w, s);
-    if (w->p->st == ST_OK && s->defaults)
-        take_kind(w, s);
-    else if (w->p->st == ST_OK)
-        take_objects(w, s);
+}
+
+/* What stands behind the objects. */
+static struct stmt *take_whom(struct words *w, struct grant_stmt *s, bool revoke)
+{
     words_expect(w, revoke ? "from" : "to");
     (void)words_accept(w, "group");
     s->roles = words_roles(w, s->roles, true);
@@ -156,6 +157,28 @@ static struct stmt *take_grant(struct words *w, struct grant_stmt *s, bool revok
         take_behavior(w, s);
     words_end(w);
     return stmt_new(w->p, STMT_GRANT, s);
+}
+
+/* All that follows GRANT or REVOKE. */
+static struct stmt *take_grant(struct words *w, struct grant_stmt *s, bool revoke)
+{
+    take_what(w, s, revoke);
+    if (w->p->st == ST_OK && s->defaults)
+        take_kind(w, s);
+    else if (w->p->st == ST_OK)
+        take_objects(w, s);
+    return take_whom(w, s, revoke);
+}
+
+const struct grant_stmt *grant_on_functions(struct words *w, bool revoke, struct function_stmt *of)
+{
+    struct grant_stmt *s = arena_zalloc(w->p->mem, sizeof *s);
+
+    take_what(w, s, revoke);
+    words_expect(w, "on");
+    w->at += w->at < w->list.n; /* FUNCTION, ROUTINE */
+    function_names(w, of);
+    return take_whom(w, s, revoke)->grant;
 }
 
 struct stmt *grant_on_new(struct parser *p, bool revoke, struct token_list words)

@@ -70,6 +70,11 @@ struct stmt *job_stmt_new(struct parser *p, struct token verb, struct token what
 /* parse_role.c: {CREATE | ALTER | DROP} {ROLE | USER | GROUP} words, {GRANT | REVOKE} words. */
 struct stmt *role_stmt_new(struct parser *p, enum role_act act, struct token what,
                            struct token_list words);
+/* parse_function.c: statements about functions, which the grammar never sees. `first` has been read; lx stands behind it. */
+bool function_stmt_begins(struct parser *p, const struct token *first, struct lexer lx);
+/* Up to a semicolon (*out_more) or the end, into p->result. */
+enum status function_stmt_read(struct parser *p, struct lexer *lx, struct token first,
+                               struct token *out_last, bool *out_more) MRD_CHECKED;
 struct stmt *grant_new(struct parser *p, bool revoke, struct token_list words);
 const struct role_name *role_copy(struct parser *p, struct role_name name);
 /* parse_grant.c: {GRANT | REVOKE} ... ON ..., {REASSIGN | DROP} OWNED BY words. */
@@ -208,7 +213,12 @@ struct locking_list locking_add(struct parser *p, struct locking_list l, struct 
 struct from_item *from_new(struct parser *p, enum from_kind kind, int pos);
 struct from_item *from_alias(struct from_item *f, const struct alias *a);
 struct from_item *from_subquery(struct parser *p, struct select_stmt *s, bool lateral, int pos);
-struct from_item *from_func(struct parser *p, struct expr *call, bool lateral, bool ordinality);
+/* One more call for f, which may be NULL; so may `columns`. */
+struct from_item *from_func(struct parser *p, struct from_item *f, struct expr *call,
+                            const struct alias *columns);
+/* One more column with its type for a, which may be NULL. */
+struct alias *alias_add_typed(struct parser *p, struct alias *a, struct ident name,
+                              const struct type_name *type);
 struct from_item *from_join(struct parser *p, enum join_kind kind, struct from_item *left,
                             struct from_item *right, int pos);
 void from_grow(struct parser *p, struct from_item *f, int depth);

@@ -12,11 +12,10 @@ enum { WORDS_MAX = 2, WORDS_SIZE = WORDS_MAX * (IDENT_MAX + 1) };
 
 /* What CREATE, ALTER and DROP may be followed by. */
 static const char *const things[] = {
-    "access",     "aggregate", "cast",      "collation",  "conversion",   "database",
-    "default",    "domain",    "event",     "extension",  "foreign",      "function",
-    "language",   "large",     "operator",  "policy",     "procedure",    "publication",
-    "routine",    "rule",      "server",    "statistics", "subscription", "system",
-    "tablespace", "text",      "transform", "trigger",    "type",
+    "access", "aggregate",  "cast",        "collation", "conversion", "database",   "default",
+    "domain", "event",      "extension",   "foreign",   "language",   "large",      "operator",
+    "policy", "procedure",  "publication", "rule",      "server",     "statistics", "subscription",
+    "system", "tablespace", "text",        "transform", "trigger",    "type",
 };
 
 /* Other statements, by their first words. */
@@ -74,8 +73,6 @@ static const struct {
     const char *before, *here;
 } phrases[] = {
     {"is", "normalized"},
-    {"overlaps", NULL},
-    {"rows", "from"},
     {"tablesample", NULL},
 };
 
@@ -144,6 +141,7 @@ static bool refuse(struct parser *p, const struct token *t, const char *begins, 
     for (char *c = name; *c != '\0'; c++)
         *c = (char)toupper((unsigned char)*c);
     parser_fail(p, SQLSTATE_FEATURE_NOT_SUPPORTED, t->pos, "%s is not supported yet", name);
+    (void)err_hint(p->err, "sql/README.md lists what Meridian leaves for later.");
     return true;
 }
 

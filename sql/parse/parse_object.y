@@ -138,6 +138,7 @@ owner_role(A) ::= SESSION_USER(T). { A = (struct role_name){ROLE_SESSION, T.str,
 role(A) ::= CREATE role_kind(K) role_words(L). { A = role_stmt_new(p, ROLE_CREATE, K, L); }
 role(A) ::= CREATE ID(W) role_words(L). { A = database_new(p, W, false, L); }
 role(A) ::= DROP ID(W) role_words(L). { A = database_new(p, W, true, L); }
+role(A) ::= DROP CAST|FOREIGN(W) role_words(L). { A = database_new(p, W, true, L); }
 role(A) ::= ALTER role_kind(K) role_words(L). { A = role_stmt_new(p, ROLE_ALTER, K, L); }
 role(A) ::= DROP role_kind(K) role_words(L). { A = role_stmt_new(p, ROLE_DROP, K, L); }
 role(A) ::= GRANT role_words(L). { A = grant_new(p, false, L); }
@@ -159,6 +160,7 @@ role_word(A) ::= ICONST(A).
 role_word(A) ::= FCONST(A).
 role_word(A) ::= EQ(A).
 role_word(A) ::= MINUS(A).
+role_word(A) ::= PLUS|STAR|OP|LB|RB(T). { A = T; }
 role_word(A) ::= COMMA(A).
 role_word(A) ::= DOT(A).
 role_word(A) ::= LP(A).

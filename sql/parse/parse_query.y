@@ -171,14 +171,14 @@ from_list(A) ::= from(F). { A = from_add(p, (struct from_list){NULL, 0}, F); }
 from_list(A) ::= from_list(L) COMMA from(F). { A = from_add(p, L, F); }
 %type from {struct from_item *}
 from(A) ::= from_relation(F) opt_alias(N). { A = from_alias(F, N); }
-from(A) ::= call(C) opt_ordinality(O) opt_alias(N). {
-    A = from_alias(from_func(p, C, false, O != 0), N);
+from(A) ::= from_calls(F) opt_ordinality(O) call_alias(N). {
+    A = from_alias(F, N);
+    A->func.ordinality = O != 0;
 }
-from(A) ::= LATERAL call(C) opt_ordinality(O) opt_alias(N). {
-    A = from_alias(from_func(p, C, true, O != 0), N);
-}
-from(A) ::= func_word(C) opt_ordinality(O) opt_alias(N). {
-    A = from_alias(from_func(p, C, false, O != 0), N);
+from(A) ::= LATERAL from_calls(F) opt_ordinality(O) call_alias(N). {
+    A = from_alias(F, N);
+    A->func.ordinality = O != 0;
+    A->func.lateral = true;
 }
 from(A) ::= select_parens(S) opt_alias(N). { A = from_alias(from_subquery(p, S, false, S->pos), N); }
 from(A) ::= LATERAL(T) select_parens(S) opt_alias(N). {
@@ -194,6 +194,26 @@ from_relation(A) ::= ONLY relation(R). {
     A->table.name = R;
     A->table.only = true;
 }
+%type from_calls {struct from_item *}
+from_calls(A) ::= from_call(C). { A = from_func(p, NULL, C, NULL); }
+from_calls(A) ::= ROWS_LA FROM LP rows_from(F) RP. { A = F; A->func.rows_from = true; }
+%type rows_from {struct from_item *}
+rows_from(A) ::= from_call(C) opt_typed_names(N). { A = from_func(p, NULL, C, N); }
+rows_from(A) ::= rows_from(F) COMMA from_call(C) opt_typed_names(N). { A = from_func(p, F, C, N); }
+%type from_call {struct expr *}
+from_call(A) ::= call(A).
+from_call(A) ::= func_word(A).
+%type call_alias {struct alias *}
+call_alias(A) ::= opt_alias(A).
+call_alias(A) ::= AS LP typed_names(N) RP. { A = N; }
+call_alias(A) ::= AS colid(I) LP typed_names(N) RP. { A = N; A->name = I.name; }
+call_alias(A) ::= ID(I) LP typed_names(N) RP. { A = N; A->name = I.str; }
+%type opt_typed_names {struct alias *}
+opt_typed_names(A) ::= . { A = NULL; }
+opt_typed_names(A) ::= AS LP typed_names(N) RP. { A = N; }
+%type typed_names {struct alias *}
+typed_names(A) ::= colid(N) typename(T). { A = alias_add_typed(p, NULL, N, T); }
+typed_names(A) ::= typed_names(L) COMMA colid(N) typename(T). { A = alias_add_typed(p, L, N, T); }
 opt_ordinality(A) ::= . { A = 0; }
 opt_ordinality(A) ::= WITH_LA ORDINALITY. { A = 1; }
 

@@ -26,7 +26,7 @@ static void reserved(struct words *w, const struct token *t)
 /* A keyword that is not reserved is one as well; a name in quotes is no keyword. */
 static bool is_name(const struct token *t)
 {
-    const struct keyword *k = keyword_find(t->str, strlen(t->str));
+    const struct keyword *k = t->str == NULL ? NULL : keyword_find(t->str, strlen(t->str));
 
     if (t->kind == TK_ID || t->kind == TK_CURRENT_USER || t->kind == TK_CURRENT_ROLE ||
         t->kind == TK_SESSION_USER)

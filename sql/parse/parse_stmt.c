@@ -409,7 +409,7 @@ struct alias *alias_new(struct parser *p, struct ident name, struct ident_list c
 {
     struct alias *a = arena_zalloc(p->mem, sizeof *a);
 
-    *a = (struct alias){name.name, columns, name.pos};
+    *a = (struct alias){name.name, columns, name.pos, NULL};
     return a;
 }
 
@@ -430,15 +430,32 @@ struct from_item *from_subquery(struct parser *p, struct select_stmt *s, bool la
     return f;
 }
 
-struct from_item *from_func(struct parser *p, struct expr *call, bool lateral, bool ordinality)
+struct from_item *from_func(struct parser *p, struct from_item *f, struct expr *call,
+                            const struct alias *columns)
 {
-    struct from_item *f = from_new(p, FROM_FUNC, call->pos);
-
-    f->func.call = call;
-    f->func.lateral = lateral;
-    f->func.ordinality = ordinality;
+    if (f == NULL)
+        f = from_new(p, FROM_FUNC, call->pos);
+    f->func.calls = vec_grow(p, f->func.calls, f->func.n_calls, sizeof *f->func.calls);
+    f->func.calls[f->func.n_calls++] =
+        (struct from_call){call, columns != NULL ? *columns : (struct alias){0}};
     from_grow(p, f, call->depth);
     return f;
+}
+
+struct alias *alias_add_typed(struct parser *p, struct alias *a, struct ident name,
+                              const struct type_name *type)
+{
+    struct type_name *types;
+
+    if (a == NULL) {
+        a = arena_zalloc(p->mem, sizeof *a);
+        a->pos = name.pos;
+    }
+    types = vec_grow(p, (void *)(uintptr_t)a->types, a->columns.n, sizeof *types);
+    types[a->columns.n] = *type;
+    a->types = types;
+    a->columns = ident_add(p, a->columns, name);
+    return a;
 }
 
 struct from_item *from_join(struct parser *p, enum join_kind kind, struct from_item *left,

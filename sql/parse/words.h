@@ -37,6 +37,11 @@ struct stmt *database_alter(struct words *w, struct ident name);
 /* parse_placement.c: reads SET PLACEMENT (...) or RESET PLACEMENT, and returns what placement_new wants of it; NULL: it is neither. */
 const struct token *placement_how(struct words *w);
 
+/* parse_function.c: f(int), g, ... */
+void function_names(struct words *w, struct function_stmt *s);
+/* parse_grant.c: all that follows GRANT or REVOKE; the functions go into `of`. */
+const struct grant_stmt *grant_on_functions(struct words *w, bool revoke, struct function_stmt *of);
+
 /* parse_role.c: the name of a role. PUBLIC is everybody, where that means anything; "public" is, too. */
 struct role_name words_role(struct words *w, bool may_be_public);
 struct role_names words_roles(struct words *w, struct role_names l, bool may_be_public);

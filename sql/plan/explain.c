@@ -1,7 +1,6 @@
 /* EXPLAIN: a plan as indented lines. */
 #include <stdio.h>
 
-#include "sql/func/func_rows.h"
 #include "sql/parse/deparse.h"
 #include "sql/plan/plan.h"
 
@@ -118,10 +117,13 @@ static const char *dml_name(const struct plan *n)
 
 /* Of those that have nothing else to say. */
 static const char *const titles[] = {
-    [PLAN_RESULT] = "Result",     [PLAN_APPEND] = "Append",     [PLAN_VALUES] = "Values",
-    [PLAN_KEYED] = "Hash Lookup", [PLAN_WINDOW] = "WindowAgg",  [PLAN_FILTER] = "Filter",
-    [PLAN_PROJECT] = "Project",   [PLAN_DISTINCT] = "Distinct", [PLAN_UNIQUE] = "Unique",
-    [PLAN_SORT] = "Sort",         [PLAN_LOCK] = "LockRows",     [PLAN_LIMIT] = "Limit",
+    [PLAN_RESULT] = "Result",     [PLAN_APPEND] = "Append",
+    [PLAN_VALUES] = "Values",     [PLAN_KEYED] = "Hash Lookup",
+    [PLAN_WINDOW] = "WindowAgg",  [PLAN_FILTER] = "Filter",
+    [PLAN_PROJECT] = "Project",   [PLAN_PROJECT_SET] = "ProjectSet",
+    [PLAN_DISTINCT] = "Distinct", [PLAN_UNIQUE] = "Unique",
+    [PLAN_SORT] = "Sort",         [PLAN_LOCK] = "LockRows",
+    [PLAN_LIMIT] = "Limit",
 };
 
 static void put_title(struct buf *out, const struct plan *n)
@@ -138,9 +140,10 @@ static void put_title(struct buf *out, const struct plan *n)
         put_str(out, "CTE Scan on ");
         put_relation(out, n->rel.rte, n->rel.rte->with->name);
         return;
-    case PLAN_SERIES:
+    case PLAN_CALLS:
         put_str(out, "Function Scan on ");
-        put_str(out, n->rel.rte->rows != NULL ? n->rel.rte->rows->name : "generate_series");
+        put_str(out, n->rel.rte->calls[0]->kind == BX_FUNC ? n->rel.rte->calls[0]->func.func->name
+                                                           : n->rel.rte->alias);
         return;
     case PLAN_VIRTUAL:
         put_str(out, "Virtual Scan on ");
@@ -166,6 +169,7 @@ static void put_title(struct buf *out, const struct plan *n)
     case PLAN_VALUES:
     case PLAN_KEYED:
     case PLAN_WINDOW:
+    case PLAN_PROJECT_SET:
     case PLAN_FILTER:
     case PLAN_PROJECT:
     case PLAN_DISTINCT:

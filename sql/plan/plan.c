@@ -114,12 +114,31 @@ static struct plan *over(struct planner *p, enum plan_kind kind, struct plan *ch
     return n;
 }
 
+/* One node for each level. */
+static struct plan *plan_row_calls(struct planner *p, const struct row_calls *calls,
+                                   struct plan *root)
+{
+    unsigned levels = 0;
+
+    for (size_t i = 0; i < calls->n; i++)
+        levels = calls->items[i].level >= levels ? calls->items[i].level + 1 : levels;
+    for (unsigned level = 0; level < levels; level++) {
+        root = over(p, PLAN_PROJECT_SET, root);
+        root->set.calls = calls;
+        root->set.level = level;
+        root->rows *= GUESS_CALL_ROWS;
+    }
+    return root;
+}
+
 static struct plan *plan_group(struct planner *p, const struct query *q, struct plan *child)
 {
-    struct plan *n = over(p, PLAN_AGG, child);
+    struct plan *n = over(p, PLAN_AGG, plan_row_calls(p, &q->key_calls, child));
 
     n->agg.query = q;
     n->agg.slots = plan_slots_of(p, q, ~q->inner_only);
+    for (size_t i = 0; i < q->key_calls.n; i++)
+        slots_add(p, &n->agg.slots, q->key_calls.items[i].slot);
     if (q->n_sets > 0)
         slots_add(p, &n->agg.slots, q->set_slot);
     n->rows = q->n_group_keys == 0 ? 1 : child->rows * 0.1 + 1;
@@ -382,7 +401,7 @@ static enum status plan_select(struct planner *p, const struct query *q, struct 
         order = (struct wanted_order){.exprs = extreme->args, .items = &first, .n = 1, .limit = 1};
     } else if (!q->grouped && first_window(q) != NULL) {
         order = window_order(p, first_window(q));
-    } else if (!q->grouped && !q->distinct) {
+    } else if (!q->grouped && !q->distinct && q->target_calls.n == 0) {
         order.n = q->n_order;
         order.limit = limit_of(q);
     }
@@ -396,14 +415,14 @@ static enum status plan_select(struct planner *p, const struct query *q, struct 
     if (q->grouped)
         root = plan_group(p, q, root);
     root = plan_windows(p, q, root, ordered && !q->grouped);
-    root = plan_project(p, q, root);
+    root = plan_project(p, q, plan_row_calls(p, &q->target_calls, root));
     if (q->distinct) {
         root = over(p, PLAN_DISTINCT, root);
         root->distinct.out_slot = q->out_slot;
         root->distinct.n = q->n_visible;
     }
     ordered = first_window(q) != NULL ? windows_give_order(p, q) : ordered && extreme == NULL;
-    *out = plan_tail(p, q, root, ordered);
+    *out = plan_tail(p, q, root, ordered && q->target_calls.n == 0);
     return ST_OK;
 }
 
@@ -571,7 +590,7 @@ static bool needs_view(const struct bound *b)
 {
     const struct dml *d = b->dml;
 
-    if (b->with_writes)
+    if (b->with_writes || b->calls_write)
         return true;
     if (d == NULL)
         return false;
@@ -620,7 +639,7 @@ enum status plan_stmt(const struct plan_options *opts, const struct bound *b,
         TRY(plan_block(&p, b->query, &out->root));
     for (unsigned i = 0; i < b->n_withs; i++)
         TRY(plan_with(&p, b->withs[i]));
-    out->by_stats = p.known != NULL;
+    out->by_stats = p.known != NULL || b->routines != NULL;
     out->n_nodes = p.n_nodes;
     out->writes = b->dml != NULL || b->with_writes;
     out->views = needs_view(b);

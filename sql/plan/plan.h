@@ -19,7 +19,7 @@ enum plan_kind {
     PLAN_SCAN,     /* a table through one of its indexes */
     PLAN_QUERY,    /* a derived table, or a query of WITH at its only mention */
     PLAN_WITH,     /* the rows of a query of WITH */
-    PLAN_SERIES,   /* generate_series */
+    PLAN_CALLS,    /* functions in FROM */
     PLAN_VIRTUAL,  /* a table made up from the catalog */
     PLAN_VALUES,   /* rows of expressions into the targets' slots */
     PLAN_NESTLOOP, /* inner is run anew for every row of child */
@@ -28,6 +28,7 @@ enum plan_kind {
     PLAN_KEYED, /* rows of child with the key that the rows around the block give; it is read once for all runs, and kept */
     PLAN_AGG,
     PLAN_WINDOW,
+    PLAN_PROJECT_SET, /* functions that give rows, for each row of child */
     PLAN_FILTER,
     PLAN_PROJECT,
     PLAN_DISTINCT, /* all visible targets, by hash */
@@ -124,7 +125,7 @@ struct plan {
         } query;
         struct {
             const struct rte *rte;
-        } rel; /* SERIES, VIRTUAL, WITH */
+        } rel; /* CALLS, VIRTUAL, WITH */
         struct {
             const struct query *query;
         } values;
@@ -158,6 +159,10 @@ struct plan {
             struct slot_set slots; /* of a row, as it comes */
             bool sorted;           /* they come in the window's order */
         } window;
+        struct {
+            const struct row_calls *calls;
+            unsigned level; /* of those that it runs */
+        } set;
         struct {
             struct bx **exprs;
             unsigned out_slot;

@@ -478,7 +478,8 @@ static void note_early(void *arg, const struct bx *e, unsigned level)
 
     (void)level;
     if (e->kind == BX_SUBQUERY ||
-        (e->kind == BX_FUNC && e->func.func->volatility == FUNC_VOLATILE)) {
+        (e->kind == BX_FUNC &&
+         (e->func.func->volatility == FUNC_VOLATILE || e->func.func->routine != NULL))) {
         a->good = false;
     } else if (e->kind == BX_VAR && e->var.level == 0 && e->var.slot >= a->r->slot &&
                e->var.slot < a->r->slot + a->r->n_columns) {

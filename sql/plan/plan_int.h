@@ -17,7 +17,8 @@
 #define GUESS_LIST             0.06 /* at most, of a list of values: always better than all rows */
 #define GUESS_PARTIAL          0.1  /* of the rows have an entry in a partial index */
 #define GUESS_WITH_ROWS        100.0
-#define GUESS_ARRAY_ITEMS      10 /* of an array that is not known yet */
+#define GUESS_CALL_ROWS        10.0 /* of a function among the targets, for each row */
+#define GUESS_ARRAY_ITEMS      10   /* of an array that is not known yet */
 #define GUESS_LATE             4.0 /* how much later rows may come than they would if they were spread evenly */
 #define GUESS_LIMIT            100.0 /* rows, of a LIMIT that is not known yet */
 

@@ -78,9 +78,9 @@ static enum status plan_rte(struct planner *p, const struct query *q, unsigned r
         n->cost = block->root->cost;
         break;
     }
-    case RTE_SERIES:
+    case RTE_CALLS:
     case RTE_VIRTUAL:
-        n = plan_new(p, r->kind == RTE_SERIES ? PLAN_SERIES : PLAN_VIRTUAL);
+        n = plan_new(p, r->kind == RTE_CALLS ? PLAN_CALLS : PLAN_VIRTUAL);
         n->rel.rte = r;
         n->rows = n->cost = GUESS_WITH_ROWS;
         break;

@@ -63,7 +63,7 @@ bool plan_from_is_constant(const struct query *q)
 
         if (r->kind == RTE_WITH || r->lock != TXN_LOCK_NONE ||
             (r->kind == RTE_QUERY && !query_is_constant(r->query)) ||
-            !is_constant(r->args, r->n_args))
+            !is_constant(r->calls, r->n_calls))
             return false;
     }
     return q->from != NULL && jtree_is_constant(q->from);

@@ -111,7 +111,7 @@ static struct rte *moved_rte(struct move *m, const struct rte *r, size_t n_befor
     *out = *r;
     out->slot += m->slots;
     out->deps <<= n_before;
-    out->args = moved_list(m, r->args, r->n_args);
+    out->calls = moved_list(m, r->calls, r->n_calls);
     out->computed = arena_alloc(m->p->mem, (r->n_computed + 1) * sizeof *out->computed);
     for (size_t i = 0; i < r->n_computed; i++)
         out->computed[i] =
@@ -212,7 +212,7 @@ static bool jtree_is_movable(const struct jtree *j)
 static bool from_is_movable(const struct query *q)
 {
     for (size_t i = 0; i < q->n_rtes; i++) {
-        if (!all_movable(q->rtes[i]->args, q->rtes[i]->n_args))
+        if (!all_movable(q->rtes[i]->calls, q->rtes[i]->n_calls))
             return false;
     }
     return plan_from_is_constant(q) && jtree_is_movable(q->from);
@@ -233,7 +233,8 @@ static bool is_movable(const struct subquery *s)
     const struct query *q = s->query;
 
     if (q->kind != QUERY_SELECT || q->grouped || q->having != NULL || q->n_windows > 0 ||
-        q->n_withs > 0 || q->n_distinct_on > 0 || has_limit(s) || q->n_nested >= NESTED_MAX)
+        q->target_calls.n > 0 || q->n_withs > 0 || q->n_distinct_on > 0 || has_limit(s) ||
+        q->n_nested >= NESTED_MAX)
         return false;
     for (size_t i = 0; i < q->n_where; i++) {
         if (q->where[i]->kind == BX_CONST && !datum_is_true(&q->where[i]->konst))

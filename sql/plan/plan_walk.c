@@ -45,7 +45,7 @@ static bool goes_back(const struct plan *n)
     switch (n->kind) {
     case PLAN_SCAN:
     case PLAN_WITH:
-    case PLAN_SERIES:
+    case PLAN_CALLS:
     case PLAN_VIRTUAL:
     case PLAN_VALUES:
     case PLAN_SORT:
@@ -69,6 +69,7 @@ static bool goes_back(const struct plan *n)
     case PLAN_KEYED:
     case PLAN_AGG:
     case PLAN_WINDOW:
+    case PLAN_PROJECT_SET:
     case PLAN_DISTINCT:
     case PLAN_UNIQUE:
     case PLAN_DML:

@@ -316,7 +316,7 @@ out:
 /* It writes or locks, or opens a block that may do so later. */
 static bool may_write(const struct stmt *t)
 {
-    if (t->locks || t->kind == STMT_EXECUTE)
+    if (t->locks || t->kind == STMT_EXECUTE || t->kind == STMT_FUNCTION)
         return true;
     if (t->kind == STMT_COPY)
         return t->copy->from || stmt_changes_data(t->copy->query);
@@ -324,6 +324,18 @@ static bool may_write(const struct stmt *t)
         return (t->txn->txn == TXN_BEGIN || t->txn->txn == TXN_START) &&
                t->txn->modes.access != ACCESS_READ_ONLY;
     return stmt_changes_data(t->kind == STMT_EXPLAIN ? t->explain->stmt : t);
+}
+
+/* What a text calls shows only as its statements are bound, one after the other. */
+static bool has_volatile_function(struct session *s)
+{
+    const struct catalog *c = session_catalog(s, NULL) == ST_OK ? s->catalog : NULL;
+
+    for (size_t i = 1; c != NULL && i <= c->n_functions; i++) {
+        if (c->by_name[c->n_objects - i]->function->options.volatility == 'v')
+            return true;
+    }
+    return false;
 }
 
 /* The statements of a text are one transaction: a snapshot, without locks, if none of them may write. */
@@ -336,7 +348,7 @@ static void begin_text(struct session *s, const struct stmt_list *list)
     if (list->n > 1)
         s->batch.several = s->batch.begun = s->batch.used = true;
     s->batch.apart = s->txn == NULL && list->n == 1;
-    s->batch.reads = list->n > 1 && !writes;
+    s->batch.reads = list->n > 1 && !writes && !has_volatile_function(s);
 }
 
 /* The last statement is complete once the transaction that they share is committed. */

@@ -60,7 +60,8 @@ bool portal_reads(const struct portal *p)
 {
     const struct stmt *stmt = p->prepared->stmt;
 
-    return stmt != NULL && stmt->kind == STMT_SELECT && !stmt_changes_data(stmt);
+    return stmt != NULL && stmt->kind == STMT_SELECT && !stmt_changes_data(stmt) &&
+           (p->declared != NULL || !p->prepared->planned || !p->prepared->bound.calls_write);
 }
 
 enum status portal_start(struct session *s, struct portal *p, struct err *err)
@@ -71,6 +72,8 @@ enum status portal_start(struct session *s, struct portal *p, struct err *err)
     TRY(session_enter(s, p->prepared, 0, &own, err));
     p->row_width = p->prepared->n_cols;
     TRY(session_open_run(s, p->prepared, p->params, NULL, &p->run, err));
+    if (p->view != 0)
+        run_set_view(p->run, p->view);
     p->begun = true;
 out:
     return st;

@@ -62,7 +62,7 @@ void session_statement_failed(struct session *s, enum status st)
 static bool writes_or_locks(const struct prepared *p)
 {
     return stmt_changes_data(p->stmt) || p->stmt->select->locking.n > 0 ||
-           (p->planned && p->bound.locks);
+           (p->planned && (p->bound.locks || p->bound.calls_write));
 }
 
 /* Which kind of transaction a statement by itself wants. */
@@ -78,6 +78,13 @@ static bool writes_temp(const struct prepared *p)
            catalog_is_temp(p->bound.dml->table->id);
 }
 
+/* Outside a block the default decides; a block has been asked for its own mode. */
+static bool is_read_only(const struct session *s)
+{
+    return s->mode == TXN_READ_ONLY || s->no_writes ||
+           (s->state == SESSION_IDLE && settings_read_only(s->settings));
+}
+
 static enum status check_mode(const struct session *s, const struct prepared *p, struct err *err)
 {
     const char *what = s->feed != NULL                ? "COPY FROM"
@@ -89,11 +96,7 @@ static enum status check_mode(const struct session *s, const struct prepared *p,
                        : p->bound.locks               ? "SELECT FOR UPDATE"
                                                       : NULL;
 
-    /* Outside a block the default decides; a block has been asked for its own mode. */
-    bool read_only = s->mode == TXN_READ_ONLY || s->no_writes ||
-                     (s->state == SESSION_IDLE && settings_read_only(s->settings));
-
-    if (!read_only || what == NULL || writes_temp(p))
+    if (!is_read_only(s) || what == NULL || writes_temp(p))
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_READ_ONLY_SQL_TRANSACTION,
                   "cannot execute %s in a read-only transaction", what);
@@ -171,7 +174,8 @@ enum status session_enter(struct session *s, struct prepared *p, tstamp age, boo
     TRY(session_take_snapshot(s, p, writes_or_locks(p), err));
     TRY(prepared_plan(s, p, s->catalog, err));
     /* FOR UPDATE further inside only shows once the statement is bound. */
-    if (*out_own && s->mode == TXN_READ_ONLY && p->bound.locks && s->as_of == 0) {
+    if (*out_own && s->mode == TXN_READ_ONLY && (p->bound.locks || p->bound.calls_write) &&
+        s->as_of == 0) {
         session_rollback_own(s);
         TRY(session_begin(s, TXN_READ_WRITE, 0, age, err));
         TRY(session_take_snapshot(s, p, true, err));
@@ -203,6 +207,7 @@ enum status session_open_run(struct session *s, struct prepared *p, const struct
                                .deferred = &s->deferred,
                                .moved = s->moved.wanted ? &s->moved : NULL,
                                .feed = s->feed,
+                               .read_only = is_read_only(s),
                                .in_block = s->state == SESSION_IN_TXN};
 
     if (p->audited != NULL)

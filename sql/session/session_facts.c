@@ -148,9 +148,12 @@ static struct bytes answer(const struct session *s, const struct func_question *
     case FACT_VISIBLE:
         return relation_of(s, q->oid, &r) ? bytes_str(r.visible ? "t" : "f") : (struct bytes){0};
     case FACT_ARGUMENTS:
-        return not_null(pg_proc_arguments(q->oid, mem));
+    case FACT_IDENTITY:
     case FACT_RESULT:
-        return not_null(pg_proc_result(q->oid));
+    case FACT_FUNCTION:
+    case FACT_BODY:
+    case FACT_FUNCTION_VISIBLE:
+        return not_null(pg_function_text(&source, q->fact, q->oid));
     }
     return (struct bytes){0};
 }
@@ -227,6 +230,8 @@ static enum status oid_of(void *arg, enum sql_type reg, struct bytes text, int64
         } else if (reg == TYPE_REGPROC) {
             oid = pg_proc_named(bytes_str(name.name));
             if (oid == 0)
+                oid = pg_function_named(s->catalog, s->env.path, &name, NULL);
+            if (oid == 0)
                 st = no_such(SQLSTATE_UNDEFINED_FUNCTION, "function", name.name, err);
         } else if (reg == TYPE_REGNAMESPACE) {
             oid = namespace_oid(s, name.name);
@@ -258,9 +263,11 @@ static enum status name_of(void *arg, enum sql_type reg, int64_t oid, struct are
     struct session *s = arg;
     struct relation r = {.visible = true};
     enum sql_type type = type_by_oid((uint32_t)oid);
+    const struct object *o;
 
     if (s->catalog == NULL)
         return ST_NOTFOUND;
+    o = catalog_object_by_id(s->catalog, pg_id(oid));
     if (reg == TYPE_REGTYPE) {
         *out = bytes_str(
             names_show_types(s->catalog, s->env.path, arena_strdup(mem, type_called(type).s), mem));
@@ -269,6 +276,13 @@ static enum status name_of(void *arg, enum sql_type reg, int64_t oid, struct are
     if (reg == TYPE_REGCLASS) {
         if (!relation_of(s, oid, &r))
             return ST_NOTFOUND;
+    } else if (o != NULL && o->function != NULL && reg == TYPE_REGPROCEDURE) {
+        *out = bytes_str(names_show(s->catalog, s->env.path, o, mem));
+        return ST_OK;
+    } else if (o != NULL && o->function != NULL && reg == TYPE_REGPROC) {
+        r.schema = names_shown(s->catalog, s->env.path, o).schema;
+        r.name = o->name;
+        r.visible = r.schema == NULL;
     } else {
         if (reg == TYPE_REGPROCEDURE || reg == TYPE_REGOPER || reg == TYPE_REGOPERATOR) {
             *out = session_signature_text(reg, oid, mem);
@@ -348,6 +362,7 @@ void session_open_facts(struct session *s)
                                      .warn = warn,
                                      .arg = s};
     s->env.catalog = &s->facts;
+    s->env.runs = &s->pool;
     s->env.activities = s->db->activities;
     s->env.topology = s->db->opts.topology;
 }

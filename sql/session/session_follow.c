@@ -137,6 +137,8 @@ static bool matters(const struct catalog *was, const struct ids *tied, const str
     case OBJECT_ENUM:
     case OBJECT_DOMAIN:
         return has_column_of(was, tied, o->id);
+    case OBJECT_FUNCTION:
+        return was != NULL;
     case OBJECT_SEQUENCE:
     case OBJECT_SCHEMA:
     case OBJECT_COMMENT:

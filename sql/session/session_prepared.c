@@ -117,7 +117,7 @@ static enum status settle_user_types(const struct catalog *c, struct prepared *p
 /* What a DECLARE binds: its parameters get their types. */
 static enum status infer_params(struct session *s, struct prepared *p, struct err *err)
 {
-    struct bind_params params = {p->types, p->n_params};
+    struct bind_params params = {.types = p->types, .n = p->n_params};
     struct bind_options opts = {
         .catalog = s->catalog, .env = &s->env, .mem = &p->plan_mem, .params = &params};
     struct stmt select = {.kind = STMT_SELECT, .select = p->stmt->declare->select};
@@ -228,7 +228,7 @@ static enum status make_columns(struct prepared *p, struct err *err)
     for (size_t i = 0; i < p->n_cols; i++) {
         p->cols[i].name = q->names[i];
         p->cols[i].type = q->out_vars[i]->type;
-        p->cols[i].typmod = q->out_vars[i]->typmod;
+        p->cols[i].typmod = type_is_record(p->cols[i].type) ? -1 : q->out_vars[i]->typmod;
         describe_origin(q, q->targets[i], &p->cols[i]);
     }
     return ST_OK;
@@ -262,9 +262,12 @@ static bool is_outdated(const struct session *s, const struct prepared *p)
 static enum status plan(struct session *s, struct prepared *p, struct catalog *catalog,
                         struct err *err)
 {
-    struct bind_params params = {p->types, p->n_params};
-    struct bind_options bind = {
-        .catalog = catalog, .env = &s->env, .mem = &p->plan_mem, .params = &params};
+    struct bind_params params = {.types = p->types, .n = p->n_params};
+    struct bind_options bind = {.catalog = catalog,
+                                .env = &s->env,
+                                .mem = &p->plan_mem,
+                                .params = &params,
+                                .statistics = s->db->stats};
     struct plan_options opts = {
         .catalog = catalog, .env = &s->env, .statistics = s->db->stats, .mem = &p->plan_mem};
     uint64_t stats_version = stats_cache_version(s->db->stats);

@@ -142,6 +142,8 @@ enum status session_signature(const struct session *s, enum sql_type reg, struct
         sig.name = bytes_str(name.name);
     }
     *out = pg_signature_oid(&sig);
+    if (*out == 0 && !sig.oper)
+        *out = pg_function_named(s->catalog, s->env.path, &name, &sig);
     if (*out != 0)
         return ST_OK;
     if (why.st != ST_OK && err != NULL)

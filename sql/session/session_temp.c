@@ -185,7 +185,7 @@ bool session_asks_temp(const struct session *s, const struct stmt *stmt)
                 domain->kind == ALTER_VALIDATE_CONSTRAINT);
     }
     if (stmt->kind != STMT_ALTER_TABLE)
-        return stmt->kind == STMT_DROP;
+        return stmt->kind == STMT_DROP || stmt->kind == STMT_FUNCTION;
     for (size_t i = 0; i < a->n_actions; i++)
         takes |= a->actions[i].kind == ALTER_DROP_COLUMN ||
                  a->actions[i].kind == ALTER_DROP_CONSTRAINT || a->actions[i].kind == ALTER_TYPE;

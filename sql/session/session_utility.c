@@ -515,8 +515,8 @@ out:
 }
 
 /* What scripts say to be sure: nothing has to be done. */
-static void say_nothing_to_do(struct session *s, const struct maintenance_stmt *t, char *tag,
-                              size_t size)
+static enum status say_nothing_to_do(struct session *s, const struct maintenance_stmt *t, char *tag,
+                                     size_t size, struct err *err)
 {
     bool absent = t->maint == MAINT_ABSENT;
     const char *name = t->tables.items[0].name;
@@ -525,6 +525,8 @@ static void say_nothing_to_do(struct session *s, const struct maintenance_stmt *
 
     for (size_t i = 0; absent && i < sizeof kind && (i == 0 || kind[i - 1] != 0); i++)
         kind[i] = (char)tolower(t->name[i]);
+    if (t->sqlstate != NULL)
+        return err_set(err, ST_REJECT, t->sqlstate, "%s \"%s\" does not exist", kind, name);
     (void)snprintf(tag, size, absent ? "DROP %s" : "CREATE EXTENSION", t->name);
     err_clear(&note);
     (void)err_set(&note, ST_OK, absent ? SQLSTATE_OK : SQLSTATE_DUPLICATE_OBJECT,
@@ -532,6 +534,7 @@ static void say_nothing_to_do(struct session *s, const struct maintenance_stmt *
                          : "%s \"%s\" already exists, skipping",
                   kind, name);
     session_pass_notice(s, &note, "NOTICE");
+    return ST_OK;
 }
 
 static enum status do_maintenance(struct session *s, const struct maintenance_stmt *t,
@@ -565,8 +568,7 @@ static enum status do_maintenance(struct session *s, const struct maintenance_st
         break;
     case MAINT_ABSENT:
     case MAINT_EXTENSION:
-        say_nothing_to_do(s, t, tag, size);
-        break;
+        return say_nothing_to_do(s, t, tag, size, err);
     case MAINT_DISCARD:
         return do_discard(s, t->name, tag, size, err);
     }
@@ -705,6 +707,7 @@ enum status session_utility(struct session *s, struct prepared *p, const struct 
     case STMT_PLACEMENT:
     case STMT_CREATE_TYPE:
     case STMT_ALTER_TYPE:
+    case STMT_FUNCTION:
     case STMT_GRANT:
         return session_ddl(s, stmt, tag, tag_size, err);
     case STMT_ALTER_CLUSTER:

@@ -51,7 +51,8 @@ static const struct setting_def defs[] = {
     {"cpu_index_tuple_cost", "0.005", SET_STRING, false, "Kept for clients."},
     {"cpu_operator_cost", "0.0025", SET_STRING, false, "Kept for clients."},
     {"cpu_tuple_cost", "0.01", SET_STRING, false, "Kept for clients."},
-    {"DateStyle", "ISO, MDY", SET_DATES, true, "Form of dates; always ISO, MDY."},
+    {"DateStyle", "ISO, MDY", SET_DATES, true,
+     "How dates are written, and the order of their numbers."},
     {"default_table_access_method", "heap", SET_STRING, false, "Kept for clients."},
     {"default_tablespace", "", SET_STRING, false, "Kept for clients."},
     {"default_transaction_deferrable", "off", SET_BOOL, false, "Kept for clients."},
@@ -427,16 +428,50 @@ const struct search_path *settings_path(const struct settings *s)
     return &s->path;
 }
 
-/* ISO, with the month before the day. */
-static bool date_style(const char *v)
-{
-    char word[16];
-    bool ok = true;
+static const char *const date_forms[] = {"ISO", "SQL", "Postgres", "German"};
+static const char *const date_orders[] = {"MDY", "DMY", "YMD"};
 
-    while (ok && next_name(&v, word, sizeof word))
-        ok = strcasecmp(word, "iso") == 0 || strcasecmp(word, "mdy") == 0 ||
-             strcasecmp(word, "us") == 0 || strncasecmp(word, "noneuro", 7) == 0;
-    return ok;
+/* Its place among these; -1: it has none. */
+static int word_among(const char *word, const char *const *words, int n)
+{
+    while (n-- > 0 && strcasecmp(word, words[n]) != 0)
+        ;
+    return n;
+}
+
+/* Changes the half that v names, or both. False: a word is unknown, or two contradict each other. */
+static bool read_date_style(const char *v, struct text_style *io)
+{
+    int form = -1, order = -1;
+    char word[16];
+
+    while (next_name(&v, word, sizeof word)) {
+        int f = word_among(word, date_forms, 4), o = word_among(word, date_orders, 3);
+
+        if (strncasecmp(word, "euro", 4) == 0)
+            o = DATE_ORDER_DMY;
+        if (strcasecmp(word, "us") == 0 || strncasecmp(word, "noneuro", 7) == 0)
+            o = DATE_ORDER_MDY;
+        if ((f < 0 && o < 0) || (f >= 0 && form >= 0 && f != form) ||
+            (o >= 0 && order >= 0 && o != order))
+            return false;
+        form = f >= 0 ? f : form;
+        order = o >= 0 ? o : order;
+    }
+    if (form >= 0)
+        io->date_form = (enum date_form)form;
+    if (order >= 0 || form == DATE_FORM_GERMAN)
+        io->date_order = order >= 0 ? (enum date_order)order : DATE_ORDER_DMY;
+    return true;
+}
+
+static const char *put_date_style(const char *v, struct text_style style, char *room)
+{
+    if (!read_date_style(v, &style))
+        return NULL;
+    (void)snprintf(room, ZONE_NAME_MAX, "%s, %s", date_forms[style.date_form],
+                   date_orders[style.date_order]);
+    return room;
 }
 
 /* PostgreSQL's levels of messages, the lowest first. */
@@ -453,7 +488,8 @@ static int level_of(const char *name)
 }
 
 /* The value as it is kept, or NULL if it is not valid. `room` has ZONE_NAME_MAX bytes. */
-static const char *normalise(const struct setting_def *d, const char *v, char *room)
+static const char *normalise(const struct setting_def *d, const char *v,
+                             const struct text_style *style, char *room)
 {
     struct zone zone;
     char *end;
@@ -479,7 +515,7 @@ static const char *normalise(const struct setting_def *d, const char *v, char *r
     case SET_BYTEA:
         return strcasecmp(v, "hex") == 0 ? "hex" : strcasecmp(v, "escape") == 0 ? "escape" : NULL;
     case SET_DATES:
-        return date_style(v) ? "ISO, MDY" : NULL;
+        return put_date_style(v, *style, room);
     case SET_INTERVALS:
         return strcasecmp(v, "postgres") == 0   ? "postgres"
                : strcasecmp(v, "iso_8601") == 0 ? "iso_8601"
@@ -520,6 +556,9 @@ static void refresh(struct settings *s, int i)
         }
     } else if (defs[i].kind == SET_BYTEA) {
         s->style.bytea_escape = strcmp(s->values[i].now, "escape") == 0;
+        s->plan_version++;
+    } else if (defs[i].kind == SET_DATES) {
+        (void)read_date_style(s->values[i].now, &s->style); /* it has been checked */
         s->plan_version++;
     } else if (defs[i].kind == SET_INTERVALS) {
         s->style.interval_iso = strcmp(s->values[i].now, "iso_8601") == 0;
@@ -600,7 +639,7 @@ enum status settings_set(struct settings *s, const char *name, const char *value
         return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
                        "unrecognized configuration parameter \"%s\"", name);
     v = &s->values[i];
-    kept = normalise(&defs[i], value != NULL ? value : default_of(s, i), room);
+    kept = normalise(&defs[i], value != NULL ? value : default_of(s, i), &s->style, room);
     if (kept == NULL)
         return invalid(defs[i].name, value, err);
     if (check_supported(&defs[i], kept, err) != ST_OK)

@@ -196,6 +196,18 @@ static bool read_item(struct bytes in, struct arena *mem, struct datum *out)
     return t->unpack(in, mem, out, NULL) == ST_OK;
 }
 
+bool array_take(struct rd *r, struct arena *mem, struct datum *io)
+{
+    uint64_t len = rd_varint(r);
+    struct bytes content;
+
+    io->null = len == 0;
+    if (io->null)
+        return !r->bad;
+    content = rd_raw(r, (size_t)(len - 1));
+    return !r->bad && read_item(content, mem, io);
+}
+
 /* Shorter lengths are one byte. */
 static inline uint64_t item_length(struct rd *r)
 {

@@ -50,6 +50,8 @@ struct bytes array_next_raw(struct array_iter *it);
 /* Items are put into a buffer one after another; array_make() puts the shape before them, and takes the buffer. `type` is
  * that of the array. 54000, 53200. */
 void array_put(struct buf *items, const struct datum *item);
+/* Reads what array_put() wrote; *io has its type. False: these are not the bytes of such a value. */
+bool array_take(struct rd *r, struct arena *mem, struct datum *io);
 enum status array_make(enum sql_type type, const struct array_shape *shape, struct buf *items_take,
                        const struct func_env *env, struct arena *mem, struct datum *out,
                        struct err *err) MRD_CHECKED;

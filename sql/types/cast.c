@@ -251,6 +251,7 @@ static const struct entry casts[TYPE_COUNT][TYPE_COUNT] = {
     TEXT_FORM(JSONB, true),
     TEXT_FORM(JSONPATH, true),
     TEXT_FORM(ENUM, false),
+    TEXT_FORM(RECORD, false),
     TEXT_FORM(BIT, true),
     TEXT_FORM(VARBIT, true),
     RELABEL(BIT, VARBIT),

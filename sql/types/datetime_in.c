@@ -1,6 +1,6 @@
 /*
  * Dates and times from text. Fields come in nearly any order; what a number means depends on what there is already, as
- * in PostgreSQL with DateStyle "ISO, MDY".
+ * in PostgreSQL by the order that DateStyle says.
  */
 #include <ctype.h>
 #include <errno.h>
@@ -38,6 +38,7 @@ struct reading {
     struct err *err;
     const struct zone *session;
     int64_t now_us;
+    enum date_order order;
     bool time_only; /* a time of day: a date may stand there only to tell the zone's offset */
     struct time_fields f;
     struct civil c;
@@ -173,6 +174,8 @@ static enum status read_digits(struct reading *r, char *s, unsigned have)
         r->c.month = two_digits_at(s + len - 4);
         s[len - 4] = '\0';
         r->c.year = strtol(s, NULL, 10);
+        if (r->c.year > INT32_MAX)
+            return out_of_range(r);
         r->two_digits = len == 6;
         return ST_OK;
     }
@@ -231,13 +234,15 @@ static enum status read_part(struct reading *r, char *s, unsigned have)
     }
     switch (have & HAS_DATE) {
     case 0:
-        if (len >= 3)
+        if (len >= 3 || r->order == DATE_ORDER_YMD)
             set_year(r, v, len);
+        else if (r->order == DATE_ORDER_DMY)
+            set_day(r, v);
         else
             set_month(r, v);
         return ST_OK;
     case HAS_MONTH:
-        if (r->month_named && len >= 3)
+        if (r->month_named && (len >= 3 || r->order == DATE_ORDER_YMD))
             set_year(r, v, len);
         else
             set_day(r, v);
@@ -752,6 +757,7 @@ static enum status read_text(struct reading *r, const char *type, struct bytes t
     r->err = err;
     r->session = src->zone;
     r->now_us = src->now_us;
+    r->order = src->order;
     st = time_split(text, ROOM, &r->f) ? read_fields(r) : malformed(r);
     if (r->has_place)
         zone_fini(&r->place);
@@ -784,8 +790,13 @@ out:
 enum status timestamp_from_text(struct bytes text, const struct zone *zone, int64_t now_us,
                                 int64_t *out, struct err *err)
 {
-    return point_from_text("timestamp with time zone", false, text,
-                           &(struct time_source){zone, now_us}, out, err);
+    return zoned_from_text(text, &(struct time_source){.zone = zone, .now_us = now_us}, out, err);
+}
+
+enum status zoned_from_text(struct bytes text, const struct time_source *src, int64_t *out,
+                            struct err *err)
+{
+    return point_from_text("timestamp with time zone", false, text, src, out, err);
 }
 
 enum status local_from_text(struct bytes text, const struct time_source *src, int64_t *out,

@@ -10,6 +10,7 @@
 #include "sql/types/array_text.h"
 #include "sql/types/cast.h"
 #include "sql/types/numeric.h"
+#include "sql/types/record.h"
 #include "sql/types/type_ops.h"
 
 const struct type_ops *const type_table[TYPE_COUNT] = {[TYPE_UNKNOWN] = &type_unknown,
@@ -36,6 +37,7 @@ const struct type_ops *const type_table[TYPE_COUNT] = {[TYPE_UNKNOWN] = &type_un
                                                        [TYPE_JSON] = &type_json,
                                                        [TYPE_JSONB] = &type_jsonb,
                                                        [TYPE_JSONPATH] = &type_jsonpath,
+                                                       [TYPE_RECORD] = &type_record,
                                                        [TYPE_ENUM] = &type_enum,
                                                        [TYPE_OID] = &type_of_oid,
                                                        [TYPE_REGCLASS] = &type_regclass,
@@ -166,6 +168,8 @@ void datum_send(const struct datum *d, const struct func_env *env, struct buf *o
     ASSERT(!d->null);
     if (type_is_array(d->type)) {
         array_send(d, env, out);
+    } else if (d->type == TYPE_RECORD) {
+        record_send(d, env, out);
     } else if (type_ops(d->type)->send != NULL) {
         type_ops(d->type)->send(d, out);
     } else {

@@ -52,6 +52,7 @@ enum sql_type {
     TYPE_CHAR,       /* "char": one byte, or none */
     TYPE_INT2VECTOR, /* the bytes of a smallint[] that counts from 0 */
     TYPE_OIDVECTOR,  /* of an oid[] */
+    TYPE_RECORD,     /* a row as a value; see record.h. No column is of this type */
     TYPE_ENUM,       /* any of those that users define: see type_user() */
     TYPE_ARRAYS, /* from here on, in the same order, the arrays of those above: type_array_of() */
     TYPE_COUNT = TYPE_ARRAYS + TYPE_ENUM
@@ -93,6 +94,12 @@ static inline enum sql_type type_item_of(enum sql_type array)
     return (enum sql_type)(array - TYPE_ARRAYS + TYPE_BOOL);
 }
 
+/* A record, or an array of them. */
+static inline bool type_is_record(enum sql_type t)
+{
+    return t == TYPE_RECORD || t == type_array_of(TYPE_RECORD);
+}
+
 /* What a vector is when somebody wants an array; other types stay. */
 static inline enum sql_type type_array_behind(enum sql_type t)
 {
@@ -109,6 +116,10 @@ struct time_tz {
     int64_t us;     /* since midnight */
     int32_t zone_s; /* east of UTC */
 };
+
+/* The two halves of DateStyle. The order also says what the numbers of a date mean that is read. */
+enum date_form { DATE_FORM_ISO, DATE_FORM_SQL, DATE_FORM_POSTGRES, DATE_FORM_GERMAN };
+enum date_order { DATE_ORDER_MDY, DATE_ORDER_DMY, DATE_ORDER_YMD };
 
 /* Months and days are as long as the calendar makes them where an interval is added. */
 struct interval {

@@ -36,6 +36,7 @@ static const char *const words[] = {
     [JSONPATH_FLOOR] = "floor",
     [JSONPATH_CEILING] = "ceiling",
     [JSONPATH_DOUBLE] = "double",
+    [JSONPATH_DATETIME] = "datetime",
     [JSONPATH_KEYVALUE] = "keyvalue",
 };
 
@@ -485,12 +486,14 @@ static enum status parse_member(struct parser *p, struct jsonpath **out)
     (*out)->text = name.text;
     if (!sees(p, "("))
         return ST_OK;
-    if (name.text.len == 8 && strncasecmp((const char *)name.text.ptr, "datetime", 8) == 0)
-        return err_set(p->err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                       "jsonpath item method .datetime() is not supported yet");
     if ((*out)->kind == JSONPATH_KEY)
         return bad_syntax(p);
     TRY(advance(p));
+    if ((*out)->kind == JSONPATH_DATETIME && p->next.kind == TOKEN_STRING) {
+        (*out)->yes = true;
+        (*out)->text = p->next.text;
+        TRY(advance(p));
+    }
     TRY(expect(p, ")"));
 out:
     return st;
@@ -926,7 +929,10 @@ static void put_one(struct buf *out, const struct jsonpath *p, bool behind)
     default:
         put_str(out, ".");
         put_str(out, words[p->kind]);
-        put_str(out, "()");
+        put_str(out, "(");
+        if (p->kind == JSONPATH_DATETIME && p->yes)
+            json_put_string(out, p->text);
+        put_str(out, ")");
     }
 }
 

@@ -60,6 +60,7 @@ enum jsonpath_kind {
     JSONPATH_FLOOR,
     JSONPATH_CEILING,
     JSONPATH_DOUBLE,
+    JSONPATH_DATETIME,
     JSONPATH_KEYVALUE
 };
 
@@ -74,7 +75,7 @@ struct jsonpath {
     struct jsonpath *next; /* what is asked of each of its results; NULL: they are the path's */
     struct jsonpath *left, *right; /* operands; that of a unary one, of EXISTS and FILTER is left */
     struct bytes text; /* STRING, VARIABLE, KEY, LIKE_REGEX: what it says. NUMBER: as json has it */
-    bool yes;          /* BOOL */
+    bool yes;          /* BOOL. DATETIME: it has a template, in `text` */
     const char *flags; /* LIKE_REGEX: some of "ismxq" in this order */
     uint32_t first, last; /* ANY_LEVEL */
     struct jsonpath_range *items;

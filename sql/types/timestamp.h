@@ -71,7 +71,10 @@ enum status timestamp_from_text(struct bytes text, const struct zone *zone, int6
 struct time_source {
     const struct zone *zone; /* NULL is UTC */
     int64_t now_us;
+    enum date_order order;
 };
+enum status zoned_from_text(struct bytes text, const struct time_source *src, int64_t *out,
+                            struct err *err) MRD_CHECKED; /* timestamp_from_text() */
 /* The same without time zone (one that is written is not looked at); a date; a time of day with or without zone. */
 enum status local_from_text(struct bytes text, const struct time_source *src, int64_t *out,
                             struct err *err) MRD_CHECKED;
@@ -86,5 +89,9 @@ size_t timestamp_text(int64_t ts, int32_t zone_s, char out[TIMESTAMP_TEXT_MAX]);
 size_t local_text(int64_t ts, char out[TIMESTAMP_TEXT_MAX]);
 size_t date_text(int64_t days, char out[TIMESTAMP_TEXT_MAX]);
 size_t time_text(int64_t us, const int32_t *zone_s, char out[TIMESTAMP_TEXT_MAX]);
+
+/* date_style.c: a finite date or timestamp in another form than ISO's. zone: for a timestamptz. */
+size_t styled_text(const struct datum *d, enum date_form form, enum date_order order,
+                   const struct zone *zone, char out[TIMESTAMP_TEXT_MAX]);
 
 #endif

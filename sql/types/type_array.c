@@ -159,7 +159,8 @@ enum status array_receive(struct bytes wire, const struct func_env *env, struct 
         int32_t len = get_int32(&r);
         struct bytes content = len > 0 ? rd_raw(&r, (size_t)len) : bytes_of(r.ptr, 0);
 
-        if (r.bad || len < -1)
+        r.bad |= len < -1;
+        if (r.bad)
             break;
         item = datum_null(type_item_of(out->type));
         if (len >= 0)
@@ -320,5 +321,6 @@ const struct type_ops type_arrays[] = {
     ARRAY(CHAR, "\"char\"", "char", 1002, CHAR, NULL),
     ARRAY(INT2VECTOR, "int2vector", "int2vector", 1006, INT2VECTOR, NULL),
     ARRAY(OIDVECTOR, "oidvector", "oidvector", 1013, OIDVECTOR, NULL),
+    ARRAY(RECORD, "record", "record", 2287, RECORD, NULL),
     ARRAY(ENUM, "anyenum", "anyenum", 0, ENUM, NULL),
 };

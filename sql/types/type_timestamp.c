@@ -10,8 +10,20 @@
 
 static struct time_source source_of(const struct func_env *env)
 {
-    return env == NULL ? (struct time_source){NULL, 0}
-                       : (struct time_source){env->zone, env->txn_us};
+    if (env == NULL)
+        return (struct time_source){0};
+    return (struct time_source){env->zone, env->txn_us,
+                                env->style != NULL ? env->style->date_order : DATE_ORDER_MDY};
+}
+
+/* 0: the session wants ISO's form. */
+static size_t put_styled(const struct datum *d, const struct func_env *env, char *text)
+{
+    const struct text_style *style = env != NULL ? env->style : NULL;
+
+    if (style == NULL || style->date_form == DATE_FORM_ISO || timestamp_infinite(d->i))
+        return 0;
+    return styled_text(d, style->date_form, style->date_order, env->zone, text);
 }
 
 /* Precision: digits of seconds. */
@@ -55,7 +67,7 @@ static enum status timestamptz_in(const struct type_input *in, struct datum *out
 {
     struct time_source src = source_of(in->env);
 
-    return timestamp_from_text(in->text, src.zone, src.now_us, &out->i, err);
+    return zoned_from_text(in->text, &src, &out->i, err);
 }
 
 static struct bytes timestamptz_out(const struct datum *d, const struct func_env *env,
@@ -63,8 +75,9 @@ static struct bytes timestamptz_out(const struct datum *d, const struct func_env
 {
     char *text = arena_alloc(mem, TIMESTAMP_TEXT_MAX);
     int32_t zone_s = zone_offset(env == NULL ? NULL : env->zone, d->i);
+    size_t len = put_styled(d, env, text);
 
-    return bytes_of(text, timestamp_text(d->i, zone_s, text));
+    return bytes_of(text, len > 0 ? len : timestamp_text(d->i, zone_s, text));
 }
 
 static enum status timestamp_in(const struct type_input *in, struct datum *out, struct err *err)
@@ -78,9 +91,9 @@ static struct bytes timestamp_out(const struct datum *d, const struct func_env *
                                   struct arena *mem)
 {
     char *text = arena_alloc(mem, TIMESTAMP_TEXT_MAX);
+    size_t len = put_styled(d, env, text);
 
-    (void)env;
-    return bytes_of(text, local_text(d->i, text));
+    return bytes_of(text, len > 0 ? len : local_text(d->i, text));
 }
 
 static void timestamp_send(const struct datum *d, struct buf *out)
@@ -148,9 +161,9 @@ static enum status date_in(const struct type_input *in, struct datum *out, struc
 static struct bytes date_out(const struct datum *d, const struct func_env *env, struct arena *mem)
 {
     char *text = arena_alloc(mem, TIMESTAMP_TEXT_MAX);
+    size_t len = put_styled(d, env, text);
 
-    (void)env;
-    return bytes_of(text, date_text(d->i, text));
+    return bytes_of(text, len > 0 ? len : date_text(d->i, text));
 }
 
 enum { PG_EPOCH_DAYS = 10957 }; /* 2000-01-01 */

@@ -47,8 +47,8 @@ static void setting_works_or_is_refused(void **state)
            "ERROR 0A000 standard_conforming_strings = off is not supported");
     expect(t, "SET search_path = app, public", "SET");
     expect(t, "SET search_path = app", "SET");
-    expect(t, "SET DateStyle = 'ISO, DMY'",
-           "ERROR 22023 invalid value for parameter \"DateStyle\": \"ISO, DMY\"");
+    expect(t, "SET DateStyle = 'ISO, SQL'",
+           "ERROR 22023 invalid value for parameter \"DateStyle\": \"ISO, SQL\"");
     expect(t, "SET client_encoding = '''utf-8'''", "SET");
     expect_rows(t, "SHOW client_encoding", "UTF8");
     expect(t, "SET client_encoding = latin1",

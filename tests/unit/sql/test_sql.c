@@ -352,8 +352,6 @@ static void schema_changes_and_their_errors(void **state)
     expect(t, "PREPARE one(int) AS SELECT $1; EXECUTE one(sum(1))",
            "PREPARE\nERROR 42803 aggregate functions are not allowed in EXECUTE parameters [44]");
     expect(t, "SELECT 'x'::regclass", "ERROR 42P01 relation \"x\" does not exist [8]");
-    expect(t, "SELECT generate_series(1, 2), json_object_keys('{}')",
-           "ERROR 0A000 this function that gives rows beside another one is not supported [31]");
     expect(t, "CREATE TABLE x (a int PRIMARY KEY, b int PRIMARY KEY)",
            "ERROR 42P16 multiple primary keys for table \"x\" are not allowed [42]");
     expect(t, "CREATE TABLE x (a int, PRIMARY KEY (z))",

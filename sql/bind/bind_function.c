@@ -1,0 +1,464 @@
+/* Calls of functions that are written in SQL: which one is meant, and what its arguments are. PostgreSQL's manual, 4.3 and 10.3. */
+#include <stdlib.h>
+
+#include "sql/bind/bind_int.h"
+#include "sql/bind/routine.h"
+#include "sql/catalog/function.h"
+#include "sql/catalog/rights.h"
+#include "sql/func/func_array.h"
+#include "sql/func/func_record.h"
+#include "sql/parse/parse.h"
+
+/* A function as it would take the call's arguments. */
+struct candidate {
+    struct func func; /* first: func_choose() knows no more */
+    const struct object *object;
+    size_t *places; /* of each argument among those that come in */
+    bool gathers;   /* the last ones become the array of its VARIADIC parameter */
+    bool ambiguous; /* another one of its schema takes the same */
+};
+
+struct call {
+    struct binder *b;
+    const struct expr *e;
+    size_t n;
+    const char **names; /* NULL each where it goes by its position */
+    struct bx **args;
+    enum sql_type *types;
+    const struct func *candidates[FUNC_OVERLOADS_MAX];
+    size_t n_candidates;
+};
+
+static enum status refuse(const struct expr *e, const char *sqlstate, const char *why,
+                          struct err *err)
+{
+    (void)err_set(err, ST_REJECT, sqlstate, "%s", why);
+    return err_position(err, e->pos);
+}
+
+/* Which ones have the name */
+
+static bool is_by_id(const struct expr_func *f)
+{
+    return f->schema != NULL && strncmp(f->schema, NAMES_FUNCTION, strlen(NAMES_FUNCTION)) == 0;
+}
+
+/* Number i of the functions that the name may mean, those of earlier schemas first; NULL behind the last. */
+static const struct object *function_at(struct binder *b, const struct expr_func *f, size_t i)
+{
+    const struct catalog *c = b->opts->catalog;
+    const struct object *made = b->opts->shared != NULL ? b->opts->shared->created : NULL;
+    uint32_t schema;
+    size_t n;
+
+    if (c == NULL || (c->n_functions == 0 && made == NULL))
+        return NULL;
+    if (is_by_id(f)) {
+        const struct object *o = catalog_object_by_id(
+            c, (uint32_t)strtoul(f->schema + strlen(NAMES_FUNCTION), NULL, 10));
+
+        return i == 0 && o != NULL && o->function != NULL ? o : NULL;
+    }
+    for (size_t k = 0; (schema = function_schema_at(c, b->opts->env->path, f->schema, k)) != 0;
+         k++) {
+        const struct object *const *all = catalog_functions(c, schema, f->name, &n);
+
+        if (made != NULL && made->schema == schema && strcmp(made->name, f->name) == 0 && i-- == 0)
+            return made;
+        if (i < n)
+            return all[i];
+        i -= n;
+    }
+    return NULL;
+}
+
+/* The name of an aggregate means that, unless a schema is written before it. */
+bool call_may_be_users(struct binder *b, const struct expr_func *f)
+{
+    return function_at(b, f, 0) != NULL && !agg_exists(f->schema, f->name);
+}
+
+/* Which ones can take the arguments */
+
+static size_t place_of_name(const struct function_def *f, const char *name)
+{
+    const struct function_arg *a;
+    size_t i = 0;
+
+    while ((a = function_input(f, i)) != NULL && (a->name == NULL || strcmp(a->name, name) != 0))
+        i++;
+    return i;
+}
+
+static enum sql_type item_type(enum sql_type array)
+{
+    return array == FUNC_ARRAY              ? FUNC_ELEMENT
+           : array == FUNC_COMPATIBLE_ARRAY ? FUNC_COMPATIBLE
+                                            : type_item_of(array);
+}
+
+/* The row of one table is not that of another; one that is written out may become either. */
+static bool fits_row(const struct call *c, const struct bx *arg, const struct function_type *t)
+{
+    const struct object *relation = catalog_object_by_id(c->b->opts->catalog, t->rows_of);
+    int32_t shape;
+
+    if (t->rows_of == 0 || relation == NULL || shape_of(c->b, arg) == NULL ||
+        (arg->kind == BX_FUNC && func_makes_row(arg->func.func) && arg->func.args[1]->konst.null))
+        return true;
+    return shape_of_relation(c->b, relation, &shape, NULL) == ST_OK && shape == arg->typmod;
+}
+
+/* NULL: it cannot take so many, or of these names. */
+static struct candidate *candidate_new(const struct call *c, const struct object *o)
+{
+    const struct function_def *f = o->function;
+    size_t n_in = function_count(f, function_arg_comes_in);
+    struct candidate *k = arena_zalloc(c->b->mem, sizeof *k);
+    enum sql_type *types = arena_alloc(c->b->mem, (c->n + 1) * sizeof *types);
+    bool given[FUNC_USER_ARGS_MAX] = {false};
+    bool variadic =
+        n_in > 0 && function_input(f, n_in - 1)->mode == MODE_VARIADIC && !c->e->func.variadic;
+
+    k->object = o;
+    k->places = arena_alloc(c->b->mem, (c->n + 1) * sizeof *k->places);
+    k->func = (struct func){.name = o->name, .n_args = (int)c->n, .user_args = types, .id = o->id};
+    for (size_t i = 0; i < c->n; i++) {
+        size_t place = c->names[i] != NULL ? place_of_name(f, c->names[i]) : i;
+        bool gathered = variadic && place + 1 >= n_in;
+        const struct function_arg *a;
+
+        if (gathered ? c->names[i] != NULL : place >= n_in || given[place])
+            return NULL;
+        k->places[i] = place = gathered ? n_in - 1 : place;
+        k->gathers |= gathered;
+        given[place] = true;
+        a = function_input(f, place);
+        types[i] = gathered ? item_type(a->type.type) : a->type.type;
+        if (!fits_row(c, c->args[i], &a->type))
+            return NULL;
+    }
+    for (size_t i = 0; i < n_in; i++) {
+        if (!given[i] && function_input(f, i)->default_sql == NULL)
+            return NULL;
+    }
+    return k;
+}
+
+static struct candidate *candidate_of(const struct func *f)
+{
+    return (struct candidate *)(uintptr_t)f; /* it is our own */
+}
+
+/* Of two that take the same, that of the earlier schema counts; in one schema the one that gathers nothing. */
+static enum status add_candidate(struct call *c, struct candidate *k, struct err *err)
+{
+    for (size_t i = 0; i < c->n_candidates; i++) {
+        struct candidate *other = candidate_of(c->candidates[i]);
+
+        if (memcmp(other->func.user_args, k->func.user_args, c->n * sizeof *c->types) != 0)
+            continue;
+        if (other->object->schema != k->object->schema || other->object->id == k->object->id)
+            return ST_OK;
+        if (other->gathers && !k->gathers)
+            c->candidates[i] = &k->func;
+        other->ambiguous |= other->gathers == k->gathers;
+        return ST_OK;
+    }
+    if (c->n_candidates == FUNC_OVERLOADS_MAX)
+        return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                       "a call may mean at most %d functions", FUNC_OVERLOADS_MAX);
+    c->candidates[c->n_candidates++] = &k->func;
+    return ST_OK;
+}
+
+static enum status bind_args(struct call *c, struct block *k, struct err *err)
+{
+    enum status st = ST_OK;
+
+    if (c->n > FUNC_USER_ARGS_MAX)
+        return err_set(err, ST_REJECT, SQLSTATE_TOO_MANY_ARGUMENTS,
+                       "cannot pass more than %d arguments to a function", FUNC_USER_ARGS_MAX);
+    c->names = arena_alloc(c->b->mem, (c->n + 1) * sizeof *c->names);
+    c->args = arena_alloc(c->b->mem, (c->n + 1) * sizeof *c->args);
+    c->types = arena_alloc(c->b->mem, (c->n + 1) * sizeof *c->types);
+    for (size_t i = 0; i < c->n; i++) {
+        const struct expr *arg = c->e->func.args.items[i];
+
+        c->names[i] = call_arg_name(arg);
+        for (size_t before = 0; before < i; before++) {
+            if (c->names[before] != NULL && c->names[i] == NULL)
+                return refuse(arg, SQLSTATE_SYNTAX_ERROR,
+                              "positional argument cannot follow named argument", err);
+            if (c->names[before] != NULL && strcmp(c->names[before], c->names[i]) == 0)
+                return refuse(arg, SQLSTATE_SYNTAX_ERROR, "argument name used more than once", err);
+        }
+        TRY(bind_expr(c->b, k, c->names[i] != NULL ? arg->op.right : arg, &c->args[i], err));
+        c->types[i] = c->args[i]->type;
+    }
+out:
+    return st;
+}
+
+/* *out NULL: a built-in function is meant. */
+static enum status choose(struct call *c, const struct candidate **out, struct err *err)
+{
+    const struct expr_func *f = &c->e->func;
+    struct func_choice among = {f->schema, f->name, c->candidates, .pos = c->e->pos};
+    const struct object *o;
+    const struct func *chosen;
+    enum status st = ST_OK;
+
+    *out = NULL;
+    for (size_t i = 0; (o = function_at(c->b, f, i)) != NULL; i++) {
+        struct candidate *k = candidate_new(c, o);
+
+        if (k != NULL)
+            TRY(add_candidate(c, k, err));
+    }
+    if (c->n_candidates == 0 && func_exists(f->schema, f->name))
+        return ST_OK;
+    among.n_users = c->n_candidates;
+    among.users_only = call_has_names(f) || f->variadic;
+    TRY(func_choose(&among, c->types, c->n, &chosen, err));
+    if (chosen->id != 0 && candidate_of(chosen)->ambiguous)
+        return refuse(c->e, SQLSTATE_AMBIGUOUS_FUNCTION,
+                      arena_printf(c->b->mem, "function %s is not unique", f->name), err);
+    *out = chosen->id != 0 ? candidate_of(chosen) : NULL;
+out:
+    return st;
+}
+
+/* The arguments of the chosen one */
+
+static enum status bind_default(struct binder *b, const struct function_arg *a, struct bx **out,
+                                struct err *err)
+{
+    const struct bind_options *opts = b->opts;
+    struct bind_options own = *opts;
+    struct block k = {.query = query_new(b), .clause = CLAUSE_DEFAULT};
+    struct expr *e;
+    enum status st = ST_OK;
+
+    own.uses = NULL; /* what it needs, its function does */
+    own.params = NULL;
+    b->opts = &own;
+    TRY(sql_parse_expr(bytes_str(a->default_sql), b->mem, &e, err));
+    TRY(bind_expr(b, &k, e, out, err));
+out:
+    b->opts = opts;
+    return st;
+}
+
+static enum status gather(struct call *c, const struct candidate *k, size_t first, struct bx **out,
+                          struct err *err)
+{
+    struct bx *array = bx_new(c->b, BX_FUNC, TYPE_UNKNOWN, c->e->pos);
+    struct func_types settled;
+    enum sql_type item;
+    enum status st = ST_OK;
+
+    (void)func_settle(&k->func, c->types, c->n, &settled); /* or it was not chosen */
+    TRY(func_check_types(&k->func, &settled, err));
+    item = func_type_in(&settled, k->func.user_args[first]);
+    array->type = type_array_of(item);
+    array->func.func = &func_array_of;
+    array->func.args = c->args + first;
+    array->func.n = c->n - first;
+    for (size_t i = first; i < c->n; i++)
+        TRY(coerce(c->b, c->args[i], item, CAST_IMPLICIT, &c->args[i], err));
+    *out = array;
+out:
+    return st;
+}
+
+/* One for each parameter that comes in. */
+static enum status place_args(struct call *c, const struct candidate *k, size_t n_in,
+                              struct bx **out, struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < c->n; i++)
+        out[k->places[i]] = c->args[i];
+    if (k->gathers)
+        TRY(gather(c, k, n_in - 1, &out[n_in - 1], err));
+    for (size_t i = 0; i < n_in; i++) {
+        if (out[i] == NULL)
+            TRY(bind_default(c->b, function_input(k->object->function, i), &out[i], err));
+    }
+out:
+    return st;
+}
+
+static enum status fit_arg(struct binder *b, const struct function_type *t, enum sql_type type,
+                           struct bx **io, struct err *err)
+{
+    const struct object *relation = catalog_object_by_id(b->opts->catalog, t->rows_of);
+    int32_t shape;
+    enum status st = ST_OK;
+
+    TRY(coerce(b, *io, type, CAST_ASSIGNMENT, io, err)); /* a default may need it */
+    if (t->domain != 0 && !b->opts->as_written)
+        TRY(bind_to_domain(b, *io, &(struct named_type){type, -1, t->domain, t->domain_items}, io,
+                           err));
+    if (t->rows_of != 0 && relation != NULL) {
+        TRY(shape_of_relation(b, relation, &shape, err));
+        TRY(coerce_record(b, *io, shape, CAST_IMPLICIT, io, err));
+    }
+out:
+    return st;
+}
+
+/* What its polymorphic types stand for, defaults included; the arguments get these types. */
+static enum status settle_args(struct binder *b, struct bx **args, size_t n,
+                               struct routine_use *use, struct err *err)
+{
+    const struct function_def *f = use->object->function;
+    enum sql_type *declared = arena_alloc(b->mem, (n + 1) * sizeof *declared);
+    struct func whole = {.name = use->object->name, .n_args = (int)n, .user_args = declared};
+    enum status st = ST_OK;
+
+    use->types = arena_alloc(b->mem, (n + 1) * sizeof *use->types);
+    use->typmods = arena_alloc(b->mem, (n + 1) * sizeof *use->typmods);
+    for (size_t i = 0; i < n; i++) {
+        declared[i] = function_input(f, i)->type.type;
+        use->types[i] = args[i]->type;
+    }
+    if (!func_settle(&whole, use->types, n, &use->settled))
+        return err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
+                       "the polymorphic arguments of %s are not all alike", whole.name);
+    for (size_t i = 0; i <= f->n_args; i++) {
+        whole.result = i < f->n_args ? f->args[i].type.type : f->result.type;
+        TRY(func_check_types(&whole, &use->settled, err));
+    }
+    for (size_t i = 0; i < n; i++) {
+        use->types[i] = func_type_in(&use->settled, declared[i]);
+        TRY(fit_arg(b, &function_input(f, i)->type, use->types[i], &args[i], err));
+        use->typmods[i] = type_is_record(args[i]->type) ? args[i]->typmod : -1;
+    }
+out:
+    return st;
+}
+
+static enum status note_call(struct binder *b, const struct expr *e, const struct object *o,
+                             struct err *err)
+{
+    const struct bind_rights *whose = b->opts->rights;
+    struct bind_type_use *use;
+    struct object schema;
+
+    if (b->opts->uses != NULL && !is_by_id(&e->func)) {
+        use = arena_alloc(b->mem, sizeof *use);
+        *use = (struct bind_type_use){.call = &e->func, .id = o->id, .next = b->opts->uses->types};
+        b->opts->uses->types = use;
+    }
+    if (whose == NULL || whose->all)
+        return ST_OK;
+    schema = rights_schema(whose->catalog, o->schema);
+    return rights_check(whose->catalog, whose->role, &schema, RIGHT_USAGE, err);
+}
+
+/* An index is filled, and a generated column computed, also where no statement runs. */
+static enum status check_stored(const struct block *k, const struct expr *e,
+                                const struct routine *r, struct err *err)
+{
+    if ((k->clause != CLAUSE_INDEX && k->clause != CLAUSE_INDEX_WHERE &&
+         k->clause != CLAUSE_GENERATED) ||
+        is_by_id(&e->func) || !r->ready || r->value != NULL || r->func.volatility != FUNC_IMMUTABLE)
+        return ST_OK;
+    return bind_unsupported(
+        err, e->pos,
+        "in an index or a generated column, a function that is more than one expression");
+}
+
+/* A text that is shown leaves out the defaults at its end, and names a variadic parameter's array. */
+static void as_written(const struct call *c, const struct candidate *k, struct bx *io)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < c->n; i++)
+        n = k->places[i] >= n ? k->places[i] + 1 : n;
+    io->func.n = n;
+    io->func.spread = n > 0 && function_input(k->object->function, n - 1)->mode == MODE_VARIADIC;
+}
+
+enum status bind_users_call(struct binder *b, struct block *k, const struct expr *e,
+                            struct bx **out, struct err *err)
+{
+    struct call c = {.b = b, .e = e, .n = e->func.args.n};
+    struct routine_use use = {.shape = k->from_call == e ? k->from_shape : -1};
+    const struct candidate *chosen;
+    struct routine *r;
+    struct bx *x = bx_new(b, BX_FUNC, TYPE_UNKNOWN, e->pos);
+    enum status st = ST_OK;
+
+    TRY(bind_args(&c, k, err));
+    TRY(choose(&c, &chosen, err));
+    if (chosen == NULL)
+        return ST_OK;
+    use.object = chosen->object;
+    x->func.n = function_count(use.object->function, function_arg_comes_in);
+    x->func.args = arena_zalloc(b->mem, (x->func.n + 1) * sizeof *x->func.args);
+    TRY(note_call(b, e, use.object, err));
+    TRY(place_args(&c, chosen, x->func.n, x->func.args, err));
+    TRY(settle_args(b, x->func.args, x->func.n, &use, err));
+    TRY(routine_for(b, &use, &r, err));
+    TRY(check_stored(k, e, r, err));
+    if (r->func.gives_rows)
+        TRY(bind_rows_place(b, k, e, err));
+    x->func.func = &r->func;
+    x->type = r->func.result;
+    x->typmod = r->shape;
+    b->impure |= r->func.volatility == FUNC_VOLATILE;
+    if (b->opts->as_written)
+        as_written(&c, chosen, x);
+    *out = x;
+    if (r->value != NULL) /* others need a statement that runs */
+        TRY(bx_fold(b, x, out, err));
+out:
+    return st;
+}
+
+/* Within a body */
+
+static struct bx *param_called(struct binder *b, const char *name, int pos)
+{
+    const struct bind_params *p = b->opts->params;
+
+    for (unsigned i = 0; i < p->n; i++) {
+        struct bx *x;
+
+        if (p->names[i] == NULL || strcmp(p->names[i], name) != 0)
+            continue;
+        x = bx_new(b, BX_PARAM, p->types[i], pos);
+        x->param = i;
+        x->typmod = p->typmods[i];
+        return x;
+    }
+    return NULL;
+}
+
+/* [function.]parameter[.field] */
+enum status bind_param_name(struct binder *b, const struct expr *e, struct bx **out,
+                            struct err *err)
+{
+    const struct bind_params *p = b->opts->params;
+    const char *const *names = e->column.names;
+    int n = e->column.n_names, used = 2;
+
+    *out = NULL;
+    if (p == NULL || p->function == NULL)
+        return ST_OK;
+    if (n > 1 && strcmp(names[0], p->function) == 0)
+        *out = param_called(b, names[1], e->pos);
+    if (*out == NULL) {
+        *out = param_called(b, names[0], e->pos);
+        used = 1;
+    }
+    if (*out == NULL || used == n)
+        return ST_OK;
+    if (used + 1 == n && (*out)->type == TYPE_RECORD)
+        return bx_field(b, *out, names[used], e->pos, out, err);
+    *out = NULL;
+    return ST_OK;
+}

@@ -1,0 +1,458 @@
+/* Rows as values: ROW(a, b), a relation's whole row, their fields. */
+#include "sql/bind/bind_int.h"
+#include "sql/catalog/names.h"
+#include "sql/func/func_record.h"
+
+struct bind_shared *binder_shared(struct binder *b)
+{
+    if (b->shared == NULL)
+        b->shared = b->opts->shared;
+    if (b->shared == NULL)
+        b->shared = arena_zalloc(b->mem, sizeof *b->shared);
+    return b->shared;
+}
+
+/* Shapes */
+
+enum status shape_add(struct binder *b, const struct record_field *fields, size_t n, int32_t *out,
+                      struct err *err)
+{
+    struct bind_shared *all = binder_shared(b);
+    struct shape *shape = arena_alloc(b->mem, sizeof *shape), **grown;
+    enum status st = ST_OK;
+
+    if (n > RECORD_FIELDS_MAX)
+        return err_set(err, ST_REJECT, SQLSTATE_TOO_MANY_COLUMNS,
+                       "ROW expressions can have at most %d entries", RECORD_FIELDS_MAX);
+    *shape = (struct shape){.fields = fields, .n = n};
+    TRY(record_make(fields, n, NULL, b->mem, &shape->record, err));
+    for (*out = 0; (size_t)*out < all->n_shapes; ++*out) {
+        if (bytes_eq(all->shapes[*out]->record.s, shape->record.s))
+            return ST_OK;
+    }
+    if ((all->n_shapes & (all->n_shapes - 1)) == 0) { /* grown at powers of two */
+        grown = arena_alloc(b->mem, (2 * all->n_shapes + 1) * sizeof *grown);
+        if (all->n_shapes > 0)
+            memcpy(grown, all->shapes, all->n_shapes * sizeof *grown);
+        all->shapes = grown;
+    }
+    all->shapes[all->n_shapes++] = shape;
+out:
+    return st;
+}
+
+enum status shape_of_relation(struct binder *b, const struct object *o, int32_t *out,
+                              struct err *err)
+{
+    const struct column *columns = o->table != NULL ? o->table->columns : o->view->columns;
+    size_t n_columns = o->table != NULL ? o->table->n_columns : o->view->n_columns, n = 0;
+    struct record_field *fields = arena_alloc(b->mem, (n_columns + 1) * sizeof *fields);
+
+    for (const struct column *c = columns; c < columns + n_columns; c++) {
+        if (!c->hidden)
+            fields[n++] = (struct record_field){bytes_str(c->name), c->typmod, datum_null(c->type)};
+    }
+    return shape_add(b, fields, n, out, err);
+}
+
+const struct shape *shape_at(struct binder *b, int32_t number)
+{
+    const struct bind_shared *all = binder_shared(b);
+
+    return number >= 0 && (size_t)number < all->n_shapes ? all->shapes[number] : NULL;
+}
+
+const struct shape *shape_of(struct binder *b, const struct bx *e)
+{
+    return e->type == TYPE_RECORD ? shape_at(b, e->typmod) : NULL;
+}
+
+/* Making records */
+
+static struct bx *call_of(struct binder *b, const struct func *f, enum sql_type type, size_t n,
+                          int pos)
+{
+    struct bx *e = bx_new(b, BX_FUNC, type, pos);
+
+    e->func.func = f;
+    e->func.args = arena_alloc(b->mem, n * sizeof *e->func.args);
+    e->func.n = n;
+    return e;
+}
+
+static struct bx *text_const(struct binder *b, struct bytes text, int pos)
+{
+    return bx_const(b, (struct datum){.type = TYPE_TEXT, .s = text}, pos);
+}
+
+static struct bx *row_of(struct binder *b, struct bx *const *values, int32_t number, int pos)
+{
+    const struct shape *shape = shape_at(b, number);
+    struct bx *e = call_of(b, &func_row, TYPE_RECORD, ROW_FIRST_VALUE + shape->n, pos);
+
+    e->typmod = number;
+    e->func.args[0] = bx_const(b, shape->record, pos);
+    e->func.args[1] = bx_const(b, datum_null(TYPE_TEXT), pos);
+    for (size_t i = 0; i < shape->n; i++)
+        e->func.args[ROW_FIRST_VALUE + i] = values[i];
+    return e;
+}
+
+/* A literal without a type counts as a text, but stays as it is: a cast of the row may give it another. */
+enum status bx_row(struct binder *b, struct bx **values, const char *const *names, size_t n,
+                   int pos, struct bx **out, struct err *err)
+{
+    struct record_field *fields = arena_alloc(b->mem, (n + 1) * sizeof *fields);
+    int32_t number;
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < n; i++) {
+        const char *name = names != NULL ? names[i] : arena_printf(b->mem, "f%zu", i + 1);
+
+        if (values[i]->kind != BX_CONST)
+            TRY(settle_unknown(b, values[i], &values[i], err));
+        fields[i] = (struct record_field){
+            bytes_str(name), values[i]->typmod,
+            datum_null(values[i]->type == TYPE_UNKNOWN ? TYPE_TEXT : values[i]->type)};
+    }
+    TRY(shape_add(b, fields, n, &number, err));
+    *out = row_of(b, values, number, pos);
+out:
+    return st;
+}
+
+static enum status cannot_cast(const char *why, int pos, struct err *err)
+{
+    (void)err_set(err, ST_REJECT, SQLSTATE_CANNOT_COERCE,
+                  "cannot cast type record to this row type");
+    (void)err_detail(err, "%s", why);
+    return err_position(err, pos);
+}
+
+enum status bx_row_as(struct binder *b, struct bx **values, int32_t number,
+                      enum cast_context context, struct bx **out, struct err *err)
+{
+    const struct shape *shape = shape_at(b, number);
+    struct bx **cast = arena_alloc(b->mem, (shape->n + 1) * sizeof *cast);
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < shape->n; i++) {
+        const struct record_field *f = &shape->fields[i];
+        enum sql_type from = values[i]->type, to = f->value.type;
+
+        if (from != TYPE_UNKNOWN && from != to && cast_find(from, to, context) == NULL)
+            return cannot_cast(arena_printf(b->mem, "Cannot cast type %s to %s in column %zu.",
+                                            type_called(from).s, type_called(to).s, i + 1),
+                               values[i]->pos, err);
+        if (to == TYPE_RECORD)
+            TRY(coerce_record(b, values[i], f->typmod, context, &cast[i], err));
+        else
+            TRY(coerce_typmod(b, values[i], to, f->typmod, context, &cast[i], err));
+    }
+    *out = row_of(b, cast, number, 0);
+out:
+    return st;
+}
+
+static struct bx *field_at(struct binder *b, struct bx *record, size_t i, int pos)
+{
+    const struct record_field *f = &shape_of(b, record)->fields[i];
+    struct bx *e = call_of(b, &func_field, f->value.type, 4, pos);
+
+    e->typmod = f->typmod;
+    e->func.args[0] = record;
+    e->func.args[1] = bx_const(b, (struct datum){.type = TYPE_INT4, .i = (int64_t)i}, pos);
+    e->func.args[2] = text_const(b, f->name, pos);
+    e->func.args[3] = bx_const(b, f->value, pos);
+    return e;
+}
+
+static bool same_types(const struct shape *a, const struct shape *b)
+{
+    for (size_t i = 0; i < a->n; i++) {
+        if (a->fields[i].value.type != b->fields[i].value.type ||
+            !bytes_eq(a->fields[i].name, b->fields[i].name))
+            return false;
+    }
+    return true;
+}
+
+/* Where nobody knows its fields, whoever reads them checks their types. */
+enum status coerce_record(struct binder *b, struct bx *e, int32_t number, enum cast_context context,
+                          struct bx **out, struct err *err)
+{
+    const struct shape *to = shape_at(b, number), *from = shape_of(b, e);
+    bool written = e->kind == BX_FUNC && e->func.func == &func_row;
+    struct bx **values;
+    enum status st = ST_OK;
+
+    TRY(coerce(b, e, TYPE_RECORD, context, out, err));
+    if (to == NULL)
+        return ST_OK;
+    if (from != NULL && from->n != to->n)
+        return cannot_cast(from->n < to->n ? "Input has too few columns."
+                                           : "Input has too many columns.",
+                           e->pos, err);
+    if (from == NULL || same_types(from, to)) {
+        e = *out;
+        *out = arena_alloc(b->mem, sizeof **out);
+        **out = *e;
+        (*out)->typmod = number;
+        return ST_OK;
+    }
+    values = arena_alloc(b->mem, (to->n + 1) * sizeof *values);
+    for (size_t i = 0; i < to->n; i++)
+        values[i] = written ? e->func.args[ROW_FIRST_VALUE + i] : field_at(b, e, i, e->pos);
+    TRY(bx_row_as(b, values, number, context, out, err));
+    if (!written)
+        (*out)->func.func = &func_row_or_null;
+out:
+    return st;
+}
+
+static bool is_all_fields(const struct expr *e)
+{
+    return e->kind == EXPR_FIELD && e->field.name == NULL;
+}
+
+static enum status need_shape(struct binder *b, const struct bx *e, const char *name, int pos,
+                              struct err *err)
+{
+    if (shape_of(b, e) != NULL)
+        return ST_OK;
+    if (e->type != TYPE_RECORD)
+        (void)err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE,
+                      "column notation .%s applied to type %s, which is not a composite type",
+                      name != NULL ? name : "*", type_called(e->type).s);
+    else if (name == NULL)
+        (void)err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE,
+                      "record type has not been registered");
+    else
+        (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
+                      "could not identify column \"%s\" in record data type", name);
+    return err_position(err, pos);
+}
+
+enum status bind_row_value(struct binder *b, struct block *k, const struct expr *e, struct bx **out,
+                           struct err *err)
+{
+    struct bx **values = NULL, *x;
+    size_t n = 0;
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < e->list.n; i++) {
+        const struct expr *item = e->list.items[i];
+
+        TRY(bind_expr(b, k, is_all_fields(item) ? item->field.arg : item, &x, err));
+        if (is_all_fields(item))
+            TRY(need_shape(b, x, NULL, item->pos, err));
+        if (!is_all_fields(item) && (item->kind != EXPR_STAR || shape_of(b, x) == NULL)) {
+            bx_append(b, &values, &n, x);
+            continue;
+        }
+        for (size_t f = 0; f < shape_of(b, x)->n; f++)
+            bx_append(b, &values, &n,
+                      item->kind == EXPR_STAR && x->kind == BX_FUNC
+                          ? x->func.args[ROW_FIRST_VALUE + f]
+                          : field_at(b, x, f, item->pos));
+    }
+    TRY(bx_row(b, values, NULL, n, e->pos, out, err));
+out:
+    return st;
+}
+
+/* A relation's whole row */
+
+static const struct rte *rte_called(const struct block *k, const char *name)
+{
+    for (size_t i = k->scope_lo; i < k->scope.n; i++) {
+        const struct scope_column *c = &k->scope.cols[i];
+
+        if (c->table != NULL && strcmp(c->table, name) == 0)
+            return c->rte;
+    }
+    return NULL;
+}
+
+static bool may_be_missing(const struct query *q, const struct rte *r)
+{
+    uint64_t mask = q->from != NULL ? nullable_mask(q->from) : 0;
+
+    for (size_t i = 0; i < q->n_rtes; i++) {
+        if (q->rtes[i] == r)
+            return (mask >> i & 1) != 0;
+    }
+    return false;
+}
+
+static enum status whole_row(struct binder *b, struct block *k, struct block *home,
+                             const struct rte *r, int pos, struct bx **out, struct err *err)
+{
+    const char **names = arena_alloc(b->mem, (home->scope.n + 1) * sizeof *names);
+    struct bx **values = NULL;
+    size_t n = 0;
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < home->scope.n; i++) {
+        const struct scope_column *c = &home->scope.cols[i];
+
+        if (c->rte != r || c->hidden || strcmp(c->table, r->alias) != 0)
+            continue;
+        names[n] = c->name;
+        bx_append(b, &values, &n, scope_value(b, k, home, i, pos));
+    }
+    if (r->kind == RTE_CALLS && n == 1 && r->widths[0] == 0) { /* a plain value stays one */
+        *out = values[0];
+        return ST_OK;
+    }
+    TRY(bx_row(b, values, names, n, pos, out, err));
+    (*out)->func.args[1] = text_const(b, bytes_str(r->alias), pos);
+    if (may_be_missing(home->query, r))
+        (*out)->func.func = &func_row_or_null;
+out:
+    return st;
+}
+
+enum status bind_whole_row(struct binder *b, struct block *k, const struct expr *e, struct bx **out,
+                           struct err *err)
+{
+    const char *name = e->column.names[e->column.n_names - 1];
+    bool opaque = false;
+
+    *out = NULL;
+    for (struct block *home = k; home != NULL; home = home->outer) {
+        const struct rte *r = opaque ? NULL : rte_called(home, name);
+
+        if (r != NULL)
+            return whole_row(b, k, home, r, e->pos, out, err);
+        opaque = home->outer_opaque;
+    }
+    return ST_OK;
+}
+
+/* Fields */
+
+enum status bx_field(struct binder *b, struct bx *record, const char *name, int pos,
+                     struct bx **out, struct err *err)
+{
+    const struct shape *shape = shape_of(b, record);
+
+    if (shape == NULL)
+        return need_shape(b, record, name, pos, err);
+    for (size_t i = 0; i < shape->n; i++) {
+        if (bytes_eq(shape->fields[i].name, bytes_str(name))) {
+            *out = field_at(b, record, i, pos);
+            return ST_OK;
+        }
+    }
+    (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
+                  "could not identify column \"%s\" in record data type", name);
+    return err_position(err, pos);
+}
+
+enum status bind_field(struct binder *b, struct block *k, const struct expr *e, struct bx **out,
+                       struct err *err)
+{
+    struct bx *record;
+    enum status st = ST_OK;
+
+    if (e->field.name == NULL)
+        return bind_unsupported(err, e->pos, "row expansion via \"*\" here");
+    TRY(bind_expr(b, k, e->field.arg, &record, err));
+    TRY(bx_field(b, record, e->field.name, e->pos, out, err));
+out:
+    return st;
+}
+
+struct bx *bx_record_test(struct binder *b, struct bx *record, bool negated, int pos)
+{
+    struct bx *e =
+        call_of(b, negated ? &func_record_is_not_null : &func_record_is_null, TYPE_BOOL, 1, pos);
+
+    e->func.args[0] = record;
+    return e;
+}
+
+enum status check_records_compare(struct binder *b, const struct bx *left, const struct bx *right,
+                                  struct err *err)
+{
+    const struct shape *l = shape_of(b, left), *r = shape_of(b, right);
+    enum status st = ST_OK;
+
+    if (l == NULL || r == NULL)
+        return ST_OK;
+    if (l->n != r->n)
+        return err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
+                       "cannot compare record types with different numbers of columns");
+    for (size_t i = 0; i < l->n; i++) {
+        enum sql_type x = l->fields[i].value.type, y = r->fields[i].value.type;
+
+        if (x != y)
+            return err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
+                           "cannot compare dissimilar column types %s and %s at record column %zu",
+                           type_called(x).s, type_called(y).s, i + 1);
+        TRY(need_order(x, err));
+    }
+out:
+    return st;
+}
+
+static void add_target(struct binder *b, struct target_list *l, struct target t)
+{
+    if ((l->n & (l->n - 1)) == 0) { /* grown at powers of two */
+        struct target *grown = arena_alloc(b->mem, (2 * l->n + 1) * sizeof *grown);
+
+        if (l->n > 0)
+            memcpy(grown, l->items, l->n * sizeof *grown);
+        l->items = grown;
+    }
+    l->items[l->n++] = t;
+}
+
+/* (x).* is (x).a, (x).b: as in PostgreSQL, x is computed for each. */
+static enum status add_fields(struct binder *b, struct block *k, const struct target *t,
+                              struct target_list *all, struct err *err)
+{
+    struct bx *record;
+    enum status st = ST_OK;
+
+    TRY(bind_expr(b, k, t->expr->field.arg, &record, err));
+    TRY(need_shape(b, record, NULL, t->expr->pos, err));
+    for (size_t i = 0; i < shape_of(b, record)->n; i++) {
+        struct bytes name = shape_of(b, record)->fields[i].name;
+        struct expr *one = arena_alloc(b->mem, sizeof *one);
+
+        *one = *t->expr;
+        one->field.name = arena_strndup(b->mem, (const char *)name.ptr, name.len);
+        add_target(b, all, (struct target){one, NULL, t->pos});
+    }
+out:
+    return st;
+}
+
+enum status bind_expand_targets(struct binder *b, struct block *k, const struct target_list *in,
+                                const struct target_list **out, struct err *err)
+{
+    struct target_list all = {0}, *kept;
+    bool any = false;
+    enum status st = ST_OK;
+
+    *out = in;
+    for (size_t i = 0; i < in->n; i++)
+        any |= is_all_fields(in->items[i].expr);
+    if (!any)
+        return ST_OK;
+    for (size_t i = 0; i < in->n; i++) {
+        if (is_all_fields(in->items[i].expr))
+            TRY(add_fields(b, k, &in->items[i], &all, err));
+        else
+            add_target(b, &all, in->items[i]);
+    }
+    /* Whoever keeps the tree owns it, and must find the fields in it. */
+    kept = b->opts->uses != NULL ? (struct target_list *)(uintptr_t)in
+                                 : arena_alloc(b->mem, sizeof *kept);
+    *kept = all;
+    *out = kept;
+out:
+    return st;
+}

@@ -1,0 +1,426 @@
+/* The bodies of functions that are written in SQL: see routine.h. */
+#include "sql/bind/routine.h"
+
+#include "sql/bind/bind_int.h"
+#include "sql/bind/kept.h"
+#include "sql/catalog/function.h"
+#include "sql/catalog/rights.h"
+#include "sql/parse/parse.h"
+
+/* What a body is bound with. */
+struct body {
+    struct bind_options opts;
+    struct bind_params params;
+    struct bound scratch;
+    struct binder b; /* for what stands around its statements */
+};
+
+/* A body runs with the rights of the session's role, also where a view calls it. */
+static const struct bind_rights *callers_rights(const struct binder *b)
+{
+    const struct bind_options *opts = b->opts;
+    const struct func_user *user = opts->env->user;
+    struct bind_rights *rights = arena_alloc(b->mem, sizeof *rights);
+
+    if (user == NULL)
+        return NULL;
+    *rights = (struct bind_rights){opts->rights != NULL ? opts->rights->catalog : opts->catalog,
+                                   opts->catalog, user->role, user->superuser};
+    return rights;
+}
+
+static void body_init(struct body *body, struct binder *b, const struct routine_use *use)
+{
+    const struct function_def *f = use->object->function;
+    size_t n = function_count(f, function_arg_comes_in);
+    const char **names = arena_alloc(b->mem, (n + 1) * sizeof *names);
+
+    for (size_t i = 0; i < n; i++)
+        names[i] = function_input(f, i)->name;
+    *body = (struct body){.params = {use->types, n, use->object->name, names, use->typmods}};
+    body->opts = (struct bind_options){.rights = callers_rights(b),
+                                       .catalog = b->opts->catalog,
+                                       .env = b->opts->env,
+                                       .mem = b->mem,
+                                       .params = &body->params,
+                                       .statistics = b->opts->statistics,
+                                       .shared = binder_shared(b)};
+    body->b = (struct binder){.opts = &body->opts, .mem = b->mem, .out = &body->scratch};
+}
+
+/* The result */
+
+static enum status shape_of_type(struct binder *b, const struct function_type *t, int32_t *out,
+                                 struct err *err)
+{
+    const struct object *relation = catalog_object_by_id(b->opts->catalog, t->rows_of);
+
+    *out = -1;
+    return t->rows_of == 0 || relation == NULL ? ST_OK : shape_of_relation(b, relation, out, err);
+}
+
+static enum status shape_of_outputs(struct binder *b, const struct routine_use *use, int32_t *out,
+                                    struct err *err)
+{
+    const struct function_def *f = use->object->function;
+    struct record_field *fields = arena_alloc(b->mem, f->n_args * sizeof *fields);
+    size_t n = 0;
+    enum status st = ST_OK;
+
+    for (const struct function_arg *a = f->args; a < f->args + f->n_args; a++) {
+        if (!function_arg_goes_out(a))
+            continue;
+        fields[n].name =
+            bytes_str(a->name != NULL ? a->name : arena_printf(b->mem, "column%zu", n + 1));
+        fields[n].value = datum_null(func_type_in(&use->settled, a->type.type));
+        TRY(shape_of_type(b, &a->type, &fields[n++].typmod, err));
+    }
+    TRY(shape_add(b, fields, n, out, err));
+out:
+    return st;
+}
+
+static enum status describe_result(struct binder *b, const struct routine_use *use,
+                                   struct routine *r, struct err *err)
+{
+    const struct function_def *f = use->object->function;
+    struct func_columns *columns;
+
+    r->func.result = func_type_in(&use->settled, f->result.type);
+    if (function_count(f, function_arg_goes_out) > 1)
+        return shape_of_outputs(b, use, &r->shape, err);
+    for (const struct function_arg *a = f->args; a < f->args + f->n_args; a++) {
+        if (!function_arg_goes_out(a) || a->name == NULL || r->func.result == TYPE_RECORD)
+            continue;
+        r->func.columns = columns = arena_zalloc(b->mem, sizeof *columns);
+        *columns = (struct func_columns){1, {a->name}, {r->func.result}};
+    }
+    if (f->result.rows_of != 0)
+        return shape_of_type(b, &f->result, &r->shape, err);
+    r->func.shaped = f->result.type == TYPE_RECORD;
+    r->shape = r->func.shaped ? use->shape : -1;
+    for (int i = 0; f->result.type == FUNC_ELEMENT && i < r->func.n_args; i++) {
+        if (function_input(f, (size_t)i)->type.type == FUNC_ELEMENT)
+            r->shape = use->typmods[i];
+    }
+    return ST_OK;
+}
+
+static enum status mismatch(struct binder *b, const struct routine *r, const char *why,
+                            struct err *err)
+{
+    const struct function_def *f = r->object->function;
+
+    (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_FUNCTION_DEFINITION,
+                  "return type mismatch in function declared to return %s",
+                  function_type_text(b->opts->catalog, b->opts->env->path, &f->result, b->mem));
+    return err_detail(err, "%s", why);
+}
+
+static enum status bind_record_result(struct binder *b, const struct routine *r,
+                                      const struct query *q, struct bx **columns, struct bx **out,
+                                      struct err *err)
+{
+    const struct shape *shape = shape_at(b, r->shape);
+    struct err why;
+    enum status st;
+
+    if (q->n_visible == 1 && columns[0]->type == TYPE_RECORD)
+        st = coerce_record(b, columns[0], r->shape, CAST_ASSIGNMENT, out, &why);
+    else if (shape == NULL)
+        return bx_row(b, columns, q->names, q->n_visible, 0, out, err);
+    else if (shape->n != q->n_visible)
+        return mismatch(b, r,
+                        shape->n < q->n_visible ? "Final statement returns too many columns."
+                                                : "Final statement returns too few columns.",
+                        err);
+    else
+        st = bx_row_as(b, columns, r->shape, CAST_ASSIGNMENT, out, &why);
+    return st == ST_OK ? ST_OK : mismatch(b, r, why.detail, err);
+}
+
+/* The function's value, of the columns of its last statement. */
+static enum status bind_result(struct binder *b, const struct routine *r, const struct query *q,
+                               struct bx **columns, struct bx **out, struct err *err)
+{
+    const struct function_type *declared = &r->object->function->result;
+    enum sql_type type = r->func.result;
+    enum status st = ST_OK;
+
+    if (type == TYPE_RECORD)
+        return bind_record_result(b, r, q, columns, out, err);
+    if (q->n_visible != 1)
+        return mismatch(b, r, "Final statement must return exactly one column.", err);
+    if (columns[0]->type != type && cast_find(columns[0]->type, type, CAST_ASSIGNMENT) == NULL)
+        return mismatch(
+            b, r,
+            arena_printf(b->mem, "Actual return type is %s.", type_called(columns[0]->type).s),
+            err);
+    TRY(coerce(b, columns[0], type, CAST_ASSIGNMENT, out, err));
+    if (declared->domain != 0)
+        TRY(bind_to_domain(b, *out,
+                           &(struct named_type){type, -1, declared->domain, declared->domain_items},
+                           out, err));
+out:
+    return st;
+}
+
+/* The body */
+
+static bool is_one_expression(const struct routine *r)
+{
+    const struct bound *b = &r->steps[0].bound;
+    const struct query *q = b->query;
+
+    return r->n_steps == 1 && !r->func.gives_rows && q != NULL && q->kind == QUERY_SELECT &&
+           q->from == NULL && q->n_where == 0 && !q->grouped && q->n_windows == 0 &&
+           q->target_calls.n == 0 && q->limit == NULL && q->offset == NULL &&
+           b->n_subqueries == 0 && b->n_withs == 0;
+}
+
+static enum status bind_last(struct body *body, struct routine *r, struct err *err)
+{
+    const struct bound *last = r->n_steps > 0 ? &r->steps[r->n_steps - 1].bound : NULL;
+    const struct query *q = last == NULL           ? NULL
+                            : last->dml == NULL    ? last->query
+                            : last->dml->returning ? last->dml->query
+                                                   : NULL;
+    struct bx **columns;
+
+    if (q == NULL)
+        return mismatch(
+            &body->b, r,
+            "Function's final statement must be SELECT or INSERT/UPDATE/DELETE RETURNING.", err);
+    if (is_one_expression(r))
+        return bind_result(&body->b, r, q, q->targets, &r->value, err);
+    columns = arena_alloc(body->b.mem, (q->n_visible + 1) * sizeof *columns);
+    for (unsigned i = 0; i < q->n_visible; i++)
+        columns[i] =
+            bx_var(&body->b, 0, i, q->out_vars[i]->type, q->out_vars[i]->typmod, NULL, NULL);
+    return bind_result(&body->b, r, q, columns, &r->result, err);
+}
+
+static enum status bind_step(struct body *body, const struct stmt *stmt, struct bound *out,
+                             struct err *err)
+{
+    bool allowed = stmt->kind == STMT_SELECT || stmt->kind == STMT_INSERT ||
+                   stmt->kind == STMT_MERGE ||
+                   (stmt->kind == STMT_UPDATE && stmt->update->cursor == NULL) ||
+                   (stmt->kind == STMT_DELETE && stmt->delete->cursor == NULL);
+    enum status st = ST_OK;
+
+    if (!allowed || (stmt->kind == STMT_SELECT && stmt->select->as_of != NULL)) {
+        (void)bind_unsupported(err, 0, "this statement in a function");
+        return err_hint(err, "A function may have SELECT, INSERT, UPDATE, DELETE and MERGE.");
+    }
+    TRY(bind_stmt(&body->opts, stmt, out, err));
+    body->opts.shared->writes |= out->dml != NULL || out->with_writes || out->locks;
+out:
+    return st;
+}
+
+static enum status bind_body(struct body *body, struct routine *r, struct err *err)
+{
+    const struct bind_options *o = &body->opts;
+    struct plan_options planning = {o->catalog, o->env, o->statistics, o->mem};
+    struct stmt_list list;
+    enum status st = ST_OK;
+
+    TRY(sql_parse(bytes_str(r->object->function->body.sql), o->mem, &list, err));
+    r->steps = arena_zalloc(o->mem, (list.n + 1) * sizeof *r->steps);
+    for (; r->n_steps < list.n; r->n_steps++)
+        TRY(bind_step(body, list.items[r->n_steps], &r->steps[r->n_steps].bound, err));
+    if (!r->object->function->returns_void)
+        TRY(bind_last(body, r, err));
+    for (size_t i = 0; r->value == NULL && i < r->n_steps; i++)
+        TRY(plan_stmt(&planning, &r->steps[i].bound, &r->steps[i].plan, err));
+    /* Most are VOLATILE only because nobody said otherwise: an index can be sought with them all the same. */
+    if (r->value != NULL && !r->steps[0].bound.impure && r->func.volatility == FUNC_VOLATILE)
+        r->func.volatility = FUNC_STABLE;
+    r->ready = true;
+out:
+    if (st != ST_OK && err != NULL) {
+        err->position = 0; /* it is one in the body */
+        (void)err_context(err, "SQL function \"%s\"", r->object->name);
+    }
+    return st;
+}
+
+static enum status routine_new(struct binder *b, const struct routine_use *use,
+                               struct routine **out, struct err *err)
+{
+    const struct object *o = use->object;
+    const struct function_def *f = o->function;
+    struct bind_shared *all = binder_shared(b);
+    struct routine *r = arena_zalloc(b->mem, sizeof *r);
+
+    if (all->n_routines++ >= ROUTINES_MAX)
+        return err_set(err, ST_REJECT, SQLSTATE_STATEMENT_TOO_COMPLEX,
+                       "a statement may call at most %d different functions", ROUTINES_MAX);
+    *r = (struct routine){.object = o, .typmods = use->typmods, .asked_shape = use->shape};
+    r->func = (struct func){.name = o->name,
+                            .n_args = (int)function_count(f, function_arg_comes_in),
+                            .user_args = use->types,
+                            .routine = r,
+                            .id = o->id,
+                            .gives_rows = f->gives_rows,
+                            .lax = f->options.strict != 't',
+                            .volatility = f->options.volatility == 'i'   ? FUNC_IMMUTABLE
+                                          : f->options.volatility == 's' ? FUNC_STABLE
+                                                                         : FUNC_VOLATILE};
+    r->next = all->routines;
+    all->routines = r;
+    *out = r;
+    return describe_result(b, use, r, err);
+}
+
+static bool is_for(const struct routine *r, const struct routine_use *use)
+{
+    bool same = r->object->id == use->object->id && r->asked_shape == use->shape;
+
+    for (int i = 0; same && i < r->func.n_args; i++)
+        same = r->func.user_args[i] == use->types[i] && r->typmods[i] == use->typmods[i];
+    return same;
+}
+
+static enum status check_execute(const struct bind_rights *whose, const struct object *o,
+                                 struct err *err)
+{
+    const struct object *today;
+
+    if (whose == NULL || whose->all)
+        return ST_OK;
+    today = catalog_object_by_id(whose->catalog, o->id);
+    return today == NULL ? rights_deny(o, err)
+                         : rights_check(whose->catalog, whose->role, today, RIGHT_EXECUTE, err);
+}
+
+/* Errors of the statement as a whole (classes 53, 54, 57), which no body is to blame for. */
+static bool ends_statement(const struct err *e)
+{
+    return e->st != ST_REJECT || e->sqlstate[0] == '5';
+}
+
+enum status routine_for(struct binder *b, const struct routine_use *use, struct routine **out,
+                        struct err *err)
+{
+    struct body body;
+    struct err *why;
+    enum status st = ST_OK;
+
+    for (*out = binder_shared(b)->routines; *out != NULL; *out = (*out)->next) {
+        if (is_for(*out, use))
+            return ST_OK;
+    }
+    TRY(routine_new(b, use, out, err));
+    if (b->opts->as_written)
+        return ST_OK;
+    body_init(&body, b, use);
+    why = arena_alloc(b->mem, sizeof *why);
+    if (check_execute(body.opts.rights, use->object, why) == ST_OK &&
+        bind_body(&body, *out, why) == ST_OK)
+        return ST_OK;
+    (*out)->failure = why;
+    if (!ends_statement(why))
+        return ST_OK;
+    if (err != NULL)
+        *err = *why;
+    st = why->st;
+out:
+    return st;
+}
+
+/* For those who make and show functions */
+
+/* A function that is not polymorphic, as it is declared. */
+struct declared {
+    struct func_env env; /* nobody's rights are asked for */
+    struct bind_options opts;
+    struct binder b;
+    struct routine_use use;
+    struct body body;
+};
+
+static enum status declared_init(struct declared *d, const struct bind_options *opts,
+                                 const struct object *o, struct err *err)
+{
+    size_t n = function_count(o->function, function_arg_comes_in);
+    enum status st = ST_OK;
+
+    d->env = *opts->env;
+    d->env.user = NULL;
+    d->opts = *opts;
+    d->opts.env = &d->env;
+    d->b = (struct binder){.opts = &d->opts, .mem = opts->mem};
+    d->use = (struct routine_use){.object = o, .shape = -1};
+    d->use.types = arena_alloc(opts->mem, (n + 1) * sizeof *d->use.types);
+    d->use.typmods = arena_alloc(opts->mem, (n + 1) * sizeof *d->use.typmods);
+    for (size_t i = 0; i < n; i++) {
+        d->use.types[i] = function_input(o->function, i)->type.type;
+        TRY(shape_of_type(&d->b, &function_input(o->function, i)->type, &d->use.typmods[i], err));
+    }
+    body_init(&d->body, &d->b, &d->use);
+out:
+    return st;
+}
+
+static bool is_polymorphic(const struct function_arg *a)
+{
+    return function_type_is_polymorphic(a->type.type);
+}
+
+enum status routine_check(const struct bind_options *opts, const struct object *o, struct err *err)
+{
+    struct declared d;
+    struct stmt_list list;
+    struct routine *r;
+    enum status st = ST_OK;
+
+    if (function_count(o->function, is_polymorphic) > 0) {
+        st = sql_parse(bytes_str(o->function->body.sql), opts->mem, &list, err);
+        return st == ST_OK ? ST_OK : err_position(err, 0);
+    }
+    TRY(declared_init(&d, opts, o, err));
+    binder_shared(&d.b)->created = o;
+    TRY(routine_new(&d.b, &d.use, &r, err));
+    TRY(bind_body(&d.body, r, err));
+out:
+    return st;
+}
+
+enum status routine_keep(const struct bind_options *opts, const struct object *o,
+                         struct view_def *out, struct err *err)
+{
+    struct declared d;
+    struct stmt_list list;
+    enum status st = ST_OK;
+
+    if (function_count(o->function, is_polymorphic) > 0)
+        return err_set(
+            err, ST_REJECT, SQLSTATE_INVALID_FUNCTION_DEFINITION,
+            "SQL function with unquoted function body cannot have polymorphic arguments");
+    TRY(sql_parse(bytes_str(o->function->body.sql), opts->mem, &list, err));
+    if (list.n != 1 || list.items[0]->kind != STMT_SELECT) {
+        (void)bind_unsupported(err, 0, "BEGIN ATOMIC with anything but one query");
+        return err_hint(err, "Write the body as a string: AS $$ ... $$.");
+    }
+    TRY(declared_init(&d, opts, o, err));
+    TRY(bind_step(&d.body, list.items[0], &d.body.scratch, err));
+    if (d.body.scratch.with_writes)
+        return bind_unsupported(err, 0, "BEGIN ATOMIC with a WITH that changes data");
+    TRY(kept_select(&d.body.opts, list.items[0]->select, out, err));
+out:
+    return st == ST_OK ? ST_OK : err_position(err, 0);
+}
+
+const char *routine_query_text(const struct catalog *c, const struct search_path *path,
+                               const struct object *o, struct arena *mem)
+{
+    struct func_env env = {.enums = &c->enums};
+    struct bind_options opts = {.catalog = c, .env = &env, .mem = mem};
+    struct declared d;
+
+    if (declared_init(&d, &opts, o, NULL) != ST_OK)
+        return o->function->body.sql;
+    return kept_select_show(&d.body.opts, path, &o->function->body);
+}

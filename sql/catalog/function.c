@@ -1,0 +1,175 @@
+#include "sql/catalog/function.h"
+
+#include <string.h>
+
+#include "sql/func/agg.h"
+
+enum { OID_ANYENUM = 3500 };
+
+size_t function_count(const struct function_def *f, bool (*is)(const struct function_arg *a))
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < f->n_args; i++)
+        n += is(&f->args[i]);
+    return n;
+}
+
+const struct function_arg *function_input(const struct function_def *f, size_t i)
+{
+    for (size_t k = 0; k < f->n_args; k++) {
+        if (function_arg_comes_in(&f->args[k]) && i-- == 0)
+            return &f->args[k];
+    }
+    return NULL;
+}
+
+/* Types */
+
+static const enum sql_type polymorphic[] = {FUNC_ELEMENT, FUNC_ARRAY, FUNC_COMPATIBLE,
+                                            FUNC_COMPATIBLE_ARRAY, TYPE_ENUM};
+enum { N_POLYMORPHIC = sizeof polymorphic / sizeof polymorphic[0] };
+
+bool function_type_is_polymorphic(enum sql_type t)
+{
+    return t == TYPE_ENUM || type_kind(t) >= TYPE_COUNT;
+}
+
+enum sql_type function_polymorphic_type(const char *name)
+{
+    for (size_t i = 0; i < N_POLYMORPHIC; i++) {
+        if (strcmp(func_declared(polymorphic[i]).name, name) == 0)
+            return polymorphic[i];
+    }
+    return TYPE_UNKNOWN;
+}
+
+static enum sql_type declared_type(const struct function_type *t)
+{
+    return named_type_declared(&(struct named_type){t->type, -1, t->domain, t->domain_items});
+}
+
+uint32_t function_type_oid(const struct function_type *t)
+{
+    return t->type == TYPE_ENUM ? OID_ANYENUM : func_declared(declared_type(t)).oid;
+}
+
+enum sql_type function_type_by_oid(uint32_t oid)
+{
+    for (size_t i = 0; i < N_POLYMORPHIC; i++) {
+        if (function_type_oid(&(struct function_type){.type = polymorphic[i]}) == oid)
+            return polymorphic[i];
+    }
+    return type_by_oid(oid);
+}
+
+bool function_types_equal(const struct function_type *a, const struct function_type *b)
+{
+    return a->type == b->type && a->domain == b->domain && a->rows_of == b->rows_of;
+}
+
+bool function_same_inputs(const struct function_def *a, const struct function_def *b)
+{
+    for (size_t i = 0;; i++) {
+        const struct function_arg *x = function_input(a, i), *y = function_input(b, i);
+
+        if (x == NULL || y == NULL)
+            return x == y;
+        if (!function_types_equal(&x->type, &y->type))
+            return false;
+    }
+}
+
+/* Names */
+
+uint32_t function_schema_at(const struct catalog *c, const struct search_path *path,
+                            const char *schema, size_t i)
+{
+    if (schema == NULL)
+        schema = names_path_schema(c, path, i);
+    else if (i > 0)
+        return 0;
+    return schema == NULL ? 0 : catalog_schema(c, schema);
+}
+
+const struct object *function_find(const struct catalog *c, uint32_t schema, const char *name,
+                                   const struct function_def *f)
+{
+    size_t n;
+    const struct object *const *all = catalog_functions(c, schema, name, &n);
+
+    for (size_t i = 0; i < n; i++) {
+        if (function_same_inputs(all[i]->function, f))
+            return all[i];
+    }
+    return NULL;
+}
+
+/* pg_catalog comes first on every path. */
+static bool is_hidden_by_builtin(const struct object *o)
+{
+    size_t n = function_count(o->function, function_arg_comes_in);
+    enum sql_type types[FUNC_USER_ARGS_MAX];
+    const struct func *f;
+
+    for (size_t i = 0; i < n; i++) {
+        types[i] = function_input(o->function, i)->type.type;
+        if (function_type_is_polymorphic(types[i]))
+            return false;
+    }
+    if (agg_exists(NULL, o->name))
+        return true;
+    return func_resolve(NULL, o->name, types, n, 0, &f, NULL) == ST_OK && !f->variadic &&
+           memcmp(f->args, types, n * sizeof *types) == 0;
+}
+
+bool function_is_visible(const struct catalog *c, const struct search_path *path,
+                         const struct object *o)
+{
+    const struct object *first = NULL;
+    uint32_t schema;
+
+    for (size_t i = 0; first == NULL && (schema = function_schema_at(c, path, NULL, i)) != 0; i++)
+        first = function_find(c, schema, o->name, o->function);
+    return first != NULL && first->id == o->id && !is_hidden_by_builtin(o);
+}
+
+static bool type_needs(const struct function_type *t, uint32_t id)
+{
+    return type_user_id(t->type) == id || t->domain == id || t->rows_of == id;
+}
+
+bool function_needs(const struct function_def *f, uint32_t id)
+{
+    for (size_t i = 0; i < f->n_args; i++) {
+        if (type_needs(&f->args[i].type, id) || names_mention_type(f->args[i].default_sql, id))
+            return true;
+    }
+    return type_needs(&f->result, id) ||
+           (f->form != BODY_STRING && names_mention_type(f->body.sql, id));
+}
+
+const char *function_type_text(const struct catalog *c, const struct search_path *path,
+                               const struct function_type *t, struct arena *mem)
+{
+    const struct object *relation = t->rows_of == 0 ? NULL : catalog_object_by_id(c, t->rows_of);
+
+    if (relation != NULL)
+        return names_show(c, path, relation, mem);
+    if (function_type_is_polymorphic(t->type))
+        return func_declared(t->type).name;
+    return names_show_types(c, path, arena_strdup(mem, type_called(declared_type(t)).s), mem);
+}
+
+const char *function_types_text(const struct catalog *c, const struct search_path *path,
+                                const struct function_def *f, const char *between,
+                                struct arena *mem)
+{
+    const struct function_arg *a;
+    const char *text = "";
+
+    for (size_t i = 0; (a = function_input(f, i)) != NULL; i++)
+        text = arena_printf(mem, "%s%s%s", text, i > 0 ? between : "",
+                            function_type_text(c, path, &a->type, mem));
+    return text;
+}

@@ -1,0 +1,552 @@
+/* Functions that are written in SQL: CREATE, ALTER, DROP, and what is said of them. */
+#include "sql/bind/kept.h"
+#include "sql/bind/routine.h"
+#include "sql/catalog/function.h"
+#include "sql/catalog/rights.h"
+#include "sql/ddl/ddl_int.h"
+
+static enum status invalid(const char *why, struct err *err)
+{
+    return err_set(err, ST_REJECT, SQLSTATE_INVALID_FUNCTION_DEFINITION, "%s", why);
+}
+
+/* Types */
+
+static bool is_plain_name(const struct type_name *t)
+{
+    return t->name != NULL && t->array_dims == 0 &&
+           (t->schema == NULL || strcmp(t->schema, "pg_catalog") == 0);
+}
+
+/* anynonarray, anyrange and their like. */
+static bool is_later_polymorphic(const char *name)
+{
+    return strncmp(name, "any", 3) == 0 &&
+           (strstr(name, "nonarray") != NULL || strstr(name, "range") != NULL);
+}
+
+static enum status type_of_column(struct change *c, const struct ident_list *like,
+                                  struct function_type *out, struct err *err)
+{
+    struct qual_name name = {.name = like->items[like->n - 2].name,
+                             .schema = like->n > 2 ? like->items[like->n - 3].name : NULL};
+    const char *column = like->items[like->n - 1].name;
+    const struct object *o = names_find(c->catalog, c->env->env->path, &name);
+    int at = o != NULL && o->table != NULL ? table_column(o->table, column) : -1;
+
+    if (o == NULL)
+        return names_missing(&name, err);
+    if (at < 0)
+        return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
+                       "column \"%s\" of relation \"%s\" does not exist", column, name.name);
+    *out = (struct function_type){o->table->columns[at].type, o->table->columns[at].domain,
+                                  o->table->columns[at].domain_items, 0};
+    return ST_OK;
+}
+
+/* Modifiers do not count: varchar(3) is varchar. */
+static enum status resolve_type(struct change *c, const struct function_param *p,
+                                struct function_type *out, struct err *err)
+{
+    const struct object *relation;
+    struct named_type t;
+
+    *out = (struct function_type){0};
+    if (p->like.n > 0)
+        return type_of_column(c, &p->like, out, err);
+    if (p->type.setof)
+        return invalid("functions cannot accept set arguments", err);
+    if (is_plain_name(&p->type) && is_later_polymorphic(p->type.name))
+        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                       "type \"%s\" is not supported yet", p->type.name);
+    if (is_plain_name(&p->type))
+        out->type = function_polymorphic_type(p->type.name);
+    if (out->type != TYPE_UNKNOWN)
+        return ST_OK;
+    if (names_type(c->named, c->env->env->path, &p->type, &t, err) == ST_OK) {
+        *out = (struct function_type){t.type, t.domain, t.domain_items, 0};
+        return ST_OK;
+    }
+    relation = names_row_type(c->catalog, c->env->env->path, &p->type);
+    if (relation == NULL)
+        return ST_REJECT;
+    if (catalog_is_temp(relation->id))
+        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                       "functions over the rows of temporary tables are not supported");
+    *out = (struct function_type){.type = TYPE_RECORD, .rows_of = relation->id};
+    return ST_OK;
+}
+
+static enum status resolve_args(struct change *c, const struct function_name *name,
+                                struct function_def *out, struct err *err)
+{
+    struct function_arg *args = arena_zalloc(c->mem, (name->n_params + 1) * sizeof *args);
+    enum status st = ST_OK;
+
+    out->args = args;
+    out->n_args = name->n_params;
+    for (size_t i = 0; i < name->n_params; i++) {
+        args[i].name = name->params[i].name;
+        args[i].mode = name->params[i].mode;
+        TRY(resolve_type(c, &name->params[i], &args[i].type, err));
+    }
+    if (function_count(out, function_arg_comes_in) > FUNC_USER_ARGS_MAX)
+        return err_set(err, ST_REJECT, SQLSTATE_TOO_MANY_ARGUMENTS,
+                       "functions cannot have more than %d arguments", FUNC_USER_ARGS_MAX);
+out:
+    return st;
+}
+
+/* Finding one */
+
+static enum status find_by_name(struct change *c, const struct qual_name *name,
+                                const struct object **out, struct err *err)
+{
+    uint32_t schema;
+
+    for (size_t i = 0;
+         (schema = function_schema_at(c->named, c->env->env->path, name->schema, i)) != 0; i++) {
+        size_t n;
+        const struct object *const *all = catalog_functions(c->catalog, schema, name->name, &n);
+
+        for (size_t k = 0; k < n; k++) {
+            if (*out != NULL && !function_same_inputs((*out)->function, all[k]->function)) {
+                (void)err_set(err, ST_REJECT, SQLSTATE_AMBIGUOUS_FUNCTION,
+                              "function name \"%s\" is not unique", name->name);
+                return err_hint(err,
+                                "Specify the argument list to select the function unambiguously.");
+            }
+            *out = *out != NULL ? *out : all[k];
+        }
+    }
+    return *out != NULL ? ST_OK
+                        : err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_FUNCTION,
+                                  "could not find a function named \"%s\"", name->name);
+}
+
+static enum status find(struct change *c, const struct function_name *f, const struct object **out,
+                        struct err *err)
+{
+    const struct search_path *path = c->env->env->path;
+    struct function_def wanted = {0};
+    uint32_t schema;
+    enum status st = ST_OK;
+
+    *out = NULL;
+    TRY(ddl_check_schema(c->catalog, &f->name, err));
+    if (!f->has_params)
+        return find_by_name(c, &f->name, out, err);
+    TRY(resolve_args(c, f, &wanted, err));
+    for (size_t i = 0;
+         *out == NULL && (schema = function_schema_at(c->named, path, f->name.schema, i)) != 0; i++)
+        *out = function_find(c->catalog, schema, f->name.name, &wanted);
+    if (*out == NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_FUNCTION,
+                       "function %s(%s) does not exist", f->name.name,
+                       function_types_text(c->catalog, path, &wanted, ", ", c->mem));
+out:
+    return st;
+}
+
+static enum status check_owner(const struct change *c, const struct object *o, struct err *err)
+{
+    return ddl_is_free(c) ? ST_OK : ddl_check_owner(c, o, err);
+}
+
+/* c->schema becomes the one that the name says, in which the role must be allowed to create. */
+static enum status enter_schema(struct change *c, const struct qual_name *name, struct err *err)
+{
+    struct object schema;
+    enum status st = ST_OK;
+
+    if (name->schema != NULL && strcmp(name->schema, CATALOG_TEMP_SCHEMA) == 0)
+        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                       "temporary functions are not supported");
+    TRY(ddl_check_schema(c->catalog, name, err));
+    c->schema = function_schema_at(c->named, c->env->env->path, name->schema, 0);
+    if (c->schema == 0 || catalog_is_temp(c->schema))
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_SCHEMA_NAME,
+                       "no schema has been selected to create in");
+    schema = rights_schema(c->catalog, c->schema);
+    if (!ddl_is_free(c))
+        TRY(rights_check(c->catalog, c->owner, &schema, RIGHT_CREATE, err));
+out:
+    return st;
+}
+
+static enum status put(struct change *c, struct object *o, struct err *err)
+{
+    enum status st = touch_catalog(c, err);
+
+    o->version++;
+    return st == ST_OK ? ddl_put_object(c, o, err) : st;
+}
+
+/* CREATE */
+
+static bool is_compatible(enum sql_type t)
+{
+    return t == FUNC_COMPATIBLE || t == FUNC_COMPATIBLE_ARRAY;
+}
+
+/* A polymorphic result wants an argument of its family. */
+static enum status check_deducible(const struct function_def *f, enum sql_type result,
+                                   struct err *err)
+{
+    const struct function_arg *a;
+
+    for (size_t i = 0; (a = function_input(f, i)) != NULL; i++) {
+        if (function_type_is_polymorphic(a->type.type) &&
+            is_compatible(a->type.type) == is_compatible(result))
+            return ST_OK;
+    }
+    return function_type_is_polymorphic(result) ? invalid("cannot determine result data type", err)
+                                                : ST_OK;
+}
+
+/* Parameter i, beside those before it. */
+static enum status check_arg(const struct function_def *f, size_t i, struct err *err)
+{
+    const struct function_arg *a = &f->args[i];
+    enum sql_type type = a->type.type;
+    bool in = function_arg_comes_in(a), out = function_arg_goes_out(a);
+
+    for (const struct function_arg *before = f->args; before < a; before++) {
+        if (a->name != NULL && before->name != NULL && strcmp(a->name, before->name) == 0 &&
+            ((in && function_arg_comes_in(before)) || (out && function_arg_goes_out(before))))
+            return err_set(err, ST_REJECT, SQLSTATE_INVALID_FUNCTION_DEFINITION,
+                           "parameter name \"%s\" used more than once", a->name);
+        if (in && before->mode == MODE_VARIADIC)
+            return invalid("VARIADIC parameter must be the last input parameter", err);
+        if (in && before->default_sql != NULL && a->default_sql == NULL)
+            return invalid(
+                "input parameters after one with a default value must also have defaults", err);
+        if (a->mode == MODE_TABLE && before->mode != MODE_TABLE && function_arg_goes_out(before))
+            return err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR,
+                           "OUT and INOUT arguments aren't allowed in TABLE functions");
+    }
+    if (a->mode == MODE_VARIADIC && !type_is_array(type) && type != FUNC_ARRAY &&
+        type != FUNC_COMPATIBLE_ARRAY)
+        return invalid("VARIADIC parameter must be an array", err);
+    if (!in && a->default_sql != NULL)
+        return invalid("only input parameters can have default values", err);
+    if (in && type_is_record(type) && a->type.rows_of == 0)
+        return invalid("SQL functions cannot have arguments of type record", err);
+    return out ? check_deducible(f, type, err) : ST_OK;
+}
+
+static enum status make_args(struct change *c, const struct function_name *name,
+                             struct function_def *out, struct err *err)
+{
+    struct bind_options opts = {.catalog = c->named, .env = c->env->env, .mem = c->mem};
+    enum status st = ST_OK;
+
+    TRY(resolve_args(c, name, out, err));
+    for (size_t i = 0; i < out->n_args; i++) {
+        struct function_arg *a = (struct function_arg *)(uintptr_t)&out->args[i]; /* our own */
+        enum sql_type type =
+            function_type_is_polymorphic(a->type.type) ? TYPE_UNKNOWN : a->type.type;
+
+        if (name->params[i].fallback != NULL)
+            TRY(kept_value(&opts, name->params[i].fallback, type, -1, &a->default_sql, err));
+        TRY(check_arg(out, i, err));
+    }
+out:
+    return st;
+}
+
+static enum status make_result(struct change *c, const struct function_stmt *s,
+                               struct function_def *io, struct err *err)
+{
+    size_t n_out = function_count(io, function_arg_goes_out);
+    struct function_type of_args = {.type = TYPE_RECORD};
+    enum status st = ST_OK;
+
+    for (size_t i = 0; n_out == 1 && i < io->n_args; i++) {
+        if (function_arg_goes_out(&io->args[i]))
+            of_args = io->args[i].type;
+    }
+    io->result = of_args;
+    if (s->result == NULL)
+        return n_out > 0 ? ST_OK : invalid("function result type must be specified", err);
+    if (is_plain_name(&s->result->type) && strcmp(s->result->type.name, "trigger") == 0)
+        return invalid("SQL functions cannot return type trigger", err);
+    io->returns_void = is_plain_name(&s->result->type) && strcmp(s->result->type.name, "void") == 0;
+    if (io->returns_void)
+        io->result = (struct function_type){.type = TYPE_TEXT}; /* always NULL */
+    else
+        TRY(resolve_type(c, s->result, &io->result, err));
+    if (n_out > 0 && (io->returns_void || !function_types_equal(&io->result, &of_args)))
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_FUNCTION_DEFINITION,
+                       "function result type must be %s because of OUT parameters",
+                       function_type_text(c->catalog, c->env->env->path, &of_args, c->mem));
+    TRY(check_deducible(io, io->result.type, err));
+out:
+    return st;
+}
+
+static enum status set_options(const struct change *c, const struct function_options *said,
+                               struct function_def *io, struct err *err)
+{
+    struct function_options *o = &io->options;
+
+    if (said->rows != 0 && !io->gives_rows)
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                       "ROWS is not applicable when function does not return a set");
+    if (said->leakproof == 't' && !ddl_is_free(c))
+        return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                       "only superuser can define a leakproof function");
+    o->volatility = said->volatility != 0 ? said->volatility : o->volatility;
+    o->parallel = said->parallel != 0 ? said->parallel : o->parallel;
+    o->strict = said->strict != 0 ? said->strict : o->strict;
+    o->leakproof = said->leakproof != 0 ? said->leakproof : o->leakproof;
+    o->cost = said->cost != 0 ? said->cost : o->cost;
+    o->rows = said->rows != 0 ? said->rows : o->rows;
+    return ST_OK;
+}
+
+static bool same_name(const char *a, const char *b)
+{
+    return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
+}
+
+static bool same_outputs(const struct function_def *a, const struct function_def *b)
+{
+    size_t n = function_count(a, function_arg_goes_out), k = 0;
+
+    if (n <= 1 && function_count(b, function_arg_goes_out) <= 1)
+        return true;
+    if (n != function_count(b, function_arg_goes_out))
+        return false;
+    for (size_t i = 0; i < a->n_args; i++) {
+        if (!function_arg_goes_out(&a->args[i]))
+            continue;
+        while (!function_arg_goes_out(&b->args[k]))
+            k++;
+        if (!same_name(a->args[i].name, b->args[k].name) ||
+            !function_types_equal(&a->args[i].type, &b->args[k++].type))
+            return false;
+    }
+    return true;
+}
+
+/* Entries of indexes and generated columns hold what the function gave. */
+static enum status check_not_stored(const struct change *c, const struct object *o, struct err *err)
+{
+    for (size_t i = 0; i < c->catalog->n_tables; i++) {
+        const struct table *t = c->catalog->tables[i];
+
+        for (size_t k = 0; k < t->n_columns; k++) {
+            if (names_mention_type(t->columns[k].computed_sql, o->id) ||
+                names_mention_type(t->columns[k].generated_sql, o->id))
+                return err_set(err, ST_REJECT, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST,
+                               "cannot change function %s because an index or a generated column "
+                               "of table %s depends on it",
+                               o->name, t->name);
+        }
+    }
+    return ST_OK;
+}
+
+static bool computes_the_same(const struct function_def *a, const struct function_def *b)
+{
+    return strcmp(a->body.sql, b->body.sql) == 0 && a->options.strict == b->options.strict &&
+           a->options.volatility == b->options.volatility;
+}
+
+/* OR REPLACE: whoever calls it can go on doing so. */
+static enum status check_replacement(const struct change *c, const struct object *old,
+                                     const struct function_def *f, struct err *err)
+{
+    const struct function_def *was = old->function;
+    const struct function_arg *a;
+
+    if (!function_types_equal(&was->result, &f->result) || was->gives_rows != f->gives_rows ||
+        was->returns_void != f->returns_void || !same_outputs(was, f))
+        return invalid("cannot change return type of existing function", err);
+    for (size_t i = 0; (a = function_input(was, i)) != NULL; i++) {
+        if (a->name != NULL && !same_name(a->name, function_input(f, i)->name))
+            return err_set(err, ST_REJECT, SQLSTATE_INVALID_FUNCTION_DEFINITION,
+                           "cannot change name of input parameter \"%s\"", a->name);
+        if (a->default_sql != NULL && function_input(f, i)->default_sql == NULL)
+            return invalid("cannot remove parameter defaults from existing function", err);
+    }
+    return computes_the_same(was, f) ? ST_OK : check_not_stored(c, old, err);
+}
+
+static bool checks_bodies(const struct change *c)
+{
+    const struct func_catalog *session = c->env->env->catalog;
+
+    return session == NULL ||
+           strcmp(session->setting(session->arg, "check_function_bodies"), "on") == 0;
+}
+
+static enum status taken(const struct object *o, struct err *err)
+{
+    return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_FUNCTION,
+                   "function \"%s\" already exists with same argument types", o->name);
+}
+
+static enum status create(struct change *c, const struct function_stmt *s, struct err *err)
+{
+    struct bind_options opts = {.catalog = c->named, .env = c->env->env, .mem = c->mem};
+    struct function_def f = {
+        .gives_rows = s->gives_rows,
+        .options = {'v', 'u', 'f', 'f', FUNCTION_COST, s->gives_rows ? FUNCTION_ROWS : 0},
+        .form = s->form,
+        .body.sql = s->text};
+    struct object o = {
+        .kind = OBJECT_FUNCTION, .owner = c->owner, .name = s->names[0].name.name, .function = &f};
+    const struct object *old;
+    enum status st = ST_OK;
+
+    TRY(enter_schema(c, &s->names[0].name, err));
+    o.schema = c->schema;
+    TRY(make_args(c, &s->names[0], &f, err));
+    TRY(make_result(c, s, &f, err));
+    TRY(set_options(c, &s->options, &f, err));
+    if (f.form != BODY_STRING)
+        TRY(routine_keep(&opts, &o, &f.body, err));
+    old = function_find(c->catalog, o.schema, o.name, &f);
+    if (old != NULL) {
+        TRY(s->replace ? check_owner(c, old, err) : taken(old, err));
+        TRY(check_replacement(c, old, &f, err));
+        o = *old;
+        o.function = &f;
+    } else {
+        TRY(ddl_take_id(c, &o.id, err));
+        c->changed = true;
+    }
+    opts.catalog = c->catalog; /* a string may name temporary tables */
+    if (checks_bodies(c))
+        TRY(routine_check(&opts, &o, err));
+    TRY(put(c, &o, err));
+out:
+    return st;
+}
+
+/* The others */
+
+static bool says_missing(const struct err *e)
+{
+    static const char *const states[] = {SQLSTATE_UNDEFINED_FUNCTION, SQLSTATE_UNDEFINED_OBJECT,
+                                         SQLSTATE_INVALID_SCHEMA_NAME};
+
+    for (size_t i = 0; i < sizeof states / sizeof states[0]; i++) {
+        if (strcmp(e->sqlstate, states[i]) == 0)
+            return true;
+    }
+    return false;
+}
+
+static enum status drop(struct change *c, const struct function_stmt *s, struct err *err)
+{
+    const struct object **all = arena_alloc(c->mem, s->n_names * sizeof *all);
+    size_t n = 0;
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < s->n_names; i++) {
+        struct object schema;
+        struct err why;
+
+        if (s->if_exists && find(c, &s->names[i], &all[n], &why) != ST_OK && says_missing(&why)) {
+            ddl_notice(c->env, SQLSTATE_OK, "NOTICE", "%s, skipping", why.msg);
+            continue;
+        }
+        TRY(find(c, &s->names[i], &all[n], err));
+        schema = rights_schema(c->catalog, all[n]->schema);
+        if (check_owner(c, &schema, NULL) != ST_OK)
+            TRY(check_owner(c, all[n], err));
+        n++;
+    }
+    if (n > 0)
+        TRY(ddl_drop_objects(c, all, n, s->cascade, err));
+out:
+    return st;
+}
+
+static enum status grant(struct change *c, const struct function_stmt *s, struct err *err)
+{
+    const struct object *o;
+    unsigned rights;
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < s->n_names; i++) {
+        TRY(find(c, &s->names[i], &o, err));
+        TRY(ddl_read_rights(s->grant, o, &rights, err));
+        TRY(ddl_change_rights(c, s->grant, o, rights, err));
+    }
+out:
+    return st;
+}
+
+static enum status alter(struct change *c, const struct function_stmt *s, const struct object *old,
+                         struct err *err)
+{
+    struct function_def f = *old->function;
+    struct object o = *old;
+    enum status st = ST_OK;
+
+    o.function = &f;
+    TRY(set_options(c, &s->options, &f, err));
+    if (!computes_the_same(&f, old->function))
+        TRY(check_not_stored(c, old, err));
+    if (s->act == FUNCTION_RENAME)
+        o.name = s->text;
+    if (s->act == FUNCTION_MOVE) {
+        TRY(enter_schema(c, &(struct qual_name){.schema = s->text}, err));
+        o.schema = c->schema;
+    }
+    if ((s->act == FUNCTION_RENAME || o.schema != old->schema) &&
+        function_find(c->catalog, o.schema, o.name, &f) != NULL)
+        return taken(&o, err);
+    TRY(put(c, &o, err));
+out:
+    return st;
+}
+
+enum status ddl_function(struct change *c, const void *stmt, struct err *err)
+{
+    const struct function_stmt *s = stmt;
+    const struct object *o;
+    enum status st = ST_OK;
+
+    if (s->act == FUNCTION_CREATE)
+        return create(c, s, err);
+    if (s->act == FUNCTION_DROP)
+        return drop(c, s, err);
+    if (s->act == FUNCTION_GRANT)
+        return grant(c, s, err);
+    TRY(find(c, &s->names[0], &o, err));
+    TRY(check_owner(c, o, err));
+    if (s->act == FUNCTION_COMMENT)
+        TRY(ddl_put_text(c, OBJECT_COMMENT, o->id, "",
+                         s->text == NULL || s->text[0] == 0 ? NULL : s->text, err));
+    else if (s->act == FUNCTION_OWNER)
+        TRY(ddl_hand_over(c, o, &s->owner, err));
+    else
+        TRY(alter(c, s, o, err));
+out:
+    return st;
+}
+
+const char *ddl_function_tag(const struct function_stmt *s)
+{
+    switch (s->act) {
+    case FUNCTION_CREATE:
+        return "CREATE FUNCTION";
+    case FUNCTION_DROP:
+        return s->routine ? "DROP ROUTINE" : "DROP FUNCTION";
+    case FUNCTION_COMMENT:
+        return "COMMENT";
+    case FUNCTION_GRANT:
+        return s->grant->act == GRANT_GIVE ? "GRANT" : "REVOKE";
+    case FUNCTION_ALTER:
+    case FUNCTION_RENAME:
+    case FUNCTION_MOVE:
+    case FUNCTION_OWNER:
+        break;
+    }
+    return s->routine ? "ALTER ROUTINE" : "ALTER FUNCTION";
+}

@@ -1,0 +1,179 @@
+/* Functions that give rows: in FROM, and among the targets. Several go on side by side, with NULLs for those that have ended. */
+#include "sql/exec/exec_int.h"
+#include "sql/func/func_record.h"
+#include "sql/func/func_rows.h"
+#include "sql/limits.h"
+
+struct call_run {
+    const struct bx *call;
+    struct rows_state state; /* of a built-in function that gives rows */
+    struct row_store rows;   /* of all others: they are there at once */
+    size_t at;
+};
+
+/* The arguments are kept: the rows may be pieces of them. *out_null: one is NULL. */
+static enum status keep_args(struct node *n, const struct bx *call, struct datum **out,
+                             bool *out_null, struct err *err)
+{
+    struct datum *args = arena_alloc(node_keep(n), (call->func.n + 1) * sizeof *args);
+    struct eval ev = node_eval(n);
+    enum status st = ST_OK;
+
+    *out_null = false;
+    for (size_t i = 0; i < call->func.n; i++) {
+        TRY(bx_eval_typed(call->func.args[i], &ev, &args[i], err));
+        args[i] = datum_copy(&args[i], node_keep(n));
+        *out_null |= args[i].null;
+    }
+    *out = args;
+out:
+    return st;
+}
+
+static enum status call_start(struct node *n, const struct bx *call, struct call_run *out,
+                              struct err *err)
+{
+    struct eval ev = node_eval(n);
+    struct datum *args, value;
+    bool null;
+    enum status st = ST_OK;
+
+    *out = (struct call_run){.call = call};
+    if (!bx_gives_rows(call)) {
+        TRY(bx_eval_typed(call, &ev, &value, err));
+        store_add(&out->rows, node_keep(n), copy_row(&value, 1, node_keep(n)));
+        return ST_OK;
+    }
+    TRY(keep_args(n, call, &args, &null, err));
+    if (null && !call->func.func->lax)
+        return ST_OK;
+    if (call->func.func->routine != NULL)
+        return routine_rows(call->func.func, ev.env, args, node_keep(n), &out->rows, err);
+    out->state = (struct rows_state){.func = call->func.func,
+                                     .env = ev.env,
+                                     .args = args,
+                                     .n_args = call->func.n,
+                                     .keep = node_keep(n)};
+out:
+    return st;
+}
+
+/* Behind its last row *out is NULL, and *io_any stays as it is. */
+static enum status call_next(struct node *n, struct call_run *c, struct datum *out, bool *io_any,
+                             struct err *err)
+{
+    enum status st = ST_NOTFOUND;
+
+    if (c->state.func != NULL) {
+        st = c->state.func->next(&c->state, n->row_mem, out, err);
+        c->state.n_rows++;
+    } else if (c->at < c->rows.n) {
+        *out = *c->rows.rows[c->at++];
+        st = ST_OK;
+    }
+    *io_any |= st == ST_OK;
+    if (st != ST_NOTFOUND)
+        return st == ST_OK ? limit_memory(n->row_mem, err) : st;
+    c->state.func = NULL;
+    *out = datum_null(c->call->type);
+    return ST_OK;
+}
+
+/* In FROM */
+
+static enum status calls_start(struct node *n, struct err *err)
+{
+    const struct rte *r = n->plan->rel.rte;
+    enum status st = ST_OK;
+
+    arena_reset(n->row_mem);
+    n->calls.items = arena_alloc(node_keep(n), r->n_calls * sizeof *n->calls.items);
+    n->calls.n_rows = 0;
+    for (size_t i = 0; i < r->n_calls; i++)
+        TRY(call_start(n, r->calls[i], &n->calls.items[i], err));
+    n->started = true;
+out:
+    return st;
+}
+
+static enum status calls_row(struct node *n, struct err *err)
+{
+    const struct rte *r = n->plan->rel.rte;
+    struct datum *slots = n->frame->slots + r->slot, record;
+    size_t at = 0;
+    bool any = false;
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < r->n_calls; i++) {
+        if (r->widths[i] == 0) {
+            TRY(call_next(n, &n->calls.items[i], &slots[at++], &any, err));
+            continue;
+        }
+        TRY(call_next(n, &n->calls.items[i], &record, &any, err));
+        TRY(record_spread(&record, r->types + at, r->widths[i], n->row_mem, slots + at, err));
+        at += r->widths[i];
+    }
+    if (r->ordinality) /* counted before any condition is asked */
+        slots[at] = (struct datum){.type = TYPE_INT8, .i = ++n->calls.n_rows};
+    st = any ? ST_OK : ST_NOTFOUND;
+out:
+    return st;
+}
+
+enum status calls_next(struct node *n, struct err *err)
+{
+    struct eval ev = node_eval(n);
+    bool pass = false;
+    enum status st = ST_OK;
+
+    if (!n->started)
+        TRY(calls_start(n, err));
+    while (!pass) {
+        TRY(run_check(n->run, err));
+        arena_reset(n->row_mem);
+        TRY(calls_row(n, err));
+        TRY(bx_all_true(n->plan->filter, n->plan->n_filter, &ev, &pass, err));
+    }
+out:
+    return st;
+}
+
+/* Among the targets */
+
+static enum status set_start(struct node *n, struct err *err)
+{
+    const struct row_calls *all = n->plan->set.calls;
+    enum status st = ST_OK;
+
+    TRY(node_next(n->child, err));
+    arena_reset(node_keep(n));
+    n->calls.items = arena_alloc(node_keep(n), all->n * sizeof *n->calls.items);
+    for (size_t i = 0; i < all->n; i++) {
+        if (all->items[i].level == n->plan->set.level)
+            TRY(call_start(n, all->items[i].call, &n->calls.items[i], err));
+    }
+out:
+    return st;
+}
+
+/* n->started: the functions are going for the row that the child shows. */
+enum status project_set_next(struct node *n, struct err *err)
+{
+    const struct row_calls *all = n->plan->set.calls;
+    enum status st = ST_OK;
+
+    do {
+        TRY(run_check(n->run, err));
+        arena_reset(n->row_mem);
+        if (!n->started)
+            TRY(set_start(n, err));
+        n->started = false;
+        for (size_t i = 0; i < all->n; i++) {
+            if (all->items[i].level == n->plan->set.level)
+                TRY(call_next(n, &n->calls.items[i], &n->frame->slots[all->items[i].slot],
+                              &n->started, err));
+        }
+    } while (!n->started);
+out:
+    return st;
+}

@@ -1,0 +1,223 @@
+/*
+ * Calls of functions that are written in SQL. Each statement of a body is a run of its own, in the transaction and under the budget of
+ * the one that calls it. Recursion ends where the stack does (54001).
+ */
+#include "sql/bind/routine.h"
+#include "sql/exec/exec_int.h"
+#include "sql/limits.h"
+
+struct invocation {
+    const struct routine *routine;
+    struct run *caller;
+    const struct datum *args;
+    struct arena *mem; /* of the results */
+    struct row_store results;
+};
+
+static const struct dml *writer_at(const struct bound *b, unsigned i)
+{
+    return i < b->n_withs ? b->withs[i]->dml : b->dml;
+}
+
+static bool has_actions(const struct table *t)
+{
+    for (size_t i = 0; i < t->n_constraints; i++) {
+        const struct foreign_key *f = t->constraints[i].foreign;
+
+        if (f != NULL && (f->on_delete > FK_RESTRICT || f->on_update > FK_RESTRICT))
+            return true;
+    }
+    return false;
+}
+
+/* May the one change rows of the other's table, perhaps by the actions of foreign keys? */
+static bool may_change(const struct dml *inner, const struct dml *outer)
+{
+    bool only_adds = inner->kind == DML_INSERT && inner->conflict != CONFLICT_UPDATE;
+
+    return inner->table->id == outer->table->id ||
+           (!only_adds && inner->table->n_references > 0 && has_actions(outer->table));
+}
+
+/* A statement that writes has read rows, and looked for keys, ahead of time: nobody may change them under it (Q3). */
+static enum status check_callers(const struct run *caller, const struct dml *d, struct err *err)
+{
+    for (; caller != NULL; caller = caller->caller) {
+        for (unsigned i = 0; i <= caller->o.bound->n_withs; i++) {
+            const struct dml *outer = writer_at(caller->o.bound, i);
+
+            if (outer != NULL && may_change(d, outer))
+                return err_set(
+                    err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                    "a function cannot change table \"%s\" while the statement that calls it does",
+                    outer->table->name);
+        }
+    }
+    return ST_OK;
+}
+
+static enum status check_write(const struct invocation *v, const char *what, bool temporary,
+                               struct err *err)
+{
+    if (v->routine->func.volatility != FUNC_VOLATILE)
+        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                       "%s is not allowed in a non-volatile function", what);
+    if (v->caller->o.read_only && !temporary)
+        return err_set(err, ST_REJECT, SQLSTATE_READ_ONLY_SQL_TRANSACTION,
+                       "cannot execute %s in a read-only transaction", what);
+    return ST_OK;
+}
+
+static enum status check_step(const struct invocation *v, const struct bound *b, struct err *err)
+{
+    static const char *const words[] = {[DML_INSERT] = "INSERT",
+                                        [DML_UPDATE] = "UPDATE",
+                                        [DML_DELETE] = "DELETE",
+                                        [DML_MERGE] = "MERGE"};
+    enum status st = ST_OK;
+
+    if (b->locks)
+        TRY(check_write(v, "SELECT FOR UPDATE", false, err));
+    for (unsigned i = 0; i <= b->n_withs; i++) {
+        const struct dml *d = writer_at(b, i);
+
+        if (d == NULL)
+            continue;
+        TRY(check_write(v, words[d->kind], catalog_is_temp(d->table->id), err));
+        TRY(check_callers(v->caller, d, err));
+    }
+out:
+    return st;
+}
+
+/* A function with one result takes the first row; a statement that writes is run to its end all the same. */
+static enum status take_rows(struct invocation *v, struct run *run, bool last, struct err *err)
+{
+    const struct routine *r = v->routine;
+    struct frame frame = {0};
+    struct eval ev = {.frame = &frame, .env = run->o.env, .mem = run_take(run)};
+    const struct datum *row;
+    struct datum value;
+    enum status st;
+
+    while ((st = run_next(run, &row, err)) == ST_OK) {
+        if (!last || r->result == NULL || (v->results.n > 0 && !r->func.gives_rows))
+            continue;
+        frame.slots = (struct datum *)(uintptr_t)row; /* only looked at */
+        arena_reset(ev.mem);
+        TRY(bx_eval_typed(r->result, &ev, &value, err));
+        store_add(&v->results, v->mem, copy_row(&value, 1, v->mem));
+        TRY(limit_memory(v->mem, err));
+        if (!r->func.gives_rows && !run->o.plan->writes)
+            break;
+    }
+out:
+    return st == ST_NOTFOUND ? ST_OK : st;
+}
+
+/* A volatile function sees all that the transaction has written so far, the others what their caller sees. */
+static enum status run_step(struct invocation *v, const struct routine_step *step, bool last,
+                            struct err *err)
+{
+    struct run_options opts = v->caller->o;
+    uint64_t view = v->routine->func.volatility == FUNC_VOLATILE ? 0 : v->caller->view_in_use;
+    struct statement_plan plan = step->plan;
+    struct run *run = NULL;
+    enum status st = ST_OK;
+
+    plan.views |= v->caller->calls_write && view == 0; /* what it calls may write while it reads */
+    opts.plan = &plan;
+    opts.bound = &step->bound;
+    opts.params = v->args;
+    opts.feed = NULL;
+    opts.stats = NULL;
+    TRY(check_step(v, &step->bound, err));
+    txn_view_use(opts.txn, view);
+    TRY(run_open(&opts, &run, err));
+    run->caller = v->caller;
+    run->calls_write = v->caller->calls_write;
+    if (!plan.views)
+        run_set_view(run, view);
+    TRY(take_rows(v, run, last, err));
+    if (step->bound.dml != NULL && opts.statistics != NULL)
+        stats_cache_wrote(opts.statistics, step->bound.dml->table->id, run_affected(run));
+out:
+    run_close(run);
+    txn_view_use(opts.txn, v->caller->view_in_use);
+    return st;
+}
+
+static enum status run_body(struct invocation *v, struct err *err)
+{
+    const struct routine *r = v->routine;
+    struct run_pool *pool = v->caller->o.pool;
+    struct buf callers[] = {pool->key, pool->key2,
+                            pool->value}; /* it may be in the middle of a key */
+    enum status st = ST_OK;
+
+    pool->key = pool->key2 = pool->value = (struct buf){0};
+    for (size_t i = 0; st == ST_OK && i < r->n_steps; i++) {
+        st = run_step(v, &r->steps[i], i + 1 == r->n_steps, err);
+        if (st != ST_OK && err != NULL && err->context[0] == 0)
+            (void)err_context(err, "SQL function \"%s\" statement %zu", r->func.name, i + 1);
+    }
+    buf_fini(&pool->key);
+    buf_fini(&pool->key2);
+    buf_fini(&pool->value);
+    pool->key = callers[0];
+    pool->key2 = callers[1];
+    pool->value = callers[2];
+    return st;
+}
+
+static enum status check_call(const struct routine *r, const struct func_env *env, struct err *err)
+{
+    enum status st = ST_OK;
+
+    TRY(limit_stack(err));
+    TRY(limit_time(env, err));
+    if (r->failure != NULL && err != NULL)
+        *err = *r->failure;
+    if (r->failure != NULL)
+        return ST_REJECT;
+    if (!r->ready || (r->value == NULL && (env->runs == NULL || env->runs->running == NULL)))
+        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                       "function %s is more than one expression, and cannot be called here",
+                       r->func.name);
+out:
+    return st;
+}
+
+enum status routine_rows(const struct func *f, const struct func_env *env, const struct datum *args,
+                         struct arena *mem, struct row_store *out, struct err *err)
+{
+    struct invocation v = {.routine = f->routine, .args = args, .mem = mem};
+    enum status st = ST_OK;
+
+    TRY(check_call(f->routine, env, err));
+    v.caller = env->runs->running;
+    TRY(run_body(&v, err));
+    *out = v.results;
+out:
+    return st;
+}
+
+enum status routine_call(const struct func *f, const struct func_env *env, const struct datum *args,
+                         struct arena *mem, struct datum *out, struct err *err)
+{
+    struct eval ev = {.params = args, .env = env, .mem = mem};
+    struct row_store results;
+    enum status st = ST_OK;
+
+    if (f->gives_rows)
+        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                       "set-valued function called in context that cannot accept a set");
+    if (f->routine->value != NULL) {
+        TRY(check_call(f->routine, env, err));
+        return bx_eval_typed(f->routine->value, &ev, out, err);
+    }
+    TRY(routine_rows(f, env, args, mem, &results, err));
+    *out = results.n > 0 ? *results.rows[0] : datum_null(f->result);
+out:
+    return st;
+}

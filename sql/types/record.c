@@ -1,0 +1,229 @@
+#include "sql/types/record.h"
+
+#include <ctype.h>
+#include <string.h>
+
+#include "base/check.h"
+#include "sql/limits.h"
+#include "sql/types/array.h"
+#include "sql/types/cast.h"
+#include "sql/types/type_ops.h"
+
+enum { RECORD_FORMAT = 1, DEPTH_AT = 1 };
+
+/* How many records and arrays lie inside each other in this value. */
+static unsigned depth_of(const struct datum *d, struct arena *mem)
+{
+    struct array_iter it;
+    struct datum item;
+    unsigned depth = 0;
+
+    if (d->null || !type_is_record(d->type))
+        return !d->null && type_is_array(d->type);
+    if (d->type == TYPE_RECORD)
+        return d->s.ptr[DEPTH_AT];
+    array_open(d, &it);
+    while (array_next(&it, mem, &item)) {
+        if (depth_of(&item, mem) > depth)
+            depth = depth_of(&item, mem);
+    }
+    return depth + 1;
+}
+
+enum status record_make(const struct record_field *fields, size_t n, const struct func_env *env,
+                        struct arena *mem, struct datum *out, struct err *err)
+{
+    struct buf made = {0};
+    unsigned depth = 0;
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < n; i++) {
+        unsigned inner = depth_of(&fields[i].value, mem);
+
+        depth = inner > depth ? inner : depth;
+    }
+    if (depth >= RECORD_DEPTH_MAX)
+        return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                       "row values are nested more than %d levels deep", RECORD_DEPTH_MAX);
+    buf_put_u8(&made, RECORD_FORMAT);
+    buf_put_u8(&made, (uint8_t)(depth + 1));
+    buf_put_varint(&made, n);
+    for (size_t i = 0; i < n; i++) {
+        buf_put_bytes(&made, fields[i].name);
+        buf_put_varint(&made, type_oid(fields[i].value.type));
+        buf_put_varint(&made, (uint32_t)fields[i].typmod + 1);
+        array_put(&made, &fields[i].value);
+        if (env != NULL)
+            TRY(limit_value(env, mem, made.len, err));
+    }
+    /* Each level doubles the quotes of those inside it, and output functions cannot fail. */
+    if (env != NULL)
+        TRY(limit_length(env, (uint64_t)made.len << depth, err));
+    *out = (struct datum){.type = TYPE_RECORD, .s = arena_copy(mem, buf_bytes(&made))};
+out:
+    buf_fini(&made);
+    return st;
+}
+
+void record_open(const struct datum *record, struct record_iter *out)
+{
+    ASSERT(record->type == TYPE_RECORD && !record->null);
+    *out = (struct record_iter){.rest = rd_of(record->s)};
+    (void)rd_raw(&out->rest, DEPTH_AT + 1);
+    out->n = (size_t)rd_varint(&out->rest);
+}
+
+bool record_next(struct record_iter *it, struct arena *mem, struct record_field *out)
+{
+    bool good;
+
+    if (it->at == it->n)
+        return false;
+    it->at++;
+    out->name = rd_bytes(&it->rest);
+    out->value = (struct datum){.type = type_by_oid((uint32_t)rd_varint(&it->rest))};
+    out->typmod = (int32_t)((uint32_t)rd_varint(&it->rest) - 1);
+    good = array_take(&it->rest, mem, &out->value);
+    ASSERT(good);
+    return true;
+}
+
+struct record_field *record_fields(const struct datum *record, struct arena *mem, size_t *out_n)
+{
+    struct record_field *fields;
+    struct record_iter it;
+
+    record_open(record, &it);
+    fields = arena_alloc(mem, (it.n + 1) * sizeof *fields);
+    while (record_next(&it, mem, &fields[it.at]))
+        ;
+    *out_n = it.n;
+    return fields;
+}
+
+static enum status record_in(const struct type_input *in, struct datum *out, struct err *err)
+{
+    (void)in;
+    (void)out;
+    return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                   "input of anonymous composite types is not implemented");
+}
+
+static void put_field(struct bytes text, struct buf *out)
+{
+    bool quoted = text.len == 0;
+
+    for (size_t i = 0; i < text.len && !quoted; i++)
+        quoted = isspace(text.ptr[i]) || memchr("(),\"\\", text.ptr[i], 5) != NULL;
+    buf_put(out, "\"", quoted);
+    for (size_t i = 0; i < text.len; i++) {
+        if (text.ptr[i] == '"' || text.ptr[i] == '\\')
+            buf_put_u8(out, text.ptr[i]);
+        buf_put_u8(out, text.ptr[i]);
+    }
+    buf_put(out, "\"", quoted);
+}
+
+static struct bytes record_out(const struct datum *d, const struct func_env *env, struct arena *mem)
+{
+    struct record_iter it;
+    struct record_field f;
+    struct buf out = {0};
+    struct bytes text;
+
+    record_open(d, &it);
+    buf_put_u8(&out, '(');
+    while (record_next(&it, mem, &f)) {
+        buf_put(&out, ",", it.at > 1);
+        if (!f.value.null)
+            put_field(datum_output(&f.value, env, mem), &out);
+    }
+    buf_put_u8(&out, ')');
+    text = arena_copy(mem, buf_bytes(&out));
+    buf_fini(&out);
+    return text;
+}
+
+/* The number of fields; of each its type, its length (-1 is NULL) and its bytes. */
+void record_send(const struct datum *d, const struct func_env *env, struct buf *out)
+{
+    struct record_iter it;
+    struct record_field f;
+    struct buf value = {0};
+    struct arena mem;
+
+    arena_init(&mem, 0);
+    record_open(d, &it);
+    put_be(out, it.n, 4);
+    while (record_next(&it, &mem, &f)) {
+        value.len = 0;
+        if (!f.value.null)
+            datum_send(&f.value, env, &value);
+        put_be(out, type_oid(f.value.type), 4);
+        put_be(out, f.value.null ? UINT32_MAX : value.len, 4);
+        buf_put(out, value.ptr, value.len);
+    }
+    buf_fini(&value);
+    arena_fini(&mem);
+}
+
+/* Has the type an order of its own? json has none. */
+static bool is_ordered(enum sql_type t)
+{
+    return type_ops(t)->key_class != TYPE_UNKNOWN;
+}
+
+/* NULLs last. The binder refuses fields of different types, or without an order, where it can see them; here any order will do. */
+static int field_cmp(const struct datum *a, const struct datum *b)
+{
+    if (a->null || b->null)
+        return a->null - b->null;
+    if (a->type != b->type)
+        return a->type < b->type ? -1 : 1;
+    return is_ordered(a->type) ? datum_cmp(a, b) : bytes_cmp(a->s, b->s);
+}
+
+static int record_cmp(const struct datum *a, const struct datum *b)
+{
+    struct record_iter x, y;
+    struct record_field p, q;
+    struct arena mem;
+    int c = 0;
+
+    arena_init(&mem, 0);
+    record_open(a, &x);
+    record_open(b, &y);
+    while (c == 0 && record_next(&x, &mem, &p) && record_next(&y, &mem, &q))
+        c = field_cmp(&p.value, &q.value);
+    arena_fini(&mem);
+    return c != 0 ? c : (x.n > y.n) - (x.n < y.n);
+}
+
+static uint64_t record_hash(const struct datum *d)
+{
+    struct record_iter it;
+    struct record_field f;
+    struct arena mem;
+    uint64_t h = 1;
+
+    arena_init(&mem, 0);
+    record_open(d, &it);
+    while (record_next(&it, &mem, &f)) {
+        if (is_ordered(f.value.type))
+            h = (h ^ datum_hash(&f.value)) * UINT64_C(0x9e3779b97f4a7c15) + 1;
+    }
+    arena_fini(&mem);
+    return h ^ h >> 32;
+}
+
+/* No index is over records, so there is no key code. */
+const struct type_ops type_record = {
+    .info = {TYPE_RECORD, "record", 2249, -1, 'P'},
+    .form = FORM_BYTES,
+    .input = record_in,
+    .output = record_out,
+    .cmp = record_cmp,
+    .hash = record_hash,
+    .key_class = TYPE_RECORD,
+    .key_inexact = true,
+};

@@ -1,0 +1,39 @@
+/*
+ * record.h - a row as one value: ROW(a, b), a relation's name in an expression, the result of a function with several columns.
+ *
+ * A record describes itself: its bytes are a format, how deeply it is nested, and each field with its name, type and value. It lives
+ * within a statement and is never stored in a table. Pure functions; no threads.
+ */
+#ifndef MRD_SQL_RECORD_H
+#define MRD_SQL_RECORD_H
+
+#include "sql/types/datum.h"
+
+struct func_env;
+
+enum { RECORD_FIELDS_MAX = 1664, RECORD_DEPTH_MAX = 16 };
+
+struct record_field {
+    struct bytes name;
+    int32_t typmod;
+    struct datum value; /* has its type even if it is NULL */
+};
+
+struct record_iter {
+    size_t n, at; /* fields, and how many of them have been read */
+    struct rd rest;
+};
+
+/* 54000 if it is nested too deeply, or if its text might be too long for a value; 53200. env may be NULL. */
+enum status record_make(const struct record_field *fields, size_t n, const struct func_env *env,
+                        struct arena *mem, struct datum *out, struct err *err) MRD_CHECKED;
+/* `record` is not NULL, and stays until the end. */
+void record_open(const struct datum *record, struct record_iter *out);
+/* False behind the last. Text points into the record, numbers into mem. */
+bool record_next(struct record_iter *it, struct arena *mem, struct record_field *out);
+/* All fields at once, in mem. */
+struct record_field *record_fields(const struct datum *record, struct arena *mem, size_t *out_n);
+/* PostgreSQL's binary form. */
+void record_send(const struct datum *d, const struct func_env *env, struct buf *out);
+
+#endif

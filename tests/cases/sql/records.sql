@@ -1,0 +1,34 @@
+-- Rows as values.
+CREATE TABLE a (id int PRIMARY KEY, s text, n numeric);
+CREATE TABLE b (id int, a int);
+INSERT INTO a VALUES (1, 'x "y"', 1.0), (2, '', NULL), (3, NULL, 1.00);
+INSERT INTO b VALUES (10, 1), (11, 1);
+SELECT ROW(1, 'a b', NULL, ARRAY[1, 2], ROW('(', true)), (1, 2), ROW();
+SELECT a, (a).s, a::text, ROW(a.*, 0), a IS NULL, a IS NOT NULL FROM a ORDER BY a DESC;
+SELECT row_to_json(a), to_jsonb(a.*), row_to_json(ROW(id, s), true) FROM a ORDER BY id;
+SELECT a.id, json_agg(b ORDER BY b.id), array_agg(b ORDER BY b DESC), count(b) FROM a LEFT JOIN b ON b.a = a.id GROUP BY 1 ORDER BY 1;
+SELECT (SELECT to_json(x) FROM (SELECT a.id, ARRAY(SELECT b FROM b WHERE b.a = a.id) AS bs) x) FROM a ORDER BY id;
+SELECT count(DISTINCT (n, 1)), count(DISTINCT a) FROM a;
+SELECT r, count(*) FROM (SELECT ROW(a, 1) AS r FROM b) x GROUP BY r;
+SELECT (r).f2, (r).* FROM (SELECT ROW(id, s) AS r FROM a) x ORDER BY r;
+SELECT ROW(1, NULL::int) UNION SELECT ROW(1, NULL::int) UNION SELECT ROW(1, 2) ORDER BY 1;
+SELECT x.id, y.id FROM a x JOIN a y ON x = y ORDER BY 1;
+SELECT (ROW(5, 6, '7')::a).*, (NULL::a).id, pg_typeof(ROW(1));
+WITH RECURSIVE walk(n, seen) AS (SELECT 1, ARRAY[ROW(1, 0)] UNION ALL
+    SELECT n % 3 + 1, seen || ROW(n % 3 + 1, 0) FROM walk WHERE NOT ROW(n % 3 + 1, 0) = ANY (seen)) SELECT * FROM walk;
+CREATE VIEW v AS SELECT row_to_json(a) AS j, (ROW(id, s)).f1 FROM a;
+ALTER TABLE a RENAME COLUMN n TO m;
+SELECT f1, j->>'id' FROM v ORDER BY 1;
+SELECT (a).nothing FROM a;
+SELECT (id).x FROM a;
+SELECT ROW(1)::a;
+SELECT x = y FROM (SELECT 1) x, (SELECT 'a'::text) y;
+SELECT '(1,2)'::record;
+SELECT a, count(*) FROM a GROUP BY s;
+CREATE TABLE c (r record);
+CREATE TABLE c AS SELECT ROW(1, 2);
+CREATE VIEW w AS SELECT ROW(1, 2);
+CREATE INDEX ON a ((ROW(id, s)));
+SELECT json_object('{a,1,b,NULL}'), jsonb_object('{a,b}', '{1,2}'), json_strip_nulls('{"a": null, "b": [null, {"c": null}]}');
+DROP VIEW v;
+DROP TABLE a, b;
