@@ -3,7 +3,7 @@ find_library(PQ_LIB pq REQUIRED)
 find_path(PQ_INCLUDE libpq-fe.h PATH_SUFFIXES postgresql REQUIRED)
 include(GNUInstallDirs)
 
-add_library(meridian_objects OBJECT connect.c nearest.c rows.c stmt.c transaction.c value.c)
+add_library(meridian_objects OBJECT connect.c copy.c nearest.c rows.c stmt.c transaction.c value.c)
 target_compile_options(meridian_objects PRIVATE ${MRD_WARNINGS} -Wno-cast-qual)
 target_include_directories(meridian_objects PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_include_directories(meridian_objects SYSTEM PRIVATE ${PQ_INCLUDE})

@@ -1,5 +1,5 @@
 /*
- * client_int.h - what the files of libmeridian share: connect.c, nearest.c, rows.c, stmt.c, value.c, transaction.c.
+ * client_int.h - what the files of libmeridian share: connect.c, copy.c, nearest.c, rows.c, stmt.c, value.c, transaction.c.
  */
 #ifndef MRD_TOOLS_CLIENT_CLIENT_INT_H
 #define MRD_TOOLS_CLIENT_CLIENT_INT_H

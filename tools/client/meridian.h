@@ -132,6 +132,16 @@ enum mrd_status mrd_query_values(struct mrd_conn *c, const char *sql,
 /* Rows as they come, one in memory at a time. An error may come after rows: mrd_next tells. */
 enum mrd_status mrd_stream(struct mrd_conn *c, const char *sql, struct mrd_rows **out);
 
+/* Where the data of a COPY come from or go. The one that the statement does not need may be NULL. */
+struct mrd_copy {
+    long (*read)(void *arg, char *into, size_t size); /* bytes; 0 the end; < 0 gives the COPY up */
+    bool (*write)(void *arg, const char *data, size_t len); /* a row a call; false: a failure */
+    void *arg;
+};
+/* One COPY ... FROM STDIN or TO STDOUT. `rows` may be NULL. */
+enum mrd_status mrd_copy(struct mrd_conn *c, const char *sql, const struct mrd_copy *io,
+                         int64_t *rows);
+
 /* Parsed and planned once. Lives until it is closed or its connection is. */
 enum mrd_status mrd_prepare(struct mrd_conn *c, const char *sql, struct mrd_stmt **out);
 enum mrd_status mrd_stmt_run(struct mrd_stmt *s, const struct mrd_value *values, size_t n,

@@ -58,7 +58,7 @@ static enum mrd_status drain(struct mrd_conn *c)
 
     while ((res = PQgetResult(c->pg)) != NULL) {
         if (end_copy(c, res))
-            st = conn_misuse(c, "COPY is not supported by this driver");
+            st = conn_misuse(c, "COPY must stand alone, in mrd_copy");
         else if (st == MRD_OK && is_error(res))
             st = conn_failed(c, res);
         PQclear(res);
@@ -85,7 +85,7 @@ static enum mrd_status take(struct mrd_rows *r)
     if (is_error(r->res))
         return conn_failed(c, r->res);
     if (end_copy(c, r->res))
-        return conn_misuse(c, "COPY is not supported by this driver");
+        return conn_misuse(c, "COPY must stand alone, in mrd_copy");
     r->held = PQresultStatus(r->res) == PGRES_SINGLE_TUPLE;
     return MRD_OK;
 }
@@ -121,7 +121,7 @@ enum mrd_status rows_drain(struct mrd_conn *c, int64_t *affected)
         if (is_error(res))
             st = conn_failed(c, res);
         else if (end_copy(c, res))
-            st = conn_misuse(c, "COPY is not supported by this driver");
+            st = conn_misuse(c, "COPY must stand alone, in mrd_copy");
         else if (affected != NULL)
             *affected = affected_of(res);
         PQclear(res);

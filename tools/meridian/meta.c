@@ -5,14 +5,17 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "base/check.h"
+#include "tools/meridian/editor.h"
 #include "tools/meridian/shell.h"
+#include "tools/meridian/transfer.h"
 
 struct meta {
     const char *name, *args, *help;
-    void (*run)(struct shell *sh, const char *arg);
+    void (*run)(struct shell *sh, const char *arg); /* NULL: run_command does it itself */
 };
 
 static void put_switch(const char *what, bool on)
@@ -122,22 +125,37 @@ static void do_conninfo(struct shell *sh, const char *arg)
 static void do_set(struct shell *sh, const char *arg)
 {
     size_t n = strcspn(arg, " =");
-    const char *value = arg + n + strspn(arg + n, " =");
+    char *name = xstrdup(arg);
 
-    if (n == strlen("ON_ERROR_STOP") && strncmp(arg, "ON_ERROR_STOP", n) == 0) {
-        sh->on_error_stop = *value == '\0' || switched(value, false);
-    } else {
-        (void)fprintf(stderr, "\\set knows ON_ERROR_STOP only\n");
+    name[n] = '\0';
+    if (*arg != '\0')
+        (void)shell_set(sh, name, arg + n + (arg[n] != '\0')); /* sh->failed knows */
+    else
+        for (const struct var *v = sh->vars; v != NULL; v = v->next)
+            (void)fprintf(sh->out, "%s = '%s'\n", v->name, v->value);
+    free(name);
+}
+
+static void do_unset(struct shell *sh, const char *arg)
+{
+    (void)shell_set(sh, arg, NULL); /* sh->failed knows */
+}
+
+static void do_copy(struct shell *sh, const char *arg)
+{
+    if (!transfer_command(sh, arg))
         sh->failed = true;
-    }
 }
 
 /* A query of the shell's own, with a title. */
-static void describe(struct shell *sh, const char *title, const char *sql)
+static bool describe(struct shell *sh, const char *title, const char *sql)
 {
+    bool ok;
+
     sh->table.title = sh->table.format == TABLE_ALIGNED ? title : NULL;
-    (void)shell_run(sh, sql);
+    ok = shell_run(sh, sql);
     sh->table.title = NULL;
+    return ok;
 }
 
 static void do_tables(struct shell *sh, const char *arg)
@@ -162,6 +180,45 @@ static void do_views(struct shell *sh, const char *arg)
 {
     (void)arg;
     describe(sh, "Views", "SHOW VIEWS");
+}
+
+static void do_databases(struct shell *sh, const char *arg)
+{
+    (void)arg;
+    describe(sh, "Databases",
+             "SELECT datname AS name, pg_get_userbyid(datdba) AS owner "
+             "FROM pg_catalog.pg_database ORDER BY 1");
+}
+
+static void do_roles(struct shell *sh, const char *arg)
+{
+    (void)arg;
+    describe(sh, "Roles",
+             "SELECT rolname AS name, concat_ws(', ', CASE WHEN rolsuper THEN 'superuser' END, "
+             "CASE WHEN rolcreaterole THEN 'create role' END, "
+             "CASE WHEN rolcreatedb THEN 'create database' END, "
+             "CASE WHEN NOT rolcanlogin THEN 'cannot log in' END) AS attributes, "
+             "(SELECT string_agg(g.rolname, ', ' ORDER BY g.rolname) "
+             "FROM pg_catalog.pg_auth_members m JOIN pg_catalog.pg_roles g ON g.oid = m.roleid "
+             "WHERE m.member = r.oid) AS member_of FROM pg_catalog.pg_roles r ORDER BY 1");
+}
+
+static void do_functions(struct shell *sh, const char *arg)
+{
+    char *pattern = mrd_quote(sh->conn, *arg != '\0' ? arg : "*");
+    struct buf sql = {0};
+
+    buf_printf(&sql,
+               "SELECT nspname AS schema, proname AS name, "
+               "pg_get_function_arguments(p.oid) AS arguments, "
+               "pg_get_function_result(p.oid) AS result FROM pg_catalog.pg_proc p "
+               "JOIN pg_catalog.pg_namespace n ON n.oid = pronamespace "
+               "WHERE nspname <> 'pg_catalog' AND proname LIKE replace(%s, '*', '%%') "
+               "ORDER BY 1, 2, 3%c",
+               pattern != NULL ? pattern : "''", '\0');
+    describe(sh, "Functions", (char *)sql.ptr);
+    buf_fini(&sql);
+    free(pattern);
 }
 
 static bool is_plain_name(const char *name)
@@ -246,6 +303,59 @@ static void do_again(struct shell *sh, const char *arg)
         (void)shell_run(sh, sh->last);
 }
 
+static void do_into_vars(struct shell *sh, const char *arg)
+{
+    sh->to_vars = arg;
+    do_again(sh, "");
+    sh->to_vars = NULL;
+}
+
+static void do_watch(struct shell *sh, const char *arg)
+{
+    char *rest = NULL;
+    double seconds = *arg == '\0' ? 2 : strtod(arg, &rest);
+    long times = rest == NULL || *rest == '\0' ? -1 : strtol(rest, &rest, 10);
+
+    if (sh->last == NULL || (rest != NULL && *rest != '\0') || !(seconds >= 0 && seconds < 1e6)) {
+        (void)fputs("\\watch [SECONDS [TIMES]] needs a statement before it\n", stderr);
+        sh->failed = true;
+        return;
+    }
+    while (times != 0) {
+        struct timespec pause = {.tv_sec = (time_t)seconds};
+        char title[64];
+
+        pause.tv_nsec = (long)((seconds - (double)pause.tv_sec) * 1e9);
+        (void)snprintf(title, sizeof title, "Every %g s", seconds);
+        if (!describe(sh, title, sh->last) || ferror(sh->out) || shell_interrupted())
+            return;
+        if (times > 0)
+            times--;
+        if (times != 0 && nanosleep(&pause, NULL) != 0)
+            return; /* Ctrl-C */
+    }
+}
+
+/* What comes back is taken as if it were typed. */
+static void edit(struct shell *sh, const char *path, struct split *split)
+{
+    struct buf text = {0};
+
+    if (!split_is_empty(split))
+        buf_assign(&text, buf_bytes(&split->text));
+    else if (sh->last != NULL)
+        buf_printf(&text, "%s;\n", sh->last);
+    if (editor_run(path, &text)) {
+        split_reset(split);
+        buf_put_u8(&text, '\0');
+        for (char *rest = (char *)text.ptr; rest != NULL && *rest != '\0';)
+            shell_take_line(sh, split, strsep(&rest, "\n"));
+    } else {
+        sh->failed = true;
+    }
+    buf_fini(&text);
+}
+
 static void do_help(struct shell *sh, const char *arg);
 
 static const struct meta metas[] = {
@@ -255,6 +365,9 @@ static const struct meta metas[] = {
     {"ds", "", "sequences", do_sequences},
     {"dv", "", "views", do_views},
     {"dn", "", "schemas", do_schemas},
+    {"df", "[PATTERN]", "functions written in SQL; * stands for anything", do_functions},
+    {"du", "", "roles", do_roles},
+    {"l", "", "databases", do_databases},
     {"c", "[WHERE]", "connect: a URL, or host=... port=...", do_connect},
     {"connect", NULL, NULL, do_connect},
     {"conninfo", "", "which node, user, database", do_conninfo},
@@ -266,10 +379,17 @@ static const struct meta metas[] = {
     {"csv", "[on|off]", "rows as CSV", do_csv},
     {"pager", "[on|off]", "long results through $PAGER, or less", do_pager},
     {"g", "", "run the statement, or the last one again", do_again},
+    {"gset", "[PREFIX]", "the same, and its one row goes into variables", do_into_vars},
+    {"watch", "[SECONDS [TIMES]]", "the same, again and again until Ctrl-C", do_watch},
+    {"e", "[FILE]", "edit the statement, or the last one, in $EDITOR", NULL},
+    {"r", "", "forget the statement that was begun", NULL},
+    {"copy", "TABLE from|to FILE ...", "COPY with a file of this machine", do_copy},
     {"i", "FILE", "run a file", do_include},
     {"o", "[FILE]", "send results to a file, or back to the terminal", do_output},
     {"echo", "TEXT", "print TEXT", do_echo},
+    {"set", "[NAME [VALUE]]", "a variable, for :NAME, :'NAME' and :\"NAME\"; or list them", do_set},
     {"set", "ON_ERROR_STOP [on|off]", "end a script at its first error", do_set},
+    {"unset", "NAME", "forget a variable", do_unset},
     {"?", "", "this list", do_help},
 };
 
@@ -295,43 +415,70 @@ static void do_help(struct shell *sh, const char *arg)
     shell_help();
 }
 
-/* The command's argument: the rest of the line without blanks and quotes around it. */
-static void take_arg(const char *from, char *out, size_t size)
+/* The rest of the line: words with one blank between them, variables put in, single quotes taken off. */
+static void take_arg(const struct shell *sh, const char *p, struct buf *out)
 {
-    size_t len;
+    const char *end = p + strlen(p);
+    bool quoted = false, named = false;
 
-    while (isspace((unsigned char)*from))
-        from++;
-    len = strlen(from);
-    while (len > 0 && (isspace((unsigned char)from[len - 1]) || from[len - 1] == ';'))
-        len--;
-    if (len >= 2 && from[0] == '\'' && from[len - 1] == '\'') {
-        from++;
-        len -= 2;
+    while (end > p && (isspace((unsigned char)end[-1]) || end[-1] == ';'))
+        end--;
+    p += strspn(p, " \t");
+    while (p < end) {
+        size_t n = quoted || named ? 0 : vars_expand(sh->vars, p, out);
+
+        if (n != 0) {
+            p += n;
+        } else if (!quoted && !named && isspace((unsigned char)*p)) {
+            buf_put_u8(out, ' ');
+            while (isspace((unsigned char)*p))
+                p++;
+        } else if (*p == '\'' && !named && !(quoted && p[1] == '\'')) {
+            quoted = !quoted;
+            p++;
+        } else {
+            named ^= *p == '"' && !quoted;
+            buf_put(out, p, 1);
+            p += *p == '\'' && quoted ? 2 : 1;
+        }
     }
-    (void)snprintf(out, size, "%.*s", (int)len, from);
+    buf_put_u8(out, '\0');
 }
 
-const char *shell_command(struct shell *sh, const char *text, struct split *split)
+static void run_command(struct shell *sh, const struct meta *m, const char *rest,
+                        struct split *split)
 {
-    char name[32], arg[1024];
-    size_t n = strcspn(text + 1, " \t\\;");
+    bool sends = m->run == do_again || m->run == do_into_vars || m->run == do_watch;
+    struct buf arg = {0};
 
-    (void)snprintf(name, sizeof name, "%.*s", (int)n, text + 1);
-    take_arg(text + 1 + n, arg, sizeof arg);
-    if (strcmp(name, "g") == 0 && !split_is_empty(split)) {
+    if (sends && !split_is_empty(split)) {
         buf_put_u8(&split->text, '\0');
         free(sh->last);
         sh->last = xstrdup((char *)split->text.ptr);
         split_reset(split);
     }
-    if (strcmp(name, "r") == 0) {
+    take_arg(sh, rest, &arg);
+    /* These two have quotes of their own. */
+    if (m->run == do_copy || (m->run == do_connect && strchr(rest, '=') != NULL))
+        m->run(sh, rest + strspn(rest, " \t"));
+    else if (m->run != NULL)
+        m->run(sh, (char *)arg.ptr);
+    else if (strcmp(m->name, "e") == 0)
+        edit(sh, (char *)arg.ptr, split);
+    else
         split_reset(split);
-        return text + strlen(text);
-    }
+    buf_fini(&arg);
+}
+
+const char *shell_command(struct shell *sh, const char *text, struct split *split)
+{
+    char name[32];
+    size_t n = strcspn(text + 1, " \t\\;(");
+
+    (void)snprintf(name, sizeof name, "%.*s", (int)n, text + 1);
     for (size_t i = 0; i < sizeof metas / sizeof metas[0]; i++)
         if (strcmp(name, metas[i].name) == 0) {
-            metas[i].run(sh, arg);
+            run_command(sh, &metas[i], text + 1 + n, split);
             return text + strlen(text);
         }
     (void)fprintf(stderr, "There is no command \\%s. \\? lists them.\n", name);

@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "tools/meridian/pager.h"
 #include "tools/meridian/password.h"
+#include "tools/meridian/transfer.h"
 
 enum {
     LINE_SHOWN_MAX = 120, /* characters of a long line in an error */
@@ -19,14 +20,21 @@ enum {
 
 /* What Ctrl-C must reach, from a signal handler: the statement that runs, or the line that is edited. */
 static struct mrd_cancel *volatile interrupt_cancel;
+static volatile sig_atomic_t interrupted;
 
 static void on_interrupt(int sig)
 {
     struct mrd_cancel *cancel = interrupt_cancel;
 
     (void)sig;
+    interrupted = 1;
     if (cancel != NULL)
         mrd_cancel_now(cancel);
+}
+
+bool shell_interrupted(void)
+{
+    return interrupted != 0;
 }
 
 static void on_notice(void *arg, const struct mrd_error *notice)
@@ -56,6 +64,22 @@ void shell_fini(struct shell *sh)
     if (sh->out != stdout)
         (void)fclose(sh->out);
     free(sh->last);
+    vars_free(sh->vars);
+}
+
+bool shell_set(struct shell *sh, const char *name, const char *value)
+{
+    if (!vars_set(&sh->vars, name, value)) {
+        (void)fprintf(stderr, "\"%s\" is no name for a variable\n", name);
+        sh->failed = true;
+        return false;
+    }
+    if (strcmp(name, "ON_ERROR_STOP") == 0) {
+        sh->on_error_stop = value != NULL && strcmp(value, "0") != 0 &&
+                            strcasecmp(value, "off") != 0 && strcasecmp(value, "false") != 0;
+        sh->failed = false; /* what failed before does not stop the script now */
+    }
+    return true;
 }
 
 bool shell_connect(struct shell *sh, const char *where)
@@ -180,6 +204,30 @@ static enum mrd_status print_results(struct shell *sh, struct mrd_rows *rows)
     return st;
 }
 
+/* \gset: a variable for each column of the one row. */
+static enum mrd_status run_into_vars(struct shell *sh, const char *sql)
+{
+    struct mrd_rows *rows = NULL;
+    enum mrd_status st = mrd_query(sh->conn, sql, &rows);
+
+    if (st != MRD_OK)
+        return st;
+    if (mrd_count(rows) != 1 || mrd_next(rows) != MRD_OK) {
+        (void)fprintf(stderr, "\\gset needs one row, not %zu\n", mrd_count(rows));
+        sh->failed = true;
+    }
+    for (size_t i = 0; mrd_count(rows) == 1 && i < mrd_columns(rows); i++) {
+        struct buf name = {0};
+
+        buf_printf(&name, "%s%s%c", sh->to_vars, mrd_column_name(rows, i), '\0');
+        (void)shell_set(sh, (char *)name.ptr, /* sh->failed knows */
+                        mrd_is_null(rows, i) ? NULL : mrd_get_text(rows, i));
+        buf_fini(&name);
+    }
+    mrd_rows_close(rows);
+    return MRD_OK;
+}
+
 static enum mrd_status run_and_print(struct shell *sh, const char *sql)
 {
     struct mrd_rows *rows = NULL;
@@ -203,7 +251,11 @@ bool shell_run(struct shell *sh, const char *sql)
     if (sh->echo)
         (void)fprintf(sh->out, "%s\n", sql);
     interrupt_cancel = cancel;
-    st = run_and_print(sh, sql);
+    interrupted = 0;
+    if (transfer_is_copy(sql))
+        st = transfer_run(sh, sql);
+    else
+        st = sh->to_vars != NULL ? run_into_vars(sh, sql) : run_and_print(sh, sql);
     interrupt_cancel = NULL;
     mrd_cancel_free(cancel);
     if (st != MRD_OK) {
@@ -257,7 +309,6 @@ static void run_statement(struct shell *sh, struct input *in, struct split *spli
     split_reset(split);
 }
 
-/* All that one line completes. */
 static void take_line(struct shell *sh, struct input *in, struct split *split, const char *line)
 {
     while (*line != '\0' && !sh->quit && !(sh->failed && sh->on_error_stop)) {
@@ -276,6 +327,14 @@ static void take_line(struct shell *sh, struct input *in, struct split *split, c
     }
     if (*line == '\0' && (!split_is_empty(split) || split->in != SPLIT_PLAIN))
         buf_put_u8(&split->text, '\n'); /* an empty line inside a statement */
+}
+
+void shell_take_line(struct shell *sh, struct split *split, const char *line)
+{
+    char *own = xstrdup(line); /* a COPY in it reads on, over the input's line */
+
+    take_line(sh, sh->in, split, own);
+    free(own);
 }
 
 /* What people type who do not know the backslash yet; as in psql, alone on a line of a terminal. */
@@ -298,9 +357,12 @@ static bool take_plain_word(struct shell *sh, const char *line)
 int shell_loop(struct shell *sh, struct input *in)
 {
     struct split split;
+    struct input *outer = sh->in;
     bool at_end = false;
 
     split_init(&split);
+    split.vars = &sh->vars;
+    sh->in = in;
     while (!sh->quit && !at_end && !(sh->failed && sh->on_error_stop)) {
         const char *line = NULL;
         char prompt[128];
@@ -310,7 +372,7 @@ int shell_loop(struct shell *sh, struct input *in)
         case INPUT_LINE:
             sh->line++;
             if (!sh->interactive || !split_is_empty(&split) || !take_plain_word(sh, line))
-                take_line(sh, in, &split, line);
+                shell_take_line(sh, &split, line);
             break;
         case INPUT_INTERRUPTED:
             (void)fputc('\n', stdout);
@@ -330,6 +392,7 @@ int shell_loop(struct shell *sh, struct input *in)
         run_statement(sh, in, &split);
     }
     split_fini(&split);
+    sh->in = outer;
     if (!mrd_connected(sh->conn))
         return SHELL_NO_CONNECTION;
     return sh->failed && sh->on_error_stop ? SHELL_SCRIPT_ERROR : SHELL_OK;

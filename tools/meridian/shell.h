@@ -29,6 +29,10 @@ struct shell {
     bool pager;       /* long results on a terminal go through one */
     FILE *out;        /* stdout, or where \o points */
     char *last;       /* the last statement, for \g and \p; heap */
+    struct var *vars;
+    struct input *in;    /* where the lines come from just now; borrowed */
+    FILE *data;          /* the file of the \copy that runs */
+    const char *to_vars; /* while \gset runs: what its variables' names begin with */
 };
 
 void shell_init(struct shell *sh);
@@ -41,6 +45,12 @@ int shell_loop(struct shell *sh, struct input *in);
 int shell_file(struct shell *sh, const char *path); /* "-" is standard input */
 /* Runs a text and prints its results. False if a statement failed. */
 bool shell_run(struct shell *sh, const char *sql);
+/* Runs all that one line completes. */
+void shell_take_line(struct shell *sh, struct split *split, const char *line);
+/* Sets a variable, or takes it away (NULL). False: it has been said why not. */
+bool shell_set(struct shell *sh, const char *name, const char *value);
+/* Ctrl-C has been pressed since the last statement began. */
+bool shell_interrupted(void);
 /* Lists what the shell itself understands. */
 void shell_help(void);
 

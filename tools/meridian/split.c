@@ -1,6 +1,7 @@
 #include "tools/meridian/split.h"
 
 #include <ctype.h>
+#include <strings.h>
 
 void split_init(struct split *s)
 {
@@ -16,7 +17,8 @@ void split_reset(struct split *s)
 {
     buf_reset(&s->text);
     s->in = SPLIT_PLAIN;
-    s->comment_depth = s->paren_depth = 0;
+    s->comment_depth = s->paren_depth = s->body_depth = 0;
+    s->behind_begin = false;
 }
 
 static bool is_word(char c)
@@ -47,11 +49,37 @@ static size_t dollar_tag(const struct split *s, const char *p)
     return p[n] == '$' && n + 1 < sizeof s->tag ? n + 1 : 0;
 }
 
+static bool is_keyword(const char *p, size_t n, const char *word)
+{
+    return n == strlen(word) && strncasecmp(p, word, n) == 0;
+}
+
+static size_t step_word(struct split *s, const char *p)
+{
+    size_t n = 0;
+
+    while (is_word(p[n]))
+        n++;
+    if (s->paren_depth > 0)
+        return n;
+    if (s->body_depth > 0 ? is_keyword(p, n, "case")
+                          : s->behind_begin && is_keyword(p, n, "atomic"))
+        s->body_depth++;
+    else if (s->body_depth > 0 && is_keyword(p, n, "end"))
+        s->body_depth--;
+    s->behind_begin = is_keyword(p, n, "begin");
+    return n;
+}
+
 /* One step outside quotes; returns how many characters were taken. */
 static size_t step_plain(struct split *s, const char *p)
 {
     size_t n;
 
+    if (is_word(p[0]))
+        return step_word(s, p);
+    if (p[0] == ':' && p[1] == ':')
+        return 2; /* a cast: no variable follows */
     if (p[0] == '-' && p[1] == '-')
         return strlen(p);
     if (p[0] == '/' && p[1] == '*') {
@@ -128,7 +156,7 @@ enum split_end split_feed(struct split *s, const char **at)
     while (*p != '\0') {
         size_t n;
 
-        if (s->in == SPLIT_PLAIN && *p == ';' && s->paren_depth == 0) {
+        if (s->in == SPLIT_PLAIN && *p == ';' && s->paren_depth == 0 && s->body_depth == 0) {
             *at = p + 1;
             return SPLIT_STATEMENT;
         }
@@ -136,8 +164,11 @@ enum split_end split_feed(struct split *s, const char **at)
             *at = p;
             return SPLIT_COMMAND;
         }
-        n = step(s, p);
-        buf_put(&s->text, p, n);
+        n = s->in == SPLIT_PLAIN && s->vars != NULL ? vars_expand(*s->vars, p, &s->text) : 0;
+        if (n == 0) {
+            n = step(s, p);
+            buf_put(&s->text, p, n);
+        }
         p += n;
     }
     *at = p;

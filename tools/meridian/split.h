@@ -1,12 +1,13 @@
 /*
  * split.h - finds where a statement ends in text that comes line by line.
  *
- * Knows quotes, dollar quotes, comments and parentheses, no grammar. Thread: the object's owner.
+ * Knows quotes, dollar quotes, comments, parentheses and BEGIN ATOMIC ... END, no grammar. Thread: the object's owner.
  */
 #ifndef MRD_TOOLS_MERIDIAN_SPLIT_H
 #define MRD_TOOLS_MERIDIAN_SPLIT_H
 
 #include "base/bytes.h"
+#include "tools/meridian/vars.h"
 
 enum split_in {
     SPLIT_PLAIN,
@@ -21,7 +22,10 @@ struct split {
     struct buf text; /* the statement so far, without the semicolon; owned */
     enum split_in in;
     int comment_depth, paren_depth;
-    char tag[64]; /* of a dollar quote, with its dollars */
+    int body_depth;          /* BEGIN ATOMIC, and the CASEs in it, whose END has not come */
+    bool behind_begin;       /* the last word was BEGIN */
+    struct var *const *vars; /* those that are put in outside quotes; borrowed, NULL: none */
+    char tag[64];            /* of a dollar quote, with its dollars */
 };
 
 enum split_end {

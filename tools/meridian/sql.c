@@ -26,7 +26,9 @@ struct sql_flags {
     struct where where;
     struct action actions[ACTIONS_MAX];
     int n_actions;
-    bool csv, expanded, tuples_only, unaligned, quiet, echo, timing, on_error_stop;
+    char *sets[ACTIONS_MAX]; /* NAME=VALUE */
+    int n_sets;
+    bool csv, expanded, tuples_only, unaligned, quiet, echo, timing, no_rc;
     const char *null_text, *output;
 };
 
@@ -39,7 +41,8 @@ static const char usage[] =
     "  -c, --command SQL           run it and exit; may be given several times, with -f\n"
     "  -f, --file FILE             run a file and exit; - is standard input\n"
     "  -o, --output FILE           results go there\n"
-    "  -v, --set ON_ERROR_STOP=1   end a script at its first error, exit 3\n"
+    "  -v, --set NAME=VALUE        a variable; ON_ERROR_STOP=1 ends a script at an error, exit 3\n"
+    "  -X, --no-rc                 do not run ~/.meridianrc first\n"
     "      --csv                   rows as CSV\n"
     "  -A, --no-align              rows as a|b\n"
     "  -x, --expanded              one line a value\n"
@@ -79,9 +82,9 @@ static bool take_flag(struct sql_flags *f, int ch)
         f->output = optarg;
         break;
     case 'v':
-        if (strncmp(optarg, "ON_ERROR_STOP", 13) != 0)
+        if (f->n_sets == ACTIONS_MAX)
             return false;
-        f->on_error_stop = strcmp(optarg, "ON_ERROR_STOP=0") != 0;
+        f->sets[f->n_sets++] = optarg;
         break;
     case 'P':
         f->null_text = optarg;
@@ -107,7 +110,8 @@ static bool take_flag(struct sql_flags *f, int ch)
     case 'T':
         f->timing = true;
         break;
-    case 'X': /* psql's habit: there is no start-up file to leave out */
+    case 'X':
+        f->no_rc = true;
         break;
     default: /* a character, no enum */
         return false;
@@ -118,15 +122,25 @@ static bool take_flag(struct sql_flags *f, int ch)
 static bool parse_flags(struct sql_flags *f, int argc, char **argv)
 {
     static const struct option longopts[] = {
-        {"host", required_argument, NULL, 'h'},   {"port", required_argument, NULL, 'p'},
-        {"user", required_argument, NULL, 'U'},   {"database", required_argument, NULL, 'd'},
-        {"dbname", required_argument, NULL, 'd'}, {"command", required_argument, NULL, 'c'},
-        {"file", required_argument, NULL, 'f'},   {"output", required_argument, NULL, 'o'},
-        {"set", required_argument, NULL, 'v'},    {"csv", no_argument, NULL, 'C'},
-        {"no-align", no_argument, NULL, 'A'},     {"expanded", no_argument, NULL, 'x'},
-        {"tuples-only", no_argument, NULL, 't'},  {"null", required_argument, NULL, 'P'},
-        {"quiet", no_argument, NULL, 'q'},        {"echo", no_argument, NULL, 'e'},
-        {"timing", no_argument, NULL, 'T'},       {NULL, 0, NULL, 0},
+        {"host", required_argument, NULL, 'h'},
+        {"port", required_argument, NULL, 'p'},
+        {"user", required_argument, NULL, 'U'},
+        {"database", required_argument, NULL, 'd'},
+        {"dbname", required_argument, NULL, 'd'},
+        {"command", required_argument, NULL, 'c'},
+        {"file", required_argument, NULL, 'f'},
+        {"output", required_argument, NULL, 'o'},
+        {"set", required_argument, NULL, 'v'},
+        {"csv", no_argument, NULL, 'C'},
+        {"no-align", no_argument, NULL, 'A'},
+        {"expanded", no_argument, NULL, 'x'},
+        {"tuples-only", no_argument, NULL, 't'},
+        {"null", required_argument, NULL, 'P'},
+        {"quiet", no_argument, NULL, 'q'},
+        {"echo", no_argument, NULL, 'e'},
+        {"timing", no_argument, NULL, 'T'},
+        {"no-rc", no_argument, NULL, 'X'},
+        {NULL, 0, NULL, 0},
     };
     int ch;
 
@@ -148,6 +162,7 @@ static int run_actions(struct shell *sh, const struct sql_flags *f)
 {
     int rc = SHELL_OK;
 
+    sh->in = input_stream(stdin); /* for COPY FROM STDIN */
     for (int i = 0; i < f->n_actions && rc == SHELL_OK && !sh->quit; i++) {
         const char *what = f->actions[i].what;
         struct split split;
@@ -163,6 +178,8 @@ static int run_actions(struct shell *sh, const struct sql_flags *f)
             rc = shell_run(sh, what) ? SHELL_OK : SHELL_FAILED;
         }
     }
+    input_close(sh->in);
+    sh->in = NULL;
     return rc;
 }
 
@@ -188,8 +205,27 @@ static void apply(struct shell *sh, const struct sql_flags *f)
     sh->quiet = f->quiet;
     sh->echo = f->echo;
     sh->timing = f->timing;
-    sh->on_error_stop = f->on_error_stop;
     sh->interactive = f->n_actions == 0 && isatty(STDIN_FILENO) == 1 && isatty(STDOUT_FILENO) == 1;
+}
+
+/* ~/.meridianrc, then -v: the command line has the last word. */
+static bool start_up(struct shell *sh, const struct sql_flags *f)
+{
+    const char *home = getenv("HOME");
+    char path[1024];
+    bool ok = true;
+
+    (void)snprintf(path, sizeof path, "%s/.meridianrc", home != NULL ? home : "");
+    if (!f->no_rc && home != NULL && access(path, F_OK) == 0)
+        (void)shell_file(sh, path); /* it has said what went wrong; the work is done all the same */
+    sh->failed = false;
+    for (int i = 0; i < f->n_sets && ok; i++) {
+        char *value = f->sets[i];
+        const char *name = strsep(&value, "=");
+
+        ok = shell_set(sh, name, value != NULL ? value : "");
+    }
+    return ok;
 }
 
 int cmd_sql(int argc, char **argv)
@@ -216,6 +252,8 @@ int cmd_sql(int argc, char **argv)
         perror(f.output);
         sh.out = stdout;
         rc = SHELL_FAILED;
+    } else if (!start_up(&sh, &f)) {
+        rc = SHELL_FAILED;
     } else {
         rc = f.n_actions > 0 ? run_actions(&sh, &f) : run_input(&sh);
     }
@@ -227,7 +265,7 @@ int cmd_sql(int argc, char **argv)
 int cmd_sql_statement(char *statement, int argc, char **argv)
 {
     char **sql_argv = xcalloc((size_t)argc + 4, sizeof *sql_argv);
-    char name[] = "sql", flag[] = "-c";
+    char name[] = "sql", flag[] = "-Xc";
     int n = 0, rc;
 
     sql_argv[n++] = name;

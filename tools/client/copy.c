@@ -1,0 +1,59 @@
+#include "client_int.h"
+
+enum { COPY_PIECE = 1 << 16 };
+
+/* A failure to send is not looked at: the result that follows tells of it. */
+static void send_data(struct mrd_conn *c, const struct mrd_copy *io)
+{
+    char piece[COPY_PIECE];
+    long n = -1;
+
+    while (io->read != NULL && (n = io->read(io->arg, piece, sizeof piece)) > 0)
+        if (PQputCopyData(c->pg, piece, (int)n) != 1)
+            break;
+    (void)PQputCopyEnd(c->pg, n == 0 ? NULL : "the client could not read the data");
+}
+
+/* False: not all was taken. The rest is received all the same, for the connection's sake. */
+static bool receive_data(struct mrd_conn *c, const struct mrd_copy *io)
+{
+    bool taken = io->write != NULL;
+    char *row = NULL;
+    int n;
+
+    while ((n = PQgetCopyData(c->pg, &row, 0)) > 0) {
+        taken = taken && io->write(io->arg, row, (size_t)n);
+        PQfreemem(row);
+    }
+    return taken;
+}
+
+enum mrd_status mrd_copy(struct mrd_conn *c, const char *sql, const struct mrd_copy *io,
+                         int64_t *rows)
+{
+    enum mrd_status st = conn_ready(c);
+    PGresult *res;
+
+    if (st != MRD_OK)
+        return st;
+    if (PQsendQuery(c->pg, sql) != 1)
+        return conn_failed(c, NULL);
+    res = PQgetResult(c->pg);
+    if (PQresultStatus(res) == PGRES_COPY_IN)
+        send_data(c, io);
+    else if (PQresultStatus(res) == PGRES_COPY_OUT)
+        st = receive_data(c, io) ? MRD_OK : conn_misuse(c, "the data could not be written");
+    else if (PQresultStatus(res) == PGRES_FATAL_ERROR)
+        st = conn_failed(c, res);
+    else
+        st = conn_misuse(c, "the statement is no COPY FROM STDIN or TO STDOUT");
+    PQclear(res);
+    if (st != MRD_OK) {
+        struct mrd_error first = c->error;
+
+        (void)rows_drain(c, NULL); /* the first error is the one that counts */
+        c->error = first;
+        return st;
+    }
+    return rows_drain(c, rows);
+}

@@ -1,0 +1,185 @@
+#include "tools/meridian/transfer.h"
+
+#include <ctype.h>
+#include <inttypes.h>
+#include <string.h>
+#include <strings.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+
+enum { PROGRESS_EVERY_MS = 200 };
+
+struct transfer {
+    struct shell *sh;
+    struct buf line; /* of the shell's input, with its end */
+    size_t line_at;  /* how much of it has been sent */
+    bool shows, shown;
+    uint64_t bytes, lines;
+    int64_t began, next_report;
+};
+
+static void count(struct transfer *t, const char *data, size_t len)
+{
+    int64_t now;
+
+    if (!t->shows)
+        return;
+    t->bytes += len;
+    for (size_t i = 0; i < len; i++)
+        t->lines += data[i] == '\n';
+    now = mono_now();
+    if (now < t->next_report)
+        return;
+    t->next_report = now + PROGRESS_EVERY_MS * NS_PER_MS;
+    t->shown = true;
+    (void)fprintf(stderr, "\r%" PRIu64 " lines, %.1f MB, %.1f s", t->lines, (double)t->bytes / 1e6,
+                  (double)(now - t->began) / NS_PER_MS / 1000);
+}
+
+static long read_file(void *arg, char *into, size_t size)
+{
+    struct transfer *t = arg;
+    size_t n = fread(into, 1, size, t->sh->data);
+
+    count(t, into, n);
+    return ferror(t->sh->data) || shell_interrupted() ? -1 : (long)n;
+}
+
+static long read_input(void *arg, char *into, size_t size)
+{
+    struct transfer *t = arg;
+
+    if (t->line_at == t->line.len) {
+        const char *line = NULL;
+        enum input_result got = input_read(t->sh->in, ">> ", &line);
+
+        if (got != INPUT_LINE)
+            return got == INPUT_END ? 0 : -1;
+        t->sh->line++;
+        if (strcmp(line, "\\.") == 0)
+            return 0;
+        buf_reset(&t->line);
+        buf_printf(&t->line, "%s\n", line);
+        t->line_at = 0;
+    }
+    if (size > t->line.len - t->line_at)
+        size = t->line.len - t->line_at;
+    memcpy(into, t->line.ptr + t->line_at, size);
+    t->line_at += size;
+    return (long)size;
+}
+
+static bool write_data(void *arg, const char *data, size_t len)
+{
+    struct transfer *t = arg;
+
+    count(t, data, len);
+    return fwrite(data, 1, len, t->sh->data != NULL ? t->sh->data : t->sh->out) == len;
+}
+
+static const char *skip_blanks(const char *p)
+{
+    while (isspace((unsigned char)*p))
+        p++;
+    return p;
+}
+
+static bool is_word_at(const char *p, const char *word)
+{
+    size_t n = strlen(word);
+
+    return strncasecmp(p, word, n) == 0 && !isalnum((unsigned char)p[n]) && p[n] != '_';
+}
+
+/* The FROM or TO that stands outside quotes and parentheses; NULL if there is none. */
+static const char *find_direction(const char *text)
+{
+    char quote = '\0';
+    int depth = 0;
+
+    for (const char *p = text; *p != '\0'; p++) {
+        if (quote != '\0')
+            quote = *p == quote ? '\0' : quote;
+        else if (*p == '\'' || *p == '"')
+            quote = *p;
+        else if (*p == '(' || *p == ')')
+            depth += *p == '(' ? 1 : -1;
+        else if (depth == 0 && p > text && strchr(" \t\n)\"", p[-1]) != NULL &&
+                 (is_word_at(p, "from") || is_word_at(p, "to")))
+            return p;
+    }
+    return NULL;
+}
+
+bool transfer_is_copy(const char *sql)
+{
+    return is_word_at(skip_blanks(sql), "copy");
+}
+
+enum mrd_status transfer_run(struct shell *sh, const char *sql)
+{
+    const char *direction = find_direction(sql);
+    bool to_output = sh->data == NULL && direction != NULL && is_word_at(direction, "to");
+    struct transfer t = {.sh = sh, .began = mono_now()};
+    const struct mrd_copy io = {
+        .read = sh->data != NULL ? read_file : read_input, .write = write_data, .arg = &t};
+    int64_t rows = 0;
+    enum mrd_status st;
+
+    t.shows = sh->data != NULL && !sh->quiet && isatty(STDERR_FILENO) == 1;
+    t.next_report = t.began + PROGRESS_EVERY_MS * NS_PER_MS;
+    st = mrd_copy(sh->conn, sql, &io, &rows);
+    if (t.shown)
+        (void)fputs("\r\033[K", stderr);
+    if (st == MRD_OK && !sh->quiet && !to_output)
+        (void)fprintf(sh->out, "COPY %" PRId64 "\n", rows);
+    buf_fini(&t.line);
+    return st;
+}
+
+/* A word, or a text in single quotes; returns what follows it. */
+static const char *take_path(const char *p, struct buf *out)
+{
+    if (*p != '\'') {
+        for (; *p != '\0' && *p != ';' && !isspace((unsigned char)*p); p++)
+            buf_put(out, p, 1);
+    } else {
+        for (p++; *p != '\0' && (*p != '\'' || *++p == '\''); p++)
+            buf_put(out, p, 1);
+    }
+    buf_put_u8(out, '\0');
+    return p;
+}
+
+bool transfer_command(struct shell *sh, const char *text)
+{
+    const char *direction = find_direction(text), *place, *options;
+    struct buf path = {0}, sql = {0};
+    bool in, own, ok;
+
+    in = direction != NULL && is_word_at(direction, "from");
+    place = direction == NULL ? "" : skip_blanks(direction + strlen(in ? "from" : "to"));
+    if (*place == '\0' || is_word_at(place, "program")) {
+        (void)fputs(
+            "\\copy TABLE [(COLUMNS)] | (QUERY)  from | to  FILE | stdin | stdout  [OPTIONS]\n",
+            stderr);
+        return false;
+    }
+    options = take_path(place, &path);
+    own = *place != '\'' && strcasecmp((char *)path.ptr, in ? "stdin" : "stdout") == 0;
+    buf_printf(&sql, "COPY %.*s%s%s%c", (int)(direction - text), text,
+               in ? "FROM STDIN" : "TO STDOUT", options, '\0');
+    sh->data = own ? NULL : fopen((char *)path.ptr, in ? "re" : "we");
+    if (!own && sh->data == NULL)
+        perror((char *)path.ptr);
+    ok = (own || sh->data != NULL) && shell_run(sh, (char *)sql.ptr);
+    if (sh->data != NULL && fclose(sh->data) != 0) {
+        perror((char *)path.ptr);
+        ok = false;
+    }
+    sh->data = NULL;
+    buf_fini(&path);
+    buf_fini(&sql);
+    return ok;
+}
