@@ -397,6 +397,11 @@ out:
     return st;
 }
 
+static void note_aggregate(void *arg, const struct bx *e, unsigned level)
+{
+    *(bool *)arg |= e->kind == BX_AGG && level == 0;
+}
+
 enum status bind_group_key(struct binder *b, struct block *k, const struct expr *e, struct bx **out,
                            struct err *err)
 {
@@ -404,6 +409,7 @@ enum status bind_group_key(struct binder *b, struct block *k, const struct expr 
     int named = output_named(q, e);
     struct err tried;
     int64_t ordinal;
+    bool aggregates = false;
     enum status st = ST_OK;
 
     if (ordinal_of(e, &ordinal)) {
@@ -422,6 +428,12 @@ enum status bind_group_key(struct binder *b, struct block *k, const struct expr 
                 *err = tried;
             return st;
         }
+    }
+    bx_walk(*out, note_aggregate, &aggregates); /* a target that was named or counted */
+    if (aggregates) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_GROUPING_ERROR,
+                      "aggregate functions are not allowed in GROUP BY");
+        return at(err, e->pos);
     }
     if (has_window(q, *out)) {
         (void)err_set(err, ST_REJECT, SQLSTATE_WINDOWING_ERROR,
