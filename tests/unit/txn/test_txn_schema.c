@@ -94,6 +94,38 @@ static void old_version_is_refused(void **state)
     }
 }
 
+/* T8: its gateway took the key for one of the catalog's tablet, which compares versions, and so gave it no bound. Another tablet has it by now. */
+static void commit_meant_for_the_catalog_is_turned_back_elsewhere(void **state)
+{
+    const struct record_write write = {.key = bytes_str("row"), .value = bytes_str("x")};
+    struct err err;
+
+    (void)state;
+    must(txn_split(world_space(&w, world_leader(&w)), bytes_str("p"), false, NULL, &err), &err);
+    for (size_t i = 0; i < WORLD_NODES; i++) {
+        struct txn_space *s = world_space(&w, i);
+        struct txn *t = begin_rw(s);
+        struct txn_schema_lease lease;
+        struct op op;
+        int64_t took;
+
+        must(txn_schema_lease(s, NULL, &lease, &err), &err);
+        txn_set_schema(t, lease.from, lease.until);
+        (void)change_schema(s, "y", &took);
+        txn_op_init(t, &op, REQUEST_COMMIT, 0);
+        op.rq.commit = (struct leader_commit){.id = txn_id_of(t),
+                                              .until = TSTAMP_MAX,
+                                              .versioned = true,
+                                              .fresh = true,
+                                              .blind = true,
+                                              .writes = &write,
+                                              .n_writes = 1};
+        assert_int_equal(op_run(&op, &err), ST_ABORT);
+        op_fini(&op);
+        txn_free(t);
+    }
+}
+
 /* A change that waits for a gateway's lease has proposed nothing: it ends in time, and lets the others go on. */
 static void change_given_up_holds_nobody_up(void **state)
 {
@@ -474,6 +506,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         WORLD_TEST(change_makes_new_version),
         WORLD_TEST(old_version_is_refused),
+        WORLD_TEST(commit_meant_for_the_catalog_is_turned_back_elsewhere),
         WORLD_TEST(change_given_up_holds_nobody_up),
         WORLD_TEST(changes_under_traffic_take_milliseconds),
         WORLD_TEST(changes_at_once_all_happen),
