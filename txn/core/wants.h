@@ -20,8 +20,8 @@ struct want {
     uint64_t hash;
     uint8_t *key; /* owned; NULL until a second attempt wants it */
     uint32_t len;
-    uint16_t
-        attempts; /* a bit for each of the last 16 that wanted it; the highest: the present one */
+    /* A bit for each of the last 16 attempts that wanted it; the highest is the present one. */
+    uint16_t attempts;
 };
 
 struct wants {
