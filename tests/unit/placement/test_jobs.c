@@ -346,18 +346,22 @@ static size_t count_read_only(void)
     return n;
 }
 
-static bool are_read_only(void *arg)
-{
-    (void)arg;
-    return count_read_only() == WORLD_NODES;
-}
-
 static enum status write_one(struct err *err)
 {
     struct txn *t = begin_rw(world_space(&w, 0));
 
     must(txn_put(t, bytes_str("i"), bytes_str("1"), err), err);
     return commit(t, NULL, err);
+}
+
+/* Until a leader has heard of all disks it takes writes, or hands over and loses them. */
+static bool refuses_writes(void *arg)
+{
+    struct err err;
+
+    (void)arg;
+    return count_read_only() == WORLD_NODES && write_one(&err) == ST_REJECT &&
+           strcmp(err.sqlstate, SQLSTATE_DISK_FULL) == 0;
 }
 
 /* One write alone proves nothing: a new leader takes some until it has heard that its followers' disks are still full. */
@@ -381,9 +385,7 @@ static void job_is_cancelled_while_all_disks_are_full(void **state)
     id = make(0, "h", 12);
     for (size_t i = 0; i < WORLD_NODES; i++)
         assert_int_equal(faults_arm(w.node[i].faults, "engine.low=1+", NULL), ST_OK);
-    world_wait(are_read_only, NULL, "the disks are full");
-    assert_int_equal(write_one(&err), ST_REJECT);
-    assert_string_equal(err.sqlstate, SQLSTATE_DISK_FULL);
+    world_wait(refuses_writes, NULL, "the disks are full");
     must(job_ask(runners[1].jobs, id, JOB_CANCEL, NULL, &err), &err);
     assert_int_equal(wait_for(1, id, &err), ST_REJECT);
     assert_string_equal(err.sqlstate, SQLSTATE_QUERY_CANCELED);
