@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "sql/catalog/names.h"
 #include "sql/limits.h"
 #include "sql/session/session_int.h"
 
@@ -14,6 +15,8 @@ struct gathered {
     struct arena mem;
     struct ddl_rows rows;
     size_t cap;
+    bool skip;   /* IF NOT EXISTS, and it does: the query has not run */
+    bool writes; /* the query has changed data, in the session's transaction */
 };
 
 static bool gather_row(void *arg, const struct datum *values, size_t n)
@@ -31,6 +34,26 @@ static bool gather_row(void *arg, const struct datum *values, size_t n)
     return !arena_over_budget(&g->mem);
 }
 
+static bool name_is_taken(const struct session *s, const struct create_as_stmt *t)
+{
+    uint32_t schema = t->name.schema != NULL ? catalog_schema(s->catalog, t->name.schema)
+                      : t->temporary         ? CATALOG_TEMP
+                                             : names_creation_schema(s->catalog, s->env.path);
+    const struct object *o = schema == 0 ? NULL : catalog_object(s->catalog, schema, t->name.name);
+
+    return o != NULL && !object_is_type(o);
+}
+
+/* What the query writes stands or falls with the table: it must not be committed by itself. */
+static enum status keep_writes(struct session *s, struct err *err)
+{
+    if (s->state != SESSION_IDLE || (s->txn != NULL && s->mode == TXN_READ_WRITE))
+        return ST_OK;
+    if (s->txn != NULL)
+        session_rollback_own(s); /* a snapshot */
+    return session_begin(s, TXN_READ_WRITE, 0, s->age, err);
+}
+
 static enum status gather(struct session *s, const struct create_as_stmt *t, struct gathered *g,
                           struct err *err)
 {
@@ -44,7 +67,17 @@ static enum status gather(struct session *s, const struct create_as_stmt *t, str
     prepared_init(s, &p, &select, &s->pool.held);
     TRY(session_catalog(s, err));
     TRY(prepared_plan(s, &p, s->catalog, err));
-    if (!t->no_data)
+    g->skip = name_is_taken(s, t);
+    if (g->skip && t->if_not_exists)
+        session_notice(s, SQLSTATE_DUPLICATE_TABLE, "NOTICE",
+                       "relation \"%s\" already exists, skipping", t->name.name);
+    else if (g->skip)
+        TRY(err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_TABLE, "relation \"%s\" already exists",
+                    t->name.name));
+    g->writes = !t->no_data && !g->skip && (p.bound.with_writes || p.bound.calls_write);
+    if (g->writes)
+        TRY(keep_writes(s, err));
+    if (!t->no_data && !g->skip)
         st = session_run_planned(s, &p, NULL, &out, NULL, &count, err);
     if (arena_over_budget(&g->mem))
         st = limit_memory(&g->mem, err);
@@ -200,6 +233,25 @@ static enum status check_writable(const struct session *s, const struct stmt *st
                      : ST_OK;
 }
 
+/* The table of a query that has written is made in that query's transaction. alone: which ends with the statement. */
+static enum status create_with_writes(struct session *s, struct ddl_env *env,
+                                      const struct stmt *stmt, bool temp, bool alone,
+                                      struct err *err)
+{
+    enum status st = ST_OK;
+
+    env->deferred = &s->deferred;
+    env->row_seq = &s->row_seq;
+    TRY(temp ? session_change_temp(s, env, stmt, err) : change_in_block(s, env, stmt, err));
+    if (!*env->changed) /* another session has taken the name since the query began */
+        return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
+                       "the schema has changed since the statement began");
+    if (alone)
+        TRY(session_commit(s, err));
+out:
+    return st;
+}
+
 enum status session_ddl(struct session *s, const struct stmt *stmt, char *tag, size_t size,
                         struct err *err)
 {
@@ -245,7 +297,7 @@ enum status session_ddl(struct session *s, const struct stmt *stmt, char *tag, s
     if (stmt->kind == STMT_CREATE_TABLE_AS) {
         TRY(gather(s, stmt->create_as, &rows, err));
         env.rows = &rows.rows;
-        if (!in_block && s->txn != NULL)
+        if (!in_block && !rows.writes && s->txn != NULL)
             TRY(session_commit(s, err));
     }
     if (nothing) { /* the catalog at hand says so: nobody need be kept from changing it */
@@ -255,7 +307,9 @@ enum status session_ddl(struct session *s, const struct stmt *stmt, char *tag, s
     }
     if (!temp && !nothing && session_asks_temp(s, stmt))
         env.local = s->local;
-    TRY(temp                   ? session_change_temp(s, &env, stmt, err)
+    TRY(rows.skip              ? ST_OK
+        : rows.writes          ? create_with_writes(s, &env, stmt, temp, !in_block, err)
+        : temp                 ? session_change_temp(s, &env, stmt, err)
         : in_block && !nothing ? change_in_block(s, &env, stmt, err)
                                : change_alone(s, &env, stmt, err));
     if (changed)

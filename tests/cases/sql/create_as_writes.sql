@@ -1,0 +1,23 @@
+-- What the query of CREATE TABLE AS writes stands or falls with the table.
+create table src (a int primary key);
+insert into src values (1), (2), (3);
+create table there (a int);
+create function take(int) returns int language sql as 'delete from src where a = $1 returning a';
+create table there as with d as (delete from src returning a) select * from d;
+create table if not exists there as with d as (delete from src returning a) select * from d;
+create table if not exists there as select 1 / 0;
+create table twice as with d as (delete from src returning a) select a, a from d;
+create table nowhere.t as select take(1);
+create temp table twice as select take(1) as a, 2 as a;
+create table empty as select take(1) with no data;
+select count(*) from src;
+create table one as select take(1);
+create temp table two as with d as (delete from src where a = 2 returning a) select * from d;
+begin;
+create table three as select take(3);
+rollback;
+select 1 \; create table three as select take(3) \; select 1 / 0;
+select * from one, two, src;
+drop table src, there, empty, one;
+drop table two;
+drop function take;
