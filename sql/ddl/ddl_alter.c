@@ -581,6 +581,8 @@ enum status ddl_alter_actions(struct change *c, const struct table *t,
             if (pass == PASS_FOREIGN && s->actions[i].kind == ALTER_ADD_COLUMN)
                 TRY(add_references(&a, &s->actions[i], err));
         }
+        if (pass == PASS_TYPE)
+            TRY(alter_types_end(&a, err));
     }
     if (io_rows_left != NULL && s->actions[0].kind == ALTER_TYPE) {
         TRY(alter_rewrite_by_job(&a, err));

@@ -49,7 +49,13 @@ enum status alter_mentions(struct alter *a, const char *sql, const char *column,
 enum status alter_type_check(struct alter *a, const struct alter_action *x,
                              struct err *err) MRD_CHECKED;
 enum status alter_type(struct alter *a, const struct alter_action *x, struct err *err) MRD_CHECKED;
+/* When all columns have their new types: what rests on several of them. */
+enum status alter_types_end(struct alter *a, struct err *err) MRD_CHECKED;
+
 /* ddl_identity.c */
+/* An identity column has got a new type: its sequence gets it, too. */
+enum status alter_retype_identity(struct alter *a, const struct column *c,
+                                  struct err *err) MRD_CHECKED;
 enum status alter_add_identity(struct alter *a, const struct alter_action *x,
                                struct err *err) MRD_CHECKED;
 enum status alter_set_identity(struct alter *a, const struct alter_action *x,

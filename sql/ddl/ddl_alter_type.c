@@ -23,7 +23,7 @@ static bool same_bytes(const struct column *c, enum sql_type type, int32_t typmo
     return type == c->type && typmod == c->typmod;
 }
 
-/* The default keeps its value: it is cast to the old type first. */
+/* The default keeps its own type. A literal that has none was read as one of the column's old type. */
 static enum status retype_default(struct alter *a, struct column *c, const struct column *old,
                                   struct err *err)
 {
@@ -35,8 +35,10 @@ static enum status retype_default(struct alter *a, struct column *c, const struc
 
     if (c->default_sql == NULL)
         return ST_OK;
-    TRY(sql_parse_expr(bytes_str(arena_printf(mem, "CAST((%s) AS %s)", c->default_sql, type)), mem,
-                       &e, err));
+    TRY(sql_parse_expr(bytes_str(c->default_sql), mem, &e, err));
+    if (e->kind == EXPR_CONST && e->konst.value.type == TYPE_UNKNOWN)
+        TRY(sql_parse_expr(bytes_str(arena_printf(mem, "CAST(%s AS %s)", c->default_sql, type)),
+                           mem, &e, err));
     if (ddl_set_default(&a->b, c, e, &why) != ST_OK)
         return err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
                        "default for column \"%s\" cannot be cast automatically to type %s", c->name,
@@ -190,6 +192,71 @@ out:
     return st;
 }
 
+/* Comparisons and arithmetic give the same for a wider type of their operands; shifts, casts and functions need not. */
+static bool ignores_width(const struct bx *e)
+{
+    const struct func *f = e->kind == BX_FUNC ? e->func.func : NULL;
+
+    if (e->kind == BX_CAST)
+        return e->cast.context == CAST_IMPLICIT && e->type != TYPE_OID;
+    return f == NULL || (f->id == 0 && (f->cmp != CMP_NONE ||
+                                        (strlen(f->name) == 1 && strchr("+-*/%", f->name[0]))));
+}
+
+static bool is_no_integer(void *arg, struct bx **child)
+{
+    (void)arg;
+    return (*child)->kind == BX_CONST || type_ops((*child)->type)->key_class != TYPE_INT8;
+}
+
+static void note_width(void *arg, const struct bx *e, unsigned level)
+{
+    bool *matters = arg;
+
+    (void)level;
+    *matters |= (e->kind == BX_FUNC && e->func.func->id != 0) ||
+                (!ignores_width(e) && !bx_each(e, is_no_integer, NULL));
+}
+
+/* A check must make sense with the new type. Where it may mean something else now, the rows are asked, even if they stay as they are. */
+static enum status retype_checks(struct alter *a, const struct column *c, struct err *err)
+{
+    struct change *ch = a->b.c;
+    struct bind_options opts = {.catalog = ch->catalog, .env = ch->env->env, .mem = ch->mem};
+    const struct table *t = a->b.t;
+    bool *used = arena_alloc(ch->mem, t->n_columns * sizeof *used);
+    struct expr *e;
+    struct bx *cond;
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < t->n_constraints; i++) {
+        if (t->constraints[i].kind != CONSTRAINT_CHECK)
+            continue;
+        TRY(sql_parse_expr(bytes_str(t->constraints[i].check_sql), ch->mem, &e, err));
+        TRY(bind_check(&opts, t, e, used, &cond, err));
+        if (used[c - t->columns] && !t->constraints[i].not_valid)
+            bx_walk(cond, note_width, &a->ask);
+    }
+out:
+    if (st != ST_OK && err != NULL)
+        err->position = 0; /* in a text that nobody has written just now */
+    return st;
+}
+
+enum status alter_types_end(struct alter *a, struct err *err)
+{
+    const struct table *t = a->b.t;
+    enum status st = ST_OK;
+
+    for (const struct column *c = t->columns; c < t->columns + t->n_columns; c++) {
+        if (c->computed_sql == NULL && c->id < a->old->next_column_id &&
+            c->type != a->old->columns[table_column_of_id(a->old, c->id)].type)
+            TRY(retype_checks(a, c, err));
+    }
+out:
+    return st;
+}
+
 enum status alter_type(struct alter *a, const struct alter_action *x, struct err *err)
 {
     struct change *ch = a->b.c;
@@ -210,6 +277,8 @@ enum status alter_type(struct alter *a, const struct alter_action *x, struct err
     was = *c;
     TRY(ddl_column_type(ch, x->type, c, err));
     a->ask |= c->domain != 0 && c->domain != was.domain;
+    if (c->identity != IDENTITY_NONE)
+        TRY(alter_retype_identity(a, c, err));
     TRY(check_indexes(a->b.t, c, err));
     same = x->expr == NULL && same_bytes(&was, c->type, c->typmod);
     TRY(retype_foreign(a, c, same || keeps_values(&was, c, x), err));

@@ -31,6 +31,32 @@ static const struct object *sequence_of(const struct alter *a, const struct colu
     return NULL;
 }
 
+/* With the type that the column has by now: the catalog shows the sequence as it was before the statement. */
+static enum status change_sequence(struct alter *a, const struct column *c,
+                                   const struct object *sequence,
+                                   const struct sequence_options *said, struct err *err)
+{
+    struct type_name type = {.name = c->type == TYPE_INT2   ? "int2"
+                                     : c->type == TYPE_INT4 ? "int4"
+                                                            : "int8"};
+    struct sequence_options all = {arena_alloc(a->b.c->mem, (said->n + 1) * sizeof *all.items), 0};
+
+    for (; all.n < said->n; all.n++)
+        all.items[all.n] = said->items[all.n];
+    if (c->type != a->old->columns[table_column_of_id(a->old, c->id)].type)
+        all.items[all.n++] = (struct sequence_option){.kind = SEQUENCE_AS, .type = &type};
+    return all.n == 0 ? ST_OK : ddl_restart_sequence(a->b.c, sequence, &all, err);
+}
+
+enum status alter_retype_identity(struct alter *a, const struct column *c, struct err *err)
+{
+    enum status st = ddl_check_identity_type(c, err);
+
+    return st != ST_OK
+               ? st
+               : change_sequence(a, c, sequence_of(a, c), &(struct sequence_options){0}, err);
+}
+
 enum status alter_add_identity(struct alter *a, const struct alter_action *x, struct err *err)
 {
     struct column *c;
@@ -68,7 +94,7 @@ enum status alter_set_identity(struct alter *a, const struct alter_action *x, st
     if (sequence == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "options of an identity column cannot be set in the statement that adds it");
-    TRY(ddl_restart_sequence(a->b.c, sequence, &x->identity, err));
+    TRY(change_sequence(a, c, sequence, &x->identity, err));
 out:
     return st;
 }

@@ -87,8 +87,9 @@ static enum status job_fits(struct alter *a, uint16_t at, bool *out, struct err 
 
     *out = false;
     if (c->domain != 0 || type_user_id(c->type) != 0 || c->generated_sql != NULL ||
-        c->no_new_null || c->id == a->old->ttl_column || a->old->n_columns >= CATALOG_COLUMNS_MAX ||
-        !bind_is_immutable(a->values[0].value) || !indexes_allow(a->b.c->catalog, a->old))
+        c->identity != IDENTITY_NONE || c->no_new_null || c->id == a->old->ttl_column ||
+        a->old->n_columns >= CATALOG_COLUMNS_MAX || !bind_is_immutable(a->values[0].value) ||
+        !indexes_allow(a->b.c->catalog, a->old))
         return ST_OK;
     TRY(is_mentioned(a, c, &mentioned, err));
     if (!mentioned)

@@ -443,7 +443,8 @@ bool ddl_serial_type(const struct type_name *name, enum sql_type *out)
 
 enum status ddl_check_identity_type(const struct column *column, struct err *err)
 {
-    if (column->type == TYPE_INT2 || column->type == TYPE_INT4 || column->type == TYPE_INT8)
+    if (column->domain == 0 &&
+        (column->type == TYPE_INT2 || column->type == TYPE_INT4 || column->type == TYPE_INT8))
         return ST_OK;
     return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
                    "identity column type must be smallint, integer, or bigint");
