@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "sql/func/func_int.h"
+#include "sql/func/like.h"
 #include "sql/types/utf8.h"
 
 /* OVERLAPS */
@@ -79,24 +80,44 @@ static void put_similar(struct bytes c, bool *io_in_set, struct buf *out)
     buf_put(out, c.ptr, c.len);
 }
 
-/* (pattern [, escape]) as a regular expression for the whole text. */
-static enum status similar_to_escape(FUNC_ARGS)
+/* A pattern has up to three parts: an escaped double quote stands between them. */
+enum { SIMILAR_PARTS = 3 };
+struct similar {
+    const char *parts[SIMILAR_PARTS]; /* as regular expressions; empty where there is none */
+    size_t n;
+};
+
+static void end_part(struct buf *made, struct arena *mem, struct similar *io)
 {
-    struct bytes pattern = args[0].s, escape = n > 1 ? args[1].s : bytes_str("\\");
+    io->parts[io->n++] =
+        made->len == 0 ? "" : arena_strndup(mem, (const char *)made->ptr, made->len);
+    buf_reset(made);
+}
+
+static enum status read_similar(const struct func_env *env, struct bytes pattern,
+                                struct bytes escape, struct arena *mem, struct similar *out,
+                                struct err *err)
+{
     struct buf made = {0};
     bool escaped = false, in_set = false;
     enum status st = ST_OK;
 
+    *out = (struct similar){{"", "", ""}, 0};
     if (utf8_count(escape) > 1)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_ESCAPE_SEQUENCE, "invalid escape string");
     TRY(limit_value(env, mem, 3 * pattern.len, err));
-    put(&made, "^(?:");
     for (size_t at = 0; at < pattern.len;) {
         struct bytes rest = bytes_of(pattern.ptr + at, pattern.len - at);
         struct bytes c = bytes_of(rest.ptr, utf8_offset(rest, 1));
 
         at += c.len;
-        if (escaped) {
+        if (escaped && c.ptr[0] == '"' && !in_set) {
+            if (out->n + 1 == SIMILAR_PARTS)
+                TRY(err_set(err, ST_REJECT, SQLSTATE_INVALID_ESCAPE_SEQUENCE,
+                            "SQL regular expression may not contain more than two "
+                            "escape-double-quote separators"));
+            end_part(&made, mem, out);
+        } else if (escaped) {
             put(&made, "\\");
             buf_put(&made, c.ptr, c.len);
         } else if (!bytes_eq(c, escape)) {
@@ -104,11 +125,99 @@ static enum status similar_to_escape(FUNC_ARGS)
         }
         escaped = !escaped && bytes_eq(c, escape);
     }
-    put(&made, ")$");
-    st = func_put_text(arena_copy(mem, buf_bytes(&made)), out);
+    end_part(&made, mem, out);
 out:
     buf_fini(&made);
     return st;
+}
+
+/* (pattern [, escape]) as a regular expression for the whole text. */
+static enum status similar_to_escape(FUNC_ARGS)
+{
+    static const char *const between[] = {"", "){1,1}?(", "){1,1}(?:"};
+    struct similar p;
+    enum status st =
+        read_similar(env, args[0].s, n > 1 ? args[1].s : bytes_str("\\"), mem, &p, err);
+
+    if (st != ST_OK)
+        return st;
+    return func_put_text(
+        bytes_str(arena_printf(mem, "^(?:%s%s%s%s%s)$", p.parts[0], between[p.n > 1], p.parts[1],
+                               between[p.n > 2 ? 2 : 0], p.parts[2])),
+        out);
+}
+
+/* Is all of the text matched by the one expression, followed by the other? */
+static enum status matches(const struct func_env *env, struct bytes text, const char *first,
+                           const char *second, bool *out, struct err *err)
+{
+    struct datum args[2] = {{.type = TYPE_TEXT, .s = text}, {.type = TYPE_TEXT}}, yes;
+    const struct func *op;
+    struct arena mem;
+    enum status st = ST_OK;
+
+    arena_init(&mem, 0);
+    args[1].s = bytes_str(arena_printf(&mem, "^(?:%s)(?:%s)$", first, second));
+    TRY(limit_time(env, err));
+    TRY(oper_resolve(NULL, "~", TYPE_TEXT, TYPE_TEXT, 0, &op, err));
+    TRY(func_call(op, env, args, 2, &mem, &yes, err));
+    *out = yes.b;
+out:
+    arena_fini(&mem);
+    return st;
+}
+
+/* Does parts[0] match the text before `at`, and parts[1] with `last` the rest? Never inside a character. */
+static enum status splits_at(const struct func_env *env, struct bytes text, size_t at,
+                             const char *const *parts, const char *last, bool *out, struct err *err)
+{
+    enum status st = ST_OK;
+
+    *out = at == text.len || (text.ptr[at] & 0xc0) != 0x80;
+    if (*out)
+        TRY(matches(env, bytes_of(text.ptr + at, text.len - at), parts[1], last, out, err));
+    if (*out)
+        TRY(matches(env, bytes_of(text.ptr, at), parts[0], "", out, err));
+out:
+    return st;
+}
+
+/* substring(text SIMILAR pattern ESCAPE escape): what the middle part matches. The first part takes as little as it can, then the middle one
+ * as much. */
+static enum status substring(FUNC_ARGS)
+{
+    struct bytes text = args[0].s;
+    struct similar p;
+    bool found = false;
+    size_t start = 0, len;
+    enum status st = ST_OK;
+
+    (void)n;
+    TRY(read_similar(env, args[1].s, args[2].s, mem, &p, err));
+    if (p.n == 1)
+        p = (struct similar){{"", p.parts[0], ""}, SIMILAR_PARTS};
+    for (; !found && start <= text.len; start += !found)
+        TRY(splits_at(env, text, start, p.parts, p.parts[2], &found, err));
+    *out = datum_null(TYPE_TEXT);
+    if (!found)
+        return ST_OK;
+    text = bytes_of(text.ptr + start, text.len - start);
+    for (len = text.len; len > 0; len--) {
+        TRY(splits_at(env, text, len, p.parts + 1, "", &found, err));
+        if (found)
+            break;
+    }
+    st = func_put_text(bytes_of(text.ptr, len), out);
+out:
+    return st;
+}
+
+/* (pattern, escape) of LIKE as a pattern whose escape is the backslash. */
+static enum status with_backslashes(FUNC_ARGS)
+{
+    FUNC_UNUSED;
+    *out = (struct datum){.type = TYPE_TEXT};
+    return like_escape(args[0].s, args[1].s, mem, &out->s, err);
 }
 
 /* Others */
@@ -192,6 +301,12 @@ static const struct func table[] = {
     PERIODS(TYPE_TIMETZ, TYPE_TIMETZ, TYPE_TIMETZ, FUNC_IMMUTABLE),
     TEXTS(similar_to_escape, 1),
     TEXTS(similar_to_escape, 2),
+    TEXTS(substring, 3),
+    {.name = "like_escape",
+     .n_args = 2,
+     .args = {TYPE_TEXT, TYPE_TEXT},
+     .result = TYPE_TEXT,
+     .call = with_backslashes},
     TEXTS(translate, 3),
     COUNT(num_nulls),
     COUNT(num_nonnulls),

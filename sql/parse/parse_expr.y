@@ -531,6 +531,9 @@ func_word(A) ::= SUBSTRING(T) LP expr(X) FOR expr(N) RP. {
     A = expr_func_form(p, "substring", FUNC_SQL,
                        list_add(p, two_exprs(p, X, expr_int(p, 1, T.pos)), N), T.pos);
 }
+func_word(A) ::= SUBSTRING(T) LP expr(X) SIMILAR expr(P) ESCAPE expr(E) RP. {
+    A = expr_func_form(p, "substring", FUNC_SQL, list_add(p, two_exprs(p, X, P), E), T.pos);
+}
 func_word(A) ::= SUBSTRING(T) LP exprs(L) RP. {
     A = expr_func_form(p, "substring", FUNC_PLAIN, L, T.pos);
 }

@@ -72,6 +72,7 @@ static const struct {
 static const struct {
     const char *before, *here;
 } phrases[] = {
+    {"exclude", "("},
     {"is", "normalized"},
     {"tablesample", NULL},
 };

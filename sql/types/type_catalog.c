@@ -142,24 +142,48 @@ static struct bytes text_out(const struct datum *d, const struct func_env *env, 
     return type_text.output(d, env, mem);
 }
 
-#define STRING_OPS                                                                            \
-    .form = FORM_BYTES, .output = text_out, .cmp = bytes_datum_cmp, .hash = bytes_datum_hash, \
+#define STRING_OPS                                                        \
+    .form = FORM_BYTES, .cmp = bytes_datum_cmp, .hash = bytes_datum_hash, \
     .put_key = bytes_put_key, .get_key = bytes_get_key
 
 const struct type_ops type_name_text = {.info = {TYPE_NAME, "name", 19, -1, 'S'},
                                         .input = name_in,
+                                        .output = text_out,
                                         .send = bytes_send,
                                         .receive = name_receive,
                                         .key_class = TYPE_NAME,
                                         STRING_OPS};
 
-/* "char": one byte; the zero byte is an empty text */
+/* "char": one byte; the zero byte is an empty text, one that is no character is \ooo */
+
+static bool is_octal_escape(struct bytes t)
+{
+    bool is = t.len == 4 && t.ptr[0] == '\\';
+
+    for (size_t i = 1; is && i < t.len; i++)
+        is = t.ptr[i] >= '0' && t.ptr[i] <= '7';
+    return is;
+}
 
 static enum status char_in(const struct type_input *in, struct datum *out, struct err *err)
 {
+    struct bytes t = in->text;
+    uint8_t byte;
+
     (void)err;
-    out->s = bytes_of(in->text.ptr, in->text.len > 0 && in->text.ptr[0] != 0);
+    if (is_octal_escape(t)) {
+        byte = (uint8_t)((t.ptr[1] - '0') << 6 | (t.ptr[2] - '0') << 3 | (t.ptr[3] - '0'));
+        t = arena_copy(in->mem, bytes_of(&byte, 1));
+    }
+    out->s = bytes_of(t.ptr, t.len > 0 && t.ptr[0] != 0);
     return ST_OK;
+}
+
+static struct bytes char_out(const struct datum *d, const struct func_env *env, struct arena *mem)
+{
+    if (d->s.len > 0 && d->s.ptr[0] >= 0x80)
+        return bytes_str(arena_printf(mem, "\\%03o", d->s.ptr[0]));
+    return text_out(d, env, mem);
 }
 
 static void char_send(const struct datum *d, struct buf *out)
@@ -179,6 +203,7 @@ static enum status char_receive(struct bytes wire, struct arena *mem, struct dat
 const struct type_ops type_one_char = {.info = {TYPE_CHAR, "\"char\"", 18, 1, 'Z'},
                                        .spellings = {"char"},
                                        .input = char_in,
+                                       .output = char_out,
                                        .send = char_send,
                                        .receive = char_receive,
                                        .key_class = TYPE_CHAR,
