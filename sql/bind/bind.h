@@ -56,8 +56,10 @@ struct rte {
     const char **names;
     enum sql_type *types;
     int32_t *typmods;
-    bool *want;                       /* columns that anybody looks at */
-    bool *hidden;                     /* columns that no name means */
+    bool *want;   /* columns that anybody looks at */
+    bool *hidden; /* columns that no name means */
+    /* NULL, or for each hidden column: it has a name that was looked for here. Noted for bind_options.uses. */
+    bool *shadowing;
     bool asked;                       /* an expression looks at one of them */
     uint8_t *uses;                    /* rights that the statement needs on each column */
     const struct table *table;        /* TABLE */
@@ -255,7 +257,8 @@ struct dml {
     const char *name;  /* as the statement knows the table: a view's, where it writes through one */
     uint16_t *columns; /* those that it can name, in the order of an INSERT without a list */
     size_t n_columns;
-    struct table_rules rules;                     /* INSERT, UPDATE */
+    const struct shown_row *view; /* the columns of that view, for the binder; NULL */
+    struct table_rules rules;     /* INSERT, UPDATE */
     const struct view_condition *view_conditions; /* that new rows must meet; NULL: none */
     bool foreign;                                 /* its rows refer to others, or others to them */
     struct query *query;
@@ -290,6 +293,8 @@ struct bound {
     bool locks;                     /* FOR UPDATE or FOR SHARE */
     const struct routine *routines; /* all that it may call, through others too */
     bool calls_write;               /* one of them changes data, or locks rows */
+    /* Of the users' functions that it calls, by defaults and checks too, the most volatile one. */
+    enum func_volatility calls;
     bool
         impure; /* it may give other rows when it is run again: something volatile or locking is in it */
 };
@@ -308,6 +313,7 @@ struct bind_params {
 struct bind_use {
     const struct object *object;
     const struct expr *name;             /* nextval(name): the argument */
+    bool as_oid;                         /* or rather a literal of the type regclass */
     const struct from_item *from;        /* FROM object */
     const struct rte *rte;               /* likewise */
     const struct target_list *targets;   /* these have stars, */
@@ -360,6 +366,8 @@ struct bind_options {
     struct stats_cache *statistics; /* for the plans of functions; may be NULL */
     struct bind_shared *shared;     /* in the body of a function: that of its caller */
     enum bind_place place;          /* bind_value's */
+    bool by_names;                  /* the body of a function that is kept as a string */
+    bool stored;     /* the body of a function whose result an index or a generated column holds */
     bool as_written; /* nothing is computed ahead: the result is to be printed (expr_rule.h) */
 };
 
@@ -399,6 +407,11 @@ enum status bind_index_expr(const struct bind_options *opts, const struct table 
 /* All computed columns of a table whose row stands from `slot` on. */
 enum status bind_computed(const struct bind_options *opts, const struct table *t, unsigned slot,
                           struct row_value **out, size_t *out_n, struct err *err) MRD_CHECKED;
+/* How a computed or generated column comes to call a function, directly or through others. */
+enum bind_reach { REACH_NONE, REACH_BY_ID, REACH_BY_NAME };
+/* f counts as it is given, whether or how the catalog has it. It may be an enum instead: is one of its labels written in a body? */
+enum bind_reach bind_column_reaches(const struct bind_options *opts, const struct table *t,
+                                    const struct column *c, const struct object *f);
 /* ALTER COLUMN ... TYPE: what the column `to` gets from a row of t, where it still is `from`. using: may be NULL. 42804. */
 enum status bind_conversion(const struct bind_options *opts, const struct table *t,
                             const struct column *from, const struct column *to,

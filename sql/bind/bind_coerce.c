@@ -1,6 +1,7 @@
 /* Types: casts where they are allowed, inferred parameters, folding of constants. */
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
+#include "sql/catalog/virtual_pg.h"
 #include "sql/types/type_name.h"
 
 struct bx *bx_new(struct binder *b, enum bx_kind kind, enum sql_type type, int pos)
@@ -108,6 +109,18 @@ static void note_literal(struct binder *b, const struct expr *at, const struct d
     b->opts->uses->literals = l;
 }
 
+/* 'name'::regclass goes on to mean its relation, under any name. */
+static void note_relation(struct binder *b, const struct expr *at, const struct datum *v)
+{
+    const struct object *o;
+
+    if (b->opts->uses == NULL || at == NULL || v->null || v->type != TYPE_REGCLASS)
+        return;
+    o = catalog_object_by_id(b->opts->catalog, pg_id(v->i));
+    if (o != NULL && (o->table != NULL || o->view != NULL || o->sequence != NULL))
+        bind_note_use(b, (struct bind_use){.object = o, .name = at, .as_oid = true});
+}
+
 static enum status input_literal(struct binder *b, const struct bx *e, enum sql_type to,
                                  int32_t typmod, struct bx **out, struct err *err)
 {
@@ -124,6 +137,9 @@ static enum status input_literal(struct binder *b, const struct bx *e, enum sql_
         return st;
     }
     note_literal(b, e->literal, &k->konst);
+    note_relation(b, e->literal, &k->konst);
+    if (b->opts->by_names && type_user_id(to) != 0)
+        binder_shared(b)->n_labels += type_user_id(to) == binder_shared(b)->watched;
     *out = k;
     return ST_OK;
 }

@@ -8,8 +8,19 @@ static enum status at(struct err *err, int pos)
     return err != NULL ? err_position(err, pos) : ST_REJECT;
 }
 
+static enum status only_read(const char *column, const struct dml *d, struct err *err)
+{
+    (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                  "cannot %s column \"%s\" of view \"%s\"",
+                  d->kind == DML_INSERT ? "insert into" : "update", column, d->name);
+    return err_detail(
+        err, "View columns that are not columns of their base relation are not updatable.");
+}
+
 static enum status no_column(const struct ident *id, const struct dml *d, struct err *err)
 {
+    if (shown_called(d->view, id->name) != NULL)
+        return only_read(id->name, d, err);
     (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
                   "column \"%s\" of relation \"%s\" does not exist", id->name, d->name);
     return at(err, id->pos);
@@ -109,6 +120,14 @@ out:
     return st;
 }
 
+static void scope_add_target(struct binder *b, struct block *k, struct rte *r, const struct dml *d)
+{
+    if (d->view != NULL)
+        scope_add_shown(b, k, r, d->view);
+    else
+        scope_add_columns(b, k, r, d->columns, d->n_columns);
+}
+
 enum status bind_target(struct binder *b, struct block *k, const struct qual_name *name,
                         const char *alias, const struct insert_stmt *insert, struct dml *d,
                         struct err *err)
@@ -120,7 +139,7 @@ enum status bind_target(struct binder *b, struct block *k, const struct qual_nam
     b->changes = rights_for(d, insert);
     st = find_target(b, k, name, alias, d, &r, err);
     if (st == ST_OK && o != NULL)
-        st = bind_note_access(b, o, r, b->changes, name->pos, err);
+        st = bind_note_change(b, o, r, d->view, name->pos, err);
     b->changes = 0;
     if (st != ST_OK)
         return st;
@@ -129,7 +148,7 @@ enum status bind_target(struct binder *b, struct block *k, const struct qual_nam
     r->lock = TXN_LOCK_EXCLUSIVE;
     r->deleted = d->kind == DML_DELETE;
     r->lock_keys = r->deleted && r->table->n_references > 0;
-    scope_add_columns(b, k, r, d->columns, d->n_columns);
+    scope_add_target(b, k, r, d);
     d->table = r->table;
     d->name = name->name;
     d->query = k->query;
@@ -175,9 +194,14 @@ enum status insert_columns(struct binder *b, const struct insert_stmt *s, const 
     return ST_OK;
 }
 
-static enum status check_width(const struct insert_stmt *s, size_t have, size_t want, int pos,
-                               struct err *err)
+static enum status check_width(const struct insert_stmt *s, const struct dml *d, size_t have,
+                               size_t want, int pos, struct err *err)
 {
+    for (size_t i = 0; s->columns.n == 0 && d->view != NULL && have <= d->view->n && i < have;
+         i++) {
+        if (d->view->columns[i].expr != NULL)
+            return only_read(d->view->columns[i].name, d, err);
+    }
     if (have > want)
         (void)err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR,
                       "INSERT has more expressions than target columns");
@@ -191,10 +215,11 @@ static enum status check_width(const struct insert_stmt *s, size_t have, size_t 
 
 /* VALUES of an INSERT: each item is bound for its column, and DEFAULT is a word. */
 static enum status bind_insert_values(struct binder *b, struct block *outer,
-                                      const struct insert_stmt *s, const struct table *t,
+                                      const struct insert_stmt *s, const struct dml *d,
                                       const uint16_t *map, size_t n_map, struct query **out,
                                       struct err *err)
 {
+    const struct table *t = d->table;
     const struct select_stmt *v = s->source;
     struct query *q = query_new(b);
     struct block k = {.outer = outer, .outer_opaque = true, .query = q, .clause = CLAUSE_VALUES};
@@ -208,8 +233,8 @@ static enum status bind_insert_values(struct binder *b, struct block *outer,
     q->targets = arena_alloc(b->mem, (width + 1) * sizeof *q->targets);
     q->names = arena_zalloc(b->mem, (width + 1) * sizeof *q->names);
     for (size_t r = 0; r < v->n_rows; r++) {
-        TRY(check_width(s, width, n_map, v->rows[r].items[width > n_map ? n_map : width - 1]->pos,
-                        err));
+        TRY(check_width(s, d, width, n_map,
+                        v->rows[r].items[width > n_map ? n_map : width - 1]->pos, err));
         q->rows[r] = arena_alloc(b->mem, (width + 1) * sizeof **q->rows);
         for (size_t i = 0; i < width; i++) {
             const struct column *c = &t->columns[map[i]];
@@ -278,7 +303,7 @@ static enum status bind_source(struct binder *b, struct block *k, const struct i
     d->values = arena_zalloc(b->mem, t->n_columns * sizeof *d->values);
     if (s->source != NULL) {
         if (plain_values(s->source)) {
-            st = bind_insert_values(b, k, s, t, map, n_map, &d->source, err);
+            st = bind_insert_values(b, k, s, d, map, n_map, &d->source, err);
             coerced = st == ST_OK;
             if (st != ST_OK && b->refused_rows && s->source->n_rows == 1)
                 st = bind_row_as_select(b, k, s->source, &d->source, err);
@@ -288,7 +313,7 @@ static enum status bind_source(struct binder *b, struct block *k, const struct i
             TRY(bind_query(b, k, true, s->source, &d->source, err));
         }
         width = d->source->n_visible;
-        TRY(check_width(s, width, n_map, s->source->pos, err));
+        TRY(check_width(s, d, width, n_map, s->source->pos, err));
         note_inserted(d, map, width);
         for (size_t i = 0; i < width; i++) {
             if (d->source->out_vars[i]->type == TYPE_UNKNOWN)
@@ -333,7 +358,7 @@ enum status bind_one_row(struct binder *b, struct block *k, const struct insert_
 
     TRY(insert_columns(b, s, d, &map, &n_map, err));
     if (s->source != NULL)
-        TRY(check_width(s, row->n, n_map, s->source->pos, err));
+        TRY(check_width(s, d, row->n, n_map, s->source->pos, err));
     note_inserted(d, map, row->n);
     k->clause = CLAUSE_VALUES;
     for (size_t i = 0; i < row->n; i++) {
@@ -575,7 +600,7 @@ static void add_excluded(struct binder *b, struct block *k, const struct dml *d)
     *r = *k->query->rtes[0];
     r->alias = "excluded";
     r->slot = d->new_slot;
-    scope_add_columns(b, k, r, d->columns, d->n_columns);
+    scope_add_target(b, k, r, d);
 }
 
 static enum status bind_conflict(struct binder *b, struct block *k, const struct on_conflict *c,

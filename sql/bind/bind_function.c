@@ -358,13 +358,24 @@ static enum status note_call(struct binder *b, const struct expr *e, const struc
     return rights_check(whose->catalog, whose->role, &schema, RIGHT_USAGE, err);
 }
 
+static bool is_stored(const struct block *k)
+{
+    return k->clause == CLAUSE_INDEX || k->clause == CLAUSE_INDEX_WHERE ||
+           k->clause == CLAUSE_GENERATED;
+}
+
 /* An index is filled, and a generated column computed, also where no statement runs. */
 static enum status check_stored(const struct block *k, const struct expr *e,
                                 const struct routine *r, struct err *err)
 {
-    if ((k->clause != CLAUSE_INDEX && k->clause != CLAUSE_INDEX_WHERE &&
-         k->clause != CLAUSE_GENERATED) ||
-        is_by_id(&e->func) || !r->ready || r->value != NULL || r->func.volatility != FUNC_IMMUTABLE)
+    if (!is_stored(k) || is_by_id(&e->func) || r->func.volatility != FUNC_IMMUTABLE)
+        return ST_OK;
+    if (r->failure != NULL && err != NULL)
+        *err = *r->failure;
+    if (r->failure != NULL)
+        return err_hint(err, "In an index or a generated column, a function finds names in its own "
+                             "schema and in public.");
+    if (!r->ready || r->value != NULL)
         return ST_OK;
     return bind_unsupported(
         err, e->pos,
@@ -386,7 +397,8 @@ enum status bind_users_call(struct binder *b, struct block *k, const struct expr
                             struct bx **out, struct err *err)
 {
     struct call c = {.b = b, .e = e, .n = e->func.args.n};
-    struct routine_use use = {.shape = k->from_call == e ? k->from_shape : -1};
+    struct routine_use use = {.shape = k->from_call == e ? k->from_shape : -1,
+                              .stored = b->opts->stored || is_stored(k)};
     const struct candidate *chosen;
     struct routine *r;
     struct bx *x = bx_new(b, BX_FUNC, TYPE_UNKNOWN, e->pos);
@@ -409,7 +421,10 @@ enum status bind_users_call(struct binder *b, struct block *k, const struct expr
     x->func.func = &r->func;
     x->type = r->func.result;
     x->typmod = r->shape;
+    r->named |= !is_by_id(&e->func);
     b->impure |= r->func.volatility == FUNC_VOLATILE;
+    if (r->func.volatility > binder_shared(b)->calls)
+        binder_shared(b)->calls = r->func.volatility;
     if (b->opts->as_written)
         as_written(&c, chosen, x);
     *out = x;

@@ -8,14 +8,31 @@
 #include "sql/types/record.h"
 
 /* A name that can be seen in a block. */
+/* A column of a view that is written through: one of the table's, or an expression, which can only be read. */
+struct shown_column {
+    const char *name;
+    uint16_t column;
+    const struct expr *expr;          /* instead of `column`; NULL */
+    const struct shown_row *inside;   /* what the names in it mean */
+    const struct bind_rights *rights; /* of its view's owner */
+    bool *read;                       /* the statement names it, in this view or in one above */
+};
+
+struct shown_row {
+    const char *alias; /* within a view's query */
+    struct shown_column *columns;
+    size_t n;
+};
+
 struct scope_column {
     const char *table; /* alias; NULL: only by its bare name (a merged column of USING) */
     const char *name;
-    struct bx *value;    /* the variable, or COALESCE of two for a merged column */
-    struct rte *rte;     /* NULL for merged columns */
-    unsigned column;     /* of rte */
-    bool qualified_only; /* hidden from bare names and from *: merged away */
-    bool hidden;         /* never shown by * */
+    struct bx *value;                    /* the variable, or COALESCE of two for a merged column */
+    struct rte *rte;                     /* NULL for merged columns */
+    unsigned column;                     /* of rte */
+    const struct shown_column *computed; /* instead of `value`, bound where it is named; NULL */
+    bool qualified_only;                 /* hidden from bare names and from *: merged away */
+    bool hidden;                         /* never shown by * */
 };
 
 struct scope {
@@ -94,6 +111,9 @@ struct bind_shared {
     struct routine *routines;
     size_t n_routines;
     bool writes;                  /* one of them changes data, or locks rows */
+    enum func_volatility calls;   /* bound.calls of the statement that is being bound */
+    uint32_t watched;             /* an enum: see bind_column_reaches() */
+    size_t n_labels;              /* literals of it that have been read */
     const struct object *created; /* a function that is not in the catalog yet; or NULL */
 };
 
@@ -157,6 +177,9 @@ enum status bind_row(struct binder *b, struct block *k, const struct expr *e, st
 /* A relation of the query: RIGHT_SELECT, or what a statement does to its target. 42501 for its schema. */
 enum status bind_note_access(struct binder *b, const struct object *o, const struct rte *r,
                              unsigned rights, int pos, struct err *err) MRD_CHECKED;
+/* The same for the target r of a statement that writes. row: its columns, if o is a view; they say what rights on columns mean. */
+enum status bind_note_change(struct binder *b, const struct object *o, const struct rte *r,
+                             const struct shown_row *row, int pos, struct err *err) MRD_CHECKED;
 /* For what the view's query names: those of its owner. */
 const struct bind_rights *bind_rights_of_view(struct binder *b, const struct object *view);
 /* When all is bound: 42501. */
@@ -173,6 +196,12 @@ enum status bind_view(struct binder *b, struct block *k, const struct object *vi
  * conditions become the statement's. *out stays NULL if the view is not that simple. */
 enum status bind_through_view(struct binder *b, struct block *k, const struct object *view,
                               const char *alias, struct dml *d, struct rte **out,
+                              struct err *err) MRD_CHECKED;
+/* NULL: there is none of this name, or no row. */
+const struct shown_column *shown_called(const struct shown_row *row, const char *name);
+/* The value of c, a computed column in the scope of `home`, as block k sees it. */
+enum status bind_shown_column(struct binder *b, struct block *k, struct block *home,
+                              const struct scope_column *c, struct bx **out,
                               struct err *err) MRD_CHECKED;
 /* 55000, and why nothing can be written through this view. */
 enum status bind_refuse_view(struct binder *b, const struct rte *view, enum dml_kind what,
@@ -322,6 +351,7 @@ struct routine_use {
     int32_t *typmods;
     struct func_types settled;
     int32_t shape;
+    bool stored; /* see bind_options */
 };
 enum status routine_for(struct binder *b, const struct routine_use *use, struct routine **out,
                         struct err *err) MRD_CHECKED;
@@ -362,8 +392,10 @@ void scope_add_rte(struct binder *b, struct block *k, struct rte *r);
 /* Some of them, in this order. */
 void scope_add_columns(struct binder *b, struct block *k, struct rte *r, const uint16_t *columns,
                        size_t n);
+void scope_add_shown(struct binder *b, struct block *k, struct rte *r, const struct shown_row *row);
 /* Column i of the scope of `home`, as block k sees it. */
-struct bx *scope_value(struct binder *b, struct block *k, struct block *home, size_t i, int pos);
+enum status scope_value(struct binder *b, struct block *k, struct block *home, size_t i, int pos,
+                        struct bx **out, struct err *err) MRD_CHECKED;
 /* Joins the block's last relation to its FROM. */
 void join_last(struct binder *b, struct block *k);
 /* Makes it one of the block's. 42712 */

@@ -784,9 +784,14 @@ static enum status check_loose(const struct binder *b, struct err *err)
 enum status bind_stmt(const struct bind_options *opts, const struct stmt *stmt, struct bound *out,
                       struct err *err)
 {
-    struct binder b = {.opts = opts, .mem = opts->mem, .out = out};
+    struct bind_options own = *opts;
+    struct binder b = {.opts = &own, .mem = opts->mem, .out = out};
+    struct bind_shared *shared = binder_shared(&b);
+    enum func_volatility callers = shared->calls;
     enum status st = ST_OK;
 
+    own.shared = shared; /* defaults and checks have binders of their own */
+    shared->calls = FUNC_IMMUTABLE;
     *out = (struct bound){0};
     if (stmt->kind == STMT_SELECT)
         TRY(bind_query(&b, NULL, false, stmt->select, &out->query, err));
@@ -796,11 +801,13 @@ enum status bind_stmt(const struct bind_options *opts, const struct stmt *stmt, 
     TRY(check_params(opts->params, err));
     TRY(bind_check_rights(&b, err));
     out->impure = b.impure;
-    if (b.shared != NULL && opts->shared == NULL) {
-        out->routines = b.shared->routines;
-        out->calls_write = b.shared->writes;
+    out->calls = shared->calls;
+    if (opts->shared == NULL) {
+        out->routines = shared->routines;
+        out->calls_write = shared->writes;
     }
 out:
+    shared->calls = callers;
     return st;
 }
 

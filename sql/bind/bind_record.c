@@ -289,7 +289,7 @@ static enum status whole_row(struct binder *b, struct block *k, struct block *ho
                              const struct rte *r, int pos, struct bx **out, struct err *err)
 {
     const char **names = arena_alloc(b->mem, (home->scope.n + 1) * sizeof *names);
-    struct bx **values = NULL;
+    struct bx **values = NULL, *value;
     size_t n = 0;
     enum status st = ST_OK;
 
@@ -299,7 +299,8 @@ static enum status whole_row(struct binder *b, struct block *k, struct block *ho
         if (c->rte != r || c->hidden || strcmp(c->table, r->alias) != 0)
             continue;
         names[n] = c->name;
-        bx_append(b, &values, &n, scope_value(b, k, home, i, pos));
+        TRY(scope_value(b, k, home, i, pos, &value, err));
+        bx_append(b, &values, &n, value);
     }
     if (r->kind == RTE_CALLS && n == 1 && r->widths[0] == 0) { /* a plain value stays one */
         *out = values[0];
@@ -323,6 +324,9 @@ enum status bind_whole_row(struct binder *b, struct block *k, const struct expr 
     for (struct block *home = k; home != NULL; home = home->outer) {
         const struct rte *r = opaque ? NULL : rte_called(home, name);
 
+        /* A check is kept as text, and outlives the name and the columns of its table. */
+        if (r != NULL && k->clause == CLAUSE_CHECK)
+            return bind_unsupported(err, e->pos, "a table's whole row in a check constraint");
         if (r != NULL)
             return whole_row(b, k, home, r, e->pos, out, err);
         opaque = home->outer_opaque;

@@ -14,6 +14,7 @@ struct bind_access {
     unsigned rights;
     bool target;
     struct bind_access *next;
+    const struct shown_row *row; /* the object is a view, and rte the table below it; or NULL */
 };
 
 /* As it is today: rights that were given or taken since a past that is read count. NULL: it is gone. */
@@ -39,9 +40,20 @@ enum status bind_note_access(struct binder *b, const struct object *o, const str
             return err_position(err, pos);
     }
     a = arena_alloc(b->mem, sizeof *a);
-    *a = (struct bind_access){o, r, whose, rights, rights != RIGHT_SELECT, b->accesses};
+    *a = (struct bind_access){o, r, whose, rights, rights != RIGHT_SELECT, b->accesses, NULL};
     b->accesses = a;
     return ST_OK;
+}
+
+enum status bind_note_change(struct binder *b, const struct object *o, const struct rte *r,
+                             const struct shown_row *row, int pos, struct err *err)
+{
+    const struct bind_access *before = b->accesses;
+    enum status st = bind_note_access(b, o, r, b->changes, pos, err);
+
+    if (b->accesses != before && o->view != NULL)
+        b->accesses->row = row;
+    return st;
 }
 
 const struct bind_rights *bind_rights_of_view(struct binder *b, const struct object *view)
@@ -66,16 +78,26 @@ static unsigned rights_of(const struct bind_access *a)
     return a->rights | (a->rte->lock != TXN_LOCK_NONE ? RIGHT_UPDATE : 0);
 }
 
+static struct column_use use_of(const struct bind_access *a, size_t i)
+{
+    const struct shown_column *c = a->row != NULL ? &a->row->columns[i] : NULL;
+
+    if (c == NULL)
+        return (struct column_use){rte_column_id(a->rte, i), a->rte->uses[i]};
+    return (struct column_use){(uint32_t)i + 1, c->expr == NULL ? a->rte->uses[c->column]
+                                                : *c->read      ? RIGHT_SELECT
+                                                                : 0};
+}
+
 static enum status check_one(const struct binder *b, const struct bind_access *a,
                              const struct object *now, struct err *err)
 {
-    const struct rte *r = a->rte;
-    struct column_use *uses = arena_alloc(b->mem, (r->n_columns + 1) * sizeof *uses);
+    size_t n = a->row != NULL ? a->row->n : a->rte->n_columns;
+    struct column_use *uses = arena_alloc(b->mem, (n + 1) * sizeof *uses);
 
-    for (size_t i = 0; i < r->n_columns; i++)
-        uses[i] = (struct column_use){rte_column_id(r, i), r->uses[i]};
-    return rights_check_columns(a->whose->catalog, a->whose->role, now, rights_of(a), uses,
-                                r->n_columns, err);
+    for (size_t i = 0; i < n; i++)
+        uses[i] = use_of(a, i);
+    return rights_check_columns(a->whose->catalog, a->whose->role, now, rights_of(a), uses, n, err);
 }
 
 enum status bind_check_rights(const struct binder *b, struct err *err)

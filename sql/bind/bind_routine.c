@@ -29,6 +29,22 @@ static const struct bind_rights *callers_rights(const struct binder *b)
     return rights;
 }
 
+/* What is stored must not hang on the session that computes it: the names in such a body are looked for in the function's own schema,
+ * then in public. */
+static const struct func_env *stored_env(const struct binder *b, const struct object *f)
+{
+    struct func_env *env = arena_alloc(b->mem, sizeof *env);
+    struct search_path *path = arena_alloc(b->mem, sizeof *path);
+    const char **schemas = arena_alloc(b->mem, 2 * sizeof *schemas);
+
+    schemas[0] = catalog_schema_name(b->opts->catalog, f->schema);
+    schemas[1] = "public";
+    *path = (struct search_path){schemas, 2};
+    *env = *b->opts->env;
+    env->path = path;
+    return env;
+}
+
 static void body_init(struct body *body, struct binder *b, const struct routine_use *use)
 {
     const struct function_def *f = use->object->function;
@@ -38,13 +54,16 @@ static void body_init(struct body *body, struct binder *b, const struct routine_
     for (size_t i = 0; i < n; i++)
         names[i] = function_input(f, i)->name;
     *body = (struct body){.params = {use->types, n, use->object->name, names, use->typmods}};
-    body->opts = (struct bind_options){.rights = callers_rights(b),
-                                       .catalog = b->opts->catalog,
-                                       .env = b->opts->env,
-                                       .mem = b->mem,
-                                       .params = &body->params,
-                                       .statistics = b->opts->statistics,
-                                       .shared = binder_shared(b)};
+    body->opts =
+        (struct bind_options){.rights = callers_rights(b),
+                              .catalog = b->opts->catalog,
+                              .env = use->stored ? stored_env(b, use->object) : b->opts->env,
+                              .stored = use->stored,
+                              .by_names = f->form == BODY_STRING,
+                              .mem = b->mem,
+                              .params = &body->params,
+                              .statistics = b->opts->statistics,
+                              .shared = binder_shared(b)};
     body->b = (struct binder){.opts = &body->opts, .mem = b->mem, .out = &body->scratch};
 }
 
@@ -257,7 +276,8 @@ static enum status routine_new(struct binder *b, const struct routine_use *use,
     if (all->n_routines++ >= ROUTINES_MAX)
         return err_set(err, ST_REJECT, SQLSTATE_STATEMENT_TOO_COMPLEX,
                        "a statement may call at most %d different functions", ROUTINES_MAX);
-    *r = (struct routine){.object = o, .typmods = use->typmods, .asked_shape = use->shape};
+    *r = (struct routine){
+        .object = o, .typmods = use->typmods, .asked_shape = use->shape, .stored = use->stored};
     r->func = (struct func){.name = o->name,
                             .n_args = (int)function_count(f, function_arg_comes_in),
                             .user_args = use->types,
@@ -276,7 +296,8 @@ static enum status routine_new(struct binder *b, const struct routine_use *use,
 
 static bool is_for(const struct routine *r, const struct routine_use *use)
 {
-    bool same = r->object->id == use->object->id && r->asked_shape == use->shape;
+    bool same = r->object->id == use->object->id && r->asked_shape == use->shape &&
+                r->stored == use->stored;
 
     for (int i = 0; same && i < r->func.n_args; i++)
         same = r->func.user_args[i] == use->types[i] && r->typmods[i] == use->typmods[i];

@@ -3,6 +3,8 @@
 
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
+#include "sql/bind/routine.h"
+#include "sql/func/func_record.h"
 #include "sql/parse/parse.h"
 #include "sql/types/type_name.h"
 
@@ -46,12 +48,33 @@ enum status bind_check(const struct bind_options *opts, const struct table *t, c
     return st;
 }
 
+/* text || x writes x as text; an enum's label, for one, may change. */
+static bool writes_changing_text(const struct bx *e)
+{
+    for (size_t i = 0; i < e->func.n; i++) {
+        const struct cast *cast = func_arg_type(e->func.func, i) != FUNC_NONARRAY
+                                      ? NULL
+                                      : cast_find(e->func.args[i]->type, TYPE_TEXT, CAST_EXPLICIT);
+
+        if (cast != NULL && !cast->immutable)
+            return true;
+    }
+    return false;
+}
+
+/* It has other fields when columns come and go. */
+static bool is_whole_row(const struct bx *e)
+{
+    return func_makes_row(e->func.func) && !e->func.args[1]->konst.null;
+}
+
 static void note_changing(void *arg, const struct bx *e, unsigned level)
 {
     bool *changes = arg;
 
     (void)level;
-    *changes |= (e->kind == BX_FUNC && e->func.func->volatility != FUNC_IMMUTABLE) ||
+    *changes |= (e->kind == BX_FUNC && (e->func.func->volatility != FUNC_IMMUTABLE ||
+                                        writes_changing_text(e) || is_whole_row(e))) ||
                 (e->kind == BX_CAST && !e->cast.cast->immutable);
 }
 
@@ -116,13 +139,15 @@ out:
 enum status bind_computed(const struct bind_options *opts, const struct table *t, unsigned slot,
                           struct row_value **out, size_t *out_n, struct err *err)
 {
-    struct bind_options own = {.catalog = opts->catalog, .env = opts->env, .mem = opts->mem};
+    struct func_env env = *opts->env;
+    struct bind_options own = {.catalog = opts->catalog, .env = &env, .mem = opts->mem};
     struct row_value *values = arena_alloc(opts->mem, (t->n_columns + 1) * sizeof *values);
     struct row_binder r;
     struct expr *e;
     size_t n = 0;
     enum status st = ST_OK;
 
+    env.style = NULL; /* constants are computed as rules_value() does it */
     row_binder_at(&r, &own, t, slot, CLAUSE_INDEX);
     for (uint16_t i = 0; i < t->n_columns; i++) {
         if (t->columns[i].computed_sql == NULL)
@@ -139,6 +164,30 @@ enum status bind_computed(const struct bind_options *opts, const struct table *t
     *out_n = n;
 out:
     return st;
+}
+
+enum bind_reach bind_column_reaches(const struct bind_options *opts, const struct table *t,
+                                    const struct column *c, const struct object *f)
+{
+    const char *sql = c->computed_sql != NULL ? c->computed_sql : c->generated_sql;
+    struct bind_shared shared = {.created = f->function != NULL ? f : NULL, .watched = f->id};
+    struct bind_options own = *opts;
+    enum bind_reach reach = REACH_NONE;
+    struct row_binder r;
+    struct expr *e;
+    struct bx *value;
+
+    if (sql == NULL || sql_parse_expr(bytes_str(sql), own.mem, &e, NULL) != ST_OK)
+        return REACH_NONE;
+    own.shared = &shared;
+    row_binder_init(&r, &own, t, CLAUSE_INDEX);
+    if (bind_expr(&r.b, &r.k, e, &value, NULL) != ST_OK)
+        return REACH_NONE;
+    for (const struct routine *called = shared.routines; called != NULL; called = called->next) {
+        if (called->object->id == f->id && reach != REACH_BY_NAME)
+            reach = called->named ? REACH_BY_NAME : REACH_BY_ID;
+    }
+    return shared.n_labels > 0 ? REACH_BY_NAME : reach;
 }
 
 enum status rte_compute(struct binder *b, struct rte *r, struct err *err)

@@ -59,6 +59,21 @@ void scope_add_columns(struct binder *b, struct block *k, struct rte *r, const u
         scope_add_column(b, k, r, columns[i]);
 }
 
+void scope_add_shown(struct binder *b, struct block *k, struct rte *r, const struct shown_row *row)
+{
+    for (const struct shown_column *c = row->columns; c < row->columns + row->n; c++) {
+        *scope_push(b, &k->scope) = (struct scope_column){
+            .table = r->alias,
+            .name = c->name,
+            .rte = r,
+            .column = c->column,
+            .computed = c->expr != NULL ? c : NULL,
+            .value = c->expr != NULL ? NULL
+                                     : bx_var(b, 0, r->slot + c->column, r->types[c->column],
+                                              r->typmods[c->column], r->alias, c->name)};
+    }
+}
+
 /* A name before a column's: an alias, or a table's own name with its schema or without. */
 static bool is_of_table(const struct scope_column *c, const char *schema, const char *table)
 {
@@ -205,19 +220,23 @@ static struct bx *bind_tableoid(struct binder *b, const struct block *k, const c
     return NULL;
 }
 
-struct bx *scope_value(struct binder *b, struct block *k, struct block *home, size_t i, int pos)
+enum status scope_value(struct binder *b, struct block *k, struct block *home, size_t i, int pos,
+                        struct bx **out, struct err *err)
 {
     const struct scope_column *c = &home->scope.cols[i];
     unsigned level = 0;
-    struct bx *e;
 
+    if (c->computed != NULL) {
+        note_dependency(home, c);
+        return bind_shown_column(b, k, home, c, out, err);
+    }
     for (; k != home; k = k->outer, level++)
         k->query->correlated = true;
     note_dependency(home, c);
     mark_wanted(home->query, c->value);
-    e = at_level(b, c->value, level);
-    e->pos = pos;
-    return e;
+    *out = at_level(b, c->value, level);
+    (*out)->pos = pos;
+    return ST_OK;
 }
 
 /* What a name means that is no column's: tableoid, a relation's whole row, a parameter of a function. */
@@ -244,6 +263,22 @@ out:
     return st;
 }
 
+/* A kept query hides the columns that it does not look at. Among scope columns [lo, hi) those of this name would change its meaning
+ * in a text that hides nothing. */
+static void note_shadowing(struct binder *b, struct block *k, size_t lo, size_t hi,
+                           const char *name)
+{
+    for (size_t i = lo; b->opts->uses != NULL && i < hi; i++) {
+        const struct scope_column *c = &k->scope.cols[i];
+
+        if (!c->hidden || strcmp(c->name, name) != 0)
+            continue;
+        if (c->rte->shadowing == NULL)
+            c->rte->shadowing = arena_zalloc(b->mem, c->rte->n_columns * sizeof(bool));
+        c->rte->shadowing[c->column] = true;
+    }
+}
+
 enum status bind_column(struct binder *b, struct block *k, const struct expr *e, struct bx **out,
                         struct err *err)
 {
@@ -257,6 +292,8 @@ enum status bind_column(struct binder *b, struct block *k, const struct expr *e,
     enum status st = ST_OK;
 
     for (;;) {
+        if (!opaque && table == NULL)
+            note_shadowing(b, home, home->scope_lo, home->scope.n, name);
         if (!opaque)
             st = find_in_block(home, schema, table, name, e->pos, &found, err);
         if (st != ST_OK)
@@ -268,8 +305,7 @@ enum status bind_column(struct binder *b, struct block *k, const struct expr *e,
     }
     if (found == NULL)
         return bind_other_name(b, k, e, out, err);
-    *out = scope_value(b, k, home, (size_t)(found - home->scope.cols), e->pos);
-    return ST_OK;
+    return scope_value(b, k, home, (size_t)(found - home->scope.cols), e->pos, out, err);
 }
 
 /* Relations */
@@ -620,6 +656,10 @@ static enum status bind_using(struct binder *b, struct block *k, const struct fr
 
     if (item->join.natural)
         natural_names(b, k, lo, mid, &names, item->pos);
+    for (size_t i = lo; item->join.natural && i < n; i++)
+        note_shadowing(b, k, i < mid ? mid : lo, i < mid ? n : mid, k->scope.cols[i].name);
+    for (size_t i = 0; i < names.n; i++)
+        note_shadowing(b, k, lo, n, names.items[i].name);
     if (names.n == 0)
         return ST_OK;
     merges = arena_alloc(b->mem, names.n * sizeof *merges);
@@ -763,8 +803,8 @@ enum status bind_star(struct binder *b, struct block *k, const struct expr *e, s
             *names = new_names;
             *cap = grown;
         }
-        mark_wanted(k->query, c->value);
-        (*items)[*n] = at_level(b, c->value, 0);
+        if (scope_value(b, k, k, i, 0, &(*items)[*n], err) != ST_OK)
+            return ST_REJECT;
         (*names)[(*n)++] = c->name;
     }
     if (*n > before || (table != NULL && block_has_table(k, schema, table)))

@@ -117,8 +117,7 @@ enum status bind_refuse_view(struct binder *b, const struct rte *view, enum dml_
     why = why_read_only(s, view->query);
     (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                   "cannot %s view \"%s\"", words[what].verb, view->object->name);
-    (void)err_detail(err, "%s",
-                     why != NULL ? why : "Not all of its columns are columns of a table.");
+    (void)err_detail(err, "%s", why != NULL ? why : "None of its columns is a column of a table.");
     if (why == NULL)
         return ST_REJECT;
     return err_hint(err,
@@ -129,19 +128,34 @@ out:
     return st;
 }
 
+/* Only a query that has more than columns for its targets is bound for that. */
+static enum status find_why_read_only(const struct bind_options *opts, const struct select_stmt *s,
+                                      const char **out, struct err *err)
+{
+    struct bind_options own = {.catalog = opts->catalog, .env = opts->env, .mem = opts->mem};
+    struct stmt stmt = {.kind = STMT_SELECT, .select = (struct select_stmt *)(uintptr_t)s};
+    struct bound bound = {.query = &(struct query){0}};
+    bool plain = s->order_by.n == 0;
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < s->targets.n; i++)
+        plain &= s->targets.items[i].expr->kind == EXPR_COLUMN;
+    if (!plain)
+        TRY(bind_stmt(&own, &stmt, &bound, err));
+    *out = why_read_only(s, bound.query);
+out:
+    return st;
+}
+
 enum status kept_check_writable(const struct bind_options *opts, const struct view_def *v,
                                 struct err *err)
 {
-    struct stmt stmt = {.kind = STMT_SELECT};
     const struct select_stmt *s;
-    struct bound bound;
     const char *why;
     enum status st = ST_OK;
 
     TRY(kept_query_parse(v, opts->mem, &s, err));
-    stmt.select = (struct select_stmt *)(uintptr_t)s; /* only looked at */
-    TRY(bind_stmt(opts, &stmt, &bound, err));
-    why = why_read_only(s, bound.query);
+    TRY(find_why_read_only(opts, s, &why, err));
     if (why == NULL)
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
@@ -156,8 +170,7 @@ out:
 /* A table as one or more views show it. */
 struct shown {
     struct rte *rte;
-    uint16_t *columns; /* of the table: column i of the view */
-    size_t n;
+    struct shown_row *row;
     const struct view_condition **conditions; /* where the next one goes */
 };
 
@@ -168,77 +181,140 @@ struct through {
     bool cascaded; /* its condition is checked, whatever it says itself */
 };
 
+static struct shown_row *row_new(struct binder *b, size_t room)
+{
+    struct shown_row *row = arena_zalloc(b->mem, sizeof *row);
+
+    row->columns = arena_zalloc(b->mem, (room + 1) * sizeof *row->columns);
+    return row;
+}
+
 static enum status show_table(struct binder *b, struct block *k, const struct table *t,
                               const char *alias, struct shown *out, struct err *err)
 {
     out->rte = rte_of_table(b, k, t, alias);
-    out->columns = arena_alloc(b->mem, t->n_columns * sizeof *out->columns);
-    for (uint16_t i = 0; i < t->n_columns; i++)
-        out->columns[out->n++] = i;
+    out->row = row_new(b, t->n_columns);
+    for (; out->row->n < t->n_columns; out->row->n++)
+        out->row->columns[out->row->n].column = (uint16_t)out->row->n;
     return rte_compute(b, out->rte, err);
 }
 
-/* Gives the columns the names that they have within the view's query; the others are hidden there. */
-static void name_inside(const struct from_item *item, const struct object *below, struct shown *s)
+/* The columns that the view's query looks at, by the names that they have within it. */
+static struct shown_row *row_inside(struct binder *b, const struct from_item *item,
+                                    const struct object *below, const struct shown_row *all)
 {
-    size_t n = 0;
+    struct shown_row *row = row_new(b, all->n);
 
-    for (size_t i = 0; i < s->rte->n_columns; i++)
-        s->rte->hidden[i] = true;
-    for (size_t i = 0; i < s->n && n < item->alias.columns.n; i++) {
-        uint16_t c = s->columns[i];
-        uint32_t id = below->table != NULL ? below->table->columns[c].id : (uint32_t)i + 1;
+    row->alias = item->alias.name;
+    for (size_t i = 0; i < all->n && row->n < item->alias.columns.n; i++) {
+        uint32_t id = below->table != NULL ? below->table->columns[i].id : (uint32_t)i + 1;
 
         if (!names_shows_column(&item->table.name, id))
             continue;
-        s->rte->hidden[c] = false;
-        s->rte->names[c] = item->alias.columns.items[n++].name;
+        row->columns[row->n] = all->columns[i];
+        row->columns[row->n].name = item->alias.columns.items[row->n].name;
+        row->n++;
     }
+    return row;
 }
 
-/* And then those of the view. False: a column is none of the table's, or stands there twice. */
-static bool name_outside(const struct object *view, const struct select_stmt *s, struct shown *io)
+const struct shown_column *shown_called(const struct shown_row *row, const char *name)
 {
-    uint16_t columns[CATALOG_COLUMNS_MAX];
-    struct rte *r = io->rte;
+    for (size_t i = 0; row != NULL && i < row->n; i++) {
+        if (strcmp(row->columns[i].name, name) == 0)
+            return &row->columns[i];
+    }
+    return NULL;
+}
+
+static bool shows_column(const struct shown_row *row, uint16_t column)
+{
+    for (size_t i = 0; i < row->n; i++) {
+        if (row->columns[i].expr == NULL && row->columns[i].column == column)
+            return true;
+    }
+    return false;
+}
+
+/* The view's own columns. Of a column that stands there twice the first one can be written. */
+static struct shown_row *row_outside(struct binder *b, const struct object *view,
+                                     const struct select_stmt *s, const struct shown_row *inside)
+{
+    struct shown_row *row = row_new(b, s->targets.n);
 
     for (size_t i = 0; i < s->targets.n; i++) {
         const struct expr *e = s->targets.items[i].expr;
-        size_t c = 0;
+        const struct shown_column *same =
+            e->kind != EXPR_COLUMN ? NULL
+                                   : shown_called(inside, e->column.names[e->column.n_names - 1]);
 
-        if (e->kind != EXPR_COLUMN)
-            return false;
-        while (c < r->n_columns &&
-               (r->hidden[c] || strcmp(r->names[c], e->column.names[e->column.n_names - 1]) != 0))
-            c++;
-        for (size_t k = 0; k < i; k++) {
-            if (columns[k] == c)
-                return false;
-        }
-        columns[i] = (uint16_t)c;
+        if (same != NULL && (same->expr != NULL || !shows_column(row, same->column)))
+            row->columns[i] = *same;
+        else
+            row->columns[i] = (struct shown_column){.expr = e,
+                                                    .inside = inside,
+                                                    .rights = b->opts->rights,
+                                                    .read = arena_zalloc(b->mem, sizeof(bool))};
+        row->columns[row->n++].name = view->view->columns[i].name;
     }
-    for (size_t i = 0; i < r->n_columns; i++)
-        r->hidden[i] = true;
-    for (size_t i = 0; i < s->targets.n; i++) {
-        r->hidden[columns[i]] = false;
-        r->names[columns[i]] = view->view->columns[i].name;
+    return row;
+}
+
+/* Within the view's query its relation has an alias of its own. */
+static void enter_row(struct binder *b, struct block *k, const struct rte *r,
+                      const struct shown_row *row)
+{
+    struct rte *inside = arena_alloc(b->mem, sizeof *inside);
+
+    *inside = *r;
+    inside->alias = row->alias;
+    scope_add_shown(b, k, inside, row);
+}
+
+/* Blocks like those from k out to home, which know no names but those of `row`. */
+static struct block *blocks_inside(struct binder *b, const struct block *k,
+                                   const struct block *home, const struct rte *r,
+                                   const struct shown_row *row)
+{
+    struct block *first = NULL, **next = &first;
+
+    for (;; k = k->outer) {
+        *next = arena_alloc(b->mem, sizeof **next);
+        **next = (struct block){
+            .query = k->query, .clause = CLAUSE_WHERE, .lateral_deps = k->lateral_deps};
+        if (k == home)
+            break;
+        next = &(*next)->outer;
     }
-    memcpy(io->columns, columns, s->targets.n * sizeof *columns);
-    io->n = s->targets.n;
-    return true;
+    enter_row(b, *next, r, row);
+    return first;
+}
+
+enum status bind_shown_column(struct binder *b, struct block *k, struct block *home,
+                              const struct scope_column *c, struct bx **out, struct err *err)
+{
+    const struct bind_options *opts = b->opts;
+    struct bind_options owner = *opts;
+    struct block *inside = blocks_inside(b, k, home, c->rte, c->computed->inside);
+    enum status st = ST_OK;
+
+    owner.rights = c->computed->rights;
+    b->opts = &owner;
+    TRY(bind_expr(b, inside, c->computed->expr, out, err));
+    TRY(settle_unknown(b, *out, out, err));
+    if (home->query->n_rtes > 0) /* else the views are still being opened: nobody reads yet */
+        home->query->rtes[0]->asked = *c->computed->read = true;
+out:
+    b->opts = opts;
+    return st;
 }
 
 /* WHERE of a view's query, over the table's row. */
 static enum status bind_view_where(struct binder *b, struct block *k, const struct select_stmt *s,
-                                   struct rte *row, struct bx **out, struct err *err)
+                                   const struct shown *shown, struct bx **out, struct err *err)
 {
-    struct block inside = {.query = k->query, .clause = CLAUSE_WHERE};
-    const char *alias = row->alias;
-
-    row->alias = s->from.items[0]->alias.name;
-    scope_add_rte(b, &inside, row);
-    row->alias = alias;
-    return bind_condition(b, &inside, s->where, "WHERE", out, err);
+    return bind_condition(b, blocks_inside(b, k, k, shown->rte, shown->row), s->where, "WHERE", out,
+                          err);
 }
 
 /* It says which rows there are to change, and with a check option what new ones must be like. */
@@ -251,14 +327,14 @@ static enum status add_view_where(struct binder *b, struct block *k, const struc
     enum status st = ST_OK;
 
     if (how.kind != DML_INSERT) {
-        TRY(bind_view_where(b, k, s, io->rte, &cond, err));
+        TRY(bind_view_where(b, k, s, io, &cond, err));
         add_conjuncts(b, cond, &k->query->where, &k->query->n_where);
     }
     if (how.kind == DML_DELETE || (!how.cascaded && view->view->check == VIEW_CHECK_NONE))
         return ST_OK;
     checked = arena_zalloc(b->mem, sizeof *checked);
     checked->view = view->name;
-    TRY(bind_view_where(b, k, s, io->rte, &checked->cond, err));
+    TRY(bind_view_where(b, k, s, io, &checked->cond, err));
     *io->conditions = checked;
     io->conditions = &checked->next;
 out:
@@ -276,11 +352,13 @@ static enum status show_below(struct binder *b, struct block *k, const struct ob
     const struct select_stmt *s;
     const struct from_item *item;
     const struct object *below;
+    const char *why;
     enum status st = ST_OK;
 
     *out_simple = false;
     TRY(kept_query_parse(view->view, b->mem, &s, err));
-    if (why_read_only(s, &(struct query){0}) != NULL)
+    TRY(find_why_read_only(b->opts, s, &why, err));
+    if (why != NULL)
         return ST_OK;
     item = s->from.items[0];
     below = names_find(b->opts->catalog, NULL, &item->table.name);
@@ -294,11 +372,11 @@ static enum status show_below(struct binder *b, struct block *k, const struct ob
         TRY(show_table(b, k, below->table, how.alias, out, err));
     if (!*out_simple)
         return ST_OK;
-    name_inside(item, below, out);
+    TRY(bind_note_change(b, below, out->rte, out->row, 0, err));
+    out->row = row_inside(b, item, below, out->row);
     if (s->where != NULL)
         TRY(add_view_where(b, k, view, s, how, out, err));
-    *out_simple = name_outside(view, s, out);
-    TRY(bind_note_access(b, below, out->rte, b->changes, 0, err));
+    out->row = row_outside(b, view, s, out->row);
 out:
     return st;
 }
@@ -319,6 +397,22 @@ static enum status show_view(struct binder *b, struct block *k, const struct obj
     return st;
 }
 
+/* The table's columns that can be written get the names that the view has for them; the others are hidden. */
+static void name_target(struct binder *b, const struct shown *s, struct dml *d)
+{
+    d->view = s->row;
+    d->columns = arena_alloc(b->mem, (s->row->n + 1) * sizeof *d->columns);
+    for (size_t i = 0; i < s->rte->n_columns; i++)
+        s->rte->hidden[i] = true;
+    for (const struct shown_column *c = s->row->columns; c < s->row->columns + s->row->n; c++) {
+        if (c->expr != NULL)
+            continue;
+        s->rte->hidden[c->column] = false;
+        s->rte->names[c->column] = c->name;
+        d->columns[d->n_columns++] = c->column;
+    }
+}
+
 enum status bind_through_view(struct binder *b, struct block *k, const struct object *view,
                               const char *alias, struct dml *d, struct rte **out, struct err *err)
 {
@@ -330,9 +424,10 @@ enum status bind_through_view(struct binder *b, struct block *k, const struct ob
     TRY(show_view(b, k, view, how, &s, &simple, err));
     if (!simple)
         return ST_OK;
+    name_target(b, &s, d);
+    if (d->n_columns == 0 && d->kind != DML_DELETE)
+        return ST_OK;
     TRY(rte_add(k, s.rte, 0, err));
-    d->columns = s.columns;
-    d->n_columns = s.n;
     *out = s.rte;
 out:
     return st;

@@ -1,6 +1,7 @@
 #include "sql/bind/kept.h"
 
 #include "sql/catalog/names.h"
+#include "sql/catalog/virtual_pg.h"
 #include "sql/parse/deparse.h"
 #include "sql/parse/parse.h"
 
@@ -24,8 +25,19 @@ static struct type_name type_by_id(uint32_t id, bool array, struct arena *mem)
         .schema = TYPE_BY_ID_SCHEMA, .name = arena_printf(mem, "%u", id), .array_dims = array};
 }
 
+/* A relation that a literal names stands there by its number. */
+static void keep_name(const struct bind_use *u, struct arena *mem)
+{
+    *own(u->name) =
+        literal(arena_printf(mem, "%u", u->as_oid ? pg_oid(u->object->id) : u->object->id));
+}
+
 void kept_settle(const struct bind_uses *uses, struct arena *mem)
 {
+    for (size_t i = 0; i < uses->n; i++) {
+        if (uses->items[i].name != NULL)
+            keep_name(&uses->items[i], mem);
+    }
     for (const struct bind_type_use *t = uses->types; t != NULL; t = t->next) {
         if (t->call != NULL)
             ((struct expr_func *)(uintptr_t)t->call)->schema =
@@ -71,8 +83,6 @@ enum status kept_value(const struct bind_options *opts, const struct expr *e, en
     uses = (struct bind_uses){0};
     TRY(sql_parse_expr(bytes_str(*out), opts->mem, &copy, err));
     TRY(bind_value(&with_uses, copy, want, typmod, &bound, err));
-    for (size_t i = 0; i < uses.n; i++)
-        *own(uses.items[i].name) = literal(arena_printf(opts->mem, "%u", uses.items[i].object->id));
     kept_settle(&uses, opts->mem);
     *out = deparse_expr(copy, opts->mem);
 out:
@@ -101,7 +111,8 @@ static void show_name(const struct catalog *c, const struct search_path *path,
     struct expr *name = arena_alloc(mem, sizeof *name);
 
     *name = literal(names_show(c, path, u->object, mem));
-    *own(u->name) = (struct expr){.kind = EXPR_CAST, .depth = 2, .cast = {name, regclass}};
+    *own(u->name) =
+        u->as_oid ? *name : (struct expr){.kind = EXPR_CAST, .depth = 2, .cast = {name, regclass}};
 }
 
 const char *kept_value_show(const struct catalog *c, const struct search_path *path,
@@ -205,8 +216,6 @@ static enum status keep_uses(const struct bind_uses *uses, struct arena *mem, st
         need->object = u->object->id;
         if (u->from != NULL)
             keep_relation(u, mem, need);
-        else
-            *own(u->name) = literal(arena_printf(mem, "%u", u->object->id));
         if (++out->n_needs > CATALOG_NEEDS_MAX)
             return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
                            "a view may look at no more than %d relations", CATALOG_NEEDS_MAX);
@@ -287,9 +296,35 @@ out:
     return st;
 }
 
+/* Would the hidden column, under its own name, be taken for another one? */
+static bool is_in_the_way(const struct rte *r, size_t column)
+{
+    bool found = r->shadowing != NULL && r->shadowing[column];
+
+    for (size_t i = 0; i < r->n_columns; i++)
+        found |= !r->hidden[i] && strcmp(r->names[i], r->names[column]) == 0;
+    return found;
+}
+
+/* Names that mean nothing in a query. */
+struct spare_names {
+    const char *sql;
+    unsigned last;
+};
+
+static const char *spare_name(struct spare_names *s, struct arena *mem)
+{
+    const char *name;
+
+    do
+        name = arena_printf(mem, "unused_%u", ++s->last);
+    while (strstr(s->sql, name) != NULL);
+    return name;
+}
+
 /* A relation goes back to the name that it has now; its columns' names stand there where they have others by now. */
 static void show_relation(const struct catalog *c, const struct search_path *path,
-                          const struct bind_use *u, struct arena *mem)
+                          const struct bind_use *u, struct spare_names *spare, struct arena *mem)
 {
     const struct rte *r = u->rte;
     const struct object *o = u->object;
@@ -304,7 +339,10 @@ static void show_relation(const struct catalog *c, const struct search_path *pat
 
         if (o->table != NULL && o->table->columns[i].hidden)
             continue;
-        names.items[names.n++] = (struct ident){r->hidden[i] ? now : r->names[i], 0};
+        names.items[names.n++] = (struct ident){!r->hidden[i]         ? r->names[i]
+                                                : is_in_the_way(r, i) ? spare_name(spare, mem)
+                                                                      : now,
+                                                0};
         renamed |= strcmp(names.items[names.n - 1].name, now) != 0;
     }
     item->table.name = names_shown(c, path, o);
@@ -335,12 +373,13 @@ static const char *with_names(const struct query *q, const struct view_def *v, c
     return copy;
 }
 
-const char *kept_query_show(const struct catalog *c, const struct search_path *path,
+const char *kept_query_show(const struct catalog *c, const struct func_env *session,
                             const struct view_def *v, struct arena *mem)
 {
-    struct func_env env = {.enums = &c->enums};
+    struct func_env env = {.enums = &c->enums, .catalog = session->catalog};
 
-    return kept_select_show(&(struct bind_options){.catalog = c, .env = &env, .mem = mem}, path, v);
+    return kept_select_show(&(struct bind_options){.catalog = c, .env = &env, .mem = mem},
+                            session->path, v);
 }
 
 const char *kept_select_show(const struct bind_options *with, const struct search_path *path,
@@ -349,6 +388,7 @@ const char *kept_select_show(const struct bind_options *with, const struct searc
     const struct catalog *c = with->catalog;
     struct arena *mem = with->mem;
     struct bind_uses uses = {0};
+    struct spare_names spare = {v->sql, 0};
     struct bind_options opts = *with;
     struct stmt stmt = {.kind = STMT_SELECT};
     const struct select_stmt *s;
@@ -364,7 +404,7 @@ const char *kept_select_show(const struct bind_options *with, const struct searc
         if (is_again(&uses, i) || uses.items[i].targets != NULL)
             continue;
         if (uses.items[i].from != NULL)
-            show_relation(c, path, &uses.items[i], mem);
+            show_relation(c, path, &uses.items[i], &spare, mem);
         else
             show_name(c, path, &uses.items[i], mem);
     }

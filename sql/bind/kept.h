@@ -15,7 +15,7 @@
 enum status kept_value(const struct bind_options *opts, const struct expr *e, enum sql_type want,
                        int32_t typmod, const char **out, struct err *err) MRD_CHECKED;
 /* For those who keep a condition of their own: a copy of a tree that has been bound, which is to be bound again; and what writes
- * the dates, times, types and enums that were noted then into it. A statement's own tree may be needed once more. */
+ * the relations, dates, times, types and enums that were noted then into it. A statement's own tree may be needed once more. */
 enum status kept_copy(const struct expr *e, struct arena *mem, struct expr **out,
                       struct err *err) MRD_CHECKED;
 void kept_settle(const struct bind_uses *uses, struct arena *mem);
@@ -34,7 +34,7 @@ enum status kept_check_writable(const struct bind_options *opts, const struct vi
                                 struct err *err) MRD_CHECKED;
 enum status kept_query_parse(const struct view_def *v, struct arena *mem,
                              const struct select_stmt **out, struct err *err) MRD_CHECKED;
-const char *kept_query_show(const struct catalog *c, const struct search_path *path,
+const char *kept_query_show(const struct catalog *c, const struct func_env *session,
                             const struct view_def *v, struct arena *mem);
 /* The same two for a query that has no columns of its own, and may have parameters: the body of a function. */
 enum status kept_select(const struct bind_options *opts, const struct select_stmt *s,

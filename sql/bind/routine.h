@@ -23,6 +23,8 @@ struct routine {
     const int32_t *typmods; /* the shapes of arguments that are records; -1 each otherwise */
     int32_t asked_shape;    /* that the calling query gives its result; or -1 */
     int32_t shape;          /* of the result; or -1 */
+    bool stored;            /* see bind_options */
+    bool named;             /* a call has found it by its name, not by its id */
     struct routine *next;
 
     const struct err *failure; /* why it cannot be called; or NULL */

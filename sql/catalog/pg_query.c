@@ -477,14 +477,14 @@ const char *pg_view_text(const struct pg_text_source *from, const struct view_de
     const char *text, *sql;
 
     unnamed.n_columns = 0; /* their names are put where they belong */
-    sql = kept_query_show(from->catalog, from->env->path, &unnamed, from->mem);
+    sql = kept_query_show(from->catalog, from->env, &unnamed, from->mem);
     if (print_view(from, sql, v, &out))
         text = names_show_types(
             from->catalog, from->env->path,
             arena_printf(from->mem, "%.*s;", (int)out.len, (const char *)out.ptr), from->mem);
     else /* pg_dump cuts the last character off */
         text = arena_printf(from->mem, " %s;",
-                            kept_query_show(from->catalog, from->env->path, v, from->mem));
+                            kept_query_show(from->catalog, from->env, v, from->mem));
     buf_fini(&out);
     return text;
 }

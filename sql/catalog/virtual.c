@@ -404,7 +404,7 @@ static enum status fill_views(const struct virtual_source *from, struct virtual_
         row = virtual_row(out);
         row[0] = virtual_text(o->name);
         row[1] = virtual_text(catalog_schema_name(c, o->schema));
-        row[2] = virtual_text(kept_query_show(c, from->env->path, o->view, out->mem));
+        row[2] = virtual_text(kept_query_show(c, from->env, o->view, out->mem));
         row[3] = virtual_number(o->id);
     }
     return ST_OK;

@@ -3,6 +3,7 @@
  * and indexes with the same expression share one. So an index knows nothing but columns.
  */
 #include "sql/bind/kept.h"
+#include "sql/catalog/names.h"
 #include "sql/catalog/row.h"
 #include "sql/catalog/virtual_pg.h"
 #include "sql/ddl/ddl_int.h"
@@ -136,4 +137,23 @@ out:
     if (st != ST_OK && err != NULL)
         err->position = 0; /* in a text that nobody has written just now */
     return st;
+}
+
+enum status ddl_check_not_stored(const struct change *c, const struct object *o,
+                                 enum bind_reach how, struct err *err)
+{
+    struct bind_options opts = {.catalog = c->catalog, .env = c->env->env, .mem = c->mem};
+
+    for (size_t i = 0; i < c->catalog->n_tables; i++) {
+        const struct table *t = c->catalog->tables[i];
+
+        for (size_t k = 0; k < t->n_columns; k++) {
+            if (bind_column_reaches(&opts, t, &t->columns[k], o) >= how)
+                return err_set(err, ST_REJECT, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST,
+                               "cannot change %s %s because an index or a generated column "
+                               "of table %s depends on it",
+                               object_kind_name(o->kind), o->name, t->name);
+        }
+    }
+    return ST_OK;
 }

@@ -217,7 +217,7 @@ static void add_type_uses(struct drop_set *d, const struct object *o, const stru
 {
     const struct catalog *c = d->c->catalog;
     struct type_use *uses;
-    size_t n = ddl_type_uses(o->table, type->id, d->c->mem, &uses);
+    size_t n = ddl_type_uses(d->c, o->table, type, &uses);
 
     for (size_t i = 0; i < n; i++) {
         int column = uses[i].kind == ALTER_DROP_COLUMN ? table_column(o->table, uses[i].name) : -1;

@@ -34,22 +34,34 @@ static bool goes_anyway(const struct table *t, const char *sql, uint32_t type, s
     return m.found;
 }
 
-/* An expression of the index names the type, and none of its columns is of it. */
-static bool index_mentions(const struct table *t, const struct index *ix, uint32_t type,
-                           struct arena *mem)
+/* The expression of a computed or generated column names the type, and none of its columns is of it; or it comes to call the function. */
+static bool stored_needs(const struct change *ch, const struct table *t, const struct column *c,
+                         const struct object *o)
+{
+    struct bind_options opts = {.catalog = ch->catalog, .env = ch->env->env, .mem = ch->mem};
+    const char *sql = c->computed_sql != NULL ? c->computed_sql : c->generated_sql;
+
+    if (names_mention_type(sql, o->id))
+        return !goes_anyway(t, sql, o->id, ch->mem);
+    return o->function != NULL && bind_column_reaches(&opts, t, c, o) != REACH_NONE;
+}
+
+static bool index_needs(const struct change *ch, const struct table *t, const struct index *ix,
+                        const struct object *o)
 {
     for (uint16_t i = 0; i < t->n_columns; i++) {
-        const char *sql = t->columns[i].computed_sql;
-
         if ((index_has_part(ix, i) || (ix->partial && ix->where == i)) &&
-            names_mention_type(sql, type) && !goes_anyway(t, sql, type, mem))
+            t->columns[i].computed_sql != NULL && stored_needs(ch, t, &t->columns[i], o))
             return true;
     }
     return false;
 }
 
-size_t ddl_type_uses(const struct table *t, uint32_t type, struct arena *mem, struct type_use **out)
+size_t ddl_type_uses(const struct change *ch, const struct table *t, const struct object *o,
+                     struct type_use **out)
 {
+    struct arena *mem = ch->mem;
+    uint32_t type = o->id;
     struct type_use *u =
         arena_alloc(mem, (2 * t->n_columns + t->n_constraints + t->n_indexes + 1) * sizeof *u);
     size_t n = 0;
@@ -67,12 +79,11 @@ size_t ddl_type_uses(const struct table *t, uint32_t type, struct arena *mem, st
             continue;
         if (names_mention_type(c->default_sql, type))
             u[n++] = (struct type_use){.kind = ALTER_DROP_DEFAULT, .name = c->name};
-        if (names_mention_type(c->generated_sql, type) &&
-            !goes_anyway(t, c->generated_sql, type, mem))
+        if (c->generated_sql != NULL && stored_needs(ch, t, c, o))
             u[n++] = (struct type_use){.kind = ALTER_DROP_COLUMN, .name = c->name};
     }
     for (size_t i = t->n_indexes; i-- > 0;) {
-        if (index_mentions(t, &t->indexes[i], type, mem))
+        if (index_needs(ch, t, &t->indexes[i], o))
             u[n++] = (struct type_use){.name = t->indexes[i].name, .index = true};
     }
     /* Arrays come behind, and so are told of first. */

@@ -330,24 +330,6 @@ static bool same_outputs(const struct function_def *a, const struct function_def
     return true;
 }
 
-/* Entries of indexes and generated columns hold what the function gave. */
-static enum status check_not_stored(const struct change *c, const struct object *o, struct err *err)
-{
-    for (size_t i = 0; i < c->catalog->n_tables; i++) {
-        const struct table *t = c->catalog->tables[i];
-
-        for (size_t k = 0; k < t->n_columns; k++) {
-            if (names_mention_type(t->columns[k].computed_sql, o->id) ||
-                names_mention_type(t->columns[k].generated_sql, o->id))
-                return err_set(err, ST_REJECT, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST,
-                               "cannot change function %s because an index or a generated column "
-                               "of table %s depends on it",
-                               o->name, t->name);
-        }
-    }
-    return ST_OK;
-}
-
 static bool computes_the_same(const struct function_def *a, const struct function_def *b)
 {
     return strcmp(a->body.sql, b->body.sql) == 0 && a->options.strict == b->options.strict &&
@@ -371,7 +353,7 @@ static enum status check_replacement(const struct change *c, const struct object
         if (a->default_sql != NULL && function_input(f, i)->default_sql == NULL)
             return invalid("cannot remove parameter defaults from existing function", err);
     }
-    return computes_the_same(was, f) ? ST_OK : check_not_stored(c, old, err);
+    return computes_the_same(was, f) ? ST_OK : ddl_check_not_stored(c, old, REACH_BY_ID, err);
 }
 
 static bool checks_bodies(const struct change *c)
@@ -417,6 +399,8 @@ static enum status create(struct change *c, const struct function_stmt *s, struc
     } else {
         TRY(ddl_take_id(c, &o.id, err));
         c->changed = true;
+        TRY(ddl_check_not_stored(c, &o, REACH_BY_NAME,
+                                 err)); /* it may take the place of another one */
     }
     opts.catalog = c->catalog; /* a string may name temporary tables */
     if (checks_bodies(c))
@@ -491,7 +475,7 @@ static enum status alter(struct change *c, const struct function_stmt *s, const 
     o.function = &f;
     TRY(set_options(c, &s->options, &f, err));
     if (!computes_the_same(&f, old->function))
-        TRY(check_not_stored(c, old, err));
+        TRY(ddl_check_not_stored(c, old, REACH_BY_ID, err));
     if (s->act == FUNCTION_RENAME)
         o.name = s->text;
     if (s->act == FUNCTION_MOVE) {
@@ -501,6 +485,10 @@ static enum status alter(struct change *c, const struct function_stmt *s, const 
     if ((s->act == FUNCTION_RENAME || o.schema != old->schema) &&
         function_find(c->catalog, o.schema, o.name, &f) != NULL)
         return taken(&o, err);
+    if (s->act == FUNCTION_RENAME || o.schema != old->schema) {
+        TRY(ddl_check_not_stored(c, old, REACH_BY_NAME, err));
+        TRY(ddl_check_not_stored(c, &o, REACH_BY_NAME, err));
+    }
     TRY(put(c, &o, err));
 out:
     return st;

@@ -4,6 +4,7 @@
 #ifndef MRD_SQL_DDL_INT_H
 #define MRD_SQL_DDL_INT_H
 
+#include "sql/bind/bind.h"
 #include "sql/ddl/ddl.h"
 
 /* A role as a change has left it. */
@@ -127,7 +128,7 @@ struct type_use {
     bool array; /* the column is of an array of the type */
     bool index; /* it is an index, and kind says nothing */
 };
-size_t ddl_type_uses(const struct table *t, uint32_t type, struct arena *mem,
+size_t ddl_type_uses(const struct change *ch, const struct table *t, const struct object *o,
                      struct type_use **out);
 /* "column m of table t" */
 const char *ddl_show_type_use(const struct type_use *u, const char *table, struct arena *mem);
@@ -323,6 +324,9 @@ void ddl_forget_computed(struct change *c, struct table *t);
 /* A column that it looks at has got another type. */
 enum status ddl_retype_computed(struct change *c, struct table *t, size_t column,
                                 struct err *err) MRD_CHECKED;
+/* Entries of indexes and generated columns hold what functions gave. 2BP01 if one of them reaches o, at least in this way. */
+enum status ddl_check_not_stored(const struct change *c, const struct object *o,
+                                 enum bind_reach how, struct err *err) MRD_CHECKED;
 
 /* ddl_foreign.c */
 struct foreign_def {

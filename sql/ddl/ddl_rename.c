@@ -183,9 +183,19 @@ static enum status change_alter(struct change *c, const void *arg, struct err *e
 {
     const struct request *q = arg;
     const struct alter_table_stmt *s = q->s;
+    const struct alter_action *x = &s->actions[0];
+    const struct object *o = ddl_find(c, &s->table);
     const struct table *t;
-    enum status st = find_relation(c, s, &t, err);
+    enum status st;
 
+    if (o != NULL && ((o->view != NULL && x->kind == ALTER_RENAME_COLUMN) ||
+                      ((o->view != NULL || o->sequence != NULL) && x->kind == ALTER_RENAME)))
+        return ddl_rename(
+            c,
+            &(struct rename_stmt){
+                .kind = DROP_TABLE, .name = s->table, .column = x->name.name, .to = x->new_name},
+            err);
+    st = find_relation(c, s, &t, err);
     if (st != ST_OK || t == NULL)
         return st;
     c->schema = t->schema;

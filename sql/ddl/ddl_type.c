@@ -192,6 +192,8 @@ static enum status alter_enum(struct change *c, const struct type_stmt *s, struc
     memcpy(labels, e.labels, e.n_labels * sizeof *labels);
     e.labels = labels;
     if (s->change == TYPE_RENAME_VALUE)
+        TRY(ddl_check_not_stored(c, old, REACH_BY_NAME, err));
+    if (s->change == TYPE_RENAME_VALUE)
         TRY(rename_value(s, &e, labels, err));
     else
         TRY(add_value(c, s, &e, labels, &skip, err));

@@ -152,6 +152,38 @@ out:
     return st;
 }
 
+/* Whoever looks at the view knows its columns by their places. */
+static enum status rename_column(struct change *c, const struct object *o,
+                                 const struct rename_stmt *s, struct err *err)
+{
+    struct view_def v = *o->view;
+    struct column *columns = arena_alloc(c->mem, v.n_columns * sizeof *columns), *found = NULL;
+    struct object copy = *o;
+    bool taken = false;
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < v.n_columns; i++) {
+        columns[i] = v.columns[i];
+        taken |= strcmp(columns[i].name, s->to) == 0;
+        if (strcmp(columns[i].name, s->column) == 0)
+            found = &columns[i];
+    }
+    if (found == NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN, "column \"%s\" does not exist",
+                       s->column);
+    if (taken)
+        return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_COLUMN,
+                       "column \"%s\" of relation \"%s\" already exists", s->to, o->name);
+    found->name = s->to;
+    v.columns = columns;
+    copy.view = &v;
+    copy.version++;
+    TRY(touch_catalog(c, err));
+    TRY(ddl_put_object(c, &copy, err));
+out:
+    return st;
+}
+
 enum status ddl_rename(struct change *c, const void *stmt, struct err *err)
 {
     const struct rename_stmt *s = stmt;
@@ -172,8 +204,11 @@ enum status ddl_rename(struct change *c, const void *stmt, struct err *err)
     if (o == NULL)
         return names_missing(&(struct qual_name){.schema = s->name.schema, .name = s->name.name},
                              err);
-    if (!ddl_is_kind(s->kind, o->kind))
+    if (s->kind != DROP_TABLE &&
+        !ddl_is_kind(s->kind, o->kind)) /* ALTER TABLE takes any relation */
         return ddl_wrong_kind(s->kind, o->name, NULL, err);
+    if (s->column != NULL)
+        return rename_column(c, o, s, err);
     if (s->to_schema)
         return move(c, o, s->to, err);
     c->schema = o->schema;

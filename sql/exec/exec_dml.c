@@ -33,6 +33,13 @@ static const struct dml *dml_of(const struct node *n)
     return n->plan->dml.dml;
 }
 
+/* A volatile function sees the rows that its caller has written so far: each is written before the next one is computed. The
+ * statement's own reads go through its view meanwhile (Q3). */
+static bool writes_row_by_row(const struct node *n)
+{
+    return n->run->o.bound->calls == FUNC_VOLATILE;
+}
+
 struct datum *dml_target_row(struct node *n)
 {
     return n->frame->slots + dml_of(n)->query->rtes[0]->slot;
@@ -411,7 +418,8 @@ static enum status collect_source(struct node *n, struct err *err)
 
 static enum status insert_source(struct node *n, struct err *err)
 {
-    bool reads = n->dml.source != NULL && n->plan->dml.source->root->kind != PLAN_VALUES;
+    bool reads = n->dml.source != NULL && n->plan->dml.source->root->kind != PLAN_VALUES &&
+                 !writes_row_by_row(n);
 
     if (!n->started) {
         enum status st = reads ? collect_source(n, err) : ST_OK;
@@ -454,7 +462,7 @@ static bool looks_ahead(const struct node *n)
 
     if (dml_of(n)->copied != NULL)
         return true;
-    return !is_blind(n) && source != NULL &&
+    return !is_blind(n) && !writes_row_by_row(n) && source != NULL &&
            (source->root->kind != PLAN_VALUES || source->root->values.query->n_rows > 1);
 }
 
@@ -479,6 +487,8 @@ static enum status gather_proposed(struct node *n, struct proposed *p, struct er
     p->rows = (struct row_store){0};
     p->known.n = p->at = 0;
     p->size = p->size == 0 ? PROPOSED_FIRST : p->size < PROPOSED_MAX ? p->size * 2 : PROPOSED_MAX;
+    if (writes_row_by_row(n))
+        p->size = 1;
     while (p->end == ST_OK && p->rows.n < p->size && p->mem->used < PROPOSED_BYTES) {
         arena_reset(n->row_mem);
         p->end = run_check(n->run, &p->why);
@@ -713,15 +723,16 @@ static enum status change_in_place(struct node *n, struct err *err)
     struct datum *fresh = update ? n->frame->slots + dml_of(n)->new_slot : NULL;
     enum status st = ST_OK;
 
-    if (n->done)
-        return ST_NOTFOUND;
-    n->done = true;
-    TRY(node_next(n->child, err));
-    if (update)
-        TRY(dml_updated_row(n, dml_of(n)->values, fresh, err));
-    TRY(dml_change_row(n, dml_target_row(n), fresh, &done, err));
-    if (!done || !dml_of(n)->returning)
-        st = ST_NOTFOUND;
+    while (!done || !dml_of(n)->returning) {
+        if (n->done)
+            return ST_NOTFOUND;
+        n->done = n->plan->dml.in_place; /* its path can meet only one */
+        arena_reset(n->row_mem);
+        TRY(node_next(n->child, err));
+        if (update)
+            TRY(dml_updated_row(n, dml_of(n)->values, fresh, err));
+        TRY(dml_change_row(n, dml_target_row(n), fresh, &done, err));
+    }
 out:
     return st;
 }
@@ -732,9 +743,9 @@ static enum status change_next(struct node *n, struct err *err)
     bool done = false;
     enum status st = ST_OK;
 
-    arena_reset(n->row_mem);
-    if (n->plan->dml.in_place)
+    if (n->plan->dml.in_place || (writes_row_by_row(n) && dml_of(n)->query->n_rtes == 1))
         return change_in_place(n, err);
+    arena_reset(n->row_mem);
     if (!n->started) {
         TRY(collect_targets(n, err));
         n->dml.at = 0;

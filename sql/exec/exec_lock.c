@@ -7,6 +7,7 @@
 #include "sql/catalog/row.h"
 #include "sql/exec/exec_freed.h"
 #include "sql/exec/exec_int.h"
+#include "sql/exec/exec_rules.h"
 #include "txn/core/conflict.h"
 
 /* How often one transaction may give a row another key, as far as those are followed who waited for it: it may have gone in a circle and away. */
@@ -108,7 +109,7 @@ enum status lock_show(struct node *n, const struct rte *r, const struct mvcc_ite
     TRY(row_decode(r->table, &r->table->indexes[0], item->key, item->value, all, slots, n->row_mem,
                    err));
     for (size_t i = 0; i < r->n_computed; i++)
-        TRY(bx_eval_typed(r->computed[i].value, &ev, &slots[r->computed[i].column], err));
+        TRY(rules_value(r->computed[i].value, &ev, &slots[r->computed[i].column], err));
 out:
     return st;
 }

@@ -82,6 +82,17 @@ enum status rule_holds(const struct rules_env *e, const struct bx *cond, const s
     return st;
 }
 
+enum status rules_value(const struct bx *value, const struct eval *ev, struct datum *out,
+                        struct err *err)
+{
+    struct func_env env = *ev->env;
+    struct eval plain = *ev;
+
+    env.style = NULL;
+    plain.env = &env;
+    return bx_eval_typed(value, &plain, out, err);
+}
+
 static enum status fill_in(const struct rules_env *e, const struct row_value *values, size_t n,
                            struct datum *row, struct err *err)
 {
@@ -89,7 +100,7 @@ static enum status fill_in(const struct rules_env *e, const struct row_value *va
     struct eval ev = {.frame = &frame, .env = e->env, .mem = e->mem};
 
     for (size_t i = 0; i < n; i++) {
-        enum status st = bx_eval_typed(values[i].value, &ev, &row[values[i].column], err);
+        enum status st = rules_value(values[i].value, &ev, &row[values[i].column], err);
 
         if (st != ST_OK)
             return st;

@@ -19,6 +19,10 @@ struct rules_env {
 /* A condition over the row alone. */
 enum status rule_holds(const struct rules_env *e, const struct bx *cond, const struct datum *row,
                        bool *out, struct err *err) MRD_CHECKED;
+/* The value of a computed or generated column. Floats and bytea become text in the default style, whatever the session has set: all
+ * writers must find the same entries of an index. */
+enum status rules_value(const struct bx *value, const struct eval *ev, struct datum *out,
+                        struct err *err) MRD_CHECKED;
 /* What indexes are over that is no column. */
 enum status rules_compute(const struct rules_env *e, struct datum *row,
                           struct err *err) MRD_CHECKED;

@@ -6,6 +6,7 @@
 #include "sql/catalog/virtual.h"
 #include "sql/exec/exec_int.h"
 #include "sql/exec/exec_push.h"
+#include "sql/exec/exec_rules.h"
 #include "sql/types/array.h"
 #include "sql/types/interval.h"
 
@@ -478,7 +479,7 @@ static enum status compute(struct node *n, struct datum *slots, struct err *err)
         enum status st = ST_OK;
 
         if (r->want[column])
-            st = bx_eval_typed(r->computed[i].value, &ev, &slots[column], err);
+            st = rules_value(r->computed[i].value, &ev, &slots[column], err);
         if (st != ST_OK)
             return st;
     }

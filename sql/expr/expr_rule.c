@@ -36,7 +36,7 @@ static void put(struct printer *p, const char *s)
 
 static bool is_sign(const char *name)
 {
-    return strchr("+-*/%<=>!~|&#^@", name[0]) != NULL;
+    return strchr("+-*/%<=>!~|&#^@?", name[0]) != NULL;
 }
 
 static bool is_subscript(const struct bx *e)

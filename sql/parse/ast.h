@@ -804,6 +804,7 @@ struct comment_stmt {
 
 /* ALTER SEQUENCE, VIEW, SCHEMA or TYPE name RENAME TO */
 struct rename_stmt {
+    const char *column; /* of a view, which gets the new name instead; NULL */
     enum drop_kind kind;
     bool if_exists;
     bool to_schema; /* SET SCHEMA */

@@ -411,6 +411,17 @@ static bool put_worded(struct buf *out, const struct expr_func *f)
     return true;
 }
 
+/* name => value is no expression, and takes no parentheses. */
+static void put_arg(struct buf *out, const struct expr *e)
+{
+    if (e->kind == EXPR_OP && e->op.left != NULL && strcmp(e->op.name, "=>") == 0) {
+        put_expr(out, e->op.left);
+        put(out, " => ");
+        e = e->op.right;
+    }
+    put_expr(out, e);
+}
+
 static void put_args(struct buf *out, const struct expr_func *f)
 {
     put(out, "(");
@@ -419,7 +430,7 @@ static void put_args(struct buf *out, const struct expr_func *f)
     for (size_t i = 0; i < f->args.n; i++) {
         put(out, i > 0 ? ", " : "");
         put(out, f->variadic && i + 1 == f->args.n ? "VARIADIC " : "");
-        put_expr(out, f->args.items[i]);
+        put_arg(out, f->args.items[i]);
     }
     if (f->order_by.n > 0 && !f->within_group)
         put_sort(out, &f->order_by);

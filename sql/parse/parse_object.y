@@ -76,6 +76,10 @@ rename_object(A) ::= ALTER SEQUENCE opt_if_exists(E) relation(R) RENAME TO colid
 rename_object(A) ::= ALTER VIEW opt_if_exists(E) relation(R) RENAME TO colid(N). {
     A = rename_new(p, DROP_VIEW, R, N.name, E != 0);
 }
+rename_object(A) ::= ALTER VIEW opt_if_exists(E) relation(R) RENAME opt_column colid(O) TO colid(N). {
+    A = rename_new(p, DROP_VIEW, R, N.name, E != 0);
+    A->rename->column = O.name;
+}
 rename_object(A) ::= ALTER TABLE opt_if_exists(E) dml_relation(R) SET SCHEMA colid(N). {
     A = rename_new(p, DROP_TABLE, R, N.name, E != 0);
     A->rename->to_schema = true;

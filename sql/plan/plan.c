@@ -585,7 +585,7 @@ static enum status plan_with(struct planner *p, struct with_query *w)
 }
 
 /* A statement sees the data as they were before it. Most read all that they need before they write; not so several
- * writers in one, subqueries of VALUES and RETURNING, and ON CONFLICT DO UPDATE, which must know its own rows. */
+ * writers in one, subqueries and users' functions in VALUES and RETURNING, and ON CONFLICT DO UPDATE, which must know its own rows. */
 static bool needs_view(const struct bound *b)
 {
     const struct dml *d = b->dml;
@@ -594,8 +594,9 @@ static bool needs_view(const struct bound *b)
         return true;
     if (d == NULL)
         return false;
-    return b->n_subqueries > 0 || (d->conflict == CONFLICT_UPDATE && d->source != NULL &&
-                                   (d->source->kind != QUERY_VALUES || d->source->n_rows != 1));
+    return b->n_subqueries > 0 || b->calls != FUNC_IMMUTABLE ||
+           (d->conflict == CONFLICT_UPDATE && d->source != NULL &&
+            (d->source->kind != QUERY_VALUES || d->source->n_rows != 1));
 }
 
 /* The target of UPDATE and DELETE is locked as it is read: so its conditions stay where it is. */

@@ -1,0 +1,20 @@
+-- Rights on the columns of a view that is written through are those of the view's columns, wherever they stand in the table.
+create role view_writer;
+grant usage on schema public to view_writer;
+create table t (id int primary key, secret int, open int);
+insert into t values (1, 2, 3);
+create view v as select open, secret, id, secret + 0 as hint, 7 as seven from t;
+grant update (open), select (open, seven) on v to view_writer;
+set role view_writer;
+update v set open = open + seven returning open;
+update v set id = 5;
+update v set open = 1 returning id;
+update v set open = hint;
+reset role;
+revoke select (seven) on v from view_writer;
+set role view_writer;
+update v set open = seven;
+reset role;
+drop table t cascade;
+revoke usage on schema public from view_writer;
+drop role view_writer;
