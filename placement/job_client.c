@@ -33,7 +33,7 @@ enum status job_create(struct jobs *j, struct txn *t, const struct job_order *or
                        j->o.node);
     job.created = now.latest;
     job.lease = now.latest + j->o.lease_ns;
-    TRY(job_take_id(t, &job.id, err));
+    TRY(job_take_id(j->o.space, &job.id, err));
     TRY(job_write(t, &job, err));
     *out_id = job.id;
 out:

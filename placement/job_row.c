@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/keycodec.h"
+#include "placement/counter.h"
 #include "placement/jobs_int.h"
 
 enum {
@@ -159,35 +160,14 @@ enum status job_write(struct txn *t, const struct job *job, struct err *err)
     return st;
 }
 
-enum status job_take_id(struct txn *t, uint64_t *out, struct err *err)
+enum status job_take_id(struct txn_space *space, uint64_t *out, struct err *err)
 {
-    struct buf key = {0}, value = {0};
-    struct arena mem;
-    struct bytes row;
-    uint64_t next = 1;
+    struct buf key = {0};
     enum status st;
 
-    arena_init(&mem, 0);
     job_key(&key, 0);
-    st = txn_get(t, buf_bytes(&key), TXN_LOCK_EXCLUSIVE, &mem, &row, NULL, err);
-    if (st == ST_OK) {
-        struct rd r = rd_of(row);
-        uint8_t format = rd_u8(&r);
-
-        next = rd_varint(&r);
-        if (format == 0 || format > ROW_FORMAT || r.bad)
-            st = err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED, "the jobs' counter is malformed");
-    }
-    if (st != ST_OK && st != ST_NOTFOUND)
-        goto out;
-    buf_put_u8(&value, ROW_FORMAT);
-    buf_put_varint(&value, next + 1);
-    TRY(txn_put(t, buf_bytes(&key), buf_bytes(&value), err));
-    *out = next;
-out:
+    st = counter_take(space, buf_bytes(&key), 1, NULL, out, err);
     buf_fini(&key);
-    buf_fini(&value);
-    arena_fini(&mem);
     return st;
 }
 

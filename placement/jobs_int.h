@@ -45,7 +45,7 @@ void job_encode(struct buf *out, const struct job *job);
 enum status job_decode(struct bytes row, struct arena *mem, struct job *out,
                        struct err *err) MRD_CHECKED;
 /* A number for a new job. */
-enum status job_take_id(struct txn *t, uint64_t *out, struct err *err) MRD_CHECKED;
+enum status job_take_id(struct txn_space *space, uint64_t *out, struct err *err) MRD_CHECKED;
 /* ST_NOTFOUND: there is none. *out_row may be NULL. */
 enum status job_read(struct txn *t, uint64_t id, enum txn_lock lock, struct arena *mem,
                      struct job *out, struct bytes *out_row, struct err *err) MRD_CHECKED;

@@ -161,6 +161,7 @@ static void begin_leg(struct many *m, struct leg *g, uint32_t part)
                                                .until = m->until,
                                                .firm_until = m->firm_until,
                                                .schema = t->schema,
+                                               .scope = txn_changed_rows(t),
                                                .frees = t->frees,
                                                .fresh = !t->own_id,
                                                .blind = g->at == 0,

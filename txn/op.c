@@ -157,20 +157,20 @@ static struct leader *find_here(const struct op *op)
 static bool bind_schema(struct op *op)
 {
     struct tt_interval now = tt_now(op->s->o.tt);
-    tstamp until;
-    bool good;
+    struct txn_schema_lease lease = {.from = op->rq.ref.schema_from};
+    struct gate_pass pass;
+    bool good = gate_commit(&op->s->gate, &lease, now.latest, &pass);
 
-    good = gate_commit(&op->s->gate, op->rq.ref.schema_from, now.latest, &until);
-    space_commit_ended(
-        op->s, good ? until - 1 : 0); /* nobody counts it further: a change waits for the bound */
+    /* Nobody counts it further: a change waits for the bound. */
+    space_commit_ended(op->s, &pass, good ? pass.until - 1 : 0);
     if (!good || tt_is_void(now)) {
         end(op, err_set(&op->err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
                         "could not serialize access: the schema has changed"));
         return false;
     }
     op->rq.commit.versioned = false;
-    if (until < op->rq.commit.until)
-        op->rq.commit.until = until;
+    if (pass.until < op->rq.commit.until)
+        op->rq.commit.until = pass.until;
     return true;
 }
 

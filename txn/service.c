@@ -413,19 +413,24 @@ static void serve_recall(struct served *x)
 {
     struct txn_space *s = x->v->s;
     struct rd rd = rd_of(x->payload);
+    struct schema_scope rows;
     uint64_t term, fence, bound;
+    bool narrow;
 
     if (wire_get_version(&rd, NULL) != ST_OK)
         return;
     term = rd_u64(&rd);
     fence = rd_u64(&rd);
     bound = rd_u64(&rd);
+    narrow = rd_left(&rd) > 0;
+    if (narrow)
+        wire_get_scope(&rd, &rows);
     if (rd.bad || bound > (uint64_t)RECORD_TS_MAX)
         return;
     if (x->type == WIRE_RETURNED)
         leader_returned(s->system, x->from, term, fence, (tstamp)bound);
     else
-        space_return_leases(s, x->from, term, fence);
+        space_return_leases(s, x->from, term, fence, narrow ? &rows : NULL);
 }
 
 static bool serve(struct served *x)

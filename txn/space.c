@@ -34,7 +34,7 @@ static void renew(struct txn_space *s)
 
     metric_set(s->m_schema_left, tt_is_void(now) ? 0 : left / NS_PER_MS);
     if (tt_is_void(now) || atomic_load(&s->stopped) || !atomic_load(&s->gate.used) ||
-        left > (tstamp)SPACE_RENEW_MS * NS_PER_MS)
+        left > s->o.schema_lease_ns - (tstamp)SPACE_RENEW_MS * NS_PER_MS)
         return;
     pthread_mutex_lock(&s->mu);
     busy = s->renewing;
@@ -303,7 +303,8 @@ static void say_returned(struct txn_space *s, const struct gate_return *r)
     buf_fini(&b);
 }
 
-void space_return_leases(struct txn_space *s, node_id leader, uint64_t term, uint64_t fence)
+void space_return_leases(struct txn_space *s, node_id leader, uint64_t term, uint64_t fence,
+                         const struct schema_scope *rows)
 {
     struct tt_interval now = tt_now(s->o.tt);
     struct gate_return r = {.leader = leader,
@@ -312,28 +313,31 @@ void space_return_leases(struct txn_space *s, node_id leader, uint64_t term, uin
                             .bound = tt_is_void(now) || fence == 0 ? 0 : now.latest};
 
     if (fence != 0)
-        gate_recall(&s->gate, &r);
+        gate_recall(&s->gate, rows, &r);
     say_returned(s, &r);
 }
 
-void space_commit_ended(struct txn_space *s, tstamp last)
+void space_commit_ended(struct txn_space *s, const struct gate_pass *pass, tstamp last)
 {
     struct gate_return r;
 
-    if (gate_commit_ended(&s->gate, last, &r))
+    if (gate_commit_ended(&s->gate, pass, last, &r))
         say_returned(s, &r);
 }
 
-void space_recall(void *arg, node_id gateway, uint64_t term, uint64_t fence)
+void space_recall(void *arg, node_id gateway, uint64_t term, uint64_t fence,
+                  const struct schema_scope *rows)
 {
     struct txn_space *s = arg;
     struct buf b = {0};
 
     if (gateway == s->o.node) {
-        space_return_leases(s, gateway, term, fence);
+        space_return_leases(s, gateway, term, fence, rows);
         return;
     }
     wire_put_recall(&b, term, fence, 0);
+    if (rows != NULL)
+        wire_put_scope(&b, rows);
     space_send(s, gateway, WIRE_RECALL, buf_bytes(&b));
     buf_fini(&b);
 }
@@ -351,6 +355,7 @@ static void make_leader(void *arg, struct group *g)
                                 .metrics = s->o.metrics,
                                 .recall = space_recall,
                                 .recall_arg = s,
+                                .schema_lease_ns = s->o.schema_lease_ns,
                                 .pause = &s->pause,
                                 .load = s->o.load,
                                 .hand = s->o.hand};
@@ -406,6 +411,8 @@ enum status txn_space_open(const struct txn_space_options *opts, struct txn_spac
         return st;
     s = xcalloc(1, sizeof *s);
     s->o = *opts;
+    if (s->o.schema_lease_ns < TXN_SCHEMA_LEASE_MS * (int64_t)NS_PER_MS)
+        s->o.schema_lease_ns = TXN_SCHEMA_LEASE_MS * (int64_t)NS_PER_MS;
     if (s->o.op_timeout_ns == 0)
         s->o.op_timeout_ns = SPACE_TIMEOUT_S * (int64_t)NS_PER_S;
     s->engine = store_engine(opts->store);

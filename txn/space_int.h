@@ -27,7 +27,7 @@ enum {
     SPACE_WORD_MS = 100,
     SPACE_HEARD_MS = 2000,  /* how often open transactions are named to their leader */
     SPACE_YOUNG_MS = 10000, /* until then a leader may hold locks of this node's last process */
-    SPACE_RENEW_MS = 4000,  /* a schema lease that is used is renewed when less is left */
+    SPACE_RENEW_MS = 4000,  /* a schema lease that is used is renewed when it has lost so much */
     /* A link down for so long: its gateway's transactions end. One that lives has dialled again by then (rpc). */
     SPACE_PEER_LOST_MS = 300,
     SPACE_TIMEOUT_S = 10,
@@ -127,13 +127,14 @@ struct txn {
     unsigned n_journeys;   /* answers from another node, and one more for a read of the past */
     int64_t deadline_mono_ns, lock_timeout_ns;
     const bool *cancel;
-    tstamp schema_until;
+    struct txn_schema_lease lease;                    /* that it is planned under; from -1: none */
     enum status (*renew)(void *arg, struct err *err); /* txn_on_schema */
     void *renew_arg;
-    tstamp
-        bounded; /* the commit counts at the gate, and gets no higher timestamp; 0: it does not */
-    bool schema; /* changes the schema */
-    bool frees;  /* gives room back */
+    struct gate_pass pass; /* the commit counts at the gate; until 0: it does not */
+    bool schema;           /* changes the schema */
+    bool narrow;           /* ... in these rows only: */
+    struct schema_scope scope;
+    bool frees;        /* gives room back */
     struct err *wound; /* owned; its list's mu: what space_wounded has heard; NULL: nothing */
     struct op *waits; /* for a lock, for 10 ms at least; as the next three its list's mu: probe.h */
     group_id waits_in;
@@ -178,6 +179,11 @@ static inline struct space_open *txn_open_list(const struct txn *t)
 }
 /* Does it hold locks anywhere, or may it? */
 bool txn_has_locks(const struct txn *t);
+/* leader_commit.scope */
+static inline const struct schema_scope *txn_changed_rows(const struct txn *t)
+{
+    return t->narrow ? &t->scope : NULL;
+}
 /* The commit has ended so: schema changes need not wait for its bound any more. left: a copy of it may be on its way. */
 void txn_unbound(struct txn *t, enum status st, tstamp s, bool left);
 /* Up to when a commit in that group may be planned as it is. */
@@ -270,10 +276,12 @@ struct txn_told proof_told(struct txn *t, struct txn_told told);
 void proof_end(struct txn *t, enum status st, tstamp s);
 void proof_drop(struct txn *t);
 
-void space_recall(void *arg, node_id gateway, uint64_t term, uint64_t fence);
+void space_recall(void *arg, node_id gateway, uint64_t term, uint64_t fence,
+                  const struct schema_scope *rows);
 /* This gateway answers to that. Fence 0: it returns nothing. */
-void space_return_leases(struct txn_space *s, node_id leader, uint64_t term, uint64_t fence);
+void space_return_leases(struct txn_space *s, node_id leader, uint64_t term, uint64_t fence,
+                         const struct schema_scope *rows);
 /* gate_commit_ended, and whoever waits for that hears of it. No leader's lock is held. */
-void space_commit_ended(struct txn_space *s, tstamp last);
+void space_commit_ended(struct txn_space *s, const struct gate_pass *pass, tstamp last);
 
 #endif

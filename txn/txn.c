@@ -59,10 +59,11 @@ enum status txn_begin(struct txn_space *s, const struct txn_options *opts, struc
     t->deadline_mono_ns = opts->deadline_mono_ns;
     t->lock_timeout_ns = 0;
     t->cancel = opts->cancel;
-    t->schema_until = TSTAMP_MAX;
+    t->lease = (struct txn_schema_lease){.from = -1, .until = TSTAMP_MAX};
+    t->narrow = false;
     t->schema = t->frees = t->named = t->lost_locks = false;
     t->renew = NULL;
-    t->bounded = 0;
+    t->pass.until = 0;
     t->over = t->wound = NULL;
     t->waits = NULL;
     t->in_circle = false;
@@ -160,18 +161,18 @@ void txn_set_lock_timeout(struct txn *t, int64_t timeout_ns)
     t->lock_timeout_ns = timeout_ns;
 }
 
-void txn_set_schema(struct txn *t, tstamp from, tstamp until)
+void txn_set_schema(struct txn *t, const struct txn_schema_lease *lease)
 {
     struct err err;
-    bool leased = until != TSTAMP_MAX;
 
-    t->schema_until = until;
+    t->lease = *lease;
     if (t->mode == TXN_READ_WRITE) {
-        t->ref.schema_from = from;
+        /* Under the rest of a lease the version says nothing to a leader: the commit gets a bound. */
+        t->ref.schema_from = lease->rest == 0 ? lease->from : -1;
         return;
     }
-    if (t->read_ts >= from && t->read_ts < until &&
-        (!leased || gate_take(&t->s->gate, from, t->read_ts)))
+    if (t->read_ts >= lease->from && t->read_ts < lease->until &&
+        (lease->until == TSTAMP_MAX || gate_take(&t->s->gate, lease, t->read_ts)))
         return;
     (void)txn_fail(t,
                    err_set(&err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
@@ -619,20 +620,19 @@ out:
     return st;
 }
 
-enum status txn_schema_change(struct txn *t, struct err *err)
+enum status txn_schema_change(struct txn *t, const struct schema_scope *rows, struct err *err)
 {
     enum status st;
 
+    ASSERT(!t->schema);
     TRY(check_writable(t, err));
     TRY(lock_any(t, leader_schema_key(), LOCK_EXCLUSIVE, err));
     t->schema = true;
+    t->narrow = rows != NULL;
+    if (rows != NULL)
+        t->scope = *rows;
 out:
     return st;
-}
-
-void txn_schema_kept(struct txn *t)
-{
-    t->schema = false;
 }
 
 /* Writes. */
@@ -689,6 +689,39 @@ enum status txn_move(struct txn *t, struct bytes key, struct bytes to, struct er
     TRY(txn_check_key(to, err));
     st = write_key(t, key, bytes_of(NULL, 0), true, to, err);
 out:
+    return st;
+}
+
+enum status txn_written(struct txn *t, struct bytes start, struct bytes end, struct arena *mem,
+                        struct txn_write **out, size_t *out_n, struct err *err)
+{
+    enum { SLICE = 64 };
+    struct buf from = {0}, all = {0};
+    enum status st = ST_OK;
+    bool more = t->has_writes;
+
+    buf_assign(&from, start);
+    while (more) {
+        struct record_write *rows;
+        size_t n, i;
+
+        TRY(wbuf_slice(&t->writes, buf_bytes(&from), 64 * 1024, SLICE, mem, &rows, &n, err));
+        for (i = 0; i < n && bytes_cmp(rows[i].key, end) < 0; i++)
+            buf_put(&all, &(struct txn_write){rows[i].key, rows[i].value, rows[i].tombstone},
+                    sizeof **out);
+        more = n > 0 && i == n;
+        if (more) {
+            buf_assign(&from, rows[n - 1].key);
+            buf_put_u8(&from, 0);
+        }
+    }
+    *out_n = all.len / sizeof **out;
+    *out = arena_alloc(mem, all.len + 1);
+    if (all.len > 0)
+        memcpy(*out, all.ptr, all.len);
+out:
+    buf_fini(&from);
+    buf_fini(&all);
     return st;
 }
 

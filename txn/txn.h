@@ -27,9 +27,12 @@
 #include "storage/store.h"
 #include "timesvc/tt.h"
 #include "txn/core/load.h"
+#include "txn/core/scope.h"
 #include "txn/core/wants.h"
 #include "txn/mutant.h"
 #include "txn/proof.h"
+
+enum { TXN_SCHEMA_LEASE_MS = 8000 };
 
 struct txn_space;
 struct txn;
@@ -70,7 +73,10 @@ struct txn_space_options {
     struct metrics *metrics;
     struct faults *faults;
     int64_t op_timeout_ns; /* how long an operation looks for a leader before it fails; 0: 10 s */
-    int64_t lease_ns;      /* as the store's; 0: 2 s */
+    /* How long schema leases last, the same on all nodes; 0: TXN_SCHEMA_LEASE_MS, the least. All but 4 s of it the catalog's tablet may be without a
+     * leader, and nobody else notices; all of it a schema change may wait for a node that is silent. */
+    int64_t schema_lease_ns;
+    int64_t lease_ns; /* as the store's; 0: 2 s */
     /* Gets a record of each commit at this gateway (proof.h); NULL: none is made. */
     const struct proof_taker *proofs;
     const struct txn_filters *filters; /* NULL: none is known, and rows leave whole */
@@ -250,6 +256,14 @@ enum status txn_forgotten(struct txn *t, enum txn_lock lock, size_t n_max, struc
  * and other writes are refused with 53100, out of the reserve that each store keeps. */
 void txn_frees_room(struct txn *t);
 
+/* What it has written in [start, end) and not gone back over, by key, in mem; deletions too. Asks nobody, locks nothing. */
+struct txn_write {
+    struct bytes key, value;
+    bool deletes;
+};
+enum status txn_written(struct txn *t, struct bytes start, struct bytes end, struct arena *mem,
+                        struct txn_write **out, size_t *out_n, struct err *err) MRD_CHECKED;
+
 /* A view: own writes as they were when it was opened, for a cursor that is read on while its transaction writes. Reads
  * and scans opened between use(view) and use(0) see the own writes of then; all others see every one. Close what is
  * open before the transaction ends. A view that was opened before there was a transaction is TXN_VIEW_EMPTY. */
@@ -285,7 +299,8 @@ void txn_set_lock_timeout(struct txn *t, int64_t timeout_ns);
 
 /* The schema that the transaction was planned under: [from, until). Commit refuses s >= until (ST_ABORT 40001),
  * read-only transactions outside it likewise. */
-void txn_set_schema(struct txn *t, tstamp from, tstamp until);
+struct txn_schema_lease;
+void txn_set_schema(struct txn *t, const struct txn_schema_lease *lease);
 /* The schema has changed while an operation waited for a lock, or while a commit that waits sent its writes: `renew` looks whether the transaction can go on under the new one, and calls txn_set_schema. ST_OK: then the
  * operation goes on, too. On the caller's thread. Never set: such a transaction is over. */
 void txn_on_schema(struct txn *t, enum status (*renew)(void *arg, struct err *err), void *arg);
@@ -321,20 +336,30 @@ enum status txn_outcome(struct txn_space *s, struct txn_id id, const struct txn_
 /*
  * Schema leases. `from` names a version of the catalog: the timestamp of the schema change that made it. A
  * gateway may use it for timestamps in [from, until). Cached here; asks the leader when needed.
+ *
+ * A change calls back the rows of the catalog that it writes, and no others. Whoever says which rows it `uses` (NULL: any) is not kept waiting for
+ * changes of others: it gets the rest of the lease, under which these rows are as in version `from`, whatever has become of those that were called back.
  */
 struct txn_schema_lease {
     tstamp from;
     tstamp until;
+    uint64_t rest; /* 0: it is good for all rows */
 };
 enum status txn_schema_lease(struct txn_space *s, const struct txn_patience *how,
-                             struct txn_schema_lease *out, struct err *err) MRD_CHECKED;
+                             const struct schema_scope *uses, struct txn_schema_lease *out,
+                             struct err *err) MRD_CHECKED;
+/* Is a lease good for more rows than it was asked for? */
+bool txn_schema_covers(struct txn_space *s, const struct txn_schema_lease *lease,
+                       const struct schema_scope *uses);
+/* A whole lease, by the leader's word of now: no older than any change that has given up a lock, though its timestamp may lie ahead. */
+enum status txn_schema_latest(struct txn_space *s, const struct txn_patience *how,
+                              struct txn_schema_lease *out, struct err *err) MRD_CHECKED;
 /* The version that was in force at t, if the lease that is held here covers that. Asks nobody. */
 bool txn_schema_known(struct txn_space *s, tstamp t, tstamp *out_from);
-/* Turns a read-write transaction into a schema change: no other runs; gateways give their leases back (or these are
- * waited out), and its commit timestamp is at or above every `until` given. After it the catalog has a new `from`. */
-enum status txn_schema_change(struct txn *t, struct err *err) MRD_CHECKED;
-/* It changed nothing after all, and commits as any other; the lock stays. */
-void txn_schema_kept(struct txn *t);
+/* Turns a read-write transaction into a change of these rows of the catalog (NULL: of any). No other one commits until it has ended; at its commit gateways
+ * give the rows back (or their leases are waited out), and its timestamp lies above all that was done with them. After it the catalog has a new `from`. */
+enum status txn_schema_change(struct txn *t, const struct schema_scope *rows,
+                              struct err *err) MRD_CHECKED;
 
 /* The keys from `at` on, up to where their tablet ends, become a tablet of their own; stays: as txn_tablet has it. ST_REJECT 42710: one begins there
  * already; 22023: the catalog's keys stay together. ST_RETRY: there was no moment for it, or no leader; it may come yet. */

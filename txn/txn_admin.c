@@ -58,7 +58,8 @@ static enum status ask_lease(struct txn_space *s, const struct txn_patience *how
 }
 
 enum status txn_schema_lease(struct txn_space *s, const struct txn_patience *how,
-                             struct txn_schema_lease *out, struct err *err)
+                             const struct schema_scope *uses, struct txn_schema_lease *out,
+                             struct err *err)
 {
     struct leader_lease grant;
     tstamp now;
@@ -66,7 +67,7 @@ enum status txn_schema_lease(struct txn_space *s, const struct txn_patience *how
 
     for (int i = 0; i < LEASE_TRIES; i++) {
         TRY(space_now(s, &now, err));
-        if (gate_lease(&s->gate, now, &out->from, &out->until))
+        if (gate_lease(&s->gate, now, uses, out))
             return ST_OK;
         TRY(ask_lease(s, how, &grant, err));
         (void)gate_put(&s->gate,
@@ -78,13 +79,35 @@ out:
     return st;
 }
 
+bool txn_schema_covers(struct txn_space *s, const struct txn_schema_lease *lease,
+                       const struct schema_scope *uses)
+{
+    return lease->rest == 0 || gate_covers(&s->gate, lease, uses);
+}
+
+/* The gate has that grant afterwards, or a later one, or none. */
+enum status txn_schema_latest(struct txn_space *s, const struct txn_patience *how,
+                              struct txn_schema_lease *out, struct err *err)
+{
+    struct leader_lease grant;
+    enum status st;
+
+    TRY(ask_lease(s, how, &grant, err));
+    (void)gate_put(&s->gate, &grant);
+    TRY(txn_schema_lease(s, how, NULL, out, err));
+out:
+    return st;
+}
+
 /* What was true of a timestamp stays true, also once the lease has ended. */
 bool txn_schema_known(struct txn_space *s, tstamp t, tstamp *out_from)
 {
-    tstamp until;
+    struct txn_schema_lease lease;
 
-    return gate_lease(&s->gate, t, out_from, &until) && t >= *out_from &&
-           gate_take(&s->gate, *out_from, t);
+    if (!gate_lease(&s->gate, t, NULL, &lease) || t < lease.from)
+        return false;
+    *out_from = lease.from;
+    return gate_take(&s->gate, &lease, t);
 }
 
 enum status txn_digest(struct txn_space *s, node_id node, struct bytes start, struct bytes end,

@@ -81,7 +81,7 @@ static group_id only_group(struct txn *t, bool *out_several)
 /* leader_commit.versioned */
 static bool is_versioned(const struct txn *t, group_id group)
 {
-    return t->ref.schema_from >= 0 && t->schema_until != TSTAMP_MAX &&
+    return t->ref.schema_from >= 0 && t->lease.until != TSTAMP_MAX &&
            group == group_number(leader_group(t->s->system));
 }
 
@@ -89,15 +89,17 @@ static bool is_versioned(const struct txn *t, group_id group)
 enum status txn_schema_until(struct txn *t, group_id group, tstamp latest, tstamp *out_until,
                              struct err *err)
 {
-    *out_until = t->schema ? TSTAMP_MAX : t->schema_until; /* a change comes after all leases */
-    if (t->schema || t->ref.schema_from < 0 || t->schema_until == TSTAMP_MAX ||
-        is_versioned(t, group))
+    struct gate_pass pass;
+
+    *out_until = t->schema ? TSTAMP_MAX : t->lease.until; /* a change comes after all leases */
+    if (t->schema || t->lease.until == TSTAMP_MAX || is_versioned(t, group))
         return ST_OK;
-    if (gate_commit(&t->s->gate, t->ref.schema_from, latest, out_until)) {
-        t->bounded = *out_until - 1;
+    if (gate_commit(&t->s->gate, &t->lease, latest, &pass)) {
+        t->pass = pass;
+        *out_until = pass.until;
         return ST_OK;
     }
-    space_commit_ended(t->s, 0);
+    space_commit_ended(t->s, &pass, 0);
     return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
                    "could not serialize access: the schema has changed");
 }
@@ -133,6 +135,7 @@ static enum status prepare(struct txn *t, bool *out_several, struct err *err)
     TRY(txn_schema_until(t, group, now, &c->until, err));
     c->id = t->id;
     c->schema = t->schema;
+    c->scope = txn_changed_rows(t);
     c->frees = t->frees;
     c->fresh = !t->own_id;
     c->versioned = is_versioned(t, group);
@@ -163,11 +166,14 @@ static bool rests_on_reads(const struct txn *t)
 
 void txn_unbound(struct txn *t, enum status st, tstamp s, bool left)
 {
-    if (t->bounded == 0)
+    if (t->pass.until == 0)
         return;
     /* In doubt, or with a copy of the message on its way, it may still come to any time below its bound. */
-    space_commit_ended(t->s, st == ST_OK ? s : st == ST_ABORT && !left ? 0 : t->bounded);
-    t->bounded = 0;
+    space_commit_ended(t->s, &t->pass,
+                       st == ST_OK               ? s
+                       : st == ST_ABORT && !left ? 0
+                                                 : t->pass.until - 1);
+    t->pass.until = 0;
 }
 
 /* The last look at an operation that has ended. */
@@ -335,10 +341,43 @@ static enum status prepare_anew(struct txn *t, bool *out_several, struct err *er
     return st;
 }
 
+/* The commit has met a newer version than it was planned under. It was refused, as any copy of it will be, and its locks are still there. */
+static bool may_go_on(struct txn *t, enum status st)
+{
+    if (st != ST_ABORT || t->renew == NULL || !leader_means_schema(&t->op.err))
+        return false;
+    txn_take_part(t, &t->op);
+    txn_unbound(t, st, 0, t->op.left != 0);
+    op_fini(&t->op);
+    t->state = TXN_OPEN;
+    return true;
+}
+
+static enum status run_commit(struct txn *t, tstamp *out_ts, struct err *err)
+{
+    bool several = false;
+    enum status st;
+
+    for (int i = 0;; i++) {
+        if (t->state != TXN_COMMITTING)
+            TRY(prepare_anew(t, &several, err));
+        t->state = TXN_COMMITTING;
+        if (several)
+            return wait_for_many(t, out_ts, err);
+        st = op_run(&t->op, err);
+        if (i == RENEWALS_MAX || !may_go_on(t, st))
+            break;
+        TRY(t->renew(t->renew_arg, err));
+    }
+    *out_ts = t->op.a.ts;
+    st = conclude(t, st);
+out:
+    return st;
+}
+
 enum status txn_commit_wait(struct txn *t, tstamp *out_ts, struct err *err)
 {
     tstamp ts = 0;
-    bool several = false;
     enum status st = ST_OK;
 
     if (is_empty(t)) {
@@ -350,16 +389,7 @@ enum status txn_commit_wait(struct txn *t, tstamp *out_ts, struct err *err)
         TRY(txn_pass(t, err));
     if (t->state != TXN_COMMITTING && txn_is_large(t))
         TRY(send_ahead(t, err));
-    if (t->state != TXN_COMMITTING)
-        TRY(prepare_anew(t, &several, err));
-    t->state = TXN_COMMITTING;
-    if (several) {
-        TRY(wait_for_many(t, &ts, err));
-    } else {
-        st = op_run(&t->op, err);
-        ts = t->op.a.ts;
-        TRY(conclude(t, st));
-    }
+    TRY(run_commit(t, &ts, err));
 answer:
     /* A commit that writes lies above all that was read, and has passed. One that does not says only what was read. */
     if (writes_nothing(t))

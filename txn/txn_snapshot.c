@@ -6,12 +6,12 @@
 /* Reads at this moment will go by the schema that is set. */
 static enum status take_moment(struct txn *t, struct err *err)
 {
-    tstamp now, from = t->ref.schema_from;
+    tstamp now;
     enum status st;
 
     TRY(space_now(t->s, &now, err));
-    if (from >= 0 && t->schema_until != TSTAMP_MAX &&
-        (now < from || now >= t->schema_until || !gate_take(&t->s->gate, from, now)))
+    if (t->lease.until != TSTAMP_MAX &&
+        (now < t->lease.from || now >= t->lease.until || !gate_take(&t->s->gate, &t->lease, now)))
         return err_set(err, ST_RETRY, SQLSTATE_SERIALIZATION_FAILURE,
                        "the schema has changed since the transaction took it");
     t->read_ts = now;

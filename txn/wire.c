@@ -7,7 +7,8 @@ enum {
     COMMIT_FREES = 8,
     COMMIT_VERSIONED = 16,
     COMMIT_AHEAD = 32,
-    COMMIT_FLAGS = 63
+    COMMIT_SCOPE = 64,
+    COMMIT_FLAGS = 127
 };
 enum {
     SCAN_REVERSE = 1,
@@ -68,6 +69,29 @@ void wire_put_ids_begin(struct buf *b)
     buf_put_u8(b, WIRE_VERSION);
 }
 
+/* Most of its words are empty: first a bit for each that is not. */
+void wire_put_scope(struct buf *b, const struct schema_scope *scope)
+{
+    uint32_t present = 0;
+
+    _Static_assert(SCOPE_WORDS <= 32, "a bit for each");
+    for (int i = 0; i < SCOPE_WORDS; i++)
+        present |= (uint32_t)(scope->bits[i] != 0) << i;
+    buf_put_u32(b, present);
+    for (int i = 0; i < SCOPE_WORDS; i++)
+        if (scope->bits[i] != 0)
+            buf_put_u64(b, scope->bits[i]);
+}
+
+void wire_get_scope(struct rd *rd, struct schema_scope *out)
+{
+    uint64_t present = rd_u32(rd);
+
+    for (int i = 0; i < SCOPE_WORDS; i++)
+        out->bits[i] = (present >> i & 1) != 0 ? rd_u64(rd) : 0;
+    rd->bad |= present >> SCOPE_WORDS != 0;
+}
+
 void wire_put_recall(struct buf *b, uint64_t term, uint64_t fence, tstamp bound)
 {
     wire_put_ids_begin(b);
@@ -104,7 +128,10 @@ static void put_commit(struct buf *b, const struct leader_commit *c)
     buf_put_u8(b, (uint8_t)((c->schema ? COMMIT_SCHEMA : 0) | (c->fresh ? COMMIT_FRESH : 0) |
                             (c->blind ? COMMIT_BLIND : 0) | (c->frees ? COMMIT_FREES : 0) |
                             (c->versioned ? COMMIT_VERSIONED : 0) |
-                            (c->ahead.count != 0 ? COMMIT_AHEAD : 0)));
+                            (c->ahead.count != 0 ? COMMIT_AHEAD : 0) |
+                            (c->scope != NULL ? COMMIT_SCOPE : 0)));
+    if (c->scope != NULL)
+        wire_put_scope(b, c->scope);
     if (c->ahead.count != 0) {
         buf_put_u32(b, c->ahead.last);
         buf_put_u32(b, c->ahead.count);
@@ -155,6 +182,14 @@ static bool get_writes(struct rd *rd, struct arena *mem, struct leader_commit *c
     return true;
 }
 
+static const struct schema_scope *get_scope(struct rd *rd, struct arena *mem)
+{
+    struct schema_scope *scope = arena_alloc(mem, sizeof *scope);
+
+    wire_get_scope(rd, scope);
+    return scope;
+}
+
 static bool get_commit(struct rd *rd, struct arena *mem, struct leader_commit *c)
 {
     uint8_t flags;
@@ -168,6 +203,7 @@ static bool get_commit(struct rd *rd, struct arena *mem, struct leader_commit *c
     c->blind = (flags & COMMIT_BLIND) != 0;
     c->frees = (flags & COMMIT_FREES) != 0;
     c->versioned = (flags & COMMIT_VERSIONED) != 0;
+    c->scope = (flags & COMMIT_SCOPE) != 0 ? get_scope(rd, mem) : NULL;
     if ((flags & COMMIT_AHEAD) != 0) {
         c->ahead.last = rd_u32(rd);
         c->ahead.count = rd_u32(rd);

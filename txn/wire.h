@@ -15,8 +15,8 @@ enum {
     WIRE_CALL = TXN_RPC_LO,  /* gateway to leader: a request; its answer comes back */
     WIRE_ROLLBACK,           /* gateway to leader: a group and an id; group 0: all that it leads */
     WIRE_HEARD,              /* gateway to leader: groups, and ids of open transactions */
-    WIRE_RECALL,             /* leader to gateway: term, fence, 0 */
-    WIRE_RETURNED,           /* gateway to leader: term, fence, bound */
+    WIRE_RECALL,   /* leader to gateway: term, fence, 0; a scope, unless all rows are meant */
+    WIRE_RETURNED, /* gateway to leader: term, fence, bound */
     WIRE_STUCK, /* gateway to leader: groups, and ids of transactions that wait elsewhere for long */
     WIRE_WOUNDED,         /* leader to gateway: one of these waits in vain, and why */
     WIRE_PROBE,           /* either way: probe.h */
@@ -49,6 +49,8 @@ enum status wire_get_version(struct rd *rd, struct err *err) MRD_CHECKED;
 void wire_put_wounded(struct buf *b, struct txn_id id, const struct err *why);
 /* False: malformed. *out_why is ST_ABORT. */
 bool wire_get_wounded(struct bytes in, struct txn_id *out_id, struct err *out_why);
+void wire_put_scope(struct buf *b, const struct schema_scope *scope);
+void wire_get_scope(struct rd *rd, struct schema_scope *out);
 void wire_put_recall(struct buf *b, uint64_t term, uint64_t fence, tstamp bound);
 
 #endif

@@ -312,6 +312,16 @@ out:
     return st;
 }
 
+static enum status resolve(struct binder *b, const struct expr_func *f, const enum sql_type *types,
+                           int pos, const struct func **out, struct err *err)
+{
+    enum status st = func_resolve(f->schema, f->name, types, f->args.n, pos, out, err);
+
+    if (st == ST_OK && func_asks_catalog(*out))
+        catalog_note_all(b->opts->catalog);
+    return st;
+}
+
 /* f(a, VARIADIC array): the function is chosen as if one item stood there. */
 static enum status bind_spread(struct binder *b, const struct expr *e, struct bx **args,
                                enum sql_type *types, struct bx **out, struct err *err)
@@ -329,7 +339,7 @@ static enum status bind_spread(struct binder *b, const struct expr *e, struct bx
     }
     if (types[last] != TYPE_UNKNOWN)
         types[last] = type_item_of(types[last]);
-    TRY(func_resolve(f->schema, f->name, types, f->args.n, e->pos, &func, err));
+    TRY(resolve(b, f, types, e->pos, &func, err));
     if (!func->variadic || last + 2 < (size_t)func->n_args || last >= (size_t)func->n_args) {
         (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_FUNCTION,
                       "function %s does not take an array of arguments there", func->name);
@@ -403,7 +413,7 @@ static enum status bind_builtin(struct binder *b, struct block *k, const struct 
         return bind_spread(b, e, args, types, out, err);
     if (f->args.n == 1 && call_is_cast(f, args[0], &type))
         return coerce(b, args[0], type, CAST_EXPLICIT, out, err);
-    TRY(func_resolve(f->schema, f->name, types, f->args.n, e->pos, &func, err));
+    TRY(resolve(b, f, types, e->pos, &func, err));
     if (func->window != WINDOW_NONE) {
         (void)err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE,
                       "window function %s requires an OVER clause", func->name);

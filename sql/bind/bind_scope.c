@@ -386,6 +386,8 @@ static struct rte *rte_of_virtual(struct binder *b, struct block *k, const struc
 {
     struct rte *r = rte_new(b, k, RTE_VIRTUAL, v->n_columns);
 
+    if (v != &virtual_sequence)
+        catalog_note_all(b->opts->catalog);
     r->virt = v;
     for (size_t i = 0; i < r->n_columns; i++) {
         r->names[i] = v->columns[i].name;

@@ -1,20 +1,52 @@
 #include "sql/catalog/catalog.h"
 
+#include <pthread.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/check.h"
+#include "sql/catalog/snapshot.h"
 
-enum { META_FORMAT = 1, META_KEY_IDS = 1 };
+enum { WORN_SLACK_BYTES = 1024 * 1024 };
+
+/* The objects of a version that was read whole, and of all that were made from it. It only grows. */
+struct shelf {
+    _Atomic int refs;
+    pthread_mutex_t mu; /* guards mem */
+    struct arena mem;
+    size_t first_used; /* by the first version */
+};
 
 /* A snapshot and everything that it points to. */
 struct snapshot {
     struct catalog pub;
     _Atomic int refs;
     struct arena mem;
-    struct catalog *under; /* whose objects it shows as well; a reference, or NULL */
+    struct shelf *shelf; /* of a version: where its objects lie; a reference */
+    struct bytes mark;   /* likewise: its row */
+    struct catalog *
+        base; /* whose memory it shares otherwise: a transaction's own, a watched one; a reference */
+    struct catalog *under; /* of a part: the one of all databases; a reference, or NULL */
 };
+
+static struct snapshot *snapshot_new(void)
+{
+    struct snapshot *s = xcalloc(1, sizeof *s);
+
+    atomic_init(&s->refs, 1);
+    arena_init(&s->mem, 0);
+    return s;
+}
+
+static void shelf_unref(struct shelf *shelf)
+{
+    if (shelf == NULL || atomic_fetch_sub_explicit(&shelf->refs, 1, memory_order_acq_rel) != 1)
+        return;
+    arena_fini(&shelf->mem);
+    pthread_mutex_destroy(&shelf->mu);
+    free(shelf);
+}
 
 struct catalog *catalog_ref(struct catalog *c)
 {
@@ -31,8 +63,44 @@ void catalog_unref(struct catalog *c)
     if (s == NULL || atomic_fetch_sub_explicit(&s->refs, 1, memory_order_acq_rel) != 1)
         return;
     catalog_unref(s->under);
+    catalog_unref(s->base);
+    shelf_unref(s->shelf);
     arena_fini(&s->mem);
     free(s);
+}
+
+struct catalog *catalog_watched(struct catalog *c, struct watch *w)
+{
+    struct snapshot *of = (struct snapshot *)c, *s = snapshot_new();
+
+    s->pub = *c;
+    s->pub.watch = w;
+    s->base = c;
+    s->under = catalog_ref(of->under != NULL ? of->under : c);
+    return &s->pub;
+}
+
+static struct uses *noted_in(const struct catalog *c)
+{
+    return c->watch != NULL ? c->watch->into : NULL;
+}
+
+static void note_id(const struct catalog *c, uint32_t id)
+{
+    if (noted_in(c) != NULL)
+        uses_add(noted_in(c), id);
+}
+
+static void note_name(const struct catalog *c, uint32_t schema, const char *name)
+{
+    if (noted_in(c) != NULL)
+        uses_add(noted_in(c), row_of_name(schema, name));
+}
+
+void catalog_note_all(const struct catalog *c)
+{
+    if (c != NULL && noted_in(c) != NULL)
+        uses_add_all(noted_in(c));
 }
 
 static int cmp_name(const struct object *o, uint32_t schema, const char *name)
@@ -48,13 +116,16 @@ const struct object *catalog_object(const struct catalog *c, uint32_t schema, co
         size_t mid = (lo + hi) / 2;
         int cmp = cmp_name(c->by_name[mid], schema, name);
 
-        if (cmp == 0)
+        if (cmp == 0) {
+            note_id(c, c->by_name[mid]->id);
             return c->by_name[mid];
+        }
         if (cmp < 0)
             lo = mid + 1;
         else
             hi = mid;
     }
+    note_name(c, schema, name);
     return NULL;
 }
 
@@ -71,8 +142,9 @@ const struct object *const *catalog_functions(const struct catalog *c, uint32_t 
         else
             hi = mid;
     }
+    note_name(c, schema, name);
     while (hi < c->n_objects && cmp_name(c->by_name[hi], schema, name) == 0)
-        hi++;
+        note_id(c, c->by_name[hi++]->id);
     *out_n = hi - lo;
     return *out_n == 0 ? NULL : c->by_name + lo;
 }
@@ -81,6 +153,7 @@ const struct object *catalog_object_by_id(const struct catalog *c, uint32_t id)
 {
     size_t lo = 0, hi = c->n_objects;
 
+    note_id(c, id);
     while (lo < hi) {
         size_t mid = (lo + hi) / 2;
 
@@ -150,8 +223,10 @@ const struct object *catalog_sequence_of(const struct catalog *c, uint32_t table
     for (size_t i = 0; i < c->n_objects; i++) {
         const struct sequence *s = c->objects[i].sequence;
 
-        if (s != NULL && s->owner == table && s->owner_column == column)
+        if (s != NULL && s->owner == table && s->owner_column == column) {
+            note_id(c, c->objects[i].id);
             return &c->objects[i];
+        }
     }
     return NULL;
 }
@@ -164,10 +239,12 @@ const struct table *catalog_index(const struct catalog *c, uint32_t schema, cons
             c->tables[i]->schema == schema ? table_index(c->tables[i], name) : NULL;
 
         if (ix != NULL) {
+            note_id(c, c->tables[i]->id);
             *out_index = ix;
             return c->tables[i];
         }
     }
+    note_name(c, schema, name);
     return NULL;
 }
 
@@ -180,12 +257,12 @@ static void put_prefix(struct buf *key, unsigned database, unsigned table)
     key_put_id(key, 1);
 }
 
-static void system_prefix(struct buf *key, unsigned table)
+void catalog_system_prefix(struct buf *key, unsigned table)
 {
     put_prefix(key, CATALOG_DATABASE, table);
 }
 
-static void object_key(struct buf *key, uint32_t id)
+void catalog_object_key(struct buf *key, uint32_t id)
 {
     put_prefix(key, catalog_is_temp(id) ? CATALOG_LOCAL_DATABASE : CATALOG_DATABASE,
                CATALOG_TABLE_OBJECTS);
@@ -213,11 +290,30 @@ static void gather_enums(struct snapshot *s)
             all[s->pub.enums.n++] = *s->pub.objects[i].labels;
 }
 
+/* names: all of the snapshot's objects, in order. */
+static void take_names(struct snapshot *s, const struct object **names)
+{
+    const struct table **tables = arena_alloc(&s->mem, (s->pub.n_objects + 1) * sizeof *tables);
+
+    for (size_t i = 0; i < s->pub.n_objects; i++) {
+        s->pub.n_functions += names[i]->function != NULL;
+        if (names[i]->table == NULL)
+            continue;
+        if (names[i]->table->schema_name ==
+            NULL) /* nobody else has it yet: it was made a moment ago */
+            ((struct table *)(uintptr_t)names[i]->table)->schema_name =
+                catalog_schema_name(&s->pub, names[i]->schema);
+        tables[s->pub.n_tables++] = names[i]->table;
+    }
+    gather_enums(s);
+    s->pub.by_name = names;
+    s->pub.tables = tables;
+}
+
 /* Takes the objects, which are in order of id, and orders them by name. */
 static void arrange(struct snapshot *s, const struct object *objects, size_t n)
 {
     const struct object **names = arena_alloc(&s->mem, (n + 1) * sizeof *names);
-    const struct table **tables = arena_alloc(&s->mem, (n + 1) * sizeof *tables);
 
     if (n == 0)
         return;
@@ -227,35 +323,40 @@ static void arrange(struct snapshot *s, const struct object *objects, size_t n)
     for (size_t i = 0; i < n; i++)
         names[i] = &s->pub.objects[i];
     qsort(names, n, sizeof *names, by_name);
-    for (size_t i = 0; i < n; i++) {
-        if (names[i]->table == NULL)
-            continue;
-        if (names[i]->table->schema_name == NULL) /* its own memory: decoded a moment ago */
-            ((struct table *)(uintptr_t)names[i]->table)->schema_name =
-                catalog_schema_name(&s->pub, names[i]->schema);
-        tables[s->pub.n_tables++] = names[i]->table;
-    }
-    gather_enums(s);
-    s->pub.by_name = names;
-    s->pub.n_functions = 0;
-    for (size_t i = 0; i < n; i++)
-        s->pub.n_functions += objects[i].function != NULL;
-    s->pub.tables = tables;
+    take_names(s, names);
 }
 
-/* Scans the objects into the snapshot's memory. */
-static enum status load_objects(struct txn *t, enum txn_lock lock, struct snapshot *s,
-                                struct err *err)
+static void take_mark(struct snapshot *s, const struct catalog_mark *mark)
+{
+    s->pub.from = s->pub.version = mark->version;
+    s->mark = arena_copy(&s->mem, mark->row);
+}
+
+struct bytes catalog_mark_row(const struct catalog *c)
+{
+    const struct snapshot *s = (const struct snapshot *)c;
+    const struct catalog *version = s->under != NULL ? s->under : s->base;
+
+    return version != NULL ? catalog_mark_row(version) : s->mark;
+}
+
+enum status catalog_scan(struct txn *t, enum txn_lock lock, const struct catalog_mark *mark,
+                         struct catalog **out, struct err *err)
 {
     enum status st = ST_OK;
+    struct snapshot *s = snapshot_new();
     struct buf start = {0}, end = {0};
     struct txn_scan *scan = NULL;
     struct bytes key, value;
     struct object *objects = NULL;
     size_t cap = 0, n = 0;
 
-    system_prefix(&start, CATALOG_TABLE_OBJECTS);
-    system_prefix(&end, CATALOG_TABLE_OBJECTS);
+    s->shelf = xcalloc(1, sizeof *s->shelf);
+    atomic_init(&s->shelf->refs, 1);
+    pthread_mutex_init(&s->shelf->mu, NULL);
+    arena_init(&s->shelf->mem, 0);
+    catalog_system_prefix(&start, CATALOG_TABLE_OBJECTS);
+    catalog_system_prefix(&end, CATALOG_TABLE_OBJECTS);
     ASSERT(key_prefix_end(&end));
     TRY(txn_scan_open(t,
                       &(struct txn_scan_options){
@@ -266,14 +367,18 @@ static enum status load_objects(struct txn *t, enum txn_lock lock, struct snapsh
             cap = cap == 0 ? 16 : cap * 2;
             objects = xrealloc(objects, cap * sizeof *objects);
         }
-        TRY(object_decode(value, &s->mem, &objects[n], err));
+        TRY(object_decode(value, &s->shelf->mem, &objects[n], err));
         n++;
     }
     if (st != ST_NOTFOUND)
         goto out;
     st = ST_OK;
+    s->shelf->first_used = s->shelf->mem.used;
     arrange(s, objects, n);
+    take_mark(s, mark);
+    *out = catalog_ref(&s->pub);
 out:
+    catalog_unref(&s->pub);
     txn_scan_close(scan);
     free(objects);
     buf_fini(&start);
@@ -281,65 +386,128 @@ out:
     return st;
 }
 
-static void meta_key(struct buf *key)
+/* One snapshot from another */
+
+bool catalog_is_worn(const struct catalog *c)
 {
-    system_prefix(key, CATALOG_TABLE_META);
-    key_put_int(key, META_KEY_IDS, KEY_ASC);
+    struct shelf *shelf = ((const struct snapshot *)c)->shelf;
+    bool worn;
+
+    pthread_mutex_lock(&shelf->mu);
+    worn = shelf->mem.used > 2 * shelf->first_used + WORN_SLACK_BYTES;
+    pthread_mutex_unlock(&shelf->mu);
+    return worn;
 }
 
-/* The meta row is rewritten by every schema change: its timestamp is the version of the catalog. */
-static enum status read_meta(struct txn *t, enum txn_lock lock, uint32_t *out_next, tstamp *out_ts,
-                             struct err *err)
+struct editing {
+    const struct catalog *base;
+    struct object *objects; /* the result, by id */
+    size_t n;
+    size_t *kept;                /* for each of base: its position there; SIZE_MAX: it was edited */
+    const struct object **fresh; /* the others of it */
+    size_t n_fresh;
+};
+
+static enum status edit_objects(struct editing *e, const struct catalog_edit *edits, size_t n_edits,
+                                struct arena *mem, struct err *err)
 {
+    size_t i = 0, n_base = e->base->n_objects;
     enum status st = ST_OK;
-    struct buf key = {0};
-    struct arena mem;
-    struct bytes value;
 
-    arena_init(&mem, 0);
-    meta_key(&key);
-    *out_next = CATALOG_FIRST_ID;
-    *out_ts = 0;
-    st = txn_get(t, buf_bytes(&key), lock, &mem, &value, out_ts, err);
-    if (st == ST_NOTFOUND) {
-        st = ST_OK;
-    } else if (st == ST_OK) {
-        struct rd r = rd_of(value);
-
-        if (rd_u8(&r) != META_FORMAT)
-            r.bad = true;
-        *out_next = (uint32_t)rd_varint(&r);
-        if (r.bad)
-            st = err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
-                         "the catalog's counter is damaged or of an unknown format");
+    for (size_t k = 0; k <= n_edits; k++) {
+        for (; i < n_base && (k == n_edits || e->base->objects[i].id < edits[k].id); i++) {
+            e->kept[i] = e->n;
+            e->objects[e->n++] = e->base->objects[i];
+        }
+        if (k < n_edits && i < n_base && e->base->objects[i].id == edits[k].id)
+            e->kept[i++] = SIZE_MAX;
+        if (k == n_edits || edits[k].gone)
+            continue;
+        TRY(object_decode(edits[k].row, mem, &e->objects[e->n], err));
+        e->fresh[e->n_fresh++] = &e->objects[e->n++];
     }
-    arena_fini(&mem);
-    buf_fini(&key);
+out:
     return st;
 }
 
-enum status catalog_version(struct txn *t, tstamp *out_from, struct err *err)
+/* A table knows the name of its schema, and earlier versions have the same table. */
+static void follow_schemas(struct editing *e, struct arena *mem)
 {
-    uint32_t next;
+    for (size_t k = 0; k < e->n_fresh; k++) {
+        for (size_t i = 0; e->fresh[k]->kind == OBJECT_SCHEMA && i < e->n; i++) {
+            struct object *o = &e->objects[i];
+            struct table *copy;
 
-    return read_meta(t, TXN_LOCK_NONE, &next, out_from, err);
+            if (o->table == NULL || o->schema != e->fresh[k]->id)
+                continue;
+            copy = arena_alloc(mem, sizeof *copy);
+            *copy = *o->table;
+            copy->schema_name = NULL;
+            o->table = copy;
+        }
+    }
 }
 
-enum status catalog_load(struct txn *t, enum txn_lock lock, struct catalog **out, struct err *err)
+/* Those that were kept are in order already. */
+static const struct object **merge_names(struct editing *e, struct arena *mem)
 {
-    enum status st = ST_OK;
-    struct snapshot *s = xcalloc(1, sizeof *s);
-    uint32_t next;
+    const struct object **names = arena_alloc(mem, (e->n + 1) * sizeof *names);
+    size_t n = 0, k = 0;
 
-    atomic_init(&s->refs, 1);
-    arena_init(&s->mem, 0);
-    TRY(read_meta(t, lock, &next, &s->pub.from, err));
-    TRY(load_objects(t, lock, s, err));
-    s->pub.version = s->pub.from;
-    *out = &s->pub;
-    return ST_OK;
+    qsort(e->fresh, e->n_fresh, sizeof *e->fresh, by_name);
+    for (size_t i = 0; i < e->base->n_objects; i++) {
+        size_t at = e->kept[e->base->by_name[i] - e->base->objects];
+        const struct object *o;
+
+        if (at == SIZE_MAX)
+            continue;
+        o = &e->objects[at];
+        while (k < e->n_fresh && by_name(&e->fresh[k], &o) < 0)
+            names[n++] = e->fresh[k++];
+        names[n++] = o;
+    }
+    while (k < e->n_fresh)
+        names[n++] = e->fresh[k++];
+    return names;
+}
+
+enum status catalog_edited(struct catalog *base, const struct catalog_edit *edits, size_t n,
+                           const struct catalog_mark *mark, struct catalog **out, struct err *err)
+{
+    struct snapshot *s = snapshot_new();
+    struct editing e = {.base = base,
+                        .objects =
+                            arena_alloc(&s->mem, (base->n_objects + n + 1) * sizeof *e.objects),
+                        .kept = xmalloc((base->n_objects + 1) * sizeof *e.kept),
+                        .fresh = xmalloc((n + 1) * sizeof *e.fresh)};
+    struct arena *mem = &s->mem;
+    enum status st;
+
+    if (mark != NULL) {
+        s->shelf = ((struct snapshot *)base)->shelf;
+        atomic_fetch_add_explicit(&s->shelf->refs, 1, memory_order_relaxed);
+        take_mark(s, mark);
+        mem = &s->shelf->mem;
+        pthread_mutex_lock(&s->shelf->mu);
+    } else {
+        s->base = catalog_ref(base);
+        s->pub.from = base->from;
+        s->pub.version = base->version;
+    }
+    st = edit_objects(&e, edits, n, mem, err);
+    if (st == ST_OK)
+        follow_schemas(&e, mem);
+    if (mark != NULL)
+        pthread_mutex_unlock(&s->shelf->mu);
+    TRY(st);
+    s->pub.objects = e.objects;
+    s->pub.n_objects = e.n;
+    take_names(s, merge_names(&e, &s->mem));
+    *out = catalog_ref(&s->pub);
 out:
     catalog_unref(&s->pub);
+    free(e.kept);
+    free(e.fresh);
     return st;
 }
 
@@ -458,13 +626,11 @@ static void cut_foreign_keys(struct gathering *g, struct object *o)
 enum status catalog_with_temp(struct catalog *base, const struct txn_local *local, tstamp from,
                               struct catalog **out, struct err *err)
 {
-    struct snapshot *b = (struct snapshot *)base, *s = xcalloc(1, sizeof *s);
+    struct snapshot *b = (struct snapshot *)base, *s = snapshot_new();
     struct gathering g = {.s = s, .err = err};
     struct buf start = {0}, end = {0};
     size_t first;
 
-    atomic_init(&s->refs, 1);
-    arena_init(&s->mem, 0);
     s->under = catalog_ref(b->under != NULL ? b->under : base);
     s->pub.from = from;
     s->pub.version = base->version;
@@ -485,6 +651,7 @@ enum status catalog_with_temp(struct catalog *base, const struct txn_local *loca
             if (g.objects[i].table != NULL)
                 cut_foreign_keys(&g, &g.objects[i]);
         arrange(s, g.objects, g.n);
+        s->pub.watch = base->watch;
     }
     buf_fini(&start);
     buf_fini(&end);
@@ -568,9 +735,7 @@ struct catalog *catalog_of_database(struct catalog *all, uint32_t database)
     all = a->under != NULL ? a->under : all;
     if (database == 0 || (database == CATALOG_THE_DATABASE && is_shared_by_none(all)))
         return catalog_ref(all);
-    s = xcalloc(1, sizeof *s);
-    atomic_init(&s->refs, 1);
-    arena_init(&s->mem, 0);
+    s = snapshot_new();
     g.s = s;
     s->under = catalog_ref(all);
     s->pub.from = all->from;
@@ -593,25 +758,6 @@ struct catalog *catalog_of_database(struct catalog *all, uint32_t database)
     return &s->pub;
 }
 
-enum status catalog_take_id(struct txn *t, uint32_t *out_id, struct err *err)
-{
-    enum status st = ST_OK;
-    struct buf key = {0}, value = {0};
-    uint32_t next;
-    tstamp ts;
-
-    TRY(read_meta(t, TXN_LOCK_EXCLUSIVE, &next, &ts, err));
-    meta_key(&key);
-    buf_put_u8(&value, META_FORMAT);
-    buf_put_varint(&value, next + 1);
-    TRY(txn_put(t, buf_bytes(&key), buf_bytes(&value), err));
-    *out_id = next;
-out:
-    buf_fini(&key);
-    buf_fini(&value);
-    return st;
-}
-
 enum status catalog_put_table(struct txn *t, const struct table *table, struct err *err)
 {
     struct object o = object_of_table(table);
@@ -624,7 +770,7 @@ enum status catalog_put_object(struct txn *t, const struct object *o, struct err
     struct buf key = {0}, value = {0};
     enum status st;
 
-    object_key(&key, o->id);
+    catalog_object_key(&key, o->id);
     object_encode(&value, o);
     st = txn_put(t, buf_bytes(&key), buf_bytes(&value), err);
     buf_fini(&key);
@@ -637,7 +783,7 @@ enum status catalog_delete(struct txn *t, uint32_t id, struct err *err)
     struct buf key = {0};
     enum status st;
 
-    object_key(&key, id);
+    catalog_object_key(&key, id);
     st = txn_delete(t, buf_bytes(&key), err);
     buf_fini(&key);
     return st;
@@ -700,8 +846,8 @@ enum status catalog_forget_old(struct txn *t, enum txn_lock lock, struct err *er
     int64_t table_id, index_id;
     enum status st;
 
-    system_prefix(&start, CATALOG_TABLE_GARBAGE);
-    system_prefix(&end, CATALOG_TABLE_GARBAGE);
+    catalog_system_prefix(&start, CATALOG_TABLE_GARBAGE);
+    catalog_system_prefix(&end, CATALOG_TABLE_GARBAGE);
     ASSERT(key_prefix_end(&end));
     opts.start = buf_bytes(&start);
     opts.end = buf_bytes(&end);

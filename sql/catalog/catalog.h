@@ -4,7 +4,7 @@
  * An object is one ordinary row of a system table in database 0, of one form for all kinds: id, kind, schema, name,
  * version, and a body that its kind understands. So a read at t sees the catalog as of t. A struct catalog is an
  * immutable snapshot, shared by reference count; the cache keeps one per schema version, keyed by the `from` of the
- * schema lease. Changing an object in place is only allowed to the schema change that made its private copy
+ * schema lease. Versions share the objects that are the same in them. Lookups by name or id are noted for whoever watches (uses.h). Changing an object in place is only allowed to the schema change that made its private copy
  * (sql/ddl/ddl.c).
  *
  * Threads: snapshots and the cache are used from any thread; a snapshot never changes.
@@ -16,6 +16,7 @@
 #include <stdint.h>
 
 #include "base/keycodec.h"
+#include "sql/catalog/uses.h"
 #include "sql/parse/ast.h"
 #include "sql/types/datum.h"
 #include "sql/types/type_enum.h"
@@ -26,12 +27,13 @@ enum {
     CATALOG_USER_DATABASE = 1,
     CATALOG_LOCAL_DATABASE = 2,  /* what belongs to one session, its part of the catalog included */
     CATALOG_TABLE_OBJECTS = 1,   /* id -> object */
-    CATALOG_TABLE_META = 2,      /* counter row: next id; rewritten by every schema change */
+    CATALOG_TABLE_META = 2,      /* the version, and the counter of ids: sql/catalog/change.h */
     CATALOG_TABLE_GARBAGE = 3,   /* dropped ids, as earlier versions noted them */
     CATALOG_TABLE_SEQUENCES = 6, /* id -> how far a sequence has got */
     CATALOG_TABLE_STATISTICS = 7, /* sql/stats/stats.h */
     CATALOG_TABLE_ADVISORY = 11,  /* sql/session/advisory.h */
     CATALOG_TABLE_LEFT = 13,      /* sql/catalog/left.h */
+    CATALOG_TABLE_CLAIMS = 17,    /* no rows: keys that schema changes lock */
     CATALOG_PUBLIC = 1,           /* id of the schema public */
     CATALOG_ROLES = 2,            /* where roles have their names: a schema that is none */
     CATALOG_THE_DATABASE =
@@ -428,6 +430,7 @@ struct catalog {
     const struct table *const *tables; /* in order of name */
     size_t n_tables;
     struct enum_defs enums;
+    struct watch *watch; /* catalog_watched(); NULL */
 };
 
 /* As people know the column's type. */
@@ -437,6 +440,11 @@ const char *column_default_sql(const struct catalog *c, const struct column *col
 
 struct catalog *catalog_ref(struct catalog *c);
 void catalog_unref(struct catalog *c); /* NULL is fine */
+/* The same snapshot for one owner, whose lookups in it are noted as the watch says; so are those in what catalog_with_temp() makes of it. Takes the
+ * reference, and returns one. The watch outlives it. */
+struct catalog *catalog_watched(struct catalog *c, struct watch *w);
+/* Whoever asks may walk over all objects. */
+void catalog_note_all(const struct catalog *c);
 /* Never a function: they have names of their own, and several may share one. */
 const struct object *catalog_object(const struct catalog *c, uint32_t schema, const char *name);
 const struct object *const *catalog_functions(const struct catalog *c, uint32_t schema,
@@ -484,6 +492,10 @@ void catalog_cache_free(struct catalog_cache *c);
 enum status catalog_cache_current(struct catalog_cache *c, const struct txn_patience *how,
                                   struct txn_schema_lease *out_lease, struct catalog **out,
                                   struct err *err) MRD_CHECKED;
+/* Likewise, under a lease that is good for these rows at least (txn_schema_lease). */
+enum status catalog_cache_for(struct catalog_cache *c, const struct txn_patience *how,
+                              const struct schema_scope *uses, struct txn_schema_lease *out_lease,
+                              struct catalog **out, struct err *err) MRD_CHECKED;
 /* The snapshot of a version if the cache has it, else NULL. A reference is returned. */
 struct catalog *catalog_cache_find(struct catalog_cache *c, tstamp from);
 /* The newest that the cache has, whether or not it still holds; NULL: it has none. A reference is returned. */
@@ -497,9 +509,7 @@ enum status catalog_cache_snapshot(struct catalog_cache *c, const struct txn_pat
                                    struct txn **out_txn, struct catalog **out,
                                    struct err *err) MRD_CHECKED;
 
-/* Inside a schema change. Ids come from a counter that only grows; taking one also marks the new version, so
- * every schema change takes at least one. */
-enum status catalog_take_id(struct txn *t, uint32_t *out_id, struct err *err) MRD_CHECKED;
+/* Inside a schema change (sql/catalog/change.h). */
 enum status catalog_put_table(struct txn *t, const struct table *table,
                               struct err *err) MRD_CHECKED;
 enum status catalog_put_object(struct txn *t, const struct object *o, struct err *err) MRD_CHECKED;

@@ -4,7 +4,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "sql/catalog/catalog.h"
+#include "sql/catalog/change.h"
 
 enum {
     CACHE_SNAPSHOTS = 8,
@@ -87,14 +87,31 @@ struct catalog *catalog_cache_last(struct catalog_cache *c)
 
 static void remember(struct catalog_cache *c, struct catalog *snap)
 {
+    size_t at = CACHE_SNAPSHOTS - 1;
+    bool newest;
     struct catalog *old;
 
     pthread_mutex_lock(&c->mu);
-    old = c->recent[CACHE_SNAPSHOTS - 1];
-    memmove(&c->recent[1], &c->recent[0], (CACHE_SNAPSHOTS - 1) * sizeof c->recent[0]);
+    /* Reads of the past do not push out the version that the next one is made from. */
+    newest = c->recent[at] != NULL && c->recent[at]->from > snap->from;
+    for (size_t i = 0; newest && i < at; i++)
+        newest = c->recent[at]->from > c->recent[i]->from;
+    at -= newest;
+    old = c->recent[at];
+    touch_locked(c, at);
     c->recent[0] = catalog_ref(snap);
     pthread_mutex_unlock(&c->mu);
     catalog_unref(old);
+}
+
+static enum status read_version(struct catalog_cache *c, struct txn *t, struct catalog **out,
+                                struct err *err)
+{
+    struct catalog *known = catalog_cache_last(c);
+    enum status st = catalog_read(t, known, out, err);
+
+    catalog_unref(known);
+    return st;
 }
 
 /* Reads the catalog at a timestamp; 0 is now. */
@@ -111,7 +128,7 @@ static enum status load_at(struct catalog_cache *c, tstamp t, const struct txn_p
         opts.cancel = how->cancel;
     }
     TRY(txn_begin(c->space, &opts, &txn, err));
-    TRY(catalog_load(txn, TXN_LOCK_NONE, &snap, err));
+    TRY(read_version(c, txn, &snap, err));
     TRY(txn_answer(txn, err));
     *out = catalog_ref(snap);
 out:
@@ -184,13 +201,20 @@ enum status catalog_cache_current(struct catalog_cache *c, const struct txn_pati
                                   struct txn_schema_lease *out_lease, struct catalog **out,
                                   struct err *err)
 {
+    return catalog_cache_for(c, how, NULL, out_lease, out, err);
+}
+
+enum status catalog_cache_for(struct catalog_cache *c, const struct txn_patience *how,
+                              const struct schema_scope *uses, struct txn_schema_lease *out_lease,
+                              struct catalog **out, struct err *err)
+{
     enum status st;
 
     for (int i = 0; i < LOAD_TRIES; i++) {
         struct catalog *snap;
         struct txn_schema_lease lease;
 
-        TRY(txn_schema_lease(c->space, how, &lease, err));
+        TRY(txn_schema_lease(c->space, how, uses, &lease, err));
         TRY(find_or_load(c, lease.from, how, &snap, err));
         if (snap->from == lease.from) {
             *out_lease = lease;
@@ -229,7 +253,7 @@ enum status catalog_cache_as_of(struct catalog_cache *c, tstamp t, const struct 
     /* One object per version, so that plans made for it are found again; and whoever reads the past again and again reads one row. */
     snap = catalog_cache_find(c, from);
     if (snap == NULL) {
-        TRY(catalog_load(txn, TXN_LOCK_NONE, &snap, err));
+        TRY(read_version(c, txn, &snap, err));
         remember(c, snap);
     }
     st = txn_answer(txn, err);
@@ -262,7 +286,7 @@ enum status catalog_cache_snapshot(struct catalog_cache *c, const struct txn_pat
             return st;
         }
         if (txn_read_ts(t) >= lease.from && txn_read_ts(t) < lease.until) {
-            txn_set_schema(t, lease.from, lease.until);
+            txn_set_schema(t, &lease);
             *out_txn = t;
             *out = snap;
             return ST_OK;

@@ -27,14 +27,6 @@ void ddl_notice(const struct ddl_env *env, const char *sqlstate, const char *sev
     env->notice(env->notice_arg, &note, severity);
 }
 
-static void note_end(const struct change *c, uint64_t *out_job)
-{
-    if (out_job != NULL)
-        *out_job = c->job;
-    if (c->env->changed != NULL)
-        *c->env->changed |= c->changed;
-}
-
 /* Temporary objects among the others: they are asked, refuse and go as those do. */
 static enum status add_temp(struct change *c, const struct ddl_env *env, struct err *err)
 {
@@ -48,20 +40,63 @@ static enum status add_temp(struct change *c, const struct ddl_env *env, struct 
     return ST_OK;
 }
 
-/* Reads the catalog, which may be newer than that of the caller's environment. */
-static enum status open_change(struct change *c, const struct ddl_env *env, struct err *err)
+struct notice {
+    struct err note;
+    const char *severity;
+};
+
+static void keep_notice(void *arg, const struct err *note, const char *severity)
 {
-    struct catalog *all;
+    struct change *c = arg;
+
+    buf_put(&c->notices, &(struct notice){*note, severity}, sizeof(struct notice));
+}
+
+static void tell_notices(const struct change *c, const struct ddl_env *env)
+{
+    for (size_t at = 0; at < c->notices.len; at += sizeof(struct notice)) {
+        struct notice n;
+
+        memcpy(&n, c->notices.ptr + at, sizeof n);
+        env->notice(env->notice_arg, &n.note, n.severity);
+    }
+}
+
+static struct watch *watch_of(struct change *c, const struct ddl_env *env)
+{
+    return env->watch != NULL ? env->watch : &c->own_watch;
+}
+
+/* The catalog of now, which may be newer than that of the caller's environment, with what the transaction has made of it. */
+static enum status read_catalog(struct change *c, const struct ddl_env *env,
+                                struct catalog_writes *out_written, struct err *err)
+{
+    struct txn_patience how = ddl_patience(env);
+    struct catalog *now = NULL, *all = NULL;
+    struct txn_schema_lease lease;
+    enum status st;
+
+    TRY(catalog_cache_current(env->cache, &how, &lease, &now, err));
+    TRY(catalog_written(c->txn, c->mem, out_written, err));
+    if (out_written->n > 0)
+        TRY(catalog_with_writes(now, out_written, &all, err));
+    c->catalog = catalog_watched(catalog_of_database(all != NULL ? all : now, env->database),
+                                 watch_of(c, env));
+out:
+    catalog_unref(all);
+    catalog_unref(now);
+    return st;
+}
+
+static enum status open_change(struct change *c, const struct ddl_env *env,
+                               struct catalog_writes *out_written, struct err *err)
+{
     enum status st = ST_OK;
 
-    if (env->temp_id != NULL) {
+    if (env->temp_id != NULL)
         c->catalog = catalog_ref(env->temp_catalog);
-    } else {
-        TRY(txn_schema_change(c->txn, err));
-        TRY(catalog_load(c->txn, TXN_LOCK_SHARED, &all, err));
-        c->catalog = catalog_of_database(all, env->database);
-        catalog_unref(all);
-    }
+    else
+        TRY(read_catalog(c, env, out_written, err));
     c->named = catalog_ref(c->catalog);
     if (env->temp_id == NULL && env->local != NULL)
         TRY(add_temp(c, env, err));
@@ -70,6 +105,10 @@ static enum status open_change(struct change *c, const struct ddl_env *env, stru
         c->func_env = *env->env;
     c->func_env.enums = &c->catalog->enums;
     c->own_env.env = &c->func_env;
+    if (env->notice != NULL) {
+        c->own_env.notice = keep_notice;
+        c->own_env.notice_arg = c;
+    }
     c->env = &c->own_env;
     c->owner =
         env->env == NULL || env->env->user == NULL ? CATALOG_SUPERUSER : env->env->user->role;
@@ -77,79 +116,135 @@ out:
     return st;
 }
 
-/* Conflicts are the block's: it has read and written other things, too. */
-static enum status change_in_block(const struct ddl_env *env, change_fn fn, const void *arg,
-                                   uint64_t *out_job, struct err *err)
-{
-    enum status st = ST_OK;
-    struct arena mem;
-    struct change c = {.mem = &mem, .txn = env->txn};
+/* One change, in all its runs. */
+struct order {
+    const struct ddl_env *env;
+    change_fn fn;
+    const void *arg;
+    struct txn *txn;
+    bool changed; /* as the last run has it */
+    uint64_t job;
+};
 
-    arena_init(&mem, env->memory);
-    TRY(open_change(&c, env, err));
-    if (env->stmt != NULL && !ddl_is_free(&c))
-        TRY(ddl_check_rights(&c, env->stmt, err));
-    TRY(fn(&c, arg, err));
-    note_end(&c, out_job);
+static enum status run_watched(struct change *c, const struct order *o, struct err *err)
+{
+    struct uses *watching =
+        watch_into(watch_of(c, o->env), c->claims != NULL ? &c->claims->seen : NULL);
+    enum status st = ST_OK;
+
+    if (o->env->stmt != NULL && !ddl_is_free(c))
+        TRY(ddl_check_rights(c, o->env->stmt, err));
+    TRY(o->fn(c, o->arg, err));
 out:
+    watch_into(watch_of(c, o->env), watching);
+    return st;
+}
+
+static enum status run_once(struct order *o, struct claims *claims, bool *out_outdated,
+                            struct err *err)
+{
+    struct arena mem;
+    struct change c = {.mem = &mem, .txn = o->txn, .claims = claims};
+    struct catalog_writes earlier;
+    enum status st;
+
+    arena_init(&mem, o->env->memory);
+    TRY(open_change(&c, o->env, &earlier, err));
+    st = run_watched(&c, o, err);
+    if (st == ST_OK && c.changed && claims != NULL)
+        st = ddl_claim_all(&c, &earlier, err);
+    o->changed = c.changed;
+    o->job = c.job;
+out:
+    *out_outdated = c.outdated;
+    if (st != ST_ABORT)
+        tell_notices(&c, o->env);
+    buf_fini(&c.notices);
     catalog_unref(c.named);
     catalog_unref(c.catalog);
     arena_fini(&mem);
     return st;
 }
 
-static enum status try_change(const struct ddl_env *env, change_fn fn, const void *arg,
-                              uint64_t *out_job, tstamp age, tstamp *out_age, tstamp *out_ts,
-                              struct err *err)
+/* Until it has run by a catalog that its locks keep as it is: ddl_claim.c. */
+static enum status run_claimed(struct order *o, struct err *err)
 {
-    enum status st = ST_OK;
-    struct arena mem;
-    struct change c = {.mem = &mem};
+    struct claims claims;
+    size_t start;
+    bool outdated;
+    enum status st;
 
-    arena_init(&mem, env->memory);
+    if (o->env->temp_id != NULL)
+        return run_once(o, NULL, &outdated, err);
+    claims_init(&claims);
+    start = txn_savepoint(o->txn);
+    for (int i = 0;; i++) {
+        st = run_once(o, &claims, &outdated, err);
+        if (!outdated || i == CHANGE_TRIES)
+            break;
+        TRY(txn_rollback_to(o->txn, start, err));
+        uses_clear(&claims.seen);
+    }
+out:
+    txn_release(o->txn, start);
+    claims_fini(&claims);
+    return st;
+}
+
+static enum status try_alone(struct order *o, tstamp *io_age, tstamp *out_ts, struct err *err)
+{
+    const struct ddl_env *env = o->env;
+    struct txn_patience how = ddl_patience(env);
+    enum status st;
+
+    o->txn = NULL;
     TRY(txn_begin(env->space,
                   &(struct txn_options){.mode = TXN_READ_WRITE,
-                                        .age = age,
+                                        .age = *io_age,
                                         .deadline_mono_ns = env->deadline_mono_ns,
                                         .cancel = env->cancel},
-                  &c.txn, err));
-    txn_set_lock_timeout(c.txn, env->lock_timeout_ns);
+                  &o->txn, err));
+    txn_set_lock_timeout(o->txn, env->lock_timeout_ns);
     if (env->local != NULL)
-        txn_use_local(c.txn, env->local);
-    *out_age = txn_id_of(c.txn).start;
-    TRY(open_change(&c, env, err));
-    if (env->stmt != NULL && !ddl_is_free(&c))
-        TRY(ddl_check_rights(&c, env->stmt, err));
-    TRY(fn(&c, arg, err));
-    *out_ts = 0;
-    if (c.changed)
-        TRY(txn_commit_wait(c.txn, out_ts, err));
-    else
-        txn_rollback(c.txn);
-    note_end(&c, out_job);
+        txn_use_local(o->txn, env->local);
+    if (*io_age == 0)
+        *io_age = txn_id_of(o->txn).start;
+    TRY(run_claimed(o, err));
+    if (o->changed) {
+        TRY(catalog_seal(env->cache, env->space, o->txn, &how, err));
+        TRY(txn_commit_wait(o->txn, out_ts, err));
+    }
 out:
-    catalog_unref(c.named);
-    catalog_unref(c.catalog);
-    txn_free(c.txn);
-    arena_fini(&mem);
+    txn_free(o->txn);
+    return st;
+}
+
+static enum status run_alone(struct order *o, tstamp *out_ts, struct err *err)
+{
+    tstamp age = 0;
+    enum status st = try_alone(o, &age, out_ts, err);
+
+    for (int i = 1; st == ST_ABORT && i < CHANGE_TRIES; i++) {
+        mono_sleep_until(mono_now() + RETRY_NS);
+        st = try_alone(o, &age, out_ts, err);
+    }
     return st;
 }
 
 enum status ddl_change(const struct ddl_env *env, change_fn fn, const void *arg, uint64_t *out_job,
                        tstamp *out_ts, struct err *err)
 {
-    tstamp age = 0;
-    enum status st = ST_OK;
+    struct order o = {.env = env, .fn = fn, .arg = arg, .txn = env->txn};
+    enum status st;
 
     *out_ts = 0;
-    if (env->txn != NULL)
-        return change_in_block(env, fn, arg, out_job, err);
-    for (int i = 0; i < CHANGE_TRIES; i++) {
-        st = try_change(env, fn, arg, out_job, age, &age, out_ts, err);
-        if (st != ST_ABORT)
-            return st;
-        mono_sleep_until(mono_now() + RETRY_NS);
-    }
+    /* In a block conflicts are the block's: it has read and written other things, too. */
+    TRY(env->txn != NULL ? run_claimed(&o, err) : run_alone(&o, out_ts, err));
+    if (out_job != NULL)
+        *out_job = o.job;
+    if (env->changed != NULL)
+        *env->changed |= o.changed;
+out:
     return st;
 }
 
@@ -207,23 +302,12 @@ struct table *table_copy(struct change *c, const struct table *t, size_t more_in
 
 enum status ddl_take_id(struct change *c, uint32_t *out, struct err *err)
 {
+    struct txn_patience how = ddl_patience(c->env);
+
     if (c->env->temp_id == NULL)
-        return catalog_take_id(c->txn, out, err);
+        return catalog_take_id(c->env->space, c->catalog, &how, out, err);
     *out = (*c->env->temp_id)++;
     return ST_OK;
-}
-
-/* The counter row carries the catalog's version: every change rewrites it. */
-enum status touch_catalog(struct change *c, struct err *err)
-{
-    uint32_t mark;
-    enum status st = ST_OK;
-
-    if (!c->changed && c->env->temp_id == NULL)
-        TRY(catalog_take_id(c->txn, &mark, err));
-    c->changed = true;
-out:
-    return st;
 }
 
 struct touched {
@@ -262,7 +346,7 @@ enum status put_table(struct change *c, struct table *t, struct err *err)
     enum status st = ST_OK;
 
     TRY(ddl_check_ttl(t, err));
-    TRY(touch_catalog(c, err));
+    c->changed = true;
     if (was != NULL && t->rewrite.column != 0 && !keeps_shape(was, t))
         TRY(ddl_check_not_rewritten(was, err));
     if (was != NULL) {
@@ -282,7 +366,7 @@ enum status delete_table(struct change *c, const struct table *t, struct err *er
     enum status st = ST_OK;
 
     TRY(ddl_check_unused(c, t, "DROP TABLE", err));
-    TRY(touch_catalog(c, err));
+    c->changed = true;
     TRY(catalog_delete(c->txn, t->id, err));
     TRY(ddl_forget(c, t, 0, err));
     remember(c, t->id, NULL);

@@ -1,8 +1,8 @@
 /*
  * ddl.h - schema changes: CREATE, DROP, TRUNCATE, ALTER; each a transaction of its own, or a part of a block's.
  *
- * A change runs as txn_schema_change(): no other change beside it, and its timestamp is above every lease
- * that was given out on the version before. An index on an existing table is made online: the change
+ * A change locks the objects that it writes or relies on (ddl_claim.c), and its timestamp is above all that was done
+ * with them as they were before (sql/catalog/change.h). An index on an existing table is made online: the change
  * makes it write-only, and a job (placement/jobs.h) that fills it in chunks and makes it public; the session waits
  * for that. Dropped data is not deleted here: its ids are never used again, and its rows go when no read
  * may ask for them any more; a job looks after that. In a block all that data can refuse is done in its transaction, and
@@ -32,8 +32,9 @@ struct ddl_env {
     struct sequence_blocks *sequences; /* NULL for jobs */
     struct jobs *jobs;                 /* NULL: no index can be made on a table that is there */
     const struct func_env *env;
-    size_t memory;      /* budget */
-    int64_t history_ns; /* how long dropped rows may still be read AS OF */
+    size_t memory;       /* budget */
+    int64_t history_ns;  /* how long dropped rows may still be read AS OF */
+    struct watch *watch; /* of the catalog that env's functions ask; NULL: there is none */
     const bool *cancel;
     const bool *leave;        /* the client has gone: jobs go on without it */
     int64_t deadline_mono_ns; /* of the statement; 0 none */

@@ -131,7 +131,7 @@ static enum status change_undo(struct change *c, const void *arg, struct err *er
         TRY(put_table(c, copy, err));
         TRY(ddl_forget(c, catalog_table_by_id(c->catalog, b->table_id), b->index_id, err));
     }
-    TRY(touch_catalog(c, err));
+    c->changed = true;
     TRY(job_save(b->slice, c->txn, err));
 out:
     return st;
@@ -185,7 +185,7 @@ static enum status change_adopt(struct change *c, const void *arg, struct err *e
         }
     }
     b->slice->job.state = JOB_DONE;
-    TRY(touch_catalog(c, err));
+    c->changed = true;
     TRY(job_save(b->slice, c->txn, err));
 out:
     return st;
@@ -457,6 +457,7 @@ enum status ddl_fill_now(struct change *c, const struct table *t, const struct i
     if (catalog_is_temp(t->id) || may_be_refused(t, ix))
         n_max = k.bytes_max = SIZE_MAX;
     row_put_range(&start, &end, t, &t->indexes[0]);
+    TRY(ddl_claim_table(c, t, err));
     TRY(fill_rows(&k, buf_bytes(&start), buf_bytes(&end), n_max, err));
     *out = k.done;
 out:
@@ -492,7 +493,7 @@ static enum status fill_chunk(const struct build *b, struct err *err)
     }
     TRY(chunk_init(&k, catalog, table, ix, s->mem, err));
     TRY(job_begin(s, &k.txn, err));
-    txn_set_schema(k.txn, lease.from, lease.until);
+    txn_set_schema(k.txn, &lease);
     TRY(fill_from(&k, s, err));
     s->job.at = arena_copy(s->mem, buf_bytes(&k.next));
     s->job.n_done += k.n_rows;

@@ -113,7 +113,7 @@ enum status ddl_put_in(struct change *c, struct object o, bool there, struct err
 
     if (!there && old == NULL)
         return ST_OK;
-    TRY(touch_catalog(c, err));
+    c->changed = true;
     if (!there)
         return catalog_delete(c->txn, old->id, err);
     o.version = old == NULL ? 1 : old->version + 1;

@@ -126,7 +126,7 @@ static enum status drop_it(struct change *c, const struct database_stmt *s, stru
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "database \"%s\" cannot be dropped", s->name.name);
     TRY(ddl_check_owner(c, o, err));
-    TRY(touch_catalog(c, err));
+    c->changed = true;
     TRY(empty(c, id, err));
     TRY(ddl_forget_settings(c, o, err));
     TRY(catalog_delete(c->txn, id, err));
@@ -161,7 +161,7 @@ static enum status alter(struct change *c, const struct database_stmt *s, struct
         o.name = s->to.name;
     }
     o.version++;
-    TRY(touch_catalog(c, err));
+    c->changed = true;
     TRY(catalog_put_object(c->txn, &o, err));
 out:
     return st;

@@ -444,7 +444,7 @@ static enum status delete_object(struct change *c, const struct object *o, struc
 {
     enum status st = ST_OK;
 
-    TRY(touch_catalog(c, err));
+    c->changed = true;
     if (o->id == CATALOG_PUBLIC) { /* it would come back by itself */
         struct object none = *o;
 

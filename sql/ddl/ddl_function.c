@@ -176,10 +176,9 @@ out:
 
 static enum status put(struct change *c, struct object *o, struct err *err)
 {
-    enum status st = touch_catalog(c, err);
-
+    c->changed = true;
     o->version++;
-    return st == ST_OK ? ddl_put_object(c, o, err) : st;
+    return ddl_put_object(c, o, err);
 }
 
 /* CREATE */

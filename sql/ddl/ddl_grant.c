@@ -77,7 +77,7 @@ static enum status put_any(struct change *c, const struct object *o, struct err 
         return put_table(c, t, err);
     }
     copy.version++;
-    TRY(touch_catalog(c, err));
+    c->changed = true;
     if (o->kind == OBJECT_DEFAULTS && ddl_is_plain_default(c, o)) {
         if (o->version > 0)
             TRY(catalog_delete(c->txn, o->id, err));
@@ -425,10 +425,9 @@ static enum status drop_owned(struct change *c, const struct object *role, struc
         if (o.name == NULL || o.owner != role->id)
             continue;
         if (o.kind == OBJECT_DEFAULTS) {
-            enum status st = touch_catalog(c, err);
+            enum status st = catalog_delete(c->txn, o.id, err);
 
-            if (st == ST_OK)
-                st = catalog_delete(c->txn, o.id, err);
+            c->changed = true;
             if (st != ST_OK)
                 return st;
             continue;

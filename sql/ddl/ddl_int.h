@@ -5,6 +5,7 @@
 #define MRD_SQL_DDL_INT_H
 
 #include "sql/bind/bind.h"
+#include "sql/catalog/change.h"
 #include "sql/ddl/ddl.h"
 
 /* A role as a change has left it. */
@@ -15,6 +16,11 @@ struct changed_role {
 };
 
 /* One schema change inside its transaction. */
+/* The rows of the catalog that one statement has locked, in all its runs; and what the present run has looked up. */
+struct claims {
+    struct uses shared, exclusive, seen;
+};
+
 struct change {
     const struct ddl_env *env; /* own_env */
     struct ddl_env own_env;    /* the caller's; its func_env is the next one */
@@ -30,9 +36,27 @@ struct change {
     struct new_sequence *sequences;   /* that it has made */
     const struct changed_role *roles; /* that it has written so far */
     uint64_t n_row_ids;               /* where no block counts them */
+    struct watch own_watch;           /* where the caller has none */
+    struct claims *claims;            /* NULL: it is about temporary objects */
+    bool outdated;                    /* it has to run again, by a newer catalog */
+    struct buf notices;               /* told once the run counts */
     bool changed;
     uint64_t job; /* that does the rest; 0: nothing is left to be done */
 };
+
+/* ddl_claim.c. ST_ABORT with c->outdated: the catalog has changed meanwhile. */
+void claims_init(struct claims *k);
+void claims_fini(struct claims *k);
+/* Before the rows of a table are read, which takes long, and means nothing if somebody else changes the table. */
+enum status ddl_claim_table(struct change *c, const struct table *t, struct err *err) MRD_CHECKED;
+/* After the run. earlier: what the transaction had written before it. */
+enum status ddl_claim_all(struct change *c, const struct catalog_writes *earlier,
+                          struct err *err) MRD_CHECKED;
+
+static inline struct txn_patience ddl_patience(const struct ddl_env *env)
+{
+    return (struct txn_patience){.cancel = env->cancel, .deadline_mono_ns = env->deadline_mono_ns};
+}
 
 typedef enum status (*change_fn)(struct change *c, const void *arg, struct err *err);
 
@@ -90,8 +114,6 @@ enum status ddl_forget(struct change *c, const struct table *t, uint32_t index_i
  * locks away. */
 enum status ddl_cut_new(const struct change *c, const struct table *was, const struct table *t,
                         struct err *err) MRD_CHECKED;
-/* For changes that write no descriptor: the catalog gets a new version all the same. */
-enum status touch_catalog(struct change *c, struct err *err) MRD_CHECKED;
 
 /* May a relation of this name be made? 42P07, or *out_skip and a notice. */
 enum status ddl_check_new(struct change *c, const struct qual_name *name, bool if_not_exists,

@@ -237,7 +237,7 @@ static enum status step_clear(void *arg, struct job_slice *s, struct err *err)
     TRY(catalog_cache_current(env->cache, &how, &lease, &catalog, err));
     k.parent = catalog_table_by_id(catalog, parent);
     TRY(job_begin(s, &t, err));
-    txn_set_schema(t, lease.from, lease.until);
+    txn_set_schema(t, &lease);
     /* A parent that has been dropped or emptied since has taken all along, or its own job does. */
     if (k.parent == NULL || k.parent->indexes[0].id != index)
         s->job.state = JOB_DONE;

@@ -289,7 +289,7 @@ static enum status change_undo(struct change *c, const void *arg, struct err *er
             TRY(ddl_forget(c, &target, target.indexes[i].id, err));
         TRY(put_table(c, without_rewrite(c, t), err));
     }
-    TRY(touch_catalog(c, err));
+    c->changed = true;
     TRY(job_save(w->slice, c->txn, err));
 out:
     return st;

@@ -71,7 +71,7 @@ static enum status put_role(struct change *c, const struct object *old, const st
 
     o.role = now;
     o.version++;
-    TRY(touch_catalog(c, err));
+    c->changed = true;
     TRY(ddl_put_object(c, &o, err));
     remember(c, old->id, now);
 out:
@@ -411,7 +411,7 @@ static enum status drop_role(struct change *c, const struct object *o, struct er
     }
     TRY(ddl_check_role_unused(c, o, err));
     TRY(ddl_forget_settings(c, o, err));
-    TRY(touch_catalog(c, err));
+    c->changed = true;
     TRY(catalog_delete(c->txn, o->id, err));
     remember(c, o->id, &(struct role){0}); /* a member of nothing: it is not written again */
 out:

@@ -216,6 +216,7 @@ static enum status walk_rows(struct alter *a, struct err *err)
     o.end = buf_bytes(&end);
     row_leave_out_others(&o, a->old, &a->old->indexes[0]);
     TRY(walk_init(&w, a, err));
+    TRY(ddl_claim_table(a->b.c, a->old, err));
     TRY(txn_scan_open(a->b.c->txn, &o, &scan, err));
     while ((all || w.n_rows == 0) && (st = txn_scan_next(scan, &key, &value, err)) == ST_OK)
         TRY(take_row(&w, key, value, err));

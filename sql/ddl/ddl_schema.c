@@ -71,7 +71,7 @@ enum status ddl_rename_schema(struct change *c, const struct rename_stmt *s, str
     TRY(check_name(c, s->to, err));
     o.name = s->to;
     o.version++;
-    TRY(touch_catalog(c, err));
+    c->changed = true;
     TRY(ddl_put_object(c, &o, err));
 out:
     return st;

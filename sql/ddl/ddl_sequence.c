@@ -393,7 +393,7 @@ enum status ddl_restart_sequence(struct change *c, const struct object *o,
     state.generation++; /* what nodes have taken before is void */
     copy.version++;
     copy.sequence = &changed;
-    TRY(touch_catalog(c, err));
+    c->changed = true;
     TRY(ddl_put_object(c, &copy, err));
     TRY(sequence_put(c->txn, o->id, &state, err));
 out:

@@ -121,7 +121,7 @@ enum status ddl_put_type(struct change *c, const struct object *old, struct obje
     enum status st = ST_OK;
 
     o->version = old->version + 1;
-    TRY(touch_catalog(c, err));
+    c->changed = true;
     TRY(ddl_put_object(c, o, err));
 out:
     return st;

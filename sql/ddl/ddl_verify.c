@@ -99,7 +99,7 @@ enum status ddl_verify_action(struct change *c, const void *stmt, struct err *er
         k = &t->constraints[t->n_constraints - 1];
         return make_job(c, t, TARGET_NEW, k->id, k->name, err);
     }
-    TRY(touch_catalog(c, err));
+    c->changed = true;
     if (x.kind == ALTER_VALIDATE_CONSTRAINT) {
         k = table_constraint(t, x.name.name);
         return k == NULL || !k->not_valid ? ST_OK
@@ -191,7 +191,7 @@ static enum status change_undo(struct change *c, const void *arg, struct err *er
 
     if (has_target(v, t) && v->target != TARGET_NOT_VALID)
         TRY(settle(c, v, t, false, err));
-    TRY(touch_catalog(c, err));
+    c->changed = true;
     TRY(job_save(v->slice, c->txn, err));
 out:
     return st;

@@ -58,7 +58,7 @@ static enum status replace(struct change *c, const struct object *old, const str
                        "infinite recursion detected in rules for relation \"%s\"", old->name);
     o.view = v;
     o.version++;
-    TRY(touch_catalog(c, err));
+    c->changed = true;
     TRY(ddl_put_object(c, &o, err));
 out:
     return st;
@@ -118,7 +118,7 @@ static enum status put_there(struct change *c, const struct object *o, struct er
     }
     copy.schema = c->schema;
     copy.version++;
-    TRY(touch_catalog(c, err));
+    c->changed = true;
     TRY(ddl_put_object(c, &copy, err));
 out:
     return st;
@@ -178,7 +178,7 @@ static enum status rename_column(struct change *c, const struct object *o,
     v.columns = columns;
     copy.view = &v;
     copy.version++;
-    TRY(touch_catalog(c, err));
+    c->changed = true;
     TRY(ddl_put_object(c, &copy, err));
 out:
     return st;
@@ -218,7 +218,7 @@ enum status ddl_rename(struct change *c, const void *stmt, struct err *err)
     copy = *o;
     copy.name = s->to;
     copy.version++;
-    TRY(touch_catalog(c, err));
+    c->changed = true;
     TRY(ddl_put_object(c, &copy, err));
 out:
     return st;

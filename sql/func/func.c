@@ -292,6 +292,16 @@ static bool has_builtins(const char *schema, const char *name)
            (strcmp(schema, "information_schema") == 0 && strncmp(name, "_pg_", 4) == 0);
 }
 
+static bool is_in(const struct func_table *t, const struct func *f)
+{
+    return (uintptr_t)f - (uintptr_t)t->items < t->n * sizeof *f;
+}
+
+bool func_asks_catalog(const struct func *f)
+{
+    return is_in(&func_catalog_table, f) || is_in(&func_rights_table, f);
+}
+
 const struct func *func_at(size_t i)
 {
     for (size_t t = 0; t < sizeof func_tables / sizeof func_tables[0]; t++) {

@@ -294,6 +294,8 @@ struct func_types {
     enum sql_type element;    /* of FUNC_ARRAY; UNKNOWN: no argument says it */
     enum sql_type compatible; /* of FUNC_COMPATIBLE_ARRAY */
 };
+/* Does it tell of objects that its arguments name, as pg_get_viewdef() and has_table_privilege() do? */
+bool func_asks_catalog(const struct func *f);
 /* Function number i, not of operators; NULL behind the last. They are the same in all nodes of one version. */
 const struct func *func_at(size_t i);
 /* Likewise of operators; those that have one argument stand before it. Arrays of each type have comparisons that are not among them. */

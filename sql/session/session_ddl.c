@@ -109,19 +109,34 @@ void session_replace_catalog(struct session *s, struct catalog *own)
     session_use_catalog(s, own);
 }
 
+static enum status with_own_writes(struct session *s, struct catalog **out, struct err *err)
+{
+    struct catalog *all = catalog_of_database(s->committed != NULL ? s->committed : s->catalog, 0);
+    struct catalog_writes written;
+    struct arena mem;
+    enum status st;
+
+    arena_init(&mem, 0);
+    TRY(catalog_written(s->txn, &mem, &written, err));
+    TRY(catalog_with_writes(all, &written, out, err));
+    session_see_database(s, out);
+    (*out)->from = -++s->n_own_catalogs;
+out:
+    catalog_unref(all);
+    arena_fini(&mem);
+    return st;
+}
+
 /* The catalog as the block has it. Plans are good for catalogs of the same `from`: no other of this session has this one. */
-static enum status own_catalog(struct session *s, struct err *err)
+enum status session_own_catalog(struct session *s, struct err *err)
 {
     struct catalog *shared, *own;
     enum status st = ST_OK;
 
-    if (s->shared_change) {
-        TRY(catalog_load(s->txn, TXN_LOCK_SHARED, &shared, err));
-        session_see_database(s, &shared);
-        shared->from = -++s->n_own_catalogs;
-    } else {
+    if (s->shared_change)
+        TRY(with_own_writes(s, &shared, err));
+    else
         shared = catalog_ref(s->catalog);
-    }
     if (s->local != NULL) {
         st = catalog_with_temp(shared, s->local, -++s->n_own_catalogs, &own, err);
         catalog_unref(shared);
@@ -136,17 +151,15 @@ out:
 enum status session_schema_back(struct session *s, bool changed, struct err *err)
 {
     if (changed)
-        return own_catalog(s, err);
+        return session_own_catalog(s, err);
     if (s->committed != NULL) {
         session_keep_catalog(s, s->catalog);
         session_use_catalog(s, s->committed);
         s->committed = NULL;
     }
     s->shared_change = false;
-    if (s->mode == TXN_READ_WRITE)
-        txn_schema_kept(s->txn);
     /* A catalog that has followed another session's change shows the temporary objects of then. */
-    return s->temp_changed && s->as_of == 0 ? own_catalog(s, err) : ST_OK;
+    return s->temp_changed && s->as_of == 0 ? session_own_catalog(s, err) : ST_OK;
 }
 
 void session_forget_own_catalog(struct session *s)
@@ -170,18 +183,18 @@ static enum status try_in_block(struct session *s, struct ddl_env *env, const st
     tstamp ts;
     enum status st = ST_OK;
 
+    s->uses.all = true;
     TRY(session_renew(s, err));
     session_limit_waits(s);
     env->txn = s->txn;
     *env->changed = false;
     TRY(ddl_run(env, stmt, &ts, err));
     if (*env->changed) {
+        TRY(session_renew(s, err)); /* it has run by the catalog of now */
         s->shared_change = true;
-        TRY(own_catalog(s, err));
+        TRY(session_own_catalog(s, err));
         TRY(session_check_unused(s, stmt, err));
     }
-    if (!*env->changed && !s->shared_change)
-        txn_schema_kept(s->txn);
 out:
     return st;
 }
@@ -273,6 +286,7 @@ enum status session_ddl(struct session *s, const struct stmt *stmt, char *tag, s
                           .notice = session_pass_notice,
                           .notice_arg = s,
                           .changed = &changed,
+                          .watch = &s->watch,
                           .deferred = in_block ? &s->deferred : NULL,
                           .row_seq = in_block ? &s->row_seq : NULL};
     bool temp, nothing;

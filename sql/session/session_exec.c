@@ -7,6 +7,7 @@
 #include "sql/session/session_int.h"
 
 enum {
+    ENTER_TRIES = 3, /* with the rows that a plan uses; then with all */
     BACKOFF_MIN_NS = 200 * NS_PER_US,
     BACKOFF_MAX_NS = 20 * NS_PER_MS,
     LEAVE_ROWS_BYTES = 16 * 1024 /* more rows than this wait for their commit with their session */
@@ -37,9 +38,14 @@ enum status session_check_state(struct session *s, const struct stmt *stmt, stru
 
 enum status session_catalog(struct session *s, struct err *err)
 {
-    struct txn_schema_lease lease;
+    enum status st;
 
-    return s->txn != NULL ? ST_OK : session_take_catalog(s, &lease, err);
+    s->uses.all = true;
+    if (s->txn != NULL)
+        return s->lease.rest == 0 ? ST_OK : session_renew(s, err);
+    st = session_take_catalog(s, err);
+    s->uses.all = false;
+    return st;
 }
 
 void session_statement_failed(struct session *s, enum status st)
@@ -118,6 +124,8 @@ static enum status begin_own(struct session *s, struct prepared *p, tstamp age, 
         TRY(session_as_of(s, as_of, p->stmt->select, &at, err));
         mode = TXN_READ_ONLY;
     }
+    /* Statements that share a snapshot cannot begin again when one of them meets a schema change. */
+    s->uses.all |= mode == TXN_READ_ONLY && !b->apart;
     TRY(session_begin(s, mode, at, age != 0 ? age : s->age, err));
 out:
     if (st != ST_OK && as_of != NULL)
@@ -153,13 +161,12 @@ static void leave_snapshot(struct session *s, const struct prepared *p)
     session_rollback_own(s);
 }
 
-enum status session_enter(struct session *s, struct prepared *p, tstamp age, bool *out_own,
-                          struct err *err)
+static enum status enter_once(struct session *s, struct prepared *p, tstamp age, bool *out_own,
+                              struct err *err)
 {
     enum status st = ST_OK;
 
-    *out_own = false;
-    leave_snapshot(s, p);
+    uses_join(&s->uses, &p->uses);
     if (s->txn != NULL) {
         TRY(enter_block(s, p, err));
     } else {
@@ -177,6 +184,7 @@ enum status session_enter(struct session *s, struct prepared *p, tstamp age, boo
     if (*out_own && s->mode == TXN_READ_ONLY && (p->bound.locks || p->bound.calls_write) &&
         s->as_of == 0) {
         session_rollback_own(s);
+        uses_join(&s->uses, &p->uses);
         TRY(session_begin(s, TXN_READ_WRITE, 0, age, err));
         TRY(session_take_snapshot(s, p, true, err));
         TRY(prepared_plan(s, p, s->catalog, err));
@@ -185,6 +193,40 @@ enum status session_enter(struct session *s, struct prepared *p, tstamp age, boo
     s->touched = true;
 out:
     return st;
+}
+
+/* What a statement uses is known once it is planned. If a schema change has called some of it back, it asks for the lease again, and waits there. */
+enum status session_enter(struct session *s, struct prepared *p, tstamp age, bool *out_own,
+                          struct err *err)
+{
+    enum status st;
+    bool opens;
+
+    leave_snapshot(s, p);
+    opens = s->txn == NULL;
+    for (int i = 0;; i++) {
+        *out_own = s->uncovered = false;
+        s->uses.all |= i == ENTER_TRIES;
+        st = enter_once(s, p, age, out_own, err);
+        if (st == ST_OK || !s->uncovered || i > ENTER_TRIES)
+            return st;
+        if (opens)
+            session_rollback_own(s);
+    }
+}
+
+/* While it runs a statement may look up more than its plan did, as pg_get_viewdef() does. Nothing may be shown that rests on rows which were called back. */
+static enum status check_covered(struct session *s, struct prepared *p, struct err *err)
+{
+    if (!s->uses.grown)
+        return ST_OK;
+    s->uses.grown = false;
+    if (session_covers(s, &s->uses))
+        return ST_OK;
+    p->uses.all = true; /* for its next attempt */
+    return err_set(
+        err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
+        "could not serialize access: the statement uses what a schema change is changing");
 }
 
 enum status session_open_run(struct session *s, struct prepared *p, const struct datum *params,
@@ -265,6 +307,9 @@ static enum status take_rows(struct attempt *a, struct run *run, struct err *err
 
     while ((st = run_next(run, &row, err)) == ST_OK) {
         a->count++;
+        st = check_covered(a->s, a->p, err);
+        if (st != ST_OK)
+            return st;
         if (a->hold) {
             st = hold_row(a, row);
         } else {
@@ -310,11 +355,13 @@ enum status session_answer_error(struct session *s, enum status st, struct err *
 static enum status attempt_once(struct attempt *a, tstamp age, struct err *err)
 {
     struct session *s = a->s;
+    struct uses *watching = watch_into(&s->watch, NULL);
     struct run *run = NULL;
     enum status st = ST_OK;
 
     a->count = 0;
     TRY(session_enter(s, a->p, age, &a->own, err));
+    watch_into(&s->watch, &s->uses);
     a->hold = a->own && s->mode == TXN_READ_WRITE && a->p->n_cols > 0;
     TRY(session_open_run(s, a->p, a->params, a->stats, &run, err));
     TRY(take_rows(a, run, err));
@@ -324,6 +371,9 @@ static enum status attempt_once(struct attempt *a, tstamp age, struct err *err)
     }
 out:
     run_close(run);
+    watch_into(&s->watch, watching);
+    if ((st == ST_OK || st == ST_REJECT) && check_covered(s, a->p, err) != ST_OK)
+        st = ST_ABORT;
     st = session_answer_error(s, session_check_timeout(s, st, err), err);
     /* A long statement must not commit under a lease that has run out. */
     if (a->own && st == ST_OK)

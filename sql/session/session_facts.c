@@ -163,6 +163,7 @@ static enum status tell(void *arg, const struct func_question *q, struct arena *
 {
     struct session *s = arg;
 
+    catalog_note_all(s->catalog);
     *out = s->catalog == NULL ? (struct bytes){0} : answer(s, q, mem);
     return out->ptr == NULL ? ST_NOTFOUND : ST_OK;
 }

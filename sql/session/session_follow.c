@@ -5,14 +5,15 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "sql/catalog/rights.h"
 #include "sql/session/session_int.h"
 
-static bool has_used(const struct session *s, uint32_t id)
+static struct used *find_used(const struct session *s, uint32_t id)
 {
     for (size_t i = 0; i < s->n_used; i++)
-        if (s->used[i] == id)
-            return true;
-    return false;
+        if (s->used[i].id == id)
+            return &s->used[i];
+    return NULL;
 }
 
 static bool is_same(const struct object *a, const struct object *b)
@@ -20,6 +21,8 @@ static bool is_same(const struct object *a, const struct object *b)
     struct buf x = {0}, y = {0};
     bool same;
 
+    if (a->name == b->name) /* versions share what they have not changed */
+        return true;
     object_encode(&x, a);
     object_encode(&y, b);
     same = bytes_eq(buf_bytes(&x), buf_bytes(&y));
@@ -28,23 +31,33 @@ static bool is_same(const struct object *a, const struct object *b)
     return same;
 }
 
+/* The catalog as others have it. */
+static const struct catalog *without_own(const struct session *s)
+{
+    return s->committed != NULL ? s->committed : s->catalog;
+}
+
 static void note(void *arg, const struct object *o, unsigned rights)
 {
     struct session *s = arg;
+    struct used *used = find_used(s, o->id);
+    bool writes = (rights & ~(unsigned)RIGHT_SELECT) != 0;
 
-    (void)rights;
-    if (has_used(s, o->id))
+    if (used != NULL) {
+        used->written |= writes;
         return;
+    }
     if (s->snapped != NULL && !catalog_is_temp(o->id)) {
         const struct object *then = catalog_object_by_id(s->snapped, o->id);
+        const struct object *now = catalog_object_by_id(without_own(s), o->id);
 
-        s->unsnapped |= then == NULL || !is_same(then, o);
+        s->unsnapped |= now != NULL && (then == NULL || !is_same(then, now));
     }
     if (s->n_used == s->cap_used) {
         s->cap_used = s->cap_used == 0 ? 8 : 2 * s->cap_used;
         s->used = xrealloc(s->used, s->cap_used * sizeof *s->used);
     }
-    s->used[s->n_used++] = o->id;
+    s->used[s->n_used++] = (struct used){o->id, writes};
 }
 
 enum status session_note_used(struct session *s, const struct prepared *p, struct err *err)
@@ -84,24 +97,40 @@ static void add(struct ids *l, uint32_t id)
     l->items[l->n++] = id;
 }
 
-/* What the block has used, and all tables that foreign keys tie to that: its statements look at them, and change them, without naming them. A
- * key that has come or gone since then has changed the tables at both of its ends. */
-static struct ids gather_tied(const struct session *s, const struct catalog *c)
+static bool has_actions(const struct foreign_key *fk)
 {
-    struct ids l = {0};
+    return (fk->on_delete != FK_NO_ACTION && fk->on_delete != FK_RESTRICT) ||
+           (fk->on_update != FK_NO_ACTION && fk->on_update != FK_RESTRICT);
+}
 
-    for (size_t i = 0; i < s->n_used; i++)
-        add(&l, s->used[i]);
-    for (size_t i = 0; i < l.n; i++) {
-        const struct table *t = catalog_table_by_id(c, l.items[i]);
+/* What the block's statements may have looked at, or may yet, if one is running.
+ * Who writes a table reads the other ends of its foreign keys, and writes those that follow it. A key that has come or gone since then has changed
+ * the tables at both of its ends. */
+static struct ids gather_reach(const struct session *s)
+{
+    struct ids reach = {0}, written = {0};
+
+    for (size_t i = 0; i < s->n_used; i++) {
+        add(&reach, s->used[i].id);
+        if (s->used[i].written)
+            add(&written, s->used[i].id);
+    }
+    for (size_t i = 0; i < written.n; i++) {
+        const struct table *t = catalog_table_by_id(s->catalog, written.items[i]);
 
         for (size_t k = 0; t != NULL && k < t->n_constraints; k++)
             if (t->constraints[k].kind == CONSTRAINT_FOREIGN_KEY)
-                add(&l, t->constraints[k].foreign->parent);
-        for (size_t k = 0; t != NULL && k < t->n_references; k++)
-            add(&l, t->references[k].child);
+                add(&reach, t->constraints[k].foreign->parent);
+        for (size_t k = 0; t != NULL && k < t->n_references; k++) {
+            const struct table *child = catalog_table_by_id(s->catalog, t->references[k].child);
+
+            add(&reach, child->id);
+            if (has_actions(table_constraint_by_id(child, t->references[k].constraint)->foreign))
+                add(&written, child->id);
+        }
     }
-    return l;
+    free(written.items);
+    return reach;
 }
 
 /* Is the column of this enum or domain, or of a domain over it? */
@@ -127,18 +156,18 @@ static bool has_column_of(const struct catalog *c, const struct ids *tied, uint3
     return false;
 }
 
-/* Does a change of the object end the block? Who may do what is asked anew for every statement, and sequences belong to no transaction. */
-static bool matters(const struct catalog *was, const struct ids *tied, const struct object *o)
+/* Does a change of the object end the block? Who may do what is asked anew for every statement, sequences belong to no transaction, and a function has done its work
+ * when the statement ends. */
+static bool matters(const struct session *s, const struct ids *reach, const struct object *o)
 {
     switch (o->kind) {
     case OBJECT_TABLE:
     case OBJECT_VIEW:
-        return is_among(tied, o->id);
+        return is_among(reach, o->id);
     case OBJECT_ENUM:
     case OBJECT_DOMAIN:
-        return has_column_of(was, tied, o->id);
+        return has_column_of(s->catalog, reach, o->id);
     case OBJECT_FUNCTION:
-        return was != NULL;
     case OBJECT_SEQUENCE:
     case OBJECT_SCHEMA:
     case OBJECT_COMMENT:
@@ -164,11 +193,11 @@ static size_t shared_objects(const struct catalog *c)
     return n;
 }
 
-static bool leaves_alone(const struct session *s, const struct catalog *was,
-                         const struct catalog *is)
+static bool leaves_alone(const struct session *s, const struct catalog *is)
 {
+    const struct catalog *was = without_own(s);
     size_t n = shared_objects(was), m = shared_objects(is), i = 0, k = 0;
-    struct ids tied = gather_tied(s, was);
+    struct ids reach = gather_reach(s);
     bool alone = true;
 
     while (alone && (i < n || k < m)) {
@@ -183,40 +212,47 @@ static bool leaves_alone(const struct session *s, const struct catalog *was,
         }
         i += a != NULL;
         k += b != NULL;
-        alone =
-            (a != NULL && b != NULL && is_same(a, b)) || !matters(was, &tied, a != NULL ? a : b);
+        alone = (a != NULL && b != NULL && is_same(a, b)) || !matters(s, &reach, a != NULL ? a : b);
     }
-    free(tied.items);
+    free(reach.items);
     return alone;
 }
 
-/* The block has changed temporary objects: what it would go back to is of the new version, too. */
-static void rebase_own_catalog(struct session *s)
+/* What the block has changed itself rests on the new version from now on, and that is what it would go back to. Takes the reference. */
+static enum status rebase(struct session *s, struct catalog *fresh, struct err *err)
 {
+    session_keep_catalog(s, s->catalog);
+    session_use_catalog(s, fresh);
+    s->temp_changed = s->committed != NULL;
+    if (s->committed == NULL)
+        return ST_OK;
     session_keep_catalog(s, s->committed);
-    s->committed = catalog_ref(s->catalog);
-    s->temp_changed = true;
+    s->committed = catalog_ref(fresh);
+    return s->shared_change ? session_own_catalog(s, err) : ST_OK;
+}
+
+static bool has_older_snapshot(const struct session *s, tstamp version)
+{
+    return txn_isolation_of(s->txn) == TXN_REPEATABLE_READ && txn_snapshot_ts(s->txn) != 0 &&
+           txn_snapshot_ts(s->txn) < version;
 }
 
 enum status session_follow(struct session *s, struct txn_schema_lease *io, struct err *err)
 {
-    struct catalog *was;
+    struct uses *watching = watch_into(&s->watch, NULL); /* a statement may be running */
+    struct catalog *fresh;
     enum status st;
 
-    if (!s->shared_change) {
-        was = catalog_ref(s->catalog);
-        st = session_take_catalog(s, io, err);
-        if (st == ST_OK && s->committed != NULL)
-            rebase_own_catalog(s);
-        if (st == ST_OK && !leaves_alone(s, was, s->catalog))
-            st = ST_ABORT;
-        if (s->snapped == NULL && txn_isolation_of(s->txn) == TXN_REPEATABLE_READ &&
-            txn_snapshot_ts(s->txn) != 0)
-            s->snapped = catalog_ref(was);
-        session_keep_catalog(s, was);
-        if (st != ST_ABORT)
-            return st;
+    TRY(session_read_catalog(s, io, &fresh, err));
+    if (!leaves_alone(s, fresh)) {
+        catalog_unref(fresh);
+        TRY(err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
+                    "the schema has changed since the transaction began"));
     }
-    return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-                   "the schema has changed since the transaction began");
+    if (s->snapped == NULL && has_older_snapshot(s, io->from))
+        s->snapped = catalog_ref(s->committed != NULL ? s->committed : s->catalog);
+    TRY(rebase(s, fresh, err));
+out:
+    watch_into(&s->watch, watching);
+    return st;
 }

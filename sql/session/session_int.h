@@ -5,6 +5,7 @@
 #define MRD_SQL_SESSION_INT_H
 
 #include "sql/activity/activity.h"
+#include "sql/catalog/change.h"
 #include "sql/catalog/sequence.h"
 #include "sql/ddl/ddl.h"
 #include "sql/exec/exec_foreign.h"
@@ -50,6 +51,7 @@ struct prepared {
     bool planned;
     struct catalog *catalog; /* a reference */
     uint64_t settings_version, stats_version;
+    struct uses uses;    /* what the plan rests on */
     tstamp rights_from;  /* of the catalog that said what its role may do */
     const char *audited; /* what the log shall say when it runs; or NULL */
     struct bound bound;
@@ -144,10 +146,16 @@ struct session {
     enum isolation isolation; /* that txn was asked for, or what comes next; UNSET: the default */
     bool aged;                /* txn runs again what has failed: it keeps an age */
     bool touched;             /* a statement has run in the block */
-    uint32_t *used;           /* ids of the tables and views that txn has looked at or changed */
+    struct used {
+        uint32_t id;
+        bool written;
+    } * used; /* the tables and views that statements of txn have named */
     size_t n_used, cap_used;
-    bool no_writes;               /* what is open, or comes next, was declared READ ONLY late */
-    bool named;                   /* the client knows the id of txn, and may ask how it ended */
+    struct uses uses;   /* the rows of the catalog that txn rests on */
+    struct watch watch; /* of all its catalogs */
+    bool uncovered;     /* the plan that was asked for last rests on rows that `lease` lacks */
+    bool no_writes;     /* what is open, or comes next, was declared READ ONLY late */
+    bool named;         /* the client knows the id of txn, and may ask how it ended */
     struct savepoint *savepoints; /* of the block; number i of txn is [i - 1] */
     size_t n_savepoints, cap_savepoints;
     struct deferred_checks deferred; /* of txn */
@@ -234,11 +242,11 @@ enum status login_take_catalog(struct sql_database *db, const struct txn_patienc
                                struct catalog **out, struct err *err) MRD_CHECKED;
 
 /* What the session's database has of it takes the catalog's place. */
-static inline void session_see_database(const struct session *s, struct catalog **io)
+static inline void session_see_database(struct session *s, struct catalog **io)
 {
     struct catalog *all = *io;
 
-    *io = catalog_of_database(all, s->database);
+    *io = catalog_watched(catalog_of_database(all, s->database), &s->watch);
     catalog_unref(all);
 }
 
@@ -280,8 +288,21 @@ enum status session_check_setting(const struct set_stmt *t, struct err *err) MRD
 
 /* session_txn.c */
 /* The catalog of the lease, with the session's temporary objects. */
-enum status session_take_catalog(struct session *s, struct txn_schema_lease *out_lease,
-                                 struct err *err) MRD_CHECKED;
+enum status session_read_catalog(struct session *s, struct txn_schema_lease *out_lease,
+                                 struct catalog **out, struct err *err) MRD_CHECKED;
+/* For txn_schema_lease(). Who has changed the schema goes by all of it. */
+static inline const struct schema_scope *session_uses(const struct session *s)
+{
+    return s->committed != NULL ? NULL : uses_scope(&s->uses);
+}
+/* Is the session's lease good for these rows, too? */
+static inline bool session_covers(const struct session *s, const struct uses *u)
+{
+    return s->lease.rest == 0 ||
+           (!u->all && txn_schema_covers(s->db->opts.space, &s->lease, &u->scope));
+}
+/* Makes that the session's. */
+enum status session_take_catalog(struct session *s, struct err *err) MRD_CHECKED;
 enum status session_begin(struct session *s, enum txn_mode mode, tstamp read_ts, tstamp age,
                           struct err *err) MRD_CHECKED;
 enum status session_commit(struct session *s, struct err *err) MRD_CHECKED;
@@ -387,6 +408,7 @@ void session_name_past(struct session *s, const struct select_stmt *q, struct er
 enum status session_ddl(struct session *s, const struct stmt *stmt, char *tag, size_t size,
                         struct err *err) MRD_CHECKED;
 /* The block has gone back to a savepoint; changed: it had changed the schema before that. */
+enum status session_own_catalog(struct session *s, struct err *err) MRD_CHECKED;
 enum status session_schema_back(struct session *s, bool changed, struct err *err) MRD_CHECKED;
 void session_forget_own_catalog(struct session *s); /* with its transaction */
 

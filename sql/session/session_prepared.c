@@ -128,9 +128,17 @@ static enum status infer_params(struct session *s, struct prepared *p, struct er
     return st;
 }
 
-enum status prepared_new(struct session *s, const char *name, const char *text,
-                         const enum sql_type *types, size_t n_types, struct prepared **out,
-                         struct err *err)
+static bool has_user_types(const struct prepared *p)
+{
+    for (size_t i = 0; i < p->n_params; i++)
+        if (type_user_id(p->types[i]) != 0)
+            return true;
+    return false;
+}
+
+static enum status try_new(struct session *s, const char *name, const char *text,
+                           const enum sql_type *types, size_t n_types, struct prepared **out,
+                           struct err *err)
 {
     struct prepared *p = xcalloc(1, sizeof *p);
     enum status st = ST_OK;
@@ -143,7 +151,10 @@ enum status prepared_new(struct session *s, const char *name, const char *text,
     alloc_params(p, types, n_types);
     TRY(session_check_state(s, p->stmt, err));
     if (stmt_is_planned(p->stmt) || (p->stmt != NULL && p->stmt->kind == STMT_DECLARE)) {
-        TRY(session_catalog(s, err));
+        if (s->uncovered || !stmt_is_planned(p->stmt) || has_user_types(p))
+            TRY(session_catalog(s, err));
+        else if (s->txn == NULL)
+            TRY(session_take_catalog(s, err));
         TRY(settle_user_types(s->catalog, p, err));
         TRY(stmt_is_planned(p->stmt) ? prepared_plan(s, p, s->catalog, err)
                                      : infer_params(s, p, err));
@@ -153,6 +164,18 @@ enum status prepared_new(struct session *s, const char *name, const char *text,
 out:
     prepared_unref(p);
     return st;
+}
+
+/* It waits for a schema change only if it turns out to be concerned. */
+enum status prepared_new(struct session *s, const char *name, const char *text,
+                         const enum sql_type *types, size_t n_types, struct prepared **out,
+                         struct err *err)
+{
+    enum status st;
+
+    s->uncovered = false;
+    st = try_new(s, name, text, types, n_types, out, err);
+    return st != ST_OK && s->uncovered ? try_new(s, name, text, types, n_types, out, err) : st;
 }
 
 struct prepared *prepared_find(struct session *s, const char *name)
@@ -259,6 +282,16 @@ static bool is_outdated(const struct session *s, const struct prepared *p)
     return true;
 }
 
+/* Whoever writes to the table will look at the other ends of its foreign keys. */
+static void note_neighbours(struct uses *u, const struct table *t)
+{
+    for (size_t i = 0; i < t->n_constraints; i++)
+        if (t->constraints[i].kind == CONSTRAINT_FOREIGN_KEY)
+            uses_add(u, t->constraints[i].foreign->parent);
+    for (size_t i = 0; i < t->n_references; i++)
+        uses_add(u, t->references[i].child);
+}
+
 static enum status plan(struct session *s, struct prepared *p, struct catalog *catalog,
                         struct err *err)
 {
@@ -273,6 +306,7 @@ static enum status plan(struct session *s, struct prepared *p, struct catalog *c
     uint64_t stats_version = stats_cache_version(s->db->stats);
     struct bind_rights rights;
     const struct stmt *stmt = p->stmt;
+    struct uses *watching;
     struct stmt found;
     enum status st = ST_OK;
 
@@ -287,12 +321,16 @@ static enum status plan(struct session *s, struct prepared *p, struct catalog *c
     catalog_unref(p->catalog);
     p->catalog = catalog_ref(catalog);
     arena_reset(&p->plan_mem);
+    uses_clear(&p->uses);
+    watching = watch_into(&s->watch, &p->uses);
     if (stmt_cursor(p->stmt) != NULL) {
         TRY(session_at_cursor(s, p->stmt, catalog, &p->plan_mem, &found, err));
         stmt = &found;
     }
     TRY(bind_stmt(&bind, stmt, &p->bound, err));
     TRY(plan_stmt(&opts, &p->bound, &p->plan, err));
+    if (p->bound.dml != NULL && p->bound.dml->table != NULL)
+        note_neighbours(&p->uses, p->bound.dml->table);
     TRY(make_columns(p, err));
     TRY(check_columns(p, err));
     p->settings_version = settings_plan_version(s->settings);
@@ -305,6 +343,8 @@ static enum status plan(struct session *s, struct prepared *p, struct catalog *c
     if (s->db->plans != NULL)
         metric_add(s->db->plans, 1);
 out:
+    watch_into(&s->watch, watching);
+    p->uses.all |= st != ST_OK; /* an error may say anything */
     return st;
 }
 
@@ -313,5 +353,12 @@ enum status prepared_plan(struct session *s, struct prepared *p, struct catalog 
 {
     enum status st = plan(s, p, catalog, err);
 
+    s->uncovered = !session_covers(s, &p->uses);
+    if (s->uncovered)
+        return err_set(
+            err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
+            "could not serialize access: the statement uses what a schema change is changing");
+    if (st == ST_OK && s->txn != NULL)
+        uses_join(&s->uses, &p->uses);
     return st == ST_OK ? session_note_used(s, p, err) : st;
 }

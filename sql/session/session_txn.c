@@ -82,26 +82,35 @@ enum status session_check_timeout(const struct session *s, enum status st, struc
     return conflict_say(err, ST_REJECT, &c);
 }
 
-/* Most of the time it is the one at hand. */
-enum status session_take_catalog(struct session *s, struct txn_schema_lease *out_lease,
-                                 struct err *err)
+enum status session_read_catalog(struct session *s, struct txn_schema_lease *out_lease,
+                                 struct catalog **out, struct err *err)
 {
     struct txn_patience how = session_patience(s);
-    struct catalog *fresh, *own;
-    enum status st = txn_schema_lease(s->db->opts.space, &how, out_lease, err);
+    struct catalog *fresh = NULL;
+    enum status st;
 
-    if (st != ST_OK)
-        return st;
-    if (s->catalog != NULL && s->catalog->version == out_lease->from && !s->temp_changed)
-        return ST_OK;
-    TRY(catalog_cache_current(s->db->cache, &how, out_lease, &fresh, err));
+    TRY(catalog_cache_for(s->db->cache, &how, session_uses(s), out_lease, &fresh, err));
     session_see_database(s, &fresh);
-    if (s->local != NULL) {
-        st = catalog_with_temp(fresh, s->local, -++s->n_own_catalogs, &own, err);
-        catalog_unref(fresh);
-        TRY(st);
-        fresh = own;
-    }
+    if (s->local != NULL)
+        TRY(catalog_with_temp(fresh, s->local, -++s->n_own_catalogs, out, err));
+    else
+        *out = catalog_ref(fresh);
+out:
+    catalog_unref(fresh);
+    return st;
+}
+
+/* Most of the time it is the one at hand. */
+enum status session_take_catalog(struct session *s, struct err *err)
+{
+    struct txn_patience how = session_patience(s);
+    struct catalog *fresh;
+    enum status st;
+
+    TRY(txn_schema_lease(s->db->opts.space, &how, session_uses(s), &s->lease, err));
+    if (s->catalog != NULL && s->catalog->version == s->lease.from && !s->temp_changed)
+        return ST_OK;
+    TRY(session_read_catalog(s, &s->lease, &fresh, err));
     catalog_unref(s->catalog);
     session_use_catalog(s, fresh);
     s->temp_changed = false;
@@ -121,7 +130,7 @@ static enum status take_catalog_as_of(struct session *s, tstamp t, struct err *e
     catalog_unref(s->catalog);
     s->catalog = then;
     s->env.enums = &then->enums;
-    s->lease = (struct txn_schema_lease){then->from, TSTAMP_MAX};
+    s->lease = (struct txn_schema_lease){.from = then->from, .until = TSTAMP_MAX};
     s->temp_changed |= s->local != NULL; /* it has no temporary objects */
 out:
     return st;
@@ -137,11 +146,11 @@ static void set_times(struct session *s, tstamp start)
 /* It commits under the schema that it was planned for, or not at all. */
 static enum status bound_txn(struct session *s, struct err *err)
 {
-    tstamp until = s->lease.until;
-    enum status st = session_bound_commit(s, &until, err);
+    struct txn_schema_lease lease = s->lease;
+    enum status st = session_bound_commit(s, &lease.until, err);
 
     if (st == ST_OK)
-        txn_set_schema(s->txn, s->lease.from, until);
+        txn_set_schema(s->txn, &lease);
     return st;
 }
 
@@ -171,8 +180,7 @@ static enum status begin_once(struct session *s, enum txn_mode mode, tstamp read
         wants_clear(&s->wants);
     s->contended -= age == 0 && s->contended > 0;
     *out_again = false;
-    TRY(read_ts != 0 ? take_catalog_as_of(s, read_ts, err)
-                     : session_take_catalog(s, &s->lease, err));
+    TRY(read_ts != 0 ? take_catalog_as_of(s, read_ts, err) : session_take_catalog(s, err));
     TRY(txn_begin(s->db->opts.space, &opts, &s->txn, err));
     if (mode == TXN_READ_ONLY) {
         tstamp t = txn_read_ts(s->txn);
@@ -236,6 +244,7 @@ static void forget_txn(struct session *s)
     session_forget_own_catalog(s);
     catalog_unref(s->snapped);
     s->snapped = NULL;
+    uses_clear(&s->uses);
     if (s->txn != NULL)
         activity_end_txn(s->activity);
     txn_free(s->txn);
@@ -322,10 +331,18 @@ enum status session_settle_deferred(struct session *s, bool all, struct err *err
         err);
 }
 
+/* Others may have changed the schema until this one had its turn. */
+static enum status seal(struct session *s, struct err *err)
+{
+    struct txn_patience how = session_patience(s);
+    enum status st = catalog_seal(s->db->cache, s->db->opts.space, s->txn, &how, err);
+
+    return st == ST_OK ? session_renew(s, err) : st;
+}
+
 enum status session_commit_own(struct session *s, struct err *err)
 {
     tstamp ts = 0;
-    uint32_t id;
     enum status st = ST_OK;
 
     close_runs(s);
@@ -339,14 +356,15 @@ enum status session_commit_own(struct session *s, struct err *err)
     if (leave_commit(s)) {
         deferred_forget(&s->deferred);
         moved_forget(&s->moved);
+        uses_clear(&s->uses);
         s->as_of = 0;
         session_end_txn_locks(s);
         return ST_OK;
     }
     if (s->txn != NULL && (s->mode == TXN_READ_WRITE || s->local != NULL)) {
         session_limit_waits(s);
-        if (s->shared_change) /* the version changes also if what was changed was taken back */
-            st = catalog_take_id(s->txn, &id, err);
+        if (s->shared_change)
+            st = session_check_timeout(s, seal(s, err), err);
         if (st == ST_OK)
             st = session_check_timeout(s, txn_commit_wait(s->txn, &ts, err), err);
         if (st == ST_OK && s->shared_change && s->db->opts.jobs != NULL)
@@ -461,7 +479,7 @@ enum status session_renew(struct session *s, struct err *err)
     s->env.stmt_us = s->env.txn_us + (mono_now() - s->txn_mono_ns) / 1000;
     if (s->mode == TXN_READ_ONLY)
         return ST_OK;
-    st = txn_schema_lease(s->db->opts.space, &how, &lease, err);
+    st = txn_schema_lease(s->db->opts.space, &how, session_uses(s), &lease, err);
     if (st != ST_OK)
         return st;
     if (lease.from != s->lease.from)

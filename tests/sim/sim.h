@@ -51,6 +51,10 @@ enum {
 };
 
 /* A deliberate bug of one of the floors; all zero: none. */
+/* A schema change writes this with the number of its object behind it; SIM_OBJECTS: it is about all. */
+#define SIM_CHANGED "object"
+enum { SIM_OBJECTS = 3 };
+
 struct sim_mutant {
     enum mutant storage;
     enum txn_mutant txn;
@@ -236,6 +240,7 @@ struct sim_txn {
     struct txn_id id;
     tstamp ts;            /* of the commit, or of its reads; 0: nothing was written */
     tstamp schema;        /* planned under this version; -1: none */
+    unsigned object;      /* ... of this object; SIM_OBJECTS: of all */
     tstamp newest;        /* the newest version that it met; 0: none */
     tstamp shown;         /* ... before its client was shown something in the middle of it */
     size_t n_shown;       /* of `seen`, what it had read by then */
@@ -336,6 +341,7 @@ struct profile {
     uint32_t n_cuts;          /* the keys begin as so many tablets more than one */
     double preempt;           /* how often another thread runs where it may matter */
     double schema;            /* how many writes of clients change the schema */
+    bool objects;             /* most changes and plans are about one of its objects */
     bool
         may_rest; /* the group may rest while nobody wants anything, as all but the first do in a server */
     bool

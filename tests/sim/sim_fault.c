@@ -42,6 +42,11 @@ static void suit_mutant(struct world *w)
         w->prof.schema = m == TXN_MUTANT_version_not_looked_at ? 0.5 : 0.2;
     if (m == TXN_MUTANT_version_not_looked_at || m == TXN_MUTANT_prepared_after_burial)
         w->prof.late = 0.2;
+    if (m == TXN_MUTANT_earlier_recall_forgotten || m == TXN_MUTANT_rest_outlasts_recall ||
+        m == TXN_MUTANT_rest_forgotten) {
+        w->prof.objects = true;
+        w->prof.schema = 0.5;
+    }
     if (m == TXN_MUTANT_locked_read_without_recheck)
         w->prof.preempt = 0.3;
 }
@@ -76,6 +81,9 @@ void fault_profile(struct world *w)
     p->history_ns = rng_chance(r, 0.6) ? 0 : rng_between(r, 200 * NS_PER_MS, 2LL * NS_PER_S);
     p->preempt = rng_chance(r, 0.3) ? 0 : rng_unit(r) * 0.3;
     p->schema = rng_chance(r, 0.5) ? 0.03 : 0;
+    p->objects = w->o.seed % 2 == 1 && w->o.mutant.storage == 0 && w->o.mutant.txn == 0;
+    if (p->objects && p->schema > 0 && w->o.seed % 4 == 1)
+        p->schema = 0.3; /* one change follows another before the gateways have a new lease */
     p->may_rest = rng_chance(r, 0.5);
     p->lying_clock = rng_chance(r, 0.1) && !w->o.good_clocks;
     p->n_cuts = rng_chance(r, 0.5) ? 0 : 1 + (uint32_t)rng_below(r, 2);

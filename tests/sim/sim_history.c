@@ -51,8 +51,12 @@ struct history {
     size_t n[KEYS], cap[KEYS];
     struct outcome *outcomes; /* the first of each id, by id */
     size_t n_outcomes, cap_outcomes;
-    tstamp *schemas; /* when the schema changed */
+    struct schema_change {
+        tstamp ts;
+        unsigned object;
+    } * schemas;
     size_t n_schemas, cap_schemas;
+    unsigned changed; /* the object of the last change whose writes were added */
     tstamp last_ts;
 };
 
@@ -250,6 +254,8 @@ static void add_writes(struct history *h, group_id group, const struct record *r
         uint32_t key = (uint32_t)(rec->writes[i].key.ptr[0] - 'a');
         struct rd value = rd_of(rec->writes[i].value);
 
+        if (key >= KEYS && bytes_starts(rec->writes[i].value, bytes_str(SIM_CHANGED)))
+            h->changed = (unsigned)(rec->writes[i].value.ptr[strlen(SIM_CHANGED)] - '0');
         if (key >= KEYS) /* the floor's own */
             continue;
 
@@ -267,13 +273,15 @@ static void add_versions(struct world *w, struct history *h, group_id group,
     if (p != NULL && p->end > 0 && p->rec.ts == rec->ts) {
         add_writes(h, group, &p->rec, p->end);
         if ((rec->flags & RECORD_SCHEMA) != 0)
-            VEC_PUSH(h->schemas, h->n_schemas, h->cap_schemas) = p->end;
+            VEC_PUSH(h->schemas, h->n_schemas, h->cap_schemas) =
+                (struct schema_change){p->end, h->changed};
     }
     if (rec->kind != RECORD_COMMIT || outcome_of(h, rec->id)->ts != rec->ts)
         return;
     add_writes(h, group, rec, rec->ts);
     if ((rec->flags & RECORD_SCHEMA) != 0)
-        VEC_PUSH(h->schemas, h->n_schemas, h->cap_schemas) = rec->ts;
+        VEC_PUSH(h->schemas, h->n_schemas, h->cap_schemas) =
+            (struct schema_change){rec->ts, h->changed};
 }
 
 /* -------- what each transaction was told, and saw -------- */
@@ -301,13 +309,21 @@ static uint64_t value_at(const struct history *h, uint32_t key, tstamp t)
     return i == SIZE_MAX ? 0 : h->v[key][i].value;
 }
 
-static tstamp schema_at(const struct history *h, tstamp t)
+/* When the object was changed last, by then. */
+static tstamp schema_at(const struct history *h, unsigned object, tstamp t)
 {
     tstamp at = 0;
 
-    for (size_t i = 0; i < h->n_schemas && h->schemas[i] <= t; i++)
-        at = h->schemas[i];
+    for (size_t i = 0; i < h->n_schemas && h->schemas[i].ts <= t; i++)
+        if (object == SIM_OBJECTS || h->schemas[i].object == SIM_OBJECTS ||
+            h->schemas[i].object == object)
+            at = h->schemas[i].ts;
     return at;
+}
+
+static bool is_in_force(const struct history *h, const struct sim_txn *x, tstamp t)
+{
+    return x->schema < 0 || (x->schema <= t && schema_at(h, x->object, t) <= x->schema);
 }
 
 static void check_told(struct world *w, const struct history *h, const struct sim_txn *x)
@@ -329,10 +345,10 @@ static void check_told(struct world *w, const struct history *h, const struct si
 static void check_schema(struct world *w, const struct history *h, const struct sim_txn *x,
                          tstamp t)
 {
-    if (x->schema >= 0 && !x->repeated && schema_at(h, t) != x->schema)
+    if (!x->repeated && !is_in_force(h, x, t))
         sim_fail(w, "schema: a transaction at %lld was planned under %lld, %lld is in force",
-                 (long long)x->ts, (long long)x->schema, (long long)schema_at(h, t));
-    if (x->changes_schema && x->end == SIM_COMMITTED && schema_at(h, x->ts) != x->ts)
+                 (long long)x->ts, (long long)x->schema, (long long)schema_at(h, x->object, t));
+    if (x->changes_schema && x->end == SIM_COMMITTED && schema_at(h, SIM_OBJECTS, x->ts) != x->ts)
         sim_fail(w, "schema: the change at %lld has made no version", (long long)x->ts);
 }
 
@@ -399,9 +415,10 @@ static void check_snapshots(struct world *w, const struct history *h, struct sim
             sim_fail(w, "a snapshot of %lld shows %llu in %c, and %llu is right",
                      (long long)seen->at, (unsigned long long)seen->value, (int)('a' + seen->key),
                      (unsigned long long)value_at(h, seen->key, seen->at));
-        if (x->schema >= 0 && schema_at(h, seen->at) != x->schema)
+        if (!is_in_force(h, x, seen->at))
             sim_fail(w, "schema: a snapshot of %lld was planned under %lld, %lld is in force",
-                     (long long)seen->at, (long long)x->schema, (long long)schema_at(h, seen->at));
+                     (long long)seen->at, (long long)x->schema,
+                     (long long)schema_at(h, x->object, seen->at));
     }
     if (x->n_shown == x->n_seen)
         x->n_shown = n;
@@ -598,7 +615,7 @@ static void check_liveness(struct world *w)
         longest += (int64_t)sessions_open(w) * 2 * w->prof.bound_max_ns;
     if (w->prof
             .schema) /* a change, and who wants its locks, may wait for the lease of a gateway that is gone */
-        longest += LEADER_CAP_AHEAD_MS * (int64_t)NS_PER_MS;
+        longest += TXN_SCHEMA_LEASE_MS * (int64_t)NS_PER_MS;
     sessions_check(w, w->now - longest);
     for (size_t i = 0; i < w->n_nodes; i++)
         space_check_locks(w, &w->nodes[i]);

@@ -285,12 +285,25 @@ static enum status end_writer(struct session *s, struct txn *t, struct err *err)
 
 /* -------- transactions -------- */
 
+static unsigned any_object(struct world *w)
+{
+    return w->prof.objects ? (unsigned)rng_below(&w->rng, SIM_OBJECTS + 1) : SIM_OBJECTS;
+}
+
+static const struct schema_scope *scope_of(unsigned object, struct schema_scope *room)
+{
+    *room = (struct schema_scope){0};
+    scope_add(room, object);
+    return object == SIM_OBJECTS ? NULL : room;
+}
+
 static enum status begin(struct session *s, struct txn_options *o, struct txn **out,
                          struct err *err)
 {
     struct world *w = s->world;
     struct txn_space *space = s->node->space;
     struct txn_schema_lease lease;
+    struct schema_scope uses;
     struct txn_patience how = {.cancel = s->can_cancel ? &s->cancelled : NULL};
     bool planned = rng_chance(&w->rng, 0.7);
     enum status st = ST_OK;
@@ -303,7 +316,8 @@ static enum status begin(struct session *s, struct txn_options *o, struct txn **
     s->x.newest = s->x.shown = 0;
     s->x.end = s->x.repeated ? SIM_DOUBT : SIM_OPEN;
     if (planned) {
-        TRY(txn_schema_lease(space, &how, &lease, err));
+        s->x.object = s->changes_schema ? SIM_OBJECTS : any_object(w);
+        TRY(txn_schema_lease(space, &how, scope_of(s->x.object, &uses), &lease, err));
         if (rng_chance(&w->rng, 0.1)) /* a plan that is kept for a while */
             fiber_sleep(w, NULL, rng_between(&w->rng, 0, 300 * NS_PER_MS));
     }
@@ -313,7 +327,7 @@ static enum status begin(struct session *s, struct txn_options *o, struct txn **
     TRY(txn_begin(space, o, out, err));
     s->ref = (*out)->ref.id;
     if (planned) {
-        txn_set_schema(*out, lease.from, lease.until);
+        txn_set_schema(*out, &lease);
         s->x.schema = lease.from;
     }
     if (rng_chance(&w->rng, 0.1))
@@ -386,13 +400,18 @@ static enum status keep_longer(const struct world *w, struct txn *t, struct err 
 }
 
 /* As the catalog's rows lie: the first tablet has it, always. */
-static enum status put_object(struct txn *t, struct err *err)
+static enum status change_object(struct txn *t, unsigned object, struct err *err)
 {
+    char value[] = SIM_CHANGED "0";
+    struct schema_scope rows;
     struct buf key = {0};
     enum status st;
 
+    value[strlen(SIM_CHANGED)] = (char)('0' + object);
     key_put_id(&key, 0);
-    st = txn_put(t, buf_bytes(&key), bytes_str("catalog"), err);
+    st = txn_schema_change(t, scope_of(object, &rows), err);
+    if (st == ST_OK)
+        st = txn_put(t, buf_bytes(&key), bytes_str(value), err);
     buf_fini(&key);
     return st;
 }
@@ -417,8 +436,7 @@ static enum status read_write(struct session *s, tstamp *io_age, struct err *err
         TRY(txn_preclaim(t, err));
     if (s->changes_schema) {
         s->x.changes_schema = true;
-        TRY(txn_schema_change(t, err));
-        TRY(put_object(t, err));
+        TRY(change_object(t, any_object(w), err));
         TRY(keep_longer(w, t, err));
     }
     if (rng_chance(&w->rng, 0.1))

@@ -13,6 +13,7 @@
 #include "sql/session/session.h"
 #include "tools/meridiand/frontend.h"
 #include "tools/meridiand/listen.h"
+#include "txn/txn.h"
 
 struct option_def {
     const char *name;
@@ -245,6 +246,18 @@ static enum status set_op_timeout(struct options *o, const char *value, struct e
     return units_duration(value, 0, &o->op_timeout_ns, err);
 }
 
+static enum status set_schema_lease(struct options *o, const char *value, struct err *err)
+{
+    enum { LEAST_S = TXN_SCHEMA_LEASE_MS / 1000, MOST_S = 600 };
+    enum status st = units_duration(value, 0, &o->schema_lease_ns, err);
+
+    if (st == ST_OK && (o->schema_lease_ns < LEAST_S * (int64_t)NS_PER_S ||
+                        o->schema_lease_ns > MOST_S * (int64_t)NS_PER_S))
+        st = err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                     "must be between %ds and %ds", LEAST_S, MOST_S);
+    return st;
+}
+
 static enum status set_statement_memory(struct options *o, const char *value, struct err *err)
 {
     return units_size(value, &o->statement_memory, err);
@@ -432,6 +445,8 @@ static const struct option_def defs[] = {
      set_snapshot_rate},
     {"op-timeout", "TIME", "how long an operation looks for a leader (default 10s)",
      set_op_timeout},
+    {"schema-lease", "TIME",
+     "so long less 4s nodes go on without the catalog's leader (default 8s)", set_schema_lease},
     {"statement-memory", "SIZE", "of one statement (default 256MB)", set_statement_memory},
     {"max-connections", "N", "SQL clients (default 500)", set_max_connections},
     {"split-bytes", "SIZE", "a larger tablet becomes two (default 512MB; 0: none does)",

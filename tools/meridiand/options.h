@@ -52,6 +52,7 @@ struct options {
     int64_t lag_bytes;
     int64_t snapshot_bytes_per_s;
     int64_t op_timeout_ns;
+    int64_t schema_lease_ns;
     int64_t statement_memory;
     int64_t split_bytes; /* 0: never */
     int64_t split_load;  /* likewise */

@@ -218,6 +218,7 @@ static enum status open_space(struct server *sv, const struct options *o, struct
                                      .metrics = sv->metrics,
                                      .faults = sv->faults,
                                      .op_timeout_ns = o->op_timeout_ns,
+                                     .schema_lease_ns = o->schema_lease_ns,
                                      .lease_ns = o->lease_ns,
                                      .proofs = commit_file_taker(sv->commits),
                                      .filters = push_filters()};

@@ -24,6 +24,7 @@
 #include "txn/core/lock.h"
 #include "txn/core/readmark.h"
 #include "txn/core/readset.h"
+#include "txn/core/scope.h"
 #include "txn/mutant.h"
 #include "txn/proof.h"
 
@@ -31,10 +32,6 @@ struct leader;
 struct txn_hand;
 
 enum {
-    /* Leases of the schema outlast a failover of the catalog's tablet (a group's lease of 2 s, and an election): SPACE_RENEW_MS. */
-    LEADER_CAP_AHEAD_MS = 8000,   /* how far ahead a schema cap is logged */
-    LEADER_CAP_RENEW_MS = 6500,   /* less than this left: a new one is logged */
-    LEADER_LEASE_LEAST_MS = 5000, /* no lease is shorter */
     /* A wait is long after the first, as PostgreSQL's deadlock_timeout has it; gateways say so again and again. */
     LEADER_LONG_MS = 1000,
     LEADER_STUCK_MS = 2500
@@ -54,9 +51,11 @@ struct leader_options {
     struct tt *tt;
     struct metrics *metrics;
     /* A schema change wants the leases of this gateway back: answer with leader_returned, or let them lapse.
-     * `fence`: grants with a smaller number must no longer be taken; 0: it keeps them, and only says that it is there. Must not block. */
-    void (*recall)(void *arg, node_id gateway, uint64_t term, uint64_t fence);
+     * `fence`: grants with a smaller number must no longer be taken; 0: it keeps them, and only says that it is there. `rows`: NULL all. Must not block. */
+    void (*recall)(void *arg, node_id gateway, uint64_t term, uint64_t fence,
+                   const struct schema_scope *rows);
     void *recall_arg;
+    int64_t schema_lease_ns;    /* how far ahead a cap for schema leases is logged */
     struct leader_pause *pause; /* of all leaders of the node */
     struct load_options load;
     const struct txn_hand *hand; /* the simulator: see txn_step.h; NULL */
@@ -259,8 +258,9 @@ struct leader_commit {
     tstamp until;      /* TSTAMP_MAX: no schema */
     tstamp firm_until; /* its locks in other groups are firm up to then; 0: it has none there */
     bool schema;       /* changes the schema */
-    bool frees;        /* small, and gives room back: taken also while disks are low */
-    bool fresh;        /* this id was surely never sent before */
+    const struct schema_scope *scope; /* ... in these rows; NULL: in any */
+    bool frees; /* small, and gives room back: taken also while disks are low */
+    bool fresh; /* this id was surely never sent before */
     bool
         versioned; /* only for the catalog's leader, which looks at the schema's version itself: `until` is no bound elsewhere */
     bool quiet;    /* of leader_prepare: as command.quiet */

@@ -525,7 +525,7 @@ static enum status propose_locked(struct leader *l, struct leader_ref *ref, stru
     TRY(leader_check_writes_locked(l, c, w, err));
     TRY(leader_check_ahead_locked(l, ref, x, c, err));
     rec.ahead = c->ahead;
-    if (l->schema.change == CHANGE_PROPOSED) { /* which version comes first is being decided */
+    if (leader_schema_undecided_locked(l, ref, c)) {
         leader_park_event_locked(l, w, 0);
         goto out;
     }
@@ -554,7 +554,7 @@ static enum status leader_commit_writes(struct leader *l, struct leader_ref *ref
     enum status st;
 
     if (c->schema) {
-        st = leader_schema_freeze(l, ref, w, &at_least, err);
+        st = leader_schema_freeze(l, ref, c->scope, w, &at_least, err);
         if (st != ST_OK || w->parked)
             return st;
     }

@@ -84,6 +84,7 @@ struct lcommit {
 struct lgrant {
     node_id gateway;
     tstamp until;      /* a schema change gets a timestamp at or above it */
+    tstamp bound;      /* ... or above this, once the rows of that change are returned */
     uint64_t recalled; /* the fence of the change that froze them; 0: not asked for */
     bool returned;
     bool mute;          /* it did not answer: its lease is not prolonged until it does */
@@ -155,6 +156,8 @@ struct leader {
         enum { CHANGE_NONE, CHANGE_ANNOUNCED, CHANGE_FROZEN, CHANGE_PROPOSED } change;
         int64_t frozen_mono;
         struct txn_id changer;
+        bool narrow; /* it calls back only these rows: */
+        struct schema_scope scope;
         struct lgrant *grants; /* owned */
         size_t n_grants, cap_grants;
     } schema;
@@ -306,6 +309,9 @@ void leader_publish_locked(struct leader *l,
 
 /* leader_schema.c */
 void leader_schema_lead_locked(struct leader *l);
+/* Must the commit wait until it is decided whether a change comes before it? */
+bool leader_schema_undecided_locked(const struct leader *l, const struct leader_ref *ref,
+                                    const struct leader_commit *c);
 void leader_schema_applied_locked(struct leader *l, const struct lcommit *c);
 void leader_schema_changed_locked(struct leader *l, tstamp s); /* by a commit at s */
 /* For the next leader: which leases there may be. */
@@ -314,7 +320,8 @@ void leader_schema_take_locked(struct leader *l, struct rd *r);
 /* The changer gave up, or its command surely was not chosen. */
 void leader_schema_dropped_locked(struct leader *l, struct txn_id id);
 /* All leases are back or have lapsed: *out_at_least bounds the change's timestamp. Otherwise parks. */
-enum status leader_schema_freeze(struct leader *l, struct leader_ref *ref, struct leader_wait *w,
+enum status leader_schema_freeze(struct leader *l, struct leader_ref *ref,
+                                 const struct schema_scope *rows, struct leader_wait *w,
                                  tstamp *out_at_least, struct err *err) MRD_CHECKED;
 
 #endif

@@ -252,7 +252,7 @@ static enum status propose_part_locked(struct leader *l, struct leader_ref *ref,
         if (lc->firm_until < rec.until)
             rec.until = lc->firm_until;
     }
-    if (l->schema.change == CHANGE_PROPOSED) { /* which version comes first is being decided */
+    if (leader_schema_undecided_locked(l, ref, c)) {
         leader_park_event_locked(l, w, 0);
         goto out;
     }
@@ -281,7 +281,7 @@ static enum status prepare_part(struct leader *l, struct leader_ref *ref,
     enum status st = ST_OK;
 
     if (schema) {
-        st = leader_schema_freeze(l, ref, w, &at_least, err);
+        st = leader_schema_freeze(l, ref, c->scope, w, &at_least, err);
         if (st != ST_OK || w->parked)
             return st;
     }

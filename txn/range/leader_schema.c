@@ -5,6 +5,8 @@
 #include "txn/range/leader_int.h"
 
 enum {
+    CAP_RENEW_MS = 1500, /* a cap that is so old: a new one is logged */
+    CAP_STALE_MS = 3000, /* ... and so old: leases wait for that */
     NEAR_MS = 20,    /* a change may be so far ahead of the clock: it then waits for that to pass */
     THERE_MS = 1500, /* a gateway heard of since then will answer */
     ASK_MS = 500,    /* a silent one is asked so often */
@@ -17,6 +19,7 @@ enum {
  * heard of, or its lease has lapsed: nobody else is stopped so long. Then it freezes the grants, calls them back, waits out
  * those that are not returned, and commits at or above every `until`; applied, it is the new `from`. Commits planned
  * under another version are refused here by comparing `from`, so that those on their way need not be waited for.
+ * A change that names its rows calls back only these: the grants go on for all others, until they lapse, and the next change asks for its own.
  * A new leader does not know the grants of the old one, but all lie below the cap that its log holds; unless the old one has handed them on.
  */
 
@@ -37,7 +40,16 @@ void leader_schema_lead_locked(struct leader *l)
     l->schema.cap_flight = false;
     l->schema.number = 0;
     l->schema.change = CHANGE_NONE;
+    l->schema.narrow = false;
     l->schema.n_grants = 0;
+}
+
+/* Who names no version has a bound from its gateway, if it needs one. */
+bool leader_schema_undecided_locked(const struct leader *l, const struct leader_ref *ref,
+                                    const struct leader_commit *c)
+{
+    return l->schema.change == CHANGE_PROPOSED &&
+           (!l->schema.narrow || c->schema || ref->schema_from >= 0);
 }
 
 void leader_schema_put_locked(const struct leader *l, struct buf *b)
@@ -52,9 +64,8 @@ void leader_schema_put_locked(const struct leader *l, struct buf *b)
 
 static enum status raise_cap_locked(struct leader *l, tstamp now, struct err *err)
 {
-    struct record rec = {.kind = RECORD_CAP,
-                         .until = TSTAMP_MAX,
-                         .ts_arg = now + (tstamp)LEADER_CAP_AHEAD_MS * NS_PER_MS};
+    struct record rec = {
+        .kind = RECORD_CAP, .until = TSTAMP_MAX, .ts_arg = now + l->o.schema_lease_ns};
     struct lcommit *c;
     enum status st;
 
@@ -139,9 +150,9 @@ static enum status lease_locked(struct leader *l, node_id gateway, struct leader
         leader_park_event_locked(l, w, 0);
         goto out;
     }
-    if (l->schema.cap - now.latest < (tstamp)LEADER_CAP_RENEW_MS * NS_PER_MS)
+    if (l->schema.cap - now.latest < l->o.schema_lease_ns - (tstamp)CAP_RENEW_MS * NS_PER_MS)
         TRY(raise_cap_locked(l, now.latest, err));
-    if (l->schema.cap - now.latest < (tstamp)LEADER_LEASE_LEAST_MS * NS_PER_MS) {
+    if (l->schema.cap - now.latest < l->o.schema_lease_ns - (tstamp)CAP_STALE_MS * NS_PER_MS) {
         leader_park_event_locked(l, w, 0);
         goto out;
     }
@@ -177,29 +188,42 @@ void leader_schema_applied_locked(struct leader *l, const struct lcommit *c)
         leader_schema_changed_locked(l, c->cmd.ts);
 }
 
-void leader_schema_changed_locked(struct leader *l, tstamp s)
+static void forget_recalls_locked(struct leader *l)
 {
-    ASSERT(l->schema.change == CHANGE_PROPOSED && s > l->schema.from); /* T8 */
-    l->schema.from = s;
-    l->schema.change = CHANGE_NONE;
-    l->schema.n_grants = 0;
+    for (size_t i = 0; i < l->schema.n_grants; i++) {
+        l->schema.grants[i].recalled = 0;
+        l->schema.grants[i].returned = false;
+    }
 }
 
 /* Leases are given again. */
 static void thaw_locked(struct leader *l, int to)
 {
     l->schema.change = to;
-    for (size_t i = 0; i < l->schema.n_grants; i++) {
-        l->schema.grants[i].recalled = 0;
-        l->schema.grants[i].returned = false;
-    }
+    forget_recalls_locked(l);
     leader_wake_events_locked(l);
+}
+
+void leader_schema_changed_locked(struct leader *l, tstamp s)
+{
+    ASSERT(l->schema.change == CHANGE_PROPOSED && s > l->schema.from); /* T8 */
+    l->schema.from = s;
+    l->schema.change = CHANGE_NONE;
+    if (!l->schema.narrow || TXN_MUTATED(&l->o, rest_forgotten))
+        l->schema.n_grants = 0;
+    forget_recalls_locked(l);
 }
 
 void leader_schema_dropped_locked(struct leader *l, struct txn_id id)
 {
     if (l->schema.change != CHANGE_NONE && txn_id_eq(l->schema.changer, id))
         thaw_locked(l, CHANGE_NONE);
+}
+
+/* The change that is under way gets a timestamp at or above it. */
+static tstamp reach_of(const struct lgrant *g)
+{
+    return g->returned ? g->bound : g->until;
 }
 
 void leader_returned(struct leader *l, node_id gateway, uint64_t term, uint64_t fence, tstamp bound)
@@ -213,9 +237,10 @@ void leader_returned(struct leader *l, node_id gateway, uint64_t term, uint64_t 
         g->heard_mono = leader_mono(l);
         g->mute = g->unconfirmed = false;
         if (l->schema.change == CHANGE_FROZEN && fence != 0 && g->recalled == fence) {
+            g->bound = bound + 1 < reach_of(g) ? bound + 1 : reach_of(g);
             g->returned = true;
-            if (bound + 1 < g->until)
-                g->until = bound + 1;
+            if (!l->schema.narrow)
+                g->until = g->bound;
         }
         if (l->schema.change == CHANGE_ANNOUNCED || l->schema.change == CHANGE_FROZEN)
             leader_wake_events_locked(l);
@@ -256,16 +281,20 @@ static node_id next_asked_locked(struct leader *l, uint64_t *out_fence)
 static void ask_all(struct leader *l, uint64_t term)
 {
     for (;;) {
+        struct schema_scope rows;
         uint64_t fence = 0;
         node_id gateway;
+        bool narrow;
 
         leader_lock_mu(l);
         gateway = next_asked_locked(l, &fence);
+        narrow = l->schema.narrow && fence != 0;
+        rows = l->schema.scope;
         leader_unlock_mu(l);
         if (gateway == 0)
             return;
-        l->o.recall(l->o.recall_arg, gateway, term,
-                    fence); /* may answer at once: no lock is held */
+        /* It may answer at once: no lock is held. */
+        l->o.recall(l->o.recall_arg, gateway, term, fence, narrow ? &rows : NULL);
     }
 }
 
@@ -292,7 +321,8 @@ static void announce_locked(struct leader *l)
     }
 }
 
-static enum status change_locked(struct leader *l, struct leader_ref *ref, struct err *err)
+static enum status change_locked(struct leader *l, struct leader_ref *ref,
+                                 const struct schema_scope *rows, struct err *err)
 {
     struct ltxn *x;
     enum status st;
@@ -321,6 +351,11 @@ static enum status change_locked(struct leader *l, struct leader_ref *ref, struc
             lock_protect(&x->owner);
         l->schema.change = CHANGE_FROZEN;
         l->schema.frozen_mono = leader_mono(l);
+        l->schema.narrow = rows != NULL;
+        if (rows != NULL)
+            l->schema.scope = *rows;
+        l->schema
+            .number++; /* a fence of its own: a late answer to an earlier recall was about other rows */
     }
 out:
     return st;
@@ -343,7 +378,8 @@ static void give_up_mute_locked(struct leader *l, tstamp latest)
         thaw_locked(l, CHANGE_ANNOUNCED);
 }
 
-enum status leader_schema_freeze(struct leader *l, struct leader_ref *ref, struct leader_wait *w,
+enum status leader_schema_freeze(struct leader *l, struct leader_ref *ref,
+                                 const struct schema_scope *rows, struct leader_wait *w,
                                  tstamp *out_at_least, struct err *err)
 {
     struct tt_interval now;
@@ -351,7 +387,7 @@ enum status leader_schema_freeze(struct leader *l, struct leader_ref *ref, struc
 
     for (int i = 0; i < 3; i++) { /* this node's own gateway answers each question at once */
         leader_lock_mu(l);
-        st = change_locked(l, ref, err);
+        st = change_locked(l, ref, rows, err);
         leader_unlock_mu(l);
         if (st != ST_OK)
             return st;
@@ -365,10 +401,10 @@ enum status leader_schema_freeze(struct leader *l, struct leader_ref *ref, struc
         const struct lgrant *g = &l->schema.grants[i];
 
         /* What was returned may still be some time ahead: of commits on their way to other tablets. */
-        if (g->until > now.latest + (g->returned ? (tstamp)NEAR_MS * NS_PER_MS : 0))
+        if (reach_of(g) > now.latest + (g->returned ? (tstamp)NEAR_MS * NS_PER_MS : 0))
             w->parked = true;
-        if (g->until > *out_at_least)
-            *out_at_least = g->until;
+        if (reach_of(g) > *out_at_least)
+            *out_at_least = reach_of(g);
     }
     if (TXN_MUTATED(&l->o, schema_leases_not_awaited)) {
         w->parked = false;

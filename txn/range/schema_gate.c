@@ -24,19 +24,56 @@ tstamp gate_left(const struct schema_gate *g, tstamp latest)
     return (atomic_load(&g->version) & 1) != 0 || until <= latest ? 0 : until - latest;
 }
 
-bool gate_lease(struct schema_gate *g, tstamp latest, tstamp *out_from, tstamp *out_until)
+static bool whole_lease(const struct schema_gate *g, struct txn_schema_lease *out)
 {
     uint32_t version = atomic_load(&g->version);
-    tstamp from = atomic_load(&g->from), until = atomic_load(&g->until);
 
-    if ((version & 1) != 0 || atomic_load(&g->version) != version ||
-        until - latest < LEASE_LEAST_NS)
+    *out =
+        (struct txn_schema_lease){.from = atomic_load(&g->from), .until = atomic_load(&g->until)};
+    return (version & 1) == 0 && atomic_load(&g->version) == version;
+}
+
+static bool is_left_locked(const struct schema_gate *g, const struct schema_scope *uses)
+{
+    return g->rest != 0 && !scope_meets(&g->recalled, uses);
+}
+
+static bool lease_or_rest(struct schema_gate *g, const struct schema_scope *uses,
+                          struct txn_schema_lease *out)
+{
+    bool good;
+
+    pthread_mutex_lock(&g->mu);
+    good = whole_lease(g, out) || is_left_locked(g, uses);
+    out->rest = g->rest;
+    pthread_mutex_unlock(&g->mu);
+    return good;
+}
+
+bool gate_lease(struct schema_gate *g, tstamp latest, const struct schema_scope *uses,
+                struct txn_schema_lease *out)
+{
+    struct txn_schema_lease lease;
+    bool good = whole_lease(g, &lease) || (uses != NULL && lease_or_rest(g, uses, &lease));
+
+    if (!good || lease.until - latest < LEASE_LEAST_NS)
         return false;
     if (!atomic_load_explicit(&g->used, memory_order_relaxed))
         atomic_store_explicit(&g->used, true, memory_order_relaxed);
-    *out_from = from;
-    *out_until = until;
+    *out = lease;
     return true;
+}
+
+bool gate_covers(struct schema_gate *g, const struct txn_schema_lease *lease,
+                 const struct schema_scope *uses)
+{
+    bool good;
+
+    /* Also when it has been replaced: what it lacked is known until the next one is torn. */
+    pthread_mutex_lock(&g->mu);
+    good = lease->rest == g->n_rests && !scope_meets(&g->recalled, uses);
+    pthread_mutex_unlock(&g->mu);
+    return good;
 }
 
 /* Afterwards nobody finds the lease. */
@@ -62,6 +99,8 @@ bool gate_put(struct schema_gate *g, const struct leader_lease *grant)
         atomic_store(&g->until, grant->until);
         g->term = grant->term;
         g->number = grant->number;
+        g->torn = false;
+        g->rest = 0;
         atomic_fetch_add(&g->version, 1);
     }
     pthread_mutex_unlock(&g->mu);
@@ -76,45 +115,43 @@ static void raise_to(_Atomic tstamp *highest, tstamp t)
         ;
 }
 
-static bool is_leased(const struct schema_gate *g, tstamp from)
-{
-    uint32_t version = atomic_load(&g->version);
-
-    return (version & 1) == 0 && atomic_load(&g->from) == from &&
-           atomic_load(&g->version) == version;
-}
-
 /* A lease that is being renewed is there all the same. bound: up to there a lease that was given back counts. */
-static bool is_surely_leased(struct schema_gate *g, tstamp from, tstamp bound)
+static bool is_surely_leased(struct schema_gate *g, const struct txn_schema_lease *lease,
+                             tstamp bound)
 {
+    struct txn_schema_lease now;
     bool good;
 
-    if (is_leased(g, from))
+    if (whole_lease(g, &now) && now.from == lease->from)
         return true;
     pthread_mutex_lock(&g->mu);
-    good = is_leased(g, from) || (from == g->revoked_from && bound <= g->revoked_bound);
+    good = (whole_lease(g, &now) && now.from == lease->from) ||
+           (lease->rest != 0 && lease->rest == g->rest) ||
+           (lease->from == g->revoked_from && bound <= g->revoked_bound);
     pthread_mutex_unlock(&g->mu);
     return good;
 }
 
-bool gate_take(struct schema_gate *g, tstamp from, tstamp t)
+bool gate_take(struct schema_gate *g, const struct txn_schema_lease *lease, tstamp t)
 {
     raise_to(&g->taken, t);
-    return is_surely_leased(g, from, t); /* T9: after taken was raised */
+    return is_surely_leased(g, lease, t); /* T9: after taken was raised */
 }
 
-bool gate_commit(struct schema_gate *g, tstamp from, tstamp latest, tstamp *out_until)
+bool gate_commit(struct schema_gate *g, const struct txn_schema_lease *lease, tstamp latest,
+                 struct gate_pass *out)
 {
-    tstamp held, end, until = latest + (tstamp)GATE_COMMIT_MS * NS_PER_MS;
+    static const struct schema_scope nothing;
+    struct txn_schema_lease now;
 
-    atomic_fetch_add(&g->commits, 1);
-    if (!gate_lease(g, latest, &held, &end) || held != from)
+    out->recalls = (uint32_t)(atomic_fetch_add(&g->commits, 1) >> 32);
+    out->until = latest + (tstamp)GATE_COMMIT_MS * NS_PER_MS;
+    if (!gate_lease(g, latest, lease->rest != 0 ? &nothing : NULL, &now) || now.from != lease->from)
         return false;
-    if (end < until)
-        until = end;
-    *out_until = until;
-    raise_to(&g->commits_until, until);
-    return is_surely_leased(g, from, TSTAMP_MAX); /* T9: after it was counted */
+    if (now.until < out->until)
+        out->until = now.until;
+    raise_to(&g->commits_until, out->until);
+    return is_surely_leased(g, lease, TSTAMP_MAX); /* T9: after it was counted */
 }
 
 /* Under the mutex. Readers that were let in since are below it: they have raised `taken` first. */
@@ -125,28 +162,59 @@ static tstamp bound_now(struct schema_gate *g, tstamp least)
     return taken > least ? taken : least;
 }
 
-bool gate_commit_ended(struct schema_gate *g, tstamp last, struct gate_return *out)
+bool gate_commit_ended(struct schema_gate *g, const struct gate_pass *pass, tstamp last,
+                       struct gate_return *out)
 {
-    bool owed = false;
+    uint64_t commits = atomic_load(&g->commits);
+    bool owed;
 
     raise_to(&g->taken, last);
-    if (atomic_fetch_sub(&g->commits, 1) > 1 || (atomic_load(&g->version) & 1) == 0)
-        return false;
+    while (commits >> 32 == pass->recalls)
+        if (atomic_compare_exchange_weak(&g->commits, &commits, commits - 1))
+            return false;
     pthread_mutex_lock(&g->mu);
-    if (g->owed != 0 && atomic_load(&g->commits) == 0) {
-        owed = true;
+    ASSERT(g->awaited > 0);
+    owed = --g->awaited == 0 && g->owed != 0;
+    if (owed) {
         *out = (struct gate_return){.leader = g->owed,
                                     .term = g->fence_term,
                                     .fence = g->fence,
                                     .bound = bound_now(g, g->owed_least)};
-        g->revoked_bound = out->bound;
+        if (out->bound < g->revoked_bound)
+            g->revoked_bound = out->bound;
         g->owed = 0;
     }
     pthread_mutex_unlock(&g->mu);
     return owed;
 }
 
-void gate_recall(struct schema_gate *g, struct gate_return *io)
+/* Afterwards nobody finds these rows leased; NULL: nor any. */
+static void tear_locked(struct schema_gate *g, const struct schema_scope *rows)
+{
+    bool whole = (atomic_load(&g->version) & 1) == 0;
+
+    take_away_locked(g);
+    g->torn |= rows != NULL;
+    if (rows == NULL || (!whole && g->rest == 0)) {
+        g->rest = 0;
+        return;
+    }
+    if (whole || TXN_MUTATED(g, earlier_recall_forgotten))
+        g->recalled = (struct schema_scope){0};
+    scope_join(&g->recalled, rows);
+    if (whole || !TXN_MUTATED(g, rest_outlasts_recall))
+        g->rest = ++g->n_rests;
+}
+
+/* Those that begin from now on have seen the recall, and do not keep the change waiting. */
+static void await_commits_locked(struct schema_gate *g)
+{
+    uint64_t recalls = atomic_load(&g->commits) >> 32;
+
+    g->awaited += (uint32_t)atomic_exchange(&g->commits, (recalls + 1) << 32);
+}
+
+void gate_recall(struct schema_gate *g, const struct schema_scope *rows, struct gate_return *io)
 {
     pthread_mutex_lock(&g->mu);
     if (io->term > g->fence_term || (io->term == g->fence_term && io->fence > g->fence)) {
@@ -154,15 +222,17 @@ void gate_recall(struct schema_gate *g, struct gate_return *io)
         g->fence = io->fence;
     }
     if (!TXN_MUTATED(g, lease_kept_on_recall))
-        take_away_locked(g);
+        tear_locked(g, rows);
+    await_commits_locked(g);
     io->bound = bound_now(g, io->bound); /* T9: after the lease was taken away */
     if (g->revoked_from == atomic_load(&g->from) && g->revoked_bound > io->bound)
         io->bound = g->revoked_bound;
     g->owed_least = io->bound;
-    g->owed = atomic_load(&g->commits) > 0 && !TXN_MUTATED(g, commits_not_awaited) ? io->leader : 0;
+    g->owed = g->awaited > 0 && !TXN_MUTATED(g, commits_not_awaited) ? io->leader : 0;
     if (g->owed != 0 && atomic_load(&g->commits_until) > io->bound)
         io->bound = atomic_load(&g->commits_until);
-    g->revoked_from = atomic_load(&g->from);
+    /* Of a torn lease some rows may have changed below the bound. */
+    g->revoked_from = g->torn ? -1 : atomic_load(&g->from);
     g->revoked_bound = io->bound;
     pthread_mutex_unlock(&g->mu);
 }

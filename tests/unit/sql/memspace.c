@@ -829,10 +829,10 @@ void txn_on_schema(struct txn *t, enum status (*renew)(void *arg, struct err *er
     (void)arg;
 }
 
-void txn_set_schema(struct txn *t, tstamp from, tstamp until)
+void txn_set_schema(struct txn *t, const struct txn_schema_lease *lease)
 {
-    t->from = from;
-    t->until = until;
+    t->from = lease->from;
+    t->until = lease->until;
 }
 
 static bool changed_since(const struct entry *e, tstamp t)
@@ -1114,12 +1114,14 @@ tstamp txn_now(const struct txn_space *s)
 }
 
 enum status txn_schema_lease(struct txn_space *s, const struct txn_patience *how,
-                             struct txn_schema_lease *out, struct err *err)
+                             const struct schema_scope *uses, struct txn_schema_lease *out,
+                             struct err *err)
 {
+    (void)uses;
     (void)how;
     (void)err;
     pthread_mutex_lock(&s->mu);
-    *out = (struct txn_schema_lease){s->schema_from, TSTAMP_MAX};
+    *out = (struct txn_schema_lease){.from = s->schema_from, .until = TSTAMP_MAX};
     pthread_mutex_unlock(&s->mu);
     return ST_OK;
 }
@@ -1132,16 +1134,47 @@ bool txn_schema_known(struct txn_space *s, tstamp t, tstamp *out_from)
     return t >= *out_from;
 }
 
-enum status txn_schema_change(struct txn *t, struct err *err)
+enum status txn_schema_latest(struct txn_space *s, const struct txn_patience *how,
+                              struct txn_schema_lease *out, struct err *err)
 {
+    return txn_schema_lease(s, how, NULL, out, err);
+}
+
+bool txn_schema_covers(struct txn_space *s, const struct txn_schema_lease *lease,
+                       const struct schema_scope *uses)
+{
+    (void)s;
+    (void)uses;
+    return lease->rest == 0;
+}
+
+/* Nobody waits here: it fails at its commit if another change has come in between. */
+enum status txn_schema_change(struct txn *t, const struct schema_scope *rows, struct err *err)
+{
+    (void)rows;
     (void)err;
     t->schema_change = true;
+    pthread_mutex_lock(&t->space->mu);
+    t->from = t->space->schema_from;
+    pthread_mutex_unlock(&t->space->mu);
     return ST_OK;
 }
 
-void txn_schema_kept(struct txn *t)
+enum status txn_written(struct txn *t, struct bytes start, struct bytes end, struct arena *mem,
+                        struct txn_write **out, size_t *out_n, struct err *err)
 {
-    t->schema_change = false;
+    (void)err;
+    *out = arena_alloc(mem, (t->n_writes + 1) * sizeof **out);
+    *out_n = 0;
+    for (size_t i = 0; i < t->n_writes; i++) {
+        const struct write *w = &t->writes[i];
+        struct bytes key = buf_bytes(&w->key);
+
+        if (bytes_cmp(key, start) >= 0 && bytes_cmp(key, end) < 0)
+            (*out)[(*out_n)++] = (struct txn_write){
+                arena_copy(mem, key), arena_copy(mem, buf_bytes(&w->value)), w->tombstone};
+    }
+    return ST_OK;
 }
 
 void txn_frees_room(struct txn *t)

@@ -11,6 +11,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "sql/catalog/catalog.h"
+#include "sql/catalog/change.h"
 #include "tests/unit/sql/sqltest.h"
 
 static void check_index(struct sqltest *t)
@@ -94,7 +95,7 @@ static void index_left_half_made_gets_a_job(void **state)
     struct table *copy;
     struct txn *x;
     struct err err;
-    uint32_t mark;
+    struct catalog_cache *cache = catalog_cache_new(t->space);
     static const char public[] = "SELECT state FROM meridian.indexes WHERE index_name = 'w_a'";
     int64_t deadline = mono_now() + 10 * (int64_t)NS_PER_S;
     pthread_t runner;
@@ -103,15 +104,15 @@ static void index_left_half_made_gets_a_job(void **state)
     expect(t, "CREATE INDEX w_a ON w (a)", "CREATE INDEX");
     expect(t, "INSERT INTO w SELECT g, g FROM generate_series(1, 10) g", "INSERT 0 10");
     assert_int_equal(txn_begin(t->space, &rw, &x, &err), ST_OK);
-    assert_int_equal(txn_schema_change(x, &err), ST_OK);
     assert_int_equal(catalog_load(x, TXN_LOCK_SHARED, &c, &err), ST_OK);
     copy = (struct table *)(uintptr_t)catalog_table(c, "w"); /* a snapshot of our own */
     ((struct index *)(uintptr_t)&copy->indexes[1])->state = INDEX_WRITE_ONLY;
-    assert_int_equal(catalog_take_id(x, &mark, &err), ST_OK);
     assert_int_equal(catalog_put_table(x, copy, &err), ST_OK);
+    assert_int_equal(catalog_seal(cache, t->space, x, NULL, &err), ST_OK);
     assert_int_equal(txn_commit_wait(x, NULL, &err), ST_OK);
     txn_free(x);
     catalog_unref(c);
+    catalog_cache_free(cache);
     expect_rows(t, public, "write only");
     expect(t, "ALTER TABLE w ALTER a TYPE text",
            "ERROR 55006 index \"w_a\" of table \"w\" is being made");

@@ -253,34 +253,35 @@ static void ranges_cover_the_keys_that_have_a_policy(void **state)
     ranges_are(t, "");
     expect(t, "CREATE SCHEMA s; CREATE TABLE s.u (a int PRIMARY KEY, b int UNIQUE, c int UNIQUE)",
            "CREATE SCHEMA\nCREATE TABLE");
+    expect(t, "CREATE TABLE between_them (a int PRIMARY KEY)", "CREATE TABLE");
     expect(t, "CREATE TABLE v (a int PRIMARY KEY)", "CREATE TABLE");
     expect(t, "ALTER INDEX s.u_b_key SET PLACEMENT (voters (us 2))", "ALTER INDEX");
-    ranges_are(t, "1/104/2..1/104/3 index s.u_b_key: voters (us 2)\n");
+    ranges_are(t, "1/102/2..1/102/3 index s.u_b_key: voters (us 2)\n");
     expect(t, "ALTER TABLE s.u SET PLACEMENT (voters (us 1))", "ALTER TABLE");
-    ranges_are(t, "1/104..1/104/2 table s.u: voters (us 1)\n"
-                  "1/104/2..1/104/3 index s.u_b_key: voters (us 2)\n"
-                  "1/104/3..1/105 table s.u: voters (us 1)\n");
+    ranges_are(t, "1/102..1/102/2 table s.u: voters (us 1)\n"
+                  "1/102/2..1/102/3 index s.u_b_key: voters (us 2)\n"
+                  "1/102/3..1/103 table s.u: voters (us 1)\n");
     expect(t,
            "ALTER DATABASE meridian SET PLACEMENT (voters (eu 1)); ALTER TABLE v SET PLACEMENT "
            "(voters (asia 1))",
            "ALTER DATABASE\nALTER TABLE");
-    ranges_are(t, "..1/104 database meridian: voters (eu 1)\n"
-                  "1/104..1/104/2 table s.u: voters (us 1)\n"
-                  "1/104/2..1/104/3 index s.u_b_key: voters (us 2)\n"
-                  "1/104/3..1/105 table s.u: voters (us 1)\n"
-                  "1/105..1/106 database meridian: voters (eu 1)\n"
-                  "1/106..1/107 table public.v: voters (asia 1)\n"
-                  "1/107.. database meridian: voters (eu 1)\n");
+    ranges_are(t, "..1/102 database meridian: voters (eu 1)\n"
+                  "1/102..1/102/2 table s.u: voters (us 1)\n"
+                  "1/102/2..1/102/3 index s.u_b_key: voters (us 2)\n"
+                  "1/102/3..1/103 table s.u: voters (us 1)\n"
+                  "1/103..1/104 database meridian: voters (eu 1)\n"
+                  "1/104..1/105 table public.v: voters (asia 1)\n"
+                  "1/105.. database meridian: voters (eu 1)\n");
     expect(t, "ALTER TABLE s.u RESET PLACEMENT", "ALTER TABLE");
-    ranges_are(t, "..1/104/2 database meridian: voters (eu 1)\n"
-                  "1/104/2..1/104/3 index s.u_b_key: voters (us 2)\n"
-                  "1/104/3..1/106 database meridian: voters (eu 1)\n"
-                  "1/106..1/107 table public.v: voters (asia 1)\n"
-                  "1/107.. database meridian: voters (eu 1)\n");
+    ranges_are(t, "..1/102/2 database meridian: voters (eu 1)\n"
+                  "1/102/2..1/102/3 index s.u_b_key: voters (us 2)\n"
+                  "1/102/3..1/104 database meridian: voters (eu 1)\n"
+                  "1/104..1/105 table public.v: voters (asia 1)\n"
+                  "1/105.. database meridian: voters (eu 1)\n");
     expect(t, "DROP SCHEMA s CASCADE", "NOTICE: drop cascades to table s.u\nDROP SCHEMA");
-    ranges_are(t, "..1/106 database meridian: voters (eu 1)\n"
-                  "1/106..1/107 table public.v: voters (asia 1)\n"
-                  "1/107.. database meridian: voters (eu 1)\n");
+    ranges_are(t, "..1/104 database meridian: voters (eu 1)\n"
+                  "1/104..1/105 table public.v: voters (asia 1)\n"
+                  "1/105.. database meridian: voters (eu 1)\n");
 }
 
 /* Table r, with rows in eu and us. */
@@ -309,41 +310,41 @@ static void rows_are_placed_by_their_region_column(void **state)
            "table|public|r|~|~|none\n"
            "rows|public|r|h = 'eu'|voters (eu 1),\nresidency (eu)|own\n"
            "rows|public|r|h = 'us'|voters (us 1)|own\nSHOW");
-    ranges_are(t, "1/104/1 10 80 00 00 00 00 00 00 00..1/104/1 10 80 00 00 00 00 00 00 01 table "
+    ranges_are(t, "1/102/1 10 80 00 00 00 00 00 00 00..1/102/1 10 80 00 00 00 00 00 00 01 table "
                   "public.r where h = 'eu': voters (eu 1),\n"
                   "residency (eu)\n"
-                  "1/104/1 10 80 00 00 01 00 00 00 00..1/104/1 10 80 00 00 01 00 00 00 01 table "
+                  "1/102/1 10 80 00 00 01 00 00 00 00..1/102/1 10 80 00 00 01 00 00 00 01 table "
                   "public.r where h = 'us': voters (us 1)\n"
-                  "1/104/2 10 7f ff ff fe ff ff ff ff..1/104/2 10 7f ff ff ff table public.r where "
+                  "1/102/2 10 7f ff ff fe ff ff ff ff..1/102/2 10 7f ff ff ff table public.r where "
                   "h = 'us': voters (us 1)\n"
-                  "1/104/2 10 7f ff ff ff ff ff ff ff..1/104/2 10 80 table public.r where h = "
+                  "1/102/2 10 7f ff ff ff ff ff ff ff..1/102/2 10 80 table public.r where h = "
                   "'eu': voters (eu 1),\n"
                   "residency (eu)\n"
-                  "1/104/3..1/105 table public.r where h = 'eu': voters (eu 1),\n"
+                  "1/102/3..1/103 table public.r where h = 'eu': voters (eu 1),\n"
                   "residency (eu)\n");
     expect(t,
            "ALTER TABLE r SET PLACEMENT (voters (asia 1)); ALTER INDEX r_b SET PLACEMENT (voters "
            "(us 2))",
            "ALTER TABLE\nALTER INDEX");
-    ranges_are(t, "1/104..1/104/1 10 80 00 00 00 00 00 00 00 table public.r: voters (asia 1)\n"
-                  "1/104/1 10 80 00 00 00 00 00 00 00..1/104/1 10 80 00 00 00 00 00 00 01 table "
+    ranges_are(t, "1/102..1/102/1 10 80 00 00 00 00 00 00 00 table public.r: voters (asia 1)\n"
+                  "1/102/1 10 80 00 00 00 00 00 00 00..1/102/1 10 80 00 00 00 00 00 00 01 table "
                   "public.r where h = 'eu': voters (eu 1),\n"
                   "residency (eu)\n"
-                  "1/104/1 10 80 00 00 00 00 00 00 01..1/104/1 10 80 00 00 01 00 00 00 00 table "
+                  "1/102/1 10 80 00 00 00 00 00 00 01..1/102/1 10 80 00 00 01 00 00 00 00 table "
                   "public.r: voters (asia 1)\n"
-                  "1/104/1 10 80 00 00 01 00 00 00 00..1/104/1 10 80 00 00 01 00 00 00 01 table "
+                  "1/102/1 10 80 00 00 01 00 00 00 00..1/102/1 10 80 00 00 01 00 00 00 01 table "
                   "public.r where h = 'us': voters (us 1)\n"
-                  "1/104/1 10 80 00 00 01 00 00 00 01..1/104/2 table public.r: voters (asia 1)\n"
-                  "1/104/2..1/104/2 10 7f ff ff fe ff ff ff ff index public.r_b: voters (us 2)\n"
-                  "1/104/2 10 7f ff ff fe ff ff ff ff..1/104/2 10 7f ff ff ff table public.r where "
+                  "1/102/1 10 80 00 00 01 00 00 00 01..1/102/2 table public.r: voters (asia 1)\n"
+                  "1/102/2..1/102/2 10 7f ff ff fe ff ff ff ff index public.r_b: voters (us 2)\n"
+                  "1/102/2 10 7f ff ff fe ff ff ff ff..1/102/2 10 7f ff ff ff table public.r where "
                   "h = 'us': voters (us 1)\n"
-                  "1/104/2 10 7f ff ff ff..1/104/2 10 7f ff ff ff ff ff ff ff index public.r_b: "
+                  "1/102/2 10 7f ff ff ff..1/102/2 10 7f ff ff ff ff ff ff ff index public.r_b: "
                   "voters (us 2)\n"
-                  "1/104/2 10 7f ff ff ff ff ff ff ff..1/104/2 10 80 table public.r where h = "
+                  "1/102/2 10 7f ff ff ff ff ff ff ff..1/102/2 10 80 table public.r where h = "
                   "'eu': voters (eu 1),\n"
                   "residency (eu)\n"
-                  "1/104/2 10 80..1/104/3 index public.r_b: voters (us 2)\n"
-                  "1/104/3..1/105 table public.r where h = 'eu': voters (eu 1),\n"
+                  "1/102/2 10 80..1/102/3 index public.r_b: voters (us 2)\n"
+                  "1/102/3..1/103 table public.r where h = 'eu': voters (eu 1),\n"
                   "residency (eu)\n");
 }
 
@@ -356,15 +357,15 @@ static void regions_that_are_all_labels_have_nothing_between_them(void **state)
     expect(t, "ALTER TABLE r SET PLACEMENT (voters (asia 1))", "ALTER TABLE");
     ranges_are(
         t,
-        "1/104..1/104/1 10 80 00 00 00 00 00 00 01 table public.r where h = 'eu': voters (eu 1),\n"
+        "1/102..1/102/1 10 80 00 00 00 00 00 00 01 table public.r where h = 'eu': voters (eu 1),\n"
         "residency (eu)\n"
-        "1/104/1 10 80 00 00 00 00 00 00 01..1/104/1 10 80 00 00 01 00 00 00 01 table public.r "
+        "1/102/1 10 80 00 00 00 00 00 00 01..1/102/1 10 80 00 00 01 00 00 00 01 table public.r "
         "where h = 'us': voters (us 1)\n"
-        "1/104/1 10 80 00 00 01 00 00 00 01..1/104/2 10 7f ff ff fe table public.r where h = "
+        "1/102/1 10 80 00 00 01 00 00 00 01..1/102/2 10 7f ff ff fe table public.r where h = "
         "'asia': voters (asia 1)\n"
-        "1/104/2 10 7f ff ff fe..1/104/2 10 7f ff ff ff table public.r where h = 'us': voters (us "
+        "1/102/2 10 7f ff ff fe..1/102/2 10 7f ff ff ff table public.r where h = 'us': voters (us "
         "1)\n"
-        "1/104/2 10 7f ff ff ff..1/105 table public.r where h = 'eu': voters (eu 1),\n"
+        "1/102/2 10 7f ff ff ff..1/103 table public.r where h = 'eu': voters (eu 1),\n"
         "residency (eu)\n");
 }
 
@@ -385,11 +386,11 @@ static void indexes_to_come_begin_in_the_narrowest_residency(void **state)
            "ALTER TABLE");
     expect(t, "ALTER TABLE r SET PLACEMENT (voters (eu 1), residency (eu)) WHERE h = 'eu'",
            "ALTER TABLE");
-    ranges_are(t, "1/111..1/111/1 10 80 00 00 00 00 00 00 01 table public.r where h = 'eu': voters "
+    ranges_are(t, "1/104..1/104/1 10 80 00 00 00 00 00 00 01 table public.r where h = 'eu': voters "
                   "(eu 1),\nresidency (eu)\n"
-                  "1/111/1 10 80 00 00 00 00 00 00 01..1/111/2 table public.r where h = 'us': "
+                  "1/104/1 10 80 00 00 00 00 00 00 01..1/104/2 table public.r where h = 'us': "
                   "voters (us 1),\nresidency (eu, us)\n"
-                  "1/111/2..1/112 table public.r where h = 'eu': voters (eu 1),\nresidency (eu)\n");
+                  "1/104/2..1/105 table public.r where h = 'eu': voters (eu 1),\nresidency (eu)\n");
 }
 
 static void regions_follow_their_column(void **state)

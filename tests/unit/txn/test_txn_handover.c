@@ -307,7 +307,7 @@ static void some_commits_keep_their_locks(void **state)
         const char *value = schema ? "newer" : "new";
 
         if (schema)
-            must(txn_schema_change(t, &err), &err);
+            must(txn_schema_change(t, NULL, &err), &err);
         for (int i = 0; i < 9 && !schema; i++) {
             char key[16];
 

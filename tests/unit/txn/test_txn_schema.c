@@ -23,11 +23,11 @@ static tstamp change_schema(struct txn_space *s, const char *value, int64_t *out
     for (int i = 0; st == ST_ABORT && i < 50; i++) {
         struct txn *t;
 
-        must(txn_schema_lease(s, NULL, &lease, &err), &err);
+        must(txn_schema_lease(s, NULL, NULL, &lease, &err), &err);
         must(txn_begin(s, &(struct txn_options){.mode = TXN_READ_WRITE, .age = age}, &t, &err),
              &err);
-        txn_set_schema(t, lease.from, lease.until);
-        st = txn_schema_change(t, &err);
+        txn_set_schema(t, &lease);
+        st = txn_schema_change(t, NULL, &err);
         if (st == ST_OK)
             st = put_str(t, "catalog", value);
         if (st == ST_OK)
@@ -48,12 +48,12 @@ static void change_makes_new_version(void **state)
 
     (void)state;
     for (size_t i = 0; i < WORLD_NODES; i++)
-        must(txn_schema_lease(world_space(&w, i), NULL, &before, &err), &err);
+        must(txn_schema_lease(world_space(&w, i), NULL, NULL, &before, &err), &err);
     first = change_schema(world_space(&w, 0), "1", &took);
     second = change_schema(world_space(&w, 1), "2", &took);
     assert_true(first >= before.until || second > first);
     for (size_t i = 0; i < WORLD_NODES; i++) {
-        must(txn_schema_lease(world_space(&w, i), NULL, &after, &err), &err);
+        must(txn_schema_lease(world_space(&w, i), NULL, NULL, &after, &err), &err);
         assert_true(after.from == second);
         assert_true(after.until > tt_now(w.tt).latest);
     }
@@ -72,10 +72,10 @@ static void old_version_is_refused(void **state)
         int64_t took;
         char got[300];
 
-        must(txn_schema_lease(s, NULL, &lease, &err), &err);
-        txn_set_schema(writes, lease.from, lease.until);
-        txn_set_schema(reads, lease.from, lease.until);
-        txn_set_schema(early, lease.from, lease.until);
+        must(txn_schema_lease(s, NULL, NULL, &lease, &err), &err);
+        txn_set_schema(writes, &lease);
+        txn_set_schema(reads, &lease);
+        txn_set_schema(early, &lease);
         assert_int_equal(put_str(writes, "row", "x"), ST_OK);
         assert_true(get_str(reads, "row", TXN_LOCK_SHARED, got, sizeof got) != ST_ABORT);
         (void)change_schema(world_space(&w, leader), "y", &took);
@@ -85,7 +85,7 @@ static void old_version_is_refused(void **state)
         /* What was taken under the lease before it was given back stays good. */
         assert_true(get_str(early, "row", TXN_LOCK_NONE, got, sizeof got) != ST_ABORT);
         late = begin_ro(s, 0);
-        txn_set_schema(late, lease.from, lease.until);
+        txn_set_schema(late, &lease);
         assert_int_equal(get_str(late, "row", TXN_LOCK_NONE, got, sizeof got), ST_ABORT);
         txn_free(writes);
         txn_free(reads);
@@ -109,8 +109,8 @@ static void commit_meant_for_the_catalog_is_turned_back_elsewhere(void **state)
         struct op op;
         int64_t took;
 
-        must(txn_schema_lease(s, NULL, &lease, &err), &err);
-        txn_set_schema(t, lease.from, lease.until);
+        must(txn_schema_lease(s, NULL, NULL, &lease, &err), &err);
+        txn_set_schema(t, &lease);
         (void)change_schema(s, "y", &took);
         txn_op_init(t, &op, REQUEST_COMMIT, 0);
         op.rq.commit = (struct leader_commit){.id = txn_id_of(t),
@@ -140,10 +140,10 @@ static void change_given_up_holds_nobody_up(void **state)
 
     (void)state;
     for (size_t i = 0; i < WORLD_NODES; i++)
-        must(txn_schema_lease(world_space(&w, i), NULL, &lease, &err), &err);
+        must(txn_schema_lease(world_space(&w, i), NULL, NULL, &lease, &err), &err);
     rpc_set_fault(w.node[(leader + 1) % WORLD_NODES].rpc, 0, &cut);
     t = begin_rw(s);
-    must(txn_schema_change(t, &err), &err);
+    must(txn_schema_change(t, NULL, &err), &err);
     assert_int_equal(put_str(t, "catalog", "never"), ST_OK);
     txn_set_deadline(t, began + 200 * (int64_t)NS_PER_MS);
     st = commit(t, NULL, &err);
@@ -195,12 +195,12 @@ static void *write_rows(void *arg)
         char key[32], value[32];
         struct err err;
         struct txn *t = NULL;
-        enum status st = txn_schema_lease(f->s, NULL, &lease, &err);
+        enum status st = txn_schema_lease(f->s, NULL, NULL, &lease, &err);
 
         if (st == ST_OK)
             st = txn_begin(f->s, &(struct txn_options){.mode = TXN_READ_WRITE}, &t, &err);
         if (st == ST_OK) {
-            txn_set_schema(t, lease.from, lease.until);
+            txn_set_schema(t, &lease);
             (void)snprintf(key, sizeof key, "row%u.%u", f->number, i % 10);
             (void)snprintf(value, sizeof value, "%lld", (long long)lease.from);
             st = txn_put(t, bytes_str(key), bytes_str(value), &err);
@@ -224,9 +224,9 @@ static enum status compare_catalog(struct traffic *f, bool *out_match, struct er
     enum status st = ST_OK;
 
     arena_init(&mem, 0);
-    TRY(txn_schema_lease(f->s, NULL, &lease, err));
+    TRY(txn_schema_lease(f->s, NULL, NULL, &lease, err));
     TRY(txn_begin(f->s, &(struct txn_options){.mode = TXN_READ_ONLY}, &t, err));
-    txn_set_schema(t, lease.from, lease.until);
+    txn_set_schema(t, &lease);
     TRY(txn_get(t, bytes_str("catalog"), TXN_LOCK_NONE, &mem, &value, &ts, err));
     TRY(txn_answer(t, err));
     *out_match = ts == lease.from;
@@ -303,7 +303,8 @@ static void changes_under_traffic_take_milliseconds(void **state)
         struct err err;
 
         mono_sleep_until(mono_now() + 20 * (int64_t)NS_PER_MS); /* let traffic flow */
-        must(txn_schema_lease(world_space(&w, (size_t)(i + 1) % WORLD_NODES), NULL, &lease, &err),
+        must(txn_schema_lease(world_space(&w, (size_t)(i + 1) % WORLD_NODES), NULL, NULL, &lease,
+                              &err),
              &err);
         ts = change_schema(world_space(&w, (size_t)i % WORLD_NODES), "next", &took);
         assert_true(ts > last);
@@ -337,7 +338,7 @@ static void changes_at_once_all_happen(void **state)
         if (i > 0)
             assert_true(ts[i] > ts[i - 1]);
     }
-    must(txn_schema_lease(world_space(&w, 0), NULL, &lease, &err), &err);
+    must(txn_schema_lease(world_space(&w, 0), NULL, NULL, &lease, &err), &err);
     assert_true(lease.from == ts[3]);
 }
 
@@ -352,12 +353,12 @@ static void change_rolled_back_leaves_version(void **state)
     (void)state;
     (void)change_schema(world_space(&w, 0), "1", &took);
     for (size_t i = 0; i < WORLD_NODES; i++) {
-        must(txn_schema_lease(world_space(&w, i), NULL, &before, &err), &err);
+        must(txn_schema_lease(world_space(&w, i), NULL, NULL, &before, &err), &err);
         t = begin_rw(world_space(&w, i));
-        txn_set_schema(t, before.from, before.until);
-        must(txn_schema_change(t, &err), &err);
+        txn_set_schema(t, &before);
+        must(txn_schema_change(t, NULL, &err), &err);
         txn_free(t);
-        must(txn_schema_lease(world_space(&w, i), NULL, &after, &err), &err);
+        must(txn_schema_lease(world_space(&w, i), NULL, NULL, &after, &err), &err);
         assert_true(after.from == before.from);
     }
 }
@@ -372,11 +373,11 @@ static void gateway_lost_change_waits_for_its_lease(void **state)
     struct err err;
 
     (void)state;
-    must(txn_schema_lease(world_space(&w, other), NULL, &lease, &err), &err);
+    must(txn_schema_lease(world_space(&w, other), NULL, NULL, &lease, &err), &err);
     world_crash(&w, other);
     ts = change_schema(world_space(&w, leader), "1", &took);
     assert_true(ts >= lease.until);
-    assert_true(took < (LEADER_CAP_AHEAD_MS + 1500) * (int64_t)NS_PER_MS);
+    assert_true(took < (TXN_SCHEMA_LEASE_MS + 1500) * (int64_t)NS_PER_MS);
 }
 
 /* Leases that an earlier leader gave bind the next one. */
@@ -389,11 +390,11 @@ static void leader_lost_change_waits_for_its_leases(void **state)
     struct err err;
 
     (void)state;
-    must(txn_schema_lease(world_space(&w, other), NULL, &lease, &err), &err);
+    must(txn_schema_lease(world_space(&w, other), NULL, NULL, &lease, &err), &err);
     world_crash(&w, leader);
     ts = change_schema(world_space(&w, other), "1", &took);
     assert_true(ts >= lease.until);
-    must(txn_schema_lease(world_space(&w, other), NULL, &lease, &err), &err);
+    must(txn_schema_lease(world_space(&w, other), NULL, NULL, &lease, &err), &err);
     assert_true(lease.from == ts);
 }
 
@@ -447,11 +448,11 @@ static void split_waits_for_a_frozen_change(void **state)
     enum status st;
 
     (void)state;
-    must(txn_schema_lease(world_space(&w, other), NULL, &lease, &err), &err);
+    must(txn_schema_lease(world_space(&w, other), NULL, NULL, &lease, &err), &err);
     rpc_set_fault(w.node[other].rpc, 0, &cut);
     t = begin_rw(s);
     assert_reads(t, "x", TXN_LOCK_SHARED, "-");
-    must(txn_schema_change(t, &err), &err);
+    must(txn_schema_change(t, NULL, &err), &err);
     assert_int_equal(put_str(t, "catalog", "never"), ST_OK);
     txn_set_deadline(t, mono_now() + 1000 * (int64_t)NS_PER_MS);
     pthread_create(&thread, NULL, commit_change, t);
@@ -475,14 +476,14 @@ static void silent_gateway_delays_only_the_change(void **state)
     struct err err;
 
     (void)state;
-    must(txn_schema_lease(world_space(&w, other), NULL, &silent, &err), &err);
+    must(txn_schema_lease(world_space(&w, other), NULL, NULL, &silent, &err), &err);
     rpc_set_fault(w.node[other].rpc, 0, &cut);
     t = begin_rw(s);
-    must(txn_schema_change(t, &err), &err);
+    must(txn_schema_change(t, NULL, &err), &err);
     assert_int_equal(put_str(t, "catalog", "new"), ST_OK);
     pthread_create(&thread, NULL, commit_change, t);
     world_wait(is_announced, s->system, "the change waits for the gateway");
-    must(txn_schema_lease(s, NULL, &lease, &err),
+    must(txn_schema_lease(s, NULL, NULL, &lease, &err),
          &err); /* it was heard of just now, but not since */
     if (tt_now(w.tt).latest < silent.until)
         assert_true(is_announced(s->system));
@@ -490,7 +491,7 @@ static void silent_gateway_delays_only_the_change(void **state)
     leader_returned(s->system, w.node[other].id, atomic_load(&s->system->term), 1,
                     0); /* late: of an earlier one */
     world_wait(is_announced, s->system, "the change gives up waiting for all");
-    must(txn_schema_lease(s, NULL, &lease, &err), &err);
+    must(txn_schema_lease(s, NULL, NULL, &lease, &err), &err);
     put_surely(s, "row", "x");
     if (tt_now(w.tt).latest < silent.until) /* else this thread was held up */
         assert_true(is_announced(s->system));
@@ -498,6 +499,68 @@ static void silent_gateway_delays_only_the_change(void **state)
     t = begin_ro(s, 0);
     assert_reads(t, "catalog", TXN_LOCK_NONE, "new");
     txn_free(t);
+}
+
+static enum status write_under(struct txn_space *s, const struct txn_schema_lease *lease)
+{
+    struct txn *t = begin_rw(s);
+    enum status st;
+
+    txn_set_schema(t, lease);
+    st = put_str(t, "row", "x");
+    if (st == ST_OK)
+        st = txn_commit_wait(t, NULL, NULL);
+    txn_free(t);
+    return st;
+}
+
+static bool is_torn(void *arg)
+{
+    struct txn_space *s = arg;
+    struct txn_schema_lease lease;
+    struct err err;
+
+    must(txn_schema_lease(s, NULL, &(struct schema_scope){0}, &lease, &err), &err);
+    return lease.rest != 0;
+}
+
+/* The change stays frozen for as long as a silent gateway has to answer. */
+static void change_of_some_rows_leaves_the_others_leased(void **state)
+{
+    size_t leader = world_leader(&w), other = (leader + 1) % WORLD_NODES;
+    struct txn_space *s = world_space(&w, leader);
+    struct schema_scope changed = {0}, unchanged = {0};
+    struct txn_schema_lease whole, rest;
+    struct rpc_fault cut = {.cut = true};
+    pthread_t thread;
+    struct txn *t;
+    struct err err;
+    enum status st;
+
+    (void)state;
+    scope_add(&changed, 1);
+    scope_add(&unchanged, 2);
+    must(txn_schema_lease(s, NULL, NULL, &whole, &err), &err);
+    must(txn_schema_lease(world_space(&w, other), NULL, NULL, &rest, &err), &err);
+    rpc_set_fault(w.node[other].rpc, 0, &cut);
+    t = begin_rw(s);
+    must(txn_schema_change(t, &changed, &err), &err);
+    assert_int_equal(put_str(t, "catalog", "new"), ST_OK);
+    pthread_create(&thread, NULL, commit_change, t);
+    fall_silent_between_questions(s->system, w.node[other].id);
+    world_wait(is_torn, s, "the rows are called back");
+    must(txn_schema_lease(s, NULL, &unchanged, &rest, &err), &err);
+    st = write_under(s, &rest);
+    if (is_frozen(s->system) && rest.rest != 0) { /* else this thread was held up */
+        assert_int_equal(st, ST_OK);
+        assert_int_equal(rest.from, whole.from);
+        assert_true(txn_schema_covers(s, &rest, &unchanged));
+        assert_false(txn_schema_covers(s, &rest, &changed));
+    }
+    pthread_join(thread, NULL);
+    assert_int_equal(write_under(s, &whole), ST_ABORT);
+    must(txn_schema_lease(s, NULL, &changed, &rest, &err), &err);
+    assert_true(rest.from > whole.from);
 }
 
 int main(void)
@@ -513,6 +576,7 @@ int main(void)
         WORLD_TEST(change_rolled_back_leaves_version),
         WORLD_TEST(split_waits_for_a_frozen_change),
         WORLD_TEST(silent_gateway_delays_only_the_change),
+        WORLD_TEST(change_of_some_rows_leaves_the_others_leased),
         WORLD_TEST(gateway_lost_change_waits_for_its_lease),
         WORLD_TEST(leader_lost_change_waits_for_its_leases),
     };

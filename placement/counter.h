@@ -1,0 +1,19 @@
+/*
+ * counter.h - numbers that are given once in a cluster, in rising order: ids of jobs, and of the catalog's objects.
+ *
+ * Each is taken in a transaction of its own. So whoever asks from within another one keeps nobody waiting, and a number stays taken if that one fails.
+ * The row: u8 format, varint the next number.
+ *
+ * Threads: any.
+ */
+#ifndef MRD_PLACEMENT_COUNTER_H
+#define MRD_PLACEMENT_COUNTER_H
+
+#include "txn/txn.h"
+
+/* first: where there is no row yet. Also while disks are low. `how` may be NULL. ST_ABORT: no leader has given one; never ST_UNKNOWN. */
+enum status counter_take(struct txn_space *space, struct bytes key, uint64_t first,
+                         const struct txn_patience *how, uint64_t *out,
+                         struct err *err) MRD_CHECKED;
+
+#endif

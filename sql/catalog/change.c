@@ -1,0 +1,419 @@
+#include "sql/catalog/change.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/check.h"
+#include "placement/counter.h"
+#include "sql/catalog/snapshot.h"
+
+/*
+ * The version's row: u8 format; varint, the first id that is free unless the counter's row says otherwise. From format 2 on the journal: u64 since
+ * which version it is complete; varint n; n times u64 the version that was changed, varint the id of an object that this wrote. Oldest first.
+ */
+enum {
+    MARK_FORMAT = 2,
+    KEY_MARK = 1,
+    KEY_COUNTER = 2,
+    JOURNAL_MAX = 256 /* who is further behind reads everything */
+};
+
+struct journal {
+    uint32_t first_id;
+    tstamp since;
+    size_t n;
+    struct entry {
+        tstamp changed;
+        uint32_t id;
+    } items[JOURNAL_MAX];
+};
+
+static void meta_key(struct buf *key, int which)
+{
+    catalog_system_prefix(key, CATALOG_TABLE_META);
+    key_put_int(key, which, KEY_ASC);
+}
+
+static enum status damaged(const char *what, struct err *err)
+{
+    return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
+                   "the catalog's %s is damaged or of an unknown format", what);
+}
+
+static enum status journal_decode(const struct catalog_mark *mark, struct journal *out,
+                                  struct err *err)
+{
+    struct rd r = rd_of(mark->row);
+    uint8_t format;
+
+    out->first_id = CATALOG_FIRST_ID;
+    out->since = mark->version;
+    out->n = 0;
+    if (mark->row.len == 0)
+        return ST_OK;
+    format = rd_u8(&r);
+    out->first_id = (uint32_t)rd_varint(&r);
+    if (format == MARK_FORMAT) {
+        out->since = (tstamp)rd_u64(&r);
+        out->n = rd_varint(&r);
+    }
+    if (format == 0 || format > MARK_FORMAT || out->n > JOURNAL_MAX)
+        return damaged("version", err);
+    for (size_t i = 0; i < out->n; i++) {
+        out->items[i].changed = (tstamp)rd_u64(&r);
+        out->items[i].id = (uint32_t)rd_varint(&r);
+    }
+    return r.bad ? damaged("version", err) : ST_OK;
+}
+
+static enum status journal_of(const struct catalog *c, struct journal *out, struct err *err)
+{
+    return journal_decode(&(struct catalog_mark){c->version, catalog_mark_row(c)}, out, err);
+}
+
+static void journal_encode(struct buf *b, const struct journal *j)
+{
+    buf_put_u8(b, MARK_FORMAT);
+    buf_put_varint(b, j->first_id);
+    buf_put_u64(b, (uint64_t)j->since);
+    buf_put_varint(b, j->n);
+    for (size_t i = 0; i < j->n; i++) {
+        buf_put_u64(b, (uint64_t)j->items[i].changed);
+        buf_put_varint(b, j->items[i].id);
+    }
+}
+
+static void journal_add(struct journal *j, tstamp changed, uint32_t id)
+{
+    if (j->n == JOURNAL_MAX) {
+        j->since = j->items[0].changed + 1;
+        memmove(j->items, j->items + 1, --j->n * sizeof *j->items);
+    }
+    j->items[j->n++] = (struct entry){changed, id};
+}
+
+static enum status read_mark(struct txn *t, enum txn_lock lock, struct arena *mem,
+                             struct catalog_mark *out, struct err *err)
+{
+    struct buf key = {0};
+    enum status st;
+
+    meta_key(&key, KEY_MARK);
+    st = txn_get(t, buf_bytes(&key), lock, mem, &out->row, &out->version, err);
+    buf_fini(&key);
+    if (st != ST_NOTFOUND)
+        return st;
+    *out = (struct catalog_mark){0};
+    return ST_OK;
+}
+
+/* Reading */
+
+enum status catalog_version(struct txn *t, tstamp *out_from, struct err *err)
+{
+    struct catalog_mark mark = {0};
+    struct arena mem;
+    enum status st;
+
+    arena_init(&mem, 0);
+    st = read_mark(t, TXN_LOCK_NONE, &mem, &mark, err);
+    *out_from = mark.version;
+    arena_fini(&mem);
+    return st;
+}
+
+enum status catalog_load(struct txn *t, enum txn_lock lock, struct catalog **out, struct err *err)
+{
+    struct catalog_mark mark;
+    struct arena mem;
+    enum status st;
+
+    arena_init(&mem, 0);
+    TRY(read_mark(t, lock, &mem, &mark, err));
+    TRY(catalog_scan(t, lock, &mark, out, err));
+out:
+    arena_fini(&mem);
+    return st;
+}
+
+static enum status get_all(struct txn *t, struct mvcc_item *items, size_t n, enum txn_lock lock,
+                           struct arena *mem, struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (size_t at = 0, got = 0; st == ST_OK && at < n; at += got)
+        st = txn_get_many(t, items + at, n - at < TXN_GETS_MAX ? n - at : TXN_GETS_MAX, lock, mem,
+                          &got, err);
+    return st;
+}
+
+static int by_number(const void *a, const void *b)
+{
+    catalog_row x = *(const catalog_row *)a, y = *(const catalog_row *)b;
+
+    return (x > y) - (x < y);
+}
+
+static enum status read_edits(struct txn *t, const struct journal *j, tstamp since,
+                              struct arena *mem, struct catalog_writes *out, struct err *err)
+{
+    struct mvcc_item *items = arena_zalloc(mem, (j->n + 1) * sizeof *items);
+    struct uses ids = {.lists = true};
+    struct buf key = {0};
+    enum status st;
+
+    for (size_t i = 0; i < j->n; i++)
+        if (j->items[i].changed >= since)
+            uses_add(&ids, j->items[i].id);
+    if (ids.n > 1)
+        qsort(ids.rows, ids.n, sizeof *ids.rows, by_number);
+    for (size_t i = 0; i < ids.n; i++) {
+        key.len = 0;
+        catalog_object_key(&key, (uint32_t)ids.rows[i]);
+        items[i].key = arena_copy(mem, buf_bytes(&key));
+    }
+    TRY(get_all(t, items, ids.n, TXN_LOCK_NONE, mem, err));
+    *out = (struct catalog_writes){arena_alloc(mem, (ids.n + 1) * sizeof *out->items), ids.n};
+    for (size_t i = 0; i < ids.n; i++)
+        out->items[i] =
+            (struct catalog_edit){(uint32_t)ids.rows[i], !items[i].found, items[i].value};
+out:
+    buf_fini(&key);
+    uses_fini(&ids);
+    return st;
+}
+
+enum status catalog_read(struct txn *t, struct catalog *known, struct catalog **out,
+                         struct err *err)
+{
+    struct catalog_writes edits;
+    struct catalog_mark mark;
+    struct journal j;
+    struct arena mem;
+    enum status st;
+
+    arena_init(&mem, 0);
+    TRY(read_mark(t, TXN_LOCK_NONE, &mem, &mark, err));
+    TRY(journal_decode(&mark, &j, err));
+    if (known == NULL || known->version < j.since || known->version > mark.version ||
+        catalog_is_worn(known)) {
+        TRY(catalog_scan(t, TXN_LOCK_NONE, &mark, out, err));
+    } else {
+        TRY(read_edits(t, &j, known->version, &mem, &edits, err));
+        TRY(catalog_edited(known, edits.items, edits.n, &mark, out, err));
+    }
+out:
+    arena_fini(&mem);
+    return st;
+}
+
+/* Ids */
+
+enum status catalog_take_id(struct txn_space *space, const struct catalog *version,
+                            const struct txn_patience *how, uint32_t *out_id, struct err *err)
+{
+    struct buf key = {0};
+    struct journal j;
+    uint64_t id;
+    enum status st;
+
+    meta_key(&key, KEY_COUNTER);
+    TRY(journal_of(version, &j, err));
+    TRY(counter_take(space, buf_bytes(&key), j.first_id, how, &id, err));
+    if (id >= CATALOG_TEMP)
+        TRY(err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                    "no more than %d objects can ever be made", CATALOG_TEMP - CATALOG_FIRST_ID));
+    *out_id = (uint32_t)id;
+out:
+    buf_fini(&key);
+    return st;
+}
+
+/* Writing */
+
+enum status catalog_written(struct txn *t, struct arena *mem, struct catalog_writes *out,
+                            struct err *err)
+{
+    struct buf start = {0}, end = {0};
+    struct txn_write *writes;
+    enum status st;
+
+    catalog_system_prefix(&start, CATALOG_TABLE_OBJECTS);
+    catalog_system_prefix(&end, CATALOG_TABLE_OBJECTS);
+    ASSERT(key_prefix_end(&end));
+    TRY(txn_written(t, buf_bytes(&start), buf_bytes(&end), mem, &writes, &out->n, err));
+    out->items = arena_alloc(mem, (out->n + 1) * sizeof *out->items);
+    for (size_t i = 0; i < out->n; i++) {
+        struct rd r = rd_of(bytes_of(writes[i].key.ptr + start.len, writes[i].key.len - start.len));
+
+        out->items[i] = (struct catalog_edit){(uint32_t)key_get_int(&r, KEY_ASC), writes[i].deletes,
+                                              writes[i].value};
+    }
+out:
+    buf_fini(&start);
+    buf_fini(&end);
+    return st;
+}
+
+void catalog_writes_since(struct catalog_writes *io, const struct catalog_writes *earlier)
+{
+    size_t n = 0, k = 0;
+
+    for (size_t i = 0; i < io->n; i++) {
+        const struct catalog_edit *e = &io->items[i];
+
+        while (k < earlier->n && earlier->items[k].id < e->id)
+            k++;
+        if (k == earlier->n || earlier->items[k].id != e->id || earlier->items[k].gone != e->gone ||
+            !bytes_eq(earlier->items[k].row, e->row))
+            io->items[n++] = *e;
+    }
+    io->n = n;
+}
+
+enum status catalog_with_writes(struct catalog *base, const struct catalog_writes *w,
+                                struct catalog **out, struct err *err)
+{
+    return catalog_edited(base, w->items, w->n, NULL, out, err);
+}
+
+/* Whoever goes by such an object has looked it up, or its name. Those that are there from the start have no row, and are not new. */
+static bool is_looked_up(const struct object *o, bool is_new)
+{
+    switch (o->kind) {
+    case OBJECT_TABLE:
+    case OBJECT_VIEW:
+    case OBJECT_SEQUENCE:
+    case OBJECT_FUNCTION:
+    case OBJECT_COMMENT:
+    case OBJECT_PLACEMENT:
+    case OBJECT_PLACED_ROWS:
+        return true;
+    case OBJECT_SCHEMA:
+    case OBJECT_ENUM:
+    case OBJECT_DOMAIN:
+    case OBJECT_ROLE:
+        return is_new && o->id >= CATALOG_FIRST_ID;
+    case OBJECT_DATABASE:
+    case OBJECT_SETTING:
+    case OBJECT_DEFAULTS:
+    case OBJECT_COLUMN:
+        break;
+    }
+    return false;
+}
+
+static void note_new_names(const struct object *was, const struct object *o, struct uses *u)
+{
+    bool moved = was == NULL || was->schema != o->schema;
+
+    /* Sessions see the schemas of their database as standing in none. */
+    if (moved || strcmp(was->name, o->name) != 0 || o->function != NULL)
+        uses_add(u, row_of_name(o->kind == OBJECT_SCHEMA ? 0 : o->schema, o->name));
+    for (size_t i = 0; o->table != NULL && i < o->table->n_indexes; i++) {
+        const char *name = o->table->indexes[i].name;
+
+        if (moved || was->table == NULL || table_index(was->table, name) == NULL)
+            uses_add(u, row_of_name(o->schema, name));
+    }
+}
+
+enum status catalog_writes_mean(const struct catalog *base, const struct catalog_writes *w,
+                                struct uses *changed, struct uses *around, struct err *err)
+{
+    enum status st = ST_OK;
+    struct arena mem;
+
+    arena_init(&mem, 0);
+    for (size_t i = 0; i < w->n; i++) {
+        const struct object *was = catalog_object_by_id(base, w->items[i].id);
+        struct object o;
+
+        uses_add(changed, w->items[i].id);
+        changed->all |= was != NULL && !is_looked_up(was, false);
+        if (w->items[i].gone)
+            continue;
+        arena_reset(&mem);
+        TRY(object_decode(w->items[i].row, &mem, &o, err));
+        changed->all |= !is_looked_up(&o, was == NULL);
+        note_new_names(was, &o, changed);
+        if (around != NULL) {
+            uses_add(around, o.schema);
+            uses_add(around, o.owner);
+        }
+    }
+out:
+    arena_fini(&mem);
+    return st;
+}
+
+enum status catalog_lock(struct txn *t, const catalog_row *rows, size_t n, enum txn_lock lock,
+                         struct err *err)
+{
+    struct buf key = {0};
+    struct mvcc_item *items;
+    catalog_row *sorted;
+    struct arena mem;
+    enum status st;
+
+    if (n == 0)
+        return ST_OK;
+    arena_init(&mem, 0);
+    items = arena_zalloc(&mem, n * sizeof *items);
+    sorted = memcpy(arena_alloc(&mem, n * sizeof *rows), rows, n * sizeof *rows);
+    qsort(sorted, n, sizeof *sorted, by_number);
+    for (size_t i = 0; i < n; i++) {
+        key.len = 0;
+        catalog_system_prefix(&key, CATALOG_TABLE_CLAIMS);
+        key_put_int(&key, (int64_t)sorted[i], KEY_ASC);
+        items[i].key = arena_copy(&mem, buf_bytes(&key));
+    }
+    st = get_all(t, items, n, lock, &mem, err);
+    buf_fini(&key);
+    arena_fini(&mem);
+    return st;
+}
+
+static enum status put_mark(struct txn *t, const struct catalog *last,
+                            const struct catalog_writes *w, struct err *err)
+{
+    struct buf key = {0}, value = {0};
+    struct journal j;
+    enum status st;
+
+    TRY(journal_of(last, &j, err));
+    for (size_t i = 0; i < w->n; i++)
+        journal_add(&j, last->version, w->items[i].id);
+    meta_key(&key, KEY_MARK);
+    journal_encode(&value, &j);
+    TRY(txn_put(t, buf_bytes(&key), buf_bytes(&value), err));
+out:
+    buf_fini(&key);
+    buf_fini(&value);
+    return st;
+}
+
+enum status catalog_seal(struct catalog_cache *cache, struct txn_space *space, struct txn *t,
+                         const struct txn_patience *how, struct err *err)
+{
+    struct catalog *base = catalog_cache_last(cache), *last = NULL;
+    struct txn_schema_lease lease;
+    struct uses changed = {.all = base == NULL};
+    struct catalog_writes w;
+    struct arena mem;
+    enum status st;
+
+    arena_init(&mem, 0);
+    TRY(catalog_written(t, &mem, &w, err));
+    if (base != NULL) /* what is locked is the same in all versions since */
+        TRY(catalog_writes_mean(base, &w, &changed, NULL, err));
+    TRY(txn_schema_change(t, uses_scope(&changed), err));
+    TRY(txn_schema_latest(space, how, &lease, err));
+    TRY(catalog_cache_current(cache, how, &lease, &last, err));
+    TRY(put_mark(t, last, &w, err));
+out:
+    catalog_unref(base);
+    catalog_unref(last);
+    arena_fini(&mem);
+    return st;
+}

@@ -1,0 +1,34 @@
+/* snapshot.h - between the snapshots (catalog.c) and how one follows another (change.c). */
+#ifndef MRD_SQL_CATALOG_SNAPSHOT_H
+#define MRD_SQL_CATALOG_SNAPSHOT_H
+
+#include "sql/catalog/catalog.h"
+
+void catalog_system_prefix(struct buf *key, unsigned table);
+void catalog_object_key(struct buf *key, uint32_t id);
+
+/* What a version has made of one object. */
+struct catalog_edit {
+    uint32_t id;
+    bool gone;
+    struct bytes row;
+};
+
+/* The row that every change rewrites: its timestamp is the version. */
+struct catalog_mark {
+    tstamp version;
+    struct bytes row; /* empty: nothing was ever changed */
+};
+
+/* The objects are those that the transaction sees. */
+enum status catalog_scan(struct txn *t, enum txn_lock lock, const struct catalog_mark *mark,
+                         struct catalog **out, struct err *err) MRD_CHECKED;
+/* base with edits, which ascend by id; all other objects are shared, not copied. mark: they make this version; NULL: they are a transaction's own. */
+enum status catalog_edited(struct catalog *base, const struct catalog_edit *edits, size_t n,
+                           const struct catalog_mark *mark, struct catalog **out,
+                           struct err *err) MRD_CHECKED;
+/* So much of what it shares with earlier versions is of no use any more that it is better read anew. */
+bool catalog_is_worn(const struct catalog *c);
+struct bytes catalog_mark_row(const struct catalog *c);
+
+#endif
