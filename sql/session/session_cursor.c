@@ -553,6 +553,7 @@ enum status session_declare(struct session *s, const struct prepared *by,
     if (!d->hold && !session_in_block(s))
         return err_set(err, ST_REJECT, SQLSTATE_NO_ACTIVE_SQL_TRANSACTION,
                        "DECLARE CURSOR can only be used in transaction blocks");
+    TRY(session_catalog(s, err));
     TRY(make_query(s, by, &query, err));
     st = check_locks(d, query->bound.locks, err);
     if (st == ST_OK && !d->hold)
