@@ -11,6 +11,9 @@ typedef uint64_t group_id; /* 1..; 0 is none */
 typedef uint64_t slot_no;  /* 1..; 0 is before the first */
 typedef int64_t tstamp;    /* nanoseconds since the Unix epoch, UTC */
 
+/* Of one cluster at a time. Each keeps links to all others, so what an idle node costs grows with their number. */
+enum { CLUSTER_SIZE_MAX = 256 };
+
 #define TSTAMP_MAX INT64_MAX
 
 /* Transaction id, 128 bits: the start time is also its age, by which locks are given (older is smaller). */

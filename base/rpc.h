@@ -48,8 +48,8 @@ enum {
     RPC_BULK_SLOWER = 4, /* the bulk channel beats and dies so many times slower */
     RPC_RECONNECT_MIN_MS = 20,
     RPC_RECONNECT_MAX_MS = 500,
-    RPC_PEERS_MAX = 64, /* other nodes; one more is refused */
-    RPC_ADDR_MAX = 255  /* bytes of an address */
+    RPC_PEERS_MAX = CLUSTER_SIZE_MAX - 1, /* other nodes; one more is refused */
+    RPC_ADDR_MAX = 255                    /* bytes of an address */
 };
 
 /* Who a node is, besides its number. 0: it does not say. */

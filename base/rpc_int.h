@@ -37,7 +37,7 @@ enum {
     RPC_STRANGERS_MAX = 64,      /* accepted connections beyond two for each peer and channel */
     RPC_HANDLERS_MAX = 32,
     REFUSED_SAID = 16,
-    PEERS_EVER_MAX = 1024 /* in one process */
+    PEERS_EVER_MAX = 4096 /* in one process */
 };
 
 enum frame_kind { FR_HELLO = 1, FR_WELCOME, FR_REFUSE, FR_MESSAGES, FR_PING, FR_PONG };

@@ -143,13 +143,13 @@ static int64_t measure_syncs(struct health *h, const struct window *w)
 
 static size_t measure_rtts(struct health *h, struct gray_rtt out[static GRAY_NODES_MAX])
 {
-    struct store_node nodes[STORE_NODES_MAX];
-    size_t n_nodes = store_nodes(h->o.store, nodes, STORE_NODES_MAX), n = 0;
+    node_id nodes[STORE_NODES_MAX];
+    size_t n_nodes = store_node_ids(h->o.store, nodes), n = 0;
 
     for (size_t i = 0; i < n_nodes; i++)
-        if (nodes[i].node != h->o.node && rpc_peer_up(h->o.rpc, nodes[i].node))
-            out[n++] = (struct gray_rtt){
-                nodes[i].node, rpc_peer_rtt_quantile(h->o.rpc, nodes[i].node, PINGS, 0.5)};
+        if (nodes[i] != h->o.node && rpc_peer_up(h->o.rpc, nodes[i]))
+            out[n++] =
+                (struct gray_rtt){nodes[i], rpc_peer_rtt_quantile(h->o.rpc, nodes[i], PINGS, 0.5)};
     return n;
 }
 

@@ -487,6 +487,11 @@ size_t store_nodes(struct store *s, struct store_node *out, size_t max)
     return n;
 }
 
+size_t store_node_ids(struct store *s, node_id out[static STORE_NODES_MAX])
+{
+    return nodes_list(s->nodes, out, STORE_NODES_MAX);
+}
+
 enum store_knows store_knows(struct store *s, node_id node)
 {
     return nodes_knows(s->nodes, node);

@@ -106,7 +106,7 @@ void store_on_birth(struct store *s, void (*born)(void *arg, struct group *g), v
 struct group *store_next_group(struct store *s, const struct group *g);
 struct engine *store_engine(struct store *s);
 /* The nodes of the cluster as this one knows them, itself included. Any thread. */
-enum { STORE_NODES_MAX = RPC_PEERS_MAX + 1, STORE_LOCALITY_MAX = 255 /* bytes */ };
+enum { STORE_NODES_MAX = CLUSTER_SIZE_MAX, STORE_LOCALITY_MAX = 255 /* bytes */ };
 struct store_node {
     node_id node;
     char addr[RPC_ADDR_MAX + 1]; /* as it said itself; empty: it has not; likewise the next */
@@ -115,6 +115,8 @@ struct store_node {
         refused; /* its store came back from a copy: an empty one must take its place, under a new number */
 };
 size_t store_nodes(struct store *s, struct store_node *out, size_t max);
+/* Their numbers alone, in the same order. */
+size_t store_node_ids(struct store *s, node_id out[static STORE_NODES_MAX]);
 enum store_knows { STORE_KNOWS_NOT, STORE_KNOWS_IT, STORE_KNOWS_LEFT /* its number is spent */ };
 enum store_knows store_knows(struct store *s, node_id node);
 /* The node leaves the cluster for good: all are told, nobody talks to it any more, and it stops. Returns at once. No group

@@ -28,7 +28,7 @@
 #include "timesvc/tt.h"
 
 enum {
-    TT_SUSPECT_PEERS_MAX = 64,
+    TT_SUSPECT_PEERS_MAX = CLUSTER_SIZE_MAX - 1,
     TT_SUSPECT_AGREE = 3, /* reports in a row that agree end a contradiction */
     TT_SUSPECT_REPORT_MS = 750,
     TT_SUSPECT_HURRY_MS = 200,  /* while anything is contradicted */

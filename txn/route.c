@@ -185,11 +185,11 @@ void routes_doubt(struct routes *r, group_id group, node_id leader)
 
 node_id routes_anybody(struct routes *r, unsigned n)
 {
-    struct store_node nodes[STORE_NODES_MAX];
-    size_t n_nodes = store_nodes(r->store, nodes, STORE_NODES_MAX);
+    node_id nodes[STORE_NODES_MAX];
+    size_t n_nodes = store_node_ids(r->store, nodes);
 
     for (size_t i = 0; i < n_nodes; i++) {
-        node_id node = nodes[(n + i) % n_nodes].node;
+        node_id node = nodes[(n + i) % n_nodes];
 
         if (node != r->self)
             return node;

@@ -16,7 +16,7 @@
 #include "base/bytes.h"
 #include "base/ids.h"
 
-enum { DRILL_HOLD_MS = 5000, DRILL_VICTIMS_MAX = 64 };
+enum { DRILL_HOLD_MS = 5000, DRILL_VICTIMS_MAX = CLUSTER_SIZE_MAX - 1 };
 
 /* Bytes on the wire. Clients are watched in all but the first and the last. */
 enum drill_phase { DRILL_NONE, DRILL_BEFORE, DRILL_CUT, DRILL_AFTER, DRILL_OVER };

@@ -25,10 +25,10 @@ enum {
     GRAY_RECOVER_S = 30,
     GRAY_RECOVER_MAX_S = 600,
     GRAY_TAKES_BACK = 10,
-    GRAY_FRESH_S = 5,       /* what was said longer ago says nothing */
-    GRAY_NODES_MAX = 65,    /* this one included */
-    GRAY_RTT_NS = 1000000,  /* within a region no node is better for being nearer */
-    GRAY_SYNC_NS = 5000000, /* less than that is not worth another leader */
+    GRAY_FRESH_S = 5,                  /* what was said longer ago says nothing */
+    GRAY_NODES_MAX = CLUSTER_SIZE_MAX, /* this one included */
+    GRAY_RTT_NS = 1000000,             /* within a region no node is better for being nearer */
+    GRAY_SYNC_NS = 5000000,            /* less than that is not worth another leader */
 };
 
 /* What may be slow. */

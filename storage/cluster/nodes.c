@@ -393,6 +393,18 @@ size_t nodes_describe(struct nodes *n, struct store_node *out, size_t max)
     return k;
 }
 
+size_t nodes_list(struct nodes *n, node_id *out, size_t max)
+{
+    size_t k = 0;
+
+    pthread_mutex_lock(&n->mu);
+    for (size_t i = 0; i < n->n_rows && k < max; i++)
+        if (!has_left(&n->rows[i]))
+            out[k++] = n->rows[i].is.node;
+    pthread_mutex_unlock(&n->mu);
+    return k;
+}
+
 enum store_knows nodes_knows(struct nodes *n, node_id node)
 {
     enum store_knows what = STORE_KNOWS_NOT;

@@ -5,7 +5,7 @@
  * stores, so that a cluster whose members have all changed finds itself again after a restart. What a node said in a later
  * start wins. Who has left has left for good: its number is spent, nobody talks to it again.
  *
- * Nothing is sent while everybody knows everything. Threads: the worker's, but for nodes_describe and nodes_remove.
+ * Nothing is sent while everybody knows everything. Threads: the worker's, but for nodes_describe, nodes_list and nodes_remove.
  */
 #ifndef MRD_STORAGE_NODES_H
 #define MRD_STORAGE_NODES_H
@@ -33,6 +33,7 @@ void nodes_put_item(struct nodes *n, node_id to, struct buf *out);
 int64_t nodes_wake_mono(const struct nodes *n);
 
 size_t nodes_describe(struct nodes *n, struct store_node *out, size_t max);
+size_t nodes_list(struct nodes *n, node_id *out, size_t max);
 enum store_knows nodes_knows(struct nodes *n, node_id node);
 void nodes_remove(struct nodes *n, node_id node);
 

@@ -210,10 +210,10 @@ void ask_node(struct group *g, node_id node, struct group_ask *io)
 /* Another one each time: somebody has a part in the group. */
 static node_id anybody(const struct group *g)
 {
-    struct store_node nodes[STORE_NODES_MAX];
-    size_t n = store_nodes(g->store, nodes, STORE_NODES_MAX);
+    node_id nodes[STORE_NODES_MAX];
+    size_t n = store_node_ids(g->store, nodes);
 
-    return n == 0 ? g->store->o.node : nodes[(uint64_t)mono_now() / NS_PER_MS % n].node;
+    return n == 0 ? g->store->o.node : nodes[(uint64_t)mono_now() / NS_PER_MS % n];
 }
 
 void ask_leader(struct group *g, struct group_ask *io)

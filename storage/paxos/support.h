@@ -25,7 +25,7 @@
 #include "storage/mutant.h"
 #include "timesvc/tt.h"
 
-enum { SUPPORT_PEERS_MAX = 64 };
+enum { SUPPORT_PEERS_MAX = CLUSTER_SIZE_MAX - 1 };
 
 struct support;
 

@@ -19,7 +19,7 @@
 #include "base/rpc.h"
 #include "base/status.h"
 
-enum { NET_FAULT_LINES = 65, NET_FAULT_BYTES = 4096 };
+enum { NET_FAULT_LINES = CLUSTER_SIZE_MAX, NET_FAULT_BYTES = 16 * 1024 };
 
 struct net_fault_line {
     node_id peer; /* 0: every peer */

@@ -188,13 +188,13 @@ static void count_groups(const struct cluster_info *info, struct arena *mem, str
 static void report(struct node_info *ni, struct arena *mem, struct node_report *r)
 {
     const struct cluster_info *info = ni->info;
-    struct store_node known[STORE_NODES_MAX];
+    node_id known[STORE_NODES_MAX];
     struct tt_report time;
 
     memset(r, 0, sizeof *r);
-    r->n_seen = store_nodes(info->store, known, STORE_NODES_MAX);
+    r->n_seen = store_node_ids(info->store, known);
     for (size_t i = 0; i < r->n_seen; i++) {
-        node_id node = known[i].node;
+        node_id node = known[i];
 
         r->seen[i] =
             (struct node_seen){.node = node,
@@ -460,7 +460,7 @@ static void fill_kept(const struct gathered *g)
 static void look(void *arg, struct arena *mem, struct topology *out)
 {
     struct node_info *ni = arg;
-    struct store_node known[STORE_NODES_MAX];
+    struct store_node *known = xmalloc(STORE_NODES_MAX * sizeof *known);
     size_t n = store_nodes(ni->info->store, known, STORE_NODES_MAX);
     struct gathered g = {.t = out,
                          .mem = mem,
@@ -491,6 +491,7 @@ static void look(void *arg, struct arena *mem, struct topology *out)
     fill_kept(&g);
     out->partial = g.n_lost > 0;
     free(g.reports);
+    free(known);
 }
 
 struct topology_source node_info_source(struct node_info *ni)

@@ -16,7 +16,12 @@
 #include "base/status.h"
 #include "tools/meridiand/frontend.h"
 
-enum { OPTIONS_PEERS_MAX = 64, OPTIONS_FAULTS_MAX = 32, OPTIONS_DRAIN_S = 5, OPTIONS_LEASE_S = 2 };
+enum {
+    OPTIONS_PEERS_MAX = CLUSTER_SIZE_MAX - 1,
+    OPTIONS_FAULTS_MAX = 32,
+    OPTIONS_DRAIN_S = 5,
+    OPTIONS_LEASE_S = 2
+};
 
 struct options {
     node_id node;

@@ -168,12 +168,12 @@ static void ask(void *arg, const node_id *nodes, size_t n, struct bytes question
 static size_t others(void *arg, node_id *out, size_t n_max)
 {
     struct peers *p = arg;
-    struct store_node known[STORE_NODES_MAX];
-    size_t n_known = store_nodes(p->store, known, STORE_NODES_MAX), n = 0;
+    node_id known[STORE_NODES_MAX];
+    size_t n_known = store_node_ids(p->store, known), n = 0;
 
     for (size_t i = 0; i < n_known && n < n_max; i++)
-        if (known[i].node != rpc_self(p->rpc))
-            out[n++] = known[i].node;
+        if (known[i] != rpc_self(p->rpc))
+            out[n++] = known[i];
     return n;
 }
 
