@@ -206,11 +206,16 @@ static void thaw_locked(struct leader *l, int to)
 
 void leader_schema_changed_locked(struct leader *l, tstamp s)
 {
+    size_t n = 0;
+
     ASSERT(l->schema.change == CHANGE_PROPOSED && s > l->schema.from); /* T8 */
     l->schema.from = s;
     l->schema.change = CHANGE_NONE;
-    if (!l->schema.narrow || TXN_MUTATED(&l->o, rest_forgotten))
-        l->schema.n_grants = 0;
+    /* What reaches beyond the change is the rest of a lease. The leader before may have prepared it: which rows it was about is not known here. */
+    for (size_t i = 0; i < l->schema.n_grants; i++)
+        if (l->schema.grants[i].until > s && !TXN_MUTATED(&l->o, rest_forgotten))
+            l->schema.grants[n++] = l->schema.grants[i];
+    l->schema.n_grants = n;
     forget_recalls_locked(l);
 }
 
