@@ -315,6 +315,9 @@ void space_return_leases(struct txn_space *s, node_id leader, uint64_t term, uin
     if (fence != 0)
         gate_recall(&s->gate, rows, &r);
     say_returned(s, &r);
+    if (rows !=
+        NULL) /* nobody else may ask for a while; the answer comes when the change is through */
+        renew(s);
 }
 
 void space_commit_ended(struct txn_space *s, const struct gate_pass *pass, tstamp last)

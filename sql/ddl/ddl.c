@@ -77,6 +77,9 @@ static enum status read_catalog(struct change *c, const struct ddl_env *env,
     enum status st;
 
     TRY(catalog_cache_current(env->cache, &how, &lease, &now, err));
+    if (env->database >= CATALOG_FIRST_ID && catalog_object_by_id(now, env->database) == NULL)
+        TRY(err_set(err, ST_REJECT, SQLSTATE_INVALID_CATALOG_NAME,
+                    "the database of this session has been dropped"));
     TRY(catalog_written(c->txn, c->mem, out_written, err));
     if (out_written->n > 0)
         TRY(catalog_with_writes(now, out_written, &all, err));

@@ -42,7 +42,7 @@ enum status session_catalog(struct session *s, struct err *err)
 
     s->uses.all = true;
     if (s->txn != NULL)
-        return s->lease.rest == 0 ? ST_OK : session_renew(s, err);
+        return s->state == SESSION_FAILED ? ST_OK : session_renew(s, err);
     st = session_take_catalog(s, err);
     s->uses.all = false;
     return st;

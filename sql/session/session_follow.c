@@ -37,11 +37,16 @@ static const struct catalog *without_own(const struct session *s)
     return s->committed != NULL ? s->committed : s->catalog;
 }
 
+static bool is_writing(unsigned rights)
+{
+    return (rights & ~(unsigned)RIGHT_SELECT) != 0;
+}
+
 static void note(void *arg, const struct object *o, unsigned rights)
 {
     struct session *s = arg;
     struct used *used = find_used(s, o->id);
-    bool writes = (rights & ~(unsigned)RIGHT_SELECT) != 0;
+    bool writes = is_writing(rights);
 
     if (used != NULL) {
         used->written |= writes;
@@ -103,9 +108,47 @@ static bool has_actions(const struct foreign_key *fk)
            (fk->on_update != FK_NO_ACTION && fk->on_update != FK_RESTRICT);
 }
 
-/* What the block's statements may have looked at, or may yet, if one is running.
- * Who writes a table reads the other ends of its foreign keys, and writes those that follow it. A key that has come or gone since then has changed
- * the tables at both of its ends. */
+/* Who writes a table reads the other ends of its foreign keys, and writes those that follow it. Takes `written`. */
+static void add_reach(const struct catalog *c, struct ids written, struct ids *io)
+{
+    for (size_t i = 0; i < written.n; i++) {
+        const struct table *t = catalog_table_by_id(c, written.items[i]);
+
+        for (size_t k = 0; t != NULL && k < t->n_constraints; k++)
+            if (t->constraints[k].kind == CONSTRAINT_FOREIGN_KEY)
+                add(io, t->constraints[k].foreign->parent);
+        for (size_t k = 0; t != NULL && k < t->n_references; k++) {
+            const struct table *child = catalog_table_by_id(c, t->references[k].child);
+
+            add(io, child->id);
+            if (has_actions(table_constraint_by_id(child, t->references[k].constraint)->foreign))
+                add(&written, child->id);
+        }
+    }
+    free(written.items);
+}
+
+static void add_written(void *arg, const struct object *o, unsigned rights)
+{
+    const struct table *t = o->table;
+
+    if (is_writing(rights) && t != NULL && t->n_constraints + t->n_references > 0)
+        add(arg, o->id);
+}
+
+void prepared_note_reach(struct prepared *p)
+{
+    struct ids written = {0}, reach = {0};
+
+    bind_each_access(&p->bound, add_written, &written);
+    add_reach(p->catalog, written, &reach);
+    for (size_t i = 0; i < reach.n; i++)
+        uses_add(&p->uses, reach.items[i]);
+    free(reach.items);
+}
+
+/* What the block's statements may have looked at, or may yet, if one is running. A foreign key that has come or gone since then has changed the tables at
+ * both of its ends. */
 static struct ids gather_reach(const struct session *s)
 {
     struct ids reach = {0}, written = {0};
@@ -115,21 +158,7 @@ static struct ids gather_reach(const struct session *s)
         if (s->used[i].written)
             add(&written, s->used[i].id);
     }
-    for (size_t i = 0; i < written.n; i++) {
-        const struct table *t = catalog_table_by_id(s->catalog, written.items[i]);
-
-        for (size_t k = 0; t != NULL && k < t->n_constraints; k++)
-            if (t->constraints[k].kind == CONSTRAINT_FOREIGN_KEY)
-                add(&reach, t->constraints[k].foreign->parent);
-        for (size_t k = 0; t != NULL && k < t->n_references; k++) {
-            const struct table *child = catalog_table_by_id(s->catalog, t->references[k].child);
-
-            add(&reach, child->id);
-            if (has_actions(table_constraint_by_id(child, t->references[k].constraint)->foreign))
-                add(&written, child->id);
-        }
-    }
-    free(written.items);
+    add_reach(s->catalog, written, &reach);
     return reach;
 }
 

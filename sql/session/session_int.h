@@ -322,6 +322,8 @@ enum status session_check_alone(const struct session *s, const char *what,
 /* What a statement uses that is about to run in a block. */
 enum status session_note_used(struct session *s, const struct prepared *p,
                               struct err *err) MRD_CHECKED;
+/* A fresh plan rests on the tables that foreign keys may lead it to as well. */
+void prepared_note_reach(struct prepared *p);
 /* The schema has changed: the block goes on under *io, the lease that holds now. 40001 if it has used what was changed. */
 enum status session_follow(struct session *s, struct txn_schema_lease *io,
                            struct err *err) MRD_CHECKED;

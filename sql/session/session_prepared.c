@@ -153,8 +153,8 @@ static enum status try_new(struct session *s, const char *name, const char *text
     if (stmt_is_planned(p->stmt) || (p->stmt != NULL && p->stmt->kind == STMT_DECLARE)) {
         if (s->uncovered || !stmt_is_planned(p->stmt) || has_user_types(p))
             TRY(session_catalog(s, err));
-        else if (s->txn == NULL)
-            TRY(session_take_catalog(s, err));
+        else
+            TRY(s->txn == NULL ? session_take_catalog(s, err) : session_renew(s, err));
         TRY(settle_user_types(s->catalog, p, err));
         TRY(stmt_is_planned(p->stmt) ? prepared_plan(s, p, s->catalog, err)
                                      : infer_params(s, p, err));
@@ -282,16 +282,6 @@ static bool is_outdated(const struct session *s, const struct prepared *p)
     return true;
 }
 
-/* Whoever writes to the table will look at the other ends of its foreign keys. */
-static void note_neighbours(struct uses *u, const struct table *t)
-{
-    for (size_t i = 0; i < t->n_constraints; i++)
-        if (t->constraints[i].kind == CONSTRAINT_FOREIGN_KEY)
-            uses_add(u, t->constraints[i].foreign->parent);
-    for (size_t i = 0; i < t->n_references; i++)
-        uses_add(u, t->references[i].child);
-}
-
 static enum status plan(struct session *s, struct prepared *p, struct catalog *catalog,
                         struct err *err)
 {
@@ -329,8 +319,7 @@ static enum status plan(struct session *s, struct prepared *p, struct catalog *c
     }
     TRY(bind_stmt(&bind, stmt, &p->bound, err));
     TRY(plan_stmt(&opts, &p->bound, &p->plan, err));
-    if (p->bound.dml != NULL && p->bound.dml->table != NULL)
-        note_neighbours(&p->uses, p->bound.dml->table);
+    prepared_note_reach(p);
     TRY(make_columns(p, err));
     TRY(check_columns(p, err));
     p->settings_version = settings_plan_version(s->settings);
