@@ -310,20 +310,60 @@ static void take_names(struct snapshot *s, const struct object **names)
     s->pub.tables = tables;
 }
 
-/* Takes the objects, which are in order of id, and orders them by name. */
-static void arrange(struct snapshot *s, const struct object *objects, size_t n)
+/* Where an object of base stands among the snapshot's, under the same name; SIZE_MAX: nowhere. *out_fresh: all others of the snapshot. Both are owned. */
+static size_t *match_objects(const struct catalog *c, const struct catalog *base,
+                             const struct object ***out_fresh, size_t *out_n_fresh)
 {
-    const struct object **names = arena_alloc(&s->mem, (n + 1) * sizeof *names);
+    size_t *kept = xmalloc((base->n_objects + 1) * sizeof *kept), k = 0;
+
+    *out_fresh = xmalloc((c->n_objects + 1) * sizeof **out_fresh);
+    *out_n_fresh = 0;
+    for (size_t i = 0; i < base->n_objects; i++)
+        kept[i] = SIZE_MAX;
+    for (size_t i = 0; i < c->n_objects; i++) {
+        const struct object *o = &c->objects[i];
+
+        while (k < base->n_objects && base->objects[k].id < o->id)
+            k++;
+        if (k < base->n_objects && base->objects[k].id == o->id &&
+            base->objects[k].name == o->name && base->objects[k].schema == o->schema)
+            kept[k] = i;
+        else
+            (*out_fresh)[(*out_n_fresh)++] = o;
+    }
+    return kept;
+}
+
+/* Copies the objects, which are in order of id, and orders them by name. Those that it shares with base are in order there already. */
+static void arrange(struct snapshot *s, const struct catalog *base, const struct object *objects,
+                    size_t n)
+{
+    const struct object **names = arena_alloc(&s->mem, (n + 1) * sizeof *names), **fresh;
+    size_t *kept, n_fresh, at = 0, k = 0;
 
     if (n == 0)
         return;
     s->pub.objects =
         (const struct object *)arena_copy(&s->mem, bytes_of(objects, n * sizeof *objects)).ptr;
     s->pub.n_objects = n;
-    for (size_t i = 0; i < n; i++)
-        names[i] = &s->pub.objects[i];
-    qsort(names, n, sizeof *names, by_name);
+    kept = match_objects(&s->pub, base, &fresh, &n_fresh);
+    qsort(fresh, n_fresh, sizeof *fresh, by_name);
+    for (size_t i = 0; i < base->n_objects; i++) {
+        size_t place = kept[base->by_name[i] - base->objects];
+        const struct object *o;
+
+        if (place == SIZE_MAX)
+            continue;
+        o = &s->pub.objects[place];
+        while (k < n_fresh && by_name(&fresh[k], &o) < 0)
+            names[at++] = fresh[k++];
+        names[at++] = o;
+    }
+    while (k < n_fresh)
+        names[at++] = fresh[k++];
     take_names(s, names);
+    free(kept);
+    free(fresh);
 }
 
 static void take_mark(struct snapshot *s, const struct catalog_mark *mark)
@@ -374,7 +414,7 @@ enum status catalog_scan(struct txn *t, enum txn_lock lock, const struct catalog
         goto out;
     st = ST_OK;
     s->shelf->first_used = s->shelf->mem.used;
-    arrange(s, objects, n);
+    arrange(s, &(struct catalog){0}, objects, n);
     take_mark(s, mark);
     *out = catalog_ref(&s->pub);
 out:
@@ -399,88 +439,58 @@ bool catalog_is_worn(const struct catalog *c)
     return worn;
 }
 
-struct editing {
-    const struct catalog *base;
-    struct object *objects; /* the result, by id */
-    size_t n;
-    size_t *kept;                /* for each of base: its position there; SIZE_MAX: it was edited */
-    const struct object **fresh; /* the others of it */
-    size_t n_fresh;
-};
-
-static enum status edit_objects(struct editing *e, const struct catalog_edit *edits, size_t n_edits,
-                                struct arena *mem, struct err *err)
+/* Into out, which has room for those of base and the edits. */
+static enum status edit_objects(const struct catalog *base, const struct catalog_edit *edits,
+                                size_t n_edits, struct arena *mem, struct object *out,
+                                size_t *out_n, struct err *err)
 {
-    size_t i = 0, n_base = e->base->n_objects;
     enum status st = ST_OK;
+    size_t i = 0;
 
-    for (size_t k = 0; k <= n_edits; k++) {
-        for (; i < n_base && (k == n_edits || e->base->objects[i].id < edits[k].id); i++) {
-            e->kept[i] = e->n;
-            e->objects[e->n++] = e->base->objects[i];
-        }
-        if (k < n_edits && i < n_base && e->base->objects[i].id == edits[k].id)
-            e->kept[i++] = SIZE_MAX;
-        if (k == n_edits || edits[k].gone)
-            continue;
-        TRY(object_decode(edits[k].row, mem, &e->objects[e->n], err));
-        e->fresh[e->n_fresh++] = &e->objects[e->n++];
+    *out_n = 0;
+    for (size_t k = 0; k < n_edits; k++) {
+        for (; i < base->n_objects && base->objects[i].id <= edits[k].id; i++)
+            if (base->objects[i].id != edits[k].id)
+                out[(*out_n)++] = base->objects[i];
+        if (!edits[k].gone)
+            TRY(object_decode(edits[k].row, mem, &out[(*out_n)++], err));
     }
+    while (i < base->n_objects)
+        out[(*out_n)++] = base->objects[i++];
 out:
     return st;
 }
 
-/* A table knows the name of its schema, and earlier versions have the same table. */
-static void follow_schemas(struct editing *e, struct arena *mem)
+/* A table knows the name of its schema, and base has the same table: where that name has changed, this one gets a copy. */
+static void follow_schemas(const struct catalog *base, struct object *objects, size_t n,
+                           struct arena *mem)
 {
-    for (size_t k = 0; k < e->n_fresh; k++) {
-        for (size_t i = 0; e->fresh[k]->kind == OBJECT_SCHEMA && i < e->n; i++) {
-            struct object *o = &e->objects[i];
+    for (size_t k = 0; k < n; k++) {
+        const struct object *schema = &objects[k];
+
+        if (schema->kind != OBJECT_SCHEMA ||
+            strcmp(schema->name, catalog_schema_name(base, schema->id)) == 0)
+            continue;
+        for (size_t i = 0; i < n; i++) {
             struct table *copy;
 
-            if (o->table == NULL || o->schema != e->fresh[k]->id)
+            if (objects[i].table == NULL || objects[i].schema != schema->id)
                 continue;
             copy = arena_alloc(mem, sizeof *copy);
-            *copy = *o->table;
+            *copy = *objects[i].table;
             copy->schema_name = NULL;
-            o->table = copy;
+            objects[i].table = copy;
         }
     }
 }
 
-/* Those that were kept are in order already. */
-static const struct object **merge_names(struct editing *e, struct arena *mem)
-{
-    const struct object **names = arena_alloc(mem, (e->n + 1) * sizeof *names);
-    size_t n = 0, k = 0;
-
-    qsort(e->fresh, e->n_fresh, sizeof *e->fresh, by_name);
-    for (size_t i = 0; i < e->base->n_objects; i++) {
-        size_t at = e->kept[e->base->by_name[i] - e->base->objects];
-        const struct object *o;
-
-        if (at == SIZE_MAX)
-            continue;
-        o = &e->objects[at];
-        while (k < e->n_fresh && by_name(&e->fresh[k], &o) < 0)
-            names[n++] = e->fresh[k++];
-        names[n++] = o;
-    }
-    while (k < e->n_fresh)
-        names[n++] = e->fresh[k++];
-    return names;
-}
-
-enum status catalog_edited(struct catalog *base, const struct catalog_edit *edits, size_t n,
+enum status catalog_edited(struct catalog *base, const struct catalog_edit *edits, size_t n_edits,
                            const struct catalog_mark *mark, struct catalog **out, struct err *err)
 {
+    struct object *objects = xmalloc((base->n_objects + n_edits + 1) * sizeof *objects);
     struct snapshot *s = snapshot_new();
-    struct editing e = {.base = base,
-                        .objects =
-                            arena_alloc(&s->mem, (base->n_objects + n + 1) * sizeof *e.objects),
-                        .kept = xmalloc((base->n_objects + 1) * sizeof *e.kept),
-                        .fresh = xmalloc((n + 1) * sizeof *e.fresh)};
     struct arena *mem = &s->mem;
+    size_t n;
     enum status st;
 
     if (mark != NULL) {
@@ -494,20 +504,17 @@ enum status catalog_edited(struct catalog *base, const struct catalog_edit *edit
         s->pub.from = base->from;
         s->pub.version = base->version;
     }
-    st = edit_objects(&e, edits, n, mem, err);
+    st = edit_objects(base, edits, n_edits, mem, objects, &n, err);
     if (st == ST_OK)
-        follow_schemas(&e, mem);
+        follow_schemas(base, objects, n, mem);
     if (mark != NULL)
         pthread_mutex_unlock(&s->shelf->mu);
     TRY(st);
-    s->pub.objects = e.objects;
-    s->pub.n_objects = e.n;
-    take_names(s, merge_names(&e, &s->mem));
+    arrange(s, base, objects, n);
     *out = catalog_ref(&s->pub);
 out:
     catalog_unref(&s->pub);
-    free(e.kept);
-    free(e.fresh);
+    free(objects);
     return st;
 }
 
@@ -650,7 +657,7 @@ enum status catalog_with_temp(struct catalog *base, const struct txn_local *loca
         for (size_t i = first; g.n < all && i < g.n; i++)
             if (g.objects[i].table != NULL)
                 cut_foreign_keys(&g, &g.objects[i]);
-        arrange(s, g.objects, g.n);
+        arrange(s, base, g.objects, g.n);
         s->pub.watch = base->watch;
     }
     buf_fini(&start);
@@ -753,7 +760,7 @@ struct catalog *catalog_of_database(struct catalog *all, uint32_t database)
         if (o->kind == OBJECT_SCHEMA)
             g.objects[g.n - 1].schema = 0;
     }
-    arrange(s, g.objects, g.n);
+    arrange(s, all, g.objects, g.n);
     free(g.objects);
     return &s->pub;
 }

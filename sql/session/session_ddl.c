@@ -100,6 +100,25 @@ void session_keep_catalog(struct session *s, struct catalog *take)
     s->replaced[s->n_replaced++] = take;
 }
 
+static void drop_replaced(struct session *s)
+{
+    for (size_t i = 0; i < s->n_replaced; i++)
+        catalog_unref(s->replaced[i]);
+    free(s->replaced);
+    s->replaced = NULL;
+    s->n_replaced = 0;
+}
+
+void session_thin_catalogs(struct session *s)
+{
+    if (s->n_replaced == 0 || s->deferred.foreign != NULL)
+        return;
+    for (const struct portal *p = s->portals; p != NULL; p = p->next)
+        if (p->run != NULL)
+            return;
+    drop_replaced(s);
+}
+
 void session_replace_catalog(struct session *s, struct catalog *own)
 {
     if (s->committed == NULL)
@@ -170,11 +189,7 @@ void session_forget_own_catalog(struct session *s)
         session_use_catalog(s, s->committed);
         s->committed = NULL;
     }
-    for (size_t i = 0; i < s->n_replaced; i++)
-        catalog_unref(s->replaced[i]);
-    free(s->replaced);
-    s->replaced = NULL;
-    s->n_replaced = 0;
+    drop_replaced(s);
 }
 
 static enum status try_in_block(struct session *s, struct ddl_env *env, const struct stmt *stmt,
@@ -293,6 +308,7 @@ enum status session_ddl(struct session *s, const struct stmt *stmt, char *tag, s
     enum status st = ST_OK;
 
     arena_init(&rows.mem, s->pool.budget);
+    session_thin_catalogs(s);
     TRY(check_writable(s, stmt, err));
     TRY(session_catalog(s, err)); /* says who runs it */
     if (s->who.shown.role == 0)   /* nobody owns anything */

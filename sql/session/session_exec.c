@@ -136,8 +136,10 @@ out:
 static enum status enter_block(struct session *s, const struct prepared *p, struct err *err)
 {
     tstamp at;
-    enum status st = session_renew(s, err);
+    enum status st;
 
+    session_thin_catalogs(s);
+    st = session_renew(s, err);
     if (st == ST_ABORT && session_may_begin_again(s))
         st = session_begin_again(s, err);
     TRY(st);

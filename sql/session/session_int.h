@@ -416,6 +416,8 @@ void session_forget_own_catalog(struct session *s); /* with its transaction */
 
 /* What the transaction has had until now: deferred checks use it until it ends. */
 void session_keep_catalog(struct session *s, struct catalog *take);
+/* Between statements: those that were kept go, unless checks that wait, or a cursor, may still point into them. */
+void session_thin_catalogs(struct session *s);
 /* The transaction shows another catalog from now on. Takes the reference. */
 void session_replace_catalog(struct session *s, struct catalog *own);
 
