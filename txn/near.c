@@ -93,6 +93,7 @@ static void ask(struct txn *t, struct leader *replica, struct bytes key)
         return;
     }
     wanted = take_answer(&q, op_run(&q.op, NULL));
+    txn_tell_meter(t, 0, q.op.n_calls);
     if (wanted != 0)
         ask_for_others(t->s, replica, key, wanted);
     op_fini(&q.op);

@@ -372,6 +372,7 @@ static void try_there(struct op *op, node_id node)
     op->reply = op_reply_new(op, false);
     op->phase = OP_CALLED;
     op->called = node;
+    op->n_calls++;
     op->led = leader_now(op);
     op->call_until = deadline;
     space_call(op->s, node, ch, WIRE_CALL, buf_bytes(&b), deadline,
@@ -767,6 +768,7 @@ void op_init(struct op *op, struct txn_space *s, enum request_kind kind, struct 
     op->a = (struct answer){.mem = mem};
     op->node = op->at = op->left = 0;
     op->once = false;
+    op->n_calls = 0;
     op->deadline_mono_ns = op->lock_timeout_ns = 0;
     op->waits_since = op->alone_since = op->long_at = 0;
     op->waits_long = NULL;

@@ -124,7 +124,8 @@ struct txn {
     struct txn_part part;  /* the first group; group 0: none yet */
     bool lost_locks;       /* a leader took it for a new one, where it had some */
     bool past;             /* it reads what was before, as STALE_NS has it */
-    unsigned n_journeys;   /* answers from another node, and one more for a read of the past */
+    struct txn_meter meter;
+    unsigned n_journeys; /* answers from another node, and one more for a read of the past */
     int64_t deadline_mono_ns, lock_timeout_ns;
     const bool *cancel;
     struct txn_schema_lease lease;                    /* that it is planned under; from -1: none */
@@ -160,6 +161,11 @@ void txn_op_init(struct txn *t, struct op *op, enum request_kind kind, int lock_
 void txn_take_part(struct txn *t, const struct op *op);
 /* Runs it on the caller's thread and takes what it learnt. */
 enum status txn_op_run(struct txn *t, struct op *op, struct err *err) MRD_CHECKED;
+static inline void txn_tell_meter(const struct txn *t, group_id tablet, unsigned n_calls)
+{
+    if (t->meter.note != NULL)
+        t->meter.note(t->meter.arg, tablet, n_calls);
+}
 /* May the transaction still read or write? */
 enum status txn_usable(const struct txn *t, struct err *err) MRD_CHECKED;
 /* What the transaction itself has written there, as far as its view goes; *out is good until it writes or reads the next one. NULL: nothing. */

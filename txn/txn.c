@@ -35,6 +35,7 @@ enum status txn_begin(struct txn_space *s, const struct txn_options *opts, struc
     TRY(space_now(s, &now, err));
     t = xmalloc(sizeof *t);
     t->s = s;
+    t->meter = (struct txn_meter){0};
     t->mode = opts->mode;
     t->isolation = opts->isolation;
     t->lockless = t->repeats = false;
@@ -399,6 +400,23 @@ static void note_stood(struct txn *t, const struct op *op, tstamp asked)
         p->stood = asked;
 }
 
+/* The tablet that an operation which is over has been to. */
+static group_id answered_by(struct txn *t, const struct op *op)
+{
+    bool below;
+    struct bytes key = request_key(&op->rq, &below);
+
+    return op->rq.group != 0 ? op->rq.group : routes_find(&t->s->routes, key, below, NULL).group;
+}
+
+struct txn_meter txn_use_meter(struct txn *t, struct txn_meter meter)
+{
+    struct txn_meter was = t->meter;
+
+    t->meter = meter;
+    return was;
+}
+
 enum status txn_op_run(struct txn *t, struct op *op, struct err *err)
 {
     bool locks = !is_lockless(op);
@@ -427,6 +445,8 @@ enum status txn_op_run(struct txn *t, struct op *op, struct err *err)
     } while (op->moved);
     if (locks && (st == ST_OK || st == ST_NOTFOUND))
         note_stood(t, op, asked);
+    if (t->meter.note != NULL)
+        txn_tell_meter(t, answered_by(t, op), op->n_calls);
     txn_saw(t, &op->a.seen);
     t->n_journeys += !locks && op->at != t->s->o.node;
     if (st == ST_ABORT)
@@ -473,6 +493,7 @@ static enum status get_from_replica(struct txn *t, struct group *g, struct bytes
 {
     enum status st, kept;
 
+    txn_tell_meter(t, group_number(g), 0);
     TRY(tablet_expose_key(group_tablet(g), t->read_ts, key, err));
     st = mvcc_get(t->s->engine, key, t->read_ts, mem, out_value, out_ts, &t->seen, err);
     kept = st == ST_OK || st == ST_NOTFOUND ? txn_check_history(t, g, key, key, err) : ST_OK;
@@ -506,6 +527,7 @@ static bool get_at_once(struct txn *t, struct bytes key, struct arena *mem, stru
     if (*out_st != ST_OK && *out_st != ST_NOTFOUND)
         return false;
     load_note(leader_load(l), LOAD_READ, key);
+    txn_tell_meter(t, group_number(leader_group(l)), 0);
     return true;
 }
 

@@ -175,6 +175,14 @@ enum status txn_clear_local(struct txn *t, struct bytes start, struct bytes end,
 void txn_local_each(const struct txn_local *l, struct bytes start, struct bytes end,
                     void (*fn)(void *arg, struct bytes value), void *arg);
 
+/* Hears of each read and lock of a transaction, on its thread: which tablet answered (0: not known), after how many calls to other nodes. */
+struct txn_meter {
+    void (*note)(void *arg, group_id tablet, unsigned n_calls); /* NULL: nobody listens */
+    void *arg;
+};
+/* Returns the one that was in use. */
+struct txn_meter txn_use_meter(struct txn *t, struct txn_meter meter);
+
 /* Reads. Values are copied into mem. ST_NOTFOUND: no such key. Own writes are seen. *out_ts (may be NULL) is the
  * version's commit timestamp, 0 for an own write. */
 enum status txn_get(struct txn *t, struct bytes key, enum txn_lock lock, struct arena *mem,

@@ -25,6 +25,8 @@ static bool gets_at_once(struct txn *t, struct mvcc_item *items, size_t n, struc
         leader_unpark(l, &w);
         return false;
     }
+    if (st == ST_OK)
+        txn_tell_meter(t, group_number(leader_group(l)), 0);
     return st == ST_OK;
 }
 
@@ -36,6 +38,7 @@ static enum status gets_from_replica(struct txn *t, struct group *g, struct mvcc
     size_t done;
     enum status st = ST_OK;
 
+    txn_tell_meter(t, group_number(g), 0);
     while (n > 1 && !range_holds(range, items[n - 1].key))
         n--;
     for (size_t i = 0; i < n && tablet_unmoved_ts(group_tablet(g)) <= t->read_ts; i++)

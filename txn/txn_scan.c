@@ -229,6 +229,7 @@ static enum status read_slice(struct txn_scan *sc, struct err *err)
     if (sc->mode == 0 && g == NULL)
         g = txn_replica_of(sc->t, buf_bytes(&sc->start), buf_bytes(&sc->end), sc->reverse);
     if (g != NULL) {
+        txn_tell_meter(sc->t, group_number(g), 0);
         TRY(slice_from_replica(sc, g, err));
     } else {
         rq->start = buf_bytes(&sc->start);

@@ -243,11 +243,38 @@ static enum status dispatch(struct node *n, struct err *err)
     return err_set(err, ST_REJECT, SQLSTATE_INTERNAL_ERROR, "unknown plan node");
 }
 
+static void note_tablet(void *arg, group_id tablet, unsigned n_calls)
+{
+    struct node_stats *s = arg;
+    size_t i = s->n_tablets;
+
+    s->n_round_trips += n_calls;
+    while (i > 0 && s->tablets[i - 1] != tablet)
+        i--;
+    if (i == 0 && tablet != 0 && s->n_tablets < EXPLAIN_TABLETS_MAX)
+        s->tablets[s->n_tablets++] = tablet;
+}
+
+/* What the transaction reads meanwhile counts for this node, but for what its children read. */
+static enum status metered_next(struct node *n, struct node_stats *s, struct err *err)
+{
+    struct txn *txn = n->run->o.txn;
+    struct txn_meter outer;
+    enum status st;
+
+    if (txn == NULL)
+        return dispatch(n, err);
+    outer = txn_use_meter(txn, (struct txn_meter){note_tablet, s});
+    st = dispatch(n, err);
+    (void)txn_use_meter(txn, outer); /* ours */
+    return st;
+}
+
 static enum status measured_next(struct node *n, struct err *err)
 {
     struct node_stats *s = &n->run->o.stats[n->plan->id];
     int64_t start = mono_now();
-    enum status st = dispatch(n, err);
+    enum status st = metered_next(n, s, err);
 
     s->ns += mono_now() - start;
     s->rows += st == ST_OK;

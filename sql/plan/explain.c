@@ -310,6 +310,21 @@ static void print_group(struct printer *p, int depth, const struct query *q)
         print_group_keys(p, depth, q, q->sets[i]);
 }
 
+static void print_reads(struct printer *p, int depth, const struct node_stats *s)
+{
+    struct buf text = {0};
+    char line[96];
+
+    if (s->n_tablets == 0 && s->n_round_trips == 0)
+        return;
+    (void)snprintf(line, sizeof line, "Tablets: %zu%s  Round Trips: %llu", s->n_tablets,
+                   s->n_tablets == EXPLAIN_TABLETS_MAX ? " or more" : "",
+                   (unsigned long long)s->n_round_trips);
+    put_str(&text, line);
+    emit(p, depth, &text, true);
+    buf_fini(&text);
+}
+
 static void print_details(struct printer *p, int depth, const struct plan *n)
 {
     if (n->kind == PLAN_SCAN)
@@ -330,6 +345,8 @@ static void print_details(struct printer *p, int depth, const struct plan *n)
                 n->filter, n->n_filter);
     if (p->stats != NULL)
         print_conds(p, depth, "Filter Sent to Leader: ", n->filter, p->stats[n->id].n_sent);
+    if (p->stats != NULL)
+        print_reads(p, depth, &p->stats[n->id]);
 }
 
 /* More than one relation below: column names need their table's. */

@@ -189,6 +189,7 @@ struct plan {
         } lock;
         struct {
             struct bx *limit, *offset;
+            const struct query *ties; /* WITH TIES, by its ORDER BY; or NULL */
         } limit;
         struct {
             enum setop_kind op;
@@ -244,11 +245,16 @@ bool plan_each_scan(const struct statement_plan *p, const struct bound *b,
 bool plan_goes_back(const struct statement_plan *p);
 
 /* EXPLAIN's lines. `stats` (by node id) adds what ANALYZE measured; NULL for plain EXPLAIN. */
+enum { EXPLAIN_TABLETS_MAX = 256 }; /* that are told apart for one node */
 struct node_stats {
     uint64_t rows;
     uint64_t loops;
     int64_t ns;
     size_t n_sent; /* of the filters: they went along to a leader on another node */
+    /* What the node has read or locked itself, without its children. */
+    group_id tablets[EXPLAIN_TABLETS_MAX];
+    size_t n_tablets;
+    uint64_t n_round_trips; /* to other nodes */
 };
 void plan_explain(const struct statement_plan *p, const struct bound *b,
                   const struct node_stats *stats, bool costs, bool timing,

@@ -336,6 +336,14 @@ struct txn_id txn_id_of(const struct txn *t)
     return t->id;
 }
 
+/* There are no tablets here, and nothing to tell. */
+struct txn_meter txn_use_meter(struct txn *t, struct txn_meter meter)
+{
+    (void)t;
+    (void)meter;
+    return (struct txn_meter){0};
+}
+
 tstamp txn_read_ts(struct txn *t)
 {
     return t->snapshot;
