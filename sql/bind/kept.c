@@ -128,6 +128,15 @@ const char *kept_value_show(const struct catalog *c, const struct search_path *p
     return names_show_types(c, path, deparse_expr(e, mem), mem);
 }
 
+static bool is_used(const struct bind_uses *uses, uint32_t id)
+{
+    for (size_t i = 0; i < uses->n; i++) {
+        if (uses->items[i].object->id == id)
+            return true;
+    }
+    return false;
+}
+
 bool kept_value_needs(const struct catalog *c, const char *text, uint32_t id)
 {
     struct bind_uses uses = {0};
@@ -138,10 +147,24 @@ bool kept_value_needs(const struct catalog *c, const char *text, uint32_t id)
     if (text == NULL)
         return false;
     arena_init(&mem, 0);
-    if (read(c, text, &mem, &e, &uses) == ST_OK) {
-        for (size_t i = 0; i < uses.n; i++)
-            found |= uses.items[i].object->id == id;
-    }
+    found = read(c, text, &mem, &e, &uses) == ST_OK && is_used(&uses, id);
+    arena_fini(&mem);
+    return found;
+}
+
+bool kept_check_needs(const struct catalog *c, const struct table *t, const char *text, uint32_t id)
+{
+    struct bind_uses uses = {0};
+    struct func_env env = {.enums = &c->enums};
+    struct arena mem;
+    struct bind_options opts = {.catalog = c, .env = &env, .mem = &mem, .uses = &uses};
+    struct expr *e;
+    struct bx *bound;
+    bool found;
+
+    arena_init(&mem, 0);
+    found = sql_parse_expr(bytes_str(text), &mem, &e, NULL) == ST_OK &&
+            bind_check(&opts, t, e, NULL, &bound, NULL) == ST_OK && is_used(&uses, id);
     arena_fini(&mem);
     return found;
 }

@@ -28,6 +28,11 @@ enum status alter_find_column(const struct alter *a, const char *name, struct co
     return ST_OK;
 }
 
+const struct table *alter_table_now(const struct alter *a, uint32_t id)
+{
+    return id == a->b.t->id ? a->b.t : ddl_latest(a->b.c, catalog_table_by_id(a->b.c->catalog, id));
+}
+
 void alter_set_value(struct alter *a, const struct column *c, struct bx *value)
 {
     struct new_value *v = &a->values[a->n_values++];

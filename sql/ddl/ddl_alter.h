@@ -32,6 +32,8 @@ enum status ddl_alter_actions(struct change *c, const struct table *t,
 enum status alter_find_column(const struct alter *a, const char *name, struct column **out,
                               struct err *err) MRD_CHECKED;
 enum status alter_no_column(const struct alter *a, const char *name, struct err *err) MRD_CHECKED;
+/* A table as the change has made it so far: the one that is altered, or another. */
+const struct table *alter_table_now(const struct alter *a, uint32_t id);
 /* Every row gets a new value there. */
 void alter_set_value(struct alter *a, const struct column *c, struct bx *value);
 /* ddl_alter_drop.c */

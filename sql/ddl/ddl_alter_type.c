@@ -2,7 +2,6 @@
 #include "base/check.h"
 #include "sql/catalog/row.h"
 #include "sql/ddl/ddl_alter.h"
-#include "sql/exec/exec_foreign.h"
 #include "sql/parse/parse.h"
 #include "sql/types/type_name.h"
 #include "sql/types/type_ops.h"
@@ -60,56 +59,25 @@ static enum status retype_missing(struct alter *a, struct column *c)
     return ST_OK;
 }
 
-/* Of a foreign key: one pair of columns, of which c is one. Its types must go together, and new values would have to be looked
- * for in the other table. */
-static enum status retype_pair(struct alter *a, const struct column *c, bool same,
-                               const struct constraint *k, const struct table *child, size_t i,
-                               struct err *err)
+/* The types on both sides of each foreign key must still go together. */
+static enum status retype_foreign(struct alter *a, struct err *err)
 {
-    struct arena *mem = a->b.c->mem;
-    const struct table *t = a->b.t;
-    const struct table *parent =
-        k->foreign->parent == t->id ? t : catalog_table_by_id(a->b.c->catalog, k->foreign->parent);
-    const struct column *x = &child->columns[table_column_of_id(child, k->foreign->columns[i])];
-    const struct column *y =
-        &parent->columns[table_column_of_id(parent, k->foreign->parent_columns[i])];
-
-    if (x != c && y != c)
-        return ST_OK;
-    if (!foreign_types_match(x->type, y->type)) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
-                      "foreign key constraint \"%s\" cannot be implemented", k->name);
-        return err_detail(
-            err, "Key columns \"%s\" and \"%s\" are of incompatible types: %s and %s.", x->name,
-            y->name, type_name_format(x->type, -1, mem), type_name_format(y->type, -1, mem));
-    }
-    if (same)
-        return ST_OK;
-    (void)err_set(
-        err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-        "this new type for column \"%s\", which is part of a foreign key, is not supported",
-        c->name);
-    return err_hint(err, "Drop the foreign key first, and add it again.");
-}
-
-static enum status retype_foreign(struct alter *a, const struct column *c, bool same,
-                                  struct err *err)
-{
+    struct change *c = a->b.c;
     const struct table *t = a->b.t;
     enum status st = ST_OK;
 
     for (size_t i = 0; i < t->n_constraints; i++) {
         const struct constraint *k = &t->constraints[i];
 
-        for (size_t j = 0; k->foreign != NULL && j < k->foreign->n; j++)
-            TRY(retype_pair(a, c, same, k, t, j, err));
+        if (k->foreign != NULL)
+            TRY(ddl_check_foreign_types(k, t, alter_table_now(a, k->foreign->parent), c->mem, err));
     }
     for (size_t i = 0; i < t->n_references; i++) {
-        const struct table *child = catalog_table_by_id(a->b.c->catalog, t->references[i].child);
+        const struct table *child = alter_table_now(a, t->references[i].child);
         const struct constraint *k = table_constraint_by_id(child, t->references[i].constraint);
 
-        for (size_t j = 0; child->id != t->id && j < k->foreign->n; j++)
-            TRY(retype_pair(a, c, same, k, child, j, err));
+        if (k != NULL) /* else this statement has dropped it */
+            TRY(ddl_check_foreign_types(k, child, t, c->mem, err));
     }
 out:
     return st;
@@ -136,14 +104,6 @@ static enum status refuse_source(struct alter *a, const struct column *c, struct
                           t->columns[i].name);
     }
     return ST_OK;
-}
-
-/* Equal values stay equal, and others differ: keys find each other as before. */
-static bool keeps_values(const struct column *was, const struct column *is,
-                         const struct alter_action *x)
-{
-    return x->expr == NULL && is->typmod == -1 && is->type == TYPE_NUMERIC &&
-           type_ops(was->type)->key_class == TYPE_INT8;
 }
 
 enum status alter_type_check(struct alter *a, const struct alter_action *x, struct err *err)
@@ -246,13 +206,18 @@ out:
 enum status alter_types_end(struct alter *a, struct err *err)
 {
     const struct table *t = a->b.t;
+    bool retyped = false;
     enum status st = ST_OK;
 
     for (const struct column *c = t->columns; c < t->columns + t->n_columns; c++) {
-        if (c->computed_sql == NULL && c->id < a->old->next_column_id &&
-            c->type != a->old->columns[table_column_of_id(a->old, c->id)].type)
-            TRY(retype_checks(a, c, err));
+        if (c->computed_sql != NULL || c->id >= a->old->next_column_id ||
+            c->type == a->old->columns[table_column_of_id(a->old, c->id)].type)
+            continue;
+        TRY(retype_checks(a, c, err));
+        retyped = true;
     }
+    if (retyped)
+        TRY(retype_foreign(a, err));
 out:
     return st;
 }
@@ -281,7 +246,6 @@ enum status alter_type(struct alter *a, const struct alter_action *x, struct err
         TRY(alter_retype_identity(a, c, err));
     TRY(check_indexes(a->b.t, c, err));
     same = x->expr == NULL && same_bytes(&was, c->type, c->typmod);
-    TRY(retype_foreign(a, c, same || keeps_values(&was, c, x), err));
     if (same) {
         TRY(retype_missing(a, c));
     } else {

@@ -39,6 +39,7 @@ enum status ask_init(struct ask *a, const struct ask_options *o, struct err *err
     }
     if (foreign)
         a->foreign = foreign_new(&(struct foreign_env){.catalog = o->catalog,
+                                                       .altered = o->altered,
                                                        .txn = o->txn,
                                                        .env = o->env,
                                                        .pool = &a->pool,

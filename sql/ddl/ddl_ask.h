@@ -18,6 +18,7 @@ struct ask_options {
     size_t memory; /* budget */
     /* NOT VALID constraints are left out. */
     const struct table *table;
+    const struct table *altered; /* as in foreign_env */
     /* What is done with a row that breaks one; NULL: it is an error, as ALTER TABLE has it. row_key: of its primary key. */
     enum status (*broken)(void *arg, const struct constraint *k, struct bytes row_key,
                           struct err *err);

@@ -235,6 +235,23 @@ static void add_type_uses(struct drop_set *d, const struct object *o, const stru
         add_found(d, (struct dependent){.object = o, .on = type, .use = &uses[i]});
 }
 
+/* Checks of a table that name the sequence. */
+static void add_sequence_checks(struct drop_set *d, const struct object *o,
+                                const struct object *sequence)
+{
+    for (size_t i = o->table->n_constraints; i-- > 0;) {
+        const struct constraint *k = &o->table->constraints[i];
+        struct type_use *use;
+
+        if (k->kind != CONSTRAINT_CHECK ||
+            !kept_check_needs(d->c->catalog, o->table, k->check_sql, sequence->id))
+            continue;
+        use = arena_alloc(d->c->mem, sizeof *use);
+        *use = (struct type_use){.kind = ALTER_DROP_CONSTRAINT, .name = k->name};
+        add_found(d, (struct dependent){.object = o, .on = sequence, .use = use});
+    }
+}
+
 static bool domain_uses(const struct domain *d, uint32_t type)
 {
     bool uses = d->over == type || type_user_id(d->base) == type;
@@ -261,12 +278,17 @@ static void add_dependents(struct drop_set *d, const struct object *on)
             add_type_uses(d, o, on);
         if (by_id && o->domain != NULL && domain_uses(o->domain, on->id))
             add_dependent(d, o, on);
+        if (on->sequence != NULL && o->domain != NULL &&
+            kept_value_needs(c, o->domain->default_sql, on->id))
+            add_dependent(d, o, on);
         if (by_id && o->view != NULL && names_mention_type(o->view->sql, on->id))
             add_dependent(d, o, on);
         if (o->function != NULL && on != d->root && function_needs(o->function, on->id)) {
             add_dependent(d, o, on);
             continue;
         }
+        if (t != NULL)
+            add_sequence_checks(d, o, on);
         for (size_t k = t == NULL ? 0 : t->n_columns; k-- > 0;) {
             if (kept_value_needs(c, t->columns[k].default_sql, on->id))
                 add_found(d, (struct dependent){.object = o, .column = (uint16_t)k, .on = on});
@@ -413,23 +435,28 @@ static enum status drop_type_uses(struct drop_set *d, struct err *err)
     return ST_OK;
 }
 
+/* The table whose column loses its default; NULL: it is about something else. */
+static const struct table *loses_default(const struct dependent *f)
+{
+    return f->on->kind == OBJECT_SEQUENCE && f->use == NULL ? f->object->table : NULL;
+}
+
 /* Tables that stay, but lose defaults. */
 static enum status drop_defaults(struct drop_set *d, struct err *err)
 {
     for (size_t i = 0; i < d->n_found; i++) {
-        const struct table *t =
-            d->found[i].on->kind == OBJECT_SEQUENCE ? d->found[i].object->table : NULL;
+        const struct table *t = loses_default(&d->found[i]);
         struct column *columns;
         struct table *copy;
         enum status st;
 
-        if (t == NULL || (i > 0 && d->found[i - 1].object->table == t))
+        if (t == NULL || (i > 0 && loses_default(&d->found[i - 1]) == t))
             continue; /* one table's follow each other */
         copy = table_copy(d->c, ddl_latest(d->c, t), 0);
         columns = arena_alloc(d->c->mem, t->n_columns * sizeof *columns);
         memcpy(columns, copy->columns, t->n_columns * sizeof *columns);
         for (size_t k = i; k < d->n_found; k++) {
-            if (d->found[k].object->table == t)
+            if (loses_default(&d->found[k]) == t)
                 columns[d->found[k].column].default_sql = NULL;
         }
         copy->columns = columns;

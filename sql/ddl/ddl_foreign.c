@@ -147,19 +147,18 @@ out:
     return st;
 }
 
-static enum status check_types(const struct making *m, struct err *err)
+enum status ddl_check_foreign_types(const struct constraint *k, const struct table *child,
+                                    const struct table *parent, struct arena *mem, struct err *err)
 {
-    struct arena *mem = m->b->c->mem;
-
-    for (size_t i = 0; i < m->k->n; i++) {
-        const struct column *c = &m->b->t->columns[table_column_of_id(m->b->t, m->k->columns[i])];
+    for (size_t i = 0; i < k->foreign->n; i++) {
+        const struct column *c = &child->columns[table_column_of_id(child, k->foreign->columns[i])];
         const struct column *p =
-            &m->parent->columns[table_column_of_id(m->parent, m->k->parent_columns[i])];
+            &parent->columns[table_column_of_id(parent, k->foreign->parent_columns[i])];
 
         if (foreign_types_match(c->type, p->type))
             continue;
         (void)err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
-                      "foreign key constraint \"%s\" cannot be implemented", m->c.name);
+                      "foreign key constraint \"%s\" cannot be implemented", k->name);
         return err != NULL ? err_detail(err,
                                         "Key columns \"%s\" and \"%s\" are of incompatible types: "
                                         "%s and %s.",
@@ -246,7 +245,7 @@ enum status ddl_add_foreign_key(struct building *b, const struct foreign_def *de
     m.c.not_valid = def->options->not_valid && b->t->version > 0;
     if (def->name == NULL)
         m.c.name = free_constraint_name(b->c, b->t, joined_names(b->c->mem, &def->columns), "fkey");
-    TRY(check_types(&m, err));
+    TRY(ddl_check_foreign_types(&m.c, b->t, m.parent, b->c->mem, err));
     TRY(ddl_append_constraint(b->t, &m.c, err));
 out:
     return st;

@@ -358,6 +358,10 @@ struct foreign_def {
     const struct constraint_options *options;
     int pos;
 };
+/* 42804 unless each column of the child can refer to its column of the parent. */
+enum status ddl_check_foreign_types(const struct constraint *k, const struct table *child,
+                                    const struct table *parent, struct arena *mem,
+                                    struct err *err) MRD_CHECKED;
 /* Only into the table that has it: see ddl_tell_parents(). */
 enum status ddl_add_foreign_key(struct building *b, const struct foreign_def *def,
                                 struct err *err) MRD_CHECKED;

@@ -20,6 +20,24 @@ struct row_walk {
     uint64_t n_rows;
 };
 
+/* Does one of these columns, by id, get new values? */
+static bool any_converted(const struct alter *a, const uint32_t *columns, size_t n)
+{
+    for (size_t i = 0; i < a->n_values; i++) {
+        for (size_t k = 0; k < n; k++) {
+            if (a->values[i].column == columns[k])
+                return true;
+        }
+    }
+    return false;
+}
+
+/* Do the keys that it refers to get new values? */
+static bool parent_converted(const struct alter *a, const struct foreign_key *k)
+{
+    return k->parent == a->old->id && any_converted(a, k->parent_columns, k->n);
+}
+
 /* Does the column keep its domain, and the values that obeyed it? */
 static bool keeps_domain(const struct alter *a, const struct column *c)
 {
@@ -27,12 +45,11 @@ static bool keeps_domain(const struct alter *a, const struct column *c)
 
     for (size_t i = 0; i < a->old->n_columns; i++)
         keeps |= a->old->columns[i].id == c->id && a->old->columns[i].domain == c->domain;
-    for (size_t i = 0; i < a->n_values; i++)
-        keeps &= a->values[i].column != c->id;
-    return keeps;
+    return keeps && !any_converted(a, &c->id, 1);
 }
 
-/* A foreign key or a domain that held goes on to hold: only new ones are asked for, and those that have just been made valid. */
+/* A foreign key or a domain that held goes on to hold: only new ones are asked for, those that have just been made valid, and
+ * those whose columns get new values. */
 static struct table asked_table(const struct alter *a)
 {
     struct table t = *a->b.t;
@@ -51,7 +68,8 @@ static struct table asked_table(const struct alter *a)
         const struct constraint *k = &a->b.t->constraints[i];
         const struct constraint *was = table_constraint_by_id(a->old, k->id);
 
-        if (k->kind != CONSTRAINT_FOREIGN_KEY || was == NULL || was->not_valid)
+        if (k->kind != CONSTRAINT_FOREIGN_KEY || was == NULL || was->not_valid ||
+            any_converted(a, k->foreign->columns, k->foreign->n) || parent_converted(a, k->foreign))
             asked[t.n_constraints++] = *k;
     }
     return t;
@@ -201,35 +219,105 @@ out:
     return st;
 }
 
+/* All rows of a table, which stay as they are until the change is committed. limit: as in txn_scan_options. */
+static enum status open_rows(struct change *c, const struct table *t, uint64_t limit,
+                             struct txn_scan **out, struct err *err)
+{
+    struct txn_scan_options o = {.lock = TXN_LOCK_SHARED, .limit = limit};
+    struct buf start = {0}, end = {0};
+    enum status st = ST_OK;
+
+    row_put_range(&start, &end, t, &t->indexes[0]);
+    o.start = buf_bytes(&start);
+    o.end = buf_bytes(&end);
+    row_leave_out_others(&o, t, &t->indexes[0]);
+    TRY(ddl_claim_table(c, t, err));
+    TRY(txn_scan_open(c->txn, &o, out, err));
+out:
+    buf_fini(&start);
+    buf_fini(&end);
+    return st;
+}
+
+/* Does each row of another table still find its parent among the rows that have been written anew? */
+static enum status ask_children(struct alter *a, const struct table *child,
+                                const struct constraint *k, struct err *err)
+{
+    struct change *c = a->b.c;
+    struct table asked = *child;
+    struct datum *row = arena_alloc(c->mem, child->n_columns * sizeof *row);
+    bool *all = memset(arena_alloc(c->mem, child->n_columns), true, child->n_columns);
+    struct txn_scan *scan = NULL;
+    struct bytes key, value;
+    struct arena row_mem;
+    struct ask ask;
+    enum status st = ST_OK;
+
+    asked.constraints = k;
+    asked.n_constraints = 1;
+    arena_init(&row_mem, c->env->memory);
+    TRY(ask_init(&ask,
+                 &(struct ask_options){.catalog = c->catalog,
+                                       .env = c->env->env,
+                                       .txn = c->txn,
+                                       .lock = TXN_LOCK_SHARED,
+                                       .memory = c->env->memory,
+                                       .table = &asked,
+                                       .altered = a->b.t},
+                 err));
+    TRY(open_rows(c, child, 0, &scan, err));
+    while ((st = txn_scan_next(scan, &key, &value, err)) == ST_OK) {
+        arena_reset(&row_mem);
+        TRY(row_decode(child, &child->indexes[0], key, value, all, row, &row_mem, err));
+        TRY(ask_row(&ask, row, err));
+    }
+    if (st == ST_NOTFOUND)
+        st = ask_end(&ask, err);
+out:
+    txn_scan_close(scan);
+    ask_fini(&ask);
+    arena_fini(&row_mem);
+    return st;
+}
+
+static enum status ask_referrers(struct alter *a, struct err *err)
+{
+    const struct table *t = a->b.t;
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < t->n_references; i++) {
+        const struct table *child = alter_table_now(a, t->references[i].child);
+        const struct constraint *k = table_constraint_by_id(child, t->references[i].constraint);
+
+        if (child != t && k != NULL && !k->not_valid && parent_converted(a, k->foreign))
+            TRY(ask_children(a, child, k, err));
+    }
+out:
+    return st;
+}
+
 static enum status walk_rows(struct alter *a, struct err *err)
 {
     bool all = a->rewrite || a->ask || !a->ask_one;
-    struct txn_scan_options o = {.lock = TXN_LOCK_SHARED, .limit = all ? 0 : 1};
-    struct buf start = {0}, end = {0};
     struct txn_scan *scan = NULL;
     struct row_walk w;
     struct bytes key, value;
     enum status st = ST_OK;
 
-    row_put_range(&start, &end, a->old, &a->old->indexes[0]);
-    o.start = buf_bytes(&start);
-    o.end = buf_bytes(&end);
-    row_leave_out_others(&o, a->old, &a->old->indexes[0]);
     TRY(walk_init(&w, a, err));
-    TRY(ddl_claim_table(a->b.c, a->old, err));
-    TRY(txn_scan_open(a->b.c->txn, &o, &scan, err));
+    TRY(open_rows(a->b.c, a->old, all ? 0 : 1, &scan, err));
     while ((all || w.n_rows == 0) && (st = txn_scan_next(scan, &key, &value, err)) == ST_OK)
         TRY(take_row(&w, key, value, err));
     if (st == ST_OK || st == ST_NOTFOUND)
         st = ask_end(&w.ask, err);
+    if (st == ST_OK && a->rewrite)
+        st = ask_referrers(a, err);
 out:
     txn_scan_close(scan);
     ask_fini(&w.ask);
     arena_fini(&w.mem);
     buf_fini(&w.pool.key);
     buf_fini(&w.pool.value);
-    buf_fini(&start);
-    buf_fini(&end);
     return too_large(a, st, err);
 }
 

@@ -31,6 +31,16 @@ void foreign_free(struct foreign *f)
         buf_fini(&f->key);
 }
 
+static const struct table *parent_of(const struct foreign *f, const struct table *child,
+                                     const struct foreign_key *k)
+{
+    if (k->parent == child->id)
+        return child;
+    if (f->e.altered != NULL && k->parent == f->e.altered->id)
+        return f->e.altered;
+    return catalog_table_by_id(f->e.catalog, k->parent);
+}
+
 /* The constraint as it is looked at here, made once. */
 static const struct link *link_of(struct foreign *f, const struct table *child,
                                   const struct constraint *k)
@@ -43,16 +53,15 @@ static const struct link *link_of(struct foreign *f, const struct table *child,
     if (l != NULL)
         return l;
     l = arena_alloc(f->e.mem, sizeof *l);
-    *l = (struct link){
-        .id = k->id,
-        .deferrable = fk->deferrable,
-        .deferred = fk->deferred,
-        .constraint = k,
-        .foreign = fk,
-        .child = child,
-        .parent = fk->parent == child->id ? child : catalog_table_by_id(f->e.catalog, fk->parent),
-        .n = fk->n,
-        .next = f->links};
+    *l = (struct link){.id = k->id,
+                       .deferrable = fk->deferrable,
+                       .deferred = fk->deferred,
+                       .constraint = k,
+                       .foreign = fk,
+                       .child = child,
+                       .parent = parent_of(f, child, fk),
+                       .n = fk->n,
+                       .next = f->links};
     l->columns = arena_alloc(f->e.mem, 2 * fk->n * sizeof *l->columns);
     l->parent_columns = l->columns + fk->n;
     for (size_t i = 0; i < fk->n; i++) {
@@ -162,6 +171,32 @@ out:
     return st;
 }
 
+/* Of two equal values: are they written differently, as 1.0 and 1.000 are? */
+static bool spelled_differently(const struct datum *a, const struct datum *b)
+{
+    struct buf x = {0}, y = {0};
+    bool differ;
+
+    if (!type_ops(a->type)->key_inexact)
+        return false;
+    datum_to_binary(a, &x);
+    datum_to_binary(b, &y);
+    differ = !bytes_eq(buf_bytes(&x), buf_bytes(&y));
+    buf_fini(&x);
+    buf_fini(&y);
+    return differ;
+}
+
+/* As in PostgreSQL, a parent's key has changed also where the new one is equal but not identical. `old` has no NULL. */
+static bool key_changed(const struct link *l, const struct datum *old, const struct datum *fresh)
+{
+    bool changed = columns_differ(old, fresh, l->parent_columns, l->n);
+
+    for (size_t i = 0; !changed && i < l->n; i++)
+        changed = spelled_differently(&old[l->parent_columns[i]], &fresh[l->parent_columns[i]]);
+    return changed;
+}
+
 static void note_parent(struct foreign *f, const struct link *l, const struct datum *old,
                         const struct datum *fresh)
 {
@@ -169,7 +204,7 @@ static void note_parent(struct foreign *f, const struct link *l, const struct da
     struct event *e;
 
     if (count_nulls(old, l->parent_columns, n) > 0 ||
-        (fresh != NULL && !columns_differ(old, fresh, l->parent_columns, n)))
+        (fresh != NULL && !key_changed(l, old, fresh)))
         return;
     e = event_new(f, l, EVENT_PARENT);
     e->values = take_values(f, old, l->parent_columns, n);

@@ -36,6 +36,8 @@ bool deferred_looks_at(const struct deferred_checks *d, uint32_t table);
 
 struct foreign_env {
     const struct catalog *catalog;
+    const struct table
+        *altered; /* a parent as a schema change has made it, instead of the catalog's; or NULL */
     struct txn *txn;
     const struct func_env *env;
     struct run_pool *pool;

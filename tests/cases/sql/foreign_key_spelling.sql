@@ -1,0 +1,20 @@
+-- A parent's key that stays equal, but is written differently, has changed.
+create table p (k numeric primary key, v int);
+create table follows (k numeric references p on update cascade);
+create table waits (k numeric references p);
+insert into p values (1.0, 0), (2.0, 0);
+insert into follows values (1.0), (2);
+insert into waits values (1.0);
+update p set k = 1.000 where k = 1;
+update p set k = k, v = 1;
+select * from follows order by k;
+select * from waits;
+create table refuses (k numeric references p on update restrict);
+insert into refuses values (2);
+update p set k = 2.00 where k = 2;
+update p set k = 2.0 where k = 2;
+create table tree (k interval primary key, up interval references tree on update cascade);
+insert into tree values ('1 day', '1 day'), ('2 days', '1 day');
+update tree set k = '24 hours' where k = '1 day';
+select * from tree order by k;
+drop table p, follows, waits, refuses, tree;
