@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/sha2.h"
 
 enum { SALT = 16, NONCE = 18, KEY_TEXT = (SCRAM_KEY + 2) / 3 * 4 };
 
@@ -20,9 +21,7 @@ static void hmac(const uint8_t *key, size_t key_len, struct bytes data, uint8_t 
 
 static void hash(const uint8_t in[SCRAM_KEY], uint8_t out[SCRAM_KEY])
 {
-    bool done = EVP_Digest(in, SCRAM_KEY, out, NULL, EVP_sha256(), NULL) == 1;
-
-    ASSERT(done); /* likewise */
+    sha2(SHA2_256, bytes_of(in, SCRAM_KEY), out);
 }
 
 /* Base64 */

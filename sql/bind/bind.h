@@ -46,6 +46,9 @@ struct row_value {
 
 /* One relation of a FROM clause. */
 
+/* In a tree, the name of a table's hidden row id. No text can spell it. */
+#define BIND_ROW_ID ""
+
 struct rte {
     enum rte_kind kind;
     const char *alias;  /* as other parts of the query call it */
@@ -178,6 +181,7 @@ struct query {
     size_t n_order;
     struct bx *limit; /* BIGINT, or NULL */
     struct bx *offset;
+    bool with_ties; /* and the rows that ORDER BY cannot tell from the last one */
 
     struct bx ***rows; /* VALUES: n_rows of n_visible expressions */
     size_t n_rows;

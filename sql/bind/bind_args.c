@@ -9,8 +9,11 @@ static bool is_ours(const char *schema)
 /* date(x) is x::date where there is no such function. */
 bool call_is_cast(const struct expr_func *f, const struct bx *arg, enum sql_type *out)
 {
-    return f->args.n == 1 && is_ours(f->schema) && !func_exists(NULL, f->name) &&
-           type_by_name(f->name, out) && cast_find(arg->type, *out, CAST_EXPLICIT) != NULL;
+    const struct func *meant;
+
+    return f->args.n == 1 && is_ours(f->schema) && type_by_name(f->name, out) &&
+           func_resolve(NULL, f->name, &arg->type, 1, 0, &meant, NULL) != ST_OK &&
+           cast_find(arg->type, *out, CAST_EXPLICIT) != NULL;
 }
 
 /* days => 5 */

@@ -98,7 +98,7 @@ static void note_literal(struct binder *b, const struct expr *at, const struct d
     struct bytes text;
 
     if (b->opts->uses == NULL || at == NULL || v->null ||
-        strchr("DE",
+        strchr("DET",
                type_info(type_is_array(v->type) ? type_item_of(v->type) : v->type)->category) ==
             NULL)
         return;
@@ -154,11 +154,22 @@ static void infer_param(struct binder *b, struct bx *e, enum sql_type to)
     e->type = *known;
 }
 
+static enum status apply_cast(struct binder *b, struct bx *e, const struct cast *cast,
+                              enum sql_type to, enum cast_context context, struct bx **out,
+                              struct err *err)
+{
+    struct bx *c = bx_new(b, BX_CAST, to, e->pos);
+
+    c->cast.arg = e;
+    c->cast.cast = cast;
+    c->cast.context = context;
+    return bx_fold(b, c, out, err);
+}
+
 enum status coerce(struct binder *b, struct bx *e, enum sql_type to, enum cast_context context,
                    struct bx **out, struct err *err)
 {
     const struct cast *cast;
-    struct bx *c;
 
     if (e->kind == BX_PARAM && e->type == TYPE_UNKNOWN && to != TYPE_UNKNOWN)
         infer_param(b, e, to);
@@ -176,11 +187,16 @@ enum status coerce(struct binder *b, struct bx *e, enum sql_type to, enum cast_c
                       "cannot cast type %s to %s", type_called(e->type).s, type_called(to).s);
         return err != NULL ? err_position(err, e->pos) : ST_REJECT;
     }
-    c = bx_new(b, BX_CAST, to, e->pos);
-    c->cast.arg = e;
-    c->cast.cast = cast;
-    c->cast.context = context;
-    return bx_fold(b, c, out, err);
+    return apply_cast(b, e, cast, to, context, out, err);
+}
+
+enum status coerce_compared(struct binder *b, struct bx *e, enum sql_type to, struct bx **out,
+                            struct err *err)
+{
+    const struct cast *cast = cast_for_comparison(e->type, to);
+
+    return cast == NULL ? coerce(b, e, to, CAST_IMPLICIT, out, err)
+                        : apply_cast(b, e, cast, to, CAST_IMPLICIT, out, err);
 }
 
 static struct bx *apply_typmod(struct binder *b, struct bx *e, int32_t typmod,

@@ -126,6 +126,8 @@ static void scope_add_target(struct binder *b, struct block *k, struct rte *r, c
         scope_add_shown(b, k, r, d->view);
     else
         scope_add_columns(b, k, r, d->columns, d->n_columns);
+    if (d->view == NULL && table_row_id(r->table) >= 0)
+        scope_add_columns(b, k, r, &r->table->indexes[0].parts[0].column, 1);
 }
 
 enum status bind_target(struct binder *b, struct block *k, const struct qual_name *name,

@@ -83,7 +83,9 @@ enum status bind_func_call(struct binder *b, const struct func *f, struct bx **a
     for (size_t i = 0; i < n; i++) {
         enum sql_type want = func_type_in(&settled, func_arg_type(f, i));
 
-        if (want != FUNC_ANY)
+        if (f->cmp != CMP_NONE)
+            TRY(coerce_compared(b, args[i], want, &e->func.args[i], err));
+        else if (want != FUNC_ANY)
             TRY(coerce(b, args[i], want, CAST_IMPLICIT, &e->func.args[i], err));
         else if (f->sees_unknown && args[i]->kind == BX_CONST)
             e->func.args[i] = args[i];
@@ -288,7 +290,7 @@ static struct bx *in_list(struct binder *b, struct bx *arg, struct bx **items, s
     if (oper_resolve(NULL, "=", arg->type, type, pos, &e->in.eq, NULL) != ST_OK)
         return NULL;
     oper_sides(e->in.eq, arg->type, type, want);
-    fits = coerce(b, arg, want[0], CAST_IMPLICIT, &e->in.arg, NULL) == ST_OK;
+    fits = coerce_compared(b, arg, want[0], &e->in.arg, NULL) == ST_OK;
     for (size_t i = 0; i < n && fits; i++)
         fits = coerce(b, items[i], type, CAST_IMPLICIT, &items[i], NULL) == ST_OK &&
                coerce(b, items[i], want[1], CAST_IMPLICIT, &items[i], NULL) == ST_OK;

@@ -25,6 +25,7 @@ struct call {
     const char **names; /* NULL each where it goes by its position */
     struct bx **args;
     enum sql_type *types;
+    uint32_t *domains; /* of each argument; 0: none is known */
     const struct func *candidates[FUNC_OVERLOADS_MAX];
     size_t n_candidates;
 };
@@ -150,7 +151,25 @@ static struct candidate *candidate_of(const struct func *f)
     return (struct candidate *)(uintptr_t)f; /* it is our own */
 }
 
-/* Of two that take the same, that of the earlier schema counts; in one schema the one that gathers nothing. */
+/* For two that take the same but for domains: an argument's own domain is best, then its plain type. */
+static int domain_fit(const struct call *c, const struct candidate *k)
+{
+    int fit = 0;
+
+    for (size_t i = 0; i < c->n; i++) {
+        uint32_t domain = function_input(k->object->function, k->places[i])->type.domain;
+        enum sql_type type = k->func.user_args[i];
+
+        if (domain != 0)
+            fit += domain == c->domains[i] ? 2 : 0;
+        else
+            fit +=
+                type == c->types[i] || (type_kind(type) < TYPE_COUNT && type_ops(type)->preferred);
+    }
+    return fit;
+}
+
+/* Of two that take the same and fit as well, that of the earlier schema counts; in one schema the one that gathers nothing. */
 static enum status add_candidate(struct call *c, struct candidate *k, struct err *err)
 {
     for (size_t i = 0; i < c->n_candidates; i++) {
@@ -158,6 +177,10 @@ static enum status add_candidate(struct call *c, struct candidate *k, struct err
 
         if (memcmp(other->func.user_args, k->func.user_args, c->n * sizeof *c->types) != 0)
             continue;
+        if (domain_fit(c, k) > domain_fit(c, other))
+            c->candidates[i] = &k->func;
+        if (domain_fit(c, k) != domain_fit(c, other))
+            return ST_OK;
         if (other->object->schema != k->object->schema || other->object->id == k->object->id)
             return ST_OK;
         if (other->gathers && !k->gathers)
@@ -172,6 +195,28 @@ static enum status add_candidate(struct call *c, struct candidate *k, struct err
     return ST_OK;
 }
 
+/* Values have the type below their domain. But a cast names it, and a table's column knows it. */
+static uint32_t domain_of_arg(struct binder *b, const struct block *k, const struct expr *e,
+                              const struct bx *bound)
+{
+    struct named_type to;
+
+    if (e->kind == EXPR_CAST)
+        return bind_type(b, &e->cast.type, &to, NULL) == ST_OK ? to.domain : 0;
+    if (e->kind != EXPR_COLUMN || bound->kind != BX_VAR)
+        return 0;
+    for (unsigned up = 0; k != NULL && up < bound->var.level; up++)
+        k = k->outer;
+    for (size_t i = 0; k != NULL && i < k->query->n_rtes; i++) {
+        const struct rte *r = k->query->rtes[i];
+
+        if (r->table != NULL && bound->var.slot >= r->slot &&
+            bound->var.slot < r->slot + r->n_columns)
+            return r->table->columns[bound->var.slot - r->slot].domain;
+    }
+    return 0;
+}
+
 static enum status bind_args(struct call *c, struct block *k, struct err *err)
 {
     enum status st = ST_OK;
@@ -182,6 +227,7 @@ static enum status bind_args(struct call *c, struct block *k, struct err *err)
     c->names = arena_alloc(c->b->mem, (c->n + 1) * sizeof *c->names);
     c->args = arena_alloc(c->b->mem, (c->n + 1) * sizeof *c->args);
     c->types = arena_alloc(c->b->mem, (c->n + 1) * sizeof *c->types);
+    c->domains = arena_alloc(c->b->mem, (c->n + 1) * sizeof *c->domains);
     for (size_t i = 0; i < c->n; i++) {
         const struct expr *arg = c->e->func.args.items[i];
 
@@ -193,8 +239,11 @@ static enum status bind_args(struct call *c, struct block *k, struct err *err)
             if (c->names[before] != NULL && strcmp(c->names[before], c->names[i]) == 0)
                 return refuse(arg, SQLSTATE_SYNTAX_ERROR, "argument name used more than once", err);
         }
-        TRY(bind_expr(c->b, k, c->names[i] != NULL ? arg->op.right : arg, &c->args[i], err));
+        if (c->names[i] != NULL)
+            arg = arg->op.right;
+        TRY(bind_expr(c->b, k, arg, &c->args[i], err));
         c->types[i] = c->args[i]->type;
+        c->domains[i] = domain_of_arg(c->b, k, arg, c->args[i]);
     }
 out:
     return st;

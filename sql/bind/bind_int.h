@@ -35,6 +35,9 @@ struct scope_column {
     bool hidden;                         /* never shown by * */
 };
 
+/* Is it the hidden row id of a table? */
+bool scope_is_row_id(const struct scope_column *c);
+
 struct scope {
     struct scope_column *cols;
     size_t n, cap;
@@ -362,6 +365,9 @@ enum status coerce(struct binder *b, struct bx *e, enum sql_type to, enum cast_c
 /* Into a column: assignment cast and typmod; 42804 with the column's name. */
 enum status coerce_column(struct binder *b, struct bx *e, const struct column *c, struct bx **out,
                           struct err *err) MRD_CHECKED;
+/* Implicitly, for an operand of a comparison: see cast_for_comparison(). */
+enum status coerce_compared(struct binder *b, struct bx *e, enum sql_type to, struct bx **out,
+                            struct err *err) MRD_CHECKED;
 /* With the type's modifier (-1: none) applied. */
 enum status coerce_typmod(struct binder *b, struct bx *e, enum sql_type to, int32_t typmod,
                           enum cast_context context, struct bx **out, struct err *err) MRD_CHECKED;

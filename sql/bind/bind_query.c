@@ -260,6 +260,19 @@ out:
     return st;
 }
 
+static enum status check_ties(const struct select_stmt *s, struct err *err)
+{
+    if (s->limit->kind == EXPR_CONST && s->limit->konst.value.null)
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_ROW_COUNT_IN_LIMIT_CLAUSE,
+                       "row count cannot be null in FETCH FIRST ... WITH TIES clause");
+    for (size_t i = 0; i < s->locking.n; i++) {
+        if (s->locking.items[i].wait == LOCK_SKIP)
+            return err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR,
+                           "SKIP LOCKED and WITH TIES options cannot be used together");
+    }
+    return ST_OK;
+}
+
 static enum status bind_limit(struct binder *b, struct block *k, const struct select_stmt *s,
                               struct err *err)
 {
@@ -272,8 +285,8 @@ static enum status bind_limit(struct binder *b, struct block *k, const struct se
     enum status st = ST_OK;
 
     if (s->with_ties)
-        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                       "WITH TIES is not supported");
+        TRY(check_ties(s, err));
+    k->query->with_ties = s->with_ties;
     if (s->limit != NULL) {
         TRY(bind_expr(b, &empty, s->limit, &k->query->limit, err));
         TRY(coerce(b, k->query->limit, TYPE_INT8, CAST_ASSIGNMENT, &k->query->limit, err));

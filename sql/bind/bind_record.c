@@ -285,6 +285,29 @@ static bool may_be_missing(const struct query *q, const struct rte *r)
     return false;
 }
 
+/* A table's row whose columns are all NULL is told from a missing one by its key: a hidden row id goes along behind the values. */
+static enum status null_if_missing(struct binder *b, struct block *k, struct block *home,
+                                   const struct rte *r, struct bx *row, struct err *err)
+{
+    size_t n = row->func.n;
+    enum status st = ST_OK;
+
+    row->func.func = &func_row_or_null;
+    for (size_t i = 0; i < home->scope.n; i++) {
+        struct bx **args;
+
+        if (home->scope.cols[i].rte != r || !scope_is_row_id(&home->scope.cols[i]))
+            continue;
+        args =
+            memcpy(arena_alloc(b->mem, (n + 1) * sizeof *args), row->func.args, n * sizeof *args);
+        TRY(scope_value(b, k, home, i, row->pos, &args[n], err));
+        row->func.args = args;
+        row->func.n = n + 1;
+    }
+out:
+    return st;
+}
+
 static enum status whole_row(struct binder *b, struct block *k, struct block *home,
                              const struct rte *r, int pos, struct bx **out, struct err *err)
 {
@@ -309,7 +332,7 @@ static enum status whole_row(struct binder *b, struct block *k, struct block *ho
     TRY(bx_row(b, values, names, n, pos, out, err));
     (*out)->func.args[1] = text_const(b, bytes_str(r->alias), pos);
     if (may_be_missing(home->query, r))
-        (*out)->func.func = &func_row_or_null;
+        TRY(null_if_missing(b, k, home, r, *out, err));
 out:
     return st;
 }

@@ -81,6 +81,18 @@ static bool is_of_table(const struct scope_column *c, const char *schema, const 
            (schema == NULL || (c->rte->schema != NULL && strcmp(c->rte->schema, schema) == 0));
 }
 
+bool scope_is_row_id(const struct scope_column *c)
+{
+    return c->hidden && c->rte != NULL && c->rte->table != NULL &&
+           table_row_id(c->rte->table) == (int)c->column;
+}
+
+static bool is_called(const struct scope_column *c, const char *name)
+{
+    return c->hidden ? strcmp(name, BIND_ROW_ID) == 0 && scope_is_row_id(c)
+                     : strcmp(c->name, name) == 0;
+}
+
 /* Looks a name up in one block; *out stays NULL if it is not there. */
 static enum status find_in_block(const struct block *k, const char *schema, const char *table,
                                  const char *name, int pos, struct scope_column **out,
@@ -100,7 +112,7 @@ static enum status find_in_block(const struct block *k, const char *schema, cons
             return err_position(err, pos);
         }
         of = c->rte;
-        if (c->hidden || strcmp(c->name, name) != 0)
+        if (!is_called(c, name))
             continue;
         if (*out != NULL) {
             (void)err_set(err, ST_REJECT, SQLSTATE_AMBIGUOUS_COLUMN,
@@ -181,7 +193,9 @@ static void mark_wanted(struct query *q, const struct bx *value)
 
             if (value->var.slot >= r->slot && value->var.slot < r->slot + r->n_columns) {
                 r->want[value->var.slot - r->slot] = r->asked = true;
-                r->uses[value->var.slot - r->slot] |= RIGHT_SELECT;
+                if (!r->hidden[value->var.slot -
+                               r->slot]) /* nobody can be given a right on a row id */
+                    r->uses[value->var.slot - r->slot] |= RIGHT_SELECT;
             }
         }
     }

@@ -219,6 +219,8 @@ bool table_has_deferrable_key(const struct table *t, const uint32_t *columns, si
 const struct index *table_primary_key(const struct table *t);
 /* The same if it finds one row at any time: a deferrable one does not. */
 const struct index *table_finding_key(const struct table *t);
+/* The hidden column by which rows are stored where no primary key does that; -1: there is none. */
+int table_row_id(const struct table *t);
 /* " DESC", " NULLS FIRST" ...: as CREATE INDEX has it behind a column. */
 const char *index_order_text(enum key_dir dir);
 /* As it was declared, whenever it is checked. */

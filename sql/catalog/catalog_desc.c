@@ -169,6 +169,15 @@ const struct index *table_finding_key(const struct table *t)
     return pk != NULL && pk->deferrable ? NULL : pk;
 }
 
+int table_row_id(const struct table *t)
+{
+    const struct index *first = t->n_indexes > 0 ? &t->indexes[0] : NULL;
+
+    return first != NULL && first->n_parts > 0 && t->columns[first->parts[0].column].hidden
+               ? first->parts[0].column
+               : -1;
+}
+
 const char *index_order_text(enum key_dir dir)
 {
     static const char *const texts[] = {[KEY_ASC] = "",

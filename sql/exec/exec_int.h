@@ -139,6 +139,8 @@ struct node {
         } lock;
         struct {
             uint64_t limit, offset, shown; /* limit UINT64_MAX: none */
+            struct datum *
+                last; /* WITH TIES: targets of the last row within the limit; NULL: no more can follow */
         } limit;
         struct {
             struct block_run *left, *right;

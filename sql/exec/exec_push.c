@@ -86,7 +86,7 @@ static bool writes_plainly(const struct func_env *env)
     static const struct text_style plain = {0};
     const struct text_style *s = env->style != NULL ? env->style : &plain;
 
-    return !s->bytea_escape && !s->interval_iso && s->float_cut == 0;
+    return !s->bytea_escape && s->interval == INTERVAL_POSTGRES && s->float_cut == 0;
 }
 
 static void put_levels(struct buf *out, const struct table *t)

@@ -176,29 +176,52 @@ static enum status limit_start(struct node *n, struct err *err)
     n->limit.limit = UINT64_MAX;
     n->limit.offset = 0;
     n->limit.shown = 0;
+    n->limit.last = NULL;
     TRY(eval_count(n, n->plan->limit.limit, &n->limit.limit, false, err));
     TRY(eval_count(n, n->plan->limit.offset, &n->limit.offset, true, err));
     /* Also to take back what an earlier run has said: the limit may hang on an outer row. */
-    hint_limit(n->child, n->limit.limit < UINT64_MAX - n->limit.offset
-                             ? n->limit.limit + n->limit.offset
-                             : 0);
+    hint_limit(n->child,
+               n->plan->limit.ties == NULL && n->limit.limit < UINT64_MAX - n->limit.offset
+                   ? n->limit.limit + n->limit.offset
+                   : 0);
     n->started = true;
 out:
     return st;
 }
 
+/* Beyond the limit: the next row, if ORDER BY cannot tell it from the last one. */
+static enum status next_tie(struct node *n, struct err *err)
+{
+    const struct query *q = n->plan->limit.ties;
+    enum status st = node_next(n->child, err);
+
+    for (size_t i = 0; st == ST_OK && i < q->n_order; i++) {
+        unsigned target = q->order[i].target;
+
+        if (!rows_equal(&n->limit.last[target], &n->frame->slots[q->out_slot + target], 1))
+            st = ST_NOTFOUND;
+    }
+    if (st == ST_NOTFOUND)
+        n->limit.last = NULL;
+    return st;
+}
+
 enum status limit_next(struct node *n, struct err *err)
 {
+    const struct query *ties = n->plan->limit.ties;
     enum status st = ST_OK;
 
     if (!n->started)
         TRY(limit_start(n, err));
     if (n->limit.shown >= n->limit.limit)
-        return ST_NOTFOUND;
+        return n->limit.last != NULL ? next_tie(n, err) : ST_NOTFOUND;
     for (; n->limit.offset > 0; n->limit.offset--)
         TRY(node_next(n->child, err));
     TRY(node_next(n->child, err));
-    n->limit.shown++;
+    if (++n->limit.shown == n->limit.limit && ties != NULL) {
+        arena_reset(node_keep(n));
+        n->limit.last = copy_row(n->frame->slots + ties->out_slot, ties->n_targets, n->keep_mem);
+    }
 out:
     return st;
 }

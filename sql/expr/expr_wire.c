@@ -207,7 +207,8 @@ static bool cast_is_sound(const struct bx *e)
 
     if (c->relabel)
         return (known != NULL && known->relabel) || alike(e->cast.arg->type, e->type);
-    return c == known && c->immutable;
+    /* Where the plain cast fails on the other side, the row passes, and is asked again here. */
+    return (c == known || c == cast_for_comparison(c->from, c->to)) && c->immutable;
 }
 
 /* Of a node whose children are. */

@@ -30,10 +30,12 @@ struct run_pool;        /* sql/exec/exec.h */
 struct rows_state;      /* sql/func/func_rows.h */
 struct routine;         /* sql/bind/routine.h */
 
+enum interval_style { INTERVAL_POSTGRES, INTERVAL_VERBOSE, INTERVAL_STANDARD, INTERVAL_ISO };
+
 /* How values are written. Zeroed: as they are by default. */
 struct text_style {
     bool bytea_escape; /* bytea_output */
-    bool interval_iso; /* IntervalStyle iso_8601 */
+    enum interval_style interval;
     enum date_form date_form;
     enum date_order date_order;
     int float_cut; /* 0: floats are exact; n: with n - 1 digits fewer than are sure (extra_float_digits) */

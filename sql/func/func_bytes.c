@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/sha2.h"
 #include "sql/func/func_int.h"
 #include "sql/types/cast.h"
 #include "sql/types/utf8.h"
@@ -281,6 +282,27 @@ static enum status bytea_substr(FUNC_ARGS)
     return ST_OK;
 }
 
+static enum status put_sha2(enum sha2_kind kind, struct bytes data, struct arena *mem,
+                            struct datum *out)
+{
+    uint8_t *digest = arena_alloc(mem, kind);
+
+    sha2(kind, data, digest);
+    *out = (struct datum){.type = TYPE_BYTEA, .s = bytes_of(digest, kind)};
+    return ST_OK;
+}
+
+#define SHA2_FUNC(bits)                                    \
+    static enum status sha##bits(FUNC_ARGS)                \
+    {                                                      \
+        FUNC_UNUSED;                                       \
+        return put_sha2(SHA2_##bits, args[0].s, mem, out); \
+    }
+SHA2_FUNC(224)
+SHA2_FUNC(256)
+SHA2_FUNC(384)
+SHA2_FUNC(512)
+
 #define F1(fname, a, r, fn)                                              \
     {                                                                    \
         .name = fname, .n_args = 1, .args = {a}, .result = r, .call = fn \
@@ -289,6 +311,10 @@ static enum status bytea_substr(FUNC_ARGS)
 static const struct func table[] = {
     F1("md5", TYPE_TEXT, TYPE_TEXT, md5_hex),
     F1("md5", TYPE_BYTEA, TYPE_TEXT, md5_hex),
+    F1("sha224", TYPE_BYTEA, TYPE_BYTEA, sha224),
+    F1("sha256", TYPE_BYTEA, TYPE_BYTEA, sha256),
+    F1("sha384", TYPE_BYTEA, TYPE_BYTEA, sha384),
+    F1("sha512", TYPE_BYTEA, TYPE_BYTEA, sha512),
     {.name = "convert_to",
      .n_args = 2,
      .args = {TYPE_TEXT, TYPE_TEXT},

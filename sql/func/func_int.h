@@ -12,7 +12,10 @@ struct func_table {
     size_t n;
 };
 
-extern const struct func_table func_math_table;    /* func_math.c */
+extern const struct func_table func_math_table; /* func_math.c */
+extern const struct func_table prefix_math_table;
+extern const struct func_table func_escape_table;  /* func_escape.c */
+extern const struct func_table oper_text_table;    /* func_text.c */
 extern const struct func_table func_text_table;    /* func_text.c */
 extern const struct func_table func_quote_table;   /* func_quote.c */
 extern const struct func_table func_bytes_table;   /* func_bytes.c */
@@ -79,6 +82,12 @@ static inline const char *func_show_type(const struct func_env *env, const char 
                                          struct arena *mem)
 {
     return env->catalog == NULL ? text : env->catalog->show_types(env->catalog->arg, text, mem);
+}
+
+/* clock_timestamp() */
+static inline int64_t func_clock_us(const struct func_env *env)
+{
+    return env->clock_us == NULL ? env->stmt_us : env->clock_us(env->clock_arg);
 }
 
 static inline enum status func_put_int(enum sql_type t, int64_t v, struct datum *out)

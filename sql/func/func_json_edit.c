@@ -268,6 +268,37 @@ static enum status set_path(FUNC_ARGS)
                   out, err);
 }
 
+/* jsonb_set(), with a word for what an SQL NULL as the new value means. */
+static enum status set_path_lax(FUNC_ARGS)
+{
+    struct bytes how = n == 5 ? args[4].s : bytes_str("use_json_null");
+    struct datum plain[4] = {args[0], args[1], args[2], n > 3 ? args[3] : datum_bool(true)};
+
+    if (plain[0].null || plain[1].null || plain[3].null) {
+        *out = datum_null(TYPE_JSONB);
+        return ST_OK;
+    }
+    if (n == 5 && args[4].null)
+        how = bytes_str("");
+    else if (!plain[2].null)
+        return set_path(env, plain, 4, mem, out, err);
+    if (bytes_eq(how, bytes_str("use_json_null"))) {
+        plain[2] = (struct datum){.type = TYPE_JSONB, .s = bytes_str("null")};
+        return set_path(env, plain, 4, mem, out, err);
+    }
+    if (bytes_eq(how, bytes_str("delete_key")))
+        return remove_path(env, plain, 2, mem, out, err);
+    if (bytes_eq(how, bytes_str("raise_exception")))
+        return err_set(err, ST_REJECT, SQLSTATE_NULL_VALUE_NOT_ALLOWED,
+                       "JSON value must not be null");
+    if (!bytes_eq(how, bytes_str("return_target")))
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                       "null_value_treatment must be \"delete_key\", \"return_target\", "
+                       "\"use_json_null\", or \"raise_exception\"");
+    *out = plain[0];
+    return ST_OK;
+}
+
 static enum status insert_path(FUNC_ARGS)
 {
     return change(n == 4 && args[3].b ? EDIT_INSERT_AFTER : EDIT_INSERT_BEFORE, args[2].s, env,
@@ -361,6 +392,12 @@ static enum status pretty(FUNC_ARGS)
         .args = {TYPE_JSONB, TYPE_ARRAY_OF(TEXT), TYPE_JSONB, TYPE_BOOL}, .result = TYPE_JSONB, \
         .call = fn                                                                              \
     }
+#define SET_LAX(n)                                                                   \
+    {                                                                                \
+        .name = "jsonb_set_lax", .n_args = n,                                        \
+        .args = {TYPE_JSONB, TYPE_ARRAY_OF(TEXT), TYPE_JSONB, TYPE_BOOL, TYPE_TEXT}, \
+        .result = TYPE_JSONB, .lax = true, .call = set_path_lax                      \
+    }
 
 static const struct func opers[] = {
     OP("||", JSONB, concat),
@@ -375,6 +412,9 @@ const struct func_table oper_json_edit_table = {opers, sizeof opers / sizeof ope
 static const struct func table[] = {
     SET("jsonb_set", 3, set_path),
     SET("jsonb_set", 4, set_path),
+    SET_LAX(3),
+    SET_LAX(4),
+    SET_LAX(5),
     SET("jsonb_insert", 3, insert_path),
     SET("jsonb_insert", 4, insert_path),
     {.name = "jsonb_strip_nulls",

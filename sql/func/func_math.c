@@ -317,6 +317,26 @@ static enum status random_unit(FUNC_ARGS)
     return func_put_double(rng_unit(env->rng), out);
 }
 
+/* The same seed gives the same numbers again, though not those of PostgreSQL. */
+static enum status set_seed(FUNC_ARGS)
+{
+    FUNC_UNUSED;
+    if (!(args[0].d >= -1 && args[0].d <= 1))
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                       "setseed parameter %g is out of allowed range [-1,1]", args[0].d);
+    if (env->rng == NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                       "setseed() is not allowed here");
+    rng_seed(env->rng, (uint64_t)(int64_t)ldexp(args[0].d, 62));
+    return func_put_text(bytes_str(""), out);
+}
+
+static enum status cube_root(FUNC_ARGS)
+{
+    FUNC_UNUSED;
+    return func_put_double(cbrt(args[0].d), out);
+}
+
 #define F1(fname, t, r, fn)                                              \
     {                                                                    \
         .name = fname, .n_args = 1, .args = {t}, .result = r, .call = fn \
@@ -372,6 +392,25 @@ static const struct func table[] = {
     F2("pow", N, N, N, num_power),
     {.name = "pi", .n_args = 0, .result = D, .call = pi},
     {.name = "random", .n_args = 0, .result = D, .volatility = FUNC_VOLATILE, .call = random_unit},
+    {.name = "setseed",
+     .n_args = 1,
+     .args = {D},
+     .result = TYPE_TEXT,
+     .volatility = FUNC_VOLATILE,
+     .call = set_seed},
 };
 
 const struct func_table func_math_table = {table, sizeof table / sizeof table[0]};
+
+static const struct func prefixes[] = {
+    F1("@", TYPE_INT2, TYPE_INT2, int_abs),
+    F1("@", TYPE_INT4, TYPE_INT4, int_abs),
+    F1("@", TYPE_INT8, TYPE_INT8, int_abs),
+    F1("@", TYPE_FLOAT4, TYPE_FLOAT4, float_abs),
+    F1("@", D, D, float_abs),
+    F1("@", N, N, num_abs),
+    F1("|/", D, D, float_sqrt),
+    F1("||/", D, D, cube_root),
+};
+
+const struct func_table prefix_math_table = {prefixes, sizeof prefixes / sizeof prefixes[0]};

@@ -10,7 +10,7 @@
 
 /* ROW(a, b): a shape, the name of the relation whose whole row it is (or NULL), and the values from ROW_FIRST_VALUE on. */
 extern const struct func func_row;
-/* The same on the side of an outer join that may have no row: NULL if all values are. */
+/* The same on the side of an outer join that may have no row: NULL if all values are. There may be one more than the shape has fields. */
 extern const struct func func_row_or_null;
 enum { ROW_FIRST_VALUE = 2 };
 /* (r).name: the record, the field's number and name, and a NULL of the type that it must have (42804). */

@@ -3,6 +3,7 @@
 #include "sql/activity/activity.h"
 #include "sql/func/func_int.h"
 #include "sql/types/array.h"
+#include "sql/types/interval.h"
 #include "sql/types/type_name.h"
 #include "sql/types/type_ops.h"
 
@@ -154,13 +155,12 @@ static enum status blocking_pids(FUNC_ARGS)
 }
 
 /* In short naps, between which it can be cancelled. */
-static enum status sleep_for(FUNC_ARGS)
+static enum status sleep_ns(const struct func_env *env, double ns, struct datum *out,
+                            struct err *err)
 {
-    double ns = args[0].d * NS_PER_S;
     int64_t now = mono_now(), end = now;
     enum status st = limit_time(env, err);
 
-    FUNC_UNUSED;
     if (ns > 0) /* neither NaN */
         end = ns < (double)(INT64_MAX - now) ? now + (int64_t)ns : INT64_MAX;
     while (st == ST_OK && now < end) {
@@ -169,6 +169,24 @@ static enum status sleep_for(FUNC_ARGS)
         st = limit_time(env, err);
     }
     return st == ST_OK ? func_put_text(bytes_str(""), out) : st;
+}
+
+static enum status sleep_seconds(FUNC_ARGS)
+{
+    FUNC_UNUSED;
+    return sleep_ns(env, args[0].d * NS_PER_S, out, err);
+}
+
+static enum status sleep_for(FUNC_ARGS)
+{
+    FUNC_UNUSED;
+    return sleep_ns(env, (double)interval_total_us(&args[0].span) * NS_PER_US, out, err);
+}
+
+static enum status sleep_until(FUNC_ARGS)
+{
+    FUNC_UNUSED;
+    return sleep_ns(env, ((double)args[0].i - (double)func_clock_us(env)) * NS_PER_US, out, err);
 }
 
 static enum status type_of(FUNC_ARGS)
@@ -180,6 +198,11 @@ static enum status type_of(FUNC_ARGS)
 #define NAME(fname, fn)                                                                        \
     {                                                                                          \
         .name = fname, .n_args = 0, .result = TYPE_NAME, .volatility = FUNC_STABLE, .call = fn \
+    }
+#define SLEEP(fname, t, fn)                                                                        \
+    {                                                                                              \
+        .name = fname, .n_args = 1, .args = {t}, .result = TYPE_TEXT, .volatility = FUNC_VOLATILE, \
+        .call = fn                                                                                 \
     }
 
 static const struct func table[] = {
@@ -216,12 +239,9 @@ static const struct func table[] = {
      .result = TYPE_BOOL,
      .volatility = FUNC_VOLATILE,
      .call = terminate_backend},
-    {.name = "pg_sleep",
-     .n_args = 1,
-     .args = {TYPE_FLOAT8},
-     .result = TYPE_TEXT,
-     .volatility = FUNC_VOLATILE,
-     .call = sleep_for},
+    SLEEP("pg_sleep", TYPE_FLOAT8, sleep_seconds),
+    SLEEP("pg_sleep_for", TYPE_INTERVAL, sleep_for),
+    SLEEP("pg_sleep_until", TYPE_TIMESTAMPTZ, sleep_until),
     {.name = "current_schemas",
      .n_args = 1,
      .args = {TYPE_BOOL},

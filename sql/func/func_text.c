@@ -500,3 +500,7 @@ static const struct func table[] = {
 };
 
 const struct func_table func_text_table = {table, sizeof table / sizeof table[0]};
+
+static const struct func opers[] = {F2("^@", T, T, TYPE_BOOL, starts_with)};
+
+const struct func_table oper_text_table = {opers, sizeof opers / sizeof opers[0]};

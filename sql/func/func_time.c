@@ -32,7 +32,7 @@ static enum status stmt_time(FUNC_ARGS)
 static enum status clock_time(FUNC_ARGS)
 {
     FUNC_UNUSED;
-    return put_ts(env->clock_us == NULL ? env->stmt_us : env->clock_us(env->clock_arg), out);
+    return put_ts(func_clock_us(env), out);
 }
 
 /* now() as another type, with so many digits of seconds if there is an argument. */
@@ -350,6 +350,20 @@ static enum status timezone_interval(FUNC_ARGS)
                      out, err);
 }
 
+/* timestamptz(date, time): the two added, a time without zone in that of the session. */
+static enum status zoned_of_parts(FUNC_ARGS)
+{
+    const struct func *plus;
+    struct datum sum;
+    enum status st = ST_OK;
+
+    TRY(oper_resolve(NULL, "+", TYPE_DATE, args[1].type, 0, &plus, err));
+    TRY(func_call(plus, env, args, n, mem, &sum, err));
+    TRY(cast_run(cast_find(sum.type, TYPE_TIMESTAMPTZ, CAST_IMPLICIT), env, &sum, mem, out, err));
+out:
+    return st;
+}
+
 #define NOW(fname, r, vol, fn)                                                        \
     {                                                                                 \
         .name = fname, .n_args = 0, .result = TYPE_##r, .volatility = vol, .call = fn \
@@ -386,6 +400,17 @@ static const struct func table[] = {
     NOW_DIGITS("current_time", TIMETZ, current_time),
     NOW_DIGITS("localtimestamp", TIMESTAMP, local_timestamp),
     NOW_DIGITS("localtime", TIME, local_time),
+    {.name = "timestamptz",
+     .n_args = 2,
+     .args = {TYPE_DATE, TYPE_TIME},
+     .result = TYPE_TIMESTAMPTZ,
+     .volatility = FUNC_STABLE,
+     .call = zoned_of_parts},
+    {.name = "timestamptz",
+     .n_args = 2,
+     .args = {TYPE_DATE, TYPE_TIMETZ},
+     .result = TYPE_TIMESTAMPTZ,
+     .call = zoned_of_parts},
     ONE("to_timestamp", FLOAT8, TIMESTAMPTZ, to_timestamp),
     {.name = "make_date",
      .n_args = 3,

@@ -86,9 +86,14 @@ static const struct func table[] = {
     ALL_SIGNS(TYPE_FLOAT4, TYPE_FLOAT8),
     ALL_SIGNS(TYPE_FLOAT8, TYPE_FLOAT4),
     ALL_SIGNS(FUNC_ARRAY, FUNC_ARRAY),
+    /* Byte by byte, as all text is compared here. */
+    CMP("~<~", TYPE_TEXT, TYPE_TEXT, CMP_NONE, cmp_lt),
+    CMP("~<=~", TYPE_TEXT, TYPE_TEXT, CMP_NONE, cmp_le),
+    CMP("~>~", TYPE_TEXT, TYPE_TEXT, CMP_NONE, cmp_gt),
+    CMP("~>=~", TYPE_TEXT, TYPE_TEXT, CMP_NONE, cmp_ge),
 };
 
-/* What the last ones mean for each type. */
+/* What those of arrays mean for each type. */
 static const struct func arrays[TYPE_COUNT][CMP_GE] = {
 #define ARRAYS(T) [TYPE_ARRAY_OF(T)] = {SAME(TYPE_ARRAY_OF(T))},
     TYPES_OF_ITEMS(ARRAYS)};
@@ -107,7 +112,8 @@ const struct func *oper_same_type(enum cmp_op cmp, enum sql_type type)
                    ? NULL
                    : &arrays[type][cmp - 1];
     for (size_t i = 0; i < oper_cmp_table.n; i++)
-        if (table[i].cmp == cmp && table[i].args[0] == type && table[i].args[1] == type)
+        if (cmp != CMP_NONE && table[i].cmp == cmp && table[i].args[0] == type &&
+            table[i].args[1] == type)
             return &table[i];
     return NULL;
 }

@@ -327,6 +327,7 @@ static struct plan *plan_tail(struct planner *p, const struct query *q, struct p
         root = over(p, PLAN_LIMIT, root);
         root->limit.limit = q->limit;
         root->limit.offset = q->offset;
+        root->limit.ties = q->with_ties ? q : NULL;
         if (q->limit != NULL && q->limit->kind == BX_CONST && !q->limit->konst.null &&
             (double)q->limit->konst.i < root->rows)
             root->rows = (double)q->limit->konst.i;

@@ -338,11 +338,22 @@ static enum status not_updatable(const char *cursor, const char *table, struct e
                    "cursor \"%s\" is not a simply updatable scan of table \"%s\"", cursor, table);
 }
 
+/* What finds a cursor's row again: the primary key, or else the hidden row id, which never changes. */
+static const struct index *cursor_key(const struct table *t)
+{
+    return table_finding_key(t) != NULL ? table_finding_key(t) : &t->indexes[0];
+}
+
+static const char *key_column_name(const struct table *t, const struct index_part *part)
+{
+    return part->column == table_row_id(t) ? BIND_ROW_ID : t->columns[part->column].name;
+}
+
 /* "key = value AND ...". */
 static struct expr *find_row(const struct datum *row, const struct table *t, const char *alias,
                              struct arena *mem)
 {
-    const struct index *key = table_finding_key(t);
+    const struct index *key = cursor_key(t);
     struct expr *all = arena_zalloc(mem, sizeof *all);
 
     *all = (struct expr){.kind = EXPR_AND, .depth = 3};
@@ -355,7 +366,7 @@ static struct expr *find_row(const struct datum *row, const struct table *t, con
         e[1] = (struct expr){.kind = EXPR_COLUMN, .depth = 1};
         e[1].column.n_names = 2;
         e[1].column.names[0] = alias;
-        e[1].column.names[1] = t->columns[key->parts[i].column].name;
+        e[1].column.names[1] = key_column_name(t, &key->parts[i]);
         e[2] = (struct expr){.kind = EXPR_CONST, .depth = 1};
         e[2].konst.value = datum_copy(&row[key->parts[i].column], mem);
         all->list.items[all->list.n++] = e;
@@ -369,14 +380,15 @@ static enum status where_now(const struct session *s, const struct portal *p, co
                              struct err *err)
 {
     const struct datum *hand = p->at > p->n_lost ? kept_row(p, p->at) : p->hand;
-    const struct index *key = table_finding_key(t);
+    const struct index *key = cursor_key(t);
     struct datum *row = arena_zalloc(mem, t->n_columns * sizeof *row);
-    bool gone;
+    bool gone = false;
     enum status st = ST_OK;
 
     for (size_t i = 0; i < key->n_parts; i++)
         row[key->parts[i].column] = hand[p->row_width + i];
-    TRY(moved_follow(&s->moved, p->n_moved, t, row, &gone, err));
+    if (key == table_finding_key(t))
+        TRY(moved_follow(&s->moved, p->n_moved, t, row, &gone, err));
     if (gone) {
         *out = arena_zalloc(mem, sizeof **out);
         **out = (struct expr){.kind = EXPR_CONST, .depth = 1};
@@ -496,12 +508,12 @@ static enum status make_query(struct session *s, const struct prepared *by, stru
     return st;
 }
 
-/* WHERE CURRENT OF finds a row by its primary key: the query of one table gives that, too, behind what it was asked for. */
+/* WHERE CURRENT OF finds a row by its key: the query of one table gives that, too, behind what it was asked for. */
 static enum status add_key(struct session *s, struct prepared *q, struct err *err)
 {
     const struct query *b = q->bound.query;
     const struct rte *r = query_n_shown(b) == 1 ? b->rtes[0] : NULL;
-    const struct index *key = r == NULL || r->table == NULL ? NULL : table_finding_key(r->table);
+    const struct index *key = r == NULL || r->table == NULL ? NULL : cursor_key(r->table);
     struct select_stmt *select = q->stmt->select;
     struct target *items;
     size_t n = select->targets.n;
@@ -518,7 +530,7 @@ static enum status add_key(struct session *s, struct prepared *q, struct err *er
         *e = (struct expr){.kind = EXPR_COLUMN, .depth = 1};
         e->column.n_names = 2;
         e->column.names[0] = arena_strdup(&q->ast_mem, r->alias);
-        e->column.names[1] = arena_strdup(&q->ast_mem, r->names[key->parts[i].column]);
+        e->column.names[1] = arena_strdup(&q->ast_mem, key_column_name(r->table, &key->parts[i]));
         items[n + i].expr = e;
     }
     select->targets.items = items;

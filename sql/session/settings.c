@@ -81,7 +81,8 @@ static const struct setting_def defs[] = {
      "A session that says nothing for longer, outside a transaction, ends with 57P05."},
     {"in_hot_standby", "off", SET_FIXED, true, "A session can always write."},
     {"integer_datetimes", "on", SET_FIXED, true, "Timestamps are integers."},
-    {"IntervalStyle", "postgres", SET_INTERVALS, true, "Form of intervals: postgres or iso_8601."},
+    {"IntervalStyle", "postgres", SET_INTERVALS, true,
+     "Form of intervals: postgres, postgres_verbose, sql_standard or iso_8601."},
     {"jit", "off", SET_BOOL, false, "Kept for clients."},
     {"join_collapse_limit", "8", SET_INT, false, "Kept for clients."},
     {"lc_collate", "C", SET_FIXED, false, "Text is ordered by its bytes."},
@@ -478,6 +479,21 @@ static const char *put_date_style(const char *v, struct text_style style, char *
 static const char *const levels[] = {"debug5", "debug4", "debug3", "debug2",  "debug1",
                                      "log",    "info",   "notice", "warning", "error"};
 
+static const char *const interval_styles[] = {[INTERVAL_POSTGRES] = "postgres",
+                                              [INTERVAL_VERBOSE] = "postgres_verbose",
+                                              [INTERVAL_STANDARD] = "sql_standard",
+                                              [INTERVAL_ISO] = "iso_8601"};
+
+/* -1: there is none of this name. */
+static int interval_style_of(const char *name)
+{
+    for (int i = 0; i <= INTERVAL_ISO; i++) {
+        if (strcasecmp(name, interval_styles[i]) == 0)
+            return i;
+    }
+    return -1;
+}
+
 static int level_of(const char *name)
 {
     for (int i = 0; i < (int)(sizeof levels / sizeof levels[0]); i++) {
@@ -517,9 +533,7 @@ static const char *normalise(const struct setting_def *d, const char *v,
     case SET_DATES:
         return put_date_style(v, *style, room);
     case SET_INTERVALS:
-        return strcasecmp(v, "postgres") == 0   ? "postgres"
-               : strcasecmp(v, "iso_8601") == 0 ? "iso_8601"
-                                                : NULL;
+        return interval_style_of(v) >= 0 ? interval_styles[interval_style_of(v)] : NULL;
     case SET_ISOLATION:
         return isolation_of_name(v) != ISOLATION_UNSET ? isolation_name(isolation_of_name(v))
                                                        : NULL;
@@ -561,7 +575,7 @@ static void refresh(struct settings *s, int i)
         (void)read_date_style(s->values[i].now, &s->style); /* it has been checked */
         s->plan_version++;
     } else if (defs[i].kind == SET_INTERVALS) {
-        s->style.interval_iso = strcmp(s->values[i].now, "iso_8601") == 0;
+        s->style.interval = (enum interval_style)interval_style_of(s->values[i].now);
         s->plan_version++;
     } else if (defs[i].kind == SET_FLOAT_DIGITS) {
         int extra = (int)strtol(s->values[i].now, NULL, 10);

@@ -31,6 +31,10 @@ struct cast {
 /* NULL: there is none in that context. from == to gives a relabelling that does nothing. */
 const struct cast *cast_find(enum sql_type from, enum sql_type to, enum cast_context context);
 
+/* For an operand of a comparison, instead of the implicit cast: a date or timestamp that `to` has no room for becomes a value between
+ * all finite ones and infinity. NULL: the implicit cast is good enough. */
+const struct cast *cast_for_comparison(enum sql_type from, enum sql_type to);
+
 /* Runs it; NULL gives NULL. 22P02, 22003, 22007 ... Does not apply a typmod. `out` may be
  * `in`. */
 enum status cast_run(const struct cast *c, const struct func_env *env, const struct datum *in,

@@ -1,4 +1,5 @@
 /* Casts among dates, times and intervals. Those that cross between local time and UTC go by the session's zone. */
+#include "sql/types/cast.h"
 #include "sql/types/cast_int.h"
 #include "sql/types/interval.h"
 #include "sql/types/timestamp.h"
@@ -107,4 +108,30 @@ enum status cast_time_to_interval(CAST_ARGS)
     CAST_UNUSED;
     out->span = (struct interval){.us = in->i};
     return ST_OK;
+}
+
+static enum status cast_or_clamp(CAST_ARGS)
+{
+    struct err why;
+    enum status st = out->type == TYPE_TIMESTAMP ? cast_to_timestamp(env, in, mem, out, &why)
+                                                 : cast_to_timestamptz(env, in, mem, out, &why);
+
+    CAST_UNUSED;
+    if (st != ST_OK)
+        out->i = in->i < 0 ? TIMESTAMP_MIN - 1 : TIMESTAMP_MAX + 1;
+    return ST_OK;
+}
+
+const struct cast *cast_for_comparison(enum sql_type from, enum sql_type to)
+{
+    static const struct cast clamping[] = {
+        {.from = TYPE_DATE, .to = TYPE_TIMESTAMP, .immutable = true, .call = cast_or_clamp},
+        {.from = TYPE_DATE, .to = TYPE_TIMESTAMPTZ, .call = cast_or_clamp},
+        {.from = TYPE_TIMESTAMP, .to = TYPE_TIMESTAMPTZ, .call = cast_or_clamp}};
+
+    for (size_t i = 0; i < sizeof clamping / sizeof clamping[0]; i++) {
+        if (clamping[i].from == from && clamping[i].to == to)
+            return &clamping[i];
+    }
+    return NULL;
 }

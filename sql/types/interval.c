@@ -21,6 +21,19 @@ __int128 interval_total_us(const struct interval *v)
 /* Text out. */
 
 /* " -3 days"; a plus where the part before was negative. */
+/* ".5"; nothing for whole seconds. */
+static size_t put_fraction(char *out, uint64_t us)
+{
+    size_t n;
+
+    if (us % US_PER_SECOND == 0)
+        return 0;
+    n = (size_t)snprintf(out, sizeof ".000000", ".%06u", (unsigned)(us % US_PER_SECOND));
+    while (out[n - 1] == '0')
+        n--;
+    return n;
+}
+
 static size_t put_part(char *out, bool first, bool *io_negative, int v, const char *unit)
 {
     size_t n;
@@ -52,13 +65,68 @@ size_t interval_text(const struct interval *v, char out[INTERVAL_TEXT_MAX])
                                      : "",
                           (unsigned long long)(s / 3600), (unsigned long long)(s / 60 % 60),
                           (unsigned long long)(s % 60));
-    if (us % US_PER_SECOND != 0) {
-        n += (size_t)snprintf(out + n, INTERVAL_TEXT_MAX - n, ".%06llu",
-                              (unsigned long long)(us % US_PER_SECOND));
-        while (out[n - 1] == '0')
-            n--;
+    return n + put_fraction(out + n, us);
+}
+
+size_t interval_verbose_text(const struct interval *v, char out[INTERVAL_TEXT_MAX])
+{
+    static const char *const units[] = {"year", "mon", "day", "hour", "min"};
+    const int64_t parts[] = {v->months / 12, v->months % 12, v->days, v->us / US_PER_HOUR,
+                             v->us % US_PER_HOUR / US_PER_MINUTE};
+    bool ago = (v->months != 0 ? v->months : v->days != 0 ? v->days : v->us) < 0;
+    int64_t us = v->us % US_PER_MINUTE * (ago ? -1 : 1);
+    size_t n = 1;
+
+    out[0] = '@';
+    for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
+        long long part = ago ? -parts[i] : parts[i];
+
+        if (part != 0)
+            n += (size_t)snprintf(out + n, INTERVAL_TEXT_MAX - n, " %lld %s%s", part, units[i],
+                                  part == 1 ? "" : "s");
     }
-    return n;
+    if (us != 0) {
+        n += (size_t)snprintf(out + n, INTERVAL_TEXT_MAX - n, " %s%lld", us < 0 ? "-" : "",
+                              llabs(us) / US_PER_SECOND);
+        n += put_fraction(out + n, (uint64_t)llabs(us));
+        n += (size_t)snprintf(out + n, INTERVAL_TEXT_MAX - n,
+                              llabs(us) == US_PER_SECOND ? " sec" : " secs");
+    }
+    return n + (size_t)snprintf(out + n, INTERVAL_TEXT_MAX - n, "%s",
+                                n == 1 ? " 0"
+                                : ago  ? " ago"
+                                       : "");
+}
+
+static const char *sign_of(int64_t v)
+{
+    return v < 0 ? "-" : "+";
+}
+
+size_t interval_standard_text(const struct interval *v, char out[INTERVAL_TEXT_MAX])
+{
+    bool negative = v->months < 0 || v->days < 0 || v->us < 0;
+    bool positive = v->months > 0 || v->days > 0 || v->us > 0;
+    bool has_time = v->days != 0 || v->us != 0;
+    const char *sign = negative ? "-" : "";
+    long long months = llabs(v->months), days = llabs(v->days);
+    unsigned long long us = v->us < 0 ? -(uint64_t)v->us : (uint64_t)v->us, s = us / US_PER_SECOND;
+    size_t n;
+
+    if (!has_time)
+        return (size_t)(months == 0 ? snprintf(out, INTERVAL_TEXT_MAX, "0")
+                                    : snprintf(out, INTERVAL_TEXT_MAX, "%s%lld-%lld", sign,
+                                               months / 12, months % 12));
+    if (months != 0 || (negative && positive))
+        n = (size_t)snprintf(out, INTERVAL_TEXT_MAX, "%s%lld-%lld %s%lld %s", sign_of(v->months),
+                             months / 12, months % 12, sign_of(v->days), days, sign_of(v->us));
+    else if (days != 0)
+        n = (size_t)snprintf(out, INTERVAL_TEXT_MAX, "%s%lld ", sign, days);
+    else
+        n = (size_t)snprintf(out, INTERVAL_TEXT_MAX, "%s", sign);
+    n += (size_t)snprintf(out + n, INTERVAL_TEXT_MAX - n, "%llu:%02llu:%02llu", s / 3600,
+                          s / 60 % 60, s % 60);
+    return n + put_fraction(out + n, us);
 }
 
 static size_t put_iso(char *out, int64_t v, char unit)
@@ -69,7 +137,6 @@ static size_t put_iso(char *out, int64_t v, char unit)
 size_t interval_iso_text(const struct interval *v, char out[INTERVAL_TEXT_MAX])
 {
     int64_t us = v->us % US_PER_MINUTE;
-    unsigned part = (unsigned)llabs(us % US_PER_SECOND);
     size_t n = 1;
 
     out[0] = 'P';
@@ -84,11 +151,7 @@ size_t interval_iso_text(const struct interval *v, char out[INTERVAL_TEXT_MAX])
     if (us == 0 && v->us != 0)
         return n;
     n += (size_t)snprintf(out + n, 32, "%s%lld", us < 0 ? "-" : "", llabs(us / US_PER_SECOND));
-    if (part != 0) {
-        n += (size_t)snprintf(out + n, 32, ".%06u", part);
-        while (out[n - 1] == '0')
-            n--;
-    }
+    n += put_fraction(out + n, (uint64_t)llabs(us));
     out[n++] = 'S';
     return n;
 }

@@ -46,8 +46,15 @@ const char *interval_fields_text(int fields);
  * 22007, 22008, 22015. */
 enum status interval_from_text(struct bytes text, int32_t typmod, struct interval *out,
                                struct err *err) MRD_CHECKED;
+/* The same under IntervalStyle sql_standard: a minus before the first field is that of all, unless another one has a sign. */
+enum status interval_from_standard_text(struct bytes text, int32_t typmod, struct interval *out,
+                                        struct err *err) MRD_CHECKED;
 /* IntervalStyle postgres: "1 year 2 mons -3 days +04:05:06.7"; returns the length. */
 size_t interval_text(const struct interval *v, char out[INTERVAL_TEXT_MAX]);
+/* IntervalStyle postgres_verbose: "@ 1 year 2 mons -3 days 4 hours 5 mins 6.7 secs ago". */
+size_t interval_verbose_text(const struct interval *v, char out[INTERVAL_TEXT_MAX]);
+/* IntervalStyle sql_standard: "1-2", "-3 4:05:06.7"; "+1-2 -3 +4:05:06.7" where the standard has no such interval. */
+size_t interval_standard_text(const struct interval *v, char out[INTERVAL_TEXT_MAX]);
 /* IntervalStyle iso_8601: "P1Y2M-3DT4H5M6.7S". */
 size_t interval_iso_text(const struct interval *v, char out[INTERVAL_TEXT_MAX]);
 /* Cuts what the typmod leaves out, and rounds seconds. */

@@ -23,6 +23,7 @@ struct reading {
     unsigned have;       /* a bit for each unit */
     enum time_unit unit; /* of the next number */
     bool ago;
+    bool standard; /* IntervalStyle sql_standard */
 };
 
 enum {
@@ -264,16 +265,32 @@ static enum status read_field(struct reading *r, struct time_field *f)
     return ST_OK;
 }
 
+/* Is the minus before the first field that of all? */
+static bool has_one_minus(const struct reading *r)
+{
+    for (int i = 1; i < r->f.n; i++) {
+        if (r->f.field[i].s[0] == '-' || r->f.field[i].s[0] == '+')
+            return false;
+    }
+    return r->standard && r->f.n > 0 && r->f.field[0].kind == FIELD_SIGNED &&
+           r->f.field[0].s[0] == '-';
+}
+
 static enum status read_fields(struct reading *r)
 {
     struct span *s = &r->span;
+    bool negate = false;
     enum status st = ST_OK;
 
+    if (has_one_minus(r)) {
+        r->f.field[0].s[0] = '+';
+        negate = true;
+    }
     for (int i = r->f.n - 1; i >= 0; i--)
         TRY(read_field(r, &r->f.field[i]));
     if (r->have == 0)
         return malformed(r);
-    if (r->ago) {
+    if (r->ago != negate) {
         if (s->us == INT64_MIN || s->days == INT_MIN || s->months == INT_MIN || s->years == INT_MIN)
             return out_of_range(r);
         *s = (struct span){-s->us, -s->days, -s->months, -s->years};
@@ -410,10 +427,11 @@ out:
     return st;
 }
 
-enum status interval_from_text(struct bytes text, int32_t typmod, struct interval *out,
-                               struct err *err)
+static enum status read_text(struct bytes text, int32_t typmod, bool standard, struct interval *out,
+                             struct err *err)
 {
-    struct reading r = {.text = text, .err = err, .fields = interval_fields(typmod)};
+    struct reading r = {
+        .text = text, .standard = standard, .err = err, .fields = interval_fields(typmod)};
     char iso[TIME_ROOM];
     int64_t months;
     enum status st;
@@ -432,4 +450,16 @@ enum status interval_from_text(struct bytes text, int32_t typmod, struct interva
         return err_set(err, ST_REJECT, SQLSTATE_DATETIME_FIELD_OVERFLOW, "interval out of range");
     *out = (struct interval){r.span.us, r.span.days, (int32_t)months};
     return ST_OK;
+}
+
+enum status interval_from_text(struct bytes text, int32_t typmod, struct interval *out,
+                               struct err *err)
+{
+    return read_text(text, typmod, false, out, err);
+}
+
+enum status interval_from_standard_text(struct bytes text, int32_t typmod, struct interval *out,
+                                        struct err *err)
+{
+    return read_text(text, typmod, true, out, err);
 }

@@ -7,18 +7,29 @@
 #include "sql/types/timestamp.h"
 #include "sql/types/type_ops.h"
 
+static enum interval_style style_of(const struct func_env *env)
+{
+    return env != NULL && env->style != NULL ? env->style->interval : INTERVAL_POSTGRES;
+}
+
 static enum status interval_in(const struct type_input *in, struct datum *out, struct err *err)
 {
+    if (style_of(in->env) == INTERVAL_STANDARD)
+        return interval_from_standard_text(in->text, in->typmod, &out->span, err);
     return interval_from_text(in->text, in->typmod, &out->span, err);
 }
 
 static struct bytes interval_out(const struct datum *d, const struct func_env *env,
                                  struct arena *mem)
 {
+    static size_t (*const writers[])(const struct interval *,
+                                     char *) = {[INTERVAL_POSTGRES] = interval_text,
+                                                [INTERVAL_VERBOSE] = interval_verbose_text,
+                                                [INTERVAL_STANDARD] = interval_standard_text,
+                                                [INTERVAL_ISO] = interval_iso_text};
     char *text = arena_alloc(mem, INTERVAL_TEXT_MAX);
-    bool iso = env != NULL && env->style != NULL && env->style->interval_iso;
 
-    return bytes_of(text, iso ? interval_iso_text(&d->span, text) : interval_text(&d->span, text));
+    return bytes_of(text, writers[style_of(env)](&d->span, text));
 }
 
 static void interval_send(const struct datum *d, struct buf *out)

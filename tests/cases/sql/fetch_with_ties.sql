@@ -1,0 +1,17 @@
+create table t (id int primary key, a int, b text);
+insert into t values (1, 1, 'x'), (2, 2, 'x'), (3, 2, 'y'), (4, 2, 'y'), (5, null, 'z'), (6, null, 'z');
+select a from t order by a fetch first 2 rows with ties;
+select a from t order by a fetch first row with ties;
+select a from t order by a fetch first 0 rows with ties;
+select a from t order by a desc fetch first row with ties;
+select a, b from t order by a, b offset 2 fetch first 1 row with ties;
+select count(*) from (select id from t order by b desc fetch first 3 rows with ties) s;
+select id from t order by id fetch first 2 rows with ties;
+select a from t union all select 1 order by 1 fetch first row with ties;
+select n, (select count(*) from (select from t order by a fetch first (n) rows with ties) s) from generate_series(0, 7) n;
+select a from t order by a fetch first 2 rows with ties for update;
+select a from t order by a fetch first 2 rows with ties for update skip locked;
+select a from t order by a fetch first null rows with ties;
+create view v as select b from t order by b fetch first row with ties;
+select * from v;
+drop table t cascade;
