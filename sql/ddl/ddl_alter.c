@@ -137,7 +137,8 @@ static enum status add_column(struct alter *a, const struct alter_action *x, str
     a->rewrite |= t->n_indexes != n_indexes || a->b.has_pk != had_pk;
     TRY(checks_old_columns(a, n_constraints, &differ, err));
     a->ask |= differ;
-    a->ask_one |= c->not_null || c->domain != 0 || t->n_constraints != n_constraints;
+    a->ask_one |=
+        (c->not_null && c->missing == NULL) || c->domain != 0 || t->n_constraints != n_constraints;
 out:
     return st;
 }
