@@ -145,12 +145,14 @@ struct txn {
     struct mvcc_read seen; /* newest version met */
     tstamp answered;       /* surely passed */
     struct wbuf writes;
-    bool has_writes;  /* writes is in use */
-    uint32_t n_ahead; /* parts that have gone ahead of the commit; 0: it carries them itself */
-    uint64_t view;    /* of own writes that reads see: 0 all, else up to number view - 1 */
-    struct txn_local *local; /* or NULL */
-    uint64_t local_view;     /* as txn_view_use() was told */
-    struct op op;            /* the commit */
+    bool has_writes;      /* writes is in use */
+    uint32_t n_ahead;     /* parts that have gone ahead of the commit; 0: it carries them itself */
+    uint64_t view;        /* of own writes that reads see: 0 all, else up to number view - 1 */
+    tstamp commit_before; /* of one that has no lease: the bound of a batch (batches.c) */
+    struct privates *privates; /* owned (private.h); NULL: it has no such range */
+    struct txn_local *local;   /* or NULL */
+    uint64_t local_view;       /* as txn_view_use() was told */
+    struct op op;              /* the commit */
     struct txn_done done;
     struct txn_proof *proof; /* owned; NULL: none is wanted, or there is no commit yet */
 };
@@ -171,6 +173,7 @@ enum status txn_usable(const struct txn *t, struct err *err) MRD_CHECKED;
 /* What the transaction itself has written there, as far as its view goes; *out is good until it writes or reads the next one. NULL: nothing. */
 enum status txn_own_value(struct txn *t, struct bytes key, const struct wbuf_value **out,
                           struct err *err) MRD_CHECKED;
+void txn_use_writes(struct txn *t); /* txn.writes is in use from now on */
 void txn_saw(struct txn *t, const struct mvcc_read *seen);
 /* What was read has passed, and is chosen: as txn_answer, of a transaction whose commit proves its locks. */
 enum status txn_pass(struct txn *t, struct err *err) MRD_CHECKED;
@@ -178,6 +181,10 @@ enum status txn_fail(struct txn *t, enum status st, const struct err *why); /* r
 /* txn_ahead.c: are these too many writes for a commit? Then they go first. Whatever that ends with but ST_OK, the transaction is over. */
 bool txn_is_large(const struct txn *t);
 enum status txn_send_ahead(struct txn *t, struct err *err) MRD_CHECKED;
+/* txn_commit, for a caller that does something else before it waits for the end. Join comes once, and frees what start has returned. */
+struct commit_wait *txn_commit_start(struct txn *t);
+enum status txn_commit_join(struct txn *t, struct commit_wait *w, tstamp *out_ts,
+                            struct err *err) MRD_CHECKED;
 void txn_unlist(struct txn_part *p);
 static inline struct space_open *txn_open_list(const struct txn *t)
 {

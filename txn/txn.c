@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "txn/private.h"
 #include "txn/probe.h"
 #include "txn/space_int.h"
 #include "txn/wire.h"
@@ -75,6 +76,8 @@ enum status txn_begin(struct txn_space *s, const struct txn_options *opts, struc
     t->n_ahead = 0;
     t->view = t->local_view = 0;
     t->local = NULL;
+    t->privates = NULL;
+    t->commit_before = TSTAMP_MAX;
     metric_add(s->m_begun, 1);
     *out = t;
 out:
@@ -571,6 +574,21 @@ enum status txn_own_value(struct txn *t, struct bytes key, const struct wbuf_val
     return ST_OK;
 }
 
+static enum status get_private(struct txn *t, struct bytes key, struct arena *mem,
+                               struct bytes *out_value, tstamp *out_ts, struct err *err)
+{
+    struct mvcc_item item = {.key = key};
+    size_t n;
+    enum status st = private_gets(t, private_find(t, key), &item, 1, mem, &n, err);
+
+    if (st != ST_OK || !item.found)
+        return st != ST_OK ? st : ST_NOTFOUND;
+    *out_value = item.value;
+    if (out_ts != NULL)
+        *out_ts = 0;
+    return ST_OK;
+}
+
 enum status txn_get(struct txn *t, struct bytes key, enum txn_lock lock, struct arena *mem,
                     struct bytes *out_value, tstamp *out_ts, struct err *err)
 {
@@ -581,6 +599,8 @@ enum status txn_get(struct txn *t, struct bytes key, enum txn_lock lock, struct 
 
     TRY(txn_usable(t, err));
     TRY(txn_check_key(key, err));
+    if (txn_is_private(t, key))
+        return get_private(t, key, mem, out_value, out_ts, err);
     if (lock == TXN_LOCK_EXCLUSIVE)
         txn_want(t, key);
     if (mode != 0)
@@ -633,7 +653,7 @@ enum status txn_lock_key(struct txn *t, struct bytes key, enum txn_lock lock, st
 {
     enum status st;
 
-    if (local_has(t->local, key))
+    if (local_has(t->local, key) || txn_is_private(t, key))
         return txn_usable(t, err);
     TRY(check_writable(t, err));
     TRY(txn_check_key(key, err));
@@ -659,7 +679,7 @@ out:
 
 /* Writes. */
 
-static void use_writes(struct txn *t)
+void txn_use_writes(struct txn *t)
 {
     if (t->has_writes)
         return;
@@ -672,6 +692,7 @@ static void use_writes(struct txn *t)
 static enum status write_key(struct txn *t, struct bytes key, struct bytes value, bool tombstone,
                              struct bytes to, struct err *err)
 {
+    struct private_range *range = private_find(t, key);
     enum status st;
 
     TRY(txn_check_key(key, err));
@@ -685,9 +706,14 @@ static enum status write_key(struct txn *t, struct bytes key, struct bytes value
                      "a row of %zu bytes exceeds the limit of %d", value.len, TXN_VALUE_MAX_BYTES);
         goto out;
     }
-    txn_want(t, key);
+    if (range == NULL)
+        txn_want(t, key);
     TRY(txn_validate(t, err));
-    use_writes(t);
+    if (range != NULL) /* nobody waits there for a row that moves */
+        return private_write(
+            t, range, &(struct record_write){.key = key, .value = value, .tombstone = tombstone},
+            err);
+    txn_use_writes(t);
     st = to.len > 0 ? wbuf_move(&t->writes, key, to, TXN_WRITES_MAX_BYTES, err)
                     : wbuf_put(&t->writes, key, value, tombstone, TXN_WRITES_MAX_BYTES, err);
 out:
@@ -781,8 +807,14 @@ enum status txn_wrote_since(struct txn *t, uint64_t view, struct bytes key, bool
 {
     bool local = local_has(t->local, key);
     const struct wbuf_value *own = local ? local_get(t->local, key, 0) : NULL;
+    struct private_range *range = private_find(t, key);
     enum status st = ST_OK;
 
+    if (range != NULL) {
+        TRY(private_wrote_since(t, range, (uint32_t)view - 1, key, out, err));
+        if (*out)
+            return ST_OK;
+    }
     if (!local && t->has_writes)
         TRY(wbuf_get(&t->writes, key, &own, err));
     *out = own != NULL && own->seq > (local ? local_seen(t->local, view) : (uint32_t)view - 1);
@@ -802,7 +834,7 @@ void txn_view_close(struct txn *t, uint64_t view)
 
 size_t txn_savepoint(struct txn *t)
 {
-    use_writes(t);
+    txn_use_writes(t);
     if (t->local != NULL) /* whose first mark is where the transaction began */
         (void)wbuf_mark(&t->local->w);
     return wbuf_mark(&t->writes);
@@ -811,6 +843,7 @@ size_t txn_savepoint(struct txn *t)
 void txn_release(struct txn *t, size_t savepoint)
 {
     wbuf_unmark(&t->writes, savepoint);
+    private_release(t, savepoint);
     if (t->local != NULL)
         wbuf_unmark(&t->local->w, savepoint + 1);
 }
@@ -819,11 +852,13 @@ enum status txn_rollback_to(struct txn *t, size_t savepoint, struct err *err)
 {
     enum status st = txn_usable(t, err);
 
-    if (st == ST_OK)
-        wbuf_go_back(&t->writes, savepoint);
-    if (st == ST_OK && t->local != NULL)
+    if (st != ST_OK)
+        return st;
+    wbuf_go_back(&t->writes, savepoint);
+    private_rollback_to(t, savepoint);
+    if (t->local != NULL)
         wbuf_go_back(&t->local->w, savepoint + 1);
-    return st;
+    return ST_OK;
 }
 
 /* A value that was handed over with its lock leaves when it is chosen. */

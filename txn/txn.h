@@ -183,6 +183,24 @@ struct txn_meter {
 /* Returns the one that was in use. */
 struct txn_meter txn_use_meter(struct txn *t, struct txn_meter meter);
 
+/*
+ * A private range: it is empty, and nobody else reads or writes there unless this transaction commits; if it does not, nobody ever will (T27). Its keys
+ * are read and written as all others, but take no locks, and do not count against TXN_WRITES_MAX_BYTES: they are committed ahead, in batches. Only while a
+ * savepoint is set that is younger than the range are they buffered as others are. Who goes back to an older one has given up the range. A scan lies
+ * within one such range, or outside of all.
+ *
+ * Before the first batch the transaction locks `guard`, and commits a row `note`, which its own commit deletes. So whoever holds the lock on the guard and
+ * finds the note knows that the range is abandoned, and should forget it (txn_forget_range). All guards lie in one tablet. A batch that cannot be committed
+ * ends the transaction, in whichever call that is noticed.
+ */
+struct txn_private {
+    struct bytes start, end; /* copied, as all others */
+    struct bytes note, value;
+    struct bytes guard;
+};
+void txn_make_private(struct txn *t, const struct txn_private *range);
+bool txn_is_private(const struct txn *t, struct bytes key);
+
 /* Reads. Values are copied into mem. ST_NOTFOUND: no such key. Own writes are seen. *out_ts (may be NULL) is the
  * version's commit timestamp, 0 for an own write. */
 enum status txn_get(struct txn *t, struct bytes key, enum txn_lock lock, struct arena *mem,
@@ -280,7 +298,7 @@ uint64_t txn_view_open(struct txn *t);
 void txn_view_use(struct txn *t, uint64_t view);
 void txn_view_close(struct txn *t, uint64_t view);
 /* Whatever view is in use: as txn_get, of what is there now; and whether the transaction has written the key since the view was
- * opened. For statements that write while they read through a view. */
+ * opened. For statements that write while they read through a view. Since TXN_VIEW_EMPTY every private key counts as written. */
 enum status txn_get_newest(struct txn *t, struct bytes key, enum txn_lock lock, struct arena *mem,
                            struct bytes *out_value, struct err *err) MRD_CHECKED;
 enum status txn_wrote_since(struct txn *t, uint64_t view, struct bytes key, bool *out,

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "txn/commit_many.h"
+#include "txn/private.h"
 #include "txn/space_int.h"
 
 /* An id that a gateway made itself is renewed if it is older: outcomes are kept for a while only. */
@@ -92,6 +93,8 @@ enum status txn_schema_until(struct txn *t, group_id group, tstamp latest, tstam
     struct gate_pass pass;
 
     *out_until = t->schema ? TSTAMP_MAX : t->lease.until; /* a change comes after all leases */
+    if (t->lease.until == TSTAMP_MAX)
+        *out_until = t->commit_before;
     if (t->schema || t->lease.until == TSTAMP_MAX || is_versioned(t, group))
         return ST_OK;
     if (gate_commit(&t->s->gate, &t->lease, latest, &pass)) {
@@ -229,7 +232,9 @@ void txn_commit(struct txn *t, struct txn_done done)
         done.fn(done.arg, st, 0, st == ST_OK ? NULL : &err);
         return;
     }
-    st = txn_is_large(t) ? txn_send_ahead(t, &err) : ST_OK;
+    st = private_flush(t, &err);
+    if (st == ST_OK && txn_is_large(t))
+        st = txn_send_ahead(t, &err);
     if (st == ST_OK)
         st = prepare(t, &several, &err);
     if (st != ST_OK) {
@@ -252,7 +257,8 @@ bool txn_commit_leave(struct txn *t, struct txn_told told)
 
     /* What was only read must have passed before anybody hears of it: that takes a thread. And the writes stay in memory until
      * txn_commit_wait, which may be long. */
-    if (t->local != NULL || writes_nothing(t) || t->writes.bytes > LEAVE_BYTES || txn_is_large(t) ||
+    if (t->local != NULL || t->privates != NULL || writes_nothing(t) ||
+        t->writes.bytes > LEAVE_BYTES || txn_is_large(t) ||
         (rests_on_reads(t) && !tt_after(t->s->o.tt, t->seen.newest)) ||
         prepare(t, &several, NULL) != ST_OK || several)
         return false;
@@ -261,8 +267,8 @@ bool txn_commit_leave(struct txn *t, struct txn_told told)
     return op_leave(&t->op);
 }
 
-/* Waits for a commit over several groups. Shared: whoever wakes the waiter still touches it when that one has gone on. */
-struct waiting {
+/* Waits for a commit that runs on other threads. Shared: whoever wakes the waiter still touches it when that one has gone on. */
+struct commit_wait {
     _Atomic int refs;
     struct waker waker;
     _Atomic bool ended;
@@ -271,15 +277,15 @@ struct waiting {
     struct err err;
 };
 
-static void waiting_unref(struct waiting *w)
+static void waiting_unref(struct commit_wait *w)
 {
     if (atomic_fetch_sub(&w->refs, 1) == 1)
         free(w);
 }
 
-static void on_many_ended(void *arg, enum status st, tstamp ts, const struct err *err)
+static void on_ended(void *arg, enum status st, tstamp ts, const struct err *err)
 {
-    struct waiting *w = arg;
+    struct commit_wait *w = arg;
 
     w->st = st;
     w->ts = ts;
@@ -290,13 +296,24 @@ static void on_many_ended(void *arg, enum status st, tstamp ts, const struct err
     waiting_unref(w);
 }
 
-static enum status wait_for_many(struct txn *t, tstamp *out_ts, struct err *err)
+static struct commit_wait *start_with(void (*commit)(struct txn *, struct txn_done), struct txn *t)
 {
-    struct waiting *w = xcalloc(1, sizeof *w);
-    enum status st;
+    struct commit_wait *w = xcalloc(1, sizeof *w);
 
     w->refs = 2;
-    many_commit(t, (struct txn_done){on_many_ended, w});
+    commit(t, (struct txn_done){on_ended, w});
+    return w;
+}
+
+struct commit_wait *txn_commit_start(struct txn *t)
+{
+    return start_with(txn_commit, t);
+}
+
+enum status txn_commit_join(struct txn *t, struct commit_wait *w, tstamp *out_ts, struct err *err)
+{
+    enum status st;
+
     while (!atomic_load(&w->ended))
         space_sleep(t->s, &w->waker, -1);
     st = w->st;
@@ -363,7 +380,7 @@ static enum status run_commit(struct txn *t, tstamp *out_ts, struct err *err)
             TRY(prepare_anew(t, &several, err));
         t->state = TXN_COMMITTING;
         if (several)
-            return wait_for_many(t, out_ts, err);
+            return txn_commit_join(t, start_with(many_commit, t), out_ts, err);
         st = op_run(&t->op, err);
         if (i == RENEWALS_MAX || !may_go_on(t, st))
             break;
@@ -385,6 +402,7 @@ enum status txn_commit_wait(struct txn *t, tstamp *out_ts, struct err *err)
         t->state = TXN_ENDED;
         goto answer;
     }
+    TRY(private_flush(t, err));
     if (t->state != TXN_COMMITTING && rests_on_reads(t))
         TRY(txn_pass(t, err));
     if (t->state != TXN_COMMITTING && txn_is_large(t))
@@ -405,6 +423,7 @@ void txn_rollback(struct txn *t)
 {
     ASSERT(t->state != TXN_COMMITTING);
     end_local(t, false);
+    private_free(t);
     if (t->state == TXN_OPEN)
         txn_let_go(t);
     t->state = TXN_ENDED;

@@ -1,5 +1,6 @@
 /* Many reads with one question. */
 #include "base/check.h"
+#include "txn/private.h"
 #include "txn/space_int.h"
 
 static void wake_nobody(void *arg)
@@ -172,22 +173,39 @@ out:
     return st;
 }
 
+/* How many of the items, from the first one on, lie in that private range; NULL: in none. */
+static size_t count_alike(const struct txn *t, const struct private_range *range,
+                          const struct mvcc_item *items, size_t n)
+{
+    size_t alike = 1;
+
+    while (alike < n && private_find(t, items[alike].key) == range)
+        alike++;
+    return alike;
+}
+
 static enum status get_many(struct txn *t, struct mvcc_item *items, size_t n, enum txn_lock lock,
                             struct way way, struct arena *mem, size_t *out_n, struct err *err)
 {
+    struct private_range *range;
     enum status st;
 
     ASSERT(n > 0 && n <= TXN_GETS_MAX);
     TRY(txn_usable(t, err));
+    range = private_find(t, items[0].key);
+    if (t->privates != NULL)
+        n = count_alike(t, range, items, n);
     for (size_t i = 0; i < n; i++) {
         ASSERT(i == 0 || bytes_cmp(items[i - 1].key, items[i].key) <= 0);
         TRY(txn_check_key(items[i].key, err));
-        if (way.wait != TXN_WAITS)
+        if (way.wait != TXN_WAITS || range != NULL)
             continue;
         TRY(txn_take_wanted(t, items[i].key, lock, err));
         if (lock == TXN_LOCK_EXCLUSIVE || lock == TXN_LOCK_ROW_AND_KEY)
             txn_want(t, items[i].key);
     }
+    if (range != NULL)
+        return private_gets(t, range, items, n, mem, out_n, err);
     if (txn_lock_mode(t, lock) != 0)
         TRY(txn_validate(t, err));
     way.mode = txn_lock_mode(t, lock);

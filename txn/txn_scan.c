@@ -1,12 +1,15 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "txn/private.h"
 #include "txn/space_int.h"
 
 /* Above every key: a key begins with the code of an id, which is never all ones. */
 static const uint8_t ALL_ONES[] = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
 
 struct txn_scan {
+    struct txn *owner;
+    /* Reads the committed rows: the owner; in a private range a read-only transaction that the scan owns, NULL before the first slice. */
     struct txn *t;
     enum txn_lock lock;
     int mode; /* of the slice: whoever has begun without locks may have to take them */
@@ -62,10 +65,10 @@ static enum status next_own(struct txn_scan *sc, struct err *err)
 /* The own writes that the scan sees, as they are now or as the view in use has them. */
 static enum status overlay(struct txn_scan *sc, bool local, struct err *err)
 {
-    const struct txn *t = sc->t;
+    const struct txn *t = sc->owner;
     uint64_t seq;
 
-    sc->writes = local ? &t->local->w : &sc->t->writes;
+    sc->writes = local ? &t->local->w : &sc->owner->writes;
     sc->held = seq = wbuf_scan_begin(sc->writes);
     sc->overlaid = true;
     if (t->view != 0)
@@ -87,7 +90,8 @@ enum status txn_scan_open(struct txn *t, const struct txn_scan_options *o, struc
         goto out;
     }
     sc = xcalloc(1, sizeof *sc);
-    sc->t = t;
+    sc->owner = t;
+    sc->t = txn_is_private(t, o->start) ? NULL : t;
     sc->lock = o->lock;
     sc->reverse = o->reverse;
     sc->filter = o->filter;
@@ -118,6 +122,8 @@ void txn_scan_close(struct txn_scan *sc)
         return;
     if (sc->overlaid)
         wbuf_scan_end(sc->writes, sc->held);
+    if (sc->t != sc->owner)
+        txn_free(sc->t);
     wbuf_reader_fini(&sc->own);
     answer_fini(&sc->op.a);
     arena_fini(&sc->mem);
@@ -252,6 +258,14 @@ static enum status fetch(struct txn_scan *sc, struct err *err)
     struct answer *a = &sc->op.a;
     enum status st;
 
+    if (sc->t != sc->owner) {
+        st = private_scan_reader(sc->owner, private_find(sc->owner, buf_bytes(&sc->low)),
+                                 sc->own.seq, &sc->t, err);
+        sc->done = st == ST_NOTFOUND;
+        if (sc->done)
+            return ST_OK;
+        TRY(st);
+    }
     TRY(read_slice(sc, err));
     TRY(take_wanted(sc, err));
     if (sc->mode != txn_lock_mode(sc->t, sc->lock))
@@ -319,7 +333,7 @@ enum status txn_scan_next(struct txn_scan *sc, struct bytes *out_key, struct byt
     for (;;) {
         int c;
 
-        TRY(txn_usable(sc->t, err));
+        TRY(txn_usable(sc->owner, err));
         if (sc->own_taken)
             TRY(next_own(sc, err));
         TRY(peek_row(sc, &row, err));

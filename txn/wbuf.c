@@ -478,6 +478,11 @@ void wbuf_scan_end(struct wbuf *w, uint64_t seq)
         arena_fini(&w->first);
 }
 
+uint64_t wbuf_newest_seen(struct wbuf *w)
+{
+    return w->n_seen == 0 ? 0 : scans_at(w, w->n_seen - 1)->seq;
+}
+
 /* From n on, the first whose write is not younger than seq. */
 static bool settle(const struct wbuf *w, struct keynode *n, bool reverse, uint64_t seq,
                    struct bytes *out_key, const struct wbuf_value **out)

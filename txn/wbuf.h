@@ -119,6 +119,14 @@ void wbuf_go_back(struct wbuf *w, size_t mark);
 uint64_t wbuf_scan_begin(struct wbuf *w);
 void wbuf_scan_end(struct wbuf *w, uint64_t seq);
 
+/* The highest number that an open scan sees; 0: none is open. */
+uint64_t wbuf_newest_seen(struct wbuf *w);
+/* Uses up the number of a write: scans that begin from now on differ from those before. */
+static inline void wbuf_skip(struct wbuf *w)
+{
+    w->seq++;
+}
+
 /* Where a scan stands. Zeroed memory stands nowhere. */
 struct wbuf_reader {
     struct record_write row; /* good until the next call on the reader */

@@ -34,8 +34,10 @@ enum {
     CATALOG_TABLE_ADVISORY = 11,  /* sql/session/advisory.h */
     CATALOG_TABLE_LEFT = 13,      /* sql/catalog/left.h */
     CATALOG_TABLE_CLAIMS = 17,    /* no rows: keys that schema changes lock */
-    CATALOG_PUBLIC = 1,           /* id of the schema public */
-    CATALOG_ROLES = 2,            /* where roles have their names: a schema that is none */
+    CATALOG_TABLE_INDEX_IDS = 18, /* sql/catalog/new_ids.h, as the next one */
+    CATALOG_TABLE_AHEAD = 19,
+    CATALOG_PUBLIC = 1, /* id of the schema public */
+    CATALOG_ROLES = 2,  /* where roles have their names: a schema that is none */
     CATALOG_THE_DATABASE =
         3, /* id of the database that is always there, and where all have their names */
     CATALOG_SUPERUSER = 10, /* id of the role that is there from the start */

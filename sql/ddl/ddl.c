@@ -148,14 +148,13 @@ static enum status run_once(struct order *o, struct claims *claims, bool *out_ou
 {
     struct arena mem;
     struct change c = {.mem = &mem, .txn = o->txn, .claims = claims};
-    struct catalog_writes earlier;
     enum status st;
 
     arena_init(&mem, o->env->memory);
-    TRY(open_change(&c, o->env, &earlier, err));
+    TRY(open_change(&c, o->env, &c.earlier, err));
     st = run_watched(&c, o, err);
     if (st == ST_OK && c.changed && claims != NULL)
-        st = ddl_claim_all(&c, &earlier, err);
+        st = ddl_claim_all(&c, err);
     o->changed = c.changed;
     o->job = c.job;
 out:
@@ -454,6 +453,7 @@ static enum status truncate(struct change *c, const struct table *t, struct err 
 {
     struct table *copy = table_copy(c, t, 0);
     struct index *indexes = arena_alloc(c->mem, t->n_indexes * sizeof *indexes);
+    uint32_t id;
     enum status st = ST_OK;
 
     TRY(ddl_check_unused(c, t, "TRUNCATE", err));
@@ -463,8 +463,10 @@ static enum status truncate(struct change *c, const struct table *t, struct err 
             return err_set(err, ST_REJECT, SQLSTATE_OBJECT_IN_USE,
                            "index \"%s\" of table \"%s\" is being made", indexes[k].name, t->name);
         TRY(ddl_forget(c, t, indexes[k].id, err));
-        indexes[k].id = copy->next_index_id++;
     }
+    TRY(ddl_take_index_ids(c, copy, t->n_indexes, &id, err));
+    for (size_t k = 0; k < t->n_indexes; k++)
+        indexes[k].id = id++;
     copy->indexes = indexes;
     TRY(put_table(c, copy, err));
 out:
@@ -675,6 +677,7 @@ void ddl_register_jobs(struct ddl_env *env)
 {
     ddl_register_build(env);
     ddl_register_delete(env);
+    ddl_register_abandoned(env);
     ddl_register_clear(env);
     ddl_register_verify(env);
     ddl_register_rewrite(env);

@@ -23,6 +23,7 @@ struct ddl_rows {
     size_t n_columns;
     struct datum **rows;
     size_t n;
+    struct spill *more; /* those behind them, which did not fit in memory; or NULL */
 };
 
 struct ddl_env {

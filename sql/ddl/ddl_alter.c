@@ -505,10 +505,12 @@ static void copy_table(struct alter *a, struct change *c)
 }
 
 /* What its order is made of: the hidden row id, or a primary key without it. */
-static void settle_order(struct alter *a)
+static enum status settle_order(struct alter *a, struct err *err)
 {
     struct table *t = a->b.t;
     bool hidden = false;
+    uint32_t id;
+    enum status st;
 
     for (size_t i = t->n_columns; i-- > 0;) {
         bool row_id = t->columns[i].hidden && t->columns[i].computed_sql == NULL;
@@ -520,8 +522,10 @@ static void settle_order(struct alter *a)
     }
     if (!a->b.has_pk && !hidden)
         ddl_add_row_id(&a->b);
-    for (size_t i = 0; i < t->n_indexes; i++)
-        a->b.indexes[i].id = t->next_index_id++;
+    st = ddl_take_index_ids(a->b.c, t, t->n_indexes, &id, err);
+    for (size_t i = 0; st == ST_OK && i < t->n_indexes; i++)
+        a->b.indexes[i].id = id++;
+    return st;
 }
 
 static enum status ask_rows(struct alter *a, struct err *err)
@@ -537,7 +541,7 @@ static enum status ask_rows(struct alter *a, struct err *err)
     if (a->rewrite)
         TRY(ddl_check_family(a->b.c, a->old, err));
     if (a->rewrite)
-        settle_order(a);
+        TRY(settle_order(a, err));
     TRY(ddl_cut_new(a->b.c, a->old, a->b.t, err));
     if (a->rewrite || a->ask || a->ask_one)
         TRY(ddl_ask_rows(a, err));

@@ -453,8 +453,8 @@ enum status ddl_fill_now(struct change *c, const struct table *t, const struct i
     TRY(chunk_init(&k, c->catalog, t, ix, c->mem, err));
     k.env.cancel = c->env->cancel;
     k.env.deadline_mono_ns = c->env->deadline_mono_ns;
-    /* No job would see temporary rows; and what rows can refuse must be known before COMMIT. */
-    if (catalog_is_temp(t->id) || may_be_refused(t, ix))
+    /* No job would see temporary rows; no writer waits for the transaction's own; and what rows can refuse must be known before COMMIT. */
+    if (catalog_is_temp(t->id) || ddl_rows_are_own(c, t) || may_be_refused(t, ix))
         n_max = k.bytes_max = SIZE_MAX;
     row_put_range(&start, &end, t, &t->indexes[0]);
     TRY(ddl_claim_table(c, t, err));

@@ -75,7 +75,7 @@ enum status ddl_claim_table(struct change *c, const struct table *t, struct err 
     return st;
 }
 
-enum status ddl_claim_all(struct change *c, const struct catalog_writes *earlier, struct err *err)
+enum status ddl_claim_all(struct change *c, struct err *err)
 {
     struct catalog *all = catalog_of_database(c->catalog, 0);
     struct uses changed = {.lists = true};
@@ -83,7 +83,7 @@ enum status ddl_claim_all(struct change *c, const struct catalog_writes *earlier
     enum status st;
 
     TRY(catalog_written(c->txn, c->mem, &w, err));
-    catalog_writes_since(&w, earlier);
+    catalog_writes_since(&w, &c->earlier);
     TRY(catalog_writes_mean(all, &w, &changed, &c->claims->seen, err));
     TRY(claim(c, &changed, err));
 out:

@@ -482,6 +482,7 @@ enum status ddl_create_table(struct change *c, const void *stmt, struct err *err
     c->changed = true;
     TRY(ddl_set_options(c, b.t, &s->options, false, err));
     TRY(build(&b, s, err));
+    ddl_own_indexes(c, b.t);
     TRY(ddl_set_ttl(b.t, &s->options, false, err));
     TRY(ddl_tell_parents(c, NULL, b.t, err));
     TRY(put_table(c, b.t, err));

@@ -1,7 +1,11 @@
 /* CREATE TABLE AS: the table and its rows in one transaction, so that nobody sees a part of them. */
 #include "sql/catalog/names.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/exec/exec_spill.h"
 #include "sql/exec/exec_write.h"
+#include "sql/limits.h"
+
+enum { ROWS_PER_LOOK = 256 }; /* at whether the statement is cancelled */
 
 static enum status make_columns(const struct create_as_stmt *s, const struct ddl_rows *r,
                                 struct column *out, struct err *err)
@@ -32,25 +36,44 @@ static enum status make_columns(const struct create_as_stmt *s, const struct ddl
     return ST_OK;
 }
 
+/* Number i of the query's rows, which are asked for in their order. ST_NOTFOUND: it had no more. */
+static enum status next_row(const struct ddl_rows *r, size_t i, struct arena *mem,
+                            struct datum *out, struct err *err)
+{
+    if (i < r->n) {
+        memcpy(out, r->rows[i], r->n_columns * sizeof *out);
+        return ST_OK;
+    }
+    if (r->more == NULL)
+        return ST_NOTFOUND;
+    if (i == r->n) /* an earlier attempt may have read some */
+        spill_rewind(r->more);
+    return spill_next(r->more, mem, out, err);
+}
+
 static enum status put_rows(struct change *c, const struct table *t, const struct ddl_rows *r,
                             struct err *err)
 {
     struct run_pool pool; /* its buffers alone */
+    struct arena row_mem;
     struct write_env w = {
-        .txn = c->txn, .pool = &pool, .mem = c->mem, .table = t, .env = c->env->env};
+        .txn = c->txn, .pool = &pool, .mem = &row_mem, .table = t, .env = c->env->env};
     struct datum *row = arena_alloc(c->mem, t->n_columns * sizeof *row);
-    enum status st = ST_OK;
+    enum status st;
 
     run_pool_init(&pool, c->env->memory);
-    for (size_t i = 0; st == ST_OK && i < r->n; i++) {
-        memcpy(row, r->rows[i], r->n_columns * sizeof *row);
-        row[r->n_columns] = ddl_row_id(c, c->mem);
-        st = write_insert(&w, row, err);
+    arena_init(&row_mem, 0);
+    for (size_t i = 0; (st = next_row(r, i, &row_mem, row, err)) == ST_OK; i++) {
+        if (i % ROWS_PER_LOOK == 0)
+            TRY(limit_time(w.env, err));
+        row[r->n_columns] = ddl_row_id(c, &row_mem);
+        TRY(write_insert(&w, row, err));
+        arena_reset(&row_mem);
     }
+    st = st == ST_NOTFOUND ? ST_OK : st;
+out:
+    arena_fini(&row_mem);
     run_pool_fini(&pool);
-    if (st == ST_REJECT && err != NULL &&
-        strcmp(err->sqlstate, SQLSTATE_PROGRAM_LIMIT_EXCEEDED) == 0)
-        (void)err_hint(err, "Create the table first, and fill it in several transactions.");
     return st;
 }
 
@@ -90,9 +113,12 @@ enum status ddl_create_as(struct change *c, const void *stmt, struct err *err)
     rowid.name = free_index_name(c, NULL, t.name, NULL, "rowid");
     TRY(ddl_take_id(c, &t.id, err));
     c->changed = true;
+    ddl_own_indexes(c, &t);
     TRY(ddl_set_options(c, &t, &s->options, false, err));
     TRY(ddl_set_ttl(&t, &s->options, false, err));
     TRY(put_table(c, &t, err));
+    if (c->claims != NULL)
+        TRY(ddl_claim_all(c, err));
     TRY(put_rows(c, &t, r, err));
 out:
     return st;

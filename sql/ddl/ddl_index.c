@@ -137,7 +137,7 @@ enum status ddl_check_room(const struct table *t, struct err *err)
                    "a table may have at most %d indexes", CATALOG_INDEXES_MAX);
 }
 
-/* A copy of the table with the index, which is nobody's yet. */
+/* A copy of the table with the index, which has no id and no name yet. */
 static enum status with_index(struct change *c, const struct request *q, const struct table *t,
                               struct table **out, struct err *err)
 {
@@ -148,8 +148,7 @@ static enum status with_index(struct change *c, const struct request *q, const s
 
     TRY(ddl_check_room(t, err));
     ddl_own_columns(c, copy, s->n_columns + 1);
-    *ix = (struct index){.id = copy->next_index_id++,
-                         .unique = s->unique && !s->options.deferrable,
+    *ix = (struct index){.unique = s->unique && !s->options.deferrable,
                          .deferrable = s->options.deferrable,
                          .deferred = s->options.deferred,
                          .nulls_same = s->options.nulls_same,
@@ -190,6 +189,7 @@ static enum status change_add(struct change *c, const void *arg, struct err *err
         return ST_OK;
     }
     ix = (struct index *)(uintptr_t)&copy->indexes[copy->n_indexes - 1]; /* our own */
+    TRY(ddl_take_index_ids(c, copy, 1, &ix->id, err));
     ix->name = s->name != NULL ? s->name : default_name(c, q, copy, ix);
     TRY(ddl_cut_new(c, t, copy, err));
     if (c->env->txn != NULL)

@@ -38,6 +38,7 @@ struct change {
     uint64_t n_row_ids;               /* where no block counts them */
     struct watch own_watch;           /* where the caller has none */
     struct claims *claims;            /* NULL: it is about temporary objects */
+    struct catalog_writes earlier;    /* what the transaction had written before this run */
     bool outdated;                    /* it has to run again, by a newer catalog */
     struct buf notices;               /* told once the run counts */
     bool changed;
@@ -49,9 +50,8 @@ void claims_init(struct claims *k);
 void claims_fini(struct claims *k);
 /* Before the rows of a table are read, which takes long, and means nothing if somebody else changes the table. */
 enum status ddl_claim_table(struct change *c, const struct table *t, struct err *err) MRD_CHECKED;
-/* After the run. earlier: what the transaction had written before it. */
-enum status ddl_claim_all(struct change *c, const struct catalog_writes *earlier,
-                          struct err *err) MRD_CHECKED;
+/* After the run; also before it writes many rows, which it would have to write again. */
+enum status ddl_claim_all(struct change *c, struct err *err) MRD_CHECKED;
 
 static inline struct txn_patience ddl_patience(const struct ddl_env *env)
 {
@@ -78,6 +78,15 @@ void ddl_notice(const struct ddl_env *env, const char *sqlstate, const char *sev
 enum status ddl_put_object(struct change *c, const struct object *o, struct err *err) MRD_CHECKED;
 /* For a new object. */
 enum status ddl_take_id(struct change *c, uint32_t *out, struct err *err) MRD_CHECKED;
+/* ddl_new_ids.c: n ids in a row for indexes of a table's copy. Rows under them are the transaction's own until it commits. */
+enum status ddl_take_index_ids(struct change *c, struct table *t, size_t n, uint32_t *out_first,
+                               struct err *err) MRD_CHECKED;
+/* The same holds for all indexes of a table that is new. */
+void ddl_own_indexes(struct change *c, const struct table *t);
+/* Has this transaction made the table, or emptied it? */
+bool ddl_rows_are_own(const struct change *c, const struct table *t);
+/* ddl_abandoned.c: the job that drops such rows if the transaction does not commit. */
+void ddl_register_abandoned(const struct ddl_env *env);
 /* ddl_options.c: of the table's copy, which has its id. */
 enum status ddl_set_options(struct change *c, struct table *t, const struct table_options *options,
                             bool resets, struct err *err) MRD_CHECKED;
@@ -110,6 +119,9 @@ enum status delete_table(struct change *c, const struct table *t, struct err *er
 /* ddl_delete.c: catalog_forget, of a table or an index as it was; if its rows must not leave a residency, they stay where they are. */
 enum status ddl_forget(struct change *c, const struct table *t, uint32_t index_id,
                        struct err *err) MRD_CHECKED;
+/* That second half alone. */
+enum status ddl_leave_in_place(struct txn *txn, const struct catalog *c, const struct table *t,
+                               uint32_t index_id, struct err *err) MRD_CHECKED;
 /* ddl_cut.c: indexes that t has and `was` (NULL: there was none) had not, if ddl_env.tablets says so. Comes before the first row there: a border takes
  * locks away. */
 enum status ddl_cut_new(const struct change *c, const struct table *was, const struct table *t,

@@ -73,7 +73,7 @@ static enum status add_twin(struct change *c, uint32_t table_id, uint32_t index_
     copy = table_copy(c, t, 1);
     twin = (struct index *)(uintptr_t)&copy->indexes[copy->n_indexes++]; /* our own */
     *twin = *old;
-    twin->id = copy->next_index_id++;
+    TRY(ddl_take_index_ids(c, copy, 1, &twin->id, err));
     twin->name = free_index_name(c, t, old->name, NULL, "ccnew");
     twin->state = INDEX_WRITE_ONLY;
     twin->declared_primary = false;

@@ -129,8 +129,7 @@ static enum status make_job(struct change *c, struct table *t, const char *what,
     struct table target;
     enum status st = ST_OK;
 
-    t->rewrite.first_index = t->next_index_id;
-    t->next_index_id += (uint32_t)t->n_indexes;
+    TRY(ddl_take_index_ids(c, t, t->n_indexes, &t->rewrite.first_index, err));
     target = rewrite_target(t, c->mem);
     TRY(ddl_cut_new(c, t, &target, err));
     TRY(put_table(c, t, err));

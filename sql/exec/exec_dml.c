@@ -147,6 +147,50 @@ static enum status note_foreign(struct node *n, const struct datum *old, const s
     return foreign_note(r->foreign, dml_of(n)->table, old, fresh, err);
 }
 
+/* Rows that are collected before the first one is written */
+
+static size_t collected_width(const struct node *n)
+{
+    if (dml_of(n)->kind == DML_INSERT)
+        return n->plan->dml.source->n_out;
+    return 2 * dml_of(n)->table->n_columns + n->plan->dml.joined.n;
+}
+
+/* From now on they are read from there, some at a time. */
+static enum status put_aside(struct node *n, struct err *err)
+{
+    enum status st = ST_OK;
+
+    if (n->dml.met == NULL)
+        TRY(spill_new(n->run, collected_width(n), &n->dml.met, err));
+    for (size_t i = 0; i < n->dml.rows.n; i++)
+        TRY(spill_put(n->dml.met, n->dml.rows.rows[i], err));
+    n->dml.rows = (struct row_store){0};
+    arena_reset(n->keep_mem);
+out:
+    return st;
+}
+
+/* ST_NOTFOUND: there are no more. */
+static enum status take_back(struct node *n, struct err *err)
+{
+    enum status st = n->dml.met == NULL ? ST_NOTFOUND : ST_OK;
+
+    if (st == ST_OK) {
+        n->dml.rows = (struct row_store){0};
+        arena_reset(n->keep_mem);
+        n->dml.at = 0;
+    }
+    while (st == ST_OK && n->dml.rows.n < PROPOSED_MAX) {
+        struct datum *row = arena_alloc(n->keep_mem, collected_width(n) * sizeof *row);
+
+        st = spill_next(n->dml.met, n->keep_mem, row, err);
+        if (st == ST_OK)
+            store_add(&n->dml.rows, n->keep_mem, row);
+    }
+    return st == ST_NOTFOUND && n->dml.rows.n > n->dml.at ? ST_OK : st;
+}
+
 /* INSERT */
 
 /* COPY ... WHERE sees the row with its defaults, and without what is generated. */
@@ -409,11 +453,15 @@ static enum status collect_source(struct node *n, struct err *err)
     while ((st = block_next(b, err)) == ST_OK) {
         store_add(&n->dml.rows, n->keep_mem,
                   copy_row(b->frame.slots + b->plan->out_slot, b->plan->n_out, n->keep_mem));
-        st = check_budget(n->keep_mem, err);
-        if (st != ST_OK)
-            return st;
+        if (spill_wanted(n, 0))
+            TRY(put_aside(n, err));
+        TRY(check_budget(n->keep_mem, err));
     }
-    return st == ST_NOTFOUND ? ST_OK : st;
+    st = st == ST_NOTFOUND ? ST_OK : st;
+    if (st == ST_OK && n->dml.met != NULL)
+        TRY(put_aside(n, err));
+out:
+    return st;
 }
 
 static enum status insert_source(struct node *n, struct err *err)
@@ -431,8 +479,12 @@ static enum status insert_source(struct node *n, struct err *err)
     }
     if (!reads)
         return next_source(n, err);
-    if (n->dml.at == n->dml.rows.n)
-        return ST_NOTFOUND;
+    if (n->dml.at == n->dml.rows.n) {
+        enum status st = take_back(n, err);
+
+        if (st != ST_OK)
+            return st;
+    }
     memcpy(n->frame->slots + dml_of(n)->source_slot, n->dml.rows.rows[n->dml.at++],
            n->plan->dml.source->n_out * sizeof *n->frame->slots);
     return ST_OK;
@@ -591,46 +643,6 @@ void keep_datums(struct datum *to, const struct datum *from, size_t n, struct ar
         to[i] = from[i].null ? from[i] : datum_copy(&from[i], mem);
 }
 
-static size_t target_width(const struct node *n)
-{
-    return 2 * dml_of(n)->table->n_columns + n->plan->dml.joined.n;
-}
-
-/* From now on they are read from there, some at a time. */
-static enum status put_aside(struct node *n, struct err *err)
-{
-    enum status st = ST_OK;
-
-    if (n->dml.met == NULL)
-        TRY(spill_new(n->run, target_width(n), &n->dml.met, err));
-    for (size_t i = 0; i < n->dml.rows.n; i++)
-        TRY(spill_put(n->dml.met, n->dml.rows.rows[i], err));
-    n->dml.rows = (struct row_store){0};
-    arena_reset(n->keep_mem);
-out:
-    return st;
-}
-
-/* ST_NOTFOUND: there are no more. */
-static enum status take_back(struct node *n, struct err *err)
-{
-    enum status st = n->dml.met == NULL ? ST_NOTFOUND : ST_OK;
-
-    if (st == ST_OK) {
-        n->dml.rows = (struct row_store){0};
-        arena_reset(n->keep_mem);
-        n->dml.at = 0;
-    }
-    while (st == ST_OK && n->dml.rows.n < PROPOSED_MAX) {
-        struct datum *row = arena_alloc(n->keep_mem, target_width(n) * sizeof *row);
-
-        st = spill_next(n->dml.met, n->keep_mem, row, err);
-        if (st == ST_OK)
-            store_add(&n->dml.rows, n->keep_mem, row);
-    }
-    return st == ST_NOTFOUND && n->dml.rows.n > n->dml.at ? ST_OK : st;
-}
-
 /* Keeps old row and, for UPDATE, new row of everything that the path meets; and of the relations joined to it what
  * RETURNING looks at. */
 static enum status collect_targets(struct node *n, struct err *err)
@@ -651,7 +663,7 @@ static enum status collect_targets(struct node *n, struct err *err)
             continue;
         if (d->kind == DML_UPDATE)
             TRY(dml_updated_row(n, d->values, fresh, err));
-        kept = arena_alloc(n->keep_mem, target_width(n) * sizeof *kept);
+        kept = arena_alloc(n->keep_mem, collected_width(n) * sizeof *kept);
         keep_datums(kept, dml_target_row(n), width, n->keep_mem);
         if (d->kind == DML_UPDATE)
             keep_datums(kept + width, fresh, width, n->keep_mem);

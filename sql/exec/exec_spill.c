@@ -26,7 +26,7 @@ struct spill_file {
 };
 
 struct spill {
-    struct run *run;
+    struct run *run; /* NULL: the file is its own */
     struct spill_file *file;
     size_t width;
     uint64_t n_rows;
@@ -68,18 +68,17 @@ static int open_nameless(const char *dir)
     return fd;
 }
 
-static enum status open_file(struct run *r, struct err *err)
+static enum status open_file(const char *dir, struct spill_file **out, struct err *err)
 {
     struct spill_file *f = xcalloc(1, sizeof *f);
 
-    f->fd = open_nameless(r->o.spill_dir);
+    f->fd = open_nameless(dir);
     if (f->fd < 0) {
         free(f);
         return err_set(err, ST_REJECT, SQLSTATE_IO_ERROR,
-                       "could not create a temporary file in \"%s\": %s", r->o.spill_dir,
-                       strerror(errno));
+                       "could not create a temporary file in \"%s\": %s", dir, strerror(errno));
     }
-    r->spill_file = f;
+    *out = f;
     return ST_OK;
 }
 
@@ -134,23 +133,39 @@ static void add_block(uint64_t **blocks, size_t *n, size_t *cap, uint64_t block)
 
 /* A spill */
 
-enum status spill_new(struct run *r, size_t width, struct spill **out, struct err *err)
+static struct spill *spill_in(struct spill_file *f, struct run *r, size_t width)
 {
-    struct spill *s;
+    struct spill *s = xcalloc(1, sizeof *s);
 
-    if (r->spill_file == NULL) {
-        enum status st = open_file(r, err);
-
-        if (st != ST_OK)
-            return st;
-    }
-    s = xcalloc(1, sizeof *s);
     s->run = r;
-    s->file = r->spill_file;
+    s->file = f;
     s->width = width;
     s->block = xmalloc(BLOCK);
-    *out = s;
-    return ST_OK;
+    return s;
+}
+
+enum status spill_new(struct run *r, size_t width, struct spill **out, struct err *err)
+{
+    enum status st = r->spill_file == NULL ? open_file(r->o.spill_dir, &r->spill_file, err) : ST_OK;
+
+    if (st == ST_OK)
+        *out = spill_in(r->spill_file, r, width);
+    return st;
+}
+
+enum status spill_new_apart(const char *dir, size_t width, struct spill **out, struct err *err)
+{
+    struct spill_file *f = NULL;
+    enum status st = open_file(dir, &f, err);
+
+    if (st == ST_OK)
+        *out = spill_in(f, NULL, width);
+    return st;
+}
+
+static enum status check_run(const struct spill *s, struct err *err)
+{
+    return s->run == NULL ? ST_OK : run_check(s->run, err);
 }
 
 void spill_free(struct spill *s)
@@ -159,6 +174,8 @@ void spill_free(struct spill *s)
         return;
     for (size_t i = 0; i < s->n_blocks; i++)
         add_block(&s->file->free, &s->file->n_free, &s->file->cap_free, s->blocks[i]);
+    if (s->run == NULL)
+        spill_file_close(s->file);
     buf_fini(&s->row);
     free(s->blocks);
     free(s->block);
@@ -189,7 +206,7 @@ static enum status flush(struct spill *s, struct err *err)
         done += n > 0 ? (size_t)n : 0;
     }
     s->at = 0;
-    return run_check(s->run, err);
+    return check_run(s, err);
 }
 
 static enum status write_bytes(struct spill *s, struct bytes b, struct err *err)
@@ -262,7 +279,7 @@ static enum status load_block(struct spill *s, struct err *err)
     }
     s->next++;
     s->at = 0;
-    return run_check(s->run, err);
+    return check_run(s, err);
 }
 
 static enum status read_bytes(struct spill *s, void *to, size_t len, struct err *err)
@@ -314,6 +331,15 @@ static enum status begin_reading(struct spill *s, struct err *err)
         st = flush(s, err);
     s->at = BLOCK;
     return st;
+}
+
+void spill_rewind(struct spill *s)
+{
+    if (!s->reading)
+        return;
+    s->left = s->n_rows;
+    s->next = 0;
+    s->at = BLOCK;
 }
 
 enum status spill_next(struct spill *s, struct arena *mem, struct datum *out, struct err *err)

@@ -16,12 +16,16 @@ bool spill_wanted(const struct node *n, size_t more);
 
 /* Rows of so many datums. 58030 */
 enum status spill_new(struct run *r, size_t width, struct spill **out, struct err *err) MRD_CHECKED;
+/* The same for rows that outlive their run: in a file of its own in that directory, which goes with it. */
+enum status spill_new_apart(const char *dir, size_t width, struct spill **out,
+                            struct err *err) MRD_CHECKED;
 void spill_free(struct spill *s); /* NULL is fine; before spill_file_close */
 /* 53100: the disk has no room for it, or soon would have none for others. */
 enum status spill_put(struct spill *s, const struct datum *row, struct err *err) MRD_CHECKED;
 /* Rows as they were put, into mem; ST_NOTFOUND: the end. After the first none is put. */
 enum status spill_next(struct spill *s, struct arena *mem, struct datum *out,
                        struct err *err) MRD_CHECKED;
+void spill_rewind(struct spill *s);          /* the next row is the first one again */
 uint64_t spill_count(const struct spill *s); /* rows that were put */
 
 /*

@@ -7,23 +7,40 @@
 
 #include "base/check.h"
 #include "sql/catalog/names.h"
+#include "sql/exec/exec_spill.h"
 #include "sql/limits.h"
 #include "sql/session/session_int.h"
 
-/* The rows of CREATE TABLE AS, read before the schema changes: that must not take long. */
+/* The rows of CREATE TABLE AS, read before the schema changes. One part in so many of the statement's memory is for them, the rest go to a file. */
+enum { GATHERED_PART = 4 };
 struct gathered {
     struct arena mem;
     struct ddl_rows rows;
     size_t cap;
-    bool skip;   /* IF NOT EXISTS, and it does: the query has not run */
-    bool writes; /* the query has changed data, in the session's transaction */
+    bool skip;             /* IF NOT EXISTS, and it does: the query has not run */
+    bool writes;           /* the query has changed data, in the session's transaction */
+    const char *spill_dir; /* NULL: all have to fit in memory */
+    enum status st;        /* of the file, and why */
+    struct err why;
 };
+
+static bool spill_row(struct gathered *g, const struct datum *values, size_t n)
+{
+    if (g->rows.more == NULL)
+        g->st = spill_new_apart(g->spill_dir, n, &g->rows.more, &g->why);
+    if (g->st == ST_OK)
+        g->st = spill_put(g->rows.more, values, &g->why);
+    return g->st == ST_OK;
+}
 
 static bool gather_row(void *arg, const struct datum *values, size_t n)
 {
     struct gathered *g = arg;
-    struct datum *row = arena_alloc(&g->mem, (n + 1) * sizeof *row);
+    struct datum *row;
 
+    if (g->spill_dir != NULL && g->mem.budget != 0 && g->mem.used > g->mem.budget / GATHERED_PART)
+        return spill_row(g, values, n);
+    row = arena_alloc(&g->mem, (n + 1) * sizeof *row);
     for (size_t i = 0; i < n; i++)
         row[i] = values[i].null ? values[i] : datum_copy(&values[i], &g->mem);
     if (g->rows.n == g->cap) {
@@ -81,6 +98,8 @@ static enum status gather(struct session *s, const struct create_as_stmt *t, str
         st = session_run_planned(s, &p, NULL, &out, NULL, &count, err);
     if (arena_over_budget(&g->mem))
         st = limit_memory(&g->mem, err);
+    if (g->st != ST_OK && err != NULL)
+        *err = g->why;
     TRY(st);
     columns = arena_alloc(&g->mem, (p.n_cols + 1) * sizeof *columns);
     for (size_t i = 0; i < p.n_cols; i++) {
@@ -283,7 +302,7 @@ out:
 enum status session_ddl(struct session *s, const struct stmt *stmt, char *tag, size_t size,
                         struct err *err)
 {
-    struct gathered rows = {0};
+    struct gathered rows = {.spill_dir = s->db->opts.spill_dir};
     bool several = s->state == SESSION_IDLE && s->batch.several && !s->batch.apart;
     bool in_block = s->state != SESSION_IDLE || several, changed = false;
     struct ddl_env env = {.space = s->db->opts.space,
@@ -346,8 +365,11 @@ enum status session_ddl(struct session *s, const struct stmt *stmt, char *tag, s
         session_audit_change(s, stmt);
     (void)snprintf(tag, size, "%s", ddl_tag(stmt));
     if (env.rows != NULL && changed && !stmt->create_as->no_data)
-        (void)snprintf(tag, size, "SELECT %zu", rows.rows.n);
+        (void)snprintf(tag, size, "SELECT %zu",
+                       rows.rows.n +
+                           (rows.rows.more == NULL ? 0 : (size_t)spill_count(rows.rows.more)));
 out:
+    spill_free(rows.rows.more);
     free(rows.rows.rows);
     arena_fini(&rows.mem);
     return st;

@@ -302,6 +302,20 @@ enum status txn_validate(struct txn *t, struct err *err)
     return ST_OK;
 }
 
+/* There are neither locks nor batches here: such keys are as all others. */
+void txn_make_private(struct txn *t, const struct txn_private *range)
+{
+    (void)t;
+    (void)range;
+}
+
+bool txn_is_private(const struct txn *t, struct bytes key)
+{
+    (void)t;
+    (void)key;
+    return false;
+}
+
 enum status txn_look(struct txn *t, struct err *err)
 {
     (void)t;
