@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "sql/catalog/names.h"
 #include "sql/copy/copy.h"
+#include "sql/session/copy_replay.h"
 #include "sql/session/session_int.h"
 #include "sql/types/cast.h"
 #include "sql/types/utf8.h"
@@ -18,6 +19,7 @@ struct copy_in {
     struct session *s;
     const char *table;
     struct copy_options o;
+    struct copy_replay replay;
     struct copy_reader reader;
     struct row_feed feed;
     struct insert_stmt insert;
@@ -159,12 +161,22 @@ static void feed_blame(void *arg, uint64_t line, struct err *err)
                           shown.len > SHOWN_MAX ? "..." : "");
 }
 
+static void open_reader(struct copy_in *in)
+{
+    copy_reader_init(&in->reader, &in->o.format,
+                     &(struct copy_source){copy_replay_read, &in->replay});
+}
+
 static bool feed_again(void *arg)
 {
     struct copy_in *in = arg;
 
-    if (!copy_reader_back(&in->reader))
-        return false;
+    if (!copy_reader_back(&in->reader)) {
+        if (!copy_replay_rewind(&in->replay))
+            return false;
+        copy_reader_fini(&in->reader);
+        open_reader(in);
+    }
     in->left = in->o.batch != 0 ? in->o.batch : UINT64_MAX;
     return true;
 }
@@ -242,11 +254,15 @@ static enum status copy_from(struct session *s, const struct copy_stmt *t,
     in.feed =
         (struct row_feed){.arg = &in, .next = feed_next, .blame = feed_blame, .again = feed_again};
     arena_init(&in.mem, 0);
-    copy_reader_init(&in.reader, &o->format, &source);
+    /* Only a COPY that is the whole of its transaction runs again from its first row. */
+    copy_replay_init(&in.replay, &source,
+                     o->batch == 0 && !session_in_block(s) ? s->db->opts.spill_dir : NULL);
+    open_reader(&in);
     prepared_init(s, &p, &stmt, &s->pool.held);
     st = run_in(&in, &p, out_count, err);
     prepared_fini(&p);
     copy_reader_fini(&in.reader);
+    copy_replay_fini(&in.replay);
     arena_fini(&in.mem);
 out:
     return st;

@@ -455,6 +455,30 @@ static void copy_that_gave_way_is_run_again(void **state)
     expect_rows(t, "SELECT count(*), sum(a) FROM w", "6|21");
 }
 
+static void copy_of_more_than_memory_keeps_is_run_again(void **state)
+{
+    enum { ROWS = 40, PADDING = COPY_KEEP_MAX / 32 };
+    struct sqltest *t = *state;
+    struct sql_database_options opts = {.space = t->space, .spill_dir = "."};
+    struct session *usual = t->s;
+    struct sql_database *db;
+    struct buf data = {0};
+
+    assert_int_equal(sql_database_open(&opts, &db, NULL), ST_OK);
+    assert_int_equal(session_open(db, &(struct session_options){.user = "u"}, &t->s, NULL), ST_OK);
+    for (int i = 1; i <= ROWS; i++)
+        buf_printf(&data, "%d\t%*s\n", i, PADDING, "x");
+    buf_put_u8(&data, 0);
+    expect(t, "CREATE TABLE long (a int PRIMARY KEY, b text)", "CREATE TABLE");
+    memspace_wound(t->space, 2);
+    expect_copy(t, "COPY long FROM stdin", (const char *)data.ptr, "COPY 40\n");
+    expect_rows(t, "SELECT count(*), sum(a), min(length(b)) FROM long", "40|820|524288");
+    session_close(t->s);
+    sql_database_close(db);
+    t->s = usual;
+    buf_fini(&data);
+}
+
 static void copy_keeps_its_columns_when_the_table_changes(void **state)
 {
     struct sqltest *t = *state;
@@ -496,6 +520,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(copy_in_batches_keeps_those_before_an_error, sqltest_set_up,
                                         sqltest_tear_down),
         cmocka_unit_test_setup_teardown(copy_that_gave_way_is_run_again, sqltest_set_up,
+                                        sqltest_tear_down),
+        cmocka_unit_test_setup_teardown(copy_of_more_than_memory_keeps_is_run_again, sqltest_set_up,
                                         sqltest_tear_down),
         cmocka_unit_test_setup_teardown(copy_keeps_its_columns_when_the_table_changes,
                                         sqltest_set_up, sqltest_tear_down),
