@@ -24,6 +24,11 @@ struct gathered {
     struct err why;
 };
 
+static size_t count_gathered(const struct gathered *g)
+{
+    return g->rows.n + (g->rows.more == NULL ? 0 : (size_t)spill_count(g->rows.more));
+}
+
 static bool spill_row(struct gathered *g, const struct datum *values, size_t n)
 {
     if (g->rows.more == NULL)
@@ -365,9 +370,7 @@ enum status session_ddl(struct session *s, const struct stmt *stmt, char *tag, s
         session_audit_change(s, stmt);
     (void)snprintf(tag, size, "%s", ddl_tag(stmt));
     if (env.rows != NULL && changed && !stmt->create_as->no_data)
-        (void)snprintf(tag, size, "SELECT %zu",
-                       rows.rows.n +
-                           (rows.rows.more == NULL ? 0 : (size_t)spill_count(rows.rows.more)));
+        (void)snprintf(tag, size, "SELECT %zu", count_gathered(&rows));
 out:
     spill_free(rows.rows.more);
     free(rows.rows.rows);
