@@ -189,24 +189,35 @@ static enum status too_large(const struct alter *a, enum status st, struct err *
     return st;
 }
 
+static enum status scan_table(struct txn *txn, const struct table *t, enum txn_lock lock,
+                              uint64_t limit, struct txn_scan **out, struct err *err)
+{
+    struct txn_scan_options o = {.lock = lock, .limit = limit};
+    struct buf start = {0}, end = {0};
+    enum status st;
+
+    row_put_range(&start, &end, t, &t->indexes[0]);
+    o.start = buf_bytes(&start);
+    o.end = buf_bytes(&end);
+    row_leave_out_others(&o, t, &t->indexes[0]);
+    st = txn_scan_open(txn, &o, out, err);
+    buf_fini(&start);
+    buf_fini(&end);
+    return st;
+}
+
 enum status alter_is_large(const struct alter *a, bool *out, struct err *err)
 {
     const struct ddl_env *env = a->b.c->env;
     struct txn_options how = {
         .mode = TXN_READ_ONLY, .deadline_mono_ns = env->deadline_mono_ns, .cancel = env->cancel};
-    struct txn_scan_options o = {.lock = TXN_LOCK_NONE, .limit = *a->rows_left};
-    struct buf start = {0}, end = {0};
     struct txn_scan *scan = NULL;
     struct txn *snapshot = NULL;
     struct bytes key, value;
     enum status st = ST_OK;
 
-    row_put_range(&start, &end, a->old, &a->old->indexes[0]);
-    o.start = buf_bytes(&start);
-    o.end = buf_bytes(&end);
-    row_leave_out_others(&o, a->old, &a->old->indexes[0]);
     TRY(txn_begin(env->space, &how, &snapshot, err));
-    TRY(txn_scan_open(snapshot, &o, &scan, err));
+    TRY(scan_table(snapshot, a->old, TXN_LOCK_NONE, *a->rows_left, &scan, err));
     for (size_t n = 0; n < *a->rows_left && st == ST_OK; n++)
         st = txn_scan_next(scan, &key, &value, err);
     *out = st == ST_OK;
@@ -214,8 +225,6 @@ enum status alter_is_large(const struct alter *a, bool *out, struct err *err)
 out:
     txn_scan_close(scan);
     txn_free(snapshot);
-    buf_fini(&start);
-    buf_fini(&end);
     return st;
 }
 
@@ -223,20 +232,9 @@ out:
 static enum status open_rows(struct change *c, const struct table *t, uint64_t limit,
                              struct txn_scan **out, struct err *err)
 {
-    struct txn_scan_options o = {.lock = TXN_LOCK_SHARED, .limit = limit};
-    struct buf start = {0}, end = {0};
-    enum status st = ST_OK;
+    enum status st = ddl_claim_table(c, t, err);
 
-    row_put_range(&start, &end, t, &t->indexes[0]);
-    o.start = buf_bytes(&start);
-    o.end = buf_bytes(&end);
-    row_leave_out_others(&o, t, &t->indexes[0]);
-    TRY(ddl_claim_table(c, t, err));
-    TRY(txn_scan_open(c->txn, &o, out, err));
-out:
-    buf_fini(&start);
-    buf_fini(&end);
-    return st;
+    return st == ST_OK ? scan_table(c->txn, t, TXN_LOCK_SHARED, limit, out, err) : st;
 }
 
 /* Does each row of another table still find its parent among the rows that have been written anew? */
