@@ -134,6 +134,18 @@ static const char *take_text(struct buf *out, struct arena *mem)
     return copy;
 }
 
+/* What a schema change has locked: sql/catalog/change.h. */
+static const char *claim_text(const struct virtual_source *from, struct rd rest, struct arena *mem)
+{
+    catalog_row row = (catalog_row)key_get_int(&rest, KEY_ASC);
+    const struct object *o =
+        row_is_name(row) ? NULL : catalog_object_by_id(from->catalog, (uint32_t)row);
+
+    if (o == NULL)
+        return row_is_name(row) ? "of a new name" : "of a definition";
+    return arena_printf(mem, "of the definition of %s %s", object_kind_name(o->kind), o->name);
+}
+
 const char *virtual_key_text(const struct virtual_source *from, struct bytes key, struct arena *mem)
 {
     struct virtual_key k;
@@ -144,6 +156,8 @@ const char *virtual_key_text(const struct virtual_source *from, struct bytes key
     if (key.ptr[0] == 0) /* no row has such a key: it is the lock on the schema */
         return "schema";
     k = virtual_key_of(from->catalog, key);
+    if (k.database == CATALOG_DATABASE && k.table_id == CATALOG_TABLE_CLAIMS)
+        return claim_text(from, k.rest, mem);
     put_place(&out, from, &k, mem);
     put_values(&out, from, &k, mem);
     return take_text(&out, mem);

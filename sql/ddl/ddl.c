@@ -62,11 +62,6 @@ static void tell_notices(const struct change *c, const struct ddl_env *env)
     }
 }
 
-static struct watch *watch_of(struct change *c, const struct ddl_env *env)
-{
-    return env->watch != NULL ? env->watch : &c->own_watch;
-}
-
 /* The catalog of now, which may be newer than that of the caller's environment, with what the transaction has made of it. */
 static enum status read_catalog(struct change *c, const struct ddl_env *env,
                                 struct catalog_writes *out_written, struct err *err)
@@ -83,8 +78,8 @@ static enum status read_catalog(struct change *c, const struct ddl_env *env,
     TRY(catalog_written(c->txn, c->mem, out_written, err));
     if (out_written->n > 0)
         TRY(catalog_with_writes(now, out_written, &all, err));
-    c->catalog = catalog_watched(catalog_of_database(all != NULL ? all : now, env->database),
-                                 watch_of(c, env));
+    c->catalog =
+        catalog_watched(catalog_of_database(all != NULL ? all : now, env->database), c->watch);
 out:
     catalog_unref(all);
     catalog_unref(now);
@@ -131,15 +126,14 @@ struct order {
 
 static enum status run_watched(struct change *c, const struct order *o, struct err *err)
 {
-    struct uses *watching =
-        watch_into(watch_of(c, o->env), c->claims != NULL ? &c->claims->seen : NULL);
+    struct uses *watching = watch_into(c->watch, c->claims != NULL ? &c->claims->seen : NULL);
     enum status st = ST_OK;
 
     if (o->env->stmt != NULL && !ddl_is_free(c))
         TRY(ddl_check_rights(c, o->env->stmt, err));
     TRY(o->fn(c, o->arg, err));
 out:
-    watch_into(watch_of(c, o->env), watching);
+    watch_into(c->watch, watching);
     return st;
 }
 
@@ -147,10 +141,12 @@ static enum status run_once(struct order *o, struct claims *claims, bool *out_ou
                             struct err *err)
 {
     struct arena mem;
+    struct watch own_watch = {0};
     struct change c = {.mem = &mem, .txn = o->txn, .claims = claims};
     enum status st;
 
     arena_init(&mem, o->env->memory);
+    c.watch = o->env->watch != NULL ? o->env->watch : &own_watch;
     TRY(open_change(&c, o->env, &c.earlier, err));
     st = run_watched(&c, o, err);
     if (st == ST_OK && c.changed && claims != NULL)

@@ -143,17 +143,21 @@ enum status ddl_check_not_stored(const struct change *c, const struct object *o,
                                  enum bind_reach how, struct err *err)
 {
     struct bind_options opts = {.catalog = c->catalog, .env = c->env->env, .mem = c->mem};
+    struct uses *watching = ddl_begin_search(c);
+    enum status st = ST_OK;
 
     for (size_t i = 0; i < c->catalog->n_tables; i++) {
         const struct table *t = c->catalog->tables[i];
 
         for (size_t k = 0; k < t->n_columns; k++) {
             if (bind_column_reaches(&opts, t, &t->columns[k], o) >= how)
-                return err_set(err, ST_REJECT, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST,
-                               "cannot change %s %s because an index or a generated column "
-                               "of table %s depends on it",
-                               object_kind_name(o->kind), o->name, t->name);
+                TRY(err_set(err, ST_REJECT, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST,
+                            "cannot change %s %s because an index or a generated column "
+                            "of table %s depends on it",
+                            object_kind_name(o->kind), o->name, t->name));
         }
     }
-    return ST_OK;
+out:
+    ddl_end_search(c, watching);
+    return st;
 }

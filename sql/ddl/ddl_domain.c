@@ -223,14 +223,16 @@ out:
     return st;
 }
 
-static bool lies_over(const struct catalog *c, uint32_t domain, uint32_t below)
+static bool lies_over(const struct change *c, uint32_t domain, uint32_t below)
 {
-    const struct domain *d = domain_of(c, domain);
+    struct uses *watching = ddl_begin_search(c);
+    const struct domain *d = domain_of(c->catalog, domain);
 
     for (int i = 0; i < DOMAIN_DEPTH_MAX && d != NULL && domain != below; i++) {
         domain = d->over;
-        d = domain_of(c, domain);
+        d = domain_of(c->catalog, domain);
     }
+    ddl_end_search(c, watching);
     return domain == below;
 }
 
@@ -243,7 +245,7 @@ static enum status ask_tables(struct change *c, uint32_t id, const struct domain
         for (size_t k = 0; k < t->n_columns; k++) {
             enum status st = ST_OK;
 
-            if (t->columns[k].domain == 0 || !lies_over(c->catalog, t->columns[k].domain, id))
+            if (t->columns[k].domain == 0 || !lies_over(c, t->columns[k].domain, id))
                 continue;
             if (t->columns[k].domain_items)
                 st = err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,

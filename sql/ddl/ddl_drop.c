@@ -266,6 +266,7 @@ static bool domain_uses(const struct domain *d, uint32_t type)
 static void add_dependents(struct drop_set *d, const struct object *on)
 {
     const struct catalog *c = d->c->catalog;
+    struct uses *watching = ddl_begin_search(d->c);
 
     for (size_t i = c->n_objects; i-- > 0;) {
         const struct object *o = &c->objects[i];
@@ -304,6 +305,7 @@ static void add_dependents(struct drop_set *d, const struct object *on)
              (o->sequence == NULL || o->sequence->owner == 0)))
             add_dependent(d, o, on);
     }
+    ddl_end_search(d->c, watching);
 }
 
 static const char *line_of(const struct drop_set *d, const struct dependent *f)

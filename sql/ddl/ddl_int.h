@@ -36,7 +36,7 @@ struct change {
     struct new_sequence *sequences;   /* that it has made */
     const struct changed_role *roles; /* that it has written so far */
     uint64_t n_row_ids;               /* where no block counts them */
-    struct watch own_watch;           /* where the caller has none */
+    struct watch *watch;              /* of its catalogs */
     struct claims *claims;            /* NULL: it is about temporary objects */
     struct catalog_writes earlier;    /* what the transaction had written before this run */
     bool outdated;                    /* it has to run again, by a newer catalog */
@@ -52,6 +52,17 @@ void claims_fini(struct claims *k);
 enum status ddl_claim_table(struct change *c, const struct table *t, struct err *err) MRD_CHECKED;
 /* After the run; also before it writes many rows, which it would have to write again. */
 enum status ddl_claim_all(struct change *c, struct err *err) MRD_CHECKED;
+
+/* A search among all objects for those that depend on one looks up what they depend on besides. The change does not rest on that, and locks none of it:
+ * until ddl_end_search(), which gets what this returns. */
+static inline struct uses *ddl_begin_search(const struct change *c)
+{
+    return watch_into(c->watch, NULL);
+}
+static inline void ddl_end_search(const struct change *c, struct uses *before)
+{
+    watch_into(c->watch, before);
+}
 
 static inline struct txn_patience ddl_patience(const struct ddl_env *env)
 {

@@ -121,26 +121,35 @@ out:
 void session_keep_catalog(struct session *s, struct catalog *take)
 {
     s->replaced = xrealloc(s->replaced, (s->n_replaced + 1) * sizeof *s->replaced);
-    s->replaced[s->n_replaced++] = take;
+    s->replaced[s->n_replaced++] = (struct replaced){take, take->from == s->run_from};
 }
 
-static void drop_replaced(struct session *s)
+static void drop_replaced(struct session *s, bool all)
 {
-    for (size_t i = 0; i < s->n_replaced; i++)
-        catalog_unref(s->replaced[i]);
-    free(s->replaced);
-    s->replaced = NULL;
-    s->n_replaced = 0;
+    size_t n = 0;
+
+    for (size_t i = 0; i < s->n_replaced; i++) {
+        if (all || !s->replaced[i].has_run)
+            catalog_unref(s->replaced[i].catalog);
+        else
+            s->replaced[n++] = s->replaced[i];
+    }
+    s->n_replaced = n;
+    if (n == 0) {
+        free(s->replaced);
+        s->replaced = NULL;
+    }
 }
 
 void session_thin_catalogs(struct session *s)
 {
-    if (s->n_replaced == 0 || s->deferred.foreign != NULL)
+    bool needed = s->deferred.foreign != NULL;
+
+    if (s->n_replaced == 0)
         return;
     for (const struct portal *p = s->portals; p != NULL; p = p->next)
-        if (p->run != NULL)
-            return;
-    drop_replaced(s);
+        needed |= p->run != NULL;
+    drop_replaced(s, !needed);
 }
 
 void session_replace_catalog(struct session *s, struct catalog *own)
@@ -213,7 +222,7 @@ void session_forget_own_catalog(struct session *s)
         session_use_catalog(s, s->committed);
         s->committed = NULL;
     }
-    drop_replaced(s);
+    drop_replaced(s, true);
 }
 
 static enum status try_in_block(struct session *s, struct ddl_env *env, const struct stmt *stmt,

@@ -254,6 +254,7 @@ enum status session_open_run(struct session *s, struct prepared *p, const struct
                                .read_only = is_read_only(s),
                                .in_block = s->state == SESSION_IN_TXN};
 
+    s->run_from = p->catalog->from;
     if (p->audited != NULL)
         session_audit(s, p->audited);
     if (stats != NULL && stats->cap >= p->plan.n_nodes)

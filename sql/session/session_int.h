@@ -163,7 +163,11 @@ struct session {
     struct catalog *catalog;         /* of txn; a reference */
     struct catalog
         *committed; /* the one that others have, while txn changes the schema; else NULL */
-    struct catalog **replaced; /* what txn had before: deferred checks still use them */
+    struct replaced {
+        struct catalog *catalog;
+        bool has_run; /* a statement, under it */
+    } * replaced;     /* what txn had before: deferred checks and cursors still use them */
+    tstamp run_from;  /* of the catalog of the last statement that ran */
     size_t n_replaced;
     tstamp n_own_catalogs; /* that it has read from its transactions so far */
     struct txn_schema_lease lease;
@@ -416,7 +420,7 @@ void session_forget_own_catalog(struct session *s); /* with its transaction */
 
 /* What the transaction has had until now: deferred checks use it until it ends. */
 void session_keep_catalog(struct session *s, struct catalog *take);
-/* Between statements: those that were kept go, unless checks that wait, or a cursor, may still point into them. */
+/* Between statements: those that were kept go, but for those into which checks that wait, or a cursor, may still point. */
 void session_thin_catalogs(struct session *s);
 /* The transaction shows another catalog from now on. Takes the reference. */
 void session_replace_catalog(struct session *s, struct catalog *own);

@@ -16,9 +16,10 @@ import psycopg2
 SETUP = '''DROP SCHEMA IF EXISTS pair, pair2, pair3 CASCADE; DROP ROLE IF EXISTS pair_r, pair_q, pair_n; CREATE SCHEMA pair; CREATE SCHEMA pair2;
 CREATE ROLE pair_r; CREATE ROLE pair_q; CREATE TYPE e AS ENUM ('x'); CREATE DOMAIN d AS int; CREATE SEQUENCE s;
 CREATE FUNCTION f(int) RETURNS int LANGUAGE sql IMMUTABLE RETURN $1 + 1;
-CREATE TABLE a (k int PRIMARY KEY, v int); INSERT INTO a VALUES (1, 1), (2, 2); CREATE TABLE b (k int PRIMARY KEY, v int); CREATE VIEW vb AS SELECT k FROM b'''
+CREATE TABLE a (k int PRIMARY KEY, v int); INSERT INTO a VALUES (1, 1), (2, 2); CREATE TABLE b (k int PRIMARY KEY, v int); CREATE VIEW vb AS SELECT k FROM b;
+CREATE DOMAIN cd AS int; CREATE TABLE c (k serial PRIMARY KEY, v cd, w int GENERATED ALWAYS AS (k + 1) STORED)'''
 
-# What each is about: tables a and b, the new relation n, other objects by their names.
+# What each is about: tables a, b and c, the new relation n, other objects by their names.
 CHANGES = [
     ('a', 'ALTER TABLE a ADD c int'), ('a', 'ALTER TABLE a DROP v'), ('a', 'ALTER TABLE a ALTER v TYPE text'), ('a', 'DROP TABLE a'), ('a', 'TRUNCATE a'),
     ('a', 'ALTER TABLE a ADD CHECK (v > 0)'), ('a', "COMMENT ON TABLE a IS 'one'"), ('a', "COMMENT ON COLUMN a.v IS 'two'"),
@@ -29,6 +30,7 @@ CHANGES = [
     ('b', 'ALTER TABLE b ADD c serial'), ('b', 'DROP TABLE b CASCADE'), ('b', 'DROP VIEW vb'), ('b', 'ALTER TABLE b RENAME k TO j'), ('b', 'CREATE INDEX ON b (v)'),
     ('b d', 'ALTER TABLE b ADD c d'), ('b s', "ALTER TABLE b ALTER v SET DEFAULT nextval('s')"), ('b r', 'ALTER TABLE b OWNER TO pair_r'),
     ('b n', 'CREATE VIEW n AS SELECT k FROM vb'),
+    ('c', 'DROP TABLE c'), ('c', 'TRUNCATE c RESTART IDENTITY'), ('c', 'DROP DOMAIN cd CASCADE'),
     ('n', 'CREATE TABLE n (k int PRIMARY KEY)'), ('n', 'CREATE TABLE IF NOT EXISTS n (j serial)'), ('n', 'CREATE SEQUENCE n'), ('n', 'CREATE SEQUENCE n_pkey'),
     ('n', "CREATE TYPE n AS ENUM ('y')"), ('n d', 'CREATE DOMAIN n AS d'), ('n f', 'CREATE VIEW n AS SELECT f(1)'), ('pair2', 'CREATE TABLE pair2.m (k int)'),
     ('e', 'DROP TYPE e'), ('e', "ALTER TYPE e ADD VALUE 'y'"), ('d', 'DROP DOMAIN d'), ('d', 'ALTER DOMAIN d SET NOT NULL'),
