@@ -165,7 +165,7 @@ void txn_set_lock_timeout(struct txn *t, int64_t timeout_ns)
     t->lock_timeout_ns = timeout_ns;
 }
 
-void txn_set_schema(struct txn *t, const struct txn_schema_lease *lease)
+bool txn_set_schema(struct txn *t, const struct txn_schema_lease *lease)
 {
     struct err err;
 
@@ -173,15 +173,16 @@ void txn_set_schema(struct txn *t, const struct txn_schema_lease *lease)
     if (t->mode == TXN_READ_WRITE) {
         /* Under the rest of a lease the version says nothing to a leader: the commit gets a bound. */
         t->ref.schema_from = lease->rest == 0 ? lease->from : -1;
-        return;
+        return true;
     }
     if (t->read_ts >= lease->from && t->read_ts < lease->until &&
         (lease->until == TSTAMP_MAX || gate_take(&t->s->gate, lease, t->read_ts)))
-        return;
+        return true;
     (void)txn_fail(t,
                    err_set(&err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
                            "could not serialize access: the schema has changed"),
                    &err);
+    return false;
 }
 
 void txn_on_schema(struct txn *t, enum status (*renew)(void *arg, struct err *err), void *arg)

@@ -323,10 +323,10 @@ void txn_set_deadline(struct txn *t, int64_t deadline_mono_ns);
 /* Each wait for a lock ends after so long with ST_REJECT 55P03; 0: none does. At another node's leader up to a tick later. */
 void txn_set_lock_timeout(struct txn *t, int64_t timeout_ns);
 
-/* The schema that the transaction was planned under: [from, until). Commit refuses s >= until (ST_ABORT 40001),
- * read-only transactions outside it likewise. */
 struct txn_schema_lease;
-void txn_set_schema(struct txn *t, const struct txn_schema_lease *lease);
+/* The lease that the transaction was planned under. Commit refuses s >= until (ST_ABORT 40001). False: it is read-only, and over, as the lease is not good
+ * for its timestamp; whoever takes one anew may begin another. */
+bool txn_set_schema(struct txn *t, const struct txn_schema_lease *lease);
 /* The schema has changed while an operation waited for a lock, or while a commit that waits sent its writes: `renew` looks whether the transaction can go on under the new one, and calls txn_set_schema. ST_OK: then the
  * operation goes on, too. On the caller's thread. Never set: such a transaction is over. */
 void txn_on_schema(struct txn *t, enum status (*renew)(void *arg, struct err *err), void *arg);

@@ -285,8 +285,8 @@ enum status catalog_cache_snapshot(struct catalog_cache *c, const struct txn_pat
             catalog_unref(snap);
             return st;
         }
-        if (txn_read_ts(t) >= lease.from && txn_read_ts(t) < lease.until) {
-            txn_set_schema(t, &lease);
+        if (txn_read_ts(t) >= lease.from && txn_read_ts(t) < lease.until &&
+            txn_set_schema(t, &lease)) {
             *out_txn = t;
             *out = snap;
             return ST_OK;

@@ -2,6 +2,8 @@
  * ALTER DEFAULT PRIVILEGES: what rights new objects of a role come with. An object for each kind, and schema, which stands in
  * the role. Those of a schema come on top of those that hold everywhere.
  */
+#include <stdlib.h>
+
 #include "base/check.h"
 #include "sql/catalog/rights.h"
 #include "sql/ddl/ddl_int.h"
@@ -38,6 +40,11 @@ bool ddl_is_plain_default(struct change *c, const struct object *o)
             was = plain(c, kinds[i].kind, o->owner);
     return o->acl->n == was.n && (was.n == 0 || (o->acl->items[0].grantee == was.items[0].grantee &&
                                                  o->acl->items[0].rights == was.items[0].rights));
+}
+
+uint32_t ddl_defaults_schema(const struct object *o)
+{
+    return (uint32_t)strtoul(strchr(o->name, ':') + 1, NULL, 10);
 }
 
 static void merge(struct acl_item *items, size_t *io_n, const struct acl *more)

@@ -164,7 +164,8 @@ static void add(struct drop_set *d, const struct object *o)
         if ((k->sequence != NULL && k->sequence->owner == o->id) ||
             ((k->kind == OBJECT_COMMENT || k->kind == OBJECT_COLUMN ||
               k->kind == OBJECT_PLACEMENT || k->kind == OBJECT_PLACED_ROWS) &&
-             k->schema == o->id))
+             k->schema == o->id) ||
+            (k->kind == OBJECT_DEFAULTS && ddl_defaults_schema(k) == o->id))
             add(d, k);
     }
 }

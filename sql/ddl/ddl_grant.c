@@ -395,21 +395,32 @@ static bool mentions(const struct object *o, uint32_t role)
     return false;
 }
 
-/* Its rights on what belongs to others, and those that it has given. */
-static enum status drop_rights(struct change *c, const struct object *role, struct err *err)
+static bool is_one_of(const uint32_t *roles, size_t n, uint32_t role)
+{
+    for (size_t i = 0; i < n; i++)
+        if (roles[i] == role)
+            return true;
+    return false;
+}
+
+/* Their rights on what belongs to others, and those that they have given. All at once: an object is written from what it was before the statement. */
+static enum status drop_rights(struct change *c, const uint32_t *roles, size_t n, struct err *err)
 {
     enum status st = ST_OK;
 
     for (size_t i = 0; st == ST_OK && i <= c->catalog->n_objects; i++) {
         struct object o = owned_object(c, i);
+        bool mentioned = false;
         struct list l;
 
-        if (o.name == NULL || !mentions(&o, role->id) ||
-            (o.kind == OBJECT_DEFAULTS && o.owner == role->id)) /* that has gone */
+        for (size_t k = 0; k < n; k++)
+            mentioned |= mentions(&o, roles[k]);
+        if (!mentioned ||
+            (o.kind == OBJECT_DEFAULTS && is_one_of(roles, n, o.owner))) /* that has gone */
             continue;
         l = list_of(c, &o);
         for (size_t k = 0; k < l.n; k++)
-            if (l.items[k].grantee == role->id || l.items[k].grantor == role->id)
+            if (is_one_of(roles, n, l.items[k].grantee) || is_one_of(roles, n, l.items[k].grantor))
                 l.items[k].rights = 0;
         forget_empty(&l);
         st = put_list(c, &o, &l, err);
@@ -437,11 +448,12 @@ static enum status drop_owned(struct change *c, const struct object *role, struc
                       object_kind_name(o.kind), o.name, role->name);
         return err_hint(err, "Drop them one by one, or use REASSIGN OWNED first.");
     }
-    return drop_rights(c, role, err);
+    return ST_OK;
 }
 
 static enum status change_owned(struct change *c, const struct grant_stmt *s, struct err *err)
 {
+    uint32_t *ids = arena_alloc(c->mem, (s->roles.n + 1) * sizeof *ids);
     const struct object *role, *heir = NULL;
     enum status st = ST_OK;
 
@@ -460,7 +472,10 @@ static enum status change_owned(struct change *c, const struct grant_stmt *s, st
                            "permission denied to %s",
                            heir != NULL ? "reassign objects" : "drop objects");
         TRY(heir != NULL ? reassign(c, role->id, heir->id, err) : drop_owned(c, role, err));
+        ids[i] = role->id;
     }
+    if (heir == NULL)
+        TRY(drop_rights(c, ids, s->roles.n, err));
 out:
     return st;
 }

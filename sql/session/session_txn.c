@@ -185,8 +185,8 @@ static enum status begin_once(struct session *s, enum txn_mode mode, tstamp read
     if (mode == TXN_READ_ONLY) {
         tstamp t = txn_read_ts(s->txn);
 
-        /* The lease ran out between the two calls: the catalog may be another one at t. */
-        if (t >= s->lease.until || t < s->lease.from) {
+        /* The lease ran out, or was called back, between the two calls: the catalog may be another one at t. */
+        if (t >= s->lease.until || t < s->lease.from || !txn_set_schema(s->txn, &s->lease)) {
             txn_free(s->txn);
             s->txn = NULL;
             *out_again = true;
@@ -201,7 +201,7 @@ static enum status begin_once(struct session *s, enum txn_mode mode, tstamp read
         set_times(s, start);
     }
     s->mode = mode;
-    st = bound_txn(s, err);
+    st = mode == TXN_READ_WRITE ? bound_txn(s, err) : ST_OK;
     if (st != ST_OK) {
         txn_free(s->txn);
         s->txn = NULL;

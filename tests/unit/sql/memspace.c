@@ -851,10 +851,11 @@ void txn_on_schema(struct txn *t, enum status (*renew)(void *arg, struct err *er
     (void)arg;
 }
 
-void txn_set_schema(struct txn *t, const struct txn_schema_lease *lease)
+bool txn_set_schema(struct txn *t, const struct txn_schema_lease *lease)
 {
     t->from = lease->from;
     t->until = lease->until;
+    return true;
 }
 
 static bool changed_since(const struct entry *e, tstamp t)
