@@ -105,7 +105,7 @@ static enum status change_publish(struct change *c, const void *arg, struct err 
     struct table *copy = copy_table(c, b, &ix);
     enum status st = ST_OK;
 
-    if (copy == NULL)
+    if (copy == NULL || ix->state == INDEX_PUBLIC) /* by a node that has taken the job over */
         return index_gone(err);
     ix->state = INDEX_PUBLIC;
     if (b->replaced_id != 0)

@@ -243,10 +243,19 @@ static void take_new_order(struct change *c, const struct table *t, struct table
     ddl_remove_column(c, copy, table_column_of_id(t, t->rewrite.column));
 }
 
+/* NULL: it was dropped; or another node has taken the job over and ended it, which this one learns when it saves. */
+static const struct table *rewritten_table(const struct change *c, const struct rewrite *w)
+{
+    const struct table *t = catalog_table_by_id(c->catalog, w->table_id);
+
+    return t != NULL && t->rewrite.column != 0 && t->rewrite.first_index == w->first_index ? t
+                                                                                           : NULL;
+}
+
 static enum status change_publish(struct change *c, const void *arg, struct err *err)
 {
     const struct rewrite *w = arg;
-    const struct table *t = catalog_table_by_id(c->catalog, w->table_id);
+    const struct table *t = rewritten_table(c, w);
     const struct column *column;
     struct table *copy;
     enum status st = ST_OK;
@@ -278,7 +287,7 @@ out:
 static enum status change_undo(struct change *c, const void *arg, struct err *err)
 {
     const struct rewrite *w = arg;
-    const struct table *t = catalog_table_by_id(c->catalog, w->table_id);
+    const struct table *t = rewritten_table(c, w);
     enum status st = ST_OK;
 
     if (t != NULL) {
