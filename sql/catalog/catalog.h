@@ -528,6 +528,9 @@ enum status catalog_keep(struct txn *t, uint32_t table_id, int64_t history_ns,
  * looks. */
 enum status catalog_forget_old(struct txn *t, enum txn_lock lock, struct err *err) MRD_CHECKED;
 
+/* What the keys of a system table begin with (CATALOG_TABLE_...). */
+void catalog_system_prefix(struct buf *key, unsigned table);
+
 /* Codec of rows; decoding checks. The result lives in mem. */
 void object_encode(struct buf *out, const struct object *o);
 enum status object_decode(struct bytes in, struct arena *mem, struct object *out,

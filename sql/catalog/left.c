@@ -7,19 +7,12 @@
 
 enum { LEFT_FORMAT = 1 };
 
-static void put_prefix(struct buf *key)
-{
-    key_put_id(key, CATALOG_DATABASE);
-    key_put_id(key, CATALOG_TABLE_LEFT);
-    key_put_id(key, 1);
-}
-
 enum status left_put(struct txn *t, struct bytes start, struct bytes end, struct err *err)
 {
     struct buf key = {0}, value = {0};
     enum status st;
 
-    put_prefix(&key);
+    catalog_system_prefix(&key, CATALOG_TABLE_LEFT);
     buf_put(&key, start.ptr, start.len);
     buf_put_u8(&value, LEFT_FORMAT);
     buf_put(&value, end.ptr, end.len);
@@ -34,7 +27,7 @@ enum status left_delete(struct txn *t, struct bytes start, struct err *err)
     struct buf key = {0};
     enum status st;
 
-    put_prefix(&key);
+    catalog_system_prefix(&key, CATALOG_TABLE_LEFT);
     buf_put(&key, start.ptr, start.len);
     st = txn_delete(t, buf_bytes(&key), err);
     buf_fini(&key);
@@ -64,8 +57,8 @@ enum status left_list(struct txn *t, struct arena *mem, struct left_range **out,
     size_t n = 0;
     enum status st = ST_OK;
 
-    put_prefix(&start);
-    put_prefix(&end);
+    catalog_system_prefix(&start, CATALOG_TABLE_LEFT);
+    catalog_system_prefix(&end, CATALOG_TABLE_LEFT);
     ASSERT(key_prefix_end(&end));
     o.start = buf_bytes(&start);
     o.end = buf_bytes(&end);

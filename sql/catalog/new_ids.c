@@ -3,7 +3,6 @@
 #include "base/check.h"
 #include "placement/counter.h"
 #include "sql/catalog/row.h"
-#include "sql/catalog/snapshot.h"
 
 /*
  * A counter: table id -> as placement/counter.h has it. A note: the transaction's id, table id, index id -> format. What its key has before the table

@@ -4,7 +4,6 @@
 
 #include "sql/catalog/catalog.h"
 
-void catalog_system_prefix(struct buf *key, unsigned table);
 void catalog_object_key(struct buf *key, uint32_t id);
 
 /* What a version has made of one object. */

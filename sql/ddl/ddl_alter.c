@@ -85,21 +85,28 @@ out:
     return st;
 }
 
+enum status alter_bind_check(const struct alter *a, const struct constraint *k, bool *out_used,
+                             struct bx **out, struct err *err)
+{
+    const struct change *c = a->b.c;
+    struct bind_options opts = {.catalog = c->catalog, .env = c->env->env, .mem = c->mem};
+    struct expr *e;
+    enum status st = sql_parse_expr(bytes_str(k->check_sql), c->mem, &e, err);
+
+    return st == ST_OK ? bind_check(&opts, a->b.t, e, out_used, out, err) : st;
+}
+
 /* Do the checks from number `first` on look at columns that were there before? Those differ from row to row. */
 static enum status checks_old_columns(struct alter *a, size_t first, bool *out, struct err *err)
 {
-    struct change *ch = a->b.c;
-    struct bind_options opts = {.catalog = ch->catalog, .env = ch->env->env, .mem = ch->mem};
     const struct table *t = a->b.t;
-    bool *used = arena_alloc(ch->mem, t->n_columns * sizeof *used);
-    struct expr *e;
+    bool *used = arena_alloc(a->b.c->mem, t->n_columns * sizeof *used);
     struct bx *cond;
     enum status st = ST_OK;
 
     *out = false;
     for (size_t i = first; i < t->n_constraints; i++) {
-        TRY(sql_parse_expr(bytes_str(t->constraints[i].check_sql), ch->mem, &e, err));
-        TRY(bind_check(&opts, t, e, used, &cond, err));
+        TRY(alter_bind_check(a, &t->constraints[i], used, &cond, err));
         for (size_t k = 0; k < t->n_columns; k++)
             *out |= used[k] && t->columns[k].id < a->old->next_column_id;
     }

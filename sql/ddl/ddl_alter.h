@@ -34,6 +34,9 @@ enum status alter_find_column(const struct alter *a, const char *name, struct co
 enum status alter_no_column(const struct alter *a, const char *name, struct err *err) MRD_CHECKED;
 /* A table as the change has made it so far: the one that is altered, or another. */
 const struct table *alter_table_now(const struct alter *a, uint32_t id);
+/* A CHECK of the table as it is now. out_used: as bind_check() has it. */
+enum status alter_bind_check(const struct alter *a, const struct constraint *k, bool *out_used,
+                             struct bx **out, struct err *err) MRD_CHECKED;
 /* Every row gets a new value there. */
 void alter_set_value(struct alter *a, const struct column *c, struct bx *value);
 /* ddl_alter_drop.c */

@@ -181,19 +181,15 @@ static void note_width(void *arg, const struct bx *e, unsigned level)
 /* A check must make sense with the new type. Where it may mean something else now, the rows are asked, even if they stay as they are. */
 static enum status retype_checks(struct alter *a, const struct column *c, struct err *err)
 {
-    struct change *ch = a->b.c;
-    struct bind_options opts = {.catalog = ch->catalog, .env = ch->env->env, .mem = ch->mem};
     const struct table *t = a->b.t;
-    bool *used = arena_alloc(ch->mem, t->n_columns * sizeof *used);
-    struct expr *e;
+    bool *used = arena_alloc(a->b.c->mem, t->n_columns * sizeof *used);
     struct bx *cond;
     enum status st = ST_OK;
 
     for (size_t i = 0; i < t->n_constraints; i++) {
         if (t->constraints[i].kind != CONSTRAINT_CHECK)
             continue;
-        TRY(sql_parse_expr(bytes_str(t->constraints[i].check_sql), ch->mem, &e, err));
-        TRY(bind_check(&opts, t, e, used, &cond, err));
+        TRY(alter_bind_check(a, &t->constraints[i], used, &cond, err));
         if (used[c - t->columns] && !t->constraints[i].not_valid)
             bx_walk(cond, note_width, &a->ask);
     }

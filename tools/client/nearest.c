@@ -16,8 +16,8 @@
 #include "client_int.h"
 
 enum {
-    NODES_MAX = 65,
-    WAIT_MS = 1000, /* for the first answer */
+    NODES_MAX = 256, /* as many as a cluster can have */
+    WAIT_MS = 1000,  /* for the first answer */
     GRACE =
         2 /* so many times as long as the first one took are the others waited for: they are further away */
 };

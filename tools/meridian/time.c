@@ -14,12 +14,13 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/ids.h"
 #include "tools/client/meridian.h"
 #include "tools/meridian/time_plot.h"
 #include "tools/meridian/where.h"
 
 enum exit_code { TIME_OK = 0, TIME_VOID = 1, TIME_NO_ANSWER = 2, TIME_USAGE = 64 };
-enum { NODES_MAX = 65, PLOT_HEIGHT = 10 };
+enum { PLOT_HEIGHT = 10 };
 
 struct flags {
     struct where where;
@@ -36,7 +37,7 @@ struct clock {
 };
 
 struct asked {
-    struct clock clocks[NODES_MAX];
+    struct clock clocks[CLUSTER_SIZE_MAX];
     size_t n;
     const struct clock *here; /* the node that answered */
 };
@@ -161,7 +162,7 @@ static bool ask(struct mrd_conn *conn, struct asked *out)
     out->here = NULL;
     if (mrd_query(conn, "SHOW CLUSTER CLOCKS", &r) != MRD_OK)
         return false;
-    while (out->n < NODES_MAX && mrd_next(r) == MRD_OK) {
+    while (out->n < CLUSTER_SIZE_MAX && mrd_next(r) == MRD_OK) {
         struct clock *c = &out->clocks[out->n++];
 
         get_clock(r, c);
