@@ -5,6 +5,8 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <libgen.h>
+#include <pthread.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,7 +17,10 @@
 
 #include "base/check.h"
 
-enum { NAME_BYTES = 4096 /* of the reserve, for a directory that has to grow */ };
+enum {
+    NAME_BYTES = 4096,             /* of the reserve, for a directory that has to grow */
+    WRITE_BACK_BYTES = 1024 * 1024 /* of a table's file go to the disk together */
+};
 
 struct files {
     WT_FILE_SYSTEM fs;       /* first */
@@ -25,6 +30,10 @@ struct files {
 struct file {
     WT_FILE_HANDLE fh; /* first */
     int fd;
+    bool is_table;
+    _Atomic uint64_t written; /* bytes, since it was opened */
+    pthread_mutex_t mu; /* a leaf; held through a write-back, so that no sync misses its error */
+    int failed;         /* errno of a write-back */
 };
 
 /* The library finds it by its name in the program (CMakeLists.txt exports it). */
@@ -64,6 +73,7 @@ static int file_close(WT_FILE_HANDLE *fh, WT_SESSION *ws)
     int rc = fd_of(fh) >= 0 && close(fd_of(fh)) != 0 ? errno : 0;
 
     (void)ws;
+    pthread_mutex_destroy(&((struct file *)fh)->mu);
     free(fh->name);
     free(fh);
     return rc;
@@ -118,12 +128,33 @@ static int file_read(WT_FILE_HANDLE *fh, WT_SESSION *ws, wt_off_t offset, size_t
     return 0;
 }
 
+/*
+ * Sends a table's pages to the disk as they are written, behind those that were sent before. Left to the sync that ends a checkpoint,
+ * hundreds of megabytes would stand in the disk's queue before the next sync of the log, which every commit waits for.
+ * The kernel tells of a failed write once, here, so it is kept for file_sync.
+ */
+static void write_back(struct file *f, size_t len)
+{
+    uint64_t before = atomic_fetch_add(&f->written, len);
+
+    if (before / WRITE_BACK_BYTES == (before + len) / WRITE_BACK_BYTES)
+        return;
+    pthread_mutex_lock(&f->mu);
+    if (sync_file_range(f->fd, 0, 0, SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE) != 0 &&
+        errno != ENOSYS)
+        f->failed = errno;
+    pthread_mutex_unlock(&f->mu);
+}
+
 static int file_write(WT_FILE_HANDLE *fh, WT_SESSION *ws, wt_off_t offset, size_t len,
                       const void *buf)
 {
+    struct file *f = (struct file *)fh;
     const uint8_t *at = buf;
 
     (void)ws;
+    if (f->is_table)
+        write_back(f, len);
     while (len > 0) {
         ssize_t n = pwrite(fd_of(fh), at, len, offset);
 
@@ -151,8 +182,16 @@ static int file_size(WT_FILE_HANDLE *fh, WT_SESSION *ws, wt_off_t *out)
 
 static int file_sync(WT_FILE_HANDLE *fh, WT_SESSION *ws)
 {
+    struct file *f = (struct file *)fh;
+    int rc;
+
     (void)ws;
-    return fdatasync(fd_of(fh)) == 0 ? 0 : errno; /* never a second try: it might seem to succeed */
+    if (fdatasync(f->fd) != 0)
+        return errno; /* never a second try: it might seem to succeed */
+    pthread_mutex_lock(&f->mu);
+    rc = f->failed;
+    pthread_mutex_unlock(&f->mu);
+    return rc;
 }
 
 static int file_truncate(WT_FILE_HANDLE *fh, WT_SESSION *ws, wt_off_t size)
@@ -207,6 +246,8 @@ static int fs_open(WT_FILE_SYSTEM *fs, WT_SESSION *ws, const char *name, WT_FS_O
                              .fh_sync = file_sync,
                              .fh_truncate = file_truncate,
                              .fh_write = file_write};
+    f->is_table = type == WT_FS_OPEN_FILE_TYPE_DATA;
+    pthread_mutex_init(&f->mu, NULL);
     while ((f->fd = open(name, open_flags(type, flags), 0640)) < 0 && again(fs, NAME_BYTES))
         ;
     if (f->fd < 0)
