@@ -610,7 +610,7 @@ static void end_term_locked(struct leader *l)
     idmap_each(&l->txns, drop_each, l);
     leader_wake_events_locked(l);
     l->agreed = l->closing = l->lost = 0;
-    l->split_mono = 0;
+    l->split_mono = l->yield_mono = 0;
     l->moving = l->freezing = false;
     atomic_store(&l->served, NULL);
 }

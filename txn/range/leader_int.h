@@ -141,7 +141,8 @@ struct leader {
     bool freezing;                             /* ... FREEZE: nothing may come behind it */
     int64_t
         split_mono; /* until then nobody votes or prepares, so that a split finds its moment; 0: none wants one */
-    int64_t held_mono; /* since when others wait for a split that has found its moment */
+    int64_t yield_mono; /* likewise, for a hand-over */
+    int64_t held_mono;  /* since when others wait for a split that has found its moment */
     int64_t
         small_mono; /* until then no more writes go ahead here, so that a split finds its moment */
     size_t n_firm;  /* transactions that have voted */
@@ -288,8 +289,8 @@ void leader_range_applied_locked(struct leader *l, enum record_kind kind);
 /* ST_OK, and not parked: no commit over several groups has a part here now. ST_RETRY 55006: there was no such moment. */
 enum status leader_find_quiet_locked(struct leader *l, struct leader_wait *w,
                                      struct err *err) MRD_CHECKED;
-/* True: it is parked until a split has had its moment. */
-bool leader_waits_for_split_locked(struct leader *l, struct leader_wait *w);
+/* True: it is parked until a split or a hand-over has had its moment. */
+bool leader_waits_for_quiet_locked(struct leader *l, struct leader_wait *w);
 
 /* leader_yield.c */
 bool leader_yield(struct leader *l, uint64_t term); /* group_upcalls.yield */

@@ -89,7 +89,7 @@ enum status leader_vote(struct leader *l, struct leader_ref *ref, struct leader_
         goto out;
     }
     TRY(leader_chosen_locked(l, ref, w, err)); /* T11: a vote tells what was read */
-    if (w->parked || leader_waits_for_split_locked(l, w))
+    if (w->parked || leader_waits_for_quiet_locked(l, w))
         goto out;
     if (x->owner.state == LOCK_OWNER_ACTIVE && !TXN_MUTATED(&l->o, vote_that_is_not_firm))
         lock_protect(&x->owner);
@@ -304,7 +304,7 @@ static enum status prepare_part(struct leader *l, struct leader_ref *ref,
     readmark_write_begin(l->marks, &lc->mark);
     txn_preempt(l->o.hand);
     leader_lock_mu(l);
-    if (!leader_waits_for_split_locked(l, w))
+    if (!leader_waits_for_quiet_locked(l, w))
         st = propose_part_locked(l, ref, p, c, lc, at_least > p->since ? at_least : p->since, w,
                                  err);
     if (st != ST_OK || w->parked)
@@ -400,7 +400,8 @@ static enum status end_part_locked(struct leader *l, const struct leader_part *p
 {
     struct lcommit *c = find_part(l, p, RECORD_PREPARE);
     bool hands_on = may_hand_on(c);
-    bool lazy = hands_on && l->split_mono == 0 && !readmark_is_awaited(l->marks, &c->mark);
+    bool lazy = hands_on && l->split_mono == 0 && l->yield_mono == 0 &&
+                !readmark_is_awaited(l->marks, &c->mark);
     enum status st = propose_decision_locked(l, p, p->s, lazy, err);
 
     if (st == ST_OK && hands_on)

@@ -159,10 +159,12 @@ void leader_range_applied_locked(struct leader *l, enum record_kind kind)
     (void)!leader_start_close_locked(l, l->ts.used + 1, &err); /* or with a heartbeat */
 }
 
-bool leader_waits_for_split_locked(struct leader *l, struct leader_wait *w)
+bool leader_waits_for_quiet_locked(struct leader *l, struct leader_wait *w)
 {
-    if (l->split_mono == 0 || leader_mono(l) >= l->split_mono)
+    int64_t until = l->split_mono > l->yield_mono ? l->split_mono : l->yield_mono;
+
+    if (until == 0 || leader_mono(l) >= until)
         return false;
-    leader_park_event_locked(l, w, l->split_mono);
+    leader_park_event_locked(l, w, until);
     return true;
 }

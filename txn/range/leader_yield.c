@@ -20,6 +20,7 @@ enum {
     VERSION = 1,
     WORDS_MAX = 1024 * 1024, /* a transaction for which there is no room has lost its locks ... */
     LOCKS_MAX = 100000,      /* ... and so has one that has more, which nobody counts again */
+    FIRM_PATIENCE_MS = 200,  /* a round trip between continents, and a sync */
     KIND_LOCK = 1,           /* always */
     KIND_EXCLUSIVE = 2,
     KIND_POINT = 4
@@ -134,12 +135,32 @@ static bool say_locked(struct leader *l)
     return st != ST_RETRY;
 }
 
+/* T12: a commit over several groups counts on read locks here that the log does not hold. */
+static bool has_firm_locks(const struct leader *l)
+{
+    for (const struct lcommit *c = l->commits; c != NULL; c = c->next)
+        if (!c->ended && c->firm_until != 0)
+            return true;
+    return l->n_firm > 0;
+}
+
+/* Locks that are firm when the term ends keep the next one from beginning until their time is over. Their commits end far sooner. */
+static bool awaits_firm_locks_locked(struct leader *l)
+{
+    if (!has_firm_locks(l))
+        return false;
+    if (l->yield_mono == 0)
+        l->yield_mono = leader_mono(l) + (int64_t)FIRM_PATIENCE_MS * NS_PER_MS;
+    return leader_mono(l) < l->yield_mono;
+}
+
 bool leader_yield(struct leader *l, uint64_t term)
 {
     bool yields;
 
     leader_lock_mu(l);
-    yields = atomic_load(&l->yields) || atomic_load(&l->term) != term || say_locked(l);
+    yields = atomic_load(&l->yields) || atomic_load(&l->term) != term ||
+             (!awaits_firm_locks_locked(l) && say_locked(l));
     if (yields && atomic_load(&l->term) == term && !atomic_load(&l->yields)) {
         atomic_store(&l->yields, true);
         leader_wake_all_locked(l);
