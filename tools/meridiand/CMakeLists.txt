@@ -5,11 +5,16 @@ add_library(mrd_frontend STATIC wire.c encode.c listen.c frontend.c frontend_see
 target_compile_options(mrd_frontend PRIVATE ${MRD_WARNINGS})
 target_link_libraries(mrd_frontend PUBLIC mrd_sql)
 
-add_library(mrd_node STATIC server.c commit_file.c memory.c rounds.c net_fault.c peers.c drill.c drill_node.c cluster_change.c cluster_info.c clock_info.c group_info.c node_info.c node_report.c inspect.c options.c)
+add_library(mrd_node STATIC server.c commit_file.c rounds.c net_fault.c peers.c drill.c drill_node.c cluster_change.c cluster_info.c clock_info.c group_info.c node_info.c node_report.c inspect.c options.c)
 target_compile_options(mrd_node PRIVATE ${MRD_WARNINGS})
 target_link_libraries(mrd_node PUBLIC mrd_frontend ${INIH_LIB})
 
 add_executable(meridiand main.c)
 target_compile_options(meridiand PRIVATE ${MRD_WARNINGS})
 target_link_libraries(meridiand PRIVATE mrd_node)
+if(NOT MRD_SANITIZE) # which bring their own allocators
+  find_library(JEMALLOC_LIB jemalloc REQUIRED)
+  target_sources(meridiand PRIVATE memory.c)
+  target_link_libraries(meridiand PRIVATE ${JEMALLOC_LIB})
+endif()
 install(TARGETS meridiand COMPONENT programs RUNTIME DESTINATION bin)

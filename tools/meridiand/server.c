@@ -31,7 +31,6 @@
 #include "tools/meridiand/commit_file.h"
 #include "tools/meridiand/drill.h"
 #include "tools/meridiand/frontend.h"
-#include "tools/meridiand/memory.h"
 #include "tools/meridiand/net_fault.h"
 #include "tools/meridiand/node_info.h"
 #include "tools/meridiand/peers.h"
@@ -63,7 +62,7 @@ struct server {
     struct drill_node *drill_node;
     struct drills *drills;
     struct rounds split_rounds, leader_rounds, driver_rounds, stats_rounds, lock_rounds,
-        memory_rounds, health_rounds, drill_rounds;
+        health_rounds, drill_rounds;
     bool stats_stop; /* atomic */
     struct peers *peers;
     struct node_info *nodes;
@@ -325,8 +324,7 @@ static enum status start_keepers(struct server *sv, struct err *err)
     TRY(rounds_start(&sv->health_rounds, "mrd-health", one_health_round, sv->health, err));
     TRY(rounds_start(&sv->drill_rounds, "mrd-drill", drill_round, sv->drill_node, err));
     TRY(rounds_start(&sv->stats_rounds, "mrd-stats", stats_round, sv, err));
-    TRY(rounds_start(&sv->lock_rounds, "mrd-locks", lock_round, sv->db, err));
-    st = rounds_start(&sv->memory_rounds, "mrd-memory", memory_round, NULL, err);
+    st = rounds_start(&sv->lock_rounds, "mrd-locks", lock_round, sv->db, err);
 out:
     return st;
 }
@@ -345,7 +343,6 @@ static void stop_keepers(struct server *sv)
     rounds_stop(&sv->driver_rounds);
     rounds_stop(&sv->stats_rounds);
     rounds_stop(&sv->lock_rounds);
-    rounds_stop(&sv->memory_rounds);
     rounds_stop(&sv->health_rounds);
     rounds_stop(&sv->drill_rounds);
     drill_node_stop(sv->drill_node); /* a drill does not go on without this node */
