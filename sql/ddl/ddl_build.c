@@ -16,6 +16,7 @@
 enum {
     CHUNK_ROWS = 500,
     CHUNK_ROWS_MIN = 4,            /* a small chunk gets through between writers */
+    CHUNK_WAIT_MS = 25,            /* for a lock: writers of all its rows wait behind it */
     CHUNK_BYTES = 2 * 1024 * 1024, /* of rows */
     BATCH_ROWS = TXN_GETS_MAX,
     ROWS_NOW = 20000 /* in a block */
@@ -520,11 +521,16 @@ enum status ddl_fill_slice(const struct ddl_env *env, struct job_slice *s, uint3
 
     if (s->pace == 0)
         s->pace = CHUNK_ROWS;
+    /* Chunks shrink towards a row that stays locked, until that one is waited for alone. */
+    if (s->pace > 1 && s->lock_timeout_ns > CHUNK_WAIT_MS * NS_PER_MS)
+        s->lock_timeout_ns = CHUNK_WAIT_MS * NS_PER_MS;
     st = fill_chunk(&b, err);
     if (st == ST_OK && s->pace < CHUNK_ROWS)
         s->pace++;
     else if (st == ST_ABORT && s->pace / 2 >= CHUNK_ROWS_MIN)
         s->pace /= 2;
+    else if (st == ST_REJECT && strcmp(err->sqlstate, SQLSTATE_LOCK_NOT_AVAILABLE) == 0)
+        s->pace = (s->pace + 3) / 4;
     return st;
 }
 

@@ -4,7 +4,8 @@
  * Each node has three: a writer moves amounts between two neighbouring rows, and adds and deletes rows; a reader looks at such pairs as they
  * were a moment ago; a bystander runs blocks on `aside (id INT PRIMARY KEY, n INT)`. None repeats what has failed.
  * For each line of standard input one is printed, a Tcl dict of what each kind has met since the last one:
- * `writers {done N failed N worst_ms N} readers {...} bystanders {...}`. At its end: `moved N doubtful N wrong N`. Errors go to standard error.
+ * `writers {done N failed N worst_ms N} readers {...} bystanders {...}`. At its end: `moved N doubtful N wrong N`. Errors go to standard error,
+ * and so do long waits, with their place on the clock of `perf record -k monotonic`.
  */
 #include <pthread.h>
 #include <stdatomic.h>
@@ -15,7 +16,7 @@
 #include "base/rng.h"
 #include "tests/harness/link.h"
 
-enum { PARENTS = 1000, PAUSE_US = 2000 };
+enum { PARENTS = 1000, PAUSE_US = 2000, LONG_MS = 70 };
 enum role { WRITER, READER, BYSTANDER, ROLES };
 
 struct tally {
@@ -127,14 +128,18 @@ static void *work(void *arg)
     struct worker *k = arg;
 
     while (!k->w->stop) {
-        int64_t began;
+        int64_t began, ms;
         bool done;
 
         if (!link_up(&k->link))
             continue;
         began = mono_now();
         done = roles[k->role].once(k);
-        count(&k->w->tallies[k->role], done, (mono_now() - began) / NS_PER_MS);
+        ms = (mono_now() - began) / NS_PER_MS;
+        count(&k->w->tallies[k->role], done, ms);
+        if (ms >= LONG_MS)
+            (void)fprintf(stderr, "%s: %ld ms from %.3f s\n", roles[k->role].name, (long)ms,
+                          (double)began / NS_PER_S);
         if (!done) {
             (void)fprintf(stderr, "%s: %s %s\n", roles[k->role].name, link_sqlstate(&k->link),
                           mrd_error(k->link.conn)->message);
