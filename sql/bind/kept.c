@@ -152,7 +152,9 @@ bool kept_value_needs(const struct catalog *c, const char *text, uint32_t id)
     return found;
 }
 
-bool kept_check_needs(const struct catalog *c, const struct table *t, const char *text, uint32_t id)
+/* A check of the rows of a table; without one, of the values of a type. */
+static bool check_needs(const struct catalog *c, const struct table *t, enum sql_type type,
+                        const char *text, uint32_t id)
 {
     struct bind_uses uses = {0};
     struct func_env env = {.enums = &c->enums};
@@ -160,13 +162,28 @@ bool kept_check_needs(const struct catalog *c, const struct table *t, const char
     struct bind_options opts = {.catalog = c, .env = &env, .mem = &mem, .uses = &uses};
     struct expr *e;
     struct bx *bound;
+    enum status st;
     bool found;
 
     arena_init(&mem, 0);
-    found = sql_parse_expr(bytes_str(text), &mem, &e, NULL) == ST_OK &&
-            bind_check(&opts, t, e, NULL, &bound, NULL) == ST_OK && is_used(&uses, id);
+    st = sql_parse_expr(bytes_str(text), &mem, &e, NULL);
+    if (st == ST_OK)
+        st = t != NULL ? bind_check(&opts, t, e, NULL, &bound, NULL)
+                       : bind_value_check(&opts, type, e, &bound, NULL);
+    found = st == ST_OK && is_used(&uses, id);
     arena_fini(&mem);
     return found;
+}
+
+bool kept_check_needs(const struct catalog *c, const struct table *t, const char *text, uint32_t id)
+{
+    return check_needs(c, t, TYPE_UNKNOWN, text, id);
+}
+
+bool kept_value_check_needs(const struct catalog *c, enum sql_type type, const char *text,
+                            uint32_t id)
+{
+    return check_needs(c, NULL, type, text, id);
 }
 
 /* Queries */

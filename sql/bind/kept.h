@@ -24,6 +24,9 @@ const char *kept_value_show(const struct catalog *c, const struct search_path *p
                             const char *text, struct arena *mem);
 /* Does it mention the object? */
 bool kept_value_needs(const struct catalog *c, const char *text, uint32_t id);
+/* The same of a check of a domain over this type. */
+bool kept_value_check_needs(const struct catalog *c, enum sql_type type, const char *text,
+                            uint32_t id);
 /* The same of a check of this table. */
 bool kept_check_needs(const struct catalog *c, const struct table *t, const char *text,
                       uint32_t id);

@@ -364,6 +364,22 @@ static enum status apply(struct work *w, uint32_t id, const struct alter_action 
     return err_set(err, ST_REJECT, SQLSTATE_INTERNAL_ERROR, "this is no action of ALTER DOMAIN");
 }
 
+enum status ddl_drop_domain_checks(struct change *c, const struct object *domain, const bool *goes,
+                                   struct err *err)
+{
+    struct object o = *domain;
+    struct work w;
+
+    work_init(&w, c, domain->name, domain->domain, 0);
+    w.d.n_checks = 0;
+    for (size_t i = 0; i < domain->domain->n_checks; i++) {
+        if (!goes[i])
+            w.checks[w.d.n_checks++] = domain->domain->checks[i];
+    }
+    o.domain = &w.d;
+    return ddl_put_type(c, domain, &o, err);
+}
+
 enum status ddl_alter_domain(struct change *c, const struct type_stmt *s, struct err *err)
 {
     const struct object *old;

@@ -18,6 +18,7 @@ struct drop_set {
         const struct object *object; /* a view; or a table that loses the default of a column, */
         uint16_t column;
         const struct reference *reference; /* or this foreign key */
+        const struct domain_check *check;  /* or a domain that loses this */
         const struct object *on;           /* why */
         const struct type_use
             *use; /* or what it uses a type for; of a view: the column that it needs */
@@ -253,13 +254,32 @@ static void add_sequence_checks(struct drop_set *d, const struct object *o,
     }
 }
 
-static bool domain_uses(const struct domain *d, uint32_t type)
+/* Whether kept texts name it by its id. */
+static bool is_named_by_id(const struct object *o)
 {
-    bool uses = d->over == type || type_user_id(d->base) == type;
+    return object_is_type(o) || o->function != NULL;
+}
 
-    for (size_t i = 0; i < d->n_checks; i++)
-        uses |= names_mention_type(d->checks[i].sql, type);
-    return uses || names_mention_type(d->default_sql, type);
+/* A domain goes with what it is over, and with what its default needs; a check goes alone. */
+static void add_domain_uses(struct drop_set *d, const struct object *o, const struct object *on)
+{
+    const struct catalog *c = d->c->catalog;
+    const struct domain *m = o->domain;
+    bool by_id = is_named_by_id(on);
+
+    if (!by_id && on->sequence == NULL)
+        return;
+    if (by_id ? m->over == on->id || type_user_id(m->base) == on->id ||
+                    names_mention_type(m->default_sql, on->id)
+              : kept_value_needs(c, m->default_sql, on->id)) {
+        add_dependent(d, o, on);
+        return;
+    }
+    for (size_t i = m->n_checks; i-- > 0;) {
+        if (by_id ? names_mention_type(m->checks[i].sql, on->id)
+                  : kept_value_check_needs(c, m->base, m->checks[i].sql, on->id))
+            add_found(d, (struct dependent){.object = o, .check = &m->checks[i], .on = on});
+    }
 }
 
 /* Who needs this one, and who those? The newest come first, as PostgreSQL looks at them. Views look at others that were there before
@@ -272,17 +292,14 @@ static void add_dependents(struct drop_set *d, const struct object *on)
     for (size_t i = c->n_objects; i-- > 0;) {
         const struct object *o = &c->objects[i];
         const struct table *t = on->sequence != NULL ? o->table : NULL;
-        bool by_id = object_is_type(on) || on->function != NULL; /* so kept texts name it */
+        bool by_id = is_named_by_id(on);
 
         if (goes(d, o->id))
             continue;
         if (by_id && o->table != NULL)
             add_type_uses(d, o, on);
-        if (by_id && o->domain != NULL && domain_uses(o->domain, on->id))
-            add_dependent(d, o, on);
-        if (on->sequence != NULL && o->domain != NULL &&
-            kept_value_needs(c, o->domain->default_sql, on->id))
-            add_dependent(d, o, on);
+        if (o->domain != NULL)
+            add_domain_uses(d, o, on);
         if (by_id && o->view != NULL && names_mention_type(o->view->sql, on->id))
             add_dependent(d, o, on);
         if (o->function != NULL && on != d->root && function_needs(o->function, on->id)) {
@@ -318,6 +335,8 @@ static const char *line_of(const struct drop_set *d, const struct dependent *f)
 
     if (f->use != NULL && f->object->table != NULL)
         what = ddl_show_type_use(f->use, what, mem);
+    else if (f->check != NULL)
+        what = arena_printf(mem, "constraint %s", f->check->name);
     else if (f->reference != NULL)
         what = arena_printf(
             mem, "constraint %s on table %s",
@@ -402,7 +421,7 @@ static void forget_covered(struct drop_set *d)
 
     for (size_t i = 0; i < d->n_found; i++) {
         const struct dependent *f = &d->found[i];
-        bool part = f->reference != NULL ||
+        bool part = f->reference != NULL || f->check != NULL ||
                     (f->object->table != NULL && (f->use != NULL || f->on->sequence != NULL));
 
         if (!part || !goes(d, f->object->id))
@@ -436,6 +455,31 @@ static enum status drop_type_uses(struct drop_set *d, struct err *err)
             return st;
     }
     return ST_OK;
+}
+
+/* Domains that stay, but lose checks: each all of them at once, where it was found first. */
+static enum status drop_domain_checks(struct drop_set *d, struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < d->n_found; i++) {
+        const struct object *o = d->found[i].object;
+        bool *lost, first = true;
+
+        if (d->found[i].check == NULL)
+            continue;
+        lost = arena_zalloc(d->c->mem, o->domain->n_checks * sizeof *lost);
+        for (size_t k = 0; k < d->n_found; k++) {
+            if (d->found[k].object != o)
+                continue;
+            lost[d->found[k].check - o->domain->checks] = true;
+            first &= k >= i;
+        }
+        if (first)
+            TRY(ddl_drop_domain_checks(d->c, o, lost, err));
+    }
+out:
+    return st;
 }
 
 /* The table whose column loses its default; NULL: it is about something else. */
@@ -529,6 +573,7 @@ static enum status drop_all(struct drop_set *d, struct err *err)
     TRY(drop_references(d, err));
     TRY(drop_defaults(d, err));
     TRY(drop_type_uses(d, err));
+    TRY(drop_domain_checks(d, err));
     for (size_t i = 0; i < d->n; i++)
         TRY(delete_object(d->c, d->items[i], err));
 out:

@@ -299,6 +299,9 @@ enum status ddl_put_type(struct change *c, const struct object *old, struct obje
 /* ddl_domain.c */
 enum status ddl_create_domain(struct change *c, const struct type_stmt *s,
                               struct err *err) MRD_CHECKED;
+/* The domain loses each check i for which goes[i] is set. */
+enum status ddl_drop_domain_checks(struct change *c, const struct object *domain, const bool *goes,
+                                   struct err *err) MRD_CHECKED;
 enum status ddl_alter_domain(struct change *c, const struct type_stmt *s,
                              struct err *err) MRD_CHECKED;
 /* 42704; *out is NULL if it is none that a user has made. */
