@@ -62,8 +62,9 @@ foreach(floor base timesvc storage txn placement sql)
     target_compile_options(${target} PRIVATE ${MRD_WARNINGS} -Wno-cast-qual -Wno-missing-prototypes)
     target_link_libraries(${target} PRIVATE ${support} mrd_${floor} ${CMOCKA_LIB})
     add_test(NAME unit.${floor}.${module} COMMAND ${target})
+    # A failure is told at once: cmocka would first run the teardown, which may crash on what the case has left open.
     set_tests_properties(unit.${floor}.${module} PROPERTIES TIMEOUT 300 LABELS unit
-      ENVIRONMENT "${MRD_TEST_ENV}")
+      ENVIRONMENT "${MRD_TEST_ENV};CMOCKA_TEST_ABORT=1")
   endforeach()
 endforeach()
 
