@@ -17,8 +17,9 @@ enum {
     CALL_NS_PER_BYTE = NS_PER_US, /* what a slow wire may take besides */
     PAUSE_MIN_US = 1000,
     PAUSE_MAX_US = 50000,
-    MOVED_MAX_US = 5000, /* a tablet between two owners: it may be there for a moment only */
-    FORSAKEN_MS = 1000,  /* nobody answers where its locks are: others may know who leads */
+    ALARM_MAX_US = 16000, /* longer pauses of asynchronous operations end with a tick */
+    MOVED_MAX_US = 5000,  /* a tablet between two owners: it may be there for a moment only */
+    FORSAKEN_MS = 1000,   /* nobody answers where its locks are: others may know who leads */
     DESERTED_MS =
         2000, /* what the replica here says of its leader has led nowhere: others are asked */
     CANCEL_POLL_MS = 20,
@@ -855,6 +856,9 @@ static bool run_async(struct task *j)
 
     while (step(op))
         ;
+    /* A decision that has met a hand-over holds its locks until it is sent again. */
+    if (op->phase == OP_PAUSED && op->pause_ns <= (int64_t)ALARM_MAX_US * NS_PER_US)
+        space_alarm(s, op->due);
     if (op->phase != OP_OVER)
         return false;
     pthread_mutex_lock(&s->mu);

@@ -180,12 +180,24 @@ static bool is_stopping(struct service *v)
     return stopping;
 }
 
+/* True: it has time left, and is kicked when that is over. */
+static bool may_wait(struct served *x)
+{
+    int64_t until = atomic_load(&x->wait_until), left = until - space_mono(x->v->s);
+
+    if (is_stopping(x->v) || left <= 0)
+        return false;
+    if (left < (int64_t)SPACE_TICK_MS * NS_PER_MS / 2)
+        space_alarm(x->v->s, until);
+    return true;
+}
+
 /* True: it goes on waiting. Otherwise it is not parked any more; *out_again: nobody woke it. */
 static bool stays_parked(struct served *x, bool *out_again)
 {
     *out_again = false;
     if (!atomic_load(&x->woken)) {
-        if (!is_stopping(x->v) && space_mono(x->v->s) < atomic_load(&x->wait_until))
+        if (may_wait(x))
             return true;
         *out_again = true;
     }
@@ -292,7 +304,7 @@ static bool run_request(struct served *x)
         return true;
     }
     /* One that is woken again and again, and has to wait further each time, must not wait for ever. */
-    if (!is_stopping(x->v) && space_mono(x->v->s) < atomic_load(&x->wait_until))
+    if (may_wait(x))
         return false;
     leader_cause_away(x->leader, &x->wait, &x->a.cause);
     leader_unpark(x->leader, &x->wait);
@@ -640,6 +652,11 @@ void service_tick(struct service *v, int64_t mono_ns)
     for (size_t i = 0; i < v->s->n_awake; i++)
         if (leader_has_taken_over(space_leader(v->s->awake[i])))
             lose_former(v, space_leader(v->s->awake[i]));
+    service_end_waits(v, mono_ns);
+}
+
+void service_end_waits(struct service *v, int64_t mono_ns)
+{
     pthread_mutex_lock(&v->mu);
     for (struct served *x = v->head; x != NULL; x = x->next)
         if (atomic_load(&x->wait_until) <= mono_ns)

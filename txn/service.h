@@ -44,6 +44,8 @@ void service_deliver(struct service *v, const struct rpc_msg *msg); /* any threa
 /* Ids of open transactions, as WIRE_HEARD has them, whose leader this node is. */
 void service_heard(struct service *v, struct bytes ids);
 void service_tick(struct service *v, int64_t mono_ns);
+/* Kicks the requests that have been parked for as long as they may. */
+void service_end_waits(struct service *v, int64_t mono_ns);
 bool service_idle(struct service *v); /* it serves nothing now */
 void service_stop(struct service *v); /* nothing is parked afterwards; blocks for a moment */
 void service_gone(struct service *v); /* rpc is closed */

@@ -193,24 +193,49 @@ static bool lie_down(struct txn_space *s)
     return doze;
 }
 
+void space_alarm(struct txn_space *s, int64_t mono_ns)
+{
+    pthread_mutex_lock(&s->mu);
+    if (s->alarm_mono == 0 || mono_ns < s->alarm_mono) {
+        s->alarm_mono = mono_ns;
+        pthread_cond_broadcast(&s->wake);
+    }
+    pthread_mutex_unlock(&s->mu);
+}
+
+/* True: an alarm has come before that time. */
+static bool sleep_until(struct txn_space *s, int64_t end_mono, bool doze)
+{
+    bool rings = false;
+
+    pthread_mutex_lock(&s->mu);
+    while (!atomic_load(&s->stopped) && (!doze || atomic_load(&s->dozing))) {
+        int64_t now = mono_now(),
+                next = s->alarm_mono != 0 && s->alarm_mono < end_mono ? s->alarm_mono : end_mono;
+        struct timespec until = cond_deadline(next > now ? next - now : 0);
+
+        if (now >= next) {
+            rings = now < end_mono;
+            break;
+        }
+        (void)pthread_cond_timedwait(&s->wake, &s->mu, &until); /* the clock tells */
+    }
+    s->alarm_mono = 0; /* who is kicked too early sets it again */
+    pthread_mutex_unlock(&s->mu);
+    return rings;
+}
+
 /* False: the space stops. */
 static bool sleep_tick(struct txn_space *s)
 {
-    struct timespec until;
     bool doze = lie_down(s);
+    int64_t end_mono = mono_now() + (doze ? SPACE_DOZE_MS : SPACE_TICK_MS) * (int64_t)NS_PER_MS;
 
-    clock_gettime(CLOCK_MONOTONIC, &until);
-    until.tv_nsec += (long)(doze ? SPACE_DOZE_MS : SPACE_TICK_MS) * NS_PER_MS;
-    if (until.tv_nsec >= NS_PER_S) {
-        until.tv_sec++;
-        until.tv_nsec -= NS_PER_S;
+    while (sleep_until(s, end_mono, doze)) {
+        service_end_waits(&s->service, mono_now());
+        kick_ops(s);
     }
-    pthread_mutex_lock(&s->mu);
-    while (!atomic_load(&s->stopped) && (!doze || atomic_load(&s->dozing)) &&
-           pthread_cond_timedwait(&s->wake, &s->mu, &until) == 0)
-        ;
     atomic_store(&s->dozing, false);
-    pthread_mutex_unlock(&s->mu);
     return !atomic_load(&s->stopped);
 }
 
