@@ -127,9 +127,9 @@ static struct registry_node *next_of(const struct registry_node *n, int level)
     return atomic_load_explicit(&n->next[level], memory_order_acquire);
 }
 
-static struct bytes start_of(struct registry_node *n)
+static struct bytes start_of(const struct registry_node *n)
 {
-    return tablet_range(group_at(n)->tablet)->start;
+    return atomic_load_explicit(&n->placed_by, memory_order_acquire)->start;
 }
 
 /* A fourth of the nodes of a level stand on the next one, by a number that is as good as chance. */
@@ -146,9 +146,11 @@ static int levels_of(group_id number)
 void registry_place(struct registry *r, struct group *g)
 {
     struct registry_node *at = &r->head, *next;
-    struct bytes start = tablet_range(g->tablet)->start;
+    const struct tablet_range *range = tablet_range(g->tablet);
+    struct bytes start = range->start;
 
     ASSERT(!g->place.placed);
+    atomic_store_explicit(&g->place.placed_by, range, memory_order_release);
     g->place.placed = true;
     for (int i = REGISTRY_LEVELS - 1; i >= 0; i--) {
         while ((next = next_of(at, i)) != NULL && bytes_cmp(start_of(next), start) < 0)
@@ -170,17 +172,22 @@ void registry_place(struct registry *r, struct group *g)
 void registry_displace(struct registry *r, struct group *g)
 {
     struct registry_node *at = &r->head, *next;
-    struct bytes start = tablet_range(g->tablet)->start;
+    struct bytes start;
 
     if (!g->place.placed)
         return;
     g->place.placed = false;
+    start = start_of(&g->place);
     for (int i = REGISTRY_LEVELS - 1; i >= 0; i--) {
-        while ((next = next_of(at, i)) != NULL && next != &g->place &&
-               bytes_cmp(start_of(next), start) <= 0)
+        struct registry_node *before;
+
+        while ((next = next_of(at, i)) != NULL && bytes_cmp(start_of(next), start) < 0)
             at = next;
-        if (next == &g->place)
-            atomic_store_explicit(&at->next[i], next_of(next, i), memory_order_release);
+        if (i >= levels_of(g->number))
+            continue;
+        for (before = at; next_of(before, i) != &g->place; before = next_of(before, i))
+            ASSERT(next_of(before, i) != NULL); /* others with the same first key are passed */
+        atomic_store_explicit(&before->next[i], next_of(&g->place, i), memory_order_release);
     }
 }
 

@@ -15,6 +15,7 @@
 
 struct group;
 struct registry;
+struct tablet_range;
 
 struct registry *registry_new(void);
 void registry_free(struct registry *r);                 /* closes the groups; NULL is fine */
@@ -22,7 +23,7 @@ void registry_add(struct registry *r, struct group *g); /* owned from here on */
 struct group *registry_find(const struct registry *r, group_id number); /* NULL: none */
 /* The one behind g, or the first one if g is NULL. NULL: there are no more. */
 struct group *registry_next(const struct registry *r, const struct group *g);
-/* Its tablet holds keys from now on, and no longer. What its first key is never changes meanwhile. */
+/* Its tablet holds keys from now on, and no longer. It stands at the first key that it had when it was placed. */
 void registry_place(struct registry *r, struct group *g);
 void registry_displace(struct registry *r, struct group *g);
 /* Whose tablet here holds the key; NULL: none. It may be another one's the next moment: whoever cares looks at the range again. */
@@ -36,6 +37,8 @@ enum { REGISTRY_LEVELS = 12 };
 /* A group's place among those that hold keys: a skip list. Nodes that were taken out still lead on, for whoever stands on them. */
 struct registry_node {
     struct registry_node *_Atomic next[REGISTRY_LEVELS];
+    const struct tablet_range
+        *_Atomic placed_by; /* the tablet's then: one that has left has no first key */
     bool placed;
 };
 
