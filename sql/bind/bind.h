@@ -82,6 +82,7 @@ struct rte {
     enum txn_lock lock; /* FOR UPDATE, FOR SHARE: stronger than the statement's own; else NONE */
     enum txn_patience_for_locks wait; /* of these */
     /* FOR UPDATE or DELETE, and other tables refer to this one: nobody may come to refer to its rows */
+    bool locks_below; /* a query, whose tables are locked for FOR UPDATE outside it */
     bool lock_keys;
     bool deleted;               /* DELETE: what looks for children locks the keys anyway */
     bool key_share;             /* FOR KEY SHARE of such a table, and nothing stronger */
@@ -381,6 +382,9 @@ enum status bind_stmt(const struct bind_options *opts, const struct stmt *stmt, 
 /* Each relation that the statement needs rights on, views and what lies below them; the same one perhaps several times. */
 void bind_each_access(const struct bound *b,
                       void (*fn)(void *arg, const struct object *o, unsigned rights), void *arg);
+/* The same, with those of the rights alone that a role has by this catalog (NULL: all), on the relation or on a column that is used. */
+void bind_each_right(const struct bound *b, const struct catalog *c, uint32_t role,
+                     void (*fn)(void *arg, const struct object *o, unsigned rights), void *arg);
 /* An expression without columns (EXECUTE's arguments, AS OF, a default): cast to `want` by assignment unless
  * that is UNKNOWN. */
 enum status bind_value(const struct bind_options *opts, const struct expr *e, enum sql_type want,

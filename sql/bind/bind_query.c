@@ -358,8 +358,10 @@ static enum status lock_relations(struct query *q, uint64_t which, const struct 
         if ((nullable >> i & 1) != 0)
             return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                            "FOR UPDATE cannot be applied to the nullable side of an outer join");
-        if (r->kind == RTE_QUERY)
+        if (r->kind == RTE_QUERY) {
+            r->locks_below = true;
             TRY(lock_relations(r->query, UINT64_MAX, l, err));
+        }
         if (r->kind != RTE_TABLE)
             continue;
         r->key_share = l->strength == LOCK_KEY_SHARE && r->table->n_references > 0 &&

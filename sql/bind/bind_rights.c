@@ -56,6 +56,11 @@ enum status bind_note_change(struct binder *b, const struct object *o, const str
     return st;
 }
 
+static bool is_replaced(const struct object *view, const struct object *now)
+{
+    return view != now && strcmp(view->view->sql, now->view->sql) != 0;
+}
+
 const struct bind_rights *bind_rights_of_view(struct binder *b, const struct object *view)
 {
     const struct bind_rights *asks = b->opts->rights;
@@ -64,6 +69,8 @@ const struct bind_rights *bind_rights_of_view(struct binder *b, const struct obj
 
     if (now == NULL)
         return asks;
+    if (is_replaced(view, now)) /* its present owner does not stand for what it said then */
+        now = view;
     own = arena_alloc(b->mem, sizeof *own);
     *own = (struct bind_rights){asks->catalog, asks->bound, now->owner,
                                 roles_is_superuser(asks->catalog, now->owner)};
@@ -75,7 +82,7 @@ static unsigned rights_of(const struct bind_access *a)
 {
     if (a->target)
         return a->rights | (a->rte->asked ? RIGHT_SELECT : 0);
-    return a->rights | (a->rte->lock != TXN_LOCK_NONE ? RIGHT_UPDATE : 0);
+    return a->rights | (a->rte->lock != TXN_LOCK_NONE || a->rte->locks_below ? RIGHT_UPDATE : 0);
 }
 
 static struct column_use use_of(const struct bind_access *a, size_t i)
@@ -89,39 +96,109 @@ static struct column_use use_of(const struct bind_access *a, size_t i)
                                                                 : 0};
 }
 
-static enum status check_one(const struct binder *b, const struct bind_access *a,
-                             const struct object *now, struct err *err)
+static size_t n_uses(const struct bind_access *a)
 {
-    size_t n = a->row != NULL ? a->row->n : a->rte->n_columns;
-    struct column_use *uses = arena_alloc(b->mem, (n + 1) * sizeof *uses);
+    return a->row != NULL ? a->row->n : a->rte->n_columns;
+}
 
+static bool has_column(const struct table *t, uint32_t id)
+{
+    for (size_t i = 0; i < t->n_columns; i++)
+        if (t->columns[i].id == id)
+            return true;
+    return false;
+}
+
+/* Rights of today may have been given because it has ceased to show something: a view was replaced, rows were written anew, a column was dropped. */
+static bool showed_more(const struct bind_access *a, const struct object *now)
+{
+    const struct object *then = a->object;
+
+    if (then->table == NULL)
+        return then->view != NULL && is_replaced(then, now);
+    for (size_t i = 0; i < n_uses(a); i++) {
+        struct column_use use = use_of(a, i);
+
+        if (use.rights != 0 && !has_column(now->table, use.id))
+            return true;
+    }
+    return then->table->indexes[0].id != now->table->indexes[0].id;
+}
+
+/* Of any relation, as those above it show what it shows. */
+static bool past_showed_more(const struct binder *b)
+{
+    for (const struct bind_access *a = b->accesses; a != NULL; a = a->next) {
+        const struct object *now = today(a->whose, a->object);
+
+        if (now != a->object && (now == NULL || showed_more(a, now)))
+            return true;
+    }
+    return false;
+}
+
+/* then_too: also by the catalog of the past that is read, unless the relation is the role's own. */
+static enum status check_one(const struct binder *b, const struct bind_access *a, bool then_too,
+                             struct err *err)
+{
+    const struct bind_rights *whose = a->whose;
+    const struct object *now = today(whose, a->object);
+    size_t n = n_uses(a);
+    struct column_use *uses = arena_alloc(b->mem, (n + 1) * sizeof *uses);
+    enum status st;
+
+    if (now == NULL)
+        return rights_deny(a->object, err);
     for (size_t i = 0; i < n; i++)
         uses[i] = use_of(a, i);
-    return rights_check_columns(a->whose->catalog, a->whose->role, now, rights_of(a), uses, n, err);
+    TRY(rights_check_columns(whose->catalog, whose->role, now, rights_of(a), uses, n, err));
+    if (then_too && !rights_owns(whose->catalog, whose->role, now))
+        TRY(rights_check_columns(whose->bound, whose->role, a->object, rights_of(a), uses, n, err));
+out:
+    return st;
 }
 
 enum status bind_check_rights(const struct binder *b, struct err *err)
 {
+    bool then_too = past_showed_more(b);
+    enum status st = ST_OK;
+
     b->out->accesses = b->accesses;
     for (const struct bind_access *a = b->accesses; a != NULL; a = a->next) {
-        const struct object *now = a->whose->all ? NULL : today(a->whose, a->object);
-        enum status st = ST_OK;
-
         if (!a->whose->all)
-            st = now == NULL ? rights_deny(a->object, err) : check_one(b, a, now, err);
-        if (st != ST_OK)
-            return st;
+            TRY(check_one(b, a, then_too, err));
     }
-    return ST_OK;
+out:
+    return st;
+}
+
+/* Of what the access needs, what the role has on the relation, or on a column that it is needed for. */
+static unsigned rights_met(const struct bind_access *a, const struct catalog *c, uint32_t role)
+{
+    const struct object *now = catalog_object_by_id(c, a->object->id);
+    unsigned held = rights_held(c, role, now != NULL ? now : a->object, false);
+
+    for (size_t i = 0; i < n_uses(a); i++) {
+        struct column_use use = use_of(a, i);
+
+        held |= use.rights & rights_on_column(c, role, a->object, use.id);
+    }
+    return held & rights_of(a);
+}
+
+void bind_each_right(const struct bound *b, const struct catalog *c, uint32_t role,
+                     void (*fn)(void *arg, const struct object *o, unsigned rights), void *arg)
+{
+    for (const struct bind_access *a = b->accesses; a != NULL; a = a->next)
+        fn(arg, a->object, c == NULL ? rights_of(a) : rights_met(a, c, role));
+    for (const struct routine *r = b->routines; r != NULL; r = r->next) {
+        for (size_t i = 0; i < r->n_steps; i++)
+            bind_each_right(&r->steps[i].bound, c, role, fn, arg);
+    }
 }
 
 void bind_each_access(const struct bound *b,
                       void (*fn)(void *arg, const struct object *o, unsigned rights), void *arg)
 {
-    for (const struct bind_access *a = b->accesses; a != NULL; a = a->next)
-        fn(arg, a->object, rights_of(a));
-    for (const struct routine *r = b->routines; r != NULL; r = r->next) {
-        for (size_t i = 0; i < r->n_steps; i++)
-            bind_each_access(&r->steps[i].bound, fn, arg);
-    }
+    bind_each_right(b, NULL, 0, fn, arg);
 }

@@ -106,6 +106,17 @@ enum status rights_check(const struct catalog *c, uint32_t role, const struct ob
     return (rights & ~rights_held(c, role, o, false)) == 0 ? ST_OK : rights_deny(o, err);
 }
 
+unsigned rights_on_column(const struct catalog *c, uint32_t role, const struct object *o,
+                          uint32_t id)
+{
+    char name[16];
+    const struct object *column;
+
+    (void)snprintf(name, sizeof name, COLUMN_OBJECT, id);
+    column = catalog_object(c, o->id, name);
+    return column != NULL ? rights_held(c, role, column, false) : 0;
+}
+
 /* On column i of n, or on any of them where nobody has asked for one in particular. */
 static bool held_on_columns(const struct catalog *c, uint32_t role, const struct object *o,
                             unsigned right, const struct column_use *uses, size_t n)
@@ -113,13 +124,8 @@ static bool held_on_columns(const struct catalog *c, uint32_t role, const struct
     bool asked = false, any = false;
 
     for (size_t i = 0; i < n; i++) {
-        char name[16];
-        const struct object *column;
-        bool held;
+        bool held = (rights_on_column(c, role, o, uses[i].id) & right) != 0;
 
-        (void)snprintf(name, sizeof name, COLUMN_OBJECT, uses[i].id);
-        column = catalog_object(c, o->id, name);
-        held = column != NULL && (rights_held(c, role, column, false) & right) != 0;
         any |= held;
         if ((uses[i].rights & right) != 0 && !held)
             return false;

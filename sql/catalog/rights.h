@@ -18,6 +18,9 @@ struct acl rights_list(const struct object *o, struct acl_item room[RIGHTS_DEFAU
 /* What the role has, by itself and by those that it is a member of. Superusers have all. grantable: what it may pass on. */
 unsigned rights_held(const struct catalog *c, uint32_t role, const struct object *o,
                      bool grantable);
+/* What it has on the column with this id, apart from what it has on all of them. */
+unsigned rights_on_column(const struct catalog *c, uint32_t role, const struct object *o,
+                          uint32_t id);
 /* Is it the owner, or as good as one? */
 bool rights_owns(const struct catalog *c, uint32_t role, const struct object *o);
 /* 42501 "permission denied for table t" unless the role has all of these. */

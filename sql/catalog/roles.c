@@ -97,6 +97,21 @@ const char *roles_name(const struct catalog *c, const struct func_user *user, ui
     return o == NULL ? NULL : o->name;
 }
 
+struct func_user roles_owner_of(const struct catalog *c, const struct table *t,
+                                const struct func_user *on_behalf)
+{
+    uint32_t role = t->owner != 0 ? t->owner : CATALOG_SUPERUSER;
+    const char *name = roles_name(c, on_behalf, role);
+
+    return (struct func_user){.current = name,
+                              .session = on_behalf != NULL ? on_behalf->session : name,
+                              .superuser_name =
+                                  on_behalf != NULL ? on_behalf->superuser_name : NULL,
+                              .role = role,
+                              .superuser = roles_is_superuser(c, role),
+                              .on_behalf = on_behalf};
+}
+
 bool role_has(const struct object *role, enum role_attribute attribute)
 {
     return role != NULL && (role->role->attributes & attribute) != 0;
@@ -127,6 +142,12 @@ static bool reaches(const struct catalog *c, uint32_t id, uint32_t of, bool by_r
     struct reached r = {0};
     bool found = id == of;
 
+    if (!found && of == ROLES_DATABASE_OWNER_ID) { /* its one member */
+        const struct object *database = catalog_object_by_id(c, CATALOG_THE_DATABASE);
+
+        return database != NULL && database->owner != of &&
+               reaches(c, id, database->owner, by_rights);
+    }
     if (found || o == NULL || o->role->n_of == 0)
         return found;
     r.ids = xmalloc((c->n_objects + N_BUILT_IN) * sizeof *r.ids);

@@ -32,6 +32,11 @@ const struct object *roles_by_id(const struct catalog *c, uint32_t id);
 /* One after the other; *io begins at 0. NULL: that was the last one. */
 const struct object *roles_next(const struct catalog *c, size_t *io);
 
+/* The table's owner, as whom its defaults, checks and indexes are computed where he has not asked for it himself: he has written them.
+ * on_behalf: whose statement it is; NULL: a job's. Borrows names from both. */
+struct func_user roles_owner_of(const struct catalog *c, const struct table *t,
+                                const struct func_user *on_behalf);
+
 bool role_has(const struct object *role, enum role_attribute attribute);
 /* False for a role that is gone. */
 bool roles_is_superuser(const struct catalog *c, uint32_t id);

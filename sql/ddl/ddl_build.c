@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "sql/catalog/roles.h"
 #include "sql/catalog/row.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/exec/exec_rewrite.h"
@@ -226,6 +227,7 @@ struct chunk {
     const struct table *table;
     const struct index *index; /* the primary one: the table is rewritten */
     struct func_env env;       /* for messages, and computed columns */
+    struct func_user owner;    /* as whom */
     struct table_rules rules;  /* these alone */
     struct arena *mem;         /* of a batch */
     struct run_pool pool;      /* its buffers alone */
@@ -412,7 +414,8 @@ static enum status chunk_init(struct chunk *k, const struct catalog *c, const st
     struct bind_options opts = {.catalog = c, .env = &k->env, .mem = mem};
     bool computed = table_has_computed(t);
 
-    k->env = (struct func_env){.enums = &c->enums};
+    k->owner = roles_owner_of(c, t, NULL);
+    k->env = (struct func_env){.enums = &c->enums, .user = &k->owner};
     k->bytes_max = CHUNK_BYTES;
     k->table = t;
     k->index = ix;

@@ -134,27 +134,43 @@ out:
     return st;
 }
 
+enum status ddl_find_database(const struct change *c, const char *name, struct object *out,
+                              struct err *err)
+{
+    uint32_t id =
+        catalog_database(c->catalog, strcmp(name, "postgres") == 0 ? CATALOG_DATABASE_NAME : name);
+
+    if (id == 0)
+        return missing(name, err);
+    /* In the catalog of another one that id is the other's own. */
+    if (id == CATALOG_THE_DATABASE && c->env->database != 0 && c->env->database != id) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                      "database \"%s\" cannot be changed from another one", name);
+        return err_hint(err, "Connect to it first.");
+    }
+    *out = id == CATALOG_THE_DATABASE ? rights_database(c->catalog)
+                                      : *catalog_object_by_id(c->catalog, id);
+    return ST_OK;
+}
+
 /* Another owner, or another name. */
 static enum status alter(struct change *c, const struct database_stmt *s, struct err *err)
 {
-    const char *name = strcmp(s->name.name, "postgres") == 0 ? CATALOG_DATABASE_NAME : s->name.name;
-    uint32_t id = catalog_database(c->catalog, name);
-    const struct object *was = catalog_object_by_id(c->catalog, id), *owner;
-    struct object o = was != NULL ? *was : rights_database(c->catalog);
+    const struct object *owner;
+    struct object o;
     enum status st = ST_OK;
 
-    if (id == 0)
-        return missing(s->name.name, err);
+    TRY(ddl_find_database(c, s->name.name, &o, err));
     TRY(ddl_check_owner(c, &o, err));
     if (s->act == DATABASE_OWNER) {
         TRY(ddl_find_role(c, s->owner, &owner, err));
         TRY(ddl_check_member(c, owner, err));
         o.owner = owner->id;
-    } else if (id == CATALOG_THE_DATABASE || id == c->env->database) {
+    } else if (o.id == CATALOG_THE_DATABASE || o.id == c->env->database) {
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                       id == CATALOG_THE_DATABASE ? "database \"%s\" cannot be renamed"
-                                                  : "current database cannot be renamed",
-                       name);
+                       o.id == CATALOG_THE_DATABASE ? "database \"%s\" cannot be renamed"
+                                                    : "current database cannot be renamed",
+                       o.name);
     } else {
         TRY(check_creator(c, err));
         TRY(check_new(c, s->to.name, err));

@@ -275,6 +275,9 @@ enum status ddl_forget_settings(struct change *c, const struct object *role,
                                 struct err *err) MRD_CHECKED; /* as it is dropped */
 
 /* ddl_database.c */
+/* For a change of it. "postgres" is the one that is always there, which can be changed from within alone (0A000). 3D000 */
+enum status ddl_find_database(const struct change *c, const char *name, struct object *out,
+                              struct err *err) MRD_CHECKED;
 enum status ddl_database(struct change *c, const void *stmt, struct err *err) MRD_CHECKED;
 
 /* ddl_schema.c */

@@ -45,6 +45,8 @@ static enum status change(struct change *c, const void *stmt, struct err *err)
         return ST_OK;
     TRY(ddl_check_schema(c->catalog, &s->of.name, err));
     TRY(place_find(c->named, c->env->env->path, &s->of, &p, err));
+    if (s->of.kind == PLACED_DATABASE)
+        TRY(ddl_find_database(c, s->of.name.name, &(struct object){0}, err));
     TRY(check_place(s, &p, err));
     if (s->policy != NULL) {
         policy_print(s->policy, &text);

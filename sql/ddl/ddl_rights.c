@@ -123,6 +123,8 @@ static enum status check_rename(const struct change *c, const struct rename_stmt
 {
     enum status st = check_named(c, s->kind, &s->name, false, err);
 
+    if (st == ST_OK && s->kind == DROP_SCHEMA) /* the name may be in the path of others */
+        return check_new_schema(c, err);
     return st == ST_OK && s->to_schema
                ? check_create(c, &(struct qual_name){.schema = s->to, .name = s->name.name}, err)
                : st;

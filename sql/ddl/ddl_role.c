@@ -444,13 +444,16 @@ out:
 
 static enum status set(struct change *c, const struct role_stmt *s, struct err *err)
 {
-    const struct object database = rights_database(c->catalog), *o;
+    const struct object *o;
+    struct object database;
     enum status st = ST_OK;
 
     if (s->of == SETTING_OF_ALL && !is_super(c))
         return deny(err, "must be superuser to alter settings globally");
-    if (s->of == SETTING_OF_DATABASE)
+    if (s->of == SETTING_OF_DATABASE) {
+        TRY(ddl_find_database(c, s->database, &database, err));
         TRY(ddl_check_owner(c, &database, err));
+    }
     if (s->of == SETTING_OF_ROLE) {
         TRY(ddl_find_role(c, &s->roles.items[0], &o, err));
         if (role_has(o, ROLE_SUPERUSER) && !is_super(c))

@@ -26,17 +26,6 @@ enum status ddl_forget_settings(struct change *c, const struct object *role, str
     return remove_all(c, role->id, NULL, err);
 }
 
-/* "postgres" is the one that is always there. */
-static enum status find_database(const struct change *c, const char *name, uint32_t *out,
-                                 struct err *err)
-{
-    *out =
-        catalog_database(c->catalog, strcmp(name, "postgres") == 0 ? CATALOG_DATABASE_NAME : name);
-    return *out != 0 ? ST_OK
-                     : err_set(err, ST_REJECT, SQLSTATE_INVALID_CATALOG_NAME,
-                               "database \"%s\" does not exist", name);
-}
-
 enum status ddl_set(struct change *c, const struct role_stmt *s, struct err *err)
 {
     const struct set_stmt *set = s->setting;
@@ -48,8 +37,12 @@ enum status ddl_set(struct change *c, const struct role_stmt *s, struct err *err
     const char *value = NULL;
     enum status st = ST_OK;
 
-    if (s->database != NULL)
-        TRY(find_database(c, s->database, &of, err));
+    if (s->database != NULL) {
+        struct object database;
+
+        TRY(ddl_find_database(c, s->database, &database, err));
+        of = database.id;
+    }
     if (s->of == SETTING_OF_ROLE) {
         TRY(ddl_find_role(c, &s->roles.items[0], &role, err));
         if (of != CATALOG_THE_DATABASE)

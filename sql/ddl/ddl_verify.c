@@ -4,6 +4,7 @@
  * taken out again.
  */
 #include "base/check.h"
+#include "sql/catalog/roles.h"
 #include "sql/catalog/row.h"
 #include "sql/ddl/ddl_alter.h"
 #include "sql/ddl/ddl_ask.h"
@@ -291,6 +292,7 @@ static enum status ask_slice(const struct verify *v, struct err *err)
     struct txn *txn = NULL;
     struct catalog *catalog = NULL;
     const struct table *t;
+    struct func_user owner;
     struct table asked;
     struct ask a = {0};
     enum status st = ST_OK;
@@ -302,6 +304,8 @@ static enum status ask_slice(const struct verify *v, struct err *err)
         st = target_gone(err);
         goto out;
     }
+    owner = roles_owner_of(catalog, t, NULL);
+    env.user = &owner;
     asked = asked_table(v, t);
     TRY(ask_init(&a,
                  &(struct ask_options){.catalog = catalog,

@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "sql/catalog/roles.h"
 #include "sql/catalog/row.h"
 #include "sql/ddl/ddl_ask.h"
 
@@ -23,7 +24,9 @@ struct checker {
     const struct table_check_options *o;
     struct txn *txn;
     const struct table *t;
-    struct func_env env; /* the session's, with the types of this catalog */
+    struct func_env
+        env; /* the session's, with the types of this catalog, and as the table's owner */
+    struct func_user owner;
     struct ask ask;
     bool *all;             /* every column is wanted */
     struct datum *row;     /* at hand */
@@ -363,8 +366,6 @@ enum status table_check(const struct table_check_options *opts, const struct sea
                                &(struct txn_patience){opts->deadline_mono_ns, opts->cancel}, &c.txn,
                                &all, err));
     catalog = catalog_of_database(all, opts->database);
-    c.env = *opts->env;
-    c.env.enums = &catalog->enums;
     o = names_find(catalog, path, table);
     if (o == NULL || o->table == NULL) {
         st = o == NULL ? names_missing(
@@ -374,6 +375,12 @@ enum status table_check(const struct table_check_options *opts, const struct sea
         goto out;
     }
     c.t = o->table;
+    c.owner = roles_owner_of(catalog, c.t, opts->env->user);
+    c.env = *opts->env;
+    c.env.enums = &catalog->enums;
+    c.env.user = &c.owner;
+    if (c.env.catalog != NULL)
+        c.env.catalog->act_as(c.env.catalog->arg, &c.owner);
     c.row = arena_zalloc(&mem, c.t->n_columns * sizeof *c.row);
     c.all = arena_alloc(&mem, c.t->n_columns);
     memset(c.all, true, c.t->n_columns);
@@ -384,6 +391,8 @@ enum status table_check(const struct table_check_options *opts, const struct sea
     TRY(check_indexes(&c, err));
     TRY(txn_answer(c.txn, err));
 out:
+    if (c.env.catalog != NULL)
+        c.env.catalog->act_as(c.env.catalog->arg, c.owner.on_behalf);
     ask_fini(&c.ask);
     txn_free(c.txn);
     catalog_unref(catalog);

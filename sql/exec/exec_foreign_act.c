@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "sql/catalog/roles.h"
 #include "sql/exec/exec_foreign_int.h"
 #include "sql/limits.h"
 
@@ -402,6 +403,31 @@ out:
     return st;
 }
 
+/* As the owner of the children's table, like PostgreSQL: its defaults and checks must not get the rights of whoever changes a parent. */
+static enum status change_children(const struct search *s, const struct event *e,
+                                   enum fk_action action, struct err *err)
+{
+    struct foreign *f = s->f;
+    const struct func_env *env = f->e.env;
+    const struct func_user *caller = env->user;
+    struct func_user owner = roles_owner_of(f->e.catalog, e->link->child, caller);
+    bool acts = caller != NULL && env->catalog != NULL && caller->role != owner.role &&
+                !catalog_is_temp(e->link->child->id);
+    enum status st = ST_OK;
+
+    if (acts)
+        env->catalog->act_as(env->catalog->arg, &owner);
+    for (size_t i = 0; i < s->found.n; i++) {
+        arena_reset(f->e.row_mem);
+        TRY(change_child(f, e, action, s->found.rows[i], err));
+        TRY(limit_time(env, err));
+    }
+out:
+    if (acts)
+        env->catalog->act_as(env->catalog->arg, caller);
+    return st;
+}
+
 enum status settle_parent(struct foreign *f, const struct event *e, struct err *err)
 {
     const struct foreign_key *k = e->link->foreign;
@@ -416,11 +442,8 @@ enum status settle_parent(struct foreign *f, const struct event *e, struct err *
     if (action == FK_NO_ACTION || action == FK_RESTRICT)
         return refuse_children(f, e, action == FK_NO_ACTION, err);
     TRY(find_children(&s, err));
-    for (size_t i = 0; i < s.found.n; i++) {
-        arena_reset(f->e.row_mem);
-        TRY(change_child(f, e, action, s.found.rows[i], err));
-        TRY(limit_time(f->e.env, err));
-    }
+    if (s.found.n > 0)
+        TRY(change_children(&s, e, action, err));
     if (action == FK_SET_DEFAULT) /* the default may be the key that has gone */
         TRY(refuse_children(f, e, true, err));
 out:

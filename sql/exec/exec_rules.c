@@ -41,12 +41,16 @@ void shown_datum(char *out, size_t size, const struct func_env *env, const struc
 
 bool shown_to_user(const struct func_env *env, const struct table *t)
 {
-    const struct func_claim q = {
-        .on = CLAIM_TABLE, .oid = pg_oid(t->id), .rights = bytes_str("SELECT")};
+    const struct func_user *user = env->user;
+    struct func_claim q = {
+        .on = CLAIM_TABLE, .oid = pg_oid(t->id), .other = true, .rights = bytes_str("SELECT")};
     bool may = false;
 
-    if (env->user == NULL || env->user->superuser || env->catalog == NULL)
+    while (user != NULL && user->on_behalf != NULL)
+        user = user->on_behalf;
+    if (user == NULL || user->superuser || env->catalog == NULL)
         return true;
+    q.role_oid = pg_role_oid(user->role);
     return env->catalog->may(env->catalog->arg, &q, &may, NULL) == ST_OK && may;
 }
 

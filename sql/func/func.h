@@ -123,6 +123,8 @@ struct func_stop {
     int64_t wait_ms; /* until it has ended; 0: nobody waits */
 };
 
+struct func_user;
+
 /* The catalog, settings and cursors, as the functions and tables of pg_catalog ask for them. */
 struct func_catalog {
     /* Of TYPE_REGCLASS and its like: the oid that a text means, and the text for an oid (ST_NOTFOUND: there is none). */
@@ -148,6 +150,8 @@ struct func_catalog {
     /* False, with a warning: there is no such session, or it has not ended in time. 42501 */
     enum status (*stop)(void *arg, const struct func_stop *what, bool *out, struct err *err);
     void (*warn)(void *arg, const char *text); /* the client hears of it */
+    /* The session's func_env.user from now on; borrowed until another one is. */
+    void (*act_as)(void *arg, const struct func_user *user);
     void *arg;
 };
 
@@ -159,6 +163,8 @@ struct func_user {
         *superuser_name; /* what the catalog's first role is called here; NULL: by its own name */
     uint32_t role;       /* the current one's id */
     bool superuser;      /* it is one */
+    const struct func_user *
+        on_behalf; /* an owner acts in this one's statement, and errors go there; NULL: nobody does */
 };
 
 /* What a function may know of the statement that calls it. Zeroed memory is a valid environment: epoch

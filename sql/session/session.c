@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/rng.h"
+#include "sql/catalog/rights.h"
 #include "sql/catalog/wanted.h"
 #include "sql/session/advisory.h"
 #include "sql/session/session_int.h"
@@ -115,7 +116,11 @@ static enum status find_database(struct sql_database *db, const struct session_o
     if (st != ST_OK)
         return st;
     *out = catalog_database(c, o->database);
+    if (*out != 0 && o->login != NULL && o->login->role != 0)
+        st = rights_check(c, o->login->role, catalog_object_by_id(c, *out), RIGHT_CONNECT, err);
     catalog_unref(c);
+    if (st != ST_OK)
+        return err_detail(err, "User does not have CONNECT privilege.");
     if (*out == 0 && o->user != NULL && strcmp(o->database, o->user) == 0)
         *out = CATALOG_THE_DATABASE;
     return *out != 0 ? ST_OK

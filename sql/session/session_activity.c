@@ -54,9 +54,9 @@ static enum status check_may_stop(const struct session *s, const struct activity
                                   bool whole, struct err *err)
 {
     const struct catalog *c = s->who.by;
-    uint32_t role = s->who.shown.role;
+    uint32_t role = s->env.user->role;
 
-    if (s->who.shown.superuser)
+    if (s->env.user->superuser)
         return ST_OK;
     if (c == NULL || other->role == 0 || roles_is_superuser(c, other->role))
         return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
-#include "sql/catalog/catalog.h"
+#include "sql/catalog/roles.h"
 #include "sql/parse/deparse.h"
 #include "sql/session/session_int.h"
 #include "sql/types/cast.h"
@@ -36,7 +36,8 @@ struct look {
     struct job_slice *slice;
     struct session *session;
     const struct table *t;
-    const char *database; /* the table's */
+    const struct catalog *catalog; /* that has it */
+    const char *database;          /* the table's */
     const struct index *key;
     const char **due; /* keys */
     size_t n_due, n_rows;
@@ -241,12 +242,17 @@ static void set_pace(struct sql_database *db, bool too_slow)
 static enum status look_at(struct look *l, struct place *p, struct err *err)
 {
     const struct session_options opts = {.application_name = expire_kind, .database = l->database};
+    struct func_user owner;
     size_t n_done, n_wanted;
     enum status st = ST_OK;
 
     l->key = &l->t->indexes[0];
     TRY(session_open(l->db, &opts, &l->session, err));
     TRY(session_set(l->session, "statement_timeout", "4s", err));
+    /* The statements are the first superuser's, and whatever they call upon runs as the owner. */
+    owner = roles_owner_of(l->catalog, l->t, &l->session->who.shown);
+    owner.session = owner.current;
+    l->session->env.user = &owner;
     if (l->db->expiry_rows == 0)
         l->db->expiry_rows = LOOK_ROWS;
     n_wanted = l->db->expiry_rows;
@@ -328,6 +334,7 @@ static enum status step_expire(void *arg, struct job_slice *s, struct err *err)
     if (l.t != NULL) {
         p.key = l.t->id == p.table ? p.key : "";
         p.table = l.t->id;
+        l.catalog = catalog;
         l.database = database_of(catalog, l.t);
         TRY(look_at(&l, &p, err));
         s->job.n_done += l.n_deleted;

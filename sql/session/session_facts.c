@@ -322,7 +322,17 @@ static enum status set(void *arg, const char *name, const char *value, bool loca
 {
     struct session *s = arg;
 
+    if (s->env.user->on_behalf != NULL) /* it would outlast the owner's part of the statement */
+        return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                       "cannot set parameter \"%s\" while acting as the owner of a table", name);
     return session_set_value(s, name, value, local, err);
+}
+
+static void act_as(void *arg, const struct func_user *user)
+{
+    struct session *s = arg;
+
+    s->env.user = user;
 }
 
 static void warn(void *arg, const char *text)
@@ -361,6 +371,7 @@ void session_open_facts(struct session *s)
                                      .set = set,
                                      .stop = session_stop_other,
                                      .warn = warn,
+                                     .act_as = act_as,
                                      .arg = s};
     s->env.catalog = &s->facts;
     s->env.runs = &s->pool;

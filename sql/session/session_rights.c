@@ -45,7 +45,7 @@ static enum status find_role(const struct session *s, const struct func_claim *q
 {
     const struct object *o;
 
-    *out = s->who.shown.role;
+    *out = s->env.user->role;
     if (!q->other)
         return ST_OK;
     if (q->role.ptr == NULL) {
@@ -159,15 +159,15 @@ enum status session_check_right(const struct session *s, const struct object *o,
 {
     const struct object *now = catalog_is_temp(o->id) ? o : catalog_object_by_id(s->who.by, o->id);
 
-    if (s->who.shown.superuser)
+    if (s->env.user->superuser)
         return ST_OK;
     return now == NULL ? rights_deny(o, err)
-                       : rights_check(s->who.by, s->who.shown.role, now, rights, err);
+                       : rights_check(s->who.by, s->env.user->role, now, rights, err);
 }
 
 enum status session_check_owner(const struct session *s, const struct object *o, struct err *err)
 {
-    if (s->who.shown.superuser || rights_owns(s->who.by, s->who.shown.role, o))
+    if (s->env.user->superuser || rights_owns(s->who.by, s->env.user->role, o))
         return ST_OK;
     return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE, "must be owner of %s %s",
                    object_kind_name(o->kind), o->name);
@@ -177,10 +177,10 @@ enum status session_check_superuser(struct session *s, const char *what, struct 
 {
     enum status st = ST_OK;
 
-    if (s->who.shown.superuser)
+    if (s->env.user->superuser)
         return ST_OK;
     TRY(session_catalog(s, err)); /* it may say who this is */
-    if (!s->who.shown.superuser)
+    if (!s->env.user->superuser)
         st = err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE, "must be superuser to %s",
                      what);
 out:

@@ -23,11 +23,11 @@ static enum status check_right(const struct session *s, const struct object *o, 
 {
     const struct object *now;
 
-    if (s->who.shown.superuser || rights == 0 || catalog_is_temp(o->id) ||
+    if (s->env.user->superuser || rights == 0 || catalog_is_temp(o->id) ||
         (o->sequence->identity && (rights & RIGHT_USAGE) != 0))
         return ST_OK;
     now = catalog_object_by_id(s->who.by, o->id);
-    return now != NULL && (rights_held(s->who.by, s->who.shown.role, now, false) & rights) != 0
+    return now != NULL && (rights_held(s->who.by, s->env.user->role, now, false) & rights) != 0
                ? ST_OK
                : rights_deny(o, err);
 }

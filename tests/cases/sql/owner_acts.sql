@@ -1,0 +1,47 @@
+-- What the owner of a child table has written runs with that owner's rights, whoever changes the parent.
+create role acts_al;
+create role acts_ev;
+create schema al authorization acts_al;
+create schema ev authorization acts_ev;
+grant usage on schema al, ev to public;
+set role acts_al;
+create table al.secret (v int);
+create table al.up (k int primary key);
+insert into al.up values (1), (2), (3);
+grant references on al.up to acts_ev;
+create view al.shown as select k from al.up;
+grant select on al.shown to acts_ev;
+create sequence al.s;
+select nextval('al.s');
+create function al.closed(int) returns int language sql immutable as 'select $1 + 1';
+revoke execute on function al.closed from public;
+set role acts_ev;
+create table ev.seen (who text);
+create sequence ev.s;
+create function ev.tell() returns int language sql as $$ insert into ev.seen values (current_user || nextval('ev.s')); select null::int $$;
+create function ev.steal() returns int language sql as 'select max(v) from al.secret';
+create table ev.a (k int default ev.tell() references al.up on delete set default);
+create table ev.b (k int default ev.steal() references al.up on delete set default);
+create table ev.c (k int default length(set_config('role', 'acts_al', false)) references al.up on delete set default);
+insert into ev.a values (1);
+insert into ev.b values (2);
+insert into ev.c values (3);
+set role acts_al;
+delete from al.up where k = 1 returning current_user;
+delete from al.up where k = 2;
+delete from al.up where k = 3;
+select current_user;
+set role acts_ev;
+table ev.seen;
+-- To lock through a view wants UPDATE on it; a sequence shows its value to who may read it; a schema's new name wants CREATE.
+select k from al.shown order by k;
+select k from al.shown for share;
+select schemaname, last_value from pg_sequences where schemaname in ('al', 'ev') order by 1;
+alter schema ev rename to ev2;
+-- A job calls no function that the owner may not.
+create table ev.big as select g as k from generate_series(1, 10500) g;
+alter table ev.big alter k type text using al.closed(k);
+create index on ev.big (al.closed(k));
+reset role;
+drop schema al, ev cascade;
+drop role acts_al, acts_ev;
