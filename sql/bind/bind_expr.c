@@ -708,16 +708,49 @@ static enum status bind_node(struct binder *b, struct block *k, const struct exp
     return bind_unsupported(err, e->pos, "this expression");
 }
 
+enum { NODES_MAX = 4000000 };
+
+static bool count_nodes(void *arg, struct bx **child)
+{
+    size_t *n = arg;
+
+    *n += 1 + ((*child)->kind == BX_SUBQUERY ? (*child)->subquery->n_nodes : 0);
+    return *n <= NODES_MAX && bx_each(*child, count_nodes, n);
+}
+
+/* BETWEEN, IN, CASE and comparisons of rows use an operand several times: nested, that multiplies the work of all who walk the result. */
+static enum status limit_nodes(struct binder *b, const struct expr *e, struct bx *bound,
+                               struct err *err)
+{
+    size_t n = 0;
+
+    if (e->depth < 3 || (e->kind != EXPR_BETWEEN && e->kind != EXPR_IN && e->kind != EXPR_CASE &&
+                         !compares_rows(e)))
+        return ST_OK;
+    if (count_nodes(&n, &bound)) {
+        b->n_nodes = n > b->n_nodes ? n : b->n_nodes;
+        return limit_work(b->opts->env, &b->work, n, err);
+    }
+    return err_set(err, ST_REJECT, SQLSTATE_STATEMENT_TOO_COMPLEX,
+                   "the expression has more than %d parts when it is written out", NODES_MAX);
+}
+
 enum status bind_expr(struct binder *b, struct block *k, const struct expr *e, struct bx **out,
                       struct err *err)
 {
     enum { WORK = LIMIT_WORK / 1024 }; /* a node takes as long as so many bytes */
+    size_t beside = b->n_nodes;
     enum status st = ST_OK;
 
     TRY(limit_memory(b->mem, err));
     TRY(limit_stack(err));
     TRY(limit_work(b->opts->env, &b->work, WORK, err));
+    b->n_nodes = 0;
     TRY(compares_rows(e) ? bind_row(b, k, e, out, err) : bind_node(b, k, e, out, err));
+    if ((*out)->kind == BX_SUBQUERY)
+        (*out)->subquery->n_nodes = b->n_nodes;
+    b->n_nodes = beside > b->n_nodes ? beside : b->n_nodes;
+    TRY(limit_nodes(b, e, *out, err));
 out:
     return st;
 }

@@ -69,6 +69,7 @@ struct subquery {
         *right; /* column i, cast to the type that cmp wants: variables of the subquery's own row */
     const struct agg *collect; /* ARRAY(...): makes the array */
     bool hashable;             /* all cmp are equality: the rows can be kept in a hash set */
+    size_t n_nodes;            /* of its largest expression, as far as the binder has counted */
 };
 
 struct bx_agg {

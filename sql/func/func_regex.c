@@ -102,23 +102,50 @@ static struct bytes translated(struct bytes pattern, struct arena *mem)
     return copy;
 }
 
+/* With callouts before each item, or where that makes it too large, at each place that a match is tried from. */
+static pcre2_code *compile_watched(struct bytes text, uint32_t options, struct arena *mem,
+                                   int *out_error)
+{
+    PCRE2_SIZE at;
+    pcre2_code *code =
+        pcre2_compile(text.ptr, text.len, options | PCRE2_AUTO_CALLOUT, out_error, &at, NULL);
+
+    if (code != NULL || *out_error != PCRE2_ERROR_PATTERN_TOO_LARGE)
+        return code;
+    return pcre2_compile(
+        (PCRE2_SPTR)arena_printf(mem, "(?C)%.*s", (int)text.len, (const char *)text.ptr),
+        PCRE2_ZERO_TERMINATED, options, out_error, &at, NULL);
+}
+
+/* The library counts its steps anew at each place in the text, and a run over all of it as one: so the statement's time is looked after here. */
+struct watch {
+    const struct func_env *env;
+    uint64_t work;
+    struct err *err;
+};
+
+static int look_at_time(pcre2_callout_block *b, void *arg)
+{
+    struct watch *w = arg;
+
+    return limit_work(w->env, &w->work, 16 + b->subject_length, w->err) == ST_OK
+               ? 0
+               : PCRE2_ERROR_CALLOUT;
+}
+
 static enum status compile(struct func_regex *l, struct bytes pattern, uint32_t flags,
                            struct arena *mem, struct err *err)
 {
-    struct bytes text;
     PCRE2_UCHAR why[120];
-    PCRE2_SIZE at;
     int code;
 
     if (l->code != NULL && l->len == pattern.len && l->flags == flags &&
         memcmp(l->pattern, pattern.ptr, pattern.len) == 0)
         return ST_OK;
     forget(l);
-    text = translated(pattern, mem);
-    l->code =
-        pcre2_compile(text.ptr, text.len,
-                      PCRE2_UTF | PCRE2_UCP | PCRE2_DOLLAR_ENDONLY | (flags ^ DOT_IS_NO_NEWLINE),
-                      &code, &at, NULL);
+    l->code = compile_watched(
+        translated(pattern, mem),
+        PCRE2_UTF | PCRE2_UCP | PCRE2_DOLLAR_ENDONLY | (flags ^ DOT_IS_NO_NEWLINE), mem, &code);
     if (l->code == NULL) {
         pcre2_get_error_message(code, why, sizeof why);
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_REGULAR_EXPRESSION,
@@ -132,24 +159,30 @@ static enum status compile(struct func_regex *l, struct bytes pattern, uint32_t 
     return ST_OK;
 }
 
-static enum status too_many_steps(struct err *err)
+/* error: what a matcher has returned. */
+static enum status gave_up(int error, struct err *err)
 {
+    if (error == PCRE2_ERROR_CALLOUT) /* look_at_time has said why */
+        return ST_REJECT;
     return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
                    "the regular expression needs more than %d steps on this text", STEPS_MAX);
 }
 
-static enum status match_with(struct func_regex *l, const struct datum *args, uint32_t flags,
-                              struct arena *mem, bool *out, struct err *err)
+static enum status match_with(struct func_regex *l, const struct func_env *env,
+                              const struct datum *args, uint32_t flags, struct arena *mem,
+                              bool *out, struct err *err)
 {
     enum status st = compile(l, args[1].s, flags, mem, err);
+    struct watch watch = {.env = env, .err = err};
     int found;
 
     if (st != ST_OK)
         return st;
+    pcre2_set_callout(l->limits, look_at_time, &watch);
     found = pcre2_match(l->code, args[0].s.ptr, args[0].s.len, 0, PCRE2_NO_UTF_CHECK, l->match,
                         l->limits);
     if (found < 0 && found != PCRE2_ERROR_NOMATCH)
-        return too_many_steps(err);
+        return gave_up(found, err);
     *out = found >= 0;
     return ST_OK;
 }
@@ -159,7 +192,7 @@ static enum status matches(const struct func_env *env, const struct datum *args,
 {
     struct func_regex *own = env->regex == NULL ? func_regex_new() : NULL;
     bool yes = false;
-    enum status st = match_with(own != NULL ? own : env->regex, args, flags, mem, &yes, err);
+    enum status st = match_with(own != NULL ? own : env->regex, env, args, flags, mem, &yes, err);
 
     func_regex_free(own);
     *out = (struct datum){.type = TYPE_BOOL, .b = yes == wanted};
@@ -361,9 +394,8 @@ static enum status find_groups(struct replacing *r, struct arena *mem, struct er
     pcre2_set_callout(r->l->limits, ends_there, &end);
     found = pcre2_match(r->l->to_end, r->text.ptr, r->text.len, r->at[0],
                         PCRE2_NO_UTF_CHECK | PCRE2_ANCHORED, r->l->groups, r->l->limits);
-    pcre2_set_callout(r->l->limits, NULL, NULL);
     if (found < 0)
-        return too_many_steps(err);
+        return gave_up(found, err);
     take_groups(r, r->l->groups, found);
     return ST_OK;
 }
@@ -374,9 +406,12 @@ static enum status find_match(struct replacing *r, size_t from, struct arena *me
 {
     int states[STATES_MAX];
     uint32_t how = PCRE2_NO_UTF_CHECK | (r->shortest ? PCRE2_DFA_SHORTEST : 0);
-    int found = pcre2_dfa_match(r->l->code, r->text.ptr, r->text.len, from, how, r->l->match,
-                                r->l->limits, states, STATES_MAX);
+    struct watch watch = {.env = r->env, .work = LIMIT_WORK - 1, .err = err};
+    int found;
 
+    pcre2_set_callout(r->l->limits, look_at_time, &watch);
+    found = pcre2_dfa_match(r->l->code, r->text.ptr, r->text.len, from, how, r->l->match,
+                            r->l->limits, states, STATES_MAX);
     if (found == PCRE2_ERROR_DFA_UITEM)
         found = pcre2_match(r->l->code, r->text.ptr, r->text.len, from, PCRE2_NO_UTF_CHECK,
                             r->l->match, r->l->limits);
@@ -384,7 +419,7 @@ static enum status find_match(struct replacing *r, size_t from, struct arena *me
     if (found == PCRE2_ERROR_NOMATCH)
         return ST_OK;
     if (found < 0)
-        return too_many_steps(err);
+        return gave_up(found, err);
     take_groups(r, r->l->match, found);
     return r->groups ? find_groups(r, mem, err) : ST_OK;
 }

@@ -61,6 +61,8 @@ static struct pool pool_of_side(struct planner *p, const struct query *q, const 
     return out;
 }
 
+enum { CONDS_MAX = 8 }; /* that are tried: each side of each copies all the others */
+
 /* One condition: *io becomes its union of paths, unless some side has no index, one index has them all, or *io is cheaper. */
 static void try_cond(struct planner *p, const struct query *q, unsigned rte,
                      const struct pool *pool, size_t cond, uint64_t avail,
@@ -105,11 +107,14 @@ void access_choose(struct planner *p, const struct query *q, unsigned rte, const
     uint64_t known = avail | UINT64_C(1) << rte;
 
     access_choose_index(p, q, rte, pool, avail, order, out);
-    for (size_t i = 0; i < pool->n; i++) {
+    for (size_t i = 0, n_tried = 0; i < pool->n; i++) {
         const struct cond *c = &pool->items[i];
 
-        if (c->e->kind == BX_OR && !c->used && (c->mask >> rte & 1) != 0 && (c->mask & ~known) == 0)
+        if (n_tried < CONDS_MAX && c->e->kind == BX_OR && !c->used && (c->mask >> rte & 1) != 0 &&
+            (c->mask & ~known) == 0) {
             try_cond(p, q, rte, pool, i, avail, order, out);
+            n_tried++;
+        }
     }
 }
 

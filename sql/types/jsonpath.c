@@ -69,7 +69,19 @@ struct parser {
     struct arena *mem;
     struct err *err;
     unsigned filters, subscripts; /* around: @ and last mean something there */
+    unsigned n_chained;           /* binary operators so far */
 };
+
+/* A chain of operators is read in a loop, but is a tree as deep as it is long for all who walk it. */
+static enum status count_chained(struct parser *p)
+{
+    enum { CHAINED_MAX = 5000 };
+
+    if (++p->n_chained <= CHAINED_MAX)
+        return ST_OK;
+    return err_set(p->err, ST_REJECT, SQLSTATE_STATEMENT_TOO_COMPLEX,
+                   "a jsonpath may have at most %d binary operators", CHAINED_MAX);
+}
 
 static bool is_blank(uint8_t c)
 {
@@ -618,6 +630,7 @@ static enum status parse_chain(struct parser *p, enum jsonpath_kind first, enum 
             k++;
             continue;
         }
+        TRY(count_chained(p));
         TRY(advance(p));
         TRY(operand(p, &right));
         *out = node(p, (enum jsonpath_kind)k, *out, right);
@@ -734,6 +747,7 @@ static enum status parse_logic(struct parser *p, bool any, struct jsonpath **out
     while (sees(p, sign)) {
         if (!jsonpath_is_predicate(*out))
             return bad_syntax(p);
+        TRY(count_chained(p));
         TRY(advance(p));
         TRY(any ? parse_logic(p, false, &right) : parse_test(p, &right));
         if (!jsonpath_is_predicate(right))
