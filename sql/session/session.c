@@ -239,6 +239,11 @@ const char *session_get(struct session *s, const char *name)
     return settings_get(s->settings, name, NULL);
 }
 
+int64_t session_idle_limit_ms(const struct session *s)
+{
+    return settings_idle_limit_ms(s->settings, s->state != SESSION_IDLE);
+}
+
 void session_start_call(struct session *s, const struct sql_sink *sink)
 {
     ASSERT(s->left_commit.txn == NULL);

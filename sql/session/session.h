@@ -171,6 +171,8 @@ enum status session_set(struct session *s, const char *name, const char *value,
                         struct err *err) MRD_CHECKED;
 /* NULL if there is no such setting. Borrowed until it changes. */
 const char *session_get(struct session *s, const char *name);
+/* How long its client may be silent from now on, in a transaction or outside one as it is; 0: for ever. */
+int64_t session_idle_limit_ms(const struct session *s);
 
 /* Before the client's turn: settings that clients are told of and that have changed since the last call. */
 void session_report(struct session *s, const struct sql_sink *sink);

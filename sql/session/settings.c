@@ -157,6 +157,7 @@ struct settings {
     struct search_path path;
     char *path_names[PATH_MAX_SCHEMAS];
     int64_t timeout_ns, lock_timeout_ns;
+    int64_t idle_ms, idle_in_txn_ms;
     bool read_only;           /* default_transaction_read_only */
     enum isolation isolation; /* default_transaction_isolation */
     uint64_t plan_version;
@@ -238,6 +239,29 @@ void settings_name_program(struct settings *s, const char *name)
     put(&s->values[APPLICATION_NAME].at_start, name);
 }
 
+/* "250", "250ms", "5s", "1min", "2h" in milliseconds; -1 if it is none of these. */
+static int64_t parse_ms(const char *v)
+{
+    char *end;
+    long long n = strtoll(v, &end, 10);
+
+    while (*end == ' ')
+        end++;
+    if (end == v || n < 0 || n > INT64_C(1) << 40)
+        return -1;
+    if (*end == 0 || strcmp(end, "ms") == 0)
+        return n;
+    if (strcmp(end, "s") == 0)
+        return n * 1000;
+    if (strcmp(end, "min") == 0)
+        return n * 60000;
+    if (strcmp(end, "h") == 0)
+        return n * 3600000;
+    if (strcmp(end, "d") == 0)
+        return n * 86400000;
+    return -1;
+}
+
 struct settings *settings_new(const char *user, const char *application_name)
 {
     struct settings *s = xcalloc(1, sizeof *s);
@@ -249,6 +273,7 @@ struct settings *settings_new(const char *user, const char *application_name)
         settings_name_program(s, application_name);
     set_path(s, s->values[find("search_path")].now);
     s->isolation = ISOLATION_SERIALIZABLE;
+    s->idle_in_txn_ms = parse_ms(s->values[find("idle_in_transaction_session_timeout")].now);
     return s;
 }
 
@@ -347,29 +372,6 @@ static const char *parse_bool(const char *v)
             return "off";
     }
     return NULL;
-}
-
-/* "250", "250ms", "5s", "1min", "2h" in milliseconds; -1 if it is none of these. */
-static int64_t parse_ms(const char *v)
-{
-    char *end;
-    long long n = strtoll(v, &end, 10);
-
-    while (*end == ' ')
-        end++;
-    if (end == v || n < 0 || n > INT64_C(1) << 40)
-        return -1;
-    if (*end == 0 || strcmp(end, "ms") == 0)
-        return n;
-    if (strcmp(end, "s") == 0)
-        return n * 1000;
-    if (strcmp(end, "min") == 0)
-        return n * 60000;
-    if (strcmp(end, "h") == 0)
-        return n * 3600000;
-    if (strcmp(end, "d") == 0)
-        return n * 86400000;
-    return -1;
 }
 
 /* In the largest unit that holds it whole. `room` as normalise(). */
@@ -598,6 +600,10 @@ static void refresh(struct settings *s, int i)
         s->timeout_ns = parse_ms(s->values[i].now) * 1000000;
     } else if (strcmp(defs[i].name, "lock_timeout") == 0) {
         s->lock_timeout_ns = parse_ms(s->values[i].now) * 1000000;
+    } else if (strcmp(defs[i].name, "idle_session_timeout") == 0) {
+        s->idle_ms = parse_ms(s->values[i].now);
+    } else if (strcmp(defs[i].name, "idle_in_transaction_session_timeout") == 0) {
+        s->idle_in_txn_ms = parse_ms(s->values[i].now);
     }
     s->values[i].changed = defs[i].report;
     s->any_changed |= defs[i].report;
@@ -797,6 +803,11 @@ const char *settings_application_name(const struct settings *s)
 int64_t settings_lock_timeout_ns(const struct settings *s)
 {
     return s->lock_timeout_ns;
+}
+
+int64_t settings_idle_limit_ms(const struct settings *s, bool in_txn)
+{
+    return in_txn ? s->idle_in_txn_ms : s->idle_ms;
 }
 
 const struct text_style *settings_text_style(const struct settings *s)

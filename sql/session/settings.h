@@ -64,7 +64,8 @@ bool settings_sends(struct settings *s, const char *severity);
 bool settings_read_only(const struct settings *s);           /* default_transaction_read_only */
 enum isolation settings_isolation(const struct settings *s); /* default_transaction_isolation */
 int64_t settings_timeout_ns(struct settings *s);             /* statement_timeout; 0 none */
-int64_t settings_lock_timeout_ns(const struct settings *s);  /* 0 none */
+int64_t settings_idle_limit_ms(const struct settings *s, bool in_txn); /* 0 none */
+int64_t settings_lock_timeout_ns(const struct settings *s);            /* 0 none */
 /* The session's time zone; the same object whatever it is set to. */
 const struct zone *settings_zone(const struct settings *s);
 const struct search_path *settings_path(const struct settings *s);      /* likewise */

@@ -125,11 +125,12 @@ static const char *fake_get(struct session *s, const char *name)
 {
     if (strcmp(name, "application_name") == 0)
         return s->application_name;
-    if (strcmp(name, "idle_in_transaction_session_timeout") == 0 && s->idle_timeout[0] != '\0')
-        return s->idle_timeout;
-    if (strcmp(name, "idle_session_timeout") == 0 && s->idle_session_timeout[0] != '\0')
-        return s->idle_session_timeout;
     return NULL;
+}
+
+static int64_t fake_idle_limit_ms(const struct session *s)
+{
+    return strtol(s->state == SESSION_IDLE ? s->idle_session_timeout : s->idle_timeout, NULL, 10);
 }
 
 static enum status fake_hang(struct session *s, struct err *err)
@@ -573,6 +574,7 @@ const struct frontend_backend fake_backend = {
     .state = fake_state,
     .set = fake_set,
     .get = fake_get,
+    .idle_limit_ms = fake_idle_limit_ms,
     .env = fake_env,
     .run = fake_run,
     .prepare = fake_prepare,

@@ -326,7 +326,7 @@ static void idle_session_is_ended(void **state)
 {
     const struct world *w = *state;
     PGconn *c = client(w, "options='-c idle_session_timeout=200ms "
-                          "-c idle_in_transaction_session_timeout=1d'");
+                          "-c idle_in_transaction_session_timeout=86400000ms'");
 
     PQclear(PQexec(c, "begin"));
     assert_int_equal(poll(&(struct pollfd){.fd = PQsocket(c), .events = POLLIN}, 1, 400), 0);

@@ -7,7 +7,6 @@
 #include <sys/time.h>
 
 #include "base/clock.h"
-#include "base/units.h"
 #include "tools/meridiand/frontend_int.h"
 
 enum {
@@ -153,17 +152,12 @@ static void set_receive_timeout(struct conn *c, int64_t ms)
 }
 
 /* A client that sits in a transaction holds locks; the limits are the session's own settings. */
-static void follow_idle_setting(struct conn *c, enum session_state state)
+static void follow_idle_setting(struct conn *c)
 {
-    const char *text = c->f->opts.backend->get(c->s, state == SESSION_IDLE
-                                                         ? "idle_session_timeout"
-                                                         : "idle_in_transaction_session_timeout");
-    int64_t limit_ns = 0;
+    int64_t limit_ms = c->f->opts.backend->idle_limit_ms(c->s);
 
-    if (text != NULL && units_duration(text, NS_PER_MS, &limit_ns, NULL) != ST_OK)
-        limit_ns = 0;
-    if (limit_ns / NS_PER_MS != c->idle_limit_ms)
-        set_receive_timeout(c, limit_ns / NS_PER_MS);
+    if (limit_ms != c->idle_limit_ms)
+        set_receive_timeout(c, limit_ms);
 }
 
 bool conn_turn(struct conn *c)
@@ -183,7 +177,7 @@ bool conn_ready(struct conn *c)
 
     if (state == SESSION_IDLE && c->portals != NULL && c->portals->next != NULL)
         extended_forget_portals(c); /* portals end with their transaction */
-    follow_idle_setting(c, state);
+    follow_idle_setting(c);
     c->f->opts.backend->report(c->s, &sink);
     encode_ready(&c->w, state);
     atomic_store_explicit(&c->at_rest, state == SESSION_IDLE, memory_order_relaxed);

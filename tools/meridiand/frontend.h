@@ -29,6 +29,7 @@ struct frontend_backend {
     enum session_state (*state)(const struct session *s);
     enum status (*set)(struct session *s, const char *name, const char *value, struct err *err);
     const char *(*get)(struct session *s, const char *name);
+    int64_t (*idle_limit_ms)(const struct session *s);
     const struct func_env *(*env)(const struct session *s);
     void (*report)(struct session *s, const struct sql_sink *sink);
     enum status (*run)(struct session *s, const char *text, const struct sql_sink *sink,

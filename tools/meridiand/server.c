@@ -82,6 +82,7 @@ static const struct frontend_backend sql_backend = {
     .state = session_state,
     .set = session_set,
     .get = session_get,
+    .idle_limit_ms = session_idle_limit_ms,
     .env = session_env,
     .run = session_run,
     .prepare = session_prepare,
