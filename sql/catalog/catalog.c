@@ -682,8 +682,12 @@ uint32_t catalog_home(const struct catalog *all, const struct object *o)
     case OBJECT_ROLE:
     case OBJECT_DATABASE:
     case OBJECT_SETTING:
-    case OBJECT_DEFAULTS:
         return 0;
+    case OBJECT_DEFAULTS:
+        in = catalog_object_by_id(all, catalog_defaults_scope(o));
+        return in == NULL                    ? CATALOG_THE_DATABASE
+               : in->kind == OBJECT_DATABASE ? in->id
+                                             : catalog_home(all, in);
     case OBJECT_TABLE:
     case OBJECT_SEQUENCE:
     case OBJECT_VIEW:
@@ -700,6 +704,19 @@ uint32_t catalog_home(const struct catalog *all, const struct object *o)
     return in != NULL                          ? catalog_home(all, in)
            : o->schema == CATALOG_THE_DATABASE ? 0
                                                : CATALOG_THE_DATABASE; /* public has no row */
+}
+
+uint32_t catalog_defaults_scope(const struct object *defaults)
+{
+    return (uint32_t)strtoul(strchr(defaults->name, ':') + 1, NULL, 10);
+}
+
+uint32_t catalog_defaults_schema(const struct catalog *c, const struct object *defaults)
+{
+    uint32_t id = catalog_defaults_scope(defaults);
+    const struct object *in = catalog_object_by_id(c, id);
+
+    return in != NULL && in->kind == OBJECT_DATABASE ? 0 : id;
 }
 
 uint32_t catalog_database(const struct catalog *c, const char *name)

@@ -385,7 +385,7 @@ enum object_kind {
     OBJECT_PLACED_ROWS = 14 /* those of a table's rows, by a column */
 };
 #define COLUMN_OBJECT "c%u"
-/* Its name: the kind of new objects that it is for ('r', 'S', 'n'), and their schema, or 0. */
+/* Its name: the kind of new objects that it is for ('r', 'S', 'n'), and where they are made: a schema, another database than the first one, or 0 for that. */
 #define DEFAULTS_OBJECT "%c:%u"
 
 /* What is said of an index stands in its table, under a name that tells the index's id. */
@@ -485,6 +485,9 @@ enum status catalog_with_temp(struct catalog *base, const struct txn_local *loca
 struct catalog *catalog_of_database(struct catalog *all, uint32_t database);
 /* The database that an object stands in; 0: all share it. */
 uint32_t catalog_home(const struct catalog *all, const struct object *o);
+/* The number in the name of OBJECT_DEFAULTS; and the schema that this is, or 0 if they hold in a whole database. */
+uint32_t catalog_defaults_scope(const struct object *defaults);
+uint32_t catalog_defaults_schema(const struct catalog *c, const struct object *defaults);
 /* 0: there is none of this name. */
 uint32_t catalog_database(const struct catalog *c, const char *name);
 

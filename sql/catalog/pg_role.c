@@ -145,7 +145,7 @@ static enum status fill_default_acl(const struct virtual_source *from, struct vi
 
         if (o->kind != OBJECT_DEFAULTS)
             continue;
-        schema = (uint32_t)strtoul(o->name + 2, NULL, 10);
+        schema = catalog_defaults_schema(from->catalog, o);
         row = PG_ROW(out, default_acl);
         row[pg_default_acl_oid].i = pg_oid(o->id);
         row[pg_default_acl_defaclrole].i = pg_role_oid(o->owner);

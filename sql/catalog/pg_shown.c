@@ -1,6 +1,6 @@
 /* pg_tables, pg_views, pg_indexes, pg_sequences, pg_settings, pg_cursors: what PostgreSQL has views for. */
 #include "sql/catalog/pg_int.h"
-#include "sql/catalog/rights.h"
+#include "sql/catalog/roles.h"
 
 static struct bytes owner_name(const struct virtual_source *from, uint32_t owner)
 {
@@ -83,7 +83,6 @@ static enum status fill_sequences(const struct virtual_source *from, struct virt
                                   struct err *err)
 {
     const struct func_sequences *calls = from->env->sequences;
-    const struct func_user *user = from->env->user;
     const struct catalog *c = from->catalog;
     enum status st = ST_OK;
 
@@ -106,8 +105,7 @@ static enum status fill_sequences(const struct virtual_source *from, struct virt
         row[pg_sequences_increment_by].i = s->increment;
         row[pg_sequences_cycle].b = s->cycle;
         row[pg_sequences_cache_size].i = s->cache;
-        if (user == NULL || user->superuser || catalog_is_temp(o->id) ||
-            (rights_held(c, user->role, o, false) & (RIGHT_SELECT | RIGHT_USAGE)) != 0)
+        if (virtual_user_may(from, o->id, "SELECT, USAGE"))
             st = calls->read(calls->arg, pg_oid(o->id), &row[pg_sequences_last_value].i, &called,
                              err);
         row[pg_sequences_last_value].null = !called;

@@ -3,9 +3,9 @@
 
 #include "base/keycodec.h"
 #include "sql/catalog/names.h"
-#include "sql/catalog/rights.h"
 #include "sql/catalog/row.h"
 #include "sql/catalog/virtual.h"
+#include "sql/catalog/virtual_pg.h"
 #include "sql/parse/deparse.h"
 #include "sql/types/type_ops.h"
 
@@ -16,13 +16,21 @@ static void put_str(struct buf *out, const char *s)
     buf_put(out, s, strlen(s));
 }
 
+bool virtual_user_may(const struct virtual_source *from, uint32_t id, const char *rights)
+{
+    const struct func_env *env = from->env;
+    const struct func_claim q = {.on = CLAIM_TABLE, .oid = pg_oid(id), .rights = bytes_str(rights)};
+    bool may = false;
+
+    if (env->user == NULL || env->user->superuser)
+        return true;
+    return env->catalog != NULL && env->catalog->may(env->catalog->arg, &q, &may, NULL) == ST_OK &&
+           may;
+}
+
 bool virtual_shows_rows(const struct virtual_source *from, const struct table *t)
 {
-    const struct func_user *user = from->env->user;
-    struct object o = object_of_table(t);
-
-    return user == NULL || user->superuser ||
-           rights_check(from->catalog, user->role, &o, RIGHT_SELECT, NULL) == ST_OK;
+    return virtual_user_may(from, t->id, "SELECT");
 }
 
 struct virtual_key virtual_key_of(const struct catalog *c, struct bytes key)

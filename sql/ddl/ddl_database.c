@@ -100,6 +100,20 @@ static enum status empty(struct change *c, uint32_t database, struct err *err)
     return st;
 }
 
+/* Default privileges for the whole of it. */
+static enum status forget_defaults(struct change *c, uint32_t database, struct err *err)
+{
+    struct catalog *all = catalog_of_database(c->catalog, 0);
+    enum status st = ST_OK;
+
+    for (const struct object *o = all->objects; o < all->objects + all->n_objects; o++)
+        if (o->kind == OBJECT_DEFAULTS && catalog_defaults_scope(o) == database)
+            TRY(catalog_delete(c->txn, o->id, err));
+out:
+    catalog_unref(all);
+    return st;
+}
+
 static enum status missing(const char *name, struct err *err)
 {
     return err_set(err, ST_REJECT, SQLSTATE_INVALID_CATALOG_NAME, "database \"%s\" does not exist",
@@ -129,6 +143,7 @@ static enum status drop_it(struct change *c, const struct database_stmt *s, stru
     c->changed = true;
     TRY(empty(c, id, err));
     TRY(ddl_forget_settings(c, o, err));
+    TRY(forget_defaults(c, id, err));
     TRY(catalog_delete(c->txn, id, err));
 out:
     return st;

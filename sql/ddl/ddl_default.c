@@ -2,8 +2,6 @@
  * ALTER DEFAULT PRIVILEGES: what rights new objects of a role come with. An object for each kind, and schema, which stands in
  * the role. Those of a schema come on top of those that hold everywhere.
  */
-#include <stdlib.h>
-
 #include "base/check.h"
 #include "sql/catalog/rights.h"
 #include "sql/ddl/ddl_int.h"
@@ -17,10 +15,18 @@ static const struct {
              {GRANT_ON_SCHEMA, OBJECT_SCHEMA, 'n'}};
 enum { N_KINDS = sizeof kinds / sizeof kinds[0] };
 
+/* schema 0: in the whole of this database. */
+static const char *name_of(const struct change *c, char letter, uint32_t schema)
+{
+    uint32_t database = c->env->database == CATALOG_THE_DATABASE ? 0 : c->env->database;
+
+    return arena_printf(c->mem, DEFAULTS_OBJECT, letter, schema != 0 ? schema : database);
+}
+
 static const struct object *find(const struct change *c, uint32_t role, char letter,
                                  uint32_t schema)
 {
-    return catalog_object(c->catalog, role, arena_printf(c->mem, DEFAULTS_OBJECT, letter, schema));
+    return catalog_object(c->catalog, role, name_of(c, letter, schema));
 }
 
 /* What an owner has of a new object if nobody has said anything. */
@@ -36,15 +42,10 @@ bool ddl_is_plain_default(struct change *c, const struct object *o)
     struct acl was = {NULL, 0};
 
     for (size_t i = 0; i < N_KINDS; i++)
-        if (o->name[0] == kinds[i].letter && strcmp(o->name + 1, ":0") == 0)
+        if (o->name[0] == kinds[i].letter && catalog_defaults_schema(c->catalog, o) == 0)
             was = plain(c, kinds[i].kind, o->owner);
     return o->acl->n == was.n && (was.n == 0 || (o->acl->items[0].grantee == was.items[0].grantee &&
                                                  o->acl->items[0].rights == was.items[0].rights));
-}
-
-uint32_t ddl_defaults_schema(const struct object *o)
-{
-    return (uint32_t)strtoul(strchr(o->name, ':') + 1, NULL, 10);
 }
 
 static void merge(struct acl_item *items, size_t *io_n, const struct acl *more)
@@ -102,7 +103,7 @@ static enum status change_one(struct change *c, const struct grant_stmt *s, uint
     if (old == NULL) {
         if (schema == 0)
             acl = plain(c, kinds[k].kind, role);
-        o.name = arena_printf(c->mem, DEFAULTS_OBJECT, kinds[k].letter, schema);
+        o.name = name_of(c, kinds[k].letter, schema);
         o.acl = &acl;
         TRY(ddl_take_id(c, &o.id, err));
     }

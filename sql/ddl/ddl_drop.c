@@ -166,7 +166,7 @@ static void add(struct drop_set *d, const struct object *o)
             ((k->kind == OBJECT_COMMENT || k->kind == OBJECT_COLUMN ||
               k->kind == OBJECT_PLACEMENT || k->kind == OBJECT_PLACED_ROWS) &&
              k->schema == o->id) ||
-            (k->kind == OBJECT_DEFAULTS && ddl_defaults_schema(k) == o->id))
+            (k->kind == OBJECT_DEFAULTS && catalog_defaults_scope(k) == o->id))
             add(d, k);
     }
 }

@@ -244,8 +244,6 @@ enum status ddl_default_rights(struct change *c, const struct grant_stmt *s,
                                struct err *err) MRD_CHECKED;
 /* Does it say what holds anyway? */
 bool ddl_is_plain_default(struct change *c, const struct object *o);
-/* For which they hold; 0: for all. */
-uint32_t ddl_defaults_schema(const struct object *o);
 /* For a new object of the change's owner; NULL: the default rights. */
 const struct acl *ddl_new_acl(struct change *c, enum object_kind kind, uint32_t schema);
 /* ddl_grant.c */

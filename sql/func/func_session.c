@@ -35,8 +35,9 @@ static enum status current_database(FUNC_ARGS)
 
 static enum status put_schema(const struct func_env *env, size_t i, struct datum *out)
 {
-    const char *name =
-        env->sequences == NULL ? "public" : env->sequences->schema(env->sequences->arg, i);
+    const char *name = env->sequences != NULL ? env->sequences->schema(env->sequences->arg, i)
+                       : i == 0               ? "public"
+                                              : NULL;
 
     *out = datum_null(TYPE_NAME);
     return name == NULL ? ST_OK : put_name(name, NULL, out);

@@ -88,6 +88,10 @@ static enum status find_relation(const struct session *s, const struct func_clai
     if (q->on == CLAIM_SEQUENCE && o->sequence == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a sequence",
                        o->name);
+    if (s->as_of != 0 && !catalog_is_temp(o->id)) /* the rights of today count */
+        o = catalog_object_by_id(s->who.by, o->id);
+    if (o == NULL)
+        return ST_NOTFOUND;
     *out = *o;
 out:
     return st;
