@@ -186,6 +186,19 @@ static enum status make_place(struct group *g, const struct wish *w, struct paxo
     return ST_OK;
 }
 
+/* Another change may have come between the two steps: one voter must not stand in for two, nor two for one. */
+static enum status make_replaced(struct group *g, const struct wish *w, struct paxos_config *io,
+                                 struct err *err)
+{
+    const struct paxos_member *old = find(io, w->goes), *heir = find(io, w->come[0].node);
+
+    if (old != NULL && heir != NULL && heir->part == PAXOS_PART_VOTER)
+        return no_such(g, "has a vote of its own in", heir->node, err);
+    if (old == NULL && heir != NULL && heir->part != w->come[0].part)
+        return no_such(g, "is no member of", w->goes, err);
+    return make_place(g, w, io, err);
+}
+
 static enum status make_dismissed(struct group *g, const struct wish *w, struct paxos_config *io,
                                   struct err *err)
 {
@@ -422,7 +435,7 @@ enum status members_replace(struct group *g, node_id old, node_id new_node,
                             const struct members_wait *wait, struct err *err)
 {
     struct members_place to = {.node = new_node};
-    struct wish w = {.make = make_place, .come = &to, .n_come = 1, .goes = old};
+    struct wish w = {.make = make_replaced, .come = &to, .n_come = 1, .goes = old};
     const struct paxos_member *was, *is;
     struct group_ask a;
     enum status st;
