@@ -24,9 +24,8 @@ struct checker {
     const struct table_check_options *o;
     struct txn *txn;
     const struct table *t;
-    struct func_env
-        env; /* the session's, with the types of this catalog, and as the table's owner */
-    struct func_user owner;
+    struct func_env env;    /* the session's, with the types of this catalog */
+    struct func_user owner; /* of the table: its user */
     struct ask ask;
     bool *all;             /* every column is wanted */
     struct datum *row;     /* at hand */
