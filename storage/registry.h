@@ -37,8 +37,8 @@ enum { REGISTRY_LEVELS = 12 };
 /* A group's place among those that hold keys: a skip list. Nodes that were taken out still lead on, for whoever stands on them. */
 struct registry_node {
     struct registry_node *_Atomic next[REGISTRY_LEVELS];
-    const struct tablet_range
-        *_Atomic placed_by; /* the tablet's then: one that has left has no first key */
+    /* The tablet's range when it was placed: one that has left has no first key. */
+    const struct tablet_range *_Atomic placed_by;
     bool placed;
 };
 

@@ -135,8 +135,7 @@ struct binder {
     /* What stands between here and the step of a recursive query; NULL: nothing. */
     const char *barrier;
     uint64_t work;
-    size_t
-        n_nodes; /* of the largest expression that was counted within the one that is being bound */
+    size_t n_nodes;               /* the most that were counted within the expression at hand */
     struct bind_access *accesses; /* bind_rights.c */
     unsigned
         changes; /* what the statement does to the relation that is bound now: rights; 0: it looks at it */

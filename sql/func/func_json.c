@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "sql/func/func_int.h"
+#include "sql/limits.h"
 #include "sql/types/array.h"
 #include "sql/types/json.h"
 #include "sql/types/type_ops.h"
@@ -205,13 +206,18 @@ static enum status exists(FUNC_ARGS)
 static enum status exists_of(bool all, FUNC_ARGS)
 {
     struct json_path keys = json_path(&args[1], mem);
+    uint64_t work = 0;
     bool yes = all;
+    enum status st = ST_OK;
 
     FUNC_UNUSED;
-    for (size_t i = 0; i < keys.n && yes == all; i++)
+    for (size_t i = 0; i < keys.n && yes == all; i++) {
+        TRY(limit_work(env, &work, args[0].s.len, err));
         yes = has_key(args[0].s, keys.items[i], mem);
+    }
     *out = datum_bool(yes);
-    return ST_OK;
+out:
+    return st;
 }
 
 static enum status exists_any(FUNC_ARGS)

@@ -55,6 +55,8 @@ static bool goes_on(struct walk *w, size_t bytes)
         w->st = limit_work(w->env, &w->work, bytes, w->err);
     if (w->st == ST_OK)
         w->st = limit_stack(w->err);
+    if (w->st == ST_OK)
+        w->st = limit_memory(w->mem, w->err);
     return w->st == ST_OK;
 }
 
@@ -499,7 +501,7 @@ static enum truth any_pair(struct walk *w, const struct jsonpath *p, struct byte
         add(w, &right, v); /* the pattern is a part of the path */
     else if (quiet_operand(w, p->right, v, p->kind != JSONPATH_STARTS_WITH, &right) == FAILED)
         return UNKNOWN;
-    for (size_t i = 0; i < left.n; i++) {
+    for (size_t i = 0; i < left.n && w->st == ST_OK; i++) {
         for (size_t k = 0; k < right.n; k++) {
             enum truth one =
                 goes_on(w, left.items[i].len) ? test(w, p, left.items[i], right.items[k]) : UNKNOWN;

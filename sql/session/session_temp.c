@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/rights.h"
 #include "sql/session/session_int.h"
 
 enum { BUDGET_SHARE = 4 }; /* a write buffer may take so much more memory than what it holds */
@@ -258,13 +259,28 @@ static void note_on_commit(struct session *s, const struct stmt *stmt)
     s->on_commit[s->n_on_commit++] = (struct on_commit_table){o->id, how == ON_COMMIT_DROP};
 }
 
+static enum status check_may_make(const struct session *s, struct err *err)
+{
+    struct object database = rights_database(s->catalog);
+
+    if (s->env.user->superuser ||
+        rights_check(s->catalog, s->env.user->role, &database, RIGHT_TEMP, NULL) == ST_OK)
+        return ST_OK;
+    return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                   "permission denied to create temporary tables in database \"%s\"",
+                   s->database_name);
+}
+
 static enum status change(struct session *s, struct ddl_env *env, const struct stmt *stmt,
                           struct err *err)
 {
+    enum on_commit how;
     tstamp ts;
     size_t n;
     enum status st = ST_OK;
 
+    if (makes_temp(stmt, &how))
+        TRY(check_may_make(s, err));
     TRY(open_store(s, err));
     if (count_temp(s, stmt, &n) <
         n) /* what it needed was dropped just now, and the name means another one */
