@@ -455,13 +455,16 @@ static void on_call_failed(struct op *op, enum status st)
     settle(op, st);
 }
 
-/* It does not know the scan's filter, or nothing of filters, and has done nothing: the rows come whole. */
+/* It does not know the scan's filter, or nothing of filters or reducers, and has done nothing: it is asked for less. */
 static bool refused_filter(struct op *op, const struct op_reply *r)
 {
-    if (op->rq.filter_packed == NULL || r->st != ST_REJECT ||
+    if ((op->rq.filter_packed == NULL && op->rq.reducer.len == 0) || r->st != ST_REJECT ||
         memcmp(r->err.sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED, 5) != 0)
         return false;
-    op->rq.filter_packed = NULL;
+    if (op->rq.reducer.len > 0)
+        op->rq.reducer = bytes_of(NULL, 0);
+    else
+        op->rq.filter_packed = NULL;
     op->phase = OP_TRY;
     return true;
 }

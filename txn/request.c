@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "txn/collector.h"
 #include "txn/range/leader_int.h"
 
 enum { ROWS_MIN = 16, DIGEST_WAIT_S = 10, MOVED_AT_ONCE = 16 };
@@ -24,28 +25,6 @@ void answer_add(struct answer *a, struct bytes key, tstamp ts, struct bytes valu
     a->rows[a->n_rows++] =
         (struct request_row){arena_copy(a->mem, key), arena_copy(a->mem, value), ts};
     a->row_bytes += key.len + value.len;
-}
-
-struct collect {
-    const struct request *rq;
-    struct answer *a;
-};
-
-static void begin_rows(void *arg)
-{
-    struct collect *c = arg;
-
-    c->a->n_rows = c->a->row_bytes = 0;
-}
-
-static bool take_row(void *arg, struct bytes key, tstamp ts, struct bytes value)
-{
-    struct collect *c = arg;
-
-    if (c->rq->filter != NULL && !c->rq->filter(c->rq->filter_arg, key, value))
-        return true;
-    answer_add(c->a, key, ts, value);
-    return c->a->row_bytes < REQUEST_SLICE_BYTES;
 }
 
 static enum status run_get(struct leader *l, struct request *rq, struct answer *a,
@@ -163,23 +142,42 @@ static enum status run_gets(struct leader *l, struct request *rq, struct answer 
         w, a->mem, &a->n_got, &a->seen, err);
 }
 
+/* Each run of the request has a collector of its own, which began with an empty answer. */
+static void begin_rows(void *arg)
+{
+    (void)arg;
+}
+
+static enum status scan_slice(struct leader *l, struct request *rq, const struct leader_scan *scan,
+                              struct answer *a, struct leader_wait *w, struct err *err)
+{
+    if (rq->mode == 0)
+        return leader_scan_at(l, scan, rq->t, w, a->mem, &a->done, &a->resume, &a->seen, err);
+    return leader_locked_scan(l, &rq->ref, scan, (enum lock_mode)rq->mode, w, a->mem, &a->done,
+                              &a->resume, &a->seen, err);
+}
+
+/* A summary may be of several slices. If one of them waits or fails, all are read again. */
 static enum status run_scan(struct leader *l, struct request *rq, struct answer *a,
                             struct leader_wait *w, struct err *err)
 {
-    struct collect collect = {rq, a};
+    struct collector c;
     struct leader_scan scan = {.start = rq->start,
                                .end = rq->end,
                                .reverse = rq->reverse,
                                .limit = rq->limit,
-                               .max_rows = rq->max_rows,
                                .begin = begin_rows,
-                               .row = take_row,
-                               .arg = &collect};
+                               .row = collector_row,
+                               .arg = &c};
+    enum status st;
 
-    if (rq->mode == 0)
-        return leader_scan_at(l, &scan, rq->t, w, a->mem, &a->done, &a->resume, &a->seen, err);
-    return leader_locked_scan(l, &rq->ref, &scan, (enum lock_mode)rq->mode, w, a->mem, &a->done,
-                              &a->resume, &a->seen, err);
+    collector_open(&c, rq, a);
+    scan.max_rows = collector_max_rows(&c);
+    while ((st = scan_slice(l, rq, &scan, a, w, err)) == ST_OK && !w->parked &&
+           collector_goes_on(&c, leader_range(l)))
+        scan.start = a->resume;
+    collector_close(&c);
+    return st;
 }
 
 /* The part that is here; the rest is asked of others. */
@@ -341,7 +339,7 @@ static void note_reads(struct leader *l, const struct request *rq, const struct 
     if (rq->kind == REQUEST_GET)
         load_note(leader_load(l), LOAD_READ, rq->start);
     else if (rq->kind == REQUEST_SCAN && a->n_rows > 0)
-        load_note(leader_load(l), LOAD_READ, a->rows[0].key);
+        load_note(leader_load(l), LOAD_READ, a->rows[0].key.len > 0 ? a->rows[0].key : rq->start);
     else if (rq->kind == REQUEST_GETS && load_count(leader_load(l), LOAD_READ, a->n_got, &i))
         load_sample(leader_load(l), rq->items[i].key);
 }

@@ -83,12 +83,15 @@ struct request {
     bool (*filter)(void *arg, struct bytes key, struct bytes value);
     void *filter_arg;
     struct bytes (*filter_packed)(void *arg);
-    struct bytes packed; /* as it came from another node */
-    bool wants_cause;    /* likewise: the gateway reads what an answer WAITS says of the lock */
+    struct bytes packed;                 /* as it came from another node */
+    struct bytes reducer;                /* SCAN: packed; empty: rows come one by one */
+    const struct txn_reducers *reducers; /* of the node that runs the request */
+    bool
+        wants_cause; /* from another node: the gateway reads what an answer WAITS says of the lock */
 };
 
 struct request_row {
-    struct bytes key, value;
+    struct bytes key, value; /* an empty key: a summary */
     tstamp ts;
 };
 

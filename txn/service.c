@@ -155,6 +155,7 @@ static enum status decode(struct served *x, struct err *err)
         st = open_filter(x, err);
     if (st != ST_OK)
         return st;
+    x->rq.reducers = x->v->s->o.reducers;
     x->rq.ref.gateway = x->from;
     x->rq.ref.process = x->incarnation;
     atomic_store(&x->wait_until,
@@ -525,8 +526,11 @@ static void lose_gateway(struct service *v, node_id gateway, uint64_t process)
 static struct served *served_new(struct service *v, const struct rpc_msg *msg)
 {
     struct served *x = xcalloc(1, sizeof *x);
+    bool long_work =
+        msg->type == WIRE_CALL && wire_has_reducer(msg->payload) && v->s->reducer_pool != NULL;
 
-    task_init(&x->task, v->s->pool, run);
+    /* Commits and reads by key never wait for a thread behind aggregates. */
+    task_init(&x->task, long_work ? v->s->reducer_pool : v->s->pool, run);
     x->v = v;
     x->refs = 1;
     x->type = msg->type;

@@ -1,5 +1,6 @@
 #include <stdlib.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "base/check.h"
 #include "base/clock.h"
@@ -418,9 +419,22 @@ static void make_metrics(struct txn_space *s)
     s->pause.took_ns =
         metrics_hist(m, "meridian_tablet_split_pause_ns",
                      "So long the keys of a new tablet were neither read nor written.");
+    s->m_lanes = metrics_counter(m, "meridian_txn_read_ahead_total",
+                                 "Tablets that other threads began to read ahead of a scan.");
     s->m_schema_left =
         metrics_gauge(m, "meridian_schema_lease_ms",
                       "So long statements go on here while the catalog's tablet has no leader.");
+}
+
+static void start_scan_threads(struct txn_space *s)
+{
+    long n = sysconf(_SC_NPROCESSORS_ONLN);
+
+    s->n_scan_threads = n < SPACE_SCAN_THREADS_MIN   ? SPACE_SCAN_THREADS_MIN
+                        : n > SPACE_SCAN_THREADS_MAX ? SPACE_SCAN_THREADS_MAX
+                                                     : (unsigned)n;
+    s->lane_pool = pool_new(SPACE_LANE_THREADS);
+    s->reducer_pool = pool_new(s->n_scan_threads);
 }
 
 enum status txn_space_open(const struct txn_space_options *opts, struct txn_space **out,
@@ -461,6 +475,8 @@ enum status txn_space_open(const struct txn_space_options *opts, struct txn_spac
     routes_init(&s->routes, opts->store, opts->node);
     group_stay_awake(group); /* a read at the leader sends no message, however long nobody read */
     s->pool = pool_new(s->o.hand == NULL ? SPACE_THREADS : 0);
+    if (s->o.hand == NULL && s->o.reducers != NULL)
+        start_scan_threads(s);
     service_init(&s->service, s);
     /* Not from 0: what an earlier process of this node began has other numbers, even if the clock stood still. */
     s->next_id = (uint32_t)(store_incarnation(opts->store) * 0x9e3779b1u);
@@ -489,6 +505,10 @@ void txn_space_stop(struct txn_space *s)
         leader_stop(space_leader(g));
     service_stop(&s->service);
     kick_ops(s);
+    if (s->lane_pool != NULL) { /* a lane may outlive its scan, but not the store or rpc */
+        pool_stop(s->lane_pool);
+        pool_stop(s->reducer_pool);
+    }
 }
 
 /* Asynchronous operations end by themselves: the store and rpc have stopped, so that all have their answers. */
@@ -508,6 +528,8 @@ void txn_space_close(struct txn_space *s)
     if (s == NULL)
         return;
     txn_space_stop(s);
+    while (s->lane_pool != NULL && pool_step(s->lane_pool))
+        ; /* lanes that were started since, and given up: they only free themselves */
     service_gone(&s->service);
     wait_for_ops(s);
     pool_stop(s->pool);
@@ -515,6 +537,8 @@ void txn_space_close(struct txn_space *s)
         leader_free(space_leader(g));
     routes_fini(&s->routes);
     pool_free(s->pool);
+    pool_free(s->lane_pool);
+    pool_free(s->reducer_pool);
     free(s->awake);
     service_fini(&s->service);
     gate_fini(&s->gate);

@@ -22,6 +22,9 @@
 
 enum {
     SPACE_THREADS = 4,
+    SPACE_LANE_THREADS = 8,     /* read ahead for the scans of this gateway */
+    SPACE_SCAN_THREADS_MIN = 2, /* space.n_scan_threads */
+    SPACE_SCAN_THREADS_MAX = 8,
     SPACE_TICK_MS = 100,
     SPACE_DOZE_MS = 1000, /* while there is nothing to look at */
     SPACE_WORD_MS = 100,
@@ -59,6 +62,10 @@ struct txn_space {
     struct leader *system;    /* of the tablet with the catalog */
     struct routes routes;
     struct pool *pool; /* owned */
+    /* Owned; both NULL without reducers. Lanes wait for other nodes, whose summaries must not wait for lanes. */
+    struct pool *lane_pool, *reducer_pool;
+    unsigned
+        n_scan_threads; /* that may work for one scan, or for other nodes' summaries: about the processors */
     struct service service;
     struct space_open open[SPACE_OPEN_LISTS]; /* by the transaction's id */
     struct schema_gate gate;
@@ -86,7 +93,7 @@ struct txn_space {
     struct op renew;          /* of the schema lease; in ops while it runs */
     bool renewing;
     struct metric *m_remote, *m_points, *m_retries, *m_begun, *m_unknown, *m_circles,
-        *m_schema_left;
+        *m_schema_left, *m_lanes;
 };
 
 enum txn_state { TXN_OPEN, TXN_COMMITTING, TXN_ENDED };
@@ -219,6 +226,9 @@ enum status txn_take_wanted(struct txn *t, struct bytes key, enum txn_lock lock,
 /* It was read at read_ts: a stretch as in readset.h. */
 enum status txn_note_read(struct txn *t, struct bytes start, struct bytes end,
                           struct err *err) MRD_CHECKED;
+/* For a lane (read_ahead.h), in place of txn_scan_next: the next slice, good until the next call. None comes after one that is done. */
+enum status txn_scan_slice(struct txn_scan *sc, const struct answer **out,
+                           struct err *err) MRD_CHECKED;
 
 /* machine.c. The first five as clock.h, rpc.h and waker.h have them. */
 static inline int64_t space_mono(const struct txn_space *s)

@@ -64,6 +64,21 @@ struct txn_filters {
     void (*close)(void *filter);
 };
 
+/* Likewise, what makes one summary of many rows where they lie: partial aggregates. One is opened for each slice, on any thread; it must not block. */
+enum txn_reduced {
+    TXN_ROW_TAKEN,      /* into the summary, or it is not wanted at all */
+    TXN_ROW_TAKEN_LAST, /* ... and the summary is large enough */
+    TXN_ROW_LEFT        /* the summary is as it was: the row is filtered and sent as any other */
+};
+struct txn_reducers {
+    /* NULL: malformed, or not known here. */
+    void *(*open)(struct bytes packed);
+    enum txn_reduced (*add)(void *reducer, struct bytes key, struct bytes value);
+    /* Of all that was taken; asked for once, and good until the reducer is closed. */
+    struct bytes (*summary)(void *reducer);
+    void (*close)(void *reducer);
+};
+
 struct txn_space_options {
     node_id node;
     struct store *store; /* borrowed, as all below */
@@ -80,6 +95,8 @@ struct txn_space_options {
     /* Gets a record of each commit at this gateway (proof.h); NULL: none is made. */
     const struct proof_taker *proofs;
     const struct txn_filters *filters; /* NULL: none is known, and rows leave whole */
+    /* NULL: none is known. Scans do not read ahead then either, and the space has no threads for them. */
+    const struct txn_reducers *reducers;
     struct load_options load;
     /* Memory for own writes that a transaction may have; the rest goes to the engine (wbuf.h). 0: 4 MiB */
     size_t writes_memory;
@@ -239,10 +256,16 @@ struct txn_scan_options {
     /* The same, or a part of it, for a leader on another node (txn_filters): asked for when one is to be asked, and good until the scan is closed.
      * What comes from there is filtered here as well. NULL, or empty bytes: rows come whole. */
     struct bytes (*filter_packed)(void *arg);
+    /* Of a scan that goes forward, without a limit, and that one slice does not answer (T28): */
+    /* Tablets that are still to come may be read meanwhile, by other threads, where it takes no locks. They ask the packed filter. */
+    bool read_ahead;
+    /* Rows may come as summaries instead (txn_reducers), each row in exactly one way. Asked with filter_arg before each slice; the bytes are good until
+     * the scan is closed. Empty: no more summaries are wanted, though some may still come. NULL: none ever does. */
+    struct bytes (*reducer_packed)(void *arg);
 };
 enum status txn_scan_open(struct txn *t, const struct txn_scan_options *opts, struct txn_scan **out,
                           struct err *err) MRD_CHECKED;
-/* ST_OK: key and value are good until the next call. ST_NOTFOUND: the end. */
+/* ST_OK: key and value are good until the next call; an empty key: the value is a summary. ST_NOTFOUND: the end. */
 enum status txn_scan_next(struct txn_scan *sc, struct bytes *out_key, struct bytes *out_value,
                           struct err *err) MRD_CHECKED;
 void txn_scan_close(struct txn_scan *sc); /* NULL is fine; before the transaction ends */

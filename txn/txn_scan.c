@@ -1,7 +1,9 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "txn/collector.h"
 #include "txn/private.h"
+#include "txn/read_ahead.h"
 #include "txn/space_int.h"
 
 /* Above every key: a key begins with the code of an id, which is never all ones. */
@@ -16,7 +18,12 @@ struct txn_scan {
     bool reverse;
     bool (*filter)(void *arg, struct bytes key, struct bytes value);
     void *filter_arg;
-    struct bytes (*filter_packed)(void *arg); /* NULL once a leader does not know it */
+    struct bytes (*filter_packed)(void *arg);  /* NULL once a leader does not know it */
+    struct bytes (*reducer_packed)(void *arg); /* NULL once no more summaries are asked for */
+    bool may_read_ahead;
+    bool is_long;   /* its first slice has not answered it */
+    bool is_costly; /* a tablet took more than one slice, or a message */
+    struct read_ahead ahead;
     uint64_t limit;
     uint32_t slice_rows;
     /* Committed rows, a slice at a time. */
@@ -76,6 +83,19 @@ static enum status overlay(struct txn_scan *sc, bool local, struct err *err)
     return first_own(sc, seq, err);
 }
 
+/* T28. A summary would count rows that own writes hide, and hide keys that an attempt after a failure is to lock (txn_take_wanted). */
+static void allow_parallel(struct txn_scan *sc, const struct txn_scan_options *o)
+{
+    const struct txn *t = sc->owner;
+    bool wants_keys = t->mode == TXN_READ_WRITE && t->isolation == TXN_SERIALIZABLE &&
+                      t->lockless && t->wants != NULL && t->wants->n > 0;
+
+    if (sc->t != t || o->reverse || o->limit != 0)
+        return;
+    sc->may_read_ahead = o->read_ahead && o->end.len > 0 && t->s->lane_pool != NULL;
+    sc->reducer_packed = sc->has_own || wants_keys ? NULL : o->reducer_packed;
+}
+
 enum status txn_scan_open(struct txn *t, const struct txn_scan_options *o, struct txn_scan **out,
                           struct err *err)
 {
@@ -109,6 +129,7 @@ enum status txn_scan_open(struct txn *t, const struct txn_scan_options *o, struc
     if ((local || t->has_writes) && !sc->done)
         TRY(overlay(sc, local, err));
     sc->done |= local; /* there is nothing below them */
+    allow_parallel(sc, o);
     *out = sc;
 out:
     if (st != ST_OK)
@@ -124,6 +145,7 @@ void txn_scan_close(struct txn_scan *sc)
         wbuf_scan_end(sc->writes, sc->held);
     if (sc->t != sc->owner)
         txn_free(sc->t);
+    read_ahead_fini(&sc->ahead);
     wbuf_reader_fini(&sc->own);
     answer_fini(&sc->op.a);
     arena_fini(&sc->mem);
@@ -136,35 +158,27 @@ void txn_scan_close(struct txn_scan *sc)
 
 /* Slices. */
 
-static bool take_replica_row(void *arg, struct bytes key, tstamp ts, struct bytes value)
-{
-    struct txn_scan *sc = arg;
-
-    if (sc->filter == NULL || sc->filter(sc->filter_arg, key, value))
-        answer_add(&sc->op.a, key, ts, value);
-    return sc->op.a.row_bytes < REQUEST_SLICE_BYTES;
-}
-
 /* As far as its tablet goes. */
-static enum status slice_from_replica(struct txn_scan *sc, struct group *g, struct err *err)
+static enum status slice_from_replica(struct txn_scan *sc, struct group *g, struct bytes from,
+                                      struct collector *c, struct err *err)
 {
     struct txn *t = sc->t;
-    struct bytes start = buf_bytes(&sc->start), end = buf_bytes(&sc->end);
+    struct bytes start = from, end = buf_bytes(&sc->end);
     bool some = range_cut(tablet_range(group_tablet(g)), &start, &end);
     struct mvcc_slice slice = {.start = start,
                                .end = end,
                                .reverse = sc->reverse,
                                .t = t->read_ts,
-                               .max_rows = sc->slice_rows,
+                               .max_rows = collector_max_rows(c),
                                .max_ns = txn_slice_ns(t->s->o.hand),
-                               .row = take_replica_row,
-                               .arg = sc};
+                               .row = collector_row,
+                               .arg = c};
     struct answer *a = &sc->op.a;
     enum status st;
 
     if (!some) { /* its border has moved since it was found: look again */
         a->done = false;
-        a->resume = arena_copy(&sc->mem, buf_bytes(sc->reverse ? &sc->end : &sc->start));
+        a->resume = arena_copy(&sc->mem, sc->reverse ? buf_bytes(&sc->end) : from);
         return ST_OK;
     }
     TRY(tablet_expose(group_tablet(g), t->read_ts, sc->reverse, &slice.start, &slice.end, &sc->mem,
@@ -179,6 +193,24 @@ static enum status slice_from_replica(struct txn_scan *sc, struct group *g, stru
         a->resume = sc->reverse ? start : end;
     }
 out:
+    return st;
+}
+
+/* A summary goes on over slices as long as the same replica can be read: a merge may have brought keys that it has not got so far. */
+static enum status read_replica(struct txn_scan *sc, struct group *g, struct err *err)
+{
+    struct answer *a = &sc->op.a;
+    struct bytes from = buf_bytes(&sc->start);
+    struct collector c;
+    enum status st;
+
+    txn_tell_meter(sc->t, group_number(g), 0);
+    collector_open(&c, &sc->op.rq, a);
+    while ((st = slice_from_replica(sc, g, from, &c, err)) == ST_OK &&
+           collector_goes_on(&c, tablet_range(group_tablet(g))) &&
+           space_applied_at(sc->t->s, a->resume, buf_bytes(&sc->end), false, sc->t->read_ts) == g)
+        from = a->resume;
+    collector_close(&c);
     return st;
 }
 
@@ -216,41 +248,94 @@ static enum status take_wanted(struct txn_scan *sc, struct err *err)
     enum status st = ST_OK;
 
     for (size_t i = 0; st == ST_OK && sc->mode == 0 && i < a->n_rows; i++)
-        st = txn_take_wanted(sc->t, a->rows[i].key, sc->lock, err);
+        if (a->rows[i].key.len > 0)
+            st = txn_take_wanted(sc->t, a->rows[i].key, sc->lock, err);
     return st;
+}
+
+static void fill_request(struct txn_scan *sc)
+{
+    struct request *rq = &sc->op.rq;
+
+    rq->start = buf_bytes(&sc->start);
+    rq->end = buf_bytes(&sc->end);
+    rq->reverse = sc->reverse;
+    rq->limit = sc->limit;
+    rq->max_rows = sc->slice_rows;
+    rq->filter = sc->filter;
+    rq->filter_arg = sc->filter_arg;
+    rq->filter_packed = sc->filter_packed;
+    rq->reducers = sc->t->s->o.reducers;
+    if (sc->is_long && sc->reducer_packed != NULL)
+        rq->reducer = sc->reducer_packed(sc->filter_arg);
+}
+
+/* True: a lane has read the slice. Its rows are filtered here as those from another node are. */
+static bool take_read_ahead(struct txn_scan *sc)
+{
+    const struct request *rq = &sc->op.rq;
+    struct read_ahead_scan rest = {.start = rq->start,
+                                   .end = rq->end,
+                                   .reducer = rq->reducer,
+                                   .filter_packed = rq->filter_packed,
+                                   .filter_arg = rq->filter_arg};
+    struct answer *a = &sc->op.a;
+    size_t kept = 0;
+
+    if (!read_ahead_take(&sc->ahead, sc->t, rq->start, a)) {
+        read_ahead_extend(&sc->ahead, sc->t, &rest);
+        return false;
+    }
+    a->done = bytes_eq(a->resume, rq->end);
+    for (size_t i = 0; i < a->n_rows; i++) {
+        const struct request_row *row = &a->rows[i];
+
+        if (row->key.len == 0 || sc->filter == NULL ||
+            sc->filter(sc->filter_arg, row->key, row->value))
+            a->rows[kept++] = *row;
+    }
+    a->n_rows = kept;
+    return true;
 }
 
 static enum status read_slice(struct txn_scan *sc, struct err *err)
 {
     struct request *rq = &sc->op.rq;
     struct group *g = NULL;
-    enum status st;
+    enum status st = ST_OK;
 
     begin_slice(sc);
-    if (sc->mode != 0)
+    fill_request(sc);
+    if (sc->mode != 0) {
+        read_ahead_fini(&sc->ahead); /* what was read without locks is of no use any more */
         TRY(txn_validate(sc->t, err));
-    if (sc->mode == 0)
-        g = space_applied_at(sc->t->s, buf_bytes(&sc->start), buf_bytes(&sc->end), sc->reverse,
-                             sc->t->read_ts);
-    if (sc->mode == 0 && g == NULL)
-        g = txn_replica_of(sc->t, buf_bytes(&sc->start), buf_bytes(&sc->end), sc->reverse);
-    if (g != NULL) {
-        txn_tell_meter(sc->t, group_number(g), 0);
-        TRY(slice_from_replica(sc, g, err));
-    } else {
-        rq->start = buf_bytes(&sc->start);
-        rq->end = buf_bytes(&sc->end);
-        rq->reverse = sc->reverse;
-        rq->limit = sc->limit;
-        rq->max_rows = sc->slice_rows;
-        rq->filter = sc->filter;
-        rq->filter_arg = sc->filter_arg;
-        rq->filter_packed = sc->filter_packed;
-        TRY(txn_op_run(sc->t, &sc->op, err));
-        sc->filter_packed = rq->filter_packed;
+    } else if (sc->may_read_ahead && sc->is_costly && take_read_ahead(sc)) {
+        return ST_OK;
     }
+    if (sc->mode == 0)
+        g = space_applied_at(sc->t->s, rq->start, rq->end, sc->reverse, sc->t->read_ts);
+    if (sc->mode == 0 && g == NULL)
+        g = txn_replica_of(sc->t, rq->start, rq->end, sc->reverse);
+    TRY(g != NULL ? read_replica(sc, g, err) : txn_op_run(sc->t, &sc->op, err));
+    sc->filter_packed = rq->filter_packed;
+    if (sc->is_long && rq->reducer.len == 0)
+        sc->reducer_packed = NULL;
 out:
     return st;
+}
+
+/* Threads are worth it where tablets are large or far: not for a few rows in each of several that lie here. */
+static void note_cost(struct txn_scan *sc)
+{
+    const struct answer *a = &sc->op.a;
+    struct group *g;
+
+    sc->is_long = true;
+    if (!sc->may_read_ahead || sc->is_costly)
+        return;
+    g = store_group_at(sc->t->s->o.store, buf_bytes(&sc->start));
+    sc->is_costly =
+        sc->op.n_calls > 0 || g == NULL || range_holds(tablet_range(group_tablet(g)), a->resume);
 }
 
 static enum status fetch(struct txn_scan *sc, struct err *err)
@@ -275,6 +360,7 @@ static enum status fetch(struct txn_scan *sc, struct err *err)
     if (!a->done) {
         struct buf *bound = sc->reverse ? &sc->end : &sc->start;
 
+        note_cost(sc);
         buf_assign(bound, a->resume);
     }
     /* It wanted more than it said: larger slices cost less. */
@@ -284,6 +370,14 @@ out:
     if (st != ST_OK)
         a->n_rows = 0;
     return st;
+}
+
+enum status txn_scan_slice(struct txn_scan *sc, const struct answer **out, struct err *err)
+{
+    ASSERT(!sc->done);
+    sc->is_long = true; /* it is a part of one that is */
+    *out = &sc->op.a;
+    return fetch(sc, err);
 }
 
 /* Merging. */

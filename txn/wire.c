@@ -357,7 +357,9 @@ void wire_put_request(struct buf *b, const struct request *rq, uint32_t wait_ms)
     bool shared = rq->mode == REQUEST_KEY_SHARED && rq->visible;
     bool with_key = rq->mode == REQUEST_ROW_AND_KEY || shared;
 
-    buf_put_u8(b, packed.len > 0 ? WIRE_VERSION_FILTER : WIRE_VERSION);
+    buf_put_u8(b, rq->reducer.len > 0 ? WIRE_VERSION_REDUCER
+                  : packed.len > 0    ? WIRE_VERSION_FILTER
+                                      : WIRE_VERSION);
     buf_put_u8(b, (uint8_t)rq->kind);
     buf_put_u32(b, wait_ms);
     buf_put_u64(b, rq->group);
@@ -397,8 +399,10 @@ void wire_put_request(struct buf *b, const struct request *rq, uint32_t wait_ms)
         buf_put_u8(b, rq->stays);
     if (rq->kind == REQUEST_MERGE)
         put_border(b, &rq->border);
-    if (packed.len > 0)
+    if (packed.len > 0 || rq->reducer.len > 0)
         buf_put_bytes(b, packed);
+    if (rq->reducer.len > 0)
+        buf_put_bytes(b, rq->reducer);
 }
 
 static bool is_sound(const struct request *rq)
@@ -458,12 +462,28 @@ static bool is_sound(const struct request *rq)
     return false;
 }
 
+static bool get_filter(struct rd *rd, struct request *rq)
+{
+    rq->packed = rd_bytes(rd);
+    return rq->kind == REQUEST_SCAN && rq->packed.len > 0 && rq->packed.len <= TXN_FILTER_MAX;
+}
+
+static bool get_reducer(struct rd *rd, struct request *rq)
+{
+    rq->packed = rd_bytes(rd);
+    rq->reducer = rd_bytes(rd);
+    return rq->kind == REQUEST_SCAN && !rq->reverse && rq->limit == 0 &&
+           rq->packed.len <= TXN_FILTER_MAX && rq->reducer.len > 0 &&
+           rq->reducer.len <= TXN_FILTER_MAX;
+}
+
 enum status wire_get_request(struct bytes in, struct arena *mem, struct request *out,
                              uint32_t *out_wait_ms, struct err *err)
 {
     struct request rq = {0};
     struct rd rd = rd_of(in);
-    bool good = true, filtered = in.len > 0 && in.ptr[0] == WIRE_VERSION_FILTER;
+    bool good = true,
+         filtered = wire_has_reducer(in) || (in.len > 0 && in.ptr[0] == WIRE_VERSION_FILTER);
     uint8_t flags;
     enum status st = ST_OK;
 
@@ -515,11 +535,8 @@ enum status wire_get_request(struct bytes in, struct arena *mem, struct request 
         rq.stays = rd_u8(&rd) != 0;
     if (rq.kind == REQUEST_MERGE)
         get_border(&rd, &rq.border);
-    if (filtered) {
-        rq.packed = rd_bytes(&rd);
-        good =
-            good && rq.kind == REQUEST_SCAN && rq.packed.len > 0 && rq.packed.len <= TXN_FILTER_MAX;
-    }
+    if (filtered)
+        good = good && (wire_has_reducer(in) ? get_reducer(&rd, &rq) : get_filter(&rd, &rq));
     if (rd.bad || rd_left(&rd) != 0 || !good || !is_sound(&rq)) {
         st = malformed(err);
         goto out;
@@ -608,7 +625,9 @@ static void get_rows(struct rd *rd, const struct request *rq, struct answer *a)
         tstamp ts = (tstamp)rd_u64(rd);
         struct bytes value = rd_bytes(rd);
 
-        if (!rd->bad && (rq->filter == NULL || rq->filter(rq->filter_arg, key, value)))
+        rd->bad |= key.len == 0 && rq->reducer.len == 0; /* a summary that nobody asked for */
+        if (!rd->bad &&
+            (key.len == 0 || rq->filter == NULL || rq->filter(rq->filter_arg, key, value)))
             answer_add(a, key, ts, value);
     }
 }

@@ -11,10 +11,11 @@
 
 enum {
     WIRE_VERSION = 7,
-    WIRE_VERSION_FILTER = 8, /* of a scan with a filter, which older nodes refuse */
-    WIRE_CALL = TXN_RPC_LO,  /* gateway to leader: a request; its answer comes back */
-    WIRE_ROLLBACK,           /* gateway to leader: a group and an id; group 0: all that it leads */
-    WIRE_HEARD,              /* gateway to leader: groups, and ids of open transactions */
+    WIRE_VERSION_FILTER = 8,  /* of a scan with a filter, which older nodes refuse */
+    WIRE_VERSION_REDUCER = 9, /* likewise, with a reducer behind the filter, which may be empty */
+    WIRE_CALL = TXN_RPC_LO,   /* gateway to leader: a request; its answer comes back */
+    WIRE_ROLLBACK,            /* gateway to leader: a group and an id; group 0: all that it leads */
+    WIRE_HEARD,               /* gateway to leader: groups, and ids of open transactions */
     WIRE_RECALL,   /* leader to gateway: term, fence, 0; a scope, unless all rows are meant */
     WIRE_RETURNED, /* gateway to leader: term, fence, bound */
     WIRE_STUCK, /* gateway to leader: groups, and ids of transactions that wait elsewhere for long */
@@ -27,6 +28,11 @@ void wire_put_request(struct buf *b, const struct request *rq, uint32_t wait_ms)
 /* Bytes point into `in`; writes are allocated in mem. rq->ref.gateway is for the caller to fill. */
 enum status wire_get_request(struct bytes in, struct arena *mem, struct request *out,
                              uint32_t *out_wait_ms, struct err *err) MRD_CHECKED;
+/* Without reading it: is it a scan with a reducer? */
+static inline bool wire_has_reducer(struct bytes in)
+{
+    return in.len > 0 && in.ptr[0] == WIRE_VERSION_REDUCER;
+}
 
 /* What became of a request: its end, or it still waits and should be sent again, or somebody else should be asked: a->where says
  * what is known. BROKEN is never sent: nobody knows. */

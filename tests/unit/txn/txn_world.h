@@ -52,6 +52,9 @@ struct world {
     void *on_stopped_arg;
 };
 
+static const struct txn_reducers
+    *world_reducers; /* of the nodes that start from now on; may be NULL */
+
 static inline void must(enum status st, const struct err *err)
 {
     if (st != ST_OK)
@@ -105,6 +108,7 @@ static void world_start(struct world *w, size_t i)
                                    .tt = w->tt,
                                    .log = w->log,
                                    .faults = n->faults,
+                                   .reducers = world_reducers,
                                    .op_timeout_ns = w->op_timeout_ns,
                                    .lease_ns = w->lease_ns};
 
