@@ -59,7 +59,7 @@ void row_put_part(struct buf *out, const struct datum *v, enum key_dir dir)
 void row_get_part(struct rd *r, enum sql_type type, enum key_dir dir, struct datum *out,
                   struct arena *mem)
 {
-    *out = datum_null(type);
+    datum_set_null(out, type);
     if (key_get_null(r, dir))
         return;
     out->null = false;
@@ -305,10 +305,19 @@ static enum status damaged(struct err *err, const struct table *t, const char *w
     return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED, "table \"%s\": %s", t->name, what);
 }
 
-/* Nearly all varints of a row are one byte. */
+/* Most varints of a row are one byte, and nearly all others two or three. */
 static inline uint64_t varint(struct rd *r)
 {
-    return r->ptr < r->end && *r->ptr < 0x80 ? *r->ptr++ : rd_varint(r);
+    const uint8_t *p = r->ptr;
+    uint64_t v;
+
+    if (p < r->end && p[0] < 0x80)
+        return *r->ptr++;
+    if (rd_left(r) < 3 || (p[1] >= 0x80 && p[2] >= 0x80))
+        return rd_varint(r);
+    v = (p[0] & 0x7fu) | (p[1] & 0x7fu) << 7;
+    r->ptr += p[1] < 0x80 ? 2 : 3;
+    return p[1] < 0x80 ? v : v | (uint64_t)p[2] << 14;
 }
 
 static inline struct bytes content(struct rd *r)
@@ -326,7 +335,7 @@ static enum status get_field(struct rd *r, unsigned kind, const struct table *t,
 
     if (kind != (unsigned)kind_of(c->type))
         return damaged(err, t, "a field has another kind than its column");
-    *out = datum_null(c->type);
+    datum_set_null(out, c->type);
     out->null = false;
     if (kind == FIELD_INT) {
         bits = varint(r);
@@ -379,7 +388,7 @@ static enum status decode_value(const struct table *t, struct bytes value, const
                                 struct err *err)
 {
     struct rd r = rd_of(value);
-    uint8_t format = rd_u8(&r);
+    uint64_t format = varint(&r); /* one byte */
     uint64_t version = varint(&r);
     size_t c = 0;
 
@@ -436,9 +445,7 @@ static enum status decode_parts(struct rd *r, const struct table *t, const struc
     for (size_t i = 0; i < n_parts; i++) {
         uint16_t c = ix->parts[i].column;
 
-        row_get_part(r, t->columns[c].type, ix->parts[i].dir, &v, mem);
-        if (want[c])
-            slots[c] = v;
+        row_get_part(r, t->columns[c].type, ix->parts[i].dir, want[c] ? &slots[c] : &v, mem);
     }
     return r->bad ? damaged(err, t, "a key is malformed") : ST_OK;
 }
@@ -488,7 +495,7 @@ enum status row_decode(const struct table *t, const struct index *ix, struct byt
     for (size_t c = 0; c < t->n_columns; c++) {
         if (!want[c])
             continue;
-        slots[c] = datum_null(t->columns[c].type);
+        datum_set_null(&slots[c], t->columns[c].type);
         n_columns = c + 1;
     }
     TRY(decode_key(t, ix, key, want, slots, mem, err));

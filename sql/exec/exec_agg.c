@@ -1,5 +1,6 @@
-/* Grouping by hash; aggregates with DISTINCT, ORDER BY and FILTER. */
+/* Grouping by hash; aggregates with DISTINCT, ORDER BY and FILTER; summaries that tablets have made. */
 #include "base/check.h"
+#include "sql/exec/exec_partial.h"
 #include "sql/exec/exec_spill.h"
 
 /* What one aggregate knows of one group. */
@@ -144,39 +145,111 @@ static enum status next_row(struct node *n, struct err *err)
     return st;
 }
 
-static enum status put_off(struct node *n, uint64_t hash, struct err *err)
+/* The row at hand; or, if there is one, that group of a summary. */
+static enum status put_off(struct node *n, uint64_t hash, struct bytes partial, struct err *err)
 {
     const struct slot_set *slots = &n->plan->agg.slots;
 
     for (size_t i = 0; i < slots->n; i++)
-        n->agg.row[i] = n->frame->slots[slots->slots[i]];
-    return turns_put_off(n, &n->agg.turns, slots->n, hash, n->agg.row, err);
+        n->agg.row[i] =
+            partial.len > 0 ? datum_null(TYPE_UNKNOWN) : n->frame->slots[slots->slots[i]];
+    n->agg.row[slots->n] =
+        (struct datum){.type = TYPE_BYTEA, .null = partial.len == 0, .s = partial};
+    return turns_put_off(n, &n->agg.turns, slots->n + n->agg.reduces, hash, n->agg.row, err);
+}
+
+/* The group of that key. NULL: it has to wait for another turn. */
+static struct agg_cell *find_group(struct node *n, const struct datum *key, uint64_t hash)
+{
+    size_t pos = 0;
+    struct hash_entry *e = hash_find(n->agg.groups, key, hash, &pos);
+
+    if (e != NULL)
+        return e->payload;
+    if (n->agg.turns.putting_off || spill_wanted(n, hash_growth(n->agg.groups)))
+        return NULL;
+    e = hash_add(n->agg.groups, copy_row(key, width_of(n->plan->agg.query), n->keep_mem), hash);
+    e->payload = new_cells(n);
+    return e->payload;
 }
 
 static enum status add_row(struct node *n, struct datum *key, struct err *err)
 {
     const struct query *q = n->plan->agg.query;
-    size_t width = width_of(q), pos = 0;
-    struct hash_entry *e;
+    struct agg_cell *cells;
     uint64_t hash;
     enum status st = ST_OK;
 
     arena_reset(n->row_mem);
     TRY(eval_group(n, key, err));
-    hash = row_hash(key, width);
-    e = hash_find(n->agg.groups, key, hash, &pos);
-    if (e == NULL && (n->agg.turns.putting_off || spill_wanted(n, hash_growth(n->agg.groups))))
-        return put_off(n, hash, err);
-    if (e == NULL) {
-        e = hash_add(n->agg.groups, copy_row(key, width, n->keep_mem), hash);
-        e->payload = new_cells(n);
-        TRY(check_budget(n->keep_mem, err));
-    }
+    hash = row_hash(key, width_of(q));
+    cells = find_group(n, key, hash);
+    if (cells == NULL)
+        return put_off(n, hash, bytes_of(NULL, 0), err);
     for (size_t i = 0; i < q->n_aggs; i++)
-        TRY(advance(n, q->aggs[i], &((struct agg_cell *)e->payload)[i], err));
+        TRY(advance(n, q->aggs[i], &cells[i], err));
     TRY(check_budget(n->keep_mem, err));
 out:
     return st;
+}
+
+/* One group of a summary. */
+static enum status add_partial(struct node *n, struct bytes group, struct datum *key,
+                               struct err *err)
+{
+    const struct query *q = n->plan->agg.query;
+    struct agg_partial *partials;
+    struct agg_cell *cells;
+    uint64_t hash;
+    enum status st = ST_OK;
+
+    arena_reset(n->row_mem);
+    partials = arena_alloc(n->row_mem, (q->n_aggs + 1) * sizeof *partials);
+    TRY(partial_get_group(group, q, n->row_mem, key, partials, err));
+    hash = row_hash(key, q->n_group_keys);
+    cells = find_group(n, key, hash);
+    if (cells == NULL)
+        return put_off(n, hash, group, err);
+    for (size_t i = 0; i < q->n_aggs; i++)
+        TRY(agg_combine(q->aggs[i]->agg, cells[i].state, &partials[i], n->keep_mem, err));
+    TRY(check_budget(n->keep_mem, err));
+out:
+    return st;
+}
+
+static enum status add_summary(struct node *n, struct datum *key, struct err *err)
+{
+    struct node_stats *stats = n->run->o.stats;
+    struct partial_summary summary;
+    struct bytes group;
+    enum status st = ST_OK;
+
+    TRY(partial_open_summary(n->child->scan.summary, &summary, err));
+    while ((st = partial_next_group(&summary, &group, err)) == ST_OK)
+        TRY(add_partial(n, group, key, err));
+    if (st != ST_NOTFOUND)
+        goto out;
+    st = ST_OK;
+    if (!partial_pays(&summary))
+        n->child->scan.reduced_for = NULL;
+    if (stats != NULL) { /* the scan has counted the summary as one row */
+        stats[n->child->plan->id].rows += summary.n_rows - 1;
+        stats[n->plan->id].n_reduced += summary.n_rows;
+    }
+out:
+    return st;
+}
+
+/* Whatever next_row() has brought. */
+static enum status add_next(struct node *n, struct datum *key, struct err *err)
+{
+    const struct datum *waited = &n->agg.row[n->plan->agg.slots.n];
+
+    if (n->agg.reduces && n->agg.turns.rows == NULL && n->child->scan.summary.len > 0)
+        return add_summary(n, key, err);
+    if (n->agg.reduces && n->agg.turns.rows != NULL && !waited->null)
+        return add_partial(n, waited->s, key, err);
+    return add_row(n, key, err);
 }
 
 /* Without keys there is always a group. */
@@ -208,7 +281,7 @@ static enum status collect(struct node *n, struct err *err)
     n->agg.groups = hash_new(n->keep_mem, width);
     n->agg.at = 0;
     while ((st = next_row(n, err)) == ST_OK)
-        TRY(add_row(n, key, err));
+        TRY(add_next(n, key, err));
     if (st != ST_NOTFOUND)
         return st;
     st = ST_OK;
@@ -257,6 +330,8 @@ enum status agg_next(struct node *n, struct err *err)
     if (!n->started) {
         turns_free(&n->agg.turns);
         n->agg.set = 0;
+        n->agg.reduces = n->child->plan->kind == PLAN_SCAN && partial_is_possible(q) &&
+                         scan_reduce_for(n->child, q);
         TRY(collect(n, err));
         n->started = true;
     }

@@ -66,6 +66,10 @@ struct node {
                 doubt; /* an entry has passed because its filter failed: they are all asked again */
             struct bytes packed; /* the same filters, as other nodes read them; in keep_mem */
             bool is_packed;
+            /* The aggregate above takes summaries (exec_partial.h); NULL: rows alone. */
+            const struct query *reduced_for;
+            struct bytes reducer; /* packed, in keep_mem; empty: not yet */
+            struct bytes summary; /* it stands in place of the row at hand; empty: none does */
             uint64_t limit_hint;
             uint64_t wanted; /* of its rows, that pass its filters; 0: nobody knows */
         } scan;
@@ -108,6 +112,7 @@ struct node {
             size_t at;
             size_t set; /* the next one that the row at hand belongs to; 0: a new row */
             struct turns turns;
+            bool reduces; /* rows that wait have one value more: a group of a summary, or NULL */
             struct datum *row;     /* one that waits, or has waited, */
             struct arena *row_mem; /* and its values; NULL until wanted */
         } agg;
@@ -312,6 +317,8 @@ enum status join_filter(struct node *n, bool *out, struct err *err) MRD_CHECKED;
 /* by kind */
 enum status scan_next(struct node *n, struct err *err) MRD_CHECKED;
 void scan_close(struct node *n);
+/* Before its first row: summaries for this query's aggregates may come in place of rows. False: none will. */
+bool scan_reduce_for(struct node *n, const struct query *q);
 /* What the two ways to read a table share: where it begins, the next of its spans, the next row that passes as the snapshot or a lock shows it, and a row that is known. */
 enum status scan_start(struct node *n, struct err *err) MRD_CHECKED;
 const struct span *scan_next_span(struct node *n);

@@ -5,7 +5,6 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "sql/catalog/row.h"
-#include "sql/expr/expr_wire.h"
 #include "sql/types/type_ops.h"
 
 enum { INDEX_IS_UNIQUE = 1, INDEX_IS_PRIMARY = 2 };
@@ -14,14 +13,14 @@ enum { NO_NAME = UINT16_MAX };
 
 /* Writing. Columns that nobody needs are left out; the others are called by their place among those that go. */
 
-static bool put_columns(struct buf *out, const struct plan *p, uint16_t *names)
+static bool put_columns(struct buf *out, const struct plan *p, const bool *want, uint16_t *names)
 {
     const struct table *t = p->scan.rte->table;
     const struct index *ix = p->scan.index, *primary = &t->indexes[0];
     uint16_t n = 0;
 
     for (uint16_t c = 0; c < t->n_columns; c++) {
-        bool needed = p->scan.early_want[c] || index_has_part(ix, c) || index_has_part(primary, c);
+        bool needed = want[c] || index_has_part(ix, c) || index_has_part(primary, c);
 
         names[c] = needed ? n++ : NO_NAME;
     }
@@ -33,7 +32,7 @@ static bool put_columns(struct buf *out, const struct plan *p, uint16_t *names)
             continue;
         buf_put_varint(out, column->id);
         expr_put_type(out, column->type);
-        buf_put_u8(out, (uint8_t)((p->scan.early_want[c] ? COLUMN_WANTED : 0) |
+        buf_put_u8(out, (uint8_t)((want[c] ? COLUMN_WANTED : 0) |
                                   (column->missing != NULL ? COLUMN_HAS_MISSING : 0)));
         if (column->missing != NULL) {
             buf_put_varint(out, column->since);
@@ -56,21 +55,16 @@ static void put_index(struct buf *out, const struct index *ix, const uint16_t *n
 }
 
 /* A condition must not be asked of a row that one before it has sorted out: behind the first that stays, all stay. */
-static size_t put_filters(struct buf *out, const struct plan *p, const struct eval *ev,
-                          const uint16_t *names)
+static size_t put_filters(struct expr_writer *w, const struct plan *p)
 {
-    struct expr_writer w = {.out = out,
-                            .ev = ev,
-                            .slot = p->scan.rte->slot,
-                            .n = p->scan.rte->table->n_columns,
-                            .names = names};
+    struct buf *out = w->out;
     size_t n = 0;
 
     while (n < p->scan.n_early) {
         size_t len = out->len;
 
         buf_put_u8(out, 1);
-        if (!expr_put(&w, p->filter[n])) {
+        if (!expr_put(w, p->filter[n])) {
             out->len = len;
             break;
         }
@@ -99,25 +93,34 @@ static void put_levels(struct buf *out, const struct table *t)
     }
 }
 
-struct bytes push_pack(const struct plan *p, const struct eval *ev, struct arena *mem,
-                       size_t *out_n)
+bool push_put_scan(struct buf *out, const struct plan *p, const bool *want, const struct eval *ev,
+                   struct expr_writer *out_writer, size_t *out_n)
 {
     const struct table *t = p->scan.rte->table;
     uint16_t *names = arena_alloc(ev->mem, (t->n_columns + 1) * sizeof *names);
+
+    buf_put_u8(out, row_is_mixed(t, p->scan.index) ? PUSH_INTERLEAVED : PUSH_FORMAT);
+    if (row_is_mixed(t, p->scan.index))
+        put_levels(out, t);
+    buf_put_varint(out, t->id);
+    if (!writes_plainly(ev->env) || !put_columns(out, p, want, names))
+        return false;
+    put_index(out, &t->indexes[0], names);
+    put_index(out, p->scan.index, names);
+    *out_writer = (struct expr_writer){
+        .out = out, .ev = ev, .slot = p->scan.rte->slot, .n = t->n_columns, .names = names};
+    *out_n = put_filters(out_writer, p);
+    return true;
+}
+
+struct bytes push_pack(const struct plan *p, const struct eval *ev, struct arena *mem,
+                       size_t *out_n)
+{
+    struct expr_writer w;
     struct bytes packed = {0};
     struct buf out = {0};
 
-    *out_n = 0;
-    buf_put_u8(&out, row_is_mixed(t, p->scan.index) ? PUSH_INTERLEAVED : PUSH_FORMAT);
-    if (row_is_mixed(t, p->scan.index))
-        put_levels(&out, t);
-    buf_put_varint(&out, t->id);
-    if (writes_plainly(ev->env) && put_columns(&out, p, names)) {
-        put_index(&out, &t->indexes[0], names);
-        put_index(&out, p->scan.index, names);
-        *out_n = put_filters(&out, p, ev, names);
-    }
-    if (out.len > TXN_FILTER_MAX)
+    if (!push_put_scan(&out, p, p->scan.early_want, ev, &w, out_n) || out.len > TXN_FILTER_MAX)
         *out_n = 0;
     if (*out_n > 0)
         packed = arena_copy(mem, buf_bytes(&out));
@@ -126,18 +129,6 @@ struct bytes push_pack(const struct plan *p, const struct eval *ev, struct arena
 }
 
 /* Reading. */
-
-struct pushed {
-    struct arena mem;     /* of all that follows */
-    struct arena row_mem; /* reset at each row */
-    struct table table;   /* the columns that were sent, under their names */
-    struct index indexes[2];
-    bool *want;
-    struct datum *slots;
-    struct bx **filters;
-    size_t n_filters;
-    struct func_env env;
-};
 
 static bool get_column(struct rd *in, struct pushed *p, uint32_t after, struct column *out,
                        bool *out_want)
@@ -176,14 +167,14 @@ static bool get_columns(struct rd *in, struct pushed *p)
         return false;
     columns = arena_zalloc(&p->mem, ((size_t)n + 1) * sizeof *columns);
     p->want = arena_zalloc(&p->mem, (size_t)n + 1);
-    p->slots = arena_zalloc(&p->mem, ((size_t)n + 1) * sizeof *p->slots);
+    p->frame.slots = arena_zalloc(&p->mem, ((size_t)n + 1) * sizeof *p->frame.slots);
     p->table.columns = columns;
     for (; p->table.n_columns < n; p->table.n_columns++) {
         size_t i = p->table.n_columns;
 
         if (!get_column(in, p, i > 0 ? columns[i - 1].id : 0, &columns[i], &p->want[i]))
             return false;
-        p->slots[i] = datum_null(columns[i].type); /* and stays so, unless it is wanted */
+        p->frame.slots[i] = datum_null(columns[i].type); /* and stays so, unless it is wanted */
     }
     return true;
 }
@@ -222,20 +213,21 @@ static bool get_index(struct rd *in, struct pushed *p, struct index *out)
 static bool get_filters(struct rd *in, struct pushed *p)
 {
     enum sql_type *types = arena_alloc(&p->mem, (p->table.n_columns + 1) * sizeof *types);
-    struct expr_reader r = {.in = in, .mem = &p->mem, .types = types, .n = p->table.n_columns};
     size_t max = rd_left(in) / 2; /* each takes more than that */
 
     for (size_t i = 0; i < p->table.n_columns; i++)
         types[i] = p->table.columns[i].type;
+    p->reader =
+        (struct expr_reader){.in = in, .mem = &p->mem, .types = types, .n = p->table.n_columns};
     p->filters = arena_alloc(&p->mem, (max + 1) * sizeof *p->filters);
     while (rd_u8(in) == 1 && p->n_filters < max) {
-        struct bx *e = expr_get(&r);
+        struct bx *e = expr_get(&p->reader);
 
         if (e == NULL || e->type != TYPE_BOOL)
             return false;
         p->filters[p->n_filters++] = e;
     }
-    return !in->bad && rd_left(in) == 0 && p->n_filters > 0;
+    return !in->bad;
 }
 
 static bool get_levels(struct rd *in, struct pushed *p)
@@ -275,14 +267,42 @@ static bool get_pushed(struct rd *in, struct pushed *p)
            get_index(in, p, &p->indexes[1]) && get_filters(in, p);
 }
 
-static void close_pushed(void *filter)
+bool pushed_init(struct pushed *p, struct rd *in)
 {
-    struct pushed *p = filter;
+    arena_init(&p->mem, 0);
+    arena_init(&p->row_mem, PUSH_MEMORY_MAX);
+    p->env.regex = func_regex_new();
+    p->ev = (struct eval){.frame = &p->frame, .env = &p->env, .mem = &p->row_mem};
+    return get_pushed(in, p);
+}
 
+void pushed_fini(struct pushed *p)
+{
     func_regex_free(p->env.regex);
     arena_fini(&p->row_mem);
     arena_fini(&p->mem);
-    free(p);
+}
+
+enum pushed_verdict pushed_ask(struct pushed *p, struct bytes key, struct bytes value)
+{
+    struct err err;
+    bool pass;
+
+    if (p->row_mem.used > 0)
+        arena_reset(&p->row_mem);
+    if (p->table.has_inner && !row_is_of(&p->table, key))
+        return PUSHED_FAILS;
+    if (row_decode(&p->table, &p->indexes[1], key, value, p->want, p->frame.slots, &p->row_mem,
+                   &err) != ST_OK ||
+        bx_all_true(p->filters, p->n_filters, &p->ev, &pass, &err) != ST_OK)
+        return PUSHED_UNKNOWN;
+    return pass ? PUSHED_PASSES : PUSHED_FAILS;
+}
+
+static void close_pushed(void *filter)
+{
+    pushed_fini(filter);
+    free(filter);
 }
 
 static void *open_pushed(struct bytes packed)
@@ -290,10 +310,7 @@ static void *open_pushed(struct bytes packed)
     struct pushed *p = xcalloc(1, sizeof *p);
     struct rd in = rd_of(packed);
 
-    arena_init(&p->mem, 0);
-    arena_init(&p->row_mem, PUSH_MEMORY_MAX);
-    p->env.regex = func_regex_new();
-    if (get_pushed(&in, p))
+    if (pushed_init(p, &in) && rd_left(&in) == 0 && p->n_filters > 0)
         return p;
     close_pushed(p);
     return NULL;
@@ -309,21 +326,7 @@ static bool has_time(struct pushed *p, int64_t now)
 
 static bool wants(void *filter, struct bytes key, struct bytes value)
 {
-    struct pushed *p = filter;
-    struct frame frame = {.slots = p->slots};
-    struct eval ev = {.frame = &frame, .env = &p->env, .mem = &p->row_mem};
-    struct err err;
-    bool pass;
-
-    arena_reset(&p->row_mem);
-    if (p->table.has_inner && !row_is_of(&p->table, key))
-        return false;
-    if (!has_time(p, mono_now()) ||
-        row_decode(&p->table, &p->indexes[1], key, value, p->want, p->slots, &p->row_mem, &err) !=
-            ST_OK ||
-        bx_all_true(p->filters, p->n_filters, &ev, &pass, &err) != ST_OK)
-        return true;
-    return pass;
+    return !has_time(filter, mono_now()) || pushed_ask(filter, key, value) != PUSHED_FAILS;
 }
 
 const struct txn_filters *push_filters(void)

@@ -8,6 +8,7 @@
 #ifndef MRD_SQL_EXEC_PUSH_H
 #define MRD_SQL_EXEC_PUSH_H
 
+#include "sql/expr/expr_wire.h"
 #include "sql/plan/plan.h"
 
 enum {
@@ -23,5 +24,32 @@ struct bytes push_pack(const struct plan *scan, const struct eval *ev, struct ar
                        size_t *out_n);
 /* For the key space: what becomes of them on the other side. */
 const struct txn_filters *push_filters(void);
+
+/* What partial aggregates (exec_partial.h) build on. */
+
+/* How to decode the columns in `want`, and the first *out_n filters. More expressions may follow through *out_writer. False: nothing can leave. */
+bool push_put_scan(struct buf *out, const struct plan *scan, const bool *want,
+                   const struct eval *ev, struct expr_writer *out_writer, size_t *out_n);
+
+/* The same as it was read. It must not be moved. */
+struct pushed {
+    struct arena mem;     /* of all that follows */
+    struct arena row_mem; /* reset at each row */
+    struct table table;   /* the columns that were sent, under their names */
+    struct index indexes[2];
+    bool *want;
+    struct frame frame; /* the row at hand */
+    struct bx **filters;
+    size_t n_filters;
+    struct func_env env;
+    struct eval ev;
+    struct expr_reader reader; /* for more expressions, as long as the bytes are at hand */
+};
+/* Of zeroed memory. False: malformed, or not known here; pushed_fini follows either way. */
+bool pushed_init(struct pushed *p, struct rd *in);
+void pushed_fini(struct pushed *p);
+/* Decodes the row into the frame, and asks the filters. UNKNOWN: one of the two has failed. */
+enum pushed_verdict { PUSHED_PASSES, PUSHED_FAILS, PUSHED_UNKNOWN };
+enum pushed_verdict pushed_ask(struct pushed *p, struct bytes key, struct bytes value);
 
 #endif

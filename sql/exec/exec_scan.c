@@ -5,6 +5,7 @@
 #include "sql/catalog/row.h"
 #include "sql/catalog/virtual.h"
 #include "sql/exec/exec_int.h"
+#include "sql/exec/exec_partial.h"
 #include "sql/exec/exec_push.h"
 #include "sql/exec/exec_rules.h"
 #include "sql/types/array.h"
@@ -271,6 +272,7 @@ enum status scan_start(struct node *n, struct err *err)
     n->scan.at = 0;
     n->scan.doubt = false;
     n->scan.is_packed = false;
+    n->scan.reducer = bytes_of(NULL, 0);
     forget_lookups(&n->scan.points);
     forget_lookups(&n->scan.rows);
     forget_lookups(&n->scan.locked);
@@ -383,6 +385,34 @@ static struct bytes early_packed(void *arg)
     return n->scan.packed;
 }
 
+/* Made when a scan turns out to be long. */
+static struct bytes reducer_packed(void *arg)
+{
+    struct node *n = arg;
+    struct eval ev = node_eval(n);
+
+    if (n->scan.reduced_for == NULL)
+        return bytes_of(NULL, 0);
+    if (n->scan.reducer.len == 0)
+        n->scan.reducer = partial_pack(n->plan, n->scan.reduced_for, &ev, node_keep(n));
+    if (n->scan.reducer.len == 0)
+        n->scan.reduced_for = NULL;
+    return n->scan.reducer;
+}
+
+bool scan_reduce_for(struct node *n, const struct query *q)
+{
+    const struct plan *p = n->plan;
+    const struct rte *r = p->scan.rte;
+    bool whole_rows = p->scan.index->primary || p->scan.index_only;
+    bool plain = p->scan.lock == TXN_LOCK_NONE && !r->lock_keys && !locks_one_by_one(n->run, r) &&
+                 r->n_computed == 0;
+
+    n->scan.reduced_for =
+        !p->scan.point && whole_rows && plain && p->scan.n_early == p->n_filter ? q : NULL;
+    return n->scan.reduced_for != NULL;
+}
+
 static enum status open_span(struct node *n, const struct span *s, struct err *err)
 {
     const struct plan *p = n->plan;
@@ -390,13 +420,16 @@ static enum status open_span(struct node *n, const struct span *s, struct err *e
                                  .end = s->end,
                                  .reverse = p->scan.reverse,
                                  .lock = lock_of(n),
-                                 .limit = n->scan.limit_hint};
+                                 .limit = n->scan.limit_hint,
+                                 .filter_arg = n,
+                                 .read_ahead = n->scan.wanted == 0,
+                                 .reducer_packed =
+                                     n->scan.reduced_for != NULL ? reducer_packed : NULL};
 
     if (p->scan.n_early > 0 || row_is_mixed(p->scan.rte->table, p->scan.index)) {
         if (n->scan.early_mem == NULL)
             n->scan.early_mem = run_take(n->run);
         o.filter = early_filter;
-        o.filter_arg = n;
         o.filter_packed = p->scan.n_early > 0 ? early_packed : NULL;
     }
     return txn_scan_open(n->run->o.txn, &o, &n->scan.scan, err);
@@ -550,6 +583,9 @@ enum status scan_read(struct node *n, struct err *err)
         TRY(run_check(n->run, err));
         if (p->scan.index->primary || p->scan.index_only) {
             TRY(next_entry(n, &key, &value, err));
+            n->scan.summary = key.len == 0 ? value : bytes_of(NULL, 0);
+            if (key.len == 0)
+                return ST_OK;
             n->scan.row_key = key;
             TRY(row_decode(r->table, p->scan.index, key, value, p->scan.entry_want, slots,
                            n->row_mem, err));

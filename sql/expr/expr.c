@@ -420,11 +420,35 @@ enum status bx_eval(const struct bx *e, const struct eval *ev, struct datum *out
                    "an aggregate was left outside of grouping");
 }
 
+/* Most filters compare a column with a value: that wants neither a copy nor a call. False: it is no such condition. */
+static inline bool compare_in_place(const struct bx *e, const struct eval *ev, bool *out)
+{
+    /* For each operator: is it true of less, equal and greater? */
+    static const bool holds[][3] = {
+        [CMP_EQ] = {false, true, false}, [CMP_NE] = {true, false, true},
+        [CMP_LT] = {true, false, false}, [CMP_LE] = {true, true, false},
+        [CMP_GT] = {false, false, true}, [CMP_GE] = {false, true, true}};
+    const struct datum *a, *b;
+
+    if (e->kind != BX_FUNC || e->func.func->cmp == CMP_NONE)
+        return false;
+    a = bx_peek(e->func.args[0], ev);
+    b = bx_peek(e->func.args[1], ev);
+    if (a == NULL || b == NULL || a->null || b->null || a->type != b->type ||
+        type_ops(a->type)->form != FORM_INT)
+        return false;
+    *out = holds[e->func.func->cmp][1 + (a->i > b->i) - (a->i < b->i)];
+    return true;
+}
+
 enum status bx_true(const struct bx *e, const struct eval *ev, bool *out, struct err *err)
 {
     struct datum v;
-    enum status st = bx_eval(e, ev, &v, err);
+    enum status st;
 
+    if (compare_in_place(e, ev, out))
+        return ST_OK;
+    st = bx_eval(e, ev, &v, err);
     if (st == ST_OK)
         *out = datum_is_true(&v);
     return st;

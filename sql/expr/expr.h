@@ -255,6 +255,15 @@ static inline MRD_CHECKED enum status bx_eval_typed(const struct bx *e, const st
         out->type = e->type;
     return st;
 }
+/* Where the value of a column, a constant or a parameter stands already; NULL: it has to be evaluated. */
+static inline const struct datum *bx_peek(const struct bx *e, const struct eval *ev)
+{
+    if (e->kind == BX_VAR && e->var.level == 0)
+        return &ev->frame->slots[e->var.slot];
+    if (e->kind == BX_PARAM)
+        return &ev->params[e->param];
+    return e->kind == BX_CONST ? &e->konst : NULL;
+}
 /* 23502, 23514 */
 enum status domain_check(const struct domain_rules *d, const struct datum *value,
                          const struct func_env *env, struct arena *mem,

@@ -119,7 +119,7 @@ static enum sql_type form_of(enum sql_type t)
                                               : t;
 }
 
-static bool alike(enum sql_type a, enum sql_type b)
+bool expr_alike(enum sql_type a, enum sql_type b)
 {
     return form_of(a) == form_of(b);
 }
@@ -149,10 +149,10 @@ static bool fits(const struct func *f, const enum sql_type *types, size_t n, enu
     for (size_t i = 0; i < n; i++) {
         enum sql_type want = func_type_in(&settled, func_arg_type(f, i));
 
-        if (want == FUNC_ANY ? !has_steady_text(types[i]) : !alike(types[i], want))
+        if (want == FUNC_ANY ? !has_steady_text(types[i]) : !expr_alike(types[i], want))
             return false;
     }
-    return alike(func_type_in(&settled, f->result), result);
+    return expr_alike(func_type_in(&settled, f->result), result);
 }
 
 static bool compares(const struct func *f, enum sql_type left, enum sql_type right)
@@ -174,7 +174,7 @@ static bool call_is_sound(const struct bx *e)
 static bool all_alike(struct bx *const *items, size_t n, enum sql_type type)
 {
     for (size_t i = 0; i < n; i++) {
-        if (!alike(items[i]->type, type))
+        if (!expr_alike(items[i]->type, type))
             return false;
     }
     return true;
@@ -192,11 +192,11 @@ static bool in_is_sound(const struct bx *e)
 static bool case_is_sound(const struct bx *e)
 {
     for (size_t i = 0; i < e->kase.n; i++) {
-        if (!alike(e->kase.whens[i].when->type, TYPE_BOOL) ||
-            !alike(e->kase.whens[i].then->type, e->type))
+        if (!expr_alike(e->kase.whens[i].when->type, TYPE_BOOL) ||
+            !expr_alike(e->kase.whens[i].then->type, e->type))
             return false;
     }
-    return e->kase.otherwise == NULL || alike(e->kase.otherwise->type, e->type);
+    return e->kase.otherwise == NULL || expr_alike(e->kase.otherwise->type, e->type);
 }
 
 /* char(n) is also taken as text with its blanks, which no cast does. */
@@ -206,7 +206,7 @@ static bool cast_is_sound(const struct bx *e)
     const struct cast *known = cast_find(e->cast.arg->type, e->type, CAST_EXPLICIT);
 
     if (c->relabel)
-        return (known != NULL && known->relabel) || alike(e->cast.arg->type, e->type);
+        return (known != NULL && known->relabel) || expr_alike(e->cast.arg->type, e->type);
     /* Where the plain cast fails on the other side, the row passes, and is asked again here. */
     return (c == known || c == cast_for_comparison(c->from, c->to)) && c->immutable;
 }
@@ -219,20 +219,20 @@ static bool is_sound(const struct bx *e)
         return call_is_sound(e);
     case BX_AND:
     case BX_OR:
-        return alike(e->type, TYPE_BOOL) && all_alike(e->list.items, e->list.n, TYPE_BOOL);
+        return expr_alike(e->type, TYPE_BOOL) && all_alike(e->list.items, e->list.n, TYPE_BOOL);
     case BX_NOT:
-        return alike(e->type, TYPE_BOOL) && alike(e->unary->type, TYPE_BOOL);
+        return expr_alike(e->type, TYPE_BOOL) && expr_alike(e->unary->type, TYPE_BOOL);
     case BX_TEST:
-        return alike(e->type, TYPE_BOOL) &&
-               (e->test.test == TEST_NULL || alike(e->test.arg->type, TYPE_BOOL));
+        return expr_alike(e->type, TYPE_BOOL) &&
+               (e->test.test == TEST_NULL || expr_alike(e->test.arg->type, TYPE_BOOL));
     case BX_DISTINCT:
     case BX_NULLIF:
-        return alike(e->type, e->kind == BX_NULLIF ? e->distinct.left->type : TYPE_BOOL) &&
+        return expr_alike(e->type, e->kind == BX_NULLIF ? e->distinct.left->type : TYPE_BOOL) &&
                compares(e->distinct.eq, e->distinct.left->type, e->distinct.right->type);
     case BX_IN:
-        return alike(e->type, TYPE_BOOL) && in_is_sound(e);
+        return expr_alike(e->type, TYPE_BOOL) && in_is_sound(e);
     case BX_ANY:
-        return alike(e->type, TYPE_BOOL) && type_is_array(e->any.array->type) &&
+        return expr_alike(e->type, TYPE_BOOL) && type_is_array(e->any.array->type) &&
                compares(e->any.op, e->any.arg->type, type_item_of(e->any.array->type));
     case BX_CASE:
         return case_is_sound(e);
@@ -360,7 +360,7 @@ bool expr_put(struct expr_writer *w, const struct bx *e)
     }
     if (!stands_still(w, e))
         return put_call(w, e);
-    if (bx_eval_typed(e, w->ev, &v, NULL) != ST_OK || !alike(v.type, e->type))
+    if (bx_eval_typed(e, w->ev, &v, NULL) != ST_OK || !expr_alike(v.type, e->type))
         return false; /* an error is for whoever comes to the row */
     buf_put_u8(w->out, CODE_VALUE);
     expr_put_type(w->out, e->type);
@@ -394,7 +394,7 @@ static struct bx *get_leaf(struct expr_reader *r, uint8_t code)
     if (code == CODE_VALUE) {
         e->kind = BX_CONST;
         return expr_get_type(r->in, &e->type) && expr_get_value(r->in, r->mem, &e->konst) &&
-                       alike(e->konst.type, e->type)
+                       expr_alike(e->konst.type, e->type)
                    ? e
                    : NULL;
     }
@@ -543,7 +543,8 @@ static struct bx *get_call(struct expr_reader *r, uint8_t code)
     kids = arena_zalloc(r->mem, (s.n + KIDS_MIN) * sizeof *kids);
     if (!get_children(r, e, s.flags, kids, s.n) || !make(r->mem, e, &s, kids) || !is_sound(e))
         return NULL;
-    return e->kind != BX_TESTED || (r->tested != NULL && alike(*r->tested, e->type)) ? e : NULL;
+    return e->kind != BX_TESTED || (r->tested != NULL && expr_alike(*r->tested, e->type)) ? e
+                                                                                          : NULL;
 }
 
 struct bx *expr_get(struct expr_reader *r)

@@ -40,6 +40,9 @@ struct expr_reader {
 /* NULL: it is malformed, or not known here. */
 struct bx *expr_get(struct expr_reader *r);
 
+/* Are values of the two types kept in the same way? */
+bool expr_alike(enum sql_type a, enum sql_type b);
+
 /* Types and values by themselves. */
 void expr_put_type(struct buf *out, enum sql_type t);
 bool expr_get_type(struct rd *in, enum sql_type *out);

@@ -474,6 +474,134 @@ static enum status string_bytea_final(FINAL)
     return st;
 }
 
+/* Partial aggregates. What a state is made of follows from the step. */
+
+enum partial_kind {
+    PARTIAL_NONE,
+    PARTIAL_COUNT,
+    PARTIAL_INT,
+    PARTIAL_SPREAD,
+    PARTIAL_NUMERIC,
+    PARTIAL_VALUE
+};
+
+static enum partial_kind partial_kind(const struct agg *a)
+{
+    bool bits = a->step == bit_and_step || a->step == bit_or_step || a->step == bit_xor_step;
+
+    if (a->step == count_step)
+        return PARTIAL_COUNT;
+    if (a->step == int_step)
+        return PARTIAL_INT;
+    if (a->step == int_spread_step)
+        return PARTIAL_SPREAD;
+    if (a->step == numeric_step)
+        return PARTIAL_NUMERIC;
+    if (a->step == min_step || a->step == max_step || a->step == and_step || a->step == or_step ||
+        (bits && a->result != TYPE_BIT))
+        return PARTIAL_VALUE;
+    return PARTIAL_NONE;
+}
+
+bool agg_can_combine(const struct agg *a)
+{
+    return partial_kind(a) != PARTIAL_NONE;
+}
+
+static void put_wide(uint64_t *words, unsigned __int128 v)
+{
+    words[0] = (uint64_t)v;
+    words[1] = (uint64_t)(v >> 64);
+}
+
+static unsigned __int128 get_wide(const uint64_t *words)
+{
+    return (unsigned __int128)words[1] << 64 | words[0];
+}
+
+void agg_to_partial(const struct agg *a, const void *state, struct arena *mem,
+                    struct agg_partial *out)
+{
+    const struct int_state *ints = state;
+    const struct int_spread *spread = state;
+    const struct value_state *value = state;
+
+    *out = (struct agg_partial){.value = datum_null(TYPE_UNKNOWN)};
+    switch (partial_kind(a)) {
+    case PARTIAL_COUNT:
+        out->words[0] = (uint64_t)((const struct count_state *)state)->n;
+        break;
+    case PARTIAL_INT:
+        out->words[0] = (uint64_t)ints->n;
+        put_wide(out->words + 1, (unsigned __int128)ints->sum);
+        break;
+    case PARTIAL_SPREAD:
+        out->words[0] = (uint64_t)spread->n;
+        put_wide(out->words + 1, (unsigned __int128)spread->sum);
+        put_wide(out->words + 3, spread->squares);
+        out->words[5] = spread->carry;
+        break;
+    case PARTIAL_NUMERIC: /* a sum that is too large stays NULL, and agg_combine() says so */
+        out->words[0] = (uint64_t)((const struct numeric_state *)state)->n;
+        (void)sum_numeric_final(NULL, state, mem, &out->value, NULL);
+        break;
+    case PARTIAL_VALUE:
+        out->words[0] = value->any;
+        if (value->any)
+            out->value = value->value;
+        break;
+    case PARTIAL_NONE:
+        break;
+    }
+}
+
+/* Without a sign: what comes from another node may be anything, and must not overflow. */
+static void add_count(int64_t *n, uint64_t more)
+{
+    *n = (int64_t)(((uint64_t)*n + more) & INT64_MAX);
+}
+
+static void add_wide(__int128 *sum, const uint64_t *words)
+{
+    *sum = (__int128)((unsigned __int128)*sum + get_wide(words));
+}
+
+enum status agg_combine(const struct agg *a, void *state, const struct agg_partial *p,
+                        struct arena *mem, struct err *err)
+{
+    struct int_state *ints = state;
+    struct int_spread *spread = state;
+    struct numeric_state *numeric = state;
+
+    switch (p->words[0] == 0 ? PARTIAL_NONE : partial_kind(a)) {
+    case PARTIAL_COUNT:
+        add_count(&((struct count_state *)state)->n, p->words[0]);
+        break;
+    case PARTIAL_INT:
+        add_count(&ints->n, p->words[0]);
+        add_wide(&ints->sum, p->words + 1);
+        break;
+    case PARTIAL_SPREAD:
+        add_count(&spread->n, p->words[0]);
+        add_wide(&spread->sum, p->words + 1);
+        spread->squares += get_wide(p->words + 3);
+        spread->carry += p->words[5] + (spread->squares < get_wide(p->words + 3));
+        break;
+    case PARTIAL_NUMERIC:
+        if (p->value.null)
+            return err_set(err, ST_REJECT, SQLSTATE_NUMERIC_VALUE_OUT_OF_RANGE,
+                           "value overflows numeric format");
+        add_count(&numeric->n, p->words[0]);
+        numeric_sum_add(&numeric->sum, p->value.n, mem);
+        break;
+    case PARTIAL_VALUE:
+        return agg_step(a, NULL, state, &p->value, mem, err);
+    case PARTIAL_NONE:
+        break;
+    }
+    return ST_OK;
+}
+
 #define AGG(fname, a, r, s, step_fn, final_fn)                                                \
     {                                                                                         \
         .name = fname, .n_args = 1, .args = {a}, .result = r, .state_size = sizeof(struct s), \

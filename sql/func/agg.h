@@ -82,4 +82,20 @@ static inline MRD_CHECKED enum status agg_final(const struct agg *a, const struc
     return st;
 }
 
+/*
+ * Partial aggregates: the state of some rows in a form that can leave the node, to be combined with that of the rows before them. Only for aggregates whose step
+ * cannot fail, and whose result does not depend on how the rows were divided: so not for sums of floats, which round.
+ */
+enum { AGG_PARTIAL_WORDS = 6 };
+struct agg_partial {
+    uint64_t words[AGG_PARTIAL_WORDS]; /* the first: how many rows; 0: the state of none */
+    struct datum value;                /* NULL, or of the argument's type */
+};
+bool agg_can_combine(const struct agg *a);
+void agg_to_partial(const struct agg *a, const void *state, struct arena *mem,
+                    struct agg_partial *out);
+/* 22003 */
+enum status agg_combine(const struct agg *a, void *state, const struct agg_partial *p,
+                        struct arena *mem, struct err *err) MRD_CHECKED;
+
 #endif

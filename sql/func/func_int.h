@@ -14,6 +14,7 @@ struct func_table {
 
 extern const struct func_table func_math_table; /* func_math.c */
 extern const struct func_table prefix_math_table;
+extern const struct func_table func_unicode_table; /* func_unicode.c */
 extern const struct func_table func_escape_table;  /* func_escape.c */
 extern const struct func_table oper_text_table;    /* func_text.c */
 extern const struct func_table func_text_table;    /* func_text.c */
@@ -92,7 +93,17 @@ static inline int64_t func_clock_us(const struct func_env *env)
 
 static inline enum status func_put_int(enum sql_type t, int64_t v, struct datum *out)
 {
-    *out = (struct datum){.type = t, .i = v};
+    datum_set_null(out, t);
+    out->null = false;
+    out->i = v;
+    return ST_OK;
+}
+
+static inline enum status func_put_truth(bool v, struct datum *out)
+{
+    datum_set_null(out, TYPE_BOOL);
+    out->null = false;
+    out->b = v;
     return ST_OK;
 }
 

@@ -5,43 +5,37 @@
 static enum status cmp_eq(FUNC_ARGS)
 {
     FUNC_UNUSED;
-    *out = datum_bool(datum_cmp(&args[0], &args[1]) == 0);
-    return ST_OK;
+    return func_put_truth(datum_cmp(&args[0], &args[1]) == 0, out);
 }
 
 static enum status cmp_ne(FUNC_ARGS)
 {
     FUNC_UNUSED;
-    *out = datum_bool(datum_cmp(&args[0], &args[1]) != 0);
-    return ST_OK;
+    return func_put_truth(datum_cmp(&args[0], &args[1]) != 0, out);
 }
 
 static enum status cmp_lt(FUNC_ARGS)
 {
     FUNC_UNUSED;
-    *out = datum_bool(datum_cmp(&args[0], &args[1]) < 0);
-    return ST_OK;
+    return func_put_truth(datum_cmp(&args[0], &args[1]) < 0, out);
 }
 
 static enum status cmp_le(FUNC_ARGS)
 {
     FUNC_UNUSED;
-    *out = datum_bool(datum_cmp(&args[0], &args[1]) <= 0);
-    return ST_OK;
+    return func_put_truth(datum_cmp(&args[0], &args[1]) <= 0, out);
 }
 
 static enum status cmp_gt(FUNC_ARGS)
 {
     FUNC_UNUSED;
-    *out = datum_bool(datum_cmp(&args[0], &args[1]) > 0);
-    return ST_OK;
+    return func_put_truth(datum_cmp(&args[0], &args[1]) > 0, out);
 }
 
 static enum status cmp_ge(FUNC_ARGS)
 {
     FUNC_UNUSED;
-    *out = datum_bool(datum_cmp(&args[0], &args[1]) >= 0);
-    return ST_OK;
+    return func_put_truth(datum_cmp(&args[0], &args[1]) >= 0, out);
 }
 
 #define CMP(sign, a, b, op, fn)                                                               \

@@ -8,9 +8,7 @@ static enum status like(FUNC_ARGS)
     enum status st = like_match(env, args[0].s, args[1].s, '\\', &yes, err);
 
     FUNC_UNUSED;
-    if (st == ST_OK)
-        *out = datum_bool(yes);
-    return st;
+    return st == ST_OK ? func_put_truth(yes, out) : st;
 }
 
 static enum status ilike(FUNC_ARGS)
@@ -19,9 +17,7 @@ static enum status ilike(FUNC_ARGS)
     enum status st = ilike_match(env, args[0].s, args[1].s, '\\', mem, &yes, err);
 
     FUNC_UNUSED;
-    if (st == ST_OK)
-        *out = datum_bool(yes);
-    return st;
+    return st == ST_OK ? func_put_truth(yes, out) : st;
 }
 
 static enum status not_like(FUNC_ARGS)

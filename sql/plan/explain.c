@@ -325,6 +325,17 @@ static void print_reads(struct printer *p, int depth, const struct node_stats *s
     buf_fini(&text);
 }
 
+static void print_reduced(struct printer *p, int depth, const struct node_stats *s)
+{
+    struct buf text = {0};
+
+    if (s->n_reduced == 0)
+        return;
+    buf_printf(&text, "Rows Aggregated at Tablets: %llu", (unsigned long long)s->n_reduced);
+    emit(p, depth, &text, true);
+    buf_fini(&text);
+}
+
 static void print_details(struct printer *p, int depth, const struct plan *n)
 {
     if (n->kind == PLAN_SCAN)
@@ -343,10 +354,11 @@ static void print_details(struct printer *p, int depth, const struct plan *n)
         print_group(p, depth, n->agg.query);
     print_conds(p, depth, n->inner != NULL && n->kind != PLAN_APPEND ? "Join Filter: " : "Filter: ",
                 n->filter, n->n_filter);
-    if (p->stats != NULL)
-        print_conds(p, depth, "Filter Sent to Leader: ", n->filter, p->stats[n->id].n_sent);
-    if (p->stats != NULL)
-        print_reads(p, depth, &p->stats[n->id]);
+    if (p->stats == NULL)
+        return;
+    print_conds(p, depth, "Filter Sent to Leader: ", n->filter, p->stats[n->id].n_sent);
+    print_reduced(p, depth, &p->stats[n->id]);
+    print_reads(p, depth, &p->stats[n->id]);
 }
 
 /* More than one relation below: column names need their table's. */

@@ -251,6 +251,8 @@ struct node_stats {
     uint64_t loops;
     int64_t ns;
     size_t n_sent; /* of the filters: they went along to a leader on another node */
+    uint64_t
+        n_reduced; /* of an aggregate: rows that came in summaries, made where their tablets are */
     /* What the node has read or locked itself, without its children. */
     group_id tablets[EXPLAIN_TABLETS_MAX];
     size_t n_tablets;

@@ -191,4 +191,12 @@ static inline struct datum datum_null(enum sql_type t)
     return (struct datum){.type = t, .null = true};
 }
 
+/* The same in place, for loops over rows: a datum that is built on the stack and copied at once stalls the processor. */
+static inline void datum_set_null(struct datum *d, enum sql_type t)
+{
+    memset(d, 0, sizeof *d);
+    d->type = t;
+    d->null = true;
+}
+
 #endif

@@ -21,6 +21,7 @@
 #include "placement/jobs.h"
 #include "placement/leaders.h"
 #include "placement/splits.h"
+#include "sql/exec/exec_partial.h"
 #include "sql/exec/exec_push.h"
 #include "sql/session/session.h"
 #include "storage/group/members.h"
@@ -221,7 +222,8 @@ static enum status open_space(struct server *sv, const struct options *o, struct
                                      .schema_lease_ns = o->schema_lease_ns,
                                      .lease_ns = o->lease_ns,
                                      .proofs = commit_file_taker(sv->commits),
-                                     .filters = push_filters()};
+                                     .filters = push_filters(),
+                                     .reducers = partial_reducers()};
 
     return txn_space_open(&opts, &sv->space, err);
 }

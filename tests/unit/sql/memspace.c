@@ -6,6 +6,7 @@
 #include <time.h>
 
 #include "base/check.h"
+#include "sql/exec/exec_partial.h"
 #include "sql/exec/exec_push.h"
 #include "txn/local.h"
 
@@ -33,7 +34,8 @@ struct txn_space {
     void (*after_commit)(void *arg);
     void *after_commit_arg;
     struct memspace_stats stats;
-    struct buf packed; /* the last filter that could leave */
+    struct buf packed, reducer; /* the last filter that could leave; likewise */
+    size_t slice_rows;          /* memspace_reduce_by() */
     struct memspace_shown shown;
 };
 
@@ -90,6 +92,10 @@ struct txn_scan {
     void *filter_arg;
     void *far_filter;      /* the same, as a leader on another node would have it; or NULL */
     struct buf key, value; /* of the row shown last */
+    struct bytes (*reducer_packed)(void *arg);
+    bool is_long;       /* a row was shown: summaries may follow */
+    bool has_left;      /* key and value are a row that a reducer has left: it comes next */
+    struct buf summary; /* shown last */
 };
 
 struct txn_space *memspace_new(void)
@@ -97,6 +103,7 @@ struct txn_space *memspace_new(void)
     struct txn_space *s = xcalloc(1, sizeof *s);
 
     pthread_mutex_init(&s->mu, NULL);
+    s->slice_rows = MEMSPACE_SLICE_ROWS;
     return s;
 }
 
@@ -115,6 +122,7 @@ void memspace_free(struct txn_space *s)
     }
     free(s->entries);
     buf_fini(&s->packed);
+    buf_fini(&s->reducer);
     pthread_mutex_destroy(&s->mu);
     free(s);
 }
@@ -493,6 +501,7 @@ enum status txn_scan_open(struct txn *t, const struct txn_scan_options *opts, st
     sc->seq = sc->local ? local_seen(t->local, t->local_view) : seen_seq(t);
     sc->filter = opts->filter;
     sc->filter_arg = opts->filter_arg;
+    sc->reducer_packed = opts->reverse || opts->limit != 0 ? NULL : opts->reducer_packed;
     open_far_filter(sc, opts);
     note_read(t, opts->start, opts->end);
     *out = sc;
@@ -591,29 +600,78 @@ static bool step_local(struct txn_scan *sc, bool *out_live)
     return true;
 }
 
-enum status txn_scan_next(struct txn_scan *sc, struct bytes *out_key, struct bytes *out_value,
-                          struct err *err)
+/* To the next row that passes; false at the end. */
+static bool step_to_row(struct txn_scan *sc)
 {
     struct txn_space *s = sc->txn->space;
-    enum status st = check_open(sc->txn, err);
-    bool live = false;
+    bool live = false, more;
 
-    if (st != ST_OK)
-        return st;
     pthread_mutex_lock(&s->mu);
     set_untold_locked(sc->txn, true);
     do {
-        if (!(sc->local ? step_local(sc, &live) : step_locked(sc, &live))) {
-            st = ST_NOTFOUND;
-            break;
-        }
-        live = live && passes(sc, buf_bytes(&sc->key), buf_bytes(&sc->value));
-    } while (!live);
-    s->stats.scanned += st == ST_OK;
+        more = sc->local ? step_local(sc, &live) : step_locked(sc, &live);
+        live = more && live && passes(sc, buf_bytes(&sc->key), buf_bytes(&sc->value));
+    } while (more && !live);
+    s->stats.scanned += more;
     pthread_mutex_unlock(&s->mu);
+    return more;
+}
+
+/* A summary of the next few rows, as a tablet would make it. False: there is none. */
+static bool reduce_slice(struct txn_scan *sc)
+{
+    const struct txn_reducers *known = partial_reducers();
+    struct txn_space *s = sc->txn->space;
+    struct bytes packed = sc->reducer_packed(sc->filter_arg);
+    void *reducer = packed.len == 0 ? NULL : known->open(packed);
+    size_t n = 0;
+
+    if (packed.len == 0)
+        return false;
+    ASSERT(reducer != NULL);
+    while (n < s->slice_rows && !sc->has_left && step_to_row(sc)) {
+        sc->has_left =
+            known->add(reducer, buf_bytes(&sc->key), buf_bytes(&sc->value)) == TXN_ROW_LEFT;
+        n += !sc->has_left;
+    }
+    buf_assign(&sc->summary, known->summary(reducer));
+    known->close(reducer);
+    pthread_mutex_lock(&s->mu);
+    buf_assign(&s->reducer, packed);
+    s->stats.reduced += n;
+    pthread_mutex_unlock(&s->mu);
+    return n > 0;
+}
+
+enum status txn_scan_next(struct txn_scan *sc, struct bytes *out_key, struct bytes *out_value,
+                          struct err *err)
+{
+    enum status st = check_open(sc->txn, err);
+
+    if (st != ST_OK)
+        return st;
+    if (sc->is_long && !sc->has_left && sc->reducer_packed != NULL &&
+        sc->txn->space->slice_rows > 0 && reduce_slice(sc)) {
+        *out_key = bytes_of(NULL, 0);
+        *out_value = buf_bytes(&sc->summary);
+        return ST_OK;
+    }
+    st = sc->has_left || step_to_row(sc) ? ST_OK : ST_NOTFOUND;
+    sc->has_left = false;
+    sc->is_long = true;
     *out_key = buf_bytes(&sc->key);
     *out_value = buf_bytes(&sc->value);
     return st;
+}
+
+void memspace_reduce_by(struct txn_space *s, size_t n_rows)
+{
+    s->slice_rows = n_rows;
+}
+
+struct bytes memspace_reducer(const struct txn_space *s)
+{
+    return buf_bytes(&s->reducer);
 }
 
 void txn_scan_close(struct txn_scan *sc)
@@ -626,6 +684,7 @@ void txn_scan_close(struct txn_scan *sc)
     buf_fini(&sc->end);
     buf_fini(&sc->key);
     buf_fini(&sc->value);
+    buf_fini(&sc->summary);
     free(sc);
 }
 

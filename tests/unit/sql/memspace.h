@@ -37,11 +37,18 @@ struct memspace_stats {
     uint64_t dropped;         /* rows that the filter did not let pass */
     uint64_t kept_back;       /* rows that another node would not have sent */
     uint64_t lost;            /* of these, wanted ones: none, but where the statement was ending */
+    uint64_t reduced;         /* rows that came in summaries */
 };
 /* Transactions, ended ones too, whose last reads neither txn_answer nor a commit has covered. */
 uint64_t memspace_untold(struct txn_space *s);
 struct memspace_stats memspace_stats(struct txn_space *s);
 /* The last filter that could go to another node, as it would. */
 struct bytes memspace_packed(const struct txn_space *s);
+
+/* Wherever a scan takes summaries, they follow its first row, each of so many rows; 0: none does. Not while others use the space. */
+enum { MEMSPACE_SLICE_ROWS = 5 }; /* unless a test says otherwise */
+void memspace_reduce_by(struct txn_space *s, size_t n_rows);
+/* The last reducer, packed. */
+struct bytes memspace_reducer(const struct txn_space *s);
 
 #endif

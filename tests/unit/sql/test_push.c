@@ -1,4 +1,4 @@
-/* Filters that go to other nodes as bytes. memspace asks each of them beside the one that stays, and compares. */
+/* Filters and partial aggregates that go to other nodes as bytes. memspace asks each filter beside the one that stays, and compares. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "base/rng.h"
 #include "sql/catalog/row.h"
+#include "sql/exec/exec_partial.h"
 #include "sql/exec/exec_push.h"
 #include "sql/func/func_array.h"
 #include "sql/func/func_int.h"
@@ -317,6 +318,121 @@ static void damaged_filters_do_no_harm(void **state)
     buf_fini(&bad);
 }
 
+/* Partial aggregates. */
+
+static const char *const reducing[] = {
+    "SELECT count(*), count(b), count(j), count(xs) FROM p",
+    "SELECT sum(a), sum(-b), sum(a::smallint), sum(n), avg(a), avg(b), avg(n) FROM p WHERE o",
+    "SELECT sum(b * 40000000), var_pop(b * 40000000), stddev(-b), variance(a) FROM p",
+    "SELECT min(f), max(f::real), min(n), max(s), min(v), max(c), min(d), max(ts), min(tz), "
+    "max(iv), min(m), max(ts::time) FROM p",
+    "SELECT min(round(1, k % 4)), max(round(1, k % 3)), sum(round(n, k % 5)) FROM p",
+    "SELECT sum(CASE k WHEN 50 THEN 'Infinity' ELSE n END), sum(CASE k WHEN 50 THEN 'Infinity' "
+    "WHEN 90 THEN '-Infinity' ELSE n END) FROM p",
+    "SELECT bool_and(o), bool_or(o), every(k > 0), bit_and(k), bit_or(b), bit_xor(a) FROM p",
+    "SELECT count(*) FILTER (WHERE o), sum(100 / a) FILTER (WHERE a > 0), max(s) FILTER (WHERE k < "
+    "0) FROM p",
+    "SELECT a, count(*), sum(b) FROM p WHERE s <> 's3' GROUP BY a HAVING count(b) > 20",
+    "SELECT b IS NULL, m, c, v, count(*), max(late) FROM p GROUP BY 1, 2, 3, 4",
+    "SELECT round(a, k % 3), later, d - k, min(k) FROM p GROUP BY 1, 2, 3",
+    "SELECT u, y, iv, f FROM p GROUP BY u, y, iv, f",
+    "SELECT g, (SELECT sum(a + g) FROM p WHERE k % 4 > g) FROM generate_series(0, 1) g",
+    "SELECT sum(100 / (k - 150)) FROM p",
+    "SELECT count(*) FROM p WHERE 100 / (k - 150) < 0",
+    "SELECT length(max(repeat(s, k * 200))), count(*) FROM p",
+};
+
+/* They round, keep all rows, or ask the session. */
+static const char *const not_reducing[] = {
+    "SELECT sum(f) FROM p",
+    "SELECT count(DISTINCT a) FROM p",
+    "SELECT count(*), string_agg(s, '') FROM p",
+    "SELECT a, count(*) FROM p GROUP BY ROLLUP (a)",
+    "SELECT count(*) FROM p GROUP BY j -> 'a'",
+    "SELECT max(tz::date) FROM p",
+    "SELECT count(*) FROM p WHERE o AND m::text = 'high'",
+    "SELECT count(*) FROM p WHERE random() < 2",
+    "SELECT sum(a + (SELECT 1)) FROM p",
+};
+
+/* Its answer is that of rows that come one by one, in the same order. Returns how many came in summaries. */
+static uint64_t compare_reduced(struct sqltest *t, const char *sql, size_t slice_rows)
+{
+    uint64_t before = memspace_stats(t->space).reduced;
+    char *plain;
+
+    memspace_reduce_by(t->space, 0);
+    plain = strdup(sqltest_run(t, t->s, sql));
+    if (strstr(plain, "ERROR") != NULL && strstr(plain, "22012") == NULL)
+        fail_msg("%s: %s", sql, plain);
+    memspace_reduce_by(t->space, slice_rows);
+    expect(t, sql, plain);
+    free(plain);
+    return memspace_stats(t->space).reduced - before;
+}
+
+static void summaries_give_what_rows_give(void **state)
+{
+    struct sqltest *t = *state;
+
+    make_rows(t);
+    for (size_t i = 0; i < sizeof reducing / sizeof reducing[0]; i++)
+        for (size_t rows = 1; rows < 1000; rows *= 7)
+            if (compare_reduced(t, reducing[i], rows) == 0)
+                fail_msg("no summary for %s", reducing[i]);
+    for (size_t i = 0; i < sizeof not_reducing / sizeof not_reducing[0]; i++)
+        if (compare_reduced(t, not_reducing[i], 7) != 0)
+            fail_msg("a summary for %s", not_reducing[i]);
+}
+
+static void summaries_end_where_they_save_nothing(void **state)
+{
+    struct sqltest *t = *state;
+
+    expect(t, "CREATE TABLE w AS SELECT g FROM generate_series(1, 3000) g", "SELECT 3000");
+    assert_int_equal(
+        compare_reduced(t, "SELECT sum(n) FROM (SELECT count(*) n FROM w GROUP BY g) x", 1000),
+        1000);
+    assert_int_equal(
+        compare_reduced(t, "SELECT sum(n) FROM (SELECT count(*) n FROM w GROUP BY g / 3) x", 1800),
+        2999);
+}
+
+static void damaged_reducers_do_no_harm(void **state)
+{
+    enum { TRIES = 1000 };
+    const struct txn_reducers *known = partial_reducers();
+    struct sqltest *t = *state;
+    size_t n_opened = 0, n_refused = 0;
+    struct buf bad = {0};
+    struct stored rows;
+    struct rng r;
+
+    make_rows(t);
+    read_rows(t, &rows);
+    rng_seed(&r, 12);
+    for (size_t i = 0; i < sizeof reducing / sizeof reducing[0]; i++) {
+        (void)sqltest_run(t, t->s, reducing[i]);
+        for (int k = 0; k < TRIES; k++) {
+            void *reducer;
+
+            damage(&r, memspace_reducer(t->space), &bad);
+            reducer = known->open(buf_bytes(&bad));
+            n_refused += reducer == NULL;
+            if (reducer == NULL)
+                continue;
+            n_opened++;
+            for (size_t n = 0; n < ROWS; n++)
+                (void)known->add(reducer, rows.key[n], rows.value[n]);
+            assert_true(known->summary(reducer).len > 0);
+            known->close(reducer);
+        }
+    }
+    assert_true(n_opened > 100 && n_refused > 1000);
+    arena_fini(&rows.mem);
+    buf_fini(&bad);
+}
+
 int main(void)
 {
 #define CASE(fn) cmocka_unit_test_setup_teardown(fn, sqltest_set_up, sqltest_tear_down)
@@ -324,6 +440,9 @@ int main(void)
         CASE(filters_go_if_they_mean_the_same_elsewhere),
         CASE(functions_have_names_of_their_own),
         CASE(damaged_filters_do_no_harm),
+        CASE(summaries_give_what_rows_give),
+        CASE(summaries_end_where_they_save_nothing),
+        CASE(damaged_reducers_do_no_harm),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
