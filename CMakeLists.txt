@@ -23,6 +23,7 @@ find_library(XXHASH_LIB xxhash REQUIRED)
 find_library(GMP_LIB gmp REQUIRED)
 find_package(OpenSSL REQUIRED)
 find_library(PCRE2_LIB pcre2-8 REQUIRED)
+find_library(UNISTRING_LIB unistring REQUIRED)
 
 # The floors, lowest first. A floor links only what stands below it.
 mrd_floor(base USES Threads::Threads nng::nng ${XXHASH_LIB} OpenSSL::Crypto OpenSSL::SSL)
@@ -38,7 +39,7 @@ file(GLOB placement_core CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/placement/core/*.
 add_library(mrd_placement_core STATIC ${placement_core})
 target_compile_options(mrd_placement_core PRIVATE ${MRD_WARNINGS})
 target_link_libraries(mrd_placement_core PUBLIC mrd_base m)
-mrd_floor(sql BELOW placement USES ${GMP_LIB} ${PCRE2_LIB} m)
+mrd_floor(sql BELOW placement USES ${GMP_LIB} ${PCRE2_LIB} ${UNISTRING_LIB} m)
 
 add_subdirectory(tools)
 if(MRD_TESTS)

@@ -53,6 +53,7 @@ struct rte {
     enum rte_kind kind;
     const char *alias;  /* as other parts of the query call it */
     const char *schema; /* that may stand before it; NULL: it is no name of the catalog */
+    bool in_named_join; /* which hides its alias */
     int pos;
     unsigned slot; /* its first slot in the block's frame */
     size_t n_columns;
@@ -112,6 +113,8 @@ struct jtree {
 };
 
 uint64_t jtree_mask(const struct jtree *j); /* the relations whose columns it gives */
+uint64_t
+nullable_mask(const struct jtree *j); /* of these, those that an outer join may leave NULL */
 
 struct order_item {
     unsigned target; /* index into targets */
@@ -323,6 +326,8 @@ struct bind_use {
     const struct rte *rte;               /* likewise */
     const struct target_list *targets;   /* these have stars, */
     const struct target_list *expansion; /* and are these without */
+    const struct from_item *join;        /* its alias names columns by their places; */
+    const struct ident_list *places;     /* those of now, NULL for a column that the text hides */
 };
 /* A literal that another session, or another day, may read otherwise: '2024-01-01' as a timestamptz, 'today', an enum's label. */
 struct bind_literal {
@@ -352,7 +357,8 @@ struct bind_rights {
     const struct catalog *catalog; /* that says them: the present one, */
     const struct catalog *bound;   /* whatever is bound to */
     uint32_t role;
-    bool all; /* which is a superuser */
+    bool all;                          /* which is a superuser */
+    const struct bind_rights *invoker; /* within a view: those of the statement; else NULL */
 };
 
 /* Where a value without columns stands: in errors. */

@@ -31,9 +31,16 @@ struct scope_column {
     struct rte *rte;                     /* NULL for merged columns */
     unsigned column;                     /* of rte */
     const struct shown_column *computed; /* instead of `value`, bound where it is named; NULL */
+    const struct from_item *join;        /* whose alias `table` is; NULL: that of rte */
     bool qualified_only;                 /* hidden from bare names and from *: merged away */
     bool hidden;                         /* never shown by * */
 };
+
+/* What its `table` names: a relation or a join. */
+static inline const void *scope_owner(const struct scope_column *c)
+{
+    return c->join != NULL ? (const void *)c->join : c->rte;
+}
 
 /* Is it the hidden row id of a table? */
 bool scope_is_row_id(const struct scope_column *c);
@@ -86,7 +93,9 @@ struct block {
     bool outer_opaque; /* a subquery in FROM that is not LATERAL: does not see its own FROM */
     struct query *query;
     struct scope scope;
-    size_t scope_lo;        /* names before it cannot be seen now: ON sees its own join only */
+    size_t scope_lo; /* names before it cannot be seen now: ON sees its own join only */
+    /* Within a join that has an alias, those of relations and columns before these may be used again. */
+    size_t rte_lo, column_lo;
     uint64_t *lateral_deps; /* while a FROM item is bound that may look at its neighbours */
     enum clause clause;
     bool in_agg;
@@ -177,6 +186,19 @@ bool compares_rows(const struct expr *e);
 enum status bind_row(struct binder *b, struct block *k, const struct expr *e, struct bx **out,
                      struct err *err) MRD_CHECKED;
 
+/* 42712 if a relation or a join of the block has this name. */
+enum status scope_check_alias(const struct block *k, const char *schema, const char *alias, int pos,
+                              struct err *err) MRD_CHECKED;
+/* bind_join.c: the join of two items of FROM. */
+enum status bind_join(struct binder *b, struct block *k, const struct from_item *item,
+                      struct jtree **out, struct err *err) MRD_CHECKED;
+/* What it wants of bind_scope.c. */
+enum status bind_from_item(struct binder *b, struct block *k, const struct from_item *item,
+                           struct jtree **out, struct err *err) MRD_CHECKED;
+struct scope_column *scope_push(struct binder *b, struct scope *s);
+void mark_wanted(struct query *q, const struct bx *value);
+void note_shadowing(struct binder *b, struct block *k, size_t lo, size_t hi, const char *name);
+
 /* bind_rights.c */
 /* A relation of the query: RIGHT_SELECT, or what a statement does to its target. 42501 for its schema. */
 enum status bind_note_access(struct binder *b, const struct object *o, const struct rte *r,
@@ -184,7 +206,7 @@ enum status bind_note_access(struct binder *b, const struct object *o, const str
 /* The same for the target r of a statement that writes. row: its columns, if o is a view; they say what rights on columns mean. */
 enum status bind_note_change(struct binder *b, const struct object *o, const struct rte *r,
                              const struct shown_row *row, int pos, struct err *err) MRD_CHECKED;
-/* For what the view's query names: those of its owner. */
+/* For what the view's query names: those of its owner, or with security_invoker those of the statement. */
 const struct bind_rights *bind_rights_of_view(struct binder *b, const struct object *view);
 /* When all is bound: 42501. */
 enum status bind_check_rights(const struct binder *b, struct err *err) MRD_CHECKED;
@@ -416,7 +438,6 @@ enum status bind_query(struct binder *b, struct block *outer, bool opaque,
                        const struct select_stmt *s, struct query **out,
                        struct err *err) MRD_CHECKED;
 /* The relations that an outer join may show without a row. */
-uint64_t nullable_mask(const struct jtree *j);
 unsigned query_slots(struct query *q, size_t n);
 struct query *query_new(struct binder *b);
 enum status bind_targets(struct binder *b, struct block *k, const struct target_list *targets,

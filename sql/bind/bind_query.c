@@ -307,7 +307,8 @@ static enum status check_locked(const struct query *q, const struct locking *l, 
         bool found = false;
 
         for (size_t r = 0; r < q->n_rtes; r++)
-            found |= strcmp(l->of.items[o].name, q->rtes[r]->alias) == 0;
+            found |=
+                !q->rtes[r]->in_named_join && strcmp(l->of.items[o].name, q->rtes[r]->alias) == 0;
         if (!found) {
             (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_TABLE,
                           "relation \"%s\" in FOR UPDATE clause not found in FROM clause",
@@ -380,7 +381,7 @@ static uint64_t named_in(const struct query *q, const struct locking *l)
 
     for (size_t r = 0; r < q->n_rtes; r++)
         for (size_t o = 0; o < l->of.n; o++)
-            if (strcmp(l->of.items[o].name, q->rtes[r]->alias) == 0)
+            if (!q->rtes[r]->in_named_join && strcmp(l->of.items[o].name, q->rtes[r]->alias) == 0)
                 mask |= UINT64_C(1) << r;
     return mask;
 }
@@ -594,6 +595,11 @@ static enum status bind_values(struct binder *b, struct block *k, const struct s
     }
     q->n_targets = q->n_visible = width;
     query_outputs(b, q);
+    for (size_t r = 1; r < s->n_rows; r++) /* a length holds only if all rows have it */
+        for (size_t c = 0; c < width; c++)
+            if (q->rows[r][c]->typmod != q->out_vars[c]->typmod &&
+                !type_is_record(q->out_vars[c]->type))
+                q->out_vars[c]->typmod = -1;
     TRY(bind_order(b, k, &s->order_by, err));
 out:
     return st;

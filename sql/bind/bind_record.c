@@ -263,13 +263,14 @@ out:
 
 /* A relation's whole row */
 
-static const struct rte *rte_called(const struct block *k, const char *name)
+/* A column of the relation or join that has this name. */
+static const struct scope_column *first_column_of(const struct block *k, const char *name)
 {
     for (size_t i = k->scope_lo; i < k->scope.n; i++) {
         const struct scope_column *c = &k->scope.cols[i];
 
         if (c->table != NULL && strcmp(c->table, name) == 0)
-            return c->rte;
+            return c;
     }
     return NULL;
 }
@@ -309,8 +310,10 @@ out:
 }
 
 static enum status whole_row(struct binder *b, struct block *k, struct block *home,
-                             const struct rte *r, int pos, struct bx **out, struct err *err)
+                             const struct scope_column *first, int pos, struct bx **out,
+                             struct err *err)
 {
+    const struct rte *r = first->join == NULL ? first->rte : NULL;
     const char **names = arena_alloc(b->mem, (home->scope.n + 1) * sizeof *names);
     struct bx **values = NULL, *value;
     size_t n = 0;
@@ -319,19 +322,21 @@ static enum status whole_row(struct binder *b, struct block *k, struct block *ho
     for (size_t i = 0; i < home->scope.n; i++) {
         const struct scope_column *c = &home->scope.cols[i];
 
-        if (c->rte != r || c->hidden || strcmp(c->table, r->alias) != 0)
+        if (scope_owner(c) != scope_owner(first) || c->hidden || c->table == NULL ||
+            strcmp(c->table, first->table) != 0)
             continue;
         names[n] = c->name;
         TRY(scope_value(b, k, home, i, pos, &value, err));
         bx_append(b, &values, &n, value);
     }
-    if (r->kind == RTE_CALLS && n == 1 && r->widths[0] == 0) { /* a plain value stays one */
+    if (r != NULL && r->kind == RTE_CALLS && n == 1 &&
+        r->widths[0] == 0) { /* a plain value stays one */
         *out = values[0];
         return ST_OK;
     }
     TRY(bx_row(b, values, names, n, pos, out, err));
-    (*out)->func.args[1] = text_const(b, bytes_str(r->alias), pos);
-    if (may_be_missing(home->query, r))
+    (*out)->func.args[1] = text_const(b, bytes_str(first->table), pos);
+    if (r != NULL && may_be_missing(home->query, r))
         TRY(null_if_missing(b, k, home, r, *out, err));
 out:
     return st;
@@ -345,13 +350,13 @@ enum status bind_whole_row(struct binder *b, struct block *k, const struct expr 
 
     *out = NULL;
     for (struct block *home = k; home != NULL; home = home->outer) {
-        const struct rte *r = opaque ? NULL : rte_called(home, name);
+        const struct scope_column *first = opaque ? NULL : first_column_of(home, name);
 
         /* A check is kept as text, and outlives the name and the columns of its table. */
-        if (r != NULL && k->clause == CLAUSE_CHECK)
+        if (first != NULL && k->clause == CLAUSE_CHECK)
             return bind_unsupported(err, e->pos, "a table's whole row in a check constraint");
-        if (r != NULL)
-            return whole_row(b, k, home, r, e->pos, out, err);
+        if (first != NULL)
+            return whole_row(b, k, home, first, e->pos, out, err);
         opaque = home->outer_opaque;
     }
     return ST_OK;

@@ -71,9 +71,13 @@ const struct bind_rights *bind_rights_of_view(struct binder *b, const struct obj
         return asks;
     if (is_replaced(view, now)) /* its present owner does not stand for what it said then */
         now = view;
+    if (asks->invoker != NULL)
+        asks = asks->invoker;
+    if (now->view->invoker)
+        return asks;
     own = arena_alloc(b->mem, sizeof *own);
     *own = (struct bind_rights){asks->catalog, asks->bound, now->owner,
-                                roles_is_superuser(asks->catalog, now->owner)};
+                                roles_is_superuser(asks->catalog, now->owner), asks};
     return own;
 }
 

@@ -19,7 +19,7 @@ struct bx *bx_var(struct binder *b, unsigned level, unsigned slot, enum sql_type
     return e;
 }
 
-static struct scope_column *scope_push(struct binder *b, struct scope *s)
+struct scope_column *scope_push(struct binder *b, struct scope *s)
 {
     if (s->n == s->cap) {
         size_t cap = s->cap == 0 ? 16 : s->cap * 2;
@@ -78,7 +78,8 @@ void scope_add_shown(struct binder *b, struct block *k, struct rte *r, const str
 static bool is_of_table(const struct scope_column *c, const char *schema, const char *table)
 {
     return c->table != NULL && strcmp(c->table, table) == 0 &&
-           (schema == NULL || (c->rte->schema != NULL && strcmp(c->rte->schema, schema) == 0));
+           (schema == NULL ||
+            (c->join == NULL && c->rte->schema != NULL && strcmp(c->rte->schema, schema) == 0));
 }
 
 bool scope_is_row_id(const struct scope_column *c)
@@ -98,7 +99,7 @@ static enum status find_in_block(const struct block *k, const char *schema, cons
                                  const char *name, int pos, struct scope_column **out,
                                  struct err *err)
 {
-    const struct rte *of = NULL;
+    const void *of = NULL;
 
     *out = NULL;
     for (size_t i = k->scope_lo; i < k->scope.n; i++) {
@@ -106,12 +107,12 @@ static enum status find_in_block(const struct block *k, const char *schema, cons
 
         if (table == NULL ? c->qualified_only : !is_of_table(c, schema, table))
             continue;
-        if (table != NULL && of != NULL && of != c->rte) {
+        if (table != NULL && of != NULL && of != scope_owner(c)) {
             (void)err_set(err, ST_REJECT, SQLSTATE_AMBIGUOUS_ALIAS,
                           "table reference \"%s\" is ambiguous", table);
             return err_position(err, pos);
         }
-        of = c->rte;
+        of = scope_owner(c);
         if (!is_called(c, name))
             continue;
         if (*out != NULL) {
@@ -180,7 +181,7 @@ static struct bx *at_level(struct binder *b, const struct bx *e, unsigned level)
     return copy;
 }
 
-static void mark_wanted(struct query *q, const struct bx *value)
+void mark_wanted(struct query *q, const struct bx *value)
 {
     if (value->kind == BX_COALESCE) {
         for (size_t i = 0; i < value->list.n; i++)
@@ -201,10 +202,26 @@ static void mark_wanted(struct query *q, const struct bx *value)
     }
 }
 
+static void note_relation(void *arg, const struct bx *e, unsigned level)
+{
+    struct block *home = arg;
+
+    (void)level;
+    for (size_t i = 0; e->kind == BX_VAR && i < home->query->n_rtes; i++) {
+        const struct rte *r = home->query->rtes[i];
+
+        if (e->var.slot >= r->slot && e->var.slot < r->slot + r->n_columns)
+            *home->lateral_deps |= UINT64_C(1) << i;
+    }
+}
+
+/* A merged column of USING depends on those that it is made of. */
 static void note_dependency(struct block *home, const struct scope_column *c)
 {
-    if (home->lateral_deps == NULL || c->rte == NULL)
+    if (home->lateral_deps == NULL)
         return;
+    if (c->rte == NULL)
+        bx_walk(c->value, note_relation, home);
     for (size_t i = 0; i < home->query->n_rtes; i++) {
         if (home->query->rtes[i] == c->rte)
             *home->lateral_deps |= UINT64_C(1) << i;
@@ -221,7 +238,7 @@ static struct bx *bind_tableoid(struct binder *b, const struct block *k, const c
             struct bx *e;
 
             if ((table != NULL && !is_of_table(c, schema, table)) || c->rte == NULL ||
-                (c->rte->virt == NULL && c->rte->table == NULL))
+                c->join != NULL || (c->rte->virt == NULL && c->rte->table == NULL))
                 continue;
             e = bx_new(b, BX_CONST, TYPE_OID, pos);
             e->konst = (struct datum){
@@ -279,8 +296,7 @@ out:
 
 /* A kept query hides the columns that it does not look at. Among scope columns [lo, hi) those of this name would change its meaning
  * in a text that hides nothing. */
-static void note_shadowing(struct binder *b, struct block *k, size_t lo, size_t hi,
-                           const char *name)
+void note_shadowing(struct binder *b, struct block *k, size_t lo, size_t hi, const char *name)
 {
     for (size_t i = lo; b->opts->uses != NULL && i < hi; i++) {
         const struct scope_column *c = &k->scope.cols[i];
@@ -319,6 +335,8 @@ enum status bind_column(struct binder *b, struct block *k, const struct expr *e,
     }
     if (found == NULL)
         return bind_other_name(b, k, e, out, err);
+    if (found->join != NULL) /* columns of several relations go by its name */
+        note_shadowing(b, home, home->scope_lo, home->scope.n, name);
     return scope_value(b, k, home, (size_t)(found - home->scope.cols), e->pos, out, err);
 }
 
@@ -343,18 +361,32 @@ struct rte *rte_new(struct binder *b, struct block *k, enum rte_kind kind, size_
     return r;
 }
 
-enum status rte_add(struct block *k, struct rte *r, int pos, struct err *err)
+enum status scope_check_alias(const struct block *k, const char *schema, const char *alias, int pos,
+                              struct err *err)
 {
-    for (size_t i = 0; i < k->query->n_rtes; i++) {
+    bool taken = false;
+
+    for (size_t i = k->rte_lo; i < k->query->n_rtes; i++) {
         const struct rte *o = k->query->rtes[i];
 
-        if (strcmp(o->alias, r->alias) == 0 &&
-            (o->schema == NULL || r->schema == NULL || strcmp(o->schema, r->schema) == 0)) {
-            (void)err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_ALIAS,
-                          "table name \"%s\" specified more than once", r->alias);
-            return err != NULL ? err_position(err, pos) : ST_REJECT;
-        }
+        taken |= !o->in_named_join && strcmp(o->alias, alias) == 0 &&
+                 (o->schema == NULL || schema == NULL || strcmp(o->schema, schema) == 0);
     }
+    for (size_t i = k->column_lo; i < k->scope.n; i++)
+        taken |= k->scope.cols[i].join != NULL && is_of_table(&k->scope.cols[i], NULL, alias);
+    if (!taken)
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_ALIAS,
+                  "table name \"%s\" specified more than once", alias);
+    return err != NULL ? err_position(err, pos) : ST_REJECT;
+}
+
+enum status rte_add(struct block *k, struct rte *r, int pos, struct err *err)
+{
+    enum status st = scope_check_alias(k, r->schema, r->alias, pos, err);
+
+    if (st != ST_OK)
+        return st;
     if (k->query->n_rtes == BIND_RTES_MAX)
         return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
                        "a query may name at most %d relations", BIND_RTES_MAX);
@@ -569,199 +601,8 @@ out:
     return st;
 }
 
-/* Joins */
-
-/* Finds `name` among scope columns [lo, hi) that bare names can see. */
-static struct scope_column *side_column(struct block *k, size_t lo, size_t hi, const char *name,
-                                        bool *out_twice)
-{
-    struct scope_column *found = NULL;
-
-    *out_twice = false;
-    for (size_t i = lo; i < hi; i++) {
-        struct scope_column *c = &k->scope.cols[i];
-
-        if (c->hidden || c->qualified_only || strcmp(c->name, name) != 0)
-            continue;
-        *out_twice |= found != NULL;
-        found = c;
-    }
-    return found;
-}
-
-struct merge {
-    const char *name;
-    struct bx *value;
-};
-
-static enum status merge_column(struct binder *b, struct block *k, const struct from_item *item,
-                                size_t lo, size_t mid, const struct ident *id, struct jtree *j,
-                                struct merge *out, struct err *err)
-{
-    bool twice_l, twice_r;
-    struct scope_column *l = side_column(k, lo, mid, id->name, &twice_l);
-    struct scope_column *r = side_column(k, mid, k->scope.n, id->name, &twice_r);
-    struct bx *eq, *pair[2];
-    enum sql_type type;
-    enum status st = ST_OK;
-
-    if (l == NULL || r == NULL) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
-                      "column \"%s\" specified in USING clause does not exist in %s table",
-                      id->name, l == NULL ? "left" : "right");
-        return err != NULL ? err_position(err, id->pos) : ST_REJECT;
-    }
-    if (twice_l || twice_r) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_AMBIGUOUS_COLUMN,
-                      "common column name \"%s\" appears more than once in %s table", id->name,
-                      twice_l ? "left" : "right");
-        return err != NULL ? err_position(err, id->pos) : ST_REJECT;
-    }
-    mark_wanted(k->query, l->value);
-    mark_wanted(k->query, r->value);
-    TRY(bind_operator(b, NULL, "=", l->value, r->value, id->pos, &eq, err));
-    bx_append(b, &j->conds, &j->n_conds, eq);
-    l->qualified_only = true;
-    r->qualified_only = true;
-    pair[0] = l->value;
-    pair[1] = r->value;
-    out->name = id->name;
-    TRY(coerce_common(b, pair, 2, "JOIN/USING", id->pos, &type, err));
-    if (item->join.join == JOIN_FULL) {
-        out->value = bx_new(b, BX_COALESCE, type, id->pos);
-        out->value->list.items = arena_alloc(b->mem, sizeof pair);
-        memcpy(out->value->list.items, pair, sizeof pair);
-        out->value->list.n = 2;
-    } else {
-        /* Of an inner join either: the one that needs no cast. */
-        bool right = item->join.join == JOIN_RIGHT ||
-                     (item->join.join != JOIN_LEFT && pair[0] != l->value && pair[1] == r->value);
-
-        out->value = right ? pair[1] : pair[0];
-    }
-out:
-    return st;
-}
-
-static void natural_names(struct binder *b, struct block *k, size_t lo, size_t mid,
-                          struct ident_list *out, int pos)
-{
-    bool twice;
-
-    out->items = arena_alloc(b->mem, (mid - lo + 1) * sizeof *out->items);
-    out->n = 0;
-    for (size_t i = lo; i < mid; i++) {
-        struct scope_column *c = &k->scope.cols[i];
-
-        if (c->hidden || c->qualified_only ||
-            side_column(k, mid, k->scope.n, c->name, &twice) == NULL)
-            continue;
-        out->items[out->n++] = (struct ident){c->name, pos};
-    }
-}
-
-/* USING and NATURAL: merged columns come first in the scope of the join. */
-static enum status bind_using(struct binder *b, struct block *k, const struct from_item *item,
-                              size_t lo, size_t mid, struct jtree *j, struct err *err)
-{
-    struct ident_list names = item->join.using;
-    struct scope_column *cols;
-    struct merge *merges;
-    size_t n = k->scope.n;
-    enum status st = ST_OK;
-
-    if (item->join.natural)
-        natural_names(b, k, lo, mid, &names, item->pos);
-    for (size_t i = lo; item->join.natural && i < n; i++)
-        note_shadowing(b, k, i < mid ? mid : lo, i < mid ? n : mid, k->scope.cols[i].name);
-    for (size_t i = 0; i < names.n; i++)
-        note_shadowing(b, k, lo, n, names.items[i].name);
-    if (names.n == 0)
-        return ST_OK;
-    merges = arena_alloc(b->mem, names.n * sizeof *merges);
-    for (size_t i = 0; i < names.n; i++)
-        TRY(merge_column(b, k, item, lo, mid, &names.items[i], j, &merges[i], err));
-    for (size_t i = 0; i < names.n; i++)
-        (void)scope_push(b, &k->scope);
-    cols = k->scope.cols;
-    memmove(&cols[lo + names.n], &cols[lo], (n - lo) * sizeof *cols);
-    for (size_t i = 0; i < names.n; i++)
-        cols[lo + i] = (struct scope_column){.name = merges[i].name, .value = merges[i].value};
-out:
-    return st;
-}
-
-static enum status bind_from_item(struct binder *b, struct block *k, const struct from_item *item,
-                                  struct jtree **out, struct err *err);
-
-/* nullable: its rows may be missing from the join's. */
-static enum status bind_side(struct binder *b, struct block *k, const struct from_item *item,
-                             bool nullable, struct jtree **out, struct err *err)
-{
-    const char *barrier = b->barrier;
-    enum status st;
-
-    if (nullable)
-        b->barrier = "an outer join";
-    st = bind_from_item(b, k, item, out, err);
-    b->barrier = barrier;
-    return st;
-}
-
-static enum status bind_join(struct binder *b, struct block *k, const struct from_item *item,
-                             struct jtree **out, struct err *err)
-{
-    struct jtree *j = arena_zalloc(b->mem, sizeof *j);
-    enum join_kind join = item->join.join;
-    size_t lo = k->scope.n, mid, saved_lo = k->scope_lo;
-    struct bx *on;
-    enum status st = ST_OK;
-
-    j->parts = arena_alloc(b->mem, 2 * sizeof *j->parts);
-    j->n_parts = 2;
-    TRY(bind_side(b, k, item->join.left, join == JOIN_RIGHT || join == JOIN_FULL, &j->parts[0],
-                  err));
-    mid = k->scope.n;
-    TRY(bind_side(b, k, item->join.right, join == JOIN_LEFT || join == JOIN_FULL, &j->parts[1],
-                  err));
-    k->scope_lo = lo;
-    if (item->join.on != NULL) {
-        k->clause = CLAUSE_ON;
-        TRY(bind_condition(b, k, item->join.on, "JOIN/ON", &on, err));
-        add_conjuncts(b, on, &j->conds, &j->n_conds);
-    }
-    TRY(bind_using(b, k, item, lo, mid, j, err));
-    switch (join) {
-    case JOIN_INNER:
-    case JOIN_CROSS:
-        j->kind = JTREE_INNER;
-        break;
-    case JOIN_RIGHT: {
-        struct jtree *left = j->parts[0];
-
-        j->parts[0] = j->parts[1];
-        j->parts[1] = left;
-        j->kind = JTREE_LEFT;
-        break;
-    }
-    case JOIN_LEFT:
-        j->kind = JTREE_LEFT;
-        break;
-    case JOIN_FULL:
-        j->kind = JTREE_FULL;
-        break;
-    }
-    if (item->alias.name != NULL)
-        st = err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                     "an alias for a join is not supported");
-    *out = j;
-out:
-    k->scope_lo = saved_lo;
-    return st;
-}
-
-static enum status bind_from_item(struct binder *b, struct block *k, const struct from_item *item,
-                                  struct jtree **out, struct err *err)
+enum status bind_from_item(struct binder *b, struct block *k, const struct from_item *item,
+                           struct jtree **out, struct err *err)
 {
     return item->kind == FROM_JOIN ? bind_join(b, k, item, out, err)
                                    : bind_leaf(b, k, item, out, err);

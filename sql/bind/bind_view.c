@@ -364,6 +364,9 @@ static enum status show_below(struct binder *b, struct block *k, const struct ob
     below = names_find(b->opts->catalog, NULL, &item->table.name);
     if (below == NULL || below->sequence != NULL)
         return ST_OK;
+    /* The statement's conditions would stand beside the view's, in any order. */
+    if (view->view->barrier && how.kind != DML_INSERT && s->where != NULL)
+        return bind_unsupported(err, 0, "UPDATE or DELETE through a security_barrier view");
     *out_simple = true;
     how.cascaded |= view->view->check == VIEW_CHECK_CASCADED;
     if (below->view != NULL)

@@ -209,7 +209,7 @@ static bool is_again(const struct bind_uses *uses, size_t i)
 
     for (size_t k = 0; k < i; k++) {
         if (u->from == uses->items[k].from && u->name == uses->items[k].name &&
-            u->targets == uses->items[k].targets)
+            u->targets == uses->items[k].targets && u->join == uses->items[k].join)
             return true;
     }
     return false;
@@ -247,7 +247,7 @@ static enum status keep_uses(const struct bind_uses *uses, struct arena *mem, st
         const struct bind_use *u = &uses->items[i];
         struct view_need *need = &needs[out->n_needs];
 
-        if (is_again(uses, i))
+        if (is_again(uses, i) || u->join != NULL)
             continue;
         if (u->targets != NULL) {
             *(struct target_list *)(uintptr_t)u->targets = *u->expansion;
@@ -391,6 +391,15 @@ static void show_relation(const struct catalog *c, const struct search_path *pat
         item->alias.name = NULL;
 }
 
+/* Columns that its relations have got since take places among those that it names. */
+static void show_join(const struct bind_use *u, struct spare_names *spare, struct arena *mem)
+{
+    for (size_t i = 0; i < u->places->n; i++)
+        if (u->places->items[i].name == NULL)
+            u->places->items[i].name = spare_name(spare, mem);
+    ((struct from_item *)(uintptr_t)u->join)->alias.columns = *u->places;
+}
+
 /* CREATE VIEW v (a, b): the names stand around a query that has others. */
 static const char *with_names(const struct query *q, const struct view_def *v, const char *sql,
                               struct arena *mem)
@@ -443,7 +452,9 @@ const char *kept_select_show(const struct bind_options *with, const struct searc
     for (size_t i = 0; i < uses.n; i++) {
         if (is_again(&uses, i) || uses.items[i].targets != NULL)
             continue;
-        if (uses.items[i].from != NULL)
+        if (uses.items[i].join != NULL)
+            show_join(&uses.items[i], &spare, mem);
+        else if (uses.items[i].from != NULL)
             show_relation(c, path, &uses.items[i], &spare, mem);
         else
             show_name(c, path, &uses.items[i], mem);

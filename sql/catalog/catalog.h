@@ -280,6 +280,8 @@ struct view_def {
     const struct view_need *needs;
     size_t n_needs;
     enum view_check check;
+    bool barrier; /* security_barrier: no condition of its readers learns of rows that it hides */
+    bool invoker; /* security_invoker: it looks with the rights of its reader, not of its owner */
 };
 
 /* Of a function's parameter or result. `type` may be polymorphic (FUNC_ELEMENT and its like). */

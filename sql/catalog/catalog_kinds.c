@@ -7,6 +7,9 @@ enum {
     SEQUENCE_FORMAT = 1,
     VIEW_FORMAT = 1,
     VIEW_CHECKED_FORMAT = 2, /* with a check option at its end */
+    VIEW_SECURE_FORMAT = 3,  /* and behind that a byte of these flags: */
+    VIEW_IS_BARRIER = 1,
+    VIEW_IS_INVOKER = 2,
     ENUM_FORMAT = 1,
     DOMAIN_FORMAT = 1,
     ROLE_FORMAT = 1,
@@ -53,7 +56,12 @@ static bool decode_sequence(struct rd *r, struct sequence *s)
 
 static void encode_view(struct buf *out, const struct view_def *v)
 {
-    buf_put_u8(out, v->check == VIEW_CHECK_NONE ? VIEW_FORMAT : VIEW_CHECKED_FORMAT);
+    uint8_t flags = (v->barrier ? VIEW_IS_BARRIER : 0) | (v->invoker ? VIEW_IS_INVOKER : 0);
+    uint8_t format = flags != 0                    ? VIEW_SECURE_FORMAT
+                     : v->check != VIEW_CHECK_NONE ? VIEW_CHECKED_FORMAT
+                                                   : VIEW_FORMAT;
+
+    buf_put_u8(out, format);
     put_string(out, v->sql);
     buf_put_varint(out, v->n_columns);
     for (size_t i = 0; i < v->n_columns; i++)
@@ -65,13 +73,15 @@ static void encode_view(struct buf *out, const struct view_def *v)
         for (size_t k = 0; k < v->needs[i].n_columns; k++)
             buf_put_varint(out, v->needs[i].columns[k]);
     }
-    if (v->check != VIEW_CHECK_NONE)
+    if (format >= VIEW_CHECKED_FORMAT)
         buf_put_u8(out, (uint8_t)v->check);
+    if (format >= VIEW_SECURE_FORMAT)
+        buf_put_u8(out, flags);
 }
 
 static bool decode_view(struct rd *r, struct arena *mem, struct view_def *v)
 {
-    uint8_t format = rd_u8(r);
+    uint8_t format = rd_u8(r), flags;
     struct column *columns;
     struct view_need *needs;
 
@@ -89,9 +99,13 @@ static bool decode_view(struct rd *r, struct arena *mem, struct view_def *v)
         for (size_t k = 0; k < needs[i].n_columns; k++)
             needs[i].columns[k] = (uint32_t)rd_varint(r);
     }
-    v->check = format == VIEW_CHECKED_FORMAT ? (enum view_check)rd_u8(r) : VIEW_CHECK_NONE;
-    return !r->bad && (format == VIEW_FORMAT || format == VIEW_CHECKED_FORMAT) &&
-           v->check <= VIEW_CHECK_CASCADED && rd_left(r) == 0;
+    v->check = format >= VIEW_CHECKED_FORMAT ? (enum view_check)rd_u8(r) : VIEW_CHECK_NONE;
+    flags = format >= VIEW_SECURE_FORMAT ? rd_u8(r) : 0;
+    v->barrier = (flags & VIEW_IS_BARRIER) != 0;
+    v->invoker = (flags & VIEW_IS_INVOKER) != 0;
+    return !r->bad && format >= VIEW_FORMAT && format <= VIEW_SECURE_FORMAT &&
+           flags <= (VIEW_IS_BARRIER | VIEW_IS_INVOKER) && v->check <= VIEW_CHECK_CASCADED &&
+           rd_left(r) == 0;
 }
 
 static void encode_function_type(struct buf *out, const struct function_type *t)

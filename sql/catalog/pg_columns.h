@@ -203,6 +203,13 @@
     C(cursors, is_binary, BOOL) C(cursors, is_scrollable, BOOL)                                   \
     C(cursors, creation_time, TIMESTAMPTZ)
 
+#define PG_PREPARED_STATEMENTS(C)                                                                 \
+    C(prepared_statements, name, TEXT) C(prepared_statements, statement, TEXT)                    \
+    C(prepared_statements, prepare_time, TIMESTAMPTZ)                                             \
+    C(prepared_statements, parameter_types, ARRAY_OF(REGTYPE))                                    \
+    C(prepared_statements, from_sql, BOOL) C(prepared_statements, generic_plans, INT8)            \
+    C(prepared_statements, custom_plans, INT8)
+
 #define PG_STAT_ACTIVITY(C)                                                                       \
     C(stat_activity, datid, OID) C(stat_activity, datname, NAME) C(stat_activity, pid, INT4)      \
     C(stat_activity, leader_pid, INT4) C(stat_activity, usesysid, OID)                            \

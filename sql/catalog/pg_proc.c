@@ -154,10 +154,20 @@ static bool takes(const struct func *f, const struct pg_signature *s)
     return true;
 }
 
+/* array_in(cstring, oid, integer): Rails finds the types that are arrays by it. */
+static bool is_array_input(const struct pg_signature *s)
+{
+    return !s->oper && bytes_eq(s->name, bytes_str("array_in")) && s->n == 3 &&
+           bytes_eq(s->args[0].name, bytes_str("cstring")) &&
+           s->args[1].oid == type_oid(TYPE_OID) && s->args[2].oid == type_oid(TYPE_INT4);
+}
+
 uint32_t pg_signature_oid(const struct pg_signature *s)
 {
     const struct func *f;
 
+    if (is_array_input(s))
+        return pg_io_oid(TYPE_ARRAYS, PG_INPUT);
     for (size_t i = 0; (f = s->oper ? oper_at(i) : func_at(i)) != NULL; i++)
         if (takes(f, s))
             return (s->oper ? FIRST_OPER : FIRST_FUNC) + (uint32_t)i;
@@ -172,6 +182,8 @@ const char *pg_signature_text(int64_t oid, bool oper, struct arena *mem)
 
     if (name == NULL)
         return NULL;
+    if (!oper && oid == pg_io_oid(TYPE_ARRAYS, PG_INPUT))
+        return "array_in(cstring,oid,integer)";
     if (oper)
         buf_put(&out, name, strlen(name));
     else

@@ -1,7 +1,7 @@
 /*
  * A view's query as pg_get_viewdef() writes it: every column with its table, a line for each, casts as they are bound.
  *
- * The tree says how the query is written, its bound form what the expressions are. What neither tells (a natural join, say) makes
+ * The tree says how the query is written, its bound form what the expressions are. What neither tells (a natural join, or one with an alias, say) makes
  * the whole text the one that is kept.
  */
 #include "sql/bind/kept.h"
@@ -209,7 +209,7 @@ static void print_join(struct printer *p, const struct from_item *item, const st
     bool turned = item->join.join == JOIN_RIGHT, pretty = p->text.pretty;
     bool inside = pretty && item->join.right->kind == FROM_JOIN;
 
-    p->failed |= item->join.natural;
+    p->failed |= item->join.natural || item->alias.name != NULL || item->join.using_alias != NULL;
     put(p, pretty ? "" : "(");
     print_from(p, item->join.left, j->parts[turned], w);
     line(p, 5, words[item->join.join]);

@@ -114,10 +114,13 @@ static size_t add_table_options(struct buf *items, const struct table *t, struct
 
 static size_t add_view_options(struct buf *items, const struct view_def *v, struct arena *mem)
 {
-    if (v->check == VIEW_CHECK_NONE)
-        return 0;
-    add_option(items, "check_option", v->check == VIEW_CHECK_LOCAL ? "local" : "cascaded", mem);
-    return 1;
+    if (v->barrier)
+        add_option(items, "security_barrier", "true", mem);
+    if (v->invoker)
+        add_option(items, "security_invoker", "true", mem);
+    if (v->check != VIEW_CHECK_NONE)
+        add_option(items, "check_option", v->check == VIEW_CHECK_LOCAL ? "local" : "cascaded", mem);
+    return (size_t)v->barrier + v->invoker + (v->check != VIEW_CHECK_NONE);
 }
 
 static void put_options(struct datum *cell, const struct virtual_source *from,

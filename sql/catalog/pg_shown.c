@@ -1,4 +1,4 @@
-/* pg_tables, pg_views, pg_indexes, pg_sequences, pg_settings, pg_cursors: what PostgreSQL has views for. */
+/* pg_tables, pg_views, pg_indexes, pg_sequences, pg_settings, pg_cursors, pg_prepared_statements: what PostgreSQL has views for. */
 #include "sql/catalog/pg_int.h"
 #include "sql/catalog/roles.h"
 
@@ -160,6 +160,34 @@ static enum status fill_cursors(const struct virtual_source *from, struct virtua
     return ST_OK;
 }
 
+PG_TABLE(prepared_statements, PG_PREPARED_STATEMENTS);
+
+static void put_prepared(void *arg, const struct func_prepared *p)
+{
+    struct virtual_rows *out = arg;
+    struct datum *row = PG_ROW(out, prepared_statements);
+    int64_t *oids = arena_alloc(out->mem, (p->n_types + 1) * sizeof *oids);
+
+    for (size_t i = 0; i < p->n_types; i++)
+        oids[i] = type_oid(p->types[i]);
+    pg_put_text(&row[pg_prepared_statements_name], arena_strdup(out->mem, p->name));
+    pg_put_text(&row[pg_prepared_statements_statement], arena_strdup(out->mem, p->statement));
+    row[pg_prepared_statements_prepare_time].i = p->made_us;
+    pg_put_numbers(&row[pg_prepared_statements_parameter_types], oids, p->n_types, out->mem);
+    row[pg_prepared_statements_from_sql].b = p->from_sql;
+    /* A statement has one plan for all values, and nobody counts its runs. */
+    row[pg_prepared_statements_generic_plans].null = true;
+}
+
+static enum status fill_prepared(const struct virtual_source *from, struct virtual_rows *out,
+                                 struct err *err)
+{
+    (void)err;
+    if (from->env->catalog != NULL)
+        from->env->catalog->each_prepared(from->env->catalog->arg, put_prepared, out);
+    return ST_OK;
+}
+
 /* Nobody counts how tables are used: their names are all that these have. */
 
 PG_TABLE(stat_all_tables, PG_STAT_ALL_TABLES);
@@ -193,6 +221,7 @@ static const struct pg_table shown[] = {
     PG_ENTRY(12048, 'v', sequences, fill_sequences),
     PG_ENTRY(12104, 'v', settings, fill_settings),
     PG_ENTRY(12077, 'v', cursors, fill_cursors),
+    PG_ENTRY(12095, 'v', prepared_statements, fill_prepared),
     PG_ENTRY(12142, 'v', stat_all_tables, fill_stat),
     PG_ENTRY(12161, 'v', stat_user_tables, fill_stat),
     PG_ENTRY(12170, 'v', statio_all_tables, fill_stat),

@@ -336,11 +336,11 @@ enum status ddl_create_sequence(struct change *c, const void *stmt, struct err *
     bool skip;
     enum status st = ST_OK;
 
+    TRY(refuse_name(&s->options, err));
+    TRY(apply(&s->options, true, &seq, &state, err));
     TRY(ddl_check_new(c, &s->name, s->if_exists, &skip, err));
     if (skip)
         return ST_OK;
-    TRY(refuse_name(&s->options, err));
-    TRY(apply(&s->options, true, &seq, &state, err));
     if (owned != NULL)
         TRY(find_owner(c, &owned->owner, &(struct object){.schema = c->schema, .owner = c->owner},
                        &seq.owner, &seq.owner_column, err));

@@ -77,6 +77,8 @@ enum status ddl_create_view(struct change *c, const void *stmt, struct err *err)
 
     TRY(kept_query(&opts, s->select, &s->columns, &v, err));
     v.check = s->check;
+    v.barrier = s->barrier;
+    v.invoker = s->invoker;
     if (v.check != VIEW_CHECK_NONE)
         TRY(kept_check_writable(&opts, &v, err));
     if (old != NULL && c->env->temp_id != NULL && !catalog_is_temp(old->id))

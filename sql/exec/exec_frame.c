@@ -53,7 +53,7 @@ static size_t move(const struct bx_edge *e, const struct datum *by, bool end, si
 struct limit {
     struct datum value;
     int beyond; /* -1: it lies below all values, 1: above them */
-    bool none;  /* the distance of infinities: it keeps out nothing */
+    bool none;  /* the distance of infinities: it keeps out nothing but NaN */
 };
 
 static bool is_negative(const struct datum *by, enum sql_type key)
@@ -124,12 +124,12 @@ static enum status range_edge(struct node *n, const struct bx_edge *e, const str
     if (w->rows.rows[hi - 1][column].null)
         hi = w->groups[w->n_groups - 1];
     TRY(find_limit(n, e, key, by, (e->edge == EDGE_PRECEDING) != desc, &limit, err));
-    if (limit.none)
-        lo = hi = end ? hi : lo;
     while (lo < hi) {
         size_t half = lo + (hi - lo) / 2;
-        int c = limit.beyond != 0 ? -limit.beyond
-                                  : datum_cmp(&w->rows.rows[half][column], &limit.value);
+        const struct datum *v = &w->rows.rows[half][column];
+        int c = limit.none          ? is_nan(v)
+                : limit.beyond != 0 ? -limit.beyond
+                                    : datum_cmp(v, &limit.value);
 
         c = desc ? -c : c;
         if (end ? c > 0 : c >= 0)

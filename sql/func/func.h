@@ -116,6 +116,15 @@ struct func_cursor {
     int64_t made_us;
 };
 
+/* As pg_prepared_statements shows it. */
+struct func_prepared {
+    const char *name, *statement;
+    const enum sql_type *types; /* of its parameters */
+    size_t n_types;
+    bool from_sql;
+    int64_t made_us;
+};
+
 /* Another session, or its statement, shall end. */
 struct func_stop {
     int64_t pid;
@@ -146,6 +155,8 @@ struct func_catalog {
                          void *fn_arg);
     void (*each_cursor)(void *arg, void (*fn)(void *fn_arg, const struct func_cursor *c),
                         void *fn_arg);
+    void (*each_prepared)(void *arg, void (*fn)(void *fn_arg, const struct func_prepared *p),
+                          void *fn_arg);
     enum status (*set)(void *arg, const char *name, const char *value, bool local, struct err *err);
     /* False, with a warning: there is no such session, or it has not ended in time. 42501 */
     enum status (*stop)(void *arg, const struct func_stop *what, bool *out, struct err *err);
@@ -241,8 +252,8 @@ enum func_window {
 /* The columns of a result that has names for them. One column is a plain value, more are a record. */
 struct func_columns {
     size_t n;
-    const char *names[2];
-    enum sql_type types[2];
+    const char *names[3];
+    enum sql_type types[3];
 };
 
 struct func {

@@ -97,20 +97,6 @@ static enum status md5_hex(FUNC_ARGS)
     return func_put_text(hex(bytes_of(sum, sizeof sum), mem), out);
 }
 
-/* convert_to and convert_from: the same bytes as the other type. */
-static enum status convert(FUNC_ARGS)
-{
-    struct bytes name = utf8_upper(args[1].s, mem);
-
-    FUNC_UNUSED;
-    if (!bytes_eq(name, bytes_str("UTF8")) && !bytes_eq(name, bytes_str("UTF-8")))
-        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                       "encodings other than UTF8 are not supported");
-    *out =
-        (struct datum){.type = args[0].type == TYPE_BYTEA ? TYPE_TEXT : TYPE_BYTEA, .s = args[0].s};
-    return utf8_check(out->s, err);
-}
-
 static const char base64_digits[] =
     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
@@ -315,16 +301,6 @@ static const struct func table[] = {
     F1("sha256", TYPE_BYTEA, TYPE_BYTEA, sha256),
     F1("sha384", TYPE_BYTEA, TYPE_BYTEA, sha384),
     F1("sha512", TYPE_BYTEA, TYPE_BYTEA, sha512),
-    {.name = "convert_to",
-     .n_args = 2,
-     .args = {TYPE_TEXT, TYPE_TEXT},
-     .result = TYPE_BYTEA,
-     .call = convert},
-    {.name = "convert_from",
-     .n_args = 2,
-     .args = {TYPE_BYTEA, TYPE_TEXT},
-     .result = TYPE_TEXT,
-     .call = convert},
     F1("to_hex", TYPE_INT4, TYPE_TEXT, to_hex),
     F1("to_hex", TYPE_INT8, TYPE_TEXT, to_hex),
     F1("chr", TYPE_INT4, TYPE_TEXT, chr),

@@ -12,6 +12,7 @@
 
 #include "sql/func/func_int.h"
 #include "sql/func/time_format.h"
+#include "sql/types/cast.h"
 #include "sql/types/timestamp.h"
 #include "sql/types/zone.h"
 
@@ -43,7 +44,8 @@ struct reading {
     struct err *err;
     int v[PARTS]; /* 0: not given */
     int year_digits;
-    int zone_sign; /* 0: none */
+    int second_digits; /* FF1 to FF6: the result is rounded to so many; 0: it is not */
+    int zone_sign;     /* 0: none */
     bool clock_12, fixed;
     bool exact; /* as the standard has it: text and pattern agree in every character */
     enum { DATES_ANY, DATES_PLAIN, DATES_ISO } dates;
@@ -219,6 +221,8 @@ static enum status read_fraction(struct reading *r, const struct format *f, size
     TRY(read_int(r, f, i, item->digits, &v, &len));
     for (; len < (item->code == CODE_MS ? 3 : 6); len++) /* 25 is 0.25, and so is 250 */
         v *= 10;
+    if (item->code == CODE_FF)
+        r->second_digits = item->digits;
     st = set_part(r, item, item->code == CODE_MS ? PART_MS : PART_US, v);
 out:
     return st;
@@ -552,7 +556,9 @@ static enum status to_timestamp(FUNC_ARGS)
     if (r.zone_sign == 0)
         zone_s = zone_offset_of_local(env->zone, local);
     TRY(civil_to_timestamp(&c, zone_s, &local, err));
-    st = func_put_int(TYPE_TIMESTAMPTZ, local, out);
+    TRY(func_put_int(TYPE_TIMESTAMPTZ, local, out));
+    if (r.second_digits > 0)
+        TRY(typmod_apply(TYPE_TIMESTAMPTZ, r.second_digits, CAST_EXPLICIT, mem, out, err));
 out:
     return st;
 }

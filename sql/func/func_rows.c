@@ -5,6 +5,7 @@
 
 #include "sql/func/func_int.h"
 #include "sql/func/func_jsonpath.h"
+#include "sql/parse/keyword.h"
 #include "sql/types/interval.h"
 #include "sql/types/numeric.h"
 #include "sql/types/record.h"
@@ -236,6 +237,31 @@ out:
     return st;
 }
 
+/* JDBC tells tools by it which names they have to quote. */
+static enum status keywords(ROWS_ARGS)
+{
+    static const char *const classes[][2] = {
+        [KEYWORD_UNRESERVED] = {"U", "unreserved"},
+        [KEYWORD_COLUMN] = {"C", "unreserved (cannot be function or type name)"},
+        [KEYWORD_TYPE_FUNC] = {"T", "reserved (can be function or type name)"},
+        [KEYWORD_RESERVED] = {"R", "reserved"}};
+    const struct func_columns *columns = s->func->columns;
+    struct record_field fields[3];
+    size_t n;
+    const struct keyword *all = keyword_table(&n);
+
+    if (s->n_rows == n)
+        return ST_NOTFOUND;
+    for (size_t i = 0; i < columns->n; i++) {
+        const struct keyword *k = &all[s->n_rows];
+        struct datum text = {.type = columns->types[i],
+                             .s = bytes_str(i == 0 ? k->name : classes[k->class][i - 1])};
+
+        fields[i] = (struct record_field){bytes_str(columns->names[i]), -1, text};
+    }
+    return record_make(fields, columns->n, s->env, mem, out, err);
+}
+
 /* What tools ask about things that Meridian does not have: partitions, options of relations. */
 static enum status no_rows(ROWS_ARGS)
 {
@@ -253,6 +279,8 @@ static const struct func_columns text_pair = {2, {"key", "value"}, {TYPE_TEXT, T
 static const struct func_columns numbered = {2, {"x", "n"}, {FUNC_ELEMENT, TYPE_INT4}};
 static const struct func_columns options = {
     2, {"option_name", "option_value"}, {TYPE_TEXT, TYPE_TEXT}};
+static const struct func_columns keyword = {
+    3, {"word", "catcode", "catdesc"}, {TYPE_TEXT, TYPE_CHAR, TYPE_TEXT}};
 
 #define ROWS(fname, r, cols, fn, ...)                                                            \
     {                                                                                            \
@@ -298,6 +326,11 @@ static const struct func table[] = {
     JSON("jsonb", TYPE_JSONB, jsonb_pair),
     PATH("jsonb_path_query"),
     PATH("jsonb_path_query_tz"),
+    {.name = "pg_get_keywords",
+     .result = TYPE_RECORD,
+     .columns = &keyword,
+     .gives_rows = true,
+     .next = keywords},
     ROWS("pg_partition_ancestors", TYPE_REGCLASS, &relid, no_rows, TYPE_REGCLASS),
     ROWS("pg_options_to_table", TYPE_RECORD, &options, no_rows, TYPE_ARRAY_OF(TEXT)),
 };

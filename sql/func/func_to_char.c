@@ -16,7 +16,7 @@ struct shown {
     int64_t hours; /* an interval may have many */
     bool interval, zoned;
     int32_t zone_s;
-    const struct zone *zone;
+    const char *zone_called;
 };
 
 static void put_number(struct buf *out, const struct format_item *f, int64_t v, int width)
@@ -248,11 +248,13 @@ static enum status check(const struct format_item *f, const struct shown *s, str
                          f->code != CODE_PM_DOTS && f->code != CODE_FX)))
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_DATETIME_FORMAT,
                        "invalid format specification for an interval value");
-    if (f->code == CODE_TZ && s->zoned && s->zone != NULL && strcmp(s->zone->name, "UTC") != 0 &&
-        s->zone->name[0] != '\0')
-        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                       "abbreviations of time zones (TZ) are not supported");
     return ST_OK;
+}
+
+static void put_abbreviation(struct buf *out, const struct format_item *f, const char *name)
+{
+    for (; *name != '\0'; name++)
+        buf_put_u8(out, (uint8_t)(f->shown == CASE_LOWER ? tolower((unsigned char)*name) : *name));
 }
 
 static enum status put_all(const struct func_env *env, const struct shown *s, struct bytes text,
@@ -273,7 +275,7 @@ static enum status put_all(const struct func_env *env, const struct shown *s, st
         if (item->code != CODE_TZ)
             put_item(&made, item, s);
         else if (s->zoned)
-            buf_put(&made, item->shown == CASE_LOWER ? "utc" : "UTC", 3);
+            put_abbreviation(&made, item, s->zone_called);
     }
     TRY(limit_value(env, mem, made.len, err));
     st = func_put_text(arena_copy(mem, buf_bytes(&made)), out);
@@ -284,7 +286,7 @@ out:
 
 static enum status point_to_char(FUNC_ARGS)
 {
-    struct shown s = {.zoned = args[0].type == TYPE_TIMESTAMPTZ, .zone = env->zone};
+    struct shown s = {.zoned = args[0].type == TYPE_TIMESTAMPTZ};
 
     FUNC_UNUSED;
     if (timestamp_infinite(args[0].i) || args[1].s.len == 0) {
@@ -292,6 +294,7 @@ static enum status point_to_char(FUNC_ARGS)
         return ST_OK;
     }
     s.zone_s = s.zoned ? zone_offset(env->zone, args[0].i) : 0;
+    s.zone_called = s.zoned ? zone_abbreviation(env->zone, args[0].i) : "";
     s.c = civil_of(args[0].i, s.zone_s);
     s.hours = s.c.hour;
     return put_all(env, &s, args[1].s, mem, out, err);
@@ -312,6 +315,16 @@ static enum status interval_to_char(FUNC_ARGS)
     return put_all(env, &s, args[1].s, mem, out, err);
 }
 
+static enum status time_of_day(FUNC_ARGS)
+{
+    const struct datum now[] = {
+        {.type = TYPE_TIMESTAMPTZ, .i = func_clock_us(env)},
+        {.type = TYPE_TEXT, .s = bytes_str("Dy Mon DD HH24:MI:SS.US YYYY TZ")}};
+
+    FUNC_UNUSED;
+    return point_to_char(env, now, 2, mem, out, err);
+}
+
 #define TO_CHAR(t, vol, fn)                                                                 \
     {                                                                                       \
         .name = "to_char", .n_args = 2, .args = {TYPE_##t, TYPE_TEXT}, .result = TYPE_TEXT, \
@@ -322,6 +335,7 @@ static const struct func table[] = {
     TO_CHAR(TIMESTAMPTZ, FUNC_STABLE, point_to_char),
     TO_CHAR(TIMESTAMP, FUNC_IMMUTABLE, point_to_char),
     TO_CHAR(INTERVAL, FUNC_IMMUTABLE, interval_to_char),
+    {.name = "timeofday", .result = TYPE_TEXT, .volatility = FUNC_VOLATILE, .call = time_of_day},
 };
 
 const struct func_table func_to_char_table = {table, sizeof table / sizeof table[0]};

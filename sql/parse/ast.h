@@ -346,6 +346,7 @@ struct from_item {
             struct from_item *right;
             struct expr *on; /* or NULL */
             struct ident_list using;
+            const char *using_alias; /* USING (...) AS name; or NULL */
         } join;
     };
 };
@@ -769,6 +770,7 @@ enum view_check { VIEW_CHECK_NONE, VIEW_CHECK_LOCAL, VIEW_CHECK_CASCADED };
 
 struct view_stmt {
     enum view_check check;
+    bool barrier, invoker; /* WITH (security_barrier, security_invoker) */
     struct qual_name name;
     struct ident_list columns;
     struct select_stmt *select;
@@ -780,6 +782,8 @@ struct schema_stmt {
     struct ident name;
     bool if_not_exists;
     const struct role_name *owner; /* AUTHORIZATION; or NULL */
+    struct stmt **elements;        /* CREATE TABLE, INDEX, SEQUENCE and VIEW, with names in it */
+    size_t n_elements;
 };
 
 enum database_act { DATABASE_CREATE, DATABASE_DROP, DATABASE_OWNER, DATABASE_RENAME };
@@ -1126,6 +1130,7 @@ struct split_stmt {
 };
 
 struct prepare_stmt {
+    struct bytes text; /* of the whole statement */
     struct ident name;
     struct type_name *types;
     size_t n_types;

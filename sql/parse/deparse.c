@@ -694,6 +694,7 @@ static void put_join(struct buf *out, const struct from_item *f)
         put(out, " USING ");
         put_idents(out, &f->join.using);
     }
+    put_alias(out, &(struct alias){.name = f->join.using_alias});
     put(out, ")");
 }
 

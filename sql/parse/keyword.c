@@ -257,7 +257,7 @@ static const struct keyword keywords[] = {
     {"no", TK_NO, KEYWORD_UNRESERVED},
     {"none", TK_ID, KEYWORD_COLUMN},
     {"normalize", TK_ID, KEYWORD_COLUMN},
-    {"normalized", TK_ID, KEYWORD_UNRESERVED},
+    {"normalized", TK_NORMALIZED, KEYWORD_UNRESERVED},
     {"not", TK_NOT, KEYWORD_RESERVED},
     {"nothing", TK_NOTHING, KEYWORD_UNRESERVED},
     {"notify", TK_ID, KEYWORD_UNRESERVED},

@@ -144,6 +144,8 @@ static struct stmt *finish_stmt(struct parser *p, const struct token *first,
     s->len = last->end - first->begin;
     s->max_param = p->max_param;
     s->locks = p->locks;
+    if (s->kind == STMT_PREPARE)
+        s->prepare->text = bytes_of(p->text.ptr + s->begin, s->len);
     return s;
 }
 

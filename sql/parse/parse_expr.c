@@ -520,6 +520,39 @@ struct expr *expr_func_form(struct parser *p, const char *name, enum func_form f
     return e;
 }
 
+static bool is_normal_form(const char *word)
+{
+    return strcmp(word, "nfc") == 0 || strcmp(word, "nfd") == 0 || strcmp(word, "nfkc") == 0 ||
+           strcmp(word, "nfkd") == 0;
+}
+
+struct expr *expr_is_normalized(struct parser *p, struct expr *x, const struct token *form,
+                                bool negated, struct token is)
+{
+    struct expr_list args = list_add(p, (struct expr_list){NULL, 0}, x);
+    struct expr *e;
+
+    if (form != NULL && !is_normal_form(form->str))
+        parser_syntax_error(p, form);
+    if (form != NULL)
+        args = list_add(p, args, expr_string(p, form->str, form->pos));
+    e = expr_func_form(p, "is_normalized", FUNC_PLAIN, args, is.pos);
+    return negated ? expr_unary(p, EXPR_NOT, e, is.pos) : e;
+}
+
+void func_take_normal_form(struct parser *p, struct expr *func)
+{
+    struct expr **form;
+
+    if (func->kind != EXPR_FUNC || func->func.schema != NULL || func->func.args.n != 2 ||
+        strcmp(func->func.name, "normalize") != 0)
+        return;
+    form = &func->func.args.items[1];
+    if ((*form)->kind == EXPR_COLUMN && (*form)->column.n_names == 1 &&
+        is_normal_form((*form)->column.names[0]))
+        *form = expr_string(p, (*form)->column.names[0], (*form)->pos);
+}
+
 void func_within(struct parser *p, struct expr *func)
 {
     if (func->kind != EXPR_FUNC)

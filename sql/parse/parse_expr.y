@@ -152,6 +152,8 @@ expr(A) ::= expr(X) IS(T) opt_not(N) test_word(W). [IS] {
     expr_single(p, X, NONASSOC_IS, &T);
     A = expr_test(p, X, (enum test_kind)W, N != 0, T.pos);
 }
+expr(A) ::= expr(X) IS(T) opt_not(N) NORMALIZED. [IS] { A = expr_is_normalized(p, X, NULL, N != 0, T); }
+expr(A) ::= expr(X) IS(T) opt_not(N) ID(F) NORMALIZED. [IS] { A = expr_is_normalized(p, X, &F, N != 0, T); }
 expr(A) ::= expr(L) IS(T) opt_not(N) DISTINCT FROM expr(R). [IS] {
     expr_single(p, L, NONASSOC_IS, &T);
     A = expr_distinct(p, L, R, N != 0, T.pos);
@@ -395,6 +397,7 @@ func(A) ::= func_word(A).
 call(A) ::= func_name(N) LP RP(Z). { A = expr_func(p, N, (struct expr_list){NULL, 0}, Z); }
 call(A) ::= func_name(N) LP exprs(L) opt_order_by(O) RP(Z). {
     A = expr_func(p, N, L, Z);
+    func_take_normal_form(p, A);
     if (O.n > 0)
         A = func_modify(p, A, O, NULL, NULL);
 }

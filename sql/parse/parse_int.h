@@ -126,6 +126,11 @@ struct expr *expr_compare(struct parser *p, struct token op, struct expr *left, 
 struct expr *expr_negate(struct parser *p, struct expr *arg, int pos);
 struct expr *expr_logic(struct parser *p, enum expr_kind kind, struct expr *left,
                         struct expr *right, int pos);
+/* x IS [NOT] [form] NORMALIZED; form may be NULL. */
+struct expr *expr_is_normalized(struct parser *p, struct expr *x, const struct token *form,
+                                bool negated, struct token is);
+/* In normalize(x, NFD) the second argument is a word, not a column. */
+void func_take_normal_form(struct parser *p, struct expr *func);
 struct expr *expr_unary(struct parser *p, enum expr_kind kind, struct expr *arg, int pos);
 struct expr *expr_test(struct parser *p, struct expr *arg, enum test_kind test, bool negated,
                        int pos);
@@ -271,6 +276,10 @@ struct create_index_stmt *index_add(struct parser *p, struct create_index_stmt *
                                     const struct index_column *c);
 struct alter_table_stmt *alter_add(struct parser *p, struct alter_table_stmt *a,
                                    const struct alter_action *action);
+/* What CREATE SCHEMA makes besides; its name gets the schema's. */
+void schema_add(struct parser *p, struct schema_stmt *s, struct stmt *element);
+/* 22023: a view has no such option, or not with that value. */
+void view_take_options(struct parser *p, struct view_stmt *v, struct table_options options);
 struct table_options option_add(struct parser *p, struct table_options l, struct table_option o);
 struct sequence_options sequence_add(struct parser *p, struct sequence_options l,
                                      struct sequence_option o);

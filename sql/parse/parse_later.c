@@ -54,9 +54,8 @@ static const struct {
     {"create table", "using"},
     {"create table", "varying"},
     {"create index", "tablespace"},
-    {"create schema", "create"},
+    {"create schema", "grant"},
     {"create view", "materialized"},
-    {"create view", "with"},
     {"drop view", "materialized"},
     {"create unique", "tablespace"},
     {"insert into", "["},
@@ -73,7 +72,6 @@ static const struct {
     const char *before, *here;
 } phrases[] = {
     {"exclude", "("},
-    {"is", "normalized"},
     {"tablesample", NULL},
 };
 

@@ -3,7 +3,9 @@
  */
 
 %type sequence {struct stmt *}
-sequence(A) ::= CREATE opt_temp(T) SEQUENCE opt_if_not_exists(E) relation(R) opt_options(L). {
+sequence(A) ::= create_sequence(A).
+%type create_sequence {struct stmt *}
+create_sequence(A) ::= CREATE opt_temp(T) SEQUENCE opt_if_not_exists(E) relation(R) opt_options(L). {
     struct sequence_stmt *s = arena_zalloc(p->mem, sizeof *s);
 
     *s = (struct sequence_stmt){.name = R, .temporary = T != 0, .if_exists = E != 0, .options = L};
@@ -27,16 +29,22 @@ view(A) ::= CREATE OR REPLACE opt_temp(T) view_body(V). {
     A->view->replace = true;
 }
 %type view_body {struct stmt *}
-view_body(A) ::= VIEW relation(R) opt_names(N) AS select(S) view_check(K). {
+view_body(A) ::= VIEW relation(R) opt_names(N) view_options(O) AS select(S) view_check(K). {
     A = view_new(p, R, N, S);
     A->view->check = K;
+    view_take_options(p, A->view, O);
 }
-view_body(A) ::= RECURSIVE(T) VIEW relation(R) LP names(N) RP AS select(S) view_check(K). {
+view_body(A) ::= RECURSIVE(T) VIEW relation(R) LP names(N) RP view_options(O) AS select(S) view_check(K). {
     A = view_new(p, R, N, view_recursion(p, R, N, S));
-    if (K != VIEW_CHECK_NONE)
+    A->view->check = K;
+    view_take_options(p, A->view, O);
+    if (A->view->check != VIEW_CHECK_NONE)
         parser_fail(p, SQLSTATE_FEATURE_NOT_SUPPORTED, T.pos,
                     "WITH CHECK OPTION not supported on recursive views");
 }
+%type view_options {struct table_options}
+view_options(A) ::= . { A = (struct table_options){NULL, 0}; }
+view_options(A) ::= WITH LP storages(L) RP. { A = L; }
 %type view_check {enum view_check}
 view_check(A) ::= . { A = VIEW_CHECK_NONE; }
 view_check(A) ::= WITH CHECK ID(O). { A = view_check_of(p, NULL, O); }
@@ -53,6 +61,12 @@ schema(A) ::= CREATE SCHEMA opt_if_not_exists(E) AUTHORIZATION colid(N). {
     A = schema_new(p, N, E != 0);
     A->schema->owner = role_copy(p, (struct role_name){ROLE_NAMED, N.name, N.pos});
 }
+schema(A) ::= schema(A) schema_element(E). { schema_add(p, A->schema, E); }
+%type schema_element {struct stmt *}
+schema_element(A) ::= create_table(A).
+schema_element(A) ::= create_index(A).
+schema_element(A) ::= create_sequence(A).
+schema_element(A) ::= view(A).
 
 %type comment {struct stmt *}
 comment(A) ::= COMMENT ON anyword(K) dotted(N) IS SCONST(T). { A = comment_new(p, K, N, T.str); }

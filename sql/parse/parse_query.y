@@ -224,12 +224,14 @@ joined(A) ::= from(L) join_type(K) JOIN(T) from(R) join_qual(Q). [JOIN] {
     A = from_join(p, (enum join_kind)K, L, R, T.pos);
     A->join.on = Q->join.on;
     A->join.using = Q->join.using;
+    A->join.using_alias = Q->join.using_alias;
     from_grow(p, A, Q->depth);
 }
 joined(A) ::= from(L) JOIN(T) from(R) join_qual(Q). [JOIN] {
     A = from_join(p, JOIN_INNER, L, R, T.pos);
     A->join.on = Q->join.on;
     A->join.using = Q->join.using;
+    A->join.using_alias = Q->join.using_alias;
     from_grow(p, A, Q->depth);
 }
 joined(A) ::= from(L) NATURAL(T) join_type(K) JOIN from(R). [JOIN] {
@@ -253,6 +255,11 @@ join_qual(A) ::= ON expr(E). {
     from_grow(p, A, E->depth);
 }
 join_qual(A) ::= USING LP names(L) RP. { A = from_new(p, FROM_JOIN, 0); A->join.using = L; }
+join_qual(A) ::= USING LP names(L) RP AS colid(N). {
+    A = from_new(p, FROM_JOIN, 0);
+    A->join.using = L;
+    A->join.using_alias = N.name;
+}
 
 %type alias {struct alias *}
 alias(A) ::= AS colid(N) LP names(L) RP. { A = alias_new(p, N, L); }

@@ -667,7 +667,7 @@ struct stmt *schema_new(struct parser *p, struct ident name, bool if_not_exists)
 {
     struct schema_stmt *s = arena_zalloc(p->mem, sizeof *s);
 
-    *s = (struct schema_stmt){name, if_not_exists, NULL};
+    *s = (struct schema_stmt){.name = name, .if_not_exists = if_not_exists};
     return stmt_new(p, STMT_CREATE_SCHEMA, s);
 }
 

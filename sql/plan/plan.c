@@ -601,22 +601,23 @@ static bool needs_view(const struct bound *b)
 }
 
 /* The target of UPDATE and DELETE is locked as it is read: so its conditions stay where it is. */
-static enum status unnest_all(struct planner *p, const struct bound *b)
+static enum status rewrite_all(struct planner *p, const struct bound *b,
+                               enum status (*rewrite)(struct planner *p, struct query *q))
 {
     enum status st = ST_OK;
 
     for (unsigned i = 0; i < b->n_subqueries; i++)
-        TRY(plan_unnest(p, b->subqueries[i]->query));
+        TRY(rewrite(p, b->subqueries[i]->query));
     for (unsigned i = 0; i < b->n_withs; i++) {
         if (b->withs[i]->dml == NULL)
-            TRY(plan_unnest(p, b->withs[i]->query));
+            TRY(rewrite(p, b->withs[i]->query));
         if (b->withs[i]->step != NULL)
-            TRY(plan_unnest(p, b->withs[i]->step));
+            TRY(rewrite(p, b->withs[i]->step));
     }
     if (b->query != NULL)
-        TRY(plan_unnest(p, b->query));
+        TRY(rewrite(p, b->query));
     if (b->dml != NULL && b->dml->source != NULL)
-        TRY(plan_unnest(p, b->dml->source));
+        TRY(rewrite(p, b->dml->source));
 out:
     return st;
 }
@@ -627,7 +628,8 @@ enum status plan_stmt(const struct plan_options *opts, const struct bound *b,
     struct planner p = {.opts = opts, .mem = opts->mem, .err = err};
     enum status st = ST_OK;
 
-    TRY(unnest_all(&p, b));
+    TRY(rewrite_all(&p, b, plan_pushdown));
+    TRY(rewrite_all(&p, b, plan_unnest));
     /* First, so that it is known how many rows they may give. */
     for (unsigned i = 0; i < b->n_subqueries; i++) {
         struct subquery *s = b->subqueries[i];

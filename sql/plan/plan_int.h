@@ -327,6 +327,9 @@ enum status plan_tree(struct planner *p, const struct query *q, struct pool *poo
 enum status plan_from(struct planner *p, const struct query *q, const struct wanted_order *order,
                       struct plan **out, bool *out_ordered) MRD_CHECKED;
 
+/* plan_pushdown.c: conditions of the block move into its derived tables, and on from there. Before any subquery becomes a join. */
+enum status plan_pushdown(struct planner *p, struct query *q) MRD_CHECKED;
+
 /* plan_unnest.c: subqueries among the block's conditions become joins, those of derived tables as well. Subqueries inside subqueries come first. */
 enum status plan_unnest(struct planner *p, struct query *q) MRD_CHECKED;
 

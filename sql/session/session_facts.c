@@ -368,6 +368,7 @@ void session_open_facts(struct session *s)
                                      .setting = setting,
                                      .each_setting = each_setting,
                                      .each_cursor = session_each_cursor,
+                                     .each_prepared = session_each_prepared,
                                      .set = set,
                                      .stop = session_stop_other,
                                      .warn = warn,

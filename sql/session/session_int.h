@@ -39,6 +39,8 @@ struct prepared {
     struct prepared *next;
     char *name;
     char *text;
+    const char *written; /* its PREPARE, in ast_mem; NULL: Parse made it */
+    int64_t made_us;
     uint64_t made; /* its number in the session */
     int refs;      /* the session's list, and portals */
     struct arena ast_mem;
@@ -512,7 +514,13 @@ void portal_close(struct session *s, struct portal *p);
 void session_end_portals(struct session *s, uint64_t after);
 void session_free_portals(struct session *s);
 
+/* session_schema.c: as session_ddl(), and then what the statement puts into the schema. */
+enum status session_create_schema(struct session *s, const struct stmt *stmt, char *tag,
+                                  size_t size, struct err *err) MRD_CHECKED;
+
 /* session_prepared.c */
+void session_each_prepared(void *session, void (*fn)(void *fn_arg, const struct func_prepared *p),
+                           void *fn_arg);
 /* From text that holds one statement or none (42601 otherwise). */
 enum status prepared_new(struct session *s, const char *name, const char *text,
                          const enum sql_type *types, size_t n_types, struct prepared **out,

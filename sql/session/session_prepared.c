@@ -212,9 +212,28 @@ enum status session_add_prepared(struct session *s, struct prepared *p, struct e
         prepared_unref(p);
         return st;
     }
+    p->made_us = s->env.stmt_us;
     p->next = s->statements;
     s->statements = p;
     return ST_OK;
+}
+
+void session_each_prepared(void *session, void (*fn)(void *fn_arg, const struct func_prepared *p),
+                           void *fn_arg)
+{
+    const struct session *s = session;
+
+    for (const struct prepared *p = s->statements; p != NULL; p = p->next) {
+        struct func_prepared shown = {.name = p->name,
+                                      .statement = p->written != NULL ? p->written : p->text,
+                                      .types = p->types,
+                                      .n_types = p->n_params,
+                                      .from_sql = p->written != NULL,
+                                      .made_us = p->made_us};
+
+        if (p->name[0] != 0)
+            fn(fn_arg, &shown);
+    }
 }
 
 /* Result columns */
@@ -305,7 +324,8 @@ static enum status plan(struct session *s, struct prepared *p, struct catalog *c
         p->settings_version == settings_plan_version(s->settings) && !is_outdated(s, p) &&
         (s->who.shown.superuser || p->rights_from == s->who.by->from))
         return ST_OK;
-    rights = (struct bind_rights){s->who.by, catalog, s->who.shown.role, s->who.shown.superuser};
+    rights =
+        (struct bind_rights){s->who.by, catalog, s->who.shown.role, s->who.shown.superuser, NULL};
     bind.rights = &rights;
     p->planned = false;
     catalog_unref(p->catalog);

@@ -288,6 +288,7 @@ static enum status do_prepare(struct session *s, const struct prepared *p, struc
     }
     body = deparse_stmt(t->stmt, &mem);
     TRY(prepared_new(s, t->name.name, body, types, t->n_types, &made, err));
+    made->written = arena_strndup(&made->ast_mem, (const char *)t->text.ptr, t->text.len);
     TRY(session_add_prepared(s, made, err));
 out:
     arena_fini(&mem);
@@ -700,7 +701,6 @@ enum status session_utility(struct session *s, struct prepared *p, const struct 
     case STMT_CREATE_VIEW:
     case STMT_RENAME:
     case STMT_OWNER:
-    case STMT_CREATE_SCHEMA:
     case STMT_DATABASE:
     case STMT_CREATE_TABLE_AS:
     case STMT_COMMENT:
@@ -710,6 +710,8 @@ enum status session_utility(struct session *s, struct prepared *p, const struct 
     case STMT_FUNCTION:
     case STMT_GRANT:
         return session_ddl(s, stmt, tag, tag_size, err);
+    case STMT_CREATE_SCHEMA:
+        return session_create_schema(s, stmt, tag, tag_size, err);
     case STMT_ALTER_CLUSTER:
         set_tag(tag, tag_size, "ALTER CLUSTER");
         return do_alter_cluster(s, stmt->alter_cluster, err);

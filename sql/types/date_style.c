@@ -1,27 +1,10 @@
 /* Dates and timestamps as DateStyle SQL, Postgres and German have them. */
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "sql/types/timestamp.h"
 #include "sql/types/zone.h"
 
 enum { PART_MAX = 24 };
-
-/* Zones have no abbreviations here: all but UTC are shown by their offsets, as PostgreSQL shows those that have none. */
-static void put_zone(int32_t zone_s, char out[PART_MAX])
-{
-    int s = abs(zone_s);
-    char sign = zone_s < 0 ? '-' : '+';
-
-    if (s == 0)
-        (void)snprintf(out, PART_MAX, " UTC");
-    else if (s % 3600 == 0)
-        (void)snprintf(out, PART_MAX, " %c%02d", sign, s / 3600);
-    else if (s % 60 == 0)
-        (void)snprintf(out, PART_MAX, " %c%02d:%02d", sign, s / 3600, s / 60 % 60);
-    else
-        (void)snprintf(out, PART_MAX, " %c%02d:%02d:%02d", sign, s / 3600, s / 60 % 60, s % 60);
-}
 
 /* "Wed Dec 26", "Wed 26 Dec" */
 static void put_day(const struct civil *c, bool day_first, char out[PART_MAX])
@@ -54,7 +37,7 @@ size_t styled_text(const struct datum *d, enum date_form form, enum date_order o
         clock_len = time_text(civil_time_us(&c), NULL, clock);
     }
     if (d->type == TYPE_TIMESTAMPTZ)
-        put_zone(zone_s, shown_zone);
+        (void)snprintf(shown_zone, sizeof shown_zone, " %s", zone_abbreviation(zone, d->i));
     era = c.year > 0 ? "" : " BC";
     year = c.year > 0 ? c.year : 1 - c.year;
     if (form != DATE_FORM_POSTGRES || d->type == TYPE_DATE)

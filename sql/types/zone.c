@@ -58,16 +58,16 @@ static bool take_time(const char **p, int32_t *out_s)
 }
 
 /* "CET", "<+0330>" */
-static void skip_abbreviation(const char **p)
+static void take_abbreviation(const char **p, struct zone_abbreviation *out)
 {
-    if (**p == '<') {
-        while (**p != '\0' && **p != '>')
-            (*p)++;
-        *p += **p == '>';
-        return;
-    }
-    while (isalpha((unsigned char)**p))
-        (*p)++;
+    bool quoted = **p == '<';
+    size_t len = 0;
+
+    for (*p += quoted; quoted ? **p != '\0' && **p != '>' : isalpha((unsigned char)**p); (*p)++)
+        if (len < ZONE_ABBREVIATION_MAX - 1 && (unsigned char)**p < 0x80)
+            out->s[len++] = (char)toupper((unsigned char)**p);
+    out->s[len] = '\0';
+    *p += quoted && **p == '>';
 }
 
 static bool take_day(const char **p, struct zone_day *d)
@@ -96,14 +96,14 @@ static bool parse_rule(const char *p, struct zone *z)
 {
     const char *days = ",M3.2.0,M11.1.0"; /* what POSIX leaves open: those of the United States */
 
-    skip_abbreviation(&p);
+    take_abbreviation(&p, &z->std_called);
     if (!take_time(&p, &z->std_s))
         return false;
     z->std_s = -z->std_s;
     z->ruled = true;
     if (*p == '\0')
         return true;
-    skip_abbreviation(&p);
+    take_abbreviation(&p, &z->dst_called);
     z->has_dst = true;
     z->dst_s = z->std_s + 3600;
     if (*p != ',' && *p != '\0') {
@@ -191,11 +191,12 @@ static bool read_header(struct rd *r, struct counts *c)
 /* The second block, with times of 64 bits; then the rule. */
 static bool read_changes(struct rd *r, const struct counts *c, struct zone *z)
 {
-    struct bytes which, types;
+    struct bytes which, types, chars;
     char rule[ZONE_NAME_MAX] = "";
 
     z->at = xcalloc(c->changes + 1, sizeof *z->at);
     z->offsets = xcalloc(c->changes + 1, sizeof *z->offsets);
+    z->called = xcalloc(c->changes + 1, sizeof *z->called);
     z->n = c->changes;
     for (size_t i = 0; i < z->n; i++) {
         uint64_t high = be32(r);
@@ -204,19 +205,24 @@ static bool read_changes(struct rd *r, const struct counts *c, struct zone *z)
     }
     which = rd_raw(r, c->changes);
     types = rd_raw(r, (size_t)c->types * 6);
-    (void)rd_raw(r, c->chars + (size_t)c->leaps * 12 + c->std + c->utc);
+    chars = rd_raw(r, c->chars);
+    (void)rd_raw(r, (size_t)c->leaps * 12 + c->std + c->utc);
     if (r->bad)
         return false;
     for (size_t i = 0; i <= z->n; i++) { /* the last round is type 0: what was before all changes */
         size_t type = i == z->n ? 0 : which.ptr[i];
         struct rd t = rd_of(bytes_of(types.ptr + 6 * type, 6));
         int32_t offset;
+        size_t name;
 
         if (type >= c->types)
             return false;
         offset = (int32_t)be32(&t);
-        if (offset < -ZONE_HOURS_MAX * 3600 || offset > ZONE_HOURS_MAX * 3600)
+        name = types.ptr[6 * type + 5];
+        if (offset < -ZONE_HOURS_MAX * 3600 || offset > ZONE_HOURS_MAX * 3600 || name >= chars.len)
             return false;
+        (void)snprintf(z->called[i == z->n ? 0 : i + 1].s, ZONE_ABBREVIATION_MAX, "%.*s",
+                       (int)(chars.len - name), (const char *)chars.ptr + name);
         *(i == z->n ? &z->first_s : &z->offsets[i]) = offset;
     }
     if (rd_left(r) < 2 || rd_left(r) - 2 >= sizeof rule || rd_u8(r) != '\n')
@@ -293,6 +299,7 @@ static bool load_file(const char *name, struct zone *z)
 static void name_offset(struct zone *z)
 {
     int32_t s = abs(z->std_s);
+    const char *name = z->name;
     char rest[16] = "";
 
     if (s % 3600 != 0)
@@ -301,6 +308,7 @@ static void name_offset(struct zone *z)
         (void)snprintf(rest + 3, sizeof rest - 3, ":%02d", s % 60);
     (void)snprintf(z->name, sizeof z->name, "<%c%02d%s>%c%02d%s", z->std_s < 0 ? '-' : '+',
                    s / 3600, rest, z->std_s < 0 ? '+' : '-', s / 3600, rest);
+    take_abbreviation(&name, &z->std_called);
 }
 
 /* Hours east of UTC: "-5", "5.5". */
@@ -378,18 +386,23 @@ void zone_fini(struct zone *z)
 {
     free(z->at);
     free(z->offsets);
+    free(z->called);
     *z = (struct zone){0};
 }
 
 /* Offsets */
 
-static int32_t offset_at(const struct zone *z, int64_t s)
+static bool is_ruled_at(const struct zone *z, int64_t s)
+{
+    return z->ruled && (z->n == 0 || s >= z->at[z->n - 1]);
+}
+
+/* How many came by then. */
+static size_t count_changes(const struct zone *z, int64_t s)
 {
     size_t lo = 0, hi = z->n;
 
-    if (z->ruled && (z->n == 0 || s >= z->at[z->n - 1]))
-        return offset_by_rule(z, s);
-    while (lo < hi) { /* how many changes came by then */
+    while (lo < hi) {
         size_t mid = (lo + hi) / 2;
 
         if (z->at[mid] <= s)
@@ -397,7 +410,17 @@ static int32_t offset_at(const struct zone *z, int64_t s)
         else
             hi = mid;
     }
-    return lo == 0 ? z->first_s : z->offsets[lo - 1];
+    return lo;
+}
+
+static int32_t offset_at(const struct zone *z, int64_t s)
+{
+    size_t n;
+
+    if (is_ruled_at(z, s))
+        return offset_by_rule(z, s);
+    n = count_changes(z, s);
+    return n == 0 ? z->first_s : z->offsets[n - 1];
 }
 
 static int64_t seconds_of(int64_t us)
@@ -410,6 +433,17 @@ int32_t zone_offset(const struct zone *z, int64_t ts)
     if (z == NULL || ts < TIMESTAMP_MIN || ts > TIMESTAMP_MAX) /* an infinity has no zone */
         return 0;
     return offset_at(z, seconds_of(ts));
+}
+
+const char *zone_abbreviation(const struct zone *z, int64_t ts)
+{
+    int64_t s = seconds_of(ts);
+
+    if (z != NULL && is_ruled_at(z, s))
+        return offset_by_rule(z, s) == z->std_s ? z->std_called.s : z->dst_called.s;
+    if (z == NULL || z->called == NULL)
+        return z == NULL || z->name[0] == '\0' ? "UTC" : z->name;
+    return z->called[count_changes(z, s)].s;
 }
 
 int32_t zone_offset_of_local(const struct zone *z, int64_t local)

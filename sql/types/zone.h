@@ -12,7 +12,12 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { ZONE_NAME_MAX = 128 };
+enum { ZONE_NAME_MAX = 128, ZONE_ABBREVIATION_MAX = 10 };
+
+/* "CEST", "+0330"; one that is longer is cut. */
+struct zone_abbreviation {
+    char s[ZONE_ABBREVIATION_MAX];
+};
 
 /* Mm.w.d: the w-th (5: the last) day d of month m; otherwise a day of the year, from 1 (Jn) or from 0. */
 struct zone_day {
@@ -29,9 +34,11 @@ struct zone {
     int32_t *offsets;
     size_t n;
     int32_t first_s;
+    struct zone_abbreviation *called; /* n + 1 of them: before at[0], then from each at[i] on */
     /* From at[n - 1] on, if there is a rule. */
     bool ruled, has_dst;
     int32_t std_s, dst_s;
+    struct zone_abbreviation std_called, dst_called;
     struct zone_day to_dst, to_std;
 };
 
@@ -43,6 +50,8 @@ void zone_fini(struct zone *z);
 
 /* Seconds east of UTC at a point in time, in microseconds since the epoch. NULL is UTC. */
 int32_t zone_offset(const struct zone *z, int64_t ts);
+/* What the time there is called then; good as long as the zone. */
+const char *zone_abbreviation(const struct zone *z, int64_t ts);
 /* For a time as clocks there showed it, as if it were UTC. A time that the clocks skipped is read with the offset before
  * the gap, one that they showed twice with the later one, as PostgreSQL does. */
 int32_t zone_offset_of_local(const struct zone *z, int64_t local);

@@ -646,6 +646,20 @@ static void analyze_counts_what_ran(void **state)
         "1) AND (id < 5))");
 }
 
+static void comparisons_move_into_views(void **state)
+{
+    struct sqltest *t = *state;
+
+    expect(t, "CREATE VIEW sized AS SELECT name AS n, size FROM files WHERE size > 0",
+           "CREATE VIEW");
+    explain(t, "SELECT size FROM sized WHERE n = 'f107' AND length(n) = 4",
+            "Subquery Scan on sized\n  Filter: (length(n) = 4)\n  ->  Point Get using by_name on "
+            "files\n"
+            "        Index Cond: (name = 'f107'::text)\n        Filter: (size > 0)");
+    expect_rows(t, "SELECT size FROM sized WHERE n = 'f107' AND length(n) = 4", "7");
+    expect(t, "DROP VIEW sized", "DROP VIEW");
+}
+
 int main(void)
 {
 #define CASE(fn) cmocka_unit_test_setup_teardown(fn, set_up, tear_down)
@@ -676,6 +690,7 @@ int main(void)
         CASE(window_takes_its_order_from_the_key),
         CASE(windows_of_a_statement_are_bounded),
         CASE(analyze_counts_what_ran),
+        CASE(comparisons_move_into_views),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

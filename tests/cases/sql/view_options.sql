@@ -1,0 +1,41 @@
+-- Options of views, and conditions that move into them.
+CREATE TABLE vo (id int PRIMARY KEY, k int, s varchar(9));
+INSERT INTO vo VALUES (1, 1, '1'), (2, 1, '2'), (3, 0, 'secret'), (4, NULL, NULL);
+CREATE VIEW vo_barrier WITH (security_barrier, check_option = local) AS SELECT * FROM vo WHERE k + 0 = 1;
+CREATE VIEW vo_invoker WITH (security_invoker = 'on') AS SELECT * FROM vo;
+CREATE VIEW vo_above WITH (security_invoker = false) AS SELECT * FROM vo_invoker;
+CREATE VIEW vo_bad WITH (security_barrier = 100) AS SELECT 1;
+CREATE VIEW vo_bad WITH (colour = red) AS SELECT 1;
+SELECT reloptions FROM pg_class WHERE relname = 'vo_barrier';
+SELECT * FROM vo_barrier WHERE s::int > 1 AND id < 9;
+INSERT INTO vo_barrier VALUES (5, 2);
+CREATE ROLE vo_reader;
+GRANT USAGE ON SCHEMA public TO vo_reader;
+GRANT SELECT, DELETE ON vo_barrier, vo_invoker, vo_above TO vo_reader;
+SET ROLE vo_reader;
+SELECT count(*) FROM vo_barrier;
+SELECT count(*) FROM vo_invoker;
+SELECT count(*) FROM vo_above;
+DELETE FROM vo_above;
+RESET ROLE;
+GRANT SELECT ON vo TO vo_reader;
+SET ROLE vo_reader;
+SELECT count(*) FROM vo_above;
+DELETE FROM vo_invoker;
+RESET ROLE;
+-- Where a condition must stay outside.
+SELECT * FROM (SELECT id FROM vo ORDER BY id LIMIT 2) x WHERE id > 1;
+SELECT * FROM (SELECT id, row_number() OVER (ORDER BY id) FROM vo) x WHERE id = 3;
+SELECT * FROM (SELECT DISTINCT ON (k) k, id FROM vo ORDER BY k, id) x WHERE id = 2;
+SELECT * FROM (SELECT k, count(*) FROM vo GROUP BY ROLLUP (k)) x WHERE k IS NULL ORDER BY 2;
+SELECT vo.id FROM vo LEFT JOIN (SELECT id FROM vo WHERE k = 1) x USING (id) WHERE x.id IS NULL ORDER BY 1;
+-- And where it may move.
+SELECT * FROM (SELECT k, count(*) n FROM vo GROUP BY k) x WHERE k IN (0, 1) AND n > 1;
+SELECT * FROM (SELECT id FROM vo UNION ALL SELECT k + 1 FROM vo) x WHERE id = 2 OR id IS NULL ORDER BY 1;
+SELECT * FROM (SELECT id FROM vo EXCEPT SELECT k FROM vo) x WHERE id = ANY ('{1,2}');
+SELECT * FROM (SELECT id FROM vo UNION SELECT 2.5) x WHERE id > 2 ORDER BY 1;
+WITH x (a, b) AS (SELECT s, id FROM vo_above) SELECT b FROM x WHERE a = '2' AND b < 3::bigint;
+DROP VIEW vo_barrier, vo_above, vo_invoker;
+DROP TABLE vo;
+REVOKE USAGE ON SCHEMA public FROM vo_reader;
+DROP ROLE vo_reader;
