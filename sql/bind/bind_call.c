@@ -117,8 +117,13 @@ static enum status check_distinct_order(const struct bx_agg *a, const struct exp
     for (size_t i = 0; a->distinct && i < a->n_order; i++) {
         bool found = false;
 
-        for (size_t k = 0; k < a->n_args; k++)
-            found |= bx_equal(a->order[i].key, a->args[k]);
+        for (size_t k = 0; k < a->n_args; k++) {
+            const struct bx *arg = a->args[k];
+            bool coerced = arg->kind == BX_CAST && arg->cast.context != CAST_EXPLICIT;
+
+            found |= bx_equal(a->order[i].key, arg) ||
+                     (coerced && bx_equal(a->order[i].key, arg->cast.arg));
+        }
         if (!found) {
             (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_COLUMN_REFERENCE,
                           "in an aggregate with DISTINCT, ORDER BY expressions must appear in "

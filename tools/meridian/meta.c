@@ -482,6 +482,8 @@ const char *shell_command(struct shell *sh, const char *text, struct split *spli
             return text + strlen(text);
         }
     (void)fprintf(stderr, "There is no command \\%s. \\? lists them.\n", name);
+    if (strcmp(name, "if") == 0) /* a script would go on with both branches */
+        sh->on_error_stop = true;
     sh->failed = true;
     return text + strlen(text);
 }

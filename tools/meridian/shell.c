@@ -67,16 +67,27 @@ void shell_fini(struct shell *sh)
     vars_free(sh->vars);
 }
 
+static bool is_on(const char *value)
+{
+    return value != NULL && strcmp(value, "0") != 0 && strcasecmp(value, "off") != 0 &&
+           strcasecmp(value, "false") != 0;
+}
+
 bool shell_set(struct shell *sh, const char *name, const char *value)
 {
+    if (strcmp(name, "AUTOCOMMIT") == 0 && value != NULL && !is_on(value)) {
+        /* Who counts on it would lose the ROLLBACK that follows. */
+        (void)fputs("AUTOCOMMIT cannot be turned off: say BEGIN. A script ends here.\n", stderr);
+        sh->failed = sh->on_error_stop = true;
+        return false;
+    }
     if (!vars_set(&sh->vars, name, value)) {
         (void)fprintf(stderr, "\"%s\" is no name for a variable\n", name);
         sh->failed = true;
         return false;
     }
     if (strcmp(name, "ON_ERROR_STOP") == 0) {
-        sh->on_error_stop = value != NULL && strcmp(value, "0") != 0 &&
-                            strcasecmp(value, "off") != 0 && strcasecmp(value, "false") != 0;
+        sh->on_error_stop = is_on(value);
         sh->failed = false; /* what failed before does not stop the script now */
     }
     return true;

@@ -9,3 +9,5 @@ PREPARE shown (int) AS SELECT $1 + 1, $2::text;
 SELECT name, rtrim(statement, ';'), parameter_types, from_sql, prepare_time <= now() FROM pg_prepared_statements;
 DEALLOCATE shown;
 SELECT count(*) FROM pg_prepared_statements;
+-- The argument is a text only because the aggregate wants one.
+SELECT string_agg(DISTINCT s, ',' ORDER BY s DESC) FROM (VALUES ('a'::varchar(10)), ('b'), ('a')) v (s);
