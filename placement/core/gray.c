@@ -240,6 +240,18 @@ static void on_slow(struct gray *g, int64_t mono, const struct gray_verdict *wor
         become_slow(g, mono);
 }
 
+/* Nodes that stall in turns would all be waiting for their recovery, and nobody would be left to lead for them. */
+static bool are_most_slow(const struct gray *g, int64_t mono)
+{
+    size_t n = 0, n_slow = 0;
+
+    for (size_t i = 0; i < g->n; i++) {
+        n += is_fresh(&g->rows[i], mono);
+        n_slow += is_fresh(&g->rows[i], mono) && g->rows[i].report.verdict.slow;
+    }
+    return 2 * n_slow > n;
+}
+
 /* A busy machine is slow for a moment now and then, and a sick one is well. */
 static void recover(struct gray *g, int64_t mono, enum state is)
 {
@@ -251,7 +263,7 @@ static void recover(struct gray *g, int64_t mono, enum state is)
         g->good_ns += passed;
     if (g->good_ns < 0)
         g->good_ns = 0;
-    if (g->good_ns < g->recover_ns)
+    if (g->good_ns < g->recover_ns && (is == SLOW || !are_most_slow(g, mono)))
         return;
     g->slow = false;
     g->since_mono = g->good_ns = 0;

@@ -3,7 +3,8 @@
  *
  * Each node tells all others how long things take on it: a piece of work, a sync of its log, round trips. It judges itself by what they tell: it is slow once one of these has
  * taken GRAY_TIMES as long as on the median node for GRAY_SURE_MS. It has recovered after GRAY_RECOVER_S in which nothing took half of that, and after twice as long at each relapse,
- * up to GRAY_RECOVER_MAX_S; each slow second in between takes back GRAY_TAKES_BACK: so leaders do not go to and fro. This node counts in the median: where most are as slow none is, for nobody could do better.
+ * up to GRAY_RECOVER_MAX_S; each slow second in between takes back GRAY_TAKES_BACK: so leaders do not go to and fro. This node counts in the median: where most are as slow none is, for nobody could do better;
+ * and where most are still waiting for their recovery, those that are not slow at the moment have recovered.
  *
  * Distance is no fault: a round trip is compared with the shortest one to the same node since this one has started, and with GRAY_RTT_NS where that was shorter still.
  *

@@ -175,6 +175,23 @@ static void nobody_is_slow_where_most_are(void **state)
         }
 }
 
+static void nodes_that_stall_in_turns_are_never_all_slow(void **state)
+{
+    node_id slow[GRAY_NODES_MAX];
+    struct world w;
+
+    (void)state;
+    open_world(&w, 5);
+    for (size_t i = 0; i < 3 * w.n; i++) {
+        w.nodes[i % w.n].work_ns *= 10;
+        run_for(&w, 3000);
+        assert_true(gray_verdict_of(w.nodes[0].gray, (node_id)(i % w.n) + 1, w.mono).slow);
+        assert_in_range(gray_slow(w.nodes[0].gray, w.mono, slow), 1, 2);
+        w.nodes[i % w.n].work_ns /= 10;
+    }
+    close_world(&w);
+}
+
 static void small_differences_and_a_moment_are_no_reason(void **state)
 {
     struct world w;
@@ -296,6 +313,7 @@ int main(void)
         cmocka_unit_test(slow_processor_is_to_blame_for_what_it_holds_up),
         cmocka_unit_test(slow_network_is_that_of_the_node_whose_ways_are_all_slow),
         cmocka_unit_test(nobody_is_slow_where_most_are),
+        cmocka_unit_test(nodes_that_stall_in_turns_are_never_all_slow),
         cmocka_unit_test(small_differences_and_a_moment_are_no_reason),
         cmocka_unit_test(who_was_slow_leads_again_after_half_a_minute_and_later_at_each_relapse),
         cmocka_unit_test(disk_without_work_proves_nothing),
