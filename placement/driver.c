@@ -22,6 +22,7 @@ enum {
 struct drive {
     struct drive *next; /* guarded by driver.mu, as what follows */
     uint64_t job;
+    node_id drains;     /* 0: it keeps the policies */
     int64_t until_mono; /* then the job is no longer this node's */
     struct course_progress progress;
     bool over;
@@ -88,7 +89,7 @@ static struct drive *drive_of(struct driver *d, const struct job *job)
     if (r != NULL)
         return r;
     r = xcalloc(1, sizeof *r);
-    *r = (struct drive){.next = d->drives, .job = job->id};
+    *r = (struct drive){.next = d->drives, .job = job->id, .drains = drains};
     (void)driver_progress(job, &r->progress); /* else there was no plan yet */
     course_init(&r->course, drains, &r->progress);
     d->drives = r;
@@ -153,6 +154,18 @@ static enum status wanted(void *arg, struct txn *t, bool *out, struct err *err)
     return ST_OK;
 }
 
+size_t driver_draining(struct driver *d, node_id out[static STORE_NODES_MAX])
+{
+    size_t n = 0;
+
+    pthread_mutex_lock(&d->mu);
+    for (const struct drive *r = d->drives; r != NULL && n < STORE_NODES_MAX; r = r->next)
+        if (r->drains != 0 && !r->over)
+            out[n++] = r->drains;
+    pthread_mutex_unlock(&d->mu);
+    return n;
+}
+
 /* Life */
 
 struct driver *driver_new(const struct driver_options *opts)
@@ -169,6 +182,7 @@ struct driver *driver_new(const struct driver_options *opts)
 
     d->o = *opts;
     pthread_mutex_init(&d->mu, NULL);
+    d->settled_mono = mono_now() + opts->balance_after_ns;
     d->absences.gap_ns = GAP_LOOKS * COURSE_LOOK_MS * (int64_t)NS_PER_MS;
     d->m_moves = metrics_counter(opts->metrics, "meridian_placement_steps_total",
                                  "Replicas and leaders that this node has moved.");

@@ -1,7 +1,7 @@
 /*
  * driver.h - replicas go where they should be, by themselves.
  *
- * Two kinds of jobs. "placement" keeps the policies that are in force: it comes when the planner sees steps, and ends when it sees none. "node drain" empties a node, ends its
+ * Two kinds of jobs. "placement" keeps the policies that are in force, and the nodes in balance: it comes when the planner sees steps, and ends when it sees none. "node drain" empties a node, ends its
  * process and removes it from the cluster; tablets without a policy keep the shape that they have. Both carry out steps of placement/core/plan.h, a few at a time, and plan
  * anew from where things are: so whoever takes a job over from a dead node needs to know nothing. What a job waits for stands in its row. Keys that have a policy of their own get
  * tablets of their own.
@@ -21,7 +21,7 @@
 
 struct driver;
 
-enum { DRIVER_LOST_AFTER_S = 300 };
+enum { DRIVER_LOST_AFTER_S = 300, DRIVER_BALANCE_AFTER_S = 30 };
 
 struct driver_options {
     struct store *store; /* borrowed, as all below */
@@ -34,6 +34,7 @@ struct driver_options {
     void *stop_arg;
     node_id node;
     int64_t lost_after_ns;
+    int64_t balance_after_ns; /* see driver_is_unsettled */
     struct logger *log;
     struct metrics *metrics;
 };
@@ -49,10 +50,34 @@ enum status driver_drain(struct driver *d, node_id node, uint64_t *out_job,
 /* The nodes that jobs are emptying, the oldest job first; into `mem`. */
 enum status driver_drained(struct driver *d, struct arena *mem, node_id **out, size_t *out_n,
                            struct err *err) MRD_CHECKED;
+/* Those of them whose jobs this node drives now: that takes no catalog. Returns how many. */
+size_t driver_draining(struct driver *d, node_id out[static STORE_NODES_MAX]);
+/* Looks now, whether there is a job or not. ST_OK: every tablet is where it should be; else the error says what is left, or what is not known. */
+enum status driver_check_done(struct driver *d, struct err *err) MRD_CHECKED;
 /* Of one of its jobs, as the row has it. False: it is none, or has no plan yet. */
 bool driver_progress(const struct job *job, struct course_progress *out);
 /* Policies are not kept until further notice, whoever drives. Nodes are drained all the same. */
 enum driver_wish { DRIVER_PAUSE, DRIVER_RESUME };
 enum status driver_ask(struct driver *d, enum driver_wish wish, struct err *err) MRD_CHECKED;
+
+/* A change of members that people ask for. */
+struct driver_manual {
+    group_id group;        /* 0: all of them */
+    const node_id *coming; /* these get replicas */
+    size_t n_coming;
+    bool pins; /* it says where replicas are to be: without a policy they stay there (pins.h) */
+};
+/* Before it. 55000: a residency forbids it. After ST_OK, and when the change is over however it went, driver_manual_end. */
+enum status driver_manual_begin(struct driver *d, const struct driver_manual *m,
+                                struct err *err) MRD_CHECKED;
+/* After it has succeeded. */
+enum status driver_manual_pin(struct driver *d, const struct driver_manual *m,
+                              struct err *err) MRD_CHECKED;
+void driver_manual_end(struct driver *d);
+/* Such a change is under way on this node; or one was, or the node started, less than `balance_after_ns` ago. While any node says so tablets without a policy are not balanced: whoever starts
+ * a node may be about to start another one, or to say what it is for. */
+bool driver_is_unsettled(struct driver *d);
+/* What people have placed by hand is balanced again. */
+enum status driver_unpin_all(struct driver *d, struct err *err) MRD_CHECKED;
 
 #endif

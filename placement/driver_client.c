@@ -1,33 +1,45 @@
-/* What people ask of the driver: that a node is emptied, and that policies are left alone for a while. */
+/* What people ask of the driver: that a node is emptied, that policies are left alone for a while, and that what they place by hand stays. */
 #include <stdio.h>
 #include <string.h>
 
 #include "base/check.h"
+#include "base/clock.h"
 #include "placement/driver_int.h"
 #include "placement/jobs_int.h"
+#include "placement/pins.h"
 
-enum { TRIES_MAX = 100 };
+enum { TRIES_MAX = 100, LOOKS_MAX = 15 /* for a tablet that is between two leaders */ };
 
-/* The job of that kind that has not ended, for this node (0: whatever it is for); NULL: there is none. */
-static const struct job *find_job(const struct job *jobs, size_t n, const char *kind, node_id node)
+/* The job of that kind that has not ended, for this node (0: whatever it is for); NULL: there is none. All jobs are locked. */
+static enum status find_job(struct txn *t, const char *kind, node_id node, struct arena *mem,
+                            const struct job **out, struct err *err)
 {
-    for (size_t i = 0; i < n; i++) {
+    struct job *jobs;
+    size_t n;
+    enum status st;
+
+    TRY(jobs_list(t, TXN_LOCK_EXCLUSIVE, mem, &jobs, &n, err));
+    *out = NULL;
+    for (size_t i = 0; i < n && *out == NULL; i++) {
         struct rd args = rd_of(jobs[i].args);
 
         if (!job_ended(&jobs[i]) && strcmp(jobs[i].kind, kind) == 0 &&
             (node == 0 || rd_varint(&args) == node))
-            return &jobs[i];
+            *out = &jobs[i];
     }
-    return NULL;
+out:
+    return st;
 }
 
-/* What is to be done with the jobs as they are, in one transaction. */
+/* What is to be done, in one transaction. */
 struct errand {
     node_id node;
     enum driver_wish wish;
+    size_t n_others; /* nodes that were drained when room was looked for */
+    struct pinned_range keys;
     uint64_t job;
 };
-typedef enum status (*errand_fn)(struct driver *d, struct txn *t, const struct job *jobs, size_t n,
+typedef enum status (*errand_fn)(struct driver *d, struct txn *t, struct arena *mem,
                                  struct errand *io, struct err *err);
 
 static enum status run_once(struct driver *d, errand_fn fn, struct errand *io, tstamp *io_age,
@@ -36,15 +48,12 @@ static enum status run_once(struct driver *d, errand_fn fn, struct errand *io, t
     struct txn_options opts = {.mode = TXN_READ_WRITE, .age = *io_age, .cancel = &d->stop};
     struct txn *t = NULL;
     struct arena mem;
-    struct job *jobs;
-    size_t n;
     enum status st;
 
     arena_init(&mem, 0);
     TRY(txn_begin(d->o.space, &opts, &t, err));
     *io_age = txn_id_of(t).start;
-    TRY(jobs_list(t, TXN_LOCK_EXCLUSIVE, &mem, &jobs, &n, err));
-    TRY(fn(d, t, jobs, n, io, err));
+    TRY(fn(d, t, &mem, io, err));
     TRY(txn_commit_wait(t, NULL, err));
 out:
     txn_free(t);
@@ -66,18 +75,40 @@ static enum status run(struct driver *d, errand_fn fn, struct errand *io, struct
 
 /* Draining */
 
-static enum status make_drain(struct driver *d, struct txn *t, const struct job *jobs, size_t n,
-                              struct errand *io, struct err *err)
+/* Two drains that are asked for at once may each have room alone. */
+static enum status check_no_news(struct txn *t, struct arena *mem, const struct errand *e,
+                                 struct err *err)
 {
-    const struct job *is = find_job(jobs, n, DRIVER_DRAIN, io->node);
+    struct job *jobs;
+    size_t n, n_others = 0;
+    enum status st;
+
+    TRY(jobs_list(t, TXN_LOCK_EXCLUSIVE, mem, &jobs, &n, err));
+    for (size_t i = 0; i < n; i++)
+        n_others += !job_ended(&jobs[i]) && strcmp(jobs[i].kind, DRIVER_DRAIN) == 0;
+    if (n_others > e->n_others)
+        st = err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE, "other nodes are being drained");
+out:
+    return st;
+}
+
+static enum status make_drain(struct driver *d, struct txn *t, struct arena *mem, struct errand *io,
+                              struct err *err)
+{
+    const struct job *is;
     struct buf args = {0};
     char what[32];
-    enum status st = ST_OK;
+    enum status st = find_job(t, DRIVER_DRAIN, io->node, mem, &is, err);
 
+    if (st != ST_OK)
+        return st;
     if (is != NULL) {
         io->job = is->id;
         return ST_OK;
     }
+    st = check_no_news(t, mem, io, err);
+    if (st != ST_OK)
+        return st;
     (void)snprintf(what, sizeof what, "node %u", io->node);
     buf_put_varint(&args, io->node);
     st = job_create(
@@ -89,14 +120,18 @@ static enum status make_drain(struct driver *d, struct txn *t, const struct job 
 }
 
 /* Before anything moves. */
-static enum status check_room(struct driver *d, node_id node, struct err *err)
+static enum status check_room(struct driver *d, struct errand *io, struct err *err)
 {
     const struct plan_tablet *stays;
+    node_id node = io->node;
     struct view v;
     enum status st;
 
     TRY(driver_plan(d, node, &v, err));
+    io->n_others = v.n_drained > 0 ? v.n_drained - 1 : 0;
     stays = view_stays(&v, node);
+    if (stays == NULL)
+        stays = view_stays_drained(&v);
     if (stays != NULL) {
         size_t at = topology_find(&v.t, node);
         const char *region = v.t.nodes[at].at.region;
@@ -125,8 +160,13 @@ enum status driver_drain(struct driver *d, node_id node, uint64_t *out_job, stru
 
     if (store_knows(d->o.store, node) == STORE_KNOWS_NOT)
         return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT, "node %u does not exist", node);
-    TRY(check_room(d, node, err));
-    TRY(run(d, make_drain, &e, err));
+    for (int i = 0; i < TRIES_MAX; i++) {
+        TRY(check_room(d, &e, err));
+        st = run(d, make_drain, &e, err);
+        if (st != ST_RETRY || strcmp(err->sqlstate, SQLSTATE_OBJECT_IN_USE) != 0)
+            break;
+    }
+    TRY(st);
     *out_job = e.job;
 out:
     return st;
@@ -135,38 +175,29 @@ out:
 /* Pausing */
 
 /* A job that pauses is what keeps others from coming. */
-static enum status change_placement(struct driver *d, struct txn *t, const struct job *jobs,
-                                    size_t n, struct errand *io, struct err *err)
+static enum status change_placement(struct driver *d, struct txn *t, struct arena *mem,
+                                    struct errand *io, struct err *err)
 {
-    const struct job *is = find_job(jobs, n, DRIVER_PLACEMENT, 0);
+    const struct job_order order = {.kind = DRIVER_PLACEMENT, .what = DRIVER_PLACEMENT_WHAT};
+    const struct job *is;
     struct job job;
-    enum status st = ST_OK;
+    enum status st;
 
+    TRY(find_job(t, DRIVER_PLACEMENT, 0, mem, &is, err));
     if (is == NULL && io->wish == DRIVER_RESUME)
-        return ST_OK;
+        goto out;
     if (is == NULL) {
-        struct arena mem;
-
-        arena_init(&mem, 0);
-        st =
-            job_create(d->o.jobs, t,
-                       &(struct job_order){.kind = DRIVER_PLACEMENT, .what = DRIVER_PLACEMENT_WHAT},
-                       &io->job, err);
-        if (st == ST_OK)
-            st = job_read(t, io->job, TXN_LOCK_EXCLUSIVE, &mem, &job, NULL, err);
-        if (st == ST_OK) {
-            job.state = JOB_PAUSED;
-            job.node = 0;
-            st = job_write(t, &job, err);
-        }
-        arena_fini(&mem);
-        return st;
+        TRY(job_create(d->o.jobs, t, &order, &io->job, err));
+        TRY(job_read(t, io->job, TXN_LOCK_EXCLUSIVE, mem, &job, NULL, err));
+    } else {
+        job = *is;
     }
-    job = *is;
     job.state = io->wish == DRIVER_PAUSE ? JOB_PAUSED : JOB_RUNNING;
     if (io->wish == DRIVER_PAUSE)
         job.node = 0;
-    return job_write(t, &job, err);
+    TRY(job_write(t, &job, err));
+out:
+    return st;
 }
 
 enum status driver_ask(struct driver *d, enum driver_wish wish, struct err *err)
@@ -174,4 +205,105 @@ enum status driver_ask(struct driver *d, enum driver_wish wish, struct err *err)
     struct errand e = {.wish = wish};
 
     return run(d, change_placement, &e, err);
+}
+
+/* Changes by hand */
+
+static enum status check_residency(struct driver *d, const struct driver_manual *m, struct err *err)
+{
+    struct view v;
+    enum status st;
+
+    TRY(driver_look(d, 0, &v, err));
+    for (size_t i = 0; i < m->n_coming; i++) {
+        const struct wanted_range *w = view_forbids(&v, m->group, m->coming[i]);
+
+        if (w == NULL)
+            continue;
+        (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                      "node %u is outside the residency of %s", m->coming[i], w->object);
+        st = err_hint(err, "Change its policy first, or name other tablets: ALTER CLUSTER GROUP n");
+        break;
+    }
+out:
+    view_fini(&v);
+    return st;
+}
+
+enum status driver_manual_begin(struct driver *d, const struct driver_manual *m, struct err *err)
+{
+    enum status st = m->n_coming == 0 ? ST_OK : check_residency(d, m, err);
+
+    pthread_mutex_lock(&d->mu);
+    d->n_manual += st == ST_OK;
+    pthread_mutex_unlock(&d->mu);
+    return st;
+}
+
+void driver_manual_end(struct driver *d)
+{
+    pthread_mutex_lock(&d->mu);
+    ASSERT(d->n_manual > 0);
+    d->n_manual--;
+    d->settled_mono = mono_now() + d->o.balance_after_ns;
+    pthread_mutex_unlock(&d->mu);
+}
+
+bool driver_is_unsettled(struct driver *d)
+{
+    bool is;
+
+    pthread_mutex_lock(&d->mu);
+    is = d->n_manual > 0 || mono_now() < d->settled_mono;
+    pthread_mutex_unlock(&d->mu);
+    return is;
+}
+
+static enum status pin(struct driver *d, struct txn *t, struct arena *mem, struct errand *io,
+                       struct err *err)
+{
+    (void)d;
+    (void)mem;
+    return pins_add(t, io->keys, err);
+}
+
+enum status driver_manual_pin(struct driver *d, const struct driver_manual *m, struct err *err)
+{
+    struct errand e = {.node = 0};
+    struct view v;
+    enum status st = ST_OK;
+
+    view_init(&v);
+    for (int i = 0; m->pins && m->group != 0; i++) {
+        d->o.topology->look(d->o.topology->arg, &v.mem, &v.t);
+        if (view_keys(&v, m->group, &e.keys))
+            break;
+        if (!v.t.partial && i > 0) /* it has no keys, or is merged */
+            goto out;
+        if (i == LOOKS_MAX) {
+            st = err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW, "group %llu has no leader",
+                         (unsigned long long)m->group);
+            goto out;
+        }
+        mono_sleep_until(mono_now() + COURSE_SOON_MS * (int64_t)NS_PER_MS);
+    }
+    if (m->pins)
+        st = run(d, pin, &e, err);
+out:
+    view_fini(&v);
+    return st;
+}
+
+static enum status unpin_all(struct driver *d, struct txn *t, struct arena *mem, struct errand *io,
+                             struct err *err)
+{
+    (void)d;
+    (void)mem;
+    (void)io;
+    return pins_clear(t, err);
+}
+
+enum status driver_unpin_all(struct driver *d, struct err *err)
+{
+    return run(d, unpin_all, &(struct errand){0}, err);
 }

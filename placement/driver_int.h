@@ -52,6 +52,8 @@ struct driver {
     struct drive *drives;
     bool wanted; /* the policies are not kept */
     struct absences absences;
+    size_t n_manual;      /* changes by hand that are under way */
+    int64_t settled_mono; /* see driver_is_unsettled */
 };
 
 #endif

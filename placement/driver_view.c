@@ -1,11 +1,17 @@
-/* The driver looks: at nodes and tablets, at who is drained, and at the policies that are in force. */
+/* The driver looks: at nodes and tablets, at who is drained, at what people have placed by hand, and at the policies that are in force. */
 #include <string.h>
 
 #include "base/check.h"
 #include "base/clock.h"
 #include "placement/driver_int.h"
+#include "placement/pins.h"
 
-enum { CUT_S = 2 /* a split has so long to find a quiet moment */ };
+enum {
+    CUT_S = 2, /* a split has so long to find a quiet moment */
+    ASK_S = 2  /* for the leader of one tablet */
+};
+
+_Static_assert((int)VIEW_CATALOG_GROUP == (int)TXN_CATALOG_GROUP, "the core knows no txn/");
 
 static node_id drained_by(const struct job *job)
 {
@@ -56,6 +62,20 @@ out:
     return st;
 }
 
+static enum status look_for_pins(struct driver *d, struct view *io, struct err *err)
+{
+    struct txn_options opts = {.mode = TXN_READ_ONLY, .cancel = &d->stop};
+    struct txn *t = NULL;
+    enum status st;
+
+    TRY(txn_begin(d->o.space, &opts, &t, err));
+    TRY(pins_list(t, &io->mem, &io->pinned, &io->n_pinned, err));
+    TRY(txn_answer(t, err));
+out:
+    txn_free(t);
+    return st;
+}
+
 enum status driver_look(struct driver *d, node_id drains, struct view *out, struct err *err)
 {
     const struct wanted_source *source = d->o.wanted;
@@ -67,6 +87,7 @@ enum status driver_look(struct driver *d, node_id drains, struct view *out, stru
     absences_judge(&d->absences, mono_now(), d->o.lost_after_ns, &out->t);
     pthread_mutex_unlock(&d->mu);
     TRY(look_for_drained(d, drains, out, err));
+    TRY(look_for_pins(d, out, err));
     if (source != NULL)
         TRY(source->look(source->arg, &out->mem, &out->wanted, &out->n_wanted, err));
 out:
@@ -102,5 +123,52 @@ enum status driver_plan(struct driver *d, node_id drains, struct view *out, stru
     }
     view_plan(out, drains);
 out:
+    return st;
+}
+
+/* A look lacks the tablets whose leader did not answer. So the keys are walked, tablet by tablet. */
+static enum status check_seen(struct driver *d, struct view *v, struct err *err)
+{
+    struct txn_tablet t = {.group = 0};
+    enum status st;
+
+    do {
+        const struct txn_patience how = {
+            .cancel = &d->stop, .deadline_mono_ns = mono_now() + ASK_S * (int64_t)NS_PER_S};
+
+        TRY(txn_tablet_at(d->o.space, t.end, &how, &v->mem, &t, err));
+        if (view_tablet(v, t.group) == NULL)
+            return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
+                           "the leader of tablet %llu has not reported",
+                           (unsigned long long)t.group);
+    } while (t.end.len > 0);
+out:
+    return st;
+}
+
+enum status driver_check_done(struct driver *d, struct err *err)
+{
+    struct moves moves = {.n = 0};
+    char why[MOVES_TEXT_MAX];
+    struct bytes *cuts;
+    struct view v;
+    enum status st;
+
+    TRY(driver_look(d, 0, &v, err));
+    view_plan(&v, 0);
+    moves_make(&v, &moves);
+    if (view_cuts(&v, &cuts) > 0)
+        st = err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE,
+                     "tablets are to be split for their policies");
+    else if (moves.n > 0)
+        st = err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE, "%zu step%s to be done", moves.n,
+                     moves.n == 1 ? " is" : "s are");
+    else if (view_blocked(&v, why, sizeof why))
+        st = err_set(err, ST_RETRY, SQLSTATE_INSUFFICIENT_RESOURCES, "%s", why);
+    else
+        st = check_seen(d, &v, err);
+out:
+    moves_fini(&moves);
+    view_fini(&v);
     return st;
 }

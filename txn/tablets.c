@@ -379,6 +379,15 @@ bool txn_next_pair(struct txn_space *s, const struct txn_limits *limits, uint64_
     return found;
 }
 
+struct load_span txn_tablet_load(struct txn_space *s, uint64_t group)
+{
+    struct group *g = store_group(s->o.store, group);
+
+    if (g == NULL || leader_term(space_leader(g)) == 0)
+        return (struct load_span){.known = false};
+    return load_span(leader_load(space_leader(g)));
+}
+
 size_t txn_count_tablets(struct txn_space *s)
 {
     size_t n = 0;

@@ -472,6 +472,8 @@ bool txn_next_pair(struct txn_space *s, const struct txn_limits *limits, uint64_
 void txn_write_map(struct txn_space *s, const struct txn_patience *how);
 /* How many tablets have a replica here. */
 size_t txn_count_tablets(struct txn_space *s);
+/* What a tablet that this node leads has been asked for lately. */
+struct load_span txn_tablet_load(struct txn_space *s, uint64_t group);
 
 /* Digest of [start, end) at t on one node, for comparing replicas. Waits until that node has applied t. */
 enum status txn_digest(struct txn_space *s, node_id node, struct bytes start, struct bytes end,

@@ -134,6 +134,7 @@ void course_looked(struct course *c, const struct view *v)
     c->next = COURSE_REST;
     c->moves.stale |=
         (view_hash(v) != c->hash || has_lost(v, &c->moves)) && !PLACE_MUTATED(old_plan_goes_on);
+    c->moves.stale |= c->drains == 0 && c->settled && v->t.unsettled; /* people go first */
 }
 
 /* Nothing is left to move. The process ends first, so that its clients leave in good order; then the node is none of the cluster any more. */
@@ -189,6 +190,7 @@ void course_planned(struct course *c, int64_t now_mono, const struct view *v, in
     moves_fini(&c->moves);
     moves_make(v, &c->moves);
     c->hash = view_hash(v);
+    c->settled = !v->t.unsettled;
     c->planned = c->moves.n > 0;
     c->progress.n_left = c->moves.n;
     c->progress.to_copy = 0;

@@ -38,6 +38,7 @@ struct course {
     enum course_task next; /* REST: it is found out */
     enum course_task leave;
     bool planned, in_round;
+    bool settled;      /* the cluster was, when the moves were made */
     uint64_t hash;     /* of the view that the moves were made for */
     int64_t next_mono; /* not before that is there a new plan */
     int64_t look_mono, until_mono;

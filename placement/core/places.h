@@ -15,7 +15,8 @@ struct place_region {
     /* The planner's. */
     int64_t bytes, least; /* on those that are up: all, and on the emptiest */
     size_t n_up;
-    bool stale; /* `least` has to be found again */
+    bool uneven; /* enough to be balanced by this plan */
+    bool stale;  /* `least` has to be found again */
 };
 
 struct places {

@@ -4,13 +4,14 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "placement/core/hotspots.h"
 #include "placement/core/places.h"
 #include "placement/mutant.h"
 
 enum {
     SHARE = 10, /* a difference of one in so many is no reason to move anything */
-    WEIGHT = 1000,
-    LOAD_LEAST = 100, /* keys a second: where tablets are asked for less, differences are chance */
+    /* Once bytes move they are made so many times more even than that: else the next writes would move more. */
+    CLOSER = 4,
     BYTES_LEAST = 4 << 20 /* a difference of less is not worth a move */
 };
 
@@ -27,11 +28,10 @@ struct planner {
     struct plan_tablet *tablets;
     size_t n;
     struct plan *plan;
-    int64_t *bytes;   /* on each node */
-    int64_t *weights; /* of what each node leads */
+    int64_t *bytes; /* on each node */
+    int64_t *led;   /* how many tablets each node leads */
     struct places places;
-    int64_t all_weights, n_up;
-    int64_t load;      /* of a tablet on average, or LOAD_LEAST */
+    int64_t all_led, n_up;
     struct aim **aims; /* of each tablet; NULL: it stays where it is. Owned */
     /* Balance: what moves is at most so many times smaller than the difference. 2: the receiver does not get more than the giver keeps. */
     int times;
@@ -39,7 +39,7 @@ struct planner {
 
 const char *step_reason_name(enum step_reason r)
 {
-    static const char *const names[] = {"repair", "drain", "policy", "bytes", "leaders"};
+    static const char *const names[] = {"repair", "drain", "policy", "bytes", "leaders", "load"};
 
     return names[r];
 }
@@ -63,12 +63,6 @@ static bool answers(const struct planner *pl, size_t node)
 
 /* What is where */
 
-/* A tablet counts as much as what it is asked for, compared with others. */
-static int64_t weight(const struct planner *pl, const struct plan_tablet *tb)
-{
-    return WEIGHT + WEIGHT * tb->load / pl->load;
-}
-
 static void count_bytes(struct planner *pl, const struct plan_tablet *tb, int sign)
 {
     for (size_t i = 0; i < tb->is.now.n; i++) {
@@ -87,8 +81,8 @@ static void count_leader(struct planner *pl, const struct plan_tablet *tb, int s
 {
     if (tb->leader == pl->t->n)
         return;
-    pl->weights[tb->leader] += sign * weight(pl, tb);
-    pl->all_weights += sign * weight(pl, tb);
+    pl->led[tb->leader] += sign;
+    pl->all_led += sign;
 }
 
 /* Steps: each is said, and done here. */
@@ -126,37 +120,40 @@ static void lead(struct planner *pl, size_t tablet, size_t node, enum step_reaso
         tb->preferred = node;
 }
 
-/* Of the voters that are up, and vote in `then` as well: who leads the least. region: NULL: anywhere, else as that node. t->n: there is none. */
-static size_t lightest_voter(const struct planner *pl, const struct plan_tablet *tb,
-                             const struct layout *then, const struct locality *region)
+/* Negative: node a has the better claim to lead, whatever each leads already. One that is slow would hand over again. */
+static int compare_claims(const struct planner *pl, const struct policy *p, size_t a, size_t b)
+{
+    const struct topology_node *x = &pl->t->nodes[a], *y = &pl->t->nodes[b];
+
+    if (x->slow != y->slow)
+        return x->slow ? 1 : -1;
+    return (int)policy_rank(p, x->at.region) - (int)policy_rank(p, y->at.region);
+}
+
+/* Of the voters that are up, and vote in `then` as well: the one with the best claim that leads the least. t->n: there is none. */
+static size_t best_voter(const struct planner *pl, const struct plan_tablet *tb,
+                         const struct layout *then)
 {
     size_t best = pl->t->n;
 
     for (size_t i = 0; i < tb->is.now.n; i++) {
         size_t node = tb->is.now.at[i].node;
         const struct replica *r = layout_find(then, node);
+        int order;
 
         if (tb->is.now.at[i].kind != REPLICA_VOTER || r == NULL || r->kind != REPLICA_VOTER ||
-            !is_up(pl, node) ||
-            (region != NULL && !locality_same(&pl->t->nodes[node].at, region, DOMAIN_REGION)))
+            !is_up(pl, node))
             continue;
-        if (best == pl->t->n || pl->weights[node] < pl->weights[best])
+        order = best == pl->t->n ? -1 : compare_claims(pl, tb->policy, node, best);
+        if (order < 0 || (order == 0 && pl->led[node] < pl->led[best]))
             best = node;
     }
     return best;
 }
 
-/* Who is to lead by the policy: a voter in the first of its regions that has one. t->n: nobody can. */
 static size_t wanted_leader(const struct planner *pl, const struct plan_tablet *tb)
 {
-    const struct failure none = {.domain = DOMAIN_NODE};
-    struct aftermath now;
-
-    survive_try(pl->t, tb->policy, &tb->is.now, &none, &now);
-    if (now.leader == pl->t->n)
-        return pl->t->n;
-    return lightest_voter(pl, tb, &tb->is.now,
-                          tb->policy->leaders.n > 0 ? &pl->t->nodes[now.leader].at : NULL);
+    return best_voter(pl, tb, &tb->is.now);
 }
 
 static int64_t copied(const struct plan_tablet *tb, const struct layout *to)
@@ -194,10 +191,10 @@ static void change(struct planner *pl, size_t tablet, const struct layout *to,
     struct plan_step *s;
 
     if (tb->leader < pl->t->n && (stays == NULL || stays->kind != REPLICA_VOTER)) {
-        size_t next = lightest_voter(pl, tb, end, NULL);
+        size_t next = best_voter(pl, tb, end);
 
         if (next == pl->t->n)
-            next = lightest_voter(pl, tb, to, NULL);
+            next = best_voter(pl, tb, to);
         if (next < pl->t->n && answers(pl, tb->leader)) {
             lead(pl, tablet, next, reason);
         } else {
@@ -348,14 +345,15 @@ static void aim(struct planner *pl, size_t tablet)
         end = *tb->back;
     } else if (!layout_near(pl->t, p, &tb->is, pl->bytes, &end) ||
                keeps_more(pl, p, &tb->is.now, &end)) {
-        pl->plan->n_stuck++;
+        pl->plan->n_stuck += !tb->by_default;
         return;
     } else {
-        waits = has_away(pl, &end) && !PLACE_MUTATED(away_counts_as_there);
+        waits = has_away(pl, tb->by_default ? &tb->is.now : &end) &&
+                !PLACE_MUTATED(away_counts_as_there);
     }
     if (layout_same(&tb->is.now, &end))
         return;
-    pl->plan->n_stuck += waits;
+    pl->plan->n_stuck += waits && !tb->by_default;
     a = shift(pl, tablet, &end);
     a->by_policy = true;
     a->waits = waits;
@@ -493,6 +491,8 @@ static int64_t region_share(const struct place_region *r)
 {
     int64_t share = r->n_up == 0 ? 0 : r->bytes / (int64_t)r->n_up / SHARE;
 
+    if (r->uneven)
+        share /= CLOSER;
     return share < BYTES_LEAST ? BYTES_LEAST : share;
 }
 
@@ -514,6 +514,11 @@ static bool has_witnessed(const struct history *is, size_t node)
     return left != NULL && left->kind == REPLICA_WITNESS;
 }
 
+static bool is_overfull(const struct planner *pl, size_t node)
+{
+    return pl->t->nodes[node].capacity != 0 && pl->bytes[node] > pl->t->nodes[node].capacity;
+}
+
 /* Another node of the region that is so much emptier that the replica is better there, and where the policy lets it stay. */
 static bool find_emptier(struct planner *pl, const struct plan_tablet *tb, size_t replica,
                          struct layout *out_to)
@@ -522,6 +527,8 @@ static bool find_emptier(struct planner *pl, const struct plan_tablet *tb, size_
     const struct place_region *r = region_of(pl, from);
     int64_t most = pl->bytes[from] - pl->times * tb->bytes - region_share(r);
 
+    if (is_overfull(pl, from))
+        most = INT64_MAX; /* any node with room is better */
     if (r->least >= most)
         return false;
     for (size_t k = 0; k < r->n; k++) {
@@ -529,6 +536,7 @@ static bool find_emptier(struct planner *pl, const struct plan_tablet *tb, size_
         struct history to;
 
         if (pl->bytes[i] >= most || !is_up(pl, i) || layout_find(&tb->is.now, i) != NULL ||
+            !node_has_room(&pl->t->nodes[i], pl->bytes[i], tb->bytes) ||
             has_witnessed(&tb->is, i) || (best < pl->t->n && pl->bytes[i] >= pl->bytes[best]))
             continue;
         to = tb->is;
@@ -554,32 +562,36 @@ static bool share_bytes(struct planner *pl, size_t tablet)
             !find_emptier(pl, tb, i, &to))
             continue;
         (void)shift(pl, tablet, &to);
+        region_of(pl, from)->uneven = true;
         any = true;
     }
     return any;
 }
 
+/* One node leads so many more than the other that it should give it a tablet. */
+static bool leads_more(const struct planner *pl, size_t from, size_t to)
+{
+    return (pl->led[from] - pl->led[to] - pl->times) * pl->n_up * SHARE > pl->all_led;
+}
+
 static bool share_leaders(struct planner *pl, size_t tablet)
 {
     struct plan_tablet *tb = &pl->tablets[tablet];
-    int64_t most;
     bool any = false;
     size_t to;
 
     if (tb->leader == pl->t->n || tb->back != NULL || tb->stays)
         return false;
-    most =
-        pl->weights[tb->leader] - pl->times * weight(pl, tb) - pl->all_weights / pl->n_up / SHARE;
     for (size_t i = 0; i < tb->is.now.n; i++)
-        any |= pl->weights[tb->is.now.at[i].node] < most;
+        any |= leads_more(pl, tb->leader, tb->is.now.at[i].node);
     to = any ? wanted_leader(pl, tb) : pl->t->n;
-    if (to == pl->t->n || to == tb->leader || pl->weights[to] >= most)
+    if (to == pl->t->n || !leads_more(pl, tb->leader, to))
         return false;
     set_leader(pl, tb, to);
     return true;
 }
 
-/* The policy's region leads, wherever that is possible; where it names none, nobody is preferred. */
+/* The first of the policy's regions leads that has a voter which is up and well; where it names none, nobody is preferred. */
 static void place_leader(struct planner *pl, size_t tablet)
 {
     struct plan_tablet *tb = &pl->tablets[tablet];
@@ -592,13 +604,13 @@ static void place_leader(struct planner *pl, size_t tablet)
         add_step(pl, tablet, STEP_PREFER, REASON_POLICY);
     }
     if (to == pl->t->n || tb->policy->leaders.n == 0 ||
-        (tb->leader < pl->t->n &&
-         locality_same(&pl->t->nodes[to].at, &pl->t->nodes[tb->leader].at, DOMAIN_REGION)))
+        (tb->leader < pl->t->n && is_up(pl, tb->leader) &&
+         compare_claims(pl, tb->policy, tb->leader, to) <= 0))
         return;
     lead(pl, tablet, to, REASON_POLICY);
 }
 
-/* Until nothing is gained any more: each move makes the sum of squares smaller, so that ends. First without a move that goes too far, as the large ones would find each
+/* Until nothing is gained any more: each move makes the sum of squares smaller, or what is above capacities, so that ends. First without a move that goes too far, as the large ones would find each
  * other on one node. */
 static void settle(struct planner *pl, bool (*share)(struct planner *pl, size_t tablet))
 {
@@ -630,6 +642,17 @@ static void settle_leaders(struct planner *pl)
         lead(pl, i, to, REASON_LEADERS);
     }
     free(was);
+}
+
+static void share_load(struct planner *pl)
+{
+    size_t *to = xcalloc(pl->n + 1, sizeof *to);
+
+    hotspots_share(pl->t, pl->tablets, pl->n, to);
+    for (size_t i = 0; i < pl->n; i++)
+        if (to[i] != pl->tablets[i].leader)
+            lead(pl, i, to[i], REASON_LOAD);
+    free(to);
 }
 
 /* Somebody else moves it: it leaves a node that is drained, and where it comes to is not known. */
@@ -673,7 +696,7 @@ void plan_make(const struct topology *t, struct plan_tablet *tablets, size_t n, 
                          .n = n,
                          .plan = out,
                          .bytes = xcalloc(t->n, sizeof *pl.bytes),
-                         .weights = xcalloc(t->n, sizeof *pl.weights),
+                         .led = xcalloc(t->n, sizeof *pl.led),
                          .aims = xcalloc(n + 1, sizeof *pl.aims)};
     bool balances;
 
@@ -684,14 +707,8 @@ void plan_make(const struct topology *t, struct plan_tablet *tablets, size_t n, 
         pl.n_up += is_up(&pl, i);
     pl.n_up += pl.n_up == 0; /* it divides */
     for (size_t i = 0; i < n; i++) {
-        pl.load += tablets[i].load;
         if (tablets[i].policy->leaders.n > 0 || tablets[i].preferred < t->n)
             tablets[i].leader = tablets[i].preferred; /* others may lead for a while */
-    }
-    pl.load = n == 0 ? 0 : pl.load / (int64_t)n;
-    if (pl.load < LOAD_LEAST)
-        pl.load = LOAD_LEAST;
-    for (size_t i = 0; i < n; i++) {
         count_bytes(&pl, &tablets[i], 1);
         count_leader(&pl, &tablets[i], 1);
     }
@@ -699,7 +716,7 @@ void plan_make(const struct topology *t, struct plan_tablet *tablets, size_t n, 
     balances = sees_all(&pl) || PLACE_MUTATED(balance_in_the_dark);
     for (size_t i = 0; i < n; i++)
         aim(&pl, i);
-    if (balances)
+    if (balances && !t->unmeasured)
         settle(&pl, share_bytes);
     for (size_t i = 0; i < n; i++)
         step_back(&pl, i);
@@ -710,9 +727,11 @@ void plan_make(const struct topology *t, struct plan_tablet *tablets, size_t n, 
         place_leader(&pl, i);
     if (balances)
         settle_leaders(&pl);
+    if (balances && out->n == 0)
+        share_load(&pl);
     places_fini(&pl.places);
     free(pl.bytes);
-    free(pl.weights);
+    free(pl.led);
     for (size_t i = 0; i < n; i++)
         free(pl.aims[i]);
     free(pl.aims);

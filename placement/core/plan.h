@@ -4,7 +4,8 @@
  * First leaders leave nodes that are drained; then repairs, the tablets with the least left first; then what policies want; then bytes, and at last leaders, are shared among the nodes of a region. Each step is safe by
  * itself: after it a tablet survives the loss of as many nodes, zones and regions as before, or as its policy's layout does if that is less. One replica
  * moves at a time where that is so; else all change hands at once (a joint configuration). Nothing is moved for balance unless that makes a difference of more than a tenth of the
- * average: so once a plan is carried out the next one is empty. Pure; no I/O.
+ * average: so once a plan is carried out the next one is empty. Only load is
+ * different: it is measured where tablets are led, so it is shared (hotspots.h) by a plan that has nothing else to do. Pure; no I/O.
  */
 #ifndef MRD_PLACEMENT_PLAN_H
 #define MRD_PLACEMENT_PLAN_H
@@ -19,8 +20,10 @@ struct plan_tablet {
     size_t leader, preferred;
     const struct layout *back; /* it is to be there again, and the policy does not count; NULL */
     bool stays;                /* it is not moved for balance alone */
+    bool
+        by_default; /* nobody has asked for the policy: it is no fault if there is no room for it */
     int64_t bytes;
-    int64_t load; /* keys a second that its leader is asked for */
+    struct tablet_load load;
 };
 
 enum step_kind {
@@ -29,7 +32,14 @@ enum step_kind {
     STEP_LEAD,    /* `in` leads, until somebody has a reason to change that */
     STEP_PREFER   /* `in` leads whenever it can; t->n: nobody in particular */
 };
-enum step_reason { REASON_REPAIR, REASON_DRAIN, REASON_POLICY, REASON_BYTES, REASON_LEADERS };
+enum step_reason {
+    REASON_REPAIR,
+    REASON_DRAIN,
+    REASON_POLICY,
+    REASON_BYTES,
+    REASON_LEADERS,
+    REASON_LOAD
+};
 const char *step_reason_name(enum step_reason r);
 
 struct plan_step {

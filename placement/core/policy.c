@@ -400,3 +400,21 @@ void policy_print(const struct policy *p, struct buf *out)
     }
     buf_printf(out, "\n");
 }
+
+size_t policy_rank(const struct policy *p, const char *region)
+{
+    const struct policy_region *r = policy_find(&p->leaders, region);
+
+    return r == NULL ? p->leaders.n : (size_t)(r - p->leaders.at);
+}
+
+bool policy_is_inside(const struct policy *p, const struct policy_list *regions)
+{
+    const struct policy_list *const lists[] = {&p->voters, &p->witnesses, &p->replicas};
+
+    for (size_t k = 0; k < sizeof lists / sizeof *lists; k++)
+        for (size_t i = 0; i < lists[k]->n; i++)
+            if (policy_find(regions, lists[k]->at[i].name) == NULL)
+                return false;
+    return true;
+}

@@ -47,5 +47,9 @@ void policy_print(const struct policy *p, struct buf *out);
 uint32_t policy_count(const struct policy_list *l); /* the sum over all regions */
 const struct policy_region *policy_find(const struct policy_list *l,
                                         const char *region); /* NULL: it is not there */
+/* How early the policy wants leaders there; regions that it does not name come last. */
+size_t policy_rank(const struct policy *p, const char *region);
+/* All its replicas are in these regions. */
+bool policy_is_inside(const struct policy *p, const struct policy_list *regions);
 
 #endif

@@ -67,6 +67,7 @@ struct cost {
     bool away;
     size_t in_zone, in_rack;
     int change; /* 0: it has such a replica; 1: another kind; 2: none, so that rows would have to be copied */
+    bool full; /* rows would have to be copied, and it has no room */
     int64_t used;
 };
 
@@ -80,6 +81,7 @@ static struct cost cost_of(const struct chooser *c, size_t node, enum replica_ki
                                                                   : has->kind != kind,
                         .used = c->used != NULL ? c->used[node] : n->replicas};
 
+    cost.full = has == NULL && !node_has_room(n, c->used != NULL ? c->used[node] : n->bytes, 1);
     for (size_t i = 0; i < c->l.n; i++) {
         const struct locality *other = &c->t->nodes[c->l.at[i].node].at;
         bool same = locality_same(&n->at, other, DOMAIN_ZONE);
@@ -100,6 +102,8 @@ static bool is_better(const struct cost *a, const struct cost *b)
         return a->in_rack < b->in_rack;
     if (a->change != b->change)
         return a->change < b->change;
+    if (a->full != b->full)
+        return b->full;
     return a->used < b->used;
 }
 
@@ -298,14 +302,6 @@ static bool is_hit(const struct topology *t, const struct failure *f, size_t nod
     return false;
 }
 
-/* How early the policy wants leaders there; those that it does not name come last. */
-static size_t rank(const struct policy *p, const char *region)
-{
-    const struct policy_region *r = policy_find(&p->leaders, region);
-
-    return r == NULL ? p->leaders.n : (size_t)(r - p->leaders.at);
-}
-
 void survive_try(const struct topology *t, const struct policy *p, const struct layout *l,
                  const struct failure *f, struct aftermath *out)
 {
@@ -317,8 +313,8 @@ void survive_try(const struct topology *t, const struct policy *p, const struct 
             continue;
         out->votes_left++;
         if (l->at[i].kind == REPLICA_VOTER &&
-            (out->leader == t->n ||
-             rank(p, t->nodes[node].at.region) < rank(p, t->nodes[out->leader].at.region)))
+            (out->leader == t->n || policy_rank(p, t->nodes[node].at.region) <
+                                        policy_rank(p, t->nodes[out->leader].at.region)))
             out->leader = node;
     }
     out->outcome = out->votes_left < out->votes_needed ? OUTCOME_NO_QUORUM

@@ -50,3 +50,10 @@ bool topology_has_region(const struct topology *t, const char *region)
             return true;
     return false;
 }
+
+void topology_note_drained(struct topology *t)
+{
+    for (size_t i = 0; i < t->n; i++)
+        if (t->nodes[i].drained && t->nodes[i].state == NODE_UP)
+            t->nodes[i].state = NODE_DRAINING;
+}

@@ -50,7 +50,16 @@ struct topology_node {
     int64_t replicas, leaders, bytes; /* -1: not known, as below */
     int64_t clock_ns;                 /* bound of its clock's error, to either side */
     struct delay sync;
+    int64_t capacity; /* bytes of replicas that it is to hold at most; 0: any */
+    bool full;        /* its disk is, whatever it holds */
+    bool slow;        /* gray.h: others lead for it */
+    bool drained;     /* some node drives a job that empties it; the state does not say so yet */
 };
+/* It may be given so many bytes more than it holds. */
+static inline bool node_has_room(const struct topology_node *n, int64_t holds, int64_t more)
+{
+    return !n->full && (n->capacity == 0 || holds + more <= n->capacity);
+}
 
 enum replica_kind {
     REPLICA_VOTER,
@@ -70,12 +79,21 @@ struct topology_replica {
     const char *problem; /* why it is not up to date, in words; NULL: it keeps up */
 };
 
-/* Likewise. Tablets without a leader are missing. */
+/* Keys a second that a tablet's leader was asked for lately: when it was quietest, and busiest. */
+struct tablet_load {
+    bool known; /* false: its leader, or its borders, are too new */
+    int64_t least, most;
+};
+
+/* As replicas. Tablets without a leader are missing. */
 struct topology_tablet {
     group_id group;
     struct bytes start; /* its first key */
     int64_t bytes;      /* about; 0: not known yet */
     node_id leader;
+    struct tablet_load load;
+    bool
+        old_log; /* the log of some replica is older than its borders: it may hold rows of keys behind its end */
 };
 
 /* A store that had a part of a tablet keeps its rows, or as a witness its log, for as long as it lives: it never takes the other part. */
@@ -96,7 +114,10 @@ struct topology {
     size_t n_tablets;
     struct topology_kept *kept; /* by nodes that are no members any more; likewise */
     size_t n_kept;
-    bool partial; /* some tablets are missing, as nobody leads them */
+    bool partial;    /* some tablets are missing, as nobody leads them */
+    bool unmeasured; /* the size of some is not known yet */
+    /* A node has just started, or people have just changed members by hand: more may follow. */
+    bool unsettled;
 };
 
 /* With n nodes of which nothing is known. */
@@ -105,6 +126,8 @@ static inline struct delay *topology_rtt(const struct topology *t, size_t from, 
 {
     return &t->rtts[from * t->n + to];
 }
+/* Nodes that are up and drained get the state that says so. */
+void topology_note_drained(struct topology *t);
 /* t->n: there is none. */
 size_t topology_find(const struct topology *t, node_id node);
 bool topology_has_region(const struct topology *t, const char *region);

@@ -57,8 +57,8 @@ static enum status add_node(struct topology *t, const struct line *l, struct err
     enum status st;
 
     if (l->n < 3 || l->n > 4 || !read_node(l->words[1], &n.node) ||
-        (l->n == 4 && strcmp(l->words[3], "down") != 0))
-        return bad_line(l, "node NUMBER region=NAME,zone=NAME[,rack=NAME] [down]", err);
+        (l->n == 4 && strcmp(l->words[3], "down") != 0 && strcmp(l->words[3], "draining") != 0))
+        return bad_line(l, "node NUMBER region=NAME,zone=NAME[,rack=NAME] [down | draining]", err);
     if (topology_find(t, n.node) != t->n)
         return bad_line(l, "this node is there already", err);
     if (t->n == TOPOLOGY_NODES_MAX)
@@ -66,7 +66,7 @@ static enum status add_node(struct topology *t, const struct line *l, struct err
     st = in_line(l, locality_parse(l->words[2], &n.at, err), err);
     if (st != ST_OK)
         return st;
-    n.state = l->n == 4 ? NODE_DOWN : NODE_UP;
+    n.state = l->n < 4 ? NODE_UP : strcmp(l->words[3], "down") == 0 ? NODE_DOWN : NODE_DRAINING;
     t->nodes[t->n++] = n;
     return ST_OK;
 }
@@ -242,7 +242,9 @@ void topology_print(const struct topology *t, struct buf *out)
 
         locality_print(&n->at, at);
         buf_printf(out, "%snode %u %s%s\n", *at == '\0' ? "# no locality: " : "", n->node, at,
-                   n->state == NODE_UP ? "" : " down");
+                   n->state == NODE_UP         ? ""
+                   : n->state == NODE_DRAINING ? " draining"
+                                               : " down");
     }
     for (size_t i = 0; i < t->n; i++) {
         const struct topology_node *n = &t->nodes[i];

@@ -47,10 +47,16 @@ static int by_start(const void *a, const void *b)
     return bytes_cmp(x->start, y->start);
 }
 
+struct plan_tablet *view_tablet(const struct view *v, group_id group)
+{
+    const struct plan_tablet key = {.group = group};
+
+    return bsearch(&key, v->tablets, v->n, sizeof *v->tablets, by_group);
+}
+
 static void add_replica(struct view *v, const struct topology_replica *r)
 {
-    const struct plan_tablet key = {.group = r->group};
-    struct plan_tablet *tb = bsearch(&key, v->tablets, v->n, sizeof *v->tablets, by_group);
+    struct plan_tablet *tb = view_tablet(v, r->group);
     size_t node = topology_find(&v->t, r->node);
     struct layout *l;
 
@@ -74,8 +80,7 @@ static void add_replica(struct view *v, const struct topology_replica *r)
 
 static void add_kept(struct view *v, const struct topology_kept *k)
 {
-    const struct plan_tablet key = {.group = k->group};
-    struct plan_tablet *tb = bsearch(&key, v->tablets, v->n, sizeof *v->tablets, by_group);
+    struct plan_tablet *tb = view_tablet(v, k->group);
     size_t node = topology_find(&v->t, k->node);
     struct layout *l;
 
@@ -106,7 +111,8 @@ static void find_tablets(struct view *v)
         v->tablets[v->n++] = (struct plan_tablet){.group = v->t.tablets[i].group,
                                                   .leader = v->t.n,
                                                   .preferred = v->t.n,
-                                                  .bytes = v->t.tablets[i].bytes};
+                                                  .bytes = v->t.tablets[i].bytes,
+                                                  .load = v->t.tablets[i].load};
     qsort(v->tablets, v->n, sizeof *v->tablets, by_group);
     drop_twins(v);
     v->begun = arena_alloc(&v->mem, (v->t.n_replicas + 1) * sizeof *v->begun);
@@ -126,31 +132,6 @@ struct shapes {
     size_t n;
 };
 
-/* How many ranges begin at or below the key. */
-static size_t count_begun(const struct view *v, struct bytes key)
-{
-    size_t lo = 0, hi = v->n_wanted;
-
-    while (lo < hi) {
-        size_t mid = (lo + hi) / 2;
-
-        if (bytes_cmp(v->wanted[mid].start, key) <= 0)
-            lo = mid + 1;
-        else
-            hi = mid;
-    }
-    return lo;
-}
-
-static const struct policy *in_force(const struct view *v, struct bytes key)
-{
-    size_t n = count_begun(v, key);
-
-    if (n == 0 || (v->wanted[n - 1].end.len > 0 && bytes_cmp(key, v->wanted[n - 1].end) >= 0))
-        return NULL;
-    return v->wanted[n - 1].policy;
-}
-
 /* Keys with a residency begin in the midst of the i-th tablet, by start: it could not be split yet. */
 static bool lacks_cut(const struct view *v, size_t i)
 {
@@ -158,12 +139,50 @@ static bool lacks_cut(const struct view *v, size_t i)
 
     while (i < v->t.n_tablets && bytes_eq(v->t.tablets[i].start, start))
         i++;
-    for (size_t k = count_begun(v, start); k < v->n_wanted; k++) {
+    for (size_t k = wanted_begun(v->wanted, v->n_wanted, start); k < v->n_wanted; k++) {
         if (i < v->t.n_tablets && bytes_cmp(v->wanted[k].start, v->t.tablets[i].start) >= 0)
             break;
         if (v->wanted[k].policy->residency.n > 0)
             return true;
     }
+    return false;
+}
+
+/*
+ * The left half of a split keeps the log, and a new replica may be sent all of that: so also rows of the right half (L13). Where those have a residency that the left
+ * half is to leave, it is cut once more, just behind its first key. The log stays where it is, with next to no keys; the rest has a new log, and may go.
+ */
+
+static bool is_inside(const struct view *v, const struct policy *p, node_id node)
+{
+    size_t at = topology_find(&v->t, node);
+
+    return at == v->t.n || policy_find(&p->residency, v->t.nodes[at].at.region) != NULL;
+}
+
+/* Its log may hold rows of w, which were written while it was within w's residency. */
+static bool has_logged(const struct view *v, const struct topology_tablet *tb,
+                       const struct wanted_range *w)
+{
+    bool has = tb->old_log && w->policy->residency.n > 0 && bytes_cmp(tb->start, w->start) < 0 &&
+               bytes_cmp(tb->start, w->owner_start) >= 0;
+
+    for (size_t i = 0; has && i < v->t.n_replicas; i++)
+        has = v->t.replicas[i].group != tb->group || is_inside(v, w->policy, v->t.replicas[i].node);
+    return has;
+}
+
+/* Its own policy would take its log to where rows in it must not be. */
+static bool would_leak(const struct view *v, const struct topology_tablet *tb)
+{
+    const struct policy *own = tb->old_log ? wanted_at(v->wanted, v->n_wanted, tb->start) : NULL;
+
+    for (size_t k = wanted_begun(v->wanted, v->n_wanted, tb->start); own != NULL && k < v->n_wanted;
+         k++)
+        if (v->wanted[k].policy->residency.n > 0 &&
+            !policy_is_inside(own, &v->wanted[k].policy->residency) &&
+            has_logged(v, tb, &v->wanted[k]))
+            return true;
     return false;
 }
 
@@ -188,18 +207,58 @@ static node_id drained_from(const struct view *v, const struct plan_tablet *tb)
     return 0;
 }
 
-/* A tablet on a node that is drained is the business of that job alone; what has no policy, or is of no concern, stays where it is. */
+static int by_range(const void *key, const void *range)
+{
+    const struct bytes *at = key;
+    const struct pinned_range *r = range;
+
+    if (bytes_cmp(*at, r->start) < 0)
+        return -1;
+    return r->end.len > 0 && bytes_cmp(*at, r->end) >= 0;
+}
+
+static bool is_pinned(const struct view *v, struct bytes key)
+{
+    return v->n_pinned > 0 && !PLACE_MUTATED(pins_forgotten) &&
+           bsearch(&key, v->pinned, v->n_pinned, sizeof *v->pinned, by_range) != NULL;
+}
+
+static bool has_lost_replica(const struct view *v, const struct plan_tablet *tb)
+{
+    for (size_t i = 0; i < tb->is.now.n; i++)
+        if (!node_state_counts(v->t.nodes[tb->is.now.at[i].node].state))
+            return true;
+    return false;
+}
+
+/* The i-th tablet, which has no policy, is looked after all the same (L11). Witnesses, read replicas and a preferred leader are what somebody has asked for. */
+static bool is_placed_by_default(const struct view *v, size_t i, const struct plan_tablet *tb)
+{
+    bool plain = tb->is.now.n >= VIEW_VOTERS_LEAST && tb->preferred == v->t.n;
+    bool may_balance = !v->t.unsettled && tb->group != VIEW_CATALOG_GROUP;
+
+    for (size_t k = 0; k < tb->is.now.n; k++) {
+        plain &= tb->is.now.at[k].kind == REPLICA_VOTER;
+        may_balance &= v->t.nodes[tb->is.now.at[k].node].state != NODE_AWAY;
+    }
+    if (!plain || is_pinned(v, v->t.tablets[i].start))
+        return false;
+    return has_lost_replica(v, tb) || may_balance;
+}
+
+/* A tablet on a node that is drained is the business of that job alone; what is of no concern stays where it is. */
 static void place(struct view *v, struct shapes *w, node_id drains, size_t i,
                   struct plan_tablet *tb)
 {
     static const struct policy none;
     struct layout *stay;
 
-    tb->policy = in_force(v, v->t.tablets[i].start);
+    tb->policy = wanted_at(v->wanted, v->n_wanted, v->t.tablets[i].start);
     tb->stays = drains != 0; /* once it has left that node it is another job's */
+    tb->by_default = drains == 0 && tb->policy == NULL;
     if ((drained_from(v, tb) == drains || PLACE_MUTATED(drained_by_two)) &&
-        (drains != 0 || tb->policy != NULL)) {
-        if (tb->policy == NULL || lacks_cut(v, i)) /* L10 */
+        (!tb->by_default || is_placed_by_default(v, i, tb))) {
+        if (tb->policy == NULL || lacks_cut(v, i) || would_leak(v, &v->t.tablets[i])) /* L10, L13 */
             tb->policy = shape_of(v, w, tb);
         return;
     }
@@ -216,8 +275,7 @@ static void place_all(struct view *v, node_id drains)
     if (v->n_wanted > 0)
         qsort(v->t.tablets, v->t.n_tablets, sizeof *v->t.tablets, by_start);
     for (size_t i = 0; i < v->t.n_tablets; i++) {
-        const struct plan_tablet key = {.group = v->t.tablets[i].group};
-        struct plan_tablet *tb = bsearch(&key, v->tablets, v->n, sizeof *v->tablets, by_group);
+        struct plan_tablet *tb = view_tablet(v, v->t.tablets[i].group);
 
         if (tb->policy == NULL) /* else it is a twin */
             place(v, &shapes, drains, i, tb);
@@ -234,21 +292,98 @@ static bool begins(const struct view *v, struct bytes at)
            bsearch(&key, v->t.tablets, v->t.n_tablets, sizeof *v->t.tablets, by_start) != NULL;
 }
 
+/* The least key that is behind it, and behind all its versions (storage/mvcc/mvcc.h). */
+static struct bytes just_behind(struct view *v, struct bytes key)
+{
+    uint8_t *next = arena_alloc(&v->mem, key.len + 1);
+
+    memcpy(next, key.ptr, key.len);
+    next[key.len] = 1;
+    return bytes_of(next, key.len + 1);
+}
+
 size_t view_cuts(struct view *v, struct bytes **out)
 {
     size_t n = 0;
 
-    *out = arena_alloc(&v->mem, (2 * v->n_wanted + 1) * sizeof **out);
+    *out = arena_alloc(&v->mem, (2 * v->n_wanted + v->t.n_tablets + 1) * sizeof **out);
     qsort(v->t.tablets, v->t.n_tablets, sizeof *v->t.tablets, by_start);
+    /* From the right: what is cut out is then the right half of a split, with a log of its own. */
+    for (size_t i = v->n_wanted; i-- > 0;) {
+        const struct wanted_range *w = &v->wanted[i];
+
+        if ((i + 1 == v->n_wanted || !bytes_eq(w->end, w[1].start)) && !begins(v, w->end))
+            (*out)[n++] = w->end;
+        if (!begins(v, w->start))
+            (*out)[n++] = w->start;
+    }
+    if (n > 0)
+        return n;
+    for (size_t i = 0; i < v->t.n_tablets; i++) {
+        const struct topology_tablet *tb = &v->t.tablets[i];
+
+        if (tb->start.len > 0 && would_leak(v, tb) && !begins(v, just_behind(v, tb->start)))
+            (*out)[n++] = just_behind(v, tb->start);
+    }
+    return n;
+}
+
+/* Changes by hand */
+
+static const struct topology_tablet *find_seen(const struct view *v, group_id group)
+{
+    for (size_t i = 0; i < v->t.n_tablets; i++)
+        if (v->t.tablets[i].group == group)
+            return &v->t.tablets[i];
+    return NULL;
+}
+
+bool view_keys(const struct view *v, group_id group, struct pinned_range *out)
+{
+    const struct topology_tablet *own = find_seen(v, group);
+
+    if (own == NULL)
+        return false;
+    *out = (struct pinned_range){.start = own->start};
+    for (size_t i = 0; i < v->t.n_tablets; i++) {
+        struct bytes at = v->t.tablets[i].start;
+
+        if (bytes_cmp(at, out->start) > 0 && (out->end.len == 0 || bytes_cmp(at, out->end) < 0))
+            out->end = at;
+    }
+    return true;
+}
+
+static bool has_replica(const struct view *v, group_id group, node_id node)
+{
+    for (size_t i = 0; i < v->t.n_replicas; i++)
+        if (v->t.replicas[i].group == group && v->t.replicas[i].node == node)
+            return true;
+    return false;
+}
+
+static bool overlaps(struct pinned_range keys, const struct wanted_range *w)
+{
+    return (keys.end.len == 0 || bytes_cmp(w->start, keys.end) < 0) &&
+           (w->end.len == 0 || bytes_cmp(keys.start, w->end) < 0);
+}
+
+const struct wanted_range *view_forbids(const struct view *v, group_id group, node_id node)
+{
+    const struct topology_tablet *tb = find_seen(v, group);
+    struct pinned_range keys = {0}; /* of a tablet that is not seen: they may be any */
+
+    if (has_replica(v, group, node))
+        return NULL;
+    (void)view_keys(v, group, &keys);
     for (size_t i = 0; i < v->n_wanted; i++) {
         const struct wanted_range *w = &v->wanted[i];
 
-        if (!begins(v, w->start))
-            (*out)[n++] = w->start;
-        if ((i + 1 == v->n_wanted || !bytes_eq(w->end, w[1].start)) && !begins(v, w->end))
-            (*out)[n++] = w->end;
+        if (w->policy->residency.n > 0 && !is_inside(v, w->policy, node) &&
+            (overlaps(keys, w) || (tb != NULL && has_logged(v, tb, w))))
+            return w;
     }
-    return n;
+    return NULL;
 }
 
 /* All together */
@@ -301,6 +436,10 @@ uint64_t view_hash(const struct view *v)
         sum = mix(sum, w->end.ptr, w->end.len);
         sum = mix(sum, text.ptr, text.len);
     }
+    for (size_t i = 0; i < v->n_pinned; i++) {
+        sum = mix(sum, v->pinned[i].start.ptr, v->pinned[i].start.len);
+        sum = mix(sum, v->pinned[i].end.ptr, v->pinned[i].end.len);
+    }
     buf_fini(&text);
     return sum;
 }
@@ -315,17 +454,47 @@ const struct plan_tablet *view_stays(const struct view *v, node_id node)
     return NULL;
 }
 
+const struct plan_tablet *view_stays_drained(const struct view *v)
+{
+    for (size_t i = 0; i < v->n; i++)
+        if (v->tablets[i].back == NULL && drained_from(v, &v->tablets[i]) != 0)
+            return &v->tablets[i];
+    return NULL;
+}
+
+/* What is worst: rows are where they must not be, and the plan does not mend that. */
+static bool say_outside(const struct view *v, char *out, size_t size)
+{
+    for (size_t i = 0; i < v->n; i++) {
+        const struct plan_tablet *tb = &v->tablets[i];
+
+        for (size_t k = 0; k < tb->is.now.n && tb->policy->residency.n > 0; k++) {
+            const struct topology_node *n = &v->t.nodes[tb->is.now.at[k].node];
+
+            if (policy_find(&tb->policy->residency, n->at.region) != NULL)
+                continue;
+            (void)snprintf(
+                out, size,
+                "a residency is broken: tablet %llu is on node %u, in region \"%s\", and "
+                "too few nodes inside are up",
+                (unsigned long long)tb->group, n->node, n->at.region);
+            return true;
+        }
+    }
+    return false;
+}
+
 bool view_blocked(const struct view *v, char *out, size_t size)
 {
     const struct plan_tablet *first = NULL;
     size_t n = 0;
 
+    if (say_outside(v, out, size))
+        return true;
     for (size_t i = 0; i < v->n; i++) {
         const struct plan_tablet *tb = &v->tablets[i];
-        bool lost = false;
+        bool lost = tb->back == NULL && !tb->by_default && has_lost_replica(v, tb);
 
-        for (size_t k = 0; k < tb->is.now.n && tb->back == NULL; k++)
-            lost |= !node_state_counts(v->t.nodes[tb->is.now.at[k].node].state);
         n += lost;
         first = first == NULL && lost ? tb : first;
     }

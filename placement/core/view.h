@@ -1,7 +1,10 @@
 /*
  * view.h - the cluster as one job of placement sees it: which nodes count, which policy each tablet has, and the plan that follows.
  *
- * Whoever looks fills in the topology, with who is away (absence.h), and the policies that are in force; the rest follows. Pure.
+ * Whoever looks fills in the topology, with who is away (absence.h), and the policies that are in force; the rest follows.
+ *
+ * A tablet without a policy keeps its shape: as many voters in each region as it has. Within that it is repaired and balanced like any other, unless people have
+ * placed it (L11). Pure.
  */
 #ifndef MRD_PLACEMENT_VIEW_H
 #define MRD_PLACEMENT_VIEW_H
@@ -15,11 +18,24 @@ struct beginning {
     uint32_t node; /* likewise */
 };
 
+/* Keys whose replicas people have placed by hand. */
+struct pinned_range {
+    struct bytes start, end; /* end empty: no end */
+};
+
+enum {
+    VIEW_CATALOG_GROUP = 1,
+    /* A tablet with fewer voters survives nothing: spread over more nodes, such tablets would fail more often. */
+    VIEW_VOTERS_LEAST = 3
+};
+
 struct view {
     struct arena mem; /* of all below, but the plan */
     struct topology t;
     struct wanted_range *wanted; /* by start */
     size_t n_wanted;
+    struct pinned_range *pinned; /* by start; no overlap */
+    size_t n_pinned;
     node_id drained[TOPOLOGY_NODES_MAX]; /* by view_drain, in its order */
     size_t n_drained;
 
@@ -41,12 +57,20 @@ void view_drain(struct view *v, node_id node, node_id drains);
 size_t view_cuts(struct view *v, struct bytes **out);
 /* For one node that is drained, or (0) for the policies. */
 void view_plan(struct view *v, node_id drains);
+/* After that. NULL: it was not seen. */
+struct plan_tablet *view_tablet(const struct view *v, group_id group);
 
-/* The same number: the same nodes in the same states, and the same policies. */
+/* The same number: the same nodes in the same states, the same policies, and the same keys placed by hand. */
 uint64_t view_hash(const struct view *v);
 /* True: the policies of some tablets cannot be kept now, and why. */
 bool view_blocked(const struct view *v, char *out, size_t size);
+/* Keys of that group (0: of any) whose residency forbids a new replica on the node; NULL: there are none. Needs no plan. */
+const struct wanted_range *view_forbids(const struct view *v, group_id group, node_id node);
+/* The keys of a tablet. False: it is not seen. Needs no plan. */
+bool view_keys(const struct view *v, group_id group, struct pinned_range *out);
 /* NULL: the nodes that are up can take all that it has; else a tablet that has to stay. */
 const struct plan_tablet *view_stays(const struct view *v, node_id node);
+/* Likewise: one that this job moves, and that keeps a replica on any node that is drained. */
+const struct plan_tablet *view_stays_drained(const struct view *v);
 
 #endif

@@ -8,8 +8,13 @@
 struct wanted_range {
     struct bytes start, end; /* keys as tablets have them; end empty: no end */
     const struct policy *policy;
-    const char *object; /* "table db.t", for people */
+    const char *object;       /* "table db.t", for people */
+    struct bytes owner_start; /* the first key of the table, or database, that has the policy */
 };
+/* Of ranges by start: how many begin at or below the key; and the policy in force there, or NULL. */
+size_t wanted_begun(const struct wanted_range *all, size_t n, struct bytes key);
+const struct policy *wanted_at(const struct wanted_range *all, size_t n, struct bytes key);
+
 struct wanted_source {
     void *arg;
     /* Ordered by start, no overlap; keys in no range have no policy. All memory is `mem`'s. */

@@ -64,7 +64,15 @@ const char *place_own(const struct catalog *c, const struct place *p)
     return o == NULL ? NULL : o->comment;
 }
 
-const char *place_policy(const struct catalog *c, const struct place *p, struct place *out_whose)
+static bool has_residency(const char *text)
+{
+    struct policy p;
+
+    return text != NULL && policy_parse(bytes_str(text), &p, NULL) == ST_OK && p.residency.n > 0;
+}
+
+static const char *nearest_policy(const struct catalog *c, const struct place *p,
+                                  struct place *out_whose)
 {
     const char *own;
 
@@ -81,6 +89,21 @@ const char *place_policy(const struct catalog *c, const struct place *p, struct 
             *out_whose = (struct place){.table = NULL};
     }
     return own;
+}
+
+bool place_drops_residency(const struct catalog *c, const struct place *p, const char *policy)
+{
+    struct place whose;
+
+    return p->index != NULL && policy != NULL && !has_residency(policy) &&
+           has_residency(nearest_policy(c, &(struct place){.table = p->table}, &whose));
+}
+
+const char *place_policy(const struct catalog *c, const struct place *p, struct place *out_whose)
+{
+    if (place_drops_residency(c, p, place_own(c, p)))
+        return nearest_policy(c, &(struct place){.table = p->table}, out_whose);
+    return nearest_policy(c, p, out_whose);
 }
 
 bool place_same(const struct place *a, const struct place *b)
@@ -114,18 +137,6 @@ const char *place_rows_text(const struct table *t, const struct placed_rows *row
     return copy;
 }
 
-/* Are all replicas in regions of the residency? */
-static bool encloses(const struct policy_list *residency, const struct policy *where)
-{
-    const struct policy_list *const lists[] = {&where->voters, &where->witnesses, &where->replicas};
-
-    for (size_t k = 0; k < sizeof lists / sizeof *lists; k++)
-        for (size_t i = 0; i < lists[k]->n; i++)
-            if (policy_find(residency, lists[k]->at[i].name) == NULL)
-                return false;
-    return true;
-}
-
 /* The catalog is where the database's policy says; NULL: it has none. */
 static bool lets_out(const struct catalog *c, const struct place *p, const struct policy *catalog)
 {
@@ -136,7 +147,8 @@ static bool lets_out(const struct catalog *c, const struct place *p, const struc
     if (text == NULL || whose.table == NULL)
         return true;
     return policy_parse(bytes_str(text), &policy, NULL) == ST_OK &&
-           (policy.residency.n == 0 || (catalog != NULL && encloses(&policy.residency, catalog)));
+           (policy.residency.n == 0 ||
+            (catalog != NULL && policy_is_inside(catalog, &policy.residency)));
 }
 
 bool place_lets_out(const struct catalog *c, const struct table *t)

@@ -29,6 +29,8 @@ void place_key(const struct place *p, char out[static PLACE_KEY_MAX]);
 const char *place_own(const struct catalog *c, const struct place *p);
 /* The policy in force, and whose it is; NULL: there is none, and *out_whose is the database. */
 const char *place_policy(const struct catalog *c, const struct place *p, struct place *out_whose);
+/* The place is an index of a table with a residency, and that policy has none. It does not count then: the entries go with the table. */
+bool place_drops_residency(const struct catalog *c, const struct place *p, const char *policy);
 bool place_same(const struct place *a, const struct place *b);
 
 /* May values of the table's rows stand in the catalog? Not where that is outside of a residency of theirs. */

@@ -47,10 +47,10 @@ enum status virtual_fill_tablets(const struct virtual_source *from, struct virtu
 
 /* virtual_nodes.c: meridian.nodes, .regions, .latencies, .replicas */
 enum {
-    VIRTUAL_NODES_COLUMNS = 12,
+    VIRTUAL_NODES_COLUMNS = 13,
     VIRTUAL_REGIONS_COLUMNS = 8,
     VIRTUAL_LATENCIES_COLUMNS = 5,
-    VIRTUAL_REPLICAS_COLUMNS = 6
+    VIRTUAL_REPLICAS_COLUMNS = 7
 };
 extern const struct virtual_column virtual_nodes_columns[VIRTUAL_NODES_COLUMNS];
 extern const struct virtual_column virtual_regions_columns[VIRTUAL_REGIONS_COLUMNS];

@@ -1,20 +1,23 @@
 /* meridian.nodes, .regions, .latencies, .replicas: the nodes of the cluster as they report themselves. */
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "placement/core/topology.h"
 #include "sql/catalog/virtual.h"
+#include "sql/catalog/wanted.h"
 
 const struct virtual_column virtual_nodes_columns[VIRTUAL_NODES_COLUMNS] = {
     {"node", TYPE_INT8},           {"address", TYPE_TEXT}, /* for the other nodes */
     {"region", TYPE_TEXT}, /* this and the next two: of --locality; NULL if it has none */
     {"zone", TYPE_TEXT},           {"rack", TYPE_TEXT},
-    {"state", TYPE_TEXT},                                /* up, stuck, down, refused */
+    {"state", TYPE_TEXT},                                /* up, draining, stuck, down, refused */
     {"replicas", TYPE_INT8},                             /* of tablets */
     {"leaders", TYPE_INT8},        {"bytes", TYPE_INT8}, /* of its replicas, about */
     {"clock_bound_us", TYPE_INT8}, /* how wrong its clock may be; NULL: nobody knows */
     {"round_trip_us", TYPE_INT8},  /* from the node that is asked; 0 to itself */
     {"problem", TYPE_TEXT},        /* NULL: nothing is wrong with it */
+    {"capacity", TYPE_INT8},       /* bytes, of --capacity; NULL: any */
 };
 
 const struct virtual_column virtual_regions_columns[VIRTUAL_REGIONS_COLUMNS] = {
@@ -35,6 +38,7 @@ const struct virtual_column virtual_replicas_columns[VIRTUAL_REPLICAS_COLUMNS] =
     {"kind", TYPE_TEXT},                                /* voter, witness, read replica */
     {"leads", TYPE_BOOL},     {"preferred", TYPE_BOOL}, /* to lead, whenever it can */
     {"problem", TYPE_TEXT},                             /* NULL: it keeps up */
+    {"residency", TYPE_TEXT}, /* "eu, uk": of the tablet's first key; NULL: it has none */
 };
 
 static void look(const struct virtual_source *from, struct arena *mem, struct topology *out)
@@ -42,6 +46,7 @@ static void look(const struct virtual_source *from, struct arena *mem, struct to
     *out = (struct topology){0};
     if (from->env->topology != NULL)
         from->env->topology->look(from->env->topology->arg, mem, out);
+    topology_note_drained(out);
 }
 
 static struct datum text(const char *s)
@@ -75,7 +80,8 @@ static void put_node(const struct topology *t, size_t i, struct datum *row)
     *row++ = number(n->bytes);
     *row++ = micros(n->clock_ns);
     *row++ = self == t->n ? datum_null(TYPE_INT8) : micros(topology_rtt(t, self, i)->p50_ns);
-    *row = virtual_text(n->problem);
+    *row++ = virtual_text(n->problem);
+    *row = number(n->capacity == 0 ? -1 : n->capacity);
 }
 
 enum status virtual_fill_nodes(const struct virtual_source *from, struct virtual_rows *out,
@@ -228,13 +234,44 @@ enum status virtual_fill_latencies(const struct virtual_source *from, struct vir
     return ST_OK;
 }
 
+static int by_group(const void *a, const void *b)
+{
+    const struct topology_tablet *x = a, *y = b;
+
+    return (x->group > y->group) - (x->group < y->group);
+}
+
+/* t->tablets are by group. */
+static const char *residency_of(const struct topology *t, group_id group,
+                                const struct wanted_range *wanted, size_t n_wanted,
+                                struct arena *mem)
+{
+    const struct topology_tablet key = {.group = group};
+    const struct topology_tablet *tb =
+        bsearch(&key, t->tablets, t->n_tablets, sizeof key, by_group);
+    const struct policy *p = tb == NULL ? NULL : wanted_at(wanted, n_wanted, tb->start);
+    const char *all = NULL;
+
+    for (size_t i = 0; p != NULL && i < p->residency.n; i++)
+        all = arena_printf(mem, "%s%s%s", i > 0 ? all : "", i > 0 ? ", " : "",
+                           p->residency.at[i].name);
+    return all;
+}
+
 enum status virtual_fill_replicas(const struct virtual_source *from, struct virtual_rows *out,
                                   struct err *err)
 {
+    struct wanted_range *wanted;
     struct topology t;
+    size_t n_wanted;
+    enum status st;
 
-    (void)err;
+    TRY(catalog_ranges(from->catalog, out->mem, &wanted, &n_wanted, err));
     look(from, out->mem, &t);
+    if (t.n_tablets == 0)
+        n_wanted = 0;
+    if (n_wanted > 0)
+        qsort(t.tablets, t.n_tablets, sizeof *t.tablets, by_group);
     for (size_t i = 0; i < t.n_replicas; i++) {
         const struct topology_replica *r = &t.replicas[i];
         struct datum *row = virtual_row(out);
@@ -244,7 +281,10 @@ enum status virtual_fill_replicas(const struct virtual_source *from, struct virt
         *row++ = virtual_text(replica_kind_name(r->kind));
         *row++ = virtual_flag(r->leads);
         *row++ = virtual_flag(r->preferred);
-        *row = virtual_text(r->problem);
+        *row++ = virtual_text(r->problem);
+        *row = virtual_text(n_wanted == 0 ? NULL
+                                          : residency_of(&t, r->group, wanted, n_wanted, out->mem));
     }
-    return ST_OK;
+out:
+    return st;
 }

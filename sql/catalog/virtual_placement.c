@@ -44,11 +44,11 @@ static void put_place(const struct virtual_source *from, const struct place *p,
     *row = virtual_text(policy == NULL ? "none" : source_text(from, p, &whose, out->mem));
 }
 
+/* The policies of rows hold for their entries in all indexes, too. */
 void virtual_put_place(const struct virtual_source *from, const struct place *p,
                        struct virtual_rows *out)
 {
-    bool whole = p->table != NULL && p->index == NULL;
-    const struct placed_rows *rows = whole ? place_rows(from->catalog, p->table) : NULL;
+    const struct placed_rows *rows = p->table != NULL ? place_rows(from->catalog, p->table) : NULL;
 
     put_place(from, p, NULL, out);
     for (size_t i = 0; rows != NULL && i < rows->n; i++)
@@ -70,7 +70,7 @@ enum status virtual_fill_placement(const struct virtual_source *from, struct vir
             continue;
         virtual_put_place(from, &(struct place){.table = t}, out);
         for (size_t k = table_has_row_id(t) ? 1 : 0; k < t->n_indexes; k++)
-            virtual_put_place(from, &(struct place){.table = t, .index = &t->indexes[k]}, out);
+            put_place(from, &(struct place){.table = t, .index = &t->indexes[k]}, NULL, out);
     }
     return ST_OK;
 }

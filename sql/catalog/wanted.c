@@ -51,6 +51,20 @@ static struct wanted_range *new_range(struct ranges *r)
     return &r->items[r->n++];
 }
 
+/* The first key of an index; index_id 0: of the table. */
+static struct bytes first_key(const struct ranges *r, uint32_t table_id, uint32_t index_id)
+{
+    struct buf key = {0};
+    struct bytes copy;
+
+    row_put_table(&key, table_id);
+    if (index_id > 0)
+        key_put_id(&key, index_id);
+    copy = arena_copy(r->mem, buf_bytes(&key));
+    buf_fini(&key);
+    return copy;
+}
+
 /* The keys from `start` on and below `end` belong to the place. */
 static enum status add(struct ranges *r, struct place p, struct bytes start, struct bytes end,
                        struct err *err)
@@ -69,23 +83,11 @@ static enum status add(struct ranges *r, struct place p, struct bytes start, str
     }
     policy = arena_alloc(r->mem, sizeof *policy);
     st = policy_parse(bytes_str(text), policy, err);
-    *new_range(r) = (struct wanted_range){start, end, policy, full_name(r, &whose)};
+    *new_range(r) = (struct wanted_range){start, end, policy, full_name(r, &whose),
+                                          whose.table == NULL ? bytes_of(NULL, 0)
+                                                              : first_key(r, whose.table->id, 0)};
     r->whose = whose;
     return st;
-}
-
-/* The first key of an index; index_id 0: of the table. */
-static struct bytes first_key(const struct ranges *r, uint32_t table_id, uint32_t index_id)
-{
-    struct buf key = {0};
-    struct bytes copy;
-
-    row_put_table(&key, table_id);
-    if (index_id > 0)
-        key_put_id(&key, index_id);
-    copy = arena_copy(r->mem, buf_bytes(&key));
-    buf_fini(&key);
-    return copy;
 }
 
 /* As the first part of an index's keys. */

@@ -56,6 +56,14 @@ static enum status change(struct change *c, const void *stmt, struct err *err)
         st = ddl_place_rows(c, s, p.table, (const char *)text.ptr, err);
         goto out;
     }
+    if (place_drops_residency(c->named, &p, (const char *)text.ptr)) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                      "table \"%s\" has a residency, and the policy for its index has none",
+                      p.table->name);
+        st = err_hint(
+            err, "An index holds values of the rows: say where they may be, with residency (...).");
+        goto out;
+    }
     place_key(&p, key);
     st = ddl_put_text(c, OBJECT_PLACEMENT, place_stands_in(&p), key, (const char *)text.ptr, err);
 out:
@@ -86,6 +94,7 @@ static enum status prove(const struct ddl_env *env, const struct policy *p, bool
     arena_init(&mem, env->memory);
     if (from != NULL)
         from->look(from->arg, &mem, &t);
+    topology_note_drained(&t);
     st = policy_prove(&t, p, err);
     *out_outside = has_replicas_outside(&t, p);
     arena_fini(&mem);

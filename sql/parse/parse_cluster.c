@@ -8,7 +8,7 @@
  *                             PREFER NODE {n | NONE}
  *                             SET LEADER [TO] [NODE] n
  *     ALTER CLUSTER DRAIN NODE n
- *                   {PAUSE | RESUME} PLACEMENT
+ *                   {PAUSE | RESUME | RESET} PLACEMENT
  *                   DRILL KILL 'nodes' FOR 'time' [ABORT IF 'rule']
  *
  * and {CANCEL | PAUSE | RESUME} JOB n; and ALTER {TABLE | INDEX} name SPLIT AT VALUES (...), ...
@@ -97,10 +97,14 @@ static bool general_action(struct words *w, struct alter_cluster_stmt *s)
         drill(w, s);
         return true;
     }
-    if (!words_accept(w, "pause") && !words_accept(w, "resume"))
+    if (words_accept(w, "pause"))
+        s->change = CLUSTER_PAUSE;
+    else if (words_accept(w, "resume"))
+        s->change = CLUSTER_RESUME;
+    else if (words_accept(w, "reset"))
+        s->change = CLUSTER_RESET;
+    else
         return false;
-    s->change =
-        strcasecmp(w->list.items[w->at - 1].str, "pause") == 0 ? CLUSTER_PAUSE : CLUSTER_RESUME;
     words_expect(w, "placement");
     return true;
 }

@@ -2,15 +2,21 @@
 #
 #   balance   60 tablets under a policy; a node is drained and another one joins. Bytes and leaders even out to within a tenth of the
 #             average, and then nothing moves for SECONDS (600).
+#   plain     the same without any policy.
+#   hot       one node leads all the busy tablets, without a policy and then under one that names the leaders' region: they are shared,
+#             each node leads as many as before, and then nothing moves for SECONDS (120).
 #   driver    kill -9 of the node that drives 20 moves or more, in the midst of them: all finish.
 #   regions   five nodes in three regions, 30 and 80 ms apart. A policy is applied under writes from all regions, and none fails; writes
 #             and reads, measured for SECONDS (20), are within a fifth of the prediction; eu is killed, and writes go on within the
 #             lease and 2 s.
 #   drill     the same five nodes: a drill cuts eu off for SECONDS (10), and passes; one is aborted by its rule; and the node that coordinates a
 #             third one is killed, after which nothing stays cut.
+#   large     70 nodes (or NODES): all join, get their share of 210 tablets and serve clients; one is killed, one is drained.
+#   planning  2,000 tablets under a policy, at rest for SECONDS (60): how much of a processor the driver takes.
+#   copy      a tablet of 500 MB (or MEGABYTES) is copied to an empty node: how fast, and what clients see of it.
 #
 # The clients are pgbench at a steady rate. Each transaction raises a counter, and the sum of all counters is what was acknowledged.
-# Environment: BIN, CHAOS_BIN.
+# Environment: BIN, CHAOS_BIN; FLAGS for all nodes, such as "--lease 10s" on a machine that others keep busy.
 source [file join [file dirname [info script]] .. harness cluster.tcl]
 source [file join [file dirname [info script]] campaign.tcl]
 
@@ -30,8 +36,12 @@ proc start {args} {
     }
 }
 
+proc setting {name default} {
+    return [expr {[info exists ::env($name)] ? $::env($name) : $default}]
+}
+
 proc create {nodes args} {
-    campaign::create -nodes $nodes -found 3 -flags $args
+    campaign::create -nodes $nodes -found 3 -flags [concat $args [setting FLAGS {}]]
     set ::flags $::cluster::s(flags)
 }
 
@@ -109,15 +119,16 @@ proc moves {} {
     return [exec cat {*}[glob [cluster::root]/n*.log] | awk {/ (placement.step|tablet.leader_shared) / { n++ } END { print n + 0 }}]
 }
 
+# Longer than --balance-after, and than it takes to measure a load.
 proc wait_still {node} {
     set last -1
-    cluster::wait "nothing to move for 25 s" 300000 {
+    cluster::wait "nothing to move for 50 s" 900000 {
         if {[moves] != $last || [value $node "SELECT count(*) FROM meridian.jobs WHERE ended IS NULL"] > 0} {
             set last [moves]
             set since [cluster::now]
         }
         after 1000
-        expr {[cluster::now] - $since > 25000}
+        expr {[cluster::now] - $since > 50000}
     }
 }
 
@@ -134,13 +145,19 @@ proc check_even {node} {
 
 # ---- the cases ----
 
-proc balance {} {
+proc plain {} {
+    balance ""
+}
+
+proc balance {{policy "voters (eu 3), survive node"}} {
     create 6
     start 1 eu 2 eu 3 eu
     start 4 eu 5 eu
     fill [cluster::wait_writable] 1000 2000
     set load [load_start 1 $::write 50 4]
-    cluster::sql 1 "ALTER DATABASE meridian SET PLACEMENT (voters (eu 3), survive node)"
+    if {$policy ne ""} {
+        cluster::sql 1 "ALTER DATABASE meridian SET PLACEMENT ($policy)"
+    }
     wait_still 1
     check_even 1
 
@@ -158,6 +175,43 @@ proc balance {} {
     after [expr {1000 * ($::seconds eq "" ? 600 : $::seconds)}]
     puts "at rest: [describe [load_stop $load]]"
     campaign::expect "nothing moves any more, but [expr {[moves] - $before}] steps were done" {[moves] == $before}
+    check_sum 1
+}
+
+# Reads of three tablets that the node leads now; returns the load.
+proc heat {node} {
+    set hot [cluster::sql 1 "SELECT substring(start_key FROM '\\d+') FROM meridian.tablets WHERE leader = $node AND start_key LIKE 'items(%' LIMIT 3"]
+    return [load_start 1 "SELECT sum(n) FROM items WHERE id IN ([join [lmap at $hot {string cat "$at + :id % 10"}] {, }])" 600 2]
+}
+
+proc hot {} {
+    create 3
+    start 1 eu 2 eu 3 eu
+    set ::tablets 12
+    fill [cluster::wait_writable] 100 32
+    set writes [load_start 1 $::write 10 2]
+    foreach policy {"" "voters (eu 3), leaders (eu)"} {
+        if {$policy ne ""} {
+            cluster::sql 1 "ALTER DATABASE meridian SET PLACEMENT ($policy)"
+        }
+        wait_still 1
+        set led {SELECT leader, count(*), sum(reads_per_s) FROM meridian.tablets GROUP BY 1 ORDER BY 1}
+        set counts [lmap row [cluster::sql 1 $led] {lindex $row 1}]
+        set before [moves]
+        set began [cluster::now]
+        set reads [heat 2]
+        cluster::wait "leaders to move" 120000 {expr {[moves] > $before}}
+        puts "policy ($policy): leaders move after [seconds_since $began] s"
+        after [expr {1000 * ($::seconds eq "" ? 120 : $::seconds)}]
+        set now [cluster::sql 1 $led]
+        puts "[expr {[moves] - $before}] steps; node, tablets led, reads a second: $now"
+        campaign::expect "two swaps, and no more" {[moves] - $before == 4}
+        campaign::expect "each node leads as many as before" {[lmap row $now {lindex $row 1}] eq $counts}
+        set rates [lsort -integer [lmap row $now {lindex $row 2}]]
+        campaign::expect "the load is shared" {[lindex $rates end] < 1.2 * [lindex $rates 0]}
+        load_stop $reads
+    }
+    load_stop $writes
     check_sum 1
 }
 
@@ -298,8 +352,129 @@ proc drill {} {
     check_sum 3
 }
 
-if {$case ni {balance driver regions drill}} {
-    puts stderr "usage: tclsh placement.tcl balance|driver|regions|drill ?SECONDS?"
+# ---- size and speed ----
+
+# Seconds of a processor that these nodes have used, in threads of that name.
+proc cpu {nodes {thread *}} {
+    set ns 0
+    foreach i $nodes {
+        foreach task [glob /proc/[cluster::pid $i]/task/*] {
+            catch {
+                if {[string match $thread [first_line $task/comm]]} {
+                    incr ns [lindex [first_line $task/schedstat] 0]
+                }
+            }
+        }
+    }
+    return [expr {$ns / 1e9}]
+}
+
+proc first_line {path} {
+    set f [open $path]
+    gets $f line
+    close $f
+    return $line
+}
+
+# In percent of one processor, over so many seconds.
+proc cpu_share {seconds args} {
+    set before [cpu {*}$args]
+    after [expr {1000 * $seconds}]
+    return [format %.2f [expr {100 * ([cpu {*}$args] - $before) / $seconds}]]
+}
+
+proc large {} {
+    set n [setting NODES 70]
+    create $n --cache 32MB
+    start 1 eu 2 eu 3 eu
+    set ::tablets [expr {3 * $n}]
+    fill [cluster::wait_writable] 50 20000
+    set began [cluster::now]
+    for {set i 4} {$i <= $n} {incr i} {
+        start $i eu
+    }
+    cluster::wait "all nodes to be up" 120000 {expr {[value $n "SELECT count(*) FROM meridian.nodes WHERE state = 'up'"] == $n}}
+    puts "$n nodes are up after [seconds_since $began] s"
+    set load [load_start $n $::write 10 4]
+    wait_still 1
+    puts "[moves] steps in [seconds_since $began] s: [describe [load_stop $load]]"
+    set spread {SELECT min(replicas), max(replicas), min(leaders), max(leaders), count(problem) FROM meridian.nodes}
+    puts "least and most replicas, leaders; problems: [cluster::sql $n $spread]"
+    campaign::expect "each node has replicas" {[value $n $spread] > 0}
+    puts "at rest all nodes together take [cpu_share 20 [cluster::nodes]]% of a processor"
+
+    set load [load_start $n $::write 10 4]
+    cluster::kill [expr {$n - 1}]
+    after 10000
+    start [expr {$n - 1}] eu
+    meridian 1 node drain [expr {$n - 2}]
+    campaign::expect "a node that is drained ends with 0" {[cluster::reap [expr {$n - 2}]] == 0}
+    puts "a node is killed, and one drained: [describe [load_stop $load]]"
+    check_sum [expr {$n - 3}]
+}
+
+proc planning {} {
+    create 4 --max-tablets 3000
+    start 1 eu 2 eu 3 eu
+    cluster::sql [cluster::wait_writable] "CREATE TABLE items (id INT PRIMARY KEY)"
+    cluster::sql 1 "ALTER DATABASE meridian SET PLACEMENT (voters (eu 3), survive node)"
+    for {set at 0} {$at < 2000} {incr at 50} {
+        set values {}
+        for {set k 0} {$k < 50} {incr k} {
+            lappend values ([expr {$at + $k}])
+        }
+        cluster::sql 1 "ALTER TABLE items SPLIT AT VALUES [join $values ,]"
+    }
+    wait_still 1
+    set seconds [expr {$::seconds eq "" ? 60 : $::seconds}]
+    set share [cpu_share $seconds {1 2 3} mrd-placement]
+    puts "[value 1 {SELECT count(*) FROM meridian.tablets}] tablets: planning takes $share% of a processor"
+    campaign::expect "planning takes under 1% of a processor" {$share > 0 && $share < 1}
+}
+
+proc copy {} {
+    set mb [setting MEGABYTES 500]
+    create 5 --split-bytes 0 --log-keep 10 --checkpoint 10s --balance-after 1h
+    start 1 eu 2 eu 3 eu
+    cluster::sql [cluster::wait_writable] "CREATE TABLE items (id INT PRIMARY KEY, n INT NOT NULL, ballast TEXT)"
+    set ::rows [expr {1000 * $mb}]
+    for {set at 0} {$at < $::rows} {incr at 5000} {
+        cluster::sql 1 "INSERT INTO items SELECT g, 0, repeat(md5(g::text), 32) FROM generate_series($at, $at + 4999) g"
+    }
+    foreach {node rate} {4 1GB 5 25MB} {
+        foreach i {1 2 3} {
+            cluster::stop $i
+            set ::flags [concat [lsearch -all -inline -not -regexp $::flags ^--snapshot-rate=] --snapshot-rate=$rate]
+            start $i eu
+        }
+        start $node eu
+        set loads [list [load_start 1 $::write 100 4] [load_start 1 $::read 200 4]]
+        after 20000
+        set began [clock milliseconds]
+        set used [cpu $node]
+        cluster::sql 1 "ALTER CLUSTER ADD NODE $node"
+        set ended [clock milliseconds]
+        set bytes [value 1 "SELECT sum(bytes) FROM meridian.tablets"]
+        puts [format "at most %s a second: %d MB in %.1f s, %.1f MB/s; the new node took %.1f s of a processor" $rate [expr {$bytes / 1000000}] \
+            [expr {($ended - $began) / 1e3}] [expr {$bytes / 1e3 / ($ended - $began)}] [expr {[cpu $node] - $used}]]
+        foreach load $loads what {writes reads} {
+            set done [load_stop $load]
+            puts "  $what before: [describe [between $done [expr {$began - 15000}] $began]]"
+            puts "  $what meanwhile: [describe [between $done $began $ended]]"
+        }
+        cluster::sql 1 "ALTER CLUSTER REMOVE NODE $node"
+        cluster::stop $node
+    }
+    check_sum 1
+}
+
+proc between {done from to} {
+    return [lmap row $done {if {[lindex $row 0] < $from || [lindex $row 0] > $to} continue; set row}]
+}
+
+set cases {balance plain hot driver regions drill large planning copy}
+if {$case ni $cases} {
+    puts stderr "usage: tclsh placement.tcl [join $cases |] ?SECONDS?"
     exit 64
 }
 campaign::run $case

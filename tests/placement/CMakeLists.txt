@@ -17,3 +17,9 @@ if(NOT MRD_SANITIZE) # a deliberate bug is found or not, whatever watches
   set_tests_properties(placement.mutants PROPERTIES TIMEOUT 900 LABELS sim)
 endif()
 set_tests_properties(placement.seeds PROPERTIES TIMEOUT 900 LABELS sim)
+
+# How long the planner takes for a large cluster. No test runs it.
+add_executable(placement-bench bench/plan_bench.c)
+target_compile_options(placement-bench PRIVATE ${MRD_WARNINGS})
+target_link_libraries(placement-bench PRIVATE mrd_placement_core)
+mrd_release_only(placement-bench)

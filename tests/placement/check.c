@@ -119,21 +119,33 @@ static bool is_forced(const struct world *w, const struct policy *p, const struc
     return false;
 }
 
-/* Who has been away for long may be taken for lost, or not yet: a step that is right one way or the other is right. Who is down and drained is given up. */
+/* It is drained, and down, or cut off from the node that drains it. */
+static bool is_given_up(struct world *w, node_id node)
+{
+    const struct sjob *job = shell_job(w, node);
+
+    return job != NULL &&
+           (!w->nodes[node].up || (job->owner != 0 && !world_reaches(w, job->owner, node)));
+}
+
+/* Who has been away for long may be taken for lost, or not yet: a step that is right one way or the other is right. */
 static void check_promise(struct world *w, size_t group, const struct srange *r,
                           const struct paxos_config *was, const struct gone *lost)
 {
     const struct sgroup *g = &w->groups[group];
     const struct policy *p = &r->policy;
-    struct gone silent, known = *lost;
+    const struct sjob *job = shell_job(w, 0);
+    struct gone silent, unheard, known = *lost; /* by the leader; by the driver */
 
     for (node_id i = 1; i <= w->n_nodes; i++) {
         known.at[i] &= w->now - w->nodes[i].changed_at >
                        GRACE; /* else it might as well have gone after the step */
-        silent.at[i] = is_silent(w, g->leader, i) || (shell_job(w, i) != NULL && !w->nodes[i].up);
+        silent.at[i] = is_silent(w, g->leader, i) || is_given_up(w, i);
+        unheard.at[i] = is_silent(w, job != NULL ? job->owner : 0, i);
     }
     if (!is_new(w, r) && !is_forced(w, p, was, &g->config) &&
-        breaks(w, p, was, &g->config, &known) && breaks(w, p, was, &g->config, &silent))
+        breaks(w, p, was, &g->config, &known) && breaks(w, p, was, &g->config, &silent) &&
+        breaks(w, p, was, &g->config, &unheard))
         world_fail(w, "tablet %zu does not survive %u %s any more", group, p->n_survive,
                    domain_name(p->survive));
 }
@@ -228,10 +240,13 @@ static void check_patience(struct world *w, size_t group, const struct paxos_con
     const struct snode *n = &w->nodes[node];
     int64_t away = w->now - n->changed_at;
     const struct srange *r = world_range(w, group);
+    const struct sjob *job = shell_job(w, 0);
 
     if (!votes(was, node) || votes(&w->groups[group].config, node) || n->up ||
         shell_job(w, node) != NULL || (r != NULL && !all_kept(w, was, &r->policy)))
         return;
+    if (job != NULL && job->owner != 0 && w->now - w->nodes[job->owner].seen[node] > LOST_AFTER)
+        return; /* it was cut off from the driver before it went down */
     if (away > DOWN_FOR_SURE_S * SECOND && away < LOST_AFTER - SECOND)
         world_fail(w, "tablet %zu has left node %u, which is away for %d s", group, node,
                    (int)(away / SECOND));
@@ -257,11 +272,20 @@ void check_change(struct world *w, size_t group, const struct paxos_config *was)
 
         if (comes)
             check_drained(w, group, i);
+        if (comes && r == NULL && w->groups[group].pinned && w->empties == 0)
+            world_fail(w, "tablet %zu was placed by hand, and comes to node %u", group, i);
         if (comes && r != NULL)
             check_residency(w, group, r, i);
         check_flapping(w, group, was, i);
         check_patience(w, group, was, i);
     }
+}
+
+/* Leaders that keep changing places are moves without end, too. */
+void check_transfer(struct world *w, size_t group, node_id to)
+{
+    if (w->groups[group].leader != to)
+        w->quiet_since = w->now;
 }
 
 void world_cause(struct world *w)
@@ -359,6 +383,29 @@ static void check_policy(struct world *w, size_t group, const struct policy *p)
                    config_text(&g->config, text));
 }
 
+/* Without a policy each region has as many voters as at first. Lost ones are replaced where there is room, unless people have placed them. */
+static void check_shape(struct world *w, size_t group)
+{
+    const struct sgroup *g = &w->groups[group];
+    struct policy p = {.n_survive = 0};
+    char text[256];
+
+    for (size_t i = 0; i < w->n_regions; i++) {
+        struct policy_region *r = &p.voters.at[p.voters.n++];
+        uint32_t now = 0;
+
+        r->name[0] = (char)('a' + i);
+        for (size_t k = 0; k < g->first.n; k++)
+            r->n += w->nodes[g->first.members[k].node].at.region[0] == r->name[0];
+        for (size_t k = 0; k < g->config.n; k++)
+            now += w->nodes[g->config.members[k].node].at.region[0] == r->name[0];
+        if (now != r->n)
+            world_fail(w, "tablet %zu has another shape: %s", group, config_text(&g->config, text));
+    }
+    if (!g->pinned && g->first.n >= VIEW_VOTERS_LEAST)
+        check_policy(w, group, &p);
+}
+
 void check_end(struct world *w)
 {
     char text[256];
@@ -376,6 +423,8 @@ void check_end(struct world *w)
             world_fail(w, "nobody leads tablet %zu: %s", i, config_text(&g->config, text));
         if (r != NULL)
             check_policy(w, i, &r->policy);
+        else
+            check_shape(w, i);
         for (size_t k = 0; r == NULL && k < g->config.n; k++)
             if (g->config.members[k].part != PAXOS_PART_VOTER)
                 world_fail(w, "tablet %zu keeps what was begun: %s", i,

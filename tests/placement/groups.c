@@ -116,6 +116,7 @@ static void leave_joint(struct world *w, struct sgroup *g)
 static void lead(struct world *w, struct sgroup *g, node_id node)
 {
     g->leader = node;
+    g->led_at = w->now;
     g->prefer_at = w->now + 2 * SECOND;
     world_trace(w, "tablet %zu: node %u leads", (size_t)(g - w->groups), node);
 }
@@ -248,8 +249,10 @@ void ask_leader(struct group *far, struct group_ask *io)
                       : can_lead(w, g, io->to) && world_reaches(w, g->leader, io->to)
                           ? PAXOS_TAKEN
                           : PAXOS_BEHIND;
-        if (io->verdict == PAXOS_TAKEN)
+        if (io->verdict == PAXOS_TAKEN) {
+            check_transfer(w, far->number - 1, io->to);
             lead(w, g, io->to);
+        }
     }
     io->config = g->config;
     io->config_slot = g->config_slot;
@@ -317,7 +320,10 @@ void groups_make(struct world *w)
             } while (voters[k] == 0);
         g->bytes = rng_between(&w->rng, 0, 200) * MIB;
         g->config_slot = 1;
+        g->load = rng_chance(&w->rng, 0.5) ? rng_between(&w->rng, 500, 5000) : 0;
+        g->pinned = rng_chance(&w->rng, 0.3);
         paxos_config_of(&g->config, voters, n);
+        g->first = g->config;
         for (size_t k = 0; k < n; k++) {
             g->on[voters[k]].has = g->bytes;
             g->on[voters[k]].holds = GROUP_HOLDS_ROWS;

@@ -104,6 +104,14 @@ static struct bytes key_of(size_t group)
     return bytes_of(&keys[group], group > 0);
 }
 
+/* A new leader has counted nothing yet. */
+static struct tablet_load load_of(const struct world *w, const struct sgroup *g)
+{
+    if (w->now - g->led_at < MEASURED)
+        return (struct tablet_load){.known = false};
+    return (struct tablet_load){true, g->load - g->load / 20, g->load + g->load / 20};
+}
+
 static void see_tablets(const struct world *w, const struct snode *n, struct view *v)
 {
     v->t.tablets = arena_alloc(&v->mem, w->n_groups * sizeof *v->t.tablets);
@@ -115,8 +123,11 @@ static void see_tablets(const struct world *w, const struct snode *n, struct vie
             v->t.partial |= g->leader == 0;
             continue;
         }
-        v->t.tablets[v->t.n_tablets++] = (struct topology_tablet){
-            .group = i + 1, .start = key_of(i), .bytes = g->bytes, .leader = g->leader};
+        v->t.tablets[v->t.n_tablets++] = (struct topology_tablet){.group = i + 1,
+                                                                  .start = key_of(i),
+                                                                  .bytes = g->bytes,
+                                                                  .leader = g->leader,
+                                                                  .load = load_of(w, g)};
         see_replicas(g, i + 1, v);
     }
 }
@@ -137,6 +148,14 @@ static void see_policies(const struct world *w, struct view *v)
     }
 }
 
+static void see_pins(const struct world *w, struct view *v)
+{
+    v->pinned = arena_alloc(&v->mem, w->n_groups * sizeof *v->pinned);
+    for (size_t i = 0; i < w->n_groups; i++)
+        if (w->groups[i].pinned)
+            v->pinned[v->n_pinned++] = (struct pinned_range){key_of(i), key_of(i + 1)};
+}
+
 static enum status look(struct world *w, struct snode *n, node_id drains, struct view *out,
                         struct err *err)
 {
@@ -154,6 +173,7 @@ static enum status look(struct world *w, struct snode *n, node_id drains, struct
             if (w->jobs[i].id == id && !w->jobs[i].over && w->jobs[i].drains != 0)
                 view_drain(out, w->jobs[i].drains, drains);
     see_policies(w, out);
+    see_pins(w, out);
     return ST_OK;
 }
 

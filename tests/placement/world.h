@@ -26,6 +26,7 @@ enum { NODES = 14, GROUPS = 9, JOBS = 24, DRIVES = 6, CATALOG = 0 };
 #define T_QUIET    (15 * SECOND) /* nothing to do for so long: it has ended */
 #define LOST_AFTER (20 * SECOND)
 #define GRACE      (4 * SECOND) /* a change of policies or nodes is seen within a look and a few steps */
+#define MEASURED   (5 * SECOND)
 #define MIB        (1 << 20)
 
 /* What a node does for a job. */
@@ -64,6 +65,9 @@ struct sgroup {
     node_id leader;
     int64_t elect_at, prefer_at;
     int64_t bytes;
+    int64_t load, led_at;      /* keys a second; its leader knows that after MEASURED */
+    bool pinned;               /* people have placed it by hand */
+    struct paxos_config first; /* as it was made */
     struct {
         enum group_holds holds; /* for as long as the store lives */
         int64_t has;            /* bytes, of a member */
@@ -136,6 +140,8 @@ struct sjob *shell_new_job(struct world *w, node_id drains);
 /* check.c */
 void check_step(struct world *w); /* each tick: who reaches whom */
 void check_change(struct world *w, size_t group, const struct paxos_config *was);
+/* A job lets another node lead it. */
+void check_transfer(struct world *w, size_t group, node_id to);
 void check_leaves(struct world *w, node_id node, const char *what);
 /* Whoever is lost for good leaves every tablet with a quorum that has all data. */
 bool check_can_lose(const struct world *w, const size_t *lost, size_t n);

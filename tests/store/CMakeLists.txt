@@ -11,10 +11,10 @@ foreach(name store store_real store_snapshot store_members store_witness store_c
   set_tests_properties(${name} PROPERTIES TIMEOUT 300 LABELS store ENVIRONMENT "${MRD_TEST_ENV}")
 endforeach()
 
-foreach(name store idle)
+foreach(name store idle insert)
   add_executable(bench_${name} bench_${name}.c)
   target_compile_options(bench_${name} PRIVATE ${MRD_WARNINGS})
   target_link_libraries(bench_${name} PRIVATE store_cluster)
 endforeach()
 target_sources(bench_store PRIVATE bare_logs.c)
-mrd_release_only(bench_store bench_idle)
+mrd_release_only(bench_store bench_idle bench_insert)

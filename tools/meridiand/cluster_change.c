@@ -94,6 +94,7 @@ static enum status change_group(struct group *g, const struct alter_cluster_stmt
     case CLUSTER_DRILL:
     case CLUSTER_PAUSE:
     case CLUSTER_RESUME:
+    case CLUSTER_RESET:
         break; /* they concern no single group */
     }
     return ST_OK;
@@ -253,6 +254,60 @@ static void say_votes(const struct cluster_info *info, const struct cluster_pati
     how->say(how->say_arg, text);
 }
 
+/* Changes by hand, beside the driver */
+
+/* Of the tablets that node a has a replica of, one that node b votes in (b == 0: any of them); 0: there is none. */
+static group_id find_shared(const struct cluster_info *info, node_id a, node_id b)
+{
+    struct topology t;
+    struct arena mem;
+    group_id of_a = 0, of_b = 0;
+    bool found = false;
+
+    arena_init(&mem, 0);
+    info->topology->look(info->topology->arg, &mem, &t);
+    for (size_t i = 0; i < t.n_replicas && !found; i++) { /* those of a tablet stand together */
+        const struct topology_replica *r = &t.replicas[i];
+
+        of_a = r->node == a ? r->group : of_a;
+        of_b = r->node == b && r->kind != REPLICA_READ ? r->group : of_b;
+        found = of_a != 0 && (b == 0 || of_a == of_b);
+    }
+    arena_fini(&mem);
+    return found ? of_a : 0;
+}
+
+/* Before anything moves: the new node may have been given its share of the replicas already. */
+static enum status check_replace(const struct cluster_info *info, node_id old, node_id new_node,
+                                 struct err *err)
+{
+    group_id both = old == new_node ? 0 : find_shared(info, old, new_node);
+
+    if (both == 0)
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                  "node %u has a vote of its own in group %llu", new_node,
+                  (unsigned long long)both);
+    return err_hint(err, "Let the cluster choose who takes each replica: meridian node drain %u",
+                    old);
+}
+
+static struct driver_manual manual_of(const struct alter_cluster_stmt *what)
+{
+    struct driver_manual m = {.group = what->group, .coming = what->nodes};
+
+    if (what->change == CLUSTER_ADD || what->change == CLUSTER_MOVE)
+        m.n_coming = what->n_nodes;
+    if (what->change == CLUSTER_REPLACE) {
+        m.coming = &what->nodes[1];
+        m.n_coming = 1;
+    }
+    /* That a node comes to all tablets, or leaves them all, says nothing of where they are to be. */
+    m.pins = what->change == CLUSTER_MOVE ||
+             (what->group != 0 && what->change != CLUSTER_LEADER && what->change != CLUSTER_PREFER);
+    return m;
+}
+
 /* The changes */
 
 static enum status drain(const struct cluster_info *info, node_id node, struct news *news,
@@ -285,9 +340,10 @@ static enum status change_members(const struct cluster_info *info,
     bool votes = what->change == CLUSTER_ADD && what->parts[0] != CLUSTER_LEARNER;
     enum status st;
 
-    TRY(check_nodes(info->store, what, err));
     if (what->group != 0)
         return change_one(info, what, &wait, err);
+    if (what->change == CLUSTER_REPLACE)
+        TRY(check_replace(info, what->nodes[0], what->nodes[1], err));
     if (votes || what->change == CLUSTER_REPLACE || what->change == CLUSTER_MOVE) {
         /* all tablets at once: a node waits a second or two for its first word of each */
         wait.begin = true;
@@ -295,10 +351,36 @@ static enum status change_members(const struct cluster_info *info,
         wait.begin = false;
     }
     TRY(change_all(info, what, &wait, err));
-    if (what->change == CLUSTER_REMOVE || what->change == CLUSTER_REPLACE)
+    if (what->change == CLUSTER_REMOVE || what->change == CLUSTER_REPLACE) {
+        if (find_shared(info, what->nodes[0], 0) != 0) /* a step of the driver was under way */
+            TRY(change_all(info, what, &wait, err));
         let_go(info->store, what->nodes[0]);
+    }
     if (votes)
         say_votes(info, how);
+out:
+    return st;
+}
+
+/* The members have changed even if that cannot be noted: then people are told, and it is no error. */
+static enum status change_by_hand(const struct cluster_info *info,
+                                  const struct alter_cluster_stmt *what, struct news *news,
+                                  struct err *err)
+{
+    const struct driver_manual m = manual_of(what);
+    struct err why;
+    char text[sizeof why.msg + 64];
+    enum status st;
+
+    TRY(check_nodes(info->store, what, err));
+    TRY(driver_manual_begin(info->driver, &m, err));
+    st = change_members(info, what, news, err);
+    if (st == ST_OK && driver_manual_pin(info->driver, &m, &why) != ST_OK) {
+        (void)snprintf(text, sizeof text, "the replicas have moved, but may be balanced again: %s",
+                       why.msg);
+        news->how->say(news->how->say_arg, text);
+    }
+    driver_manual_end(info->driver);
 out:
     return st;
 }
@@ -319,6 +401,8 @@ enum status cluster_change(void *arg, const struct alter_cluster_stmt *what,
         return driver_ask(info->driver, DRIVER_PAUSE, err);
     case CLUSTER_RESUME:
         return driver_ask(info->driver, DRIVER_RESUME, err);
+    case CLUSTER_RESET:
+        return driver_unpin_all(info->driver, err);
     case CLUSTER_ADD:
     case CLUSTER_REMOVE:
     case CLUSTER_REPLACE:
@@ -327,5 +411,5 @@ enum status cluster_change(void *arg, const struct alter_cluster_stmt *what,
     case CLUSTER_LEADER:
         break;
     }
-    return change_members(info, what, &news, err);
+    return change_by_hand(info, what, &news, err);
 }

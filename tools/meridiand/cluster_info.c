@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #include "base/clock.h"
+#include "placement/driver.h"
 #include "storage/group/members.h"
 #include "tools/meridiand/drill.h"
 
@@ -182,6 +183,16 @@ static void drill(const struct cluster_info *info, const struct rows *rows)
     drills_report(info->drills, rows->fn, rows->arg);
 }
 
+static void placement(const struct cluster_info *info, const struct rows *rows)
+{
+    struct err err;
+
+    if (driver_check_done(info->driver, &err) == ST_OK)
+        put(rows, "done", "%s", "every tablet is where it should be");
+    else
+        put(rows, "waits_for", "%s", err.msg);
+}
+
 static void one_metric(void *arg, const char *name, int64_t value)
 {
     put(arg, name, "%" PRId64, value);
@@ -207,6 +218,7 @@ static const struct {
     {"groups", "all groups of this node; group_N shows one, log_N its log", NULL},
     {"members", "who votes, learns or witnesses, and how far each is", members},
     {"metrics", "counters and gauges of this node", metrics},
+    {"placement", "whether all policies are kept now, or what is left to do", placement},
     {"time", "this node's source of time and its bound", time_source},
 };
 

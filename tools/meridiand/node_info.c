@@ -110,8 +110,18 @@ static const struct paxos_peer_view *view_of(const struct group_ask *a, node_id 
     return NULL; /* the leader itself */
 }
 
+static struct tablet_load load_of(const struct cluster_info *info, struct group *g)
+{
+    struct load_span s = txn_tablet_load(info->space, group_number(g));
+
+    if (!s.known || s.most > UINT32_MAX)
+        return (struct tablet_load){.known = false};
+    return (struct tablet_load){true, (int64_t)s.least, (int64_t)s.most};
+}
+
 /* What only a leader knows of the others. */
-static void count_led(struct group *g, struct node_report *r, struct arena *mem, size_t *cap)
+static void count_led(const struct cluster_info *info, struct group *g, struct node_report *r,
+                      struct arena *mem, size_t *cap)
 {
     struct tablet_size size;
     struct group_ask a;
@@ -119,8 +129,10 @@ static void count_led(struct group *g, struct node_report *r, struct arena *mem,
     members_look(g, &a);
     tablet_size(group_tablet(g), bytes_of(NULL, 0), NULL, &size);
     if (!tablet_range(group_tablet(g))->none)
-        r->tablets[r->n_tablets++] = (struct node_tablet){
-            group_number(g), tablet_range(group_tablet(g))->start, size.known ? size.bytes : 0};
+        r->tablets[r->n_tablets++] =
+            (struct node_tablet){group_number(g), tablet_range(group_tablet(g))->start,
+                                 size.known ? size.bytes : 0, load_of(info, g)};
+    r->unmeasured |= !size.known && !tablet_range(group_tablet(g))->none;
     for (size_t i = 0; i < a.config.n; i++) {
         const struct paxos_member *is = &a.config.members[i];
         const struct paxos_peer_view *view = view_of(&a, is->node);
@@ -154,6 +166,14 @@ static void add_left(struct group *g, struct node_report *r)
         to->ids[to->n++] = group_number(g);
 }
 
+static bool has_old_log(struct group *g)
+{
+    struct group_report is;
+
+    group_describe(g, &is);
+    return is.first <= tablet_range(group_tablet(g))->since;
+}
+
 static void count_groups(const struct cluster_info *info, struct arena *mem, struct node_report *r)
 {
     size_t n = 0, cap = 0;
@@ -164,6 +184,7 @@ static void count_groups(const struct cluster_info *info, struct arena *mem, str
     r->headless.ids = arena_alloc(mem, n * sizeof *r->headless.ids);
     r->rows.ids = arena_alloc(mem, n * sizeof *r->rows.ids);
     r->logs.ids = arena_alloc(mem, n * sizeof *r->logs.ids);
+    r->old_logs.ids = arena_alloc(mem, n * sizeof *r->old_logs.ids);
     r->tablets = arena_alloc(mem, n * sizeof *r->tablets);
     for (struct group *g = NULL; n > 0 && (g = store_next_group(info->store, g)) != NULL; n--) {
         node_id leader;
@@ -176,13 +197,25 @@ static void count_groups(const struct cluster_info *info, struct arena *mem, str
         }
         leader = group_leader(g);
         r->replicas++;
+        if (has_old_log(g))
+            r->old_logs.ids[r->old_logs.n++] = group_number(g);
         if (leader == 0)
             r->headless.ids[r->headless.n++] = group_number(g);
         if (leader != info->options->node)
             continue;
         r->led.ids[r->led.n++] = group_number(g);
-        count_led(g, r, mem, &cap);
+        count_led(info, g, r, mem, &cap);
     }
+}
+
+static void mark_drained(const struct cluster_info *info, struct node_report *r)
+{
+    node_id nodes[STORE_NODES_MAX];
+    size_t n = driver_draining(info->driver, nodes);
+
+    for (size_t i = 0; i < n; i++)
+        if (seen(r, nodes[i]) != NULL)
+            seen(r, nodes[i])->drained = true;
 }
 
 static void report(struct node_info *ni, struct arena *mem, struct node_report *r)
@@ -202,11 +235,14 @@ static void report(struct node_info *ni, struct arena *mem, struct node_report *
                                        rpc_peer_rtt_quantile(info->rpc, node, RECENT_MAX, 0.99)}};
     }
     count_groups(info, mem, r);
+    mark_drained(info, r);
     tt_describe(info->tt, &time);
     r->clock_ns = time.bound_ns;
     r->distrusted = time.distrusted;
     (void)snprintf(r->clock_why, sizeof r->clock_why, "%s", time.why); /* cut if longer */
     r->full = store_read_only(info->store);
+    r->unsettled = driver_is_unsettled(info->driver);
+    r->capacity = info->options->capacity;
     r->sync = recent_syncs(ni);
 }
 
@@ -308,6 +344,7 @@ static struct node_seen by_leaders(const struct gathered *g, node_id node)
         sum.replicas += s->replicas;
         sum.waiting += s->waiting;
         sum.bytes += s->bytes;
+        sum.drained |= s->drained;
     }
     return sum;
 }
@@ -330,7 +367,7 @@ static const char *problem_of(const struct node_info *ni, const struct gathered 
     const struct gray_verdict slow = health_of(ni->info->health, g->t->nodes[i].node);
     const struct node_report *r = &g->reports[i];
     size_t lost = count_lost(g, i);
-    uint32_t waiting = by_leaders(g, g->t->nodes[i].node).waiting;
+    const struct node_seen held = by_leaders(g, g->t->nodes[i].node);
 
     if (r->distrusted)
         return arena_printf(mem, "clock distrusted (%s): it leads nothing", r->clock_why);
@@ -342,8 +379,10 @@ static const char *problem_of(const struct node_info *ni, const struct gathered 
         return arena_printf(mem, "no leader, or no majority, for %zu of its replicas", lost);
     if (slow.slow)
         return say_slow(&slow, mem);
-    if (waiting > 0)
-        return arena_printf(mem, "%u of its replicas wait for a snapshot", waiting);
+    if (held.waiting > 0)
+        return arena_printf(mem, "%u of its replicas wait for a snapshot", held.waiting);
+    if (r->capacity > 0 && held.bytes > (uint64_t)r->capacity)
+        return "it holds more than its capacity";
     return NULL;
 }
 
@@ -355,6 +394,7 @@ static void judge(const struct node_info *ni, const struct gathered *g, size_t i
 
     if (g->answered[i]) {
         n->state = NODE_UP;
+        n->slow = health_of(ni->info->health, n->node).slow;
         n->problem = problem_of(ni, g, i, mem);
     } else if (refused && !up) {
         n->state = NODE_REFUSED;
@@ -375,6 +415,7 @@ static void fill_node(const struct gathered *g, size_t i)
     const struct node_report *r = &g->reports[i];
     struct node_seen held = by_leaders(g, n->node);
 
+    n->drained = held.drained;
     if (g->n_lost == 0) { /* else some leader is missing */
         n->replicas = held.replicas;
         n->bytes = (int64_t)held.bytes;
@@ -386,6 +427,8 @@ static void fill_node(const struct gathered *g, size_t i)
     n->leaders = (int64_t)r->led.n;
     n->clock_ns = r->distrusted ? -1 : r->clock_ns;
     n->sync = r->sync;
+    n->capacity = r->capacity;
+    n->full = r->full;
     for (size_t k = 0; k < g->t->n; k++) {
         const struct node_seen *s = node_report_of(r, g->t->nodes[k].node);
 
@@ -430,7 +473,35 @@ static void fill_tablets(const struct gathered *g)
             const struct node_tablet *tb = &g->reports[i].tablets[k];
 
             g->t->tablets[g->t->n_tablets++] = (struct topology_tablet){
-                tb->group, tb->start, (int64_t)tb->bytes, g->t->nodes[i].node};
+                tb->group, tb->start, (int64_t)tb->bytes, g->t->nodes[i].node, tb->load, false};
+        }
+}
+
+static int by_group(const void *a, const void *b)
+{
+    const struct topology_tablet *x = a, *y = b;
+
+    return (x->group > y->group) - (x->group < y->group);
+}
+
+/* Of any replica, as any may come to lead. */
+static void mark_old_logs(const struct gathered *g)
+{
+    struct topology *t = g->t;
+
+    if (t->n_tablets == 0)
+        return;
+    qsort(t->tablets, t->n_tablets, sizeof *t->tablets, by_group);
+    for (size_t i = 0; i < t->n; i++)
+        for (size_t k = 0; k < g->reports[i].old_logs.n; k++) {
+            const struct topology_tablet key = {.group = g->reports[i].old_logs.ids[k]};
+            struct topology_tablet *tb =
+                bsearch(&key, t->tablets, t->n_tablets, sizeof key, by_group);
+
+            while (tb != NULL && tb > t->tablets && tb[-1].group == key.group)
+                tb--; /* two nodes may say for a moment that they lead it */
+            for (; tb != NULL && tb < t->tablets + t->n_tablets && tb->group == key.group; tb++)
+                tb->old_log = true;
         }
 }
 
@@ -483,11 +554,14 @@ static void look(void *arg, struct arena *mem, struct topology *out)
     for (size_t i = 0; i < n; i++)
         g.n_lost += count_lost(&g, i);
     for (size_t i = 0; i < n; i++) {
+        out->unmeasured |= g.reports[i].unmeasured;
+        out->unsettled |= g.reports[i].unsettled;
         fill_node(&g, i);
         judge(ni, &g, i, known[i].refused, mem);
     }
     fill_replicas(&g);
     fill_tablets(&g);
+    mark_old_logs(&g);
     fill_kept(&g);
     out->partial = g.n_lost > 0;
     free(g.reports);

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-enum { FORMAT = 3 };
+enum { FORMAT = 4 };
 
 static void put_delay(struct buf *out, struct delay d)
 {
@@ -86,7 +86,20 @@ static void put_tablets(struct buf *out, const struct node_report *r)
         buf_put_varint(out, r->tablets[i].group);
         buf_put_bytes(out, r->tablets[i].start);
         buf_put_varint(out, r->tablets[i].bytes);
+        buf_put_u8(out, r->tablets[i].load.known);
+        buf_put_varint(out, (uint64_t)r->tablets[i].load.least);
+        buf_put_varint(out, (uint64_t)r->tablets[i].load.most);
     }
+}
+
+static struct tablet_load get_load(struct rd *r)
+{
+    bool known = rd_u8(r) != 0;
+    uint64_t least = rd_varint(r);
+    uint64_t most = rd_varint(r);
+
+    r->bad |= least > most || most > UINT32_MAX;
+    return (struct tablet_load){known, (int64_t)least, (int64_t)most};
 }
 
 static void get_tablets(struct rd *r, struct arena *mem, struct node_report *out)
@@ -101,6 +114,7 @@ static void get_tablets(struct rd *r, struct arena *mem, struct node_report *out
         out->tablets[i].group = rd_varint(r);
         out->tablets[i].start = arena_copy(mem, rd_bytes(r));
         out->tablets[i].bytes = rd_varint(r);
+        out->tablets[i].load = get_load(r);
     }
 }
 
@@ -112,12 +126,16 @@ void node_report_put(struct buf *out, const struct node_report *r)
     put_groups(out, &r->headless);
     put_groups(out, &r->rows);
     put_groups(out, &r->logs);
+    put_groups(out, &r->old_logs);
     put_members(out, r);
     put_tablets(out, r);
     put_delay(out, r->sync);
+    buf_put_u64(out, (uint64_t)r->capacity);
     buf_put_u64(out, (uint64_t)r->clock_ns);
     buf_put_u8(out, r->distrusted);
     buf_put_u8(out, r->full);
+    buf_put_u8(out, r->unmeasured);
+    buf_put_u8(out, r->unsettled);
     buf_put_bytes(out, bytes_str(r->clock_why));
     buf_put_varint(out, r->n_seen);
     for (size_t i = 0; i < r->n_seen; i++) {
@@ -126,6 +144,7 @@ void node_report_put(struct buf *out, const struct node_report *r)
         buf_put_u32(out, r->seen[i].replicas);
         buf_put_u32(out, r->seen[i].waiting);
         buf_put_u64(out, r->seen[i].bytes);
+        buf_put_u8(out, r->seen[i].drained);
     }
 }
 
@@ -141,12 +160,16 @@ bool node_report_get(struct bytes in, struct arena *mem, struct node_report *out
     out->headless = get_groups(&r, mem);
     out->rows = get_groups(&r, mem);
     out->logs = get_groups(&r, mem);
+    out->old_logs = get_groups(&r, mem);
     get_members(&r, mem, out);
     get_tablets(&r, mem, out);
     out->sync = get_delay(&r);
+    out->capacity = (int64_t)rd_u64(&r);
     out->clock_ns = (int64_t)rd_u64(&r);
     out->distrusted = rd_u8(&r) != 0;
     out->full = rd_u8(&r) != 0;
+    out->unmeasured = rd_u8(&r) != 0;
+    out->unsettled = rd_u8(&r) != 0;
     why = rd_bytes(&r);
     out->n_seen = rd_varint(&r);
     if (r.bad || format != FORMAT || out->n_seen > STORE_NODES_MAX ||
@@ -161,6 +184,7 @@ bool node_report_get(struct bytes in, struct arena *mem, struct node_report *out
         s->replicas = rd_u32(&r);
         s->waiting = rd_u32(&r);
         s->bytes = rd_u64(&r);
+        s->drained = rd_u8(&r) != 0;
     }
     return !r.bad && rd_left(&r) == 0;
 }

@@ -14,6 +14,7 @@ struct node_seen {
     uint32_t replicas; /* of tablets that this node leads */
     uint32_t waiting;  /* of these: they wait for a snapshot */
     uint64_t bytes;    /* of those with rows, about */
+    bool drained;      /* by a job that this node drives */
 };
 
 struct node_groups {
@@ -36,6 +37,7 @@ struct node_tablet {
     group_id group;
     struct bytes start;
     uint64_t bytes; /* 0: not known yet */
+    struct tablet_load load;
 };
 
 struct node_report {
@@ -44,13 +46,17 @@ struct node_report {
         headless; /* that it leads; of which it has a replica and knows no leader */
     struct node_groups rows,
         logs; /* that it has left, and whose rows, or as a witness log, its store still has */
+    struct node_groups old_logs; /* of its replicas: as topology_tablet.old_log */
     struct node_member *members; /* likewise in the arena */
     size_t n_members;
     struct node_tablet *tablets; /* likewise */
     size_t n_tablets;
     struct delay sync;
+    int64_t capacity;
     int64_t clock_ns;      /* -1: no bound */
     bool distrusted, full; /* its clock; its disk */
+    bool unmeasured;       /* the size of some tablet that it leads is not known yet */
+    bool unsettled;        /* as topology.unsettled, by this node */
     char clock_why[256];
     struct node_seen seen[STORE_NODES_MAX];
     size_t n_seen;

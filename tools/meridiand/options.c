@@ -189,6 +189,11 @@ static enum status set_cache(struct options *o, const char *value, struct err *e
     return units_size(value, &o->cache_bytes, err);
 }
 
+static enum status set_capacity(struct options *o, const char *value, struct err *err)
+{
+    return units_size(value, &o->capacity, err);
+}
+
 static enum status set_disk_reserve(struct options *o, const char *value, struct err *err)
 {
     return units_size(value, &o->disk_reserve, err);
@@ -281,6 +286,11 @@ static enum status set_max_tablets(struct options *o, const char *value, struct 
 static enum status set_lost_after(struct options *o, const char *value, struct err *err)
 {
     return units_duration(value, 0, &o->lost_after_ns, err);
+}
+
+static enum status set_balance_after(struct options *o, const char *value, struct err *err)
+{
+    return units_duration(value, 0, &o->balance_after_ns, err);
 }
 
 static enum status set_merge_after(struct options *o, const char *value, struct err *err)
@@ -410,9 +420,12 @@ static const struct option_def defs[] = {
     {"locality", "PLACE",
      "where it stands: region=eu,zone=eu-1[,rack=r7]; a zone shares power and network",
      set_locality},
+    {"capacity", "SIZE",
+     "of the replicas that it is to hold; more go to others that have room (default: any)",
+     set_capacity},
     {"peer", "N=HOST:PORT",
      "another node; all that found a cluster, one of them to join or to come back", add_peer},
-    {"join", NULL, "a new node of a cluster that is there: no part until it is made a member",
+    {"join", NULL, "a new node of a cluster that is there: it gets its share of the replicas",
      set_join},
     {"time", "SOURCE",
      "chrony[:SOCKET|:HOST:PORT], clockbound[:PAGE], page:FILE, kernel, fixed:200us, auto (the "
@@ -463,9 +476,12 @@ static const struct option_def defs[] = {
      "10m; 0: none)",
      set_merge_after},
     {"lost-after", "TIME",
-     "a node that is away so long counts as lost, and others get its replicas where a policy "
-     "wants them (default 5m)",
+     "a node that is away so long counts as lost, and others get its replicas (default 5m)",
      set_lost_after},
+    {"balance-after", "TIME",
+     "tablets without a policy are not balanced for so long after this node has started, or has "
+     "changed members by hand (default 30s)",
+     set_balance_after},
     {"drain", "TIME", "how long SIGTERM lets transactions end that clients have open (default 5s)",
      set_drain},
     {"log-level", "LEVEL", "error, warn, info, debug (default info)", set_log_level},
@@ -499,6 +515,7 @@ void options_init(struct options *o)
                           .max_tablets = SPLITS_TABLETS_MAX,
                           .merge_after_ns = SPLITS_MERGE_AFTER_S * (int64_t)NS_PER_S,
                           .lost_after_ns = DRIVER_LOST_AFTER_S * (int64_t)NS_PER_S,
+                          .balance_after_ns = DRIVER_BALANCE_AFTER_S * (int64_t)NS_PER_S,
                           .log_level = LOG_INFO};
 }
 

@@ -47,6 +47,7 @@ struct options {
     size_t n_peers;
     int64_t lease_ns;
     int64_t cache_bytes;
+    int64_t capacity;     /* 0: any */
     int64_t disk_reserve; /* -1: as the engine has it */
     int64_t checkpoint_ns;
     int64_t drain_ns; /* how long a clean stop lets transactions end */
@@ -62,8 +63,9 @@ struct options {
     int64_t split_bytes; /* 0: never */
     int64_t split_load;  /* likewise */
     int64_t max_tablets;
-    int64_t merge_after_ns; /* 0: never */
-    int64_t lost_after_ns;  /* a node that is away so long is replaced, where policies say so */
+    int64_t merge_after_ns;   /* 0: never */
+    int64_t lost_after_ns;    /* a node that is away so long is replaced */
+    int64_t balance_after_ns; /* as driver_options has it */
     unsigned max_connections;
     unsigned tablets; /* sql_database_options.tablets */
     uint32_t bench_groups;

@@ -440,6 +440,7 @@ static void open_driver(struct server *sv, const struct options *o, struct logge
                                   .stop_arg = sv,
                                   .node = o->node,
                                   .lost_after_ns = o->lost_after_ns,
+                                  .balance_after_ns = o->balance_after_ns,
                                   .log = log,
                                   .metrics = sv->metrics};
 

@@ -5,27 +5,58 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "tools/placement/carry.h"
 #include "tools/placement/json.h"
+#include "tools/placement/left.h"
 #include "tools/placement/saved.h"
 #include "tools/placement/steps.h"
 
 /* What would be done */
 
+static int64_t time_needed(const struct steps *s)
+{
+    return left_guess(&(struct work){(int64_t)s->n, s->copied});
+}
+
+static void print_summary(const struct world *w, const struct steps *s)
+{
+    (void)printf("-- %zu step%s, %" PRId64 " bytes to copy.", s->n, s->n == 1 ? "" : "s",
+                 s->copied);
+    if (s->n == 0) {
+        (void)putchar('\n');
+        return;
+    }
+    (void)printf(" About ");
+    left_print(time_needed(s));
+    (void)printf(", one at a time and at the default --snapshot-rate.\n");
+    if (s->n_risks == 0)
+        (void)printf("-- At no moment does a tablet survive less than it does now.");
+    else
+        (void)printf("-- After %zu of them a tablet survives less than it does now, as the "
+                     "policy does.",
+                     s->n_risks);
+    (void)printf(" To carry them out:\n-- meridian placement apply %s --plan %s\n", w->file_path,
+                 s->hash);
+}
+
 static void print(const struct world *w, const struct steps *s)
 {
-    (void)printf("-- %zu step%s, %" PRId64 " bytes to copy.%s\n", s->n, s->n == 1 ? "" : "s",
-                 s->copied, s->n == 0 ? "" : " Each is safe by itself. To carry them out:");
-    if (s->n > 0)
-        (void)printf("-- meridian placement apply %s --plan %s\n", w->file_path, s->hash);
+    print_summary(w, s);
     for (size_t i = 0; i < s->n; i++) {
         (void)printf("%s; -- %s", s->at[i].statement, s->at[i].reason);
         if (s->at[i].copied > 0)
             (void)printf(", %" PRId64 " bytes", s->at[i].copied);
+        if (s->at[i].risk != NULL)
+            (void)printf("; then it %s", s->at[i].risk);
         if (s->at[i].new_witness)
             (void)printf("; a witness: the node must never have held rows of this tablet");
         (void)putchar('\n');
     }
+    if (s->n_residents > 0)
+        (void)printf("-- Left where they are, as they have a residency that the policy would "
+                     "break: %zu tablet%s.\n",
+                     s->n_residents, s->n_residents == 1 ? "" : "s");
     if (s->n_stuck > 0)
         (void)printf("-- The policy has no room now for %zu tablet%s. (A node that has held rows "
                      "of a tablet cannot be its witness.)\n",
@@ -39,7 +70,10 @@ static void json(const struct steps *s)
     json_open(&j, NULL, '{');
     json_text(&j, "plan", s->hash);
     json_number(&j, "bytes", s->copied);
+    json_number(&j, "ms", time_needed(s) / NS_PER_MS);
+    json_number(&j, "steps_with_lower_safety", (int64_t)s->n_risks);
     json_number(&j, "tablets_without_room", (int64_t)s->n_stuck);
+    json_number(&j, "tablets_kept_by_residency", (int64_t)s->n_residents);
     json_open(&j, "steps", '[');
     for (size_t i = 0; i < s->n; i++) {
         json_open(&j, NULL, '{');
@@ -47,6 +81,8 @@ static void json(const struct steps *s)
         json_text(&j, "reason", s->at[i].reason);
         json_number(&j, "bytes", s->at[i].copied);
         json_text(&j, "statement", s->at[i].statement);
+        if (s->at[i].risk != NULL)
+            json_text(&j, "lower_safety", s->at[i].risk);
         json_close(&j, '}');
     }
     json_close(&j, ']');

@@ -80,6 +80,44 @@ void steps_add(struct world *w, struct steps *s, group_id tablet, const struct p
                                   .new_witness = is_new_witness(step)};
 }
 
+/* Moments of lower safety */
+
+static const char *risk_of(struct world *w, const struct layout *was, const struct plan_step *s)
+{
+    if (s->kind != STEP_REPLACE && s->kind != STEP_MEMBERS)
+        return NULL;
+    for (int i = DOMAIN_REGION; i >= DOMAIN_NODE; i--) {
+        enum failure_domain d = (enum failure_domain)i;
+        struct failure f;
+        size_t before = survive_most(&w->topology, &w->policy, was, d, &f);
+        size_t after = survive_most(&w->topology, &w->policy, &s->to, d, &f);
+
+        if (after < before)
+            return arena_printf(&w->mem, "survives the loss of %zu %s%s, not %zu", after,
+                                domain_name(d), after == 1 ? "" : "s", before);
+    }
+    return NULL;
+}
+
+static void add_all(struct world *w, struct plan_tablet *tablets, size_t n, struct steps *out)
+{
+    struct layout *was = arena_alloc(&w->mem, (n + 1) * sizeof *was);
+    struct plan p;
+
+    for (size_t i = 0; i < n; i++) {
+        was[i] = tablets[i].is.now;
+        out->n_residents += tablets[i].back != NULL;
+    }
+    plan_make(&w->topology, tablets, n, &p);
+    for (size_t i = 0; i < p.n; i++) {
+        steps_add(w, out, tablets[p.steps[i].tablet].group, &p.steps[i]);
+        out->at[i].risk = risk_of(w, &was[p.steps[i].tablet], &p.steps[i]);
+        out->n_risks += out->at[i].risk != NULL;
+    }
+    out->n_stuck = p.n_stuck;
+    plan_fini(&p);
+}
+
 /* The hash: FNV-1a. It tells plans apart, and need not withstand anybody. */
 
 static uint64_t add_to_hash(uint64_t hash, const void *ptr, size_t len)
@@ -119,7 +157,6 @@ enum placement_exit steps_find(struct world *w, struct steps *out)
     struct plan_tablet *tablets;
     enum placement_exit rc;
     struct layout l;
-    struct plan p;
     struct err err;
     size_t n;
 
@@ -130,11 +167,7 @@ enum placement_exit steps_find(struct world *w, struct steps *out)
     if (rc != PLACEMENT_OK)
         return rc;
     out->before = saved_text(w, tablets, n);
-    plan_make(&w->topology, tablets, n, &p);
-    for (size_t i = 0; i < p.n; i++)
-        steps_add(w, out, tablets[p.steps[i].tablet].group, &p.steps[i]);
-    out->n_stuck = p.n_stuck;
-    plan_fini(&p);
+    add_all(w, tablets, n, out);
     put_hash(w, out);
     return PLACEMENT_OK;
 }

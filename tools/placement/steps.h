@@ -14,14 +14,18 @@ struct step {
     const char *statement; /* does it; the same again does no harm, and goes on where it was */
     int64_t copied;        /* bytes */
     bool new_witness;      /* on a node that must never have held rows of this tablet */
+    const char *risk;      /* "survives 0 regions, not 1": less than before the plan; NULL */
 };
 
 struct steps {       /* in w->mem */
     struct step *at; /* to be done in this order, as far as they are of one tablet */
     size_t n, cap;
-    int64_t copied;      /* by all */
-    size_t n_stuck;      /* tablets that the policy has no room for */
-    char hash[16 + 1];   /* of nodes, replicas, policy and steps */
+    int64_t copied; /* by all */
+    size_t n_risks; /* steps with one */
+    size_t
+        n_residents;   /* tablets that stay, as the policy would take them out of their residency */
+    size_t n_stuck;    /* tablets that the policy has no room for */
+    char hash[16 + 1]; /* of nodes, replicas, policy and steps */
     struct bytes before; /* where the replicas were: saved.h */
 };
 

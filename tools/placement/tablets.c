@@ -1,6 +1,8 @@
 #include "tools/placement/tablets.h"
 
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "meridian.h"
 
@@ -43,20 +45,38 @@ static void add_replica(const struct world *w, struct plan_tablet *tb, struct mr
         tb->preferred = node;
 }
 
+/* residency: "eu, uk" */
+static bool is_allowed(const struct policy *p, const char *residency)
+{
+    struct policy_list regions = {.n = 0};
+
+    while (*residency != '\0' && regions.n < POLICY_REGIONS_MAX) {
+        size_t len = strcspn(residency, ", ");
+
+        (void)snprintf(regions.at[regions.n++].name, LOCALITY_NAME_MAX + 1, "%.*s", (int)len,
+                       residency);
+        residency += len + strspn(residency + len, ", ");
+    }
+    return policy_is_inside(p, &regions);
+}
+
 static enum placement_exit find_replicas(struct world *w, struct plan_tablet *all, size_t n)
 {
     struct mrd_rows *r;
 
-    if (mrd_query(w->conn,
-                  "SELECT tablet_id, node, kind, leads, preferred FROM meridian.replicas "
-                  "ORDER BY kind = 'read replica', kind = 'witness', tablet_id, node",
-                  &r) != MRD_OK)
+    if (mrd_query(
+            w->conn,
+            "SELECT tablet_id, node, kind, leads, preferred, residency FROM meridian.replicas "
+            "ORDER BY kind = 'read replica', kind = 'witness', tablet_id, node",
+            &r) != MRD_OK)
         return world_no_answer(mrd_error(w->conn)->message);
     while (mrd_next(r) == MRD_OK) {
         struct plan_tablet *tb = tablets_find(all, n, (group_id)mrd_get_int64(r, 0));
 
         if (tb != NULL)
             add_replica(w, tb, r);
+        if (tb != NULL && !mrd_is_null(r, 5) && !is_allowed(&w->policy, mrd_get_text(r, 5)))
+            tb->back = &tb->is.now;
     }
     mrd_rows_close(r);
     return PLACEMENT_OK;
@@ -83,7 +103,7 @@ enum placement_exit world_find_tablets(struct world *w, struct plan_tablet **out
                                       .leader = w->topology.n,
                                       .preferred = w->topology.n,
                                       .bytes = mrd_get_int64(r, 1),
-                                      .load = mrd_get_int64(r, 2)};
+                                      .load = {true, mrd_get_int64(r, 2), mrd_get_int64(r, 2)}};
     mrd_rows_close(r);
     *out = all;
     *out_n = n;

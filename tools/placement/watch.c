@@ -29,6 +29,7 @@ struct watched {
 struct watcher {
     struct world *w;
     struct watched jobs[JOBS_MAX];
+    struct buf told; /* what was last said to be left, while there was no job */
 };
 
 static void forget(struct watched *j)
@@ -195,24 +196,63 @@ static enum mrd_status look(struct watcher *w, bool *out_still)
     return MRD_OK;
 }
 
+static void tell_no_job(struct watcher *w, const char *left)
+{
+    struct json out = {0};
+
+    if (bytes_eq(buf_bytes(&w->told), bytes_str(left)))
+        return;
+    buf_assign(&w->told, bytes_str(left));
+    if (w->w->json) {
+        json_open(&out, NULL, '{');
+        json_text(&out, "job", NULL);
+        json_text(&out, "waits_for", left);
+        json_close(&out, '}');
+        (void)putchar('\n');
+    } else {
+        (void)printf("no job yet; %s\n", left);
+    }
+    (void)fflush(stdout);
+}
+
+/* That there is no job proves nothing: the driver may not have looked yet. So the node is asked to look. */
+static enum mrd_status confirm(struct watcher *w, bool *out_done)
+{
+    struct mrd_rows *r;
+    enum mrd_status st = mrd_query(w->w->conn, "SHOW CLUSTER placement", &r);
+
+    if (st != MRD_OK)
+        return st;
+    if (mrd_next(r) == MRD_OK) {
+        *out_done = strcmp(mrd_get_text(r, 0), "done") == 0;
+        if (!*out_done)
+            tell_no_job(w, mrd_get_text(r, 1));
+    }
+    mrd_rows_close(r);
+    return MRD_OK;
+}
+
 static enum placement_exit watch(struct watcher *w)
 {
     int64_t heard = mono_now(), moved = heard;
 
-    while (mono_now() - moved < WATCH_STILL_S * (int64_t)NS_PER_S) {
-        bool still;
+    for (;;) {
+        bool still, done = false;
         enum mrd_status st = look(w, &still);
         int64_t now = mono_now();
 
+        if (!still)
+            moved = now;
+        else if (now - moved >= WATCH_STILL_S * (int64_t)NS_PER_S)
+            st = confirm(w, &done);
+        if (done)
+            return PLACEMENT_OK;
         if (st == MRD_OK)
             heard = now;
         else if (st == MRD_ERROR || now - heard > ANSWER_S * (int64_t)NS_PER_S)
             return world_no_answer(mrd_error(w->w->conn)->message);
-        if (!still)
-            moved = now;
         mono_sleep_until(now + LOOK_MS * (int64_t)NS_PER_MS);
     }
-    return PLACEMENT_OK;
 }
 
 enum placement_exit placement_watch(struct world *w)
@@ -224,6 +264,7 @@ enum placement_exit placement_watch(struct world *w)
     rc = watch(all);
     for (size_t i = 0; i < JOBS_MAX; i++)
         forget(&all->jobs[i]);
+    buf_fini(&all->told);
     if (rc == PLACEMENT_OK && !w->json)
         (void)puts("Nothing is left to move.");
     return rc;

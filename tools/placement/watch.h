@@ -6,7 +6,7 @@
 
 #include "tools/placement/world.h"
 
-/* Until nothing has been left to do for WATCH_STILL_S. */
+/* Until there has been no job for WATCH_STILL_S, and a node finds every tablet where it should be. */
 enum { WATCH_STILL_S = 5 };
 enum placement_exit placement_watch(struct world *w);
 

@@ -102,6 +102,7 @@ static void get_node(struct world *w, struct mrd_rows *r, struct topology_node *
     n->bytes = get_number(r, 7, 1);
     n->clock_ns = get_number(r, 8, 1000);
     n->problem = mrd_is_null(r, 9) ? NULL : arena_strdup(&w->mem, mrd_get_text(r, 9));
+    n->capacity = mrd_get_int64(r, 10);
 }
 
 static void get_latency(struct mrd_rows *r, const struct topology *t)
@@ -129,7 +130,7 @@ enum placement_exit world_ask_topology(struct world *w)
 
     if (mrd_query(w->conn,
                   "SELECT node, region, zone, rack, state, replicas, leaders, bytes, "
-                  "clock_bound_us, problem "
+                  "clock_bound_us, problem, coalesce(capacity, 0) "
                   "FROM meridian.nodes ORDER BY node",
                   &r) != MRD_OK)
         return world_no_answer(mrd_error(w->conn)->message);

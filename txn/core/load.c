@@ -32,6 +32,7 @@ struct load {
     struct load_rates rates;
     uint64_t
         least_busy[LOAD_BUSY_WINDOWS]; /* keys a second of the last windows, the latest first */
+    uint64_t n_windows;                /* that have ended since load_restart or load_forget */
 };
 
 struct load *load_new(const struct load_options *opts)
@@ -115,6 +116,7 @@ static void end_window_locked(struct load *l, int64_t ns)
     l->rates.reads = rate_locked(l, LOAD_READ, ns);
     l->rates.writes = rate_locked(l, LOAD_WRITE, ns);
     l->least_busy[0] = l->rates.reads + l->rates.writes;
+    l->n_windows++;
     l->before = l->last;
     l->last = l->now;
     l->now = NULL;
@@ -138,7 +140,29 @@ void load_forget(struct load *l)
     pthread_mutex_lock(&l->mu);
     free_samples(l);
     memset(l->least_busy, 0, sizeof l->least_busy);
+    l->n_windows = 0;
     pthread_mutex_unlock(&l->mu);
+}
+
+void load_restart(struct load *l)
+{
+    pthread_mutex_lock(&l->mu);
+    l->n_windows = 0;
+    pthread_mutex_unlock(&l->mu);
+}
+
+struct load_span load_span(struct load *l)
+{
+    struct load_span s = {.least = UINT64_MAX};
+
+    pthread_mutex_lock(&l->mu);
+    s.known = l->n_windows > LOAD_BUSY_WINDOWS; /* the first one had begun earlier */
+    for (size_t i = 0; i < LOAD_BUSY_WINDOWS; i++) {
+        s.least = l->least_busy[i] < s.least ? l->least_busy[i] : s.least;
+        s.most = l->least_busy[i] > s.most ? l->least_busy[i] : s.most;
+    }
+    pthread_mutex_unlock(&l->mu);
+    return s;
 }
 
 struct load_rates load_rates(struct load *l)

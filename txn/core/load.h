@@ -52,12 +52,20 @@ static inline void load_note(struct load *l, enum load_kind kind, struct bytes k
 void load_turn(struct load *l, int64_t mono_ns);
 /* The tablet's keys are others than they were: nothing that was seen counts any more. */
 void load_forget(struct load *l);
+/* This node begins to lead: what it has counted so far is not all that the tablet was asked for. */
+void load_restart(struct load *l);
 
 /* Keys a second, in the last window. */
 struct load_rates {
     uint64_t reads, writes;
 };
 struct load_rates load_rates(struct load *l);
+/* Keys a second, in the quietest and in the busiest of the last LOAD_BUSY_WINDOWS. */
+struct load_span {
+    bool known; /* all of these windows began after load_restart and load_forget */
+    uint64_t least, most;
+};
+struct load_span load_span(struct load *l);
 /* For LOAD_BUSY_WINDOWS the tablet was asked for more than that many keys a second, and a border at *out_at, at or above `least`, would share them.
  * Copied into mem. */
 bool load_middle(struct load *l, uint64_t above_per_s, struct bytes least, struct arena *mem,

@@ -641,6 +641,7 @@ static void on_leading(void *arg, uint64_t term, tstamp lease_start, tstamp floo
     leader_take_words_locked(l, words);
     atomic_store(&l->term, term);
     leader_unlock_mu(l);
+    load_restart(l->load);
     end_pause(l);
 }
 

@@ -219,6 +219,55 @@ static void new_node_gets_its_share_and_then_nothing_moves(void **state)
     arena_fini(&w.mem);
 }
 
+static void balance_lasts_while_tablets_grow_by_chance(void **state)
+{
+    static const char *const places[] = {"a1", "a2", "a3", "a4", "a5"};
+    struct world w;
+    struct rng r;
+
+    (void)state;
+    rng_seed(&r, 1);
+    make_nodes(&w, places, 5);
+    set_policy(&w, 0, "voters (a 3)");
+    for (int i = 0; i < 60; i++)
+        add_tablet(&w, 0, "123", 100);
+    assert_true(check_plan(&w) > 0);
+    for (int round = 0; round < 20; round++) {
+        for (size_t i = 0; i < w.n; i++)
+            w.tablets[i].bytes += rng_between(&r, 0, 10) * MB;
+        assert_int_equal(check_plan(&w), 0);
+    }
+    arena_fini(&w.mem);
+}
+
+static int64_t mb_on(const struct world *w, size_t node)
+{
+    int64_t sum = 0;
+
+    for (size_t i = 0; i < w->n; i++)
+        sum += layout_find(&w->tablets[i].is.now, node) != NULL ? w->tablets[i].bytes / MB : 0;
+    return sum;
+}
+
+static void node_is_not_filled_above_its_capacity_and_a_full_one_gets_nothing(void **state)
+{
+    static const char *const places[] = {"a1", "a1", "a1", "a1", "a1", "a1"};
+    struct world w;
+
+    (void)state;
+    make_nodes(&w, places, 6);
+    set_policy(&w, 0, "voters (a 3)");
+    for (int i = 0; i < 20; i++)
+        add_tablet(&w, 0, "123", 100);
+    w.t.nodes[0].capacity = w.t.nodes[3].capacity = 550 * MB;
+    w.t.nodes[5].full = true;
+    (void)check_plan(&w);
+    assert_int_equal(mb_on(&w, 0), 500);
+    assert_int_equal(mb_on(&w, 3), 500);
+    assert_int_equal(mb_on(&w, 5), 0);
+    arena_fini(&w.mem);
+}
+
 /* The leader of the second one is preferred; the third one is led elsewhere. */
 static void drained_node_loses_its_leaders_and_then_its_replicas(void **state)
 {
@@ -296,24 +345,73 @@ static void nobody_stays_preferred_without_a_reason(void **state)
     arena_fini(&w.mem);
 }
 
-static void busy_tablets_are_led_apart(void **state)
+static void lead_goes_down_the_regions_while_nodes_are_slow_or_away_and_comes_back(void **state)
 {
-    static const char *const places[] = {"a1", "a2", "a3"};
-    int64_t load[3] = {0};
+    static const char *const places[] = {"a1", "a2", "c1", "b1", "b2"};
     struct world w;
 
     (void)state;
-    make_nodes(&w, places, 3);
-    set_policy(&w, 0, "voters (a 3)");
+    make_nodes(&w, places, 5);
+    set_policy(&w, 0, "voters (a 2, b 2, c 1), leaders (a, b)");
+    add_tablet(&w, 0, "12345", 100);
+    w.t.nodes[0].slow = true;
+    assert_int_equal(check_plan(&w), 1);
+    assert_int_equal(w.tablets[0].preferred, 1);
+    w.t.nodes[1].state = NODE_AWAY;
+    assert_int_equal(check_plan(&w), 1);
+    assert_int_equal(w.tablets[0].preferred, 3);
+    w.t.nodes[0].slow = false;
+    assert_int_equal(check_plan(&w), 1);
+    assert_int_equal(w.tablets[0].preferred, 0);
+    arena_fini(&w.mem);
+}
+
+/* Twelve tablets, led evenly; the first node leads the three busy ones. */
+static void make_hot_spot(struct world *w, struct tablet_load busy)
+{
+    static const char *const places[] = {"a1", "a2", "a3"};
+
+    make_nodes(w, places, 3);
+    set_policy(w, 0, "voters (a 3)");
     for (int i = 0; i < 12; i++) {
-        add_tablet(&w, 0, "123", 100);
-        w.tablets[i].load = i < 3 ? 5000 : 10;
+        add_tablet(w, 0, i < 4 ? "123" : i < 8 ? "213" : "312", 100);
+        w->tablets[i].load = i < 3 ? busy : (struct tablet_load){true, 5, 15};
     }
-    (void)check_plan(&w);
-    for (size_t i = 0; i < w.n; i++)
-        load[w.tablets[i].leader] += w.tablets[i].load;
-    for (size_t i = 0; i < 3; i++)
+}
+
+static void busy_tablets_are_led_apart_and_each_node_leads_as_many_as_before(void **state)
+{
+    int64_t load[3] = {0}, led[3] = {0};
+    struct world w;
+
+    (void)state;
+    make_hot_spot(&w, (struct tablet_load){true, 5000, 5500});
+    assert_int_equal(check_plan(&w), 4);
+    for (size_t i = 0; i < w.n; i++) {
+        load[w.tablets[i].leader] += w.tablets[i].load.least;
+        led[w.tablets[i].leader]++;
+    }
+    for (size_t i = 0; i < 3; i++) {
         assert_in_range(load[i], 5000, 5100);
+        assert_int_equal(led[i], 4);
+    }
+    arena_fini(&w.mem);
+}
+
+static void load_that_is_slight_unsteady_or_not_measured_moves_nothing(void **state)
+{
+    static const struct tablet_load loads[] = {{true, 50, 60}, {true, 0, 90000}, {false, 0, 0}};
+    struct world w;
+
+    (void)state;
+    for (size_t i = 0; i < sizeof loads / sizeof *loads; i++) {
+        make_hot_spot(&w, loads[i]);
+        assert_int_equal(check_plan(&w), 0);
+        arena_fini(&w.mem);
+    }
+    make_hot_spot(&w, (struct tablet_load){true, 5000, 5500});
+    w.tablets[4].load.known = w.tablets[8].load.known = false; /* they may be as busy */
+    assert_int_equal(check_plan(&w), 0);
     arena_fini(&w.mem);
 }
 
@@ -364,7 +462,7 @@ static void make_random_world(struct rng *r, struct world *w)
                                    .policy = &w->policies[rng_below(r, POLICIES)],
                                    .leader = n,
                                    .bytes = rng_between(r, 0, 1000) * MB,
-                                   .load = rng_between(r, 0, 100)};
+                                   .load = {true, 0, rng_between(r, 0, 100)}};
         for (size_t k = 0; k < n; k++)
             w->t.nodes[k].replicas = rng_between(r, 0, 5);
         if (layout_choose(&w->t, &w->policies[rng_below(r, POLICIES)], &tb->is.now, NULL) != ST_OK)
@@ -423,10 +521,50 @@ static void every_step_in_any_world_is_safe_and_the_next_plan_is_empty(void **st
 
         rng_seed(&r, seed);
         make_random_world(&r, &w);
+        if (seed % 3 == 0)
+            w.t.nodes[rng_below(&r, w.t.n)].capacity = rng_between(&r, 1, 10000) * MB;
         n_steps += check_plan(&w);
         arena_fini(&w.mem);
     }
     assert_true(n_steps > 10 * WORLDS);
+}
+
+static void count_led(const struct world *w, size_t out[static NODES_MAX + 1])
+{
+    memset(out, 0, (NODES_MAX + 1) * sizeof *out);
+    for (size_t i = 0; i < w->n; i++)
+        out[w->tablets[i].leader]++;
+}
+
+static void load_in_any_world_is_shared_by_one_plan(void **state)
+{
+    size_t n_steps = 0, before[NODES_MAX + 1], after[NODES_MAX + 1];
+    struct rng r;
+
+    (void)state;
+    for (uint64_t seed = 1; seed <= 200; seed++) {
+        struct world w;
+        struct plan p;
+
+        rng_seed(&r, seed);
+        make_random_world(&r, &w);
+        plan_make(&w.t, w.tablets, w.n, &p);
+        plan_fini(&p);
+        count_led(&w, before);
+        for (size_t i = 0; i < w.n; i++) {
+            int64_t load = rng_between(&r, 0, rng_chance(&r, 0.3) ? 5000 : 50);
+
+            w.tablets[i].load = (struct tablet_load){true, load, load + load / 10};
+        }
+        plan_make(&w.t, w.tablets, w.n, &p);
+        n_steps += p.n;
+        plan_fini(&p);
+        count_led(&w, after);
+        assert_memory_equal(before, after, sizeof before);
+        assert_int_equal(check_plan(&w), 0);
+        arena_fini(&w.mem);
+    }
+    assert_true(n_steps > 200);
 }
 
 int main(void)
@@ -435,11 +573,16 @@ int main(void)
         cmocka_unit_test(dead_replica_is_replaced_in_its_region),
         cmocka_unit_test(more_voters_come_all_at_once_where_one_would_be_a_risk),
         cmocka_unit_test(new_node_gets_its_share_and_then_nothing_moves),
+        cmocka_unit_test(node_is_not_filled_above_its_capacity_and_a_full_one_gets_nothing),
+        cmocka_unit_test(balance_lasts_while_tablets_grow_by_chance),
         cmocka_unit_test(drained_node_loses_its_leaders_and_then_its_replicas),
         cmocka_unit_test(tablet_goes_back_where_it_was),
+        cmocka_unit_test(lead_goes_down_the_regions_while_nodes_are_slow_or_away_and_comes_back),
         cmocka_unit_test(nobody_stays_preferred_without_a_reason),
-        cmocka_unit_test(busy_tablets_are_led_apart),
+        cmocka_unit_test(busy_tablets_are_led_apart_and_each_node_leads_as_many_as_before),
+        cmocka_unit_test(load_that_is_slight_unsteady_or_not_measured_moves_nothing),
         cmocka_unit_test(tablet_that_keeps_its_places_would_get_the_same),
+        cmocka_unit_test(load_in_any_world_is_shared_by_one_plan),
         cmocka_unit_test(every_step_in_any_world_is_safe_and_the_next_plan_is_empty),
     };
 

@@ -17,8 +17,8 @@ static size_t count_moves(const char *const *starts, size_t n)
     struct topology_tablet tablets[2];
     struct topology_replica replicas[2];
     struct policy us, eu;
-    struct wanted_range wanted[] = {{bytes_str(""), bytes_str("m"), &us, "others"},
-                                    {bytes_str("m"), bytes_str(""), &eu, "people"}};
+    struct wanted_range wanted[] = {{bytes_str(""), bytes_str("m"), &us, "others", {0}},
+                                    {bytes_str("m"), bytes_str(""), &eu, "people", {0}}};
     size_t n_moves = 0;
     struct view v;
 
@@ -27,7 +27,8 @@ static size_t count_moves(const char *const *starts, size_t n)
     view_init(&v);
     assert_int_equal(topology_parse(bytes_str(nodes), &v.mem, &v.t, NULL), ST_OK);
     for (size_t i = 0; i < n; i++) {
-        tablets[i] = (struct topology_tablet){.group = i + 1, bytes_str(starts[i]), .leader = 1};
+        tablets[i] =
+            (struct topology_tablet){.group = i + 1, .start = bytes_str(starts[i]), .leader = 1};
         replicas[i] = (struct topology_replica){.group = i + 1, .node = 1, .leads = true};
     }
     v.t.tablets = tablets;
@@ -51,10 +52,122 @@ static void tablet_that_is_not_cut_yet_takes_no_rows_out_of_their_residency(void
     assert_int_equal(count_moves((const char *[]){"", "c"}, 2), 1);
 }
 
+/* Without a policy */
+
+enum { TABLETS = 8, VOTERS = 3 };
+
+/* Eight tablets of 100 MB, from "a", "b" ... on, with voters on the first of four nodes. The first one is the catalog's. */
+static void see_plain(struct view *v, size_t n_voters)
+{
+    static const char four[] = "node 1 region=eu,zone=a\nnode 2 region=eu,zone=b\n"
+                               "node 3 region=eu,zone=c\nnode 4 region=eu,zone=d\n";
+
+    view_init(v);
+    assert_int_equal(topology_parse(bytes_str(four), &v->mem, &v->t, NULL), ST_OK);
+    v->t.tablets = arena_alloc(&v->mem, TABLETS * sizeof *v->t.tablets);
+    v->t.replicas = arena_alloc(&v->mem, TABLETS * n_voters * sizeof *v->t.replicas);
+    for (size_t i = 0; i < TABLETS; i++) {
+        v->t.tablets[v->t.n_tablets++] = (struct topology_tablet){
+            .group = i + 1, .start = bytes_of(&"abcdefgh"[i], 1), .bytes = 100 << 20, .leader = 1};
+        for (node_id k = 1; k <= n_voters; k++)
+            v->t.replicas[v->t.n_replicas++] =
+                (struct topology_replica){.group = i + 1, .node = k, .leads = k == 1};
+    }
+}
+
+/* The tablets that node 4 gets, as "bcd". Ends the view. */
+static void expect_given(struct view *v, const char *expected)
+{
+    char given[TABLETS + 1] = "", why[160];
+    size_t n = 0;
+
+    view_plan(v, 0);
+    for (size_t i = 0; i < v->n; i++)
+        if (layout_find(&v->tablets[i].is.now, 3) != NULL)
+            given[n++] = (char)('a' + i);
+    assert_string_equal(given, expected);
+    assert_false(view_blocked(v, why, sizeof why));
+    view_fini(v);
+}
+
+static void new_node_gets_its_share_of_what_nobody_has_placed(void **state)
+{
+    struct pinned_range pins[] = {{bytes_str("b"), bytes_str("d")}, {bytes_str("g"), {0}}};
+    struct view v;
+
+    (void)state;
+    see_plain(&v, VOTERS);
+    expect_given(&v, "bcdefg");
+    see_plain(&v, VOTERS);
+    v.pinned = pins;
+    v.n_pinned = 2;
+    v.t.replicas[4 * VOTERS].preferred = true;
+    v.t.replicas[5 * VOTERS + 2].kind = REPLICA_WITNESS;
+    expect_given(&v, "d");
+    see_plain(&v, VOTERS);
+    v.t.unsettled = true;
+    expect_given(&v, "");
+    see_plain(&v, 1);
+    expect_given(&v, "");
+}
+
+static void lost_node_is_replaced_where_there_is_room(void **state)
+{
+    struct view v;
+
+    (void)state;
+    see_plain(&v, VOTERS);
+    v.t.unsettled = true;
+    v.t.nodes[2].state = NODE_DOWN;
+    expect_given(&v, "abcdefgh");
+    see_plain(&v, VOTERS);
+    v.t.nodes[2].state = v.t.nodes[3].state = NODE_DOWN;
+    expect_given(&v, "");
+}
+
+static void replica_outside_its_residency_is_named(void **state)
+{
+    struct policy eu;
+    struct wanted_range all = {.policy = &eu};
+    char why[160];
+    struct view v;
+
+    (void)state;
+    assert_int_equal(policy_parse(bytes_str("voters (eu 3), residency (eu)"), &eu, NULL), ST_OK);
+    see_plain(&v, VOTERS);
+    v.wanted = &all;
+    v.n_wanted = 1;
+    memcpy(v.t.nodes[2].at.region, "us", 3);
+    v.t.nodes[3].state = NODE_DOWN;
+    view_plan(&v, 0);
+    assert_true(view_blocked(&v, why, sizeof why));
+    assert_non_null(strstr(why, "a residency is broken: tablet 1 is on node 3, in region \"us\""));
+    view_fini(&v);
+}
+
+static void second_drain_needs_room_for_both(void **state)
+{
+    struct view v;
+
+    (void)state;
+    for (node_id n = 1; n <= 2; n++) {
+        see_plain(&v, VOTERS);
+        for (node_id node = 1; node <= n; node++)
+            view_drain(&v, node, 1);
+        view_plan(&v, 1);
+        assert_int_equal(view_stays_drained(&v) != NULL, n == 2);
+        view_fini(&v);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(tablet_that_is_not_cut_yet_takes_no_rows_out_of_their_residency),
+        cmocka_unit_test(new_node_gets_its_share_of_what_nobody_has_placed),
+        cmocka_unit_test(replica_outside_its_residency_is_named),
+        cmocka_unit_test(second_drain_needs_room_for_both),
+        cmocka_unit_test(lost_node_is_replaced_where_there_is_room),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

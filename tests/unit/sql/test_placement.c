@@ -59,6 +59,21 @@ static void policy_is_inherited_until_there_is_an_own_one(void **state)
     expect(t, "ALTER TABLE t RESET PLACEMENT", "ALTER TABLE"); /* there was none */
 }
 
+static void index_leaves_the_residency_of_its_table_only_for_one_of_its_own(void **state)
+{
+    struct sqltest *t = *state;
+
+    expect(t, "ALTER INDEX i SET PLACEMENT (voters (us 1))", "ALTER INDEX");
+    expect(t, "ALTER TABLE t SET PLACEMENT (voters (eu 1), residency (eu))", "ALTER TABLE");
+    expect(t, "SHOW PLACEMENT FOR INDEX i",
+           "index|public|i|~|voters (eu 1),\nresidency (eu)|inherited from table t\nSHOW");
+    assert_non_null(strstr(sqltest_run(t, t->s, "ALTER INDEX i SET PLACEMENT (voters (us 2))"),
+                           "ERROR 22023 table \"t\" has a residency"));
+    expect(t, "ALTER INDEX i SET PLACEMENT (voters (us 1), residency (us))", "ALTER INDEX");
+    expect(t, "SHOW PLACEMENT FOR INDEX i",
+           "index|public|i|~|voters (us 1),\nresidency (us)|own\nSHOW");
+}
+
 static void what_cannot_be_kept_changes_nothing(void **state)
 {
     struct sqltest *t = *state;
@@ -374,9 +389,9 @@ static void indexes_to_come_begin_in_the_narrowest_residency(void **state)
     struct sqltest *t = *state;
 
     expect(t, "ALTER TABLE t SET PLACEMENT (voters (us 1), residency (eu, us))", "ALTER TABLE");
-    expect(t, "ALTER INDEX i SET PLACEMENT (voters (asia 1))", "ALTER INDEX");
+    expect(t, "ALTER INDEX i SET PLACEMENT (voters (asia 1), residency (asia))", "ALTER INDEX");
     ranges_are(t, "1/100..1/100/2 table public.t: voters (us 1),\nresidency (eu, us)\n"
-                  "1/100/2..1/100/3 index public.i: voters (asia 1)\n"
+                  "1/100/2..1/100/3 index public.i: voters (asia 1),\nresidency (asia)\n"
                   "1/100/3..1/101 table public.t: voters (us 1),\nresidency (eu, us)\n");
     expect(t, "ALTER INDEX i RESET PLACEMENT; ALTER TABLE t RESET PLACEMENT",
            "ALTER INDEX\nALTER TABLE");
@@ -547,6 +562,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         CASE(policy_is_inherited_until_there_is_an_own_one),
+        CASE(index_leaves_the_residency_of_its_table_only_for_one_of_its_own),
         CASE(what_cannot_be_kept_changes_nothing),
         CASE(what_is_no_policy_is_refused_at_its_place),
         CASE(policy_follows_its_object),

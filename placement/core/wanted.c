@@ -1,0 +1,25 @@
+#include "placement/core/wanted.h"
+
+size_t wanted_begun(const struct wanted_range *all, size_t n, struct bytes key)
+{
+    size_t lo = 0, hi = n;
+
+    while (lo < hi) {
+        size_t mid = (lo + hi) / 2;
+
+        if (bytes_cmp(all[mid].start, key) <= 0)
+            lo = mid + 1;
+        else
+            hi = mid;
+    }
+    return lo;
+}
+
+const struct policy *wanted_at(const struct wanted_range *all, size_t n, struct bytes key)
+{
+    size_t k = wanted_begun(all, n, key);
+
+    if (k == 0 || (all[k - 1].end.len > 0 && bytes_cmp(key, all[k - 1].end) >= 0))
+        return NULL;
+    return all[k - 1].policy;
+}

@@ -1,0 +1,146 @@
+#include "placement/pins.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/check.h"
+#include "base/keycodec.h"
+
+enum {
+    SYSTEM_DATABASE = 0,
+    TABLE_PINS = 24,
+    ROW_FORMAT = 1,
+    /* Of either border, in the key of a row. The row has them whole. */
+    BORDER_BYTES = 256
+};
+
+static void put_table(struct buf *out, uint32_t table)
+{
+    key_put_id(out, SYSTEM_DATABASE);
+    key_put_id(out, table);
+}
+
+static void put_border(struct buf *out, struct bytes border)
+{
+    buf_put_bytes(out, bytes_of(border.ptr, border.len < BORDER_BYTES ? border.len : BORDER_BYTES));
+}
+
+/* Both borders are in the key, so that nothing has to be read, and a narrower pin does not replace a wider one. */
+enum status pins_add(struct txn *t, struct pinned_range range, struct err *err)
+{
+    struct buf key = {0}, row = {0};
+    enum status st;
+
+    put_table(&key, TABLE_PINS);
+    put_border(&key, range.start);
+    put_border(&key, range.end);
+    buf_put_u8(&row, ROW_FORMAT);
+    buf_put_bytes(&row, range.start);
+    buf_put_bytes(&row, range.end);
+    txn_frees_room(t); /* replicas may be moved because a disk is full */
+    st = txn_put(t, buf_bytes(&key), buf_bytes(&row), err);
+    buf_fini(&key);
+    buf_fini(&row);
+    return st;
+}
+
+static enum status scan_open(struct txn *t, enum txn_lock lock, struct txn_scan **out,
+                             struct err *err)
+{
+    struct buf start = {0}, end = {0};
+    enum status st;
+
+    put_table(&start, TABLE_PINS);
+    put_table(&end, TABLE_PINS + 1);
+    st = txn_scan_open(t,
+                       &(struct txn_scan_options){
+                           .start = buf_bytes(&start), .end = buf_bytes(&end), .lock = lock},
+                       out, err);
+    buf_fini(&start);
+    buf_fini(&end);
+    return st;
+}
+
+enum status pins_clear(struct txn *t, struct err *err)
+{
+    struct txn_scan *scan = NULL;
+    struct bytes key, row;
+    enum status st;
+
+    TRY(scan_open(t, TXN_LOCK_EXCLUSIVE, &scan, err));
+    while ((st = txn_scan_next(scan, &key, &row, err)) == ST_OK)
+        TRY(txn_delete(t, key, err));
+    st = st == ST_NOTFOUND ? ST_OK : st;
+out:
+    txn_scan_close(scan);
+    return st;
+}
+
+static enum status read_row(struct bytes row, struct arena *mem, struct pinned_range *out,
+                            struct err *err)
+{
+    struct rd r = rd_of(arena_copy(mem, row));
+    uint8_t format = rd_u8(&r);
+
+    out->start = rd_bytes(&r);
+    out->end = rd_bytes(&r);
+    if (r.bad || format != ROW_FORMAT)
+        return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
+                       "a row of the keys placed by hand is damaged or of an unknown format");
+    return ST_OK;
+}
+
+static int by_start(const void *a, const void *b)
+{
+    const struct pinned_range *x = a, *y = b;
+
+    return bytes_cmp(x->start, y->start);
+}
+
+/* Returns how many are left. */
+static size_t unite(struct pinned_range *all, size_t n)
+{
+    size_t kept = 0;
+
+    if (n > 0)
+        qsort(all, n, sizeof *all, by_start);
+    for (size_t i = 0; i < n; i++) {
+        struct bytes *end = kept == 0 ? NULL : &all[kept - 1].end;
+
+        if (end == NULL || (end->len > 0 && bytes_cmp(*end, all[i].start) < 0))
+            all[kept++] = all[i];
+        else if (end->len > 0 && (all[i].end.len == 0 || bytes_cmp(*end, all[i].end) < 0))
+            *end = all[i].end;
+    }
+    return kept;
+}
+
+enum status pins_list(struct txn *t, struct arena *mem, struct pinned_range **out, size_t *out_n,
+                      struct err *err)
+{
+    struct txn_scan *scan = NULL;
+    struct pinned_range *all = NULL;
+    struct bytes key, row;
+    size_t n = 0, cap = 0;
+    enum status st;
+
+    TRY(scan_open(t, TXN_LOCK_NONE, &scan, err));
+    while ((st = txn_scan_next(scan, &key, &row, err)) == ST_OK) {
+        if (n == cap) {
+            cap = 2 * cap + 16;
+            all = xrealloc(all, cap * sizeof *all);
+        }
+        TRY(read_row(row, mem, &all[n++], err));
+    }
+    if (st != ST_NOTFOUND)
+        goto out;
+    st = ST_OK;
+    *out_n = unite(all, n);
+    *out = arena_alloc(mem, (*out_n + 1) * sizeof **out);
+    if (n > 0)
+        memcpy(*out, all, *out_n * sizeof **out);
+out:
+    txn_scan_close(scan);
+    free(all);
+    return st;
+}
