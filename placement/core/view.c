@@ -484,12 +484,32 @@ static bool say_outside(const struct view *v, char *out, size_t size)
     return false;
 }
 
+/* There are nodes enough, but not for this tablet: a store keeps its rows, or its log as a witness, for good. */
+static bool say_unfit(const struct view *v, char *out, size_t size)
+{
+    for (size_t i = 0; i < v->n && v->plan.n_stuck > 0; i++) {
+        const struct plan_tablet *tb = &v->tablets[i];
+        struct layout l;
+
+        if (tb->back != NULL || tb->by_default ||
+            layout_near(&v->t, tb->policy, &tb->is, NULL, &l) ||
+            !layout_near(&v->t, tb->policy, NULL, NULL, &l))
+            continue;
+        (void)snprintf(out, size,
+                       "tablet %llu needs a new node: one that has held its rows cannot be its "
+                       "witness, nor the other way round",
+                       (unsigned long long)tb->group);
+        return true;
+    }
+    return false;
+}
+
 bool view_blocked(const struct view *v, char *out, size_t size)
 {
     const struct plan_tablet *first = NULL;
     size_t n = 0;
 
-    if (say_outside(v, out, size))
+    if (say_outside(v, out, size) || say_unfit(v, out, size))
         return true;
     for (size_t i = 0; i < v->n; i++) {
         const struct plan_tablet *tb = &v->tablets[i];

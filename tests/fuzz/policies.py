@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""policies.py MERIDIAN PORT SEED COUNT - policies made by chance, many of them garbled, for a running cluster whose nodes have localities.
+"""policies.py MERIDIAN PORT SEED COUNT - policies made by chance, many of them garbled, for a cluster at rest whose nodes have localities.
 
 Each goes to `meridian placement check` as a file, and to ALTER TABLE ... SET PLACEMENT. Both must agree. One that is refused must come with a reason and a place
 in its text, and change nothing. One that is taken is rolled back, so no replica moves.
@@ -57,11 +57,12 @@ def judge(text, error, tool):
         return None if tool.returncode == 0 else "SQL takes it, and the tool does not"
     if tool.returncode not in (1, 65):
         return f"SQL refuses it, and the tool ends with {tool.returncode}"
-    if error.pgcode not in ("42601", "22023", "42704", "53000"):
+    closed_early = error.pgcode == "0A000" and any(text[:i + 1].count(")") > text[:i + 1].count("(") for i in range(len(text)))  # what follows is read as another action of ALTER TABLE
+    if error.pgcode not in ("42601", "22023", "42704", "53000") and not closed_early:
         return f"SQLSTATE {error.pgcode}"
     if not len(PREFIX) <= int(error.diag.statement_position or 0) <= len(PREFIX) + len(text) + 3:
         return "SQL gives no position in the policy"
-    if not re.search(r"^-:\d+:\d+: \w", tool.stderr, re.M):
+    if not re.search(r"^-:\d+:\d+: \S", tool.stderr, re.M):
         return "the tool gives no position"
     return None
 

@@ -232,6 +232,11 @@ enum placement_exit placement_check(struct world *w)
         json(&c);
     else
         print(&c);
+    if (!c.kept && !w->json && policy_prove(&w->topology, &w->policy, &err) != ST_OK) {
+        (void)fflush(stdout);
+        *err.detail = '\0'; /* the report has it */
+        world_complain(w, &err);
+    }
     buf_fini(&c.why);
     return c.kept ? PLACEMENT_OK : PLACEMENT_BROKEN;
 }

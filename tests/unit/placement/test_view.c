@@ -145,6 +145,25 @@ static void replica_outside_its_residency_is_named(void **state)
     view_fini(&v);
 }
 
+static void voter_that_would_have_to_become_a_witness_is_the_reason(void **state)
+{
+    struct policy p;
+    struct wanted_range all = {.policy = &p};
+    char why[160];
+    struct view v;
+
+    (void)state;
+    assert_int_equal(policy_parse(bytes_str("voters (eu 2), witnesses (us 1)"), &p, NULL), ST_OK);
+    see_plain(&v, VOTERS);
+    v.wanted = &all;
+    v.n_wanted = 1;
+    memcpy(v.t.nodes[2].at.region, "us", 3);
+    view_plan(&v, 0);
+    assert_true(view_blocked(&v, why, sizeof why));
+    assert_non_null(strstr(why, "one that has held its rows cannot be its witness"));
+    view_fini(&v);
+}
+
 static void second_drain_needs_room_for_both(void **state)
 {
     struct view v;
@@ -166,6 +185,7 @@ int main(void)
         cmocka_unit_test(tablet_that_is_not_cut_yet_takes_no_rows_out_of_their_residency),
         cmocka_unit_test(new_node_gets_its_share_of_what_nobody_has_placed),
         cmocka_unit_test(replica_outside_its_residency_is_named),
+        cmocka_unit_test(voter_that_would_have_to_become_a_witness_is_the_reason),
         cmocka_unit_test(second_drain_needs_room_for_both),
         cmocka_unit_test(lost_node_is_replaced_where_there_is_room),
     };
