@@ -65,9 +65,10 @@ struct driver_manual {
     group_id group;        /* 0: all of them */
     const node_id *coming; /* these get replicas */
     size_t n_coming;
-    bool pins; /* it says where replicas are to be: without a policy they stay there (pins.h) */
+    node_id going; /* this one loses its replicas, and none comes in their place; 0: nobody */
+    bool pins;     /* it says where replicas are to be: without a policy they stay there (pins.h) */
 };
-/* Before it. 55000: a residency forbids it. After ST_OK, and when the change is over however it went, driver_manual_end. */
+/* Before it. 55000: a residency, or what a policy promises to survive, forbids it. After ST_OK, and when the change is over however it went, driver_manual_end. */
 enum status driver_manual_begin(struct driver *d, const struct driver_manual *m,
                                 struct err *err) MRD_CHECKED;
 /* After it has succeeded. */

@@ -230,10 +230,33 @@ out:
     return st;
 }
 
+static enum status check_promises(struct driver *d, const struct driver_manual *m, struct err *err)
+{
+    const struct wanted_range *w;
+    struct view v;
+    enum status st;
+
+    TRY(driver_look(d, 0, &v, err));
+    w = view_needs(&v, m->group, m->going);
+    if (w != NULL) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                      "without node %u %s would not survive what its policy promises", m->going,
+                      w->object);
+        st = err_hint(
+            err, "Let others take its replicas (meridian node drain %u), or change the policy.",
+            m->going);
+    }
+out:
+    view_fini(&v);
+    return st;
+}
+
 enum status driver_manual_begin(struct driver *d, const struct driver_manual *m, struct err *err)
 {
     enum status st = m->n_coming == 0 ? ST_OK : check_residency(d, m, err);
 
+    if (st == ST_OK && m->going != 0)
+        st = check_promises(d, m, err);
     pthread_mutex_lock(&d->mu);
     d->n_manual += st == ST_OK;
     pthread_mutex_unlock(&d->mu);

@@ -386,6 +386,39 @@ const struct wanted_range *view_forbids(const struct view *v, group_id group, no
     return NULL;
 }
 
+static bool needs(const struct view *v, const struct policy *p, const struct layout *now,
+                  size_t node)
+{
+    struct layout then = {.n = 0};
+    struct failure f;
+
+    for (size_t i = 0; i < now->n_votes; i++)
+        if (now->at[i].node != node)
+            then.at[then.n++] = now->at[i];
+    then.n_votes = then.n;
+    if (then.n == now->n_votes || survive_most(&v->t, p, now, p->survive, &f) < p->n_survive)
+        return false;
+    return then.n == 0 || survive_most(&v->t, p, &then, p->survive, &f) < p->n_survive;
+}
+
+const struct wanted_range *view_needs(struct view *v, group_id group, node_id node)
+{
+    size_t at = topology_find(&v->t, node);
+
+    if (at == v->t.n || v->t.nodes[at].state != NODE_UP)
+        return NULL;
+    find_tablets(v);
+    for (size_t i = 0; i < v->t.n_tablets; i++) {
+        const struct topology_tablet *tb = &v->t.tablets[i];
+        const struct policy *p = wanted_at(v->wanted, v->n_wanted, tb->start);
+
+        if ((group == 0 || tb->group == group) && p != NULL && p->n_survive > 0 &&
+            needs(v, p, &view_tablet(v, tb->group)->is.now, at))
+            return &v->wanted[wanted_begun(v->wanted, v->n_wanted, tb->start) - 1];
+    }
+    return NULL;
+}
+
 /* All together */
 
 /* Whose tablet it is decides what becomes of it. */

@@ -66,6 +66,8 @@ uint64_t view_hash(const struct view *v);
 bool view_blocked(const struct view *v, char *out, size_t size);
 /* Keys of that group (0: of any) whose residency forbids a new replica on the node; NULL: there are none. Needs no plan. */
 const struct wanted_range *view_forbids(const struct view *v, group_id group, node_id node);
+/* Keys of that group (0: of any) that survive what their policy promises, and would not without this node, which is up; NULL: there are none. In place of a plan. */
+const struct wanted_range *view_needs(struct view *v, group_id group, node_id node);
 /* The keys of a tablet. False: it is not seen. Needs no plan. */
 bool view_keys(const struct view *v, group_id group, struct pinned_range *out);
 /* NULL: the nodes that are up can take all that it has; else a tablet that has to stay. */

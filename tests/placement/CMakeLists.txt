@@ -1,5 +1,6 @@
 # Planner and driver under faults: what decides, compiled once more with the deliberate bugs of placement/mutant.def, which no other program holds.
 file(GLOB placement CONFIGURE_DEPENDS *.c ${CMAKE_SOURCE_DIR}/placement/core/*.c)
+list(FILTER placement EXCLUDE REGEX /plan_bench.c$)
 add_executable(placement-sim ${placement} ${CMAKE_SOURCE_DIR}/placement/driver_moves.c
   ${CMAKE_SOURCE_DIR}/storage/group/members.c ${CMAKE_SOURCE_DIR}/storage/paxos/config.c)
 target_compile_options(placement-sim PRIVATE ${MRD_WARNINGS})
@@ -19,7 +20,7 @@ endif()
 set_tests_properties(placement.seeds PROPERTIES TIMEOUT 900 LABELS sim)
 
 # How long the planner takes for a large cluster. No test runs it.
-add_executable(placement-bench bench/plan_bench.c)
+add_executable(placement-bench plan_bench.c)
 target_compile_options(placement-bench PRIVATE ${MRD_WARNINGS})
 target_link_libraries(placement-bench PRIVATE mrd_placement_core)
 mrd_release_only(placement-bench)

@@ -298,6 +298,8 @@ static struct driver_manual manual_of(const struct alter_cluster_stmt *what)
 
     if (what->change == CLUSTER_ADD || what->change == CLUSTER_MOVE)
         m.n_coming = what->n_nodes;
+    if (what->change == CLUSTER_REMOVE)
+        m.going = what->nodes[0];
     if (what->change == CLUSTER_REPLACE) {
         m.coming = &what->nodes[1];
         m.n_coming = 1;

@@ -164,6 +164,24 @@ static void voter_that_would_have_to_become_a_witness_is_the_reason(void **state
     view_fini(&v);
 }
 
+static void node_that_a_promise_rests_on_is_needed_while_it_is_up(void **state)
+{
+    struct policy p;
+    struct wanted_range all = {.policy = &p};
+    struct view v;
+
+    (void)state;
+    assert_int_equal(policy_parse(bytes_str("voters (eu 3), survive node"), &p, NULL), ST_OK);
+    for (int i = 0; i < 3; i++) {
+        see_plain(&v, i == 1 ? VOTERS + 1 : VOTERS);
+        v.wanted = &all;
+        v.n_wanted = 1;
+        v.t.nodes[2].state = i == 2 ? NODE_AWAY : NODE_UP;
+        assert_ptr_equal(view_needs(&v, 0, 3), i == 0 ? &all : NULL);
+        view_fini(&v);
+    }
+}
+
 static void second_drain_needs_room_for_both(void **state)
 {
     struct view v;
@@ -186,6 +204,7 @@ int main(void)
         cmocka_unit_test(new_node_gets_its_share_of_what_nobody_has_placed),
         cmocka_unit_test(replica_outside_its_residency_is_named),
         cmocka_unit_test(voter_that_would_have_to_become_a_witness_is_the_reason),
+        cmocka_unit_test(node_that_a_promise_rests_on_is_needed_while_it_is_up),
         cmocka_unit_test(second_drain_needs_room_for_both),
         cmocka_unit_test(lost_node_is_replaced_where_there_is_room),
     };
