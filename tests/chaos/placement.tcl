@@ -178,10 +178,10 @@ proc balance {{policy "voters (eu 3), survive node"}} {
     check_sum 1
 }
 
-# Reads of three tablets that the node leads now; returns the load.
+# Reads of three tablets that the node leads now; returns the loads.
 proc heat {node} {
     set hot [cluster::sql 1 "SELECT substring(start_key FROM '\\d+') FROM meridian.tablets WHERE leader = $node AND start_key LIKE 'items(%' LIMIT 3"]
-    return [load_start 1 "SELECT sum(n) FROM items WHERE id IN ([join [lmap at $hot {string cat "$at + :id % 10"}] {, }])" 600 2]
+    return [lmap at $hot {load_start 1 "SELECT n FROM items WHERE id = $at + :id % 10" 300 2}]
 }
 
 proc hot {} {
@@ -209,7 +209,9 @@ proc hot {} {
         campaign::expect "each node leads as many as before" {[lmap row $now {lindex $row 1}] eq $counts}
         set rates [lsort -integer [lmap row $now {lindex $row 2}]]
         campaign::expect "the load is shared" {[lindex $rates end] < 1.2 * [lindex $rates 0]}
-        load_stop $reads
+        foreach load $reads {
+            load_stop $load
+        }
     }
     load_stop $writes
     check_sum 1
