@@ -295,6 +295,13 @@ static node_id somebody(struct op *op, struct bytes key, bool below)
                                                           : routes_anybody(&s->routes, n);
 }
 
+/* What is known here of who leads has led nowhere. Nodes that the tablet has left may point at each other for ever; a replica here hears of a new leader by itself. */
+static bool is_misled(const struct op *op, const struct route *where)
+{
+    return (!where->here && op->n_hops > HOPS_MAX) ||
+           space_mono(op->s) - op->alone_since >= DESERTED_MS * (int64_t)NS_PER_MS;
+}
+
 /* Where nothing is known of the tablet, somebody else may know more. */
 static node_id find_node(struct op *op)
 {
@@ -315,10 +322,11 @@ static node_id find_node(struct op *op)
     }
     key = request_key(&op->rq, &below);
     where = routes_find(&op->s->routes, key, below, NULL);
-    if ((where.leader == 0 && !where.here) ||
-        space_mono(op->s) - op->alone_since >= DESERTED_MS * (int64_t)NS_PER_MS)
+    if (where.leader == 0 && !where.here)
         return somebody(op, key, below);
-    return where.leader;
+    /* In turns: the node that is known here may have just been elected, and most others are far, or down. */
+    op->asks_around = is_misled(op, &where) && (!op->asks_around || where.leader == 0);
+    return op->asks_around ? somebody(op, key, below) : where.leader;
 }
 
 /* What reads much, or is rare and does much. */
@@ -434,18 +442,25 @@ static bool asks_again(struct op *op, enum status st)
     return true;
 }
 
-/* The call itself failed. */
-static void on_call_failed(struct op *op, enum status st)
+/* The node that was called is not asked first any more. */
+static void doubt_route(struct op *op)
 {
     bool below;
     struct bytes key = request_key(&op->rq, &below);
+
+    routes_doubt(&op->s->routes, routes_find(&op->s->routes, key, below, NULL).group, op->called);
+}
+
+/* The call itself failed. */
+static void on_call_failed(struct op *op, enum status st)
+{
     node_id leader = leader_now(op);
 
     if (request_locks(op->rq.kind) && !request_is_bound(&op->rq))
         leave(op, op->called);
     if (asks_again(op, st))
         return;
-    routes_doubt(&op->s->routes, routes_find(&op->s->routes, key, below, NULL).group, op->called);
+    doubt_route(op);
     if (op->node == 0 && request_is_bound(&op->rq) && leader != 0 && leader != op->called &&
         (op->rq.kind != REQUEST_COMMIT || st == ST_RETRY || !op->repeated)) {
         op->repeated |= op->rq.kind == REQUEST_COMMIT && st == ST_UNKNOWN;
@@ -506,6 +521,7 @@ static void take_message(struct op *op, const struct op_reply *r)
         op->a.where.range = (struct tablet_range){0};
         follow(op, op->a.where.leader == op->called ? 0 : op->a.where.leader);
     } else if (what == WIRE_ELSEWHERE) {
+        doubt_route(op); /* the answer may name nobody, or a range that is too old to be learnt */
         routes_learn(&op->s->routes, &op->a.where);
         op->a.where.range = (struct tablet_range){0}; /* its bytes go with the message */
         (void)err_set(&op->err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
@@ -781,7 +797,7 @@ void op_init(struct op *op, struct txn_space *s, enum request_kind kind, struct 
     op->finished = NULL;
     op->told = (struct txn_told){0};
     op->phase = OP_TRY;
-    op->in_doubt = op->moved = op->repeated = op->follows = false;
+    op->in_doubt = op->moved = op->repeated = op->follows = op->asks_around = false;
     op->leader = NULL;
     op->n_tries = op->n_hops = op->n_silent = 0;
     op->better = 0;

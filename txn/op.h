@@ -45,6 +45,7 @@ struct op {
         locked_in; /* ... where it may have locks: whoever says how it ended may be another one */
     bool repeated; /* it did, and was sent again: what the last copy met is not the end */
     bool follows; /* nobody leads any more where its locks were: whoever leads the group is asked */
+    bool asks_around; /* the last try was not with the leader that is known here */
     bool
         moved; /* ended with ST_RETRY: the group where the transaction has locks does not hold the key any more */
     unsigned n_tries, n_hops; /* nodes that were asked where the tablet is, and that knew */

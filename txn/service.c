@@ -235,6 +235,8 @@ static bool answer_elsewhere(struct served *x)
     x->a.where = routes_find(&x->v->s->routes, key, below, &x->mem);
     if (x->a.where.group == 0)
         x->a.where = map_find(x->v->s, key, below, 0, &x->mem);
+    if (!x->a.where.here && x->a.where.leader == x->v->s->o.node)
+        x->a.where.leader = 0; /* the tablet has left this node, and the map does not say so yet */
     answer(x, x->rq.kind == REQUEST_WHERE ? WIRE_ENDED : WIRE_ELSEWHERE, ST_OK, NULL);
     return true;
 }
