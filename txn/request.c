@@ -142,12 +142,6 @@ static enum status run_gets(struct leader *l, struct request *rq, struct answer 
         w, a->mem, &a->n_got, &a->seen, err);
 }
 
-/* Each run of the request has a collector of its own, which began with an empty answer. */
-static void begin_rows(void *arg)
-{
-    (void)arg;
-}
-
 static enum status scan_slice(struct leader *l, struct request *rq, const struct leader_scan *scan,
                               struct answer *a, struct leader_wait *w, struct err *err)
 {
@@ -166,7 +160,6 @@ static enum status run_scan(struct leader *l, struct request *rq, struct answer 
                                .end = rq->end,
                                .reverse = rq->reverse,
                                .limit = rq->limit,
-                               .begin = begin_rows,
                                .row = collector_row,
                                .arg = &c};
     enum status st;

@@ -179,8 +179,7 @@ struct leader_scan {
     bool reverse;
     uint64_t limit;
     size_t max_rows;
-    /* Called for each row; false ends the slice. begin: rows from before are void (the slice runs again). */
-    void (*begin)(void *arg);
+    /* Called for each row; false ends the slice. Rows of a call that fails or parks are void. */
     bool (*row)(void *arg, struct bytes key, tstamp ts, struct bytes value);
     void *arg;
 };

@@ -384,7 +384,6 @@ static enum status locked_slice(struct leader *l, struct leader_ref *ref,
         goto out;
     not_parked(w);
     txn_preempt(l->o.hand);
-    scan->begin(scan->arg);
     TRY(tablet_expose(tablet_of(l), TSTAMP_MAX, scan->reverse, &slice.start, &slice.end, mem, err));
     TRY(mvcc_scan(l->o.engine, &slice, mem, &done, out_resume, io_seen, err));
     TRY(leader_stands(l, ref, err));
@@ -680,7 +679,6 @@ enum status leader_scan_at(struct leader *l, const struct leader_scan *scan, tst
     }
     not_parked(w);
     txn_preempt(l->o.hand);
-    scan->begin(scan->arg);
     TRY(tablet_expose(tablet_of(l), t, scan->reverse, &slice.start, &slice.end, mem, err));
     here.start = slice.start;
     here.end = slice.end;
