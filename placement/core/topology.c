@@ -51,6 +51,13 @@ bool topology_has_region(const struct topology *t, const char *region)
     return false;
 }
 
+int topology_tablet_by_group(const void *a, const void *b)
+{
+    const struct topology_tablet *x = a, *y = b;
+
+    return (x->group > y->group) - (x->group < y->group);
+}
+
 void topology_note_drained(struct topology *t)
 {
     for (size_t i = 0; i < t->n; i++)

@@ -126,6 +126,8 @@ static inline struct delay *topology_rtt(const struct topology *t, size_t from, 
 {
     return &t->rtts[from * t->n + to];
 }
+/* For qsort() and bsearch() over struct topology_tablet. */
+int topology_tablet_by_group(const void *a, const void *b);
 /* Nodes that are up and drained get the state that says so. */
 void topology_note_drained(struct topology *t);
 /* t->n: there is none. */

@@ -234,13 +234,6 @@ enum status virtual_fill_latencies(const struct virtual_source *from, struct vir
     return ST_OK;
 }
 
-static int by_group(const void *a, const void *b)
-{
-    const struct topology_tablet *x = a, *y = b;
-
-    return (x->group > y->group) - (x->group < y->group);
-}
-
 /* t->tablets are by group. */
 static const char *residency_of(const struct topology *t, group_id group,
                                 const struct wanted_range *wanted, size_t n_wanted,
@@ -248,7 +241,7 @@ static const char *residency_of(const struct topology *t, group_id group,
 {
     const struct topology_tablet key = {.group = group};
     const struct topology_tablet *tb =
-        bsearch(&key, t->tablets, t->n_tablets, sizeof key, by_group);
+        bsearch(&key, t->tablets, t->n_tablets, sizeof key, topology_tablet_by_group);
     const struct policy *p = tb == NULL ? NULL : wanted_at(wanted, n_wanted, tb->start);
     const char *all = NULL;
 
@@ -271,7 +264,7 @@ enum status virtual_fill_replicas(const struct virtual_source *from, struct virt
     if (t.n_tablets == 0)
         n_wanted = 0;
     if (n_wanted > 0)
-        qsort(t.tablets, t.n_tablets, sizeof *t.tablets, by_group);
+        qsort(t.tablets, t.n_tablets, sizeof *t.tablets, topology_tablet_by_group);
     for (size_t i = 0; i < t.n_replicas; i++) {
         const struct topology_replica *r = &t.replicas[i];
         struct datum *row = virtual_row(out);

@@ -58,8 +58,10 @@ campaign::run {
         lassign $each tablet members
         set voters {}
         foreach i $members {
-            if {[catch {cluster::sql $i "ALTER CLUSTER GROUP $tablet SET LEADER TO NODE $i"} said] && [string match "*has no vote*" $said]} {
-                continue ;# a move that was refused half way has left a read replica
+            if {[catch {cluster::sql $i "ALTER CLUSTER GROUP $tablet SET LEADER TO NODE $i"} said]} {
+                # A move that was refused half way leaves a read replica.
+                campaign::expect "node $i leads tablet $tablet: $said" {[string match "*has no vote*" $said]}
+                continue
             }
             lappend voters $i
             campaign::expect "node $i serves tablet $tablet" {[cluster::sql $i {SELECT count(*) FROM chaos_log}] eq $rows}

@@ -477,13 +477,6 @@ static void fill_tablets(const struct gathered *g)
         }
 }
 
-static int by_group(const void *a, const void *b)
-{
-    const struct topology_tablet *x = a, *y = b;
-
-    return (x->group > y->group) - (x->group < y->group);
-}
-
 /* Of any replica, as any may come to lead. */
 static void mark_old_logs(const struct gathered *g)
 {
@@ -491,12 +484,12 @@ static void mark_old_logs(const struct gathered *g)
 
     if (t->n_tablets == 0)
         return;
-    qsort(t->tablets, t->n_tablets, sizeof *t->tablets, by_group);
+    qsort(t->tablets, t->n_tablets, sizeof *t->tablets, topology_tablet_by_group);
     for (size_t i = 0; i < t->n; i++)
         for (size_t k = 0; k < g->reports[i].old_logs.n; k++) {
             const struct topology_tablet key = {.group = g->reports[i].old_logs.ids[k]};
             struct topology_tablet *tb =
-                bsearch(&key, t->tablets, t->n_tablets, sizeof key, by_group);
+                bsearch(&key, t->tablets, t->n_tablets, sizeof key, topology_tablet_by_group);
 
             while (tb != NULL && tb > t->tablets && tb[-1].group == key.group)
                 tb--; /* two nodes may say for a moment that they lead it */
