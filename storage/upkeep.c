@@ -18,6 +18,7 @@ enum {
     WALK_VERSIONS = 8192,              /* looked at in a round to know how large tablets are */
     MOVED_AT_ONCE = 32,   /* parts of large transactions, while the worker waits for them */
     ROOM_CHECKPOINTS = 2, /* behind so many what was removed is free */
+    PHASES = 5,           /* of the time between two checkpoints */
     KEEP_BYTES = 64 * 1024 * 1024, /* of the log's end are enough, however few slots that is */
     LAG_MARKS = 32                 /* how finely bytes of log are known by slot */
 };
@@ -689,8 +690,22 @@ static void *run(void *arg)
     return NULL;
 }
 
+/* Nodes that start together and log the same would all be slow at the same moments, when no majority can hide it. */
+static void stagger_checkpoints(struct upkeep *u)
+{
+    const struct store_options *o = &u->store->o;
+    unsigned phase = o->node % PHASES;
+
+    pthread_mutex_lock(&u->checkpoint_mu);
+    u->checkpoint_mono -= o->checkpoint_interval_ns / PHASES * phase;
+    u->checkpoint_log_bytes -=
+        o->checkpoint_log_bytes / PHASES * phase; /* only differences count */
+    pthread_mutex_unlock(&u->checkpoint_mu);
+}
+
 void upkeep_start(struct upkeep *u)
 {
+    stagger_checkpoints(u);
     store_thread(&u->thread, run, u);
     u->started = true;
 }

@@ -40,15 +40,18 @@ enum {
 #define LOOK_NS          (5 * NS_PER_MS)
 #define LOOK_CALM_NS     (25 * NS_PER_MS)
 #define SNAPSHOT_WAIT_NS (200 * NS_PER_MS)
+#define STALL_NS         (4 * NS_PER_MS) /* one write: a thousand times what it should take */
 _Static_assert(ENGINE_SESSIONS_MAX == 64, "the free sessions of a pool are the bits of a word");
 
 #define MIB ((uint64_t)1 << 20)
 
-/* Values never become overflow items; keys do above 3 KiB, and then only as separators. */
-#define PAGES "leaf_page_max=16KB,leaf_key_max=16KB,leaf_value_max=64MB,internal_page_max=32KB"
-/* As much as the library allows (9% of the cache). Above it each insert first tries, for 20 ms, to evict the page; while somebody reads there, or
- * the transaction itself has changed it, in vain: a node that had much to catch up with wrote 55 rows a second. */
-#define LOG_CONFIG "key_format=u,value_format=u,memory_page_max=1GB," PAGES
+/* Values never become overflow items; keys do above 3 KiB, and then only as separators.
+ * A page that has outgrown memory_page_max is written and split by whoever comes next, and a checkpoint keeps inserts out of the page that it
+ * writes. Either takes up to 10 ms a MB, for which the commits of the whole node may wait. */
+#define PAGES                                                                                      \
+    "leaf_page_max=16KB,leaf_key_max=16KB,leaf_value_max=64MB,internal_page_max=32KB,memory_page_" \
+    "max=1MB"
+#define LOG_CONFIG "key_format=u,value_format=u," PAGES
 /* No prefix compression: making keys of it again cost 8% of all CPU under a write load. */
 #define DATA_CONFIG "key_format=u,value_format=u,log=(enabled=false)," PAGES
 
@@ -77,6 +80,7 @@ struct wt_session {
     _Atomic uint64_t n_turns; /* odd: holds a snapshot */
     WT_SESSION *session;
     WT_CURSOR *tables[ENGINE_TABLES];
+    WT_CURSOR *pins[ENGINE_TABLES]; /* writers; see pin_page */
 };
 
 /* The lowest free session goes first, so that few are ever opened and those stay warm. */
@@ -103,6 +107,7 @@ struct wt_engine {
     WT_CURSOR *statistics;
     _Atomic int64_t look_at_ns; /* when to look at the cache again */
     atomic_bool is_tight;
+    atomic_bool in_checkpoint;
     atomic_ullong syncs, checkpoints;
 };
 
@@ -211,7 +216,7 @@ static WT_ITEM item(struct bytes b)
     return it;
 }
 
-static int run_op(struct wt_session *s, const struct engine_op *op)
+static int write_op(struct wt_session *s, const struct engine_op *op)
 {
     WT_CURSOR *c = s->tables[op->table];
     WT_ITEM key = item(op->key), value = item(op->value);
@@ -226,28 +231,112 @@ static int run_op(struct wt_session *s, const struct engine_op *op)
     return ret == WT_NOTFOUND ? 0 : ret;
 }
 
-/* One attempt. WT_ROLLBACK: another writer was at the same keys, nothing happened. */
-static int run_batch(struct wt_session *s, const struct engine_batch *batch, const char *how)
+/* Each write to a page that is too large first tries to evict it, for 20 ms if that cannot be done: somebody reads there, or this transaction
+ * has filled it. The library does not try while the session has another cursor on the page. */
+static int pin_page(struct wt_session *s, const struct engine_op *op)
 {
-    WT_SESSION *ws = s->session;
+    WT_CURSOR **c = &s->pins[op->table];
+    WT_ITEM key = item(op->key);
+    int exact, ret = 0;
+
+    if (*c == NULL)
+        ret = s->session->open_cursor(s->session, uris[op->table], NULL, NULL, c);
+    if (ret != 0)
+        return ret;
+    (*c)->set_key(*c, &key);
+    ret = (*c)->search_near(*c, &exact);
+    return ret == WT_NOTFOUND ? 0 : ret;
+}
+
+/* A commit leaves cursors where they are, and a page with a cursor on it is never evicted. */
+static void unpin_pages(struct wt_session *s)
+{
+    for (int t = 0; t < ENGINE_TABLES; t++)
+        if (s->pins[t] != NULL)
+            (void)s->pins[t]->reset(s->pins[t]); /* it has only read */
+}
+
+static int run_op(struct wt_session *s, const struct engine_op *op, int64_t *io_mono)
+{
+    int64_t began = *io_mono;
+    int ret = write_op(s, op);
+
+    *io_mono = mono_now();
+    if (ret == 0 && *io_mono - began > STALL_NS) {
+        ret = pin_page(s, op);
+        *io_mono = mono_now();
+    }
+    return ret;
+}
+
+static int run_in_order(struct wt_session *s, const struct engine_batch *batch)
+{
     struct rd ops = rd_of(buf_bytes(&batch->ops));
     struct engine_op op;
+    int64_t mono = mono_now();
+    int ret = 0;
+
+    while (ret == 0 && engine_op_next(&ops, &op))
+        ret = run_op(s, &op, &mono);
+    return ret;
+}
+
+/* Writes of one key keep the order that they have in the batch's buffer. */
+static int by_key_downwards(const void *a, const void *b)
+{
+    const struct engine_op *x = a, *y = b;
+    int order = bytes_cmp(y->key, x->key);
+
+    return order != 0 ? order : (x->key.ptr > y->key.ptr) - (x->key.ptr < y->key.ptr);
+}
+
+/* A checkpoint goes up the keys, and nothing is inserted into a page while it writes that page. Writes that go up as well
+ * would wait at every page until it has left their range; going down they meet it once. */
+static int run_downwards(struct wt_session *s, const struct engine_batch *batch)
+{
+    struct rd ops = rd_of(buf_bytes(&batch->ops));
+    struct buf all = {0};
+    struct engine_op op, *sorted;
+    size_t n = 0;
+    int64_t mono;
+    int ret = 0;
+
+    for (; engine_op_next(&ops, &op); n++)
+        buf_put(&all, &op, sizeof op);
+    sorted = (void *)all.ptr;
+    qsort(sorted, n, sizeof op, by_key_downwards);
+    mono = mono_now();
+    for (size_t i = 0; ret == 0 && i < n; i++)
+        ret = run_op(s, &sorted[i], &mono);
+    buf_fini(&all);
+    return ret;
+}
+
+/* One attempt. WT_ROLLBACK: another writer was at the same keys, nothing happened. */
+static int run_batch(struct wt_engine *e, struct wt_session *s, const struct engine_batch *batch,
+                     const char *how)
+{
+    WT_SESSION *ws = s->session;
     int ret = ws->begin_transaction(ws, NULL);
 
     if (ret != 0)
         return ret;
-    while (ret == 0 && engine_op_next(&ops, &op))
-        ret = run_op(s, &op);
+    if (batch->touches[ENGINE_DATA] &&
+        atomic_load_explicit(&e->in_checkpoint, memory_order_relaxed))
+        ret = run_downwards(s, batch);
+    else
+        ret = run_in_order(s, batch);
+    unpin_pages(s);
     if (ret == 0)
         return ws->commit_transaction(ws, how); /* rolls back by itself when it fails */
     (void)ws->rollback_transaction(ws, NULL);   /* `ret` is what to tell */
     return ret;
 }
 
-static enum status retry_batch(struct wt_session *s, const struct engine_batch *batch,
-                               const char *how, struct err *err)
+static enum status retry_batch(struct wt_engine *e, struct wt_session *s,
+                               const struct engine_batch *batch, const char *how, struct err *err)
 {
-    int ret = run_batch(s, batch, how);
+    int ret = run_batch(e, s, batch, how);
 
     for (int n = 0; ret == WT_ROLLBACK && n < CONFLICT_RETRIES; n++) {
         /* The other one is in the middle of a short transaction, perhaps without a processor. */
@@ -255,7 +344,7 @@ static enum status retry_batch(struct wt_session *s, const struct engine_batch *
             sched_yield();
         else
             mono_sleep_until(mono_now() + NS_PER_MS / 4);
-        ret = run_batch(s, batch, how);
+        ret = run_batch(e, s, batch, how);
     }
     return ret == 0 ? ST_OK : wt_raise(ret, "commit", err);
 }
@@ -330,7 +419,7 @@ static enum status wt_apply(struct engine *base, const struct engine_batch *batc
     s = pool_take(&e->writers);
     TRY(ready(e, s, err));
     if (batch->ops.len > 0)
-        TRY(retry_batch(s, batch, syncs ? "sync=on" : "sync=off", err));
+        TRY(retry_batch(e, s, batch, syncs ? "sync=on" : "sync=off", err));
     if (syncs &&
         !batch->touches[ENGINE_LOG]) { /* nothing of it is in the log; what came before is */
         int ret = s->session->log_flush(s->session, "sync=on");
@@ -388,6 +477,8 @@ static int truncate_range(WT_SESSION *ws, WT_CURSOR *first, WT_CURSOR *last, str
         ret = place(last, to, true);
     if (ret == 0 && bytes_cmp(key_of(first), key_of(last)) <= 0)
         ret = ws->truncate(ws, NULL, first, last, NULL);
+    if (ret == 0)
+        ret = first->reset(first); /* of an empty range: it would keep its page from eviction */
     if (ret == 0)
         return ws->commit_transaction(ws, "sync=off");
     (void)ws->rollback_transaction(ws, NULL); /* `ret` is what to tell */
@@ -520,7 +611,9 @@ static enum status wt_checkpoint(struct engine *base, struct err *err)
     int ret;
 
     pthread_mutex_lock(&e->upkeep_mu);
+    atomic_store(&e->in_checkpoint, true);
     ret = e->upkeep->checkpoint(e->upkeep, NULL);
+    atomic_store(&e->in_checkpoint, false);
     pthread_mutex_unlock(&e->upkeep_mu);
     if (ret != 0)
         return wt_raise(ret, "checkpoint", err);

@@ -419,6 +419,39 @@ static void churn_beyond_the_cache_leaves_lookaside_alone(void **state)
     engine_close(churn.e);
 }
 
+/* Beside a checkpoint the writes of a commit are run in another order. */
+static void last_write_of_a_key_counts_beside_checkpoints(void **state)
+{
+    enum { KEYS = 200, WRITES = 3, CHECKPOINTS = 5 };
+    struct churn churn = {.e = open_at(*state)};
+    struct engine_stats stats = {0};
+    pthread_t checkpointer;
+
+    pthread_create(&checkpointer, NULL, checkpoint_again_and_again, &churn);
+    while (stats.checkpoints < CHECKPOINTS) {
+        struct engine_cursor *c;
+        struct engine_txn *x;
+
+        assert_int_equal(engine_begin(churn.e, &x, NULL), ST_OK);
+        for (int i = 0; i < KEYS * WRITES; i++) {
+            uint8_t key = (uint8_t)(i % KEYS), value = (uint8_t)(i / KEYS);
+
+            assert_int_equal(
+                engine_put(x, ENGINE_DATA, bytes_of(&key, 1), bytes_of(&value, 1), NULL), ST_OK);
+        }
+        assert_int_equal(engine_commit(x, ENGINE_NOSYNC, NULL), ST_OK);
+        assert_int_equal(engine_cursor_open(churn.e, ENGINE_DATA, &c, NULL), ST_OK);
+        for (enum status st = engine_seek(c, bytes_of(NULL, 0), NULL); st == ST_OK;
+             st = engine_next(c, NULL))
+            assert_int_equal(engine_value(c).ptr[0], WRITES - 1);
+        engine_cursor_close(c);
+        engine_stats(churn.e, &stats);
+    }
+    atomic_store(&churn.stop, true);
+    pthread_join(checkpointer, NULL);
+    engine_close(churn.e);
+}
+
 /* -- a full disk -- */
 
 static void put_synced(struct engine *e, uint32_t n)
@@ -507,6 +540,7 @@ int main(int argc, char **argv)
         TEST(store_open_twice_is_refused),
         TEST(cache_too_small_is_refused),
         TEST(full_disk_is_met_by_the_reserve),
+        TEST(last_write_of_a_key_counts_beside_checkpoints),
         TEST(churn_beyond_the_cache_leaves_lookaside_alone),
     };
 
