@@ -15,9 +15,9 @@
 #include "sql/limits.h"
 
 enum {
-    CHUNK_ROWS = 500,
-    CHUNK_ROWS_MIN = 4,            /* a small chunk gets through between writers */
-    CHUNK_WAIT_MS = 25,            /* for a lock: writers of all its rows wait behind it */
+    CHUNK_ROWS = 200,   /* every other commit of a node waits while a chunk is applied there */
+    CHUNK_ROWS_MIN = 4, /* a small chunk gets through between writers */
+    CHUNK_WAIT_MS = 25, /* for a lock: writers of all its rows wait behind it */
     CHUNK_BYTES = 2 * 1024 * 1024, /* of rows */
     BATCH_ROWS = TXN_GETS_MAX,
     ROWS_NOW = 20000 /* in a block */
