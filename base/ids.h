@@ -11,7 +11,7 @@ typedef uint64_t group_id; /* 1..; 0 is none */
 typedef uint64_t slot_no;  /* 1..; 0 is before the first */
 typedef int64_t tstamp;    /* nanoseconds since the Unix epoch, UTC */
 
-/* Of one cluster at a time. Each keeps links to all others, so what an idle node costs grows with their number. */
+/* Of one cluster at a time. Each keeps connections to all others; it talks to few of them unless it has to (neighbours.h). */
 enum { CLUSTER_SIZE_MAX = 256 };
 
 #define TSTAMP_MAX INT64_MAX

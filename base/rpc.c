@@ -575,14 +575,8 @@ bool rpc_deliver(struct rpc *r, struct peer *from, uint64_t incarnation, struct 
 bool rpc_peer_up(struct rpc *r, node_id peer)
 {
     struct peer *p = rpc_find_peer(r, peer);
-    bool up;
 
-    if (p == NULL)
-        return false;
-    pthread_mutex_lock(&p->link[RPC_CONSENSUS].mu);
-    up = p->link[RPC_CONSENSUS].state == LINK_UP;
-    pthread_mutex_unlock(&p->link[RPC_CONSENSUS].mu);
-    return up;
+    return p != NULL && link_is_up(&p->link[RPC_CONSENSUS]);
 }
 
 int64_t rpc_peer_rtt_ns(struct rpc *r, node_id peer)

@@ -16,6 +16,9 @@
  * where it can be reached, and dialled back; rpc_meet tells of one, or of a new address; one that was removed
  * (rpc_part) is refused for good.
  *
+ * In a large cluster (neighbours.h) a link that carries nothing rests: it pings, or dials a node that is away, only once in RPC_REST_MS for each node there
+ * is. So idle links cost a node the same at any size. The first message ends the rest, and a dead peer is then found as soon as ever.
+ *
  * Two transports behind it: nng (rpc_nng.c, the one file that knows nng) and in-process
  * (rpc_mem.c), both under the same fault layer (rpc_faults).
  */
@@ -47,7 +50,8 @@ enum {
     RPC_DEAD_MS = 1000, /* nothing received for so long: closed and re-dialled */
     RPC_BULK_SLOWER = 4, /* the bulk channel beats and dies so many times slower */
     RPC_RECONNECT_MIN_MS = 20,
-    RPC_RECONNECT_MAX_MS = 500,
+    RPC_RECONNECT_MAX_MS = 500, /* unless the link rests */
+    RPC_REST_MS = 250,
     RPC_PEERS_MAX = CLUSTER_SIZE_MAX - 1, /* other nodes; one more is refused */
     RPC_ADDR_MAX = 255                    /* bytes of an address */
 };
@@ -163,7 +167,7 @@ bool rpc_knows(struct rpc *r, node_id node);
  * thread. */
 void rpc_part(struct rpc *r, node_id node);
 
-/* For people and placement: is a connection up, and the smoothed round trip of heartbeats. */
+/* For people and placement: is a connection up, and the smoothed round trip of heartbeats. One that is not up is dialled as if a message waited. */
 bool rpc_peer_up(struct rpc *r, node_id peer);
 int64_t rpc_peer_rtt_ns(struct rpc *r, node_id peer); /* -1 unknown */
 /* Quantile q (0..1) of the last round trips, RECENT_MAX at most, which is a minute or two; -1 unknown. */

@@ -81,11 +81,17 @@ void conn_adopt(struct conn *c)
 
 int64_t accepted_tick(struct rpc *r, int64_t now)
 {
+    /* While this process did not run, what has come lay unread: silence counts from its return. */
+    if (now - r->ticked_at >= rpc_dead_ns(RPC_CONSENSUS))
+        r->runs_since = now;
+    r->ticked_at = now;
     for (struct conn *c = r->accepted; c != NULL; c = c->next) {
         /* A stranger may not buy time by sending a byte now and then. */
         bool greeted = c->greeted;
-        int64_t alive = greeted ? c->last_rx : c->adopted_at;
+        int64_t alive = greeted ? c->last_rx + c->rest_ns : c->adopted_at;
 
+        if (greeted && alive < r->runs_since)
+            alive = r->runs_since;
         if (now - alive >= rpc_dead_ns(greeted ? c->ch : RPC_CONSENSUS))
             conn_doom(c, greeted ? "no sign of life" : "no hello");
     }
@@ -349,15 +355,18 @@ static enum status on_ping(struct conn *c, struct bytes payload, struct err *err
 {
     struct rd rd = rd_of(payload);
     struct link *back = &c->from->link[c->ch];
-    uint64_t stamp = rd_u64(&rd), echo = 0;
+    uint64_t stamp = rd_u64(&rd), echo = 0, rest_ns = 0;
     int64_t held_ns = 0;
 
     if (rd_left(&rd) > 0) {
         echo = rd_u64(&rd);
         held_ns = (int64_t)rd_u64(&rd);
     }
-    if (rd.bad)
+    if (c->version >= RPC_WIRE_REST && rd_left(&rd) > 0)
+        rest_ns = rd_u64(&rd);
+    if (rd.bad || rest_ns > (uint64_t)rpc_rest_ns(CLUSTER_SIZE_MAX, c->ch))
         return err_set(err, ST_REJECT, SQLSTATE_PROTOCOL_VIOLATION, "ping is malformed");
+    c->rest_ns = (int64_t)rest_ns;
     if (echo != 0)
         link_echoed(back, c->incarnation, echo, held_ns);
     if (c->version >= RPC_WIRE_ECHO && link_takes_echo(back, c->incarnation, stamp))

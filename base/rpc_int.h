@@ -21,17 +21,20 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/frame.h"
+#include "base/neighbours.h"
 #include "base/rng.h"
 #include "base/rpc.h"
 
 enum {
     RPC_WIRE_MIN = 1, /* versions of what stands inside frames; agreed in the hello */
-    RPC_WIRE_MAX = 5,
-    RPC_WIRE_ECHO = 2,    /* from there on a ping carries the echo of the other side's last ping */
-    RPC_WIRE_ADDR = 3,    /* ... and a hello says where its sender can be reached */
-    RPC_WIRE_STORE = 4,   /* ... and hello and welcome which store and cluster it is */
-    RPC_WIRE_STARTS = 5,  /* ... and from which starts that store descends */
-    RPC_HELLO_MAX = 1024, /* frames before the hello was believed */
+    RPC_WIRE_MAX = 6,
+    RPC_WIRE_ECHO = 2,   /* from there on a ping carries the echo of the other side's last ping */
+    RPC_WIRE_ADDR = 3,   /* ... and a hello says where its sender can be reached */
+    RPC_WIRE_STORE = 4,  /* ... and hello and welcome which store and cluster it is */
+    RPC_WIRE_STARTS = 5, /* ... and from which starts that store descends */
+    RPC_WIRE_REST = 6,   /* ... and a ping how long its link may rest */
+    RPC_SILENT_BEATS = RPC_DEAD_MS / RPC_HEARTBEAT_MS,
+    RPC_HELLO_MAX = 1024,        /* frames before the hello was believed */
     RPC_CHUNK_SOFT = 256 * 1024, /* a frame that holds so much takes no further message */
     RPC_CHUNK_KEEP = 4,          /* empty chunks kept by a link */
     RPC_STRANGERS_MAX = 64,      /* accepted connections beyond two for each peer and channel */
@@ -163,6 +166,10 @@ struct link {
     struct loop_ev self_ev;
     struct calls calls;
     int64_t dial_at, beat_at, backoff_ns;
+    bool used;           /* somebody had something to send since the last ping, or dial */
+    int64_t rest_until;  /* the next ping, or dial, of a link that is not used */
+    int64_t pinged_at;   /* the last beat that asked for a sign of life */
+    int n_silent;        /* beats in a row that found none */
     int64_t waits_since; /* answers wait in the queue of a link that is down since then */
     struct rpc_fault fault;
     struct rng rng;
@@ -235,6 +242,7 @@ uint64_t link_late(struct link *l, uint64_t stamp);
 void link_echoed(struct link *l, uint64_t incarnation, uint64_t stamp, int64_t held_ns);
 /* The next bytes to leave on a dialled connection; false: nothing, and c->sending is cleared. */
 bool link_next(struct conn *c, struct bytes *out);
+bool link_is_up(struct link *l); /* as rpc_peer_up */
 void link_refused(struct link *l, const char *why, size_t len);
 
 /* ---- connections ---- */
@@ -247,7 +255,8 @@ struct conn {
     _Atomic bool dead;
     _Atomic int users; /* threads inside conn_pump by way of the link */
     _Atomic int64_t last_rx, last_tx;
-    int64_t adopted_at; /* accepted: loop thread only */
+    _Atomic int64_t rest_ns; /* accepted: so long it may be silent, by its last ping */
+    int64_t adopted_at;      /* accepted: loop thread only */
     struct loop_ev doom_ev;
     const char *_Atomic why; /* it is dead; static storage */
     /* receiving side: the transport's receive thread */
@@ -336,7 +345,7 @@ struct rpc {
     /* Constant up to n_peers; the first one is oneself. Those that have left stay, until this process ends. */
     struct peer *peers[PEERS_EVER_MAX];
     _Atomic size_t n_peers; /* grows under in_mu, as the next four */
-    size_t n_here;          /* of them, those that have not left */
+    _Atomic size_t n_here;  /* of them, those that have not left */
     node_id *parted;        /* owned: all numbers that are spent */
     size_t n_parted, cap_parted;
     /* Guarded by in_mu: what is in force, for nodes that come later. A later one counts more. */
@@ -354,7 +363,9 @@ struct rpc {
         int64_t mono;
     } said[REFUSED_SAID];  /* guarded by in_mu: what was logged last, by node */
     struct conn *accepted; /* loop thread only */
-    size_t n_accepted;     /* loop thread only */
+    int64_t ticked_at,
+        runs_since;    /* loop thread only: its last tick, and the first since a stall */
+    size_t n_accepted; /* loop thread only */
 };
 
 /* Beats of all links fall together, so that an idle node wakes as seldom as it can. */
@@ -367,6 +378,14 @@ static inline int64_t rpc_next_beat(enum rpc_channel ch, int64_t now)
 static inline int64_t rpc_dead_ns(enum rpc_channel ch)
 {
     return (int64_t)RPC_DEAD_MS * NS_PER_MS * (ch == RPC_BULK ? RPC_BULK_SLOWER : 1);
+}
+
+/* How long a link rests at a time, in a cluster of so many nodes; 0: none does. */
+static inline int64_t rpc_rest_ns(size_t n_nodes, enum rpc_channel ch)
+{
+    int64_t each = (int64_t)RPC_REST_MS * NS_PER_MS * (ch == RPC_BULK ? RPC_BULK_SLOWER : 1);
+
+    return cluster_is_large(n_nodes - 1) ? (int64_t)n_nodes * each : 0;
 }
 
 struct peer *rpc_find_peer(struct rpc *r, node_id node); /* NULL: unknown */

@@ -64,19 +64,27 @@ static int64_t delay_shown(const struct link *l)
     return l->fault.delay_ns < (int64_t)RPC_DEAD_MS * NS_PER_MS ? l->fault.delay_ns : 0;
 }
 
-/* u64 stamp; then, if a ping of the peer's waits for an answer: u64 its stamp, u64 how long it waited. The fault layer delays messages and no
- * pings; both stamps are earlier by that, so that the round trip is the one that messages have. */
+/*
+ * u64 stamp; then, if a ping of the peer's waits for an answer: u64 its stamp, u64 how long it waited; then, if the link may rest: u64 for how long, behind two
+ * zeros where no ping waits. The fault layer delays messages and no pings; both stamps are earlier by that, so that the round trip is the one that messages have.
+ */
 static void ctl_ping_locked(struct conn *c, struct link *l)
 {
     size_t at = frame_begin(&c->ctl, FR_PING);
     int64_t now = mono_now();
+    int64_t rest_ns = c->version >= RPC_WIRE_REST ? rpc_rest_ns(l->rpc->n_here, l->ch) : 0;
+    bool echoes = l->echo_stamp != 0;
 
     buf_put_u64(&c->ctl, (uint64_t)(now - delay_shown(l)));
-    if (l->echo_stamp != 0) {
-        buf_put_u64(&c->ctl, l->echo_stamp - (uint64_t)delay_shown(l));
-        buf_put_u64(&c->ctl, (uint64_t)(now - l->echo_mono));
-        l->echo_stamp = 0;
+    if (echoes || rest_ns > 0) {
+        buf_put_u64(&c->ctl, echoes ? l->echo_stamp - (uint64_t)delay_shown(l) : 0);
+        buf_put_u64(&c->ctl, echoes ? (uint64_t)(now - l->echo_mono) : 0);
     }
+    if (rest_ns > 0)
+        buf_put_u64(&c->ctl, (uint64_t)rest_ns);
+    l->echo_stamp = 0;
+    /* Links that came up together do not wake together for ever. */
+    l->rest_until = rest_ns == 0 ? 0 : now + rng_between(&l->rng, rest_ns * 3 / 4, rest_ns);
     frame_end(&c->ctl, at);
 }
 
@@ -154,6 +162,7 @@ enum enqueued link_put(struct link *l, enum msg_kind kind, uint16_t type, uint64
     size_t at;
 
     pthread_mutex_lock(&l->mu);
+    l->used = true;
     if ((l->state != LINK_UP || answer) && !may_wait_locked(l, kind, to_incarnation))
         done = ENQ_DOWN;
     else if (l->queued_bytes + l->held_bytes + payload.len > RPC_QUEUE_MAX_BYTES)
@@ -231,6 +240,7 @@ void link_call(struct link *l, uint16_t type, struct bytes payload, int64_t dead
     bool sooner;
 
     pthread_mutex_lock(&l->mu);
+    l->used = true;
     why = call_locked(l, type, payload, deadline, done);
     sooner = why == NULL && deadline < l->calls.next_deadline;
     if (sooner)
@@ -281,6 +291,13 @@ static void self_run(struct loop_ev *ev)
 
 /* ---- signs of life ---- */
 
+/* The next beat is left out: nothing was sent since the last ping, and nothing is waited for. */
+static bool rests_locked(const struct link *l, int64_t now)
+{
+    return now < l->rest_until && !l->used && l->calls.n_used == 0 && l->echo_stamp == 0 &&
+           l->conn->last_rx >= l->pinged_at;
+}
+
 bool link_takes_echo(struct link *l, uint64_t incarnation, uint64_t stamp)
 {
     bool takes;
@@ -288,7 +305,8 @@ bool link_takes_echo(struct link *l, uint64_t incarnation, uint64_t stamp)
     pthread_mutex_lock(&l->mu);
     /* Behind messages on their way it could be late: that may be megabytes. */
     takes = l->state == LINK_UP && l->incarnation == incarnation && !l->fault.cut &&
-            l->conn->version >= RPC_WIRE_ECHO && l->conn->chunk == NULL && l->head == NULL;
+            l->conn->version >= RPC_WIRE_ECHO && l->conn->chunk == NULL && l->head == NULL &&
+            !rests_locked(l, mono_now());
     if (takes) {
         l->echo_stamp = stamp;
         l->echo_mono = mono_now();
@@ -332,6 +350,17 @@ void link_echoed(struct link *l, uint64_t incarnation, uint64_t stamp, int64_t h
 
 /* ---- states ---- */
 
+bool link_is_up(struct link *l)
+{
+    bool up;
+
+    pthread_mutex_lock(&l->mu);
+    up = l->state == LINK_UP;
+    l->used |= !up;
+    pthread_mutex_unlock(&l->mu);
+    return up;
+}
+
 void link_set_fault(struct link *l, const struct rpc_fault *fault)
 {
     pthread_mutex_lock(&l->mu);
@@ -341,7 +370,7 @@ void link_set_fault(struct link *l, const struct rpc_fault *fault)
         queue_drop_locked(l);
         l->handed_seq = l->next_seq;
     } else if (l->state == LINK_DOWN) {
-        l->dial_at = 0;
+        l->dial_at = l->rest_until = 0;
     }
     pthread_mutex_unlock(&l->mu);
     loop_wake_by(&l->rpc->loop, 0);
@@ -417,14 +446,31 @@ void link_fini(struct link *l)
     pthread_mutex_destroy(&l->mu);
 }
 
+static int64_t least(int64_t a, int64_t b)
+{
+    return a < b ? a : b;
+}
+
+static int64_t latest(int64_t a, int64_t b)
+{
+    return a > b ? a : b;
+}
+
+static int64_t jitter_locked(struct link *l, int64_t ns)
+{
+    return ns / 2 + (int64_t)rng_below(&l->rng, (uint64_t)ns);
+}
+
+/* The pause doubles with each failure. What is beyond RPC_RECONNECT_MAX_MS is waited only as long as nobody uses the link. */
 static void down_locked(struct link *l, int64_t now)
 {
     const int64_t max = (int64_t)RPC_RECONNECT_MAX_MS * NS_PER_MS;
-    int64_t wait = l->backoff_ns / 2 + (int64_t)rng_below(&l->rng, (uint64_t)l->backoff_ns);
+    int64_t rest_ns = rpc_rest_ns(l->rpc->n_here, RPC_CONSENSUS);
 
     l->state = LINK_DOWN;
-    l->dial_at = now + wait;
-    l->backoff_ns = l->backoff_ns * 2 > max ? max : l->backoff_ns * 2;
+    l->dial_at = now + jitter_locked(l, least(l->backoff_ns, max));
+    l->rest_until = l->backoff_ns > max ? now + jitter_locked(l, l->backoff_ns) : 0;
+    l->backoff_ns = least(2 * l->backoff_ns, latest(max, rest_ns));
     loop_wake_by(&l->rpc->loop, l->dial_at);
 }
 
@@ -441,6 +487,8 @@ void link_dialled(struct link *l, struct conn *c)
         l->conn = c;
         l->beat_at = rpc_next_beat(RPC_CONSENSUS, now); /* looks for the welcome */
         l->ping_due = false;
+        l->n_silent = 0;
+        l->pinged_at = now + 1; /* the hello asks; to be connected is no answer */
         c->hello_due = c->sending = true;
         c->last_rx = c->last_tx = c->born = now;
     }
@@ -464,6 +512,7 @@ void link_welcomed(struct link *l, struct conn *c, uint64_t incarnation)
         l->incarnation = incarnation;
         l->state = LINK_UP;
         l->backoff_ns = (int64_t)RPC_RECONNECT_MIN_MS * NS_PER_MS;
+        l->rest_until = 0;
         l->refused[0] = '\0';
         l->ping_due = true;
         l->echo_stamp = 0;
@@ -530,7 +579,7 @@ void link_peer_seen(struct link *l, uint64_t incarnation)
         conn_doom(l->conn, "the peer has restarted");
     if (l->state == LINK_DOWN) {
         l->backoff_ns = (int64_t)RPC_RECONNECT_MIN_MS * NS_PER_MS;
-        l->dial_at = 0;
+        l->dial_at = l->rest_until = 0;
         loop_wake_by(&l->rpc->loop, 0);
     }
     pthread_mutex_unlock(&l->mu);
@@ -564,25 +613,25 @@ static void expire_calls_locked(struct link *l, int64_t now, struct ended_list *
     l->calls.next_deadline = next;
 }
 
-static int64_t latest(int64_t a, int64_t b)
-{
-    return a > b ? a : b;
-}
-
+/* Silence is counted in beats, not in seconds: while this process does not run it asks nothing, and the answers that have come lie unread. */
 static void beat_locked(struct link *l, int64_t now)
 {
     bool up = l->state == LINK_UP;
-    int64_t dead_ns = rpc_dead_ns(up ? l->ch : RPC_CONSENSUS);
     int64_t alive = l->conn->last_rx;
 
     /* On the bulk channel a pong waits behind megabytes: progress is a sign of life there. */
     if (up && l->ch == RPC_BULK)
         alive = latest(alive, l->conn->last_tx);
-    if (now - alive >= dead_ns)
+    l->beat_at = rpc_next_beat(up ? l->ch : RPC_CONSENSUS, now);
+    if (up && rests_locked(l, now))
+        return;
+    l->n_silent = alive >= l->pinged_at ? 0 : l->n_silent + 1;
+    l->pinged_at = now;
+    l->used = false;
+    if (l->n_silent >= RPC_SILENT_BEATS + !up) /* a hello leaves between two beats */
         conn_doom(l->conn, up ? "no sign of life" : "no welcome");
     else if (up)
         l->ping_due = true;
-    l->beat_at = rpc_next_beat(up ? l->ch : RPC_CONSENSUS, now);
 }
 
 static bool may_dial(const struct link *l)
@@ -590,7 +639,15 @@ static bool may_dial(const struct link *l)
     return !l->fault.cut && !l->rpc->closing && !atomic_load(&l->peer->parted);
 }
 
-static int64_t next_tick_locked(const struct link *l)
+/* Of a link that is down. One that rests is looked at with each beat: it may have been used. */
+static int64_t dial_due_locked(const struct link *l, int64_t now)
+{
+    if (l->used || now >= l->rest_until)
+        return l->dial_at;
+    return latest(l->dial_at, rpc_next_beat(RPC_CONSENSUS, now));
+}
+
+static int64_t next_tick_locked(const struct link *l, int64_t now)
 {
     int64_t next = l->calls.next_deadline;
 
@@ -598,8 +655,8 @@ static int64_t next_tick_locked(const struct link *l)
         next = l->held->due;
     if (l->conn != NULL && l->beat_at < next)
         next = l->beat_at;
-    if (l->state == LINK_DOWN && may_dial(l) && l->dial_at < next)
-        next = l->dial_at;
+    if (l->state == LINK_DOWN && may_dial(l))
+        next = least(next, dial_due_locked(l, now));
     return next;
 }
 
@@ -619,10 +676,12 @@ int64_t link_tick(struct link *l, int64_t now)
     queue_held_release_locked(l, now);
     expire_calls_locked(l, now, &ended);
     c = kick_locked(l);
-    dial = l->state == LINK_DOWN && now >= l->dial_at && may_dial(l);
-    if (dial)
+    dial = l->state == LINK_DOWN && now >= dial_due_locked(l, now) && may_dial(l);
+    if (dial) {
         l->state = LINK_DIALING;
-    next = next_tick_locked(l);
+        l->used = false;
+    }
+    next = next_tick_locked(l, now);
     pthread_mutex_unlock(&l->mu);
     pump(c);
     if (dial)

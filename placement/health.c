@@ -5,10 +5,12 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/neighbours.h"
 
 enum {
     STEP_MS = 500,
-    WINDOWS = 2, /* a measure looks back so many steps */
+    ALARM_MS = 2000, /* so often a node that is slow says so to those that are no neighbours */
+    WINDOWS = 2,     /* a measure looks back so many steps */
     /* A thread that sleeps learns how late it is woken. While it is woken late its naps are short: a process that is stopped for most of the time would sleep through part of that. */
     NAP_MS = 100,
     SHORT_NAP_MS = 4,
@@ -27,6 +29,7 @@ struct health {
     int64_t due_mono;   /* when it wanted to be woken */
     int64_t step_mono;  /* 0: this is the first round */
     int64_t alert_mono; /* short naps until then */
+    int64_t alarm_mono; /* not before that is it said again */
     struct window {
         int64_t began_mono, late_ns;
         int64_t work_ns;   /* the least */
@@ -141,27 +144,60 @@ static int64_t measure_syncs(struct health *h, const struct window *w)
     return busy > half && busy > GRAY_SYNC_NS ? busy : half;
 }
 
-static size_t measure_rtts(struct health *h, struct gray_rtt out[static GRAY_NODES_MAX])
-{
-    node_id nodes[STORE_NODES_MAX];
-    size_t n_nodes = store_node_ids(h->o.store, nodes), n = 0;
+/* The nodes of the cluster; this one compares itself with its neighbours among them. */
+struct others {
+    node_id all[STORE_NODES_MAX];
+    size_t n;
+    struct neighbours near;
+};
 
-    for (size_t i = 0; i < n_nodes; i++)
-        if (nodes[i] != h->o.node && rpc_peer_up(h->o.rpc, nodes[i]))
-            out[n++] =
-                (struct gray_rtt){nodes[i], rpc_peer_rtt_quantile(h->o.rpc, nodes[i], PINGS, 0.5)};
+static void find_others(struct health *h, struct others *out)
+{
+    out->n = store_node_ids(h->o.store, out->all);
+    neighbours_init(&out->near, h->o.node);
+    for (size_t i = 0; i < out->n; i++)
+        neighbours_consider(&out->near, out->all[i]);
+}
+
+static size_t measure_rtts(struct health *h, const struct others *o,
+                           struct gray_rtt out[static NEIGHBOURS_MAX])
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < o->n; i++)
+        if (neighbours_have(&o->near, o->all[i]) && rpc_peer_up(h->o.rpc, o->all[i]))
+            out[n++] = (struct gray_rtt){o->all[i],
+                                         rpc_peer_rtt_quantile(h->o.rpc, o->all[i], PINGS, 0.5)};
     return n;
 }
 
 /* Acting */
 
-static void tell_nodes(struct health *h, const struct gray_report *r, const struct gray_sample *s)
+static void tell_neighbours(struct health *h, const struct gray_report *r,
+                            const struct gray_sample *s)
 {
     struct buf out = {0};
 
     gray_report_put(&out, r);
     for (size_t i = 0; i < s->n_rtts; i++)
         rpc_send(h->o.rpc, s->rtts[i].node, RPC_CONSENSUS, HEALTH_RPC, buf_bytes(&out));
+    buf_fini(&out);
+}
+
+/* Any node may have to know that this one is slow. Its measures are left out: heard from slow nodes alone, they would pass for what is usual. */
+static void tell_the_rest(struct health *h, const struct gray_verdict *v, const struct others *o,
+                          int64_t mono)
+{
+    const struct gray_report r = {.takes_ns = {-1, -1, -1}, .verdict = *v};
+    struct buf out = {0};
+
+    if (!v->slow || mono < h->alarm_mono)
+        return;
+    h->alarm_mono = mono + ALARM_MS * (int64_t)NS_PER_MS;
+    gray_report_put(&out, &r);
+    for (size_t i = 0; i < o->n; i++)
+        if (o->all[i] != h->o.node && !neighbours_have(&o->near, o->all[i]))
+            rpc_send(h->o.rpc, o->all[i], RPC_CONSENSUS, HEALTH_RPC, buf_bytes(&out));
     buf_fini(&out);
 }
 
@@ -184,21 +220,24 @@ static void tell_people(struct health *h, const struct gray_verdict *v)
 
 static void step(struct health *h, int64_t mono)
 {
-    struct gray_rtt rtts[GRAY_NODES_MAX];
+    struct gray_rtt rtts[NEIGHBOURS_MAX];
     node_id slow[GRAY_NODES_MAX];
     struct gray_sample s = {.work_ns = measure_work(&h->windows[0], mono),
                             .sync_ns = measure_syncs(h, &h->windows[0]),
-                            .rtts = rtts,
-                            .n_rtts = measure_rtts(h, rtts)};
+                            .rtts = rtts};
+    struct others others;
     struct gray_report r;
     size_t n_slow;
 
+    find_others(h, &others);
+    s.n_rtts = measure_rtts(h, &others, rtts);
     pthread_mutex_lock(&h->mu);
     gray_step(h->gray, mono, &s, &r);
     n_slow = gray_slow(h->gray, mono, slow);
     pthread_mutex_unlock(&h->mu);
     store_set_slow(h->o.store, slow, n_slow);
-    tell_nodes(h, &r, &s);
+    tell_neighbours(h, &r, &s);
+    tell_the_rest(h, &r.verdict, &others, mono);
     tell_people(h, &r.verdict);
 }
 

@@ -152,13 +152,34 @@ static void share(struct leaders *l, struct shares *s)
         l->last = 0; /* from the first one on, next time */
 }
 
+/* The other members of the tablets that could be handed over, each once. */
+static size_t find_members(struct leaders *l, node_id out[static STORE_NODES_MAX])
+{
+    node_id all[STORE_NODES_MAX];
+    size_t n_all = store_node_ids(l->o.store, all), n = 0;
+    struct group_ask a;
+
+    for (struct group *g = NULL; n + 1 < n_all && (g = next_led(l, g)) != NULL;) {
+        members_look(g, &a);
+        for (size_t i = 0; i < n_all; i++) {
+            if (all[i] == l->o.node || paxos_config_find(&a.config, all[i]) == NULL)
+                continue;
+            out[n++] = all[i];
+            all[i] = l->o.node; /* it is not taken again */
+        }
+    }
+    return n;
+}
+
 int64_t leaders_round(struct leaders *l)
 {
     const int64_t pause = LEADERS_PAUSE_MS * (int64_t)NS_PER_MS;
     struct shares shares = {.own = leaders_count(l->o.store)};
+    node_id members[STORE_NODES_MAX];
+    size_t n = shares.own >= 2 ? find_members(l, members) : 0;
 
-    if (shares.own >= 2)
-        shares.n_others = l->o.ask_others(l->o.ask_arg, shares.others);
+    if (n > 0)
+        shares.n_others = l->o.ask_others(l->o.ask_arg, members, n, shares.others);
     if (has_taker(&shares))
         share(l, &shares);
     /* Nodes that went in step would all give to the same one, and again when it has given back. */

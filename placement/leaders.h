@@ -1,7 +1,7 @@
 /*
  * leaders.h - the tablets of a database are led by different nodes.
  *
- * Each node asks the others how many they lead, and hands a few tablets at a time to voters that lead at least two fewer than it does. It has to ask: of a tablet
+ * Each node asks the voters of its tablets how many they lead, and hands a few tablets at a time to those that lead at least two fewer than it does. It has to ask: of a tablet
  * that has no replica here a node knows nothing, or what was true once. The catalog's tablet stays where it is, and so does one whose leader somebody has
  * chosen (a preference). Nodes that are slow (health.h) get nothing.
  *
@@ -25,8 +25,9 @@ size_t leaders_count(struct store *s); /* the tablets that this node leads; any 
 
 struct leaders_options {
     struct store *store; /* borrowed, as all below */
-    /* leaders_count of the other nodes that answer and may be given more; returns how many they are. May block. */
-    size_t (*ask_others)(void *arg, struct leader_count out[static STORE_NODES_MAX]);
+    /* leaders_count of those of the nodes that answer and may be given more; returns how many they are. May block. */
+    size_t (*ask_others)(void *arg, const node_id *nodes, size_t n,
+                         struct leader_count out[static STORE_NODES_MAX]);
     void *ask_arg;
     node_id node;
     struct logger *log;

@@ -133,6 +133,7 @@ struct rpc_admission store_admission(struct store *s);
 struct store_clock {
     node_id node;
     int64_t heard_ns; /* how long ago it told; 0 this node; -1 never: then the rest says nothing */
+    bool silent;      /* it should have told again by now */
     struct tt_clock_report report;
 };
 size_t store_clocks(struct store *s, struct store_clock *out, size_t max);

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/neighbours.h"
 #include "storage/cluster/clocks.h"
 #include "storage/cluster/nodes.h"
 #include "storage/group/group_int.h"
@@ -182,6 +183,32 @@ static void want_support(struct worker *w)
     worker_step_support(w, &in);
 }
 
+void worker_needs(struct worker *w, node_id node)
+{
+    struct support_in in = {.kind = SUPPORT_IN_TICK};
+
+    if (support_need(w->support, node))
+        worker_step_support(w, &in);
+}
+
+/* In a large cluster support is asked of those alone who have a part in what is led here. worker_needs adds them; once a lease the others are dropped. */
+static void review_needs(struct worker *w)
+{
+    struct paxos_peer_view peers[PAXOS_MEMBERS_MAX];
+
+    if (!cluster_is_large(w->n_peers + w->n_parted) || store_mono(w->store) < w->needs_mono)
+        return;
+    w->needs_mono = store_mono(w->store) + w->store->o.lease_ns;
+    support_need_nobody(w->support);
+    for (struct group *g = NULL; (g = registry_next(w->store->groups, g)) != NULL;) {
+        bool wants = g->view.role != PAXOS_FOLLOWER && !atomic_load(&g->over);
+        size_t n = wants ? paxos_peers(g->paxos, peers, PAXOS_MEMBERS_MAX) : 0;
+
+        for (size_t i = 0; i < n; i++)
+            (void)support_need(w->support, peers[i].node); /* the next step asks it, if it is new */
+    }
+}
+
 /* Did support between us and this node begin, lapse, or change its epoch since the last look? */
 static bool support_turned(struct worker *w, struct outbox *o, struct tt_interval now)
 {
@@ -268,6 +295,7 @@ static void tick(struct worker *w)
     struct support_in in = {.kind = SUPPORT_IN_TICK};
     bool moved = w->support_moved, judged;
 
+    review_needs(w);
     if (store_mono(w->store) >= w->support_wake_mono) {
         worker_step_support(w, &in);
         moved = true;

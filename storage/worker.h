@@ -53,6 +53,7 @@ void worker_note(struct worker *w, struct group *g);
 /* For groups, within a round. */
 void worker_writes(struct worker *w, struct group *g); /* it has put something into the batch */
 void worker_wants(struct worker *w, int more);         /* so many more groups lead, or try to */
+void worker_needs(struct worker *w, node_id node);     /* one of them speaks to that node */
 void worker_herald(struct worker *w); /* a group that stays awake leads here: all nodes are told */
 void worker_send(struct worker *w, const struct paxos_msg *m);
 struct log_batch *worker_batch(struct worker *w);

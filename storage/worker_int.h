@@ -46,6 +46,7 @@ struct worker {
     int64_t lapse_wake_mono; /* what a group that rests is bound by may lapse then */
     bool sync_asked;
     bool support_wanted; /* as support knows it */
+    int64_t needs_mono;  /* then it is found anew whose support is needed */
     uint64_t n_marks;
     struct unknown { /* groups that others take this node for a member of */
         group_id group;

@@ -4,11 +4,13 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/neighbours.h"
 
 enum {
     SENT_MAX = 8,    /* reports whose echo may still be used */
     SAMPLES_MAX = 8, /* exchanges among which the quickest is believed */
     FORMAT = 1,
+    FORMAT_POLLS = 2, /* the same fields */
     INCARNATION_SHIFT = 32
 };
 
@@ -26,6 +28,11 @@ struct sample {
 
 struct peer {
     node_id node;
+    int64_t turn_ns;       /* between two reports while all is well; 0: it is a neighbour */
+    bool in_turn;          /* its last report went at that pace */
+    int64_t disputed_mono; /* the last contradiction began */
+    bool distrusted;       /* by its last report */
+    bool polls;            /* by its last report */
     uint64_t contradictions;
     bool ahead;         /* it was ahead of us, and has not agreed TT_SUSPECT_AGREE times since */
     int64_t ahead_mono; /* last such message */
@@ -48,9 +55,31 @@ struct tt_suspect {
     struct peer peers[TT_SUSPECT_PEERS_MAX];
     size_t n_peers;
     bool distrusted;
+    int64_t polls_until; /* all are treated as neighbours until then */
     node_id send[TT_SUSPECT_PEERS_MAX];
     char why[96];
 };
+
+static int64_t turn_ns(size_t n_peers)
+{
+    return cluster_is_large(n_peers) ? (int64_t)n_peers * TT_SUSPECT_FAR_MS * NS_PER_MS : 0;
+}
+
+int64_t tt_suspect_silent_ns(size_t n_peers)
+{
+    return memory_ns + 2 * turn_ns(n_peers);
+}
+
+static void find_neighbours(struct tt_suspect *s)
+{
+    struct neighbours near;
+
+    neighbours_init(&near, s->self);
+    for (size_t i = 0; i < s->n_peers; i++)
+        neighbours_consider(&near, s->peers[i].node);
+    for (size_t i = 0; i < s->n_peers; i++)
+        s->peers[i].turn_ns = neighbours_have(&near, s->peers[i].node) ? 0 : turn_ns(s->n_peers);
+}
 
 struct tt_suspect *tt_suspect_new(const struct tt_suspect_options *opts, int64_t mono_ns)
 {
@@ -63,6 +92,7 @@ struct tt_suspect *tt_suspect_new(const struct tt_suspect_options *opts, int64_t
     s->n_peers = opts->n_peers;
     for (size_t i = 0; i < opts->n_peers; i++)
         s->peers[i] = (struct peer){.node = opts->peers[i], .due_mono = mono_ns};
+    find_neighbours(s);
     return s;
 }
 
@@ -84,6 +114,7 @@ bool tt_suspect_add(struct tt_suspect *s, node_id node, int64_t mono_ns)
     if (node == s->self || find(s, node) != NULL || s->n_peers == TT_SUSPECT_PEERS_MAX)
         return false;
     s->peers[s->n_peers++] = (struct peer){.node = node, .due_mono = mono_ns};
+    find_neighbours(s);
     return true;
 }
 
@@ -93,6 +124,7 @@ void tt_suspect_remove(struct tt_suspect *s, node_id node)
 
     if (p != NULL)
         *p = s->peers[--s->n_peers];
+    find_neighbours(s);
 }
 
 /* What is known of one peer. */
@@ -109,7 +141,8 @@ static enum tt_peer_view view_of(const struct peer *p, int64_t mono)
     if (p->told && heard_lately(p, mono))
         return TT_PEER_BEHIND;
     /* After a contradiction `ahead` stands until it has agreed often enough; told, so does the peer's. */
-    if (p->n_agree > 0 && !p->ahead && heard_lately(p, mono))
+    if (p->n_agree > 0 && !p->ahead && !p->told &&
+        mono - p->heard_mono <= memory_ns + 2 * p->turn_ns)
         return TT_PEER_AGREES;
     return TT_PEER_UNKNOWN;
 }
@@ -172,6 +205,8 @@ static void on_report(struct tt_suspect *s, struct peer *p, const struct tt_susp
     p->heard_seq = r->seq;
     p->heard_mono = in->arrived_mono_ns;
     p->heard_at = in->at;
+    p->polls = r->polls;
+    p->distrusted = r->distrusted;
     p->told = says_we_are_ahead(s, r);
     take_echo(p, in);
     if (tt_is_void(r->now) || tt_is_void(in->at)) {
@@ -187,14 +222,24 @@ static void on_report(struct tt_suspect *s, struct peer *p, const struct tt_susp
 
 /* The verdict. */
 
+static bool has_just_agreed(const struct peer *p, int64_t mono)
+{
+    return view_of(p, mono) == TT_PEER_AGREES && heard_lately(p, mono);
+}
+
+/* What a peer said before this node distrusted its clock does not make it trust again. */
 static size_t count_agreeing(const struct tt_suspect *s, int64_t mono)
 {
     size_t n = 1; /* the own */
 
-    for (size_t i = 0; i < s->n_peers; i++)
-        if (view_of(&s->peers[i], mono) == TT_PEER_AGREES &&
-            (!s->distrusted || s->peers[i].n_agree >= TT_SUSPECT_AGREE))
-            n++;
+    for (size_t i = 0; i < s->n_peers; i++) {
+        const struct peer *p = &s->peers[i];
+
+        if (s->distrusted)
+            n += has_just_agreed(p, mono) && p->n_agree >= TT_SUSPECT_AGREE;
+        else
+            n += view_of(p, mono) == TT_PEER_AGREES;
+    }
     return n;
 }
 
@@ -245,22 +290,56 @@ static bool decide(struct tt_suspect *s, int64_t mono)
     return s->distrusted != was;
 }
 
+/* It contradicts this node, has had the time to find that it is wrong, and has not. */
+static bool insists(const struct peer *p, int64_t mono)
+{
+    return contradicts(view_of(p, mono)) && !p->distrusted &&
+           mono - p->disputed_mono > (int64_t)TT_SUSPECT_REPORT_MS * NS_PER_MS;
+}
+
+static bool is_in_doubt(const struct tt_suspect *s, int64_t mono)
+{
+    size_t n_agreeing = 0;
+
+    for (size_t i = 0; i < s->n_peers; i++) {
+        if (insists(&s->peers[i], mono))
+            return true;
+        n_agreeing += has_just_agreed(&s->peers[i], mono);
+    }
+    return s->distrusted || count_contradicting(s, mono) > n_agreeing;
+}
+
+/* It is no neighbour, and there is nothing to clear up with it. */
+static bool waits_its_turn(const struct tt_suspect *s, const struct peer *p, int64_t mono)
+{
+    return p->turn_ns != 0 && mono >= s->polls_until &&
+           !((p->polls || p->ahead || p->told) && heard_lately(p, mono)) &&
+           !contradicts(view_of(p, mono));
+}
+
 /* Whom to tell: in turn; at once whom we have just found ahead of us, since it may not know. */
 static void plan(struct tt_suspect *s, int64_t mono, struct tt_suspect_out *out)
 {
     bool hurry = s->distrusted || count_contradicting(s, mono) > 0;
     int64_t gap = (int64_t)(hurry ? TT_SUSPECT_HURRY_MS : TT_SUSPECT_REPORT_MS) * NS_PER_MS;
 
+    if (hurry && is_in_doubt(s, mono))
+        s->polls_until = mono + memory_ns;
     out->n_send = 0;
     out->wake_mono_ns = mono + gap;
     for (size_t i = 0; i < s->n_peers; i++) {
         struct peer *p = &s->peers[i];
+        int64_t pause = waits_its_turn(s, p, mono) ? p->turn_ns : gap;
 
-        if (p->due_mono > mono + gap)
-            p->due_mono = mono + gap;
+        if (p->due_mono > mono + pause)
+            p->due_mono = mono + pause;
         if (p->due_mono <= mono) {
             s->send[out->n_send++] = p->node;
-            p->due_mono = mono + gap;
+            /* After a start, and after a poll, all are due at once: then their turns are spread. */
+            p->due_mono = mono + (pause == p->turn_ns && !p->in_turn
+                                      ? pause / (int64_t)s->n_peers * (int64_t)(i + 1)
+                                      : pause);
+            p->in_turn = pause == p->turn_ns;
         }
         if (p->due_mono < out->wake_mono_ns)
             out->wake_mono_ns = p->due_mono;
@@ -282,6 +361,7 @@ void tt_suspect_step(struct tt_suspect *s, const struct tt_suspect_in *in,
     if (p != NULL && stood != contradicts(view_of(p, in->mono_ns))) {
         p->n_samples = 0; /* one of the two clocks is another one now */
         out->contradicts_new = !stood;
+        p->disputed_mono = in->mono_ns;
         p->due_mono = stood ? p->due_mono : in->mono_ns;
     }
     out->changed = decide(s, in->mono_ns);
@@ -325,7 +405,8 @@ void tt_suspect_compose(struct tt_suspect *s, node_id to, struct tt_interval now
     struct peer *p = find(s, to);
 
     ASSERT(p != NULL);
-    *out = (struct tt_clock_report){.now = now};
+    *out =
+        (struct tt_clock_report){.now = now, .polls = p->turn_ns != 0 && mono_ns < s->polls_until};
     out->seq = s->incarnation << INCARNATION_SHIFT | ++p->n_sent;
     p->sent[out->seq % SENT_MAX] = (struct sent){out->seq, now, mono_ns};
     if (p->heard_mono != 0) {
@@ -359,7 +440,7 @@ static void put_interval(struct buf *out, struct tt_interval iv)
 
 void tt_clock_report_encode(struct buf *out, const struct tt_clock_report *r)
 {
-    buf_put_u8(out, FORMAT);
+    buf_put_u8(out, r->polls ? FORMAT_POLLS : FORMAT);
     buf_put_u64(out, r->seq);
     put_interval(out, r->now);
     buf_put_u64(out, r->echo_seq);
@@ -412,7 +493,7 @@ bool tt_clock_report_decode(struct rd *rd, struct tt_clock_report *out)
     uint8_t format = rd_u8(rd);
     uint64_t n;
 
-    *out = (struct tt_clock_report){.seq = rd_u64(rd)};
+    *out = (struct tt_clock_report){.seq = rd_u64(rd), .polls = format == FORMAT_POLLS};
     out->now = get_interval(rd);
     out->echo_seq = rd_u64(rd);
     out->echo_held_ns = (int64_t)rd_u64(rd);
@@ -423,8 +504,8 @@ bool tt_clock_report_decode(struct rd *rd, struct tt_clock_report *out)
     out->bound_ns = (int64_t)rd_u64(rd);
     out->age_ns = (int64_t)rd_u64(rd);
     n = rd_varint(rd);
-    if (rd->bad || format != FORMAT || n > TT_SUSPECT_PEERS_MAX || !possible(out->echo_held_ns) ||
-        out->echo_held_ns < 0 || !possible(out->age_ns))
+    if (rd->bad || (format != FORMAT && !out->polls) || n > TT_SUSPECT_PEERS_MAX ||
+        !possible(out->echo_held_ns) || out->echo_held_ns < 0 || !possible(out->age_ns))
         return false;
     for (out->n_pairs = 0; out->n_pairs < n; out->n_pairs++) {
         struct tt_pair *pair = &out->pairs[out->n_pairs];

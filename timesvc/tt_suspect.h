@@ -12,6 +12,10 @@
  * majority does, each peer in TT_SUSPECT_AGREE reports in a row. What is silent vouches for nobody; a node that was
  * never heard of since this one started does not count.
  *
+ * In a large cluster (base/neighbours.h) reports go at their usual pace only to neighbours, and to whom a contradiction stands with. All others get theirs in turn,
+ * TT_SUSPECT_FAR_MS apart, and their agreement counts for as much longer. A node polls, that is, it reports to all and all answer, while it distrusts its clock,
+ * while more nodes contradict it than have just agreed, and while one goes on contradicting it that trusts its own. So the verdict is still that of the whole cluster.
+ *
  * A stepped core, one per node: no I/O, no clock, no thread. The shell sends reports when it is told to, and hands in
  * what arrives. Memory: `out` is good until the next call. Invariants W7.. in timesvc/README.md.
  */
@@ -31,7 +35,8 @@ enum {
     TT_SUSPECT_PEERS_MAX = CLUSTER_SIZE_MAX - 1,
     TT_SUSPECT_AGREE = 3, /* reports in a row that agree end a contradiction */
     TT_SUSPECT_REPORT_MS = 750,
-    TT_SUSPECT_HURRY_MS = 200,  /* while anything is contradicted */
+    TT_SUSPECT_HURRY_MS = 200, /* while anything is contradicted */
+    TT_SUSPECT_FAR_MS = 750,
     TT_SUSPECT_MEMORY_MS = 3000 /* what was heard longer ago says nothing */
 };
 
@@ -58,6 +63,7 @@ struct tt_clock_report {
     uint64_t echo_seq;      /* the receiver's last report that was heard; 0 none */
     int64_t echo_held_ns;   /* how long ago that was */
     struct tt_interval echo_at;
+    bool polls; /* the receiver is no neighbour, and is to report as if it were */
     bool distrusted;
     char source[48];
     char why[128];
@@ -110,6 +116,8 @@ void tt_suspect_compose(struct tt_suspect *s, node_id to, struct tt_interval now
                         struct tt_clock_report *out);
 /* The other nodes' clocks as this one sees them now; out has room for TT_SUSPECT_PEERS_MAX. */
 size_t tt_suspect_pairs(const struct tt_suspect *s, int64_t mono_ns, struct tt_pair *out);
+/* A node with so many peers has heard of each one within this time, unless that is silent. */
+int64_t tt_suspect_silent_ns(size_t n_peers);
 const char *tt_peer_view_name(enum tt_peer_view view);
 
 void tt_clock_report_encode(struct buf *out, const struct tt_clock_report *r);

@@ -246,8 +246,11 @@ static bool are_most_slow(const struct gray *g, int64_t mono)
     size_t n = 0, n_slow = 0;
 
     for (size_t i = 0; i < g->n; i++) {
-        n += is_fresh(&g->rows[i], mono);
-        n_slow += is_fresh(&g->rows[i], mono) && g->rows[i].report.verdict.slow;
+        const struct row *r = &g->rows[i];
+        bool counts = is_fresh(r, mono) && r->report.takes_ns[GRAY_PROCESSOR] >= 0;
+
+        n += counts;
+        n_slow += counts && r->report.verdict.slow;
     }
     return 2 * n_slow > n;
 }

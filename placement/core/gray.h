@@ -1,7 +1,7 @@
 /*
  * gray.h - gray failure: a node that works, and is many times slower than the others.
  *
- * Each node tells all others how long things take on it: a piece of work, a sync of its log, round trips. It judges itself by what they tell: it is slow once one of these has
+ * Each node tells its neighbours (base/neighbours.h) how long things take on it: a piece of work, a sync of its log, round trips. It judges itself by what they tell: it is slow once one of these has
  * taken GRAY_TIMES as long as on the median node for GRAY_SURE_MS. It has recovered after GRAY_RECOVER_S in which nothing took half of that, and after twice as long at each relapse,
  * up to GRAY_RECOVER_MAX_S; each slow second in between takes back GRAY_TAKES_BACK: so leaders do not go to and fro. This node counts in the median: where most are as slow none is, for nobody could do better;
  * and where most are still waiting for their recovery, those that are not slow at the moment have recovered.
@@ -42,7 +42,7 @@ struct gray_verdict {
     int64_t for_ns;             /* since when */
 };
 
-/* What a node tells all others. Of the network: what a round trip of GRAY_RTT_NS takes now. -1: not known. */
+/* What a node tells its neighbours; the rest hear the verdict alone. Of the network: what a round trip of GRAY_RTT_NS takes now. -1: not known. */
 struct gray_report {
     int64_t takes_ns[GRAY_PARTS];
     struct gray_verdict verdict;
@@ -67,7 +67,7 @@ struct gray *gray_new(node_id self);
 void gray_free(struct gray *g); /* NULL is fine */
 
 void gray_hear(struct gray *g, node_id from, int64_t mono_ns, const struct gray_report *r);
-/* Several times a second. `out`: for all others. */
+/* Several times a second. `out`: for the others. */
 void gray_step(struct gray *g, int64_t mono_ns, const struct gray_sample *s,
                struct gray_report *out);
 

@@ -252,6 +252,7 @@ size_t clocks_describe(struct clocks *c, struct store_clock *out, size_t max)
         out[n] = (struct store_clock){
             .node = c->rows[i].node,
             .heard_ns = c->rows[i].known ? mono - c->rows[i].mono : -1,
+            .silent = !c->rows[i].known || mono - c->rows[i].mono > tt_suspect_silent_ns(c->n_rows),
             .report = c->rows[i].report,
         };
     pthread_mutex_unlock(&c->mu);

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/neighbours.h"
 #include "storage/store_int.h"
 
 enum {
@@ -14,7 +15,9 @@ enum {
     NODES_MAX = 4096,       /* that a cluster may ever have: those that have left count */
     INCARNATION_SHIFT = 32,
     TELL_AGAIN_MIN_NS = 20 * NS_PER_MS, /* what gets no answer is said again, ever more seldom */
-    TELL_AGAIN_MAX_NS = 2 * NS_PER_S
+    TELL_AGAIN_MAX_NS = 2 * NS_PER_S,
+    HEARSAY_NS =
+        1 * NS_PER_S /* for each node there is: so seldom others than neighbours are told it */
 };
 #define FAREWELL_NS (3 * (int64_t)NS_PER_S) /* so long who has left is told so */
 #define LAST_NS \
@@ -36,7 +39,9 @@ struct nodes {
     struct store *store; /* borrowed */
     /* Changes with all that is to be told; (incarnation, counter). Others compare it for equality. */
     uint64_t version;
+    uint64_t first_hand; /* the last version that has news of this node's own making */
     int64_t wake_mono;
+    char last_locality[PLOG_LOCALITY_MAX + 1]; /* constant */
     pthread_mutex_t mu; /* lock 8, a leaf: rows are written by the worker alone */
     struct row *rows;   /* owned */
     size_t n_rows, cap_rows;
@@ -159,6 +164,7 @@ enum status nodes_open(struct store *s, struct nodes **out, struct err *err)
 
     n->store = s;
     n->version = s->identity.incarnation << INCARNATION_SHIFT | 1;
+    n->first_hand = n->version;
     pthread_mutex_init(&n->mu, NULL);
     TRY(plog_nodes_load(s->engine, remember, n, err));
     for (size_t i = 0; i < s->o.n_peers; i++)
@@ -281,8 +287,10 @@ static void remove_asked(struct nodes *n)
 {
     struct plog_node gone = {.node = atomic_exchange(&n->removing, 0), .said = PLOG_NODE_LEFT};
 
-    if (gone.node != 0 && take(n, &gone))
-        log_event(n->store->o.log, LOG_INFO, "nodes.left", "node=%u", gone.node);
+    if (gone.node == 0 || !take(n, &gone))
+        return;
+    n->first_hand = n->version;
+    log_event(n->store->o.log, LOG_INFO, "nodes.left", "node=%u", gone.node);
 }
 
 static void part(struct nodes *n, struct row *r)
@@ -293,18 +301,32 @@ static void part(struct nodes *n, struct row *r)
         rpc_part(n->store->rpc, r->is.node);
 }
 
-/* When it must be told something; INT64_MAX: it knows all. */
-static int64_t due_at(const struct nodes *n, const struct row *r)
+static void find_neighbours(const struct nodes *n, struct neighbours *out)
+{
+    neighbours_init(out, n->store->o.node);
+    for (size_t i = 0; i < n->n_rows; i++)
+        if (!has_left(&n->rows[i]))
+            neighbours_consider(out, n->rows[i].is.node);
+}
+
+/*
+ * When it must be told something; INT64_MAX: it knows all. Who has news tells all nodes. If each of them told all others in turn, every node that joins would cost
+ * the square of their number: so hearsay goes at once to neighbours alone.
+ */
+static int64_t due_at(const struct nodes *n, const struct neighbours *near, const struct row *r)
 {
     if (r->is.node == n->store->o.node || (has_left(r) && r->part_mono == 0) ||
         (!r->owes && (r->took == n->version || count_said(n) == 0)))
         return INT64_MAX;
+    if (!r->owes && !has_left(r) && r->took >= n->first_hand && !neighbours_have(near, r->is.node))
+        return r->told_mono + (int64_t)n->n_rows * HEARSAY_NS;
     return r->owes || r->told != n->version ? 0 : r->told_mono + r->pause_ns;
 }
 
 node_id nodes_next_due(struct nodes *n)
 {
     int64_t mono = store_mono(n->store), wake = INT64_MAX;
+    struct neighbours near;
     struct err err;
 
     if (n->over_mono != 0 && mono >= n->over_mono) {
@@ -318,9 +340,10 @@ node_id nodes_next_due(struct nodes *n)
         remove_asked(n);
     if (mono < n->wake_mono)
         return 0;
+    find_neighbours(n, &near);
     for (size_t i = 0; i < n->n_rows; i++) {
         struct row *r = &n->rows[i];
-        int64_t at = due_at(n, r);
+        int64_t at = due_at(n, &near, r);
 
         if (r->part_mono != 0 && (mono >= r->part_mono || r->took == n->version))
             part(n, r);

@@ -145,6 +145,8 @@ void group_step(struct group *g, struct paxos_in *in)
     paxos_step(g->paxos, in, &out);
     take_write(g, &out);
     for (size_t i = 0; i < out.n_send; i++) {
+        if (out.role != PAXOS_FOLLOWER)
+            worker_needs(g->worker, out.send[i].msg.to);
         if (out.send[i].after_write > g->durable_seen && !MUTATED(&g->store->o, sent_before_write))
             hold(g, &out.send[i]);
         else

@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/neighbours.h"
 
 enum {
     ASKED_MAX = 8,                /* requests whose answer may still be believed */
@@ -35,6 +36,7 @@ struct peer {
     struct asked asked[ASKED_MAX]; /* ring, by nonce */
     int64_t asked_mono;
     bool asked_ever;
+    bool needed;        /* see support_need */
     uint64_t got_epoch; /* 0 none */
     tstamp got_until;
 };
@@ -127,6 +129,11 @@ static bool synced_lately(const struct support *s, int64_t mono_ns)
            (s->synced_ever && mono_ns - s->synced_mono <= s->o.sync_age_max_ns);
 }
 
+static bool is_asked(const struct support *s, const struct peer *p)
+{
+    return s->wanted && (p->needed || !cluster_is_large(s->n_peers));
+}
+
 static void push(struct support *s, node_id to, const struct support_msg *m)
 {
     ASSERT(s->n_send < sizeof s->send / sizeof s->send[0]);
@@ -194,7 +201,7 @@ static void on_request(struct support *s, struct peer *p, const struct support_i
     else
         p->owed = in->msg.nonce; /* L8: who cannot write gives nothing */
     /* A peer that we have nothing from is asked at once: after a start this saves a renewal's time. */
-    if (s->wanted && tt_passed(in->now, p->got_until) &&
+    if (is_asked(s, p) && tt_passed(in->now, p->got_until) &&
         (!p->asked_ever || in->mono_ns - p->asked_mono >= ASK_BACK_NS))
         ask(s, p, in->now, in->mono_ns);
 }
@@ -259,6 +266,8 @@ static int64_t renew_all(struct support *s, struct tt_interval now, int64_t mono
     for (size_t i = 0; i < s->n_peers; i++) {
         struct peer *p = &s->peers[i];
 
+        if (!is_asked(s, p))
+            continue;
         if (!p->asked_ever || mono_ns - p->asked_mono >= s->o.renew_ns)
             ask(s, p, now, mono_ns);
         if (p->asked_mono + s->o.renew_ns < wake)
@@ -270,6 +279,22 @@ static int64_t renew_all(struct support *s, struct tt_interval now, int64_t mono
 void support_want(struct support *s, bool wanted)
 {
     s->wanted = wanted;
+}
+
+bool support_need(struct support *s, node_id node)
+{
+    struct peer *p = cluster_is_large(s->n_peers) ? find(s, node) : NULL;
+
+    if (p == NULL || p->needed)
+        return false;
+    p->needed = true;
+    return true;
+}
+
+void support_need_nobody(struct support *s)
+{
+    for (size_t i = 0; i < s->n_peers; i++)
+        s->peers[i].needed = false;
 }
 
 /* Somebody relies on what this node gave, or wants to: syncs must go on. */

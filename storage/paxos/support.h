@@ -85,6 +85,9 @@ bool support_forget(struct support *s, node_id node, struct tt_interval now, int
 /* Does anybody here lead, or try to? While nobody does, nothing is asked for: whoever begins asks then, and the step
  * that follows is due at once. True at first. */
 void support_want(struct support *s, bool wanted);
+/* In a large cluster (base/neighbours.h) only those are asked that are needed, which nobody is at first. True: it is asked anew, and a step is due at once. */
+bool support_need(struct support *s, node_id node);
+void support_need_nobody(struct support *s);
 void support_step(struct support *s, const struct support_in *in, struct support_out *out);
 
 /* Quiet after a start: neither lead, nor promise to anyone but the recorded owner. */
@@ -114,7 +117,7 @@ void support_memory(const struct support *s, void (*take)(void *arg, const void 
                     void *arg);
 #endif
 
-bool support_knows(const struct support *s, node_id peer); /* it is asked, when anything is */
+bool support_knows(const struct support *s, node_id peer); /* it is asked, when it is needed */
 
 void support_msg_encode(struct buf *out, const struct support_msg *m);
 bool support_msg_decode(struct rd *r, struct support_msg *m); /* false: malformed */

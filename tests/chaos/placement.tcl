@@ -11,7 +11,7 @@
 #             lease and 2 s.
 #   drill     the same five nodes: a drill cuts eu off for SECONDS (10), and passes; one is aborted by its rule; and the node that coordinates a
 #             third one is killed, after which nothing stays cut.
-#   large     70 nodes (or NODES): all join, get their share of 210 tablets and serve clients; one is killed, one is drained.
+#   large     70 nodes (or NODES): all join, take a policy, get their share of half as many tablets and serve clients; one is killed, one is drained.
 #   planning  2,000 tablets under a policy, at rest for SECONDS (60): how much of a processor the driver takes.
 #   copy      a tablet of 500 MB (or MEGABYTES) is copied to an empty node: how fast, and what clients see of it.
 #
@@ -62,10 +62,10 @@ proc seconds_since {then} {
 proc fill {node rows_per_tablet width} {
     set ::rows [expr {$::tablets * $rows_per_tablet}]
     cluster::sql $node "CREATE TABLE items (id INT PRIMARY KEY, n INT NOT NULL, ballast TEXT)"
+    for {set at $rows_per_tablet} {$at < $::rows} {incr at $rows_per_tablet} {
+        cluster::sql $node "ALTER TABLE items SPLIT AT VALUES ($at)"
+    }
     for {set at 0} {$at < $::rows} {incr at $rows_per_tablet} {
-        if {$at > 0} {
-            cluster::sql $node "ALTER TABLE items SPLIT AT VALUES ($at)"
-        }
         cluster::sql $node "INSERT INTO items SELECT g, 0, repeat(md5(g::text), $width / 32) FROM generate_series($at, $at + $rows_per_tablet - 1) g"
     }
 }
@@ -114,9 +114,14 @@ proc check_sum {node} {
 
 # ---- what moves ----
 
-# Replicas and leaders that were moved, as all nodes have logged it.
+# How often all nodes together have logged these events.
+proc logged {events} {
+    return [exec cat {*}[glob [cluster::root]/n*.log] | awk "/ ($events) / { n++ } END { print n + 0 }"]
+}
+
+# Replicas and leaders that were moved.
 proc moves {} {
-    return [exec cat {*}[glob [cluster::root]/n*.log] | awk {/ (placement.step|tablet.leader_shared) / { n++ } END { print n + 0 }}]
+    return [logged placement.step|tablet.leader_shared]
 }
 
 # Longer than --balance-after, and than it takes to measure a load.
@@ -173,7 +178,7 @@ proc balance {{policy "voters (eu 3), survive node"}} {
     set before [moves]
     set load [load_start 1 $::write 50 4]
     after [expr {1000 * ($::seconds eq "" ? 600 : $::seconds)}]
-    puts "at rest: [describe [load_stop $load]]"
+    puts "at rest: [describe [load_stop $load]]; so far a node was found slow [logged node.slow] times"
     campaign::expect "nothing moves any more, but [expr {[moves] - $before}] steps were done" {[moves] == $before}
     check_sum 1
 }
@@ -389,8 +394,8 @@ proc large {} {
     set n [setting NODES 70]
     create $n --cache 32MB
     start 1 eu 2 eu 3 eu
-    set ::tablets [expr {3 * $n}]
-    fill [cluster::wait_writable] 50 20000
+    set ::tablets [expr {$n / 2}]
+    fill [cluster::wait_writable] 400 20000
     set began [cluster::now]
     for {set i 4} {$i <= $n} {incr i} {
         start $i eu
@@ -398,12 +403,13 @@ proc large {} {
     cluster::wait "all nodes to be up" 120000 {expr {[value $n "SELECT count(*) FROM meridian.nodes WHERE state = 'up'"] == $n}}
     puts "$n nodes are up after [seconds_since $began] s"
     set load [load_start $n $::write 10 4]
+    cluster::sql $n "ALTER DATABASE meridian SET PLACEMENT (voters (eu 3), survive node)"
     wait_still 1
     puts "[moves] steps in [seconds_since $began] s: [describe [load_stop $load]]"
     set spread {SELECT min(replicas), max(replicas), min(leaders), max(leaders), count(problem) FROM meridian.nodes}
     puts "least and most replicas, leaders; problems: [cluster::sql $n $spread]"
     campaign::expect "each node has replicas" {[value $n $spread] > 0}
-    puts "at rest all nodes together take [cpu_share 20 [cluster::nodes]]% of a processor"
+    puts "at rest all nodes together take [cpu_share 20 [cluster::nodes]]% of a processor; [logged rpc.down] connections were lost"
 
     set load [load_start $n $::write 10 4]
     cluster::kill [expr {$n - 1}]

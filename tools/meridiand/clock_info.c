@@ -76,14 +76,9 @@ static bool is_contradicted(const struct tt_clock_report *r)
     return false;
 }
 
-static bool is_silent(const struct store_clock *c)
-{
-    return c->heard_ns < 0 || c->heard_ns > (int64_t)TT_SUSPECT_MEMORY_MS * NS_PER_MS;
-}
-
 static const char *state_of(const struct store_clock *c)
 {
-    if (is_silent(c))
+    if (c->silent)
         return "silent";
     if (c->report.distrusted)
         return "distrusted";
@@ -159,7 +154,7 @@ static void pair_row(const struct store_clock *c, const struct tt_pair *pair, st
 {
     put(r, "%" PRIu32, c->node);
     put(r, "%" PRIu32, pair->node);
-    put(r, "%s", is_silent(c) ? "unknown" : tt_peer_view_name(pair->view));
+    put(r, "%s", c->silent ? "unknown" : tt_peer_view_name(pair->view));
     put(r, "%" PRIu64, pair->contradictions);
     if (pair->rtt_ns < 0) {
         put_null(r);

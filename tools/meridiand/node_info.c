@@ -588,18 +588,17 @@ static void take_count(void *arg, node_id node, struct bytes answer)
         c->of[c->n++] = (struct leader_count){node, n};
 }
 
-size_t node_info_leaders(struct node_info *ni, struct leader_count out[static STORE_NODES_MAX])
+size_t node_info_leaders(struct node_info *ni, const node_id *nodes, size_t n,
+                         struct leader_count out[static STORE_NODES_MAX])
 {
     const uint8_t question = NODE_INFO_LEADERS_QUESTION;
-    node_id others[RPC_PEERS_MAX];
-    size_t n = ni->peers->nodes(ni->peers->arg, others, RPC_PEERS_MAX);
     struct counts c = {.of = out};
     struct arena mem;
     struct err err;
 
     arena_init(&mem, 0);
-    if (n > 0 && driver_drained(ni->info->driver, &mem, &c.drained, &c.n_drained, &err) == ST_OK)
-        ni->peers->ask(ni->peers->arg, others, n, bytes_of(&question, 1),
+    if (driver_drained(ni->info->driver, &mem, &c.drained, &c.n_drained, &err) == ST_OK)
+        ni->peers->ask(ni->peers->arg, nodes, n, bytes_of(&question, 1),
                        NODE_INFO_WAIT_MS * (int64_t)NS_PER_MS, take_count, &c);
     arena_fini(&mem);
     return c.n;

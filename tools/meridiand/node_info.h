@@ -30,7 +30,8 @@ void node_info_round(struct node_info *ni);
 /* For sql_database_options. */
 struct topology_source node_info_source(struct node_info *ni);
 /* For leaders_options. Nodes that are drained are left out, and all if that cannot be known. */
-size_t node_info_leaders(struct node_info *ni, struct leader_count out[static STORE_NODES_MAX]);
+size_t node_info_leaders(struct node_info *ni, const node_id *nodes, size_t n,
+                         struct leader_count out[static STORE_NODES_MAX]);
 /* A question of another node. False: it is not for us. */
 bool node_info_answer(struct node_info *ni, struct bytes question, struct buf *out);
 

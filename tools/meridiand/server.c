@@ -246,11 +246,12 @@ static void *run_jobs(void *arg)
     return NULL;
 }
 
-static size_t ask_for_leaders(void *arg, struct leader_count out[static STORE_NODES_MAX])
+static size_t ask_for_leaders(void *arg, const node_id *nodes, size_t n,
+                              struct leader_count out[static STORE_NODES_MAX])
 {
     const struct server *sv = arg;
 
-    return node_info_leaders(sv->nodes, out);
+    return node_info_leaders(sv->nodes, nodes, n, out);
 }
 
 static void open_keepers(struct server *sv, const struct options *o, struct logger *log)

@@ -63,6 +63,29 @@ static void pings_of_an_idle_pair_answer_each_other(void **state)
     assert_true(rpc_peer_up(w->node[0].rpc, 2) && rpc_peer_up(w->node[1].rpc, 1));
 }
 
+/* The other nodes never come. */
+static void link_of_a_large_cluster_rests_until_it_is_used(void **state)
+{
+    struct world *w = *state;
+    const int64_t watch = (RPC_DEAD_MS + 2 * RPC_HEARTBEAT_MS) * (int64_t)NS_PER_MS;
+    int64_t frames = 0, seconds = 0;
+    bool rests = false;
+
+    for (int i = 0; i < 2; i++) {
+        node_open(w, i, 1);
+        for (node_id other = NODES + 1; other <= CLUSTER_SIZE_MAX; other++)
+            assert_int_equal(rpc_meet(w->node[i].rpc, other, w->addr[2], NULL), ST_OK);
+    }
+    for (int i = 0; i < 20 && !rests; i++)
+        rests = count_frames(w, watch, &frames, &seconds) && frames == 0;
+    assert_true(rests);
+    assert_int_equal(call(w, 0, 1, ECHO, "awake"), ST_OK);
+    rpc_set_fault(w->node[0].rpc, 2, &(struct rpc_fault){.cut = true});
+    assert_int_equal(call(w, 0, 1, ECHO, "lost"), ST_UNKNOWN);
+    assert_false(
+        rpc_peer_up(w->node[0].rpc, 2)); /* found dead long before the rest would have ended */
+}
+
 static void call_failing_peer_passes_its_error(void **state)
 {
     struct world *w = *state;
@@ -631,6 +654,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         BOTH(call_echo_returns_the_payload),
         BOTH(pings_of_an_idle_pair_answer_each_other),
+        cmocka_unit_test_setup_teardown(link_of_a_large_cluster_rests_until_it_is_used, setup_mem,
+                                        teardown),
         BOTH(call_failing_peer_passes_its_error),
         BOTH(calls_64_in_flight_all_answered),
         BOTH(call_without_answer_is_unknown_at_deadline),

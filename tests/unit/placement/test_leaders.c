@@ -8,13 +8,15 @@ static struct leaders *leaders[WORLD_NODES];
 
 static node_id drained; /* 0: none is */
 
-static size_t ask_others(void *self, struct leader_count out[static STORE_NODES_MAX])
+static size_t ask_others(void *arg, const node_id *nodes, size_t n_nodes,
+                         struct leader_count out[static STORE_NODES_MAX])
 {
     size_t n = 0;
 
-    for (size_t i = 0; i < WORLD_NODES; i++)
-        if (&w.node[i] != self && w.node[i].id != drained)
-            out[n++] = (struct leader_count){w.node[i].id, leaders_count(w.node[i].store)};
+    (void)arg;
+    for (size_t i = 0; i < n_nodes; i++)
+        if (nodes[i] != drained)
+            out[n++] = (struct leader_count){nodes[i], leaders_count(w.node[nodes[i] - 1].store)};
     return n;
 }
 
@@ -26,7 +28,6 @@ static int open_world(void **state)
     for (size_t i = 0; i < WORLD_NODES; i++) {
         struct leaders_options o = {.store = w.node[i].store,
                                     .ask_others = ask_others,
-                                    .ask_arg = &w.node[i],
                                     .node = w.node[i].id,
                                     .log = w.log,
                                     .metrics = w.node[i].metrics};

@@ -370,6 +370,27 @@ static void peer_that_joined_is_asked_and_supported(void **state)
     support_free(s);
 }
 
+static void in_a_large_cluster_only_who_is_needed_is_asked(void **state)
+{
+    struct support *s = make(1, 2, 1, true, at(T0, 1));
+    struct support_in in = {.kind = SUPPORT_IN_TICK, .now = at(T0, 1), .mono_ns = 1};
+    struct support_out out;
+
+    (void)state;
+    for (node_id node = 3; node <= 20; node++)
+        assert_true(support_add_peer(s, node));
+    assert_true(support_need(s, 17));
+    assert_false(support_need(s, 17));
+    support_step(s, &in, &out);
+    assert_int_equal(out.n_send, 1);
+    assert_int_equal(out.send[0].to, 17);
+    support_need_nobody(s);
+    in.mono_ns += LEASE;
+    support_step(s, &in, &out);
+    assert_int_equal(out.n_send, 0);
+    support_free(s);
+}
+
 static void codec_roundtrip_and_noise(void **state)
 {
     struct support_msg m = {SUPPORT_GRANT, 7, 8, 9, UINT64_MAX, UINT64_C(1) << 40, LEASE}, got;
@@ -416,6 +437,7 @@ int main(void)
         cmocka_unit_test(restarted_giver_without_time_is_quiet_from_its_first_time),
         cmocka_unit_test(idle_pair_asks_once_per_renewal),
         cmocka_unit_test(peer_that_joined_is_asked_and_supported),
+        cmocka_unit_test(in_a_large_cluster_only_who_is_needed_is_asked),
         cmocka_unit_test(codec_roundtrip_and_noise),
     };
 

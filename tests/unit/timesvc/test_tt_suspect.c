@@ -18,7 +18,7 @@
 #define T0  (INT64_C(1800000000) * NS_PER_S)
 #define EPS (200 * (int64_t)NS_PER_US)
 
-enum { NODES_MAX = 5, LETTERS_MAX = 4096 };
+enum { NODES_MAX = 40, LETTERS_MAX = 4096 };
 
 struct letter {
     int64_t at;
@@ -417,6 +417,42 @@ static void quiet_cluster_sends_four_reports_in_three_seconds(void **state)
     world_free(w);
 }
 
+static void in_a_large_cluster_a_node_reports_to_few(void **state)
+{
+    struct world *w = world_new(NODES_MAX);
+    size_t before;
+
+    (void)state;
+    run(w, 1000 * MS);
+    before = w->node[1].n_sent;
+    run(w, 6000 * MS);
+    assert_in_range(w->node[1].n_sent - before, 8 * 8, 8 * 8 + 16); /* to all it would be 312 */
+    assert_int_equal(pair_of(w, 1, 20).view, TT_PEER_AGREES);
+    world_free(w);
+}
+
+/* Its neighbours alone would distrust node 1, and trust the liars in the middle of each run. */
+static void in_a_large_cluster_the_verdict_is_that_of_all(void **state)
+{
+    (void)state;
+    for (int64_t error = -500 * MS; error <= 500 * MS; error += 1000 * MS) {
+        struct world *w = world_new(25);
+
+        run(w, 4000 * MS);
+        for (node_id id = 2; id <= 25; id++)
+            lie(w, id, id <= 6 || id > 20 ? error : 0, 0);
+        run(w, 5000 * MS);
+        for (node_id id = 1; id <= 25; id++)
+            assert_int_equal(w->node[id].n_changes, w->node[id].error_ns != 0);
+        for (node_id id = 1; id <= 25; id++)
+            lie(w, id, 0, 0);
+        run(w, 3000 * MS);
+        for (node_id id = 1; id <= 25; id++)
+            assert_false(w->node[id].distrusted);
+        world_free(w);
+    }
+}
+
 static void alone_it_is_never_distrusted(void **state)
 {
     struct tt_suspect_options o = {.self = 1, .incarnation = 1};
@@ -492,6 +528,8 @@ int main(void)
         cmocka_unit_test(offset_is_right_within_half_a_round_trip),
         cmocka_unit_test(offset_of_a_clock_that_was_wrong_is_forgotten),
         cmocka_unit_test(quiet_cluster_sends_four_reports_in_three_seconds),
+        cmocka_unit_test(in_a_large_cluster_a_node_reports_to_few),
+        cmocka_unit_test(in_a_large_cluster_the_verdict_is_that_of_all),
         cmocka_unit_test(alone_it_is_never_distrusted),
         cmocka_unit_test(codec_roundtrip_and_noise),
     };
