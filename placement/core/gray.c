@@ -12,6 +12,9 @@ struct row {
     int64_t seen_mono;  /* heard, or reached */
     int64_t heard_mono; /* 0: never */
     struct gray_report report;
+    struct peak {
+        int64_t takes_ns, mono;
+    } peaks[GRAY_PARTS]; /* the most that it has reported lately */
     int64_t best_rtt_ns; /* from here; 0: never measured */
 };
 
@@ -24,6 +27,7 @@ struct gray {
     struct gray_verdict worst; /* when something was slow last */
     int64_t worst_mono;
     int64_t since_mono; /* something is slow since then, or was a moment ago; 0: nothing */
+    bool has_gaps;      /* since then there were steps that measured nothing of it */
     int64_t stepped_mono;
     int64_t good_ns;        /* slow, and for so long all was good; a slow moment takes some back */
     int64_t recover_ns;     /* so much of that is wanted */
@@ -102,6 +106,11 @@ static bool is_fresh(const struct row *r, int64_t mono)
     return r->heard_mono != 0 && mono - r->heard_mono < GRAY_FRESH_S * (int64_t)NS_PER_S;
 }
 
+static bool is_recent(const struct peak *p, int64_t mono)
+{
+    return mono - p->mono < GRAY_NOISE_S * (int64_t)NS_PER_S;
+}
+
 void gray_hear(struct gray *g, node_id from, int64_t mono_ns, const struct gray_report *r)
 {
     struct row *row = row_of(g, from, mono_ns);
@@ -110,6 +119,9 @@ void gray_hear(struct gray *g, node_id from, int64_t mono_ns, const struct gray_
         return;
     row->heard_mono = mono_ns;
     row->report = *r;
+    for (size_t p = 0; p < GRAY_PARTS; p++)
+        if (r->takes_ns[p] >= row->peaks[p].takes_ns || !is_recent(&row->peaks[p], mono_ns))
+            row->peaks[p] = (struct peak){r->takes_ns[p], mono_ns};
 }
 
 /* Measures */
@@ -230,13 +242,34 @@ static void become_slow(struct gray *g, int64_t mono)
         g->recover_ns = most;
 }
 
+/* Most others have lately been half as slow as this node is. */
+static bool is_cluster_busy(const struct gray *g, int64_t mono, const struct gray_verdict *own)
+{
+    size_t n = 0, n_alike = 0;
+
+    for (size_t i = 1; i < g->n; i++) {
+        const struct peak *p = &g->rows[i].peaks[own->part];
+
+        if (p->takes_ns <= 0 || !is_recent(p, mono))
+            continue;
+        n++;
+        n_alike += p->takes_ns >= own->takes_ns / 2;
+    }
+    return 2 * n_alike > n;
+}
+
 static void on_slow(struct gray *g, int64_t mono, const struct gray_verdict *worst)
 {
-    if (g->since_mono == 0)
+    int64_t sure_ms;
+
+    if (g->since_mono == 0) {
         g->since_mono = mono;
+        g->has_gaps = false;
+    }
+    sure_ms = g->has_gaps || is_cluster_busy(g, mono, worst) ? GRAY_SURE_BUSY_MS : GRAY_SURE_MS;
     g->worst = *worst;
     g->worst_mono = mono;
-    if (!g->slow && mono - g->since_mono >= GRAY_SURE_MS * (int64_t)NS_PER_MS)
+    if (!g->slow && mono - g->since_mono >= sure_ms * NS_PER_MS)
         become_slow(g, mono);
 }
 
@@ -285,6 +318,7 @@ static void look_at_itself(struct gray *g, int64_t mono)
     else if (!g->slow &&
              (is != UNKNOWN || mono - g->worst_mono >= GRAY_FRESH_S * (int64_t)NS_PER_S))
         g->since_mono = 0;
+    g->has_gaps |= is == UNKNOWN;
     g->stepped_mono = mono;
     ASSERT(!g->slow || g->since_mono != 0);
     ASSERT(g->slow || g->good_ns == 0);

@@ -6,6 +6,9 @@
  * up to GRAY_RECOVER_MAX_S; each slow second in between takes back GRAY_TAKES_BACK: so leaders do not go to and fro. This node counts in the median: where most are as slow none is, for nobody could do better;
  * and where most are still waiting for their recovery, those that are not slow at the moment have recovered.
  *
+ * Where most other nodes have been half as slow within GRAY_NOISE_S, the cluster is busy and its nodes stall in turns. Another leader would be no better, so it takes
+ * GRAY_SURE_BUSY_MS to be sure. So it does on a node that syncs only now and then: two slow syncs prove little.
+ *
  * Distance is no fault: a round trip is compared with the shortest one to the same node since this one has started, and with GRAY_RTT_NS where that was shorter still.
  *
  * Pure and stepped. Not for two threads at once.
@@ -23,6 +26,8 @@ struct gray;
 enum {
     GRAY_TIMES = 5, /* so that ten times is surely seen, however the measures swing */
     GRAY_SURE_MS = 1500,
+    GRAY_SURE_BUSY_MS = 8000,
+    GRAY_NOISE_S = 30,
     GRAY_RECOVER_S = 30,
     GRAY_RECOVER_MAX_S = 600,
     GRAY_TAKES_BACK = 10,

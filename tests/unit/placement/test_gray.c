@@ -185,10 +185,45 @@ static void nodes_that_stall_in_turns_are_never_all_slow(void **state)
     for (size_t i = 0; i < 3 * w.n; i++) {
         w.nodes[i % w.n].work_ns *= 10;
         run_for(&w, 3000);
-        assert_true(gray_verdict_of(w.nodes[0].gray, (node_id)(i % w.n) + 1, w.mono).slow);
-        assert_in_range(gray_slow(w.nodes[0].gray, w.mono, slow), 1, 2);
+        if (i < 3)
+            assert_true(gray_verdict_of(w.nodes[0].gray, (node_id)i + 1, w.mono).slow);
+        assert_in_range(gray_slow(w.nodes[0].gray, w.mono, slow), 0, 2);
         w.nodes[i % w.n].work_ns /= 10;
     }
+    close_world(&w);
+}
+
+static void in_a_busy_cluster_only_what_lasts_is_slow(void **state)
+{
+    struct world w;
+
+    (void)state;
+    open_world(&w, 5);
+    for (size_t i = 0; i < 10 * w.n; i++) {
+        w.nodes[i % w.n].sync_ns = 200 * MS;
+        run_for(&w, i < w.n ? 1000 : 4000);
+        assert_int_equal(slow_one(&w), 0);
+        w.nodes[i % w.n].sync_ns = MS;
+    }
+    w.nodes[2].sync_ns = 200 * MS;
+    run_for(&w, GRAY_SURE_BUSY_MS + STEP_MS);
+    assert_int_equal(slow_one(&w), 3);
+    close_world(&w);
+}
+
+static void idle_disk_is_slow_only_after_several_syncs(void **state)
+{
+    struct world w;
+
+    (void)state;
+    open_world(&w, 3);
+    for (int ms = 0; ms <= GRAY_SURE_BUSY_MS; ms += STEP_MS) {
+        w.nodes[0].sync_ns = ms % 2000 < 1000 ? 30 * MS : -1;
+        assert_int_equal(slow_one(&w), 0);
+        step(&w);
+    }
+    run_for(&w, STEP_MS);
+    assert_int_equal(slow_one(&w), 1);
     close_world(&w);
 }
 
@@ -314,6 +349,8 @@ int main(void)
         cmocka_unit_test(slow_network_is_that_of_the_node_whose_ways_are_all_slow),
         cmocka_unit_test(nobody_is_slow_where_most_are),
         cmocka_unit_test(nodes_that_stall_in_turns_are_never_all_slow),
+        cmocka_unit_test(in_a_busy_cluster_only_what_lasts_is_slow),
+        cmocka_unit_test(idle_disk_is_slow_only_after_several_syncs),
         cmocka_unit_test(small_differences_and_a_moment_are_no_reason),
         cmocka_unit_test(who_was_slow_leads_again_after_half_a_minute_and_later_at_each_relapse),
         cmocka_unit_test(disk_without_work_proves_nothing),
