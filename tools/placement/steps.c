@@ -120,34 +120,39 @@ static void add_all(struct world *w, struct plan_tablet *tablets, size_t n, stru
 
 /* The hash: FNV-1a. It tells plans apart, and need not withstand anybody. */
 
-static uint64_t add_to_hash(uint64_t hash, const void *ptr, size_t len)
+static uint64_t hash_of(struct bytes text)
 {
-    const uint8_t *p = ptr;
+    uint64_t hash = 0xcbf29ce484222325;
 
-    for (size_t i = 0; i < len; i++)
-        hash = (hash ^ p[i]) * 0x100000001b3;
+    for (size_t i = 0; i < text.len; i++)
+        hash = (hash ^ text.ptr[i]) * 0x100000001b3;
     return hash;
 }
 
-/* Who leads where nobody is preferred changes by itself, and is left out: a plan is as good whoever does. */
-static void put_hash(const struct world *w, struct steps *s)
+/*
+ * Of what the plan is made for: the policy, the nodes, and where each tablet's replicas are. Who leads changes by itself, and is left out. So are the steps: which
+ * of two equal nodes is chosen goes by sizes and loads, and each leader has its own estimate of those.
+ */
+static void put_hash(const struct world *w, const struct plan_tablet *tablets, size_t n,
+                     struct steps *s)
 {
-    uint64_t hash = 0xcbf29ce484222325;
     struct buf text = {0};
+    uint64_t hash;
 
     policy_print(&w->policy, &text);
     for (size_t i = 0; i < w->topology.n; i++) {
-        const struct topology_node *n = &w->topology.nodes[i];
+        const struct topology_node *node = &w->topology.nodes[i];
         char at[LOCALITY_TEXT_MAX + 1];
 
-        locality_print(&n->at, at);
-        buf_printf(&text, "node %" PRIu32 " %s %s\n", n->node, at, node_state_name(n->state));
+        locality_print(&node->at, at);
+        buf_printf(&text, "node %" PRIu32 " %s %s\n", node->node, at, node_state_name(node->state));
     }
-    hash = add_to_hash(hash, text.ptr, text.len);
-    hash = add_to_hash(hash, s->before.ptr, s->before.len);
-    for (size_t i = 0; i < s->n; i++)
-        if (s->at[i].kind != STEP_LEAD)
-            hash = add_to_hash(hash, s->at[i].statement, strlen(s->at[i].statement) + 1);
+    for (size_t i = 0; i < n; i++) {
+        buf_printf(&text, "%s %" PRIu64, tablets[i].back != NULL ? "resident" : "tablet",
+                   tablets[i].group);
+        put_members(w, &tablets[i].is.now, &text);
+    }
+    hash = hash_of(buf_bytes(&text));
     (void)snprintf(s->hash, sizeof s->hash, "%016" PRIx64, hash);
     buf_fini(&text);
 }
@@ -167,7 +172,7 @@ enum placement_exit steps_find(struct world *w, struct steps *out)
     if (rc != PLACEMENT_OK)
         return rc;
     out->before = saved_text(w, tablets, n);
+    put_hash(w, tablets, n, out);
     add_all(w, tablets, n, out);
-    put_hash(w, out);
     return PLACEMENT_OK;
 }

@@ -1,5 +1,5 @@
 /*
- * steps.h - a plan as statements of SQL, with a hash of all that it was made of.
+ * steps.h - a plan as statements of SQL, with a hash of the world that it was made for.
  */
 #ifndef MRD_TOOLS_PLACEMENT_STEPS_H
 #define MRD_TOOLS_PLACEMENT_STEPS_H
@@ -25,7 +25,7 @@ struct steps {       /* in w->mem */
     size_t
         n_residents;   /* tablets that stay, as the policy would take them out of their residency */
     size_t n_stuck;    /* tablets that the policy has no room for */
-    char hash[16 + 1]; /* of nodes, replicas, policy and steps */
+    char hash[16 + 1]; /* of nodes, replicas and policy */
     struct bytes before; /* where the replicas were: saved.h */
 };
 

@@ -4,7 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "meridian.h"
+
+enum { LEADERLESS_S = 5, AGAIN_MS = 100 };
 
 static enum replica_kind read_kind(const char *name)
 {
@@ -82,7 +85,7 @@ static enum placement_exit find_replicas(struct world *w, struct plan_tablet *al
     return PLACEMENT_OK;
 }
 
-enum placement_exit world_find_tablets(struct world *w, struct plan_tablet **out, size_t *out_n)
+static enum placement_exit find_tablets(struct world *w, struct plan_tablet **out, size_t *out_n)
 {
     struct plan_tablet *all;
     struct mrd_rows *r;
@@ -108,4 +111,33 @@ enum placement_exit world_find_tablets(struct world *w, struct plan_tablet **out
     *out = all;
     *out_n = n;
     return find_replicas(w, all, n);
+}
+
+/* NULL: all have some. */
+static const struct plan_tablet *without_replicas(const struct plan_tablet *all, size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        if (all[i].is.now.n == 0)
+            return &all[i];
+    return NULL;
+}
+
+/* Its leader tells of a tablet's replicas: between two leaders it seems to have none. */
+enum placement_exit world_find_tablets(struct world *w, struct plan_tablet **out, size_t *out_n)
+{
+    int64_t until = mono_now() + LEADERLESS_S * (int64_t)NS_PER_S;
+
+    for (;;) {
+        enum placement_exit rc = find_tablets(w, out, out_n);
+        const struct plan_tablet *missing =
+            rc == PLACEMENT_OK ? without_replicas(*out, *out_n) : NULL;
+
+        if (missing == NULL)
+            return rc;
+        if (mono_now() >= until)
+            return world_no_answer(arena_printf(&w->mem,
+                                                "the leader of tablet %llu does not report",
+                                                (unsigned long long)missing->group));
+        mono_sleep_until(mono_now() + AGAIN_MS * (int64_t)NS_PER_MS);
+    }
 }
