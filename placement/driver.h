@@ -60,22 +60,7 @@ bool driver_progress(const struct job *job, struct course_progress *out);
 enum driver_wish { DRIVER_PAUSE, DRIVER_RESUME };
 enum status driver_ask(struct driver *d, enum driver_wish wish, struct err *err) MRD_CHECKED;
 
-/* A change of members that people ask for. */
-struct driver_manual {
-    group_id group;        /* 0: all of them */
-    const node_id *coming; /* these get replicas */
-    size_t n_coming;
-    node_id going; /* this one loses its replicas, and none comes in their place; 0: nobody */
-    bool pins;     /* it says where replicas are to be: without a policy they stay there (pins.h) */
-};
-/* Before it. 55000: a residency, or what a policy promises to survive, forbids it. After ST_OK, and when the change is over however it went, driver_manual_end. */
-enum status driver_manual_begin(struct driver *d, const struct driver_manual *m,
-                                struct err *err) MRD_CHECKED;
-/* After it has succeeded. */
-enum status driver_manual_pin(struct driver *d, const struct driver_manual *m,
-                              struct err *err) MRD_CHECKED;
-void driver_manual_end(struct driver *d);
-/* Such a change is under way on this node; or one was, or the node started, less than `balance_after_ns` ago. While any node says so tablets without a policy are not balanced: whoever starts
+/* A change by hand (manual.h) is under way on this node; or one was, or the node started, less than `balance_after_ns` ago. While any node says so tablets without a policy are not balanced: whoever starts
  * a node may be about to start another one, or to say what it is for. */
 bool driver_is_unsettled(struct driver *d);
 /* What people have placed by hand is balanced again. */

@@ -216,12 +216,12 @@ static enum status check_residency(struct driver *d, const struct driver_manual 
 
     TRY(driver_look(d, 0, &v, err));
     for (size_t i = 0; i < m->n_coming; i++) {
-        const struct wanted_range *w = view_forbids(&v, m->group, m->coming[i]);
+        const struct wanted_range *w = view_forbids(&v, m->group, m->coming[i].node);
 
         if (w == NULL)
             continue;
         (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-                      "node %u is outside the residency of %s", m->coming[i], w->object);
+                      "node %u is outside the residency of %s", m->coming[i].node, w->object);
         st = err_hint(err, "Change its policy first, or name other tablets: ALTER CLUSTER GROUP n");
         break;
     }

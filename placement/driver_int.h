@@ -40,6 +40,24 @@ void far_groups_fini(struct far_groups *f); /* zeroed memory is fine */
 enum status driver_push(struct driver *d, struct far_groups *io_far, const struct move *m,
                         struct err *err) MRD_CHECKED;
 
+/* driver_client.c */
+
+/* A change of members that people ask for. */
+struct driver_manual {
+    group_id group;                     /* 0: all of them */
+    const struct members_place *coming; /* these get replicas */
+    size_t n_coming;
+    node_id going; /* this one loses its replicas, and none comes in their place; 0: nobody */
+    bool pins;     /* it says where replicas are to be: without a policy they stay there (pins.h) */
+};
+/* Before it. 55000: a residency, or what a policy promises to survive, forbids it. After ST_OK, and when the change is over however it went, driver_manual_end. */
+enum status driver_manual_begin(struct driver *d, const struct driver_manual *m,
+                                struct err *err) MRD_CHECKED;
+/* After it has succeeded. */
+enum status driver_manual_pin(struct driver *d, const struct driver_manual *m,
+                              struct err *err) MRD_CHECKED;
+void driver_manual_end(struct driver *d);
+
 /* driver.c */
 
 struct driver {

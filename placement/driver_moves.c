@@ -65,7 +65,8 @@ enum status driver_push(struct driver *d, struct far_groups *io_far, const struc
 {
     struct members_wait wait = {.deadline_mono_ns = mono_now() + PATIENCE_MS * (int64_t)NS_PER_MS,
                                 .cancel = &d->stop,
-                                .unasked = !PLACE_MUTATED(begun_without_mark)};
+                                .mark = PLACE_MUTATED(begun_without_mark) ? MEMBERS_UNMARKED
+                                                                          : MEMBERS_BY_DRIVER};
     struct group *own = store_group(d->o.store, m->group);
 
     if (own != NULL && group_is_over(own))

@@ -74,9 +74,9 @@ struct topology_replica {
     node_id node;
     enum replica_kind kind;
     bool leads, preferred; /* it does; it is to lead whenever it can */
-    bool
-        comes; /* it was begun by the driver of placement, to take another one's place, and has none yet */
-    const char *problem; /* why it is not up to date, in words; NULL: it keeps up */
+    bool comes;            /* it was begun to take a place, and has none yet ... */
+    bool asked;            /* ... by people, not by the driver of placement */
+    const char *problem;   /* why it is not up to date, in words; NULL: it keeps up */
 };
 
 /* Keys a second that a tablet's leader was asked for lately: when it was quietest, and busiest. */

@@ -62,7 +62,8 @@ static void add_replica(struct view *v, const struct topology_replica *r)
 
     if (tb == NULL || node == v->t.n)
         return;
-    if (r->comes && !PLACE_MUTATED(begun_counts_as_placed)) {
+    /* While people are at work, what they have begun counts as a read replica that they want. */
+    if (r->comes && !(r->asked && v->t.unsettled) && !PLACE_MUTATED(begun_counts_as_placed)) {
         v->begun[v->n_begun++] = (struct beginning){(size_t)(tb - v->tablets), (uint32_t)node};
         return;
     }

@@ -132,8 +132,8 @@ struct wish {
                         struct err *err);
     const struct members_place *come; /* those who are to be members */
     size_t n_come;
-    node_id goes;  /* 0: nobody */
-    bool unasked;  /* see members_wait */
+    node_id goes; /* 0: nobody */
+    enum members_mark mark;
     bool or_stays; /* who is a witness already may stay one */
 };
 
@@ -147,8 +147,8 @@ static enum status make_learners(struct group *g, const struct wish *w, struct p
 
         if (m != NULL && m->witness != to->witness && (to->witness || !w->or_stays))
             return no_such(g, m->witness ? "is a witness of" : "has the data of", m->node, err);
-        if (m != NULL && paxos_member_comes(m) && !w->unasked)
-            m->preference = 0; /* now somebody wants it */
+        if (m != NULL && paxos_member_comes(m) && w->mark != MEMBERS_BY_DRIVER)
+            m->preference = (uint8_t)w->mark; /* now people want it */
         if (m != NULL)
             continue;
         if (io->n == PAXOS_MEMBERS_MAX)
@@ -158,7 +158,7 @@ static enum status make_learners(struct group *g, const struct wish *w, struct p
         io->members[io->n++] = (struct paxos_member){.node = to->node,
                                                      .part = PAXOS_PART_LEARNER,
                                                      .witness = to->witness,
-                                                     .preference = w->unasked};
+                                                     .preference = (uint8_t)w->mark};
     }
     return ST_OK;
 }
@@ -397,7 +397,7 @@ static enum status in_two_steps(struct group *g, const struct wish *then,
 
     TRY(check_part(g, then, wait, err));
     first.make = make_learners;
-    first.unasked = wait->unasked;
+    first.mark = wait->mark;
     TRY(foresee(g, &first, then, wait, err));
     TRY(change(g, &first, wait, err));
     if (!wait->begin)

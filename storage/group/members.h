@@ -16,15 +16,19 @@
 
 struct store;
 
+/*
+ * Whoever begins to learn in order to take a place is marked as one that comes (paxos_member_comes), until it has that place. So everybody can tell it from a read
+ * replica that people want, and members_dismiss it. The mark is its `preference`, and says who has begun it.
+ */
+enum members_mark { MEMBERS_UNMARKED, MEMBERS_BY_DRIVER, MEMBERS_BY_HAND };
+
 struct members_wait {
     int64_t deadline_mono_ns;
     const bool *cancel; /* may be NULL */
     /* Only the first of two steps: who is new begins to learn. So many groups can be given to a node at once, and the same call without this
      * goes on from there. */
     bool begin;
-    /* Asked by no person: whoever begins to learn is marked as one that comes (paxos_member_comes), until it has its place. So everybody can tell it from a read replica that people
-     * want, and members_dismiss it. */
-    bool unasked;
+    enum members_mark mark;
     /* Told what it waits for, often; may be NULL. */
     void (*waits)(void *arg, group_id group, const char *what);
     void *waits_arg;
@@ -61,7 +65,7 @@ enum status members_promote(struct group *g, node_id node, const struct members_
 /* Who leads hands over first. */
 enum status members_remove(struct group *g, node_id node, const struct members_wait *wait,
                            struct err *err) MRD_CHECKED;
-/* Who comes, unasked, and has no place yet: it does not come. Others stay, whatever they are. */
+/* Who comes, and has no place yet: it does not come. Others stay, whatever they are. */
 enum status members_dismiss(struct group *g, node_id node, const struct members_wait *wait,
                             struct err *err) MRD_CHECKED;
 /* Add, catch up, and then both at once: the new one gets the old one's part, and the old one has none. A new one that votes

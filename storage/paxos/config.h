@@ -33,11 +33,11 @@ struct paxos_member {
     uint8_t part;     /* enum paxos_part, in this configuration */
     uint8_t old_part; /* joint: in the one that is left */
     bool witness;     /* keeps the log but no data, never leads; for as long as its store lives */
-    /* Who should lead: the highest, if it is a voter with data that has caught up. Of a learner: not 0, if it is on its way to another place, and no person has asked for it (members.h). */
+    /* Who should lead: the highest, if it is a voter with data that has caught up. Of a learner: not 0, if it is on its way to another place (enum members_mark). */
     uint8_t preference;
 };
 
-/* It learns in order to take a place, and no person has asked for it. */
+/* It learns in order to take a place: nobody wants it as a read replica. */
 static inline bool paxos_member_comes(const struct paxos_member *m)
 {
     return m->part == PAXOS_PART_LEARNER && m->preference != 0;

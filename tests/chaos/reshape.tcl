@@ -1,7 +1,7 @@
 # reshape.tcl SECONDS SEED - three operators at once split, merge and move tablets among five nodes, while clients write.
 #
 # So nodes get back tablets that have other borders than when they last had them. Any of these statements may be refused. At the end no acknowledged
-# write is lost, each tablet has three voters, and each of them serves it when it leads. Environment: BIN, CHAOS_BIN.
+# write is lost, each tablet has three voters and nothing else, and each of them serves it when it leads. Environment: BIN, CHAOS_BIN.
 source [file join [file dirname [info script]] .. harness cluster.tcl]
 source [file join [file dirname [info script]] campaign.tcl]
 
@@ -37,7 +37,7 @@ proc begin {statement} {
 }
 
 campaign::run {
-    campaign::create -nodes 5 -found 3
+    campaign::create -nodes 5 -found 3 -flags {--balance-after 2s}
     cluster::start 1 2 3
     cluster::start 4 5
     campaign::schema
@@ -54,19 +54,16 @@ campaign::run {
     puts "$done changes, $refused refused"
     campaign::load_stop $load
     set rows [cluster::sql 1 {SELECT count(*) FROM chaos_log}]
+    # Moves that were refused half way, or whose tablet was split meanwhile, have left learners.
+    cluster::wait "each tablet to have three members" 60000 {
+        expr {[lsort -unique [lmap each [tablets] {llength [lindex $each 1]}]] == 3}
+    }
     foreach each [tablets] {
         lassign $each tablet members
-        set voters {}
         foreach i $members {
-            if {[catch {cluster::sql $i "ALTER CLUSTER GROUP $tablet SET LEADER TO NODE $i"} said]} {
-                # A move that was refused half way leaves a read replica.
-                campaign::expect "node $i leads tablet $tablet: $said" {[string match "*has no vote*" $said]}
-                continue
-            }
-            lappend voters $i
+            cluster::sql $i "ALTER CLUSTER GROUP $tablet SET LEADER TO NODE $i"
             campaign::expect "node $i serves tablet $tablet" {[cluster::sql $i {SELECT count(*) FROM chaos_log}] eq $rows}
         }
-        campaign::expect "tablet $tablet has three voters: $voters" {[llength $voters] == 3}
     }
     campaign::check_tables
     campaign::expect "no complaints" {[cluster::complaints] eq ""}

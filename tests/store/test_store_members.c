@@ -407,7 +407,8 @@ static void who_comes_unasked_is_dismissed_and_nobody_else(void **state)
     struct members_wait begins = *cluster_patience();
     struct err err;
 
-    begins.begin = begins.unasked = true;
+    begins.begin = true;
+    begins.mark = MEMBERS_BY_DRIVER;
     must(members_replace(g, 3, 4, &begins, &err), &err);
     assert_true(comes(g, 4));
     must(members_dismiss(g, 4, cluster_patience(), &err), &err);

@@ -13,8 +13,7 @@
 struct alter_cluster_stmt;
 struct cluster_patience;
 
-/* For sql_database_options.cluster_change; info is a struct cluster_info. Every group of the cluster, one after the other, unless
- * the statement names one. A node that is removed or replaced everywhere leaves the cluster for good. */
+/* For sql_database_options.cluster_change; info is a struct cluster_info. placement/manual.h says what happens. */
 enum status cluster_change(void *info, const struct alter_cluster_stmt *what,
                            const struct cluster_patience *how, struct err *err) MRD_CHECKED;
 

@@ -144,6 +144,8 @@ static void count_led(const struct cluster_info *info, struct group *g, struct n
                                                                          : REPLICA_VOTER,
                                 .preferred = is->preference != 0 && is->part == PAXOS_PART_VOTER,
                                 .comes = paxos_member_comes(is),
+                                .asked =
+                                    paxos_member_comes(is) && is->preference == MEMBERS_BY_HAND,
                                 .silent = view != NULL && !view->answers,
                                 .waits = view != NULL && view->wants_snapshot};
 
@@ -455,6 +457,7 @@ static void fill_replicas(const struct gathered *g)
                                           .leads = m->node == g->t->nodes[i].node,
                                           .preferred = m->preferred,
                                           .comes = m->comes,
+                                          .asked = m->asked,
                                           .problem = m->silent  ? "does not answer"
                                                      : m->waits ? "waits for a snapshot"
                                                                 : NULL};

@@ -39,7 +39,7 @@ static struct node_groups get_groups(struct rd *r, struct arena *mem)
     return g;
 }
 
-enum { SILENT = 1, WAITS = 2, PREFERRED = 4, COMES = 8 };
+enum { SILENT = 1, WAITS = 2, PREFERRED = 4, COMES = 8, ASKED = 16 };
 
 static void put_members(struct buf *out, const struct node_report *r)
 {
@@ -51,7 +51,8 @@ static void put_members(struct buf *out, const struct node_report *r)
         buf_put_varint(out, m->node);
         buf_put_u8(out, m->kind);
         buf_put_u8(out, (uint8_t)((m->silent ? SILENT : 0) | (m->waits ? WAITS : 0) |
-                                  (m->preferred ? PREFERRED : 0) | (m->comes ? COMES : 0)));
+                                  (m->preferred ? PREFERRED : 0) | (m->comes ? COMES : 0) |
+                                  (m->asked ? ASKED : 0)));
     }
 }
 
@@ -75,6 +76,7 @@ static void get_members(struct rd *r, struct arena *mem, struct node_report *out
         m->waits = (flags & WAITS) != 0;
         m->preferred = (flags & PREFERRED) != 0;
         m->comes = (flags & COMES) != 0;
+        m->asked = (flags & ASKED) != 0;
         r->bad |= m->kind > REPLICA_READ;
     }
 }

@@ -29,7 +29,7 @@ struct node_member {
     uint8_t kind;       /* enum replica_kind */
     bool silent, waits; /* it does not answer; it waits for a snapshot */
     bool preferred;     /* it is to lead whenever it can */
-    bool comes;         /* paxos_member_comes */
+    bool comes, asked;  /* as topology_replica */
 };
 
 /* Likewise, if it holds keys. */
