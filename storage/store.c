@@ -392,6 +392,7 @@ void store_start(struct store *s)
 {
     ASSERT(s->phase == STORE_OPENED);
     s->phase = STORE_RUNNING;
+    nodes_note_own(s->nodes);
     logwriter_start(s->logwriter);
     worker_start(s->worker);
     upkeep_start(s->upkeep);
@@ -485,6 +486,11 @@ size_t store_nodes(struct store *s, struct store_node *out, size_t max)
     for (size_t i = 0; i < n; i++)
         out[i].refused = identity_was_refused(s->identities, out[i].node);
     return n;
+}
+
+const char *store_last_locality(const struct store *s)
+{
+    return nodes_last_locality(s->nodes);
 }
 
 size_t store_node_ids(struct store *s, node_id out[static STORE_NODES_MAX])

@@ -115,6 +115,8 @@ struct store_node {
         refused; /* its store came back from a copy: an empty one must take its place, under a new number */
 };
 size_t store_nodes(struct store *s, struct store_node *out, size_t max);
+/* Where the last start that ran with a locality stood; empty: none has. Good until store_close. */
+const char *store_last_locality(const struct store *s);
 /* Their numbers alone, in the same order. */
 size_t store_node_ids(struct store *s, node_id out[static STORE_NODES_MAX]);
 enum store_knows { STORE_KNOWS_NOT, STORE_KNOWS_IT, STORE_KNOWS_LEFT /* its number is spent */ };

@@ -408,13 +408,16 @@ size_t policy_rank(const struct policy *p, const char *region)
     return r == NULL ? p->leaders.n : (size_t)(r - p->leaders.at);
 }
 
+bool policy_list_within(const struct policy_list *inner, const struct policy_list *outer)
+{
+    for (size_t i = 0; i < inner->n; i++)
+        if (policy_find(outer, inner->at[i].name) == NULL)
+            return false;
+    return true;
+}
+
 bool policy_is_inside(const struct policy *p, const struct policy_list *regions)
 {
-    const struct policy_list *const lists[] = {&p->voters, &p->witnesses, &p->replicas};
-
-    for (size_t k = 0; k < sizeof lists / sizeof *lists; k++)
-        for (size_t i = 0; i < lists[k]->n; i++)
-            if (policy_find(regions, lists[k]->at[i].name) == NULL)
-                return false;
-    return true;
+    return policy_list_within(&p->voters, regions) && policy_list_within(&p->witnesses, regions) &&
+           policy_list_within(&p->replicas, regions);
 }

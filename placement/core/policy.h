@@ -51,5 +51,7 @@ const struct policy_region *policy_find(const struct policy_list *l,
 size_t policy_rank(const struct policy *p, const char *region);
 /* All its replicas are in these regions. */
 bool policy_is_inside(const struct policy *p, const struct policy_list *regions);
+/* All regions of the one are named in the other. */
+bool policy_list_within(const struct policy_list *inner, const struct policy_list *outer);
 
 #endif

@@ -420,6 +420,57 @@ const struct wanted_range *view_needs(struct view *v, group_id group, node_id no
     return NULL;
 }
 
+/* New policies */
+
+/* There are nodes enough, but not for this tablet: a store keeps its rows, or its log as a witness, for good. */
+static bool is_unfit(const struct view *v, const struct policy *p, const struct history *is)
+{
+    struct layout l;
+
+    return !layout_near(&v->t, p, is, NULL, &l) && layout_near(&v->t, p, NULL, NULL, &l);
+}
+
+/* Of the i-th tablet, by start. What is cut out of its midst is a new group, which nobody has left. */
+static bool is_unfit_for_keys(const struct view *v, const struct policy *p, size_t i)
+{
+    struct pinned_range keys = {.start = v->t.tablets[i].start};
+    struct history is = view_tablet(v, v->t.tablets[i].group)->is;
+    bool has_keys = false, begins_there = false;
+
+    if (i + 1 < v->t.n_tablets)
+        keys.end = v->t.tablets[i + 1].start;
+    for (size_t k = 0; k < v->n_wanted; k++) {
+        if (!overlaps(keys, &v->wanted[k]))
+            continue;
+        has_keys = true;
+        begins_there |= bytes_cmp(v->wanted[k].start, keys.start) <= 0;
+    }
+    if (!begins_there)
+        is.left.n = 0;
+    return has_keys && is_unfit(v, p, &is);
+}
+
+enum status view_check_reachable(struct view *v, const struct policy *p, struct err *err)
+{
+    if (v->t.n_tablets == 0)
+        return ST_OK;
+    find_tablets(v);
+    qsort(v->t.tablets, v->t.n_tablets, sizeof *v->t.tablets, by_start);
+    for (size_t i = 0; i < v->t.n_tablets; i++) {
+        if (!is_unfit_for_keys(v, p, i))
+            continue;
+        (void)err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_RESOURCES,
+                      "tablet %llu needs a new node for this policy",
+                      (unsigned long long)v->t.tablets[i].group);
+        (void)err_detail(err,
+                         "A node that has held the rows of a tablet cannot become its witness, "
+                         "nor the other way round.");
+        return err_hint(
+            err, "Add a node to the region where that would have to be, and set the policy again.");
+    }
+    return ST_OK;
+}
+
 /* All together */
 
 /* Whose tablet it is decides what becomes of it. */
@@ -518,16 +569,12 @@ static bool say_outside(const struct view *v, char *out, size_t size)
     return false;
 }
 
-/* There are nodes enough, but not for this tablet: a store keeps its rows, or its log as a witness, for good. */
 static bool say_unfit(const struct view *v, char *out, size_t size)
 {
     for (size_t i = 0; i < v->n && v->plan.n_stuck > 0; i++) {
         const struct plan_tablet *tb = &v->tablets[i];
-        struct layout l;
 
-        if (tb->back != NULL || tb->by_default ||
-            layout_near(&v->t, tb->policy, &tb->is, NULL, &l) ||
-            !layout_near(&v->t, tb->policy, NULL, NULL, &l))
+        if (tb->back != NULL || tb->by_default || !is_unfit(v, tb->policy, &tb->is))
             continue;
         (void)snprintf(out, size,
                        "tablet %llu needs a new node: one that has held its rows cannot be its "

@@ -68,6 +68,10 @@ bool view_blocked(const struct view *v, char *out, size_t size);
 const struct wanted_range *view_forbids(const struct view *v, group_id group, node_id node);
 /* Keys of that group (0: of any) that survive what their policy promises, and would not without this node, which is up; NULL: there are none. In place of a plan. */
 const struct wanted_range *view_needs(struct view *v, group_id group, node_id node);
+/* Can the tablets that have keys of v->wanted (in any order; their policies are not looked at) come to be as p wants them? 53000: what nodes have held of one is in the way. In
+ * place of a plan. */
+enum status view_check_reachable(struct view *v, const struct policy *p,
+                                 struct err *err) MRD_CHECKED;
 /* The keys of a tablet. False: it is not seen. Needs no plan. */
 bool view_keys(const struct view *v, group_id group, struct pinned_range *out);
 /* NULL: the nodes that are up can take all that it has; else a tablet that has to stay. */

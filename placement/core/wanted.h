@@ -4,6 +4,7 @@
 
 #include "base/arena.h"
 #include "placement/core/policy.h"
+#include "placement/core/topology.h"
 
 struct wanted_range {
     struct bytes start, end; /* keys as tablets have them; end empty: no end */
@@ -14,6 +15,9 @@ struct wanted_range {
 /* Of ranges by start: how many begin at or below the key; and the policy in force there, or NULL. */
 size_t wanted_begun(const struct wanted_range *all, size_t n, struct bytes key);
 const struct policy *wanted_at(const struct wanted_range *all, size_t n, struct bytes key);
+/* view_check_reachable, for SQL, which has plans of another kind and cannot include view.h. Reorders t's tablets. */
+enum status wanted_check_reachable(const struct topology *t, struct wanted_range *keys, size_t n,
+                                   const struct policy *p, struct err *err) MRD_CHECKED;
 
 struct wanted_source {
     void *arg;

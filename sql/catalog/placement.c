@@ -59,16 +59,30 @@ const char *place_own(const struct catalog *c, const struct place *p)
 
     if (p->value != NULL)
         return p->value->policy;
+    if (p->index == NULL && p->table != NULL && p->table->n_levels > 0)
+        return NULL; /* whatever LIKE has copied */
     place_key(p, key);
     o = catalog_object(c, place_stands_in(p), key);
     return o == NULL ? NULL : o->comment;
 }
 
-static bool has_residency(const char *text)
+/* False: there is no policy, or it has no residency. */
+static bool parse_resident(const char *text, struct policy *out)
 {
-    struct policy p;
+    return text != NULL && policy_parse(bytes_str(text), out, NULL) == ST_OK &&
+           out->residency.n > 0;
+}
 
-    return text != NULL && policy_parse(bytes_str(text), &p, NULL) == ST_OK && p.residency.n > 0;
+const struct table *place_root(const struct catalog *c, const struct table *t)
+{
+    return t->n_levels == 0 ? t : catalog_table_by_id(c, t->levels[0].table);
+}
+
+struct place place_above(const struct catalog *c, const struct place *p)
+{
+    if (p->index != NULL || p->value != NULL || p->table->n_levels > 0)
+        return (struct place){.table = place_root(c, p->table)};
+    return (struct place){.table = NULL};
 }
 
 static const char *nearest_policy(const struct catalog *c, const struct place *p,
@@ -77,26 +91,21 @@ static const char *nearest_policy(const struct catalog *c, const struct place *p
     const char *own;
 
     *out_whose = *p;
-    while ((own = place_own(c, out_whose)) == NULL && out_whose->table != NULL) {
-        const struct table *t = out_whose->table;
-        bool apart = out_whose->index != NULL && !out_whose->index->primary;
-
-        if (out_whose->index != NULL && (t->n_levels == 0 || !apart))
-            out_whose->index = NULL;
-        else if (t->n_levels > 0 && !apart) /* its rows lie there */
-            out_whose->table = catalog_table_by_id(c, t->levels[0].table);
-        else
-            *out_whose = (struct place){.table = NULL};
-    }
+    while ((own = place_own(c, out_whose)) == NULL && out_whose->table != NULL)
+        *out_whose = place_above(c, out_whose);
     return own;
 }
 
 bool place_drops_residency(const struct catalog *c, const struct place *p, const char *policy)
 {
+    struct policy of_table, own;
     struct place whose;
 
-    return p->index != NULL && policy != NULL && !has_residency(policy) &&
-           has_residency(nearest_policy(c, &(struct place){.table = p->table}, &whose));
+    if (p->index == NULL || policy == NULL ||
+        !parse_resident(nearest_policy(c, &(struct place){.table = p->table}, &whose), &of_table))
+        return false;
+    return !parse_resident(policy, &own) ||
+           !policy_list_within(&own.residency, &of_table.residency);
 }
 
 const char *place_policy(const struct catalog *c, const struct place *p, struct place *out_whose)
@@ -113,16 +122,16 @@ bool place_same(const struct place *a, const struct place *b)
 
 const struct placed_rows *place_rows(const struct catalog *c, const struct table *t)
 {
-    const struct object *o = catalog_object(c, t->id, PLACEMENT_OF_ROWS);
+    const struct object *o =
+        catalog_object(c, t->n_levels == 0 ? t->id : t->levels[0].table, PLACEMENT_OF_ROWS);
 
     return o == NULL ? NULL : o->rows;
 }
 
-const char *place_rows_text(const struct table *t, const struct placed_rows *rows,
-                            const struct placed_value *value, const struct func_env *env,
-                            struct arena *mem)
+const char *place_rows_text(const struct table *t, const struct placed_value *value,
+                            const struct func_env *env, struct arena *mem)
 {
-    const struct column *column = &t->columns[table_column_of_id(t, rows->column)];
+    const struct column *column = &t->columns[t->indexes[0].parts[0].column];
     struct rd r = rd_of(value->value);
     struct buf out = {0};
     struct datum v;
@@ -166,4 +175,45 @@ bool place_lets_out(const struct catalog *c, const struct table *t)
     for (size_t i = 0; out && rows != NULL && i < rows->n; i++)
         out = lets_out(c, &(struct place){.table = t, .value = &rows->values[i]}, catalog);
     return out;
+}
+
+bool place_has_residency(const struct catalog *c, const struct table *t)
+{
+    const struct placed_rows *rows = place_rows(c, t);
+    struct place whose;
+    struct policy p;
+    bool has = parse_resident(nearest_policy(c, &(struct place){.table = t}, &whose), &p);
+
+    for (size_t i = 0; !has && i < t->n_indexes; i++)
+        has =
+            parse_resident(place_own(c, &(struct place){.table = t, .index = &t->indexes[i]}), &p);
+    for (size_t i = 0; !has && rows != NULL && i < rows->n; i++)
+        has = parse_resident(rows->values[i].policy, &p);
+    return has;
+}
+
+enum status place_has_rows(struct txn *txn, const struct table *t, enum txn_lock lock, bool *out,
+                           struct err *err)
+{
+    uint32_t index = t->indexes[t->n_levels > 0 && t->n_indexes > 1].id;
+    struct buf start = {0}, end = {0};
+    struct txn_scan *scan = NULL;
+    struct bytes key, value;
+    enum status st;
+
+    row_put_prefix(&start, t->id, index);
+    row_put_prefix(&end, t->id, index + 1);
+    TRY(txn_scan_open(
+        txn,
+        &(struct txn_scan_options){
+            .start = buf_bytes(&start), .end = buf_bytes(&end), .lock = lock, .limit = 1},
+        &scan, err));
+    st = txn_scan_next(scan, &key, &value, err);
+    *out = st == ST_OK;
+    st = st == ST_NOTFOUND ? ST_OK : st;
+out:
+    txn_scan_close(scan);
+    buf_fini(&start);
+    buf_fini(&end);
+    return st;
 }

@@ -2,13 +2,14 @@
  * placement.h - whose placement policy is in force for what.
  *
  * The database, a table and an index may each have a policy (placement/core/policy.h) of its own: an object that stands in the database or in the table. An index
- * without one goes with its table, a table with the database, and so does all that is no table's: the catalog, sequences, statistics. Rows with certain values
- * in a column that begins all indexes can have one, too, with their entries in all of them. Temporary tables have none. Pure functions over a snapshot; no threads.
+ * without one goes with its table, an interleaved table with the outermost one, a table with the database, and so does all that is no table's: the catalog, sequences, statistics. Rows with certain values
+ * in a column that begins all indexes can have one, too, with their entries in all of them, and with what is interleaved in them. Temporary tables have none. Pure functions over a snapshot; no threads.
  */
 #ifndef MRD_SQL_PLACEMENT_H
 #define MRD_SQL_PLACEMENT_H
 
 #include "sql/catalog/names.h"
+#include "txn/txn.h"
 
 struct place {
     const struct table *table; /* NULL: the database */
@@ -29,18 +30,27 @@ void place_key(const struct place *p, char out[static PLACE_KEY_MAX]);
 const char *place_own(const struct catalog *c, const struct place *p);
 /* The policy in force, and whose it is; NULL: there is none, and *out_whose is the database. */
 const char *place_policy(const struct catalog *c, const struct place *p, struct place *out_whose);
-/* The place is an index of a table with a residency, and that policy has none. It does not count then: the entries go with the table. */
+/* The place is an index of a table with a residency, and that policy has none, or one that allows other regions. It does not count then: the entries go with the table. */
 bool place_drops_residency(const struct catalog *c, const struct place *p, const char *policy);
+/* Whose policy it has if it has none of its own. Not for the database. */
+struct place place_above(const struct catalog *c, const struct place *p);
+/* The outermost table that it is interleaved in; or itself. */
+const struct table *place_root(const struct catalog *c, const struct table *t);
 bool place_same(const struct place *a, const struct place *b);
 
 /* May values of the table's rows stand in the catalog? Not where that is outside of a residency of theirs. */
 bool place_lets_out(const struct catalog *c, const struct table *t);
 
-/* NULL: its rows have no policies by their region column. */
+/* Of the table, one of its indexes, or some of its rows. */
+bool place_has_residency(const struct catalog *c, const struct table *t);
+/* Is anything under the table's own keys: a row, or, if it is interleaved, an entry of an index? */
+enum status place_has_rows(struct txn *txn, const struct table *t, enum txn_lock lock, bool *out,
+                           struct err *err) MRD_CHECKED;
+
+/* NULL: its rows have no policies by their region column. Those of an interleaved table are the root's, and so is the column. */
 const struct placed_rows *place_rows(const struct catalog *c, const struct table *t);
 /* "home = 'eu'" */
-const char *place_rows_text(const struct table *t, const struct placed_rows *rows,
-                            const struct placed_value *value, const struct func_env *env,
-                            struct arena *mem);
+const char *place_rows_text(const struct table *t, const struct placed_value *value,
+                            const struct func_env *env, struct arena *mem);
 
 #endif

@@ -53,7 +53,7 @@ void virtual_put_place(const struct virtual_source *from, const struct place *p,
     put_place(from, p, NULL, out);
     for (size_t i = 0; rows != NULL && i < rows->n; i++)
         put_place(from, &(struct place){.table = p->table, .value = &rows->values[i]},
-                  place_rows_text(p->table, rows, &rows->values[i], from->env, out->mem), out);
+                  place_rows_text(p->table, &rows->values[i], from->env, out->mem), out);
 }
 
 enum status virtual_fill_placement(const struct virtual_source *from, struct virtual_rows *out,

@@ -1,11 +1,11 @@
 #include "sql/catalog/wanted.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/check.h"
 #include "base/clock.h"
 #include "sql/catalog/left.h"
-#include "sql/catalog/placement.h"
 #include "sql/catalog/row.h"
 #include "sql/func/func.h"
 
@@ -15,7 +15,9 @@ struct ranges {
     struct arena *mem;
     struct wanted_range *items;
     size_t n, cap;
-    struct place whose; /* of the last one */
+    struct place whose;        /* of the last one */
+    const struct table *table; /* whose keys are being added */
+    const struct place *only;  /* catalog_keys_of; or NULL */
 };
 
 static const char *full_name(const struct ranges *r, const struct place *p)
@@ -33,8 +35,7 @@ static const char *full_name(const struct ranges *r, const struct place *p)
                         names_show_full(r->c, &o, r->mem));
     return p->value == NULL ? name
                             : arena_printf(r->mem, "%s where %s", name,
-                                           place_rows_text(p->table, place_rows(r->c, p->table),
-                                                           p->value, &env, r->mem));
+                                           place_rows_text(p->table, p->value, &env, r->mem));
 }
 
 static struct wanted_range *new_range(struct ranges *r)
@@ -65,6 +66,14 @@ static struct bytes first_key(const struct ranges *r, uint32_t table_id, uint32_
     return copy;
 }
 
+/* It inherits from r->only, whether that has a policy or not. */
+static bool goes_with_only(const struct ranges *r, struct place p)
+{
+    while (!place_same(&p, r->only) && p.table != NULL && place_own(r->c, &p) == NULL)
+        p = place_above(r->c, &p);
+    return place_same(&p, r->only);
+}
+
 /* The keys from `start` on and below `end` belong to the place. */
 static enum status add(struct ranges *r, struct place p, struct bytes start, struct bytes end,
                        struct err *err)
@@ -75,7 +84,11 @@ static enum status add(struct ranges *r, struct place p, struct bytes start, str
     struct policy *policy;
     enum status st;
 
-    if (text == NULL || (end.len > 0 && bytes_eq(start, end)))
+    if (end.len > 0 && bytes_eq(start, end))
+        return ST_OK;
+    if (r->only != NULL && goes_with_only(r, p))
+        *new_range(r) = (struct wanted_range){.start = start, .end = end};
+    if (r->only != NULL || text == NULL)
         return ST_OK;
     if (last != NULL && place_same(&whose, &r->whose) && bytes_eq(last->end, start)) {
         last->end = end;
@@ -85,7 +98,7 @@ static enum status add(struct ranges *r, struct place p, struct bytes start, str
     st = policy_parse(bytes_str(text), policy, err);
     *new_range(r) = (struct wanted_range){start, end, policy, full_name(r, &whose),
                                           whose.table == NULL ? bytes_of(NULL, 0)
-                                                              : first_key(r, whose.table->id, 0)};
+                                                              : first_key(r, r->table->id, 0)};
     r->whose = whose;
     return st;
 }
@@ -128,13 +141,20 @@ static bool is_full(const struct ranges *r, const struct column *column,
     return e != NULL && e->n_labels == rows->n;
 }
 
+/* The rows of an interleaved table lie elsewhere than under its own keys. */
+static bool has_entries(const struct table *t, const struct index *ix)
+{
+    return t->n_levels == 0 || !ix->primary;
+}
+
 /* All keys from `at` on and below `end` are the index's. */
 static enum status add_index(struct ranges *r, const struct place *p, struct bytes at,
                              struct bytes end, struct err *err)
 {
     const struct index_part *first = &p->index->parts[0];
     const struct placed_rows *rows = place_rows(r->c, p->table);
-    size_t n = rows == NULL ? 0 : rows->n;
+    const struct table *root = place_root(r->c, p->table);
+    size_t n = rows == NULL || !has_entries(p->table, p->index) ? 0 : rows->n;
     bool full = n > 0 && is_full(r, &p->table->columns[first->column], rows);
     enum status st = ST_OK;
 
@@ -146,7 +166,7 @@ static enum status add_index(struct ranges *r, const struct place *p, struct byt
             next = end;
         if (!full)
             TRY(add(r, *p, at, start, err));
-        TRY(add(r, (struct place){.table = p->table, .value = v}, full ? at : start, next, err));
+        TRY(add(r, (struct place){.table = root, .value = v}, full ? at : start, next, err));
         at = next;
     }
     TRY(add(r, *p, at, end, err));
@@ -166,44 +186,60 @@ static const struct index *next_index(const struct table *t, uint32_t after)
 }
 
 /* The residency of the rows at that place, into *out. False: they have none. */
-static bool has_residency(const struct ranges *r, const struct place *p, struct policy *out)
+static bool has_residency(const struct catalog *c, const struct place *p, struct policy *out)
 {
     struct place whose;
-    const char *text = place_policy(r->c, p, &whose);
+    const char *text = place_policy(c, p, &whose);
 
     return text != NULL && policy_parse(bytes_str(text), out, NULL) == ST_OK &&
            out->residency.n > 0;
 }
 
-static bool is_within(const struct policy_list *inner, const struct policy_list *outer)
-{
-    for (size_t i = 0; i < inner->n; i++)
-        if (policy_find(outer, inner->at[i].name) == NULL)
-            return false;
-    return true;
-}
-
 /* Of the table and its values: the one with the narrowest residency; of those that exclude each other, the first. False: none has one. */
-static bool find_strictest(const struct ranges *r, const struct table *t, struct place *out)
+static bool find_strictest(const struct catalog *c, const struct table *t, struct place *out)
 {
-    const struct placed_rows *rows = place_rows(r->c, t);
+    const struct placed_rows *rows = place_rows(c, t);
     struct policy best, other;
     bool found;
 
     *out = (struct place){.table = t};
-    found = has_residency(r, out, &best);
+    found = has_residency(c, out, &best);
     for (size_t i = 0; rows != NULL && i < rows->n; i++) {
         struct place p = {.table = t, .value = &rows->values[i]};
 
-        if (!has_residency(r, &p, &other) ||
+        if (!has_residency(c, &p, &other) ||
             (found && (other.residency.n == best.residency.n ||
-                       !is_within(&other.residency, &best.residency))))
+                       !policy_list_within(&other.residency, &best.residency))))
             continue;
         *out = p;
         best = other;
         found = true;
     }
     return found;
+}
+
+static bool forbids(const struct catalog *c, const struct place *p, const struct policy *other)
+{
+    struct policy own;
+
+    return has_residency(c, p, &own) && !policy_is_inside(other, &own.residency);
+}
+
+bool catalog_residencies_clash(const struct catalog *c, const struct table *t)
+{
+    const struct table *root = place_root(c, t);
+    const struct placed_rows *rows = place_rows(c, root);
+    struct place strictest;
+    struct policy spare;
+    bool clash;
+
+    if (rows == NULL || !find_strictest(c, root, &strictest) ||
+        !has_residency(c, &strictest, &spare))
+        return false;
+    clash = forbids(c, &(struct place){.table = root}, &spare);
+    for (size_t i = 0; !clash && i < rows->n; i++)
+        clash = forbids(c, &(struct place){.table = root, .value = &rows->values[i]}, &spare);
+    return clash;
 }
 
 /*
@@ -214,9 +250,10 @@ static enum status add_table(struct ranges *r, const struct table *t, struct err
 {
     struct place p = {.table = t, .index = next_index(t, 0)}, strictest;
     struct bytes at = first_key(r, t->id, 0), last = first_key(r, t->id + 1, 0);
-    bool has_spare = find_strictest(r, t, &strictest);
+    bool has_spare = find_strictest(r->c, place_root(r->c, t), &strictest);
     enum status st = ST_OK;
 
+    r->table = t;
     while (p.index != NULL) {
         const struct index *next = next_index(t, p.index->id);
         struct bytes end = next != NULL ? first_key(r, t->id, next->id)
@@ -233,28 +270,133 @@ out:
     return st;
 }
 
+/* The tables that have policies, for themselves, their indexes or their rows. */
+struct placed_tables {
+    uint32_t *ids; /* rising */
+    size_t n;
+};
+
+static struct placed_tables find_placed(const struct ranges *r)
+{
+    struct placed_tables p = {arena_alloc(r->mem, (r->c->n_objects + 1) * sizeof *p.ids), 0};
+
+    for (size_t i = 0; i < r->c->n_objects; i++) {
+        const struct object *o = r->c->by_name[i]; /* by the ids of what they stand in, first */
+
+        if ((o->kind == OBJECT_PLACEMENT || o->kind == OBJECT_PLACED_ROWS) &&
+            o->schema != CATALOG_THE_DATABASE && (p.n == 0 || p.ids[p.n - 1] != o->schema))
+            p.ids[p.n++] = o->schema;
+    }
+    return p;
+}
+
+static int by_id(const void *a, const void *b)
+{
+    uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
+
+    return (x > y) - (x < y);
+}
+
+static bool is_placed(const struct placed_tables *p, uint32_t id)
+{
+    return bsearch(&id, p->ids, p->n, sizeof id, by_id) != NULL;
+}
+
+static enum status add_all(struct ranges *r, struct err *err)
+{
+    const struct place database = {.table = NULL};
+    const struct placed_tables placed = find_placed(r);
+    struct bytes at = {NULL, 0};
+    enum status st = ST_OK;
+
+    for (size_t i = 0; placed.n > 0 && i < r->c->n_objects; i++) {
+        const struct table *t = r->c->objects[i].table;
+
+        if (t == NULL || !(is_placed(&placed, t->id) ||
+                           (t->n_levels > 0 && is_placed(&placed, t->levels[0].table))))
+            continue;
+        TRY(add(r, database, at, first_key(r, t->id, 0), err));
+        TRY(add_table(r, t, err));
+        at = first_key(r, t->id + 1, 0);
+    }
+    TRY(add(r, database, at, (struct bytes){NULL, 0}, err));
+out:
+    return st;
+}
+
 enum status catalog_ranges(const struct catalog *c, struct arena *mem, struct wanted_range **out,
                            size_t *out_n, struct err *err)
 {
-    const struct place database = {.table = NULL};
     struct ranges r = {.c = c, .mem = mem};
-    struct bytes at = {NULL, 0};
-    const struct table *t = NULL;
+    enum status st;
+
+    TRY(add_all(&r, err));
+    *out = r.items;
+    *out_n = r.n;
+out:
+    return st;
+}
+
+/* What the range has of the keys from `start` on and below `end`. */
+static void add_cut(struct ranges *r, struct wanted_range w, struct bytes start, struct bytes end)
+{
+    w.start = bytes_cmp(start, w.start) > 0 ? start : w.start;
+    w.end = bytes_cmp(end, w.end) < 0 ? end : w.end;
+    if (bytes_cmp(w.start, w.end) < 0)
+        *new_range(r) = w;
+}
+
+enum status catalog_resident_keys(const struct catalog *c, const struct table *t, struct arena *mem,
+                                  struct wanted_range **out, size_t *out_n, struct err *err)
+{
+    struct ranges all = {.c = c, .mem = mem}, r = all;
+    enum status st;
+
+    TRY(add_table(&all, t, err));
+    for (size_t i = 0; i < all.n; i++) {
+        if (all.items[i].policy->residency.n == 0)
+            continue;
+        for (size_t k = 0; k < t->n_indexes; k++)
+            add_cut(&r, all.items[i], first_key(&r, t->id, t->indexes[k].id),
+                    first_key(&r, t->id, t->indexes[k].id + 1));
+        add_cut(&r, all.items[i], first_key(&r, t->id, t->next_index_id),
+                first_key(&r, t->id + 1, 0));
+    }
+    *out = r.items;
+    *out_n = r.n;
+out:
+    return st;
+}
+
+/* r->only is a value, which may have no policy yet. */
+static void add_value(struct ranges *r, const struct table *t)
+{
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        struct bytes start = value_key(r, t, &t->indexes[i], r->only->value);
+
+        if (has_entries(t, &t->indexes[i]))
+            *new_range(r) = (struct wanted_range){.start = start, .end = prefix_end(r, start)};
+    }
+}
+
+enum status catalog_keys_of(const struct catalog *c, const struct place *p, struct arena *mem,
+                            struct wanted_range **out, size_t *out_n, struct err *err)
+{
+    struct ranges r = {.c = c, .mem = mem, .only = p};
     enum status st = ST_OK;
 
-    for (size_t i = 0; i < c->n_objects; i++) {
-        const struct object *o = c->by_name[i]; /* by the ids of what they stand in, first */
+    if (p->table == NULL)
+        TRY(add_all(&r, err));
+    for (size_t i = 0; p->table != NULL && i < c->n_tables; i++) {
+        const struct table *t = c->tables[i];
 
-        if ((o->kind != OBJECT_PLACEMENT && o->kind != OBJECT_PLACED_ROWS) ||
-            o->schema == CATALOG_THE_DATABASE || (t != NULL && t->id == o->schema))
+        if (t->id != p->table->id && (t->n_levels == 0 || t->levels[0].table != p->table->id))
             continue;
-        t = catalog_table_by_id(c, o->schema);
-        ASSERT(t != NULL); /* they go with it */
-        TRY(add(&r, database, at, first_key(&r, t->id, 0), err));
-        TRY(add_table(&r, t, err));
-        at = first_key(&r, t->id + 1, 0);
+        if (p->value != NULL)
+            add_value(&r, t);
+        else
+            TRY(add_table(&r, t, err));
     }
-    TRY(add(&r, database, at, (struct bytes){NULL, 0}, err));
     *out = r.items;
     *out_n = r.n;
 out:

@@ -9,7 +9,7 @@
 #define MRD_SQL_WANTED_H
 
 #include "placement/core/wanted.h"
-#include "sql/catalog/catalog.h"
+#include "sql/catalog/placement.h"
 
 /* Looks at the catalog that holds then; that may take as long as WANTED_PATIENCE_S where there is no majority. The cache is borrowed. */
 enum { WANTED_PATIENCE_S = 5 };
@@ -18,5 +18,14 @@ struct wanted_source catalog_wanted(struct catalog_cache *cache);
 /* The same of one snapshot. */
 enum status catalog_ranges(const struct catalog *c, struct arena *mem, struct wanted_range **out,
                            size_t *out_n, struct err *err) MRD_CHECKED;
+/* Those that have a residency, of the keys which the table's indexes have now, or will have next. */
+enum status catalog_resident_keys(const struct catalog *c, const struct table *t, struct arena *mem,
+                                  struct wanted_range **out, size_t *out_n,
+                                  struct err *err) MRD_CHECKED;
+/* The keys that a policy of that place is for, or would be; the ranges have neither policy nor object. */
+enum status catalog_keys_of(const struct catalog *c, const struct place *p, struct arena *mem,
+                            struct wanted_range **out, size_t *out_n, struct err *err) MRD_CHECKED;
+/* Rows of the table have residencies that exclude each other: there is no place where the keys of its next index could wait for all of them. */
+bool catalog_residencies_clash(const struct catalog *c, const struct table *t);
 
 #endif

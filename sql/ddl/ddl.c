@@ -347,10 +347,9 @@ enum status put_table(struct change *c, struct table *t, struct err *err)
     c->changed = true;
     if (was != NULL && t->rewrite.column != 0 && !keeps_shape(was, t))
         TRY(ddl_check_not_rewritten(was, err));
-    if (was != NULL) {
-        TRY(ddl_check_region(c, was, t, err));
+    TRY(ddl_check_region(c, was, t, err));
+    if (was != NULL)
         TRY(ddl_follow_indexes(c, was, t, err));
-    }
     TRY(ddl_cut_new(c, was, t, err));
     t->version++;
     TRY(catalog_put_table(c->txn, t, err));
@@ -460,6 +459,7 @@ static enum status truncate(struct change *c, const struct table *t, struct err 
                            "index \"%s\" of table \"%s\" is being made", indexes[k].name, t->name);
         TRY(ddl_forget(c, t, indexes[k].id, err));
     }
+    c->truncates = true;
     TRY(ddl_take_index_ids(c, copy, t->n_indexes, &id, err));
     for (size_t k = 0; k < t->n_indexes; k++)
         indexes[k].id = id++;

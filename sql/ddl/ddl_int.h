@@ -21,6 +21,8 @@ struct claims {
     struct uses shared, exclusive, seen;
 };
 
+struct place; /* sql/catalog/placement.h */
+
 struct change {
     const struct ddl_env *env; /* own_env */
     struct ddl_env own_env;    /* the caller's; its func_env is the next one */
@@ -42,7 +44,8 @@ struct change {
     bool outdated;                    /* it has to run again, by a newer catalog */
     struct buf notices;               /* told once the run counts */
     bool changed;
-    uint64_t job; /* that does the rest; 0: nothing is left to be done */
+    bool truncates; /* no row is written under the ids that it takes */
+    uint64_t job;   /* that does the rest; 0: nothing is left to be done */
 };
 
 /* ddl_claim.c. ST_ABORT with c->outdated: the catalog has changed meanwhile. */
@@ -197,14 +200,20 @@ enum status ddl_follow_indexes(struct change *c, const struct table *was, const 
                                struct err *err) MRD_CHECKED;
 
 /* ddl_placed_rows.c */
+/* Before the table's rows, or entries for them, are written under new ids. 0A000: some would leave their residency. */
+enum status ddl_check_new_keys(struct change *c, const struct table *t,
+                               struct err *err) MRD_CHECKED;
 /* WHERE column = value. policy NULL: RESET */
 enum status ddl_place_rows(struct change *c, const struct placement_stmt *s, const struct table *t,
                            const char *policy, struct err *err) MRD_CHECKED;
-/* 42P16 if `t`, which is to take the place of `was`, has an index that does not begin with the column by which its rows are placed. */
+/* 42P16 if `t`, which is to take the place of `was` (NULL: it is new), has an index that does not begin with the column by which its rows are placed. */
 enum status ddl_check_region(const struct change *c, const struct table *was, const struct table *t,
                              struct err *err) MRD_CHECKED;
 
 /* ddl_placement.c */
+/* 53000: tablets with the keys of that place cannot come to be as the policy wants them. */
+enum status ddl_check_reachable(struct change *c, const struct place *p,
+                                const struct policy *policy, struct err *err) MRD_CHECKED;
 enum status ddl_set_placement(const struct ddl_env *env, const struct placement_stmt *s,
                               tstamp *out_ts, struct err *err) MRD_CHECKED;
 

@@ -11,6 +11,7 @@ enum status ddl_take_index_ids(struct change *c, struct table *t, size_t n, uint
     enum status st = ST_OK;
 
     if (!catalog_is_temp(t->id)) {
+        TRY(ddl_check_new_keys(c, t, err));
         TRY(new_ids_take(c->env->space, &how, t->id, first, (uint32_t)n, &first, err));
         for (uint32_t i = 0; i < n; i++)
             new_ids_own(c->txn, t->id, first + i);

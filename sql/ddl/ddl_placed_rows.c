@@ -2,6 +2,7 @@
 #include "sql/bind/bind.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/row.h"
+#include "sql/catalog/wanted.h"
 #include "sql/ddl/ddl_int.h"
 
 static enum status refuse_index(const struct table *t, const struct index *ix, const char *column,
@@ -31,15 +32,60 @@ static enum status check_indexes(const struct table *t, const struct column *col
     return ST_OK;
 }
 
+/* The primary key of an interleaved table begins as its parent's does. */
+static enum status check_inner(const struct table *t, struct err *err)
+{
+    return check_indexes(t, &t->columns[t->indexes[0].parts[0].column], err);
+}
+
+/* Each is looked up, so that the change rests on it. */
+static enum status check_family(const struct change *c, const struct table *root, struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (size_t i = 0; root->has_inner && i < c->catalog->n_tables; i++) {
+        const struct table *t = c->catalog->tables[i];
+
+        if (t->n_levels > 0 && t->levels[0].table == root->id)
+            TRY(check_inner(ddl_latest(c, catalog_table_by_id(c->catalog, t->id)), err));
+    }
+out:
+    return st;
+}
+
+enum status ddl_check_new_keys(struct change *c, const struct table *t, struct err *err)
+{
+    const struct table *was = ddl_latest(c, catalog_table_by_id(c->catalog, t->id));
+    bool has_rows;
+    enum status st;
+
+    if (c->truncates || was == NULL || !catalog_residencies_clash(c->catalog, was))
+        return ST_OK;
+    TRY(place_has_rows(c->txn, ddl_latest(c, place_root(c->catalog, was)), TXN_LOCK_SHARED,
+                       &has_rows, err));
+    if (!has_rows)
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                  "rows of table \"%s\" have residencies that exclude each other", t->name);
+    (void)err_detail(err, "New keys begin in one tablet, so some rows would leave theirs.");
+    st =
+        err_hint(err, "Make a new table with its indexes and policies, and copy the rows into it.");
+out:
+    return st;
+}
+
 enum status ddl_check_region(const struct change *c, const struct table *was, const struct table *t,
                              struct err *err)
 {
-    const struct placed_rows *rows = place_rows(c->catalog, t);
+    const struct placed_rows *rows =
+        was == NULL && t->n_levels == 0 ? NULL : place_rows(c->catalog, t);
     const struct column *column;
     enum status st = ST_OK;
 
     if (rows == NULL)
         return ST_OK;
+    if (t->n_levels > 0)
+        return check_inner(t, err);
     column = &was->columns[table_column_of_id(was, rows->column)];
     TRY(check_indexes(t, column, err));
     if (t->columns[table_column_of_id(t, rows->column)].type != column->type) {
@@ -85,6 +131,13 @@ static enum status take_value(struct change *c, const struct placement_stmt *s,
     struct datum v;
     enum status st = ST_OK;
 
+    TRY(bind_value(&opts, s->value, TYPE_UNKNOWN, -1, &bound, err));
+    if (!row_key_exact(bound->type)) { /* 1.5 would be rounded, and place other rows */
+        (void)err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
+                      "column \"%s\" is of type %s but expression is of type %s", column->name,
+                      type_called(column->type).s, type_called(bound->type).s);
+        return err_position(err, s->value->pos);
+    }
     TRY(bind_value(&opts, s->value, column->type, column->typmod, &bound, err));
     TRY(bx_eval(bound, &ev, &v, err));
     if (v.null) {
@@ -111,9 +164,15 @@ enum status ddl_place_rows(struct change *c, const struct placement_stmt *s, con
     enum status st = ST_OK;
 
     TRY(find_column(c, s, t, &column, err));
-    if (policy != NULL)
+    if (policy != NULL) {
         TRY(check_indexes(t, column, err));
+        TRY(check_family(c, t, err));
+    }
     TRY(take_value(c, s, column, &value, err));
+    if (policy != NULL)
+        TRY(ddl_check_reachable(
+            c, &(struct place){.table = t, .value = &(struct placed_value){value, policy}},
+            s->policy, err));
     was = was == NULL ? &none : was;
     values = arena_alloc(c->mem, (was->n + 1) * sizeof *values);
     for (; i < was->n && bytes_cmp(was->values[i].value, value) < 0; i++)

@@ -1,6 +1,6 @@
 /* SET PLACEMENT, RESET PLACEMENT: a policy is proven against the nodes that there are before anything changes. */
 #include "placement/core/survive.h"
-#include "sql/catalog/placement.h"
+#include "sql/catalog/wanted.h"
 #include "sql/ddl/ddl_int.h"
 
 static enum status check_place(const struct placement_stmt *s, const struct place *p,
@@ -33,6 +33,24 @@ static bool is_missing(const struct change *c, const struct placement_stmt *s)
     return true;
 }
 
+enum status ddl_check_reachable(struct change *c, const struct place *p,
+                                const struct policy *policy, struct err *err)
+{
+    const struct topology_source *from = c->env->env->topology;
+    struct uses *before = ddl_begin_search(c);
+    struct wanted_range *keys;
+    struct topology t;
+    size_t n;
+    enum status st;
+
+    TRY(catalog_keys_of(c->named, p, c->mem, &keys, &n, err));
+    from->look(from->arg, c->mem, &t); /* there are nodes: the policy was proven */
+    st = wanted_check_reachable(&t, keys, n, policy, err);
+out:
+    ddl_end_search(c, before);
+    return st;
+}
+
 static enum status change(struct change *c, const void *stmt, struct err *err)
 {
     const struct placement_stmt *s = stmt;
@@ -58,12 +76,14 @@ static enum status change(struct change *c, const void *stmt, struct err *err)
     }
     if (place_drops_residency(c->named, &p, (const char *)text.ptr)) {
         (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                      "table \"%s\" has a residency, and the policy for its index has none",
+                      "table \"%s\" has a residency, and the policy for its index does not keep it",
                       p.table->name);
-        st = err_hint(
-            err, "An index holds values of the rows: say where they may be, with residency (...).");
+        st = err_hint(err, "An index holds values of the rows: give it a residency (...) with the "
+                           "same regions, or some of them.");
         goto out;
     }
+    if (s->policy != NULL)
+        TRY(ddl_check_reachable(c, &p, s->policy, err));
     place_key(&p, key);
     st = ddl_put_text(c, OBJECT_PLACEMENT, place_stands_in(&p), key, (const char *)text.ptr, err);
 out:

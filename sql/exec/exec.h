@@ -14,6 +14,8 @@
 
 #include "sql/plan/plan.h"
 
+enum { RUN_POOL_CLEARED = 32 };
+
 /* Arenas and buffers that a session lends to its runs: nested ones, one after another, and those of portals, which end in
  * any order. */
 struct run_pool {
@@ -23,6 +25,11 @@ struct run_pool {
     size_t budget;               /* for all of the arenas together */
     size_t held;
     struct run *running; /* the innermost that is making a row now; or NULL */
+    /* Tables that no residency keeps from taking rows, under the catalog with that `from`. */
+    struct cleared_table {
+        uint32_t id;
+        tstamp catalog;
+    } cleared[RUN_POOL_CLEARED];
 };
 void run_pool_init(struct run_pool *p, size_t budget);
 void run_pool_fini(struct run_pool *p); /* all must have come back */

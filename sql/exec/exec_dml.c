@@ -601,6 +601,7 @@ static enum status insert_next(struct node *n, struct err *err)
     enum status st = ST_OK;
     bool done;
 
+    TRY(residency_await(n->run, dml_of(n)->table, err));
     for (;;) {
         arena_reset(n->row_mem);
         TRY(run_check(n->run, err));

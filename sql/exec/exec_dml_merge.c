@@ -117,6 +117,7 @@ static enum status carry_out(struct node *n, const struct datum *kept, struct er
         return dml_change_row(n, kept, kept[2 * width].i == MERGE_UPDATE ? kept + width : NULL,
                               &done, err);
     memcpy(n->frame->slots + d->new_slot, kept + width, width * sizeof *kept);
+    TRY(residency_await(n->run, d->table, err));
     TRY(dml_insert_row(n, &done, err));
     dml_count_row(n, done);
 out:

@@ -385,6 +385,8 @@ enum status dml_updated_row(struct node *n, struct bx *const *values, struct dat
                             struct err *err) MRD_CHECKED;
 /* Writes the row in the slots of new ones. *out_done: one was inserted or updated. */
 enum status dml_insert_row(struct node *n, bool *out_done, struct err *err) MRD_CHECKED;
+/* exec_residency.c: before a row is inserted. May wait for tablets to move; 55000: they have not. */
+enum status residency_await(struct run *r, const struct table *t, struct err *err) MRD_CHECKED;
 /* fresh NULL: deletes it. */
 enum status dml_change_row(struct node *n, const struct datum *old, const struct datum *fresh,
                            bool *out_done, struct err *err) MRD_CHECKED;

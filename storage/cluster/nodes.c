@@ -174,6 +174,7 @@ enum status nodes_open(struct store *s, struct nodes **out, struct err *err)
         st = own_end(n, ST_REJECT, err);
         goto out;
     }
+    memcpy(n->last_locality, own->is.locality, sizeof n->last_locality);
     say_own(s, &own->is);
     *out = n;
     n = NULL;
@@ -189,6 +190,19 @@ void nodes_close(struct nodes *n)
     free(n->rows);
     pthread_mutex_destroy(&n->mu);
     free(n);
+}
+
+const char *nodes_last_locality(const struct nodes *n)
+{
+    return n->last_locality;
+}
+
+void nodes_note_own(struct nodes *n)
+{
+    const struct plog_node *own = &find(n, n->store->o.node)->is;
+
+    if (own->locality[0] != '\0' && strcmp(own->locality, n->last_locality) != 0)
+        plog_add_node(&worker_batch(n->store->worker)->rows, own);
 }
 
 void nodes_greet(struct nodes *n)

@@ -19,6 +19,9 @@ enum status nodes_open(struct store *s, struct nodes **out, struct err *err) MRD
 void nodes_close(struct nodes *n); /* NULL is fine */
 /* rpc learns whom we remember, and whom nobody talks to any more. */
 void nodes_wire(struct nodes *n);
+const char *nodes_last_locality(const struct nodes *n); /* as store_last_locality */
+/* Before the worker starts: this start's locality goes into the log, ahead of all that it will be sent. */
+void nodes_note_own(struct nodes *n);
 /* Everybody this store may meet, and does not hear of from its options: calls worker_meet. */
 void nodes_greet(struct nodes *n);
 

@@ -15,6 +15,7 @@
 #include "base/fault.h"
 #include "base/rpc.h"
 #include "base/tls.h"
+#include "placement/core/locality.h"
 #include "placement/core/wanted.h"
 #include "placement/driver.h"
 #include "placement/health.h"
@@ -182,6 +183,26 @@ static enum status open_store(struct server *sv, const struct options *o, struct
     /* Of the first start; afterwards the log says, and a peer that was added is only somebody to meet. */
     opts.n_voters = o->join ? 0 : n_voters;
     return store_open(&opts, &sv->store, err);
+}
+
+/* Its files may hold rows that must not leave their region, also of replicas that it has no more; and no policy can be read before the node is part of the cluster. */
+static enum status check_region(const struct server *sv, const struct options *o, struct err *err)
+{
+    struct locality was, now;
+
+    if (locality_parse(store_last_locality(sv->store), &was, NULL) != ST_OK)
+        return ST_OK; /* it had none */
+    if (o->locality != NULL && locality_parse(o->locality, &now, NULL) == ST_OK &&
+        locality_same(&was, &now, DOMAIN_REGION))
+        return ST_OK;
+    (void)err_set(
+        err, ST_REJECT, SQLSTATE_CONFIG_FILE_ERROR,
+        "the store of node %u belongs to region \"%s\", and its rows may have to stay there",
+        o->node, was.region);
+    return err_hint(err,
+                    "start it with --locality %s; for another region start an empty store there "
+                    "with --join, and drain this node",
+                    store_last_locality(sv->store));
 }
 
 static enum status open_rpc(struct server *sv, const struct options *o, struct logger *log,
@@ -509,6 +530,7 @@ enum status server_open(const struct options *opts, struct logger *log,
     TRY(make_directory(opts->data, err));
     TRY(open_time(sv, opts, log, err));
     TRY(open_store(sv, opts, log, on_fatal, on_fatal_arg, err));
+    TRY(check_region(sv, opts, err));
     TRY(open_rpc(sv, opts, log, err));
     store_wire(sv->store, sv->rpc);
     if (opts->record_commits != NULL)

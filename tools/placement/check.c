@@ -20,12 +20,6 @@ static const char *const residency_gaps[] = {
     "had them. Only deleting the data directories of those nodes removes them.",
     "Values of the columns of keys and indexes may stand in the borders of tablets, in the "
     "addresses of transactions and in jobs, on any node.",
-    "An index whose policy names another residency goes there. Secondary indexes of an interleaved "
-    "table need a policy of their own.",
-    "A node that is restarted in another region keeps its replicas until one inside can take them.",
-    "Rows of a table made with LIKE are outside until its tablets have moved.",
-    "Where rows of one table have residencies that exclude each other, CREATE INDEX, TRUNCATE and "
-    "changes of a column's type write all of them in one of these at first.",
     "Rows pass through the node that a client is connected to, and large statements may spill them "
     "to its disk."};
 enum { N_RESIDENCY_GAPS = sizeof residency_gaps / sizeof *residency_gaps };

@@ -164,6 +164,45 @@ static void voter_that_would_have_to_become_a_witness_is_the_reason(void **state
     view_fini(&v);
 }
 
+static void policy_that_tablets_of_its_keys_cannot_reach_is_refused(void **state)
+{
+    struct wanted_range keys = {.start = bytes_str("c1"), .end = bytes_str("c2")};
+    struct policy p;
+    struct err err;
+    struct view v;
+
+    (void)state;
+    assert_int_equal(policy_parse(bytes_str("voters (eu 2), witnesses (us 1)"), &p, NULL), ST_OK);
+    for (int moved = 0; moved <= 1; moved++) {
+        see_plain(&v, VOTERS);
+        v.wanted = &keys;
+        v.n_wanted = 1;
+        memcpy(v.t.nodes[2].at.region, "us", 3);
+        v.t.replicas[2 * VOTERS + 2].node += moved; /* of tablet "c" alone */
+        assert_int_equal(view_check_reachable(&v, &p, &err), moved ? ST_OK : ST_REJECT);
+        if (!moved)
+            assert_string_equal(err.msg, "tablet 3 needs a new node for this policy");
+        view_fini(&v);
+    }
+}
+
+static void replica_that_people_began_is_left_over_once_they_are_done(void **state)
+{
+    struct view v;
+
+    (void)state;
+    for (int at_work = 0; at_work <= 1; at_work++) {
+        see_plain(&v, VOTERS);
+        v.t.replicas[VOTERS - 1] = (struct topology_replica){
+            .group = 1, .node = 4, .kind = REPLICA_READ, .comes = true, .asked = true};
+        v.t.unsettled = at_work;
+        view_plan(&v, 0);
+        assert_int_equal(v.n_begun, !at_work);
+        assert_int_equal(layout_find(&v.tablets[0].is.now, 3) != NULL, at_work);
+        view_fini(&v);
+    }
+}
+
 static void node_that_a_promise_rests_on_is_needed_while_it_is_up(void **state)
 {
     struct policy p;
@@ -204,6 +243,8 @@ int main(void)
         cmocka_unit_test(new_node_gets_its_share_of_what_nobody_has_placed),
         cmocka_unit_test(replica_outside_its_residency_is_named),
         cmocka_unit_test(voter_that_would_have_to_become_a_witness_is_the_reason),
+        cmocka_unit_test(policy_that_tablets_of_its_keys_cannot_reach_is_refused),
+        cmocka_unit_test(replica_that_people_began_is_left_over_once_they_are_done),
         cmocka_unit_test(node_that_a_promise_rests_on_is_needed_while_it_is_up),
         cmocka_unit_test(second_drain_needs_room_for_both),
         cmocka_unit_test(lost_node_is_replaced_where_there_is_room),

@@ -1147,7 +1147,8 @@ enum status txn_tablet_at(struct txn_space *s, struct bytes key, const struct tx
     (void)key;
     (void)mem;
     (void)err;
-    *out = (struct txn_tablet){.group = 1, .leader = 1, .generation = 1};
+    *out = (struct txn_tablet){
+        .group = 1, .leader = 1, .generation = 1, .replicas = {1}, .n_replicas = 1};
     return ST_OK;
 }
 

@@ -59,7 +59,7 @@ static void policy_is_inherited_until_there_is_an_own_one(void **state)
     expect(t, "ALTER TABLE t RESET PLACEMENT", "ALTER TABLE"); /* there was none */
 }
 
-static void index_leaves_the_residency_of_its_table_only_for_one_of_its_own(void **state)
+static void index_never_leaves_the_residency_of_its_table(void **state)
 {
     struct sqltest *t = *state;
 
@@ -69,6 +69,10 @@ static void index_leaves_the_residency_of_its_table_only_for_one_of_its_own(void
            "index|public|i|~|voters (eu 1),\nresidency (eu)|inherited from table t\nSHOW");
     assert_non_null(strstr(sqltest_run(t, t->s, "ALTER INDEX i SET PLACEMENT (voters (us 2))"),
                            "ERROR 22023 table \"t\" has a residency"));
+    assert_non_null(
+        strstr(sqltest_run(t, t->s, "ALTER INDEX i SET PLACEMENT (voters (us 1), residency (us))"),
+               "ERROR 22023 table \"t\" has a residency"));
+    expect(t, "ALTER TABLE t SET PLACEMENT (voters (eu 1), residency (eu, us))", "ALTER TABLE");
     expect(t, "ALTER INDEX i SET PLACEMENT (voters (us 1), residency (us))", "ALTER INDEX");
     expect(t, "SHOW PLACEMENT FOR INDEX i",
            "index|public|i|~|voters (us 1),\nresidency (us)|own\nSHOW");
@@ -389,9 +393,9 @@ static void indexes_to_come_begin_in_the_narrowest_residency(void **state)
     struct sqltest *t = *state;
 
     expect(t, "ALTER TABLE t SET PLACEMENT (voters (us 1), residency (eu, us))", "ALTER TABLE");
-    expect(t, "ALTER INDEX i SET PLACEMENT (voters (asia 1), residency (asia))", "ALTER INDEX");
+    expect(t, "ALTER INDEX i SET PLACEMENT (voters (eu 1), residency (eu))", "ALTER INDEX");
     ranges_are(t, "1/100..1/100/2 table public.t: voters (us 1),\nresidency (eu, us)\n"
-                  "1/100/2..1/100/3 index public.i: voters (asia 1),\nresidency (asia)\n"
+                  "1/100/2..1/100/3 index public.i: voters (eu 1),\nresidency (eu)\n"
                   "1/100/3..1/101 table public.t: voters (us 1),\nresidency (eu, us)\n");
     expect(t, "ALTER INDEX i RESET PLACEMENT; ALTER TABLE t RESET PLACEMENT",
            "ALTER INDEX\nALTER TABLE");
@@ -406,6 +410,78 @@ static void indexes_to_come_begin_in_the_narrowest_residency(void **state)
                   "1/104/1 10 80 00 00 00 00 00 00 01..1/104/2 table public.r where h = 'us': "
                   "voters (us 1),\nresidency (eu, us)\n"
                   "1/104/2..1/105 table public.r where h = 'eu': voters (eu 1),\nresidency (eu)\n");
+}
+
+static void expect_error(struct sqltest *t, const char *statement, const char *beginning)
+{
+    const char *got = sqltest_run(t, t->s, statement);
+
+    if (strstr(got, beginning) == NULL)
+        fail_msg("%s: %s", statement, got);
+}
+
+static void indexes_of_interleaved_tables_go_with_the_outermost_one(void **state)
+{
+    struct sqltest *t = *state;
+
+    expect(t,
+           "CREATE TABLE c (a int, n int, x int UNIQUE, PRIMARY KEY (a, n)) INTERLEAVE IN PARENT t",
+           "CREATE TABLE");
+    expect(t, "ALTER TABLE t SET PLACEMENT (voters (eu 1), residency (eu))", "ALTER TABLE");
+    ranges_are(t, "1/100..1/102 table public.t: voters (eu 1),\nresidency (eu)\n");
+    expect_error(t, "ALTER INDEX c_x_key SET PLACEMENT (voters (us 1))", "ERROR 22023");
+    expect(t, "ALTER TABLE t RESET PLACEMENT; DROP INDEX i", "ALTER TABLE\nDROP INDEX");
+    expect_error(t, "ALTER TABLE t SET PLACEMENT (voters (us 1)) WHERE a = 1",
+                 "ERROR 42P16 index \"c_x_key\"");
+    expect(t, "ALTER TABLE c DROP CONSTRAINT c_x_key; CREATE INDEX ON c (a, x)",
+           "ALTER TABLE\nCREATE INDEX");
+    expect_error(t, "ALTER TABLE t SET PLACEMENT (voters (us 1)) WHERE a = 1.5", "ERROR 42804");
+    expect(t, "ALTER TABLE t SET PLACEMENT (voters (us 1)) WHERE a = 1", "ALTER TABLE");
+    ranges_are(t, "1/100/1 10 80 00 00 00 00 00 00 01..1/100/1 10 80 00 00 00 00 00 00 02 table "
+                  "public.t where a = '1': voters (us 1)\n"
+                  "1/101/4 10 80 00 00 00 00 00 00 01..1/101/4 10 80 00 00 00 00 00 00 02 table "
+                  "public.t where a = '1': voters (us 1)\n");
+    expect_error(t, "CREATE INDEX ON c (x)", "ERROR 42P16");
+    expect_error(
+        t,
+        "CREATE TABLE d (a int, n int, m int UNIQUE, PRIMARY KEY (a, n, m)) INTERLEAVE IN PARENT c",
+        "ERROR 42P16");
+}
+
+/* The only tablet is on node 1, and nobody moves it. */
+static void first_row_waits_for_the_residency(void **state)
+{
+    struct sqltest *t = *state;
+
+    expect(t, "INSERT INTO t VALUES (1, 1)", "INSERT 0 1");
+    expect(t, "ALTER TABLE t SET PLACEMENT (voters (us 1), residency (us))", "ALTER TABLE");
+    expect(t, "INSERT INTO t VALUES (2, 2)", "INSERT 0 1");
+    expect_error(t, "CREATE TABLE u (LIKE t INCLUDING ALL); INSERT INTO u VALUES (1, 1)",
+                 "ERROR 55000 the residency of table \"u\" is not in force yet");
+    expect(t, "CREATE TABLE u (LIKE t INCLUDING ALL)", "CREATE TABLE");
+    expect_error(t,
+                 "SET statement_timeout = 100; MERGE INTO u USING t ON false WHEN NOT MATCHED THEN "
+                 "INSERT VALUES (a, b)",
+                 "ERROR 57014");
+    expect(t, "ALTER TABLE u SET PLACEMENT (voters (eu 1), residency (eu))", "ALTER TABLE");
+    expect(t, "INSERT INTO u VALUES (1, 1)", "INSERT 0 1");
+}
+
+static void rows_with_residencies_that_exclude_each_other_get_no_new_keys(void **state)
+{
+    struct sqltest *t = *state;
+
+    make_regions(t);
+    expect(t, "INSERT INTO r VALUES ('us', 1, 1)", "INSERT 0 1");
+    expect(t, "CREATE INDEX ON r (h, b, a)", "CREATE INDEX");
+    expect(t, "ALTER TABLE r SET PLACEMENT (voters (us 1), residency (us)) WHERE h = 'us'",
+           "ALTER TABLE");
+    expect_error(t, "CREATE INDEX ON r (h, a, b)",
+                 "ERROR 0A000 rows of table \"r\" have residencies");
+    expect_error(t, "ALTER TABLE r ALTER b TYPE text",
+                 "ERROR 0A000 rows of table \"r\" have residencies");
+    expect(t, "TRUNCATE r", "TRUNCATE TABLE");
+    expect(t, "CREATE INDEX ON r (h, a, b)", "CREATE INDEX");
 }
 
 static void regions_follow_their_column(void **state)
@@ -534,26 +610,26 @@ static void dropped_rows_stay_in_their_residency(void **state)
     struct sqltest *t = *state;
 
     expect(t, "CREATE TABLE v (a int PRIMARY KEY)", "CREATE TABLE");
-    expect(t, "ALTER DATABASE meridian SET PLACEMENT (voters (us 1))", "ALTER DATABASE");
-    expect(t, "ALTER TABLE t SET PLACEMENT (voters (eu 1), residency (eu))", "ALTER TABLE");
+    expect(t, "ALTER DATABASE meridian SET PLACEMENT (voters (asia 1))", "ALTER DATABASE");
+    expect(t, "ALTER TABLE t SET PLACEMENT (voters (eu 1), residency (eu, us))", "ALTER TABLE");
     expect(t, "ALTER INDEX i SET PLACEMENT (voters (us 1), residency (us))", "ALTER INDEX");
     expect(t, "TRUNCATE t, v", "TRUNCATE TABLE");
     /* Without a policy: what index i was. */
-    ranges_are(t, "..1/100 database meridian: voters (us 1)\n"
+    ranges_are(t, "..1/100 database meridian: voters (asia 1)\n"
                   "1/100..1/100/1 table public.t: voters (eu 1),\n"
-                  "residency (eu)\n"
+                  "residency (eu, us)\n"
                   "1/100/3..1/100/4 table public.t: voters (eu 1),\n"
-                  "residency (eu)\n"
+                  "residency (eu, us)\n"
                   "1/100/4..1/100/5 index public.i: voters (us 1),\n"
                   "residency (us)\n"
                   "1/100/5..1/101 table public.t: voters (eu 1),\n"
-                  "residency (eu)\n"
-                  "1/101.. database meridian: voters (us 1)\n");
+                  "residency (eu, us)\n"
+                  "1/101.. database meridian: voters (asia 1)\n");
     expect(t, "DROP TABLE t, v", "DROP TABLE");
-    ranges_are(t, "..1/100 database meridian: voters (us 1)\n"
-                  "1/101.. database meridian: voters (us 1)\n");
+    ranges_are(t, "..1/100 database meridian: voters (asia 1)\n"
+                  "1/101.. database meridian: voters (asia 1)\n");
     forget_left(t);
-    ranges_are(t, ".. database meridian: voters (us 1)\n");
+    ranges_are(t, ".. database meridian: voters (asia 1)\n");
 }
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, set_up, sqltest_tear_down)
@@ -562,7 +638,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         CASE(policy_is_inherited_until_there_is_an_own_one),
-        CASE(index_leaves_the_residency_of_its_table_only_for_one_of_its_own),
+        CASE(index_never_leaves_the_residency_of_its_table),
+        CASE(indexes_of_interleaved_tables_go_with_the_outermost_one),
+        CASE(first_row_waits_for_the_residency),
+        CASE(rows_with_residencies_that_exclude_each_other_get_no_new_keys),
         CASE(what_cannot_be_kept_changes_nothing),
         CASE(what_is_no_policy_is_refused_at_its_place),
         CASE(policy_follows_its_object),

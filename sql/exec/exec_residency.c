@@ -1,0 +1,129 @@
+/*
+ * An empty table takes no row before its residency is in force. A table begins in whatever tablet has its keys, and so do the keys that TRUNCATE gives it; rows
+ * that were written there would stay in the files of those nodes. A table that has rows is not held up: its tablets may take hours to move.
+ */
+#include "base/clock.h"
+#include "placement/core/topology.h"
+#include "sql/catalog/placement.h"
+#include "sql/catalog/wanted.h"
+#include "sql/exec/exec_int.h"
+
+enum { RESIDENCY_WAIT_S = 60, LOOK_MS = 250 };
+
+struct inspection {
+    struct run *run;
+    struct catalog catalog; /* the run's, unwatched: the statement does not rest on policies */
+    struct arena *mem;
+    struct topology nodes;
+};
+
+static enum status find_outside(struct inspection *in, const struct wanted_range *keys,
+                                node_id *io_node, struct err *err)
+{
+    const struct txn_patience how = {in->run->o.deadline_mono_ns, in->run->o.cancel};
+    struct txn_tablet tablet = {.end = keys->start};
+    enum status st;
+
+    do {
+        TRY(txn_tablet_at(in->run->o.space, tablet.end, &how, in->mem, &tablet, err));
+        for (size_t i = 0; i < tablet.n_replicas; i++) {
+            size_t at = topology_find(&in->nodes, tablet.replicas[i]);
+
+            if (at == in->nodes.n ||
+                policy_find(&keys->policy->residency, in->nodes.nodes[at].at.region) == NULL)
+                *io_node = tablet.replicas[i];
+        }
+    } while (*io_node == 0 && tablet.end.len > 0 && bytes_cmp(tablet.end, keys->end) < 0);
+out:
+    return st;
+}
+
+/* *out_node: one that has a replica of the table's keys, and must not; 0: there is none. */
+static enum status inspect(struct inspection *in, const struct table *t, node_id *out_node,
+                           struct err *err)
+{
+    const struct topology_source *source = in->run->o.env->topology;
+    struct wanted_range *keys;
+    size_t n;
+    enum status st;
+
+    *out_node = 0;
+    arena_reset(in->mem);
+    TRY(catalog_resident_keys(&in->catalog, t, in->mem, &keys, &n, err));
+    source->look(source->arg, in->mem, &in->nodes);
+    for (size_t i = 0; i < n && *out_node == 0; i++)
+        TRY(find_outside(in, &keys[i], out_node, err));
+out:
+    return st;
+}
+
+/* By what is committed, and without a lock. */
+static enum status has_rows(const struct run *r, const struct table *t, bool *out, struct err *err)
+{
+    const struct txn_options opts = {.mode = TXN_READ_ONLY, .cancel = r->o.cancel};
+    struct txn *txn = NULL;
+    enum status st;
+
+    TRY(txn_begin(r->o.space, &opts, &txn, err));
+    st = place_has_rows(txn, t, TXN_LOCK_NONE, out, err);
+out:
+    txn_free(txn);
+    return st;
+}
+
+static enum status refuse(const struct table *t, node_id outside, struct err *err)
+{
+    (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                  "the residency of table \"%s\" is not in force yet", t->name);
+    (void)err_detail(err, "Its first rows would be written on node %u.", outside);
+    return err_hint(err, "Tablets move once the schema change is committed; \"meridian placement "
+                         "watch\" says what they wait for.");
+}
+
+static enum status await(struct inspection *in, const struct table *t, struct err *err)
+{
+    /* Nobody else sees a catalog of the session's own, so nothing would move. */
+    int64_t patience = in->catalog.from < 0 ? 0 : RESIDENCY_WAIT_S * (int64_t)NS_PER_S;
+    int64_t until = mono_now() + patience;
+    node_id outside = 0;
+    bool filled;
+    enum status st;
+
+    TRY(has_rows(in->run, t, &filled, err));
+    if (!filled && t->n_levels > 0) /* the family has rows, and may be on its way */
+        TRY(inspect(in, place_root(&in->catalog, t), &outside, err));
+    if (filled || outside != 0)
+        return ST_OK;
+    for (;;) {
+        TRY(inspect(in, t, &outside, err));
+        if (outside == 0)
+            return ST_OK;
+        if (mono_now() >= until)
+            return refuse(t, outside, err);
+        mono_sleep_until(mono_now() + LOOK_MS * (int64_t)NS_PER_MS);
+        in->run->ticks = 0; /* so that it looks at the clock */
+        TRY(run_check(in->run, err));
+    }
+out:
+    return st;
+}
+
+enum status residency_await(struct run *r, const struct table *t, struct err *err)
+{
+    struct cleared_table *cleared = &r->o.pool->cleared[t->id % RUN_POOL_CLEARED];
+    struct inspection in;
+    enum status st = ST_OK;
+
+    if ((cleared->id == t->id && cleared->catalog == r->o.catalog->from) ||
+        r->o.env->topology == NULL || catalog_is_temp(t->id))
+        return ST_OK;
+    in = (struct inspection){.run = r, .catalog = *r->o.catalog};
+    in.catalog.watch = NULL;
+    if (place_has_residency(&in.catalog, t)) {
+        in.mem = run_take(r);
+        TRY(await(&in, t, err));
+    }
+    *cleared = (struct cleared_table){t->id, r->o.catalog->from};
+out:
+    return st;
+}
