@@ -271,6 +271,22 @@ bool layout_near(const struct topology *t, const struct policy *p, const struct 
     return true;
 }
 
+enum status layout_check_reachable(const struct topology *t, const struct policy *p,
+                                   group_id tablet, const struct history *is, struct err *err)
+{
+    struct chooser from_here = {.t = t, .p = p, .is = is}, anew = {.t = t, .p = p};
+    const struct policy_region *full = place_all(&from_here);
+
+    if (full == NULL || place_all(&anew) != NULL)
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_RESOURCES,
+                  "tablet %llu needs a new node in region \"%s\" for this policy",
+                  (unsigned long long)tablet, full->name);
+    (void)err_detail(err, "A node that has held the rows of a tablet cannot become its witness, "
+                          "nor the other way round.");
+    return err_position(err, full->position);
+}
+
 enum status layout_choose(const struct topology *t, const struct policy *p, struct layout *out,
                           struct err *err)
 {

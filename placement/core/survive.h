@@ -34,6 +34,10 @@ struct history {
  * where `used` (for each node) is least. One on a node that is away stays if there is no other for it. False: there is no room. */
 bool layout_near(const struct topology *t, const struct policy *p, const struct history *is,
                  const int64_t *used, struct layout *out);
+/* ST_REJECT 53000 with the policy's position: there are nodes enough, but not for that tablet, because of what they have held of it. */
+enum status layout_check_reachable(const struct topology *t, const struct policy *p,
+                                   group_id tablet, const struct history *is,
+                                   struct err *err) MRD_CHECKED;
 /* The policy that wants just this, in these regions, with leaders where the preferred one is (t->n: there is none). */
 void layout_policy(const struct topology *t, const struct layout *l, size_t preferred,
                    struct policy *out);

@@ -422,16 +422,9 @@ const struct wanted_range *view_needs(struct view *v, group_id group, node_id no
 
 /* New policies */
 
-/* There are nodes enough, but not for this tablet: a store keeps its rows, or its log as a witness, for good. */
-static bool is_unfit(const struct view *v, const struct policy *p, const struct history *is)
-{
-    struct layout l;
-
-    return !layout_near(&v->t, p, is, NULL, &l) && layout_near(&v->t, p, NULL, NULL, &l);
-}
-
 /* Of the i-th tablet, by start. What is cut out of its midst is a new group, which nobody has left. */
-static bool is_unfit_for_keys(const struct view *v, const struct policy *p, size_t i)
+static enum status check_tablet(const struct view *v, const struct policy *p, size_t i,
+                                struct err *err)
 {
     struct pinned_range keys = {.start = v->t.tablets[i].start};
     struct history is = view_tablet(v, v->t.tablets[i].group)->is;
@@ -447,28 +440,21 @@ static bool is_unfit_for_keys(const struct view *v, const struct policy *p, size
     }
     if (!begins_there)
         is.left.n = 0;
-    return has_keys && is_unfit(v, p, &is);
+    return has_keys ? layout_check_reachable(&v->t, p, v->t.tablets[i].group, &is, err) : ST_OK;
 }
 
 enum status view_check_reachable(struct view *v, const struct policy *p, struct err *err)
 {
+    enum status st = ST_OK;
+
     if (v->t.n_tablets == 0)
         return ST_OK;
     find_tablets(v);
     qsort(v->t.tablets, v->t.n_tablets, sizeof *v->t.tablets, by_start);
-    for (size_t i = 0; i < v->t.n_tablets; i++) {
-        if (!is_unfit_for_keys(v, p, i))
-            continue;
-        (void)err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_RESOURCES,
-                      "tablet %llu needs a new node for this policy",
-                      (unsigned long long)v->t.tablets[i].group);
-        (void)err_detail(err,
-                         "A node that has held the rows of a tablet cannot become its witness, "
-                         "nor the other way round.");
-        return err_hint(
-            err, "Add a node to the region where that would have to be, and set the policy again.");
-    }
-    return ST_OK;
+    for (size_t i = 0; i < v->t.n_tablets; i++)
+        TRY(check_tablet(v, p, i, err));
+out:
+    return st;
 }
 
 /* All together */
@@ -573,8 +559,10 @@ static bool say_unfit(const struct view *v, char *out, size_t size)
 {
     for (size_t i = 0; i < v->n && v->plan.n_stuck > 0; i++) {
         const struct plan_tablet *tb = &v->tablets[i];
+        struct err why;
 
-        if (tb->back != NULL || tb->by_default || !is_unfit(v, tb->policy, &tb->is))
+        if (tb->back != NULL || tb->by_default ||
+            layout_check_reachable(&v->t, tb->policy, tb->group, &tb->is, &why) == ST_OK)
             continue;
         (void)snprintf(out, size,
                        "tablet %llu needs a new node: one that has held its rows cannot be its "

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "tools/placement/json.h"
+#include "tools/placement/tablets.h"
 
 struct check {
     const struct world *w;
@@ -214,13 +215,36 @@ enum placement_exit placement_impossible(const struct world *w, const struct err
     return PLACEMENT_BROKEN;
 }
 
+/* Of a cluster that runs: a policy with witnesses needs nodes that have no rows of its tablets. */
+static enum placement_exit check_witnesses(struct world *w)
+{
+    struct plan_tablet *tablets;
+    enum placement_exit rc;
+    struct err err;
+    size_t n;
+
+    if (w->conn == NULL || w->policy.witnesses.n == 0)
+        return PLACEMENT_OK;
+    rc = world_find_tablets(w, &tablets, &n);
+    for (size_t i = 0; rc == PLACEMENT_OK && i < n; i++)
+        if (tablets[i].back == NULL &&
+            layout_check_reachable(&w->topology, &w->policy, tablets[i].group, &tablets[i].is,
+                                   &err) != ST_OK)
+            return placement_impossible(w, &err);
+    return rc;
+}
+
 enum placement_exit placement_check(struct world *w)
 {
     struct check c = {.w = w};
+    enum placement_exit rc;
     struct err err;
 
     if (layout_choose(&w->topology, &w->policy, &c.l, &err) != ST_OK)
         return placement_impossible(w, &err);
+    rc = check_witnesses(w);
+    if (rc != PLACEMENT_OK)
+        return rc;
     judge(&c);
     if (w->json)
         json(&c);

@@ -181,7 +181,8 @@ static void policy_that_tablets_of_its_keys_cannot_reach_is_refused(void **state
         v.t.replicas[2 * VOTERS + 2].node += moved; /* of tablet "c" alone */
         assert_int_equal(view_check_reachable(&v, &p, &err), moved ? ST_OK : ST_REJECT);
         if (!moved)
-            assert_string_equal(err.msg, "tablet 3 needs a new node for this policy");
+            assert_string_equal(err.msg,
+                                "tablet 3 needs a new node in region \"us\" for this policy");
         view_fini(&v);
     }
 }
