@@ -27,6 +27,7 @@ void error_from_result(struct mrd_error *e, const PGresult *res)
     copy(e->message, sizeof e->message, PQresultErrorField(res, PG_DIAG_MESSAGE_PRIMARY));
     copy(e->detail, sizeof e->detail, PQresultErrorField(res, PG_DIAG_MESSAGE_DETAIL));
     copy(e->hint, sizeof e->hint, PQresultErrorField(res, PG_DIAG_MESSAGE_HINT));
+    copy(e->context, sizeof e->context, PQresultErrorField(res, PG_DIAG_CONTEXT));
     e->position = position == NULL ? 0 : (int)strtol(position, NULL, 10);
 }
 

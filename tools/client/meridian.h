@@ -46,6 +46,7 @@ struct mrd_error {
     char message[512];
     char detail[512]; /* may be empty, as hint */
     char hint[512];
+    char context[512]; /* where it happened: the line of a COPY; may be empty */
 };
 
 struct mrd_conn;

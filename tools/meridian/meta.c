@@ -310,6 +310,13 @@ static void do_into_vars(struct shell *sh, const char *arg)
     sh->to_vars = NULL;
 }
 
+static void do_values(struct shell *sh, const char *arg)
+{
+    (void)arg;
+    if (sh->last != NULL)
+        shell_run_values(sh, sh->last);
+}
+
 static void do_watch(struct shell *sh, const char *arg)
 {
     char *rest = NULL;
@@ -380,6 +387,7 @@ static const struct meta metas[] = {
     {"pager", "[on|off]", "long results through $PAGER, or less", do_pager},
     {"g", "", "run the statement, or the last one again", do_again},
     {"gset", "[PREFIX]", "the same, and its one row goes into variables", do_into_vars},
+    {"gexec", "", "the same, and each of its values is run as a statement", do_values},
     {"watch", "[SECONDS [TIMES]]", "the same, again and again until Ctrl-C", do_watch},
     {"e", "[FILE]", "edit the statement, or the last one, in $EDITOR", NULL},
     {"r", "", "forget the statement that was begun", NULL},
@@ -389,6 +397,9 @@ static const struct meta metas[] = {
     {"echo", "TEXT", "print TEXT", do_echo},
     {"set", "[NAME [VALUE]]", "a variable, for :NAME, :'NAME' and :\"NAME\"; or list them", do_set},
     {"set", "ON_ERROR_STOP [on|off]", "end a script at its first error", do_set},
+    {"set", "ON_ERROR_ROLLBACK [on|off]", "in a block, take back a failed statement alone", do_set},
+    {"set", "AUTOCOMMIT [on|off]", "off: statements begin a block, which COMMIT ends", do_set},
+    {"if", "BOOLEAN", "lines that count only then; \\elif, \\else, \\endif", NULL},
     {"unset", "NAME", "forget a variable", do_unset},
     {"?", "", "this list", do_help},
 };
@@ -415,6 +426,24 @@ static void do_help(struct shell *sh, const char *arg)
     shell_help();
 }
 
+/* \n and its like, \101, \x41 in quotes; any other character stands for itself. Returns what follows. */
+static const char *take_escape(const char *p, struct buf *out)
+{
+    static const char letters[] = "ntbrf", meant[] = "\n\t\b\r\f";
+    const char *letter = strchr(letters, p[1]);
+    bool hex = p[1] == 'x' && isxdigit((unsigned char)p[2]);
+    char digits[4], *end;
+
+    if (!hex && (p[1] < '0' || p[1] > '7')) {
+        buf_put(out, letter != NULL ? &meant[letter - letters] : &p[1], 1);
+        return p + 2;
+    }
+    p += hex ? 2 : 1;
+    (void)snprintf(digits, sizeof digits, "%.*s", hex ? 2 : 3, p);
+    buf_put_u8(out, (uint8_t)strtoul(digits, &end, hex ? 16 : 8));
+    return p + (end - digits);
+}
+
 /* The rest of the line: words with one blank between them, variables put in, single quotes taken off. */
 static void take_arg(const struct shell *sh, const char *p, struct buf *out)
 {
@@ -433,6 +462,8 @@ static void take_arg(const struct shell *sh, const char *p, struct buf *out)
             buf_put_u8(out, ' ');
             while (isspace((unsigned char)*p))
                 p++;
+        } else if (quoted && *p == '\\' && p + 1 < end) {
+            p = take_escape(p, out);
         } else if (*p == '\'' && !named && !(quoted && p[1] == '\'')) {
             quoted = !quoted;
             p++;
@@ -448,7 +479,8 @@ static void take_arg(const struct shell *sh, const char *p, struct buf *out)
 static void run_command(struct shell *sh, const struct meta *m, const char *rest,
                         struct split *split)
 {
-    bool sends = m->run == do_again || m->run == do_into_vars || m->run == do_watch;
+    bool sends =
+        m->run == do_again || m->run == do_into_vars || m->run == do_values || m->run == do_watch;
     struct buf arg = {0};
 
     if (sends && !split_is_empty(split)) {
@@ -470,20 +502,37 @@ static void run_command(struct shell *sh, const struct meta *m, const char *rest
     buf_fini(&arg);
 }
 
+static void run_branch(struct shell *sh, const char *name, const char *rest, struct split *split)
+{
+    struct buf condition = {0};
+    const char *wrong = "it needs a script";
+
+    take_arg(sh, rest, &condition);
+    if (sh->branches != NULL)
+        wrong = branch_command(sh->branches, name, (char *)condition.ptr, split);
+    if (wrong != NULL) {
+        (void)fprintf(stderr, "\\%s: %s\n", name, wrong);
+        sh->failed = true;
+    }
+    buf_fini(&condition);
+}
+
 const char *shell_command(struct shell *sh, const char *text, struct split *split)
 {
     char name[32];
     size_t n = strcspn(text + 1, " \t\\;(");
 
     (void)snprintf(name, sizeof name, "%.*s", (int)n, text + 1);
+    if (branch_is_command(name))
+        run_branch(sh, name, text + 1 + n, split);
+    if (branch_is_command(name) || (sh->branches != NULL && !branch_is_active(sh->branches)))
+        return text + strlen(text);
     for (size_t i = 0; i < sizeof metas / sizeof metas[0]; i++)
         if (strcmp(name, metas[i].name) == 0) {
             run_command(sh, &metas[i], text + 1 + n, split);
             return text + strlen(text);
         }
     (void)fprintf(stderr, "There is no command \\%s. \\? lists them.\n", name);
-    if (strcmp(name, "if") == 0) /* a script would go on with both branches */
-        sh->on_error_stop = true;
     sh->failed = true;
     return text + strlen(text);
 }

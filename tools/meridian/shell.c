@@ -13,6 +13,8 @@
 #include "tools/meridian/password.h"
 #include "tools/meridian/transfer.h"
 
+#define SAVEPOINT "meridian_shell_savepoint"
+
 enum {
     LINE_SHOWN_MAX = 120, /* characters of a long line in an error */
     TABLE_FRAME = 5       /* lines of a table beside its rows, and the prompt */
@@ -67,30 +69,40 @@ void shell_fini(struct shell *sh)
     vars_free(sh->vars);
 }
 
-static bool is_on(const char *value)
+/* Variables that the shell itself obeys. False: the value is none for this one. */
+static bool obey(struct shell *sh, const char *name, const char *value)
 {
-    return value != NULL && strcmp(value, "0") != 0 && strcasecmp(value, "off") != 0 &&
-           strcasecmp(value, "false") != 0;
+    bool on = value != NULL; /* \set NAME alone turns it on */
+    bool boolean = value == NULL || *value == '\0' || vars_read_boolean(value, &on);
+
+    if (strcmp(name, "ON_ERROR_ROLLBACK") == 0 && !boolean &&
+        strcasecmp(value, "interactive") == 0) {
+        sh->undo = UNDO_INTERACTIVE;
+        return true;
+    }
+    if (strcmp(name, "ON_ERROR_ROLLBACK") == 0) {
+        sh->undo = !boolean ? sh->undo : on ? UNDO_ALWAYS : UNDO_NEVER;
+    } else if (strcmp(name, "AUTOCOMMIT") == 0) {
+        sh->manual_commit = boolean ? !on : sh->manual_commit;
+    } else if (strcmp(name, "ON_ERROR_STOP") == 0) {
+        sh->on_error_stop = boolean ? on : sh->on_error_stop;
+        sh->failed = false; /* what failed before does not stop the script now */
+    } else {
+        return true;
+    }
+    return boolean;
 }
 
 bool shell_set(struct shell *sh, const char *name, const char *value)
 {
-    if (strcmp(name, "AUTOCOMMIT") == 0 && value != NULL && !is_on(value)) {
-        /* Who counts on it would lose the ROLLBACK that follows. */
-        (void)fputs("AUTOCOMMIT cannot be turned off: say BEGIN. A script ends here.\n", stderr);
-        sh->failed = sh->on_error_stop = true;
-        return false;
-    }
-    if (!vars_set(&sh->vars, name, value)) {
+    if (!obey(sh, name, value))
+        (void)fprintf(stderr, "%s is on or off, not \"%s\"\n", name, value);
+    else if (!vars_set(&sh->vars, name, value))
         (void)fprintf(stderr, "\"%s\" is no name for a variable\n", name);
-        sh->failed = true;
-        return false;
-    }
-    if (strcmp(name, "ON_ERROR_STOP") == 0) {
-        sh->on_error_stop = is_on(value);
-        sh->failed = false; /* what failed before does not stop the script now */
-    }
-    return true;
+    else
+        return true;
+    sh->failed = true;
+    return false;
 }
 
 bool shell_connect(struct shell *sh, const char *where)
@@ -184,6 +196,8 @@ static void show_error(const struct shell *sh, const struct mrd_error *e, const 
         (void)fprintf(stderr, "DETAIL:  %s\n", e->detail);
     if (e->hint[0] != '\0')
         (void)fprintf(stderr, "HINT:  %s\n", e->hint);
+    if (e->context[0] != '\0')
+        (void)fprintf(stderr, "CONTEXT:  %s\n", e->context);
 }
 
 /* Through a pager, if it is for somebody at a terminal and longer than that. */
@@ -239,6 +253,21 @@ static enum mrd_status run_into_vars(struct shell *sh, const char *sql)
     return MRD_OK;
 }
 
+/* \gexec: all values but NULLs, row by row. */
+static enum mrd_status run_into_values(struct shell *sh, const char *sql)
+{
+    struct mrd_rows *rows = NULL;
+    enum mrd_status st = mrd_query(sh->conn, sql, &rows);
+
+    while (st == MRD_OK && mrd_next(rows) == MRD_OK) {
+        for (size_t i = 0; i < mrd_columns(rows); i++)
+            if (!mrd_is_null(rows, i))
+                buf_printf(sh->to_values, "%s%c", mrd_get_text(rows, i), '\0');
+    }
+    mrd_rows_close(rows);
+    return st;
+}
+
 static enum mrd_status run_and_print(struct shell *sh, const char *sql)
 {
     struct mrd_rows *rows = NULL;
@@ -252,8 +281,72 @@ static enum mrd_status run_and_print(struct shell *sh, const char *sql)
     return st == MRD_DONE ? MRD_OK : st;
 }
 
+/* A statement of the shell's own, which says nothing unless it fails. */
+static bool run_unseen(struct shell *sh, const char *sql)
+{
+    struct mrd_rows *rows = NULL;
+    bool ok = mrd_query(sh->conn, sql, &rows) == MRD_OK;
+
+    mrd_rows_close(rows);
+    if (!ok) {
+        show_error(sh, mrd_error(sh->conn), sql);
+        sh->failed = true;
+    }
+    return ok;
+}
+
+static bool begins_with_any(const char *sql, const char *const *phrases)
+{
+    for (; *phrases != NULL; phrases++)
+        if (split_begins_with(sql, *phrases))
+            return true;
+    return false;
+}
+
+/* With AUTOCOMMIT off a block begins before any statement that can stand in one. */
+static bool needs_begin(const struct shell *sh, const char *sql)
+{
+    static const char *const outside[] = {"abort",
+                                          "begin",
+                                          "start",
+                                          "commit",
+                                          "end",
+                                          "rollback",
+                                          "vacuum",
+                                          "discard all",
+                                          "create database",
+                                          "drop database",
+                                          "alter cluster",
+                                          "create index concurrently",
+                                          "create unique index concurrently",
+                                          "drop index concurrently",
+                                          NULL};
+
+    return sh->manual_commit && mrd_txn_state(sh->conn) == MRD_IDLE &&
+           !begins_with_any(sql, outside);
+}
+
+/* ON_ERROR_ROLLBACK. Those that set or end savepoints themselves would get in the way of the shell's, or take it along. */
+static bool needs_savepoint(const struct shell *sh, const char *sql)
+{
+    static const char *const own[] = {"savepoint", "release", "rollback",        "commit",
+                                      "end",       "abort",   "set transaction", NULL};
+
+    return (sh->undo == UNDO_ALWAYS || (sh->undo == UNDO_INTERACTIVE && sh->interactive)) &&
+           mrd_txn_state(sh->conn) == MRD_IN_TRANSACTION && !begins_with_any(sql, own);
+}
+
+static void end_savepoint(struct shell *sh)
+{
+    if (mrd_connected(sh->conn) && mrd_txn_state(sh->conn) != MRD_IDLE)
+        (void)run_unseen(sh, /* sh->failed knows */
+                         mrd_txn_state(sh->conn) == MRD_FAILED_TRANSACTION
+                             ? "ROLLBACK TO " SAVEPOINT "; RELEASE " SAVEPOINT
+                             : "RELEASE " SAVEPOINT);
+}
+
 /* The statement is run; a lost connection is made again, for the statements that follow. */
-bool shell_run(struct shell *sh, const char *sql)
+static bool run_one(struct shell *sh, const char *sql)
 {
     int64_t start = mono_now();
     struct mrd_cancel *cancel = mrd_cancel_new(sh->conn);
@@ -265,6 +358,8 @@ bool shell_run(struct shell *sh, const char *sql)
     interrupted = 0;
     if (transfer_is_copy(sql))
         st = transfer_run(sh, sql);
+    else if (sh->to_values != NULL)
+        st = run_into_values(sh, sql);
     else
         st = sh->to_vars != NULL ? run_into_vars(sh, sql) : run_and_print(sh, sql);
     interrupt_cancel = NULL;
@@ -288,6 +383,36 @@ bool shell_run(struct shell *sh, const char *sql)
     return st == MRD_OK;
 }
 
+bool shell_run(struct shell *sh, const char *sql)
+{
+    bool guarded, ok;
+
+    if (needs_begin(sh, sql) && !run_unseen(sh, "BEGIN"))
+        return false;
+    guarded = needs_savepoint(sh, sql);
+    if (guarded && !run_unseen(sh, "SAVEPOINT " SAVEPOINT))
+        return false;
+    ok = run_one(sh, sql);
+    if (guarded)
+        end_savepoint(sh);
+    return ok;
+}
+
+void shell_run_values(struct shell *sh, const char *sql)
+{
+    struct buf values = {0}; /* each with its zero */
+    bool ok;
+
+    sh->to_values = &values;
+    ok = shell_run(sh, sql);
+    sh->to_values = NULL;
+    for (size_t at = 0; ok && at < values.len; at += strlen((char *)values.ptr + at) + 1) {
+        if (!shell_run(sh, (char *)values.ptr + at))
+            ok = !sh->on_error_stop && !shell_interrupted();
+    }
+    buf_fini(&values);
+}
+
 static void make_prompt(const struct shell *sh, const struct split *split, char *out, size_t size)
 {
     static const char inside[] = {
@@ -297,7 +422,9 @@ static void make_prompt(const struct shell *sh, const struct split *split, char 
         [MRD_IDLE] = "", [MRD_IN_TRANSACTION] = "*", [MRD_FAILED_TRANSACTION] = "!"};
     char sign = '=';
 
-    if (split->paren_depth > 0 && split->in == SPLIT_PLAIN)
+    if (!branch_is_active(sh->branches))
+        sign = '@';
+    else if (split->paren_depth > 0 && split->in == SPLIT_PLAIN)
         sign = '(';
     else if (!split_is_empty(split) || split->in != SPLIT_PLAIN)
         sign = inside[split->in];
@@ -327,7 +454,10 @@ static void take_line(struct shell *sh, struct input *in, struct split *split, c
         case SPLIT_MORE:
             return;
         case SPLIT_STATEMENT:
-            run_statement(sh, in, split);
+            if (sh->branches == NULL || branch_is_active(sh->branches))
+                run_statement(sh, in, split);
+            else
+                branch_discard(sh->branches, split);
             break;
         case SPLIT_COMMAND:
             if (sh->interactive && split_is_empty(split))
@@ -369,11 +499,13 @@ int shell_loop(struct shell *sh, struct input *in)
 {
     struct split split;
     struct input *outer = sh->in;
+    struct branches branches = {0}, *outer_branches = sh->branches;
     bool at_end = false;
 
     split_init(&split);
     split.vars = &sh->vars;
     sh->in = in;
+    sh->branches = &branches;
     while (!sh->quit && !at_end && !(sh->failed && sh->on_error_stop)) {
         const char *line = NULL;
         char prompt[128];
@@ -388,6 +520,7 @@ int shell_loop(struct shell *sh, struct input *in)
         case INPUT_INTERRUPTED:
             (void)fputc('\n', stdout);
             split_reset(&split);
+            branches.n = 0;
             break;
         case INPUT_END:
             at_end = true;
@@ -396,6 +529,11 @@ int shell_loop(struct shell *sh, struct input *in)
     }
     if (at_end && sh->interactive)
         (void)fputs("\\q\n", stdout);
+    if (at_end && branches.n > 0) {
+        (void)fputs("\\if: the input ends before its \\endif\n", stderr);
+        sh->failed = true;
+        split_reset(&split);
+    }
     /* The last statement of a pipe needs no semicolon. What a script left open swallowed the rest of it: the server says so. */
     if (at_end && (split.in == SPLIT_PLAIN || !sh->interactive)) {
         if (split.text.len > 0 && split.text.ptr[split.text.len - 1] == '\n')
@@ -404,6 +542,7 @@ int shell_loop(struct shell *sh, struct input *in)
     }
     split_fini(&split);
     sh->in = outer;
+    sh->branches = outer_branches;
     if (!mrd_connected(sh->conn))
         return SHELL_NO_CONNECTION;
     return sh->failed && sh->on_error_stop ? SHELL_SCRIPT_ERROR : SHELL_OK;

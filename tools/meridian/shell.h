@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 #include "meridian.h"
+#include "tools/meridian/branch.h"
 #include "tools/meridian/input.h"
 #include "tools/meridian/split.h"
 #include "tools/meridian/table.h"
@@ -17,10 +18,15 @@ enum { SHELL_OK = 0, SHELL_FAILED = 1, SHELL_NO_CONNECTION = 2, SHELL_SCRIPT_ERR
 
 enum { SHELL_INCLUDE_MAX = 16 }; /* \i inside \i */
 
+/* ON_ERROR_ROLLBACK: when a statement that fails in a block is taken back alone. */
+enum shell_undo { UNDO_NEVER, UNDO_INTERACTIVE, UNDO_ALWAYS };
+
 struct shell {
     struct mrd_conn *conn;
     struct table_options table;
     bool timing, on_error_stop, quiet, interactive, echo;
+    bool manual_commit; /* AUTOCOMMIT is off */
+    enum shell_undo undo;
     bool quit;
     bool failed;      /* a statement failed since the shell began */
     int depth;        /* of \i */
@@ -30,9 +36,11 @@ struct shell {
     FILE *out;        /* stdout, or where \o points */
     char *last;       /* the last statement, for \g and \p; heap */
     struct var *vars;
-    struct input *in;    /* where the lines come from just now; borrowed */
-    FILE *data;          /* the file of the \copy that runs */
-    const char *to_vars; /* while \gset runs: what its variables' names begin with */
+    struct input *in;          /* where the lines come from just now; borrowed */
+    struct branches *branches; /* of that input; borrowed, NULL: there is none */
+    FILE *data;                /* the file of the \copy that runs */
+    const char *to_vars;       /* while \gset runs: what its variables' names begin with */
+    struct buf *to_values;     /* while the query of \gexec runs: where its values go */
 };
 
 void shell_init(struct shell *sh);
@@ -45,6 +53,8 @@ int shell_loop(struct shell *sh, struct input *in);
 int shell_file(struct shell *sh, const char *path); /* "-" is standard input */
 /* Runs a text and prints its results. False if a statement failed. */
 bool shell_run(struct shell *sh, const char *sql);
+/* Runs a query, and then each of its values as a statement. */
+void shell_run_values(struct shell *sh, const char *sql);
 /* Runs all that one line completes. */
 void shell_take_line(struct shell *sh, struct split *split, const char *line);
 /* Sets a variable, or takes it away (NULL). False: it has been said why not. */

@@ -160,6 +160,11 @@ enum split_end split_feed(struct split *s, const char **at)
             *at = p + 1;
             return SPLIT_STATEMENT;
         }
+        if (s->in == SPLIT_PLAIN && *p == '\\' && (p[1] == ';' || p[1] == ':')) {
+            buf_put(&s->text, p + 1, 1); /* it ends no statement, and names no variable */
+            p += 2;
+            continue;
+        }
         if (s->in == SPLIT_PLAIN && *p == '\\') {
             *at = p;
             return SPLIT_COMMAND;
@@ -179,9 +184,9 @@ enum split_end split_feed(struct split *s, const char **at)
     return SPLIT_MORE;
 }
 
-bool split_is_empty(const struct split *s)
+/* Behind blanks and comments. */
+static const char *skip_space(const char *p, const char *end)
 {
-    const char *p = (const char *)s->text.ptr, *end = p + s->text.len;
     int depth = 0;
 
     for (; p < end; p++) {
@@ -197,8 +202,31 @@ bool split_is_empty(const struct split *s)
             depth--;
             p++;
         } else if (depth == 0 && !isspace((unsigned char)*p)) {
-            return false;
+            break;
         }
     }
+    return p;
+}
+
+bool split_begins_with(const char *sql, const char *words)
+{
+    const char *end = sql + strlen(sql);
+
+    while (*words != '\0') {
+        size_t n = strcspn(words, " ");
+
+        sql = skip_space(sql, end);
+        if (strncasecmp(sql, words, n) != 0 || is_word(sql[n]))
+            return false;
+        sql += n;
+        words += n + (words[n] == ' ');
+    }
     return true;
+}
+
+bool split_is_empty(const struct split *s)
+{
+    const char *p = (const char *)s->text.ptr;
+
+    return s->text.len == 0 || skip_space(p, p + s->text.len) == p + s->text.len;
 }

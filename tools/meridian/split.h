@@ -40,6 +40,8 @@ void split_reset(struct split *s);
 /* Takes from *at to where a statement or the line ends, and moves *at behind it. A line end is added to the text
  * of a statement that goes on. */
 enum split_end split_feed(struct split *s, const char **at);
+/* Are these, in lower case and with one blank between them, the first words of the statement? Comments do not count. */
+bool split_begins_with(const char *sql, const char *words);
 /* Nothing but blanks and comments has been taken. */
 bool split_is_empty(const struct split *s);
 

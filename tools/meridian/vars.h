@@ -19,4 +19,7 @@ bool vars_set(struct var **vars, const char *name, const char *value);
  * literal, as an identifier) and returns how many characters named it. Otherwise 0. */
 size_t vars_expand(const struct var *vars, const char *at, struct buf *out);
 
+/* true, false, yes, no or a beginning of these; on, off, 1, 0; in any case. False: it is none of them. */
+bool vars_read_boolean(const char *value, bool *out);
+
 #endif
