@@ -4,6 +4,7 @@
  * union. Pages by key, (a, b) > (1, 2), come as a > 1 OR (a = 1 AND b > 2): stretches that touch.
  */
 #include "sql/func/func_array.h"
+#include "sql/limits.h"
 #include "sql/plan/plan_int.h"
 #include "sql/types/array.h"
 #include "sql/types/type_ops.h"
@@ -171,6 +172,9 @@ static bool fact_of(const struct viewer *v, struct bx *e, struct fact *out)
 
 /* OR, multiplied out: each side a list of conditions that hold together. */
 
+/* An OR with a longer side is only a filter: multiplying out costs the cube of this. */
+enum { SIDE_CONDS_MAX = 100 };
+
 struct side {
     struct bx **conds;
     size_t n;
@@ -225,7 +229,10 @@ static bool multiply_and(struct planner *p, struct bx *e, struct sides *out)
         if (!multiply_out(p, &e->list.items[i], &one))
             return false;
         for (size_t k = 0; k < all.n * one.n; k++) {
-            if (!add_side(p, &product, both(p, &all.items[k / one.n], &one.items[k % one.n])))
+            const struct side *a = &all.items[k / one.n], *b = &one.items[k % one.n];
+
+            if (a->n + b->n > SIDE_CONDS_MAX || limit_memory(p->mem, NULL) != ST_OK ||
+                !add_side(p, &product, both(p, a, b)))
                 return false;
         }
         all = product;

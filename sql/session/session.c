@@ -406,6 +406,8 @@ out:
         session_log_denied(s, err);
         session_statement_failed(s, st);
         session_drop_batch(s);
+        s->simple.planned = false;
+        arena_reset(&s->simple.plan_mem); /* what it has taken would be missing from the next one */
     }
     session_rests(s);
     s->sink = NULL;
