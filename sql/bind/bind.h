@@ -470,5 +470,7 @@ const struct virtual_table *virtual_table_find(const char *schema, const char *n
 
 /* Does it give the same for the same row, whenever and in whichever session? */
 bool bind_is_immutable(const struct bx *e);
+/* Does it rest on more than its row and the clock: on settings, the catalog, who asks? */
+bool bind_needs_session(const struct bx *e);
 
 #endif

@@ -1,4 +1,5 @@
 /* Calls: aggregates, functions, subqueries. */
+#include <ctype.h>
 #include <limits.h>
 
 #include "base/check.h"
@@ -291,6 +292,8 @@ static enum status bind_sequence(struct binder *b, const struct expr *name, stru
     if (o->kind != OBJECT_SEQUENCE)
         return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a sequence",
                        o->name);
+    if (!isdigit(literal->konst.value.s.ptr[0])) /* else it is a number */
+        TRY(bind_check_usage(b, o, false, err));
     bind_note_use(b, (struct bind_use){.object = o, .name = name});
     *out = bx_new(b, BX_CONST, TYPE_REGCLASS, literal->pos);
     (*out)->konst = (struct datum){.type = TYPE_REGCLASS, .i = pg_oid(o->id)};

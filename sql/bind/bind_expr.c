@@ -381,14 +381,18 @@ static enum status bind_like(struct binder *b, struct block *k, const struct exp
 {
     struct bx *args[3];
     size_t n = 2;
+    bool bytes;
     enum status st = ST_OK;
 
     TRY(bind_expr(b, k, e->like.arg, &args[0], err));
     TRY(bind_expr(b, k, e->like.pattern, &args[1], err));
     if (e->like.escape != NULL)
         TRY(bind_expr(b, k, e->like.escape, &args[n++], err));
+    bytes =
+        e->like.like == LIKE_LIKE && (args[0]->type == TYPE_BYTEA || args[1]->type == TYPE_BYTEA);
     for (size_t i = 0; i < n; i++) {
-        if (args[i]->type != TYPE_UNKNOWN && type_info(args[i]->type)->category != 'S') {
+        if (args[i]->type != TYPE_UNKNOWN &&
+            (bytes ? args[i]->type != TYPE_BYTEA : type_info(args[i]->type)->category != 'S')) {
             (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_FUNCTION,
                           "operator does not exist: %s %s %s", type_called(args[0]->type).s,
                           e->like.like == LIKE_ILIKE ? "~~*" : "~~", type_called(args[1]->type).s);
@@ -401,6 +405,9 @@ static enum status bind_like(struct binder *b, struct block *k, const struct exp
         args[0] = keep_blanks(b, args[0]);
     if (e->like.like == LIKE_SIMILAR)
         TRY(bind_similar(b, args, n, e->pos, out, err));
+    else if (bytes)
+        TRY(n == 3 ? bind_func_call(b, &func_bytes_like_escaped, args, n, e->pos, out, err)
+                   : bind_operator(b, NULL, "~~", args[0], args[1], e->pos, out, err));
     else
         TRY(bind_func_call(b, func_like(e->like.like == LIKE_ILIKE, n == 3), args, n, e->pos, out,
                            err));

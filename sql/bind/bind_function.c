@@ -389,28 +389,24 @@ out:
     return st;
 }
 
-static enum status note_call(struct binder *b, const struct expr *e, const struct object *o,
-                             struct err *err)
+static bool is_stored(const struct block *k)
 {
-    const struct bind_rights *whose = b->opts->rights;
+    return k->clause == CLAUSE_INDEX || k->clause == CLAUSE_INDEX_WHERE ||
+           k->clause == CLAUSE_GENERATED;
+}
+
+static enum status note_call(struct binder *b, const struct block *k, const struct expr *e,
+                             const struct object *o, struct err *err)
+{
+    bool of_table = is_stored(k) || k->clause == CLAUSE_CHECK || k->clause == CLAUSE_DEFAULT;
     struct bind_type_use *use;
-    struct object schema;
 
     if (b->opts->uses != NULL && !is_by_id(&e->func)) {
         use = arena_alloc(b->mem, sizeof *use);
         *use = (struct bind_type_use){.call = &e->func, .id = o->id, .next = b->opts->uses->types};
         b->opts->uses->types = use;
     }
-    if (whose == NULL || whose->all)
-        return ST_OK;
-    schema = rights_schema(whose->catalog, o->schema);
-    return rights_check(whose->catalog, whose->role, &schema, RIGHT_USAGE, err);
-}
-
-static bool is_stored(const struct block *k)
-{
-    return k->clause == CLAUSE_INDEX || k->clause == CLAUSE_INDEX_WHERE ||
-           k->clause == CLAUSE_GENERATED;
+    return bind_check_usage(b, o, of_table && is_by_id(&e->func), err);
 }
 
 /* An index is filled, and a generated column computed, also where no statement runs. */
@@ -460,7 +456,7 @@ enum status bind_users_call(struct binder *b, struct block *k, const struct expr
     use.object = chosen->object;
     x->func.n = function_count(use.object->function, function_arg_comes_in);
     x->func.args = arena_zalloc(b->mem, (x->func.n + 1) * sizeof *x->func.args);
-    TRY(note_call(b, e, use.object, err));
+    TRY(note_call(b, k, e, use.object, err));
     TRY(place_args(&c, chosen, x->func.n, x->func.args, err));
     TRY(settle_args(b, x->func.args, x->func.n, &use, err));
     TRY(routine_for(b, &use, &r, err));

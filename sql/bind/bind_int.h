@@ -116,6 +116,14 @@ struct shape {
     struct datum record; /* of these */
 };
 
+/* The whole row of a table or view has the columns and names of today. A query that gave them others, or was kept before they changed, goes on
+ * calling its fields as it calls the columns. */
+struct field_names {
+    int32_t shape;
+    const char **names; /* NULL each: a column that the query does not know */
+    const struct field_names *next;
+};
+
 /* What a statement has in common with the bodies of all functions that it calls. */
 struct bind_shared {
     struct shape **shapes;
@@ -148,7 +156,8 @@ struct binder {
     struct bind_access *accesses; /* bind_rights.c */
     unsigned
         changes; /* what the statement does to the relation that is bound now: rights; 0: it looks at it */
-    struct bx **loose; /* parameters whose use gives them no type: IS NULL */
+    const struct field_names *field_names; /* the latest first; a view's end with it */
+    struct bx **loose;                     /* parameters whose use gives them no type: IS NULL */
     size_t n_loose;
 };
 
@@ -200,6 +209,10 @@ void mark_wanted(struct query *q, const struct bx *value);
 void note_shadowing(struct binder *b, struct block *k, size_t lo, size_t hi, const char *name);
 
 /* bind_rights.c */
+/* 42501 without USAGE on the schema of a function, type or sequence that is named. Of a text that is kept it is asked when that is written,
+ * and not again of those who use it: `kept` says that the name stands in one. */
+enum status bind_check_usage(const struct binder *b, const struct object *o, bool kept,
+                             struct err *err) MRD_CHECKED;
 /* A relation of the query: RIGHT_SELECT, or what a statement does to its target. 42501 for its schema. */
 enum status bind_note_access(struct binder *b, const struct object *o, const struct rte *r,
                              unsigned rights, int pos, struct err *err) MRD_CHECKED;

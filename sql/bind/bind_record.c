@@ -233,6 +233,18 @@ static enum status need_shape(struct binder *b, const struct bx *e, const char *
     return err_position(err, pos);
 }
 
+/* As the query calls field i of a record that it has just bound; NULL: it does not know that column. */
+static const char *field_name(struct binder *b, const struct bx *record, size_t i)
+{
+    struct bytes name = shape_of(b, record)->fields[i].name;
+    const struct field_names *last = b->field_names;
+
+    if (last != NULL && last->shape == record->typmod && record->kind == BX_FUNC &&
+        func_makes_row(record->func.func) && !record->func.args[1]->konst.null)
+        return last->names[i];
+    return arena_strndup(b->mem, (const char *)name.ptr, name.len);
+}
+
 enum status bind_row_value(struct binder *b, struct block *k, const struct expr *e, struct bx **out,
                            struct err *err)
 {
@@ -250,11 +262,13 @@ enum status bind_row_value(struct binder *b, struct block *k, const struct expr 
             bx_append(b, &values, &n, x);
             continue;
         }
-        for (size_t f = 0; f < shape_of(b, x)->n; f++)
-            bx_append(b, &values, &n,
-                      item->kind == EXPR_STAR && x->kind == BX_FUNC
-                          ? x->func.args[ROW_FIRST_VALUE + f]
-                          : field_at(b, x, f, item->pos));
+        for (size_t f = 0; f < shape_of(b, x)->n; f++) {
+            if (field_name(b, x, f) != NULL)
+                bx_append(b, &values, &n,
+                          item->kind == EXPR_STAR && x->kind == BX_FUNC
+                              ? x->func.args[ROW_FIRST_VALUE + f]
+                              : field_at(b, x, f, item->pos));
+        }
     }
     TRY(bx_row(b, values, NULL, n, e->pos, out, err));
 out:
@@ -309,23 +323,37 @@ out:
     return st;
 }
 
+/* The catalog's column behind a name of the query; NULL: it is none of a table or a view. */
+static const struct column *column_behind(const struct scope_column *c)
+{
+    const struct object *o = c->join == NULL && c->rte != NULL ? c->rte->object : NULL;
+
+    if (o == NULL || o->sequence != NULL)
+        return NULL;
+    return &(o->table != NULL ? o->table->columns : o->view->columns)[c->column];
+}
+
 static enum status whole_row(struct binder *b, struct block *k, struct block *home,
                              const struct scope_column *first, int pos, struct bx **out,
                              struct err *err)
 {
     const struct rte *r = first->join == NULL ? first->rte : NULL;
     const char **names = arena_alloc(b->mem, (home->scope.n + 1) * sizeof *names);
+    struct field_names *own = arena_alloc(b->mem, sizeof *own);
     struct bx **values = NULL, *value;
     size_t n = 0;
     enum status st = ST_OK;
 
+    own->names = arena_alloc(b->mem, (home->scope.n + 1) * sizeof *own->names);
     for (size_t i = 0; i < home->scope.n; i++) {
         const struct scope_column *c = &home->scope.cols[i];
+        const struct column *today = column_behind(c);
 
-        if (scope_owner(c) != scope_owner(first) || c->hidden || c->table == NULL ||
-            strcmp(c->table, first->table) != 0)
+        if (scope_owner(c) != scope_owner(first) || (today != NULL ? today->hidden : c->hidden) ||
+            c->table == NULL || strcmp(c->table, first->table) != 0)
             continue;
-        names[n] = c->name;
+        names[n] = today != NULL ? today->name : c->name;
+        own->names[n] = c->hidden ? NULL : c->name;
         TRY(scope_value(b, k, home, i, pos, &value, err));
         bx_append(b, &values, &n, value);
     }
@@ -336,6 +364,9 @@ static enum status whole_row(struct binder *b, struct block *k, struct block *ho
     }
     TRY(bx_row(b, values, names, n, pos, out, err));
     (*out)->func.args[1] = text_const(b, bytes_str(first->table), pos);
+    own->shape = (*out)->typmod;
+    own->next = b->field_names;
+    b->field_names = own;
     if (r != NULL && may_be_missing(home->query, r))
         TRY(null_if_missing(b, k, home, r, *out, err));
 out:
@@ -364,18 +395,34 @@ enum status bind_whole_row(struct binder *b, struct block *k, const struct expr 
 
 /* Fields */
 
+/* Its number; that of the fields if there is none. */
+static size_t field_called(struct binder *b, const struct bx *record, const char *name)
+{
+    const struct shape *shape = shape_of(b, record);
+    size_t i;
+
+    for (const struct field_names *own = b->field_names; own != NULL; own = own->next) {
+        for (i = 0; own->shape == record->typmod && i < shape->n; i++)
+            if (own->names[i] != NULL && strcmp(own->names[i], name) == 0)
+                return i;
+    }
+    for (i = 0; i < shape->n && !bytes_eq(shape->fields[i].name, bytes_str(name));)
+        i++;
+    return i;
+}
+
 enum status bx_field(struct binder *b, struct bx *record, const char *name, int pos,
                      struct bx **out, struct err *err)
 {
     const struct shape *shape = shape_of(b, record);
+    size_t i;
 
     if (shape == NULL)
         return need_shape(b, record, name, pos, err);
-    for (size_t i = 0; i < shape->n; i++) {
-        if (bytes_eq(shape->fields[i].name, bytes_str(name))) {
-            *out = field_at(b, record, i, pos);
-            return ST_OK;
-        }
+    i = field_called(b, record, name);
+    if (i < shape->n) {
+        *out = field_at(b, record, i, pos);
+        return ST_OK;
     }
     (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
                   "could not identify column \"%s\" in record data type", name);
@@ -451,12 +498,12 @@ static enum status add_fields(struct binder *b, struct block *k, const struct ta
     TRY(bind_expr(b, k, t->expr->field.arg, &record, err));
     TRY(need_shape(b, record, NULL, t->expr->pos, err));
     for (size_t i = 0; i < shape_of(b, record)->n; i++) {
-        struct bytes name = shape_of(b, record)->fields[i].name;
         struct expr *one = arena_alloc(b->mem, sizeof *one);
 
         *one = *t->expr;
-        one->field.name = arena_strndup(b->mem, (const char *)name.ptr, name.len);
-        add_target(b, all, (struct target){one, NULL, t->pos});
+        one->field.name = field_name(b, record, i);
+        if (one->field.name != NULL)
+            add_target(b, all, (struct target){one, NULL, t->pos});
     }
 out:
     return st;

@@ -25,6 +25,21 @@ static const struct object *today(const struct bind_rights *whose, const struct 
                : catalog_object_by_id(whose->catalog, o->id);
 }
 
+enum status bind_check_usage(const struct binder *b, const struct object *o, bool kept,
+                             struct err *err)
+{
+    const struct bind_rights *whose = b->opts->rights;
+    const struct func_user *writer = b->opts->uses != NULL ? b->opts->env->user : NULL;
+    const struct catalog *c = whose != NULL ? whose->catalog : b->opts->catalog;
+    struct object schema;
+
+    if (catalog_is_temp(o->id) ||
+        (whose != NULL ? whose->all || kept : writer == NULL || writer->superuser))
+        return ST_OK;
+    schema = rights_schema(c, o->schema);
+    return rights_check(c, whose != NULL ? whose->role : writer->role, &schema, RIGHT_USAGE, err);
+}
+
 enum status bind_note_access(struct binder *b, const struct object *o, const struct rte *r,
                              unsigned rights, int pos, struct err *err)
 {

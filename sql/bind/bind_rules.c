@@ -86,6 +86,27 @@ bool bind_is_immutable(const struct bx *e)
     return !changes;
 }
 
+/* now() and its like: the same in every session. */
+static bool is_clock(const struct bx *e)
+{
+    return e->kind == BX_FUNC && e->func.n == 0 && e->type == TYPE_TIMESTAMPTZ &&
+           e->func.func->routine == NULL;
+}
+
+static void note_session(void *arg, const struct bx *e, unsigned level)
+{
+    if (!is_clock(e))
+        note_changing(arg, e, level);
+}
+
+bool bind_needs_session(const struct bx *e)
+{
+    bool needs = false;
+
+    bx_walk(e, note_session, &needs);
+    return needs;
+}
+
 enum status bind_generated(const struct bind_options *opts, const struct table *t,
                            const struct column *c, const struct expr *e, struct bx **out,
                            struct err *err)
@@ -252,6 +273,15 @@ out:
     return st;
 }
 
+/* An identity column takes its values whoever writes the row: its nextval(), below any cast, asks for no right. */
+static void free_identity(struct bx *e)
+{
+    while (e->kind == BX_CAST)
+        e = e->cast.arg;
+    if (e->kind == BX_FUNC)
+        e->func.func = &func_next_identity;
+}
+
 enum status bind_column_default(const struct bind_options *opts, const struct column *c,
                                 struct bx **out, struct err *err)
 {
@@ -267,6 +297,8 @@ enum status bind_column_default(const struct bind_options *opts, const struct co
     }
     TRY(sql_parse_expr(bytes_str(sql), opts->mem, &e, err));
     TRY(bind_value(opts, e, c->type, c->typmod, out, err));
+    if (c->identity != IDENTITY_NONE)
+        free_identity(*out);
 out:
     return st;
 }

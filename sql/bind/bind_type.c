@@ -14,7 +14,10 @@ enum status bind_type(struct binder *b, const struct type_name *name, struct nam
     uint32_t id = st != ST_OK ? 0 : out->domain != 0 ? out->domain : type_user_id(out->type);
     struct bind_type_use *use;
 
-    if (id == 0 || b->opts->uses == NULL || is_by_id(name))
+    if (id == 0 || is_by_id(name))
+        return st;
+    st = bind_check_usage(b, catalog_object_by_id(b->opts->catalog, id), false, err);
+    if (st != ST_OK || b->opts->uses == NULL)
         return st;
     use = arena_alloc(b->mem, sizeof *use);
     *use = (struct bind_type_use){name, id,

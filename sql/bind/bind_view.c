@@ -2,12 +2,16 @@
 #include "sql/bind/bind_int.h"
 #include "sql/bind/kept.h"
 #include "sql/catalog/names.h"
+#include "sql/parse/deparse.h"
+#include "sql/parse/parse.h"
+#include "sql/types/type_name.h"
 
 enum status bind_view(struct binder *b, struct block *k, const struct object *view,
                       struct rte **out, struct err *err)
 {
     struct bind_options kept = *b->opts;
     const struct bind_options *opts = b->opts;
+    const struct field_names *outside = b->field_names;
     const struct select_stmt *s;
     enum status st = ST_OK;
 
@@ -16,7 +20,9 @@ enum status bind_view(struct binder *b, struct block *k, const struct object *vi
     kept.uses = NULL;
     kept.rights = bind_rights_of_view(b, view);
     b->opts = &kept;
+    b->field_names = NULL;
     st = bind_from_query(b, k, s, false, out, err);
+    b->field_names = outside;
     b->opts = opts;
     if (st != ST_OK)
         return st;
@@ -40,6 +46,41 @@ static struct expr *column_named(struct binder *b, const struct bx *value, const
     if (table != NULL)
         e->column.names[1] = value->var.name;
     return e;
+}
+
+/* A column that USING has merged, by those that it is made of. */
+static void put_merged(struct buf *out, const struct bx *value, struct arena *mem)
+{
+    if (value->kind == BX_VAR) {
+        deparse_ident(out, value->var.table);
+        buf_put_u8(out, '.');
+        deparse_ident(out, value->var.name);
+    } else if (value->kind == BX_CAST) {
+        buf_printf(out, "CAST(");
+        put_merged(out, value->cast.arg, mem);
+        buf_printf(out, " AS %s)", type_name_format(value->type, value->typmod, mem));
+    }
+    for (size_t i = 0; value->kind == BX_COALESCE && i < value->list.n; i++) {
+        buf_printf(out, "%s", i == 0 ? "COALESCE(" : ", ");
+        put_merged(out, value->list.items[i], mem);
+        buf_put(out, ")", i + 1 == value->list.n);
+    }
+}
+
+/* Its bare name does not say which one is meant where another column has the same. */
+static void spell_out_merged(struct binder *b, const struct query *q, size_t at, struct target *io)
+{
+    struct buf text = {0};
+    size_t n_same = 0;
+
+    for (size_t i = 0; i < q->n_visible; i++)
+        n_same += strcmp(q->names[i], q->names[at]) == 0;
+    if (n_same == 1 || io->expr->column.n_names > 1)
+        return;
+    put_merged(&text, q->targets[at], b->mem);
+    if (sql_parse_expr(arena_copy(b->mem, buf_bytes(&text)), b->mem, &io->expr, NULL) == ST_OK)
+        io->alias = q->names[at];
+    buf_fini(&text);
 }
 
 void bind_note_stars(struct binder *b, const struct query *q, const struct target_list *targets,
@@ -68,6 +109,8 @@ void bind_note_stars(struct binder *b, const struct query *q, const struct targe
             all->items[at].expr = column_named(b, value, q->names[at]);
             if (value->kind == BX_VAR && strcmp(value->var.name, q->names[at]) != 0)
                 all->items[at].alias = q->names[at];
+            if (value->kind != BX_VAR)
+                spell_out_merged(b, q, at, &all->items[at]);
         }
     }
     bind_note_use(b, (struct bind_use){.targets = targets, .expansion = all});

@@ -314,6 +314,27 @@ out:
     return st;
 }
 
+/* What a star stood for is kept by its names, which may not tell all columns apart. */
+static enum status check_kept(const struct bind_options *opts, const struct view_def *v,
+                              struct err *err)
+{
+    const struct select_stmt *s;
+    struct stmt stmt = {.kind = STMT_SELECT};
+    struct bound bound;
+    struct err why;
+    enum status st = ST_OK;
+
+    TRY(kept_query_parse(v, opts->mem, &s, err));
+    stmt.select = (struct select_stmt *)(uintptr_t)s;
+    if (bind_stmt(opts, &stmt, &bound, &why) == ST_OK)
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED, "this query cannot be kept: %s",
+                  why.msg);
+    st = err_hint(err, "Give columns of the same name different aliases.");
+out:
+    return st;
+}
+
 enum status kept_select(const struct bind_options *opts, const struct select_stmt *s,
                         struct view_def *out, struct err *err)
 {
@@ -332,6 +353,7 @@ enum status kept_select(const struct bind_options *opts, const struct select_stm
     TRY(keep_uses(&uses, opts->mem, out, err));
     kept_settle(&uses, opts->mem);
     out->sql = deparse_select(copy, opts->mem);
+    TRY(check_kept(opts, out, err));
 out:
     return st;
 }

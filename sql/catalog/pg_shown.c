@@ -1,5 +1,6 @@
 /* pg_tables, pg_views, pg_indexes, pg_sequences, pg_settings, pg_cursors, pg_prepared_statements: what PostgreSQL has views for. */
 #include "sql/catalog/pg_int.h"
+#include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
 
 static struct bytes owner_name(const struct virtual_source *from, uint32_t owner)
@@ -105,7 +106,7 @@ static enum status fill_sequences(const struct virtual_source *from, struct virt
         row[pg_sequences_increment_by].i = s->increment;
         row[pg_sequences_cycle].b = s->cycle;
         row[pg_sequences_cache_size].i = s->cache;
-        if (virtual_user_may(from, o->id, "SELECT, USAGE"))
+        if (rights_user_may(from->env, from->env->user, o->id, NULL, "SELECT, USAGE"))
             st = calls->read(calls->arg, pg_oid(o->id), &row[pg_sequences_last_value].i, &called,
                              err);
         row[pg_sequences_last_value].null = !called;

@@ -1,5 +1,6 @@
 /* pg_stats: what ANALYZE has found. */
 #include "sql/catalog/pg_int.h"
+#include "sql/catalog/rights.h"
 #include "sql/stats/stats_cache.h"
 #include "sql/types/array.h"
 #include "sql/types/type_ops.h"
@@ -79,13 +80,13 @@ static enum status fill_stats(const struct virtual_source *from, struct virtual_
 
     for (size_t i = 0; st == ST_OK && i < from->catalog->n_tables; i++) {
         const struct table *t = from->catalog->tables[i];
-        const struct table_stats *s =
-            virtual_shows_rows(from, t) ? stats_cache_get(from->stats, t->id) : NULL;
+        const struct table_stats *s = stats_cache_get(from->stats, t->id);
 
         for (uint16_t c = 0; st == ST_OK && c < t->n_columns; c++) {
             const struct column_stats *known = stats_column(s, t->columns[c].id);
 
-            if (known != NULL && !t->columns[c].hidden)
+            if (known != NULL && !t->columns[c].hidden &&
+                rights_user_may(from->env, from->env->user, t->id, t->columns[c].name, "SELECT"))
                 st = put_column(from, t, &t->columns[c], known, out, err);
         }
         stats_unref(s); /* the texts are in out's memory */

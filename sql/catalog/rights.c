@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "sql/catalog/names.h"
+#include "sql/catalog/virtual_pg.h"
 #include "sql/parse/deparse.h"
 
 /* In the order of their bits, which is PostgreSQL's. */
@@ -106,14 +107,19 @@ enum status rights_check(const struct catalog *c, uint32_t role, const struct ob
     return (rights & ~rights_held(c, role, o, false)) == 0 ? ST_OK : rights_deny(o, err);
 }
 
+const struct object *rights_column(const struct catalog *c, const struct object *o, uint32_t id)
+{
+    char name[16];
+
+    (void)snprintf(name, sizeof name, COLUMN_OBJECT, id);
+    return catalog_object(c, o->id, name);
+}
+
 unsigned rights_on_column(const struct catalog *c, uint32_t role, const struct object *o,
                           uint32_t id)
 {
-    char name[16];
-    const struct object *column;
+    const struct object *column = rights_column(c, o, id);
 
-    (void)snprintf(name, sizeof name, COLUMN_OBJECT, id);
-    column = catalog_object(c, o->id, name);
     return column != NULL ? rights_held(c, role, column, false) : 0;
 }
 
@@ -148,6 +154,34 @@ enum status rights_check_columns(const struct catalog *c, uint32_t role, const s
             return rights_deny(o, err);
     }
     return ST_OK;
+}
+
+bool rights_user_may(const struct func_env *env, const struct func_user *user, uint32_t relation,
+                     const char *column, const char *rights)
+{
+    struct func_claim q = {.on = column != NULL ? CLAIM_COLUMN : CLAIM_TABLE,
+                           .object.oid = pg_oid(relation),
+                           .other = true,
+                           .rights = bytes_str(rights)};
+    bool may = false;
+
+    if (user == NULL || user->superuser)
+        return true;
+    q.role.oid = pg_role_oid(user->role);
+    if (column != NULL)
+        q.column.name = bytes_str(column);
+    return env->catalog != NULL && env->catalog->may(env->catalog->arg, &q, &may, NULL) == ST_OK &&
+           may;
+}
+
+bool rights_error_shows_rows(const struct func_env *env, const struct table *t)
+{
+    const struct func_user *user = env->user;
+
+    while (user != NULL && user->on_behalf != NULL)
+        user = user->on_behalf;
+    /* A job has no session, and its errors are shown to the table's owner alone. */
+    return env->catalog == NULL || rights_user_may(env, user, t->id, NULL, "SELECT");
 }
 
 struct object rights_schema(const struct catalog *c, uint32_t id)

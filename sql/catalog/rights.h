@@ -18,7 +18,9 @@ struct acl rights_list(const struct object *o, struct acl_item room[RIGHTS_DEFAU
 /* What the role has, by itself and by those that it is a member of. Superusers have all. grantable: what it may pass on. */
 unsigned rights_held(const struct catalog *c, uint32_t role, const struct object *o,
                      bool grantable);
-/* What it has on the column with this id, apart from what it has on all of them. */
+/* The object that has the rights on the column with this id; NULL: none were ever given. */
+const struct object *rights_column(const struct catalog *c, const struct object *o, uint32_t id);
+/* What it has on that column, apart from what it has on all of them. */
 unsigned rights_on_column(const struct catalog *c, uint32_t role, const struct object *o,
                           uint32_t id);
 /* Is it the owner, or as good as one? */
@@ -35,6 +37,13 @@ enum status rights_check_columns(const struct catalog *c, uint32_t role, const s
                                  unsigned rights, const struct column_use *uses, size_t n,
                                  struct err *err) MRD_CHECKED;
 enum status rights_deny(const struct object *o, struct err *err);
+
+/* For what shows values without a plan: errors, statistics, keys. Has `user` one of these rights, "SELECT, USAGE", on the relation or (unless
+ * NULL) on its column? By today's rights, whatever time is read; the session behind env knows them. */
+bool rights_user_may(const struct func_env *env, const struct func_user *user, uint32_t relation,
+                     const char *column, const char *rights);
+/* May an error show values of the table's rows? It goes to whose statement it is, also while an owner acts. */
+bool rights_error_shows_rows(const struct func_env *env, const struct table *t);
 
 /* A schema, and the database, which need no row. */
 struct object rights_schema(const struct catalog *c, uint32_t id);

@@ -34,10 +34,6 @@ const char *virtual_key_text(const struct virtual_source *from, struct bytes key
 /* All keys from `start` on and below `end`: "t(3)..(17)", "t(3)..", "t". */
 const char *virtual_range_text(const struct virtual_source *from, struct bytes start,
                                struct bytes end, struct arena *mem);
-/* Keys and statistics show values: for those who may read the table. */
-bool virtual_shows_rows(const struct virtual_source *from, const struct table *t);
-/* Has the user one of these rights, "SELECT, USAGE", on the relation? Today, whatever time is read. */
-bool virtual_user_may(const struct virtual_source *from, uint32_t id, const char *rights);
 
 /* meridian.tablets: virtual_tablets.c */
 enum { VIRTUAL_TABLETS_COLUMNS = 12 };

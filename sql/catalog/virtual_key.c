@@ -3,6 +3,7 @@
 
 #include "base/keycodec.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/rights.h"
 #include "sql/catalog/row.h"
 #include "sql/catalog/virtual.h"
 #include "sql/catalog/virtual_pg.h"
@@ -16,21 +17,10 @@ static void put_str(struct buf *out, const char *s)
     buf_put(out, s, strlen(s));
 }
 
-bool virtual_user_may(const struct virtual_source *from, uint32_t id, const char *rights)
+/* Keys are values of rows: for those who may read the table. */
+static bool shows_rows(const struct virtual_source *from, const struct table *t)
 {
-    const struct func_env *env = from->env;
-    const struct func_claim q = {.on = CLAIM_TABLE, .oid = pg_oid(id), .rights = bytes_str(rights)};
-    bool may = false;
-
-    if (env->user == NULL || env->user->superuser)
-        return true;
-    return env->catalog != NULL && env->catalog->may(env->catalog->arg, &q, &may, NULL) == ST_OK &&
-           may;
-}
-
-bool virtual_shows_rows(const struct virtual_source *from, const struct table *t)
-{
-    return virtual_user_may(from, t->id, "SELECT");
+    return rights_user_may(from->env, from->env->user, t->id, NULL, "SELECT");
 }
 
 struct virtual_key virtual_key_of(const struct catalog *c, struct bytes key)
@@ -92,7 +82,7 @@ static void put_parts(struct buf *out, const struct func_env *env, const struct 
 static void put_values(struct buf *out, const struct virtual_source *from,
                        const struct virtual_key *k, struct arena *mem)
 {
-    if (k->index == NULL || rd_left(&k->rest) == 0 || !virtual_shows_rows(from, k->table))
+    if (k->index == NULL || rd_left(&k->rest) == 0 || !shows_rows(from, k->table))
         return;
     put_parts(out, from->env, k, mem);
     put_str(out, ")");
@@ -180,7 +170,7 @@ const char *virtual_range_text(const struct virtual_source *from, struct bytes s
     struct buf out = {0};
 
     put_place(&out, from, &a, mem);
-    if (a.index == NULL || !(begins || ends) || !virtual_shows_rows(from, a.table))
+    if (a.index == NULL || !(begins || ends) || !shows_rows(from, a.table))
         return take_text(&out, mem);
     put_values(&out, from, &a, mem);
     put_str(&out, "..");

@@ -67,7 +67,7 @@ static enum status find_parent(struct making *m, struct err *err)
                        "referenced relation \"%s\" is not a table", name->name);
     else
         return names_missing(name, err);
-    return m->parent == m->b->t ? ST_OK : ddl_check_table(c, m->parent, RIGHT_REFERENCES, err);
+    return ST_OK;
 }
 
 static enum status column_ids(struct making *m, const struct table *t,
@@ -237,6 +237,9 @@ enum status ddl_add_foreign_key(struct building *b, const struct foreign_def *de
     m.k->on_update = r->on_update;
     TRY(set_columns(&m, err));
     TRY(parent_ids(&m, &n_parent, err));
+    if (m.parent != b->t)
+        TRY(ddl_check_columns(b->c, m.parent, RIGHT_REFERENCES, m.k->parent_columns, n_parent,
+                              err));
     TRY(check_actions(&m, err));
     if (n_parent != m.k->n)
         return invalid(err,

@@ -104,6 +104,64 @@ static enum status put_list(struct change *c, const struct object *o, const stru
 
 /* GRANT and REVOKE */
 
+static bool column_of(const struct object *o, uint32_t table)
+{
+    return o->kind == OBJECT_COLUMN && (table == 0 || o->schema == table);
+}
+
+/* "a of table t" */
+static const char *name_of(const struct change *c, const struct object *o)
+{
+    const struct object *t = column_of(o, 0) ? catalog_object_by_id(c->catalog, o->schema) : NULL;
+
+    const struct column *columns;
+    size_t n;
+
+    if (o->kind == OBJECT_DEFAULTS)
+        return arena_printf(c->mem, "privileges on new %s belonging to role %s",
+                            o->name[0] == 'r'   ? "relations"
+                            : o->name[0] == 'S' ? "sequences"
+                                                : "schemas",
+                            roles_by_id(c->catalog, o->owner)->name);
+    if (t == NULL)
+        return o->name;
+    columns = t->table != NULL ? t->table->columns : t->view->columns;
+    n = t->table != NULL ? t->table->n_columns : t->view->n_columns;
+    for (size_t i = 0; i < n; i++) {
+        uint32_t id = t->table != NULL ? columns[i].id : (uint32_t)i + 1;
+
+        if (strcmp(arena_printf(c->mem, COLUMN_OBJECT, id), o->name) == 0)
+            return arena_printf(c->mem, "%s of %s %s", columns[i].name, object_kind_name(t->kind),
+                                t->name);
+    }
+    return t->name;
+}
+
+/* Who gives a right on a column may have it on the table: both lists as one. */
+static struct object with_table_rights(struct change *c, const struct object *o)
+{
+    const struct object *t = column_of(o, 0) ? catalog_object_by_id(c->catalog, o->schema) : NULL;
+    struct object both = *o;
+    struct list l, above;
+    struct acl *acl;
+
+    if (t == NULL)
+        return both;
+    l = list_of(c, o);
+    above = list_of(c, t);
+    for (const struct acl_item *a = above.items; a < above.items + above.n; a++) {
+        struct acl_item *same = need_item(c, &l, a->grantee, a->grantor);
+
+        same->rights |= a->rights & rights_of_kind(OBJECT_COLUMN);
+        same->options |= a->options & rights_of_kind(OBJECT_COLUMN);
+    }
+    acl = arena_alloc(c->mem, sizeof *acl);
+    *acl = (struct acl){l.items, l.n};
+    both.acl = acl;
+    both.name = name_of(c, o);
+    return both;
+}
+
 /* Who gives: the owner if it is, or acts as, one; else itself, or the role of which it has most to pass on. */
 static uint32_t find_grantor(const struct change *c, const struct object *o, unsigned rights,
                              unsigned *out_grantable)
@@ -185,11 +243,12 @@ enum status ddl_change_rights(struct change *c, const struct grant_stmt *s, cons
                               unsigned rights, struct err *err)
 {
     unsigned grantable;
-    uint32_t grantor = find_grantor(c, o, rights, &grantable);
+    struct object held = with_table_rights(c, o);
+    uint32_t grantor = find_grantor(c, &held, rights, &grantable);
     struct list l = list_of(c, o);
     enum status st = ST_OK;
 
-    TRY(check_grantable(c, o, rights, grantable, s->act == GRANT_TAKE, err));
+    TRY(check_grantable(c, &held, rights, grantable, s->act == GRANT_TAKE, err));
     rights &= grantable;
     for (size_t i = 0; i < s->roles.n && rights != 0; i++) {
         const struct object *role = NULL;
@@ -326,11 +385,6 @@ static void rename_in(struct change *c, struct object *io, uint32_t from, uint32
     acl = arena_alloc(c->mem, sizeof *acl);
     *acl = (struct acl){merged.items, merged.n};
     io->acl = acl;
-}
-
-static bool column_of(const struct object *o, uint32_t table)
-{
-    return o->kind == OBJECT_COLUMN && (table == 0 || o->schema == table);
 }
 
 enum status ddl_give_to(struct change *c, const struct object *o, uint32_t owner, struct err *err)
@@ -478,34 +532,6 @@ static enum status change_owned(struct change *c, const struct grant_stmt *s, st
         TRY(drop_rights(c, ids, s->roles.n, err));
 out:
     return st;
-}
-
-/* "a of table t" */
-static const char *name_of(const struct change *c, const struct object *o)
-{
-    const struct object *t = column_of(o, 0) ? catalog_object_by_id(c->catalog, o->schema) : NULL;
-
-    const struct column *columns;
-    size_t n;
-
-    if (o->kind == OBJECT_DEFAULTS)
-        return arena_printf(c->mem, "privileges on new %s belonging to role %s",
-                            o->name[0] == 'r'   ? "relations"
-                            : o->name[0] == 'S' ? "sequences"
-                                                : "schemas",
-                            roles_by_id(c->catalog, o->owner)->name);
-    if (t == NULL)
-        return o->name;
-    columns = t->table != NULL ? t->table->columns : t->view->columns;
-    n = t->table != NULL ? t->table->n_columns : t->view->n_columns;
-    for (size_t i = 0; i < n; i++) {
-        uint32_t id = t->table != NULL ? columns[i].id : (uint32_t)i + 1;
-
-        if (strcmp(arena_printf(c->mem, COLUMN_OBJECT, id), o->name) == 0)
-            return arena_printf(c->mem, "%s of %s %s", columns[i].name, object_kind_name(t->kind),
-                                t->name);
-    }
-    return t->name;
 }
 
 /* How many objects of other databases belong to the role, or name it. */

@@ -188,6 +188,8 @@ static enum status change_add(struct change *c, const void *arg, struct err *err
                    "relation \"%s\" already exists, skipping", s->name);
         return ST_OK;
     }
+    if (s->name != NULL && q->role != INDEX_PLAIN)
+        TRY(ddl_constraint_name_free(t, s->name, err));
     ix = (struct index *)(uintptr_t)&copy->indexes[copy->n_indexes - 1]; /* our own */
     TRY(ddl_take_index_ids(c, copy, 1, &ix->id, err));
     ix->name = s->name != NULL ? s->name : default_name(c, q, copy, ix);

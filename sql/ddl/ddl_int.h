@@ -237,6 +237,9 @@ enum status ddl_check_owner(const struct change *c, const struct object *o,
 /* 42501 unless the statement's role has these rights on a table that it does not name first. */
 enum status ddl_check_table(const struct change *c, const struct table *t, unsigned rights,
                             struct err *err) MRD_CHECKED;
+/* The same where it is enough to have them on the columns with these ids. */
+enum status ddl_check_columns(const struct change *c, const struct table *t, unsigned rights,
+                              const uint32_t *ids, size_t n, struct err *err) MRD_CHECKED;
 /* 42501 "must be member of role": who gives something away must be able to take it back. */
 enum status ddl_check_member(const struct change *c, const struct object *role,
                              struct err *err) MRD_CHECKED;
@@ -526,6 +529,8 @@ enum status ddl_follow_parents(struct change *c, const struct table *t,
 enum status ddl_clear_rows(struct change *c, const struct table *t, struct err *err) MRD_CHECKED;
 void ddl_register_clear(const struct ddl_env *env);
 /* ddl_verify.c: the job that asks the rows of a large table. */
+/* False for a CHECK whose answer depends on the session, which a job does not have. */
+bool ddl_job_can_verify(struct change *c, const struct table *t, const struct alter_action *x);
 /* Makes the one action of the statement hold for writers, and a job that looks at what is there. */
 enum status ddl_verify_action(struct change *c, const void *stmt, struct err *err) MRD_CHECKED;
 void ddl_register_verify(const struct ddl_env *env);

@@ -207,7 +207,7 @@ static enum status change_alter(struct change *c, const void *arg, struct err *e
         return rename_constraint(c, t, &s->actions[0], err);
     if (q->rows_left != NULL)
         *q->rows_left = LOCKED_ROWS;
-    return ddl_alter_actions(c, t, s, q->rows_left, err);
+    return ddl_alter_actions(c, t, s, ddl_job_can_verify(c, t, x) ? q->rows_left : NULL, err);
 }
 
 /* Only asks rows or converts a column, and is alone: a job can do that in a large table, while others write. */

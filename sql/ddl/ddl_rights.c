@@ -39,6 +39,18 @@ enum status ddl_check_table(const struct change *c, const struct table *t, unsig
     return ddl_is_free(c) ? ST_OK : rights_check(c->catalog, role_of(c), &o, rights, err);
 }
 
+enum status ddl_check_columns(const struct change *c, const struct table *t, unsigned rights,
+                              const uint32_t *ids, size_t n, struct err *err)
+{
+    struct column_use *uses = arena_alloc(c->mem, (n + 1) * sizeof *uses);
+    struct object o = object_of_table(t);
+
+    for (size_t i = 0; i < n; i++)
+        uses[i] = (struct column_use){ids[i], rights};
+    return ddl_is_free(c) ? ST_OK
+                          : rights_check_columns(c->catalog, role_of(c), &o, rights, uses, n, err);
+}
+
 static enum status check_create(const struct change *c, const struct qual_name *name,
                                 struct err *err)
 {

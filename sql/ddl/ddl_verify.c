@@ -8,6 +8,7 @@
 #include "sql/catalog/row.h"
 #include "sql/ddl/ddl_alter.h"
 #include "sql/ddl/ddl_ask.h"
+#include "sql/parse/parse.h"
 
 enum { SLICE_ROWS = 5000 };
 
@@ -73,6 +74,22 @@ static struct table *copy_columns(struct change *c, const struct table *t, struc
     memcpy(*out, t->columns, t->n_columns * sizeof **out);
     copy->columns = *out;
     return copy;
+}
+
+bool ddl_job_can_verify(struct change *c, const struct table *t, const struct alter_action *x)
+{
+    struct bind_options opts = {
+        .catalog = c->catalog, .env = c->env->env, .mem = c->mem, .as_written = true};
+    const struct constraint *k =
+        x->kind == ALTER_VALIDATE_CONSTRAINT ? table_constraint(t, x->name.name) : NULL;
+    struct expr *check = x->kind == ALTER_ADD_CONSTRAINT ? x->constraint.expr : NULL;
+    struct bx *bound;
+
+    if (k != NULL && k->check_sql != NULL &&
+        sql_parse_expr(bytes_str(k->check_sql), c->mem, &check, NULL) != ST_OK)
+        return false;
+    return check == NULL ||
+           (bind_check(&opts, t, check, NULL, &bound, NULL) == ST_OK && !bind_needs_session(bound));
 }
 
 enum status ddl_verify_action(struct change *c, const void *stmt, struct err *err)
@@ -222,6 +239,7 @@ static struct table asked_table(const struct verify *v, const struct table *t)
 
     for (size_t i = 0; i < t->n_columns; i++) {
         columns[i] = t->columns[i];
+        columns[i].domain = 0;
         columns[i].not_null = v->target == TARGET_NOT_NULL && t->columns[i].id == v->id;
     }
     asked.columns = columns;

@@ -95,6 +95,23 @@ out:
     return st;
 }
 
+/* Their names must be free in c->schema. That of a hidden row id's, which nobody has chosen, gives way. */
+static enum status move_indexes(struct change *c, struct table *t, struct err *err)
+{
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        struct index *ix = (struct index *)(uintptr_t)&t->indexes[i]; /* of our own copy */
+
+        if (ix->name[0] == '\0' || !name_taken(c, NULL, ix->name))
+            continue;
+        if (i > 0 || table_row_id(t) < 0)
+            return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_TABLE,
+                           "relation \"%s\" already exists in schema \"%s\"", ix->name,
+                           catalog_schema_name(c->catalog, c->schema));
+        ix->name = free_index_name(c, t, t->name, NULL, "rowid");
+    }
+    return ST_OK;
+}
+
 /* Into the schema c->schema. */
 static enum status put_there(struct change *c, const struct object *o, struct err *err)
 {
@@ -107,15 +124,9 @@ static enum status put_there(struct change *c, const struct object *o, struct er
                        "relation \"%s\" already exists in schema \"%s\"", o->name,
                        catalog_schema_name(c->catalog, c->schema));
     if (o->table != NULL) {
-        for (size_t i = 0; i < o->table->n_indexes; i++)
-            if (o->table->indexes[i].name[0] != '\0' &&
-                name_taken(c, NULL, o->table->indexes[i].name))
-                return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_TABLE,
-                               "relation \"%s\" already exists in schema \"%s\"",
-                               o->table->indexes[i].name,
-                               catalog_schema_name(c->catalog, c->schema));
         t = table_copy(c, o->table, 0);
         t->schema = c->schema;
+        TRY(move_indexes(c, t, err));
         return put_table(c, t, err);
     }
     copy.schema = c->schema;

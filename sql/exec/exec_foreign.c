@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "sql/catalog/rights.h"
 #include "sql/exec/exec_foreign_int.h"
 #include "sql/limits.h"
 #include "sql/types/type_ops.h"
@@ -345,7 +346,7 @@ static enum status orphan(const struct foreign *f, const struct event *e, struct
         return ST_REJECT;
     if (e->mixed)
         return err_detail(err, "MATCH FULL does not allow mixing of null and nonnull key values.");
-    if (!shown_to_user(f->e.env, l->child))
+    if (!rights_error_shows_rows(f->e.env, l->child))
         return ST_REJECT;
     shown_key(key, sizeof key, f->e.env, l->child, l->columns, e->values, l->foreign->n);
     return err_detail(err, "Key %s is not present in table \"%s\".", key, l->parent->name);

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
 #include "sql/exec/exec_foreign_int.h"
 #include "sql/limits.h"
@@ -255,7 +256,7 @@ static enum status still_referenced(const struct foreign *f, const struct event 
         l->parent->name, l->constraint->name, l->child->name);
     (void)err_table(err, l->child->schema_name, l->child->name, NULL, l->constraint->name);
     shown_key(key, sizeof key, f->e.env, l->parent, l->parent_columns, e->values, l->foreign->n);
-    return err != NULL && shown_to_user(f->e.env, l->parent)
+    return err != NULL && rights_error_shows_rows(f->e.env, l->parent)
                ? err_detail(err, "Key %s is still referenced from table \"%s\".", key,
                             l->child->name)
                : ST_REJECT;

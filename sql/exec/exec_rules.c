@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "sql/catalog/virtual_pg.h"
+#include "sql/catalog/rights.h"
 
 enum { SHOWN_VALUE_MAX = 64, SHOWN_ROW_MAX = 240 };
 
@@ -39,28 +39,13 @@ void shown_datum(char *out, size_t size, const struct func_env *env, const struc
     arena_fini(&mem);
 }
 
-bool shown_to_user(const struct func_env *env, const struct table *t)
-{
-    const struct func_user *user = env->user;
-    struct func_claim q = {
-        .on = CLAIM_TABLE, .oid = pg_oid(t->id), .other = true, .rights = bytes_str("SELECT")};
-    bool may = false;
-
-    while (user != NULL && user->on_behalf != NULL)
-        user = user->on_behalf;
-    if (user == NULL || user->superuser || env->catalog == NULL)
-        return true;
-    q.role_oid = pg_role_oid(user->role);
-    return env->catalog->may(env->catalog->arg, &q, &may, NULL) == ST_OK && may;
-}
-
 enum status rules_failing_row(const struct rules_env *e, const struct datum *row, struct err *err)
 {
     const struct table *t = e->table;
     char shown[SHOWN_ROW_MAX] = "(";
     const char *before = "";
 
-    if (!shown_to_user(e->env, t))
+    if (!rights_error_shows_rows(e->env, t))
         return ST_REJECT;
     for (size_t i = 0; i < t->n_columns; i++) {
         if (t->columns[i].hidden)

@@ -40,8 +40,6 @@ enum status rules_check(const struct rules_env *e, const struct datum *row,
 enum status rules_failing_row(const struct rules_env *e, const struct datum *row, struct err *err);
 
 /* For messages: appended to what stands in out, as far as there is room. */
-/* May who runs the statement read the table? Only then does an error show values of its rows. */
-bool shown_to_user(const struct func_env *env, const struct table *t);
 void shown_text(char *out, size_t size, const char *text);
 /* At most `max` bytes of a value's text, and "..." where it is longer. */
 void shown_datum(char *out, size_t size, const struct func_env *env, const struct datum *v,

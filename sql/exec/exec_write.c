@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "sql/catalog/rights.h"
 #include "sql/exec/exec_freed.h"
 #include "sql/exec/exec_moved.h"
 #include "sql/exec/exec_rewrite.h"
@@ -24,7 +25,7 @@ enum status write_duplicate(const struct write_env *w, const struct index *ix,
     (void)err_set(err, ST_REJECT, SQLSTATE_UNIQUE_VIOLATION,
                   "duplicate key value violates unique constraint \"%s\"", ix->name);
     (void)err_table(err, w->table->schema_name, w->table->name, NULL, ix->name);
-    return err != NULL && shown_to_user(w->env, w->table)
+    return err != NULL && rights_error_shows_rows(w->env, w->table)
                ? err_detail(err, "Key (%s)=(%s) already exists.", names, values)
                : ST_REJECT;
 }

@@ -46,6 +46,8 @@ struct func_sequences {
     /* The one that goes with a column; ST_NOTFOUND without an error: there is none. */
     enum status (*of_column)(void *arg, struct bytes table, struct bytes column, struct arena *mem,
                              struct bytes *out_name, struct err *err);
+    /* 42501 unless the current role may take values of it. `next` does not ask: an identity column takes them for anybody. */
+    enum status (*check_next)(void *arg, int64_t oid, struct err *err);
     enum status (*next)(void *next_arg, int64_t oid, int64_t *out, struct err *err);
     /* What this session got last; oid 0: from any. 55000 */
     enum status (*current)(void *arg, int64_t oid, int64_t *out, struct err *err);
@@ -87,6 +89,9 @@ enum func_fact {
     FACT_FUNCTION, /* its definition */
     FACT_BODY,     /* RETURN ..., or BEGIN ATOMIC ... END */
     FACT_FUNCTION_VISIBLE,
+    FACT_TYPE_VISIBLE,
+    FACT_INDEX_HAS, /* about: a property of the index, or of its column `part`: "t" or "f" */
+    FACT_QUERY,     /* the text that the session runs; of no object */
     FACT_COMMENT, /* part: number of a column; about: "pg_class" or another table that has the object */
     FACT_EXPR     /* about: an expression over a row of the relation, wanted in the other form */
 };
@@ -98,14 +103,28 @@ struct func_question {
 };
 
 /* May a role do one of these things with an object? */
-enum func_claim_on { CLAIM_TABLE, CLAIM_SEQUENCE, CLAIM_SCHEMA, CLAIM_DATABASE };
+enum func_claim_on {
+    CLAIM_TABLE,
+    CLAIM_COLUMN,     /* of a table: by a right on either */
+    CLAIM_ANY_COLUMN, /* likewise */
+    CLAIM_SEQUENCE,
+    CLAIM_SCHEMA,
+    CLAIM_DATABASE,
+    CLAIM_FUNCTION,
+    CLAIM_TYPE,
+    CLAIM_LANGUAGE,
+    CLAIM_TABLESPACE,
+    CLAIM_ROLE /* the rights are MEMBER and USAGE */
+};
+struct func_named {
+    struct bytes name; /* ptr NULL: it has this number */
+    int64_t oid;
+};
 struct func_claim {
     enum func_claim_on on;
-    struct bytes name; /* of the object; ptr NULL: it has this number */
-    int64_t oid;
-    bool other;        /* than the current role: */
-    struct bytes role; /* as above */
-    int64_t role_oid;
+    struct func_named object, column;
+    bool other; /* than the current role: */
+    struct func_named role;
     struct bytes rights; /* "SELECT, INSERT" */
 };
 
@@ -185,6 +204,7 @@ struct func_env {
     int64_t stmt_us; /* statement_timestamp() */
     int64_t (*clock_us)(void *arg); /* clock_timestamp(); NULL: stmt_us */
     void *clock_arg;
+    int64_t node_start_us;          /* pg_postmaster_start_time() */
     const struct zone *zone;        /* the session's; NULL is UTC */
     const struct text_style *style; /* NULL: the default */
     const struct func_user *user;   /* NULL: nobody, who may do all */
@@ -375,6 +395,10 @@ const struct func *oper_same_type(enum cmp_op cmp, enum sql_type type);
 /* LIKE and ILIKE as functions of (text, pattern) and (text, pattern, escape); NOT is the binder's.
  * Their arguments are resolved as those of a function. */
 const struct func *func_like(bool ilike, bool with_escape);
+extern const struct func func_bytes_like_escaped; /* the latter, of bytea */
+
+/* nextval() as the default of an identity column. */
+extern const struct func func_next_identity;
 
 /* Three-valued logic. A bool datum, or NULL. */
 static inline struct datum datum_bool(bool b)

@@ -1,6 +1,7 @@
 /* Functions of bytes and of codes of characters: md5, encode, chr ... */
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #include "base/sha2.h"
 #include "sql/func/func_int.h"
@@ -164,6 +165,29 @@ static enum status from_base64(struct bytes in, struct arena *mem, struct bytes 
     return ST_OK;
 }
 
+/* Zeros and bytes above 127 as \ooo, a backslash twice. */
+static struct bytes escaped(struct bytes in, struct arena *mem)
+{
+    char *p = arena_alloc(mem, 4 * in.len + 1);
+    size_t n = 0;
+
+    for (size_t i = 0; i < in.len; i++) {
+        if (in.ptr[i] == 0 || in.ptr[i] >= 0x80) {
+            n += (size_t)snprintf(p + n, 5, "\\%03o", in.ptr[i]);
+            continue;
+        }
+        if (in.ptr[i] == '\\')
+            p[n++] = '\\';
+        p[n++] = (char)in.ptr[i];
+    }
+    return bytes_of(p, n);
+}
+
+static bool is_encoding(struct bytes name, const char *which)
+{
+    return name.len == strlen(which) && strncasecmp((const char *)name.ptr, which, name.len) == 0;
+}
+
 static enum status bad_encoding(struct bytes name, struct err *err)
 {
     return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
@@ -172,16 +196,27 @@ static enum status bad_encoding(struct bytes name, struct err *err)
 
 static enum status encode(FUNC_ARGS)
 {
-    enum status st = limit_value(env, mem, 2 * (uint64_t)args[0].s.len, err);
+    bool escape = is_encoding(args[1].s, "escape");
+    enum status st = limit_value(env, mem, (escape ? 4 : 2) * (uint64_t)args[0].s.len, err);
 
     FUNC_UNUSED;
     if (st != ST_OK)
         return st;
-    if (bytes_eq(args[1].s, bytes_str("hex")))
+    if (is_encoding(args[1].s, "hex"))
         return func_put_text(hex(args[0].s, mem), out);
-    if (bytes_eq(args[1].s, bytes_str("base64")))
+    if (is_encoding(args[1].s, "base64"))
         return func_put_text(base64(args[0].s, mem), out);
-    return bad_encoding(args[1].s, err);
+    return escape ? func_put_text(escaped(args[0].s, mem), out) : bad_encoding(args[1].s, err);
+}
+
+/* A bytea's own text, but for the form that begins with \x. */
+static enum status from_escaped(const struct func_env *env, struct bytes in, struct arena *mem,
+                                struct datum *out, struct err *err)
+{
+    if (in.len >= 2 && memcmp(in.ptr, "\\x", 2) == 0)
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_TEXT_REPRESENTATION,
+                       "invalid input syntax for type bytea");
+    return datum_input(TYPE_BYTEA, in, env, mem, out, err);
 }
 
 static enum status decode(FUNC_ARGS)
@@ -193,13 +228,15 @@ static enum status decode(FUNC_ARGS)
     FUNC_UNUSED;
     if (st != ST_OK)
         return st;
-    if (bytes_eq(args[1].s, bytes_str("base64"))) {
+    if (is_encoding(args[1].s, "base64")) {
         st = from_base64(args[0].s, mem, &d.s, err);
         if (st == ST_OK)
             *out = d;
         return st;
     }
-    if (!bytes_eq(args[1].s, bytes_str("hex")))
+    if (is_encoding(args[1].s, "escape"))
+        return from_escaped(env, args[0].s, mem, out, err);
+    if (!is_encoding(args[1].s, "hex"))
         return bad_encoding(args[1].s, err);
     buf_put(&literal, "\\x", 2);
     buf_put(&literal, args[0].s.ptr, args[0].s.len);
@@ -268,6 +305,71 @@ static enum status bytea_substr(FUNC_ARGS)
     return ST_OK;
 }
 
+/* (bytes, other, from [, count]) */
+static enum status bytea_overlay(FUNC_ARGS)
+{
+    struct bytes s = args[0].s, with = args[1].s;
+    int64_t behind = args[2].i + (n > 3 ? args[3].i : (int64_t)with.len);
+    size_t head, tail;
+    uint8_t *p;
+    enum status st = ST_OK;
+
+    if (args[2].i < 1)
+        return err_set(err, ST_REJECT, SQLSTATE_SUBSTRING_ERROR,
+                       "negative substring length not allowed");
+    if (behind > INT32_MAX)
+        return err_set(err, ST_REJECT, SQLSTATE_NUMERIC_VALUE_OUT_OF_RANGE, "integer out of range");
+    head = (size_t)args[2].i - 1 < s.len ? (size_t)args[2].i - 1 : s.len;
+    tail = behind < 1 ? s.len : (size_t)behind - 1 < s.len ? s.len - ((size_t)behind - 1) : 0;
+    TRY(limit_value(env, mem, head + with.len + tail, err));
+    p = arena_alloc(mem, head + with.len + tail + 1);
+    if (s.len > 0) {
+        memcpy(p, s.ptr, head);
+        memcpy(p + head + with.len, s.ptr + s.len - tail, tail);
+    }
+    if (with.len > 0)
+        memcpy(p + head, with.ptr, with.len);
+    *out = (struct datum){.type = TYPE_BYTEA, .s = bytes_of(p, head + with.len + tail)};
+out:
+    return st;
+}
+
+static enum status bytea_position(FUNC_ARGS)
+{
+    struct bytes s = args[0].s, part = args[1].s;
+    const uint8_t *at =
+        s.len == 0 || part.len == 0 ? NULL : memmem(s.ptr, s.len, part.ptr, part.len);
+
+    FUNC_UNUSED;
+    return func_put_int(TYPE_INT4, at != NULL ? at - s.ptr + 1 : part.len == 0, out);
+}
+
+enum { TRIM_LEFT = 1, TRIM_RIGHT = 2 };
+
+static struct bytes trim_bytes(struct bytes s, struct bytes set, unsigned ends)
+{
+    bool goes[UINT8_MAX + 1] = {false};
+
+    for (size_t i = 0; i < set.len; i++)
+        goes[set.ptr[i]] = true;
+    while ((ends & TRIM_LEFT) != 0 && s.len > 0 && goes[s.ptr[0]])
+        s = bytes_of(s.ptr + 1, s.len - 1);
+    while ((ends & TRIM_RIGHT) != 0 && s.len > 0 && goes[s.ptr[s.len - 1]])
+        s.len--;
+    return s;
+}
+
+#define TRIM_FUNC(fname, ends)                                                                  \
+    static enum status fname(FUNC_ARGS)                                                         \
+    {                                                                                           \
+        FUNC_UNUSED;                                                                            \
+        *out = (struct datum){.type = TYPE_BYTEA, .s = trim_bytes(args[0].s, args[1].s, ends)}; \
+        return ST_OK;                                                                           \
+    }
+TRIM_FUNC(bytea_btrim, TRIM_LEFT | TRIM_RIGHT)
+TRIM_FUNC(bytea_ltrim, TRIM_LEFT)
+TRIM_FUNC(bytea_rtrim, TRIM_RIGHT)
+
 static enum status put_sha2(enum sha2_kind kind, struct bytes data, struct arena *mem,
                             struct datum *out)
 {
@@ -293,8 +395,19 @@ SHA2_FUNC(512)
     {                                                                    \
         .name = fname, .n_args = 1, .args = {a}, .result = r, .call = fn \
     }
+#define OF_TWO(fname, r, fn, n, ...)                                                            \
+    {                                                                                           \
+        .name = fname, .n_args = n, .args = {TYPE_BYTEA, TYPE_BYTEA, __VA_ARGS__}, .result = r, \
+        .call = fn                                                                              \
+    }
 
 static const struct func table[] = {
+    OF_TWO("btrim", TYPE_BYTEA, bytea_btrim, 2, ),
+    OF_TWO("ltrim", TYPE_BYTEA, bytea_ltrim, 2, ),
+    OF_TWO("rtrim", TYPE_BYTEA, bytea_rtrim, 2, ),
+    OF_TWO("position", TYPE_INT4, bytea_position, 2, ),
+    OF_TWO("overlay", TYPE_BYTEA, bytea_overlay, 3, TYPE_INT4),
+    OF_TWO("overlay", TYPE_BYTEA, bytea_overlay, 4, TYPE_INT4, TYPE_INT4),
     F1("md5", TYPE_TEXT, TYPE_TEXT, md5_hex),
     F1("md5", TYPE_BYTEA, TYPE_TEXT, md5_hex),
     F1("sha224", TYPE_BYTEA, TYPE_BYTEA, sha224),

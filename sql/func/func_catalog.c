@@ -74,25 +74,66 @@ static enum status comment_of_column(FUNC_ARGS)
     return ST_OK;
 }
 
-static enum status visible(enum func_fact fact, FUNC_ARGS)
+static enum status tell_truth(const struct func_env *env, const struct func_question *q,
+                              struct arena *mem, struct datum *out)
 {
-    struct func_question q = {fact, args[0].i, 0, {0}, false};
     struct datum said;
-    enum status st = tell(env, &q, mem, &said);
+    enum status st = tell(env, q, mem, &said);
 
-    FUNC_UNUSED;
     *out = said.null ? datum_null(TYPE_BOOL) : datum_bool(said.s.ptr[0] == 't');
     return st;
 }
 
-static enum status is_visible(FUNC_ARGS)
+#define VISIBLE(fname, what)                                                                       \
+    static enum status fname(FUNC_ARGS)                                                            \
+    {                                                                                              \
+        FUNC_UNUSED;                                                                               \
+        return tell_truth(env, &(struct func_question){.fact = what, .oid = args[0].i}, mem, out); \
+    }
+VISIBLE(is_visible, FACT_VISIBLE)
+VISIBLE(function_is_visible, FACT_FUNCTION_VISIBLE)
+VISIBLE(type_is_visible, FACT_TYPE_VISIBLE)
+
+/* (index, [column,] property) */
+static enum status index_has(FUNC_ARGS)
 {
-    return visible(FACT_VISIBLE, env, args, n, mem, out, err);
+    struct func_question q = {FACT_INDEX_HAS, args[0].i, n > 2 ? args[1].i : 0, args[n - 1].s,
+                              false};
+
+    (void)err;
+    *out = datum_null(TYPE_BOOL);
+    return n > 2 && q.part < 1 ? ST_OK : tell_truth(env, &q, mem, out);
 }
 
-static enum status function_is_visible(FUNC_ARGS)
+/* Every index is a btree. */
+static enum status method_has(FUNC_ARGS)
 {
-    return visible(FACT_FUNCTION_VISIBLE, env, args, n, mem, out, err);
+    enum { BTREE_OID = 403 };
+    static const char *const has[] = {"can_order", "can_unique", "can_multi_col", "can_include"};
+
+    FUNC_UNUSED;
+    *out = datum_null(TYPE_BOOL);
+    if (args[0].i != BTREE_OID)
+        return ST_OK;
+    if (bytes_eq(args[1].s, bytes_str("can_exclude")))
+        *out = datum_bool(false);
+    for (size_t i = 0; i < sizeof has / sizeof has[0]; i++)
+        if (bytes_eq(args[1].s, bytes_str(has[i])))
+            *out = datum_bool(true);
+    return ST_OK;
+}
+
+static enum status current_query(FUNC_ARGS)
+{
+    FUNC_UNUSED;
+    return tell(env, &(struct func_question){.fact = FACT_QUERY}, mem, out);
+}
+
+/* (view, width): it is written as with `pretty`, one target a line. */
+static enum status view_wrapped(FUNC_ARGS)
+{
+    (void)n;
+    return view_definition(env, (struct datum[]){args[0], datum_bool(true)}, 2, mem, out, err);
 }
 
 static enum status always(FUNC_ARGS)
@@ -275,6 +316,14 @@ static const struct func table[] = {
     ASK_PRETTY("pg_get_viewdef", view_definition),
     F("pg_get_viewdef", TEXT, view_by_name, TYPE_TEXT),
     F("pg_get_viewdef", TEXT, view_by_name, TYPE_TEXT, TYPE_BOOL),
+    F("pg_get_viewdef", TEXT, view_wrapped, TYPE_OID, TYPE_INT4),
+    F("pg_index_has_property", BOOL, index_has, TYPE_REGCLASS, TYPE_TEXT),
+    F("pg_index_column_has_property", BOOL, index_has, TYPE_REGCLASS, TYPE_INT4, TYPE_TEXT),
+    F("pg_indexam_has_property", BOOL, method_has, TYPE_OID, TYPE_TEXT),
+    {.name = "current_query",
+     .result = TYPE_TEXT,
+     .volatility = FUNC_VOLATILE,
+     .call = current_query},
     ASK_PRETTY("pg_get_triggerdef", nothing),
     ASK_PRETTY("pg_get_ruledef", nothing),
     ASK("pg_get_statisticsobjdef_columns", TEXT, nothing),
@@ -291,7 +340,7 @@ static const struct func table[] = {
     F("shobj_description", TEXT, nothing, TYPE_OID, TYPE_NAME),
     F("col_description", TEXT, comment_of_column, TYPE_OID, TYPE_INT4),
     ASK("pg_table_is_visible", BOOL, is_visible),
-    ASK("pg_type_is_visible", BOOL, always),
+    ASK("pg_type_is_visible", BOOL, type_is_visible),
     ASK("pg_function_is_visible", BOOL, function_is_visible),
     ASK("pg_operator_is_visible", BOOL, always),
     ASK("pg_opclass_is_visible", BOOL, always),

@@ -26,6 +26,7 @@ extern const struct func_table func_uuid_table;    /* func_uuid.c */
 extern const struct func_table func_regex_table;   /* func_regex.c */
 extern const struct func_table func_catalog_table; /* func_catalog.c */
 extern const struct func_table func_rights_table;  /* func_rights.c */
+extern const struct func_table func_system_table;  /* func_system.c */
 extern const struct func_table oper_regex_table;
 extern const struct func_table func_session_table;   /* func_session.c */
 extern const struct func_table oper_arith_table;     /* oper_arith.c: two operands */

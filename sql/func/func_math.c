@@ -197,7 +197,7 @@ static enum status float_power(FUNC_ARGS)
     if (a == 0 && b < 0)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_ARGUMENT_FOR_POWER_FUNCTION,
                        "zero raised to a negative power is undefined");
-    if (a < 0 && !isinf(b) && floor(b) != b)
+    if (a < 0 && isfinite(b) && floor(b) != b)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_ARGUMENT_FOR_POWER_FUNCTION,
                        "a negative number raised to a non-integer power yields a complex result");
     return put_checked(isinf(a) || a == 0 ? a : b, pow(a, b), out, err);

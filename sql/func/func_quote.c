@@ -4,6 +4,7 @@
 #include "sql/func/func_int.h"
 #include "sql/parse/deparse.h"
 #include "sql/types/cast.h"
+#include "sql/types/utf8.h"
 
 static enum status take(struct buf *text, const struct func_env *env, struct arena *mem,
                         struct datum *out, struct err *err)
@@ -50,7 +51,9 @@ static enum status quote_literal(FUNC_ARGS)
 /* format() */
 
 struct spec {
-    size_t arg; /* 0: the next one */
+    bool width_given; /* by an argument: */
+    size_t width_arg; /* this one; 0: the next */
+    size_t arg;       /* 0: the next one */
     size_t width;
     bool left;
     uint8_t kind;
@@ -61,32 +64,57 @@ static enum status bad_format(const char *message, struct err *err)
     return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE, "%s", message);
 }
 
-static size_t take_number(struct bytes *in)
+static void skip(struct bytes *in)
 {
-    size_t v = 0;
-
-    for (; in->len > 0 && isdigit(in->ptr[0]) && v < 1000000; in->ptr++, in->len--)
-        v = v * 10 + (size_t)(in->ptr[0] - '0');
-    return v;
+    *in = bytes_of(in->ptr + 1, in->len - 1);
 }
 
-/* Behind the %: [position$][-][width]kind */
-static enum status read_spec(struct bytes *in, struct spec *out, struct err *err)
+static enum status take_number(struct bytes *in, size_t *out, struct err *err)
+{
+    for (*out = 0; in->len > 0 && isdigit(in->ptr[0]); skip(in)) {
+        *out = *out * 10 + (size_t)(in->ptr[0] - '0');
+        if (*out > INT32_MAX)
+            return err_set(err, ST_REJECT, SQLSTATE_NUMERIC_VALUE_OUT_OF_RANGE,
+                           "number is out of range");
+    }
+    return ST_OK;
+}
+
+/* n$, if that stands there; else *out is 0. */
+static enum status take_position(struct bytes *in, size_t *out, struct err *err)
 {
     struct bytes at = *in;
-    size_t number = take_number(&at);
+    enum status st = take_number(&at, out, err);
+
+    if (st != ST_OK || at.len == 0 || at.ptr[0] != '$' || at.ptr == in->ptr) {
+        *out = 0;
+        return st;
+    }
+    if (*out == 0)
+        return bad_format("format specifies argument 0, but arguments are numbered from 1", err);
+    *in = at;
+    skip(in);
+    return ST_OK;
+}
+
+/* Behind the %: [position$][-][width | *[position$]]kind */
+static enum status read_spec(struct bytes *in, struct spec *out, struct err *err)
+{
+    enum status st;
 
     *out = (struct spec){0};
-    if (at.len > 0 && at.ptr[0] == '$' && at.ptr != in->ptr) {
-        if (number == 0)
-            return bad_format("format specifies argument 0, but arguments are numbered from 1",
-                              err);
-        out->arg = number;
-        *in = bytes_of(at.ptr + 1, at.len - 1);
-    }
-    for (; in->len > 0 && in->ptr[0] == '-'; in->ptr++, in->len--)
+    st = take_position(in, &out->arg, err);
+    if (st != ST_OK)
+        return st;
+    for (; in->len > 0 && in->ptr[0] == '-'; skip(in))
         out->left = true;
-    out->width = take_number(in);
+    out->width_given = in->len > 0 && in->ptr[0] == '*';
+    if (out->width_given)
+        skip(in);
+    st = out->width_given ? take_position(in, &out->width_arg, err)
+                          : take_number(in, &out->width, err);
+    if (st != ST_OK)
+        return st;
     if (in->len == 0)
         return bad_format("unterminated format() type specifier", err);
     out->kind = in->ptr[0];
@@ -103,8 +131,11 @@ static enum status put_spec(const struct spec *s, const struct datum *v, const s
 {
     struct buf text = {0};
     struct bytes value = v->null ? bytes_str("") : datum_output(v, env, mem);
-    size_t blanks;
+    size_t blanks, len;
+    enum status st = limit_value(env, mem, (uint64_t)out->len + s->width, err);
 
+    if (st != ST_OK)
+        return st;
     if (s->kind == 'I' && v->null)
         return err_set(err, ST_REJECT, SQLSTATE_NULL_VALUE_NOT_ALLOWED,
                        "null values cannot be formatted as an SQL identifier");
@@ -116,7 +147,8 @@ static enum status put_spec(const struct spec *s, const struct datum *v, const s
         put_literal(&text, value);
     else
         buf_put(&text, value.ptr, value.len);
-    blanks = text.len < s->width ? s->width - text.len : 0;
+    len = utf8_count(buf_bytes(&text));
+    blanks = len < s->width ? s->width - len : 0;
     for (size_t i = 0; !s->left && i < blanks; i++)
         buf_put_u8(out, ' ');
     buf_put(out, text.ptr, text.len);
@@ -126,12 +158,38 @@ static enum status put_spec(const struct spec *s, const struct datum *v, const s
     return limit_length(env, out->len, err);
 }
 
+/* Argument number `wanted`, or with 0 the next one. */
+static enum status take_arg(size_t wanted, size_t n, size_t *io_next, size_t *out, struct err *err)
+{
+    *out = wanted != 0 ? wanted : *io_next;
+    *io_next = *out + 1;
+    return *out < n ? ST_OK : bad_format("too few arguments for format()", err);
+}
+
+/* Of any type whose text is an integer. A negative one aligns to the left. */
+static enum status take_width(const struct datum *v, const struct func_env *env, struct arena *mem,
+                              struct spec *io, struct err *err)
+{
+    struct datum width = {0};
+    enum status st = ST_OK;
+
+    if (!v->null)
+        TRY(datum_from_text(TYPE_INT4, datum_output(v, env, mem), mem, &width, err));
+    if (width.i == INT32_MIN)
+        return err_set(err, ST_REJECT, SQLSTATE_NUMERIC_VALUE_OUT_OF_RANGE,
+                       "number is out of range");
+    io->left |= width.i < 0;
+    io->width = (size_t)(width.i < 0 ? -width.i : width.i);
+out:
+    return st;
+}
+
 static enum status format(FUNC_ARGS)
 {
     struct bytes in = args[0].s;
     struct buf text = {0};
     struct spec s;
-    size_t next = 1;
+    size_t next = 1, at;
     enum status st = ST_OK;
 
     if (args[0].null) {
@@ -149,13 +207,12 @@ static enum status format(FUNC_ARGS)
             continue;
         }
         TRY(read_spec(&in, &s, err));
-        if (s.arg != 0)
-            next = s.arg;
-        if (next >= n) {
-            st = bad_format("too few arguments for format()", err);
-            goto out;
+        if (s.width_given) {
+            TRY(take_arg(s.width_arg, n, &next, &at, err));
+            TRY(take_width(&args[at], env, mem, &s, err));
         }
-        TRY(put_spec(&s, &args[next++], env, mem, &text, err));
+        TRY(take_arg(s.arg, n, &next, &at, err));
+        TRY(put_spec(&s, &args[at], env, mem, &text, err));
     }
     return take(&text, env, mem, out, err);
 out:

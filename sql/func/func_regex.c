@@ -68,21 +68,26 @@ void func_regex_free(struct func_regex *l)
     free(l);
 }
 
-/* PostgreSQL's escapes for borders of words: \y \Y \m \M, and \Z; \b is a backspace, \B a backslash. */
+/* PostgreSQL's escapes for borders of words: \y \Y \m \M, and \Z; \b is a backspace, \B a backslash; \u and \U are code points.
+ * Behind ***= all is literal, and ***: says nothing new. */
 static struct bytes translated(struct bytes pattern, struct arena *mem)
 {
+    bool literal = pattern.len >= 4 && memcmp(pattern.ptr, "***=", 4) == 0;
+    bool prefixed = literal || (pattern.len >= 4 && memcmp(pattern.ptr, "***:", 4) == 0);
     struct buf out = {0};
     struct bytes copy;
     bool in_set = false;
 
-    for (size_t i = 0; i < pattern.len; i++) {
+    for (size_t i = prefixed ? 4 : 0; i < pattern.len; i++) {
         static const char *const words[][2] = {
             {"y", "\\b"}, {"Y", "\\B"},   {"m", "\\b(?=\\w)"}, {"M", "\\b(?<=\\w)"},
             {"Z", "\\z"}, {"b", "\\x08"}, {"B", "\\\\"}};
         uint8_t c = pattern.ptr[i];
         const char *word = NULL;
 
-        if (c != '\\' || i + 1 == pattern.len) {
+        if (literal && c < 0x80 && !isalnum(c))
+            buf_put_u8(&out, '\\');
+        if (literal || c != '\\' || i + 1 == pattern.len) {
             in_set = c == '[' || (in_set && c != ']');
             buf_put_u8(&out, c);
             continue;
@@ -92,6 +97,9 @@ static struct bytes translated(struct bytes pattern, struct arena *mem)
             word = words[k][0][0] == (char)c ? words[k][1] : word;
         if (word != NULL) {
             buf_put(&out, word, strlen(word));
+        } else if ((c == 'u' || c == 'U') && pattern.len - i > (c == 'u' ? 4u : 8u)) {
+            buf_printf(&out, "\\x{%.*s}", c == 'u' ? 4 : 8, (const char *)pattern.ptr + i + 1);
+            i += c == 'u' ? 4 : 8;
         } else {
             buf_put_u8(&out, '\\');
             buf_put_u8(&out, c);

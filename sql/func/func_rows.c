@@ -135,6 +135,25 @@ static enum status expand_array(ROWS_ARGS)
     return st == ST_OK ? put_pair(s, item, number, mem, out, err) : st;
 }
 
+/* {name=value, name} */
+static enum status split_options(ROWS_ARGS)
+{
+    struct datum name, value = datum_null(TYPE_TEXT);
+    enum status st = unnest(s, mem, &name, err);
+    const uint8_t *equals;
+
+    if (st != ST_OK)
+        return st;
+    equals = name.null || name.s.len == 0 ? NULL : memchr(name.s.ptr, '=', name.s.len);
+    if (equals != NULL) {
+        value = name;
+        name.s.len = (size_t)(equals - name.s.ptr);
+        value.s = bytes_of(equals + 1, value.s.len - name.s.len - 1);
+    }
+    name.type = value.type = TYPE_TEXT;
+    return put_pair(s, name, value, mem, out, err);
+}
+
 /* The items of what the function of this name makes of the same arguments. */
 static enum status items_of(const char *name, ROWS_ARGS)
 {
@@ -262,7 +281,7 @@ static enum status keywords(ROWS_ARGS)
     return record_make(fields, columns->n, s->env, mem, out, err);
 }
 
-/* What tools ask about things that Meridian does not have: partitions, options of relations. */
+/* What tools ask about things that Meridian does not have: partitions. */
 static enum status no_rows(ROWS_ARGS)
 {
     (void)s;
@@ -332,7 +351,7 @@ static const struct func table[] = {
      .gives_rows = true,
      .next = keywords},
     ROWS("pg_partition_ancestors", TYPE_REGCLASS, &relid, no_rows, TYPE_REGCLASS),
-    ROWS("pg_options_to_table", TYPE_RECORD, &options, no_rows, TYPE_ARRAY_OF(TEXT)),
+    ROWS("pg_options_to_table", TYPE_RECORD, &options, split_options, TYPE_ARRAY_OF(TEXT)),
 };
 
 const struct func_table func_rows_table = {table, sizeof table / sizeof table[0]};

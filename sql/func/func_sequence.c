@@ -8,7 +8,7 @@ static enum status need_sequences(const struct func_env *env, struct err *err)
                                             "sequences cannot be used here");
 }
 
-static enum status nextval(FUNC_ARGS)
+static enum status next_identity(FUNC_ARGS)
 {
     int64_t v;
     enum status st = ST_OK;
@@ -17,6 +17,17 @@ static enum status nextval(FUNC_ARGS)
     TRY(need_sequences(env, err));
     TRY(env->sequences->next(env->sequences->next_arg, args[0].i, &v, err));
     st = func_put_int(TYPE_INT8, v, out);
+out:
+    return st;
+}
+
+static enum status nextval(FUNC_ARGS)
+{
+    enum status st = ST_OK;
+
+    TRY(need_sequences(env, err));
+    TRY(env->sequences->check_next(env->sequences->arg, args[0].i, err));
+    TRY(next_identity(env, args, n, mem, out, err));
 out:
     return st;
 }
@@ -78,6 +89,13 @@ out:
         .name = #fname, .n_args = n, .args = {__VA_ARGS__}, .result = TYPE_INT8, \
         .volatility = FUNC_VOLATILE, .call = fname                               \
     }
+
+const struct func func_next_identity = {.name = "nextval",
+                                        .n_args = 1,
+                                        .args = {TYPE_REGCLASS},
+                                        .result = TYPE_INT8,
+                                        .volatility = FUNC_VOLATILE,
+                                        .call = next_identity};
 
 static const struct func table[] = {
     SEQ(nextval, 1, TYPE_REGCLASS),

@@ -2,7 +2,10 @@
 #include <math.h>
 
 #include "sql/func/func_int.h"
+#include "sql/types/array.h"
+#include "sql/types/cast.h"
 #include "sql/types/numeric.h"
+#include "sql/types/type_ops.h"
 
 static enum status out_of_range(const char *what, struct err *err)
 {
@@ -22,7 +25,7 @@ static double sin_to_90(double x)
 
 static double sind(double x)
 {
-    double sign = x < 0 ? -1 : 1;
+    double sign = copysign(1, x);
 
     x = fmod(fabs(x), 360);
     if (x > 180) {
@@ -71,11 +74,6 @@ static double cot(double x)
     return 1 / tan(x);
 }
 
-static double degrees(double x)
-{
-    return x / RADIANS_PER_DEGREE;
-}
-
 static double radians(double x)
 {
     return x * RADIANS_PER_DEGREE;
@@ -92,7 +90,7 @@ static enum status put_result(double in, double result, struct datum *out, struc
 #define OF_ONE(X)                                                                            \
     X(sin) X(cos) X(tan) X(cot) X(asin) X(acos) X(atan) X(sind) X(cosd) X(tand) X(cotd)      \
     X(asind) X(acosd) X(atand) X(sinh) X(cosh) X(tanh) X(asinh) X(acosh) X(atanh) X(cbrt)    \
-    X(degrees) X(radians)
+    X(radians)
 #define DEFINE(f)                                             \
     static enum status call_##f(FUNC_ARGS)                    \
     {                                                         \
@@ -101,6 +99,14 @@ static enum status put_result(double in, double result, struct datum *out, struc
     }
 OF_ONE(DEFINE)
 /* clang-format on */
+
+static enum status degrees(FUNC_ARGS)
+{
+    double v = args[0].d / RADIANS_PER_DEGREE;
+
+    FUNC_UNUSED;
+    return isinf(v) && !isinf(args[0].d) ? out_of_range("value", err) : func_put_double(v, out);
+}
 
 static enum status call_atan2(FUNC_ARGS)
 {
@@ -148,6 +154,51 @@ static enum status lcm(FUNC_ARGS)
     FUNC_UNUSED;
     return put_magnitude(args[0].type, product == 0 ? 0 : product / divisor(args[0].i, args[1].i),
                          out, err);
+}
+
+/* Euclid's, with as many digits behind the point as either has. NaN of what is not finite. */
+static enum status numeric_gcd(FUNC_ARGS)
+{
+    const struct numeric *a = args[0].n, *b = args[1].n, *rest;
+    int scale = numeric_scale(a) > numeric_scale(b) ? numeric_scale(a) : numeric_scale(b);
+    struct arena work[2];
+    enum status st = ST_OK;
+
+    FUNC_UNUSED;
+    if (numeric_is_nan(a) || numeric_is_inf(a) || numeric_is_nan(b) || numeric_is_inf(b))
+        return datum_from_text(TYPE_NUMERIC, bytes_str("NaN"), mem, out, err);
+    arena_init(&work[0], 0);
+    arena_init(&work[1], 0);
+    for (size_t i = 0; numeric_sign(b) != 0; i++) {
+        arena_reset(&work[i % 2]);
+        TRY(limit_time(env, err));
+        TRY(numeric_mod(a, b, &work[i % 2], &rest, err));
+        a = numeric_copy(b, &work[i % 2]);
+        b = numeric_copy(rest, &work[i % 2]);
+    }
+    *out = (struct datum){.type = TYPE_NUMERIC};
+    TRY(numeric_round(numeric_abs(numeric_copy(a, mem), mem), scale, NUMERIC_TRUNC, mem, &out->n,
+                      err));
+out:
+    arena_fini(&work[0]);
+    arena_fini(&work[1]);
+    return st;
+}
+
+static enum status numeric_lcm(FUNC_ARGS)
+{
+    const struct numeric *v;
+    enum status st = numeric_gcd(env, args, n, mem, out, err);
+
+    if (st != ST_OK || numeric_is_nan(out->n) || numeric_sign(out->n) == 0)
+        return st;
+    TRY(numeric_div(args[0].n, out->n, mem, &v, err));
+    TRY(numeric_round(v, 0, NUMERIC_ROUND, mem, &v, err));
+    TRY(numeric_mul(v, args[1].n, mem, &v, err));
+    TRY(numeric_round(numeric_abs(v, mem), numeric_scale(out->n), NUMERIC_TRUNC, mem, &out->n,
+                      err));
+out:
+    return st;
 }
 
 static enum status factorial(FUNC_ARGS)
@@ -260,6 +311,31 @@ out:
     return st;
 }
 
+/* (value, lower bounds of the buckets in their order) */
+static enum status bucket_among(FUNC_ARGS)
+{
+    struct array_iter it;
+    struct datum bound;
+    int64_t bucket = 0;
+
+    FUNC_UNUSED;
+    array_open(&args[1], &it);
+    if (it.shape.n_dims > 1)
+        return err_set(err, ST_REJECT, SQLSTATE_ARRAY_SUBSCRIPT_ERROR,
+                       "thresholds must be one-dimensional array");
+    if (type_ops(args[0].type)->key_class == TYPE_UNKNOWN)
+        return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_FUNCTION,
+                       "could not identify a comparison function for type %s",
+                       type_called(args[0].type).s);
+    while (array_next(&it, mem, &bound)) {
+        if (bound.null)
+            return err_set(err, ST_REJECT, SQLSTATE_NULL_VALUE_NOT_ALLOWED,
+                           "thresholds array must not contain NULLs");
+        bucket += datum_cmp(&args[0], &bound) >= 0;
+    }
+    return func_put_int(TYPE_INT4, bucket, out);
+}
+
 #define FN(fname, r, fn, ...)                                                                    \
     {                                                                                            \
         .name = fname, .n_args = sizeof((enum sql_type[]){__VA_ARGS__}) / sizeof(enum sql_type), \
@@ -269,17 +345,22 @@ out:
 #define N        TYPE_NUMERIC
 #define ENTRY(f) FN(#f, D, call_##f, D),
 
-static const struct func table[] = {FN("atan2", D, call_atan2, D, D),
-                                    FN("atan2d", D, call_atan2d, D, D),
-                                    FN("gcd", TYPE_INT4, gcd, TYPE_INT4, TYPE_INT4),
-                                    FN("gcd", TYPE_INT8, gcd, TYPE_INT8, TYPE_INT8),
-                                    FN("lcm", TYPE_INT4, lcm, TYPE_INT4, TYPE_INT4),
-                                    FN("lcm", TYPE_INT8, lcm, TYPE_INT8, TYPE_INT8),
-                                    FN("factorial", N, factorial, TYPE_INT8),
-                                    FN("min_scale", TYPE_INT4, min_scale, N),
-                                    FN("trim_scale", N, trim_scale, N),
-                                    FN("width_bucket", TYPE_INT4, width_bucket, D, D, D, TYPE_INT4),
-                                    FN("width_bucket", TYPE_INT4, width_bucket, N, N, N, TYPE_INT4),
-                                    OF_ONE(ENTRY)};
+static const struct func table[] = {
+    FN("atan2", D, call_atan2, D, D),
+    FN("degrees", D, degrees, D),
+    FN("atan2d", D, call_atan2d, D, D),
+    FN("gcd", TYPE_INT4, gcd, TYPE_INT4, TYPE_INT4),
+    FN("gcd", TYPE_INT8, gcd, TYPE_INT8, TYPE_INT8),
+    FN("lcm", TYPE_INT4, lcm, TYPE_INT4, TYPE_INT4),
+    FN("lcm", TYPE_INT8, lcm, TYPE_INT8, TYPE_INT8),
+    FN("gcd", N, numeric_gcd, N, N),
+    FN("lcm", N, numeric_lcm, N, N),
+    FN("width_bucket", TYPE_INT4, bucket_among, FUNC_COMPATIBLE, FUNC_COMPATIBLE_ARRAY),
+    FN("factorial", N, factorial, TYPE_INT8),
+    FN("min_scale", TYPE_INT4, min_scale, N),
+    FN("trim_scale", N, trim_scale, N),
+    FN("width_bucket", TYPE_INT4, width_bucket, D, D, D, TYPE_INT4),
+    FN("width_bucket", TYPE_INT4, width_bucket, N, N, N, TYPE_INT4),
+    OF_ONE(ENTRY)};
 
 const struct func_table func_trig_table = {table, sizeof table / sizeof table[0]};

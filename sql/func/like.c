@@ -5,6 +5,23 @@
 
 enum match { MATCH_NO, MATCH_YES, MATCH_BAD_PATTERN, MATCH_STOPPED };
 
+static bool is_literal(uint8_t c, int escape)
+{
+    return c != '%' && c != '_' && c != escape;
+}
+
+/* The first place from t on at which what follows a %, from p on, can begin. No character begins with a byte that goes on another. */
+static size_t next_start(struct bytes text, size_t t, struct bytes pat, size_t p, int escape)
+{
+    if (p == pat.len)
+        return text.len;
+    if (!is_literal(pat.ptr[p], escape))
+        return t;
+    while (t < text.len && text.ptr[t] != pat.ptr[p])
+        t++;
+    return t;
+}
+
 /* Greedy with one point to go back to: a later % makes an earlier one settle. */
 static enum match match(const struct func_env *env, struct bytes text, struct bytes pat, int escape,
                         struct err *err)
@@ -18,7 +35,7 @@ static enum match match(const struct func_env *env, struct bytes text, struct by
     for (;;) {
         if (p < pat.len && pat.ptr[p] == '%' && (int)pat.ptr[p] != escape) {
             back_p = ++p;
-            back_t = t;
+            back_t = t = next_start(text, t, pat, p, escape);
             continue;
         }
         if (p == pat.len && t == text.len)
@@ -46,8 +63,7 @@ static enum match match(const struct func_env *env, struct bytes text, struct by
             return MATCH_NO;
         if (limit_work(env, &work, p - back_p + 1, err) != ST_OK)
             return MATCH_STOPPED;
-        back_t += utf8_step(text, back_t);
-        t = back_t;
+        back_t = t = next_start(text, back_t + utf8_step(text, back_t), pat, back_p, escape);
         p = back_p;
     }
 }

@@ -122,6 +122,13 @@ static bool has_prefix(struct bytes text, const char *upper)
            (isupper(text.ptr[0]) != 0) == (isupper(text.ptr[1]) != 0);
 }
 
+/* Behind TM it has no padding. */
+static bool is_padded_name(struct bytes text)
+{
+    return (text.len >= 5 && strncasecmp((const char *)text.ptr, "month", 5) == 0) ||
+           (text.len >= 3 && strncasecmp((const char *)text.ptr, "day", 3) == 0);
+}
+
 struct format format_read(struct bytes text, struct arena *mem)
 {
     struct format f = {arena_alloc(mem, (text.len + 1) * sizeof *f.items), 0};
@@ -132,7 +139,7 @@ struct format format_read(struct bytes text, struct arena *mem)
 
         if (!quoted) {
             for (; has_prefix(text, "FM") || has_prefix(text, "TM"); text = skip(text, 2))
-                item.fill |= has_prefix(text, "FM");
+                item.fill |= has_prefix(text, "FM") || is_padded_name(skip(text, 2));
             if (read_code(text, &item)) {
                 text = skip(text, item.text.len);
                 item.ordinal = has_prefix(text, "TH");

@@ -119,7 +119,9 @@ column_constraint(A) ::= UNIQUE(T) nulls_distinct(N) opt_definition. {
 column_constraint(A) ::= PRIMARY(T) KEY opt_definition. {
     A = constraint_new(p, COLUMN_PRIMARY_KEY, T.pos);
 }
-column_constraint(A) ::= CHECK(T) LP expr(E) RP. {
+opt_no_inherit ::= .
+opt_no_inherit ::= NO INHERIT.
+column_constraint(A) ::= CHECK(T) LP expr(E) RP opt_no_inherit. {
     A = constraint_new(p, COLUMN_CHECK, T.pos);
     A->expr = E;
 }

@@ -45,6 +45,7 @@ struct sql_database_options {
     const char
         *audit; /* role whose rights say which statements the log tells of; borrowed; NULL: none */
     struct metrics *metrics;
+    int64_t start_us;        /* when the node started, since the Unix epoch */
     int64_t history_ns;      /* as the stores keep it */
     size_t statement_memory; /* budget of one statement's arena, bytes; 0: 256 MiB; more is 53200 */
     unsigned

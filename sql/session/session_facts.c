@@ -99,6 +99,57 @@ static struct bytes tell_index(const struct session *s, const struct func_questi
                : bytes_str(pg_index_text(source, t, ix, (size_t)q->part));
 }
 
+static struct bytes truth(bool b)
+{
+    return bytes_str(b ? "t" : "f");
+}
+
+static struct bytes tell_index_has(const struct session *s, const struct func_question *q)
+{
+    const struct table *t;
+    const struct index *ix = pg_index(s->catalog, q->oid, &t);
+    bool of_column = ix != NULL && q->part > 0 && (size_t)q->part <= ix->n_parts;
+    enum key_dir dir = of_column ? ix->parts[q->part - 1].dir : KEY_ASC;
+    const struct {
+        const char *name;
+        bool of_column, has;
+    } all[] = {{"clusterable", false, false},
+               {"index_scan", false, true},
+               {"bitmap_scan", false, false},
+               {"backward_scan", false, true},
+               {"asc", true, !key_is_desc(dir)},
+               {"desc", true, key_is_desc(dir)},
+               {"nulls_first", true, key_has_nulls_first(dir)},
+               {"nulls_last", true, !key_has_nulls_first(dir)},
+               {"orderable", true, true},
+               {"distance_orderable", true, false},
+               {"returnable", true, true},
+               {"search_array", true, true},
+               {"search_nulls", true, true}};
+
+    for (size_t i = 0; ix != NULL && (of_column || q->part == 0) && i < sizeof all / sizeof all[0];
+         i++)
+        if (all[i].of_column == of_column && bytes_eq(q->about, bytes_str(all[i].name)))
+            return truth(all[i].has);
+    return (struct bytes){0};
+}
+
+/* Those of the system always are. */
+static bool type_is_visible(const struct session *s, int64_t oid)
+{
+    uint32_t id = type_user_id(type_by_oid((uint32_t)oid));
+    const struct object *o = catalog_object_by_id(s->catalog, id != 0 ? id : pg_id(oid));
+
+    return o == NULL || (o->kind != OBJECT_ENUM && o->kind != OBJECT_DOMAIN) ||
+           names_find_type(s->catalog, s->env.path, &(struct qual_name){.name = o->name}) == o;
+}
+
+/* Of a simple query its whole text, else that of the portal's statement. */
+static const char *running_text(const struct session *s)
+{
+    return s->text != NULL ? s->text : s->running != NULL ? s->running->prepared->text : NULL;
+}
+
 static struct bytes tell_comment(const struct session *s, const struct func_question *q)
 {
     struct pg_place place;
@@ -146,7 +197,13 @@ static struct bytes answer(const struct session *s, const struct func_question *
         return o == NULL || o->view == NULL ? (struct bytes){0}
                                             : bytes_str(pg_view_text(&source, o->view));
     case FACT_VISIBLE:
-        return relation_of(s, q->oid, &r) ? bytes_str(r.visible ? "t" : "f") : (struct bytes){0};
+        return relation_of(s, q->oid, &r) ? truth(r.visible) : (struct bytes){0};
+    case FACT_TYPE_VISIBLE:
+        return truth(type_is_visible(s, q->oid));
+    case FACT_INDEX_HAS:
+        return tell_index_has(s, q);
+    case FACT_QUERY:
+        return not_null(running_text(s) == NULL ? NULL : arena_strdup(mem, running_text(s)));
     case FACT_ARGUMENTS:
     case FACT_IDENTITY:
     case FACT_RESULT:
@@ -375,6 +432,7 @@ void session_open_facts(struct session *s)
                                      .act_as = act_as,
                                      .arg = s};
     s->env.catalog = &s->facts;
+    s->env.node_start_us = s->db->opts.start_us;
     s->env.runs = &s->pool;
     s->env.activities = s->db->activities;
     s->env.topology = s->db->opts.topology;

@@ -9,150 +9,307 @@
 
 enum { RIGHT_NAME_MAX = 64 };
 
-/* 'SELECT, INSERT WITH GRANT OPTION': one of them is enough. */
-static enum status has_any(const struct session *s, uint32_t role, const struct object *o,
-                           struct bytes text, bool *out, struct err *err)
-{
-    static const char with[] = " with grant option";
-    const char *p = (const char *)text.ptr, *end = p + text.len;
+/* What a claim can ask for, and what the role has of that: bits of enum right, or of enum membership. */
+struct held {
+    unsigned askable, rights, grantable;
+};
 
+enum membership { MEMBER_BY_SET_ROLE = 1, MEMBER_INHERITS = 2 };
+
+static struct bytes trimmed(struct bytes s)
+{
+    while (s.len > 0 && s.ptr[0] == ' ')
+        s = bytes_of(s.ptr + 1, s.len - 1);
+    while (s.len > 0 && s.ptr[s.len - 1] == ' ')
+        s.len--;
+    return s;
+}
+
+/* Takes the words off its end, if they stand there. */
+static bool take_suffix(struct bytes *io, const char *words)
+{
+    size_t len = strlen(words);
+
+    if (io->len < len || strncasecmp((const char *)io->ptr + io->len - len, words, len) != 0)
+        return false;
+    io->len -= len;
+    return true;
+}
+
+/* 0: it is none. */
+static unsigned right_asked(enum func_claim_on on, struct bytes word, bool *out_grantable)
+{
+    *out_grantable = take_suffix(&word, " with grant option") ||
+                     (on == CLAIM_ROLE && take_suffix(&word, " with admin option"));
+    if (on != CLAIM_ROLE)
+        return rights_named((const char *)word.ptr, word.len);
+    if (take_suffix(&word, "member"))
+        return word.len == 0 ? MEMBER_BY_SET_ROLE : 0;
+    return take_suffix(&word, "usage") && word.len == 0 ? MEMBER_INHERITS : 0;
+}
+
+/* 'SELECT, INSERT WITH GRANT OPTION': one of them is enough. */
+static enum status has_any(const struct func_claim *q, struct held held, bool *out, struct err *err)
+{
     *out = false;
-    while (p <= end) {
-        const char *comma = p == end ? NULL : memchr(p, ',', (size_t)(end - p));
-        const char *stop = comma == NULL ? end : comma, *next = stop + 1;
+    for (size_t at = 0, end; at <= q->rights.len; at = end + 1) {
+        struct bytes word;
         bool grantable;
         unsigned right;
 
-        while (p < stop && *p == ' ')
-            p++;
-        while (stop > p && stop[-1] == ' ')
-            stop--;
-        grantable = stop - p > (long)(sizeof with - 1) &&
-                    strncasecmp(stop - (sizeof with - 1), with, sizeof with - 1) == 0;
-        right = rights_named(p, (size_t)(stop - p) - (grantable ? sizeof with - 1 : 0));
-        if (right == 0 || (right & rights_of_kind(o->kind)) == 0)
+        for (end = at; end < q->rights.len && q->rights.ptr[end] != ',';)
+            end++;
+        word = end == at ? bytes_str("") : trimmed(bytes_of(q->rights.ptr + at, end - at));
+        right = right_asked(q->on, word, &grantable);
+        if ((right & held.askable) == 0)
             return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
                            "unrecognized privilege type: \"%.*s\"",
-                           (int)(stop - p < RIGHT_NAME_MAX ? stop - p : RIGHT_NAME_MAX), p);
-        *out |= (rights_held(s->who.by, role, o, grantable) & right) != 0;
-        p = next;
+                           (int)(word.len < RIGHT_NAME_MAX ? word.len : RIGHT_NAME_MAX),
+                           (const char *)word.ptr);
+        *out |= ((grantable ? held.grantable : held.rights) & right) != 0;
     }
     return ST_OK;
 }
 
-static enum status find_role(const struct session *s, const struct func_claim *q, uint32_t *out,
+static const char *name_of(const struct func_named *n, struct arena *mem)
+{
+    return n->name.ptr == NULL ? NULL : arena_strndup(mem, (const char *)n->name.ptr, n->name.len);
+}
+
+static enum status find_role(const struct session *s, const struct func_named *role, uint32_t *out,
                              struct arena *mem, struct err *err)
 {
-    const struct object *o;
+    const char *name = name_of(role, mem);
+    const struct object *o = name == NULL ? NULL : roles_find(s->who.by, &s->who.shown, name);
 
-    *out = s->env.user->role;
-    if (!q->other)
-        return ST_OK;
-    if (q->role.ptr == NULL) {
-        *out = pg_role_id(q->role_oid);
-        return ST_OK;
-    }
-    *out = ACL_PUBLIC;
-    if (bytes_eq(q->role, bytes_str("public")))
-        return ST_OK;
-    o = roles_find(s->who.by, &s->who.shown,
-                   arena_strndup(mem, (const char *)q->role.ptr, q->role.len));
-    if (o == NULL)
-        return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT, "role \"%.*s\" does not exist",
-                       (int)q->role.len, (const char *)q->role.ptr);
-    *out = o->id;
+    if (name != NULL && o == NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT, "role \"%s\" does not exist",
+                       name);
+    *out = o != NULL ? o->id : pg_role_id(role->oid);
     return ST_OK;
 }
 
-/* Tables of the system have no rights: everybody reads them. */
-static enum status find_relation(const struct session *s, const struct func_claim *q,
-                                 struct arena *mem, struct object *out, struct err *err)
+/* What belongs to the system has no list of rights: everybody may use it, and superusers may do all. */
+static struct object system_object(enum object_kind kind)
 {
-    const struct object *o = NULL;
-    struct qual_name name;
-    enum status st = ST_OK;
+    static const struct acl_item used = {ACL_PUBLIC, CATALOG_SUPERUSER,
+                                         RIGHT_SELECT | RIGHT_USAGE | RIGHT_EXECUTE, 0};
+    static const struct acl everybody = {&used, 1};
 
-    if (q->name.ptr != NULL) {
-        TRY(names_split(q->name, mem, &name, err));
-        if (virtual_pg_find(name.schema, name.name) != NULL)
-            return ST_NOTFOUND;
-        o = names_find(s->catalog, s->env.path, &name);
-        if (o == NULL)
-            return names_missing(&(struct qual_name){.schema = name.schema, .name = name.name},
-                                 err);
-    } else {
-        o = catalog_object_by_id(s->catalog, pg_id(q->oid));
-        if (o == NULL || (o->table == NULL && o->view == NULL && o->sequence == NULL))
-            return ST_NOTFOUND;
-    }
-    if (q->on == CLAIM_SEQUENCE && o->sequence == NULL)
-        return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a sequence",
-                       o->name);
-    if (s->as_of != 0 && !catalog_is_temp(o->id)) /* the rights of today count */
+    return (struct object){.kind = kind, .owner = CATALOG_SUPERUSER, .acl = &everybody};
+}
+
+/* The rights of today count, whatever time is read. ST_NOTFOUND: it is gone. */
+static enum status as_of_today(const struct session *s, const struct object *o, struct object *out)
+{
+    if (s->as_of != 0 && !catalog_is_temp(o->id))
         o = catalog_object_by_id(s->who.by, o->id);
     if (o == NULL)
         return ST_NOTFOUND;
     *out = *o;
+    return ST_OK;
+}
+
+/* *out_system: the table of the system that it is, or NULL. */
+static enum status find_relation(const struct session *s, const struct func_claim *q,
+                                 struct arena *mem, struct object *out,
+                                 const struct virtual_table **out_system, struct err *err)
+{
+    bool by_name = q->object.name.ptr != NULL;
+    const struct object *o;
+    struct qual_name name = {0};
+    enum status st = ST_OK;
+
+    if (by_name)
+        TRY(names_split(q->object.name, mem, &name, err));
+    *out_system =
+        by_name ? virtual_pg_find(name.schema, name.name) : virtual_pg_by_oid(q->object.oid);
+    *out = system_object(OBJECT_TABLE);
+    if (*out_system != NULL)
+        return ST_OK;
+    o = by_name ? names_find(s->catalog, s->env.path, &name)
+                : catalog_object_by_id(s->catalog, pg_id(q->object.oid));
+    if (o == NULL && by_name)
+        return names_missing(&(struct qual_name){.schema = name.schema, .name = name.name}, err);
+    if (o == NULL || (o->table == NULL && o->view == NULL && o->sequence == NULL))
+        return ST_NOTFOUND;
+    if (q->on == CLAIM_SEQUENCE && o->sequence == NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a sequence",
+                       o->name);
+    st = as_of_today(s, o, out);
 out:
     return st;
 }
 
-static enum status find_object(const struct session *s, const struct func_claim *q,
-                               struct arena *mem, struct object *out, struct err *err)
+static enum status find_database(const struct session *s, const char *name, struct object *out,
+                                 struct err *err)
 {
-    const char *name = arena_strndup(mem, (const char *)q->name.ptr, q->name.len);
-    uint32_t id;
+    *out = rights_database(s->who.by);
+    if (name == NULL || strcmp(name, out->name) == 0)
+        return ST_OK;
+    return err_set(err, ST_REJECT, SQLSTATE_INVALID_CATALOG_NAME, "database \"%s\" does not exist",
+                   name);
+}
 
-    if (q->on == CLAIM_DATABASE) {
-        *out = rights_database(s->who.by);
-        if (q->name.ptr == NULL || strcmp(name, out->name) == 0)
-            return ST_OK;
-        return err_set(err, ST_REJECT, SQLSTATE_INVALID_CATALOG_NAME,
-                       "database \"%s\" does not exist", name);
-    }
-    if (q->on != CLAIM_SCHEMA)
-        return find_relation(s, q, mem, out, err);
-    if (q->name.ptr == NULL
-            ? q->oid == PG_OID_CATALOG || q->oid == PG_OID_INFO
-            : strcmp(name, "pg_catalog") == 0 || strcmp(name, "information_schema") == 0)
-        return ST_NOTFOUND;
-    id = q->name.ptr == NULL ? pg_id(q->oid) : catalog_schema(s->catalog, name);
-    if (id == 0 && q->name.ptr != NULL)
+static enum status find_schema(const struct session *s, const char *name, int64_t oid,
+                               struct object *out, struct err *err)
+{
+    uint32_t id = name == NULL ? pg_id(oid) : catalog_schema(s->catalog, name);
+
+    *out = system_object(OBJECT_SCHEMA);
+    if (name == NULL ? oid == PG_OID_CATALOG || oid == PG_OID_INFO
+                     : strcmp(name, "pg_catalog") == 0 || strcmp(name, "information_schema") == 0)
+        return ST_OK;
+    if (id == 0 && name != NULL)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_SCHEMA_NAME, "schema \"%s\" does not exist",
                        name);
     *out = rights_schema(s->catalog, id);
     return id == 0 ? ST_NOTFOUND : ST_OK;
 }
 
-/* Of what belongs to the system: everybody may read it and nobody else may do more. */
-static bool is_system(const struct func_claim *q)
+/* A function or a type, by a text as `reg` reads it. Everybody may use a type. */
+static enum status find_registered(struct session *s, const struct func_named *n, enum sql_type reg,
+                                   struct arena *mem, struct object *out, struct err *err)
 {
-    return q->name.ptr != NULL || q->oid == PG_OID_CATALOG || q->oid == PG_OID_INFO ||
-           virtual_pg_by_oid(q->oid) != NULL;
+    int64_t oid = n->oid;
+    const struct object *o;
+    struct bytes name;
+    enum status st = ST_OK;
+
+    TRY(n->name.ptr != NULL ? s->facts.oid_of(s, reg, n->name, &oid, err)
+                            : s->facts.name_of(s, reg, oid, mem, &name));
+    o = catalog_object_by_id(s->catalog, pg_id(oid));
+    *out = system_object(reg == TYPE_REGTYPE ? OBJECT_SCHEMA : OBJECT_FUNCTION);
+    if (reg != TYPE_REGTYPE && o != NULL && o->function != NULL)
+        st = as_of_today(s, o, out);
+out:
+    return st;
+}
+
+/* There is one language, and one tablespace. */
+static enum status find_only(const struct func_claim *q, struct object *out, struct err *err)
+{
+    enum { SQL_OID = 14, DEFAULT_TABLESPACE_OID = 1663 };
+    bool language = q->on == CLAIM_LANGUAGE;
+    struct bytes name = q->object.name;
+
+    *out = system_object(OBJECT_SCHEMA);
+    if (name.ptr == NULL)
+        return q->object.oid == (language ? SQL_OID : DEFAULT_TABLESPACE_OID) ? ST_OK : ST_NOTFOUND;
+    if (bytes_eq(name, bytes_str(language ? "sql" : "pg_default")))
+        return ST_OK;
+    return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT, "%s \"%.*s\" does not exist",
+                   language ? "language" : "tablespace", (int)name.len, (const char *)name.ptr);
+}
+
+static struct held held_on(const struct session *s, uint32_t role, const struct object *o)
+{
+    return (struct held){rights_of_kind(o->kind), rights_held(s->who.by, role, o, false),
+                         rights_held(s->who.by, role, o, true)};
+}
+
+/* Adds what the role has on the column of the claim, or on any. ST_NOTFOUND: none has the number. */
+static enum status add_columns(const struct session *s, const struct func_claim *q, uint32_t role,
+                               const struct object *o, const struct virtual_table *system,
+                               struct held *io, struct err *err)
+{
+    size_t n = system != NULL     ? system->n_columns
+               : o->table != NULL ? o->table->n_columns
+               : o->view != NULL  ? o->view->n_columns
+                                  : 0;
+    const struct column *columns = o->table != NULL  ? o->table->columns
+                                   : o->view != NULL ? o->view->columns
+                                                     : NULL;
+    bool found = q->on == CLAIM_ANY_COLUMN;
+    int64_t number = 0;
+
+    io->askable = rights_of_kind(OBJECT_COLUMN);
+    for (size_t i = 0; i < n; i++) {
+        const char *name = system != NULL ? system->columns[i].name : columns[i].name;
+        const struct object *given;
+
+        if (system == NULL && columns[i].hidden)
+            continue;
+        number++;
+        if (q->on == CLAIM_COLUMN &&
+            (q->column.name.ptr != NULL ? !bytes_eq(q->column.name, bytes_str(name))
+                                        : q->column.oid != number))
+            continue;
+        found = true;
+        given = system != NULL ? NULL
+                               : rights_column(s->who.by, o,
+                                               o->table != NULL ? columns[i].id : (uint32_t)i + 1);
+        io->rights |= given != NULL ? held_on(s, role, given).rights : 0;
+        io->grantable |= given != NULL ? held_on(s, role, given).grantable : 0;
+    }
+    if (found || q->column.name.ptr == NULL)
+        return found ? ST_OK : ST_NOTFOUND;
+    return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
+                   "column \"%.*s\" of relation \"%s\" does not exist", (int)q->column.name.len,
+                   (const char *)q->column.name.ptr, system != NULL ? system->name : o->name);
+}
+
+static struct held membership(const struct catalog *c, uint32_t role, uint32_t of)
+{
+    unsigned all = MEMBER_BY_SET_ROLE | MEMBER_INHERITS;
+    bool super = roles_is_superuser(c, role);
+
+    return (struct held){all,
+                         (super || roles_is_member(c, role, of) ? MEMBER_BY_SET_ROLE : 0) |
+                             (roles_has_rights_of(c, role, of) ? MEMBER_INHERITS : 0),
+                         super || roles_may_grant(c, role, of) ? all : 0};
+}
+
+static enum status find_held(struct session *s, const struct func_claim *q, uint32_t role,
+                             struct arena *mem, struct held *out, struct err *err)
+{
+    const struct virtual_table *system = NULL;
+    struct object o;
+    uint32_t of;
+    enum status st = ST_OK;
+
+    if (q->on == CLAIM_ROLE) {
+        TRY(find_role(s, &q->object, &of, mem, err));
+        *out = membership(s->who.by, role, of);
+        return ST_OK;
+    }
+    if (q->on == CLAIM_DATABASE)
+        TRY(find_database(s, name_of(&q->object, mem), &o, err));
+    else if (q->on == CLAIM_SCHEMA)
+        TRY(find_schema(s, name_of(&q->object, mem), q->object.oid, &o, err));
+    else if (q->on == CLAIM_LANGUAGE || q->on == CLAIM_TABLESPACE)
+        TRY(find_only(q, &o, err));
+    else if (q->on == CLAIM_FUNCTION || q->on == CLAIM_TYPE)
+        TRY(find_registered(s, &q->object, q->on == CLAIM_TYPE ? TYPE_REGTYPE : TYPE_REGPROCEDURE,
+                            mem, &o, err));
+    else
+        TRY(find_relation(s, q, mem, &o, &system, err));
+    *out = held_on(s, role, &o);
+    if (q->on == CLAIM_TYPE || q->on == CLAIM_LANGUAGE || q->on == CLAIM_TABLESPACE)
+        out->askable = q->on == CLAIM_TABLESPACE ? RIGHT_CREATE : RIGHT_USAGE;
+    if (q->on == CLAIM_COLUMN || q->on == CLAIM_ANY_COLUMN)
+        TRY(add_columns(s, q, role, &o, system, out, err));
+out:
+    return st;
 }
 
 enum status session_may(void *arg, const struct func_claim *q, bool *out, struct err *err)
 {
     struct session *s = arg;
-    struct object o;
+    uint32_t role = s->env.user->role;
+    struct held held;
     struct arena mem;
-    uint32_t role;
     enum status st = ST_OK;
 
     if (s->catalog == NULL || s->who.by == NULL)
         return ST_NOTFOUND;
     arena_init(&mem, 0);
-    TRY(find_role(s, q, &role, &mem, err));
-    st = find_object(s, q, &mem, &o, err);
-    if (st == ST_NOTFOUND && is_system(q)) {
-        unsigned right = rights_named((const char *)q->rights.ptr, q->rights.len);
-
-        *out = roles_is_superuser(s->who.by, role) || right == RIGHT_SELECT || right == RIGHT_USAGE;
-        st = ST_OK;
-        goto out;
-    }
-    TRY(st);
-    TRY(has_any(s, role, &o, q->rights, out, err));
+    if (q->other && q->on != CLAIM_ROLE && bytes_eq(q->role.name, bytes_str("public")))
+        role = ACL_PUBLIC;
+    else if (q->other)
+        TRY(find_role(s, &q->role, &role, &mem, err));
+    TRY(find_held(s, q, role, &mem, &held, err));
+    TRY(has_any(q, held, out, err));
 out:
     arena_fini(&mem);
     return st;

@@ -17,14 +17,13 @@ struct session_sequences {
     uint32_t latest; /* what lastval() tells; 0 nothing */
 };
 
-/* One of these is enough. An identity column takes its values whoever writes the row. */
+/* One of these is enough. */
 static enum status check_right(const struct session *s, const struct object *o, unsigned rights,
                                struct err *err)
 {
     const struct object *now;
 
-    if (s->env.user->superuser || rights == 0 || catalog_is_temp(o->id) ||
-        (o->sequence->identity && (rights & RIGHT_USAGE) != 0))
+    if (s->env.user->superuser || rights == 0 || catalog_is_temp(o->id))
         return ST_OK;
     now = catalog_object_by_id(s->who.by, o->id);
     return now != NULL && (rights_held(s->who.by, s->env.user->role, now, false) & rights) != 0
@@ -100,6 +99,17 @@ static void see(struct session_sequences *q, uint32_t id, int64_t v)
     k->last = v;
 }
 
+static enum status check_next(void *arg, int64_t oid, struct err *err)
+{
+    struct session *s = arg;
+    const struct object *o =
+        s->catalog == NULL ? NULL : catalog_object_by_id(s->catalog, pg_id(oid));
+
+    /* One that is not known is being made by this statement, or next() refuses it. */
+    return o == NULL || o->sequence == NULL ? ST_OK
+                                            : check_right(s, o, RIGHT_USAGE | RIGHT_UPDATE, err);
+}
+
 static enum status next(void *arg, int64_t oid, int64_t *out, struct err *err)
 {
     struct session *s = arg;
@@ -107,7 +117,7 @@ static enum status next(void *arg, int64_t oid, int64_t *out, struct err *err)
     const struct object *o;
     enum status st = ST_OK;
 
-    TRY(sequence_of(s, oid, RIGHT_USAGE | RIGHT_UPDATE, &o, err));
+    TRY(sequence_of(s, oid, 0, &o, err));
     TRY(check_writable(s, o, "nextval", err));
     TRY(is_own(s, o) ? sequence_next_own(s->txn, o, out, err)
                      : sequence_next(s->db->sequences, o, &how, out, err));
@@ -208,6 +218,7 @@ void session_open_sequences(struct session *s)
 {
     s->sequences = xcalloc(1, sizeof *s->sequences);
     s->sequences->calls = (struct func_sequences){.of_column = of_column,
+                                                  .check_next = check_next,
                                                   .next = next,
                                                   .current = current,
                                                   .set = set,

@@ -13,11 +13,12 @@ static enum status oid_in(const struct type_input *in, struct datum *out, struct
 {
     struct datum v = {.type = TYPE_INT8};
     struct type_input number = *in;
-    enum status st = type_int8.input(&number, &v, NULL);
+    struct err why;
+    enum status st = type_int8.input(&number, &v, &why);
 
-    if (st != ST_OK)
+    if (st != ST_OK && strcmp(why.sqlstate, SQLSTATE_NUMERIC_VALUE_OUT_OF_RANGE) != 0)
         return type_bad_text(out->type, in->text, err);
-    if (v.i < INT32_MIN || v.i > UINT32_MAX)
+    if (st != ST_OK || v.i < INT32_MIN || v.i > UINT32_MAX)
         return err_set(err, ST_REJECT, SQLSTATE_NUMERIC_VALUE_OUT_OF_RANGE,
                        "value \"%.*s\" is out of range for type %s", (int)in->text.len,
                        (const char *)in->text.ptr, type_info(out->type)->name);

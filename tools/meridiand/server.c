@@ -8,6 +8,7 @@
 #include <string.h>
 #include <strings.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "base/check.h"
@@ -389,6 +390,7 @@ static enum status open_sql(struct server *sv, const struct options *o, struct l
 {
     struct sql_database_options opts = {.space = sv->space,
                                         .jobs = sv->jobs,
+                                        .start_us = (int64_t)time(NULL) * (NS_PER_S / NS_PER_US),
                                         .history_ns = o->history_ns,
                                         .log = log,
                                         .audit = o->audit,

@@ -1,0 +1,25 @@
+-- Functions of numbers, bytes, formats and system information, at their edges.
+select gcd(1071::numeric, 462.00), lcm(1071::numeric, 46.2), gcd(0.0,0), lcm(0::numeric,1.5), gcd('inf'::numeric,1), lcm(-4.5,6);
+select width_bucket(5, array[1,3,5,8]), width_bucket(0.5, array[1,3]), width_bucket('b'::text, array['a','c']), width_bucket(1,'{}'::int[]);
+select width_bucket(5, array[1,null]);
+select degrees(1e308);
+select power(-2.5::float8,'NaN'), cotd('-0'), sind('-0'), tand('-0'), cotd(0), cotd(180), sind(180), sind(-180), sind(360);
+select format('|%10s|%-10s|%*s|%*s|%-*s|', 'foo','foo',10,'é',-10,'foo',10,'foo'), format('|%*2$s|', 'foo', 10, 'bar'), format('|%1$*2$s|', 'foo', 10, 'bar'), format('%3$s %2$s %s','a','b','c'), format('%*s|',null,'a');
+select format('%99999999999s','a');
+select format('%*s','x','a');
+select format('%s %s', variadic array['a','b']), concat_ws(',', variadic array[1,2]);
+select overlay('\x1234567890'::bytea placing '\002\003'::bytea from 2 for 3), overlay('\x12'::bytea placing '\x3456' from 5), overlay('\x123456'::bytea placing '\x' from 2 for -1), position('\x5678'::bytea in '\x1234567890'::bytea), position(''::bytea in ''::bytea);
+select trim('\x9012'::bytea from '\x1234567890'::bytea), trim(leading '\x9012'::bytea from '\x1234567890'::bytea), rtrim('\x1234567890'::bytea, '\x9012'::bytea), bit_length('\x123456'::bytea);
+select encode('\x00015c41ff', 'escape'), decode('123\000456\\', 'escape'), encode('a','HEX'), get_bit('\x1234567890'::bytea, 30), set_byte('\x1234567890'::bytea, 4, 64);
+select decode('\x41','escape');
+select '\xc3a9'::bytea like '__'::bytea, 'abc'::bytea not like 'a%'::bytea, 'a_'::bytea like 'a$_'::bytea escape '$'::bytea, 'abc'::bytea ~~ '%c';
+select 'a' ~ '(?i)A', 'a.b' ~ '***=a.b', 'ab' ~ '[[:<:]]ab[[:>:]]', 'a b' ~ '(?x) a\ b', 'é' ~ '\u00e9', 'ab' ~ '(?<=a)b';
+select pg_my_temp_schema(), pg_is_other_temp_schema(2200), pg_trigger_depth(), pg_notification_queue_usage(), pg_current_logfile(), pg_safe_snapshot_blocking_pids(1), pg_postmaster_start_time() <= now(), pg_conf_load_time() <= now(), pg_ts_dict_is_visible(1), (select count(*) from pg_listening_channels());
+select current_query();
+select * from pg_options_to_table(array['a=1','b','c=x=y']);
+select '32958209582039852935'::oid;
+select to_char(date '2002-04-20', 'TMMonth|TMDay|Month');
+create table mf (a int, b int);
+create index mf_i on mf (a desc, b nulls first);
+select p, pg_index_column_has_property('mf_i', 1, p), pg_index_column_has_property('mf_i', 2, p), pg_index_column_has_property('mf_i', 3, p), pg_index_has_property('mf_i', p), pg_indexam_has_property(403, p) from unnest('{asc,nulls_first,backward_scan,can_unique,nothing}'::text[]) p;
+drop table mf;
