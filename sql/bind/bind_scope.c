@@ -309,6 +309,20 @@ void note_shadowing(struct binder *b, struct block *k, size_t lo, size_t hi, con
     }
 }
 
+/* In a kept query relations have aliases, which no schema can stand before: it goes, unless another relation would be meant then. */
+static void forget_schema(const struct block *k, const struct block *home, const struct expr *e)
+{
+    struct expr *own = (struct expr *)(uintptr_t)e; /* whoever keeps a tree owns it */
+    int n = e->column.n_names;
+
+    for (; k != home; k = k->outer)
+        if (block_has_table(k, NULL, e->column.names[n - 2]))
+            return;
+    own->column.names[0] = e->column.names[n - 2];
+    own->column.names[1] = e->column.names[n - 1];
+    own->column.n_names = 2;
+}
+
 enum status bind_column(struct binder *b, struct block *k, const struct expr *e, struct bx **out,
                         struct err *err)
 {
@@ -335,6 +349,8 @@ enum status bind_column(struct binder *b, struct block *k, const struct expr *e,
     }
     if (found == NULL)
         return bind_other_name(b, k, e, out, err);
+    if (schema != NULL && b->opts->uses != NULL)
+        forget_schema(k, home, e);
     if (found->join != NULL) /* columns of several relations go by its name */
         note_shadowing(b, home, home->scope_lo, home->scope.n, name);
     return scope_value(b, k, home, (size_t)(found - home->scope.cols), e->pos, out, err);

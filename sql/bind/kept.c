@@ -330,7 +330,7 @@ static enum status check_kept(const struct bind_options *opts, const struct view
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED, "this query cannot be kept: %s",
                   why.msg);
-    st = err_hint(err, "Give columns of the same name different aliases.");
+    st = err_hint(err, "Give columns and tables of the same name different aliases.");
 out:
     return st;
 }

@@ -19,4 +19,7 @@ CREATE VIEW wr_merged (c1, c2, c3, c4, c5, c6) AS SELECT * FROM wr FULL JOIN wr2
 CREATE VIEW wr_left (c1, c2, c3, c4, c5, c6) AS SELECT * FROM wr LEFT JOIN wr2 USING (id), wr2 again;
 SELECT * FROM wr_merged ORDER BY 1;
 SELECT *, pg_typeof(c1) FROM wr_left;
+-- Columns with their schema.
+CREATE VIEW wr_schema AS SELECT public.wr.id FROM public.wr WHERE EXISTS (SELECT FROM wr2 WHERE b > public.wr.y);
+SELECT * FROM wr_schema;
 DROP TABLE wr, wr2 CASCADE;
