@@ -211,18 +211,27 @@ enum status driver_ask(struct driver *d, enum driver_wish wish, struct err *err)
 
 static enum status check_residency(struct driver *d, const struct driver_manual *m, struct err *err)
 {
+    const struct wanted_source *source = d->o.wanted;
+    struct wanted_range *left = NULL;
+    size_t n_left = 0;
     struct view v;
     enum status st;
 
     TRY(driver_look(d, 0, &v, err));
+    if (source != NULL) /* afterwards: what is dropped in between is seen twice, not never */
+        TRY(source->look_left(source->arg, &v.mem, &left, &n_left, err));
     for (size_t i = 0; i < m->n_coming; i++) {
         const struct wanted_range *w = view_forbids(&v, m->group, m->coming[i].node);
 
         if (w == NULL)
+            w = view_keeps(&v, left, n_left, m->group, m->coming[i].node);
+        if (w == NULL)
             continue;
         (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                       "node %u is outside the residency of %s", m->coming[i].node, w->object);
-        st = err_hint(err, "Change its policy first, or name other tablets: ALTER CLUSTER GROUP n");
+        st = err_hint(err, "%s, or name other tablets: ALTER CLUSTER GROUP n",
+                      w->policy != NULL ? "Change its policy first"
+                                        : "Wait until its history is over");
         break;
     }
 out:

@@ -154,23 +154,32 @@ static bool lacks_cut(const struct view *v, size_t i)
  * half is to leave, it is cut once more, just behind its first key. The log stays where it is, with next to no keys; the rest has a new log, and may go.
  */
 
-static bool is_inside(const struct view *v, const struct policy *p, node_id node)
+static bool is_inside(const struct topology *t, const struct policy *p, node_id node)
 {
-    size_t at = topology_find(&v->t, node);
+    size_t at = topology_find(t, node);
 
-    return at == v->t.n || policy_find(&p->residency, v->t.nodes[at].at.region) != NULL;
+    return at == t->n || policy_find(&p->residency, t->nodes[at].at.region) != NULL;
 }
 
 /* Its log may hold rows of w, which were written while it was within w's residency. */
-static bool has_logged(const struct view *v, const struct topology_tablet *tb,
+static bool has_logged(const struct topology *t, const struct topology_tablet *tb,
                        const struct wanted_range *w)
 {
     bool has = tb->old_log && w->policy->residency.n > 0 && bytes_cmp(tb->start, w->start) < 0 &&
                bytes_cmp(tb->start, w->owner_start) >= 0;
 
-    for (size_t i = 0; has && i < v->t.n_replicas; i++)
-        has = v->t.replicas[i].group != tb->group || is_inside(v, w->policy, v->t.replicas[i].node);
+    for (size_t i = 0; has && i < t->n_replicas; i++)
+        has = t->replicas[i].group != tb->group || is_inside(t, w->policy, t->replicas[i].node);
     return has;
+}
+
+const struct policy *wanted_in_log(const struct topology *t, const struct topology_tablet *tb,
+                                   const struct wanted_range *all, size_t n)
+{
+    for (size_t k = wanted_begun(all, n, tb->start); tb->old_log && k < n; k++)
+        if (has_logged(t, tb, &all[k]))
+            return all[k].policy;
+    return NULL;
 }
 
 /* Its own policy would take its log to where rows in it must not be. */
@@ -182,7 +191,7 @@ static bool would_leak(const struct view *v, const struct topology_tablet *tb)
          k++)
         if (v->wanted[k].policy->residency.n > 0 &&
             !policy_is_inside(own, &v->wanted[k].policy->residency) &&
-            has_logged(v, tb, &v->wanted[k]))
+            has_logged(&v->t, tb, &v->wanted[k]))
             return true;
     return false;
 }
@@ -380,9 +389,39 @@ const struct wanted_range *view_forbids(const struct view *v, group_id group, no
     for (size_t i = 0; i < v->n_wanted; i++) {
         const struct wanted_range *w = &v->wanted[i];
 
-        if (w->policy->residency.n > 0 && !is_inside(v, w->policy, node) &&
-            (overlaps(keys, w) || (tb != NULL && has_logged(v, tb, w))))
+        if (w->policy->residency.n > 0 && !is_inside(&v->t, w->policy, node) &&
+            (overlaps(keys, w) || (tb != NULL && has_logged(&v->t, tb, w))))
             return w;
+    }
+    return NULL;
+}
+
+static bool is_in_region_of(const struct view *v, group_id group, node_id node)
+{
+    size_t at = topology_find(&v->t, node);
+    bool is = at == v->t.n;
+
+    for (size_t i = 0; !is && i < v->t.n_replicas; i++) {
+        size_t other =
+            v->t.replicas[i].group == group ? topology_find(&v->t, v->t.replicas[i].node) : v->t.n;
+
+        is = other < v->t.n && strcmp(v->t.nodes[other].at.region, v->t.nodes[at].at.region) == 0;
+    }
+    return is;
+}
+
+const struct wanted_range *view_keeps(const struct view *v, const struct wanted_range *left,
+                                      size_t n_left, group_id group, node_id node)
+{
+    if (group != 0 && n_left > 0 && find_seen(v, group) == NULL) /* its keys may be any */
+        return is_in_region_of(v, group, node) ? NULL : &left[0];
+    for (size_t i = 0; i < v->t.n_tablets; i++) {
+        const struct topology_tablet *tb = &v->t.tablets[i];
+
+        for (size_t k = 0; k < n_left && (group == 0 || tb->group == group); k++)
+            if (bytes_cmp(left[k].start, tb->start) <= 0 && bytes_cmp(tb->start, left[k].end) < 0 &&
+                !is_in_region_of(v, tb->group, node))
+                return &left[k];
     }
     return NULL;
 }

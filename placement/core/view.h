@@ -66,6 +66,9 @@ uint64_t view_hash(const struct view *v);
 bool view_blocked(const struct view *v, char *out, size_t size);
 /* Keys of that group (0: of any) whose residency forbids a new replica on the node; NULL: there are none. Needs no plan. */
 const struct wanted_range *view_forbids(const struct view *v, group_id group, node_id node);
+/* The same for what dropped tables have left (wanted_source.look_left): a tablet that begins there comes to no region where it is not. */
+const struct wanted_range *view_keeps(const struct view *v, const struct wanted_range *left,
+                                      size_t n_left, group_id group, node_id node);
 /* Keys of that group (0: of any) that survive what their policy promises, and would not without this node, which is up; NULL: there are none. In place of a plan. */
 const struct wanted_range *view_needs(struct view *v, group_id group, node_id node);
 /* Can the tablets that have keys of v->wanted (in any order; their policies are not looked at) come to be as p wants them? 53000: what nodes have held of one is in the way. In

@@ -1,6 +1,7 @@
 #include "sql/catalog/placement.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "placement/core/policy.h"
 #include "sql/catalog/row.h"
@@ -175,6 +176,23 @@ bool place_lets_out(const struct catalog *c, const struct table *t)
     for (size_t i = 0; out && rows != NULL && i < rows->n; i++)
         out = lets_out(c, &(struct place){.table = t, .value = &rows->values[i]}, catalog);
     return out;
+}
+
+void place_hide_values(const struct catalog *c, const struct table *t, struct err *err)
+{
+    /* Classes whose messages name objects only: constraints, resources, locks, the operator. */
+    static const char *const plain[] = {"23", "53", "55", "57"};
+    bool keeps_message = false;
+
+    if (place_lets_out(c, t))
+        return;
+    for (size_t i = 0; i < sizeof plain / sizeof *plain; i++)
+        keeps_message |= strncmp(err->sqlstate, plain[i], 2) == 0;
+    if (!keeps_message) {
+        (void)snprintf(err->msg, sizeof err->msg, "a row of table \"%s\" is refused", t->name);
+        err->hint[0] = '\0';
+    }
+    (void)err_detail(err, "Values are not shown: they would leave the table's residency.");
 }
 
 bool place_has_residency(const struct catalog *c, const struct table *t)

@@ -1,11 +1,16 @@
 /* meridian.nodes, .regions, .latencies, .replicas: the nodes of the cluster as they report themselves. */
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "placement/core/topology.h"
+#include "sql/catalog/left.h"
 #include "sql/catalog/virtual.h"
 #include "sql/catalog/wanted.h"
+
+enum { LEFT_PATIENCE_MS = 1000 };
 
 const struct virtual_column virtual_nodes_columns[VIRTUAL_NODES_COLUMNS] = {
     {"node", TYPE_INT8},           {"address", TYPE_TEXT}, /* for the other nodes */
@@ -38,7 +43,7 @@ const struct virtual_column virtual_replicas_columns[VIRTUAL_REPLICAS_COLUMNS] =
     {"kind", TYPE_TEXT},                                /* voter, witness, read replica */
     {"leads", TYPE_BOOL},     {"preferred", TYPE_BOOL}, /* to lead, whenever it can */
     {"problem", TYPE_TEXT},                             /* NULL: it keeps up */
-    {"residency", TYPE_TEXT}, /* "eu, uk": of the tablet's first key; NULL: it has none */
+    {"residency", TYPE_TEXT}, /* "eu, uk": of the tablet's first key, or of its log; NULL: it has none */
 };
 
 static void look(const struct virtual_source *from, struct arena *mem, struct topology *out)
@@ -234,36 +239,82 @@ enum status virtual_fill_latencies(const struct virtual_source *from, struct vir
     return ST_OK;
 }
 
+/* What keeps tablets in their regions. */
+struct residencies {
+    struct wanted_range *wanted;
+    struct left_range *left;
+    size_t n_wanted, n_left;
+};
+
+static enum status find_residencies(const struct virtual_source *from, struct arena *mem,
+                                    struct residencies *out, struct err *err)
+{
+    const struct txn_options opts = {.mode = TXN_READ_ONLY,
+                                     .deadline_mono_ns =
+                                         mono_now() + LEFT_PATIENCE_MS * (int64_t)NS_PER_MS};
+    struct txn *t = NULL;
+    struct err why;
+
+    /* The table is wanted most where the catalog has no majority. Nothing can be moved then. */
+    if (txn_begin(from->space, &opts, &t, &why) != ST_OK ||
+        left_list(t, mem, &out->left, &out->n_left, &why) != ST_OK)
+        out->n_left = 0;
+    txn_free(t);
+    return catalog_ranges(from->catalog, mem, &out->wanted, &out->n_wanted, err);
+}
+
+static bool is_left(const struct residencies *all, struct bytes key)
+{
+    for (size_t i = 0; i < all->n_left; i++)
+        if (bytes_cmp(all->left[i].start, key) <= 0 && bytes_cmp(key, all->left[i].end) < 0)
+            return true;
+    return false;
+}
+
+static void regions_now(const struct topology *t, group_id group, struct policy_list *out)
+{
+    for (size_t i = 0; i < t->n_replicas && out->n < POLICY_REGIONS_MAX; i++) {
+        size_t at = t->replicas[i].group == group ? topology_find(t, t->replicas[i].node) : t->n;
+
+        if (at < t->n && policy_find(out, t->nodes[at].at.region) == NULL)
+            (void)snprintf(out->at[out->n++].name, LOCALITY_NAME_MAX + 1, "%s",
+                           t->nodes[at].at.region);
+    }
+}
+
 /* t->tablets are by group. */
 static const char *residency_of(const struct topology *t, group_id group,
-                                const struct wanted_range *wanted, size_t n_wanted,
-                                struct arena *mem)
+                                const struct residencies *all, struct arena *mem)
 {
     const struct topology_tablet key = {.group = group};
     const struct topology_tablet *tb =
         bsearch(&key, t->tablets, t->n_tablets, sizeof key, topology_tablet_by_group);
-    const struct policy *p = tb == NULL ? NULL : wanted_at(wanted, n_wanted, tb->start);
-    const char *all = NULL;
+    const struct policy *p = tb == NULL ? NULL : wanted_at(all->wanted, all->n_wanted, tb->start);
+    struct policy_list regions = {.n = 0};
+    const char *text = NULL;
 
-    for (size_t i = 0; p != NULL && i < p->residency.n; i++)
-        all = arena_printf(mem, "%s%s%s", i > 0 ? all : "", i > 0 ? ", " : "",
-                           p->residency.at[i].name);
-    return all;
+    if (tb != NULL && (p == NULL || p->residency.n == 0))
+        p = wanted_in_log(t, tb, all->wanted, all->n_wanted);
+    if (tb != NULL && is_left(all, tb->start))
+        regions_now(t, group, &regions);
+    else if (p != NULL)
+        regions = p->residency;
+    for (size_t i = 0; i < regions.n; i++)
+        text =
+            arena_printf(mem, "%s%s%s", i > 0 ? text : "", i > 0 ? ", " : "", regions.at[i].name);
+    return text;
 }
 
 enum status virtual_fill_replicas(const struct virtual_source *from, struct virtual_rows *out,
                                   struct err *err)
 {
-    struct wanted_range *wanted;
+    struct residencies all;
     struct topology t;
-    size_t n_wanted;
     enum status st;
 
-    TRY(catalog_ranges(from->catalog, out->mem, &wanted, &n_wanted, err));
+    TRY(find_residencies(from, out->mem, &all, err));
     look(from, out->mem, &t);
-    if (t.n_tablets == 0)
-        n_wanted = 0;
-    if (n_wanted > 0)
+    if (t.n_tablets > 0)
         qsort(t.tablets, t.n_tablets, sizeof *t.tablets, topology_tablet_by_group);
     for (size_t i = 0; i < t.n_replicas; i++) {
         const struct topology_replica *r = &t.replicas[i];
@@ -275,8 +326,7 @@ enum status virtual_fill_replicas(const struct virtual_source *from, struct virt
         *row++ = virtual_flag(r->leads);
         *row++ = virtual_flag(r->preferred);
         *row++ = virtual_text(r->problem);
-        *row = virtual_text(n_wanted == 0 ? NULL
-                                          : residency_of(&t, r->group, wanted, n_wanted, out->mem));
+        *row = virtual_text(t.n_tablets == 0 ? NULL : residency_of(&t, r->group, &all, out->mem));
     }
 out:
     return st;

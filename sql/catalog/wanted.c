@@ -456,7 +456,30 @@ out:
     return st;
 }
 
+static enum status look_left(void *arg, struct arena *mem, struct wanted_range **out, size_t *out_n,
+                             struct err *err)
+{
+    struct txn_patience how = {.deadline_mono_ns =
+                                   mono_now() + (int64_t)WANTED_PATIENCE_S * NS_PER_S};
+    struct catalog *c = NULL;
+    struct left_range *left;
+    struct txn *t = NULL;
+    enum status st;
+
+    TRY(catalog_cache_snapshot(arg, &how, &t, &c, err));
+    TRY(left_list(t, mem, &left, out_n, err));
+    TRY(txn_answer(t, err));
+    *out = arena_alloc(mem, (*out_n + 1) * sizeof **out);
+    for (size_t i = 0; i < *out_n; i++)
+        (*out)[i] = (struct wanted_range){
+            .start = left[i].start, .end = left[i].end, .object = "a dropped table or index"};
+out:
+    txn_free(t);
+    catalog_unref(c);
+    return st;
+}
+
 struct wanted_source catalog_wanted(struct catalog_cache *cache)
 {
-    return (struct wanted_source){cache, look};
+    return (struct wanted_source){cache, look, look_left};
 }

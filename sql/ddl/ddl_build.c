@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "sql/catalog/placement.h"
 #include "sql/catalog/roles.h"
 #include "sql/catalog/row.h"
 #include "sql/ddl/ddl_int.h"
@@ -498,7 +499,10 @@ static enum status fill_chunk(const struct build *b, struct err *err)
     TRY(chunk_init(&k, catalog, table, ix, s->mem, err));
     TRY(job_begin(s, &k.txn, err));
     txn_set_schema(k.txn, &lease);
-    TRY(fill_from(&k, s, err));
+    st = fill_from(&k, s, err);
+    if (st == ST_REJECT)
+        place_hide_values(catalog, table, err);
+    TRY(st);
     s->job.at = arena_copy(s->mem, buf_bytes(&k.next));
     s->job.n_done += k.n_rows;
     TRY(job_save(s, k.txn, err));

@@ -206,6 +206,9 @@ enum status ddl_check_new_keys(struct change *c, const struct table *t,
 /* WHERE column = value. policy NULL: RESET */
 enum status ddl_place_rows(struct change *c, const struct placement_stmt *s, const struct table *t,
                            const char *policy, struct err *err) MRD_CHECKED;
+/* LIKE: the new table `t` gets the policies that `from` has by row. 42P16: its indexes do not allow that. */
+enum status ddl_copy_placed_rows(struct change *c, const struct table *from, const struct table *t,
+                                 struct err *err) MRD_CHECKED;
 /* 42P16 if `t`, which is to take the place of `was` (NULL: it is new), has an index that does not begin with the column by which its rows are placed. */
 enum status ddl_check_region(const struct change *c, const struct table *was, const struct table *t,
                              struct err *err) MRD_CHECKED;

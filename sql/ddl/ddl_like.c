@@ -279,7 +279,9 @@ enum status ddl_like_texts(struct change *c, const struct create_table_stmt *s,
             TRY(copy_index_texts(c, o->table, t, OBJECT_PLACEMENT, err));
         if ((parts & LIKE_STORAGE) != 0 && !placed) {
             TRY(copy_text(c, o->id, PLACEMENT_OF_WHOLE, t, PLACEMENT_OF_WHOLE, err));
-            placed = catalog_object(c->catalog, o->id, PLACEMENT_OF_WHOLE) != NULL;
+            TRY(ddl_copy_placed_rows(c, o->table, t, err));
+            placed = catalog_object(c->catalog, o->id, PLACEMENT_OF_WHOLE) != NULL ||
+                     catalog_object(c->catalog, o->id, PLACEMENT_OF_ROWS) != NULL;
         }
     }
 out:

@@ -196,3 +196,27 @@ enum status ddl_place_rows(struct change *c, const struct placement_stmt *s, con
 out:
     return st;
 }
+
+enum status ddl_copy_placed_rows(struct change *c, const struct table *from, const struct table *t,
+                                 struct err *err)
+{
+    const struct placed_rows *rows = place_rows(c->catalog, from);
+    const struct column *column = t->columns;
+    struct placed_rows copy;
+    enum status st;
+
+    if (rows == NULL || t->n_levels > 0) /* an interleaved table goes with its parent */
+        return ST_OK;
+    while (strcmp(column->name, from->columns[from->indexes[0].parts[0].column].name) != 0)
+        column++; /* LIKE has copied it */
+    TRY(check_indexes(t, column, err));
+    copy = *rows;
+    copy.column = column->id;
+    st = ddl_put_in(
+        c,
+        (struct object){
+            .kind = OBJECT_PLACED_ROWS, .schema = t->id, .name = PLACEMENT_OF_ROWS, .rows = &copy},
+        true, err);
+out:
+    return st;
+}

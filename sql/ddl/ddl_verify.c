@@ -4,6 +4,7 @@
  * taken out again.
  */
 #include "base/check.h"
+#include "sql/catalog/placement.h"
 #include "sql/catalog/roles.h"
 #include "sql/catalog/row.h"
 #include "sql/ddl/ddl_alter.h"
@@ -334,6 +335,8 @@ static enum status ask_slice(const struct verify *v, struct err *err)
                                        .table = &asked},
                  err));
     st = ask_rows(v, &a, err);
+    if (st == ST_REJECT)
+        place_hide_values(catalog, t, err);
     if (st == ST_OK || st == ST_REJECT) {
         struct err why;
 
