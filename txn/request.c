@@ -321,7 +321,7 @@ static void note_writes(struct leader *l, const struct leader_commit *c)
 {
     size_t i;
 
-    if (load_count(leader_load(l), LOAD_WRITE, c->n_writes, &i))
+    if (!c->background && load_count(leader_load(l), LOAD_WRITE, c->n_writes, &i))
         load_sample(leader_load(l), c->writes[i].key);
 }
 

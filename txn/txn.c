@@ -63,7 +63,7 @@ enum status txn_begin(struct txn_space *s, const struct txn_options *opts, struc
     t->cancel = opts->cancel;
     t->lease = (struct txn_schema_lease){.from = -1, .until = TSTAMP_MAX};
     t->narrow = false;
-    t->schema = t->frees = t->named = t->lost_locks = false;
+    t->schema = t->frees = t->background = t->named = t->lost_locks = false;
     t->renew = NULL;
     t->pass.until = 0;
     t->over = t->wound = NULL;

@@ -52,6 +52,11 @@ void txn_frees_room(struct txn *t)
     t->frees = true;
 }
 
+void txn_in_background(struct txn *t)
+{
+    t->background = true;
+}
+
 /* Who wrote nothing has locks in one group, or asks several. */
 static group_id only_group(struct txn *t, bool *out_several)
 {
@@ -140,6 +145,7 @@ static enum status prepare(struct txn *t, bool *out_several, struct err *err)
     c->schema = t->schema;
     c->scope = txn_changed_rows(t);
     c->frees = t->frees;
+    c->background = t->background;
     c->fresh = !t->own_id;
     c->versioned = is_versioned(t, group);
     c->blind = t->op.at == 0;

@@ -8,7 +8,7 @@ enum {
     COMMIT_VERSIONED = 16,
     COMMIT_AHEAD = 32,
     COMMIT_SCOPE = 64,
-    COMMIT_FLAGS = 127
+    COMMIT_BACKGROUND = 128
 };
 enum {
     SCAN_REVERSE = 1,
@@ -125,11 +125,12 @@ static void put_commit(struct buf *b, const struct leader_commit *c)
     wire_put_id(b, c->id);
     buf_put_u64(b, (uint64_t)c->until);
     buf_put_u64(b, (uint64_t)c->firm_until);
-    buf_put_u8(b, (uint8_t)((c->schema ? COMMIT_SCHEMA : 0) | (c->fresh ? COMMIT_FRESH : 0) |
-                            (c->blind ? COMMIT_BLIND : 0) | (c->frees ? COMMIT_FREES : 0) |
-                            (c->versioned ? COMMIT_VERSIONED : 0) |
-                            (c->ahead.count != 0 ? COMMIT_AHEAD : 0) |
-                            (c->scope != NULL ? COMMIT_SCOPE : 0)));
+    buf_put_u8(
+        b,
+        (uint8_t)((c->schema ? COMMIT_SCHEMA : 0) | (c->fresh ? COMMIT_FRESH : 0) |
+                  (c->blind ? COMMIT_BLIND : 0) | (c->frees ? COMMIT_FREES : 0) |
+                  (c->versioned ? COMMIT_VERSIONED : 0) | (c->ahead.count != 0 ? COMMIT_AHEAD : 0) |
+                  (c->scope != NULL ? COMMIT_SCOPE : 0) | (c->background ? COMMIT_BACKGROUND : 0)));
     if (c->scope != NULL)
         wire_put_scope(b, c->scope);
     if (c->ahead.count != 0) {
@@ -202,13 +203,14 @@ static bool get_commit(struct rd *rd, struct arena *mem, struct leader_commit *c
     c->fresh = (flags & COMMIT_FRESH) != 0;
     c->blind = (flags & COMMIT_BLIND) != 0;
     c->frees = (flags & COMMIT_FREES) != 0;
+    c->background = (flags & COMMIT_BACKGROUND) != 0;
     c->versioned = (flags & COMMIT_VERSIONED) != 0;
     c->scope = (flags & COMMIT_SCOPE) != 0 ? get_scope(rd, mem) : NULL;
     if ((flags & COMMIT_AHEAD) != 0) {
         c->ahead.last = rd_u32(rd);
         c->ahead.count = rd_u32(rd);
     }
-    return (flags & ~COMMIT_FLAGS) == 0 && get_writes(rd, mem, c);
+    return get_writes(rd, mem, c);
 }
 
 static void put_part(struct buf *b, const struct leader_part *p)

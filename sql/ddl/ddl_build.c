@@ -499,6 +499,7 @@ static enum status fill_chunk(const struct build *b, struct err *err)
     TRY(chunk_init(&k, catalog, table, ix, s->mem, err));
     TRY(job_begin(s, &k.txn, err));
     txn_set_schema(k.txn, &lease);
+    txn_in_background(k.txn);
     st = fill_from(&k, s, err);
     if (st == ST_REJECT)
         place_hide_values(catalog, table, err);

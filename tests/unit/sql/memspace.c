@@ -1264,3 +1264,8 @@ void txn_frees_room(struct txn *t)
 {
     (void)t; /* memory has no disk */
 }
+
+void txn_in_background(struct txn *t)
+{
+    (void)t;
+}
