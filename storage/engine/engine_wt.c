@@ -48,9 +48,9 @@ _Static_assert(ENGINE_SESSIONS_MAX == 64, "the free sessions of a pool are the b
 /* Values never become overflow items; keys do above 3 KiB, and then only as separators.
  * A page that has outgrown memory_page_max is written and split by whoever comes next, and a checkpoint keeps inserts out of the page that it
  * writes. Either takes up to 10 ms a MB, for which the commits of the whole node may wait. */
-#define PAGES                                                                                      \
-    "leaf_page_max=16KB,leaf_key_max=16KB,leaf_value_max=64MB,internal_page_max=32KB,memory_page_" \
-    "max=1MB"
+#define PAGES                                                                          \
+    "leaf_page_max=16KB,leaf_key_max=16KB,leaf_value_max=64MB,internal_page_max=32KB," \
+    "memory_page_max=1MB"
 #define LOG_CONFIG "key_format=u,value_format=u," PAGES
 /* No prefix compression: making keys of it again cost 8% of all CPU under a write load. */
 #define DATA_CONFIG "key_format=u,value_format=u,log=(enabled=false)," PAGES
