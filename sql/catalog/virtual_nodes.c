@@ -254,12 +254,16 @@ static enum status find_residencies(const struct virtual_source *from, struct ar
                                          mono_now() + LEFT_PATIENCE_MS * (int64_t)NS_PER_MS};
     struct txn *t = NULL;
     struct err why;
+    enum status st = txn_begin(from->space, &opts, &t, &why);
 
-    /* The table is wanted most where the catalog has no majority. Nothing can be moved then. */
-    if (txn_begin(from->space, &opts, &t, &why) != ST_OK ||
-        left_list(t, mem, &out->left, &out->n_left, &why) != ST_OK)
-        out->n_left = 0;
+    if (st == ST_OK)
+        st = left_list(t, mem, &out->left, &out->n_left, &why);
     txn_free(t);
+    if (st != ST_OK && strcmp(why.sqlstate, SQLSTATE_DATA_CORRUPTED) == 0)
+        return err_set(err, st, SQLSTATE_DATA_CORRUPTED, "%.200s", why.msg);
+    /* The table is wanted most where the catalog has no majority. Nothing can be moved then. */
+    if (st != ST_OK)
+        out->n_left = 0;
     return catalog_ranges(from->catalog, mem, &out->wanted, &out->n_wanted, err);
 }
 
