@@ -209,34 +209,62 @@ enum status driver_ask(struct driver *d, enum driver_wish wish, struct err *err)
 
 /* Changes by hand */
 
-static enum status check_residency(struct driver *d, const struct driver_manual *m, struct err *err)
+/* As its leader knows them: a view lacks the borders of tablets that have not reported. May look again. ST_NOTFOUND: all have a leader, and it is none of them. */
+static enum status find_keys(struct driver *d, group_id group, struct view *io,
+                             struct pinned_range *out, struct err *err)
 {
-    const struct wanted_source *source = d->o.wanted;
-    struct wanted_range *left = NULL;
-    size_t n_left = 0;
-    struct view v;
+    const struct txn_patience how = {.cancel = &d->stop};
+    const struct topology_tablet *seen;
+    struct txn_tablet tablet;
     enum status st;
 
-    TRY(driver_look(d, 0, &v, err));
-    if (source != NULL) /* afterwards: what is dropped in between is seen twice, not never */
-        TRY(source->look_left(source->arg, &v.mem, &left, &n_left, err));
-    for (size_t i = 0; i < m->n_coming; i++) {
-        const struct wanted_range *w = view_forbids(&v, m->group, m->coming[i].node);
+    for (int i = 0; (seen = view_seen(io, group)) == NULL; i++) {
+        if (i > 1 && !io->t.partial)
+            return err_set(err, ST_NOTFOUND, SQLSTATE_UNDEFINED_OBJECT,
+                           "no node says that it leads tablet %llu", (unsigned long long)group);
+        if (i == LOOKS_MAX)
+            return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW, "group %llu has no leader",
+                           (unsigned long long)group);
+        if (i > 0)
+            mono_sleep_until(mono_now() + COURSE_SOON_MS * (int64_t)NS_PER_MS);
+        d->o.topology->look(d->o.topology->arg, &io->mem, &io->t);
+    }
+    TRY(txn_tablet_at(d->o.space, seen->start, &how, &io->mem, &tablet, err));
+    *out = (struct pinned_range){tablet.start, tablet.end};
+out:
+    return st;
+}
 
-        if (w == NULL)
-            w = view_keeps(&v, left, n_left, m->group, m->coming[i].node);
+static enum status check_coming(const struct view *v, const struct driver_manual *m,
+                                struct pinned_range keys, struct err *err)
+{
+    for (size_t i = 0; i < m->n_coming; i++) {
+        const struct wanted_range *w = view_forbids(v, m->group, keys, m->coming[i].node);
+
         if (w == NULL)
             continue;
         (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                       "node %u is outside the residency of %s", m->coming[i].node, w->object);
-        st = err_hint(err, "%s, or name other tablets: ALTER CLUSTER GROUP n",
-                      w->policy != NULL ? "Change its policy first"
-                                        : "Wait until its history is over");
-        break;
+        return err_hint(err, "Change its policy first (dropped rows keep theirs until they are "
+                             "gone), or name other tablets: ALTER CLUSTER GROUP n");
     }
+    return ST_OK;
+}
+
+/* Where all keys may come to these nodes, a group need not have a leader yet. */
+static enum status check_residency(struct driver *d, const struct driver_manual *m, struct err *err)
+{
+    struct pinned_range keys = {0};
+    struct view v;
+    enum status st;
+
+    TRY(driver_look(d, 0, &v, err));
+    if (m->group != 0 && check_coming(&v, m, keys, err) != ST_OK)
+        TRY(find_keys(d, m->group, &v, &keys, err));
+    st = check_coming(&v, m, keys, err);
 out:
     view_fini(&v);
-    return st;
+    return st == ST_NOTFOUND ? ST_REJECT : st;
 }
 
 static enum status check_promises(struct driver *d, const struct driver_manual *m, struct err *err)
@@ -305,25 +333,15 @@ enum status driver_manual_pin(struct driver *d, const struct driver_manual *m, s
     struct view v;
     enum status st = ST_OK;
 
+    if (!m->pins)
+        return ST_OK;
     view_init(&v);
-    for (int i = 0; m->pins && m->group != 0; i++) {
-        d->o.topology->look(d->o.topology->arg, &v.mem, &v.t);
-        if (view_keys(&v, m->group, &e.keys))
-            break;
-        if (!v.t.partial && i > 0) /* it has no keys, or is merged */
-            goto out;
-        if (i == LOOKS_MAX) {
-            st = err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW, "group %llu has no leader",
-                         (unsigned long long)m->group);
-            goto out;
-        }
-        mono_sleep_until(mono_now() + COURSE_SOON_MS * (int64_t)NS_PER_MS);
-    }
-    if (m->pins)
-        st = run(d, pin, &e, err);
+    if (m->group != 0)
+        TRY(find_keys(d, m->group, &v, &e.keys, err));
+    st = run(d, pin, &e, err);
 out:
     view_fini(&v);
-    return st;
+    return st == ST_NOTFOUND ? ST_OK : st; /* it has no keys, or is merged */
 }
 
 static enum status unpin_all(struct driver *d, struct txn *t, struct arena *mem, struct errand *io,

@@ -416,6 +416,23 @@ bool policy_list_within(const struct policy_list *inner, const struct policy_lis
     return true;
 }
 
+static bool same_list(const struct policy_list *a, const struct policy_list *b)
+{
+    bool same = a->n == b->n;
+
+    for (size_t i = 0; same && i < a->n; i++)
+        same = a->at[i].n == b->at[i].n && strcmp(a->at[i].name, b->at[i].name) == 0;
+    return same;
+}
+
+bool policy_same(const struct policy *a, const struct policy *b)
+{
+    return same_list(&a->voters, &b->voters) && same_list(&a->witnesses, &b->witnesses) &&
+           same_list(&a->replicas, &b->replicas) && same_list(&a->leaders, &b->leaders) &&
+           same_list(&a->residency, &b->residency) && a->n_survive == b->n_survive &&
+           a->survive == b->survive;
+}
+
 bool policy_is_inside(const struct policy *p, const struct policy_list *regions)
 {
     return policy_list_within(&p->voters, regions) && policy_list_within(&p->witnesses, regions) &&

@@ -49,6 +49,8 @@ const struct policy_region *policy_find(const struct policy_list *l,
                                         const char *region); /* NULL: it is not there */
 /* How early the policy wants leaders there; regions that it does not name come last. */
 size_t policy_rank(const struct policy *p, const char *region);
+/* They are printed alike. */
+bool policy_same(const struct policy *a, const struct policy *b);
 /* All its replicas are in these regions. */
 bool policy_is_inside(const struct policy *p, const struct policy_list *regions);
 /* All regions of the one are named in the other. */

@@ -154,34 +154,6 @@ static bool lacks_cut(const struct view *v, size_t i)
  * half is to leave, it is cut once more, just behind its first key. The log stays where it is, with next to no keys; the rest has a new log, and may go.
  */
 
-static bool is_inside(const struct topology *t, const struct policy *p, node_id node)
-{
-    size_t at = topology_find(t, node);
-
-    return at == t->n || policy_find(&p->residency, t->nodes[at].at.region) != NULL;
-}
-
-/* Its log may hold rows of w, which were written while it was within w's residency. */
-static bool has_logged(const struct topology *t, const struct topology_tablet *tb,
-                       const struct wanted_range *w)
-{
-    bool has = tb->old_log && w->policy->residency.n > 0 && bytes_cmp(tb->start, w->start) < 0 &&
-               bytes_cmp(tb->start, w->owner_start) >= 0;
-
-    for (size_t i = 0; has && i < t->n_replicas; i++)
-        has = t->replicas[i].group != tb->group || is_inside(t, w->policy, t->replicas[i].node);
-    return has;
-}
-
-const struct policy *wanted_in_log(const struct topology *t, const struct topology_tablet *tb,
-                                   const struct wanted_range *all, size_t n)
-{
-    for (size_t k = wanted_begun(all, n, tb->start); tb->old_log && k < n; k++)
-        if (has_logged(t, tb, &all[k]))
-            return all[k].policy;
-    return NULL;
-}
-
 /* Its own policy would take its log to where rows in it must not be. */
 static bool would_leak(const struct view *v, const struct topology_tablet *tb)
 {
@@ -191,7 +163,7 @@ static bool would_leak(const struct view *v, const struct topology_tablet *tb)
          k++)
         if (v->wanted[k].policy->residency.n > 0 &&
             !policy_is_inside(own, &v->wanted[k].policy->residency) &&
-            has_logged(&v->t, tb, &v->wanted[k]))
+            wanted_is_logged(&v->t, tb, &v->wanted[k]))
             return true;
     return false;
 }
@@ -340,28 +312,12 @@ size_t view_cuts(struct view *v, struct bytes **out)
 
 /* Changes by hand */
 
-static const struct topology_tablet *find_seen(const struct view *v, group_id group)
+const struct topology_tablet *view_seen(const struct view *v, group_id group)
 {
     for (size_t i = 0; i < v->t.n_tablets; i++)
         if (v->t.tablets[i].group == group)
             return &v->t.tablets[i];
     return NULL;
-}
-
-bool view_keys(const struct view *v, group_id group, struct pinned_range *out)
-{
-    const struct topology_tablet *own = find_seen(v, group);
-
-    if (own == NULL)
-        return false;
-    *out = (struct pinned_range){.start = own->start};
-    for (size_t i = 0; i < v->t.n_tablets; i++) {
-        struct bytes at = v->t.tablets[i].start;
-
-        if (bytes_cmp(at, out->start) > 0 && (out->end.len == 0 || bytes_cmp(at, out->end) < 0))
-            out->end = at;
-    }
-    return true;
 }
 
 static bool has_replica(const struct view *v, group_id group, node_id node)
@@ -378,50 +334,19 @@ static bool overlaps(struct pinned_range keys, const struct wanted_range *w)
            (w->end.len == 0 || bytes_cmp(keys.start, w->end) < 0);
 }
 
-const struct wanted_range *view_forbids(const struct view *v, group_id group, node_id node)
+const struct wanted_range *view_forbids(const struct view *v, group_id group,
+                                        struct pinned_range keys, node_id node)
 {
-    const struct topology_tablet *tb = find_seen(v, group);
-    struct pinned_range keys = {0}; /* of a tablet that is not seen: they may be any */
+    const struct topology_tablet *tb = view_seen(v, group);
 
     if (has_replica(v, group, node))
         return NULL;
-    (void)view_keys(v, group, &keys);
     for (size_t i = 0; i < v->n_wanted; i++) {
         const struct wanted_range *w = &v->wanted[i];
 
-        if (w->policy->residency.n > 0 && !is_inside(&v->t, w->policy, node) &&
-            (overlaps(keys, w) || (tb != NULL && has_logged(&v->t, tb, w))))
+        if (!wanted_allows(&v->t, w, node) &&
+            (overlaps(keys, w) || (tb != NULL && wanted_is_logged(&v->t, tb, w))))
             return w;
-    }
-    return NULL;
-}
-
-static bool is_in_region_of(const struct view *v, group_id group, node_id node)
-{
-    size_t at = topology_find(&v->t, node);
-    bool is = at == v->t.n;
-
-    for (size_t i = 0; !is && i < v->t.n_replicas; i++) {
-        size_t other =
-            v->t.replicas[i].group == group ? topology_find(&v->t, v->t.replicas[i].node) : v->t.n;
-
-        is = other < v->t.n && strcmp(v->t.nodes[other].at.region, v->t.nodes[at].at.region) == 0;
-    }
-    return is;
-}
-
-const struct wanted_range *view_keeps(const struct view *v, const struct wanted_range *left,
-                                      size_t n_left, group_id group, node_id node)
-{
-    if (group != 0 && n_left > 0 && find_seen(v, group) == NULL) /* its keys may be any */
-        return is_in_region_of(v, group, node) ? NULL : &left[0];
-    for (size_t i = 0; i < v->t.n_tablets; i++) {
-        const struct topology_tablet *tb = &v->t.tablets[i];
-
-        for (size_t k = 0; k < n_left && (group == 0 || tb->group == group); k++)
-            if (bytes_cmp(left[k].start, tb->start) <= 0 && bytes_cmp(tb->start, left[k].end) < 0 &&
-                !is_in_region_of(v, tb->group, node))
-                return &left[k];
     }
     return NULL;
 }

@@ -64,19 +64,17 @@ struct plan_tablet *view_tablet(const struct view *v, group_id group);
 uint64_t view_hash(const struct view *v);
 /* True: the policies of some tablets cannot be kept now, and why. */
 bool view_blocked(const struct view *v, char *out, size_t size);
-/* Keys of that group (0: of any) whose residency forbids a new replica on the node; NULL: there are none. Needs no plan. */
-const struct wanted_range *view_forbids(const struct view *v, group_id group, node_id node);
-/* The same for what dropped tables have left (wanted_source.look_left): a tablet that begins there comes to no region where it is not. */
-const struct wanted_range *view_keeps(const struct view *v, const struct wanted_range *left,
-                                      size_t n_left, group_id group, node_id node);
+/* What a group (0: any) with these keys has, or has in its log, and whose residency forbids a new replica on the node; NULL: nothing. Needs no plan. */
+const struct wanted_range *view_forbids(const struct view *v, group_id group,
+                                        struct pinned_range keys, node_id node);
 /* Keys of that group (0: of any) that survive what their policy promises, and would not without this node, which is up; NULL: there are none. In place of a plan. */
 const struct wanted_range *view_needs(struct view *v, group_id group, node_id node);
 /* Can the tablets that have keys of v->wanted (in any order; their policies are not looked at) come to be as p wants them? 53000: what nodes have held of one is in the way. In
  * place of a plan. */
 enum status view_check_reachable(struct view *v, const struct policy *p,
                                  struct err *err) MRD_CHECKED;
-/* The keys of a tablet. False: it is not seen. Needs no plan. */
-bool view_keys(const struct view *v, group_id group, struct pinned_range *out);
+/* As its leader has reported it; NULL: none has. Needs no plan. */
+const struct topology_tablet *view_seen(const struct view *v, group_id group);
 /* NULL: the nodes that are up can take all that it has; else a tablet that has to stay. */
 const struct plan_tablet *view_stays(const struct view *v, node_id node);
 /* Likewise: one that this job moves, and that keeps a replica on any node that is drained. */

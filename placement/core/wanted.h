@@ -15,9 +15,15 @@ struct wanted_range {
 /* Of ranges by start: how many begin at or below the key; and the policy in force there, or NULL. */
 size_t wanted_begun(const struct wanted_range *all, size_t n, struct bytes key);
 const struct policy *wanted_at(const struct wanted_range *all, size_t n, struct bytes key);
-/* The policy with a residency for keys that the tablet no longer has, but its log may (L13); or NULL. */
-const struct policy *wanted_in_log(const struct topology *t, const struct topology_tablet *tb,
-                                   const struct wanted_range *all, size_t n);
+/* No residency of these keys keeps them off the node. */
+bool wanted_allows(const struct topology *t, const struct wanted_range *w, node_id node);
+/* The tablet no longer has these keys, but its log may hold rows of them that were written while it was within their residency (L13). */
+bool wanted_is_logged(const struct topology *t, const struct topology_tablet *tb,
+                      const struct wanted_range *w);
+/* That of the tablet's first key, or else of rows in its log; NULL: it has none. */
+const struct policy_list *wanted_residency(const struct topology *t,
+                                           const struct topology_tablet *tb,
+                                           const struct wanted_range *all, size_t n);
 /* view_check_reachable, for SQL, which has plans of another kind and cannot include view.h. Reorders t's tablets. */
 enum status wanted_check_reachable(const struct topology *t, struct wanted_range *keys, size_t n,
                                    const struct policy *p, struct err *err) MRD_CHECKED;
@@ -27,9 +33,6 @@ struct wanted_source {
     /* Ordered by start, no overlap; keys in no range have no policy. All memory is `mem`'s. */
     enum status (*look)(void *arg, struct arena *mem, struct wanted_range **out, size_t *n,
                         struct err *err);
-    /* Keys of dropped tables and indexes that had a residency. They have no policy any more, and stay in their regions. By start; one may be a part of another. */
-    enum status (*look_left)(void *arg, struct arena *mem, struct wanted_range **out, size_t *n,
-                             struct err *err);
 };
 
 #endif

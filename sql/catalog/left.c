@@ -1,13 +1,40 @@
 #include "sql/catalog/left.h"
 
-#include <string.h>
-
 #include "base/check.h"
 #include "sql/catalog/catalog.h"
 
-enum { LEFT_FORMAT = 1 };
+enum { LEFT_FORMAT = 2 };
 
-enum status left_put(struct txn *t, struct bytes start, struct bytes end, struct err *err)
+static void put_part(struct buf *out, const struct wanted_range *w)
+{
+    struct buf policy = {0};
+
+    policy_print(w->policy, &policy);
+    buf_put_bytes(out, w->start);
+    buf_put_bytes(out, w->end);
+    buf_put_bytes(out, w->owner_start);
+    buf_put_bytes(out, bytes_str(w->object));
+    buf_put_bytes(out, buf_bytes(&policy));
+    buf_fini(&policy);
+}
+
+static bool get_part(struct rd *r, struct arena *mem, struct wanted_range *out)
+{
+    struct policy *policy = arena_alloc(mem, sizeof *policy);
+    struct bytes object;
+
+    out->start = arena_copy(mem, rd_bytes(r));
+    out->end = arena_copy(mem, rd_bytes(r));
+    out->owner_start = arena_copy(mem, rd_bytes(r));
+    object = rd_bytes(r);
+    out->object = arena_strndup(mem, (const char *)object.ptr, object.len);
+    out->policy = policy;
+    return policy_parse(rd_bytes(r), policy, NULL) == ST_OK && !r->bad &&
+           bytes_cmp(out->start, out->end) < 0;
+}
+
+enum status left_put(struct txn *t, struct bytes start, const struct wanted_range *parts, size_t n,
+                     struct err *err)
 {
     struct buf key = {0}, value = {0};
     enum status st;
@@ -15,7 +42,8 @@ enum status left_put(struct txn *t, struct bytes start, struct bytes end, struct
     catalog_system_prefix(&key, CATALOG_TABLE_LEFT);
     buf_put(&key, start.ptr, start.len);
     buf_put_u8(&value, LEFT_FORMAT);
-    buf_put(&value, end.ptr, end.len);
+    for (size_t i = 0; i < n; i++)
+        put_part(&value, &parts[i]);
     st = txn_put(t, buf_bytes(&key), buf_bytes(&value), err);
     buf_fini(&key);
     buf_fini(&value);
@@ -34,27 +62,14 @@ enum status left_delete(struct txn *t, struct bytes start, struct err *err)
     return st;
 }
 
-static struct left_range *grow(struct left_range *items, size_t n, struct arena *mem)
-{
-    struct left_range *grown;
-
-    if (n > 0 && (n & (n - 1)) != 0) /* there is room up to the next power of two */
-        return items;
-    grown = arena_alloc(mem, (n == 0 ? 1 : 2 * n) * sizeof *grown);
-    if (n > 0)
-        memcpy(grown, items, n * sizeof *grown);
-    return grown;
-}
-
-enum status left_list(struct txn *t, struct arena *mem, struct left_range **out, size_t *out_n,
+enum status left_each(struct txn *t, struct arena *mem,
+                      void (*take)(void *arg, const struct wanted_range *part), void *arg,
                       struct err *err)
 {
     struct txn_scan_options o = {.lock = TXN_LOCK_NONE};
     struct buf start = {0}, end = {0};
-    struct left_range *items = NULL;
     struct txn_scan *scan = NULL;
     struct bytes key, value;
-    size_t n = 0;
     enum status st = ST_OK;
 
     catalog_system_prefix(&start, CATALOG_TABLE_LEFT);
@@ -64,19 +79,17 @@ enum status left_list(struct txn *t, struct arena *mem, struct left_range **out,
     o.end = buf_bytes(&end);
     TRY(txn_scan_open(t, &o, &scan, err));
     while ((st = txn_scan_next(scan, &key, &value, err)) == ST_OK) {
-        if (value.len < 2 || value.ptr[0] != LEFT_FORMAT) {
-            st = err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
-                         "a note of a dropped table is damaged or of an unknown format");
-            goto out;
-        }
-        items = grow(items, n, mem);
-        items[n++] =
-            (struct left_range){arena_copy(mem, bytes_of(key.ptr + start.len, key.len - start.len)),
-                                arena_copy(mem, bytes_of(value.ptr + 1, value.len - 1))};
+        struct rd r = rd_of(value);
+        struct wanted_range part;
+        bool good = rd_u8(&r) == LEFT_FORMAT;
+
+        while (good && rd_left(&r) > 0 && (good = get_part(&r, mem, &part)))
+            take(arg, &part);
+        if (!good)
+            TRY(err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
+                        "a note of a dropped table is damaged or of an unknown format"));
     }
-    TRY(st == ST_NOTFOUND ? ST_OK : st);
-    *out = items;
-    *out_n = n;
+    st = st == ST_NOTFOUND ? ST_OK : st;
 out:
     txn_scan_close(scan);
     buf_fini(&start);

@@ -1,24 +1,23 @@
 /*
- * left.h - what dropped tables and indexes have left behind, where that must not leave a residency.
+ * left.h - the policies that the keys of dropped tables and indexes had, where they had a residency.
  *
- * Their policies are gone with them, but their rows can be read AS OF a time before the drop until the history is over. So the range is noted, and no policy is in
- * force for it: it stays where it is. A system table of its own, no part of the catalog's versions. Thread: the transaction's.
+ * The catalog forgets a policy with its object, and the rows are still there. So each dropped range has a note, which lasts as long as they do. A system table of
+ * its own, no part of the catalog's versions. Thread: the transaction's.
  */
 #ifndef MRD_SQL_LEFT_H
 #define MRD_SQL_LEFT_H
 
+#include "placement/core/wanted.h"
 #include "txn/txn.h"
 
-struct left_range {
-    struct bytes start, end;
-};
-
-enum status left_put(struct txn *t, struct bytes start, struct bytes end,
+/* The note of the dropped range that begins at `start`: those of its parts that have a residency. */
+enum status left_put(struct txn *t, struct bytes start, const struct wanted_range *parts, size_t n,
                      struct err *err) MRD_CHECKED;
-/* The rows are gone. Nothing happens if it was not noted. */
+/* The rows are gone. Nothing happens if there is no note. */
 enum status left_delete(struct txn *t, struct bytes start, struct err *err) MRD_CHECKED;
-/* By start; one may be a part of another. */
-enum status left_list(struct txn *t, struct arena *mem, struct left_range **out, size_t *out_n,
+/* Each part of each note, in `mem`. Those of a table come before those of indexes that it had lost earlier, which they overlap. */
+enum status left_each(struct txn *t, struct arena *mem,
+                      void (*take)(void *arg, const struct wanted_range *part), void *arg,
                       struct err *err) MRD_CHECKED;
 
 #endif

@@ -178,18 +178,21 @@ bool place_lets_out(const struct catalog *c, const struct table *t)
     return out;
 }
 
-void place_hide_values(const struct catalog *c, const struct table *t, struct err *err)
+void place_hide_values(const struct catalog *c, uint32_t table_id, enum status st, struct err *err)
 {
     /* Classes whose messages name objects only: constraints, resources, locks, the operator. */
     static const char *const plain[] = {"23", "53", "55", "57"};
+    const struct table *t = st == ST_REJECT ? catalog_table_by_id(c, table_id) : NULL;
     bool keeps_message = false;
 
-    if (place_lets_out(c, t))
+    if (t == NULL || place_lets_out(c, t))
         return;
     for (size_t i = 0; i < sizeof plain / sizeof *plain; i++)
         keeps_message |= strncmp(err->sqlstate, plain[i], 2) == 0;
     if (!keeps_message) {
-        (void)snprintf(err->msg, sizeof err->msg, "a row of table \"%s\" is refused", t->name);
+        (void)snprintf(err->msg, sizeof err->msg, "%s table \"%s\" is refused",
+                       strncmp(err->sqlstate, "22", 2) == 0 ? "a row of" : "the change of",
+                       t->name);
         err->hint[0] = '\0';
     }
     (void)err_detail(err, "Values are not shown: they would leave the table's residency.");

@@ -40,8 +40,8 @@ bool place_same(const struct place *a, const struct place *b);
 
 /* May values of the table's rows stand in the catalog? Not where that is outside of a residency of theirs. */
 bool place_lets_out(const struct catalog *c, const struct table *t);
-/* A job's error is stored in the catalog, and logged: where they may not stand there, takes out of it what could be such values. Its SQLSTATE stays. */
-void place_hide_values(const struct catalog *c, const struct table *t, struct err *err);
+/* The error of a job's step that is refused (st) is stored in the catalog, and logged: where they may not stand there, takes out of it what could be such values. Its SQLSTATE stays. */
+void place_hide_values(const struct catalog *c, uint32_t table_id, enum status st, struct err *err);
 
 /* Of the table, one of its indexes, or some of its rows. */
 bool place_has_residency(const struct catalog *c, const struct table *t);

@@ -1,12 +1,10 @@
 /* meridian.nodes, .regions, .latencies, .replicas: the nodes of the cluster as they report themselves. */
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"
 #include "placement/core/topology.h"
-#include "sql/catalog/left.h"
 #include "sql/catalog/virtual.h"
 #include "sql/catalog/wanted.h"
 
@@ -43,7 +41,7 @@ const struct virtual_column virtual_replicas_columns[VIRTUAL_REPLICAS_COLUMNS] =
     {"kind", TYPE_TEXT},                                /* voter, witness, read replica */
     {"leads", TYPE_BOOL},     {"preferred", TYPE_BOOL}, /* to lead, whenever it can */
     {"problem", TYPE_TEXT},                             /* NULL: it keeps up */
-    {"residency", TYPE_TEXT}, /* "eu, uk": of the tablet's first key, or of its log; NULL: it has none */
+    {"residency", TYPE_TEXT}, /* "eu, uk": of the tablet's first key, or of its log; NULL: it has none; "?": not known */
 };
 
 static void look(const struct virtual_source *from, struct arena *mem, struct topology *out)
@@ -241,11 +239,12 @@ enum status virtual_fill_latencies(const struct virtual_source *from, struct vir
 
 /* What keeps tablets in their regions. */
 struct residencies {
+    bool known;
     struct wanted_range *wanted;
-    struct left_range *left;
-    size_t n_wanted, n_left;
+    size_t n;
 };
 
+/* The table is wanted most where the catalog's tablet cannot be read in time. Nothing can be moved then. */
 static enum status find_residencies(const struct virtual_source *from, struct arena *mem,
                                     struct residencies *out, struct err *err)
 {
@@ -253,37 +252,13 @@ static enum status find_residencies(const struct virtual_source *from, struct ar
                                      .deadline_mono_ns =
                                          mono_now() + LEFT_PATIENCE_MS * (int64_t)NS_PER_MS};
     struct txn *t = NULL;
-    struct err why;
-    enum status st = txn_begin(from->space, &opts, &t, &why);
+    enum status st = txn_begin(from->space, &opts, &t, err);
 
     if (st == ST_OK)
-        st = left_list(t, mem, &out->left, &out->n_left, &why);
+        st = catalog_ranges(from->catalog, t, mem, &out->wanted, &out->n, err);
     txn_free(t);
-    if (st != ST_OK && strcmp(why.sqlstate, SQLSTATE_DATA_CORRUPTED) == 0)
-        return err_set(err, st, SQLSTATE_DATA_CORRUPTED, "%.200s", why.msg);
-    /* The table is wanted most where the catalog has no majority. Nothing can be moved then. */
-    if (st != ST_OK)
-        out->n_left = 0;
-    return catalog_ranges(from->catalog, mem, &out->wanted, &out->n_wanted, err);
-}
-
-static bool is_left(const struct residencies *all, struct bytes key)
-{
-    for (size_t i = 0; i < all->n_left; i++)
-        if (bytes_cmp(all->left[i].start, key) <= 0 && bytes_cmp(key, all->left[i].end) < 0)
-            return true;
-    return false;
-}
-
-static void regions_now(const struct topology *t, group_id group, struct policy_list *out)
-{
-    for (size_t i = 0; i < t->n_replicas && out->n < POLICY_REGIONS_MAX; i++) {
-        size_t at = t->replicas[i].group == group ? topology_find(t, t->replicas[i].node) : t->n;
-
-        if (at < t->n && policy_find(out, t->nodes[at].at.region) == NULL)
-            (void)snprintf(out->at[out->n++].name, LOCALITY_NAME_MAX + 1, "%s",
-                           t->nodes[at].at.region);
-    }
+    out->known = st == ST_OK;
+    return st == ST_RETRY || (st != ST_OK && mono_now() >= opts.deadline_mono_ns) ? ST_OK : st;
 }
 
 /* t->tablets are by group. */
@@ -293,19 +268,15 @@ static const char *residency_of(const struct topology *t, group_id group,
     const struct topology_tablet key = {.group = group};
     const struct topology_tablet *tb =
         bsearch(&key, t->tablets, t->n_tablets, sizeof key, topology_tablet_by_group);
-    const struct policy *p = tb == NULL ? NULL : wanted_at(all->wanted, all->n_wanted, tb->start);
-    struct policy_list regions = {.n = 0};
+    const struct policy_list *regions;
     const char *text = NULL;
 
-    if (tb != NULL && (p == NULL || p->residency.n == 0))
-        p = wanted_in_log(t, tb, all->wanted, all->n_wanted);
-    if (tb != NULL && is_left(all, tb->start))
-        regions_now(t, group, &regions);
-    else if (p != NULL)
-        regions = p->residency;
-    for (size_t i = 0; i < regions.n; i++)
+    if (!all->known)
+        return "?";
+    regions = tb == NULL ? NULL : wanted_residency(t, tb, all->wanted, all->n);
+    for (size_t i = 0; regions != NULL && i < regions->n; i++)
         text =
-            arena_printf(mem, "%s%s%s", i > 0 ? text : "", i > 0 ? ", " : "", regions.at[i].name);
+            arena_printf(mem, "%s%s%s", i > 0 ? text : "", i > 0 ? ", " : "", regions->at[i].name);
     return text;
 }
 

@@ -324,13 +324,57 @@ out:
     return st;
 }
 
-enum status catalog_ranges(const struct catalog *c, struct arena *mem, struct wanted_range **out,
-                           size_t *out_n, struct err *err)
+/* One range has all its keys, and the same policy: no tablet is cut for its sake. */
+static bool is_in_force(const struct ranges *r, const struct wanted_range *w)
+{
+    size_t k = wanted_begun(r->items, r->n, w->start);
+    const struct wanted_range *is = k > 0 ? &r->items[k - 1] : NULL;
+
+    return is != NULL && (is->end.len == 0 || bytes_cmp(w->end, is->end) <= 0) &&
+           policy_same(is->policy, w->policy);
+}
+
+/* No range goes across that key afterwards. Returns how many lie below it. */
+static size_t split_at(struct ranges *r, struct bytes key)
+{
+    size_t k = wanted_begun(r->items, r->n, key);
+
+    if (wanted_at(r->items, r->n, key) == NULL)
+        return k;
+    if (bytes_eq(r->items[k - 1].start, key))
+        return k - 1;
+    (void)new_range(r);
+    memmove(&r->items[k], &r->items[k - 1], (r->n - k) * sizeof *r->items);
+    r->items[k - 1].end = r->items[k].start = key;
+    return k;
+}
+
+/* It takes the place of what its keys had. */
+static void overlay(void *arg, const struct wanted_range *w)
+{
+    struct ranges *r = arg;
+    size_t from, to, n_behind;
+
+    if (is_in_force(r, w))
+        return;
+    from = split_at(r, w->start);
+    to = split_at(r, w->end);
+    n_behind = r->n - to;
+    (void)new_range(r);
+    memmove(&r->items[from + 1], &r->items[to], n_behind * sizeof *r->items);
+    r->items[from] = *w;
+    r->n = from + 1 + n_behind;
+}
+
+enum status catalog_ranges(const struct catalog *c, struct txn *t, struct arena *mem,
+                           struct wanted_range **out, size_t *out_n, struct err *err)
 {
     struct ranges r = {.c = c, .mem = mem};
     enum status st;
 
     TRY(add_all(&r, err));
+    TRY(left_each(t, mem, overlay, &r, err));
+    TRY(txn_answer(t, err));
     *out = r.items;
     *out_n = r.n;
 out:
@@ -364,6 +408,38 @@ enum status catalog_resident_keys(const struct catalog *c, const struct table *t
     }
     *out = r.items;
     *out_n = r.n;
+out:
+    return st;
+}
+
+/* Rows under an id that never became an index's were written where the keys of indexes to come wait, whichever index has come behind them since. */
+enum status catalog_keep_residency(struct txn *txn, const struct catalog *c, uint32_t table_id,
+                                   uint32_t index_id, struct arena *mem, struct err *err)
+{
+    struct place whole = {.table = catalog_table_by_id(c, table_id)}, strictest;
+    struct ranges all = {.c = c, .mem = mem, .table = whole.table}, kept = all;
+    struct bytes start, end;
+    enum status st;
+
+    if (whole.table == NULL || !place_has_residency(c, whole.table))
+        return ST_OK;
+    start = first_key(&all, table_id, index_id);
+    end = prefix_end(&all, start);
+    if (index_id != 0 && table_index_by_id(whole.table, index_id) == NULL &&
+        find_strictest(c, place_root(c, whole.table), &strictest))
+        TRY(add(&all, strictest, start, end, err));
+    else
+        TRY(add_table(&all, whole.table, err));
+    for (size_t i = 0; i < all.n; i++) {
+        struct wanted_range w = all.items[i];
+
+        w.object = arena_printf(mem, "dropped rows of %s", full_name(&all, &whole));
+        w.owner_start = first_key(&all, table_id, 0);
+        if (w.policy->residency.n > 0)
+            add_cut(&kept, w, start, end);
+    }
+    if (kept.n > 0)
+        st = left_put(txn, start, kept.items, kept.n, err);
 out:
     return st;
 }
@@ -403,76 +479,17 @@ out:
     return st;
 }
 
-/* What is left of the ranges outside of others; both are in order. */
-static void leave_out(struct arena *mem, const struct left_range *left, size_t n_left,
-                      struct wanted_range **io, size_t *io_n)
-{
-    const struct wanted_range *all = *io;
-    struct wanted_range *out = arena_alloc(mem, (*io_n + n_left + 1) * sizeof *out);
-    size_t n = 0;
-
-    for (size_t i = 0; i < *io_n; i++) {
-        struct wanted_range rest = all[i];
-
-        for (size_t k = 0; k < n_left; k++) {
-            if (bytes_cmp(left[k].end, rest.start) <= 0 ||
-                (rest.end.len > 0 && bytes_cmp(left[k].start, rest.end) >= 0))
-                continue;
-            if (bytes_cmp(left[k].start, rest.start) > 0) {
-                out[n] = rest;
-                out[n++].end = left[k].start;
-            }
-            rest.start = left[k].end;
-        }
-        if (rest.end.len == 0 || bytes_cmp(rest.start, rest.end) < 0)
-            out[n++] = rest;
-    }
-    *io = out;
-    *io_n = n;
-}
-
 static enum status look(void *arg, struct arena *mem, struct wanted_range **out, size_t *out_n,
                         struct err *err)
 {
     struct txn_patience how = {.deadline_mono_ns =
                                    mono_now() + (int64_t)WANTED_PATIENCE_S * NS_PER_S};
     struct catalog *c = NULL;
-    struct left_range *left;
-    struct wanted_range *all;
-    struct txn *t = NULL;
-    size_t n, n_left;
-    enum status st;
-
-    TRY(catalog_cache_snapshot(arg, &how, &t, &c, err));
-    TRY(left_list(t, mem, &left, &n_left, err));
-    TRY(txn_answer(t, err));
-    TRY(catalog_ranges(c, mem, &all, &n, err));
-    leave_out(mem, left, n_left, &all, &n);
-    *out = all;
-    *out_n = n;
-out:
-    txn_free(t);
-    catalog_unref(c);
-    return st;
-}
-
-static enum status look_left(void *arg, struct arena *mem, struct wanted_range **out, size_t *out_n,
-                             struct err *err)
-{
-    struct txn_patience how = {.deadline_mono_ns =
-                                   mono_now() + (int64_t)WANTED_PATIENCE_S * NS_PER_S};
-    struct catalog *c = NULL;
-    struct left_range *left;
     struct txn *t = NULL;
     enum status st;
 
     TRY(catalog_cache_snapshot(arg, &how, &t, &c, err));
-    TRY(left_list(t, mem, &left, out_n, err));
-    TRY(txn_answer(t, err));
-    *out = arena_alloc(mem, (*out_n + 1) * sizeof **out);
-    for (size_t i = 0; i < *out_n; i++)
-        (*out)[i] = (struct wanted_range){
-            .start = left[i].start, .end = left[i].end, .object = "a dropped table or index"};
+    st = catalog_ranges(c, t, mem, out, out_n, err);
 out:
     txn_free(t);
     catalog_unref(c);
@@ -481,5 +498,5 @@ out:
 
 struct wanted_source catalog_wanted(struct catalog_cache *cache)
 {
-    return (struct wanted_source){cache, look, look_left};
+    return (struct wanted_source){cache, look};
 }

@@ -2,8 +2,8 @@
  * wanted.h - the placement policies that are in force, by keys: for whoever moves replicas (placement/core/wanted.h).
  *
  * Ranges are as few as can be: what goes with the database between two tables that do not is one. With a policy of its own the database has all keys that are
- * no table's, from the first to the last: the catalog, sequences and statistics, and what dropped tables have left; but what must not leave a residency
- * has no policy until it is gone (sql/catalog/left.h). Any thread.
+ * no table's, from the first to the last: the catalog, sequences and statistics, and what dropped tables have left; but dropped keys that had a residency
+ * keep the policy that they had until their rows are gone (sql/catalog/left.h). Any thread.
  */
 #ifndef MRD_SQL_WANTED_H
 #define MRD_SQL_WANTED_H
@@ -15,9 +15,13 @@
 enum { WANTED_PATIENCE_S = 5 };
 struct wanted_source catalog_wanted(struct catalog_cache *cache);
 
-/* The same of one snapshot. */
-enum status catalog_ranges(const struct catalog *c, struct arena *mem, struct wanted_range **out,
-                           size_t *out_n, struct err *err) MRD_CHECKED;
+/* The same of one catalog, and a transaction that reads at its time or later. */
+enum status catalog_ranges(const struct catalog *c, struct txn *t, struct arena *mem,
+                           struct wanted_range **out, size_t *out_n, struct err *err) MRD_CHECKED;
+/* The transaction drops an index, or (0) the table: keys that have a residency in `c`, where they are not dropped yet, keep their policy. */
+enum status catalog_keep_residency(struct txn *txn, const struct catalog *c, uint32_t table_id,
+                                   uint32_t index_id, struct arena *mem,
+                                   struct err *err) MRD_CHECKED;
 /* Those that have a residency, of the keys which the table's indexes have now, or will have next. */
 enum status catalog_resident_keys(const struct catalog *c, const struct table *t, struct arena *mem,
                                   struct wanted_range **out, size_t *out_n,

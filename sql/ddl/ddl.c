@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/placement.h"
 #include "sql/ddl/ddl_int.h"
 
 enum { CHANGE_TRIES = 50, RETRY_NS = 2 * NS_PER_MS };
@@ -246,15 +247,31 @@ out:
     return st;
 }
 
-enum status ddl_change_in_job(const struct ddl_env *env, const struct job_slice *slice,
-                              change_fn fn, const void *arg, struct err *err)
+struct job_change {
+    uint32_t table_id;
+    change_fn fn;
+    const void *arg;
+};
+
+static enum status change_hiding_values(struct change *c, const void *arg, struct err *err)
 {
+    const struct job_change *j = arg;
+    enum status st = j->fn(c, j->arg, err);
+
+    place_hide_values(c->catalog, j->table_id, st, err);
+    return st;
+}
+
+enum status ddl_change_in_job(const struct ddl_env *env, const struct job_slice *slice,
+                              uint32_t table_id, change_fn fn, const void *arg, struct err *err)
+{
+    const struct job_change j = {table_id, fn, arg};
     struct ddl_env own = *env;
     tstamp ts;
 
     own.cancel = slice->stop;
     own.lock_timeout_ns = slice->lock_timeout_ns;
-    return ddl_change(&own, fn, arg, NULL, &ts, err);
+    return ddl_change(&own, change_hiding_values, &j, NULL, &ts, err);
 }
 
 enum status ddl_put_object(struct change *c, const struct object *o, struct err *err)

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "sql/catalog/new_ids.h"
+#include "sql/catalog/wanted.h"
 #include "sql/ddl/ddl_int.h"
 
 enum {
@@ -66,12 +67,9 @@ static enum status drop_noted(struct job_slice *s, struct txn *t, const struct c
     if (got)
         TRY(new_ids_notes(t, &q, s->mem, &notes, &n, err));
     for (size_t i = 0; i < n; i++) {
-        const struct table *table = catalog_table_by_id(c, notes[i].table_id);
-
         TRY(txn_delete(t, notes[i].key, err));
         TRY(catalog_forget(t, notes[i].table_id, notes[i].index_id, err));
-        if (table != NULL)
-            TRY(ddl_leave_in_place(t, c, table, notes[i].index_id, err));
+        TRY(catalog_keep_residency(t, c, notes[i].table_id, notes[i].index_id, s->mem, err));
     }
     s->job.n_done += n;
     if (n < NOTES_MAX)

@@ -142,7 +142,7 @@ out:
 
 static enum status change(const struct build *b, change_fn fn, struct err *err)
 {
-    return ddl_change_in_job(b->env, b->slice, fn, b, err);
+    return ddl_change_in_job(b->env, b->slice, b->table_id, fn, b, err);
 }
 
 static enum status undo_build(void *arg, struct job_slice *s, struct err *err)
@@ -501,8 +501,7 @@ static enum status fill_chunk(const struct build *b, struct err *err)
     txn_set_schema(k.txn, &lease);
     txn_in_background(k.txn);
     st = fill_from(&k, s, err);
-    if (st == ST_REJECT)
-        place_hide_values(catalog, table, err);
+    place_hide_values(catalog, b->table_id, st, err);
     TRY(st);
     s->job.at = arena_copy(s->mem, buf_bytes(&k.next));
     s->job.n_done += k.n_rows;

@@ -64,6 +64,8 @@ static enum status put_rows(struct change *c, const struct table *t, const struc
     run_pool_init(&pool, c->env->memory);
     arena_init(&row_mem, 0);
     for (size_t i = 0; (st = next_row(r, i, &row_mem, row, err)) == ST_OK; i++) {
+        if (i == 0)
+            TRY(residency_check_new(c->env->space, c->catalog, w.env, t, err));
         if (i % ROWS_PER_LOOK == 0)
             TRY(limit_time(w.env, err));
         row[r->n_columns] = ddl_row_id(c, &row_mem);

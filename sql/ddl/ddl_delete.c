@@ -10,8 +10,7 @@
 #include "base/clock.h"
 #include "sql/catalog/left.h"
 #include "sql/catalog/new_ids.h"
-#include "sql/catalog/placement.h"
-#include "sql/catalog/row.h"
+#include "sql/catalog/wanted.h"
 #include "sql/ddl/ddl_int.h"
 
 enum {
@@ -24,15 +23,6 @@ enum {
 
 static const char delete_kind[] = "delete range";
 
-/* Has a part of the table a policy of its own? Otherwise all keys go with the table, also those of indexes that are no more. */
-static bool has_parts(const struct catalog *c, const struct table *t)
-{
-    for (size_t i = 0; i < t->n_indexes; i++)
-        if (place_own(c, &(struct place){.table = t, .index = &t->indexes[i]}) != NULL)
-            return true;
-    return place_rows(c, t) != NULL;
-}
-
 enum status ddl_forget(struct change *c, const struct table *t, uint32_t index_id, struct err *err)
 {
     enum status st = ST_OK;
@@ -44,27 +34,8 @@ enum status ddl_forget(struct change *c, const struct table *t, uint32_t index_i
         return ST_OK;
     if (index_id == 0)
         TRY(new_ids_drop(c->txn, t->id, err));
-    TRY(ddl_leave_in_place(c->txn, c->catalog, t, index_id, err));
+    TRY(catalog_keep_residency(c->txn, c->catalog, t->id, index_id, c->mem, err));
 out:
-    return st;
-}
-
-enum status ddl_leave_in_place(struct txn *txn, const struct catalog *c, const struct table *t,
-                               uint32_t index_id, struct err *err)
-{
-    struct buf start = {0}, end = {0};
-    enum status st;
-
-    if ((index_id != 0 && !has_parts(c, t)) || place_lets_out(c, t))
-        return ST_OK;
-    row_put_table(&start, t->id);
-    if (index_id != 0)
-        key_put_id(&start, index_id);
-    buf_put(&end, start.ptr, start.len);
-    ASSERT(key_prefix_end(&end));
-    st = left_put(txn, buf_bytes(&start), buf_bytes(&end), err);
-    buf_fini(&start);
-    buf_fini(&end);
     return st;
 }
 

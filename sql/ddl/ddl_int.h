@@ -77,9 +77,10 @@ typedef enum status (*change_fn)(struct change *c, const void *arg, struct err *
 /* Runs fn as a schema change, again after every conflict, and commits what it wrote. *out_job may be NULL. */
 enum status ddl_change(const struct ddl_env *env, change_fn fn, const void *arg, uint64_t *out_job,
                        tstamp *out_ts, struct err *err) MRD_CHECKED;
-/* The same for a job: it ends when the slice is to stop. */
+/* The same for a job on that table: it ends when the slice is to stop, and its errors are fit to be stored (place_hide_values). */
 enum status ddl_change_in_job(const struct ddl_env *env, const struct job_slice *slice,
-                              change_fn fn, const void *arg, struct err *err) MRD_CHECKED;
+                              uint32_t table_id, change_fn fn, const void *arg,
+                              struct err *err) MRD_CHECKED;
 
 /* 55006 if rows of the block wait for a check that knows the table as it is. */
 enum status ddl_check_unused(const struct change *c, const struct table *t, const char *what,
@@ -130,12 +131,9 @@ enum status put_table(struct change *c, struct table *t, struct err *err) MRD_CH
 /* The table as this change has left it so far; NULL: dropped, or t is NULL. */
 const struct table *ddl_latest(const struct change *c, const struct table *t);
 enum status delete_table(struct change *c, const struct table *t, struct err *err) MRD_CHECKED;
-/* ddl_delete.c: catalog_forget, of a table or an index as it was; if its rows must not leave a residency, they stay where they are. */
+/* ddl_delete.c: catalog_forget, of a table or an index as it was; rows that have a residency keep it. */
 enum status ddl_forget(struct change *c, const struct table *t, uint32_t index_id,
                        struct err *err) MRD_CHECKED;
-/* That second half alone. */
-enum status ddl_leave_in_place(struct txn *txn, const struct catalog *c, const struct table *t,
-                               uint32_t index_id, struct err *err) MRD_CHECKED;
 /* ddl_cut.c: indexes that t has and `was` (NULL: there was none) had not, if ddl_env.tablets says so. Comes before the first row there: a border takes
  * locks away. */
 enum status ddl_cut_new(const struct change *c, const struct table *was, const struct table *t,

@@ -307,7 +307,7 @@ static enum status step_rewrite(void *arg, struct job_slice *s, struct err *err)
 {
     struct rewrite w = rewrite_of(s);
 
-    return ddl_is_filled(s) ? ddl_change_in_job(arg, s, change_publish, &w, err)
+    return ddl_is_filled(s) ? ddl_change_in_job(arg, s, w.table_id, change_publish, &w, err)
                             : ddl_fill_slice(arg, s, w.table_id, w.first_index, err);
 }
 
@@ -315,7 +315,7 @@ static enum status undo_rewrite(void *arg, struct job_slice *s, struct err *err)
 {
     struct rewrite w = rewrite_of(s);
 
-    return ddl_change_in_job(arg, s, change_undo, &w, err);
+    return ddl_change_in_job(arg, s, w.table_id, change_undo, &w, err);
 }
 
 void ddl_register_rewrite(const struct ddl_env *env)

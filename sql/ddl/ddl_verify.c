@@ -218,7 +218,7 @@ out:
 
 static enum status change(const struct verify *v, change_fn fn, struct err *err)
 {
-    return ddl_change_in_job(v->env, v->slice, fn, v, err);
+    return ddl_change_in_job(v->env, v->slice, v->table_id, fn, v, err);
 }
 
 static enum status undo_verify(void *arg, struct job_slice *s, struct err *err)
@@ -335,8 +335,7 @@ static enum status ask_slice(const struct verify *v, struct err *err)
                                        .table = &asked},
                  err));
     st = ask_rows(v, &a, err);
-    if (st == ST_REJECT)
-        place_hide_values(catalog, t, err);
+    place_hide_values(catalog, v->table_id, st, err);
     if (st == ST_OK || st == ST_REJECT) {
         struct err why;
 

@@ -7,12 +7,15 @@
 #include "sql/catalog/placement.h"
 #include "sql/catalog/wanted.h"
 #include "sql/exec/exec_int.h"
+#include "sql/exec/exec_write.h"
 
 enum { RESIDENCY_WAIT_S = 60, LOOK_MS = 250 };
 
 struct inspection {
-    struct run *run;
-    struct catalog catalog; /* the run's, unwatched: the statement does not rest on policies */
+    struct txn_space *space;
+    const struct func_env *env;
+    struct txn_patience how;
+    struct catalog catalog; /* unwatched: the statement does not rest on policies */
     struct arena *mem;
     struct topology nodes;
 };
@@ -20,12 +23,11 @@ struct inspection {
 static enum status find_outside(struct inspection *in, const struct wanted_range *keys,
                                 node_id *io_node, struct err *err)
 {
-    const struct txn_patience how = {in->run->o.deadline_mono_ns, in->run->o.cancel};
     struct txn_tablet tablet = {.end = keys->start};
     enum status st;
 
     do {
-        TRY(txn_tablet_at(in->run->o.space, tablet.end, &how, in->mem, &tablet, err));
+        TRY(txn_tablet_at(in->space, tablet.end, &in->how, in->mem, &tablet, err));
         for (size_t i = 0; i < tablet.n_replicas; i++) {
             size_t at = topology_find(&in->nodes, tablet.replicas[i]);
 
@@ -42,7 +44,7 @@ out:
 static enum status inspect(struct inspection *in, const struct table *t, node_id *out_node,
                            struct err *err)
 {
-    const struct topology_source *source = in->run->o.env->topology;
+    const struct topology_source *source = in->env->topology;
     struct wanted_range *keys;
     size_t n;
     enum status st;
@@ -80,7 +82,8 @@ static enum status refuse(const struct table *t, node_id outside, struct err *er
                          "watch\" says what they wait for.");
 }
 
-static enum status await(struct inspection *in, const struct table *t, struct err *err)
+static enum status await(struct run *r, struct inspection *in, const struct table *t,
+                         struct err *err)
 {
     /* Nobody else sees a catalog of the session's own, so nothing would move. */
     int64_t patience = in->catalog.from < 0 ? 0 : RESIDENCY_WAIT_S * (int64_t)NS_PER_S;
@@ -89,7 +92,7 @@ static enum status await(struct inspection *in, const struct table *t, struct er
     bool filled;
     enum status st;
 
-    TRY(has_rows(in->run, t, &filled, err));
+    TRY(has_rows(r, t, &filled, err));
     if (!filled && t->n_levels > 0) /* the family has rows, and may be on its way */
         TRY(inspect(in, place_root(&in->catalog, t), &outside, err));
     if (filled || outside != 0)
@@ -101,8 +104,8 @@ static enum status await(struct inspection *in, const struct table *t, struct er
         if (mono_now() >= until)
             return refuse(t, outside, err);
         mono_sleep_until(mono_now() + LOOK_MS * (int64_t)NS_PER_MS);
-        in->run->ticks = 0; /* so that it looks at the clock */
-        TRY(run_check(in->run, err));
+        r->ticks = 0; /* so that it looks at the clock */
+        TRY(run_check(r, err));
     }
 out:
     return st;
@@ -117,13 +120,37 @@ enum status residency_await(struct run *r, const struct table *t, struct err *er
     if ((cleared->id == t->id && cleared->catalog == r->o.catalog->from) ||
         r->o.env->topology == NULL || catalog_is_temp(t->id))
         return ST_OK;
-    in = (struct inspection){.run = r, .catalog = *r->o.catalog};
+    in = (struct inspection){.space = r->o.space,
+                             .env = r->o.env,
+                             .how = {r->o.deadline_mono_ns, r->o.cancel},
+                             .catalog = *r->o.catalog};
     in.catalog.watch = NULL;
     if (place_has_residency(&in.catalog, t)) {
         in.mem = run_take(r);
-        TRY(await(&in, t, err));
+        TRY(await(r, &in, t, err));
     }
     *cleared = (struct cleared_table){t->id, r->o.catalog->from};
 out:
     return st;
+}
+
+enum status residency_check_new(struct txn_space *space, const struct catalog *c,
+                                const struct func_env *env, const struct table *t, struct err *err)
+{
+    struct arena mem;
+    struct inspection in = {.space = space,
+                            .env = env,
+                            .how = {env->deadline_mono_ns, env->cancel},
+                            .catalog = *c,
+                            .mem = &mem};
+    node_id outside;
+    enum status st;
+
+    in.catalog.watch = NULL;
+    if (env->topology == NULL || catalog_is_temp(t->id) || !place_has_residency(&in.catalog, t))
+        return ST_OK;
+    arena_init(&mem, 0);
+    st = inspect(&in, t, &outside, err);
+    arena_fini(&mem);
+    return st == ST_OK && outside != 0 ? refuse(t, outside, err) : st;
 }

@@ -31,6 +31,11 @@ struct write_env {
     struct freed_keys *freed; /* NULL: the transaction ends with the statement */
 };
 
+/* exec_residency.c: before the first row of a table that is being made, and is not in `c` yet. 55000: its keys lie outside of its residency. */
+enum status residency_check_new(struct txn_space *space, const struct catalog *c,
+                                const struct func_env *env, const struct table *t,
+                                struct err *err) MRD_CHECKED;
+
 /* The unique index that already has the row's key, and the row it belongs to. */
 struct write_conflict {
     const struct index *index;       /* NULL: none */

@@ -82,23 +82,6 @@ static void policy_that_is_wrong_is_refused_at_its_place(void **state)
     }
 }
 
-static bool same_list(const struct policy_list *a, const struct policy_list *b)
-{
-    bool same = a->n == b->n;
-
-    for (size_t i = 0; i < a->n && same; i++)
-        same = strcmp(a->at[i].name, b->at[i].name) == 0 && a->at[i].n == b->at[i].n;
-    return same;
-}
-
-static bool same_policy(const struct policy *a, const struct policy *b)
-{
-    return same_list(&a->voters, &b->voters) && same_list(&a->witnesses, &b->witnesses) &&
-           same_list(&a->replicas, &b->replicas) && same_list(&a->leaders, &b->leaders) &&
-           same_list(&a->residency, &b->residency) && a->n_survive == b->n_survive &&
-           (a->n_survive == 0 || a->survive == b->survive);
-}
-
 /* Words in any order, most of which make no sense. */
 static size_t make_soup(struct rng *r, char *out, size_t size)
 {
@@ -172,7 +155,7 @@ static void any_text_is_refused_at_a_place_or_comes_back(void **state)
         n_taken++;
         buf_reset(&out);
         policy_print(&p, &out);
-        if (policy_parse(buf_bytes(&out), &again, &err) != ST_OK || !same_policy(&p, &again))
+        if (policy_parse(buf_bytes(&out), &again, &err) != ST_OK || !policy_same(&p, &again))
             fail_msg("%.*s became %.*s", (int)len, text, (int)out.len, (const char *)out.ptr);
     }
     assert_true(n_taken > TEXTS / 20);

@@ -10,7 +10,9 @@
 
 #include "base/keycodec.h"
 #include "placement/core/wanted.h"
+#include "sql/catalog/catalog.h"
 #include "sql/catalog/left.h"
+#include "sql/catalog/row.h"
 #include "tests/unit/sql/sqltest.h"
 
 static const char nodes[] = "node 1 region=eu,zone=a\nnode 2 region=eu,zone=b\n"
@@ -583,29 +585,28 @@ static void values_stay_in_their_residency(void **state)
     expect_rows(t, kept, "t|2");
 }
 
-/* As the job does that looks after dropped ranges. */
-static void forget_left(struct sqltest *t)
+/* As the job does that looks after dropped ranges; index 0: of the table. */
+static void forget_left(struct sqltest *t, uint32_t table, uint32_t index)
 {
-    const struct txn_options reads = {.mode = TXN_READ_ONLY}, writes = {.mode = TXN_READ_WRITE};
-    struct left_range *left;
-    struct arena mem;
+    struct buf start = {0};
     struct txn *txn;
-    size_t n;
 
-    arena_init(&mem, 0);
-    assert_int_equal(txn_begin(t->space, &reads, &txn, NULL), ST_OK);
-    assert_int_equal(left_list(txn, &mem, &left, &n, NULL), ST_OK);
-    txn_free(txn);
-    assert_int_equal(txn_begin(t->space, &writes, &txn, NULL), ST_OK);
-    for (size_t i = 0; i < n; i++)
-        assert_int_equal(left_delete(txn, left[i].start, NULL), ST_OK);
+    row_put_table(&start, table);
+    if (index != 0)
+        key_put_id(&start, index);
+    assert_int_equal(txn_begin(t->space, &(struct txn_options){.mode = TXN_READ_WRITE}, &txn, NULL),
+                     ST_OK);
+    assert_int_equal(left_delete(txn, buf_bytes(&start), NULL), ST_OK);
     assert_int_equal(txn_commit_wait(txn, NULL, NULL), ST_OK);
     txn_free(txn);
-    arena_fini(&mem);
+    buf_fini(&start);
 }
 
+#define IN_EU ": voters (eu 1),\nresidency (eu, us)\n"
+#define IN_US ": voters (us 1),\nresidency (us)\n"
+
 /* Their rows can still be read AS OF a time before. */
-static void dropped_rows_stay_in_their_residency(void **state)
+static void dropped_rows_keep_their_policy(void **state)
 {
     struct sqltest *t = *state;
 
@@ -614,22 +615,100 @@ static void dropped_rows_stay_in_their_residency(void **state)
     expect(t, "ALTER TABLE t SET PLACEMENT (voters (eu 1), residency (eu, us))", "ALTER TABLE");
     expect(t, "ALTER INDEX i SET PLACEMENT (voters (us 1), residency (us))", "ALTER INDEX");
     expect(t, "TRUNCATE t, v", "TRUNCATE TABLE");
-    /* Without a policy: what index i was. */
     ranges_are(t, "..1/100 database meridian: voters (asia 1)\n"
-                  "1/100..1/100/1 table public.t: voters (eu 1),\n"
-                  "residency (eu, us)\n"
-                  "1/100/3..1/100/4 table public.t: voters (eu 1),\n"
-                  "residency (eu, us)\n"
-                  "1/100/4..1/100/5 index public.i: voters (us 1),\n"
-                  "residency (us)\n"
-                  "1/100/5..1/101 table public.t: voters (eu 1),\n"
-                  "residency (eu, us)\n"
+                  "1/100..1/100/2 table public.t" IN_EU
+                  "1/100/2..1/100/3 dropped rows of table public.t" IN_US
+                  "1/100/3..1/100/4 table public.t" IN_EU "1/100/4..1/100/5 index public.i" IN_US
+                  "1/100/5..1/101 table public.t" IN_EU
                   "1/101.. database meridian: voters (asia 1)\n");
     expect(t, "DROP TABLE t, v", "DROP TABLE");
     ranges_are(t, "..1/100 database meridian: voters (asia 1)\n"
+                  "1/100..1/100/2 dropped rows of table public.t" IN_EU
+                  "1/100/2..1/100/3 dropped rows of table public.t" IN_US
+                  "1/100/3..1/100/4 dropped rows of table public.t" IN_EU
+                  "1/100/4..1/100/5 dropped rows of table public.t" IN_US
+                  "1/100/5..1/101 dropped rows of table public.t" IN_EU
                   "1/101.. database meridian: voters (asia 1)\n");
-    forget_left(t);
+    for (uint32_t index = 0; index <= 2; index++)
+        forget_left(t, 100, index);
     ranges_are(t, ".. database meridian: voters (asia 1)\n");
+}
+
+/* No tablet is cut for them until the policy around them changes. */
+static void dropped_rows_stay_when_table_or_database_leave(void **state)
+{
+    struct sqltest *t = *state;
+
+    expect(t, "CREATE TABLE v (a int PRIMARY KEY)", "CREATE TABLE");
+    expect(t, "ALTER DATABASE meridian SET PLACEMENT (voters (us 1), residency (us))",
+           "ALTER DATABASE");
+    expect(t, "DROP TABLE v; DROP INDEX i", "DROP TABLE\nDROP INDEX");
+    ranges_are(t, ".. database meridian" IN_US);
+    expect(t, "ALTER DATABASE meridian RESET PLACEMENT", "ALTER DATABASE");
+    expect(t, "ALTER TABLE t SET PLACEMENT (voters (eu 1))", "ALTER TABLE");
+    ranges_are(t, "1/100..1/100/2 table public.t: voters (eu 1)\n"
+                  "1/100/2..1/100/3 dropped rows of table public.t" IN_US
+                  "1/100/3..1/101 table public.t: voters (eu 1)\n"
+                  "1/101..1/102 dropped rows of table public.v" IN_US);
+}
+
+static void damaged_note_is_no_lack_of_a_residency(void **state)
+{
+    struct sqltest *t = *state;
+    struct buf key = {0};
+    struct txn *txn;
+
+    catalog_system_prefix(&key, CATALOG_TABLE_LEFT);
+    row_put_table(&key, 99);
+    assert_int_equal(txn_begin(t->space, &(struct txn_options){.mode = TXN_READ_WRITE}, &txn, NULL),
+                     ST_OK);
+    assert_int_equal(txn_put(txn, buf_bytes(&key), bytes_str("\2cut"), NULL), ST_OK);
+    assert_int_equal(txn_commit_wait(txn, NULL, NULL), ST_OK);
+    txn_free(txn);
+    buf_fini(&key);
+    expect_error(t, "SELECT * FROM meridian.replicas", "ERROR XX001 a note of a dropped table");
+}
+
+/* The only tablet is on node 1. */
+static void create_table_as_writes_no_row_outside(void **state)
+{
+    struct sqltest *t = *state;
+
+    expect(t, "ALTER DATABASE meridian SET PLACEMENT (voters (us 1), residency (us))",
+           "ALTER DATABASE");
+    expect_error(t, "CREATE TABLE u AS SELECT 1 AS a",
+                 "ERROR 55000 the residency of table \"u\" is not in force yet");
+    expect(t, "CREATE TABLE u AS SELECT 1 AS a WHERE false", "SELECT 0");
+    expect(t, "CREATE TEMP TABLE own AS SELECT 1 AS a", "SELECT 1");
+    expect(t, "ALTER DATABASE meridian SET PLACEMENT (voters (eu 1), residency (eu))",
+           "ALTER DATABASE");
+    expect(t, "CREATE TABLE w AS SELECT 1 AS a", "SELECT 1");
+}
+
+static void make_view(void *arg)
+{
+    struct sqltest *t = arg, other = {0};
+    struct session *s = sqltest_session(t);
+
+    if (*sqltest_run(&other, s, "SELECT 1 FROM meridian.jobs WHERE ended IS NULL") == '1')
+        (void)sqltest_run(&other, s,
+                          "CREATE VIEW uses_b AS SELECT b FROM big"); /* there may be one */
+    session_close(s);
+    buf_fini(&other.out);
+}
+
+/* A view that is made meanwhile is found when the job publishes. */
+static void last_step_of_a_job_stores_no_text_of_its_own(void **state)
+{
+    struct sqltest *t = *state;
+
+    expect(t, "CREATE TABLE big (a int PRIMARY KEY, b int)", "CREATE TABLE");
+    expect(t, "INSERT INTO big SELECT g, g FROM generate_series(1, 21000) g", "INSERT 0 21000");
+    expect(t, "ALTER TABLE big SET PLACEMENT (voters (eu 1), residency (eu))", "ALTER TABLE");
+    memspace_after_commit(t->space, make_view, t);
+    expect_error(t, "ALTER TABLE big ALTER b TYPE text",
+                 "ERROR 0A000 the change of table \"big\" is refused Values are not shown");
+    memspace_after_commit(t->space, NULL, NULL);
 }
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, set_up, sqltest_tear_down)
@@ -654,9 +733,12 @@ int main(void)
         CASE(indexes_to_come_begin_in_the_narrowest_residency),
         CASE(region_column_begins_all_indexes),
         CASE(regions_follow_their_column),
-        CASE(region_column_begins_all_indexes),
         CASE(values_stay_in_their_residency),
-        CASE(dropped_rows_stay_in_their_residency),
+        CASE(dropped_rows_keep_their_policy),
+        CASE(dropped_rows_stay_when_table_or_database_leave),
+        CASE(damaged_note_is_no_lack_of_a_residency),
+        CASE(create_table_as_writes_no_row_outside),
+        CASE(last_step_of_a_job_stores_no_text_of_its_own),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
