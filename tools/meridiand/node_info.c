@@ -13,11 +13,11 @@
 #include "storage/group/members.h"
 #include "tools/meridiand/node_report.h"
 
-enum { SYNCS_TURN_S = 30 };
+enum { SYNCS_TURN_S = 30, ASK_AGAIN_MS = 20 };
 
 struct node_info {
     const struct cluster_info *info;
-    const struct activity_peers *peers;
+    struct peers *peers;
     struct hist *syncs;  /* of the log, since the start */
     pthread_mutex_t mu;  /* a leaf; guards what follows */
     struct hist then[2]; /* the same as it was: half a minute ago or more, and another half */
@@ -26,12 +26,12 @@ struct node_info {
 
 /* Life */
 
-struct node_info *node_info_new(const struct cluster_info *info, const struct peers *peers)
+struct node_info *node_info_new(const struct cluster_info *info, struct peers *peers)
 {
     struct node_info *ni = xcalloc(1, sizeof *ni);
 
     ni->info = info;
-    ni->peers = peers_calls(peers);
+    ni->peers = peers;
     ni->syncs = metrics_hist(info->metrics, "meridian_log_sync_ns", "Wall time of one log batch.");
     ni->turned_mono = mono_now();
     pthread_mutex_init(&ni->mu, NULL);
@@ -272,18 +272,20 @@ bool node_info_answer(struct node_info *ni, struct bytes question, struct buf *o
 struct gathered {
     struct topology *t;
     struct node_report *reports; /* as t->nodes; those that are not there are zeroed */
-    bool *answered;
+    enum node_state *states;     /* likewise: NODE_UP, NODE_STUCK or NODE_DOWN */
     struct arena *mem;
     size_t n_lost; /* replicas of groups that nobody leads */
 };
 
-static void take_answer(void *arg, node_id node, struct bytes answer)
+static void take_answer(void *arg, node_id node, enum status st, struct bytes answer)
 {
     struct gathered *g = arg;
     size_t i = topology_find(g->t, node);
 
-    if (i < g->t->n && answer.ptr != NULL)
-        g->answered[i] = node_report_get(answer, g->mem, &g->reports[i]);
+    if (st == ST_OK && node_report_get(answer, g->mem, &g->reports[i]))
+        g->states[i] = NODE_UP;
+    else if (st != ST_RETRY)
+        g->states[i] = NODE_STUCK;
 }
 
 static int by_number(const void *a, const void *b)
@@ -293,24 +295,40 @@ static int by_number(const void *a, const void *b)
     return (x->node > y->node) - (x->node < y->node);
 }
 
-static void ask_others(struct node_info *ni, struct gathered *g)
+/* Those whose network answers, and that the question has not reached. */
+static size_t find_unasked(const struct node_info *ni, const struct gathered *g,
+                           node_id out[static STORE_NODES_MAX])
 {
-    const uint8_t question = NODE_INFO_QUESTION;
-    node_id up[STORE_NODES_MAX];
     size_t n = 0;
 
-    for (size_t i = 0; i < g->t->n; i++) {
-        node_id node = g->t->nodes[i].node;
+    for (size_t i = 0; i < g->t->n; i++)
+        if (g->states[i] == NODE_DOWN && rpc_peer_up(ni->info->rpc, g->t->nodes[i].node))
+            out[n++] = g->t->nodes[i].node;
+    return n;
+}
 
-        if (node == ni->info->options->node) {
+/* Links to a node come up one by one: a question that could not be sent yet is put again. */
+static void ask_all(struct node_info *ni, struct gathered *g)
+{
+    const uint8_t question = NODE_INFO_QUESTION;
+    const int64_t pause = ASK_AGAIN_MS * (int64_t)NS_PER_MS;
+    node_id nodes[STORE_NODES_MAX];
+    int64_t until;
+    size_t n;
+
+    for (size_t i = 0; i < g->t->n; i++) {
+        g->states[i] = g->t->nodes[i].node == g->t->self ? NODE_UP : NODE_DOWN;
+        if (g->states[i] == NODE_UP)
             report(ni, g->mem, &g->reports[i]);
-            g->answered[i] = true;
-        } else if (rpc_peer_up(ni->info->rpc, node)) {
-            up[n++] = node;
-        }
     }
-    ni->peers->ask(ni->peers->arg, up, n, bytes_of(&question, 1),
-                   NODE_INFO_WAIT_MS * (int64_t)NS_PER_MS, take_answer, g);
+    until = mono_now() + NODE_INFO_WAIT_MS * (int64_t)NS_PER_MS;
+    for (int i = 0; (n = find_unasked(ni, g, nodes)) > 0 && mono_now() < until; i++) {
+        if (i > 0)
+            mono_sleep_until(mono_now() + pause);
+        peers_ask(ni->peers, nodes, n, bytes_of(&question, 1),
+                  mono_now() + NODE_INFO_WAIT_MS * (int64_t)NS_PER_MS,
+                  (struct peers_told){take_answer, g});
+    }
 }
 
 static bool is_led(const struct gathered *g, group_id group)
@@ -394,7 +412,7 @@ static void judge(const struct node_info *ni, const struct gathered *g, size_t i
     struct topology_node *n = &g->t->nodes[i];
     bool up = n->node == ni->info->options->node || rpc_peer_up(ni->info->rpc, n->node);
 
-    if (g->answered[i]) {
+    if (g->states[i] == NODE_UP) {
         n->state = NODE_UP;
         n->slow = health_of(ni->info->health, n->node).slow;
         n->problem = problem_of(ni, g, i, mem);
@@ -406,8 +424,9 @@ static void judge(const struct node_info *ni, const struct gathered *g, size_t i
                          "new number, then: meridian node replace %u NEW",
                          n->node);
     } else {
-        n->state = up ? NODE_STUCK : NODE_DOWN;
-        n->problem = up ? "its network answers, and it does not" : "not reached";
+        n->state = up ? g->states[i] : NODE_DOWN;
+        n->problem =
+            n->state == NODE_STUCK ? "its network answers, and it does not" : "not reached";
     }
 }
 
@@ -421,10 +440,10 @@ static void fill_node(const struct gathered *g, size_t i)
     if (g->n_lost == 0) { /* else some leader is missing */
         n->replicas = held.replicas;
         n->bytes = (int64_t)held.bytes;
-    } else if (g->answered[i]) {
+    } else if (g->states[i] == NODE_UP) {
         n->replicas = r->replicas;
     }
-    if (!g->answered[i])
+    if (g->states[i] != NODE_UP)
         return;
     n->leaders = (int64_t)r->led.n;
     n->clock_ns = r->distrusted ? -1 : r->clock_ns;
@@ -532,7 +551,7 @@ static void look(void *arg, struct arena *mem, struct topology *out)
     struct gathered g = {.t = out,
                          .mem = mem,
                          .reports = xcalloc(n, sizeof *g.reports),
-                         .answered = arena_zalloc(mem, n * sizeof *g.answered)};
+                         .states = arena_alloc(mem, n * sizeof *g.states)};
 
     qsort(known, n, sizeof *known, by_number);
     topology_init(out, n, mem);
@@ -546,7 +565,7 @@ static void look(void *arg, struct arena *mem, struct topology *out)
             locality_parse(known[i].locality, &node->at, NULL) != ST_OK)
             node->at = (struct locality){0}; /* in words of a later version */
     }
-    ask_others(ni, &g);
+    ask_all(ni, &g);
     for (size_t i = 0; i < n; i++)
         g.n_lost += count_lost(&g, i);
     for (size_t i = 0; i < n; i++) {
@@ -578,7 +597,7 @@ struct counts {
     size_t n_drained;
 };
 
-static void take_count(void *arg, node_id node, struct bytes answer)
+static void take_count(void *arg, node_id node, enum status st, struct bytes answer)
 {
     struct counts *c = arg;
     struct rd r = rd_of(answer);
@@ -587,7 +606,7 @@ static void take_count(void *arg, node_id node, struct bytes answer)
     for (size_t i = 0; i < c->n_drained; i++)
         if (c->drained[i] == node)
             return;
-    if (!r.bad && n <= UINT32_MAX)
+    if (st == ST_OK && !r.bad && n <= UINT32_MAX)
         c->of[c->n++] = (struct leader_count){node, n};
 }
 
@@ -601,8 +620,9 @@ size_t node_info_leaders(struct node_info *ni, const node_id *nodes, size_t n,
 
     arena_init(&mem, 0);
     if (driver_drained(ni->info->driver, &mem, &c.drained, &c.n_drained, &err) == ST_OK)
-        ni->peers->ask(ni->peers->arg, nodes, n, bytes_of(&question, 1),
-                       NODE_INFO_WAIT_MS * (int64_t)NS_PER_MS, take_count, &c);
+        peers_ask(ni->peers, nodes, n, bytes_of(&question, 1),
+                  mono_now() + NODE_INFO_WAIT_MS * (int64_t)NS_PER_MS,
+                  (struct peers_told){take_count, &c});
     arena_fini(&mem);
     return c.n;
 }

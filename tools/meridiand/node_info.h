@@ -1,7 +1,7 @@
 /*
  * node_info.h - what the nodes of a cluster say of themselves, put together: SHOW NODES, and the topology that placement goes by.
  *
- * Whoever is asked asks all others at once, and waits for NODE_INFO_WAIT_MS at most: of a silent node it says what is known all the same, and what may be wrong. Nothing
+ * Whoever is asked asks all others at once, and waits NODE_INFO_WAIT_MS for their answers, and as long for links that are coming up: of a silent node it says what is known all the same, and what may be wrong. Nothing
  * is kept, and no quorum is needed.
  *
  * Threads: any may look and answer; one steps node_info_round.
@@ -22,8 +22,8 @@ enum {
 struct node_info;
 
 struct node_info *node_info_new(const struct cluster_info *info,
-                                const struct peers *peers); /* borrowed */
-void node_info_free(struct node_info *ni);                  /* NULL is fine */
+                                struct peers *peers); /* borrowed */
+void node_info_free(struct node_info *ni);            /* NULL is fine */
 /* Forgets old syncs, so that a disk is judged by the last minute. Now and then. */
 void node_info_round(struct node_info *ni);
 

@@ -107,7 +107,7 @@ struct asked;
 
 struct one_asked {
     struct asked *all;
-    bool answered;
+    enum status st;
     struct buf answer;
 };
 
@@ -124,9 +124,9 @@ static void on_answer(void *arg, enum status st, struct bytes reply, const struc
     struct one_asked *one = arg;
     struct asked *all = one->all;
 
-    (void)err; /* who is silent is named, not why */
+    (void)err;
     pthread_mutex_lock(&all->mu);
-    one->answered = st == ST_OK;
+    one->st = st;
     if (st == ST_OK)
         buf_put(&one->answer, reply.ptr, reply.len);
     if (--all->n_left == 0)
@@ -134,13 +134,10 @@ static void on_answer(void *arg, enum status st, struct bytes reply, const struc
     pthread_mutex_unlock(&all->mu);
 }
 
-static void ask(void *arg, const node_id *nodes, size_t n, struct bytes question,
-                int64_t timeout_ns, void (*told)(void *told_arg, node_id node, struct bytes answer),
-                void *told_arg)
+void peers_ask(struct peers *p, const node_id *nodes, size_t n, struct bytes question,
+               int64_t deadline_mono_ns, struct peers_told told)
 {
-    struct peers *p = arg;
     struct asked *all = xcalloc(1, sizeof *all);
-    int64_t deadline = mono_now() + timeout_ns;
 
     ASSERT(n <= RPC_PEERS_MAX);
     pthread_mutex_init(&all->mu, NULL);
@@ -148,7 +145,7 @@ static void ask(void *arg, const node_id *nodes, size_t n, struct bytes question
     all->n_left = n;
     for (size_t i = 0; i < n; i++) {
         all->one[i].all = all;
-        rpc_call(p->rpc, nodes[i], RPC_BULK, PEERS_RPC_QUESTION, question, deadline,
+        rpc_call(p->rpc, nodes[i], RPC_BULK, PEERS_RPC_QUESTION, question, deadline_mono_ns,
                  (struct rpc_done){on_answer, &all->one[i]});
     }
     pthread_mutex_lock(&all->mu);
@@ -156,13 +153,35 @@ static void ask(void *arg, const node_id *nodes, size_t n, struct bytes question
         pthread_cond_wait(&all->wake, &all->mu);
     pthread_mutex_unlock(&all->mu);
     for (size_t i = 0; i < n; i++) {
-        told(told_arg, nodes[i],
-             all->one[i].answered ? buf_bytes(&all->one[i].answer) : bytes_of(NULL, 0));
+        told.fn(told.arg, nodes[i], all->one[i].st, buf_bytes(&all->one[i].answer));
         buf_fini(&all->one[i].answer);
     }
     pthread_cond_destroy(&all->wake);
     pthread_mutex_destroy(&all->mu);
     free(all);
+}
+
+struct listener {
+    void (*told)(void *arg, node_id node, struct bytes answer);
+    void *arg;
+};
+
+/* Who is silent is named, not why. */
+static void tell_listener(void *arg, node_id node, enum status st, struct bytes answer)
+{
+    const struct listener *l = arg;
+
+    l->told(l->arg, node, st == ST_OK ? answer : bytes_of(NULL, 0));
+}
+
+static void ask(void *arg, const node_id *nodes, size_t n, struct bytes question,
+                int64_t timeout_ns, void (*told)(void *told_arg, node_id node, struct bytes answer),
+                void *told_arg)
+{
+    struct listener l = {told, told_arg};
+
+    peers_ask(arg, nodes, n, question, mono_now() + timeout_ns,
+              (struct peers_told){tell_listener, &l});
 }
 
 static size_t others(void *arg, node_id *out, size_t n_max)

@@ -18,6 +18,14 @@ struct peers;
 struct peers *peers_new(struct rpc *rpc, struct store *store);
 /* For sql_database_options; as long as p. */
 const struct activity_peers *peers_calls(const struct peers *p);
+/* ST_RETRY: the question has not reached that node, or it takes none now. ST_UNKNOWN: it was sent, and no answer came. */
+struct peers_told {
+    void (*fn)(void *arg, node_id node, enum status st, struct bytes answer);
+    void *arg;
+};
+/* All at once. Tells of each of them before it returns. */
+void peers_ask(struct peers *p, const node_id *nodes, size_t n, struct bytes question,
+               int64_t deadline_mono_ns, struct peers_told told);
 /* Questions are answered from now on. */
 enum status peers_start(struct peers *p,
                         void (*answer)(void *arg, struct bytes question, struct buf *out),
