@@ -30,6 +30,8 @@ struct health {
     int64_t step_mono;  /* 0: this is the first round */
     int64_t alert_mono; /* short naps until then */
     int64_t alarm_mono; /* not before that is it said again */
+    bool probes;        /* the log is synced on purpose ... */
+    int64_t probe_mono; /* ... next then */
     struct window {
         int64_t began_mono, late_ns;
         int64_t work_ns;   /* the least */
@@ -234,6 +236,7 @@ static void step(struct health *h, int64_t mono)
     pthread_mutex_lock(&h->mu);
     gray_step(h->gray, mono, &s, &r);
     n_slow = gray_slow(h->gray, mono, slow);
+    h->probes = gray_wants_syncs(h->gray);
     pthread_mutex_unlock(&h->mu);
     store_set_slow(h->o.store, slow, n_slow);
     tell_neighbours(h, &r, &s);
@@ -261,6 +264,10 @@ int64_t health_round(struct health *h)
             h->windows[i - 1] = h->windows[i];
         begin_window(h, &h->windows[WINDOWS - 1], mono);
         h->step_mono = mono + pause;
+    }
+    if (h->probes && mono >= h->probe_mono) {
+        store_probe_log(h->o.store);
+        h->probe_mono = mono + NAP_MS * (int64_t)NS_PER_MS;
     }
     nap = (mono < h->alert_mono ? SHORT_NAP_MS : NAP_MS) * (int64_t)NS_PER_MS;
     h->due_mono = mono_now() + nap;

@@ -680,6 +680,15 @@ int64_t store_log_busy_ns(const struct store *s)
     return since == 0 ? 0 : store_mono(s) - since;
 }
 
+void store_probe_log(struct store *s)
+{
+    struct log_batch batch = {0};
+
+    plog_add_mark(&batch.rows, 0);
+    logwriter_put(s->logwriter, &batch);
+    log_batch_fini(&batch);
+}
+
 /* Whoever reads meanwhile may miss one for a moment. */
 void store_set_slow(struct store *s, const node_id *nodes, size_t n)
 {

@@ -1,6 +1,7 @@
 #include "placement/core/gray.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/check.h"
 #include "base/clock.h"
@@ -24,10 +25,11 @@ struct gray {
     int64_t synced_mono; /* this node has measured a sync */
 
     bool slow;
-    struct gray_verdict worst; /* when something was slow last */
+    struct gray_verdict worst;             /* when something was slow last */
+    struct gray_verdict parts[GRAY_PARTS]; /* then */
     int64_t worst_mono;
     int64_t since_mono; /* something is slow since then, or was a moment ago; 0: nothing */
-    bool has_gaps;      /* since then there were steps that measured nothing of it */
+    int64_t slow_ns;    /* for so much of that time it was measured to be */
     int64_t stepped_mono;
     int64_t good_ns;        /* slow, and for so long all was good; a slow moment takes some back */
     int64_t recover_ns;     /* so much of that is wanted */
@@ -184,10 +186,20 @@ static void measure(struct gray *g, int64_t mono, const struct gray_sample *s)
 /* In between nothing changes: whoever is slow stays so, and nobody becomes so. */
 enum state { UNKNOWN, GOOD, BETWEEN, SLOW };
 
+static enum state compare(enum gray_part part, int64_t takes_ns, int64_t usual_ns)
+{
+    int64_t least = part == GRAY_DISK ? GRAY_SYNC_NS : 0;
+
+    if (takes_ns >= GRAY_TIMES * usual_ns && takes_ns - usual_ns >= least)
+        return SLOW;
+    return 2 * takes_ns >= GRAY_TIMES * usual_ns && 2 * (takes_ns - usual_ns) >= least ? BETWEEN
+                                                                                       : GOOD;
+}
+
 static enum state judge_part(const struct gray *g, int64_t mono, enum gray_part part,
                              struct gray_verdict *out)
 {
-    int64_t values[GRAY_NODES_MAX], least = part == GRAY_DISK ? GRAY_SYNC_NS : 0;
+    int64_t values[GRAY_NODES_MAX];
     size_t n = 0;
 
     for (size_t i = 0; i < g->n; i++)
@@ -197,12 +209,7 @@ static enum state judge_part(const struct gray *g, int64_t mono, enum gray_part 
         .part = part, .takes_ns = g->rows[0].report.takes_ns[part], .usual_ns = median(values, n)};
     if (out->takes_ns < 0 || n < 2 || (part == GRAY_DISK && g->synced_mono != mono))
         return UNKNOWN;
-    if (out->takes_ns >= GRAY_TIMES * out->usual_ns && out->takes_ns - out->usual_ns >= least)
-        return SLOW;
-    return 2 * out->takes_ns >= GRAY_TIMES * out->usual_ns &&
-                   2 * (out->takes_ns - out->usual_ns) >= least
-               ? BETWEEN
-               : GOOD;
+    return compare(part, out->takes_ns, out->usual_ns);
 }
 
 static double times(const struct gray_verdict *v)
@@ -210,14 +217,15 @@ static double times(const struct gray_verdict *v)
     return (double)v->takes_ns / (double)(v->usual_ns > 0 ? v->usual_ns : 1);
 }
 
-/* out: what is to blame, if something is slow. A processor that stands still holds up syncs and round trips, too. */
-static enum state judge(const struct gray *g, int64_t mono, struct gray_verdict *out)
+/* v: of each part. out: what is to blame, if something is slow. A processor that stands still holds up syncs and round trips, too. */
+static enum state judge(const struct gray *g, int64_t mono,
+                        struct gray_verdict v[static GRAY_PARTS], struct gray_verdict *out)
 {
-    struct gray_verdict v[GRAY_PARTS];
     enum state state[GRAY_PARTS], all = UNKNOWN;
 
     for (size_t p = 0; p < GRAY_PARTS; p++) {
         state[p] = judge_part(g, mono, (enum gray_part)p, &v[p]);
+        v[p].slow = state[p] == SLOW;
         all = state[p] > all ? state[p] : all;
     }
     *out = v[GRAY_PROCESSOR];
@@ -258,19 +266,35 @@ static bool is_cluster_busy(const struct gray *g, int64_t mono, const struct gra
     return 2 * n_alike > n;
 }
 
-static void on_slow(struct gray *g, int64_t mono, const struct gray_verdict *worst)
+static void on_slow(struct gray *g, int64_t mono,
+                    const struct gray_verdict parts[static GRAY_PARTS],
+                    const struct gray_verdict *worst)
 {
-    int64_t sure_ms;
+    int64_t sure_ms = is_cluster_busy(g, mono, worst) ? GRAY_SURE_BUSY_MS : GRAY_SURE_MS;
 
     if (g->since_mono == 0) {
         g->since_mono = mono;
-        g->has_gaps = false;
+        g->slow_ns = 0;
+    } else {
+        g->slow_ns += mono - g->stepped_mono;
     }
-    sure_ms = g->has_gaps || is_cluster_busy(g, mono, worst) ? GRAY_SURE_BUSY_MS : GRAY_SURE_MS;
     g->worst = *worst;
+    memcpy(g->parts, parts, sizeof g->parts);
     g->worst_mono = mono;
-    if (!g->slow && mono - g->since_mono >= sure_ms * NS_PER_MS)
+    if (!g->slow && mono - g->since_mono >= sure_ms * NS_PER_MS &&
+        g->slow_ns >= GRAY_SURE_MS * (int64_t)NS_PER_MS)
         become_slow(g, mono);
+}
+
+/* What was slow is good again, by what was usual then: that others stall for a moment as well is no cure. */
+static bool is_cleared(const struct gray *g, int64_t mono)
+{
+    bool good = true;
+
+    for (size_t p = 0; p < GRAY_PARTS; p++)
+        good &= !g->parts[p].slow || compare((enum gray_part)p, g->rows[0].report.takes_ns[p],
+                                             g->parts[p].usual_ns) == GOOD;
+    return good || mono - g->worst_mono >= GRAY_FRESH_S * (int64_t)NS_PER_S;
 }
 
 /* Nodes that stall in turns would all be waiting for their recovery, and nobody would be left to lead for them. */
@@ -308,17 +332,15 @@ static void recover(struct gray *g, int64_t mono, enum state is)
 
 static void look_at_itself(struct gray *g, int64_t mono)
 {
-    struct gray_verdict worst;
-    enum state is = judge(g, mono, &worst);
+    struct gray_verdict parts[GRAY_PARTS], worst;
+    enum state is = judge(g, mono, parts, &worst);
 
     if (g->slow)
         recover(g, mono, is);
     if (is == SLOW)
-        on_slow(g, mono, &worst);
-    else if (!g->slow &&
-             (is != UNKNOWN || mono - g->worst_mono >= GRAY_FRESH_S * (int64_t)NS_PER_S))
+        on_slow(g, mono, parts, &worst);
+    else if (!g->slow && is_cleared(g, mono))
         g->since_mono = 0;
-    g->has_gaps |= is == UNKNOWN;
     g->stepped_mono = mono;
     ASSERT(!g->slow || g->since_mono != 0);
     ASSERT(g->slow || g->good_ns == 0);
@@ -340,6 +362,11 @@ void gray_step(struct gray *g, int64_t mono_ns, const struct gray_sample *s,
     look_at_itself(g, mono_ns);
     g->rows[0].report.verdict = own_verdict(g, mono_ns);
     *out = g->rows[0].report;
+}
+
+bool gray_wants_syncs(const struct gray *g)
+{
+    return !g->slow && g->since_mono != 0 && g->parts[GRAY_DISK].slow;
 }
 
 /* What came of it */

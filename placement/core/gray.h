@@ -7,7 +7,8 @@
  * and where most are still waiting for their recovery, those that are not slow at the moment have recovered.
  *
  * Where most other nodes have been half as slow within GRAY_NOISE_S, the cluster is busy and its nodes stall in turns. Another leader would be no better, so it takes
- * GRAY_SURE_BUSY_MS to be sure. So it does on a node that syncs only now and then: two slow syncs prove little.
+ * GRAY_SURE_BUSY_MS to be sure, of which the others may have stalled, too, for all but GRAY_SURE_MS. A node that syncs only now and then has to do so on purpose
+ * once a sync was slow: two slow syncs prove little, and the next ones may be long in coming.
  *
  * Distance is no fault: a round trip is compared with the shortest one to the same node since this one has started, and with GRAY_RTT_NS where that was shorter still.
  *
@@ -26,7 +27,7 @@ struct gray;
 enum {
     GRAY_TIMES = 5, /* so that ten times is surely seen, however the measures swing */
     GRAY_SURE_MS = 1500,
-    GRAY_SURE_BUSY_MS = 8000,
+    GRAY_SURE_BUSY_MS = 3000, /* with a second to notice, and one to hand over: 5 s */
     GRAY_NOISE_S = 30,
     GRAY_RECOVER_S = 30,
     GRAY_RECOVER_MAX_S = 600,
@@ -75,6 +76,8 @@ void gray_hear(struct gray *g, node_id from, int64_t mono_ns, const struct gray_
 /* Several times a second. `out`: for the others. */
 void gray_step(struct gray *g, int64_t mono_ns, const struct gray_sample *s,
                struct gray_report *out);
+/* This node's disk is under suspicion: it is to sync several times a step, with or without work. */
+bool gray_wants_syncs(const struct gray *g);
 
 /* Of any node, this one included, as it says itself. */
 struct gray_verdict gray_verdict_of(const struct gray *g, node_id node, int64_t mono_ns);

@@ -3,7 +3,7 @@
  *
  * Whatever all groups want written while a sync is under way becomes one engine transaction and one sync. A
  * full disk turns the node read-only and the batch is tried again; a failed sync is fatal. Threads:
- * logwriter_put from the worker; start, stop from the thread that wires the store.
+ * logwriter_put from any; start, stop from the thread that wires the store.
  */
 #ifndef MRD_STORAGE_LOGWRITER_H
 #define MRD_STORAGE_LOGWRITER_H

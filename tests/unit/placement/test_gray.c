@@ -193,38 +193,107 @@ static void nodes_that_stall_in_turns_are_never_all_slow(void **state)
     close_world(&w);
 }
 
-static void in_a_busy_cluster_only_what_lasts_is_slow(void **state)
+/* Milliseconds until that node is the slow one, while others stall in turns for half of the time. */
+static int64_t time_to_be_found(struct world *w, node_id node)
+{
+    int64_t ms = 0;
+
+    for (; slow_one(w) != node && ms < 60000; ms += STEP_MS) {
+        for (size_t i = 0; i < w->n; i++)
+            if (i + 1 != node)
+                w->nodes[i].sync_ns =
+                    (size_t)(ms / 3000) % w->n == i && ms % 3000 >= 1500 ? 200 * MS : MS;
+        step(w);
+    }
+    return ms;
+}
+
+static void stall_in_turns(struct world *w, int64_t ms)
+{
+    for (size_t i = 0; i < 10 * w->n; i++) {
+        w->nodes[i % w->n].sync_ns = 200 * MS;
+        run_for(w, i < w->n ? 1000 : ms);
+        assert_int_equal(slow_one(w), 0);
+        w->nodes[i % w->n].sync_ns = MS;
+    }
+    step(w);
+}
+
+/* A second is left for the measure to show it, and for handing over. */
+static void in_a_busy_cluster_what_lasts_is_slow_within_four_seconds(void **state)
 {
     struct world w;
 
     (void)state;
-    open_world(&w, 5);
-    for (size_t i = 0; i < 10 * w.n; i++) {
-        w.nodes[i % w.n].sync_ns = 200 * MS;
-        run_for(&w, i < w.n ? 1000 : 4000);
-        assert_int_equal(slow_one(&w), 0);
-        w.nodes[i % w.n].sync_ns = MS;
+    for (size_t n = 3; n <= NODES_MAX; n++) {
+        open_world(&w, n);
+        stall_in_turns(&w, 3000);
+        w.nodes[2].sync_ns = 12 * MS;
+        assert_in_range(time_to_be_found(&w, 3), GRAY_SURE_BUSY_MS, 4000);
+        close_world(&w);
     }
-    w.nodes[2].sync_ns = 200 * MS;
-    run_for(&w, GRAY_SURE_BUSY_MS + STEP_MS);
-    assert_int_equal(slow_one(&w), 3);
-    close_world(&w);
 }
 
-static void idle_disk_is_slow_only_after_several_syncs(void **state)
+static void first_to_stall_and_last_to_go_on_is_not_slow(void **state)
 {
     struct world w;
 
     (void)state;
     open_world(&w, 3);
-    for (int ms = 0; ms <= GRAY_SURE_BUSY_MS; ms += STEP_MS) {
-        w.nodes[0].sync_ns = ms % 2000 < 1000 ? 30 * MS : -1;
+    run_for(&w, 2000);
+    for (int ms = 0; ms < 8000; ms += STEP_MS) {
+        w.nodes[0].sync_ns = ms < 4500 ? 200 * MS : MS;
+        w.nodes[1].sync_ns = w.nodes[2].sync_ns = ms >= 500 && ms < 3500 ? 200 * MS : MS;
+        step(&w);
         assert_int_equal(slow_one(&w), 0);
+    }
+    close_world(&w);
+}
+
+static void measure_that_swings_does_not_begin_anew(void **state)
+{
+    struct world w;
+
+    (void)state;
+    open_world(&w, 3);
+    run_for(&w, 2000);
+    for (int ms = 0; ms < 3000; ms += STEP_MS) {
+        w.nodes[0].sync_ns = ms % 1500 == 1000 ? 5 * MS : 15 * MS;
         step(&w);
     }
-    run_for(&w, STEP_MS);
     assert_int_equal(slow_one(&w), 1);
     close_world(&w);
+}
+
+/* All sync once, node 1 slowly; then it alone does, as long as it wants to. Returns for how long that was. */
+static int64_t probe(struct world *w, int64_t sync_ns)
+{
+    int64_t ms = 0;
+
+    w->nodes[0].sync_ns = 30 * MS;
+    run_for(w, 1000);
+    for (size_t i = 0; i < w->n; i++)
+        w->nodes[i].sync_ns = i == 0 ? sync_ns : -1;
+    for (; gray_wants_syncs(w->nodes[0].gray); ms += STEP_MS)
+        step(w);
+    return ms;
+}
+
+static void idle_disk_is_probed_after_a_slow_sync_until_it_is_known(void **state)
+{
+    static const struct {
+        int64_t sync_ns, ms;
+        node_id slow;
+    } cases[] = {{30 * MS, 1500, 1}, {MS, 500, 0}, {5 * MS, 5000, 0}, {-1, 5000, 0}};
+    struct world w;
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        open_world(&w, 3);
+        assert_int_equal(probe(&w, cases[i].sync_ns), cases[i].ms);
+        assert_int_equal(slow_one(&w), cases[i].slow);
+        close_world(&w);
+    }
 }
 
 static void small_differences_and_a_moment_are_no_reason(void **state)
@@ -349,8 +418,10 @@ int main(void)
         cmocka_unit_test(slow_network_is_that_of_the_node_whose_ways_are_all_slow),
         cmocka_unit_test(nobody_is_slow_where_most_are),
         cmocka_unit_test(nodes_that_stall_in_turns_are_never_all_slow),
-        cmocka_unit_test(in_a_busy_cluster_only_what_lasts_is_slow),
-        cmocka_unit_test(idle_disk_is_slow_only_after_several_syncs),
+        cmocka_unit_test(in_a_busy_cluster_what_lasts_is_slow_within_four_seconds),
+        cmocka_unit_test(first_to_stall_and_last_to_go_on_is_not_slow),
+        cmocka_unit_test(measure_that_swings_does_not_begin_anew),
+        cmocka_unit_test(idle_disk_is_probed_after_a_slow_sync_until_it_is_known),
         cmocka_unit_test(small_differences_and_a_moment_are_no_reason),
         cmocka_unit_test(who_was_slow_leads_again_after_half_a_minute_and_later_at_each_relapse),
         cmocka_unit_test(disk_without_work_proves_nothing),
