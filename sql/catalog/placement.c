@@ -147,34 +147,24 @@ const char *place_rows_text(const struct table *t, const struct placed_value *va
     return copy;
 }
 
-/* The catalog is where the database's policy says; NULL: it has none. */
-static bool lets_out(const struct catalog *c, const struct place *p, const struct policy *catalog)
+/* The catalog goes with the database, wherever that is wanted one day. */
+static bool lets_out(const struct catalog *c, const struct place *p)
 {
     struct place whose;
-    const char *text = place_policy(c, p, &whose);
     struct policy policy;
 
-    if (text == NULL || whose.table == NULL)
-        return true;
-    return policy_parse(bytes_str(text), &policy, NULL) == ST_OK &&
-           (policy.residency.n == 0 ||
-            (catalog != NULL && policy_is_inside(catalog, &policy.residency)));
+    return !parse_resident(place_policy(c, p, &whose), &policy) || whose.table == NULL;
 }
 
 bool place_lets_out(const struct catalog *c, const struct table *t)
 {
-    const char *text = place_own(c, &(struct place){.table = NULL});
     const struct placed_rows *rows = place_rows(c, t);
-    struct policy database, *catalog = NULL;
-    bool out;
+    bool out = lets_out(c, &(struct place){.table = t});
 
-    if (text != NULL && policy_parse(bytes_str(text), &database, NULL) == ST_OK)
-        catalog = &database;
-    out = lets_out(c, &(struct place){.table = t}, catalog);
     for (size_t i = 0; out && i < t->n_indexes; i++)
-        out = lets_out(c, &(struct place){.table = t, .index = &t->indexes[i]}, catalog);
+        out = lets_out(c, &(struct place){.table = t, .index = &t->indexes[i]});
     for (size_t i = 0; out && rows != NULL && i < rows->n; i++)
-        out = lets_out(c, &(struct place){.table = t, .value = &rows->values[i]}, catalog);
+        out = lets_out(c, &(struct place){.table = t, .value = &rows->values[i]});
     return out;
 }
 

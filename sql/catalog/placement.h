@@ -38,7 +38,7 @@ struct place place_above(const struct catalog *c, const struct place *p);
 const struct table *place_root(const struct catalog *c, const struct table *t);
 bool place_same(const struct place *a, const struct place *b);
 
-/* May values of the table's rows stand in the catalog? Not where that is outside of a residency of theirs. */
+/* May values of the table's rows stand in the catalog? Not if they have a residency other than the database's. */
 bool place_lets_out(const struct catalog *c, const struct table *t);
 /* The error of a job's step that is refused (st) is stored in the catalog, and logged: where they may not stand there, takes out of it what could be such values. Its SQLSTATE stays. */
 void place_hide_values(const struct catalog *c, uint32_t table_id, enum status st, struct err *err);

@@ -576,11 +576,11 @@ static void values_stay_in_their_residency(void **state)
     expect_rows(t, kept, "f|2");
     expect(t, "ANALYZE t", "ANALYZE");
     expect_rows(t, kept, "f|2");
-    expect(t, "ALTER DATABASE meridian SET PLACEMENT (voters (eu 1), read replicas (us 1))",
+    expect(t, "ALTER DATABASE meridian SET PLACEMENT (voters (eu 2), residency (eu))",
            "ALTER DATABASE");
     expect(t, "ANALYZE t", "ANALYZE");
-    expect_rows(t, kept, "f|2");
-    expect(t, "ALTER DATABASE meridian SET PLACEMENT (voters (eu 2))", "ALTER DATABASE");
+    expect_rows(t, kept, "f|2"); /* the catalog may leave, and the index stay */
+    expect(t, "ALTER INDEX i RESET PLACEMENT", "ALTER INDEX");
     expect(t, "ANALYZE t", "ANALYZE");
     expect_rows(t, kept, "t|2");
 }
