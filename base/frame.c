@@ -5,18 +5,46 @@
 #include "base/check.h"
 
 #if defined(__x86_64__)
-#include <nmmintrin.h>
+#include <immintrin.h>
 
-__attribute__((target("sse4.2"))) static uint32_t crc_hw(uint32_t crc, const uint8_t *p, size_t len)
+#define CRC_TARGET __attribute__((target("sse4.2,pclmul")))
+
+/* The instruction takes three cycles, and one can begin in each: so three lanes are summed side by side. LANE_SHIFT is x^(8 * LANE - 33) modulo the polynomial. */
+enum { LANE = 1024, LANE_SHIFT = 0x170076fa };
+
+CRC_TARGET static uint64_t crc_word(uint64_t crc, const uint8_t *p)
+{
+    uint64_t word;
+
+    memcpy(&word, p, sizeof word);
+    return _mm_crc32_u64(crc, word);
+}
+
+/* As after LANE more bytes of zeros. */
+CRC_TARGET static uint64_t crc_skip_lane(uint64_t crc)
+{
+    __m128i product =
+        _mm_clmulepi64_si128(_mm_cvtsi64_si128((int64_t)crc), _mm_cvtsi32_si128(LANE_SHIFT), 0);
+
+    return _mm_crc32_u64(0, (uint64_t)_mm_cvtsi128_si64(product));
+}
+
+CRC_TARGET static uint32_t crc_hw(uint32_t crc, const uint8_t *p, size_t len)
 {
     uint64_t c = crc;
 
-    for (; len >= 8; p += 8, len -= 8) {
-        uint64_t word;
+    for (; len >= 3 * LANE; p += 3 * LANE, len -= 3 * LANE) {
+        uint64_t second = 0, third = 0;
 
-        memcpy(&word, p, 8);
-        c = _mm_crc32_u64(c, word);
+        for (size_t i = 0; i < LANE; i += 8) {
+            c = crc_word(c, p + i);
+            second = crc_word(second, p + LANE + i);
+            third = crc_word(third, p + 2 * LANE + i);
+        }
+        c = crc_skip_lane(crc_skip_lane(c) ^ second) ^ third;
     }
+    for (; len >= 8; p += 8, len -= 8)
+        c = crc_word(c, p);
     for (; len > 0; p++, len--)
         c = _mm_crc32_u8((uint32_t)c, *p);
     return (uint32_t)c;
@@ -24,7 +52,7 @@ __attribute__((target("sse4.2"))) static uint32_t crc_hw(uint32_t crc, const uin
 
 static bool have_hw(void)
 {
-    return __builtin_cpu_supports("sse4.2");
+    return __builtin_cpu_supports("sse4.2") && __builtin_cpu_supports("pclmul");
 }
 #else
 static uint32_t crc_hw(uint32_t crc, const uint8_t *p, size_t len)

@@ -158,6 +158,19 @@ static void crc32c_known_value_matches(void **state)
     assert_int_equal(crc32c(0, "123456789", 9), 0xe3069283u); /* RFC 3720, appendix B.4 */
 }
 
+static void crc32c_of_the_whole_is_that_of_its_bytes_in_turn(void **state)
+{
+    uint8_t text[10000];
+    uint32_t crc = 7;
+
+    (void)state;
+    for (size_t len = 0; len < sizeof text; len++) {
+        text[len] = (uint8_t)(crc >> 9);
+        crc = crc32c(crc, &text[len], 1);
+        assert_int_equal(crc32c(7, text, len + 1), crc);
+    }
+}
+
 static void frame_damaged_byte_is_refused(void **state)
 {
     struct buf b = {0};
@@ -320,6 +333,7 @@ int main(void)
         cmocka_unit_test(arena_many_sizes_do_not_overlap),
         cmocka_unit_test(arena_shared_budget_counts_all),
         cmocka_unit_test(crc32c_known_value_matches),
+        cmocka_unit_test(crc32c_of_the_whole_is_that_of_its_bytes_in_turn),
         cmocka_unit_test(frame_damaged_byte_is_refused),
         cmocka_unit_test(fault_armed_fires_on_the_named_hits),
         cmocka_unit_test(hist_uniform_quantiles_are_close),
