@@ -12,7 +12,7 @@
  *                    meanwhile goes missing, which reads at or above the horizon do not notice (V3);
  *   the horizons     read after the last version, so at or above every collection the reader may have met.
  * Between two slices no cursor is open. A slice of one replica is the transaction of another. The sum over
- * all rows is compared after the last, with what then stands in the engine. For a witness there is the head alone, and one
+ * all rows is compared with each slice, and of a small tablet at last with what stands in the engine. For a witness there is the head alone, and one
  * chunk without rows.
  *
  * Installing: the mark goes in first, then the old rows go, then the new come; the state row, the base of the log and

@@ -132,19 +132,16 @@ static void look_for_tablet(struct snapshots *sh)
     }
 }
 
-static void put(struct snapshots *sh)
+static void put(struct snapshots *sh, const struct snapshot_chunk *c)
 {
     struct snapshot_fetch *f = &sh->fetch;
-    struct rd r = rd_of(buf_bytes(&f->chunk));
-    struct snapshot_chunk c;
-    bool finished = false, good = snapshot_chunk_decode(&r, &c);
+    bool finished = false;
     enum status st;
     struct err err;
 
-    ASSERT(good); /* it was when it came */
     if (freezes(sh))
         return;
-    st = snapshot_put(f->install, &c, &finished, &err);
+    st = snapshot_put(f->install, c, &finished, &err);
     f->state = FETCH_GOING;
     if (st == ST_OK) {
         store_set_full(sh->store, STORE_FULL_APPLY, NULL);
@@ -155,6 +152,16 @@ static void put(struct snapshots *sh)
     } else {
         give_up(sh, SNAPSHOT_FAILED, "snapshot.failed", &err);
     }
+}
+
+static void put_again(struct snapshots *sh)
+{
+    struct rd r = rd_of(buf_bytes(&sh->fetch.chunk));
+    struct snapshot_chunk c;
+    bool good = snapshot_chunk_decode(&r, &c);
+
+    ASSERT(good); /* it was when it came */
+    put(sh, &c);
 }
 
 /* The data is durable before the log may lose what led there. */
@@ -219,7 +226,7 @@ int64_t fetch_round(struct snapshots *sh, int64_t mono)
     if (f->state == FETCH_ASKED)
         look_for_tablet(sh);
     if (f->state == FETCH_PUTTING)
-        put(sh);
+        put_again(sh);
     if (f->state == FETCH_CHECKPOINT && !sh->frozen)
         make_durable(sh);
     if (f->state == FETCH_GOING && mono - f->heard_mono > silence_max_ns)
@@ -288,9 +295,11 @@ static void on_chunk(struct snapshots *sh, const struct snapshot_msg *m)
     f->heard_mono = store_mono(sh->store);
     if (!m->chunk.last)
         fetch(sh, m->chunk.seq + 1);
-    buf_reset(&f->chunk);
-    snapshot_chunk_encode(&f->chunk, &m->chunk);
-    put(sh);
+    put(sh, &m->chunk);
+    if (f->state == FETCH_PUTTING) { /* its bytes go with the message */
+        buf_reset(&f->chunk);
+        snapshot_chunk_encode(&f->chunk, &m->chunk);
+    }
 }
 
 void fetch_on_msg(struct snapshots *sh, node_id from, const struct snapshot_msg *m)

@@ -4,6 +4,9 @@
 #include "storage/mvcc/mvcc_int.h"
 #include "storage/snapshot/snapshot_int.h"
 
+/* More is no longer in the engine's cache when the last chunk has come: reading it back would take a fifth of the time of the copy. */
+enum { READ_BACK_BYTES_MAX = 64 * 1024 * 1024 };
+
 struct snapshot_install {
     struct tablet *tablet; /* borrowed */
     struct buf head_bytes;
@@ -11,6 +14,7 @@ struct snapshot_install {
     tstamp floor;              /* the horizon afterwards is at or above it */
     uint64_t next;
     struct snapshot_sum sum;
+    uint64_t bytes; /* of the rows so far */
     struct buf last_key;
 };
 
@@ -198,8 +202,8 @@ static enum status put_rows(struct snapshot_install *in, struct engine_txn *x, s
     while (rd_left(&r) > 0) {
         if (!snapshot_row_next(&r, &key, &value) || bytes_cmp(key, last) <= 0)
             return no_sense(in->tablet, "malformed chunk", err);
-        if (!good_outcomes_row(in, key, value) && !good_xact_row(in, key, value) &&
-            !good_intents_row(in, key, value) && !good_version(in, key, value))
+        if (!good_version(in, key, value) && !good_outcomes_row(in, key, value) &&
+            !good_xact_row(in, key, value) && !good_intents_row(in, key, value))
             return no_sense(in->tablet, "a row that does not belong there", err);
         TRY(engine_put(x, ENGINE_DATA, key, value, err));
         snapshot_sum_add(sum, key, value);
@@ -284,7 +288,8 @@ static enum status finish(struct snapshot_install *in, struct bytes horizons, st
         return no_sense(in->tablet, "malformed horizons", err);
     floor = horizons_of(in->floor); /* whoever reads the old rows is refused */
     h = horizons_higher(theirs, floor);
-    TRY(verify(in, err));
+    if (in->bytes <= READ_BACK_BYTES_MAX) /* N3 */
+        TRY(verify(in, err));
     TRY(clear_mark(in, h, err));
     TRY(tablet_load(in->tablet, err));
     ASSERT(tablet_usable(in->tablet) && tablet_applied(in->tablet) == in->head.slot); /* M2 */
@@ -316,6 +321,7 @@ static enum status take_chunk(struct snapshot_install *in, const struct snapshot
         buf_assign(&in->last_key, last);
     }
     in->sum = sum;
+    in->bytes += c->rows.len;
     in->next++;
 out:
     engine_abort(x);

@@ -45,7 +45,7 @@ struct snapshot_fetch {
     uint64_t stream;
     struct buf head;                  /* encoded */
     struct snapshot_install *install; /* owned */
-    struct buf chunk;                 /* that is being written */
+    struct buf chunk;                 /* of FETCH_PUTTING, encoded */
     int64_t heard_mono;               /* last chunk, or the begin */
     int64_t sent_mono;                /* last FETCH */
     int64_t retry_mono;               /* try again then; 0 at once */
