@@ -163,7 +163,6 @@ static void begin_leg(struct many *m, struct leg *g, uint32_t part)
                                                .schema = t->schema,
                                                .scope = txn_changed_rows(t),
                                                .frees = t->frees,
-                                               .background = t->background,
                                                .fresh = !t->own_id,
                                                .blind = g->at == 0,
                                                .ahead = g->ahead,

@@ -321,7 +321,7 @@ static void note_writes(struct leader *l, const struct leader_commit *c)
 {
     size_t i;
 
-    if (!c->background && load_count(leader_load(l), LOAD_WRITE, c->n_writes, &i))
+    if (load_count(leader_load(l), LOAD_WRITE, c->n_writes, &i))
         load_sample(leader_load(l), c->writes[i].key);
 }
 
@@ -410,6 +410,8 @@ enum status request_run(struct leader *l, struct request *rq, struct answer *a,
 
     leader_begin(w);
     rq->group = group_number(leader_group(l));
+    if (rq->background)
+        return run(l, rq, a, w, err);
     if (rq->kind == REQUEST_COMMIT || rq->kind == REQUEST_PREPARE || rq->kind == REQUEST_INTENTS)
         note_writes(l, &rq->commit);
     st = run(l, rq, a, w, err);

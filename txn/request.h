@@ -60,7 +60,9 @@ struct request {
     int mode;              /* enum lock_mode, or one of those above; 0: at t, without a lock */
     tstamp t;
     struct bytes start, end; /* GET, LOCK: start is the key */
-    bool reverse;
+    bool reverse;            /* SCAN */
+    bool
+        background; /* its keys are not counted as load; of a SCAN, which counts as one, other nodes are not told */
     uint64_t limit;
     uint32_t max_rows;
     struct mvcc_item *items; /* GETS: keys, filled with what was found */

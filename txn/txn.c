@@ -207,6 +207,7 @@ void txn_op_init(struct txn *t, struct op *op, enum request_kind kind, int lock_
     op->lock_timeout_ns = t->lock_timeout_ns;
     op->cancel = t->cancel;
     op->rq.mode = lock_mode;
+    op->rq.background = t->background;
     op->rq.t = t->read_ts;
     if (t->mode == TXN_READ_WRITE && !is_lockless(op))
         op->rq.ref = t->ref;

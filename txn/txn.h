@@ -304,7 +304,7 @@ enum status txn_forgotten(struct txn *t, enum txn_lock lock, size_t n_max, struc
 /* It is small, and helps to give room back, as dropping a range does, which says so by itself: it is committed while disks are low
  * and other writes are refused with 53100, out of the reserve that each store keeps. */
 void txn_frees_room(struct txn *t);
-/* It is a part of work that will end, and goes as fast as it can: its writes are no load for which tablets are split or leaders move. */
+/* It is a part of work that will end, and goes as fast as it can: what it reads and writes is no load for which tablets are split or leaders move. */
 void txn_in_background(struct txn *t);
 
 /* What it has written in [start, end) and not gone back over, by key, in mem; deletions too. Asks nobody, locks nothing. */

@@ -145,7 +145,6 @@ static enum status prepare(struct txn *t, bool *out_several, struct err *err)
     c->schema = t->schema;
     c->scope = txn_changed_rows(t);
     c->frees = t->frees;
-    c->background = t->background;
     c->fresh = !t->own_id;
     c->versioned = is_versioned(t, group);
     c->blind = t->op.at == 0;

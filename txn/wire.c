@@ -8,10 +8,11 @@ enum {
     COMMIT_VERSIONED = 16,
     COMMIT_AHEAD = 32,
     COMMIT_SCOPE = 64,
-    COMMIT_BACKGROUND = 128
+    COMMIT_FLAGS = 127
 };
 enum {
     SCAN_REVERSE = 1,
+    BACKGROUND = 1, /* of all other kinds. Older leaders count its keys */
     WANTS_PROOF = 2,
     WEAK = 4,
     VISIBLE = 8,
@@ -125,12 +126,11 @@ static void put_commit(struct buf *b, const struct leader_commit *c)
     wire_put_id(b, c->id);
     buf_put_u64(b, (uint64_t)c->until);
     buf_put_u64(b, (uint64_t)c->firm_until);
-    buf_put_u8(
-        b,
-        (uint8_t)((c->schema ? COMMIT_SCHEMA : 0) | (c->fresh ? COMMIT_FRESH : 0) |
-                  (c->blind ? COMMIT_BLIND : 0) | (c->frees ? COMMIT_FREES : 0) |
-                  (c->versioned ? COMMIT_VERSIONED : 0) | (c->ahead.count != 0 ? COMMIT_AHEAD : 0) |
-                  (c->scope != NULL ? COMMIT_SCOPE : 0) | (c->background ? COMMIT_BACKGROUND : 0)));
+    buf_put_u8(b, (uint8_t)((c->schema ? COMMIT_SCHEMA : 0) | (c->fresh ? COMMIT_FRESH : 0) |
+                            (c->blind ? COMMIT_BLIND : 0) | (c->frees ? COMMIT_FREES : 0) |
+                            (c->versioned ? COMMIT_VERSIONED : 0) |
+                            (c->ahead.count != 0 ? COMMIT_AHEAD : 0) |
+                            (c->scope != NULL ? COMMIT_SCOPE : 0)));
     if (c->scope != NULL)
         wire_put_scope(b, c->scope);
     if (c->ahead.count != 0) {
@@ -203,14 +203,13 @@ static bool get_commit(struct rd *rd, struct arena *mem, struct leader_commit *c
     c->fresh = (flags & COMMIT_FRESH) != 0;
     c->blind = (flags & COMMIT_BLIND) != 0;
     c->frees = (flags & COMMIT_FREES) != 0;
-    c->background = (flags & COMMIT_BACKGROUND) != 0;
     c->versioned = (flags & COMMIT_VERSIONED) != 0;
     c->scope = (flags & COMMIT_SCOPE) != 0 ? get_scope(rd, mem) : NULL;
     if ((flags & COMMIT_AHEAD) != 0) {
         c->ahead.last = rd_u32(rd);
         c->ahead.count = rd_u32(rd);
     }
-    return get_writes(rd, mem, c);
+    return (flags & ~COMMIT_FLAGS) == 0 && get_writes(rd, mem, c);
 }
 
 static void put_part(struct buf *b, const struct leader_part *p)
@@ -353,6 +352,13 @@ static struct bytes filter_to_send(const struct request *rq)
                                                                  : bytes_of(NULL, 0);
 }
 
+static uint8_t flags_of_kind(const struct request *rq)
+{
+    if (rq->kind == REQUEST_SCAN)
+        return rq->reverse ? SCAN_REVERSE : 0;
+    return rq->background ? BACKGROUND : 0;
+}
+
 void wire_put_request(struct buf *b, const struct request *rq, uint32_t wait_ms)
 {
     struct bytes packed = filter_to_send(rq);
@@ -371,7 +377,7 @@ void wire_put_request(struct buf *b, const struct request *rq, uint32_t wait_ms)
     buf_put_bytes(b, rq->start);
     buf_put_bytes(b, rq->end);
     buf_put_u8(b,
-               (uint8_t)((rq->reverse ? SCAN_REVERSE : 0) | (wants_proof(rq) ? WANTS_PROOF : 0) |
+               (uint8_t)(flags_of_kind(rq) | (wants_proof(rq) ? WANTS_PROOF : 0) |
                          (rq->ref.weak ? WEAK : 0) | (rq->visible ? VISIBLE : 0) |
                          (rq->wait == TXN_FAILS   ? FAILS
                           : rq->wait == TXN_SKIPS ? SKIPS
@@ -502,7 +508,8 @@ enum status wire_get_request(struct bytes in, struct arena *mem, struct request 
     rq.start = rd_bytes(&rd);
     rq.end = rd_bytes(&rd);
     flags = rd_u8(&rd);
-    rq.reverse = (flags & SCAN_REVERSE) != 0;
+    rq.reverse = rq.kind == REQUEST_SCAN && (flags & SCAN_REVERSE) != 0;
+    rq.background = rq.kind != REQUEST_SCAN && (flags & BACKGROUND) != 0;
     rq.ref.weak = (flags & WEAK) != 0;
     rq.visible = (flags & VISIBLE) != 0;
     rq.wait = (flags & FAILS) != 0 ? TXN_FAILS : (flags & SKIPS) != 0 ? TXN_SKIPS : TXN_WAITS;

@@ -5,7 +5,7 @@
  * were a moment ago; a bystander runs blocks on `aside (id INT PRIMARY KEY, n INT)`. None repeats what has failed.
  * For each line of standard input one is printed, a Tcl dict of what each kind has met since the last one:
  * `writers {done N failed N worst_ms N} readers {...} bystanders {...}`. At its end: `moved N doubtful N wrong N`. Errors go to standard error,
- * and so do long waits, with their place on the clock of `perf record -k monotonic`.
+ * and so do long waits, with their place on the clock of `perf record -k monotonic_raw`.
  */
 #include <pthread.h>
 #include <stdatomic.h>

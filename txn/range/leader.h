@@ -258,9 +258,8 @@ struct leader_commit {
     tstamp firm_until; /* its locks in other groups are firm up to then; 0: it has none there */
     bool schema;       /* changes the schema */
     const struct schema_scope *scope; /* ... in these rows; NULL: in any */
-    bool frees;      /* small, and gives room back: taken also while disks are low */
-    bool background; /* its writes are not counted as load */
-    bool fresh;      /* this id was surely never sent before */
+    bool frees; /* small, and gives room back: taken also while disks are low */
+    bool fresh; /* this id was surely never sent before */
     bool
         versioned; /* only for the catalog's leader, which looks at the schema's version itself: `until` is no bound elsewhere */
     bool quiet;    /* of leader_prepare: as command.quiet */

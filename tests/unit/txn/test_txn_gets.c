@@ -160,12 +160,58 @@ static void gets_key_too_long_is_rejected(void **state)
     txn_free(t);
 }
 
+/* Keys that the leader has counted for a transaction through that node, which reads KEYS_MANY at once and writes them. */
+enum { KEYS_MANY = 100 };
+static struct load_rates counted(size_t node, bool background)
+{
+    static int64_t ahead_s; /* of the leader's own clock, which so ends no window */
+    struct group *g = store_next_group(world_space(&w, world_leader(&w))->o.store, NULL);
+    struct load *load = leader_load(space_leader(g));
+    int64_t began = mono_now() + (ahead_s += 1000) * NS_PER_S;
+    struct txn *t = begin_rw(world_space(&w, node));
+    struct mvcc_item items[KEYS_MANY];
+    char keys[KEYS_MANY][16];
+    struct arena mem;
+    struct err err;
+    size_t got;
+    tstamp ts;
+
+    load_turn(load, began);
+    if (background)
+        txn_in_background(t);
+    for (unsigned i = 0; i < KEYS_MANY; i++) {
+        key_of(KEYS + i, keys[i]);
+        items[i] = (struct mvcc_item){.key = bytes_str(keys[i])};
+    }
+    arena_init(&mem, 0);
+    must(txn_get_many(t, items, KEYS_MANY, TXN_LOCK_EXCLUSIVE, &mem, &got, &err), &err);
+    arena_fini(&mem);
+    for (unsigned i = 0; i < KEYS_MANY; i++)
+        must(put_str(t, keys[i], "v"), &err);
+    must(commit(t, &ts, &err), &err);
+    load_turn(load, began + (int64_t)LOAD_WINDOW_S * NS_PER_S);
+    return load_rates(load);
+}
+
+static void background_work_is_no_load(void **state)
+{
+    (void)state;
+    for (size_t n = 0; n < WORLD_NODES; n++) {
+        struct load_rates usual = counted(n, false), quiet = counted(n, true);
+
+        assert_true(usual.reads >= KEYS_MANY / LOAD_WINDOW_S);
+        assert_true(usual.writes >= KEYS_MANY / LOAD_WINDOW_S);
+        assert_int_equal(quiet.reads + quiet.writes, 0);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(gets_agree_with_model),
         cmocka_unit_test(gets_lock_what_they_read),
         cmocka_unit_test(gets_key_too_long_is_rejected),
+        cmocka_unit_test(background_work_is_no_load),
     };
 
     return cmocka_run_group_tests(tests, calm_world_up, world_down);
