@@ -20,7 +20,8 @@ enum {
     GROUP_BATCH_COMMANDS = 8192,
     GROUP_BODY_MAX = 13 * 1024 * 1024, /* one command */
     GROUP_APPLY_SLOTS = 256,           /* slots of one apply */
-    GROUP_APPLY_BYTES = 4 * 1024 * 1024,
+    GROUP_APPLY_BYTES =
+        32 * 1024, /* ... and no slot more once it has these: other groups wait meanwhile */
     GROUP_CACHE_BYTES = 16 * 1024 * 1024 /* payloads that Paxos keeps for laggards */
 };
 

@@ -136,12 +136,14 @@ static void stop_if_replaced(struct group *g, const struct paxos_out *out)
 
 void group_step(struct group *g, struct paxos_in *in)
 {
+    slot_no applied = tablet_applied(g->tablet);
     struct paxos_out out;
 
     in->now = store_now(g->store, &in->mono_ns);
     in->support = worker_support(g->worker);
     in->disk = store_room(g->store);
     in->no_data = group_install_state(g) >= GROUP_INSTALL_GRANTED;
+    in->unapplied = g->view.chosen > applied ? g->view.chosen - applied : 0;
     paxos_step(g->paxos, in, &out);
     take_write(g, &out);
     for (size_t i = 0; i < out.n_send; i++) {

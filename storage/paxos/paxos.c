@@ -331,6 +331,7 @@ static void begin_step(struct paxos *p, const struct paxos_in *in)
     p->sup = in->support;
     ASSERT(!in->no_data || p->role == PAXOS_FOLLOWER);
     p->no_data = in->no_data;
+    p->applied = p->chosen - in->unapplied;
     p->self->disk = in->disk;
     p->send = NULL;
     p->n_send = p->cap_send = 0;

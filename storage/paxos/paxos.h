@@ -129,7 +129,11 @@ struct paxos_msg {
     struct ballot
         promised; /* REFUSE, PROMISE. PREPARE: a ballot that its owner has released, as the sender knows */
     int64_t retry_ns; /* REFUSE */
-    slot_no synced;   /* ACCEPT: own log is durable up to here. NACK, BORROW: own last slot */
+    union {
+        slot_no synced; /* ACCEPT: own log is durable up to here. NACK, BORROW: own last slot */
+        slot_no
+            unapplied; /* ACK: chosen slots that the sender has yet to apply; older ones say 0 */
+    };
     slot_no kept; /* ACK: the sender's checkpoints hold everything up to here. ACCEPT: every voter's
                                with data do */
     bool no_data; /* ACK: the sender has none now (paxos_in.no_data) */
@@ -235,6 +239,8 @@ struct paxos_in {
     /* As long as it is said: the data is not there (a snapshot is being installed), so this replica votes and
      * keeps its log, but does not campaign. Said to a follower only. */
     bool no_data;
+    /* Of the slots that earlier steps gave as chosen. A leader is told, and does not hand over to who would have many to apply before it could serve. */
+    slot_no unapplied;
     /* Of this node. A leader is told, and sends no entries to a replica whose disk is spent as long as a quorum can do without it. */
     enum disk_room disk;
     union {

@@ -527,7 +527,7 @@ static void answer_accept(struct paxos *p, const struct paxos_msg *m, enum paxos
                                .chosen = p->chosen,
                                .epoch = epoch,
                                .prev_slot = kind == PAXOS_ACK ? p->log.first - 1 : m->prev_slot,
-                               .synced = kind == PAXOS_NACK ? p->log.last : 0,
+                               .synced = kind == PAXOS_NACK ? p->log.last : p->chosen - p->applied,
                                .begins = kind == PAXOS_NACK ? p->log.first - 1 : 0,
                                .no_data = p->no_data,
                                .disk = p->self->disk,
@@ -586,6 +586,7 @@ void px_on_ack(struct paxos *p, struct peer *peer, const struct paxos_msg *m)
     if (peer->witness && m->kept > p->kept_all)
         p->kept_all = m->kept; /* what it was told under another leader stands */
     peer->begins = m->prev_slot;
+    peer->unapplied = m->unapplied;
     peer->no_data = m->no_data;
     peer->disk = m->disk;
     peer->probing = false;

@@ -35,6 +35,12 @@ static bool keeps_up(const struct paxos *p, const struct peer *peer, slot_no wit
            peer->match + within >= p->chosen;
 }
 
+/* It would serve at once. */
+static bool is_ready_to_lead(const struct paxos *p, const struct peer *peer)
+{
+    return keeps_up(p, peer, HAND_OVER_SLOTS) && peer->unapplied <= HAND_OVER_SLOTS;
+}
+
 static bool is_voter_of(const struct paxos_config *c, const struct peer *peer)
 {
     const struct paxos_member *m = paxos_config_find(c, peer->node);
@@ -300,7 +306,7 @@ static node_id better_leader(const struct paxos *p)
         const struct peer *peer = &p->peers[i];
 
         if (!px_data_voter(peer) || peer->preference <= mine || peer == p->self ||
-            !keeps_up(p, peer, HAND_OVER_SLOTS))
+            !is_ready_to_lead(p, peer))
             continue;
         if (best == NULL || peer->preference > best->preference ||
             (peer->preference == best->preference && peer->match > best->match))
@@ -342,7 +348,7 @@ enum paxos_verdict paxos_may_transfer(const struct paxos *p, node_id to)
             peer = &p->peers[i];
     if (peer == NULL || !px_data_voter(peer))
         return PAXOS_FLAWED;
-    return keeps_up(p, peer, HAND_OVER_SLOTS) ? PAXOS_TAKEN : PAXOS_BEHIND;
+    return is_ready_to_lead(p, peer) ? PAXOS_TAKEN : PAXOS_BEHIND;
 }
 
 void px_on_transfer(struct paxos *p, const struct paxos_in *in)

@@ -14,9 +14,9 @@
 
 enum {
     PEERS_MAX = 2 * PAXOS_MEMBERS_MAX + 1, /* members, those who have just left, and self */
-    CATCH_UP_SLOTS = 256,        /* a learner that lags less behind what is chosen may vote */
-    HAND_OVER_SLOTS = 64,        /* a voter whose log lags less may be handed the lead */
-    FLIGHT_MAX = 4,              /* accept messages with entries on their way to one voter */
+    CATCH_UP_SLOTS = 256, /* a learner that lags less behind what is chosen may vote */
+    HAND_OVER_SLOTS = 64, /* a voter that has fewer to get and to apply may be handed the lead */
+    FLIGHT_MAX = 4,       /* accept messages with entries on their way to one voter */
     ASK_PAUSE_NS = 1 * NS_PER_MS /* added to a voter's hint when to ask again */
 };
 
@@ -96,6 +96,7 @@ struct peer {
     int64_t heard_mono; /* last ack */
     slot_no kept;       /* its checkpoints hold that */
     slot_no begins;     /* its log begins behind that slot */
+    slot_no unapplied;  /* as its last ack said */
     bool no_data;       /* a snapshot is being installed there */
     enum disk_room disk;
     slot_no told; /* `chosen` of the last accept */
@@ -214,6 +215,7 @@ struct paxos {
     int64_t mono;
     struct support *sup;
     bool no_data;
+    slot_no applied;
     bool disks_low, disks_spent; /* leader: no quorum of voters is better */
     bool wrote_hard, won, lost, load_out, moved_head;
     bool ticked;          /* by TICK */

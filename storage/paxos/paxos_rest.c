@@ -31,7 +31,7 @@ static bool peer_rests(const struct paxos *p, const struct peer *peer)
     return peer->match == p->log.last && peer->knows == p->log.last && peer->n_flight == 0 &&
            peer->told_everywhere == p->everywhere && peer->told_synced == p->durable &&
            !peer->probing && !peer->wants_snapshot && peer->clock == CLOCK_AGREES &&
-           peer->disk == DISK_ROOM &&
+           peer->disk == DISK_ROOM && peer->unapplied <= HAND_OVER_SLOTS &&
            /* else leadership is for it, soon */
            (!px_data_voter(peer) || peer->preference <= p->self->preference) &&
            (epoch == peer->epochs[0] || epoch == peer->epochs[1]);

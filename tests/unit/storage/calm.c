@@ -123,6 +123,7 @@ void calm_step(struct cluster *c, struct node *n, struct paxos_in in)
     in.mono_ns = mono_of(c);
     in.support = n->support;
     in.disk = n->disk;
+    in.unapplied = n->unapplied;
     paxos_step(n->paxos, &in, &n->out);
     if (n->out.write_seq != 0)
         take_write(c, n);

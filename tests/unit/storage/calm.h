@@ -64,7 +64,8 @@ struct node {
     size_t n_sent, n_installed;
     int64_t installed_at;
     enum disk_room disk;
-    int64_t lie_ns; /* its clock is wrong by this, and does not know it */
+    slot_no unapplied; /* as it tells its core */
+    int64_t lie_ns;    /* its clock is wrong by this, and does not know it */
 };
 
 struct cluster {

@@ -499,6 +499,24 @@ static void transfer_to_a_dead_node_is_made_good_by_another(void **state)
     calm_free(c);
 }
 
+static void nobody_leads_who_has_much_to_apply(void **state)
+{
+    struct cluster *c = calm_new();
+    node_id id = calm_wait_leader(c, 400 * MS);
+    node_id next = id % N + 1;
+
+    (void)state;
+    calm_propose_many(c, id, 100);
+    c->node[next].unapplied = 90;
+    calm_propose_many(c, id, 1);
+    calm_run(c, LEASE);
+    assert_int_equal(paxos_may_transfer(c->node[id].paxos, next), PAXOS_BEHIND);
+    c->node[next].unapplied = 0;
+    calm_run(c, LEASE);
+    assert_int_equal(paxos_may_transfer(c->node[id].paxos, next), PAXOS_TAKEN);
+    calm_free(c);
+}
+
 static void abdication_lets_any_other_lead(void **state)
 {
     struct cluster *c = calm_new();
@@ -769,6 +787,7 @@ int main(void)
         cmocka_unit_test(transfer_is_quick_and_keeps_leases_apart),
         cmocka_unit_test(old_leader_does_not_outrun_the_one_that_is_named),
         cmocka_unit_test(transfer_to_a_dead_node_is_made_good_by_another),
+        cmocka_unit_test(nobody_leads_who_has_much_to_apply),
         cmocka_unit_test(abdication_lets_any_other_lead),
         cmocka_unit_test(preferred_replica_is_named_once_it_has_caught_up),
         cmocka_unit_test(witness_votes_never_leads_and_keeps_the_log),
