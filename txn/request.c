@@ -290,6 +290,7 @@ struct bytes request_key(const struct request *rq, bool *out_below)
     case REQUEST_POINT:
     case REQUEST_REACHED:
     case REQUEST_STANDS:
+    case REQUEST_GATEWAYS:
     case REQUEST_KIND_END:
         break;
     }
@@ -356,6 +357,8 @@ static enum status run(struct leader *l, struct request *rq, struct answer *a,
         return run_outcome(l, rq, a, w, err);
     case REQUEST_LEASE:
         return leader_schema_lease(l, rq->ref.gateway, w, &a->lease, err);
+    case REQUEST_GATEWAYS:
+        return leader_await_gateways(l, rq->t, w, err);
     case REQUEST_CLOSE:
         return leader_close(l, rq->t, w, err);
     case REQUEST_DIGEST:

@@ -39,6 +39,7 @@ enum request_kind {
     REQUEST_POINT,    /* how far must a replica have applied to be read at t? */
     REQUEST_REACHED,  /* the replica here can be read at t; on this node only */
     REQUEST_STANDS,   /* the transaction still has its locks in the group */
+    REQUEST_GATEWAYS, /* each that has a lease of the schema was heard of since t */
     REQUEST_KIND_END
 };
 

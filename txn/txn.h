@@ -412,6 +412,10 @@ bool txn_schema_known(struct txn_space *s, tstamp t, tstamp *out_from);
 enum status txn_schema_change(struct txn *t, const struct schema_scope *rows,
                               struct err *err) MRD_CHECKED;
 
+/* Waits for gateways that are silent, as the commit of a change would, and ends as a wait for a lock does. Who calls this before it locks rows
+ * keeps their writers waiting for such a gateway only if that falls silent in between. */
+enum status txn_await_gateways(struct txn *t, struct err *err) MRD_CHECKED;
+
 /* The keys from `at` on, up to where their tablet ends, become a tablet of their own; stays: as txn_tablet has it. ST_REJECT 42710: one begins there
  * already; 22023: the catalog's keys stay together. ST_RETRY: there was no moment for it, or no leader; it may come yet. */
 enum status txn_split(struct txn_space *s, struct bytes at, bool stays,

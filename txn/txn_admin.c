@@ -57,6 +57,27 @@ static enum status ask_lease(struct txn_space *s, const struct txn_patience *how
     return st;
 }
 
+enum status txn_await_gateways(struct txn *t, struct err *err)
+{
+    struct tt_interval now = tt_now(t->s->o.tt);
+    struct err why;
+    struct op op;
+    enum status st;
+
+    if (tt_is_void(now))
+        return ST_OK;
+    txn_op_init(t, &op, REQUEST_GATEWAYS, 0);
+    op.rq.ref = (struct leader_ref){.gateway = t->s->o.node, .schema_from = -1};
+    op.rq.t = now.earliest;
+    st = op_run(&op, &why);
+    op_fini(&op);
+    if (st == ST_OK || strcmp(why.sqlstate, SQLSTATE_PROTOCOL_VIOLATION) == 0)
+        return ST_OK; /* an older leader does not know the question */
+    if (err != NULL)
+        *err = why;
+    return st;
+}
+
 enum status txn_schema_lease(struct txn_space *s, const struct txn_patience *how,
                              const struct schema_scope *uses, struct txn_schema_lease *out,
                              struct err *err)

@@ -461,6 +461,7 @@ static bool is_sound(const struct request *rq)
     case REQUEST_KNOWN:
     case REQUEST_POINT:
     case REQUEST_STANDS:
+    case REQUEST_GATEWAYS:
         return true;
     case REQUEST_CHOSEN: /* other nodes get only what is */
     case REQUEST_REACHED:
@@ -844,6 +845,7 @@ static void put_body(struct buf *b, const struct request *rq, enum status st,
     case REQUEST_MERGE:
     case REQUEST_REACHED:
     case REQUEST_STANDS:
+    case REQUEST_GATEWAYS:
     case REQUEST_KIND_END:
         break;
     }
@@ -913,6 +915,7 @@ static void get_body(struct rd *rd, const struct request *rq, struct answer *a)
     case REQUEST_MERGE:
     case REQUEST_REACHED:
     case REQUEST_STANDS:
+    case REQUEST_GATEWAYS:
     case REQUEST_KIND_END:
         break;
     }

@@ -232,9 +232,13 @@ out:
 static enum status open_rows(struct change *c, const struct table *t, uint64_t limit,
                              struct txn_scan **out, struct err *err)
 {
-    enum status st = ddl_claim_table(c, t, err);
+    enum status st;
 
-    return st == ST_OK ? scan_table(c->txn, t, TXN_LOCK_SHARED, limit, out, err) : st;
+    TRY(ddl_claim_table(c, t, err));
+    TRY(txn_await_gateways(c->txn, err));
+    TRY(scan_table(c->txn, t, TXN_LOCK_SHARED, limit, out, err));
+out:
+    return st;
 }
 
 /* Does each row of another table still find its parent among the rows that have been written anew? */

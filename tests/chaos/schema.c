@@ -4,7 +4,7 @@
  * Each node has three: a writer moves amounts between two neighbouring rows, and adds and deletes rows; a reader looks at such pairs as they
  * were a moment ago; a bystander runs blocks on `aside (id INT PRIMARY KEY, n INT)`. None repeats what has failed.
  * For each line of standard input one is printed, a Tcl dict of what each kind has met since the last one:
- * `writers {done N failed N worst_ms N} readers {...} bystanders {...}`. At its end: `moved N doubtful N wrong N`. Errors go to standard error,
+ * `writers {done N failed N worst_ms N} readers {...} bystanders {...}`. At its end one more, and `moved N doubtful N wrong N`. Errors go to standard error,
  * and so do long waits, with their place on the clock of `perf record -k monotonic_raw`.
  */
 #include <pthread.h>
@@ -191,6 +191,7 @@ int main(int argc, char **argv)
     w.stop = true;
     for (int i = 0; i < ROLES * w.hosts.n; i++)
         (void)pthread_join(workers[i].thread, NULL);
+    report(&w);
     printf("moved %ld doubtful %ld wrong %ld\n", (long)w.moved, (long)w.doubtful, (long)w.wrong);
     hosts_fini(&w.hosts);
     return 0;

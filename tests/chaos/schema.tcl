@@ -73,12 +73,15 @@ proc load_report {load} {
     flush $load
     return [gets $load]
 }
+# What the clients have met since the last report, with what they were in the midst of.
 proc load_stop {load} {
     chan close $load write
+    set met [gets $load]
     dict for {what n} [gets $load] {
         incr ::total($what) $n
     }
     close $load
+    return $met
 }
 
 # ---- faults: each runs a statement, and returns what it has to tell ----
@@ -165,8 +168,7 @@ proc endure {fault change} {
     set began [cluster::now]
     set told [$fault $statement]
     set took [expr {[cluster::now] - $began}]
-    set met [load_report $load]
-    load_stop $load
+    set met [load_stop $load]
     puts [format "%-5s %-8s %6.1f s; %s%s" $fault $change [expr {$took / 1000.0}] \
         [join [lmap {who t} $met {dict with t {}; string cat "$who $done, $failed failed, worst $worst_ms ms"}] "; "] [expr {$told eq "" ? "" : "; $told"}]]
     judge $fault $change $met

@@ -10,6 +10,7 @@ enum {
     NEAR_MS = 20,    /* a change may be so far ahead of the clock: it then waits for that to pass */
     THERE_MS = 1500, /* a gateway heard of since then will answer */
     ASK_MS = 500,    /* a silent one is asked so often */
+    LAPSE_MS = 100,  /* ... and its lease looked at */
     FROZEN_MS = 1500 /* so long all others wait for one that does not answer after all */
 };
 
@@ -247,10 +248,57 @@ void leader_returned(struct leader *l, node_id gateway, uint64_t term, uint64_t 
             if (!l->schema.narrow)
                 g->until = g->bound;
         }
-        if (l->schema.change == CHANGE_ANNOUNCED || l->schema.change == CHANGE_FROZEN)
+        if (fence == 0 || l->schema.change == CHANGE_FROZEN || l->schema.change == CHANGE_ANNOUNCED)
             leader_wake_events_locked(l);
     }
     leader_unlock_mu(l);
+}
+
+/* The next gateway to be asked whether it is there. 0: none; then w is parked if anybody is missing. */
+static node_id next_missing_locked(struct leader *l, tstamp since, struct leader_wait *w)
+{
+    struct tt_interval now = tt_now(l->o.tt);
+    int64_t mono = leader_mono(l), since_mono;
+    bool missing;
+
+    if (tt_is_void(now))
+        return 0;
+    since_mono = mono - (now.latest - since);
+    missing = l->schema.inherited > now.latest;
+    for (size_t i = 0; i < l->schema.n_grants; i++) {
+        struct lgrant *g = &l->schema.grants[i];
+
+        if (g->until <= now.latest || g->heard_mono >= since_mono)
+            continue;
+        missing = true;
+        if (g->asked_mono < since_mono || mono - g->asked_mono >= ASK_MS * NS_PER_MS) {
+            g->asked_mono = mono;
+            return g->gateway;
+        }
+    }
+    if (missing)
+        leader_park_event_locked(l, w, mono + LAPSE_MS * NS_PER_MS);
+    return 0;
+}
+
+enum status leader_await_gateways(struct leader *l, tstamp since, struct leader_wait *w,
+                                  struct err *err)
+{
+    leader_begin(w);
+    for (;;) {
+        node_id gateway;
+        uint64_t term;
+        enum status st;
+
+        leader_lock_mu(l);
+        st = leader_leading_locked(l, err);
+        term = atomic_load(&l->term);
+        gateway = st == ST_OK ? next_missing_locked(l, since, w) : 0;
+        leader_unlock_mu(l);
+        if (gateway == 0)
+            return st;
+        l->o.recall(l->o.recall_arg, gateway, term, 0, NULL); /* it may answer at once */
+    }
 }
 
 /* Will it answer, or is its lease of no matter any more? */

@@ -1269,3 +1269,10 @@ void txn_in_background(struct txn *t)
 {
     (void)t;
 }
+
+enum status txn_await_gateways(struct txn *t, struct err *err)
+{
+    (void)t; /* there is no other */
+    (void)err;
+    return ST_OK;
+}
