@@ -1,22 +1,25 @@
 /*
- * chaos_schema HOSTS ROWS - clients beside schema changes of `big (id INT PRIMARY KEY, parent INT, balance, moves INT)`, which has the ids 0 to ROWS - 1.
+ * chaos_schema HOSTS ROWS FILE - clients beside schema changes of `big (id INT PRIMARY KEY, parent INT, balance, moves INT)`, which has the ids 0 to ROWS - 1.
  *
  * Each node has three: a writer moves amounts between two neighbouring rows, and adds and deletes rows; a reader looks at such pairs as they
  * were a moment ago; a bystander runs blocks on `aside (id INT PRIMARY KEY, n INT)`. None repeats what has failed.
+ * For comparison one more thread appends a byte to FILE and syncs it: no commit is quicker than the disk, which may pause for reasons of its own.
  * For each line of standard input one is printed, a Tcl dict of what each kind has met since the last one:
- * `writers {done N failed N worst_ms N} readers {...} bystanders {...}`. At its end one more, and `moved N doubtful N wrong N`. Errors go to standard error,
+ * `writers {done N failed N worst_ms N} readers {...} bystanders {...} syncs {...}`. At its end one more, and `moved N doubtful N wrong N`. Errors go to standard error,
  * and so do long waits, with their place on the clock of `perf record -k monotonic_raw`.
  */
+#include <fcntl.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/rng.h"
 #include "tests/harness/link.h"
 
-enum { PARENTS = 1000, PAUSE_US = 2000, LONG_MS = 70 };
+enum { PARENTS = 1000, PAUSE_US = 2000, SYNC_PAUSE_MS = 10, LONG_MS = 70 };
 enum role { WRITER, READER, BYSTANDER, ROLES };
 
 struct tally {
@@ -26,7 +29,8 @@ struct tally {
 struct world {
     struct hosts hosts;
     long rows;
-    struct tally tallies[ROLES];
+    int fd; /* of FILE */
+    struct tally tallies[ROLES], syncs;
     _Atomic long moved, doubtful; /* amounts: acknowledged, and failed in whatever way */
     _Atomic long wrong;           /* pairs that did not add up to nothing */
     _Atomic bool stop;
@@ -114,13 +118,15 @@ static const struct {
                   [READER] = {"readers", read_once},
                   [BYSTANDER] = {"bystanders", stand_by_once}};
 
-static void count(struct tally *t, bool done, long ms)
+static void count(struct tally *t, const char *name, bool done, int64_t began)
 {
-    long worst = t->worst_ms;
+    long worst = t->worst_ms, ms = (long)((mono_now() - began) / NS_PER_MS);
 
     atomic_fetch_add(done ? &t->done : &t->failed, 1);
     while (worst < ms && !atomic_compare_exchange_weak(&t->worst_ms, &worst, ms))
         ;
+    if (ms >= LONG_MS)
+        (void)fprintf(stderr, "%s: %ld ms from %.3f s\n", name, ms, (double)began / NS_PER_S);
 }
 
 static void *work(void *arg)
@@ -128,18 +134,14 @@ static void *work(void *arg)
     struct worker *k = arg;
 
     while (!k->w->stop) {
-        int64_t began, ms;
+        int64_t began;
         bool done;
 
         if (!link_up(&k->link))
             continue;
         began = mono_now();
         done = roles[k->role].once(k);
-        ms = (mono_now() - began) / NS_PER_MS;
-        count(&k->w->tallies[k->role], done, ms);
-        if (ms >= LONG_MS)
-            (void)fprintf(stderr, "%s: %ld ms from %.3f s\n", roles[k->role].name, (long)ms,
-                          (double)began / NS_PER_S);
+        count(&k->w->tallies[k->role], roles[k->role].name, done, began);
         if (!done) {
             (void)fprintf(stderr, "%s: %s %s\n", roles[k->role].name, link_sqlstate(&k->link),
                           mrd_error(k->link.conn)->message);
@@ -151,15 +153,30 @@ static void *work(void *arg)
     return NULL;
 }
 
+static void *sync_often(void *arg)
+{
+    struct world *w = arg;
+
+    while (!w->stop) {
+        int64_t began = mono_now();
+
+        count(&w->syncs, "syncs", write(w->fd, "", 1) == 1 && fdatasync(w->fd) == 0, began);
+        mono_sleep_until(mono_now() + SYNC_PAUSE_MS * NS_PER_MS);
+    }
+    return NULL;
+}
+
+static void print_and_reset(struct tally *t, const char *name)
+{
+    printf("%s {done %ld failed %ld worst_ms %ld} ", name, atomic_exchange(&t->done, 0),
+           atomic_exchange(&t->failed, 0), atomic_exchange(&t->worst_ms, 0));
+}
+
 static void report(struct world *w)
 {
-    for (int r = 0; r < ROLES; r++) {
-        struct tally *t = &w->tallies[r];
-
-        printf("%s {done %ld failed %ld worst_ms %ld} ", roles[r].name,
-               atomic_exchange(&t->done, 0), atomic_exchange(&t->failed, 0),
-               atomic_exchange(&t->worst_ms, 0));
-    }
+    for (int r = 0; r < ROLES; r++)
+        print_and_reset(&w->tallies[r], roles[r].name);
+    print_and_reset(&w->syncs, "syncs");
     printf("\n");
     (void)fflush(stdout); /* whoever has gone asks no more */
 }
@@ -168,11 +185,17 @@ int main(int argc, char **argv)
 {
     static struct world w;
     static struct worker workers[ROLES * HOSTS_MAX];
+    pthread_t syncer;
     char line[16];
 
-    if (argc != 3 || !hosts_parse(&w.hosts, argv[1]) ||
+    if (argc != 4 || !hosts_parse(&w.hosts, argv[1]) ||
         (w.rows = strtol(argv[2], NULL, 10)) < 2 * w.hosts.n) {
-        (void)fprintf(stderr, "usage: chaos_schema HOSTS ROWS\n");
+        (void)fprintf(stderr, "usage: chaos_schema HOSTS ROWS FILE\n");
+        return 2;
+    }
+    w.fd = open(argv[3], O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+    if (w.fd < 0 || pthread_create(&syncer, NULL, sync_often, &w) != 0) {
+        (void)fprintf(stderr, "chaos_schema: cannot write to %s\n", argv[3]);
         return 2;
     }
     for (int i = 0; i < ROLES * w.hosts.n; i++) {
@@ -191,6 +214,8 @@ int main(int argc, char **argv)
     w.stop = true;
     for (int i = 0; i < ROLES * w.hosts.n; i++)
         (void)pthread_join(workers[i].thread, NULL);
+    (void)pthread_join(syncer, NULL);
+    (void)close(w.fd);
     report(&w);
     printf("moved %ld doubtful %ld wrong %ld\n", (long)w.moved, (long)w.doubtful, (long)w.wrong);
     hosts_fini(&w.hosts);

@@ -8,6 +8,7 @@
 #   kill     kill -9 of a node while the job runs, of its own and of the leader in turns: the job goes on
 #   lead     another node leads, several times a second
 #
+# `syncs` in the report are those of a plain file beside the stores: where one of them waits as long as the clients do (load.err says when), the disk has paused.
 # After each change the table is as it was told to be. At the end no acknowledged write is lost, and CHECK TABLE finds nothing.
 fconfigure stdout -buffering line
 source [file join [file dirname [info script]] .. harness cluster.tcl]
@@ -64,7 +65,7 @@ proc fill {node} {
 # ---- the clients ----
 
 proc load_start {nodes} {
-    set load [open "|[list $::env(CHAOS_BIN)/chaos_schema [cluster::hosts $nodes] $::rows 2>>[cluster::root]/load.err]" r+]
+    set load [open "|[list $::env(CHAOS_BIN)/chaos_schema [cluster::hosts $nodes] $::rows [cluster::root]/synced 2>>[cluster::root]/load.err]" r+]
     cluster::wait "the clients to write" 60000 {expr {[dict get [load_report $load] writers done] > 0}}
     return $load
 }
@@ -154,7 +155,7 @@ proc judge {fault change met} {
     if {$::limit_ms eq "" || $fault ni {calm stop}} {
         return
     }
-    dict for {who tally} $met {
+    dict for {who tally} [dict remove $met syncs] {
         campaign::expect "$fault, $change: no errors for $who" {[dict get $tally failed] == 0}
         campaign::expect "$fault, $change: $who wait $::limit_ms ms at most" {[dict get $tally worst_ms] <= $::limit_ms}
     }
