@@ -39,7 +39,7 @@ static const struct func_env *stored_env(const struct binder *b, const struct ob
 
     schemas[0] = catalog_schema_name(b->opts->catalog, f->schema);
     schemas[1] = "public";
-    *path = (struct search_path){schemas, 2};
+    *path = (struct search_path){.schemas = schemas, .n = 2};
     *env = *b->opts->env;
     env->path = path;
     return env;

@@ -49,14 +49,22 @@ bool names_shows_column(const struct qual_name *name, uint32_t column)
 }
 
 static const char *const public_alone[] = {CATALOG_SCHEMA};
-static const struct search_path default_path = {public_alone, 1};
+static const struct search_path default_path = {.schemas = public_alone, .n = 1};
+
+/* The id of entry i of the path; 0: it is passed over. */
+static uint32_t path_entry(const struct catalog *c, const struct search_path *path, size_t i)
+{
+    uint32_t id = catalog_schema(c, path->schemas[i]);
+
+    return id == 0 || path->usable == NULL || path->usable(path->usable_arg, id) ? id : 0;
+}
 
 const char *names_path_schema(const struct catalog *c, const struct search_path *path, size_t i)
 {
     if (path == NULL)
         path = &default_path;
     for (size_t k = 0; k < path->n; k++) {
-        if (catalog_schema(c, path->schemas[k]) != 0 && i-- == 0)
+        if (path_entry(c, path, k) != 0 && i-- == 0)
             return path->schemas[k];
     }
     return NULL;
@@ -96,7 +104,8 @@ static const struct object *find(const struct catalog *c, const struct search_pa
     if (!type && temp_comes_first(c, path, name))
         o = catalog_object(c, CATALOG_TEMP, name->name);
     for (size_t i = 0; o == NULL && i < (name->schema != NULL ? 1 : path->n); i++) {
-        uint32_t schema = catalog_schema(c, name->schema != NULL ? name->schema : path->schemas[i]);
+        uint32_t schema =
+            name->schema != NULL ? catalog_schema(c, name->schema) : path_entry(c, path, i);
 
         o = schema == 0 ? NULL : catalog_object(c, schema, name->name);
         if (o != NULL && object_is_type(o) != type)
@@ -128,7 +137,8 @@ const struct table *names_find_index(const struct catalog *c, const struct searc
     if (temp_comes_first(c, path, name))
         t = catalog_index(c, CATALOG_TEMP, name->name, out);
     for (size_t i = 0; t == NULL && i < (name->schema != NULL ? 1 : path->n); i++) {
-        uint32_t schema = catalog_schema(c, name->schema != NULL ? name->schema : path->schemas[i]);
+        uint32_t schema =
+            name->schema != NULL ? catalog_schema(c, name->schema) : path_entry(c, path, i);
 
         t = schema == 0 ? NULL : catalog_index(c, schema, name->name, out);
     }

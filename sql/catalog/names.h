@@ -19,12 +19,14 @@ struct qual_name names_by_id(const struct object *o, const uint32_t *columns, si
 /* Can a column be seen through such a name? True for all through any other. */
 bool names_shows_column(const struct qual_name *name, uint32_t column);
 
-/* Names of schemas; those that do not exist are passed over. NULL instead of a path: public alone. */
+/* Names of schemas; those that do not exist, or may not be used, are passed over. NULL instead of a path: public alone. */
 struct search_path {
     const char *const *schemas;
     size_t n;
+    bool (*usable)(void *arg, uint32_t schema); /* NULL: all are */
+    void *usable_arg;
 };
-/* Number i of the schemas on the path that exist; NULL: it has no more. */
+/* Number i of the schemas on the path that count; NULL: it has no more. */
 const char *names_path_schema(const struct catalog *c, const struct search_path *path, size_t i);
 /* Where new objects go that are named without a schema; 0: nowhere. */
 uint32_t names_creation_schema(const struct catalog *c, const struct search_path *path);

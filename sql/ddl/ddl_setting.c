@@ -4,8 +4,15 @@
 #include "sql/catalog/names.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/parse/deparse.h"
+#include "sql/session/settings.h"
 
-/* Those that stand in the object; prefix NULL: all. */
+/* Nobody knows what a parameter of the user's own ("a.b") allows, so it is for superusers, too. */
+static bool may_keep(const struct change *c, const char *name)
+{
+    return ddl_is_free(c) || (!settings_is_restricted(name) && strchr(name, '.') == NULL);
+}
+
+/* Of those that stand in the object: all (prefix NULL), or those with the prefix that the role could have set. */
 static enum status remove_all(struct change *c, uint32_t of, const char *prefix, struct err *err)
 {
     for (size_t i = 0; i < c->catalog->n_objects; i++) {
@@ -13,7 +20,8 @@ static enum status remove_all(struct change *c, uint32_t of, const char *prefix,
         enum status st = ST_OK;
 
         if (o->kind == OBJECT_SETTING && o->schema == of &&
-            (prefix == NULL || strncmp(o->name, prefix, strlen(prefix)) == 0))
+            (prefix == NULL || (strncmp(o->name, prefix, strlen(prefix)) == 0 &&
+                                may_keep(c, o->name + strlen(prefix)))))
             st = ddl_put_text(c, OBJECT_SETTING, of, o->name, NULL, err);
         if (st != ST_OK)
             return st;
@@ -52,6 +60,8 @@ enum status ddl_set(struct change *c, const struct role_stmt *s, struct err *err
     }
     if (set->set == SET_RESET_ALL)
         return remove_all(c, of, prefix, err);
+    if (!may_keep(c, set->name))
+        return settings_deny(set->name, err);
     if (set->set == SET_VALUE)
         value = deparse_setting(set->name, &set->values, c->mem);
     TRY(ddl_put_text(c, OBJECT_SETTING, of, arena_printf(c->mem, "%s%s", prefix, set->name), value,

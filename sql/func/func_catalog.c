@@ -190,12 +190,17 @@ static enum status never(FUNC_ARGS)
     return ST_OK;
 }
 
-/* to_regclass and its like: NULL where a cast would be an error. */
+/* to_regclass and its like: NULL where a cast finds nothing. */
 static enum status to_reg(enum sql_type type, FUNC_ARGS)
 {
+    struct err why;
+
     FUNC_UNUSED;
-    if (datum_input(type, args[0].s, env, mem, out, NULL) != ST_OK)
-        *out = datum_null(type);
+    if (datum_input(type, args[0].s, env, mem, out, &why) == ST_OK)
+        return ST_OK;
+    if (strcmp(why.sqlstate, SQLSTATE_INSUFFICIENT_PRIVILEGE) == 0)
+        return err_set(err, ST_REJECT, why.sqlstate, "%s", why.msg);
+    *out = datum_null(type);
     return ST_OK;
 }
 #define TO_REG(fname, type)                               \

@@ -2,11 +2,11 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <strings.h>
 
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/rng.h"
+#include "sql/catalog/names.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/wanted.h"
 #include "sql/session/advisory.h"
@@ -132,6 +132,7 @@ enum status session_open(struct sql_database *db, const struct session_options *
                          struct session **out, struct err *err)
 {
     struct session *s;
+    struct search_path *path;
     uint32_t database;
     enum status st = find_database(db, opts, &database, err);
 
@@ -153,7 +154,10 @@ enum status session_open(struct sql_database *db, const struct session_options *
     rng_seed(s->rng, (uint64_t)mono_now() ^ (uint64_t)(uintptr_t)s);
     s->env.zone = settings_zone(s->settings);
     s->env.style = settings_text_style(s->settings);
-    s->env.path = settings_path(s->settings);
+    path = settings_path(s->settings);
+    path->usable = session_may_use_schema;
+    path->usable_arg = s;
+    s->env.path = path;
     s->env.user = &s->who.shown;
     s->env.database = s->database_name;
     s->env.pid = (int32_t)opts->pid;
@@ -220,13 +224,6 @@ void session_leave(struct session *s)
 enum session_state session_state(const struct session *s)
 {
     return s->state;
-}
-
-enum status session_set(struct session *s, const char *name, const char *value, struct err *err)
-{
-    if (strcasecmp(name, "role") == 0 || strcasecmp(name, "session_authorization") == 0)
-        return session_set_value(s, name, value, false, err);
-    return settings_start(s->settings, name, value, err);
 }
 
 const struct func_env *session_env(const struct session *s)

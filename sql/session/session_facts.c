@@ -282,7 +282,7 @@ static enum status oid_of(void *arg, enum sql_type reg, struct bytes text, int64
     } else if (reg == TYPE_REGPROCEDURE || reg == TYPE_REGOPER || reg == TYPE_REGOPERATOR) {
         TRY(session_signature(s, reg, text, &mem, &oid, err));
     } else {
-        TRY(names_split(text, &mem, &name, err));
+        TRY(session_split_name(s, text, &mem, &name, err));
         if (reg == TYPE_REGCLASS) {
             TRY(class_oid(s, &name, &oid, err));
         } else if (reg == TYPE_REGPROC) {

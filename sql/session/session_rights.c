@@ -111,9 +111,9 @@ static enum status as_of_today(const struct session *s, const struct object *o, 
 }
 
 /* *out_system: the table of the system that it is, or NULL. */
-static enum status find_relation(const struct session *s, const struct func_claim *q,
-                                 struct arena *mem, struct object *out,
-                                 const struct virtual_table **out_system, struct err *err)
+static enum status find_relation(struct session *s, const struct func_claim *q, struct arena *mem,
+                                 struct object *out, const struct virtual_table **out_system,
+                                 struct err *err)
 {
     bool by_name = q->object.name.ptr != NULL;
     const struct object *o;
@@ -121,7 +121,7 @@ static enum status find_relation(const struct session *s, const struct func_clai
     enum status st = ST_OK;
 
     if (by_name)
-        TRY(names_split(q->object.name, mem, &name, err));
+        TRY(session_split_name(s, q->object.name, mem, &name, err));
     *out_system =
         by_name ? virtual_pg_find(name.schema, name.name) : virtual_pg_by_oid(q->object.oid);
     *out = system_object(OBJECT_TABLE);
@@ -313,6 +313,34 @@ enum status session_may(void *arg, const struct func_claim *q, bool *out, struct
 out:
     arena_fini(&mem);
     return st;
+}
+
+bool session_may_use_schema(void *session, uint32_t id)
+{
+    const struct session *s = session;
+    struct object schema;
+
+    if (s->env.user->superuser || s->who.by == NULL || catalog_is_temp(id))
+        return true;
+    schema = rights_schema(s->who.by, id);
+    return rights_check(s->who.by, s->env.user->role, &schema, RIGHT_USAGE, NULL) == ST_OK;
+}
+
+enum status session_check_schema(struct session *s, const char *name, struct err *err)
+{
+    uint32_t id = name == NULL ? 0 : catalog_schema(s->catalog, name);
+
+    if (id == 0 || session_may_use_schema(s, id))
+        return ST_OK;
+    return rights_deny(&(struct object){.kind = OBJECT_SCHEMA, .name = name}, err);
+}
+
+enum status session_split_name(struct session *s, struct bytes text, struct arena *mem,
+                               struct qual_name *out, struct err *err)
+{
+    enum status st = names_split(text, mem, out, err);
+
+    return st == ST_OK ? session_check_schema(s, out->schema, err) : st;
 }
 
 enum status session_check_right(const struct session *s, const struct object *o, unsigned rights,

@@ -126,12 +126,41 @@ out:
     return st;
 }
 
+static enum status check_restricted(struct session *s, const char *name, struct err *err)
+{
+    enum status st = ST_OK;
+
+    if (!settings_is_restricted(name) || s->env.user->superuser)
+        return ST_OK;
+    TRY(session_catalog(s, err)); /* it may say who this is */
+    if (!s->env.user->superuser)
+        st = settings_deny(name, err);
+out:
+    return st;
+}
+
+enum status session_start_value(struct session *s, const char *name, const char *value,
+                                struct err *err)
+{
+    if (strcasecmp(name, role_setting) == 0 || strcasecmp(name, session_setting) == 0)
+        return session_set_value(s, name, value, false, err);
+    return settings_start(s->settings, name, value, err);
+}
+
+enum status session_set(struct session *s, const char *name, const char *value, struct err *err)
+{
+    enum status st = check_restricted(s, name, err);
+
+    return st == ST_OK ? session_start_value(s, name, value, err) : st;
+}
+
 enum status session_set_value(struct session *s, const char *name, const char *value, bool local,
                               struct err *err)
 {
     bool in_block = session_in_block(s), session = strcasecmp(name, session_setting) == 0;
     enum status st = ST_OK;
 
+    TRY(check_restricted(s, name, err));
     if (!session && strcasecmp(name, role_setting) != 0)
         return settings_set(s->settings, name, value, local, in_block, err);
     if (value != NULL && (session || strcmp(value, "none") != 0))

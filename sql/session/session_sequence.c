@@ -190,10 +190,12 @@ static enum status of_column(void *arg, struct bytes table, struct bytes column,
 {
     struct session *s = arg;
     const char *name = arena_strndup(mem, (const char *)column.ptr, column.len);
+    struct qual_name written;
     const struct object *o;
     int c;
     enum status st = ST_OK;
 
+    TRY(session_split_name(s, table, mem, &written, err));
     TRY(names_find_text(s->catalog, s->env.path, table, 0, &o, err));
     c = o->table == NULL ? -1 : table_column(o->table, name);
     if (c < 0)

@@ -190,7 +190,7 @@ static void begin_with(struct session *s, const struct catalog *c, uint32_t of, 
         const struct object *o = &c->objects[i];
 
         if (o->kind == OBJECT_SETTING && o->schema == of && strncmp(o->name, prefix, n) == 0 &&
-            session_set(s, o->name + n, o->comment, NULL) != ST_OK)
+            session_start_value(s, o->name + n, o->comment, NULL) != ST_OK)
             continue; /* it does not fit any more: the default stays */
     }
 }

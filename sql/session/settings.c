@@ -352,6 +352,24 @@ const char *settings_get(struct settings *s, const char *name, const char **out_
     return NULL;
 }
 
+bool settings_is_restricted(const char *name)
+{
+    static const char *const names[] = {"lc_messages", "log_min_duration_statement",
+                                        "log_statement", "session_replication_role"};
+
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        if (strcasecmp(names[i], name) == 0)
+            return true;
+    }
+    return false;
+}
+
+enum status settings_deny(const char *name, struct err *err)
+{
+    return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                   "permission denied to set parameter \"%s\"", name);
+}
+
 /* Values */
 
 static enum status invalid(const char *name, const char *value, struct err *err)
@@ -426,7 +444,7 @@ static bool next_name(const char **at, char *out, size_t size)
     return n > 0;
 }
 
-const struct search_path *settings_path(const struct settings *s)
+struct search_path *settings_path(struct settings *s)
 {
     return &s->path;
 }

@@ -31,6 +31,10 @@ void settings_free(struct settings *s);
 
 /* The setting's proper spelling and value; NULL if there is none of this name. Borrowed until it changes. */
 const char *settings_get(struct settings *s, const char *name, const char **out_spelling);
+/* Is it one that only a superuser may set? Who sets it sees to that. */
+bool settings_is_restricted(const char *name);
+/* 42501 "permission denied to set parameter" */
+enum status settings_deny(const char *name, struct err *err);
 /* value NULL: back to its default. 42704, 22023, 55P02 as 25006 for those that cannot be changed. */
 enum status settings_set(struct settings *s, const char *name, const char *value, bool local,
                          bool in_txn, struct err *err) MRD_CHECKED;
@@ -68,7 +72,7 @@ int64_t settings_idle_limit_ms(const struct settings *s, bool in_txn); /* 0 none
 int64_t settings_lock_timeout_ns(const struct settings *s);            /* 0 none */
 /* The session's time zone; the same object whatever it is set to. */
 const struct zone *settings_zone(const struct settings *s);
-const struct search_path *settings_path(const struct settings *s);      /* likewise */
+struct search_path *settings_path(struct settings *s);                  /* likewise */
 const struct text_style *settings_text_style(const struct settings *s); /* likewise */
 /* Grows whenever a setting that plans depend on has changed (TimeZone and the like). */
 uint64_t settings_plan_version(const struct settings *s);

@@ -74,6 +74,7 @@ drop schema public cascade;
 select current_schema();
 create table x (a int);
 create schema public;
+grant usage on schema public to public;
 create table x (a int);
 select * from public.x;
 drop table x;
