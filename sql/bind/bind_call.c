@@ -431,6 +431,7 @@ static enum status bind_builtin(struct binder *b, struct block *k, const struct 
     if ((*out)->kind == BX_FUNC) {
         (*out)->func.worded = f->form == FUNC_SQL;
         TRY(bind_call_result(b, k, e, *out, err));
+        bind_written_collation(b, e, out);
     }
 out:
     return st;

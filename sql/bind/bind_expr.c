@@ -600,20 +600,6 @@ out:
     return st;
 }
 
-static enum status bind_collate(struct binder *b, struct block *k, const struct expr *e,
-                                struct bx **out, struct err *err)
-{
-    const char *name = e->collate.collation.name;
-
-    if (strcmp(name, "default") != 0 && strcmp(name, "C") != 0 && strcmp(name, "POSIX") != 0 &&
-        strcmp(name, "ucs_basic") != 0) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
-                      "collation \"%s\" for encoding \"UTF8\" does not exist", name);
-        return at(err, e->pos);
-    }
-    return bind_expr(b, k, e->collate.arg, out, err);
-}
-
 static enum status bind_simple(struct binder *b, struct block *k, const struct expr *e,
                                struct bx **out, struct err *err)
 {

@@ -189,6 +189,12 @@ enum status bind_items(struct binder *b, struct block *k, const struct expr_list
 /* 0A000 "... is not supported". */
 enum status bind_unsupported(struct err *err, int pos, const char *what);
 
+/* bind_collate.c */
+enum status bind_collate(struct binder *b, struct block *k, const struct expr *e, struct bx **out,
+                         struct err *err) MRD_CHECKED;
+/* *io is the call of a built-in function. If that is COLLATION FOR of something with a COLLATE in it, the answer takes its place. */
+void bind_written_collation(struct binder *b, const struct expr *call, struct bx **io);
+
 /* bind_row.c */
 /* Does it compare or test rows, column by column? Then bind_row() binds it. */
 bool compares_rows(const struct expr *e);

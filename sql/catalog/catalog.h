@@ -40,9 +40,10 @@ enum {
     CATALOG_ROLES = 2,  /* where roles have their names: a schema that is none */
     CATALOG_THE_DATABASE =
         3, /* id of the database that is always there, and where all have their names */
-    CATALOG_SUPERUSER = 10, /* id of the role that is there from the start */
-    CATALOG_FIRST_ID = 100, /* first id of a user's object */
-    CATALOG_TEMP = 1 << 29, /* id of the schema pg_temp; all above it are temporary objects */
+    CATALOG_TXN_NUMBERS = 4, /* id of a sequence that is no object: see sequence.h */
+    CATALOG_SUPERUSER = 10,  /* id of the role that is there from the start */
+    CATALOG_FIRST_ID = 100,  /* first id of a user's object */
+    CATALOG_TEMP = 1 << 29,  /* id of the schema pg_temp; all above it are temporary objects */
     CATALOG_COLUMNS_MAX = 1600,
     CATALOG_INDEXES_MAX = 64,
     CATALOG_KEY_PARTS_MAX = 32,

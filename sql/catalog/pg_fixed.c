@@ -180,11 +180,11 @@ PG_TABLE(aggregate, PG_AGGREGATE);
 PG_TABLE(subscription_rel, PG_SUBSCRIPTION_REL);
 
 static const struct pg_table tables[] = {
-    PG_ENTRY(1262, 'r', database, fill_database),
-    PG_ENTRY(1213, 'r', tablespace, fill_tablespace),
-    PG_ENTRY(2601, 'r', am, fill_am),
-    PG_ENTRY(3456, 'r', collation, fill_collation),
-    PG_ENTRY(2612, 'r', language, fill_language),
+    PG_ENTRY(PG_OID_DATABASES, 'r', database, fill_database),
+    PG_ENTRY(PG_OID_TABLESPACES, 'r', tablespace, fill_tablespace),
+    PG_ENTRY(PG_OID_AM, 'r', am, fill_am),
+    PG_ENTRY(PG_OID_COLLATION, 'r', collation, fill_collation),
+    PG_ENTRY(PG_OID_LANGUAGE, 'r', language, fill_language),
     PG_ENTRY(3541, 'r', range, fill_nothing),
     PG_ENTRY(3256, 'r', policy, fill_nothing),
     PG_ENTRY(3381, 'r', statistic_ext, fill_nothing),

@@ -113,6 +113,11 @@ static const struct func *oper_of(int64_t oid)
     return oid < FIRST_OPER || oid > INT32_MAX ? NULL : oper_at((size_t)(oid - FIRST_OPER));
 }
 
+const struct func *pg_builtin(int64_t oid, bool oper)
+{
+    return oper ? oper_of(oid) : func_of(oid);
+}
+
 const char *pg_oper_name(int64_t oid)
 {
     const struct func *f = oper_of(oid);
@@ -176,7 +181,7 @@ uint32_t pg_signature_oid(const struct pg_signature *s)
 
 const char *pg_signature_text(int64_t oid, bool oper, struct arena *mem)
 {
-    const struct func *f = oper ? oper_of(oid) : func_of(oid);
+    const struct func *f = pg_builtin(oid, oper);
     const char *name = oper ? pg_oper_name(oid) : pg_proc_name(oid, mem), *copy;
     struct buf out = {0};
 
@@ -283,5 +288,5 @@ static enum status fill_operator(const struct virtual_source *from, struct virtu
 }
 
 static const struct pg_table tables[] = {PG_ENTRY(PG_OID_PROC, 'r', proc, fill_proc),
-                                         PG_ENTRY(2617, 'r', operator, fill_operator)};
+                                         PG_ENTRY(PG_OID_OPERATOR, 'r', operator, fill_operator)};
 const struct pg_tables pg_procs = {tables, sizeof tables / sizeof tables[0]};

@@ -473,7 +473,7 @@ static enum status fill_sequence(const struct virtual_source *from, struct virtu
 static const struct pg_table tables[] = {
     PG_ENTRY(PG_OID_NAMESPACE, 'r', namespace, fill_namespace),
     PG_ENTRY(PG_OID_CLASS, 'r', class, fill_class),
-    PG_ENTRY_ABOUT(1249, 'r', attribute, fill_attribute, 1 + pg_attribute_attrelid),
+    PG_ENTRY_ABOUT(PG_OID_ATTRIBUTE, 'r', attribute, fill_attribute, 1 + pg_attribute_attrelid),
     PG_ENTRY_ABOUT(PG_OID_ATTRDEF, 'r', attrdef, fill_attrdef, 1 + pg_attrdef_adrelid),
     PG_ENTRY_ABOUT(2610, 'r', index, fill_index, 1 + pg_index_indrelid),
     PG_ENTRY(2224, 'r', sequence, fill_sequence),

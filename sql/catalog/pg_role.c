@@ -280,7 +280,7 @@ static enum status fill_group(const struct virtual_source *from, struct virtual_
 }
 
 static const struct pg_table tables[] = {
-    PG_ENTRY(1260, 'r', authid, fill_authid),
+    PG_ENTRY(PG_OID_AUTHID, 'r', authid, fill_authid),
     PG_ENTRY(1261, 'r', auth_members, fill_auth_members),
     PG_ENTRY(826, 'r', default_acl, fill_default_acl),
     PG_ENTRY(2964, 'r', db_role_setting, fill_db_role_setting),

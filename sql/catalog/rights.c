@@ -222,6 +222,19 @@ unsigned rights_named(const char *name, size_t len)
     return len == 9 && strncasecmp(name, "TEMPORARY", len) == 0 ? RIGHT_TEMP : 0;
 }
 
+char rights_letter(unsigned i)
+{
+    return names[i].letter;
+}
+
+unsigned rights_lettered(char letter)
+{
+    for (unsigned i = 0; i < N_NAMES; i++)
+        if (names[i].letter == letter)
+            return 1u << i;
+    return 0;
+}
+
 static void put_role(struct buf *out, const struct catalog *c, const struct func_user *user,
                      uint32_t id)
 {

@@ -53,6 +53,9 @@ struct object rights_database(const struct catalog *c);
 const char *rights_name(unsigned i);
 /* 0: there is no such right. */
 unsigned rights_named(const char *name, size_t len);
+/* The same with the letters that lists of rights have. */
+char rights_letter(unsigned i);
+unsigned rights_lettered(char letter);
 /* "a=r*w/b" as PostgreSQL shows it. */
 void rights_put_item(struct buf *out, const struct catalog *c, const struct func_user *user,
                      const struct acl_item *a);

@@ -40,6 +40,13 @@ struct sequence_blocks {
     size_t n, cap;
 };
 
+const struct object sequence_of_txns = {
+    .kind = OBJECT_SEQUENCE,
+    .id = CATALOG_TXN_NUMBERS,
+    .name = "transaction numbers",
+    .sequence = &(const struct sequence){
+        .type = TYPE_INT8, .start = 1, .increment = 1, .min = 1, .max = INT64_MAX, .cache = 1}};
+
 struct sequence_blocks *sequence_blocks_new(struct txn_space *space)
 {
     struct sequence_blocks *b = xcalloc(1, sizeof *b);
@@ -176,10 +183,11 @@ static enum status change(struct txn_space *space, const struct object *seq,
     for (int i = 0; i < TAKE_TRIES; i++) {
         TRY(txn_begin(space, &opts, &t, err));
         opts.age = opts.age != 0 ? opts.age : txn_id_of(t).start;
+        state = (struct sequence_state){.last = seq->sequence->start};
         st = sequence_get(t, seq->id, TXN_LOCK_EXCLUSIVE, &state, err);
-        if (st == ST_NOTFOUND)
+        if (st == ST_NOTFOUND && seq != &sequence_of_txns)
             break;
-        if (st == ST_OK)
+        if (st == ST_OK || st == ST_NOTFOUND)
             st = fn(seq, &state, arg, err);
         if (st == ST_OK)
             st = sequence_put(t, seq->id, &state, err);

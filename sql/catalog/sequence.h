@@ -44,6 +44,9 @@ enum status sequence_next_own(struct txn *t, const struct object *seq, int64_t *
 enum status sequence_set_own(struct txn *t, const struct object *seq, int64_t value, bool called,
                              struct err *err) MRD_CHECKED;
 
+/* txid_current() takes its values of this one, which is always there, and has no row until then. */
+extern const struct object sequence_of_txns;
+
 struct sequence_blocks;
 struct sequence_blocks *sequence_blocks_new(struct txn_space *space);
 void sequence_blocks_free(struct sequence_blocks *b); /* NULL is fine */

@@ -4,6 +4,7 @@
  */
 #include "sql/catalog/virtual_pg.h"
 
+#include "sql/catalog/names.h"
 #include "sql/catalog/pg_int.h"
 #include "sql/catalog/roles.h"
 #include "sql/types/array.h"
@@ -104,11 +105,17 @@ uint32_t pg_part_oid(const struct table *t, uint32_t id)
            (id & ((1u << PART_BITS) - 1));
 }
 
+uint32_t pg_part_owner(int64_t oid)
+{
+    return oid < FIRST_PART || oid > INT32_MAX
+               ? 0
+               : (uint32_t)oid >> PART_BITS & ((1u << TABLE_BITS) - 1);
+}
+
 const struct table *pg_part(const struct catalog *c, int64_t oid, const struct table *after)
 {
     uint32_t last = c->n_objects == 0 ? 0 : c->objects[c->n_objects - 1].id;
-    uint32_t id = after != NULL ? after->id + (1u << TABLE_BITS)
-                                : (uint32_t)oid >> PART_BITS & ((1u << TABLE_BITS) - 1);
+    uint32_t id = after != NULL ? after->id + (1u << TABLE_BITS) : pg_part_owner(oid);
 
     for (; oid >= FIRST_PART && oid <= INT32_MAX && id <= last; id += 1u << TABLE_BITS) {
         const struct object *o = catalog_object_by_id(c, id);
@@ -130,6 +137,34 @@ const struct index *pg_index(const struct catalog *c, int64_t oid, const struct 
                 return &t->indexes[i];
     }
     return NULL;
+}
+
+bool pg_relation(const struct catalog *c, const struct search_path *path, int64_t oid,
+                 struct pg_relation *out)
+{
+    const struct object *o = catalog_object_by_id(c, pg_id(oid));
+    const struct pg_table *system = find(NULL, NULL, oid);
+    const struct table *t;
+    const struct index *ix;
+
+    if (system != NULL) {
+        *out = (struct pg_relation){system->kind == 'v' ? "view" : "table", system->table.schema,
+                                    system->table.name,
+                                    strcmp(system->table.schema, "pg_catalog") == 0};
+        return true;
+    }
+    if (o != NULL && (o->table != NULL || o->view != NULL || o->sequence != NULL)) {
+        *out = (struct pg_relation){object_kind_name(o->kind), catalog_schema_name(c, o->schema),
+                                    o->name,
+                                    names_find(c, path, &(struct qual_name){.name = o->name}) == o};
+        return true;
+    }
+    ix = pg_index(c, oid, &t);
+    if (ix == NULL)
+        return false;
+    *out = (struct pg_relation){"index", t->schema_name, ix->name, false};
+    out->visible = names_find_index(c, path, &(struct qual_name){.name = ix->name}, &ix) == t;
+    return true;
 }
 
 int64_t pg_position(const struct table *t, uint16_t column)

@@ -30,6 +30,14 @@ enum {
     PG_OID_CONSTRAINT = 2606,
     PG_OID_ATTRDEF = 2604,
     PG_OID_REWRITE = 2618,
+    PG_OID_ATTRIBUTE = 1249,
+    PG_OID_AUTHID = 1260,
+    PG_OID_DATABASES = 1262,
+    PG_OID_TABLESPACES = 1213,
+    PG_OID_AM = 2601,
+    PG_OID_LANGUAGE = 2612,
+    PG_OID_OPERATOR = 2617,
+    PG_OID_COLLATION = 3456,
     PG_OID_FIRST_OBJECT = 16384 /* of a user */
 };
 
@@ -50,9 +58,20 @@ uint32_t pg_id(int64_t oid);
 /* An index or a constraint of a table, by its id there. Two may share a number once a million objects, or a thousand parts of one
  * table, have been made. */
 uint32_t pg_part_oid(const struct table *t, uint32_t id);
+/* The id of the object that it is a part of, among the first million; 0: it is no part. */
+uint32_t pg_part_owner(int64_t oid);
 /* The table that has such a part, if it has it still; after: the next one, as two may share a number. NULL: there is none. */
 const struct table *pg_part(const struct catalog *c, int64_t oid, const struct table *after);
 const struct index *pg_index(const struct catalog *c, int64_t oid, const struct table **out_table);
+
+/* What pg_class has under an oid: an object, an index, or a table of pg_catalog. */
+struct pg_relation {
+    const char *kind; /* "table", "index" ... */
+    const char *schema, *name;
+    bool visible; /* without its schema */
+};
+bool pg_relation(const struct catalog *c, const struct search_path *path, int64_t oid,
+                 struct pg_relation *out);
 
 /* pg_text.c: definitions as PostgreSQL writes them. `pretty`: without what nobody needs in order to read them. */
 struct pg_text_source {
@@ -112,6 +131,8 @@ const char *pg_type_name(enum sql_type t, struct arena *mem);
 /* pg_proc.c: functions. Those that read and write the values of a type are there by name alone. */
 enum pg_io { PG_INPUT, PG_OUTPUT, PG_RECEIVE, PG_SEND };
 uint32_t pg_io_oid(enum sql_type t, enum pg_io io);
+/* A function or an operator that is built in; NULL: the oid is none of one. */
+const struct func *pg_builtin(int64_t oid, bool oper);
 /* 0, NULL: there is none. Of several functions of one name the first. */
 uint32_t pg_proc_named(struct bytes name);
 const char *pg_proc_name(int64_t oid, struct arena *mem);
@@ -134,6 +155,16 @@ const char *pg_oper_name(int64_t oid); /* NULL: there is none */
 /* "integer, text"; NULL: there is no such function. */
 const char *pg_proc_arguments(int64_t oid, struct arena *mem);
 const char *pg_proc_result(int64_t oid);
+
+/* pg_address.c: objects of any kind, by the table of pg_catalog that has them. See func_catalog. */
+enum status pg_identify(const struct pg_text_source *from, const struct func_address *at,
+                        struct func_identity *out, struct err *err) MRD_CHECKED;
+enum status pg_locate(const struct pg_text_source *from, const struct func_identity *what,
+                      struct func_address *out, struct err *err) MRD_CHECKED;
+/* In a table whose rows begin with an oid and a name, as pg_collation's do. NULL, 0: there is none. */
+const char *pg_name_in(const struct pg_text_source *from, int64_t class, int64_t oid);
+int64_t pg_oid_in(const struct pg_text_source *from, int64_t class, const char *name);
+const char *pg_oids_in(const struct pg_text_source *from, int64_t class); /* all: "{5,16400}" */
 
 /* pg_function.c: those that are written in SQL. */
 /* What pg_get_functiondef() and its like say, also of built-in functions; NULL: nothing. */

@@ -18,12 +18,12 @@ static const struct func_table *const func_tables[] = {
     &func_enum_table,      &func_window_table,    &func_bits_table,        &func_jsonpath_table,
     &func_pick_table,      &func_rows_table,      &func_json_record_table, &func_trig_table,
     &func_predicate_table, &func_to_number_table, &func_escape_table,      &func_unicode_table,
-    &func_system_table,
+    &func_system_table,    &func_address_table,   &func_acl_table,
 };
 static const struct func_table *const binary_tables[] = {
     &oper_cmp_table,       &oper_arith_table,    &oper_time_table,  &oper_json_table,
     &oper_json_edit_table, &oper_regex_table,    &oper_array_table, &oper_like_table,
-    &oper_bits_table,      &oper_jsonpath_table, &oper_text_table};
+    &oper_bits_table,      &oper_jsonpath_table, &oper_text_table,  &oper_record_table};
 static const struct func_table *const prefix_tables[] = {&oper_prefix_table, &prefix_bits_table,
                                                          &prefix_math_table};
 
@@ -302,7 +302,8 @@ static bool is_in(const struct func_table *t, const struct func *f)
 
 bool func_asks_catalog(const struct func *f)
 {
-    return is_in(&func_catalog_table, f) || is_in(&func_rights_table, f);
+    return is_in(&func_catalog_table, f) || is_in(&func_rights_table, f) ||
+           is_in(&func_address_table, f) || is_in(&func_acl_table, f);
 }
 
 const struct func *func_at(size_t i)
@@ -486,6 +487,9 @@ enum status func_choose(const struct func_choice *among, const enum sql_type *ar
         *out = cs.item[0];
         return ST_OK;
     }
+    if (left == 0 && among->n_users == 0 && known_schema(schema) &&
+        func_check_later(name, err) != ST_OK)
+        return err_position(err, among->pos);
     arg_names(&c, types, sizeof types);
     if (left > 1) {
         (void)err_set(err, ST_REJECT, SQLSTATE_AMBIGUOUS_FUNCTION, "function %s(%s) is not unique",
@@ -543,6 +547,10 @@ enum status oper_resolve(const char *schema, const char *op, enum sql_type left,
         }
     }
     n = choose(&cs, &c);
+    if (n == 0 && strcmp(op, "@@") == 0 && reachable(left, TYPE_TEXT) &&
+        reachable(right, TYPE_TEXT) &&
+        func_check_later("to_tsvector", err) != ST_OK) /* which is what it does to a text */
+        return err_position(err, pos);
     if (n != 1)
         return no_operator(n, op, type_called(left).s, type_called(right).s, pos, err);
     *out = cs.item[0];

@@ -92,6 +92,8 @@ enum func_fact {
     FACT_TYPE_VISIBLE,
     FACT_INDEX_HAS, /* about: a property of the index, or of its column `part`: "t" or "f" */
     FACT_QUERY,     /* the text that the session runs; of no object */
+    FACT_DATABASES, /* in a tablespace: their oids, as the text of an array */
+    FACT_RESET,     /* about: a setting; does RESET ALL reset it: "t" or "f" */
     FACT_COMMENT, /* part: number of a column; about: "pg_class" or another table that has the object */
     FACT_EXPR     /* about: an expression over a row of the relation, wanted in the other form */
 };
@@ -114,7 +116,10 @@ enum func_claim_on {
     CLAIM_TYPE,
     CLAIM_LANGUAGE,
     CLAIM_TABLESPACE,
-    CLAIM_ROLE /* the rights are MEMBER and USAGE */
+    CLAIM_SERVER,
+    CLAIM_WRAPPER,   /* of foreign data */
+    CLAIM_PARAMETER, /* the rights are SET and ALTER SYSTEM */
+    CLAIM_ROLE       /* the rights are MEMBER and USAGE */
 };
 struct func_named {
     struct bytes name; /* ptr NULL: it has this number */
@@ -126,6 +131,23 @@ struct func_claim {
     bool other; /* than the current role: */
     struct func_named role;
     struct bytes rights; /* "SELECT, INSERT" */
+};
+
+/* An object as pg_depend names it: the table of pg_catalog that has it, its oid there, and the number of a column or 0. */
+struct func_address {
+    int64_t class, oid, part;
+};
+struct func_names {
+    const char **items;
+    size_t n;
+};
+/* The same in words. Of an object that is not there only `type` is known. */
+struct func_identity {
+    const char *type;              /* "table column" */
+    const char *description;       /* "column a of table t" */
+    const char *schema, *name;     /* quoted; NULL: it has none, or is not told apart by it */
+    const char *identity;          /* "public.t.a" */
+    struct func_names names, args; /* {public,t,a}; the types that a function takes */
 };
 
 /* As pg_cursors shows it. */
@@ -165,6 +187,13 @@ struct func_catalog {
                         struct bytes *out);
     /* ST_NOTFOUND: no object has the number. */
     enum status (*may)(void *arg, const struct func_claim *q, bool *out, struct err *err);
+    enum status (*identify)(void *arg, const struct func_address *at, struct arena *mem,
+                            struct func_identity *out, struct err *err);
+    /* By type, names and args. */
+    enum status (*locate)(void *arg, const struct func_identity *what, struct arena *mem,
+                          struct func_address *out, struct err *err);
+    /* A number that no other transaction gets. ST_NOTFOUND unless `assign`: it has none yet, and has written nothing. */
+    enum status (*txn_number)(void *arg, bool assign, int64_t *out, struct err *err);
     /* The text with the names of the users' types in it: see names_show_types(). */
     const char *(*show_types)(void *arg, const char *text, struct arena *mem);
     const char *(*setting)(void *arg, const char *name); /* NULL: unknown */
@@ -209,11 +238,12 @@ struct func_env {
     const struct text_style *style; /* NULL: the default */
     const struct func_user *user;   /* NULL: nobody, who may do all */
     const char *database;
-    int32_t pid;                            /* pg_backend_pid() */
-    const struct search_path *path;         /* NULL: public alone */
-    const char *version;                    /* version(); NULL: a plain name */
-    struct rng *rng;                        /* random() */
-    const struct enum_defs *enums;          /* sql/types/type_enum.h; NULL: there are none */
+    const char *client, *server;    /* the connection's ends: "HOST:PORT", if they have ports */
+    int32_t pid;                    /* pg_backend_pid() */
+    const struct search_path *path; /* NULL: public alone */
+    const char *version;            /* version(); NULL: a plain name */
+    struct rng *rng;                /* random() */
+    const struct enum_defs *enums;  /* sql/types/type_enum.h; NULL: there are none */
     const struct func_sequences *sequences; /* NULL: there are none */
     const struct func_locks *locks;         /* NULL: there are none */
     const struct func_catalog *catalog;     /* NULL: it is not known */
@@ -232,6 +262,7 @@ void func_regex_free(struct func_regex *r); /* NULL is fine */
 enum {
     FUNC_ARGS_MAX = 7,        /* that a built-in function is declared with */
     FUNC_USER_ARGS_MAX = 100, /* likewise, one that is written in SQL */
+    FUNC_COLUMNS_MAX = 6,     /* of the result of a built-in function */
     FUNC_OVERLOADS_MAX = 64   /* of those, with one name, that a call may mean */
 };
 
@@ -272,8 +303,8 @@ enum func_window {
 /* The columns of a result that has names for them. One column is a plain value, more are a record. */
 struct func_columns {
     size_t n;
-    const char *names[3];
-    enum sql_type types[3];
+    const char *names[FUNC_COLUMNS_MAX];
+    enum sql_type types[FUNC_COLUMNS_MAX];
 };
 
 struct func {

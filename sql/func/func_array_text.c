@@ -139,6 +139,20 @@ out:
     return st;
 }
 
+enum status func_put_texts(struct func_names texts, const struct func_env *env, struct arena *mem,
+                           struct datum *out, struct err *err)
+{
+    struct array_shape shape = array_shape_of(texts.n);
+    struct buf items = {0};
+
+    for (size_t i = 0; i < texts.n; i++) {
+        struct datum item = func_text(texts.items[i]);
+
+        array_put(&items, &item);
+    }
+    return array_make(TYPE_ARRAY_OF(TEXT), &shape, &items, env, mem, out, err);
+}
+
 #define T     TYPE_TEXT
 #define INTS  TYPE_ARRAY_OF(INT4)
 #define TEXTS TYPE_ARRAY_OF(TEXT)

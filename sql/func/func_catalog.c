@@ -1,5 +1,6 @@
 /* What programs ask of the catalog by numbers: pg_get_indexdef and its like. The session knows the answers (func_catalog in func.h). */
 #include "sql/func/func_int.h"
+#include "sql/func/func_rows.h"
 #include "sql/types/cast.h"
 #include "sql/types/type_name.h"
 
@@ -129,6 +130,41 @@ static enum status current_query(FUNC_ARGS)
     return tell(env, &(struct func_question){.fact = FACT_QUERY}, mem, out);
 }
 
+/* Of PostgreSQL's flags one means something here. */
+static enum status setting_flags(FUNC_ARGS)
+{
+    struct datum reset;
+    enum status st = ST_OK;
+
+    (void)n;
+    TRY(tell_truth(env, &(struct func_question){.fact = FACT_RESET, .about = args[0].s}, mem,
+                   &reset));
+    *out = datum_null(TYPE_ARRAY_OF(TEXT));
+    if (!reset.null)
+        TRY(func_put_texts((struct func_names){(const char *[]){"NO_RESET_ALL"}, !reset.b}, env,
+                           mem, out, err));
+out:
+    return st;
+}
+
+static enum status tablespace_databases(ROWS_ARGS)
+{
+    struct func_question q = {.fact = FACT_DATABASES, .oid = s->args[0].i};
+    struct datum text, oids;
+    enum status st = ST_OK;
+
+    if (s->n_rows == 0) {
+        TRY(tell(s->env, &q, s->keep, &text));
+        if (text.null)
+            return ST_NOTFOUND;
+        TRY(datum_from_text(TYPE_ARRAY_OF(OID), text.s, s->keep, &oids, err));
+        array_open(&oids, &s->array);
+    }
+    st = rows_next_item(s, mem, out, err);
+out:
+    return st;
+}
+
 /* (view, width): it is written as with `pretty`, one target a line. */
 static enum status view_wrapped(FUNC_ARGS)
 {
@@ -215,6 +251,7 @@ TO_REG(to_regprocedure, TYPE_REGPROCEDURE)
 TO_REG(to_regoper, TYPE_REGOPER)
 TO_REG(to_regoperator, TYPE_REGOPERATOR)
 TO_REG(to_regnamespace, TYPE_REGNAMESPACE)
+TO_REG(to_regcollation, TYPE_REGCOLLATION)
 TO_REG(to_regrole, TYPE_REGROLE)
 
 /* In the largest unit of which there are at least 10, rounded half away from 0. */
@@ -364,6 +401,7 @@ static const struct func table[] = {
     F("to_regoper", REGOPER, to_regoper, TYPE_TEXT),
     F("to_regoperator", REGOPERATOR, to_regoperator, TYPE_TEXT),
     F("to_regnamespace", REGNAMESPACE, to_regnamespace, TYPE_TEXT),
+    F("to_regcollation", REGCOLLATION, to_regcollation, TYPE_TEXT),
     F("to_regrole", REGROLE, to_regrole, TYPE_TEXT),
     F("pg_size_pretty", TEXT, size_pretty, TYPE_INT8),
     F("pg_table_size", INT8, unknown_size, TYPE_REGCLASS),
@@ -378,6 +416,14 @@ static const struct func table[] = {
     {.name = "getdatabaseencoding", .result = TYPE_NAME, .call = database_encoding},
     F("current_setting", TEXT, current_setting, TYPE_TEXT),
     F("current_setting", TEXT, current_setting, TYPE_TEXT, TYPE_BOOL),
+    F("pg_settings_get_flags", ARRAY_OF(TEXT), setting_flags, TYPE_TEXT),
+    {.name = "pg_tablespace_databases",
+     .n_args = 1,
+     .args = {TYPE_OID},
+     .result = TYPE_OID,
+     .gives_rows = true,
+     .volatility = FUNC_STABLE,
+     .next = tablespace_databases},
     {.name = "set_config",
      .n_args = 3,
      .args = {TYPE_TEXT, TYPE_TEXT, TYPE_BOOL},

@@ -27,6 +27,9 @@ extern const struct func_table func_regex_table;   /* func_regex.c */
 extern const struct func_table func_catalog_table; /* func_catalog.c */
 extern const struct func_table func_rights_table;  /* func_rights.c */
 extern const struct func_table func_system_table;  /* func_system.c */
+extern const struct func_table func_address_table; /* func_address.c */
+extern const struct func_table func_acl_table;     /* func_acl.c */
+extern const struct func_table oper_record_table;  /* func_record.c */
 extern const struct func_table oper_regex_table;
 extern const struct func_table func_session_table;   /* func_session.c */
 extern const struct func_table oper_arith_table;     /* oper_arith.c: two operands */
@@ -78,6 +81,23 @@ enum status func_combine_bits(struct bytes a, struct bytes b, char op, struct ar
 enum status func_regex_like(const struct func_env *env, struct bytes text, struct bytes pattern,
                             const char *flags, struct arena *mem, bool *out,
                             struct err *err) MRD_CHECKED;
+
+/* 0A000 and a hint if PostgreSQL has a function of this name that is left out here on purpose; else ST_OK. (func_later.c) */
+enum status func_check_later(const char *name, struct err *err) MRD_CHECKED;
+
+/* A result of several columns, from a value for each. (func_record.c) */
+enum status func_put_row(const struct func_columns *columns, const struct datum *values,
+                         const struct func_env *env, struct arena *mem, struct datum *out,
+                         struct err *err) MRD_CHECKED;
+/* A text[] of these. (func_array_text.c) */
+enum status func_put_texts(struct func_names texts, const struct func_env *env, struct arena *mem,
+                           struct datum *out, struct err *err) MRD_CHECKED;
+
+/* NULL is NULL. */
+static inline struct datum func_text(const char *s)
+{
+    return s == NULL ? datum_null(TYPE_TEXT) : (struct datum){.type = TYPE_TEXT, .s = bytes_str(s)};
+}
 
 /* A text about types, with the names that people know. */
 static inline const char *func_show_type(const struct func_env *env, const char *text,

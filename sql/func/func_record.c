@@ -103,6 +103,83 @@ static enum status is_not_null(FUNC_ARGS)
     return ST_OK;
 }
 
+enum status func_put_row(const struct func_columns *columns, const struct datum *values,
+                         const struct func_env *env, struct arena *mem, struct datum *out,
+                         struct err *err)
+{
+    struct record_field fields[FUNC_COLUMNS_MAX];
+
+    for (size_t i = 0; i < columns->n; i++)
+        fields[i] = (struct record_field){bytes_str(columns->names[i]), -1, values[i]};
+    return record_make(fields, columns->n, env, mem, out, err);
+}
+
+/* By their binary forms, in which 1.0 is not 1.00. NULL is equal to NULL, and greater than all else. */
+static int image_cmp(const struct datum *a, const struct datum *b)
+{
+    struct buf x = {0}, y = {0};
+    int c;
+
+    if (a->null || b->null)
+        return a->null - b->null;
+    datum_to_binary(a, &x);
+    datum_to_binary(b, &y);
+    c = bytes_cmp(buf_bytes(&x), buf_bytes(&y));
+    buf_fini(&x);
+    buf_fini(&y);
+    return c;
+}
+
+static enum status compare_images(const struct datum *args, struct arena *mem, int *out,
+                                  struct err *err)
+{
+    struct record_iter left, right;
+    struct record_field a, b;
+
+    record_open(&args[0], &left);
+    record_open(&args[1], &right);
+    *out = 0;
+    while (*out == 0 && record_next(&left, mem, &a) && record_next(&right, mem, &b)) {
+        if (a.value.type != b.value.type)
+            return err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
+                           "cannot compare dissimilar column types %s and %s at record column %zu",
+                           type_called(a.value.type).s, type_called(b.value.type).s, left.at);
+        *out = image_cmp(&a.value, &b.value);
+    }
+    if (*out == 0 && left.n != right.n)
+        return err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
+                       "cannot compare record types with different numbers of columns");
+    return ST_OK;
+}
+
+#define IMAGE(fname, test)                                   \
+    static enum status fname(FUNC_ARGS)                      \
+    {                                                        \
+        int c;                                               \
+        enum status st = compare_images(args, mem, &c, err); \
+                                                             \
+        FUNC_UNUSED;                                         \
+        return st == ST_OK ? func_put_truth(test, out) : st; \
+    }
+IMAGE(image_eq, c == 0)
+IMAGE(image_ne, c != 0)
+IMAGE(image_lt, c < 0)
+IMAGE(image_le, c <= 0)
+IMAGE(image_gt, c > 0)
+IMAGE(image_ge, c >= 0)
+
+#define OPER(sign, fn)                                                                      \
+    {                                                                                       \
+        .name = sign, .n_args = 2, .args = {TYPE_RECORD, TYPE_RECORD}, .result = TYPE_BOOL, \
+        .call = fn                                                                          \
+    }
+
+static const struct func opers[] = {OPER("*=", image_eq), OPER("*<>", image_ne),
+                                    OPER("*<", image_lt), OPER("*<=", image_le),
+                                    OPER("*>", image_gt), OPER("*>=", image_ge)};
+
+const struct func_table oper_record_table = {opers, sizeof opers / sizeof opers[0]};
+
 #define OWN(fname, r, fn)                                                         \
     {                                                                             \
         .name = fname, .n_args = 1, .args = {FUNC_ANY}, .result = r, .lax = true, \

@@ -1,8 +1,5 @@
-/* has_table_privilege and its like, acldefault. The session knows the answers (func_catalog in func.h). */
-#include <strings.h>
-
+/* has_table_privilege and its like. The session knows the answers (func_catalog in func.h). */
 #include "sql/func/func_int.h"
-#include "sql/types/array.h"
 #include "sql/types/cast.h"
 #include "sql/types/type_ops.h"
 
@@ -50,6 +47,9 @@ HAS(on_function, CLAIM_FUNCTION)
 HAS(on_type, CLAIM_TYPE)
 HAS(on_language, CLAIM_LANGUAGE)
 HAS(on_tablespace, CLAIM_TABLESPACE)
+HAS(on_server, CLAIM_SERVER)
+HAS(on_wrapper, CLAIM_WRAPPER)
+HAS(on_parameter, CLAIM_PARAMETER)
 HAS(on_role, CLAIM_ROLE)
 
 /* No table has policies; one that is named must be there. */
@@ -64,44 +64,6 @@ static enum status row_security(FUNC_ARGS)
     *out = datum_bool(false);
 out:
     return st;
-}
-
-/* What stands for NULL: by the kind of object, to everybody and to the owner. */
-static enum status default_rights(FUNC_ARGS)
-{
-    static const struct {
-        char kind;
-        const char *everybody, *owner;
-    } lists[] = {{'r', NULL, "arwdDxt"}, {'s', NULL, "rwU"}, {'d', "Tc", "CTc"}, {'n', NULL, "UC"},
-                 {'f', "X", "X"},        {'l', "U", "U"},    {'T', "U", "U"},    {'t', NULL, "C"},
-                 {'L', NULL, "rw"},      {'F', NULL, "U"},   {'S', NULL, "U"},   {'p', NULL, "sA"}};
-    struct buf items = {0};
-    struct array_shape shape;
-    struct bytes owner;
-    size_t i = 0, n_items = 0;
-
-    (void)n;
-    *out = datum_null(TYPE_ARRAY_OF(TEXT));
-    while (i < sizeof lists / sizeof lists[0] &&
-           (args[0].s.len != 1 || args[0].s.ptr[0] != (uint8_t)lists[i].kind))
-        i++;
-    if (i == sizeof lists / sizeof lists[0] || env->catalog == NULL ||
-        env->catalog->name_of(env->catalog->arg, TYPE_REGROLE, args[1].i, mem, &owner) != ST_OK)
-        return ST_OK;
-    for (int k = 0; k < 2; k++) {
-        const char *rights = k == 0 ? lists[i].everybody : lists[i].owner;
-        int len = k == 0 ? 0 : (int)owner.len;
-
-        if (rights == NULL)
-            continue;
-        array_put(&items, &(struct datum){.type = TYPE_TEXT,
-                                          .s = bytes_str(arena_printf(
-                                              mem, "%.*s=%s/%.*s", len, (const char *)owner.ptr,
-                                              rights, (int)owner.len, (const char *)owner.ptr))});
-        n_items++;
-    }
-    shape = array_shape_of(n_items);
-    return array_make(type_array_of(TYPE_TEXT), &shape, &items, env, mem, out, err);
 }
 
 #define F(fname, fn, ...)                                                                        \
@@ -125,6 +87,9 @@ static const struct func table[] = {
     RIGHTS("has_type_privilege", on_type),
     RIGHTS("has_language_privilege", on_language),
     RIGHTS("has_tablespace_privilege", on_tablespace),
+    RIGHTS("has_server_privilege", on_server),
+    RIGHTS("has_foreign_data_wrapper_privilege", on_wrapper),
+    OF_ROLES("has_parameter_privilege", on_parameter, TYPE_TEXT),
     OF_ROLES("has_column_privilege", on_column, TYPE_TEXT, TYPE_TEXT),
     OF_ROLES("has_column_privilege", on_column, TYPE_TEXT, TYPE_INT2),
     OF_ROLES("has_column_privilege", on_column, TYPE_OID, TYPE_TEXT),
@@ -133,12 +98,6 @@ static const struct func table[] = {
     OF_ROLES("pg_has_role", on_role, TYPE_OID),
     F("row_security_active", row_security, TYPE_TEXT),
     F("row_security_active", row_security, TYPE_OID),
-    {.name = "acldefault",
-     .n_args = 2,
-     .args = {TYPE_CHAR, TYPE_OID},
-     .result = TYPE_ARRAY_OF(TEXT),
-     .volatility = FUNC_STABLE,
-     .call = default_rights},
 };
 
 const struct func_table func_rights_table = {table, sizeof table / sizeof table[0]};

@@ -8,7 +8,6 @@
 #include "sql/parse/keyword.h"
 #include "sql/types/interval.h"
 #include "sql/types/numeric.h"
-#include "sql/types/record.h"
 #include "sql/types/timestamp.h"
 #include "sql/types/type_ops.h"
 
@@ -119,11 +118,7 @@ static enum status unnest(ROWS_ARGS)
 static enum status put_pair(const struct rows_state *s, struct datum first, struct datum second,
                             struct arena *mem, struct datum *out, struct err *err)
 {
-    const char *const *names = s->func->columns->names;
-    struct record_field fields[] = {{bytes_str(names[0]), -1, first},
-                                    {bytes_str(names[1]), -1, second}};
-
-    return record_make(fields, 2, s->env, mem, out, err);
+    return func_put_row(s->func->columns, (struct datum[]){first, second}, s->env, mem, out, err);
 }
 
 /* Each item with its number. JDBC asks for the columns of keys by it. */
@@ -264,21 +259,16 @@ static enum status keywords(ROWS_ARGS)
         [KEYWORD_COLUMN] = {"C", "unreserved (cannot be function or type name)"},
         [KEYWORD_TYPE_FUNC] = {"T", "reserved (can be function or type name)"},
         [KEYWORD_RESERVED] = {"R", "reserved"}};
-    const struct func_columns *columns = s->func->columns;
-    struct record_field fields[3];
     size_t n;
-    const struct keyword *all = keyword_table(&n);
+    const struct keyword *k = keyword_table(&n) + s->n_rows;
 
     if (s->n_rows == n)
         return ST_NOTFOUND;
-    for (size_t i = 0; i < columns->n; i++) {
-        const struct keyword *k = &all[s->n_rows];
-        struct datum text = {.type = columns->types[i],
-                             .s = bytes_str(i == 0 ? k->name : classes[k->class][i - 1])};
-
-        fields[i] = (struct record_field){bytes_str(columns->names[i]), -1, text};
-    }
-    return record_make(fields, columns->n, s->env, mem, out, err);
+    return func_put_row(s->func->columns,
+                        (struct datum[]){func_text(k->name),
+                                         {.type = TYPE_CHAR, .s = bytes_str(classes[k->class][0])},
+                                         func_text(classes[k->class][1])},
+                        s->env, mem, out, err);
 }
 
 /* What tools ask about things that Meridian does not have: partitions. */

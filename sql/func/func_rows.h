@@ -23,6 +23,11 @@ struct rows_state {
         struct json_iter json;
         struct array_iter array;
         size_t at;
+        struct {
+            struct array_iter list;
+            struct datum item; /* the one at hand, */
+            unsigned left;     /* and its rights that are still to come */
+        } acl;
     };
 };
 

@@ -1,21 +1,24 @@
 /* What programs ask about the server itself. Where Meridian has nothing of a kind (triggers, LISTEN, log files), the answer is PostgreSQL's for none. */
+#include <stdlib.h>
+#include <string.h>
+
 #include "sql/func/func_int.h"
 #include "sql/func/func_rows.h"
 #include "sql/types/array.h"
 #include "sql/types/type_ops.h"
 
-#define CONSTANT(fname, value)          \
+#define ANSWER(fname, value)            \
     static enum status fname(FUNC_ARGS) \
     {                                   \
         FUNC_UNUSED;                    \
         *out = value;                   \
         return ST_OK;                   \
     }
-CONSTANT(no, datum_bool(false))
-CONSTANT(unknown, datum_null(TYPE_BOOL))
-CONSTANT(no_text, datum_null(TYPE_TEXT))
-CONSTANT(zero, (struct datum){.type = TYPE_INT4})
-CONSTANT(zero_share, (struct datum){.type = TYPE_FLOAT8})
+ANSWER(no, datum_bool(false))
+ANSWER(unknown, datum_null(TYPE_BOOL))
+ANSWER(no_text, datum_null(TYPE_TEXT))
+ANSWER(zero, (struct datum){.type = TYPE_INT4})
+ANSWER(zero_share, (struct datum){.type = TYPE_FLOAT8})
 
 static enum status no_pids(FUNC_ARGS)
 {
@@ -62,6 +65,73 @@ static enum status temp_schema(FUNC_ARGS)
     return func_put_int(TYPE_OID, oid, out);
 }
 
+/* Of "10.0.0.7:5433" or "[::1]:5433"; NULL of a socket in the file system. There is no type inet, so it is a text. */
+static struct datum host_of(const char *address)
+{
+    const char *colon = address == NULL ? NULL : strrchr(address, ':');
+    size_t bracket = colon != NULL && address[0] == '[';
+
+    if (colon == NULL)
+        return datum_null(TYPE_TEXT);
+    return (struct datum){.type = TYPE_TEXT,
+                          .s =
+                              bytes_of(address + bracket, (size_t)(colon - address) - 2 * bracket)};
+}
+
+static struct datum port_of(const char *address)
+{
+    const char *colon = address == NULL ? NULL : strrchr(address, ':');
+
+    return colon == NULL ? datum_null(TYPE_INT4)
+                         : (struct datum){.type = TYPE_INT4, .i = strtol(colon + 1, NULL, 10)};
+}
+ANSWER(client_host, host_of(env->client))
+ANSWER(client_port, port_of(env->client))
+ANSWER(server_host, host_of(env->server))
+ANSWER(server_port, port_of(env->server))
+
+static enum status txn_number(const struct func_env *env, bool assign, struct datum *out,
+                              struct err *err)
+{
+    int64_t number;
+    enum status st = env->catalog == NULL
+                         ? ST_NOTFOUND
+                         : env->catalog->txn_number(env->catalog->arg, assign, &number, err);
+
+    *out = st == ST_OK ? (struct datum){.type = TYPE_INT8, .i = number} : datum_null(TYPE_INT8);
+    return st == ST_NOTFOUND ? ST_OK : st;
+}
+
+static enum status txid(FUNC_ARGS)
+{
+    FUNC_UNUSED;
+    return txn_number(env, true, out, err);
+}
+
+static enum status txid_if_assigned(FUNC_ARGS)
+{
+    FUNC_UNUSED;
+    return txn_number(env, false, out, err);
+}
+
+/* That of the type; the binder knows better where COLLATE is written. */
+static enum status collation_for(FUNC_ARGS)
+{
+    enum sql_type type = type_is_array(args[0].type) ? type_item_of(args[0].type) : args[0].type;
+
+    FUNC_UNUSED;
+    if (type != TYPE_UNKNOWN && type_info(type)->category != 'S')
+        return err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
+                       "collations are not supported by type %s", type_called(args[0].type).s);
+    *out = func_text(type == TYPE_UNKNOWN ? NULL : type == TYPE_NAME ? "\"C\"" : "\"default\"");
+    return ST_OK;
+}
+
+/* It may wait for a block of numbers, and its answer is the session's: no plan is to compute it ahead or elsewhere. */
+#define TXID(fname, fn)                                                             \
+    {                                                                               \
+        .name = fname, .result = TYPE_INT8, .volatility = FUNC_VOLATILE, .call = fn \
+    }
 #define F0(fname, r, fn)                                                  \
     {                                                                     \
         .name = fname, .result = r, .volatility = FUNC_STABLE, .call = fn \
@@ -78,6 +148,22 @@ static const struct func table[] = {
     F0("pg_client_encoding", TYPE_NAME, client_encoding),
     F0("pg_my_temp_schema", TYPE_OID, temp_schema),
     F1("pg_is_other_temp_schema", TYPE_BOOL, no, TYPE_OID), /* those of others cannot be seen */
+    F0("inet_client_addr", TYPE_TEXT, client_host),
+    F0("inet_client_port", TYPE_INT4, client_port),
+    F0("inet_server_addr", TYPE_TEXT, server_host),
+    F0("inet_server_port", TYPE_INT4, server_port),
+    TXID("txid_current", txid),
+    TXID("txid_current_if_assigned", txid_if_assigned),
+    TXID("pg_current_xact_id", txid),
+    TXID("pg_current_xact_id_if_assigned", txid_if_assigned),
+    {.name = "pg_collation_for",
+     .n_args = 1,
+     .args = {FUNC_ANY},
+     .result = TYPE_TEXT,
+     .lax = true,
+     .sees_unknown = true,
+     .volatility = FUNC_STABLE,
+     .call = collation_for},
     F0("pg_jit_available", TYPE_BOOL, no),
     F0("pg_trigger_depth", TYPE_INT4, zero),
     F0("pg_notification_queue_usage", TYPE_FLOAT8, zero_share),

@@ -147,13 +147,30 @@ out:
     return st;
 }
 
-/* PostgreSQL has it for four encodings of one byte, and says this in a database in UTF8. */
+/* length(bytes, encoding), in characters */
+static enum status encoded_length(FUNC_ARGS)
+{
+    const struct encoding *from;
+    struct bytes s = args[0].s;
+    enum status st = ST_OK;
+
+    (void)n;
+    TRY(find_encoding(args[1].s, &from, err));
+    if (from->iconv != NULL)
+        TRY(recode(from, utf8, env, &s, mem, err));
+    st = func_put_int(TYPE_INT4, (int64_t)(from->iconv != NULL ? utf8_count(s) : s.len), out);
+out:
+    return st;
+}
+
+/* It is for databases whose texts are in one of four encodings of one byte; PostgreSQL says this in one in UTF8. */
 static enum status to_ascii(FUNC_ARGS)
 {
     FUNC_UNUSED;
     (void)out;
-    return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                   "encoding conversion from UTF8 to ASCII not supported");
+    (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                  "encoding conversion from UTF8 to ASCII not supported");
+    return err_hint(err, "normalize(text, NFD) takes accents off their letters.");
 }
 
 /* Normal forms. */
@@ -212,7 +229,10 @@ static const struct func table[] = {
     F("convert", BYTEA, convert, TYPE_BYTEA, TYPE_TEXT, TYPE_TEXT),
     F("convert_from", TEXT, convert, TYPE_BYTEA, TYPE_TEXT),
     F("convert_to", BYTEA, convert, TYPE_TEXT, TYPE_TEXT),
+    F("length", INT4, encoded_length, TYPE_BYTEA, TYPE_TEXT),
     F("to_ascii", TEXT, to_ascii, TYPE_TEXT),
+    F("to_ascii", TEXT, to_ascii, TYPE_TEXT, TYPE_TEXT),
+    F("to_ascii", TEXT, to_ascii, TYPE_TEXT, TYPE_INT4),
     F("normalize", TEXT, normalize, TYPE_TEXT),
     F("normalize", TEXT, normalize, TYPE_TEXT, TYPE_TEXT),
     F("is_normalized", BOOL, is_normalized, TYPE_TEXT),

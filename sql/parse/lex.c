@@ -623,6 +623,8 @@ static int joined_kind(const struct token *word, const struct token *next)
 {
     switch (word->kind) {
     case TK_ID:
+        if (strcmp(word->str, "collation") == 0)
+            return next->kind == TK_FOR ? TK_COLLATION_LA : 0;
         return strcmp(next->str, "sets") == 0 ? TK_GROUPING_LA : 0;
     case TK_NOT:
         return next->kind == TK_BETWEEN || next->kind == TK_IN || next->kind == TK_LIKE ||
@@ -655,7 +657,8 @@ enum status lex_next(struct lexer *lx, struct token *out, struct err *err)
     }
     if (out->kind != TK_NOT && out->kind != TK_NULLS && out->kind != TK_WITH &&
         out->kind != TK_AS && out->kind != TK_CURRENT &&
-        (out->kind != TK_ID || strcmp(out->str, "grouping") != 0))
+        (out->kind != TK_ID ||
+         (strcmp(out->str, "grouping") != 0 && strcmp(out->str, "collation") != 0)))
         goto out;
     TRY(lex_one(lx, &lx->ahead, err));
     lx->has_ahead = true;

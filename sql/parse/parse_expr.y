@@ -506,6 +506,9 @@ func_word(A) ::= CURRENT_SCHEMA(T) LP RP. {
     A = expr_func_form(p, T.str, FUNC_PLAIN, (struct expr_list){NULL, 0}, T.pos);
 }
 func_word(A) ::= CAST(T) LP expr(X) AS typename(N) RP. { A = expr_cast(p, X, N, T.pos); }
+func_word(A) ::= COLLATION_LA(T) FOR LP expr(X) RP. {
+    A = expr_func_form(p, "pg_collation_for", FUNC_PLAIN, one_expr(p, X), T.pos);
+}
 func_word(A) ::= EXTRACT(T) LP extract_field(F) FROM expr(X) RP. {
     A = expr_func_form(p, "extract", FUNC_SQL,
                        two_exprs(p, expr_string(p, F.str, F.pos), X), T.pos);

@@ -146,6 +146,7 @@ enum status session_open(struct sql_database *db, const struct session_options *
     s->batch.first_made = 1;
     s->user = xstrdup(opts->user != NULL ? opts->user : "");
     s->client = xstrdup(opts->client_name != NULL ? opts->client_name : "");
+    s->server = xstrdup(opts->server_name != NULL ? opts->server_name : "");
     s->settings = settings_new(s->user, opts->application_name);
     run_pool_init(&s->pool, db->opts.statement_memory);
     arena_init_shared(&s->text_mem, s->pool.budget, &s->pool.held);
@@ -160,6 +161,8 @@ enum status session_open(struct sql_database *db, const struct session_options *
     s->env.path = path;
     s->env.user = &s->who.shown;
     s->env.database = s->database_name;
+    s->env.client = s->client;
+    s->env.server = s->server;
     s->env.pid = (int32_t)opts->pid;
     s->env.rng = s->rng;
     s->env.cancel = &s->cancel;
@@ -205,6 +208,7 @@ void session_close(struct session *s)
     settings_free(s->settings);
     free(s->rng);
     free(s->client);
+    free(s->server);
     free(s->database_name);
     free(s->user);
     free(s);

@@ -9,42 +9,7 @@
 
 /* Names of relations */
 
-/* One that has a name, by its oid: an object, an index, or a table of pg_catalog. */
-struct relation {
-    const char *schema, *name;
-    bool visible; /* without its schema */
-};
-
-static bool relation_of(const struct session *s, int64_t oid, struct relation *out)
-{
-    const struct object *o = catalog_object_by_id(s->catalog, pg_id(oid));
-    const struct virtual_table *system = virtual_pg_by_oid(oid);
-    const struct search_path *path = s->env.path;
-    const struct table *t;
-    const struct index *ix;
-    struct qual_name name = {0};
-
-    if (system != NULL) {
-        *out = (struct relation){system->schema, system->name,
-                                 strcmp(system->schema, "pg_catalog") == 0};
-        return true;
-    }
-    if (o != NULL && (o->table != NULL || o->view != NULL || o->sequence != NULL)) {
-        name.name = o->name;
-        *out = (struct relation){catalog_schema_name(s->catalog, o->schema), o->name,
-                                 names_find(s->catalog, path, &name) == o};
-        return true;
-    }
-    ix = pg_index(s->catalog, oid, &t);
-    if (ix == NULL)
-        return false;
-    name.name = ix->name;
-    *out = (struct relation){t->schema_name, ix->name, false};
-    out->visible = names_find_index(s->catalog, path, &name, &(const struct index *){NULL}) == t;
-    return true;
-}
-
-static struct bytes show_relation(const struct relation *r, struct arena *mem)
+static struct bytes show_relation(const struct pg_relation *r, struct arena *mem)
 {
     struct buf out = {0};
     struct bytes copy;
@@ -177,12 +142,21 @@ static struct bytes tell_expr(const struct session *s, const struct func_questio
                      arena_strndup(source->mem, (const char *)q->about.ptr, q->about.len)));
 }
 
+static struct bytes tell_reset(const struct session *s, const struct func_question *q,
+                               struct arena *mem)
+{
+    const char *name = arena_strndup(mem, (const char *)q->about.ptr, q->about.len);
+
+    return settings_get(s->settings, name, NULL) == NULL ? (struct bytes){0}
+                                                         : truth(!settings_outlasts_reset(name));
+}
+
 static struct bytes answer(const struct session *s, const struct func_question *q,
                            struct arena *mem)
 {
     struct pg_text_source source = {s->catalog, &s->env, mem, q->pretty};
     const struct object *o = catalog_object_by_id(s->catalog, pg_id(q->oid));
-    struct relation r;
+    struct pg_relation r;
 
     switch (q->fact) {
     case FACT_INDEX:
@@ -197,13 +171,18 @@ static struct bytes answer(const struct session *s, const struct func_question *
         return o == NULL || o->view == NULL ? (struct bytes){0}
                                             : bytes_str(pg_view_text(&source, o->view));
     case FACT_VISIBLE:
-        return relation_of(s, q->oid, &r) ? truth(r.visible) : (struct bytes){0};
+        return pg_relation(s->catalog, s->env.path, q->oid, &r) ? truth(r.visible)
+                                                                : (struct bytes){0};
     case FACT_TYPE_VISIBLE:
         return truth(type_is_visible(s, q->oid));
     case FACT_INDEX_HAS:
         return tell_index_has(s, q);
     case FACT_QUERY:
         return not_null(running_text(s) == NULL ? NULL : arena_strdup(mem, running_text(s)));
+    case FACT_DATABASES:
+        return not_null(q->oid == PG_OID_TABLESPACE ? pg_oids_in(&source, PG_OID_DATABASES) : NULL);
+    case FACT_RESET:
+        return tell_reset(s, q, mem);
     case FACT_ARGUMENTS:
     case FACT_IDENTITY:
     case FACT_RESULT:
@@ -223,6 +202,22 @@ static enum status tell(void *arg, const struct func_question *q, struct arena *
     catalog_note_all(s->catalog);
     *out = s->catalog == NULL ? (struct bytes){0} : answer(s, q, mem);
     return out->ptr == NULL ? ST_NOTFOUND : ST_OK;
+}
+
+static enum status identify(void *arg, const struct func_address *at, struct arena *mem,
+                            struct func_identity *out, struct err *err)
+{
+    struct session *s = arg;
+
+    return pg_identify(&(struct pg_text_source){s->catalog, &s->env, mem, false}, at, out, err);
+}
+
+static enum status locate(void *arg, const struct func_identity *what, struct arena *mem,
+                          struct func_address *out, struct err *err)
+{
+    struct session *s = arg;
+
+    return pg_locate(&(struct pg_text_source){s->catalog, &s->env, mem, false}, what, out, err);
 }
 
 /* regclass and its like */
@@ -273,6 +268,7 @@ static enum status oid_of(void *arg, enum sql_type reg, struct bytes text, int64
     struct session *s = arg;
     struct qual_name name;
     struct arena mem;
+    struct pg_text_source source = {s->catalog, &s->env, &mem, false};
     int64_t oid = 0;
     enum status st = ST_OK;
 
@@ -295,6 +291,11 @@ static enum status oid_of(void *arg, enum sql_type reg, struct bytes text, int64
             oid = namespace_oid(s, name.name);
             if (oid == 0)
                 st = no_such(SQLSTATE_INVALID_SCHEMA_NAME, "schema", name.name, err);
+        } else if (reg == TYPE_REGCOLLATION) {
+            if (name.schema == NULL || strcmp(name.schema, "pg_catalog") == 0)
+                oid = pg_oid_in(&source, PG_OID_COLLATION, name.name);
+            if (oid == 0)
+                st = no_such(SQLSTATE_UNDEFINED_OBJECT, "collation", name.name, err);
         } else {
             oid = role_oid(s, name.name);
             if (oid == 0)
@@ -319,7 +320,8 @@ static enum status name_of(void *arg, enum sql_type reg, int64_t oid, struct are
                            struct bytes *out)
 {
     struct session *s = arg;
-    struct relation r = {.visible = true};
+    struct pg_text_source source = {s->catalog, &s->env, mem, false};
+    struct pg_relation r = {.visible = true};
     enum sql_type type = type_by_oid((uint32_t)oid);
     const struct object *o;
 
@@ -332,7 +334,7 @@ static enum status name_of(void *arg, enum sql_type reg, int64_t oid, struct are
         return type == TYPE_UNKNOWN && oid != type_info(type)->oid ? ST_NOTFOUND : ST_OK;
     }
     if (reg == TYPE_REGCLASS) {
-        if (!relation_of(s, oid, &r))
+        if (!pg_relation(s->catalog, s->env.path, oid, &r))
             return ST_NOTFOUND;
     } else if (o != NULL && o->function != NULL && reg == TYPE_REGPROCEDURE) {
         *out = bytes_str(names_show(s->catalog, s->env.path, o, mem));
@@ -348,6 +350,7 @@ static enum status name_of(void *arg, enum sql_type reg, int64_t oid, struct are
         }
         r.name = reg == TYPE_REGPROC        ? pg_proc_name(oid, mem)
                  : reg == TYPE_REGNAMESPACE ? schema_by_oid(s, oid)
+                 : reg == TYPE_REGCOLLATION ? pg_name_in(&source, PG_OID_COLLATION, oid)
                                             : roles_name(s->catalog, s->env.user, pg_role_id(oid));
         if (r.name == NULL)
             return ST_NOTFOUND;
@@ -421,6 +424,9 @@ void session_open_facts(struct session *s)
                                      .name_of = name_of,
                                      .tell = tell,
                                      .may = session_may,
+                                     .identify = identify,
+                                     .locate = locate,
+                                     .txn_number = session_txn_number,
                                      .show_types = show_types,
                                      .setting = setting,
                                      .each_setting = each_setting,

@@ -128,7 +128,7 @@ struct session {
     uint32_t database; /* id, and name */
     char *database_name;
     char *user;
-    char *client; /* address, for the log */
+    char *client, *server; /* addresses */
     struct activity *activity;
     struct settings *settings;
     struct run_pool pool;
@@ -158,6 +158,7 @@ struct session {
     bool uncovered;     /* the plan that was asked for last rests on rows that `lease` lacks */
     bool no_writes;     /* what is open, or comes next, was declared READ ONLY late */
     bool named;         /* the client knows the id of txn, and may ask how it ended */
+    int64_t txn_number; /* txid_current(); 0: nobody has asked */
     struct savepoint *savepoints; /* of the block; number i of txn is [i - 1] */
     size_t n_savepoints, cap_savepoints;
     struct deferred_checks deferred; /* of txn */
@@ -467,6 +468,9 @@ bool session_keep_savepoints(struct session *s, enum status st);
 void session_forget_savepoints(struct session *s);
 
 /* session_sequence.c */
+/* func_catalog.txn_number */
+enum status session_txn_number(void *session, bool assign, int64_t *out,
+                               struct err *err) MRD_CHECKED;
 void session_open_sequences(struct session *s);
 void session_forget_sequences(struct session *s); /* what currval() and lastval() tell */
 void session_close_sequences(struct session *s);

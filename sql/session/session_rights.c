@@ -9,12 +9,13 @@
 
 enum { RIGHT_NAME_MAX = 64 };
 
-/* What a claim can ask for, and what the role has of that: bits of enum right, or of enum membership. */
+/* What a claim can ask for, and what the role has of that: bits of enum right, or of one of the enums below. */
 struct held {
     unsigned askable, rights, grantable;
 };
 
 enum membership { MEMBER_BY_SET_ROLE = 1, MEMBER_INHERITS = 2 };
+enum parameter_right { PARAMETER_SET = 1, PARAMETER_ALTER_SYSTEM = 2 };
 
 static struct bytes trimmed(struct bytes s)
 {
@@ -36,16 +37,25 @@ static bool take_suffix(struct bytes *io, const char *words)
     return true;
 }
 
+static bool is_word(struct bytes word, const char *text)
+{
+    return take_suffix(&word, text) && word.len == 0;
+}
+
 /* 0: it is none. */
 static unsigned right_asked(enum func_claim_on on, struct bytes word, bool *out_grantable)
 {
     *out_grantable = take_suffix(&word, " with grant option") ||
                      (on == CLAIM_ROLE && take_suffix(&word, " with admin option"));
-    if (on != CLAIM_ROLE)
-        return rights_named((const char *)word.ptr, word.len);
-    if (take_suffix(&word, "member"))
-        return word.len == 0 ? MEMBER_BY_SET_ROLE : 0;
-    return take_suffix(&word, "usage") && word.len == 0 ? MEMBER_INHERITS : 0;
+    if (on == CLAIM_ROLE)
+        return is_word(word, "member")  ? MEMBER_BY_SET_ROLE
+               : is_word(word, "usage") ? MEMBER_INHERITS
+                                        : 0;
+    if (on == CLAIM_PARAMETER)
+        return is_word(word, "set")            ? PARAMETER_SET
+               : is_word(word, "alter system") ? PARAMETER_ALTER_SYSTEM
+                                               : 0;
+    return rights_named((const char *)word.ptr, word.len);
 }
 
 /* 'SELECT, INSERT WITH GRANT OPTION': one of them is enough. */
@@ -186,20 +196,39 @@ out:
     return st;
 }
 
-/* There is one language, and one tablespace. */
-static enum status find_only(const struct func_claim *q, struct object *out, struct err *err)
-{
-    enum { SQL_OID = 14, DEFAULT_TABLESPACE_OID = 1663 };
-    bool language = q->on == CLAIM_LANGUAGE;
-    struct bytes name = q->object.name;
+/* Kinds of objects that nobody can make: there is one, or none. */
+struct fixed_kind {
+    enum func_claim_on on;
+    const char *kind;
+    const char *name; /* NULL: there is none */
+    int64_t oid;
+    unsigned right;
+};
 
+static const struct fixed_kind *fixed_kind_of(enum func_claim_on on)
+{
+    static const struct fixed_kind kinds[] = {
+        {CLAIM_LANGUAGE, "language", "sql", PG_OID_SQL, RIGHT_USAGE},
+        {CLAIM_TABLESPACE, "tablespace", "pg_default", PG_OID_TABLESPACE, RIGHT_CREATE},
+        {CLAIM_SERVER, "server", NULL, 0, RIGHT_USAGE},
+        {CLAIM_WRAPPER, "foreign-data wrapper", NULL, 0, RIGHT_USAGE}};
+
+    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++)
+        if (kinds[i].on == on)
+            return &kinds[i];
+    return NULL;
+}
+
+static enum status find_fixed(const struct fixed_kind *k, const struct func_named *n,
+                              struct object *out, struct err *err)
+{
     *out = system_object(OBJECT_SCHEMA);
-    if (name.ptr == NULL)
-        return q->object.oid == (language ? SQL_OID : DEFAULT_TABLESPACE_OID) ? ST_OK : ST_NOTFOUND;
-    if (bytes_eq(name, bytes_str(language ? "sql" : "pg_default")))
+    if (n->name.ptr == NULL)
+        return k->name != NULL && n->oid == k->oid ? ST_OK : ST_NOTFOUND;
+    if (k->name != NULL && bytes_eq(n->name, bytes_str(k->name)))
         return ST_OK;
-    return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT, "%s \"%.*s\" does not exist",
-                   language ? "language" : "tablespace", (int)name.len, (const char *)name.ptr);
+    return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT, "%s \"%.*s\" does not exist", k->kind,
+                   (int)n->name.len, (const char *)n->name.ptr);
 }
 
 static struct held held_on(const struct session *s, uint32_t role, const struct object *o)
@@ -260,9 +289,19 @@ static struct held membership(const struct catalog *c, uint32_t role, uint32_t o
                          super || roles_may_grant(c, role, of) ? all : 0};
 }
 
+/* Rights on parameters cannot be granted. */
+static struct held held_on_parameters(const struct catalog *c, uint32_t role)
+{
+    unsigned all = PARAMETER_SET | PARAMETER_ALTER_SYSTEM;
+    unsigned held = roles_is_superuser(c, role) ? all : 0;
+
+    return (struct held){all, held, held};
+}
+
 static enum status find_held(struct session *s, const struct func_claim *q, uint32_t role,
                              struct arena *mem, struct held *out, struct err *err)
 {
+    const struct fixed_kind *fixed = fixed_kind_of(q->on);
     const struct virtual_table *system = NULL;
     struct object o;
     uint32_t of;
@@ -273,20 +312,24 @@ static enum status find_held(struct session *s, const struct func_claim *q, uint
         *out = membership(s->who.by, role, of);
         return ST_OK;
     }
+    if (q->on == CLAIM_PARAMETER) {
+        *out = held_on_parameters(s->who.by, role);
+        return ST_OK;
+    }
     if (q->on == CLAIM_DATABASE)
         TRY(find_database(s, name_of(&q->object, mem), &o, err));
     else if (q->on == CLAIM_SCHEMA)
         TRY(find_schema(s, name_of(&q->object, mem), q->object.oid, &o, err));
-    else if (q->on == CLAIM_LANGUAGE || q->on == CLAIM_TABLESPACE)
-        TRY(find_only(q, &o, err));
+    else if (fixed != NULL)
+        TRY(find_fixed(fixed, &q->object, &o, err));
     else if (q->on == CLAIM_FUNCTION || q->on == CLAIM_TYPE)
         TRY(find_registered(s, &q->object, q->on == CLAIM_TYPE ? TYPE_REGTYPE : TYPE_REGPROCEDURE,
                             mem, &o, err));
     else
         TRY(find_relation(s, q, mem, &o, &system, err));
     *out = held_on(s, role, &o);
-    if (q->on == CLAIM_TYPE || q->on == CLAIM_LANGUAGE || q->on == CLAIM_TABLESPACE)
-        out->askable = q->on == CLAIM_TABLESPACE ? RIGHT_CREATE : RIGHT_USAGE;
+    if (q->on == CLAIM_TYPE || fixed != NULL)
+        out->askable = fixed != NULL ? fixed->right : RIGHT_USAGE;
     if (q->on == CLAIM_COLUMN || q->on == CLAIM_ANY_COLUMN)
         TRY(add_columns(s, q, role, &o, system, out, err));
 out:

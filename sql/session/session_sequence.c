@@ -216,6 +216,33 @@ static const char *schema(void *arg, size_t i)
     return names_path_schema(s->catalog, s->env.path, i);
 }
 
+static bool has_written(const struct session *s)
+{
+    for (size_t i = 0; i < s->n_used; i++) {
+        if (s->used[i].written)
+            return true;
+    }
+    return s->committed != NULL;
+}
+
+enum status session_txn_number(void *session, bool assign, int64_t *out, struct err *err)
+{
+    struct session *s = session;
+    struct txn_patience how = session_patience(s);
+    enum status st = ST_OK;
+
+    if (s->txn == NULL) /* a schema change by itself, the arguments of EXECUTE */
+        return assign ? sequence_next(s->db->sequences, &sequence_of_txns, &how, out, err)
+                      : ST_NOTFOUND;
+    if (s->txn_number == 0 && !assign && !has_written(s))
+        return ST_NOTFOUND;
+    if (s->txn_number == 0)
+        TRY(sequence_next(s->db->sequences, &sequence_of_txns, &how, &s->txn_number, err));
+    *out = s->txn_number;
+out:
+    return st;
+}
+
 void session_open_sequences(struct session *s)
 {
     s->sequences = xcalloc(1, sizeof *s->sequences);

@@ -232,6 +232,7 @@ enum status session_begin(struct session *s, enum txn_mode mode, tstamp read_ts,
     s->aged = age != 0;
     s->as_of = read_ts;
     s->touched = s->named = false;
+    s->txn_number = 0;
     s->n_used = 0;
     s->row_seq = 0;
     return ST_OK;

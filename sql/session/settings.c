@@ -712,6 +712,11 @@ void settings_reset_all(struct settings *s, bool in_txn)
     }
 }
 
+bool settings_outlasts_reset(const char *name)
+{
+    return find(name) >= 0 && defs[find(name)].kind == SET_ROLE;
+}
+
 void settings_tell_superuser(struct settings *s, bool superuser)
 {
     int i = find("is_superuser");

@@ -45,6 +45,7 @@ enum status settings_start(struct settings *s, const char *name, const char *val
 void settings_name_program(struct settings *s, const char *name);
 /* All but the two that say whose rights the session uses. */
 void settings_reset_all(struct settings *s, bool in_txn);
+bool settings_outlasts_reset(const char *name); /* is it one of those two? */
 /* is_superuser, which nobody can set. */
 void settings_tell_superuser(struct settings *s, bool superuser);
 /* The transaction is over: LOCAL values go; after a rollback all values set in it go. */

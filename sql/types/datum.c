@@ -47,6 +47,7 @@ const struct type_ops *const type_table[TYPE_COUNT] = {[TYPE_UNKNOWN] = &type_un
                                                        [TYPE_REGOPER] = &type_regoper,
                                                        [TYPE_REGOPERATOR] = &type_regoperator,
                                                        [TYPE_REGNAMESPACE] = &type_regnamespace,
+                                                       [TYPE_REGCOLLATION] = &type_regcollation,
                                                        [TYPE_REGROLE] = &type_regrole,
                                                        [TYPE_NAME] = &type_name_text,
                                                        [TYPE_CHAR] = &type_one_char,

@@ -47,6 +47,7 @@ enum sql_type {
     TYPE_REGOPER,
     TYPE_REGOPERATOR,
     TYPE_REGNAMESPACE,
+    TYPE_REGCOLLATION,
     TYPE_REGROLE,
     TYPE_NAME,       /* text of at most 63 bytes */
     TYPE_CHAR,       /* "char": one byte, or none */

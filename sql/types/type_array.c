@@ -316,6 +316,7 @@ const struct type_ops type_arrays[] = {
     ARRAY(REGOPER, "regoper", "regoper", 2208, OID, NULL),
     ARRAY(REGOPERATOR, "regoperator", "regoperator", 2209, OID, NULL),
     ARRAY(REGNAMESPACE, "regnamespace", "regnamespace", 4090, OID, NULL),
+    ARRAY(REGCOLLATION, "regcollation", "regcollation", 4192, OID, NULL),
     ARRAY(REGROLE, "regrole", "regrole", 4097, OID, NULL),
     ARRAY(NAME, "name", "name", 1003, NAME, NULL),
     ARRAY(CHAR, "\"char\"", "char", 1002, CHAR, NULL),

@@ -103,6 +103,7 @@ const struct type_ops type_regprocedure = REG(TYPE_REGPROCEDURE, "regprocedure",
 const struct type_ops type_regoper = REG(TYPE_REGOPER, "regoper", 2203);
 const struct type_ops type_regoperator = REG(TYPE_REGOPERATOR, "regoperator", 2204);
 const struct type_ops type_regnamespace = REG(TYPE_REGNAMESPACE, "regnamespace", 4089);
+const struct type_ops type_regcollation = REG(TYPE_REGCOLLATION, "regcollation", 4191);
 const struct type_ops type_regrole = REG(TYPE_REGROLE, "regrole", 4096);
 
 /* name: text of at most 63 bytes */

@@ -51,11 +51,42 @@ static enum status typmod_of(const struct type_name *name, enum sql_type *io_typ
 /* Types that PostgreSQL's users know: theirs is no mistake in writing. */
 static bool is_later(const char *name)
 {
-    static const char *const names[] = {
-        "box",       "cid",       "cidr",     "circle",  "daterange", "inet",  "int4range",
-        "int8range", "line",      "lseg",     "macaddr", "macaddr8",  "money", "numrange",
-        "path",      "pg_lsn",    "point",    "polygon", "refcursor", "tid",   "tsquery",
-        "tsrange",   "tstzrange", "tsvector", "xid",     "xid8",      "xml"};
+    static const char *const names[] = {"box",
+                                        "cid",
+                                        "cidr",
+                                        "circle",
+                                        "daterange",
+                                        "inet",
+                                        "int4range",
+                                        "int8range",
+                                        "line",
+                                        "lseg",
+                                        "macaddr",
+                                        "macaddr8",
+                                        "money",
+                                        "numrange",
+                                        "path",
+                                        "pg_lsn",
+                                        "point",
+                                        "polygon",
+                                        "refcursor",
+                                        "tid",
+                                        "tsquery",
+                                        "tsrange",
+                                        "tstzrange",
+                                        "tsvector",
+                                        "xid",
+                                        "xid8",
+                                        "xml",
+                                        "aclitem",
+                                        "pg_snapshot",
+                                        "txid_snapshot",
+                                        "int4multirange",
+                                        "int8multirange",
+                                        "nummultirange",
+                                        "datemultirange",
+                                        "tsmultirange",
+                                        "tstzmultirange"};
 
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
         if (strcmp(name, names[i]) == 0)

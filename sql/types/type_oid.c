@@ -32,7 +32,6 @@ static const struct {
     {3734, 3735, "regconfig"},
     {3769, 3770, "regdictionary"},
     {4072, 4073, "jsonpath"},
-    {4191, 4192, "regcollation"},
     {5038, 5039, "pg_snapshot"},
     {5069, 271, "xid8"},
 };

@@ -106,7 +106,7 @@ extern const struct type_ops type_uuid;                                /* type_u
 extern const struct type_ops type_bit, type_varbit;                    /* type_bit.c */
 extern const struct type_ops type_of_oid, type_regclass, type_regtype; /* type_catalog.c */
 extern const struct type_ops type_regproc, type_regprocedure, type_regoper, type_regoperator;
-extern const struct type_ops type_regnamespace, type_regrole;
+extern const struct type_ops type_regnamespace, type_regcollation, type_regrole;
 extern const struct type_ops type_name_text, type_one_char, type_int2vector, type_oidvector;
 extern const struct type_ops type_record;   /* record.c */
 extern const struct type_ops type_enum;     /* type_enum.c */
@@ -118,7 +118,7 @@ extern const struct type_ops type_arrays[]; /* type_array.c: from TYPE_ARRAYS on
     X(BOOL) X(INT2) X(INT4) X(INT8) X(FLOAT4) X(FLOAT8) X(NUMERIC) X(TEXT) X(VARCHAR)     \
     X(BPCHAR) X(BYTEA) X(TIMESTAMPTZ) X(TIMESTAMP) X(DATE) X(TIME) X(TIMETZ) X(INTERVAL)  \
     X(UUID) X(BIT) X(VARBIT) X(JSON) X(JSONB) X(JSONPATH) X(OID) X(REGCLASS) X(REGTYPE) X(REGPROC)                \
-    X(REGPROCEDURE) X(REGOPER) X(REGOPERATOR) X(REGNAMESPACE)                             \
+    X(REGPROCEDURE) X(REGOPER) X(REGOPERATOR) X(REGNAMESPACE) X(REGCOLLATION)             \
     X(REGROLE) X(NAME) X(CHAR) X(INT2VECTOR) X(OIDVECTOR) X(RECORD) X(ENUM)
 /* clang-format on */
 #define TYPE_ARRAY_OF(T) ((enum sql_type)(TYPE_##T - TYPE_BOOL + TYPE_ARRAYS))

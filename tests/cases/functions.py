@@ -4,8 +4,8 @@
 Which functions and operators of the chapters of PostgreSQL 15's manual that Meridian means to have does
 it lack? The names are the manual's; their overloads, and all operators, come from the PostgreSQL's own
 catalog. Each is called with NULLs of its types on both servers, which must agree on the type of the
-result. Overloads with a type that Meridian refuses are counted apart. So are those of LEFT_OUT. Exits with 1 if
-any other differs.
+result. Overloads with a type that Meridian refuses are counted apart. So are those of LEFT_OUT, which must be
+refused with 0A000. Exits with 1 if any other differs, or is unknown.
 """
 import collections
 import re
@@ -71,10 +71,8 @@ CHAPTERS = {
         txid_status pg_xact_commit_timestamp pg_xact_commit_timestamp_origin pg_last_committed_xact
         pg_control_checkpoint pg_control_system pg_control_init pg_control_recovery""",
 }
-# As sql/README.md has it: about what Meridian has nothing of, or not in PostgreSQL's form.
-LEFT_OUT = re.compile(r"""has_(foreign_data_wrapper|server|parameter)_privilege|inet_\w+_port|pg_control_|txid_|pg_collation_for
-    |pg_(describe|identify)_object|pg_get_(object_address|catalog_foreign_keys)|pg_last_committed_xact|pg_settings_get_flags
-    |pg_tablespace_databases|"to_ascii"\(.*,|"length"\(.*,|record\ \*[<=>]|text\ @@""", re.X)
+# As the table in sql/README.md has them.
+LEFT_OUT = re.compile(r"pg_control_|txid_status|pg_last_committed_xact|text @@")
 # What stands for a polymorphic type.
 STAND_INS = {'"any"': "integer", "anyelement": "integer", "anynonarray": "integer", "anycompatible": "integer",
              "anyarray": "integer[]", "anycompatiblearray": "integer[]", "anyenum": "some_enum"}
@@ -139,8 +137,8 @@ def main():
         lacking = {t for t in types if t not in ("void", "record")
                    and result_type(meridian, nulls([t])[0]) in ("0A000", "42704")} if want != got else set()
         refused |= lacking
-        verdict = "alike" if want == got else "of other types" if lacking else "differ"
-        if verdict == "differ" and LEFT_OUT.search(call):
+        verdict = "alike" if want == got else "of other types" if lacking and got != "42883" else "differ"
+        if got == "0A000" and LEFT_OUT.search(call) and not lacking:
             verdict = "left out"
         counts[chapter][verdict] += 1
         if verdict == "differ":

@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "tools/meridiand/frontend_int.h"
+#include "tools/meridiand/listen.h"
 
 enum {
     PROTOCOL_3 = 3,
@@ -570,11 +571,13 @@ static enum status open_session(struct conn *c, const struct startup *su,
                                 const struct sql_login *login, struct err *err)
 {
     const struct frontend_backend *be = c->f->opts.backend;
+    char own[sizeof c->peer];
     struct session_options opts = {.user = su->user,
                                    .database = su->database,
                                    .application_name = su->application_name,
                                    .login = login,
                                    .client_name = c->peer,
+                                   .server_name = own,
                                    .pid = c->pid,
                                    .secret = c->secret,
                                    .end = frontend_end_session,
@@ -582,6 +585,7 @@ static enum status open_session(struct conn *c, const struct startup *su,
     struct session *s = NULL;
     enum status st;
 
+    listen_addr(c->w.fd, own, sizeof own);
     TRY(frontend_admit(c, su->user, login, err));
     TRY(be->open(c->f->opts.db, &opts, &s, err));
     TRY(apply_options(c, s, su->options, err));

@@ -1,0 +1,58 @@
+/* Functions that PostgreSQL's users know, and that are left out on purpose: to call one is no mistake in writing. */
+#include <string.h>
+
+#include "sql/func/func_int.h"
+
+struct left_out {
+    const char *names; /* each between two blanks */
+    const char *hint;
+};
+
+static const struct left_out groups[] = {
+    {" to_tsvector to_tsquery plainto_tsquery phraseto_tsquery websearch_to_tsquery ts_rank"
+     " ts_rank_cd ts_headline setweight array_to_tsvector json_to_tsvector jsonb_to_tsvector ",
+     "There is no text search yet; ILIKE and regular expressions find words."},
+    {" int4range int8range numrange daterange tsrange tstzrange int4multirange int8multirange"
+     " nummultirange datemultirange tsmultirange tstzmultirange range_agg range_merge isempty ",
+     "There are no ranges yet; two columns can hold the bounds, and OVERLAPS compares periods."},
+    {" point line lseg box path polygon circle ",
+     "There are no geometric types yet; arrays of numbers can hold the coordinates."},
+    {" host masklen netmask network broadcast set_masklen ",
+     "There are no network types yet; text can hold addresses."},
+    {" xpath xpath_exists xmlagg xmlcomment xmlconcat xml_is_well_formed query_to_xml "
+     "table_to_xml ",
+     "There is no XML yet; text or jsonb can hold documents."},
+    {" pg_notify ", "There are no notifications yet; a table can serve as a queue."},
+    {" txid_current_snapshot txid_snapshot_xip txid_snapshot_xmax txid_snapshot_xmin"
+     " txid_visible_in_snapshot pg_current_snapshot pg_snapshot_xip pg_snapshot_xmax"
+     " pg_snapshot_xmin pg_visible_in_snapshot pg_export_snapshot ",
+     "A snapshot is a timestamp, not a list of transactions: see AS OF SYSTEM TIME."},
+    {" txid_status pg_xact_status pg_xact_commit_timestamp pg_xact_commit_timestamp_origin"
+     " pg_last_committed_xact ",
+     "See SHOW transaction_id, SHOW transaction_outcome and SHOW commit_timestamp."},
+    {" pg_control_checkpoint pg_control_init pg_control_recovery pg_control_system ",
+     "There is no control file: see SHOW CLUSTER and SHOW NODES."},
+};
+
+static bool is_among(const char *name, const char *names)
+{
+    size_t len = strlen(name);
+
+    for (const char *at = names + 1; *at != '\0'; at += strcspn(at, " ") + 1) {
+        if (strcspn(at, " ") == len && memcmp(at, name, len) == 0)
+            return true;
+    }
+    return false;
+}
+
+enum status func_check_later(const char *name, struct err *err)
+{
+    for (size_t i = 0; i < sizeof groups / sizeof groups[0]; i++) {
+        if (!is_among(name, groups[i].names))
+            continue;
+        (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                      "function %s is not supported", name);
+        return err_hint(err, "%s", groups[i].hint);
+    }
+    return ST_OK;
+}

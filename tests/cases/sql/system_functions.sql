@@ -1,0 +1,48 @@
+-- the connection, numbers of transactions, lists of rights, collations, settings
+CREATE ROLE "the lister";
+CREATE TABLE t (a int, n name, s text);
+SELECT inet_server_port() = :PORT, inet_client_port() NOT IN (0, :PORT), inet_server_addr(), inet_client_addr();
+SELECT txid_current() AS first \gset
+SELECT txid_current() > :first, txid_current() = txid_current(), txid_current()::text = pg_current_xact_id()::text;
+BEGIN;
+SELECT txid_current_if_assigned(), pg_current_xact_id_if_assigned();
+INSERT INTO t VALUES (1, 'n', 's');
+SELECT txid_current_if_assigned() AS second \gset
+SAVEPOINT s;
+SELECT txid_current() = :second, :second > :first;
+ROLLBACK TO s;
+SELECT txid_current() = :second;
+COMMIT;
+SELECT txid_current_if_assigned();
+GRANT SELECT, UPDATE ON t TO "the lister" WITH GRANT OPTION;
+GRANT INSERT ON t TO PUBLIC;
+SELECT grantor::regrole, grantee::regrole, privilege_type, is_grantable FROM pg_class, aclexplode(relacl) WHERE oid = 't'::regclass;
+SELECT (aclexplode(acldefault('d', '"the lister"'::regrole))).privilege_type;
+SELECT makeaclitem('"the lister"'::regrole, 'postgres'::regrole, 'select', true), makeaclitem(0, '"the lister"'::regrole, 'USAGE', false);
+SELECT makeaclitem(0, 10, 'flying', false);
+SELECT count(*) FROM aclexplode(NULL);
+SELECT aclexplode('{postgres=q/postgres}');
+SELECT aclexplode('{nobody=r/postgres}');
+SELECT has_parameter_privilege('work_mem', 'set'), has_parameter_privilege('the lister', 'log_statement', 'SET, ALTER SYSTEM');
+SELECT has_parameter_privilege('work_mem', 'usage');
+SELECT has_server_privilege('the lister', 7::oid, 'usage'), has_foreign_data_wrapper_privilege('the lister', 7::oid, 'usage');
+SELECT has_server_privilege('far', 'usage');
+SELECT has_foreign_data_wrapper_privilege('far', 'usage');
+SELECT COLLATION FOR (s), COLLATION FOR (n), COLLATION FOR ('x'), collation for (s COLLATE "POSIX"), COLLATION FOR (upper(s COLLATE "C") || s), COLLATION FOR (ARRAY[s]) FROM t;
+SELECT COLLATION FOR (a) FROM t;
+SELECT COLLATION FOR (length(s COLLATE "C")) FROM t;
+CREATE VIEW v AS SELECT COLLATION FOR (s COLLATE "C") FROM t;
+SELECT pg_collation_for FROM v;
+SELECT to_regcollation('"C"'), to_regcollation('nope'), 'pg_catalog."POSIX"'::regcollation::oid, 100::regcollation;
+SELECT 'nope'::regcollation;
+SELECT pg_settings_get_flags('statement_timeout'), pg_settings_get_flags('nope'), 'NO_RESET_ALL' = ANY (pg_settings_get_flags('role'));
+SELECT count(*) = (SELECT count(*) FROM pg_database) FROM pg_tablespace_databases(1663) d JOIN pg_database ON oid = d;
+SELECT length('jos\303\251'::bytea, 'UTF8'), length('jos\303\251'::bytea, 'LATIN1'), length('\377'::bytea, 'SQL_ASCII');
+SELECT length('\377'::bytea, 'UTF8');
+SELECT length('a'::bytea, 'nope');
+SELECT a *= b, a *<> b, a = b, a *< c, c *>= a, a *<= a, a *> c FROM (SELECT ROW(1, 1.0, NULL::text) a, ROW(1, 1.00, NULL::text) b, ROW(2, 0.5, 'x'::text) c) r;
+SELECT a *= b FROM (SELECT ROW(1) a, ROW('x'::text) b) r;
+SELECT a *= b FROM (SELECT ROW(1) a, ROW(1, 2) b) r;
+DROP VIEW v;
+DROP TABLE t;
+DROP ROLE "the lister";
