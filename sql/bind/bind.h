@@ -31,6 +31,7 @@ struct with_query {
     bool once;          /* the step does not look at what came before it */
     struct dml *dml;    /* or NULL */
     const char **names; /* of the columns */
+    size_t n_tracking;  /* of them so many, the last ones, are what SEARCH and CYCLE add */
     size_t n_mentions;
     const struct rte *mention; /* the last one */
     bool keep; /* MATERIALIZED, volatile or locking: never run at its only mention */

@@ -435,6 +435,7 @@ enum status bind_table(struct binder *b, struct block *k, const struct qual_name
 /* A relation for the table, which need not be in the catalog; it is none of the block's yet. */
 struct rte *rte_of_table(struct binder *b, struct block *k, const struct table *t,
                          const char *alias);
+struct rte *rte_of_query(struct binder *b, struct block *k, struct query *q); /* likewise */
 struct rte *rte_new(struct binder *b, struct block *k, enum rte_kind kind, size_t n_columns);
 void scope_add_rte(struct binder *b, struct block *k, struct rte *r);
 /* Some of them, in this order. */
@@ -477,6 +478,18 @@ enum status bind_with(struct binder *b, struct block *k, const struct with_claus
 /* The relation that an item of FROM names; *out stays NULL if no WITH gives this name. */
 enum status bind_with_mention(struct binder *b, struct block *k, const struct from_item *item,
                               struct rte **out, struct err *err) MRD_CHECKED;
+
+/* bind_track.c: SEARCH and CYCLE. Both terms of such a query are bound within a block of their own, k, which computes the columns that these add. */
+/* w->query is the first term, and becomes k's query. */
+enum status bind_track_first(struct binder *b, struct block *k, const struct cte *cte,
+                             struct with_query *w, struct err *err) MRD_CHECKED;
+/* Likewise of w->step. */
+enum status bind_track_step(struct binder *b, struct block *k, const struct cte *cte,
+                            struct with_query *w, struct err *err) MRD_CHECKED;
+/* Is it such a column, of the rows that the recursive term goes on from? No star shows it there. */
+bool scope_is_tracking(const struct scope_column *c);
+/* The block's targets get those that it can see. */
+void bind_pass_tracking(struct binder *b, struct block *k);
 
 /* 42P19 for an aggregate beside a query's mention of itself. */
 enum status check_self_grouped(const struct query *q, struct err *err) MRD_CHECKED;

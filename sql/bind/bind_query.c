@@ -540,6 +540,7 @@ static enum status bind_plain(struct binder *b, struct block *k, const struct se
     TRY(bind_windows(b, k, s, err));
     k->clause = CLAUSE_TARGET;
     TRY(bind_targets(b, k, &s->targets, err));
+    bind_pass_tracking(b, k);
     TRY(settle_targets(b, k, err));
     if (s->where != NULL) {
         k->clause = CLAUSE_WHERE;

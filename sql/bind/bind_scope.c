@@ -560,11 +560,23 @@ static enum status rename_columns(struct rte *r, const struct alias *alias, stru
     return ST_OK;
 }
 
+struct rte *rte_of_query(struct binder *b, struct block *k, struct query *q)
+{
+    struct rte *r = rte_new(b, k, RTE_QUERY, q->n_visible);
+
+    r->query = q;
+    for (size_t i = 0; i < q->n_visible; i++) {
+        r->names[i] = q->names[i];
+        r->types[i] = q->out_vars[i]->type;
+        r->typmods[i] = q->out_vars[i]->typmod;
+    }
+    return r;
+}
+
 enum status bind_from_query(struct binder *b, struct block *k, const struct select_stmt *select,
                             bool lateral, struct rte **out, struct err *err)
 {
     struct query *q;
-    struct rte *r;
     uint64_t deps = 0;
     enum status st;
 
@@ -574,15 +586,8 @@ enum status bind_from_query(struct binder *b, struct block *k, const struct sele
     k->lateral_deps = NULL;
     if (st != ST_OK)
         return st;
-    r = rte_new(b, k, RTE_QUERY, q->n_visible);
-    r->query = q;
-    r->deps = deps;
-    for (size_t i = 0; i < q->n_visible; i++) {
-        r->names[i] = q->names[i];
-        r->types[i] = q->out_vars[i]->type;
-        r->typmods[i] = q->out_vars[i]->typmod;
-    }
-    *out = r;
+    *out = rte_of_query(b, k, q);
+    (*out)->deps = deps;
     return ST_OK;
 }
 
@@ -659,7 +664,7 @@ enum status bind_star(struct binder *b, struct block *k, const struct expr *e, s
     for (size_t i = 0; i < k->scope.n; i++) {
         struct scope_column *c = &k->scope.cols[i];
 
-        if (c->hidden)
+        if (c->hidden || scope_is_tracking(c))
             continue;
         if (table == NULL ? c->qualified_only : !is_of_table(c, schema, table))
             continue;

@@ -131,21 +131,66 @@ out:
     return st;
 }
 
+static bool is_tracked(const struct cte *c)
+{
+    return c->search != NULL || c->cycle != NULL;
+}
+
+/* With SEARCH or CYCLE a block stands around the term, which is then one of its subqueries. */
+static struct block *around_term(struct binder *b, struct block *k, const struct cte *c)
+{
+    struct block *around;
+
+    if (!is_tracked(c))
+        return k;
+    around = arena_alloc(b->mem, sizeof *around);
+    *around = (struct block){.outer = k, .outer_opaque = true, .query = query_new(b)};
+    return around;
+}
+
+/* Only a recursive term that has the mention in its own FROM can tell which row has led to which. */
+static enum status check_tracked(const struct cte *c, const struct with_query *w, struct err *err)
+{
+    if (w->step == NULL || w->once) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR, "WITH query is not recursive");
+        return at(err, c->name.pos);
+    }
+    if (w->step->kind != QUERY_SELECT)
+        return err_set(
+            err, ST_REJECT, SQLSTATE_SYNTAX_ERROR,
+            "with a SEARCH or CYCLE clause, the right side of the UNION must be a SELECT");
+    for (size_t i = 0; i < w->step->n_rtes; i++) {
+        if (w->step->rtes[i] == w->mention)
+            return ST_OK;
+    }
+    return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                   "with a SEARCH or CYCLE clause, the recursive reference to WITH query \"%s\" "
+                   "must be at the top level of its right-hand SELECT",
+                   w->name);
+}
+
 static enum status bind_recursive(struct binder *b, struct block *k, struct bind_cte *c,
                                   struct with_query *w, struct err *err)
 {
     const struct select_stmt *s = c->cte->stmt->select;
+    struct block *first = around_term(b, k, c->cte), *step = around_term(b, k, c->cte);
     enum status st = ST_OK;
 
-    TRY(bind_query(b, k, true, s->left, &w->query, err));
+    TRY(bind_query(b, first, true, s->left, &w->query, err));
     TRY(bind_columns(b, w, c->cte, err));
+    if (is_tracked(c->cte))
+        TRY(bind_track_first(b, first, c->cte, w, err));
     c->with = w;
     c->state = CTE_STEP;
-    TRY(bind_query(b, k, true, s->right, &w->step, err));
+    TRY(bind_query(b, step, true, s->right, &w->step, err));
     w->distinct = !s->setop_all;
     w->once = w->n_mentions == 0;
     w->n_mentions = 0;
+    if (is_tracked(c->cte))
+        TRY(check_tracked(c->cte, w, err));
     TRY(fit_step(b, w, s, err));
+    if (is_tracked(c->cte))
+        TRY(bind_track_step(b, step, c->cte, w, err));
     w->query->correlated |= w->step->correlated;
     b->impure = true; /* its rows are kept */
 out:
@@ -183,9 +228,12 @@ static enum status bind_one(struct binder *b, struct block *k, struct bind_cte *
         w->query = w->dml->query;
         b->out->with_writes = b->impure = true;
     }
+    if (is_tracked(cte) && w->step == NULL)
+        TRY(check_tracked(cte, w, err));
     w->keep = b->impure || cte->materialized == CTE_MATERIALIZED;
     b->impure |= impure;
-    TRY(bind_columns(b, w, cte, err));
+    if (w->names == NULL)
+        TRY(bind_columns(b, w, cte, err));
     remember(b, k->query, w);
     c->with = w;
     c->state = CTE_BOUND;

@@ -395,7 +395,7 @@ static void print_with(struct printer *p, const struct with_clause *with, const 
 
         /* One that is bound out of order, or more than once. */
         p->failed |= w == NULL || strcmp(w->name, c->name.name) != 0 || q->n_withs != with->n ||
-                     c->materialized != CTE_DEFAULT || w->dml != NULL;
+                     c->materialized != CTE_DEFAULT || w->dml != NULL || w->n_tracking > 0;
         if (p->failed)
             return;
         put(p, i > 0 ? ", " : "");

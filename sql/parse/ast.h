@@ -373,11 +373,27 @@ struct locking_list {
 
 struct stmt; /* below */
 
+/* SEARCH DEPTH | BREADTH FIRST BY columns SET sequence */
+struct cte_search {
+    bool breadth;
+    struct ident_list columns;
+    struct ident sequence;
+};
+
+/* CYCLE columns SET mark [TO found DEFAULT otherwise] USING path */
+struct cte_cycle {
+    struct ident_list columns;
+    struct ident mark, path;
+    struct expr *found, *otherwise; /* literals */
+};
+
 struct cte {
     struct ident name;
     struct ident_list columns;
     struct stmt *stmt; /* SELECT, INSERT, UPDATE or DELETE */
     enum { CTE_DEFAULT, CTE_MATERIALIZED, CTE_NOT_MATERIALIZED } materialized;
+    struct cte_search *search; /* or NULL */
+    struct cte_cycle *cycle;   /* or NULL */
 };
 
 struct with_clause {

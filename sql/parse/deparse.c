@@ -805,6 +805,41 @@ static void put_locking(struct buf *out, const struct locking *l)
         put(out, l->wait == LOCK_NOWAIT ? " NOWAIT" : " SKIP LOCKED");
 }
 
+static void put_names_set(struct buf *out, const struct ident_list *names, const char *set)
+{
+    for (size_t i = 0; i < names->n; i++) {
+        put(out, i > 0 ? ", " : "");
+        deparse_ident(out, names->items[i].name);
+    }
+    put(out, " SET ");
+    deparse_ident(out, set);
+    put(out, " ");
+}
+
+/* Where the grammar takes a literal alone, one with a type is written as type 'text'. */
+static void put_literal(struct buf *out, const struct expr *e)
+{
+    if (e->kind == EXPR_CAST) {
+        put_type(out, &e->cast.type);
+        put(out, " ");
+        e = e->cast.arg;
+    }
+    put_expr(out, e);
+}
+
+static void put_cycle(struct buf *out, const struct cte_cycle *c)
+{
+    put(out, "CYCLE ");
+    put_names_set(out, &c->columns, c->mark.name);
+    put(out, "TO ");
+    put_literal(out, c->found);
+    put(out, " DEFAULT ");
+    put_literal(out, c->otherwise);
+    put(out, " USING ");
+    deparse_ident(out, c->path.name);
+    put(out, " ");
+}
+
 static void put_with(struct buf *out, const struct with_clause *w)
 {
     struct arena mem;
@@ -826,6 +861,12 @@ static void put_with(struct buf *out, const struct with_clause *w)
         put(out, "(");
         put(out, deparse_stmt(c->stmt, &mem));
         put(out, ") ");
+        if (c->search != NULL) {
+            put(out, c->search->breadth ? "SEARCH BREADTH FIRST BY " : "SEARCH DEPTH FIRST BY ");
+            put_names_set(out, &c->search->columns, c->search->sequence.name);
+        }
+        if (c->cycle != NULL)
+            put_cycle(out, c->cycle);
     }
     arena_fini(&mem);
 }

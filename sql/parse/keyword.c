@@ -352,7 +352,7 @@ static const struct keyword keywords[] = {
     {"schema", TK_SCHEMA, KEYWORD_UNRESERVED},
     {"schemas", TK_ID, KEYWORD_UNRESERVED},
     {"scroll", TK_ID, KEYWORD_UNRESERVED},
-    {"search", TK_ID, KEYWORD_UNRESERVED},
+    {"search", TK_SEARCH, KEYWORD_UNRESERVED},
     {"second", TK_ID, KEYWORD_UNRESERVED},
     {"security", TK_ID, KEYWORD_UNRESERVED},
     {"select", TK_SELECT, KEYWORD_RESERVED},

@@ -370,12 +370,32 @@ with(A) ::= WITH(T) RECURSIVE ctes(W). { A = W; A->pos = T.pos; A->recursive = t
 ctes(A) ::= cte(C). { A = with_add(p, NULL, *C); }
 ctes(A) ::= ctes(W) COMMA cte(C). { A = with_add(p, W, *C); }
 %type cte {struct cte *}
-cte(A) ::= colid(N) opt_names(L) AS opt_materialized(M) LP dml(S) RP. {
+cte(A) ::= colid(N) opt_names(L) AS opt_materialized(M) LP dml(S) RP opt_search(E) opt_cycle(C). {
     A = arena_zalloc(p->mem, sizeof *A);
     A->name = N;
     A->columns = L;
     A->stmt = S;
     A->materialized = M;
+    A->search = E;
+    A->cycle = C;
+}
+%type opt_search {struct cte_search *}
+opt_search(A) ::= . { A = NULL; }
+opt_search(A) ::= SEARCH ID(W) FIRST BY names(L) SET colid(N). {
+    A = arena_alloc(p->mem, sizeof *A);
+    *A = (struct cte_search){strcmp(W.str, "breadth") == 0, L, N};
+    if (!A->breadth && strcmp(W.str, "depth") != 0)
+        parser_syntax_error(p, &W);
+}
+%type opt_cycle {struct cte_cycle *}
+opt_cycle(A) ::= . { A = NULL; }
+opt_cycle(A) ::= CYCLE names(L) SET colid(M) USING colid(P). {
+    A = arena_alloc(p->mem, sizeof *A);
+    *A = (struct cte_cycle){L, M, P, expr_bool(p, true, M.pos), expr_bool(p, false, M.pos)};
+}
+opt_cycle(A) ::= CYCLE names(L) SET colid(M) TO literal(F) DEFAULT literal(O) USING colid(P). {
+    A = arena_alloc(p->mem, sizeof *A);
+    *A = (struct cte_cycle){L, M, P, F, O};
 }
 opt_materialized(A) ::= . { A = CTE_DEFAULT; }
 opt_materialized(A) ::= MATERIALIZED. { A = CTE_MATERIALIZED; }

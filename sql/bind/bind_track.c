@@ -1,0 +1,239 @@
+/*
+ * SEARCH and CYCLE: columns that tell how a recursive query has come to each row. Each term becomes a subquery, whose columns are called c0, c1 ...
+ * The query around it shows them and computes the new ones; the recursive term hands on those of the row that it goes on from.
+ */
+#include "sql/bind/bind_int.h"
+#include "sql/parse/parse.h"
+
+/* One term while the query around it is made. */
+struct term {
+    struct binder *b;
+    struct block *k;
+    const struct with_query *w;
+    size_t n_own; /* columns that it has by itself */
+    bool first;
+};
+
+static enum status refuse(const char *sqlstate, const char *clause, const struct ident *column,
+                          const char *why, struct err *err)
+{
+    (void)err_set(err, ST_REJECT, sqlstate, "%s column \"%s\" %s", clause, column->name, why);
+    return err_position(err, column->pos);
+}
+
+/* n if there is none. */
+static size_t place_among(const char *const *names, size_t n, const char *name)
+{
+    size_t i = 0;
+
+    while (i < n && strcmp(names[i], name) != 0)
+        i++;
+    return i;
+}
+
+/* "c0, c2" */
+static enum status list_columns(const struct term *t, const char *clause,
+                                const struct ident_list *columns, const char **out, struct err *err)
+{
+    bool *seen = arena_zalloc(t->b->mem, t->n_own + 1);
+    struct buf list = {0};
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < columns->n; i++) {
+        const struct ident *c = &columns->items[i];
+        size_t place = place_among(t->w->names, t->n_own, c->name);
+
+        if (place == t->n_own)
+            TRY(refuse(SQLSTATE_SYNTAX_ERROR, clause, c, "not in WITH query column list", err));
+        if (seen[place])
+            TRY(refuse(SQLSTATE_DUPLICATE_COLUMN, clause, c, "specified more than once", err));
+        seen[place] = true;
+        buf_printf(&list, "%sc%zu", i > 0 ? ", " : "", place);
+    }
+    *out = arena_strndup(t->b->mem, (const char *)list.ptr, list.len);
+out:
+    buf_fini(&list);
+    return st;
+}
+
+static enum status parse(const struct term *t, const char *sql, struct expr **out, struct err *err)
+{
+    return sql_parse_expr(bytes_str(sql), t->b->mem, out, err);
+}
+
+/* The place that the next target takes; in the recursive term the subquery has there what that column was in the row before. */
+static size_t next_place(const struct term *t)
+{
+    return t->k->query->n_targets;
+}
+
+static enum status add_target(const struct term *t, const char *clause, const struct ident *name,
+                              const struct expr *e, struct err *err)
+{
+    struct query *q = t->k->query;
+    struct bx *value;
+    enum status st = ST_OK;
+
+    if (place_among(q->names, q->n_targets, name->name) < q->n_targets)
+        return refuse(SQLSTATE_SYNTAX_ERROR, clause, name, "already used in WITH query column list",
+                      err);
+    TRY(bind_expr(t->b, t->k, e, &value, err));
+    q->names[q->n_targets] = name->name;
+    q->targets[q->n_targets++] = value;
+out:
+    return st;
+}
+
+/* The rows on the way to this one. */
+static enum status add_path(const struct term *t, const char *clause, const struct ident *name,
+                            const char *columns, struct err *err)
+{
+    struct arena *mem = t->b->mem;
+    struct expr *e;
+    enum status st = ST_OK;
+
+    TRY(parse(t,
+              t->first ? arena_printf(mem, "ARRAY[ROW(%s)]", columns)
+                       : arena_printf(mem, "c%zu || ROW(%s)", next_place(t), columns),
+              &e, err));
+    TRY(add_target(t, clause, name, e, err));
+out:
+    return st;
+}
+
+/* Depth first rows are in the order of their paths; breadth first in that of their depths, and then their own. */
+static enum status add_search(const struct term *t, const struct cte_search *s, struct err *err)
+{
+    struct arena *mem = t->b->mem;
+    const char *columns = NULL;
+    struct expr *e;
+    enum status st = ST_OK;
+
+    TRY(list_columns(t, "search", &s->columns, &columns, err));
+    if (!s->breadth)
+        return add_path(t, "search", &s->sequence, columns, err);
+    TRY(parse(t,
+              t->first ? arena_printf(mem, "ROW(0::bigint, %s)", columns)
+                       : arena_printf(mem, "ROW((c%zu).f1 + 1, %s)", next_place(t), columns),
+              &e, err));
+    TRY(add_target(t, "search", &s->sequence, e, err));
+out:
+    return st;
+}
+
+/* Nothing goes on from a row that has closed a cycle. */
+static enum status stop_at_mark(const struct term *t, const struct cte_cycle *c, struct err *err)
+{
+    struct query *q = t->k->query;
+    struct expr *unmarked;
+    struct bx *condition;
+    enum status st = ST_OK;
+
+    TRY(parse(t, arena_printf(t->b->mem, "c%zu <> NULL", next_place(t)), &unmarked, err));
+    unmarked->op.right = c->found;
+    TRY(bind_condition(t->b, t->k, unmarked, "CYCLE", &condition, err));
+    add_conjuncts(t->b, condition, &q->where, &q->n_where);
+out:
+    return st;
+}
+
+static enum status add_cycle(const struct term *t, const struct cte_cycle *c, struct err *err)
+{
+    const char *columns = NULL, *closes = "false";
+    struct expr *mark;
+    enum status st = ST_OK;
+
+    TRY(list_columns(t, "cycle", &c->columns, &columns, err));
+    if (!t->first) {
+        TRY(stop_at_mark(t, c, err));
+        closes = arena_printf(t->b->mem, "ROW(%s) = ANY (c%zu)", columns, next_place(t) + 1);
+    }
+    TRY(parse(t, arena_printf(t->b->mem, "CASE WHEN %s THEN NULL END", closes), &mark, err));
+    mark->kase.whens[0].then = c->found;
+    mark->kase.otherwise = c->otherwise;
+    TRY(add_target(t, "cycle", &c->mark, mark, err));
+    TRY(add_path(t, "cycle", &c->path, columns, err));
+out:
+    return st;
+}
+
+/* *io_query, the term's, gives way to the one around it. */
+static enum status surround(const struct term *t, const struct cte *cte, struct query **io_query,
+                            struct err *err)
+{
+    struct binder *b = t->b;
+    struct query *q = t->k->query;
+    struct rte *r = rte_of_query(b, t->k, *io_query);
+    size_t width = t->n_own + t->w->n_tracking;
+    enum status st = ST_OK;
+
+    r->alias = t->w->name;
+    for (size_t i = 0; i < r->n_columns; i++)
+        r->names[i] = arena_printf(b->mem, "c%zu", i);
+    TRY(rte_add(t->k, r, cte->name.pos, err));
+    scope_add_rte(b, t->k, r);
+    join_last(b, t->k);
+    q->targets = arena_alloc(b->mem, width * sizeof *q->targets);
+    q->untyped = arena_zalloc(b->mem, width * sizeof *q->untyped);
+    q->names = arena_alloc(b->mem, width * sizeof *q->names);
+    for (; q->n_targets < t->n_own; q->n_targets++) {
+        q->names[q->n_targets] = t->w->names[q->n_targets];
+        TRY(scope_value(b, t->k, t->k, q->n_targets, 0, &q->targets[q->n_targets], err));
+    }
+    if (cte->search != NULL)
+        TRY(add_search(t, cte->search, err));
+    if (cte->cycle != NULL)
+        TRY(add_cycle(t, cte->cycle, err));
+    q->n_visible = q->n_targets;
+    query_outputs(b, q);
+    *io_query = q;
+out:
+    return st;
+}
+
+enum status bind_track_first(struct binder *b, struct block *k, const struct cte *cte,
+                             struct with_query *w, struct err *err)
+{
+    struct term t = {b, k, w, w->query->n_visible, true};
+    enum status st;
+
+    w->n_tracking = (size_t)(cte->search != NULL) + 2 * (size_t)(cte->cycle != NULL);
+    st = surround(&t, cte, &w->query, err);
+    w->names = k->query->names;
+    return st;
+}
+
+enum status bind_track_step(struct binder *b, struct block *k, const struct cte *cte,
+                            struct with_query *w, struct err *err)
+{
+    struct term t = {b, k, w, w->query->n_visible - w->n_tracking, false};
+
+    return surround(&t, cte, &w->step, err);
+}
+
+bool scope_is_tracking(const struct scope_column *c)
+{
+    return c->rte != NULL && c->rte->self &&
+           c->column + c->rte->with->n_tracking >= c->rte->n_columns;
+}
+
+void bind_pass_tracking(struct binder *b, struct block *k)
+{
+    struct query *q = k->query;
+
+    for (size_t i = 0; b->cte != NULL && i < k->scope.n; i++) {
+        const struct scope_column *c = &k->scope.cols[i];
+        size_t n = q->n_targets;
+
+        if (!scope_is_tracking(c))
+            continue;
+        q->targets = memcpy(arena_alloc(b->mem, (n + 1) * sizeof *q->targets), q->targets,
+                            n * sizeof *q->targets);
+        q->names =
+            memcpy(arena_alloc(b->mem, (n + 1) * sizeof *q->names), q->names, n * sizeof *q->names);
+        q->targets[n] = c->value;
+        q->names[n] = c->name;
+        q->n_targets = q->n_visible = n + 1;
+        mark_wanted(q, c->value);
+    }
+}
