@@ -1,14 +1,14 @@
-/* WITHIN GROUP: percentile_disc(p) WITHIN GROUP (ORDER BY x) is percentile_disc(array_agg(x ORDER BY x), p): see func_pick.c. */
+/*
+ * WITHIN GROUP: percentile_disc(p) WITHIN GROUP (ORDER BY x) is percentile_disc(array_agg(x ORDER BY x), p): see func_pick.c. rank(a, b) and its like
+ * get such an array for each key: see func_rank.h.
+ */
 #include "sql/bind/bind_int.h"
+#include "sql/func/func_rank.h"
 
 static bool is_pick(const struct expr_func *f)
 {
-    static const char *const names[] = {"percentile_disc", "percentile_cont", "mode"};
-
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
-        if (strcmp(f->name, names[i]) == 0)
-            return f->schema == NULL || strcmp(f->schema, "pg_catalog") == 0;
-    return false;
+    return strcmp(f->name, "percentile_disc") == 0 || strcmp(f->name, "percentile_cont") == 0 ||
+           strcmp(f->name, "mode") == 0;
 }
 
 static struct expr *call_of(struct binder *b, const struct expr *e, const char *name, size_t n_args)
@@ -22,21 +22,88 @@ static struct expr *call_of(struct binder *b, const struct expr *e, const char *
     return call;
 }
 
+/* The values of key i, in the order of all keys. */
+static struct expr *values_of(struct binder *b, const struct expr *e, size_t i)
+{
+    struct expr *values = call_of(b, e, "array_agg", 1);
+
+    values->func.args.items[0] = e->func.order_by.items[i].expr;
+    values->func.order_by = e->func.order_by;
+    values->func.filter = e->func.filter;
+    return values;
+}
+
+static enum status bind_pick(struct binder *b, struct block *k, const struct expr *e,
+                             struct bx **out, struct err *err)
+{
+    const struct expr_func *f = &e->func;
+    struct expr *call = call_of(b, e, f->name, f->args.n + 1);
+
+    call->func.args.items[0] = values_of(b, e, 0);
+    if (f->args.n > 0)
+        memcpy(call->func.args.items + 1, f->args.items, f->args.n * sizeof *f->args.items);
+    return bind_func(b, k, call, out, err);
+}
+
+/* Fills the RANK_ARGS arguments that are about key i. */
+static enum status bind_rank_key(struct binder *b, struct block *k, const struct expr *e, size_t i,
+                                 struct bx **args, struct err *err)
+{
+    const struct sort_item *s = &e->func.order_by.items[i];
+    enum sql_type types[2], type;
+    enum status st = ST_OK;
+
+    TRY(bind_expr(b, k, e->func.args.items[i], &args[RANK_VALUE], err));
+    TRY(bind_expr(b, k, values_of(b, e, i), &args[RANK_OTHERS], err));
+    if (type_is_array(args[RANK_VALUE]->type))
+        return bind_unsupported(err, s->expr->pos, "ranking an array");
+    types[0] = type_item_of(args[RANK_OTHERS]->type);
+    types[1] = args[RANK_VALUE]->type;
+    TRY(type_common(types, 2, "WITHIN GROUP", args[RANK_VALUE]->pos, &type, err));
+    TRY(coerce(b, args[RANK_VALUE], type, CAST_IMPLICIT, &args[RANK_VALUE], err));
+    TRY(coerce(b, args[RANK_OTHERS], type_array_of(type), CAST_IMPLICIT, &args[RANK_OTHERS], err));
+    args[RANK_DESC] = bx_const(b, datum_bool(s->desc), 0);
+    args[RANK_NULLS_FIRST] =
+        bx_const(b, datum_bool(s->nulls == NULLS_DEFAULT ? s->desc : s->nulls == NULLS_FIRST), 0);
+out:
+    return st;
+}
+
+static enum status bind_rank(struct binder *b, struct block *k, const struct expr *e,
+                             const struct func *func, struct bx **out, struct err *err)
+{
+    size_t n = e->func.order_by.n;
+    struct bx *call = bx_new(b, BX_FUNC, func->result, e->pos);
+    enum status st = ST_OK;
+
+    if (e->func.args.n != n || n > FUNC_USER_ARGS_MAX) {
+        (void)err_set(err, ST_REJECT,
+                      n > FUNC_USER_ARGS_MAX ? SQLSTATE_TOO_MANY_ARGUMENTS
+                                             : SQLSTATE_UNDEFINED_FUNCTION,
+                      "function %s takes one argument for each of at most %d ordering columns",
+                      func->name, FUNC_USER_ARGS_MAX);
+        return err_position(err, e->pos);
+    }
+    call->func.func = func;
+    call->func.n = n * RANK_ARGS;
+    call->func.args = arena_alloc(b->mem, call->func.n * sizeof *call->func.args);
+    for (size_t i = 0; i < n; i++)
+        TRY(bind_rank_key(b, k, e, i, call->func.args + i * RANK_ARGS, err));
+    *out = call;
+out:
+    return st;
+}
+
 enum status bind_within_group(struct binder *b, struct block *k, const struct expr *e,
                               struct bx **out, struct err *err)
 {
     const struct expr_func *f = &e->func;
-    struct expr *values, *call;
+    bool plain = !f->star && !f->distinct && !f->variadic &&
+                 (f->schema == NULL || strcmp(f->schema, "pg_catalog") == 0);
 
-    if (!is_pick(f) || f->order_by.n != 1 || f->star || f->distinct || f->variadic)
-        return bind_unsupported(err, e->pos, "this form of aggregate call");
-    values = call_of(b, e, "array_agg", 1);
-    values->func.args.items[0] = f->order_by.items[0].expr;
-    values->func.order_by = f->order_by;
-    values->func.filter = f->filter;
-    call = call_of(b, e, f->name, f->args.n + 1);
-    call->func.args.items[0] = values;
-    if (f->args.n > 0)
-        memcpy(call->func.args.items + 1, f->args.items, f->args.n * sizeof *f->args.items);
-    return bind_func(b, k, call, out, err);
+    if (plain && func_rank(f->name) != NULL)
+        return bind_rank(b, k, e, func_rank(f->name), out, err);
+    if (plain && is_pick(f) && f->order_by.n == 1)
+        return bind_pick(b, k, e, out, err);
+    return bind_unsupported(err, e->pos, "this form of aggregate call");
 }

@@ -6,6 +6,7 @@
 
 #include "sql/catalog/names.h"
 #include "sql/func/func_array.h"
+#include "sql/func/func_rank.h"
 #include "sql/func/func_record.h"
 #include "sql/parse/deparse.h"
 #include "sql/types/type_name.h"
@@ -657,19 +658,25 @@ static void print_agg(struct printer *p, const struct bx *e)
     print_agg_order(p, a, " ORDER BY ");
 }
 
-/* percentile_disc(p) WITHIN GROUP (ORDER BY x), which is a call with an array_agg(x) in front. */
+/* percentile_disc(p) WITHIN GROUP (ORDER BY x), which is a call with an array_agg(x) in front; and rank(), as func_rank.h has it. */
 static bool print_within(struct printer *p, const struct bx *e)
 {
-    const struct bx *values = e->func.n > 0 ? operand(e->func.args[0]) : NULL;
     const char *name = e->func.func->name;
+    bool ranks = func_rank(name) == e->func.func;
+    const struct bx *values = e->func.n > 0 ? operand(e->func.args[ranks ? RANK_OTHERS : 0]) : NULL;
 
     if (values == NULL || values->kind != BX_AGG ||
         strcmp(values->agg->agg->name, "array_agg") != 0 ||
-        (strncmp(name, "percentile_", 11) != 0 && strcmp(name, "mode") != 0))
+        (!ranks && strncmp(name, "percentile_", 11) != 0 && strcmp(name, "mode") != 0))
         return false;
     put(p, name);
     put(p, "(");
-    print_list(p, e->func.args + 1, e->func.n - 1);
+    for (size_t i = 0; ranks && i < e->func.n; i += RANK_ARGS) {
+        put(p, i > 0 ? ", " : "");
+        print(p, e->func.args[i + RANK_VALUE], true);
+    }
+    if (!ranks)
+        print_list(p, e->func.args + 1, e->func.n - 1);
     print_agg_order(p, values->agg, ") WITHIN GROUP (ORDER BY ");
     return true;
 }

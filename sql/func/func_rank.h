@@ -1,0 +1,17 @@
+/*
+ * func_rank.h - rank(), dense_rank(), percent_rank() and cume_dist() WITHIN GROUP: where a row would stand among others.
+ *
+ * Only the binder calls them. Constant; pure functions.
+ */
+#ifndef MRD_SQL_FUNC_RANK_H
+#define MRD_SQL_FUNC_RANK_H
+
+#include "sql/func/func.h"
+
+/* For each key they take the row's value, an array of the others' (sorted by all keys; NULL: there are none), and two booleans. */
+enum { RANK_VALUE, RANK_OTHERS, RANK_DESC, RANK_NULLS_FIRST, RANK_ARGS };
+
+/* NULL: none has this name. */
+const struct func *func_rank(const char *name);
+
+#endif
