@@ -267,7 +267,9 @@ struct dml {
     uint16_t *columns; /* those that it can name, in the order of an INSERT without a list */
     size_t n_columns;
     const struct shown_row *view; /* the columns of that view, for the binder; NULL */
-    struct table_rules rules;     /* INSERT, UPDATE */
+    const char *
+        *view_defaults; /* likewise: for each column the default that views give it, or NULL */
+    struct table_rules rules;                     /* INSERT, UPDATE */
     const struct view_condition *view_conditions; /* that new rows must meet; NULL: none */
     bool foreign;                                 /* its rows refer to others, or others to them */
     struct query *query;

@@ -8,19 +8,10 @@ static enum status at(struct err *err, int pos)
     return err != NULL ? err_position(err, pos) : ST_REJECT;
 }
 
-static enum status only_read(const char *column, const struct dml *d, struct err *err)
-{
-    (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                  "cannot %s column \"%s\" of view \"%s\"",
-                  d->kind == DML_INSERT ? "insert into" : "update", column, d->name);
-    return err_detail(
-        err, "View columns that are not columns of their base relation are not updatable.");
-}
-
 static enum status no_column(const struct ident *id, const struct dml *d, struct err *err)
 {
     if (shown_called(d->view, id->name) != NULL)
-        return only_read(id->name, d, err);
+        return bind_only_read(d->kind, d->name, id->name, err);
     (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
                   "column \"%s\" of relation \"%s\" does not exist", id->name, d->name);
     return at(err, id->pos);
@@ -50,6 +41,28 @@ static enum status identity_value(const struct insert_stmt *s, const struct colu
     (void)err_detail(err, "Column \"%s\" is an identity column defined as GENERATED ALWAYS.",
                      c->name);
     return err_hint(err, "Use OVERRIDING SYSTEM VALUE to override.");
+}
+
+/* What a new row has in a column that the statement gives no value. A view's default counts as a value that was given. */
+static enum status insert_default(struct binder *b, const struct insert_stmt *s,
+                                  const struct dml *d, uint16_t column, struct bx **out,
+                                  struct err *err)
+{
+    struct column c = d->table->columns[column];
+    enum identity_value whose = IDENTITY_GENERATED;
+    enum status st = ST_OK;
+
+    if (d->view != NULL && d->view_defaults[column] != NULL) {
+        TRY(insert_generated(&c, err));
+        TRY(identity_value(s, &c, &whose, err));
+    }
+    if (whose == IDENTITY_GIVEN) {
+        c.default_sql = d->view_defaults[column];
+        c.identity = IDENTITY_NONE;
+    }
+    TRY(bind_column_default(b->opts, &c, out, err));
+out:
+    return st;
 }
 
 /* The table's column that the statement calls so; -1: none. */
@@ -202,7 +215,7 @@ static enum status check_width(const struct insert_stmt *s, const struct dml *d,
     for (size_t i = 0; s->columns.n == 0 && d->view != NULL && have <= d->view->n && i < have;
          i++) {
         if (d->view->columns[i].expr != NULL)
-            return only_read(d->view->columns[i].name, d, err);
+            return bind_only_read(d->kind, d->name, d->view->columns[i].name, err);
     }
     if (have > want)
         (void)err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR,
@@ -244,7 +257,7 @@ static enum status bind_insert_values(struct binder *b, struct block *outer,
             struct bx *item;
 
             if (v->rows[r].items[i]->kind == EXPR_DEFAULT) {
-                TRY(bind_column_default(b->opts, c, &q->rows[r][i], err));
+                TRY(insert_default(b, s, d, map[i], &q->rows[r][i], err));
                 continue;
             }
             TRY(bind_expr(b, &k, v->rows[r].items[i], &item, err));
@@ -341,7 +354,7 @@ static enum status bind_source(struct binder *b, struct block *k, const struct i
     }
     for (uint16_t c = 0; c < t->n_columns; c++) {
         if (d->values[c] == NULL)
-            TRY(bind_column_default(b->opts, &t->columns[c], &d->values[c], err));
+            TRY(insert_default(b, s, d, c, &d->values[c], err));
     }
 out:
     return st;
@@ -376,21 +389,33 @@ enum status bind_one_row(struct binder *b, struct block *k, const struct insert_
     }
     for (uint16_t c = 0; c < t->n_columns; c++) {
         if (values[c] == NULL)
-            TRY(bind_column_default(b->opts, &t->columns[c], &values[c], err));
+            TRY(insert_default(b, s, d, c, &values[c], err));
     }
     *out = values;
 out:
     return st;
 }
 
-/* UPDATE ... SET a = DEFAULT. A view's columns have no defaults of their own. */
+static enum status only_default(const struct column *c, struct err *err)
+{
+    (void)err_set(err, ST_REJECT, SQLSTATE_GENERATED_ALWAYS,
+                  "column \"%s\" can only be updated to DEFAULT", c->name);
+    return err_detail(err, "Column \"%s\" is an identity column defined as GENERATED ALWAYS.",
+                      c->name);
+}
+
+/* UPDATE ... SET a = DEFAULT. Through a view it is that view's, whatever lies below. */
 static enum status set_default(struct binder *b, const struct dml *d, const struct column *c,
-                               struct bx **out, struct err *err)
+                               const char *name, struct bx **out, struct err *err)
 {
     struct column plain = *c;
 
-    if (d->query->rtes[0]->object == NULL)
-        plain.default_sql = NULL;
+    if (d->view != NULL) {
+        plain.default_sql = shown_called(d->view, name)->default_sql;
+        plain.identity = IDENTITY_NONE;
+    }
+    if (d->view != NULL && c->identity == IDENTITY_ALWAYS)
+        return only_default(c, err);
     return bind_column_default(b->opts, &plain, out, err);
 }
 
@@ -423,13 +448,9 @@ static enum status set_value(struct binder *b, struct block *k, const struct set
     enum status st = ST_OK;
 
     if (e->kind == EXPR_DEFAULT)
-        return set_default(b, d, c, out, err);
-    if (c->identity == IDENTITY_ALWAYS) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_GENERATED_ALWAYS,
-                      "column \"%s\" can only be updated to DEFAULT", c->name);
-        return err_detail(err, "Column \"%s\" is an identity column defined as GENERATED ALWAYS.",
-                          c->name);
-    }
+        return set_default(b, d, c, item->column.name, out, err);
+    if (c->identity == IDENTITY_ALWAYS)
+        return only_default(c, err);
     if (item->row_width == 1)
         TRY(bind_expr(b, k, e, &v, err));
     else if (item->row_index == 0)

@@ -15,6 +15,7 @@ struct shown_column {
     const struct expr *expr;          /* instead of `column`; NULL */
     const struct shown_row *inside;   /* what the names in it mean */
     const struct bind_rights *rights; /* of its view's owner */
+    const char *default_sql;          /* that its view gives it; or NULL */
     bool *read;                       /* the statement names it, in this view or in one above */
 };
 
@@ -251,6 +252,9 @@ enum status bind_shown_column(struct binder *b, struct block *k, struct block *h
 /* 55000, and why nothing can be written through this view. */
 enum status bind_refuse_view(struct binder *b, const struct rte *view, enum dml_kind what,
                              struct err *err) MRD_CHECKED;
+/* 0A000: this column of it is computed. */
+enum status bind_only_read(enum dml_kind what, const char *view, const char *column,
+                           struct err *err);
 /* Notes what the stars among these targets stand for. Target i became those of the query before ends[i]. */
 void bind_note_stars(struct binder *b, const struct query *q, const struct target_list *targets,
                      const size_t *ends);

@@ -44,8 +44,8 @@ out:
 enum status shape_of_relation(struct binder *b, const struct object *o, int32_t *out,
                               struct err *err)
 {
-    const struct column *columns = o->table != NULL ? o->table->columns : o->view->columns;
-    size_t n_columns = o->table != NULL ? o->table->n_columns : o->view->n_columns, n = 0;
+    size_t n_columns, n = 0;
+    const struct column *columns = object_columns(o, &n_columns);
     struct record_field *fields = arena_alloc(b->mem, (n_columns + 1) * sizeof *fields);
 
     for (const struct column *c = columns; c < columns + n_columns; c++) {

@@ -171,6 +171,16 @@ out:
     return st;
 }
 
+enum status bind_only_read(enum dml_kind what, const char *view, const char *column,
+                           struct err *err)
+{
+    (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                  "cannot %s column \"%s\" of view \"%s\"",
+                  what == DML_INSERT ? "insert into" : "update", column, view);
+    return err_detail(
+        err, "View columns that are not columns of their base relation are not updatable.");
+}
+
 /* Only a query that has more than columns for its targets is bound for that. */
 static enum status find_why_read_only(const struct bind_options *opts, const struct select_stmt *s,
                                       const char **out, struct err *err)
@@ -215,6 +225,7 @@ struct shown {
     struct rte *rte;
     struct shown_row *row;
     const struct view_condition **conditions; /* where the next one goes */
+    const char **defaults;                    /* as dml.view_defaults */
 };
 
 /* What the views above one ask of it. */
@@ -237,6 +248,7 @@ static enum status show_table(struct binder *b, struct block *k, const struct ta
 {
     out->rte = rte_of_table(b, k, t, alias);
     out->row = row_new(b, t->n_columns);
+    out->defaults = arena_zalloc(b->mem, t->n_columns * sizeof *out->defaults);
     for (; out->row->n < t->n_columns; out->row->n++)
         out->row->columns[out->row->n].column = (uint16_t)out->row->n;
     return rte_compute(b, out->rte, err);
@@ -298,6 +310,7 @@ static struct shown_row *row_outside(struct binder *b, const struct object *view
                                                     .inside = inside,
                                                     .rights = b->opts->rights,
                                                     .read = arena_zalloc(b->mem, sizeof(bool))};
+        row->columns[i].default_sql = view->view->columns[i].default_sql;
         row->columns[row->n++].name = view->view->columns[i].name;
     }
     return row;
@@ -384,6 +397,18 @@ out:
     return st;
 }
 
+/* For new rows a view's defaults go before those of what lies below it. */
+static enum status add_view_defaults(const struct object *view, struct shown *io, struct err *err)
+{
+    for (const struct shown_column *c = io->row->columns; c < io->row->columns + io->row->n; c++) {
+        if (c->default_sql != NULL && c->expr != NULL)
+            return bind_only_read(DML_INSERT, view->name, c->name, err);
+        if (c->default_sql != NULL)
+            io->defaults[c->column] = c->default_sql;
+    }
+    return ST_OK;
+}
+
 static enum status show_view(struct binder *b, struct block *k, const struct object *view,
                              struct through how, struct shown *out, bool *out_simple,
                              struct err *err);
@@ -423,6 +448,8 @@ static enum status show_below(struct binder *b, struct block *k, const struct ob
     if (s->where != NULL)
         TRY(add_view_where(b, k, view, s, how, out, err));
     out->row = row_outside(b, view, s, out->row);
+    if (how.kind == DML_INSERT)
+        TRY(add_view_defaults(view, out, err));
 out:
     return st;
 }
@@ -447,6 +474,7 @@ static enum status show_view(struct binder *b, struct block *k, const struct obj
 static void name_target(struct binder *b, const struct shown *s, struct dml *d)
 {
     d->view = s->row;
+    d->view_defaults = s->defaults;
     d->columns = arena_alloc(b->mem, (s->row->n + 1) * sizeof *d->columns);
     for (size_t i = 0; i < s->rte->n_columns; i++)
         s->rte->hidden[i] = true;

@@ -194,6 +194,12 @@ enum sql_type column_declared_type(const struct column *c)
     return c->domain_items ? type_array_of(type) : type;
 }
 
+const struct column *object_columns(const struct object *o, size_t *out_n)
+{
+    *out_n = o->table != NULL ? o->table->n_columns : o->view != NULL ? o->view->n_columns : 0;
+    return o->table != NULL ? o->table->columns : o->view != NULL ? o->view->columns : NULL;
+}
+
 const char *column_default_sql(const struct catalog *c, const struct column *column)
 {
     bool has_domain = column->domain != 0 && !column->domain_items;

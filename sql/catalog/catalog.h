@@ -442,6 +442,8 @@ struct catalog {
 
 /* As people know the column's type. */
 enum sql_type column_declared_type(const struct column *c);
+/* Of a table, the hidden ones too, or of a view; other objects have none. */
+const struct column *object_columns(const struct object *o, size_t *out_n);
 /* Its default, or that of its domain; NULL: neither has one. */
 const char *column_default_sql(const struct catalog *c, const struct column *column);
 

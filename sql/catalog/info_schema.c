@@ -256,7 +256,7 @@ static struct datum *put_column(const struct sink *s, const char *schema, const 
     return row;
 }
 
-static void put_table_columns(const struct sink *s, const struct table *t)
+static void put_columns(const struct sink *s, const char *schema, const struct table *t)
 {
     for (uint16_t k = 0; k < t->n_columns; k++) {
         const struct column *c = &t->columns[k];
@@ -264,7 +264,7 @@ static void put_table_columns(const struct sink *s, const struct table *t)
 
         if (c->hidden)
             continue;
-        row = put_column(s, t->schema_name, t->name, c, pg_position(t, k));
+        row = put_column(s, schema, t->name, c, pg_position(t, k));
         put_identity(s, row, t, c);
         if (pg_has_default(c))
             pg_put_text(&row[c->generated_sql != NULL ? pg_info_columns_generation_expression
@@ -282,12 +282,11 @@ static enum status fill_columns(const struct virtual_source *from, struct virtua
     (void)err;
     for (size_t i = 0; i < c->n_objects; i++) {
         const struct object *o = c->by_name[i];
+        struct table room;
+        const struct table *t = pg_as_table(o, &room);
 
-        if (o->table != NULL)
-            put_table_columns(&s, o->table);
-        for (size_t k = 0; o->view != NULL && k < o->view->n_columns; k++)
-            (void)put_column(&s, catalog_schema_name(c, o->schema), o->name, &o->view->columns[k],
-                             (int64_t)k + 1);
+        if (t != NULL)
+            put_columns(&s, catalog_schema_name(c, o->schema), t);
     }
     return ST_OK;
 }

@@ -328,7 +328,8 @@ static void put_relation_need(struct virtual_rows *out, const struct object *fun
 static void put_function_needs(struct virtual_rows *out, const struct object *o)
 {
     const struct function_def *f = o->function;
-    const struct table *t = o->table;
+    struct table room;
+    const struct table *t = pg_as_table(o, &room);
 
     if (o->view != NULL)
         put_calls(out, PG_OID_REWRITE, pg_oid(o->id), o->view->sql);
@@ -365,6 +366,8 @@ static enum status fill_depend(const struct virtual_source *from, struct virtual
     (void)err;
     for (size_t i = 0; i < c->n_objects; i++) {
         const struct sequence *s = c->by_name[i]->sequence;
+        struct table room;
+        const struct table *t = pg_as_table(c->by_name[i], &room);
         const struct object *owner =
             s == NULL || s->owner == 0 ? NULL : catalog_object_by_id(c, s->owner);
 
@@ -373,8 +376,8 @@ static enum status fill_depend(const struct virtual_source *from, struct virtual
                        &(struct pg_place){PG_OID_CLASS, pg_oid(owner->id),
                                           position_of(owner, s->owner_column)},
                        s->identity ? "i" : "a");
-        if (c->by_name[i]->table != NULL)
-            put_defaults(out, c, c->by_name[i]->table);
+        if (t != NULL)
+            put_defaults(out, c, t);
         if (c->by_name[i]->view != NULL)
             put_view_needs(out, c->by_name[i]);
         put_function_needs(out, c->by_name[i]);

@@ -76,6 +76,8 @@ void pg_put_function(const struct virtual_source *from, struct virtual_rows *out
 /* The tables of users that have anything to show; the hidden id of rows without a primary key is no index that anybody made. */
 size_t pg_first_index(const struct table *t);
 
+/* The object's table; of a view one in `room` that has its columns and nothing else; else NULL. */
+const struct table *pg_as_table(const struct object *o, struct table *room);
 /* DEFAULT NULL is none. */
 bool pg_has_default(const struct column *c);
 

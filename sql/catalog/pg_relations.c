@@ -235,6 +235,18 @@ static enum status fill_class(const struct virtual_source *from, struct virtual_
 
 PG_TABLE(attribute, PG_ATTRIBUTE);
 
+const struct table *pg_as_table(const struct object *o, struct table *room)
+{
+    if (o->view == NULL)
+        return o->table;
+    *room = (struct table){.id = o->id,
+                           .schema = o->schema,
+                           .name = o->name,
+                           .columns = o->view->columns,
+                           .n_columns = o->view->n_columns};
+    return room;
+}
+
 bool pg_has_default(const struct column *c)
 {
     return c->generated_sql != NULL || (c->identity == IDENTITY_NONE && c->default_sql != NULL &&
@@ -346,27 +358,35 @@ static enum status fill_attribute(const struct virtual_source *from, struct virt
 
 PG_TABLE(attrdef, PG_ATTRDEF);
 
+static void put_defaults(const struct pg_text_source *from, struct virtual_rows *out,
+                         const struct table *t)
+{
+    for (uint16_t k = 0; k < t->n_columns; k++) {
+        const struct column *c = &t->columns[k];
+        struct datum *row;
+
+        if (!pg_has_default(c))
+            continue;
+        row = PG_ROW(out, attrdef);
+        row[pg_attrdef_oid].i = pg_part_oid(t, c->id);
+        row[pg_attrdef_adrelid].i = pg_oid(t->id);
+        row[pg_attrdef_adnum].i = pg_position(t, k);
+        pg_put_text(&row[pg_attrdef_adbin], pg_default_text(from, t, c));
+    }
+}
+
 static enum status fill_attrdef(const struct virtual_source *from, struct virtual_rows *out,
                                 struct err *err)
 {
     struct pg_text_source source = {from->catalog, from->env, out->mem, false};
 
     (void)err;
-    for (size_t i = 0; i < from->catalog->n_tables; i++) {
-        const struct table *t = from->catalog->tables[i];
+    for (size_t i = 0; i < from->catalog->n_objects; i++) {
+        const struct object *o = from->catalog->by_name[i];
+        struct table room;
 
-        for (uint16_t k = 0; k < t->n_columns; k++) {
-            const struct column *c = &t->columns[k];
-            struct datum *row;
-
-            if (!pg_wants(from, pg_oid(t->id)) || !pg_has_default(c))
-                continue;
-            row = PG_ROW(out, attrdef);
-            row[pg_attrdef_oid].i = pg_part_oid(t, c->id);
-            row[pg_attrdef_adrelid].i = pg_oid(t->id);
-            row[pg_attrdef_adnum].i = pg_position(t, k);
-            pg_put_text(&row[pg_attrdef_adbin], pg_default_text(&source, t, c));
-        }
+        if ((o->table != NULL || o->view != NULL) && pg_wants(from, pg_oid(o->id)))
+            put_defaults(&source, out, pg_as_table(o, &room));
     }
     return ST_OK;
 }

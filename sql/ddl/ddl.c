@@ -537,7 +537,7 @@ static const char *alter_table_tag(const struct alter_table_stmt *s)
 {
     if (s->actions[0].kind == ALTER_REINDEX)
         return "REINDEX";
-    return s->index ? "ALTER INDEX" : "ALTER TABLE";
+    return s->index ? "ALTER INDEX" : s->view ? "ALTER VIEW" : "ALTER TABLE";
 }
 
 static const char *const drop_tags[] = {

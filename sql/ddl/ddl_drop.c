@@ -15,8 +15,9 @@ struct drop_set {
     const struct object **items; /* whole objects */
     size_t n;
     struct dependent {
-        const struct object *object; /* a view; or a table that loses the default of a column, */
-        uint16_t column;
+        const struct object
+            *object; /* a view; or a table or view that loses the default of a column, */
+        const struct column *default_of;
         const struct reference *reference; /* or this foreign key */
         const struct domain_check *check;  /* or a domain that loses this */
         const struct object *on;           /* why */
@@ -282,6 +283,22 @@ static void add_domain_uses(struct drop_set *d, const struct object *o, const st
     }
 }
 
+/* Those of a table that need a type or a function are among its uses of that. */
+static void add_defaults(struct drop_set *d, const struct object *o, const struct object *on)
+{
+    size_t n;
+    const struct column *columns = object_columns(o, &n);
+
+    while (n-- > 0) {
+        const char *sql = columns[n].default_sql;
+
+        if (on->sequence != NULL
+                ? kept_value_needs(d->c->catalog, sql, on->id)
+                : o->view != NULL && is_named_by_id(on) && names_mention_type(sql, on->id))
+            add_found(d, (struct dependent){.object = o, .default_of = &columns[n], .on = on});
+    }
+}
+
 /* Who needs this one, and who those? The newest come first, as PostgreSQL looks at them. Views look at others that were there before
  * them, and no deeper than a query may nest. */
 static void add_dependents(struct drop_set *d, const struct object *on)
@@ -291,7 +308,6 @@ static void add_dependents(struct drop_set *d, const struct object *on)
 
     for (size_t i = c->n_objects; i-- > 0;) {
         const struct object *o = &c->objects[i];
-        const struct table *t = on->sequence != NULL ? o->table : NULL;
         bool by_id = is_named_by_id(on);
 
         if (goes(d, o->id))
@@ -306,12 +322,9 @@ static void add_dependents(struct drop_set *d, const struct object *on)
             add_dependent(d, o, on);
             continue;
         }
-        if (t != NULL)
+        if (on->sequence != NULL && o->table != NULL)
             add_sequence_checks(d, o, on);
-        for (size_t k = t == NULL ? 0 : t->n_columns; k-- > 0;) {
-            if (kept_value_needs(c, t->columns[k].default_sql, on->id))
-                add_found(d, (struct dependent){.object = o, .column = (uint16_t)k, .on = on});
-        }
+        add_defaults(d, o, on);
         for (size_t k = on->table == NULL ? 0 : on->table->n_references; k-- > 0;) {
             if (on->table->references[k].child == o->id)
                 add_found(d, (struct dependent){
@@ -341,9 +354,9 @@ static const char *line_of(const struct drop_set *d, const struct dependent *f)
         what = arena_printf(
             mem, "constraint %s on table %s",
             table_constraint_by_id(f->object->table, f->reference->constraint)->name, what);
-    else if (f->object->table != NULL && f->on->kind == OBJECT_SEQUENCE)
-        what = arena_printf(mem, "default value for column %s of table %s",
-                            f->object->table->columns[f->column].name, what);
+    else if (f->default_of != NULL)
+        what = arena_printf(mem, "default value for column %s of %s %s", f->default_of->name,
+                            object_kind_name(f->object->kind), what);
     else
         what = arena_printf(mem, "%s %s", object_kind_name(f->object->kind), what);
     if (d->s->cascade)
@@ -421,8 +434,8 @@ static void forget_covered(struct drop_set *d)
 
     for (size_t i = 0; i < d->n_found; i++) {
         const struct dependent *f = &d->found[i];
-        bool part = f->reference != NULL || f->check != NULL ||
-                    (f->object->table != NULL && (f->use != NULL || f->on->sequence != NULL));
+        bool part = f->reference != NULL || f->check != NULL || f->default_of != NULL ||
+                    (f->object->table != NULL && f->use != NULL);
 
         if (!part || !goes(d, f->object->id))
             d->found[n++] = *f;
@@ -482,36 +495,43 @@ out:
     return st;
 }
 
-/* The table whose column loses its default; NULL: it is about something else. */
-static const struct table *loses_default(const struct dependent *f)
+/* All that the table or view loses. */
+static enum status drop_defaults_of(struct drop_set *d, const struct object *o, struct err *err)
 {
-    return f->on->kind == OBJECT_SEQUENCE && f->use == NULL ? f->object->table : NULL;
+    struct table *table = o->table == NULL ? NULL : table_copy(d->c, ddl_latest(d->c, o->table), 0);
+    struct view_def view = o->view == NULL ? (struct view_def){0} : *o->view;
+    size_t n;
+    const struct column *old = object_columns(o, &n);
+    struct column *columns = arena_alloc(d->c->mem, n * sizeof *columns);
+
+    memcpy(columns, table != NULL ? table->columns : old, n * sizeof *columns);
+    for (size_t i = 0; i < d->n_found; i++) {
+        if (d->found[i].object == o && d->found[i].default_of != NULL)
+            columns[d->found[i].default_of - old].default_sql = NULL;
+    }
+    if (table == NULL) {
+        view.columns = columns;
+        return ddl_put_view(d->c, o, &view, err);
+    }
+    table->columns = columns;
+    return put_table(d->c, table, err);
 }
 
-/* Tables that stay, but lose defaults. */
+/* Tables and views that stay, but lose defaults: each where it was found first. */
 static enum status drop_defaults(struct drop_set *d, struct err *err)
 {
-    for (size_t i = 0; i < d->n_found; i++) {
-        const struct table *t = loses_default(&d->found[i]);
-        struct column *columns;
-        struct table *copy;
-        enum status st;
+    enum status st = ST_OK;
 
-        if (t == NULL || (i > 0 && loses_default(&d->found[i - 1]) == t))
-            continue; /* one table's follow each other */
-        copy = table_copy(d->c, ddl_latest(d->c, t), 0);
-        columns = arena_alloc(d->c->mem, t->n_columns * sizeof *columns);
-        memcpy(columns, copy->columns, t->n_columns * sizeof *columns);
-        for (size_t k = i; k < d->n_found; k++) {
-            if (loses_default(&d->found[k]) == t)
-                columns[d->found[k].column].default_sql = NULL;
-        }
-        copy->columns = columns;
-        st = put_table(d->c, copy, err);
-        if (st != ST_OK)
-            return st;
+    for (size_t i = 0; i < d->n_found; i++) {
+        bool first = d->found[i].default_of != NULL;
+
+        for (size_t k = 0; first && k < i; k++)
+            first = d->found[k].object != d->found[i].object || d->found[k].default_of == NULL;
+        if (first)
+            TRY(drop_defaults_of(d, d->found[i].object, err));
     }
-    return ST_OK;
+out:
+    return st;
 }
 
 static enum status delete_object(struct change *c, const struct object *o, struct err *err)
@@ -745,7 +765,8 @@ enum status ddl_drop_identity_sequence(struct change *c, const struct object *se
     for (size_t i = 0; i < d.n_found; i++) {
         const struct object *o = d.found[i].object;
 
-        if (o->id != s->owner || o->table->columns[d.found[i].column].id != s->owner_column)
+        if (o->id != s->owner || d.found[i].default_of == NULL ||
+            d.found[i].default_of->id != s->owner_column)
             d.found[n++] = d.found[i];
     }
     d.n_found = n;

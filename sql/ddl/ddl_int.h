@@ -325,7 +325,20 @@ enum status ddl_find_type(const struct change *c, const struct qual_name *name,
                           enum sql_type *out_type, const struct object **out,
                           struct err *err) MRD_CHECKED;
 
+/* ddl_alter_view.c */
+/* ALTER VIEW, or ALTER TABLE of a view. */
+enum status ddl_alter_view(struct change *c, const struct object *o,
+                           const struct alter_table_stmt *s, struct err *err) MRD_CHECKED;
+/* Those of CREATE VIEW, which may have said CHECK OPTION besides. 22023; 0A000 for a check option of a view that cannot be written through. */
+enum status ddl_first_view_options(struct change *c, const struct table_options *options,
+                                   struct view_def *io, struct err *err) MRD_CHECKED;
+
 /* ddl_view.c */
+struct column *ddl_own_view_columns(struct change *c,
+                                    struct view_def *io); /* a copy that can be changed */
+/* The next version of a view. */
+enum status ddl_put_view(struct change *c, const struct object *old, const struct view_def *v,
+                         struct err *err) MRD_CHECKED;
 enum status ddl_create_view(struct change *c, const void *stmt, struct err *err) MRD_CHECKED;
 enum status ddl_rename(struct change *c, const void *stmt, struct err *err) MRD_CHECKED;
 

@@ -195,6 +195,8 @@ static enum status change_alter(struct change *c, const void *arg, struct err *e
             &(struct rename_stmt){
                 .kind = DROP_TABLE, .name = s->table, .column = x->name.name, .to = x->new_name},
             err);
+    if (o != NULL && (o->view != NULL || s->view))
+        return ddl_alter_view(c, o, s, err);
     st = find_relation(c, s, &t, err);
     if (st != ST_OK || t == NULL)
         return st;
@@ -358,7 +360,7 @@ enum status ddl_alter_table(const struct ddl_env *env, const struct alter_table_
 
     if (s->actions[0].kind == ALTER_REINDEX)
         return ddl_reindex(env, s, out_ts, err);
-    if (s->n_actions > 1 || s->actions[0].kind != ALTER_ADD_CONSTRAINT ||
+    if (s->view || s->n_actions > 1 || s->actions[0].kind != ALTER_ADD_CONSTRAINT ||
         con->kind != TABLE_UNIQUE || con->columns.n > CATALOG_KEY_PARTS_MAX)
         return change_or_verify(env, s, out_ts, err);
     TRY(ddl_check_options("UNIQUE", &con->options, err));

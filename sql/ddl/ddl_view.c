@@ -4,6 +4,25 @@
 #include "sql/ddl/ddl_int.h"
 #include "sql/types/type_name.h"
 
+struct column *ddl_own_view_columns(struct change *c, struct view_def *io)
+{
+    struct column *columns = arena_alloc(c->mem, io->n_columns * sizeof *columns);
+
+    io->columns = memcpy(columns, io->columns, io->n_columns * sizeof *columns);
+    return columns;
+}
+
+enum status ddl_put_view(struct change *c, const struct object *old, const struct view_def *v,
+                         struct err *err)
+{
+    struct object o = *old;
+
+    o.view = v;
+    o.version++;
+    c->changed = true;
+    return ddl_put_object(c, &o, err);
+}
+
 /* OR REPLACE: the columns stay, others may come behind them. */
 static enum status check_columns(struct change *c, const struct view_def *old,
                                  const struct view_def *fresh, struct err *err)
@@ -43,10 +62,10 @@ static bool needs(const struct catalog *c, const struct view_def *v, uint32_t id
     return false;
 }
 
-static enum status replace(struct change *c, const struct object *old, const struct view_def *v,
+static enum status replace(struct change *c, const struct object *old, struct view_def *v,
                            struct err *err)
 {
-    struct object o = *old;
+    struct column *columns = ddl_own_view_columns(c, v);
     enum status st = ST_OK;
 
     if (old->view == NULL)
@@ -56,10 +75,9 @@ static enum status replace(struct change *c, const struct object *old, const str
     if (needs(c->catalog, v, old->id))
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_OBJECT_DEFINITION,
                        "infinite recursion detected in rules for relation \"%s\"", old->name);
-    o.view = v;
-    o.version++;
-    c->changed = true;
-    TRY(ddl_put_object(c, &o, err));
+    for (size_t i = 0; i < old->view->n_columns; i++)
+        columns[i].default_sql = old->view->columns[i].default_sql;
+    TRY(ddl_put_view(c, old, v, err));
 out:
     return st;
 }
@@ -77,10 +95,7 @@ enum status ddl_create_view(struct change *c, const void *stmt, struct err *err)
 
     TRY(kept_query(&opts, s->select, &s->columns, &v, err));
     v.check = s->check;
-    v.barrier = s->barrier;
-    v.invoker = s->invoker;
-    if (v.check != VIEW_CHECK_NONE)
-        TRY(kept_check_writable(&opts, &v, err));
+    TRY(ddl_first_view_options(c, &s->options, &v, err));
     if (old != NULL && c->env->temp_id != NULL && !catalog_is_temp(old->id))
         old = NULL; /* it is another one, and stays */
     if (old != NULL && s->replace)
@@ -170,13 +185,10 @@ static enum status rename_column(struct change *c, const struct object *o,
                                  const struct rename_stmt *s, struct err *err)
 {
     struct view_def v = *o->view;
-    struct column *columns = arena_alloc(c->mem, v.n_columns * sizeof *columns), *found = NULL;
-    struct object copy = *o;
+    struct column *columns = ddl_own_view_columns(c, &v), *found = NULL;
     bool taken = false;
-    enum status st = ST_OK;
 
     for (size_t i = 0; i < v.n_columns; i++) {
-        columns[i] = v.columns[i];
         taken |= strcmp(columns[i].name, s->to) == 0;
         if (strcmp(columns[i].name, s->column) == 0)
             found = &columns[i];
@@ -188,13 +200,7 @@ static enum status rename_column(struct change *c, const struct object *o,
         return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_COLUMN,
                        "column \"%s\" of relation \"%s\" already exists", s->to, o->name);
     found->name = s->to;
-    v.columns = columns;
-    copy.view = &v;
-    copy.version++;
-    c->changed = true;
-    TRY(ddl_put_object(c, &copy, err));
-out:
-    return st;
+    return ddl_put_view(c, o, &v, err);
 }
 
 enum status ddl_rename(struct change *c, const void *stmt, struct err *err)

@@ -786,7 +786,7 @@ enum view_check { VIEW_CHECK_NONE, VIEW_CHECK_LOCAL, VIEW_CHECK_CASCADED };
 
 struct view_stmt {
     enum view_check check;
-    bool barrier, invoker; /* WITH (security_barrier, security_invoker) */
+    struct table_options options; /* WITH (...) */
     struct qual_name name;
     struct ident_list columns;
     struct select_stmt *select;
@@ -1013,6 +1013,7 @@ struct alter_table_stmt {
     struct qual_name table;
     bool if_exists;
     bool index; /* ALTER INDEX */
+    bool view;  /* ALTER VIEW */
     struct alter_action *actions;
     size_t n_actions;
 };

@@ -340,6 +340,12 @@ alter_table(A) ::= ALTER TABLE opt_if_exists(E) dml_relation(R) rename(X). {
     a->if_exists = E != 0;
     A = stmt_new(p, STMT_ALTER_TABLE, a);
 }
+alter_table(A) ::= ALTER VIEW opt_if_exists(E) relation(R) alter_actions(L). {
+    L->table = R;
+    L->if_exists = E != 0;
+    L->view = true;
+    A = stmt_new(p, STMT_ALTER_TABLE, L);
+}
 alter_table(A) ::= REINDEX(T) reindexed(K) opt_concurrently(C) relation(R). {
     struct alter_action x = {.kind = ALTER_REINDEX, .pos = T.pos};
     struct alter_table_stmt *a = alter_add(p, NULL, &x);

@@ -278,8 +278,6 @@ struct alter_table_stmt *alter_add(struct parser *p, struct alter_table_stmt *a,
                                    const struct alter_action *action);
 /* What CREATE SCHEMA makes besides; its name gets the schema's. */
 void schema_add(struct parser *p, struct schema_stmt *s, struct stmt *element);
-/* 22023: a view has no such option, or not with that value. */
-void view_take_options(struct parser *p, struct view_stmt *v, struct table_options options);
 struct table_options option_add(struct parser *p, struct table_options l, struct table_option o);
 struct sequence_options sequence_add(struct parser *p, struct sequence_options l,
                                      struct sequence_option o);

@@ -20,23 +20,9 @@ static const char *const things[] = {
 
 /* Other statements, by their first words. */
 static const char *const statements[] = {
-    "alter index",
-    "alter table",
-    "alter view",
-    "call",
-    "cluster",
-    "comment",
-    "do",
-    "import",
-    "listen",
-    "load",
-    "lock",
-    "notify",
-    "prepare transaction",
-    "refresh",
-    "reindex",
-    "revoke",
-    "security",
+    "alter index", "alter table", "call",   "cluster",  "comment", "do",
+    "import",      "listen",      "load",   "lock",     "notify",  "prepare transaction",
+    "refresh",     "reindex",     "revoke", "security",
 };
 
 /* Clauses: the statement's first words, and the word at which the grammar stopped. */

@@ -32,12 +32,12 @@ view(A) ::= CREATE OR REPLACE opt_temp(T) view_body(V). {
 view_body(A) ::= VIEW relation(R) opt_names(N) view_options(O) AS select(S) view_check(K). {
     A = view_new(p, R, N, S);
     A->view->check = K;
-    view_take_options(p, A->view, O);
+    A->view->options = O;
 }
 view_body(A) ::= RECURSIVE(T) VIEW relation(R) LP names(N) RP view_options(O) AS select(S) view_check(K). {
     A = view_new(p, R, N, view_recursion(p, R, N, S));
     A->view->check = K;
-    view_take_options(p, A->view, O);
+    A->view->options = O;
     if (A->view->check != VIEW_CHECK_NONE)
         parser_fail(p, SQLSTATE_FEATURE_NOT_SUPPORTED, T.pos,
                     "WITH CHECK OPTION not supported on recursive views");
