@@ -3,6 +3,7 @@
 
 #include "sql/func/func_int.h"
 #include "sql/func/func_json.h"
+#include "sql/types/array.h"
 #include "sql/types/json.h"
 #include "sql/types/type_ops.h"
 
@@ -85,12 +86,27 @@ static enum status remove_key(FUNC_ARGS)
     return put_jsonb(env, &text, mem, out, err);
 }
 
+/* What changes a value takes an array of one dimension. */
+static enum status flat_path(const struct datum *array, struct arena *mem, struct json_path *out,
+                             struct err *err)
+{
+    struct array_iter it;
+
+    array_open(array, &it);
+    if (it.shape.n_dims > 1)
+        return err_set(err, ST_REJECT, SQLSTATE_ARRAY_SUBSCRIPT_ERROR,
+                       "wrong number of array subscripts");
+    *out = json_path(array, mem);
+    return ST_OK;
+}
+
 static enum status remove_keys(FUNC_ARGS)
 {
-    struct json_path keys = json_path(&args[1], mem);
+    struct json_path keys = {0};
     struct datum left[2] = {args[0], {.type = TYPE_TEXT}};
     enum status st = ST_OK;
 
+    TRY(flat_path(&args[1], mem, &keys, err));
     if (json_kind(args[0].s) < JSON_ARRAY)
         return reject(err, "cannot delete from scalar");
     for (size_t i = 0; i < keys.n; i++) {
@@ -233,16 +249,17 @@ static enum status change_at(const struct change *c, size_t level, struct bytes 
 
 static enum status change(enum edit edit, struct bytes value, FUNC_ARGS)
 {
-    struct json_path path;
+    struct json_path path = {0};
     struct change c = {edit, &path, value, mem, err};
     struct buf text = {0};
-    enum status st = ST_OK;
+    enum status st = flat_path(&args[1], mem, &path, err);
 
     (void)n;
+    if (st != ST_OK)
+        return st;
     if (json_kind(args[0].s) < JSON_ARRAY)
         return reject(err, edit == EDIT_REMOVE ? "cannot delete path in scalar"
                                                : "cannot set path in scalar");
-    path = json_path(&args[1], mem);
     if (path.has_null)
         return err_set(err, ST_REJECT, SQLSTATE_NULL_VALUE_NOT_ALLOWED, "path element is null");
     if (path.n == 0 ||
