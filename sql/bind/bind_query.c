@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
+#include "sql/limits.h"
 #include "sql/parse/deparse.h"
 
 static enum status at(struct err *err, int pos)
@@ -745,6 +746,7 @@ enum status bind_query(struct binder *b, struct block *outer, bool opaque,
                      "queries are nested more than %d deep", BIND_LEVELS_MAX);
         goto out;
     }
+    TRY(limit_time(b->opts->env, err));
     k.query = query_new(b);
     k.query->kind = kind_of(s);
     TRY(bind_with(b, &k, &s->with, err));

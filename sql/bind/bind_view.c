@@ -2,6 +2,7 @@
 #include "sql/bind/bind_int.h"
 #include "sql/bind/kept.h"
 #include "sql/catalog/names.h"
+#include "sql/limits.h"
 #include "sql/parse/deparse.h"
 #include "sql/parse/parse.h"
 #include "sql/types/type_name.h"
@@ -424,6 +425,8 @@ static enum status show_below(struct binder *b, struct block *k, const struct ob
     enum status st = ST_OK;
 
     *out_simple = false;
+    TRY(limit_stack(err));
+    TRY(limit_time(b->opts->env, err));
     TRY(kept_query_parse(view->view, b->mem, &s, err));
     TRY(find_why_read_only(b->opts, s, &why, err));
     if (why != NULL)

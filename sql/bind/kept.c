@@ -447,7 +447,10 @@ static const char *with_names(const struct query *q, const struct view_def *v, c
 const char *kept_query_show(const struct catalog *c, const struct func_env *session,
                             const struct view_def *v, struct arena *mem)
 {
-    struct func_env env = {.enums = &c->enums, .catalog = session->catalog};
+    struct func_env env = {.enums = &c->enums,
+                           .catalog = session->catalog,
+                           .cancel = session->cancel,
+                           .deadline_mono_ns = session->deadline_mono_ns};
 
     return kept_select_show(&(struct bind_options){.catalog = c, .env = &env, .mem = mem},
                             session->path, v);

@@ -40,6 +40,7 @@ enum status kept_check_writable(const struct bind_options *opts, const struct vi
                                 struct err *err) MRD_CHECKED;
 enum status kept_query_parse(const struct view_def *v, struct arena *mem,
                              const struct select_stmt **out, struct err *err) MRD_CHECKED;
+/* As people write it. Once the session's statement is cancelled it is the text as it is kept: ask limit_time() before showing it. */
 const char *kept_query_show(const struct catalog *c, const struct func_env *session,
                             const struct view_def *v, struct arena *mem);
 /* The same two for a query that has no columns of its own, and may have parameters: the body of a function. */

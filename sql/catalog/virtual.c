@@ -6,8 +6,17 @@
 #include "sql/bind/kept.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/virtual_pg.h"
+#include "sql/limits.h"
 #include "sql/parse/deparse.h"
 #include "sql/types/type_name.h"
+
+enum status virtual_fill(const struct virtual_table *t, const struct virtual_source *from,
+                         struct virtual_rows *out, struct err *err)
+{
+    enum status st = t->fill(from, out, err);
+
+    return st == ST_OK ? limit_time(from->env, err) : st;
+}
 
 struct datum *virtual_row(struct virtual_rows *out)
 {

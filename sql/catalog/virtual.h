@@ -104,6 +104,9 @@ static inline struct datum virtual_flag(bool v)
     return (struct datum){.type = TYPE_BOOL, .b = v};
 }
 
+/* t->fill(); 57014 if the statement was cancelled meanwhile, which may have cut texts short. */
+enum status virtual_fill(const struct virtual_table *t, const struct virtual_source *from,
+                         struct virtual_rows *out, struct err *err) MRD_CHECKED;
 /* Adds a row of n_columns datums, to be filled by the caller. */
 struct datum *virtual_row(struct virtual_rows *out);
 

@@ -677,7 +677,7 @@ enum status virtual_next(struct node *n, struct err *err)
                                       r->object,         n->run->o.statistics, only_about(n)};
         struct virtual_rows rows = {.mem = node_keep(n), .n_columns = r->n_columns};
 
-        st = r->virt->fill(&from, &rows, err);
+        st = virtual_fill(r->virt, &from, &rows, err);
         if (st != ST_OK)
             return st;
         n->virt.rows = (struct row_store){rows.rows, rows.n, rows.cap};

@@ -16,13 +16,13 @@ static enum status tell(const struct func_env *env, const struct func_question *
 }
 
 /* (oid [, pretty]) */
-#define DEFINITION(fname, what)                                                 \
-    static enum status fname(FUNC_ARGS)                                         \
-    {                                                                           \
-        struct func_question q = {what, args[0].i, 0, {0}, n > 1 && args[1].b}; \
-                                                                                \
-        (void)err;                                                              \
-        return tell(env, &q, mem, out);                                         \
+#define DEFINITION(fname, what)                                                               \
+    static enum status fname(FUNC_ARGS)                                                       \
+    {                                                                                         \
+        struct func_question q = {what, args[0].i, 0, {0}, n > 1 && args[1].b};               \
+        enum status st = tell(env, &q, mem, out);                                             \
+                                                                                              \
+        return st == ST_OK ? limit_time(env, err) : st; /* else the text may be unfinished */ \
     }
 DEFINITION(constraint_definition, FACT_CONSTRAINT)
 DEFINITION(view_definition, FACT_VIEW)

@@ -162,9 +162,10 @@ static enum status show_virtual(struct session *s, const struct show_stmt *t,
         st = err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a table", o->name);
         goto out;
     }
-    TRY(v->fill(&(struct virtual_source){s->catalog, s->db->opts.space, &s->env, whole ? o : NULL,
-                                         s->db->stats, 0},
-                &rows, err));
+    TRY(virtual_fill(v,
+                     &(struct virtual_source){s->catalog, s->db->opts.space, &s->env,
+                                              whole ? o : NULL, s->db->stats, 0},
+                     &rows, err));
     for (size_t i = 0; i < rows.n; i++) {
         if (o == NULL || whole ||
             is_row_of(v, rows.rows[i], o, catalog_schema_name(s->catalog, o->schema)))

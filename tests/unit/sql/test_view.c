@@ -107,11 +107,38 @@ static void comments_go_with_what_they_are_about(void **state)
     sqltest_close(&t);
 }
 
+/* Each view looks at the one before twice, so the last one is thousands of queries; whatever shows it binds them all. */
+static void nested_views_end_with_the_statement(void **state)
+{
+    static const char *const statements[] = {"SELECT * FROM v12",
+                                             "UPDATE v12 SET a = 1",
+                                             "SELECT pg_get_viewdef('v12') IS NULL",
+                                             "SELECT count(*) FROM pg_views",
+                                             "SELECT count(*) FROM information_schema.views",
+                                             "SHOW VIEWS"};
+    struct sqltest t;
+    char sql[128];
+
+    (void)state;
+    sqltest_open(&t);
+    expect(&t, "CREATE VIEW v0 AS SELECT 1 AS a", "CREATE VIEW");
+    for (int i = 0; i < 12; i++) {
+        (void)snprintf(sql, sizeof sql, "CREATE VIEW v%d AS SELECT x.a FROM v%d x, v%d y", i + 1, i,
+                       i);
+        expect(&t, sql, "CREATE VIEW");
+    }
+    expect(&t, "SET statement_timeout = 2", "SET");
+    for (size_t i = 0; i < sizeof statements / sizeof statements[0]; i++)
+        expect(&t, statements[i], "ERROR 57014 canceling statement due to statement timeout");
+    sqltest_close(&t);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(views_answer_as_their_queries),
         cmocka_unit_test(comments_go_with_what_they_are_about),
+        cmocka_unit_test(nested_views_end_with_the_statement),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
