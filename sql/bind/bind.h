@@ -31,6 +31,7 @@ struct with_query {
     bool once;          /* the step does not look at what came before it */
     struct dml *dml;    /* or NULL */
     const char **names; /* of the columns */
+    size_t n_tracking;  /* of them so many, the last ones, are what SEARCH and CYCLE add */
     size_t n_mentions;
     const struct rte *mention; /* the last one */
     bool keep; /* MATERIALIZED, volatile or locking: never run at its only mention */
@@ -266,7 +267,9 @@ struct dml {
     uint16_t *columns; /* those that it can name, in the order of an INSERT without a list */
     size_t n_columns;
     const struct shown_row *view; /* the columns of that view, for the binder; NULL */
-    struct table_rules rules;     /* INSERT, UPDATE */
+    const char *
+        *view_defaults; /* likewise: for each column the default that views give it, or NULL */
+    struct table_rules rules;                     /* INSERT, UPDATE */
     const struct view_condition *view_conditions; /* that new rows must meet; NULL: none */
     bool foreign;                                 /* its rows refer to others, or others to them */
     struct query *query;

@@ -1,5 +1,6 @@
 /* What programs ask of the catalog by numbers: pg_get_indexdef and its like. The session knows the answers (func_catalog in func.h). */
 #include "sql/func/func_int.h"
+#include "sql/func/func_rows.h"
 #include "sql/types/cast.h"
 #include "sql/types/type_name.h"
 
@@ -15,13 +16,13 @@ static enum status tell(const struct func_env *env, const struct func_question *
 }
 
 /* (oid [, pretty]) */
-#define DEFINITION(fname, what)                                                 \
-    static enum status fname(FUNC_ARGS)                                         \
-    {                                                                           \
-        struct func_question q = {what, args[0].i, 0, {0}, n > 1 && args[1].b}; \
-                                                                                \
-        (void)err;                                                              \
-        return tell(env, &q, mem, out);                                         \
+#define DEFINITION(fname, what)                                                               \
+    static enum status fname(FUNC_ARGS)                                                       \
+    {                                                                                         \
+        struct func_question q = {what, args[0].i, 0, {0}, n > 1 && args[1].b};               \
+        enum status st = tell(env, &q, mem, out);                                             \
+                                                                                              \
+        return st == ST_OK ? limit_time(env, err) : st; /* else the text may be unfinished */ \
     }
 DEFINITION(constraint_definition, FACT_CONSTRAINT)
 DEFINITION(view_definition, FACT_VIEW)
@@ -129,6 +130,41 @@ static enum status current_query(FUNC_ARGS)
     return tell(env, &(struct func_question){.fact = FACT_QUERY}, mem, out);
 }
 
+/* Of PostgreSQL's flags one means something here. */
+static enum status setting_flags(FUNC_ARGS)
+{
+    struct datum reset;
+    enum status st = ST_OK;
+
+    (void)n;
+    TRY(tell_truth(env, &(struct func_question){.fact = FACT_RESET, .about = args[0].s}, mem,
+                   &reset));
+    *out = datum_null(TYPE_ARRAY_OF(TEXT));
+    if (!reset.null)
+        TRY(func_put_texts((struct func_names){(const char *[]){"NO_RESET_ALL"}, !reset.b}, env,
+                           mem, out, err));
+out:
+    return st;
+}
+
+static enum status tablespace_databases(ROWS_ARGS)
+{
+    struct func_question q = {.fact = FACT_DATABASES, .oid = s->args[0].i};
+    struct datum text, oids;
+    enum status st = ST_OK;
+
+    if (s->n_rows == 0) {
+        TRY(tell(s->env, &q, s->keep, &text));
+        if (text.null)
+            return ST_NOTFOUND;
+        TRY(datum_from_text(TYPE_ARRAY_OF(OID), text.s, s->keep, &oids, err));
+        array_open(&oids, &s->array);
+    }
+    st = rows_next_item(s, mem, out, err);
+out:
+    return st;
+}
+
 /* (view, width): it is written as with `pretty`, one target a line. */
 static enum status view_wrapped(FUNC_ARGS)
 {
@@ -190,12 +226,17 @@ static enum status never(FUNC_ARGS)
     return ST_OK;
 }
 
-/* to_regclass and its like: NULL where a cast would be an error. */
+/* to_regclass and its like: NULL where a cast finds nothing. */
 static enum status to_reg(enum sql_type type, FUNC_ARGS)
 {
+    struct err why;
+
     FUNC_UNUSED;
-    if (datum_input(type, args[0].s, env, mem, out, NULL) != ST_OK)
-        *out = datum_null(type);
+    if (datum_input(type, args[0].s, env, mem, out, &why) == ST_OK)
+        return ST_OK;
+    if (strcmp(why.sqlstate, SQLSTATE_INSUFFICIENT_PRIVILEGE) == 0)
+        return err_set(err, ST_REJECT, why.sqlstate, "%s", why.msg);
+    *out = datum_null(type);
     return ST_OK;
 }
 #define TO_REG(fname, type)                               \
@@ -210,6 +251,7 @@ TO_REG(to_regprocedure, TYPE_REGPROCEDURE)
 TO_REG(to_regoper, TYPE_REGOPER)
 TO_REG(to_regoperator, TYPE_REGOPERATOR)
 TO_REG(to_regnamespace, TYPE_REGNAMESPACE)
+TO_REG(to_regcollation, TYPE_REGCOLLATION)
 TO_REG(to_regrole, TYPE_REGROLE)
 
 /* In the largest unit of which there are at least 10, rounded half away from 0. */
@@ -359,6 +401,7 @@ static const struct func table[] = {
     F("to_regoper", REGOPER, to_regoper, TYPE_TEXT),
     F("to_regoperator", REGOPERATOR, to_regoperator, TYPE_TEXT),
     F("to_regnamespace", REGNAMESPACE, to_regnamespace, TYPE_TEXT),
+    F("to_regcollation", REGCOLLATION, to_regcollation, TYPE_TEXT),
     F("to_regrole", REGROLE, to_regrole, TYPE_TEXT),
     F("pg_size_pretty", TEXT, size_pretty, TYPE_INT8),
     F("pg_table_size", INT8, unknown_size, TYPE_REGCLASS),
@@ -373,6 +416,14 @@ static const struct func table[] = {
     {.name = "getdatabaseencoding", .result = TYPE_NAME, .call = database_encoding},
     F("current_setting", TEXT, current_setting, TYPE_TEXT),
     F("current_setting", TEXT, current_setting, TYPE_TEXT, TYPE_BOOL),
+    F("pg_settings_get_flags", ARRAY_OF(TEXT), setting_flags, TYPE_TEXT),
+    {.name = "pg_tablespace_databases",
+     .n_args = 1,
+     .args = {TYPE_OID},
+     .result = TYPE_OID,
+     .gives_rows = true,
+     .volatility = FUNC_STABLE,
+     .next = tablespace_databases},
     {.name = "set_config",
      .n_args = 3,
      .args = {TYPE_TEXT, TYPE_TEXT, TYPE_BOOL},

@@ -373,11 +373,27 @@ struct locking_list {
 
 struct stmt; /* below */
 
+/* SEARCH DEPTH | BREADTH FIRST BY columns SET sequence */
+struct cte_search {
+    bool breadth;
+    struct ident_list columns;
+    struct ident sequence;
+};
+
+/* CYCLE columns SET mark [TO found DEFAULT otherwise] USING path */
+struct cte_cycle {
+    struct ident_list columns;
+    struct ident mark, path;
+    struct expr *found, *otherwise; /* literals */
+};
+
 struct cte {
     struct ident name;
     struct ident_list columns;
     struct stmt *stmt; /* SELECT, INSERT, UPDATE or DELETE */
     enum { CTE_DEFAULT, CTE_MATERIALIZED, CTE_NOT_MATERIALIZED } materialized;
+    struct cte_search *search; /* or NULL */
+    struct cte_cycle *cycle;   /* or NULL */
 };
 
 struct with_clause {
@@ -770,7 +786,7 @@ enum view_check { VIEW_CHECK_NONE, VIEW_CHECK_LOCAL, VIEW_CHECK_CASCADED };
 
 struct view_stmt {
     enum view_check check;
-    bool barrier, invoker; /* WITH (security_barrier, security_invoker) */
+    struct table_options options; /* WITH (...) */
     struct qual_name name;
     struct ident_list columns;
     struct select_stmt *select;
@@ -997,6 +1013,7 @@ struct alter_table_stmt {
     struct qual_name table;
     bool if_exists;
     bool index; /* ALTER INDEX */
+    bool view;  /* ALTER VIEW */
     struct alter_action *actions;
     size_t n_actions;
 };
