@@ -39,6 +39,7 @@ enum request_kind {
     REQUEST_POINT,    /* how far must a replica have applied to be read at t? */
     REQUEST_REACHED,  /* the replica here can be read at t; on this node only */
     REQUEST_STANDS,   /* the transaction still has its locks in the group */
+    REQUEST_GATEWAYS, /* each that has a lease of the schema was heard of since t */
     REQUEST_KIND_END
 };
 
@@ -60,7 +61,9 @@ struct request {
     int mode;              /* enum lock_mode, or one of those above; 0: at t, without a lock */
     tstamp t;
     struct bytes start, end; /* GET, LOCK: start is the key */
-    bool reverse;
+    bool reverse;            /* SCAN */
+    bool
+        background; /* its keys are not counted as load; of a SCAN, which counts as one, other nodes are not told */
     uint64_t limit;
     uint32_t max_rows;
     struct mvcc_item *items; /* GETS: keys, filled with what was found */

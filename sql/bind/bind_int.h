@@ -15,6 +15,7 @@ struct shown_column {
     const struct expr *expr;          /* instead of `column`; NULL */
     const struct shown_row *inside;   /* what the names in it mean */
     const struct bind_rights *rights; /* of its view's owner */
+    const char *default_sql;          /* that its view gives it; or NULL */
     bool *read;                       /* the statement names it, in this view or in one above */
 };
 
@@ -189,6 +190,12 @@ enum status bind_items(struct binder *b, struct block *k, const struct expr_list
 /* 0A000 "... is not supported". */
 enum status bind_unsupported(struct err *err, int pos, const char *what);
 
+/* bind_collate.c */
+enum status bind_collate(struct binder *b, struct block *k, const struct expr *e, struct bx **out,
+                         struct err *err) MRD_CHECKED;
+/* *io is the call of a built-in function. If that is COLLATION FOR of something with a COLLATE in it, the answer takes its place. */
+void bind_written_collation(struct binder *b, const struct expr *call, struct bx **io);
+
 /* bind_row.c */
 /* Does it compare or test rows, column by column? Then bind_row() binds it. */
 bool compares_rows(const struct expr *e);
@@ -245,6 +252,9 @@ enum status bind_shown_column(struct binder *b, struct block *k, struct block *h
 /* 55000, and why nothing can be written through this view. */
 enum status bind_refuse_view(struct binder *b, const struct rte *view, enum dml_kind what,
                              struct err *err) MRD_CHECKED;
+/* 0A000: this column of it is computed. */
+enum status bind_only_read(enum dml_kind what, const char *view, const char *column,
+                           struct err *err);
 /* Notes what the stars among these targets stand for. Target i became those of the query before ends[i]. */
 void bind_note_stars(struct binder *b, const struct query *q, const struct target_list *targets,
                      const size_t *ends);
@@ -429,6 +439,7 @@ enum status bind_table(struct binder *b, struct block *k, const struct qual_name
 /* A relation for the table, which need not be in the catalog; it is none of the block's yet. */
 struct rte *rte_of_table(struct binder *b, struct block *k, const struct table *t,
                          const char *alias);
+struct rte *rte_of_query(struct binder *b, struct block *k, struct query *q); /* likewise */
 struct rte *rte_new(struct binder *b, struct block *k, enum rte_kind kind, size_t n_columns);
 void scope_add_rte(struct binder *b, struct block *k, struct rte *r);
 /* Some of them, in this order. */
@@ -471,6 +482,18 @@ enum status bind_with(struct binder *b, struct block *k, const struct with_claus
 /* The relation that an item of FROM names; *out stays NULL if no WITH gives this name. */
 enum status bind_with_mention(struct binder *b, struct block *k, const struct from_item *item,
                               struct rte **out, struct err *err) MRD_CHECKED;
+
+/* bind_track.c: SEARCH and CYCLE. Both terms of such a query are bound within a block of their own, k, which computes the columns that these add. */
+/* w->query is the first term, and becomes k's query. */
+enum status bind_track_first(struct binder *b, struct block *k, const struct cte *cte,
+                             struct with_query *w, struct err *err) MRD_CHECKED;
+/* Likewise of w->step. */
+enum status bind_track_step(struct binder *b, struct block *k, const struct cte *cte,
+                            struct with_query *w, struct err *err) MRD_CHECKED;
+/* Is it such a column, of the rows that the recursive term goes on from? No star shows it there. */
+bool scope_is_tracking(const struct scope_column *c);
+/* The block's targets get those that it can see. */
+void bind_pass_tracking(struct binder *b, struct block *k);
 
 /* 42P19 for an aggregate beside a query's mention of itself. */
 enum status check_self_grouped(const struct query *q, struct err *err) MRD_CHECKED;

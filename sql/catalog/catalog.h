@@ -40,9 +40,10 @@ enum {
     CATALOG_ROLES = 2,  /* where roles have their names: a schema that is none */
     CATALOG_THE_DATABASE =
         3, /* id of the database that is always there, and where all have their names */
-    CATALOG_SUPERUSER = 10, /* id of the role that is there from the start */
-    CATALOG_FIRST_ID = 100, /* first id of a user's object */
-    CATALOG_TEMP = 1 << 29, /* id of the schema pg_temp; all above it are temporary objects */
+    CATALOG_TXN_NUMBERS = 4, /* id of a sequence that is no object: see sequence.h */
+    CATALOG_SUPERUSER = 10,  /* id of the role that is there from the start */
+    CATALOG_FIRST_ID = 100,  /* first id of a user's object */
+    CATALOG_TEMP = 1 << 29,  /* id of the schema pg_temp; all above it are temporary objects */
     CATALOG_COLUMNS_MAX = 1600,
     CATALOG_INDEXES_MAX = 64,
     CATALOG_KEY_PARTS_MAX = 32,
@@ -441,6 +442,8 @@ struct catalog {
 
 /* As people know the column's type. */
 enum sql_type column_declared_type(const struct column *c);
+/* Of a table, the hidden ones too, or of a view; other objects have none. */
+const struct column *object_columns(const struct object *o, size_t *out_n);
 /* Its default, or that of its domain; NULL: neither has one. */
 const char *column_default_sql(const struct catalog *c, const struct column *column);
 
