@@ -15,7 +15,7 @@
 #include "sql/session/session_int.h"
 #include "sql/types/type_name.h"
 
-enum { EXECUTE_DEPTH_MAX = 100 };
+enum { EXECUTE_DEPTH_MAX = 100, QUORUM_WAIT_MS = 1000 };
 
 static struct datum text(const char *s)
 {
@@ -139,20 +139,40 @@ static bool is_row_of(const struct virtual_table *v, const struct datum *row,
     return same;
 }
 
+/* A reference, or NULL if none is needed. What the nodes report is wanted most where no majority is left to lease the catalog. */
+static enum status catalog_to_show(struct session *s, const struct virtual_table *v,
+                                   struct catalog **out, struct err *err)
+{
+    const struct txn_patience how = {mono_now() + QUORUM_WAIT_MS * (int64_t)NS_PER_MS, &s->cancel};
+    enum status st;
+
+    if (v->fill == virtual_fill_nodes || v->fill == virtual_fill_regions) {
+        *out = NULL;
+        return ST_OK;
+    }
+    if (v->fill == virtual_fill_replicas)
+        return login_take_catalog(s->db, &how, out, err);
+    TRY(session_catalog(s, err));
+    *out = catalog_ref(s->catalog);
+out:
+    return st;
+}
+
 static enum status show_virtual(struct session *s, const struct show_stmt *t,
                                 const struct show_table *which, struct show *w, struct err *err)
 {
     const struct virtual_table *v = virtual_table_find("meridian", which->table);
     const struct object *o = NULL;
+    struct catalog *catalog = NULL;
     struct arena mem;
     struct virtual_rows rows = {.mem = &mem, .n_columns = v->n_columns};
     bool whole;
     enum status st = ST_OK;
 
     arena_init(&mem, 0);
-    TRY(session_catalog(s, err));
+    TRY(catalog_to_show(s, v, &catalog, err));
     if (t->of.name != NULL && which->by_table) {
-        o = names_find(s->catalog, s->env.path, &t->of);
+        o = names_find(catalog, s->env.path, &t->of);
         if (o == NULL)
             TRY(names_missing(&(struct qual_name){.schema = t->of.schema, .name = t->of.name},
                               err));
@@ -163,15 +183,16 @@ static enum status show_virtual(struct session *s, const struct show_stmt *t,
         goto out;
     }
     TRY(virtual_fill(v,
-                     &(struct virtual_source){s->catalog, s->db->opts.space, &s->env,
-                                              whole ? o : NULL, s->db->stats, 0},
+                     &(struct virtual_source){catalog, s->db->opts.space, &s->env, whole ? o : NULL,
+                                              s->db->stats, 0},
                      &rows, err));
     for (size_t i = 0; i < rows.n; i++) {
         if (o == NULL || whole ||
-            is_row_of(v, rows.rows[i], o, catalog_schema_name(s->catalog, o->schema)))
+            is_row_of(v, rows.rows[i], o, catalog_schema_name(catalog, o->schema)))
             show_row(w, rows.rows[i], v->n_columns);
     }
 out:
+    catalog_unref(catalog);
     arena_fini(&mem);
     return st;
 }
