@@ -264,12 +264,20 @@ static void watch_length(struct upkeep *u, struct group *g, struct maintenance *
               (unsigned long long)atomic_load(&g->last));
 }
 
+/* The log's end is kept for replicas that lag a little; but not what is to be erased. */
+static slot_no keep_bound(struct upkeep *u, struct group *g, const struct maintenance *c)
+{
+    slot_no keep = u->store->o.keep_slots, last = atomic_load(&g->last);
+    slot_no bound = slot_before(c, atomic_load(&g->bytes_logged), KEEP_BYTES);
+
+    return most(most(bound, last > keep ? last - keep : 0), atomic_load(&g->erased));
+}
+
 /* Asks the worker to let Paxos forget; once it has, the rows go. */
 static void drop_head(struct upkeep *u, struct group *g)
 {
     struct maintenance *c = g->maintenance;
-    slot_no keep = u->store->o.keep_slots, lag = lag_bound(u, g, c), hold;
-    slot_no last = atomic_load(&g->last), agreed = atomic_load(&g->drop_agreed), upto;
+    slot_no lag = lag_bound(u, g, c), hold, agreed = atomic_load(&g->drop_agreed), upto;
     enum status st;
     struct err err;
 
@@ -283,13 +291,14 @@ static void drop_head(struct upkeep *u, struct group *g)
     pthread_mutex_lock(&u->checkpoint_mu);
     upto = c->before;
     pthread_mutex_unlock(&u->checkpoint_mu);
+    if (upto < atomic_load(&g->erased))
+        atomic_store(&u->hurries, true);
     if (MUTATED(&u->store->o, truncate_before_checkpoint))
         upto = tablet_applied(g->tablet);
     hold = atomic_load(&g->snapshot_hold);
     if (hold != 0) /* whoever is installing needs what follows */
         upto = least(upto, hold);
-    upto = least(upto, most(last > keep ? last - keep : 0,
-                            slot_before(c, atomic_load(&g->bytes_logged), KEEP_BYTES)));
+    upto = least(upto, keep_bound(u, g, c));
     watch_length(u, g, c, least(upto, lag));
     upto = least(upto, most(atomic_load(&g->everywhere), lag));
     if (upto > atomic_load(&g->drop_wanted) && upto > agreed) {

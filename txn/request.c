@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "storage/group/group_erase.h"
 #include "txn/collector.h"
 #include "txn/range/leader_int.h"
 
@@ -198,6 +199,18 @@ out:
     return st;
 }
 
+/* A replica that has other borders than the asker knows says nothing of its keys. */
+static enum status run_erase(struct leader *l, const struct request *rq, struct leader_wait *w,
+                             struct err *err)
+{
+    struct group_erasure what = {rq->start, rq->end, rq->t};
+
+    if (!range_holds(leader_range(l), rq->start) ||
+        !range_cut(leader_range(l), &what.start, &what.end) || !bytes_eq(what.end, rq->end))
+        return leader_moved(l, w, err);
+    return group_erase(l->o.group, &what, err);
+}
+
 /* Whoever knows nothing but the id asks one tablet after the other. */
 static enum status run_outcome(struct leader *l, struct request *rq, struct answer *a,
                                struct leader_wait *w, struct err *err)
@@ -291,6 +304,7 @@ struct bytes request_key(const struct request *rq, bool *out_below)
     case REQUEST_REACHED:
     case REQUEST_STANDS:
     case REQUEST_GATEWAYS:
+    case REQUEST_ERASE:
     case REQUEST_KIND_END:
         break;
     }
@@ -363,6 +377,8 @@ static enum status run(struct leader *l, struct request *rq, struct answer *a,
         return leader_close(l, rq->t, w, err);
     case REQUEST_DIGEST:
         return run_digest(l, rq, a, w, err);
+    case REQUEST_ERASE:
+        return run_erase(l, rq, w, err);
     case REQUEST_POINT:
         return leader_point(l, rq->start, rq->t, w, &a->ts, err);
     case REQUEST_REACHED:

@@ -633,7 +633,8 @@ static bool is_past(struct group *g, const struct request *rq, struct bytes key)
 struct leader *space_find(struct txn_space *s, const struct request *rq, struct arena *mem,
                           struct route *out_where)
 {
-    bool below, any_replica = rq->kind == REQUEST_DIGEST || rq->kind == REQUEST_REACHED;
+    bool below, any_replica = rq->kind == REQUEST_DIGEST || rq->kind == REQUEST_ERASE ||
+                              rq->kind == REQUEST_REACHED;
     struct bytes key = request_key(rq, &below);
     struct group *g;
 

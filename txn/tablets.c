@@ -2,6 +2,8 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/keycodec.h"
+#include "storage/group/group_erase.h"
+#include "txn/erase.h"
 #include "txn/space_int.h"
 
 enum {
@@ -273,6 +275,48 @@ bool txn_vacate(struct txn_space *s, struct bytes start, struct bytes end,
     }
     arena_fini(&mem);
     return all && !goes_on;
+}
+
+static enum status erase_at(struct txn_space *s, node_id node, const struct group_erasure *what,
+                            const struct txn_patience *how, struct err *err)
+{
+    struct err why;
+    struct op op;
+    enum status st;
+
+    op_init(&op, s, REQUEST_ERASE, NULL);
+    op.node = node;
+    op.once = true;
+    op.rq.start = what->start;
+    op.rq.end = what->end;
+    op.rq.t = what->died;
+    op_limit(&op, how);
+    st = op_run(&op, &why);
+    op_fini(&op);
+    return st == ST_OK ? ST_OK
+                       : err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE,
+                                 "node %u to erase dropped rows: %.180s", node, why.msg);
+}
+
+enum status txn_erase(struct txn_space *s, struct txn_erasure *io, const struct txn_patience *how,
+                      struct arena *mem, struct err *err)
+{
+    struct group_erasure part = {io->start, io->end, io->died};
+    struct txn_tablet t;
+    tstamp now;
+    enum status st;
+
+    TRY(space_now(s, &now, err));
+    TRY(txn_tablet_at(s, part.start, how, mem, &t, err));
+    if (t.end.len > 0 && bytes_cmp(t.end, part.end) < 0)
+        part.end = t.end;
+    io->start = part.end;
+    close_at(s, part.start, now, how);
+    for (size_t i = 0; i < t.n_replicas; i++)
+        if (erase_at(s, t.replicas[i], &part, how, err) != ST_OK)
+            st = ST_RETRY;
+out:
+    return st;
 }
 
 void txn_tend_frozen(struct txn_space *s, const struct txn_patience *how)

@@ -447,6 +447,8 @@ static bool is_sound(const struct request *rq)
         return rq->commit.n_writes > 0 && rq->number != 0;
     case REQUEST_OUTCOME:
         return rq->commit.id.start >= 0;
+    case REQUEST_ERASE:
+        return key_is_good(rq->start) && bytes_cmp(rq->start, rq->end) < 0 && rq->t > 0;
     case REQUEST_GETS: /* get_items has looked at the items */
         return locks || !rq->visible;
     case REQUEST_VALIDATE: /* get_spans likewise */
@@ -846,6 +848,7 @@ static void put_body(struct buf *b, const struct request *rq, enum status st,
     case REQUEST_REACHED:
     case REQUEST_STANDS:
     case REQUEST_GATEWAYS:
+    case REQUEST_ERASE:
     case REQUEST_KIND_END:
         break;
     }
@@ -916,6 +919,7 @@ static void get_body(struct rd *rd, const struct request *rq, struct answer *a)
     case REQUEST_REACHED:
     case REQUEST_STANDS:
     case REQUEST_GATEWAYS:
+    case REQUEST_ERASE:
     case REQUEST_KIND_END:
         break;
     }

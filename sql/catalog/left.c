@@ -5,6 +5,15 @@
 
 enum { LEFT_FORMAT = 2 };
 
+static struct buf note_key(struct bytes start)
+{
+    struct buf key = {0};
+
+    catalog_system_prefix(&key, CATALOG_TABLE_LEFT);
+    buf_put(&key, start.ptr, start.len);
+    return key;
+}
+
 static void put_part(struct buf *out, const struct wanted_range *w)
 {
     struct buf policy = {0};
@@ -36,11 +45,9 @@ static bool get_part(struct rd *r, struct arena *mem, struct wanted_range *out)
 enum status left_put(struct txn *t, struct bytes start, const struct wanted_range *parts, size_t n,
                      struct err *err)
 {
-    struct buf key = {0}, value = {0};
+    struct buf key = note_key(start), value = {0};
     enum status st;
 
-    catalog_system_prefix(&key, CATALOG_TABLE_LEFT);
-    buf_put(&key, start.ptr, start.len);
     buf_put_u8(&value, LEFT_FORMAT);
     for (size_t i = 0; i < n; i++)
         put_part(&value, &parts[i]);
@@ -50,14 +57,22 @@ enum status left_put(struct txn *t, struct bytes start, const struct wanted_rang
     return st;
 }
 
+enum status left_since(struct txn *t, struct bytes start, struct arena *mem, tstamp *out,
+                       struct err *err)
+{
+    struct buf key = note_key(start);
+    struct bytes value;
+    enum status st = txn_get(t, buf_bytes(&key), TXN_LOCK_NONE, mem, &value, out, err);
+
+    buf_fini(&key);
+    return st;
+}
+
 enum status left_delete(struct txn *t, struct bytes start, struct err *err)
 {
-    struct buf key = {0};
-    enum status st;
+    struct buf key = note_key(start);
+    enum status st = txn_delete(t, buf_bytes(&key), err);
 
-    catalog_system_prefix(&key, CATALOG_TABLE_LEFT);
-    buf_put(&key, start.ptr, start.len);
-    st = txn_delete(t, buf_bytes(&key), err);
     buf_fini(&key);
     return st;
 }

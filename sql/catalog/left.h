@@ -13,6 +13,9 @@
 /* The note of the dropped range that begins at `start`: those of its parts that have a residency. */
 enum status left_put(struct txn *t, struct bytes start, const struct wanted_range *parts, size_t n,
                      struct err *err) MRD_CHECKED;
+/* ST_NOTFOUND: the range has no note. Else when it was dropped. Takes no lock. */
+enum status left_since(struct txn *t, struct bytes start, struct arena *mem, tstamp *out,
+                       struct err *err) MRD_CHECKED;
 /* The rows are gone. Nothing happens if there is no note. */
 enum status left_delete(struct txn *t, struct bytes start, struct err *err) MRD_CHECKED;
 /* Each part of each note, in `mem`. Those of a table come before those of indexes that it had lost earlier, which they overlap. */

@@ -1,7 +1,8 @@
 /*
  * The job that looks after what DROP and TRUNCATE have left. Each replica removes dropped rows by itself, in throttled
  * slices, when its horizon passes the drop (storage/mvcc/mvcc_dead.h). The job waits until no read AS OF may ask for them, lets the tablets know
- * in which they lie, whose horizon would never get there if nobody writes, and deletes the note of the range.
+ * in which they lie, whose horizon would never get there if nobody writes, and deletes the note of the range. Rows that had a residency keep it until every
+ * replica has erased them, which the job sees to first.
  */
 #include <stdio.h>
 #include <time.h>
@@ -12,12 +13,15 @@
 #include "sql/catalog/new_ids.h"
 #include "sql/catalog/wanted.h"
 #include "sql/ddl/ddl_int.h"
+#include "txn/erase.h"
 
 enum {
     NOTES_LOOK = 10000, /* at a time */
     NOTES_MAX = 500,    /* deleted in a slice */
     OLD_MAX = 100,
     DROP_S = 5,
+    ERASE_S = 2, /* for all replicas of a tablet to answer */
+    ERASE_AGAIN_S = 1,
     LOOK_S = 60 /* a table with a shorter history may have been dropped since */
 };
 
@@ -39,10 +43,15 @@ out:
     return st;
 }
 
+static int64_t history_of(const struct ddl_env *env, const struct txn_note *note)
+{
+    return note->history_ns != 0 ? note->history_ns : env->history_ns;
+}
+
 /* History, the time between two passes of the collection, and what a drop takes from its beginning to its commit. */
 static tstamp due_at(const struct ddl_env *env, const struct txn_note *note)
 {
-    int64_t history = note->history_ns != 0 ? note->history_ns : env->history_ns;
+    int64_t history = history_of(env, note);
 
     return note->since + history + history / 10 + DROP_S * (int64_t)NS_PER_S;
 }
@@ -63,7 +72,6 @@ static enum status delete_notes(const struct ddl_env *env, struct job_slice *s, 
 
         if (due <= now && n_deleted < NOTES_MAX) {
             TRY(txn_delete(t, notes[i].key, err));
-            TRY(left_delete(t, notes[i].start, err));
             if (notes[i].history_ns !=
                 0) /* of a table that is no more; an index had none of its own */
                 TRY(txn_keep_history(t, notes[i].start, notes[i].end, 0, err));
@@ -114,9 +122,8 @@ out:
     return st;
 }
 
-static enum status step_delete(void *arg, struct job_slice *s, struct err *err)
+static enum status delete_due(const struct ddl_env *env, struct job_slice *s, struct err *err)
 {
-    const struct ddl_env *env = arg;
     struct txn *t = NULL;
     tstamp next = 0;
     enum status st;
@@ -139,6 +146,94 @@ static enum status step_delete(void *arg, struct job_slice *s, struct err *err)
         }
     }
     TRY(st);
+    TRY(job_save(s, t, err));
+    TRY(txn_commit_wait(t, NULL, err));
+out:
+    txn_free(t);
+    return st;
+}
+
+/* Erasing goes over a range in passes, a tablet a slice, until one finds nothing left. job.at: the range's first key, the next one of this pass, and whether it has found something. */
+
+/* The first of those that are due, and have a residency. ST_NOTFOUND: there is none. */
+static enum status find_erasure(const struct ddl_env *env, struct job_slice *s,
+                                struct txn_erasure *out, tstamp *out_due, struct err *err)
+{
+    struct txn_options opts = {.mode = TXN_READ_ONLY, .cancel = s->stop};
+    struct txn_note *notes;
+    struct txn *t = NULL;
+    size_t n, n_due = 0;
+    enum status st;
+
+    TRY(txn_begin(env->space, &opts, &t, err));
+    TRY(txn_forgotten(t, TXN_LOCK_NONE, NOTES_LOOK, s->mem, &notes, &n, err));
+    st = ST_NOTFOUND;
+    for (size_t i = 0; st == ST_NOTFOUND && i < n && n_due < NOTES_MAX; i++) {
+        if (due_at(env, &notes[i]) > s->now)
+            continue;
+        n_due++;
+        *out = (struct txn_erasure){notes[i].start, notes[i].end, 0};
+        st = left_since(t, notes[i].start, s->mem, &out->died, err);
+        *out_due = out->died + history_of(env, &notes[i]);
+    }
+out:
+    txn_free(t);
+    return st;
+}
+
+/* True: a pass has ended that found nothing. */
+static bool erase_tablet(const struct ddl_env *env, struct job_slice *s, struct txn_erasure rest)
+{
+    const struct txn_patience how = {mono_now() + ERASE_S * (int64_t)NS_PER_S, s->stop};
+    struct rd at = rd_of(s->job.at);
+    const struct bytes first = rest.start;
+    struct buf next = {0};
+    bool found = false;
+    struct err why;
+
+    if (bytes_eq(rd_bytes(&at), first)) {
+        rest.start = rd_bytes(&at);
+        found = rd_u8(&at) != 0;
+    }
+    if (txn_erase(env->space, &rest, &how, s->mem, &why) != ST_OK) {
+        found = true;
+        s->job.waits_for = arena_strdup(s->mem, why.msg);
+    }
+    if (!bytes_eq(rest.start, rest.end)) {
+        buf_put_bytes(&next, first);
+        buf_put_bytes(&next, rest.start);
+        buf_put_u8(&next, found);
+    } else if (found) {
+        s->job.not_before = s->now + ERASE_AGAIN_S * (int64_t)NS_PER_S;
+    }
+    s->job.at = arena_copy(s->mem, buf_bytes(&next));
+    buf_fini(&next);
+    return s->job.at.len == 0 && !found;
+}
+
+static enum status step_delete(void *arg, struct job_slice *s, struct err *err)
+{
+    const struct ddl_env *env = arg;
+    int64_t patience = s->deadline_mono_ns - mono_now();
+    struct txn_erasure what;
+    struct txn *t = NULL;
+    bool gone = false;
+    tstamp due;
+    enum status st = find_erasure(env, s, &what, &due, err);
+
+    if (st != ST_OK)
+        return st == ST_NOTFOUND ? delete_due(env, s, err) : st;
+    if (due <= s->now) {
+        gone = erase_tablet(env, s, what);
+    } else { /* the transaction that dropped it took long */
+        s->job.not_before = due;
+        s->job.waits_for = until(s->mem, due);
+    }
+    s->deadline_mono_ns = mono_now() + patience;
+    TRY(job_begin(s, &t, err));
+    txn_frees_room(t);
+    if (gone)
+        TRY(left_delete(t, what.start, err));
     TRY(job_save(s, t, err));
     TRY(txn_commit_wait(t, NULL, err));
 out:

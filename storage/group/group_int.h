@@ -123,6 +123,9 @@ struct group {
     _Atomic uint64_t install_slot;
     _Atomic uint64_t
         snapshot_hold; /* what follows on this slot stays in the log; 0: nothing must */
+    /* group_erase wants the log gone up to this slot, for what had died by that time. Written under mu. */
+    _Atomic uint64_t erased;
+    tstamp erased_ts;
     _Atomic uint32_t snapshot_asked; /* a node that needs one; 0 none */
     struct tablet_range *
         claimed; /* owned: keys of the snapshot, its bytes behind it; of whoever sets ASKED, then the worker's */

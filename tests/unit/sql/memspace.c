@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "sql/exec/exec_partial.h"
 #include "sql/exec/exec_push.h"
+#include "txn/erase.h"
 #include "txn/local.h"
 
 struct version {
@@ -1118,6 +1119,17 @@ enum status txn_split(struct txn_space *s, struct bytes at, bool stays,
 {
     (void)stays;
     return txn_merge(s, at, how, err);
+}
+
+enum status txn_erase(struct txn_space *s, struct txn_erasure *io, const struct txn_patience *how,
+                      struct arena *mem, struct err *err)
+{
+    (void)s;
+    (void)how;
+    (void)mem;
+    (void)err;
+    io->start = io->end;
+    return ST_OK;
 }
 
 bool txn_vacate(struct txn_space *s, struct bytes start, struct bytes end,

@@ -1,0 +1,21 @@
+/*
+ * group_erase.h - erasing a dead range on request.
+ *
+ * A replica removes dead ranges by itself only where the catalog's tablet tells it of them, and keeps the end of its log for ever. Whoever must know that no
+ * replica can hand the rows on any more asks each of them.
+ */
+#ifndef MRD_STORAGE_GROUP_ERASE_H
+#define MRD_STORAGE_GROUP_ERASE_H
+
+#include "storage/group/group.h"
+
+/* Nothing has referred to [start, end) since `died`, and no read may ask for it any more. */
+struct group_erasure {
+    struct bytes start, end;
+    tstamp died;
+};
+/* Removes a slice of its rows from this replica, and then has the log cut. ST_OK: neither has any; ST_RETRY: not yet. Blocks; any thread but the worker. */
+enum status group_erase(struct group *g, const struct group_erasure *what,
+                        struct err *err) MRD_CHECKED;
+
+#endif

@@ -1,0 +1,19 @@
+/*
+ * erase.h - making sure that the rows of a dead range are gone, for whoever must not let them reach another node. Any thread; blocks.
+ */
+#ifndef MRD_TXN_ERASE_H
+#define MRD_TXN_ERASE_H
+
+#include "txn/txn.h"
+
+/* Dead (txn_forget_range) by the commit at `died`, and no read may ask for it any more. */
+struct txn_erasure {
+    struct bytes start, end;
+    tstamp died;
+};
+/* Asks the replicas of the first tablet to be rid of these rows, and moves io->start (into mem) to where the next begins, or to the end. ST_OK: none has a row any more, in its
+ * tablet or in its log, so none can hand one on. ST_RETRY: one is at it, or does not answer; they get on each time that they are asked. */
+enum status txn_erase(struct txn_space *s, struct txn_erasure *io, const struct txn_patience *how,
+                      struct arena *mem, struct err *err) MRD_CHECKED;
+
+#endif
