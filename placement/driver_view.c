@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "placement/driver_int.h"
 #include "placement/pins.h"
+#include "txn/erase.h"
 
 enum {
     CUT_S = 2, /* a split has so long to find a quiet moment */
@@ -112,6 +113,18 @@ static bool split_for_policies(struct driver *d, struct view *v)
     return n_made > 0;
 }
 
+/* A later look shows what came of it. Each begins elsewhere, as a replica that is silent uses the time up. */
+static void cut_old_logs(struct driver *d, struct view *v)
+{
+    const struct txn_patience how = {mono_now() + CUT_S * (int64_t)NS_PER_S, &d->stop};
+    size_t first = (size_t)(mono_now() / NS_PER_MS);
+    struct bytes *keys;
+    size_t n = view_old_logs(v, &keys);
+
+    for (size_t i = 0; i < n && mono_now() < how.deadline_mono_ns; i++)
+        txn_erase_old_log(d->o.space, keys[(first + i) % n], &how);
+}
+
 enum status driver_plan(struct driver *d, node_id drains, struct view *out, struct err *err)
 {
     enum status st;
@@ -121,6 +134,8 @@ enum status driver_plan(struct driver *d, node_id drains, struct view *out, stru
         st = err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE, "tablets are split for their policies");
         goto out;
     }
+    if (drains == 0)
+        cut_old_logs(d, out);
     view_plan(out, drains);
 out:
     return st;

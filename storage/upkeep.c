@@ -264,6 +264,14 @@ static void watch_length(struct upkeep *u, struct group *g, struct maintenance *
               (unsigned long long)atomic_load(&g->last));
 }
 
+/* In the next round, though nothing new was applied. */
+static void want_checkpoint(struct upkeep *u)
+{
+    if (atomic_load(&u->wanted) <= atomic_load(&u->begun))
+        atomic_store(&u->wanted, atomic_load(&u->begun) + 1);
+    atomic_store(&u->hurries, true);
+}
+
 /* The log's end is kept for replicas that lag a little; but not what is to be erased. */
 static slot_no keep_bound(struct upkeep *u, struct group *g, const struct maintenance *c)
 {
@@ -291,8 +299,8 @@ static void drop_head(struct upkeep *u, struct group *g)
     pthread_mutex_lock(&u->checkpoint_mu);
     upto = c->before;
     pthread_mutex_unlock(&u->checkpoint_mu);
-    if (upto < atomic_load(&g->erased))
-        atomic_store(&u->hurries, true);
+    if (upto < least(atomic_load(&g->erased), tablet_applied(g->tablet)))
+        want_checkpoint(u);
     if (MUTATED(&u->store->o, truncate_before_checkpoint))
         upto = tablet_applied(g->tablet);
     hold = atomic_load(&g->snapshot_hold);

@@ -1,5 +1,5 @@
 /*
- * erase.h - making sure that the rows of a dead range are gone, for whoever must not let them reach another node. Any thread; blocks.
+ * erase.h - making sure that rows which a tablet has no more are gone from its replicas, for whoever must not let them reach another node. Any thread; blocks.
  */
 #ifndef MRD_TXN_ERASE_H
 #define MRD_TXN_ERASE_H
@@ -15,5 +15,7 @@ struct txn_erasure {
  * tablet or in its log, so none can hand one on. ST_RETRY: one is at it, or does not answer; they get on each time that they are asked. */
 enum status txn_erase(struct txn_space *s, struct txn_erasure *io, const struct txn_patience *how,
                       struct arena *mem, struct err *err) MRD_CHECKED;
+/* Asks the replicas of the tablet that has the key to cut what their logs have from before its borders: rows of keys that are others' now. Does not wait for that. */
+void txn_erase_old_log(struct txn_space *s, struct bytes key, const struct txn_patience *how);
 
 #endif

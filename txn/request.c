@@ -205,8 +205,13 @@ static enum status run_erase(struct leader *l, const struct request *rq, struct 
 {
     struct group_erasure what = {rq->start, rq->end, rq->t};
 
-    if (!range_holds(leader_range(l), rq->start) ||
-        !range_cut(leader_range(l), &what.start, &what.end) || !bytes_eq(what.end, rq->end))
+    if (!range_holds(leader_range(l), rq->start))
+        return leader_moved(l, w, err);
+    if (rq->t == 0) {
+        group_erase_old_log(l->o.group);
+        return ST_OK;
+    }
+    if (!range_cut(leader_range(l), &what.start, &what.end) || !bytes_eq(what.end, rq->end))
         return leader_moved(l, w, err);
     return group_erase(l->o.group, &what, err);
 }

@@ -298,25 +298,50 @@ static enum status erase_at(struct txn_space *s, node_id node, const struct grou
                                  "node %u to erase dropped rows: %.180s", node, why.msg);
 }
 
+/* A command goes first: it wakes the group, and tells each replica how far the others are. */
+static enum status erase_everywhere(struct txn_space *s, const struct txn_tablet *t,
+                                    const struct group_erasure *what,
+                                    const struct txn_patience *how, struct err *err)
+{
+    tstamp now;
+    enum status st;
+
+    TRY(space_now(s, &now, err));
+    close_at(s, what->start, now, how);
+    for (size_t i = 0; i < t->n_replicas; i++)
+        if (erase_at(s, t->replicas[i], what, how, err) != ST_OK)
+            st = ST_RETRY;
+out:
+    return st;
+}
+
 enum status txn_erase(struct txn_space *s, struct txn_erasure *io, const struct txn_patience *how,
                       struct arena *mem, struct err *err)
 {
     struct group_erasure part = {io->start, io->end, io->died};
     struct txn_tablet t;
-    tstamp now;
     enum status st;
 
-    TRY(space_now(s, &now, err));
     TRY(txn_tablet_at(s, part.start, how, mem, &t, err));
     if (t.end.len > 0 && bytes_cmp(t.end, part.end) < 0)
         part.end = t.end;
     io->start = part.end;
-    close_at(s, part.start, now, how);
-    for (size_t i = 0; i < t.n_replicas; i++)
-        if (erase_at(s, t.replicas[i], &part, how, err) != ST_OK)
-            st = ST_RETRY;
+    st = erase_everywhere(s, &t, &part, how, err);
 out:
     return st;
+}
+
+void txn_erase_old_log(struct txn_space *s, struct bytes key, const struct txn_patience *how)
+{
+    struct txn_tablet t;
+    struct arena mem;
+    struct err err;
+
+    arena_init(&mem, 0);
+    if (txn_tablet_at(s, key, how, &mem, &t, &err) == ST_OK)
+        (void)erase_everywhere(s, &t, &(struct group_erasure){.start = key}, how,
+                               &err); /* it is asked again */
+    arena_fini(&mem);
 }
 
 void txn_tend_frozen(struct txn_space *s, const struct txn_patience *how)

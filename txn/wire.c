@@ -448,7 +448,7 @@ static bool is_sound(const struct request *rq)
     case REQUEST_OUTCOME:
         return rq->commit.id.start >= 0;
     case REQUEST_ERASE:
-        return key_is_good(rq->start) && bytes_cmp(rq->start, rq->end) < 0 && rq->t > 0;
+        return rq->t == 0 || (key_is_good(rq->start) && bytes_cmp(rq->start, rq->end) < 0);
     case REQUEST_GETS: /* get_items has looked at the items */
         return locks || !rq->visible;
     case REQUEST_VALIDATE: /* get_spans likewise */

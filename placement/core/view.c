@@ -150,9 +150,34 @@ static bool lacks_cut(const struct view *v, size_t i)
 }
 
 /*
- * The left half of a split keeps the log, and a new replica may be sent all of that: so also rows of the right half (L13). Where those have a residency that the left
- * half is to leave, it is cut once more, just behind its first key. The log stays where it is, with next to no keys; the rest has a new log, and may go.
+ * The left half of a split keeps the log, and a new replica may be sent all of that: so also rows of the right half (L13). Where those may have a residency that the
+ * left half does not share, its log is cut; until then it stays in its regions.
  */
+
+static bool has_log_to_cut(const struct view *v, const struct topology_tablet *tb)
+{
+    const struct policy *own = wanted_at(v->wanted, v->n_wanted, tb->start);
+
+    for (size_t k = wanted_begun(v->wanted, v->n_wanted, tb->start); k < v->n_wanted; k++) {
+        const struct policy_list *theirs = &v->wanted[k].policy->residency;
+
+        if (theirs->n > 0 &&
+            (own == NULL || own->residency.n == 0 || !policy_list_within(&own->residency, theirs)))
+            return true;
+    }
+    return false;
+}
+
+size_t view_old_logs(struct view *v, struct bytes **out)
+{
+    size_t n = 0;
+
+    *out = arena_alloc(&v->mem, (v->t.n_tablets + 1) * sizeof **out);
+    for (size_t i = 0; i < v->t.n_tablets; i++)
+        if (v->t.tablets[i].old_log && has_log_to_cut(v, &v->t.tablets[i]))
+            (*out)[n++] = v->t.tablets[i].start;
+    return n;
+}
 
 /* Its own policy would take its log to where rows in it must not be. */
 static bool would_leak(const struct view *v, const struct topology_tablet *tb)
@@ -274,21 +299,11 @@ static bool begins(const struct view *v, struct bytes at)
            bsearch(&key, v->t.tablets, v->t.n_tablets, sizeof *v->t.tablets, by_start) != NULL;
 }
 
-/* The least key that is behind it, and behind all its versions (storage/mvcc/mvcc.h). */
-static struct bytes just_behind(struct view *v, struct bytes key)
-{
-    uint8_t *next = arena_alloc(&v->mem, key.len + 1);
-
-    memcpy(next, key.ptr, key.len);
-    next[key.len] = 1;
-    return bytes_of(next, key.len + 1);
-}
-
 size_t view_cuts(struct view *v, struct bytes **out)
 {
     size_t n = 0;
 
-    *out = arena_alloc(&v->mem, (2 * v->n_wanted + v->t.n_tablets + 1) * sizeof **out);
+    *out = arena_alloc(&v->mem, (2 * v->n_wanted + 1) * sizeof **out);
     qsort(v->t.tablets, v->t.n_tablets, sizeof *v->t.tablets, by_start);
     /* From the right: what is cut out is then the right half of a split, with a log of its own. */
     for (size_t i = v->n_wanted; i-- > 0;) {
@@ -298,14 +313,6 @@ size_t view_cuts(struct view *v, struct bytes **out)
             (*out)[n++] = w->end;
         if (!begins(v, w->start))
             (*out)[n++] = w->start;
-    }
-    if (n > 0)
-        return n;
-    for (size_t i = 0; i < v->t.n_tablets; i++) {
-        const struct topology_tablet *tb = &v->t.tablets[i];
-
-        if (tb->start.len > 0 && would_leak(v, tb) && !begins(v, just_behind(v, tb->start)))
-            (*out)[n++] = just_behind(v, tb->start);
     }
     return n;
 }
@@ -537,12 +544,26 @@ static bool say_unfit(const struct view *v, char *out, size_t size)
     return false;
 }
 
+static bool say_logged(const struct view *v, char *out, size_t size)
+{
+    for (size_t i = 0; i < v->t.n_tablets; i++) {
+        if (!would_leak(v, &v->t.tablets[i]))
+            continue;
+        (void)snprintf(
+            out, size,
+            "tablet %llu stays until its log is cut: that may hold rows with a residency",
+            (unsigned long long)v->t.tablets[i].group);
+        return true;
+    }
+    return false;
+}
+
 bool view_blocked(const struct view *v, char *out, size_t size)
 {
     const struct plan_tablet *first = NULL;
     size_t n = 0;
 
-    if (say_outside(v, out, size) || say_unfit(v, out, size))
+    if (say_outside(v, out, size) || say_unfit(v, out, size) || say_logged(v, out, size))
         return true;
     for (size_t i = 0; i < v->n; i++) {
         const struct plan_tablet *tb = &v->tablets[i];

@@ -55,6 +55,8 @@ void view_fini(struct view *v);
 void view_drain(struct view *v, node_id node, node_id drains);
 /* Keys at which tablets have to be split, as keys with a policy get tablets of their own. Into v->mem. */
 size_t view_cuts(struct view *v, struct bytes **out);
+/* First keys of the tablets whose logs have to be cut, up to where their borders changed (L13). Into v->mem. */
+size_t view_old_logs(struct view *v, struct bytes **out);
 /* For one node that is drained, or (0) for the policies. */
 void view_plan(struct view *v, node_id drains);
 /* After that. NULL: it was not seen. */

@@ -37,8 +37,7 @@ bool wanted_allows(const struct topology *t, const struct wanted_range *w, node_
 bool wanted_is_logged(const struct topology *t, const struct topology_tablet *tb,
                       const struct wanted_range *w)
 {
-    bool is = tb->old_log && w->policy->residency.n > 0 && bytes_cmp(tb->start, w->start) < 0 &&
-              bytes_cmp(tb->start, w->owner_start) >= 0;
+    bool is = tb->old_log && w->policy->residency.n > 0 && bytes_cmp(tb->start, w->start) < 0;
 
     for (size_t i = 0; is && i < t->n_replicas; i++)
         is = t->replicas[i].group != tb->group || wanted_allows(t, w, t->replicas[i].node);

@@ -9,8 +9,7 @@
 struct wanted_range {
     struct bytes start, end; /* keys as tablets have them; end empty: no end */
     const struct policy *policy;
-    const char *object;       /* "table db.t", for people */
-    struct bytes owner_start; /* the first key of the table, or database, that has the policy */
+    const char *object; /* "table db.t", for people */
 };
 /* Of ranges by start: how many begin at or below the key; and the policy in force there, or NULL. */
 size_t wanted_begun(const struct wanted_range *all, size_t n, struct bytes key);

@@ -3,7 +3,7 @@
 #include "base/check.h"
 #include "sql/catalog/catalog.h"
 
-enum { LEFT_FORMAT = 2 };
+enum { LEFT_FORMAT = 3 };
 
 static struct buf note_key(struct bytes start)
 {
@@ -21,7 +21,6 @@ static void put_part(struct buf *out, const struct wanted_range *w)
     policy_print(w->policy, &policy);
     buf_put_bytes(out, w->start);
     buf_put_bytes(out, w->end);
-    buf_put_bytes(out, w->owner_start);
     buf_put_bytes(out, bytes_str(w->object));
     buf_put_bytes(out, buf_bytes(&policy));
     buf_fini(&policy);
@@ -34,7 +33,6 @@ static bool get_part(struct rd *r, struct arena *mem, struct wanted_range *out)
 
     out->start = arena_copy(mem, rd_bytes(r));
     out->end = arena_copy(mem, rd_bytes(r));
-    out->owner_start = arena_copy(mem, rd_bytes(r));
     object = rd_bytes(r);
     out->object = arena_strndup(mem, (const char *)object.ptr, object.len);
     out->policy = policy;

@@ -15,9 +15,8 @@ struct ranges {
     struct arena *mem;
     struct wanted_range *items;
     size_t n, cap;
-    struct place whose;        /* of the last one */
-    const struct table *table; /* whose keys are being added */
-    const struct place *only;  /* catalog_keys_of; or NULL */
+    struct place whose;       /* of the last one */
+    const struct place *only; /* catalog_keys_of; or NULL */
 };
 
 static const char *full_name(const struct ranges *r, const struct place *p)
@@ -96,9 +95,7 @@ static enum status add(struct ranges *r, struct place p, struct bytes start, str
     }
     policy = arena_alloc(r->mem, sizeof *policy);
     st = policy_parse(bytes_str(text), policy, err);
-    *new_range(r) = (struct wanted_range){start, end, policy, full_name(r, &whose),
-                                          whose.table == NULL ? bytes_of(NULL, 0)
-                                                              : first_key(r, r->table->id, 0)};
+    *new_range(r) = (struct wanted_range){start, end, policy, full_name(r, &whose)};
     r->whose = whose;
     return st;
 }
@@ -253,7 +250,6 @@ static enum status add_table(struct ranges *r, const struct table *t, struct err
     bool has_spare = find_strictest(r->c, place_root(r->c, t), &strictest);
     enum status st = ST_OK;
 
-    r->table = t;
     while (p.index != NULL) {
         const struct index *next = next_index(t, p.index->id);
         struct bytes end = next != NULL ? first_key(r, t->id, next->id)
@@ -417,7 +413,7 @@ enum status catalog_keep_residency(struct txn *txn, const struct catalog *c, uin
                                    uint32_t index_id, struct arena *mem, struct err *err)
 {
     struct place whole = {.table = catalog_table_by_id(c, table_id)}, strictest;
-    struct ranges all = {.c = c, .mem = mem, .table = whole.table}, kept = all;
+    struct ranges all = {.c = c, .mem = mem}, kept = all;
     struct bytes start, end;
     enum status st;
 
@@ -434,7 +430,6 @@ enum status catalog_keep_residency(struct txn *txn, const struct catalog *c, uin
         struct wanted_range w = all.items[i];
 
         w.object = arena_printf(mem, "dropped rows of %s", full_name(&all, &whole));
-        w.owner_start = first_key(&all, table_id, 0);
         if (w.policy->residency.n > 0)
             add_cut(&kept, w, start, end);
     }

@@ -3,6 +3,8 @@
 #include <stdlib.h>
 
 #include "storage/group/group_int.h"
+#include "storage/store_int.h"
+#include "storage/upkeep.h"
 
 enum { SLICE_VERSIONS = 8192 };
 
@@ -62,4 +64,15 @@ enum status group_erase(struct group *g, const struct group_erasure *what, struc
         st = err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE, "its log still has some");
 out:
     return st;
+}
+
+void group_erase_old_log(struct group *g)
+{
+    slot_no since = tablet_range(g->tablet)->since;
+
+    pthread_mutex_lock(&g->mu);
+    if (atomic_load(&g->erased) < since)
+        atomic_store(&g->erased, since);
+    pthread_mutex_unlock(&g->mu);
+    upkeep_call(g->store->upkeep);
 }

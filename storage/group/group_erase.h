@@ -1,5 +1,5 @@
 /*
- * group_erase.h - erasing a dead range on request.
+ * group_erase.h - erasing, on request, rows that a tablet has no more.
  *
  * A replica removes dead ranges by itself only where the catalog's tablet tells it of them, and keeps the end of its log for ever. Whoever must know that no
  * replica can hand the rows on any more asks each of them.
@@ -17,5 +17,7 @@ struct group_erasure {
 /* Removes a slice of its rows from this replica, and then has the log cut. ST_OK: neither has any; ST_RETRY: not yet. Blocks; any thread but the worker. */
 enum status group_erase(struct group *g, const struct group_erasure *what,
                         struct err *err) MRD_CHECKED;
+/* Has the log cut up to where the tablet's borders last changed. Any thread. */
+void group_erase_old_log(struct group *g);
 
 #endif

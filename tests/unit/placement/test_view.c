@@ -17,8 +17,8 @@ static size_t count_moves(const char *const *starts, size_t n)
     struct topology_tablet tablets[2];
     struct topology_replica replicas[2];
     struct policy us, eu;
-    struct wanted_range wanted[] = {{bytes_str(""), bytes_str("m"), &us, "others", {0}},
-                                    {bytes_str("m"), bytes_str(""), &eu, "people", {0}}};
+    struct wanted_range wanted[] = {{bytes_str(""), bytes_str("m"), &us, "others"},
+                                    {bytes_str("m"), bytes_str(""), &eu, "people"}};
     size_t n_moves = 0;
     struct view v;
 
@@ -88,6 +88,41 @@ static void expect_given(struct view *v, const char *expected)
     assert_string_equal(given, expected);
     assert_false(view_blocked(v, why, sizeof why));
     view_fini(v);
+}
+
+static void log_from_before_a_split_keeps_its_tablet_inside_until_it_is_cut(void **state)
+{
+    struct topology_tablet tablets[] = {
+        {.group = 1, .leader = 1},
+        {.group = 2, .start = bytes_str("m"), .leader = 1, .old_log = true}};
+    struct topology_replica replicas[] = {{.group = 1, .node = 1, .leads = true},
+                                          {.group = 2, .node = 1, .leads = true}};
+    struct policy us, eu;
+    struct wanted_range wanted[] = {{bytes_str(""), bytes_str("m"), &us, "others"},
+                                    {bytes_str("m"), bytes_str(""), &eu, "people"}};
+    struct bytes *keys;
+    char why[160];
+    struct view v;
+
+    (void)state;
+    assert_int_equal(policy_parse(bytes_str("voters (us 1)"), &us, NULL), ST_OK);
+    assert_int_equal(policy_parse(bytes_str("voters (eu 1), residency (eu)"), &eu, NULL), ST_OK);
+    for (int old = 0; old <= 1; old++) {
+        tablets[0].old_log = old;
+        view_init(&v);
+        assert_int_equal(topology_parse(bytes_str(nodes), &v.mem, &v.t, NULL), ST_OK);
+        v.t.tablets = tablets;
+        v.t.replicas = replicas;
+        v.t.n_tablets = v.t.n_replicas = v.n_wanted = 2;
+        v.wanted = wanted;
+        assert_int_equal(view_old_logs(&v, &keys), old);
+        assert_int_equal(
+            view_forbids(&v, 1, (struct pinned_range){.end = wanted[0].end}, 2) != NULL, old);
+        view_plan(&v, 0);
+        assert_int_equal(layout_find(&view_tablet(&v, 1)->is.now, 0) != NULL, old);
+        assert_int_equal(view_blocked(&v, why, sizeof why), old);
+        view_fini(&v);
+    }
 }
 
 static void new_node_gets_its_share_of_what_nobody_has_placed(void **state)
@@ -241,6 +276,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(tablet_that_is_not_cut_yet_takes_no_rows_out_of_their_residency),
+        cmocka_unit_test(log_from_before_a_split_keeps_its_tablet_inside_until_it_is_cut),
         cmocka_unit_test(new_node_gets_its_share_of_what_nobody_has_placed),
         cmocka_unit_test(replica_outside_its_residency_is_named),
         cmocka_unit_test(voter_that_would_have_to_become_a_witness_is_the_reason),

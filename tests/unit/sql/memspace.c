@@ -1132,6 +1132,13 @@ enum status txn_erase(struct txn_space *s, struct txn_erasure *io, const struct 
     return ST_OK;
 }
 
+void txn_erase_old_log(struct txn_space *s, struct bytes key, const struct txn_patience *how)
+{
+    (void)s;
+    (void)key;
+    (void)how;
+}
+
 bool txn_vacate(struct txn_space *s, struct bytes start, struct bytes end,
                 const struct txn_patience *how)
 {

@@ -662,7 +662,7 @@ static void damaged_note_is_no_lack_of_a_residency(void **state)
     row_put_table(&key, 99);
     assert_int_equal(txn_begin(t->space, &(struct txn_options){.mode = TXN_READ_WRITE}, &txn, NULL),
                      ST_OK);
-    assert_int_equal(txn_put(txn, buf_bytes(&key), bytes_str("\2cut"), NULL), ST_OK);
+    assert_int_equal(txn_put(txn, buf_bytes(&key), bytes_str("\3cut"), NULL), ST_OK);
     assert_int_equal(txn_commit_wait(txn, NULL, NULL), ST_OK);
     txn_free(txn);
     buf_fini(&key);
