@@ -324,8 +324,10 @@ void node_close(struct node *n)
         sort_close(n);
     if (n->plan->kind == PLAN_HASHJOIN)
         hashjoin_close(n);
-    if (n->plan->kind == PLAN_AGG)
+    if (n->plan->kind == PLAN_AGG) {
         turns_free(&n->agg.turns);
+        turns_free(&n->agg.late);
+    }
     if (n->plan->kind == PLAN_DISTINCT)
         turns_free(&n->distinct.turns);
     if (n->plan->kind == PLAN_QUERY)

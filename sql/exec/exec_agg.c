@@ -1,7 +1,14 @@
-/* Grouping by hash; aggregates with DISTINCT, ORDER BY and FILTER; summaries that tablets have made. */
+/*
+ * Grouping by hash; aggregates with DISTINCT, ORDER BY and FILTER; summaries that tablets have made.
+ *
+ * Where memory is short the rows of new groups wait for another turn. If aggregates grow with their rows, those of the groups at hand wait as well: such
+ * late rows are added a few groups at a time, in memory that is free again when these have been shown.
+ */
 #include "base/check.h"
 #include "sql/exec/exec_partial.h"
 #include "sql/exec/exec_spill.h"
+
+enum { LATE_SHARE = 16 }; /* of the rows that have filled the memory: so many are added at a time */
 
 /* What one aggregate knows of one group. */
 struct agg_cell {
@@ -10,31 +17,34 @@ struct agg_cell {
     struct row_store ordered; /* ORDER BY: order keys, then arguments */
 };
 
-static enum status step(struct node *n, const struct bx_agg *a, struct agg_cell *cell,
-                        const struct datum *args, struct err *err)
-{
-    return agg_step(a->agg, n->run->o.env, cell->state, args, n->keep_mem, err);
-}
+struct agg_group {
+    size_t at; /* in agg.groups */
+    enum { GROUP_WHOLE, GROUP_HAS_LATE_ROWS, GROUP_TAKES_LATE_ROWS } state;
+    struct agg_group *next; /* in agg.completed */
+    struct agg_cell cells[];
+};
 
 /* True if DISTINCT has met these arguments before. */
-static bool met_before(struct node *n, const struct bx_agg *a, struct agg_cell *cell,
-                       const struct datum *args)
+static bool met_before(const struct bx_agg *a, struct agg_cell *cell, const struct datum *args,
+                       struct arena *mem)
 {
     uint64_t hash = row_hash(args, a->n_args);
     size_t pos = 0;
 
     if (cell->seen == NULL)
-        cell->seen = hash_new(n->keep_mem, a->n_args);
+        cell->seen = hash_new(mem, a->n_args);
+    hash_grow_in(cell->seen, mem);
     if (hash_find(cell->seen, args, hash, &pos) != NULL)
         return true;
-    (void)hash_add(cell->seen, copy_row(args, a->n_args, n->keep_mem), hash);
+    (void)hash_add(cell->seen, copy_row(args, a->n_args, mem), hash);
     return false;
 }
 
-static enum status keep_ordered(struct node *n, const struct bx_agg *a, struct agg_cell *cell,
-                                const struct datum *args, const struct eval *ev, struct err *err)
+static enum status keep_ordered(const struct bx_agg *a, struct agg_cell *cell,
+                                const struct datum *args, const struct eval *ev, struct arena *mem,
+                                struct err *err)
 {
-    struct datum *row = arena_alloc(n->keep_mem, (a->n_order + a->n_args) * sizeof *row);
+    struct datum *row = arena_alloc(mem, (a->n_order + a->n_args) * sizeof *row);
 
     for (size_t i = 0; i < a->n_order; i++) {
         enum status st = bx_eval(a->order[i].key, ev, &row[i], err);
@@ -42,16 +52,16 @@ static enum status keep_ordered(struct node *n, const struct bx_agg *a, struct a
         if (st != ST_OK)
             return st;
         if (!row[i].null)
-            row[i] = datum_copy(&row[i], n->keep_mem);
+            row[i] = datum_copy(&row[i], mem);
     }
     for (size_t i = 0; i < a->n_args; i++)
-        row[a->n_order + i] = args[i].null ? args[i] : datum_copy(&args[i], n->keep_mem);
-    store_add(&cell->ordered, n->keep_mem, row);
+        row[a->n_order + i] = args[i].null ? args[i] : datum_copy(&args[i], mem);
+    store_add(&cell->ordered, mem, row);
     return ST_OK;
 }
 
 static enum status advance(struct node *n, const struct bx_agg *a, struct agg_cell *cell,
-                           struct err *err)
+                           struct arena *mem, struct err *err)
 {
     struct eval ev = node_eval(n);
     struct datum args[AGG_ARGS_MAX];
@@ -66,25 +76,51 @@ static enum status advance(struct node *n, const struct bx_agg *a, struct agg_ce
         TRY(bx_eval_typed(a->args[i], &ev, &args[i], err));
     if (a->n_args > 0 && args[0].null && !a->agg->lax)
         return ST_OK;
-    if (a->distinct && met_before(n, a, cell, args))
+    if (a->distinct && met_before(a, cell, args, mem))
         return ST_OK;
     if (a->n_order > 0)
-        return keep_ordered(n, a, cell, args, &ev, err);
-    TRY(step(n, a, cell, args, err));
+        return keep_ordered(a, cell, args, &ev, mem, err);
+    TRY(agg_step(a->agg, n->run->o.env, cell->state, args, mem, err));
 out:
     return st;
 }
 
-static struct agg_cell *new_cells(struct node *n)
+/* Adds the row at hand to the group, which grows in mem. */
+static enum status advance_all(struct node *n, struct agg_group *g, struct arena *mem,
+                               struct err *err)
 {
     const struct query *q = n->plan->agg.query;
-    struct agg_cell *cells = arena_zalloc(n->keep_mem, (q->n_aggs + 1) * sizeof *cells);
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < q->n_aggs; i++)
+        TRY(advance(n, q->aggs[i], &g->cells[i], mem, err));
+    TRY(check_budget(mem, err));
+out:
+    return st;
+}
+
+/* key: in keep_mem. */
+static struct agg_group *add_group(struct node *n, struct datum *key, uint64_t hash)
+{
+    const struct query *q = n->plan->agg.query;
+    struct agg_group *g = arena_zalloc(n->keep_mem, sizeof *g + q->n_aggs * sizeof *g->cells);
 
     for (size_t i = 0; i < q->n_aggs; i++) {
-        cells[i].state = arena_zalloc(n->keep_mem, q->aggs[i]->agg->state_size + 1);
-        agg_init(q->aggs[i]->agg, cells[i].state);
+        g->cells[i].state = arena_zalloc(n->keep_mem, q->aggs[i]->agg->state_size + 1);
+        agg_init(q->aggs[i]->agg, g->cells[i].state);
     }
-    return cells;
+    g->at = hash_count(n->agg.groups);
+    hash_add(n->agg.groups, key, hash)->payload = g;
+    return g;
+}
+
+static bool groups_grow(const struct query *q)
+{
+    bool grow = false;
+
+    for (size_t i = 0; i < q->n_aggs; i++)
+        grow |= q->aggs[i]->distinct || q->aggs[i]->n_order > 0 || q->aggs[i]->agg->in_order;
+    return grow && q->n_group_keys > 0;
 }
 
 /* A group's key is its keys, and behind them the number of its grouping set if there are any. */
@@ -128,21 +164,25 @@ static enum status next_below(struct node *n, struct err *err)
     return ST_OK;
 }
 
-/* A row from below, or one that has waited for this turn. */
-static enum status next_row(struct node *n, struct err *err)
+/* A row that waits is the slots, and one value more: in agg.row[slots.n]. */
+static enum status read_row(struct node *n, struct spill *rows, struct err *err)
 {
     const struct slot_set *slots = &n->plan->agg.slots;
     enum status st;
 
-    if (n->agg.turns.rows == NULL)
-        return next_below(n, err);
     if (n->agg.row_mem == NULL)
         n->agg.row_mem = run_take(n->run);
     arena_reset(n->agg.row_mem);
-    st = spill_next(n->agg.turns.rows, n->agg.row_mem, n->agg.row, err);
+    st = spill_next(rows, n->agg.row_mem, n->agg.row, err);
     for (size_t i = 0; st == ST_OK && i < slots->n; i++)
         n->frame->slots[slots->slots[i]] = n->agg.row[i];
     return st;
+}
+
+/* A row from below, or one that has waited for this turn. */
+static enum status next_row(struct node *n, struct err *err)
+{
+    return n->agg.turns.rows == NULL ? next_below(n, err) : read_row(n, n->agg.turns.rows, err);
 }
 
 /* The row at hand; or, if there is one, that group of a summary. */
@@ -158,8 +198,21 @@ static enum status put_off(struct node *n, uint64_t hash, struct bytes partial, 
     return turns_put_off(n, &n->agg.turns, slots->n + n->agg.reduces, hash, n->agg.row, err);
 }
 
+/* The row at hand, with the number of its group. */
+static enum status put_late(struct node *n, struct agg_group *g, struct err *err)
+{
+    const struct slot_set *slots = &n->plan->agg.slots;
+    struct datum *at = &n->agg.row[slots->n];
+
+    for (size_t i = 0; i < slots->n; i++)
+        n->agg.row[i] = n->frame->slots[slots->slots[i]];
+    *at = (struct datum){.type = TYPE_INT8, .i = (int64_t)g->at};
+    g->state = GROUP_HAS_LATE_ROWS;
+    return turns_put_off(n, &n->agg.late, slots->n + 1, row_hash(at, 1), n->agg.row, err);
+}
+
 /* The group of that key. NULL: it has to wait for another turn. */
-static struct agg_cell *find_group(struct node *n, const struct datum *key, uint64_t hash)
+static struct agg_group *find_group(struct node *n, const struct datum *key, uint64_t hash)
 {
     size_t pos = 0;
     struct hash_entry *e = hash_find(n->agg.groups, key, hash, &pos);
@@ -168,27 +221,25 @@ static struct agg_cell *find_group(struct node *n, const struct datum *key, uint
         return e->payload;
     if (n->agg.turns.putting_off || spill_wanted(n, hash_growth(n->agg.groups)))
         return NULL;
-    e = hash_add(n->agg.groups, copy_row(key, width_of(n->plan->agg.query), n->keep_mem), hash);
-    e->payload = new_cells(n);
-    return e->payload;
+    return add_group(n, copy_row(key, width_of(n->plan->agg.query), n->keep_mem), hash);
 }
 
 static enum status add_row(struct node *n, struct datum *key, struct err *err)
 {
-    const struct query *q = n->plan->agg.query;
-    struct agg_cell *cells;
+    struct agg_group *g;
     uint64_t hash;
-    enum status st = ST_OK;
+    enum status st;
 
     arena_reset(n->row_mem);
     TRY(eval_group(n, key, err));
-    hash = row_hash(key, width_of(q));
-    cells = find_group(n, key, hash);
-    if (cells == NULL)
+    hash = row_hash(key, width_of(n->plan->agg.query));
+    g = find_group(n, key, hash);
+    if (g == NULL)
         return put_off(n, hash, bytes_of(NULL, 0), err);
-    for (size_t i = 0; i < q->n_aggs; i++)
-        TRY(advance(n, q->aggs[i], &cells[i], err));
-    TRY(check_budget(n->keep_mem, err));
+    if (n->agg.grow && (n->agg.late.putting_off || spill_wanted(n, 0)))
+        return put_late(n, g, err);
+    n->agg.n_added++;
+    TRY(advance_all(n, g, n->keep_mem, err));
 out:
     return st;
 }
@@ -199,7 +250,7 @@ static enum status add_partial(struct node *n, struct bytes group, struct datum 
 {
     const struct query *q = n->plan->agg.query;
     struct agg_partial *partials;
-    struct agg_cell *cells;
+    struct agg_group *g;
     uint64_t hash;
     enum status st = ST_OK;
 
@@ -207,11 +258,11 @@ static enum status add_partial(struct node *n, struct bytes group, struct datum 
     partials = arena_alloc(n->row_mem, (q->n_aggs + 1) * sizeof *partials);
     TRY(partial_get_group(group, q, n->row_mem, key, partials, err));
     hash = row_hash(key, q->n_group_keys);
-    cells = find_group(n, key, hash);
-    if (cells == NULL)
+    g = find_group(n, key, hash);
+    if (g == NULL)
         return put_off(n, hash, group, err);
     for (size_t i = 0; i < q->n_aggs; i++)
-        TRY(agg_combine(q->aggs[i]->agg, cells[i].state, &partials[i], n->keep_mem, err));
+        TRY(agg_combine(q->aggs[i]->agg, g->cells[i].state, &partials[i], n->keep_mem, err));
     TRY(check_budget(n->keep_mem, err));
 out:
     return st;
@@ -266,7 +317,7 @@ static void add_empty(struct node *n)
         for (size_t i = 0; i < q->n_group_keys; i++)
             key[i] = datum_null(q->group_keys[i]->type);
         key[q->n_group_keys] = (struct datum){.type = TYPE_INT4, .i = (int64_t)s};
-        hash_add(n->agg.groups, key, row_hash(key, width))->payload = new_cells(n);
+        (void)add_group(n, key, row_hash(key, width));
     }
 }
 
@@ -279,7 +330,11 @@ static enum status collect(struct node *n, struct err *err)
 
     n->agg.row = arena_alloc(n->keep_mem, (n->plan->agg.slots.n + 1) * sizeof *n->agg.row);
     n->agg.groups = hash_new(n->keep_mem, width);
-    n->agg.at = 0;
+    n->agg.at = n->agg.n_added = 0;
+    n->agg.completed = NULL;
+    turns_free(&n->agg.late);
+    if (n->agg.late_mem != NULL)
+        arena_reset(n->agg.late_mem);
     while ((st = next_row(n, err)) == ST_OK)
         TRY(add_next(n, key, err));
     if (st != ST_NOTFOUND)
@@ -287,6 +342,63 @@ static enum status collect(struct node *n, struct err *err)
     st = ST_OK;
     if (hash_count(n->agg.groups) == 0)
         add_empty(n);
+out:
+    return st;
+}
+
+/* One turn of late rows completes all of their groups if they are few, and otherwise the first one. */
+static enum status collect_late(struct node *n, struct err *err)
+{
+    bool few = spill_count(n->agg.late.rows) <= n->agg.n_added / LATE_SHARE;
+    enum status st;
+
+    if (n->agg.late_mem == NULL)
+        n->agg.late_mem = run_take(n->run);
+    arena_reset(n->agg.late_mem);
+    while ((st = read_row(n, n->agg.late.rows, err)) == ST_OK) {
+        size_t at = (size_t)n->agg.row[n->plan->agg.slots.n].i;
+        struct agg_group *g = hash_at(n->agg.groups, at)->payload;
+
+        if (g->state == GROUP_HAS_LATE_ROWS && (few || n->agg.completed == NULL)) {
+            g->state = GROUP_TAKES_LATE_ROWS;
+            g->next = n->agg.completed;
+            n->agg.completed = g;
+        }
+        arena_reset(n->row_mem);
+        TRY(run_check(n->run, err));
+        TRY(g->state == GROUP_TAKES_LATE_ROWS ? advance_all(n, g, n->agg.late_mem, err)
+                                              : put_late(n, g, err));
+    }
+    st = st == ST_NOTFOUND ? ST_OK : st;
+out:
+    return st;
+}
+
+/* Of each turn those without late rows come first. */
+static enum status next_group(struct node *n, struct agg_group **out, struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (;;) {
+        while (n->agg.at < hash_count(n->agg.groups)) {
+            *out = hash_at(n->agg.groups, n->agg.at++)->payload;
+            if ((*out)->state == GROUP_WHOLE)
+                return ST_OK;
+        }
+        *out = n->agg.completed;
+        if (*out != NULL) {
+            n->agg.completed = (*out)->next;
+            return ST_OK;
+        }
+        if (turns_next(&n->agg.late)) {
+            TRY(collect_late(n, err));
+            continue;
+        }
+        if (!turns_next(&n->agg.turns))
+            return ST_NOTFOUND;
+        arena_reset(n->keep_mem);
+        TRY(collect(n, err));
+    }
 out:
     return st;
 }
@@ -310,11 +422,12 @@ static enum status finish(struct node *n, const struct bx_agg *a, struct agg_cel
     enum status st = ST_OK;
 
     if (cell->ordered.n > 1)
-        TRY(rows_sort(n->run, &cell->ordered, by_order, a, n->keep_mem, err));
+        TRY(rows_sort(n->run, &cell->ordered, by_order, a, n->row_mem, err));
     for (size_t i = 0; i < cell->ordered.n; i++) {
-        TRY(step(n, a, cell, cell->ordered.rows[i] + a->n_order, err));
+        TRY(agg_step(a->agg, n->run->o.env, cell->state, cell->ordered.rows[i] + a->n_order,
+                     n->row_mem, err));
         TRY(run_check(n->run, err));
-        TRY(check_budget(n->keep_mem, err));
+        TRY(check_budget(n->row_mem, err));
     }
     TRY(agg_final(a->agg, n->run->o.env, cell->state, n->row_mem, out, err));
 out:
@@ -330,6 +443,7 @@ enum status agg_next(struct node *n, struct err *err)
     if (!n->started) {
         turns_free(&n->agg.turns);
         n->agg.set = 0;
+        n->agg.grow = groups_grow(q);
         n->agg.reduces = n->child->plan->kind == PLAN_SCAN && partial_is_possible(q) &&
                          scan_reduce_for(n->child, q);
         TRY(collect(n, err));
@@ -338,23 +452,17 @@ enum status agg_next(struct node *n, struct err *err)
     while (!pass) {
         struct eval ev = node_eval(n);
         const struct hash_entry *e;
+        struct agg_group *g;
 
-        if (n->agg.at == hash_count(n->agg.groups)) {
-            if (!turns_next(&n->agg.turns))
-                return ST_NOTFOUND;
-            arena_reset(n->keep_mem);
-            TRY(collect(n, err));
-            continue;
-        }
+        TRY(next_group(n, &g, err));
         arena_reset(n->row_mem);
-        e = hash_at(n->agg.groups, n->agg.at++);
+        e = hash_at(n->agg.groups, g->at);
         for (size_t i = 0; i < q->n_group_keys; i++)
             n->frame->slots[q->group_slots[i]] = e->key[i];
         if (q->n_sets > 0)
             n->frame->slots[q->set_slot] = e->key[q->n_group_keys];
         for (size_t i = 0; i < q->n_aggs; i++)
-            TRY(finish(n, q->aggs[i], &((struct agg_cell *)e->payload)[i],
-                       &n->frame->slots[q->aggs[i]->slot], err));
+            TRY(finish(n, q->aggs[i], &g->cells[i], &n->frame->slots[q->aggs[i]->slot], err));
         TRY(bx_all_true(n->plan->filter, n->plan->n_filter, &ev, &pass, err));
     }
 out:

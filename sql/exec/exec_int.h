@@ -115,6 +115,11 @@ struct node {
             bool reduces; /* rows that wait have one value more: a group of a summary, or NULL */
             struct datum *row;     /* one that waits, or has waited, */
             struct arena *row_mem; /* and its values; NULL until wanted */
+            bool grow;             /* groups do, with their rows */
+            size_t n_added;        /* rows, in this turn, before any was late */
+            struct turns late;
+            struct agg_group *completed; /* by late rows, and not shown yet */
+            struct arena *late_mem;      /* by which these have grown; NULL until wanted */
         } agg;
         struct window_run *window; /* exec_window.h */
         struct {
@@ -272,6 +277,7 @@ struct hash_entry {
     bool flag;
 };
 struct hash_table *hash_new(struct arena *mem, size_t key_width);
+void hash_grow_in(struct hash_table *t, struct arena *mem); /* from now on */
 size_t hash_count(const struct hash_table *t);
 /* Bytes that the table takes at once for one entry more. */
 size_t hash_growth(const struct hash_table *t);

@@ -137,6 +137,11 @@ struct hash_table *hash_new(struct arena *mem, size_t key_width)
     return t;
 }
 
+void hash_grow_in(struct hash_table *t, struct arena *mem)
+{
+    t->mem = mem;
+}
+
 size_t hash_count(const struct hash_table *t)
 {
     return t->n;

@@ -79,6 +79,26 @@ static void sorts_go_on_on_disk(void **state)
     expect_in(m->t, m->s, "ROLLBACK", "");
 }
 
+static void groups_that_grow_take_their_rows_late(void **state)
+{
+    static const char *const keys[] = {"id % 40", "id % 500", "id % 3000",
+                                       "GROUPING SETS (id % 90, -(id % 70) - 1)"};
+    static const char *const aggs[] = {
+        "md5(array_agg(w || w || s)::text), count(*)", "md5(string_agg(w || w || w, s)), sum(n)",
+        "count(DISTINCT w || id)", "percentile_disc(0.5) WITHIN GROUP (ORDER BY w || w || id)",
+        "md5(json_agg(w || id ORDER BY k DESC, id)::text)"};
+    struct small *m = *state;
+    char sql[400];
+
+    for (size_t k = 0; k < sizeof keys / sizeof *keys; k++) {
+        for (size_t a = 0; a < sizeof aggs / sizeof *aggs; a++) {
+            (void)snprintf(sql, sizeof sql, "SELECT min(id), %s FROM big GROUP BY %s ORDER BY 1, 2",
+                           aggs[a], keys[k]);
+            expect_same(m, sql, 200);
+        }
+    }
+}
+
 static void groups_have_their_turns(void **state)
 {
     struct small *m = *state;
@@ -241,6 +261,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(sorts_go_on_on_disk),
         cmocka_unit_test(groups_have_their_turns),
+        cmocka_unit_test(groups_that_grow_take_their_rows_late),
         cmocka_unit_test(rows_to_be_changed_wait_on_disk),
         cmocka_unit_test(narrow_rows_leave_room_for_their_table),
         cmocka_unit_test(joins_go_part_by_part),
