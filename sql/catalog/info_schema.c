@@ -1,6 +1,8 @@
 /* information_schema: what the standard has programs ask, as far as they do. */
+#include "sql/catalog/function.h"
 #include "sql/catalog/pg_int.h"
 #include "sql/catalog/rights.h"
+#include "sql/catalog/roles.h"
 #include "sql/parse/parse.h"
 #include "sql/types/type_name.h"
 
@@ -50,6 +52,11 @@ static void put_names(const struct sink *s, struct datum *cells, const char *sch
     pg_put_text(&cells[0], s->from->env->database);
     pg_put_text(&cells[1], schema);
     pg_put_text(&cells[2], name);
+}
+
+static void put_object(const struct sink *s, struct datum *cells, const struct object *o)
+{
+    put_names(s, cells, catalog_schema_name(s->from->catalog, o->schema), o->name);
 }
 
 /* schemata */
@@ -153,46 +160,45 @@ static enum status fill_views(const struct virtual_source *from, struct virtual_
 
 PG_TABLE(info_columns, INFO_COLUMNS);
 
-static void put_length(struct datum *row, enum sql_type t, int32_t typmod)
+static void put_length(struct datum cells[static 2], enum sql_type t, int32_t typmod)
 {
+    enum { CHARS, BYTES };
     enum { CHAR_BYTES_MAX = 4, TEXT_BYTES_MAX = 1 << 30 };
     int64_t chars = typmod - TYPMOD_HEADER;
 
     if ((t == TYPE_BIT || t == TYPE_VARBIT) && typmod >= 0)
-        put_number(&row[pg_info_columns_character_maximum_length], typmod);
+        put_number(&cells[CHARS], typmod);
     if (t != TYPE_TEXT && t != TYPE_VARCHAR && t != TYPE_BPCHAR)
         return;
-    put_number(&row[pg_info_columns_character_octet_length],
-               typmod < 0 ? TEXT_BYTES_MAX : chars * CHAR_BYTES_MAX);
+    put_number(&cells[BYTES], typmod < 0 ? TEXT_BYTES_MAX : chars * CHAR_BYTES_MAX);
     if (typmod >= 0)
-        put_number(&row[pg_info_columns_character_maximum_length], chars);
+        put_number(&cells[CHARS], chars);
 }
 
-static void put_precision(struct datum *row, enum sql_type t, int32_t typmod)
+static void put_precision(struct datum cells[static 4], enum sql_type t, int32_t typmod)
 {
+    enum { PRECISION, RADIX, SCALE, TIME_PRECISION };
     bool whole = t == TYPE_INT2 || t == TYPE_INT4 || t == TYPE_INT8;
     bool real = t == TYPE_FLOAT4 || t == TYPE_FLOAT8;
 
     if (whole || real) {
-        put_number(&row[pg_info_columns_numeric_precision], t == TYPE_FLOAT4 ? 24
-                                                            : t == TYPE_FLOAT8
-                                                                ? 53
-                                                                : 8 * type_info(t)->wire_len);
-        put_number(&row[pg_info_columns_numeric_precision_radix], 2);
+        put_number(&cells[PRECISION], t == TYPE_FLOAT4   ? 24
+                                      : t == TYPE_FLOAT8 ? 53
+                                                         : 8 * type_info(t)->wire_len);
+        put_number(&cells[RADIX], 2);
     } else if (t == TYPE_NUMERIC) {
-        put_number(&row[pg_info_columns_numeric_precision_radix], 10);
+        put_number(&cells[RADIX], 10);
     }
     if (whole)
-        put_number(&row[pg_info_columns_numeric_scale], 0);
+        put_number(&cells[SCALE], 0);
     if (t == TYPE_NUMERIC && typmod >= 0) {
-        put_number(&row[pg_info_columns_numeric_precision], type_numeric_precision(typmod));
-        put_number(&row[pg_info_columns_numeric_scale], type_numeric_scale(typmod));
+        put_number(&cells[PRECISION], type_numeric_precision(typmod));
+        put_number(&cells[SCALE], type_numeric_scale(typmod));
     }
     if (t == TYPE_DATE)
-        put_number(&row[pg_info_columns_datetime_precision], 0);
+        put_number(&cells[TIME_PRECISION], 0);
     else if (type_info(t)->category == 'D' || t == TYPE_INTERVAL)
-        put_number(&row[pg_info_columns_datetime_precision],
-                   typmod < 0 || t == TYPE_INTERVAL ? 6 : typmod);
+        put_number(&cells[TIME_PRECISION], typmod < 0 || t == TYPE_INTERVAL ? 6 : typmod);
 }
 
 static void put_identity(const struct sink *s, struct datum *row, const struct table *t,
@@ -213,26 +219,34 @@ static void put_identity(const struct sink *s, struct datum *row, const struct t
     put_decimal(s, &row[pg_info_columns_identity_minimum], o->sequence->min);
 }
 
-/* A domain is told of besides the type below it; any other type of the users' is only called by its name. */
-static void put_type(const struct sink *s, struct datum *row, const struct column *c)
+/* data_type, and the three names of the udt. A type of the users' is only called by these. */
+static void put_type(const struct sink *s, struct datum *data_type, struct datum udt[static 3],
+                     enum sql_type type)
 {
     const struct catalog *all = s->from->catalog;
-    bool domain = c->domain != 0 && !c->domain_items;
-    enum sql_type type = domain ? c->type : column_declared_type(c);
     const struct object *o = catalog_object_by_id(all, type_user_id(type));
-    const struct object *d = domain ? catalog_object_by_id(all, c->domain) : NULL;
     const char *name = o == NULL             ? pg_type_name(type, s->out->mem)
                        : type_is_array(type) ? arena_printf(s->out->mem, "_%s", o->name)
                                              : o->name;
 
-    pg_put_text(&row[pg_info_columns_data_type], type_is_array(type) ? "ARRAY"
-                                                 : o != NULL         ? "USER-DEFINED"
-                                                                     : type_info(type)->name);
-    put_names(s, &row[pg_info_columns_udt_catalog],
-              o == NULL ? "pg_catalog" : catalog_schema_name(all, o->schema), name);
-    if (d != NULL)
-        put_names(s, &row[pg_info_columns_domain_catalog], catalog_schema_name(all, d->schema),
-                  d->name);
+    pg_put_text(data_type, type_is_array(type) ? "ARRAY"
+                           : o != NULL         ? "USER-DEFINED"
+                                               : type_info(type)->name);
+    put_names(s, udt, o == NULL ? "pg_catalog" : catalog_schema_name(all, o->schema), name);
+}
+
+/* A domain is told of besides the type below it. */
+static void put_column_type(const struct sink *s, struct datum *row, const struct column *c)
+{
+    bool domain = c->domain != 0 && !c->domain_items;
+
+    put_type(s, &row[pg_info_columns_data_type], &row[pg_info_columns_udt_catalog],
+             domain ? c->type : column_declared_type(c));
+    if (domain)
+        put_object(s, &row[pg_info_columns_domain_catalog],
+                   catalog_object_by_id(s->from->catalog, c->domain));
+    put_length(&row[pg_info_columns_character_maximum_length], c->type, c->typmod);
+    put_precision(&row[pg_info_columns_numeric_precision], c->type, c->typmod);
 }
 
 static struct datum *put_column(const struct sink *s, const char *schema, const char *table,
@@ -244,9 +258,7 @@ static struct datum *put_column(const struct sink *s, const char *schema, const 
     pg_put_text(&row[pg_info_columns_column_name], c->name);
     put_number(&row[pg_info_columns_ordinal_position], position);
     put_yes(&row[pg_info_columns_is_nullable], !c->not_null);
-    put_type(s, row, c);
-    put_length(row, c->type, c->typmod);
-    put_precision(row, c->type, c->typmod);
+    put_column_type(s, row, c);
     put_decimal(s, &row[pg_info_columns_dtd_identifier], position);
     put_yes(&row[pg_info_columns_is_self_referencing], false);
     put_yes(&row[pg_info_columns_is_identity], false);
@@ -567,49 +579,276 @@ static bool takes_part(const struct sink *s, const struct acl_item *a)
            roles_has_rights_of(s->from->catalog, user->role, a->grantor);
 }
 
-static void put_rights(const struct sink *s, const struct object *o, const struct acl_item *a)
+/* Grantor, grantee and the object's names, with which the rows of tables and of columns begin. */
+static void put_grant(const struct sink *s, struct datum *row, const struct object *o,
+                      const struct acl_item *a)
 {
     const struct catalog *c = s->from->catalog;
     const struct func_user *user = s->from->env->user;
 
+    pg_put_text(&row[0], roles_name(c, user, a->grantor));
+    pg_put_text(&row[1], a->grantee == ACL_PUBLIC ? "PUBLIC" : roles_name(c, user, a->grantee));
+    put_object(s, &row[2], o);
+}
+
+static bool is_grantable(const struct object *o, const struct acl_item *a, unsigned right)
+{
+    return (a->options & right) != 0 || a->grantee == o->owner;
+}
+
+static void put_rights(const struct sink *s, const struct object *o, const struct acl_item *a)
+{
     for (unsigned i = 0; rights_name(i) != NULL; i++) {
         struct datum *row;
 
         if ((a->rights & 1u << i) == 0)
             continue;
         row = ROW(s, table_privileges);
-        pg_put_text(&row[pg_info_table_privileges_grantor], roles_name(c, user, a->grantor));
-        pg_put_text(&row[pg_info_table_privileges_grantee],
-                    a->grantee == ACL_PUBLIC ? "PUBLIC" : roles_name(c, user, a->grantee));
-        put_names(s, &row[pg_info_table_privileges_table_catalog],
-                  catalog_schema_name(c, o->schema), o->name);
+        put_grant(s, row, o, a);
         pg_put_text(&row[pg_info_table_privileges_privilege_type], rights_name(i));
-        put_yes(&row[pg_info_table_privileges_is_grantable],
-                (a->options & 1u << i) != 0 || a->grantee == o->owner);
+        put_yes(&row[pg_info_table_privileges_is_grantable], is_grantable(o, a, 1u << i));
         put_yes(&row[pg_info_table_privileges_with_hierarchy], 1u << i == RIGHT_SELECT);
     }
 }
 
-static enum status fill_table_privileges(const struct virtual_source *from,
-                                         struct virtual_rows *out, struct err *err)
+static void table_privileges(const struct sink *s, const struct object *o)
 {
+    struct acl_item room[RIGHTS_DEFAULT_MAX];
+    struct acl list;
+
+    if (o->table == NULL && o->view == NULL)
+        return;
+    list = rights_list(o, room);
+    for (size_t k = 0; k < list.n; k++)
+        if (takes_part(s, &list.items[k]))
+            put_rights(s, o, &list.items[k]);
+}
+
+/* column_privileges and role_column_grants: the same of each column, whether it comes from the table or is its own */
+
+PG_TABLE(info_column_privileges, INFO_COLUMN_PRIVILEGES);
+
+/* The rights that a list has from the same grantor to the same grantee, and that are as grantable. */
+static unsigned listed_alike(const struct object *o, struct acl list, const struct acl_item *a)
+{
+    for (size_t k = 0; k < list.n; k++)
+        if (list.items[k].grantor == a->grantor && list.items[k].grantee == a->grantee)
+            return list.items[k].rights &
+                   (a->grantee == o->owner ? ~0u : ~(list.items[k].options ^ a->options));
+    return 0;
+}
+
+static void put_column_rights(const struct sink *s, const struct object *o, const char *column,
+                              struct acl list, struct acl shown)
+{
+    for (const struct acl_item *a = list.items; a < list.items + list.n; a++) {
+        unsigned rights = a->rights & rights_of_kind(OBJECT_COLUMN) & ~listed_alike(o, shown, a);
+
+        for (unsigned i = 0; rights_name(i) != NULL && takes_part(s, a); i++) {
+            struct datum *row;
+
+            if ((rights & 1u << i) == 0)
+                continue;
+            row = ROW(s, column_privileges);
+            put_grant(s, row, o, a);
+            pg_put_text(&row[pg_info_column_privileges_column_name], column);
+            pg_put_text(&row[pg_info_column_privileges_privilege_type], rights_name(i));
+            put_yes(&row[pg_info_column_privileges_is_grantable], is_grantable(o, a, 1u << i));
+        }
+    }
+}
+
+static void column_privileges(const struct sink *s, const struct object *o)
+{
+    struct acl_item room[RIGHTS_DEFAULT_MAX];
+    struct table table_room;
+    const struct table *t = pg_as_table(o, &table_room);
+
+    for (size_t k = 0; t != NULL && k < t->n_columns; k++) {
+        const struct column *c = &t->columns[k];
+        const struct object *own = rights_column(s->from->catalog, o, c->id);
+        struct acl of_table = rights_list(o, room);
+
+        if (c->hidden)
+            continue;
+        if (of_table.n > 0)
+            put_column_rights(s, o, c->name, of_table, (struct acl){0});
+        if (own != NULL && own->acl != NULL && own->acl->n > 0)
+            put_column_rights(s, o, c->name, *own->acl, of_table);
+    }
+}
+
+PG_TABLE(info_enabled_roles, INFO_ENABLED_ROLES);
+
+static enum status fill_enabled_roles(const struct virtual_source *from, struct virtual_rows *out,
+                                      struct err *err)
+{
+    const struct func_user *user = from->env->user;
     struct sink s = sink_of(from, out);
+    const struct object *o;
 
     (void)err;
-    for (size_t i = 0; i < from->catalog->n_objects; i++) {
-        const struct object *o = from->catalog->by_name[i];
-        struct acl_item room[RIGHTS_DEFAULT_MAX];
-        struct acl list;
-
-        if (o->table == NULL && o->view == NULL)
-            continue;
-        list = rights_list(o, room);
-        for (size_t k = 0; k < list.n; k++)
-            if (takes_part(&s, &list.items[k]))
-                put_rights(&s, o, &list.items[k]);
-    }
+    for (size_t i = 0; (o = roles_next(from->catalog, &i)) != NULL;)
+        if (user == NULL || user->superuser ||
+            roles_has_rights_of(from->catalog, user->role, o->id))
+            pg_put_text(ROW(&s, enabled_roles), o->name);
     return ST_OK;
 }
+
+PG_TABLE(info_view_table_usage, INFO_VIEW_TABLE_USAGE);
+
+static void view_table_usage(const struct sink *s, const struct object *o)
+{
+    for (size_t i = 0; o->view != NULL && i < o->view->n_needs; i++) {
+        const struct object *used =
+            catalog_object_by_id(s->from->catalog, o->view->needs[i].object);
+        struct datum *row;
+
+        if (used == NULL || (used->table == NULL && used->view == NULL))
+            continue;
+        row = ROW(s, view_table_usage);
+        put_object(s, row, o);
+        put_object(s, &row[pg_info_view_table_usage_table_catalog], used);
+    }
+}
+
+PG_TABLE(info_domains, INFO_DOMAINS);
+
+static void domains(const struct sink *s, const struct object *o)
+{
+    const struct domain *d = o->domain;
+    struct datum *row;
+
+    if (d == NULL)
+        return;
+    row = ROW(s, domains);
+    put_object(s, row, o);
+    put_type(s, &row[pg_info_domains_data_type], &row[pg_info_domains_udt_catalog],
+             d->over != 0 ? type_user(TYPE_ENUM, d->over) : d->base);
+    if (d->over == 0 && type_is_array(d->base)) /* PostgreSQL does not say ARRAY here */
+        pg_put_text(&row[pg_info_domains_data_type],
+                    type_user_id(d->base) != 0 ? "USER-DEFINED"
+                                               : arena_strdup(s->out->mem, type_called(d->base).s));
+    if (d->over == 0) {
+        put_length(&row[pg_info_domains_character_maximum_length], d->base, d->typmod);
+        put_precision(&row[pg_info_domains_numeric_precision], d->base, d->typmod);
+    }
+    pg_put_text(&row[pg_info_domains_domain_default], pg_domain_default_text(&s->text, d));
+    put_decimal(s, &row[pg_info_domains_dtd_identifier], 1);
+}
+
+/* routines, parameters: of the users' functions */
+
+PG_TABLE(info_routines, INFO_ROUTINES);
+PG_TABLE(info_parameters, INFO_PARAMETERS);
+
+static void put_specific(const struct sink *s, struct datum *cells, const struct object *o)
+{
+    put_names(s, cells, catalog_schema_name(s->from->catalog, o->schema),
+              arena_printf(s->out->mem, "%s_%u", o->name, pg_oid(o->id)));
+}
+
+static void put_pseudo_type(const struct sink *s, struct datum *data_type,
+                            struct datum udt[static 3], const char *name)
+{
+    pg_put_text(data_type, name);
+    put_names(s, udt, "pg_catalog", name);
+}
+
+static void put_function_type(const struct sink *s, struct datum *data_type,
+                              struct datum udt[static 3], const struct function_type *t)
+{
+    const struct column as_column = {
+        .type = t->type, .domain = t->domain, .domain_items = t->domain_items};
+
+    if (t->rows_of != 0) {
+        pg_put_text(data_type, "USER-DEFINED");
+        put_object(s, udt, catalog_object_by_id(s->from->catalog, t->rows_of));
+    } else if (function_type_is_polymorphic(t->type)) {
+        put_pseudo_type(s, data_type, udt, func_declared(t->type).name);
+    } else {
+        put_type(s, data_type, udt, column_declared_type(&as_column));
+    }
+}
+
+static void routines(const struct sink *s, const struct object *o)
+{
+    const struct function_def *f = o->function;
+    const struct func_user *user = s->from->env->user;
+    struct datum *row, *type, *udt;
+
+    if (f == NULL)
+        return;
+    row = ROW(s, routines);
+    type = &row[pg_info_routines_data_type];
+    udt = &row[pg_info_routines_type_udt_catalog];
+    put_specific(s, row, o);
+    put_object(s, &row[pg_info_routines_routine_catalog], o);
+    pg_put_text(&row[pg_info_routines_routine_type], "FUNCTION");
+    if (f->returns_void)
+        put_pseudo_type(s, type, udt, "void");
+    else
+        put_function_type(s, type, udt, &f->result);
+    put_decimal(s, &row[pg_info_routines_dtd_identifier], 0);
+    pg_put_text(&row[pg_info_routines_routine_body], "SQL");
+    if (user == NULL || user->superuser || rights_owns(s->from->catalog, user->role, o))
+        pg_put_text(&row[pg_info_routines_routine_definition],
+                    f->form == BODY_STRING ? f->body.sql : "");
+    pg_put_text(&row[pg_info_routines_external_language], "SQL");
+    pg_put_text(&row[pg_info_routines_parameter_style], "GENERAL");
+    put_yes(&row[pg_info_routines_is_deterministic], f->options.volatility == 'i');
+    pg_put_text(&row[pg_info_routines_sql_data_access], "MODIFIES");
+    put_yes(&row[pg_info_routines_is_null_call], f->options.strict == 't');
+    put_yes(&row[pg_info_routines_schema_level_routine], true);
+    put_number(&row[pg_info_routines_max_dynamic_result_sets], 0);
+    pg_put_text(&row[pg_info_routines_security_type], "INVOKER");
+    put_yes(&row[pg_info_routines_as_locator], false);
+    put_yes(&row[pg_info_routines_is_udt_dependent], false);
+}
+
+static void parameters(const struct sink *s, const struct object *o)
+{
+    for (size_t i = 0; o->function != NULL && i < o->function->n_args; i++) {
+        const struct function_arg *a = &o->function->args[i];
+        const struct domain value = {
+            .base = a->type.type, .typmod = -1, .default_sql = a->default_sql};
+        struct datum *row = ROW(s, parameters);
+
+        put_specific(s, row, o);
+        put_number(&row[pg_info_parameters_ordinal_position], (int64_t)i + 1);
+        pg_put_text(&row[pg_info_parameters_parameter_mode], !function_arg_goes_out(a)  ? "IN"
+                                                             : function_arg_comes_in(a) ? "INOUT"
+                                                                                        : "OUT");
+        put_yes(&row[pg_info_parameters_is_result], false);
+        put_yes(&row[pg_info_parameters_as_locator], false);
+        pg_put_text(&row[pg_info_parameters_parameter_name], a->name);
+        put_function_type(s, &row[pg_info_parameters_data_type],
+                          &row[pg_info_parameters_udt_catalog], &a->type);
+        put_decimal(s, &row[pg_info_parameters_dtd_identifier], (int64_t)i + 1);
+        pg_put_text(&row[pg_info_parameters_parameter_default],
+                    pg_domain_default_text(&s->text, &value));
+    }
+}
+
+#define FILL_BY_OBJECT(fn)                                                                    \
+    static enum status fill_##fn(const struct virtual_source *from, struct virtual_rows *out, \
+                                 struct err *err)                                             \
+    {                                                                                         \
+        struct sink s = sink_of(from, out);                                                   \
+                                                                                              \
+        (void)err;                                                                            \
+        for (size_t i = 0; i < from->catalog->n_objects; i++)                                 \
+            fn(&s, from->catalog->by_name[i]);                                                \
+        return ST_OK;                                                                         \
+    }
+FILL_BY_OBJECT(table_privileges)
+FILL_BY_OBJECT(column_privileges)
+FILL_BY_OBJECT(view_table_usage)
+FILL_BY_OBJECT(domains)
+FILL_BY_OBJECT(routines)
+FILL_BY_OBJECT(parameters)
+
+PG_TABLE(info_triggers, INFO_TRIGGERS); /* there are none */
 
 #define ENTRY(number, name) \
     PG_ENTRY_IN(number, 'v', "information_schema", #name, info_##name##_columns, fill_##name, 0)
@@ -627,5 +866,15 @@ static const struct pg_table tables[] = {
     ENTRY(13011, table_privileges),
     PG_ENTRY_IN(13012, 'v', "information_schema", "role_table_grants",
                 info_table_privileges_columns, fill_table_privileges, 0),
+    ENTRY(13013, column_privileges),
+    PG_ENTRY_IN(13014, 'v', "information_schema", "role_column_grants",
+                info_column_privileges_columns, fill_column_privileges, 0),
+    ENTRY(13015, enabled_roles),
+    ENTRY(13016, view_table_usage),
+    ENTRY(13017, domains),
+    ENTRY(13018, routines),
+    ENTRY(13019, parameters),
+    PG_ENTRY_IN(13020, 'v', "information_schema", "triggers", info_triggers_columns,
+                pg_fill_nothing, 0),
 };
 const struct pg_tables info_schema = {tables, sizeof tables / sizeof tables[0]};

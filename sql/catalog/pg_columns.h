@@ -560,6 +560,126 @@
     C(info_table_privileges, is_grantable, VARCHAR)                                               \
     C(info_table_privileges, with_hierarchy, VARCHAR)
 
+#define INFO_COLUMN_PRIVILEGES(C)                                                                 \
+    C(info_column_privileges, grantor, NAME) C(info_column_privileges, grantee, NAME)             \
+    C(info_column_privileges, table_catalog, NAME) C(info_column_privileges, table_schema, NAME)  \
+    C(info_column_privileges, table_name, NAME) C(info_column_privileges, column_name, NAME)      \
+    C(info_column_privileges, privilege_type, VARCHAR)                                            \
+    C(info_column_privileges, is_grantable, VARCHAR)
+
+#define INFO_ROUTINES(C)                                                                          \
+    C(info_routines, specific_catalog, NAME) C(info_routines, specific_schema, NAME)              \
+    C(info_routines, specific_name, NAME) C(info_routines, routine_catalog, NAME)                 \
+    C(info_routines, routine_schema, NAME) C(info_routines, routine_name, NAME)                   \
+    C(info_routines, routine_type, VARCHAR) C(info_routines, module_catalog, NAME)                \
+    C(info_routines, module_schema, NAME) C(info_routines, module_name, NAME)                     \
+    C(info_routines, udt_catalog, NAME) C(info_routines, udt_schema, NAME)                        \
+    C(info_routines, udt_name, NAME) C(info_routines, data_type, VARCHAR)                         \
+    C(info_routines, character_maximum_length, INT4)                                              \
+    C(info_routines, character_octet_length, INT4) C(info_routines, character_set_catalog, NAME)  \
+    C(info_routines, character_set_schema, NAME) C(info_routines, character_set_name, NAME)       \
+    C(info_routines, collation_catalog, NAME) C(info_routines, collation_schema, NAME)            \
+    C(info_routines, collation_name, NAME) C(info_routines, numeric_precision, INT4)              \
+    C(info_routines, numeric_precision_radix, INT4) C(info_routines, numeric_scale, INT4)         \
+    C(info_routines, datetime_precision, INT4) C(info_routines, interval_type, VARCHAR)           \
+    C(info_routines, interval_precision, INT4) C(info_routines, type_udt_catalog, NAME)           \
+    C(info_routines, type_udt_schema, NAME) C(info_routines, type_udt_name, NAME)                 \
+    C(info_routines, scope_catalog, NAME) C(info_routines, scope_schema, NAME)                    \
+    C(info_routines, scope_name, NAME) C(info_routines, maximum_cardinality, INT4)                \
+    C(info_routines, dtd_identifier, NAME) C(info_routines, routine_body, VARCHAR)                \
+    C(info_routines, routine_definition, VARCHAR) C(info_routines, external_name, VARCHAR)        \
+    C(info_routines, external_language, VARCHAR) C(info_routines, parameter_style, VARCHAR)       \
+    C(info_routines, is_deterministic, VARCHAR) C(info_routines, sql_data_access, VARCHAR)        \
+    C(info_routines, is_null_call, VARCHAR) C(info_routines, sql_path, VARCHAR)                   \
+    C(info_routines, schema_level_routine, VARCHAR)                                               \
+    C(info_routines, max_dynamic_result_sets, INT4)                                               \
+    C(info_routines, is_user_defined_cast, VARCHAR)                                               \
+    C(info_routines, is_implicitly_invocable, VARCHAR) C(info_routines, security_type, VARCHAR)   \
+    C(info_routines, to_sql_specific_catalog, NAME)                                               \
+    C(info_routines, to_sql_specific_schema, NAME) C(info_routines, to_sql_specific_name, NAME)   \
+    C(info_routines, as_locator, VARCHAR) C(info_routines, created, TIMESTAMPTZ)                  \
+    C(info_routines, last_altered, TIMESTAMPTZ) C(info_routines, new_savepoint_level, VARCHAR)    \
+    C(info_routines, is_udt_dependent, VARCHAR)                                                   \
+    C(info_routines, result_cast_from_data_type, VARCHAR)                                         \
+    C(info_routines, result_cast_as_locator, VARCHAR)                                             \
+    C(info_routines, result_cast_char_max_length, INT4)                                           \
+    C(info_routines, result_cast_char_octet_length, INT4)                                         \
+    C(info_routines, result_cast_char_set_catalog, NAME)                                          \
+    C(info_routines, result_cast_char_set_schema, NAME)                                           \
+    C(info_routines, result_cast_char_set_name, NAME)                                             \
+    C(info_routines, result_cast_collation_catalog, NAME)                                         \
+    C(info_routines, result_cast_collation_schema, NAME)                                          \
+    C(info_routines, result_cast_collation_name, NAME)                                            \
+    C(info_routines, result_cast_numeric_precision, INT4)                                         \
+    C(info_routines, result_cast_numeric_precision_radix, INT4)                                   \
+    C(info_routines, result_cast_numeric_scale, INT4)                                             \
+    C(info_routines, result_cast_datetime_precision, INT4)                                        \
+    C(info_routines, result_cast_interval_type, VARCHAR)                                          \
+    C(info_routines, result_cast_interval_precision, INT4)                                        \
+    C(info_routines, result_cast_type_udt_catalog, NAME)                                          \
+    C(info_routines, result_cast_type_udt_schema, NAME)                                           \
+    C(info_routines, result_cast_type_udt_name, NAME)                                             \
+    C(info_routines, result_cast_scope_catalog, NAME)                                             \
+    C(info_routines, result_cast_scope_schema, NAME)                                              \
+    C(info_routines, result_cast_scope_name, NAME)                                                \
+    C(info_routines, result_cast_maximum_cardinality, INT4)                                       \
+    C(info_routines, result_cast_dtd_identifier, NAME)
+
+#define INFO_PARAMETERS(C)                                                                        \
+    C(info_parameters, specific_catalog, NAME) C(info_parameters, specific_schema, NAME)          \
+    C(info_parameters, specific_name, NAME) C(info_parameters, ordinal_position, INT4)            \
+    C(info_parameters, parameter_mode, VARCHAR) C(info_parameters, is_result, VARCHAR)            \
+    C(info_parameters, as_locator, VARCHAR) C(info_parameters, parameter_name, NAME)              \
+    C(info_parameters, data_type, VARCHAR) C(info_parameters, character_maximum_length, INT4)     \
+    C(info_parameters, character_octet_length, INT4)                                              \
+    C(info_parameters, character_set_catalog, NAME)                                               \
+    C(info_parameters, character_set_schema, NAME) C(info_parameters, character_set_name, NAME)   \
+    C(info_parameters, collation_catalog, NAME) C(info_parameters, collation_schema, NAME)        \
+    C(info_parameters, collation_name, NAME) C(info_parameters, numeric_precision, INT4)          \
+    C(info_parameters, numeric_precision_radix, INT4) C(info_parameters, numeric_scale, INT4)     \
+    C(info_parameters, datetime_precision, INT4) C(info_parameters, interval_type, VARCHAR)       \
+    C(info_parameters, interval_precision, INT4) C(info_parameters, udt_catalog, NAME)            \
+    C(info_parameters, udt_schema, NAME) C(info_parameters, udt_name, NAME)                       \
+    C(info_parameters, scope_catalog, NAME) C(info_parameters, scope_schema, NAME)                \
+    C(info_parameters, scope_name, NAME) C(info_parameters, maximum_cardinality, INT4)            \
+    C(info_parameters, dtd_identifier, NAME) C(info_parameters, parameter_default, VARCHAR)
+
+#define INFO_DOMAINS(C)                                                                           \
+    C(info_domains, domain_catalog, NAME) C(info_domains, domain_schema, NAME)                    \
+    C(info_domains, domain_name, NAME) C(info_domains, data_type, VARCHAR)                        \
+    C(info_domains, character_maximum_length, INT4) C(info_domains, character_octet_length, INT4) \
+    C(info_domains, character_set_catalog, NAME) C(info_domains, character_set_schema, NAME)      \
+    C(info_domains, character_set_name, NAME) C(info_domains, collation_catalog, NAME)            \
+    C(info_domains, collation_schema, NAME) C(info_domains, collation_name, NAME)                 \
+    C(info_domains, numeric_precision, INT4) C(info_domains, numeric_precision_radix, INT4)       \
+    C(info_domains, numeric_scale, INT4) C(info_domains, datetime_precision, INT4)                \
+    C(info_domains, interval_type, VARCHAR) C(info_domains, interval_precision, INT4)             \
+    C(info_domains, domain_default, VARCHAR) C(info_domains, udt_catalog, NAME)                   \
+    C(info_domains, udt_schema, NAME) C(info_domains, udt_name, NAME)                             \
+    C(info_domains, scope_catalog, NAME) C(info_domains, scope_schema, NAME)                      \
+    C(info_domains, scope_name, NAME) C(info_domains, maximum_cardinality, INT4)                  \
+    C(info_domains, dtd_identifier, NAME)
+
+#define INFO_ENABLED_ROLES(C)                                                                     \
+    C(info_enabled_roles, role_name, NAME)
+
+#define INFO_VIEW_TABLE_USAGE(C)                                                                  \
+    C(info_view_table_usage, view_catalog, NAME) C(info_view_table_usage, view_schema, NAME)      \
+    C(info_view_table_usage, view_name, NAME) C(info_view_table_usage, table_catalog, NAME)       \
+    C(info_view_table_usage, table_schema, NAME) C(info_view_table_usage, table_name, NAME)
+
+#define INFO_TRIGGERS(C)                                                                          \
+    C(info_triggers, trigger_catalog, NAME) C(info_triggers, trigger_schema, NAME)                \
+    C(info_triggers, trigger_name, NAME) C(info_triggers, event_manipulation, VARCHAR)            \
+    C(info_triggers, event_object_catalog, NAME) C(info_triggers, event_object_schema, NAME)      \
+    C(info_triggers, event_object_table, NAME) C(info_triggers, action_order, INT4)               \
+    C(info_triggers, action_condition, VARCHAR) C(info_triggers, action_statement, VARCHAR)       \
+    C(info_triggers, action_orientation, VARCHAR) C(info_triggers, action_timing, VARCHAR)        \
+    C(info_triggers, action_reference_old_table, NAME)                                            \
+    C(info_triggers, action_reference_new_table, NAME)                                            \
+    C(info_triggers, action_reference_old_row, NAME)                                              \
+    C(info_triggers, action_reference_new_row, NAME) C(info_triggers, created, TIMESTAMPTZ)
+
 #define INFO_TABLE_CONSTRAINTS(C)                                                                 \
     C(info_table_constraints, constraint_catalog, NAME)                                           \
     C(info_table_constraints, constraint_schema, NAME)                                            \

@@ -47,6 +47,10 @@ static inline bool pg_wants(const struct virtual_source *from, uint32_t oid)
     return from->only == 0 || from->only == oid;
 }
 
+/* Of tables that are always empty. */
+enum status pg_fill_nothing(const struct virtual_source *from, struct virtual_rows *out,
+                            struct err *err);
+
 /* A new row: numbers 0, flags false, names empty; what else there is, is NULL. */
 struct datum *pg_row(struct virtual_rows *out, const struct virtual_column *columns);
 #define PG_ROW(out, name) pg_row(out, name##_columns)
