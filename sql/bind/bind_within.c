@@ -1,6 +1,6 @@
 /*
  * WITHIN GROUP: percentile_disc(p) WITHIN GROUP (ORDER BY x) is percentile_disc(array_agg(x ORDER BY x), p): see func_pick.c. rank(a, b) and its like
- * get such an array for each key: see func_rank.h.
+ * get such an array of rows: see func_rank.h.
  */
 #include "sql/bind/bind_int.h"
 #include "sql/func/func_rank.h"
@@ -22,12 +22,12 @@ static struct expr *call_of(struct binder *b, const struct expr *e, const char *
     return call;
 }
 
-/* The values of key i, in the order of all keys. */
-static struct expr *values_of(struct binder *b, const struct expr *e, size_t i)
+/* What the group's rows give for `value`, in their order. */
+static struct expr *values_of(struct binder *b, const struct expr *e, struct expr *value)
 {
     struct expr *values = call_of(b, e, "array_agg", 1);
 
-    values->func.args.items[0] = e->func.order_by.items[i].expr;
+    values->func.args.items[0] = value;
     values->func.order_by = e->func.order_by;
     values->func.filter = e->func.filter;
     return values;
@@ -39,32 +39,38 @@ static enum status bind_pick(struct binder *b, struct block *k, const struct exp
     const struct expr_func *f = &e->func;
     struct expr *call = call_of(b, e, f->name, f->args.n + 1);
 
-    call->func.args.items[0] = values_of(b, e, 0);
+    call->func.args.items[0] = values_of(b, e, f->order_by.items[0].expr);
     if (f->args.n > 0)
         memcpy(call->func.args.items + 1, f->args.items, f->args.n * sizeof *f->args.items);
     return bind_func(b, k, call, out, err);
 }
 
-/* Fills the RANK_ARGS arguments that are about key i. */
-static enum status bind_rank_key(struct binder *b, struct block *k, const struct expr *e, size_t i,
-                                 struct bx **args, struct err *err)
+static struct expr *row_of_keys(struct binder *b, const struct expr *e)
 {
-    const struct sort_item *s = &e->func.order_by.items[i];
-    enum sql_type types[2], type;
+    const struct sort_list *keys = &e->func.order_by;
+    struct expr *row = arena_alloc(b->mem, sizeof *row);
+
+    *row = (struct expr){.kind = EXPR_ROW, .pos = e->pos, .depth = e->depth};
+    row->list = (struct expr_list){arena_alloc(b->mem, keys->n * sizeof(struct expr *)), keys->n};
+    for (size_t i = 0; i < keys->n; i++)
+        row->list.items[i] = keys->items[i].expr;
+    return row;
+}
+
+/* Fills the RANK_ARGS arguments that are about one key. */
+static enum status bind_rank_key(struct binder *b, struct block *k, const struct expr *value,
+                                 const struct bx_sort *key, struct bx **args, struct err *err)
+{
+    enum sql_type type;
     enum status st = ST_OK;
 
-    TRY(bind_expr(b, k, e->func.args.items[i], &args[RANK_VALUE], err));
-    TRY(bind_expr(b, k, values_of(b, e, i), &args[RANK_OTHERS], err));
-    if (type_is_array(args[RANK_VALUE]->type))
-        return bind_unsupported(err, s->expr->pos, "ranking an array");
-    types[0] = type_item_of(args[RANK_OTHERS]->type);
-    types[1] = args[RANK_VALUE]->type;
-    TRY(type_common(types, 2, "WITHIN GROUP", args[RANK_VALUE]->pos, &type, err));
+    TRY(bind_expr(b, k, value, &args[RANK_VALUE], err));
+    TRY(type_common((enum sql_type[]){key->key->type, args[RANK_VALUE]->type}, 2, "WITHIN GROUP",
+                    value->pos, &type, err));
     TRY(coerce(b, args[RANK_VALUE], type, CAST_IMPLICIT, &args[RANK_VALUE], err));
-    TRY(coerce(b, args[RANK_OTHERS], type_array_of(type), CAST_IMPLICIT, &args[RANK_OTHERS], err));
-    args[RANK_DESC] = bx_const(b, datum_bool(s->desc), 0);
-    args[RANK_NULLS_FIRST] =
-        bx_const(b, datum_bool(s->nulls == NULLS_DEFAULT ? s->desc : s->nulls == NULLS_FIRST), 0);
+    TRY(check_records_compare(b, key->key, args[RANK_VALUE], err));
+    args[RANK_DESC] = bx_const(b, datum_bool(key->desc), 0);
+    args[RANK_NULLS_FIRST] = bx_const(b, datum_bool(key->nulls_first), 0);
 out:
     return st;
 }
@@ -74,6 +80,7 @@ static enum status bind_rank(struct binder *b, struct block *k, const struct exp
 {
     size_t n = e->func.order_by.n;
     struct bx *call = bx_new(b, BX_FUNC, func->result, e->pos);
+    struct bx_sort *keys;
     enum status st = ST_OK;
 
     if (e->func.args.n != n || n > FUNC_USER_ARGS_MAX) {
@@ -85,10 +92,13 @@ static enum status bind_rank(struct binder *b, struct block *k, const struct exp
         return err_position(err, e->pos);
     }
     call->func.func = func;
-    call->func.n = n * RANK_ARGS;
+    call->func.n = 1 + n * RANK_ARGS;
     call->func.args = arena_alloc(b->mem, call->func.n * sizeof *call->func.args);
+    TRY(bind_expr(b, k, values_of(b, e, row_of_keys(b, e)), &call->func.args[0], err));
+    TRY(bind_sorts(b, k, &e->func.order_by, &keys, err));
     for (size_t i = 0; i < n; i++)
-        TRY(bind_rank_key(b, k, e, i, call->func.args + i * RANK_ARGS, err));
+        TRY(bind_rank_key(b, k, e->func.args.items[i], &keys[i],
+                          call->func.args + 1 + i * RANK_ARGS, err));
     *out = call;
 out:
     return st;

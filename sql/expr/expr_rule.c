@@ -663,7 +663,7 @@ static bool print_within(struct printer *p, const struct bx *e)
 {
     const char *name = e->func.func->name;
     bool ranks = func_rank(name) == e->func.func;
-    const struct bx *values = e->func.n > 0 ? operand(e->func.args[ranks ? RANK_OTHERS : 0]) : NULL;
+    const struct bx *values = e->func.n > 0 ? operand(e->func.args[0]) : NULL;
 
     if (values == NULL || values->kind != BX_AGG ||
         strcmp(values->agg->agg->name, "array_agg") != 0 ||
@@ -671,8 +671,8 @@ static bool print_within(struct printer *p, const struct bx *e)
         return false;
     put(p, name);
     put(p, "(");
-    for (size_t i = 0; ranks && i < e->func.n; i += RANK_ARGS) {
-        put(p, i > 0 ? ", " : "");
+    for (size_t i = 1; ranks && i < e->func.n; i += RANK_ARGS) {
+        put(p, i > 1 ? ", " : "");
         print(p, e->func.args[i + RANK_VALUE], true);
     }
     if (!ranks)

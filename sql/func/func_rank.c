@@ -4,6 +4,8 @@
 
 #include "sql/func/func_int.h"
 #include "sql/types/array.h"
+#include "sql/types/cast.h"
+#include "sql/types/record.h"
 
 /* Of the other rows. */
 struct standing {
@@ -11,80 +13,72 @@ struct standing {
     int64_t n_groups_before; /* equal ones count once */
 };
 
-static int compare_rows(const struct datum *a, const struct datum *b, const struct datum *args,
-                        size_t n_keys)
+/* *out is negative if the other row comes first. keys: the arguments behind the array. */
+static enum status compare(const struct func_env *env, const struct datum *other,
+                           const struct datum *keys, struct arena *mem, int *out, struct err *err)
 {
-    int c = 0;
+    struct record_iter it;
+    struct record_field f;
+    enum status st = ST_OK;
 
-    for (size_t i = 0; c == 0 && i < n_keys; i++, args += RANK_ARGS) {
-        if (a[i].null || b[i].null)
-            c = args[RANK_NULLS_FIRST].b ? b[i].null - a[i].null : a[i].null - b[i].null;
-        else
-            c = args[RANK_DESC].b ? datum_cmp(&b[i], &a[i]) : datum_cmp(&a[i], &b[i]);
+    record_open(other, &it);
+    for (*out = 0; *out == 0 && record_next(&it, mem, &f); keys += RANK_ARGS) {
+        const struct datum *own = &keys[RANK_VALUE];
+
+        if (f.value.null || own->null) {
+            *out = keys[RANK_NULLS_FIRST].b ? own->null - f.value.null : f.value.null - own->null;
+            continue;
+        }
+        if (f.value.type != own->type)
+            TRY(cast_run(cast_find(f.value.type, own->type, CAST_IMPLICIT), env, &f.value, mem,
+                         &f.value, err));
+        *out = keys[RANK_DESC].b ? datum_cmp(own, &f.value) : datum_cmp(&f.value, own);
     }
-    return c;
+out:
+    return st;
 }
 
-static struct standing stand(const struct datum *args, size_t n, struct arena *mem)
+static enum status stand(const struct func_env *env, const struct datum *args, struct arena *mem,
+                         struct standing *out, struct err *err)
 {
-    size_t n_keys = n / RANK_ARGS;
-    struct array_iter *others = arena_alloc(mem, n_keys * sizeof *others);
-    struct datum *own = arena_alloc(mem, 3 * n_keys * sizeof *own), *row = own + n_keys,
-                 *last = row + n_keys;
-    struct standing s = {0};
+    struct array_iter others;
+    struct datum row, last = {0};
+    enum status st = ST_OK;
 
-    if (args[RANK_OTHERS].null)
-        return s;
-    for (size_t i = 0; i < n_keys; i++) {
-        own[i] = args[i * RANK_ARGS + RANK_VALUE];
-        array_open(&args[i * RANK_ARGS + RANK_OTHERS], &others[i]);
+    *out = (struct standing){0};
+    if (args[0].null)
+        return ST_OK;
+    array_open(&args[0], &others);
+    out->n_all = (int64_t)others.n;
+    for (int c = 0; c <= 0 && array_next(&others, mem, &row); last = row) {
+        TRY(compare(env, &row, args + 1, mem, &c, err));
+        out->n_groups_before += c < 0 && (out->n_before == 0 || datum_cmp(&row, &last) != 0);
+        out->n_before += c < 0;
+        out->n_equal += c == 0;
     }
-    s.n_all = (int64_t)others[0].n;
-    for (int c = 0; c <= 0 && others[0].at < others[0].n;) {
-        for (size_t i = 0; i < n_keys; i++)
-            (void)array_next(&others[i], mem, &row[i]); /* all are as long */
-        c = compare_rows(row, own, args, n_keys);
-        s.n_groups_before +=
-            c < 0 && (s.n_before == 0 || compare_rows(row, last, args, n_keys) != 0);
-        s.n_before += c < 0;
-        s.n_equal += c == 0;
-        memcpy(last, row, n_keys * sizeof *row);
+out:
+    return st;
+}
+
+#define RANKING(fname, result)                           \
+    static enum status fname(FUNC_ARGS)                  \
+    {                                                    \
+        struct standing s;                               \
+        enum status st = stand(env, args, mem, &s, err); \
+                                                         \
+        (void)n;                                         \
+        return st == ST_OK ? result : st;                \
     }
-    return s;
-}
-
-static enum status rank(FUNC_ARGS)
-{
-    FUNC_UNUSED;
-    return func_put_int(TYPE_INT8, stand(args, n, mem).n_before + 1, out);
-}
-
-static enum status dense_rank(FUNC_ARGS)
-{
-    FUNC_UNUSED;
-    return func_put_int(TYPE_INT8, stand(args, n, mem).n_groups_before + 1, out);
-}
-
-static enum status percent_rank(FUNC_ARGS)
-{
-    struct standing s = stand(args, n, mem);
-
-    FUNC_UNUSED;
-    return func_put_double(s.n_all == 0 ? 0 : (double)s.n_before / (double)s.n_all, out);
-}
-
-static enum status cume_dist(FUNC_ARGS)
-{
-    struct standing s = stand(args, n, mem);
-
-    FUNC_UNUSED;
-    return func_put_double((double)(s.n_before + s.n_equal + 1) / (double)(s.n_all + 1), out);
-}
+RANKING(rank, func_put_int(TYPE_INT8, s.n_before + 1, out))
+RANKING(dense_rank, func_put_int(TYPE_INT8, s.n_groups_before + 1, out))
+RANKING(percent_rank, func_put_double(s.n_all == 0 ? 0 : (double)s.n_before / (double)s.n_all, out))
+RANKING(cume_dist,
+        func_put_double((double)(s.n_before + s.n_equal + 1) / (double)(s.n_all + 1), out))
 
 #define RANK(fn, r)                                                                               \
     {                                                                                             \
         .name = #fn, .n_args = 1, .args = {FUNC_ANY}, .result = r, .lax = true, .variadic = true, \
-        .call = fn                                                                                \
+        .volatility = FUNC_STABLE, .call = fn                                                     \
     }
 
 const struct func *func_rank(const char *name)

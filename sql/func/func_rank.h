@@ -8,8 +8,9 @@
 
 #include "sql/func/func.h"
 
-/* For each key they take the row's value, an array of the others' (sorted by all keys; NULL: there are none), and two booleans. */
-enum { RANK_VALUE, RANK_OTHERS, RANK_DESC, RANK_NULLS_FIRST, RANK_ARGS };
+/* They take the keys of the other rows as a sorted array of records (NULL: there are none); then for each key the row's own value, to whose type
+ * those of the others can be cast, and two booleans. */
+enum { RANK_VALUE, RANK_DESC, RANK_NULLS_FIRST, RANK_ARGS };
 
 /* NULL: none has this name. */
 const struct func *func_rank(const char *name);

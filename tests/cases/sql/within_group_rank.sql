@@ -9,6 +9,9 @@ SELECT points, rank(points * 4) WITHIN GROUP (ORDER BY id) FROM score GROUP BY p
 SELECT rank(1) WITHIN GROUP (ORDER BY id), dense_rank(1) WITHIN GROUP (ORDER BY id), percent_rank(1) WITHIN GROUP (ORDER BY id),
     cume_dist(1) WITHIN GROUP (ORDER BY id) FROM score WHERE false;
 SELECT x, (SELECT rank(x) WITHIN GROUP (ORDER BY id) FROM score) FROM (VALUES (0), (7), (99)) v (x);
+SELECT rank('{2,1}') WITHIN GROUP (ORDER BY ARRAY[points, id]), rank('b') WITHIN GROUP (ORDER BY 'a'),
+    rank('{2.5}'::numeric[]) WITHIN GROUP (ORDER BY ARRAY[id]) FROM score;
+SELECT rank(1) WITHIN GROUP (ORDER BY ARRAY[id]) FROM score;
 SELECT rank(id) WITHIN GROUP (ORDER BY id) FROM score;
 SELECT rank(1, 2) WITHIN GROUP (ORDER BY id) FROM score;
 SELECT rank(1) WITHIN GROUP (ORDER BY team) FROM score;
