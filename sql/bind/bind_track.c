@@ -144,6 +144,11 @@ static enum status add_cycle(const struct term *t, const struct cte_cycle *c, st
     enum status st = ST_OK;
 
     TRY(list_columns(t, "cycle", &c->columns, &columns, err));
+    for (size_t i = 0; i < c->columns.n; i++) {
+        size_t place = place_among(t->w->names, t->n_own, c->columns.items[i].name);
+
+        TRY(need_order(t->k->query->targets[place]->type, err));
+    }
     if (!t->first) {
         TRY(stop_at_mark(t, c, err));
         closes = arena_printf(t->b->mem, "ROW(%s) = ANY (c%zu)", columns, next_place(t) + 1);
