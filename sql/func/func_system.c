@@ -127,11 +127,6 @@ static enum status collation_for(FUNC_ARGS)
     return ST_OK;
 }
 
-/* It may wait for a block of numbers, and its answer is the session's: no plan is to compute it ahead or elsewhere. */
-#define TXID(fname, fn)                                                             \
-    {                                                                               \
-        .name = fname, .result = TYPE_INT8, .volatility = FUNC_VOLATILE, .call = fn \
-    }
 #define F0(fname, r, fn)                                                  \
     {                                                                     \
         .name = fname, .result = r, .volatility = FUNC_STABLE, .call = fn \
@@ -152,10 +147,10 @@ static const struct func table[] = {
     F0("inet_client_port", TYPE_INT4, client_port),
     F0("inet_server_addr", TYPE_TEXT, server_host),
     F0("inet_server_port", TYPE_INT4, server_port),
-    TXID("txid_current", txid),
-    TXID("txid_current_if_assigned", txid_if_assigned),
-    TXID("pg_current_xact_id", txid),
-    TXID("pg_current_xact_id_if_assigned", txid_if_assigned),
+    F0("txid_current", TYPE_INT8, txid),
+    F0("txid_current_if_assigned", TYPE_INT8, txid_if_assigned),
+    F0("pg_current_xact_id", TYPE_INT8, txid),
+    F0("pg_current_xact_id_if_assigned", TYPE_INT8, txid_if_assigned),
     {.name = "pg_collation_for",
      .n_args = 1,
      .args = {FUNC_ANY},

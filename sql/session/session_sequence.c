@@ -218,7 +218,7 @@ static const char *schema(void *arg, size_t i)
 
 static bool has_written(const struct session *s)
 {
-    for (size_t i = 0; i < s->n_used; i++) {
+    for (size_t i = 0; s->txn != NULL && i < s->n_used; i++) {
         if (s->used[i].written)
             return true;
     }
@@ -231,9 +231,6 @@ enum status session_txn_number(void *session, bool assign, int64_t *out, struct 
     struct txn_patience how = session_patience(s);
     enum status st = ST_OK;
 
-    if (s->txn == NULL) /* a schema change by itself, the arguments of EXECUTE */
-        return assign ? sequence_next(s->db->sequences, &sequence_of_txns, &how, out, err)
-                      : ST_NOTFOUND;
     if (s->txn_number == 0 && !assign && !has_written(s))
         return ST_NOTFOUND;
     if (s->txn_number == 0)

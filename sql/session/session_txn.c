@@ -43,6 +43,8 @@ void session_start_clock(struct session *s)
 
     s->deadline_mono_ns = timeout > 0 ? mono_now() + timeout : 0;
     s->env.deadline_mono_ns = s->deadline_mono_ns;
+    if (s->txn == NULL) /* a schema change has a transaction that the session does not see */
+        s->txn_number = 0;
     session_follow_roles(s);
 }
 
