@@ -290,6 +290,7 @@ struct bytes request_key(const struct request *rq, bool *out_below)
     case REQUEST_POINT:
     case REQUEST_REACHED:
     case REQUEST_STANDS:
+    case REQUEST_GATEWAYS:
     case REQUEST_KIND_END:
         break;
     }
@@ -321,7 +322,7 @@ static void note_writes(struct leader *l, const struct leader_commit *c)
 {
     size_t i;
 
-    if (!c->background && load_count(leader_load(l), LOAD_WRITE, c->n_writes, &i))
+    if (load_count(leader_load(l), LOAD_WRITE, c->n_writes, &i))
         load_sample(leader_load(l), c->writes[i].key);
 }
 
@@ -356,6 +357,8 @@ static enum status run(struct leader *l, struct request *rq, struct answer *a,
         return run_outcome(l, rq, a, w, err);
     case REQUEST_LEASE:
         return leader_schema_lease(l, rq->ref.gateway, w, &a->lease, err);
+    case REQUEST_GATEWAYS:
+        return leader_await_gateways(l, rq->t, w, err);
     case REQUEST_CLOSE:
         return leader_close(l, rq->t, w, err);
     case REQUEST_DIGEST:
@@ -410,6 +413,8 @@ enum status request_run(struct leader *l, struct request *rq, struct answer *a,
 
     leader_begin(w);
     rq->group = group_number(leader_group(l));
+    if (rq->background)
+        return run(l, rq, a, w, err);
     if (rq->kind == REQUEST_COMMIT || rq->kind == REQUEST_PREPARE || rq->kind == REQUEST_INTENTS)
         note_writes(l, &rq->commit);
     st = run(l, rq, a, w, err);

@@ -304,7 +304,7 @@ enum status txn_forgotten(struct txn *t, enum txn_lock lock, size_t n_max, struc
 /* It is small, and helps to give room back, as dropping a range does, which says so by itself: it is committed while disks are low
  * and other writes are refused with 53100, out of the reserve that each store keeps. */
 void txn_frees_room(struct txn *t);
-/* It is a part of work that will end, and goes as fast as it can: its writes are no load for which tablets are split or leaders move. */
+/* It is a part of work that will end, and goes as fast as it can: what it reads and writes is no load for which tablets are split or leaders move. */
 void txn_in_background(struct txn *t);
 
 /* What it has written in [start, end) and not gone back over, by key, in mem; deletions too. Asks nobody, locks nothing. */
@@ -411,6 +411,10 @@ bool txn_schema_known(struct txn_space *s, tstamp t, tstamp *out_from);
  * give the rows back (or their leases are waited out), and its timestamp lies above all that was done with them. After it the catalog has a new `from`. */
 enum status txn_schema_change(struct txn *t, const struct schema_scope *rows,
                               struct err *err) MRD_CHECKED;
+
+/* Waits for gateways that are silent, as the commit of a change would, and ends as a wait for a lock does. Who calls this before it locks rows
+ * keeps their writers waiting for such a gateway only if that falls silent in between. */
+enum status txn_await_gateways(struct txn *t, struct err *err) MRD_CHECKED;
 
 /* The keys from `at` on, up to where their tablet ends, become a tablet of their own; stays: as txn_tablet has it. ST_REJECT 42710: one begins there
  * already; 22023: the catalog's keys stay together. ST_RETRY: there was no moment for it, or no leader; it may come yet. */

@@ -8,6 +8,7 @@
 #   kill     kill -9 of a node while the job runs, of its own and of the leader in turns: the job goes on
 #   lead     another node leads, several times a second
 #
+# `syncs` in the report are those of a plain file beside the stores: where one of them waits as long as the clients do (load.err says when), the disk has paused.
 # After each change the table is as it was told to be. At the end no acknowledged write is lost, and CHECK TABLE finds nothing.
 fconfigure stdout -buffering line
 source [file join [file dirname [info script]] .. harness cluster.tcl]
@@ -64,7 +65,7 @@ proc fill {node} {
 # ---- the clients ----
 
 proc load_start {nodes} {
-    set load [open "|[list $::env(CHAOS_BIN)/chaos_schema [cluster::hosts $nodes] $::rows 2>>[cluster::root]/load.err]" r+]
+    set load [open "|[list $::env(CHAOS_BIN)/chaos_schema [cluster::hosts $nodes] $::rows [cluster::root]/synced 2>>[cluster::root]/load.err]" r+]
     cluster::wait "the clients to write" 60000 {expr {[dict get [load_report $load] writers done] > 0}}
     return $load
 }
@@ -73,12 +74,15 @@ proc load_report {load} {
     flush $load
     return [gets $load]
 }
+# What the clients have met since the last report, with what they were in the midst of.
 proc load_stop {load} {
     chan close $load write
+    set met [gets $load]
     dict for {what n} [gets $load] {
         incr ::total($what) $n
     }
     close $load
+    return $met
 }
 
 # ---- faults: each runs a statement, and returns what it has to tell ----
@@ -151,7 +155,7 @@ proc judge {fault change met} {
     if {$::limit_ms eq "" || $fault ni {calm stop}} {
         return
     }
-    dict for {who tally} $met {
+    dict for {who tally} [dict remove $met syncs] {
         campaign::expect "$fault, $change: no errors for $who" {[dict get $tally failed] == 0}
         campaign::expect "$fault, $change: $who wait $::limit_ms ms at most" {[dict get $tally worst_ms] <= $::limit_ms}
     }
@@ -165,8 +169,7 @@ proc endure {fault change} {
     set began [cluster::now]
     set told [$fault $statement]
     set took [expr {[cluster::now] - $began}]
-    set met [load_report $load]
-    load_stop $load
+    set met [load_stop $load]
     puts [format "%-5s %-8s %6.1f s; %s%s" $fault $change [expr {$took / 1000.0}] \
         [join [lmap {who t} $met {dict with t {}; string cat "$who $done, $failed failed, worst $worst_ms ms"}] "; "] [expr {$told eq "" ? "" : "; $told"}]]
     judge $fault $change $met

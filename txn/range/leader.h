@@ -258,9 +258,8 @@ struct leader_commit {
     tstamp firm_until; /* its locks in other groups are firm up to then; 0: it has none there */
     bool schema;       /* changes the schema */
     const struct schema_scope *scope; /* ... in these rows; NULL: in any */
-    bool frees;      /* small, and gives room back: taken also while disks are low */
-    bool background; /* its writes are not counted as load */
-    bool fresh;      /* this id was surely never sent before */
+    bool frees; /* small, and gives room back: taken also while disks are low */
+    bool fresh; /* this id was surely never sent before */
     bool
         versioned; /* only for the catalog's leader, which looks at the schema's version itself: `until` is no bound elsewhere */
     bool quiet;    /* of leader_prepare: as command.quiet */
@@ -405,6 +404,9 @@ struct leader_lease {
 };
 enum status leader_schema_lease(struct leader *l, node_id gateway, struct leader_wait *w,
                                 struct leader_lease *out, struct err *err) MRD_CHECKED;
+/* Waits until each gateway has answered at `since` or later, or its lease has lapsed. Stops nobody, and promises nothing. */
+enum status leader_await_gateways(struct leader *l, tstamp since, struct leader_wait *w,
+                                  struct err *err) MRD_CHECKED;
 /* The gateway has taken no timestamp above `bound` under the leases before `fence`, and will not. Fence 0: it is there. */
 void leader_returned(struct leader *l, node_id gateway, uint64_t term, uint64_t fence,
                      tstamp bound);
