@@ -663,8 +663,10 @@ static bool print_within(struct printer *p, const struct bx *e)
 {
     const char *name = e->func.func->name;
     bool ranks = func_rank(name) == e->func.func;
-    const struct bx *values = e->func.n > 0 ? operand(e->func.args[0]) : NULL;
+    const struct bx *values = e->func.n > 0 ? e->func.args[0] : NULL;
 
+    if (values != NULL && values->kind == BX_CAST && values->cast.context != CAST_EXPLICIT)
+        values = values->cast.arg;
     if (values == NULL || values->kind != BX_AGG ||
         strcmp(values->agg->agg->name, "array_agg") != 0 ||
         (!ranks && strncmp(name, "percentile_", 11) != 0 && strcmp(name, "mode") != 0))

@@ -87,6 +87,10 @@ static enum status pick_many(pick *one, enum sql_type type, FUNC_ARGS)
     enum status st = ST_OK;
 
     (void)n;
+    if (count_values(&args[0], mem, &(size_t){0}) == 0) {
+        *out = datum_null(type);
+        return ST_OK;
+    }
     array_open(&args[1], &it);
     while (array_next(&it, mem, &p)) {
         v = datum_null(type_item_of(type));

@@ -14,5 +14,9 @@ select kind, percentile_cont(kind / 4.0) within group (order by id) from latency
 create view slow as select node, percentile_disc(0.9) within group (order by ms) as p90 from latency group by node;
 select * from slow order by node;
 select pg_get_viewdef('slow') like '%WITHIN GROUP (ORDER BY latency.ms) AS p90%';
-drop view slow;
+create view cast_keys as select percentile_cont(array[0.1, 0.5]) within group (order by kind) as p, percent_rank(2.5) within group (order by id) from latency;
+select 'create view again as' || pg_get_viewdef('cast_keys') \gexec
+select * from again;
+select percentile_cont(array[0.1, 0.5]) within group (order by ms), percentile_disc(array[0.5]) within group (order by ms) from latency where id = 10;
+drop view slow, cast_keys, again;
 drop table latency;
