@@ -332,13 +332,15 @@ struct bind_use {
     const struct from_item *join;        /* its alias names columns by their places; */
     const struct ident_list *places;     /* those of now, NULL for a column that the text hides */
 };
-/* A literal that another session, or another day, may read otherwise: '2024-01-01' as a timestamptz, 'today', an enum's label. */
+/* A literal that another session, or another day, may read otherwise: '2024-01-01' as a timestamptz, 'today', an enum's label, a type's name. */
 struct bind_literal {
     const struct expr *at;
     enum sql_type type;
     const char *text; /* says the same to everybody; of an enum the code */
     struct bind_literal *next;
 };
+/* Does a literal of this type name objects? */
+bool bind_literal_names(enum sql_type type);
 /* A type or a function of the users', which may be called otherwise by then. */
 struct bind_type_use {
     const struct type_name *at;

@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
 #include "sql/catalog/virtual_pg.h"
+#include "sql/types/array.h"
 #include "sql/types/type_name.h"
 
 struct bx *bx_new(struct binder *b, enum bx_kind kind, enum sql_type type, int pos)
@@ -91,34 +92,101 @@ enum status bx_fold(struct binder *b, struct bx *e, struct bx **out, struct err 
     return ST_OK;
 }
 
-/* Notes it for opts->uses. */
-static void note_literal(struct binder *b, const struct expr *at, const struct datum *v)
+static void add_literal(struct binder *b, const struct expr *at, enum sql_type type,
+                        struct bytes text)
 {
-    struct bind_literal *l;
-    struct bytes text;
+    struct bind_literal *l = arena_alloc(b->mem, sizeof *l);
 
-    if (b->opts->uses == NULL || at == NULL || v->null ||
-        strchr("DET",
-               type_info(type_is_array(v->type) ? type_item_of(v->type) : v->type)->category) ==
-            NULL)
-        return;
-    text = datum_text(v, b->mem);
-    l = arena_alloc(b->mem, sizeof *l);
-    *l = (struct bind_literal){at, v->type, arena_strndup(b->mem, (const char *)text.ptr, text.len),
+    *l = (struct bind_literal){at, type, arena_strndup(b->mem, (const char *)text.ptr, text.len),
                                b->opts->uses->literals};
     b->opts->uses->literals = l;
 }
 
-/* 'name'::regclass goes on to mean its relation, under any name. */
-static void note_relation(struct binder *b, const struct expr *at, const struct datum *v)
+bool bind_literal_names(enum sql_type type)
+{
+    enum sql_type item = type_is_array(type) ? type_item_of(type) : type;
+
+    return item >= TYPE_REGCLASS && item <= TYPE_REGPROCEDURE;
+}
+
+/* What a regclass, regtype, regproc or regprocedure means; NULL: nothing of the users'. */
+static const struct object *object_meant(const struct catalog *c, const struct datum *v)
 {
     const struct object *o;
 
-    if (b->opts->uses == NULL || at == NULL || v->null || v->type != TYPE_REGCLASS)
-        return;
-    o = catalog_object_by_id(b->opts->catalog, pg_id(v->i));
-    if (o != NULL && (o->table != NULL || o->view != NULL || o->sequence != NULL))
-        bind_note_use(b, (struct bind_use){.object = o, .name = at, .as_oid = true});
+    if (v->null)
+        return NULL;
+    if (v->type == TYPE_REGTYPE)
+        return catalog_object_by_id(c, type_user_id(type_by_oid((uint32_t)v->i)));
+    o = catalog_object_by_id(c, pg_id(v->i));
+    return o != NULL && (v->type == TYPE_REGCLASS
+                             ? o->table != NULL || o->view != NULL || o->sequence != NULL
+                             : o->function != NULL)
+               ? o
+               : NULL;
+}
+
+/* Objects of the users' by their numbers; those of others may change with the build, or with a TRUNCATE. */
+static struct datum kept_name(const struct binder *b, const struct datum *v)
+{
+    if (v->null)
+        return datum_null(TYPE_TEXT);
+    return (struct datum){
+        .type = TYPE_TEXT,
+        .s = datum_output(v, object_meant(b->opts->catalog, v) != NULL ? NULL : b->opts->env,
+                          b->mem)};
+}
+
+static enum status kept_names(const struct binder *b, const struct datum *array, struct datum *out,
+                              struct err *err)
+{
+    struct array_iter it;
+    struct buf items = {0};
+    struct datum item;
+
+    array_open(array, &it);
+    while (array_next(&it, b->mem, &item)) {
+        item = kept_name(b, &item);
+        array_put(&items, &item);
+    }
+    return array_make(TYPE_ARRAY_OF(TEXT), &it.shape, &items, b->opts->env, b->mem, out, err);
+}
+
+/* 'name'::regclass and its like go on to mean their object, under any name. A relation that is named by itself is needed, too. */
+static enum status note_names(struct binder *b, const struct expr *at, const struct datum *v,
+                              struct err *err)
+{
+    struct datum text;
+    enum status st = ST_OK;
+
+    if (v->type == TYPE_REGCLASS && object_meant(b->opts->catalog, v) != NULL) {
+        bind_note_use(b, (struct bind_use){.object = object_meant(b->opts->catalog, v),
+                                           .name = at,
+                                           .as_oid = true});
+        return ST_OK;
+    }
+    if (type_is_array(v->type))
+        TRY(kept_names(b, v, &text, err));
+    else
+        text = kept_name(b, v);
+    add_literal(b, at, v->type, datum_text(&text, b->mem));
+out:
+    return st;
+}
+
+/* For opts->uses. */
+static enum status note_literal(struct binder *b, const struct expr *at, const struct datum *v,
+                                struct err *err)
+{
+    if (b->opts->uses == NULL || at == NULL || v->null)
+        return ST_OK;
+    if (bind_literal_names(v->type))
+        return note_names(b, at, v, err);
+    if (strchr("DET",
+               type_info(type_is_array(v->type) ? type_item_of(v->type) : v->type)->category) !=
+        NULL)
+        add_literal(b, at, v->type, datum_text(v, b->mem));
+    return ST_OK;
 }
 
 static enum status input_literal(struct binder *b, const struct bx *e, enum sql_type to,
@@ -131,13 +199,13 @@ static enum status input_literal(struct binder *b, const struct bx *e, enum sql_
         k->konst = datum_null(to);
     else
         st = datum_input_typmod(to, typmod, e->konst.s, b->opts->env, b->mem, &k->konst, err);
+    if (st == ST_OK)
+        st = note_literal(b, e->literal, &k->konst, err);
     if (st != ST_OK) {
         if (err != NULL)
             (void)err_position(err, e->pos);
         return st;
     }
-    note_literal(b, e->literal, &k->konst);
-    note_relation(b, e->literal, &k->konst);
     if (b->opts->by_names && type_user_id(to) != 0)
         binder_shared(b)->n_labels += type_user_id(to) == binder_shared(b)->watched;
     *out = k;

@@ -536,6 +536,9 @@ static enum status bind_cast(struct binder *b, struct block *k, const struct exp
     const struct object *relation =
         st == ST_OK ? NULL : names_row_type(b->opts->catalog, b->opts->env->path, &e->cast.type);
 
+    if (st != ST_OK && strcmp(e->cast.type.name, "unknown") == 0 && e->cast.arg->kind == EXPR_CONST)
+        return bind_expr(b, k, e->cast.arg, out,
+                         err); /* as PostgreSQL shows a NULL without a type */
     if (relation != NULL)
         return bind_row_cast(b, k, e, relation, out, err);
     TRY(st);

@@ -141,7 +141,9 @@ static bool replace(void *arg, struct bx **child)
     struct bx *e = *child;
 
     for (size_t i = 0; i < q->n_group_keys; i++) {
-        if (e->kind != BX_CONST && bx_equal(e, q->group_keys[i])) {
+        /* A constant is a key, and NULL in sets without it, only where GROUP BY has named that very target. */
+        if (e->kind == BX_CONST ? q->n_sets > 0 && e == q->group_keys[i]
+                                : bx_equal(e, q->group_keys[i])) {
             if (e->kind != BX_VAR)
                 *child = bx_var(g->b, 0, q->group_slots[i], e->type, e->typmod, NULL, NULL);
             return true;

@@ -232,7 +232,7 @@ static void note_dependency(struct block *home, const struct scope_column *c)
 static struct bx *bind_tableoid(struct binder *b, const struct block *k, const char *schema,
                                 const char *table, int pos)
 {
-    for (; k != NULL; k = k->outer) {
+    for (unsigned level = 0; k != NULL; k = k->outer, level++) {
         for (size_t i = k->scope_lo; i < k->scope.n; i++) {
             const struct scope_column *c = &k->scope.cols[i];
             struct bx *e;
@@ -240,6 +240,8 @@ static struct bx *bind_tableoid(struct binder *b, const struct block *k, const c
             if ((table != NULL && !is_of_table(c, schema, table)) || c->rte == NULL ||
                 c->join != NULL || (c->rte->virt == NULL && c->rte->table == NULL))
                 continue;
+            if (b->opts->as_written)
+                return bx_var(b, level, c->rte->slot, TYPE_OID, -1, c->table, "tableoid");
             e = bx_new(b, BX_CONST, TYPE_OID, pos);
             e->konst = (struct datum){
                 .type = TYPE_OID,

@@ -90,10 +90,10 @@ out:
 }
 
 /* Parses and binds a kept text; what it mentions is in *out_uses. */
-static enum status read(const struct catalog *c, const char *text, struct arena *mem,
-                        struct expr **out, struct bind_uses *out_uses)
+static enum status read(const struct catalog *c, const struct func_catalog *names, const char *text,
+                        struct arena *mem, struct expr **out, struct bind_uses *out_uses)
 {
-    struct func_env env = {.enums = &c->enums};
+    struct func_env env = {.enums = &c->enums, .catalog = names};
     struct bind_options opts = {.catalog = c, .env = &env, .mem = mem, .uses = out_uses};
     struct bx *bound;
     enum status st = ST_OK;
@@ -115,14 +115,29 @@ static void show_name(const struct catalog *c, const struct search_path *path,
         u->as_oid ? *name : (struct expr){.kind = EXPR_CAST, .depth = 2, .cast = {name, regclass}};
 }
 
-const char *kept_value_show(const struct catalog *c, const struct search_path *path,
+/* Objects that literals name by their numbers get the names of today. */
+static void show_literals(const struct bind_uses *uses, const struct func_env *env,
+                          struct arena *mem)
+{
+    struct datum v;
+
+    for (const struct bind_literal *l = uses->literals; l != NULL; l = l->next) {
+        if (bind_literal_names(l->type) &&
+            datum_input(l->type, bytes_str(l->text), env, mem, &v, NULL) == ST_OK)
+            own(l->at)->konst.value.s = datum_output(&v, env, mem);
+    }
+}
+
+const char *kept_value_show(const struct catalog *c, const struct func_env *session,
                             const char *text, struct arena *mem)
 {
+    const struct search_path *path = session->path;
     struct bind_uses uses = {0};
     struct expr *e;
 
-    if (text == NULL || read(c, text, mem, &e, &uses) != ST_OK || uses.n == 0)
+    if (text == NULL || read(c, session->catalog, text, mem, &e, &uses) != ST_OK)
         return names_show_types(c, path, text, mem);
+    show_literals(&uses, session, mem);
     for (size_t i = 0; i < uses.n; i++)
         show_name(c, path, &uses.items[i], mem);
     return names_show_types(c, path, deparse_expr(e, mem), mem);
@@ -147,7 +162,7 @@ bool kept_value_needs(const struct catalog *c, const char *text, uint32_t id)
     if (text == NULL)
         return false;
     arena_init(&mem, 0);
-    found = read(c, text, &mem, &e, &uses) == ST_OK && is_used(&uses, id);
+    found = read(c, NULL, text, &mem, &e, &uses) == ST_OK && is_used(&uses, id);
     arena_fini(&mem);
     return found;
 }
@@ -474,6 +489,7 @@ const char *kept_select_show(const struct bind_options *with, const struct searc
     stmt.select = (struct select_stmt *)(uintptr_t)s;
     if (bind_stmt(&opts, &stmt, &bound, NULL) != ST_OK)
         return v->sql;
+    show_literals(&uses, with->env, mem);
     for (size_t i = 0; i < uses.n; i++) {
         if (is_again(&uses, i) || uses.items[i].targets != NULL)
             continue;

@@ -20,7 +20,7 @@ enum status kept_copy(const struct expr *e, struct arena *mem, struct expr **out
                       struct err *err) MRD_CHECKED;
 void kept_settle(const struct bind_uses *uses, struct arena *mem);
 /* The same as people write it, with the names of today. */
-const char *kept_value_show(const struct catalog *c, const struct search_path *path,
+const char *kept_value_show(const struct catalog *c, const struct func_env *session,
                             const char *text, struct arena *mem);
 /* Does it mention the object? */
 bool kept_value_needs(const struct catalog *c, const char *text, uint32_t id);

@@ -169,6 +169,8 @@ static void print_leaf(struct printer *p, const struct from_item *item, const st
     } else if (r->object != NULL) {
         put(p, names_show(p->from->catalog, p->from->env->path, r->object, p->from->mem));
     } else {
+        if (r->virt != NULL && strcmp(r->virt->schema, "pg_catalog") != 0)
+            put(p, arena_printf(p->from->mem, "%s.", r->virt->schema));
         deparse_ident(p->text.buf, name);
     }
     if (name != NULL && strcmp(name, alias) == 0)
@@ -259,11 +261,20 @@ static void print_targets(struct printer *p, const struct query *q, const struct
     }
 }
 
-/* In parentheses wherever it could be read otherwise. */
-static void put_key(struct printer *p, const struct bx *e)
+/* In parentheses wherever it could be read otherwise. A constant goes by its place among the targets: an integer would be taken for
+ * such a place, and in grouping sets it matters which target is the key. */
+static void put_key(struct printer *p, const struct query *q, const struct bx *e)
 {
     bool closed = e->kind == BX_VAR || (!p->text.pretty && !rule_is_call(e));
+    size_t place = 0;
 
+    if (e->kind == BX_CONST && (e->type == TYPE_INT4 || q->n_sets > 0)) {
+        while (place < q->n_visible && q->targets[place] != e)
+            place++;
+        p->failed |= place == q->n_visible;
+        put(p, arena_printf(p->from->mem, "%zu", place + 1));
+        return;
+    }
     put(p, closed ? "" : "(");
     put_expr(p, e, true);
     put(p, closed ? "" : ")");
@@ -281,7 +292,7 @@ static void print_tail(struct printer *p, const struct query *q, bool by_number)
         if (by_number)
             put(p, arena_printf(p->from->mem, "%u", o->target + 1));
         else
-            put_key(p, q->targets[o->target]);
+            put_key(p, q, q->targets[o->target]);
         put(p, o->desc ? " DESC" : "");
         if (o->nulls_first != o->desc)
             put(p, o->nulls_first ? " NULLS FIRST" : " NULLS LAST");
@@ -307,7 +318,7 @@ static void put_sets(struct printer *p, const struct query *q)
             if ((q->sets[s] >> i & 1) == 0)
                 continue;
             put(p, any ? ", " : "");
-            put_key(p, q->group_keys[i]);
+            put_key(p, q, q->group_keys[i]);
             any = true;
         }
         put(p, ")");
@@ -340,7 +351,7 @@ static void print_select(struct printer *p, const struct select_stmt *s, const s
     put_sets(p, q);
     for (size_t i = 0; q->n_sets == 0 && i < q->n_group_keys; i++) {
         put(p, i > 0 ? ", " : "");
-        put_key(p, q->group_keys[i]);
+        put_key(p, q, q->group_keys[i]);
     }
     if (q->having != NULL) {
         line(p, 1, "HAVING ");

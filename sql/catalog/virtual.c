@@ -150,7 +150,7 @@ static void put_column(const struct virtual_source *from, const struct object *o
             virtual_text(arena_printf(out->mem, "generated always as (%s) stored",
                                       names_show_types(c, path, col->generated_sql, out->mem)));
     else if (col->identity == IDENTITY_NONE)
-        row[5] = virtual_text(kept_value_show(c, path, col->default_sql, out->mem));
+        row[5] = virtual_text(kept_value_show(c, from->env, col->default_sql, out->mem));
     else
         row[5] = virtual_text(NULL);
     row[6] = virtual_number(col->id);

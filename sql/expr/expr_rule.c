@@ -266,12 +266,19 @@ static void print_binary(struct printer *p, const struct bx *e, const struct bx 
     close(p);
 }
 
+static void fail(struct printer *p)
+{
+    if (p->text.failed != NULL)
+        *p->text.failed = true;
+}
+
 /* Functions that are words of the grammar: most are written without parentheses. */
 static bool is_word(const struct bx *e)
 {
     static const char *const words[] = {"current_date", "current_time",   "current_timestamp",
                                         "localtime",    "localtimestamp", "current_user",
-                                        "session_user", "current_role",   "grouping"};
+                                        "session_user", "current_role",   "current_catalog",
+                                        "user",         "grouping"};
 
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)
         if (strcmp(e->func.func->name, words[i]) == 0)
@@ -287,6 +294,10 @@ static void print_call(struct printer *p, const struct bx *e)
 
     if (print_within(p, e))
         return;
+    if (strcmp(name, "pg_collation_for") == 0) /* the COLLATE in it is not here any more */
+        fail(p);
+    if (strncmp(name, "_pg_", 4) == 0 && e->func.func->id == 0)
+        put(p, "information_schema.");
     if (is_word(e)) {
         for (; *name != '\0'; name++)
             buf_put_u8(p->text.buf, (uint8_t)toupper(*name));
@@ -569,12 +580,6 @@ static void print_form(struct printer *p, const char *name, struct bx *const *it
     put(p, "(");
     print_list(p, items, n);
     put(p, ")");
-}
-
-static void fail(struct printer *p)
-{
-    if (p->text.failed != NULL)
-        *p->text.failed = true;
 }
 
 static void print_var(struct printer *p, const struct bx *e)

@@ -68,6 +68,7 @@ storages(A) ::= storages(L) COMMA storage(O). { A = option_add(p, L, O); }
 %type storage {struct table_option}
 storage(A) ::= label(N). { A = (struct table_option){N, NULL}; }
 storage(A) ::= label(N) EQ bexpr(E). { A = (struct table_option){N, E}; }
+storage(A) ::= label(N) EQ ON(T). { A = (struct table_option){N, expr_string(p, T.str, T.pos)}; }
 storage(A) ::= label(N) DOT label. { A = (struct table_option){{"", N.pos}, NULL}; }
 storage(A) ::= label(N) DOT label EQ bexpr. { A = (struct table_option){{"", N.pos}, NULL}; }
 

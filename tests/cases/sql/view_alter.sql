@@ -4,7 +4,7 @@ CREATE VIEW low AS SELECT * FROM t WHERE a < 50;
 CREATE VIEW high AS SELECT a AS x, b, a + 1 AS c FROM low;
 CREATE VIEW narrow AS SELECT a FROM low;
 CREATE VIEW total AS SELECT count(*) FROM t;
-ALTER VIEW low SET (check_option = local, security_barrier), SET (security_invoker = off);
+ALTER VIEW low SET (check_option = local, security_barrier), SET (security_invoker = on);
 SELECT reloptions @> '{check_option=local,security_barrier=true}' FROM pg_class WHERE oid = 'low'::regclass;
 INSERT INTO high VALUES (99);
 ALTER TABLE low RESET (check_option, security_barrier, security_invoker, nonsense);

@@ -1,0 +1,35 @@
+-- what pg_get_viewdef() and pg_get_expr() show can be read again, on any path and after objects have got other names
+CREATE TYPE mood AS ENUM ('ok');
+CREATE TABLE t (a int, kind text DEFAULT 'mood'::regtype::text);
+CREATE SEQUENCE s;
+CREATE FUNCTION f(int) RETURNS int LANGUAGE sql RETURN 1;
+CREATE FUNCTION kind() RETURNS text LANGUAGE sql RETURN 'mood'::regtype::text;
+INSERT INTO t VALUES (1), (2);
+CREATE VIEW names AS SELECT 's'::regclass::text a, 'mood[]'::regtype::text b, 'f'::regproc::text c, 'f(int)'::regprocedure::text d, '{t,pg_class,NULL}'::regclass[]::text e;
+CREATE VIEW names_with AS WITH x AS MATERIALIZED (SELECT 1) SELECT 's'::regclass::text a, 'mood'::regtype::text b, 'f(int)'::regprocedure::text c, 'int'::regtype::text d FROM x;
+CREATE VIEW words AS SELECT user = current_user a, current_catalog = current_database() b, COLLATION FOR (kind COLLATE "C") c, json_build_object('b', NULL::unknown) d FROM t;
+CREATE VIEW own_oid AS SELECT tableoid::regclass::text a, (SELECT t.tableoid::regclass::text) b FROM t;
+CREATE VIEW standard AS SELECT table_name::text, (information_schema._pg_expandarray(ARRAY[7])).x FROM information_schema.tables WHERE table_name = 'own_oid';
+CREATE VIEW constants AS SELECT 2 a, 'all' b, count(*) FROM t GROUP BY ROLLUP (1, 2) ORDER BY 1, 2;
+ALTER TYPE mood RENAME TO feeling;
+ALTER FUNCTION f RENAME TO g;
+ALTER SEQUENCE s RENAME TO counter;
+INSERT INTO t VALUES (3) RETURNING kind, kind();
+CREATE SCHEMA copied;
+SET search_path = '';
+SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef WHERE adrelid = 'public.t'::regclass;
+SELECT format('CREATE VIEW copied.%I AS %s', viewname, definition) FROM pg_views WHERE schemaname = 'public' ORDER BY viewname \gexec
+RESET search_path;
+SELECT definition ~ '[0-9]{5}' FROM pg_views WHERE schemaname = 'copied';
+SELECT * FROM copied.names;
+SELECT * FROM copied.names_with;
+SELECT * FROM copied.words LIMIT 1;
+SELECT * FROM copied.own_oid LIMIT 1;
+SELECT * FROM copied.standard;
+SELECT * FROM copied.constants;
+DROP SCHEMA copied CASCADE;
+DROP VIEW names, names_with, words, own_oid, standard, constants;
+DROP TABLE t;
+DROP FUNCTION g, kind;
+DROP SEQUENCE counter;
+DROP TYPE feeling;
