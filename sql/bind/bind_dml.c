@@ -424,18 +424,13 @@ static enum status set_part(struct binder *b, struct block *k, const struct set_
                             const struct dml *d, const struct column *c, struct bx *value,
                             struct bx **io, struct err *err)
 {
-    struct expr old = {
-        .kind = EXPR_COLUMN,
-        .pos = item->column.pos,
-        .column = {.names = {d->query->rtes[0]->alias, item->column.name}, .n_names = 2}};
+    const struct rte *r = d->query->rtes[0];
     struct bx *array = *io;
-    enum status st = ST_OK;
 
-    if (array == NULL)
-        TRY(bind_expr(b, k, &old, &array, err));
-    TRY(bind_set_part(b, k, item->part, array, value, c, io, err));
-out:
-    return st;
+    if (array == NULL) /* not by its name: that would want the right to read it */
+        array = bx_var(b, 0, r->slot + (unsigned)(c - d->table->columns), c->type, c->typmod,
+                       r->alias, item->column.name);
+    return bind_set_part(b, k, item->part, array, value, c, io, err);
 }
 
 /* `row`: the columns of the subquery that this item and its neighbours share. */
@@ -604,6 +599,9 @@ static enum status bind_arbiter(struct binder *b, struct block *k, const struct 
                            "constraint \"%s\" for table \"%s\" does not exist", c->constraint,
                            t->name);
         d->arbiters = UINT64_C(1) << (ix - t->indexes);
+        for (size_t i = 0; i < ix->n_parts; i++)
+            if (!t->columns[ix->parts[i].column].hidden)
+                d->query->rtes[0]->uses[ix->parts[i].column] |= RIGHT_SELECT;
         return ST_OK;
     }
     if (c->target.n > 0)
@@ -624,6 +622,17 @@ static void add_excluded(struct binder *b, struct block *k, const struct dml *d)
     r->alias = "excluded";
     r->slot = d->new_slot;
     scope_add_target(b, k, r, d);
+}
+
+/* What is read of the proposed row counts as read of the table. */
+static void note_excluded(void *arg, const struct bx *e, unsigned level)
+{
+    const struct dml *d = arg;
+
+    if (e->kind == BX_VAR && e->var.level == level &&
+        e->var.slot - d->new_slot < d->table->n_columns &&
+        !d->table->columns[e->var.slot - d->new_slot].hidden)
+        d->query->rtes[0]->uses[e->var.slot - d->new_slot] |= RIGHT_SELECT;
 }
 
 static enum status bind_conflict(struct binder *b, struct block *k, const struct on_conflict *c,
@@ -647,6 +656,11 @@ static enum status bind_conflict(struct binder *b, struct block *k, const struct
     if (c->where != NULL) {
         k->clause = CLAUSE_WHERE;
         TRY(bind_condition(b, k, c->where, "WHERE", &d->conflict_where, err));
+        bx_walk(d->conflict_where, note_excluded, d);
+    }
+    for (uint16_t i = 0; i < d->table->n_columns; i++) {
+        if (d->conflict_values[i] != NULL)
+            bx_walk(d->conflict_values[i], note_excluded, d);
     }
     k->scope.n = visible;
 out:

@@ -51,12 +51,27 @@ bool names_shows_column(const struct qual_name *name, uint32_t column)
 static const char *const public_alone[] = {CATALOG_SCHEMA};
 static const struct search_path default_path = {.schemas = public_alone, .n = 1};
 
+static bool is_usable(const struct search_path *path, uint32_t schema)
+{
+    return schema == 0 || path == NULL || path->usable == NULL ||
+           path->usable(path->usable_arg, schema);
+}
+
+enum status names_check_usage(const struct catalog *c, const struct search_path *path,
+                              const char *schema, struct err *err)
+{
+    if (schema == NULL || is_usable(path, catalog_schema(c, schema)))
+        return ST_OK;
+    return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                   "permission denied for schema %s", schema);
+}
+
 /* The id of entry i of the path; 0: it is passed over. */
 static uint32_t path_entry(const struct catalog *c, const struct search_path *path, size_t i)
 {
     uint32_t id = catalog_schema(c, path->schemas[i]);
 
-    return id == 0 || path->usable == NULL || path->usable(path->usable_arg, id) ? id : 0;
+    return is_usable(path, id) ? id : 0;
 }
 
 const char *names_path_schema(const struct catalog *c, const struct search_path *path, size_t i)

@@ -28,6 +28,9 @@ struct search_path {
 };
 /* Number i of the schemas on the path that count; NULL: it has no more. */
 const char *names_path_schema(const struct catalog *c, const struct search_path *path, size_t i);
+/* 42501 if a name has this schema written in it (which may be NULL), and the path would pass that over. */
+enum status names_check_usage(const struct catalog *c, const struct search_path *path,
+                              const char *schema, struct err *err) MRD_CHECKED;
 /* Where new objects go that are named without a schema; 0: nowhere. */
 uint32_t names_creation_schema(const struct catalog *c, const struct search_path *path);
 

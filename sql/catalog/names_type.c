@@ -49,6 +49,8 @@ enum status names_type(const struct catalog *c, const struct search_path *path,
     const struct object *o;
     enum sql_type type;
 
+    if (names_check_usage(c, path, name->schema, err) != ST_OK)
+        return err_position(err, name->pos);
     /* pg_catalog comes first on every path. */
     o = standard && type_by_name(name->name, &type) ? NULL : find_type(c, path, name, &array);
     if (o == NULL && !standard && catalog_schema(c, name->schema) == 0) {
@@ -83,7 +85,7 @@ const struct object *names_row_type(const struct catalog *c, const struct search
         names_find(c, path, &(struct qual_name){.schema = name->schema, .name = name->name});
 
     return o != NULL && (o->table != NULL || o->view != NULL) && name->array_dims == 0 &&
-                   name->mods.n == 0
+                   name->mods.n == 0 && names_check_usage(c, path, name->schema, NULL) == ST_OK
                ? o
                : NULL;
 }

@@ -34,6 +34,8 @@ static enum status type_of_column(struct change *c, const struct ident_list *lik
     const struct object *o = names_find(c->catalog, c->env->env->path, &name);
     int at = o != NULL && o->table != NULL ? table_column(o->table, column) : -1;
 
+    if (names_check_usage(c->catalog, c->env->env->path, name.schema, err) != ST_OK)
+        return ST_REJECT;
     if (o == NULL)
         return names_missing(&name, err);
     if (at < 0)

@@ -88,6 +88,8 @@ static enum status check_named(const struct change *c, enum drop_kind kind,
 
     if (kind == DROP_SCHEMA)
         return check_schema(c, name->name, err);
+    if (names_check_usage(c->catalog, path, name->schema, err) != ST_OK)
+        return ST_REJECT;
     o = kind == DROP_TYPE || kind == DROP_DOMAIN ? names_find_type(c->catalog, path, name)
                                                  : ddl_find(c, name);
     if (o == NULL)

@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/placement.h"
+#include "sql/catalog/rights.h"
 #include "sql/session/session_int.h"
 #include "sql/stats/stats_gather.h"
 
@@ -160,6 +161,19 @@ static enum status column_ids(const struct table *t, const struct ident_list *na
     return ST_OK;
 }
 
+/* It is for the owner of the table or of the database; others are warned. */
+static bool may_analyze(struct session *s, const struct table *t)
+{
+    struct object table = object_of_table(t), database = rights_database(s->catalog);
+
+    if (session_check_owner(s, &table, NULL) == ST_OK ||
+        session_check_owner(s, &database, NULL) == ST_OK || catalog_is_temp(t->id))
+        return true;
+    session_notice(s, SQLSTATE_WARNING, "WARNING",
+                   "skipping \"%s\" --- only table or database owner can analyze it", t->name);
+    return false;
+}
+
 static enum status analyze_named(struct session *s, const struct txn_patience *how,
                                  const struct analyzed *a, struct err *err)
 {
@@ -175,6 +189,8 @@ static enum status analyze_named(struct session *s, const struct txn_patience *h
                        o->name);
         return ST_OK;
     }
+    if (!may_analyze(s, o->table))
+        return ST_OK;
     TRY(column_ids(o->table, &a->columns, ids, err));
     st = analyze(s->db, how, o->id, ids, a->columns.n, err);
 out:
@@ -189,8 +205,10 @@ enum status session_analyze(struct session *s, const struct analyzed_list *table
     TRY(session_catalog(s, err));
     for (size_t i = 0; i < tables->n; i++)
         TRY(analyze_named(s, &how, &tables->items[i], err));
-    for (size_t i = 0; tables->n == 0 && i < s->catalog->n_tables; i++)
-        TRY(analyze(s->db, &how, s->catalog->tables[i]->id, NULL, 0, err));
+    for (size_t i = 0; tables->n == 0 && i < s->catalog->n_tables; i++) {
+        if (may_analyze(s, s->catalog->tables[i]))
+            TRY(analyze(s->db, &how, s->catalog->tables[i]->id, NULL, 0, err));
+    }
     st = stats_cache_refresh(s->db->stats, &how, err);
 out:
     return st;

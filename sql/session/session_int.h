@@ -376,10 +376,8 @@ enum status session_may(void *session, const struct func_claim *q, bool *out,
                         struct err *err) MRD_CHECKED;
 /* search_path.usable: has the current role USAGE on it, by the rights of today? */
 bool session_may_use_schema(void *session, uint32_t id);
-/* 42501 if there is a schema of this name (which may be NULL), and the role has not. */
-enum status session_check_schema(struct session *s, const char *name, struct err *err) MRD_CHECKED;
-/* names_split(), and that check of the schema that the text names. */
-enum status session_split_name(struct session *s, struct bytes text, struct arena *mem,
+/* names_split(); 42501 if the text names a schema on which it has not. */
+enum status session_split_name(const struct session *s, struct bytes text, struct arena *mem,
                                struct qual_name *out, struct err *err) MRD_CHECKED;
 /* 42501; for what has no plan. */
 enum status session_check_right(const struct session *s, const struct object *o, unsigned rights,
@@ -398,9 +396,9 @@ void session_log_denied(const struct session *s, const struct err *err); /* if i
 /* session_facts.c: pg_get_indexdef and its like */
 void session_open_facts(struct session *s);
 /* session_signature.c: what regtype reads; and regprocedure, regoper and regoperator, which also show it so. 22P02, 42704, 42883, 42725 */
-enum status session_type_named(struct session *s, struct bytes text, struct arena *mem,
+enum status session_type_named(const struct session *s, struct bytes text, struct arena *mem,
                                int64_t *out, struct err *err) MRD_CHECKED;
-enum status session_signature(struct session *s, enum sql_type reg, struct bytes text,
+enum status session_signature(const struct session *s, enum sql_type reg, struct bytes text,
                               struct arena *mem, int64_t *out, struct err *err) MRD_CHECKED;
 struct bytes session_signature_text(enum sql_type reg, int64_t oid,
                                     struct arena *mem); /* empty: there is no such thing */

@@ -121,9 +121,9 @@ static enum status as_of_today(const struct session *s, const struct object *o, 
 }
 
 /* *out_system: the table of the system that it is, or NULL. */
-static enum status find_relation(struct session *s, const struct func_claim *q, struct arena *mem,
-                                 struct object *out, const struct virtual_table **out_system,
-                                 struct err *err)
+static enum status find_relation(const struct session *s, const struct func_claim *q,
+                                 struct arena *mem, struct object *out,
+                                 const struct virtual_table **out_system, struct err *err)
 {
     bool by_name = q->object.name.ptr != NULL;
     const struct object *o;
@@ -369,21 +369,12 @@ bool session_may_use_schema(void *session, uint32_t id)
     return rights_check(s->who.by, s->env.user->role, &schema, RIGHT_USAGE, NULL) == ST_OK;
 }
 
-enum status session_check_schema(struct session *s, const char *name, struct err *err)
-{
-    uint32_t id = name == NULL ? 0 : catalog_schema(s->catalog, name);
-
-    if (id == 0 || session_may_use_schema(s, id))
-        return ST_OK;
-    return rights_deny(&(struct object){.kind = OBJECT_SCHEMA, .name = name}, err);
-}
-
-enum status session_split_name(struct session *s, struct bytes text, struct arena *mem,
+enum status session_split_name(const struct session *s, struct bytes text, struct arena *mem,
                                struct qual_name *out, struct err *err)
 {
     enum status st = names_split(text, mem, out, err);
 
-    return st == ST_OK ? session_check_schema(s, out->schema, err) : st;
+    return st == ST_OK ? names_check_usage(s->catalog, s->env.path, out->schema, err) : st;
 }
 
 enum status session_check_right(const struct session *s, const struct object *o, unsigned rights,

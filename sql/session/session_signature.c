@@ -7,7 +7,7 @@
 #include "sql/types/type_ops.h"
 
 /* The type as it stands behind :: in an expression. */
-enum status session_type_named(struct session *s, struct bytes text, struct arena *mem,
+enum status session_type_named(const struct session *s, struct bytes text, struct arena *mem,
                                int64_t *out, struct err *err)
 {
     const char *sql = arena_printf(mem, "NULL::%.*s", (int)text.len, (const char *)text.ptr);
@@ -19,7 +19,6 @@ enum status session_type_named(struct session *s, struct bytes text, struct aren
     if (e->kind != EXPR_CAST || e->cast.arg->kind != EXPR_CONST)
         return err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR, "invalid type name \"%.*s\"",
                        (int)text.len, (const char *)text.ptr);
-    TRY(session_check_schema(s, e->cast.type.schema, err));
     TRY(names_type(s->catalog, s->env.path, &e->cast.type, &type, err));
     *out = type_oid(named_type_declared(&type));
 out:
@@ -62,7 +61,7 @@ static struct bytes unquoted(struct bytes s)
 }
 
 /* "integer, text" up to the last parenthesis. What is no type may be one that functions are declared with; *why says so if not. */
-static enum status take_args(struct session *s, struct bytes text, struct arena *mem,
+static enum status take_args(const struct session *s, struct bytes text, struct arena *mem,
                              struct pg_signature *out, struct err *why, struct err *err)
 {
     for (size_t at = 0, end; text.len > 0 && at <= text.len; at = end + 1) {
@@ -114,7 +113,7 @@ static enum status only_oper(struct bytes text, int64_t *out, struct err *err)
                             (const char *)text.ptr);
 }
 
-enum status session_signature(struct session *s, enum sql_type reg, struct bytes text,
+enum status session_signature(const struct session *s, enum sql_type reg, struct bytes text,
                               struct arena *mem, int64_t *out, struct err *err)
 {
     struct pg_signature sig = {.oper = reg == TYPE_REGOPERATOR};

@@ -206,9 +206,11 @@ enum status session_drops_nothing(struct session *s, const struct stmt *stmt, bo
     if (!*out)
         return ST_OK;
     TRY(session_catalog(s, err));
-    for (size_t i = 0; i < d->names.n; i++)
+    for (size_t i = 0; i < d->names.n; i++) {
+        TRY(names_check_usage(s->catalog, s->env.path, d->names.items[i].schema, err));
         *out &= names_find(s->catalog, s->env.path, &d->names.items[i]) == NULL &&
                 names_find_index(s->catalog, s->env.path, &d->names.items[i], &ix) == NULL;
+    }
 out:
     return st;
 }

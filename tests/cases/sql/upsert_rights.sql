@@ -1,0 +1,22 @@
+-- rights on the columns that ON CONFLICT and a subscripted SET go by; ANALYZE is the owner's
+CREATE ROLE upserter;
+CREATE TABLE c (id int PRIMARY KEY, pub text, sec text UNIQUE, list int[]);
+INSERT INTO c VALUES (1, 'a', 'b', '{1}');
+GRANT SELECT (id, pub), INSERT (id, pub), UPDATE (pub) ON c TO upserter;
+CREATE TABLE blind (list int[]);
+INSERT INTO blind VALUES ('{1}');
+GRANT UPDATE (list) ON blind TO upserter;
+SET ROLE upserter;
+INSERT INTO c (id) VALUES (1) ON CONFLICT ON CONSTRAINT c_sec_key DO NOTHING;
+INSERT INTO c (id) VALUES (1) ON CONFLICT ON CONSTRAINT c_pkey DO NOTHING;
+INSERT INTO c (id) VALUES (1) ON CONFLICT (id) DO UPDATE SET pub = excluded.sec;
+INSERT INTO c (id) VALUES (1) ON CONFLICT (id) DO UPDATE SET pub = 'x' WHERE (SELECT excluded.sec) IS NULL;
+INSERT INTO c (id) VALUES (1) ON CONFLICT (id) DO UPDATE SET pub = excluded.pub;
+UPDATE blind SET list[2] = 5;
+UPDATE blind SET list[2] = list[1];
+ANALYZE c;
+RESET ROLE;
+SELECT reltuples FROM pg_class WHERE oid = 'c'::regclass;
+SELECT * FROM blind;
+DROP TABLE c, blind;
+DROP ROLE upserter;
