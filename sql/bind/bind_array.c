@@ -98,12 +98,31 @@ out:
     return st;
 }
 
-/* j['a'][0] is j -> 'a' -> 0. */
+/* An item of a path: a text, or an integer as one. */
+static enum status bind_json_key(struct binder *b, struct block *k, const struct expr *e,
+                                 struct bx **out, struct err *err)
+{
+    enum status st = ST_OK;
+
+    TRY(bind_expr(b, k, e, out, err));
+    if ((*out)->type == TYPE_INT2 || (*out)->type == TYPE_INT4)
+        return coerce(b, *out, TYPE_TEXT, CAST_EXPLICIT, out, err);
+    if (coerce(b, *out, TYPE_TEXT, CAST_IMPLICIT, out, NULL) == ST_OK)
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH, "subscript type %s is not supported",
+                  type_called((*out)->type).s);
+    st = at(err, e->pos);
+out:
+    return st;
+}
+
+/* j['a'][0] is jsonb_extract_path(j, 'a', '0'): what a subscript means depends on the value that it meets, not on its type. */
 static enum status bind_json_subscripts(struct binder *b, struct block *k, struct bx *json,
                                         const struct expr *const *subscripts, size_t n,
                                         struct bx **out, struct err *err)
 {
-    struct bx *key;
+    struct bx **args = arena_alloc(b->mem, (n + 1) * sizeof *args);
+    const struct func *extract;
     enum status st = ST_OK;
 
     for (size_t i = 0; i < n; i++) {
@@ -114,10 +133,12 @@ static enum status bind_json_subscripts(struct binder *b, struct block *k, struc
                           "jsonb subscript does not support slices");
             return at(err, s->pos);
         }
-        TRY(bind_expr(b, k, s->subscript.low, &key, err));
-        TRY(bind_operator(b, NULL, "->", json, key, s->pos, &json, err));
+        TRY(bind_json_key(b, k, s->subscript.low, &args[i + 1], err));
     }
-    *out = json;
+    args[0] = json;
+    TRY(func_resolve(NULL, "jsonb_extract_path", (enum sql_type[]){TYPE_JSONB, TYPE_TEXT}, 2, 0,
+                     &extract, err));
+    TRY(bind_func_call(b, extract, args, n + 1, subscripts[0]->pos, out, err));
 out:
     return st;
 }
