@@ -5,6 +5,8 @@
 #include "sql/bind/bind_int.h"
 #include "sql/parse/parse.h"
 
+#define DEPTH "*DEPTH*"
+
 /* One term while the query around it is made. */
 struct term {
     struct binder *b;
@@ -31,31 +33,34 @@ static size_t place_among(const char *const *names, size_t n, const char *name)
     return i;
 }
 
-/* "c0, c2" */
-static enum status list_columns(const struct term *t, const char *clause,
-                                const struct ident_list *columns, const char **out, struct err *err)
+/* Makes a row of the columns, with `depth` before them unless that is NULL. The clause's word is its name in what is parsed below. */
+static enum status name_row(const struct term *t, const char *clause,
+                            const struct ident_list *columns, struct bx *depth, struct err *err)
 {
-    bool *seen = arena_zalloc(t->b->mem, t->n_own + 1);
-    struct buf list = {0};
+    struct bx **values = arena_alloc(t->b->mem, (columns->n + 1) * sizeof *values), *row;
+    const char **names = arena_alloc(t->b->mem, (columns->n + 1) * sizeof *names);
+    size_t n = depth != NULL;
     enum status st = ST_OK;
 
-    for (size_t i = 0; i < columns->n; i++) {
-        const struct ident *c = &columns->items[i];
+    values[0] = depth;
+    names[0] = DEPTH;
+    for (const struct ident *c = columns->items; c < columns->items + columns->n; c++) {
         size_t place = place_among(t->w->names, t->n_own, c->name);
 
         if (place == t->n_own)
-            TRY(refuse(SQLSTATE_SYNTAX_ERROR, clause, c, "not in WITH query column list", err));
-        if (seen[place])
-            TRY(refuse(SQLSTATE_DUPLICATE_COLUMN, clause, c, "specified more than once", err));
-        seen[place] = true;
-        buf_printf(&list, "%sc%zu", i > 0 ? ", " : "", place);
+            return refuse(SQLSTATE_SYNTAX_ERROR, clause, c, "not in WITH query column list", err);
+        if (place_among(names, n, c->name) < n)
+            return refuse(SQLSTATE_DUPLICATE_COLUMN, clause, c, "specified more than once", err);
+        values[n] = t->k->query->targets[place];
+        names[n++] = c->name;
     }
-    *out = arena_strndup(t->b->mem, (const char *)list.ptr, list.len);
+    TRY(bx_row(t->b, values, names, n, 0, &row, err));
+    *scope_push(t->b, &t->k->scope) = (struct scope_column){.name = clause, .value = row};
 out:
-    buf_fini(&list);
     return st;
 }
 
+/* Of a text that is made up here. */
 static enum status parse(const struct term *t, const char *sql, struct expr **out, struct err *err)
 {
     return sql_parse_expr(bytes_str(sql), t->b->mem, out, err);
@@ -86,15 +91,15 @@ out:
 
 /* The rows on the way to this one. */
 static enum status add_path(const struct term *t, const char *clause, const struct ident *name,
-                            const char *columns, struct err *err)
+                            struct err *err)
 {
     struct arena *mem = t->b->mem;
     struct expr *e;
     enum status st = ST_OK;
 
     TRY(parse(t,
-              t->first ? arena_printf(mem, "ARRAY[ROW(%s)]", columns)
-                       : arena_printf(mem, "c%zu || ROW(%s)", next_place(t), columns),
+              t->first ? arena_printf(mem, "ARRAY[%s]", clause)
+                       : arena_printf(mem, "c%zu || %s", next_place(t), clause),
               &e, err));
     TRY(add_target(t, clause, name, e, err));
 out:
@@ -104,18 +109,21 @@ out:
 /* Depth first rows are in the order of their paths; breadth first in that of their depths, and then their own. */
 static enum status add_search(const struct term *t, const struct cte_search *s, struct err *err)
 {
-    struct arena *mem = t->b->mem;
-    const char *columns = NULL;
+    struct bx *depth;
     struct expr *e;
     enum status st = ST_OK;
 
-    TRY(list_columns(t, "search", &s->columns, &columns, err));
-    if (!s->breadth)
-        return add_path(t, "search", &s->sequence, columns, err);
+    if (!s->breadth) {
+        TRY(name_row(t, "search", &s->columns, NULL, err));
+        return add_path(t, "search", &s->sequence, err);
+    }
     TRY(parse(t,
-              t->first ? arena_printf(mem, "ROW(0::bigint, %s)", columns)
-                       : arena_printf(mem, "ROW((c%zu).f1 + 1, %s)", next_place(t), columns),
+              t->first ? "0::bigint"
+                       : arena_printf(t->b->mem, "(c%zu).\"" DEPTH "\" + 1", next_place(t)),
               &e, err));
+    TRY(bind_expr(t->b, t->k, e, &depth, err));
+    TRY(name_row(t, "search", &s->columns, depth, err));
+    TRY(parse(t, "search", &e, err));
     TRY(add_target(t, "search", &s->sequence, e, err));
 out:
     return st;
@@ -139,11 +147,11 @@ out:
 
 static enum status add_cycle(const struct term *t, const struct cte_cycle *c, struct err *err)
 {
-    const char *columns = NULL, *closes = "false";
+    const char *closes = "false";
     struct expr *mark;
     enum status st = ST_OK;
 
-    TRY(list_columns(t, "cycle", &c->columns, &columns, err));
+    TRY(name_row(t, "cycle", &c->columns, NULL, err));
     for (size_t i = 0; i < c->columns.n; i++) {
         size_t place = place_among(t->w->names, t->n_own, c->columns.items[i].name);
 
@@ -151,13 +159,13 @@ static enum status add_cycle(const struct term *t, const struct cte_cycle *c, st
     }
     if (!t->first) {
         TRY(stop_at_mark(t, c, err));
-        closes = arena_printf(t->b->mem, "ROW(%s) = ANY (c%zu)", columns, next_place(t) + 1);
+        closes = arena_printf(t->b->mem, "cycle = ANY (c%zu)", next_place(t) + 1);
     }
     TRY(parse(t, arena_printf(t->b->mem, "CASE WHEN %s THEN NULL END", closes), &mark, err));
     mark->kase.whens[0].then = c->found;
     mark->kase.otherwise = c->otherwise;
     TRY(add_target(t, "cycle", &c->mark, mark, err));
-    TRY(add_path(t, "cycle", &c->path, columns, err));
+    TRY(add_path(t, "cycle", &c->path, err));
 out:
     return st;
 }

@@ -13,6 +13,7 @@ WITH RECURSIVE walk AS (SELECT f, t FROM edge WHERE f = 4 UNION SELECT e.f, e.t 
 -- the recursive term gets the types of the first one, and no star there shows the new columns
 WITH RECURSIVE n (i, s) AS (VALUES (1::bigint, 1.5) UNION ALL SELECT i % 3 + 1, NULL FROM n) CYCLE i, s SET m TO 1 DEFAULT 0 USING p SELECT * FROM n;
 WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT * FROM n) SEARCH DEPTH FIRST BY i SET s SELECT * FROM n LIMIT 3;
+WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 2) SEARCH BREADTH FIRST BY i SET s CYCLE i SET m USING p SELECT to_json(s), to_json(p) FROM n;
 SELECT x, (WITH RECURSIVE n (i) AS (SELECT x UNION ALL SELECT (i + x) % 6 FROM n) CYCLE i SET m USING p SELECT max(cardinality(p)) FROM n) FROM generate_series(1, 3) x;
 CREATE VIEW v AS WITH RECURSIVE walk AS (SELECT * FROM edge WHERE f = 5 UNION ALL SELECT e.* FROM edge e, walk w WHERE e.f = w.t)
     SEARCH DEPTH FIRST BY t SET seq CYCLE f SET closed TO 1 DEFAULT 0 USING path SELECT f, t, closed, path::text FROM walk ORDER BY seq;
