@@ -311,6 +311,11 @@ maintenance(A) ::= LOCK(T) opt_table relations(L) IN ID(W) SHARE ID(M). {
         parser_fail(p, SQLSTATE_FEATURE_NOT_SUPPORTED, T.pos,
                     "LOCK in another mode than ACCESS SHARE is not supported");
 }
+maintenance(A) ::= LOCK(T) opt_table relations(L). {
+    A = maintenance_new(p, MAINT_LOCK, L);
+    parser_fail(p, SQLSTATE_FEATURE_NOT_SUPPORTED, T.pos,
+                "LOCK in another mode than ACCESS SHARE is not supported");
+}
 maintenance(A) ::= CHECK TABLE relations(L). { A = maintenance_new(p, MAINT_CHECK, L); }
 maintenance(A) ::= DISCARD discard_what(T). {
     A = maintenance_new(p, MAINT_DISCARD, (struct qual_name_list){NULL, 0});

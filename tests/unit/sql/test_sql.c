@@ -347,6 +347,8 @@ static void schema_changes_and_their_errors(void **state)
     expect(t, "CREATE TABLE x (a nope)", "ERROR 42704 type \"nope\" does not exist [19]");
     expect(t, "CREATE TABLE x (a tsvector)",
            "ERROR 0A000 type \"tsvector\" is not supported yet [19]");
+    expect(t, "LOCK TABLE s",
+           "ERROR 0A000 LOCK in another mode than ACCESS SHARE is not supported [1]");
     expect(t, "SELECT to_tsvector('a')", "ERROR 0A000 function to_tsvector is not supported [8]");
     expect(t, "SELECT * FROM pg_control_init()",
            "ERROR 0A000 function pg_control_init is not supported [15]");
