@@ -101,7 +101,8 @@ static unsigned rights_for(const struct dml *d, const struct insert_stmt *insert
 }
 
 static enum status find_target(struct binder *b, struct block *k, const struct qual_name *name,
-                               const char *alias, struct dml *d, struct rte **out, struct err *err)
+                               const char *alias, unsigned rights, struct dml *d, struct rte **out,
+                               struct err *err)
 {
     const struct object *o = names_find(b->opts->catalog, b->opts->env->path, name);
     struct rte *r;
@@ -109,10 +110,10 @@ static enum status find_target(struct binder *b, struct block *k, const struct q
 
     *out = NULL;
     if (o != NULL && o->view != NULL)
-        TRY(bind_through_view(b, k, o, alias, d, out, err));
+        TRY(bind_through_view(b, k, o, alias, rights, d, out, err));
     if (*out != NULL)
         return ST_OK;
-    TRY(bind_table(b, k, name, alias, &r, err));
+    TRY(bind_relation(b, k, name, alias, &r, err));
     if (r->object != NULL && r->object->kind == OBJECT_VIEW)
         return bind_refuse_view(b, r, d->kind, err);
     if (r->object != NULL && r->object->kind == OBJECT_SEQUENCE)
@@ -148,14 +149,13 @@ enum status bind_target(struct binder *b, struct block *k, const struct qual_nam
                         struct err *err)
 {
     const struct object *o = names_find(b->opts->catalog, b->opts->env->path, name);
+    unsigned rights = rights_for(d, insert);
     struct rte *r;
-    enum status st;
+    enum status st = find_target(b, k, name, alias, rights, d, &r, err);
 
-    b->changes = rights_for(d, insert);
-    st = find_target(b, k, name, alias, d, &r, err);
     if (st == ST_OK && o != NULL)
-        st = bind_note_change(b, o, r, d->view, name->pos, err);
-    b->changes = 0;
+        st =
+            bind_note_change(b, &(struct bind_change){o, r, rights, d->view, NULL}, name->pos, err);
     if (st != ST_OK)
         return st;
     for (size_t i = 0; i < r->n_columns; i++)

@@ -155,8 +155,6 @@ struct binder {
     uint64_t work;
     size_t n_nodes;               /* the most that were counted within the expression at hand */
     struct bind_access *accesses; /* bind_rights.c */
-    unsigned
-        changes; /* what the statement does to the relation that is bound now: rights; 0: it looks at it */
     const struct field_names *field_names; /* the latest first; a view's end with it */
     struct bx **loose;                     /* parameters whose use gives them no type: IS NULL */
     size_t n_loose;
@@ -220,12 +218,20 @@ void note_shadowing(struct binder *b, struct block *k, size_t lo, size_t hi, con
  * and not again of those who use it: `kept` says that the name stands in one. */
 enum status bind_check_usage(const struct binder *b, const struct object *o, bool kept,
                              struct err *err) MRD_CHECKED;
-/* A relation of the query: RIGHT_SELECT, or what a statement does to its target. 42501 for its schema. */
-enum status bind_note_access(struct binder *b, const struct object *o, const struct rte *r,
-                             unsigned rights, int pos, struct err *err) MRD_CHECKED;
-/* The same for the target r of a statement that writes. row: its columns, if o is a view; they say what rights on columns mean. */
-enum status bind_note_change(struct binder *b, const struct object *o, const struct rte *r,
-                             const struct shown_row *row, int pos, struct err *err) MRD_CHECKED;
+/* A relation that the query reads. 42501 for its schema. */
+enum status bind_note_read(struct binder *b, const struct object *o, const struct rte *r, int pos,
+                           struct err *err) MRD_CHECKED;
+/* The same for the target of a statement that writes, and for each relation between that and its table. */
+struct bind_change {
+    const struct object *object;
+    const struct rte *rte; /* of the table */
+    unsigned rights;
+    const struct shown_row *row; /* the columns of a view: they say what rights on columns mean */
+    const struct qual_name *
+        seen; /* as the view above names it, with the columns that that looks at; NULL: there is none */
+};
+enum status bind_note_change(struct binder *b, const struct bind_change *change, int pos,
+                             struct err *err) MRD_CHECKED;
 /* For what the view's query names: those of its owner, or with security_invoker those of the statement. */
 const struct bind_rights *bind_rights_of_view(struct binder *b, const struct object *view);
 /* When all is bound: 42501. */
@@ -241,7 +247,7 @@ enum status bind_view(struct binder *b, struct block *k, const struct object *vi
 /* The table that a simple view shows, under the view's names, for a statement that writes to it; where it deletes or updates, the view's
  * conditions become the statement's. *out stays NULL if the view is not that simple. */
 enum status bind_through_view(struct binder *b, struct block *k, const struct object *view,
-                              const char *alias, struct dml *d, struct rte **out,
+                              const char *alias, unsigned rights, struct dml *d, struct rte **out,
                               struct err *err) MRD_CHECKED;
 /* NULL: there is none of this name, or no row. */
 const struct shown_column *shown_called(const struct shown_row *row, const char *name);
@@ -434,8 +440,9 @@ enum status bind_from_query(struct binder *b, struct block *k, const struct sele
                             bool lateral, struct rte **out, struct err *err) MRD_CHECKED;
 enum status bind_from(struct binder *b, struct block *k, const struct from_list *from,
                       struct jtree **out, struct err *err) MRD_CHECKED;
-enum status bind_table(struct binder *b, struct block *k, const struct qual_name *name,
-                       const char *alias, struct rte **out, struct err *err) MRD_CHECKED;
+/* A table, view or sequence as one of the block's. The caller notes the access. */
+enum status bind_relation(struct binder *b, struct block *k, const struct qual_name *name,
+                          const char *alias, struct rte **out, struct err *err) MRD_CHECKED;
 /* A relation for the table, which need not be in the catalog; it is none of the block's yet. */
 struct rte *rte_of_table(struct binder *b, struct block *k, const struct table *t,
                          const char *alias);

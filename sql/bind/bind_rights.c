@@ -14,7 +14,8 @@ struct bind_access {
     unsigned rights;
     bool target;
     struct bind_access *next;
-    const struct shown_row *row; /* the object is a view, and rte the table below it; or NULL */
+    const struct shown_row *row;  /* the object is a view, and rte the table below it; or NULL */
+    const struct qual_name *seen; /* see struct bind_change */
 };
 
 /* As it is today: rights that were given or taken since a past that is read count. NULL: it is gone. */
@@ -40,35 +41,41 @@ enum status bind_check_usage(const struct binder *b, const struct object *o, boo
     return rights_check(c, whose != NULL ? whose->role : writer->role, &schema, RIGHT_USAGE, err);
 }
 
-enum status bind_note_access(struct binder *b, const struct object *o, const struct rte *r,
-                             unsigned rights, int pos, struct err *err)
+static enum status note_access(struct binder *b, struct bind_access a, int pos, struct err *err)
 {
-    const struct bind_rights *whose = b->opts->rights;
-    struct bind_access *a;
     struct object schema;
 
-    if (whose == NULL || catalog_is_temp(o->id))
+    a.whose = b->opts->rights;
+    a.next = b->accesses;
+    if (a.whose == NULL || catalog_is_temp(a.object->id))
         return ST_OK;
-    if (!whose->all) {
-        schema = rights_schema(whose->catalog, o->schema);
-        if (rights_check(whose->catalog, whose->role, &schema, RIGHT_USAGE, err) != ST_OK)
+    if (!a.whose->all) {
+        schema = rights_schema(a.whose->catalog, a.object->schema);
+        if (rights_check(a.whose->catalog, a.whose->role, &schema, RIGHT_USAGE, err) != ST_OK)
             return err_position(err, pos);
     }
-    a = arena_alloc(b->mem, sizeof *a);
-    *a = (struct bind_access){o, r, whose, rights, rights != RIGHT_SELECT, b->accesses, NULL};
-    b->accesses = a;
+    b->accesses = memcpy(arena_alloc(b->mem, sizeof a), &a, sizeof a);
     return ST_OK;
 }
 
-enum status bind_note_change(struct binder *b, const struct object *o, const struct rte *r,
-                             const struct shown_row *row, int pos, struct err *err)
+enum status bind_note_read(struct binder *b, const struct object *o, const struct rte *r, int pos,
+                           struct err *err)
 {
-    const struct bind_access *before = b->accesses;
-    enum status st = bind_note_access(b, o, r, b->changes, pos, err);
+    return note_access(b, (struct bind_access){.object = o, .rte = r, .rights = RIGHT_SELECT}, pos,
+                       err);
+}
 
-    if (b->accesses != before && o->view != NULL)
-        b->accesses->row = row;
-    return st;
+enum status bind_note_change(struct binder *b, const struct bind_change *c, int pos,
+                             struct err *err)
+{
+    return note_access(b,
+                       (struct bind_access){.object = c->object,
+                                            .rte = c->rte,
+                                            .rights = c->rights,
+                                            .target = true,
+                                            .row = c->object->view != NULL ? c->row : NULL,
+                                            .seen = c->seen},
+                       pos, err);
 }
 
 static bool is_replaced(const struct object *view, const struct object *now)
@@ -104,7 +111,7 @@ static unsigned rights_of(const struct bind_access *a)
     return a->rights | (a->rte->lock != TXN_LOCK_NONE || a->rte->locks_below ? RIGHT_UPDATE : 0);
 }
 
-static struct column_use use_of(const struct bind_access *a, size_t i)
+static struct column_use named_use_of(const struct bind_access *a, size_t i)
 {
     const struct shown_column *c = a->row != NULL ? &a->row->columns[i] : NULL;
 
@@ -113,6 +120,17 @@ static struct column_use use_of(const struct bind_access *a, size_t i)
     return (struct column_use){(uint32_t)i + 1, c->expr == NULL ? a->rte->uses[c->column]
                                                 : *c->read      ? RIGHT_SELECT
                                                                 : 0};
+}
+
+/* A statement that reads its target reads, below a view, all that this view looks at: its conditions and expressions tell of it. */
+static struct column_use use_of(const struct bind_access *a, size_t i)
+{
+    struct column_use use = named_use_of(a, i);
+
+    if (a->seen != NULL && (rights_of(a) & RIGHT_SELECT) != 0 &&
+        names_shows_column(a->seen, use.id))
+        use.rights |= RIGHT_SELECT;
+    return use;
 }
 
 static size_t n_uses(const struct bind_access *a)

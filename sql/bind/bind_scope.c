@@ -483,8 +483,6 @@ static enum status rte_of_object(struct binder *b, struct block *k, const struct
     else
         r = rte_of_virtual(b, k, &virtual_sequence);
     r->object = o;
-    if (b->changes == 0)
-        TRY(bind_note_access(b, o, r, RIGHT_SELECT, name->pos, err));
     TRY(rte_compute(b, r, err));
     for (size_t i = 0; i < r->n_columns; i++)
         r->hidden[i] |= !names_shows_column(name, rte_column_id(r, i));
@@ -498,8 +496,8 @@ uint32_t rte_column_id(const struct rte *r, size_t column)
     return r->table != NULL ? r->table->columns[column].id : (uint32_t)column + 1;
 }
 
-enum status bind_table(struct binder *b, struct block *k, const struct qual_name *name,
-                       const char *alias, struct rte **out, struct err *err)
+enum status bind_relation(struct binder *b, struct block *k, const struct qual_name *name,
+                          const char *alias, struct rte **out, struct err *err)
 {
     const struct virtual_table *virt = virtual_table_find(name->schema, name->name);
     struct rte *r = NULL;
@@ -518,6 +516,17 @@ enum status bind_table(struct binder *b, struct block *k, const struct qual_name
     TRY(rte_add(k, r, name->pos, err));
     *out = r;
 out:
+    return st;
+}
+
+/* One that is read. */
+static enum status bind_table(struct binder *b, struct block *k, const struct qual_name *name,
+                              const char *alias, struct rte **out, struct err *err)
+{
+    enum status st = bind_relation(b, k, name, alias, out, err);
+
+    if (st == ST_OK && (*out)->object != NULL)
+        st = bind_note_read(b, (*out)->object, *out, name->pos, err);
     return st;
 }
 

@@ -232,6 +232,7 @@ struct shown {
 /* What the views above one ask of it. */
 struct through {
     enum dml_kind kind;
+    unsigned rights; /* that the statement needs to change it */
     const char *alias;
     bool cascaded; /* its condition is checked, whatever it says itself */
 };
@@ -446,7 +447,9 @@ static enum status show_below(struct binder *b, struct block *k, const struct ob
         TRY(show_table(b, k, below->table, how.alias, out, err));
     if (!*out_simple)
         return ST_OK;
-    TRY(bind_note_change(b, below, out->rte, out->row, 0, err));
+    TRY(bind_note_change(
+        b, &(struct bind_change){below, out->rte, how.rights, out->row, &item->table.name}, 0,
+        err));
     out->row = row_inside(b, item, below, out->row);
     if (s->where != NULL)
         TRY(add_view_where(b, k, view, s, how, out, err));
@@ -491,9 +494,11 @@ static void name_target(struct binder *b, const struct shown *s, struct dml *d)
 }
 
 enum status bind_through_view(struct binder *b, struct block *k, const struct object *view,
-                              const char *alias, struct dml *d, struct rte **out, struct err *err)
+                              const char *alias, unsigned rights, struct dml *d, struct rte **out,
+                              struct err *err)
 {
-    struct through how = {.kind = d->kind, .alias = alias != NULL ? alias : view->name};
+    struct through how = {
+        .kind = d->kind, .rights = rights, .alias = alias != NULL ? alias : view->name};
     struct shown s = {.conditions = &d->view_conditions};
     bool simple;
     enum status st = ST_OK;
