@@ -83,36 +83,58 @@ static bool is_like(const struct object *a, const struct object *b)
            strncmp(a->name, b->name, (size_t)(strchr(b->name, ':') - b->name)) == 0;
 }
 
-/* One row for all that a role, or the database, says in one way: {name=value,...} */
+static size_t prefix_length(const struct object *setting)
+{
+    return (size_t)(strchr(setting->name, ':') + 1 - setting->name);
+}
+
+/* All that a role, or the database, says in the same way as `like`: {name=value,...}; NULL if that is nothing. */
+static void put_config(struct datum *cell, const struct virtual_source *from,
+                       const struct object *like, struct arena *mem)
+{
+    const struct catalog *c = from->catalog;
+    struct buf items = {0};
+    struct array_shape shape;
+    size_t n = 0;
+
+    for (const struct object *o = c->objects; o < c->objects + c->n_objects; o++) {
+        if (!is_like(o, like))
+            continue;
+        array_put(&items,
+                  &(struct datum){.type = TYPE_TEXT,
+                                  .s = bytes_str(arena_printf(
+                                      mem, "%s=%s", o->name + prefix_length(o), o->comment))});
+        n++;
+    }
+    shape = array_shape_of(n);
+    if (n == 0 ||
+        array_make(type_array_of(TYPE_TEXT), &shape, &items, from->env, mem, cell, NULL) != ST_OK)
+        cell->null = true;
+    buf_fini(&items);
+}
+
+static void put_role_config(struct datum *cell, const struct virtual_source *from,
+                            const struct object *role, struct arena *mem)
+{
+    put_config(cell, from,
+               &(struct object){.kind = OBJECT_SETTING, .schema = role->id, .name = SETTING_PLAIN},
+               mem);
+}
+
+/* One row for each such list. */
 static void put_settings(const struct virtual_source *from, struct virtual_rows *out,
                          const struct object *first)
 {
-    const struct catalog *c = from->catalog;
-    size_t prefix = (size_t)(strchr(first->name, ':') + 1 - first->name), n = 0;
-    const struct object *in = catalog_object_by_id(c, first->schema);
+    const struct object *in = catalog_object_by_id(from->catalog, first->schema);
     bool all = first->schema == CATALOG_THE_DATABASE || (in != NULL && in->kind == OBJECT_DATABASE);
-    struct buf items = {0};
-    struct array_shape shape;
     struct datum *row = PG_ROW(out, db_role_setting);
 
-    for (const struct object *o = first; o < c->objects + c->n_objects; o++) {
-        if (!is_like(o, first))
-            continue;
-        array_put(&items, &(struct datum){.type = TYPE_TEXT,
-                                          .s = bytes_str(arena_printf(
-                                              out->mem, "%s=%s", o->name + prefix, o->comment))});
-        n++;
-    }
-    if (strncmp(first->name, all ? SETTING_PLAIN : SETTING_HERE, prefix) == 0)
+    if (strncmp(first->name, all ? SETTING_PLAIN : SETTING_HERE, prefix_length(first)) == 0)
         row[pg_db_role_setting_setdatabase].i =
             all && first->schema != CATALOG_THE_DATABASE ? pg_oid(first->schema) : PG_DATABASE;
     if (!all)
         row[pg_db_role_setting_setrole].i = pg_role_oid(first->schema);
-    shape = array_shape_of(n);
-    if (array_make(type_array_of(TYPE_TEXT), &shape, &items, from->env, out->mem,
-                   &row[pg_db_role_setting_setconfig], NULL) != ST_OK)
-        row[pg_db_role_setting_setconfig].null = true;
-    buf_fini(&items);
+    put_config(&row[pg_db_role_setting_setconfig], from, first, out->mem);
 }
 
 static enum status fill_db_role_setting(const struct virtual_source *from, struct virtual_rows *out,
@@ -180,6 +202,7 @@ static enum status fill_roles(const struct virtual_source *from, struct virtual_
         row[pg_roles_rolconnlimit].i = o->role->connections;
         pg_put_text(&row[pg_roles_rolpassword], hidden);
         put_until(&row[pg_roles_rolvaliduntil], o->role);
+        put_role_config(&row[pg_roles_rolconfig], from, o, out->mem);
     }
     return ST_OK;
 }
@@ -228,6 +251,7 @@ static void put_users(const struct virtual_source *from, struct virtual_rows *ou
         row[pg_user_usebypassrls].b = role_has(o, ROLE_BYPASSRLS);
         pg_put_text(&row[pg_user_passwd], secrets ? o->role->verifier : hidden);
         put_until(&row[pg_user_valuntil], o->role);
+        put_role_config(&row[pg_user_useconfig], from, o, out->mem);
     }
 }
 

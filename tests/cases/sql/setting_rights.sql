@@ -25,6 +25,7 @@ ALTER ROLE setter RESET log_statement;
 ALTER ROLE setter SET lock_timeout = '1s';
 ALTER ROLE setter RESET ALL;
 SELECT unnest(setconfig) FROM pg_db_role_setting WHERE setrole = 'setter'::regrole ORDER BY 1;
+SELECT 'log_statement=ddl' = ANY (rolconfig), rolconfig = useconfig FROM pg_roles, pg_user WHERE rolname = 'setter' AND usename = rolname;
 \c - postgres
 ALTER ROLE setter RESET ALL;
 SELECT count(*) FROM pg_db_role_setting WHERE setrole = 'setter'::regrole;
