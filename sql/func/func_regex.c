@@ -20,14 +20,26 @@ enum {
     GROUPS_MAX = 32      /* whose texts can be asked for, and the match itself */
 };
 
-/* In flags: PostgreSQL's dot is any character, unless somebody says otherwise. */
-#define DOT_IS_NO_NEWLINE PCRE2_DOTALL
+enum flag {
+    ANY_CASE = 1,
+    EXPANDED = 2,      /* white space and comments say nothing */
+    STOP_AT_LINES = 4, /* neither . nor [^...] is a newline */
+    ANCHOR_LINES = 8,  /* ^ and $ are at each line, too */
+    LITERAL = 16       /* every sign stands for itself */
+};
+
+/* A pattern behind its directors and embedded options, and the flags with these. */
+struct pattern {
+    struct bytes text;
+    uint32_t flags;
+};
 
 /* The pattern that was used last: nearly always it is the same for all rows. */
 struct func_regex {
     char *pattern;
     size_t len;
     uint32_t flags;
+    struct pattern plain; /* of these */
     pcre2_code *code;
     pcre2_match_data *match;
     pcre2_match_context *limits;
@@ -68,41 +80,152 @@ void func_regex_free(struct func_regex *l)
     free(l);
 }
 
-/* PostgreSQL's escapes for borders of words: \y \Y \m \M, and \Z; \b is a backspace, \B a backslash; \u and \U are code points.
- * Behind ***= all is literal, and ***: says nothing new. */
-static struct bytes translated(struct bytes pattern, struct arena *mem)
+/* One letter of the flags of a function, or of a pattern's embedded options (manual, table 9.24). False: there is no such. */
+static bool take_flag(uint8_t letter, uint32_t *io)
 {
-    bool literal = pattern.len >= 4 && memcmp(pattern.ptr, "***=", 4) == 0;
-    bool prefixed = literal || (pattern.len >= 4 && memcmp(pattern.ptr, "***:", 4) == 0);
+    enum { LINES = STOP_AT_LINES | ANCHOR_LINES };
+    static const struct {
+        uint8_t letter;
+        uint32_t off, on;
+    } known[] = {{'i', 0, ANY_CASE},
+                 {'c', ANY_CASE, 0},
+                 {'x', 0, EXPANDED},
+                 {'t', EXPANDED, 0},
+                 {'n', 0, LINES},
+                 {'m', 0, LINES},
+                 {'s', LINES, 0},
+                 {'p', LINES, STOP_AT_LINES},
+                 {'w', LINES, ANCHOR_LINES},
+                 {'q', 0, LITERAL}};
+
+    for (size_t i = 0; i < sizeof known / sizeof *known; i++) {
+        if (known[i].letter == letter) {
+            *io = (*io & ~known[i].off) | known[i].on;
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum status bad_flag(uint8_t letter, const char *sqlstate, struct err *err)
+{
+    if (letter == 'b' || letter == 'e')
+        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                       "POSIX basic and extended regular expressions are not supported");
+    return err_set(err, ST_REJECT, sqlstate, "invalid regular expression option: \"%c\"",
+                   letter < 0x80 ? letter : '?');
+}
+
+static bool skip_prefix(struct bytes *io, const char *prefix)
+{
+    size_t n = strlen(prefix);
+
+    if (!bytes_starts(*io, bytes_str(prefix)))
+        return false;
+    *io = bytes_of(io->ptr + n, io->len - n);
+    return true;
+}
+
+/* Behind ***= all is literal, ***: says nothing new, and (?letters) are flags. */
+static enum status read_prefixes(struct pattern *p, struct err *err)
+{
+    if ((p->flags & LITERAL) != 0 || skip_prefix(&p->text, "***=")) {
+        p->flags |= LITERAL;
+        return ST_OK;
+    }
+    (void)skip_prefix(&p->text, "***:");
+    if (p->text.len < 3 || !isalpha(p->text.ptr[2]) || !skip_prefix(&p->text, "(?"))
+        return ST_OK;
+    while (!skip_prefix(&p->text, ")")) {
+        uint8_t letter = p->text.len > 0 ? p->text.ptr[0] : '(';
+
+        if (!take_flag(letter, &p->flags))
+            return bad_flag(letter, SQLSTATE_INVALID_REGULAR_EXPRESSION, err);
+        p->text = bytes_of(p->text.ptr + 1, p->text.len - 1);
+    }
+    return ST_OK;
+}
+
+static uint32_t options_of(uint32_t flags)
+{
+    return PCRE2_UTF | PCRE2_UCP | ((flags & ANY_CASE) != 0 ? PCRE2_CASELESS : 0) |
+           ((flags & (EXPANDED | LITERAL)) == EXPANDED ? PCRE2_EXTENDED : 0) |
+           ((flags & STOP_AT_LINES) != 0 ? 0 : PCRE2_DOTALL) |
+           ((flags & ANCHOR_LINES) != 0 ? PCRE2_MULTILINE | PCRE2_ALT_CIRCUMFLEX
+                                        : PCRE2_DOLLAR_ENDONLY);
+}
+
+static void copy_byte(struct bytes *io, struct buf *out)
+{
+    buf_put_u8(out, io->ptr[0]);
+    *io = bytes_of(io->ptr + 1, io->len - 1);
+}
+
+/* What follows a backslash. PostgreSQL's borders of words are \y \Y \m \M, and \Z the end; \b is a backspace, \B a backslash; \u and \U are code points. */
+static void translate_escape(struct bytes *io, struct buf *out)
+{
+    static const char *const words[][2] = {{"y", "\\b"},         {"Y", "\\B"}, {"m", "\\b(?=\\w)"},
+                                           {"M", "\\b(?<=\\w)"}, {"Z", "\\z"}, {"b", "\\x08"},
+                                           {"B", "\\\\"}};
+    size_t digits = io->len == 0 ? 0 : io->ptr[0] == 'u' ? 4 : io->ptr[0] == 'U' ? 8 : 0;
+
+    for (size_t k = 0; k < sizeof words / sizeof words[0]; k++) {
+        if (skip_prefix(io, words[k][0])) {
+            buf_put(out, words[k][1], strlen(words[k][1]));
+            return;
+        }
+    }
+    if (digits > 0 && io->len > digits) {
+        buf_printf(out, "\\x{%.*s}", (int)digits, (const char *)io->ptr + 1);
+        *io = bytes_of(io->ptr + 1 + digits, io->len - 1 - digits);
+        return;
+    }
+    buf_put_u8(out, '\\');
+    if (io->len > 0)
+        copy_byte(io, out);
+}
+
+/* What follows the opening bracket of a set, up to its end. */
+static void translate_set(struct bytes *io, uint32_t flags, struct buf *out)
+{
+    bool negated = skip_prefix(io, "^"), stops = negated && (flags & STOP_AT_LINES) != 0;
+    bool in_class = false;
+
+    buf_printf(out, "%s[%s", stops ? "(?:(?!\\n)" : "", negated ? "^" : "");
+    if (skip_prefix(io, "]"))
+        buf_put_u8(out, ']');
+    while (io->len > 0 && (in_class || io->ptr[0] != ']')) {
+        if ((flags & ANY_CASE) != 0 &&
+            (skip_prefix(io, "[:upper:]") || skip_prefix(io, "[:lower:]"))) {
+            buf_printf(out, "[:alpha:]");
+        } else if (skip_prefix(io, "\\")) {
+            translate_escape(io, out);
+        } else {
+            in_class = bytes_starts(*io, bytes_str("[:")) || (in_class && io->ptr[0] != ']');
+            copy_byte(io, out);
+        }
+    }
+    if (skip_prefix(io, "]"))
+        buf_printf(out, "]%s", stops ? ")" : "");
+}
+
+/* As PCRE2 reads it. */
+static struct bytes translated(struct pattern p, struct arena *mem)
+{
     struct buf out = {0};
     struct bytes copy;
-    bool in_set = false;
 
-    for (size_t i = prefixed ? 4 : 0; i < pattern.len; i++) {
-        static const char *const words[][2] = {
-            {"y", "\\b"}, {"Y", "\\B"},   {"m", "\\b(?=\\w)"}, {"M", "\\b(?<=\\w)"},
-            {"Z", "\\z"}, {"b", "\\x08"}, {"B", "\\\\"}};
-        uint8_t c = pattern.ptr[i];
-        const char *word = NULL;
-
-        if (literal && c < 0x80 && !isalnum(c))
-            buf_put_u8(&out, '\\');
-        if (literal || c != '\\' || i + 1 == pattern.len) {
-            in_set = c == '[' || (in_set && c != ']');
-            buf_put_u8(&out, c);
-            continue;
-        }
-        c = pattern.ptr[++i];
-        for (size_t k = 0; k < sizeof words / sizeof words[0] && !in_set; k++)
-            word = words[k][0][0] == (char)c ? words[k][1] : word;
-        if (word != NULL) {
-            buf_put(&out, word, strlen(word));
-        } else if ((c == 'u' || c == 'U') && pattern.len - i > (c == 'u' ? 4u : 8u)) {
-            buf_printf(&out, "\\x{%.*s}", c == 'u' ? 4 : 8, (const char *)pattern.ptr + i + 1);
-            i += c == 'u' ? 4 : 8;
+    while (p.text.len > 0) {
+        if ((p.flags & LITERAL) != 0) {
+            if (ispunct(p.text.ptr[0]))
+                buf_put_u8(&out, '\\');
+            copy_byte(&p.text, &out);
+        } else if (skip_prefix(&p.text, "\\")) {
+            translate_escape(&p.text, &out);
+        } else if (skip_prefix(&p.text, "[")) {
+            translate_set(&p.text, p.flags, &out);
         } else {
-            buf_put_u8(&out, '\\');
-            buf_put_u8(&out, c);
+            copy_byte(&p.text, &out);
         }
     }
     copy = arena_copy(mem, buf_bytes(&out));
@@ -151,19 +274,20 @@ static enum status compile(struct func_regex *l, struct bytes pattern, uint32_t 
         memcmp(l->pattern, pattern.ptr, pattern.len) == 0)
         return ST_OK;
     forget(l);
-    l->code = compile_watched(
-        translated(pattern, mem),
-        PCRE2_UTF | PCRE2_UCP | PCRE2_DOLLAR_ENDONLY | (flags ^ DOT_IS_NO_NEWLINE), mem, &code);
+    l->pattern = xmalloc(pattern.len + 1);
+    memcpy(l->pattern, pattern.ptr, pattern.len);
+    l->len = pattern.len;
+    l->flags = flags;
+    l->plain = (struct pattern){bytes_of(l->pattern, l->len), flags};
+    if (read_prefixes(&l->plain, err) != ST_OK)
+        return ST_REJECT;
+    l->code = compile_watched(translated(l->plain, mem), options_of(l->plain.flags), mem, &code);
     if (l->code == NULL) {
         pcre2_get_error_message(code, why, sizeof why);
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_REGULAR_EXPRESSION,
                        "invalid regular expression: %s", (const char *)why);
     }
     l->match = pcre2_match_data_create(1, NULL);
-    l->pattern = xmalloc(pattern.len + 1);
-    memcpy(l->pattern, pattern.ptr, pattern.len);
-    l->len = pattern.len;
-    l->flags = flags;
     return ST_OK;
 }
 
@@ -207,32 +331,17 @@ static enum status matches(const struct func_env *env, const struct datum *args,
     return st;
 }
 
-/* Every sign stands for itself. */
-static struct bytes escaped(struct bytes s, struct arena *mem)
-{
-    uint8_t *out = arena_alloc(mem, 2 * s.len + 1);
-    size_t n = 0;
-
-    for (size_t i = 0; i < s.len; i++) {
-        if (ispunct(s.ptr[i]))
-            out[n++] = '\\';
-        out[n++] = s.ptr[i];
-    }
-    return bytes_of(out, n);
-}
-
 enum status func_regex_like(const struct func_env *env, struct bytes text, struct bytes pattern,
                             const char *flags, struct arena *mem, bool *out, struct err *err)
 {
     bool plain = strchr(flags, 'q') != NULL;
-    const struct datum args[] = {{.type = TYPE_TEXT, .s = text},
-                                 {.type = TYPE_TEXT, .s = plain ? escaped(pattern, mem) : pattern}};
-    uint32_t how = strchr(flags, 's') != NULL || plain ? 0 : DOT_IS_NO_NEWLINE;
+    const struct datum args[] = {{.type = TYPE_TEXT, .s = text}, {.type = TYPE_TEXT, .s = pattern}};
+    uint32_t how = plain ? LITERAL : strchr(flags, 's') != NULL ? 0 : STOP_AT_LINES;
     struct datum yes;
     enum status st = ST_OK;
 
-    how |= strchr(flags, 'i') != NULL ? PCRE2_CASELESS : 0;
-    how |= strchr(flags, 'm') != NULL && !plain ? PCRE2_MULTILINE : 0;
+    how |= strchr(flags, 'i') != NULL ? ANY_CASE : 0;
+    how |= strchr(flags, 'm') != NULL ? ANCHOR_LINES : 0;
     TRY(matches(env, args, how, true, mem, &yes, err));
     *out = yes.b;
 out:
@@ -246,35 +355,19 @@ out:
         return matches(env, args, flags, wanted, mem, out, err); \
     }
 MATCH(match, 0, true)
-MATCH(match_any_case, PCRE2_CASELESS, true)
+MATCH(match_any_case, ANY_CASE, true)
 MATCH(no_match, 0, false)
-MATCH(no_match_any_case, PCRE2_CASELESS, false)
+MATCH(no_match_any_case, ANY_CASE, false)
 
 /* Flags, of which the last word counts. out_all: there is a g; NULL: there must be none. */
 static enum status read_flags(struct bytes text, uint32_t *out, bool *out_all, struct err *err)
 {
     *out = 0;
     for (size_t i = 0; i < text.len; i++) {
-        switch (text.ptr[i]) {
-        case 'i':
-            *out |= PCRE2_CASELESS;
-            break;
-        case 'c':
-            *out &= ~(uint32_t)PCRE2_CASELESS;
-            break;
-        case 'x':
-            *out |= PCRE2_EXTENDED;
-            break;
-        case 's':
-            break;
-        default:
-            if (text.ptr[i] == 'g' && out_all != NULL) {
-                *out_all = true;
-                break;
-            }
-            return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                           "invalid regular expression option: \"%c\"", text.ptr[i]);
-        }
+        if (text.ptr[i] == 'g' && out_all != NULL)
+            *out_all = true;
+        else if (!take_flag(text.ptr[i], out))
+            return bad_flag(text.ptr[i], SQLSTATE_INVALID_PARAMETER_VALUE, err);
     }
     return ST_OK;
 }
@@ -320,8 +413,9 @@ static size_t quantifier_end(struct bytes p, size_t i, bool *out_choice)
 
 /* PostgreSQL takes the longest match or the shortest by the first quantifier that has a choice. Where they do not agree, that says
  * more than PCRE2 can be told. */
-static enum status find_preference(struct bytes p, bool *out_shortest, struct err *err)
+static enum status find_preference(struct pattern of, bool *out_shortest, struct err *err)
 {
+    struct bytes p = (of.flags & LITERAL) != 0 ? bytes_of(NULL, 0) : of.text;
     bool greedy = false, lazy = false, in_set = false, choice;
 
     for (size_t i = 0; i < p.len; i++) {
@@ -361,17 +455,16 @@ static int ends_there(pcre2_callout_block *b, void *end)
 /* The same expression, with a question at its end. */
 static enum status compile_to_end(struct func_regex *l, struct arena *mem, struct err *err)
 {
-    struct bytes text = translated(bytes_of(l->pattern, l->len), mem);
+    struct bytes text = translated(l->plain, mem);
+    uint32_t options = options_of(l->plain.flags);
     const char *whole = arena_printf(mem, "(?:%.*s%s)(?C1)", (int)text.len, (const char *)text.ptr,
-                                     (l->flags & PCRE2_EXTENDED) != 0 ? "\n" : "");
+                                     (options & PCRE2_EXTENDED) != 0 ? "\n" : "");
     PCRE2_SIZE at;
     int code;
 
     if (l->to_end != NULL)
         return ST_OK;
-    l->to_end = pcre2_compile((PCRE2_SPTR)whole, strlen(whole),
-                              PCRE2_UTF | PCRE2_UCP | PCRE2_DOTALL | PCRE2_DOLLAR_ENDONLY |
-                                  PCRE2_NO_AUTO_POSSESS | l->flags,
+    l->to_end = pcre2_compile((PCRE2_SPTR)whole, strlen(whole), options | PCRE2_NO_AUTO_POSSESS,
                               &code, &at, NULL);
     if (l->to_end == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_REGULAR_EXPRESSION,
@@ -510,8 +603,8 @@ static enum status replace(struct replacing *r, const struct datum *args, struct
         r->groups |= named_group(r->with, i) > 0;
         i += r->with.ptr[i] == '\\';
     }
-    TRY(find_preference(args[1].s, &r->shortest, err));
     TRY(compile(r->l, args[1].s, r->flags, mem, err));
+    TRY(find_preference(r->l->plain, &r->shortest, err));
     TRY(replace_matches(r, mem, &made, err));
     *out = (struct datum){.type = TYPE_TEXT, .s = arena_copy(mem, buf_bytes(&made))};
 out:
@@ -580,8 +673,8 @@ static enum status each_match(struct replacing *r, const struct datum *args, str
 
     r->l = own != NULL ? own : r->env->regex;
     r->text = args[0].s;
-    TRY(find_preference(args[1].s, &r->shortest, err));
     TRY(compile(r->l, args[1].s, r->flags, mem, err));
+    TRY(find_preference(r->l->plain, &r->shortest, err));
     (void)pcre2_pattern_info(r->l->code, PCRE2_INFO_CAPTURECOUNT, &r->n_groups); /* it is known */
     r->groups &= r->n_groups > 0;
     if (r->groups && r->n_groups >= GROUPS_MAX)
