@@ -540,13 +540,11 @@ out:
 static enum status bind_left_side(struct binder *b, struct block *k, const struct expr *left,
                                   struct subquery *s, struct err *err)
 {
-    struct expr *one = (struct expr *)(uintptr_t)left;
-    struct expr_list list = {&one, 1};
-
     if (left->kind == EXPR_ROW)
-        list = left->list;
-    s->n_left = list.n;
-    return bind_items(b, k, &list, &s->left, err);
+        return bind_row_items(b, k, left, &s->left, &s->n_left, err);
+    s->n_left = 1;
+    s->left = arena_alloc(b->mem, sizeof *s->left);
+    return bind_expr(b, k, left, s->left, err);
 }
 
 static void remember_subquery(struct binder *b, struct subquery *s)

@@ -357,6 +357,9 @@ enum status bx_row_as(struct binder *b, struct bx **values, int32_t shape,
 enum status coerce_record(struct binder *b, struct bx *e, int32_t shape, enum cast_context context,
                           struct bx **out, struct err *err) MRD_CHECKED;
 /* ROW(a, b, t.*) */
+/* The values of ROW(...), in which t.* and (x).* stand for all their columns. */
+enum status bind_row_items(struct binder *b, struct block *k, const struct expr *e,
+                           struct bx ***out, size_t *out_n, struct err *err) MRD_CHECKED;
 enum status bind_row_value(struct binder *b, struct block *k, const struct expr *e, struct bx **out,
                            struct err *err) MRD_CHECKED;
 /* t or t.* as a value; *out stays NULL if no relation is called so. */

@@ -245,8 +245,8 @@ static const char *field_name(struct binder *b, const struct bx *record, size_t 
     return arena_strndup(b->mem, (const char *)name.ptr, name.len);
 }
 
-enum status bind_row_value(struct binder *b, struct block *k, const struct expr *e, struct bx **out,
-                           struct err *err)
+enum status bind_row_items(struct binder *b, struct block *k, const struct expr *e,
+                           struct bx ***out, size_t *out_n, struct err *err)
 {
     struct bx **values = NULL, *x;
     size_t n = 0;
@@ -270,9 +270,20 @@ enum status bind_row_value(struct binder *b, struct block *k, const struct expr 
                               : field_at(b, x, f, item->pos));
         }
     }
-    TRY(bx_row(b, values, NULL, n, e->pos, out, err));
+    *out = values;
+    *out_n = n;
 out:
     return st;
+}
+
+enum status bind_row_value(struct binder *b, struct block *k, const struct expr *e, struct bx **out,
+                           struct err *err)
+{
+    struct bx **values;
+    size_t n;
+    enum status st = bind_row_items(b, k, e, &values, &n, err);
+
+    return st == ST_OK ? bx_row(b, values, NULL, n, e->pos, out, err) : st;
 }
 
 /* A relation's whole row */

@@ -68,35 +68,45 @@ static enum status unequal(int pos, struct err *err)
     return at(err, pos);
 }
 
+/* The other side, which has to be a row of n values. */
+static enum status bind_as_many(struct binder *b, struct block *k, const struct expr *row, size_t n,
+                                int pos, struct bx ***out, struct err *err)
+{
+    size_t has;
+
+    if (row->kind != EXPR_ROW)
+        return unequal(pos, err);
+    if (bind_row_items(b, k, row, out, &has, err) != ST_OK)
+        return ST_REJECT;
+    return has == n ? ST_OK : unequal(pos, err);
+}
+
 static enum status bind_row_op(struct binder *b, struct block *k, const struct expr *e,
                                struct bx **out, struct err *err)
 {
-    const struct expr_list *l = &e->op.left->list, *r = &e->op.right->list;
     const char *op = e->op.name;
     struct bx **ls, **rs;
+    size_t n;
     enum status st = ST_OK;
 
-    TRY(bind_items(b, k, l, &ls, err));
-    if (e->op.right->kind == EXPR_SUBQUERY) {
-        TRY(bind_subquery_row(b, k, e->op.right, l->n, false, &rs, err));
-    } else {
-        if (l->n != r->n)
-            return unequal(e->pos, err);
-        TRY(bind_items(b, k, r, &rs, err));
-    }
-    if (l->n == 0) {
+    TRY(bind_row_items(b, k, e->op.left, &ls, &n, err));
+    if (e->op.right->kind == EXPR_SUBQUERY)
+        TRY(bind_subquery_row(b, k, e->op.right, n, false, &rs, err));
+    else
+        TRY(bind_as_many(b, k, e->op.right, n, e->pos, &rs, err));
+    if (n == 0) {
         (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                       "cannot compare rows of zero length");
         return at(err, e->pos);
     }
     if (strcmp(op, "=") == 0) {
-        TRY(row_equal(b, ls, rs, l->n, e->pos, out, err));
+        TRY(row_equal(b, ls, rs, n, e->pos, out, err));
     } else if (strcmp(op, "<>") == 0) {
-        TRY(row_equal(b, ls, rs, l->n, e->pos, out, err));
+        TRY(row_equal(b, ls, rs, n, e->pos, out, err));
         *out = bx_not(b, *out, e->pos);
     } else if (strcmp(op, "<") == 0 || strcmp(op, "<=") == 0 || strcmp(op, ">") == 0 ||
                strcmp(op, ">=") == 0) {
-        TRY(row_order(b, op, ls, rs, l->n, e->pos, out, err));
+        TRY(row_order(b, op, ls, rs, n, e->pos, out, err));
     } else {
         return bind_unsupported(err, e->pos, "this operator on rows");
     }
@@ -144,18 +154,16 @@ out:
 static enum status bind_row_in(struct binder *b, struct block *k, const struct expr *e,
                                struct bx **out, struct err *err)
 {
-    const struct expr_list *l = &e->in.arg->list;
     struct bx **ls, **rs, **ors = arena_alloc(b->mem, (e->in.list.n + 1) * sizeof *ors);
+    size_t n;
     enum status st = ST_OK;
 
-    TRY(bind_items(b, k, l, &ls, err));
+    TRY(bind_row_items(b, k, e->in.arg, &ls, &n, err));
     for (size_t i = 0; i < e->in.list.n; i++) {
         const struct expr *r = e->in.list.items[i];
 
-        if (r->kind != EXPR_ROW || r->list.n != l->n)
-            return unequal(r->pos, err);
-        TRY(bind_items(b, k, &r->list, &rs, err));
-        TRY(row_equal(b, ls, rs, l->n, e->pos, &ors[i], err));
+        TRY(bind_as_many(b, k, r, n, r->pos, &rs, err));
+        TRY(row_equal(b, ls, rs, n, e->pos, &ors[i], err));
     }
     *out = bx_list(b, BX_OR, ors, e->in.list.n, e->pos);
     if (e->in.negated)

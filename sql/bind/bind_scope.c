@@ -665,15 +665,29 @@ enum status bind_from(struct binder *b, struct block *k, const struct from_list 
 
 /* Stars */
 
+/* The innermost query that has the table, and can be seen from k; else k. */
+static struct block *home_of_table(struct block *k, const char *schema, const char *table)
+{
+    bool opaque = false;
+
+    for (struct block *home = k; table != NULL && home != NULL; home = home->outer) {
+        if (!opaque && block_has_table(home, schema, table))
+            return home;
+        opaque = home->outer_opaque;
+    }
+    return k;
+}
+
 enum status bind_star(struct binder *b, struct block *k, const struct expr *e, struct bx ***items,
                       const char ***names, size_t *n, size_t *cap, struct err *err)
 {
     const char *table = e->column.n_names > 0 ? e->column.names[e->column.n_names - 1] : NULL;
     size_t before = *n;
     const char *schema = e->column.n_names > 1 ? e->column.names[e->column.n_names - 2] : NULL;
+    struct block *home = home_of_table(k, schema, table);
 
-    for (size_t i = 0; i < k->scope.n; i++) {
-        struct scope_column *c = &k->scope.cols[i];
+    for (size_t i = home == k ? 0 : home->scope_lo; i < home->scope.n; i++) {
+        struct scope_column *c = &home->scope.cols[i];
 
         if (c->hidden || scope_is_tracking(c))
             continue;
@@ -692,11 +706,11 @@ enum status bind_star(struct binder *b, struct block *k, const struct expr *e, s
             *names = new_names;
             *cap = grown;
         }
-        if (scope_value(b, k, k, i, 0, &(*items)[*n], err) != ST_OK)
+        if (scope_value(b, k, home, i, 0, &(*items)[*n], err) != ST_OK)
             return ST_REJECT;
         (*names)[(*n)++] = c->name;
     }
-    if (*n > before || (table != NULL && block_has_table(k, schema, table)))
+    if (*n > before || (table != NULL && block_has_table(home, schema, table)))
         return ST_OK;
     if (table == NULL && k->query->n_rtes > 0)
         return ST_OK;

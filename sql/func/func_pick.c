@@ -6,6 +6,7 @@
 
 #include "sql/func/func_int.h"
 #include "sql/types/array.h"
+#include "sql/types/interval.h"
 #include "sql/types/type_ops.h"
 
 /* Items that are not NULL; the others stand at one end. */
@@ -56,23 +57,41 @@ static enum status disc_at(const struct datum *array, double p, struct arena *me
     return st;
 }
 
+static enum status span_between(struct interval low, struct interval high, double part,
+                                struct datum *out, struct err *err)
+{
+    struct interval v;
+    enum status st;
+
+    TRY(interval_negate(low, &v, err));
+    TRY(interval_add(high, v, &v, err));
+    TRY(interval_multiply(v, part, &v, err));
+    TRY(interval_add(low, v, &v, err));
+    *out = (struct datum){.type = TYPE_INTERVAL, .span = v};
+out:
+    return st;
+}
+
 /* Between two values as far as the fraction lies between their places. */
 static enum status cont_at(const struct datum *array, double p, struct arena *mem,
                            struct datum *out, struct err *err)
 {
     size_t before, n = count_values(array, mem, &before);
-    double place = p * (double)(n - (n > 0)), low, high;
+    double place = p * (double)(n - (n > 0)), part = place - floor(place);
+    struct datum low, high;
     enum status st = check_fraction(p, err);
 
     if (st != ST_OK)
         return st;
     if (n == 0) {
-        *out = datum_null(TYPE_FLOAT8);
+        *out = datum_null(type_item_of(array->type));
         return ST_OK;
     }
-    low = value_at(array, before + (size_t)floor(place), mem).d;
-    high = value_at(array, before + (size_t)ceil(place), mem).d;
-    return func_put_double(low == high ? low : low + (place - floor(place)) * (high - low), out);
+    low = value_at(array, before + (size_t)floor(place), mem);
+    high = value_at(array, before + (size_t)ceil(place), mem);
+    if (low.type == TYPE_INTERVAL)
+        return span_between(low.span, high.span, part, out, err);
+    return func_put_double(low.d == high.d ? low.d : low.d + part * (high.d - low.d), out);
 }
 
 typedef enum status pick(const struct datum *array, double p, struct arena *mem, struct datum *out,
@@ -123,7 +142,7 @@ static enum status cont(FUNC_ARGS)
 
 static enum status cont_many(FUNC_ARGS)
 {
-    return pick_many(cont_at, TYPE_ARRAY_OF(FLOAT8), env, args, n, mem, out, err);
+    return pick_many(cont_at, args[0].type, env, args, n, mem, out, err);
 }
 
 /* The most frequent one; of several the first. */
@@ -159,6 +178,9 @@ static const struct func table[] = {
     PICK("percentile_disc", FUNC_ARRAY, TYPE_ARRAY_OF(FLOAT8), FUNC_ARRAY, disc_many),
     PICK("percentile_cont", TYPE_ARRAY_OF(FLOAT8), TYPE_FLOAT8, TYPE_FLOAT8, cont),
     PICK("percentile_cont", TYPE_ARRAY_OF(FLOAT8), TYPE_ARRAY_OF(FLOAT8), TYPE_ARRAY_OF(FLOAT8),
+         cont_many),
+    PICK("percentile_cont", TYPE_ARRAY_OF(INTERVAL), TYPE_FLOAT8, TYPE_INTERVAL, cont),
+    PICK("percentile_cont", TYPE_ARRAY_OF(INTERVAL), TYPE_ARRAY_OF(FLOAT8), TYPE_ARRAY_OF(INTERVAL),
          cont_many),
     {.name = "mode", .n_args = 1, .args = {FUNC_ARRAY}, .result = FUNC_ELEMENT, .call = mode},
 };
