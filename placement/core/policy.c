@@ -113,7 +113,8 @@ static void next(struct reader *r)
         r->kind = WORD_NAME;
     } else {
         r->kind = WORD_SIGN;
-        len = 1;
+        for (len = 1; len < left.len && (left.ptr[len] & 0xc0) == 0x80;) /* a whole character */
+            len++;
     }
     r->word = bytes_of(left.ptr, len);
     r->at += len;
@@ -271,6 +272,34 @@ static enum status read_survive(struct reader *r, struct policy *p, struct err *
         r, p->n_survive > 1 ? "nodes, zones or regions" : "node, zone, region or a number", err);
 }
 
+static const struct unit {
+    const char *one, *many;
+    uint32_t seconds;
+} units[] = {{"day", "days", 86400},
+             {"hour", "hours", 3600},
+             {"minute", "minutes", 60},
+             {"second", "seconds", 1}};
+
+/* "90 minutes" */
+static enum status read_history(struct reader *r, struct policy *p, struct err *err)
+{
+    const struct unit *u = units;
+    uint32_t n = 0;
+    enum status st;
+
+    p->history_position = r->position;
+    TRY(read_count(r, POLICY_HISTORY_MAX_S, &n, err));
+    for (; !take(r, u->one) && !take(r, u->many); u++)
+        if (u->seconds == 1)
+            return wanted(r, "seconds, minutes, hours or days", err);
+    if (n > POLICY_HISTORY_MAX_S / u->seconds)
+        return refuse(p->history_position, err, "history is kept for %d days at most",
+                      POLICY_HISTORY_MAX_S / 86400);
+    p->history_s = n * u->seconds;
+out:
+    return st;
+}
+
 static enum status read_clause(struct reader *r, struct policy *p, struct err *err)
 {
     int position = r->position;
@@ -278,6 +307,9 @@ static enum status read_clause(struct reader *r, struct policy *p, struct err *e
     if (take(r, "survive"))
         return p->n_survive != 0 ? refuse(position, err, "survive is there twice")
                                  : read_survive(r, p, err);
+    if (take(r, "history"))
+        return p->history_s != 0 ? refuse(position, err, "history is there twice")
+                                 : read_history(r, p, err);
     for (size_t i = 0; i < N_CLAUSES; i++) {
         const struct clause *c = &clauses[i];
 
@@ -289,7 +321,8 @@ static enum status read_clause(struct reader *r, struct policy *p, struct err *e
             return refuse(position, err, "%s is there twice", c->words[0]);
         return read_list(r, c, list_of(p, c), err);
     }
-    return wanted(r, "voters, witnesses, read replicas, leaders, survive or residency", err);
+    return wanted(r, "voters, witnesses, read replicas, leaders, survive, residency or history",
+                  err);
 }
 
 /* What no topology could keep */
@@ -388,6 +421,16 @@ static void put_survive(const struct policy *p, struct buf *out)
         buf_printf(out, ",\nsurvive %s", domain_name(p->survive));
 }
 
+static void put_history(uint32_t seconds, struct buf *out)
+{
+    const struct unit *u = units;
+
+    while (seconds % u->seconds != 0)
+        u++;
+    buf_printf(out, ",\nhistory %u %s", seconds / u->seconds,
+               seconds == u->seconds ? u->one : u->many);
+}
+
 void policy_print(const struct policy *p, struct buf *out)
 {
     ASSERT(out->len == 0 && p->voters.n > 0); /* which come first */
@@ -398,6 +441,8 @@ void policy_print(const struct policy *p, struct buf *out)
                    (const struct policy_list *)(const void *)((const char *)p + clauses[i].list),
                    out);
     }
+    if (p->history_s != 0)
+        put_history(p->history_s, out);
     buf_printf(out, "\n");
 }
 
@@ -430,7 +475,7 @@ bool policy_same(const struct policy *a, const struct policy *b)
     return same_list(&a->voters, &b->voters) && same_list(&a->witnesses, &b->witnesses) &&
            same_list(&a->replicas, &b->replicas) && same_list(&a->leaders, &b->leaders) &&
            same_list(&a->residency, &b->residency) && a->n_survive == b->n_survive &&
-           a->survive == b->survive;
+           a->survive == b->survive && a->history_s == b->history_s;
 }
 
 bool policy_is_inside(const struct policy *p, const struct policy_list *regions)

@@ -6,7 +6,8 @@
  *     read replicas (brazil 1),        -- they hold the rows, and do not vote
  *     leaders (eu, us),                -- the first region that has a voter leads; without this any
  *     survive region,                  -- or node, zone, 2 nodes ...: any so many may be lost at once
- *     residency (eu, us, asia, uk, brazil)   -- no replica is anywhere else
+ *     residency (eu, us, asia, uk, brazil),  -- no replica is anywhere else
+ *     history 7 days                   -- or seconds, minutes, hours: so long old rows can be read
  *
  * Clauses in any order, each once, with commas between them; only voters are required. Case of the clauses' own words does not matter. The
  * same text stands in ALTER TABLE t SET PLACEMENT (...). Pure functions; any thread.
@@ -20,8 +21,9 @@
 
 enum {
     POLICY_REGIONS_MAX = 24,
-    POLICY_VOTERS_MAX = 9,   /* witnesses included, as of a group */
-    POLICY_REPLICAS_MAX = 15 /* of those that do not vote */
+    POLICY_VOTERS_MAX = 9,    /* witnesses included, as of a group */
+    POLICY_REPLICAS_MAX = 15, /* of those that do not vote */
+    POLICY_HISTORY_MAX_S = 7 * 86400
 };
 
 struct policy_region {
@@ -38,6 +40,8 @@ struct policy {
     uint32_t n_survive; /* 0: nothing is promised */
     enum failure_domain survive;
     int survive_position;
+    uint32_t history_s; /* 0: nothing is said */
+    int history_position;
 };
 
 /* 42601 or 22023 with the position. Refused is, too, what no topology could keep: leaders where nobody has data, replicas outside of residency. */

@@ -841,7 +841,8 @@ enum status catalog_keep(struct txn *t, uint32_t table_id, int64_t history_ns, s
 {
     enum status st;
 
-    TRY(keep_ids(t, CATALOG_USER_DATABASE, table_id, table_id, history_ns, err));
+    TRY(keep_ids(t, CATALOG_USER_DATABASE, table_id, table_id == 0 ? UINT32_MAX : table_id,
+                 history_ns, err));
     TRY(keep_ids(t, CATALOG_DATABASE, CATALOG_TABLE_OBJECTS, CATALOG_TABLE_META, TXN_KEEP_LONGEST,
                  err));
 out:

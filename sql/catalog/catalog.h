@@ -529,7 +529,7 @@ enum status catalog_delete(struct txn *t, uint32_t id, struct err *err) MRD_CHEC
 /* The keys of an index are of no use from now on. index_id 0: of the whole table. */
 enum status catalog_forget(struct txn *t, uint32_t table_id, uint32_t index_id,
                            struct err *err) MRD_CHECKED;
-/* Old versions of the table's rows can be read for so long, and the catalog of then with them; 0: as the nodes were told. */
+/* Old versions of the table's rows can be read for so long, and the catalog of then with them; 0: as those of table 0, which stands for all, or else as the nodes were told. */
 enum status catalog_keep(struct txn *t, uint32_t table_id, int64_t history_ns,
                          struct err *err) MRD_CHECKED;
 /* Does so for the first of the ids that earlier versions noted. ST_NOTFOUND: there is none. Under TXN_LOCK_NONE it only

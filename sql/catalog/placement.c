@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "placement/core/policy.h"
 #include "sql/catalog/row.h"
 #include "sql/parse/deparse.h"
@@ -72,6 +73,24 @@ static bool parse_resident(const char *text, struct policy *out)
 {
     return text != NULL && policy_parse(bytes_str(text), out, NULL) == ST_OK &&
            out->residency.n > 0;
+}
+
+_Static_assert((int)POLICY_HISTORY_MAX_S == (int)TXN_HISTORY_MAX_S,
+               "of one history there is one limit");
+
+int64_t place_history_ns(const char *policy)
+{
+    struct policy p;
+
+    return policy != NULL && policy_parse(bytes_str(policy), &p, NULL) == ST_OK
+               ? p.history_s * (int64_t)NS_PER_S
+               : 0;
+}
+
+int64_t place_own_history_ns(const struct catalog *c, const struct table *t)
+{
+    return t->history_ns != 0 ? t->history_ns
+                              : place_history_ns(place_own(c, &(struct place){.table = t}));
 }
 
 const struct table *place_root(const struct catalog *c, const struct table *t)

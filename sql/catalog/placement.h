@@ -38,6 +38,11 @@ struct place place_above(const struct catalog *c, const struct place *p);
 const struct table *place_root(const struct catalog *c, const struct table *t);
 bool place_same(const struct place *a, const struct place *b);
 
+/* What a policy says of the history; 0: nothing, or it is NULL. */
+int64_t place_history_ns(const char *policy);
+/* The table's own, by its option or else by its policy; 0: it has none. */
+int64_t place_own_history_ns(const struct catalog *c, const struct table *t);
+
 /* May values of the table's rows stand in the catalog? Not if they have a residency other than the database's. */
 bool place_lets_out(const struct catalog *c, const struct table *t);
 /* The error of a job's step that is refused (st) is stored in the catalog, and logged: where they may not stand there, takes out of it what could be such values. Its SQLSTATE stays. */

@@ -212,6 +212,9 @@ enum status ddl_check_region(const struct change *c, const struct table *was, co
                              struct err *err) MRD_CHECKED;
 
 /* ddl_placement.c */
+/* The table (NULL: the database) gets another policy, and so perhaps another history. Either policy may be NULL. */
+enum status ddl_keep_history(struct change *c, const struct table *t, const char *was,
+                             const char *policy, struct err *err) MRD_CHECKED;
 /* 53000: tablets with the keys of that place cannot come to be as the policy wants them. */
 enum status ddl_check_reachable(struct change *c, const struct place *p,
                                 const struct policy *policy, struct err *err) MRD_CHECKED;

@@ -1,6 +1,7 @@
 /* CREATE TABLE (LIKE other INCLUDING ...): parts of another table's descriptor, under ids of the new one's own. */
 #include "base/check.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/placement.h"
 #include "sql/catalog/virtual_pg.h"
 #include "sql/ddl/ddl_int.h"
 
@@ -280,6 +281,8 @@ enum status ddl_like_texts(struct change *c, const struct create_table_stmt *s,
         if ((parts & LIKE_STORAGE) != 0 && !placed) {
             TRY(copy_text(c, o->id, PLACEMENT_OF_WHOLE, t, PLACEMENT_OF_WHOLE, err));
             TRY(ddl_copy_placed_rows(c, o->table, t, err));
+            TRY(ddl_keep_history(c, t, NULL,
+                                 place_own(c->catalog, &(struct place){.table = o->table}), err));
             placed = catalog_object(c->catalog, o->id, PLACEMENT_OF_WHOLE) != NULL ||
                      catalog_object(c->catalog, o->id, PLACEMENT_OF_ROWS) != NULL;
         }

@@ -1,5 +1,6 @@
 /* What WITH (...) says of a table: how much of the past can be read, and when its rows expire. */
 #include "base/clock.h"
+#include "sql/catalog/placement.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/types/interval.h"
 
@@ -168,7 +169,7 @@ enum status ddl_set_options(struct change *c, struct table *t, const struct tabl
             TRY(span_of(o, HISTORY_MIN_S, TXN_HISTORY_MAX_S / 86400, &t->history_ns, err));
             t->history_ns *= 1000;
         }
-        TRY(catalog_keep(c->txn, t->id, t->history_ns, err));
+        TRY(catalog_keep(c->txn, t->id, place_own_history_ns(c->catalog, t), err));
     }
 out:
     return st;

@@ -12,6 +12,11 @@ static enum status check_place(const struct placement_stmt *s, const struct plac
     if (p->index == NULL && p->table != NULL && p->table->n_levels > 0)
         return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE,
                        "rows of table \"%s\" lie in those of its parent", p->table->name);
+    if (s->policy != NULL && s->policy->history_s != 0 && (p->index != NULL || s->value != NULL)) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                      "indexes and rows have the history of their table");
+        return err_position(err, s->policy->history_position);
+    }
     if (p->index == NULL || !p->index->primary)
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE,
@@ -51,6 +56,17 @@ out:
     return st;
 }
 
+enum status ddl_keep_history(struct change *c, const struct table *t, const char *was,
+                             const char *policy, struct err *err)
+{
+    int64_t ns = place_history_ns(policy);
+
+    if (ns == place_history_ns(was) ||
+        (t != NULL && (t->history_ns != 0 || t->n_levels > 0 || catalog_is_temp(t->id))))
+        return ST_OK;
+    return catalog_keep(c->txn, t != NULL ? t->id : 0, ns, err);
+}
+
 static enum status change(struct change *c, const void *stmt, struct err *err)
 {
     const struct placement_stmt *s = stmt;
@@ -84,6 +100,8 @@ static enum status change(struct change *c, const void *stmt, struct err *err)
     }
     if (s->policy != NULL)
         TRY(ddl_check_reachable(c, &p, s->policy, err));
+    if (p.index == NULL)
+        TRY(ddl_keep_history(c, p.table, place_own(c->named, &p), (const char *)text.ptr, err));
     place_key(&p, key);
     st = ddl_put_text(c, OBJECT_PLACEMENT, place_stands_in(&p), key, (const char *)text.ptr, err);
 out:

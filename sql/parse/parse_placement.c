@@ -42,6 +42,8 @@ static const struct policy *read_policy(struct parser *p, const struct token *te
     place_list(text, &policy->residency);
     if (policy->n_survive > 0)
         policy->survive_position = place_of(text, policy->survive_position);
+    if (policy->history_s > 0)
+        policy->history_position = place_of(text, policy->history_position);
     return policy;
 }
 

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "sql/catalog/names.h"
+#include "sql/catalog/placement.h"
 #include "sql/catalog/row.h"
 #include "sql/catalog/virtual.h"
 #include "sql/session/session_int.h"
@@ -289,6 +290,15 @@ static const struct qual_name *first_table(const struct select_stmt *q)
     return NULL;
 }
 
+static int64_t history_of(const struct session *s, const struct table *t)
+{
+    const struct catalog *c = s->who.by;
+    int64_t ns = place_own_history_ns(c, place_root(c, t));
+
+    ns = ns != 0 ? ns : place_history_ns(place_own(c, &(struct place){.table = NULL}));
+    return ns != 0 ? ns : s->db->opts.history_ns;
+}
+
 /* What fails then is reading the catalog of that time, which is kept as long as the table with the longest history. */
 void session_name_past(struct session *s, const struct select_stmt *q, struct err *err)
 {
@@ -303,7 +313,7 @@ void session_name_past(struct session *s, const struct select_stmt *q, struct er
     if (name != NULL)
         o = names_find(s->who.by, s->env.path, name);
     if (o != NULL && o->table != NULL && now_latest(s, &now, NULL) == ST_OK) {
-        own = now - (o->table->history_ns != 0 ? o->table->history_ns : s->db->opts.history_ns);
+        own = now - history_of(s, o->table);
         c.horizon = own > c.horizon ? own : c.horizon;
     }
     name_horizon(s, o == NULL ? NULL : o->table, c.horizon, err);

@@ -109,6 +109,33 @@ static int by_start(const void *a, const void *b)
     return bytes_cmp(x->start, y->start);
 }
 
+/* Ranges by start, of which one may hold others: it is cut into the parts between them. */
+static void cut_outer(struct load *l)
+{
+    struct keep_range *all = l->at, outer = {0};
+    size_t n = l->n;
+
+    l->at = NULL;
+    l->n = l->cap = 0;
+    for (size_t i = 0; i < n; i++) {
+        struct keep_range before = outer;
+        bool within = bytes_cmp(all[i].start, outer.end) < 0;
+
+        before.end = within ? all[i].start : outer.end;
+        if (bytes_cmp(before.start, before.end) < 0)
+            add(l, before);
+        if (within) {
+            add(l, all[i]);
+            outer.start = all[i].end;
+        } else {
+            outer = all[i];
+        }
+    }
+    if (bytes_cmp(outer.start, outer.end) < 0)
+        add(l, outer);
+    free(all);
+}
+
 enum status keeps_load(struct engine *e, int64_t ns, struct arena *mem, struct keeps *out,
                        struct err *err)
 {
@@ -134,6 +161,7 @@ enum status keeps_load(struct engine *e, int64_t ns, struct arena *mem, struct k
     for (size_t i = 0; i < l.n; i++)
         l.at[i].ns = l.at[i].ns == 0 ? longest : l.at[i].ns;
     qsort(l.at, l.n, sizeof *l.at, by_start);
+    cut_outer(&l);
     *out = (struct keeps){.ns = ns, .at = arena_alloc(mem, l.n * sizeof *l.at), .n = l.n};
     memcpy(out->at, l.at, l.n * sizeof *l.at);
 out:

@@ -2,7 +2,8 @@
  * mvcc_keep.h - how long a range of keys keeps its history, where that is not what the store was told.
  *
  * It is an ordinary row under reserved keys, as those of mvcc_dead.h are, written by whoever owns the range. So each replica finds it by itself. The
- * rows of both kinds are kept as long as the longest of all histories: a range that has died in one is removed only when it has passed. Thread: any.
+ * rows of both kinds are kept as long as the longest of all histories: a range that has died in one is removed only when it has passed. One range may
+ * hold others that begin behind its first key: these count for their keys. Thread: any.
  */
 #ifndef MRD_STORAGE_MVCC_KEEP_H
 #define MRD_STORAGE_MVCC_KEEP_H

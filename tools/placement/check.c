@@ -98,6 +98,9 @@ static void print_notes(const struct check *c)
     if (c->l.n_votes % 2 == 0)
         (void)printf("Note: %zu votes survive no more than %zu do.\n", c->l.n_votes,
                      c->l.n_votes - 1);
+    if (p->history_s > 0)
+        (void)printf(
+            "Note: history counts where SQL sets the policy; apply only moves replicas.\n");
     if (p->residency.n > 0)
         (void)printf("The residency holds for rows that are written after their tablets have "
                      "moved. It does not hold for these:\n");

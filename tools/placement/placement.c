@@ -43,7 +43,7 @@ static const char usage[] =
     "FILE says where replicas are wanted, \"-\" is standard input:\n\n"
     "    voters (eu 2, us 2, asia 1), leaders (eu, us), survive region\n\n"
     "Also: witnesses (uk 1), read replicas (brazil 1), survive node, 2 nodes, zone ..., residency "
-    "(eu, uk). A URL of a node may stand last; the\n"
+    "(eu, uk), history 7 days. A URL of a node may stand last; the\n"
     "environment's MERIDIAN_URL is the default. Policies that count are kept "
     "in SQL,\n"
     "ALTER {DATABASE | TABLE | INDEX} name SET PLACEMENT (...), with the same text between the "

@@ -107,13 +107,14 @@ static void what_is_no_policy_is_refused_at_its_place(void **state)
     static const char *const cases[][2] = {
         {"ALTER TABLE t SET PLACEMENT (voters (eu))", "42601 a number expected at \")\" [40]"},
         {"ALTER TABLE t SET PLACEMENT ()", "42601 voters, witnesses, read replicas, leaders, "
-                                           "survive or residency expected at the end "
+                                           "survive, residency or history expected at the end "
                                            "[30]"},
         {"ALTER TABLE t SET PLACEMENT (voters (eu 1)", "42601 syntax error at end of input [43]"},
         {"ALTER INDEX i SET PLACEMENT (voters (eu 1), leaders (us))",
          "22023 region \"us\" has no voter that could lead [54]"},
         {"ALTER DATABASE meridian SET PLACEMENT (color (red))",
-         "42601 voters, witnesses, read replicas, leaders, survive or residency expected at "
+         "42601 voters, witnesses, read replicas, leaders, survive, residency or history expected "
+         "at "
          "\"color\" [40]"},
         {"ALTER DATABASE other SET PLACEMENT (voters (eu 1))",
          "3D000 database \"other\" does not exist"},
