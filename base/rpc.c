@@ -579,6 +579,13 @@ bool rpc_peer_up(struct rpc *r, node_id peer)
     return p != NULL && link_is_up(&p->link[RPC_CONSENSUS]);
 }
 
+bool rpc_peer_refusal(struct rpc *r, node_id peer, char out[static RPC_REFUSAL_MAX])
+{
+    struct peer *p = rpc_find_peer(r, peer);
+
+    return p != NULL && link_refusal(&p->link[RPC_CONSENSUS], out);
+}
+
 int64_t rpc_peer_rtt_ns(struct rpc *r, node_id peer)
 {
     struct peer *p = rpc_find_peer(r, peer);

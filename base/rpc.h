@@ -169,6 +169,9 @@ void rpc_part(struct rpc *r, node_id node);
 
 /* For people and placement: is a connection up, and the smoothed round trip of heartbeats. One that is not up is dialled as if a message waited. */
 bool rpc_peer_up(struct rpc *r, node_id peer);
+/* True: whoever listens at its address has refused this node in the last seconds, in these words. */
+enum { RPC_REFUSAL_MAX = 128 };
+bool rpc_peer_refusal(struct rpc *r, node_id peer, char out[static RPC_REFUSAL_MAX]);
 int64_t rpc_peer_rtt_ns(struct rpc *r, node_id peer); /* -1 unknown */
 /* Quantile q (0..1) of the last round trips, RECENT_MAX at most, which is a minute or two; -1 unknown. */
 int64_t rpc_peer_rtt_quantile(struct rpc *r, node_id peer, size_t last, double q);

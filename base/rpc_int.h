@@ -175,7 +175,8 @@ struct link {
     struct rng rng;
     struct held *held; /* in order of due */
     size_t held_bytes;
-    char refused[128]; /* the last refusal, so that it is logged once */
+    char refused[RPC_REFUSAL_MAX]; /* the last refusal, so that it is logged once */
+    int64_t refused_mono;
 };
 
 struct peer {
@@ -242,7 +243,8 @@ uint64_t link_late(struct link *l, uint64_t stamp);
 void link_echoed(struct link *l, uint64_t incarnation, uint64_t stamp, int64_t held_ns);
 /* The next bytes to leave on a dialled connection; false: nothing, and c->sending is cleared. */
 bool link_next(struct conn *c, struct bytes *out);
-bool link_is_up(struct link *l); /* as rpc_peer_up */
+bool link_is_up(struct link *l);                                     /* as rpc_peer_up */
+bool link_refusal(struct link *l, char out[static RPC_REFUSAL_MAX]); /* as rpc_peer_refusal */
 void link_refused(struct link *l, const char *why, size_t len);
 
 /* ---- connections ---- */

@@ -538,10 +538,23 @@ void link_refused(struct link *l, const char *why, size_t len)
     pthread_mutex_lock(&l->mu);
     fresh = strcmp(text, l->refused) != 0;
     memcpy(l->refused, text, sizeof text);
+    l->refused_mono = mono_now();
     pthread_mutex_unlock(&l->mu);
     if (fresh)
         log_event(l->rpc->log, LOG_WARN, "rpc.refused", "peer=%u channel=%d why=\"%s\"",
                   l->peer->node, (int)l->ch, text);
+}
+
+bool link_refusal(struct link *l, char out[static RPC_REFUSAL_MAX])
+{
+    const int64_t lately_ns = 3 * (int64_t)RPC_RECONNECT_MAX_MS * NS_PER_MS;
+    bool lately;
+
+    pthread_mutex_lock(&l->mu);
+    lately = l->refused[0] != '\0' && mono_now() - l->refused_mono < lately_ns;
+    memcpy(out, l->refused, RPC_REFUSAL_MAX);
+    pthread_mutex_unlock(&l->mu);
+    return lately;
 }
 
 void link_lost(struct link *l, struct conn *c)

@@ -411,6 +411,7 @@ static void judge(const struct node_info *ni, const struct gathered *g, size_t i
 {
     struct topology_node *n = &g->t->nodes[i];
     bool up = n->node == ni->info->options->node || rpc_peer_up(ni->info->rpc, n->node);
+    char why[RPC_REFUSAL_MAX];
 
     if (g->states[i] == NODE_UP) {
         n->state = NODE_UP;
@@ -423,6 +424,9 @@ static void judge(const struct node_info *ni, const struct gathered *g, size_t i
                          "its store came back from a copy; start an empty one with --join under a "
                          "new number, then: meridian node replace %u NEW",
                          n->node);
+    } else if (!up && rpc_peer_refusal(ni->info->rpc, n->node, why)) {
+        n->state = NODE_DOWN;
+        n->problem = arena_printf(mem, "what listens at its address refuses this node: %s", why);
     } else {
         n->state = up ? g->states[i] : NODE_DOWN;
         n->problem =
