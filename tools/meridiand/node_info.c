@@ -434,14 +434,27 @@ static void judge(const struct node_info *ni, const struct gathered *g, size_t i
     }
 }
 
-static void fill_node(const struct gathered *g, size_t i)
+/* A node that is silent may still pass for the leader of some tablets: then others have replicas that no leader has told of. */
+static bool lacks_leaders(const struct gathered *g)
+{
+    bool silent = false, untold = false;
+
+    for (size_t i = 0; i < g->t->n; i++)
+        silent |= g->states[i] != NODE_UP;
+    for (size_t i = 0; silent && !untold && i < g->t->n; i++)
+        untold = g->states[i] == NODE_UP &&
+                 by_leaders(g, g->t->nodes[i].node).replicas < g->reports[i].replicas;
+    return g->n_lost > 0 || untold;
+}
+
+static void fill_node(const struct gathered *g, size_t i, bool all_led)
 {
     struct topology_node *n = &g->t->nodes[i];
     const struct node_report *r = &g->reports[i];
     struct node_seen held = by_leaders(g, n->node);
 
     n->drained = held.drained;
-    if (g->n_lost == 0) { /* else some leader is missing */
+    if (all_led) {
         n->replicas = held.replicas;
         n->bytes = (int64_t)held.bytes;
     } else if (g->states[i] == NODE_UP) {
@@ -556,6 +569,7 @@ static void look(void *arg, struct arena *mem, struct topology *out)
                          .mem = mem,
                          .reports = xcalloc(n, sizeof *g.reports),
                          .states = arena_alloc(mem, n * sizeof *g.states)};
+    bool all_led;
 
     qsort(known, n, sizeof *known, by_number);
     topology_init(out, n, mem);
@@ -572,10 +586,11 @@ static void look(void *arg, struct arena *mem, struct topology *out)
     ask_all(ni, &g);
     for (size_t i = 0; i < n; i++)
         g.n_lost += count_lost(&g, i);
+    all_led = !lacks_leaders(&g);
     for (size_t i = 0; i < n; i++) {
         out->unmeasured |= g.reports[i].unmeasured;
         out->unsettled |= g.reports[i].unsettled;
-        fill_node(&g, i);
+        fill_node(&g, i, all_led);
         judge(ni, &g, i, known[i].refused, mem);
     }
     fill_replicas(&g);
