@@ -232,7 +232,7 @@ static void note_dependency(struct block *home, const struct scope_column *c)
 static struct bx *bind_tableoid(struct binder *b, const struct block *k, const char *schema,
                                 const char *table, int pos)
 {
-    for (; k != NULL; k = k->outer) {
+    for (unsigned level = 0; k != NULL; k = k->outer, level++) {
         for (size_t i = k->scope_lo; i < k->scope.n; i++) {
             const struct scope_column *c = &k->scope.cols[i];
             struct bx *e;
@@ -240,6 +240,8 @@ static struct bx *bind_tableoid(struct binder *b, const struct block *k, const c
             if ((table != NULL && !is_of_table(c, schema, table)) || c->rte == NULL ||
                 c->join != NULL || (c->rte->virt == NULL && c->rte->table == NULL))
                 continue;
+            if (b->opts->as_written)
+                return bx_var(b, level, c->rte->slot, TYPE_OID, -1, c->table, "tableoid");
             e = bx_new(b, BX_CONST, TYPE_OID, pos);
             e->konst = (struct datum){
                 .type = TYPE_OID,
@@ -481,8 +483,6 @@ static enum status rte_of_object(struct binder *b, struct block *k, const struct
     else
         r = rte_of_virtual(b, k, &virtual_sequence);
     r->object = o;
-    if (b->changes == 0)
-        TRY(bind_note_access(b, o, r, RIGHT_SELECT, name->pos, err));
     TRY(rte_compute(b, r, err));
     for (size_t i = 0; i < r->n_columns; i++)
         r->hidden[i] |= !names_shows_column(name, rte_column_id(r, i));
@@ -496,8 +496,8 @@ uint32_t rte_column_id(const struct rte *r, size_t column)
     return r->table != NULL ? r->table->columns[column].id : (uint32_t)column + 1;
 }
 
-enum status bind_table(struct binder *b, struct block *k, const struct qual_name *name,
-                       const char *alias, struct rte **out, struct err *err)
+enum status bind_relation(struct binder *b, struct block *k, const struct qual_name *name,
+                          const char *alias, struct rte **out, struct err *err)
 {
     const struct virtual_table *virt = virtual_table_find(name->schema, name->name);
     struct rte *r = NULL;
@@ -516,6 +516,17 @@ enum status bind_table(struct binder *b, struct block *k, const struct qual_name
     TRY(rte_add(k, r, name->pos, err));
     *out = r;
 out:
+    return st;
+}
+
+/* One that is read. */
+static enum status bind_table(struct binder *b, struct block *k, const struct qual_name *name,
+                              const char *alias, struct rte **out, struct err *err)
+{
+    enum status st = bind_relation(b, k, name, alias, out, err);
+
+    if (st == ST_OK && (*out)->object != NULL)
+        st = bind_note_read(b, (*out)->object, *out, name->pos, err);
     return st;
 }
 
@@ -654,15 +665,29 @@ enum status bind_from(struct binder *b, struct block *k, const struct from_list 
 
 /* Stars */
 
+/* The innermost query that has the table, and can be seen from k; else k. */
+static struct block *home_of_table(struct block *k, const char *schema, const char *table)
+{
+    bool opaque = false;
+
+    for (struct block *home = k; table != NULL && home != NULL; home = home->outer) {
+        if (!opaque && block_has_table(home, schema, table))
+            return home;
+        opaque = home->outer_opaque;
+    }
+    return k;
+}
+
 enum status bind_star(struct binder *b, struct block *k, const struct expr *e, struct bx ***items,
                       const char ***names, size_t *n, size_t *cap, struct err *err)
 {
     const char *table = e->column.n_names > 0 ? e->column.names[e->column.n_names - 1] : NULL;
     size_t before = *n;
     const char *schema = e->column.n_names > 1 ? e->column.names[e->column.n_names - 2] : NULL;
+    struct block *home = home_of_table(k, schema, table);
 
-    for (size_t i = 0; i < k->scope.n; i++) {
-        struct scope_column *c = &k->scope.cols[i];
+    for (size_t i = home == k ? 0 : home->scope_lo; i < home->scope.n; i++) {
+        struct scope_column *c = &home->scope.cols[i];
 
         if (c->hidden || scope_is_tracking(c))
             continue;
@@ -681,11 +706,11 @@ enum status bind_star(struct binder *b, struct block *k, const struct expr *e, s
             *names = new_names;
             *cap = grown;
         }
-        if (scope_value(b, k, k, i, 0, &(*items)[*n], err) != ST_OK)
+        if (scope_value(b, k, home, i, 0, &(*items)[*n], err) != ST_OK)
             return ST_REJECT;
         (*names)[(*n)++] = c->name;
     }
-    if (*n > before || (table != NULL && block_has_table(k, schema, table)))
+    if (*n > before || (table != NULL && block_has_table(home, schema, table)))
         return ST_OK;
     if (table == NULL && k->query->n_rtes > 0)
         return ST_OK;
