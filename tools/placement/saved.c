@@ -26,6 +26,7 @@ struct bytes saved_text(struct world *w, const struct plan_tablet *tablets, size
             buf_printf(&out, " prefers %" PRIu32, t->nodes[tablets[i].preferred].node);
         buf_printf(&out, "\n");
     }
+    buf_printf(&out, "end of %zu\n", n);
     text = arena_copy(&w->mem, buf_bytes(&out));
     buf_fini(&out);
     return text;
@@ -118,6 +119,7 @@ static enum placement_exit read_all(struct world *w, struct plan_tablet *tablets
                                     struct saved *saved)
 {
     const char *line = (const char *)w->text.ptr;
+    size_t n_read = 0, n_written = 0;
 
     for (size_t i = 0; i < n; i++) {
         saved[i] = (struct saved){tablets[i].is.now, tablets[i].preferred, false};
@@ -129,7 +131,8 @@ static enum placement_exit read_all(struct world *w, struct plan_tablet *tablets
         struct saved s;
         group_id group;
 
-        if (*line != '#' && *line != '\n') {
+        if (*line != '#' && *line != '\n' && sscanf(line, "end of %zu", &n_written) != 1) {
+            n_read++;
             rc = read_line(w, line, &group, &s);
             if (rc != PLACEMENT_OK)
                 return rc;
@@ -140,7 +143,12 @@ static enum placement_exit read_all(struct world *w, struct plan_tablet *tablets
         line += strcspn(line, "\n");
         line += *line == '\n';
     }
-    return place_new(w, tablets, n, saved);
+    if (n_read > 0 && n_read == n_written)
+        return place_new(w, tablets, n, saved);
+    (void)fprintf(stderr,
+                  "%s: tablets are missing: it has %zu, and its last line does not say so\n",
+                  w->file_path, n_read);
+    return PLACEMENT_BAD_FILE;
 }
 
 enum placement_exit saved_steps(struct world *w, struct steps *out)

@@ -2,6 +2,7 @@
  * saved.h - where the replicas of each tablet are, as a text that brings them back there:
  *
  *     tablet 3 voter 1 voter 2 witness 5 read 4 prefers 2      the last one leads whenever it can
+ *     end of 1                                                 so many tablets: one that is missing would pass for a new one
  */
 #ifndef MRD_TOOLS_PLACEMENT_SAVED_H
 #define MRD_TOOLS_PLACEMENT_SAVED_H
