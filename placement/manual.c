@@ -50,6 +50,21 @@ static enum status add(struct group *g, const struct members_place *to,
     return members_add_voter(g, to->node, to->witness ? MEMBERS_WITNESS : MEMBERS_DATA, wait, err);
 }
 
+/* Where no group is named, those that the node has no part in stay as they are. */
+static enum status replace(struct group *g, const struct manual_change *what,
+                           const struct members_wait *wait, struct err *err)
+{
+    node_id old = what->nodes[0].node;
+    struct group_ask a;
+    enum status st;
+
+    TRY(members_ask(g, wait, &a, err));
+    if (what->group != 0 || paxos_config_find(&a.config, old) != NULL)
+        st = members_replace(g, old, what->nodes[1].node, wait, err);
+out:
+    return st;
+}
+
 static enum status change_group(struct group *g, const struct manual_change *what,
                                 const struct members_wait *wait, struct err *err)
 {
@@ -61,7 +76,7 @@ static enum status change_group(struct group *g, const struct manual_change *wha
     case MANUAL_REMOVE:
         return members_remove(g, first, wait, err);
     case MANUAL_REPLACE:
-        return members_replace(g, first, what->nodes[1].node, wait, err);
+        return replace(g, what, wait, err);
     case MANUAL_MOVE:
         return members_move(g, what->nodes, what->n_nodes, wait, err);
     case MANUAL_PREFER:
