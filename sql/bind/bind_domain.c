@@ -48,7 +48,7 @@ static enum status add_rules(const struct bind_options *opts, const struct domai
 
         r->name = d->checks[i].name;
         r->not_valid = d->checks[i].not_valid;
-        TRY(sql_parse_expr(bytes_str(d->checks[i].sql), opts->mem, &e, err));
+        TRY(sql_parse_kept_expr(d->checks[i].sql, opts->mem, &e, err));
         TRY(bind_value_check(opts, d->base, e, &r->cond, err));
     }
     qsort(&out->items[first], out->n - first, sizeof *out->items, by_name);

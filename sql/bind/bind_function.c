@@ -76,7 +76,7 @@ static const struct object *function_at(struct binder *b, const struct expr_func
 /* The name of an aggregate means that, unless a schema is written before it. */
 bool call_may_be_users(struct binder *b, const struct expr_func *f)
 {
-    return function_at(b, f, 0) != NULL && !agg_exists(f->schema, f->name);
+    return !f->builtin && function_at(b, f, 0) != NULL && !agg_exists(f->schema, f->name);
 }
 
 /* Which ones can take the arguments */
@@ -292,7 +292,7 @@ static enum status bind_default(struct binder *b, const struct function_arg *a, 
     own.uses = NULL; /* what it needs, its function does */
     own.params = NULL;
     b->opts = &own;
-    TRY(sql_parse_expr(bytes_str(a->default_sql), b->mem, &e, err));
+    TRY(sql_parse_kept_expr(a->default_sql, b->mem, &e, err));
     TRY(bind_expr(b, &k, e, out, err));
 out:
     b->opts = opts;

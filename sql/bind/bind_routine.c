@@ -242,10 +242,12 @@ static enum status bind_body(struct body *body, struct routine *r, struct err *e
 {
     const struct bind_options *o = &body->opts;
     struct plan_options planning = {o->catalog, o->env, o->statistics, o->mem};
+    const struct function_def *f = r->object->function;
     struct stmt_list list;
     enum status st = ST_OK;
 
-    TRY(sql_parse(bytes_str(r->object->function->body.sql), o->mem, &list, err));
+    TRY(f->form == BODY_STRING ? sql_parse(bytes_str(f->body.sql), o->mem, &list, err)
+                               : sql_parse_kept(f->body.sql, o->mem, &list, err));
     r->steps = arena_zalloc(o->mem, (list.n + 1) * sizeof *r->steps);
     for (; r->n_steps < list.n; r->n_steps++)
         TRY(bind_step(body, list.items[r->n_steps], &r->steps[r->n_steps].bound, err));

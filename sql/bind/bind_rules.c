@@ -173,7 +173,7 @@ enum status bind_computed(const struct bind_options *opts, const struct table *t
     for (uint16_t i = 0; i < t->n_columns; i++) {
         if (t->columns[i].computed_sql == NULL)
             continue;
-        TRY(sql_parse_expr(bytes_str(t->columns[i].computed_sql), own.mem, &e, err));
+        TRY(sql_parse_kept_expr(t->columns[i].computed_sql, own.mem, &e, err));
         TRY(bind_expr(&r.b, &r.k, e, &values[n].value, err));
         if (t->columns[i].id == t->rewrite.converted)
             TRY(coerce_typmod(&r.b, values[n].value, t->columns[i].type, t->columns[i].typmod,
@@ -198,7 +198,7 @@ enum bind_reach bind_column_reaches(const struct bind_options *opts, const struc
     struct expr *e;
     struct bx *value;
 
-    if (sql == NULL || sql_parse_expr(bytes_str(sql), own.mem, &e, NULL) != ST_OK)
+    if (sql == NULL || sql_parse_kept_expr(sql, own.mem, &e, NULL) != ST_OK)
         return REACH_NONE;
     own.shared = &shared;
     row_binder_init(&r, &own, t, CLAUSE_INDEX);
@@ -295,7 +295,7 @@ enum status bind_column_default(const struct bind_options *opts, const struct co
         (*out)->konst = datum_null(c->type);
         return ST_OK;
     }
-    TRY(sql_parse_expr(bytes_str(sql), opts->mem, &e, err));
+    TRY(sql_parse_kept_expr(sql, opts->mem, &e, err));
     TRY(bind_value(opts, e, c->type, c->typmod, out, err));
     if (c->identity != IDENTITY_NONE)
         free_identity(*out);
@@ -325,7 +325,7 @@ static enum status bind_checks(const struct bind_options *opts, const struct tab
             continue;
         out->n_checks++;
         c->constraint = &t->constraints[i];
-        TRY(sql_parse_expr(bytes_str(t->constraints[i].check_sql), opts->mem, &e, err));
+        TRY(sql_parse_kept_expr(t->constraints[i].check_sql, opts->mem, &e, err));
         TRY(bind_check(opts, t, e, NULL, &c->cond, err));
     }
     qsort(out->checks, out->n_checks, sizeof *out->checks, by_name);
@@ -369,7 +369,7 @@ enum status bind_rules(const struct bind_options *opts, const struct table *t,
             continue;
         if (rules.generated == NULL)
             rules.generated = arena_alloc(opts->mem, t->n_columns * sizeof *rules.generated);
-        TRY(sql_parse_expr(bytes_str(c->generated_sql), opts->mem, &e, err));
+        TRY(sql_parse_kept_expr(c->generated_sql, opts->mem, &e, err));
         rules.generated[rules.n_generated].column = i;
         TRY(bind_generated(opts, t, c, e, &rules.generated[rules.n_generated++].value, err));
     }

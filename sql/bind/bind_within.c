@@ -17,6 +17,7 @@ static struct expr *call_of(struct binder *b, const struct expr *e, const char *
 
     *call = (struct expr){.kind = EXPR_FUNC, .pos = e->pos, .depth = e->depth};
     call->func.name = name;
+    call->func.builtin = true;
     call->func.args =
         (struct expr_list){arena_alloc(b->mem, n_args * sizeof(struct expr *)), n_args};
     return call;

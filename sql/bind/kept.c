@@ -98,7 +98,7 @@ static enum status read(const struct catalog *c, const struct func_catalog *name
     struct bx *bound;
     enum status st = ST_OK;
 
-    TRY(sql_parse_expr(bytes_str(text), mem, out, NULL));
+    TRY(sql_parse_kept_expr(text, mem, out, NULL));
     TRY(bind_value(&opts, *out, TYPE_UNKNOWN, -1, &bound, NULL));
 out:
     return st;
@@ -181,7 +181,7 @@ static bool check_needs(const struct catalog *c, const struct table *t, enum sql
     bool found;
 
     arena_init(&mem, 0);
-    st = sql_parse_expr(bytes_str(text), &mem, &e, NULL);
+    st = sql_parse_kept_expr(text, &mem, &e, NULL);
     if (st == ST_OK)
         st = t != NULL ? bind_check(&opts, t, e, NULL, &bound, NULL)
                        : bind_value_check(&opts, type, e, &bound, NULL);
@@ -209,7 +209,7 @@ enum status kept_query_parse(const struct view_def *v, struct arena *mem,
     struct stmt_list list;
     enum status st = ST_OK;
 
-    TRY(sql_parse(bytes_str(v->sql), mem, &list, err));
+    TRY(sql_parse_kept(v->sql, mem, &list, err));
     if (list.n != 1 || list.items[0]->kind != STMT_SELECT)
         return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED, "a view's query is damaged");
     *out = list.items[0]->select;
@@ -355,19 +355,16 @@ enum status kept_select(const struct bind_options *opts, const struct select_stm
 {
     struct bind_uses uses = {0};
     struct bind_options with_uses = *opts;
-    struct stmt stmt = {.kind = STMT_SELECT};
-    const struct select_stmt *copy;
+    struct stmt_list copy;
     struct bound bound;
     enum status st = ST_OK;
 
-    out->sql = deparse_select(s, opts->mem);
-    TRY(kept_query_parse(out, opts->mem, &copy, err));
-    stmt.select = (struct select_stmt *)(uintptr_t)copy;
+    TRY(sql_parse(bytes_str(deparse_select(s, opts->mem)), opts->mem, &copy, err));
     with_uses.uses = &uses;
-    TRY(bind_stmt(&with_uses, &stmt, &bound, err));
+    TRY(bind_stmt(&with_uses, copy.items[0], &bound, err));
     TRY(keep_uses(&uses, opts->mem, out, err));
     kept_settle(&uses, opts->mem);
-    out->sql = deparse_select(copy, opts->mem);
+    out->sql = deparse_select(copy.items[0]->select, opts->mem);
     TRY(check_kept(opts, out, err));
 out:
     return st;

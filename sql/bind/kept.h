@@ -4,7 +4,7 @@
  * Objects stand in such a text by their ids, so that they can be renamed, and others can find out who needs them. It is SQL all
  * the same: nextval('105') means what it means in PostgreSQL; FROM "meridian.id"."105:1,3" AS t(a, b) is a table of which these
  * columns are known by these names, whatever they are called by now; '4294967296'::"meridian.type"."106" is the label of an enum that
- * has this code. Dates and times are written so that every session reads the same. Pure functions; results live in `mem`.
+ * has this code. A function without an id is a built-in one: see sql_parse_kept(). Dates and times are written so that every session reads the same. Pure functions; results live in `mem`.
  */
 #ifndef MRD_SQL_KEPT_H
 #define MRD_SQL_KEPT_H

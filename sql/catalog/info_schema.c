@@ -490,7 +490,7 @@ static void put_check_usage(const struct sink *s, const struct table *t, const s
     struct expr *e;
     struct bx *bound;
 
-    if (sql_parse_expr(bytes_str(k->check_sql), opts.mem, &e, NULL) != ST_OK ||
+    if (sql_parse_kept_expr(k->check_sql, opts.mem, &e, NULL) != ST_OK ||
         bind_check(&opts, t, e, used, &bound, NULL) != ST_OK)
         return;
     for (uint16_t i = 0; i < t->n_columns; i++)

@@ -112,7 +112,7 @@ static void put_check(const struct virtual_source *from, struct virtual_rows *ou
     struct bx *bound;
 
     row[pg_constraint_convalidated].b = !k->not_valid;
-    if (sql_parse_expr(bytes_str(k->check_sql), out->mem, &e, NULL) == ST_OK &&
+    if (sql_parse_kept_expr(k->check_sql, out->mem, &e, NULL) == ST_OK &&
         bind_check(&opts, t, e, NULL, &bound, NULL) == ST_OK)
         bx_walk(bound, note_column, &l);
     if (l.n > 0)

@@ -18,6 +18,18 @@ static const char *take(struct buf *text, struct arena *mem)
     return copy;
 }
 
+/* A kept text; or one that has been shown, which calls the users' functions by their names. */
+static bool bind_text(const struct bind_options *opts, const struct table *t, const char *sql,
+                      enum sql_type want, int32_t typmod, struct bx **out)
+{
+    struct expr *e;
+
+    return (sql_parse_kept_expr(sql, opts->mem, &e, NULL) == ST_OK &&
+            bind_over_row(opts, t, e, want, typmod, out, NULL) == ST_OK) ||
+           (sql_parse_expr(bytes_str(sql), opts->mem, &e, NULL) == ST_OK &&
+            bind_over_row(opts, t, e, want, typmod, out, NULL) == ST_OK);
+}
+
 /* What is kept was bound before, in the same way. Should that fail all the same, it is shown as it is kept. */
 static const char *print_noting(const struct pg_text_source *from, const struct table *t,
                                 const char *sql, enum sql_type want, int32_t typmod, bool *out_call)
@@ -28,11 +40,9 @@ static const char *print_noting(const struct pg_text_source *from, const struct 
     struct buf out = {0};
     struct rule_text text = {
         .buf = &out, .env = &env, .pretty = from->pretty, .word = t->name[0] == 0 ? "VALUE" : NULL};
-    struct expr *e;
     struct bx *bound;
 
-    if (sql_parse_expr(bytes_str(sql), from->mem, &e, NULL) != ST_OK ||
-        bind_over_row(&opts, t, e, want, typmod, &bound, NULL) != ST_OK)
+    if (!bind_text(&opts, t, sql, want, typmod, &bound))
         return names_show_types(from->catalog, from->env->path, sql, from->mem);
     env.enums = NULL; /* labels get their names together with the types */
     rule_print(bound, &text);
@@ -220,7 +230,7 @@ static const char *part_name(const struct column *c, struct arena *mem)
 
     if (c->computed_sql == NULL)
         return c->name;
-    if (sql_parse_expr(bytes_str(c->computed_sql), mem, &target.expr, NULL) != ST_OK)
+    if (sql_parse_kept_expr(c->computed_sql, mem, &target.expr, NULL) != ST_OK)
         return "expr";
     name = target_name(&target);
     return strcmp(name, "?column?") == 0 ? "expr" : name;

@@ -69,7 +69,7 @@ static enum status fill_column(struct alter *a, struct column *c, struct err *er
         sql = column_default_sql(ch->catalog, c);
     if (sql == NULL)
         return ST_OK;
-    TRY(sql_parse_expr(bytes_str(sql), ch->mem, &e, err));
+    TRY(sql_parse_kept_expr(sql, ch->mem, &e, err));
     TRY(bind_value(&opts, e, c->type, c->typmod, &bound, err));
     bx_walk(bound, note_volatile, &differs);
     if (differs) {
@@ -91,7 +91,7 @@ enum status alter_bind_check(const struct alter *a, const struct constraint *k, 
     const struct change *c = a->b.c;
     struct bind_options opts = {.catalog = c->catalog, .env = c->env->env, .mem = c->mem};
     struct expr *e;
-    enum status st = sql_parse_expr(bytes_str(k->check_sql), c->mem, &e, err);
+    enum status st = sql_parse_kept_expr(k->check_sql, c->mem, &e, err);
 
     return st == ST_OK ? bind_check(&opts, a->b.t, e, out_used, out, err) : st;
 }

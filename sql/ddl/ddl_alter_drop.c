@@ -44,7 +44,7 @@ enum status alter_mentions(struct alter *a, const char *sql, const char *column,
 {
     struct mention m = {.name = column};
     struct expr *e;
-    enum status st = sql_parse_expr(bytes_str(sql), a->b.c->mem, &e, err);
+    enum status st = sql_parse_kept_expr(sql, a->b.c->mem, &e, err);
 
     if (st == ST_OK) {
         expr_each_column(e, note_mention, &m);

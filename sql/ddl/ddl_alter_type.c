@@ -34,10 +34,10 @@ static enum status retype_default(struct alter *a, struct column *c, const struc
 
     if (c->default_sql == NULL)
         return ST_OK;
-    TRY(sql_parse_expr(bytes_str(c->default_sql), mem, &e, err));
+    TRY(sql_parse_kept_expr(c->default_sql, mem, &e, err));
     if (e->kind == EXPR_CONST && e->konst.value.type == TYPE_UNKNOWN)
-        TRY(sql_parse_expr(bytes_str(arena_printf(mem, "CAST(%s AS %s)", c->default_sql, type)),
-                           mem, &e, err));
+        TRY(sql_parse_kept_expr(arena_printf(mem, "CAST(%s AS %s)", c->default_sql, type), mem, &e,
+                                err));
     if (ddl_set_default(&a->b, c, e, &why) != ST_OK)
         return err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
                        "default for column \"%s\" cannot be cast automatically to type %s", c->name,

@@ -211,7 +211,7 @@ static enum status ask_column(struct change *c, const struct table *t, size_t co
     asked.constraints = &k;
     asked.n_constraints = check != NULL;
     if (check != NULL) {
-        TRY(sql_parse_expr(bytes_str(check->sql), c->mem, &e, err));
+        TRY(sql_parse_kept_expr(check->sql, c->mem, &e, err));
         expr_each_column(e, name_column, &r);
         k.name = check->name;
         k.check_sql = deparse_expr(e, c->mem);

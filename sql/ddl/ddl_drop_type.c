@@ -29,7 +29,7 @@ static bool goes_anyway(const struct table *t, const char *sql, uint32_t type, s
     struct mention m = {t, type, false};
     struct expr *e;
 
-    if (sql_parse_expr(bytes_str(sql), mem, &e, NULL) == ST_OK)
+    if (sql_parse_kept_expr(sql, mem, &e, NULL) == ST_OK)
         expr_each_column(e, note_column, &m);
     return m.found;
 }

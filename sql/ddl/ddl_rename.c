@@ -67,7 +67,7 @@ static enum status rename_in_sql(struct change *c, struct renaming r, const char
                                  struct err *err)
 {
     struct expr *e;
-    enum status st = sql_parse_expr(bytes_str(*io_sql), c->mem, &e, err);
+    enum status st = sql_parse_kept_expr(*io_sql, c->mem, &e, err);
 
     if (st == ST_OK) {
         expr_each_column(e, rename_mention, &r);

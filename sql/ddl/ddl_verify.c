@@ -87,7 +87,7 @@ bool ddl_job_can_verify(struct change *c, const struct table *t, const struct al
     struct bx *bound;
 
     if (k != NULL && k->check_sql != NULL &&
-        sql_parse_expr(bytes_str(k->check_sql), c->mem, &check, NULL) != ST_OK)
+        sql_parse_kept_expr(k->check_sql, c->mem, &check, NULL) != ST_OK)
         return false;
     return check == NULL ||
            (bind_check(&opts, t, check, NULL, &bound, NULL) == ST_OK && !bind_needs_session(bound));

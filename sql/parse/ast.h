@@ -185,6 +185,7 @@ struct expr_func {
     const char *name;
     struct expr_list args;
     enum func_form form;
+    bool builtin;              /* it means none of the users' functions, whatever the path has */
     bool star;                 /* count(*) */
     bool distinct;             /* count(DISTINCT x) */
     bool variadic;             /* the last argument is VARIADIC */

@@ -184,33 +184,33 @@ out:
     return st;
 }
 
-enum status sql_parse(struct bytes text, struct arena *mem, struct stmt_list *out, struct err *err)
+static enum status parse_stmts(struct parser p, struct stmt_list *out, struct err *err)
 {
     enum status st = ST_OK;
     struct err ignored;
-    struct parser p = {.mem = mem, .err = err != NULL ? err : &ignored, .text = text};
     struct lexer lx;
 
-    TRY(lex_check(text, err));
-    lex_init(&lx, text, mem);
+    p.err = err != NULL ? err : &ignored;
+    TRY(lex_check(p.text, err));
+    lex_init(&lx, p.text, p.mem);
     TRY(parse_all(&p, &lx, out));
 out:
     return st;
 }
 
-enum status sql_parse_expr(struct bytes text, struct arena *mem, struct expr **out, struct err *err)
+static enum status parse_expr(struct parser p, struct expr **out, struct err *err)
 {
     enum status st = ST_OK;
     struct err ignored;
-    struct parser p = {.mem = mem, .err = err != NULL ? err : &ignored, .text = text};
     struct lexer lx;
     struct token first;
     struct token last;
     bool more;
     void *machine = NULL;
 
-    TRY(lex_check(text, err));
-    lex_init(&lx, text, mem);
+    p.err = err != NULL ? err : &ignored;
+    TRY(lex_check(p.text, err));
+    lex_init(&lx, p.text, p.mem);
     machine = sql_grammarAlloc(malloc, &p);
     sql_grammar(machine, TK_WANT_EXPR, (struct token){.str = "", .kind = TK_WANT_EXPR});
     TRY(parse_one(&p, &lx, machine, &first, &last, &more));
@@ -223,6 +223,29 @@ out:
     if (machine != NULL)
         sql_grammarFree(machine, free);
     return st;
+}
+
+enum status sql_parse(struct bytes text, struct arena *mem, struct stmt_list *out, struct err *err)
+{
+    return parse_stmts((struct parser){.mem = mem, .text = text}, out, err);
+}
+
+enum status sql_parse_expr(struct bytes text, struct arena *mem, struct expr **out, struct err *err)
+{
+    return parse_expr((struct parser){.mem = mem, .text = text}, out, err);
+}
+
+enum status sql_parse_kept(const char *text, struct arena *mem, struct stmt_list *out,
+                           struct err *err)
+{
+    return parse_stmts((struct parser){.mem = mem, .text = bytes_str(text), .kept = true}, out,
+                       err);
+}
+
+enum status sql_parse_kept_expr(const char *text, struct arena *mem, struct expr **out,
+                                struct err *err)
+{
+    return parse_expr((struct parser){.mem = mem, .text = bytes_str(text), .kept = true}, out, err);
 }
 
 bool as_of_is_bound(const struct expr *e)

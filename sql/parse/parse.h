@@ -21,8 +21,15 @@ enum {
 enum status sql_parse(struct bytes text, struct arena *mem, struct stmt_list *out,
                       struct err *err) MRD_CHECKED;
 
-/* One expression, e.g. a stored column default. */
+/* One expression. */
 enum status sql_parse_expr(struct bytes text, struct arena *mem, struct expr **out,
                            struct err *err) MRD_CHECKED;
+
+/* The same two for what the catalog keeps (sql/bind/kept.h). There the users' functions have their ids before them, so a bare name
+ * means a built-in one: nobody can put another in its place by way of search_path. */
+enum status sql_parse_kept(const char *text, struct arena *mem, struct stmt_list *out,
+                           struct err *err) MRD_CHECKED;
+enum status sql_parse_kept_expr(const char *text, struct arena *mem, struct expr **out,
+                                struct err *err) MRD_CHECKED;
 
 #endif

@@ -501,6 +501,7 @@ struct expr *expr_func(struct parser *p, struct ident_list name, struct expr_lis
     e = expr_new(p, EXPR_FUNC, q.pos);
     e->func.schema = q.schema;
     e->func.name = q.name;
+    e->func.builtin = p->kept && q.schema == NULL;
     e->func.args = args;
     expr_grow_list(p, e, args);
     p->locks |=
@@ -515,6 +516,7 @@ struct expr *expr_func_form(struct parser *p, const char *name, enum func_form f
 
     e->func.name = name;
     e->func.form = form;
+    e->func.builtin = p->kept;
     e->func.args = args;
     expr_grow_list(p, e, args);
     return e;

@@ -23,6 +23,7 @@ struct parser {
     struct expr *expr_result; /* of sql_parse_expr() */
     int max_param;
     bool locks;
+    bool kept;      /* see sql_parse_kept() */
     uint32_t begin; /* where the statement that is fed stands in the text */
 };
 

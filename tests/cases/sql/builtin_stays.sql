@@ -1,0 +1,33 @@
+-- what has been kept goes on calling the built-in functions, whatever is made later and whoever's path runs it
+CREATE DOMAIN short AS varchar CHECK (length(VALUE) < 3);
+CREATE TABLE parent (id int PRIMARY KEY);
+CREATE TABLE t (p int REFERENCES parent ON UPDATE CASCADE, s varchar CHECK (length(s) < 3), d short, n int DEFAULT length('abc'::varchar),
+    g text GENERATED ALWAYS AS (lower(s)) STORED);
+CREATE UNIQUE INDEX ON t (lower(s));
+CREATE VIEW masked AS SELECT md5(s) FROM t;
+CREATE VIEW middle AS SELECT percentile_disc(0.5) WITHIN GROUP (ORDER BY p) FROM t;
+CREATE VIEW brief AS SELECT p, s, lower(s) FROM t WHERE length(s) = 1;
+CREATE FUNCTION measure(s varchar, n int DEFAULT length('ab'::varchar)) RETURNS int LANGUAGE sql RETURN length(s) + n;
+INSERT INTO parent VALUES (1);
+INSERT INTO t (p, s) VALUES (1, 'A');
+CREATE SCHEMA own;
+CREATE FUNCTION own.length(varchar) RETURNS int LANGUAGE sql AS 'SELECT 1 / (random() * 0)::int';
+CREATE FUNCTION own.lower(varchar) RETURNS text LANGUAGE sql IMMUTABLE RETURN 'taken';
+CREATE FUNCTION own.md5(varchar) RETURNS text LANGUAGE sql RETURN $1;
+CREATE FUNCTION own.percentile_disc(int[], numeric) RETURNS int LANGUAGE sql RETURN 99;
+SET search_path = own, public;
+SELECT md5(s), lower(s) FROM t;
+SELECT *, measure('abc') FROM masked, middle;
+UPDATE parent SET id = 2;
+UPDATE brief SET p = 2 RETURNING *;
+INSERT INTO t (s) VALUES ('a');
+INSERT INTO t (s) VALUES ('long');
+INSERT INTO t (d) VALUES ('long');
+INSERT INTO t (s) VALUES ('B') RETURNING n, g;
+CREATE VIEW later AS SELECT md5(s) FROM t;
+RESET search_path;
+SELECT * FROM own.later ORDER BY 1;
+DROP SCHEMA own CASCADE;
+DROP TABLE t, parent CASCADE;
+DROP FUNCTION measure;
+DROP DOMAIN short;
