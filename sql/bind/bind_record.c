@@ -14,6 +14,13 @@ struct bind_shared *binder_shared(struct binder *b)
 
 /* Shapes */
 
+static enum status too_many_fields(struct err *err)
+{
+    (void)err_set(err, ST_REJECT, SQLSTATE_TOO_MANY_COLUMNS,
+                  "ROW expressions can have at most %d entries", RECORD_FIELDS_MAX);
+    return ST_REJECT;
+}
+
 enum status shape_add(struct binder *b, const struct record_field *fields, size_t n, int32_t *out,
                       struct err *err)
 {
@@ -22,8 +29,7 @@ enum status shape_add(struct binder *b, const struct record_field *fields, size_
     enum status st = ST_OK;
 
     if (n > RECORD_FIELDS_MAX)
-        return err_set(err, ST_REJECT, SQLSTATE_TOO_MANY_COLUMNS,
-                       "ROW expressions can have at most %d entries", RECORD_FIELDS_MAX);
+        return too_many_fields(err);
     *shape = (struct shape){.fields = fields, .n = n};
     TRY(record_make(fields, n, NULL, b->mem, &shape->record, err));
     for (*out = 0; (size_t)*out < all->n_shapes; ++*out) {
@@ -270,6 +276,8 @@ enum status bind_row_items(struct binder *b, struct block *k, const struct expr 
                               : field_at(b, x, f, item->pos));
         }
     }
+    if (n > RECORD_FIELDS_MAX)
+        return too_many_fields(err);
     *out = values;
     *out_n = n;
 out:

@@ -42,19 +42,22 @@ static enum status row_equal(struct binder *b, struct bx **l, struct bx **r, siz
     return ST_OK;
 }
 
-/* a < c OR (a = c AND (b < d OR ...)); the last column takes `op` itself. */
+/* a < c OR (a = c AND (b < d OR ...)); the last column takes `op` itself. A long row is taken by halves, or the tree would be as deep
+ * as the row is long. */
 static enum status row_order(struct binder *b, const char *op, struct bx **l, struct bx **r,
                              size_t n, int pos, struct bx **out, struct err *err)
 {
+    enum { ONE_BY_ONE_MAX = 16 };
+    size_t head = n > ONE_BY_ONE_MAX ? n / 2 : 1;
     char strict[2] = {op[0], 0};
     struct bx *less, *eq, *rest;
     enum status st = ST_OK;
 
     if (n == 1)
         return bind_operator(b, NULL, op, l[0], r[0], pos, out, err);
-    TRY(bind_operator(b, NULL, strict, l[0], r[0], pos, &less, err));
-    TRY(bind_operator(b, NULL, "=", l[0], r[0], pos, &eq, err));
-    TRY(row_order(b, op, l + 1, r + 1, n - 1, pos, &rest, err));
+    TRY(row_order(b, strict, l, r, head, pos, &less, err));
+    TRY(row_equal(b, l, r, head, pos, &eq, err));
+    TRY(row_order(b, op, l + head, r + head, n - head, pos, &rest, err));
     rest = bx_list(b, BX_AND, (struct bx *[]){eq, rest}, 2, pos);
     *out = bx_list(b, BX_OR, (struct bx *[]){less, rest}, 2, pos);
 out:
