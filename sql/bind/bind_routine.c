@@ -436,14 +436,14 @@ out:
     return st == ST_OK ? ST_OK : err_position(err, 0);
 }
 
-const char *routine_query_text(const struct catalog *c, const struct search_path *path,
+const char *routine_query_text(const struct catalog *c, const struct func_env *session,
                                const struct object *o, struct arena *mem)
 {
-    struct func_env env = {.enums = &c->enums};
+    struct func_env env = {.enums = &c->enums, .catalog = session->catalog};
     struct bind_options opts = {.catalog = c, .env = &env, .mem = mem};
     struct declared d;
 
     if (declared_init(&d, &opts, o, NULL) != ST_OK)
         return o->function->body.sql;
-    return kept_select_show(&d.body.opts, path, &o->function->body);
+    return kept_select_show(&d.body.opts, session->path, &o->function->body);
 }

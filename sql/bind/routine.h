@@ -44,7 +44,7 @@ enum status routine_check(const struct bind_options *opts, const struct object *
 enum status routine_keep(const struct bind_options *opts, const struct object *o,
                          struct view_def *out, struct err *err) MRD_CHECKED;
 /* Such a body's query with the names of today. */
-const char *routine_query_text(const struct catalog *c, const struct search_path *path,
+const char *routine_query_text(const struct catalog *c, const struct func_env *session,
                                const struct object *o, struct arena *mem);
 
 #endif

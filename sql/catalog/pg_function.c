@@ -67,7 +67,7 @@ static void put_result(const struct pg_text_source *from, const struct function_
 static void put_standard_body(const struct pg_text_source *from, const struct object *o,
                               struct buf *out)
 {
-    const char *query = routine_query_text(from->catalog, from->env->path, o, from->mem);
+    const char *query = routine_query_text(from->catalog, from->env, o, from->mem);
 
     if (o->function->form == BODY_RETURN)
         put(out, arena_printf(from->mem, "RETURN%s", query + strlen("SELECT")));

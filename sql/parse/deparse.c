@@ -736,6 +736,33 @@ static void put_clause(struct buf *out, const char *word, const struct expr *e)
     put_expr(out, e);
 }
 
+static bool is_sets_call(const struct expr *e)
+{
+    return e->kind == EXPR_FUNC && e->func.schema == NULL &&
+           (strcmp(e->func.name, EXPR_GROUPING_SETS) == 0 || strcmp(e->func.name, "rollup") == 0 ||
+            strcmp(e->func.name, "cube") == 0);
+}
+
+/* Here (a, b) is a set of keys, and to PostgreSQL ROW(a, b) would be one key. */
+static void put_group_items(struct buf *out, const struct expr_list *items)
+{
+    for (size_t i = 0; i < items->n; i++) {
+        const struct expr *e = items->items[i];
+
+        put(out, i > 0 ? ", " : "");
+        if (e->kind == EXPR_ROW) {
+            put_paren_list(out, "", &e->list);
+        } else if (is_sets_call(e)) {
+            put(out, e->func.name);
+            put(out, "(");
+            put_group_items(out, &e->func.args);
+            put(out, ")");
+        } else {
+            put_expr(out, e);
+        }
+    }
+}
+
 static void put_plain(struct buf *out, const struct select_stmt *s)
 {
     put(out, "SELECT ");
@@ -755,7 +782,7 @@ static void put_plain(struct buf *out, const struct select_stmt *s)
     put_clause(out, " WHERE ", s->where);
     if (s->group_by.n > 0) {
         put(out, s->group_distinct ? " GROUP BY DISTINCT " : " GROUP BY ");
-        put_list(out, &s->group_by, ", ");
+        put_group_items(out, &s->group_by);
     }
     put_clause(out, " HAVING ", s->having);
     for (size_t i = 0; i < s->n_windows; i++) {

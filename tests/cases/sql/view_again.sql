@@ -11,6 +11,7 @@ CREATE VIEW words AS SELECT user = current_user a, current_catalog = current_dat
 CREATE VIEW own_oid AS SELECT tableoid::regclass::text a, (SELECT t.tableoid::regclass::text) b FROM t;
 CREATE VIEW standard AS SELECT table_name::text, (information_schema._pg_expandarray(ARRAY[7])).x FROM information_schema.tables WHERE table_name = 'own_oid';
 CREATE VIEW constants AS SELECT 2 a, 'all' b, count(*) FROM t GROUP BY ROLLUP (1, 2) ORDER BY 1, 2;
+CREATE VIEW totals AS SELECT a, count(*) FROM t NATURAL JOIN t u GROUP BY GROUPING SETS ((a, kind), ());
 ALTER TYPE mood RENAME TO feeling;
 ALTER FUNCTION f RENAME TO g;
 ALTER SEQUENCE s RENAME TO counter;
@@ -20,7 +21,8 @@ SET search_path = '';
 SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef WHERE adrelid = 'public.t'::regclass;
 SELECT format('CREATE VIEW copied.%I AS %s', viewname, definition) FROM pg_views WHERE schemaname = 'public' ORDER BY viewname \gexec
 RESET search_path;
-SELECT definition ~ '[0-9]{5}' FROM pg_views WHERE schemaname = 'copied';
+SELECT pg_get_functiondef('kind'::regproc) ~ '''feeling''::regtype';
+SELECT definition ~ '[0-9]{5}|ROW' FROM pg_views WHERE schemaname = 'copied';
 SELECT * FROM copied.names;
 SELECT * FROM copied.names_with;
 SELECT * FROM copied.words LIMIT 1;
@@ -28,7 +30,7 @@ SELECT * FROM copied.own_oid LIMIT 1;
 SELECT * FROM copied.standard;
 SELECT * FROM copied.constants;
 DROP SCHEMA copied CASCADE;
-DROP VIEW names, names_with, words, own_oid, standard, constants;
+DROP VIEW names, names_with, words, own_oid, standard, constants, totals;
 DROP TABLE t;
 DROP FUNCTION g, kind;
 DROP SEQUENCE counter;
