@@ -92,7 +92,7 @@ static unsigned rights_for(const struct dml *d, const struct insert_stmt *insert
     for (size_t i = 0; i < d->n_actions; i++)
         rights |= merging[d->actions[i].act];
     if (insert == NULL)
-        return rights;
+        return rights != 0 ? rights : RIGHT_SELECT; /* a MERGE that does nothing */
     if (insert->conflict.action == CONFLICT_UPDATE)
         rights |= RIGHT_UPDATE;
     if (insert->conflict.target.n > 0 || insert->conflict.constraint != NULL)

@@ -14,6 +14,7 @@ INSERT INTO c (id) VALUES (1) ON CONFLICT (id) DO UPDATE SET pub = 'x' WHERE (SE
 INSERT INTO c (id) VALUES (1) ON CONFLICT (id) DO UPDATE SET pub = excluded.pub;
 UPDATE blind SET list[2] = 5;
 UPDATE blind SET list[2] = list[1];
+MERGE INTO blind USING (SELECT) o ON true WHEN MATCHED THEN DO NOTHING;
 ANALYZE c;
 RESET ROLE;
 SELECT reltuples FROM pg_class WHERE oid = 'c'::regclass;
