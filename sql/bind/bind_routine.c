@@ -242,10 +242,12 @@ static enum status bind_body(struct body *body, struct routine *r, struct err *e
 {
     const struct bind_options *o = &body->opts;
     struct plan_options planning = {o->catalog, o->env, o->statistics, o->mem};
+    const struct function_def *f = r->object->function;
     struct stmt_list list;
     enum status st = ST_OK;
 
-    TRY(sql_parse(bytes_str(r->object->function->body.sql), o->mem, &list, err));
+    TRY(f->form == BODY_STRING ? sql_parse(bytes_str(f->body.sql), o->mem, &list, err)
+                               : sql_parse_kept(f->body.sql, o->mem, &list, err));
     r->steps = arena_zalloc(o->mem, (list.n + 1) * sizeof *r->steps);
     for (; r->n_steps < list.n; r->n_steps++)
         TRY(bind_step(body, list.items[r->n_steps], &r->steps[r->n_steps].bound, err));
@@ -434,14 +436,14 @@ out:
     return st == ST_OK ? ST_OK : err_position(err, 0);
 }
 
-const char *routine_query_text(const struct catalog *c, const struct search_path *path,
+const char *routine_query_text(const struct catalog *c, const struct func_env *session,
                                const struct object *o, struct arena *mem)
 {
-    struct func_env env = {.enums = &c->enums};
+    struct func_env env = {.enums = &c->enums, .catalog = session->catalog};
     struct bind_options opts = {.catalog = c, .env = &env, .mem = mem};
     struct declared d;
 
     if (declared_init(&d, &opts, o, NULL) != ST_OK)
         return o->function->body.sql;
-    return kept_select_show(&d.body.opts, path, &o->function->body);
+    return kept_select_show(&d.body.opts, session->path, &o->function->body);
 }
