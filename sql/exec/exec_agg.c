@@ -219,7 +219,8 @@ static struct agg_group *find_group(struct node *n, const struct datum *key, uin
 
     if (e != NULL)
         return e->payload;
-    if (n->agg.turns.putting_off || spill_wanted(n, hash_growth(n->agg.groups)))
+    if (n->agg.turns.putting_off || n->agg.late.putting_off ||
+        spill_wanted(n, hash_growth(n->agg.groups)))
         return NULL;
     return add_group(n, copy_row(key, width_of(n->plan->agg.query), n->keep_mem), hash);
 }
@@ -236,7 +237,8 @@ static enum status add_row(struct node *n, struct datum *key, struct err *err)
     g = find_group(n, key, hash);
     if (g == NULL)
         return put_off(n, hash, bytes_of(NULL, 0), err);
-    if (n->agg.grow && (n->agg.late.putting_off || spill_wanted(n, 0)))
+    /* Sooner than others go to disk: groups need room to be completed in. */
+    if (n->agg.grow && (n->agg.late.putting_off || spill_wanted(n, n->keep_mem->used)))
         return put_late(n, g, err);
     n->agg.n_added++;
     TRY(advance_all(n, g, n->keep_mem, err));

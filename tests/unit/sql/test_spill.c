@@ -81,7 +81,7 @@ static void sorts_go_on_on_disk(void **state)
 
 static void groups_that_grow_take_their_rows_late(void **state)
 {
-    static const char *const keys[] = {"id % 40", "id % 500", "id % 3000",
+    static const char *const keys[] = {"id % 25", "id % 40", "id % 500", "id % 3000",
                                        "GROUPING SETS (id % 90, -(id % 70) - 1)"};
     static const char *const aggs[] = {
         "md5(array_agg(w || w || s)::text), count(*)", "md5(string_agg(w || w || w, s)), sum(n)",
@@ -94,7 +94,7 @@ static void groups_that_grow_take_their_rows_late(void **state)
         for (size_t a = 0; a < sizeof aggs / sizeof *aggs; a++) {
             (void)snprintf(sql, sizeof sql, "SELECT min(id), %s FROM big GROUP BY %s ORDER BY 1, 2",
                            aggs[a], keys[k]);
-            expect_same(m, sql, 200);
+            expect_same(m, sql, 100);
         }
     }
 }
