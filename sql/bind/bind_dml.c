@@ -473,6 +473,9 @@ enum status bind_set(struct binder *b, struct block *k, const struct set_list *s
     bool *in_parts = arena_zalloc(b->mem, t->n_columns + 1);
     struct bx **row = NULL;
 
+    if (set->n > RECORD_FIELDS_MAX) /* those to parts of one column stand within each other */
+        return err_set(err, ST_REJECT, SQLSTATE_TOO_MANY_COLUMNS,
+                       "target lists can have at most %d entries", RECORD_FIELDS_MAX);
     k->clause = CLAUSE_SET;
     for (size_t i = 0; i < set->n; i++) {
         const struct set_item *item = &set->items[i];

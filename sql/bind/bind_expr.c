@@ -704,31 +704,41 @@ static enum status bind_node(struct binder *b, struct block *k, const struct exp
     return bind_unsupported(err, e->pos, "this expression");
 }
 
-enum { NODES_MAX = 4000000 };
+enum { NODES_MAX = 4000000, DEPTH_MAX = 2000 };
+
+struct tree_size {
+    size_t n_nodes, depth;
+};
 
 static bool count_nodes(void *arg, struct bx **child)
 {
-    size_t *n = arg;
+    struct tree_size *size = arg;
+    bool fits;
 
-    *n += 1 + ((*child)->kind == BX_SUBQUERY ? (*child)->subquery->n_nodes : 0);
-    return *n <= NODES_MAX && bx_each(*child, count_nodes, n);
+    size->n_nodes += 1 + ((*child)->kind == BX_SUBQUERY ? (*child)->subquery->n_nodes : 0);
+    fits = ++size->depth <= DEPTH_MAX && size->n_nodes <= NODES_MAX &&
+           bx_each(*child, count_nodes, size);
+    size->depth--;
+    return fits;
 }
 
 /* BETWEEN, IN, CASE and comparisons of rows use an operand several times: nested, that multiplies the work of all who walk the result. */
 static enum status limit_nodes(struct binder *b, const struct expr *e, struct bx *bound,
                                struct err *err)
 {
-    size_t n = 0;
+    struct tree_size size = {0};
 
     if (e->depth < 3 || (e->kind != EXPR_BETWEEN && e->kind != EXPR_IN && e->kind != EXPR_CASE &&
                          !compares_rows(e)))
         return ST_OK;
-    if (count_nodes(&n, &bound)) {
-        b->n_nodes = n > b->n_nodes ? n : b->n_nodes;
-        return limit_work(b->opts->env, &b->work, n, err);
+    if (count_nodes(&size, &bound)) {
+        b->n_nodes = size.n_nodes > b->n_nodes ? size.n_nodes : b->n_nodes;
+        return limit_work(b->opts->env, &b->work, size.n_nodes, err);
     }
     return err_set(err, ST_REJECT, SQLSTATE_STATEMENT_TOO_COMPLEX,
-                   "the expression has more than %d parts when it is written out", NODES_MAX);
+                   "the expression has more than %d %s when it is written out",
+                   size.n_nodes > NODES_MAX ? NODES_MAX : DEPTH_MAX,
+                   size.n_nodes > NODES_MAX ? "parts" : "levels");
 }
 
 enum status bind_expr(struct binder *b, struct block *k, const struct expr *e, struct bx **out,

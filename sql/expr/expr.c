@@ -369,6 +369,9 @@ enum status bx_eval(const struct bx *e, const struct eval *ev, struct datum *out
 {
     enum status st;
 
+    /* Subqueries and views put one expression below the other. */
+    if (e->kind == BX_SUBQUERY && limit_stack(err) != ST_OK)
+        return ST_REJECT;
     switch (e->kind) {
     case BX_CONST:
         *out = e->konst;

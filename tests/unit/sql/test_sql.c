@@ -334,6 +334,25 @@ static void table_without_key_keeps_order_and_duplicates(void **state)
     expect(t, "DELETE FROM h WHERE a = 3", "DELETE 2");
 }
 
+/* Each comparison stands in the last column of the one around it, some 30 levels down. */
+static void expect_deep_rows_refused(struct sqltest *t)
+{
+    static const char others[] = "f, f, f, f, f, f, f, f, f, f, f, f, f, f, f";
+    struct buf sql = {0};
+
+    buf_printf(&sql, "SELECT ");
+    for (int i = 0; i < 160; i++)
+        buf_printf(&sql, "(%s, ", others);
+    buf_printf(&sql, "true");
+    for (int i = 0; i < 160; i++)
+        buf_printf(&sql, ") < (%s, true)", others);
+    buf_printf(&sql, " FROM (VALUES (1)) v (f)");
+    buf_put_u8(&sql, 0);
+    expect(t, (const char *)sql.ptr,
+           "ERROR 54001 the expression has more than 2000 levels when it is written out");
+    buf_fini(&sql);
+}
+
 static void schema_changes_and_their_errors(void **state)
 {
     struct sqltest *t = *state;
@@ -347,6 +366,7 @@ static void schema_changes_and_their_errors(void **state)
     expect(t, "CREATE TABLE x (a nope)", "ERROR 42704 type \"nope\" does not exist [19]");
     expect(t, "CREATE TABLE x (a tsvector)",
            "ERROR 0A000 type \"tsvector\" is not supported yet [19]");
+    expect_deep_rows_refused(t);
     expect(t, "LOCK TABLE s",
            "ERROR 0A000 LOCK in another mode than ACCESS SHARE is not supported [1]");
     expect(t, "SELECT to_tsvector('a')", "ERROR 0A000 function to_tsvector is not supported [8]");
