@@ -305,6 +305,26 @@ static enum status damaged(struct err *err, const struct table *t, const char *w
     return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED, "table \"%s\": %s", t->name, what);
 }
 
+/* A reader whose address goes to no other file can stay in registers: so this and take_raw() work on copies or in place. */
+static inline uint64_t long_varint(struct rd *r)
+{
+    struct rd copy = *r;
+    uint64_t v = rd_varint(&copy);
+
+    r->ptr = copy.ptr;
+    r->bad = copy.bad;
+    return v;
+}
+
+static inline struct bytes take_raw(struct rd *r, size_t len)
+{
+    r->bad |= rd_left(r) < len;
+    if (r->bad)
+        return bytes_of(NULL, 0);
+    r->ptr += len;
+    return bytes_of(r->ptr - len, len);
+}
+
 /* Most varints of a row are one byte, and nearly all others two or three. */
 static inline uint64_t varint(struct rd *r)
 {
@@ -314,7 +334,7 @@ static inline uint64_t varint(struct rd *r)
     if (p < r->end && p[0] < 0x80)
         return *r->ptr++;
     if (rd_left(r) < 3 || (p[1] >= 0x80 && p[2] >= 0x80))
-        return rd_varint(r);
+        return long_varint(r);
     v = (p[0] & 0x7fu) | (p[1] & 0x7fu) << 7;
     r->ptr += p[1] < 0x80 ? 2 : 3;
     return p[1] < 0x80 ? v : v | (uint64_t)p[2] << 14;
@@ -322,7 +342,7 @@ static inline uint64_t varint(struct rd *r)
 
 static inline struct bytes content(struct rd *r)
 {
-    return rd_raw(r, (size_t)varint(r));
+    return take_raw(r, (size_t)varint(r));
 }
 
 /* Reads one field's content; the column's type says what it must be. */
@@ -345,7 +365,8 @@ static enum status get_field(struct rd *r, unsigned kind, const struct table *t,
         else
             out->i = (int64_t)bits;
     } else if (kind == FIELD_DOUBLE) {
-        bits = rd_u64(r);
+        s = take_raw(r, sizeof bits);
+        bits = r->bad ? 0 : rd_u64(&(struct rd){s.ptr, s.ptr + s.len, false});
         memcpy(&out->d, &bits, sizeof bits);
     } else {
         s = content(r);
@@ -363,7 +384,7 @@ static bool skip_field(struct rd *r, unsigned kind)
     if (kind == FIELD_INT)
         (void)varint(r);
     else if (kind == FIELD_DOUBLE)
-        (void)rd_u64(r);
+        (void)take_raw(r, sizeof(double));
     else if (kind == FIELD_BYTES)
         (void)content(r);
     else

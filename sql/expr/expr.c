@@ -45,6 +45,12 @@ static enum status eval_func(const struct bx *e, const struct eval *ev, struct d
     if (n > ARGS_ON_STACK)
         args = arena_alloc(ev->mem, n * sizeof *args);
     for (size_t i = 0; i < n; i++) {
+        const struct datum *there = bx_peek(e->func.args[i], ev);
+
+        if (there != NULL && !there->null) {
+            args[i] = *there;
+            continue;
+        }
         st = bx_eval_typed(e->func.args[i], ev, &args[i], err);
         if (st != ST_OK)
             return st;

@@ -68,10 +68,18 @@ static enum match match(const struct func_env *env, struct bytes text, struct by
     }
 }
 
+/* Most texts that do not match differ from a pattern's literal end in their last byte. */
+static bool end_differs(struct bytes text, struct bytes pat, int escape)
+{
+    return pat.len > 0 && text.len > 0 && is_literal(pat.ptr[pat.len - 1], escape) &&
+           pat.ptr[pat.len - 1] != text.ptr[text.len - 1];
+}
+
 enum status like_match(const struct func_env *env, struct bytes text, struct bytes pattern,
                        int escape, bool *out, struct err *err)
 {
-    enum match m = match(env, text, pattern, escape, err);
+    enum match m =
+        end_differs(text, pattern, escape) ? MATCH_NO : match(env, text, pattern, escape, err);
 
     if (m == MATCH_STOPPED)
         return ST_REJECT;

@@ -1,5 +1,6 @@
 #include "storage/mvcc/mvcc.h"
 
+#include <endian.h>
 #include <stdlib.h>
 #include <xxhash.h>
 
@@ -29,11 +30,10 @@ static void put_suffix(uint8_t *at, tstamp ts)
 
 static tstamp get_suffix(const uint8_t *at)
 {
-    uint64_t v = 0;
+    uint64_t v;
 
-    for (int i = 1; i < MVCC_SUFFIX; i++)
-        v = v << 8 | at[i];
-    return (tstamp)(v ^ INT64_MAX);
+    memcpy(&v, at + 1, sizeof v);
+    return (tstamp)(be64toh(v) ^ INT64_MAX);
 }
 
 void mvcc_encode(struct buf *out, struct bytes key, tstamp ts)

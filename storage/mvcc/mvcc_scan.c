@@ -79,18 +79,21 @@ static void show(struct scan *s, tstamp ts, bool tombstone, struct bytes value)
 }
 
 /* Forward: from a version of the key in `at` that is too new, to one that is not. The cursor may end on
- * the next key: then *v is that. */
-static enum status to_visible(struct scan *s, struct mvcc_version *v, struct err *err)
+ * the next key: then *v is that, and *out_same false. */
+static enum status to_visible(struct scan *s, struct mvcc_version *v, bool *out_same,
+                              struct err *err)
 {
     enum status st = ST_OK;
 
-    for (int step = 0; v->ts > s->slice->t && bytes_eq(v->key, scan_key(s)); step++) {
+    *out_same = true;
+    for (int step = 0; *out_same && v->ts > s->slice->t; step++) {
         look(s);
         if (step < MVCC_STEPS_MAX)
             TRY(engine_next(s->c, err));
         else
             TRY(mvcc_seek_version(s->c, scan_key(s), s->slice->t, err));
         TRY(mvcc_version(s->c, v, err));
+        *out_same = bytes_eq(v->key, scan_key(s));
     }
 out:
     return st;
@@ -101,7 +104,7 @@ static enum status to_next_key(struct scan *s, struct mvcc_version *v, struct er
 {
     enum status st = ST_OK;
 
-    for (int step = 0; bytes_eq(v->key, scan_key(s)); step++) {
+    for (int step = 0; step == 0 || bytes_eq(v->key, scan_key(s)); step++) {
         look(s);
         if (step < MVCC_STEPS_MAX)
             TRY(engine_next(s->c, err));
@@ -152,6 +155,7 @@ static enum status scan_forward(struct scan *s, struct err *err)
 {
     enum status st;
     struct mvcc_version v;
+    bool visible;
 
     TRY(engine_seek(s->c, s->start, err));
     TRY(mvcc_version(s->c, &v, err));
@@ -164,10 +168,11 @@ static enum status scan_forward(struct scan *s, struct err *err)
             continue;
         }
         begin_key(s, v.key);
-        TRY(to_visible(s, &v, err));
-        if (bytes_eq(v.key, scan_key(s)))
-            show(s, v.ts, v.tombstone, v.value);
+        TRY(to_visible(s, &v, &visible, err));
         s->finished = true;
+        if (!visible)
+            continue;
+        show(s, v.ts, v.tombstone, v.value);
         TRY(to_next_key(s, &v, err));
     }
     st = ST_NOTFOUND;
