@@ -401,7 +401,7 @@ static enum status note_call(struct binder *b, const struct block *k, const stru
     bool of_table = is_stored(k) || k->clause == CLAUSE_CHECK || k->clause == CLAUSE_DEFAULT;
     struct bind_type_use *use;
 
-    if (b->opts->uses != NULL && !is_by_id(&e->func)) {
+    if (b->opts->uses != NULL) {
         use = arena_alloc(b->mem, sizeof *use);
         *use = (struct bind_type_use){.call = &e->func, .id = o->id, .next = b->opts->uses->types};
         b->opts->uses->types = use;

@@ -1,5 +1,7 @@
 #include "sql/bind/kept.h"
 
+#include "sql/bind/bind_int.h"
+#include "sql/catalog/function.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/virtual_pg.h"
 #include "sql/parse/deparse.h"
@@ -434,6 +436,38 @@ static void show_join(const struct bind_use *u, struct spare_names *spare, struc
     ((struct from_item *)(uintptr_t)u->join)->alias.columns = *u->places;
 }
 
+static bool is_overloaded(const struct catalog *c, const struct object *f)
+{
+    size_t n;
+
+    (void)catalog_functions(c, f->schema, f->name, &n); /* only how many */
+    return n > 1;
+}
+
+/* Another function of the name may fit the arguments better by now: casts say which one the call means. */
+static void show_call(const struct catalog *c, const struct search_path *path,
+                      const struct bind_type_use *u, struct arena *mem)
+{
+    const struct object *f = catalog_object_by_id(c, u->id);
+    const struct function_arg *a;
+    struct expr *cast;
+
+    if (f == NULL || !is_overloaded(c, f) || call_has_names(u->call))
+        return;
+    for (size_t i = 0; i < u->call->args.n && (a = function_input(f->function, i)) != NULL; i++) {
+        const char *type = function_type_text(c, path, &a->type, mem);
+
+        if (a->mode == MODE_VARIADIC || a->type.rows_of != 0 ||
+            function_type_is_polymorphic(a->type.type) || a->type.type == TYPE_BPCHAR ||
+            a->type.type == TYPE_BIT /* whose bare names mean a length of 1 */ ||
+            sql_parse_expr(bytes_str(arena_printf(mem, "NULL::%s", type)), mem, &cast, NULL) !=
+                ST_OK)
+            continue;
+        cast->cast.arg = u->call->args.items[i];
+        u->call->args.items[i] = cast;
+    }
+}
+
 /* CREATE VIEW v (a, b): the names stand around a query that has others. */
 static const char *with_names(const struct query *q, const struct view_def *v, const char *sql,
                               struct arena *mem)
@@ -487,6 +521,10 @@ const char *kept_select_show(const struct bind_options *with, const struct searc
     if (bind_stmt(&opts, &stmt, &bound, NULL) != ST_OK)
         return v->sql;
     show_literals(&uses, with->env, mem);
+    for (const struct bind_type_use *t = uses.types; t != NULL; t = t->next) {
+        if (t->call != NULL)
+            show_call(c, path, t, mem);
+    }
     for (size_t i = 0; i < uses.n; i++) {
         if (is_again(&uses, i) || uses.items[i].targets != NULL)
             continue;
