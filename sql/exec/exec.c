@@ -335,6 +335,7 @@ void node_close(struct node *n)
     if (n->plan->kind == PLAN_SETOP) {
         block_close(n->setop.left);
         block_close(n->setop.right);
+        turns_free(&n->setop.turns);
     }
     if (n->plan->kind == PLAN_DML) {
         block_close(n->dml.source);

@@ -155,8 +155,10 @@ struct node {
         struct {
             struct block_run *left, *right;
             struct hash_table *table;
-            size_t at;
-            int side;
+            int side; /* how many have been read to their end */
+            struct turns turns;
+            struct datum
+                *row; /* one that waits, or has waited; behind its values: is it counted? */
         } setop;
         struct {
             struct row_store rows; /* UPDATE, DELETE: rows met, before anything is written */

@@ -1,6 +1,6 @@
 /* UNION, INTERSECT, EXCEPT; subqueries inside expressions. */
 #include "base/check.h"
-#include "sql/exec/exec_int.h"
+#include "sql/exec/exec_spill.h"
 #include "sql/types/array.h"
 
 static const struct datum *block_row(const struct block_run *b)
@@ -14,101 +14,107 @@ static void show(struct node *n, const struct datum *row)
            n->plan->setop.n * sizeof *n->frame->slots);
 }
 
-/* INTERSECT and EXCEPT: how often each row of the right side occurs. */
-static enum status count_right(struct node *n, struct err *err)
+/* The rows of both sides, or those that have waited for this turn. INTERSECT and EXCEPT count those of the right side, which come first. */
+static enum status next_input(struct node *n, const struct datum **out, bool *out_counted,
+                              struct err *err)
 {
-    size_t width = n->plan->setop.n;
-    enum status st;
+    bool counts = n->plan->setop.op != SETOP_UNION;
 
-    while ((st = block_next(n->setop.right, err)) == ST_OK) {
-        const struct datum *row = block_row(n->setop.right);
-        uint64_t hash = row_hash(row, width);
-        size_t pos = 0;
-        struct hash_entry *e = hash_find(n->setop.table, row, hash, &pos);
+    if (n->setop.turns.rows != NULL) {
+        enum status st;
 
-        if (e == NULL)
-            e = hash_add(n->setop.table, copy_row(row, width, n->keep_mem), hash);
-        e->count++;
-        st = check_budget(n->keep_mem, err);
-        if (st != ST_OK)
+        arena_reset(n->row_mem);
+        st = spill_next(n->setop.turns.rows, n->row_mem, n->setop.row, err);
+        *out = n->setop.row;
+        *out_counted = st == ST_OK && n->setop.row[n->plan->setop.n].b;
+        return st;
+    }
+    for (; n->setop.side < 2; n->setop.side++) {
+        struct block_run *b = (n->setop.side == 0) == counts ? n->setop.right : n->setop.left;
+        enum status st = block_next(b, err);
+
+        *out = block_row(b);
+        *out_counted = counts && n->setop.side == 0;
+        if (st != ST_NOTFOUND)
             return st;
     }
-    return st == ST_NOTFOUND ? ST_OK : st;
+    return ST_NOTFOUND;
 }
 
-/* Is the left row part of the result? Without ALL each distinct row at most once. */
-static bool wanted_left(struct node *n, const struct datum *row)
+static enum status put_off(struct node *n, const struct datum *row, bool counted, uint64_t hash,
+                           struct err *err)
+{
+    size_t width = n->plan->setop.n;
+
+    memmove(n->setop.row, row, width * sizeof *row);
+    n->setop.row[width] = datum_bool(counted);
+    return turns_put_off(n, &n->setop.turns, width + 1, hash, n->setop.row, err);
+}
+
+/* Is a row that is not counted part of the result? e: what is known of it; flag: it was met before. */
+static bool is_wanted(const struct plan *p, struct hash_entry *e)
+{
+    bool matched = e->count > 0, again = e->flag && !p->setop.all;
+
+    e->count -= matched;
+    e->flag = true;
+    return !again && matched == (p->setop.op == SETOP_INTERSECT);
+}
+
+static enum status take_row(struct node *n, const struct datum *row, bool counted, bool *out_wanted,
+                            struct err *err)
 {
     const struct plan *p = n->plan;
     uint64_t hash = row_hash(row, p->setop.n);
     size_t pos = 0;
-    struct hash_entry *e = hash_find(n->setop.table, row, hash, &pos);
-    bool intersect = p->setop.op == SETOP_INTERSECT;
+    struct hash_entry *e = hash_find(n->setop.table, row, hash, &pos), unknown = {0};
+    bool kept = counted || (!p->setop.all && p->setop.op != SETOP_INTERSECT);
 
-    if (p->setop.all) {
-        if (e != NULL && e->count > 0) {
-            e->count--;
-            return intersect;
-        }
-        return !intersect;
-    }
-    if (e == NULL) {
-        e = hash_add(n->setop.table, copy_row(row, p->setop.n, n->keep_mem), hash);
-        e->flag = true;
-        return !intersect;
-    }
-    if (e->flag || !intersect)
-        return false;
-    e->flag = true;
-    return true;
+    *out_wanted = false;
+    if (e == NULL &&
+        (n->setop.turns.putting_off || (kept && spill_wanted(n, hash_growth(n->setop.table)))))
+        return put_off(n, row, counted, hash, err);
+    if (e == NULL)
+        e = kept ? hash_add(n->setop.table, copy_row(row, p->setop.n, n->keep_mem), hash)
+                 : &unknown;
+    if (counted)
+        e->count++;
+    else
+        *out_wanted = is_wanted(p, e);
+    return check_budget(n->keep_mem, err);
 }
 
-static enum status union_next(struct node *n, struct err *err)
+static void begin_turn(struct node *n)
 {
-    const struct plan *p = n->plan;
-
-    for (;;) {
-        struct block_run *b = n->setop.side == 0 ? n->setop.left : n->setop.right;
-        enum status st = block_next(b, err);
-        const struct datum *row = block_row(b);
-        size_t pos = 0;
-        uint64_t hash;
-
-        if (st == ST_NOTFOUND && n->setop.side == 0) {
-            n->setop.side = 1;
-            continue;
-        }
-        if (st != ST_OK)
-            return st;
-        show(n, row);
-        if (p->setop.all)
-            return ST_OK;
-        hash = row_hash(row, p->setop.n);
-        if (hash_find(n->setop.table, row, hash, &pos) != NULL)
-            continue;
-        (void)hash_add(n->setop.table, copy_row(row, p->setop.n, n->keep_mem), hash);
-        return check_budget(n->keep_mem, err);
-    }
+    arena_reset(node_keep(n));
+    n->setop.table = hash_new(n->keep_mem, n->plan->setop.n);
+    n->setop.row = arena_alloc(n->keep_mem, (n->plan->setop.n + 1) * sizeof *n->setop.row);
 }
 
 enum status setop_next(struct node *n, struct err *err)
 {
+    const struct datum *row = NULL;
+    bool counted, wanted = false;
     enum status st = ST_OK;
 
     if (!n->started) {
-        n->setop.table = hash_new(node_keep(n), n->plan->setop.n);
+        turns_free(&n->setop.turns);
+        begin_turn(n);
         n->setop.side = 0;
-        if (n->plan->setop.op != SETOP_UNION)
-            TRY(count_right(n, err));
         n->started = true;
     }
-    if (n->plan->setop.op == SETOP_UNION)
-        return union_next(n, err);
-    do {
-        TRY(block_next(n->setop.left, err));
-    } while (!wanted_left(n, block_row(n->setop.left)));
-    show(n, block_row(n->setop.left));
-    TRY(check_budget(n->keep_mem, err));
+    while (!wanted) {
+        st = next_input(n, &row, &counted, err);
+        if (st == ST_NOTFOUND && turns_next(&n->setop.turns)) {
+            begin_turn(n);
+            continue;
+        }
+        TRY(st);
+        wanted = n->plan->setop.op == SETOP_UNION && n->plan->setop.all;
+        if (!wanted)
+            TRY(take_row(n, row, counted, &wanted, err));
+    }
+    show(n, row);
 out:
     return st;
 }

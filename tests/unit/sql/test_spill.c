@@ -99,6 +99,22 @@ static void groups_that_grow_take_their_rows_late(void **state)
     }
 }
 
+static void set_operations_have_their_turns(void **state)
+{
+    static const char *const ops[] = {"UNION", "INTERSECT", "EXCEPT", "INTERSECT ALL",
+                                      "EXCEPT ALL"};
+    struct small *m = *state;
+    char sql[400];
+
+    for (size_t i = 0; i < sizeof ops / sizeof *ops; i++) {
+        (void)snprintf(sql, sizeof sql,
+                       "SELECT id %% 4000, repeat('x', 80) FROM big %s "
+                       "SELECT nullif(id %% 3500, 9) + 1000, repeat('x', 80) FROM big ORDER BY 1",
+                       ops[i]);
+        expect_same(m, sql, 50000);
+    }
+}
+
 static void groups_have_their_turns(void **state)
 {
     struct small *m = *state;
@@ -261,6 +277,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(sorts_go_on_on_disk),
         cmocka_unit_test(groups_have_their_turns),
+        cmocka_unit_test(set_operations_have_their_turns),
         cmocka_unit_test(groups_that_grow_take_their_rows_late),
         cmocka_unit_test(rows_to_be_changed_wait_on_disk),
         cmocka_unit_test(narrow_rows_leave_room_for_their_table),
