@@ -184,7 +184,9 @@ static struct load_rates counted(size_t node, bool background)
         items[i] = (struct mvcc_item){.key = bytes_str(keys[i])};
     }
     arena_init(&mem, 0);
-    must(txn_get_many(t, items, KEYS_MANY, TXN_LOCK_EXCLUSIVE, &mem, &got, &err), &err);
+    for (size_t at = 0; at < KEYS_MANY; at += got)
+        must(txn_get_many(t, items + at, KEYS_MANY - at, TXN_LOCK_EXCLUSIVE, &mem, &got, &err),
+             &err);
     arena_fini(&mem);
     for (unsigned i = 0; i < KEYS_MANY; i++)
         must(put_str(t, keys[i], "v"), &err);
