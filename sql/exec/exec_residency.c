@@ -20,6 +20,14 @@ struct inspection {
     struct topology nodes;
 };
 
+static bool is_outside(const struct inspection *in, const struct wanted_range *keys, node_id node)
+{
+    size_t at = topology_find(&in->nodes, node);
+
+    return at == in->nodes.n ||
+           policy_find(&keys->policy->residency, in->nodes.nodes[at].at.region) == NULL;
+}
+
 static enum status find_outside(struct inspection *in, const struct wanted_range *keys,
                                 node_id *io_node, struct err *err)
 {
@@ -28,13 +36,12 @@ static enum status find_outside(struct inspection *in, const struct wanted_range
 
     do {
         TRY(txn_tablet_at(in->space, tablet.end, &in->how, in->mem, &tablet, err));
-        for (size_t i = 0; i < tablet.n_replicas; i++) {
-            size_t at = topology_find(&in->nodes, tablet.replicas[i]);
-
-            if (at == in->nodes.n ||
-                policy_find(&keys->policy->residency, in->nodes.nodes[at].at.region) == NULL)
+        for (size_t i = 0; i < tablet.n_replicas; i++)
+            if (is_outside(in, keys, tablet.replicas[i]))
                 *io_node = tablet.replicas[i];
-        }
+        /* One that is no member any more leads, and logs, until it has handed over. */
+        if (is_outside(in, keys, tablet.leader))
+            *io_node = tablet.leader;
     } while (*io_node == 0 && tablet.end.len > 0 && bytes_cmp(tablet.end, keys->end) < 0);
 out:
     return st;
