@@ -517,17 +517,19 @@ static void constraint_column_usage(const struct sink *s, const struct table *t)
     }
 }
 
-#define FILL_BY_TABLE(fn)                                                                     \
+#define FILL_BY(fn, list, n)                                                                  \
     static enum status fill_##fn(const struct virtual_source *from, struct virtual_rows *out, \
                                  struct err *err)                                             \
     {                                                                                         \
         struct sink s = sink_of(from, out);                                                   \
                                                                                               \
         (void)err;                                                                            \
-        for (size_t i = 0; i < from->catalog->n_tables; i++)                                  \
-            fn(&s, from->catalog->tables[i]);                                                 \
+        for (size_t i = 0; i < from->catalog->n; i++)                                         \
+            fn(&s, from->catalog->list[i]);                                                   \
         return ST_OK;                                                                         \
     }
+#define FILL_BY_TABLE(fn)  FILL_BY(fn, tables, n_tables)
+#define FILL_BY_OBJECT(fn) FILL_BY(fn, by_name, n_objects)
 FILL_BY_TABLE(table_constraints)
 FILL_BY_TABLE(check_constraints)
 FILL_BY_TABLE(referential_constraints)
@@ -830,17 +832,6 @@ static void parameters(const struct sink *s, const struct object *o)
     }
 }
 
-#define FILL_BY_OBJECT(fn)                                                                    \
-    static enum status fill_##fn(const struct virtual_source *from, struct virtual_rows *out, \
-                                 struct err *err)                                             \
-    {                                                                                         \
-        struct sink s = sink_of(from, out);                                                   \
-                                                                                              \
-        (void)err;                                                                            \
-        for (size_t i = 0; i < from->catalog->n_objects; i++)                                 \
-            fn(&s, from->catalog->by_name[i]);                                                \
-        return ST_OK;                                                                         \
-    }
 FILL_BY_OBJECT(table_privileges)
 FILL_BY_OBJECT(column_privileges)
 FILL_BY_OBJECT(view_table_usage)
