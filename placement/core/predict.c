@@ -77,17 +77,27 @@ static bool has_rows(const struct layout *l, size_t node)
 
 enum { WAIT = OPERATIONS, SHOWN_WAIT, COLUMNS };
 
+/* There and back, from a client's node that is not the leader, unless there is no other. */
+static double ask(struct world *w, size_t leader)
+{
+    size_t gateway;
+
+    do
+        gateway = w->gateways[rng_below(&w->rng, w->n_gateways)];
+    while (gateway == leader && w->n_gateways > 1);
+    return draw(&w->rng, topology_rtt(w->t, gateway, leader));
+}
+
 /* One client, once. */
 static void draw_all(struct world *w, double out[COLUMNS])
 {
-    size_t gateway = w->gateways[rng_below(&w->rng, w->n_gateways)];
     double tablets[2], asked = 0;
 
     for (int i = 1; i >= 0; i--) {
         size_t leader = w->leaders[rng_below(&w->rng, w->n_leaders)];
         double round = replicate(w, leader);
 
-        asked = draw(&w->rng, topology_rtt(w->t, gateway, leader));
+        asked = ask(w, leader);
         out[WAIT] = commit_wait(w, leader);
         out[SHOWN_WAIT] = larger(0, out[WAIT] - round);
         tablets[i] = asked + round + out[SHOWN_WAIT];
@@ -96,10 +106,10 @@ static void draw_all(struct world *w, double out[COLUMNS])
     out[OP_COMMIT_TWO] = larger(tablets[0], tablets[1]);
     out[OP_WRITE] = tablets[0] + asked;
     out[OP_STRONG_READ] = asked;
-    out[OP_STALE_READ] = has_rows(w->l, gateway) ? 0 : asked;
+    out[OP_STALE_READ] = has_rows(w->l, w->gateways[0]) ? 0 : asked;
 }
 
-/* Who may be the client's node. */
+/* Who may be the client's node. All of them have rows, or none has. */
 static void find_gateways(struct world *w, const char *region)
 {
     for (int with_rows = 1; with_rows >= 0 && w->n_gateways == 0; with_rows--)

@@ -7,6 +7,9 @@
  * transaction by itself, asks the leader for its locks first. Strong reads are answered by the leader; stale ones by the client's node where it has a replica
  * with rows, else by the leader.
  *
+ * The client's node is taken not to be the leader, unless its region has no other. Who happens to ask the leader itself saves that round trip; but where half
+ * of the clients do, as with two nodes in a region, the median of all lies in the gap between the two kinds and tells nothing about either.
+ *
  * Times are drawn from distributions that have the measured p50 and p99, PREDICT_DRAWS times, with the same seed always: same input, same output. Not in
  * it: the way from the client to its node, the work of processors, waits for locks, queues. Pure; no I/O.
  */

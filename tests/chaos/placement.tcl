@@ -91,7 +91,7 @@ proc load_stop {load} {
     set said [read $chan]
     campaign::expect "no transaction fails: $said" {![catch {close $chan}] && [regexp {failed transactions: 0 } $said]}
     set done [split [exec awk {$3 != "failed" { printf "%.1f %.2f\n", $5 * 1000 + $6 / 1000, ($3 - $7) / 1000 }} {*}[glob $name.\[0-9\]*]] \n]
-    if {$statement eq $::write} {
+    if {[string match UPDATE* $statement]} {
         incr ::acknowledged [llength $done]
     }
     return $done
@@ -267,13 +267,18 @@ proc set_delays {} {
     }
 }
 
-# A fifth, or 2 ms for what takes no time: the prediction leaves out the way from the client and the work of processors.
+# The prediction is for tablets that the client's node does not lead itself.
+proc led_elsewhere {node statement} {
+    set from [value $node "SELECT substring(start_key FROM '\\d+') FROM meridian.tablets WHERE leader <> $node AND start_key LIKE 'items(%' LIMIT 1"]
+    return [string map [list :id "$from + :id % [expr {$::rows / $::tablets}]"] $statement]
+}
+
 proc compare {prediction region what done} {
     regexp "\"clients_in\": ?\"$region\".*" $prediction rest
     regexp "\"$what\": ?.\"p50_ms\": ?(\[0-9.\]+)" $rest -> predicted
     set measured [quantile $done 0.5]
     puts "$what in $region: predicted $predicted ms, measured $measured ms"
-    campaign::expect "$what in $region is as predicted" {abs($measured - $predicted) <= max($predicted / 5, 2)}
+    campaign::expect "$what in $region is as predicted" {abs($measured - $predicted) <= $predicted / 5}
 }
 
 set policy "voters (eu 2, us 2, asia 1), leaders (eu, us), survive region"
@@ -301,7 +306,9 @@ proc regions {} {
     }
     campaign::expect "eu leads" {[cluster::sql 3 "SELECT DISTINCT region FROM meridian.nodes WHERE leaders > 0"] eq "eu"}
 
-    set loads [dict map {region node} $::gateway_of {list [load_start $node $::write 10 4] [load_start $node $::read 10 4]}]
+    set loads [dict map {region node} $::gateway_of {
+        lmap statement [list $::write $::read] {load_start $node [led_elsewhere $node $statement] 10 4}
+    }]
     after [expr {1000 * ($::seconds eq "" ? 20 : $::seconds)}]
     dict for {region both} $loads {
         compare $prediction $region single_write [load_stop [lindex $both 0]]

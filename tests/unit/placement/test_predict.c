@@ -59,9 +59,12 @@ static void times_without_chance_add_up(void **state)
     is(p.op[OP_STALE_READ], 0, 0);
     is(p.shown_wait, 0, 0);
     assert_int_equal(ask(three_regions, policy, "eu", &p, &err), ST_OK);
-    assert_in_range(p.op[OP_COMMIT].p50_ns, 32 * MS,
-                    33 * MS); /* half of the clients are at the leader */
-    is((struct delay){p.op[OP_COMMIT].p99_ns, p.op[OP_STRONG_READ].p99_ns}, 33 * MS, 1 * MS);
+    is(p.op[OP_COMMIT], 33 * MS, 33 * MS);
+    is(p.op[OP_WRITE], 34 * MS, 34 * MS);
+    is(p.op[OP_STRONG_READ], 1 * MS, 1 * MS);
+    assert_int_equal(ask(three_regions, "voters (eu 2, asia 1), leaders (asia)", "asia", &p, &err),
+                     ST_OK);
+    is(p.op[OP_STRONG_READ], 0, 0); /* there is only the leader to ask */
     assert_int_equal(ask(three_regions, policy, "uk", &p, &err), ST_OK); /* it has no replica */
     is(p.op[OP_COMMIT], 42 * MS, 42 * MS);
     is(p.op[OP_STALE_READ], 10 * MS, 10 * MS);
