@@ -589,6 +589,18 @@ enum status store_checkpoint(struct store *s, struct err *err)
     return upkeep_checkpoint(s->upkeep, err);
 }
 
+bool store_has_catalog(struct store *s)
+{
+    struct tablet *t = store_group(s, 1)->tablet;
+
+    return tablet_usable(t) && !tablet_is_witness(t) && tablet_applied(t) > 0;
+}
+
+void store_tell_histories(struct store *s, const struct keep_range *rows, size_t n, tstamp ts)
+{
+    upkeep_tell_histories(s->upkeep, rows, n, ts);
+}
+
 /* For the threads of the store. */
 
 struct tt_interval store_now_unjudged(const struct store *s, int64_t *out_mono_ns)

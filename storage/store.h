@@ -151,4 +151,11 @@ bool store_read_only(
     struct store *s); /* the disk is full, or nearly: writes are refused with 53100 */
 enum status store_checkpoint(struct store *s, struct err *err) MRD_CHECKED; /* now; blocks */
 
+/* It has rows of the catalog's tablet; old ones, if that has left this node. */
+bool store_has_catalog(struct store *s);
+/* For a store that has none, or old ones: the rows of mvcc_keep.h, as they were at ts. Old versions go as far as these allowed then, and no further until it is
+ * told again. ts 0: its own rows count from now on. Any thread. */
+struct keep_range;
+void store_tell_histories(struct store *s, const struct keep_range *rows, size_t n, tstamp ts);
+
 #endif

@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "storage/group/group_erase.h"
 #include "storage/group/group_int.h"
 #include "storage/mvcc/mvcc_dead.h"
 #include "storage/mvcc/mvcc_keep.h"
@@ -62,7 +63,7 @@ struct upkeep {
     struct store *store; /* borrowed */
     pthread_t thread;
     bool started;
-    pthread_mutex_t mu; /* lock 6: stop */
+    pthread_mutex_t mu; /* lock 6: stop, told */
     pthread_cond_t cond;
     bool stop;
     pthread_mutex_t checkpoint_mu; /* lock 5: one checkpoint at a time, and the next two */
@@ -77,6 +78,10 @@ struct upkeep {
     struct arena keeps_mem;
     struct keeps keeps; /* how long histories are, when last looked; at NULL: not known */
     int64_t keeps_mono;
+    tstamp keeps_ts; /* what they were after that is not known */
+    struct arena told_mem;
+    struct keeps told; /* upkeep_tell_histories */
+    tstamp told_ts;    /* 0: the rows here count */
 };
 
 static struct group *next_group(const struct upkeep *u, const struct group *g)
@@ -91,6 +96,7 @@ struct upkeep *upkeep_new(struct store *s)
 
     u->store = s;
     arena_init(&u->keeps_mem, 0);
+    arena_init(&u->told_mem, 0);
     u->checkpoint_mono = store_mono(s);
     pthread_mutex_init(&u->mu, NULL);
     pthread_mutex_init(&u->checkpoint_mu, NULL);
@@ -317,11 +323,33 @@ static void drop_head(struct upkeep *u, struct group *g)
 
 /* Old versions. */
 
-/* As the rows of the catalog's tablet say, which may not be here, or not yet: then nothing is known, and nothing goes too early. */
+void upkeep_tell_histories(struct upkeep *u, const struct keep_range *rows, size_t n, tstamp ts)
+{
+    pthread_mutex_lock(&u->mu);
+    arena_reset(&u->told_mem);
+    keeps_make(rows, n, u->store->o.gc_retention_ns, &u->told_mem, &u->told);
+    u->told_ts = ts;
+    pthread_mutex_unlock(&u->mu);
+}
+
+/* False: nothing was told. */
+static bool take_told(struct upkeep *u)
+{
+    bool told;
+
+    pthread_mutex_lock(&u->mu);
+    told = u->told_ts != 0;
+    if (told)
+        keeps_copy(&u->told, &u->keeps_mem, &u->keeps);
+    u->keeps_ts = told ? u->told_ts : TSTAMP_MAX;
+    pthread_mutex_unlock(&u->mu);
+    return told;
+}
+
+/* As was told, or as the rows of the catalog's tablet say, which may not be here, or not yet: then nothing is known, and nothing goes too early. */
 static bool look_at_keeps(struct upkeep *u)
 {
-    struct tablet *t = store_group(u->store, 1)->tablet;
-    bool known = tablet_usable(t) && !tablet_is_witness(t) && tablet_applied(t) > 0;
+    bool known = store_has_catalog(u->store);
     int64_t now = store_mono(u->store);
     enum status st;
     struct err err;
@@ -331,6 +359,8 @@ static bool look_at_keeps(struct upkeep *u)
     arena_reset(&u->keeps_mem);
     u->keeps.at = NULL;
     u->keeps_mono = now;
+    if (take_told(u))
+        return true;
     st = keeps_load(u->store->engine,
                     known ? u->store->o.gc_retention_ns : KEEP_MAX_S * (int64_t)NS_PER_S,
                     &u->keeps_mem, &u->keeps, &err);
@@ -419,7 +449,7 @@ static bool begin_pass(struct upkeep *u, struct group *g)
 {
     struct tablet *t = g->tablet;
     struct maintenance *c = g->maintenance;
-    tstamp unmoved = tablet_unmoved_ts(t); /* M16 */
+    tstamp unmoved = tablet_unmoved_ts(t), now = tablet_applied_ts(t); /* M16 */
     struct horizons *next;
     struct tablet_stats stats;
     enum status st = ST_RETRY;
@@ -435,7 +465,7 @@ static bool begin_pass(struct upkeep *u, struct group *g)
         c->last_write_ts = tablet_applied_ts(t);
     }
     look_at_border(c, tablet_range(t)->end);
-    next = keeps_raise(&u->keeps, c->pass, tablet_applied_ts(t), unmoved - 1);
+    next = keeps_raise(&u->keeps, c->pass, now < u->keeps_ts ? now : u->keeps_ts, unmoved - 1);
     if (is_pass_due(u, g, next)) {
         st = start_pass(u, g, next, &err);
         judge(u, st, &err);
@@ -517,6 +547,13 @@ out:
     return st;
 }
 
+void upkeep_removed(struct upkeep *u, uint64_t versions)
+{
+    metric_add(u->store->m.versions_collected, (int64_t)versions);
+    if (versions > 0)
+        atomic_store(&u->wanted, atomic_load(&u->begun) + ROOM_CHECKPOINTS);
+}
+
 /* One slice; true if the pass goes on. */
 static bool collect(struct upkeep *u, struct group *g)
 {
@@ -543,9 +580,7 @@ static bool collect(struct upkeep *u, struct group *g)
     else
         judge(u, st, &err);
     if (st == ST_OK) {
-        metric_add(u->store->m.versions_collected, (int64_t)removed);
-        if (removed > 0)
-            atomic_store(&u->wanted, atomic_load(&u->begun) + ROOM_CHECKPOINTS);
+        upkeep_removed(u, removed);
         buf_reset(&c->resume);
         if (!done)
             buf_put(&c->resume, resume.ptr, resume.len);
@@ -687,6 +722,7 @@ int64_t upkeep_round(struct upkeep *u)
         }
         drop_head(u, g);
         collecting |= store_has_reserve(u->store) && collect(u, g);
+        collecting |= store_has_reserve(u->store) && group_sweep_on(g);
         moving |= store_has_reserve(u->store) && move(u, g);
     }
     if (walk(u) || collecting || moving)
@@ -744,6 +780,7 @@ void upkeep_free(struct upkeep *u)
         return;
     ASSERT(!u->started);
     arena_fini(&u->keeps_mem);
+    arena_fini(&u->told_mem);
     pthread_mutex_destroy(&u->mu);
     pthread_mutex_destroy(&u->checkpoint_mu);
     pthread_cond_destroy(&u->cond);

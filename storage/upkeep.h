@@ -11,13 +11,16 @@
 #define MRD_STORAGE_UPKEEP_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
+#include "base/ids.h"
 #include "base/status.h"
 
 struct upkeep;
 struct maintenance;
 struct group;
+struct keep_range;
 struct store;
 
 enum { UPKEEP_KEEP_SLOTS = 1024 }; /* store_options.keep_slots, by default */
@@ -33,6 +36,10 @@ bool upkeep_is_called(struct upkeep *u); /* ... since this was asked last */
 void upkeep_hurry(
     struct upkeep
         *u); /* somebody waits for a checkpoint that holds what is applied now. Any thread */
+/* store_tell_histories */
+void upkeep_tell_histories(struct upkeep *u, const struct keep_range *rows, size_t n, tstamp ts);
+/* They are counted, and checkpoints follow that free their room. Any thread. */
+void upkeep_removed(struct upkeep *u, uint64_t versions);
 void upkeep_start(struct upkeep *u);
 void upkeep_stop(struct upkeep *u);
 void upkeep_free(struct upkeep *u);                                           /* NULL is fine */

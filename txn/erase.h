@@ -1,5 +1,5 @@
 /*
- * erase.h - making sure that rows which a tablet has no more are gone from its replicas, for whoever must not let them reach another node. Any thread; blocks.
+ * erase.h - making sure that rows which a tablet has no more are gone from its replicas; from their logs as well, for whoever must not let them reach another node. Any thread; blocks.
  */
 #ifndef MRD_TXN_ERASE_H
 #define MRD_TXN_ERASE_H
@@ -11,6 +11,9 @@ struct txn_erasure {
     struct bytes start, end;
     tstamp died;
 };
+/* Tablets that meet there are joined, unless they lie on different nodes, and their replicas remove the rows. ST_RETRY: not all of that is done yet. */
+enum status txn_vacate(struct txn_space *s, const struct txn_erasure *what,
+                       const struct txn_patience *how, struct err *err) MRD_CHECKED;
 /* Asks the replicas of the first tablet to be rid of these rows, and moves io->start (into mem) to where the next begins, or to the end. ST_OK: none has a row any more, in its
  * tablet or in its log, so none can hand one on. ST_RETRY: one is at it, or does not answer; they get on each time that they are asked. */
 enum status txn_erase(struct txn_space *s, struct txn_erasure *io, const struct txn_patience *how,

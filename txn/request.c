@@ -213,7 +213,7 @@ static enum status run_erase(struct leader *l, const struct request *rq, struct 
     }
     if (!range_cut(leader_range(l), &what.start, &what.end) || !bytes_eq(what.end, rq->end))
         return leader_moved(l, w, err);
-    return group_erase(l->o.group, &what, err);
+    return (rq->kind == REQUEST_SWEEP ? group_sweep : group_erase)(l->o.group, &what, err);
 }
 
 /* Whoever knows nothing but the id asks one tablet after the other. */
@@ -310,6 +310,7 @@ struct bytes request_key(const struct request *rq, bool *out_below)
     case REQUEST_STANDS:
     case REQUEST_GATEWAYS:
     case REQUEST_ERASE:
+    case REQUEST_SWEEP:
     case REQUEST_KIND_END:
         break;
     }
@@ -383,6 +384,7 @@ static enum status run(struct leader *l, struct request *rq, struct answer *a,
     case REQUEST_DIGEST:
         return run_digest(l, rq, a, w, err);
     case REQUEST_ERASE:
+    case REQUEST_SWEEP:
         return run_erase(l, rq, w, err);
     case REQUEST_POINT:
         return leader_point(l, rq->start, rq->t, w, &a->ts, err);

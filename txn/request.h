@@ -41,6 +41,7 @@ enum request_kind {
     REQUEST_STANDS,   /* the transaction still has its locks in the group */
     REQUEST_GATEWAYS, /* each that has a lease of the schema was heard of since t */
     REQUEST_ERASE,    /* of any replica: keys that died at t; t 0: its old log */
+    REQUEST_SWEEP,    /* likewise, but they may stay in its log */
     REQUEST_KIND_END
 };
 

@@ -634,7 +634,7 @@ struct leader *space_find(struct txn_space *s, const struct request *rq, struct 
                           struct route *out_where)
 {
     bool below, any_replica = rq->kind == REQUEST_DIGEST || rq->kind == REQUEST_ERASE ||
-                              rq->kind == REQUEST_REACHED;
+                              rq->kind == REQUEST_SWEEP || rq->kind == REQUEST_REACHED;
     struct bytes key = request_key(rq, &below);
     struct group *g;
 

@@ -250,41 +250,16 @@ static void close_at(struct txn_space *s, struct bytes key, tstamp t,
     op_fini(&op);
 }
 
-bool txn_vacate(struct txn_space *s, struct bytes start, struct bytes end,
-                const struct txn_patience *how)
-{
-    bool goes_on = true, all = true;
-    struct txn_tablet t;
-    struct arena mem;
-    struct err err;
-    tstamp now;
-
-    arena_init(&mem, 0);
-    while (goes_on && space_now(s, &now, &err) == ST_OK &&
-           txn_tablet_at(s, start, how, &mem, &t, &err) == ST_OK) {
-        enum status st = ST_REJECT;
-
-        goes_on = t.end.len > 0 && bytes_cmp(t.end, end) < 0;
-        if (goes_on)
-            st = txn_merge(s, t.end, how, &err);
-        if (st == ST_OK)
-            continue;
-        all &= st == ST_REJECT;
-        close_at(s, start, now, how);
-        start = t.end;
-    }
-    arena_fini(&mem);
-    return all && !goes_on;
-}
-
-static enum status erase_at(struct txn_space *s, node_id node, const struct group_erasure *what,
-                            const struct txn_patience *how, struct err *err)
+/* kind: ERASE or SWEEP. */
+static enum status erase_at(struct txn_space *s, enum request_kind kind, node_id node,
+                            const struct group_erasure *what, const struct txn_patience *how,
+                            struct err *err)
 {
     struct err why;
     struct op op;
     enum status st;
 
-    op_init(&op, s, REQUEST_ERASE, NULL);
+    op_init(&op, s, kind, NULL);
     op.node = node;
     op.once = true;
     op.rq.start = what->start;
@@ -298,6 +273,70 @@ static enum status erase_at(struct txn_space *s, node_id node, const struct grou
                                  "node %u to erase dropped rows: %.180s", node, why.msg);
 }
 
+static bool has_replica(const struct txn_tablet *t, node_id node)
+{
+    for (size_t i = 0; i < t->n_replicas; i++)
+        if (t->replicas[i] == node)
+            return true;
+    return false;
+}
+
+/* Who has the catalog's tablet will find the note there, and is not waited for while it is down. */
+static enum status sweep_everywhere(struct txn_space *s, const struct txn_tablet *t,
+                                    const struct txn_tablet *catalog,
+                                    const struct group_erasure *what,
+                                    const struct txn_patience *how, struct err *err)
+{
+    tstamp now;
+    enum status st;
+
+    TRY(space_now(s, &now, err));
+    close_at(s, what->start, now, how);
+    for (size_t i = 0; i < t->n_replicas; i++) {
+        node_id node = t->replicas[i];
+
+        if (node != s->o.node && !space_peer_up(s, node) && has_replica(catalog, node))
+            continue;
+        if (erase_at(s, REQUEST_SWEEP, node, what, how, err) != ST_OK)
+            st = ST_RETRY;
+    }
+out:
+    return st;
+}
+
+enum status txn_vacate(struct txn_space *s, const struct txn_erasure *what,
+                       const struct txn_patience *how, struct err *err)
+{
+    struct group_erasure part = {what->start, what->end, what->died};
+    struct txn_tablet catalog, t;
+    bool goes_on = true, all = true;
+    struct arena mem;
+    enum status st;
+
+    arena_init(&mem, 0);
+    TRY(txn_tablet_at(s, bytes_of("", 0), how, &mem, &catalog, err));
+    while (goes_on) {
+        struct err why;
+
+        TRY(txn_tablet_at(s, part.start, how, &mem, &t, err));
+        goes_on = t.end.len > 0 && bytes_cmp(t.end, what->end) < 0;
+        st = goes_on ? txn_merge(s, t.end, how, &why) : ST_REJECT;
+        if (st == ST_OK)
+            continue;
+        if (st != ST_REJECT)
+            (void)err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE,
+                          "tablets of dropped tables are still to be joined");
+        part.end = goes_on ? t.end : what->end;
+        all &= st == ST_REJECT;
+        all &= sweep_everywhere(s, &t, &catalog, &part, how, err) == ST_OK;
+        part.start = t.end;
+    }
+    st = all ? ST_OK : ST_RETRY;
+out:
+    arena_fini(&mem);
+    return st == ST_OK ? ST_OK : ST_RETRY;
+}
+
 /* A command goes first: it wakes the group, and tells each replica how far the others are. */
 static enum status erase_everywhere(struct txn_space *s, const struct txn_tablet *t,
                                     const struct group_erasure *what,
@@ -309,7 +348,7 @@ static enum status erase_everywhere(struct txn_space *s, const struct txn_tablet
     TRY(space_now(s, &now, err));
     close_at(s, what->start, now, how);
     for (size_t i = 0; i < t->n_replicas; i++)
-        if (erase_at(s, t->replicas[i], what, how, err) != ST_OK)
+        if (erase_at(s, REQUEST_ERASE, t->replicas[i], what, how, err) != ST_OK)
             st = ST_RETRY;
 out:
     return st;
@@ -341,6 +380,29 @@ void txn_erase_old_log(struct txn_space *s, struct bytes key, const struct txn_p
     if (txn_tablet_at(s, key, how, &mem, &t, &err) == ST_OK)
         (void)erase_everywhere(s, &t, &(struct group_erasure){.start = key}, how,
                                &err); /* it is asked again */
+    arena_fini(&mem);
+}
+
+void txn_learn_histories(struct txn_space *s, const struct txn_patience *how)
+{
+    const struct txn_options opts = {.mode = TXN_READ_ONLY, .cancel = how->cancel};
+    const struct keep_range *rows;
+    struct txn_tablet catalog;
+    struct txn *t = NULL;
+    struct arena mem;
+    struct err err;
+    size_t n;
+
+    arena_init(&mem, 0);
+    if (txn_tablet_at(s, bytes_of("", 0), how, &mem, &catalog, &err) != ST_OK)
+        goto out;
+    if (has_replica(&catalog, s->o.node) && store_has_catalog(s->o.store))
+        store_tell_histories(s->o.store, NULL, 0, 0);
+    else if (txn_begin(s, &opts, &t, &err) == ST_OK &&
+             txn_histories(t, &mem, &rows, &n, &err) == ST_OK)
+        store_tell_histories(s->o.store, rows, n, txn_read_ts(t));
+out:
+    txn_free(t);
     arena_fini(&mem);
 }
 

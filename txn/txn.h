@@ -291,7 +291,7 @@ enum { TXN_HISTORY_MAX_S = 7 * 24 * 3600, TXN_KEEP_LONGEST = -1 };
 enum status txn_keep_history(struct txn *t, struct bytes start, struct bytes end, int64_t ns,
                              struct err *err) MRD_CHECKED;
 /* What stands of that: a note for each range, at most n_max, by key. A note may be deleted (txn_delete) once it is older than
- * the history that is kept, a tenth of that, and some seconds. */
+ * the history that is kept, a tenth of that, and some seconds, and txn_vacate has succeeded. */
 struct txn_note {
     struct bytes key;
     struct bytes start, end; /* of the range */
@@ -300,6 +300,13 @@ struct txn_note {
 };
 enum status txn_forgotten(struct txn *t, enum txn_lock lock, size_t n_max, struct arena *mem,
                           struct txn_note **out, size_t *out_n, struct err *err) MRD_CHECKED;
+
+/* All that txn_keep_history has said, into mem. Takes no lock. */
+struct keep_range;
+enum status txn_histories(struct txn *t, struct arena *mem, const struct keep_range **out,
+                          size_t *out_n, struct err *err) MRD_CHECKED;
+/* A store without the catalog's tablet is told of that; until then it keeps a week of everything. Every few seconds. */
+void txn_learn_histories(struct txn_space *s, const struct txn_patience *how);
 
 /* It is small, and helps to give room back, as dropping a range does, which says so by itself: it is committed while disks are low
  * and other writes are refused with 53100, out of the reserve that each store keeps. */
@@ -426,10 +433,6 @@ enum status txn_split(struct txn_space *s, struct bytes at, bool stays,
  * then by txn_tend_frozen. */
 enum status txn_merge(struct txn_space *s, struct bytes at, const struct txn_patience *how,
                       struct err *err) MRD_CHECKED;
-/* [start, end) is dead (txn_forget_range), and no read may ask for it any more: tablets that meet there are joined, unless they lie on different nodes, and removal
- * of the rows begins. False: not all of that could be done now. */
-bool txn_vacate(struct txn_space *s, struct bytes start, struct bytes end,
-                const struct txn_patience *how);
 /* Tablets that are led here, and that somebody froze to join them with their neighbours and then fell silent: they are joined, or thaw. Now and then. */
 void txn_tend_frozen(struct txn_space *s, const struct txn_patience *how);
 

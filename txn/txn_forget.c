@@ -42,6 +42,7 @@ struct walk {
     struct arena *mem;
     struct txn_note *notes;
     size_t n, n_max;
+    struct buf keeps;                                                   /* of struct keep_range */
     bool (*take)(struct walk *w, struct bytes key, struct bytes value); /* false: malformed */
 };
 
@@ -115,5 +116,29 @@ enum status txn_forgotten(struct txn *t, enum txn_lock lock, size_t n_max, struc
     *out = w.notes;
     *out_n = w.n;
 out:
+    return st;
+}
+
+static bool take_history(struct walk *w, struct bytes key, struct bytes value)
+{
+    struct keep_range r;
+
+    if (!keep_parse(key, value, w->mem, &r))
+        return false;
+    buf_put(&w->keeps, &r, sizeof r);
+    return true;
+}
+
+enum status txn_histories(struct txn *t, struct arena *mem, const struct keep_range **out,
+                          size_t *out_n, struct err *err)
+{
+    struct walk w = {.mem = mem, .take = take_history};
+    enum status st = walk_rows(t, TXN_LOCK_NONE, keep_rows, &w, err);
+
+    *out_n = w.keeps.len / sizeof **out;
+    *out = *out_n == 0
+               ? NULL
+               : memcpy(arena_alloc(mem, w.keeps.len), buf_bytes(&w.keeps).ptr, w.keeps.len);
+    buf_fini(&w.keeps);
     return st;
 }

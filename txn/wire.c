@@ -448,6 +448,7 @@ static bool is_sound(const struct request *rq)
     case REQUEST_OUTCOME:
         return rq->commit.id.start >= 0;
     case REQUEST_ERASE:
+    case REQUEST_SWEEP:
         return rq->t == 0 || (key_is_good(rq->start) && bytes_cmp(rq->start, rq->end) < 0);
     case REQUEST_GETS: /* get_items has looked at the items */
         return locks || !rq->visible;
@@ -849,6 +850,7 @@ static void put_body(struct buf *b, const struct request *rq, enum status st,
     case REQUEST_STANDS:
     case REQUEST_GATEWAYS:
     case REQUEST_ERASE:
+    case REQUEST_SWEEP:
     case REQUEST_KIND_END:
         break;
     }
@@ -920,6 +922,7 @@ static void get_body(struct rd *rd, const struct request *rq, struct answer *a)
     case REQUEST_STANDS:
     case REQUEST_GATEWAYS:
     case REQUEST_ERASE:
+    case REQUEST_SWEEP:
     case REQUEST_KIND_END:
         break;
     }

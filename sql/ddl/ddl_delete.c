@@ -1,7 +1,7 @@
 /*
- * The job that looks after what DROP and TRUNCATE have left. Each replica removes dropped rows by itself, in throttled
- * slices, when its horizon passes the drop (storage/mvcc/mvcc_dead.h). The job waits until no read AS OF may ask for them, lets the tablets know
- * in which they lie, whose horizon would never get there if nobody writes, and deletes the note of the range. Rows that had a residency keep it until every
+ * The job that looks after what DROP and TRUNCATE have left. A replica beside the catalog's tablet removes dropped rows by itself, in throttled
+ * slices, when its horizon passes the drop (storage/mvcc/mvcc_dead.h). The job waits until no read AS OF may ask for them, tells all replicas,
+ * which may not have the note, or a horizon that moves, and deletes the note of the range when they are done. Rows that had a residency keep it until every
  * replica has erased them, which the job sees to first.
  */
 #include <stdio.h>
@@ -56,9 +56,15 @@ static tstamp due_at(const struct ddl_env *env, const struct txn_note *note)
     return note->since + history + history / 10 + DROP_S * (int64_t)NS_PER_S;
 }
 
-/* All that is due; *out_next: when the next one is, 0: none is left. */
+/* Keys of notes whose rows are gone, in order. */
+struct vacated {
+    struct bytes keys[NOTES_MAX];
+    size_t n;
+};
+
+/* *out_next: when the next one is due, 0: none is left. */
 static enum status delete_notes(const struct ddl_env *env, struct job_slice *s, struct txn *t,
-                                tstamp *out_next, struct err *err)
+                                const struct vacated *gone, tstamp *out_next, struct err *err)
 {
     tstamp now = s->now;
     struct txn_note *notes;
@@ -70,7 +76,7 @@ static enum status delete_notes(const struct ddl_env *env, struct job_slice *s, 
     for (size_t i = 0; i < n; i++) {
         tstamp due = due_at(env, &notes[i]);
 
-        if (due <= now && n_deleted < NOTES_MAX) {
+        if (n_deleted < gone->n && bytes_eq(notes[i].key, gone->keys[n_deleted])) {
             TRY(txn_delete(t, notes[i].key, err));
             if (notes[i].history_ns !=
                 0) /* of a table that is no more; an index had none of its own */
@@ -98,25 +104,45 @@ static const char *until(struct arena *mem, tstamp t)
         tm.tm_year + 1900, tm.tm_mon + 1, tm.tm_mday, tm.tm_hour, tm.tm_min, tm.tm_sec);
 }
 
-/* ST_RETRY: there is more to do than fits into a slice, or a tablet had no leader. */
-static enum status vacate_due(const struct ddl_env *env, struct job_slice *s, struct err *err)
+/* ST_RETRY also where the transaction that dropped it took so long that reads may still ask for it. */
+static enum status vacate(const struct ddl_env *env, struct job_slice *s, struct txn *t,
+                          const struct txn_note *note, struct err *err)
+{
+    const struct txn_patience how = {s->deadline_mono_ns, s->stop};
+    struct txn_erasure what = {note->start, note->end, 0};
+    struct bytes value;
+    enum status st;
+
+    TRY(txn_get(t, note->key, TXN_LOCK_NONE, s->mem, &value, &what.died, err));
+    if (what.died + history_of(env, note) > s->now)
+        return err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE, "%s",
+                       until(s->mem, what.died + history_of(env, note)));
+    st = txn_vacate(env->space, &what, &how, err);
+out:
+    return st;
+}
+
+/* As many as there is time for; one that must wait does not keep the others. ST_RETRY: all must. */
+static enum status vacate_due(const struct ddl_env *env, struct job_slice *s, struct vacated *out,
+                              struct err *err)
 {
     struct txn_options opts = {.mode = TXN_READ_ONLY};
-    struct txn_patience how = {s->deadline_mono_ns, s->stop};
     struct txn_note *notes;
     struct txn *t = NULL;
-    bool all = true;
-    size_t n;
+    size_t n, n_due = 0;
     enum status st;
 
     TRY(txn_begin(env->space, &opts, &t, err));
-    TRY(txn_forgotten(t, TXN_LOCK_NONE, NOTES_MAX, s->mem, &notes, &n, err));
-    for (size_t i = 0; i < n; i++)
-        if (due_at(env, &notes[i]) <= s->now)
-            all &= txn_vacate(env->space, notes[i].start, notes[i].end, &how);
-    if (!all)
-        st = err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE,
-                     "tablets of dropped tables are still to be joined");
+    TRY(txn_forgotten(t, TXN_LOCK_NONE, NOTES_LOOK, s->mem, &notes, &n, err));
+    for (size_t i = 0; i < n && n_due < NOTES_MAX && mono_now() < s->deadline_mono_ns; i++) {
+        if (due_at(env, &notes[i]) > s->now)
+            continue;
+        n_due++;
+        if (vacate(env, s, t, &notes[i], err) == ST_OK)
+            out->keys[out->n++] = notes[i].key;
+    }
+    if (n_due > 0 && out->n == 0)
+        st = ST_RETRY;
 out:
     txn_free(t);
     return st;
@@ -124,18 +150,21 @@ out:
 
 static enum status delete_due(const struct ddl_env *env, struct job_slice *s, struct err *err)
 {
+    int64_t patience = s->deadline_mono_ns - mono_now();
+    struct vacated *gone = arena_zalloc(s->mem, sizeof *gone);
     struct txn *t = NULL;
     tstamp next = 0;
     enum status st;
 
-    TRY(vacate_due(env, s, err));
+    TRY(vacate_due(env, s, gone, err));
+    s->deadline_mono_ns = mono_now() + patience;
     TRY(job_begin(s, &t, err));
     txn_frees_room(t); /* each replica removes the rows once the log has got so far */
     st = ST_OK;
     for (int i = 0; st == ST_OK && i < OLD_MAX; i++)
         st = catalog_forget_old(t, TXN_LOCK_EXCLUSIVE, err);
     if (st == ST_NOTFOUND) {
-        TRY(delete_notes(env, s, t, &next, err));
+        TRY(delete_notes(env, s, t, gone, &next, err));
         if (next == 0)
             s->job.state = JOB_DONE;
         else if (next > s->now) {

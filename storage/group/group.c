@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "storage/group/group_erase.h"
 #include "storage/group/group_int.h"
 #include "storage/store_int.h"
 
@@ -192,6 +193,7 @@ void group_close(struct group *g)
     if (g == NULL)
         return;
     free(g->claimed);
+    sweep_free(g->sweep);
     paxos_free(g->paxos);
     tablet_close(g->tablet);
     maintenance_free(g->maintenance);

@@ -2,37 +2,110 @@
 
 #include <stdlib.h>
 
+#include "base/check.h"
 #include "storage/group/group_int.h"
 #include "storage/store_int.h"
 #include "storage/upkeep.h"
 
-enum { SLICE_VERSIONS = 8192 };
+enum { SLICE_VERSIONS = 2048 };
 
-/* Reads of the range before its death are refused from then on (M9). ST_RETRY: rows are left. */
-static enum status sweep(struct tablet *t, const struct group_erasure *what, struct err *err)
+/* What is left of an erasure. */
+struct sweep {
+    struct buf from, end;
+    tstamp died;
+};
+
+void sweep_free(struct sweep *s)
 {
-    const struct horizon pieces[] = {{{NULL, 0}, 0}, {what->start, what->died}, {what->end, 0}};
-    const struct tablet_collect how = {.start = what->start,
-                                       .end = what->end,
+    if (s == NULL)
+        return;
+    buf_fini(&s->from);
+    buf_fini(&s->end);
+    free(s);
+}
+
+static enum status rows_are_left(struct err *err)
+{
+    return err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE, "its tablet still has some");
+}
+
+static enum status sweep_slice(struct group *g, struct sweep *s, bool *out_done, struct err *err)
+{
+    const struct tablet_collect how = {.start = buf_bytes(&s->from),
+                                       .end = buf_bytes(&s->end),
                                        .dead = true,
-                                       .horizon = what->died,
+                                       .horizon = s->died,
                                        .max_versions = SLICE_VERSIONS};
-    struct horizons *h = horizons_make(pieces, sizeof pieces / sizeof *pieces);
     struct bytes resume;
     struct arena mem;
     uint64_t removed;
-    bool done;
     enum status st;
 
     arena_init(&mem, 0);
-    TRY(tablet_raise_horizons(t, h, err));
-    st = tablet_collect(t, &how, &mem, &done, &resume, &removed, err);
-    if (st == ST_NOTFOUND || (st == ST_OK && !done))
-        st = err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE, "its tablet still has some");
+    TRY(tablet_collect(g->tablet, &how, &mem, out_done, &resume, &removed, err));
+    upkeep_removed(g->store->upkeep, removed);
+    buf_assign(&s->from, resume);
 out:
     arena_fini(&mem);
+    return st == ST_NOTFOUND ? rows_are_left(err) : st;
+}
+
+/* Reads of the range before its death are refused from then on (M9). */
+static enum status raise_horizon(struct tablet *t, const struct group_erasure *what,
+                                 struct err *err)
+{
+    const struct horizon pieces[] = {{{NULL, 0}, 0}, {what->start, what->died}, {what->end, 0}};
+    struct horizons *h = horizons_make(pieces, sizeof pieces / sizeof *pieces);
+    enum status st = tablet_raise_horizons(t, h, err);
+
     free(h);
     return st;
+}
+
+enum status group_sweep(struct group *g, const struct group_erasure *what, struct err *err)
+{
+    struct tablet *t = g->tablet;
+    struct sweep *s = NULL, *none = NULL;
+    bool done;
+    enum status st;
+
+    if (!tablet_usable(t) || tablet_applied_ts(t) < what->died ||
+        tablet_unmoved_ts(t) <= what->died)
+        return err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE, "its replica lags");
+    if (tablet_is_witness(t))
+        return ST_OK;
+    if (atomic_load(&g->sweep) != NULL)
+        return rows_are_left(err);
+    TRY(raise_horizon(t, what, err));
+    s = xcalloc(1, sizeof *s);
+    buf_assign(&s->from, what->start);
+    buf_assign(&s->end, what->end);
+    s->died = what->died;
+    TRY(sweep_slice(g, s, &done, err));
+    if (done)
+        goto out;
+    if (atomic_compare_exchange_strong(&g->sweep, &none, s))
+        s = NULL;
+    upkeep_call(g->store->upkeep);
+    st = rows_are_left(err);
+out:
+    sweep_free(s);
+    return st;
+}
+
+/* After an error it is asked for again, and who asks hears of it. */
+bool group_sweep_on(struct group *g)
+{
+    struct sweep *s = atomic_load(&g->sweep);
+    struct err err;
+    bool done;
+
+    if (s == NULL)
+        return false;
+    if (sweep_slice(g, s, &done, &err) == ST_OK && !done)
+        return true;
+    sweep_free(atomic_exchange(&g->sweep, NULL));
+    return false;
 }
 
 /* No slot that is applied after the death has rows of the range. Upkeep cuts the log up to there. */
@@ -52,14 +125,9 @@ static bool is_log_cut(struct group *g, tstamp died)
 
 enum status group_erase(struct group *g, const struct group_erasure *what, struct err *err)
 {
-    struct tablet *t = g->tablet;
-    enum status st = ST_OK;
+    enum status st;
 
-    if (!tablet_usable(t) || tablet_applied_ts(t) < what->died ||
-        tablet_unmoved_ts(t) <= what->died)
-        return err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE, "its replica lags");
-    if (!tablet_is_witness(t))
-        TRY(sweep(t, what, err));
+    TRY(group_sweep(g, what, err));
     if (!is_log_cut(g, what->died))
         st = err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE, "its log still has some");
 out:

@@ -136,6 +136,31 @@ static void cut_outer(struct load *l)
     free(all);
 }
 
+static struct keep_range copy_range(const struct keep_range *r, struct arena *mem)
+{
+    return (struct keep_range){arena_copy(mem, r->start), arena_copy(mem, r->end), r->ns};
+}
+
+void keeps_make(const struct keep_range *rows, size_t n, int64_t ns, struct arena *mem,
+                struct keeps *out)
+{
+    struct load l = {.mem = mem};
+    int64_t longest = ns;
+
+    for (size_t i = 0; i < n; i++) {
+        add(&l, copy_range(&rows[i], mem));
+        longest = rows[i].ns > longest ? rows[i].ns : longest;
+    }
+    add_own_rows(&l);
+    for (size_t i = 0; i < l.n; i++)
+        l.at[i].ns = l.at[i].ns == 0 ? longest : l.at[i].ns;
+    qsort(l.at, l.n, sizeof *l.at, by_start);
+    cut_outer(&l);
+    *out = (struct keeps){.ns = ns, .at = arena_alloc(mem, l.n * sizeof *l.at), .n = l.n};
+    memcpy(out->at, l.at, l.n * sizeof *l.at);
+    free(l.at);
+}
+
 enum status keeps_load(struct engine *e, int64_t ns, struct arena *mem, struct keeps *out,
                        struct err *err)
 {
@@ -144,7 +169,6 @@ enum status keeps_load(struct engine *e, int64_t ns, struct arena *mem, struct k
     struct mvcc_slice slice = {.t = TSTAMP_MAX, .max_ns = -1, .row = take_row, .arg = &l};
     bool done = false;
     enum status st = ST_OK;
-    int64_t longest = ns;
 
     keep_rows(&start, &end);
     slice.start = buf_bytes(&start);
@@ -155,20 +179,19 @@ enum status keeps_load(struct engine *e, int64_t ns, struct arena *mem, struct k
         st = err_set(err, ST_FATAL, SQLSTATE_DATA_CORRUPTED, "malformed row of a history");
         goto out;
     }
-    add_own_rows(&l);
-    for (size_t i = 0; i < l.n; i++)
-        longest = l.at[i].ns > longest ? l.at[i].ns : longest;
-    for (size_t i = 0; i < l.n; i++)
-        l.at[i].ns = l.at[i].ns == 0 ? longest : l.at[i].ns;
-    qsort(l.at, l.n, sizeof *l.at, by_start);
-    cut_outer(&l);
-    *out = (struct keeps){.ns = ns, .at = arena_alloc(mem, l.n * sizeof *l.at), .n = l.n};
-    memcpy(out->at, l.at, l.n * sizeof *l.at);
+    keeps_make(l.at, l.n, ns, mem, out);
 out:
     free(l.at);
     buf_fini(&start);
     buf_fini(&end);
     return st;
+}
+
+void keeps_copy(const struct keeps *k, struct arena *mem, struct keeps *out)
+{
+    *out = (struct keeps){.ns = k->ns, .at = arena_alloc(mem, k->n * sizeof *k->at), .n = k->n};
+    for (size_t i = 0; i < k->n; i++)
+        out->at[i] = copy_range(&k->at[i], mem);
 }
 
 /* Raising. */

@@ -1,7 +1,7 @@
 /*
  * mvcc_keep.h - how long a range of keys keeps its history, where that is not what the store was told.
  *
- * It is an ordinary row under reserved keys, as those of mvcc_dead.h are, written by whoever owns the range. So each replica finds it by itself. The
+ * It is an ordinary row under reserved keys, as those of mvcc_dead.h are, written by whoever owns the range. A store that has them finds them by itself; others are told. The
  * rows of both kinds are kept as long as the longest of all histories: a range that has died in one is removed only when it has passed. One range may
  * hold others that begin behind its first key: these count for their keys. Thread: any.
  */
@@ -31,9 +31,13 @@ struct keeps {
     size_t n; /* by start; none meets another */
 };
 
-/* As the rows say now; ns: of all other keys. Into mem. */
+/* As these rows say; ns: of all other keys. Into mem, with the keys. */
+void keeps_make(const struct keep_range *rows, size_t n, int64_t ns, struct arena *mem,
+                struct keeps *out);
+/* As the rows in this engine say now. */
 enum status keeps_load(struct engine *e, int64_t ns, struct arena *mem, struct keeps *out,
                        struct err *err) MRD_CHECKED;
+void keeps_copy(const struct keeps *k, struct arena *mem, struct keeps *out);
 /* Where the horizons should be at `now`, not above the limit, and never below what they were. They move in steps of a tenth of the history, which are the same for all
  * ranges that keep as much. The caller's, for free(). */
 struct horizons *keeps_raise(const struct keeps *k, const struct horizons *before, tstamp now,

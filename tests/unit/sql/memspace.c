@@ -1139,14 +1139,14 @@ void txn_erase_old_log(struct txn_space *s, struct bytes key, const struct txn_p
     (void)how;
 }
 
-bool txn_vacate(struct txn_space *s, struct bytes start, struct bytes end,
-                const struct txn_patience *how)
+enum status txn_vacate(struct txn_space *s, const struct txn_erasure *what,
+                       const struct txn_patience *how, struct err *err)
 {
     (void)s;
-    (void)start;
-    (void)end;
+    (void)what;
     (void)how;
-    return true;
+    (void)err;
+    return ST_OK;
 }
 
 enum status txn_merge(struct txn_space *s, struct bytes at, const struct txn_patience *how,
