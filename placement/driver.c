@@ -11,11 +11,11 @@
 #include "placement/jobs_int.h"
 
 enum {
-    HOLD_MS = 3000, /* a job is this node's for so long after its runner has said so */
-    BUSY_MS = 20,   /* between two rounds ... */
-    IDLE_MS = 200,  /* ... and where nothing is under way */
-    CONFIRM_MS = 2000,
-    GAP_LOOKS = 5 /* whoever misses so many looks does not know who was away meanwhile */
+    HOLD_MS = 3000,    /* a job is this node's for so long after its runner has said so */
+    BUSY_MS = 20,      /* between two rounds ... */
+    IDLE_MS = 200,     /* ... and where nothing is under way */
+    CONFIRM_MS = 2000, /* for leaders to answer */
+    GAP_LOOKS = 5      /* whoever misses so many looks does not know who was away meanwhile */
 };
 
 /* What this node does for a job: the course says what, the driver's thread does it, and the jobs' runner writes down how far it is. */
@@ -31,6 +31,7 @@ struct drive {
     /* Of the driver's thread. */
     struct course course;
     struct far_groups far;
+    tstamp schema; /* under this version of it the plan is known to be good */
 };
 
 static bool is_stopping(const struct driver *d)
@@ -246,6 +247,19 @@ out:
     return st;
 }
 
+static enum status schema_now(struct driver *d, tstamp *out, struct err *err)
+{
+    const struct txn_patience how = {
+        .cancel = &d->stop, .deadline_mono_ns = mono_now() + CONFIRM_MS * (int64_t)NS_PER_MS};
+    struct txn_schema_lease lease;
+    enum status st;
+
+    TRY(txn_schema_lease(d->o.space, &how, NULL, &lease, err));
+    *out = lease.from;
+out:
+    return st;
+}
+
 static void plan(struct driver *d, struct drive *r)
 {
     struct course *c = &r->course;
@@ -253,7 +267,8 @@ static void plan(struct driver *d, struct drive *r)
     struct view v;
     struct err err;
 
-    if (driver_plan(d, c->drains, &v, &err) != ST_OK) {
+    view_init(&v);
+    if (schema_now(d, &r->schema, &err) != ST_OK || driver_plan(d, c->drains, &v, &err) != ST_OK) {
         course_blind(c, &err);
     } else {
         course_planned(c, mono_now(), &v, thread_cpu_ns() - begun);
@@ -276,12 +291,34 @@ static void look(struct driver *d, struct course *c)
     view_fini(&v);
 }
 
+/* J8. ST_ABORT: the plan is out of date. */
+static enum status check_plan(struct driver *d, struct drive *r, struct err *err)
+{
+    struct view v;
+    tstamp schema;
+    enum status st;
+
+    if (schema_now(d, &schema, err) != ST_OK)
+        return ST_RETRY;
+    if (schema == r->schema)
+        return ST_OK;
+    st = driver_look(d, r->drains, &v, err) == ST_OK ? ST_OK : ST_RETRY;
+    if (st == ST_OK && view_hash(&v) != r->course.hash)
+        st = err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE, "the plan is made anew");
+    if (st == ST_OK)
+        r->schema = schema;
+    view_fini(&v);
+    return st;
+}
+
 static void push(struct driver *d, struct drive *r)
 {
     const struct move *m = course_move(&r->course);
     struct err err;
-    enum status st = driver_push(d, &r->far, m, &err);
+    enum status st = check_plan(d, r, &err);
 
+    if (st == ST_OK)
+        st = driver_push(d, &r->far, m, &err);
     if (st == ST_OK) {
         metric_add(d->m_moves, 1);
         log_event(d->o.log, LOG_INFO, "placement.step", "group=%llu kind=%d out=%u in=%u",
