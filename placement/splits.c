@@ -7,9 +7,8 @@
 
 enum {
     PAUSE_MAX_MS = 30000,
-    HISTORIES_ROUNDS = 5, /* between two looks at how long they are */
-    PAIRS_MAX = 64,       /* that are watched at a time */
-    PAIRS_LOOKS = 10      /* in the time after which they are joined */
+    PAIRS_MAX = 64,  /* that are watched at a time */
+    PAIRS_LOOKS = 10 /* in the time after which they are joined */
 };
 
 /* Two neighbours that could be one, since so many looks. */
@@ -26,7 +25,6 @@ struct splits {
     int64_t pairs_ns; /* until the next look for pairs */
     struct pair pairs[PAIRS_MAX];
     size_t n_pairs;
-    unsigned rounds;
     bool full; /* there are as many tablets as there may be, and more are wanted */
     struct metric *m_splits, *m_late, *m_full, *m_merges;
     bool stop; /* txn_patience.cancel */
@@ -177,8 +175,6 @@ int64_t splits_round(struct splits *s)
 
     txn_tend_frozen(s->o.space, &how);
     txn_write_map(s->o.space, &how);
-    if (++s->rounds % HISTORIES_ROUNDS == 0)
-        txn_learn_histories(s->o.space, &how);
     if (s->left_ns <= 0) {
         cut_all(s);
         s->left_ns = s->pause_ns;

@@ -40,7 +40,7 @@
 #include "tools/meridiand/rounds.h"
 #include "txn/txn.h"
 
-enum { HAND_OVER_S = 1 };
+enum { HAND_OVER_S = 1, HISTORY_ROUND_S = 5 };
 #define CACHE_BYTES ((uint64_t)256 << 20) /* unless --cache says otherwise; taken as it fills */
 
 struct server {
@@ -65,8 +65,8 @@ struct server {
     struct drill_node *drill_node;
     struct drills *drills;
     struct rounds split_rounds, leader_rounds, driver_rounds, stats_rounds, lock_rounds,
-        health_rounds, drill_rounds;
-    bool stats_stop; /* atomic */
+        health_rounds, drill_rounds, history_rounds;
+    bool ending; /* atomic */
     struct peers *peers;
     struct node_info *nodes;
     struct topology_source topology; /* from nodes */
@@ -331,7 +331,15 @@ static int64_t stats_round(void *arg)
 {
     struct server *sv = arg;
 
-    return sql_database_round(sv->db, &sv->stats_stop);
+    return sql_database_round(sv->db, &sv->ending);
+}
+
+static int64_t history_round(void *arg)
+{
+    struct server *sv = arg;
+
+    txn_learn_histories(sv->space, &(struct txn_patience){.cancel = &sv->ending});
+    return HISTORY_ROUND_S * (int64_t)NS_PER_S;
 }
 
 static int64_t lock_round(void *arg)
@@ -350,6 +358,7 @@ static enum status start_keepers(struct server *sv, struct err *err)
     TRY(rounds_start(&sv->health_rounds, "mrd-health", one_health_round, sv->health, err));
     TRY(rounds_start(&sv->drill_rounds, "mrd-drill", drill_round, sv->drill_node, err));
     TRY(rounds_start(&sv->stats_rounds, "mrd-stats", stats_round, sv, err));
+    TRY(rounds_start(&sv->history_rounds, "mrd-history", history_round, sv, err));
     st = rounds_start(&sv->lock_rounds, "mrd-locks", lock_round, sv->db, err);
 out:
     return st;
@@ -363,11 +372,12 @@ static void stop_keepers(struct server *sv)
         leaders_stop(sv->leaders);
     if (sv->driver != NULL)
         driver_stop(sv->driver);
-    __atomic_store_n(&sv->stats_stop, true, __ATOMIC_RELAXED);
+    __atomic_store_n(&sv->ending, true, __ATOMIC_RELAXED);
     rounds_stop(&sv->split_rounds);
     rounds_stop(&sv->leader_rounds);
     rounds_stop(&sv->driver_rounds);
     rounds_stop(&sv->stats_rounds);
+    rounds_stop(&sv->history_rounds);
     rounds_stop(&sv->lock_rounds);
     rounds_stop(&sv->health_rounds);
     rounds_stop(&sv->drill_rounds);
