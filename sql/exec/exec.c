@@ -273,9 +273,13 @@ static enum status metered_next(struct node *n, struct node_stats *s, struct err
 static enum status measured_next(struct node *n, struct err *err)
 {
     struct node_stats *s = &n->run->o.stats[n->plan->id];
+    struct node_stats *outer = n->run->measured;
     int64_t start = mono_now();
-    enum status st = metered_next(n, s, err);
+    enum status st;
 
+    n->run->measured = s;
+    st = metered_next(n, s, err);
+    n->run->measured = outer;
     s->ns += mono_now() - start;
     s->rows += st == ST_OK;
     s->loops += !n->counted;
@@ -321,7 +325,9 @@ void node_close(struct node *n)
     if (n->plan->kind == PLAN_SCAN)
         scan_close(n);
     if (n->plan->kind == PLAN_SORT)
-        sort_close(n);
+        sorter_clear(&n->sort.sorter);
+    if (n->plan->kind == PLAN_WINDOW)
+        window_close(n);
     if (n->plan->kind == PLAN_HASHJOIN)
         hashjoin_close(n);
     if (n->plan->kind == PLAN_AGG) {

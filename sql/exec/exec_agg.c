@@ -220,7 +220,7 @@ static struct agg_group *find_group(struct node *n, const struct datum *key, uin
     if (e != NULL)
         return e->payload;
     if (n->agg.turns.putting_off || n->agg.late.putting_off ||
-        spill_wanted(n, hash_growth(n->agg.groups)))
+        spill_wanted_for(n->run, n->keep_mem, n->agg.groups))
         return NULL;
     return add_group(n, copy_row(key, width_of(n->plan->agg.query), n->keep_mem), hash);
 }
@@ -238,7 +238,8 @@ static enum status add_row(struct node *n, struct datum *key, struct err *err)
     if (g == NULL)
         return put_off(n, hash, bytes_of(NULL, 0), err);
     /* Sooner than others go to disk: groups need room to be completed in. */
-    if (n->agg.grow && (n->agg.late.putting_off || spill_wanted(n, n->keep_mem->used)))
+    if (n->agg.grow &&
+        (n->agg.late.putting_off || spill_wanted(n->run, n->keep_mem, n->keep_mem->used)))
         return put_late(n, g, err);
     n->agg.n_added++;
     TRY(advance_all(n, g, n->keep_mem, err));

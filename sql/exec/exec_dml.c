@@ -453,7 +453,7 @@ static enum status collect_source(struct node *n, struct err *err)
     while ((st = block_next(b, err)) == ST_OK) {
         store_add(&n->dml.rows, n->keep_mem,
                   copy_row(b->frame.slots + b->plan->out_slot, b->plan->n_out, n->keep_mem));
-        if (spill_wanted(n, 0))
+        if (spill_wanted(n->run, n->keep_mem, 0))
             TRY(put_aside(n, err));
         TRY(check_budget(n->keep_mem, err));
     }
@@ -673,7 +673,7 @@ static enum status collect_targets(struct node *n, struct err *err)
         for (size_t i = 0; i < joined->n; i++)
             keep_datums(&kept[2 * width + i], &n->frame->slots[joined->slots[i]], 1, n->keep_mem);
         store_add(&n->dml.rows, n->keep_mem, kept);
-        if (n->child->plan->kind == PLAN_SCAN && spill_wanted(n, 0))
+        if (n->child->plan->kind == PLAN_SCAN && spill_wanted(n->run, n->keep_mem, 0))
             TRY(put_aside(n, err));
         TRY(check_budget(n->keep_mem, err));
     }

@@ -37,6 +37,16 @@ out:
     return st;
 }
 
+enum status frame_group_start(struct node *n, size_t i, size_t *out, struct err *err)
+{
+    const struct datum *start;
+    enum status st = buffer_read(&n->window->groups, i, n->row_mem, &start, err);
+
+    if (st == ST_OK)
+        *out = (size_t)start->i;
+    return st;
+}
+
 /* ROWS and GROUPS: number i of so many, moved by the offset; behind it if it is an end. */
 static size_t move(const struct bx_edge *e, const struct datum *by, bool end, size_t i, size_t n)
 {
@@ -101,49 +111,76 @@ out:
     return st;
 }
 
-static enum status range_edge(struct node *n, const struct bx_edge *e, const struct datum *by,
-                              bool end, size_t *out, struct err *err)
+/* What a RANGE goes by. */
+static enum status key_at(struct node *n, size_t i, struct arena *mem, const struct datum **out,
+                          struct err *err)
+{
+    const struct datum *row;
+    enum status st = buffer_read(&n->window->rows, i, mem, &row, err);
+
+    if (st == ST_OK)
+        *out = &row[n->plan->window.window->n_partition];
+    return st;
+}
+
+/* The first row that has reached the limit; for an end, that has passed it. *io: where that was for the row before. The search gallops from there, and so stays
+ * among rows that were read a moment ago. */
+static enum status search(struct node *n, const struct limit *limit, bool end, size_t *io,
+                          struct err *err)
 {
     const struct window_run *w = n->window;
-    const struct bx_window *window = n->plan->window.window;
-    size_t column = window->n_partition, lo = w->begin, hi = w->end;
-    const struct datum *key = &w->rows.rows[w->at][column];
-    bool desc = window->order[0].desc;
+    size_t lo = w->ordered.from, hi = w->ordered.to;
+    size_t probe = *io > lo && *io <= hi ? *io - 1 : lo;
+    enum status st = ST_OK;
+
+    for (size_t step = 0; lo < hi; step = step < hi ? 2 * step + 1 : step) {
+        const struct datum *v;
+        int c;
+
+        arena_reset(w->scratch);
+        TRY(key_at(n, probe, w->scratch, &v, err));
+        c = limit->none          ? is_nan(v)
+            : limit->beyond != 0 ? -limit->beyond
+                                 : datum_cmp(v, &limit->value);
+        c = n->plan->window.window->order[0].desc ? -c : c;
+        if (end ? c > 0 : c >= 0)
+            hi = probe;
+        else
+            lo = probe + 1;
+        probe = lo + (step < (hi - lo) / 2 ? step : (hi - lo) / 2);
+    }
+    *io = lo;
+out:
+    return st;
+}
+
+static enum status range_edge(struct node *n, struct over_run *c, bool end, size_t *out,
+                              struct err *err)
+{
+    const struct window_run *w = n->window;
+    const struct bx_edge *e = end ? &c->call->frame->end : &c->call->frame->start;
+    const struct datum *by = end ? &c->end : &c->start, *key;
+    bool desc = n->plan->window.window->order[0].desc;
     struct limit limit;
     enum status st = ST_OK;
 
+    TRY(key_at(n, w->at, n->row_mem, &key, err));
     if (key->null) { /* as far from all others as can be */
-        *out = w->groups[w->group + end];
+        *out = end ? w->peers.to : w->peers.from;
         return ST_OK;
     }
     if (is_negative(by, key->type))
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_PRECEDING_OR_FOLLOWING_SIZE,
                        "invalid preceding or following size in window function");
-    if (w->rows.rows[lo][column].null)
-        lo = w->groups[1];
-    if (w->rows.rows[hi - 1][column].null)
-        hi = w->groups[w->n_groups - 1];
     TRY(find_limit(n, e, key, by, (e->edge == EDGE_PRECEDING) != desc, &limit, err));
-    while (lo < hi) {
-        size_t half = lo + (hi - lo) / 2;
-        const struct datum *v = &w->rows.rows[half][column];
-        int c = limit.none          ? is_nan(v)
-                : limit.beyond != 0 ? -limit.beyond
-                                    : datum_cmp(v, &limit.value);
-
-        c = desc ? -c : c;
-        if (end ? c > 0 : c >= 0)
-            hi = half;
-        else
-            lo = half + 1;
-    }
-    *out = lo;
+    TRY(search(n, &limit, end, &c->edges[end], err));
+    *out = c->edges[end];
 out:
     return st;
 }
 
 /* The first row of the frame, or the first one behind it. */
-static enum status find_edge(struct node *n, const struct over_run *c, bool end, size_t *out,
+static enum status find_edge(struct node *n, struct over_run *c, bool end, size_t *out,
                              struct err *err)
 {
     const struct window_run *w = n->window;
@@ -157,10 +194,12 @@ static enum status find_edge(struct node *n, const struct over_run *c, bool end,
         *out = w->end;
     else if (f->mode == FRAME_ROWS)
         *out = w->begin + move(e, by, end, w->at - w->begin, w->end - w->begin);
-    else if (f->mode == FRAME_GROUPS || e->edge == EDGE_CURRENT)
-        *out = w->groups[move(e, by, end, w->group, w->n_groups)];
+    else if (e->edge == EDGE_CURRENT)
+        *out = end ? w->peers.to : w->peers.from;
+    else if (f->mode == FRAME_GROUPS)
+        return frame_group_start(n, move(e, by, end, w->group, w->groups.n - 1), out, err);
     else
-        return range_edge(n, e, by, end, out, err);
+        return range_edge(n, c, end, out, err);
     return ST_OK;
 }
 
@@ -172,12 +211,11 @@ static void add_part(struct framed *f, struct stretch all, size_t from, size_t t
         f->parts[f->n++] = (struct stretch){from, to};
 }
 
-enum status frame_rows(struct node *n, const struct over_run *c, struct framed *out,
-                       struct err *err)
+enum status frame_rows(struct node *n, struct over_run *c, struct framed *out, struct err *err)
 {
     const struct window_run *w = n->window;
     enum frame_exclude exclude = c->call->frame->exclude;
-    struct stretch all, gap = {w->groups[w->group], w->groups[w->group + 1]};
+    struct stretch all, gap = w->peers;
     enum status st = ST_OK;
 
     TRY(find_edge(n, c, false, &all.from, err));

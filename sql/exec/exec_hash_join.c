@@ -58,6 +58,12 @@ void join_show_row(struct node *n, const struct slot_set *set, const struct datu
         n->frame->slots[set->slots[i]] = row[i];
 }
 
+void join_take_row(const struct node *n, const struct slot_set *set, struct datum *out)
+{
+    for (size_t i = 0; i < set->n; i++)
+        out[i] = n->frame->slots[set->slots[i]];
+}
+
 /* Parts on disk */
 
 void hashjoin_close(struct node *n)
@@ -219,7 +225,7 @@ static enum status build(struct node *n, struct err *err)
     while ((st = node_next(n->inner, err)) == ST_OK) {
         TRY(add_inner(n, err));
         if (n->hash.parts != NULL || p->join.n_keys == 0 || p->join.keeps_order ||
-            !spill_wanted(n, hash_growth(n->hash.table)))
+            !spill_wanted_for(n->run, n->keep_mem, n->hash.table))
             continue;
         TRY(begin_parts(n, err));
         arena_reset(n->keep_mem);

@@ -5,14 +5,10 @@
 #define MRD_SQL_EXEC_INT_H
 
 #include "sql/exec/exec.h"
+#include "sql/exec/exec_buffer.h"
+#include "sql/exec/exec_sorter.h"
 
 struct block_run;
-
-/* Datums kept in rows of equal width. */
-struct row_store {
-    struct datum **rows;
-    size_t n, cap;
-};
 
 struct span {
     struct bytes start, end; /* point: start is the whole key */
@@ -128,14 +124,10 @@ struct node {
             struct turns turns;
         } distinct;
         struct {
-            struct row_store rows;
-            size_t at;
-            uint64_t top;            /* only so many are wanted; 0 all */
-            struct arena *spare;     /* for moving the rows that still count */
-            size_t moved;            /* bytes in use after the last move */
-            struct sorted_run *runs; /* on disk; NULL: all are in memory */
-            size_t n_runs, n_merged; /* the latter have more rows */
-            bool shown;              /* the row of the first of them */
+            struct sorter sorter;
+            uint64_t top;        /* only so many are wanted; 0 all */
+            struct arena *spare; /* for moving the rows that still count */
+            size_t moved;        /* bytes in use after the last move */
         } sort;
         struct {
             struct locked_rel *rels; /* exec_lock_rows.c */
@@ -222,6 +214,7 @@ struct run {
     uint64_t affected;
     uint64_t ticks;
     struct spill_file *spill_file; /* exec_spill.h; NULL: memory was enough so far */
+    struct node_stats *measured;   /* of the node that is making a row; or NULL */
 };
 
 struct node *node_new(struct run *r, const struct plan *p, struct frame *frame);
@@ -259,10 +252,10 @@ enum status check_budget(const struct arena *a, struct err *err) MRD_CHECKED;
 
 /* exec_rows.c */
 void store_add(struct row_store *s, struct arena *mem, struct datum *row);
+size_t store_growth(const struct row_store *s); /* bytes that it takes at once for one row more */
 /* Stable: rows that tie stay in the order in which they came. */
-enum status rows_sort(struct run *r, struct row_store *s,
-                      int (*cmp)(const void *arg, const struct datum *a, const struct datum *b),
-                      const void *arg, struct arena *mem, struct err *err) MRD_CHECKED;
+enum status rows_sort(struct run *r, struct row_store *s, row_order *cmp, const void *arg,
+                      struct arena *mem, struct err *err) MRD_CHECKED;
 struct datum *copy_slots(const struct datum *slots, const unsigned *which, size_t n,
                          struct arena *mem);
 struct datum *copy_row(const struct datum *row, size_t n, struct arena *mem);
@@ -317,6 +310,8 @@ enum status subquery_rows(struct run *r, const struct subquery *s, const struct 
 enum status join_keys(struct node *n, const struct hash_key *keys, size_t n_keys, bool inner,
                       struct datum *out, bool *out_null, struct err *err) MRD_CHECKED;
 void join_show_row(struct node *n, const struct slot_set *set, const struct datum *row);
+/* The other way: what the slots show, without a copy of what they point to. */
+void join_take_row(const struct node *n, const struct slot_set *set, struct datum *out);
 
 /* exec_join.c */
 void join_set_null(struct node *n, const struct slot_set *set);
@@ -379,7 +374,7 @@ enum status distinct_next(struct node *n, struct err *err) MRD_CHECKED;
 enum status unique_next(struct node *n, struct err *err) MRD_CHECKED;
 enum status sort_next(struct node *n, struct err *err) MRD_CHECKED;
 void hashjoin_close(struct node *n);
-void sort_close(struct node *n);
+void window_close(struct node *n);
 enum status limit_next(struct node *n, struct err *err) MRD_CHECKED;
 enum status setop_next(struct node *n, struct err *err) MRD_CHECKED;
 enum status dml_next(struct node *n, struct err *err) MRD_CHECKED;

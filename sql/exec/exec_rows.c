@@ -16,9 +16,14 @@ void store_add(struct row_store *s, struct arena *mem, struct datum *row)
     s->rows[s->n++] = row;
 }
 
+size_t store_growth(const struct row_store *s)
+{
+    return s->n < s->cap ? 0 : 2 * s->cap * sizeof *s->rows;
+}
+
 struct sorting {
     struct run *run;
-    int (*cmp)(const void *arg, const struct datum *a, const struct datum *b);
+    row_order *cmp;
     const void *arg;
     struct datum **tmp;
 };
@@ -47,9 +52,8 @@ out:
     return st;
 }
 
-enum status rows_sort(struct run *r, struct row_store *s,
-                      int (*cmp)(const void *arg, const struct datum *a, const struct datum *b),
-                      const void *arg, struct arena *mem, struct err *err)
+enum status rows_sort(struct run *r, struct row_store *s, row_order *cmp, const void *arg,
+                      struct arena *mem, struct err *err)
 {
     struct sorting sorting = {r, cmp, arg, arena_alloc(mem, (s->n + 1) * sizeof *sorting.tmp)};
 

@@ -71,8 +71,8 @@ static enum status take_row(struct node *n, const struct datum *row, bool counte
     bool kept = counted || (!p->setop.all && p->setop.op != SETOP_INTERSECT);
 
     *out_wanted = false;
-    if (e == NULL &&
-        (n->setop.turns.putting_off || (kept && spill_wanted(n, hash_growth(n->setop.table)))))
+    if (e == NULL && (n->setop.turns.putting_off ||
+                      (kept && spill_wanted_for(n->run, n->keep_mem, n->setop.table))))
         return put_off(n, row, counted, hash, err);
     if (e == NULL)
         e = kept ? hash_add(n->setop.table, copy_row(row, p->setop.n, n->keep_mem), hash)

@@ -1,21 +1,7 @@
-/*
- * Sort. With a limit above, only that many rows are kept, in a heap whose root is the last of them. Rows that find no room in memory go to disk
- * in sorted runs, which are merged as they are asked for.
- */
-#include <stdlib.h>
-
-#include "base/check.h"
-#include "sql/exec/exec_spill.h"
+/* Sort. With a limit above, only that many rows are kept, in a heap whose root is the last of them. */
+#include "sql/exec/exec_int.h"
 
 enum { TOP_WASTE = 64 * 1024 };
-
-/* A run on disk, and its row at hand. */
-struct sorted_run {
-    struct spill *rows;
-    struct arena mem; /* of the row */
-    struct datum *row;
-    size_t nth; /* rows that tie stay in the order of their runs */
-};
 
 static int compare_rows(const void *arg, const struct datum *a, const struct datum *b)
 {
@@ -79,13 +65,13 @@ static void sift_down(const struct plan *p, struct datum **heap, size_t n, size_
 /* Rows that fell out of the heap still take memory: the others move to a clean arena. */
 static void move_rows(struct node *n)
 {
-    struct row_store *s = &n->sort.rows;
+    struct row_store *s = &n->sort.sorter.rows;
     struct arena *old = n->keep_mem;
     struct datum **rows;
 
     if (n->sort.spare == NULL)
         n->sort.spare = run_take(n->run);
-    n->keep_mem = n->sort.spare;
+    n->sort.sorter.mem = n->keep_mem = n->sort.spare;
     n->sort.spare = old;
     rows = arena_alloc(n->keep_mem, s->cap * sizeof *rows);
     for (size_t i = 0; i < s->n; i++)
@@ -99,11 +85,13 @@ static void keep_row(struct node *n)
 {
     const struct plan *p = n->plan;
     const struct datum *row = n->frame->slots + p->sort.out_slot;
-    struct row_store *s = &n->sort.rows;
+    struct row_store *s = &n->sort.sorter.rows;
     bool full = n->sort.top != 0 && s->n == n->sort.top;
 
     if (full && compare_rows(p, row, s->rows[0]) >= 0)
         return;
+    if (s->n == 0)
+        n->sort.moved = 0;
     if (!full) {
         store_add(s, n->keep_mem, copy_shown(n));
         for (size_t i = s->n / 2; n->sort.top != 0 && s->n == n->sort.top && i-- > 0;)
@@ -116,143 +104,20 @@ static void keep_row(struct node *n)
         move_rows(n);
 }
 
-/* Runs */
-
-void sort_close(struct node *n)
-{
-    for (size_t i = 0; i < n->sort.n_runs; i++) {
-        spill_free(n->sort.runs[i].rows);
-        arena_fini(&n->sort.runs[i].mem);
-    }
-    free(n->sort.runs);
-    n->sort.runs = NULL;
-    n->sort.n_runs = n->sort.n_merged = 0;
-}
-
-static enum status sort_kept(struct node *n, struct err *err)
-{
-    return rows_sort(n->run, &n->sort.rows, compare_rows, n->plan, n->keep_mem, err);
-}
-
-/* What is kept becomes a run, and the memory is free again. */
-static enum status write_run(struct node *n, struct err *err)
-{
-    struct sorted_run *run;
-    enum status st = ST_OK;
-
-    TRY(sort_kept(n, err));
-    n->sort.runs = xrealloc(n->sort.runs, (n->sort.n_runs + 1) * sizeof *n->sort.runs);
-    run = &n->sort.runs[n->sort.n_runs];
-    *run = (struct sorted_run){.nth = n->sort.n_runs};
-    arena_init_shared(&run->mem, n->run->o.pool->budget, &n->run->o.pool->held);
-    TRY(spill_new(n->run, width_of(n->plan), &run->rows, err));
-    n->sort.n_runs++;
-    for (size_t i = 0; i < n->sort.rows.n; i++)
-        TRY(spill_put(run->rows, n->sort.rows.rows[i], err));
-    n->sort.rows = (struct row_store){0};
-    n->sort.moved = 0;
-    arena_reset(n->keep_mem);
-out:
-    return st;
-}
-
-static bool comes_before(const struct node *n, const struct sorted_run *a,
-                         const struct sorted_run *b)
-{
-    int c = compare_rows(n->plan, a->row, b->row);
-
-    return c != 0 ? c < 0 : a->nth < b->nth;
-}
-
-/* The run with the next row is at the root of a heap; the one at `i` has got another row. */
-static void sift_run(struct node *n, size_t i)
-{
-    struct sorted_run *runs = n->sort.runs;
-
-    for (;;) {
-        size_t l = 2 * i + 1, first = i;
-        struct sorted_run swap;
-
-        if (l < n->sort.n_merged && comes_before(n, &runs[l], &runs[first]))
-            first = l;
-        if (l + 1 < n->sort.n_merged && comes_before(n, &runs[l + 1], &runs[first]))
-            first = l + 1;
-        if (first == i)
-            return;
-        swap = runs[i];
-        runs[i] = runs[first];
-        runs[first] = swap;
-        i = first;
-    }
-}
-
-static enum status read_run(struct node *n, struct sorted_run *run, struct err *err)
-{
-    arena_reset(&run->mem);
-    run->row = arena_alloc(&run->mem, (width_of(n->plan) + 1) * sizeof *run->row);
-    return spill_next(run->rows, &run->mem, run->row, err);
-}
-
-static enum status begin_merge(struct node *n, struct err *err)
-{
-    enum status st = ST_OK;
-
-    if (n->sort.rows.n > 0)
-        TRY(write_run(n, err));
-    for (size_t i = 0; i < n->sort.n_runs; i++)
-        TRY(read_run(n, &n->sort.runs[i], err)); /* no run is empty */
-    n->sort.n_merged = n->sort.n_runs;
-    for (size_t i = n->sort.n_merged / 2; i-- > 0;)
-        sift_run(n, i);
-    n->sort.shown = false;
-out:
-    return st;
-}
-
-/* The row that was shown last stays good until now. */
-static enum status merge_next(struct node *n, struct err *err)
-{
-    struct sorted_run *first = &n->sort.runs[0];
-    enum status st;
-
-    if (n->sort.shown) {
-        st = read_run(n, first, err);
-        if (st == ST_NOTFOUND) {
-            struct sorted_run ended = *first;
-
-            n->sort.n_merged--;
-            *first = n->sort.runs[n->sort.n_merged];
-            n->sort.runs[n->sort.n_merged] = ended;
-        } else if (st != ST_OK) {
-            return st;
-        }
-        sift_run(n, 0);
-    }
-    if (n->sort.n_merged == 0)
-        return ST_NOTFOUND;
-    n->sort.shown = true;
-    show(n, first->row);
-    return ST_OK;
-}
-
 static enum status sort_all(struct node *n, struct err *err)
 {
+    struct sorter *s = &n->sort.sorter;
     enum status st;
 
-    sort_close(n);
-    n->sort.rows = (struct row_store){0};
-    n->sort.moved = 0;
-    (void)node_keep(n);
+    sorter_clear(s);
+    sorter_init(s, n->run, node_keep(n), width_of(n->plan), compare_rows, n->plan);
     while ((st = node_next(n->child, err)) == ST_OK) {
         keep_row(n);
-        if (spill_wanted(n, 0))
-            TRY(write_run(n, err));
-        TRY(check_budget(n->keep_mem, err));
+        TRY(sorter_make_room(s, 0, err));
     }
     if (st != ST_NOTFOUND)
         goto out;
-    TRY(n->sort.n_runs > 0 ? begin_merge(n, err) : sort_kept(n, err));
-    n->sort.at = 0;
+    TRY(sorter_finish(s, err));
     n->started = true;
 out:
     return st;
@@ -260,16 +125,13 @@ out:
 
 enum status sort_next(struct node *n, struct err *err)
 {
-    if (!n->started) {
-        enum status st = sort_all(n, err);
+    const struct datum *row;
+    enum status st = ST_OK;
 
-        if (st != ST_OK)
-            return st;
-    }
-    if (n->sort.n_runs > 0)
-        return merge_next(n, err);
-    if (n->sort.at == n->sort.rows.n)
-        return ST_NOTFOUND;
-    show(n, n->sort.rows.rows[n->sort.at++]);
-    return ST_OK;
+    if (!n->started)
+        TRY(sort_all(n, err));
+    TRY(sorter_next(&n->sort.sorter, &row, err));
+    show(n, row);
+out:
+    return st;
 }

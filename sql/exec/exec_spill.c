@@ -10,12 +10,16 @@
 #include "sql/types/type_ops.h"
 
 enum {
-    BLOCK = 32 * 1024,
+    BLOCK_BITS = 15,
+    BLOCK = 1 << BLOCK_BITS,
+    SEEK_PAGE_BITS = 12,    /* the cache of a spill with random access: the size of a page, */
+    SEEK_PAGES = 32,        /* and how many; a power of two */
     BLOCKS_PER_LOOK = 1024, /* written between two looks at what the disk has left */
     FREE_MIN = 1 << 30,     /* bytes of it that stay, */
     FREE_PART = 20,         /* and one of so many parts */
-    USED_PARTS = 4,         /* a node spills when 3 of so many parts of the memory are in use, */
-    OWN_PARTS = 16          /* and it has more than one of so many */
+    USED_PARTS = 4,         /* memory is short when 3 of so many parts are in use, */
+    LEFT_PARTS = 4,         /* for an arena that holds more than one of so many of what is left, */
+    OWN_PARTS = 256         /* and of so many of the whole */
 };
 
 struct spill_file {
@@ -25,28 +29,43 @@ struct spill_file {
     size_t n_free, cap_free;
 };
 
+struct page {
+    uint8_t *bytes;  /* NULL: this place of the cache is empty */
+    uint64_t offset; /* in the spill */
+    bool dirty;
+};
+
 struct spill {
     struct run *run; /* NULL: the file is its own */
     struct spill_file *file;
     size_t width;
     uint64_t n_rows;
+    uint64_t size;
+    uint64_t next;    /* offset of the row that spill_next gives */
     uint64_t *blocks; /* in their order */
     size_t n_blocks, cap_blocks;
-    uint8_t *block; /* the one at hand */
-    size_t at;      /* in it: where to go on */
-    bool reading;
-    uint64_t left;  /* rows to be read, */
-    size_t next;    /* and the block behind the one at hand */
+    struct page *pages; /* a direct-mapped cache that writes back */
+    size_t n_pages;
+    unsigned page_bits;
     struct buf row; /* scratch */
 };
 
-bool spill_wanted(const struct node *n, size_t more)
+bool memory_is_short(const struct arena *mem, size_t more)
 {
-    const struct arena *mem = n->keep_mem;
+    size_t all = arena_counted(mem), own = mem->used + more;
 
-    return n->run->o.spill_dir != NULL && mem->budget != 0 &&
-           arena_counted(mem) + more > mem->budget / USED_PARTS * (USED_PARTS - 1) &&
-           mem->used + more > mem->budget / OWN_PARTS;
+    return mem->budget != 0 && all + more > mem->budget / USED_PARTS * (USED_PARTS - 1) &&
+           all + own * LEFT_PARTS > mem->budget && own > mem->budget / OWN_PARTS;
+}
+
+bool spill_wanted(const struct run *r, const struct arena *mem, size_t more)
+{
+    return r->o.spill_dir != NULL && memory_is_short(mem, more);
+}
+
+bool spill_wanted_for(const struct run *r, const struct arena *mem, const struct hash_table *t)
+{
+    return hash_count(t) > 0 && spill_wanted(r, mem, hash_growth(t));
 }
 
 /* The file */
@@ -140,7 +159,9 @@ static struct spill *spill_in(struct spill_file *f, struct run *r, size_t width)
     s->run = r;
     s->file = f;
     s->width = width;
-    s->block = xmalloc(BLOCK);
+    s->n_pages = 1;
+    s->page_bits = BLOCK_BITS;
+    s->pages = xcalloc(1, sizeof *s->pages);
     return s;
 }
 
@@ -163,9 +184,13 @@ enum status spill_new_apart(const char *dir, size_t width, struct spill **out, s
     return st;
 }
 
-static enum status check_run(const struct spill *s, struct err *err)
+void spill_expect_seeks(struct spill *s)
 {
-    return s->run == NULL ? ST_OK : run_check(s->run, err);
+    ASSERT(s->size == 0);
+    free(s->pages);
+    s->n_pages = SEEK_PAGES;
+    s->page_bits = SEEK_PAGE_BITS;
+    s->pages = xcalloc(SEEK_PAGES, sizeof *s->pages);
 }
 
 void spill_free(struct spill *s)
@@ -178,7 +203,9 @@ void spill_free(struct spill *s)
         spill_file_close(s->file);
     buf_fini(&s->row);
     free(s->blocks);
-    free(s->block);
+    for (size_t i = 0; i < s->n_pages; i++)
+        free(s->pages[i].bytes);
+    free(s->pages);
     free(s);
 }
 
@@ -187,46 +214,169 @@ uint64_t spill_count(const struct spill *s)
     return s->n_rows;
 }
 
-static enum status flush(struct spill *s, struct err *err)
+uint64_t spill_size(const struct spill *s)
 {
-    uint64_t block;
-    size_t done = 0;
-    enum status st = take_block(s->file, &block, err);
+    return s->size;
+}
 
-    if (st != ST_OK)
-        return st;
-    add_block(&s->blocks, &s->n_blocks, &s->cap_blocks, block);
-    while (done < BLOCK) {
-        ssize_t n =
-            pwrite(s->file->fd, s->block + done, BLOCK - done, (off_t)(block * BLOCK + done));
+/* Pages */
+
+static size_t page_size(const struct spill *s)
+{
+    return (size_t)1 << s->page_bits;
+}
+
+static off_t place_in_file(const struct spill *s, uint64_t offset)
+{
+    return (off_t)(s->blocks[offset / BLOCK] * BLOCK + offset % BLOCK);
+}
+
+/* The spill gets blocks up to the one that has this offset. */
+static enum status extend(struct spill *s, uint64_t offset, struct err *err)
+{
+    enum status st = ST_OK;
+
+    while (s->n_blocks <= offset / BLOCK) {
+        uint64_t block;
+
+        TRY(take_block(s->file, &block, err));
+        add_block(&s->blocks, &s->n_blocks, &s->cap_blocks, block);
+        if (s->run != NULL && s->run->measured != NULL)
+            s->run->measured->bytes_spilled += BLOCK;
+    }
+out:
+    return st;
+}
+
+static enum status write_page(struct spill *s, struct page *p, struct err *err)
+{
+    enum status st = extend(s, p->offset, err);
+
+    for (size_t done = 0; st == ST_OK && done < page_size(s);) {
+        ssize_t n = pwrite(s->file->fd, p->bytes + done, page_size(s) - done,
+                           place_in_file(s, p->offset + done));
 
         if (n < 0 && errno != EINTR)
             return err_set(err, ST_REJECT, errno == ENOSPC ? SQLSTATE_DISK_FULL : SQLSTATE_IO_ERROR,
                            "could not write to a temporary file: %s", strerror(errno));
         done += n > 0 ? (size_t)n : 0;
     }
-    s->at = 0;
-    return check_run(s, err);
+    p->dirty = st != ST_OK;
+    return st;
 }
 
-static enum status write_bytes(struct spill *s, struct bytes b, struct err *err)
+static enum status read_page(const struct spill *s, struct page *p, struct err *err)
 {
-    while (b.len > 0) {
-        size_t n = b.len < BLOCK - s->at ? b.len : BLOCK - s->at;
+    for (size_t done = 0; done < page_size(s);) {
+        ssize_t n = pread(s->file->fd, p->bytes + done, page_size(s) - done,
+                          place_in_file(s, p->offset + done));
 
-        memcpy(s->block + s->at, b.ptr, n);
-        s->at += n;
-        b.ptr += n;
-        b.len -= n;
-        if (s->at == BLOCK) {
-            enum status st = flush(s, err);
-
-            if (st != ST_OK)
-                return st;
-        }
+        if (n == 0 || (n < 0 && errno != EINTR))
+            return err_set(err, ST_REJECT, SQLSTATE_IO_ERROR,
+                           "could not read from a temporary file: %s",
+                           n == 0 ? "it is too short" : strerror(errno));
+        done += n > 0 ? (size_t)n : 0;
     }
     return ST_OK;
 }
+
+static void drop_page(struct page *p)
+{
+    free(p->bytes);
+    p->bytes = NULL;
+}
+
+/* The page at that offset takes the place of p. */
+static enum status replace_page(struct spill *s, struct page *p, uint64_t offset, struct err *err)
+{
+    enum status st = ST_OK;
+
+    if (s->run != NULL)
+        TRY(run_check(s->run, err));
+    if (p->dirty)
+        TRY(write_page(s, p, err));
+    if (p->bytes == NULL)
+        p->bytes = xcalloc(1, page_size(s));
+    p->offset = offset;
+    if (offset < s->size)
+        st = read_page(s, p, err);
+    if (st != ST_OK)
+        drop_page(p);
+out:
+    return st;
+}
+
+/* The page that has the byte at this offset. */
+static enum status find_page(struct spill *s, uint64_t offset, struct page **out, struct err *err)
+{
+    uint64_t number = offset >> s->page_bits, start = number << s->page_bits;
+    struct page *p = &s->pages[number & (s->n_pages - 1)];
+
+    *out = p;
+    return p->bytes != NULL && p->offset == start ? ST_OK : replace_page(s, p, start, err);
+}
+
+/* How many of so many bytes from that offset on lie in the page. */
+static size_t part_in(const struct spill *s, const struct page *p, uint64_t offset, size_t len)
+{
+    size_t left = p->offset + page_size(s) - offset;
+
+    return len < left ? len : left;
+}
+
+enum status spill_write(struct spill *s, uint64_t offset, const void *from, size_t len,
+                        struct err *err)
+{
+    const uint8_t *in = from;
+    enum status st = ST_OK;
+
+    ASSERT(offset <= s->size);
+    for (size_t n; len > 0; in += n, offset += n, len -= n) {
+        struct page *p;
+
+        TRY(find_page(s, offset, &p, err));
+        n = part_in(s, p, offset, len);
+        memcpy(p->bytes + (offset - p->offset), in, n);
+        p->dirty = true;
+        if (offset + n > s->size)
+            s->size = offset + n;
+    }
+out:
+    return st;
+}
+
+enum status spill_read(struct spill *s, uint64_t offset, void *to, size_t len, struct err *err)
+{
+    uint8_t *out = to;
+    enum status st = ST_OK;
+
+    ASSERT(offset + len <= s->size);
+    for (size_t n; len > 0; out += n, offset += n, len -= n) {
+        struct page *p;
+
+        TRY(find_page(s, offset, &p, err));
+        n = part_in(s, p, offset, len);
+        memcpy(out, p->bytes + (offset - p->offset), n);
+    }
+out:
+    return st;
+}
+
+enum status spill_flush(struct spill *s, struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < s->n_pages; i++) {
+        if (s->pages[i].dirty)
+            TRY(write_page(s, &s->pages[i], err));
+        drop_page(&s->pages[i]);
+    }
+    buf_fini(&s->row);
+out:
+    return st;
+}
+
+/* Rows: each is its length, then its datums */
 
 /* A datum is written as it lies in memory, for this process alone reads it; what it points to stands behind it. */
 static void put_datum(struct buf *out, const struct datum *v)
@@ -251,57 +401,13 @@ enum status spill_put(struct spill *s, const struct datum *row, struct err *err)
     uint64_t len;
     enum status st;
 
-    ASSERT(!s->reading);
     buf_reset(&s->row);
     for (size_t i = 0; i < s->width; i++)
         put_datum(&s->row, &row[i]);
     len = s->row.len;
     s->n_rows++;
-    st = write_bytes(s, bytes_of(&len, sizeof len), err);
-    return st == ST_OK ? write_bytes(s, buf_bytes(&s->row), err) : st;
-}
-
-/* Reading */
-
-static enum status load_block(struct spill *s, struct err *err)
-{
-    size_t done = 0;
-
-    while (done < BLOCK) {
-        ssize_t n = pread(s->file->fd, s->block + done, BLOCK - done,
-                          (off_t)(s->blocks[s->next] * BLOCK + done));
-
-        if (n == 0 || (n < 0 && errno != EINTR))
-            return err_set(err, ST_REJECT, SQLSTATE_IO_ERROR,
-                           "could not read from a temporary file: %s",
-                           n == 0 ? "it is too short" : strerror(errno));
-        done += n > 0 ? (size_t)n : 0;
-    }
-    s->next++;
-    s->at = 0;
-    return check_run(s, err);
-}
-
-static enum status read_bytes(struct spill *s, void *to, size_t len, struct err *err)
-{
-    uint8_t *out = to;
-
-    while (len > 0) {
-        size_t n;
-
-        if (s->at == BLOCK) {
-            enum status st = load_block(s, err);
-
-            if (st != ST_OK)
-                return st;
-        }
-        n = len < BLOCK - s->at ? len : BLOCK - s->at;
-        memcpy(out, s->block + s->at, n);
-        s->at += n;
-        out += n;
-        len -= n;
-    }
-    return ST_OK;
+    st = spill_write(s, s->size, &len, sizeof len, err);
+    return st == ST_OK ? spill_write(s, s->size, s->row.ptr, len, err) : st;
 }
 
 static enum status get_datum(struct rd *in, struct arena *mem, struct datum *out, struct err *err)
@@ -320,48 +426,40 @@ static enum status get_datum(struct rd *in, struct arena *mem, struct datum *out
     return ST_OK;
 }
 
-/* The last block is written as well, and the first one read. */
-static enum status begin_reading(struct spill *s, struct err *err)
-{
-    enum status st = ST_OK;
-
-    s->reading = true;
-    s->left = s->n_rows;
-    if (s->at > 0)
-        st = flush(s, err);
-    s->at = BLOCK;
-    return st;
-}
-
-void spill_rewind(struct spill *s)
-{
-    if (!s->reading)
-        return;
-    s->left = s->n_rows;
-    s->next = 0;
-    s->at = BLOCK;
-}
-
-enum status spill_next(struct spill *s, struct arena *mem, struct datum *out, struct err *err)
+/* *io_offset moves on to the row behind it. */
+static enum status get_row(struct spill *s, uint64_t *io_offset, struct arena *mem,
+                           struct datum *out, struct err *err)
 {
     uint64_t len;
     uint8_t *row;
     struct rd in;
     enum status st = ST_OK;
 
-    if (!s->reading)
-        TRY(begin_reading(s, err));
-    if (s->left == 0)
-        return ST_NOTFOUND;
-    s->left--;
-    TRY(read_bytes(s, &len, sizeof len, err));
+    TRY(spill_read(s, *io_offset, &len, sizeof len, err));
     row = arena_alloc(mem, len + 1);
-    TRY(read_bytes(s, row, len, err));
+    TRY(spill_read(s, *io_offset + sizeof len, row, len, err));
+    *io_offset += sizeof len + len;
     in = rd_of(bytes_of(row, len));
     for (size_t i = 0; i < s->width; i++)
         TRY(get_datum(&in, mem, &out[i], err));
 out:
     return st;
+}
+
+enum status spill_next(struct spill *s, struct arena *mem, struct datum *out, struct err *err)
+{
+    return s->next == s->size ? ST_NOTFOUND : get_row(s, &s->next, mem, out, err);
+}
+
+void spill_rewind(struct spill *s)
+{
+    s->next = 0;
+}
+
+enum status spill_row_at(struct spill *s, uint64_t offset, struct arena *mem, struct datum *out,
+                         struct err *err)
+{
+    return get_row(s, &offset, mem, out, err);
 }
 
 /* Turns */

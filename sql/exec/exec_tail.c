@@ -57,7 +57,8 @@ enum status distinct_next(struct node *n, struct err *err)
         hash = row_hash(row, p->distinct.n);
         if (hash_find(n->distinct.seen, row, hash, &pos) != NULL)
             continue;
-        if (n->distinct.turns.putting_off || spill_wanted(n, hash_growth(n->distinct.seen))) {
+        if (n->distinct.turns.putting_off ||
+            spill_wanted_for(n->run, n->keep_mem, n->distinct.seen)) {
             TRY(turns_put_off(n, &n->distinct.turns, p->distinct.n, hash, row, err));
             continue;
         }

@@ -1,13 +1,13 @@
 /*
  * Window functions. A node reads all rows of its child and sorts them by partition and order, or reads one partition after
  * another if they come so; then it shows them one by one, with what its calls give for each. An argument is evaluated while the
- * row that it is of stands in the frame's slots.
+ * row that it is of stands in the frame's slots. The rows lie in a row_buffer, so a partition may be larger than memory.
  *
  * An aggregate goes on from the row before while its frame only grows at the end: with the frame that stands where none is
  * written, with that of a whole partition and with all others from UNBOUNDED PRECEDING on, each row is added once. Where the
  * start moves, rows leave a count, and a sum or average of integers and numerics: each is added and taken out once. For all other
  * aggregates, and where EXCLUDE tears the frame, its rows are added up anew for each row: that costs rows times the size of a
- * frame. RANGE with an offset looks for its ends by halving.
+ * frame. RANGE with an offset looks for its ends near those of the row before.
  */
 #include "sql/exec/exec_window.h"
 
@@ -18,14 +18,26 @@ static size_t n_keys(const struct bx_window *w)
     return w->n_partition + w->n_order;
 }
 
-/* The row's slots as they were when it was read. */
-static void load(struct node *n, size_t row)
+static size_t width_of(const struct plan *p)
 {
-    const struct slot_set *s = &n->plan->window.slots;
-    const struct datum *kept = n->window->rows.rows[row] + n_keys(n->plan->window.window);
+    return n_keys(p->window.window) + p->window.slots.n;
+}
 
-    for (size_t i = 0; i < s->n; i++)
-        n->frame->slots[s->slots[i]] = kept[i];
+/* The row's slots as they were when it was read. */
+static void show(struct node *n, const struct datum *row)
+{
+    join_show_row(n, &n->plan->window.slots, row + n_keys(n->plan->window.window));
+}
+
+/* Shows row i; from disk it is read into mem. */
+static enum status load(struct node *n, size_t i, struct arena *mem, struct err *err)
+{
+    const struct datum *row;
+    enum status st = buffer_read(&n->window->rows, i, mem, &row, err);
+
+    if (st == ST_OK)
+        show(n, row);
+    return st;
 }
 
 /* Argument i as it is in a row. */
@@ -33,9 +45,9 @@ static enum status arg_at(struct node *n, const struct over_run *c, size_t i, si
                           struct datum *out, struct err *err)
 {
     struct eval ev = node_eval(n);
+    enum status st = load(n, row, ev.mem, err);
 
-    load(n, row);
-    return bx_eval_typed(c->call->args[i], &ev, out, err);
+    return st == ST_OK ? bx_eval_typed(c->call->args[i], &ev, out, err) : st;
 }
 
 /* Aggregates */
@@ -49,7 +61,7 @@ static enum status row_args(struct node *n, const struct over_run *c, size_t row
 
     ev.mem = n->window->scratch;
     arena_reset(ev.mem);
-    load(n, row);
+    TRY(load(n, row, ev.mem, err));
     *out_pass = true;
     if (c->call->filter != NULL)
         TRY(bx_true(c->call->filter, &ev, out_pass, err));
@@ -256,7 +268,7 @@ static enum status call_value(struct node *n, struct over_run *c, struct datum *
                               struct err *err)
 {
     const struct window_run *w = n->window;
-    size_t before = w->groups[w->group] - w->begin, through = w->groups[w->group + 1] - w->begin;
+    size_t before = w->peers.from - w->begin, through = w->peers.to - w->begin;
 
     if (c->call->func == NULL)
         return aggregate(n, c, out, err);
@@ -308,33 +320,23 @@ static int by_window(const void *arg, const struct datum *a, const struct datum 
     return 0;
 }
 
-/* The child's next row, as it is kept. */
-static enum status read_row(struct node *n, struct datum **out, struct err *err)
+/* The child's next row, into `incoming`. */
+static enum status read_row(struct node *n, struct err *err)
 {
     const struct bx_window *w = n->plan->window.window;
-    const struct slot_set *s = &n->plan->window.slots;
+    struct datum *row = n->window->incoming;
     struct eval ev = node_eval(n);
-    struct datum *row;
     enum status st = ST_OK;
 
     TRY(node_next(n->child, err));
     arena_reset(n->row_mem);
-    row = arena_alloc(n->keep_mem, (n_keys(w) + s->n + 1) * sizeof *row);
     for (size_t i = 0; i < n_keys(w); i++) {
         const struct bx *key =
             i < w->n_partition ? w->partition[i] : w->order[i - w->n_partition].key;
 
         TRY(bx_eval(key, &ev, &row[i], err));
-        if (!row[i].null)
-            row[i] = datum_copy(&row[i], n->keep_mem);
     }
-    for (size_t i = 0; i < s->n; i++) {
-        const struct datum *d = &n->frame->slots[s->slots[i]];
-
-        row[n_keys(w) + i] = d->null ? *d : datum_copy(d, n->keep_mem);
-    }
-    TRY(check_budget(n->keep_mem, err));
-    *out = row;
+    join_take_row(n, &n->plan->window.slots, row + n_keys(w));
 out:
     return st;
 }
@@ -342,48 +344,49 @@ out:
 static enum status read_all(struct node *n, struct err *err)
 {
     struct window_run *w = n->window;
-    struct datum *row;
     enum status st;
 
-    while ((st = read_row(n, &row, err)) == ST_OK)
-        store_add(&w->rows, n->keep_mem, row);
-    return st != ST_NOTFOUND
-               ? st
-               : rows_sort(n->run, &w->rows, by_window, n->plan->window.window, n->keep_mem, err);
+    while ((st = read_row(n, err)) == ST_OK)
+        TRY(sorter_add(&w->sorter, w->incoming, err));
+    if (st == ST_NOTFOUND)
+        st = sorter_finish_into(&w->sorter, &w->rows, err);
+out:
+    return st;
 }
 
-/* A row of the next partition is the first that does not belong to this one. */
-static void keep_first(struct node *n, const struct datum *row)
+/* The incoming row begins a partition. Some of its values may lie in the row that began the one before. */
+static void keep_first(struct node *n)
 {
-    n->window->first =
-        copy_row(row, n_keys(n->plan->window.window) + n->plan->window.slots.n, n->window->spare);
+    struct window_run *w = n->window;
+    struct arena *mem = w->spare;
+
+    w->spare = w->first_mem;
+    w->first_mem = mem;
+    arena_reset(mem);
+    w->first = copy_row(w->incoming, width_of(n->plan), mem);
 }
 
 /* Where rows come in order, one partition is kept at a time. */
 static enum status read_partition(struct node *n, struct err *err)
 {
-    size_t n_partition = n->plan->window.window->n_partition;
     struct window_run *w = n->window;
-    struct arena *old = n->keep_mem;
-    struct datum *row = w->first;
+    const struct datum *first = w->first;
     enum status st = ST_OK;
 
-    n->keep_mem = w->spare;
-    w->spare = old;
-    arena_reset(old);
-    w->rows = (struct row_store){0};
+    buffer_clear(&w->rows);
+    buffer_clear(&w->groups);
     w->at = w->end = 0;
     w->first = NULL;
-    while (row != NULL && st == ST_OK) {
-        if (w->rows.n > 0 && !rows_equal(row, w->rows.rows[0], n_partition)) {
-            keep_first(n, row);
-            return ST_OK;
-        }
-        store_add(&w->rows, n->keep_mem, row);
-        if (w->rows.n == 1)
-            load(n, 0); /* a join below goes on from the slots that it has shown last */
-        st = read_row(n, &row, err);
-    }
+    if (first == NULL)
+        return ST_OK;
+    show(n, first); /* a join below goes on from the slots that it has shown last */
+    TRY(buffer_add(&w->rows, first, err));
+    while ((st = read_row(n, err)) == ST_OK &&
+           rows_equal(w->incoming, first, n->plan->window.window->n_partition))
+        TRY(buffer_add(&w->rows, w->incoming, err));
+    if (st == ST_OK)
+        keep_first(n);
+out:
     return st == ST_NOTFOUND ? ST_OK : st;
 }
 
@@ -391,10 +394,15 @@ static struct window_run *new_run(struct node *n)
 {
     const struct bx_window *window = n->plan->window.window;
     struct window_run *w = arena_zalloc(n->run->mem, sizeof *w);
+    size_t width = width_of(n->plan);
 
+    sorter_init(&w->sorter, n->run, node_keep(n), width, by_window, window);
+    buffer_init(&w->rows, n->run, n->keep_mem, width);
+    buffer_init(&w->groups, n->run, run_take(n->run), 1);
+    w->incoming = arena_alloc(n->run->mem, (width + 1) * sizeof *w->incoming);
     w->offset_mem = run_take(n->run);
+    w->first_mem = run_take(n->run);
     w->spare = run_take(n->run);
-    w->part_mem = run_take(n->run);
     w->scratch = run_take(n->run);
     w->calls = arena_zalloc(n->run->mem, window->n_calls * sizeof *w->calls);
     for (size_t i = 0; i < window->n_calls; i++) {
@@ -407,6 +415,15 @@ static struct window_run *new_run(struct node *n)
     return w;
 }
 
+void window_close(struct node *n)
+{
+    if (n->window == NULL)
+        return;
+    sorter_clear(&n->window->sorter);
+    buffer_clear(&n->window->rows);
+    buffer_clear(&n->window->groups);
+}
+
 static enum status start(struct node *n, struct err *err)
 {
     const struct bx_window *window = n->plan->window.window;
@@ -414,20 +431,16 @@ static enum status start(struct node *n, struct err *err)
     enum status st = ST_OK;
 
     n->window = w;
-    w->rows = (struct row_store){0};
+    window_close(n);
     w->at = w->end = 0;
     w->first = NULL;
     arena_reset(w->offset_mem);
-    arena_reset(w->spare);
-    (void)node_keep(n);
     for (size_t i = 0; i < window->n_calls; i++)
         TRY(frame_open(n, &w->calls[i], err));
     if (n->plan->window.sorted) {
-        struct datum *row;
-
-        st = read_row(n, &row, err);
+        st = read_row(n, err);
         if (st == ST_OK)
-            keep_first(n, row);
+            keep_first(n);
         if (st == ST_NOTFOUND)
             st = ST_OK;
     } else {
@@ -438,46 +451,65 @@ out:
     return st;
 }
 
-static void add_group(struct window_run *w, size_t at)
+static enum status add_group(struct window_run *w, size_t at, struct err *err)
 {
-    if ((w->n_groups & (w->n_groups - 1)) == 0) { /* there is always room for one more: the end */
-        size_t *grown = arena_alloc(w->part_mem, (2 * w->n_groups + 2) * sizeof *grown);
+    struct datum start = int_datum(TYPE_INT8, at);
 
-        if (w->n_groups > 0)
-            memcpy(grown, w->groups, w->n_groups * sizeof *grown);
-        w->groups = grown;
+    return buffer_add(&w->groups, &start, err);
+}
+
+/* The partition gets the row behind its end. ST_NOTFOUND: that belongs to the next one. */
+static enum status extend_partition(struct node *n, struct err *err)
+{
+    const struct bx_window *window = n->plan->window.window;
+    struct window_run *w = n->window;
+    size_t i = w->end, order = window->n_partition;
+    const struct datum *row, *before;
+    enum status st = ST_OK;
+
+    arena_reset(w->scratch);
+    TRY(buffer_read(&w->rows, i > w->begin ? i - 1 : i, w->scratch, &before, err));
+    TRY(buffer_read(&w->rows, i, w->scratch, &row, err));
+    if (!rows_equal(row, before, window->n_partition))
+        return ST_NOTFOUND;
+    if (i == w->begin || !rows_equal(row + order, before + order, window->n_order))
+        TRY(add_group(w, i, err));
+    if (window->n_order > 0 && !row[order].null) {
+        if (before[order].null)
+            w->ordered.from = i;
+        w->ordered.to = i + 1;
     }
-    w->groups[w->n_groups++] = at;
-    w->groups[w->n_groups] = at;
+    w->end++;
+    st = run_check(n->run, err);
+out:
+    return st;
 }
 
 /* The next partition, and its groups of peers. */
 static enum status enter_partition(struct node *n, struct err *err)
 {
-    const struct bx_window *window = n->plan->window.window;
     struct window_run *w = n->window;
-    struct datum **rows = w->rows.rows;
-    size_t i = w->at;
     enum status st = ST_OK;
 
-    arena_reset(w->part_mem);
+    buffer_clear(&w->groups);
     w->begin = w->at;
-    w->group = w->n_groups = 0;
-    for (; i < w->rows.n && rows_equal(rows[i], rows[w->begin], window->n_partition); i++) {
-        if (i == w->begin || !rows_equal(rows[i] + window->n_partition,
-                                         rows[i - 1] + window->n_partition, window->n_order))
-            add_group(w, i);
-        TRY(run_check(n->run, err));
-        TRY(check_budget(w->part_mem, err));
-    }
-    w->end = i;
-    w->groups[w->n_groups] = i;
-    for (size_t c = 0; c < window->n_calls; c++) {
+    w->ordered = w->peers = (struct stretch){w->at, w->at};
+    for (size_t c = 0; c < n->plan->window.window->n_calls; c++) {
         w->calls[c].known = false;
         w->calls[c].buckets = 0;
     }
-out:
-    return st;
+    while (st == ST_OK && w->end < w->rows.n)
+        st = extend_partition(n, err);
+    return st == ST_OK || st == ST_NOTFOUND ? add_group(w, w->end, err) : st;
+}
+
+static enum status enter_group(struct node *n, struct err *err)
+{
+    struct window_run *w = n->window;
+
+    w->group = w->at == w->begin ? 0 : w->group + 1;
+    w->peers.from = w->at;
+    return frame_group_start(n, w->group + 1, &w->peers.to, err);
 }
 
 enum status window_next(struct node *n, struct err *err)
@@ -495,15 +527,15 @@ enum status window_next(struct node *n, struct err *err)
         TRY(read_partition(n, err));
     if (w->rows.n == 0)
         return ST_NOTFOUND;
+    arena_reset(n->row_mem);
     if (w->at == w->end)
         TRY(enter_partition(n, err));
-    if (w->at == w->groups[w->group + 1])
-        w->group++;
-    arena_reset(n->row_mem);
+    if (w->at == w->peers.to)
+        TRY(enter_group(n, err));
     values = arena_alloc(n->row_mem, window->n_calls * sizeof *values);
     for (size_t i = 0; i < window->n_calls; i++)
         TRY(call_value(n, &w->calls[i], &values[i], err));
-    load(n, w->at++);
+    TRY(load(n, w->at++, n->row_mem, err));
     for (size_t i = 0; i < window->n_calls; i++)
         n->frame->slots[window->calls[i]->slot] = values[i];
 out:

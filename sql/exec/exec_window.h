@@ -29,27 +29,34 @@ struct over_run {
     struct datum value;
     int64_t buckets; /* ntile; 0: not asked yet in this partition */
     size_t first;    /* row that was asked for them */
+    size_t edges[2]; /* RANGE: where the frame of the row before began and ended */
 };
 
 /* A row that is kept: keys of the partition, keys of the order, then the slots. */
 struct window_run {
-    struct row_store rows;
-    size_t at;         /* the row to be shown */
-    size_t begin, end; /* its partition */
-    size_t *groups;    /* where each group of peers begins in the partition, and the end */
-    size_t n_groups;
-    size_t group;             /* that of the row */
+    struct sorter sorter;
+    struct row_buffer rows;
+    size_t at;                /* the row to be shown */
+    size_t begin, end;        /* its partition */
+    struct stretch ordered;   /* of that, the rows whose first key of the order is not NULL */
+    struct row_buffer groups; /* where each group of peers begins in the partition, and the end */
+    size_t group;             /* that of the row, */
+    struct stretch peers;     /* and its rows */
     struct arena *offset_mem; /* of the frames */
-    struct arena *part_mem, *scratch;
-    struct arena *spare; /* where rows come in order: keep_mem of the next partition, */
-    struct datum *first; /* and its first row, which has come already; or NULL */
+    struct arena *scratch;
+    struct datum *incoming; /* the row that the child shows */
+    /* Where rows come in order: the first one of the next partition, which has come already, or NULL; its arena; and that of the one before. */
+    struct datum *first;
+    struct arena *first_mem, *spare;
     struct over_run *calls;
 };
 
+/* The first row of group i of the partition; behind the last group, its end. */
+enum status frame_group_start(struct node *n, size_t i, size_t *out, struct err *err) MRD_CHECKED;
 /* Evaluates the offsets of a call's frame. 22004, 22013 */
 enum status frame_open(struct node *n, struct over_run *c, struct err *err) MRD_CHECKED;
 /* The rows of the frame of the row at hand. */
-enum status frame_rows(struct node *n, const struct over_run *c, struct framed *out,
+enum status frame_rows(struct node *n, struct over_run *c, struct framed *out,
                        struct err *err) MRD_CHECKED;
 
 #endif

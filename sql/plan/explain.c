@@ -336,6 +336,17 @@ static void print_reduced(struct printer *p, int depth, const struct node_stats 
     buf_fini(&text);
 }
 
+static void print_spilled(struct printer *p, int depth, const struct node_stats *s)
+{
+    struct buf text = {0};
+
+    if (s->bytes_spilled == 0)
+        return;
+    buf_printf(&text, "Spilled to Disk: %llukB", (unsigned long long)(s->bytes_spilled / 1024));
+    emit(p, depth, &text, true);
+    buf_fini(&text);
+}
+
 static void print_details(struct printer *p, int depth, const struct plan *n)
 {
     if (n->kind == PLAN_SCAN)
@@ -358,6 +369,7 @@ static void print_details(struct printer *p, int depth, const struct plan *n)
         return;
     print_conds(p, depth, "Filter Sent to Leader: ", n->filter, p->stats[n->id].n_sent);
     print_reduced(p, depth, &p->stats[n->id]);
+    print_spilled(p, depth, &p->stats[n->id]);
     print_reads(p, depth, &p->stats[n->id]);
 }
 

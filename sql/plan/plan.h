@@ -253,6 +253,7 @@ struct node_stats {
     size_t n_sent; /* of the filters: they went along to a leader on another node */
     uint64_t
         n_reduced; /* of an aggregate: rows that came in summaries, made where their tablets are */
+    uint64_t bytes_spilled; /* to the temporary file, by the node itself */
     /* What the node has read or locked itself, without its children. */
     group_id tablets[EXPLAIN_TABLETS_MAX];
     size_t n_tablets;

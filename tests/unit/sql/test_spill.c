@@ -1,4 +1,4 @@
-/* Sorts, groups and joins that need more memory than their statement has: the answers are those of a statement with enough. */
+/* Statements that need more memory than they have: the answers are those of PostgreSQL, or of a statement with enough. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -62,6 +62,79 @@ static void expect_same(struct small *m, const char *sql, size_t least)
     if (strcmp(got, want) != 0)
         fail_msg("%s\n--- wanted %zu bytes, got %zu: %.200s", sql, strlen(want), strlen(got), got);
     free(want);
+}
+
+/* A query, and a node of its plan that has to use the disk. */
+struct spilling {
+    const char *node;
+    const char *query;
+    const char *digest; /* what PostgreSQL 15 answers to DIGEST */
+};
+
+#define DIGEST "SELECT sum(('x' || left(md5(r::text), 8))::bit(32)::int) FROM (%s) r"
+
+/* Does EXPLAIN ANALYZE say of a node with this title that it has spilled? Its details end where the next node begins. */
+static bool has_spilled(const char *plan, const char *node)
+{
+    for (const char *at = plan; (at = strstr(at, node)) != NULL; at++) {
+        const char *spilled = strstr(at, "Spilled to Disk"), *next = strstr(at, "->");
+
+        if (spilled != NULL && (next == NULL || spilled < next))
+            return true;
+    }
+    return false;
+}
+
+static void expect_spilling(struct small *m, const struct spilling *cases, size_t n)
+{
+    char sql[1000];
+
+    for (const struct spilling *c = cases; c < cases + n; c++) {
+        const char *plan;
+
+        (void)snprintf(sql, sizeof sql, DIGEST, c->query);
+        expect_in(m->t, m->s, sql, c->digest);
+        (void)snprintf(sql, sizeof sql, "EXPLAIN ANALYZE %s", c->query);
+        plan = sqltest_run(m->t, m->s, sql);
+        if (!has_spilled(plan, c->node))
+            fail_msg("%s\n--- no %s has spilled:\n%s", c->query, c->node, plan);
+    }
+}
+
+static void windows_read_partitions_from_disk(void **state)
+{
+    static const struct spilling cases[] = {
+        {"WindowAgg",
+         "SELECT id, row_number() OVER o, ntile(7) OVER o, lag(s, 2500) OVER o, lead(w, k % 50) "
+         "OVER o FROM big WINDOW o AS (ORDER BY k)",
+         "147465344698"},
+        {"WindowAgg",
+         "SELECT id, rank() OVER o, dense_rank() OVER o, (cume_dist() OVER o * 1e4)::int, sum(n) "
+         "OVER o FROM big WINDOW o AS (PARTITION BY id % 2 ORDER BY n DESC)",
+         "18564961932"},
+        /* These rows come in order. */
+        {"WindowAgg",
+         "SELECT w, max(s) OVER (), min(k) OVER (ORDER BY id ROWS 3 PRECEDING), sum(k) OVER (ORDER "
+         "BY id RANGE BETWEEN 2000 PRECEDING AND 9 FOLLOWING) FROM big",
+         "52999530360"},
+        {"WindowAgg",
+         "SELECT id, count(*) OVER (o RANGE BETWEEN 1 FOLLOWING AND 2.5 FOLLOWING), sum(k) OVER (o "
+         "GROUPS BETWEEN 300 PRECEDING AND 2 FOLLOWING), sum(k) OVER (o RANGE CURRENT ROW EXCLUDE "
+         "CURRENT ROW) FROM big WINDOW o AS (ORDER BY n DESC)",
+         "-79272217047"},
+        {"WindowAgg",
+         "SELECT id, first_value(s) OVER o, last_value(s) OVER o, nth_value(n, 3) OVER o FROM big "
+         "WINDOW o AS (ORDER BY k GROUPS BETWEEN 2 PRECEDING AND UNBOUNDED FOLLOWING EXCLUDE "
+         "GROUP)",
+         "-73428220122"},
+        /* Few rows fit, so runs are merged in several passes. */
+        {"Sort",
+         "SELECT row_number() OVER (), left(x, 9) FROM (SELECT repeat(k || ' ', 4000) x FROM big "
+         "WHERE id <= 300 ORDER BY 1 OFFSET 0) sorted",
+         "-13142726429"},
+    };
+
+    expect_spilling(*state, cases, sizeof cases / sizeof *cases);
 }
 
 static void sorts_go_on_on_disk(void **state)
@@ -275,6 +348,7 @@ static void no_directory_no_room(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(windows_read_partitions_from_disk),
         cmocka_unit_test(sorts_go_on_on_disk),
         cmocka_unit_test(groups_have_their_turns),
         cmocka_unit_test(set_operations_have_their_turns),
