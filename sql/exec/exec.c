@@ -270,6 +270,14 @@ static enum status metered_next(struct node *n, struct node_stats *s, struct err
     return st;
 }
 
+/* EXPLAIN shows no projection: what the subqueries of one spill counts for the node below. */
+static const struct plan *shown_as(const struct plan *p)
+{
+    while (p->kind == PLAN_PROJECT)
+        p = p->child;
+    return p;
+}
+
 static enum status measured_next(struct node *n, struct err *err)
 {
     struct node_stats *s = &n->run->o.stats[n->plan->id];
@@ -277,7 +285,7 @@ static enum status measured_next(struct node *n, struct err *err)
     int64_t start = mono_now();
     enum status st;
 
-    n->run->measured = s;
+    n->run->measured = &n->run->o.stats[shown_as(n->plan)->id];
     st = metered_next(n, s, err);
     n->run->measured = outer;
     s->ns += mono_now() - start;
@@ -330,10 +338,10 @@ void node_close(struct node *n)
         window_close(n);
     if (n->plan->kind == PLAN_HASHJOIN)
         hashjoin_close(n);
-    if (n->plan->kind == PLAN_AGG) {
-        turns_free(&n->agg.turns);
-        turns_free(&n->agg.late);
-    }
+    if (n->plan->kind == PLAN_AGG)
+        agg_close(n);
+    if (n->plan->kind == PLAN_CALLS || n->plan->kind == PLAN_PROJECT_SET)
+        calls_close(n);
     if (n->plan->kind == PLAN_DISTINCT)
         turns_free(&n->distinct.turns);
     if (n->plan->kind == PLAN_QUERY)
@@ -346,6 +354,8 @@ void node_close(struct node *n)
     if (n->plan->kind == PLAN_DML) {
         block_close(n->dml.source);
         spill_free(n->dml.met);
+        buffer_clear(&n->dml.merged);
+        row_map_clear(&n->dml.touched);
     }
     node_close(n->child);
     node_close(n->inner);
@@ -505,8 +515,7 @@ void run_close(struct run *r)
     if (r == NULL)
         return;
     block_close(r->root);
-    for (unsigned i = 0; i < r->o.bound->n_subqueries; i++)
-        block_close(r->subs[i].block);
+    subqueries_close(r);
     with_close(r);
     foreign_free(r->foreign);
     if (r->view != 0) {

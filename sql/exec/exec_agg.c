@@ -3,6 +3,9 @@
  *
  * Where memory is short the rows of new groups wait for another turn. If aggregates grow with their rows, those of the groups at hand wait as well: such
  * late rows are added a few groups at a time, in memory that is free again when these have been shown.
+ *
+ * A group that grows alone, because it is the only one or has many late rows, may be larger than memory: it has sorters for ORDER BY, and for
+ * those values of DISTINCT that find no room in its hash table.
  */
 #include "base/check.h"
 #include "sql/exec/exec_partial.h"
@@ -15,6 +18,8 @@ struct agg_cell {
     void *state;
     struct hash_table *seen;  /* DISTINCT: arguments met */
     struct row_store ordered; /* ORDER BY: order keys, then arguments */
+    struct sorter *sorter;    /* takes these rows instead; NULL: the group does not grow alone */
+    bool seen_is_full;        /* arguments that it lacks are sorted, too, and told apart then */
 };
 
 struct agg_group {
@@ -24,19 +29,22 @@ struct agg_group {
     struct agg_cell cells[];
 };
 
-/* True if DISTINCT has met these arguments before. */
-static bool met_before(const struct bx_agg *a, struct agg_cell *cell, const struct datum *args,
-                       struct arena *mem)
+/* True if DISTINCT knows that it has met these arguments before. */
+static bool met_before(const struct node *n, const struct bx_agg *a, struct agg_cell *cell,
+                       const struct datum *args, struct arena *mem)
 {
     uint64_t hash = row_hash(args, a->n_args);
-    size_t pos = 0;
+    size_t pos = 0, for_result = a->n_order > 0 ? mem->used : 0;
 
     if (cell->seen == NULL)
         cell->seen = hash_new(mem, a->n_args);
     hash_grow_in(cell->seen, mem);
     if (hash_find(cell->seen, args, hash, &pos) != NULL)
         return true;
-    (void)hash_add(cell->seen, copy_row(args, a->n_args, mem), hash);
+    cell->seen_is_full |=
+        cell->sorter != NULL && spill_wanted(n->run, mem, hash_growth(cell->seen) + for_result);
+    if (!cell->seen_is_full)
+        (void)hash_add(cell->seen, copy_row(args, a->n_args, mem), hash);
     return false;
 }
 
@@ -44,20 +52,60 @@ static enum status keep_ordered(const struct bx_agg *a, struct agg_cell *cell,
                                 const struct datum *args, const struct eval *ev, struct arena *mem,
                                 struct err *err)
 {
-    struct datum *row = arena_alloc(mem, (a->n_order + a->n_args) * sizeof *row);
+    size_t width = a->n_order + a->n_args;
+    struct datum *row = arena_alloc(ev->mem, width * sizeof *row);
+    enum status st = ST_OK;
 
-    for (size_t i = 0; i < a->n_order; i++) {
-        enum status st = bx_eval(a->order[i].key, ev, &row[i], err);
+    for (size_t i = 0; i < a->n_order; i++)
+        TRY(bx_eval(a->order[i].key, ev, &row[i], err));
+    memcpy(row + a->n_order, args, a->n_args * sizeof *row);
+    if (cell->sorter != NULL)
+        return sorter_add(cell->sorter, row, err);
+    store_add(&cell->ordered, mem, copy_row(row, width, mem));
+out:
+    return st;
+}
 
-        if (st != ST_OK)
-            return st;
-        if (!row[i].null)
-            row[i] = datum_copy(&row[i], mem);
+/* With DISTINCT the arguments count as well, so that equal ones meet. */
+static int by_order(const void *arg, const struct datum *x, const struct datum *y)
+{
+    const struct bx_agg *a = arg;
+    size_t n = a->n_order + (a->distinct ? a->n_args : 0);
+
+    for (size_t i = 0; i < n; i++) {
+        const struct bx_sort *s = i < a->n_order ? &a->order[i] : NULL;
+        int c = datum_order(&x[i], &y[i], s != NULL && s->desc, s != NULL && s->nulls_first);
+
+        if (c != 0)
+            return c;
     }
-    for (size_t i = 0; i < a->n_args; i++)
-        row[a->n_order + i] = args[i].null ? args[i] : datum_copy(&args[i], mem);
-    store_add(&cell->ordered, mem, row);
-    return ST_OK;
+    return 0;
+}
+
+/* The node's sorters are this group's until it has been shown. */
+static enum status grow_alone(struct node *n, struct agg_group *g, struct err *err)
+{
+    const struct query *q = n->plan->agg.query;
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < q->n_aggs; i++) {
+        const struct bx_agg *a = q->aggs[i];
+        struct agg_cell *cell = &g->cells[i];
+
+        if (!a->distinct && a->n_order == 0)
+            continue;
+        if (n->agg.sorters == NULL)
+            n->agg.sorters = arena_zalloc(n->run->mem, q->n_aggs * sizeof *n->agg.sorters);
+        cell->sorter = &n->agg.sorters[i];
+        if (cell->sorter->mem == NULL)
+            sorter_init(cell->sorter, n->run, run_take(n->run), a->n_order + a->n_args, by_order,
+                        a);
+        sorter_clear(cell->sorter);
+        for (size_t k = 0; k < cell->ordered.n; k++)
+            TRY(sorter_add(cell->sorter, cell->ordered.rows[k], err));
+    }
+out:
+    return st;
 }
 
 static enum status advance(struct node *n, const struct bx_agg *a, struct agg_cell *cell,
@@ -76,9 +124,9 @@ static enum status advance(struct node *n, const struct bx_agg *a, struct agg_ce
         TRY(bx_eval_typed(a->args[i], &ev, &args[i], err));
     if (a->n_args > 0 && args[0].null && !a->agg->lax)
         return ST_OK;
-    if (a->distinct && met_before(a, cell, args, mem))
+    if (a->distinct && met_before(n, a, cell, args, mem))
         return ST_OK;
-    if (a->n_order > 0)
+    if (a->n_order > 0 || cell->seen_is_full)
         return keep_ordered(a, cell, args, &ev, mem, err);
     TRY(agg_step(a->agg, n->run->o.env, cell->state, args, mem, err));
 out:
@@ -120,7 +168,7 @@ static bool groups_grow(const struct query *q)
 
     for (size_t i = 0; i < q->n_aggs; i++)
         grow |= q->aggs[i]->distinct || q->aggs[i]->n_order > 0 || q->aggs[i]->agg->in_order;
-    return grow && q->n_group_keys > 0;
+    return grow && (q->n_group_keys > 0 || q->n_sets > 0);
 }
 
 /* A group's key is its keys, and behind them the number of its grouping set if there are any. */
@@ -306,16 +354,16 @@ static enum status add_next(struct node *n, struct datum *key, struct err *err)
     return add_row(n, key, err);
 }
 
-/* Without keys there is always a group. */
+/* A grouping set without keys always has a group. */
 static void add_empty(struct node *n)
 {
     const struct query *q = n->plan->agg.query;
-    size_t width = width_of(q), n_sets = q->n_sets > 0 ? q->n_sets : 1;
+    size_t width = width_of(q);
 
-    for (size_t s = 0; s < n_sets; s++) {
-        struct datum *key = arena_alloc(n->keep_mem, (width + 1) * sizeof *key);
+    for (size_t s = 0; s < q->n_sets; s++) {
+        struct datum *key = arena_alloc(n->keep_mem, width * sizeof *key);
 
-        if (q->n_sets > 0 ? q->sets[s] != 0 : q->n_group_keys > 0)
+        if (q->sets[s] != 0)
             continue;
         for (size_t i = 0; i < q->n_group_keys; i++)
             key[i] = datum_null(q->group_keys[i]->type);
@@ -338,6 +386,8 @@ static enum status collect(struct node *n, struct err *err)
     turns_free(&n->agg.late);
     if (n->agg.late_mem != NULL)
         arena_reset(n->agg.late_mem);
+    if (width == 0)
+        TRY(grow_alone(n, add_group(n, key, row_hash(key, 0)), err));
     while ((st = next_row(n, err)) == ST_OK)
         TRY(add_next(n, key, err));
     if (st != ST_NOTFOUND)
@@ -366,6 +416,7 @@ static enum status collect_late(struct node *n, struct err *err)
             g->state = GROUP_TAKES_LATE_ROWS;
             g->next = n->agg.completed;
             n->agg.completed = g;
+            TRY(few ? ST_OK : grow_alone(n, g, err));
         }
         arena_reset(n->row_mem);
         TRY(run_check(n->run, err));
@@ -406,35 +457,72 @@ out:
     return st;
 }
 
-static int by_order(const void *arg, const struct datum *x, const struct datum *y)
+/* row: one that was kept to be sorted. */
+static enum status step_sorted(struct node *n, const struct bx_agg *a, struct agg_cell *cell,
+                               const struct datum *row, struct err *err)
 {
-    const struct bx_agg *agg = arg;
+    enum status st = ST_OK;
 
-    for (size_t i = 0; i < agg->n_order; i++) {
-        int c = datum_order(&x[i], &y[i], agg->order[i].desc, agg->order[i].nulls_first);
-
-        if (c != 0)
-            return c;
-    }
-    return 0;
+    TRY(agg_step(a->agg, n->run->o.env, cell->state, row + a->n_order, n->row_mem, err));
+    TRY(run_check(n->run, err));
+    TRY(check_budget(n->row_mem, err));
+out:
+    return st;
 }
 
-static enum status finish(struct node *n, const struct bx_agg *a, struct agg_cell *cell,
-                          struct datum *out, struct err *err)
+static enum status drain_ordered(struct node *n, const struct bx_agg *a, struct agg_cell *cell,
+                                 struct err *err)
 {
     enum status st = ST_OK;
 
     if (cell->ordered.n > 1)
         TRY(rows_sort(n->run, &cell->ordered, by_order, a, n->row_mem, err));
-    for (size_t i = 0; i < cell->ordered.n; i++) {
-        TRY(agg_step(a->agg, n->run->o.env, cell->state, cell->ordered.rows[i] + a->n_order,
-                     n->row_mem, err));
-        TRY(run_check(n->run, err));
-        TRY(check_budget(n->row_mem, err));
-    }
-    TRY(agg_final(a->agg, n->run->o.env, cell->state, n->row_mem, out, err));
+    for (size_t i = 0; i < cell->ordered.n; i++)
+        TRY(step_sorted(n, a, cell, cell->ordered.rows[i], err));
 out:
     return st;
+}
+
+static enum status drain_sorter(struct node *n, const struct bx_agg *a, struct agg_cell *cell,
+                                struct err *err)
+{
+    struct sorter *s = cell->sorter;
+    struct arena *last_mem = run_pool_take(n->run->o.pool);
+    const struct datum *row, *last = NULL;
+    enum status st = ST_OK;
+
+    TRY(sorter_make_room(s, s->mem->used, err)); /* the result may be as large as the rows */
+    TRY(sorter_finish(s, err));
+    while ((st = sorter_next(s, &row, err)) == ST_OK) {
+        if (last != NULL && rows_equal(last, row + a->n_order, a->n_args))
+            continue;
+        TRY(step_sorted(n, a, cell, row, err));
+        if (cell->seen_is_full) {
+            arena_reset(last_mem);
+            last = copy_row(row + a->n_order, a->n_args, last_mem);
+        }
+    }
+out:
+    run_pool_give(n->run->o.pool, last_mem);
+    sorter_clear(s);
+    return st == ST_NOTFOUND ? ST_OK : st;
+}
+
+static enum status finish(struct node *n, const struct bx_agg *a, struct agg_cell *cell,
+                          struct datum *out, struct err *err)
+{
+    enum status st =
+        cell->sorter != NULL ? drain_sorter(n, a, cell, err) : drain_ordered(n, a, cell, err);
+
+    return st == ST_OK ? agg_final(a->agg, n->run->o.env, cell->state, n->row_mem, out, err) : st;
+}
+
+void agg_close(struct node *n)
+{
+    turns_free(&n->agg.turns);
+    turns_free(&n->agg.late);
+    for (size_t i = 0; n->agg.sorters != NULL && i < n->plan->agg.query->n_aggs; i++)
+        sorter_clear(&n->agg.sorters[i]);
 }
 
 enum status agg_next(struct node *n, struct err *err)

@@ -80,6 +80,18 @@ out:
     return st;
 }
 
+enum status buffer_flush(struct row_buffer *b, struct err *err)
+{
+    enum status st = ST_OK;
+
+    if (b->rest != NULL) {
+        TRY(spill_flush(b->offsets, err));
+        TRY(spill_flush(b->rest, err));
+    }
+out:
+    return st;
+}
+
 static enum status read_rest(struct row_buffer *b, size_t i, struct arena *mem,
                              const struct datum **out, struct err *err)
 {

@@ -38,6 +38,8 @@ void buffer_clear(struct row_buffer *b);
 
 /* Copies the row. 53100, 53200, 58030 */
 enum status buffer_add(struct row_buffer *b, const struct datum *row, struct err *err) MRD_CHECKED;
+/* Until another row is added, reading writes nothing: it cannot find the disk full. */
+enum status buffer_flush(struct row_buffer *b, struct err *err) MRD_CHECKED;
 /* Row i < b->n. One from disk is read into mem; it is good until that is reset, or the buffer cleared. */
 enum status buffer_read(struct row_buffer *b, size_t i, struct arena *mem, const struct datum **out,
                         struct err *err) MRD_CHECKED;

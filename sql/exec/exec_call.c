@@ -7,9 +7,31 @@
 struct call_run {
     const struct bx *call;
     struct rows_state state; /* of a built-in function that gives rows */
-    struct row_store rows;   /* of all others: they are there at once */
+    struct row_buffer rows;  /* of all others: they are there at once */
     size_t at;
 };
+
+/* The node has so many calls; they are made when it first runs. */
+static void open_calls(struct node *n, size_t count)
+{
+    if (n->calls.items != NULL)
+        return;
+    n->calls.items = arena_zalloc(n->run->mem, (count + 1) * sizeof *n->calls.items);
+    n->calls.n_items = count;
+}
+
+void calls_close(struct node *n)
+{
+    for (size_t i = 0; i < n->calls.n_items; i++)
+        buffer_clear(&n->calls.items[i].rows);
+}
+
+static struct row_buffer *rows_of(struct node *n, struct call_run *c)
+{
+    if (c->rows.mem == NULL)
+        buffer_init(&c->rows, n->run, run_take(n->run), 1);
+    return &c->rows;
+}
 
 /* The arguments are kept: the rows may be pieces of them. *out_null: one is NULL. */
 static enum status keep_args(struct node *n, const struct bx *call, struct datum **out,
@@ -38,17 +60,17 @@ static enum status call_start(struct node *n, const struct bx *call, struct call
     bool null;
     enum status st = ST_OK;
 
-    *out = (struct call_run){.call = call};
+    buffer_clear(&out->rows);
+    *out = (struct call_run){.call = call, .rows = out->rows};
     if (!bx_gives_rows(call)) {
         TRY(bx_eval_typed(call, &ev, &value, err));
-        store_add(&out->rows, node_keep(n), copy_row(&value, 1, node_keep(n)));
-        return ST_OK;
+        return buffer_add(rows_of(n, out), &value, err);
     }
     TRY(keep_args(n, call, &args, &null, err));
     if (null && !call->func.func->lax)
         return ST_OK;
     if (call->func.func->routine != NULL)
-        return routine_rows(call->func.func, ev.env, args, node_keep(n), &out->rows, err);
+        return routine_rows(call->func.func, ev.env, args, rows_of(n, out), err);
     out->state = (struct rows_state){.func = call->func.func,
                                      .env = ev.env,
                                      .args = args,
@@ -68,8 +90,11 @@ static enum status call_next(struct node *n, struct call_run *c, struct datum *o
         st = c->state.func->next(&c->state, n->row_mem, out, err);
         c->state.n_rows++;
     } else if (c->at < c->rows.n) {
-        *out = *c->rows.rows[c->at++];
-        st = ST_OK;
+        const struct datum *row;
+
+        st = buffer_read(&c->rows, c->at++, n->row_mem, &row, err);
+        if (st == ST_OK)
+            *out = *row;
     }
     *io_any |= st == ST_OK;
     if (st != ST_NOTFOUND)
@@ -87,7 +112,7 @@ static enum status calls_start(struct node *n, struct err *err)
     enum status st = ST_OK;
 
     arena_reset(n->row_mem);
-    n->calls.items = arena_alloc(node_keep(n), r->n_calls * sizeof *n->calls.items);
+    open_calls(n, r->n_calls);
     n->calls.n_rows = 0;
     for (size_t i = 0; i < r->n_calls; i++)
         TRY(call_start(n, r->calls[i], &n->calls.items[i], err));
@@ -147,7 +172,7 @@ static enum status set_start(struct node *n, struct err *err)
 
     TRY(node_next(n->child, err));
     arena_reset(node_keep(n));
-    n->calls.items = arena_alloc(node_keep(n), all->n * sizeof *n->calls.items);
+    open_calls(n, all->n);
     for (size_t i = 0; i < all->n; i++) {
         if (all->items[i].level == n->plan->set.level)
             TRY(call_start(n, all->items[i].call, &n->calls.items[i], err));

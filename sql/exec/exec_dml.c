@@ -617,25 +617,16 @@ out:
 
 /* UPDATE and DELETE */
 
-/* A row met twice through a join is changed once. */
-static bool met_before(struct node *n, const struct datum *row)
+enum status dml_touch(struct node *n, const struct datum *row, bool *out_first, struct err *err)
 {
     const struct index *pk = &dml_of(n)->table->indexes[0];
-    struct datum *key = arena_alloc(n->keep_mem, (pk->n_parts + 1) * sizeof *key);
-    uint64_t hash;
-    size_t pos = 0;
+    struct datum *key = arena_alloc(n->row_mem, (pk->n_parts + 1) * sizeof *key);
 
-    if (n->child->plan->kind == PLAN_SCAN)
-        return false;
+    if (n->dml.touched.mem == NULL)
+        row_map_init(&n->dml.touched, n->run, run_take(n->run), pk->n_parts, 0);
     for (size_t i = 0; i < pk->n_parts; i++)
-        key[i] = datum_copy(&row[pk->parts[i].column], n->keep_mem);
-    if (n->dml.touched == NULL)
-        n->dml.touched = hash_new(n->keep_mem, pk->n_parts);
-    hash = row_hash(key, pk->n_parts);
-    if (hash_find(n->dml.touched, key, hash, &pos) != NULL)
-        return true;
-    (void)hash_add(n->dml.touched, key, hash);
-    return false;
+        key[i] = row[pk->parts[i].column];
+    return row_map_add_new(&n->dml.touched, key, out_first, err);
 }
 
 void keep_datums(struct datum *to, const struct datum *from, size_t n, struct arena *mem)
@@ -658,9 +649,12 @@ static enum status collect_targets(struct node *n, struct err *err)
     while ((st = node_next(n->child, err)) == ST_OK) {
         struct datum *fresh = n->frame->slots + d->new_slot;
         struct datum *kept;
+        bool first = true;
 
         arena_reset(n->row_mem);
-        if (met_before(n, dml_target_row(n)))
+        if (n->child->plan->kind != PLAN_SCAN) /* a row met twice through a join is changed once */
+            TRY(dml_touch(n, dml_target_row(n), &first, err));
+        if (!first)
             continue;
         if (d->kind == DML_UPDATE)
             TRY(dml_updated_row(n, d->values, fresh, err));
@@ -673,7 +667,7 @@ static enum status collect_targets(struct node *n, struct err *err)
         for (size_t i = 0; i < joined->n; i++)
             keep_datums(&kept[2 * width + i], &n->frame->slots[joined->slots[i]], 1, n->keep_mem);
         store_add(&n->dml.rows, n->keep_mem, kept);
-        if (n->child->plan->kind == PLAN_SCAN && spill_wanted(n->run, n->keep_mem, 0))
+        if (spill_wanted(n->run, n->keep_mem, 0))
             TRY(put_aside(n, err));
         TRY(check_budget(n->keep_mem, err));
     }

@@ -42,24 +42,16 @@ static enum status choose(struct node *n, const struct merge_action **out, struc
 /* The outcome must not hang on the order of the source's rows. */
 static enum status touch_once(struct node *n, const struct datum *row, struct err *err)
 {
-    const struct index *pk = &n->plan->dml.dml->table->indexes[0];
-    struct datum *key = arena_alloc(n->keep_mem, (pk->n_parts + 1) * sizeof *key);
-    uint64_t hash;
-    size_t pos = 0;
+    bool first;
+    enum status st = dml_touch(n, row, &first, err);
 
-    for (size_t i = 0; i < pk->n_parts; i++)
-        key[i] = datum_copy(&row[pk->parts[i].column], n->keep_mem);
-    if (n->dml.touched == NULL)
-        n->dml.touched = hash_new(n->keep_mem, pk->n_parts);
-    hash = row_hash(key, pk->n_parts);
-    if (hash_find(n->dml.touched, key, hash, &pos) != NULL) {
+    if (st == ST_OK && !first) {
         (void)err_set(err, ST_REJECT, SQLSTATE_CARDINALITY_VIOLATION,
                       "MERGE command cannot affect row a second time");
         return err_hint(err,
                         "Ensure that not more than one source row matches any one target row.");
     }
-    (void)hash_add(n->dml.touched, key, hash);
-    return ST_OK;
+    return st;
 }
 
 static enum status collect_one(struct node *n, struct err *err)
@@ -79,13 +71,13 @@ static enum status collect_one(struct node *n, struct err *err)
         TRY(touch_once(n, old, err));
     if (a->act == MERGE_UPDATE)
         TRY(dml_updated_row(n, a->values, fresh, err));
-    kept = arena_alloc(n->keep_mem, kept_width(d) * sizeof *kept);
-    keep_datums(kept, old, width, n->keep_mem);
-    if (a->act != MERGE_DELETE)
-        keep_datums(kept + width, fresh, width, n->keep_mem);
-    kept[2 * width].i = a->act;
-    store_add(&n->dml.rows, n->keep_mem, kept);
-    TRY(check_budget(n->keep_mem, err));
+    kept = arena_alloc(n->row_mem, kept_width(d) * sizeof *kept);
+    for (size_t i = 0; i < width; i++) {
+        kept[i] = old[i];
+        kept[width + i] = a->act == MERGE_DELETE ? datum_null(TYPE_UNKNOWN) : fresh[i];
+    }
+    kept[2 * width] = (struct datum){.type = TYPE_INT4, .i = a->act};
+    TRY(buffer_add(&n->dml.merged, kept, err));
 out:
     return st;
 }
@@ -94,8 +86,7 @@ static enum status collect(struct node *n, struct err *err)
 {
     enum status st;
 
-    n->dml.rows = (struct row_store){0};
-    (void)node_keep(n);
+    buffer_init(&n->dml.merged, n->run, node_keep(n), kept_width(n->plan->dml.dml));
     while ((st = node_next(n->child, err)) == ST_OK) {
         arena_reset(n->row_mem);
         TRY(run_check(n->run, err));
@@ -133,10 +124,13 @@ enum status dml_merge_next(struct node *n, struct err *err)
         n->dml.at = 0;
         n->started = true;
     }
-    while (n->dml.at < n->dml.rows.n) {
+    while (n->dml.at < n->dml.merged.n) {
+        const struct datum *kept;
+
         arena_reset(n->row_mem);
         TRY(run_check(n->run, err));
-        TRY(carry_out(n, n->dml.rows.rows[n->dml.at++], err));
+        TRY(buffer_read(&n->dml.merged, n->dml.at++, n->row_mem, &kept, err));
+        TRY(carry_out(n, kept, err));
     }
     st = ST_NOTFOUND;
 out:

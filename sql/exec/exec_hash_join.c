@@ -1,18 +1,24 @@
 /*
  * Joins by a hash table of all inner rows. Where these find no room in memory, the rows of both sides go to disk, in parts by the hash of their keys, and each
- * part is joined by itself: rows then come in another order, so not where somebody counts on it.
+ * part is joined by itself: rows then come in another order, so not where somebody counts on it. There, and where parts cannot help (no keys, or too
+ * many rows of one key), the table itself moves to disk.
  */
 #include <stdlib.h>
 
 #include "base/check.h"
 #include "sql/exec/exec_spill.h"
 
-enum { PARTS = 64, PART_SHIFT = 58 };
+enum {
+    PARTS = 64,
+    PART_SHIFT = 58,
+    FILTER_WASTE =
+        4096 /* bytes that the filter may leave behind while one outer row meets inner ones */
+};
 
 struct join_parts {
     struct spill *inner[PARTS], *outer[PARTS];
-    size_t at;              /* the one that is joined */
-    struct arena outer_mem; /* of its row at hand */
+    size_t at;            /* the one that is joined */
+    struct arena row_mem; /* of its row at hand */
 };
 
 static bool keeps_one_side(const struct plan *p)
@@ -66,7 +72,7 @@ void join_take_row(const struct node *n, const struct slot_set *set, struct datu
 
 /* Parts on disk */
 
-void hashjoin_close(struct node *n)
+static void free_parts(struct node *n)
 {
     struct join_parts *parts = n->hash.parts;
 
@@ -76,9 +82,15 @@ void hashjoin_close(struct node *n)
         spill_free(parts->inner[i]);
         spill_free(parts->outer[i]);
     }
-    arena_fini(&parts->outer_mem);
+    arena_fini(&parts->row_mem);
     free(parts);
     n->hash.parts = NULL;
+}
+
+void hashjoin_close(struct node *n)
+{
+    free_parts(n);
+    row_map_clear(&n->hash.table);
 }
 
 static enum status put_part(struct node *n, struct spill **parts, uint64_t hash, size_t width,
@@ -102,12 +114,14 @@ static enum status begin_parts(struct node *n, struct err *err)
     enum status st = ST_OK;
 
     n->hash.parts = xcalloc(1, sizeof *n->hash.parts);
-    arena_init_shared(&n->hash.parts->outer_mem, pool->budget, &pool->held);
-    for (size_t i = 0; i < hash_count(n->hash.table); i++) {
-        const struct hash_entry *e = hash_at(n->hash.table, i);
+    arena_init_shared(&n->hash.parts->row_mem, pool->budget, &pool->held);
+    for (size_t i = 0; i < n->hash.table.n; i++) {
+        struct hash_entry *e;
 
+        TRY(row_map_at(&n->hash.table, i, &e, err));
         TRY(put_part(n, n->hash.parts->inner, e->hash, width, e->payload, err));
     }
+    row_map_clear(&n->hash.table);
 out:
     return st;
 }
@@ -125,12 +139,14 @@ static void note_asked(struct node *n, bool null)
     n->hash.met_null |= null;
 }
 
-static void new_table(struct node *n)
+static void prepare(struct node *n)
 {
-    size_t width = n->plan->join.n_keys;
+    const struct plan *p = n->plan;
+    size_t width = p->join.inner_slots.n + p->join.outer_slots.n;
 
-    n->hash.table = hash_new(node_keep(n), width);
-    n->hash.key = arena_alloc(n->keep_mem, (width + 1) * sizeof *n->hash.key);
+    row_map_init(&n->hash.table, n->run, node_keep(n), p->join.n_keys, p->join.inner_slots.n);
+    n->hash.key = arena_alloc(n->run->mem, (p->join.n_keys + 1) * sizeof *n->hash.key);
+    n->hash.row = arena_alloc(n->run->mem, (width + 1) * sizeof *n->hash.row);
 }
 
 /* The inner row that the frame shows. One with a NULL key is only kept where all inner rows are wanted, under a key that nobody asks for. */
@@ -139,8 +155,6 @@ static enum status add_inner(struct node *n, struct err *err)
     const struct plan *p = n->plan;
     const struct slot_set *set = &p->join.inner_slots;
     size_t width = p->join.n_keys;
-    struct hash_entry *e;
-    struct datum *row;
     uint64_t hash;
     bool null;
     enum status st = ST_OK;
@@ -152,13 +166,10 @@ static enum status add_inner(struct node *n, struct err *err)
     if (null && !keeps_inner(p))
         return ST_OK;
     hash = row_hash(n->hash.key, width);
-    if (n->hash.parts != NULL && !n->started) {
-        row = copy_slots(n->frame->slots, set->slots, set->n, n->row_mem);
-        return put_part(n, n->hash.parts->inner, hash, set->n, row, err);
-    }
-    e = hash_add(n->hash.table, copy_row(n->hash.key, width, n->keep_mem), hash);
-    e->payload = copy_slots(n->frame->slots, set->slots, set->n, n->keep_mem);
-    TRY(check_budget(n->keep_mem, err));
+    join_take_row(n, set, n->hash.row);
+    if (n->hash.parts != NULL && !n->started)
+        return put_part(n, n->hash.parts->inner, hash, set->n, n->hash.row, err);
+    TRY(row_map_add(&n->hash.table, n->hash.key, hash, n->hash.row, err));
     st = run_check(n->run, err);
 out:
     return st;
@@ -172,44 +183,46 @@ static enum status part_outer(struct node *n, struct err *err)
     enum status st;
 
     while ((st = node_next(n->child, err)) == ST_OK) {
-        struct datum *row;
-
         arena_reset(n->row_mem);
         TRY(eval_keys(n, false, n->hash.key, &null, err));
         if (n->plan->join.swapped)
             note_asked(n, null);
         if (null && !keeps_outer(n->plan))
             continue;
-        row = copy_slots(n->frame->slots, set->slots, set->n, n->row_mem);
+        join_take_row(n, set, n->hash.row);
         TRY(put_part(n, n->hash.parts->outer, row_hash(n->hash.key, n->plan->join.n_keys), set->n,
-                     row, err));
+                     n->hash.row, err));
     }
     st = st == ST_NOTFOUND ? ST_OK : st;
 out:
     return st;
 }
 
+/* Shows the next row of one side of the part at hand; rows NULL: it has none. */
+static enum status read_part(struct node *n, struct spill *rows, const struct slot_set *set,
+                             struct err *err)
+{
+    struct arena *mem = &n->hash.parts->row_mem;
+    enum status st;
+
+    arena_reset(mem);
+    st = rows == NULL ? ST_NOTFOUND : spill_next(rows, mem, n->hash.row, err);
+    if (st == ST_OK)
+        join_show_row(n, set, n->hash.row);
+    return st;
+}
+
 /* The inner rows of the part at hand become the table. */
 static enum status load_part(struct node *n, struct err *err)
 {
-    const struct slot_set *set = &n->plan->join.inner_slots;
     struct spill *rows = n->hash.parts->inner[n->hash.parts->at];
-    struct arena *mem = &n->hash.parts->outer_mem;
-    struct datum *row;
-    enum status st = ST_OK;
+    enum status st;
 
-    arena_reset(n->keep_mem);
-    new_table(n);
+    row_map_clear(&n->hash.table);
     n->hash.have_outer = n->hash.draining = false;
-    while (rows != NULL && st == ST_OK) {
-        arena_reset(mem);
-        row = arena_alloc(mem, (set->n + 1) * sizeof *row);
-        st = spill_next(rows, mem, row, err);
-        if (st != ST_OK)
-            break;
-        join_show_row(n, set, row);
-        st = add_inner(n, err);
-    }
+    while ((st = read_part(n, rows, &n->plan->join.inner_slots, err)) == ST_OK)
+        TRY(add_inner(n, err));
+out:
     return st == ST_NOTFOUND ? ST_OK : st;
 }
 
@@ -219,17 +232,14 @@ static enum status build(struct node *n, struct err *err)
     const struct plan *p = n->plan;
     enum status st;
 
+    if (n->hash.key == NULL)
+        prepare(n);
     hashjoin_close(n);
-    new_table(n);
     n->hash.met_any = n->hash.met_null = false;
     while ((st = node_next(n->inner, err)) == ST_OK) {
+        if (p->join.n_keys > 0 && !p->join.keeps_order && row_map_is_full(&n->hash.table))
+            TRY(begin_parts(n, err));
         TRY(add_inner(n, err));
-        if (n->hash.parts != NULL || p->join.n_keys == 0 || p->join.keeps_order ||
-            !spill_wanted_for(n->run, n->keep_mem, n->hash.table))
-            continue;
-        TRY(begin_parts(n, err));
-        arena_reset(n->keep_mem);
-        new_table(n);
     }
     if (st != ST_NOTFOUND)
         goto out;
@@ -247,11 +257,14 @@ out:
 /* Rows */
 
 /* Inner rows that matched nothing, with NULLs for the outer side. */
-static enum status drain(struct node *n)
+static enum status drain(struct node *n, struct err *err)
 {
-    while (n->hash.pos < hash_count(n->hash.table)) {
-        struct hash_entry *e = hash_at(n->hash.table, n->hash.pos++);
+    while (n->hash.pos < n->hash.table.n) {
+        struct hash_entry *e;
+        enum status st = row_map_at(&n->hash.table, n->hash.pos++, &e, err);
 
+        if (st != ST_OK)
+            return st;
         if (e->flag || may_be_equal(n, e->key))
             continue;
         join_show_row(n, &n->plan->join.inner_slots, e->payload);
@@ -263,21 +276,10 @@ static enum status drain(struct node *n)
 
 static enum status read_outer(struct node *n, struct err *err)
 {
-    const struct slot_set *set = &n->plan->join.outer_slots;
-    struct join_parts *parts = n->hash.parts;
-    struct datum *row;
-    enum status st;
+    const struct join_parts *parts = n->hash.parts;
 
-    if (parts == NULL)
-        return node_next(n->child, err);
-    if (parts->outer[parts->at] == NULL)
-        return ST_NOTFOUND;
-    arena_reset(&parts->outer_mem);
-    row = arena_alloc(&parts->outer_mem, (set->n + 1) * sizeof *row);
-    st = spill_next(parts->outer[parts->at], &parts->outer_mem, row, err);
-    if (st == ST_OK)
-        join_show_row(n, set, row);
-    return st;
+    return parts == NULL ? node_next(n->child, err)
+                         : read_part(n, parts->outer[parts->at], &n->plan->join.outer_slots, err);
 }
 
 static enum status next_outer(struct node *n, struct err *err)
@@ -296,6 +298,7 @@ static enum status next_outer(struct node *n, struct err *err)
         note_asked(n, n->hash.no_match);
     n->hash.matched = !n->plan->join.swapped && may_be_equal(n, n->hash.key);
     n->hash.no_match |= n->hash.matched;
+    n->hash.behind_key = arena_mark(n->row_mem);
     n->hash.hash = row_hash(n->hash.key, n->plan->join.n_keys);
     return st;
 }
@@ -305,32 +308,35 @@ static enum status next_match(struct node *n, struct err *err)
 {
     const struct plan *p = n->plan;
     bool is_semi = p->join.join == JTREE_SEMI || p->join.join == JTREE_ANTI;
-    struct hash_entry *e;
+    enum status st = ST_OK;
 
-    while (!n->hash.no_match &&
-           (e = hash_find(n->hash.table, n->hash.key, n->hash.hash, &n->hash.pos)) != NULL) {
+    while (!n->hash.no_match) {
+        struct hash_entry *e;
         bool pass;
-        enum status st = run_check(n->run, err);
 
-        if (st == ST_OK && is_semi && p->join.swapped && e->flag) {
+        TRY(row_map_find(&n->hash.table, n->hash.key, n->hash.hash, &n->hash.pos, &e, err));
+        TRY(run_check(n->run, err));
+        if (is_semi && p->join.swapped && e->flag) {
             n->hash.no_match = p->n_filter == 0; /* so have all others of this key */
             continue;
         }
         join_show_row(n, &p->join.inner_slots, e->payload);
-        if (st == ST_OK)
-            st = join_filter(n, &pass, err);
-        if (st != ST_OK)
-            return st;
+        if (n->row_mem->used > n->hash.behind_key.used + FILTER_WASTE)
+            arena_cut(n->row_mem, &n->hash.behind_key);
+        TRY(join_filter(n, &pass, err));
         if (!pass)
             continue;
         n->hash.matched = true;
-        e->flag = true;
+        if (p->join.swapped || keeps_inner(p))
+            TRY(row_map_flag(&n->hash.table, e, err));
         if (is_semi && !p->join.swapped) /* one is enough */
             n->hash.no_match = true;
         if (p->join.join != JTREE_ANTI)
             return ST_OK;
     }
-    return ST_NOTFOUND;
+    st = ST_NOTFOUND;
+out:
+    return st;
 }
 
 /* From what is in the table. */
@@ -359,7 +365,7 @@ static enum status joined_next(struct node *n, struct err *err)
             return ST_OK;
         }
     }
-    return drain(n);
+    return drain(n, err);
 }
 
 enum status hashjoin_next(struct node *n, struct err *err)

@@ -6,6 +6,7 @@
 
 #include "sql/exec/exec.h"
 #include "sql/exec/exec_buffer.h"
+#include "sql/exec/exec_map.h"
 #include "sql/exec/exec_sorter.h"
 
 struct block_run;
@@ -73,7 +74,8 @@ struct node {
             struct block_run *block;
         } query;
         struct {
-            struct call_run *items; /* exec_call.c; in keep_mem */
+            struct call_run *items; /* exec_call.c; NULL until wanted */
+            size_t n_items;
             int64_t n_rows;
         } calls;
         struct {
@@ -87,9 +89,11 @@ struct node {
             bool have_outer, matched;
         } loop;
         struct {
-            struct hash_table *table;
-            struct datum *key; /* of the outer row */
-            size_t pos;        /* in its chain of matches, or in the table when draining */
+            struct row_map table;
+            struct datum *key;            /* of the outer row */
+            struct datum *row;            /* scratch: the slots of one side */
+            struct arena_mark behind_key; /* in row_mem */
+            size_t pos; /* in its chain of matches, or in the table when draining */
             uint64_t hash;
             bool have_outer, matched, no_match, draining;
             bool met_any, met_null;   /* ANTI: rows that it does not give, and one with a NULL */
@@ -116,6 +120,8 @@ struct node {
             struct turns late;
             struct agg_group *completed; /* by late rows, and not shown yet */
             struct arena *late_mem;      /* by which these have grown; NULL until wanted */
+            struct sorter
+                *sorters; /* by aggregate, for a group that grows alone; NULL until wanted */
         } agg;
         struct window_run *window; /* exec_window.h */
         struct {
@@ -159,8 +165,9 @@ struct node {
             struct block_run *source;
             size_t at;
             bool collected;
-            struct hash_table *touched; /* ON CONFLICT DO UPDATE: keys of this command */
-            struct proposed *proposed;  /* of many rows; NULL until wanted */
+            struct row_buffer merged;  /* MERGE: what becomes of the rows */
+            struct row_map touched;    /* primary keys of rows that this command has met */
+            struct proposed *proposed; /* of many rows; NULL until wanted */
         } dml;
     };
 };
@@ -179,8 +186,8 @@ struct sub_state {
     struct datum value; /* exists, array */
     struct datum *row;  /* scalar: its columns, NULLs where it gave no row */
     bool *asked; /* those that have been asked for, of a subquery whose columns come in turn */
-    struct row_store rows;  /* ANY, ALL, IN: what it gave */
-    struct hash_table *set; /* the same by value, if hashable */
+    struct row_map set;     /* ANY, ALL, IN: what it gave, each once, if hashable; */
+    struct row_buffer rows; /* otherwise */
     bool has_null;
     struct arena *mem;
 };
@@ -188,11 +195,10 @@ struct sub_state {
 /* A query of WITH: its rows so far. They are asked for as its readers need them. */
 struct with_state {
     struct block_run *block; /* NULL until asked for */
-    struct arena *mem;
-    struct row_store rows;
+    struct row_buffer rows;
     bool done;
-    struct block_run *step;  /* WITH RECURSIVE: what it says from the rows [lo, hi) */
-    struct hash_table *seen; /* of UNION */
+    struct block_run *step; /* WITH RECURSIVE: what it says from the rows [lo, hi) */
+    struct row_map seen;    /* of UNION */
     size_t lo, hi;
     bool stepping;
 };
@@ -296,14 +302,15 @@ enum status lookups_lock(struct node *n, struct lookups *l, const struct txn_loc
 const struct mvcc_item *lookups_next(struct lookups *l);
 
 /* exec_routine.c */
-/* All that a function gives that is written in SQL, each result a row of one value; into mem. */
+/* All that a function gives that is written in SQL, each result a row of one value, into an empty buffer. */
 enum status routine_rows(const struct func *f, const struct func_env *env, const struct datum *args,
-                         struct arena *mem, struct row_store *out, struct err *err) MRD_CHECKED;
+                         struct row_buffer *out, struct err *err) MRD_CHECKED;
 
 /* exec_set.c */
-/* What IN and ANY compare with, each once if that is by equality. */
-enum status subquery_rows(struct run *r, const struct subquery *s, const struct eval *ev,
-                          const struct row_store **out, struct err *err) MRD_CHECKED;
+/* What a hashable IN or ANY compares with, each once. */
+enum status subquery_set(struct run *r, const struct subquery *s, const struct eval *ev,
+                         struct row_map **out, struct err *err) MRD_CHECKED;
+void subqueries_close(struct run *r);
 
 /* exec_hash_join.c */
 /* One side of the keys, from what the frames show. *out_null: a part is NULL, so the key matches nothing. */
@@ -373,6 +380,8 @@ enum status project_next(struct node *n, struct err *err) MRD_CHECKED;
 enum status distinct_next(struct node *n, struct err *err) MRD_CHECKED;
 enum status unique_next(struct node *n, struct err *err) MRD_CHECKED;
 enum status sort_next(struct node *n, struct err *err) MRD_CHECKED;
+void agg_close(struct node *n);
+void calls_close(struct node *n);
 void hashjoin_close(struct node *n);
 void window_close(struct node *n);
 enum status limit_next(struct node *n, struct err *err) MRD_CHECKED;
@@ -393,6 +402,9 @@ enum status residency_await(struct run *r, const struct table *t, struct err *er
 /* fresh NULL: deletes it. */
 enum status dml_change_row(struct node *n, const struct datum *old, const struct datum *fresh,
                            bool *out_done, struct err *err) MRD_CHECKED;
+/* Notes the primary key of a row of the target. *out_first: this command has not met it before. */
+enum status dml_touch(struct node *n, const struct datum *row, bool *out_first,
+                      struct err *err) MRD_CHECKED;
 void dml_count_row(struct node *n, bool done);
 void keep_datums(struct datum *to, const struct datum *from, size_t n, struct arena *mem);
 /* exec_dml_merge.c */

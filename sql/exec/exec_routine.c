@@ -10,8 +10,7 @@ struct invocation {
     const struct routine *routine;
     struct run *caller;
     const struct datum *args;
-    struct arena *mem; /* of the results */
-    struct row_store results;
+    struct row_buffer *results;
 };
 
 static const struct dml *writer_at(const struct bound *b, unsigned i)
@@ -101,13 +100,12 @@ static enum status take_rows(struct invocation *v, struct run *run, bool last, s
     enum status st;
 
     while ((st = run_next(run, &row, err)) == ST_OK) {
-        if (!last || r->result == NULL || (v->results.n > 0 && !r->func.gives_rows))
+        if (!last || r->result == NULL || (v->results->n > 0 && !r->func.gives_rows))
             continue;
         frame.slots = (struct datum *)(uintptr_t)row; /* only looked at */
         arena_reset(ev.mem);
         TRY(bx_eval_typed(r->result, &ev, &value, err));
-        store_add(&v->results, v->mem, copy_row(&value, 1, v->mem));
-        TRY(limit_memory(v->mem, err));
+        TRY(buffer_add(v->results, &value, err));
         if (!r->func.gives_rows && !run->o.plan->writes)
             break;
     }
@@ -189,15 +187,14 @@ out:
 }
 
 enum status routine_rows(const struct func *f, const struct func_env *env, const struct datum *args,
-                         struct arena *mem, struct row_store *out, struct err *err)
+                         struct row_buffer *out, struct err *err)
 {
-    struct invocation v = {.routine = f->routine, .args = args, .mem = mem};
+    struct invocation v = {.routine = f->routine, .args = args, .results = out};
     enum status st = ST_OK;
 
     TRY(check_call(f->routine, env, err));
     v.caller = env->runs->running;
     TRY(run_body(&v, err));
-    *out = v.results;
 out:
     return st;
 }
@@ -206,7 +203,7 @@ enum status routine_call(const struct func *f, const struct func_env *env, const
                          struct arena *mem, struct datum *out, struct err *err)
 {
     struct eval ev = {.params = args, .env = env, .mem = mem};
-    struct row_store results;
+    struct row_buffer results;
     enum status st = ST_OK;
 
     if (f->gives_rows)
@@ -216,8 +213,9 @@ enum status routine_call(const struct func *f, const struct func_env *env, const
         TRY(check_call(f->routine, env, err));
         return bx_eval_typed(f->routine->value, &ev, out, err);
     }
-    TRY(routine_rows(f, env, args, mem, &results, err));
-    *out = results.n > 0 ? *results.rows[0] : datum_null(f->result);
+    buffer_init_apart(&results, NULL, mem, 1); /* one row at most: it stays in mem */
+    TRY(routine_rows(f, env, args, &results, err));
+    *out = results.n > 0 ? *results.first.rows[0] : datum_null(f->result);
 out:
     return st;
 }

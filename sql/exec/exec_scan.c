@@ -138,11 +138,25 @@ out:
     return st;
 }
 
+static enum status build_rows(struct span_build *b, size_t i, const struct subquery *s)
+{
+    struct row_map *set;
+    struct hash_entry *e;
+    enum status st = ST_OK;
+
+    TRY(subquery_set(b->ev.run, s, &b->ev, &set, b->err));
+    for (size_t k = 0; k < set->n; k++) {
+        TRY(row_map_at(set, k, &e, b->err));
+        TRY(build_value(b, i, e->key));
+    }
+out:
+    return st;
+}
+
 static enum status build_parts(struct span_build *b, size_t i)
 {
     const struct scan_part *part = &b->bound->parts[i];
     size_t len = b->key->len;
-    const struct row_store *rows;
     struct datum v;
     enum status st = ST_OK;
 
@@ -154,12 +168,8 @@ static enum status build_parts(struct span_build *b, size_t i)
         b->key->len = len;
         return st;
     }
-    if (part->in_rows) {
-        TRY(subquery_rows(b->ev.run, part->values[0]->subquery, &b->ev, &rows, b->err));
-        for (size_t k = 0; k < rows->n; k++)
-            TRY(build_value(b, i, &rows->rows[k][0]));
-        return ST_OK;
-    }
+    if (part->in_rows)
+        return build_rows(b, i, part->values[0]->subquery);
     if (part->in_array) {
         TRY(bx_eval(part->values[0], &b->ev, &v, b->err));
         TRY(build_items(b, i, &v));

@@ -194,6 +194,18 @@ out:
     return st;
 }
 
+/* Empties the one of set and rows that the subquery uses. */
+static void forget_rows(struct run *r, struct sub_state *state, const struct subquery *s)
+{
+    if (s->hashable && state->set.mem == NULL)
+        row_map_init(&state->set, r, run_take(r), s->n_left, 0);
+    if (!s->hashable && state->rows.mem == NULL)
+        buffer_init(&state->rows, r, run_take(r), s->n_left);
+    row_map_clear(&state->set);
+    buffer_clear(&state->rows);
+    state->has_null = false;
+}
+
 /* The right side of IN, ANY and ALL, as rows of what the comparison wants. */
 static enum status read_rows(struct run *r, struct sub_state *state, const struct subquery *s,
                              struct err *err)
@@ -205,31 +217,38 @@ static enum status read_rows(struct run *r, struct sub_state *state, const struc
                       .mem = state->mem};
     enum status st;
 
-    state->rows = (struct row_store){0};
-    state->set = s->hashable ? hash_new(state->mem, s->n_left) : NULL;
-    state->has_null = false;
+    forget_rows(r, state, s);
     while ((st = block_next(state->block, err)) == ST_OK) {
-        struct datum *row = arena_alloc(state->mem, s->n_left * sizeof *row);
-        size_t pos = 0;
-        uint64_t hash;
+        struct datum *row;
+        bool is_new;
 
+        arena_reset(state->mem);
+        row = arena_alloc(state->mem, s->n_left * sizeof *row);
         for (size_t i = 0; i < s->n_left; i++) {
             TRY(bx_eval(s->right[i], &ev, &row[i], err));
             state->has_null |= row[i].null;
-            if (!row[i].null)
-                row[i] = datum_copy(&row[i], state->mem);
         }
-        if (state->set != NULL) {
-            hash = row_hash(row, s->n_left);
-            if (hash_find(state->set, row, hash, &pos) != NULL)
-                continue;
-            (void)hash_add(state->set, row, hash);
-        }
-        store_add(&state->rows, state->mem, row);
-        TRY(check_budget(state->mem, err));
+        TRY(s->hashable ? row_map_add_new(&state->set, row, &is_new, err)
+                        : buffer_add(&state->rows, row, err));
     }
     st = st == ST_NOTFOUND ? ST_OK : st;
 out:
+    return st;
+}
+
+/* One of these rows; good until the next one. */
+static enum status row_at(struct sub_state *state, const struct subquery *s, size_t i,
+                          const struct datum **out, struct err *err)
+{
+    struct hash_entry *e;
+    enum status st;
+
+    arena_reset(state->mem);
+    if (!s->hashable)
+        return buffer_read(&state->rows, i, state->mem, out, err);
+    st = row_map_at(&state->set, i, &e, err);
+    if (st == ST_OK)
+        *out = e->key;
     return st;
 }
 
@@ -276,47 +295,65 @@ out:
     return st;
 }
 
-static enum status quantified(struct run *r, const struct subquery *s, struct sub_state *state,
-                              const struct eval *ev, struct datum *out, struct err *err)
+/* ANY or ALL, by comparing with one row after another. */
+static enum status compare_each(const struct subquery *s, struct sub_state *state,
+                                const struct datum *left, struct eval ev, struct datum *out,
+                                struct err *err)
 {
-    struct datum *left = arena_alloc(ev->mem, (s->n_left + 1) * sizeof *left);
-    bool all = s->kind == SUBQUERY_ALL, left_null = false;
+    size_t n = s->hashable ? state->set.n : state->rows.n;
+    bool all = s->kind == SUBQUERY_ALL;
     struct datum acc = datum_bool(all), one;
     enum status st = ST_OK;
-    size_t pos = 0;
 
-    for (size_t i = 0; i < s->n_left; i++) {
-        TRY(bx_eval(s->left[i], ev, &left[i], err));
-        left_null |= left[i].null;
-    }
-    /* A hit in the set is a hit; a miss without NULLs on either side is a miss. */
-    if (state->set != NULL && !all && !left_null) {
-        bool hit = hash_find(state->set, left, row_hash(left, s->n_left), &pos) != NULL;
+    ev.mem = state->mem;
+    for (size_t i = 0; i < n && (acc.null || acc.b == all); i++) {
+        const struct datum *row;
 
-        if (hit || !state->has_null) {
-            *out = datum_bool(hit != s->negated);
-            return ST_OK;
-        }
-    }
-    /* With one column, a NULL on either side is all that can stand against a miss. */
-    if (state->set != NULL && !all && s->n_left == 1) {
-        *out = state->rows.n == 0 ? datum_bool(s->negated) : datum_null(TYPE_BOOL);
-        return ST_OK;
-    }
-    for (size_t i = 0; i < state->rows.n; i++) {
-        TRY(run_check(r, err));
-        TRY(compare_left(s, left, state->rows.rows[i], ev, &one, err));
+        TRY(run_check(state->block->run, err));
+        TRY(row_at(state, s, i, &row, err));
+        TRY(compare_left(s, left, row, &ev, &one, err));
         acc = all ? logic_and(acc, one) : logic_or(acc, one);
-        if (!acc.null && acc.b != all)
-            break;
     }
     *out = s->negated ? logic_not(acc) : acc;
 out:
     return st;
 }
 
-enum status subquery_rows(struct run *r, const struct subquery *s, const struct eval *ev,
-                          const struct row_store **out, struct err *err)
+static enum status quantified(const struct subquery *s, struct sub_state *state,
+                              const struct eval *ev, struct datum *out, struct err *err)
+{
+    struct datum *left = arena_alloc(ev->mem, (s->n_left + 1) * sizeof *left);
+    bool by_hash = s->hashable && s->kind != SUBQUERY_ALL, left_null = false;
+    struct hash_entry *e;
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < s->n_left; i++) {
+        TRY(bx_eval(s->left[i], ev, &left[i], err));
+        left_null |= left[i].null;
+    }
+    /* A hit in the set is a hit; a miss without NULLs on either side is a miss. */
+    if (by_hash && !left_null) {
+        st = row_map_find(&state->set, left, row_hash(left, s->n_left), &(size_t){0}, &e, err);
+        if (st != ST_OK && st != ST_NOTFOUND)
+            return st;
+        if (st == ST_OK || !state->has_null) {
+            *out = datum_bool((st == ST_OK) != s->negated);
+            return ST_OK;
+        }
+    }
+    /* With one column, a NULL on either side is all that can stand against a miss. */
+    if (by_hash && s->n_left == 1) {
+        *out = state->set.n == 0 ? datum_bool(s->negated) : datum_null(TYPE_BOOL);
+        return ST_OK;
+    }
+    st = compare_each(s, state, left, *ev, out, err);
+out:
+    return st;
+}
+
+/* Afterwards the subquery's state has its rows for the frame of ev. */
+static enum status refresh_rows(struct run *r, const struct subquery *s, const struct eval *ev,
+                                struct err *err)
 {
     struct sub_state *state = &r->subs[s->id];
     enum status st = ST_OK;
@@ -326,9 +363,25 @@ enum status subquery_rows(struct run *r, const struct subquery *s, const struct 
         TRY(read_rows(r, state, s, err));
         state->cached = true;
     }
-    *out = &state->rows;
 out:
     return st;
+}
+
+enum status subquery_set(struct run *r, const struct subquery *s, const struct eval *ev,
+                         struct row_map **out, struct err *err)
+{
+    ASSERT(s->hashable);
+    *out = &r->subs[s->id].set;
+    return refresh_rows(r, s, ev, err);
+}
+
+void subqueries_close(struct run *r)
+{
+    for (unsigned i = 0; i < r->o.bound->n_subqueries; i++) {
+        block_close(r->subs[i].block);
+        row_map_clear(&r->subs[i].set);
+        buffer_clear(&r->subs[i].rows);
+    }
 }
 
 /* Does the value at hand belong to an earlier row? */
@@ -350,10 +403,8 @@ enum status run_subquery(struct run *r, const struct bx *e, const struct eval *e
                        "a subquery cannot be used here");
     state = &r->subs[s->id];
     if (!scalar && s->kind != SUBQUERY_ARRAY && s->kind != SUBQUERY_EXISTS) {
-        const struct row_store *rows;
-
-        TRY(subquery_rows(r, s, ev, &rows, err));
-        return quantified(r, s, state, ev, out, err);
+        TRY(refresh_rows(r, s, ev, err));
+        return quantified(s, state, ev, out, err);
     }
     if (is_stale(state, s, e->column)) {
         state->cached = false;

@@ -13,22 +13,11 @@ static struct with_state *open_query(struct run *r, const struct with_query *w,
     if (s->block == NULL) {
         s->block = block_new(r, w->plan, home);
         s->step = w->step_plan == NULL ? NULL : block_new(r, w->step_plan, home);
-        s->mem = run_take(r);
+        buffer_init(&s->rows, r, run_take(r), w->plan->n_out);
+        if (w->distinct)
+            row_map_init(&s->seen, r, run_take(r), w->plan->n_out, 0);
     }
     return s;
-}
-
-static bool is_new(struct with_state *s, const struct datum *row, size_t n)
-{
-    uint64_t hash = row_hash(row, n);
-    size_t pos = 0;
-
-    if (s->seen == NULL)
-        s->seen = hash_new(s->mem, n);
-    if (hash_find(s->seen, row, hash, &pos) != NULL)
-        return false;
-    (void)hash_add(s->seen, copy_row(row, n, s->mem), hash);
-    return true;
 }
 
 /* The next row of a recursive query: its first ones, then what each lot of rows leads to, until one leads to nothing. */
@@ -40,12 +29,15 @@ static enum status step_next(struct with_state *s, const struct with_query *w,
 
     do {
         struct block_run *b = s->stepping ? s->step : s->block;
+        bool is_new = true;
 
         again = false;
         st = block_next(b, err);
         if (st == ST_OK) {
             *out_row = b->frame.slots + b->plan->out_slot;
-            again = w->distinct && !is_new(s, *out_row, b->plan->n_out);
+            if (w->distinct)
+                TRY(row_map_add_new(&s->seen, *out_row, &is_new, err));
+            again = !is_new;
         } else if (st == ST_NOTFOUND && !(s->stepping && w->once)) {
             s->lo = s->hi;
             s->hi = s->rows.n;
@@ -55,6 +47,7 @@ static enum status step_next(struct with_state *s, const struct with_query *w,
             s->stepping = true;
         }
     } while (again);
+out:
     return st;
 }
 
@@ -72,10 +65,7 @@ static enum status pull(struct with_state *s, const struct with_query *w, bool k
         row = s->block->frame.slots + s->block->plan->out_slot;
     }
     s->done = st == ST_NOTFOUND;
-    if (st != ST_OK || !keep)
-        return st;
-    store_add(&s->rows, s->mem, copy_row(row, s->block->plan->n_out, s->mem));
-    return check_budget(s->mem, err);
+    return st == ST_OK && keep ? buffer_add(&s->rows, row, err) : st;
 }
 
 enum status with_next(struct node *n, struct err *err)
@@ -91,14 +81,16 @@ enum status with_next(struct node *n, struct err *err)
         n->started = true;
     }
     while (!pass) {
+        const struct datum *row;
+
         if (r->self && n->with.at == s->hi)
             return ST_NOTFOUND;
         if (n->with.at == s->rows.n)
             TRY(pull(s, r->with, true, err));
         TRY(run_check(n->run, err));
         arena_reset(n->row_mem);
-        memcpy(n->frame->slots + r->slot, s->rows.rows[n->with.at++],
-               r->n_columns * sizeof *n->frame->slots);
+        TRY(buffer_read(&s->rows, n->with.at++, n->row_mem, &row, err));
+        memcpy(n->frame->slots + r->slot, row, r->n_columns * sizeof *n->frame->slots);
         TRY(bx_all_true(n->plan->filter, n->plan->n_filter, &ev, &pass, err));
     }
 out:
@@ -131,11 +123,10 @@ void with_rescan(struct run *r, struct block_run *home)
 
         if (s->block == NULL || !w->query->correlated)
             continue;
-        arena_reset(s->mem);
-        s->rows = (struct row_store){0};
+        buffer_clear(&s->rows);
+        row_map_clear(&s->seen);
         s->done = s->stepping = false;
         s->lo = s->hi = 0;
-        s->seen = NULL;
         block_rescan(s->block, &home->frame);
         if (s->step != NULL)
             block_rescan(s->step, &home->frame);
@@ -147,5 +138,7 @@ void with_close(struct run *r)
     for (unsigned i = 0; i < r->o.bound->n_withs; i++) {
         block_close(r->withs[i].block);
         block_close(r->withs[i].step);
+        buffer_clear(&r->withs[i].rows);
+        row_map_clear(&r->withs[i].seen);
     }
 }

@@ -10,50 +10,27 @@
 
 #include "base/check.h"
 #include "sql/catalog/names.h"
-#include "sql/limits.h"
 #include "sql/session/session_int.h"
 
 /* Rows */
 
-static struct datum **keep_room(struct portal *p)
+enum status portal_keep_row(struct portal *p, const struct datum *values, size_t n, struct err *err)
 {
-    size_t n = p->n_read - p->n_lost;
+    enum status st;
 
-    if (n == p->cap_rows) {
-        size_t cap = p->cap_rows == 0 ? 32 : p->cap_rows * 2;
-        struct datum **grown = arena_alloc(&p->mem, cap * sizeof *grown);
-
-        if (n > 0)
-            memcpy(grown, p->rows, n * sizeof *grown);
-        p->rows = grown;
-        p->cap_rows = cap;
-    }
-    return &p->rows[n];
+    p->rows.width = n;
+    st = buffer_add(&p->rows, values, err);
+    p->n_read += st == ST_OK;
+    return st;
 }
 
-static bool keep_row(struct portal *p, const struct datum *values, size_t n)
+/* Good until the next one. */
+static enum status kept_row(struct portal *p, uint64_t number, const struct datum **out,
+                            struct err *err)
 {
-    struct datum **at = keep_room(p);
-
-    *at = arena_alloc(&p->mem, (n + 1) * sizeof **at);
-    for (size_t i = 0; i < n; i++)
-        (*at)[i] = values[i].null ? values[i] : datum_copy(&values[i], &p->mem);
-    p->n_read++;
-    return !arena_over_budget(&p->mem);
-}
-
-bool portal_keep_row(void *portal, const struct datum *values, size_t n)
-{
-    struct portal *p = portal;
-
-    p->row_width = n;
-    return keep_row(p, values, n);
-}
-
-static const struct datum *kept_row(const struct portal *p, uint64_t number)
-{
-    ASSERT(number > p->n_lost && number <= p->n_read);
-    return p->rows[number - p->n_lost - 1];
+    ASSERT(number > p->n_lost);
+    arena_reset(&p->read_mem);
+    return buffer_read(&p->rows, number - p->n_lost - 1, &p->read_mem, out, err);
 }
 
 bool portal_reads(const struct portal *p)
@@ -101,9 +78,7 @@ static enum status read_row(struct session *s, struct portal *p, const struct da
         p->hand = *out;
         return ST_OK;
     }
-    if (!keep_row(p, *out, p->row_width + p->prepared->n_hidden))
-        return limit_memory(&p->mem, err);
-    *out = kept_row(p, p->n_read);
+    st = portal_keep_row(p, *out, p->row_width + p->prepared->n_hidden, err);
 out:
     return st;
 }
@@ -116,7 +91,7 @@ enum status portal_next(struct session *s, struct portal *p, const struct datum 
     if (p->at > p->n_read)
         return ST_NOTFOUND;
     if (p->at < p->n_read)
-        *out = kept_row(p, p->at + 1);
+        st = kept_row(p, p->at + 1, out, err);
     else
         st = read_row(s, p, out, err);
     if (st == ST_OK || st == ST_NOTFOUND)
@@ -190,6 +165,15 @@ static enum status show(struct travel *t, const struct datum *row, struct err *e
     return err_set(err, ST_REJECT, SQLSTATE_CONNECTION_FAILURE, "the client is gone");
 }
 
+/* The row at hand, which is kept. */
+static enum status show_kept(struct travel *t, struct err *err)
+{
+    const struct datum *row = NULL;
+    enum status st = t->out == NULL ? ST_OK : kept_row(t->p, t->p->at, &row, err);
+
+    return st == ST_OK ? show(t, row, err) : st;
+}
+
 static enum status may_go_back(struct travel *t, struct err *err)
 {
     if (t->p->scroll)
@@ -227,7 +211,7 @@ static enum status backward(struct travel *t, int64_t count, struct err *err)
     for (int64_t i = 0; i < count && p->at > 0; i++) {
         p->at--;
         if (p->at > 0)
-            TRY(show(t, kept_row(p, p->at), err));
+            TRY(show_kept(t, err));
     }
 out:
     return st;
@@ -243,7 +227,7 @@ static enum status stay(struct travel *t, struct err *err)
         return ST_OK;
     if (t->out != NULL)
         TRY(may_go_back(t, err));
-    st = show(t, t->out == NULL ? NULL : kept_row(p, p->at), err);
+    st = show_kept(t, err);
 out:
     return st;
 }
@@ -375,16 +359,18 @@ static struct expr *find_row(const struct datum *row, const struct table *t, con
 }
 
 /* Where the row at hand is now, by its primary key; or a condition that no row meets. */
-static enum status where_now(const struct session *s, const struct portal *p, const struct table *t,
+static enum status where_now(const struct session *s, struct portal *p, const struct table *t,
                              const char *alias, struct arena *mem, struct expr **out,
                              struct err *err)
 {
-    const struct datum *hand = p->at > p->n_lost ? kept_row(p, p->at) : p->hand;
+    const struct datum *hand = p->hand;
     const struct index *key = cursor_key(t);
     struct datum *row = arena_zalloc(mem, t->n_columns * sizeof *row);
     bool gone = false;
     enum status st = ST_OK;
 
+    if (p->at > p->n_lost)
+        TRY(kept_row(p, p->at, &hand, err));
     for (size_t i = 0; i < key->n_parts; i++)
         row[key->parts[i].column] = hand[p->row_width + i];
     if (key == table_finding_key(t))
@@ -409,7 +395,7 @@ enum status session_at_cursor(struct session *s, const struct stmt *stmt,
     const struct qual_name *name = update ? &stmt->update->table : &stmt->delete->table;
     const char *alias = update ? stmt->update->alias : stmt->delete->alias;
     const struct object *o = names_find(catalog, s->env.path, name);
-    const struct portal *p = portal_find(s, cursor);
+    struct portal *p = portal_find(s, cursor);
     struct expr *where;
     enum status st = ST_OK;
 
@@ -610,7 +596,7 @@ static enum status hold(struct session *s, struct portal *p, struct err *err)
     while (st == ST_OK)
         st = read_row(s, p, &row, err);
     if (st == ST_NOTFOUND)
-        st = ST_OK;
+        st = buffer_flush(&p->rows, err);
 out:
     return st;
 }

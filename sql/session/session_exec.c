@@ -273,9 +273,7 @@ struct attempt {
     const struct stats_room *stats;
     bool own;
     bool hold; /* rows wait for the commit */
-    struct arena *held_mem;
-    struct datum **held;
-    size_t n_held, cap_held;
+    struct row_buffer held;
     uint64_t count;
     bool delivered; /* a row has left: no second attempt */
 };
@@ -283,24 +281,6 @@ struct attempt {
 static enum status client_gone(struct err *err)
 {
     return err_set(err, ST_REJECT, SQLSTATE_CONNECTION_FAILURE, "the client is gone");
-}
-
-static enum status hold_row(struct attempt *a, const struct datum *row)
-{
-    if (a->n_held == a->cap_held) {
-        size_t cap = a->cap_held == 0 ? 16 : a->cap_held * 2;
-        struct datum **grown = arena_alloc(a->held_mem, cap * sizeof *grown);
-
-        if (a->n_held > 0)
-            memcpy(grown, a->held, a->n_held * sizeof *grown);
-        a->held = grown;
-        a->cap_held = cap;
-    }
-    a->held[a->n_held] = arena_alloc(a->held_mem, (a->p->n_cols + 1) * sizeof *row);
-    for (size_t i = 0; i < a->p->n_cols; i++)
-        a->held[a->n_held][i] = row[i].null ? row[i] : datum_copy(&row[i], a->held_mem);
-    a->n_held++;
-    return ST_OK;
 }
 
 static enum status take_rows(struct attempt *a, struct run *run, struct err *err)
@@ -314,7 +294,7 @@ static enum status take_rows(struct attempt *a, struct run *run, struct err *err
         if (st != ST_OK)
             return st;
         if (a->hold) {
-            st = hold_row(a, row);
+            st = buffer_add(&a->held, row, err);
         } else {
             st = txn_answer(a->s->txn, err);
             if (st == ST_OK) {
@@ -325,8 +305,6 @@ static enum status take_rows(struct attempt *a, struct run *run, struct err *err
         }
         if (st != ST_OK)
             return st;
-        if (a->hold && arena_over_budget(a->held_mem))
-            return err_set(err, ST_REJECT, SQLSTATE_OUT_OF_MEMORY, "out of memory");
     }
     /* The end tells what else was read: that no more rows are there. A commit of its own covers that. */
     if (st == ST_NOTFOUND && !(a->own && a->s->mode == TXN_READ_WRITE))
@@ -366,6 +344,7 @@ static enum status attempt_once(struct attempt *a, tstamp age, struct err *err)
     TRY(session_enter(s, a->p, age, &a->own, err));
     watch_into(&s->watch, &s->uses);
     a->hold = a->own && s->mode == TXN_READ_WRITE && a->p->n_cols > 0;
+    a->held.width = a->p->n_cols; /* it has been planned now */
     TRY(session_open_run(s, a->p, a->params, a->stats, &run, err));
     TRY(take_rows(a, run, err));
     if (a->p->bound.dml != NULL) {
@@ -378,10 +357,12 @@ out:
     if ((st == ST_OK || st == ST_REJECT) && check_covered(s, a->p, err) != ST_OK)
         st = ST_ABORT;
     st = session_answer_error(s, session_check_timeout(s, st, err), err);
+    if (st == ST_OK) /* a full disk must show before the commit */
+        st = buffer_flush(&a->held, err);
     /* A long statement must not commit under a lease that has run out. */
     if (a->own && st == ST_OK)
         st = session_renew(s, err);
-    if (a->held_mem->used > LEAVE_ROWS_BYTES)
+    if (a->held.mem->used > LEAVE_ROWS_BYTES || a->held.rest != NULL)
         s->last = false;
     if (a->own && st == ST_OK)
         st = session_commit_own(s, err);
@@ -401,11 +382,18 @@ void session_back_off(struct session *s, int attempt)
 
 static enum status deliver_held(struct attempt *a, struct err *err)
 {
-    for (size_t i = 0; i < a->n_held; i++) {
-        if (!a->out->row(a->out->arg, a->held[i], a->p->n_cols))
-            return client_gone(err);
+    struct arena *mem = run_pool_take(&a->s->pool);
+    const struct datum *row;
+    enum status st = ST_OK;
+
+    for (size_t i = 0; st == ST_OK && i < a->held.n; i++) {
+        arena_reset(mem);
+        st = buffer_read(&a->held, i, mem, &row, err);
+        if (st == ST_OK && !a->out->row(a->out->arg, row, a->p->n_cols))
+            st = client_gone(err);
     }
-    return ST_OK;
+    run_pool_give(&a->s->pool, mem);
+    return st;
 }
 
 /* The first statement of a block has given way. REPEATABLE READ owes its client the 40001 of a row that has changed since the snapshot; a
@@ -427,7 +415,7 @@ enum status session_run_planned(struct session *s, struct prepared *p, const str
     tstamp age = 0;
     enum status st;
 
-    a.held_mem = run_pool_take(&s->pool);
+    buffer_init_apart(&a.held, s->db->opts.spill_dir, run_pool_take(&s->pool), 0);
     for (int i = 0;; i++) {
         st = attempt_once(&a, age, err);
         if (st != ST_ABORT || !(first ? block_may_run_again(s, err) : alone && a.own) ||
@@ -439,7 +427,7 @@ enum status session_run_planned(struct session *s, struct prepared *p, const str
             metric_add(s->db->retries, 1);
         age = s->mode == TXN_READ_WRITE ? s->last_age : 0;
         s->gave_way = age != 0;
-        a.n_held = 0;
+        buffer_clear(&a.held);
         if (first && (st = session_begin_again(s, err)) != ST_OK)
             break;
         session_back_off(s, i);
@@ -447,6 +435,7 @@ enum status session_run_planned(struct session *s, struct prepared *p, const str
     if (st == ST_OK && a.hold)
         st = deliver_held(&a, err);
     *out_count = a.count;
-    run_pool_give(&s->pool, a.held_mem);
+    buffer_clear(&a.held);
+    run_pool_give(&s->pool, a.held.mem);
     return st;
 }

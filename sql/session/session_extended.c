@@ -122,13 +122,20 @@ struct portal *portal_find(struct session *s, const char *name)
 
 static void reuse(struct session *s, struct portal *p)
 {
-    struct portal was = *p;
+    struct portal was;
 
     run_close(p->run);
     close_view(s, p);
     prepared_unref(p->prepared);
-    arena_reset(&was.mem);
-    *p = (struct portal){.next = was.next, .name = was.name, .mem = was.mem};
+    buffer_clear(&p->rows);
+    arena_reset(&p->read_mem);
+    arena_reset(&p->mem);
+    was = *p;
+    *p = (struct portal){.next = was.next,
+                         .name = was.name,
+                         .mem = was.mem,
+                         .rows_mem = was.rows_mem,
+                         .read_mem = was.read_mem};
 }
 
 enum status portal_open(struct session *s, const char *name, struct portal **out, struct err *err)
@@ -141,12 +148,15 @@ enum status portal_open(struct session *s, const char *name, struct portal **out
     if (p == NULL) {
         p = xcalloc(1, sizeof *p);
         arena_init_shared(&p->mem, s->pool.budget, &s->in_portals);
+        arena_init_shared(&p->rows_mem, s->pool.budget, &s->in_portals);
+        arena_init_shared(&p->read_mem, s->pool.budget, &s->in_portals);
         p->name = xstrdup(name);
         p->next = s->portals;
         s->portals = p;
     } else {
         reuse(s, p);
     }
+    buffer_init_apart(&p->rows, s->db->opts.spill_dir, &p->rows_mem, 0);
     p->made = ++s->n_made_portals;
     p->made_us = s->env.stmt_us;
     *out = p;
@@ -261,19 +271,41 @@ out:
     return st;
 }
 
+/* Rows on their way into a portal, and why one did not get there. */
+struct keeping {
+    struct portal *portal;
+    enum status st;
+    struct err why;
+};
+
+static bool keep_row(void *arg, const struct datum *values, size_t n)
+{
+    struct keeping *k = arg;
+
+    k->portal->row_width = n;
+    k->st = portal_keep_row(k->portal, values, n, &k->why);
+    return k->st == ST_OK;
+}
+
+/* The statement runs to its end at once, and its rows wait. */
+static enum status run_and_keep(struct session *s, struct portal *p, struct err *err)
+{
+    struct keeping k = {.portal = p};
+    enum status st = run_whole(s, p, &(struct row_out){keep_row, &k}, err);
+
+    if (k.st != ST_OK && err != NULL)
+        *err = k.why;
+    return k.st != ST_OK ? k.st : st;
+}
+
 static enum status execute_limited(struct session *s, struct portal *p, uint64_t max_rows,
                                    const struct sql_sink *sink, bool *out_suspended,
                                    struct err *err)
 {
-    struct row_out wait = {portal_keep_row, p};
     enum status st = ST_OK;
 
-    if (!p->begun && portal_reads(p)) {
-        TRY(portal_start(s, p, err));
-    } else if (!p->begun) {
-        st = run_whole(s, p, &wait, err);
-        TRY(arena_over_budget(&p->mem) ? limit_memory(&p->mem, err) : st);
-    }
+    if (!p->begun)
+        TRY(portal_reads(p) ? portal_start(s, p, err) : run_and_keep(s, p, err));
     p->begun = true;
     TRY(fetch(s, p, max_rows, sink, out_suspended, err));
 out:
@@ -366,6 +398,9 @@ static void free_portal(struct session *s, struct portal *p)
     run_close(p->run);
     close_view(s, p);
     prepared_unref(p->prepared);
+    buffer_clear(&p->rows);
+    arena_fini(&p->rows_mem);
+    arena_fini(&p->read_mem);
     arena_fini(&p->mem);
     free(p->name);
     free(p);

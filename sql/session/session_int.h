@@ -8,6 +8,7 @@
 #include "sql/catalog/change.h"
 #include "sql/catalog/sequence.h"
 #include "sql/ddl/ddl.h"
+#include "sql/exec/exec_buffer.h"
 #include "sql/exec/exec_foreign.h"
 #include "sql/exec/exec_moved.h"
 #include "sql/parse/parse.h"
@@ -86,8 +87,9 @@ struct portal {
     uint64_t n_read; /* have come from the run */
     uint64_t n_lost; /* of these so many, the first ones, are not kept */
     bool keeps;      /* those that come stay in `rows` */
-    struct datum **rows;
-    size_t cap_rows, row_width;
+    struct row_buffer rows;
+    struct arena rows_mem, read_mem; /* of these, and of the one that was last read from disk */
+    size_t row_width;
     const struct datum *hand; /* the row at hand, where it is not kept */
     size_t n_moved;           /* moved_rows.n, when its view was opened */
     char tag[64];
@@ -489,8 +491,9 @@ void session_start_call(struct session *s, const struct sql_sink *sink);
 /* It only reads: rows come as they are wanted, and the transaction stays open until Sync or the end of the block. */
 bool portal_reads(const struct portal *p);
 enum status portal_start(struct session *s, struct portal *p, struct err *err) MRD_CHECKED;
-/* A row_out for a portal whose statement runs to its end at once. */
-bool portal_keep_row(void *portal, const struct datum *values, size_t n);
+/* One more row, of n values, waits in the portal. */
+enum status portal_keep_row(struct portal *p, const struct datum *values, size_t n,
+                            struct err *err) MRD_CHECKED;
 /* The row behind the one at hand, good until the next call. ST_NOTFOUND: that was the last one. */
 enum status portal_next(struct session *s, struct portal *p, const struct datum **out,
                         struct err *err) MRD_CHECKED;
@@ -506,7 +509,7 @@ enum status session_at_cursor(struct session *s, const struct stmt *stmt,
                               const struct catalog *catalog, struct arena *mem, struct stmt *out,
                               struct err *err) MRD_CHECKED;
 enum status session_close_cursor(struct session *s, const char *name, struct err *err) MRD_CHECKED;
-/* Before COMMIT: the rows of cursors WITH HOLD are read, within the budget (53200); and behind it. */
+/* Before COMMIT: the rows of cursors WITH HOLD are read; and behind it. */
 enum status session_hold_cursors(struct session *s, struct err *err) MRD_CHECKED;
 void session_keep_cursors(struct session *s);
 /* 55006 if the schema change has dropped, emptied or altered a table that an open portal reads. */

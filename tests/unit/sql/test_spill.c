@@ -38,6 +38,9 @@ static int set_up(void **state)
         "INSERT INTO big SELECT g, g * 7919 % 10007, nullif(g % 997, 5) / 8.0, nullif('s' || g % "
         "4001, 's7'), repeat(chr(97 + g % 26), 40) FROM generate_series(1, 6000) g",
         "");
+    expect(&t, "ANALYZE big", "");
+    expect(&t, "CREATE FUNCTION all_of() RETURNS SETOF big LANGUAGE sql AS 'SELECT * FROM big'",
+           "");
     *state = &m;
     return 0;
 }
@@ -137,6 +140,79 @@ static void windows_read_partitions_from_disk(void **state)
     expect_spilling(*state, cases, sizeof cases / sizeof *cases);
 }
 
+static void subqueries_and_with_keep_rows_on_disk(void **state)
+{
+    static const struct spilling cases[] = {
+        {"Scan",
+         "SELECT id, s IN (SELECT s FROM big WHERE id % 3 > 0), k NOT IN (SELECT id FROM big) FROM "
+         "big",
+         "22896409622"},
+        {"Scan",
+         "SELECT id, (k, s) IN (SELECT k + id % 2, s FROM big), k > ALL (SELECT id FROM big WHERE "
+         "n > 0) FROM big WHERE id < 12",
+         "5295576334"},
+        {"CTE Scan",
+         "WITH c AS MATERIALIZED (SELECT * FROM big) SELECT a.w, b.n FROM c a JOIN c b ON a.id = "
+         "b.k",
+         "-11138753823"},
+        {"CTE Scan",
+         "WITH RECURSIVE r(i) AS (SELECT 1 UNION SELECT (i * 7 + d) % 5003 FROM r, (VALUES (1), "
+         "(2)) v(d)) SELECT i FROM r",
+         "-127415141547"},
+        {"Function Scan", "SELECT * FROM all_of()", "3792597215"},
+    };
+
+    expect_spilling(*state, cases, sizeof cases / sizeof *cases);
+}
+
+static void joins_that_parts_cannot_help_have_their_table_on_disk(void **state)
+{
+    static const struct spilling cases[] = {
+        /* Most rows of either side have one key. */
+        {"Join",
+         "SELECT a.id, a.w, b.id, b.s FROM big a FULL JOIN big b ON least(a.id, 500) = "
+         "greatest(b.id - 5498, 499) AND a.id < 502 AND b.id % 3 > 0",
+         "388718139107"},
+        {"Join", "SELECT a.id, b.w FROM (SELECT * FROM big LIMIT 3) a FULL JOIN big b ON true",
+         "543917366948"},
+        {"Join",
+         "SELECT row_number() OVER (), * FROM (SELECT a.id, b.w FROM big a LEFT JOIN big b ON a.id "
+         "= b.k ORDER BY a.id LIMIT 5000) ordered",
+         "104218496211"},
+    };
+
+    expect_spilling(*state, cases, sizeof cases / sizeof *cases);
+}
+
+static void one_group_may_be_larger_than_memory(void **state)
+{
+    static const struct spilling cases[] = {
+        {"Aggregate",
+         "SELECT count(DISTINCT w || s), sum(DISTINCT k % 5000), string_agg(left(w, 1), '' ORDER "
+         "BY s DESC, id) FROM big",
+         "1333529821"},
+        {"Aggregate",
+         "SELECT id % 2, count(DISTINCT w || id % 5000), string_agg(DISTINCT s, '' ORDER BY s "
+         "DESC) FROM big GROUP BY ROLLUP (1)",
+         "-1700750082"},
+    };
+
+    expect_spilling(*state, cases, sizeof cases / sizeof *cases);
+}
+
+static void cursors_keep_rows_on_disk(void **state)
+{
+    struct small *m = *state;
+
+    expect_in(m->t, m->s,
+              "DECLARE c SCROLL CURSOR WITH HOLD FOR SELECT id, k, n, s FROM big ORDER BY id", "");
+    expect_in(m->t, m->s, "FETCH LAST FROM c", "6000|764|2.2500000000000000|s1999");
+    expect_in(m->t, m->s, "FETCH ABSOLUTE 7 FROM c", "7|5398|0.87500000000000000000|~");
+    expect_in(m->t, m->s, "MOVE 4993 IN c; FETCH BACKWARD 1 FROM c",
+              "4999|9396|1.7500000000000000|s998");
+    expect_in(m->t, m->s, "CLOSE c", "");
+}
+
 static void sorts_go_on_on_disk(void **state)
 {
     struct small *m = *state;
@@ -211,7 +287,12 @@ static void rows_to_be_changed_wait_on_disk(void **state)
 {
     static const char *const changes[] = {
         "UPDATE big SET id = id + 6000, k = k + 1, s = s || 'x' RETURNING id, k, n, s, w",
-        "DELETE FROM big WHERE k > 7 RETURNING id, k, n, s, w"};
+        "DELETE FROM big WHERE k > 7 RETURNING id, k, n, s, w",
+        "WITH u AS (UPDATE big a SET k = a.k + 1 FROM big b WHERE b.s = a.s RETURNING a.*) SELECT "
+        "* FROM u ORDER BY id",
+        "MERGE INTO big a USING big b ON a.id = b.id + 500 WHEN MATCHED AND a.id % 9 = 0 THEN "
+        "DELETE WHEN MATCHED THEN UPDATE SET s = b.s WHEN NOT MATCHED THEN INSERT VALUES (-b.id, "
+        "b.k); SELECT * FROM big ORDER BY id"};
     struct small *m = *state;
 
     for (size_t i = 0; i < sizeof changes / sizeof changes[0]; i++) {
@@ -226,6 +307,12 @@ static void rows_to_be_changed_wait_on_disk(void **state)
         expect_in(m->t, m->s, "ROLLBACK", "");
         free(want);
     }
+}
+
+/* Outside a block they are sent when the commit is known. */
+static void returned_rows_wait_on_disk(void **state)
+{
+    expect_same(*state, "UPDATE big SET k = k RETURNING *", 300000);
 }
 
 /* Little is kept of a row: most of the memory is the hash table, which grows by leaps. Some budget lies just below one. */
@@ -349,11 +436,16 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(windows_read_partitions_from_disk),
+        cmocka_unit_test(subqueries_and_with_keep_rows_on_disk),
+        cmocka_unit_test(joins_that_parts_cannot_help_have_their_table_on_disk),
+        cmocka_unit_test(one_group_may_be_larger_than_memory),
+        cmocka_unit_test(cursors_keep_rows_on_disk),
         cmocka_unit_test(sorts_go_on_on_disk),
         cmocka_unit_test(groups_have_their_turns),
         cmocka_unit_test(set_operations_have_their_turns),
         cmocka_unit_test(groups_that_grow_take_their_rows_late),
         cmocka_unit_test(rows_to_be_changed_wait_on_disk),
+        cmocka_unit_test(returned_rows_wait_on_disk),
         cmocka_unit_test(narrow_rows_leave_room_for_their_table),
         cmocka_unit_test(joins_go_part_by_part),
         cmocka_unit_test(semi_joins_go_part_by_part),
