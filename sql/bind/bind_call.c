@@ -6,6 +6,7 @@
 #include "sql/bind/bind_int.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/virtual_pg.h"
+#include "sql/func/agg_within.h"
 #include "sql/types/type_ops.h"
 
 static enum status at(struct err *err, int pos)
@@ -183,7 +184,8 @@ static enum status bind_agg_parts(struct binder *b, struct block *k, const struc
     k->in_agg = true;
     TRY(bind_items(b, k, &f->args, &a->args, err));
     a->n_args = f->args.n;
-    TRY(bind_agg_call(b, e, a->args, &a->agg, out_type, err));
+    if (!f->within_group)
+        TRY(bind_agg_call(b, e, a->args, &a->agg, out_type, err));
     k->clause = CLAUSE_FILTER;
     if (f->filter != NULL)
         TRY(bind_condition(b, k, f->filter, "FILTER", &a->filter, err));
@@ -194,6 +196,8 @@ static enum status bind_agg_parts(struct binder *b, struct block *k, const struc
     for (size_t i = 0; a->distinct && i < a->n_args; i++)
         TRY(need_order(a->args[i]->type, err));
     a->ast = e;
+    if (f->within_group)
+        TRY(bind_within_call(b, a, out_type, err));
     TRY(check_distinct_order(a, e, err));
     order_distinct(b, a);
 out:
@@ -215,7 +219,7 @@ static unsigned agg_level(const struct bx_agg *a)
 {
     unsigned nearest = UINT_MAX;
 
-    for (size_t i = 0; i < a->n_args; i++)
+    for (size_t i = 0; !agg_is_within(a->agg) && i < a->n_args; i++)
         bx_walk(a->args[i], note_level, &nearest);
     for (size_t i = 0; i < a->n_order; i++)
         bx_walk(a->order[i].key, note_level, &nearest);
@@ -234,7 +238,7 @@ static enum status bind_agg(struct binder *b, struct block *k, const struct expr
     unsigned level;
     enum status st = ST_OK;
 
-    if (f->variadic || f->args.n > AGG_ARGS_MAX)
+    if (f->variadic || (f->args.n > AGG_ARGS_MAX && !f->within_group))
         return bind_unsupported(err, e->pos, "this form of aggregate call");
     TRY(bind_agg_parts(b, k, e, a, &type, err));
     level = agg_level(a);
@@ -391,7 +395,7 @@ static enum status bind_builtin(struct binder *b, struct block *k, const struct 
     if (f->over != NULL)
         return bind_over(b, k, e, out, err);
     if (f->within_group)
-        return bind_within_group(b, k, e, out, err);
+        return bind_agg(b, k, e, out, err);
     if (call_is_grouping(f))
         return bind_grouping_call(b, k, e, out, err);
     if (agg_exists(f->schema, f->name))

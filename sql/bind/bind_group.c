@@ -6,6 +6,7 @@
  */
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
+#include "sql/func/agg_within.h"
 
 struct regroup {
     struct binder *b;
@@ -166,6 +167,16 @@ static bool replace(void *arg, struct bx **child)
     return g->st == ST_OK && bx_each(e, replace, g);
 }
 
+/* The direct arguments of WITHIN GROUP are evaluated for a group, too. */
+static bool replace_direct(struct regroup *g, struct bx_agg *a)
+{
+    for (size_t i = 0; agg_is_within(a->agg) && i < a->n_args; i++) {
+        if (!replace(g, &a->args[i]))
+            return false;
+    }
+    return true;
+}
+
 enum status bind_grouping(struct binder *b, struct block *k, struct err *err)
 {
     struct query *q = k->query;
@@ -180,6 +191,10 @@ enum status bind_grouping(struct binder *b, struct block *k, struct err *err)
     }
     for (size_t i = 0; i < q->n_targets; i++) {
         if (!replace(&g, &q->targets[i]))
+            return g.st;
+    }
+    for (size_t i = 0; i < q->n_aggs; i++) {
+        if (!replace_direct(&g, q->aggs[i]))
             return g.st;
     }
     if (q->having != NULL && !replace(&g, &q->having))

@@ -511,9 +511,9 @@ enum status check_self_grouped(const struct query *q, struct err *err) MRD_CHECK
 /* What one item of GROUP BY means. */
 enum status bind_group_key(struct binder *b, struct block *k, const struct expr *e, struct bx **out,
                            struct err *err) MRD_CHECKED;
-/* bind_within.c */
-enum status bind_within_group(struct binder *b, struct block *k, const struct expr *e,
-                              struct bx **out, struct err *err) MRD_CHECKED;
+/* bind_within.c: finds the aggregate of a call whose arguments and order are bound, and converts these. */
+enum status bind_within_call(struct binder *b, struct bx_agg *a, enum sql_type *out_type,
+                             struct err *err) MRD_CHECKED;
 /* bind_sets.c: GROUP BY, with its grouping sets. */
 enum { SET_KEYS_MAX = 64 }; /* group keys beside GROUPING SETS: the bits of query.sets[] */
 enum status bind_group_by(struct binder *b, struct block *k, const struct select_stmt *s,

@@ -1,120 +1,86 @@
-/*
- * WITHIN GROUP: percentile_disc(p) WITHIN GROUP (ORDER BY x) is percentile_disc(array_agg(x ORDER BY x), p): see func_pick.c. rank(a, b) and its like
- * get such an array of rows: see func_rank.h.
- */
+/* WITHIN GROUP: the types of an ordered-set aggregate's direct arguments, of its order, and of its result. */
 #include "sql/bind/bind_int.h"
-#include "sql/func/func_rank.h"
+#include "sql/func/agg_within.h"
 
-static bool is_pick(const struct expr_func *f)
+static enum status no_such_call(const struct bx_agg *a, struct err *err)
 {
-    return strcmp(f->name, "percentile_disc") == 0 || strcmp(f->name, "percentile_cont") == 0 ||
-           strcmp(f->name, "mode") == 0;
+    (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_FUNCTION,
+                  "function %s does not exist for these direct arguments and ordering columns",
+                  a->agg->name);
+    return err_position(err, a->ast->pos);
 }
 
-static struct expr *call_of(struct binder *b, const struct expr *e, const char *name, size_t n_args)
+static bool converts(const struct bx *e, enum sql_type to)
 {
-    struct expr *call = arena_zalloc(b->mem, sizeof *call);
-
-    *call = (struct expr){.kind = EXPR_FUNC, .pos = e->pos, .depth = e->depth};
-    call->func.name = name;
-    call->func.builtin = true;
-    call->func.args =
-        (struct expr_list){arena_alloc(b->mem, n_args * sizeof(struct expr *)), n_args};
-    return call;
+    return e->type == to || e->type == TYPE_UNKNOWN ||
+           cast_find(e->type, to, CAST_IMPLICIT) != NULL;
 }
 
-/* What the group's rows give for `value`, in their order. */
-static struct expr *values_of(struct binder *b, const struct expr *e, struct expr *value)
+static enum status convert(struct binder *b, const struct bx_agg *a, struct bx **io,
+                           enum sql_type to, struct err *err)
 {
-    struct expr *values = call_of(b, e, "array_agg", 1);
-
-    values->func.args.items[0] = value;
-    values->func.order_by = e->func.order_by;
-    values->func.filter = e->func.filter;
-    return values;
+    return converts(*io, to) ? coerce(b, *io, to, CAST_IMPLICIT, io, err) : no_such_call(a, err);
 }
 
-static enum status bind_pick(struct binder *b, struct block *k, const struct expr *e,
-                             struct bx **out, struct err *err)
+/* One fraction gives one value, an array of them an array. */
+static enum status bind_percentile(struct binder *b, struct bx_agg *a, enum sql_type *out_type,
+                                   struct err *err)
 {
-    const struct expr_func *f = &e->func;
-    struct expr *call = call_of(b, e, f->name, f->args.n + 1);
-
-    call->func.args.items[0] = values_of(b, e, f->order_by.items[0].expr);
-    if (f->args.n > 0)
-        memcpy(call->func.args.items + 1, f->args.items, f->args.n * sizeof *f->args.items);
-    return bind_func(b, k, call, out, err);
-}
-
-static struct expr *row_of_keys(struct binder *b, const struct expr *e)
-{
-    const struct sort_list *keys = &e->func.order_by;
-    struct expr *row = arena_alloc(b->mem, sizeof *row);
-
-    *row = (struct expr){.kind = EXPR_ROW, .pos = e->pos, .depth = e->depth};
-    row->list = (struct expr_list){arena_alloc(b->mem, keys->n * sizeof(struct expr *)), keys->n};
-    for (size_t i = 0; i < keys->n; i++)
-        row->list.items[i] = keys->items[i].expr;
-    return row;
-}
-
-/* Fills the RANK_ARGS arguments that are about one key. */
-static enum status bind_rank_key(struct binder *b, struct block *k, const struct expr *value,
-                                 const struct bx_sort *key, struct bx **args, struct err *err)
-{
-    enum sql_type type;
+    struct bx **key = &a->order[0].key;
+    bool many = type_is_array(a->args[0]->type);
     enum status st = ST_OK;
 
-    TRY(bind_expr(b, k, value, &args[RANK_VALUE], err));
-    TRY(type_common((enum sql_type[]){key->key->type, args[RANK_VALUE]->type}, 2, "WITHIN GROUP",
-                    value->pos, &type, err));
-    TRY(coerce(b, args[RANK_VALUE], type, CAST_IMPLICIT, &args[RANK_VALUE], err));
-    TRY(check_records_compare(b, key->key, args[RANK_VALUE], err));
-    args[RANK_DESC] = bx_const(b, datum_bool(key->desc), 0);
-    args[RANK_NULLS_FIRST] = bx_const(b, datum_bool(key->nulls_first), 0);
+    TRY(convert(b, a, &a->args[0], many ? TYPE_ARRAY_OF(FLOAT8) : TYPE_FLOAT8, err));
+    if (agg_within_kind(a->agg) == WITHIN_PERCENTILE_CONT)
+        TRY(convert(b, a, key, converts(*key, TYPE_FLOAT8) ? TYPE_FLOAT8 : TYPE_INTERVAL, err));
+    *out_type = many ? type_array_of((*key)->type) : (*key)->type;
+    if (many && type_is_array((*key)->type))
+        return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
+                       "could not find array type for data type %s", type_called((*key)->type).s);
 out:
     return st;
 }
 
-static enum status bind_rank(struct binder *b, struct block *k, const struct expr *e,
-                             const struct func *func, struct bx **out, struct err *err)
+/* Each direct argument is compared with a key of the order. */
+static enum status bind_rank(struct binder *b, struct bx_agg *a, struct err *err)
 {
-    size_t n = e->func.order_by.n;
-    struct bx *call = bx_new(b, BX_FUNC, func->result, e->pos);
-    struct bx_sort *keys;
     enum status st = ST_OK;
 
-    if (e->func.args.n != n || n > FUNC_USER_ARGS_MAX) {
-        (void)err_set(err, ST_REJECT,
-                      n > FUNC_USER_ARGS_MAX ? SQLSTATE_TOO_MANY_ARGUMENTS
-                                             : SQLSTATE_UNDEFINED_FUNCTION,
-                      "function %s takes one argument for each of at most %d ordering columns",
-                      func->name, FUNC_USER_ARGS_MAX);
-        return err_position(err, e->pos);
+    for (size_t i = 0; i < a->n_args; i++) {
+        struct bx **key = &a->order[i].key, **own = &a->args[i];
+        enum sql_type type;
+
+        TRY(type_common((enum sql_type[]){(*key)->type, (*own)->type}, 2, "WITHIN GROUP",
+                        a->ast->func.args.items[i]->pos, &type, err));
+        TRY(coerce(b, *key, type, CAST_IMPLICIT, key, err));
+        TRY(coerce(b, *own, type, CAST_IMPLICIT, own, err));
+        TRY(check_records_compare(b, *key, *own, err));
     }
-    call->func.func = func;
-    call->func.n = 1 + n * RANK_ARGS;
-    call->func.args = arena_alloc(b->mem, call->func.n * sizeof *call->func.args);
-    TRY(bind_expr(b, k, values_of(b, e, row_of_keys(b, e)), &call->func.args[0], err));
-    TRY(bind_sorts(b, k, &e->func.order_by, &keys, err));
-    for (size_t i = 0; i < n; i++)
-        TRY(bind_rank_key(b, k, e->func.args.items[i], &keys[i],
-                          call->func.args + 1 + i * RANK_ARGS, err));
-    *out = call;
 out:
     return st;
 }
 
-enum status bind_within_group(struct binder *b, struct block *k, const struct expr *e,
-                              struct bx **out, struct err *err)
+enum status bind_within_call(struct binder *b, struct bx_agg *a, enum sql_type *out_type,
+                             struct err *err)
 {
-    const struct expr_func *f = &e->func;
-    bool plain = !f->star && !f->distinct && !f->variadic &&
-                 (f->schema == NULL || strcmp(f->schema, "pg_catalog") == 0);
+    const struct expr_func *f = &a->ast->func;
+    enum status st = ST_OK;
 
-    if (plain && func_rank(f->name) != NULL)
-        return bind_rank(b, k, e, func_rank(f->name), out, err);
-    if (plain && is_pick(f) && f->order_by.n == 1)
-        return bind_pick(b, k, e, out, err);
-    return bind_unsupported(err, e->pos, "this form of aggregate call");
+    a->agg = agg_within(f->name);
+    if (a->agg == NULL || f->star || f->distinct ||
+        (f->schema != NULL && strcmp(f->schema, "pg_catalog") != 0))
+        return bind_unsupported(err, a->ast->pos, "this form of aggregate call");
+    for (size_t i = 0; i < a->n_order; i++)
+        TRY(settle_unknown(b, a->order[i].key, &a->order[i].key, err));
+    if (a->agg->lax) {
+        *out_type = a->agg->result;
+        return a->n_args == a->n_order ? bind_rank(b, a, err) : no_such_call(a, err);
+    }
+    if (a->n_order != 1 || a->n_args != (agg_within_kind(a->agg) == WITHIN_MODE ? 0 : 1))
+        return no_such_call(a, err);
+    *out_type = a->order[0].key->type;
+    if (a->n_args > 0)
+        st = bind_percentile(b, a, out_type, err);
+out:
+    return st;
 }

@@ -330,8 +330,10 @@ void node_close(struct node *n)
 {
     if (n == NULL)
         return;
-    if (n->plan->kind == PLAN_SCAN)
+    if (n->plan->kind == PLAN_SCAN) {
         scan_close(n);
+        spans_clear(&n->scan.spans);
+    }
     if (n->plan->kind == PLAN_SORT)
         sorter_clear(&n->sort.sorter);
     if (n->plan->kind == PLAN_WINDOW)

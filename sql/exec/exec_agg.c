@@ -10,6 +10,7 @@
 #include "base/check.h"
 #include "sql/exec/exec_partial.h"
 #include "sql/exec/exec_spill.h"
+#include "sql/func/agg_within.h"
 
 enum { LATE_SHARE = 16 }; /* of the rows that have filled the memory: so many are added at a time */
 
@@ -28,6 +29,12 @@ struct agg_group {
     struct agg_group *next; /* in agg.completed */
     struct agg_cell cells[];
 };
+
+/* Arguments that each row gives: those of WITHIN GROUP are the group's. */
+static size_t n_row_args(const struct bx_agg *a)
+{
+    return agg_is_within(a->agg) ? 0 : a->n_args;
+}
 
 /* True if DISTINCT knows that it has met these arguments before. */
 static bool met_before(const struct node *n, const struct bx_agg *a, struct agg_cell *cell,
@@ -52,13 +59,15 @@ static enum status keep_ordered(const struct bx_agg *a, struct agg_cell *cell,
                                 const struct datum *args, const struct eval *ev, struct arena *mem,
                                 struct err *err)
 {
-    size_t width = a->n_order + a->n_args;
+    size_t width = a->n_order + n_row_args(a);
     struct datum *row = arena_alloc(ev->mem, width * sizeof *row);
     enum status st = ST_OK;
 
     for (size_t i = 0; i < a->n_order; i++)
         TRY(bx_eval(a->order[i].key, ev, &row[i], err));
-    memcpy(row + a->n_order, args, a->n_args * sizeof *row);
+    if (agg_is_within(a->agg) && !a->agg->lax && row[0].null)
+        return ST_OK;
+    memcpy(row + a->n_order, args, n_row_args(a) * sizeof *row);
     if (cell->sorter != NULL)
         return sorter_add(cell->sorter, row, err);
     store_add(&cell->ordered, mem, copy_row(row, width, mem));
@@ -67,7 +76,7 @@ out:
 }
 
 /* With DISTINCT the arguments count as well, so that equal ones meet. */
-static int by_order(const void *arg, const struct datum *x, const struct datum *y)
+int agg_order(const void *arg, const struct datum *x, const struct datum *y)
 {
     const struct bx_agg *a = arg;
     size_t n = a->n_order + (a->distinct ? a->n_args : 0);
@@ -98,8 +107,8 @@ static enum status grow_alone(struct node *n, struct agg_group *g, struct err *e
             n->agg.sorters = arena_zalloc(n->run->mem, q->n_aggs * sizeof *n->agg.sorters);
         cell->sorter = &n->agg.sorters[i];
         if (cell->sorter->mem == NULL)
-            sorter_init(cell->sorter, n->run, run_take(n->run), a->n_order + a->n_args, by_order,
-                        a);
+            sorter_init(cell->sorter, n->run, run_take(n->run), a->n_order + n_row_args(a),
+                        agg_order, a);
         sorter_clear(cell->sorter);
         for (size_t k = 0; k < cell->ordered.n; k++)
             TRY(sorter_add(cell->sorter, cell->ordered.rows[k], err));
@@ -120,9 +129,9 @@ static enum status advance(struct node *n, const struct bx_agg *a, struct agg_ce
         TRY(bx_true(a->filter, &ev, &pass, err));
     if (!pass)
         return ST_OK;
-    for (size_t i = 0; i < a->n_args; i++)
+    for (size_t i = 0; i < n_row_args(a); i++)
         TRY(bx_eval_typed(a->args[i], &ev, &args[i], err));
-    if (a->n_args > 0 && args[0].null && !a->agg->lax)
+    if (n_row_args(a) > 0 && args[0].null && !a->agg->lax)
         return ST_OK;
     if (a->distinct && met_before(n, a, cell, args, mem))
         return ST_OK;
@@ -476,7 +485,7 @@ static enum status drain_ordered(struct node *n, const struct bx_agg *a, struct 
     enum status st = ST_OK;
 
     if (cell->ordered.n > 1)
-        TRY(rows_sort(n->run, &cell->ordered, by_order, a, n->row_mem, err));
+        TRY(rows_sort(n->run, &cell->ordered, agg_order, a, n->row_mem, err));
     for (size_t i = 0; i < cell->ordered.n; i++)
         TRY(step_sorted(n, a, cell, cell->ordered.rows[i], err));
 out:
@@ -508,12 +517,32 @@ out:
     return st == ST_NOTFOUND ? ST_OK : st;
 }
 
+static enum status finish_within(struct node *n, const struct bx_agg *a, struct agg_cell *cell,
+                                 struct datum *out, struct err *err)
+{
+    struct row_buffer rows = {.first = cell->ordered, .n = cell->ordered.n};
+    enum status st = ST_OK;
+
+    if (cell->sorter != NULL) {
+        buffer_init(&rows, n->run, cell->sorter->mem, a->n_order);
+        TRY(sorter_finish_into(cell->sorter, &rows, err));
+    } else {
+        TRY(rows_sort(n->run, &rows.first, agg_order, a, n->row_mem, err));
+    }
+    st = within_value(n, a, &rows, out, err);
+out:
+    buffer_clear(&rows);
+    return st;
+}
+
 static enum status finish(struct node *n, const struct bx_agg *a, struct agg_cell *cell,
                           struct datum *out, struct err *err)
 {
-    enum status st =
-        cell->sorter != NULL ? drain_sorter(n, a, cell, err) : drain_ordered(n, a, cell, err);
+    enum status st;
 
+    if (agg_is_within(a->agg))
+        return finish_within(n, a, cell, out, err);
+    st = cell->sorter != NULL ? drain_sorter(n, a, cell, err) : drain_ordered(n, a, cell, err);
     return st == ST_OK ? agg_final(a->agg, n->run->o.env, cell->state, n->row_mem, out, err) : st;
 }
 

@@ -143,7 +143,8 @@ static enum status note_foreign(struct node *n, const struct datum *old, const s
                                                        .freed = run_freed(r),
                                                        .mem = run_take(r),
                                                        .note_mem = run_take(r),
-                                                       .row_mem = run_take(r)});
+                                                       .row_mem = run_take(r),
+                                                       .spill_dir = r->o.spill_dir});
     return foreign_note(r->foreign, dml_of(n)->table, old, fresh, err);
 }
 

@@ -23,13 +23,20 @@ struct foreign *foreign_new(const struct foreign_env *e)
     struct foreign *f = arena_zalloc(e->mem, sizeof *f);
 
     f->e = *e;
+    buffer_init_apart(&f->events, e->spill_dir, e->note_mem, 1);
+    arena_init_shared(&f->event_mem, e->note_mem->budget, e->note_mem->shared);
+    arena_init_shared(&f->found_mem, e->note_mem->budget, e->note_mem->shared);
     return f;
 }
 
 void foreign_free(struct foreign *f)
 {
-    if (f != NULL)
-        buf_fini(&f->key);
+    if (f == NULL)
+        return;
+    buffer_clear(&f->events);
+    arena_fini(&f->event_mem);
+    arena_fini(&f->found_mem);
+    buf_fini(&f->key);
 }
 
 static const struct table *parent_of(const struct foreign *f, const struct table *child,
@@ -75,32 +82,14 @@ static const struct link *link_of(struct foreign *f, const struct table *child,
     return l;
 }
 
-struct event *event_new(struct foreign *f, const struct link *l, enum event_kind kind)
+/* They are good as long as the row, and row_mem. */
+static struct datum *take_values(struct foreign *f, const struct datum *row,
+                                 const uint16_t *columns, size_t n)
 {
-    struct event *e = arena_zalloc(f->e.note_mem, sizeof *e);
-
-    if (f->n == f->cap) {
-        size_t cap = f->cap == 0 ? 8 : f->cap * 2;
-        struct event **grown = arena_alloc(f->e.note_mem, cap * sizeof *grown);
-
-        if (f->n > 0)
-            memcpy(grown, f->events, f->n * sizeof *grown);
-        f->events = grown;
-        f->cap = cap;
-    }
-    e->link = l;
-    e->kind = kind;
-    return f->events[f->n++] = e;
-}
-
-struct datum *take_values(struct foreign *f, const struct datum *row, const uint16_t *columns,
-                          size_t n)
-{
-    struct datum *out = arena_alloc(f->e.note_mem, n * sizeof *out);
+    struct datum *out = arena_alloc(f->e.row_mem, n * sizeof *out);
 
     for (size_t i = 0; i < n; i++)
-        out[i] =
-            row[columns[i]].null ? row[columns[i]] : datum_copy(&row[columns[i]], f->e.note_mem);
+        out[i] = row[columns[i]];
     return out;
 }
 
@@ -153,21 +142,20 @@ static enum status note_child(struct foreign *f, const struct link *l, const str
                               struct err *err)
 {
     size_t n = l->foreign->n, nulls = count_nulls(fresh, l->columns, n);
-    struct event *e;
+    struct event e = {.link = l, .kind = EVENT_CHILD, .mixed = nulls > 0};
     enum status st = ST_OK;
 
     if (nulls == n || (nulls > 0 && l->foreign->match == MATCH_SIMPLE))
         return ST_OK;
-    e = event_new(f, l, EVENT_CHILD);
     ((struct link *)(uintptr_t)l)->noted = true; /* ours, of f->links */
-    e->mixed = nulls > 0;
     buf_reset(&f->key);
     TRY(row_key(&f->key, l->child, &l->child->indexes[0], fresh, err));
-    e->row_key = arena_copy(f->e.note_mem, buf_bytes(&f->key));
-    if (e->mixed)
-        return ST_OK;
-    e->values = take_values(f, fresh, l->columns, n);
-    TRY(parent_key(f, l, e->values, &e->parent_key, f->e.note_mem, err));
+    e.row_key = arena_copy(f->e.row_mem, buf_bytes(&f->key));
+    if (!e.mixed) {
+        e.values = take_values(f, fresh, l->columns, n);
+        TRY(parent_key(f, l, e.values, &e.parent_key, f->e.row_mem, err));
+    }
+    st = event_add(f, &e, err);
 out:
     return st;
 }
@@ -198,19 +186,19 @@ static bool key_changed(const struct link *l, const struct datum *old, const str
     return changed;
 }
 
-static void note_parent(struct foreign *f, const struct link *l, const struct datum *old,
-                        const struct datum *fresh)
+static enum status note_parent(struct foreign *f, const struct link *l, const struct datum *old,
+                               const struct datum *fresh, struct err *err)
 {
     size_t n = l->foreign->n;
-    struct event *e;
+    struct event e = {.link = l, .kind = EVENT_PARENT};
 
     if (count_nulls(old, l->parent_columns, n) > 0 ||
         (fresh != NULL && !key_changed(l, old, fresh)))
-        return;
-    e = event_new(f, l, EVENT_PARENT);
-    e->values = take_values(f, old, l->parent_columns, n);
+        return ST_OK;
+    e.values = take_values(f, old, l->parent_columns, n);
     if (fresh != NULL)
-        e->fresh = take_values(f, fresh, l->parent_columns, n);
+        e.fresh = take_values(f, fresh, l->parent_columns, n);
+    return event_add(f, &e, err);
 }
 
 /* The constraints on both sides of a table, looked up once. */
@@ -275,17 +263,24 @@ static bool moves_from_check(const struct foreign *f, const struct link *l, cons
 }
 
 /* Of a row a primary key is checked before its foreign keys, UNIQUE behind them. */
-static void note_keys(struct foreign *f, const struct sides *s, bool primary,
-                      const struct datum *old, const struct datum *fresh)
+static enum status note_keys(struct foreign *f, const struct sides *s, bool primary,
+                             const struct datum *old, const struct datum *fresh, struct err *err)
 {
-    for (size_t i = 0; fresh != NULL && !f->e.only_foreign && i < s->n_keys; i++) {
+    enum status st = ST_OK;
+
+    for (size_t i = 0; st == ST_OK && fresh != NULL && !f->e.only_foreign && i < s->n_keys; i++) {
         const struct link *l = s->keys[i];
 
         if (l->key->declared_primary == primary &&
             (l->key->nulls_same || count_nulls(fresh, l->columns, l->n) == 0) &&
             (old == NULL || columns_differ(old, fresh, l->columns, l->n)))
-            event_new(f, l, EVENT_KEY)->values = take_values(f, fresh, l->columns, l->n);
+            st = event_add(f,
+                           &(struct event){.link = l,
+                                           .kind = EVENT_KEY,
+                                           .values = take_values(f, fresh, l->columns, l->n)},
+                           err);
     }
+    return st;
 }
 
 enum status foreign_note(struct foreign *f, const struct table *t, const struct datum *old,
@@ -294,9 +289,9 @@ enum status foreign_note(struct foreign *f, const struct table *t, const struct 
     const struct sides *s = sides_of(f, t);
     enum status st = ST_OK;
 
-    note_keys(f, s, true, old, fresh);
+    TRY(note_keys(f, s, true, old, fresh, err));
     for (size_t i = 0; old != NULL && i < s->n_children; i++)
-        note_parent(f, s->children[i], old, fresh);
+        TRY(note_parent(f, s->children[i], old, fresh, err));
     for (size_t i = 0; fresh != NULL && i < s->n_parents; i++) {
         const struct link *l = s->parents[i];
 
@@ -304,9 +299,8 @@ enum status foreign_note(struct foreign *f, const struct table *t, const struct 
             moves_from_check(f, l, old, fresh))
             TRY(note_child(f, l, fresh, err));
     }
-    note_keys(f, s, false, old, fresh);
+    TRY(note_keys(f, s, false, old, fresh, err));
     arena_reset(f->e.row_mem);
-    TRY(limit_memory(f->e.note_mem, err));
 out:
     return st;
 }
@@ -513,11 +507,16 @@ static enum status lock_gone(struct foreign *f, struct err *err)
     size_t n = 0;
     enum status st = ST_OK;
 
-    if (f->at < f->n_locked || f->e.lock != TXN_LOCK_SHARED)
+    if (f->at < f->locked || f->e.lock != TXN_LOCK_SHARED)
         return ST_OK;
-    for (f->n_locked = f->at; f->n_locked < f->n && n < TXN_GETS_MAX; f->n_locked++) {
-        if (f->events[f->n_locked]->kind == EVENT_PARENT)
-            TRY(gone_key(f, f->events[f->n_locked], &items[n++].key, err));
+    for (f->locked = f->at; f->locked < f->events.n && n < TXN_GETS_MAX;) {
+        struct arena_mark before = arena_mark(&f->event_mem);
+        struct event e;
+
+        TRY(event_read(f, &f->locked, &f->event_mem, &e, err));
+        if (e.kind == EVENT_PARENT)
+            TRY(gone_key(f, &e, &items[n++].key, err));
+        arena_cut(&f->event_mem, &before);
     }
     qsort(items, n, sizeof *items, by_key);
     for (size_t at = 0, got; at < n; at += got)
@@ -539,18 +538,13 @@ static bool may_wait(const struct foreign *f, const struct event *e)
             (e->fresh == NULL ? k->on_delete : k->on_update) == FK_NO_ACTION);
 }
 
-static struct datum *copy_values(const struct datum *v, size_t n, struct arena *mem)
-{
-    return v != NULL ? copy_row(v, n, mem) : NULL;
-}
-
 /* Whatever comes of the row in the meantime: it is looked at again when its turn comes. */
-static void defer(struct foreign *f, const struct event *e)
+static enum status defer(struct foreign *f, const struct event *e, struct err *err)
 {
     struct deferred_checks *d = f->e.deferred;
     struct foreign_env env = f->e;
     const struct link *l = e->link;
-    struct event *copy;
+    struct event copy = *e;
 
     if (d->foreign == NULL) {
         env.deferred = NULL;
@@ -560,15 +554,9 @@ static void defer(struct foreign *f, const struct event *e)
         env.row_mem = run_pool_take(env.pool);
         d->foreign = foreign_new(&env);
     }
-    env = d->foreign->e;
-    l = e->kind == EVENT_KEY ? link_of_key(d->foreign, l->child, l->key)
-                             : link_of(d->foreign, l->child, l->constraint);
-    copy = event_new(d->foreign, l, e->kind);
-    copy->values = copy_values(e->values, l->n, env.note_mem);
-    copy->fresh = copy_values(e->fresh, l->n, env.note_mem);
-    copy->parent_key = arena_copy(env.note_mem, e->parent_key);
-    copy->row_key = arena_copy(env.note_mem, e->row_key);
-    copy->mixed = e->mixed;
+    copy.link = e->kind == EVENT_KEY ? link_of_key(d->foreign, l->child, l->key)
+                                     : link_of(d->foreign, l->child, l->constraint);
+    return event_add(d->foreign, &copy, err);
 }
 
 static void free_deferred(struct foreign *f)
@@ -589,6 +577,20 @@ void deferred_set(struct deferred_checks *d, const struct reference *one, bool w
     d->set[d->n_set++] = one != NULL ? *one : (struct reference){0};
 }
 
+static enum status defer_all(struct foreign *f, struct err *err)
+{
+    struct event e;
+    enum status st = ST_OK;
+
+    while (f->e.deferred->n_kept < f->events.n) {
+        arena_reset(&f->event_mem);
+        TRY(event_read(f, &f->e.deferred->n_kept, &f->event_mem, &e, err));
+        TRY(defer(f, &e, err));
+    }
+out:
+    return st;
+}
+
 /* What may wait on goes into a new list. */
 enum status deferred_settle(struct deferred_checks *d, bool all, bool keep, struct err *err)
 {
@@ -599,8 +601,14 @@ enum status deferred_settle(struct deferred_checks *d, bool all, bool keep, stru
         return ST_OK;
     d->foreign = NULL;
     f->e.deferred = all ? NULL : d;
-    while (!all && keep && d->n_kept < f->n)
-        defer(f, f->events[d->n_kept++]);
+    st = !all && keep ? defer_all(f, err) : ST_OK;
+    if (st != ST_OK) { /* the old list stays, for ROLLBACK TO */
+        if (d->foreign != NULL)
+            free_deferred(d->foreign);
+        d->foreign = f;
+        d->n_kept = 0;
+        return st;
+    }
     st = foreign_settle(f, err);
     d->n_kept = 0;
     free_deferred(f);
@@ -609,10 +617,10 @@ enum status deferred_settle(struct deferred_checks *d, bool all, bool keep, stru
 
 bool deferred_looks_at(const struct deferred_checks *d, uint32_t table)
 {
-    const struct foreign *f = d->foreign;
-
-    for (size_t i = 0; f != NULL && i < f->n; i++)
-        if (f->events[i]->link->child->id == table || f->events[i]->link->parent->id == table)
+    /* The list of deferred checks has links for these alone. */
+    for (const struct link *l = d->foreign == NULL ? NULL : d->foreign->links; l != NULL;
+         l = l->next)
+        if (l->child->id == table || l->parent->id == table)
             return true;
     return false;
 }
@@ -626,39 +634,64 @@ void deferred_forget(struct deferred_checks *d)
     *d = (struct deferred_checks){0};
 }
 
+/* `first`, and the children that follow it from *io_at on. */
+static enum status settle_batch(struct foreign *f, struct event *first, size_t *io_at,
+                                struct err *err)
+{
+    struct event *batch[TXN_GETS_MAX];
+    size_t n = 1;
+    enum status st = ST_OK;
+
+    batch[0] = first;
+    for (size_t at = *io_at; at < f->events.n && n < TXN_GETS_MAX; *io_at = at) {
+        struct event *e = arena_alloc(&f->event_mem, sizeof *e);
+
+        TRY(event_read(f, &at, &f->event_mem, e, err));
+        if (e->kind != EVENT_CHILD || may_wait(f, e))
+            break;
+        batch[n++] = e;
+    }
+    st = settle_children(f, batch, n, err);
+out:
+    return st;
+}
+
+static enum status settle_next(struct foreign *f, struct err *err)
+{
+    size_t next = f->at;
+    struct event e;
+    enum status st = ST_OK;
+
+    arena_reset(&f->event_mem);
+    arena_reset(f->e.row_mem);
+    TRY(event_read(f, &next, &f->event_mem, &e, err));
+    if (may_wait(f, &e)) {
+        TRY(f->at < f->e.deferred->n_kept ? ST_OK : defer(f, &e, err));
+    } else if (e.kind == EVENT_CHILD) {
+        TRY(settle_batch(f, &e, &next, err));
+    } else if (e.kind == EVENT_KEY) {
+        TRY(settle_key(f, &e, err));
+    } else {
+        TRY(lock_gone(f, err));
+        TRY(settle_parent(f, &e, err));
+    }
+    f->at = next;
+out:
+    return st;
+}
+
 enum status foreign_settle(struct foreign *f, struct err *err)
 {
     enum status st = ST_OK;
 
-    while (f->at < f->n) {
-        size_t n = 0;
-
-        if (may_wait(f, f->events[f->at])) {
-            if (f->at >= f->e.deferred->n_kept)
-                defer(f, f->events[f->at]);
-            f->at++;
-            continue;
-        }
-        while (f->at + n < f->n && n < TXN_GETS_MAX && f->events[f->at + n]->kind == EVENT_CHILD &&
-               !may_wait(f, f->events[f->at + n]))
-            n++;
-        arena_reset(f->e.row_mem);
-        if (n > 0) {
-            TRY(settle_children(f, &f->events[f->at], n, err));
-        } else if (f->events[f->at]->kind == EVENT_KEY) {
-            TRY(settle_key(f, f->events[f->at], err));
-        } else {
-            TRY(lock_gone(f, err));
-            TRY(settle_parent(f, f->events[f->at], err));
-        }
-        f->at += n > 0 ? n : 1;
+    while (f->at < f->events.n) {
+        TRY(settle_next(f, err));
         TRY(limit_time(f->e.env, err));
     }
     for (struct link *l = f->links; l != NULL; l = l->next)
         l->noted = false;
-    f->events = NULL;
-    f->n = f->cap = f->at = f->n_locked = 0;
-    arena_reset(f->e.note_mem);
+    buffer_clear(&f->events);
+    f->at = f->locked = 0;
 out:
     return st;
 }

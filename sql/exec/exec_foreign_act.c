@@ -13,9 +13,9 @@ struct search {
     const struct link *link;
     const struct datum *key; /* the parent's values */
     enum txn_lock lock;
-    bool deletes;           /* they go, too */
-    bool any;               /* one is enough */
-    struct row_store found; /* whole rows, in f->e.note_mem */
+    bool deletes;            /* they go, too */
+    bool any;                /* one is enough */
+    struct row_buffer found; /* whole rows */
 };
 
 /* So many leading parts of the index are columns of the foreign key whose bytes are those of the parent's. */
@@ -120,11 +120,10 @@ static enum status take_child(struct search *s, struct bytes key, struct bytes v
     memset(all, true, t->n_columns);
     TRY(row_decode(t, &t->indexes[0], key, value, all, row, mem, err));
     TRY(refers(s, row, &yes, err));
-    if (yes)
+    if (yes) {
         TRY(check_seen(s, key, value, err));
-    if (yes)
-        store_add(&s->found, s->f->e.note_mem, copy_row(row, t->n_columns, s->f->e.note_mem));
-    TRY(limit_memory(s->f->e.note_mem, err));
+        TRY(buffer_add(&s->found, row, err));
+    }
 out:
     return st;
 }
@@ -197,6 +196,7 @@ static enum status find_children(struct search *s, struct err *err)
     bool ended = false;
     enum status st = ST_OK;
 
+    buffer_init_apart(&s->found, s->f->e.spill_dir, &s->f->found_mem, s->link->child->n_columns);
     search_range(s, ix, n_parts, &start, &end);
     row_leave_out_others(&o, s->link->child, ix);
     o.start = buf_bytes(&start);
@@ -276,8 +276,9 @@ static enum status refuse_children(struct foreign *f, const struct event *e, boo
         return ST_OK;
     TRY(find_children(&s, err));
     if (s.found.n > 0)
-        return still_referenced(f, e, err);
+        st = still_referenced(f, e, err);
 out:
+    buffer_clear(&s.found);
     return st;
 }
 
@@ -405,8 +406,8 @@ out:
 }
 
 /* As the owner of the children's table, like PostgreSQL: its defaults and checks must not get the rights of whoever changes a parent. */
-static enum status change_children(const struct search *s, const struct event *e,
-                                   enum fk_action action, struct err *err)
+static enum status change_children(struct search *s, const struct event *e, enum fk_action action,
+                                   struct err *err)
 {
     struct foreign *f = s->f;
     const struct func_env *env = f->e.env;
@@ -419,8 +420,11 @@ static enum status change_children(const struct search *s, const struct event *e
     if (acts)
         env->catalog->act_as(env->catalog->arg, &owner);
     for (size_t i = 0; i < s->found.n; i++) {
+        const struct datum *row;
+
         arena_reset(f->e.row_mem);
-        TRY(change_child(f, e, action, s->found.rows[i], err));
+        TRY(buffer_read(&s->found, i, f->e.row_mem, &row, err));
+        TRY(change_child(f, e, action, copy_row(row, s->found.width, f->e.row_mem), err));
         TRY(limit_time(env, err));
     }
 out:
@@ -448,5 +452,6 @@ enum status settle_parent(struct foreign *f, const struct event *e, struct err *
     if (action == FK_SET_DEFAULT) /* the default may be the key that has gone */
         TRY(refuse_children(f, e, true, err));
 out:
+    buffer_clear(&s.found);
     return st;
 }

@@ -58,10 +58,13 @@ struct foreign {
     struct sides *sides;
     struct link *links;
     struct child_rules *rules;
-    struct event **events; /* in the order in which they are settled */
-    size_t n, cap, at;
-    size_t n_locked; /* up to there keys that have gone are locked */
-    struct buf key;  /* scratch */
+    struct row_buffer events; /* in the order in which they are settled; in note_mem */
+    size_t at;                /* where the next one begins */
+    size_t locked;            /* up to there keys that have gone are locked */
+    bool torn;                /* one could not be added */
+    struct arena event_mem;   /* of those that are being settled */
+    struct arena found_mem;   /* of the children of one key */
+    struct buf key;           /* scratch */
 };
 
 /* Are keys of the two types the same bytes? */
@@ -71,11 +74,15 @@ enum status parent_key(struct foreign *f, const struct link *l, const struct dat
 void shown_key(char *out, size_t size, const struct func_env *env, const struct table *t,
                const uint16_t *columns, const struct datum *values, size_t n);
 
-struct event *event_new(struct foreign *f, const struct link *l, enum event_kind kind);
-struct datum *take_values(struct foreign *f, const struct datum *row, const uint16_t *columns,
-                          size_t n);
 bool columns_differ(const struct datum *a, const struct datum *b, const uint16_t *columns,
                     size_t n);
+
+/* exec_foreign_event.c */
+enum status event_add(struct foreign *f, const struct event *e,
+                      struct err *err) MRD_CHECKED; /* copies it */
+/* The one that begins at *io_at, which moves on to the next. It is good until mem is reset. */
+enum status event_read(struct foreign *f, size_t *io_at, struct arena *mem, struct event *out,
+                       struct err *err) MRD_CHECKED;
 
 /* exec_late_key.c: deferrable keys. */
 const struct link *link_of_key(struct foreign *f, const struct table *t, const struct index *ix);

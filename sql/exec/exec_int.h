@@ -8,12 +8,9 @@
 #include "sql/exec/exec_buffer.h"
 #include "sql/exec/exec_map.h"
 #include "sql/exec/exec_sorter.h"
+#include "sql/exec/exec_spans.h"
 
 struct block_run;
-
-struct span {
-    struct bytes start, end; /* point: start is the whole key */
-};
 
 struct hash_table; /* exec_rows.c */
 struct spill;      /* exec_spill.h */
@@ -51,8 +48,8 @@ struct node {
     union {
         struct {
             struct txn_scan *scan;
-            struct span *spans;
-            size_t n_spans, at;
+            struct spans spans;
+            size_t at;
             struct lookups points;   /* of spans that are whole keys */
             struct lookups rows;     /* behind entries of an index */
             struct lookups locked;   /* exec_lock.c */
@@ -301,6 +298,12 @@ enum status lookups_lock(struct node *n, struct lookups *l, const struct txn_loc
 /* The next one asked for; NULL: the batch is at its end. */
 const struct mvcc_item *lookups_next(struct lookups *l);
 
+/* exec_agg.c: how two rows stand in the order of a call, which is `arg`. */
+int agg_order(const void *arg, const struct datum *x, const struct datum *y);
+/* exec_within.c: what an ordered-set aggregate makes of the sorted rows of the group at hand; into row_mem. */
+enum status within_value(struct node *n, const struct bx_agg *call, struct row_buffer *rows,
+                         struct datum *out, struct err *err) MRD_CHECKED;
+
 /* exec_routine.c */
 /* All that a function gives that is written in SQL, each result a row of one value, into an empty buffer. */
 enum status routine_rows(const struct func *f, const struct func_env *env, const struct datum *args,
@@ -331,7 +334,7 @@ void scan_close(struct node *n);
 bool scan_reduce_for(struct node *n, const struct query *q);
 /* What the two ways to read a table share: where it begins, the next of its spans, the next row that passes as the snapshot or a lock shows it, and a row that is known. */
 enum status scan_start(struct node *n, struct err *err) MRD_CHECKED;
-const struct span *scan_next_span(struct node *n);
+enum status scan_next_span(struct node *n, struct span *out, struct err *err) MRD_CHECKED;
 enum status scan_read(struct node *n, struct err *err) MRD_CHECKED;
 enum status scan_show(struct node *n, const struct mvcc_item *row, struct err *err) MRD_CHECKED;
 

@@ -72,9 +72,12 @@ static enum status gather(struct node *n, struct err *err)
     lookups_begin(n->run, l, n->scan.wanted > 0 ? n->scan.wanted : lookups_more(l, 0));
     while (!lookups_full(l)) {
         if (is_direct(n)) {
-            if (n->scan.at == n->scan.n_spans)
+            struct span span;
+
+            if (n->scan.at == n->scan.spans.n)
                 break;
-            lookups_add(l, scan_next_span(n)->start);
+            TRY(scan_next_span(n, &span, err));
+            lookups_add(l, span.start);
             continue;
         }
         st = scan_read(n, err);

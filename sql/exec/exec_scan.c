@@ -13,11 +13,6 @@
 
 /* Spans: the stretches of the index that the path's values name. */
 
-struct spans {
-    struct span *items;
-    size_t n, cap;
-};
-
 struct span_build {
     struct node *n;
     const struct index *ix;
@@ -68,29 +63,13 @@ static void range_bounds(struct span_build *b, struct buf *start, struct buf *en
     }
 }
 
-static void add_span(struct arena *mem, struct spans *s, struct span span)
-{
-    if (s->n == s->cap) {
-        size_t cap = s->cap == 0 ? 1 : s->cap * 4;
-        struct span *grown = arena_alloc(mem, cap * sizeof *grown);
-
-        if (s->n > 0)
-            memcpy(grown, s->items, s->n * sizeof *grown);
-        s->items = grown;
-        s->cap = cap;
-    }
-    s->items[s->n++] = span;
-}
-
 static enum status emit_span(struct span_build *b)
 {
-    struct arena *keep = node_keep(b->n);
     struct buf start = {0}, end = {0};
+    enum status st = ST_OK;
 
-    if (b->n->plan->scan.point) {
-        add_span(keep, b->out, (struct span){arena_copy(keep, buf_bytes(b->key)), {0}});
-        return check_budget(keep, b->err);
-    }
+    if (b->n->plan->scan.point)
+        return spans_add(b->n, b->out, (struct span){buf_bytes(b->key), {0}}, b->err);
     if (b->bound->low != NULL || b->bound->high != NULL) {
         range_bounds(b, &start, &end);
     } else {
@@ -99,12 +78,10 @@ static enum status emit_span(struct span_build *b)
         ASSERT(key_prefix_end(&end));
     }
     if (bytes_cmp(buf_bytes(&start), buf_bytes(&end)) < 0)
-        add_span(
-            keep, b->out,
-            (struct span){arena_copy(keep, buf_bytes(&start)), arena_copy(keep, buf_bytes(&end))});
+        st = spans_add(b->n, b->out, (struct span){buf_bytes(&start), buf_bytes(&end)}, b->err);
     buf_fini(&start);
     buf_fini(&end);
-    return check_budget(keep, b->err);
+    return st;
 }
 
 static enum status build_parts(struct span_build *b, size_t i);
@@ -198,71 +175,35 @@ out:
     return st;
 }
 
-static int by_start(const void *a, const void *b)
+static enum status build_set(struct node *n, const struct scan_set *set, struct buf *key,
+                             struct spans *out, struct err *err)
 {
-    return bytes_cmp(((const struct span *)a)->start, ((const struct span *)b)->start);
-}
+    struct span_build b = {
+        .n = n, .ix = n->plan->scan.index, .key = key, .ev = node_eval(n), .out = out, .err = err};
+    enum status st = ST_OK;
 
-/* In order, and one of those that overlap or touch. Whole keys have no end: only equal ones are one. */
-static void unite_spans(struct spans *s)
-{
-    size_t kept = 1;
-
-    if (s->n < 2)
-        return;
-    qsort(s->items, s->n, sizeof *s->items, by_start);
-    for (size_t i = 1; i < s->n; i++) {
-        struct span *last = &s->items[kept - 1], *next = &s->items[i];
-
-        if (bytes_cmp(next->start, last->end.len > 0 ? last->end : last->start) > 0)
-            s->items[kept++] = *next;
-        else if (bytes_cmp(next->end, last->end) > 0)
-            last->end = next->end;
+    for (size_t k = 0; k < set->n; k++) {
+        b.bound = &set->bounds[k];
+        TRY(build_bound(&b));
     }
-    s->n = kept;
-}
-
-/* What both have; each is in order and without overlaps. */
-static struct spans intersect_spans(struct arena *mem, const struct spans *a, const struct spans *b)
-{
-    struct spans out = {0};
-
-    for (size_t i = 0, k = 0; i < a->n && k < b->n;) {
-        const struct span *x = &a->items[i], *y = &b->items[k];
-        bool x_ends = bytes_cmp(x->end, y->end) < 0;
-        struct span both = {bytes_cmp(x->start, y->start) > 0 ? x->start : y->start,
-                            x_ends ? x->end : y->end};
-
-        if (bytes_cmp(both.start, both.end) < 0)
-            add_span(mem, &out, both);
-        i += x_ends;
-        k += !x_ends;
-    }
-    return out;
+    st = spans_unite(out, err);
+out:
+    return st;
 }
 
 static enum status build_spans(struct node *n, struct buf *key, struct err *err)
 {
     const struct plan *p = n->plan;
-    struct spans all = {0};
-    enum status st = ST_OK;
+    enum status st = build_set(n, &p->scan.sets[0], key, &n->scan.spans, err);
 
-    for (size_t i = 0; i < p->scan.n_sets; i++) {
-        const struct scan_set *set = &p->scan.sets[i];
-        struct spans spans = {0};
-        struct span_build b = {
-            .n = n, .ix = p->scan.index, .key = key, .ev = node_eval(n), .out = &spans, .err = err};
+    for (size_t i = 1; st == ST_OK && i < p->scan.n_sets; i++) {
+        struct spans other = {0};
 
-        for (size_t k = 0; k < set->n; k++) {
-            b.bound = &set->bounds[k];
-            TRY(build_bound(&b));
-        }
-        unite_spans(&spans);
-        all = i == 0 ? spans : intersect_spans(node_keep(n), &all, &spans);
+        st = build_set(n, &p->scan.sets[i], key, &other, err);
+        if (st == ST_OK)
+            st = spans_intersect(n, &n->scan.spans, &other, err);
+        spans_clear(&other);
     }
-    n->scan.spans = all.items;
-    n->scan.n_spans = all.n;
-out:
     return st;
 }
 
@@ -277,8 +218,7 @@ enum status scan_start(struct node *n, struct err *err)
     struct buf key = n->run->o.pool->key2;
     enum status st = ST_OK;
 
-    n->scan.spans = NULL;
-    n->scan.n_spans = 0;
+    spans_clear(&n->scan.spans);
     n->scan.at = 0;
     n->scan.doubt = false;
     n->scan.is_packed = false;
@@ -313,11 +253,12 @@ static enum txn_lock lock_of(const struct node *n)
     return n->plan->scan.lock != TXN_LOCK_NONE ? n->plan->scan.lock : TXN_LOCK_PLAIN;
 }
 
-const struct span *scan_next_span(struct node *n)
+enum status scan_next_span(struct node *n, struct span *out, struct err *err)
 {
+    struct spans *s = &n->scan.spans;
     size_t i = n->scan.at++;
 
-    return &n->scan.spans[n->plan->scan.reverse ? n->scan.n_spans - 1 - i : i];
+    return spans_at(s, n->plan->scan.reverse ? s->n - 1 - i : i, out, err);
 }
 
 /* The next of the spans that are whole keys. */
@@ -326,10 +267,12 @@ static enum status next_point(struct node *n, struct bytes *out_key, struct byte
 {
     struct lookups *l = &n->scan.points;
     const struct mvcc_item *item;
+    struct span span;
     enum status st = ST_OK;
 
-    if (n->scan.n_spans == 1 && n->scan.at == 0) {
-        *out_key = scan_next_span(n)->start;
+    if (n->scan.spans.n == 1 && n->scan.at == 0) {
+        TRY(scan_next_span(n, &span, err));
+        *out_key = span.start;
         return txn_get(n->run->o.txn, *out_key, lock_of(n), n->row_mem, out_value, NULL, err);
     }
     for (;;) {
@@ -340,11 +283,13 @@ static enum status next_point(struct node *n, struct bytes *out_key, struct byte
             *out_value = item->value;
             return ST_OK;
         }
-        if (n->scan.at == n->scan.n_spans)
+        if (n->scan.at == n->scan.spans.n)
             return ST_NOTFOUND;
         lookups_begin(n->run, l, lookups_more(l, n->scan.limit_hint));
-        while (n->scan.at < n->scan.n_spans && !lookups_full(l))
-            lookups_add(l, scan_next_span(n)->start);
+        while (n->scan.at < n->scan.spans.n && !lookups_full(l)) {
+            TRY(scan_next_span(n, &span, err));
+            lookups_add(l, span.start);
+        }
         TRY(lookups_read(n, l, lock_of(n), err));
     }
 out:
@@ -454,6 +399,7 @@ static enum status next_entry(struct node *n, struct bytes *out_key, struct byte
     if (p->scan.point)
         return next_point(n, out_key, out_value, err);
     for (;;) {
+        struct span span;
         enum status st;
 
         if (n->scan.scan != NULL) {
@@ -462,9 +408,11 @@ static enum status next_entry(struct node *n, struct bytes *out_key, struct byte
                 return st;
             scan_close(n);
         }
-        if (n->scan.at == n->scan.n_spans)
+        if (n->scan.at == n->scan.spans.n)
             return ST_NOTFOUND;
-        st = open_span(n, scan_next_span(n), err);
+        st = scan_next_span(n, &span, err);
+        if (st == ST_OK)
+            st = open_span(n, &span, err);
         if (st != ST_OK)
             return st;
     }

@@ -5,8 +5,8 @@
 #include <strings.h>
 
 #include "sql/catalog/names.h"
+#include "sql/func/agg_within.h"
 #include "sql/func/func_array.h"
-#include "sql/func/func_rank.h"
 #include "sql/func/func_record.h"
 #include "sql/parse/deparse.h"
 #include "sql/types/type_name.h"
@@ -286,14 +286,10 @@ static bool is_word(const struct bx *e)
     return false;
 }
 
-static bool print_within(struct printer *p, const struct bx *e);
-
 static void print_call(struct printer *p, const struct bx *e)
 {
     const char *name = e->func.func->name;
 
-    if (print_within(p, e))
-        return;
     if (strcmp(name, "pg_collation_for") == 0) /* the COLLATE in it is not here any more */
         fail(p);
     if (strncmp(name, "_pg_", 4) == 0 && e->func.func->id == 0)
@@ -658,34 +654,9 @@ static void print_agg(struct printer *p, const struct bx *e)
 
     deparse_ident(p->text.buf, a->agg->name);
     put(p, a->distinct ? "(DISTINCT " : "(");
-    put(p, a->n_args == 0 ? "*" : "");
+    put(p, a->n_args == 0 && !agg_is_within(a->agg) ? "*" : "");
     print_list(p, a->args, a->n_args);
-    print_agg_order(p, a, " ORDER BY ");
-}
-
-/* percentile_disc(p) WITHIN GROUP (ORDER BY x), which is a call with an array_agg(x) in front; and rank(), as func_rank.h has it. */
-static bool print_within(struct printer *p, const struct bx *e)
-{
-    const char *name = e->func.func->name;
-    bool ranks = func_rank(name) == e->func.func;
-    const struct bx *values = e->func.n > 0 ? e->func.args[0] : NULL;
-
-    if (values != NULL && values->kind == BX_CAST && values->cast.context != CAST_EXPLICIT)
-        values = values->cast.arg;
-    if (values == NULL || values->kind != BX_AGG ||
-        strcmp(values->agg->agg->name, "array_agg") != 0 ||
-        (!ranks && strncmp(name, "percentile_", 11) != 0 && strcmp(name, "mode") != 0))
-        return false;
-    put(p, name);
-    put(p, "(");
-    for (size_t i = 1; ranks && i < e->func.n; i += RANK_ARGS) {
-        put(p, i > 1 ? ", " : "");
-        print(p, e->func.args[i + RANK_VALUE], true);
-    }
-    if (!ranks)
-        print_list(p, e->func.args + 1, e->func.n - 1);
-    print_agg_order(p, values->agg, ") WITHIN GROUP (ORDER BY ");
-    return true;
+    print_agg_order(p, a, agg_is_within(a->agg) ? ") WITHIN GROUP (ORDER BY " : " ORDER BY ");
 }
 
 /* implicit: casts that nobody has written are shown. */

@@ -10,15 +10,15 @@
 enum { CANDIDATES_MAX = 64 + FUNC_OVERLOADS_MAX };
 
 static const struct func_table *const func_tables[] = {
-    &func_math_table,      &func_text_table,      &func_bytes_table,       &func_time_table,
-    &func_extract_table,   &func_session_table,   &func_uuid_table,        &func_sequence_table,
-    &func_lock_table,      &func_to_char_table,   &func_from_char_table,   &func_json_table,
-    &func_json_make_table, &func_json_edit_table, &func_regex_table,       &func_catalog_table,
-    &func_rights_table,    &func_array_table,     &func_array_text_table,  &func_quote_table,
-    &func_enum_table,      &func_window_table,    &func_bits_table,        &func_jsonpath_table,
-    &func_pick_table,      &func_rows_table,      &func_json_record_table, &func_trig_table,
-    &func_predicate_table, &func_to_number_table, &func_escape_table,      &func_unicode_table,
-    &func_system_table,    &func_address_table,   &func_acl_table,
+    &func_math_table,      &func_text_table,        &func_bytes_table,      &func_time_table,
+    &func_extract_table,   &func_session_table,     &func_uuid_table,       &func_sequence_table,
+    &func_lock_table,      &func_to_char_table,     &func_from_char_table,  &func_json_table,
+    &func_json_make_table, &func_json_edit_table,   &func_regex_table,      &func_catalog_table,
+    &func_rights_table,    &func_array_table,       &func_array_text_table, &func_quote_table,
+    &func_enum_table,      &func_window_table,      &func_bits_table,       &func_jsonpath_table,
+    &func_rows_table,      &func_json_record_table, &func_trig_table,       &func_predicate_table,
+    &func_to_number_table, &func_escape_table,      &func_unicode_table,    &func_system_table,
+    &func_address_table,   &func_acl_table,
 };
 static const struct func_table *const binary_tables[] = {
     &oper_cmp_table,       &oper_arith_table,    &oper_time_table,  &oper_json_table,

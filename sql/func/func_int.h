@@ -60,7 +60,6 @@ extern const struct func_table func_json_record_table; /* func_json_record.c */
 extern const struct func_table func_trig_table;        /* func_trig.c */
 extern const struct func_table func_predicate_table;   /* func_predicate.c */
 extern const struct func_table func_to_number_table;   /* func_to_number.c */
-extern const struct func_table func_pick_table;        /* func_pick.c */
 extern const struct func_table func_window_table;      /* func_window.c */
 
 /* The signature that every function has; unused ones are marked where they are not looked at. */

@@ -1,4 +1,6 @@
 /* Statements that need more memory than they have: the answers are those of PostgreSQL, or of a statement with enough. */
+#include <errno.h>
+#include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -6,6 +8,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/syscall.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -159,6 +163,10 @@ static void subqueries_and_with_keep_rows_on_disk(void **state)
          "WITH RECURSIVE r(i) AS (SELECT 1 UNION SELECT (i * 7 + d) % 5003 FROM r, (VALUES (1), "
          "(2)) v(d)) SELECT i FROM r",
          "-127415141547"},
+        {"Point Get",
+         "SELECT k FROM big WHERE id IN (SELECT g * 7 % 9001 FROM generate_series(1, (SELECT "
+         "8000)) g)",
+         "-121152698480"},
         {"Function Scan", "SELECT * FROM all_of()", "3792597215"},
     };
 
@@ -191,6 +199,14 @@ static void one_group_may_be_larger_than_memory(void **state)
          "SELECT count(DISTINCT w || s), sum(DISTINCT k % 5000), string_agg(left(w, 1), '' ORDER "
          "BY s DESC, id) FROM big",
          "1333529821"},
+        {"Aggregate",
+         "SELECT percentile_cont(0.37) WITHIN GROUP (ORDER BY k), percentile_disc(ARRAY[0, 0.6]) "
+         "WITHIN GROUP (ORDER BY s || w DESC), mode() WITHIN GROUP (ORDER BY w || k % 77) FROM big",
+         "554199248"},
+        {"Aggregate",
+         "SELECT z, dense_rank(z * 50, 'm') WITHIN GROUP (ORDER BY n, w), rank(z || 'x') WITHIN "
+         "GROUP (ORDER BY id || w) FROM (SELECT id % 2 + 1 AS z, * FROM big) b GROUP BY z",
+         "-207796595"},
         {"Aggregate",
          "SELECT id % 2, count(DISTINCT w || id % 5000), string_agg(DISTINCT s, '' ORDER BY s "
          "DESC) FROM big GROUP BY ROLLUP (1)",
@@ -408,6 +424,91 @@ static void correlated_rows_fit_or_are_read_again(void **state)
         300);
 }
 
+static void foreign_keys_are_checked_from_disk(void **state)
+{
+    struct small *m = *state;
+
+    expect(m->t,
+           "CREATE TABLE parent (id int PRIMARY KEY); INSERT INTO parent VALUES (0), (1); CREATE "
+           "TABLE child (id int PRIMARY KEY, p int REFERENCES parent ON UPDATE CASCADE DEFERRABLE, "
+           "w text)",
+           "");
+    expect_in(m->t, m->s, "INSERT INTO child SELECT id, id / 5999, w FROM big", "");
+    expect_in(m->t, m->s, "UPDATE parent SET id = 7 WHERE id = 0", "");
+    expect_in(m->t, m->s, "SELECT p, count(*) FROM child GROUP BY p ORDER BY p", "1|2\n7|5998");
+    expect_in(m->t, m->s, "BEGIN; SET CONSTRAINTS ALL DEFERRED; UPDATE child SET p = 1 + id / 6000",
+              "");
+    assert_non_null(strstr(sqltest_run(m->t, m->s, "COMMIT"), "Key (p)=(2) is not present"));
+    expect(m->t, "DROP TABLE child, parent", "");
+}
+
+/* What happens at a write to a temporary file, after so many others. */
+static struct {
+    enum { FAULT_NONE, FAULT_FULL, FAULT_CANCEL } kind;
+    unsigned after;
+    struct session *session;
+} fault;
+
+/* Takes the place of the C library's. */
+ssize_t pwrite(int fd, const void *from, size_t len, off_t offset)
+{
+    if (fault.after > 0) {
+        fault.after--;
+    } else if (fault.kind == FAULT_FULL) {
+        errno = ENOSPC;
+        return -1;
+    } else if (fault.kind == FAULT_CANCEL) {
+        session_cancel(fault.session);
+    }
+    return syscall(SYS_pwrite64, fd, from, len, offset);
+}
+
+static int count_open_files(void)
+{
+    int n = 0;
+
+    for (int fd = 0; fd < 64; fd++)
+        n += fcntl(fd, F_GETFD) >= 0;
+    return n;
+}
+
+/* The fault comes later and later, until the statement is through before it. */
+static void fail_until_done(struct small *m, const char *sql, const char *error)
+{
+    int n_files = count_open_files();
+
+    for (unsigned after = 0;; after = after * 4 * SLOWNESS + 1) {
+        const char *got;
+
+        fault.after = after;
+        got = sqltest_run(m->t, m->s, sql);
+        assert_int_equal(count_open_files(), n_files);
+        if (after > 0 && strstr(got, "ERROR") == NULL)
+            return;
+        if (strstr(got, error) == NULL)
+            fail_msg("%s\n--- after %u writes: %.200s", sql, after, got);
+    }
+}
+
+static void a_full_disk_or_a_cancel_leaves_nothing_behind(void **state)
+{
+    static const char *const statements[] = {
+        "SELECT max(r) FROM (SELECT rank() OVER (ORDER BY s) r, w FROM big) x",
+        "WITH c AS MATERIALIZED (SELECT * FROM big) SELECT count(DISTINCT w || k), bool_or(id IN "
+        "(SELECT k FROM c)) FROM c",
+        "DECLARE c CURSOR WITH HOLD FOR SELECT * FROM big; COMMIT; CLOSE c"};
+    struct small *m = *state;
+
+    fault.session = m->s;
+    for (size_t i = 0; i < sizeof statements / sizeof *statements; i++) {
+        fault.kind = FAULT_FULL;
+        fail_until_done(m, statements[i], "ERROR 53100");
+        fault.kind = FAULT_CANCEL;
+        fail_until_done(m, statements[i], "ERROR 57014");
+    }
+    fault.kind = FAULT_NONE;
+}
+
 static void no_directory_no_room(void **state)
 {
     static const char *const large[] = {
@@ -450,6 +551,8 @@ int main(void)
         cmocka_unit_test(joins_go_part_by_part),
         cmocka_unit_test(semi_joins_go_part_by_part),
         cmocka_unit_test(correlated_rows_fit_or_are_read_again),
+        cmocka_unit_test(foreign_keys_are_checked_from_disk),
+        cmocka_unit_test(a_full_disk_or_a_cancel_leaves_nothing_behind),
         cmocka_unit_test(no_directory_no_room),
     };
 
