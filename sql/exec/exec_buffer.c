@@ -3,6 +3,8 @@
 #include "base/check.h"
 #include "sql/exec/exec_spill.h"
 
+enum { READ_AHEAD = 8 }; /* rows */
+
 void buffer_init(struct row_buffer *b, struct run *r, struct arena *mem, size_t width)
 {
     *b = (struct row_buffer){.run = r, .dir = r->o.spill_dir, .mem = mem, .width = width};
@@ -112,6 +114,10 @@ enum status buffer_read(struct row_buffer *b, size_t i, struct arena *mem, const
     ASSERT(i < b->n);
     if (i >= b->first.n)
         return read_rest(b, i - b->first.n, mem, out, err);
+    if (i + READ_AHEAD < b->first.n) { /* sorted rows lie anywhere, and are mostly read in order */
+        __builtin_prefetch(b->first.rows[i + READ_AHEAD]);
+        __builtin_prefetch(b->first.rows[i + READ_AHEAD] + b->width + 1);
+    }
     b->pinned = true;
     *out = b->first.rows[i];
     return ST_OK;

@@ -39,9 +39,15 @@ out:
 
 enum status frame_group_start(struct node *n, size_t i, size_t *out, struct err *err)
 {
+    struct window_run *w = n->window;
     const struct datum *start;
-    enum status st = buffer_read(&n->window->groups, i, n->row_mem, &start, err);
+    enum status st;
 
+    if (i == 0 || i > w->groups.n) {
+        *out = i == 0 ? w->begin : w->end;
+        return ST_OK;
+    }
+    st = buffer_read(&w->groups, i - 1, n->row_mem, &start, err);
     if (st == ST_OK)
         *out = (size_t)start->i;
     return st;
@@ -197,7 +203,7 @@ static enum status find_edge(struct node *n, struct over_run *c, bool end, size_
     else if (e->edge == EDGE_CURRENT)
         *out = end ? w->peers.to : w->peers.from;
     else if (f->mode == FRAME_GROUPS)
-        return frame_group_start(n, move(e, by, end, w->group, w->groups.n - 1), out, err);
+        return frame_group_start(n, move(e, by, end, w->group, w->groups.n + 1), out, err);
     else
         return range_edge(n, c, end, out, err);
     return ST_OK;

@@ -374,7 +374,6 @@ static enum status read_partition(struct node *n, struct err *err)
     enum status st = ST_OK;
 
     buffer_clear(&w->rows);
-    buffer_clear(&w->groups);
     w->at = w->end = 0;
     w->first = NULL;
     if (first == NULL)
@@ -388,6 +387,21 @@ static enum status read_partition(struct node *n, struct err *err)
         keep_first(n);
 out:
     return st == ST_NOTFOUND ? ST_OK : st;
+}
+
+static bool looks_at_peers(const struct bx_over *call)
+{
+    enum func_window what = call->func != NULL ? call->func->window : WINDOW_NONE;
+    const struct bx_frame *f = call->frame;
+
+    if (what == WINDOW_ROW_NUMBER || what == WINDOW_NTILE || what == WINDOW_LAG ||
+        what == WINDOW_LEAD)
+        return false;
+    if (what == WINDOW_RANK || what == WINDOW_DENSE_RANK || what == WINDOW_PERCENT_RANK ||
+        what == WINDOW_CUME_DIST)
+        return true;
+    return f->mode != FRAME_ROWS ||
+           (f->exclude != EXCLUDE_NOTHING && f->exclude != EXCLUDE_CURRENT);
 }
 
 static struct window_run *new_run(struct node *n)
@@ -407,6 +421,8 @@ static struct window_run *new_run(struct node *n)
     w->calls = arena_zalloc(n->run->mem, window->n_calls * sizeof *w->calls);
     for (size_t i = 0; i < window->n_calls; i++) {
         w->calls[i].call = window->calls[i];
+        if (looks_at_peers(window->calls[i]))
+            w->n_peer_keys = window->n_order;
         if (window->calls[i]->func != NULL)
             continue;
         w->calls[i].mem = run_take(n->run);
@@ -472,9 +488,9 @@ static enum status extend_partition(struct node *n, struct err *err)
     TRY(buffer_read(&w->rows, i, w->scratch, &row, err));
     if (!rows_equal(row, before, window->n_partition))
         return ST_NOTFOUND;
-    if (i == w->begin || !rows_equal(row + order, before + order, window->n_order))
+    if (!rows_equal(row + order, before + order, w->n_peer_keys))
         TRY(add_group(w, i, err));
-    if (window->n_order > 0 && !row[order].null) {
+    if (w->n_peer_keys > 0 && !row[order].null) {
         if (before[order].null)
             w->ordered.from = i;
         w->ordered.to = i + 1;
@@ -485,22 +501,26 @@ out:
     return st;
 }
 
-/* The next partition, and its groups of peers. */
+/* The next partition, and its groups of peers. A partition that is one group needs no look at its rows, if it is known to have all that are kept. */
 static enum status enter_partition(struct node *n, struct err *err)
 {
+    const struct bx_window *window = n->plan->window.window;
     struct window_run *w = n->window;
     enum status st = ST_OK;
 
-    buffer_clear(&w->groups);
     w->begin = w->at;
     w->ordered = w->peers = (struct stretch){w->at, w->at};
-    for (size_t c = 0; c < n->plan->window.window->n_calls; c++) {
+    for (size_t c = 0; c < window->n_calls; c++) {
         w->calls[c].known = false;
         w->calls[c].buckets = 0;
     }
+    if (w->groups.n > 0)
+        buffer_clear(&w->groups);
+    if (w->n_peer_keys == 0 && (n->plan->window.sorted || window->n_partition == 0))
+        w->end = w->rows.n;
     while (st == ST_OK && w->end < w->rows.n)
         st = extend_partition(n, err);
-    return st == ST_OK || st == ST_NOTFOUND ? add_group(w, w->end, err) : st;
+    return st == ST_NOTFOUND ? ST_OK : st;
 }
 
 static enum status enter_group(struct node *n, struct err *err)
@@ -525,8 +545,10 @@ enum status window_next(struct node *n, struct err *err)
     /* At the end, too: what stands above has copies of its own, and may need the memory. */
     if (w->at == w->rows.n)
         TRY(read_partition(n, err));
-    if (w->rows.n == 0)
+    if (w->rows.n == 0) {
+        window_close(n);
         return ST_NOTFOUND;
+    }
     arena_reset(n->row_mem);
     if (w->at == w->end)
         TRY(enter_partition(n, err));

@@ -39,7 +39,8 @@ struct window_run {
     size_t at;                /* the row to be shown */
     size_t begin, end;        /* its partition */
     struct stretch ordered;   /* of that, the rows whose first key of the order is not NULL */
-    struct row_buffer groups; /* where each group of peers begins in the partition, and the end */
+    size_t n_peer_keys;       /* those of the order; 0 where no call looks at peers */
+    struct row_buffer groups; /* where each group of peers but the first begins */
     size_t group;             /* that of the row, */
     struct stretch peers;     /* and its rows */
     struct arena *offset_mem; /* of the frames */
