@@ -42,7 +42,6 @@ static int set_up(void **state)
         "INSERT INTO big SELECT g, g * 7919 % 10007, nullif(g % 997, 5) / 8.0, nullif('s' || g % "
         "4001, 's7'), repeat(chr(97 + g % 26), 40) FROM generate_series(1, 6000) g",
         "");
-    expect(&t, "ANALYZE big", "");
     expect(&t, "CREATE FUNCTION all_of() RETURNS SETOF big LANGUAGE sql AS 'SELECT * FROM big'",
            "");
     *state = &m;
@@ -393,8 +392,8 @@ static void semi_joins_go_part_by_part(void **state)
         "a.id + 0 NOT IN (SELECT b.k FROM big b WHERE b.k IS NOT NULL)",
         "(a.s, a.k + 1) IN (SELECT b.s, b.k + 1 FROM big b)",
         /* The table is made of the rows of a. */
-        "a.id < 4000 AND EXISTS (SELECT 1 FROM big b JOIN big c ON c.id < 4 WHERE b.k = a.id + 1)",
-        "a.id < 4000 AND NOT EXISTS (SELECT 1 FROM big b JOIN big c ON c.id < 4 WHERE b.k = a.id)",
+        "a.id < 4000 AND EXISTS (SELECT 1 FROM big b, generate_series(1, 3) WHERE b.k = a.id + 1)",
+        "a.id < 4000 AND NOT EXISTS (SELECT 1 FROM big b, generate_series(1, 3) WHERE b.k = a.id)",
     };
     char sql[256];
 
