@@ -270,12 +270,24 @@ static enum status metered_next(struct node *n, struct node_stats *s, struct err
     return st;
 }
 
+/* EXPLAIN shows no projection: what the subqueries of one spill counts for the node below. */
+static const struct plan *shown_as(const struct plan *p)
+{
+    while (p->kind == PLAN_PROJECT)
+        p = p->child;
+    return p;
+}
+
 static enum status measured_next(struct node *n, struct err *err)
 {
     struct node_stats *s = &n->run->o.stats[n->plan->id];
+    struct node_stats *outer = n->run->measured;
     int64_t start = mono_now();
-    enum status st = metered_next(n, s, err);
+    enum status st;
 
+    n->run->measured = &n->run->o.stats[shown_as(n->plan)->id];
+    st = metered_next(n, s, err);
+    n->run->measured = outer;
     s->ns += mono_now() - start;
     s->rows += st == ST_OK;
     s->loops += !n->counted;
@@ -318,16 +330,20 @@ void node_close(struct node *n)
 {
     if (n == NULL)
         return;
-    if (n->plan->kind == PLAN_SCAN)
+    if (n->plan->kind == PLAN_SCAN) {
         scan_close(n);
+        spans_clear(&n->scan.spans);
+    }
     if (n->plan->kind == PLAN_SORT)
-        sort_close(n);
+        sorter_clear(&n->sort.sorter);
+    if (n->plan->kind == PLAN_WINDOW)
+        window_close(n);
     if (n->plan->kind == PLAN_HASHJOIN)
         hashjoin_close(n);
-    if (n->plan->kind == PLAN_AGG) {
-        turns_free(&n->agg.turns);
-        turns_free(&n->agg.late);
-    }
+    if (n->plan->kind == PLAN_AGG)
+        agg_close(n);
+    if (n->plan->kind == PLAN_CALLS || n->plan->kind == PLAN_PROJECT_SET)
+        calls_close(n);
     if (n->plan->kind == PLAN_DISTINCT)
         turns_free(&n->distinct.turns);
     if (n->plan->kind == PLAN_QUERY)
@@ -340,6 +356,8 @@ void node_close(struct node *n)
     if (n->plan->kind == PLAN_DML) {
         block_close(n->dml.source);
         spill_free(n->dml.met);
+        buffer_clear(&n->dml.merged);
+        row_map_clear(&n->dml.touched);
     }
     node_close(n->child);
     node_close(n->inner);
@@ -499,8 +517,7 @@ void run_close(struct run *r)
     if (r == NULL)
         return;
     block_close(r->root);
-    for (unsigned i = 0; i < r->o.bound->n_subqueries; i++)
-        block_close(r->subs[i].block);
+    subqueries_close(r);
     with_close(r);
     foreign_free(r->foreign);
     if (r->view != 0) {

@@ -5,18 +5,12 @@
 #define MRD_SQL_EXEC_INT_H
 
 #include "sql/exec/exec.h"
+#include "sql/exec/exec_buffer.h"
+#include "sql/exec/exec_map.h"
+#include "sql/exec/exec_sorter.h"
+#include "sql/exec/exec_spans.h"
 
 struct block_run;
-
-/* Datums kept in rows of equal width. */
-struct row_store {
-    struct datum **rows;
-    size_t n, cap;
-};
-
-struct span {
-    struct bytes start, end; /* point: start is the whole key */
-};
 
 struct hash_table; /* exec_rows.c */
 struct spill;      /* exec_spill.h */
@@ -54,8 +48,8 @@ struct node {
     union {
         struct {
             struct txn_scan *scan;
-            struct span *spans;
-            size_t n_spans, at;
+            struct spans spans;
+            size_t at;
             struct lookups points;   /* of spans that are whole keys */
             struct lookups rows;     /* behind entries of an index */
             struct lookups locked;   /* exec_lock.c */
@@ -77,7 +71,8 @@ struct node {
             struct block_run *block;
         } query;
         struct {
-            struct call_run *items; /* exec_call.c; in keep_mem */
+            struct call_run *items; /* exec_call.c; NULL until wanted */
+            size_t n_items;
             int64_t n_rows;
         } calls;
         struct {
@@ -91,9 +86,11 @@ struct node {
             bool have_outer, matched;
         } loop;
         struct {
-            struct hash_table *table;
-            struct datum *key; /* of the outer row */
-            size_t pos;        /* in its chain of matches, or in the table when draining */
+            struct row_map table;
+            struct datum *key;            /* of the outer row */
+            struct datum *row;            /* scratch: the slots of one side */
+            struct arena_mark behind_key; /* in row_mem */
+            size_t pos; /* in its chain of matches, or in the table when draining */
             uint64_t hash;
             bool have_outer, matched, no_match, draining;
             bool met_any, met_null;   /* ANTI: rows that it does not give, and one with a NULL */
@@ -120,6 +117,8 @@ struct node {
             struct turns late;
             struct agg_group *completed; /* by late rows, and not shown yet */
             struct arena *late_mem;      /* by which these have grown; NULL until wanted */
+            struct sorter
+                *sorters; /* by aggregate, for a group that grows alone; NULL until wanted */
         } agg;
         struct window_run *window; /* exec_window.h */
         struct {
@@ -128,14 +127,10 @@ struct node {
             struct turns turns;
         } distinct;
         struct {
-            struct row_store rows;
-            size_t at;
-            uint64_t top;            /* only so many are wanted; 0 all */
-            struct arena *spare;     /* for moving the rows that still count */
-            size_t moved;            /* bytes in use after the last move */
-            struct sorted_run *runs; /* on disk; NULL: all are in memory */
-            size_t n_runs, n_merged; /* the latter have more rows */
-            bool shown;              /* the row of the first of them */
+            struct sorter sorter;
+            uint64_t top;        /* only so many are wanted; 0 all */
+            struct arena *spare; /* for moving the rows that still count */
+            size_t moved;        /* bytes in use after the last move */
         } sort;
         struct {
             struct locked_rel *rels; /* exec_lock_rows.c */
@@ -167,8 +162,9 @@ struct node {
             struct block_run *source;
             size_t at;
             bool collected;
-            struct hash_table *touched; /* ON CONFLICT DO UPDATE: keys of this command */
-            struct proposed *proposed;  /* of many rows; NULL until wanted */
+            struct row_buffer merged;  /* MERGE: what becomes of the rows */
+            struct row_map touched;    /* primary keys of rows that this command has met */
+            struct proposed *proposed; /* of many rows; NULL until wanted */
         } dml;
     };
 };
@@ -187,8 +183,8 @@ struct sub_state {
     struct datum value; /* exists, array */
     struct datum *row;  /* scalar: its columns, NULLs where it gave no row */
     bool *asked; /* those that have been asked for, of a subquery whose columns come in turn */
-    struct row_store rows;  /* ANY, ALL, IN: what it gave */
-    struct hash_table *set; /* the same by value, if hashable */
+    struct row_map set;     /* ANY, ALL, IN: what it gave, each once, if hashable; */
+    struct row_buffer rows; /* otherwise */
     bool has_null;
     struct arena *mem;
 };
@@ -196,11 +192,10 @@ struct sub_state {
 /* A query of WITH: its rows so far. They are asked for as its readers need them. */
 struct with_state {
     struct block_run *block; /* NULL until asked for */
-    struct arena *mem;
-    struct row_store rows;
+    struct row_buffer rows;
     bool done;
-    struct block_run *step;  /* WITH RECURSIVE: what it says from the rows [lo, hi) */
-    struct hash_table *seen; /* of UNION */
+    struct block_run *step; /* WITH RECURSIVE: what it says from the rows [lo, hi) */
+    struct row_map seen;    /* of UNION */
     size_t lo, hi;
     bool stepping;
 };
@@ -222,6 +217,7 @@ struct run {
     uint64_t affected;
     uint64_t ticks;
     struct spill_file *spill_file; /* exec_spill.h; NULL: memory was enough so far */
+    struct node_stats *measured;   /* of the node that is making a row; or NULL */
 };
 
 struct node *node_new(struct run *r, const struct plan *p, struct frame *frame);
@@ -259,10 +255,10 @@ enum status check_budget(const struct arena *a, struct err *err) MRD_CHECKED;
 
 /* exec_rows.c */
 void store_add(struct row_store *s, struct arena *mem, struct datum *row);
+size_t store_growth(const struct row_store *s); /* bytes that it takes at once for one row more */
 /* Stable: rows that tie stay in the order in which they came. */
-enum status rows_sort(struct run *r, struct row_store *s,
-                      int (*cmp)(const void *arg, const struct datum *a, const struct datum *b),
-                      const void *arg, struct arena *mem, struct err *err) MRD_CHECKED;
+enum status rows_sort(struct run *r, struct row_store *s, row_order *cmp, const void *arg,
+                      struct arena *mem, struct err *err) MRD_CHECKED;
 struct datum *copy_slots(const struct datum *slots, const unsigned *which, size_t n,
                          struct arena *mem);
 struct datum *copy_row(const struct datum *row, size_t n, struct arena *mem);
@@ -302,21 +298,30 @@ enum status lookups_lock(struct node *n, struct lookups *l, const struct txn_loc
 /* The next one asked for; NULL: the batch is at its end. */
 const struct mvcc_item *lookups_next(struct lookups *l);
 
+/* exec_agg.c: how two rows stand in the order of a call, which is `arg`. */
+int agg_order(const void *arg, const struct datum *x, const struct datum *y);
+/* exec_within.c: what an ordered-set aggregate makes of the sorted rows of the group at hand; into row_mem. */
+enum status within_value(struct node *n, const struct bx_agg *call, struct row_buffer *rows,
+                         struct datum *out, struct err *err) MRD_CHECKED;
+
 /* exec_routine.c */
-/* All that a function gives that is written in SQL, each result a row of one value; into mem. */
+/* All that a function gives that is written in SQL, each result a row of one value, into an empty buffer. */
 enum status routine_rows(const struct func *f, const struct func_env *env, const struct datum *args,
-                         struct arena *mem, struct row_store *out, struct err *err) MRD_CHECKED;
+                         struct row_buffer *out, struct err *err) MRD_CHECKED;
 
 /* exec_set.c */
-/* What IN and ANY compare with, each once if that is by equality. */
-enum status subquery_rows(struct run *r, const struct subquery *s, const struct eval *ev,
-                          const struct row_store **out, struct err *err) MRD_CHECKED;
+/* What a hashable IN or ANY compares with, each once. */
+enum status subquery_set(struct run *r, const struct subquery *s, const struct eval *ev,
+                         struct row_map **out, struct err *err) MRD_CHECKED;
+void subqueries_close(struct run *r);
 
 /* exec_hash_join.c */
 /* One side of the keys, from what the frames show. *out_null: a part is NULL, so the key matches nothing. */
 enum status join_keys(struct node *n, const struct hash_key *keys, size_t n_keys, bool inner,
                       struct datum *out, bool *out_null, struct err *err) MRD_CHECKED;
 void join_show_row(struct node *n, const struct slot_set *set, const struct datum *row);
+/* The other way: what the slots show, without a copy of what they point to. */
+void join_take_row(const struct node *n, const struct slot_set *set, struct datum *out);
 
 /* exec_join.c */
 void join_set_null(struct node *n, const struct slot_set *set);
@@ -329,7 +334,7 @@ void scan_close(struct node *n);
 bool scan_reduce_for(struct node *n, const struct query *q);
 /* What the two ways to read a table share: where it begins, the next of its spans, the next row that passes as the snapshot or a lock shows it, and a row that is known. */
 enum status scan_start(struct node *n, struct err *err) MRD_CHECKED;
-const struct span *scan_next_span(struct node *n);
+enum status scan_next_span(struct node *n, struct span *out, struct err *err) MRD_CHECKED;
 enum status scan_read(struct node *n, struct err *err) MRD_CHECKED;
 enum status scan_show(struct node *n, const struct mvcc_item *row, struct err *err) MRD_CHECKED;
 
@@ -378,8 +383,10 @@ enum status project_next(struct node *n, struct err *err) MRD_CHECKED;
 enum status distinct_next(struct node *n, struct err *err) MRD_CHECKED;
 enum status unique_next(struct node *n, struct err *err) MRD_CHECKED;
 enum status sort_next(struct node *n, struct err *err) MRD_CHECKED;
+void agg_close(struct node *n);
+void calls_close(struct node *n);
 void hashjoin_close(struct node *n);
-void sort_close(struct node *n);
+void window_close(struct node *n);
 enum status limit_next(struct node *n, struct err *err) MRD_CHECKED;
 enum status setop_next(struct node *n, struct err *err) MRD_CHECKED;
 enum status dml_next(struct node *n, struct err *err) MRD_CHECKED;
@@ -398,6 +405,9 @@ enum status residency_await(struct run *r, const struct table *t, struct err *er
 /* fresh NULL: deletes it. */
 enum status dml_change_row(struct node *n, const struct datum *old, const struct datum *fresh,
                            bool *out_done, struct err *err) MRD_CHECKED;
+/* Notes the primary key of a row of the target. *out_first: this command has not met it before. */
+enum status dml_touch(struct node *n, const struct datum *row, bool *out_first,
+                      struct err *err) MRD_CHECKED;
 void dml_count_row(struct node *n, bool done);
 void keep_datums(struct datum *to, const struct datum *from, size_t n, struct arena *mem);
 /* exec_dml_merge.c */
