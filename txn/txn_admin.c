@@ -60,7 +60,6 @@ static enum status ask_lease(struct txn_space *s, const struct txn_patience *how
 enum status txn_await_gateways(struct txn *t, struct err *err)
 {
     struct tt_interval now = tt_now(t->s->o.tt);
-    struct err why;
     struct op op;
     enum status st;
 
@@ -69,12 +68,8 @@ enum status txn_await_gateways(struct txn *t, struct err *err)
     txn_op_init(t, &op, REQUEST_GATEWAYS, 0);
     op.rq.ref = (struct leader_ref){.gateway = t->s->o.node, .schema_from = -1};
     op.rq.t = now.earliest;
-    st = op_run(&op, &why);
+    st = op_run(&op, err);
     op_fini(&op);
-    if (st == ST_OK || strcmp(why.sqlstate, SQLSTATE_PROTOCOL_VIOLATION) == 0)
-        return ST_OK; /* an older leader does not know the question */
-    if (err != NULL)
-        *err = why;
     return st;
 }
 
