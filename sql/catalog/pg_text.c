@@ -18,21 +18,10 @@ static const char *take(struct buf *text, struct arena *mem)
     return copy;
 }
 
-/* A kept text; or one that has been shown, which calls the users' functions by their names. */
-static bool bind_text(const struct bind_options *opts, const struct table *t, const char *sql,
-                      enum sql_type want, int32_t typmod, struct bx **out)
-{
-    struct expr *e;
-
-    return (sql_parse_kept_expr(sql, opts->mem, &e, NULL) == ST_OK &&
-            bind_over_row(opts, t, e, want, typmod, out, NULL) == ST_OK) ||
-           (sql_parse_expr(bytes_str(sql), opts->mem, &e, NULL) == ST_OK &&
-            bind_over_row(opts, t, e, want, typmod, out, NULL) == ST_OK);
-}
-
-/* What is kept was bound before, in the same way. Should that fail all the same, it is shown as it is kept. */
-static const char *print_noting(const struct pg_text_source *from, const struct table *t,
-                                const char *sql, enum sql_type want, int32_t typmod, bool *out_call)
+/* It was bound before, in the same way. NULL: that fails all the same. */
+static const char *print_tree(const struct pg_text_source *from, const struct table *t,
+                              const struct expr *e, enum sql_type want, int32_t typmod,
+                              bool *out_call)
 {
     struct bind_options opts = {
         .catalog = from->catalog, .env = from->env, .mem = from->mem, .as_written = true};
@@ -42,13 +31,25 @@ static const char *print_noting(const struct pg_text_source *from, const struct 
         .buf = &out, .env = &env, .pretty = from->pretty, .word = t->name[0] == 0 ? "VALUE" : NULL};
     struct bx *bound;
 
-    if (!bind_text(&opts, t, sql, want, typmod, &bound))
-        return names_show_types(from->catalog, from->env->path, sql, from->mem);
+    if (bind_over_row(&opts, t, e, want, typmod, &bound, NULL) != ST_OK)
+        return NULL;
     env.enums = NULL; /* labels get their names together with the types */
     rule_print(bound, &text);
     *out_call = rule_is_call(bound) || bound->kind == BX_COALESCE || bound->kind == BX_NULLIF ||
                 bound->kind == BX_MINMAX;
     return names_show_types(from->catalog, from->env->path, take(&out, from->mem), from->mem);
+}
+
+/* A kept text that cannot be read is shown as it is kept. */
+static const char *print_noting(const struct pg_text_source *from, const struct table *t,
+                                const char *sql, enum sql_type want, int32_t typmod, bool *out_call)
+{
+    const char *text = NULL;
+    struct expr *e;
+
+    if (sql_parse_kept_expr(sql, from->mem, &e, NULL) == ST_OK)
+        text = print_tree(from, t, e, want, typmod, out_call);
+    return text != NULL ? text : names_show_types(from->catalog, from->env->path, sql, from->mem);
 }
 
 static const char *print(const struct pg_text_source *from, const struct table *t, const char *sql,
@@ -67,6 +68,17 @@ const char *pg_default_text(const struct pg_text_source *from, const struct tabl
 const char *pg_expr_text(const struct pg_text_source *from, const struct table *t, const char *sql)
 {
     return print(from, t, sql, TYPE_UNKNOWN, -1);
+}
+
+struct bytes pg_expr_text_again(const struct pg_text_source *from, const struct table *t,
+                                struct bytes shown)
+{
+    const char *text = NULL;
+    struct expr *e;
+
+    if (sql_parse_expr(shown, from->mem, &e, NULL) == ST_OK)
+        text = print_tree(from, t, e, TYPE_UNKNOWN, -1, &(bool){false});
+    return text != NULL ? bytes_str(text) : shown;
 }
 
 /* With its schema unless it is found without, and who reads it may do without. */

@@ -83,8 +83,11 @@ struct pg_text_source {
 /* What a column gets by itself. */
 const char *pg_default_text(const struct pg_text_source *from, const struct table *t,
                             const struct column *c);
-/* Such a text, or another expression over a row of t, once more in the form that is wanted now. */
+/* An expression over a row of t, as the catalog keeps it. */
 const char *pg_expr_text(const struct pg_text_source *from, const struct table *t, const char *sql);
+/* What one of these two has given, once more in the form that is wanted now. */
+struct bytes pg_expr_text_again(const struct pg_text_source *from, const struct table *t,
+                                struct bytes shown);
 /* FOREIGN KEY (...) REFERENCES ...; parent_name as it is to be read. */
 void pg_put_foreign_key(struct buf *out, const struct table *t, const struct foreign_key *f,
                         const struct table *parent, const char *parent_name);

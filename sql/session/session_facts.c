@@ -135,11 +135,8 @@ static struct bytes tell_expr(const struct session *s, const struct func_questio
 {
     const struct object *o = catalog_object_by_id(s->catalog, pg_id(q->oid));
 
-    return o == NULL || o->table == NULL
-               ? q->about
-               : bytes_str(pg_expr_text(
-                     source, o->table,
-                     arena_strndup(source->mem, (const char *)q->about.ptr, q->about.len)));
+    return o == NULL || o->table == NULL ? q->about
+                                         : pg_expr_text_again(source, o->table, q->about);
 }
 
 static struct bytes tell_reset(const struct session *s, const struct func_question *q,
