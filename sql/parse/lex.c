@@ -2,6 +2,7 @@
 
 #include <stddef.h>
 #include <string.h>
+#include <strings.h>
 
 #include "base/check.h"
 #include "lemon/parse.h"
@@ -148,7 +149,16 @@ static enum status lex_word(struct lexer *lx, struct token *out)
     return ST_OK;
 }
 
-static enum status lex_quoted_word(struct lexer *lx, struct token *out, struct err *err)
+/* A name that is too long is cut. */
+static const char *clip(struct lexer *lx, const char *name)
+{
+    struct bytes all = bytes_str(name);
+
+    return all.len <= IDENT_MAX ? name : arena_strndup(lx->mem, name, utf8_clip(all, IDENT_MAX));
+}
+
+/* What stands between double quotes, however long. */
+static enum status lex_quoted(struct lexer *lx, struct token *out, struct err *err)
 {
     size_t begin = lx->at;
     char *s;
@@ -168,12 +178,19 @@ static enum status lex_quoted_word(struct lexer *lx, struct token *out, struct e
         if (lx->text.ptr[i] == '"')
             i++;
     }
-    if (n > IDENT_MAX)
-        n = utf8_clip(bytes_of(s, n), IDENT_MAX);
     s[n] = '\0';
     out->str = s;
     out->kind = TK_ID;
     return ST_OK;
+}
+
+static enum status lex_quoted_word(struct lexer *lx, struct token *out, struct err *err)
+{
+    enum status st = lex_quoted(lx, out, err);
+
+    if (st == ST_OK)
+        out->str = clip(lx, out->str);
+    return st;
 }
 
 /* ---- numbers ---- */
@@ -250,14 +267,15 @@ static int hex_value(int c)
 }
 
 /* What a backslash means in a string. */
-enum escapes { ESCAPES_NONE, ESCAPES_C, ESCAPES_UNICODE };
+enum escapes { ESCAPES_NONE, ESCAPES_C };
 
 /* The digits of \uXXXX and \UXXXXXXXX, or in U&'' of \XXXX and \+XXXXXX; surrogate pairs are joined. `lead` is what
- * stands between backslash and four digits. */
+ * stands before four digits. */
 static enum status unicode_escape(struct lexer *lx, int digits, const char *lead, char *s,
                                   size_t *n, struct err *err)
 {
     size_t n_lead = strlen(lead);
+    bool c_style = n_lead > 1;
     size_t begin = lx->at;
     uint32_t c = 0;
 
@@ -266,24 +284,24 @@ static enum status unicode_escape(struct lexer *lx, int digits, const char *lead
 
         if (v < 0) {
             (void)err_set(err, ST_REJECT,
-                          n_lead > 0 ? SQLSTATE_INVALID_ESCAPE_SEQUENCE : SQLSTATE_SYNTAX_ERROR,
+                          c_style ? SQLSTATE_INVALID_ESCAPE_SEQUENCE : SQLSTATE_SYNTAX_ERROR,
                           "invalid Unicode escape");
-            (void)err_hint(err, n_lead > 0 ? "Unicode escapes must be \\uXXXX or \\UXXXXXXXX."
-                                           : "Unicode escapes must be \\XXXX or \\+XXXXXX.");
-            return err_position(err, position_of(lx, begin - 2));
+            (void)err_hint(err, c_style ? "Unicode escapes must be \\uXXXX or \\UXXXXXXXX."
+                                        : "Unicode escapes must be \\XXXX or \\+XXXXXX.");
+            return err_position(err, position_of(lx, begin - n_lead));
         }
         c = c << 4 | (uint32_t)v;
         lx->at++;
     }
-    if (c >= 0xd800 && c < 0xdc00 && peek(lx, 0) == '\\' &&
-        (n_lead == 0 || peek(lx, 1) == lead[0])) {
+    if (c >= 0xd800 && c < 0xdc00 && peek(lx, 0) == lead[0] &&
+        (!c_style || peek(lx, 1) == lead[1])) {
         uint32_t low = 0;
 
         for (size_t i = 0; i < 4; i++)
-            low = low << 4 | (uint32_t)(hex_value(peek(lx, 1 + n_lead + i)) & 0xf);
+            low = low << 4 | (uint32_t)(hex_value(peek(lx, n_lead + i)) & 0xf);
         if (low >= 0xdc00 && low < 0xe000) {
             c = 0x10000 + ((c - 0xd800) << 10) + (low - 0xdc00);
-            lx->at += 5 + n_lead;
+            lx->at += n_lead + 4;
         }
     }
     if (c == 0 || c > 0x10ffff || (c >= 0xd800 && c < 0xe000)) {
@@ -318,25 +336,11 @@ static enum status string_escape(struct lexer *lx, char *s, size_t *n, struct er
             v = v * 16 + hex_value(lx->text.ptr[lx->at++]);
         s[(*n)++] = (char)v;
     } else if (c == 'u' || c == 'U') {
-        return unicode_escape(lx, c == 'u' ? 4 : 8, "u", s, n, err);
+        return unicode_escape(lx, c == 'u' ? 4 : 8, "\\u", s, n, err);
     } else if (c != 0) {
         s[(*n)++] = (char)c;
     }
     return ST_OK;
-}
-
-/* The same in U&''. */
-static enum status unicode_string_escape(struct lexer *lx, char *s, size_t *n, struct err *err)
-{
-    if (peek(lx, 0) == '\\') {
-        s[(*n)++] = '\\';
-        lx->at++;
-        return ST_OK;
-    }
-    if (peek(lx, 0) != '+')
-        return unicode_escape(lx, 4, "", s, n, err);
-    lx->at++;
-    return unicode_escape(lx, 6, "", s, n, err);
 }
 
 /* True, and the cursor behind the quote, if only blanks with a line end stand before another quote: the two
@@ -403,8 +407,6 @@ static enum status lex_string(struct lexer *lx, size_t begin, size_t quote, enum
                 (void)string_goes_on(lx); /* it does: there is more before the end */
         } else if (c == '\\' && escapes == ESCAPES_C) {
             TRY(string_escape(lx, s, &n, err));
-        } else if (c == '\\' && escapes == ESCAPES_UNICODE) {
-            TRY(unicode_string_escape(lx, s, &n, err));
         } else {
             s[n++] = (char)c;
         }
@@ -414,6 +416,83 @@ static enum status lex_string(struct lexer *lx, size_t begin, size_t quote, enum
         TRY(utf8_check(bytes_of(s, n), err));
     out->str = s;
     out->kind = TK_SCONST;
+out:
+    return st;
+}
+
+/* The character that UESCAPE names, if that comes next; else a backslash. */
+static enum status lex_uescape(struct lexer *lx, char *out, struct err *err)
+{
+    static const char word[] = "uescape";
+    size_t end = lx->at, len = sizeof word - 1, begin;
+    struct token named;
+    enum status st = ST_OK;
+
+    *out = '\\';
+    TRY(skip_blanks(lx, err));
+    if (peek(lx, len - 1) == 0 || is_ident(peek(lx, len)) ||
+        strncasecmp((const char *)lx->text.ptr + lx->at, word, len) != 0) {
+        lx->at = end;
+        return ST_OK;
+    }
+    lx->at += len;
+    TRY(skip_blanks(lx, err));
+    begin = lx->at;
+    if (peek(lx, 0) != '\'')
+        return fail(lx, begin, "UESCAPE must be followed by a simple string literal", err);
+    TRY(lex_string(lx, begin, begin, ESCAPES_NONE, &named, err));
+    *out = named.str[0];
+    if (strlen(named.str) != 1 || hex_value(*out) >= 0 || is_space(*out) ||
+        strchr("+'\"", *out) != NULL)
+        return fail(lx, begin, "invalid Unicode escape character", err);
+out:
+    return st;
+}
+
+/* What was read between the quotes of U&'...' or U&"..." gets characters for its escapes. */
+static enum status unescape_unicode(struct token *io, char escape, struct arena *mem,
+                                    struct err *err)
+{
+    const char lead[] = {escape, '\0'};
+    struct lexer in;
+    char *s =
+        arena_alloc(mem, strlen(io->str) + 1); /* no escape is shorter than what it stands for */
+    size_t n = 0;
+    enum status st = ST_OK;
+
+    lex_init(&in, bytes_str(io->str), mem);
+    in.chars = io->pos + 2;
+    while (in.at < in.text.len) {
+        char c = (char)in.text.ptr[in.at++];
+        bool wide = peek(&in, 0) == '+';
+
+        if (c != escape || peek(&in, 0) == escape) {
+            s[n++] = c;
+            in.at += c == escape;
+            continue;
+        }
+        in.at += wide;
+        TRY(unicode_escape(&in, wide ? 6 : 4, lead, s, &n, err));
+    }
+    s[n] = '\0';
+    io->str = s;
+out:
+    return st;
+}
+
+static enum status lex_unicode(struct lexer *lx, struct token *out, struct err *err)
+{
+    size_t begin = lx->at;
+    char escape;
+    enum status st = ST_OK;
+
+    lx->at += 2;
+    TRY(peek(lx, 0) == '"' ? lex_quoted(lx, out, err)
+                           : lex_string(lx, begin, lx->at, ESCAPES_NONE, out, err));
+    TRY(lex_uescape(lx, &escape, err));
+    TRY(unescape_unicode(out, escape, lx->mem, err));
+    if (out->kind == TK_ID)
+        out->str = clip(lx, out->str);
 out:
     return st;
 }
@@ -558,8 +637,8 @@ static enum status lex_plain(struct lexer *lx, struct token *out, struct err *er
 
     if (next == '\'' && (c == 'e' || c == 'E'))
         return lex_string(lx, begin, begin + 1, ESCAPES_C, out, err);
-    if ((c == 'u' || c == 'U') && next == '&' && peek(lx, 2) == '\'')
-        return lex_string(lx, begin, begin + 2, ESCAPES_UNICODE, out, err);
+    if ((c == 'u' || c == 'U') && next == '&' && (peek(lx, 2) == '\'' || peek(lx, 2) == '"'))
+        return lex_unicode(lx, out, err);
     if (next == '\'' && (c == 'n' || c == 'N'))
         return lex_string(lx, begin, begin + 1, ESCAPES_NONE, out, err);
     if (next == '\'' && (c == 'b' || c == 'B' || c == 'x' || c == 'X'))
