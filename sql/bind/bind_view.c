@@ -399,14 +399,23 @@ out:
     return st;
 }
 
-/* For new rows a view's defaults go before those of what lies below it. */
-static enum status add_view_defaults(const struct object *view, struct shown *io, struct err *err)
+/* For new rows a view's defaults go before those of what lies below it. A column without one has that of its domain, as in a table. */
+static enum status add_view_defaults(struct binder *b, const struct object *view, struct shown *io,
+                                     struct err *err)
 {
     for (const struct shown_column *c = io->row->columns; c < io->row->columns + io->row->n; c++) {
-        if (c->default_sql != NULL && c->expr != NULL)
+        struct column shown;
+        const char *sql;
+
+        if (c->expr != NULL && c->default_sql != NULL)
             return bind_only_read(DML_INSERT, view->name, c->name, err);
-        if (c->default_sql != NULL)
-            io->defaults[c->column] = c->default_sql;
+        if (c->expr != NULL)
+            continue;
+        shown = io->rte->table->columns[c->column];
+        shown.default_sql = c->default_sql;
+        sql = column_default_sql(b->opts->catalog, &shown);
+        if (sql != NULL)
+            io->defaults[c->column] = sql;
     }
     return ST_OK;
 }
@@ -455,7 +464,7 @@ static enum status show_below(struct binder *b, struct block *k, const struct ob
         TRY(add_view_where(b, k, view, s, how, out, err));
     out->row = row_outside(b, view, s, out->row);
     if (how.kind == DML_INSERT)
-        TRY(add_view_defaults(view, out, err));
+        TRY(add_view_defaults(b, view, out, err));
 out:
     return st;
 }

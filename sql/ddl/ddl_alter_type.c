@@ -22,13 +22,15 @@ static bool same_bytes(const struct column *c, enum sql_type type, int32_t typmo
     return type == c->type && typmod == c->typmod;
 }
 
-/* The default keeps its own type. A literal that has none was read as one of the column's old type. */
+/* The default keeps its own type, and its text: read as a new one, its names would be looked for again. A literal without a type was read as one
+ * of the column's old type. */
 static enum status retype_default(struct alter *a, struct column *c, const struct column *old,
                                   struct err *err)
 {
     struct arena *mem = a->b.c->mem;
-    const char *type = type_name_format(old->type, old->typmod, mem);
+    struct bind_options opts = {.catalog = a->b.c->named, .env = a->b.c->env->env, .mem = mem};
     struct expr *e;
+    struct bx *value;
     struct err why;
     enum status st = ST_OK;
 
@@ -36,9 +38,9 @@ static enum status retype_default(struct alter *a, struct column *c, const struc
         return ST_OK;
     TRY(sql_parse_kept_expr(c->default_sql, mem, &e, err));
     if (e->kind == EXPR_CONST && e->konst.value.type == TYPE_UNKNOWN)
-        TRY(sql_parse_kept_expr(arena_printf(mem, "CAST(%s AS %s)", c->default_sql, type), mem, &e,
-                                err));
-    if (ddl_set_default(&a->b, c, e, &why) != ST_OK)
+        c->default_sql = arena_printf(mem, "CAST(%s AS %s)", c->default_sql,
+                                      type_name_format(old->type, old->typmod, mem));
+    if (bind_column_default(&opts, c, &value, &why) != ST_OK)
         return err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
                        "default for column \"%s\" cannot be cast automatically to type %s", c->name,
                        type_name_format(c->type, -1, mem));
