@@ -56,7 +56,7 @@ static enum status keys_of(struct binder *b, struct block *k, const struct expr 
     size_t i = 0;
     enum status st = ST_OK;
 
-    if (e->kind == EXPR_ROW) {
+    if (e->bare_row) {
         for (; i < e->list.n; i++)
             TRY(keys_of(b, k, e->list.items[i], io, err));
         return ST_OK;

@@ -8,6 +8,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/virtual_pg.h"
 #include "sql/expr/expr_rule.h"
+#include "sql/func/func_record.h"
 #include "sql/parse/deparse.h"
 #include "sql/parse/parse.h"
 
@@ -265,7 +266,8 @@ static void print_targets(struct printer *p, const struct query *q, const struct
  * such a place, and in grouping sets it matters which target is the key. */
 static void put_key(struct printer *p, const struct query *q, const struct bx *e)
 {
-    bool closed = e->kind == BX_VAR || (!p->text.pretty && !rule_is_call(e));
+    bool closed = e->kind == BX_VAR || (e->kind == BX_FUNC && func_makes_row(e->func.func)) ||
+                  (!p->text.pretty && !rule_is_call(e));
     size_t place = 0;
 
     if (e->kind == BX_CONST && (e->type == TYPE_INT4 || q->n_sets > 0)) {

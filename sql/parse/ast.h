@@ -200,6 +200,7 @@ struct expr {
     int pos; /* where an error about the whole expression points to, as PostgreSQL: an operator's is its sign */
     int depth;      /* height of this tree; the parser bounds it, so that recursion on it is safe */
     bool in_parens; /* it stood in parentheses of its own: (a, b) is a row, ((a)) is a */
+    bool bare_row;  /* (a, b) or (), without the word ROW: to GROUP BY these are lists of keys */
     union {
         struct expr_const konst;
         int param;

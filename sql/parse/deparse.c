@@ -743,15 +743,17 @@ static bool is_sets_call(const struct expr *e)
             strcmp(e->func.name, "cube") == 0);
 }
 
-/* Here (a, b) is a set of keys, and to PostgreSQL ROW(a, b) would be one key. */
+/* Here (a, b) is a set of keys, and ROW(a, b) is one key. */
 static void put_group_items(struct buf *out, const struct expr_list *items)
 {
     for (size_t i = 0; i < items->n; i++) {
         const struct expr *e = items->items[i];
 
         put(out, i > 0 ? ", " : "");
-        if (e->kind == EXPR_ROW) {
-            put_paren_list(out, "", &e->list);
+        if (e->bare_row) {
+            put(out, "(");
+            put_group_items(out, &e->list);
+            put(out, ")");
         } else if (is_sets_call(e)) {
             put(out, e->func.name);
             put(out, "(");

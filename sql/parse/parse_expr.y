@@ -288,6 +288,7 @@ cexpr(A) ::= ROW(T) LP exprs(L) RP. { A = expr_of_list(p, EXPR_ROW, L, T.pos); }
 cexpr(A) ::= ROW(T) LP RP. { A = expr_of_list(p, EXPR_ROW, (struct expr_list){NULL, 0}, T.pos); }
 cexpr(A) ::= LP(T) exprs(L) COMMA expr(E) RP. {
     A = expr_of_list(p, EXPR_ROW, list_add(p, L, E), T.pos);
+    A->bare_row = true;
 }
 
 %type column {struct expr *}
@@ -434,7 +435,10 @@ call(A) ::= func_name(N) LP STAR(T) RP(Z). {
 }
 %type opt_within {struct sort_list}
 opt_within(A) ::= . { A = (struct sort_list){NULL, 0}; }
-opt_within(A) ::= WITHIN GROUP LP order_by(O) RP. { A = O; }
+opt_within(A) ::= WITHIN GROUP LP ORDER BY within_keys(O) RP. { A = O; }
+%type within_keys {struct sort_list}
+within_keys(A) ::= sort(S). { A = sort_add(p, (struct sort_list){NULL, 0}, S); }
+within_keys(A) ::= within_keys(L) COMMA sort(S). { A = sort_add(p, L, S); }
 %type opt_filter {struct expr *}
 opt_filter(A) ::= . { A = NULL; }
 opt_filter(A) ::= FILTER LP WHERE expr(E) RP. { A = E; }

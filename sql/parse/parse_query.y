@@ -136,7 +136,10 @@ group_items(A) ::= group_item(E). { A = one_expr(p, E); }
 group_items(A) ::= group_items(L) COMMA group_item(E). { A = list_add(p, L, E); }
 %type group_item {struct expr *}
 group_item(A) ::= expr(A).
-group_item(A) ::= LP(T) RP. { A = expr_of_list(p, EXPR_ROW, (struct expr_list){NULL, 0}, T.pos); }
+group_item(A) ::= LP(T) RP. {
+    A = expr_of_list(p, EXPR_ROW, (struct expr_list){NULL, 0}, T.pos);
+    A->bare_row = true;
+}
 group_item(A) ::= GROUPING_LA(T) ID LP group_items(L) RP. { A = expr_grouping_sets(p, L, T.pos); }
 %type opt_having {struct expr *}
 opt_having(A) ::= . { A = NULL; }
