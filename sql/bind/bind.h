@@ -325,6 +325,7 @@ struct bind_use {
     const struct object *object;
     const struct expr *name;             /* nextval(name): the argument */
     bool as_oid;                         /* or rather a literal of the type regclass */
+    const struct type_name *row_type;    /* NULL::object */
     const struct from_item *from;        /* FROM object */
     const struct rte *rte;               /* likewise */
     const struct target_list *targets;   /* these have stars, */
@@ -351,6 +352,7 @@ struct bind_type_use {
 };
 /* For whoever keeps what is bound, and must know what it needs. */
 struct bind_uses {
+    bool of_query; /* that of a view or a function, which has a list of the columns that it needs */
     struct bind_use *items;
     size_t n;
     struct bind_literal *literals;

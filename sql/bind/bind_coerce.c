@@ -106,10 +106,10 @@ bool bind_literal_names(enum sql_type type)
 {
     enum sql_type item = type_is_array(type) ? type_item_of(type) : type;
 
-    return item >= TYPE_REGCLASS && item <= TYPE_REGPROCEDURE;
+    return item >= TYPE_REGCLASS && item <= TYPE_REGROLE;
 }
 
-/* What a regclass, regtype, regproc or regprocedure means; NULL: nothing of the users'. */
+/* What a regclass and its like mean; NULL: nothing of the users'. */
 static const struct object *object_meant(const struct catalog *c, const struct datum *v)
 {
     const struct object *o;
@@ -119,11 +119,13 @@ static const struct object *object_meant(const struct catalog *c, const struct d
     if (v->type == TYPE_REGTYPE)
         return catalog_object_by_id(c, type_user_id(type_by_oid((uint32_t)v->i)));
     o = catalog_object_by_id(c, pg_id(v->i));
-    return o != NULL && (v->type == TYPE_REGCLASS
-                             ? o->table != NULL || o->view != NULL || o->sequence != NULL
-                             : o->function != NULL)
-               ? o
-               : NULL;
+    if (o == NULL)
+        return NULL;
+    if (v->type == TYPE_REGCLASS)
+        return o->table != NULL || o->view != NULL || o->sequence != NULL ? o : NULL;
+    if (v->type == TYPE_REGNAMESPACE)
+        return o->kind == OBJECT_SCHEMA ? o : NULL;
+    return o->function != NULL ? o : NULL;
 }
 
 /* Objects of the users' by their numbers; those of others may change with the build, or with a TRUNCATE. */
@@ -159,6 +161,9 @@ static enum status note_names(struct binder *b, const struct expr *at, const str
     struct datum text;
     enum status st = ST_OK;
 
+    if (v->type == TYPE_REGROLE) /* a dump does not have the roles */
+        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                       "constant of the type regrole cannot be used here");
     if (v->type == TYPE_REGCLASS && object_meant(b->opts->catalog, v) != NULL) {
         bind_note_use(b, (struct bind_use){.object = object_meant(b->opts->catalog, v),
                                            .name = at,

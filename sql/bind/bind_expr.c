@@ -509,17 +509,19 @@ out:
     return st;
 }
 
-/* x::t, where t is a table or a view: a record with its columns. What is kept as text could not follow their changes. */
+/* x::t, where t is a table or a view: a record with its columns. What is kept as text could not follow their changes, but for NULL::t in a query. */
 static enum status bind_row_cast(struct binder *b, struct block *k, const struct expr *e,
                                  const struct object *relation, struct bx **out, struct err *err)
 {
+    bool is_null = e->cast.arg->kind == EXPR_CONST && e->cast.arg->konst.value.null;
     struct bx *arg;
     int32_t shape;
     enum status st = ST_OK;
 
-    if (b->opts->uses != NULL)
+    if (b->opts->uses != NULL && !(b->opts->uses->of_query && is_null))
         return bind_unsupported(err, e->pos,
                                 "a cast to the type of a table's rows in a definition");
+    bind_note_use(b, (struct bind_use){.object = relation, .row_type = &e->cast.type});
     TRY(shape_of_relation(b, relation, &shape, err));
     TRY(bind_expr(b, k, e->cast.arg, &arg, err));
     TRY(coerce_record(b, arg, shape, CAST_EXPLICIT, out, err));

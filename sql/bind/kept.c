@@ -226,7 +226,8 @@ static bool is_again(const struct bind_uses *uses, size_t i)
 
     for (size_t k = 0; k < i; k++) {
         if (u->from == uses->items[k].from && u->name == uses->items[k].name &&
-            u->targets == uses->items[k].targets && u->join == uses->items[k].join)
+            u->row_type == uses->items[k].row_type && u->targets == uses->items[k].targets &&
+            u->join == uses->items[k].join)
             return true;
     }
     return false;
@@ -252,6 +253,27 @@ static void keep_relation(const struct bind_use *u, struct arena *mem, struct vi
     item->alias = (struct alias){.name = r->alias, .columns = names};
 }
 
+static void name_row_type(const struct bind_use *u, struct qual_name name)
+{
+    *(struct type_name *)(uintptr_t)u->row_type =
+        (struct type_name){.schema = name.schema, .name = name.name};
+}
+
+/* The query may take any field of such a row, and knows it by its name alone. */
+static void keep_row_type(const struct bind_use *u, struct arena *mem, struct view_need *out)
+{
+    size_t n;
+    const struct column *columns = object_columns(u->object, &n);
+
+    out->columns = arena_alloc(mem, (n + 1) * sizeof *out->columns);
+    for (size_t i = 0; i < n; i++) {
+        if (!columns[i].hidden)
+            out->columns[out->n_columns++] = columns[i].id;
+    }
+    out->columns[out->n_columns++] = VIEW_NEEDS_NAMES;
+    name_row_type(u, names_by_id(u->object, NULL, 0, mem));
+}
+
 /* Changes the tree, which is our own, and tells what it needs. */
 static enum status keep_uses(const struct bind_uses *uses, struct arena *mem, struct view_def *out,
                              struct err *err)
@@ -273,6 +295,8 @@ static enum status keep_uses(const struct bind_uses *uses, struct arena *mem, st
         need->object = u->object->id;
         if (u->from != NULL)
             keep_relation(u, mem, need);
+        if (u->row_type != NULL)
+            keep_row_type(u, mem, need);
         if (++out->n_needs > CATALOG_NEEDS_MAX)
             return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
                            "a view may look at no more than %d relations", CATALOG_NEEDS_MAX);
@@ -288,9 +312,6 @@ static enum status view_columns(const struct query *q, const struct ident_list *
     if (given->n > q->n_visible)
         return err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR,
                        "CREATE VIEW specifies more column names than columns");
-    if (q->n_visible == 0)
-        return err_set(err, ST_REJECT, SQLSTATE_INVALID_TABLE_DEFINITION,
-                       "view must have at least one column");
     for (size_t i = 0; i < q->n_visible; i++) {
         columns[i] = (struct column){.id = (uint32_t)i + 1,
                                      .name = i < given->n ? given->items[i].name : q->names[i],
@@ -355,7 +376,7 @@ out:
 enum status kept_select(const struct bind_options *opts, const struct select_stmt *s,
                         struct view_def *out, struct err *err)
 {
-    struct bind_uses uses = {0};
+    struct bind_uses uses = {.of_query = true};
     struct bind_options with_uses = *opts;
     struct stmt_list copy;
     struct bound bound;
@@ -507,7 +528,7 @@ const char *kept_select_show(const struct bind_options *with, const struct searc
 {
     const struct catalog *c = with->catalog;
     struct arena *mem = with->mem;
-    struct bind_uses uses = {0};
+    struct bind_uses uses = {.of_query = true};
     struct spare_names spare = {v->sql, 0};
     struct bind_options opts = *with;
     struct stmt stmt = {.kind = STMT_SELECT};
@@ -532,6 +553,8 @@ const char *kept_select_show(const struct bind_options *with, const struct searc
             show_join(&uses.items[i], &spare, mem);
         else if (uses.items[i].from != NULL)
             show_relation(c, path, &uses.items[i], &spare, mem);
+        else if (uses.items[i].row_type != NULL)
+            name_row_type(&uses.items[i], names_shown(c, path, uses.items[i].object));
         else
             show_name(c, path, &uses.items[i], mem);
     }

@@ -561,6 +561,8 @@ static const struct object *gathered(const struct gathering *g, uint32_t id)
 
 static bool has_column(const struct object *o, uint32_t column)
 {
+    if (column == VIEW_NEEDS_NAMES)
+        return true;
     if (column == VIEW_NEEDS_KEY)
         return o->table != NULL && table_primary_key(o->table) != NULL;
     if (o->table == NULL)

@@ -268,6 +268,8 @@ struct sequence {
 /* What a view looks at: it cannot be dropped without the view. */
 /* Among the columns: GROUP BY rests on the table's primary key. */
 #define VIEW_NEEDS_KEY UINT32_MAX
+/* Likewise: the columns must keep their names. */
+#define VIEW_NEEDS_NAMES (UINT32_MAX - 1)
 struct view_need {
     uint32_t object;
     uint32_t *columns; /* ids; of a view or sequence the place, from 1 on */

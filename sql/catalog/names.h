@@ -76,6 +76,8 @@ enum status names_type(const struct catalog *c, const struct search_path *path,
 /* The table or view whose rows the name means as a type; NULL: there is none. */
 const struct object *names_row_type(const struct catalog *c, const struct search_path *path,
                                     const struct type_name *name);
+/* What pg_type and regtype know that type by, as they do a domain; values are of TYPE_RECORD. TYPE_UNKNOWN: it has no such number. */
+enum sql_type names_row_type_number(const struct object *o);
 /* 42P16 if no column can be of this type. */
 enum status names_check_column_type(const char *column, enum sql_type type,
                                     struct err *err) MRD_CHECKED;

@@ -90,6 +90,13 @@ const struct object *names_row_type(const struct catalog *c, const struct search
                : NULL;
 }
 
+enum sql_type names_row_type_number(const struct object *o)
+{
+    return (o->table != NULL || o->view != NULL) && o->id <= TYPE_USER_ID_MAX
+               ? type_user(TYPE_ENUM, o->id)
+               : TYPE_UNKNOWN;
+}
+
 enum status names_check_column_type(const char *column, enum sql_type type, struct err *err)
 {
     return !type_is_record(type)
@@ -207,7 +214,7 @@ static const char *show_types(const struct catalog *c, const struct search_path 
     for (; at != NULL; at = strstr(text, TYPE_BY_ID "\"")) {
         char *end;
         uint32_t id = (uint32_t)strtoul(at + strlen(TYPE_BY_ID "\""), &end, 10);
-        const struct object *o = *end == '"' ? type_by_id(c, id) : NULL;
+        const struct object *o = *end == '"' ? catalog_object_by_id(c, id) : NULL;
         size_t len = (size_t)(at - text);
         enum sql_type type = type_user(TYPE_ENUM, id);
 

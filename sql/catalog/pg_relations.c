@@ -1,4 +1,5 @@
 /* pg_class, pg_attribute, pg_attrdef, pg_index, pg_sequence, pg_namespace: what users define. */
+#include "sql/catalog/names.h"
 #include "sql/catalog/pg_int.h"
 #include "sql/catalog/rights.h"
 #include "sql/stats/stats_cache.h"
@@ -143,6 +144,8 @@ static void put_owned(const struct virtual_source *from, struct virtual_rows *ou
 {
     struct datum *row = put_class(out, r);
 
+    if (names_row_type_number(o) != TYPE_UNKNOWN)
+        row[pg_class_reltype].i = type_oid(names_row_type_number(o));
     row[pg_class_relowner].i = pg_role_oid(o->owner);
     pg_put_acl(&row[pg_class_relacl], from, o, out->mem);
     put_options(&row[pg_class_reloptions], from, o, out->mem);

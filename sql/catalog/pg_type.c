@@ -1,4 +1,5 @@
 /* pg_type and pg_enum: the types that there always are, and those of users. */
+#include "sql/catalog/names.h"
 #include "sql/catalog/pg_int.h"
 #include "sql/types/type_ops.h"
 
@@ -146,6 +147,21 @@ static void put_domain(const struct virtual_source *from, struct virtual_rows *o
         name_type(put_type(out, type_array_of(type)), o, out->mem);
 }
 
+/* That of the rows of a table or a view. */
+static void put_row_type(struct virtual_rows *out, const struct object *o)
+{
+    enum sql_type type = names_row_type_number(o);
+    struct datum *row = put_type(out, TYPE_RECORD);
+
+    name_type(row, o, out->mem);
+    row[pg_type_oid].i = type_oid(type);
+    row[pg_type_typtype].s = bytes_str("c");
+    row[pg_type_typcategory].s = bytes_str("C");
+    row[pg_type_typrelid].i = pg_oid(o->id);
+    row[pg_type_typarray].i = type_oid(type_array_of(type));
+    name_type(put_type(out, type_array_of(type)), o, out->mem);
+}
+
 static enum status fill_type(const struct virtual_source *from, struct virtual_rows *out,
                              struct err *err)
 {
@@ -161,6 +177,8 @@ static enum status fill_type(const struct virtual_source *from, struct virtual_r
 
         if (o->domain != NULL)
             put_domain(from, out, o);
+        if (names_row_type_number(o) != TYPE_UNKNOWN)
+            put_row_type(out, o);
         if (o->labels == NULL)
             continue;
         row = put_type(out, type_user(TYPE_ENUM, o->id));

@@ -164,6 +164,12 @@ static void put_quoted(struct printer *p, struct bytes s)
     put(p, "'");
 }
 
+static void fail(struct printer *p)
+{
+    if (p->text.failed != NULL)
+        *p->text.failed = true;
+}
+
 /* bare: somebody else names the type. */
 static void print_const(struct printer *p, const struct bx *e, bool bare)
 {
@@ -172,6 +178,8 @@ static void print_const(struct printer *p, const struct bx *e, bool bare)
 
     if (e->konst.null) {
         put(p, "NULL");
+        if (e->type == TYPE_RECORD && e->typmod >= 0) /* a shape does not say whose it is */
+            fail(p);
         if (!bare && e->type != TYPE_UNKNOWN)
             put_type(p, e->type, -1);
         return;
@@ -264,12 +272,6 @@ static void print_binary(struct printer *p, const struct bx *e, const struct bx 
     put(p, " ");
     print_inside(p, operand(right), e, true);
     close(p);
-}
-
-static void fail(struct printer *p)
-{
-    if (p->text.failed != NULL)
-        *p->text.failed = true;
 }
 
 /* Functions that are words of the grammar: most are written without parentheses. */

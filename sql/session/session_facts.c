@@ -105,6 +105,8 @@ static bool type_is_visible(const struct session *s, int64_t oid)
     uint32_t id = type_user_id(type_by_oid((uint32_t)oid));
     const struct object *o = catalog_object_by_id(s->catalog, id != 0 ? id : pg_id(oid));
 
+    if (id != 0 && o != NULL && !object_is_type(o))
+        return names_shown(s->catalog, s->env.path, o).schema == NULL;
     return o == NULL || (o->kind != OBJECT_ENUM && o->kind != OBJECT_DOMAIN) ||
            names_find_type(s->catalog, s->env.path, &(struct qual_name){.name = o->name}) == o;
 }
