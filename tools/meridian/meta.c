@@ -10,6 +10,7 @@
 
 #include "base/check.h"
 #include "tools/meridian/editor.h"
+#include "tools/meridian/pset.h"
 #include "tools/meridian/shell.h"
 #include "tools/meridian/transfer.h"
 
@@ -39,20 +40,32 @@ static void do_timing(struct shell *sh, const char *arg)
         put_switch("Timing", sh->timing);
 }
 
+static void do_pset(struct shell *sh, const char *arg)
+{
+    char *value = xstrdup(arg), *name = strsep(&value, " ");
+
+    if (*name == '\0')
+        pset_list(sh);
+    else if (!pset_change(sh, name, value))
+        sh->failed = true;
+    free(name);
+}
+
+/* An option of \pset that has a command of its own. */
+static void set_option(struct shell *sh, const char *name, const char *arg)
+{
+    if (!pset_change(sh, name, *arg != '\0' ? arg : NULL))
+        sh->failed = true;
+}
+
 static void do_expanded(struct shell *sh, const char *arg)
 {
-    bool on = switched(arg, sh->table.format == TABLE_EXPANDED);
-
-    sh->table.format = on ? TABLE_EXPANDED : TABLE_ALIGNED;
-    if (!sh->quiet)
-        put_switch("Expanded display", on);
+    set_option(sh, "expanded", arg);
 }
 
 static void do_tuples_only(struct shell *sh, const char *arg)
 {
-    sh->table.tuples_only = switched(arg, sh->table.tuples_only);
-    if (!sh->quiet)
-        put_switch("Tuples only", sh->table.tuples_only);
+    set_option(sh, "tuples_only", arg);
 }
 
 static void do_csv(struct shell *sh, const char *arg)
@@ -66,9 +79,7 @@ static void do_csv(struct shell *sh, const char *arg)
 
 static void do_pager(struct shell *sh, const char *arg)
 {
-    sh->pager = switched(arg, sh->pager);
-    if (!sh->quiet)
-        put_switch("Pager", sh->pager);
+    set_option(sh, "pager", arg);
 }
 
 static void do_quit(struct shell *sh, const char *arg)
@@ -150,11 +161,13 @@ static void do_copy(struct shell *sh, const char *arg)
 /* A query of the shell's own, with a title. */
 static bool describe(struct shell *sh, const char *title, const char *sql)
 {
+    struct table_options before = sh->table;
     bool ok;
 
-    sh->table.title = sh->table.format == TABLE_ALIGNED ? title : NULL;
+    if (sh->table.format == TABLE_ALIGNED)
+        (void)snprintf(sh->table.title, sizeof sh->table.title, "%s", title);
     ok = shell_run(sh, sql);
-    sh->table.title = NULL;
+    sh->table = before;
     return ok;
 }
 
@@ -190,35 +203,84 @@ static void do_databases(struct shell *sh, const char *arg)
              "FROM pg_catalog.pg_database ORDER BY 1");
 }
 
+/* A pattern for names, as a regular expression: outside double quotes * and ? stand for anything, and letters are folded. */
+static void put_name_regex(struct buf *out, const char *pattern)
+{
+    bool quoted = false;
+
+    buf_printf(out, "^(%s", *pattern == '\0' ? ".*" : "");
+    for (const char *p = pattern; *p != '\0'; p++) {
+        int c = (unsigned char)*p;
+
+        if (c == '"' && !(quoted && p[1] == '"')) {
+            quoted = !quoted;
+        } else if (!quoted && (c == '*' || c == '?')) {
+            buf_printf(out, "%s", c == '*' ? ".*" : ".");
+        } else {
+            if (ispunct(c) && (quoted || c == '.' || c == '$'))
+                buf_put_u8(out, '\\');
+            buf_put_u8(out, (uint8_t)(quoted || c >= 0x80 ? c : tolower(c)));
+            p += c == '"';
+        }
+    }
+    buf_printf(out, ")$%c", '\0');
+}
+
+/* `query` ends with the operator ~; the pattern comes next, and then `rest`. */
+static void describe_matching(struct shell *sh, const char *title, const char *query,
+                              const char *pattern, const char *rest)
+{
+    struct buf regex = {0}, sql = {0};
+    char *literal;
+
+    put_name_regex(&regex, pattern);
+    literal = mrd_quote(sh->conn, (char *)regex.ptr);
+    buf_printf(&sql, "%s %s %s%c", query, literal != NULL ? literal : "NULL", rest, '\0');
+    describe(sh, title, (char *)sql.ptr);
+    free(literal);
+    buf_fini(&sql);
+    buf_fini(&regex);
+}
+
 static void do_roles(struct shell *sh, const char *arg)
 {
-    (void)arg;
-    describe(sh, "Roles",
-             "SELECT rolname AS name, concat_ws(', ', CASE WHEN rolsuper THEN 'superuser' END, "
-             "CASE WHEN rolcreaterole THEN 'create role' END, "
-             "CASE WHEN rolcreatedb THEN 'create database' END, "
-             "CASE WHEN NOT rolcanlogin THEN 'cannot log in' END) AS attributes, "
-             "(SELECT string_agg(g.rolname, ', ' ORDER BY g.rolname) "
-             "FROM pg_catalog.pg_auth_members m JOIN pg_catalog.pg_roles g ON g.oid = m.roleid "
-             "WHERE m.member = r.oid) AS member_of FROM pg_catalog.pg_roles r ORDER BY 1");
+    describe_matching(
+        sh, "Roles",
+        "SELECT rolname AS name, concat_ws(', ', CASE WHEN rolsuper THEN 'superuser' END, "
+        "CASE WHEN rolcreaterole THEN 'create role' END, "
+        "CASE WHEN rolcreatedb THEN 'create database' END, "
+        "CASE WHEN NOT rolcanlogin THEN 'cannot log in' END) AS attributes, "
+        "(SELECT string_agg(g.rolname, ', ' ORDER BY g.rolname) "
+        "FROM pg_catalog.pg_auth_members m JOIN pg_catalog.pg_roles g ON g.oid = m.roleid "
+        "WHERE m.member = r.oid) AS member_of FROM pg_catalog.pg_roles r WHERE rolname ~",
+        arg, "ORDER BY 1");
 }
 
 static void do_functions(struct shell *sh, const char *arg)
 {
-    char *pattern = mrd_quote(sh->conn, *arg != '\0' ? arg : "*");
+    describe_matching(sh, "Functions",
+                      "SELECT nspname AS schema, proname AS name, "
+                      "pg_get_function_arguments(p.oid) AS arguments, "
+                      "pg_get_function_result(p.oid) AS result FROM pg_catalog.pg_proc p "
+                      "JOIN pg_catalog.pg_namespace n ON n.oid = pronamespace "
+                      "WHERE nspname <> 'pg_catalog' AND proname ~",
+                      arg, "ORDER BY 1, 2, 3");
+}
+
+static void do_definition(struct shell *sh, const char *arg)
+{
+    struct table_options before = sh->table;
+    char *name = mrd_quote(sh->conn, arg);
     struct buf sql = {0};
 
-    buf_printf(&sql,
-               "SELECT nspname AS schema, proname AS name, "
-               "pg_get_function_arguments(p.oid) AS arguments, "
-               "pg_get_function_result(p.oid) AS result FROM pg_catalog.pg_proc p "
-               "JOIN pg_catalog.pg_namespace n ON n.oid = pronamespace "
-               "WHERE nspname <> 'pg_catalog' AND proname LIKE replace(%s, '*', '%%') "
-               "ORDER BY 1, 2, 3%c",
-               pattern != NULL ? pattern : "''", '\0');
-    describe(sh, "Functions", (char *)sql.ptr);
+    buf_printf(&sql, "SELECT rtrim(pg_get_functiondef(%s::%s), chr(10))%c",
+               name != NULL ? name : "NULL", strchr(arg, '(') != NULL ? "regprocedure" : "regproc",
+               '\0');
+    sh->table = (struct table_options){.format = TABLE_UNALIGNED, .tuples_only = true};
+    (void)shell_run(sh, (char *)sql.ptr); /* sh->failed knows */
+    sh->table = before;
     buf_fini(&sql);
-    free(pattern);
+    free(name);
 }
 
 static bool is_plain_name(const char *name)
@@ -275,13 +337,11 @@ static void do_describe(struct shell *sh, const char *arg)
     quote_name(arg, name, sizeof name);
     (void)snprintf(title, sizeof title, "Columns of %s", name);
     (void)snprintf(sql, sizeof sql, "SHOW COLUMNS FROM %s", name);
-    sh->table.title = sh->table.format == TABLE_ALIGNED ? title : NULL;
-    for (more = is_view(sh, name) ? of_view : of_table; shell_run(sh, sql) && *more != NULL;
+    for (more = is_view(sh, name) ? of_view : of_table; describe(sh, title, sql) && *more != NULL;
          more++) {
         (void)snprintf(title, sizeof title, "%s of %s", *more, name);
         (void)snprintf(sql, sizeof sql, "SHOW %s FROM %s", *more, name);
     }
-    sh->table.title = NULL;
 }
 
 static void do_nodes(struct shell *sh, const char *arg)
@@ -373,7 +433,8 @@ static const struct meta metas[] = {
     {"dv", "", "views", do_views},
     {"dn", "", "schemas", do_schemas},
     {"df", "[PATTERN]", "functions written in SQL; * stands for anything", do_functions},
-    {"du", "", "roles", do_roles},
+    {"sf", "NAME[(TYPES)]", "the definition of such a function", do_definition},
+    {"du", "[PATTERN]", "roles", do_roles},
     {"l", "", "databases", do_databases},
     {"c", "[WHERE]", "connect: a URL, or host=... port=...", do_connect},
     {"connect", NULL, NULL, do_connect},
@@ -381,7 +442,9 @@ static const struct meta metas[] = {
     {"nodes", "", "the cluster as this node sees it", do_nodes},
     {"time", "", "the source of time and its bound", do_clock},
     {"timing", "[on|off]", "how long each statement takes", do_timing},
-    {"x", "[on|off]", "one line a value", do_expanded},
+    {"pset", "[OPTION [VALUE]]", "how rows are shown: format, null, border ...; or list them",
+     do_pset},
+    {"x", "[on|off|auto]", "one line a value", do_expanded},
     {"t", "[on|off]", "rows without header and footer", do_tuples_only},
     {"csv", "[on|off]", "rows as CSV", do_csv},
     {"pager", "[on|off]", "long results through $PAGER, or less", do_pager},

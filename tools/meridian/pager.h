@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 size_t pager_lines(void);      /* of the terminal; SIZE_MAX if it does not say */
+size_t pager_columns(void);    /* likewise */
 FILE *pager_open(void);        /* NULL: there is none */
 void pager_close(FILE *pager); /* waits until its reader has left; NULL is fine */
 

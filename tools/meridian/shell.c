@@ -53,8 +53,7 @@ void shell_init(struct shell *sh)
 {
     struct sigaction sa = {.sa_handler = on_interrupt};
 
-    *sh = (struct shell){
-        .table = {.format = TABLE_ALIGNED, .null_text = ""}, .out = stdout, .pager = true};
+    *sh = (struct shell){.table = table_defaults, .out = stdout, .pager = true};
     sigemptyset(&sa.sa_mask);
     (void)sigaction(SIGINT, &sa, NULL); /* no SA_RESTART: editing a line must end */
     (void)signal(SIGPIPE, SIG_IGN);     /* "| head" is seen as a write error */
@@ -206,8 +205,10 @@ static enum mrd_status print_table(struct shell *sh, struct mrd_rows *rows)
     bool long_one = sh->interactive && sh->pager && sh->out == stdout &&
                     mrd_count(rows) + TABLE_FRAME > pager_lines();
     FILE *pager = long_one ? pager_open() : NULL;
-    enum mrd_status st = table_print(pager != NULL ? pager : sh->out, rows, &sh->table);
+    enum mrd_status st;
 
+    sh->table.screen_width = sh->out == stdout ? pager_columns() : SIZE_MAX;
+    st = table_print(pager != NULL ? pager : sh->out, rows, &sh->table);
     pager_close(pager);
     return st;
 }

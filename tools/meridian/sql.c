@@ -196,12 +196,11 @@ static int run_input(struct shell *sh)
 
 static void apply(struct shell *sh, const struct sql_flags *f)
 {
-    sh->table.format = f->csv         ? TABLE_CSV
-                       : f->expanded  ? TABLE_EXPANDED
-                       : f->unaligned ? TABLE_UNALIGNED
-                                      : TABLE_ALIGNED;
+    sh->table.format = f->csv ? TABLE_CSV : f->unaligned ? TABLE_UNALIGNED : TABLE_ALIGNED;
     sh->table.tuples_only = f->tuples_only;
-    sh->table.null_text = f->null_text != NULL ? f->null_text : "";
+    sh->table.expanded = f->expanded ? TABLE_EXPANDED_ON : TABLE_EXPANDED_OFF;
+    (void)snprintf(sh->table.null_text, sizeof sh->table.null_text, "%s",
+                   f->null_text != NULL ? f->null_text : "");
     sh->quiet = f->quiet;
     sh->echo = f->echo;
     sh->timing = f->timing;
