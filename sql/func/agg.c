@@ -650,6 +650,13 @@ enum status agg_combine(const struct agg *a, void *state, const struct agg_parti
         AGG(fname, TYPE_FLOAT4, TYPE_FLOAT8, float_state, avg_float_step, fn##_float_final), \
         AGG(fname, TYPE_FLOAT8, TYPE_FLOAT8, float_state, avg_float_step, fn##_float_final)
 
+#define PAIRS(fname, r)                                                                         \
+    {                                                                                           \
+        .name = #fname, .n_args = 2, .args = {TYPE_FLOAT8, TYPE_FLOAT8}, .result = TYPE_##r,    \
+        .state_size = sizeof(struct pairs_state), .init = zero_pairs_state, .step = pairs_step, \
+        .final = fname##_final                                                                  \
+    }
+
 #define BITS(fname, fn)                                                 \
     AGG(fname, TYPE_INT2, TYPE_INT2, value_state, fn, value_final),     \
         AGG(fname, TYPE_INT4, TYPE_INT4, value_state, fn, value_final), \
@@ -667,6 +674,7 @@ ZERO(float_state)
 ZERO(numeric_state)
 ZERO(int_spread)
 ZERO(numeric_spread)
+ZERO(pairs_state)
 ZERO(interval_state)
 ZERO(value_state)
 ZERO(text_state)
@@ -715,6 +723,18 @@ static const struct agg table[] = {
     SPREAD("stddev", stddev_samp),
     SPREAD("stddev_samp", stddev_samp),
     SPREAD("stddev_pop", stddev_pop),
+    PAIRS(regr_count, INT8),
+    PAIRS(regr_avgx, FLOAT8),
+    PAIRS(regr_avgy, FLOAT8),
+    PAIRS(regr_sxx, FLOAT8),
+    PAIRS(regr_syy, FLOAT8),
+    PAIRS(regr_sxy, FLOAT8),
+    PAIRS(covar_pop, FLOAT8),
+    PAIRS(covar_samp, FLOAT8),
+    PAIRS(corr, FLOAT8),
+    PAIRS(regr_slope, FLOAT8),
+    PAIRS(regr_intercept, FLOAT8),
+    PAIRS(regr_r2, FLOAT8),
     EXTREMES("min", min_step),
     EXTREMES("max", max_step),
     BITS("bit_and", bit_and_step),

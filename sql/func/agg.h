@@ -1,5 +1,5 @@
 /*
- * agg.h - aggregate functions: count, sum, avg, variance, stddev, min, max, bool_and, bool_or, every, string_agg.
+ * agg.h - aggregate functions: count, sum, avg, variance, stddev, corr and its like, min, max, bool_and, bool_or, every, string_agg.
  *
  * Hides the running state. Per group: agg_init() in memory of agg->state_size bytes, agg_step() for each row,
  * agg_final() once or more. What the state keeps is copied into the group's arena `mem`, whose use stays

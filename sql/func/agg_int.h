@@ -68,6 +68,28 @@ enum status stddev_pop_int_final(AGG_FINAL) MRD_CHECKED;
 enum status stddev_pop_numeric_final(AGG_FINAL) MRD_CHECKED;
 enum status stddev_pop_float_final(AGG_FINAL) MRD_CHECKED;
 
+/* agg_pairs.c: covariance and regression, by sums of distances from the means. Zeroed memory is the state of no rows. */
+struct pairs_state {
+    struct pair_side {
+        double sum, squares;
+    } y, x;
+    double products;
+    int64_t n;
+};
+enum status pairs_step(AGG_STEP) MRD_CHECKED;
+enum status regr_count_final(AGG_FINAL) MRD_CHECKED;
+enum status regr_avgx_final(AGG_FINAL) MRD_CHECKED;
+enum status regr_avgy_final(AGG_FINAL) MRD_CHECKED;
+enum status regr_sxx_final(AGG_FINAL) MRD_CHECKED;
+enum status regr_syy_final(AGG_FINAL) MRD_CHECKED;
+enum status regr_sxy_final(AGG_FINAL) MRD_CHECKED;
+enum status covar_pop_final(AGG_FINAL) MRD_CHECKED;
+enum status covar_samp_final(AGG_FINAL) MRD_CHECKED;
+enum status corr_final(AGG_FINAL) MRD_CHECKED;
+enum status regr_slope_final(AGG_FINAL) MRD_CHECKED;
+enum status regr_intercept_final(AGG_FINAL) MRD_CHECKED;
+enum status regr_r2_final(AGG_FINAL) MRD_CHECKED;
+
 /* agg_json.c */
 enum status json_array_step(AGG_STEP) MRD_CHECKED;
 enum status json_array_final(AGG_FINAL) MRD_CHECKED;
