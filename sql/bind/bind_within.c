@@ -3,6 +3,7 @@
  * get such an array of rows: see func_rank.h.
  */
 #include "sql/bind/bind_int.h"
+#include "sql/func/func_pick.h"
 #include "sql/func/func_rank.h"
 
 static bool is_pick(const struct expr_func *f)
@@ -34,18 +35,6 @@ static struct expr *values_of(struct binder *b, const struct expr *e, struct exp
     return values;
 }
 
-static enum status bind_pick(struct binder *b, struct block *k, const struct expr *e,
-                             struct bx **out, struct err *err)
-{
-    const struct expr_func *f = &e->func;
-    struct expr *call = call_of(b, e, f->name, f->args.n + 1);
-
-    call->func.args.items[0] = values_of(b, e, f->order_by.items[0].expr);
-    if (f->args.n > 0)
-        memcpy(call->func.args.items + 1, f->args.items, f->args.n * sizeof *f->args.items);
-    return bind_func(b, k, call, out, err);
-}
-
 static struct expr *row_of_keys(struct binder *b, const struct expr *e)
 {
     const struct sort_list *keys = &e->func.order_by;
@@ -56,6 +45,48 @@ static struct expr *row_of_keys(struct binder *b, const struct expr *e)
     for (size_t i = 0; i < keys->n; i++)
         row->list.items[i] = keys->items[i].expr;
     return row;
+}
+
+static enum status bind_pick_of_arrays(struct binder *b, struct block *k, const struct expr *e,
+                                       enum sql_type type, struct bx **out, struct err *err)
+{
+    struct bx *call = bx_new(b, BX_FUNC, type, e->pos), **args;
+    enum status st = ST_OK;
+
+    call->func.n = e->func.args.n + 1;
+    call->func.func = func_pick_of_arrays(e->func.name, call->func.n);
+    if (call->func.func == NULL) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_FUNCTION,
+                      "function %s of %s does not exist", e->func.name, type_called(type).s);
+        return err_position(err, e->pos);
+    }
+    call->func.args = args = arena_alloc(b->mem, call->func.n * sizeof *args);
+    TRY(bind_expr(b, k, values_of(b, e, row_of_keys(b, e)), &args[0], err));
+    for (size_t i = 1; i < call->func.n; i++) {
+        TRY(bind_expr(b, k, e->func.args.items[i - 1], &args[i], err));
+        TRY(coerce(b, args[i], call->func.func->args[i], CAST_IMPLICIT, &args[i], err));
+    }
+    *out = call;
+out:
+    return st;
+}
+
+static enum status bind_pick(struct binder *b, struct block *k, const struct expr *e,
+                             struct bx **out, struct err *err)
+{
+    const struct expr_func *f = &e->func;
+    struct expr *call = call_of(b, e, f->name, f->args.n + 1);
+    struct bx_sort *key;
+    enum status st = bind_sorts(b, k, &f->order_by, &key, err);
+
+    if (st != ST_OK)
+        return st;
+    if (type_is_array(key->key->type))
+        return bind_pick_of_arrays(b, k, e, key->key->type, out, err);
+    call->func.args.items[0] = values_of(b, e, f->order_by.items[0].expr);
+    if (f->args.n > 0)
+        memcpy(call->func.args.items + 1, f->args.items, f->args.n * sizeof *f->args.items);
+    return bind_func(b, k, call, out, err);
 }
 
 /* Fills the RANK_ARGS arguments that are about one key. */

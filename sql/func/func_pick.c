@@ -2,11 +2,15 @@
  * percentile_disc, percentile_cont and mode: what stands where among values in order. Their WITHIN GROUP is an array_agg (sql/bind/bind_within.c), whose array
  * comes first here.
  */
+#include "sql/func/func_pick.h"
+
 #include <math.h>
+#include <string.h>
 
 #include "sql/func/func_int.h"
 #include "sql/types/array.h"
 #include "sql/types/interval.h"
+#include "sql/types/record.h"
 #include "sql/types/type_ops.h"
 
 /* Items that are not NULL; the others stand at one end. */
@@ -168,6 +172,55 @@ static enum status mode(FUNC_ARGS)
     return ST_OK;
 }
 
+/* The rows whose one field is not NULL. */
+static enum status without_nulls(const struct func_env *env, const struct datum *rows,
+                                 struct arena *mem, struct datum *out, struct err *err)
+{
+    struct array_iter it;
+    struct array_shape shape;
+    struct buf items = {0};
+    struct datum row;
+    size_t n = 0, n_fields;
+
+    array_open(rows, &it);
+    while (array_next(&it, mem, &row)) {
+        if (record_fields(&row, mem, &n_fields)->value.null)
+            continue;
+        array_put(&items, &row);
+        n++;
+    }
+    shape = array_shape_of(n);
+    return array_make(rows->type, &shape, &items, env, mem, out, err);
+}
+
+static enum status pick_field(enum status (*pick_row)(FUNC_ARGS), FUNC_ARGS)
+{
+    struct datum own[2] = {args[0], args[n - 1]}, row;
+    size_t n_fields;
+    struct array_iter it;
+    enum status st = ST_OK;
+
+    TRY(without_nulls(env, &args[0], mem, &own[0], err));
+    TRY(pick_row(env, own, n, mem, &row, err));
+    if (row.null) { /* all values are NULL, the first one among them */
+        array_open(&args[0], &it);
+        (void)array_next(&it, mem, &row); /* a group has a row */
+    }
+    *out = record_fields(&row, mem, &n_fields)->value;
+out:
+    return st;
+}
+
+static enum status disc_of_arrays(FUNC_ARGS)
+{
+    return pick_field(disc, env, args, n, mem, out, err);
+}
+
+static enum status mode_of_arrays(FUNC_ARGS)
+{
+    return pick_field(mode, env, args, n, mem, out, err);
+}
+
 #define PICK(fname, a, b, r, fn)                                            \
     {                                                                       \
         .name = fname, .n_args = 2, .args = {a, b}, .result = r, .call = fn \
@@ -186,3 +239,19 @@ static const struct func table[] = {
 };
 
 const struct func_table func_pick_table = {table, sizeof table / sizeof table[0]};
+
+const struct func *func_pick_of_arrays(const char *name, size_t n_args)
+{
+    static const struct func all[] = {
+        PICK("percentile_disc", FUNC_ANY, TYPE_FLOAT8, FUNC_ARRAY, disc_of_arrays),
+        {.name = "mode",
+         .n_args = 1,
+         .args = {FUNC_ANY},
+         .result = FUNC_ARRAY,
+         .call = mode_of_arrays}};
+
+    for (size_t i = 0; i < sizeof all / sizeof all[0]; i++)
+        if (strcmp(all[i].name, name) == 0 && (size_t)all[i].n_args == n_args)
+            return &all[i];
+    return NULL;
+}
