@@ -11,6 +11,7 @@
 #include "base/check.h"
 #include "sql/func/func_int.h"
 #include "sql/func/func_rows.h"
+#include "sql/func/regex_posix.h"
 #include "sql/types/type_ops.h"
 #include "sql/types/utf8.h"
 
@@ -25,7 +26,10 @@ enum flag {
     EXPANDED = 2,      /* white space and comments say nothing */
     STOP_AT_LINES = 4, /* neither . nor [^...] is a newline */
     ANCHOR_LINES = 8,  /* ^ and $ are at each line, too */
-    LITERAL = 16       /* every sign stands for itself */
+    LITERAL = 16,      /* every sign stands for itself */
+    BASIC = 32,        /* POSIX's two dialects */
+    EXTENDED = 64,
+    DIALECTS = LITERAL | BASIC | EXTENDED
 };
 
 /* A pattern behind its directors and embedded options, and the flags with these. */
@@ -40,6 +44,7 @@ struct func_regex {
     size_t len;
     uint32_t flags;
     struct pattern plain; /* of these */
+    struct buf advanced;  /* its text, where that was in one of POSIX's dialects */
     pcre2_code *code;
     pcre2_match_data *match;
     pcre2_match_context *limits;
@@ -60,6 +65,8 @@ struct func_regex *func_regex_new(void)
 static void forget(struct func_regex *l)
 {
     free(l->pattern);
+    buf_fini(&l->advanced);
+    l->advanced = (struct buf){0};
     pcre2_code_free(l->code);
     pcre2_match_data_free(l->match);
     pcre2_code_free(l->to_end);
@@ -96,7 +103,9 @@ static bool take_flag(uint8_t letter, uint32_t *io)
                  {'s', LINES, 0},
                  {'p', LINES, STOP_AT_LINES},
                  {'w', LINES, ANCHOR_LINES},
-                 {'q', 0, LITERAL}};
+                 {'q', DIALECTS, LITERAL},
+                 {'b', DIALECTS, BASIC},
+                 {'e', DIALECTS, EXTENDED}};
 
     for (size_t i = 0; i < sizeof known / sizeof *known; i++) {
         if (known[i].letter == letter) {
@@ -109,9 +118,6 @@ static bool take_flag(uint8_t letter, uint32_t *io)
 
 static enum status bad_flag(uint8_t letter, const char *sqlstate, struct err *err)
 {
-    if (letter == 'b' || letter == 'e')
-        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                       "POSIX basic and extended regular expressions are not supported");
     return err_set(err, ST_REJECT, sqlstate, "invalid regular expression option: \"%c\"",
                    letter < 0x80 ? letter : '?');
 }
@@ -126,15 +132,17 @@ static bool skip_prefix(struct bytes *io, const char *prefix)
     return true;
 }
 
-/* Behind ***= all is literal, ***: says nothing new, and (?letters) are flags. */
+/* Behind ***= all is literal, behind ***: in PostgreSQL's own dialect, and (?letters) are flags. */
 static enum status read_prefixes(struct pattern *p, struct err *err)
 {
     if ((p->flags & LITERAL) != 0 || skip_prefix(&p->text, "***=")) {
-        p->flags |= LITERAL;
+        p->flags = (p->flags & ~DIALECTS) | LITERAL;
         return ST_OK;
     }
-    (void)skip_prefix(&p->text, "***:");
-    if (p->text.len < 3 || !isalpha(p->text.ptr[2]) || !skip_prefix(&p->text, "(?"))
+    if (skip_prefix(&p->text, "***:"))
+        p->flags &= ~DIALECTS;
+    if ((p->flags & DIALECTS) != 0 || p->text.len < 3 || !isalpha(p->text.ptr[2]) ||
+        !skip_prefix(&p->text, "(?"))
         return ST_OK;
     while (!skip_prefix(&p->text, ")")) {
         uint8_t letter = p->text.len > 0 ? p->text.ptr[0] : '(';
@@ -264,6 +272,18 @@ static int look_at_time(pcre2_callout_block *b, void *arg)
                : PCRE2_ERROR_CALLOUT;
 }
 
+static enum status make_advanced(struct func_regex *l, struct err *err)
+{
+    if ((l->plain.flags & (BASIC | EXTENDED)) == 0)
+        return ST_OK;
+    if (!((l->plain.flags & BASIC) != 0 ? regex_from_basic : regex_from_extended)(l->plain.text,
+                                                                                  &l->advanced))
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_REGULAR_EXPRESSION,
+                       "invalid regular expression: quantifier operand invalid");
+    l->plain.text = buf_bytes(&l->advanced);
+    return ST_OK;
+}
+
 static enum status compile(struct func_regex *l, struct bytes pattern, uint32_t flags,
                            struct arena *mem, struct err *err)
 {
@@ -279,7 +299,7 @@ static enum status compile(struct func_regex *l, struct bytes pattern, uint32_t 
     l->len = pattern.len;
     l->flags = flags;
     l->plain = (struct pattern){bytes_of(l->pattern, l->len), flags};
-    if (read_prefixes(&l->plain, err) != ST_OK)
+    if (read_prefixes(&l->plain, err) != ST_OK || make_advanced(l, err) != ST_OK)
         return ST_REJECT;
     l->code = compile_watched(translated(l->plain, mem), options_of(l->plain.flags), mem, &code);
     if (l->code == NULL) {
@@ -359,14 +379,15 @@ MATCH(match_any_case, ANY_CASE, true)
 MATCH(no_match, 0, false)
 MATCH(no_match_any_case, ANY_CASE, false)
 
-/* Flags, of which the last word counts. out_all: there is a g; NULL: there must be none. */
+/* Flags, of which the last word counts. out_all: there is a g; NULL: there must be none. As an argument, e means what b does:
+ * so it is in PostgreSQL, whatever its manual says. */
 static enum status read_flags(struct bytes text, uint32_t *out, bool *out_all, struct err *err)
 {
     *out = 0;
     for (size_t i = 0; i < text.len; i++) {
         if (text.ptr[i] == 'g' && out_all != NULL)
             *out_all = true;
-        else if (!take_flag(text.ptr[i], out))
+        else if (!take_flag(text.ptr[i] == 'e' ? 'b' : text.ptr[i], out))
             return bad_flag(text.ptr[i], SQLSTATE_INVALID_PARAMETER_VALUE, err);
     }
     return ST_OK;
