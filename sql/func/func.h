@@ -262,7 +262,7 @@ void func_regex_free(struct func_regex *r); /* NULL is fine */
 enum {
     FUNC_ARGS_MAX = 7,        /* that a built-in function is declared with */
     FUNC_USER_ARGS_MAX = 100, /* likewise, one that is written in SQL */
-    FUNC_COLUMNS_MAX = 6,     /* of the result of a built-in function */
+    FUNC_COLUMNS_MAX = 18,    /* of the result of a built-in function */
     FUNC_OVERLOADS_MAX = 64   /* of those, with one name, that a call may mean */
 };
 

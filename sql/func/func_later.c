@@ -27,11 +27,6 @@ static const struct left_out groups[] = {
      " txid_visible_in_snapshot pg_current_snapshot pg_snapshot_xip pg_snapshot_xmax"
      " pg_snapshot_xmin pg_visible_in_snapshot pg_export_snapshot ",
      "A snapshot is a timestamp, not a list of transactions: see AS OF SYSTEM TIME."},
-    {" txid_status pg_xact_status pg_xact_commit_timestamp pg_xact_commit_timestamp_origin"
-     " pg_last_committed_xact ",
-     "See SHOW transaction_id, SHOW transaction_outcome and SHOW commit_timestamp."},
-    {" pg_control_checkpoint pg_control_init pg_control_recovery pg_control_system ",
-     "There is no control file: see SHOW CLUSTER and SHOW NODES."},
 };
 
 static bool is_among(const char *name, const char *names)

@@ -1,5 +1,6 @@
 /* nextval and its like. The binder looks up the names that it knows; others are looked up when they are used. */
 #include "sql/func/func_int.h"
+#include "sql/types/cast.h"
 
 static enum status need_sequences(const struct func_env *env, struct err *err)
 {
@@ -66,6 +67,31 @@ out:
     return st;
 }
 
+/* NULL until it has given one. */
+static enum status pg_sequence_last_value(FUNC_ARGS)
+{
+    struct func_claim claim = {
+        .on = CLAIM_SEQUENCE, .object.oid = args[0].i, .rights = bytes_str("SELECT, USAGE")};
+    struct bytes name;
+    int64_t last;
+    bool called, may;
+    enum status st = ST_OK;
+
+    FUNC_UNUSED;
+    TRY(need_sequences(env, err));
+    TRY(env->sequences->read(env->sequences->arg, args[0].i, &last, &called, err));
+    TRY(env->catalog->may(env->catalog->arg, &claim, &may, err));
+    if (!may) {
+        name = datum_output(&args[0], env, mem);
+        return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                       "permission denied for sequence %.*s", (int)name.len,
+                       (const char *)name.ptr);
+    }
+    *out = called ? (struct datum){.type = TYPE_INT8, .i = last} : datum_null(TYPE_INT8);
+out:
+    return st;
+}
+
 static enum status serial_of(FUNC_ARGS)
 {
     struct bytes name;
@@ -100,6 +126,7 @@ const struct func func_next_identity = {.name = "nextval",
 static const struct func table[] = {
     SEQ(nextval, 1, TYPE_REGCLASS),
     SEQ(currval, 1, TYPE_REGCLASS),
+    SEQ(pg_sequence_last_value, 1, TYPE_REGCLASS),
     SEQ(setval, 2, TYPE_REGCLASS, TYPE_INT8),
     SEQ(setval, 3, TYPE_REGCLASS, TYPE_INT8, TYPE_BOOL),
     {.name = "lastval",

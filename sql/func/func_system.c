@@ -5,6 +5,7 @@
 #include "sql/func/func_int.h"
 #include "sql/func/func_rows.h"
 #include "sql/types/array.h"
+#include "sql/types/cast.h"
 #include "sql/types/type_ops.h"
 
 #define ANSWER(fname, value)            \
@@ -114,6 +115,49 @@ static enum status txid_if_assigned(FUNC_ARGS)
     return txn_number(env, false, out, err);
 }
 
+/* Outcomes are not kept by these numbers: NULL is what PostgreSQL says of one that it does not know any more. */
+static enum status txid_status(FUNC_ARGS)
+{
+    struct datum own;
+    enum status st = txn_number(env, false, &own, err);
+
+    FUNC_UNUSED;
+    if (st == ST_OK)
+        *out = func_text(!own.null && own.i == args[0].i ? "in progress" : NULL);
+    return st;
+}
+
+/* As with track_commit_timestamp off. */
+static enum status no_commit_times(FUNC_ARGS)
+{
+    FUNC_UNUSED;
+    (void)out;
+    (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                  "could not get commit timestamp data");
+    return err_hint(err, "See SHOW commit_timestamp and SHOW transaction_outcome.");
+}
+
+/* Of the binary form, with the four bytes that PostgreSQL has before a value whose length varies. */
+static enum status column_size(FUNC_ARGS)
+{
+    enum sql_type t = args[0].type;
+    bool fixed = type_info(t)->wire_len > 0 || t == TYPE_INTERVAL || t == TYPE_TIMETZ;
+    struct buf sent = {0};
+    size_t len;
+
+    FUNC_UNUSED;
+    datum_send(&args[0], env, &sent);
+    len = sent.len;
+    buf_fini(&sent);
+    return func_put_int(TYPE_INT4, (int64_t)len + (fixed ? 0 : 4), out);
+}
+
+static const struct func_columns last_commit = {3,
+                                                {"xid", "timestamp", "roident"},
+                                                {TYPE_INT8, TYPE_TIMESTAMPTZ, TYPE_OID}},
+                                 commit_origin = {
+                                     2, {"timestamp", "roident"}, {TYPE_TIMESTAMPTZ, TYPE_OID}};
+
 /* That of the type; the binder knows better where COLLATE is written. */
 static enum status collation_for(FUNC_ARGS)
 {
@@ -151,6 +195,22 @@ static const struct func table[] = {
     F0("txid_current_if_assigned", TYPE_INT8, txid_if_assigned),
     F0("pg_current_xact_id", TYPE_INT8, txid),
     F0("pg_current_xact_id_if_assigned", TYPE_INT8, txid_if_assigned),
+    F1("txid_status", TYPE_TEXT, txid_status, TYPE_INT8),
+    F1("pg_xact_status", TYPE_TEXT, txid_status, TYPE_INT8),
+    F1("pg_xact_commit_timestamp", TYPE_TIMESTAMPTZ, no_commit_times, TYPE_INT8),
+    {.name = "pg_xact_commit_timestamp_origin",
+     .n_args = 1,
+     .args = {TYPE_INT8},
+     .result = TYPE_RECORD,
+     .columns = &commit_origin,
+     .volatility = FUNC_STABLE,
+     .call = no_commit_times},
+    {.name = "pg_last_committed_xact",
+     .result = TYPE_RECORD,
+     .columns = &last_commit,
+     .volatility = FUNC_STABLE,
+     .call = no_commit_times},
+    F1("pg_column_size", TYPE_INT4, column_size, FUNC_ANY),
     {.name = "pg_collation_for",
      .n_args = 1,
      .args = {FUNC_ANY},

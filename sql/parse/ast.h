@@ -775,7 +775,7 @@ struct drop_stmt {
 struct create_as_stmt {
     struct qual_name name;
     struct ident_list columns;
-    struct select_stmt *select;
+    const struct stmt *query; /* STMT_SELECT or STMT_EXECUTE */
     bool if_not_exists;
     bool temporary;
     enum on_commit on_commit;
@@ -1072,6 +1072,7 @@ enum set_kind {
 struct set_stmt {
     enum set_kind set;
     enum set_scope scope;
+    bool reset;              /* SET_DEFAULT, written as RESET */
     const char *name;        /* "timezone", "a.b" */
     struct expr_list values; /* EXPR_CONST each; a word is an UNKNOWN string, as in PostgreSQL */
     struct txn_modes modes;

@@ -30,8 +30,11 @@ interleave(A) ::= INTERLEAVE IN ID(P) relation(R) on_delete(K). {
 on_delete(A) ::= . { A = FK_NO_ACTION; }
 on_delete(A) ::= ON DELETE CASCADE. { A = FK_CASCADE; }
 on_delete(A) ::= ON DELETE NO ACTION. { A = FK_NO_ACTION; }
+%type table_source {struct stmt *}
+table_source(A) ::= select(S). { A = stmt_new(p, STMT_SELECT, S); }
+table_source(A) ::= execute(A).
 %type create_as {struct stmt *}
-create_as(A) ::= CREATE opt_temp(T) TABLE opt_if_not_exists(E) relation(R) opt_names(N) opt_storage(O) on_commit(C) AS select(S) opt_data(D). {
+create_as(A) ::= CREATE opt_temp(T) TABLE opt_if_not_exists(E) relation(R) opt_names(N) opt_storage(O) on_commit(C) AS table_source(S) opt_data(D). {
     A = create_as_new(p, R, N, S);
     A->create_as->options = O;
     A->create_as->temporary = T != 0;

@@ -308,7 +308,7 @@ struct stmt *type_stmt_new(struct parser *p, enum stmt_kind kind, struct qual_na
                            struct ident_list labels);
 struct stmt *schema_new(struct parser *p, struct ident name, bool if_not_exists);
 struct stmt *create_as_new(struct parser *p, struct qual_name name, struct ident_list columns,
-                           struct select_stmt *select);
+                           const struct stmt *query);
 /* SELECT ... INTO as a statement is CREATE TABLE AS. */
 struct stmt *select_into(struct parser *p, struct stmt *s);
 struct stmt *comment_new(struct parser *p, struct token kind, struct ident_list name,

@@ -89,7 +89,10 @@ set(A) ::= SET SESSION CHARACTERISTICS AS TRANSACTION modes(M). {
     A = set_new(p, SET_CHARACTERISTICS, "transaction", (struct expr_list){NULL, 0});
     A->set->modes = M;
 }
-set(A) ::= RESET reset_name(N). { A = set_new(p, SET_DEFAULT, N, (struct expr_list){NULL, 0}); }
+set(A) ::= RESET reset_name(N). {
+    A = set_new(p, SET_DEFAULT, N, (struct expr_list){NULL, 0});
+    A->set->reset = true;
+}
 set(A) ::= RESET ALL. { A = set_new(p, SET_RESET_ALL, "all", (struct expr_list){NULL, 0}); }
 %type set_rest {struct stmt *}
 set_rest(A) ::= var_name(N) TO set_values(V). { A = set_new(p, SET_VALUE, dotted_text(p, N), V); }
@@ -111,6 +114,8 @@ set_rest(A) ::= NAMES SCONST(T). {
     A = set_new(p, SET_VALUE, "client_encoding", one_expr(p, expr_string(p, T.str, T.pos)));
 }
 set_rest(A) ::= NAMES. { A = set_new(p, SET_DEFAULT, "client_encoding", (struct expr_list){NULL, 0}); }
+set_rest(A) ::= ROLE TO|EQ set_values(V). { A = set_new(p, SET_VALUE, "role", V); }
+set_rest(A) ::= ROLE TO|EQ DEFAULT. { A = set_new(p, SET_DEFAULT, "role", (struct expr_list){NULL, 0}); }
 set_rest(A) ::= ROLE ID(T). { A = set_new(p, SET_VALUE, "role", one_expr(p, set_word(p, T))); }
 set_rest(A) ::= ROLE SCONST(T). { A = set_new(p, SET_VALUE, "role", one_expr(p, set_word(p, T))); }
 set_rest(A) ::= SESSION AUTHORIZATION ID(T). {

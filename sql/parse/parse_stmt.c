@@ -672,11 +672,11 @@ struct stmt *schema_new(struct parser *p, struct ident name, bool if_not_exists)
 }
 
 struct stmt *create_as_new(struct parser *p, struct qual_name name, struct ident_list columns,
-                           struct select_stmt *select)
+                           const struct stmt *query)
 {
     struct create_as_stmt *s = arena_zalloc(p->mem, sizeof *s);
 
-    *s = (struct create_as_stmt){.name = name, .columns = columns, .select = select};
+    *s = (struct create_as_stmt){.name = name, .columns = columns, .query = query};
     return stmt_new(p, STMT_CREATE_TABLE_AS, s);
 }
 
@@ -688,7 +688,7 @@ struct stmt *select_into(struct parser *p, struct stmt *s)
     if (into == NULL)
         return s;
     q->into = NULL;
-    return create_as_new(p, *into, (struct ident_list){NULL, 0}, q);
+    return create_as_new(p, *into, (struct ident_list){NULL, 0}, s);
 }
 
 struct stmt *comment_new(struct parser *p, struct token kind, struct ident_list name,

@@ -76,19 +76,17 @@ static enum status keep_writes(struct session *s, struct err *err)
     return session_begin(s, TXN_READ_WRITE, 0, s->age, err);
 }
 
-static enum status gather(struct session *s, const struct create_as_stmt *t, struct gathered *g,
-                          struct err *err)
+static enum status gather_from(struct session *s, const struct create_as_stmt *t,
+                               struct prepared *p, const struct datum *params, struct gathered *g,
+                               struct err *err)
 {
-    struct stmt select = {.kind = STMT_SELECT, .select = t->select};
     struct row_out out = {gather_row, g};
     struct column_desc *columns;
-    struct prepared p;
     uint64_t count;
     enum status st = ST_OK;
 
-    prepared_init(s, &p, &select, &s->pool.held);
     TRY(session_catalog(s, err));
-    TRY(prepared_plan(s, &p, s->catalog, err));
+    TRY(prepared_plan(s, p, s->catalog, err));
     g->skip = name_is_taken(s, t);
     if (g->skip && t->if_not_exists)
         session_notice(s, SQLSTATE_DUPLICATE_TABLE, "NOTICE",
@@ -96,24 +94,55 @@ static enum status gather(struct session *s, const struct create_as_stmt *t, str
     else if (g->skip)
         TRY(err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_TABLE, "relation \"%s\" already exists",
                     t->name.name));
-    g->writes = !t->no_data && !g->skip && (p.bound.with_writes || p.bound.calls_write);
+    g->writes = !t->no_data && !g->skip && (p->bound.with_writes || p->bound.calls_write);
     if (g->writes)
         TRY(keep_writes(s, err));
     if (!t->no_data && !g->skip)
-        st = session_run_planned(s, &p, NULL, &out, NULL, &count, err);
+        st = session_run_planned(s, p, params, &out, NULL, &count, err);
     if (arena_over_budget(&g->mem))
         st = limit_memory(&g->mem, err);
     if (g->st != ST_OK && err != NULL)
         *err = g->why;
     TRY(st);
-    columns = arena_alloc(&g->mem, (p.n_cols + 1) * sizeof *columns);
-    for (size_t i = 0; i < p.n_cols; i++) {
-        columns[i] = p.cols[i];
-        columns[i].name = arena_strdup(&g->mem, p.cols[i].name);
+    columns = arena_alloc(&g->mem, (p->n_cols + 1) * sizeof *columns);
+    for (size_t i = 0; i < p->n_cols; i++) {
+        columns[i] = p->cols[i];
+        columns[i].name = arena_strdup(&g->mem, p->cols[i].name);
     }
     g->rows.columns = columns;
-    g->rows.n_columns = p.n_cols;
+    g->rows.n_columns = p->n_cols;
 out:
+    return st;
+}
+
+static enum status gather_executed(struct session *s, const struct create_as_stmt *t,
+                                   struct gathered *g, struct err *err)
+{
+    struct prepared *p;
+    struct datum *params;
+    enum status st = session_executed(s, t->query->execute, &g->mem, &p, &params, err);
+
+    if (st != ST_OK)
+        return st;
+    if (p->stmt != NULL && p->stmt->kind == STMT_SELECT)
+        st = gather_from(s, t, p, params, g, err);
+    else
+        st = err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE,
+                     "prepared statement is not a SELECT");
+    prepared_unref(p);
+    return st;
+}
+
+static enum status gather(struct session *s, const struct create_as_stmt *t, struct gathered *g,
+                          struct err *err)
+{
+    struct prepared p;
+    enum status st;
+
+    if (t->query->kind == STMT_EXECUTE)
+        return gather_executed(s, t, g, err);
+    prepared_init(s, &p, t->query, &s->pool.held);
+    st = gather_from(s, t, &p, NULL, g, err);
     prepared_fini(&p);
     return st;
 }

@@ -601,6 +601,10 @@ enum status session_show_placement(struct session *s, const struct placed_name *
                                    const struct row_out *out, struct err *err) MRD_CHECKED;
 enum status session_split(struct session *s, const struct split_stmt *t,
                           struct err *err) MRD_CHECKED;
+/* The statement that EXECUTE names, with a reference for the caller, and the values of its parameters. */
+enum status session_executed(struct session *s, const struct execute_stmt *t, struct arena *mem,
+                             struct prepared **out, struct datum **out_params,
+                             struct err *err) MRD_CHECKED;
 enum status session_utility(struct session *s, struct prepared *p, const struct datum *params,
                             const struct row_out *out, char *tag, size_t tag_size,
                             struct err *err) MRD_CHECKED;

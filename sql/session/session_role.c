@@ -142,9 +142,15 @@ out:
 enum status session_start_value(struct session *s, const char *name, const char *value,
                                 struct err *err)
 {
-    if (strcasecmp(name, role_setting) == 0 || strcasecmp(name, session_setting) == 0)
+    enum status st = ST_OK;
+
+    if (strcasecmp(name, session_setting) == 0)
         return session_set_value(s, name, value, false, err);
-    return settings_start(s->settings, name, value, err);
+    if (strcasecmp(name, role_setting) == 0)
+        TRY(session_set_value(s, name, value, false, err)); /* asks whether it is allowed */
+    TRY(settings_start(s->settings, name, value, err));
+out:
+    return st;
 }
 
 enum status session_set(struct session *s, const char *name, const char *value, struct err *err)
@@ -167,7 +173,8 @@ enum status session_set_value(struct session *s, const char *name, const char *v
         TRY(check_role(s, value, session, err));
     TRY(settings_set(s->settings, name, value, local, in_block, err));
     if (session)
-        TRY(settings_set(s->settings, role_setting, NULL, local, in_block, err));
+        TRY(settings_set(s->settings, role_setting, value != NULL ? "none" : NULL, local, in_block,
+                         err));
     session_know_roles(s);
 out:
     return st;

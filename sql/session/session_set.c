@@ -142,7 +142,7 @@ enum status session_set_stmt(struct session *s, const struct set_stmt *t, char *
         TRY(session_set_value(s, t->name, value, local, err));
         break;
     case SET_DEFAULT:
-        (void)snprintf(tag, size, "RESET");
+        (void)snprintf(tag, size, t->reset ? "RESET" : "SET");
         TRY(session_set_value(s, t->name, NULL, local, err));
         break;
     case SET_RESET_ALL:

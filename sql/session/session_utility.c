@@ -370,10 +370,25 @@ static enum status find_executed(struct session *s, const struct execute_stmt *t
                                   EXECUTE_DEPTH_MAX - 1);
 }
 
+enum status session_executed(struct session *s, const struct execute_stmt *t, struct arena *mem,
+                             struct prepared **out, struct datum **out_params, struct err *err)
+{
+    const struct prepared *last;
+    struct prepared *target = prepared_find(s, t->name.name);
+    enum status st = ST_OK;
+
+    TRY(find_executed(s, t, &last, err)); /* that there is an end, before the first one runs */
+    TRY(limit_time(&s->env, err));
+    TRY(execute_params(s, t, target, mem, out_params, err));
+    target->refs++;
+    *out = target;
+out:
+    return st;
+}
+
 static enum status do_execute(struct session *s, const struct execute_stmt *t,
                               const struct row_out *out, char *tag, size_t size, struct err *err)
 {
-    const struct prepared *last;
     struct prepared *target;
     struct arena mem;
     struct datum *params = NULL;
@@ -381,11 +396,7 @@ static enum status do_execute(struct session *s, const struct execute_stmt *t,
     enum status st = ST_OK;
 
     arena_init(&mem, 0);
-    TRY(find_executed(s, t, &last, err)); /* that there is an end, before the first one runs */
-    TRY(limit_time(&s->env, err));
-    target = prepared_find(s, t->name.name);
-    TRY(execute_params(s, t, target, &mem, &params, err));
-    target->refs++;
+    TRY(session_executed(s, t, &mem, &target, &params, err));
     if (stmt_is_planned(target->stmt)) {
         st = session_run_planned(s, target, params, out, NULL, &count, err);
         if (st == ST_OK)

@@ -72,7 +72,7 @@ CHAPTERS = {
         pg_control_checkpoint pg_control_system pg_control_init pg_control_recovery""",
 }
 # As the table in sql/README.md has them.
-LEFT_OUT = re.compile(r"pg_control_|txid_status|pg_last_committed_xact|text @@")
+LEFT_OUT = re.compile(r"text @@")
 # What stands for a polymorphic type.
 STAND_INS = {'"any"': "integer", "anyelement": "integer", "anynonarray": "integer", "anycompatible": "integer",
              "anyarray": "integer[]", "anycompatiblearray": "integer[]", "anyenum": "some_enum"}

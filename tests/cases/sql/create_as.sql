@@ -26,3 +26,14 @@ select count(*) from c1;
 create table c7 as select g, repeat('x', 100) as r from generate_series(1, 2000) g;
 select count(*), sum(g) from c7;
 drop table t, c1, c2, c3, c4, c5, c6, c7;
+-- The query may be a prepared one.
+prepare few(int) as select i, i * $1 as times from generate_series(1, 2) i;
+create table from_prepared (n) as execute few(3);
+\set QUIET on
+create temp table from_nothing as execute few(3) with no data;
+\set QUIET off
+select * from from_prepared union all select * from from_nothing order by 1;
+create table from_wrong as execute few;
+prepare writes as delete from from_prepared returning *;
+create table from_wrong as execute writes;
+drop table from_prepared;

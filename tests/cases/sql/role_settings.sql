@@ -41,3 +41,17 @@ SELECT setrole::regrole, setconfig FROM pg_db_role_setting;
 DROP ROLE bob;
 DROP ROLE ann;
 SELECT count(*) FROM pg_db_role_setting;
+-- RESET goes back to the role that a session has begun with.
+CREATE ROLE team;
+CREATE ROLE ann LOGIN IN ROLE team;
+ALTER ROLE ann SET role = team;
+\c - ann
+SELECT current_user;
+SET ROLE NONE;
+SELECT current_user;
+RESET ROLE;
+SELECT current_user;
+DISCARD ALL;
+SELECT current_user;
+\c - postgres
+DROP ROLE ann, team;

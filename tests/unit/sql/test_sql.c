@@ -370,8 +370,6 @@ static void schema_changes_and_their_errors(void **state)
     expect(t, "LOCK TABLE s",
            "ERROR 0A000 LOCK in another mode than ACCESS SHARE is not supported [1]");
     expect(t, "SELECT to_tsvector('a')", "ERROR 0A000 function to_tsvector is not supported [8]");
-    expect(t, "SELECT * FROM pg_control_init()",
-           "ERROR 0A000 function pg_control_init is not supported [15]");
     expect(t, "ALTER TABLE s SPLIT AT VALUES ((SELECT 'x'))",
            "ERROR 0A000 cannot use subquery in SPLIT AT [33]");
     expect(t, "PREPARE one(int) AS SELECT $1; EXECUTE one(sum(1))",
