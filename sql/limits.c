@@ -74,3 +74,17 @@ enum status limit_time(const struct func_env *env, struct err *err)
                        "canceling statement due to statement timeout");
     return ST_OK;
 }
+
+enum status limit_count(const struct func_env *env, uint64_t work, struct err *err)
+{
+    static _Thread_local uint64_t since_look;
+    enum status st;
+
+    since_look += work;
+    if (since_look < LIMIT_WORK)
+        return ST_OK;
+    st = limit_time(env, err);
+    if (st == ST_OK) /* else the next call says so again: not every caller can pass an error on */
+        since_look = 0;
+    return st;
+}

@@ -37,4 +37,13 @@ static inline MRD_CHECKED enum status limit_work(const struct func_env *env, uin
     return *io_work / LIMIT_WORK == before ? ST_OK : limit_time(env, err);
 }
 
+/* For work that nobody counts in one place, as that of an expression's parts: the thread does. */
+enum status limit_count(const struct func_env *env, uint64_t work, struct err *err) MRD_CHECKED;
+/* False: nothing can end the statement just now, and limit_count() need not be asked. */
+static inline bool limit_is_near(const struct func_env *env)
+{
+    return env->deadline_mono_ns != 0 ||
+           (env->cancel != NULL && __atomic_load_n(env->cancel, __ATOMIC_RELAXED));
+}
+
 #endif

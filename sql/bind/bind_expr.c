@@ -735,7 +735,7 @@ static enum status limit_nodes(struct binder *b, const struct expr *e, struct bx
         return ST_OK;
     if (count_nodes(&size, &bound)) {
         b->n_nodes = size.n_nodes > b->n_nodes ? size.n_nodes : b->n_nodes;
-        return limit_work(b->opts->env, &b->work, size.n_nodes, err);
+        return ST_OK;
     }
     return err_set(err, ST_REJECT, SQLSTATE_STATEMENT_TOO_COMPLEX,
                    "the expression has more than %d %s when it is written out",
@@ -746,13 +746,13 @@ static enum status limit_nodes(struct binder *b, const struct expr *e, struct bx
 enum status bind_expr(struct binder *b, struct block *k, const struct expr *e, struct bx **out,
                       struct err *err)
 {
-    enum { WORK = LIMIT_WORK / 1024 }; /* a node takes as long as so many bytes */
     size_t beside = b->n_nodes;
     enum status st = ST_OK;
 
     TRY(limit_memory(b->mem, err));
     TRY(limit_stack(err));
-    TRY(limit_work(b->opts->env, &b->work, WORK, err));
+    TRY(limit_time(b->opts->env,
+                   err)); /* each time: callers compare it with all that came before */
     b->n_nodes = 0;
     TRY(compares_rows(e) ? bind_row(b, k, e, out, err) : bind_node(b, k, e, out, err));
     if ((*out)->kind == BX_SUBQUERY)

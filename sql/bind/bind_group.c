@@ -6,6 +6,7 @@
  */
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
+#include "sql/limits.h"
 
 struct regroup {
     struct binder *b;
@@ -140,6 +141,9 @@ static bool replace(void *arg, struct bx **child)
     struct query *q = g->q;
     struct bx *e = *child;
 
+    g->st = limit_time(g->b->opts->env, g->err);
+    if (g->st != ST_OK)
+        return false;
     for (size_t i = 0; i < q->n_group_keys; i++) {
         /* A constant is a key, and NULL in sets without it, only where GROUP BY has named that very target. */
         if (e->kind == BX_CONST ? q->n_sets > 0 && e == q->group_keys[i]

@@ -152,7 +152,6 @@ struct binder {
     const struct bind_cte *cte; /* the innermost one that is being bound */
     /* What stands between here and the step of a recursive query; NULL: nothing. */
     const char *barrier;
-    uint64_t work;
     size_t n_nodes;               /* the most that were counted within the expression at hand */
     struct bind_access *accesses; /* bind_rights.c */
     const struct field_names *field_names; /* the latest first; a view's end with it */

@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
+#include "sql/limits.h"
 #include "sql/types/type_name.h"
 
 static enum status at(struct err *err, int pos)
@@ -264,6 +265,7 @@ enum status bind_with(struct binder *b, struct block *k, const struct with_claus
     enum status st = ST_OK;
 
     for (size_t i = 0; i < with->n; i++) {
+        TRY(limit_time(b->opts->env, err));
         TRY(check_new(with, i, err));
         names[i].name = with->items[i].name.name;
         names[i].cte = &with->items[i];

@@ -4,7 +4,43 @@
 #include "sql/exec/exec.h"
 #include "sql/limits.h"
 #include "sql/types/array.h"
+#include "sql/types/numeric.h"
 #include "sql/types/type_ops.h"
+
+/* Work is counted in bytes of text; a step of an expression, and a byte of a number, take as long as so many. */
+enum { STEP_WORK = 16, NUMERIC_WORK = 256 };
+
+static uint64_t work_of(const struct datum *d)
+{
+    if (!d->null && type_ops(d->type)->form == FORM_BYTES)
+        return STEP_WORK + d->s.len;
+    return !d->null && d->type == TYPE_NUMERIC ? NUMERIC_WORK * numeric_size(d->n) : STEP_WORK;
+}
+
+static enum status count_call(const struct eval *ev, const struct datum *args, size_t n,
+                              const struct datum *result, struct err *err)
+{
+    uint64_t work = work_of(result);
+
+    for (size_t i = 0; i < n; i++)
+        work += work_of(&args[i]);
+    return limit_count(ev->env, work, err);
+}
+
+/* Behind a function or a cast. One row may take any time, so the checks between rows are not enough. */
+static inline enum status check_call(const struct eval *ev, const struct datum *args, size_t n,
+                                     const struct datum *result, struct err *err)
+{
+    enum status st = limit_memory(ev->mem, err);
+
+    return st == ST_OK && limit_is_near(ev->env) ? count_call(ev, args, n, result, err) : st;
+}
+
+/* Likewise before a list of n parts. */
+static inline enum status check_list(const struct eval *ev, size_t n, struct err *err)
+{
+    return limit_is_near(ev->env) ? limit_count(ev->env, n * STEP_WORK, err) : ST_OK;
+}
 
 /* f(a, VARIADIC ARRAY[b, c]) is f(a, b, c); without an array it is NULL. */
 static enum status eval_spread(const struct bx *e, const struct eval *ev, struct datum *out,
@@ -26,7 +62,7 @@ static enum status eval_spread(const struct bx *e, const struct eval *ev, struct
     while (array_next(&it, ev->mem, &args[n]))
         n++;
     TRY(func_call(e->func.func, ev->env, args, n, ev->mem, out, err));
-    TRY(limit_memory(ev->mem, err));
+    TRY(check_call(ev, args, n, out, err));
 out:
     return st;
 }
@@ -63,7 +99,7 @@ static enum status eval_func(const struct bx *e, const struct eval *ev, struct d
         st = routine_call(e->func.func, ev->env, args, ev->mem, out, err);
     else
         st = e->func.func->call(ev->env, args, n, ev->mem, out, err);
-    return st == ST_OK ? limit_memory(ev->mem, err) : st;
+    return st == ST_OK ? check_call(ev, args, n, out, err) : st;
 }
 
 static enum status eval_logic(const struct bx *e, const struct eval *ev, struct datum *out,
@@ -73,6 +109,8 @@ static enum status eval_logic(const struct bx *e, const struct eval *ev, struct 
     bool null = false;
     struct datum v;
 
+    if (check_list(ev, e->list.n, err) != ST_OK)
+        return ST_REJECT;
     for (size_t i = 0; i < e->list.n; i++) {
         enum status st = bx_eval(e->list.items[i], ev, &v, err);
 
@@ -148,6 +186,7 @@ static enum status eval_in(const struct bx *e, const struct eval *ev, struct dat
     bool null = false;
     enum status st = ST_OK;
 
+    TRY(check_list(ev, e->in.n, err));
     TRY(bx_eval(e->in.arg, ev, &pair[0], err));
     if (pair[0].null && e->in.n > 0) {
         *out = datum_null(TYPE_BOOL);
@@ -192,7 +231,6 @@ static enum status eval_any(const struct bx *e, const struct eval *ev, struct da
 {
     struct datum pair[2], array, one;
     struct array_iter it;
-    uint64_t work = 0;
     enum status st = ST_OK;
 
     TRY(bx_eval(e->any.arg, ev, &pair[0], err));
@@ -204,14 +242,14 @@ static enum status eval_any(const struct bx *e, const struct eval *ev, struct da
     array_open(&array, &it);
     if (any_by_bytes(e)) {
         *out = find_by_bytes(e, &pair[0], &it);
-        return ST_OK;
+        return check_call(ev, &array, 1, out, err);
     }
     while (array_next(&it, ev->mem, &pair[1])) {
         TRY(func_call(e->any.op, ev->env, pair, 2, ev->mem, &one, err));
         *out = e->any.all ? logic_and(*out, one) : logic_or(*out, one);
         if (!out->null && out->b != e->any.all)
             break;
-        TRY(limit_work(ev->env, &work, sizeof one, err));
+        TRY(check_call(ev, pair, 2, &one, err));
     }
 out:
     return st;
@@ -223,6 +261,8 @@ static enum status eval_case(const struct bx *e, const struct eval *ev, struct d
     struct eval whens = *ev;
     struct datum tested;
 
+    if (check_list(ev, e->kase.n, err) != ST_OK)
+        return ST_REJECT;
     if (e->kase.arg != NULL) {
         enum status st = bx_eval(e->kase.arg, ev, &tested, err);
 
@@ -251,6 +291,7 @@ static enum status eval_minmax(const struct bx *e, const struct eval *ev, struct
     struct datum pair[2], before;
     enum status st = ST_OK;
 
+    TRY(check_list(ev, e->minmax.n, err));
     pair[0] = datum_null(e->type);
     for (size_t i = 0; i < e->minmax.n; i++) {
         TRY(bx_eval(e->minmax.items[i], ev, &pair[1], err));
@@ -273,6 +314,8 @@ out:
 static enum status eval_coalesce(const struct bx *e, const struct eval *ev, struct datum *out,
                                  struct err *err)
 {
+    if (check_list(ev, e->list.n, err) != ST_OK)
+        return ST_REJECT;
     *out = datum_null(e->type);
     for (size_t i = 0; i < e->list.n; i++) {
         enum status st = bx_eval(e->list.items[i], ev, out, err);
@@ -297,7 +340,7 @@ static enum status eval_cast(const struct bx *e, const struct eval *ev, struct d
         return ST_OK;
     }
     st = cast_run_to(e->type, e->cast.cast, ev->env, &v, ev->mem, out, err);
-    return st == ST_OK ? limit_memory(ev->mem, err) : st;
+    return st == ST_OK ? check_call(ev, &v, 1, out, err) : st;
 }
 
 static enum status check_one(const struct domain_rules *d, const struct datum *value,
@@ -466,6 +509,8 @@ enum status bx_true(const struct bx *e, const struct eval *ev, bool *out, struct
 enum status bx_all_true(struct bx *const *conds, size_t n, const struct eval *ev, bool *out,
                         struct err *err)
 {
+    if (n > 1 && check_list(ev, n, err) != ST_OK)
+        return ST_REJECT;
     *out = true;
     for (size_t i = 0; i < n && *out; i++) {
         enum status st = bx_true(conds[i], ev, out, err);

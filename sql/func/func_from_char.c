@@ -510,9 +510,10 @@ static enum status make_time(const struct reading *r, struct bytes text, struct 
 static enum status read_text(const struct datum *args, struct arena *mem, struct reading *r,
                              struct civil *out, struct err *err)
 {
-    struct format f = format_read(args[1].s, mem);
+    struct format f;
     enum status st = ST_OK;
 
+    TRY(format_read(args[1].s, mem, &f, err));
     r->s = arena_strndup(mem, (const char *)args[0].s.ptr, args[0].s.len);
     r->err = err;
     TRY(r->exact ? read_exactly(r, &f) : read_all(r, &f));
@@ -589,11 +590,12 @@ enum status format_read_exactly(struct bytes text, struct bytes pattern, struct 
                                 struct datum *out, int32_t *out_zone_s, struct err *err)
 {
     const struct datum args[] = {{.type = TYPE_TEXT, .s = text}, {.type = TYPE_TEXT, .s = pattern}};
-    struct format f = format_read(pattern, mem);
+    struct format f;
     struct reading r = {.exact = true, .fixed = true};
     struct civil c;
     enum status st = ST_OK;
 
+    TRY(format_read(pattern, mem, &f, err));
     TRY(read_text(args, mem, &r, &c, err));
     *out_zone_s = r.zone_sign * (r.v[PART_ZONE_HOUR] * 3600 + r.v[PART_ZONE_MINUTE] * 60);
     *out = (struct datum){.type = type_of_pattern(&f)};

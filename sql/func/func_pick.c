@@ -107,6 +107,7 @@ static enum status pick_many(pick *one, enum sql_type type, FUNC_ARGS)
     struct array_iter it;
     struct buf items = {0};
     struct datum p, v;
+    uint64_t work = 0;
     enum status st = ST_OK;
 
     (void)n;
@@ -119,6 +120,7 @@ static enum status pick_many(pick *one, enum sql_type type, FUNC_ARGS)
         v = datum_null(type_item_of(type));
         if (!p.null)
             TRY(one(&args[0], p.d, mem, &v, err));
+        TRY(limit_work(env, &work, args[0].s.len, err));
         array_put(&items, &v);
     }
     return array_make(type, &it.shape, &items, env, mem, out, err);

@@ -260,10 +260,11 @@ static void put_abbreviation(struct buf *out, const struct format_item *f, const
 static enum status put_all(const struct func_env *env, const struct shown *s, struct bytes text,
                            struct arena *mem, struct datum *out, struct err *err)
 {
-    struct format f = format_read(text, mem);
+    struct format f;
     struct buf made = {0};
     enum status st = ST_OK;
 
+    TRY(format_read(text, mem, &f, err));
     for (size_t i = 0; i < f.n; i++) {
         const struct format_item *item = &f.items[i];
 

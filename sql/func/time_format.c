@@ -129,7 +129,7 @@ static bool is_padded_name(struct bytes text)
            (text.len >= 3 && strncasecmp((const char *)text.ptr, "day", 3) == 0);
 }
 
-struct format format_read(struct bytes text, struct arena *mem)
+static struct format read_items(struct bytes text, struct arena *mem)
 {
     struct format f = {arena_alloc(mem, (text.len + 1) * sizeof *f.items), 0};
     bool quoted = false;
@@ -165,4 +165,13 @@ struct format format_read(struct bytes text, struct arena *mem)
         f.items[f.n++] = item;
     }
     return f;
+}
+
+enum status format_read(struct bytes text, struct arena *mem, struct format *out, struct err *err)
+{
+    if (text.len > FORMAT_BYTES_MAX)
+        return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                       "a format may have at most %d bytes", FORMAT_BYTES_MAX);
+    *out = read_items(text, mem);
+    return ST_OK;
 }

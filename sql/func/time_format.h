@@ -69,7 +69,10 @@ struct format {
     size_t n;
 };
 
-struct format format_read(struct bytes text, struct arena *mem);
+enum { FORMAT_BYTES_MAX = 64 * 1024 };
+/* 54000 if it is longer than that. */
+enum status format_read(struct bytes text, struct arena *mem, struct format *out,
+                        struct err *err) MRD_CHECKED;
 /* Is the code a number? */
 bool format_is_number(enum format_code code);
 

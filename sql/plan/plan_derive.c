@@ -1,4 +1,5 @@
 /* Conditions that nobody wrote: who asks for one tenant, and joins by it, wants the same one of all tables. */
+#include "sql/limits.h"
 #include "sql/plan/plan_int.h"
 
 static bool is_equality(const struct cond *c)
@@ -73,6 +74,8 @@ void plan_derive(struct planner *p, const struct query *q, struct pool *links,
         for (size_t i = 0, n = links->n; i < n; i++) {
             uint64_t mask = links->items[i].mask;
 
+            if (limit_time(p->opts->env, NULL) != ST_OK)
+                return; /* the next plan_check() says so */
             if (is_equality(&links->items[i]) && (mask & (mask - 1)) != 0)
                 more |= derive_from(p, q, links, i, fixed, from);
         }

@@ -728,6 +728,21 @@ static void statement_timeout_ends_a_long_one(void **state)
            "ERROR 57014 canceling statement due to statement timeout");
 }
 
+/* Fewer rows than lie between two looks at the clock. */
+static void statement_timeout_is_heard_within_a_row(void **state)
+{
+    static const char *const slow[] = {
+        "SELECT count(md5(repeat(g::text, 1000000))) FROM generate_series(1, 50) g",
+        "SELECT count(factorial(30000 + g)) FROM generate_series(1, 50) g",
+        "SELECT percentile_disc(array_fill(1.0::float8, '{500000}')) WITHIN GROUP (ORDER BY g) IS "
+        "NULL FROM generate_series(1, 50) g"};
+    struct sqltest *t = *state;
+
+    expect(t, "SET statement_timeout = '10ms'", "SET");
+    for (size_t i = 0; i < sizeof slow / sizeof slow[0]; i++)
+        expect(t, slow[i], "ERROR 57014 canceling statement due to statement timeout");
+}
+
 int main(void)
 {
 #define CASE(fn) cmocka_unit_test_setup_teardown(fn, set_up, tear_down)
@@ -763,6 +778,7 @@ int main(void)
         CASE(transaction_age_is_kept_for_a_retry),
         CASE(statement_memory_is_bounded),
         CASE(statement_timeout_ends_a_long_one),
+        CASE(statement_timeout_is_heard_within_a_row),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

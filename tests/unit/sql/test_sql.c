@@ -369,6 +369,8 @@ static void schema_changes_and_their_errors(void **state)
     expect_deep_rows_refused(t);
     expect(t, "LOCK TABLE s",
            "ERROR 0A000 LOCK in another mode than ACCESS SHARE is not supported [1]");
+    expect(t, "SELECT to_date('1', repeat('D', 70000))",
+           "ERROR 54000 a format may have at most 65536 bytes");
     expect(t, "SELECT to_tsvector('a')", "ERROR 0A000 function to_tsvector is not supported [8]");
     expect(t, "ALTER TABLE s SPLIT AT VALUES ((SELECT 'x'))",
            "ERROR 0A000 cannot use subquery in SPLIT AT [33]");
