@@ -17,23 +17,25 @@ static uint64_t work_of(const struct datum *d)
     return !d->null && d->type == TYPE_NUMERIC ? NUMERIC_WORK * numeric_size(d->n) : STEP_WORK;
 }
 
-static enum status count_call(const struct eval *ev, const struct datum *args, size_t n,
+/* Behind a function or a cast. One row may take any time, so the checks between rows are not enough. */
+static enum status check_call(const struct eval *ev, const struct datum *args, size_t n,
                               const struct datum *result, struct err *err)
 {
-    uint64_t work = work_of(result);
-
-    for (size_t i = 0; i < n; i++)
-        work += work_of(&args[i]);
-    return limit_count(ev->env, work, err);
-}
-
-/* Behind a function or a cast. One row may take any time, so the checks between rows are not enough. */
-static inline enum status check_call(const struct eval *ev, const struct datum *args, size_t n,
-                                     const struct datum *result, struct err *err)
-{
+    uint64_t work = 0;
     enum status st = limit_memory(ev->mem, err);
 
-    return st == ST_OK && limit_is_near(ev->env) ? count_call(ev, args, n, result, err) : st;
+    if (st != ST_OK || !limit_is_near(ev->env))
+        return st;
+    for (size_t i = 0; i < n; i++)
+        work += work_of(&args[i]);
+    return limit_count(ev->env, work + work_of(result), err);
+}
+
+/* Of two integers or floats: it takes neither time nor memory to speak of. */
+static inline bool is_arithmetic(const struct datum *args, size_t n, const struct datum *result)
+{
+    return n == 2 && args[0].type <= TYPE_FLOAT8 && args[1].type <= TYPE_FLOAT8 &&
+           result->type <= TYPE_FLOAT8;
 }
 
 /* Likewise before a list of n parts. */
@@ -99,7 +101,7 @@ static enum status eval_func(const struct bx *e, const struct eval *ev, struct d
         st = routine_call(e->func.func, ev->env, args, ev->mem, out, err);
     else
         st = e->func.func->call(ev->env, args, n, ev->mem, out, err);
-    return st == ST_OK ? check_call(ev, args, n, out, err) : st;
+    return st != ST_OK || is_arithmetic(args, n, out) ? st : check_call(ev, args, n, out, err);
 }
 
 static enum status eval_logic(const struct bx *e, const struct eval *ev, struct datum *out,

@@ -371,6 +371,11 @@ static void schema_changes_and_their_errors(void **state)
            "ERROR 0A000 LOCK in another mode than ACCESS SHARE is not supported [1]");
     expect(t, "SELECT to_date('1', repeat('D', 70000))",
            "ERROR 54000 a format may have at most 65536 bytes");
+    expect(t, "CREATE TABLE typed (a int); CREATE VIEW field AS SELECT (NULL::typed).a",
+           "CREATE TABLE\nCREATE VIEW");
+    expect(t, "ALTER TABLE typed RENAME a TO b",
+           "ERROR 0A000 cannot rename a column of a row type that view field uses");
+    expect(t, "DROP VIEW field; DROP TABLE typed", "DROP VIEW\nDROP TABLE");
     expect(t, "SELECT to_tsvector('a')", "ERROR 0A000 function to_tsvector is not supported [8]");
     expect(t, "ALTER TABLE s SPLIT AT VALUES ((SELECT 'x'))",
            "ERROR 0A000 cannot use subquery in SPLIT AT [33]");
