@@ -17,18 +17,23 @@ static uint64_t work_of(const struct datum *d)
     return !d->null && d->type == TYPE_NUMERIC ? NUMERIC_WORK * numeric_size(d->n) : STEP_WORK;
 }
 
-/* Behind a function or a cast. One row may take any time, so the checks between rows are not enough. */
-static enum status check_call(const struct eval *ev, const struct datum *args, size_t n,
+static enum status count_call(const struct eval *ev, const struct datum *args, size_t n,
                               const struct datum *result, struct err *err)
 {
-    uint64_t work = 0;
-    enum status st = limit_memory(ev->mem, err);
+    uint64_t work = work_of(result);
 
-    if (st != ST_OK || !limit_is_near(ev->env))
-        return st;
     for (size_t i = 0; i < n; i++)
         work += work_of(&args[i]);
-    return limit_count(ev->env, work + work_of(result), err);
+    return limit_count(ev->env, work, err);
+}
+
+/* Behind a function or a cast. One row may take any time, so the checks between rows are not enough. */
+static inline enum status check_call(const struct eval *ev, const struct datum *args, size_t n,
+                                     const struct datum *result, struct err *err)
+{
+    if (arena_over_budget(ev->mem))
+        return limit_memory(ev->mem, err);
+    return limit_is_near(ev->env) ? count_call(ev, args, n, result, err) : ST_OK;
 }
 
 /* Of two integers or floats: it takes neither time nor memory to speak of. */
