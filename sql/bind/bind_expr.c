@@ -509,17 +509,19 @@ out:
     return st;
 }
 
-/* x::t, where t is a table or a view: a record with its columns. What is kept as text could not follow their changes. */
+/* x::t, where t is a table or a view: a record with its columns. What is kept as text could not follow their changes, but for NULL::t in a query. */
 static enum status bind_row_cast(struct binder *b, struct block *k, const struct expr *e,
                                  const struct object *relation, struct bx **out, struct err *err)
 {
+    bool is_null = e->cast.arg->kind == EXPR_CONST && e->cast.arg->konst.value.null;
     struct bx *arg;
     int32_t shape;
     enum status st = ST_OK;
 
-    if (b->opts->uses != NULL)
+    if (b->opts->uses != NULL && !(b->opts->uses->of_query && is_null))
         return bind_unsupported(err, e->pos,
                                 "a cast to the type of a table's rows in a definition");
+    bind_note_use(b, (struct bind_use){.object = relation, .row_type = &e->cast.type});
     TRY(shape_of_relation(b, relation, &shape, err));
     TRY(bind_expr(b, k, e->cast.arg, &arg, err));
     TRY(coerce_record(b, arg, shape, CAST_EXPLICIT, out, err));
@@ -733,7 +735,7 @@ static enum status limit_nodes(struct binder *b, const struct expr *e, struct bx
         return ST_OK;
     if (count_nodes(&size, &bound)) {
         b->n_nodes = size.n_nodes > b->n_nodes ? size.n_nodes : b->n_nodes;
-        return limit_work(b->opts->env, &b->work, size.n_nodes, err);
+        return ST_OK;
     }
     return err_set(err, ST_REJECT, SQLSTATE_STATEMENT_TOO_COMPLEX,
                    "the expression has more than %d %s when it is written out",
@@ -744,13 +746,13 @@ static enum status limit_nodes(struct binder *b, const struct expr *e, struct bx
 enum status bind_expr(struct binder *b, struct block *k, const struct expr *e, struct bx **out,
                       struct err *err)
 {
-    enum { WORK = LIMIT_WORK / 1024 }; /* a node takes as long as so many bytes */
     size_t beside = b->n_nodes;
     enum status st = ST_OK;
 
     TRY(limit_memory(b->mem, err));
     TRY(limit_stack(err));
-    TRY(limit_work(b->opts->env, &b->work, WORK, err));
+    TRY(limit_time(b->opts->env,
+                   err)); /* each time: callers compare it with all that came before */
     b->n_nodes = 0;
     TRY(compares_rows(e) ? bind_row(b, k, e, out, err) : bind_node(b, k, e, out, err));
     if ((*out)->kind == BX_SUBQUERY)

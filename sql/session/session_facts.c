@@ -105,6 +105,8 @@ static bool type_is_visible(const struct session *s, int64_t oid)
     uint32_t id = type_user_id(type_by_oid((uint32_t)oid));
     const struct object *o = catalog_object_by_id(s->catalog, id != 0 ? id : pg_id(oid));
 
+    if (id != 0 && o != NULL && !object_is_type(o))
+        return names_shown(s->catalog, s->env.path, o).schema == NULL;
     return o == NULL || (o->kind != OBJECT_ENUM && o->kind != OBJECT_DOMAIN) ||
            names_find_type(s->catalog, s->env.path, &(struct qual_name){.name = o->name}) == o;
 }
@@ -135,11 +137,8 @@ static struct bytes tell_expr(const struct session *s, const struct func_questio
 {
     const struct object *o = catalog_object_by_id(s->catalog, pg_id(q->oid));
 
-    return o == NULL || o->table == NULL
-               ? q->about
-               : bytes_str(pg_expr_text(
-                     source, o->table,
-                     arena_strndup(source->mem, (const char *)q->about.ptr, q->about.len)));
+    return o == NULL || o->table == NULL ? q->about
+                                         : pg_expr_text_again(source, o->table, q->about);
 }
 
 static struct bytes tell_reset(const struct session *s, const struct func_question *q,

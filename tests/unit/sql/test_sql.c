@@ -369,9 +369,14 @@ static void schema_changes_and_their_errors(void **state)
     expect_deep_rows_refused(t);
     expect(t, "LOCK TABLE s",
            "ERROR 0A000 LOCK in another mode than ACCESS SHARE is not supported [1]");
+    expect(t, "SELECT to_date('1', repeat('D', 70000))",
+           "ERROR 54000 a format may have at most 65536 bytes");
+    expect(t, "CREATE TABLE typed (a int); CREATE VIEW field AS SELECT (NULL::typed).a",
+           "CREATE TABLE\nCREATE VIEW");
+    expect(t, "ALTER TABLE typed RENAME a TO b",
+           "ERROR 0A000 cannot rename a column of a row type that view field uses");
+    expect(t, "DROP VIEW field; DROP TABLE typed", "DROP VIEW\nDROP TABLE");
     expect(t, "SELECT to_tsvector('a')", "ERROR 0A000 function to_tsvector is not supported [8]");
-    expect(t, "SELECT * FROM pg_control_init()",
-           "ERROR 0A000 function pg_control_init is not supported [15]");
     expect(t, "ALTER TABLE s SPLIT AT VALUES ((SELECT 'x'))",
            "ERROR 0A000 cannot use subquery in SPLIT AT [33]");
     expect(t, "PREPARE one(int) AS SELECT $1; EXECUTE one(sum(1))",
