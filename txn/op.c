@@ -298,7 +298,10 @@ static node_id somebody(struct op *op, struct bytes key, bool below)
 /* What is known here of who leads has led nowhere. Nodes that the tablet has left may point at each other for ever; a replica here hears of a new leader by itself. */
 static bool is_misled(const struct op *op, const struct route *where)
 {
-    return (!where->here && op->n_hops > HOPS_MAX) ||
+    /* The leader that a replica here knew when it left: it never hears of another. */
+    bool asked = where->group == 0 && op->n_calls > 0 && where->leader == op->called;
+
+    return asked || (!where->here && op->n_hops > HOPS_MAX) ||
            space_mono(op->s) - op->alone_since >= DESERTED_MS * (int64_t)NS_PER_MS;
 }
 
