@@ -299,9 +299,9 @@ static node_id somebody(struct op *op, struct bytes key, bool below)
 static bool is_misled(const struct op *op, const struct route *where)
 {
     /* The leader that a replica here knew when it left: it never hears of another. */
-    bool asked = where->group == 0 && op->n_calls > 0 && where->leader == op->called;
+    bool deposed = where->group == 0 && where->leader == op->denied;
 
-    return asked || (!where->here && op->n_hops > HOPS_MAX) ||
+    return deposed || (!where->here && op->n_hops > HOPS_MAX) ||
            space_mono(op->s) - op->alone_since >= DESERTED_MS * (int64_t)NS_PER_MS;
 }
 
@@ -529,6 +529,8 @@ static void take_message(struct op *op, const struct op_reply *r)
         op->a.where.range = (struct tablet_range){0}; /* its bytes go with the message */
         (void)err_set(&op->err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
                       "node %u does not lead the tablet", op->called);
+        if (op->a.where.group == 0)
+            op->denied = op->called;
         moved(op);
         if (op->phase == OP_PAUSED && op->a.where.leader != 0 && op->a.where.leader != op->called &&
             op->n_hops++ < HOPS_MAX) {
@@ -803,7 +805,7 @@ void op_init(struct op *op, struct txn_space *s, enum request_kind kind, struct 
     op->in_doubt = op->moved = op->repeated = op->follows = op->asks_around = false;
     op->leader = NULL;
     op->n_tries = op->n_hops = op->n_silent = 0;
-    op->better = 0;
+    op->better = op->denied = 0;
     op->pause_ns = 0;
     op->wait = (struct leader_wait){.wake = on_woken, .arg = op};
     op->reply = NULL;

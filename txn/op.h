@@ -63,6 +63,7 @@ struct op {
     int64_t call_until;     /* ... until then */
     node_id led;            /* as it was called: whom this node took for the leader */
     unsigned n_calls;       /* to other nodes, in all */
+    node_id denied;         /* the last one that was called, and knew nothing of the tablet */
     unsigned n_silent;      /* calls since the last word */
     node_id left; /* its last answer was not waited for: it may lock something yet; 0: none */
     enum status st;
