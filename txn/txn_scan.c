@@ -61,6 +61,7 @@ static enum status first_own(struct txn_scan *sc, uint64_t seq, struct err *err)
 {
     struct bytes from = sc->reverse ? upper(&sc->high) : buf_bytes(&sc->low);
 
+    sc->own.limit = buf_bytes(sc->reverse ? &sc->low : &sc->high);
     return clip_own(sc, wbuf_read_from(sc->writes, &sc->own, from, sc->reverse, seq, err));
 }
 

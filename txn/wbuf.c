@@ -483,17 +483,28 @@ uint64_t wbuf_newest_seen(struct wbuf *w)
     return w->n_seen == 0 ? 0 : scans_at(w, w->n_seen - 1)->seq;
 }
 
-/* From n on, the first whose write is not younger than seq. */
-static bool settle(const struct wbuf *w, struct keynode *n, bool reverse, uint64_t seq,
-                   struct bytes *out_key, const struct wbuf_value **out)
+/* Which keys a scan sees, and in which order. */
+struct sight {
+    uint64_t seq;
+    struct bytes limit; /* as walk_is_past has it */
+    bool reverse;
+};
+
+/* The first key behind `key` whose write is not younger than seq; begins: a forward scan may give that one itself. */
+static bool find_near(const struct wbuf *w, struct bytes key, bool begins, struct sight s,
+                      struct bytes *out_key, const struct wbuf_value **out)
 {
-    while (n != NULL) {
-        *out = value_at(key_of(n), seq);
+    struct keynode *n = s.reverse ? keytree_below(&w->tree, key)
+                        : begins  ? keytree_at_least(&w->tree, key)
+                                  : keytree_after(&w->tree, key, 0);
+
+    while (n != NULL && !walk_is_past(n->key, s.limit, s.reverse)) {
+        *out = value_at(key_of(n), s.seq);
         if (*out != NULL) {
             *out_key = n->key;
             return true;
         }
-        n = reverse ? keytree_below(&w->tree, n->key) : keytree_after(&w->tree, n->key, n->rank);
+        n = s.reverse ? keytree_below(&w->tree, n->key) : keytree_after(&w->tree, n->key, n->rank);
     }
     return false;
 }
@@ -501,23 +512,20 @@ static bool settle(const struct wbuf *w, struct keynode *n, bool reverse, uint64
 bool wbuf_scan_from(const struct wbuf *w, struct bytes from, bool reverse, uint64_t seq,
                     struct bytes *out_key, const struct wbuf_value **out)
 {
-    return settle(w, reverse ? keytree_below(&w->tree, from) : keytree_at_least(&w->tree, from),
-                  reverse, seq, out_key, out);
+    return find_near(w, from, true, (struct sight){.seq = seq, .reverse = reverse}, out_key, out);
 }
 
 bool wbuf_scan_after(const struct wbuf *w, struct bytes key, bool reverse, uint64_t seq,
                      struct bytes *out_key, const struct wbuf_value **out)
 {
-    return settle(w, reverse ? keytree_below(&w->tree, key) : keytree_after(&w->tree, key, 0),
-                  reverse, seq, out_key, out);
+    return find_near(w, key, false, (struct sight){.seq = seq, .reverse = reverse}, out_key, out);
 }
 
 /* Slices: copies of what comes next, from memory and engine. */
 
 struct slice {
     struct bytes from;
-    bool reverse;
-    uint64_t seq;
+    struct sight sees;
     size_t max_bytes, max_n;
     struct arena *mem;
     struct record_write *rows; /* in mem */
@@ -566,7 +574,7 @@ static int compare(const struct slice *s, bool near, struct bytes key,
     if (!near || !far->has)
         return near ? -1 : 1;
     c = bytes_cmp(key, far->row.key);
-    return s->reverse ? -c : c;
+    return s->sees.reverse ? -c : c;
 }
 
 static enum status merge(struct wbuf *w, struct slice *s, struct err *err)
@@ -574,18 +582,19 @@ static enum status merge(struct wbuf *w, struct slice *s, struct err *err)
     struct wspill_walk far = {0};
     const struct wbuf_value *v;
     struct bytes key;
-    bool near = wbuf_scan_from(w, s->from, s->reverse, s->seq, &key, &v);
+    bool near = find_near(w, s->from, true, s->sees, &key, &v);
     enum status st = ST_OK;
 
     if (wbuf_is_spilled(w))
-        TRY(wspill_walk_begin(w->spill, s->from, s->reverse, s->seq, s->mem, &far, err));
+        TRY(wspill_walk_begin(w->spill, s->from, s->sees.limit, s->sees.reverse, s->sees.seq,
+                              s->mem, &far, err));
     while (near || far.has) {
         int c = compare(s, near, key, &far);
 
         if (!(c <= 0 ? add_near(s, key, v) : add_row(s, &far.row)))
             break;
         if (c <= 0)
-            near = wbuf_scan_after(w, key, s->reverse, s->seq, &key, &v);
+            near = find_near(w, key, false, s->sees, &key, &v);
         if (c >= 0)
             TRY(wspill_walk_next(&far, err));
     }
@@ -609,7 +618,7 @@ enum status wbuf_slice(struct wbuf *w, struct bytes from, size_t max_bytes, size
                        struct arena *mem, struct record_write **out, size_t *out_n, struct err *err)
 {
     struct slice s = {
-        .from = from, .seq = UINT64_MAX, .max_bytes = max_bytes, .max_n = max_n, .mem = mem};
+        .from = from, .sees.seq = UINT64_MAX, .max_bytes = max_bytes, .max_n = max_n, .mem = mem};
     enum status st = read_slice(w, &s, err);
 
     if (st == ST_OK) {
@@ -621,16 +630,19 @@ enum status wbuf_slice(struct wbuf *w, struct bytes from, size_t max_bytes, size
 
 /* Readers. */
 
+static struct sight sight_of(const struct wbuf_reader *r)
+{
+    return (struct sight){r->seq, r->limit, r->reverse};
+}
+
 /* In memory: the row itself. */
 static enum status read_near(const struct wbuf *w, struct wbuf_reader *r, struct bytes from,
                              bool begins)
 {
     const struct wbuf_value *v;
     struct bytes key;
-    bool some = begins ? wbuf_scan_from(w, from, r->reverse, r->seq, &key, &v)
-                       : wbuf_scan_after(w, from, r->reverse, r->seq, &key, &v);
 
-    if (!some)
+    if (!find_near(w, from, begins, sight_of(r), &key, &v))
         return ST_NOTFOUND;
     r->row = (struct record_write){key, v->value, v->tombstone, v->moved};
     return ST_OK;
@@ -640,8 +652,7 @@ static enum status read_near(const struct wbuf *w, struct wbuf_reader *r, struct
 static enum status read_far(struct wbuf *w, struct wbuf_reader *r, struct err *err)
 {
     struct slice s = {.from = buf_bytes(&r->from),
-                      .reverse = r->reverse,
-                      .seq = r->seq,
+                      .sees = sight_of(r),
                       .max_bytes = READ_BYTES,
                       .max_n = r->max_rows == 0 ? READ_ROWS_FIRST : r->max_rows,
                       .mem = &r->mem};

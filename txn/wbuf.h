@@ -130,6 +130,8 @@ static inline void wbuf_skip(struct wbuf *w)
 /* Where a scan stands. Zeroed memory stands nowhere. */
 struct wbuf_reader {
     struct record_write row; /* good until the next call on the reader */
+    struct bytes
+        limit; /* borrowed; its owner may set it: no key at or above it comes; reverse: none below it */
     uint64_t seq;
     bool reverse;
     /* Once the buffer has spilled: copies of this row and of those behind it. */

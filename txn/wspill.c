@@ -367,6 +367,8 @@ static enum status find_forward(struct wspill_walk *w, struct bytes from, struct
     w->has = false;
     for (;;) {
         TRY(here(w->s, w->c, &row, err));
+        if (walk_is_past(row.key, w->limit, false))
+            return ST_NOTFOUND;
         /* `from` may be a key and 0x00: then the key's rows lie behind it, though the key does not. */
         if (is_seen(w, &row) && bytes_cmp(row.key, from) >= 0 && !bytes_eq(row.key, last)) {
             take(w, &row);
@@ -388,6 +390,8 @@ static enum status find_reverse(struct wspill_walk *w, struct err *err)
     w->has = false;
     while (w->placed) {
         st = here(w->s, w->c, &row, err);
+        if (st == ST_OK && walk_is_past(row.key, w->limit, true))
+            st = ST_NOTFOUND;
         if (st == ST_NOTFOUND)
             w->placed = false;
         if (st != ST_OK || (w->has && !bytes_eq(row.key, key)))
@@ -411,13 +415,15 @@ static enum status find(struct wspill_walk *w, struct bytes from, struct err *er
     return st == ST_NOTFOUND ? ST_OK : st;
 }
 
-enum status wspill_walk_begin(struct wspill *s, struct bytes from, bool reverse, uint64_t seq,
-                              struct arena *mem, struct wspill_walk *out, struct err *err)
+enum status wspill_walk_begin(struct wspill *s, struct bytes from, struct bytes limit, bool reverse,
+                              uint64_t seq, struct arena *mem, struct wspill_walk *out,
+                              struct err *err)
 {
     struct bytes at = start_of(s, from);
     enum status st;
 
-    *out = (struct wspill_walk){.s = s, .mem = mem, .seq = least(seq, s->upto), .reverse = reverse};
+    *out = (struct wspill_walk){
+        .s = s, .mem = mem, .seq = least(seq, s->upto), .limit = limit, .reverse = reverse};
     TRY(engine_cursor_open(s->room->engine, ENGINE_DATA, &out->c, err));
     st = reverse ? engine_seek_before(out->c, at, err) : engine_seek(out->c, at, err);
     if (st == ST_NOTFOUND)

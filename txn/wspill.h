@@ -83,13 +83,19 @@ struct wspill_walk {
     struct engine_cursor *c;
     struct arena *mem; /* rows are copied there */
     uint64_t seq;
+    struct bytes limit;
     bool reverse, placed;
     bool has; /* row is there */
     struct record_write row;
 };
+/* A walk ends before its limit, a reverse one with it; empty: it has none. Else it would pass all that it does not see. */
+static inline bool walk_is_past(struct bytes key, struct bytes limit, bool reverse)
+{
+    return limit.len > 0 && (bytes_cmp(key, limit) < 0) == reverse;
+}
 /* From the first key at or above `from`; reverse: from the last one below it. */
-enum status wspill_walk_begin(struct wspill *s, struct bytes from, bool reverse, uint64_t seq,
-                              struct arena *mem, struct wspill_walk *out,
+enum status wspill_walk_begin(struct wspill *s, struct bytes from, struct bytes limit, bool reverse,
+                              uint64_t seq, struct arena *mem, struct wspill_walk *out,
                               struct err *err) MRD_CHECKED;
 enum status wspill_walk_next(struct wspill_walk *w, struct err *err) MRD_CHECKED;
 void wspill_walk_end(struct wspill_walk *w);
