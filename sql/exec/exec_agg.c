@@ -12,7 +12,10 @@
 #include "sql/exec/exec_spill.h"
 #include "sql/func/agg_within.h"
 
-enum { LATE_SHARE = 16 }; /* of the rows that have filled the memory: so many are added at a time */
+enum {
+    LATE_SHARE = 16, /* of the rows that have filled the memory: so many are added at a time */
+    SORTER_ROOM = 64 * 1024 /* bytes that the tables of DISTINCT leave for each aggregate */
+};
 
 /* What one aggregate knows of one group. */
 struct agg_cell {
@@ -42,6 +45,7 @@ static bool met_before(const struct node *n, const struct bx_agg *a, struct agg_
 {
     uint64_t hash = row_hash(args, a->n_args);
     size_t pos = 0, for_result = a->n_order > 0 ? mem->used : 0;
+    size_t for_sorters = n->plan->agg.query->n_aggs * SORTER_ROOM;
 
     if (cell->seen == NULL)
         cell->seen = hash_new(mem, a->n_args);
@@ -49,7 +53,8 @@ static bool met_before(const struct node *n, const struct bx_agg *a, struct agg_
     if (hash_find(cell->seen, args, hash, &pos) != NULL)
         return true;
     cell->seen_is_full |=
-        cell->sorter != NULL && spill_wanted(n->run, mem, hash_growth(cell->seen) + for_result);
+        cell->sorter != NULL &&
+        spill_wanted(n->run, mem, hash_growth(cell->seen) + for_result + for_sorters);
     if (!cell->seen_is_full)
         (void)hash_add(cell->seen, copy_row(args, a->n_args, mem), hash);
     return false;

@@ -183,8 +183,9 @@ struct sub_state {
     struct datum value; /* exists, array */
     struct datum *row;  /* scalar: its columns, NULLs where it gave no row */
     bool *asked; /* those that have been asked for, of a subquery whose columns come in turn */
-    struct row_map set;     /* ANY, ALL, IN: what it gave, each once, if hashable; */
-    struct row_buffer rows; /* otherwise */
+    struct row_map set; /* ANY, ALL, IN: what it gave, each once, if hashable; */
+    struct row_buffer
+        rows; /* otherwise; beside a set of several columns, its rows that have a NULL */
     bool has_null;
     struct arena *mem;
 };

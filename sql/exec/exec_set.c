@@ -199,7 +199,7 @@ static void forget_rows(struct run *r, struct sub_state *state, const struct sub
 {
     if (s->hashable && state->set.mem == NULL)
         row_map_init(&state->set, r, run_take(r), s->n_left, 0);
-    if (!s->hashable && state->rows.mem == NULL)
+    if ((!s->hashable || s->n_left > 1) && state->rows.mem == NULL)
         buffer_init(&state->rows, r, run_take(r), s->n_left);
     row_map_clear(&state->set);
     buffer_clear(&state->rows);
@@ -220,16 +220,19 @@ static enum status read_rows(struct run *r, struct sub_state *state, const struc
     forget_rows(r, state, s);
     while ((st = block_next(state->block, err)) == ST_OK) {
         struct datum *row;
-        bool is_new;
+        bool is_new = true, has_null = false;
 
         arena_reset(state->mem);
         row = arena_alloc(state->mem, s->n_left * sizeof *row);
         for (size_t i = 0; i < s->n_left; i++) {
             TRY(bx_eval(s->right[i], &ev, &row[i], err));
-            state->has_null |= row[i].null;
+            has_null |= row[i].null;
         }
-        TRY(s->hashable ? row_map_add_new(&state->set, row, &is_new, err)
-                        : buffer_add(&state->rows, row, err));
+        state->has_null |= has_null;
+        if (s->hashable)
+            TRY(row_map_add_new(&state->set, row, &is_new, err));
+        if (!s->hashable || (is_new && has_null && s->n_left > 1))
+            TRY(buffer_add(&state->rows, row, err));
     }
     st = st == ST_NOTFOUND ? ST_OK : st;
 out:
@@ -237,14 +240,14 @@ out:
 }
 
 /* One of these rows; good until the next one. */
-static enum status row_at(struct sub_state *state, const struct subquery *s, size_t i,
-                          const struct datum **out, struct err *err)
+static enum status row_at(struct sub_state *state, bool of_set, size_t i, const struct datum **out,
+                          struct err *err)
 {
     struct hash_entry *e;
     enum status st;
 
     arena_reset(state->mem);
-    if (!s->hashable)
+    if (!of_set)
         return buffer_read(&state->rows, i, state->mem, out, err);
     st = row_map_at(&state->set, i, &e, err);
     if (st == ST_OK)
@@ -296,11 +299,11 @@ out:
 }
 
 /* ANY or ALL, by comparing with one row after another. */
-static enum status compare_each(const struct subquery *s, struct sub_state *state,
+static enum status compare_each(const struct subquery *s, struct sub_state *state, bool of_set,
                                 const struct datum *left, struct eval ev, struct datum *out,
                                 struct err *err)
 {
-    size_t n = s->hashable ? state->set.n : state->rows.n;
+    size_t n = of_set ? state->set.n : state->rows.n;
     bool all = s->kind == SUBQUERY_ALL;
     struct datum acc = datum_bool(all), one;
     enum status st = ST_OK;
@@ -310,7 +313,7 @@ static enum status compare_each(const struct subquery *s, struct sub_state *stat
         const struct datum *row;
 
         TRY(run_check(state->block->run, err));
-        TRY(row_at(state, s, i, &row, err));
+        TRY(row_at(state, of_set, i, &row, err));
         TRY(compare_left(s, left, row, &ev, &one, err));
         acc = all ? logic_and(acc, one) : logic_or(acc, one);
     }
@@ -346,7 +349,8 @@ static enum status quantified(const struct subquery *s, struct sub_state *state,
         *out = state->set.n == 0 ? datum_bool(s->negated) : datum_null(TYPE_BOOL);
         return ST_OK;
     }
-    st = compare_each(s, state, left, *ev, out, err);
+    /* After a miss only rows with a NULL can make a difference. */
+    st = compare_each(s, state, s->hashable && (!by_hash || left_null), left, *ev, out, err);
 out:
     return st;
 }

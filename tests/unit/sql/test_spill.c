@@ -279,6 +279,18 @@ static void set_operations_have_their_turns(void **state)
     }
 }
 
+static void distinct_aggregates_leave_room_for_each_other(void **state)
+{
+    struct buf sql = {0};
+
+    buf_printf(&sql, "SELECT 0");
+    for (int i = 0; i < 16; i++)
+        buf_printf(&sql, " + count(DISTINCT id + %d)", i);
+    buf_printf(&sql, " FROM big%c", 0);
+    expect_same(*state, (const char *)sql.ptr, 5);
+    buf_fini(&sql);
+}
+
 static void groups_have_their_turns(void **state)
 {
     struct small *m = *state;
@@ -542,6 +554,7 @@ int main(void)
         cmocka_unit_test(cursors_keep_rows_on_disk),
         cmocka_unit_test(sorts_go_on_on_disk),
         cmocka_unit_test(groups_have_their_turns),
+        cmocka_unit_test(distinct_aggregates_leave_room_for_each_other),
         cmocka_unit_test(set_operations_have_their_turns),
         cmocka_unit_test(groups_that_grow_take_their_rows_late),
         cmocka_unit_test(rows_to_be_changed_wait_on_disk),
