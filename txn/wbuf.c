@@ -381,7 +381,7 @@ const struct record_write *wbuf_writes(struct wbuf *w, size_t *out_n)
     struct record_write *writes = arena_alloc(&w->mem, w->tree.n * sizeof *writes + 1);
     size_t i = 0;
 
-    ASSERT(!wbuf_is_spilled(w));
+    ASSERT(!wbuf_is_spilled(w) || wbuf_is_empty(w));
     for (struct keynode *n = first_key(w); n != NULL; n = next_key(w, n)) {
         const struct wbuf_value *v = key_of(n)->newest;
 

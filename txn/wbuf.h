@@ -99,7 +99,7 @@ static inline bool wbuf_is_spilled(const struct wbuf *w)
     return w->spill != NULL && wspill_upto(w->spill) > 0;
 }
 
-/* All, by key, each once; in the buffer's memory. The buffer is not spilled. */
+/* All, by key, each once; in the buffer's memory. The buffer is not spilled, or has gone back over all. */
 const struct record_write *wbuf_writes(struct wbuf *w, size_t *out_n);
 /* Those from the first key at or above `from` on: at least one, if there is any, and as many as max_bytes of keys and values
  * and max_n allow; in mem. *out_n 0: there are none. */
