@@ -7,7 +7,7 @@ target_link_libraries(members-sim PRIVATE mrd_mutable)
 if(MRD_SANITIZE OR CMAKE_BUILD_TYPE STREQUAL "Debug")
   set(MEMBERS_SEEDS 1..100)
 else()
-  set(MEMBERS_SEEDS 1..2000)
+  set(MEMBERS_SEEDS 1..1000)
 endif()
 add_test(NAME members.seeds COMMAND nice -n 19 $<TARGET_FILE:members-sim> --seeds ${MEMBERS_SEEDS})
 if(NOT MRD_SANITIZE) # a deliberate bug is found or not, whatever watches

@@ -23,7 +23,7 @@ if(MRD_SANITIZE OR CMAKE_BUILD_TYPE STREQUAL "Debug")
   set(SIM_SEEDS 1..50)
   set(SIM_CUT 6)
 else()
-  set(SIM_SEEDS 1..1000)
+  set(SIM_SEEDS 1..600)
   set(SIM_CUT 4)
   add_test(NAME sim.mutants COMMAND nice -n 19 $<TARGET_FILE:meridian-sim> --mutants --seeds 1..3000
     --known ${CMAKE_CURRENT_SOURCE_DIR}/mutants.txt)

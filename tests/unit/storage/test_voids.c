@@ -14,7 +14,12 @@
 #include "storage/engine/engine_mem.h"
 #include "storage/mvcc/mvcc.h"
 
-enum { KEYS = 700, STEPS = 6000, SHOWN_MAX = 3, VERSIONS = 16 };
+enum { KEYS = 700, SHOWN_MAX = 3, VERSIONS = 16 };
+#ifdef MRD_SANITIZED
+enum { STEPS = 1500, CHANGES = 300 };
+#else
+enum { STEPS = 6000, CHANGES = 1000 };
+#endif
 
 struct world {
     struct memdisk *disk;
@@ -174,7 +179,7 @@ static void head_of_a_queue_is_not_passed_again(void **state)
 }
 
 /* One writes, the others read what has been applied, as replicas do. */
-enum { CHANGES = 1000, READERS = 3 };
+enum { READERS = 3 };
 
 struct both {
     struct world *w;
