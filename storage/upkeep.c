@@ -47,6 +47,7 @@ struct maintenance {
     bool collecting;
     struct horizons *pass; /* owned; of this pass, or of the last one */
     struct horizons *done; /* owned; of the last one that was finished since the start */
+    struct horizons *idle; /* owned; up to these nothing here has died. NULL: not known */
     struct buf
         end; /* owned; up to here the tablet's keys went when last looked; empty: to the last one, or nobody has looked */
     size_t at_piece;   /* of `pass` */
@@ -372,7 +373,7 @@ static bool look_at_keeps(struct upkeep *u)
  * writes any more. */
 static bool has_work(struct upkeep *u, struct group *g, const struct horizons *next)
 {
-    const struct maintenance *c = g->maintenance;
+    struct maintenance *c = g->maintenance;
     struct dead_range *dead;
     struct arena mem;
     size_t n = 0;
@@ -383,14 +384,16 @@ static bool has_work(struct upkeep *u, struct group *g, const struct horizons *n
     for (size_t i = 0; !has && i < c->pass->n; i++)
         has = c->last_write_ts > c->pass->at[i].ts &&
               horizons_at(next, c->pass->at[i].start) > c->pass->at[i].ts;
-    if (has)
-        return true;
+    if (has || (c->idle != NULL && horizons_eq(c->idle, next)))
+        return has;
     arena_init(&mem, 0);
     st = dead_load(u->store->engine, c->pass, next, &mem, &dead, &n, &err);
     judge(u, st, &err);
     for (size_t i = 0; st == ST_OK && i < n; i++)
         has |= range_cut(tablet_range(g->tablet), &dead[i].start, &dead[i].end);
     arena_fini(&mem);
+    free(c->idle);
+    c->idle = st == ST_OK && !has ? horizons_copy(next) : NULL;
     return has;
 }
 
@@ -442,6 +445,8 @@ static void look_at_border(struct maintenance *c, struct bytes end)
     }
     if (!bytes_eq(was, end)) {
         buf_assign(&c->end, end);
+        free(c->idle);
+        c->idle = NULL;
     }
 }
 
@@ -689,6 +694,7 @@ void maintenance_free(struct maintenance *c)
     free(c->marks);
     free(c->pass);
     free(c->done);
+    free(c->idle);
     buf_fini(&c->resume);
     buf_fini(&c->end);
     arena_fini(&c->dead_mem);
