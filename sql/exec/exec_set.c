@@ -105,9 +105,10 @@ enum status setop_next(struct node *n, struct err *err)
     }
     while (!wanted) {
         st = next_input(n, &row, &counted, err);
-        if (st == ST_NOTFOUND && turns_next(&n->setop.turns)) {
-            begin_turn(n);
-            continue;
+        if (st == ST_NOTFOUND) {
+            begin_turn(n); /* also after the last one: nodes above may need the room */
+            if (turns_next(&n->setop.turns))
+                continue;
         }
         TRY(st);
         wanted = n->plan->setop.op == SETOP_UNION && n->plan->setop.all;

@@ -281,14 +281,29 @@ static void set_operations_have_their_turns(void **state)
 
 static void distinct_aggregates_leave_room_for_each_other(void **state)
 {
+    struct small m = *(struct small *)*state;
+    struct sql_database_options opts = {
+        .space = m.t->space, .statement_memory = 4 << 20, .spill_dir = "."};
     struct buf sql = {0};
 
+    assert_int_equal(sql_database_open(&opts, &m.db, NULL), ST_OK);
+    assert_int_equal(session_open(m.db, &(struct session_options){.user = "u"}, &m.s, NULL), ST_OK);
     buf_printf(&sql, "SELECT 0");
-    for (int i = 0; i < 16; i++)
+    for (int i = 0; i < 100; i++)
         buf_printf(&sql, " + count(DISTINCT id + %d)", i);
-    buf_printf(&sql, " FROM big%c", 0);
-    expect_same(*state, (const char *)sql.ptr, 5);
+    buf_printf(&sql, " FROM generate_series(1, 2000) id%c", 0);
+    expect_same(&m, (const char *)sql.ptr, 5);
     buf_fini(&sql);
+    session_close(m.s);
+    sql_database_close(m.db);
+}
+
+static void union_that_has_ended_leaves_its_room(void **state)
+{
+    expect_same(*state,
+                "SELECT md5(array_agg(id ORDER BY id)::text) FROM (SELECT * FROM big UNION SELECT "
+                "* FROM big WHERE false) x",
+                32);
 }
 
 static void groups_have_their_turns(void **state)
@@ -554,6 +569,7 @@ int main(void)
         cmocka_unit_test(cursors_keep_rows_on_disk),
         cmocka_unit_test(sorts_go_on_on_disk),
         cmocka_unit_test(groups_have_their_turns),
+        cmocka_unit_test(union_that_has_ended_leaves_its_room),
         cmocka_unit_test(distinct_aggregates_leave_room_for_each_other),
         cmocka_unit_test(set_operations_have_their_turns),
         cmocka_unit_test(groups_that_grow_take_their_rows_late),
