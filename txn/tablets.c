@@ -281,9 +281,10 @@ static bool has_replica(const struct txn_tablet *t, node_id node)
     return false;
 }
 
-/* Who has the catalog's tablet will find the note there, and is not waited for while it is down. */
-static enum status sweep_everywhere(struct txn_space *s, const struct txn_tablet *t,
-                                    const struct txn_tablet *catalog,
+/* A command goes first: it wakes the group, and tells each replica how far the others are. Who has `catalog` will find the note there, and is not
+ * waited for while it is down; NULL: all are. */
+static enum status erase_everywhere(struct txn_space *s, enum request_kind kind,
+                                    const struct txn_tablet *t, const struct txn_tablet *catalog,
                                     const struct group_erasure *what,
                                     const struct txn_patience *how, struct err *err)
 {
@@ -295,9 +296,10 @@ static enum status sweep_everywhere(struct txn_space *s, const struct txn_tablet
     for (size_t i = 0; i < t->n_replicas; i++) {
         node_id node = t->replicas[i];
 
-        if (node != s->o.node && !space_peer_up(s, node) && has_replica(catalog, node))
+        if (catalog != NULL && node != s->o.node && !space_peer_up(s, node) &&
+            has_replica(catalog, node))
             continue;
-        if (erase_at(s, REQUEST_SWEEP, node, what, how, err) != ST_OK)
+        if (erase_at(s, kind, node, what, how, err) != ST_OK)
             st = ST_RETRY;
     }
 out:
@@ -328,30 +330,13 @@ enum status txn_vacate(struct txn_space *s, const struct txn_erasure *what,
                           "tablets of dropped tables are still to be joined");
         part.end = goes_on ? t.end : what->end;
         all &= st == ST_REJECT;
-        all &= sweep_everywhere(s, &t, &catalog, &part, how, err) == ST_OK;
+        all &= erase_everywhere(s, REQUEST_SWEEP, &t, &catalog, &part, how, err) == ST_OK;
         part.start = t.end;
     }
     st = all ? ST_OK : ST_RETRY;
 out:
     arena_fini(&mem);
     return st == ST_OK ? ST_OK : ST_RETRY;
-}
-
-/* A command goes first: it wakes the group, and tells each replica how far the others are. */
-static enum status erase_everywhere(struct txn_space *s, const struct txn_tablet *t,
-                                    const struct group_erasure *what,
-                                    const struct txn_patience *how, struct err *err)
-{
-    tstamp now;
-    enum status st;
-
-    TRY(space_now(s, &now, err));
-    close_at(s, what->start, now, how);
-    for (size_t i = 0; i < t->n_replicas; i++)
-        if (erase_at(s, REQUEST_ERASE, t->replicas[i], what, how, err) != ST_OK)
-            st = ST_RETRY;
-out:
-    return st;
 }
 
 enum status txn_erase(struct txn_space *s, struct txn_erasure *io, const struct txn_patience *how,
@@ -365,7 +350,7 @@ enum status txn_erase(struct txn_space *s, struct txn_erasure *io, const struct 
     if (t.end.len > 0 && bytes_cmp(t.end, part.end) < 0)
         part.end = t.end;
     io->start = part.end;
-    st = erase_everywhere(s, &t, &part, how, err);
+    st = erase_everywhere(s, REQUEST_ERASE, &t, NULL, &part, how, err);
 out:
     return st;
 }
@@ -378,8 +363,8 @@ void txn_erase_old_log(struct txn_space *s, struct bytes key, const struct txn_p
 
     arena_init(&mem, 0);
     if (txn_tablet_at(s, key, how, &mem, &t, &err) == ST_OK)
-        (void)erase_everywhere(s, &t, &(struct group_erasure){.start = key}, how,
-                               &err); /* it is asked again */
+        (void)erase_everywhere(s, REQUEST_ERASE, &t, NULL, &(struct group_erasure){.start = key},
+                               how, &err); /* it is asked again */
     arena_fini(&mem);
 }
 

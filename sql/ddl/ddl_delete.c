@@ -159,7 +159,7 @@ static enum status delete_due(const struct ddl_env *env, struct job_slice *s, st
     TRY(vacate_due(env, s, gone, err));
     s->deadline_mono_ns = mono_now() + patience;
     TRY(job_begin(s, &t, err));
-    txn_frees_room(t); /* each replica removes the rows once the log has got so far */
+    txn_frees_room(t);
     st = ST_OK;
     for (int i = 0; st == ST_OK && i < OLD_MAX; i++)
         st = catalog_forget_old(t, TXN_LOCK_EXCLUSIVE, err);
