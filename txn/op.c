@@ -175,15 +175,6 @@ static bool bind_schema(struct op *op)
     return true;
 }
 
-/* It may hold locks of the transaction, in some group, and is asked no more. Of several such nodes the last one is told at the end, the others at once: if the
- * transaction had more there, it will hear that it has lost it. */
-static void leave(struct op *op, node_id node)
-{
-    if (op->left != 0 && op->left != node)
-        space_release(op->s, op->left, 0, op->rq.ref.id);
-    op->left = node;
-}
-
 /* A tablet that was split or merged: the transaction goes on elsewhere, and knows itself what it still has here. */
 static void moved(struct op *op)
 {
@@ -196,7 +187,7 @@ static void moved(struct op *op)
     if (op->rq.kind == REQUEST_COMMIT && request_is_bound(&op->rq)) {
         /* Its locks are of no use any more: whoever has its first key now says that it is over. */
         if (op->at != 0)
-            leave(op, op->at);
+            abandoned_add(&op->left, op->at, op->s, op->rq.ref.id);
         ask_outcome(op);
     } else if (request_is_bound(&op->rq)) {
         op->moved = true;
@@ -460,7 +451,7 @@ static void on_call_failed(struct op *op, enum status st)
     node_id leader = leader_now(op);
 
     if (request_locks(op->rq.kind) && !request_is_bound(&op->rq))
-        leave(op, op->called);
+        abandoned_add(&op->left, op->called, op->s, op->rq.ref.id);
     if (asks_again(op, st))
         return;
     doubt_route(op);
@@ -651,7 +642,7 @@ static void give_up(struct op *op, enum status st, const struct err *why)
     if (op->reply != NULL && !op_reply_forgo(op->reply))
         return;     /* the next step takes it */
     if (unanswered) /* it may lock something yet, in whichever group has the key by then */
-        leave(op, op->called);
+        abandoned_add(&op->left, op->called, op->s, op->rq.ref.id);
     op->reply = NULL;
     if (in_flight) {
         op->repeated = false;
@@ -791,7 +782,8 @@ void op_init(struct op *op, struct txn_space *s, enum request_kind kind, struct 
     op->rq.ref.gateway = s->o.node;
     op->rq.ref.schema_from = -1;
     op->a = (struct answer){.mem = mem};
-    op->node = op->at = op->left = 0;
+    op->node = op->at = 0;
+    op->left.n = 0;
     op->once = false;
     op->n_calls = 0;
     op->deadline_mono_ns = op->lock_timeout_ns = 0;
@@ -826,7 +818,7 @@ void op_again(struct op *op)
 {
     ASSERT(op->phase == OP_OVER && op->reply == NULL);
     pause_op(op); /* where the tablet is now may not be known yet */
-    op->left = 0;
+    op->left.n = 0;
     op->err.st = ST_OK;
     op->wait.kind = LEADER_WAIT_NONE;
 }

@@ -12,6 +12,7 @@
 #ifndef MRD_TXN_OP_H
 #define MRD_TXN_OP_H
 
+#include "txn/abandoned.h"
 #include "txn/pool.h"
 #include "txn/request.h"
 #include "txn/txn.h"
@@ -65,7 +66,7 @@ struct op {
     unsigned n_calls;       /* to other nodes, in all */
     node_id denied;         /* the last one that was called, and knew nothing of the tablet */
     unsigned n_silent;      /* calls since the last word */
-    node_id left; /* its last answer was not waited for: it may lock something yet; 0: none */
+    struct abandoned left;  /* nodes that did not answer a lock request */
     enum status st;
     struct err err; /* why not yet, or why not */
     struct op *next, *prev;

@@ -102,12 +102,12 @@ enum txn_state { TXN_OPEN, TXN_COMMITTING, TXN_ENDED };
 struct txn_part {
     struct txn *txn;
     group_id group;
-    uint64_t term;      /* leadership in which it holds locks; 0: none yet */
-    uint64_t hold;      /* leader_ref.hold */
-    tstamp rests;       /* leader_ref.rests */
-    tstamp stood;       /* whoever writes what is locked there gets a timestamp above it (T24) */
-    _Atomic node_id at; /* where its locks are, or may be; 0: it has none. The ticker reads it */
-    node_id left;       /* where a call of it may still be on its way; 0: nowhere */
+    uint64_t term;         /* leadership in which it holds locks; 0: none yet */
+    uint64_t hold;         /* leader_ref.hold */
+    tstamp rests;          /* leader_ref.rests */
+    tstamp stood;          /* whoever writes what is locked there gets a timestamp above it (T24) */
+    _Atomic node_id at;    /* where its locks are, or may be; 0: it has none. The ticker reads it */
+    struct abandoned left; /* nodes that did not answer a lock request */
     struct record_ahead ahead;    /* what has gone ahead of the commit there, but for the id */
     struct buf first;             /* ... the first key of it */
     struct txn_part *more;        /* the transaction's next one; owned */

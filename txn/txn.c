@@ -260,9 +260,9 @@ static struct txn_part *part_in(struct txn *t, group_id group)
 {
     struct txn_part *p = &t->part;
 
-    while (!(p->group == group || (p->at == 0 && p->left == 0)) && p->more != NULL)
+    while (!(p->group == group || (p->at == 0 && p->left.n == 0)) && p->more != NULL)
         p = p->more;
-    if (p->group != group && (p->at != 0 || p->left != 0)) {
+    if (p->group != group && (p->at != 0 || p->left.n != 0)) {
         p->more = xcalloc(1, sizeof *p->more);
         p = p->more;
         p->txn = t;
@@ -295,7 +295,7 @@ void txn_take_part(struct txn *t, const struct op *op)
 {
     struct txn_part *p;
 
-    if (op->at == 0 && op->left == 0)
+    if (op->at == 0 && op->left.n == 0)
         return;
     p = part_in(t, op->in_doubt ? op->locked_in : op->rq.group);
     /* A request that did not know whose the key is may have come to a leader where the transaction had locks, and has none any more. */
@@ -306,9 +306,8 @@ void txn_take_part(struct txn *t, const struct op *op)
         p->hold = op->rq.ref.hold;
         p->rests = op->rq.ref.rests;
     }
-    if (op->left != 0 && p->left != 0 && p->left != op->left)
-        space_release(t->s, p->left, 0, t->ref.id); /* as in op.c: one is remembered */
-    p->left = op->left != 0 ? op->left : p->left;
+    for (uint32_t i = 0; i < op->left.n; i++)
+        abandoned_add(&p->left, op->left.nodes[i], t->s, t->ref.id);
     if (p->at != op->at) {
         txn_unlist(p);
         p->at = op->at;

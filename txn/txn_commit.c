@@ -23,12 +23,11 @@ void txn_let_go(struct txn *t)
 
         txn_unlist(p);
         /* On this node, and nobody knows in which group: in whichever it was. */
-        if (here ? !space_release_here(s, p->group, t->ref.id) : p->at != 0 && p->at != p->left)
+        if (here ? !space_release_here(s, p->group, t->ref.id)
+                 : p->at != 0 && !abandoned_has(&p->left, p->at))
             space_release(s, p->at, p->group, t->ref.id);
-        if (p->left !=
-            0) /* whichever it led: the tablet may have been split before the call came */
-            space_release(s, p->left, 0, t->ref.id);
-        p->at = p->left = 0;
+        abandoned_release(&p->left, s, t->ref.id);
+        p->at = 0;
     }
 }
 
@@ -197,7 +196,7 @@ static enum status conclude(struct txn *t, enum status st)
         proof_end(t, st, t->op.a.ts);
     }
     txn_take_part(t, &t->op);
-    txn_unbound(t, st, t->op.a.ts, t->op.left != 0);
+    txn_unbound(t, st, t->op.a.ts, t->op.left.n != 0);
     op_fini(&t->op);
     /* Its locks ended with it; but where the caller names the transaction an earlier commit of that name may have
      * been the answer, and the locks of this attempt are still held. */
@@ -369,7 +368,7 @@ static bool may_go_on(struct txn *t, enum status st)
     if (st != ST_ABORT || t->renew == NULL || !leader_means_schema(&t->op.err))
         return false;
     txn_take_part(t, &t->op);
-    txn_unbound(t, st, 0, t->op.left != 0);
+    txn_unbound(t, st, 0, t->op.left.n != 0);
     op_fini(&t->op);
     t->state = TXN_OPEN;
     return true;

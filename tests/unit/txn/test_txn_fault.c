@@ -585,6 +585,57 @@ static void gateway_restarted_its_locks_are_given_up(void **state)
     (void)leader;
 }
 
+/* Ends the isolation of a gateway once it has called every node in vain. */
+static void *reconnect_thread(void *arg)
+{
+    struct world_node *gateway = arg;
+    struct rpc_fault none = {0};
+
+    while (metric_get(gateway->space->m_remote) < 2 * WORLD_NODES)
+        mono_sleep_until(mono_now() + NS_PER_MS);
+    rpc_set_fault(gateway->rpc, 0, &none);
+    return NULL;
+}
+
+static bool has_sent_all_rollbacks(void *arg)
+{
+    struct txn_space *s = arg;
+    bool sent;
+
+    pthread_mutex_lock(&s->mu);
+    sent = s->n_releases == 0;
+    pthread_mutex_unlock(&s->mu);
+    return sent;
+}
+
+/* A gateway that knows no leader tries all nodes in vain, then reaches the leader. The failed calls
+ * must not cost the transaction its locks. */
+static void search_for_the_leader_does_not_abort_the_transaction(void **state)
+{
+    size_t leader = world_leader(&w), other = (leader + 1) % WORLD_NODES;
+    size_t third = (leader + 2) % WORLD_NODES;
+    struct rpc_fault cut = {.cut = true}, none = {0};
+    pthread_t thread;
+    struct txn *t;
+    struct err err;
+
+    (void)state;
+    world_crash(&w, other);
+    rpc_set_fault(w.node[leader].rpc, w.node[other].id, &cut);
+    rpc_set_fault(w.node[third].rpc, w.node[other].id, &cut);
+    world_start(&w, other);
+    rpc_set_fault(w.node[other].rpc, 0, &cut);
+    rpc_set_fault(w.node[leader].rpc, w.node[other].id, &none);
+    rpc_set_fault(w.node[third].rpc, w.node[other].id, &none);
+    pthread_create(&thread, NULL, reconnect_thread, &w.node[other]);
+    t = begin_rw(world_space(&w, other));
+    assert_reads(t, "searched", TXN_LOCK_EXCLUSIVE, "-");
+    pthread_join(thread, NULL);
+    world_wait(has_sent_all_rollbacks, world_space(&w, other), "no rollback is in flight");
+    assert_int_equal(put_str(t, "searched", "x"), ST_OK);
+    must(commit(t, NULL, &err), &err);
+}
+
 /* A clean stop hands over; what runs meanwhile ends in good order. */
 static void leader_stopped_others_go_on(void **state)
 {
@@ -716,6 +767,7 @@ int main(void)
         WORLD_TEST(rollback_lost_is_said_again),
         WORLD_TEST(call_after_rollback_locks_nothing),
         WORLD_TEST(gateway_restarted_its_locks_are_given_up),
+        WORLD_TEST(search_for_the_leader_does_not_abort_the_transaction),
         WORLD_TEST(leader_stopped_others_go_on),
         WORLD_TEST(no_majority_operations_end_in_time),
         WORLD_TEST(read_without_a_leader_says_that_it_may_be_tried_again),
