@@ -61,6 +61,11 @@ foreach(floor base timesvc storage txn placement sql)
     add_executable(${target} ${source})
     target_compile_options(${target} PRIVATE ${MRD_WARNINGS} -Wno-cast-qual -Wno-missing-prototypes)
     target_link_libraries(${target} PRIVATE ${support} mrd_${floor} ${CMOCKA_LIB})
+    # Nodes in one process, on the memory engine and network, do not wait in real time.
+    file(STRINGS ${source} has_world REGEX "#include .*txn_(world|fixture).h")
+    if(has_world)
+      target_link_libraries(${target} PRIVATE virtual_time)
+    endif()
     add_test(NAME unit.${floor}.${module} COMMAND ${target})
     # A failure is told at once: cmocka would first run the teardown, which may crash on what the case has left open.
     set_tests_properties(unit.${floor}.${module} PROPERTIES TIMEOUT 300 LABELS unit

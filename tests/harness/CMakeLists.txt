@@ -7,3 +7,11 @@ target_link_libraries(steady_page PRIVATE mrd_timesvc)
 add_library(harness_link STATIC link.c)
 target_compile_options(harness_link PRIVATE ${MRD_WARNINGS})
 target_link_libraries(harness_link PUBLIC mrd_base meridian_static)
+
+# Linking this replaces the clock of a test program: see the head of the file.
+add_library(virtual_time OBJECT virtual_time.c)
+target_compile_options(virtual_time PRIVATE ${MRD_WARNINGS} -Wno-missing-prototypes -fno-sanitize=all)
+foreach(call clock_gettime clock_nanosleep nanosleep syscall pthread_create pthread_join
+    pthread_cond_wait pthread_cond_timedwait pthread_cond_signal pthread_cond_broadcast)
+  target_link_options(virtual_time INTERFACE LINKER:--wrap=${call})
+endforeach()
