@@ -1,5 +1,5 @@
 # SQL that others wrote. The suites and their runner are not part of this repository: they are looked for in
-# MRD_CONFORMANCE (default: shared/conformance beside the checkout); without them these tests are not there.
+# MRD_CONFORMANCE (default: shared/conformance beside the checkout); without them these tests are skipped.
 set(MRD_CONFORMANCE ${CMAKE_SOURCE_DIR}/../shared/conformance CACHE PATH "folder with slt.c and given/")
 
 if(EXISTS ${MRD_CONFORMANCE}/slt.c AND NOT MRD_SANITIZE)
@@ -17,4 +17,7 @@ if(EXISTS ${MRD_CONFORMANCE}/slt.c AND NOT MRD_SANITIZE)
       ENVIRONMENT "BIN=${CMAKE_BINARY_DIR}/tools")
   endforeach()
   set_property(TEST conformance.select1_tablets APPEND PROPERTY ENVIRONMENT "TABLETS=8")
+elseif(NOT MRD_SANITIZE)
+  add_test(NAME conformance.select1 COMMAND echo "++++ all SKIPPED: the suites in ${MRD_CONFORMANCE}")
+  set_tests_properties(conformance.select1 PROPERTIES SKIP_REGULAR_EXPRESSION SKIPPED)
 endif()

@@ -43,7 +43,7 @@ proc harness::command {args} {
 proc harness::main {argv} {
     variable counts
     set ::argv [lassign $argv file]
-    ::tcltest::configure {*}$::argv -singleproc 1
+    ::tcltest::configure -verbose {body error skip} {*}$::argv -singleproc 1
     set broken [catch {uplevel #0 [list source $file]} message options]
     if {$broken} {
         puts "ERROR in $file: $message\n[dict get $options -errorinfo]"

@@ -502,8 +502,10 @@ static void full_disk_is_met_by_the_reserve(void **state)
                                   .reserve_bytes = 48 << 20};
     struct engine *e;
 
-    if (mount("mrd-test", *state, "tmpfs", 0, "size=100m") != 0)
-        skip(); /* not allowed here */
+    if (mount("mrd-test", *state, "tmpfs", 0, "size=100m") != 0) {
+        print_message("++++ full disk SKIPPED: mayMount\n");
+        skip();
+    }
     snprintf(filler, sizeof filler, "%s/filler", (char *)*state);
     assert_int_equal(engine_wt_open(&opts, &e, NULL), ST_OK);
     assert_int_equal(engine_room(e), DISK_ROOM);
