@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/units.h"
@@ -137,6 +138,173 @@ static void file_errors_name_the_line(void **state)
     options_fini(&o);
 }
 
+static void file_spellings_mean_the_same(void **state)
+{
+    static const char *const files[] = {
+        "data = d # fast disk\nauth = password\njoin = yes\n",
+        "data = \"d\" ; where\nauth = 'password'#all\njoin = ON\n",
+        "cluster = c\n  data = d\n\tauth = password\n  join\n",
+        "\xef\xbb\xbf"
+        "data=d\r\nauth: password\r\njoin=1",
+        "# old\rdata = d\rauth = password\rjoin = t\r",
+        "[node] # this\nDATA = d\nLog_Level = WARN\nAuth = Password\njoin = TRUE\n",
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
+        struct options o;
+        struct err err;
+
+        if (parse_file(&o, files[i], "--node 1", &err) != OPTIONS_RUN)
+            fail_msg("%s: %s", files[i], err.msg);
+        assert_string_equal(o.data, "d");
+        assert_int_equal(o.auth, AUTH_PASSWORD);
+        assert_true(o.join);
+        options_fini(&o);
+    }
+}
+
+static void file_keeps_lists_long_lines_and_marks_in_values(void **state)
+{
+    char text[2048];
+    struct options o;
+    struct err err;
+
+    (void)state;
+    (void)snprintf(text, sizeof text,
+                   "auth = password\n#%0198dauth = trust\ndata = /a#b;%0300d\n"
+                   "cluster = 'it''s # 1'\nlocality = region=eu, zone = a\n"
+                   "peer = 2=h:2\n  3=h:3 # continued\n  peer = 4 = h:4, 5=[::1]:5\n",
+                   0, 0);
+    assert_int_equal(parse_file(&o, text, "--node 1", &err), OPTIONS_RUN);
+    assert_int_equal(o.auth, AUTH_PASSWORD);
+    assert_int_equal(strlen(o.data), 305);
+    assert_string_equal(o.cluster, "it's # 1");
+    assert_string_equal(o.locality, "region=eu,zone=a");
+    assert_int_equal(o.n_peers, 4);
+    assert_string_equal(o.peers[1].addr, "h:3");
+    assert_string_equal(o.peers[2].addr, "h:4");
+    assert_string_equal(o.peers[3].addr, "[::1]:5");
+    options_fini(&o);
+}
+
+static void file_doubtful_lines_are_refused(void **state)
+{
+    static const char *const bad[][2] = {
+        {"\njoin = maybe", ":2: join must be true or false"},
+        {"data = \"d", ":1: the value has no closing quote"},
+        {"data = 'd' e", ":1: unexpected \"e\""},
+        {"data = # none", ":1: data must not be empty"},
+        {"data", ":1: data requires a value"},
+        {"data d", ":1: not of the form"},
+        {"data = d\r\n  more\r\n", ":2: unknown name \"more\""},
+        {"data = \u201cd\u201d", "typographic quote"},
+        {"[node] auth = password", ":1: a section header"},
+        {"peer = 2=h:2 3=h:3", ":1: peer must be"},
+        {"peer = 2=h:2\n  auht = password", ":2: node of a peer"},
+        {"\xff\xfe"
+         "d",
+         "UTF-16"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
+        struct options o;
+        struct err err;
+
+        if (parse_file(&o, bad[i][0], "--node 1 --data d", &err) != OPTIONS_BAD)
+            fail_msg("%s: taken", bad[i][0]);
+        if (strstr(err.msg, bad[i][1]) == NULL)
+            fail_msg("%s: %s", bad[i][0], err.msg);
+        options_fini(&o);
+    }
+}
+
+static void file_store_under_a_misread_name_is_not_abandoned(void **state)
+{
+    char top[] = "/tmp/mrd-options-XXXXXX", dir[64], text[96];
+    struct options o;
+    struct err err;
+
+    (void)state;
+    assert_non_null(mkdtemp(top));
+    (void)snprintf(dir, sizeof dir, "%s/n1 # fast disk", top);
+    assert_int_equal(mkdir(dir, 0700), 0);
+    (void)snprintf(text, sizeof text, "data = %s\n", dir);
+    assert_int_equal(parse_file(&o, text, "--node 1", &err), OPTIONS_BAD);
+    assert_non_null(strstr(err.msg, dir));
+    options_fini(&o);
+    (void)snprintf(text, sizeof text, "data = '%s'\n", dir);
+    assert_int_equal(parse_file(&o, text, "--node 1", &err), OPTIONS_RUN);
+    assert_string_equal(o.data, dir);
+    options_fini(&o);
+    assert_int_equal(rmdir(dir), 0);
+    assert_int_equal(rmdir(top), 0);
+}
+
+static void ports_without_tls_must_be_provably_local(void **state)
+{
+    static const char *const addresses[] = {":7701",  "0.0.0.0:7701/", "0.0.0.0:7701",
+                                            "*:7701", "[::]:7701",     "[]:7701",
+                                            "0:7701", "7701",          "127.0.0.1:1@0.0.0.0"};
+    struct options o;
+    struct err err;
+    char flags[128];
+
+    (void)state;
+    for (size_t i = 0; i < 2 * sizeof addresses / sizeof addresses[0]; i++) {
+        (void)snprintf(flags, sizeof flags, "--node 1 --data d --listen-%s %s",
+                       i % 2 == 0 ? "rpc" : "pg", addresses[i / 2]);
+        if (parse(&o, flags, &err) != OPTIONS_BAD)
+            fail_msg("%s: taken", flags);
+        assert_non_null(strstr(err.msg, "other machines"));
+        options_fini(&o);
+    }
+    assert_int_equal(
+        parse(&o, "--node 1 --data d --listen-rpc 127.0.0.2:1 --listen-pg [::1]:0", &err),
+        OPTIONS_RUN);
+    options_fini(&o);
+}
+
+static void durations_and_sizes_take_usual_spellings(void **state)
+{
+    static const struct {
+        const char *text;
+        int64_t value; /* -1: refused */
+    } sizes[] = {{"1GiB", 1 << 30},
+                 {"1gb", 1 << 30},
+                 {"1.5 GB", 3 << 29},
+                 {"64k", 65536},
+                 {"10 bytes", 10},
+                 {"1,5GB", -1},
+                 {"1.5", -1},
+                 {"1.GB", -1},
+                 {"1GB 2MB", -1},
+                 {"1 .5GB", -1},
+                 {"8388607.9999TB", 9223372036744824645},
+                 {"8388608TB", -1}},
+      seconds[] = {{"7 days", 604800},
+                   {"10m", 600},
+                   {"1.5H", 5400},
+                   {"1h30m", 5400},
+                   {"1 hour 1 Minute", 3660},
+                   {"2w", 1209600},
+                   {"1M", -1},
+                   {"1 month", -1},
+                   {"1h30", -1},
+                   {"1s 1h", -1},
+                   {"1.5", -1}};
+    int64_t v = 0;
+
+    (void)state;
+    for (size_t i = 0; i < sizeof sizes / sizeof sizes[0]; i++)
+        assert_int_equal(units_size(sizes[i].text, &v, NULL) == ST_OK ? v : -1, sizes[i].value);
+    for (size_t i = 0; i < sizeof seconds / sizeof seconds[0]; i++)
+        assert_int_equal(units_duration(seconds[i].text, 0, &v, NULL) == ST_OK ? v / 1000000000
+                                                                               : -1,
+                         seconds[i].value);
+}
+
 static void durations_and_sizes_are_exact(void **state)
 {
     int64_t v = 0;
@@ -221,6 +389,12 @@ int main(void)
         cmocka_unit_test(flags_bad_are_named),
         cmocka_unit_test(file_gives_values_and_flags_win),
         cmocka_unit_test(file_errors_name_the_line),
+        cmocka_unit_test(file_spellings_mean_the_same),
+        cmocka_unit_test(file_keeps_lists_long_lines_and_marks_in_values),
+        cmocka_unit_test(file_doubtful_lines_are_refused),
+        cmocka_unit_test(file_store_under_a_misread_name_is_not_abandoned),
+        cmocka_unit_test(ports_without_tls_must_be_provably_local),
+        cmocka_unit_test(durations_and_sizes_take_usual_spellings),
         cmocka_unit_test(durations_and_sizes_are_exact),
         cmocka_unit_test(listen_bad_addresses_are_refused),
         cmocka_unit_test(net_faults_are_parsed),

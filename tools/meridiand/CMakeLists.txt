@@ -1,13 +1,11 @@
 # The server. The frontend is a library of its own: its tests give it a backend without a house behind it.
-find_library(INIH_LIB inih REQUIRED)
-
 add_library(mrd_frontend STATIC wire.c encode.c listen.c frontend.c frontend_seen.c conn.c auth.c extended.c copy.c reply.c)
 target_compile_options(mrd_frontend PRIVATE ${MRD_WARNINGS})
 target_link_libraries(mrd_frontend PUBLIC mrd_sql)
 
-add_library(mrd_node STATIC server.c commit_file.c rounds.c net_fault.c peers.c drill.c drill_node.c cluster_change.c cluster_info.c clock_info.c group_info.c node_info.c node_report.c inspect.c options.c)
+add_library(mrd_node STATIC server.c commit_file.c rounds.c net_fault.c peers.c drill.c drill_node.c cluster_change.c cluster_info.c clock_info.c group_info.c node_info.c node_report.c inspect.c options.c options_help.c config_file.c)
 target_compile_options(mrd_node PRIVATE ${MRD_WARNINGS})
-target_link_libraries(mrd_node PUBLIC mrd_frontend ${INIH_LIB})
+target_link_libraries(mrd_node PUBLIC mrd_frontend)
 
 add_executable(meridiand main.c)
 target_compile_options(meridiand PRIVATE ${MRD_WARNINGS})

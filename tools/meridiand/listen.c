@@ -50,26 +50,35 @@ static int bind_one(const struct addrinfo *ai)
     return -1;
 }
 
-enum status listen_tcp(const char *address, int *out_fd, struct err *err)
+/* The caller frees *out with freeaddrinfo. */
+static enum status resolve(const char *address, struct addrinfo **out, struct err *err)
 {
     struct addrinfo hints = {.ai_family = AF_UNSPEC,
                              .ai_socktype = SOCK_STREAM,
                              .ai_flags = AI_PASSIVE | AI_NUMERICSERV};
-    struct addrinfo *found = NULL;
-    char host[128];
+    char host[NI_MAXHOST];
     const char *port = NULL;
     enum status st = ST_OK;
     int64_t number = 0;
-    int fd = -1, rc;
+    int rc;
 
     TRY(split(address, host, sizeof host, &port, err));
     TRY(units_number("a port", port, 0, UINT16_MAX, &number, err)); /* getaddrinfo takes any */
-    rc = getaddrinfo(host, port, &hints, &found);
-    if (rc != 0) {
+    rc = getaddrinfo(host, port, &hints, out);
+    if (rc != 0)
         st = err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
                      "address \"%s\" cannot be resolved: %s", address, gai_strerror(rc));
-        goto out;
-    }
+out:
+    return st;
+}
+
+enum status listen_tcp(const char *address, int *out_fd, struct err *err)
+{
+    struct addrinfo *found = NULL;
+    enum status st;
+    int fd = -1;
+
+    TRY(resolve(address, &found, err));
     for (const struct addrinfo *ai = found; ai != NULL && fd < 0; ai = ai->ai_next)
         fd = bind_one(ai);
     freeaddrinfo(found);
@@ -154,26 +163,25 @@ bool listen_is_local_fd(int fd)
     return getsockname(fd, (struct sockaddr *)&sa, &len) == 0 && listen_is_local(&sa);
 }
 
-bool listen_is_local_name(const char *address)
+enum status listen_check_local(const char *address, struct err *err)
 {
-    struct addrinfo hints = {
-        .ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM, .ai_flags = AI_PASSIVE};
     struct addrinfo *found = NULL;
-    char host[128];
-    const char *port;
-    bool local = true;
+    enum status st = resolve(address, &found, err);
 
-    if (split(address, host, sizeof host, &port, NULL) != ST_OK ||
-        getaddrinfo(host, port, &hints, &found) != 0)
-        return true;
-    for (const struct addrinfo *ai = found; ai != NULL; ai = ai->ai_next) {
+    if (st != ST_OK)
+        return st;
+    for (const struct addrinfo *ai = found; ai != NULL && st == ST_OK; ai = ai->ai_next) {
         struct sockaddr_storage sa = {0};
+        char text[96];
 
         memcpy(&sa, ai->ai_addr, ai->ai_addrlen);
-        local &= listen_is_local(&sa);
+        listen_print(&sa, ai->ai_addrlen, text, sizeof text);
+        if (!listen_is_local(&sa))
+            st = err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                         "%s is not a loopback address", text);
     }
     freeaddrinfo(found);
-    return local;
+    return st;
 }
 
 void listen_addr(int fd, char *out, size_t out_size)

@@ -19,8 +19,9 @@ void listen_print(const struct sockaddr_storage *sa, socklen_t len, char *out, s
 /* Of this machine alone: 127.0.0.0/8, ::1, or a socket in the file system. */
 bool listen_is_local(const struct sockaddr_storage *sa);
 bool listen_is_local_fd(int fd); /* the address that it is bound to */
-/* "HOST:PORT": do all addresses that it means lie on this machine? True if it means none: listen_tcp() says so. */
-bool listen_is_local_name(const char *address);
+/* ST_OK only if "HOST:PORT" is well-formed and resolves to loopback addresses alone. Otherwise err
+ * gives the reason. */
+enum status listen_check_local(const char *address, struct err *err) MRD_CHECKED;
 /* The address that fd is bound to. */
 void listen_addr(int fd, char *out, size_t out_size);
 

@@ -115,6 +115,9 @@ int main(int argc, char **argv)
     case OPTIONS_HELP:
         options_help(stdout);
         break;
+    case OPTIONS_HELP_TESTING:
+        options_help_testing(stdout);
+        break;
     case OPTIONS_VERSION:
         (void)printf("meridiand 0.1.0\n");
         break;

@@ -1,9 +1,11 @@
 #include "tools/meridiand/options.h"
 
+#include <ctype.h>
 #include <getopt.h>
-#include <ini.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
+#include <sys/stat.h>
 
 #include "base/check.h"
 #include "base/units.h"
@@ -11,16 +13,11 @@
 #include "placement/driver.h"
 #include "placement/splits.h"
 #include "sql/session/session.h"
+#include "tools/meridiand/config_file.h"
 #include "tools/meridiand/frontend.h"
 #include "tools/meridiand/listen.h"
+#include "tools/meridiand/options_int.h"
 #include "txn/txn.h"
-
-struct option_def {
-    const char *name;
-    const char *arg; /* NULL: a switch */
-    const char *help;
-    enum status (*set)(struct options *o, const char *value, struct err *err);
-};
 
 static enum status set_string(char **to, const char *what, const char *value, struct err *err)
 {
@@ -65,11 +62,11 @@ static enum status set_socket_dir(struct options *o, const char *value, struct e
 
 static enum status set_auth(struct options *o, const char *value, struct err *err)
 {
-    if (strcmp(value, "auto") == 0)
+    if (strcasecmp(value, "auto") == 0)
         o->auth = AUTH_AUTO;
-    else if (strcmp(value, "trust") == 0)
+    else if (strcasecmp(value, "trust") == 0)
         o->auth = AUTH_TRUST;
-    else if (strcmp(value, "password") == 0)
+    else if (strcasecmp(value, "password") == 0)
         o->auth = AUTH_PASSWORD;
     else
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
@@ -122,14 +119,29 @@ static enum status set_advertise_rpc(struct options *o, const char *value, struc
     return set_string(&o->advertise_rpc, "advertise-rpc", value, err);
 }
 
-static enum status add_peer(struct options *o, const char *value, struct err *err)
+/* Copies a list such as "a = 1, b = 2" without the blanks around its commas and equals signs. */
+static char *compact_list(const char *list)
+{
+    char *copy = xmalloc(strlen(list) + 1);
+    size_t len = 0;
+
+    for (const char *p = list; *p != '\0'; p++)
+        if (!isblank((unsigned char)*p) || (len > 0 && strchr(",=", copy[len - 1]) == NULL &&
+                                            strchr(",=", p[strspn(p, " \t")]) == NULL))
+            copy[len++] = *p;
+    copy[len] = '\0';
+    return copy;
+}
+
+static enum status add_one_peer(struct options *o, const char *value, struct err *err)
 {
     const char *eq = strchr(value, '=');
     char number[16];
     int64_t n = 0;
     enum status st;
 
-    if (eq == NULL || eq[1] == '\0' || (size_t)(eq - value) >= sizeof number)
+    if (eq == NULL || eq[1] == '\0' || strpbrk(eq + 1, "= \t") != NULL ||
+        (size_t)(eq - value) >= sizeof number)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
                        "peer must be of the form NODE=HOST:PORT, not \"%s\"", value);
     if (o->n_peers == OPTIONS_PEERS_MAX)
@@ -144,6 +156,17 @@ static enum status add_peer(struct options *o, const char *value, struct err *er
                            "peer %lld is given twice", (long long)n);
     o->peers[o->n_peers++] = (struct rpc_peer_addr){(node_id)n, xstrdup(eq + 1)};
 out:
+    return st;
+}
+
+static enum status add_peer(struct options *o, const char *value, struct err *err)
+{
+    char *list = compact_list(value), *rest = list;
+    enum status st = ST_OK;
+
+    while (st == ST_OK && rest != NULL)
+        st = add_one_peer(o, strsep(&rest, ","), err);
+    free(list);
     return st;
 }
 
@@ -258,8 +281,9 @@ static enum status set_schema_lease(struct options *o, const char *value, struct
 
     if (st == ST_OK && (o->schema_lease_ns < LEAST_S * (int64_t)NS_PER_S ||
                         o->schema_lease_ns > MOST_S * (int64_t)NS_PER_S))
-        st = err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                     "must be between %ds and %ds", LEAST_S, MOST_S);
+        st =
+            err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                    "schema-lease must be between %ds and %ds, not \"%s\"", LEAST_S, MOST_S, value);
     return st;
 }
 
@@ -341,7 +365,7 @@ static enum status set_log_level(struct options *o, const char *value, struct er
     static const char *const names[] = {"error", "warn", "info", "debug"};
 
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
-        if (strcmp(value, names[i]) == 0) {
+        if (strcasecmp(value, names[i]) == 0) {
             o->log_level = (enum log_level)i;
             return ST_OK;
         }
@@ -360,144 +384,212 @@ static enum status add_fault(struct options *o, const char *value, struct err *e
 
 static enum status set_no_sync(struct options *o, const char *value, struct err *err)
 {
-    if (value != NULL && strcmp(value, "true") != 0 && strcmp(value, "false") != 0)
-        return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                       "no-sync must be true or false, not \"%s\"", value);
-    o->no_sync = value == NULL || strcmp(value, "true") == 0;
-    return ST_OK;
+    return units_boolean("no-sync", value != NULL ? value : "true", &o->no_sync, err);
 }
 
 static enum status set_join(struct options *o, const char *value, struct err *err)
 {
-    (void)err;
-    o->join = value == NULL || strcmp(value, "true") == 0;
-    return ST_OK;
+    return units_boolean("join", value != NULL ? value : "true", &o->join, err);
 }
 
 static enum status set_locality(struct options *o, const char *value, struct err *err)
 {
-    char text[LOCALITY_TEXT_MAX + 1];
+    char text[LOCALITY_TEXT_MAX + 1], *list = compact_list(value);
     struct locality l;
     enum status st;
 
-    TRY(locality_parse(value, &l, err));
+    TRY(locality_parse(list, &l, err));
     locality_print(&l, text);
     st = set_string(&o->locality, "locality", text, err);
 out:
+    free(list);
     return st;
 }
 
 static enum status set_config(struct options *o, const char *value, struct err *err);
 
 static const struct option_def defs[] = {
-    {"config", "FILE", "read these names from FILE, one \"name = value\" a line", set_config},
-    {"node", "N", "number of this node, from 1 on; required", set_node},
-    {"cluster", "NAME", "nodes of another name are refused (default meridian)", set_cluster},
-    {"data", "DIR", "where this node keeps its data; made if it is not there; required", set_data},
-    {"listen-pg", "HOST:PORT", "for SQL clients (default 127.0.0.1:5433); port 0: any",
-     set_listen_pg},
-    {"socket-dir", "DIR", "also a socket DIR/.s.PGSQL.PORT, for clients on this machine",
-     set_socket_dir},
-    {"tls-cert", "FILE", "certificate of the SQL port, and those that lead to its authority",
-     set_tls_cert},
-    {"tls-key", "FILE", "its private key", set_tls_key},
-    {"tls-ca", "FILE", "SQL clients over TLS need a certificate of these authorities", set_tls_ca},
-    {"auth", "WHO",
-     "who needs a password: auto (clients of other machines, over TLS; those of this one once a "
-     "superuser has a password; the default), password (all), trust (nobody)",
-     set_auth},
-    {"audit", "ROLE",
-     "log schema changes, and each statement that needs a right on a table that ROLE has",
-     set_audit},
-    {"listen-rpc", "HOST:PORT", "for the other nodes (default 127.0.0.1:4700)", set_listen_rpc},
-    {"rpc-cert", "FILE",
-     "certificate that this node shows other nodes: then they talk by TLS alone", set_rpc_cert},
-    {"rpc-key", "FILE", "its private key", set_rpc_key},
-    {"rpc-ca", "FILE", "the cluster's own authority: who has a server certificate of it is a node",
-     set_rpc_ca},
-    {"advertise-rpc", "HOST:PORT", "where the other nodes reach this one (default: listen-rpc)",
+    {.help = "Node"},
+    {"node", "N", "Id of this node, from 1 and unique in the cluster (required).", set_node},
+    {"data", "DIR", "Directory of this node's store, created if it does not exist (required).",
+     set_data},
+    {"config", "FILE",
+     "Read settings from FILE, one \"name = value\" per line. The names are those of the flags, "
+     "and flags override the file.",
+     set_config},
+    {"drain", "TIME", "Time that open transactions get to finish after SIGTERM (default 5s).",
+     set_drain},
+
+    {.help = "Cluster"},
+    {"cluster", "NAME",
+     "Name of the cluster. Nodes with another name are refused (default meridian).", set_cluster},
+    {"peer", "N=HOST:PORT",
+     "Id and RPC address of another node; may be repeated. List all initial members to bootstrap "
+     "a cluster, or at least one member to join or rejoin.",
+     add_peer},
+    {"join", NULL,
+     "Join an existing cluster instead of bootstrapping one. The node then receives its share of "
+     "the replicas.",
+     set_join},
+    {"listen-rpc", "HOST:PORT",
+     "Address to listen on for other nodes (default 127.0.0.1:4700). Any address but loopback "
+     "requires --rpc-cert or --auth trust. Port 0 suits only a single node.",
+     set_listen_rpc},
+    {"advertise-rpc", "HOST:PORT",
+     "Address at which other nodes reach this one (default: that of --listen-rpc).",
      set_advertise_rpc},
     {"locality", "PLACE",
-     "where it stands: region=eu,zone=eu-1[,rack=r7]; a zone shares power and network",
+     "Location of this node, as region=eu,zone=eu-1[,rack=r7]. Nodes in one zone share power and "
+     "network (default: none).",
      set_locality},
-    {"capacity", "SIZE",
-     "of the replicas that it is to hold; more go to others that have room (default: any)",
-     set_capacity},
-    {"peer", "N=HOST:PORT",
-     "another node; all that found a cluster, one of them to join or to come back", add_peer},
-    {"join", NULL, "a new node of a cluster that is there: it gets its share of the replicas",
-     set_join},
-    {"time", "SOURCE",
-     "chrony[:SOCKET|:HOST:PORT], clockbound[:PAGE], page:FILE, kernel, fixed:200us, auto (the "
-     "default)",
-     set_time},
-    {"time-drift", "PPM", "worst rate error of this node's oscillator (default 50)",
-     set_time_drift},
-    {"time-fault", "FILE", "shared page that bends this node's clock; for tests", set_time_fault},
-    {"net-fault", "FILE", "what goes wrong on the way to other nodes; for tests", set_net_fault},
-    {"record-commits", "FILE",
-     "append what each commit went by, for meridian-check commits; for tests", set_record_commits},
-    {"lease", "TIME", "of leaders (default 2s); the same on every node", set_lease},
-    {"cache", "SIZE", "memory for data pages (default 256MB)", set_cache},
-    {"disk-reserve", "SIZE",
-     "kept free on the disk for a restart; with a quarter of it free besides, no more writes "
-     "(default "
-     "3/4 of the cache and 64MB)",
-     set_disk_reserve},
-    {"checkpoint", "TIME", "between checkpoints (default 30s)", set_checkpoint},
-    {"history", "TIME",
-     "how far back reads AS OF can go, where a table does not say otherwise (default 1h)",
-     set_history},
-    {"checkpoint-log", "SIZE", "log that makes an earlier one (default 128MB)", set_checkpoint_log},
-    {"log-keep", "N", "entries at the log's end that are not cut, up to 64 MiB (default 1024)",
-     set_log_keep},
-    {"log-lag", "N", "entries kept for a node that is away; then a snapshot (default 1000000)",
-     set_log_lag},
-    {"log-lag-bytes", "SIZE", "the same in bytes (default 512MB)", set_log_lag_bytes},
-    {"snapshot-rate", "SIZE", "bytes a second of a snapshot for another node (default 64MB)",
-     set_snapshot_rate},
-    {"op-timeout", "TIME", "how long an operation looks for a leader (default 10s)",
+
+    {.help = "SQL clients"},
+    {"listen-pg", "HOST:PORT",
+     "Address to listen on for SQL clients (default 127.0.0.1:5433). Port 0 picks a free port. "
+     "Any address but loopback requires --tls-cert or --auth trust.",
+     set_listen_pg},
+    {"socket-dir", "DIR", "Also listen on the Unix socket DIR/.s.PGSQL.PORT (default: none).",
+     set_socket_dir},
+    {"max-connections", "N", "Maximum number of SQL connections (default 500).",
+     set_max_connections},
+    {"statement-memory", "SIZE", "Memory budget of one statement (default 256MB).",
+     set_statement_memory},
+    {"op-timeout", "TIME",
+     "Time that an operation waits for a tablet's leader before it fails (default 10s).",
      set_op_timeout},
+
+    {.help = "Security"},
+    {"auth", "MODE",
+     "Which clients need a password: password (all), trust (none) or auto (default). With auto, "
+     "remote clients need TLS and a password, and local clients need a password once a superuser "
+     "has one.",
+     set_auth},
+    {"tls-cert", "FILE",
+     "Certificate of the SQL port in PEM format, followed by any intermediate certificates "
+     "(default: no TLS).",
+     set_tls_cert},
+    {"tls-key", "FILE", "Private key for --tls-cert.", set_tls_key},
+    {"tls-ca", "FILE",
+     "Require SQL clients that use TLS to present a certificate signed by one of these CAs "
+     "(default: not required).",
+     set_tls_ca},
+    {"rpc-cert", "FILE",
+     "Certificate that this node presents to other nodes. With it, all traffic between nodes "
+     "uses TLS (default: no TLS).",
+     set_rpc_cert},
+    {"rpc-key", "FILE", "Private key for --rpc-cert.", set_rpc_key},
+    {"rpc-ca", "FILE",
+     "Certificate of the cluster's own CA. Any holder of a server certificate signed by it is "
+     "accepted as a node.",
+     set_rpc_ca},
+    {"audit", "ROLE",
+     "Log schema changes, and every statement that needs a table privilege that ROLE holds "
+     "(default: no audit log).",
+     set_audit},
+
+    {.help = "Clock"},
+    {"time", "SOURCE",
+     "Source of the time and its error bound: chrony[:SOCKET|:HOST:PORT], clockbound[:PAGE], "
+     "page:FILE, kernel, fixed:TIME or auto (default).",
+     set_time},
+    {"time-drift", "PPM",
+     "Largest rate error of this node's oscillator, in parts per million (default 50).",
+     set_time_drift},
+
+    {.help = "Storage"},
+    {"cache", "SIZE", "Memory for cached data pages (default 256MB).", set_cache},
+    {"disk-reserve", "SIZE",
+     "Disk space kept free for a restart. Writes are refused when free space falls to 1.25 times "
+     "this size (default: 3/4 of --cache plus 64MB).",
+     set_disk_reserve},
+    {"history", "TIME",
+     "How far back AS OF SYSTEM TIME can read, for tables without a history setting of their own "
+     "(default 1h).",
+     set_history},
+    {"checkpoint", "TIME", "Interval between checkpoints (default 30s).", set_checkpoint},
+    {"checkpoint-log", "SIZE", "Checkpoint early after this much log is written (default 128MB).",
+     set_checkpoint_log},
+
+    {.help = "Replication"},
+    {"lease", "TIME", "Duration of leader leases. It must be the same on every node (default 2s).",
+     set_lease},
     {"schema-lease", "TIME",
-     "of the catalog; for all but 4s of it nodes do without its leader (default 8s)",
+     "Duration of schema leases (default 8s). Nodes keep serving for this long, less 4s, while "
+     "the catalog tablet has no leader.",
      set_schema_lease},
-    {"statement-memory", "SIZE", "of one statement (default 256MB)", set_statement_memory},
-    {"max-connections", "N", "SQL clients (default 500)", set_max_connections},
-    {"split-bytes", "SIZE", "a larger tablet becomes two (default 512MB; 0: none does)",
-     set_split_bytes},
+    {"log-keep", "N",
+     "Number of recent entries, up to 64MB, that log truncation always keeps (default 1024).",
+     set_log_keep},
+    {"log-lag", "N",
+     "Number of log entries kept for a lagging replica. Beyond that it catches up by snapshot "
+     "(default 1000000).",
+     set_log_lag},
+    {"log-lag-bytes", "SIZE", "Size of the log kept for a lagging replica (default 512MB).",
+     set_log_lag_bytes},
+    {"snapshot-rate", "SIZE",
+     "Bytes per second at which a snapshot is sent to another node (default 64MB).",
+     set_snapshot_rate},
+
+    {.help = "Tablets and placement"},
+    {"capacity", "SIZE",
+     "Total size of the replicas that this node should hold. Further replicas go to nodes with "
+     "free capacity (default: unlimited).",
+     set_capacity},
+    {"split-bytes", "SIZE",
+     "Split a tablet that is larger than this; 0 disables it (default 512MB).", set_split_bytes},
     {"split-load", "N",
-     "so does one that is asked for more keys a second, if that shares them (default 20000; 0: "
-     "none)",
+     "Split a tablet that serves more keys per second than this, if the split divides the load; "
+     "0 disables it (default 20000).",
      set_split_load},
-    {"max-tablets", "N", "when there are so many none is split by itself (default 1000)",
+    {"max-tablets", "N", "Stop splitting automatically at this number of tablets (default 1000).",
      set_max_tablets},
     {"merge-after", "TIME",
-     "neighbours that are below half of both limits together for so long become one (default "
-     "10m; 0: none)",
+     "Merge adjacent tablets that together stay below half of both split limits for this long; 0 "
+     "disables it (default 10min).",
      set_merge_after},
     {"lost-after", "TIME",
-     "a node that is away so long counts as lost, and others get its replicas (default 5m)",
+     "Treat a node as lost after it is unreachable for this long, and rebuild its replicas on "
+     "other nodes (default 5min).",
      set_lost_after},
     {"balance-after", "TIME",
-     "tablets without a policy are not balanced for so long after this node has started, or has "
-     "changed members by hand (default 30s)",
+     "Delay before tablets without a placement policy are rebalanced, after this node starts or "
+     "makes a manual membership change (default 30s).",
      set_balance_after},
-    {"drain", "TIME", "how long SIGTERM lets transactions end that clients have open (default 5s)",
-     set_drain},
-    {"log-level", "LEVEL", "error, warn, info, debug (default info)", set_log_level},
-    {"bench-groups", "N",
-     "so many idle groups more, to measure what they cost; the same on every node",
-     set_bench_groups},
+
+    {.help = "Diagnostics"},
+    {"log-level", "LEVEL",
+     "Least severe level that is logged: error, warn, info or debug (default info).",
+     set_log_level},
     {"inspect", "TOPIC",
-     "print groups, group_N or log_N from the directory of a node that does not run", set_inspect},
-    {"fault", "SPEC", "arm a fault point, as store.sync=1+; for tests", add_fault},
-    {"tablets", "N", "cut each new table and index into N tablets, up to 8; for tests",
+     "Print groups, group_N or log_N from the store of a stopped node, and exit.", set_inspect},
+    {"help", NULL, "Print this help and exit.", NULL},
+    {"help-testing", NULL, "Print the flags for tests and benchmarks, and exit.", NULL},
+    {"version", NULL, "Print the version and exit.", NULL},
+
+    {.help = OPTIONS_TESTING_HEADING},
+    {"no-sync", NULL, "Never sync to disk. A power failure then loses acknowledged commits.",
+     set_no_sync},
+    {"fault", "SPEC", "Arm a fault point, such as store.sync=1+; may be repeated.", add_fault},
+    {"time-fault", "FILE", "Distort this node's clock as the shared page in FILE specifies.",
+     set_time_fault},
+    {"net-fault", "FILE", "Cut, drop, delay or reorder messages to other nodes as FILE specifies.",
+     set_net_fault},
+    {"record-commits", "FILE",
+     "Append a trace of every commit to FILE, for meridian-check commits.", set_record_commits},
+    {"tablets", "N", "Split each new table and index into N tablets, at most 8 (default 1).",
      set_tablets},
-    {"no-sync", NULL, "never sync: a power cut loses data; for tests", set_no_sync},
-    {"help", NULL, "print this and exit", NULL},
-    {"version", NULL, "print the version and exit", NULL},
+    {"bench-groups", "N",
+     "Create N idle Paxos groups to measure their cost. It must be the same on every node "
+     "(default 0).",
+     set_bench_groups},
 };
 enum { N_DEFS = sizeof defs / sizeof defs[0] };
+
+const struct option_def *options_table(size_t *out_n)
+{
+    *out_n = N_DEFS;
+    return defs;
+}
 
 void options_init(struct options *o)
 {
@@ -546,55 +638,74 @@ void options_fini(struct options *o)
         free((char *)(uintptr_t)o->peers[i].addr); /* ours, const only for rpc */
 }
 
-/* inih calls this for every line; the first error stays. */
 struct file_state {
     struct options *o;
-    struct err *err;
-    bool failed;
+    const struct option_def *previous; /* the setting of the line before; NULL at the start */
 };
 
-static int file_line(void *arg, const char *section, const char *name, const char *value)
+static const struct option_def *find_setting(const char *name)
+{
+    for (size_t i = 0; i < N_DEFS; i++)
+        if (defs[i].set != NULL && defs[i].set != set_config && strcmp(name, defs[i].name) == 0)
+            return &defs[i];
+    return NULL;
+}
+
+/* Release 0.1.0 took quotes, a "#" comment or the next indented line as the name of the data
+ * directory. A node that has its store there must not start with an empty one elsewhere. */
+static enum status check_misnamed_store(const char *dir, struct err *err)
+{
+    struct stat info;
+
+    if (stat(dir, &info) != 0 || !S_ISDIR(info.st_mode))
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_CONFIG_FILE_ERROR,
+                  "earlier releases read this line as the data directory \"%s\", which exists",
+                  dir);
+    return err_hint(err, "If it holds this node's store, rename it to the intended name, or set "
+                         "data to its whole name in single quotes. Otherwise move it away.");
+}
+
+static enum status file_line(void *arg, const struct config_line *line, struct err *err)
 {
     struct file_state *fs = arg;
+    const struct option_def *def = find_setting(line->name);
+    const struct option_def *above = line->indented ? fs->previous : NULL;
+    enum status st = ST_OK;
 
-    (void)section; /* sections are for the reader's eye */
-    if (fs->failed)
-        return 1;
-    for (size_t i = 0; i < N_DEFS; i++)
-        if (strcmp(name, defs[i].name) == 0 && defs[i].set != NULL && defs[i].set != set_config) {
-            fs->failed = defs[i].set(fs->o, value, fs->err) != ST_OK;
-            return !fs->failed;
-        }
-    (void)err_set(fs->err, ST_REJECT, SQLSTATE_CONFIG_FILE_ERROR, "unknown name \"%s\"", name);
-    fs->failed = true;
-    return 0;
+    if (above != NULL && above->set == set_data)
+        TRY(check_misnamed_store(line->verbatim_text, err));
+    if (def == NULL && above != NULL && (above->set == add_peer || above->set == add_fault))
+        return above->set(fs->o, line->text, err); /* a further item of the list above */
+    if (def == NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_CONFIG_FILE_ERROR, "unknown name \"%s\"",
+                       line->name);
+    if (line->value == NULL && def->arg != NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_CONFIG_FILE_ERROR, "%s requires a value",
+                       def->name);
+    if (def->set == set_data && line->value != NULL &&
+        strcmp(line->value, line->verbatim_value) != 0)
+        TRY(check_misnamed_store(line->verbatim_value, err));
+    fs->previous = def;
+    st = def->set(fs->o, line->value, err);
+out:
+    return st;
 }
 
 static enum status set_config(struct options *o, const char *value, struct err *err)
 {
-    struct file_state fs = {.o = o, .err = err};
-    int line = ini_parse(value, file_line, &fs);
-    char why[256];
-
-    if (line == 0)
-        return ST_OK;
-    if (line < 0)
-        return err_set(err, ST_REJECT, SQLSTATE_CONFIG_FILE_ERROR, "cannot read \"%s\"", value);
-    if (!fs.failed)
-        return err_set(err, ST_REJECT, SQLSTATE_CONFIG_FILE_ERROR,
-                       "%s:%d: not of the form \"name = value\"", value, line);
-    (void)snprintf(why, sizeof why, "%s", err == NULL ? "" : err->msg); /* cut if longer */
-    return err_set(err, ST_REJECT, SQLSTATE_CONFIG_FILE_ERROR, "%s:%d: %s", value, line, why);
+    return config_file_read(value, file_line, &(struct file_state){.o = o}, err);
 }
 
 static void make_longopts(struct option *longopts)
 {
     for (int i = 0; i < N_DEFS; i++)
-        longopts[i] =
-            (struct option){.name = defs[i].name,
-                            .has_arg = defs[i].arg != NULL ? required_argument : no_argument,
-                            .val = 256 + i};
-    longopts[N_DEFS] = (struct option){0};
+        if (defs[i].name != NULL)
+            *longopts++ = (struct option){.name = defs[i].name,
+                                          .has_arg = defs[i].arg != NULL ? required_argument
+                                                                         : optional_argument,
+                                          .val = 256 + i};
+    *longopts = (struct option){0};
 }
 
 /* Walks the flags once: only --config if `config` is set, else all others. */
@@ -612,12 +723,14 @@ static enum options_result walk(struct options *o, int argc, char **argv, bool c
 
         if (def == NULL) {
             (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                          ch == ':' ? "flag \"%s\" wants a value" : "unknown flag \"%s\"",
+                          ch == ':' ? "flag \"%s\" requires a value" : "unknown flag \"%s\"",
                           argv[optind - 1]);
             return OPTIONS_BAD;
         }
         if (def->set == NULL)
-            return strcmp(def->name, "help") == 0 ? OPTIONS_HELP : OPTIONS_VERSION;
+            return strcmp(def->name, "version") == 0 ? OPTIONS_VERSION
+                   : strcmp(def->name, "help") == 0  ? OPTIONS_HELP
+                                                     : OPTIONS_HELP_TESTING;
         if ((def->set == set_config) == config && def->set(o, optarg, err) != ST_OK)
             return OPTIONS_BAD;
     }
@@ -629,16 +742,19 @@ static enum options_result walk(struct options *o, int argc, char **argv, bool c
     return OPTIONS_RUN;
 }
 
-/* Nobody's data shall lie open to a network because a flag was forgotten. */
+/* A port without TLS must be provably local, so that a forgotten flag exposes no data. */
 static bool is_open(const struct options *o, struct err *err)
 {
+    struct err why;
+
     if (o->inspect != NULL || o->auth == AUTH_TRUST || o->tls_cert != NULL ||
-        listen_is_local_name(o->listen_pg))
+        listen_check_local(o->listen_pg, &why) == ST_OK)
         return false;
     (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                  "--listen-pg %s lets in other machines: that needs --tls-cert and --tls-key, and "
-                  "roles with passwords",
+                  "--listen-pg %s may let in other machines: that needs --tls-cert and --tls-key, "
+                  "and roles with passwords",
                   o->listen_pg);
+    (void)err_detail(err, "%s", why.msg);
     (void)err_hint(err, "\"meridian cert HOST\" makes certificates; the first password is set from "
                         "this machine: ALTER ROLE postgres PASSWORD '...'. In a closed network: "
                         "--auth trust");
@@ -648,13 +764,16 @@ static bool is_open(const struct options *o, struct err *err)
 /* Whoever reaches that port in the clear can read and write all data. */
 static bool is_open_to_nodes(const struct options *o, struct err *err)
 {
+    struct err why;
+
     if (o->inspect != NULL || o->auth == AUTH_TRUST || o->rpc_cert != NULL ||
-        listen_is_local_name(o->listen_rpc))
+        listen_check_local(o->listen_rpc, &why) == ST_OK)
         return false;
     (void)err_set(
         err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-        "--listen-rpc %s lets in other machines: that needs --rpc-cert, --rpc-key and --rpc-ca",
+        "--listen-rpc %s may let in other machines: that needs --rpc-cert, --rpc-key and --rpc-ca",
         o->listen_rpc);
+    (void)err_detail(err, "%s", why.msg);
     (void)err_hint(err, "\"meridian cert HOST\" makes server.crt, server.key and ca.crt; all nodes "
                         "need the same ca.crt. In a closed network: --auth trust");
     return true;
@@ -709,21 +828,4 @@ const char *options_rpc_addr(const struct options *o)
         if (strncmp(o->listen_rpc, any[i], strlen(any[i])) == 0)
             return NULL;
     return o->listen_rpc;
-}
-
-void options_help(FILE *to)
-{
-    (void)fprintf(to, "usage: meridiand --node N --data DIR [--peer N=HOST:PORT ...] [flags]\n\n"
-                      "One node of a Meridian cluster: SQL for PostgreSQL clients.\n\n");
-    for (size_t i = 0; i < N_DEFS; i++) {
-        char flag[64];
-
-        (void)snprintf(flag, sizeof flag, "--%s %s", defs[i].name,
-                       defs[i].arg == NULL ? "" : defs[i].arg);
-        (void)fprintf(to, "  %-26s %s\n", flag, defs[i].help);
-    }
-    (void)fprintf(to,
-                  "\nOther nodes dial the address of --listen-rpc, so its port cannot be 0 in a "
-                  "cluster of several.\nExit codes: 0 stopped by SIGTERM or SIGINT, 64 bad flags, "
-                  "70 cannot go on (the log says why).\n");
 }

@@ -75,13 +75,20 @@ struct options {
     bool join;
 };
 
-enum options_result { OPTIONS_RUN, OPTIONS_HELP, OPTIONS_VERSION, OPTIONS_BAD };
+enum options_result {
+    OPTIONS_RUN,
+    OPTIONS_HELP,
+    OPTIONS_HELP_TESTING,
+    OPTIONS_VERSION,
+    OPTIONS_BAD
+};
 
 void options_init(struct options *o);
 void options_fini(struct options *o);
 /* OPTIONS_BAD: err says which flag or which line of the file, and why. */
 enum options_result options_parse(struct options *o, int argc, char **argv, struct err *err);
 void options_help(FILE *to);
+void options_help_testing(FILE *to);
 /* Where other nodes reach this one; NULL: it does not say, since it listens on every address there is. */
 const char *options_rpc_addr(const struct options *o);
 
