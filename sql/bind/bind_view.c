@@ -79,7 +79,10 @@ static void spell_out_merged(struct binder *b, const struct query *q, size_t at,
     if (n_same == 1 || io->expr->column.n_names > 1)
         return;
     put_merged(&text, q->targets[at], b->mem);
-    if (sql_parse_expr(arena_copy(b->mem, buf_bytes(&text)), b->mem, &io->expr, NULL) == ST_OK)
+    buf_put_u8(&text, 0);
+    /* The casts name user-defined types by id. */
+    if (sql_parse_kept_expr(arena_strdup(b->mem, (const char *)text.ptr), b->mem, &io->expr,
+                            NULL) == ST_OK)
         io->alias = q->names[at];
     buf_fini(&text);
 }

@@ -6,6 +6,7 @@
 
 #include "sql/catalog/function.h"
 #include "sql/parse/deparse.h"
+#include "sql/types/utf8.h"
 
 enum { PARTS_MAX = 3, NUMBER_LENGTH_MAX = 10 };
 
@@ -174,7 +175,7 @@ static void skip_blanks(struct bytes *in)
         in->ptr++, in->len--;
 }
 
-/* One name, folded to lower case unless it is quoted; NULL if there is none. */
+/* One name, folded to lower case unless it is quoted, and cut as the lexer does; NULL if there is none. */
 static const char *take_name(struct bytes *in, struct arena *mem)
 {
     char *name = arena_alloc(mem, in->len + 1);
@@ -195,7 +196,7 @@ static const char *take_name(struct bytes *in, struct arena *mem)
     }
     if (n == 0 || (quoted && at == in->len))
         return NULL;
-    name[n] = 0;
+    name[utf8_clip(bytes_of(name, n), CATALOG_NAME_MAX)] = 0;
     at += quoted;
     *in = bytes_of(in->ptr + at, in->len - at);
     skip_blanks(in);
@@ -223,6 +224,9 @@ enum status names_split(struct bytes text, struct arena *mem, struct qual_name *
                        "improper relation name (too many dotted names)");
     if (text.len > 0)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_NAME, "invalid name syntax");
+    if (n > 1 && schema_is_internal(parts[n - 2]))
+        return err_set(err, ST_REJECT, SQLSTATE_RESERVED_NAME,
+                       "qualifier \"%s\" is reserved for internal use", parts[n - 2]);
     *out = (struct qual_name){.name = parts[n - 1],
                               .schema = n > 1 ? parts[n - 2] : NULL,
                               .catalog = n > 2 ? parts[0] : NULL};

@@ -10,10 +10,9 @@
 
 #include "sql/catalog/catalog.h"
 #include "sql/parse/ast.h"
+#include "sql/parse/internal_names.h"
 
-/* Where a kept text names an object by its id, it stands in this schema: "105:1,3" is object 105, of which columns 1 and 3 can be
- * seen. */
-#define NAMES_BY_ID "meridian.id"
+/* The name under which stored SQL refers to a relation and these columns of it. */
 struct qual_name names_by_id(const struct object *o, const uint32_t *columns, size_t n,
                              struct arena *mem);
 /* Can a column be seen through such a name? True for all through any other. */
@@ -86,9 +85,7 @@ const char *names_show_types(const struct catalog *c, const struct search_path *
                              const char *text, struct arena *mem);
 /* The same for an error on its way out. */
 void names_show_error(const struct catalog *c, const struct search_path *path, struct err *err);
-/* In a kept text a function of the users' stands in this schema, behind which comes its id: "meridian.function.105".f(x). Its name is
- * only what a column of the result is called. names_show_types() puts the names of today there, too. */
-#define NAMES_FUNCTION "meridian.function."
+/* Writes the qualifier of a user-defined function in stored SQL (NAMES_FUNCTION). */
 void names_put_function(struct buf *out, uint32_t id); /* up to the last dot */
 /* The id of the next function that the text mentions, behind which *io_text goes on; 0: there is no more. The text may be NULL. */
 uint32_t names_next_function(const char **io_text);

@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "lemon/parse.h"
+#include "sql/parse/internal_names.h"
 #include "sql/parse/keyword.h"
 #include "sql/types/utf8.h"
 
@@ -154,7 +155,9 @@ static const char *clip(struct lexer *lx, const char *name)
 {
     struct bytes all = bytes_str(name);
 
-    return all.len <= IDENT_MAX ? name : arena_strndup(lx->mem, name, utf8_clip(all, IDENT_MAX));
+    if (all.len <= IDENT_MAX || lx->stored)
+        return name;
+    return arena_strndup(lx->mem, name, utf8_clip(all, IDENT_MAX));
 }
 
 /* What stands between double quotes, however long. */
@@ -683,6 +686,19 @@ static enum status lex_plain(struct lexer *lx, struct token *out, struct err *er
     return ST_OK;
 }
 
+/* Refuses an internal schema as a qualifier. Every name in every statement passes through here. */
+static enum status check_qualifier(struct lexer *lx, const struct token *t, struct err *err)
+{
+    if (lx->internal != NULL && t->kind == TK_DOT) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_RESERVED_NAME,
+                      "qualifier \"%s\" is reserved for internal use", lx->internal);
+        (void)err_hint(err, "Refer to the object by its name.");
+        return err_position(err, t->pos);
+    }
+    lx->internal = t->kind == TK_ID && !lx->stored && schema_is_internal(t->str) ? t->str : NULL;
+    return ST_OK;
+}
+
 static enum status lex_one(struct lexer *lx, struct token *out, struct err *err)
 {
     enum status st = ST_OK;
@@ -691,6 +707,7 @@ static enum status lex_one(struct lexer *lx, struct token *out, struct err *err)
     *out = (struct token){.str = "", .pos = position_of(lx, lx->at), .begin = (uint32_t)lx->at};
     if (lx->at < lx->text.len)
         TRY(lex_plain(lx, out, err));
+    TRY(check_qualifier(lx, out, err));
     lx->after_dot = out->kind == TK_DOT;
     out->end = (uint32_t)lx->at;
 out:

@@ -36,6 +36,9 @@ struct lexer {
     size_t counted;    /* bytes whose characters `chars` counts */
     int chars;
     bool after_dot; /* what follows a dot is a name, whatever word it is */
+    /* The text comes from the catalog: it may use internal names, and quoted names are not cut. */
+    bool stored;
+    const char *internal; /* the previous token, if it is the name of an internal schema */
     bool has_ahead;
     struct token ahead; /* one token read too far */
 };
@@ -44,7 +47,8 @@ struct lexer {
 void lex_init(struct lexer *lx, struct bytes text, struct arena *mem);
 /* 22021 for text that is not UTF-8, 54000 for text that is too long. */
 enum status lex_check(struct bytes text, struct err *err) MRD_CHECKED;
-/* 42601 for what is not a token: unterminated strings and comments, 12abc ... */
+/* 42601 for what is not a token: unterminated strings and comments, 12abc ...
+ * 42939 for a name that is qualified by an internal schema, unless the text is stored. */
 enum status lex_next(struct lexer *lx, struct token *out, struct err *err) MRD_CHECKED;
 /* Behind an opening parenthesis: all up to the one that closes it, as it stands, is one token of this kind. 42601 if none does. */
 enum status lex_enclosed(struct lexer *lx, int kind, struct token *out,

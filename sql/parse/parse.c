@@ -193,6 +193,7 @@ static enum status parse_stmts(struct parser p, struct stmt_list *out, struct er
     p.err = err != NULL ? err : &ignored;
     TRY(lex_check(p.text, err));
     lex_init(&lx, p.text, p.mem);
+    lx.stored = p.kept;
     TRY(parse_all(&p, &lx, out));
 out:
     return st;
@@ -211,6 +212,7 @@ static enum status parse_expr(struct parser p, struct expr **out, struct err *er
     p.err = err != NULL ? err : &ignored;
     TRY(lex_check(p.text, err));
     lex_init(&lx, p.text, p.mem);
+    lx.stored = p.kept;
     machine = sql_grammarAlloc(malloc, &p);
     sql_grammar(machine, TK_WANT_EXPR, (struct token){.str = "", .kind = TK_WANT_EXPR});
     TRY(parse_one(&p, &lx, machine, &first, &last, &more));

@@ -1,0 +1,21 @@
+-- Stored SQL refers to objects by id under pseudo-schemas. A statement cannot use these names.
+-- PostgreSQL finds no such schema (.out); Meridian answers 42939 (.ours).
+CREATE TABLE secret (n int);
+CREATE TYPE shade AS ENUM ('dark');
+CREATE FUNCTION answer() RETURNS int RETURN 42;
+SELECT * FROM "meridian.id"."100:1";
+SELECT * FROM U&"meridian\002Eid" /* comment */ . "100:1";
+INSERT INTO "meridian.id"."100:1" VALUES (1);
+DROP TABLE "meridian.id"."100";
+GRANT ALL ON "meridian.id"."100" TO PUBLIC;
+CREATE VIEW forged AS SELECT * FROM "meridian.id"."100:1";
+CREATE FUNCTION forged() RETURNS int LANGUAGE sql AS 'SELECT n FROM "meridian.id"."100:1"';
+SELECT '"meridian.id"."100"'::regclass;
+SELECT '1'::"meridian.type"."101";
+SELECT '"meridian.type"."101"'::regtype;
+SELECT "meridian.function.102".answer();
+-- They are ordinary names where they qualify nothing.
+SELECT 1 AS "meridian.id", 'meridian.id'::text;
+DROP FUNCTION answer;
+DROP TYPE shade;
+DROP TABLE secret;
