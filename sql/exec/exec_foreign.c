@@ -138,8 +138,8 @@ out:
     return st;
 }
 
-static enum status note_child(struct foreign *f, const struct link *l, const struct datum *fresh,
-                              struct err *err)
+enum status note_child(struct foreign *f, const struct link *l, const struct datum *fresh,
+                       struct err *err)
 {
     size_t n = l->foreign->n, nulls = count_nulls(fresh, l->columns, n);
     struct event e = {.link = l, .kind = EVENT_CHILD, .mixed = nulls > 0};

@@ -400,6 +400,10 @@ static enum status change_child(struct foreign *f, const struct event *e, enum f
     TRY(rules_complete(&rules, fresh, err));
     TRY(rules_check(&rules, fresh, err));
     TRY(write_update(&w, old, fresh, err));
+    /* The child's type may round the new key back to the old one. foreign_note() checks only keys
+     * that change. */
+    if (action == FK_CASCADE && !columns_differ(old, fresh, e->link->columns, e->link->n))
+        TRY(note_child(f, e->link, fresh, err));
     TRY(foreign_note(f, t, old, fresh, err));
 out:
     return st;

@@ -74,6 +74,9 @@ enum status parent_key(struct foreign *f, const struct link *l, const struct dat
 void shown_key(char *out, size_t size, const struct func_env *env, const struct table *t,
                const uint16_t *columns, const struct datum *values, size_t n);
 
+/* Queues the check that the child row `fresh` has a parent. */
+enum status note_child(struct foreign *f, const struct link *l, const struct datum *fresh,
+                       struct err *err) MRD_CHECKED;
 bool columns_differ(const struct datum *a, const struct datum *b, const uint16_t *columns,
                     size_t n);
 
