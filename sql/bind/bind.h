@@ -43,6 +43,9 @@ struct with_query {
 struct row_value {
     uint16_t column;
     struct bx *value;
+    /* Of an index expression that only partial indexes use: those indexes (bit i: index i). It is
+     * evaluated only for rows that one of them takes. 0: it is evaluated for every row. */
+    uint64_t guards;
 };
 
 /* One relation of a FROM clause. */

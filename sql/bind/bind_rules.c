@@ -157,6 +157,32 @@ out:
     return st;
 }
 
+/* Returns row_value.guards for a computed column. */
+static uint64_t guards_of(const struct table *t, uint16_t column)
+{
+    uint64_t guards = 0;
+
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        const struct index *ix = &t->indexes[i];
+
+        if (ix->partial ? ix->where == column : index_has_part(ix, column))
+            return 0;
+        if (index_has_part(ix, column))
+            guards |= UINT64_C(1) << i;
+    }
+    return guards;
+}
+
+/* Predicates come before the expressions that they guard. */
+static int unguarded_first(const void *a, const void *b)
+{
+    const struct row_value *x = a, *y = b;
+
+    if ((x->guards != 0) != (y->guards != 0))
+        return x->guards != 0 ? 1 : -1;
+    return x->column - y->column;
+}
+
 enum status bind_computed(const struct bind_options *opts, const struct table *t, unsigned slot,
                           struct row_value **out, size_t *out_n, struct err *err)
 {
@@ -179,8 +205,10 @@ enum status bind_computed(const struct bind_options *opts, const struct table *t
             TRY(coerce_typmod(&r.b, values[n].value, t->columns[i].type, t->columns[i].typmod,
                               CAST_ASSIGNMENT, &values[n].value, err));
         TRY(settle_unknown(&r.b, values[n].value, &values[n].value, err));
+        values[n].guards = guards_of(t, i);
         values[n++].column = i;
     }
+    qsort(values, n, sizeof *values, unguarded_first);
     *out = values;
     *out_n = n;
 out:
@@ -368,7 +396,7 @@ enum status bind_rules(const struct bind_options *opts, const struct table *t,
         if (c->generated_sql == NULL)
             continue;
         if (rules.generated == NULL)
-            rules.generated = arena_alloc(opts->mem, t->n_columns * sizeof *rules.generated);
+            rules.generated = arena_zalloc(opts->mem, t->n_columns * sizeof *rules.generated);
         TRY(sql_parse_kept_expr(c->generated_sql, opts->mem, &e, err));
         rules.generated[rules.n_generated].column = i;
         TRY(bind_generated(opts, t, c, e, &rules.generated[rules.n_generated++].value, err));

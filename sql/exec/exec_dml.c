@@ -227,7 +227,10 @@ static enum status evaluate_row(struct node *n, struct bx *const *values, struct
 static enum status complete_row(struct node *n, struct datum *row, struct err *err)
 {
     struct rules_env rules = rules_of(n);
-    enum status st = rules_complete(&rules, row, err);
+    enum status st =
+        dml_of(n)->conflict == CONFLICT_NONE
+            ? rules_complete(&rules, row, err)
+            : rules_complete_proposed(&rules, dml_of(n)->arbiters, row, &n->dml.incomplete, err);
 
     return st == ST_OK ? check_row(n, row, err) : st;
 }
@@ -384,6 +387,14 @@ static enum status lock_rows_first(struct node *n, struct datum *const *rows, si
     return write_lock_rows_first(&w, rows, n_rows, dml_of(n)->arbiters, mem, err);
 }
 
+/* The proposed row is not discarded: raises the error of an index expression that was put off. */
+static enum status require_complete(struct node *n, struct datum *row, struct err *err)
+{
+    struct rules_env rules = rules_of(n);
+
+    return n->dml.incomplete ? rules_compute(&rules, row, err) : ST_OK;
+}
+
 /* *out_done: a row was inserted or updated. */
 enum status dml_insert_row(struct node *n, bool *out_done, struct err *err)
 {
@@ -395,6 +406,7 @@ enum status dml_insert_row(struct node *n, bool *out_done, struct err *err)
 
     *out_done = true;
     if (is_blind(n)) {
+        TRY(require_complete(n, row, err));
         TRY(write_insert(&w, row, err));
         TRY(check_views(n, row, err));
         return note_foreign(n, NULL, row, err);
@@ -403,6 +415,8 @@ enum status dml_insert_row(struct node *n, bool *out_done, struct err *err)
         TRY(lock_rows_first(n, &row, 1, n->row_mem, err));
     TRY(write_find_conflict(&w, row, d->arbiters, d->conflict == CONFLICT_UPDATE, &conflict, err));
     TRY(check_arbiters(d, &conflict, err));
+    if (conflict.index == NULL || !is_arbiter(d, conflict.index))
+        TRY(require_complete(n, row, err));
     if (conflict.index == NULL) {
         TRY(write_insert(&w, row, err));
         TRY(note_foreign(n, NULL, row, err));

@@ -165,6 +165,7 @@ struct node {
             struct row_buffer merged;  /* MERGE: what becomes of the rows */
             struct row_map touched;    /* primary keys of rows that this command has met */
             struct proposed *proposed; /* of many rows; NULL until wanted */
+            bool incomplete; /* ON CONFLICT: an index expression has failed for a proposed row */
         } dml;
     };
 };

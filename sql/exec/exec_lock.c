@@ -112,7 +112,7 @@ enum status lock_show(struct node *n, const struct rte *r, const struct mvcc_ite
     TRY(row_decode(r->table, &r->table->indexes[0], item->key, item->value, all, slots, n->row_mem,
                    err));
     for (size_t i = 0; i < r->n_computed; i++)
-        TRY(rules_value(r->computed[i].value, &ev, &slots[r->computed[i].column], err));
+        TRY(rules_value(r->table, &r->computed[i], &ev, slots, err));
 out:
     return st;
 }

@@ -71,15 +71,28 @@ enum status rule_holds(const struct rules_env *e, const struct bx *cond, const s
     return st;
 }
 
-enum status rules_value(const struct bx *value, const struct eval *ev, struct datum *out,
-                        struct err *err)
+static bool is_needed(const struct table *t, const struct row_value *v, const struct datum *row)
+{
+    for (uint64_t rest = v->guards; rest != 0; rest &= rest - 1) {
+        if (index_takes(&t->indexes[__builtin_ctzll(rest)], row))
+            return true;
+    }
+    return v->guards == 0;
+}
+
+enum status rules_value(const struct table *t, const struct row_value *v, const struct eval *ev,
+                        struct datum *row, struct err *err)
 {
     struct func_env env = *ev->env;
     struct eval plain = *ev;
 
+    if (!is_needed(t, v, row)) {
+        row[v->column] = datum_null(v->value->type);
+        return ST_OK;
+    }
     env.style = NULL;
     plain.env = &env;
-    return bx_eval_typed(value, &plain, out, err);
+    return bx_eval_typed(v->value, &plain, &row[v->column], err);
 }
 
 static enum status fill_in(const struct rules_env *e, const struct row_value *values, size_t n,
@@ -89,7 +102,7 @@ static enum status fill_in(const struct rules_env *e, const struct row_value *va
     struct eval ev = {.frame = &frame, .env = e->env, .mem = e->mem};
 
     for (size_t i = 0; i < n; i++) {
-        enum status st = rules_value(values[i].value, &ev, &row[values[i].column], err);
+        enum status st = rules_value(e->table, &values[i], &ev, row, err);
 
         if (st != ST_OK)
             return st;
@@ -123,6 +136,41 @@ enum status rules_complete(const struct rules_env *e, struct datum *row, struct 
     enum status st = fill_in(e, e->rules->generated, e->rules->n_generated, row, err);
 
     return st == ST_OK && e->rules->n_computed > 0 ? compute_new(e, row, err) : st;
+}
+
+/* Would NULL in this column make the row conflict with others in one of the arbiters? */
+static bool null_may_conflict(const struct table *t, uint16_t column, uint64_t arbiters)
+{
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        const struct index *ix = &t->indexes[i];
+
+        if ((arbiters == 0 || (arbiters >> i & 1) != 0) && ix->nulls_same &&
+            index_has_part(ix, column))
+            return true;
+    }
+    return false;
+}
+
+enum status rules_complete_proposed(const struct rules_env *e, uint64_t arbiters, struct datum *row,
+                                    bool *io_incomplete, struct err *err)
+{
+    enum status st = fill_in(e, e->rules->generated, e->rules->n_generated, row, err);
+
+    for (size_t i = 0; st == ST_OK && i < e->rules->n_computed; i++) {
+        const struct row_value *v = &e->rules->computed[i];
+        struct err why;
+
+        st = fill_in(e, v, 1, row, &why);
+        if (st == ST_REJECT && !null_may_conflict(e->table, v->column, arbiters) &&
+            strcmp(why.sqlstate, SQLSTATE_QUERY_CANCELED) != 0) {
+            row[v->column] = datum_null(v->value->type);
+            *io_incomplete = true;
+            st = ST_OK;
+        } else if (st != ST_OK && err != NULL) {
+            *err = why;
+        }
+    }
+    return st;
 }
 
 static enum status check_not_null(const struct rules_env *e, const struct datum *row,

@@ -19,16 +19,22 @@ struct rules_env {
 /* A condition over the row alone. */
 enum status rule_holds(const struct rules_env *e, const struct bx *cond, const struct datum *row,
                        bool *out, struct err *err) MRD_CHECKED;
-/* The value of a computed or generated column. Floats and bytea become text in the default style, whatever the session has set: all
- * writers must find the same entries of an index. */
-enum status rules_value(const struct bx *value, const struct eval *ev, struct datum *out,
-                        struct err *err) MRD_CHECKED;
+/* Stores the value of a computed or generated column in `row`, which `ev` reads; NULL if no partial
+ * index that guards it takes the row. Floats and bytea become text in the default style, whatever
+ * the session has set: all writers must find the same entries of an index. */
+enum status rules_value(const struct table *t, const struct row_value *v, const struct eval *ev,
+                        struct datum *row, struct err *err) MRD_CHECKED;
 /* What indexes are over that is no column. */
 enum status rules_compute(const struct rules_env *e, struct datum *row,
                           struct err *err) MRD_CHECKED;
 /* Fills in what is generated from the other columns, and what indexes want. */
 enum status rules_complete(const struct rules_env *e, struct datum *row,
                            struct err *err) MRD_CHECKED;
+/* The same for a row that ON CONFLICT may discard. An index expression that fails yields NULL and
+ * sets *io_incomplete: the caller must then call rules_compute() before it inserts the row.
+ * arbiters: bit i is index i; 0 means all. */
+enum status rules_complete_proposed(const struct rules_env *e, uint64_t arbiters, struct datum *row,
+                                    bool *io_incomplete, struct err *err) MRD_CHECKED;
 /* Columns of domains alone. */
 enum status rules_check_domains(const struct rules_env *e, const struct datum *row,
                                 struct err *err) MRD_CHECKED;

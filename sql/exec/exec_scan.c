@@ -470,7 +470,7 @@ static enum status compute(struct node *n, struct datum *slots, struct err *err)
         enum status st = ST_OK;
 
         if (r->want[column])
-            st = rules_value(r->computed[i].value, &ev, &slots[column], err);
+            st = rules_value(r->table, &r->computed[i], &ev, slots, err);
         if (st != ST_OK)
             return st;
     }

@@ -114,8 +114,8 @@ static struct rte *moved_rte(struct move *m, const struct rte *r, size_t n_befor
     out->calls = moved_list(m, r->calls, r->n_calls);
     out->computed = arena_alloc(m->p->mem, (r->n_computed + 1) * sizeof *out->computed);
     for (size_t i = 0; i < r->n_computed; i++)
-        out->computed[i] =
-            (struct row_value){r->computed[i].column, moved(m, r->computed[i].value)};
+        out->computed[i] = (struct row_value){r->computed[i].column, moved(m, r->computed[i].value),
+                                              r->computed[i].guards};
     return out;
 }
 
