@@ -198,7 +198,7 @@ enum status job_wait(struct jobs *j, uint64_t id, const struct job_wait *how, st
             break;
         if (jobs_stopping(j))
             st = stopped(id, err);
-        else if (is_set(how->leave))
+        else if (is_set(how->leave) || (how->only_watches && why_over(how) != NULL))
             st = err_set(err, ST_REJECT, SQLSTATE_QUERY_CANCELED,
                          "nobody waits for job %llu any more; it goes on", (unsigned long long)id);
         else if ((over = why_over(how)) != NULL)

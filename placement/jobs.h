@@ -132,6 +132,7 @@ struct job_wait {
         *cancel; /* set by another thread: the job is cancelled, and the wait ends with 57014 */
     const bool *leave;        /* set before *cancel: the wait ends, the job goes on; may be NULL */
     int64_t deadline_mono_ns; /* so it is when this time has come; 0: never */
+    bool only_watches;        /* cancel and deadline end the wait, and the job goes on */
     void (*progress)(void *arg, const struct job *job); /* now and then; may be NULL */
     void *arg;
 };

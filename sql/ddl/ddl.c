@@ -464,23 +464,18 @@ static enum status restart_identity(struct change *c, uint32_t table, struct err
 static enum status truncate(struct change *c, const struct table *t, struct err *err)
 {
     struct table *copy = table_copy(c, t, 0);
-    struct index *indexes = arena_alloc(c->mem, t->n_indexes * sizeof *indexes);
+    struct index *indexes = (struct index *)(uintptr_t)copy->indexes; /* our own copy */
     uint32_t id;
     enum status st = ST_OK;
 
     TRY(ddl_check_unused(c, t, "TRUNCATE", err));
-    memcpy(indexes, t->indexes, t->n_indexes * sizeof *indexes);
-    for (size_t k = 0; k < t->n_indexes; k++) {
-        if (indexes[k].state != INDEX_PUBLIC)
-            return err_set(err, ST_REJECT, SQLSTATE_OBJECT_IN_USE,
-                           "index \"%s\" of table \"%s\" is being made", indexes[k].name, t->name);
-        TRY(ddl_forget(c, t, indexes[k].id, err));
-    }
-    c->truncates = true;
-    TRY(ddl_take_index_ids(c, copy, t->n_indexes, &id, err));
+    TRY(ddl_absorb_builds(c, copy, err));
     for (size_t k = 0; k < t->n_indexes; k++)
+        TRY(ddl_forget(c, t, t->indexes[k].id, err));
+    c->truncates = true;
+    TRY(ddl_take_index_ids(c, copy, copy->n_indexes, &id, err));
+    for (size_t k = 0; k < copy->n_indexes; k++)
         indexes[k].id = id++;
-    copy->indexes = indexes;
     TRY(put_table(c, copy, err));
 out:
     return st;

@@ -26,12 +26,16 @@ struct ddl_rows {
     struct spill *more; /* those behind them, which did not fit in memory; or NULL */
 };
 
+struct pending_builds;
+
 struct ddl_env {
     struct txn_space *space;
     struct catalog_cache *cache;
     uint32_t database;                 /* whose objects there are; 0, of jobs: those of all */
     struct sequence_blocks *sequences; /* NULL for jobs */
-    struct jobs *jobs;                 /* NULL: no index can be made on a table that is there */
+    /* The session's, used only together with `txn`. */
+    struct pending_builds *pending_builds;
+    struct jobs *jobs; /* NULL: no index can be made on a table that is there */
     const struct func_env *env;
     size_t memory;       /* budget */
     int64_t history_ns;  /* how long dropped rows may still be read AS OF */

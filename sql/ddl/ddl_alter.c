@@ -539,12 +539,8 @@ static enum status ask_rows(struct alter *a, struct err *err)
 {
     enum status st = ST_OK;
 
-    for (size_t i = 0; a->rewrite && i < a->b.t->n_indexes; i++) {
-        if (a->b.t->indexes[i].state != INDEX_PUBLIC && a->b.t->indexes[i].n_parts > 0)
-            return err_set(err, ST_REJECT, SQLSTATE_OBJECT_IN_USE,
-                           "index \"%s\" of table \"%s\" is being made", a->b.t->indexes[i].name,
-                           a->b.t->name);
-    }
+    if (a->rewrite)
+        TRY(ddl_absorb_builds(a->b.c, a->b.t, err));
     if (a->rewrite)
         TRY(ddl_check_family(a->b.c, a->old, err));
     if (a->rewrite)

@@ -200,7 +200,7 @@ static enum status change_add(struct change *c, const void *arg, struct err *err
         ix->state = INDEX_PUBLIC;
     TRY(put_table(c, copy, err));
     if (!filled)
-        TRY(ddl_create_build(c, copy, ix, 0, err));
+        TRY(ddl_start_build(c, copy, ix, 0, err));
 out:
     return st;
 }
@@ -226,19 +226,30 @@ static void tell_progress(void *arg, const struct job *job)
                job->waits_for);
 }
 
-enum status ddl_wait(const struct ddl_env *env, uint64_t job, struct err *err)
+static enum status wait_for_job(const struct ddl_env *env, uint64_t job, struct job_wait how,
+                                struct err *err)
 {
     struct waiting w = {env, mono_now() + NOTICE_FIRST_S * (int64_t)NS_PER_S};
-    struct job_wait how = {.cancel = env->cancel,
-                           .leave = env->leave,
-                           .deadline_mono_ns = env->deadline_mono_ns,
-                           .progress = tell_progress,
-                           .arg = &w};
 
-    if (job == 0 || env->txn != NULL) /* nobody sees it before the block is committed */
-        return ST_OK;
+    how.cancel = env->cancel;
+    how.leave = env->leave;
+    how.deadline_mono_ns = env->deadline_mono_ns;
+    how.progress = tell_progress;
+    how.arg = &w;
     jobs_kick(env->jobs);
     return job_wait(env->jobs, job, &how, err);
+}
+
+enum status ddl_wait(const struct ddl_env *env, uint64_t job, struct err *err)
+{
+    if (job == 0 || env->txn != NULL) /* nobody sees it before the block is committed */
+        return ST_OK;
+    return wait_for_job(env, job, (struct job_wait){0}, err);
+}
+
+enum status ddl_watch(const struct ddl_env *env, uint64_t job, struct err *err)
+{
+    return wait_for_job(env, job, (struct job_wait){.only_watches = true}, err);
 }
 
 enum status ddl_create_index(const struct ddl_env *env, const struct create_index_stmt *s,

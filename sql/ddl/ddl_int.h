@@ -501,6 +501,16 @@ enum status ddl_create_table(struct change *c, const void *stmt, struct err *err
 /* ddl_build.c: the job that fills an index and makes it public, or takes it out again. replaced_id: the index that goes then; 0: none. */
 enum status ddl_create_build(struct change *c, const struct table *t, const struct index *ix,
                              uint32_t replaced_id, struct err *err) MRD_CHECKED;
+/* Waits for a job like ddl_wait(), but a cancel or timeout leaves the job running. */
+enum status ddl_watch(const struct ddl_env *env, uint64_t job, struct err *err) MRD_CHECKED;
+/* ddl_pending.c: creates that job, or in a transaction block leaves it to COMMIT. */
+enum status ddl_start_build(struct change *c, const struct table *t, const struct index *ix,
+                            uint32_t replaced_id, struct err *err) MRD_CHECKED;
+/* Is the index public, or created earlier in this transaction block? */
+bool ddl_index_counts(const struct change *c, const struct table *t, const struct index *ix);
+/* For a change that writes all indexes of a table anew: completes the block's pending builds in
+ * the copy. 55006 if another session is building an index. */
+enum status ddl_absorb_builds(struct change *c, struct table *copy, struct err *err) MRD_CHECKED;
 /* One slice of a job that fills a write-only index, or the table_rewrite whose first_index this is; and whether none is left. */
 enum status ddl_fill_slice(const struct ddl_env *env, struct job_slice *s, uint32_t table_id,
                            uint32_t index_id, struct err *err) MRD_CHECKED;

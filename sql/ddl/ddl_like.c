@@ -151,7 +151,8 @@ static enum status copy_index(struct building *b, const struct table *from, cons
     struct index *to;
 
     /* Rows without a key go by a hidden column. */
-    if (ix->state != INDEX_PUBLIC || (ix->primary && from->columns[ix->parts[0].column].hidden))
+    if (!ddl_index_counts(b->c, from, ix) ||
+        (ix->primary && from->columns[ix->parts[0].column].hidden))
         return ST_OK;
     if ((primary || ix->declared_primary) && (b->has_pk || table_primary_key(b->t) != NULL))
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_TABLE_DEFINITION,
@@ -165,6 +166,7 @@ static enum status copy_index(struct building *b, const struct table *from, cons
         included[i] = place_of(b, from, ix->included[i]);
     to = primary ? &b->indexes[0] : &b->indexes[b->t->n_indexes];
     *to = *ix;
+    to->state = INDEX_PUBLIC;
     to->primary = primary;
     to->declared_primary = ix->declared_primary && !primary;
     to->parts = parts;

@@ -84,7 +84,7 @@ static enum status add_twin(struct change *c, uint32_t table_id, uint32_t index_
         TRY(ddl_replace_index(c, copy, old->id, twin->id, err));
     TRY(put_table(c, copy, err));
     if (!filled)
-        TRY(ddl_create_build(c, copy, twin, old->id, err));
+        TRY(ddl_start_build(c, copy, twin, old->id, err));
 out:
     return st;
 }

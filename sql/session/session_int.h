@@ -8,6 +8,7 @@
 #include "sql/catalog/change.h"
 #include "sql/catalog/sequence.h"
 #include "sql/ddl/ddl.h"
+#include "sql/ddl/ddl_pending.h"
 #include "sql/exec/exec_buffer.h"
 #include "sql/exec/exec_foreign.h"
 #include "sql/exec/exec_moved.h"
@@ -185,6 +186,7 @@ struct session {
     uint64_t row_seq;
     struct func_env env;
     struct session_sequences *sequences;
+    struct pending_builds pending_builds; /* of txn */
     struct session_locks *locks;
 
     /* Temporary objects and their rows; NULL: there never was one. */
@@ -472,7 +474,7 @@ void session_forget_savepoints(struct session *s);
 enum status session_txn_number(void *session, bool assign, int64_t *out,
                                struct err *err) MRD_CHECKED;
 void session_open_sequences(struct session *s);
-void session_forget_sequences(struct session *s); /* what currval() and lastval() tell */
+void session_forget_sequences(struct session *s);      /* what currval() and lastval() tell */
 void session_close_sequences(struct session *s);
 
 /* session_lock.c: advisory locks */

@@ -245,6 +245,7 @@ static void forget_txn(struct session *s)
     deferred_forget(&s->deferred);
     moved_forget(&s->moved);
     session_forget_own_catalog(s);
+    pending_builds_clear(&s->pending_builds);
     catalog_unref(s->snapped);
     s->snapped = NULL;
     uses_clear(&s->uses);
@@ -343,6 +344,38 @@ static enum status seal(struct session *s, struct err *err)
     return st == ST_OK ? session_renew(s, err) : st;
 }
 
+static struct ddl_env build_env(struct session *s)
+{
+    return (struct ddl_env){.jobs = s->db->opts.jobs,
+                            .txn = s->txn,
+                            .cancel = &s->cancel,
+                            .leave = &s->left,
+                            .deadline_mono_ns = session_deadline(s),
+                            .lock_timeout_ns = session_lock_timeout(s),
+                            .notice = session_pass_notice,
+                            .notice_arg = s};
+}
+
+static enum status create_build_jobs(struct session *s, struct err *err)
+{
+    struct ddl_env env = build_env(s);
+
+    return pending_builds_create_jobs(&s->pending_builds, &env, s->catalog, err);
+}
+
+/* Ends a committed transaction, and returns once the indexes that it created are usable. */
+static void finish_builds(struct session *s)
+{
+    struct pending_builds builds = s->pending_builds;
+    struct ddl_env env;
+
+    s->pending_builds = (struct pending_builds){0};
+    forget_txn(s);
+    env = build_env(s);
+    pending_builds_wait(&builds, &env);
+    pending_builds_clear(&builds);
+}
+
 enum status session_commit_own(struct session *s, struct err *err)
 {
     tstamp ts = 0;
@@ -359,6 +392,7 @@ enum status session_commit_own(struct session *s, struct err *err)
     if (leave_commit(s)) {
         deferred_forget(&s->deferred);
         moved_forget(&s->moved);
+        pending_builds_clear(&s->pending_builds); /* all were rolled back */
         uses_clear(&s->uses);
         s->as_of = 0;
         session_end_txn_locks(s);
@@ -366,7 +400,9 @@ enum status session_commit_own(struct session *s, struct err *err)
     }
     if (s->txn != NULL && (s->mode == TXN_READ_WRITE || s->local != NULL)) {
         session_limit_waits(s);
-        if (s->shared_change)
+        if (s->pending_builds.n > 0)
+            st = session_check_timeout(s, create_build_jobs(s, err), err);
+        if (st == ST_OK && s->shared_change)
             st = session_check_timeout(s, seal(s, err), err);
         if (st == ST_OK)
             st = session_check_timeout(s, txn_commit_wait(s->txn, &ts, err), err);
@@ -375,7 +411,10 @@ enum status session_commit_own(struct session *s, struct err *err)
         if (st == ST_OK && ts != 0)
             s->last_commit = ts;
     }
-    forget_txn(s);
+    if (st == ST_OK && s->pending_builds.n > 0)
+        finish_builds(s);
+    else
+        forget_txn(s);
     return st;
 }
 
