@@ -377,6 +377,14 @@ out:
     return st;
 }
 
+/* Applies func_below_setval() to an argument of setval(). */
+static bool bypass_sequence_cache(void *arg, struct bx **e)
+{
+    if ((*e)->kind == BX_FUNC)
+        (*e)->func.func = func_below_setval((*e)->func.func);
+    return bx_each(*e, bypass_sequence_cache, arg);
+}
+
 static enum status bind_builtin(struct binder *b, struct block *k, const struct expr *e,
                                 struct bx **out, struct err *err)
 {
@@ -431,6 +439,8 @@ static enum status bind_builtin(struct binder *b, struct block *k, const struct 
                       "window function %s requires an OVER clause", func->name);
         return at(err, e->pos);
     }
+    if (func_is_setval(func))
+        (void)bypass_sequence_cache(NULL, &args[1]); /* it never stops the walk */
     TRY(bind_func_call(b, func, args, f->args.n, e->pos, out, err));
     if ((*out)->kind == BX_FUNC) {
         (*out)->func.worded = f->form == FUNC_SQL;

@@ -1,31 +1,40 @@
 /*
- * sequence.h - how far sequences have got, and the values that this node has taken from them.
+ * sequence.h - the row that records how far a sequence has got, and the arithmetic on it.
  *
- * A sequence's state is a row of its own, changed by transactions of its own: what it gave is never given again, whatever
- * becomes of the transaction that asked. So that not every value costs a commit, a node takes them in blocks: CACHE says
- * how many; at 1 a block grows and shrinks with the demand. What is left of a block when its node ends is lost: a
- * gap. Blocks of two nodes are not in the order of time. A block that was taken before setval() on another node is used for
- * SEQUENCE_TRUST_MS at most.
+ * The row is normally changed by transactions of its own (sequence_blocks.h), so a value is never
+ * handed out again, whatever becomes of the transaction that asked. sequence_own.h is the
+ * exception.
  *
- * Threads: any. Calls may block as any transaction does, and none may be made by who has locked the row himself.
+ * Threads: any.
  */
 #ifndef MRD_SQL_SEQUENCE_H
 #define MRD_SQL_SEQUENCE_H
 
 #include "sql/catalog/catalog.h"
 
-enum {
-    SEQUENCE_TRUST_MS = 1000,
-    SEQUENCE_BLOCK_MAX = 4096, /* that a block grows to by itself */
-    SEQUENCE_BLOCKS_MAX =
-        10000 /* sequences that a node has blocks of; the longest unused one gives way */
+/*
+ * An ordered sequence has an OBJECT_COMMENT of this name, since its descriptor has no room for the
+ * flag. Servers that do not know the name read the "i" as a comment on an index that does not
+ * exist: they hide it, and drop it with the sequence.
+ */
+#define SEQUENCE_ORDERED_MARK "in order"
+/* Was the sequence given an explicit CACHE 1? */
+bool sequence_is_ordered(const struct catalog *c, const struct object *seq);
+
+/* Until when nodes may hand out values of the blocks that they hold. */
+struct sequence_leases {
+    struct txn_id taker; /* the transaction that took the last block; zero: unknown */
+    tstamp taker_until;  /* expiry of that block */
+    tstamp others_until; /* latest expiry of all other blocks */
 };
 
-/* The row. A reversed sequence's is its counter. */
+/* The row. That of a bit-reversed sequence holds its counter. */
 struct sequence_state {
     int64_t last;
     bool called;         /* `last` has been given; else it comes next */
     uint64_t generation; /* grows when blocks that were taken before are void */
+    /* Stored behind the other fields, where older servers ignore it. Zero if it is absent. */
+    struct sequence_leases leases;
 };
 /* ST_NOTFOUND: dropped. */
 enum status sequence_get(struct txn *t, uint32_t id, enum txn_lock lock, struct sequence_state *out,
@@ -34,38 +43,23 @@ enum status sequence_put(struct txn *t, uint32_t id, const struct sequence_state
                          struct err *err) MRD_CHECKED;
 enum status sequence_delete(struct txn *t, uint32_t id, struct err *err) MRD_CHECKED;
 
-/* The next value of a state that is one's own: it is not written yet. */
+/* The following calls change a state in memory only. Those that take or set a value clear
+ * leases.taker, and count its block among the others. */
+
+/* Consecutive counter values. */
+struct sequence_range {
+    int64_t first, n;
+};
+/* Takes `want` values, or fewer at the sequence's bound. 2200H if there is none. */
+enum status sequence_take(const struct object *seq, struct sequence_state *io, int64_t want,
+                          struct sequence_range *out, struct err *err) MRD_CHECKED;
+/* What nextval() returns for a counter value. */
+int64_t sequence_value(const struct sequence *s, int64_t counter);
+/* Takes one value, and returns it as nextval() does. */
 enum status sequence_advance(const struct object *seq, struct sequence_state *io, int64_t *out,
                              struct err *err) MRD_CHECKED;
-
-/* For a sequence that the transaction has made or changed itself: nobody else can take its values, and they are a part of it. */
-enum status sequence_next_own(struct txn *t, const struct object *seq, int64_t *out,
-                              struct err *err) MRD_CHECKED;
-enum status sequence_set_own(struct txn *t, const struct object *seq, int64_t value, bool called,
-                             struct err *err) MRD_CHECKED;
-
-/* txid_current() takes its values of this one, which is always there, and has no row until then. */
-extern const struct object sequence_of_txns;
-
-struct sequence_blocks;
-struct sequence_blocks *sequence_blocks_new(struct txn_space *space);
-void sequence_blocks_free(struct sequence_blocks *b); /* NULL is fine */
-
-/* `seq` is an object that is a sequence; its name is for messages. 2200H at its end. */
-enum status sequence_next(struct sequence_blocks *b, const struct object *seq,
-                          const struct txn_patience *how, int64_t *out,
-                          struct err *err) MRD_CHECKED;
-/* 22003 beyond its bounds. */
-enum status sequence_set(struct sequence_blocks *b, const struct object *seq, int64_t value,
-                         bool called, const struct txn_patience *how, struct err *err) MRD_CHECKED;
-/* Where no other node has taken values since, the row says how far this node's block goes: *io goes back to what was given. Not
- * where CACHE was asked for: there it is the block's end, as in PostgreSQL. */
-void sequence_given(struct sequence_blocks *b, const struct object *seq, struct sequence_state *io);
-/* This node gives nothing more of its block. */
-void sequence_give_up(struct sequence_blocks *b, const struct object *seq);
-/* What it gave last, as sequence_given() has it. */
-enum status sequence_read(struct sequence_blocks *b, const struct object *seq,
-                          const struct txn_patience *how, struct sequence_state *out,
-                          struct err *err) MRD_CHECKED;
+/* Applies setval(), and begins a new generation. 22003 beyond the bounds. */
+enum status sequence_reset(const struct object *seq, struct sequence_state *io, int64_t value,
+                           bool called, struct err *err) MRD_CHECKED;
 
 #endif

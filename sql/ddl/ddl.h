@@ -26,6 +26,7 @@ struct ddl_rows {
     struct spill *more; /* those behind them, which did not fit in memory; or NULL */
 };
 
+struct own_sequences;
 struct pending_builds;
 
 struct ddl_env {
@@ -34,6 +35,7 @@ struct ddl_env {
     uint32_t database;                 /* whose objects there are; 0, of jobs: those of all */
     struct sequence_blocks *sequences; /* NULL for jobs */
     /* The session's, used only together with `txn`. */
+    struct own_sequences *own_sequences;
     struct pending_builds *pending_builds;
     struct jobs *jobs; /* NULL: no index can be made on a table that is there */
     const struct func_env *env;

@@ -3,7 +3,6 @@
 #include "sql/bind/kept.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/names.h"
-#include "sql/catalog/sequence.h"
 #include "sql/ddl/ddl_int.h"
 
 enum { LINES_BYTES = 220 }; /* what a message's detail has room for, with a last line */
@@ -551,7 +550,7 @@ static enum status delete_object(struct change *c, const struct object *o, struc
     }
     TRY(catalog_delete(c->txn, o->id, err));
     if (o->kind == OBJECT_SEQUENCE)
-        TRY(sequence_delete(c->txn, o->id, err));
+        TRY(ddl_delete_sequence_state(c, o, err));
 out:
     return st;
 }

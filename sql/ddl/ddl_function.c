@@ -357,7 +357,7 @@ static enum status check_replacement(const struct change *c, const struct object
     return computes_the_same(was, f) ? ST_OK : ddl_check_not_stored(c, old, REACH_BY_ID, err);
 }
 
-static bool checks_bodies(const struct change *c)
+bool ddl_checks_bodies(const struct change *c)
 {
     const struct func_catalog *session = c->env->env->catalog;
 
@@ -404,7 +404,7 @@ static enum status create(struct change *c, const struct function_stmt *s, struc
                                  err)); /* it may take the place of another one */
     }
     opts.catalog = c->catalog; /* a string may name temporary tables */
-    if (checks_bodies(c))
+    if (ddl_checks_bodies(c))
         TRY(routine_check(&opts, &o, err));
     TRY(put(c, &o, err));
 out:

@@ -346,7 +346,11 @@ enum status ddl_put_view(struct change *c, const struct object *old, const struc
 enum status ddl_create_view(struct change *c, const void *stmt, struct err *err) MRD_CHECKED;
 enum status ddl_rename(struct change *c, const void *stmt, struct err *err) MRD_CHECKED;
 
+/* Is check_function_bodies on? */
+bool ddl_checks_bodies(const struct change *c);
 /* ddl_sequence.c */
+enum status ddl_delete_sequence_state(struct change *c, const struct object *o,
+                                      struct err *err) MRD_CHECKED;
 enum status ddl_create_sequence(struct change *c, const void *stmt, struct err *err) MRD_CHECKED;
 enum status ddl_alter_sequence(struct change *c, const void *stmt, struct err *err) MRD_CHECKED;
 enum status ddl_restart_sequence(struct change *c, const struct object *o,

@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/placement.h"
+#include "sql/catalog/sequence.h"
 #include "sql/catalog/virtual_pg.h"
 #include "sql/ddl/ddl_int.h"
 
@@ -102,7 +103,8 @@ static enum status copy_identity(struct building *b, const struct object *model,
     items[options.n++] = number(b->c->mem, SEQUENCE_MIN, o->sequence->min);
     items[options.n++] = number(b->c->mem, SEQUENCE_MAX, o->sequence->max);
     items[options.n++] = number(b->c->mem, SEQUENCE_START, o->sequence->start);
-    items[options.n++] = number(b->c->mem, SEQUENCE_CACHE, o->sequence->cache);
+    if (o->sequence->cache > 1 || sequence_is_ordered(b->c->catalog, o))
+        items[options.n++] = number(b->c->mem, SEQUENCE_CACHE, o->sequence->cache);
     items[options.n++] = (struct sequence_option){.kind = SEQUENCE_CYCLE, .on = o->sequence->cycle};
     if (o->sequence->reversed)
         items[options.n++] = (struct sequence_option){.kind = SEQUENCE_REVERSED, .on = true};

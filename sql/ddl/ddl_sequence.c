@@ -1,7 +1,8 @@
 /* CREATE SEQUENCE, ALTER SEQUENCE, and the sequences of SERIAL and IDENTITY columns. */
 #include "base/check.h"
 #include "sql/catalog/names.h"
-#include "sql/catalog/sequence.h"
+#include "sql/catalog/sequence_blocks.h"
+#include "sql/catalog/sequence_own.h"
 #include "sql/catalog/virtual_pg.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/types/numeric.h"
@@ -184,6 +185,27 @@ out:
     return st;
 }
 
+/* pg_dump writes CACHE 1 for every sequence that was created without CACHE. It spells out all
+ * options, and turns check_function_bodies off. */
+static bool is_from_dump(const struct change *c, const struct sequence_options *o)
+{
+    bool written = o->n > 0 && o->items[0].pos != 0; /* not copied by LIKE */
+
+    return written && option(o, SEQUENCE_START) != NULL && option(o, SEQUENCE_INCREMENT) != NULL &&
+           option(o, SEQUENCE_MIN) != NULL && option(o, SEQUENCE_MAX) != NULL &&
+           !ddl_checks_bodies(c);
+}
+
+static bool asks_for_order(const struct sequence_options *o, const struct sequence *s)
+{
+    return option(o, SEQUENCE_CACHE) != NULL && s->cache == 1;
+}
+
+static enum status put_ordered(struct change *c, uint32_t id, bool ordered, struct err *err)
+{
+    return ddl_put_text(c, OBJECT_COMMENT, id, SEQUENCE_ORDERED_MARK, ordered ? "" : NULL, err);
+}
+
 /* OWNED BY */
 
 static enum status find_owner(struct change *c, const struct ident_list *names,
@@ -307,6 +329,7 @@ enum status ddl_put_sequences(struct change *c, struct err *err)
 }
 
 static enum status put_sequence(struct change *c, const char *name, struct sequence *s,
+                                const struct sequence_options *options,
                                 const struct sequence_state *state, uint32_t *out_id,
                                 struct err *err)
 {
@@ -320,6 +343,8 @@ static enum status put_sequence(struct change *c, const char *name, struct seque
     c->changed = true;
     TRY(ddl_put_object(c, &o, err));
     TRY(sequence_put(c->txn, o.id, state, err));
+    if (asks_for_order(options, s) && !is_from_dump(c, options))
+        TRY(put_ordered(c, o.id, true, err));
     remember(c, &o, state);
     *out_id = o.id;
 out:
@@ -344,7 +369,7 @@ enum status ddl_create_sequence(struct change *c, const void *stmt, struct err *
     if (owned != NULL)
         TRY(find_owner(c, &owned->owner, &(struct object){.schema = c->schema, .owner = c->owner},
                        &seq.owner, &seq.owner_column, err));
-    TRY(put_sequence(c, s->name.name, &seq, &state, &id, err));
+    TRY(put_sequence(c, s->name.name, &seq, &s->options, &state, &id, err));
 out:
     return st;
 }
@@ -364,38 +389,70 @@ static enum status change_owner(struct change *c, const struct object *o,
     return find_owner(c, &owned->owner, o, &io->owner, &io->owner_column, err);
 }
 
+/* Locks the row, and reads it with what the session's rollbacks have left standing. */
+static enum status lock_state(struct change *c, const struct object *o, struct sequence_state *out,
+                              struct err *err)
+{
+    struct own_sequences *own = c->env->txn != NULL ? c->env->own_sequences : NULL;
+    enum status st = own != NULL ? own_sequences_get(own, c->txn, o->id, out, err)
+                                 : sequence_get(c->txn, o->id, TXN_LOCK_EXCLUSIVE, out, err);
+
+    if (st == ST_NOTFOUND)
+        return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED, "sequence \"%s\" has no state",
+                       o->name);
+    if (st == ST_OK && own != NULL && !catalog_is_temp(o->id))
+        own_sequences_note_lock(own, o->id);
+    return st;
+}
+
+enum status ddl_delete_sequence_state(struct change *c, const struct object *o, struct err *err)
+{
+    struct sequence_state state;
+    enum status st = lock_state(c, o, &state, err);
+
+    /* A sequence whose row is damaged can still be dropped. */
+    if (st == ST_REJECT && err != NULL && strcmp(err->sqlstate, SQLSTATE_DATA_CORRUPTED) == 0)
+        st = ST_OK;
+    return st == ST_OK ? sequence_delete(c->txn, o->id, err) : st;
+}
+
+/* All options but OWNED BY. */
+static enum status change_options(struct change *c, const struct object *o,
+                                  const struct sequence_options *how, struct sequence *io,
+                                  struct err *err)
+{
+    struct sequence_state state;
+    enum status st = ST_OK;
+
+    TRY(lock_state(c, o, &state, err));
+    if (!catalog_is_temp(o->id))
+        sequence_suspend(c->env->sequences, o, &state);
+    TRY(apply(how, false, io, &state, err));
+    state.generation++; /* what nodes have taken before is void */
+    TRY(sequence_put(c->txn, o->id, &state, err));
+    if (option(how, SEQUENCE_CACHE) != NULL)
+        TRY(put_ordered(c, o->id, asks_for_order(how, io), err));
+out:
+    return st;
+}
+
 enum status ddl_restart_sequence(struct change *c, const struct object *o,
                                  const struct sequence_options *how, struct err *err)
 {
-    struct sequence changed = *o->sequence, owned = changed;
+    const struct sequence_option *owned = option(how, SEQUENCE_OWNED);
+    struct sequence changed = *o->sequence;
     struct object copy = *o;
-    struct sequence_state state, now;
     enum status st = ST_OK;
 
     TRY(refuse_name(how, err));
-    st = sequence_get(c->txn, o->id, TXN_LOCK_EXCLUSIVE, &state, err);
-    if (st == ST_NOTFOUND)
-        st = err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED, "sequence \"%s\" has no state",
-                     o->name);
-    TRY(st);
-    now = state;
-    sequence_given(c->env->sequences, o, &now);
-    TRY(apply(how, false, &changed, &now, err));
-    if (option(how, SEQUENCE_OWNED) != NULL)
-        TRY(change_owner(c, o, option(how, SEQUENCE_OWNED), &owned, err));
-    /* It will be done: from here on nothing is given until the row is written. */
-    sequence_give_up(c->env->sequences, o);
-    sequence_given(c->env->sequences, o, &state);
-    changed = *o->sequence;
-    TRY(apply(how, false, &changed, &state, err));
-    changed.owner = owned.owner;
-    changed.owner_column = owned.owner_column;
-    state.generation++; /* what nodes have taken before is void */
+    if (owned == NULL || how->n > 1)
+        TRY(change_options(c, o, how, &changed, err));
+    if (owned != NULL)
+        TRY(change_owner(c, o, owned, &changed, err));
     copy.version++;
     copy.sequence = &changed;
     c->changed = true;
     TRY(ddl_put_object(c, &copy, err));
-    TRY(sequence_put(c->txn, o->id, &state, err));
 out:
     return st;
 }
@@ -489,7 +546,7 @@ enum status ddl_own_sequence(struct change *c, const struct table *t, struct col
     TRY(ddl_check_identity_type(column, err));
     TRY(apply(options, true, &seq, &state, err));
     TRY(own_name(c, t, column, options, &name, err));
-    TRY(put_sequence(c, name, &seq, &state, &id, err));
+    TRY(put_sequence(c, name, &seq, options, &state, &id, err));
     column->default_sql = arena_printf(c->mem, "nextval('%u')", id);
     column->not_null = true;
 out:

@@ -49,6 +49,8 @@ struct func_sequences {
     /* 42501 unless the current role may take values of it. `next` does not ask: an identity column takes them for anybody. */
     enum status (*check_next)(void *arg, int64_t oid, struct err *err);
     enum status (*next)(void *next_arg, int64_t oid, int64_t *out, struct err *err);
+    /* The same, with a value that follows all that any node has taken. */
+    enum status (*next_uncached)(void *arg, int64_t oid, int64_t *out, struct err *err);
     /* What this session got last; oid 0: from any. 55000 */
     enum status (*current)(void *arg, int64_t oid, int64_t *out, struct err *err);
     enum status (*set)(void *arg, int64_t oid, int64_t value, bool called, struct err *err);
@@ -430,6 +432,10 @@ extern const struct func func_bytes_like_escaped; /* the latter, of bytea */
 
 /* nextval() as the default of an identity column. */
 extern const struct func func_next_identity;
+/* setval(s, nextval(s) + n) reserves n values only if nextval() bypasses the node's block. Returns
+ * the function that takes the place of `f` in the arguments of setval(). */
+const struct func *func_below_setval(const struct func *f);
+bool func_is_setval(const struct func *f);
 
 /* Three-valued logic. A bool datum, or NULL. */
 static inline struct datum datum_bool(bool b)

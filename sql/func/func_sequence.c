@@ -33,6 +33,20 @@ out:
     return st;
 }
 
+static enum status nextval_uncached(FUNC_ARGS)
+{
+    int64_t v;
+    enum status st = ST_OK;
+
+    FUNC_UNUSED;
+    TRY(need_sequences(env, err));
+    TRY(env->sequences->check_next(env->sequences->arg, args[0].i, err));
+    TRY(env->sequences->next_uncached(env->sequences->arg, args[0].i, &v, err));
+    st = func_put_int(TYPE_INT8, v, out);
+out:
+    return st;
+}
+
 static enum status currval(FUNC_ARGS)
 {
     int64_t v;
@@ -122,6 +136,23 @@ const struct func func_next_identity = {.name = "nextval",
                                         .result = TYPE_INT8,
                                         .volatility = FUNC_VOLATILE,
                                         .call = next_identity};
+
+static const struct func uncached = {.name = "nextval",
+                                     .n_args = 1,
+                                     .args = {TYPE_REGCLASS},
+                                     .result = TYPE_INT8,
+                                     .volatility = FUNC_VOLATILE,
+                                     .call = nextval_uncached};
+
+bool func_is_setval(const struct func *f)
+{
+    return f->call == setval;
+}
+
+const struct func *func_below_setval(const struct func *f)
+{
+    return f->call == nextval ? &uncached : f;
+}
 
 static const struct func table[] = {
     SEQ(nextval, 1, TYPE_REGCLASS),

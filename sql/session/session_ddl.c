@@ -352,6 +352,7 @@ enum status session_ddl(struct session *s, const struct stmt *stmt, char *tag, s
                           .cache = s->db->cache,
                           .database = s->database,
                           .sequences = s->db->sequences,
+                          .own_sequences = &s->own_sequences,
                           .pending_builds = &s->pending_builds,
                           .jobs = s->db->opts.jobs,
                           .env = &s->env,

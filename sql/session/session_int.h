@@ -6,7 +6,8 @@
 
 #include "sql/activity/activity.h"
 #include "sql/catalog/change.h"
-#include "sql/catalog/sequence.h"
+#include "sql/catalog/sequence_blocks.h"
+#include "sql/catalog/sequence_own.h"
 #include "sql/ddl/ddl.h"
 #include "sql/ddl/ddl_pending.h"
 #include "sql/exec/exec_buffer.h"
@@ -186,6 +187,7 @@ struct session {
     uint64_t row_seq;
     struct func_env env;
     struct session_sequences *sequences;
+    struct own_sequences own_sequences;
     struct pending_builds pending_builds; /* of txn */
     struct session_locks *locks;
 
@@ -475,6 +477,7 @@ enum status session_txn_number(void *session, bool assign, int64_t *out,
                                struct err *err) MRD_CHECKED;
 void session_open_sequences(struct session *s);
 void session_forget_sequences(struct session *s);      /* what currval() and lastval() tell */
+void session_reset_sequence_demand(struct session *s); /* when a statement begins */
 void session_close_sequences(struct session *s);
 
 /* session_lock.c: advisory locks */

@@ -99,6 +99,8 @@ static enum status roll_back_to(struct session *s, size_t n, struct err *err)
     if (st != ST_OK)
         return st;
     TRY(session_schema_back(s, p->changed_schema, err));
+    session_limit_waits(s);
+    TRY(own_sequences_restore(&s->own_sequences, s->txn, err));
     settings_go_back(s->settings, p->settings);
     if (s->deferred.n_set > p->n_set_constraints)
         s->deferred.n_set = p->n_set_constraints;

@@ -14,7 +14,8 @@ struct session_sequences {
         int64_t last;
     } * items; /* what currval() tells */
     size_t n, cap;
-    uint32_t latest; /* what lastval() tells; 0 nothing */
+    struct sequence_demand demand; /* of the running statement */
+    uint32_t latest;               /* what lastval() tells; 0 nothing */
 };
 
 /* One of these is enough. */
@@ -50,15 +51,12 @@ static enum status sequence_of(struct session *s, int64_t oid, unsigned rights,
     return check_right(s, o, rights, err);
 }
 
-/* Others cannot see what the block has made of the sequence, and it may not ask for what it has locked itself. */
-static bool is_own(const struct session *s, const struct object *seq)
+/* The sequence as other sessions see it; NULL if its row belongs to this session's transaction. */
+static const struct object *shared_sequence(const struct session *s, const struct object *seq)
 {
-    const struct object *was =
-        s->committed == NULL ? NULL : catalog_object_by_id(s->committed, seq->id);
-
-    if (catalog_is_temp(seq->id))
-        return true;
-    return s->committed != NULL && (was == NULL || was->version != seq->version);
+    if (catalog_is_temp(seq->id) || own_sequences_has_lock(&s->own_sequences, seq->id))
+        return NULL;
+    return s->committed == NULL ? seq : catalog_object_by_id(s->committed, seq->id);
 }
 
 /* What runs alone reads a snapshot, and may take values all the same; what was declared to be READ ONLY may not. */
@@ -110,21 +108,34 @@ static enum status check_next(void *arg, int64_t oid, struct err *err)
                                             : check_right(s, o, RIGHT_USAGE | RIGHT_UPDATE, err);
 }
 
-static enum status next(void *arg, int64_t oid, int64_t *out, struct err *err)
+static enum status take_value(struct session *s, int64_t oid, struct sequence_call *call,
+                              int64_t *out, struct err *err)
 {
-    struct session *s = arg;
-    struct txn_patience how = session_patience(s);
-    const struct object *o;
+    const struct object *o, *shared;
     enum status st = ST_OK;
 
     TRY(sequence_of(s, oid, 0, &o, err));
     TRY(check_writable(s, o, "nextval", err));
-    TRY(is_own(s, o) ? sequence_next_own(s->txn, o, out, err)
-                     : sequence_next(s->db->sequences, o, &how, out, err));
+    shared = shared_sequence(s, o);
+    call->how = session_patience(s);
+    call->catalog = s->catalog;
+    call->demand = &s->sequences->demand;
+    TRY(shared == NULL ? own_sequences_next(&s->own_sequences, s->txn, o, out, err)
+                       : sequence_next(s->db->sequences, shared, call, out, err));
     see(s->sequences, o->id, *out);
     s->sequences->latest = o->id;
 out:
     return st;
+}
+
+static enum status next(void *arg, int64_t oid, int64_t *out, struct err *err)
+{
+    return take_value(arg, oid, &(struct sequence_call){0}, out, err);
+}
+
+static enum status next_uncached(void *arg, int64_t oid, int64_t *out, struct err *err)
+{
+    return take_value(arg, oid, &(struct sequence_call){.uncached = true}, out, err);
 }
 
 static enum status current(void *arg, int64_t oid, int64_t *out, struct err *err)
@@ -154,13 +165,14 @@ static enum status set(void *arg, int64_t oid, int64_t value, bool called, struc
 {
     struct session *s = arg;
     struct txn_patience how = session_patience(s);
-    const struct object *o;
+    const struct object *o, *shared;
     enum status st = ST_OK;
 
     TRY(sequence_of(s, oid, RIGHT_UPDATE, &o, err));
     TRY(check_writable(s, o, "setval", err));
-    TRY(is_own(s, o) ? sequence_set_own(s->txn, o, value, called, err)
-                     : sequence_set(s->db->sequences, o, value, called, &how, err));
+    shared = shared_sequence(s, o);
+    TRY(shared == NULL ? own_sequences_set(&s->own_sequences, s->txn, o, value, called, err)
+                       : sequence_set(s->db->sequences, shared, value, called, &how, err));
     if (called)
         see(s->sequences, o->id, value);
 out:
@@ -173,12 +185,13 @@ static enum status read(void *arg, int64_t oid, int64_t *out_last, bool *out_cal
     struct session *s = arg;
     struct txn_patience how = session_patience(s);
     struct sequence_state state;
-    const struct object *o;
+    const struct object *o, *shared;
     enum status st = ST_OK;
 
     TRY(sequence_of(s, oid, 0, &o, err)); /* whoever reads it as a relation has been asked */
-    TRY(is_own(s, o) ? sequence_get(s->txn, o->id, TXN_LOCK_SHARED, &state, err)
-                     : sequence_read(s->db->sequences, o, &how, &state, err));
+    shared = shared_sequence(s, o);
+    TRY(shared == NULL ? own_sequences_get(&s->own_sequences, s->txn, o->id, &state, err)
+                       : sequence_read(s->db->sequences, shared, &how, &state, err));
     *out_last = state.last;
     *out_called = state.called;
 out:
@@ -228,13 +241,13 @@ static bool has_written(const struct session *s)
 enum status session_txn_number(void *session, bool assign, int64_t *out, struct err *err)
 {
     struct session *s = session;
-    struct txn_patience how = session_patience(s);
+    struct sequence_call call = {.how = session_patience(s)};
     enum status st = ST_OK;
 
     if (s->txn_number == 0 && !assign && !has_written(s))
         return ST_NOTFOUND;
     if (s->txn_number == 0)
-        TRY(sequence_next(s->db->sequences, &sequence_of_txns, &how, &s->txn_number, err));
+        TRY(sequence_next(s->db->sequences, &sequence_of_txns, &call, &s->txn_number, err));
     *out = s->txn_number;
 out:
     return st;
@@ -246,6 +259,7 @@ void session_open_sequences(struct session *s)
     s->sequences->calls = (struct func_sequences){.of_column = of_column,
                                                   .check_next = check_next,
                                                   .next = next,
+                                                  .next_uncached = next_uncached,
                                                   .current = current,
                                                   .set = set,
                                                   .read = read,
@@ -253,6 +267,11 @@ void session_open_sequences(struct session *s)
                                                   .arg = s,
                                                   .next_arg = s};
     s->env.sequences = &s->sequences->calls;
+}
+
+void session_reset_sequence_demand(struct session *s)
+{
+    s->sequences->demand = (struct sequence_demand){0};
 }
 
 void session_forget_sequences(struct session *s)
@@ -263,6 +282,7 @@ void session_forget_sequences(struct session *s)
 
 void session_close_sequences(struct session *s)
 {
+    own_sequences_fini(&s->own_sequences);
     free(s->sequences->items);
     free(s->sequences);
 }

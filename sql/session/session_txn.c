@@ -45,6 +45,7 @@ void session_start_clock(struct session *s)
     s->env.deadline_mono_ns = s->deadline_mono_ns;
     if (s->txn == NULL) /* a schema change has a transaction that the session does not see */
         s->txn_number = 0;
+    session_reset_sequence_demand(s);
     session_follow_roles(s);
 }
 
@@ -245,6 +246,7 @@ static void forget_txn(struct session *s)
     deferred_forget(&s->deferred);
     moved_forget(&s->moved);
     session_forget_own_catalog(s);
+    own_sequences_end_txn(&s->own_sequences);
     pending_builds_clear(&s->pending_builds);
     catalog_unref(s->snapped);
     s->snapped = NULL;
@@ -392,6 +394,7 @@ enum status session_commit_own(struct session *s, struct err *err)
     if (leave_commit(s)) {
         deferred_forget(&s->deferred);
         moved_forget(&s->moved);
+        own_sequences_end_txn(&s->own_sequences);
         pending_builds_clear(&s->pending_builds); /* all were rolled back */
         uses_clear(&s->uses);
         s->as_of = 0;

@@ -11,7 +11,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "sql/catalog/sequence.h"
+#include "sql/catalog/sequence_blocks.h"
 #include "tests/unit/sql/sqltest.h"
 
 /* Another node: other blocks, the same rows. */
@@ -158,7 +158,6 @@ static void setval_reaches_other_nodes(void **state)
 {
     struct sqltest *t = *state;
     struct node other;
-    int64_t until;
 
     node_open(t, &other);
     expect(t, "CREATE SEQUENCE s CACHE 100", "CREATE SEQUENCE");
@@ -166,8 +165,6 @@ static void setval_reaches_other_nodes(void **state)
     expect_in(t, other.s, "SELECT nextval('s')", "1");
     expect(t, "SELECT setval('s', 5000)", "5000");
     expect(t, "SELECT nextval('s')", "5001");
-    until = mono_now() + (SEQUENCE_TRUST_MS + 5) * (int64_t)NS_PER_MS;
-    mono_sleep_until(until);
     expect_in(t, other.s, "SELECT nextval('s')", "5101");
     /* A change of the schema is seen at once. */
     expect(t, "ALTER SEQUENCE s RESTART 9000", "");
@@ -217,11 +214,11 @@ static void a_dropped_sequence_is_a_conflict(void **state)
     struct sequence s = {.type = TYPE_INT8, .start = 1, .increment = 1, .min = 1, .max = 9};
     struct object gone = {.kind = OBJECT_SEQUENCE, .id = 4711, .name = "q", .sequence = &s};
     struct sequence_blocks *b = sequence_blocks_new(t->space);
-    struct txn_patience how = {0};
+    struct sequence_call call = {0};
     struct err err;
     int64_t v;
 
-    ASSERT(sequence_next(b, &gone, &how, &v, &err) == ST_ABORT);
+    ASSERT(sequence_next(b, &gone, &call, &v, &err) == ST_ABORT);
     assert_string_equal(err.sqlstate, "40001");
     sequence_blocks_free(b);
 }

@@ -1,0 +1,43 @@
+/*
+ * sequence_own.h - sequences whose rows a session reads and writes in its own transaction.
+ *
+ * These are temporary sequences, and those that the open transaction has created or locked (ALTER
+ * SEQUENCE, TRUNCATE ... RESTART IDENTITY). A rollback undoes the writes to their rows but must not
+ * undo nextval() or setval(), so the session also remembers the latest state. As in PostgreSQL,
+ * what was taken after an ALTER SEQUENCE is forgotten when that statement is rolled back.
+ *
+ * Thread: the session's.
+ */
+#ifndef MRD_SQL_SEQUENCE_OWN_H
+#define MRD_SQL_SEQUENCE_OWN_H
+
+#include "sql/catalog/sequence.h"
+
+/* Zeroed memory is an empty set. */
+struct own_sequences {
+    struct buf locked; /* ids (uint32_t) of the rows that the transaction has locked */
+    struct own_state *states;
+    size_t n_states, cap_states;
+};
+void own_sequences_fini(struct own_sequences *own);
+
+/* Notes that the transaction has locked the row. The lock outlives ROLLBACK TO. */
+void own_sequences_note_lock(struct own_sequences *own, uint32_t id);
+bool own_sequences_has_lock(const struct own_sequences *own, uint32_t id);
+
+/* Locks the row and returns the current state. ST_NOTFOUND: the sequence does not exist. */
+enum status own_sequences_get(struct own_sequences *own, struct txn *t, uint32_t id,
+                              struct sequence_state *out, struct err *err) MRD_CHECKED;
+/* nextval() and setval(), with the errors of sequence_next() and sequence_set(). */
+enum status own_sequences_next(struct own_sequences *own, struct txn *t, const struct object *seq,
+                               int64_t *out, struct err *err) MRD_CHECKED;
+enum status own_sequences_set(struct own_sequences *own, struct txn *t, const struct object *seq,
+                              int64_t value, bool called, struct err *err) MRD_CHECKED;
+
+/* After ROLLBACK TO: writes the remembered states again. */
+enum status own_sequences_restore(struct own_sequences *own, struct txn *t,
+                                  struct err *err) MRD_CHECKED;
+/* Forgets all but temporary sequences when the transaction ends, either way. */
+void own_sequences_end_txn(struct own_sequences *own);
+
+#endif
