@@ -101,6 +101,7 @@ static enum status open_engine(struct store *s, struct err *err)
                                 .cache_bytes = o->cache_bytes,
                                 .reserve_bytes = o->reserve_bytes,
                                 .fault_nosync = o->fault_nosync,
+                                .node = o->node,
                                 .log = o->log,
                                 .faults = o->faults};
 

@@ -739,13 +739,18 @@ int64_t upkeep_round(struct upkeep *u)
 static void *run(void *arg)
 {
     struct upkeep *u = arg;
-    int64_t pause = TICK_NS;
+    int64_t pause = TICK_NS, mark_synced_mono = 0;
 
     pthread_setname_np(pthread_self(), "mrd-upkeep");
     if (u->store->o.checkpoint_interval_ns / 2 < pause)
         pause = u->store->o.checkpoint_interval_ns / 2;
-    while (pause_for(u, pause))
+    while (pause_for(u, pause)) {
+        if (mono_now() - mark_synced_mono >= TICK_NS) {
+            mark_synced_mono = mono_now();
+            engine_sync_log_mark(u->store->engine);
+        }
         pause = upkeep_round(u);
+    }
     return NULL;
 }
 

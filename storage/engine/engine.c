@@ -274,6 +274,12 @@ out:
     return note_failure(e, st);
 }
 
+void engine_sync_log_mark(struct engine *e)
+{
+    if (e->ops->sync_log_mark != NULL)
+        e->ops->sync_log_mark(e);
+}
+
 enum disk_room engine_room(struct engine *e)
 {
     enum disk_room room =

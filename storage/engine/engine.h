@@ -53,6 +53,7 @@ struct engine_options {
         reserve_bytes; /* kept free for this store (reserve.h); 0: none. ENGINE_RESERVE_AUTO: enough */
     bool
         fault_nosync; /* test builds: commits with ENGINE_SYNC do not sync (the power-loss test must catch it) */
+    uint32_t node;         /* named in the hint for a damaged store; 0: unknown */
     struct logger *log;    /* borrowed */
     struct faults *faults; /* borrowed, may be NULL; see below */
 };
@@ -106,6 +107,10 @@ struct bytes engine_value(struct engine_cursor *c);
 
 /* Makes DATA durable as it is now (and lets LOG files be archived). Any thread, one at a time. */
 enum status engine_checkpoint(struct engine *e, struct err *err) MRD_CHECKED;
+
+/* Makes the record of how far LOG is synced durable, which bounds the loss that could go unnoticed
+ * after a power failure (README, E8). Blocks for a sync; call it periodically. Any thread. */
+void engine_sync_log_mark(struct engine *e);
 
 /* Looks at the disk, and fills the reserve again if there is room. Any thread. */
 enum disk_room engine_room(struct engine *e);

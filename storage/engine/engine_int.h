@@ -43,6 +43,7 @@ struct engine_ops {
     enum status (*move)(struct engine_cursor *c, enum engine_move how, struct bytes key,
                         struct err *err);
     enum status (*checkpoint)(struct engine *e, struct err *err);
+    void (*sync_log_mark)(struct engine *e); /* NULL if the engine has no mark */
     void (*stats)(struct engine *e, struct engine_stats *out);
     /* Bytes of DATA's file that can be used again. Asked only where there is a reserve. */
     uint64_t (*reusable)(struct engine *e);

@@ -4,6 +4,9 @@
  *   - verify, salvage, alter and checkpoints of one table tear transactions: none is called here;
  *   - lookaside and overflow items trigger its checkpoint bugs: snapshots are short, and values never
  *     overflow (leaf_value_max), nor do keys below a tenth of an internal page;
+ *   - recovery truncates a damaged log and reports success: engine_wt_check.h runs before it;
+ *   - it dumps a damaged page, rows included, through its event handler: see is_page_dump;
+ *   - the commit that fills a log file syncs the next file: engine_wt_files.c syncs both;
  *   - its group commit is slow with many sync committers: the floor above has one log writer. */
 #include "storage/engine/engine.h"
 
@@ -24,6 +27,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "storage/engine/engine_int.h"
+#include "storage/engine/engine_wt_check.h"
 #include "storage/engine/engine_wt_files.h"
 
 enum {
@@ -97,6 +101,9 @@ struct wt_engine {
     WT_EVENT_HANDLER events;
     struct logger *log; /* borrowed */
     WT_CONNECTION *conn;
+    struct log_mark *mark;
+    struct damage damage;
+    bool is_refused;     /* by the check before recovery */
     struct pool readers; /* one for each open cursor */
     struct pool
         writers; /* for commits, which wait for nothing: a thread with a cursor open can commit */
@@ -116,11 +123,13 @@ static struct wt_engine *wt(struct engine *e)
     return (struct wt_engine *)e; /* base is the first member */
 }
 
-static enum status wt_raise(int ret, const char *what, struct err *err)
+static enum status wt_raise(struct wt_engine *e, int ret, const char *what, struct err *err)
 {
     if (ret == WT_ROLLBACK)
         return err_set(err, ST_RETRY, SQLSTATE_SERIALIZATION_FAILURE, "%s: met another writer",
                        what);
+    if ((ret < 0 || ret == ENOENT) && damage_raise_noted(&e->damage, err) != ST_OK)
+        return ST_FATAL;
     if (ret > 0)
         return engine_errno(ret, what, err);
     return err_set(err, ST_FATAL, SQLSTATE_DATA_CORRUPTED, "%s: %s", what,
@@ -183,7 +192,7 @@ static enum status open_session(struct wt_engine *e, WT_SESSION **out, struct er
 {
     int ret = e->conn->open_session(e->conn, NULL, "isolation=snapshot", out);
 
-    return ret == 0 ? ST_OK : wt_raise(ret, "open session", err);
+    return ret == 0 ? ST_OK : wt_raise(e, ret, "open session", err);
 }
 
 static enum status ready(struct wt_engine *e, struct wt_session *s, struct err *err)
@@ -198,7 +207,7 @@ static enum status ready(struct wt_engine *e, struct wt_session *s, struct err *
             continue;
         ret = s->session->open_cursor(s->session, uris[t], NULL, NULL, &s->tables[t]);
         if (ret != 0)
-            return wt_raise(ret, uris[t], err);
+            return wt_raise(e, ret, uris[t], err);
     }
 out:
     return st;
@@ -346,7 +355,7 @@ static enum status retry_batch(struct wt_engine *e, struct wt_session *s,
             mono_sleep_until(mono_now() + NS_PER_MS / 4);
         ret = run_batch(e, s, batch, how);
     }
-    return ret == 0 ? ST_OK : wt_raise(ret, "commit", err);
+    return ret == 0 ? ST_OK : wt_raise(e, ret, "commit", err);
 }
 
 /* -- room in the cache --
@@ -424,7 +433,7 @@ static enum status wt_apply(struct engine *base, const struct engine_batch *batc
         !batch->touches[ENGINE_LOG]) { /* nothing of it is in the log; what came before is */
         int ret = s->session->log_flush(s->session, "sync=on");
 
-        TRY(ret == 0 ? ST_OK : wt_raise(ret, "log flush", err));
+        TRY(ret == 0 ? ST_OK : wt_raise(e, ret, "log flush", err));
     }
     if (sync == ENGINE_SYNC) {
         atomic_fetch_add_explicit(&e->syncs, 1, memory_order_relaxed);
@@ -503,7 +512,7 @@ static enum status wt_truncate(struct engine *base, enum engine_table t, struct 
         (void)last->close(last); /* holds nothing */
     }
     if (ret != 0)
-        st = wt_raise(ret, "truncate", err);
+        st = wt_raise(e, ret, "truncate", err);
 out:
     pool_give(&e->writers, s);
     return st;
@@ -522,7 +531,7 @@ static enum status wt_cursor_open(struct engine *base, enum engine_table t,
     TRY(ready(e, s, err));
     ret = s->session->begin_transaction(s->session, NULL);
     if (ret != 0) {
-        st = wt_raise(ret, "begin", err);
+        st = wt_raise(e, ret, "begin", err);
         goto out;
     }
     atomic_fetch_add(&s->n_turns, 1);
@@ -600,7 +609,7 @@ static enum status wt_move(struct engine_cursor *c, enum engine_move how, struct
         ret = load(s);
     if (ret == 0)
         return ST_OK;
-    return ret == WT_NOTFOUND ? ST_NOTFOUND : wt_raise(ret, "read", err);
+    return ret == WT_NOTFOUND ? ST_NOTFOUND : wt_raise(wt(c->e), ret, "read", err);
 }
 
 /* -- upkeep -- */
@@ -616,9 +625,14 @@ static enum status wt_checkpoint(struct engine *base, struct err *err)
     atomic_store(&e->in_checkpoint, false);
     pthread_mutex_unlock(&e->upkeep_mu);
     if (ret != 0)
-        return wt_raise(ret, "checkpoint", err);
+        return wt_raise(e, ret, "checkpoint", err);
     atomic_fetch_add_explicit(&e->checkpoints, 1, memory_order_relaxed);
     return ST_OK;
+}
+
+static void wt_sync_log_mark(struct engine *base)
+{
+    log_mark_sync(wt(base)->mark);
 }
 
 static void wt_stats(struct engine *base, struct engine_stats *out)
@@ -668,7 +682,9 @@ static void wt_close(struct engine *base)
 
     if (ret != 0)
         log_event(e->log, LOG_ERROR, "engine.close", "error=\"%s\"", wiredtiger_strerror(ret));
+    log_mark_close(e->mark);
     reserve_close(e->base.reserve);
+    damage_fini(&e->damage);
     pool_fini(&e->readers);
     pool_fini(&e->writers);
     pthread_mutex_destroy(&e->upkeep_mu);
@@ -684,6 +700,7 @@ static const struct engine_ops wt_ops = {
     .cursor_close = wt_cursor_close,
     .move = wt_move,
     .checkpoint = wt_checkpoint,
+    .sync_log_mark = wt_sync_log_mark,
     .stats = wt_stats,
     .reusable = wt_reusable,
 };
@@ -695,18 +712,30 @@ static struct wt_engine *of_handler(WT_EVENT_HANDLER *h)
     return (struct wt_engine *)((char *)h - offsetof(struct wt_engine, events));
 }
 
+/* The dump of a damaged page comes as messages with "(chunk 1 of 4): " and its bytes in hex. */
+static bool is_page_dump(const char *message)
+{
+    return strstr(message, "(chunk ") != NULL;
+}
+
 static int on_error(WT_EVENT_HANDLER *h, WT_SESSION *ws, int error, const char *message)
 {
+    struct wt_engine *e = of_handler(h);
+
     (void)ws;
-    log_event(of_handler(h)->log, LOG_ERROR, "engine.wiredtiger", "error=%d message=\"%s\"", error,
-              message);
+    if (e->is_refused || is_page_dump(message))
+        return 0; /* the library takes a refusal for a lock that another process holds */
+    if (error == 0 || error == WT_ERROR) /* not a failed system call, nor the panic after one */
+        damage_note(&e->damage, message, "a block fails its checksum or cannot be decoded");
+    log_event(e->log, LOG_ERROR, "engine.wiredtiger", "error=%d message=\"%s\"", error, message);
     return 0;
 }
 
 static int on_message(WT_EVENT_HANDLER *h, WT_SESSION *ws, const char *message)
 {
     (void)ws;
-    log_event(of_handler(h)->log, LOG_DEBUG, "engine.wiredtiger", "message=\"%s\"", message);
+    if (!is_page_dump(message))
+        log_event(of_handler(h)->log, LOG_DEBUG, "engine.wiredtiger", "message=\"%s\"", message);
     return 0;
 }
 
@@ -746,9 +775,36 @@ static enum status open_reserve(struct wt_engine *e, const struct engine_options
     return reserve_open(o->dir, bytes, &e->base.reserve, err);
 }
 
+struct opening {
+    struct wt_engine *engine;
+    const struct engine_options *options;
+    struct err *err;
+    enum status status; /* of the check */
+};
+
+static bool check_before_recovery(void *arg)
+{
+    struct opening *opening = arg;
+    struct wt_engine *e = opening->engine;
+    struct store_check check = {.damage = &e->damage,
+                                .mark = log_mark_read(e->mark),
+                                .log_file_bytes = log_file_bytes(opening->options),
+                                .log = e->log};
+
+    opening->status = engine_wt_check(&check, opening->err);
+    e->is_refused = opening->status != ST_OK;
+    return !e->is_refused;
+}
+
 static enum status open_connection(struct wt_engine *e, const struct engine_options *o,
                                    struct err *err)
 {
+    struct opening opening = {.engine = e, .options = o, .err = err};
+    const struct engine_wt_files env = {.reserve = e->base.reserve,
+                                        .mark = e->mark,
+                                        .damage = &e->damage,
+                                        .on_locked = check_before_recovery,
+                                        .arg = &opening};
     char config[768], files[128];
     uint64_t log_file = log_file_bytes(o);
     int ret;
@@ -757,7 +813,7 @@ static enum status open_connection(struct wt_engine *e, const struct engine_opti
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
                        "a cache of %" PRIu64 " bytes is below the least, %d MiB", e->cache_bytes,
                        CACHE_MIB_MIN);
-    engine_wt_files_config(e->base.reserve, files, sizeof files);
+    engine_wt_files_config(&env, files, sizeof files);
     /* With method=none a sync commit writes to the kernel and stops there: what fault_nosync is for. Files of the log are
      * filled with zeros before they are used: a sync then writes data only, not the extents that it has filled. */
     ret = snprintf(config, sizeof config,
@@ -771,7 +827,9 @@ static enum status open_connection(struct wt_engine *e, const struct engine_opti
                    DIRTY_TRIGGER, files);
     ASSERT(ret > 0 && (size_t)ret < sizeof config);
     ret = wiredtiger_open(o->dir, &e->events, config, &e->conn);
-    return ret == 0 ? ST_OK : wt_raise(ret, o->dir, err);
+    if (opening.status != ST_OK)
+        return opening.status;
+    return ret == 0 ? ST_OK : wt_raise(e, ret, o->dir, err);
 }
 
 static enum status open_statistics(struct wt_engine *e, struct err *err)
@@ -783,12 +841,12 @@ static enum status open_statistics(struct wt_engine *e, struct err *err)
     TRY(open_session(e, &ws, err));
     ret = ws->open_cursor(ws, "statistics:", NULL, "statistics=(fast)", &e->statistics);
     if (ret != 0)
-        st = wt_raise(ret, "statistics", err);
+        st = wt_raise(e, ret, "statistics", err);
 out:
     return st;
 }
 
-static enum status read_format(WT_CURSOR *meta, uint32_t *out, struct err *err)
+static enum status read_format(struct wt_engine *e, WT_CURSOR *meta, uint32_t *out, struct err *err)
 {
     WT_ITEM key = item(bytes_str(format_key)), value;
     struct rd rd;
@@ -799,7 +857,7 @@ static enum status read_format(WT_CURSOR *meta, uint32_t *out, struct err *err)
     if (ret == 0)
         ret = meta->get_value(meta, &value);
     if (ret != 0)
-        return ret == WT_NOTFOUND ? ST_NOTFOUND : wt_raise(ret, "read format", err);
+        return ret == WT_NOTFOUND ? ST_NOTFOUND : wt_raise(e, ret, "read format", err);
     rd = rd_of(bytes_of(value.data, value.size));
     *out = rd_u32(&rd);
     if (rd.bad || rd_left(&rd) != 0)
@@ -807,8 +865,9 @@ static enum status read_format(WT_CURSOR *meta, uint32_t *out, struct err *err)
     return ST_OK;
 }
 
-static enum status write_format(WT_SESSION *ws, WT_CURSOR *meta, struct err *err)
+static enum status write_format(struct wt_engine *e, WT_CURSOR *meta, struct err *err)
 {
+    WT_SESSION *ws = e->upkeep;
     struct buf text = {0};
     WT_ITEM key = item(bytes_str(format_key)), value;
     int ret;
@@ -826,7 +885,7 @@ static enum status write_format(WT_SESSION *ws, WT_CURSOR *meta, struct err *err
             (void)ws->rollback_transaction(ws, NULL); /* `ret` is what to tell */
     }
     buf_fini(&text);
-    return ret == 0 ? ST_OK : wt_raise(ret, "write format", err);
+    return ret == 0 ? ST_OK : wt_raise(e, ret, "write format", err);
 }
 
 /* The format is written last: a store without it is one whose making was cut short, and is empty. */
@@ -841,10 +900,10 @@ static enum status open_tables(struct wt_engine *e, struct err *err)
     if (ret == 0)
         ret = ws->open_cursor(ws, meta_uri, NULL, NULL, &meta);
     if (ret != 0)
-        return wt_raise(ret, meta_uri, err);
-    st = read_format(meta, &format, err);
+        return wt_raise(e, ret, meta_uri, err);
+    st = read_format(e, meta, &format, err);
     if (st == ST_OK && format == FORMAT_WITHOUT_MOVES)
-        st = write_format(ws, meta, err);
+        st = write_format(e, meta, err);
     else if (st == ST_OK && format != FORMAT_VERSION)
         st = err_set(err, ST_FATAL, SQLSTATE_FEATURE_NOT_SUPPORTED,
                      "the store has format %" PRIu32 ", this program knows %d", format,
@@ -854,11 +913,11 @@ static enum status open_tables(struct wt_engine *e, struct err *err)
     for (int t = 0; t < ENGINE_TABLES; t++) {
         ret = ws->create(ws, uris[t], configs[t]);
         if (ret != 0) {
-            st = wt_raise(ret, uris[t], err);
+            st = wt_raise(e, ret, uris[t], err);
             goto out;
         }
     }
-    st = write_format(ws, meta, err);
+    st = write_format(e, meta, err);
 out:
     (void)meta->close(meta); /* holds nothing */
     return st;
@@ -872,6 +931,8 @@ enum status engine_wt_open(const struct engine_options *opts, struct engine **ou
     voids_init(&e->base.voids);
     e->base.ops = &wt_ops;
     e->base.faults = opts->faults;
+    e->mark = log_mark_new(opts->dir, opts->log);
+    damage_init(&e->damage, opts->dir, opts->node);
     e->log = opts->log;
     e->cache_bytes = opts->cache_bytes != 0 ? opts->cache_bytes : 64 * MIB;
     e->events.handle_error = on_error;
@@ -888,6 +949,7 @@ enum status engine_wt_open(const struct engine_options *opts, struct engine **ou
     TRY(open_tables(e, err));
     TRY(ready(e, &e->readers.sessions[0],
               err)); /* a table that is gone shows here, not at the first read */
+    TRY(log_mark_open(e->mark, e->base.reserve, err));
     reserve_wait(e->base.reserve, true); /* nobody is helped by an engine that has given up */
     *out = &e->base;
     e = NULL;

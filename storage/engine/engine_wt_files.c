@@ -16,6 +16,7 @@
 #include <wiredtiger_ext.h>
 
 #include "base/check.h"
+#include "storage/engine/engine_wt_check.h"
 
 enum {
     NAME_BYTES = 4096,             /* of the reserve, for a directory that has to grow */
@@ -23,14 +24,20 @@ enum {
 };
 
 struct files {
-    WT_FILE_SYSTEM fs;       /* first */
-    struct reserve *reserve; /* borrowed */
+    WT_FILE_SYSTEM fs; /* first */
+    struct engine_wt_files env;
+    pthread_mutex_t logs_mu; /* guards logs; taken before a file's and the mark's lock */
+    struct file *logs;       /* the open log files */
+    bool was_locked;         /* only the thread that opens the connection locks files */
 };
 
 struct file {
     WT_FILE_HANDLE fh; /* first */
     int fd;
-    bool is_table;
+    bool is_table, is_directory;
+    bool is_new_turtle;      /* the next turtle file, which does not have its checksum yet */
+    struct log_progress log; /* log.file is 0 unless this is a log file */
+    struct file *next_log;
     _Atomic uint64_t written; /* bytes, since it was opened */
     pthread_mutex_t mu; /* a leaf; held through a write-back, so that no sync misses its error */
     int failed;         /* errno of a write-back */
@@ -39,19 +46,19 @@ struct file {
 /* The library finds it by its name in the program (CMakeLists.txt exports it). */
 int engine_wt_files_init(WT_CONNECTION *conn, WT_CONFIG_ARG *config);
 
-void engine_wt_files_config(struct reserve *r, char *out, size_t size)
+void engine_wt_files_config(const struct engine_wt_files *env, char *out, size_t size)
 {
     int n = snprintf(out, size,
                      "extensions=[local={entry=engine_wt_files_init,early_load=true,"
-                     "config={reserve=%" PRIdPTR "}}]",
-                     (intptr_t)r);
+                     "config={env=%" PRIdPTR "}}]",
+                     (intptr_t)env);
 
     ASSERT(n > 0 && (size_t)n < size && engine_wt_files_init != NULL);
 }
 
-static struct reserve *reserve_of(WT_FILE_SYSTEM *fs)
+static const struct engine_wt_files *env_of(WT_FILE_SYSTEM *fs)
 {
-    return ((struct files *)fs)->reserve;
+    return &((struct files *)fs)->env;
 }
 
 static int fd_of(WT_FILE_HANDLE *fh)
@@ -63,17 +70,44 @@ static int fd_of(WT_FILE_HANDLE *fh)
 static bool again(WT_FILE_SYSTEM *fs, uint64_t bytes)
 {
     return errno == EINTR ||
-           ((errno == ENOSPC || errno == EDQUOT) && reserve_take(reserve_of(fs), bytes));
+           ((errno == ENOSPC || errno == EDQUOT) && reserve_take(env_of(fs)->reserve, bytes));
 }
 
 /* -- a file -- */
 
+static void add_log(struct file *f)
+{
+    struct files *files = (struct files *)f->fh.file_system;
+
+    pthread_mutex_lock(&files->logs_mu);
+    f->next_log = files->logs;
+    files->logs = f;
+    pthread_mutex_unlock(&files->logs_mu);
+}
+
+static void remove_log(struct file *f)
+{
+    struct files *files = (struct files *)f->fh.file_system;
+    struct file **at = &files->logs;
+
+    pthread_mutex_lock(&files->logs_mu);
+    while (*at != f)
+        at = &(*at)->next_log;
+    *at = f->next_log;
+    log_mark_file_closed(files->env.mark, &f->log);
+    pthread_mutex_unlock(&files->logs_mu);
+}
+
 static int file_close(WT_FILE_HANDLE *fh, WT_SESSION *ws)
 {
-    int rc = fd_of(fh) >= 0 && close(fd_of(fh)) != 0 ? errno : 0;
+    struct file *f = (struct file *)fh;
+    int rc;
 
     (void)ws;
-    pthread_mutex_destroy(&((struct file *)fh)->mu);
+    if (f->log.file != 0)
+        remove_log(f);
+    rc = f->fd >= 0 && close(f->fd) != 0 ? errno : 0;
+    pthread_mutex_destroy(&f->mu);
     free(fh->name);
     free(fh);
     return rc;
@@ -83,9 +117,15 @@ static int file_lock(WT_FILE_HANDLE *fh, WT_SESSION *ws, bool lock)
 {
     struct flock fl = {
         .l_type = lock ? F_WRLCK : F_UNLCK, .l_whence = SEEK_SET, .l_start = 0, .l_len = 1};
+    struct files *files = (struct files *)fh->file_system;
 
     (void)ws;
-    return fcntl(fd_of(fh), F_SETLK, &fl) == 0 ? 0 : errno;
+    if (fcntl(fd_of(fh), F_SETLK, &fl) != 0)
+        return errno;
+    if (!lock || files->was_locked)
+        return 0;
+    files->was_locked = true;
+    return files->env.on_locked(files->env.arg) ? 0 : WT_ERROR;
 }
 
 #ifdef __SANITIZE_THREAD__
@@ -119,6 +159,8 @@ static int file_read(WT_FILE_HANDLE *fh, WT_SESSION *ws, wt_off_t offset, size_t
 
         if (n < 0 && errno == EINTR)
             continue;
+        if (n == 0)
+            damage_note(env_of(fh->file_system)->damage, fh->name, "it is truncated");
         if (n <= 0)
             return n == 0 ? WT_ERROR : errno;
         at += n;
@@ -150,23 +192,40 @@ static int file_write(WT_FILE_HANDLE *fh, WT_SESSION *ws, wt_off_t offset, size_
                       const void *buf)
 {
     struct file *f = (struct file *)fh;
-    const uint8_t *at = buf;
+    const uint8_t *data = buf;
 
     (void)ws;
     if (f->is_table)
         write_back(f, len);
-    while (len > 0) {
-        ssize_t n = pwrite(fd_of(fh), at, len, offset);
+    for (size_t done = 0; done < len;) {
+        ssize_t n = pwrite(f->fd, data + done, len - done, offset + (wt_off_t)done);
 
-        if (n < 0 && again(fh->file_system, len))
+        if (n < 0 && again(fh->file_system, len - done))
             continue;
         if (n < 0)
             return errno;
-        at += n;
-        offset += n;
-        len -= (size_t)n;
+        done += (size_t)n;
     }
+    if (f->log.file != 0)
+        log_mark_file_written(env_of(fh->file_system)->mark, &f->log, (uint64_t)offset,
+                              bytes_of(data, len));
     return 0;
+}
+
+/* The library writes the next turtle file whole, syncs it once, and renames it into place. */
+static int add_turtle_checksum(struct file *f, WT_SESSION *ws)
+{
+    struct buf content = {0}, trailer = {0};
+    int rc = read_whole_file(f->fd, &content);
+
+    f->is_new_turtle = false;
+    if (rc == 0) {
+        turtle_trailer(buf_bytes(&content), &trailer);
+        rc = file_write(&f->fh, ws, (wt_off_t)content.len, trailer.len, trailer.ptr);
+    }
+    buf_fini(&content);
+    buf_fini(&trailer);
+    return rc;
 }
 
 static int file_size(WT_FILE_HANDLE *fh, WT_SESSION *ws, wt_off_t *out)
@@ -180,18 +239,50 @@ static int file_size(WT_FILE_HANDLE *fh, WT_SESSION *ws, wt_off_t *out)
     return 0;
 }
 
-static int file_sync(WT_FILE_HANDLE *fh, WT_SESSION *ws)
+static int sync_one(struct file *f)
 {
-    struct file *f = (struct file *)fh;
+    struct log_mark *mark = env_of(f->fh.file_system)->mark;
+    uint64_t written = f->log.file != 0 ? log_mark_file_sync_begin(mark, &f->log) : 0;
+    uint32_t renamed = f->is_directory ? log_mark_directory_sync_begin(mark) : 0;
     int rc;
 
-    (void)ws;
     if (fdatasync(f->fd) != 0)
         return errno; /* never a second try: it might seem to succeed */
+    if (f->log.file != 0)
+        log_mark_file_sync_end(mark, &f->log, written);
+    if (f->is_directory)
+        log_mark_directory_sync_end(mark, renamed);
     pthread_mutex_lock(&f->mu);
     rc = f->failed;
     pthread_mutex_unlock(&f->mu);
     return rc;
+}
+
+/* When a commit fills a log file, the library starts the next file and syncs that one instead. The
+ * commit would be acknowledged before a background thread has synced the file that holds it. */
+static int sync_earlier_logs(const struct file *f)
+{
+    struct files *files = (struct files *)f->fh.file_system;
+    int rc = 0;
+
+    pthread_mutex_lock(&files->logs_mu);
+    for (struct file *other = files->logs; rc == 0 && other != NULL; other = other->next_log)
+        if (other->log.file < f->log.file && !log_mark_file_is_synced(files->env.mark, &other->log))
+            rc = sync_one(other);
+    pthread_mutex_unlock(&files->logs_mu);
+    return rc;
+}
+
+static int file_sync(WT_FILE_HANDLE *fh, WT_SESSION *ws)
+{
+    struct file *f = (struct file *)fh;
+    int rc = 0;
+
+    if (f->is_new_turtle)
+        rc = add_turtle_checksum(f, ws);
+    else if (f->log.file != 0)
+        rc = sync_earlier_logs(f);
+    return rc != 0 ? rc : sync_one(f);
 }
 
 static int file_truncate(WT_FILE_HANDLE *fh, WT_SESSION *ws, wt_off_t size)
@@ -231,6 +322,13 @@ static int open_flags(WT_FS_OPEN_FILE_TYPE type, uint32_t flags)
     return how;
 }
 
+static bool ends_with(const char *text, const char *suffix)
+{
+    size_t len = strlen(text), suffix_len = strlen(suffix);
+
+    return len >= suffix_len && strcmp(text + len - suffix_len, suffix) == 0;
+}
+
 static int fs_open(WT_FILE_SYSTEM *fs, WT_SESSION *ws, const char *name, WT_FS_OPEN_FILE_TYPE type,
                    uint32_t flags, WT_FILE_HANDLE **out)
 {
@@ -247,13 +345,20 @@ static int fs_open(WT_FILE_SYSTEM *fs, WT_SESSION *ws, const char *name, WT_FS_O
                              .fh_truncate = file_truncate,
                              .fh_write = file_write};
     f->is_table = type == WT_FS_OPEN_FILE_TYPE_DATA;
+    f->is_directory = type == WT_FS_OPEN_FILE_TYPE_DIRECTORY;
+    f->is_new_turtle = (flags & WT_FS_OPEN_CREATE) != 0 && ends_with(name, TURTLE_FILE ".set");
+    f->log.file = type == WT_FS_OPEN_FILE_TYPE_LOG ? log_file_number(name) : 0;
     pthread_mutex_init(&f->mu, NULL);
+    if (f->log.file != 0)
+        add_log(f);
     while ((f->fd = open(name, open_flags(type, flags), 0640)) < 0 && again(fs, NAME_BYTES))
         ;
     if (f->fd < 0)
         rc = errno;
     else if ((flags & WT_FS_OPEN_DURABLE) != 0)
         rc = sync_above(name);
+    if (rc == ENOENT && f->is_table)
+        damage_note(env_of(fs)->damage, name, "it is missing");
     if (rc == 0 && (flags & WT_FS_OPEN_ACCESS_RAND) != 0) /* no reading ahead; only advice */
         (void)posix_fadvise(f->fd, 0, 0, POSIX_FADV_RANDOM);
     if (rc == 0)
@@ -302,6 +407,7 @@ static int fs_rename(WT_FILE_SYSTEM *fs, WT_SESSION *ws, const char *from, const
     while (rename(from, to) != 0)
         if (!again(fs, NAME_BYTES))
             return errno;
+    log_mark_file_renamed(env_of(fs)->mark, log_file_number(to));
     return (flags & WT_FS_DURABLE) != 0 ? sync_above(to) : 0;
 }
 
@@ -356,6 +462,7 @@ static int fs_list_single(WT_FILE_SYSTEM *fs, WT_SESSION *ws, const char *dir, c
 static int fs_end(WT_FILE_SYSTEM *fs, WT_SESSION *ws)
 {
     (void)ws;
+    pthread_mutex_destroy(&((struct files *)fs)->logs_mu);
     free(fs);
     return 0;
 }
@@ -365,7 +472,7 @@ int engine_wt_files_init(WT_CONNECTION *conn, WT_CONFIG_ARG *config)
     WT_EXTENSION_API *api = conn->get_extension_api(conn);
     struct files *f = xcalloc(1, sizeof *f);
     WT_CONFIG_ITEM at;
-    int rc = api->config_get(api, NULL, config, "reserve", &at);
+    int rc = api->config_get(api, NULL, config, "env", &at);
 
     f->fs = (WT_FILE_SYSTEM){.fs_directory_list = fs_list,
                              .fs_directory_list_single = fs_list_single,
@@ -376,12 +483,13 @@ int engine_wt_files_init(WT_CONNECTION *conn, WT_CONFIG_ARG *config)
                              .fs_rename = fs_rename,
                              .fs_size = fs_size,
                              .terminate = fs_end};
+    pthread_mutex_init(&f->logs_mu, NULL);
     if (rc == 0) {
         /* Several stores live in one process, so it is no global, and the library passes on numbers only. */
-        f->reserve = (struct reserve *)(intptr_t)at.val;
+        f->env = *(const struct engine_wt_files *)(intptr_t)at.val;
         rc = conn->set_file_system(conn, &f->fs, NULL);
     }
     if (rc != 0)
-        free(f);
+        (void)fs_end(&f->fs, NULL); /* cannot fail */
     return rc;
 }

@@ -9,9 +9,22 @@
 
 #include <stddef.h>
 
+#include "storage/engine/engine_wt_damage.h"
+#include "storage/engine/engine_wt_mark.h"
 #include "storage/engine/reserve.h"
 
-/* The part of wiredtiger_open's configuration that makes it use them. `r` is borrowed until the connection is closed. */
-void engine_wt_files_config(struct reserve *r, char *out, size_t size);
+/* The reserve, the mark and the damage are borrowed until the connection is closed. */
+struct engine_wt_files {
+    struct reserve *reserve;
+    struct log_mark *mark;
+    struct damage *damage;
+    /* Runs once, when the library has locked the directory and has not yet read or changed the
+     * store. Returning false makes wiredtiger_open fail. */
+    bool (*on_locked)(void *arg);
+    void *arg;
+};
+
+/* The part of wiredtiger_open's configuration that makes it use them. */
+void engine_wt_files_config(const struct engine_wt_files *env, char *out, size_t size);
 
 #endif
