@@ -88,7 +88,8 @@ foreach(file ${files})
   set_tests_properties(tcl.${name} PROPERTIES TIMEOUT 600 LABELS "tcl"
     ENVIRONMENT "${env};BIN=${CMAKE_BINARY_DIR}/tools;TCLLIBPATH=${CMAKE_BINARY_DIR}/tools/tcl")
 endforeach()
-set_tests_properties(tcl.jobs tcl.meridian PROPERTIES COST 100) # the longest begin first
+set_tests_properties(tcl.jobs tcl.residency tcl.meridian tcl.clients tcl.large tcl.gray
+  PROPERTIES COST 100) # the longest begin first
 
 file(GLOB test_dirs CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*/CMakeLists.txt)
 # Last comes chaos, whose campaigns mostly wait, but want the machine: they begin when MRD_TESTS_BEFORE are done. Only the

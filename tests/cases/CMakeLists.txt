@@ -5,7 +5,10 @@ function(cases_test name)
     ENVIRONMENT "${MRD_TEST_ENV};BIN=${CMAKE_BINARY_DIR}/tools")
 endfunction()
 
-cases_test(sql)
+foreach(shard 1 2 3 4)
+  cases_test(sql.${shard})
+  set_property(TEST cases.sql.${shard} APPEND PROPERTY ENVIRONMENT "SHARD=${shard}/4")
+endforeach()
 # Those to which borders of tablets matter most; ../README.md has the command for all.
 if(NOT MRD_SANITIZE)
   cases_test(tablets *join* *keys index* foreign* upsert* alter_t* ddl_in_block keyset_page merge cursor current_of with_writes)

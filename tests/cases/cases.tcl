@@ -3,6 +3,7 @@
 # Each FOLDER/NAME.sql is sent to one connection; NAME.out holds what PostgreSQL 15 answers: command tags, rows as a|b with
 # NULL as ~, errors as their SQLSTATE. Where Meridian answers otherwise on purpose, NAME.ours holds its answer, and the README why.
 # PRINT=1 prints the answers instead of comparing them. PORT=N asks a server that is there already, PostgreSQL itself for example.
+# SHARD=I/N runs the I-th of every N files.
 source [file join [file dirname [info script]] .. harness cluster.tcl]
 
 proc ask {port path} {
@@ -57,6 +58,11 @@ if {$patterns eq ""} {
     set patterns *
 }
 set paths [lsort [glob -nocomplain {*}[lmap p $patterns {file join $folder $p.sql}]]]
+if {[info exists env(SHARD)]} {
+    lassign [split $env(SHARD) /] shard n_shards
+    set i 0
+    set paths [lmap path $paths {if {[incr i] % $n_shards != $shard % $n_shards} continue; set path}]
+}
 if {[info exists env(PORT)]} {
     exit [run $env(PORT) $paths]
 }
