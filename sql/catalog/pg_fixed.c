@@ -172,7 +172,6 @@ PG_TABLE(ts_config_map, PG_TS_CONFIG_MAP);
 PG_TABLE(transform, PG_TRANSFORM);
 PG_TABLE(amop, PG_AMOP);
 PG_TABLE(amproc, PG_AMPROC);
-PG_TABLE(seclabels, PG_SECLABELS);
 PG_TABLE(shseclabel, PG_SHSECLABEL);
 PG_TABLE(parameter_acl, PG_PARAMETER_ACL);
 PG_TABLE(user_mappings, PG_USER_MAPPINGS);
@@ -218,7 +217,6 @@ static const struct pg_table tables[] = {
     PG_ENTRY(3576, 'r', transform, pg_fill_nothing),
     PG_ENTRY(2602, 'r', amop, pg_fill_nothing),
     PG_ENTRY(2603, 'r', amproc, pg_fill_nothing),
-    PG_ENTRY(12099, 'v', seclabels, pg_fill_nothing),
     PG_ENTRY(3592, 'r', shseclabel, pg_fill_nothing),
     PG_ENTRY(6243, 'r', parameter_acl, pg_fill_nothing),
     PG_ENTRY(12327, 'v', user_mappings, pg_fill_nothing),

@@ -2,6 +2,8 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/pg_int.h"
 #include "sql/catalog/rights.h"
+#include "sql/catalog/sequence.h"
+#include "sql/parse/sequence_label.h"
 #include "sql/stats/stats_cache.h"
 #include "sql/types/array.h"
 #include "sql/types/interval.h"
@@ -493,6 +495,42 @@ static enum status fill_sequence(const struct virtual_source *from, struct virtu
     return ST_OK;
 }
 
+/* pg_seclabels */
+
+PG_TABLE(seclabels, PG_SECLABELS);
+
+static const char *sequence_label(const struct catalog *c, const struct object *o)
+{
+    if (sequence_is_ordered(c, o))
+        return o->sequence->reversed ? SEQUENCE_LABEL_BOTH : SEQUENCE_LABEL_ORDERED;
+    return o->sequence->reversed ? SEQUENCE_LABEL_REVERSED : NULL;
+}
+
+static enum status fill_seclabels(const struct virtual_source *from, struct virtual_rows *out,
+                                  struct err *err)
+{
+    const struct catalog *c = from->catalog;
+
+    (void)err;
+    for (size_t i = 0; i < c->n_objects; i++) {
+        const struct object *o = &c->objects[i];
+        const char *label = o->sequence == NULL ? NULL : sequence_label(c, o);
+        struct datum *row;
+
+        if (label == NULL)
+            continue;
+        row = PG_ROW(out, seclabels);
+        row[pg_seclabels_objoid].i = pg_oid(o->id);
+        row[pg_seclabels_classoid].i = PG_OID_CLASS;
+        row[pg_seclabels_objnamespace].i = pg_oid(o->schema);
+        pg_put_text(&row[pg_seclabels_objtype], "sequence");
+        pg_put_text(&row[pg_seclabels_objname], names_show(c, from->env->path, o, out->mem));
+        pg_put_text(&row[pg_seclabels_provider], SEQUENCE_LABEL_PROVIDER);
+        pg_put_text(&row[pg_seclabels_label], label);
+    }
+    return ST_OK;
+}
+
 static const struct pg_table tables[] = {
     PG_ENTRY(PG_OID_NAMESPACE, 'r', namespace, fill_namespace),
     PG_ENTRY(PG_OID_CLASS, 'r', class, fill_class),
@@ -500,5 +538,6 @@ static const struct pg_table tables[] = {
     PG_ENTRY_ABOUT(PG_OID_ATTRDEF, 'r', attrdef, fill_attrdef, 1 + pg_attrdef_adrelid),
     PG_ENTRY_ABOUT(2610, 'r', index, fill_index, 1 + pg_index_indrelid),
     PG_ENTRY(2224, 'r', sequence, fill_sequence),
+    PG_ENTRY(12099, 'v', seclabels, fill_seclabels),
 };
 const struct pg_tables pg_relations = {tables, sizeof tables / sizeof tables[0]};

@@ -32,10 +32,11 @@ struct change {
     /* The same, without temporary objects where the change is the cluster's: what it may name. */
     struct catalog *named;
     struct arena *mem;
-    uint32_t schema;                  /* in which it makes names */
-    uint32_t owner;                   /* of what it makes: a role */
-    struct touched *touched;          /* tables that it has written so far */
-    struct new_sequence *sequences;   /* that it has made */
+    uint32_t schema;                /* in which it makes names */
+    uint32_t owner;                 /* of what it makes: a role */
+    struct touched *touched;        /* tables that it has written so far */
+    struct new_sequence *sequences; /* that it has made */
+    struct altered_sequence *altered_sequences;
     const struct changed_role *roles; /* that it has written so far */
     uint64_t n_row_ids;               /* where no block counts them */
     struct watch *watch;              /* of its catalogs */

@@ -176,6 +176,8 @@ static enum status apply(const struct sequence_options *o, bool init, struct seq
     }
     TRY(check_value("RESTART", state->last, s, err));
     if ((k = option(o, SEQUENCE_CACHE)) != NULL)
+        s->cache = 1; /* CACHE DEFAULT */
+    if (k != NULL && k->value != NULL)
         TRY(number(k, &s->cache, err));
     if (s->cache <= 0)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
@@ -198,7 +200,9 @@ static bool is_from_dump(const struct change *c, const struct sequence_options *
 
 static bool asks_for_order(const struct sequence_options *o, const struct sequence *s)
 {
-    return option(o, SEQUENCE_CACHE) != NULL && s->cache == 1;
+    const struct sequence_option *cache = option(o, SEQUENCE_CACHE);
+
+    return cache != NULL && cache->value != NULL && s->cache == 1;
 }
 
 static enum status put_ordered(struct change *c, uint32_t id, bool ordered, struct err *err)
@@ -436,23 +440,49 @@ out:
     return st;
 }
 
+/* A sequence as earlier actions of one ALTER TABLE have left it. The catalog does not show that. */
+struct altered_sequence {
+    struct object object;
+    struct sequence options;
+    bool cache_set;
+    struct altered_sequence *next;
+};
+
+static struct altered_sequence *open_altered(struct change *c, const struct object *o)
+{
+    struct altered_sequence *a = c->altered_sequences;
+
+    while (a != NULL && a->object.id != o->id)
+        a = a->next;
+    if (a != NULL)
+        return a;
+    a = arena_alloc(c->mem, sizeof *a);
+    *a = (struct altered_sequence){*o, *o->sequence, false, c->altered_sequences};
+    a->object.sequence = &a->options;
+    a->object.version++;
+    c->altered_sequences = a;
+    return a;
+}
+
 enum status ddl_restart_sequence(struct change *c, const struct object *o,
                                  const struct sequence_options *how, struct err *err)
 {
     const struct sequence_option *owned = option(how, SEQUENCE_OWNED);
-    struct sequence changed = *o->sequence;
-    struct object copy = *o;
+    const struct sequence_option *cache = option(how, SEQUENCE_CACHE);
+    struct altered_sequence *a = open_altered(c, o);
     enum status st = ST_OK;
 
     TRY(refuse_name(how, err));
+    if (cache != NULL && a->cache_set)
+        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                       "cannot set CACHE of sequence \"%s\" twice in one statement", o->name);
+    a->cache_set |= cache != NULL;
     if (owned == NULL || how->n > 1)
-        TRY(change_options(c, o, how, &changed, err));
+        TRY(change_options(c, o, how, &a->options, err));
     if (owned != NULL)
-        TRY(change_owner(c, o, owned, &changed, err));
-    copy.version++;
-    copy.sequence = &changed;
+        TRY(change_owner(c, o, owned, &a->options, err));
     c->changed = true;
-    TRY(ddl_put_object(c, &copy, err));
+    TRY(ddl_put_object(c, &a->object, err));
 out:
     return st;
 }

@@ -99,6 +99,8 @@ static enum status parse_one(struct parser *p, struct lexer *lx, void *machine,
         }
         if (n == 0 && is_job_verb(&t))
             t.kind = TK_JOB_VERB;
+        if (n == 0 && t.kind == TK_ID && strcmp(t.str, "security") == 0)
+            t.kind = TK_SECURITY;
         if (t.kind == TK_CURRENT_LA && before[0] != TK_WHERE) /* a column, and what it is called */
             t.kind = TK_CURRENT;
         if (is_interleave(&t, before[0]))

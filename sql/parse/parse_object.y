@@ -17,6 +17,9 @@ sequence(A) ::= ALTER SEQUENCE opt_if_exists(E) relation(R) sequence_options(L).
     *s = (struct sequence_stmt){.name = R, .if_exists = E != 0, .options = L};
     A = stmt_new(p, STMT_ALTER_SEQUENCE, s);
 }
+sequence(A) ::= SECURITY ID(W) FOR ID(P) ON SEQUENCE relation(R) IS SCONST(L). {
+    A = sequence_label_new(p, W, P, R, L);
+}
 
 %type view {struct stmt *}
 view(A) ::= CREATE opt_temp(T) view_body(V). {
@@ -266,6 +269,7 @@ sequence_option(A) ::= AS(T) typename(N). {
     A = (struct sequence_option){.kind = SEQUENCE_AS, .type = N, .pos = T.pos};
 }
 sequence_option(A) ::= CACHE(T) number(V). { A = sequence_number(SEQUENCE_CACHE, V, T.pos); }
+sequence_option(A) ::= CACHE(T) DEFAULT. { A = sequence_number(SEQUENCE_CACHE, NULL, T.pos); }
 sequence_option(A) ::= CYCLE(T). { A = sequence_word(SEQUENCE_CYCLE, true, T.pos); }
 sequence_option(A) ::= NO(T) CYCLE. { A = sequence_word(SEQUENCE_CYCLE, false, T.pos); }
 sequence_option(A) ::= INCREMENT(T) opt_by number(V). {

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "sql/parse/parse_int.h"
+#include "sql/parse/sequence_label.h"
 
 struct sequence_option sequence_number(enum sequence_option_kind kind, const struct expr *value,
                                        int pos)
@@ -52,4 +53,29 @@ struct sequence_options sequence_add(struct parser *p, struct sequence_options l
     l.items = vec_grow(p, l.items, l.n, sizeof *l.items);
     l.items[l.n++] = o;
     return l;
+}
+
+struct stmt *sequence_label_new(struct parser *p, struct token word, struct token provider,
+                                struct qual_name name, struct token label)
+{
+    struct sequence_stmt *s = arena_zalloc(p->mem, sizeof *s);
+    struct expr *one = arena_alloc(p->mem, sizeof *one);
+    bool both = strcmp(label.str, SEQUENCE_LABEL_BOTH) == 0;
+
+    if (strcmp(word.str, "label") != 0)
+        parser_syntax_error(p, &word);
+    if (strcmp(provider.str, SEQUENCE_LABEL_PROVIDER) != 0)
+        parser_syntax_error(p, &provider);
+    *one =
+        (struct expr){.kind = EXPR_CONST, .depth = 1, .konst.value = {.type = TYPE_INT8, .i = 1}};
+    s->name = name;
+    if (both || strcmp(label.str, SEQUENCE_LABEL_ORDERED) == 0)
+        s->options = sequence_add(p, s->options, sequence_number(SEQUENCE_CACHE, one, label.pos));
+    if (both || strcmp(label.str, SEQUENCE_LABEL_REVERSED) == 0)
+        s->options = sequence_add(p, s->options, sequence_word(SEQUENCE_REVERSED, true, label.pos));
+    if (s->options.n == 0)
+        parser_fail(p, SQLSTATE_INVALID_PARAMETER_VALUE, label.pos,
+                    "the label of a sequence must be '" SEQUENCE_LABEL_ORDERED
+                    "', '" SEQUENCE_LABEL_REVERSED "' or '" SEQUENCE_LABEL_BOTH "'");
+    return stmt_new(p, STMT_ALTER_SEQUENCE, s);
 }
