@@ -199,6 +199,7 @@ void session_close(struct session *s)
     run_pool_fini(&s->pool);
     session_close_sequences(s);
     session_close_locks(s);
+    session_state_report_fini(&s->state_report);
     txn_local_free(s->local);
     wants_clear(&s->wants);
     free(s->on_commit);
@@ -256,6 +257,7 @@ void session_start_call(struct session *s, const struct sql_sink *sink)
 void session_report(struct session *s, const struct sql_sink *sink)
 {
     settings_report(s->settings, sink->parameter, sink->arg);
+    session_report_state(s, sink);
 }
 
 /* Simple protocol */

@@ -15,6 +15,7 @@
 #include "sql/exec/exec_moved.h"
 #include "sql/parse/parse.h"
 #include "sql/session/session.h"
+#include "sql/session/session_state.h"
 #include "sql/session/settings.h"
 #include "sql/stats/stats_cache.h"
 
@@ -228,7 +229,9 @@ struct session {
     unsigned n_repetitions; /* in a row, that one included */
     tstamp failed_age;      /* of the last transaction, if it ended with 40001; 0: it did not */
     int64_t failed_mono_ns;
+    struct session_state_report state_report;
     struct prepared *statements;
+    size_t n_sql_prepared; /* those of them that PREPARE made */
     size_t kept; /* bytes of their trees and plans together: not more than one statement may use */
     const char *text;       /* what session_run runs; borrowed for that call */
     struct prepared simple; /* the statement of session_run() at hand */
@@ -483,7 +486,8 @@ void session_close_sequences(struct session *s);
 /* session_lock.c: advisory locks */
 void session_open_locks(struct session *s);
 void session_close_locks(struct session *s);
-void session_end_txn_locks(struct session *s); /* those of the transaction that has ended */
+bool session_holds_locks(const struct session *s); /* beyond the end of the transaction */
+void session_end_txn_locks(struct session *s);     /* those of the transaction that has ended */
 enum status session_unlock_all(struct session *s, struct err *err) MRD_CHECKED;
 /* The open transaction commits below *io_until, or not at all: it becomes smaller where the session may lose locks before.
  * 55000: it has lost them. */

@@ -216,6 +216,11 @@ void session_end_txn_locks(struct session *s)
     l->beside = NULL;
 }
 
+bool session_holds_locks(const struct session *s)
+{
+    return s->locks->n > s->locks->n_for_txn;
+}
+
 void session_open_locks(struct session *s)
 {
     s->locks = xcalloc(1, sizeof *s->locks);

@@ -195,6 +195,7 @@ enum status session_drop_prepared(struct session *s, const char *name, struct er
         if (strcmp(p->name, name) != 0)
             continue;
         *at = p->next;
+        s->n_sql_prepared -= p->written != NULL;
         s->batch.kept |= s->batch.used && p->made < s->batch.first_made;
         prepared_unref(p);
         return ST_OK;
@@ -215,6 +216,7 @@ enum status session_add_prepared(struct session *s, struct prepared *p, struct e
     p->made_us = s->env.stmt_us;
     p->next = s->statements;
     s->statements = p;
+    s->n_sql_prepared += p->written != NULL;
     return ST_OK;
 }
 

@@ -316,6 +316,7 @@ enum status session_settle(struct session *s, struct err *err)
         s->last_commit = ts;
         return ST_OK;
     }
+    s->state_report.resend = true; /* the reply that assumed a commit is discarded */
     s->deadline_mono_ns = s->left_commit.deadline_mono_ns;
     st = session_check_timeout(s, st, err);
     session_name_conflict(s, err);

@@ -151,6 +151,7 @@ struct settings {
     char *user;
     char *custom_names[CUSTOM_MAX]; /* "a.b": any value */
     char *custom_values[CUSTOM_MAX];
+    bool custom_for_session[CUSTOM_MAX]; /* it was set without LOCAL */
     size_t n_custom;
     struct zone zone;
     struct text_style style;
@@ -160,6 +161,7 @@ struct settings {
     int64_t idle_ms, idle_in_txn_ms;
     bool read_only;           /* default_transaction_read_only */
     enum isolation isolation; /* default_transaction_isolation */
+    uint64_t version;
     uint64_t plan_version;
     uint64_t role_version;
     bool any_changed; /* a reported one waits */
@@ -623,11 +625,12 @@ static void refresh(struct settings *s, int i)
     } else if (strcmp(defs[i].name, "idle_in_transaction_session_timeout") == 0) {
         s->idle_in_txn_ms = parse_ms(s->values[i].now);
     }
+    s->version++;
     s->values[i].changed = defs[i].report;
     s->any_changed |= defs[i].report;
 }
 
-static enum status set_custom(struct settings *s, const char *name, const char *value,
+static enum status set_custom(struct settings *s, const char *name, const char *value, bool local,
                               struct err *err)
 {
     size_t c = 0;
@@ -643,6 +646,8 @@ static enum status set_custom(struct settings *s, const char *name, const char *
         s->n_custom++;
     }
     put(&s->custom_values[c], value != NULL ? value : "");
+    s->custom_for_session[c] |= !local;
+    s->version++;
     return ST_OK;
 }
 
@@ -672,7 +677,7 @@ enum status settings_set(struct settings *s, const char *name, const char *value
     struct value *v;
 
     if (i < 0 && strchr(name, '.') != NULL)
-        return set_custom(s, name, value, err);
+        return set_custom(s, name, value, local, err);
     if (i < 0)
         return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
                        "unrecognized configuration parameter \"%s\"", name);
@@ -742,6 +747,7 @@ void settings_go_back(struct settings *s, size_t mark)
         struct value *v = &s->values[from->i];
         bool same = strcmp(v->now, from->was.now) == 0;
 
+        s->version++;
         free(v->now);
         free(v->after_commit);
         free(v->after_rollback);
@@ -796,6 +802,41 @@ void settings_each(struct settings *s,
 {
     for (int i = 0; i < N_DEFS; i++)
         fn(arg, defs[i].name, s->values[i].now, defs[i].what);
+}
+
+static const char *committed_value(const struct settings *s, int i)
+{
+    return s->values[i].after_commit != NULL ? s->values[i].after_commit : s->values[i].now;
+}
+
+static bool is_changed(const struct settings *s, int i)
+{
+    return strcmp(committed_value(s, i), default_of(s, i)) != 0;
+}
+
+void settings_each_changed(const struct settings *s,
+                           void (*fn)(void *arg, const char *name, const char *value), void *arg)
+{
+    static const char of_one_transaction[] = "transaction_";
+    int user = find("session_authorization"), role = find("role");
+
+    for (int i = 0; i < N_DEFS; i++)
+        if (defs[i].kind != SET_FIXED && defs[i].kind != SET_ROLE && is_changed(s, i) &&
+            strncmp(defs[i].name, of_one_transaction, sizeof of_one_transaction - 1) != 0)
+            fn(arg, defs[i].name, committed_value(s, i));
+    for (size_t c = 0; c < s->n_custom; c++)
+        if (s->custom_for_session[c])
+            fn(arg, s->custom_names[c], s->custom_values[c]);
+    /* These come last because they may give up privileges. The first one resets the second. */
+    if (is_changed(s, user))
+        fn(arg, defs[user].name, committed_value(s, user));
+    if (is_changed(s, user) || is_changed(s, role))
+        fn(arg, defs[role].name, committed_value(s, role));
+}
+
+uint64_t settings_version(const struct settings *s)
+{
+    return s->version;
 }
 
 enum isolation settings_isolation(const struct settings *s)

@@ -63,6 +63,13 @@ void settings_each(struct settings *s,
                    void (*fn)(void *arg, const char *name, const char *value, const char *what),
                    void *arg);
 
+/* Calls fn for each setting that will differ from the start of the session once the open
+ * transaction commits, in an order in which a new session can set them. */
+void settings_each_changed(const struct settings *s,
+                           void (*fn)(void *arg, const char *name, const char *value), void *arg);
+/* Grows whenever the result of settings_each_changed may have changed. */
+uint64_t settings_version(const struct settings *s);
+
 const char *settings_application_name(const struct settings *s); /* borrowed until it changes */
 /* Whether the client wants messages of this severity ("NOTICE", "WARNING"). */
 bool settings_sends(struct settings *s, const char *severity);

@@ -1,0 +1,46 @@
+/*
+ * session_state.h - reports to the client what its session would lose with the connection.
+ *
+ * A driver that reconnects needs this to restore the session or to refuse to continue. Three
+ * parameters are sent as ParameterStatus messages before ReadyForQuery, when they change:
+ *
+ *   meridian_session_settings  ASCII SQL that restores all settings that the session has changed,
+ *                              including its role. Empty if there are none.
+ *   meridian_session_objects   What cannot be restored, as a list for an error message: temporary
+ *                              objects, advisory locks and so on. Empty if there is nothing.
+ *   meridian_session_pending   "on" while an open transaction would change either one by
+ *                              committing. The first two change only between transactions.
+ *
+ * Thread: the session's.
+ */
+#ifndef MRD_SQL_SESSION_STATE_H
+#define MRD_SQL_SESSION_STATE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/bytes.h"
+
+struct session;
+struct sql_sink;
+
+/* libpq drops the connection at a ParameterStatus of more than 30,000 bytes. Longer settings are
+ * reported as an object that cannot be restored. */
+enum { SESSION_RESTORE_SQL_MAX = 16 * 1024 };
+
+/* Zeroed memory describes a new session. */
+struct session_state_report {
+    uint64_t settings_version; /* settings_version() when `restore_sql` was made */
+    struct buf restore_sql;    /* as it will be if the open transaction commits */
+    bool settings_too_long;
+    bool settings_unsent; /* restore_sql differs from sent_sql */
+    struct buf sent_sql;
+    unsigned sent_objects; /* a bit for each kind */
+    bool sent_pending;
+    bool resend; /* the last report may not have reached the client */
+};
+
+void session_report_state(struct session *s, const struct sql_sink *sink);
+void session_state_report_fini(struct session_state_report *r);
+
+#endif
