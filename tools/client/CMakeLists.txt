@@ -3,7 +3,7 @@ find_library(PQ_LIB pq REQUIRED)
 find_path(PQ_INCLUDE libpq-fe.h PATH_SUFFIXES postgresql REQUIRED)
 include(GNUInstallDirs)
 
-add_library(meridian_objects OBJECT connect.c copy.c nearest.c rows.c stmt.c transaction.c value.c)
+add_library(meridian_objects OBJECT connect.c copy.c nearest.c rows.c session_state.c stmt.c transaction.c value.c)
 target_compile_options(meridian_objects PRIVATE ${MRD_WARNINGS} -Wno-cast-qual)
 target_include_directories(meridian_objects PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_include_directories(meridian_objects SYSTEM PRIVATE ${PQ_INCLUDE})
@@ -22,6 +22,11 @@ add_executable(meridian_example example.c)
 target_compile_options(meridian_example PRIVATE ${MRD_WARNINGS})
 target_link_libraries(meridian_example PRIVATE meridian_shared)
 
+# The file finds its prefix from its own place, because "cmake --install --prefix" can change it.
+file(RELATIVE_PATH MRD_PC_TO_PREFIX ${CMAKE_INSTALL_FULL_LIBDIR}/pkgconfig ${CMAKE_INSTALL_PREFIX})
+file(RELATIVE_PATH MRD_PC_LIBDIR ${CMAKE_INSTALL_PREFIX} ${CMAKE_INSTALL_FULL_LIBDIR})
+file(RELATIVE_PATH MRD_PC_INCLUDEDIR ${CMAKE_INSTALL_PREFIX} ${CMAKE_INSTALL_FULL_INCLUDEDIR})
+string(REGEX REPLACE "/$" "" MRD_PC_TO_PREFIX ${MRD_PC_TO_PREFIX})
 configure_file(meridian.pc.in ${CMAKE_CURRENT_BINARY_DIR}/meridian.pc @ONLY)
 install(TARGETS meridian_static meridian_shared COMPONENT driver
         LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR} ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR})

@@ -1,5 +1,5 @@
 /*
- * client_int.h - what the files of libmeridian share: connect.c, copy.c, nearest.c, rows.c, stmt.c, value.c, transaction.c.
+ * client_int.h - what the files of libmeridian share: connect.c, copy.c, nearest.c, rows.c, session_state.c, stmt.c, value.c, transaction.c.
  */
 #ifndef MRD_TOOLS_CLIENT_CLIENT_INT_H
 #define MRD_TOOLS_CLIENT_CLIENT_INT_H
@@ -24,6 +24,15 @@ enum {
     OID_NUMERIC = 1700
 };
 
+/* What the session has beyond the parameters of its connection. */
+struct session_state {
+    char *restore_sql; /* sets the settings of the previous connection; owned, NULL if none */
+    bool in_place;     /* the current connection has them */
+    bool reported;     /* its server reports the state */
+    bool suspected;    /* it does not, and a statement may have created some */
+    char lost[256];    /* state that could not be restored; empty if none. Blocks all statements */
+};
+
 struct mrd_conn {
     PGconn *pg;
     char *where;           /* as libpq takes it; owned */
@@ -32,6 +41,8 @@ struct mrd_conn {
     uint64_t n_statements; /* names given so far */
     struct mrd_rows *open; /* rows that are not closed: the connection is theirs */
     struct mrd_error error;
+    struct session_state session;
+    bool settling;      /* the outcome of a commit is being queried, which needs no session state */
     bool was_in_txn;    /* when the last statement was sent */
     bool ended;         /* the server has said that it ends the connection */
     int64_t after_ns;   /* mrd_read_after; 0 none */
@@ -61,6 +72,26 @@ MRD_HIDDEN enum mrd_status conn_misuse(struct mrd_conn *c, const char *what);
 MRD_HIDDEN void error_from_result(struct mrd_error *e, const PGresult *res);
 /* Ready for a statement: no rows open, connected (again, if it was lost outside a transaction). */
 MRD_HIDDEN enum mrd_status conn_ready(struct mrd_conn *c);
+
+/* Replaces the connection and restores the settings. Unlike mrd_reconnect, it does not forgive
+ * the loss of other state. */
+MRD_HIDDEN enum mrd_status conn_redial(struct mrd_conn *c);
+/* Whether the server refused to begin the statement because it is stopping, so that the statement
+ * can be sent to another node. */
+MRD_HIDDEN bool conn_was_refused(const struct mrd_conn *c, enum mrd_status st, int n_tried);
+
+/* session_state.c, in the order of a connection's life. */
+MRD_HIDDEN void session_state_attached(struct mrd_conn *c);
+MRD_HIDDEN enum mrd_status session_state_restore(struct mrd_conn *c);
+MRD_HIDDEN void session_state_sending(struct mrd_conn *c, const char *sql);
+/* Whether committing the open transaction changes the session's state. */
+MRD_HIDDEN bool session_state_is_pending(const struct mrd_conn *c);
+/* Such a transaction may have committed while its connection was lost. */
+MRD_HIDDEN void session_state_lose_pending(struct mrd_conn *c);
+/* Takes the state from a connection that is about to be closed. */
+MRD_HIDDEN void session_state_save(struct mrd_conn *c);
+/* Reports session.lost as MRD_LOST. */
+MRD_HIDDEN enum mrd_status session_state_refuse(struct mrd_conn *c);
 
 /* Takes what was sent: its rows, buffered or as they come. */
 enum fetch { FETCH_ALL, FETCH_STREAM };

@@ -11,6 +11,7 @@ static const char *const defaults[][2] = {
     {"keepalives_idle", "15"}, {"keepalives_interval", "5"},
     {"keepalives_count", "3"}, {"fallback_application_name", "libmeridian"},
 };
+enum { REFUSED_MAX = 3 }; /* nodes that stop, one after the other */
 enum { N_DEFAULTS = sizeof defaults / sizeof defaults[0] };
 
 static void copy(char *to, size_t size, const char *from)
@@ -168,7 +169,8 @@ static enum mrd_status attach(struct mrd_conn *c)
         return MRD_LOST;
     }
     (void)PQsetNoticeReceiver(c->pg, on_notice, c); /* the old receiver is libpq's, to stderr */
-    return MRD_OK;
+    session_state_attached(c);
+    return session_state_restore(c);
 }
 
 enum mrd_status mrd_connect(const char *where, struct mrd_conn **out, struct mrd_error *err)
@@ -202,29 +204,52 @@ void mrd_close(struct mrd_conn *c)
         return;
     PQfinish(c->pg);
     free(c->where);
+    free(c->session.restore_sql);
     free(c);
+}
+
+enum mrd_status conn_redial(struct mrd_conn *c)
+{
+    session_state_save(c);
+    PQfinish(c->pg);
+    c->pg = dial(c);
+    return attach(c);
 }
 
 enum mrd_status mrd_reconnect(struct mrd_conn *c)
 {
     if (c->open != NULL)
         return conn_misuse(c, "rows are still open");
-    PQfinish(c->pg);
-    c->pg = dial(c);
-    return attach(c);
+    session_state_save(c);
+    c->session.lost[0] = '\0';
+    return conn_redial(c);
+}
+
+bool conn_was_refused(const struct mrd_conn *c, enum mrd_status st, int n_tried)
+{
+    return st == MRD_LOST && !c->was_in_txn && n_tried < REFUSED_MAX &&
+           strcmp(c->error.sqlstate, "57P01") == 0 && strcmp(c->error.severity, "FATAL") == 0;
+}
+
+static bool lacks_state(const struct mrd_conn *c)
+{
+    return c->session.lost[0] != '\0' && !c->settling;
 }
 
 enum mrd_status conn_ready(struct mrd_conn *c)
 {
     if (c->open != NULL)
         return conn_misuse(c, "rows of an earlier statement are still open");
-    if (c->pg != NULL && PQstatus(c->pg) != CONNECTION_BAD) {
+    if (mrd_connected(c)) {
         c->was_in_txn = PQtransactionStatus(c->pg) != PQTRANS_IDLE;
         if (!c->ended)
             return MRD_OK;
     }
+    session_state_save(c);
+    if (lacks_state(c))
+        return session_state_refuse(c);
     if (!c->was_in_txn)
-        return mrd_reconnect(c);
+        return conn_redial(c);
     /* The rest of a lost transaction must not run as single statements on a new connection. */
     c->error = (struct mrd_error){.status = MRD_LOST};
     copy(c->error.message, sizeof c->error.message, "the connection was lost inside a transaction");
@@ -264,7 +289,7 @@ const char *mrd_parameter(const struct mrd_conn *c, const char *name)
 
 bool mrd_connected(const struct mrd_conn *c)
 {
-    return PQstatus(c->pg) == CONNECTION_OK;
+    return PQstatus(c->pg) == CONNECTION_OK && c->session.in_place && !lacks_state(c);
 }
 
 enum mrd_txn_state mrd_txn_state(const struct mrd_conn *c)

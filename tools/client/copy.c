@@ -28,17 +28,19 @@ static bool receive_data(struct mrd_conn *c, const struct mrd_copy *io)
     return taken;
 }
 
-enum mrd_status mrd_copy(struct mrd_conn *c, const char *sql, const struct mrd_copy *io,
-                         int64_t *rows)
+static enum mrd_status copy_once(struct mrd_conn *c, const char *sql, const struct mrd_copy *io,
+                                 int64_t *rows, bool *out_began)
 {
     enum mrd_status st = conn_ready(c);
     PGresult *res;
 
     if (st != MRD_OK)
         return st;
+    session_state_sending(c, sql);
     if (PQsendQuery(c->pg, sql) != 1)
         return conn_failed(c, NULL);
     res = PQgetResult(c->pg);
+    *out_began = PQresultStatus(res) != PGRES_FATAL_ERROR;
     if (PQresultStatus(res) == PGRES_COPY_IN)
         send_data(c, io);
     else if (PQresultStatus(res) == PGRES_COPY_OUT)
@@ -56,4 +58,17 @@ enum mrd_status mrd_copy(struct mrd_conn *c, const char *sql, const struct mrd_c
         return st;
     }
     return rows_drain(c, rows);
+}
+
+enum mrd_status mrd_copy(struct mrd_conn *c, const char *sql, const struct mrd_copy *io,
+                         int64_t *rows)
+{
+    enum mrd_status st;
+    bool began = false;
+    int n = 0;
+
+    do
+        st = copy_once(c, sql, io, rows, &began);
+    while (!began && conn_was_refused(c, st, n++));
+    return st;
 }

@@ -5,12 +5,16 @@
  * one when its own is gone. Errors carry SQLSTATEs; the status says what to do about them.
  *
  *     struct mrd_conn *c;
- *     if (mrd_connect("meridian://127.0.0.1:5501,127.0.0.1:5502,127.0.0.1:5503/app", &c, NULL) == MRD_OK)
+ *     if (mrd_connect("meridian://127.0.0.1:5501,127.0.0.1:5502,127.0.0.1:5503/meridian", &c, NULL) == MRD_OK)
  *         mrd_run(c, "CREATE TABLE t (k bigint PRIMARY KEY, v text)", NULL);
  *
  * A connection that was lost outside a transaction is made again by the next call; one lost inside fails with
  * MRD_LOST until mrd_reconnect(), so that the rest of a transaction never runs without its beginning. A node that is stopped in
  * good order ends connections between transactions: the statement that meets this is sent to another node, and nobody notices.
+ *
+ * A new connection gets the settings of the lost one (SET, SET ROLE, set_config). Temporary objects, session-level
+ * advisory locks, statements made by PREPARE and cursors WITH HOLD cannot be restored: if the session had any, every
+ * call fails with MRD_LOST (08003) until mrd_reconnect(). With a server of release 0.1.0 that applies to settings too.
  *
  * Threads: a connection, its statements and its rows belong to one thread at a time; mrd_cancel_now from any
  * thread or signal handler. Handles given out are freed by their _close; NULL is fine there.
@@ -61,7 +65,9 @@ struct mrd_rows;
  * connection is made (again). err may be NULL. */
 enum mrd_status mrd_connect(const char *where, struct mrd_conn **out, struct mrd_error *err);
 void mrd_close(struct mrd_conn *c);
-/* Drops the connection and makes a new one, to any of the nodes. Prepared statements stay usable. */
+/* Drops the connection and makes a new one, to any of the nodes. Statements of mrd_prepare stay usable and
+ * settings are restored; the caller accepts the loss of all other session state. Fails as long as a setting cannot be
+ * restored: mrd_connect() starts without them. */
 enum mrd_status mrd_reconnect(struct mrd_conn *c);
 
 const struct mrd_error *mrd_error(const struct mrd_conn *c); /* of the last call that failed */

@@ -5,8 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { REFUSED_MAX = 3 }; /* nodes that stop, one after the other */
-
 struct mrd_stmt {
     struct mrd_conn *conn;
     char *sql;
@@ -23,7 +21,10 @@ static enum mrd_status send_text(struct mrd_conn *c, const char *sql)
 {
     enum mrd_status st = conn_ready(c);
 
-    return st == MRD_OK ? sent(c, PQsendQuery(c->pg, sql)) : st;
+    if (st != MRD_OK)
+        return st;
+    session_state_sending(c, sql);
+    return sent(c, PQsendQuery(c->pg, sql));
 }
 
 static enum mrd_status send_values(struct mrd_conn *c, const char *sql,
@@ -36,6 +37,7 @@ static enum mrd_status send_values(struct mrd_conn *c, const char *sql,
         st = params_init(&p, c, values, n);
     if (st != MRD_OK)
         return st;
+    session_state_sending(c, sql);
     st = sent(c, PQsendQueryParams(c->pg, sql, (int)n, p.type, p.value, p.length, p.format, 0));
     params_fini(&p);
     return st;
@@ -65,6 +67,7 @@ static enum mrd_status send_stmt(struct mrd_stmt *s, const struct mrd_value *val
         st = params_init(&p, c, values, n);
     if (st != MRD_OK)
         return st;
+    session_state_sending(c, s->sql);
     st = sent(c, PQsendQueryPrepared(c->pg, s->name, (int)n, p.value, p.length, p.format, 0));
     params_fini(&p);
     return st;
@@ -87,13 +90,6 @@ static enum mrd_status send_order(const struct order *o)
     return o->plain ? send_text(o->c, o->sql) : send_values(o->c, o->sql, o->values, o->n);
 }
 
-/* A node that stops says so instead of beginning what it was sent: then another one is asked. */
-static bool was_refused(const struct mrd_conn *c, enum mrd_status st, int n_tried)
-{
-    return st == MRD_LOST && !c->was_in_txn && n_tried < REFUSED_MAX &&
-           strcmp(c->error.sqlstate, "57P01") == 0 && strcmp(c->error.severity, "FATAL") == 0;
-}
-
 static enum mrd_status run(const struct order *o, int64_t *affected)
 {
     enum mrd_status st;
@@ -103,7 +99,7 @@ static enum mrd_status run(const struct order *o, int64_t *affected)
         st = send_order(o);
         if (st == MRD_OK)
             st = rows_drain(o->c, affected);
-    } while (was_refused(o->c, st, n++));
+    } while (conn_was_refused(o->c, st, n++));
     return st;
 }
 
@@ -116,7 +112,7 @@ static enum mrd_status query(const struct order *o, enum fetch how, struct mrd_r
         st = send_order(o);
         if (st == MRD_OK)
             st = rows_open(o->c, how, out);
-    } while (was_refused(o->c, st, n++));
+    } while (conn_was_refused(o->c, st, n++));
     return st;
 }
 

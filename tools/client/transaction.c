@@ -129,7 +129,7 @@ static enum mrd_status ask_outcome(struct attempt *a)
 {
     struct mrd_conn *c = a->c;
     char sql[128], ts[32];
-    enum mrd_status st = mrd_connected(c) ? MRD_OK : mrd_reconnect(c);
+    enum mrd_status st = mrd_connected(c) ? MRD_OK : conn_redial(c);
 
     (void)snprintf(sql, sizeof sql, "SHOW transaction_outcome \"%s\"", a->id);
     if (st == MRD_OK)
@@ -148,22 +148,32 @@ static enum mrd_status settle(struct attempt *a)
 
     if (a->options->read_only)
         return MRD_OK; /* all that it read was good when it was read */
+    a->c->settling = true;
     while (a->id[0] != '\0' && (st = ask_outcome(a)) == MRD_UNKNOWN && mono_ns() < a->deadline_ns)
         wait_a_little(a);
+    a->c->settling = false;
     a->c->error = why;
     return a->c->error.status = st == MRD_ERROR ? MRD_UNKNOWN : st;
 }
 
 static enum mrd_status commit(struct attempt *a)
 {
+    bool changes_session = session_state_is_pending(a->c);
     enum mrd_status st = MRD_OK;
+    uint64_t generation;
 
     if (!a->options->read_only && mono_ns() - a->id_ns > ID_FRESH_S * (int64_t)1000000000)
         st = learn_id(a, "SHOW transaction_id");
     if (st != MRD_OK)
         return st;
     st = mrd_run(a->c, "COMMIT", NULL);
-    return st == MRD_LOST || st == MRD_UNKNOWN ? settle(a) : st;
+    if (st != MRD_LOST && st != MRD_UNKNOWN)
+        return st;
+    generation = mrd_connected(a->c) ? a->c->generation : 0;
+    st = settle(a);
+    if (changes_session && st != MRD_RETRY && generation != a->c->generation)
+        session_state_lose_pending(a->c);
+    return st;
 }
 
 static enum mrd_status once(struct attempt *a, mrd_work work, void *arg)
@@ -203,9 +213,13 @@ enum mrd_status mrd_transaction(struct mrd_conn *c, const struct mrd_txn_options
         st = once(&a, work, arg);
         if ((st != MRD_RETRY && st != MRD_LOST) || mono_ns() > a.deadline_ns)
             break;
+        if (c->session.lost[0] != '\0') {
+            st = session_state_refuse(c);
+            break;
+        }
         wait_a_little(&a);
         if (st == MRD_LOST)
-            (void)mrd_reconnect(c); /* if no node answers, the next attempt says MRD_LOST again */
+            (void)conn_redial(c); /* if no node answers, the next attempt says MRD_LOST again */
     }
     forget_age(&a);
     return st;

@@ -6,6 +6,7 @@ find_library(PQ_LIB pq REQUIRED)
 find_path(PQ_INCLUDE libpq-fe.h PATH_SUFFIXES postgresql REQUIRED)
 set(client ${CMAKE_SOURCE_DIR}/tools/client)
 add_library(mrd_tcl MODULE mrd_tcl.c ${client}/connect.c ${client}/nearest.c ${client}/rows.c ${client}/stmt.c
+  ${client}/session_state.c
             ${client}/transaction.c ${client}/value.c)
 set_target_properties(mrd_tcl PROPERTIES PREFIX "" OUTPUT_NAME mrd)
 target_compile_options(mrd_tcl PRIVATE ${MRD_WARNINGS} -Wno-cast-qual)
