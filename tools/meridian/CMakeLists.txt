@@ -1,8 +1,9 @@
 # `meridian`: one command for people, on the driver. It links nothing of the server but base and timesvc.
 find_library(EDIT_LIB edit REQUIRED)
 
-add_library(mrd_shell STATIC sql.c group.c node.c time.c time_plot.c where.c shell.c meta.c input.c complete.c pager.c password.c pset.c split.c branch.c table.c transfer.c editor.c vars.c)
+add_library(mrd_shell STATIC sql.c group.c node.c time.c time_plot.c where.c shell.c meta.c input.c complete.c pager.c password.c pset.c split.c branch.c table.c transfer.c editor.c vars.c connect_target.c escape.c home.c)
 target_compile_options(mrd_shell PRIVATE ${MRD_WARNINGS})
+target_include_directories(mrd_shell SYSTEM PRIVATE ${PQ_INCLUDE})
 target_link_libraries(mrd_shell PUBLIC meridian_static mrd_base mrd_local ${EDIT_LIB})
 
 add_executable(meridian main.c timed.c cert.c)

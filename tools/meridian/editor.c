@@ -6,6 +6,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/text_file.h"
+
+enum { EDITED_BYTES_MAX = 1024 * 1024 * 1024 };
+
 static bool edit(const char *path)
 {
     int status = 0;
@@ -27,18 +31,12 @@ static bool edit(const char *path)
 
 static bool read_back(const char *path, struct buf *text)
 {
-    FILE *from = fopen(path, "re");
-    size_t n;
+    struct err err;
 
-    if (from == NULL) {
-        perror(path);
-        return false;
-    }
-    buf_reset(text);
-    while ((n = fread(buf_reserve(text, BUFSIZ), 1, BUFSIZ, from)) > 0)
-        text->len += n;
-    (void)fclose(from); /* only read */
-    return true;
+    if (text_file_read(path, EDITED_BYTES_MAX, text, &err) == ST_OK)
+        return true;
+    (void)fprintf(stderr, "%s\n", err.msg);
+    return false;
 }
 
 bool editor_run(const char *path, struct buf *text)

@@ -9,18 +9,20 @@
 #include <strings.h>
 
 #include "base/check.h"
+#include "base/text_file.h"
 #include "tools/meridian/complete.h"
+#include "tools/meridian/escape.h"
 
 enum { HISTORY_MAX = 2000 };
 
 struct input {
-    FILE *stream; /* NULL: a terminal */
-    EditLine *el;
+    struct text_reader stream; /* unused on a terminal */
+    struct err error;
+    EditLine *el; /* NULL unless it is a terminal */
     History *history;
     char *history_file; /* NULL: there is no home */
     const char *prompt; /* of the read that runs */
-    char *line;
-    size_t line_size;
+    struct buf line;
     struct complete *words; /* borrowed */
 };
 
@@ -60,8 +62,10 @@ static size_t common_length(const char *const *words, size_t n)
 static void list_words(const char *const *words, size_t n)
 {
     (void)putchar('\n');
-    for (size_t i = 0; i < n; i++)
-        (void)printf("%s%s", words[i], i + 1 < n ? "  " : "\n");
+    for (size_t i = 0; i < n; i++) {
+        escape_text(stdout, words[i]);
+        (void)fputs(i + 1 < n ? "  " : "\n", stdout);
+    }
     (void)fflush(stdout);
 }
 
@@ -112,11 +116,10 @@ struct input *input_terminal(struct complete *words)
     struct input *in = xcalloc(1, sizeof *in);
     HistEvent ev;
 
+    text_reader_init(&in->stream, stdin);
     in->el = el_init("meridian", stdin, stdout, stderr);
-    if (in->el == NULL) { /* a terminal that libedit cannot drive: plain lines */
-        in->stream = stdin;
+    if (in->el == NULL) /* a terminal that libedit cannot drive: plain lines */
         return in;
-    }
     in->history = history_init();
     in->history_file = home_file(".meridian_history");
     in->prompt = "";
@@ -141,7 +144,7 @@ struct input *input_stream(FILE *from)
 {
     struct input *in = xcalloc(1, sizeof *in);
 
-    in->stream = from;
+    text_reader_init(&in->stream, from);
     return in;
 }
 
@@ -160,26 +163,19 @@ void input_close(struct input *in)
     if (in->el != NULL)
         el_end(in->el);
     free(in->history_file);
-    free(in->line);
+    buf_fini(&in->line);
+    text_reader_fini(&in->stream);
     free(in);
 }
 
-static enum input_result read_stream(struct input *in, const char **out)
+static enum input_result result_of(enum status st)
 {
-    ssize_t n = getline(&in->line, &in->line_size, in->stream);
-
-    if (n < 0)
-        return INPUT_END;
-    if (n > 0 && in->line[n - 1] == '\n')
-        in->line[n - 1] = '\0';
-    *out = in->line;
-    return INPUT_LINE;
+    return st == ST_OK ? INPUT_LINE : st == ST_NOTFOUND ? INPUT_END : INPUT_FAILED;
 }
 
-static enum input_result read_terminal(struct input *in, const char *prompt, const char **out)
+static enum input_result read_terminal(struct input *in, const char *prompt, struct bytes *out)
 {
     const char *got;
-    size_t len;
     int n = 0;
 
     in->prompt = prompt;
@@ -187,17 +183,41 @@ static enum input_result read_terminal(struct input *in, const char *prompt, con
     got = el_gets(in->el, &n);
     if (got == NULL || n <= 0)
         return errno == EINTR ? INPUT_INTERRUPTED : INPUT_END;
-    len = strcspn(got, "\n");
-    in->line = xrealloc(in->line, len + 1);
-    memcpy(in->line, got, len);
-    in->line[len] = '\0';
-    *out = in->line;
+    *out = bytes_str(got);
     return INPUT_LINE;
 }
 
 enum input_result input_read(struct input *in, const char *prompt, const char **out)
 {
-    return in->stream != NULL ? read_stream(in, out) : read_terminal(in, prompt, out);
+    struct bytes line = {0};
+    enum input_result got = in->el != NULL
+                                ? read_terminal(in, prompt, &line)
+                                : result_of(text_reader_line(&in->stream, &line, &in->error));
+
+    if (got != INPUT_LINE)
+        return got;
+    if (line.len > 0 && line.ptr[line.len - 1] == (uint8_t)input_line_end(in))
+        line.len--;
+    buf_assign(&in->line, line);
+    buf_put_u8(&in->line, '\0');
+    *out = (const char *)in->line.ptr;
+    return INPUT_LINE;
+}
+
+enum input_result input_read_data(struct input *in, const char *prompt, struct bytes *out)
+{
+    return in->el != NULL ? read_terminal(in, prompt, out)
+                          : result_of(text_reader_data(&in->stream, out, &in->error));
+}
+
+char input_line_end(const struct input *in)
+{
+    return in->stream.line_end;
+}
+
+const struct err *input_error(const struct input *in)
+{
+    return &in->error;
 }
 
 void input_remember(struct input *in, const char *statement)

@@ -9,7 +9,10 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "tools/meridian/connect_target.h"
 #include "tools/meridian/editor.h"
+#include "tools/meridian/home.h"
+#include "tools/meridian/password.h"
 #include "tools/meridian/pset.h"
 #include "tools/meridian/shell.h"
 #include "tools/meridian/transfer.h"
@@ -119,8 +122,78 @@ static void do_echo(struct shell *sh, const char *arg)
 
 static void do_connect(struct shell *sh, const char *arg)
 {
-    if (!shell_connect(sh, arg))
-        sh->failed = true;
+    struct buf where = {0};
+    struct err err;
+    enum status st = connect_target(sh->where, arg, sh->vars, &where, &err);
+
+    if (st != ST_OK)
+        (void)fprintf(stderr, "\\connect: %s\n", err.msg);
+    if (st != ST_OK || !shell_connect(sh, (char *)where.ptr)) {
+        shell_cut_off(sh); /* the rest of a script is meant for another database */
+        if (sh->terminal)
+            (void)fputs("The previous connection is kept.\n", stderr);
+    }
+    buf_fini(&where);
+}
+
+static void fail(struct shell *sh, const char *command, const char *reason)
+{
+    (void)fprintf(stderr, "\\%s: %s\n", command, reason);
+    sh->failed = true;
+}
+
+/* pg_dump brackets its output with \restrict and \unrestrict, so that text from a hostile server
+ * cannot run commands of the shell. */
+static void do_restrict(struct shell *sh, const char *arg)
+{
+    if (*arg == '\0')
+        fail(sh, "restrict", "a key is missing");
+    else
+        sh->restrict_key = xstrdup(arg);
+}
+
+static void do_unrestrict(struct shell *sh, const char *arg)
+{
+    if (sh->restrict_key == NULL) {
+        fail(sh, "unrestrict", "not currently in restricted mode");
+    } else if (strcmp(arg, sh->restrict_key) != 0) {
+        fail(sh, "unrestrict", "wrong key");
+    } else {
+        free(sh->restrict_key);
+        sh->restrict_key = NULL;
+    }
+}
+
+/* Runs a statement on behalf of a command: it is not echoed, timed or acknowledged. */
+static void run_quietly(struct shell *sh, struct buf *sql_take)
+{
+    const struct shell before = *sh;
+
+    buf_put_u8(sql_take, '\0');
+    sh->quiet = true;
+    sh->echo = sh->timing = sh->manual_commit = false;
+    (void)shell_run(sh, (char *)sql_take->ptr); /* sh->failed knows */
+    sh->quiet = before.quiet;
+    sh->echo = before.echo;
+    sh->timing = before.timing;
+    sh->manual_commit = before.manual_commit;
+    buf_fini(sql_take);
+}
+
+static void do_encoding(struct shell *sh, const char *arg)
+{
+    const char *now = mrd_parameter(sh->conn, "client_encoding");
+    struct buf sql = {0};
+    char *name;
+
+    if (*arg == '\0') {
+        (void)fprintf(sh->out, "%s\n", now != NULL ? now : "UTF8");
+        return;
+    }
+    name = mrd_quote(sh->conn, arg);
+    buf_printf(&sql, "SET client_encoding = %s", name != NULL ? name : "''");
+    run_quietly(sh, &sql);
+    free(name);
 }
 
 static void do_conninfo(struct shell *sh, const char *arg)
@@ -256,6 +329,30 @@ static void do_roles(struct shell *sh, const char *arg)
         arg, "ORDER BY 1");
 }
 
+static void do_indexes(struct shell *sh, const char *arg)
+{
+    describe_matching(sh, "Indexes",
+                      "SELECT schemaname AS schema, indexname AS name, tablename AS \"table\" "
+                      "FROM pg_catalog.pg_indexes WHERE schemaname <> 'pg_catalog' AND indexname ~",
+                      arg, "ORDER BY 1, 2");
+}
+
+static void do_privileges(struct shell *sh, const char *arg)
+{
+    describe_matching(
+        sh, "Access privileges",
+        "SELECT nspname AS schema, relname AS name, "
+        "CASE relkind WHEN 'r' THEN 'table' WHEN 'v' THEN 'view' ELSE 'sequence' END AS type, "
+        "array_to_string(relacl, chr(10)) AS privileges, "
+        "(SELECT string_agg(attname || ': ' || array_to_string(attacl, ', '), chr(10) "
+        "ORDER BY attnum) FROM pg_catalog.pg_attribute WHERE attrelid = c.oid "
+        "AND attacl IS NOT NULL) AS column_privileges "
+        "FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = relnamespace "
+        "WHERE relkind IN ('r', 'v', 'S') "
+        "AND nspname NOT IN ('pg_catalog', 'information_schema', 'meridian') AND relname ~",
+        arg, "ORDER BY 1, 2");
+}
+
 static void do_functions(struct shell *sh, const char *arg)
 {
     describe_matching(sh, "Functions",
@@ -309,6 +406,22 @@ static void quote_name(const char *name, char *out, size_t size)
     }
     out[n++] = '"';
     out[n] = '\0';
+}
+
+static void do_password(struct shell *sh, const char *arg)
+{
+    char verifier[SCRAM_VERIFIER_MAX], role[160] = "CURRENT_USER";
+    const char *failure = password_ask_new(verifier);
+    struct buf sql = {0};
+
+    if (failure != NULL) {
+        fail(sh, "password", failure);
+        return;
+    }
+    if (*arg != '\0')
+        quote_name(arg, role, sizeof role);
+    buf_printf(&sql, "ALTER ROLE %s PASSWORD '%s'", role, verifier);
+    run_quietly(sh, &sql);
 }
 
 static bool is_view(struct shell *sh, const char *name)
@@ -426,45 +539,54 @@ static void edit(struct shell *sh, const char *path, struct split *split)
 static void do_help(struct shell *sh, const char *arg);
 
 static const struct meta metas[] = {
-    {"q", "", "leave", do_quit},
-    {"d", "[TABLE]", "tables, or the columns, indexes and constraints of one", do_describe},
-    {"dt", "", "tables", do_tables},
-    {"ds", "", "sequences", do_sequences},
-    {"dv", "", "views", do_views},
-    {"dn", "", "schemas", do_schemas},
-    {"df", "[PATTERN]", "functions written in SQL; * stands for anything", do_functions},
-    {"sf", "NAME[(TYPES)]", "the definition of such a function", do_definition},
-    {"du", "[PATTERN]", "roles", do_roles},
-    {"l", "", "databases", do_databases},
-    {"c", "[WHERE]", "connect: a URL, or host=... port=...", do_connect},
+    {"q", "", "Quit.", do_quit},
+    {"d", "[TABLE]", "List tables, or a table's columns, indexes and constraints.", do_describe},
+    {"dt", "", "List tables.", do_tables},
+    {"di", "[PATTERN]", "List indexes. In a pattern, * matches anything.", do_indexes},
+    {"ds", "", "List sequences.", do_sequences},
+    {"dv", "", "List views.", do_views},
+    {"dn", "", "List schemas.", do_schemas},
+    {"df", "[PATTERN]", "List functions written in SQL.", do_functions},
+    {"sf", "NAME[(TYPES)]", "Show the definition of a function.", do_definition},
+    {"du", "[PATTERN]", "List roles.", do_roles},
+    {"dp", "[PATTERN]", "List privileges on tables, views and sequences.", do_privileges},
+    {"l", "", "List databases.", do_databases},
+    {"c", "[DB [USER [HOST [PORT]]]]", "Connect; also takes a URL or host=... port=...",
+     do_connect},
     {"connect", NULL, NULL, do_connect},
-    {"conninfo", "", "which node, user, database", do_conninfo},
-    {"nodes", "", "the cluster as this node sees it", do_nodes},
-    {"time", "", "the source of time and its bound", do_clock},
-    {"timing", "[on|off]", "how long each statement takes", do_timing},
-    {"pset", "[OPTION [VALUE]]", "how rows are shown: format, null, border ...; or list them",
+    {"conninfo", "", "Show the node, user and database of the connection.", do_conninfo},
+    {"encoding", "[NAME]", "Show or set the client encoding.", do_encoding},
+    {"password", "[ROLE]", "Change a password without sending it in clear text.", do_password},
+    {"nodes", "", "List the nodes of the cluster.", do_nodes},
+    {"time", "", "Show the node's time source and clock error bound.", do_clock},
+    {"timing", "[on|off]", "Print the duration of each statement.", do_timing},
+    {"pset", "[OPTION [VALUE]]", "Set or list output options: format, null, border and others.",
      do_pset},
-    {"x", "[on|off|auto]", "one line a value", do_expanded},
-    {"t", "[on|off]", "rows without header and footer", do_tuples_only},
-    {"csv", "[on|off]", "rows as CSV", do_csv},
-    {"pager", "[on|off]", "long results through $PAGER, or less", do_pager},
-    {"g", "", "run the statement, or the last one again", do_again},
-    {"gset", "[PREFIX]", "the same, and its one row goes into variables", do_into_vars},
-    {"gexec", "", "the same, and each of its values is run as a statement", do_values},
-    {"watch", "[SECONDS [TIMES]]", "the same, again and again until Ctrl-C", do_watch},
-    {"e", "[FILE]", "edit the statement, or the last one, in $EDITOR", NULL},
-    {"r", "", "forget the statement that was begun", NULL},
-    {"copy", "TABLE from|to FILE ...", "COPY with a file of this machine", do_copy},
-    {"i", "FILE", "run a file", do_include},
-    {"o", "[FILE]", "send results to a file, or back to the terminal", do_output},
-    {"echo", "TEXT", "print TEXT", do_echo},
-    {"set", "[NAME [VALUE]]", "a variable, for :NAME, :'NAME' and :\"NAME\"; or list them", do_set},
-    {"set", "ON_ERROR_STOP [on|off]", "end a script at its first error", do_set},
-    {"set", "ON_ERROR_ROLLBACK [on|off]", "in a block, take back a failed statement alone", do_set},
-    {"set", "AUTOCOMMIT [on|off]", "off: statements begin a block, which COMMIT ends", do_set},
-    {"if", "BOOLEAN", "lines that count only then; \\elif, \\else, \\endif", NULL},
-    {"unset", "NAME", "forget a variable", do_unset},
-    {"?", "", "this list", do_help},
+    {"x", "[on|off|auto]", "Print each value on a line of its own.", do_expanded},
+    {"t", "[on|off]", "Print rows without header and footer.", do_tuples_only},
+    {"csv", "[on|off]", "Print rows as CSV.", do_csv},
+    {"pager", "[on|off]", "Show long results with $PAGER, or less.", do_pager},
+    {"g", "", "Run the current statement, or the last one again.", do_again},
+    {"gset", "[PREFIX]", "Run the query and store its one row in variables.", do_into_vars},
+    {"gexec", "", "Run the query, then run each of its values as a statement.", do_values},
+    {"watch", "[SECONDS [TIMES]]", "Run the statement repeatedly until Ctrl-C.", do_watch},
+    {"e", "[FILE]", "Edit the current or last statement in $EDITOR.", NULL},
+    {"r", "", "Discard the current statement.", NULL},
+    {"copy", "TABLE from|to FILE ...", "Run COPY with a local file.", do_copy},
+    {"i", "FILE", "Run a script.", do_include},
+    {"o", "[FILE]", "Send results to a file, or back to standard output.", do_output},
+    {"echo", "TEXT", "Print TEXT.", do_echo},
+    {"set", "[NAME [VALUE]]", "Set or list variables, for :NAME, :'NAME' and :\"NAME\".", do_set},
+    {"set", "ON_ERROR_STOP [on|off]", "End a script at its first error.", do_set},
+    {"set", "ON_ERROR_ROLLBACK [on|off]", "In a transaction, roll back only a failed statement.",
+     do_set},
+    {"set", "AUTOCOMMIT [on|off]", "When off, statements begin a transaction that COMMIT ends.",
+     do_set},
+    {"if", "BOOLEAN", "Run lines conditionally, with \\elif, \\else and \\endif.", NULL},
+    {"unset", "NAME", "Remove a variable.", do_unset},
+    {"restrict", "KEY", "Refuse all commands but \\unrestrict; pg_dump writes this.", do_restrict},
+    {"unrestrict", "KEY", "Allow commands again.", do_unrestrict},
+    {"?", "", "Show this list.", do_help},
 };
 
 void shell_help(void)
@@ -508,7 +630,7 @@ static const char *take_escape(const char *p, struct buf *out)
 }
 
 /* The rest of the line: words with one blank between them, variables put in, single quotes taken off. */
-static void take_arg(const struct shell *sh, const char *p, struct buf *out)
+static void take_arg(const struct var *vars, const char *p, struct buf *out)
 {
     const char *end = p + strlen(p);
     bool quoted = false, named = false;
@@ -517,7 +639,7 @@ static void take_arg(const struct shell *sh, const char *p, struct buf *out)
         end--;
     p += strspn(p, " \t");
     while (p < end) {
-        size_t n = quoted || named ? 0 : vars_expand(sh->vars, p, out);
+        size_t n = quoted || named ? 0 : vars_expand(vars, p, out);
 
         if (n != 0) {
             p += n;
@@ -552,9 +674,11 @@ static void run_command(struct shell *sh, const struct meta *m, const char *rest
         sh->last = xstrdup((char *)split->text.ptr);
         split_reset(split);
     }
-    take_arg(sh, rest, &arg);
+    take_arg(m->run == do_restrict || m->run == do_unrestrict ? NULL : sh->vars, rest, &arg);
+    if (m->run == do_include || m->run == do_output || strcmp(m->name, "e") == 0)
+        home_expand(&arg);
     /* These two have quotes of their own. */
-    if (m->run == do_copy || (m->run == do_connect && strchr(rest, '=') != NULL))
+    if (m->run == do_copy || m->run == do_connect)
         m->run(sh, rest + strspn(rest, " \t"));
     else if (m->run != NULL)
         m->run(sh, (char *)arg.ptr);
@@ -570,7 +694,7 @@ static void run_branch(struct shell *sh, const char *name, const char *rest, str
     struct buf condition = {0};
     const char *wrong = "it needs a script";
 
-    take_arg(sh, rest, &condition);
+    take_arg(sh->vars, rest, &condition);
     if (sh->branches != NULL)
         wrong = branch_command(sh->branches, name, (char *)condition.ptr, split);
     if (wrong != NULL) {
@@ -586,6 +710,11 @@ const char *shell_command(struct shell *sh, const char *text, struct split *spli
     size_t n = strcspn(text + 1, " \t\\;(");
 
     (void)snprintf(name, sizeof name, "%.*s", (int)n, text + 1);
+    if (sh->restrict_key != NULL && strcmp(name, "unrestrict") != 0) {
+        (void)fputs("Backslash commands are restricted; only \\unrestrict is allowed.\n", stderr);
+        sh->failed = true;
+        return text + strlen(text);
+    }
     if (branch_is_command(name))
         run_branch(sh, name, text + 1 + n, split);
     if (branch_is_command(name) || (sh->branches != NULL && !branch_is_active(sh->branches)))

@@ -7,7 +7,7 @@
 
 enum { PASSWORD_MAX = 1024 };
 
-static bool read_hidden(FILE *tty, char *out, size_t size)
+static bool read_hidden(FILE *tty, const char *prompt, char *out, size_t size)
 {
     struct termios shown, hidden;
     bool got;
@@ -19,7 +19,7 @@ static bool read_hidden(FILE *tty, char *out, size_t size)
     /* What was typed before is dropped here: the answer comes after the question. */
     if (tcsetattr(fileno(tty), TCSAFLUSH, &hidden) != 0)
         return false;
-    (void)fputs("Password: ", tty);
+    (void)fputs(prompt, tty);
     (void)fflush(tty);
     got = fgets(out, (int)size, tty) != NULL;
     (void)tcsetattr(fileno(tty), TCSAFLUSH, &shown); /* it could be set a moment ago */
@@ -27,18 +27,42 @@ static bool read_hidden(FILE *tty, char *out, size_t size)
     return got;
 }
 
-bool password_ask(void)
+static bool ask(const char *prompt, char out[PASSWORD_MAX])
 {
     FILE *tty = fopen("/dev/tty", "r+e");
-    char text[PASSWORD_MAX];
-    bool got = tty != NULL && read_hidden(tty, text, sizeof text);
+    bool got = tty != NULL && read_hidden(tty, prompt, out, PASSWORD_MAX);
 
-    if (got) {
-        text[strcspn(text, "\r\n")] = '\0';
-        got = text[0] != '\0' && setenv("PGPASSWORD", text, 1) == 0;
-        explicit_bzero(text, sizeof text);
-    }
+    if (got)
+        out[strcspn(out, "\r\n")] = '\0';
     if (tty != NULL)
         (void)fclose(tty);
+    return got && out[0] != '\0';
+}
+
+bool password_ask(void)
+{
+    char text[PASSWORD_MAX];
+    bool got = ask("Password: ", text) && setenv("PGPASSWORD", text, 1) == 0;
+
+    explicit_bzero(text, sizeof text);
     return got;
+}
+
+const char *password_ask_new(char out_verifier[SCRAM_VERIFIER_MAX])
+{
+    char first[PASSWORD_MAX], second[PASSWORD_MAX];
+    struct scram_verifier verifier;
+    const char *failure = NULL;
+
+    if (!ask("Enter new password: ", first) || !ask("Enter it again: ", second))
+        failure = "no password was entered on the terminal";
+    else if (strcmp(first, second) != 0)
+        failure = "the passwords do not match";
+    else if (!scram_verifier_make(bytes_str(first), &verifier))
+        failure = "the system provides no random bytes";
+    else
+        scram_verifier_print(&verifier, out_verifier);
+    explicit_bzero(first, sizeof first);
+    explicit_bzero(second, sizeof second);
+    return failure;
 }

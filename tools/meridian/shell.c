@@ -1,5 +1,6 @@
 #include "tools/meridian/shell.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -9,6 +10,8 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/text_file.h"
+#include "tools/meridian/escape.h"
 #include "tools/meridian/pager.h"
 #include "tools/meridian/password.h"
 #include "tools/meridian/transfer.h"
@@ -39,14 +42,22 @@ bool shell_interrupted(void)
     return interrupted != 0;
 }
 
+/* A message may quote data. */
+static void show_field(const char *label, const char *text)
+{
+    if (*text == '\0')
+        return;
+    (void)fprintf(stderr, "%s:  ", label);
+    escape_text(stderr, text);
+    (void)fputc('\n', stderr);
+}
+
 static void on_notice(void *arg, const struct mrd_error *notice)
 {
     (void)arg;
-    (void)fprintf(stderr, "%s:  %s\n", notice->severity, notice->message);
-    if (notice->detail[0] != '\0')
-        (void)fprintf(stderr, "DETAIL:  %s\n", notice->detail);
-    if (notice->hint[0] != '\0')
-        (void)fprintf(stderr, "HINT:  %s\n", notice->hint);
+    show_field(notice->severity, notice->message);
+    show_field("DETAIL", notice->detail);
+    show_field("HINT", notice->hint);
 }
 
 void shell_init(struct shell *sh)
@@ -65,6 +76,8 @@ void shell_fini(struct shell *sh)
     if (sh->out != stdout)
         (void)fclose(sh->out);
     free(sh->last);
+    free(sh->where);
+    free(sh->restrict_key);
     vars_free(sh->vars);
 }
 
@@ -111,19 +124,37 @@ bool shell_connect(struct shell *sh, const char *where)
 
     enum mrd_status st = mrd_connect(where, &conn, &err);
 
-    if (st != MRD_OK && strstr(err.message, "no password supplied") != NULL && password_ask())
+    if (st != MRD_OK &&
+        (strstr(err.message, "no password supplied") != NULL ||
+         (sh->password_typed && strstr(err.message, "password authentication failed") != NULL)) &&
+        password_ask()) {
+        sh->password_typed = true;
         st = mrd_connect(where, &conn, &err);
+    }
     if (st != MRD_OK) {
         (void)fprintf(stderr, "meridian: %s\n", err.message);
         return false;
     }
     mrd_close(sh->conn);
     sh->conn = conn;
+    free(sh->where);
+    sh->where = xstrdup(where);
     mrd_on_notice(conn, on_notice, NULL);
     if (sh->interactive && !sh->quiet)
         (void)printf("Connected to %s:%s as \"%s\", database \"%s\". \\? for help.\n",
                      mrd_host(conn), mrd_port(conn), mrd_user(conn), mrd_database(conn));
     return true;
+}
+
+void shell_cut_off(struct shell *sh)
+{
+    sh->failed = sh->cut_off = true;
+    sh->quit |= !sh->terminal;
+}
+
+static bool must_stop(const struct shell *sh)
+{
+    return sh->quit || sh->cut_off || (sh->failed && sh->on_error_stop);
 }
 
 /* Bytes that make up the first n characters of UTF-8. */
@@ -150,7 +181,7 @@ static void show_place(const char *sql, int position)
         line += sql[i] == '\n';
     while (start > 0 && sql[start - 1] != '\n')
         start--;
-    end = at + strcspn(sql + at, "\n");
+    end = at + strcspn(sql + at, "\r\n");
     if (at - start > LINE_SHOWN_MAX / 2)
         cut = at - LINE_SHOWN_MAX / 2;
     while (cut != 0 && ((unsigned char)sql[cut] & 0xc0) == 0x80)
@@ -162,9 +193,9 @@ static void show_place(const char *sql, int position)
     while (end > at && ((unsigned char)sql[end] & 0xc0) == 0x80)
         end--;
     prefix = fprintf(stderr, "LINE %d: %s", line, cut != 0 ? "..." : "");
-    (void)fprintf(stderr, "%.*s\n", (int)(end - start), sql + start);
-    for (size_t i = start; i < at; i++)
-        prefix += ((unsigned char)sql[i] & 0xc0) != 0x80;
+    (void)escape_line(stderr, sql + start, end - start);
+    (void)fputc('\n', stderr);
+    prefix += escape_line(NULL, sql + start, at - start);
     (void)fprintf(stderr, "%*s^\n", prefix, "");
 }
 
@@ -186,17 +217,17 @@ static void show_error(const struct shell *sh, const struct mrd_error *e, const 
     if (sh->file != NULL)
         show_file(sh, e, sql);
     if (e->sqlstate[0] != '\0')
-        (void)fprintf(stderr, "%s:  %s: %s\n", e->severity, e->sqlstate, e->message);
+        (void)fprintf(stderr, "%s:  %s: ", e->severity, e->sqlstate);
     else
-        (void)fprintf(stderr, "ERROR:  %s\n", e->message);
+        (void)fputs("ERROR:  ", stderr);
+    escape_text(stderr, e->message);
+    (void)fputc('\n', stderr);
     if (e->position > 0)
         show_place(sql, e->position);
-    if (e->detail[0] != '\0')
-        (void)fprintf(stderr, "DETAIL:  %s\n", e->detail);
-    if (e->hint[0] != '\0')
-        (void)fprintf(stderr, "HINT:  %s\n", e->hint);
-    if (e->context[0] != '\0')
-        (void)fprintf(stderr, "CONTEXT:  %s\n", e->context);
+    show_field("DETAIL", e->detail);
+    if (mrd_connected(sh->conn) || e->status != MRD_LOST) /* the driver's hint is for programs */
+        show_field("HINT", e->hint);
+    show_field("CONTEXT", e->context);
 }
 
 /* Through a pager, if it is for somebody at a terminal and longer than that. */
@@ -346,7 +377,6 @@ static void end_savepoint(struct shell *sh)
                              : "RELEASE " SAVEPOINT);
 }
 
-/* The statement is run; a lost connection is made again, for the statements that follow. */
 static bool run_one(struct shell *sh, const char *sql)
 {
     int64_t start = mono_now();
@@ -372,19 +402,34 @@ static bool run_one(struct shell *sh, const char *sql)
     if (sh->timing)
         (void)fprintf(sh->out, "Time: %.3f ms\n", (double)(mono_now() - start) / NS_PER_MS);
     (void)fflush(sh->out);
-    if (!mrd_connected(sh->conn)) {
-        (void)fprintf(stderr, "The connection was lost. Trying again: ");
-        if (mrd_reconnect(sh->conn) != MRD_OK) {
-            (void)fprintf(stderr, "%s\n", mrd_error(sh->conn)->message);
-            sh->quit = !sh->interactive;
-        } else {
-            (void)fprintf(stderr, "now on %s:%s.\n", mrd_host(sh->conn), mrd_port(sh->conn));
-        }
-    }
     return st == MRD_OK;
 }
 
-bool shell_run(struct shell *sh, const char *sql)
+/* What follows a statement that was lost with its connection may depend on it, or on the state of
+ * the session. So only a user at a terminal continues. */
+static void after_lost_connection(struct shell *sh)
+{
+    bool restores = mrd_parameter(sh->conn, "meridian_session_settings") != NULL;
+
+    shell_cut_off(sh);
+    if (!sh->terminal) {
+        (void)fputs("The connection was lost. The remaining statements were not run.\n", stderr);
+        return;
+    }
+    (void)fputs("The connection was lost. Trying again: ", stderr);
+    if (mrd_reconnect(sh->conn) != MRD_OK) {
+        escape_text(stderr, mrd_error(sh->conn)->message);
+        (void)fputs("\n\\connect starts a new session.\n", stderr);
+        return;
+    }
+    (void)fprintf(stderr,
+                  "now on %s:%s.\n%s An open transaction, temporary objects, advisory locks, "
+                  "prepared statements and cursors are gone.\n",
+                  mrd_host(sh->conn), mrd_port(sh->conn),
+                  restores ? "Settings are restored." : "Check your role and settings.");
+}
+
+static bool run_guarded(struct shell *sh, const char *sql)
 {
     bool guarded, ok;
 
@@ -399,6 +444,15 @@ bool shell_run(struct shell *sh, const char *sql)
     return ok;
 }
 
+bool shell_run(struct shell *sh, const char *sql)
+{
+    bool ok = run_guarded(sh, sql);
+
+    if (!ok && !mrd_connected(sh->conn))
+        after_lost_connection(sh);
+    return ok;
+}
+
 void shell_run_values(struct shell *sh, const char *sql)
 {
     struct buf values = {0}; /* each with its zero */
@@ -409,7 +463,7 @@ void shell_run_values(struct shell *sh, const char *sql)
     sh->to_values = NULL;
     for (size_t at = 0; ok && at < values.len; at += strlen((char *)values.ptr + at) + 1) {
         if (!shell_run(sh, (char *)values.ptr + at))
-            ok = !sh->on_error_stop && !shell_interrupted();
+            ok = !must_stop(sh) && !shell_interrupted();
     }
     buf_fini(&values);
 }
@@ -431,6 +485,8 @@ static void make_prompt(const struct shell *sh, const struct split *split, char 
         sign = inside[split->in];
     (void)snprintf(out, size, "%s%c%s> ", mrd_database(sh->conn), sign,
                    state[mrd_txn_state(sh->conn)]);
+    for (; *out != '\0'; out++)
+        *out = iscntrl((unsigned char)*out) ? '?' : *out;
 }
 
 static void run_statement(struct shell *sh, struct input *in, struct split *split)
@@ -448,9 +504,20 @@ static void run_statement(struct shell *sh, struct input *in, struct split *spli
     split_reset(split);
 }
 
-static void take_line(struct shell *sh, struct input *in, struct split *split, const char *line)
+/* A command ends with its line, also where that ends with a CR. */
+static char *run_command_line(struct shell *sh, struct split *split, char *line)
 {
-    while (*line != '\0' && !sh->quit && !(sh->failed && sh->on_error_stop)) {
+    char *rest = line;
+
+    (void)shell_command(sh, strsep(&rest, "\r"), split);
+    return rest != NULL ? rest : line + strlen(line);
+}
+
+static void take_line(struct shell *sh, struct input *in, struct split *split, char *text)
+{
+    const char *line = text;
+
+    while (*line != '\0' && !must_stop(sh)) {
         switch (split_feed(split, &line)) {
         case SPLIT_MORE:
             return;
@@ -463,12 +530,12 @@ static void take_line(struct shell *sh, struct input *in, struct split *split, c
         case SPLIT_COMMAND:
             if (sh->interactive && split_is_empty(split))
                 input_remember(in, line);
-            line = shell_command(sh, line, split);
+            line = run_command_line(sh, split, text + (line - text));
             break;
         }
     }
-    if (*line == '\0' && (!split_is_empty(split) || split->in != SPLIT_PLAIN))
-        buf_put_u8(&split->text, '\n'); /* an empty line inside a statement */
+    if (*line == '\0')
+        split_end_line(split); /* an empty line inside a statement */
 }
 
 void shell_take_line(struct shell *sh, struct split *split, const char *line)
@@ -496,38 +563,66 @@ static bool take_plain_word(struct shell *sh, const char *line)
     return true;
 }
 
+static void show_input_error(const struct shell *sh, const struct err *err)
+{
+    (void)fflush(stdout);
+    (void)fprintf(stderr, "%s:%d: ", sh->file != NULL ? sh->file : "stdin", sh->line + 1);
+    show_field("ERROR", err->msg);
+    show_field("HINT", err->hint);
+}
+
+static enum input_result read_and_run_line(struct shell *sh, struct input *in, struct split *split)
+{
+    const char *line = NULL;
+    char prompt[128];
+    enum input_result got;
+
+    make_prompt(sh, split, prompt, sizeof prompt);
+    got = input_read(in, prompt, &line);
+    switch (got) {
+    case INPUT_LINE:
+        sh->line++;
+        split->cr_ends_lines = input_line_end(in) == '\r';
+        if (split->in == SPLIT_PLAIN) /* files that were concatenated have several such marks */
+            line = (const char *)text_skip_bom(bytes_str(line)).ptr;
+        if (!sh->interactive || !split_is_empty(split) || !take_plain_word(sh, line))
+            shell_take_line(sh, split, line);
+        break;
+    case INPUT_INTERRUPTED:
+        (void)fputc('\n', stdout);
+        split_reset(split);
+        sh->branches->n = 0;
+        break;
+    case INPUT_FAILED:
+        show_input_error(sh, input_error(in));
+        sh->failed = true;
+        break;
+    case INPUT_END:
+        break;
+    }
+    return got;
+}
+
 int shell_loop(struct shell *sh, struct input *in)
 {
     struct split split;
     struct input *outer = sh->in;
     struct branches branches = {0}, *outer_branches = sh->branches;
-    bool at_end = false;
+    enum input_result got = INPUT_LINE;
+    bool at_end;
 
     split_init(&split);
     split.vars = &sh->vars;
     sh->in = in;
     sh->branches = &branches;
-    while (!sh->quit && !at_end && !(sh->failed && sh->on_error_stop)) {
-        const char *line = NULL;
-        char prompt[128];
-
-        make_prompt(sh, &split, prompt, sizeof prompt);
-        switch (input_read(in, prompt, &line)) {
-        case INPUT_LINE:
-            sh->line++;
-            if (!sh->interactive || !split_is_empty(&split) || !take_plain_word(sh, line))
-                shell_take_line(sh, &split, line);
+    while (got != INPUT_END && got != INPUT_FAILED) {
+        if (sh->interactive)
+            sh->cut_off = false; /* the user has been told */
+        if (must_stop(sh))
             break;
-        case INPUT_INTERRUPTED:
-            (void)fputc('\n', stdout);
-            split_reset(&split);
-            branches.n = 0;
-            break;
-        case INPUT_END:
-            at_end = true;
-            break;
-        }
+        got = read_and_run_line(sh, in, &split);
     }
+    at_end = got == INPUT_END;
     if (at_end && sh->interactive)
         (void)fputs("\\q\n", stdout);
     if (at_end && branches.n > 0) {
@@ -544,8 +639,10 @@ int shell_loop(struct shell *sh, struct input *in)
     split_fini(&split);
     sh->in = outer;
     sh->branches = outer_branches;
-    if (!mrd_connected(sh->conn))
+    if (sh->cut_off || !mrd_connected(sh->conn))
         return SHELL_NO_CONNECTION;
+    if (got == INPUT_FAILED)
+        return SHELL_FAILED;
     return sh->failed && sh->on_error_stop ? SHELL_SCRIPT_ERROR : SHELL_OK;
 }
 

@@ -23,18 +23,23 @@ enum shell_undo { UNDO_NEVER, UNDO_INTERACTIVE, UNDO_ALWAYS };
 
 struct shell {
     struct mrd_conn *conn;
+    char *where; /* what mrd_connect was given for it; heap */
     struct table_options table;
     bool timing, on_error_stop, quiet, interactive, echo;
     bool manual_commit; /* AUTOCOMMIT is off */
     enum shell_undo undo;
     bool quit;
-    bool failed;      /* a statement failed since the shell began */
-    int depth;        /* of \i */
-    const char *file; /* that is read, NULL: none; errors name it */
-    int line;         /* of that file, from 1 on */
-    bool pager;       /* long results on a terminal go through one */
-    FILE *out;        /* stdout, or where \o points */
-    char *last;       /* the last statement, for \g and \p; heap */
+    bool terminal;       /* a user types the outermost input; `interactive` is off inside \i */
+    bool cut_off;        /* the connection failed: whatever was to follow must not run */
+    bool password_typed; /* PGPASSWORD holds what the user typed for an earlier connection */
+    char *restrict_key;  /* of \restrict; heap, NULL if commands are allowed */
+    bool failed;         /* a statement failed since the shell began */
+    int depth;           /* of \i */
+    const char *file;    /* that is read, NULL: none; errors name it */
+    int line;            /* of that file, from 1 on */
+    bool pager;          /* long results on a terminal go through one */
+    FILE *out;           /* stdout, or where \o points */
+    char *last;          /* the last statement, for \g and \p; heap */
     struct var *vars;
     struct input *in;          /* where the lines come from just now; borrowed */
     struct branches *branches; /* of that input; borrowed, NULL: there is none */
@@ -47,6 +52,9 @@ void shell_init(struct shell *sh);
 void shell_fini(struct shell *sh);
 /* Connects and says so on a terminal. False: it has been said why not. */
 bool shell_connect(struct shell *sh, const char *where);
+
+/* Stops the running scripts after a connection has failed. Without a terminal the shell exits. */
+void shell_cut_off(struct shell *sh);
 
 /* Reads statements and commands until the end of input. Returns an exit code. */
 int shell_loop(struct shell *sh, struct input *in);

@@ -81,7 +81,7 @@ static size_t step_plain(struct split *s, const char *p)
     if (p[0] == ':' && p[1] == ':')
         return 2; /* a cast: no variable follows */
     if (p[0] == '-' && p[1] == '-')
-        return strlen(p);
+        return strcspn(p, "\r"); /* the server ends a comment there too */
     if (p[0] == '/' && p[1] == '*') {
         s->in = SPLIT_COMMENT;
         s->comment_depth = 1;
@@ -149,6 +149,12 @@ static size_t step(struct split *s, const char *p)
     return 1;
 }
 
+void split_end_line(struct split *s)
+{
+    if (!split_is_empty(s) || s->in != SPLIT_PLAIN)
+        buf_put_u8(&s->text, s->cr_ends_lines && s->in != SPLIT_PLAIN ? '\r' : '\n');
+}
+
 enum split_end split_feed(struct split *s, const char **at)
 {
     const char *p = *at;
@@ -178,7 +184,7 @@ enum split_end split_feed(struct split *s, const char **at)
     }
     *at = p;
     if (!split_is_empty(s) || s->in != SPLIT_PLAIN)
-        buf_put_u8(&s->text, '\n');
+        split_end_line(s);
     else
         buf_reset(&s->text); /* a comment before a statement is not part of it */
     return SPLIT_MORE;
@@ -191,7 +197,7 @@ static const char *skip_space(const char *p, const char *end)
 
     for (; p < end; p++) {
         if (depth == 0 && p + 1 < end && p[0] == '-' && p[1] == '-') {
-            while (p < end && *p != '\n')
+            while (p < end && *p != '\n' && *p != '\r')
                 p++;
             if (p == end)
                 break;

@@ -24,6 +24,7 @@ struct split {
     int comment_depth, paren_depth;
     int body_depth;          /* BEGIN ATOMIC, and the CASEs in it, whose END has not come */
     bool behind_begin;       /* the last word was BEGIN */
+    bool cr_ends_lines;      /* a line that ends inside quotes contributes a CR, not an LF */
     struct var *const *vars; /* those that are put in outside quotes; borrowed, NULL: none */
     char tag[64];            /* of a dollar quote, with its dollars */
 };
@@ -40,6 +41,8 @@ void split_reset(struct split *s);
 /* Takes from *at to where a statement or the line ends, and moves *at behind it. A line end is added to the text
  * of a statement that goes on. */
 enum split_end split_feed(struct split *s, const char **at);
+/* Adds a line end to a statement that has begun. */
+void split_end_line(struct split *s);
 /* Are these, in lower case and with one blank between them, the first words of the statement? Comments do not count. */
 bool split_begins_with(const char *sql, const char *words);
 /* Nothing but blanks and comments has been taken. */

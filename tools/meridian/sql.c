@@ -205,6 +205,7 @@ static void apply(struct shell *sh, const struct sql_flags *f)
     sh->echo = f->echo;
     sh->timing = f->timing;
     sh->interactive = f->n_actions == 0 && isatty(STDIN_FILENO) == 1 && isatty(STDOUT_FILENO) == 1;
+    sh->terminal = sh->interactive;
 }
 
 /* ~/.meridianrc, then -v: the command line has the last word. */
@@ -256,6 +257,8 @@ int cmd_sql(int argc, char **argv)
     } else {
         rc = f.n_actions > 0 ? run_actions(&sh, &f) : run_input(&sh);
     }
+    if (sh.cut_off)
+        rc = SHELL_NO_CONNECTION;
     buf_fini(&where);
     shell_fini(&sh);
     return rc;

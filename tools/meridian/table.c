@@ -3,9 +3,9 @@
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-#include <wchar.h>
 
 #include "base/check.h"
+#include "tools/meridian/escape.h"
 
 struct column {
     const char *name;
@@ -39,31 +39,6 @@ const struct table_options table_defaults = {.border = TABLE_BORDER_BETWEEN,
                                              .record_separator = "\n",
                                              .csv_separator = ","};
 
-/* Screen cells of one line of UTF-8; what the locale cannot tell counts as one cell a character. */
-static int cells(const char *s, size_t len)
-{
-    mbstate_t state = {0};
-    int n = 0;
-
-    while (len > 0) {
-        wchar_t wc;
-        size_t used = mbrtowc(&wc, s, len, &state);
-        int w = 1;
-
-        if (used == (size_t)-1 || used == (size_t)-2 || used == 0) {
-            used = 1;
-            state = (mbstate_t){0};
-            w = ((unsigned char)*s & 0xc0) != 0x80; /* a continuation byte takes no cell */
-        } else {
-            w = wcwidth(wc);
-        }
-        n += w > 0 ? w : 0;
-        s += used;
-        len -= used;
-    }
-    return n;
-}
-
 /* The widest line of a value. */
 static int width_of(const char *s)
 {
@@ -71,7 +46,7 @@ static int width_of(const char *s)
 
     for (;;) {
         size_t len = strcspn(s, "\n");
-        int w = cells(s, len);
+        int w = escape_line(NULL, s, len);
 
         max = w > max ? w : max;
         if (s[len] == '\0')
@@ -151,7 +126,7 @@ static void header(const struct grid *g)
 
         begin_cell(g, i);
         pad(g->to, room / 2);
-        (void)fputs(g->cols[i].name, g->to);
+        escape_text(g->to, g->cols[i].name);
         pad(g->to, room - room / 2 + 1);
     }
     end_line(g);
@@ -166,13 +141,13 @@ static bool row_line(const struct grid *g, const char **rest)
     for (size_t i = 0; i < g->n; i++) {
         const char *s = rest[i] == NULL ? "" : rest[i];
         size_t len = strcspn(s, "\n");
-        int room = g->cols[i].width - cells(s, len);
+        int room = g->cols[i].width - escape_line(NULL, s, len);
         bool goes_on = s[len] == '\n', last = i + 1 == g->n && g->border != TABLE_BORDER_AROUND;
 
         begin_cell(g, i);
         if (g->cols[i].right)
             pad(g->to, room);
-        (void)fwrite(s, 1, len, g->to);
+        (void)escape_line(g->to, s, len);
         if (!g->cols[i].right && (!last || goes_on))
             pad(g->to, room);
         (void)fputs(goes_on ? g->glyphs->goes_on : last ? "" : " ", g->to);
@@ -234,12 +209,14 @@ static void print_records(FILE *to, const struct column *cols, struct mrd_rows *
         for (size_t i = 0; i < n; i++) {
             const char *s = value(rows, i, o);
 
-            (void)fputs(cols[i].name, to);
+            escape_text(to, cols[i].name);
             pad(to, name_width - width_of(cols[i].name));
             for (;;) {
                 size_t len = strcspn(s, "\n");
 
-                (void)fprintf(to, " | %.*s%s\n", (int)len, s, s[len] == '\n' ? "+" : "");
+                (void)fputs(" | ", to);
+                (void)escape_line(to, s, len);
+                (void)fputs(s[len] == '\n' ? "+\n" : "\n", to);
                 if (s[len] == '\0')
                     break;
                 s += len + 1;

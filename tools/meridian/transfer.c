@@ -7,13 +7,13 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "tools/meridian/home.h"
 
 enum { PROGRESS_EVERY_MS = 200 };
 
 struct transfer {
     struct shell *sh;
-    struct buf line; /* of the shell's input, with its end */
-    size_t line_at;  /* how much of it has been sent */
+    struct bytes unsent; /* the rest of a line of the shell's input */
     bool shows, shown;
     uint64_t bytes, lines;
     int64_t began, next_report;
@@ -46,27 +46,30 @@ static long read_file(void *arg, char *into, size_t size)
     return ferror(t->sh->data) || shell_interrupted() ? -1 : (long)n;
 }
 
+static bool is_end_marker(struct bytes line)
+{
+    while (line.len > 2 && (line.ptr[line.len - 1] == '\n' || line.ptr[line.len - 1] == '\r'))
+        line.len--;
+    return bytes_eq(line, bytes_str("\\."));
+}
+
 static long read_input(void *arg, char *into, size_t size)
 {
     struct transfer *t = arg;
 
-    if (t->line_at == t->line.len) {
-        const char *line = NULL;
-        enum input_result got = input_read(t->sh->in, ">> ", &line);
+    if (t->unsent.len == 0) {
+        enum input_result got = input_read_data(t->sh->in, ">> ", &t->unsent);
 
         if (got != INPUT_LINE)
             return got == INPUT_END ? 0 : -1;
         t->sh->line++;
-        if (strcmp(line, "\\.") == 0)
+        if (is_end_marker(t->unsent))
             return 0;
-        buf_reset(&t->line);
-        buf_printf(&t->line, "%s\n", line);
-        t->line_at = 0;
     }
-    if (size > t->line.len - t->line_at)
-        size = t->line.len - t->line_at;
-    memcpy(into, t->line.ptr + t->line_at, size);
-    t->line_at += size;
+    if (size > t->unsent.len)
+        size = t->unsent.len;
+    memcpy(into, t->unsent.ptr, size);
+    t->unsent = bytes_of(t->unsent.ptr + size, t->unsent.len - size);
     return (long)size;
 }
 
@@ -105,7 +108,7 @@ static const char *find_direction(const char *text)
             quote = *p;
         else if (*p == '(' || *p == ')')
             depth += *p == '(' ? 1 : -1;
-        else if (depth == 0 && p > text && strchr(" \t\n)\"", p[-1]) != NULL &&
+        else if (depth == 0 && p > text && strchr(" \t\r\n)\"", p[-1]) != NULL &&
                  (is_word_at(p, "from") || is_word_at(p, "to")))
             return p;
     }
@@ -114,7 +117,7 @@ static const char *find_direction(const char *text)
 
 bool transfer_is_copy(const char *sql)
 {
-    return is_word_at(skip_blanks(sql), "copy");
+    return split_begins_with(sql, "copy");
 }
 
 enum mrd_status transfer_run(struct shell *sh, const char *sql)
@@ -134,7 +137,6 @@ enum mrd_status transfer_run(struct shell *sh, const char *sql)
         (void)fputs("\r\033[K", stderr);
     if (st == MRD_OK && !sh->quiet && !to_output)
         (void)fprintf(sh->out, "COPY %" PRId64 "\n", rows);
-    buf_fini(&t.line);
     return st;
 }
 
@@ -167,6 +169,7 @@ bool transfer_command(struct shell *sh, const char *text)
         return false;
     }
     options = take_path(place, &path);
+    home_expand(&path);
     own = *place != '\'' && strcasecmp((char *)path.ptr, in ? "stdin" : "stdout") == 0;
     buf_printf(&sql, "COPY %.*s%s%s%c", (int)(direction - text), text,
                in ? "FROM STDIN" : "TO STDOUT", options, '\0');

@@ -1,31 +1,26 @@
 #include "tools/placement/world.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text_file.h"
 #include "meridian.h"
 
 enum { FILE_MAX = 64 * 1024 * 1024 }; /* a hundred bytes for each tablet, at most */
 
 static enum placement_exit read_file(struct world *w, const char *path, struct bytes *out)
 {
-    FILE *f = strcmp(path, "-") == 0 ? stdin : fopen(path, "r");
-    uint8_t *text = arena_alloc(&w->mem, FILE_MAX);
-    size_t n = f == NULL ? 0 : fread(text, 1, FILE_MAX, f);
-    bool bad = f == NULL || ferror(f) != 0;
+    struct buf text = {0};
+    struct err err;
+    enum status st = text_file_read(path, FILE_MAX, &text, &err);
 
-    if (bad)
-        (void)fprintf(stderr, "meridian placement: cannot read \"%s\": %s\n", path,
-                      strerror(errno));
-    else if (n == FILE_MAX)
-        (void)fprintf(stderr, "meridian placement: \"%s\" is too long\n", path);
-    if (f != NULL && f != stdin)
-        (void)fclose(f);
-    text[n < FILE_MAX ? n : 0] = '\0';
-    *out = bytes_of(text, n);
-    return bad || n == FILE_MAX ? PLACEMENT_BAD_FILE : PLACEMENT_OK;
+    if (st == ST_OK)
+        *out = bytes_of(arena_strndup(&w->mem, (const char *)text.ptr, text.len), text.len);
+    else
+        world_complain(w, &err);
+    buf_fini(&text);
+    return st == ST_OK ? PLACEMENT_OK : PLACEMENT_BAD_FILE;
 }
 
 /* "FILE:3:14: message", the line, and a mark under the place. */
