@@ -73,7 +73,7 @@ static void take_abbreviation(const char **p, struct zone_abbreviation *out)
 static bool take_day(const char **p, struct zone_day *d)
 {
     *d = (struct zone_day){.kind = ZONE_DAY_FROM_0, .time_s = 2 * 3600};
-    if (**p == 'M') {
+    if (toupper((unsigned char)**p) == 'M') {
         (*p)++;
         d->kind = ZONE_DAY_OF_MONTH;
         if (!take_number(p, 12, &d->month) || d->month == 0 || *(*p)++ != '.' ||
@@ -81,7 +81,7 @@ static bool take_day(const char **p, struct zone_day *d)
             !take_number(p, 6, &d->day))
             return false;
     } else {
-        if (**p == 'J') {
+        if (toupper((unsigned char)**p) == 'J') {
             (*p)++;
             d->kind = ZONE_DAY_FROM_1;
         }
