@@ -63,11 +63,20 @@ static void range_bounds(struct span_build *b, struct buf *start, struct buf *en
     }
 }
 
+/* No stored key is longer than TXN_KEY_MAX, so one more byte decides every comparison with one. */
+static void shorten_bound(struct buf *bound)
+{
+    if (bound->len > TXN_KEY_MAX + 1)
+        bound->len = TXN_KEY_MAX + 1;
+}
+
 static enum status emit_span(struct span_build *b)
 {
     struct buf start = {0}, end = {0};
     enum status st = ST_OK;
 
+    if (b->n->plan->scan.point && b->key->len > TXN_KEY_MAX)
+        return ST_OK; /* there can be no such row */
     if (b->n->plan->scan.point)
         return spans_add(b->n, b->out, (struct span){buf_bytes(b->key), {0}}, b->err);
     if (b->bound->low != NULL || b->bound->high != NULL) {
@@ -77,6 +86,8 @@ static enum status emit_span(struct span_build *b)
         buf_put(&end, b->key->ptr, b->key->len);
         ASSERT(key_prefix_end(&end));
     }
+    shorten_bound(&start);
+    shorten_bound(&end);
     if (bytes_cmp(buf_bytes(&start), buf_bytes(&end)) < 0)
         st = spans_add(b->n, b->out, (struct span){buf_bytes(&start), buf_bytes(&end)}, b->err);
     buf_fini(&start);
