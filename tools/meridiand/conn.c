@@ -290,6 +290,7 @@ static bool handle_function_call(struct conn *c)
                   "function call messages are not supported");
     (void)err_hint(&err, "call the function in a SELECT");
     conn_error(c, &err);
+    c->f->opts.backend->failed(c->s);
     return conn_ready(c);
 }
 
