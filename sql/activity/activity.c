@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "sql/activity/activity_int.h"
+#include "sql/parse/redact.h"
 #include "sql/types/utf8.h"
 
 enum { NODE_STEP = 1000000, NODES_APART = 2147 };
@@ -157,16 +158,26 @@ static bool is_wanted(const struct activity *a, const struct activity_question *
              q->txn.gateway == a->txn.gateway));
 }
 
+/* A client's bytes are recorded before anything has checked them. */
+static const char *valid_text(const char *text, struct arena *mem)
+{
+    char *copy = arena_strdup(mem, text);
+
+    utf8_repair(copy);
+    return copy;
+}
+
 static void show(struct activity *a, struct arena *mem, struct activity_session *out)
 {
     *out = (struct activity_session){.id = a->o.id,
                                      .node = txn_node(a->all->space),
                                      .role = a->role,
                                      .state = a->state,
-                                     .user = arena_strdup(mem, a->user),
+                                     .user = valid_text(a->user, mem),
                                      .application = arena_strdup(mem, a->application),
                                      .client = arena_strdup(mem, a->client),
-                                     .statement = arena_strdup(mem, a->statement),
+                                     .statement =
+                                         sql_redact_passwords(valid_text(a->statement, mem), mem),
                                      .began_us = a->began_us,
                                      .state_us = a->state_us,
                                      .statement_us = a->statement_us,

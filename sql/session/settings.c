@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "sql/catalog/names.h"
 #include "sql/func/func.h"
+#include "sql/types/utf8.h"
 #include "sql/types/zone.h"
 
 enum setting_kind {
@@ -235,10 +236,21 @@ static void set_path(struct settings *s, const char *text)
     s->path.schemas = (const char *const *)s->path_names;
 }
 
+/* Other roles see application_name: invalid bytes and control characters become '?'. */
+static void make_printable(char *name)
+{
+    utf8_repair(name);
+    for (char *at = name; *at != '\0'; at++) {
+        if ((unsigned char)*at < ' ' || *at == 0x7f)
+            *at = '?';
+    }
+}
+
 void settings_name_program(struct settings *s, const char *name)
 {
     put(&s->values[APPLICATION_NAME].now, name);
-    put(&s->values[APPLICATION_NAME].at_start, name);
+    make_printable(s->values[APPLICATION_NAME].now);
+    put(&s->values[APPLICATION_NAME].at_start, s->values[APPLICATION_NAME].now);
 }
 
 /* "250", "250ms", "5s", "1min", "2h" in milliseconds; -1 if it is none of these. */
@@ -695,6 +707,8 @@ enum status settings_set(struct settings *s, const char *name, const char *value
     }
     if (!local || in_txn)
         change(s, i, kept, local, in_txn);
+    if (i == APPLICATION_NAME)
+        make_printable(v->now);
     return ST_OK;
 }
 

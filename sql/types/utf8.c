@@ -4,27 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Length of the valid character at the start of n > 0 bytes; 0 if it is not one. */
-static size_t valid_step(const uint8_t *p, size_t n)
-{
-    if (p[0] < 0x80)
-        return p[0] != 0;
-    if (p[0] < 0xc2)
-        return 0;
-    if (p[0] < 0xe0)
-        return n >= 2 && (p[1] & 0xc0) == 0x80 ? 2 : 0;
-    if (p[0] < 0xf0) {
-        if (n < 3 || (p[1] & 0xc0) != 0x80 || (p[2] & 0xc0) != 0x80)
-            return 0;
-        if ((p[0] == 0xe0 && p[1] < 0xa0) || (p[0] == 0xed && p[1] >= 0xa0))
-            return 0; /* too long a form, or half of a surrogate pair */
-        return 3;
-    }
-    if (p[0] > 0xf4 || n < 4 || (p[1] & 0xc0) != 0x80 || (p[2] & 0xc0) != 0x80 ||
-        (p[3] & 0xc0) != 0x80)
-        return 0;
-    return (p[0] == 0xf0 && p[1] < 0x90) || (p[0] == 0xf4 && p[1] >= 0x90) ? 0 : 4;
-}
+#include "base/utf8_valid.h"
 
 static enum status bad_sequence(const uint8_t *p, size_t n, struct err *err)
 {
@@ -59,12 +39,25 @@ enum status utf8_check(struct bytes text, struct err *err)
                 continue;
             }
         }
-        n = valid_step(text.ptr + at, text.len - at);
+        n = utf8_valid_step(text.ptr + at, text.len - at);
         if (n == 0)
             return bad_sequence(text.ptr + at, text.len - at, err);
         at += n;
     }
     return ST_OK;
+}
+
+void utf8_repair(char *text)
+{
+    size_t len = strlen(text);
+
+    for (size_t at = 0, n; at < len; at += n) {
+        n = utf8_valid_step((const uint8_t *)text + at, len - at);
+        if (n == 0) {
+            text[at] = '?';
+            n = 1;
+        }
+    }
 }
 
 size_t utf8_count(struct bytes text)

@@ -1,7 +1,7 @@
 /*
  * utf8.h - characters in text: checking, counting, stepping, simple letter case.
  *
- * All but utf8_check() take text that is valid already; on other bytes they stay within the text.
+ * All but utf8_check() and utf8_repair() take text that is valid already; on other bytes they stay within the text.
  * Pure functions.
  */
 #ifndef MRD_SQL_UTF8_H
@@ -16,6 +16,8 @@
 
 /* 22021 unless valid UTF-8 without zero bytes. */
 enum status utf8_check(struct bytes text, struct err *err) MRD_CHECKED;
+/* Replaces, in place, each byte that is not part of a valid character by '?'. */
+void utf8_repair(char *text);
 
 /* Bytes of the character at a position that is not the end: 1..4, never past the end. */
 static inline size_t utf8_step(struct bytes text, size_t at)
