@@ -47,9 +47,9 @@ static enum status note_access(struct binder *b, struct bind_access a, int pos, 
 
     a.whose = b->opts->rights;
     a.next = b->accesses;
-    if (a.whose == NULL || catalog_is_temp(a.object->id))
+    if (a.whose == NULL)
         return ST_OK;
-    if (!a.whose->all) {
+    if (!a.whose->all && !catalog_is_temp(a.object->id)) {
         schema = rights_schema(a.whose->catalog, a.object->schema);
         if (rights_check(a.whose->catalog, a.whose->role, &schema, RIGHT_USAGE, err) != ST_OK)
             return err_position(err, pos);
@@ -180,6 +180,7 @@ static enum status check_one(const struct binder *b, const struct bind_access *a
 {
     const struct bind_rights *whose = a->whose;
     const struct object *now = today(whose, a->object);
+    const struct catalog *c = catalog_is_temp(a->object->id) ? whose->bound : whose->catalog;
     size_t n = n_uses(a);
     struct column_use *uses = arena_alloc(b->mem, (n + 1) * sizeof *uses);
     enum status st;
@@ -188,7 +189,7 @@ static enum status check_one(const struct binder *b, const struct bind_access *a
         return rights_deny(a->object, err);
     for (size_t i = 0; i < n; i++)
         uses[i] = use_of(a, i);
-    TRY(rights_check_columns(whose->catalog, whose->role, now, rights_of(a), uses, n, err));
+    TRY(rights_check_columns(c, whose->role, now, rights_of(a), uses, n, err));
     if (then_too && !rights_owns(whose->catalog, whose->role, now))
         TRY(rights_check_columns(whose->bound, whose->role, a->object, rights_of(a), uses, n, err));
 out:
@@ -226,8 +227,10 @@ static unsigned rights_met(const struct bind_access *a, const struct catalog *c,
 void bind_each_right(const struct bound *b, const struct catalog *c, uint32_t role,
                      void (*fn)(void *arg, const struct object *o, unsigned rights), void *arg)
 {
-    for (const struct bind_access *a = b->accesses; a != NULL; a = a->next)
-        fn(arg, a->object, c == NULL ? rights_of(a) : rights_met(a, c, role));
+    for (const struct bind_access *a = b->accesses; a != NULL; a = a->next) {
+        if (!catalog_is_temp(a->object->id))
+            fn(arg, a->object, c == NULL ? rights_of(a) : rights_met(a, c, role));
+    }
     for (const struct routine *r = b->routines; r != NULL; r = r->next) {
         for (size_t i = 0; i < r->n_steps; i++)
             bind_each_right(&r->steps[i].bound, c, role, fn, arg);

@@ -468,6 +468,8 @@ static enum status rte_of_object(struct binder *b, struct block *k, const struct
     struct rte *r = NULL;
     enum status st = ST_OK;
 
+    if (names_check_usage(b->opts->catalog, b->opts->env->path, name->schema, err) != ST_OK)
+        return err_position(err, name->pos);
     if (o == NULL && names_find_index(b->opts->catalog, b->opts->env->path, name, &ix) != NULL) {
         (void)err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is an index", name->name);
         return err_position(err, name->pos);

@@ -5,6 +5,7 @@
 #include "sql/activity/activity.h"
 #include "sql/catalog/roles.h"
 #include "sql/catalog/virtual.h"
+#include "sql/catalog/virtual_pg.h"
 
 static const char silent[] = "node does not answer";
 
@@ -26,13 +27,31 @@ static struct datum id_text(struct txn_id id, struct arena *mem)
                                                   id.gateway, id.counter));
 }
 
+/* By current memberships: sessions are those of now, also in a read of the past. */
+static bool has_privileges_of(const struct virtual_source *from, uint32_t role)
+{
+    const struct func_catalog *session = from->env->catalog;
+    struct func_claim q = {
+        .on = CLAIM_ROLE, .object.oid = pg_role_oid(role), .rights = bytes_str("USAGE")};
+    bool has = false;
+
+    return session != NULL && session->may(session->arg, &q, &has, NULL) == ST_OK && has;
+}
+
 bool virtual_shows_session(const struct virtual_source *from, uint32_t role)
 {
     const struct func_user *user = from->env->user;
 
-    return user == NULL || user->superuser ||
-           (role != 0 && roles_has_rights_of(from->catalog, user->role, role)) ||
-           roles_has_rights_of(from->catalog, user->role, ROLES_READ_ALL_STATS_ID);
+    return user == NULL || user->superuser || (role != 0 && has_privileges_of(from, role)) ||
+           has_privileges_of(from, ROLES_READ_ALL_STATS_ID);
+}
+
+/* The id of a transaction is shown to those who may see its session (NULL: it has none). */
+static struct datum shown_id(const struct virtual_source *from, const struct activity_session *s,
+                             struct txn_id id, struct arena *mem)
+{
+    return virtual_shows_session(from, s == NULL ? 0 : s->role) ? id_text(id, mem)
+                                                                : datum_null(TYPE_TEXT);
 }
 
 /* A row with nothing in it but its types. */
@@ -174,12 +193,13 @@ static const char *transaction_state(const struct activity_session *s,
     return s->state == ACTIVITY_ACTIVE ? "active" : s->state == ACTIVITY_FAILED ? "failed" : "idle";
 }
 
-static void put_transaction(const struct activity_session *s, const struct txn_shown_holder *h,
-                            int64_t now_us, struct datum *row, struct arena *mem)
+static void put_transaction(const struct virtual_source *from, const struct activity_session *s,
+                            const struct txn_shown_holder *h, int64_t now_us, struct datum *row,
+                            struct arena *mem)
 {
     int64_t began_us = h->id.start / 1000;
 
-    *row++ = id_text(h->id, mem);
+    *row++ = shown_id(from, s, h->id, mem);
     *row++ = s == NULL ? datum_null(TYPE_INT8) : virtual_number(s->id);
     *row++ = virtual_number(h->id.gateway);
     *row++ = virtual_text(s == NULL ? NULL : s->user);
@@ -212,12 +232,12 @@ enum status virtual_fill_transactions(const struct virtual_source *from, struct 
                              : bsearch(&none, v.holders, v.n_holders, sizeof *v.holders, by_id);
 
         if (none.id.start != 0)
-            put_transaction(&v.sessions[i], held == NULL ? &none : held, now_us,
+            put_transaction(from, &v.sessions[i], held == NULL ? &none : held, now_us,
                             empty_row(out, virtual_transactions_columns), out->mem);
     }
     for (size_t i = 0; i < v.n_holders; i++)
         if (v.holders[i].n_locks > 0 && activity_of_txn(&v, v.holders[i].id) == NULL)
-            put_transaction(NULL, &v.holders[i], now_us,
+            put_transaction(from, NULL, &v.holders[i], now_us,
                             empty_row(out, virtual_transactions_columns), out->mem);
     put_silent(&v, virtual_transactions_columns, TRANSACTION_NODE, TRANSACTION_STATE, out);
     return ST_OK;
@@ -241,15 +261,17 @@ const struct virtual_column
                 {"waits_for", TYPE_TEXT}, /* sessions; a transaction that is none of a session by its id */
 };
 
-static const char *blockers_text(const struct activity_view *v, const struct txn_shown_lock *l,
-                                 struct arena *mem)
+static const char *blockers_text(const struct virtual_source *from, const struct activity_view *v,
+                                 const struct txn_shown_lock *l, struct arena *mem)
 {
     const char *text = NULL;
 
     for (size_t i = 0; i < l->n_blockers; i++) {
         const struct activity_session *s = activity_of_txn(v, l->blockers[i]);
-        struct datum id = id_text(l->blockers[i], mem);
-        const char *one = s != NULL ? arena_printf(mem, "%u", s->id) : (const char *)id.s.ptr;
+        struct datum id = shown_id(from, s, l->blockers[i], mem);
+        const char *one = s != NULL ? arena_printf(mem, "%u", s->id)
+                          : id.null ? "?"
+                                    : (const char *)id.s.ptr;
 
         text = text == NULL ? one : arena_printf(mem, "%s, %s", text, one);
     }
@@ -286,8 +308,8 @@ static void put_lock(const struct virtual_source *from, const struct activity_vi
     *row++ = moment(now_us == 0 ? 0 : now_us - l->for_ns / 1000);
     *row++ = s == NULL ? datum_null(TYPE_INT8) : virtual_number(s->id);
     *row++ = virtual_number(l->by.gateway);
-    *row++ = id_text(l->by, mem);
-    *row = virtual_text(blockers_text(v, l, mem));
+    *row++ = shown_id(from, s, l->by, mem);
+    *row = virtual_text(blockers_text(from, v, l, mem));
 }
 
 enum status virtual_fill_locks(const struct virtual_source *from, struct virtual_rows *out,

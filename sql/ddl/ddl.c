@@ -128,11 +128,14 @@ struct order {
 static enum status run_watched(struct change *c, const struct order *o, struct err *err)
 {
     struct uses *watching = watch_into(c->watch, c->claims != NULL ? &c->claims->seen : NULL);
+    bool checked = o->env->stmt != NULL && !ddl_is_free(c);
     enum status st = ST_OK;
 
-    if (o->env->stmt != NULL && !ddl_is_free(c))
+    if (checked)
         TRY(ddl_check_rights(c, o->env->stmt, err));
     TRY(o->fn(c, o->arg, err));
+    if (checked)
+        TRY(ddl_check_authorized(c, o->env->stmt, err));
 out:
     watch_into(c->watch, watching);
     return st;
@@ -274,11 +277,24 @@ enum status ddl_change_in_job(const struct ddl_env *env, const struct job_slice 
     return ddl_change(&own, change_hiding_values, &j, NULL, &ts, err);
 }
 
+/* A change of temporary objects takes no locks and makes no new version of the catalog. */
+static enum status check_scope(const struct change *c, uint32_t id, const char *name,
+                               struct err *err)
+{
+    if (c->env->temp_id == NULL || catalog_is_temp(id))
+        return ST_OK;
+    return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                   "a statement on temporary objects cannot change \"%s\", which is not temporary",
+                   name);
+}
+
 enum status ddl_put_object(struct change *c, const struct object *o, struct err *err)
 {
     uint32_t database = c->env->database;
     struct object own = *o;
 
+    if (check_scope(c, o->id, o->name, err) != ST_OK)
+        return ST_REJECT;
     if (database == 0 || database == CATALOG_THE_DATABASE)
         return catalog_put_object(c->txn, o, err);
     if (o->kind == OBJECT_SCHEMA)
@@ -360,6 +376,7 @@ enum status put_table(struct change *c, struct table *t, struct err *err)
     const struct table *was = ddl_latest(c, catalog_table_by_id(c->catalog, t->id));
     enum status st = ST_OK;
 
+    TRY(check_scope(c, t->id, t->name, err));
     TRY(ddl_check_ttl(t, err));
     c->changed = true;
     if (was != NULL && t->rewrite.column != 0 && !keeps_shape(was, t))
@@ -379,6 +396,7 @@ enum status delete_table(struct change *c, const struct table *t, struct err *er
 {
     enum status st = ST_OK;
 
+    TRY(check_scope(c, t->id, t->name, err));
     TRY(ddl_check_unused(c, t, "DROP TABLE", err));
     c->changed = true;
     TRY(catalog_delete(c->txn, t->id, err));
@@ -403,6 +421,31 @@ const struct object *ddl_find(const struct change *c, const struct qual_name *na
     return o == NULL ? NULL : catalog_object_by_id(c->catalog, o->id);
 }
 
+bool ddl_names_relation(enum drop_kind kind)
+{
+    return kind == DROP_TABLE || kind == DROP_INDEX || kind == DROP_VIEW || kind == DROP_SEQUENCE;
+}
+
+const struct object *ddl_find_relation_or_index(const struct catalog *c,
+                                                const struct search_path *path,
+                                                const struct qual_name *name, bool *out_is_index)
+{
+    const struct object *o = names_find(c, path, name);
+    const struct index *ix;
+    const struct table *t = o == NULL ? names_find_index(c, path, name, &ix) : NULL;
+
+    *out_is_index = t != NULL;
+    return t != NULL ? catalog_object_by_id(c, t->id) : o;
+}
+
+uint32_t ddl_creation_schema(const struct change *c, const struct qual_name *name)
+{
+    if (name->schema != NULL)
+        return catalog_schema(c->catalog, name->schema);
+    return c->env->temp_id != NULL ? CATALOG_TEMP
+                                   : names_creation_schema(c->catalog, c->env->env->path);
+}
+
 enum status ddl_check_new(struct change *c, const struct qual_name *name, bool if_not_exists,
                           bool *out_skip, struct err *err)
 {
@@ -412,9 +455,7 @@ enum status ddl_check_new(struct change *c, const struct qual_name *name, bool i
     *out_skip = false;
     if (st != ST_OK)
         return st;
-    c->schema = name->schema != NULL      ? catalog_schema(c->catalog, name->schema)
-                : c->env->temp_id != NULL ? CATALOG_TEMP
-                                          : names_creation_schema(c->catalog, c->env->env->path);
+    c->schema = ddl_creation_schema(c, name);
     if (c->env->temp_id != NULL && c->schema != CATALOG_TEMP)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_TABLE_DEFINITION,
                        "cannot create temporary relation in non-temporary schema");

@@ -75,6 +75,13 @@ void ddl_register_jobs(struct ddl_env *env);
 /* "CREATE TABLE", "DROP INDEX" ... */
 const char *ddl_tag(const struct stmt *stmt);
 
+/* Is it a table, index, view or sequence? Schemas and types have name spaces of their own. */
+bool ddl_names_relation(enum drop_kind kind);
+/* The relation of this name, else the table of the index of this name (*out_is_index), else NULL. */
+const struct object *ddl_find_relation_or_index(const struct catalog *c,
+                                                const struct search_path *path,
+                                                const struct qual_name *name, bool *out_is_index);
+
 /* 3F000 if the name has a schema that does not exist. */
 enum status ddl_check_schema(const struct catalog *c, const struct qual_name *name,
                              struct err *err) MRD_CHECKED;

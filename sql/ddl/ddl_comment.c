@@ -14,9 +14,10 @@ static enum status find_index(struct change *c, const struct qual_name *name, st
     const struct index *ix;
     const struct table *t = names_find_index(c->catalog, c->env->env->path, name, &ix);
 
+    if (ddl_find(c, name) != NULL)
+        return ddl_wrong_kind(DROP_INDEX, name->name, NULL, err);
     if (t == NULL)
-        return ddl_find(c, name) == NULL ? names_missing(name, err)
-                                         : ddl_wrong_kind(DROP_INDEX, name->name, NULL, err);
+        return names_missing(name, err);
     *out = (struct subject){t->id, ddl_index_key(c, OBJECT_COMMENT, ix->id)};
     return ST_OK;
 }

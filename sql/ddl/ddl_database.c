@@ -180,6 +180,8 @@ static enum status alter(struct change *c, const struct database_stmt *s, struct
     if (s->act == DATABASE_OWNER) {
         TRY(ddl_find_role(c, s->owner, &owner, err));
         TRY(ddl_check_member(c, owner, err));
+        if (owner->id != o.owner)
+            TRY(check_creator(c, err));
         o.owner = owner->id;
     } else if (o.id == CATALOG_THE_DATABASE || o.id == c->env->database) {
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,

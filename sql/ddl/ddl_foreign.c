@@ -223,6 +223,7 @@ enum status ddl_add_foreign_key(struct building *b, const struct foreign_def *de
     }
     if (def->name != NULL)
         TRY(ddl_constraint_name_free(b->t, def->name, err));
+    TRY(names_check_usage(b->c->catalog, b->c->env->env->path, r->table.schema, err));
     TRY(find_parent(&m, err));
     if (catalog_is_temp(b->t->id) && !catalog_is_temp(m.parent->id))
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_TABLE_DEFINITION,

@@ -136,6 +136,7 @@ static enum status find(struct change *c, const struct function_name *f, const s
 
     *out = NULL;
     TRY(ddl_check_schema(c->catalog, &f->name, err));
+    TRY(names_check_usage(c->catalog, path, f->name.schema, err));
     if (!f->has_params)
         return find_by_name(c, &f->name, out, err);
     TRY(resolve_args(c, f, &wanted, err));
@@ -158,7 +159,6 @@ static enum status check_owner(const struct change *c, const struct object *o, s
 /* c->schema becomes the one that the name says, in which the role must be allowed to create. */
 static enum status enter_schema(struct change *c, const struct qual_name *name, struct err *err)
 {
-    struct object schema;
     enum status st = ST_OK;
 
     if (name->schema != NULL && strcmp(name->schema, CATALOG_TEMP_SCHEMA) == 0)
@@ -169,9 +169,7 @@ static enum status enter_schema(struct change *c, const struct qual_name *name, 
     if (c->schema == 0 || catalog_is_temp(c->schema))
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_SCHEMA_NAME,
                        "no schema has been selected to create in");
-    schema = rights_schema(c->catalog, c->schema);
-    if (!ddl_is_free(c))
-        TRY(rights_check(c->catalog, c->owner, &schema, RIGHT_CREATE, err));
+    TRY(ddl_check_create_in(c, c->owner, c->schema, err));
 out:
     return st;
 }
@@ -477,8 +475,10 @@ static enum status alter(struct change *c, const struct function_stmt *s, const 
     TRY(set_options(c, &s->options, &f, err));
     if (!computes_the_same(&f, old->function))
         TRY(ddl_check_not_stored(c, old, REACH_BY_ID, err));
-    if (s->act == FUNCTION_RENAME)
+    if (s->act == FUNCTION_RENAME) {
+        TRY(ddl_check_create_in(c, c->owner, o.schema, err));
         o.name = s->text;
+    }
     if (s->act == FUNCTION_MOVE) {
         TRY(enter_schema(c, &(struct qual_name){.schema = s->text}, err));
         o.schema = c->schema;

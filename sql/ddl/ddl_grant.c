@@ -327,8 +327,9 @@ static enum status in_schema(struct change *c, const struct grant_stmt *s, const
 
     for (size_t i = 0; st == ST_OK && i < c->catalog->n_objects; i++) {
         const struct object *o = &c->catalog->objects[i];
-        bool fits =
-            s->on == GRANT_ON_SEQUENCE ? o->sequence != NULL : o->table != NULL || o->view != NULL;
+        bool fits = s->on == GRANT_ON_FUNCTION   ? o->function != NULL
+                    : s->on == GRANT_ON_SEQUENCE ? o->sequence != NULL
+                                                 : o->table != NULL || o->view != NULL;
 
         if (o->schema == id && fits)
             st = change_one(c, s, o, err);

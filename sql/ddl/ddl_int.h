@@ -44,6 +44,7 @@ struct change {
     struct catalog_writes earlier;    /* what the transaction had written before this run */
     bool outdated;                    /* it has to run again, by a newer catalog */
     struct buf notices;               /* told once the run counts */
+    bool authorized;                  /* a privilege check has allowed it (ddl_rights.c) */
     bool changed;
     bool truncates; /* no row is written under the ids that it takes */
     uint64_t job;   /* that does the rest; 0: nothing is left to be done */
@@ -239,6 +240,12 @@ const char *ddl_function_tag(const struct function_stmt *s);
 /* May the statement's role do it? 42501. What is not there is for the statement to say. */
 enum status ddl_check_rights(struct change *c, const struct stmt *stmt,
                              struct err *err) MRD_CHECKED;
+/* After the run: 42501 if it has changed anything that ddl_check_rights() did not authorize. */
+enum status ddl_check_authorized(const struct change *c, const struct stmt *stmt,
+                                 struct err *err) MRD_CHECKED;
+/* 42501 unless `role` has CREATE on the schema; for pg_temp, TEMP on the database. */
+enum status ddl_check_create_in(const struct change *c, uint32_t role, uint32_t schema,
+                                struct err *err) MRD_CHECKED;
 /* 42501 "must be owner of table t" */
 enum status ddl_check_owner(const struct change *c, const struct object *o,
                             struct err *err) MRD_CHECKED;
@@ -251,8 +258,12 @@ enum status ddl_check_columns(const struct change *c, const struct table *t, uns
 /* 42501 "must be member of role": who gives something away must be able to take it back. */
 enum status ddl_check_member(const struct change *c, const struct object *role,
                              struct err *err) MRD_CHECKED;
-/* Does nobody ask for rights here? */
+/* True for superusers and for the server's own changes, which need no privileges. */
 bool ddl_is_free(const struct change *c);
+/* ddl.c: the schema that a new object of this name goes into; 0 if there is none. */
+uint32_t ddl_creation_schema(const struct change *c, const struct qual_name *name);
+/* ddl_view.c: the relation that CREATE OR REPLACE VIEW would replace, or NULL. */
+const struct object *ddl_view_to_replace(const struct change *c, const struct qual_name *name);
 
 /* ddl_grant_column.c */
 enum status ddl_grant_columns(struct change *c, const struct grant_stmt *s, const struct object *o,

@@ -21,8 +21,6 @@ static enum status find_model(const struct change *c, const struct table_like *l
         (void)err_detail(err, "This operation is not supported for %ss.",
                          object_kind_name(o->kind));
         st = ST_REJECT;
-    } else if (o->table != NULL) {
-        st = ddl_check_table(c, o->table, RIGHT_SELECT, err);
     }
     *out = o;
 out:

@@ -51,12 +51,15 @@ out:
 static enum status check_heir(const struct change *c, const struct object *o,
                               const struct object *heir, struct err *err)
 {
-    struct object schema = rights_schema(c->catalog, o->schema);
+    struct object database = rights_database(c->catalog);
     enum status st = ddl_check_member(c, heir, err);
 
-    return st != ST_OK || ddl_is_free(c) || o->kind == OBJECT_SCHEMA
-               ? st
-               : rights_check(c->catalog, heir->id, &schema, RIGHT_CREATE, err);
+    if (st != ST_OK || ddl_is_free(c))
+        return st;
+    /* For a schema PostgreSQL checks the current role, not the new owner. */
+    return o->kind == OBJECT_SCHEMA
+               ? rights_check(c->catalog, c->owner, &database, RIGHT_CREATE, err)
+               : ddl_check_create_in(c, heir->id, o->schema, err);
 }
 
 enum status ddl_owner(struct change *c, const void *stmt, struct err *err)

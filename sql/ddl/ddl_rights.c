@@ -1,4 +1,11 @@
-/* Who may change the schema: what belongs to one is changed and dropped by oneself, and made where that is allowed. */
+/*
+ * Privileges for schema changes, on temporary and ordinary objects alike.
+ *
+ * A change is denied unless a check authorizes it: ddl_check_rights() has a case for each statement
+ * kind and each ALTER TABLE sub-command, and sets change.authorized only when it has found the
+ * object and the role has the privilege. If the object is missing, the statement runs so that it
+ * can report that, but ddl_check_authorized() refuses whatever it changes.
+ */
 #include "sql/catalog/names.h"
 #include "sql/catalog/rights.h"
 #include "sql/ddl/ddl_int.h"
@@ -8,10 +15,9 @@ static uint32_t role_of(const struct change *c)
     return c->env->env->user->role;
 }
 
-/* Jobs and superusers; and temporary objects are nobody else's business. */
 bool ddl_is_free(const struct change *c)
 {
-    return c->env->temp_id != NULL || c->env->env == NULL || c->env->env->user == NULL ||
+    return c->env->env == NULL || c->env->env->user == NULL ||
            roles_is_superuser(c->catalog, role_of(c));
 }
 
@@ -51,144 +57,356 @@ enum status ddl_check_columns(const struct change *c, const struct table *t, uns
                           : rights_check_columns(c->catalog, role_of(c), &o, rights, uses, n, err);
 }
 
-static enum status check_create(const struct change *c, const struct qual_name *name,
+enum status ddl_check_create_in(const struct change *c, uint32_t role, uint32_t schema,
                                 struct err *err)
 {
-    uint32_t id = name->schema != NULL ? catalog_schema(c->catalog, name->schema)
-                                       : names_creation_schema(c->catalog, c->env->env->path);
-    struct object schema = rights_schema(c->catalog, id);
+    struct object o =
+        catalog_is_temp(schema) ? rights_database(c->catalog) : rights_schema(c->catalog, schema);
 
-    return id == 0 ? ST_OK : rights_check(c->catalog, role_of(c), &schema, RIGHT_CREATE, err);
-}
-
-/* PostgreSQL names the place for tables alone. */
-static enum status check_create_table(const struct change *c, const struct qual_name *name,
-                                      struct err *err)
-{
-    return check_create(c, name, err) == ST_OK ? ST_OK : err_position(err, name->pos);
-}
-
-static enum status check_schema(const struct change *c, const char *name, struct err *err)
-{
-    uint32_t id = catalog_schema(c->catalog, name);
-    struct object o = rights_schema(c->catalog, id);
-
-    return id == 0 ? ST_OK : ddl_check_owner(c, &o, err);
-}
-
-/* Of a relation, an index, a type or a schema. For DROP its schema's owner is as good. */
-static enum status check_named(const struct change *c, enum drop_kind kind,
-                               const struct qual_name *name, bool drop, struct err *err)
-{
-    const struct search_path *path = c->env->env->path;
-    const struct index *ix;
-    const struct table *t = NULL;
-    const struct object *o;
-    struct object schema, table;
-
-    if (kind == DROP_SCHEMA)
-        return check_schema(c, name->name, err);
-    if (names_check_usage(c->catalog, path, name->schema, err) != ST_OK)
-        return ST_REJECT;
-    o = kind == DROP_TYPE || kind == DROP_DOMAIN ? names_find_type(c->catalog, path, name)
-                                                 : ddl_find(c, name);
-    if (o == NULL)
-        t = names_find_index(c->named, path, name, &ix);
-    if (t != NULL) {
-        table = object_of_table(t);
-        o = &table;
-    }
-    if (o == NULL)
+    if (ddl_is_free(c))
         return ST_OK;
-    schema = rights_schema(c->catalog, o->schema);
-    if (drop && rights_owns(c->catalog, role_of(c), &schema))
+    if (!catalog_is_temp(schema))
+        return rights_check(c->catalog, role, &o, RIGHT_CREATE, err);
+    if (rights_check(c->catalog, role, &o, RIGHT_TEMP, NULL) == ST_OK)
         return ST_OK;
-    if (t == NULL || rights_owns(c->catalog, role_of(c), o))
-        return ddl_check_owner(c, o, err);
-    return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE, "must be owner of index %s",
-                   name->name);
+    return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                   "permission denied to create temporary tables in database \"%s\"", o.name);
 }
 
-static enum status check_drop(const struct change *c, const struct drop_stmt *s, struct err *err)
-{
-    enum status st = ST_OK;
+/* Building blocks */
 
-    for (size_t i = 0; st == ST_OK && i < s->names.n; i++)
-        st = check_named(c, s->drop, &s->names.items[i], true, err);
+static enum status deny(const struct stmt *t, struct err *err)
+{
+    const char *tag = ddl_tag(t);
+
+    return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE, "permission denied for %s",
+                   tag != NULL ? tag : "this statement");
+}
+
+static enum status authorize_if(struct change *c, enum status st)
+{
+    c->authorized |= st == ST_OK;
     return st;
 }
 
-static enum status check_new_schema(const struct change *c, struct err *err)
+static enum status check_usage(const struct change *c, const struct qual_name *name,
+                               struct err *err)
+{
+    return names_check_usage(c->catalog, c->env->env->path, name->schema, err);
+}
+
+static enum status check_each_usage(const struct change *c, const struct qual_name_list *names,
+                                    struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (size_t i = 0; st == ST_OK && i < names->n; i++)
+        st = check_usage(c, &names->items[i], err);
+    return st;
+}
+
+static enum status check_create_in_database(const struct change *c, struct err *err)
 {
     struct object database = rights_database(c->catalog);
 
     return rights_check(c->catalog, role_of(c), &database, RIGHT_CREATE, err);
 }
 
-static enum status check_view(const struct change *c, const struct view_stmt *s, struct err *err)
+/* CREATE on the schema that a new object goes into. */
+static enum status authorize_create(struct change *c, const struct qual_name *name, struct err *err)
 {
-    enum status st = check_create(c, &s->name, err);
+    uint32_t schema = ddl_creation_schema(c, name);
 
-    return st == ST_OK && s->replace ? check_named(c, DROP_VIEW, &s->name, false, err) : st;
+    return schema == 0 ? ST_OK : authorize_if(c, ddl_check_create_in(c, role_of(c), schema, err));
 }
 
-static enum status check_rename(const struct change *c, const struct rename_stmt *s,
-                                struct err *err)
-{
-    enum status st = check_named(c, s->kind, &s->name, false, err);
+/* The existing object that a statement changes. An index is owned by its table's owner. */
+struct ddl_target {
+    bool found;
+    bool is_index;
+    struct object object; /* of an index: its table */
+};
 
-    if (st == ST_OK && s->kind == DROP_SCHEMA) /* the name may be in the path of others */
-        return check_new_schema(c, err);
-    return st == ST_OK && s->to_schema
-               ? check_create(c, &(struct qual_name){.schema = s->to, .name = s->name.name}, err)
-               : st;
+static struct ddl_target find_target(const struct change *c, enum drop_kind kind,
+                                     const struct qual_name *name)
+{
+    const struct search_path *path = c->env->env->path;
+    const struct object *o = NULL;
+    struct ddl_target t = {0};
+    uint32_t schema;
+
+    switch (kind) {
+    case DROP_SCHEMA:
+        schema = catalog_schema(c->catalog, name->name);
+        return (struct ddl_target){.found = schema != 0,
+                                   .object = rights_schema(c->catalog, schema)};
+    case DROP_TYPE:
+    case DROP_DOMAIN:
+        o = names_find_type(c->catalog, path, name);
+        break;
+    case DROP_TABLE:
+    case DROP_INDEX:
+    case DROP_VIEW:
+    case DROP_SEQUENCE:
+        o = ddl_find_relation_or_index(c->named, path, name, &t.is_index);
+        break;
+    }
+    t.found = o != NULL;
+    if (t.found)
+        t.object = *o;
+    return t;
 }
 
-static enum status check_placement(const struct change *c, const struct placed_name *of,
-                                   struct err *err)
+static enum status authorize_target(struct change *c, const struct ddl_target *t,
+                                    const struct qual_name *name, struct err *err)
+{
+    if (!t->found)
+        return ST_OK;
+    if (t->is_index && !rights_owns(c->catalog, role_of(c), &t->object))
+        return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE, "must be owner of index %s",
+                       name->name);
+    return authorize_if(c, ddl_check_owner(c, &t->object, err));
+}
+
+/* USAGE on the schema, and ownership. */
+static enum status authorize_owner(struct change *c, enum drop_kind kind,
+                                   const struct qual_name *name, struct err *err)
+{
+    struct ddl_target t = find_target(c, kind, name);
+    enum status st = check_usage(c, name, err);
+
+    return st == ST_OK ? authorize_target(c, &t, name, err) : st;
+}
+
+/* For a statement that adds a name to the schema of an existing relation. */
+static enum status check_create_beside(const struct change *c, const struct qual_name *relation,
+                                       struct err *err)
+{
+    struct ddl_target t = find_target(c, DROP_TABLE, relation);
+
+    return t.found ? ddl_check_create_in(c, role_of(c), t.object.schema, err) : ST_OK;
+}
+
+/* Statements */
+
+/* The owner of a schema may drop whatever is in it. */
+static enum status authorize_drop(struct change *c, const struct drop_stmt *s, struct err *err)
+{
+    enum status st = ST_OK;
+
+    TRY(check_each_usage(c, &s->names, err));
+    for (size_t i = 0; i < s->names.n; i++) {
+        struct ddl_target t = find_target(c, s->drop, &s->names.items[i]);
+        struct object schema = rights_schema(c->catalog, t.object.schema);
+
+        if (t.found && s->drop != DROP_SCHEMA && rights_owns(c->catalog, role_of(c), &schema))
+            c->authorized = true;
+        else
+            TRY(authorize_target(c, &t, &s->names.items[i], err));
+    }
+out:
+    return st;
+}
+
+static enum status authorize_create_table(struct change *c, const struct create_table_stmt *s,
+                                          struct err *err)
+{
+    if (authorize_create(c, &s->table, err) != ST_OK)
+        return err_position(err, s->table.pos); /* PostgreSQL gives a position for tables only */
+    for (size_t i = 0; i < s->n_likes; i++) {
+        const struct qual_name *name = &s->likes[i].table;
+        const struct object *o = ddl_find(c, name);
+
+        if (check_usage(c, name, err) != ST_OK ||
+            (o != NULL && (o->table != NULL || o->view != NULL) &&
+             rights_check(c->catalog, role_of(c), o, RIGHT_SELECT, err) != ST_OK))
+            return err_position(err, name->pos);
+    }
+    return ST_OK;
+}
+
+static enum status authorize_create_view(struct change *c, const struct view_stmt *s,
+                                         struct err *err)
+{
+    const struct object *old = s->replace ? ddl_view_to_replace(c, &s->name) : NULL;
+    enum status st = authorize_create(c, &s->name, err);
+
+    return st == ST_OK && old != NULL ? authorize_if(c, ddl_check_owner(c, old, err)) : st;
+}
+
+static enum status authorize_create_index(struct change *c, const struct create_index_stmt *s,
+                                          struct err *err)
+{
+    enum status st = authorize_owner(c, DROP_TABLE, &s->table, err);
+
+    return st == ST_OK ? check_create_beside(c, &s->table, err) : st;
+}
+
+static bool creates_relation(const struct column_def *column)
+{
+    enum sql_type type;
+    bool creates = ddl_serial_type(&column->type, &type);
+
+    for (size_t i = 0; i < column->n_constraints; i++) {
+        enum column_constraint_kind kind = column->constraints[i].kind;
+
+        creates |= kind == COLUMN_IDENTITY || kind == COLUMN_PRIMARY_KEY || kind == COLUMN_UNIQUE;
+    }
+    return creates;
+}
+
+/* What a sub-command needs besides ownership of the relation. */
+static enum status check_alter_action(const struct change *c, const struct stmt *t,
+                                      const struct alter_action *x, struct err *err)
+{
+    const struct qual_name *table = &t->alter_table->table;
+
+    switch (x->kind) {
+    case ALTER_ADD_COLUMN:
+        return creates_relation(x->column) ? check_create_beside(c, table, err) : ST_OK;
+    case ALTER_ADD_CONSTRAINT: /* ddl_add_foreign_key() checks REFERENCES */
+        return x->constraint.kind == TABLE_PRIMARY_KEY || x->constraint.kind == TABLE_UNIQUE
+                   ? check_create_beside(c, table, err)
+                   : ST_OK;
+    case ALTER_ADD_IDENTITY:
+    case ALTER_RENAME:
+        return check_create_beside(c, table, err);
+    case ALTER_DROP_COLUMN:
+    case ALTER_DROP_CONSTRAINT:
+    case ALTER_VALIDATE_CONSTRAINT:
+    case ALTER_CONSTRAINT:
+    case ALTER_SET_DEFAULT:
+    case ALTER_DROP_DEFAULT:
+    case ALTER_SET_NOT_NULL:
+    case ALTER_DROP_NOT_NULL:
+    case ALTER_DROP_EXPRESSION:
+    case ALTER_SET_IDENTITY:
+    case ALTER_DROP_IDENTITY:
+    case ALTER_TYPE:
+    case ALTER_SET_OPTIONS:
+    case ALTER_USE_INDEX:
+    case ALTER_REINDEX:
+    case ALTER_RENAME_COLUMN:
+    case ALTER_RENAME_CONSTRAINT:
+        return ST_OK;
+    }
+    return deny(t, err);
+}
+
+static enum status authorize_alter_table(struct change *c, const struct stmt *t, struct err *err)
+{
+    const struct alter_table_stmt *s = t->alter_table;
+    enum status st = authorize_owner(c, DROP_TABLE, &s->table, err);
+
+    for (size_t i = 0; st == ST_OK && i < s->n_actions; i++)
+        st = check_alter_action(c, t, &s->actions[i], err);
+    return st;
+}
+
+static enum status authorize_rename(struct change *c, const struct rename_stmt *s, struct err *err)
+{
+    uint32_t to = s->to_schema ? catalog_schema(c->catalog, s->to) : 0;
+    enum status st = authorize_owner(c, s->kind, &s->name, err);
+
+    if (st != ST_OK || !c->authorized)
+        return st;
+    if (s->kind == DROP_SCHEMA) /* the new name may be in the search path of others */
+        return check_create_in_database(c, err);
+    if (s->to_schema)
+        return to == 0 ? ST_OK : ddl_check_create_in(c, role_of(c), to, err);
+    if (s->column != NULL || !ddl_names_relation(s->kind))
+        return ST_OK;
+    return check_create_beside(c, &s->name, err);
+}
+
+static enum status authorize_placement(struct change *c, const struct placed_name *of,
+                                       struct err *err)
 {
     struct object database = rights_database(c->catalog);
 
-    return of->kind == PLACED_DATABASE
-               ? ddl_check_owner(c, &database, err)
-               : check_named(c, of->kind == PLACED_INDEX ? DROP_INDEX : DROP_TABLE, &of->name,
-                             false, err);
+    return of->kind == PLACED_DATABASE ? authorize_if(c, ddl_check_owner(c, &database, err))
+                                       : authorize_owner(c, DROP_TABLE, &of->name, err);
+}
+
+/* ddl_change_rights() lets a role grant and revoke only what it has the grant option for. */
+static enum status authorize_grant(struct change *c, const struct grant_stmt *s, struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (size_t i = 0; st == ST_OK && !s->defaults && i < s->objects.n; i++) {
+        const struct qual_name *name = &s->objects.items[i];
+
+        st = check_usage(c, s->in_schema ? &(struct qual_name){.schema = name->name} : name, err);
+    }
+    return authorize_if(c, st);
 }
 
 enum status ddl_check_rights(struct change *c, const struct stmt *t, struct err *err)
 {
-    switch ((int)t->kind) {
+    switch (t->kind) {
     case STMT_CREATE_TABLE:
-        return check_create_table(c, &t->create_table->table, err);
-    case STMT_CREATE_TABLE_AS:
-        return check_create(c, &t->create_as->name, err);
+        return authorize_create_table(c, t->create_table, err);
+    case STMT_CREATE_TABLE_AS: /* the binder checks the query */
+        return authorize_create(c, &t->create_as->name, err);
     case STMT_CREATE_SEQUENCE:
-        return check_create(c, &t->sequence->name, err);
+        return authorize_create(c, &t->sequence->name, err);
     case STMT_CREATE_TYPE:
-        return check_create(c, &t->type->name, err);
+        return authorize_create(c, &t->type->name, err);
     case STMT_CREATE_VIEW:
-        return check_view(c, t->view, err);
+        return authorize_create_view(c, t->view, err);
     case STMT_CREATE_SCHEMA:
-        return check_new_schema(c, err);
+        return authorize_if(c, check_create_in_database(c, err));
     case STMT_CREATE_INDEX:
-        return check_named(c, DROP_TABLE, &t->create_index->table, false, err);
+        return authorize_create_index(c, t->create_index, err);
     case STMT_ALTER_TABLE:
-        return check_named(c, DROP_TABLE, &t->alter_table->table, false, err);
+        return authorize_alter_table(c, t, err);
     case STMT_ALTER_SEQUENCE:
-        return check_named(c, DROP_SEQUENCE, &t->sequence->name, false, err);
+        return authorize_owner(c, DROP_SEQUENCE, &t->sequence->name, err);
     case STMT_ALTER_TYPE:
-        return check_named(c, DROP_TYPE, &t->type->name, false, err);
+        return authorize_owner(c, DROP_TYPE, &t->type->name, err);
     case STMT_RENAME:
-        return check_rename(c, t->rename, err);
-    case STMT_OWNER:
-        return check_named(c, t->owner->kind, &t->owner->name, false, err);
+        return authorize_rename(c, t->rename, err);
+    case STMT_OWNER: /* ddl_hand_over() checks the new owner */
+        return authorize_owner(c, t->owner->kind, &t->owner->name, err);
     case STMT_COMMENT:
-        return check_named(c, t->comment->kind, &t->comment->name, false, err);
+        return authorize_owner(c, t->comment->kind, &t->comment->name, err);
     case STMT_PLACEMENT:
-        return check_placement(c, &t->placement->of, err);
+        return authorize_placement(c, &t->placement->of, err);
     case STMT_DROP:
-        return check_drop(c, t->drop, err);
-    default: /* roles and rights have rules of their own; others are no schema changes */
-        return ST_OK;
+        return authorize_drop(c, t->drop, err);
+    case STMT_GRANT:
+        return authorize_grant(c, t->grant, err);
+    case STMT_TRUNCATE: /* each table is checked as it is emptied: CASCADE adds more */
+        return authorize_if(c, check_each_usage(c, &t->truncate->tables, err));
+    case STMT_FUNCTION: /* ddl_function.c checks, once it has resolved the overload */
+    case STMT_ROLE:     /* ddl_role.c, by role attributes and admin options */
+    case STMT_DATABASE: /* ddl_database.c, by CREATEDB and ownership */
+        return authorize_if(c, ST_OK);
+    case STMT_SELECT: /* not schema changes: see sql/session/session_authorize.c */
+    case STMT_INSERT:
+    case STMT_UPDATE:
+    case STMT_DELETE:
+    case STMT_MERGE:
+    case STMT_ALTER_CLUSTER:
+    case STMT_JOB:
+    case STMT_SPLIT:
+    case STMT_TXN:
+    case STMT_SET:
+    case STMT_SHOW:
+    case STMT_PREPARE:
+    case STMT_EXECUTE:
+    case STMT_DEALLOCATE:
+    case STMT_EXPLAIN:
+    case STMT_MAINTENANCE:
+    case STMT_COPY:
+    case STMT_DECLARE:
+    case STMT_FETCH:
+        break;
     }
+    return deny(t, err);
+}
+
+enum status ddl_check_authorized(const struct change *c, const struct stmt *t, struct err *err)
+{
+    return c->authorized || !c->changed ? ST_OK : deny(t, err);
 }

@@ -232,6 +232,7 @@ static enum status find_owner(struct change *c, const struct ident_list *names,
     }
     table.name = names->items[names->n - 2].name;
     table.schema = names->n == 3 ? names->items[0].name : NULL;
+    TRY(names_check_usage(c->catalog, c->env->env->path, table.schema, err));
     o = ddl_find(c, &table);
     if (o == NULL && names_find_index(c->catalog, c->env->env->path, &table, &ix) != NULL) {
         (void)err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE,

@@ -82,11 +82,21 @@ out:
     return st;
 }
 
+const struct object *ddl_view_to_replace(const struct change *c, const struct qual_name *name)
+{
+    uint32_t schema = ddl_creation_schema(c, name);
+    const struct object *o = schema == 0 ? NULL : catalog_object(c->catalog, schema, name->name);
+
+    if (o == NULL || object_is_type(o))
+        return NULL;
+    return c->env->temp_id != NULL && !catalog_is_temp(o->id) ? NULL : o;
+}
+
 enum status ddl_create_view(struct change *c, const void *stmt, struct err *err)
 {
     const struct view_stmt *s = stmt;
     struct bind_options opts = {.catalog = c->catalog, .env = c->env->env, .mem = c->mem};
-    const struct object *old = ddl_find(c, &s->name);
+    const struct object *old = ddl_view_to_replace(c, &s->name);
     struct view_def v = {0};
     struct object o = {
         .kind = OBJECT_VIEW, .version = 1, .owner = c->owner, .name = s->name.name, .view = &v};
@@ -96,8 +106,6 @@ enum status ddl_create_view(struct change *c, const void *stmt, struct err *err)
     TRY(kept_query(&opts, s->select, &s->columns, &v, err));
     v.check = s->check;
     TRY(ddl_first_view_options(c, &s->options, &v, err));
-    if (old != NULL && c->env->temp_id != NULL && !catalog_is_temp(old->id))
-        old = NULL; /* it is another one, and stays */
     if (old != NULL && s->replace)
         return replace(c, old, &v, err);
     TRY(ddl_check_new(c, &s->name, false, &skip, err));

@@ -417,8 +417,7 @@ static enum status change_children(struct search *s, const struct event *e, enum
     const struct func_env *env = f->e.env;
     const struct func_user *caller = env->user;
     struct func_user owner = roles_owner_of(f->e.catalog, e->link->child, caller);
-    bool acts = caller != NULL && env->catalog != NULL && caller->role != owner.role &&
-                !catalog_is_temp(e->link->child->id);
+    bool acts = caller != NULL && env->catalog != NULL && caller->role != owner.role;
     enum status st = ST_OK;
 
     if (acts)

@@ -876,7 +876,13 @@ struct role_stmt {
 };
 
 enum grant_act { GRANT_GIVE, GRANT_TAKE, OWNED_REASSIGN, OWNED_DROP };
-enum grant_on { GRANT_ON_TABLE, GRANT_ON_SEQUENCE, GRANT_ON_SCHEMA, GRANT_ON_DATABASE };
+enum grant_on {
+    GRANT_ON_TABLE,
+    GRANT_ON_SEQUENCE,
+    GRANT_ON_SCHEMA,
+    GRANT_ON_DATABASE,
+    GRANT_ON_FUNCTION
+};
 
 /* GRANT rights ON objects TO roles, REVOKE; REASSIGN OWNED BY roles TO heir, DROP OWNED BY roles */
 struct grant_stmt {
@@ -886,7 +892,7 @@ struct grant_stmt {
     struct ident_list *columns; /* of right i; n 0: the whole object */
     bool defaults;              /* ALTER DEFAULT PRIVILEGES FOR ROLE `of` IN SCHEMA `objects` */
     struct role_names of;
-    bool in_schema; /* ALL TABLES, ALL SEQUENCES IN SCHEMA: `objects` are schemas */
+    bool in_schema; /* ALL TABLES, SEQUENCES or FUNCTIONS IN SCHEMA: `objects` are schemas */
     struct qual_name_list objects;
     struct role_names roles;
     struct role_name heir;

@@ -7,7 +7,7 @@
  *     REASSIGN OWNED BY role, ... TO role
  *     DROP OWNED BY role, ... [CASCADE | RESTRICT]
  *
- * where objects are [TABLE] name, ... | SEQUENCE name, ... | SCHEMA name, ... | DATABASE name, ... | ALL {TABLES | SEQUENCES} IN SCHEMA name, ...
+ * where objects are [TABLE] name, ... | SEQUENCE name, ... | SCHEMA name, ... | DATABASE name, ... | ALL {TABLES | SEQUENCES | FUNCTIONS | ROUTINES} IN SCHEMA name, ...
  */
 #include <string.h>
 
@@ -77,10 +77,18 @@ static void take_objects(struct words *w, struct grant_stmt *s)
                                         "large",    "parameter"};
 
     words_expect(w, "on");
-    if (words_are(w, "all", "tables") || words_are(w, "all", "sequences")) {
-        s->on = words_are(w, "all", "tables") ? GRANT_ON_TABLE : GRANT_ON_SEQUENCE;
+    if (words_accept(w, "all")) {
         s->in_schema = true;
-        w->at += 2;
+        if (words_accept(w, "tables"))
+            s->on = GRANT_ON_TABLE;
+        else if (words_accept(w, "sequences"))
+            s->on = GRANT_ON_SEQUENCE;
+        else if (words_accept(w, "functions") || words_accept(w, "routines"))
+            s->on = GRANT_ON_FUNCTION;
+        else if (words_are(w, "procedures", NULL))
+            refuse_later(w, "GRANT on this kind of object");
+        else
+            words_refuse(w);
         words_expect(w, "in");
         words_expect(w, "schema");
     } else if (words_accept(w, "sequence")) {

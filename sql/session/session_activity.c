@@ -50,8 +50,8 @@ void session_rests(struct session *s)
 /* Stopping others */
 
 /* As PostgreSQL has it: a superuser's sessions are for superusers. */
-static enum status check_may_stop(const struct session *s, const struct activity_session *other,
-                                  bool whole, struct err *err)
+enum status session_check_signal(const struct session *s, const struct activity_session *other,
+                                 bool terminate, struct err *err)
 {
     const struct catalog *c = s->who.by;
     uint32_t role = s->env.user->role;
@@ -60,16 +60,17 @@ static enum status check_may_stop(const struct session *s, const struct activity
         return ST_OK;
     if (c == NULL || other->role == 0 || roles_is_superuser(c, other->role))
         return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
-                       whole ? "must be a superuser to terminate superuser process"
-                             : "must be a superuser to cancel superuser query");
+                       terminate ? "must be a superuser to terminate superuser process"
+                                 : "must be a superuser to cancel superuser query");
     if (roles_has_rights_of(c, role, other->role) ||
         roles_has_rights_of(c, role, ROLES_SIGNAL_BACKEND_ID))
         return ST_OK;
     return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
-                   whole ? "must be a member of the role whose process is being terminated or "
-                           "member of pg_signal_backend"
-                         : "must be a member of the role whose query is being canceled or member "
-                           "of pg_signal_backend");
+                   terminate
+                       ? "must be a member of the role whose process is being terminated or "
+                         "member of pg_signal_backend"
+                       : "must be a member of the role whose query is being canceled or member "
+                         "of pg_signal_backend");
 }
 
 /* ST_NOTFOUND: there is no such session; *out_silent: or it is on this node, which does not answer; 0: it is not. */
@@ -88,7 +89,7 @@ static enum status stop(struct session *s, uint32_t id, bool whole, node_id *out
         st = ST_NOTFOUND;
         goto out;
     }
-    TRY(check_may_stop(s, &v.sessions[0], whole, err));
+    TRY(session_check_signal(s, &v.sessions[0], whole, err));
     *out_node = v.sessions[0].node;
     q.what = whole ? ACTIVITY_END : ACTIVITY_CANCEL;
     activities_ask(s->db->activities, *out_node, &q, &mem, &v);

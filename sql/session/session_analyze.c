@@ -167,7 +167,7 @@ static bool may_analyze(struct session *s, const struct table *t)
     struct object table = object_of_table(t), database = rights_database(s->catalog);
 
     if (session_check_owner(s, &table, NULL) == ST_OK ||
-        session_check_owner(s, &database, NULL) == ST_OK || catalog_is_temp(t->id))
+        session_check_owner(s, &database, NULL) == ST_OK)
         return true;
     session_notice(s, SQLSTATE_WARNING, "WARNING",
                    "skipping \"%s\" --- only table or database owner can analyze it", t->name);
@@ -181,6 +181,7 @@ static enum status analyze_named(struct session *s, const struct txn_patience *h
     uint32_t ids[CATALOG_COLUMNS_MAX];
     enum status st;
 
+    TRY(names_check_usage(s->catalog, s->env.path, a->table.schema, err));
     if (o == NULL)
         return names_missing(&a->table, err);
     if (o->table == NULL) {

@@ -167,7 +167,7 @@ void session_audit_change(const struct session *s, const struct stmt *stmt)
         say_change(s, stmt, &(struct qual_name){.name = stmt->database->name.name}, NULL);
         break;
     default:
-        say_change(s, stmt, session_subject(stmt), NULL);
+        say_change(s, stmt, session_subjects(stmt, &(size_t){0}), NULL);
     }
 }
 

@@ -36,13 +36,21 @@ enum status session_check_state(struct session *s, const struct stmt *stmt, stru
                    "block");
 }
 
+/* A read-only transaction keeps its catalog, but each statement needs the current privileges. */
+static enum status renew_for_statement(struct session *s, struct err *err)
+{
+    enum status st = session_renew(s, err);
+
+    return st == ST_OK && s->mode == TXN_READ_ONLY ? session_refresh_roles(s, err) : st;
+}
+
 enum status session_catalog(struct session *s, struct err *err)
 {
     enum status st;
 
     s->uses.all = true;
     if (s->txn != NULL)
-        return s->state == SESSION_FAILED ? ST_OK : session_renew(s, err);
+        return s->state == SESSION_FAILED ? ST_OK : renew_for_statement(s, err);
     st = session_take_catalog(s, err);
     s->uses.all = false;
     return st;
@@ -139,7 +147,7 @@ static enum status enter_block(struct session *s, const struct prepared *p, stru
     enum status st;
 
     session_thin_catalogs(s);
-    st = session_renew(s, err);
+    st = renew_for_statement(s, err);
     if (st == ST_ABORT && session_may_begin_again(s))
         st = session_begin_again(s, err);
     TRY(st);

@@ -382,6 +382,8 @@ enum status session_execute(struct session *s, const char *portal, uint64_t max_
     join_batch(s, max_rows, next);
     s->last = next == SESSION_NEXT_SYNC && max_rows == 0;
     s->running = p;
+    if (!p->begun && !p->done)
+        TRY(prepared_unshare(s, &p->prepared, err));
     TRY(run_portal(s, p, max_rows, sink, out_suspended, err));
     s->batch.begun = true;
     if (next == SESSION_NEXT_SYNC && !*out_suspended)

@@ -278,7 +278,7 @@ static inline void session_follow_roles(struct session *s)
         session_know_roles(s);
 }
 void session_forget_roles(struct session *s); /* as it closes */
-/* A read of the past goes by the rights of today: the catalog that says them is asked for. */
+/* Loads the current roles and privileges, for statements that run without the current catalog. */
 enum status session_refresh_roles(struct session *s, struct err *err) MRD_CHECKED;
 /* session_set() for a value that the catalog has kept: whoever put it there was asked for the right. */
 enum status session_start_value(struct session *s, const char *name, const char *value,
@@ -396,9 +396,22 @@ enum status session_check_owner(const struct session *s, const struct object *o,
 enum status session_check_superuser(struct session *s, const char *what,
                                     struct err *err) MRD_CHECKED;
 
+/* session_activity.c: 42501 unless the role may cancel the other session, or terminate it. */
+enum status session_check_signal(const struct session *s, const struct activity_session *other,
+                                 bool terminate, struct err *err) MRD_CHECKED;
+
+/* session_authorize.c: 42501 unless the role may run this kind of statement without a plan. */
+enum status session_authorize(struct session *s, const struct stmt *stmt,
+                              struct err *err) MRD_CHECKED;
+
+/* session_outcome.c: the commit timestamp, or 0: it is not committed and never will be. */
+enum status session_transaction_outcome(struct session *s, const char *id_text, tstamp *out_ts,
+                                        struct err *err) MRD_CHECKED;
+
 /* session_audit.c */
 void session_note_audit(const struct session *s, struct prepared *p); /* a new plan */
 void session_audit(const struct session *s, const char *what);
+void session_audit_statistics(void *session, uint32_t table, uint32_t column);
 void session_audit_change(const struct session *s, const struct stmt *stmt);
 void session_log_denied(const struct session *s, const struct err *err); /* if it says 42501 */
 
@@ -449,8 +462,8 @@ void session_replace_catalog(struct session *s, struct catalog *own);
 /* Is the statement about such objects alone? 0A000 if it is about others as well; 42P16 ON COMMIT for others. */
 enum status session_is_temp(struct session *s, const struct stmt *stmt, bool *out,
                             struct err *err) MRD_CHECKED;
-/* What the statement changes first; NULL: nothing that has such a name. */
-const struct qual_name *session_subject(const struct stmt *stmt);
+/* The names of the objects that a schema change creates or changes. */
+const struct qual_name *session_subjects(const struct stmt *stmt, size_t *out_n);
 /* May the session's temporary objects depend on what the statement takes away from others, or their rows break what it adds? */
 bool session_asks_temp(const struct session *s, const struct stmt *stmt);
 /* DROP ... IF EXISTS of relations none of which is there. */
@@ -553,6 +566,9 @@ void prepared_unref(struct prepared *p);
 /* `held` counts the memory of trees and plans: the statement's (pool.held), or that of all that are kept (kept). */
 void prepared_init(struct session *s, struct prepared *p, const struct stmt *stmt, size_t *held);
 void prepared_fini(struct prepared *p);
+/* Before *io is run. A run may plan it anew, which frees the plan that a suspended portal still
+ * reads by: if there is such a portal, the caller's reference is exchanged for one to a copy. */
+enum status prepared_unshare(struct session *s, struct prepared **io, struct err *err) MRD_CHECKED;
 struct prepared *prepared_find(struct session *s, const char *name);
 /* A plan for this catalog; nothing to do if the plan at hand fits. */
 enum status prepared_plan(struct session *s, struct prepared *p, struct catalog *catalog,

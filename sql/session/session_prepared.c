@@ -178,6 +178,48 @@ enum status prepared_new(struct session *s, const char *name, const char *text,
     return st != ST_OK && s->uncovered ? try_new(s, name, text, types, n_types, out, err) : st;
 }
 
+/* A client that was told of the columns must not get others. */
+static enum status check_columns(const struct prepared *p, struct err *err)
+{
+    bool same = p->shown_types == NULL || p->n_shown == p->n_cols;
+
+    for (size_t i = 0; same && p->shown_types != NULL && i < p->n_cols; i++)
+        same = p->shown_types[i] == p->cols[i].type;
+    if (same)
+        return ST_OK;
+    return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                   "cached plan must not change result type");
+}
+
+static bool is_being_read(const struct session *s, const struct prepared *p)
+{
+    for (const struct portal *o = s->portals; o != NULL; o = o->next) {
+        if (o->prepared == p && o->run != NULL)
+            return true;
+    }
+    return false;
+}
+
+enum status prepared_unshare(struct session *s, struct prepared **io, struct err *err)
+{
+    struct prepared *p = *io, *copy;
+    enum status st = ST_OK;
+
+    if (!is_being_read(s, p))
+        return ST_OK;
+    TRY(prepared_new(s, p->name, p->text, p->types, p->n_params, &copy, err));
+    if (p->shown_types != NULL) {
+        copy->shown_types = xcalloc(p->n_shown + 1, sizeof *copy->shown_types);
+        memcpy(copy->shown_types, p->shown_types, p->n_shown * sizeof *copy->shown_types);
+        copy->n_shown = p->n_shown;
+    }
+    prepared_unref(p);
+    *io = copy;
+    st = check_columns(copy, err);
+out:
+    return st;
+}
+
 struct prepared *prepared_find(struct session *s, const char *name)
 {
     for (struct prepared *p = s->statements; p != NULL; p = p->next) {
@@ -278,29 +320,11 @@ static enum status make_columns(struct prepared *p, struct err *err)
     return ST_OK;
 }
 
-/* A client that was told of the columns must not get others. */
-static enum status check_columns(const struct prepared *p, struct err *err)
-{
-    bool same = p->shown_types == NULL || p->n_shown == p->n_cols;
-
-    for (size_t i = 0; same && p->shown_types != NULL && i < p->n_cols; i++)
-        same = p->shown_types[i] == p->cols[i].type;
-    if (same)
-        return ST_OK;
-    return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                   "cached plan must not change result type");
-}
-
 /* Other statistics ask for another plan, but not while a portal reads on with this one. */
 static bool is_outdated(const struct session *s, const struct prepared *p)
 {
-    if (!p->plan.by_stats || p->stats_version == stats_cache_version(s->db->stats))
-        return false;
-    for (const struct portal *o = s->portals; o != NULL; o = o->next) {
-        if (o->prepared == p && o->run != NULL)
-            return false;
-    }
-    return true;
+    return p->plan.by_stats && p->stats_version != stats_cache_version(s->db->stats) &&
+           !is_being_read(s, p);
 }
 
 static enum status plan(struct session *s, struct prepared *p, struct catalog *catalog,
@@ -324,7 +348,7 @@ static enum status plan(struct session *s, struct prepared *p, struct catalog *c
     session_follow_roles(s);
     if (p->planned && stmt_cursor(p->stmt) == NULL && p->catalog->from == catalog->from &&
         p->settings_version == settings_plan_version(s->settings) && !is_outdated(s, p) &&
-        (s->who.shown.superuser || p->rights_from == s->who.by->from))
+        p->rights_from == s->who.by->from)
         return ST_OK;
     rights =
         (struct bind_rights){s->who.by, catalog, s->who.shown.role, s->who.shown.superuser, NULL};

@@ -112,7 +112,7 @@ static struct object system_object(enum object_kind kind)
 /* The rights of today count, whatever time is read. ST_NOTFOUND: it is gone. */
 static enum status as_of_today(const struct session *s, const struct object *o, struct object *out)
 {
-    if (s->as_of != 0 && !catalog_is_temp(o->id))
+    if (s->who.by != s->catalog && !catalog_is_temp(o->id))
         o = catalog_object_by_id(s->who.by, o->id);
     if (o == NULL)
         return ST_NOTFOUND;
@@ -400,9 +400,7 @@ enum status session_check_superuser(struct session *s, const char *what, struct 
 {
     enum status st = ST_OK;
 
-    if (s->env.user->superuser)
-        return ST_OK;
-    TRY(session_catalog(s, err)); /* it may say who this is */
+    TRY(session_refresh_roles(s, err));
     if (!s->env.user->superuser)
         st = err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE, "must be superuser to %s",
                      what);

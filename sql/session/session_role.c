@@ -3,8 +3,12 @@
 #include <strings.h>
 
 #include "base/check.h"
+#include "base/clock.h"
 #include "sql/catalog/roles.h"
 #include "sql/session/session_int.h"
+#include "sql/types/utf8.h"
+
+enum { SUPERUSER_QUORUM_WAIT_S = 2 };
 
 static const char role_setting[] = "role", session_setting[] = "session_authorization";
 
@@ -61,6 +65,8 @@ static uint32_t current_role(const struct session *s, const char *session, const
 
     if (session_id != s->who.login && !roles_is_superuser(s->who.by, s->who.login))
         return 0;
+    if (roles_by_id(s->who.by, id) == NULL) /* it has been dropped */
+        return 0;
     return id == session_id || roles_is_superuser(s->who.by, session_id) ||
                    roles_is_member(s->who.by, session_id, id)
                ? id
@@ -83,16 +89,40 @@ void session_know_roles(struct session *s)
     settings_tell_superuser(s->settings, s->who.shown.superuser);
 }
 
-enum status session_refresh_roles(struct session *s, struct err *err)
+/* The bootstrap superuser can neither be dropped nor lose the attribute. */
+static bool is_superuser_for_good(const struct session *s)
+{
+    return s->who.login == CATALOG_SUPERUSER && s->who.shown.role == CATALOG_SUPERUSER;
+}
+
+/* A superuser must be able to work on a node that has no quorum: there it goes on as at login. */
+static enum status current_catalog(struct session *s, struct catalog **out, struct err *err)
 {
     struct txn_patience how = session_patience(s);
+    int64_t limit = mono_now() + SUPERUSER_QUORUM_WAIT_S * (int64_t)NS_PER_S;
     struct txn_schema_lease lease;
+
+    if (!s->who.shown.superuser || (how.deadline_mono_ns != 0 && how.deadline_mono_ns <= limit))
+        return catalog_cache_current(s->db->cache, &how, &lease, out, err);
+    how.deadline_mono_ns = limit;
+    return login_take_catalog(s->db, &how, out, err);
+}
+
+enum status session_refresh_roles(struct session *s, struct err *err)
+{
     struct catalog *now;
     enum status st = ST_OK;
 
-    if (s->who.by != NULL && s->who.login != 0 && s->who.shown.superuser)
+    if (s->who.by != NULL && is_superuser_for_good(s))
         return ST_OK;
-    TRY(catalog_cache_current(s->db->cache, &how, &lease, &now, err));
+    if (s->txn != NULL && s->mode == TXN_READ_WRITE) /* its own changes of roles count */
+        return s->state == SESSION_FAILED ? ST_OK : session_renew(s, err);
+    TRY(current_catalog(s, &now, err));
+    if (s->who.by != NULL && s->who.by->version >= now->version) {
+        catalog_unref(now);
+        return ST_OK;
+    }
+    session_see_database(s, &now);
     catalog_unref(s->who.by);
     s->who.by = now;
     session_know_roles(s);
@@ -130,9 +160,9 @@ static enum status check_restricted(struct session *s, const char *name, struct 
 {
     enum status st = ST_OK;
 
-    if (!settings_is_restricted(name) || s->env.user->superuser)
+    if (!settings_is_restricted(name))
         return ST_OK;
-    TRY(session_catalog(s, err)); /* it may say who this is */
+    TRY(session_refresh_roles(s, err));
     if (!s->env.user->superuser)
         st = settings_deny(name, err);
 out:
@@ -155,9 +185,16 @@ out:
 
 enum status session_set(struct session *s, const char *name, const char *value, struct err *err)
 {
-    enum status st = check_restricted(s, name, err);
+    enum status st = ST_OK;
 
-    return st == ST_OK ? session_start_value(s, name, value, err) : st;
+    /* Unlike a statement, a start-up packet has not been checked by the lexer. */
+    TRY(utf8_check(bytes_str(name), err));
+    if (value != NULL && strcasecmp(name, "application_name") != 0)
+        TRY(utf8_check(bytes_str(value), err));
+    TRY(check_restricted(s, name, err));
+    TRY(session_start_value(s, name, value, err));
+out:
+    return st;
 }
 
 enum status session_set_value(struct session *s, const char *name, const char *value, bool local,

@@ -24,9 +24,9 @@ static enum status check_right(const struct session *s, const struct object *o, 
 {
     const struct object *now;
 
-    if (s->env.user->superuser || rights == 0 || catalog_is_temp(o->id))
+    if (s->env.user->superuser || rights == 0)
         return ST_OK;
-    now = catalog_object_by_id(s->who.by, o->id);
+    now = catalog_is_temp(o->id) ? o : catalog_object_by_id(s->who.by, o->id);
     return now != NULL && (rights_held(s->who.by, s->env.user->role, now, false) & rights) != 0
                ? ST_OK
                : rights_deny(o, err);

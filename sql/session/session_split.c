@@ -146,6 +146,7 @@ enum status session_split(struct session *s, const struct split_stmt *t, struct 
     arena_init(&mem, 0);
     TRY(session_check_alone(s, t->index ? "ALTER INDEX ... SPLIT" : "ALTER TABLE ... SPLIT", err));
     TRY(session_catalog(s, err));
+    TRY(names_check_usage(s->catalog, s->env.path, t->of.schema, err));
     st = find(s, t, &at, err);
     if (st != ST_OK && t->if_exists && at.table == NULL)
         st = ST_OK;

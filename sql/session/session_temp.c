@@ -6,46 +6,49 @@
 
 #include "base/check.h"
 #include "sql/catalog/names.h"
-#include "sql/catalog/rights.h"
 #include "sql/session/session_int.h"
 
 enum { BUDGET_SHARE = 4 }; /* a write buffer may take so much more memory than what it holds */
 
-/* What a statement changes: the names, and whether they are those of indexes. */
-static const struct qual_name *subjects(const struct stmt *t, size_t *out_n, bool *out_index)
+/* The existing objects that a statement changes. */
+struct subjects {
+    const struct qual_name *names;
+    size_t n;
+    bool are_relations; /* else schemas or types, which are never temporary */
+};
+
+static struct subjects subjects_of(const struct stmt *t)
 {
-    *out_n = 1;
-    *out_index = false;
     switch ((int)t->kind) {
     case STMT_CREATE_INDEX:
-        return &t->create_index->table;
+        return (struct subjects){&t->create_index->table, 1, true};
     case STMT_ALTER_TABLE:
-        *out_index = t->alter_table->index;
-        return &t->alter_table->table;
+        return (struct subjects){&t->alter_table->table, 1, true};
     case STMT_ALTER_SEQUENCE:
-        return &t->sequence->name;
+        return (struct subjects){&t->sequence->name, 1, true};
+    case STMT_ALTER_TYPE:
+        return (struct subjects){&t->type->name, 1, false};
     case STMT_RENAME:
-        return &t->rename->name;
+        return (struct subjects){&t->rename->name, 1, ddl_names_relation(t->rename->kind)};
     case STMT_OWNER:
-        *out_index = t->owner->kind == DROP_INDEX;
-        return &t->owner->name;
+        return (struct subjects){&t->owner->name, 1, ddl_names_relation(t->owner->kind)};
     case STMT_PLACEMENT:
-        *out_n = t->placement->of.kind != PLACED_DATABASE;
-        *out_index = t->placement->of.kind == PLACED_INDEX;
-        return &t->placement->of.name;
+        return (struct subjects){&t->placement->of.name, 1,
+                                 t->placement->of.kind != PLACED_DATABASE};
     case STMT_COMMENT:
-        *out_index = t->comment->kind == DROP_INDEX;
-        return &t->comment->name;
+        return (struct subjects){&t->comment->name, 1, ddl_names_relation(t->comment->kind)};
     case STMT_DROP:
-        *out_index = t->drop->drop == DROP_INDEX;
-        *out_n = t->drop->drop == DROP_SCHEMA ? 0 : t->drop->names.n;
-        return t->drop->names.items;
+        return (struct subjects){t->drop->names.items, t->drop->names.n,
+                                 ddl_names_relation(t->drop->drop)};
     case STMT_TRUNCATE:
-        *out_n = t->truncate->tables.n;
-        return t->truncate->tables.items;
+        return (struct subjects){t->truncate->tables.items, t->truncate->tables.n, true};
+    case STMT_GRANT:
+        return (struct subjects){
+            t->grant->objects.items, t->grant->objects.n,
+            !t->grant->defaults && !t->grant->in_schema &&
+                (t->grant->on == GRANT_ON_TABLE || t->grant->on == GRANT_ON_SEQUENCE)};
     default:
-        *out_n = 0;
-        return NULL;
+        return (struct subjects){0};
     }
 }
 
@@ -76,24 +79,15 @@ static const struct qual_name *made_name(const struct stmt *t, bool *out_tempora
     return NULL;
 }
 
-const struct qual_name *session_subject(const struct stmt *stmt)
+const struct qual_name *session_subjects(const struct stmt *stmt, size_t *out_n)
 {
+    struct subjects subjects = subjects_of(stmt);
     enum on_commit on_commit;
-    size_t n;
-    bool index, temporary;
-    const struct qual_name *names = subjects(stmt, &n, &index);
+    bool temporary;
+    const struct qual_name *made = made_name(stmt, &temporary, &on_commit);
 
-    return n > 0 ? names : made_name(stmt, &temporary, &on_commit);
-}
-
-/* The object's id, or that of the index's table; 0: there is none. */
-static uint32_t find_subject(const struct session *s, const struct qual_name *name, bool index)
-{
-    const struct index *ix;
-    const struct table *t = index ? names_find_index(s->catalog, s->env.path, name, &ix) : NULL;
-    const struct object *o = index ? NULL : names_find(s->catalog, s->env.path, name);
-
-    return t != NULL ? t->id : o != NULL ? o->id : 0;
+    *out_n = made != NULL ? 1 : subjects.n;
+    return made != NULL ? made : subjects.names;
 }
 
 static bool makes_temp(const struct stmt *t, enum on_commit *out_on_commit)
@@ -103,6 +97,24 @@ static bool makes_temp(const struct stmt *t, enum on_commit *out_on_commit)
 
     return temporary ||
            (name != NULL && name->schema != NULL && strcmp(name->schema, CATALOG_TEMP_SCHEMA) == 0);
+}
+
+/* An unqualified name is created in pg_temp if that is the first schema of the search path. */
+static bool path_makes_temp(const struct session *s, const struct stmt *t)
+{
+    const struct search_path *path = s->env.path;
+    const char *first = names_path_schema(s->catalog, path, 0);
+    enum on_commit on_commit;
+    bool temporary;
+    const struct qual_name *name = made_name(t, &temporary, &on_commit);
+
+    for (size_t i = 0; name != NULL && name->schema == NULL && i < path->n; i++) {
+        if (strcmp(path->schemas[i], CATALOG_TEMP_SCHEMA) == 0)
+            return true;
+        if (path->schemas[i] == first)
+            break;
+    }
+    return false;
 }
 
 /* So does a view that looks at temporary objects, if only by that. */
@@ -130,16 +142,17 @@ static enum status looks_at_temp(struct session *s, const struct view_stmt *v, b
 /* How many of its subjects are temporary, by the catalog at hand; of those that are there. */
 static size_t count_temp(const struct session *s, const struct stmt *stmt, size_t *out_all)
 {
-    bool index;
-    size_t n_names, n = 0;
-    const struct qual_name *names = subjects(stmt, &n_names, &index);
+    struct subjects subjects = subjects_of(stmt);
+    size_t n = 0;
 
     *out_all = 0;
-    for (size_t i = 0; i < n_names; i++) {
-        uint32_t id = find_subject(s, &names[i], index);
+    for (size_t i = 0; subjects.are_relations && i < subjects.n; i++) {
+        bool is_index;
+        const struct object *o =
+            ddl_find_relation_or_index(s->catalog, s->env.path, &subjects.names[i], &is_index);
 
-        *out_all += id != 0;
-        n += catalog_is_temp(id);
+        *out_all += o != NULL;
+        n += o != NULL && catalog_is_temp(o->id);
     }
     return n;
 }
@@ -150,7 +163,7 @@ enum status session_is_temp(struct session *s, const struct stmt *stmt, bool *ou
     size_t n, n_temp;
     enum status st = ST_OK;
 
-    *out = makes_temp(stmt, &on_commit);
+    *out = makes_temp(stmt, &on_commit) || path_makes_temp(s, stmt);
     if (*out)
         return ST_OK;
     if (on_commit != ON_COMMIT_UNSET)
@@ -261,28 +274,13 @@ static void note_on_commit(struct session *s, const struct stmt *stmt)
     s->on_commit[s->n_on_commit++] = (struct on_commit_table){o->id, how == ON_COMMIT_DROP};
 }
 
-static enum status check_may_make(const struct session *s, struct err *err)
-{
-    struct object database = rights_database(s->catalog);
-
-    if (s->env.user->superuser ||
-        rights_check(s->catalog, s->env.user->role, &database, RIGHT_TEMP, NULL) == ST_OK)
-        return ST_OK;
-    return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
-                   "permission denied to create temporary tables in database \"%s\"",
-                   s->database_name);
-}
-
 static enum status change(struct session *s, struct ddl_env *env, const struct stmt *stmt,
                           struct err *err)
 {
-    enum on_commit how;
     tstamp ts;
     size_t n;
     enum status st = ST_OK;
 
-    if (makes_temp(stmt, &how))
-        TRY(check_may_make(s, err));
     TRY(open_store(s, err));
     if (count_temp(s, stmt, &n) <
         n) /* what it needed was dropped just now, and the name means another one */
@@ -329,14 +327,16 @@ static enum status drop(struct session *s, const struct table *t, struct err *er
     struct qual_name name = {.schema = CATALOG_TEMP_SCHEMA, .name = t->name};
     struct drop_stmt drop = {.drop = DROP_TABLE, .cascade = true, .names = {&name, 1}};
     struct stmt stmt = {.kind = STMT_DROP, .drop = &drop};
+    struct func_env as_server = s->env;
     bool changed;
     struct ddl_env env = {.space = s->db->opts.space,
                           .database = s->database,
-                          .env = &s->env,
+                          .env = &as_server,
                           .memory = s->pool.budget,
                           .cancel = &s->cancel,
                           .changed = &changed};
 
+    as_server.user = NULL; /* ON COMMIT DROP does not depend on the role at COMMIT */
     return change(s, &env, &stmt, err);
 }
 

@@ -111,7 +111,9 @@ enum status session_take_catalog(struct session *s, struct err *err)
     enum status st;
 
     TRY(txn_schema_lease(s->db->opts.space, &how, session_uses(s), &s->lease, err));
-    if (s->catalog != NULL && s->catalog->version == s->lease.from && !s->temp_changed)
+    /* A read of the past leaves a catalog that the roles have not been taken from. */
+    if (s->catalog != NULL && s->catalog->version == s->lease.from && !s->temp_changed &&
+        s->who.by == s->catalog)
         return ST_OK;
     TRY(session_read_catalog(s, &s->lease, &fresh, err));
     catalog_unref(s->catalog);
@@ -745,6 +747,7 @@ enum status session_lock_tables(struct session *s, const struct qual_name_list *
 
         if (o == NULL)
             return names_missing(&tables->items[i], err);
+        TRY(names_check_usage(s->catalog, s->env.path, tables->items[i].schema, err));
         TRY(session_check_right(s, o, RIGHT_SELECT, err));
     }
 out:

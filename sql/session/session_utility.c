@@ -226,6 +226,7 @@ static enum status transaction_id(struct session *s, char *out, size_t size, str
         return ST_OK;
     TRY(txn_name(s->txn, &id, err));
     s->named = true;
+    activity_begin_txn(s->activity, id, false, s->env.txn_us); /* the id may be a new one */
     (void)snprintf(out, size, "%lld.%u.%u", (long long)id.start, id.gateway, id.counter);
 out:
     return st;
@@ -234,24 +235,12 @@ out:
 static enum status transaction_outcome(struct session *s, const char *id_text, char *out,
                                        size_t size, struct err *err)
 {
-    struct txn_patience how = session_patience(s);
-    struct txn_id id;
-    long long start;
-    tstamp ts = 0;
-    int end = 0;
-    enum status st;
+    tstamp ts;
+    enum status st = session_transaction_outcome(s, id_text, &ts, err);
 
-    if (id_text == NULL ||
-        sscanf(id_text, "%20lld.%10u.%10u%n", &start, &id.gateway, &id.counter, &end) != 3 ||
-        id_text[end] != 0 || start <= 0)
-        return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                       "SHOW transaction_outcome wants an id as SHOW transaction_id gives it");
-    id.start = start;
-    st = txn_outcome(s->db->opts.space, id, &how, &ts, err);
-    if (st != ST_OK && st != ST_ABORT)
-        return st;
-    (void)snprintf(out, size, "%lld", st == ST_OK ? (long long)ts : 0);
-    return ST_OK;
+    if (st == ST_OK)
+        (void)snprintf(out, size, "%lld", (long long)ts);
+    return st;
 }
 
 static enum status do_show(struct session *s, const struct show_stmt *t, const struct row_out *out,
@@ -381,7 +370,11 @@ enum status session_executed(struct session *s, const struct execute_stmt *t, st
     TRY(limit_time(&s->env, err));
     TRY(execute_params(s, t, target, mem, out_params, err));
     target->refs++;
-    *out = target;
+    st = prepared_unshare(s, &target, err);
+    if (st == ST_OK)
+        *out = target;
+    else
+        prepared_unref(target);
 out:
     return st;
 }
@@ -512,11 +505,9 @@ static enum status check_tables(struct session *s, const struct maintenance_stmt
                                     .arg = out->arg};
     enum status st = ST_OK;
 
-    TRY(session_check_superuser(s, "check tables", err)); /* it shows rows that are at fault */
     for (size_t i = 0; st == ST_OK && i < t->tables.n; i++) {
         st = table_check(&o, s->env.path, &t->tables.items[i], err);
     }
-out:
     return st;
 }
 
@@ -631,7 +622,6 @@ static enum status do_job(struct session *s, const struct job_stmt *t, char *tag
     if (s->db->opts.jobs == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED, "this server runs no jobs");
     set_tag(tag, size, verbs[t->verb].tag);
-    TRY(session_check_superuser(s, "change jobs", err));
     TRY(job_ask(s->db->opts.jobs, t->id, verbs[t->verb].wish, &how, err));
 out:
     return st;
@@ -658,7 +648,6 @@ static enum status do_alter_cluster(struct session *s, const struct alter_cluste
     enum status st;
 
     TRY(session_check_alone(s, "ALTER CLUSTER", err));
-    TRY(session_check_superuser(s, "alter the cluster", err));
     if (o->cluster_change == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "this server cannot change its cluster");
@@ -697,7 +686,7 @@ static enum status do_txn(struct session *s, const struct txn_stmt *t, char *tag
     return st;
 }
 
-enum status session_utility(struct session *s, struct prepared *p, const struct datum *params,
+static enum status dispatch(struct session *s, struct prepared *p, const struct datum *params,
                             const struct row_out *out, char *tag, size_t tag_size, struct err *err)
 {
     const struct stmt *stmt = p->stmt;
@@ -769,6 +758,14 @@ enum status session_utility(struct session *s, struct prepared *p, const struct 
         break;
     }
     return err_set(err, ST_REJECT, SQLSTATE_INTERNAL_ERROR, "this statement has a plan");
+}
+
+enum status session_utility(struct session *s, struct prepared *p, const struct datum *params,
+                            const struct row_out *out, char *tag, size_t tag_size, struct err *err)
+{
+    enum status st = session_authorize(s, p->stmt, err);
+
+    return st == ST_OK ? dispatch(s, p, params, out, tag, tag_size, err) : st;
 }
 
 /* Result columns */

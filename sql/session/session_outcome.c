@@ -1,0 +1,120 @@
+/*
+ * SHOW transaction_outcome. Asking for the outcome of an open transaction aborts it, so a role may
+ * do that only to transactions of its own login role and of sessions that it may cancel.
+ *
+ * Transactions do not record their role; only the session at the gateway knows it. If no session
+ * claims the id (a job's transaction, a commit in flight, a gateway that does not answer), a role
+ * other than a superuser waits until the transaction holds no locks.
+ */
+#include <errno.h>
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "sql/limits.h"
+#include "sql/session/session_int.h"
+
+enum { POLL_MS = 50, UNCLAIMED_WAIT_S = 2 * TXN_IDLE_TIMEOUT_S };
+
+/* A decimal number up to `max`, followed by `separator`. */
+static bool take_number(const char **io_text, uint64_t max, char separator, uint64_t *out)
+{
+    char *end;
+
+    if (**io_text < '0' || **io_text > '9')
+        return false;
+    errno = 0;
+    *out = strtoull(*io_text, &end, 10);
+    *io_text = end + 1;
+    return errno == 0 && *out <= max && *end == separator;
+}
+
+static bool parse_id(const char *text, struct txn_id *out)
+{
+    uint64_t start, gateway, counter;
+
+    if (text == NULL || !take_number(&text, INT64_MAX, '.', &start) ||
+        !take_number(&text, UINT32_MAX, '.', &gateway) ||
+        !take_number(&text, UINT32_MAX, '\0', &counter))
+        return false;
+    *out = (struct txn_id){
+        .start = (tstamp)start, .gateway = (node_id)gateway, .counter = (uint32_t)counter};
+    return start > 0;
+}
+
+static bool holds_locks(const struct activity_view *v, struct txn_id id)
+{
+    for (size_t i = 0; i < v->n_holders; i++) {
+        const struct txn_shown_holder *h = &v->holders[i];
+
+        if (h->id.start == id.start && h->id.gateway == id.gateway && h->id.counter == id.counter &&
+            (h->n_locks > 0 || h->waits))
+            return true;
+    }
+    return false;
+}
+
+/* *out_wait: no session claims the transaction, but it is still open. */
+static enum status check_owner(struct session *s, struct txn_id id, bool *out_wait, struct err *err)
+{
+    struct activity_question q = {.what = ACTIVITY_SESSIONS | ACTIVITY_HOLDERS, .txn = id};
+    const struct activity_session *owner;
+    struct activity_view v;
+    struct arena mem;
+    enum status st = ST_OK;
+
+    arena_init(&mem, 0);
+    activities_ask(s->db->activities, 0, &q, &mem, &v);
+    owner = activity_of_txn(&v, id);
+    *out_wait = owner == NULL && holds_locks(&v, id);
+    if (owner != NULL && owner->role != s->who.login &&
+        session_check_signal(s, owner, false, NULL) != ST_OK) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                      "permission denied to settle an open transaction of another role");
+        st = err_hint(err, "Connect as the role that began it, or wait until it has ended.");
+    }
+    arena_fini(&mem);
+    return st;
+}
+
+static enum status check_may_settle(struct session *s, struct txn_id id, struct err *err)
+{
+    int64_t until = mono_now() + UNCLAIMED_WAIT_S * (int64_t)NS_PER_S;
+    bool wait;
+    enum status st = ST_OK;
+
+    TRY(session_refresh_roles(s, err));
+    if (s->env.user->superuser)
+        return ST_OK;
+    while ((st = check_owner(s, id, &wait, err)) == ST_OK && wait) {
+        TRY(limit_time(&s->env, err));
+        if (mono_now() >= until) {
+            (void)err_set(err, ST_REJECT, SQLSTATE_STATEMENT_COMPLETION_UNKNOWN,
+                          "the transaction is still open, and its role is not known");
+            return err_hint(err, "Ask again later, or as a superuser.");
+        }
+        mono_sleep_until(mono_now() + POLL_MS * (int64_t)NS_PER_MS);
+    }
+out:
+    return st;
+}
+
+enum status session_transaction_outcome(struct session *s, const char *id_text, tstamp *out_ts,
+                                        struct err *err)
+{
+    struct txn_patience how = session_patience(s);
+    struct txn_id id;
+    tstamp ts = 0;
+    enum status st = ST_OK;
+
+    if (!parse_id(id_text, &id))
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                       "SHOW transaction_outcome wants an id as SHOW transaction_id gives it");
+    TRY(check_may_settle(s, id, err));
+    st = txn_outcome(s->db->opts.space, id, &how, &ts, err);
+    if (st != ST_OK && st != ST_ABORT)
+        return st;
+    *out_ts = st == ST_OK ? ts : 0;
+    st = ST_OK;
+out:
+    return st;
+}

@@ -1,0 +1,22 @@
+-- Roles and ordinary objects of matrix.txt. relations.sql adds the relations.
+CREATE ROLE pv_owner;
+CREATE ROLE pv_grantee;
+CREATE ROLE pv_stranger;
+CREATE ROLE pv_team;
+CREATE ROLE pv_other;
+GRANT pv_team TO pv_owner WITH ADMIN OPTION;
+GRANT pv_team TO pv_grantee;
+CREATE DATABASE pv_db OWNER pv_owner;
+CREATE SCHEMA s;
+GRANT USAGE ON SCHEMA s TO PUBLIC;
+GRANT CREATE ON SCHEMA s TO pv_owner, pv_grantee, pv_team;
+CREATE SCHEMA owned AUTHORIZATION pv_owner;
+GRANT ALL ON SCHEMA owned TO pv_grantee;
+CREATE TABLE owned.guest (k int);
+SET SESSION AUTHORIZATION pv_owner;
+CREATE TYPE s.mood AS ENUM ('low', 'high');
+CREATE DOMAIN s.amount AS int CONSTRAINT positive CHECK (VALUE > 0);
+CREATE FUNCTION s.f(int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT $1';
+REVOKE ALL ON FUNCTION s.f FROM PUBLIC;
+GRANT ALL ON FUNCTION s.f TO pv_grantee;
+RESET SESSION AUTHORIZATION;
