@@ -1,5 +1,7 @@
 #include "base/log.h"
 
+#include <errno.h>
+#include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,19 +10,22 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "base/log_fields.h"
 
-enum { LINE_MAX_BYTES = 1024 };
+enum { HEAD_MAX = 192 };
 
 struct logger {
     int fd; /* borrowed */
     _Atomic int level;
     char node[32];
+    pthread_mutex_t mu; /* held while a line is written; no other lock is taken under it */
 };
 
 struct logger *log_new(int fd, enum log_level level, const char *node)
 {
     struct logger *log = xcalloc(1, sizeof *log);
 
+    pthread_mutex_init(&log->mu, NULL);
     log->fd = fd;
     log->level = (int)level;
     if (node != NULL)
@@ -30,6 +35,8 @@ struct logger *log_new(int fd, enum log_level level, const char *node)
 
 void log_free(struct logger *log)
 {
+    if (log != NULL)
+        pthread_mutex_destroy(&log->mu);
     free(log);
 }
 
@@ -59,54 +66,74 @@ static int put_time(char *out, size_t size)
                     tm.tm_mon + 1, tm.tm_mday, tm.tm_hour, tm.tm_min, tm.tm_sec, ts.tv_nsec / 1000);
 }
 
-static size_t clamp(int n, size_t room)
+/* A pipe keeps only short writes whole, hence the mutex. */
+static void write_all(struct logger *log, struct bytes line)
 {
-    return n < 0 ? 0 : (size_t)n < room ? (size_t)n : room - 1;
+    pthread_mutex_lock(&log->mu);
+    while (line.len > 0) {
+        ssize_t n = write(log->fd, line.ptr, line.len);
+
+        if (n < 0 && errno == EINTR)
+            continue;
+        if (n <= 0)
+            break; /* a log that cannot be written has nowhere to say so */
+        line = bytes_of(line.ptr + n, line.len - (size_t)n);
+    }
+    pthread_mutex_unlock(&log->mu);
+}
+
+MRD_PRINTF(5, 0)
+static void write_line(struct logger *log, enum log_level level, const char *event,
+                       size_t fields_max, const char *fmt, va_list ap)
+{
+    char time[64], head[HEAD_MAX];
+    struct buf line = {0};
+
+    (void)put_time(time, sizeof time); /* it fits */
+    (void)snprintf(head, sizeof head, "%s %s %s%s%s ", time, level_name(level), log->node,
+                   log->node[0] != '\0' ? " " : "", event); /* likewise */
+    buf_put(&line, head, strlen(head));
+    log_put_fields(&line, fields_max, fmt, ap);
+    buf_put_u8(&line, '\n');
+    write_all(log, buf_bytes(&line));
+    buf_fini(&line);
 }
 
 void log_event(struct logger *log, enum log_level level, const char *event, const char *fmt, ...)
 {
-    char line[LINE_MAX_BYTES];
-    size_t n;
     va_list ap;
 
     if (log == NULL || log->fd < 0 ||
         (int)level > atomic_load_explicit(&log->level, memory_order_relaxed))
         return;
-    n = clamp(put_time(line, sizeof line), sizeof line);
-    n += clamp(snprintf(line + n, sizeof line - n, " %s %s%s%s ", level_name(level),
-                        log->node[0] != '\0' ? log->node : "", log->node[0] != '\0' ? " " : "",
-                        event),
-               sizeof line - n);
     va_start(ap, fmt);
-    n += clamp(vsnprintf(line + n, sizeof line - n, fmt, ap), sizeof line - n);
+    write_line(log, level, event, LOG_FIELDS_MAX, fmt, ap);
     va_end(ap);
-    for (size_t i = 0; i < n; i++)
-        if ((unsigned char)line[i] < ' ')
-            line[i] = ' '; /* one event is one line */
-    line[n < sizeof line - 1 ? n++ : n - 1] = '\n';
-    if (write(log->fd, line, n) < 0)
-        return; /* a log that cannot be written has nowhere to say so */
 }
 
-const char *log_value(char *out, size_t size, const char *text)
+void log_audit(struct logger *log, enum log_level level, const char *event, const char *fmt, ...)
 {
-    size_t n = 0;
+    va_list ap;
 
-    for (; text[n] != '\0' && n + 1 < size; n++)
-        out[n] = text[n] == '"' ? '\'' : text[n];
-    out[n] = '\0';
-    return out;
+    if (log == NULL || log->fd < 0)
+        return;
+    va_start(ap, fmt);
+    write_line(log, level, event, SIZE_MAX, fmt, ap);
+    va_end(ap);
 }
 
 void log_err(struct logger *log, enum log_level level, const char *event, const struct err *err)
 {
     const char *file = err->file == NULL ? "?" : err->file;
     const char *base = strrchr(file, '/');
+    struct buf fields = {0};
 
-    log_event(log, level, event, "status=%s sqlstate=%s at=%s:%d what=\"%s\"%s%s%s%s%s%s",
-              status_name(err->st), err->sqlstate, base == NULL ? file : base + 1, err->line,
-              err->msg, err->detail[0] != '\0' ? " detail=\"" : "", err->detail,
-              err->detail[0] != '\0' ? "\"" : "", err->hint[0] != '\0' ? " hint=\"" : "", err->hint,
-              err->hint[0] != '\0' ? "\"" : "");
+    log_add_fields(&fields, "status=%s sqlstate=%s at=%s:%d what=\"%s\"", status_name(err->st),
+                   err->sqlstate, base == NULL ? file : base + 1, err->line, err->msg);
+    if (err->detail[0] != '\0')
+        log_add_fields(&fields, " detail=\"%s\"", err->detail);
+    if (err->hint[0] != '\0')
+        log_add_fields(&fields, " hint=\"%s\"", err->hint);
+    log_event(log, level, event, "%.*s", (int)fields.len, (const char *)fields.ptr);
+    buf_fini(&fields);
 }

@@ -56,6 +56,8 @@ static enum status put_column(const struct virtual_source *from, const struct ta
     struct datum *row = PG_ROW(out, stats);
     enum status st;
 
+    if (from->env->catalog != NULL)
+        from->env->catalog->audit_statistics(from->env->catalog->arg, t->id, column->id);
     row[pg_stats_schemaname].s = bytes_str(t->schema_name);
     row[pg_stats_tablename].s = bytes_str(t->name);
     row[pg_stats_attname].s = bytes_str(column->name);

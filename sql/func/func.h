@@ -213,6 +213,8 @@ struct func_catalog {
     void (*warn)(void *arg, const char *text); /* the client hears of it */
     /* The session's func_env.user from now on; borrowed until another one is. */
     void (*act_as)(void *arg, const struct func_user *user);
+    /* For the audit log: pg_stats is about to show values of this column, by ids. */
+    void (*audit_statistics)(void *arg, uint32_t table, uint32_t column);
     void *arg;
 };
 

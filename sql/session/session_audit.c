@@ -22,6 +22,19 @@ struct audit {
     } const *reached; /* by the actions of foreign keys */
 };
 
+/* The qualified name as one unquoted field: blanks, = and backslashes in it are written as \xNN. */
+static const char *name_field(const struct catalog *c, const struct object *o, struct arena *mem)
+{
+    const char *name = names_show_full(c, o, mem);
+    size_t size = 4 * strlen(name) + 1, n = 0;
+    char *field = arena_alloc(mem, size);
+
+    for (const unsigned char *p = (const unsigned char *)name; *p != '\0'; p++)
+        n += (size_t)snprintf(field + n, size - n,
+                              *p <= ' ' || *p == '=' || *p == '\\' ? "\\x%02x" : "%c", *p);
+    return field;
+}
+
 static void note(void *arg, const struct object *o, unsigned rights)
 {
     struct audit *a = arg;
@@ -31,8 +44,7 @@ static void note(void *arg, const struct object *o, unsigned rights)
 
         if ((rights & 1u << i) == 0)
             continue;
-        one =
-            arena_printf(a->mem, " %s=%s ", rights_name(i), names_show_full(a->catalog, o, a->mem));
+        one = arena_printf(a->mem, " %s=%s ", rights_name(i), name_field(a->catalog, o, a->mem));
         if (strstr(a->text, one) == NULL)
             a->text = arena_printf(a->mem, "%s%s", a->text, one + 1);
     }
@@ -91,38 +103,88 @@ void session_note_audit(const struct session *s, struct prepared *p)
         p->audited = arena_strndup(a.mem, a.text + 1, strlen(a.text) - 2);
 }
 
-/* Who it was, and what. */
-static void say(const struct session *s, enum log_level level, const char *event, const char *what)
-{
-    char user[CATALOG_NAME_MAX + 1], role[CATALOG_NAME_MAX + 1];
-
-    log_event(s->db->opts.log, level, event, "client=%s user=\"%s\" role=\"%s\" %s", s->client,
-              log_value(user, sizeof user, s->who.shown.session),
-              log_value(role, sizeof role, s->who.shown.current), what);
-}
+/* How every line begins: who it was. */
+#define WHO_FORMAT  "client=%s user=\"%s\" role=\"%s\" "
+#define WHO_ARGS(s) (s)->client, (s)->who.shown.session, (s)->who.shown.current
 
 void session_audit(const struct session *s, const char *what)
 {
-    say(s, LOG_INFO, "sql.audit", what);
+    log_audit(s->db->opts.log, LOG_INFO, "sql.audit", WHO_FORMAT "%s", WHO_ARGS(s), what);
+}
+
+void session_audit_statistics(void *session, uint32_t table, uint32_t column)
+{
+    const struct session *s = session;
+    const char *audit = s->db->opts.audit;
+    const struct object *role = audit == NULL ? NULL : roles_find(s->who.by, NULL, audit);
+    const struct object *o = role == NULL ? NULL : catalog_object_by_id(s->who.by, table);
+    struct arena mem;
+
+    if (o == NULL || ((rights_held(s->who.by, role->id, o, false) |
+                       rights_on_column(s->who.by, role->id, o, column)) &
+                      RIGHT_SELECT) == 0)
+        return;
+    arena_init(&mem, 0);
+    session_audit(s, arena_printf(&mem, "SELECT=%s via=pg_stats", name_field(s->who.by, o, &mem)));
+    arena_fini(&mem);
 }
 
 static void say_change(const struct session *s, const struct stmt *stmt,
                        const struct qual_name *name, const char *whom)
 {
-    char full[2 * CATALOG_NAME_MAX + 2], shown[sizeof full], grantee[CATALOG_NAME_MAX + 1],
-        what[2 * sizeof full + 64];
-    int n;
+    char full[2 * CATALOG_NAME_MAX + 2];
 
     (void)snprintf(full, sizeof full, "%s%s%s",
                    name == NULL || name->schema == NULL ? "" : name->schema,
                    name == NULL || name->schema == NULL ? "" : ".",
-                   name == NULL ? "" : name->name); /* cut if longer */
-    n = snprintf(what, sizeof what, "change=\"%s\" object=\"%s\"", ddl_tag(stmt),
-                 log_value(shown, sizeof shown, full));
-    if (whom != NULL)
-        (void)snprintf(what + n, sizeof what - (size_t)n, " grantee=\"%s\"",
-                       log_value(grantee, sizeof grantee, whom));
-    session_audit(s, what);
+                   name == NULL ? "" : name->name); /* two identifiers fit */
+    if (whom == NULL)
+        log_audit(s->db->opts.log, LOG_INFO, "sql.audit", WHO_FORMAT "change=\"%s\" object=\"%s\"",
+                  WHO_ARGS(s), ddl_tag(stmt), full);
+    else
+        log_audit(s->db->opts.log, LOG_INFO, "sql.audit",
+                  WHO_FORMAT "change=\"%s\" object=\"%s\" grantee=\"%s\"", WHO_ARGS(s),
+                  ddl_tag(stmt), full, whom);
+}
+
+static const char *role_text(const struct session *s, const struct role_name *r)
+{
+    return r->word == ROLE_NAMED     ? r->name
+           : r->word == ROLE_CURRENT ? s->who.shown.current
+           : r->word == ROLE_SESSION ? s->who.shown.session
+                                     : "public";
+}
+
+/* A line for each role, and for each member that GRANT or REVOKE names. */
+static void say_roles(const struct session *s, const struct stmt *stmt)
+{
+    const struct role_stmt *t = stmt->role;
+    bool members = t->act == ROLE_GRANT || t->act == ROLE_REVOKE;
+
+    if (t->act == ROLE_SETTING && t->of != SETTING_OF_ROLE) {
+        say_change(s, stmt, t->database == NULL ? NULL : &(struct qual_name){.name = t->database},
+                   NULL);
+        return;
+    }
+    for (size_t i = 0; i < t->roles.n; i++) {
+        struct qual_name name = {.name = role_text(s, &t->roles.items[i])};
+
+        if (!members)
+            say_change(s, stmt, &name, NULL);
+        for (size_t k = 0; members && k < t->members.n; k++)
+            say_change(s, stmt, &name, role_text(s, &t->members.items[k]));
+    }
+}
+
+static void say_subjects(const struct session *s, const struct stmt *stmt)
+{
+    size_t n;
+    const struct qual_name *names = session_subjects(stmt, &n);
+
+    if (n == 0)
+        say_change(s, stmt, NULL, NULL);
+    for (size_t i = 0; i < n; i++)
+        say_change(s, stmt, &names[i], NULL);
 }
 
 /* A line for each role that gets or loses something. */
@@ -130,11 +192,7 @@ static void say_grant(const struct session *s, const struct stmt *stmt, const st
                       const struct qual_name *name)
 {
     for (const struct role_name *r = g->roles.items; r < g->roles.items + g->roles.n; r++)
-        say_change(s, stmt, name,
-                   r->word == ROLE_NAMED     ? r->name
-                   : r->word == ROLE_CURRENT ? s->who.shown.current
-                   : r->word == ROLE_SESSION ? s->who.shown.session
-                                             : "public");
+        say_change(s, stmt, name, role_text(s, r));
 }
 
 void session_audit_change(const struct session *s, const struct stmt *stmt)
@@ -157,26 +215,26 @@ void session_audit_change(const struct session *s, const struct stmt *stmt)
         }
         break;
     case STMT_ROLE:
-        say_change(s, stmt,
-                   stmt->role->roles.items[0].name == NULL
-                       ? NULL
-                       : &(struct qual_name){.name = stmt->role->roles.items[0].name},
-                   NULL);
+        say_roles(s, stmt);
         break;
     case STMT_DATABASE:
         say_change(s, stmt, &(struct qual_name){.name = stmt->database->name.name}, NULL);
         break;
+    case STMT_CREATE_SCHEMA:
+        say_change(s, stmt, &(struct qual_name){.name = stmt->schema->name.name}, NULL);
+        break;
+    case STMT_CREATE_TYPE:
+        say_change(s, stmt, &stmt->type->name, NULL);
+        break;
     default:
-        say_change(s, stmt, session_subjects(stmt, &(size_t){0}), NULL);
+        say_subjects(s, stmt);
     }
 }
 
 void session_log_denied(const struct session *s, const struct err *err)
 {
-    char shown[sizeof err->msg], what[sizeof err->msg + 16];
-
     if (err == NULL || strcmp(err->sqlstate, SQLSTATE_INSUFFICIENT_PRIVILEGE) != 0)
         return;
-    (void)snprintf(what, sizeof what, "error=\"%s\"", log_value(shown, sizeof shown, err->msg));
-    say(s, LOG_WARN, "sql.denied", what);
+    (s->db->opts.audit != NULL ? log_audit : log_event)(
+        s->db->opts.log, LOG_WARN, "sql.denied", WHO_FORMAT "error=\"%s\"", WHO_ARGS(s), err->msg);
 }

@@ -435,6 +435,7 @@ void session_open_facts(struct session *s)
                                      .stop = session_stop_other,
                                      .warn = warn,
                                      .act_as = act_as,
+                                     .audit_statistics = session_audit_statistics,
                                      .arg = s};
     s->env.catalog = &s->facts;
     s->env.node_start_us = s->db->opts.start_us;

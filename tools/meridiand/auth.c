@@ -108,10 +108,8 @@ static bool is_expired(const struct sql_login *l)
 
 static void log_refused(struct conn *c, const char *user, const char *why)
 {
-    char shown[64];
-
-    log_event(c->f->opts.log, LOG_WARN, "pg.login", "client=%s user=\"%s\" refused=%s", c->peer,
-              log_value(shown, sizeof shown, user), why);
+    log_event(c->f->opts.log, LOG_WARN, "pg.login", "client=%s user=\"%.63s\" refused=%s", c->peer,
+              user, why);
 }
 
 /* One answer for all that is wrong, after the same work; the log says which it was. */
