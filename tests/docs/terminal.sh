@@ -1,0 +1,65 @@
+# shellcheck shell=bash
+# Sourced by the shell in which run_examples.py runs the manual's examples. The functions stand in
+# for what needs root or several machines. ROOT is the test's directory, CLOCK its time source.
+set -o pipefail
+trap 'failed=1' ERR
+trap 'kill -KILL 0' EXIT
+export failed
+declare -A node_pid
+
+# await COMMAND...: repeats the command until it succeeds, for at most 90 seconds.
+await() {
+  local deadline=$((SECONDS + 90))
+  until "$@" >"$ROOT/awaited" 2>&1; do
+    ((SECONDS < deadline)) || { cat "$ROOT/awaited"; return 1; }
+    sleep 0.1
+  done
+}
+
+# is_true QUERY: succeeds if the query returns true.
+is_true() {
+  [ "$(meridian sql -XAt -c "$1")" = t ]
+}
+
+is_up() { # NODE
+  is_true "SELECT state = 'up' FROM meridian.nodes WHERE node = $1"
+}
+
+start_single_node() { # SQL_PORT
+  meridiand --node 1 --data "$ROOT/data" --listen-pg "127.0.0.1:$1" --listen-rpc 127.0.0.1:0 \
+    --time "$CLOCK" >"$ROOT/node.log" 2>&1 &
+  await is_true 'SELECT count(*) = 0 FROM meridian.tables'
+}
+
+# prepare_hosts N...: creates the directories of each host and copies its certificates there.
+prepare_hosts() {
+  local n
+  for n; do
+    mkdir -p "$ROOT/host$n"/{etc/meridian,etc/chrony,var/lib/meridian,run/meridian} &&
+      cp "certs/db$n"/* "$ROOT/host$n/etc/meridian/" || return
+  done
+}
+
+# copy_config FROM TO EDITS: configures a host like another one, with further edits for sed.
+copy_config() {
+  sed "s/host$1/host$2/; s/^node = $1/node = $2/; $3" "$ROOT/host$1/etc/meridian/meridiand.conf" \
+    >"$ROOT/host$2/etc/meridian/meridiand.conf"
+}
+
+# start_nodes N...: does what "systemctl start meridiand" does on each host.
+start_nodes() {
+  local n
+  for n; do
+    : >"$ROOT/host$n/ready"
+    meridiand --config "$ROOT/host$n/etc/meridian/meridiand.conf" >"$ROOT/host$n/ready" \
+      2>>"$ROOT/host$n/node.log" &
+    node_pid[$n]=$!
+    await grep '^meridiand ready' "$ROOT/host$n/ready" || return
+  done
+}
+
+# stop_node N SIGNAL: signals a node and waits for its process to end.
+stop_node() {
+  kill "-$2" "${node_pid[$1]}" || return
+  wait "${node_pid[$1]}" || [ "$2" = KILL ]
+}
