@@ -10,6 +10,7 @@
 #include "base/arena.h"
 #include "base/status.h"
 #include "sql/parse/ast.h"
+#include "sql/types/charset.h"
 
 enum {
     COPY_ROW_MAX = 32 * 1024 * 1024, /* bytes of one row as it comes; more is 54000 */
@@ -23,7 +24,8 @@ struct copy_format {
     enum copy_form form;
     enum copy_header header;
     char delimiter, quote, escape;
-    struct bytes null; /* how NULL is written */
+    struct bytes null;             /* how NULL is written */
+    const struct charset *charset; /* of text and CSV input; NULL: UTF-8 */
 };
 
 /* Columns that an option names. */
@@ -35,7 +37,8 @@ struct copy_columns {
 struct copy_options {
     struct copy_format format;
     struct copy_columns force_quote;
-    uint64_t batch; /* rows of one transaction; 0: all of them */
+    const struct encoding *encoding; /* NULL: the client's */
+    uint64_t batch;                  /* rows of one transaction; 0: all of them */
 };
 /* What the statement's options say. 42601, 22023, 0A000 */
 enum status copy_options_of(const struct copy_stmt *t, struct copy_options *out,
@@ -76,7 +79,8 @@ struct copy_reader {
     struct bytes text;
     struct copy_field *fields;
     size_t n_fields, cap_fields;
-    struct buf row; /* values that are not written as they are */
+    struct buf row;     /* values that are not written as they are */
+    struct buf decoded; /* the line as UTF-8, if the input has another encoding */
 };
 
 void copy_reader_init(struct copy_reader *r, const struct copy_format *f,
@@ -86,6 +90,9 @@ void copy_reader_fini(struct copy_reader *r);
  * had has been taken. 22P04, 22021, 54000, and what the source says. */
 enum status copy_read(struct copy_reader *r, const char *const *names, size_t n,
                       struct err *err) MRD_CHECKED;
+/* Adds a detail and a hint to the error of the current row, if it does not have n fields because
+ * the line is empty or uses another delimiter. */
+void copy_explain_fields(const struct copy_reader *r, size_t n, struct err *err);
 /* From now on reading can go back to here, as long as not more than COPY_KEEP_MAX has come since. */
 void copy_reader_mark(struct copy_reader *r);
 bool copy_reader_back(struct copy_reader *r); /* false: it cannot */

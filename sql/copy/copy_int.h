@@ -9,6 +9,12 @@
 enum { COPY_SIGNATURE_LEN = 11 };
 extern const uint8_t copy_signature[COPY_SIGNATURE_LEN];
 
+#define COPY_BYTE_ORDER_MARK "\xef\xbb\xbf"
+
+/* copy_diagnose.c: skips a UTF-8 byte order mark. Refuses UTF-16 (22021), and a mark that
+ * contradicts the specified encoding (22P04). */
+enum status copy_take_byte_order_mark(struct copy_reader *r, struct err *err) MRD_CHECKED;
+
 /* 22P04 */
 enum status copy_bad(struct err *err, const char *what);
 /* The byte `i` further on than the row's beginning, -1 behind the last one. Asks the source if it has to. */

@@ -109,8 +109,20 @@ static enum status finish(struct copy_reader *r, size_t len, size_t next, size_t
                           struct err *err)
 {
     struct bytes line = bytes_of(r->in.ptr + r->at, len);
-    enum status st = utf8_check(bytes_of(line.ptr, next), err);
+    enum status st;
 
+    if (charset_converts(r->format.charset) && len > 0) {
+        buf_reset(&r->decoded);
+        st = charset_decode(r->format.charset, line, &r->decoded, err);
+        line = buf_bytes(&r->decoded);
+        if (st == ST_OK)
+            st = utf8_check(line, err); /* refuses zero bytes */
+    } else {
+        st = utf8_check(bytes_of(line.ptr, next), err);
+        if (st != ST_OK && err != NULL && memchr(line.ptr, 0, len) == NULL)
+            (void)err_hint(err, "If the file is not UTF-8, specify its encoding, such as "
+                                "ENCODING 'WIN1252' or 'LATIN1'.");
+    }
     if (st != ST_OK)
         return st;
     r->text = line;

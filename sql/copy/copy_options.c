@@ -118,13 +118,19 @@ static enum status take_columns(const struct copy_stmt *t, const struct copy_opt
 static enum status take_encoding(const struct copy_stmt *t, const struct copy_option *o,
                                  struct copy_options *out, struct err *err)
 {
-    static const char *const ours[] = {"utf8", "utf-8", "unicode", NULL};
     enum status st = take_text(t, o, out, err);
 
-    if (st != ST_OK || is_one_of(o->value, ours))
+    if (st != ST_OK)
         return st;
-    return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                   "COPY in encoding \"%s\" is not supported: the encoding is UTF8", o->value);
+    out->encoding = encoding_find(bytes_str(o->value));
+    if (out->encoding != NULL)
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                  "argument to option \"%s\" must be a valid encoding name", o->name);
+    if (err != NULL)
+        (void)err_hint(err, "Use UTF8, or a single-byte encoding such as LATIN1 or WIN1252. "
+                            "Convert a UTF-16 file first: iconv -f UTF-16 -t UTF-8.");
+    return at(o, err);
 }
 
 static enum status take_batch(const struct copy_stmt *t, const struct copy_option *o,

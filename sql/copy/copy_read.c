@@ -27,6 +27,7 @@ void copy_reader_fini(struct copy_reader *r)
 {
     buf_fini(&r->in);
     buf_fini(&r->row);
+    buf_fini(&r->decoded);
     free(r->fields);
     *r = (struct copy_reader){0};
 }
@@ -175,7 +176,9 @@ static enum status read_header(struct copy_reader *r, const char *const *names, 
     if (st == ST_NOTFOUND)
         r->text = bytes_str(""); /* no line names nothing */
     TRY(split(r, n, err));
-    TRY(check_header(r, names, n, err));
+    st = check_header(r, names, n, err);
+    if (st != ST_OK)
+        copy_explain_fields(r, n, err);
 out:
     return st;
 }
@@ -283,10 +286,13 @@ out:
 
 static enum status begin(struct copy_reader *r, const char *const *names, size_t n, struct err *err)
 {
+    enum status st;
+
     r->begun = true;
     if (r->format.form == COPY_BINARY)
         return read_binary_header(r, err);
-    return r->format.header == COPY_HEADER_NONE ? ST_OK : read_header(r, names, n, err);
+    st = copy_take_byte_order_mark(r, err);
+    return st != ST_OK || r->format.header == COPY_HEADER_NONE ? st : read_header(r, names, n, err);
 }
 
 enum status copy_read(struct copy_reader *r, const char *const *names, size_t n, struct err *err)

@@ -82,6 +82,14 @@ static void put_quoted(struct buf *out, const struct copy_format *f, struct byte
     buf_put_u8(out, (uint8_t)f->quote);
 }
 
+/* A reader skips a byte order mark at the start of its input, so one in the data is protected. */
+static bool begins_with_mark(struct bytes v)
+{
+    size_t len = strlen(COPY_BYTE_ORDER_MARK);
+
+    return v.len >= len && memcmp(v.ptr, COPY_BYTE_ORDER_MARK, len) == 0;
+}
+
 static void write_binary(struct buf *out, const struct copy_field *fields, size_t n)
 {
     put_be(out, (uint32_t)n, 2);
@@ -101,14 +109,17 @@ void copy_write(struct buf *out, const struct copy_format *f, const struct copy_
     }
     for (size_t i = 0; i < n; i++) {
         struct bytes v = fields[i].value;
+        bool protect = i == 0 && !fields[i].null && begins_with_mark(v);
 
         if (i > 0)
             buf_put_u8(out, (uint8_t)f->delimiter);
+        if (protect && f->form == COPY_TEXT)
+            buf_put_u8(out, '\\');
         if (fields[i].null)
             buf_put(out, f->null.ptr, f->null.len);
         else if (f->form == COPY_TEXT)
             put_escaped(out, v, f->delimiter);
-        else if (fields[i].quote || needs_quotes(f, v, n == 1))
+        else if (fields[i].quote || protect || needs_quotes(f, v, n == 1))
             put_quoted(out, f, v);
         else
             buf_put(out, v.ptr, v.len);

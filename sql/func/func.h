@@ -39,6 +39,7 @@ struct text_style {
     enum date_form date_form;
     enum date_order date_order;
     int float_cut; /* 0: floats are exact; n: with n - 1 digits fewer than are sure (extra_float_digits) */
+    const struct charset *charset; /* client_encoding (sql/types/charset.h); NULL: UTF-8 */
 };
 
 /* Sequences by their oids. Each call is carried out at once, and for good. */

@@ -146,7 +146,8 @@ static enum status column_size(FUNC_ARGS)
     size_t len;
 
     FUNC_UNUSED;
-    datum_send(&args[0], env, &sent);
+    /* The size must not depend on client_encoding. */
+    datum_send(&args[0], &(struct func_env){.enums = env->enums}, &sent);
     len = sent.len;
     buf_fini(&sent);
     return func_put_int(TYPE_INT4, (int64_t)len + (fixed ? 0 : 4), out);

@@ -1,5 +1,4 @@
 /* Text in other encodings (the C library's iconv) and in Unicode's normal forms (libunistring). */
-#include <ctype.h>
 #include <errno.h>
 #include <iconv.h>
 #include <stdlib.h>
@@ -9,74 +8,21 @@
 #include "sql/func/func_int.h"
 #include "sql/limits.h"
 #include "sql/parse/lex.h"
+#include "sql/types/charset.h"
 #include "sql/types/utf8.h"
 
 /* Encodings. */
 
 enum {
-    ENCODING_NAME_MAX = 16,
     CONVERSION_GROWTH_MAX = 4, /* bytes that one byte may become */
     NORMAL_GROWTH_MAX = 11     /* likewise, by NFKC and NFKD of U+FDFA */
 };
 
-struct encoding {
-    const char *name, *alias; /* PostgreSQL's, without case and punctuation */
-    const char *iconv;        /* NULL: bytes stay as they are */
-};
-
-static const struct encoding encodings[] = {
-    {"UTF8", "UNICODE", "UTF-8"},
-    {"SQLASCII", "", NULL},
-    {"LATIN1", "ISO88591", "ISO-8859-1"},
-    {"LATIN2", "ISO88592", "ISO-8859-2"},
-    {"LATIN3", "ISO88593", "ISO-8859-3"},
-    {"LATIN4", "ISO88594", "ISO-8859-4"},
-    {"LATIN5", "ISO88599", "ISO-8859-9"},
-    {"LATIN6", "ISO885910", "ISO-8859-10"},
-    {"LATIN7", "ISO885913", "ISO-8859-13"},
-    {"LATIN8", "ISO885914", "ISO-8859-14"},
-    {"LATIN9", "ISO885915", "ISO-8859-15"},
-    {"LATIN10", "ISO885916", "ISO-8859-16"},
-    {"ISO88595", "", "ISO-8859-5"},
-    {"ISO88596", "", "ISO-8859-6"},
-    {"ISO88597", "", "ISO-8859-7"},
-    {"ISO88598", "", "ISO-8859-8"},
-    {"KOI8R", "KOI8", "KOI8-R"},
-    {"KOI8U", "", "KOI8-U"},
-    {"WIN866", "WINDOWS866", "CP866"},
-    {"WIN874", "WINDOWS874", "CP874"},
-    {"WIN1250", "WINDOWS1250", "CP1250"},
-    {"WIN1251", "WINDOWS1251", "CP1251"},
-    {"WIN1252", "WINDOWS1252", "CP1252"},
-    {"WIN1253", "WINDOWS1253", "CP1253"},
-    {"WIN1254", "WINDOWS1254", "CP1254"},
-    {"WIN1256", "WINDOWS1256", "CP1256"},
-    {"WIN1257", "WINDOWS1257", "CP1257"},
-    {"EUCCN", "", "EUC-CN"},
-    {"EUCJP", "", "EUC-JP"},
-    {"EUCKR", "", "EUC-KR"},
-    {"SJIS", "SHIFTJIS", "CP932"},
-    {"BIG5", "", "BIG5"},
-    {"GBK", "", "GBK"},
-    {"GB18030", "", "GB18030"},
-    {"UHC", "", "UHC"},
-};
-static const struct encoding *const utf8 = &encodings[0];
-
 static enum status find_encoding(struct bytes name, const struct encoding **out, struct err *err)
 {
-    char plain[ENCODING_NAME_MAX + 1] = {0};
-    size_t len = 0;
-
-    for (size_t i = 0; i < name.len && len < ENCODING_NAME_MAX; i++)
-        if (name.ptr[i] < 0x80 && isalnum(name.ptr[i]))
-            plain[len++] = (char)toupper(name.ptr[i]);
-    for (size_t i = 0; len > 0 && i < sizeof encodings / sizeof encodings[0]; i++) {
-        if (strcmp(plain, encodings[i].name) == 0 || strcmp(plain, encodings[i].alias) == 0) {
-            *out = &encodings[i];
-            return ST_OK;
-        }
-    }
+    *out = encoding_find(name);
+    if (*out != NULL)
+        return ST_OK;
     return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
                    "invalid encoding name \"%.*s\"", (int)utf8_clip(name, IDENT_MAX),
                    (const char *)name.ptr);
@@ -110,6 +56,7 @@ static enum status recode(const struct encoding *from, const struct encoding *to
                           const struct func_env *env, struct bytes *io, struct arena *mem,
                           struct err *err)
 {
+    const struct encoding *utf8 = encoding_utf8();
     enum status st = ST_OK;
 
     if (from->iconv == NULL)
@@ -133,7 +80,7 @@ out:
 /* convert(bytes, from, to), convert_from(bytes, from), convert_to(text, to) */
 static enum status convert(FUNC_ARGS)
 {
-    const struct encoding *from = utf8, *to = utf8;
+    const struct encoding *from = encoding_utf8(), *to = from;
     bool of_text = args[0].type != TYPE_BYTEA;
     struct bytes s = args[0].s;
     enum status st = ST_OK;
@@ -157,7 +104,7 @@ static enum status encoded_length(FUNC_ARGS)
     (void)n;
     TRY(find_encoding(args[1].s, &from, err));
     if (from->iconv != NULL)
-        TRY(recode(from, utf8, env, &s, mem, err));
+        TRY(recode(from, encoding_utf8(), env, &s, mem, err));
     st = func_put_int(TYPE_INT4, (int64_t)(from->iconv != NULL ? utf8_count(s) : s.len), out);
 out:
     return st;

@@ -155,6 +155,7 @@ enum status session_open(struct sql_database *db, const struct session_options *
     rng_seed(s->rng, (uint64_t)mono_now() ^ (uint64_t)(uintptr_t)s);
     s->env.zone = settings_zone(s->settings);
     s->env.style = settings_text_style(s->settings);
+    s->result_charset = s->env.style->charset;
     path = settings_path(s->settings);
     path->usable = session_may_use_schema;
     path->usable_arg = s;
@@ -295,7 +296,8 @@ static bool simple_row(void *arg, const struct datum *values, size_t n)
 
     send_columns(o);
     o->n++;
-    return o->sink->row == NULL || o->sink->row(o->sink->arg, values, n);
+    return session_row_is_encodable(o->s, values, n) &&
+           (o->sink->row == NULL || o->sink->row(o->sink->arg, values, n));
 }
 
 static enum status run_one(struct session *s, const struct stmt *stmt, const struct sql_sink *sink,
@@ -323,7 +325,7 @@ static enum status run_one(struct session *s, const struct stmt *stmt, const str
     if (prepared_returns_rows(p))
         send_columns(&o);
 out:
-    return session_check_timeout(s, st, err);
+    return session_check_timeout(s, session_encoding_outcome(s, st, err), err);
 }
 
 /* It writes or locks, or opens a block that may do so later. */

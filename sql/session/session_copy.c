@@ -125,8 +125,11 @@ static enum status feed_next(void *arg, const struct dml *d, struct datum *out, 
     in->column = NULL;
     st = copy_read(&in->reader, in->names, d->copied->n_columns, err);
     in->ended = st == ST_NOTFOUND;
-    if (st == ST_OK)
+    if (st == ST_OK) {
         st = take_row(in, d, out, mem, err);
+        if (st != ST_OK)
+            copy_explain_fields(&in->reader, d->copied->n_columns, err);
+    }
     in->feed.line = in->reader.line;
     in->reading = st != ST_OK && st != ST_NOTFOUND;
     return st;
@@ -285,8 +288,15 @@ struct copy_out {
 static bool send(struct copy_out *out)
 {
     const struct sql_sink *sink = out->s->sink;
-    bool there = sink->copy->write(sink->arg, buf_bytes(&out->row));
+    const struct charset *charset = out->o.format.charset;
+    bool there;
 
+    if (charset_converts(charset) && out->o.format.form != COPY_BINARY) {
+        if (charset_check(charset, buf_bytes(&out->row), &out->s->encoding_error) != ST_OK)
+            return false;
+        charset_encode_tail(charset, &out->row, 0);
+    }
+    there = sink->copy->write(sink->arg, buf_bytes(&out->row));
     buf_reset(&out->row);
     return there;
 }
@@ -354,7 +364,7 @@ static bool put_row(void *arg, const struct datum *values, size_t n)
     struct copy_out *out = arg;
     bool binary = out->o.format.form == COPY_BINARY;
 
-    if (!begin_out(out))
+    if (!begin_out(out) || (binary && !session_row_is_encodable(out->s, values, n)))
         return false;
     arena_reset(&out->mem);
     for (size_t i = 0; i < n; i++) {
@@ -564,6 +574,8 @@ enum status session_copy(struct session *s, const struct copy_stmt *t, char *tag
 {
     const struct table *table = NULL;
     struct catalog *catalog = NULL; /* the table's */
+    const struct charset *client_charset = s->result_charset;
+    struct charset charset = *client_charset;
     struct copy_options o;
     uint64_t count = 0;
     enum status st = ST_OK;
@@ -578,6 +590,10 @@ enum status session_copy(struct session *s, const struct copy_stmt *t, char *tag
     if (t->query == NULL)
         TRY(find_table(s, t, &table, err));
     TRY(copy_options_of(t, &o, err));
+    /* As in PostgreSQL, the binary format is always in the client's encoding. */
+    if (o.encoding != NULL && o.format.form != COPY_BINARY)
+        TRY(charset_load(o.encoding, &charset, err));
+    s->result_charset = o.format.charset = &charset;
     if (t->from)
         TRY(copy_from(s, t, &o, &count, err));
     else if (t->query != NULL)
@@ -586,6 +602,7 @@ enum status session_copy(struct session *s, const struct copy_stmt *t, char *tag
         TRY(copy_table_to(s, t, table, &o, &count, err));
     (void)snprintf(tag, tag_size, "COPY %" PRIu64, count);
 out:
+    s->result_charset = client_charset;
     catalog_unref(catalog);
-    return st;
+    return session_encoding_outcome(s, st, err);
 }

@@ -291,6 +291,17 @@ static enum status client_gone(struct err *err)
     return err_set(err, ST_REJECT, SQLSTATE_CONNECTION_FAILURE, "the client is gone");
 }
 
+/* Held rows are sent after the commit. A row that cannot be sent must fail the statement before. */
+static enum status hold_row(struct attempt *a, const struct datum *row, struct err *err)
+{
+    const struct bound *b = &a->p->bound;
+    enum status st = ST_OK;
+
+    if (a->stats == NULL && (b->dml != NULL || b->with_writes || b->calls_write))
+        st = session_check_encoding(a->s, row, a->p->n_cols, err);
+    return st == ST_OK ? buffer_add(&a->held, row, err) : st;
+}
+
 static enum status take_rows(struct attempt *a, struct run *run, struct err *err)
 {
     const struct datum *row;
@@ -302,7 +313,7 @@ static enum status take_rows(struct attempt *a, struct run *run, struct err *err
         if (st != ST_OK)
             return st;
         if (a->hold) {
-            st = buffer_add(&a->held, row, err);
+            st = hold_row(a, row, err);
         } else {
             st = txn_answer(a->s->txn, err);
             if (st == ST_OK) {

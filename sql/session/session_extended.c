@@ -222,9 +222,10 @@ out:
 
 static bool sink_row(void *arg, const struct datum *values, size_t n)
 {
-    const struct sql_sink *sink = arg;
+    struct session *s = arg;
 
-    return sink->row == NULL || sink->row(sink->arg, values, n);
+    return session_row_is_encodable(s, values, n) &&
+           (s->sink->row == NULL || s->sink->row(s->sink->arg, values, n));
 }
 
 /* The tag of one Execute counts the rows that it has shown, if there are any to show. */
@@ -260,6 +261,7 @@ static enum status fetch(struct session *s, struct portal *p, uint64_t max_rows,
         if (st == ST_NOTFOUND)
             break;
         TRY(st);
+        TRY(session_check_encoding(s, row, p->row_width, err));
         if (sink->row != NULL && !sink->row(sink->arg, row, p->row_width))
             return err_set(err, ST_REJECT, SQLSTATE_CONNECTION_FAILURE, "the client is gone");
     }
@@ -315,8 +317,7 @@ out:
 static enum status execute(struct session *s, struct portal *p, uint64_t max_rows,
                            const struct sql_sink *sink, bool *out_suspended, struct err *err)
 {
-    struct sql_sink copy = *sink;
-    struct row_out out = {sink_row, &copy};
+    struct row_out out = {sink_row, s};
     bool rows = prepared_returns_rows(p->prepared);
     enum status st = ST_OK;
 
@@ -332,7 +333,7 @@ static enum status execute(struct session *s, struct portal *p, uint64_t max_row
     if (p->begun || (max_rows > 0 && rows))
         return execute_limited(s, p, max_rows == 0 ? UINT64_MAX : max_rows, sink, out_suspended,
                                err);
-    TRY(run_whole(s, p, &out, err));
+    TRY(session_encoding_outcome(s, run_whole(s, p, &out, err), err));
     p->done = true;
 out:
     return st;

@@ -186,6 +186,8 @@ struct session {
     int64_t txn_mono_ns;
     int64_t deadline_mono_ns; /* of the statement that runs; 0 none */
     uint64_t row_seq;
+    const struct charset *result_charset; /* client_encoding, or the ENCODING of a COPY TO */
+    struct err encoding_error;            /* see session_row_is_encodable() */
     struct func_env env;
     struct session_sequences *sequences;
     struct own_sequences own_sequences;
@@ -551,6 +553,26 @@ void portal_close(struct session *s, struct portal *p);
 void session_end_portals(struct session *s, uint64_t after);
 void session_free_portals(struct session *s);
 
+/* session_encoding.c */
+/* 22P05 if a value has a character that s->result_charset lacks. */
+enum status session_check_encoding(struct session *s, const struct datum *values, size_t n,
+                                   struct err *err) MRD_CHECKED;
+/* The same for row callbacks, which cannot return an error. After false, the statement's status
+ * must pass through session_encoding_outcome(), which replaces it with that error. */
+bool session_row_is_encodable(struct session *s, const struct datum *values, size_t n);
+enum status session_encoding_outcome(struct session *s, enum status st,
+                                     struct err *err) MRD_CHECKED;
+
+/* session_restore.c: as session_ddl(), for the statements in which a dump carries placement. */
+bool session_is_restore_ddl(const struct stmt *stmt);
+enum status session_restore_ddl(struct session *s, const struct stmt *stmt, char *tag, size_t size,
+                                struct err *err) MRD_CHECKED;
+
+/* session_schema.c: runs fn, whose schema changes form one transaction even outside a block. */
+enum status session_atomic_ddl(struct session *s,
+                               enum status (*fn)(struct session *s, const void *arg,
+                                                 struct err *err),
+                               const void *arg, struct err *err) MRD_CHECKED;
 /* session_schema.c: as session_ddl(), and then what the statement puts into the schema. */
 enum status session_create_schema(struct session *s, const struct stmt *stmt, char *tag,
                                   size_t size, struct err *err) MRD_CHECKED;

@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "sql/catalog/names.h"
 #include "sql/func/func.h"
+#include "sql/types/charset.h"
 #include "sql/types/utf8.h"
 #include "sql/types/zone.h"
 
@@ -45,7 +46,8 @@ static const struct setting_def defs[] = {
     {"backslash_quote", "safe_encoding", SET_STRING, false, "Kept for clients."},
     {"bytea_output", "hex", SET_BYTEA, false, "Form of bytea in text: hex or escape."},
     {"check_function_bodies", "on", SET_BOOL, false, "Kept for clients."},
-    {"client_encoding", "UTF8", SET_ENCODING, true, "The client's encoding; UTF8 only."},
+    {"client_encoding", "UTF8", SET_ENCODING, true,
+     "The client's encoding: UTF8 or a single-byte one."},
     {"client_min_messages", "notice", SET_LEVEL, false, "Notices below this level are not sent."},
     {"commit_timestamp", "0", SET_FIXED, false, "Timestamp of this session's last commit, ns."},
     {"constraint_exclusion", "partition", SET_STRING, false, "Kept for clients."},
@@ -156,6 +158,7 @@ struct settings {
     size_t n_custom;
     struct zone zone;
     struct text_style style;
+    struct charset charset;
     struct search_path path;
     char *path_names[PATH_MAX_SCHEMAS];
     int64_t timeout_ns, lock_timeout_ns;
@@ -286,6 +289,7 @@ struct settings *settings_new(const char *user, const char *application_name)
     if (application_name != NULL)
         settings_name_program(s, application_name);
     set_path(s, s->values[find("search_path")].now);
+    s->style.charset = &s->charset;
     s->isolation = ISOLATION_SERIALIZABLE;
     s->idle_in_txn_ms = parse_ms(s->values[find("idle_in_transaction_session_timeout")].now);
     return s;
@@ -422,20 +426,6 @@ static const char *put_ms(int64_t ms, char *room)
     return room;
 }
 
-/* As PostgreSQL compares names of encodings: 'utf-8', quotes and all, is UTF8. */
-static bool utf8_name(const char *v)
-{
-    char name[16];
-    size_t n = 0;
-
-    for (; *v != '\0'; v++) {
-        if (isalnum((unsigned char)*v) && n + 1 < sizeof name)
-            name[n++] = (char)tolower((unsigned char)*v);
-    }
-    name[n] = '\0';
-    return strcmp(name, "utf8") == 0 || strcmp(name, "unicode") == 0;
-}
-
 static bool in_range(const char *v, long least, long most)
 {
     char *end;
@@ -561,7 +551,7 @@ static const char *normalise(const struct setting_def *d, const char *v,
         zone_fini(&zone);
         return room;
     case SET_ENCODING:
-        return utf8_name(v) ? "UTF8" : NULL;
+        return encoding_find(bytes_str(v)) != NULL ? encoding_find(bytes_str(v))->name : NULL;
     case SET_BYTEA:
         return strcasecmp(v, "hex") == 0 ? "hex" : strcasecmp(v, "escape") == 0 ? "escape" : NULL;
     case SET_DATES:
@@ -585,6 +575,8 @@ static const char *normalise(const struct setting_def *d, const char *v,
 /* Values that PostgreSQL has and we have not: refused, rather than taken and not kept. */
 static enum status check_supported(const struct setting_def *d, const char *v, struct err *err)
 {
+    if (d->kind == SET_ENCODING)
+        return charset_load(encoding_find(bytes_str(v)), &(struct charset){0}, err);
     if (strcmp(d->name, "standard_conforming_strings") == 0 && strcmp(v, "on") != 0)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "standard_conforming_strings = off is not supported");
@@ -602,6 +594,11 @@ static void refresh(struct settings *s, int i)
             s->zone = zone;
             s->plan_version++;
         }
+    } else if (defs[i].kind == SET_ENCODING) {
+        struct charset charset;
+
+        if (charset_load(encoding_find(bytes_str(s->values[i].now)), &charset, NULL) == ST_OK)
+            s->charset = charset;
     } else if (defs[i].kind == SET_BYTEA) {
         s->style.bytea_escape = strcmp(s->values[i].now, "escape") == 0;
         s->plan_version++;

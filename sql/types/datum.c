@@ -7,8 +7,10 @@
 #include <strings.h>
 
 #include "base/check.h"
+#include "sql/func/func.h"
 #include "sql/types/array_text.h"
 #include "sql/types/cast.h"
+#include "sql/types/charset.h"
 #include "sql/types/numeric.h"
 #include "sql/types/record.h"
 #include "sql/types/type_ops.h"
@@ -161,8 +163,35 @@ enum status datum_from_text(enum sql_type t, struct bytes text, struct arena *me
     return datum_input(t, text, NULL, mem, out, err);
 }
 
+/* Returns the client's encoding if the binary form of the type is text that must be converted. */
+static const struct charset *wire_charset(enum sql_type t, const struct func_env *env)
+{
+    if (env == NULL || env->style == NULL || !charset_converts(env->style->charset) ||
+        type_is_array(t) || t == TYPE_RECORD)
+        return NULL;
+    return t == TYPE_UNKNOWN || t == TYPE_TEXT || t == TYPE_VARCHAR || t == TYPE_BPCHAR ||
+                   t == TYPE_NAME || t == TYPE_JSON || t == TYPE_JSONB || t == TYPE_JSONPATH ||
+                   type_ops(t)->send == NULL
+               ? env->style->charset
+               : NULL;
+}
+
+static enum status decode_wire(const struct charset *charset, struct bytes *io, struct arena *mem,
+                               struct err *err)
+{
+    struct buf text = {0};
+    enum status st = charset_decode(charset, *io, &text, err);
+
+    if (st == ST_OK && text.len > io->len)
+        *io = arena_copy(mem, buf_bytes(&text));
+    buf_fini(&text);
+    return st;
+}
+
 void datum_send(const struct datum *d, const struct func_env *env, struct buf *out)
 {
+    const struct charset *charset = wire_charset(d->type, env);
+    size_t start = out->len;
     struct arena mem;
     struct bytes text;
 
@@ -179,6 +208,8 @@ void datum_send(const struct datum *d, const struct func_env *env, struct buf *o
         buf_put(out, text.ptr, text.len);
         arena_fini(&mem);
     }
+    if (charset != NULL)
+        charset_encode_tail(charset, out, start);
 }
 
 void datum_to_binary(const struct datum *d, struct buf *out)
@@ -190,9 +221,12 @@ enum status datum_receive(enum sql_type t, struct bytes wire, const struct func_
                           struct arena *mem, struct datum *out, struct err *err)
 {
     const struct type_info *info = type_info(t);
+    const struct charset *charset = wire_charset(t, env);
     struct datum d = {.type = t};
     enum status st;
 
+    if (charset != NULL && decode_wire(charset, &wire, mem, err) != ST_OK)
+        return ST_REJECT;
     if (type_is_array(t)) {
         st = array_receive(wire, env, mem, &d, err);
     } else if (type_ops(t)->receive == NULL) {

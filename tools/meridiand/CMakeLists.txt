@@ -1,5 +1,5 @@
 # The server. The frontend is a library of its own: its tests give it a backend without a house behind it.
-add_library(mrd_frontend STATIC wire.c encode.c listen.c frontend.c frontend_seen.c conn.c auth.c extended.c copy.c reply.c)
+add_library(mrd_frontend STATIC wire.c encode.c listen.c frontend.c frontend_seen.c conn.c auth.c extended.c copy.c reply.c transcode.c)
 target_compile_options(mrd_frontend PRIVATE ${MRD_WARNINGS})
 target_link_libraries(mrd_frontend PUBLIC mrd_sql)
 

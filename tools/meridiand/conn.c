@@ -7,8 +7,10 @@
 #include <sys/time.h>
 
 #include "base/clock.h"
+#include "sql/func/func.h"
 #include "tools/meridiand/frontend_int.h"
 #include "tools/meridiand/listen.h"
+#include "tools/meridiand/transcode.h"
 
 enum {
     PROTOCOL_3 = 3,
@@ -47,6 +49,7 @@ static void conn_end(struct conn *c)
     wire_end_tls(&c->w);
     if (s != NULL) {
         frontend_publish_session(c, NULL);
+        c->w.charset = NULL;
         c->f->opts.backend->close(s);
         log_event(c->f->opts.log, LOG_DEBUG, "pg.end", "pid=%u client=%s", c->pid, c->peer);
     }
@@ -303,10 +306,27 @@ static bool handle_sync(struct conn *c)
     return again || conn_ready(c);
 }
 
-static bool handle(struct conn *c, const struct wire_msg *msg)
+/* Fails the statement of a message that did not reach its handler. */
+static bool refuse_message(struct conn *c, uint8_t type, const struct err *err)
 {
+    conn_error(c, err);
+    if (type == 'Q') {
+        c->f->opts.backend->failed(c->s);
+        return conn_ready(c);
+    }
+    c->skip_to_sync = c->error_waits = true;
+    return true;
+}
+
+static bool handle(struct conn *c, struct wire_msg *msg)
+{
+    struct err err;
+
     if (c->skip_to_sync && msg->type != 'S' && msg->type != 'X')
         return true;
+    if (charset_converts(c->w.charset) &&
+        transcode_message(c->w.charset, msg, &c->msg_mem, &err) != ST_OK)
+        return refuse_message(c, msg->type, &err);
     switch (msg->type) {
     case 'Q':
         return handle_query(c, msg->body);
@@ -353,13 +373,7 @@ static bool handle_too_big(struct conn *c, uint8_t type)
         return true;
     (void)err_set(&err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED, "message longer than %d bytes",
                   WIRE_MESSAGE_MAX);
-    conn_error(c, &err);
-    if (type == 'Q') {
-        c->f->opts.backend->failed(c->s);
-        return conn_ready(c);
-    }
-    c->skip_to_sync = c->error_waits = true;
-    return true;
+    return refuse_message(c, type, &err);
 }
 
 static void next_turn(struct conn *c)
@@ -594,6 +608,8 @@ static enum status open_session(struct conn *c, const struct startup *su,
     for (size_t i = 0; i < su->n_settings; i++)
         TRY(be->set(s, su->name[i], su->value[i], err));
     frontend_publish_session(c, s);
+    if (be->env(s) != NULL)
+        c->w.charset = be->env(s)->style->charset;
 out:
     if (st != ST_OK && s != NULL)
         be->close(s);

@@ -3,6 +3,7 @@
  * faster than rows are written has to wait, and one that reads slowly makes the query wait.
  */
 #include "tools/meridiand/frontend_int.h"
+#include "tools/meridiand/transcode.h"
 
 /* 'G': the client shall send; 'H': rows follow. */
 static void put_response(struct conn *c, char type, bool binary, size_t n_columns)
@@ -33,10 +34,14 @@ static enum status gone(struct conn *c, struct err *err)
                    "unexpected EOF on client connection during COPY from stdin");
 }
 
-static enum status given_up(struct bytes body, struct err *err)
+static enum status given_up(struct conn *c, struct wire_msg *msg, struct err *err)
 {
-    struct wire_rd r = wire_rd_of(body);
+    struct wire_rd r;
 
+    if (charset_converts(c->w.charset) &&
+        transcode_message(c->w.charset, msg, &c->msg_mem, err) != ST_OK)
+        return ST_REJECT;
+    r = wire_rd_of(msg->body);
     return err_set(err, ST_REJECT, SQLSTATE_QUERY_CANCELED, "COPY from stdin failed: %s",
                    wire_get_str(&r));
 }
@@ -70,7 +75,7 @@ static enum status copy_read(void *arg, struct bytes *out, struct err *err)
         case 'c':
             return ST_NOTFOUND;
         case 'f':
-            return given_up(msg.body, err);
+            return given_up(c, &msg, err);
         case 'H':
         case 'S':
             break; /* sent behind Execute, before the client knew that it was a COPY */

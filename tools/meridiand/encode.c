@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "sql/types/cast.h"
+#include "sql/types/charset.h"
 
 /* An untyped literal leaves as text, as in PostgreSQL. */
 static const struct type_info *wire_type(enum sql_type t)
@@ -73,6 +74,12 @@ static void put_text(struct wire *w, const struct datum *d, const struct func_en
     }
     wire_put_u32(w, (uint32_t)text.len);
     buf_put(&w->out, text.ptr, text.len);
+    if (charset_converts(w->charset)) {
+        size_t from = w->out.len - text.len;
+
+        charset_encode_tail(w->charset, &w->out, from);
+        wire_set_u32(&w->out, from - 4, (uint32_t)(w->out.len - from));
+    }
 }
 
 static void put_binary(struct wire *w, const struct datum *d, const struct func_env *env)

@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "sql/types/charset.h"
 
 enum { SEALED_CHUNK = 8 * 1024 };
 
@@ -361,7 +362,12 @@ void wire_put_u32(struct wire *w, uint32_t v)
 
 void wire_put_str(struct wire *w, const char *s)
 {
-    buf_put(&w->out, s, strlen(s) + 1);
+    size_t start = w->out.len;
+
+    buf_put(&w->out, s, strlen(s));
+    if (charset_converts(w->charset))
+        charset_encode_tail(w->charset, &w->out, start);
+    wire_put_u8(w, 0);
 }
 
 struct wire_rd wire_rd_of(struct bytes body)

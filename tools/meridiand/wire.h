@@ -37,7 +37,8 @@ struct wire {
     struct buf sealed;        /* what TLS has made of messages, and the socket has not taken yet */
     uint32_t message_max;     /* a longer one is not taken */
     int64_t deadline_mono_ns; /* of reading, 0 none: a client that drips bytes ends too */
-    int64_t bytes_in, bytes_out; /* for the metrics */
+    int64_t bytes_in, bytes_out;   /* for the metrics */
+    const struct charset *charset; /* the session's client_encoding; borrowed; NULL: UTF-8 */
 };
 
 struct wire_msg {
@@ -88,7 +89,7 @@ void wire_end(struct wire *w, size_t handle);
 void wire_put_u8(struct wire *w, uint8_t v);
 void wire_put_u16(struct wire *w, uint16_t v);
 void wire_put_u32(struct wire *w, uint32_t v);
-void wire_put_str(struct wire *w, const char *s); /* with its terminating zero */
+void wire_put_str(struct wire *w, const char *s); /* in `charset`, with its terminating zero */
 void wire_set_u32(struct buf *out, size_t at, uint32_t v);
 
 /* Reads a body front to back; after the first thing that is wrong, `bad` is set and all reads give zero. */

@@ -51,8 +51,8 @@ static void setting_works_or_is_refused(void **state)
            "ERROR 22023 invalid value for parameter \"DateStyle\": \"ISO, SQL\"");
     expect(t, "SET client_encoding = '''utf-8'''", "SET");
     expect_rows(t, "SHOW client_encoding", "UTF8");
-    expect(t, "SET client_encoding = latin1",
-           "ERROR 22023 invalid value for parameter \"client_encoding\": \"latin1\"");
+    expect(t, "SET client_encoding = utf16",
+           "ERROR 22023 invalid value for parameter \"client_encoding\": \"utf16\"");
     expect(t, "DROP TABLE IF EXISTS x", "NOTICE: table \"x\" does not exist, skipping\nDROP TABLE");
     expect(t, "SET client_min_messages = WARNING; DROP TABLE IF EXISTS x; COMMIT",
            "SET\nDROP TABLE\nWARNING: there is no transaction in progress\nCOMMIT");

@@ -1,0 +1,58 @@
+/*
+ * charset.h - encodings by name, and conversion between UTF-8 and a client's single-byte encoding.
+ *
+ * All text inside the server is UTF-8. A charset holds the conversion tables of one encoding,
+ * which are built once with the C library's iconv. Only encodings that are a superset of ASCII and
+ * have one byte per character are supported, so text can be cut anywhere before it is converted.
+ * Thread: any; a loaded charset is read-only.
+ */
+#ifndef MRD_SQL_TYPES_CHARSET_H
+#define MRD_SQL_TYPES_CHARSET_H
+
+#include "base/bytes.h"
+#include "base/status.h"
+
+struct encoding {
+    const char *name, *alias; /* PostgreSQL's */
+    const char *iconv;        /* NULL: SQL_ASCII, whose bytes are not converted */
+    bool multibyte;
+};
+
+/* Finds an encoding as PostgreSQL does, ignoring case and punctuation. NULL if there is none. */
+const struct encoding *encoding_find(struct bytes name);
+const struct encoding *encoding_utf8(void);
+
+enum { CHARSET_HIGH = 128 }; /* the first byte that is not ASCII, and the number of such bytes */
+
+struct charset_pair {
+    uint16_t code;
+    uint8_t byte;
+};
+
+/* A zeroed charset is UTF-8. */
+struct charset {
+    const struct encoding *encoding;                /* NULL: no conversion is needed */
+    uint16_t to_unicode[CHARSET_HIGH];              /* 0: the byte is undefined */
+    struct charset_pair from_unicode[CHARSET_HIGH]; /* sorted by code */
+};
+
+/* Builds the tables. 0A000 for a multibyte encoding other than UTF-8, or if iconv lacks it. */
+enum status charset_load(const struct encoding *e, struct charset *out,
+                         struct err *err) MRD_CHECKED;
+
+/* Returns whether text needs conversion. The functions below require that it does. */
+static inline bool charset_converts(const struct charset *c)
+{
+    return c != NULL && c->encoding != NULL;
+}
+
+/* Appends the client's text as UTF-8. 22P05 for a byte that the encoding does not define. */
+enum status charset_decode(const struct charset *c, struct bytes text, struct buf *out,
+                           struct err *err) MRD_CHECKED;
+/* 22P05 if the UTF-8 text has a character that the encoding lacks. */
+enum status charset_check(const struct charset *c, struct bytes text, struct err *err) MRD_CHECKED;
+/* Converts the UTF-8 text from offset `from` to the end of the buffer in place. A character that
+ * the encoding lacks becomes '?': where that is not acceptable, call charset_check() first. */
+void charset_encode_tail(const struct charset *c, struct buf *io, size_t from);
+
+#endif
