@@ -80,15 +80,13 @@ enum sql_type names_row_type_number(const struct object *o);
 /* 42P16 if no column can be of this type. */
 enum status names_check_column_type(const char *column, enum sql_type type,
                                     struct err *err) MRD_CHECKED;
-/* A text in which users' types are called by id (see type_called()), with their names and labels of today. */
+/* Deparsed SQL in which users' types are called by id (see type_called()), with their names and labels of today. */
 const char *names_show_types(const struct catalog *c, const struct search_path *path,
                              const char *text, struct arena *mem);
 /* The same for an error on its way out. */
 void names_show_error(const struct catalog *c, const struct search_path *path, struct err *err);
 /* Writes the qualifier of a user-defined function in stored SQL (NAMES_FUNCTION). */
 void names_put_function(struct buf *out, uint32_t id); /* up to the last dot */
-/* The id of the next function that the text mentions, behind which *io_text goes on; 0: there is no more. The text may be NULL. */
-uint32_t names_next_function(const char **io_text);
 /* Does a kept text mention the type, or the function? */
 bool names_mention_type(const char *text, uint32_t id);
 

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "sql/catalog/marks.h"
 #include "sql/catalog/names.h"
 #include "sql/func/func.h"
 #include "sql/parse/deparse.h"
@@ -111,33 +112,6 @@ enum sql_type named_type_declared(const struct named_type *t)
         &(struct column){.type = t->type, .domain = t->domain, .domain_items = t->domain_items});
 }
 
-/* Codes as labels, where `text` ends with '...':: before a type: *io_len is what stays of it. NULL: it does not. */
-static const char *labels_of(const struct catalog *c, enum sql_type type, const char *text,
-                             size_t *io_len, struct arena *mem)
-{
-    struct func_env env = {.enums = &c->enums};
-    size_t end = *io_len, begin;
-    struct buf out = {0};
-    struct datum v;
-    const char *copy;
-
-    if (end < 4 || memcmp(text + end - 3, "'::", 3) != 0)
-        return NULL;
-    end -= 3;
-    for (begin = end; begin > 0 && text[begin - 1] != '\''; begin--)
-        ;
-    if (begin == 0 || datum_from_text(type_is_array(type) ? type_array_of(TYPE_INT8) : TYPE_INT8,
-                                      bytes_of(text + begin, end - begin), mem, &v, NULL) != ST_OK)
-        return NULL;
-    v.type = type;
-    v = (struct datum){.type = TYPE_UNKNOWN, .s = datum_output(&v, &env, mem)};
-    deparse_literal(&out, &v);
-    copy = arena_printf(mem, "%.*s::", (int)out.len, (const char *)out.ptr);
-    buf_fini(&out);
-    *io_len = begin - 1;
-    return copy;
-}
-
 void names_put_function(struct buf *out, uint32_t id)
 {
     char text[sizeof NAMES_FUNCTION + 16];
@@ -145,56 +119,52 @@ void names_put_function(struct buf *out, uint32_t id)
     buf_put(out, text, (size_t)snprintf(text, sizeof text, "\"" NAMES_FUNCTION "%u\".", id));
 }
 
-uint32_t names_next_function(const char **io_text)
+/* Writes the enum codes that are cast to the mark's type as labels. False if there are none. */
+static bool put_labels(struct buf *out, const struct catalog *c, const struct mark *m,
+                       const char *from, struct arena *mem)
 {
-    const char *at = *io_text;
+    struct func_env env = {.enums = &c->enums};
+    enum sql_type type = type_user(TYPE_ENUM, m->id);
+    bool array = strncmp(m->end, "[]", 2) == 0;
+    struct bytes codes;
+    struct datum v;
 
-    while (at != NULL && (at = strstr(at, "\"" NAMES_FUNCTION)) != NULL) {
-        char *end;
-        uint32_t id = (uint32_t)strtoul(at + strlen("\"" NAMES_FUNCTION), &end, 10);
-
-        at = end;
-        if (id != 0 && strncmp(end, "\".", 2) == 0) {
-            *io_text = end + 2;
-            return id;
-        }
-    }
-    return 0;
+    if (m->literal == NULL || enum_find(&c->enums, type) == NULL)
+        return false;
+    codes = bytes_of(m->literal + 1, (size_t)(m->begin - m->literal) - strlen("''::"));
+    if (datum_from_text(array ? type_array_of(TYPE_INT8) : TYPE_INT8, codes, mem, &v, NULL) !=
+        ST_OK)
+        return false;
+    v.type = array ? type_array_of(type) : type;
+    buf_put(out, from, (size_t)(m->literal - from));
+    deparse_literal(out, &(struct datum){.type = TYPE_UNKNOWN, .s = datum_output(&v, &env, mem)});
+    buf_printf(out, "::");
+    return true;
 }
 
-/* Behind the name that begins here, quoted or not. */
-static const char *skip_name(const char *at)
-{
-    if (*at != '"')
-        return at + strcspn(at, "(");
-    while (*at == '"' && strchr(at + 1, '"') != NULL)
-        at = strchr(at + 1, '"') + 1;
-    return at;
-}
-
-static const char *show_functions(const struct catalog *c, const struct search_path *path,
-                                  const char *text, struct arena *mem)
+static const char *show_marks(const struct catalog *c, const struct search_path *path,
+                              const char *text, bool (*next)(const char **, struct mark *),
+                              struct arena *mem)
 {
     const char *rest = text, *copy;
     struct buf out = {0};
+    struct mark m;
 
-    for (uint32_t id; (id = names_next_function(&rest)) != 0;) {
-        const struct object *o = catalog_object_by_id(c, id);
-        const char *begin = rest - strlen("\".") - 1;
+    while (next(&rest, &m)) {
+        const struct object *o = catalog_object_by_id(c, m.id);
         struct qual_name name;
 
-        if (o == NULL || o->function == NULL)
+        if (o == NULL || (m.kind == MARK_FUNCTION) != (o->function != NULL))
             continue;
-        while (*begin != '"')
-            begin--;
-        buf_put(&out, text, (size_t)(begin - text));
+        if (!put_labels(&out, c, &m, text, mem))
+            buf_put(&out, text, (size_t)(m.begin - text));
         name = names_shown(c, path, o);
         if (name.schema != NULL) {
             deparse_ident(&out, name.schema);
             buf_put_u8(&out, '.');
         }
         deparse_ident(&out, name.name);
-        text = rest = skip_name(rest);
+        text = m.end;
     }
     if (out.len == 0)
         return text;
@@ -203,46 +173,10 @@ static const char *show_functions(const struct catalog *c, const struct search_p
     return copy;
 }
 
-static const char *show_types(const struct catalog *c, const struct search_path *path,
-                              const char *text, struct arena *mem)
-{
-    const char *at = text == NULL ? NULL : strstr(text, TYPE_BY_ID "\""), *literal, *copy;
-    struct buf out = {0};
-
-    if (at == NULL)
-        return text;
-    for (; at != NULL; at = strstr(text, TYPE_BY_ID "\"")) {
-        char *end;
-        uint32_t id = (uint32_t)strtoul(at + strlen(TYPE_BY_ID "\""), &end, 10);
-        const struct object *o = *end == '"' ? catalog_object_by_id(c, id) : NULL;
-        size_t len = (size_t)(at - text);
-        enum sql_type type = type_user(TYPE_ENUM, id);
-
-        if (o == NULL) {
-            buf_put(&out, text, (size_t)(end - text));
-            text = end;
-            continue;
-        }
-        end++;
-        literal =
-            labels_of(c, strncmp(end, "[]", 2) == 0 ? type_array_of(type) : type, text, &len, mem);
-        buf_put(&out, text, len);
-        if (literal != NULL)
-            buf_put(&out, literal, strlen(literal));
-        literal = names_show(c, path, o, mem);
-        buf_put(&out, literal, strlen(literal));
-        text = end;
-    }
-    buf_put(&out, text, strlen(text));
-    copy = arena_strndup(mem, (const char *)out.ptr, out.len);
-    buf_fini(&out);
-    return copy;
-}
-
 const char *names_show_types(const struct catalog *c, const struct search_path *path,
                              const char *text, struct arena *mem)
 {
-    return show_types(c, path, show_functions(c, path, text, mem), mem);
+    return show_marks(c, path, text, mark_next, mem);
 }
 
 static void show_in(const struct catalog *c, const struct search_path *path, char *text,
@@ -254,7 +188,7 @@ static void show_in(const struct catalog *c, const struct search_path *path, cha
     if (strstr(text, TYPE_BY_ID) == NULL)
         return;
     arena_init(&mem, 0);
-    shown = names_show_types(c, path, text, &mem);
+    shown = show_marks(c, path, text, mark_next_in_message, &mem);
     if (shown != text)
         (void)snprintf(text, size, "%s", shown);
     arena_fini(&mem);
@@ -269,13 +203,11 @@ void names_show_error(const struct catalog *c, const struct search_path *path, s
 
 bool names_mention_type(const char *text, uint32_t id)
 {
-    char wanted[sizeof TYPE_BY_ID + 16];
-    const char *rest = text;
+    struct mark m;
 
-    for (uint32_t called; (called = names_next_function(&rest)) != 0;) {
-        if (called == id)
+    while (mark_next(&text, &m)) {
+        if (m.id == id)
             return true;
     }
-    (void)snprintf(wanted, sizeof wanted, TYPE_BY_ID "\"%u\"", id);
-    return text != NULL && strstr(text, wanted) != NULL;
+    return false;
 }

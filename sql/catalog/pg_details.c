@@ -1,7 +1,6 @@
-/* pg_constraint, pg_description, pg_depend: what hangs on the users' objects. */
+/* pg_constraint, pg_description, pg_rewrite: what hangs on the users' objects. */
 #include <stdlib.h>
 
-#include "sql/catalog/function.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/pg_int.h"
 #include "sql/parse/parse.h"
@@ -260,131 +259,6 @@ static enum status fill_description(const struct virtual_source *from, struct vi
     return ST_OK;
 }
 
-/* pg_depend: which column a sequence goes with, and which defaults take values from it */
-
-PG_TABLE(depend, PG_DEPEND);
-
-static void put_depend(struct virtual_rows *out, const struct pg_place *what,
-                       const struct pg_place *on, const char *type)
-{
-    struct datum *row = PG_ROW(out, depend);
-
-    row[pg_depend_classid].i = what->class;
-    row[pg_depend_objid].i = what->oid;
-    row[pg_depend_refclassid].i = on->class;
-    row[pg_depend_refobjid].i = on->oid;
-    row[pg_depend_refobjsubid].i = on->position;
-    row[pg_depend_deptype].s = bytes_str(type);
-}
-
-/* A kept default names its sequences by their ids: see sql/bind/kept.h. */
-static void put_defaults(struct virtual_rows *out, const struct catalog *c, const struct table *t)
-{
-    static const char call[] = "nextval('";
-
-    for (size_t i = 0; i < t->n_columns; i++) {
-        const struct column *k = &t->columns[i];
-        const char *at = k->identity != IDENTITY_NONE ? NULL : k->default_sql;
-
-        while (at != NULL && (at = strstr(at, call)) != NULL) {
-            const struct object *o;
-
-            at += sizeof call - 1;
-            o = catalog_object_by_id(c, (uint32_t)strtoul(at, NULL, 10));
-            if (o != NULL && o->sequence != NULL)
-                put_depend(out, &(struct pg_place){PG_OID_ATTRDEF, pg_part_oid(t, k->id), 0},
-                           &(struct pg_place){PG_OID_CLASS, pg_oid(o->id), 0}, "n");
-        }
-    }
-}
-
-/* A view rests on a rule, and that on what the query looks at. */
-static void put_view_needs(struct virtual_rows *out, const struct object *o)
-{
-    struct pg_place rule = {PG_OID_REWRITE, pg_oid(o->id), 0};
-
-    put_depend(out, &rule, &(struct pg_place){PG_OID_CLASS, pg_oid(o->id), 0}, "i");
-    for (size_t i = 0; i < o->view->n_needs; i++)
-        put_depend(out, &rule,
-                   &(struct pg_place){PG_OID_CLASS, pg_oid(o->view->needs[i].object), 0}, "n");
-}
-
-/* Each function that a kept text calls. */
-static void put_calls(struct virtual_rows *out, uint32_t class, uint32_t oid, const char *text)
-{
-    for (uint32_t id; (id = names_next_function(&text)) != 0;)
-        put_depend(out, &(struct pg_place){class, oid, 0},
-                   &(struct pg_place){PG_OID_PROC, pg_oid(id), 0}, "n");
-}
-
-static void put_relation_need(struct virtual_rows *out, const struct object *function, uint32_t id)
-{
-    if (id != 0)
-        put_depend(out, &(struct pg_place){PG_OID_PROC, pg_oid(function->id), 0},
-                   &(struct pg_place){PG_OID_CLASS, pg_oid(id), 0}, "n");
-}
-
-/* What calls functions, and what they rest on: by this pg_dump finds the order in which they can be made. */
-static void put_function_needs(struct virtual_rows *out, const struct object *o)
-{
-    const struct function_def *f = o->function;
-    struct table room;
-    const struct table *t = pg_as_table(o, &room);
-
-    if (o->view != NULL)
-        put_calls(out, PG_OID_REWRITE, pg_oid(o->id), o->view->sql);
-    for (size_t i = 0; t != NULL && i < t->n_columns; i++) {
-        put_calls(out, PG_OID_ATTRDEF, pg_part_oid(t, t->columns[i].id), t->columns[i].default_sql);
-        put_calls(out, PG_OID_ATTRDEF, pg_part_oid(t, t->columns[i].id),
-                  t->columns[i].generated_sql);
-    }
-    for (size_t i = 0; t != NULL && i < t->n_constraints; i++)
-        put_calls(out, PG_OID_CONSTRAINT, pg_part_oid(t, t->constraints[i].id),
-                  t->constraints[i].check_sql);
-    for (size_t i = 0; o->domain != NULL && i < o->domain->n_checks; i++)
-        put_calls(out, PG_OID_CONSTRAINT, pg_domain_check_oid(o, i), o->domain->checks[i].sql);
-    if (o->domain != NULL)
-        put_calls(out, PG_OID_TYPE, type_oid(type_user(TYPE_ENUM, o->id)), o->domain->default_sql);
-    if (f == NULL)
-        return;
-    put_relation_need(out, o, f->result.rows_of);
-    for (size_t i = 0; i < f->n_args; i++) {
-        put_relation_need(out, o, f->args[i].type.rows_of);
-        put_calls(out, PG_OID_PROC, pg_oid(o->id), f->args[i].default_sql);
-    }
-    for (size_t i = 0; i < f->body.n_needs; i++)
-        put_relation_need(out, o, f->body.needs[i].object);
-    if (f->form != BODY_STRING)
-        put_calls(out, PG_OID_PROC, pg_oid(o->id), f->body.sql);
-}
-
-static enum status fill_depend(const struct virtual_source *from, struct virtual_rows *out,
-                               struct err *err)
-{
-    const struct catalog *c = from->catalog;
-
-    (void)err;
-    for (size_t i = 0; i < c->n_objects; i++) {
-        const struct sequence *s = c->by_name[i]->sequence;
-        struct table room;
-        const struct table *t = pg_as_table(c->by_name[i], &room);
-        const struct object *owner =
-            s == NULL || s->owner == 0 ? NULL : catalog_object_by_id(c, s->owner);
-
-        if (owner != NULL)
-            put_depend(out, &(struct pg_place){PG_OID_CLASS, pg_oid(c->by_name[i]->id), 0},
-                       &(struct pg_place){PG_OID_CLASS, pg_oid(owner->id),
-                                          position_of(owner, s->owner_column)},
-                       s->identity ? "i" : "a");
-        if (t != NULL)
-            put_defaults(out, c, t);
-        if (c->by_name[i]->view != NULL)
-            put_view_needs(out, c->by_name[i]);
-        put_function_needs(out, c->by_name[i]);
-    }
-    return ST_OK;
-}
-
 /* pg_rewrite: the query of each view */
 
 PG_TABLE(rewrite, PG_REWRITE);
@@ -413,6 +287,5 @@ static const struct pg_table tables[] = {
     PG_ENTRY(PG_OID_REWRITE, 'r', rewrite, fill_rewrite),
     PG_ENTRY_ABOUT(PG_OID_CONSTRAINT, 'r', constraint, fill_constraint, 1 + pg_constraint_conrelid),
     PG_ENTRY_ABOUT(2609, 'r', description, fill_description, 1 + pg_description_objoid),
-    PG_ENTRY(2608, 'r', depend, fill_depend),
 };
 const struct pg_tables pg_details = {tables, sizeof tables / sizeof tables[0]};

@@ -16,16 +16,17 @@ struct pg_tables {
     const struct pg_table *items;
     size_t n;
 };
-extern const struct pg_tables pg_relations; /* pg_relations.c: what users define */
-extern const struct pg_tables pg_details;   /* pg_details.c: what hangs on it */
-extern const struct pg_tables pg_fixed;     /* pg_fixed.c: what is always the same */
-extern const struct pg_tables pg_who;       /* pg_role.c: roles */
-extern const struct pg_tables pg_procs;     /* pg_proc.c */
-extern const struct pg_tables pg_types;     /* pg_type.c */
-extern const struct pg_tables info_schema;  /* info_schema.c */
-extern const struct pg_tables pg_shown;     /* pg_shown.c: the views for people */
-extern const struct pg_tables pg_stats;     /* pg_stats.c */
-extern const struct pg_tables pg_activity;  /* pg_activity.c: what sessions do */
+extern const struct pg_tables pg_relations;    /* pg_relations.c: what users define */
+extern const struct pg_tables pg_details;      /* pg_details.c: what hangs on it */
+extern const struct pg_tables pg_dependencies; /* pg_depend.c */
+extern const struct pg_tables pg_fixed;        /* pg_fixed.c: what is always the same */
+extern const struct pg_tables pg_who;          /* pg_role.c: roles */
+extern const struct pg_tables pg_procs;        /* pg_proc.c */
+extern const struct pg_tables pg_types;        /* pg_type.c */
+extern const struct pg_tables info_schema;     /* info_schema.c */
+extern const struct pg_tables pg_shown;        /* pg_shown.c: the views for people */
+extern const struct pg_tables pg_stats;        /* pg_stats.c */
+extern const struct pg_tables pg_activity;     /* pg_activity.c: what sessions do */
 
 void pg_each_table(void (*fn)(void *arg, const struct pg_table *t), void *arg);
 
@@ -72,6 +73,17 @@ void pg_put_acl(struct datum *cell, const struct virtual_source *from, const str
 
 /* An array, or a vector, of whole numbers. */
 void pg_put_numbers(struct datum *cell, const int64_t *items, size_t n, struct arena *mem);
+
+/* pg_options.c: the reloptions of a table or view, and those of an index that a restore creates
+ * with its table. */
+void pg_put_options(struct datum *cell, const struct virtual_source *from, const struct object *o,
+                    struct arena *mem);
+void pg_put_created_with_table(struct datum *cell, const struct virtual_source *from,
+                               struct arena *mem);
+/* Returns whether a dump creates the table's indexes with the table. */
+bool pg_creates_indexes(const struct catalog *c, const struct func_env *env, const struct table *t);
+/* Returns "placement=..." for the database's policy, or NULL. */
+const char *pg_placement_setting(const struct virtual_source *from, struct arena *mem);
 
 /* pg_function.c: the row of pg_proc of a function that is written in SQL. */
 void pg_put_function(const struct virtual_source *from, struct virtual_rows *out,

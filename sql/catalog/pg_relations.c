@@ -5,8 +5,6 @@
 #include "sql/catalog/sequence.h"
 #include "sql/parse/sequence_label.h"
 #include "sql/stats/stats_cache.h"
-#include "sql/types/array.h"
-#include "sql/types/interval.h"
 
 /* pg_namespace */
 
@@ -87,60 +85,6 @@ static struct datum *put_class(struct virtual_rows *out, const struct relation *
     return row;
 }
 
-static void add_option(struct buf *items, const char *name, const char *value, struct arena *mem)
-{
-    const char *text = arena_printf(mem, "%s=%s", name, value);
-
-    array_put(items, &(struct datum){.type = TYPE_TEXT, .s = bytes_str(text)});
-}
-
-static void add_span(struct buf *items, const char *name, int64_t us, struct arena *mem)
-{
-    struct interval span = {.days = (int32_t)(us / US_PER_DAY), .us = us % US_PER_DAY};
-    char text[INTERVAL_TEXT_MAX];
-
-    (void)interval_text(&span, text);
-    add_option(items, name, text, mem);
-}
-
-/* history=7 days,ttl=30 days,ttl_column=created_at; returns how many. */
-static size_t add_table_options(struct buf *items, const struct table *t, struct arena *mem)
-{
-    if (t->history_ns != 0)
-        add_span(items, "history", t->history_ns / 1000, mem);
-    if (t->ttl_column != 0) {
-        add_span(items, "ttl", t->ttl_us, mem);
-        add_option(items, "ttl_column", t->columns[table_column_of_id(t, t->ttl_column)].name, mem);
-    }
-    return (t->history_ns != 0) + 2 * (size_t)(t->ttl_column != 0);
-}
-
-static size_t add_view_options(struct buf *items, const struct view_def *v, struct arena *mem)
-{
-    if (v->barrier)
-        add_option(items, "security_barrier", "true", mem);
-    if (v->invoker)
-        add_option(items, "security_invoker", "true", mem);
-    if (v->check != VIEW_CHECK_NONE)
-        add_option(items, "check_option", v->check == VIEW_CHECK_LOCAL ? "local" : "cascaded", mem);
-    return (size_t)v->barrier + v->invoker + (v->check != VIEW_CHECK_NONE);
-}
-
-static void put_options(struct datum *cell, const struct virtual_source *from,
-                        const struct object *o, struct arena *mem)
-{
-    struct buf items = {0};
-    size_t n = o->table != NULL  ? add_table_options(&items, o->table, mem)
-               : o->view != NULL ? add_view_options(&items, o->view, mem)
-                                 : 0;
-    struct array_shape shape = array_shape_of(n);
-
-    if (n > 0 &&
-        array_make(type_array_of(TYPE_TEXT), &shape, &items, from->env, mem, cell, NULL) != ST_OK)
-        cell->null = true;
-    buf_fini(&items);
-}
-
 static void put_owned(const struct virtual_source *from, struct virtual_rows *out,
                       const struct object *o, const struct relation *r)
 {
@@ -150,7 +94,7 @@ static void put_owned(const struct virtual_source *from, struct virtual_rows *ou
         row[pg_class_reltype].i = type_oid(names_row_type_number(o));
     row[pg_class_relowner].i = pg_role_oid(o->owner);
     pg_put_acl(&row[pg_class_relacl], from, o, out->mem);
-    put_options(&row[pg_class_reloptions], from, o, out->mem);
+    pg_put_options(&row[pg_class_reloptions], from, o, out->mem);
 }
 
 static size_t shown_columns(const struct table *t)
@@ -183,19 +127,25 @@ static void put_table_class(const struct virtual_source *from, struct virtual_ro
                          .indexed = t->n_indexes > pg_first_index(t),
                          .references = table_has_late_checks(t),
                          .rows = counted_rows(from, o->id)};
+    bool creates_indexes = pg_creates_indexes(from->catalog, from->env, t);
 
     for (size_t i = 0; i < t->n_constraints; i++)
         r.n_checks += t->constraints[i].kind == CONSTRAINT_CHECK;
     put_owned(from, out, o, &r);
-    for (size_t i = pg_first_index(t); i < t->n_indexes; i++)
-        put_class(out, &(struct relation){.oid = pg_part_oid(t, t->indexes[i].id),
-                                          .schema = pg_oid(o->schema),
-                                          .name = t->indexes[i].name,
-                                          .kind = 'i',
-                                          .rows = r.rows < 0 || t->indexes[i].partial ? 0 : r.rows,
-                                          .n_columns = t->indexes[i].n_parts +
-                                                       t->indexes[i].n_included})[pg_class_relowner]
-            .i = pg_role_oid(o->owner);
+    for (size_t i = pg_first_index(t); i < t->n_indexes; i++) {
+        const struct index *ix = &t->indexes[i];
+        struct datum *row =
+            put_class(out, &(struct relation){.oid = pg_part_oid(t, ix->id),
+                                              .schema = pg_oid(o->schema),
+                                              .name = ix->name,
+                                              .kind = 'i',
+                                              .rows = r.rows < 0 || ix->partial ? 0 : r.rows,
+                                              .n_columns = ix->n_parts + ix->n_included});
+
+        row[pg_class_relowner].i = pg_role_oid(o->owner);
+        if (creates_indexes)
+            pg_put_created_with_table(&row[pg_class_reloptions], from, out->mem);
+    }
 }
 
 static void put_system_class(void *arg, const struct pg_table *t)

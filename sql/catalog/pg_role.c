@@ -88,15 +88,23 @@ static size_t prefix_length(const struct object *setting)
     return (size_t)(strchr(setting->name, ':') + 1 - setting->name);
 }
 
+/* Stands for the settings of ALTER DATABASE ... SET, among which its placement policy is shown. */
+static const struct object database_settings = {
+    .kind = OBJECT_SETTING, .schema = CATALOG_THE_DATABASE, .name = SETTING_PLAIN};
+
 /* All that a role, or the database, says in the same way as `like`: {name=value,...}; NULL if that is nothing. */
 static void put_config(struct datum *cell, const struct virtual_source *from,
                        const struct object *like, struct arena *mem)
 {
     const struct catalog *c = from->catalog;
     struct buf items = {0};
+    const char *placement =
+        is_like(like, &database_settings) ? pg_placement_setting(from, mem) : NULL;
     struct array_shape shape;
-    size_t n = 0;
+    size_t n = placement != NULL;
 
+    if (placement != NULL)
+        array_put(&items, &(struct datum){.type = TYPE_TEXT, .s = bytes_str(placement)});
     for (const struct object *o = c->objects; o < c->objects + c->n_objects; o++) {
         if (!is_like(o, like))
             continue;
@@ -141,6 +149,7 @@ static enum status fill_db_role_setting(const struct virtual_source *from, struc
                                         struct err *err)
 {
     const struct object *objects = from->catalog->objects;
+    bool has_database_row = false;
 
     (void)err;
     for (size_t i = 0; i < from->catalog->n_objects; i++) {
@@ -150,7 +159,10 @@ static enum status fill_db_role_setting(const struct virtual_source *from, struc
             k++;
         if (k == i)
             put_settings(from, out, &objects[i]);
+        has_database_row |= is_like(&objects[i], &database_settings);
     }
+    if (!has_database_row && pg_placement_setting(from, out->mem) != NULL)
+        put_settings(from, out, &database_settings);
     return ST_OK;
 }
 

@@ -1,5 +1,7 @@
 /* Expressions and definitions as pg_get_expr(), pg_get_constraintdef() and pg_get_indexdef() write them. */
+#include "sql/catalog/dump_options.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/pg_int.h"
 #include "sql/catalog/virtual_pg.h"
 #include "sql/expr/expr_rule.h"
 #include "sql/parse/deparse.h"
@@ -287,6 +289,8 @@ const char *pg_index_text(const struct pg_text_source *from, const struct table 
     put_parts(from, &out, t, ix, true);
     put_included(&out, t, ix);
     put_str(&out, ix->nulls_same ? " NULLS NOT DISTINCT" : "");
+    if (pg_creates_indexes(from->catalog, from->env, t))
+        put_str(&out, " WITH (" OPTION_CREATED_WITH_TABLE "='true')");
     if (ix->partial) {
         put_str(&out, " WHERE ");
         put_str(&out, pg_condition_text(from, t, ix));

@@ -18,9 +18,9 @@ enum {
     TABLE_BITS = 20
 };
 
-static const struct pg_tables *const groups[] = {&pg_relations, &pg_details,  &pg_fixed, &pg_procs,
-                                                 &pg_types,     &info_schema, &pg_shown, &pg_who,
-                                                 &pg_stats,     &pg_activity};
+static const struct pg_tables *const groups[] = {
+    &pg_relations, &pg_details, &pg_dependencies, &pg_fixed, &pg_procs,   &pg_types,
+    &info_schema,  &pg_shown,   &pg_who,          &pg_stats, &pg_activity};
 
 static const struct pg_table *find(const char *schema, const char *name, int64_t oid)
 {

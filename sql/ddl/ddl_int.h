@@ -110,8 +110,10 @@ enum status ddl_set_options(struct change *c, struct table *t, const struct tabl
 /* Of ttl and ttl_column, once the table has its columns. */
 enum status ddl_set_ttl(struct table *t, const struct table_options *options, bool resets,
                         struct err *err) MRD_CHECKED;
-/* 55000, 42804 if rows could not expire as the table says. */
-enum status ddl_check_ttl(const struct table *t, struct err *err) MRD_CHECKED;
+/* Checks the ttl of `t`, which replaces `was` (NULL: it is new): 55000, 42804. Ends its wait for
+ * foreign keys once they are all there. */
+enum status ddl_follow_ttl(struct change *c, const struct table *was, const struct table *t,
+                           struct err *err) MRD_CHECKED;
 /* NULL: there is none. */
 const struct object *ddl_find(const struct change *c, const struct qual_name *name);
 

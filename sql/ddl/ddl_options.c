@@ -1,5 +1,6 @@
 /* What WITH (...) says of a table: how much of the past can be read, and when its rows expire. */
 #include "base/clock.h"
+#include "sql/catalog/dump_options.h"
 #include "sql/catalog/placement.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/types/interval.h"
@@ -120,7 +121,7 @@ out:
     return st;
 }
 
-enum status ddl_check_ttl(const struct table *t, struct err *err)
+static enum status check_ttl(const struct table *t, struct err *err)
 {
     const struct column *c = NULL;
 
@@ -132,19 +133,61 @@ enum status ddl_check_ttl(const struct table *t, struct err *err)
     if (catalog_is_temp(t->id))
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "rows of temporary tables do not expire");
-    if (c == NULL || table_has_row_id(t)) {
+    if (c == NULL) {
         (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-                      c == NULL ? "rows of table \"%s\" expire by a column that is to go"
-                                : "table \"%s\" has no primary key by which its rows could expire",
-                      t->name);
-        return err_hint(err, c == NULL ? "ALTER TABLE ... RESET (ttl) first."
-                                       : "Give it one, or no ttl: RESET (ttl).");
+                      "rows of table \"%s\" expire by a column that is to go", t->name);
+        return err_hint(err, "ALTER TABLE ... RESET (ttl) first.");
     }
     if (c->type != TYPE_TIMESTAMPTZ && c->type != TYPE_TIMESTAMP && c->type != TYPE_DATE)
         return err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
                        "rows cannot expire by column \"%s\" of type %s", c->name,
                        type_called(c->type).s);
     return ST_OK;
+}
+
+/* n = 0: rows expire without waiting for foreign keys. */
+static enum status await_references(struct change *c, const struct table *t, int64_t n,
+                                    struct err *err)
+{
+    return ddl_put_text(c, OBJECT_COMMENT, t->id, AWAITED_REFERENCES_OBJECT,
+                        n > 0 ? arena_printf(c->mem, "%lld", (long long)n) : NULL, err);
+}
+
+enum status ddl_follow_ttl(struct change *c, const struct table *was, const struct table *t,
+                           struct err *err)
+{
+    bool had_ttl = was != NULL && was->ttl_column != 0;
+    enum status st = check_ttl(t, err);
+
+    if (st != ST_OK)
+        return st;
+    if (t->ttl_column != 0 && table_primary_key(t) == NULL &&
+        (!had_ttl || table_primary_key(was) != NULL))
+        ddl_notice(c->env, SQLSTATE_OK, "NOTICE",
+                   "rows of table \"%s\" will not expire until it has a primary key", t->name);
+    if (had_ttl &&
+        (t->ttl_column == 0 || (t->n_references > was->n_references &&
+                                t->n_references >= table_awaited_references(c->catalog, t))))
+        st = await_references(c, t, 0, err);
+    return st;
+}
+
+static enum status set_awaited(struct change *c, const struct table *t,
+                               const struct table_option *o, bool resets, struct err *err)
+{
+    struct datum n = {.i = 0};
+
+    if (!resets &&
+        (o->value == NULL || o->value->kind != EXPR_CONST || o->value->konst.value.null ||
+         datum_from_text(TYPE_INT4, datum_text(&o->value->konst.value, c->mem), c->mem, &n, NULL) !=
+             ST_OK ||
+         n.i < 0)) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                      "invalid value for option \"%s\"", o->name.name);
+        (void)err_hint(err, "Give the number of foreign keys that will refer to the table.");
+        return err_position(err, o->name.pos);
+    }
+    return await_references(c, t, (size_t)n.i > t->n_references ? n.i : 0, err);
 }
 
 enum status ddl_set_options(struct change *c, struct table *t, const struct table_options *options,
@@ -157,6 +200,10 @@ enum status ddl_set_options(struct change *c, struct table *t, const struct tabl
 
         if (is_ttl(o))
             continue;
+        if (strcmp(o->name.name, OPTION_TTL_AWAITS_REFERENCES) == 0) {
+            TRY(set_awaited(c, t, o, resets, err));
+            continue;
+        }
         if (strcmp(o->name.name, "history") != 0) {
             TRY(check_foreign(o, err));
             continue;

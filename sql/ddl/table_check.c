@@ -9,6 +9,7 @@
 #include "sql/catalog/roles.h"
 #include "sql/catalog/row.h"
 #include "sql/ddl/ddl_ask.h"
+#include "sql/types/array.h"
 
 const char *const table_check_columns[TABLE_CHECK_COLUMNS] = {"index_name", "problem", "entry",
                                                               "row", "detail"};
@@ -184,6 +185,46 @@ out:
     return st;
 }
 
+static bool is_label(const struct enum_def *e, const struct datum *v)
+{
+    bool found = v->null;
+
+    for (size_t i = 0; !found && i < e->n_labels; i++)
+        found = e->labels[i].code == v->i;
+    return found;
+}
+
+static bool has_only_labels(struct checker *c, const struct enum_def *e, const struct datum *v)
+{
+    struct array_iter items;
+    struct datum item;
+
+    if (v->null || !type_is_array(v->type))
+        return is_label(e, v);
+    array_open(v, &items);
+    while (array_next(&items, c->mem, &item)) {
+        if (!is_label(e, &item))
+            return false;
+    }
+    return true;
+}
+
+/* A code without a label is written as a number by a dump, which then cannot be restored. */
+static enum status check_enums(struct checker *c, struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (size_t i = 0; st == ST_OK && i < c->t->n_columns; i++) {
+        const struct column *column = &c->t->columns[i];
+        const struct enum_def *e = column->hidden ? NULL : enum_find(c->env.enums, column->type);
+
+        if (e != NULL && !has_only_labels(c, e, &c->row[i]))
+            st = report_row(c, column->name, "invalid", NULL, c->row,
+                            "the column has a value that is no label of its enum", err);
+    }
+    return st;
+}
+
 static enum status digest_row(struct checker *c, const struct index *pk, struct bytes key,
                               struct bytes value, void *arg, struct err *err)
 {
@@ -192,6 +233,7 @@ static enum status digest_row(struct checker *c, const struct index *pk, struct 
 
     (void)pk;
     TRY(decode_row(c, key, value, err));
+    TRY(check_enums(c, err));
     TRY(ask_row(&c->ask, c->row, err));
     for (size_t i = 1; i < c->t->n_indexes; i++) {
         if (!index_takes(&c->t->indexes[i], c->row))

@@ -605,8 +605,9 @@ struct constraint_options {
     bool fixed;    /* NOT DEFERRABLE */
     bool deferred; /* INITIALLY DEFERRED */
     bool not_valid;
-    bool nulls_same; /* UNIQUE NULLS NOT DISTINCT */
-    int pos;         /* of the first of them; 0: none */
+    bool nulls_same;         /* UNIQUE NULLS NOT DISTINCT */
+    bool created_with_table; /* see sql/catalog/dump_options.h */
+    int pos;                 /* of the first of them; 0: none */
 };
 
 struct column_constraint {

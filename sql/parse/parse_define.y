@@ -155,8 +155,9 @@ identity_clause(A) ::= GENERATED(T) BY DEFAULT AS IDENTITY opt_sequence_options(
 %type opt_sequence_options {struct sequence_options}
 opt_sequence_options(A) ::= . [OP] { A = (struct sequence_options){NULL, 0}; }
 opt_sequence_options(A) ::= LP sequence_options(L) RP. { A = L; }
-opt_definition ::= . [OP]
-opt_definition ::= WITH LP storages RP.
+%type opt_definition {struct table_options}
+opt_definition(A) ::= . [OP] { A = (struct table_options){NULL, 0}; }
+opt_definition(A) ::= WITH LP storages(L) RP. { A = L; }
 
 %type table_constraint {struct table_constraint *}
 table_constraint(A) ::= constraint_elem(C) constraint_attrs(X). {
@@ -210,15 +211,17 @@ fk_action(A) ::= CASCADE. { A = FK_CASCADE; }
 fk_action(A) ::= SET NULL. { A = FK_SET_NULL; }
 fk_action(A) ::= SET DEFAULT. { A = FK_SET_DEFAULT; }
 %type constraint_elem {struct table_constraint *}
-constraint_elem(A) ::= PRIMARY(T) KEY LP names(L) RP opt_include(I) opt_definition. {
+constraint_elem(A) ::= PRIMARY(T) KEY LP names(L) RP opt_include(I) opt_definition(O). {
     A = arena_zalloc(p->mem, sizeof *A);
+    A->options.created_with_table = is_created_with_table(O);
     A->kind = TABLE_PRIMARY_KEY;
     A->columns = L;
     A->include = I;
     A->pos = T.pos;
 }
-constraint_elem(A) ::= UNIQUE(T) nulls_distinct(N) LP names(L) RP opt_include(I) opt_definition. {
+constraint_elem(A) ::= UNIQUE(T) nulls_distinct(N) LP names(L) RP opt_include(I) opt_definition(O). {
     A = arena_zalloc(p->mem, sizeof *A);
+    A->options.created_with_table = is_created_with_table(O);
     A->kind = TABLE_UNIQUE;
     A->columns = L;
     A->include = I;
@@ -241,11 +244,11 @@ constraint_elem(A) ::= FOREIGN(T) KEY LP names(L) RP REFERENCES references(R). {
 
 %type create_index {struct stmt *}
 create_index(A) ::= CREATE(T) opt_unique(U) INDEX opt_concurrently(C) index_name(N) ON only_relation(R)
-                    opt_method(M) LP index_columns(L) RP opt_include(I) nulls_distinct(D) opt_storage opt_where(W). {
+                    opt_method(M) LP index_columns(L) RP opt_include(I) nulls_distinct(D) opt_storage(O) opt_where(W). {
     L->options.nulls_same = D != 0;
     L->unique = U != 0;
     L->concurrently = C != 0;
-    L->if_not_exists = N->if_not_exists;
+    L->if_not_exists = N->if_not_exists || is_created_with_table(O);
     L->name = N->name;
     L->pos = N->pos != 0 ? N->pos : T.pos;
     L->table = R;

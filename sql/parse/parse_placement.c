@@ -11,6 +11,7 @@
 
 #include "lemon/parse.h"
 #include "placement/core/policy.h"
+#include "sql/catalog/dump_options.h"
 #include "sql/parse/words.h"
 #include "sql/types/utf8.h"
 
@@ -91,4 +92,13 @@ struct stmt *show_placement_new(struct parser *p, struct token topic, struct tok
     of->name = name;
     s->show->placed = of;
     return s;
+}
+
+bool is_created_with_table(struct table_options index_options)
+{
+    for (size_t i = 0; i < index_options.n; i++) {
+        if (strcmp(index_options.items[i].name.name, OPTION_CREATED_WITH_TABLE) == 0)
+            return true;
+    }
+    return false;
 }

@@ -288,11 +288,19 @@ static void describe_origin(const struct query *q, const struct bx *e, struct co
         return;
     for (size_t i = 0; i < q->n_rtes; i++) {
         const struct rte *r = q->rtes[i];
+        size_t column = e->var.slot - r->slot;
 
-        if (r->table == NULL || e->var.slot < r->slot || e->var.slot >= r->slot + r->n_columns)
+        if (e->var.slot < r->slot || column >= r->n_columns)
             continue;
-        out->table_oid = r->table->id;
-        out->column_number = (int16_t)pg_position(r->table, (uint16_t)(e->var.slot - r->slot));
+        if (r->table != NULL) {
+            out->table_oid = pg_oid(r->table->id);
+            out->column_number = (int16_t)pg_position(r->table, (uint16_t)column);
+        } else if (r->object != NULL && r->object->view != NULL) {
+            out->table_oid = pg_oid(r->object->id);
+            out->column_number = (int16_t)(column + 1);
+        } else if (r->kind == RTE_QUERY && column < r->query->n_visible) {
+            describe_origin(r->query, r->query->targets[column], out);
+        }
     }
 }
 

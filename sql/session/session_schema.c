@@ -1,4 +1,6 @@
 /* CREATE SCHEMA with objects in it: several schema changes in one transaction. */
+#include <stdio.h>
+
 #include "base/check.h"
 #include "sql/catalog/names.h"
 #include "sql/session/session_int.h"
@@ -34,29 +36,49 @@ out:
     return st;
 }
 
+enum status session_atomic_ddl(struct session *s,
+                               enum status (*fn)(struct session *s, const void *arg,
+                                                 struct err *err),
+                               const void *arg, struct err *err)
+{
+    const struct batch around = s->batch;
+    enum status st;
+
+    if (s->state != SESSION_IDLE || (around.several && !around.apart))
+        return fn(s, arg, err);
+    s->batch.several = true; /* as if they were the statements of one text */
+    s->batch.apart = false;
+    for (int attempt = 1;; attempt++) {
+        const struct batch fresh = s->batch;
+
+        st = fn(s, arg, err);
+        s->batch = around;
+        s->batch.kept = true;
+        if (st == ST_OK)
+            st = session_commit(s, err);
+        else if (s->txn != NULL)
+            session_rollback_own(s);
+        if (st != ST_ABORT || attempt == AUTOCOMMIT_TRIES)
+            return st;
+        session_back_off(s, attempt);
+        s->batch = fresh;
+    }
+}
+
+static enum status create_with_elements(struct session *s, const void *arg, struct err *err)
+{
+    const struct stmt *stmt = arg;
+    char tag[64];
+    enum status st = session_ddl(s, stmt, tag, sizeof tag, err);
+
+    return st == ST_OK ? create_elements(s, stmt->schema, err) : st;
+}
+
 enum status session_create_schema(struct session *s, const struct stmt *stmt, char *tag,
                                   size_t size, struct err *err)
 {
-    const struct batch around = s->batch;
-    bool alone = s->state == SESSION_IDLE && (!around.several || around.apart);
-    enum status st;
-
     if (stmt->schema->n_elements == 0)
         return session_ddl(s, stmt, tag, size, err);
-    if (alone) { /* as if they were the statements of one text */
-        s->batch.several = true;
-        s->batch.apart = false;
-    }
-    st = session_ddl(s, stmt, tag, size, err);
-    if (st == ST_OK)
-        st = create_elements(s, stmt->schema, err);
-    if (!alone)
-        return st;
-    s->batch = around;
-    s->batch.kept = true;
-    if (st == ST_OK)
-        return session_commit(s, err);
-    if (s->txn != NULL)
-        session_rollback_own(s);
-    return st;
+    (void)snprintf(tag, size, "%s", ddl_tag(stmt));
+    return session_atomic_ddl(s, create_with_elements, stmt, err);
 }

@@ -691,6 +691,8 @@ static enum status dispatch(struct session *s, struct prepared *p, const struct 
 {
     const struct stmt *stmt = p->stmt;
 
+    if (session_is_restore_ddl(stmt))
+        return session_restore_ddl(s, stmt, tag, tag_size, err);
     switch (stmt->kind) {
     case STMT_TXN:
         return do_txn(s, stmt->txn, tag, tag_size, err);

@@ -83,6 +83,8 @@ static const struct setting_def defs[] = {
     {"idle_session_timeout", "0", SET_TIME, false,
      "A session that says nothing for longer, outside a transaction, ends with 57P05."},
     {"in_hot_standby", "off", SET_FIXED, true, "A session can always write."},
+    {"include_placement", "on", SET_BOOL, false,
+     "Whether dumps carry placement policies, and restores apply them."},
     {"integer_datetimes", "on", SET_FIXED, true, "Timestamps are integers."},
     {"IntervalStyle", "postgres", SET_INTERVALS, true,
      "Form of intervals: postgres, postgres_verbose, sql_standard or iso_8601."},

@@ -1,0 +1,38 @@
+/*
+ * dump_options.h - the options by which a stock pg_dump carries what PostgreSQL does not have.
+ *
+ * pg_dump copies pg_class.reloptions into WITH (...), and pg_db_role_setting into ALTER DATABASE
+ * ... SET. pg_options.c shows these options there; sql/session/session_restore.c and
+ * sql/ddl/ddl_options.c apply them.
+ */
+#ifndef MRD_SQL_CATALOG_DUMP_OPTIONS_H
+#define MRD_SQL_CATALOG_DUMP_OPTIONS_H
+
+#include "sql/catalog/catalog.h"
+
+struct func_env;
+
+/* The policy of a table or, as a setting, of the database. */
+#define OPTION_PLACEMENT "placement"
+/* The database's policy, if it gives the table a residency. The restored table gets it as its own
+ * unless the database there has the same policy. */
+#define OPTION_INHERITED_PLACEMENT "inherited_placement"
+/* Statements that create the table's indexes and set the policies of its indexes and rows. pg_dump
+ * creates indexes after loading the rows, which is too late for these policies. */
+#define OPTION_PLACEMENT_SETUP "placement_setup"
+/* Marks an index that placement_setup creates, so that pg_dump's own statement for it is skipped. */
+#define OPTION_CREATED_WITH_TABLE "created_with_table"
+/* The number of foreign keys that must refer to a table before its rows begin to expire. pg_dump
+ * adds foreign keys last, and they would fail if referenced rows had expired by then. */
+#define OPTION_TTL_AWAITS_REFERENCES "ttl_awaits_references"
+
+/* That number is stored as the comment of constraint 0, which no table has. Every release can read
+ * such an object, none shows it, and it is dropped with the table. */
+#define AWAITED_REFERENCES_OBJECT "k0"
+/* Returns the number, or 0 if the table's expiry does not wait for foreign keys. */
+size_t table_awaited_references(const struct catalog *c, const struct table *t);
+
+/* Returns the session's setting include_placement. */
+bool dump_includes_placement(const struct func_env *env);
+
+#endif

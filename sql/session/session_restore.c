@@ -1,0 +1,303 @@
+/*
+ * Applies the placement that a dump carries (sql/catalog/dump_options.h). Each option becomes
+ * ordinary statements with their usual privilege checks. They commit together with CREATE TABLE, so
+ * a restored table never exists without its residency, and an empty table accepts no row before
+ * its residency is in force.
+ */
+#include <stdio.h>
+
+#include "placement/core/policy.h"
+#include "sql/catalog/dump_options.h"
+#include "sql/catalog/placement.h"
+#include "sql/parse/parse.h"
+#include "sql/session/session_int.h"
+
+enum { TAG_MAX = 64 };
+
+struct placed_table {
+    struct stmt stmt; /* the CREATE TABLE without the options below */
+    struct create_table_stmt create;
+    const struct table_option *own, *inherited, *setup;
+    struct qual_name name; /* with its schema */
+    struct arena *mem;
+};
+
+static enum status text_of(const char *option, const struct expr *value, struct bytes *out,
+                           struct err *err)
+{
+    if (value == NULL || value->kind != EXPR_CONST || value->konst.value.null ||
+        value->konst.value.type != TYPE_UNKNOWN)
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                       "option \"%s\" requires a string", option);
+    *out = value->konst.value.s;
+    return ST_OK;
+}
+
+static enum status policy_of(const char *option, const struct expr *value, struct policy *out,
+                             struct err *err)
+{
+    struct bytes text = {0};
+    enum status st = text_of(option, value, &text, err);
+
+    return st == ST_OK ? policy_parse(text, out, err) : st;
+}
+
+/* Positions inside an option's value mean nothing in the client's statement. */
+static enum status blame_option(enum status st, const char *option, struct err *err)
+{
+    if (st == ST_REJECT && err != NULL) {
+        err->position = 0;
+        (void)err_context(err, "option \"%s\"; SET include_placement = off restores without it",
+                          option);
+    }
+    return st;
+}
+
+/* Runs `inner` as a part of the client's statement `outer`. */
+static enum status run_inside(struct session *s, const struct stmt *outer, struct stmt inner,
+                              struct err *err)
+{
+    char tag[TAG_MAX];
+
+    inner.pos = outer->pos;
+    inner.begin = outer->begin;
+    inner.len = outer->len;
+    return session_ddl(s, &inner, tag, sizeof tag, err);
+}
+
+static enum status set_policy(struct session *s, const struct stmt *outer, struct placed_name of,
+                              const struct policy *policy, struct err *err)
+{
+    struct placement_stmt placement = {.of = of, .policy = policy};
+
+    return run_inside(s, outer, (struct stmt){.kind = STMT_PLACEMENT, .placement = &placement},
+                      err);
+}
+
+static bool database_has(const struct catalog *c, const struct policy *policy)
+{
+    const char *text = place_own(c, &(struct place){.table = NULL});
+    struct policy own;
+
+    return text != NULL && policy_parse(bytes_str(text), &own, NULL) == ST_OK &&
+           policy_same(&own, policy);
+}
+
+static enum status set_table_policy(struct session *s, const struct placed_table *t,
+                                    struct err *err)
+{
+    const struct table_option *o = t->own != NULL ? t->own : t->inherited;
+    struct policy policy;
+    enum status st;
+
+    if (o == NULL)
+        return ST_OK;
+    st = policy_of(o->name.name, o->value, &policy, err);
+    if (st == ST_OK && (o == t->own || !database_has(s->catalog, &policy)))
+        st = set_policy(s, &t->stmt, (struct placed_name){PLACED_TABLE, t->name}, &policy, err);
+    return blame_option(st, o->name.name, err);
+}
+
+/* Returns the key that the statement adds, if it does nothing else. */
+static const struct table_constraint *added_key(const struct stmt *stmt)
+{
+    const struct alter_action *x = stmt->alter_table->actions;
+
+    if (stmt->alter_table->n_actions != 1 || x->kind != ALTER_ADD_CONSTRAINT ||
+        (x->constraint.kind != TABLE_PRIMARY_KEY && x->constraint.kind != TABLE_UNIQUE))
+        return NULL;
+    return &x->constraint;
+}
+
+/* Points a statement of placement_setup at the new table, whatever table it names. */
+static enum status retarget(const struct placed_table *t, const struct stmt *stmt, struct err *err)
+{
+    if (stmt->kind == STMT_CREATE_INDEX)
+        stmt->create_index->table = t->name;
+    else if (stmt->kind == STMT_ALTER_TABLE && added_key(stmt) != NULL)
+        stmt->alter_table->table = t->name;
+    else if (stmt->kind == STMT_PLACEMENT && stmt->placement->of.kind == PLACED_TABLE)
+        stmt->placement->of.name = t->name;
+    else if (stmt->kind == STMT_PLACEMENT && stmt->placement->of.kind == PLACED_INDEX)
+        stmt->placement->of.name.schema = t->name.schema;
+    else
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                       "option \"%s\" may only add keys and indexes and set their placement",
+                       OPTION_PLACEMENT_SETUP);
+    return ST_OK;
+}
+
+static enum status parse_setup(const struct placed_table *t, struct stmt_list *out, struct err *err)
+{
+    struct bytes text = {0};
+    enum status st = ST_OK;
+
+    if (t->setup == NULL)
+        return ST_OK;
+    TRY(text_of(OPTION_PLACEMENT_SETUP, t->setup->value, &text, err));
+    TRY(sql_parse(text, t->mem, out, err));
+    for (size_t i = 0; i < out->n; i++)
+        TRY(retarget(t, out->items[i], err));
+out:
+    return blame_option(st, OPTION_PLACEMENT_SETUP, err);
+}
+
+/* An index may only be placed under its new table. */
+static enum status check_placed_index(const struct session *s, const struct placed_table *t,
+                                      const struct placed_name *of, struct err *err)
+{
+    const struct object *o = names_find(s->catalog, s->env.path, &t->name);
+
+    if (of->kind != PLACED_INDEX || (o != NULL && table_index(o->table, of->name.name) != NULL))
+        return ST_OK;
+    return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
+                   "index \"%s\" for table \"%s\" does not exist", of->name.name, t->name.name);
+}
+
+static enum status create_placed(struct session *s, const void *arg, struct err *err)
+{
+    const struct placed_table *t = arg;
+    struct stmt_list setup = {NULL, 0};
+    enum status st;
+
+    TRY(parse_setup(t, &setup, err));
+    TRY(run_inside(s, &t->stmt, t->stmt, err));
+    for (size_t i = 0; i < setup.n; i++) {
+        if (setup.items[i]->kind != STMT_PLACEMENT)
+            TRY(blame_option(run_inside(s, &t->stmt, *setup.items[i], err), OPTION_PLACEMENT_SETUP,
+                             err));
+    }
+    TRY(set_table_policy(s, t, err));
+    for (size_t i = 0; i < setup.n; i++) {
+        if (setup.items[i]->kind != STMT_PLACEMENT)
+            continue;
+        TRY(check_placed_index(s, t, &setup.items[i]->placement->of, err));
+        TRY(blame_option(run_inside(s, &t->stmt, *setup.items[i], err), OPTION_PLACEMENT_SETUP,
+                         err));
+    }
+out:
+    return st;
+}
+
+static void take_options(struct placed_table *t, const struct table_options *all)
+{
+    struct table_options *rest = &t->create.options;
+
+    *rest = (struct table_options){arena_alloc(t->mem, all->n * sizeof *all->items), 0};
+    for (const struct table_option *o = all->items; o < all->items + all->n; o++) {
+        if (strcmp(o->name.name, OPTION_PLACEMENT) == 0)
+            t->own = o;
+        else if (strcmp(o->name.name, OPTION_INHERITED_PLACEMENT) == 0)
+            t->inherited = o;
+        else if (strcmp(o->name.name, OPTION_PLACEMENT_SETUP) == 0)
+            t->setup = o;
+        else
+            rest->items[rest->n++] = *o;
+    }
+}
+
+/* Sets t->name. Returns false if CREATE TABLE is going to fail or be skipped because of it. */
+static bool name_is_free(const struct session *s, struct placed_table *t)
+{
+    const struct qual_name *name = &t->create.table;
+    uint32_t schema = name->schema != NULL  ? catalog_schema(s->catalog, name->schema)
+                      : t->create.temporary ? CATALOG_TEMP
+                                            : names_creation_schema(s->catalog, s->env.path);
+
+    if (schema == 0)
+        return false;
+    t->name = (struct qual_name){
+        .schema = schema == CATALOG_TEMP
+                      ? CATALOG_TEMP_SCHEMA
+                      : arena_strdup(t->mem, catalog_schema_name(s->catalog, schema)),
+        .name = name->name};
+    return !t->create.if_not_exists || catalog_object(s->catalog, schema, name->name) == NULL;
+}
+
+static void report_ignored(struct session *s, const char *kind, const char *name)
+{
+    session_notice(s, SQLSTATE_OK, "NOTICE",
+                   "placement of %s \"%s\" is ignored because include_placement is off", kind,
+                   name);
+}
+
+static enum status create_table(struct session *s, const struct stmt *stmt, struct err *err)
+{
+    const struct table_options *options = &stmt->create_table->options;
+    struct arena mem;
+    struct placed_table t = {.stmt = *stmt, .create = *stmt->create_table, .mem = &mem};
+    bool placed;
+    enum status st = ST_OK;
+
+    arena_init(&mem, s->pool.budget);
+    t.stmt.create_table = &t.create;
+    take_options(&t, options);
+    placed = t.create.options.n < options->n;
+    if (placed && !dump_includes_placement(&s->env)) {
+        report_ignored(s, "table", t.create.table.name);
+        placed = false;
+    }
+    if (placed)
+        TRY(session_catalog(s, err));
+    st = placed && name_is_free(s, &t) ? session_atomic_ddl(s, create_placed, &t, err)
+                                       : run_inside(s, stmt, t.stmt, err);
+out:
+    arena_fini(&mem);
+    return st;
+}
+
+static enum status add_key(struct session *s, const struct stmt *stmt, struct err *err)
+{
+    const struct object *o;
+    enum status st = session_catalog(s, err);
+
+    if (st != ST_OK)
+        return st;
+    o = names_find(s->catalog, s->env.path, &stmt->alter_table->table);
+    if (o == NULL || o->table == NULL || table_index(o->table, added_key(stmt)->name) == NULL)
+        return run_inside(s, stmt, *stmt, err);
+    session_notice(s, SQLSTATE_DUPLICATE_TABLE, "NOTICE",
+                   "relation \"%s\" already exists, skipping", added_key(stmt)->name);
+    return ST_OK;
+}
+
+static enum status place_database(struct session *s, const struct stmt *stmt, struct err *err)
+{
+    const struct role_stmt *r = stmt->role;
+    struct policy policy;
+    enum status st;
+
+    if (!dump_includes_placement(&s->env)) {
+        report_ignored(s, "database", r->database);
+        return ST_OK;
+    }
+    st = policy_of(OPTION_PLACEMENT, r->setting->values.items[0], &policy, err);
+    if (st == ST_OK)
+        st = set_policy(s, stmt, (struct placed_name){PLACED_DATABASE, {.name = r->database}},
+                        &policy, err);
+    return blame_option(st, OPTION_PLACEMENT, err);
+}
+
+bool session_is_restore_ddl(const struct stmt *stmt)
+{
+    if (stmt->kind == STMT_CREATE_TABLE)
+        return stmt->create_table->options.n > 0;
+    if (stmt->kind == STMT_ALTER_TABLE) {
+        const struct table_constraint *key = added_key(stmt);
+
+        return key != NULL && key->name != NULL && key->options.created_with_table;
+    }
+    return stmt->kind == STMT_ROLE && stmt->role->setting != NULL &&
+           stmt->role->of == SETTING_OF_DATABASE && stmt->role->setting->set == SET_VALUE &&
+           stmt->role->setting->values.n == 1 &&
+           strcmp(stmt->role->setting->name, OPTION_PLACEMENT) == 0;
+}
+
+enum status session_restore_ddl(struct session *s, const struct stmt *stmt, char *tag, size_t size,
+                                struct err *err)
+{
+    (void)snprintf(tag, size, "%s", ddl_tag(stmt));
+    if (stmt->kind == STMT_CREATE_TABLE)
+        return create_table(s, stmt, err);
+    return stmt->kind == STMT_ALTER_TABLE ? add_key(s, stmt, err) : place_database(s, stmt, err);
+}
