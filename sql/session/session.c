@@ -10,6 +10,7 @@
 #include "sql/catalog/rights.h"
 #include "sql/catalog/wanted.h"
 #include "sql/session/advisory.h"
+#include "sql/session/expiry.h"
 #include "sql/session/session_int.h"
 
 #define DATABASE CATALOG_DATABASE_NAME
@@ -31,6 +32,7 @@ enum status sql_database_open(const struct sql_database_options *opts, struct sq
     db->sequences = sequence_blocks_new(opts->space);
     db->advisory = advisory_new(opts->space, 0);
     db->stats = stats_cache_new(opts->space);
+    db->slow_rows = slow_rows_new();
     db->activities = activities_new(opts->space, opts->peers);
     db->job_env = (struct ddl_env){.space = opts->space,
                                    .cache = db->cache,
@@ -67,6 +69,7 @@ void sql_database_close(struct sql_database *db)
     sequence_blocks_free(db->sequences);
     advisory_free(db->advisory);
     stats_cache_free(db->stats);
+    slow_rows_free(db->slow_rows);
     catalog_cache_free(db->cache);
     activities_free(db->activities);
     free(db);

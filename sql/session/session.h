@@ -78,6 +78,10 @@ enum status sql_database_open(const struct sql_database_options *opts, struct sq
 int64_t sql_database_round(struct sql_database *db, const bool *stop);
 /* Keeps the advisory locks of this node's sessions alive: likewise, by another thread. */
 int64_t sql_database_lock_round(struct sql_database *db);
+/* Deletes one expired row that takes too long for the row expiry job: likewise, by a third thread.
+ * sql_database_stop_expiry(), from any thread, cancels the current round and all later ones. */
+int64_t sql_database_expiry_round(struct sql_database *db);
+void sql_database_stop_expiry(struct sql_database *db);
 /* Which placement policies are in force, for whoever moves replicas; good until it is closed. See sql/catalog/wanted.h. */
 struct wanted_source sql_database_wanted(struct sql_database *db);
 void sql_database_close(struct sql_database *db);

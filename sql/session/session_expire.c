@@ -1,349 +1,472 @@
 /*
- * Rows that expire (WITH (ttl = ..., ttl_column = ...)): one job for all such tables. It reads each of them in the order of its primary
- * key, some thousand rows a slice, by snapshots that wait for nobody, and deletes what is due by statements of an ordinary session: so
- * indexes, constraints and children are looked after as ever. A row that others still refer to stays until they are gone.
+ * The row expiry job (see expiry.h). Each slice is one turn of the table that has been due longest.
+ * A pass over a table takes as many turns as it needs. Position, schedule and last error are kept
+ * per table, so a table that is large, locked or failing affects only its own schedule.
  */
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "base/clock.h"
-#include "sql/catalog/roles.h"
-#include "sql/parse/deparse.h"
-#include "sql/session/session_int.h"
-#include "sql/types/cast.h"
+#include "sql/catalog/dump_options.h"
+#include "sql/session/expiry.h"
 
 enum {
-    LOOK_ROWS = 10000, /* that one statement reads at most */
-    LOOK_LEAST = 100,
-    DELETE_ROWS = 256, /* that one statement deletes at most */
+    SCAN_ROWS_MAX = 10000, /* that one statement reads */
+    SCAN_ROWS_MIN = 100,
+    DELETE_ROWS_MAX = 256, /* that one statement deletes */
+    TURN_MS = 500,         /* no DELETE but a turn's first begins later than this */
+    SAVE_MS = 1000,
     PAUSE_MIN_S = 2,
     PAUSE_MAX_S = 600,
-    /* A table is looked at ten times in its ttl, and the job rests ten times as long as it works. */
-    PARTS = 10
+    SLEEP_MAX_S = 60, /* the job notices a new or shorter ttl within this time */
+    /* A table is scanned ten times per ttl, and rests ten times as long as the scan took. */
+    PAUSE_FACTOR = 10,
+    REPORTED_TABLES_MAX = 8,
+    STATE_FORMAT = 1
 };
 
-static const char expire_kind[] = "row expiry";
+/* Two statements and the save must fit into the job's lease. */
+static const struct expiry_timeouts turn_timeouts = {.statement = "1500ms", .lock = "100ms"};
 
-/* Where the job is: in job.at. */
-struct place {
-    uint32_t table;  /* 0: a pass begins */
-    tstamp began;    /* the pass */
-    const char *key; /* the last row that it has looked at, as ('1', 'x'); "": none yet */
+enum pass_flag {
+    PASS_OPEN = 1,     /* the pass has begun and not ended */
+    PASS_BACKWARD = 2, /* it scans in descending key order */
+    PASS_FAILED = 4,   /* it has had an error */
+    PASS_SLOW_ROW = 8  /* it has left a row to the background thread */
 };
 
-struct look {
+/* The state of one table. It is stored in job.at. */
+struct progress {
+    const struct table *table;
+    unsigned flags;  /* of the current or the last pass */
+    const char *key; /* the last row that the pass has dealt with; "": none */
+    size_t scan_rows, delete_rows;
+    tstamp last_turn; /* when it ended */
+    int64_t rest_ns;  /* the least time from then to the next turn */
+    int64_t scan_ns;  /* spent on scanning in this pass */
+    /* Rows that a foreign key kept, in this pass and in the one that it repeats (0: none). */
+    uint64_t n_referenced, n_referenced_before;
+    const char *sqlstate, *error; /* the last error; "" after a pass without one */
+};
+
+struct expiry {
     struct sql_database *db;
     struct job_slice *slice;
-    struct session *session;
-    const struct table *t;
-    const struct catalog *catalog; /* that has it */
-    const char *database;          /* the table's */
-    const struct index *key;
-    const char **due; /* keys */
-    size_t n_due, n_rows;
-    const char *last; /* key of the last row */
-    uint64_t n_deleted;
+    const struct catalog *catalog;
+    struct progress *tables; /* all that have a ttl, by id */
+    size_t n_tables;
+    int64_t shortest_ttl_us; /* above 0, if any is */
+    int64_t began_mono_ns;
 };
 
-static struct place place_of(const struct job_slice *s)
+static int64_t clamp(int64_t v, int64_t least, int64_t most)
 {
-    struct rd r = rd_of(s->job.at);
-    struct place p = {.key = ""};
-    struct bytes key;
+    return v < least ? least : v > most ? most : v;
+}
 
-    if (s->job.at.len == 0)
-        return p;
-    p.table = (uint32_t)rd_varint(&r);
-    p.began = (tstamp)rd_varint(&r);
-    key = rd_bytes(&r);
-    if (r.bad)
-        return (struct place){.key = ""};
-    p.key = arena_strndup(s->mem, (const char *)key.ptr, key.len);
+static tstamp now_of(const struct expiry *x)
+{
+    return x->slice->now + (mono_now() - x->began_mono_ns);
+}
+
+/* Stored state */
+
+static const char *read_text(struct rd *r, struct arena *mem)
+{
+    struct bytes text = rd_bytes(r);
+
+    return text.len == 0 ? "" : arena_strndup(mem, (const char *)text.ptr, text.len);
+}
+
+static struct progress read_progress(struct rd *r, struct arena *mem)
+{
+    struct progress p = {.flags = (unsigned)rd_varint(r)};
+
+    p.key = read_text(r, mem);
+    p.scan_rows = (size_t)clamp((int64_t)rd_varint(r), SCAN_ROWS_MIN, SCAN_ROWS_MAX);
+    p.delete_rows = (size_t)clamp((int64_t)rd_varint(r), 1, DELETE_ROWS_MAX);
+    p.last_turn = (tstamp)rd_varint(r);
+    p.rest_ns = (int64_t)rd_varint(r);
+    p.scan_ns = (int64_t)rd_varint(r);
+    p.n_referenced = rd_varint(r);
+    p.n_referenced_before = rd_varint(r);
+    p.sqlstate = read_text(r, mem);
+    p.error = read_text(r, mem);
     return p;
 }
 
-static void put_place(struct job_slice *s, const struct place *p)
+/*
+ * job.at begins with a table, a time and a key. That is all that the first release reads or writes,
+ * and zeroes make it begin a pass. Tables that the rest does not list begin a pass here.
+ */
+static void load(struct expiry *x)
+{
+    struct rd r = rd_of(x->slice->job.at);
+    size_t i = 0;
+
+    if (rd_left(&r) == 0)
+        return;
+    (void)rd_varint(&r);
+    (void)rd_varint(&r);
+    (void)rd_bytes(&r);
+    if (rd_varint(&r) != STATE_FORMAT)
+        return;
+    while (!r.bad && rd_left(&r) > 0) {
+        uint64_t id = rd_varint(&r);
+        struct progress p = read_progress(&r, x->slice->mem);
+
+        while (i < x->n_tables && x->tables[i].table->id < id)
+            i++;
+        if (!r.bad && i < x->n_tables && x->tables[i].table->id == id) {
+            p.table = x->tables[i].table;
+            x->tables[i] = p;
+        }
+    }
+}
+
+static void store(const struct expiry *x)
 {
     struct buf at = {0};
 
-    buf_put_varint(&at, p->table);
-    buf_put_varint(&at, (uint64_t)p->began);
-    buf_put_bytes(&at, bytes_str(p->key));
-    s->job.at = arena_copy(s->mem, buf_bytes(&at));
+    buf_put_varint(&at, 0);
+    buf_put_varint(&at, 0);
+    buf_put_bytes(&at, bytes_str(""));
+    buf_put_varint(&at, STATE_FORMAT);
+    for (const struct progress *p = x->tables; p < x->tables + x->n_tables; p++) {
+        buf_put_varint(&at, p->table->id);
+        buf_put_varint(&at, p->flags);
+        buf_put_bytes(&at, bytes_str(p->key));
+        buf_put_varint(&at, p->scan_rows);
+        buf_put_varint(&at, p->delete_rows);
+        buf_put_varint(&at, (uint64_t)p->last_turn);
+        buf_put_varint(&at, (uint64_t)p->rest_ns);
+        buf_put_varint(&at, (uint64_t)p->scan_ns);
+        buf_put_varint(&at, p->n_referenced);
+        buf_put_varint(&at, p->n_referenced_before);
+        buf_put_bytes(&at, bytes_str(p->sqlstate));
+        buf_put_bytes(&at, bytes_str(p->error));
+    }
+    x->slice->job.at = arena_copy(x->slice->mem, buf_bytes(&at));
     buf_fini(&at);
 }
 
-static void put(struct buf *out, const char *text)
+static bool has_ttl(const struct object *o)
 {
-    buf_put(out, text, strlen(text));
+    return o->table != NULL && o->table->ttl_column != 0;
 }
 
-/* "s"."t" */
-static void put_table_name(struct buf *out, const struct table *t)
+static void list_tables(struct expiry *x)
 {
-    deparse_ident(out, t->schema_name);
-    put(out, ".");
-    deparse_ident(out, t->name);
-}
+    const struct catalog *c = x->catalog;
+    size_t n = 0;
 
-static void put_key_columns(struct buf *out, const struct look *l)
-{
-    for (size_t i = 0; i < l->key->n_parts; i++) {
-        put(out, i > 0 ? ", " : "");
-        deparse_ident(out, l->t->columns[l->key->parts[i].column].name);
+    for (size_t i = 0; i < c->n_objects; i++)
+        n += has_ttl(&c->objects[i]);
+    x->tables = arena_alloc(x->slice->mem, (n + 1) * sizeof *x->tables);
+    for (size_t i = 0; i < c->n_objects; i++) {
+        const struct table *t = c->objects[i].table;
+
+        if (!has_ttl(&c->objects[i]))
+            continue;
+        x->tables[x->n_tables++] = (struct progress){.table = t,
+                                                     .key = "",
+                                                     .scan_rows = SCAN_ROWS_MAX,
+                                                     .delete_rows = DELETE_ROWS_MAX,
+                                                     .sqlstate = "",
+                                                     .error = ""};
+        if (t->ttl_us > 0 && (x->shortest_ttl_us == 0 || t->ttl_us < x->shortest_ttl_us))
+            x->shortest_ttl_us = t->ttl_us;
     }
 }
 
-/* created_at + interval '5000000 microseconds' <= now() */
-static void put_is_due(struct buf *out, const struct table *t)
-{
-    char span[64];
+/* One table's turn */
 
-    deparse_ident(out, t->columns[table_column_of_id(t, t->ttl_column)].name);
-    (void)snprintf(span, sizeof span, " + interval '%lld microseconds' <= now()",
-                   (long long)t->ttl_us); /* fits */
-    put(out, span);
+static bool is_state(const struct err *err, const char *sqlstate)
+{
+    return strcmp(err->sqlstate, sqlstate) == 0;
 }
 
-static bool take_row(void *arg, const struct datum *values, size_t n)
+/* Only a pass's first error is kept, and it is logged if it differs from that of the last pass. */
+static void note_failure(const struct expiry *x, struct progress *p, const struct err *why)
 {
-    struct look *l = arg;
-    struct arena *mem = l->slice->mem;
-    struct buf key = {0};
+    if ((p->flags & PASS_FAILED) != 0)
+        return;
+    if (!is_state(why, p->sqlstate))
+        expiry_log_failure(x->db, x->catalog, p->table, why);
+    p->flags |= PASS_FAILED;
+    p->sqlstate = arena_strdup(x->slice->mem, why->sqlstate);
+    p->error = arena_strdup(x->slice->mem, why->msg);
+}
 
-    put(&key, "(");
-    for (size_t i = 0; i + 1 < n; i++) {
-        struct bytes text = datum_output(&values[i], session_env(l->session), mem);
+/* Drops the rows that the background thread has from the scan's result. */
+static void skip_slow_rows(const struct expiry *x, struct progress *p, struct expiry_scan *scan)
+{
+    size_t n = 0;
 
-        put(&key, i > 0 ? ", " : "");
-        deparse_literal(&key, &(struct datum){.type = TYPE_UNKNOWN, .s = text});
+    for (size_t i = 0; i < scan->n_due; i++) {
+        struct err why;
+
+        switch (slow_rows_state(x->db->slow_rows, p->table->id, scan->due[i], &why)) {
+        case SLOW_ROW_UNKNOWN:
+            scan->due[n++] = scan->due[i];
+            break;
+        case SLOW_ROW_PENDING:
+            p->flags |= PASS_SLOW_ROW;
+            break;
+        case SLOW_ROW_FAILED:
+            note_failure(x, p, &why);
+            break;
+        }
     }
-    put(&key, ")");
-    l->last = arena_strndup(mem, (const char *)key.ptr, key.len);
-    buf_fini(&key);
-    l->n_rows++;
-    if (datum_is_true(&values[n - 1]))
-        l->due[l->n_due++] = l->last;
-    return true;
+    scan->n_due = n;
 }
 
-static void take_tag(void *arg, const char *tag)
+/* The DELETE of a single row has failed. The next pass tries it again. */
+static void leave_row(const struct expiry *x, struct progress *p, const char *key,
+                      const struct err *why)
 {
-    struct look *l = arg;
-
-    if (strncmp(tag, "DELETE ", 7) == 0)
-        l->n_deleted += strtoull(tag + 7, NULL, 10);
-}
-
-static void ignore_columns(void *arg, const struct column_desc *cols, size_t n)
-{
-    (void)arg;
-    (void)cols;
-    (void)n;
-}
-
-static void ignore_notice(void *arg, const struct err *note, const char *severity)
-{
-    (void)arg;
-    (void)note;
-    (void)severity;
-}
-
-static enum status run(struct look *l, struct buf *text, struct err *err)
-{
-    const struct sql_sink sink = {.arg = l,
-                                  .columns = ignore_columns,
-                                  .row = take_row,
-                                  .complete = take_tag,
-                                  .notice = ignore_notice};
-    enum status st;
-
-    buf_put_u8(text, '\0');
-    st = session_run(l->session, (const char *)text->ptr, &sink, err);
-    buf_fini(text);
-    return st;
-}
-
-/* The next rows behind a key, and which of them are due. */
-static enum status find_due(struct look *l, const char *behind, struct err *err)
-{
-    struct buf text = {0};
-    char limit[32];
-
-    l->due = arena_alloc(l->slice->mem, LOOK_ROWS * sizeof *l->due);
-    put(&text, "SELECT ");
-    put_key_columns(&text, l);
-    put(&text, ", ");
-    put_is_due(&text, l->t);
-    put(&text, " FROM ");
-    put_table_name(&text, l->t);
-    if (*behind != '\0') {
-        put(&text, " WHERE (");
-        put_key_columns(&text, l);
-        put(&text, ") > ");
-        put(&text, behind);
+    if (is_state(why, SQLSTATE_QUERY_CANCELED) &&
+        slow_rows_add(x->db->slow_rows, p->table->id, key)) {
+        p->flags |= PASS_SLOW_ROW;
+        return;
     }
-    put(&text, " ORDER BY ");
-    put_key_columns(&text, l);
-    (void)snprintf(limit, sizeof limit, " LIMIT %zu", l->db->expiry_rows);
-    put(&text, limit);
-    return run(l, &text, err);
+    p->n_referenced += is_state(why, SQLSTATE_FOREIGN_KEY_VIOLATION);
+    note_failure(x, p, why);
 }
 
-static enum status delete_keys(struct look *l, const char *const *keys, size_t n, struct err *err)
+/*
+ * Deletes in batches, which shrink until a row that fails is alone. Advances p->key. Returns
+ * ST_NOTFOUND if the turn is over before all rows are dealt with.
+ */
+static enum status delete_due(const struct expiry *x, struct progress *p, struct expiry_session *e,
+                              const struct expiry_scan *scan, struct err *err)
 {
-    struct buf text = {0};
+    int64_t until = mono_now() + TURN_MS * (int64_t)NS_PER_MS;
 
-    put(&text, "DELETE FROM ");
-    put_table_name(&text, l->t);
-    put(&text, " WHERE (");
-    put_key_columns(&text, l);
-    put(&text, ") IN (");
-    for (size_t i = 0; i < n; i++) {
-        put(&text, i > 0 ? ", " : "");
-        put(&text, keys[i]);
-    }
-    put(&text, ") AND ");
-    put_is_due(&text, l->t); /* it may have been given more time meanwhile */
-    return run(l, &text, err);
-}
+    for (size_t done = 0; done < scan->n_due;) {
+        size_t n = (size_t)clamp((int64_t)(scan->n_due - done), 1, (int64_t)p->delete_rows);
+        enum status st;
 
-/* In ever smaller lots where one fails: of a single row that is its own affair, and the next pass tries again. */
-static enum status delete_due(struct look *l, size_t *out_n, struct err *err)
-{
-    size_t lot = DELETE_ROWS;
-    enum status st = ST_OK;
-
-    *out_n = 0;
-    while (*out_n < l->n_due && mono_now() < l->slice->deadline_mono_ns &&
-           !__atomic_load_n(l->slice->stop, __ATOMIC_RELAXED)) {
-        size_t n = l->n_due - *out_n < lot ? l->n_due - *out_n : lot;
-
-        st = delete_keys(l, l->due + *out_n, n, err);
+        if (mono_now() >= until || __atomic_load_n(x->slice->stop, __ATOMIC_RELAXED))
+            return ST_NOTFOUND;
+        st = expiry_delete(e, scan->due + done, n, &x->slice->job.n_done, err);
         if (st != ST_OK && st != ST_REJECT)
             return st;
-        if (st == ST_REJECT && n > 1)
-            lot = n / 2;
+        if (st == ST_REJECT && n > 1) { /* halving would cost a timeout at every step */
+            p->delete_rows = is_state(err, SQLSTATE_QUERY_CANCELED) ? 1 : n / 2;
+            continue;
+        }
+        if (st == ST_REJECT)
+            leave_row(x, p, scan->due[done], err);
         else
-            *out_n += n;
+            p->delete_rows = (size_t)clamp(2 * (int64_t)p->delete_rows, 1, DELETE_ROWS_MAX);
+        done += n;
+        p->key = scan->due[done - 1];
     }
     return ST_OK;
 }
 
-/* A slow node reads fewer rows in its time. */
-static void set_pace(struct sql_database *db, bool too_slow)
+static bool refers_to_itself(const struct table *t)
 {
-    size_t n = too_slow ? db->expiry_rows / 4 : 2 * db->expiry_rows;
-
-    db->expiry_rows = n < LOOK_LEAST ? LOOK_LEAST : n > LOOK_ROWS ? LOOK_ROWS : n;
+    for (size_t i = 0; i < t->n_references; i++) {
+        if (t->references[i].child == t->id)
+            return true;
+    }
+    return false;
 }
 
-/* Some thousand rows of one table. */
-static enum status look_at(struct look *l, struct place *p, struct err *err)
+/*
+ * Expired rows may be kept only by other expired rows of the same table. The pass is then repeated
+ * at once in the opposite direction, for as long as fewer rows are kept each time.
+ */
+static void end_pass(struct progress *p)
 {
-    const struct session_options opts = {.application_name = expire_kind, .database = l->database};
-    struct func_user owner;
-    size_t n_done, n_wanted;
-    enum status st = ST_OK;
+    bool repeats = p->n_referenced > 0 && refers_to_itself(p->table) &&
+                   (p->n_referenced_before == 0 || p->n_referenced < p->n_referenced_before);
 
-    l->key = &l->t->indexes[0];
-    TRY(session_open(l->db, &opts, &l->session, err));
-    TRY(session_set(l->session, "statement_timeout", "4s", err));
-    /* The statements are the first superuser's, and whatever they call upon runs as the owner. */
-    owner = roles_owner_of(l->catalog, l->t, &l->session->who.shown);
-    owner.session = owner.current;
-    l->session->env.user = &owner;
-    if (l->db->expiry_rows == 0)
-        l->db->expiry_rows = LOOK_ROWS;
-    n_wanted = l->db->expiry_rows;
-    st = find_due(l, p->key, err);
-    set_pace(l->db, st != ST_OK);
-    if (st != ST_OK) { /* the table has changed meanwhile, or time was short: the job goes on */
-        st = ST_RETRY;
-        goto out;
-    }
-    TRY(delete_due(l, &n_done, err));
-    if (n_done < l->n_due) {
-        p->key = n_done == 0 ? p->key : l->due[n_done - 1];
-    } else if (l->n_rows == n_wanted) {
-        p->key = l->last;
-    } else {
-        p->key = "";
-        p->table++; /* the next one */
-    }
+    if ((p->flags & PASS_FAILED) == 0)
+        p->sqlstate = p->error = "";
+    p->rest_ns = repeats ? 0 : PAUSE_FACTOR * p->scan_ns;
+    p->flags = repeats ? PASS_OPEN | (~p->flags & PASS_BACKWARD) : p->flags & PASS_SLOW_ROW;
+    p->n_referenced_before = repeats ? p->n_referenced : 0;
+    p->n_referenced = 0;
+    p->scan_ns = 0;
+    p->key = "";
+}
+
+/* Scans the next rows and deletes those that are due. */
+static enum status expire_window(const struct expiry *x, struct progress *p,
+                                 struct expiry_session *e, struct err *err)
+{
+    const struct expiry_window window = {p->key, (p->flags & PASS_BACKWARD) != 0, p->scan_rows};
+    int64_t began = mono_now(), scan_ns;
+    struct expiry_scan scan;
+    enum status st = expiry_scan(e, &window, x->slice->mem, &scan, err);
+
+    scan_ns = mono_now() - began;
+    p->scan_rows = (size_t)clamp((int64_t)(st == ST_OK ? 2 * p->scan_rows : p->scan_rows / 4),
+                                 SCAN_ROWS_MIN, SCAN_ROWS_MAX);
+    if (st == ST_REJECT && is_state(err, SQLSTATE_QUERY_CANCELED))
+        return window.n_rows > SCAN_ROWS_MIN ? ST_OK : ST_RETRY;
+    TRY(st);
+    skip_slow_rows(x, p, &scan);
+    TRY(delete_due(x, p, e, &scan, err));
+    p->scan_ns += scan_ns;
+    p->key = scan.last;
+    if (scan.n_rows < window.n_rows)
+        end_pass(p);
 out:
-    session_close(l->session);
-    return st;
+    return st == ST_NOTFOUND ? ST_OK : st;
 }
 
-/* The first one from an id on; *io_ttl_us: the shortest ttl of all, but of those that expire when a column says it. */
-static const struct table *next_table(const struct catalog *c, uint32_t from, int64_t *io_ttl_us)
+static void take_turn(const struct expiry *x, struct progress *p)
 {
-    const struct table *found = NULL;
+    struct expiry_session e = {.catalog = x->catalog, .table = p->table};
+    struct err why;
+    enum status st;
 
-    for (size_t i = 0; i < c->n_objects; i++) {
-        const struct table *t = c->objects[i].table;
+    if ((p->flags & PASS_OPEN) == 0)
+        p->flags = PASS_OPEN;
+    p->rest_ns = 0;
+    st = expiry_open(&e, x->db, turn_timeouts, &why);
+    if (st == ST_OK)
+        st = expire_window(x, p, &e, &why);
+    expiry_close(&e);
+    p->last_turn = now_of(x);
+    if (st == ST_OK)
+        return;
+    note_failure(x, p, &why);
+    if (st == ST_REJECT) /* the same statement would fail again: the key may have changed */
+        end_pass(p);
+    p->rest_ns = clamp(PAUSE_FACTOR * (p->last_turn - x->slice->now),
+                       PAUSE_MIN_S * (int64_t)NS_PER_S, PAUSE_MAX_S * (int64_t)NS_PER_S);
+}
 
-        if (t == NULL || t->ttl_column == 0)
-            continue;
-        if (found == NULL && t->id >= from)
-            found = t;
-        if (t->ttl_us > 0 && (*io_ttl_us == 0 || t->ttl_us < *io_ttl_us))
-            *io_ttl_us = t->ttl_us;
+/* Scheduling */
+
+/* Returns why no row of the table can expire yet, or NULL. */
+static const char *obstacle(const struct expiry *x, const struct table *t)
+{
+    size_t awaited = table_awaited_references(x->catalog, t);
+
+    if (expiry_key(t) == NULL)
+        return "has no primary key";
+    if (awaited <= t->n_references)
+        return NULL;
+    return arena_printf(x->slice->mem, "has %zu of the %zu foreign keys of %s", t->n_references,
+                        awaited, OPTION_TTL_AWAITS_REFERENCES);
+}
+
+/* A table whose ttl is 0 is scanned as often as the one with the shortest other ttl. */
+static int64_t pause_of(const struct expiry *x, const struct table *t)
+{
+    int64_t ttl_us = t->ttl_us > 0 ? t->ttl_us : x->shortest_ttl_us;
+
+    return clamp(ttl_us > 0 ? ttl_us * (NS_PER_US / PAUSE_FACTOR) : INT64_MAX,
+                 PAUSE_MIN_S * (int64_t)NS_PER_S, PAUSE_MAX_S * (int64_t)NS_PER_S);
+}
+
+static tstamp due_at(const struct expiry *x, const struct progress *p)
+{
+    int64_t pause = (p->flags & PASS_OPEN) != 0 ? 0 : pause_of(x, p->table);
+
+    if (obstacle(x, p->table) != NULL)
+        return now_of(x) + pause_of(x, p->table);
+    return p->last_turn + (p->rest_ns > pause ? p->rest_ns : pause);
+}
+
+static struct progress *next_table(const struct expiry *x, tstamp *out_due)
+{
+    struct progress *next = NULL;
+
+    *out_due = INT64_MAX;
+    for (struct progress *p = x->tables; p < x->tables + x->n_tables; p++) {
+        tstamp due = due_at(x, p);
+
+        if (due < *out_due) {
+            next = p;
+            *out_due = due;
+        }
     }
-    return found;
+    return next;
 }
 
-static const char *database_of(const struct catalog *c, const struct table *t)
+static const char *status_of(const struct expiry *x, const struct progress *p)
 {
-    uint32_t id = catalog_home(c, catalog_object_by_id(c, t->id));
+    const char *status = obstacle(x, p->table);
 
-    return id == CATALOG_THE_DATABASE ? CATALOG_DATABASE_NAME : catalog_object_by_id(c, id)->name;
+    if (status != NULL)
+        return status;
+    if (p->sqlstate[0] != '\0')
+        return arena_printf(x->slice->mem, "keeps expired rows (SQLSTATE %s)", p->sqlstate);
+    return (p->flags & PASS_SLOW_ROW) != 0 ? "has a row that is being deleted in the background"
+                                           : NULL;
 }
 
-/* All tables have been looked at. */
-static void end_pass(struct job_slice *s, struct place *p, int64_t ttl_us)
+/* For SHOW JOBS: waits_for names the tables that are behind, and error is that of the first one. */
+static void report(const struct expiry *x)
 {
-    int64_t pause = ttl_us * 1000 / PARTS, work = (s->now - p->began) * PARTS;
+    struct job *job = &x->slice->job;
+    struct arena *mem = x->slice->mem;
+    size_t n = 0;
 
-    if (pause == 0 || pause > PAUSE_MAX_S * (int64_t)NS_PER_S)
-        pause = PAUSE_MAX_S * (int64_t)NS_PER_S;
-    if (pause < PAUSE_MIN_S * (int64_t)NS_PER_S)
-        pause = PAUSE_MIN_S * (int64_t)NS_PER_S;
-    s->job.not_before = s->now + (work > pause ? work : pause);
-    s->job.waits_for = "rows that expire";
-    *p = (struct place){.key = ""};
+    for (const struct progress *p = x->tables; p < x->tables + x->n_tables; p++) {
+        const char *status = status_of(x, p), *name;
+
+        if (status == NULL)
+            continue;
+        name = expiry_table_name(x->catalog, p->table, mem);
+        if (job->error.msg[0] == '\0' && p->sqlstate[0] != '\0')
+            (void)err_set(&job->error, ST_REJECT, p->sqlstate, "table %s: %s", name, p->error);
+        if (++n <= REPORTED_TABLES_MAX)
+            job->waits_for = arena_printf(mem, "%s%stable %s %s", job->waits_for,
+                                          job->waits_for[0] != '\0' ? "; " : "", name, status);
+    }
+    if (n > REPORTED_TABLES_MAX)
+        job->waits_for =
+            arena_printf(mem, "%s; %zu more tables", job->waits_for, n - REPORTED_TABLES_MAX);
+}
+
+static void run_slice(struct expiry *x)
+{
+    struct job *job = &x->slice->job;
+    struct progress *p;
+    tstamp due, now;
+
+    list_tables(x);
+    load(x);
+    p = next_table(x, &due);
+    if (due <= now_of(x)) {
+        take_turn(x, p);
+        (void)next_table(x, &due);
+    }
+    now = now_of(x);
+    if (x->n_tables == 0) {
+        job->state = JOB_DONE;
+    } else if (due > now) {
+        job->not_before = clamp(due, now, now + SLEEP_MAX_S * (int64_t)NS_PER_S);
+        job->waits_for = "rows that expire";
+    }
+    job->n_done += slow_rows_take_deleted(x->db->slow_rows);
+    err_clear(&job->error);
+    report(x);
+    store(x);
 }
 
 static enum status step_expire(void *arg, struct job_slice *s, struct err *err)
 {
-    struct sql_database *db = arg;
     struct txn_patience how = {s->deadline_mono_ns, s->stop};
-    struct look l = {.db = db, .slice = s};
-    struct place p = place_of(s);
+    struct expiry x = {.db = arg, .slice = s, .began_mono_ns = mono_now()};
     struct txn_schema_lease lease;
     struct catalog *catalog = NULL;
     struct txn *t = NULL;
-    int64_t ttl_us = 0;
     enum status st = ST_OK;
 
-    TRY(catalog_cache_current(db->cache, &how, &lease, &catalog, err));
-    if (p.table == 0)
-        p = (struct place){.table = 1, .began = s->now, .key = ""};
-    l.t = next_table(catalog, p.table, &ttl_us);
-    if (l.t != NULL) {
-        p.key = l.t->id == p.table ? p.key : "";
-        p.table = l.t->id;
-        l.catalog = catalog;
-        l.database = database_of(catalog, l.t);
-        TRY(look_at(&l, &p, err));
-        s->job.n_done += l.n_deleted;
-    } else if (next_table(catalog, 0, &ttl_us) != NULL) {
-        end_pass(s, &p, ttl_us);
-    } else {
-        s->job.state = JOB_DONE;
-    }
-    put_place(s, &p);
+    TRY(catalog_cache_current(x.db->cache, &how, &lease, &catalog, err));
+    x.catalog = catalog;
+    run_slice(&x);
+    /* A turn that has used up the slice's time must still be saved, or it would be repeated. */
+    s->deadline_mono_ns =
+        clamp(s->deadline_mono_ns, mono_now() + SAVE_MS * (int64_t)NS_PER_MS, INT64_MAX);
     TRY(job_begin(s, &t, err));
     TRY(job_save(s, t, err));
     TRY(txn_commit_wait(t, NULL, err));
@@ -357,18 +480,19 @@ static enum status wanted(void *arg, struct txn *t, bool *out, struct err *err)
 {
     const struct sql_database *db = arg;
     struct catalog *c = catalog_cache_last(db->cache);
-    int64_t ttl_us = 0;
 
     (void)t;
     (void)err;
-    *out = c != NULL && next_table(c, 0, &ttl_us) != NULL;
+    *out = false;
+    for (size_t i = 0; c != NULL && !*out && i < c->n_objects; i++)
+        *out = has_ttl(&c->objects[i]);
     catalog_unref(c);
     return ST_OK;
 }
 
 void session_register_expiry(struct sql_database *db)
 {
-    struct job_kind kind = {.name = expire_kind,
+    struct job_kind kind = {.name = EXPIRY_JOB_KIND,
                             .arg = db,
                             .step = step_expire,
                             .wanted = wanted,

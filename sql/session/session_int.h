@@ -34,7 +34,7 @@ struct sql_database {
     struct activities *activities;
     struct ddl_env job_env; /* of jobs, which belong to no session */
     struct metric *statements, *errors, *retries, *plans;
-    size_t expiry_rows; /* the job's: that it looks at in one statement; 0: it has not begun */
+    struct slow_rows *slow_rows; /* expired rows that take long to delete; owned */
 };
 
 /* A statement with its plan. The text and the tree live as long as it does; the plan is made anew when the
@@ -267,9 +267,6 @@ static inline void session_see_database(struct session *s, struct catalog **io)
     *io = catalog_watched(catalog_of_database(all, s->database), &s->watch);
     catalog_unref(all);
 }
-
-/* session_expire.c: the job that deletes rows of tables with a ttl. */
-void session_register_expiry(struct sql_database *db);
 
 /* session_role.c */
 /* Whose rights the session uses, after a setting or the catalog has changed. */

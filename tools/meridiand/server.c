@@ -65,7 +65,7 @@ struct server {
     struct drill_node *drill_node;
     struct drills *drills;
     struct rounds split_rounds, leader_rounds, driver_rounds, stats_rounds, lock_rounds,
-        health_rounds, drill_rounds, history_rounds;
+        health_rounds, drill_rounds, history_rounds, expiry_rounds;
     bool ending; /* atomic */
     struct peers *peers;
     struct node_info *nodes;
@@ -342,6 +342,11 @@ static int64_t history_round(void *arg)
     return HISTORY_ROUND_S * (int64_t)NS_PER_S;
 }
 
+static int64_t expiry_round(void *arg)
+{
+    return sql_database_expiry_round(arg);
+}
+
 static int64_t lock_round(void *arg)
 {
     return sql_database_lock_round(arg);
@@ -359,6 +364,7 @@ static enum status start_keepers(struct server *sv, struct err *err)
     TRY(rounds_start(&sv->drill_rounds, "mrd-drill", drill_round, sv->drill_node, err));
     TRY(rounds_start(&sv->stats_rounds, "mrd-stats", stats_round, sv, err));
     TRY(rounds_start(&sv->history_rounds, "mrd-history", history_round, sv, err));
+    TRY(rounds_start(&sv->expiry_rounds, "mrd-expiry", expiry_round, sv->db, err));
     st = rounds_start(&sv->lock_rounds, "mrd-locks", lock_round, sv->db, err);
 out:
     return st;
@@ -373,6 +379,9 @@ static void stop_keepers(struct server *sv)
     if (sv->driver != NULL)
         driver_stop(sv->driver);
     __atomic_store_n(&sv->ending, true, __ATOMIC_RELAXED);
+    if (sv->db != NULL)
+        sql_database_stop_expiry(sv->db);
+    rounds_stop(&sv->expiry_rounds);
     rounds_stop(&sv->split_rounds);
     rounds_stop(&sv->leader_rounds);
     rounds_stop(&sv->driver_rounds);
