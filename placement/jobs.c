@@ -317,12 +317,16 @@ out:
     return st;
 }
 
+/* The message of a data exception (class 22) may quote a row's value, which must not be logged. */
 static void log_end(struct jobs *j, const struct job *job)
 {
+    bool quotes_data = strncmp(job->error.sqlstate, "22", 2) == 0;
+
     log_event(j->o.log, job->state == JOB_FAILED ? LOG_WARN : LOG_INFO, "job.ended",
               "job=%llu kind=\"%s\" what=\"%s\" state=%s done=%llu error=\"%s\"",
               (unsigned long long)job->id, job->kind, job->what, job_state_name(job->state),
-              (unsigned long long)job->n_done, job->error.msg);
+              (unsigned long long)job->n_done,
+              quotes_data ? sqlstate_name(job->error.sqlstate) : job->error.msg);
 }
 
 /* The slice is in the key space. */
