@@ -76,6 +76,9 @@ struct store_options {
     struct faults *faults;
     void (*on_fatal)(void *arg, const struct err *err);
     void *on_fatal_arg;
+    /* Runs once, on the worker, when the store has durably learned that its node has left the
+     * cluster. It must make the node stop. If it is NULL, the store fails through on_fatal. */
+    void (*on_decommissioned)(void);
 };
 
 /* Opens or makes the store and recovers it. Nothing runs yet. */

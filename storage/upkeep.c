@@ -19,6 +19,7 @@ enum {
     WALK_VERSIONS = 8192,              /* looked at in a round to know how large tablets are */
     MOVED_AT_ONCE = 32,   /* parts of large transactions, while the worker waits for them */
     ROOM_CHECKPOINTS = 2, /* behind so many what was removed is free */
+    ELECTION_S = 5,       /* an election that can succeed takes less */
     PHASES = 5,           /* of the time between two checkpoints */
     KEEP_BYTES = 64 * 1024 * 1024, /* of the log's end are enough, however few slots that is */
     LAG_MARKS = 32                 /* how finely bytes of log are known by slot */
@@ -610,14 +611,27 @@ static bool move(struct upkeep *u, struct group *g)
 
 /* How large tablets are. */
 
-/* Only who leads is asked. True: there is more to do. */
+/* Leaders report the sizes of tablets. Without a leader each replica reports its own. */
+static bool reports_size(const struct upkeep *u, struct group *g)
+{
+    struct group_report r;
+
+    if (atomic_load(&g->term) != 0)
+        return true;
+    if (group_leader(g) != 0 || atomic_load(&g->over))
+        return false;
+    group_describe(g, &r);
+    return r.is_listed && store_mono(u->store) - r.led_mono > ELECTION_S * (int64_t)NS_PER_S;
+}
+
+/* True: there is more to do. */
 static bool walk_one(struct upkeep *u, struct group *g, size_t *io_versions)
 {
     bool more = false;
     enum status st;
     struct err err;
 
-    if (atomic_load(&g->term) == 0)
+    if (!reports_size(u, g))
         return false;
     st = tablet_walk(g->tablet, io_versions, &more, &err);
     if (st != ST_OK)

@@ -154,6 +154,8 @@ enum status txn_digest(struct txn_space *s, node_id node, struct bytes start, st
         }
         op_fini(&op);
     }
+    if (FAULT(s->o.faults, "digest.differs")) /* as if the replica had diverged */
+        sum.lo ^= 1;
     if (st == ST_OK)
         *out = sum;
     arena_fini(&mem);

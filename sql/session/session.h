@@ -60,9 +60,9 @@ struct sql_database_options {
     /* Topics that have other columns than name and value: their names, NULL behind the last; NULL: not such
      * a topic. Rows have a value for each, NULL for null. */
     const char *const *(*cluster_columns)(void *arg, const char *topic);
-    void (*cluster_table)(void *arg, const char *topic,
-                          void (*row)(void *row_arg, const char *const *values, size_t n),
-                          void *row_arg);
+    enum status (*cluster_table)(void *arg, const char *topic,
+                                 void (*row)(void *row_arg, const char *const *values, size_t n),
+                                 void *row_arg, struct err *err);
     /* ALTER CLUSTER: returns when it is done. */
     enum status (*cluster_change)(void *arg, const struct alter_cluster_stmt *what,
                                   const struct cluster_patience *how, struct err *err);

@@ -81,10 +81,9 @@ static enum status show_cluster(struct session *s, const char *topic, struct sho
 {
     const struct sql_database_options *o = &s->db->opts;
 
-    if (cluster_columns(s, topic) != NULL) {
-        o->cluster_table(o->cluster_info_arg, topic, show_cluster_row, w);
-    } else if (o->cluster_info != NULL &&
-               !o->cluster_info(o->cluster_info_arg, topic, show_fact, w)) {
+    if (cluster_columns(s, topic) != NULL)
+        return o->cluster_table(o->cluster_info_arg, topic, show_cluster_row, w, err);
+    if (o->cluster_info != NULL && !o->cluster_info(o->cluster_info_arg, topic, show_fact, w)) {
         (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
                       "SHOW CLUSTER knows no topic \"%s\"", topic);
         return err_hint(err, "SHOW CLUSTER lists them");

@@ -337,17 +337,32 @@ static int64_t due_at(const struct nodes *n, const struct neighbours *near, cons
     return r->owes || r->told != n->version ? 0 : r->told_mono + r->pause_ns;
 }
 
+static void stop_decommissioned(struct nodes *n)
+{
+    struct store *s = n->store;
+    struct err err;
+
+    if (s->o.on_decommissioned == NULL) {
+        (void)own_end(n, ST_FATAL, &err); /* said by store_fatal */
+        store_fatal(s, &err);
+        return;
+    }
+    n->over_mono = 0;
+    log_event(
+        s->o.log, LOG_INFO, "node.decommissioned",
+        "node=%u message=\"the node has left the cluster and stops; its id cannot be reused\"",
+        s->o.node);
+    s->o.on_decommissioned();
+}
+
 node_id nodes_next_due(struct nodes *n)
 {
     int64_t mono = store_mono(n->store), wake = INT64_MAX;
     struct neighbours near;
-    struct err err;
 
     if (n->over_mono != 0 && mono >= n->over_mono) {
-        if (atomic_load(&n->durable) == 0)
-            return 0;                     /* it wakes us */
-        (void)own_end(n, ST_FATAL, &err); /* said by store_fatal */
-        store_fatal(n->store, &err);
+        if (atomic_load(&n->durable) != 0) /* otherwise the sync wakes us */
+            stop_decommissioned(n);
         return 0;
     }
     if (atomic_load_explicit(&n->removing, memory_order_relaxed) != 0)

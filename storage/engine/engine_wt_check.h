@@ -29,7 +29,7 @@ struct store_check {
 enum status engine_wt_check(const struct store_check *c, struct err *err) MRD_CHECKED;
 
 /* Sets `out` to the lines that give a turtle file with this content a checksum when appended.
- * They form one more key and value, which WiredTiger ignores, and omits when it rewrites the file. */
+ * They are one more key and value, which WiredTiger ignores and drops when it rewrites the file. */
 void turtle_trailer(struct bytes content, struct buf *out);
 
 /* Replaces the content of `out` with that of the file. Returns 0 or an errno. */

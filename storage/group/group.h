@@ -158,7 +158,11 @@ struct group_report {
     bool plain;         /* all members vote and have data, and nobody changes them */
     node_id members[PAXOS_MEMBERS_MAX];
     size_t n_members;
+    uint32_t voters, old_voters; /* bit i: members[i] votes; old_voters only while joint */
+    bool is_listed;              /* this node is among the members */
+    int64_t led_mono;            /* while there is no leader: when the last one was lost */
 };
+_Static_assert(PAXOS_MEMBERS_MAX <= 32, "the voters of a report are the bits of a word");
 void group_describe(struct group *g, struct group_report *out);
 
 #endif

@@ -485,15 +485,23 @@ static void report(struct group *g)
     const struct group_view *v = &g->view;
     slot_no at;
     const struct paxos_config *c = paxos_config_at(g->paxos, v->last, &at);
+    bool is_listed = c != NULL && paxos_config_find(c, g->store->o.node) != NULL;
 
-    if (v->leader != 0)
+    /* A quiescent group is not visited, so the time is also taken when its leader is lost. */
+    if (v->leader != 0 || g->report.leader != 0)
         g->led_mono = store_mono(g->store);
-    atomic_store(&g->left, (c != NULL && paxos_config_find(c, g->store->o.node) == NULL) ||
+    atomic_store(&g->left, (c != NULL && !is_listed) ||
                                store_mono(g->store) - g->led_mono > DESERTED_S * (int64_t)NS_PER_S);
     pthread_mutex_lock(&g->mu);
     g->report.n_members = c != NULL ? c->n : 0;
     g->report.plain = c != NULL && !c->joint && at <= v->chosen;
+    g->report.is_listed = is_listed;
+    g->report.led_mono = g->led_mono;
+    g->report.voters = g->report.old_voters = 0;
     for (size_t i = 0; i < g->report.n_members; i++) {
+        g->report.voters |= (uint32_t)(c->members[i].part == PAXOS_PART_VOTER) << i;
+        g->report.old_voters |= (uint32_t)(c->joint && c->members[i].old_part == PAXOS_PART_VOTER)
+                                << i;
         g->report.members[i] = c->members[i].node;
         g->report.plain &= c->members[i].part == PAXOS_PART_VOTER && !c->members[i].witness;
     }

@@ -147,6 +147,7 @@ proc campaign::check_replicas {} {
     cluster::wait "digests of all replicas" 60000 {
         expr {![catch {cluster::sql [lindex [cluster::nodes] 0] "SHOW CLUSTER DIGEST"} digests]}
     }
+    cluster::check_digests $digests
     puts "digests: $digests; tablets: [lindex [cluster::sql [cluster::wait_writable] "SELECT count(*) FROM meridian.tablets"] 0 0]"
     expect "a digest of every replica" {[llength $digests] == [llength [cluster::nodes]]}
     expect "replicas hold the same bytes" {[llength [lsort -unique [lmap row $digests {lindex $row 1}]]] == 1}

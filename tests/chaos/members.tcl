@@ -63,7 +63,7 @@ proc move {members fresh} {
     foreach i $members {
         change "node $i leaves" [lindex $fresh 0] "REMOVE NODE $i"
         cluster::wait "node $i to stop" 10000 {expr {![cluster::alive $i]}}
-        campaign::expect "who has left ends with 70" {[cluster::reap $i] == 70}
+        campaign::expect "a node that has left ends with 0" {[cluster::reap $i] == 0}
     }
     return $fresh
 }
@@ -92,7 +92,7 @@ campaign::run {
     }
     history::stop $history
     puts "history: [history::judge $history]"
-    set digests [cluster::sql [lindex $members 0] "SHOW CLUSTER DIGEST"]
+    set digests [cluster::compare_replicas [lindex $members 0]]
     puts "digests: $digests"
     campaign::expect "three replicas hold the same bytes" \
         {[llength $digests] == 3 && [llength [lsort -unique [lmap row $digests {lindex $row 1}]]] == 1}

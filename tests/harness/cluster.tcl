@@ -14,6 +14,7 @@
 #   cluster::destroy ?-keep BOOL?  kills what runs and removes the directories (kept if -keep, or KEEP is set)
 #   cluster::pg N / rpc N / pid N / dir N / log N / nodes / hosts / alive N / time
 #   cluster::sql N STATEMENT       through psql: rows as a list of lists; error with {SQL <sqlstate>} in errorCode
+#   cluster::compare_replicas N    rows of SHOW CLUSTER digest; an error unless all replicas were read and agree
 #   cluster::complaints            what sanitizers and assertions said in the logs
 #   cluster::leader                number of the node that leads, 0 if none says so
 #   cluster::wait TEXT MS BODY     runs BODY until it is true; an error that says TEXT after MS
@@ -363,6 +364,24 @@ proc cluster::sql {i statement} {
     regsub -all {NOTICE:  00000: job \d+,[^\n]*\n(LOCATION:[^\n]*\n?)?} $out {} out
     # No expr here: it would turn 1.50 into 1.5.
     return [lmap row [split $out \x1e] {split $row \x1f}]
+}
+
+# Returns the rows of SHOW CLUSTER digest, or fails unless each is a digest without a mismatch.
+proc cluster::check_digests {rows} {
+    if {$rows eq ""} {
+        error "no replica has a digest"
+    }
+    foreach row $rows {
+        lassign $row node value tablets mismatches
+        if {![regexp {^[0-9a-f]{32} rows=\d+$} $value] || $tablets < 1 || $mismatches ne ""} {
+            error "the replicas were not shown to be equal: $rows"
+        }
+    }
+    return $rows
+}
+
+proc cluster::compare_replicas {i} {
+    return [check_digests [sql $i "SHOW CLUSTER digest"]]
 }
 
 proc cluster::leader {} {

@@ -206,10 +206,6 @@ static bool check_replicas(struct mrd_conn *c, int n_nodes)
         if (n++ == 0)
             (void)snprintf(first, sizeof first, "%s", digest);
         same += strcmp(first, digest) == 0;
-        if (strstr(digest, "rows=") == NULL) {
-            (void)fprintf(stderr, "demo: node %s: %s\n", mrd_get_text(rows, 0), digest);
-            same = -n_nodes;
-        }
     }
     mrd_rows_close(rows);
     if (n != n_nodes || same != n_nodes) {

@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "tools/meridiand/cluster_info.h"
 #include "tools/meridiand/group_info.h"
+#include "tools/meridiand/replica_digest.h"
 
 enum { COLUMNS_MAX = 12, VALUE_MAX = 160 };
 
@@ -202,6 +203,8 @@ const char *const *cluster_info_columns(void *info, const char *topic)
     for (size_t i = 0; i < N_TABLES; i++)
         if (strcasecmp(topic, tables[i].topic) == 0)
             return tables[i].columns;
+    if (strcasecmp(topic, "digest") == 0)
+        return replica_digest_columns;
     return group_info_columns(topic);
 }
 
@@ -212,17 +215,27 @@ static int by_node(const void *a, const void *b)
     return (x->node > y->node) - (x->node < y->node);
 }
 
-void cluster_info_table(void *info, const char *topic, table_row_fn fn, void *row_arg)
+static void clock_rows(const struct cluster_info *ci, const char *topic, table_row_fn fn,
+                       void *row_arg)
 {
-    const struct cluster_info *ci = info;
     struct store_clock *all = xcalloc(TT_SUSPECT_PEERS_MAX + 1, sizeof *all);
     size_t n = store_clocks(ci->store, all, TT_SUSPECT_PEERS_MAX + 1);
 
-    if (group_info_columns(topic) != NULL)
-        group_info_rows(ci->store, topic, fn, row_arg);
     qsort(all, n, sizeof *all, by_node);
     for (size_t i = 0; i < N_TABLES; i++)
         if (strcasecmp(topic, tables[i].topic) == 0)
             tables[i].rows(all, n, fn, row_arg);
     free(all);
+}
+
+enum status cluster_info_table(void *info, const char *topic, table_row_fn fn, void *row_arg,
+                               struct err *err)
+{
+    if (strcasecmp(topic, "digest") == 0)
+        return replica_digest_rows(info, fn, row_arg, err);
+    if (group_info_columns(topic) != NULL)
+        group_info_rows(info, topic, fn, row_arg);
+    else
+        clock_rows(info, topic, fn, row_arg);
+    return ST_OK;
 }

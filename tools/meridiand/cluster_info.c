@@ -146,38 +146,6 @@ static void members(const struct cluster_info *info, const struct rows *rows)
     }
 }
 
-/* Of the members with data. The same digest on every node at one timestamp says that the replicas hold the same rows. A node that does not
- * answer has its error in place of it. */
-static void digest(const struct cluster_info *info, const struct rows *rows)
-{
-    static const uint8_t last[] = {0xff};
-    struct group *g = store_group(info->store, 1);
-    struct group_ask a = {0};
-    tstamp t = 0;
-    struct err err;
-
-    if (g != NULL)
-        ask_members(g, &a);
-    if (txn_stable_ts(info->space, &t, &err) != ST_OK) {
-        put(rows, "error", "%s", err.msg);
-        return;
-    }
-    for (size_t i = 0; i < a.config.n; i++) {
-        node_id node = a.config.members[i].node;
-        struct mvcc_digest d;
-        char name[32];
-
-        if (a.config.members[i].witness)
-            continue;
-        (void)snprintf(name, sizeof name, "%" PRIu32, node);
-        if (txn_digest(info->space, node, bytes_of("", 0), bytes_of(last, sizeof last), t, &d,
-                       &err) == ST_OK)
-            put(rows, name, "%016" PRIx64 "%016" PRIx64 " rows=%" PRIu64, d.hi, d.lo, d.n_rows);
-        else
-            put(rows, name, "%s: %s", err.sqlstate, err.msg);
-    }
-}
-
 static void drill(const struct cluster_info *info, const struct rows *rows)
 {
     drills_report(info->drills, rows->fn, rows->arg);
@@ -208,11 +176,11 @@ static void metrics(const struct cluster_info *info, const struct rows *rows)
 static const struct {
     const char *name, *shows;
     void (*run)(const struct cluster_info *info,
-                const struct rows *rows); /* NULL: a table, by clock_info or group_info */
+                const struct rows *rows); /* NULL: a table, by cluster_info_table */
 } topics[] = {
     {"clock_pairs", "each node's clock as each other node sees it", NULL},
     {"clocks", "the clocks of all nodes, and whether they agree", NULL},
-    {"digest", "a sum over all rows, from each replica", digest},
+    {"digest", "compares the replicas of every tablet; a row for each node", NULL},
     {"drill", "the report of the last drill that this node was asked for", drill},
     {"group", "the consensus group that holds the data, as this node sees it", group},
     {"groups", "all groups of this node; group_N shows one, log_N its log", NULL},

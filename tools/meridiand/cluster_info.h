@@ -27,17 +27,16 @@ struct cluster_info { /* all borrowed */
     struct drills *drills;
 };
 
-/* For sql_database_options.cluster_info; "" lists the topics, in either case. "digest" blocks until every node has applied a
- * common timestamp. */
+/* For sql_database_options.cluster_info; "" lists the topics, in either case. */
 bool cluster_info_rows(void *info, const char *topic,
                        void (*row)(void *row_arg, const char *name, const char *value),
                        void *row_arg);
 
 /* For sql_database_options.cluster_columns and cluster_table. "clocks": a row a node. "clock_pairs": a row for each node
- * and each other one, as the first sees it. "groups", "group_N", "log_N": group_info.h. */
+ * and each other one, as the first sees it. "groups", "group_N", "log_N": group_info.h. "digest": replica_digest.h. */
 const char *const *cluster_info_columns(void *info, const char *topic);
-void cluster_info_table(void *info, const char *topic,
-                        void (*row)(void *row_arg, const char *const *values, size_t n),
-                        void *row_arg);
+enum status cluster_info_table(void *info, const char *topic,
+                               void (*row)(void *row_arg, const char *const *values, size_t n),
+                               void *row_arg, struct err *err) MRD_CHECKED;
 
 #endif

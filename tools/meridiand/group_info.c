@@ -12,6 +12,7 @@
 #include "storage/group/members.h"
 #include "storage/log/plog.h"
 #include "storage/tablet/record.h"
+#include "tools/meridiand/quorum_watch.h"
 
 enum { CELLS_MAX = 12, CELL_BYTES = 48, LOG_READ_BYTES = 1024 * 1024 };
 
@@ -199,8 +200,10 @@ static void quorum_row(struct group *g, struct row *r)
     end_row(r);
 }
 
-void group_info_rows(struct store *s, const char *topic, group_row_fn fn, void *row_arg)
+void group_info_rows(const struct cluster_info *info, const char *topic, group_row_fn fn,
+                     void *row_arg)
 {
+    struct store *s = info->store;
     struct row *r = xcalloc(2, sizeof *r);
     struct group_report report;
     struct group *g;
@@ -216,6 +219,8 @@ void group_info_rows(struct store *s, const char *topic, group_row_fn fn, void *
             if (group_is_over(g))
                 continue;
             group_describe(g, &report);
+            if (report.applied > 0 && !replica_is_held(info, g))
+                continue; /* removed from this node; group_N still shows what is left of it */
             list_row(&report, &r[0]);
             end_row(&r[0]);
         }

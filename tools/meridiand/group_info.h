@@ -12,13 +12,16 @@
 #include "base/status.h"
 #include "storage/store.h"
 
+struct cluster_info;
+
 enum { GROUP_INFO_LOG_MAX = 1000 }; /* slots that "log_N" gives, the last ones */
 
 typedef void (*group_row_fn)(void *row_arg, const char *const *values, size_t n);
 
 /* Ends with NULL; NULL: it is no such topic. */
 const char *const *group_info_columns(const char *topic);
-void group_info_rows(struct store *s, const char *topic, group_row_fn fn, void *row_arg);
+void group_info_rows(const struct cluster_info *info, const char *topic, group_row_fn fn,
+                     void *row_arg);
 /* ST_FATAL: the log is damaged, and err says where. */
 enum status group_info_offline(struct engine *e, const char *topic, group_row_fn fn, void *row_arg,
                                struct err *err) MRD_CHECKED;

@@ -12,6 +12,7 @@
 #include "placement/health.h"
 #include "storage/group/members.h"
 #include "tools/meridiand/node_report.h"
+#include "tools/meridiand/quorum_watch.h"
 
 enum { SYNCS_TURN_S = 30, ASK_AGAIN_MS = 20 };
 
@@ -193,7 +194,7 @@ static void count_groups(const struct cluster_info *info, struct arena *mem, str
 
         if (group_is_over(g))
             continue;
-        if (!group_is_member(g)) {
+        if (!replica_is_held(info, g)) {
             add_left(g, r);
             continue;
         }
@@ -252,7 +253,13 @@ bool node_info_answer(struct node_info *ni, struct bytes question, struct buf *o
 {
     struct node_report *r;
     struct arena mem;
+    uint64_t bytes;
 
+    if (question.len == 1 && question.ptr[0] == NODE_INFO_LEADERLESS_QUESTION) {
+        if (leaderless_bytes(ni->info, &bytes))
+            buf_put_varint(out, bytes);
+        return true;
+    }
     if (question.len == 1 && question.ptr[0] == NODE_INFO_LEADERS_QUESTION) {
         buf_put_varint(out, leaders_count(ni->info->store));
         return true;
@@ -475,6 +482,45 @@ static void fill_node(const struct gathered *g, size_t i, bool all_led)
     }
 }
 
+static void set_leaderless_bytes(const struct gathered *g, node_id node, uint64_t bytes)
+{
+    g->t->nodes[topology_find(g->t, node)].bytes = (int64_t)(by_leaders(g, node).bytes + bytes);
+}
+
+static void take_leaderless_bytes(void *arg, node_id node, enum status st, struct bytes answer)
+{
+    struct rd r = rd_of(answer);
+    uint64_t bytes = rd_varint(&r);
+
+    if (st == ST_OK && !r.bad)
+        set_leaderless_bytes(arg, node, bytes);
+}
+
+/* No leader reports the replicas that have none, so their nodes are asked for their sizes. */
+static void fill_leaderless_bytes(struct node_info *ni, struct gathered *g)
+{
+    const uint8_t question = NODE_INFO_LEADERLESS_QUESTION;
+    node_id nodes[STORE_NODES_MAX];
+    uint64_t bytes;
+    size_t n = 0;
+
+    for (size_t i = 0; i < g->t->n; i++) {
+        node_id node = g->t->nodes[i].node;
+        size_t lost = count_lost(g, i);
+
+        if (lost == 0 || by_leaders(g, node).replicas + lost != g->reports[i].replicas)
+            continue; /* none to ask about, or a sum that would be wrong while leaders change */
+        if (node != g->t->self)
+            nodes[n++] = node;
+        else if (leaderless_bytes(ni->info, &bytes))
+            set_leaderless_bytes(g, node, bytes);
+    }
+    if (n > 0)
+        peers_ask(ni->peers, nodes, n, bytes_of(&question, 1),
+                  mono_now() + NODE_INFO_WAIT_MS * (int64_t)NS_PER_MS,
+                  (struct peers_told){take_leaderless_bytes, g});
+}
+
 static void fill_replicas(const struct gathered *g)
 {
     size_t n = 0;
@@ -593,6 +639,8 @@ static void look(void *arg, struct arena *mem, struct topology *out)
         fill_node(&g, i, all_led);
         judge(ni, &g, i, known[i].refused, mem);
     }
+    if (g.n_lost > 0)
+        fill_leaderless_bytes(ni, &g);
     fill_replicas(&g);
     fill_tablets(&g);
     mark_old_logs(&g);

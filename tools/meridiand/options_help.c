@@ -45,14 +45,15 @@ void options_help(FILE *to)
                 "Runs one node of a Meridian cluster and serves SQL to PostgreSQL clients.\n",
                 to);
     print_groups(to, false);
-    (void)fputs("\n"
-                "SIZE is a number with a unit: B, KB, MB, GB or TB, in powers of 1024 (512MB, "
-                "1.5GiB).\n"
-                "TIME is a number with a unit: ns, us, ms, s, min, h, d or w (500ms, 1h30min, "
-                "7 days).\n\n"
-                "Exit codes: 0 stopped by SIGTERM or SIGINT; 64 invalid flags or configuration "
-                "file; 70 fatal\nerror (the log gives the reason).\n",
-                to);
+    (void)fputs(
+        "\n"
+        "SIZE is a number with a unit: B, KB, MB, GB or TB, in powers of 1024 (512MB, "
+        "1.5GiB).\n"
+        "TIME is a number with a unit: ns, us, ms, s, min, h, d or w (500ms, 1h30min, "
+        "7 days).\n\n"
+        "Exit codes: 0 stopped by SIGTERM or SIGINT, or removed from the cluster; 64 "
+        "invalid flags or\nconfiguration file; 70 fatal error (the log gives the reason).\n",
+        to);
 }
 
 void options_help_testing(FILE *to)

@@ -37,6 +37,7 @@
 #include "tools/meridiand/net_fault.h"
 #include "tools/meridiand/node_info.h"
 #include "tools/meridiand/peers.h"
+#include "tools/meridiand/quorum_watch.h"
 #include "tools/meridiand/rounds.h"
 #include "txn/txn.h"
 
@@ -69,6 +70,7 @@ struct server {
     bool ending; /* atomic */
     struct peers *peers;
     struct node_info *nodes;
+    struct quorum_watch quorum_watch;
     struct topology_source topology; /* from nodes */
     struct wanted_source wanted;     /* from db */
     struct sql_database *db;
@@ -144,6 +146,12 @@ static enum status open_time(struct server *sv, const struct options *o, struct 
     return tt_open(&opts, &sv->tt, err);
 }
 
+/* As if somebody had sent it a SIGTERM. */
+static void stop_self(void)
+{
+    (void)kill(getpid(), SIGTERM); /* cannot fail for oneself */
+}
+
 static enum status open_store(struct server *sv, const struct options *o, struct logger *log,
                               void (*on_fatal)(void *arg, const struct err *err),
                               void *on_fatal_arg, struct err *err)
@@ -171,6 +179,7 @@ static enum status open_store(struct server *sv, const struct options *o, struct
         .log = log,
         .metrics = sv->metrics,
         .faults = sv->faults,
+        .on_decommissioned = stop_self,
         .on_fatal = on_fatal,
         .on_fatal_arg = on_fatal_arg};
 
@@ -309,6 +318,7 @@ static int64_t leader_round(void *arg)
     struct server *sv = arg;
 
     node_info_round(sv->nodes);
+    quorum_watch_round(&sv->quorum_watch);
     return leaders_round(sv->leaders);
 }
 
@@ -442,15 +452,10 @@ static void open_info(struct server *sv, const struct options *o)
     sv->peers = peers_new(sv->rpc, sv->store);
     sv->nodes = node_info_new(&sv->info, sv->peers);
     sv->topology = node_info_source(sv->nodes);
+    quorum_watch_init(&sv->quorum_watch, &sv->info, sv->log);
 }
 
 enum { STOP_QUESTION = 3, STOP_WAIT_MS = 400 }; /* first byte; node_info.h has others */
-
-/* As if somebody had sent it a SIGTERM. */
-static void stop_self(void)
-{
-    (void)kill(getpid(), SIGTERM); /* cannot fail for oneself */
-}
 
 static void ignore_answer(void *arg, node_id node, struct bytes answer)
 {
