@@ -4,7 +4,7 @@ set(docs_python ${DOCS_PYTHON} -B)
 
 # These tests check text, so the sanitizer builds would add nothing.
 if(NOT MRD_SANITIZE)
-  add_test(NAME docs.pages COMMAND ${docs_python} ${CMAKE_CURRENT_SOURCE_DIR}/check_pages.py)
+  add_test(NAME docs.links COMMAND ${docs_python} ${CMAKE_CURRENT_SOURCE_DIR}/check_pages.py)
   add_test(NAME docs.checkers COMMAND ${docs_python} ${CMAKE_CURRENT_SOURCE_DIR}/test_checkers.py)
   add_test(NAME docs.reference COMMAND ${docs_python} ${CMAKE_SOURCE_DIR}/tools/dev/gen-reference
     --check ${CMAKE_BINARY_DIR})
