@@ -233,6 +233,13 @@ enum status names_split(struct bytes text, struct arena *mem, struct qual_name *
     return ST_OK;
 }
 
+const char *names_with_suffix(const char *name, const char *suffix, struct arena *mem)
+{
+    size_t len = utf8_clip(bytes_str(name), CATALOG_NAME_MAX - strlen(suffix));
+
+    return arena_printf(mem, "%.*s%s", (int)len, name, suffix);
+}
+
 static bool is_number(struct bytes text)
 {
     for (size_t i = 0; i < text.len; i++) {

@@ -48,6 +48,8 @@ enum status names_find_text(const struct catalog *c, const struct search_path *p
 /* The same without a look at the catalog. */
 enum status names_split(struct bytes text, struct arena *mem, struct qual_name *out,
                         struct err *err) MRD_CHECKED;
+/* Appends the suffix. The name is shortened so that the result is still a valid identifier. */
+const char *names_with_suffix(const char *name, const char *suffix, struct arena *mem);
 /* 42P01 "relation ... does not exist" */
 enum status names_missing(const struct qual_name *name, struct err *err);
 /* The name as it is written to find the object: quoted where it must be, and with its schema where that is needed; of a function

@@ -206,7 +206,7 @@ static void identify_rule(const struct pg_text_source *from, const struct func_a
 static void identify_default(const struct pg_text_source *from, const struct func_address *at,
                              struct func_identity *out)
 {
-    struct func_address column = {.oid = pg_oid(pg_part_owner(at->oid))};
+    struct func_address column = {.oid = pg_oid(pg_part_owner(from->catalog, at->oid))};
     struct virtual_rows rows = rows_of(from, PG_OID_ATTRDEF, column.oid);
 
     for (size_t i = 0; i < rows.n; i++)
@@ -243,7 +243,8 @@ static void identify_type(const struct pg_text_source *from, const struct func_a
 static void identify_constraint(const struct pg_text_source *from, const struct func_address *at,
                                 struct func_identity *out)
 {
-    const struct object *o = catalog_object_by_id(from->catalog, pg_part_owner(at->oid));
+    const struct object *o =
+        catalog_object_by_id(from->catalog, pg_part_owner(from->catalog, at->oid));
     struct virtual_rows rows = {0};
     const char *name = NULL;
 

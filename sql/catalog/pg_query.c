@@ -56,7 +56,8 @@ static void name_relations(struct printer *p, struct scope *s)
 
         s->names[i] = alias;
         for (int k = 1; is_taken(s, s->names[i], i); k++)
-            s->names[i] = arena_printf(p->from->mem, "%s_%d", alias, k);
+            s->names[i] =
+                names_with_suffix(alias, arena_printf(p->from->mem, "_%d", k), p->from->mem);
     }
 }
 

@@ -269,7 +269,7 @@ const char **pg_index_columns(const struct table *t, const struct index *ix, str
 
         names[i] = own;
         for (int k = 1; is_among(names, i, names[i]); k++)
-            names[i] = arena_printf(mem, "%s%d", own, k);
+            names[i] = names_with_suffix(own, arena_printf(mem, "%d", k), mem);
     }
     return names;
 }

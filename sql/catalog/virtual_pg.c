@@ -105,25 +105,43 @@ uint32_t pg_part_oid(const struct table *t, uint32_t id)
            (id & ((1u << PART_BITS) - 1));
 }
 
-uint32_t pg_part_owner(int64_t oid)
+/* The lowest id that the owner of a part can have: the oid holds only its low bits. */
+static uint32_t first_owner(int64_t oid)
 {
     return oid < FIRST_PART || oid > INT32_MAX
                ? 0
                : (uint32_t)oid >> PART_BITS & ((1u << TABLE_BITS) - 1);
 }
 
-const struct table *pg_part(const struct catalog *c, int64_t oid, const struct table *after)
+/* The next table, view or domain, from this id on, that may own the part. */
+static const struct object *next_owner(const struct catalog *c, int64_t oid, uint32_t id)
 {
     uint32_t last = c->n_objects == 0 ? 0 : c->objects[c->n_objects - 1].id;
-    uint32_t id = after != NULL ? after->id + (1u << TABLE_BITS) : pg_part_owner(oid);
 
     for (; oid >= FIRST_PART && oid <= INT32_MAX && id <= last; id += 1u << TABLE_BITS) {
         const struct object *o = catalog_object_by_id(c, id);
 
-        if (o != NULL && o->table != NULL)
-            return o->table;
+        if (o != NULL && (o->table != NULL || o->domain != NULL || o->view != NULL))
+            return o;
     }
     return NULL;
+}
+
+uint32_t pg_part_owner(const struct catalog *c, int64_t oid)
+{
+    const struct object *o = next_owner(c, oid, first_owner(oid));
+
+    return o == NULL ? 0 : o->id;
+}
+
+const struct table *pg_part(const struct catalog *c, int64_t oid, const struct table *after)
+{
+    const struct object *o =
+        next_owner(c, oid, after != NULL ? after->id + (1u << TABLE_BITS) : first_owner(oid));
+
+    while (o != NULL && o->table == NULL)
+        o = next_owner(c, oid, o->id + (1u << TABLE_BITS));
+    return o == NULL ? NULL : o->table;
 }
 
 const struct index *pg_index(const struct catalog *c, int64_t oid, const struct table **out_table)

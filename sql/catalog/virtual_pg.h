@@ -58,8 +58,8 @@ uint32_t pg_id(int64_t oid);
 /* An index or a constraint of a table, by its id there. Two may share a number once a million objects, or a thousand parts of one
  * table, have been made. */
 uint32_t pg_part_oid(const struct table *t, uint32_t id);
-/* The id of the object that it is a part of, among the first million; 0: it is no part. */
-uint32_t pg_part_owner(int64_t oid);
+/* The id of the object that it is a part of, the oldest if several fit; 0: there is none. */
+uint32_t pg_part_owner(const struct catalog *c, int64_t oid);
 /* The table that has such a part, if it has it still; after: the next one, as two may share a number. NULL: there is none. */
 const struct table *pg_part(const struct catalog *c, int64_t oid, const struct table *after);
 const struct index *pg_index(const struct catalog *c, int64_t oid, const struct table **out_table);

@@ -22,7 +22,8 @@ struct work {
 static int find_check(const struct domain *d, const char *name)
 {
     for (size_t i = 0; i < d->n_checks; i++) {
-        if (strcmp(d->checks[i].name, name) == 0)
+        /* Stored names that were generated may be longer than any that a statement can give. */
+        if (strncmp(d->checks[i].name, name, CATALOG_NAME_MAX) == 0)
             return (int)i;
     }
     return -1;
@@ -30,10 +31,10 @@ static int find_check(const struct domain *d, const char *name)
 
 static const char *free_name(const struct work *w)
 {
-    const char *name = arena_printf(w->c->mem, "%s_check", w->name);
+    const char *name = names_with_suffix(w->name, "_check", w->c->mem);
 
     for (int i = 1; find_check(&w->d, name) >= 0; i++)
-        name = arena_printf(w->c->mem, "%s_check%d", w->name, i);
+        name = names_with_suffix(w->name, arena_printf(w->c->mem, "_check%d", i), w->c->mem);
     return name;
 }
 
