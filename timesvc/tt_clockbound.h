@@ -15,7 +15,8 @@
 #include "timesvc/tt_bound.h"
 
 enum { TT_CLOCKBOUND_MAX = 96 }; /* bytes of the longest layout */
-#define TT_CLOCKBOUND_PATH "/var/run/clockbound/shm0"
+#define TT_CLOCKBOUND_PATH    "/var/run/clockbound/shm0"
+#define TT_CLOCKBOUND_PATH_V1 "/var/run/clockbound/shm"
 
 /* A page as bytes, read whole, at one moment of two clocks. Never fails: an odd page makes an odd answer. */
 void tt_clockbound_decode(const uint8_t *page, size_t len, int64_t monotonic_ns, int64_t raw_ns,

@@ -11,7 +11,7 @@
 #include "timesvc/tt_chrony.h"
 #include "timesvc/tt_clockbound.h"
 
-enum { N_ASKED_MAX = 4, VIA_MAX = TT_WHERE_MAX + 16, NOTE_MAX = 160 };
+enum { N_ASKED_MAX = 5, VIA_MAX = TT_WHERE_MAX + 16, NOTE_MAX = 160 };
 
 /* Somebody or something to ask. */
 struct asked {
@@ -286,11 +286,12 @@ enum status tt_source_open(const struct tt_source_spec *spec, struct tt_source *
     if (spec->kind == TT_AUTO || (spec->kind == TT_CHRONY && where[0] == '\0')) {
         TRY(add_asked(src, TT_CHRONY, TT_CHRONY_SOCKET, err));
         TRY(add_asked(src, TT_CHRONY, TT_CHRONY_UDP, err));
-    } else if (spec->kind == TT_CLOCKBOUND && where[0] == '\0') {
-        where = TT_CLOCKBOUND_PATH;
+    }
+    if (spec->kind == TT_AUTO || (spec->kind == TT_CLOCKBOUND && where[0] == '\0')) {
+        TRY(add_asked(src, TT_CLOCKBOUND, TT_CLOCKBOUND_PATH, err));
+        TRY(add_asked(src, TT_CLOCKBOUND, TT_CLOCKBOUND_PATH_V1, err));
     }
     if (spec->kind == TT_AUTO) {
-        TRY(add_asked(src, TT_CLOCKBOUND, TT_CLOCKBOUND_PATH, err));
         TRY(add_asked(src, TT_KERNEL, "", err));
     } else if (src->n_asked == 0) {
         TRY(add_asked(src, spec->kind, where, err));

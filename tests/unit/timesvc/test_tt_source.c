@@ -119,7 +119,8 @@ static void source_that_is_not_there_says_nothing_and_why(void **state)
 static void auto_names_what_it_found(void **state)
 {
     static const char *const places[] = {"chrony:" TT_CHRONY_SOCKET, "chrony:" TT_CHRONY_UDP,
-                                         "clockbound:/var/run/clockbound/shm0", "kernel"};
+                                         "clockbound:/var/run/clockbound/shm0",
+                                         "clockbound:/var/run/clockbound/shm", "kernel"};
     struct tt_source *src = source("auto");
     struct tt_sample clocks;
     struct tt_said said;
