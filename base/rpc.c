@@ -586,6 +586,13 @@ bool rpc_peer_refusal(struct rpc *r, node_id peer, char out[static RPC_REFUSAL_M
     return p != NULL && link_refusal(&p->link[RPC_CONSENSUS], out);
 }
 
+bool rpc_peer_failure(struct rpc *r, node_id peer, char out[static RPC_FAILURE_MAX])
+{
+    struct peer *p = rpc_find_peer(r, peer);
+
+    return p != NULL && link_failure(&p->link[RPC_CONSENSUS], out);
+}
+
 int64_t rpc_peer_rtt_ns(struct rpc *r, node_id peer)
 {
     struct peer *p = rpc_find_peer(r, peer);

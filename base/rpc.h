@@ -172,6 +172,9 @@ bool rpc_peer_up(struct rpc *r, node_id peer);
 /* True: whoever listens at its address has refused this node in the last seconds, in these words. */
 enum { RPC_REFUSAL_MAX = 128 };
 bool rpc_peer_refusal(struct rpc *r, node_id peer, char out[static RPC_REFUSAL_MAX]);
+/* True: recent dials failed because its name does not resolve or the TLS handshake fails. */
+enum { RPC_FAILURE_MAX = 192 };
+bool rpc_peer_failure(struct rpc *r, node_id peer, char out[static RPC_FAILURE_MAX]);
 int64_t rpc_peer_rtt_ns(struct rpc *r, node_id peer); /* -1 unknown */
 /* Quantile q (0..1) of the last round trips, RECENT_MAX at most, which is a minute or two; -1 unknown. */
 int64_t rpc_peer_rtt_quantile(struct rpc *r, node_id peer, size_t last, double q);

@@ -40,7 +40,9 @@ enum {
     RPC_STRANGERS_MAX = 64,      /* accepted connections beyond two for each peer and channel */
     RPC_HANDLERS_MAX = 32,
     REFUSED_SAID = 16,
-    PEERS_EVER_MAX = 4096 /* in one process */
+    RPC_FAILURE_LOG_S = 60,  /* a failure that repeats is logged at this interval */
+    RPC_FAILURE_KEPT_S = 10, /* and counts as current for so long after it last occurred */
+    PEERS_EVER_MAX = 4096    /* in one process */
 };
 
 enum frame_kind { FR_HELLO = 1, FR_WELCOME, FR_REFUSE, FR_MESSAGES, FR_PING, FR_PONG };
@@ -177,6 +179,8 @@ struct link {
     size_t held_bytes;
     char refused[RPC_REFUSAL_MAX]; /* the last refusal, so that it is logged once */
     int64_t refused_mono;
+    char failure[RPC_FAILURE_MAX]; /* see link_failed; empty once the link has been up */
+    int64_t failure_mono, failure_logged_mono;
 };
 
 struct peer {
@@ -246,6 +250,9 @@ bool link_next(struct conn *c, struct bytes *out);
 bool link_is_up(struct link *l);                                     /* as rpc_peer_up */
 bool link_refusal(struct link *l, char out[static RPC_REFUSAL_MAX]); /* as rpc_peer_refusal */
 void link_refused(struct link *l, const char *why, size_t len);
+/* Records why a dial failed, if an operator can act on it. Returns whether to log it now. */
+bool link_failed(struct link *l, const char *why);
+bool link_failure(struct link *l, char out[static RPC_FAILURE_MAX]); /* as rpc_peer_failure */
 
 /* ---- connections ---- */
 

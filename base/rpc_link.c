@@ -513,7 +513,7 @@ void link_welcomed(struct link *l, struct conn *c, uint64_t incarnation)
         l->state = LINK_UP;
         l->backoff_ns = (int64_t)RPC_RECONNECT_MIN_MS * NS_PER_MS;
         l->rest_until = 0;
-        l->refused[0] = '\0';
+        l->refused[0] = l->failure[0] = '\0';
         l->ping_due = true;
         l->echo_stamp = 0;
         kick = kick_locked(l);
@@ -555,6 +555,34 @@ bool link_refusal(struct link *l, char out[static RPC_REFUSAL_MAX])
     memcpy(out, l->refused, RPC_REFUSAL_MAX);
     pthread_mutex_unlock(&l->mu);
     return lately;
+}
+
+bool link_failed(struct link *l, const char *why)
+{
+    int64_t now = mono_now();
+    bool fresh;
+
+    pthread_mutex_lock(&l->mu);
+    fresh = strncmp(why, l->failure, sizeof l->failure - 1) != 0 ||
+            now - l->failure_logged_mono > RPC_FAILURE_LOG_S * (int64_t)NS_PER_S;
+    (void)snprintf(l->failure, sizeof l->failure, "%s", why); /* a long reason is cut */
+    l->failure_mono = now;
+    if (fresh)
+        l->failure_logged_mono = now;
+    pthread_mutex_unlock(&l->mu);
+    return fresh;
+}
+
+bool link_failure(struct link *l, char out[static RPC_FAILURE_MAX])
+{
+    bool current;
+
+    pthread_mutex_lock(&l->mu);
+    current = l->failure[0] != '\0' &&
+              mono_now() - l->failure_mono < RPC_FAILURE_KEPT_S * (int64_t)NS_PER_S;
+    memcpy(out, l->failure, RPC_FAILURE_MAX);
+    pthread_mutex_unlock(&l->mu);
+    return current;
 }
 
 void link_lost(struct link *l, struct conn *c)

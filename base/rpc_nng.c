@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/resolver.h"
 #include "base/rpc_int.h"
 #include "base/tls.h"
 
@@ -13,10 +14,14 @@ enum { URL_BYTES = 300 };
 
 enum { TLS_RECEIVE_BYTES = 64 * 1024, TLS_SEND_BYTES = 256 * 1024 }; /* at a time */
 
+enum { FAILURES_KEPT = 8 };
+
 struct dialler {
     struct link *link;
-    nng_stream_dialer *d;        /* NULL until the first dial */
-    char addr[RPC_ADDR_MAX + 1]; /* that d was made for */
+    struct resolver *resolver;        /* NULL until the first dial */
+    char name[RPC_ADDR_MAX + 1];      /* the peer's address that the resolver was made for */
+    nng_stream_dialer *d;             /* NULL until the name is resolved */
+    char addr[RESOLVER_ADDRESS_SIZE]; /* the numeric address that d was made for */
     nng_aio *aio;
     struct loop_ev ev; /* the dial has ended */
 };
@@ -28,6 +33,12 @@ struct nng_port {
     nng_aio *accept_aio;
     struct loop_ev accept_ev; /* the accept has ended; armed again by the loop */
     bool stopped;             /* loop thread only */
+    pthread_mutex_t mu;       /* leaf; guards the rest */
+    struct logged_failure {
+        char why[RPC_FAILURE_MAX];
+        int64_t mono;
+    } logged[FAILURES_KEPT]; /* of handshakes on accepted connections */
+    size_t n_logged;
 };
 
 /*
@@ -137,6 +148,37 @@ static void layer_sent(struct nng_conn *n)
     layer_flush(n);
 }
 
+/* The other side dials again and again, so each reason is logged only once in a while. */
+static bool is_new_failure(struct nng_port *port, const char *why)
+{
+    int64_t now = mono_now();
+    bool fresh = true;
+
+    pthread_mutex_lock(&port->mu);
+    for (size_t i = 0; i < FAILURES_KEPT && fresh; i++)
+        fresh = strcmp(port->logged[i].why, why) != 0 ||
+                now - port->logged[i].mono > RPC_FAILURE_LOG_S * (int64_t)NS_PER_S;
+    if (fresh) {
+        struct logged_failure *entry = &port->logged[port->n_logged++ % FAILURES_KEPT];
+
+        (void)snprintf(entry->why, sizeof entry->why, "%s", why);
+        entry->mono = now;
+    }
+    pthread_mutex_unlock(&port->mu);
+    return fresh;
+}
+
+static void handshake_failed(struct conn *c, const char *why)
+{
+    char text[RPC_FAILURE_MAX];
+
+    metric_add(c->rpc->n.refused, 1);
+    (void)snprintf(text, sizeof text, "TLS handshake failed: %.160s", why);
+    if (c->link != NULL ? link_failed(c->link, text) : is_new_failure(c->rpc->port, why))
+        log_event(c->rpc->log, LOG_WARN, "rpc.tls", "peer=%u why=\"%s\"",
+                  c->link != NULL ? c->link->peer->node : 0, why);
+}
+
 /* Takes what has come, and goes on with the handshake while there is one. */
 static enum tls_result layer_put(struct nng_conn *n, size_t len)
 {
@@ -152,13 +194,10 @@ static enum tls_result layer_put(struct nng_conn *n, size_t len)
         r = tls_greet(t->tls, &t->handshake, why, sizeof why);
     t->established = r == TLS_DONE;
     pthread_mutex_unlock(&t->mu);
-    if (r == TLS_OVER) {
-        metric_add(n->c.rpc->n.refused, 1);
-        log_event(n->c.rpc->log, LOG_WARN, "rpc.tls", "peer=%u why=\"%s\"",
-                  n->c.link != NULL ? n->c.link->peer->node : 0, why);
-    } else if (shakes) {
+    if (r == TLS_OVER)
+        handshake_failed(&n->c, why);
+    else if (shakes)
         layer_flush(n);
-    }
     return r;
 }
 
@@ -261,6 +300,8 @@ static void nconn_close(struct conn *c)
     nng_stream_close(n->s);
     nng_aio_stop(n->rx); /* waits for the callback, and nothing can be started on it again */
     nng_aio_stop(n->tx);
+    if (c->link != NULL && !c->greeted) /* something else may listen at this address of the name */
+        resolver_skip(((struct dialler *)c->link->port)->resolver);
 }
 
 static void nconn_free(struct conn *c)
@@ -305,8 +346,9 @@ static void dial_ended(struct loop_ev *ev)
     struct link *l = d->link;
 
     if (rv != 0) {
-        log_event(l->rpc->log, LOG_DEBUG, "rpc.dial", "peer=%u channel=%d why=\"%s\"",
-                  l->peer->node, (int)l->ch, nng_strerror(rv));
+        log_event(l->rpc->log, LOG_DEBUG, "rpc.dial", "peer=%u channel=%d why=\"%s\" addr=%s",
+                  l->peer->node, (int)l->ch, nng_strerror(rv), d->addr);
+        resolver_skip(d->resolver);
         /* A dial that was given up is not over inside nng: the next one on the same dialer can find its parts in use, and
          * nng then ends the process. */
         if (rv == NNG_ETIMEDOUT || rv == NNG_ECANCELED)
@@ -317,31 +359,47 @@ static void dial_ended(struct loop_ev *ev)
     link_dialled(l, nconn_new(l->rpc, l, nng_aio_get_output(d->aio, 0)));
 }
 
-/* The peer may have moved since the last dial, which has ended. 0, or nng's error. */
-static int aim(struct dialler *d)
+/* Chooses the address for the next dial. The peer may have moved since the last one. nng's own
+ * resolver is not used: it takes only a name's first address, and within the dial's time limit. */
+static enum status aim(struct dialler *d, struct err *err)
 {
-    char addr[RPC_ADDR_MAX + 1], url[URL_BYTES];
+    char name[RPC_ADDR_MAX + 1], addr[RESOLVER_ADDRESS_SIZE], url[URL_BYTES];
+    enum status st;
     int rv;
 
-    rpc_peer_addr(d->link->peer, d->link->rpc, addr);
-    if (d->d != NULL && strcmp(addr, d->addr) == 0)
-        return 0;
+    rpc_peer_addr(d->link->peer, d->link->rpc, name);
+    if (d->resolver == NULL || strcmp(name, d->name) != 0) {
+        resolver_free(d->resolver);
+        d->resolver = resolver_new(name);
+        memcpy(d->name, name, sizeof name);
+    }
+    st = resolver_address(d->resolver, addr, err);
+    if (st != ST_OK || (d->d != NULL && strcmp(addr, d->addr) == 0))
+        return st;
     drop_dialler(d);
     memcpy(d->addr, addr, sizeof addr);
     (void)snprintf(url, sizeof url, "tcp://%s", addr); /* it fits */
     rv = nng_stream_dialer_alloc(&d->d, url);
-    return rv != 0 ? rv : nng_stream_dialer_set_bool(d->d, NNG_OPT_TCP_NODELAY, true);
+    if (rv == 0)
+        rv = nng_stream_dialer_set_bool(d->d, NNG_OPT_TCP_NODELAY, true);
+    if (rv == 0)
+        return ST_OK;
+    drop_dialler(d);
+    resolver_skip(d->resolver);
+    return err_set(err, ST_REJECT, SQLSTATE_CONNECTION_FAILURE, "cannot dial %s: %s", addr,
+                   nng_strerror(rv));
 }
 
 static void nng_dial_link(struct link *l)
 {
     struct dialler *d = l->port;
-    int rv = aim(d);
+    struct err err;
+    enum status st = aim(d, &err);
 
-    if (rv != 0) {
+    if (st == ST_REJECT && link_failed(l, err.msg))
         log_event(l->rpc->log, LOG_WARN, "rpc.dial", "peer=%u addr=%s why=\"%s\"", l->peer->node,
-                  d->addr, nng_strerror(rv));
-        drop_dialler(d);
+                  d->name, err.msg);
+    if (st != ST_OK) {
         link_dialled(l, NULL);
         return;
     }
@@ -435,6 +493,7 @@ static enum status nng_port_open(struct rpc *r, const struct rpc_options *opts, 
 
     r->port = port;
     port->rpc = r;
+    pthread_mutex_init(&port->mu, NULL);
     port->tls = opts->tls;
     return open_listener(port, opts->listen_addr, err); /* rpc_close follows a failure, and frees */
 }
@@ -466,6 +525,7 @@ static void free_dialler(struct dialler *d)
 {
     nng_aio_free(d->aio);
     drop_dialler(d);
+    resolver_free(d->resolver);
     free(d);
 }
 
@@ -492,6 +552,7 @@ static void nng_port_fini(struct rpc *r)
     nng_aio_free(port->accept_aio);
     if (port->listener != NULL)
         nng_stream_listener_free(port->listener);
+    pthread_mutex_destroy(&port->mu);
     free(port);
 }
 

@@ -2,12 +2,14 @@
 
 #include <limits.h>
 #include <openssl/err.h>
+#include <openssl/pem.h>
 #include <openssl/ssl.h>
 #include <openssl/x509.h>
 #include <openssl/x509v3.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <time.h>
 
 #include "base/check.h"
 
@@ -126,6 +128,35 @@ enum status tls_context_open_peers(const char *cert, const char *key, const char
     return ST_OK;
 }
 
+static int64_t unix_seconds(const ASN1_TIME *time)
+{
+    struct tm parts = {0};
+
+    return ASN1_TIME_to_tm(time, &parts) == 1 ? timegm(&parts) : 0;
+}
+
+bool tls_file_validity(const char *path, enum tls_file kind, struct tls_validity *out)
+{
+    BIO *file = BIO_new_file(path, "r");
+    bool found = false;
+    X509 *cert;
+
+    while (file != NULL &&
+           (cert = PEM_read_bio_X509_AUX(file, NULL, no_passphrase, NULL)) != NULL) {
+        struct tls_validity v = {unix_seconds(X509_get0_notBefore(cert)),
+                                 unix_seconds(X509_get0_notAfter(cert))};
+
+        if (!found ||
+            (kind == TLS_FILE_CHAIN ? v.until_s < out->until_s : v.until_s > out->until_s))
+            *out = v;
+        found = true;
+        X509_free(cert);
+    }
+    BIO_free(file);
+    ERR_clear_error(); /* the end of the file counts as one */
+    return found;
+}
+
 void tls_context_close(struct tls_context *x)
 {
     if (x == NULL)
@@ -209,8 +240,13 @@ enum tls_result tls_greet(struct tls *t, struct buf *out, char *why, size_t size
     rc = SSL_do_handshake(t->ssl);
     if (rc != 1)
         r = result_of(t, rc);
-    if (r == TLS_OVER)
-        (void)snprintf(why, size, "%s", why_not((char[160]){0}, 160)); /* cut if longer */
+    if (r == TLS_OVER) {
+        long verified = SSL_get_verify_result(t->ssl);
+
+        (void)snprintf(why, size, "%s%s%s", why_not((char[160]){0}, 160), /* cut if longer */
+                       verified != X509_V_OK ? ": " : "",
+                       verified != X509_V_OK ? X509_verify_cert_error_string(verified) : "");
+    }
     take_out(t, out);
     return r;
 }

@@ -33,6 +33,15 @@ void tls_leave_thread(void);
 /* By which a client tells this connection from one that somebody else has put between (tls-server-end-point). Empty: the certificate has none. */
 struct bytes tls_context_binding(const struct tls_context *x);
 
+/* A chain needs all of its certificates; of a list of CAs any one is enough. */
+enum tls_file { TLS_FILE_CHAIN, TLS_FILE_CAS };
+struct tls_validity {
+    int64_t from_s, until_s; /* Unix time */
+};
+/* The validity of the certificate in a PEM file whose expiry makes the file useless. False: the
+ * file has none. */
+bool tls_file_validity(const char *path, enum tls_file kind, struct tls_validity *out);
+
 struct tls;
 struct tls *tls_new(struct tls_context *x);         /* for a connection that was accepted */
 struct tls *tls_new_dialled(struct tls_context *x); /* this side begins */

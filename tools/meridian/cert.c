@@ -19,19 +19,26 @@ enum { PATH_SIZE = 4096, NAMES_SIZE = 4096, DAYS = 825, CA_DAYS = 3650, DAY_S = 
 
 static const char usage[] =
     "usage: meridian cert [flags] HOST...\n"
-    "       meridian cert [flags] --client USER\n\n"
-    "Makes DIR/server.crt and DIR/server.key for a node that clients reach by these names and\n"
-    "addresses, or DIR/USER.crt and DIR/USER.key for a client (meridiand --tls-ca asks for them).\n"
-    "The first time also DIR/ca.crt and DIR/ca.key, the authority that signs them: give clients\n"
-    "ca.crt (sslmode=verify-full sslrootcert=ca.crt), and keep ca.key from everybody.\n"
-    "Between nodes the same three files serve as --rpc-cert, --rpc-key and --rpc-ca.\n\n"
-    "  --dir DIR      (default certs)\n"
-    "  --days N       how long the new one is good (default 825)\n"
-    "  --client USER  for a client\n";
+    "       meridian cert [flags] --client USER\n"
+    "\n"
+    "Creates DIR/server.crt and DIR/server.key for a node with the given host names and\n"
+    "addresses, or DIR/USER.crt and DIR/USER.key for a SQL client. The first run also creates the\n"
+    "certificate authority (CA) that signs them: DIR/ca.crt and DIR/ca.key.\n"
+    "\n"
+    "Flags:\n"
+    "  --dir DIR                  Directory of the CA and the new files (default certs).\n"
+    "  --days N                   Validity of the new certificate, in days (default 825).\n"
+    "  --client USER              Create a client certificate, as meridiand --tls-ca requires.\n"
+    "  --force                    Replace an existing certificate and its key. The CA is never\n"
+    "                             replaced.\n"
+    "\n"
+    "Give ca.crt to clients (sslmode=verify-full sslrootcert=ca.crt) and keep ca.key secret.\n"
+    "Between nodes, use server.crt, server.key and ca.crt as --rpc-cert, --rpc-key and --rpc-ca.\n";
 
 struct cert_flags {
     const char *dir, *client;
     int days;
+    bool force;             /* an existing key and certificate may be replaced */
     char names[NAMES_SIZE]; /* "DNS:db1,IP:10.0.0.1" */
 };
 
@@ -191,6 +198,20 @@ static bool make_leaf(struct pair *p, const struct pair *ca, const struct cert_f
 
 /* The command */
 
+/* A key may be the only copy, and in use. */
+static bool is_free(const struct cert_flags *f, const char *name, const char *hint)
+{
+    static const char *const endings[] = {".key", ".crt"};
+    char path[PATH_SIZE];
+
+    for (size_t i = 0; i < sizeof endings / sizeof endings[0]; i++)
+        if (access(path_of(path, f->dir, name, endings[i]), F_OK) == 0) {
+            (void)fprintf(stderr, "meridian: %s already exists\nhint: %s\n", path, hint);
+            return false;
+        }
+    return true;
+}
+
 static bool take_ca(const struct cert_flags *f, struct pair *ca)
 {
     char path[PATH_SIZE];
@@ -199,16 +220,20 @@ static bool take_ca(const struct cert_flags *f, struct pair *ca)
         return complain("cannot make", f->dir);
     if (access(path_of(path, f->dir, "ca", ".crt"), F_OK) == 0)
         return load_ca(f, ca);
-    return (make_ca(ca) || complain("cannot make", "an authority")) && save(f, "ca", ca);
+    return is_free(f, "ca", "Put its ca.crt back, or choose another --dir for a new CA.") &&
+           (make_ca(ca) || complain("cannot make", "an authority")) && save(f, "ca", ca);
 }
 
 static bool run(const struct cert_flags *f, const char *name)
 {
+    const char *file = f->client != NULL ? name : "server";
     struct pair ca = {0}, leaf = {0};
     bool good =
+        (f->force ||
+         is_free(f, file, "Move the key and certificate away, or replace them with --force.")) &&
         take_ca(f, &ca) &&
         (make_leaf(&leaf, &ca, f, name) || complain("cannot make a certificate for", name)) &&
-        save(f, f->client != NULL ? name : "server", &leaf);
+        save(f, file, &leaf);
 
     pair_free(&leaf);
     pair_free(&ca);
@@ -232,6 +257,7 @@ static bool parse(struct cert_flags *f, int argc, char **argv)
     static const struct option longopts[] = {{"dir", required_argument, NULL, 'd'},
                                              {"days", required_argument, NULL, 'n'},
                                              {"client", required_argument, NULL, 'c'},
+                                             {"force", no_argument, NULL, 'f'},
                                              {NULL, 0, NULL, 0}};
     int ch;
 
@@ -242,6 +268,8 @@ static bool parse(struct cert_flags *f, int argc, char **argv)
             f->days = (int)strtol(optarg, NULL, 10);
         else if (ch == 'c')
             f->client = optarg;
+        else if (ch == 'f')
+            f->force = true;
         else
             return false;
     }
@@ -264,6 +292,10 @@ int cmd_cert(int argc, char **argv)
     }
     if (!parse(&f, argc, argv)) {
         (void)fputs(usage, stderr);
+        return EXIT_FAILURE;
+    }
+    if (f.client != NULL && strcmp(f.client, "ca") == 0) {
+        (void)fputs("meridian: a client named \"ca\" would overwrite the CA's files\n", stderr);
         return EXIT_FAILURE;
     }
     return run(&f, f.client != NULL ? f.client : argv[optind]) ? EXIT_SUCCESS : EXIT_FAILURE;

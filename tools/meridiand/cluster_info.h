@@ -25,6 +25,7 @@ struct cluster_info { /* all borrowed */
     struct driver *driver;
     struct health *health;
     struct drills *drills;
+    const struct cert_watch *certs;
 };
 
 /* For sql_database_options.cluster_info; "" lists the topics, in either case. */

@@ -11,10 +11,15 @@
 #include "placement/driver.h"
 #include "placement/health.h"
 #include "storage/group/members.h"
+#include "tools/meridiand/cert_watch.h"
 #include "tools/meridiand/node_report.h"
 #include "tools/meridiand/quorum_watch.h"
 
 enum { SYNCS_TURN_S = 30, ASK_AGAIN_MS = 20 };
+
+/* As the second byte of a question, asks for a problem with certificates before the report; as the
+ * first byte of an answer, announces one. Release 0.1.0 ignores it in a question and never sends it. */
+enum { WITH_CERTS = 0xce };
 
 struct node_info {
     const struct cluster_info *info;
@@ -249,6 +254,35 @@ static void report(struct node_info *ni, struct arena *mem, struct node_report *
     r->sync = recent_syncs(ni);
 }
 
+static void put_cert_problem(const struct node_info *ni, struct buf *out)
+{
+    struct cert_problem problem = cert_watch_worst(ni->info->certs);
+
+    if (problem.state == CERT_VALID)
+        return;
+    buf_put_u8(out, WITH_CERTS);
+    buf_put_u8(out, (uint8_t)problem.state);
+    buf_put_bytes(out, bytes_str(problem.text));
+}
+
+/* Returns the rest of the answer, which is empty if it is malformed. */
+static struct bytes take_cert_problem(struct bytes answer, struct cert_problem *out)
+{
+    struct rd r = rd_of(answer);
+    struct bytes text;
+    uint8_t state;
+
+    if (rd_u8(&r) != WITH_CERTS)
+        return answer;
+    state = rd_u8(&r);
+    text = rd_bytes(&r);
+    if (r.bad || state > CERT_INVALID || text.len >= sizeof out->text)
+        return bytes_of(answer.ptr, 0);
+    *out = (struct cert_problem){.state = (enum cert_state)state};
+    memcpy(out->text, text.ptr, text.len);
+    return rd_raw(&r, rd_left(&r));
+}
+
 bool node_info_answer(struct node_info *ni, struct bytes question, struct buf *out)
 {
     struct node_report *r;
@@ -269,6 +303,8 @@ bool node_info_answer(struct node_info *ni, struct bytes question, struct buf *o
     arena_init(&mem, 0);
     r = arena_alloc(&mem, sizeof *r);
     report(ni, &mem, r);
+    if (question.len > 1 && question.ptr[1] == WITH_CERTS)
+        put_cert_problem(ni, out);
     node_report_put(out, r);
     arena_fini(&mem);
     return true;
@@ -280,6 +316,7 @@ struct gathered {
     struct topology *t;
     struct node_report *reports; /* as t->nodes; those that are not there are zeroed */
     enum node_state *states;     /* likewise: NODE_UP, NODE_STUCK or NODE_DOWN */
+    struct cert_problem *certs;  /* as t->nodes */
     struct arena *mem;
     size_t n_lost; /* replicas of groups that nobody leads */
 };
@@ -289,6 +326,8 @@ static void take_answer(void *arg, node_id node, enum status st, struct bytes an
     struct gathered *g = arg;
     size_t i = topology_find(g->t, node);
 
+    if (st == ST_OK)
+        answer = take_cert_problem(answer, &g->certs[i]);
     if (st == ST_OK && node_report_get(answer, g->mem, &g->reports[i]))
         g->states[i] = NODE_UP;
     else if (st != ST_RETRY)
@@ -317,7 +356,7 @@ static size_t find_unasked(const struct node_info *ni, const struct gathered *g,
 /* Links to a node come up one by one: a question that could not be sent yet is put again. */
 static void ask_all(struct node_info *ni, struct gathered *g)
 {
-    const uint8_t question = NODE_INFO_QUESTION;
+    const uint8_t question[] = {NODE_INFO_QUESTION, WITH_CERTS};
     const int64_t pause = ASK_AGAIN_MS * (int64_t)NS_PER_MS;
     node_id nodes[STORE_NODES_MAX];
     int64_t until;
@@ -325,14 +364,16 @@ static void ask_all(struct node_info *ni, struct gathered *g)
 
     for (size_t i = 0; i < g->t->n; i++) {
         g->states[i] = g->t->nodes[i].node == g->t->self ? NODE_UP : NODE_DOWN;
-        if (g->states[i] == NODE_UP)
+        if (g->states[i] == NODE_UP) {
             report(ni, g->mem, &g->reports[i]);
+            g->certs[i] = cert_watch_worst(ni->info->certs);
+        }
     }
     until = mono_now() + NODE_INFO_WAIT_MS * (int64_t)NS_PER_MS;
     for (int i = 0; (n = find_unasked(ni, g, nodes)) > 0 && mono_now() < until; i++) {
         if (i > 0)
             mono_sleep_until(mono_now() + pause);
-        peers_ask(ni->peers, nodes, n, bytes_of(&question, 1),
+        peers_ask(ni->peers, nodes, n, bytes_of(question, sizeof question),
                   mono_now() + NODE_INFO_WAIT_MS * (int64_t)NS_PER_MS,
                   (struct peers_told){take_answer, g});
     }
@@ -396,6 +437,8 @@ static const char *problem_of(const struct node_info *ni, const struct gathered 
     size_t lost = count_lost(g, i);
     const struct node_seen held = by_leaders(g, g->t->nodes[i].node);
 
+    if (g->certs[i].state == CERT_INVALID)
+        return arena_strdup(mem, g->certs[i].text);
     if (r->distrusted)
         return arena_printf(mem, "clock distrusted (%s): it leads nothing", r->clock_why);
     if (r->clock_ns < 0)
@@ -410,6 +453,8 @@ static const char *problem_of(const struct node_info *ni, const struct gathered 
         return arena_printf(mem, "%u of its replicas wait for a snapshot", held.waiting);
     if (r->capacity > 0 && held.bytes > (uint64_t)r->capacity)
         return "it holds more than its capacity";
+    if (g->certs[i].state == CERT_EXPIRING)
+        return arena_strdup(mem, g->certs[i].text);
     return NULL;
 }
 
@@ -418,7 +463,7 @@ static void judge(const struct node_info *ni, const struct gathered *g, size_t i
 {
     struct topology_node *n = &g->t->nodes[i];
     bool up = n->node == ni->info->options->node || rpc_peer_up(ni->info->rpc, n->node);
-    char why[RPC_REFUSAL_MAX];
+    char why[RPC_REFUSAL_MAX], failure[RPC_FAILURE_MAX];
 
     if (g->states[i] == NODE_UP) {
         n->state = NODE_UP;
@@ -434,6 +479,9 @@ static void judge(const struct node_info *ni, const struct gathered *g, size_t i
     } else if (!up && rpc_peer_refusal(ni->info->rpc, n->node, why)) {
         n->state = NODE_DOWN;
         n->problem = arena_printf(mem, "what listens at its address refuses this node: %s", why);
+    } else if (!up && rpc_peer_failure(ni->info->rpc, n->node, failure)) {
+        n->state = NODE_DOWN;
+        n->problem = arena_printf(mem, "not reached: %s", failure);
     } else {
         n->state = up ? g->states[i] : NODE_DOWN;
         n->problem =
@@ -614,6 +662,7 @@ static void look(void *arg, struct arena *mem, struct topology *out)
     struct gathered g = {.t = out,
                          .mem = mem,
                          .reports = xcalloc(n, sizeof *g.reports),
+                         .certs = arena_zalloc(mem, n * sizeof *g.certs),
                          .states = arena_alloc(mem, n * sizeof *g.states)};
     bool all_led;
 

@@ -29,6 +29,7 @@
 #include "storage/group/members.h"
 #include "storage/store.h"
 #include "timesvc/tt.h"
+#include "tools/meridiand/cert_watch.h"
 #include "tools/meridiand/cluster_change.h"
 #include "tools/meridiand/cluster_info.h"
 #include "tools/meridiand/commit_file.h"
@@ -53,6 +54,7 @@ struct server {
     struct store *store;
     struct rpc *rpc;
     struct tls_context *rpc_tls; /* or NULL */
+    struct cert_watch *certs;
     struct net_fault *net_fault;
     struct commit_file *commits; /* NULL: none was asked for */
     struct txn_space *space;
@@ -319,6 +321,7 @@ static int64_t leader_round(void *arg)
 
     node_info_round(sv->nodes);
     quorum_watch_round(&sv->quorum_watch);
+    cert_watch_round(sv->certs);
     return leaders_round(sv->leaders);
 }
 
@@ -445,6 +448,7 @@ static void open_info(struct server *sv, const struct options *o)
                                      .tt = sv->tt,
                                      .store = sv->store,
                                      .rpc = sv->rpc,
+                                     .certs = sv->certs,
                                      .space = sv->space,
                                      .topology = &sv->topology,
                                      .jobs = sv->jobs,
@@ -558,6 +562,7 @@ enum status server_open(const struct options *opts, struct logger *log,
     TRY(open_store(sv, opts, log, on_fatal, on_fatal_arg, err));
     TRY(check_region(sv, opts, err));
     TRY(open_rpc(sv, opts, log, err));
+    sv->certs = cert_watch_new(opts, log, sv->metrics);
     store_wire(sv->store, sv->rpc);
     if (opts->record_commits != NULL)
         TRY(commit_file_open(opts->record_commits, log, &sv->commits, err));
@@ -676,6 +681,7 @@ void server_close(struct server *sv)
     tls_context_close(sv->rpc_tls);
     health_free(sv->health);
     node_info_free(sv->nodes);
+    cert_watch_free(sv->certs);
     peers_free(sv->peers);
     if (sv->space != NULL)
         txn_space_close(sv->space);
