@@ -11,21 +11,20 @@ static const struct {
     const char *name, *summary;
     int (*run)(int argc, char **argv); /* argv[0] is the name; returns an exit code */
 } benches[] = {
-    {"kv", "throughput, latency and CPU of upserts and reads by key", bench_kv},
-    {"failover", "how long writes pause when the leader is killed, and whether any is lost",
-     bench_failover},
-    {"groups", "what consensus groups cost while nothing happens in them", bench_groups},
-    {"tablets", "what it costs that rows lie in several tablets", bench_tablets},
+    {"kv", "Measure throughput, latency and CPU of upserts and reads by key.", bench_kv},
+    {"failover", "Measure how long writes pause when the leader is killed.", bench_failover},
+    {"groups", "Measure the cost of idle Paxos groups.", bench_groups},
+    {"tablets", "Measure the cost of transactions that span several tablets.", bench_tablets},
 };
 enum { READY_MS = 30000 };
 enum { N_BENCHES = sizeof benches / sizeof benches[0] };
 
 static void help(FILE *to)
 {
-    (void)fputs("usage: meridian bench NAME [flags]\n\n", to);
+    (void)fputs("usage: meridian bench NAME [flags]\n\nBenchmarks:\n", to);
     for (size_t i = 0; i < N_BENCHES; i++)
         (void)fprintf(to, "  %-10s %s\n", benches[i].name, benches[i].summary);
-    (void)fputs("\nmeridian bench NAME --help tells more about one.\n", to);
+    (void)fputs("\nmeridian bench NAME --help describes a benchmark and its flags.\n", to);
 }
 
 int cmd_bench(int argc, char **argv)

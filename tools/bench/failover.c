@@ -57,10 +57,10 @@ struct writer {
 };
 
 static const char about[] =
-    "usage: meridian bench failover [flags]\n\n"
-    "Three nodes on this machine, clients that write without pause, and kill -9 of whoever leads, "
-    "again and again.\n"
-    "Exit code 1 if an acknowledged write was lost.\n";
+    "usage: meridian bench failover [flags]\n"
+    "\n"
+    "Starts three local nodes, writes continuously and repeatedly kills the leader with SIGKILL.\n"
+    "Exits with code 1 if an acknowledged write was lost.\n";
 
 static double ms(int64_t ns)
 {
@@ -397,8 +397,10 @@ int bench_failover(int argc, char **argv)
         .kills = 50,
         .clients = 8};
     const struct bench_flag flags[] = {
-        {"kills", "N", "(50)", FLAG_NUMBER, &f.kills, 1, KILLS_MAX},
-        {"clients", "N", "(8)", FLAG_NUMBER, &f.clients, 1, CLIENTS_MAX},
+        {"kills", "N", "Number of times that the leader is killed (default 50).", FLAG_NUMBER,
+         &f.kills, 1, KILLS_MAX},
+        {"clients", "N", "Number of writing clients (default 8).", FLAG_NUMBER, &f.clients, 1,
+         CLIENTS_MAX},
         {0},
     };
     struct failover fo = {.f = &f};

@@ -28,11 +28,13 @@ static void add(struct table *t, const struct bench_flag *flags)
 static void add_nodes(struct table *t, struct bench_nodes *nodes)
 {
     const struct bench_flag flags[] = {
-        {"lease", "TIME", "of leaders (2s)", FLAG_TEXT, &nodes->opts.lease, 0, 0},
-        {"time", "SOURCE", "clock of the nodes (fixed:200us)", FLAG_TEXT, &nodes->opts.time, 0, 0},
-        {"dir", "DIR", "keep data and logs there (a new directory, removed at the end)", FLAG_TEXT,
-         &nodes->opts.dir, 0, 0},
-        {"keep", NULL, "do not remove data and logs", FLAG_SWITCH, &nodes->keep, 0, 0},
+        {"lease", "TIME", "Duration of leader leases (default 2s).", FLAG_TEXT, &nodes->opts.lease,
+         0, 0},
+        {"time", "SOURCE", "Time source of the nodes (default fixed:200us).", FLAG_TEXT,
+         &nodes->opts.time, 0, 0},
+        {"dir", "DIR", "Directory for data and logs (default: a new one, removed at the end).",
+         FLAG_TEXT, &nodes->opts.dir, 0, 0},
+        {"keep", NULL, "Keep the data and logs.", FLAG_SWITCH, &nodes->keep, 0, 0},
         {0},
     };
 
@@ -41,7 +43,7 @@ static void add_nodes(struct table *t, struct bench_nodes *nodes)
 
 static void help(FILE *to, const char *about, const struct table *t)
 {
-    (void)fprintf(to, "%s\n", about);
+    (void)fprintf(to, "%s\nFlags:\n", about);
     for (size_t i = 0; i < t->n; i++) {
         const struct bench_flag *f = &t->flag[i];
         int len = fprintf(to, "  --%s%s%s", f->name, f->arg == NULL ? "" : " ",

@@ -29,9 +29,10 @@ struct idle {
 };
 
 static const char about[] =
-    "usage: meridian bench groups [flags]\n\n"
-    "What consensus groups cost at rest: three nodes on this machine without them, then with "
-    "them.\n";
+    "usage: meridian bench groups [flags]\n"
+    "\n"
+    "Measures the cost of idle Paxos groups, by running three local nodes without them and then\n"
+    "with them.\n";
 
 /* A cluster and a connection to each node, held throughout: a new one would be work for the node that is watched. */
 struct watched {
@@ -197,9 +198,10 @@ int bench_groups(int argc, char **argv)
         .groups = 2000,
         .watch_ns = 20 * (int64_t)NS_PER_S};
     const struct bench_flag flags[] = {
-        {"groups", "N", "idle groups (2000)", FLAG_NUMBER, &f.groups, 1, GROUPS_MAX},
-        {"seconds", "N", "to watch each cluster at rest (20)", FLAG_SECONDS, &f.watch_ns, NS_PER_S,
-         BENCH_TIME_MAX},
+        {"groups", "N", "Number of idle groups (default 2000).", FLAG_NUMBER, &f.groups, 1,
+         GROUPS_MAX},
+        {"seconds", "N", "Time to observe each idle cluster, in seconds (default 20).",
+         FLAG_SECONDS, &f.watch_ns, NS_PER_S, BENCH_TIME_MAX},
         {0},
     };
     int code;

@@ -22,10 +22,10 @@ struct plan {
 };
 
 static const char about[] =
-    "usage: meridian bench kv (--start | --where URL) [flags]\n\n"
-    "Throughput, latency and CPU of durable upserts and strong reads by key, and of clients that "
-    "all add to one row (count).\n"
-    "--nodes, --lease, --time, --dir and --keep are for nodes that --start starts.\n";
+    "usage: meridian bench kv (--start | --where URL) [flags]\n"
+    "\n"
+    "Measures throughput, latency and CPU of durable upserts, strong reads by key, and increments\n"
+    "of one row (count). --nodes, --lease, --time, --dir and --keep apply only with --start.\n";
 
 enum { VALUE_MIN = 8, VALUE_MAX = 4096 }; /* bytes */
 
@@ -186,27 +186,37 @@ static int bench_started(struct bench *b, const struct kv_flags *f, const struct
 static bool parse_flags(struct kv_flags *f, int argc, char **argv, int *out_code)
 {
     const struct bench_flag flags[] = {
-        {"start", NULL, "start nodes on this machine, and stop them at the end", FLAG_SWITCH,
+        {"start", NULL, "Start nodes on this machine, and stop them at the end.", FLAG_SWITCH,
          &f->start, 0, 0},
-        {"nodes", "N", "with --start (3)", FLAG_NUMBER, &f->n_nodes, 1, LOCAL_NODES_MAX},
-        {"where", "URL", "a cluster that runs", FLAG_TEXT, &f->where, 0, 0},
-        {"pids", "PID[,PID]", "its servers' processes, for CPU and memory", FLAG_TEXT, &f->pids, 0,
-         0},
-        {"op", "LIST", "(upsert,get)", FLAG_TEXT, &f->ops, 0, 0},
-        {"keys", "LIST", "(uniform,zipfian)", FLAG_TEXT, &f->keys, 0, 0},
-        {"clients", "LIST", "(1,8,32,64)", FLAG_TEXT, &f->clients, 0, 0},
-        {"seconds", "N", "a run (10)", FLAG_SECONDS, &f->run_ns, NS_PER_MS, BENCH_TIME_MAX},
-        {"warmup", "N", "seconds before it (1)", FLAG_SECONDS, &f->warmup_ns, 0, BENCH_TIME_MAX},
-        {"rows", "N", "keys (100000)", FLAG_NUMBER, &f->n_keys, 1, INT64_MAX},
-        {"tablets", "N", "that hold them, led by all nodes where clients are on all (1)",
-         FLAG_NUMBER, &f->n_tablets, 1, BENCH_TABLETS_MAX},
-        {"idle", "N", "more tablets, which nobody asks (0)", FLAG_NUMBER, &f->n_idle, 0,
+        {"nodes", "N", "Number of nodes to start (default 3).", FLAG_NUMBER, &f->n_nodes, 1,
+         LOCAL_NODES_MAX},
+        {"where", "URL", "Use the running cluster at this URL.", FLAG_TEXT, &f->where, 0, 0},
+        {"pids", "PID[,PID]",
+         "Process ids of that cluster's nodes, to measure their CPU and memory.", FLAG_TEXT,
+         &f->pids, 0, 0},
+        {"op", "LIST", "Operations to measure (default upsert,get).", FLAG_TEXT, &f->ops, 0, 0},
+        {"keys", "LIST", "Key distributions to measure (default uniform,zipfian).", FLAG_TEXT,
+         &f->keys, 0, 0},
+        {"clients", "LIST", "Numbers of concurrent clients to measure (default 1,8,32,64).",
+         FLAG_TEXT, &f->clients, 0, 0},
+        {"seconds", "N", "Duration of each run, in seconds (default 10).", FLAG_SECONDS, &f->run_ns,
+         NS_PER_MS, BENCH_TIME_MAX},
+        {"warmup", "N", "Warm-up before each run, in seconds (default 1).", FLAG_SECONDS,
+         &f->warmup_ns, 0, BENCH_TIME_MAX},
+        {"rows", "N", "Number of rows in the table (default 100000).", FLAG_NUMBER, &f->n_keys, 1,
+         INT64_MAX},
+        {"tablets", "N",
+         "Tablets that hold the rows; with --spread all nodes lead some (default 1).", FLAG_NUMBER,
+         &f->n_tablets, 1, BENCH_TABLETS_MAX},
+        {"idle", "N", "Number of additional idle tablets (default 0).", FLAG_NUMBER, &f->n_idle, 0,
          BENCH_TABLETS_MAX},
-        {"value", "N", "bytes of a value (100)", FLAG_NUMBER, &f->value_len, VALUE_MIN, VALUE_MAX},
-        {"tsv", "FILE", "add a line a run", FLAG_TEXT, &f->tsv, 0, 0},
-        {"no-load", NULL, "the table is there and full", FLAG_SWITCH, &f->no_load, 0, 0},
-        {"spread", NULL, "clients on all nodes; otherwise all on the leader's", FLAG_SWITCH,
-         &f->spread, 0, 0},
+        {"value", "N", "Size of a value, in bytes (default 100).", FLAG_NUMBER, &f->value_len,
+         VALUE_MIN, VALUE_MAX},
+        {"tsv", "FILE", "Append one tab-separated line per run to FILE.", FLAG_TEXT, &f->tsv, 0, 0},
+        {"no-load", NULL, "Use the existing table and do not load it.", FLAG_SWITCH, &f->no_load, 0,
+         0},
+        {"spread", NULL, "Connect clients to all nodes (default: only to the leader's node).",
+         FLAG_SWITCH, &f->spread, 0, 0},
         {0},
     };
 

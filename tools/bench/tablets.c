@@ -40,8 +40,9 @@ static const struct span_case {
 enum { N_CASES = sizeof cases / sizeof cases[0] };
 
 static const char about[] =
-    "usage: meridian bench tablets [flags]\n\n"
-    "One client: statements and transactions whose rows lie in one tablet, and in several.\n";
+    "usage: meridian bench tablets [flags]\n"
+    "\n"
+    "Measures one client's statements and transactions on rows in one tablet and in several.\n";
 
 struct spanner {
     struct mrd_conn *conn;
@@ -206,8 +207,10 @@ int bench_tablets(int argc, char **argv)
         .turns = 9,
         .turn_ns = NS_PER_S / 2};
     const struct bench_flag flags[] = {
-        {"turns", "N", "of each case (9)", FLAG_NUMBER, &f.turns, 1, TURNS_MAX},
-        {"seconds", "N", "a turn (0.5)", FLAG_SECONDS, &f.turn_ns, NS_PER_MS, BENCH_TIME_MAX},
+        {"turns", "N", "Number of rounds for each case (default 9).", FLAG_NUMBER, &f.turns, 1,
+         TURNS_MAX},
+        {"seconds", "N", "Duration of each round, in seconds (default 0.5).", FLAG_SECONDS,
+         &f.turn_ns, NS_PER_MS, BENCH_TIME_MAX},
         {0},
     };
     struct local_cluster *lc;

@@ -22,19 +22,23 @@ struct demo_flags {
     bool global, no_shell, keep;
 };
 
-static const char usage[] = "usage: meridian demo [flags]\n\n"
-                            "Three nodes on this machine, the files under /usr in tables, some "
-                            "queries, and a leader that is killed.\n\n"
-                            "  --global       instead: nine nodes in three regions, a policy "
-                            "applied live, a region that dies\n"
-                            "  --root DIR     load the files under DIR (/usr)\n"
-                            "  --files N      at most N of them (all)\n"
-                            "  --dir DIR      keep data and logs there (a new directory under "
-                            "/var/tmp, removed at the end)\n"
-                            "  --keep         do not remove it\n"
-                            "  --time SOURCE  clock of the nodes (fixed:200us)\n"
-                            "  --lease TIME   lease of leaders (2s)\n"
-                            "  --no-shell     end without the SQL shell, also on a terminal\n";
+static const char usage[] =
+    "usage: meridian demo [flags]\n"
+    "\n"
+    "Starts three nodes on this machine, loads file metadata into tables, runs some queries and\n"
+    "kills a leader.\n"
+    "\n"
+    "Flags:\n"
+    "  --global                   Run nine nodes in three regions instead, apply a placement\n"
+    "                             policy and fail a region.\n"
+    "  --root DIR                 Load the metadata of the files under DIR (default /usr).\n"
+    "  --files N                  Load at most N files (default: all).\n"
+    "  --dir DIR                  Directory for data and logs (default: a new one under /var/tmp,\n"
+    "                             removed at the end).\n"
+    "  --keep                     Keep that directory.\n"
+    "  --time SOURCE              Time source of the nodes (default fixed:200us).\n"
+    "  --lease TIME               Duration of leader leases (default 2s).\n"
+    "  --no-shell                 Do not open the SQL shell at the end.\n";
 
 void demo_say(const char *fmt, ...)
 {

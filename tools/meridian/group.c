@@ -15,14 +15,21 @@
 enum { GROUP_USAGE = 64, GROUP_NO_SERVER = 70, TOPIC_BYTES = 32 };
 
 static const char usage[] =
-    "usage: meridian group list          [flags of meridian sql | --data DIR]\n"
-    "       meridian group show [GROUP]  ...   role, ballot, slots, lease\n"
-    "       meridian group log [GROUP]   ...   slot, ballot, kind, bytes, commands, timestamps\n\n"
-    "GROUP: its number (default 1). Without --data the node that the flags name is asked, as "
-    "`meridian sql` asks it\n"
-    "(meridian sql --help). --data DIR reads the directory of a node that does not run; one that "
-    "runs is refused.\n"
-    "Exit codes: 0; 64 wrong flags; else those of meridian sql or meridiand.\n";
+    "usage: meridian group COMMAND [flags of meridian sql | --data DIR]\n"
+    "\n"
+    "Inspects the Paxos groups of one node. GROUP is a group id (default 1).\n"
+    "\n"
+    "Commands:\n"
+    "  list                       List the node's groups.\n"
+    "  show [GROUP]               Show a group's role, ballot, slots and lease.\n"
+    "  log [GROUP]                List a group's log entries: slot, ballot, kind, size, commands\n"
+    "                             and timestamps.\n"
+    "\n"
+    "Flags:\n"
+    "  --data DIR                 Read the store of a stopped node. Without it, the command\n"
+    "                             queries a running node and takes the flags of meridian sql.\n"
+    "\n"
+    "Exit codes: 0 success; 64 invalid flags; otherwise those of meridian sql or meridiand.\n";
 
 struct asked {
     char topic[TOPIC_BYTES];

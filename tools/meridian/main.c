@@ -23,31 +23,26 @@ struct subcommand {
 };
 
 static const struct subcommand subcommands[] = {
-    {"sql", "the SQL shell: statements from the terminal, a pipe, files or -c", cmd_sql},
-    {"group", "the consensus groups of a node: list, show, log; also of one that does not run",
-     cmd_group},
-    {"node",
-     "the nodes of a cluster: list, add, remove, drain, replace, move the data, let one lead",
-     cmd_node},
-    {"placement", "what a placement policy survives, how long clients would wait; moves; drills",
-     cmd_placement},
-    {"time", "what the nodes' clocks say, how sure they are, and whether they agree", cmd_time},
-    {"cert", "makes certificates for nodes and clients, and the authority that signs them",
-     cmd_cert},
-    {"demo", "three nodes on this machine, real data, a leader that is killed", cmd_demo},
-    {"bench", "measures: upserts and reads, the leader's failover, groups at rest", cmd_bench},
-    {"timed", "publishes this machine's time and its bound, for nodes that read page:FILE",
+    {"sql", "Run SQL from a terminal, a pipe, files or the command line.", cmd_sql},
+    {"node", "List, add, remove, drain or replace the nodes of a cluster.", cmd_node},
+    {"placement", "Check, plan and apply placement policies; run failure drills.", cmd_placement},
+    {"time", "Show the nodes' clocks and their error bounds.", cmd_time},
+    {"group", "Inspect the Paxos groups of a running or stopped node.", cmd_group},
+    {"cert", "Create a certificate authority and certificates for nodes and clients.", cmd_cert},
+    {"timed", "Publish this machine's time and error bound for meridiand --time page:FILE.",
      cmd_timed},
+    {"demo", "Run a local cluster with real data and kill its leader.", cmd_demo},
+    {"bench", "Measure throughput, latency, failover and the cost of idle groups.", cmd_bench},
 };
 enum { N_SUBCOMMANDS = sizeof subcommands / sizeof subcommands[0] };
 
 static void help(FILE *to)
 {
-    (void)fputs("usage: meridian COMMAND [flags]\n\n", to);
+    (void)fputs("usage: meridian COMMAND [flags]\n\nCommands:\n", to);
     for (size_t i = 0; i < N_SUBCOMMANDS; i++)
         (void)fprintf(to, "  %-10s %s\n", subcommands[i].name, subcommands[i].summary);
-    (void)fputs("  help       this list\n  version    the version\n\n"
-                "meridian COMMAND --help tells more about one.\n",
+    (void)fputs("  help       Print this list.\n  version    Print the version.\n\n"
+                "meridian COMMAND --help describes a command and its flags.\n",
                 to);
 }
 

@@ -43,22 +43,29 @@ struct asked {
 };
 
 static const char usage[] =
-    "usage: meridian time [flags] [URL]\n\n"
-    "  -h, --host HOST[,HOST...]   nodes (default 127.0.0.1); the first that answers is asked\n"
-    "  -p, --port PORT[,PORT...]   their SQL ports (default 5433)\n"
-    "  -U, --user USER             (default $USER)\n"
-    "      --peers                 each node's view of each other's clock: contradictions, and "
-    "offsets\n"
-    "                              estimated from round trips (right within half of the round "
-    "trip)\n"
-    "      --watch                 the bound as it moves: a plot on a terminal, else a line a "
-    "sample\n"
-    "      --interval SECONDS      between samples (default 1)\n"
-    "      --count N               ends after N samples\n\n"
-    "URL: meridian://[user@]host:port[,host:port...]/database. The environment's MERIDIAN_URL is "
-    "the "
-    "default.\n"
-    "Exit codes: 0; 1 the node that was asked has no time (void or distrusted); 2 no answer.\n";
+    "usage: meridian time [flags] [URL]\n"
+    "\n"
+    "Shows each node's clock, its error bound, and whether the clocks agree.\n"
+    "\n"
+    "Connection:\n"
+    "  -h, --host HOST[,HOST...]  Hosts of the nodes. The first that answers is used (default\n"
+    "                             127.0.0.1).\n"
+    "  -p, --port PORT[,PORT...]  SQL ports of the nodes (default 5433).\n"
+    "  -U, --user USER            Role to connect as (default $PGUSER, then $USER).\n"
+    "\n"
+    "Output:\n"
+    "  --peers                    Show each node's view of every other clock: contradictions, and\n"
+    "                             offsets that are accurate to half a round trip.\n"
+    "  --watch                    Follow the error bound: as a plot on a terminal, otherwise as\n"
+    "                             one line per sample.\n"
+    "  --interval SECONDS         Time between samples (default 1).\n"
+    "  --count N                  Stop after N samples (default: unlimited).\n"
+    "\n"
+    "URL is meridian://[user@]host:port[,host:port...]/database. Without connection flags it\n"
+    "defaults to $MERIDIAN_URL.\n"
+    "\n"
+    "Exit codes: 0 success; 1 the clock of the queried node is unbounded or distrusted; 2 no node\n"
+    "answers.\n";
 
 /* ---- flags ---- */
 

@@ -15,16 +15,20 @@
 enum { EXIT_USAGE = 64, EXIT_CANNOT = 70, DRIFT_MAX_PPM = 500 };
 
 static const char usage[] =
-    "usage: meridian timed --page FILE [flags]\n\n"
-    "Publishes the time of this machine, and how wrong it may be, on a page of shared memory for "
-    "meridiand\n"
-    "--time page:FILE. Sets no clock and needs no privilege but to ask its source and to write the "
-    "page.\n\n"
-    "  --page FILE       absolute path, best on tmpfs; made if it is not there, readable by all\n"
-    "  --source SOURCE   auto (default), chrony[:SOCKET|:HOST:PORT], clockbound[:PAGE], kernel, "
-    "fixed:EPS\n"
-    "  --drift PPM       worst rate error of this machine's oscillator (default 50)\n"
-    "  --log-level LEVEL error, warn, info (default), debug\n";
+    "usage: meridian timed --page FILE [flags]\n"
+    "\n"
+    "Publishes this machine's time and its error bound in a shared memory page, for meridiand\n"
+    "--time page:FILE. It never sets the clock, and needs only access to its source and the page.\n"
+    "\n"
+    "Flags:\n"
+    "  --page FILE                Absolute path of the page, preferably on tmpfs. It is created,\n"
+    "                             readable by all, if it does not exist (required).\n"
+    "  --source SOURCE            Source of the time: chrony[:SOCKET|:HOST:PORT],\n"
+    "                             clockbound[:PAGE], kernel, fixed:TIME or auto (default).\n"
+    "  --drift PPM                Largest rate error of this machine's oscillator, in parts per\n"
+    "                             million (default 50).\n"
+    "  --log-level LEVEL          Least severe level that is logged: error, warn, info or debug\n"
+    "                             (default info).\n";
 
 static const struct option longopts[] = {
     {"page", required_argument, NULL, 'p'},  {"source", required_argument, NULL, 's'},
