@@ -342,32 +342,37 @@ out:
     return st;
 }
 
+static struct ddl_env statement_env(struct session *s, bool in_block, bool *changed)
+{
+    return (struct ddl_env){.space = s->db->opts.space,
+                            .cache = s->db->cache,
+                            .database = s->database,
+                            .sequences = s->db->sequences,
+                            .own_sequences = &s->own_sequences,
+                            .pending_builds = &s->pending_builds,
+                            .jobs = s->db->opts.jobs,
+                            .env = &s->env,
+                            .memory = s->pool.budget,
+                            .cancel = &s->cancel,
+                            .leave = &s->left,
+                            .deadline_mono_ns = session_deadline(s),
+                            .lock_timeout_ns = session_lock_timeout(s),
+                            .tablets = s->db->opts.tablets,
+                            .notice = session_pass_notice,
+                            .notice_arg = s,
+                            .changed = changed,
+                            .watch = &s->watch,
+                            .deferred = in_block ? &s->deferred : NULL,
+                            .row_seq = in_block ? &s->row_seq : NULL};
+}
+
 enum status session_ddl(struct session *s, const struct stmt *stmt, char *tag, size_t size,
                         struct err *err)
 {
     struct gathered rows = {.spill_dir = s->db->opts.spill_dir};
     bool several = s->state == SESSION_IDLE && s->batch.several && !s->batch.apart;
     bool in_block = s->state != SESSION_IDLE || several, changed = false;
-    struct ddl_env env = {.space = s->db->opts.space,
-                          .cache = s->db->cache,
-                          .database = s->database,
-                          .sequences = s->db->sequences,
-                          .own_sequences = &s->own_sequences,
-                          .pending_builds = &s->pending_builds,
-                          .jobs = s->db->opts.jobs,
-                          .env = &s->env,
-                          .memory = s->pool.budget,
-                          .cancel = &s->cancel,
-                          .leave = &s->left,
-                          .deadline_mono_ns = session_deadline(s),
-                          .lock_timeout_ns = session_lock_timeout(s),
-                          .tablets = s->db->opts.tablets,
-                          .notice = session_pass_notice,
-                          .notice_arg = s,
-                          .changed = &changed,
-                          .watch = &s->watch,
-                          .deferred = in_block ? &s->deferred : NULL,
-                          .row_seq = in_block ? &s->row_seq : NULL};
+    struct ddl_env env = statement_env(s, in_block, &changed);
     bool temp, nothing;
     enum status st = ST_OK;
 
