@@ -686,17 +686,18 @@ static enum status lex_plain(struct lexer *lx, struct token *out, struct err *er
     return ST_OK;
 }
 
-/* Refuses an internal schema as a qualifier. Every name in every statement passes through here. */
-static enum status check_qualifier(struct lexer *lx, const struct token *t, struct err *err)
+/*
+ * Refuses the name of an internal schema. Every name in every statement passes through here. An
+ * alias or a schema of that name would be deparsed as a qualifier, and be read as a reference.
+ */
+static enum status check_reserved(const struct lexer *lx, const struct token *t, struct err *err)
 {
-    if (lx->internal != NULL && t->kind == TK_DOT) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_RESERVED_NAME,
-                      "qualifier \"%s\" is reserved for internal use", lx->internal);
-        (void)err_hint(err, "Refer to the object by its name.");
-        return err_position(err, t->pos);
-    }
-    lx->internal = t->kind == TK_ID && !lx->stored && schema_is_internal(t->str) ? t->str : NULL;
-    return ST_OK;
+    if (t->kind != TK_ID || lx->stored || !schema_is_internal(t->str))
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_RESERVED_NAME,
+                  "name \"%s\" is reserved for internal use", t->str);
+    (void)err_hint(err, "Refer to objects by their names, and give new ones another name.");
+    return err_position(err, t->pos);
 }
 
 static enum status lex_one(struct lexer *lx, struct token *out, struct err *err)
@@ -707,7 +708,7 @@ static enum status lex_one(struct lexer *lx, struct token *out, struct err *err)
     *out = (struct token){.str = "", .pos = position_of(lx, lx->at), .begin = (uint32_t)lx->at};
     if (lx->at < lx->text.len)
         TRY(lex_plain(lx, out, err));
-    TRY(check_qualifier(lx, out, err));
+    TRY(check_reserved(lx, out, err));
     lx->after_dot = out->kind == TK_DOT;
     out->end = (uint32_t)lx->at;
 out:

@@ -38,7 +38,6 @@ struct lexer {
     bool after_dot; /* what follows a dot is a name, whatever word it is */
     /* The text comes from the catalog: it may use internal names, and quoted names are not cut. */
     bool stored;
-    const char *internal; /* the previous token, if it is the name of an internal schema */
     bool has_ahead;
     struct token ahead; /* one token read too far */
 };

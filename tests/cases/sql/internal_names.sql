@@ -14,8 +14,9 @@ SELECT '"meridian.id"."100"'::regclass;
 SELECT '1'::"meridian.type"."101";
 SELECT '"meridian.type"."101"'::regtype;
 SELECT "meridian.function.102".answer();
--- They are ordinary names where they qualify nothing.
-SELECT 1 AS "meridian.id", 'meridian.id'::text;
+-- An alias would become a qualifier in a view's stored text. A string is only a string.
+SELECT * FROM secret AS "meridian.type" ("101") UNION ALL SELECT 1;
+SELECT 1, 'meridian.id'::text;
 DROP FUNCTION answer;
 DROP TYPE shade;
 DROP TABLE secret;
