@@ -15,6 +15,7 @@ enum {
     DELETE_ROWS_MAX = 256, /* that one statement deletes */
     TURN_MS = 500,         /* no DELETE but a turn's first begins later than this */
     SAVE_MS = 1000,
+    EARLY_MS = 250, /* a turn may come this early, so that tables share the job's wakeups */
     PAUSE_MIN_S = 2,
     PAUSE_MAX_S = 600,
     SLEEP_MAX_S = 60, /* the job notices a new or shorter ttl within this time */
@@ -430,19 +431,19 @@ static void run_slice(struct expiry *x)
 {
     struct job *job = &x->slice->job;
     struct progress *p;
-    tstamp due, now;
+    tstamp due, now, soon = now_of(x) + EARLY_MS * (int64_t)NS_PER_MS;
 
     list_tables(x);
     load(x);
     p = next_table(x, &due);
-    if (due <= now_of(x)) {
+    if (due <= soon) {
         take_turn(x, p);
         (void)next_table(x, &due);
     }
     now = now_of(x);
     if (x->n_tables == 0) {
         job->state = JOB_DONE;
-    } else if (due > now) {
+    } else if (due > now + EARLY_MS * (int64_t)NS_PER_MS) {
         job->not_before = clamp(due, now, now + SLEEP_MAX_S * (int64_t)NS_PER_S);
         job->waits_for = "rows that expire";
     }
