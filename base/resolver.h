@@ -23,8 +23,8 @@ struct resolver;
 struct resolver *resolver_new(const char *host_and_port);
 void resolver_free(struct resolver *r); /* NULL is fine */
 
-/* Returns the numeric "HOST:PORT" to try now, and starts a look-up if the last one is old. ST_RETRY:
- * the first look-up is still running. ST_REJECT: no look-up has succeeded; err gives the reason. */
+/* Returns the numeric "HOST:PORT" to try now, and starts a look-up if the last one is old.
+ * ST_RETRY: the first look-up is still running. ST_REJECT: none has succeeded; err says why. */
 enum status resolver_address(struct resolver *r, char out[static RESOLVER_ADDRESS_SIZE],
                              struct err *err) MRD_CHECKED;
 /* The address did not work: the next call returns the name's next one. */

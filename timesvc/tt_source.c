@@ -351,6 +351,8 @@ const char *tt_source_note(const struct tt_source *src)
 {
     const struct asked *a = &src->asked[src->at];
 
+    if (a->kind == TT_CLOCKBOUND && src->asked[0].kind == TT_CLOCKBOUND)
+        return a->note; /* a daemon writes only one of the two default pages */
     /* What is wrong with it; of the last resort, what is wrong with the best. */
     return a->note[0] == '\0' && src->at > 0 ? src->asked[0].note : a->note;
 }

@@ -18,7 +18,7 @@
 
 enum { CONFIG_FILE_BYTES_MAX = 1024 * 1024 };
 
-/* A line that is not empty, a comment or a section header. Strings are valid during the callback. */
+/* A line with a setting. The strings are valid during the callback. */
 struct config_line {
     const char *name;  /* in lower case, with hyphens for underscores */
     const char *value; /* without quotes and comment; NULL if the line has none */
