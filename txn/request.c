@@ -179,6 +179,7 @@ static enum status run_digest(struct leader *l, struct request *rq, struct answe
                               struct leader_wait *w, struct err *err)
 {
     int64_t deadline = leader_mono(l) + DIGEST_WAIT_S * (int64_t)NS_PER_S;
+    uint64_t epoch = tablet_epoch(group_tablet(l->o.group));
     struct bytes start = rq->start, end = rq->end;
     bool more;
     enum status st;
@@ -192,6 +193,7 @@ static enum status run_digest(struct leader *l, struct request *rq, struct answe
         TRY(tablet_move(group_tablet(l->o.group), MOVED_AT_ONCE, &more, err));
     while (more);
     TRY(mvcc_digest(l->o.engine, start, end, rq->t, &a->digest, err));
+    TRY(leader_check_epoch(l, epoch, err));
     TRY(leader_check_history(l, rq->t, start, end, err));
     a->done = bytes_eq(end, rq->end);
     a->resume = end;

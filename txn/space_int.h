@@ -213,9 +213,11 @@ enum status txn_schema_until(struct txn *t, group_id group, tstamp latest, tstam
                              struct err *err) MRD_CHECKED;
 void txn_let_go(struct txn *t); /* of all locks; a commit that is on its way is not touched by it */
 enum status txn_check_key(struct bytes key, struct err *err) MRD_CHECKED; /* may a row have it? */
-/* After a read of [start, end) at t on this replica of g: is all that t can see still kept? */
-enum status txn_check_history(const struct txn *t, struct group *g, struct bytes start,
-                              struct bytes end, struct err *err) MRD_CHECKED;
+/* Checks a finished read of [start, end) on the local replica of g; start == end means one key.
+ * False if versions that it needed were collected, or the rows were replaced since `epoch`
+ * (tablet_epoch). The caller then discards the result and sends a request. */
+bool txn_replica_read_is_valid(const struct txn *t, struct group *g, uint64_t epoch,
+                               struct bytes start, struct bytes end);
 /* 0: at read_ts. Whoever gets another one calls txn_validate before it locks. */
 int txn_lock_mode(const struct txn *t, enum txn_lock lock);
 /* As that, for a key: one that is going to be written is locked so that it can be. */

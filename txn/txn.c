@@ -482,28 +482,34 @@ enum status txn_check_key(struct bytes key, struct err *err)
     return ST_OK;
 }
 
-enum status txn_check_history(const struct txn *t, struct group *g, struct bytes start,
-                              struct bytes end, struct err *err)
+bool txn_replica_read_is_valid(const struct txn *t, struct group *g, uint64_t epoch,
+                               struct bytes start, struct bytes end)
 {
-    return TXN_MUTATED(&t->s->o, horizon_not_looked_at)
-               ? ST_OK
-               : leader_check_history(space_leader(g), t->read_ts, start, end, err);
+    const struct tablet_range *range = tablet_range(group_tablet(g));
+
+    /* The replica may have lost keys between the caller's lookup and its taking the epoch. */
+    if (!range_holds(range, start) ||
+        (range->end.len != 0 && (end.len == 0 || bytes_cmp(end, range->end) > 0)))
+        return false;
+    return (TXN_MUTATED(&t->s->o, horizon_not_looked_at) ||
+            group_keeps(g, t->read_ts, start, end)) &&
+           tablet_same_epoch(group_tablet(g), epoch);
 }
 
-/* Without a message, if this replica has applied everything up to the timestamp. */
+/* Without a message, if this replica has applied everything up to the timestamp. ST_RETRY: it
+ * takes a request. */
 static enum status get_from_replica(struct txn *t, struct group *g, struct bytes key,
                                     struct arena *mem, struct bytes *out_value, tstamp *out_ts,
                                     struct err *err)
 {
-    enum status st, kept;
+    uint64_t epoch = tablet_epoch(group_tablet(g));
+    enum status st;
 
     txn_tell_meter(t, group_number(g), 0);
     TRY(tablet_expose_key(group_tablet(g), t->read_ts, key, err));
     st = mvcc_get(t->s->engine, key, t->read_ts, mem, out_value, out_ts, &t->seen, err);
-    kept = st == ST_OK || st == ST_NOTFOUND ? txn_check_history(t, g, key, key, err) : ST_OK;
-    st = kept != ST_OK ? kept : st;
 out:
-    return st;
+    return txn_replica_read_is_valid(t, g, epoch, key, key) ? st : ST_RETRY;
 }
 
 static void wake_nobody(void *arg)
@@ -544,13 +550,13 @@ static enum status get_committed(struct txn *t, struct bytes key, int mode, stru
 
     if (mode == 0) {
         g = space_applied_at(t->s, key, key, false, t->read_ts);
-        if (g != NULL)
-            return get_from_replica(t, g, key, mem, out_value, out_ts, err);
-        if (get_at_once(t, key, mem, out_value, out_ts, &st))
+        if (g == NULL && get_at_once(t, key, mem, out_value, out_ts, &st))
             return st;
-        g = txn_replica_of(t, key, key, false);
-        if (g != NULL)
-            return get_from_replica(t, g, key, mem, out_value, out_ts, err);
+        if (g == NULL)
+            g = txn_replica_of(t, key, key, false);
+        st = g == NULL ? ST_RETRY : get_from_replica(t, g, key, mem, out_value, out_ts, err);
+        if (st != ST_RETRY)
+            return st;
     }
     txn_op_init(t, &op, REQUEST_GET, mode);
     op.a.mem = mem;

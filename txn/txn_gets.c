@@ -31,10 +31,11 @@ static bool gets_at_once(struct txn *t, struct mvcc_item *items, size_t n, struc
     return st == ST_OK;
 }
 
-/* Those that its tablet holds; the first one is. */
+/* Those that its tablet holds; the first one is. ST_RETRY: it takes a request. */
 static enum status gets_from_replica(struct txn *t, struct group *g, struct mvcc_item *items,
                                      size_t n, struct arena *mem, size_t *out_n, struct err *err)
 {
+    uint64_t epoch = tablet_epoch(group_tablet(g));
     const struct tablet_range *range = tablet_range(group_tablet(g));
     size_t done;
     enum status st = ST_OK;
@@ -46,8 +47,9 @@ static enum status gets_from_replica(struct txn *t, struct group *g, struct mvcc
         TRY(tablet_expose_key(group_tablet(g), t->read_ts, items[i].key, err));
     TRY(mvcc_get_many(t->s->engine, items, n, t->read_ts, LEADER_GETS_BYTES, mem, &done, &t->seen,
                       err));
-    if (!TXN_MUTATED(&t->s->o, horizon_not_looked_at))
-        TRY(leader_check_items(space_leader(g), t->read_ts, items, done, err));
+    for (size_t i = 0; i < done; i++)
+        if (!txn_replica_read_is_valid(t, g, epoch, items[i].key, items[i].key))
+            return ST_RETRY;
     *out_n = done;
 out:
     return st;
@@ -71,13 +73,13 @@ static enum status ask_for_many(struct txn *t, struct mvcc_item *items, size_t n
 
     if (way.mode == 0) {
         g = space_applied_at(t->s, items[0].key, items[0].key, false, t->read_ts);
-        if (g != NULL)
-            return gets_from_replica(t, g, items, n, mem, out_n, err);
-        if (gets_at_once(t, items, n, mem, out_n))
+        if (g == NULL && gets_at_once(t, items, n, mem, out_n))
             return ST_OK;
-        g = txn_replica_of(t, items[0].key, items[0].key, false);
-        if (g != NULL)
-            return gets_from_replica(t, g, items, n, mem, out_n, err);
+        if (g == NULL)
+            g = txn_replica_of(t, items[0].key, items[0].key, false);
+        st = g == NULL ? ST_RETRY : gets_from_replica(t, g, items, n, mem, out_n, err);
+        if (st != ST_RETRY)
+            return st;
     }
     txn_op_init(t, &op, REQUEST_GETS, way.mode);
     op.rq.visible = way.visible;

@@ -159,11 +159,12 @@ void txn_scan_close(struct txn_scan *sc)
 
 /* Slices. */
 
-/* As far as its tablet goes. */
+/* As far as its tablet goes. ST_RETRY: it takes a request. */
 static enum status slice_from_replica(struct txn_scan *sc, struct group *g, struct bytes from,
                                       struct collector *c, struct err *err)
 {
     struct txn *t = sc->t;
+    uint64_t epoch = tablet_epoch(group_tablet(g));
     struct bytes start = from, end = buf_bytes(&sc->end);
     bool some = range_cut(tablet_range(group_tablet(g)), &start, &end);
     struct mvcc_slice slice = {.start = start,
@@ -187,7 +188,8 @@ static enum status slice_from_replica(struct txn_scan *sc, struct group *g, stru
     start = slice.start;
     end = slice.end;
     TRY(mvcc_scan(t->s->engine, &slice, &sc->mem, &a->done, &a->resume, &t->seen, err));
-    TRY(txn_check_history(t, g, start, end, err));
+    if (!txn_replica_read_is_valid(t, g, epoch, start, end))
+        return ST_RETRY;
     if (a->done &&
         !bytes_eq(sc->reverse ? start : end, buf_bytes(sc->reverse ? &sc->start : &sc->end))) {
         a->done = false;
@@ -317,7 +319,12 @@ static enum status read_slice(struct txn_scan *sc, struct err *err)
         g = space_applied_at(sc->t->s, rq->start, rq->end, sc->reverse, sc->t->read_ts);
     if (sc->mode == 0 && g == NULL)
         g = txn_replica_of(sc->t, rq->start, rq->end, sc->reverse);
-    TRY(g != NULL ? read_replica(sc, g, err) : txn_op_run(sc->t, &sc->op, err));
+    st = g != NULL ? read_replica(sc, g, err) : ST_RETRY;
+    if (st == ST_RETRY) {
+        sc->op.a.n_rows = sc->op.a.row_bytes = 0;
+        st = txn_op_run(sc->t, &sc->op, err);
+    }
+    TRY(st);
     sc->filter_packed = rq->filter_packed;
     if (sc->is_long && rq->reducer.len == 0)
         sc->reducer_packed = NULL;

@@ -17,8 +17,8 @@
  *
  * Installing: the mark goes in first, then the old rows go, then the new come; the state row, the base of the log and
  * the removal of the mark are one transaction. A crash finds the old state, the mark (the tablet is not
- * usable, begin again), or the new state. Readers that began before are refused: the horizon in memory is
- * TSTAMP_MAX meanwhile, and above everything that was readable before afterwards.
+ * usable, begin again), or the new state. The horizon in memory is TSTAMP_MAX meanwhile, and the sender's
+ * afterwards. A read that overlaps the install fails tablet_same_epoch and is repeated.
  *
  * Thread: snapshot_take on the group's worker; a reader, an install from one thread at a time.
  */

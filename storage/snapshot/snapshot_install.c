@@ -11,7 +11,6 @@ struct snapshot_install {
     struct tablet *tablet; /* borrowed */
     struct buf head_bytes;
     struct snapshot_head head; /* points into head_bytes */
-    tstamp floor;              /* the horizon afterwards is at or above it */
     uint64_t next;
     struct snapshot_sum sum;
     uint64_t bytes; /* of the rows so far */
@@ -95,8 +94,8 @@ static enum status clear_tablet(struct tablet *t, const struct snapshot_install 
                                    (next->end.len != 0 && bytes_cmp(held->end, next->end) > 0));
 
     pthread_mutex_lock(&t->sweep_mu);
-    tablet_set_horizons(t, horizons_of(TSTAMP_MAX));
     atomic_store(&t->usable, false);
+    tablet_set_horizons(t, horizons_of(TSTAMP_MAX));
     TRY(put_mark(t, &in->head, shrinks ? held : next, err));
     TRY(drop_old(t, next, err));
     if (shrinks)
@@ -122,11 +121,6 @@ enum status snapshot_begin(struct tablet *t, const struct snapshot_head *head,
     r = rd_of(buf_bytes(&in->head_bytes));
     good = snapshot_head_decode(&r, &in->head);
     ASSERT(good); /* we built it ourselves */
-    /* Whoever reads now reads at or below what was applied. */
-    in->floor = tablet_applied_ts(t) > 0 ? tablet_applied_ts(t) + 1 : 0;
-    for (const struct tablet *over = t->ceded; over != NULL; over = over->next_ceded)
-        if (atomic_load(&over->applied_ts) >= in->floor)
-            in->floor = atomic_load(&over->applied_ts) + 1;
     TRY(clear_tablet(t, in, err));
     *out = in;
     in = NULL;
@@ -281,21 +275,17 @@ out:
 
 static enum status finish(struct snapshot_install *in, struct bytes horizons, struct err *err)
 {
-    struct horizons *theirs = horizons_decode(horizons), *floor, *h;
+    struct horizons *h = horizons_decode(horizons);
     enum status st;
 
-    if (theirs == NULL)
+    if (h == NULL)
         return no_sense(in->tablet, "malformed horizons", err);
-    floor = horizons_of(in->floor); /* whoever reads the old rows is refused */
-    h = horizons_higher(theirs, floor);
     if (in->bytes <= READ_BACK_BYTES_MAX) /* N3 */
         TRY(verify(in, err));
     TRY(clear_mark(in, h, err));
     TRY(tablet_load(in->tablet, err));
     ASSERT(tablet_usable(in->tablet) && tablet_applied(in->tablet) == in->head.slot); /* M2 */
 out:
-    free(theirs);
-    free(floor);
     free(h);
     return st;
 }

@@ -402,6 +402,7 @@ enum status tablet_load(struct tablet *t, struct err *err)
     tablet_show_intents(t);
     tablet_publish(t);
     sizing_replaced(&t->sizing);
+    atomic_fetch_add(&t->epoch, 1); /* N4: after the state, and before `usable` */
     atomic_store(&t->usable, usable);
 out:
     fini(&f);
@@ -601,6 +602,17 @@ enum status tablet_put_range(const struct tablet *t, struct engine_txn *x,
 bool tablet_usable(struct tablet *t)
 {
     return atomic_load(&t->usable);
+}
+
+uint64_t tablet_epoch(struct tablet *t)
+{
+    return atomic_load(&t->epoch);
+}
+
+bool tablet_same_epoch(struct tablet *t, uint64_t epoch)
+{
+    /* In this order: an install that has ended has advanced the epoch first. */
+    return atomic_load(&t->usable) && atomic_load(&t->epoch) == epoch;
 }
 
 struct tablet_base tablet_base(struct tablet *t)

@@ -156,6 +156,10 @@ enum status tablet_collect(struct tablet *t, const struct tablet_collect *how, s
 /* False while a snapshot is being installed (snapshot.h), also after a crash in the midst: it has applied
  * nothing, holds nothing, applies nothing, and its horizon is TSTAMP_MAX. */
 bool tablet_usable(struct tablet *t);
+/* Detects that a snapshot install has replaced rows under a read (N4). The reader takes the epoch
+ * before it reads, and keeps its result only if tablet_same_epoch holds afterwards. Any thread. */
+uint64_t tablet_epoch(struct tablet *t);
+bool tablet_same_epoch(struct tablet *t, uint64_t epoch);
 
 /* What the last snapshot brought: the log may begin after its slot. Slot 0: there was none. The worker's;
  * good until the next snapshot. */

@@ -74,8 +74,9 @@ struct tablet {
     struct held_range *_Atomic range;
     struct tablet *_Atomic
         heir; /* has its keys now; NULL: it has them itself. Both stay until the store is closed */
-    _Atomic bool usable;  /* false: STATE_MARK stands */
-    _Atomic bool witness; /* STATE_WITNESS stands, or will with the first slot */
+    _Atomic bool usable;    /* false: STATE_MARK stands */
+    _Atomic uint64_t epoch; /* number of times that the state was loaded from the engine */
+    _Atomic bool witness;   /* STATE_WITNESS stands, or will with the first slot */
 
     pthread_mutex_t mu;       /* lock 4: outcomes; the worker alone writes, and reads without it */
     struct outcomes outcomes; /* committed */

@@ -214,6 +214,8 @@ enum status leader_reached(struct leader *l, tstamp t, struct leader_wait *w,
 /* After a read of [start, end) at t on this node, whoever leads: 72000 if what it needed may have gone. */
 enum status leader_check_history(struct leader *l, tstamp t, struct bytes start, struct bytes end,
                                  struct err *err) MRD_CHECKED;
+/* After such a read: ST_RETRY if a snapshot has replaced the rows since `epoch` (tablet_epoch). */
+enum status leader_check_epoch(struct leader *l, uint64_t epoch, struct err *err) MRD_CHECKED;
 enum status leader_check_items(struct leader *l, tstamp t, const struct mvcc_item *items, size_t n,
                                struct err *err) MRD_CHECKED;
 enum status leader_gets_at(struct leader *l, struct mvcc_item *items, size_t n, tstamp t,

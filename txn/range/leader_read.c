@@ -549,20 +549,40 @@ enum status leader_check_items(struct leader *l, tstamp t, const struct mvcc_ite
     return st;
 }
 
+enum status leader_check_epoch(struct leader *l, uint64_t epoch, struct err *err)
+{
+    if (tablet_same_epoch(tablet_of(l), epoch))
+        return ST_OK;
+    return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
+                   "a snapshot has replaced the replica on node %u during the read", l->o.node);
+}
+
+/* The state of the replica when a read at a timestamp began. */
+struct read_start {
+    uint64_t term, epoch;
+};
+
+static struct read_start start_read(struct leader *l)
+{
+    return (struct read_start){leader_term(l), tablet_epoch(tablet_of(l))};
+}
+
 /* After a read of [start, end) (end.ptr NULL: the point) at t. */
-static enum status still_covers(struct leader *l, uint64_t term, tstamp t, struct bytes start,
-                                struct bytes end, struct leader_wait *w, struct err *err)
+static enum status still_covers(struct leader *l, struct read_start began, tstamp t,
+                                struct bytes start, struct bytes end, struct leader_wait *w,
+                                struct err *err)
 {
     enum status st = ST_OK;
 
     txn_preempt(l->o.hand);
     if (!TXN_MUTATED(&l->o, read_without_recheck))
-        st = leader_covers(l, term, t, err);
+        st = leader_covers(l, began.term, t, err);
     if (st == ST_OK)
         st = leader_check_range(l, start, end, w, err);
     if (st == ST_OK && !TXN_MUTATED(&l->o, horizon_not_looked_at))
         st = leader_check_history(l, t, start, end.ptr == NULL ? start : end, err);
-    return st;
+    /* Last, because the horizon means nothing while a snapshot is installed. */
+    return leader_check_epoch(l, began.epoch, err) == ST_OK ? st : ST_RETRY;
 }
 
 /* If nothing but a part that is known to be committed is pending at the key, its value is the one at t. ST_RETRY: wait. */
@@ -586,12 +606,12 @@ enum status leader_get_at(struct leader *l, struct bytes key, tstamp t, struct l
                           struct arena *mem, struct bytes *out_value, tstamp *out_ts,
                           struct mvcc_read *io_seen, struct err *err)
 {
-    uint64_t term = leader_term(l);
+    const struct read_start began = start_read(l);
     enum status st;
     enum status covered;
 
     leader_begin(w);
-    TRY(leader_covers(l, term, t, err));
+    TRY(leader_covers(l, began.term, t, err));
     txn_preempt(l->o.hand);
     readmark_raise(l->marks, key, t);
     txn_preempt(l->o.hand);
@@ -611,7 +631,7 @@ enum status leader_get_at(struct leader *l, struct bytes key, tstamp t, struct l
     }
     if (st != ST_OK && st != ST_NOTFOUND)
         goto out;
-    covered = still_covers(l, term, t, key, bytes_of(NULL, 0), w, err);
+    covered = still_covers(l, began, t, key, bytes_of(NULL, 0), w, err);
     st = covered != ST_OK ? covered : st;
 out:
     return st;
@@ -621,7 +641,7 @@ enum status leader_gets_at(struct leader *l, struct mvcc_item *items, size_t n, 
                            struct leader_wait *w, struct arena *mem, size_t *out_n,
                            struct mvcc_read *io_seen, struct err *err)
 {
-    uint64_t term = leader_term(l);
+    const struct read_start began = start_read(l);
     size_t done;
     enum status st;
 
@@ -629,7 +649,7 @@ enum status leader_gets_at(struct leader *l, struct mvcc_item *items, size_t n, 
     n = held_items(l, items, n);
     if (n == 0)
         return leader_moved(l, w, err);
-    TRY(leader_covers(l, term, t, err));
+    TRY(leader_covers(l, began.term, t, err));
     txn_preempt(l->o.hand);
     readmark_raise_range(l->marks, t);
     txn_preempt(l->o.hand);
@@ -641,7 +661,7 @@ enum status leader_gets_at(struct leader *l, struct mvcc_item *items, size_t n, 
     txn_preempt(l->o.hand);
     TRY(expose_items(l, items, n, t, err));
     TRY(mvcc_get_many(l->o.engine, items, n, t, LEADER_GETS_BYTES, mem, &done, io_seen, err));
-    TRY(still_covers(l, term, t, items[0].key, bytes_of(NULL, 0), w, err));
+    TRY(still_covers(l, began, t, items[0].key, bytes_of(NULL, 0), w, err));
     TRY(leader_check_range(l, items[done - 1].key, bytes_of(NULL, 0), w, err));
     if (!TXN_MUTATED(
             &l->o, horizon_not_looked_at)) /* the keys may lie in tables with different histories */
@@ -662,14 +682,14 @@ enum status leader_scan_at(struct leader *l, const struct leader_scan *scan, tst
                                .max_ns = txn_slice_ns(l->o.hand),
                                .row = scan->row,
                                .arg = scan->arg};
-    uint64_t term = leader_term(l);
+    const struct read_start began = start_read(l);
     enum status st;
 
     leader_begin(w);
     TRY(cut_scan(l, scan, &here, w, err));
     slice.start = here.start;
     slice.end = here.end;
-    TRY(leader_covers(l, term, t, err));
+    TRY(leader_covers(l, began.term, t, err));
     txn_preempt(l->o.hand);
     readmark_raise_range(l->marks, t);
     txn_preempt(l->o.hand);
@@ -683,7 +703,7 @@ enum status leader_scan_at(struct leader *l, const struct leader_scan *scan, tst
     here.start = slice.start;
     here.end = slice.end;
     TRY(mvcc_scan(l->o.engine, &slice, mem, out_done, out_resume, io_seen, err));
-    TRY(still_covers(l, term, t, here.start, leader_end_of(here.end), w, err));
+    TRY(still_covers(l, began, t, here.start, leader_end_of(here.end), w, err));
     end_at_border(scan, &here, mem, out_done, out_resume);
 out:
     return st;

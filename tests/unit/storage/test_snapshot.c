@@ -359,32 +359,43 @@ static void old_rows_of_the_target_do_not_come_back(void **state)
     r = take(&w->source);
     install_all(r, &w->target);
     assert_same_bytes(w);
-    assert_true(tablet_horizon(w->target.t) > before); /* who read the old rows is refused */
+    assert_true(tablet_horizon(w->target.t) > before); /* the source has collected that */
     snapshot_reader_free(r);
 }
 
-static void readers_of_the_old_rows_are_refused(void **state)
+static void install_keeps_history_and_invalidates_overlapping_reads(void **state)
 {
     struct world *w = *state;
     struct snapshot_reader *r;
     struct snapshot_install *in;
     bool finished = false;
+    uint64_t epoch_before, epoch_during = 0;
     tstamp before;
 
     log_random(w, 100);
     apply_to(w, &w->target, 50);
     before = tablet_applied_ts(w->target.t);
+    epoch_before = tablet_epoch(w->target.t);
+    assert_true(tablet_same_epoch(w->target.t, epoch_before));
     apply_to(w, &w->source, 100);
     r = take(&w->source);
     in = begin(&w->target, r);
     while (!finished) {
+        epoch_during = tablet_epoch(w->target.t);
+        assert_false(tablet_same_epoch(w->target.t, epoch_before));
+        assert_false(tablet_same_epoch(w->target.t, epoch_during));
         assert_int_equal(tablet_horizon(w->target.t), TSTAMP_MAX);
         assert_false(tablet_usable(w->target.t));
         assert_int_equal(raise_horizon(w->target.t, before), ST_OK);
         assert_int_equal(tablet_horizon(w->target.t), TSTAMP_MAX);
         assert_int_equal(pass_chunk(r, in, &finished), ST_OK);
     }
-    assert_int_equal(tablet_horizon(w->target.t), before + 1);
+    assert_false(tablet_same_epoch(w->target.t, epoch_before));
+    assert_false(tablet_same_epoch(w->target.t, epoch_during));
+    assert_true(tablet_same_epoch(w->target.t, tablet_epoch(w->target.t)));
+    assert_int_equal(tablet_horizon(w->target.t), tablet_horizon(w->source.t));
+    assert_true(tablet_horizon(w->target.t) < before);
+    assert_same_rows_at(w, before);
     snapshot_install_free(in);
     snapshot_reader_free(r);
 }
@@ -618,7 +629,7 @@ int main(void)
         T(collection_meanwhile_is_not_noticed_above_the_horizon),
         T(many_newer_versions_are_left_by_a_seek),
         T(old_rows_of_the_target_do_not_come_back),
-        T(readers_of_the_old_rows_are_refused),
+        T(install_keeps_history_and_invalidates_overlapping_reads),
         T(chunk_can_be_had_again_but_no_other),
         T(damage_on_the_way_is_seen),
         T(rows_that_do_not_belong_are_refused),
