@@ -16,6 +16,7 @@ enum {
     TICK_NS = 1 * NS_PER_S,
     COLLECT_PAUSE_NS = 10 * NS_PER_MS, /* between slices */
     COLLECT_VERSIONS = 2048,           /* looked at in a slice */
+    LOW_DISK_VERSIONS = 256,           /* likewise, between two checkpoints on a full disk */
     WALK_VERSIONS = 8192,              /* looked at in a round to know how large tablets are */
     MOVED_AT_ONCE = 32,   /* parts of large transactions, while the worker waits for them */
     ROOM_CHECKPOINTS = 2, /* behind so many what was removed is free */
@@ -56,8 +57,7 @@ struct maintenance {
     struct arena dead_mem;
     struct dead_range *dead; /* ranges that go first, and then for good */
     size_t n_dead, at_dead;
-    bool left_rows; /* the last pass had no room for more than the dead ranges */
-    uint64_t writes_seen;
+    uint64_t writes_seen, epoch_seen;
     tstamp last_write_ts; /* nothing newer was written */
 };
 
@@ -201,7 +201,7 @@ static void checkpoint_if_due(struct upkeep *u)
     pthread_mutex_lock(&u->checkpoint_mu);
     by_time = store_mono(u->store) - u->checkpoint_mono >= o->checkpoint_interval_ns;
     by_bytes = stats.log_bytes - u->checkpoint_log_bytes >= o->checkpoint_log_bytes;
-    by_time |= gives_room || hurries;
+    by_time |= gives_room || hurries || store_read_only(u->store); /* frees what was removed */
     if (by_time || by_bytes || was_full)
         st = checkpoint_locked(u, &err);
     pthread_mutex_unlock(&u->checkpoint_mu);
@@ -272,6 +272,12 @@ static void watch_length(struct upkeep *u, struct group *g, struct maintenance *
               (unsigned long long)atomic_load(&g->last));
 }
 
+/* What was just removed becomes free space only after some checkpoints. */
+static void want_room(struct upkeep *u)
+{
+    atomic_store(&u->wanted, atomic_load(&u->begun) + ROOM_CHECKPOINTS);
+}
+
 /* In the next round, though nothing new was applied. */
 static void want_checkpoint(struct upkeep *u)
 {
@@ -280,13 +286,19 @@ static void want_checkpoint(struct upkeep *u)
     atomic_store(&u->hurries, true);
 }
 
-/* The log's end is kept for replicas that lag a little; but not what is to be erased. */
+/* Up to here the log should go soon: it has rows that are to be erased, or the disk is full. */
+static slot_no unwanted_bound(struct upkeep *u, struct group *g)
+{
+    return store_read_only(u->store) ? tablet_applied(g->tablet) : atomic_load(&g->erased);
+}
+
+/* The log's end is kept for replicas that lag a little; but not what is unwanted. */
 static slot_no keep_bound(struct upkeep *u, struct group *g, const struct maintenance *c)
 {
     slot_no keep = u->store->o.keep_slots, last = atomic_load(&g->last);
     slot_no bound = slot_before(c, atomic_load(&g->bytes_logged), KEEP_BYTES);
 
-    return most(most(bound, last > keep ? last - keep : 0), atomic_load(&g->erased));
+    return most(most(bound, last > keep ? last - keep : 0), unwanted_bound(u, g));
 }
 
 /* Asks the worker to let Paxos forget; once it has, the rows go. */
@@ -303,11 +315,13 @@ static void drop_head(struct upkeep *u, struct group *g)
         if (st != ST_OK)
             return;
         c->dropped = agreed;
+        if (store_read_only(u->store))
+            want_room(u);
     }
     pthread_mutex_lock(&u->checkpoint_mu);
     upto = c->before;
     pthread_mutex_unlock(&u->checkpoint_mu);
-    if (upto < least(atomic_load(&g->erased), tablet_applied(g->tablet)))
+    if (upto < least(unwanted_bound(u, g), tablet_applied(g->tablet)))
         want_checkpoint(u);
     if (MUTATED(&u->store->o, truncate_before_checkpoint))
         upto = tablet_applied(g->tablet);
@@ -378,13 +392,16 @@ static bool has_work(struct upkeep *u, struct group *g, const struct horizons *n
     struct dead_range *dead;
     struct arena mem;
     size_t n = 0;
-    bool has = c->left_rows;
+    bool has = false;
     enum status st;
     struct err err;
 
-    for (size_t i = 0; !has && i < c->pass->n; i++)
-        has = c->last_write_ts > c->pass->at[i].ts &&
-              horizons_at(next, c->pass->at[i].start) > c->pass->at[i].ts;
+    for (size_t i = 0; !has && i < next->n; i++) {
+        struct bytes end = i + 1 < next->n ? next->at[i + 1].start : bytes_of(NULL, 0);
+        tstamp passed = horizons_least(c->pass, next->at[i].start, end);
+
+        has = c->last_write_ts > passed && next->at[i].ts > passed;
+    }
     if (has || (c->idle != NULL && horizons_eq(c->idle, next)))
         return has;
     arena_init(&mem, 0);
@@ -396,15 +413,6 @@ static bool has_work(struct upkeep *u, struct group *g, const struct horizons *n
     free(c->idle);
     c->idle = st == ST_OK && !has ? horizons_copy(next) : NULL;
     return has;
-}
-
-static bool is_pass_due(struct upkeep *u, struct group *g, const struct horizons *next)
-{
-    const struct maintenance *c = g->maintenance;
-
-    if (c->left_rows && !store_read_only(u->store))
-        return true;
-    return !horizons_eq(c->pass, next) && has_work(u, g, next);
 }
 
 static enum status start_pass(struct upkeep *u, struct group *g, struct horizons *next,
@@ -420,7 +428,6 @@ static enum status start_pass(struct upkeep *u, struct group *g, struct horizons
     TRY(dead_load(u->store->engine, NULL, next, &c->dead_mem, &c->dead, &c->n_dead, err));
     free(c->pass);
     c->pass = horizons_copy(next);
-    c->left_rows = false;
 out:
     return st;
 }
@@ -451,13 +458,40 @@ static void look_at_border(struct maintenance *c, struct bytes end)
     }
 }
 
+/* Notes how new the tablet's versions can be. No pass has seen those that a snapshot brought. */
+static void look_at_writes(struct maintenance *c, struct tablet *t)
+{
+    uint64_t epoch = tablet_epoch(t);
+    struct tablet_stats stats;
+
+    tablet_stats(t, &stats);
+    if (epoch != c->epoch_seen) {
+        c->pass = forget_from(c->pass, bytes_of(NULL, 0));
+        c->done = forget_from(c->done, bytes_of(NULL, 0));
+    }
+    if (stats.writes != c->writes_seen || epoch != c->epoch_seen || c->last_write_ts == 0)
+        c->last_write_ts = tablet_applied_ts(t);
+    c->writes_seen = stats.writes;
+    c->epoch_seen = epoch;
+}
+
+/* V7: horizons follow the log, so the leader must know when an idle log needs a command. */
+static void publish_gc_due(struct upkeep *u, struct group *g, const struct horizons *next)
+{
+    const struct tablet_range *range = tablet_range(g->tablet);
+    tstamp due = 0;
+
+    if (atomic_load(&g->term) != 0 && !range->none)
+        due = keeps_due(&u->keeps, next, range->start, range->end, g->maintenance->last_write_ts);
+    atomic_store(&g->gc_due, due);
+}
+
 static bool begin_pass(struct upkeep *u, struct group *g)
 {
     struct tablet *t = g->tablet;
     struct maintenance *c = g->maintenance;
     tstamp unmoved = tablet_unmoved_ts(t), now = tablet_applied_ts(t); /* M16 */
     struct horizons *next;
-    struct tablet_stats stats;
     enum status st = ST_RETRY;
     struct err err;
 
@@ -465,14 +499,11 @@ static bool begin_pass(struct upkeep *u, struct group *g)
         return false;
     if (MUTATED(&u->store->o, horizon_passes_intents))
         unmoved = TSTAMP_MAX;
-    tablet_stats(t, &stats);
-    if (stats.writes != c->writes_seen || c->last_write_ts == 0) {
-        c->writes_seen = stats.writes;
-        c->last_write_ts = tablet_applied_ts(t);
-    }
+    look_at_writes(c, t);
     look_at_border(c, tablet_range(t)->end);
     next = keeps_raise(&u->keeps, c->pass, now < u->keeps_ts ? now : u->keeps_ts, unmoved - 1);
-    if (is_pass_due(u, g, next)) {
+    publish_gc_due(u, g, next);
+    if (!horizons_eq(c->pass, next) && has_work(u, g, next)) {
         st = start_pass(u, g, next, &err);
         judge(u, st, &err);
     }
@@ -500,18 +531,6 @@ static enum status sweep(struct tablet *t, struct maintenance *c, struct tablet_
     }
 out:
     return st;
-}
-
-/* Removing dead ranges gives room at once. Removing versions here and there writes pages anew, which takes some first. */
-static bool has_room_to_go_on(struct upkeep *u, struct maintenance *c)
-{
-    if (c->at_dead < c->n_dead)
-        return store_has_reserve(u->store);
-    if (!store_read_only(u->store))
-        return true;
-    c->left_rows = true;
-    c->collecting = false;
-    return false;
 }
 
 /* The pass is over where it came as far as the last one did. False: nothing is left. */
@@ -557,7 +576,7 @@ void upkeep_removed(struct upkeep *u, uint64_t versions)
 {
     metric_add(u->store->m.versions_collected, (int64_t)versions);
     if (versions > 0)
-        atomic_store(&u->wanted, atomic_load(&u->begun) + ROOM_CHECKPOINTS);
+        want_room(u);
 }
 
 /* One slice; true if the pass goes on. */
@@ -568,12 +587,18 @@ static bool collect(struct upkeep *u, struct group *g)
     struct bytes resume;
     struct arena mem;
     uint64_t removed = 0;
-    bool done = true;
+    bool done = true, paced;
     enum status st;
     struct err err;
 
-    if ((!c->collecting && !begin_pass(u, g)) || !has_room_to_go_on(u, c))
+    if (!c->collecting && !begin_pass(u, g))
         return false;
+    /* Rewritten pages need space until the next checkpoint: on a full disk one follows each slice. */
+    paced = c->at_dead == c->n_dead && store_read_only(u->store);
+    if (paced && atomic_load(&u->hurries))
+        return c->collecting = true;
+    if (paced)
+        how.max_versions = LOW_DISK_VERSIONS;
     arena_init(&mem, 0);
     if (c->at_dead < c->n_dead) {
         done = false;
@@ -587,6 +612,8 @@ static bool collect(struct upkeep *u, struct group *g)
         judge(u, st, &err);
     if (st == ST_OK) {
         upkeep_removed(u, removed);
+        if (paced && removed > 0)
+            want_checkpoint(u);
         buf_reset(&c->resume);
         if (!done)
             buf_put(&c->resume, resume.ptr, resume.len);

@@ -281,10 +281,8 @@ static bool has_replica(const struct txn_tablet *t, node_id node)
     return false;
 }
 
-/* A command goes first: it wakes the group, and tells each replica how far the others are. Who has `catalog` will find the note there, and is not
- * waited for while it is down; NULL: all are. */
-static enum status erase_everywhere(struct txn_space *s, enum request_kind kind,
-                                    const struct txn_tablet *t, const struct txn_tablet *catalog,
+/* A command goes first: it wakes the group, and tells each replica how far the others are. */
+static enum status erase_everywhere(struct txn_space *s, const struct txn_tablet *t,
                                     const struct group_erasure *what,
                                     const struct txn_patience *how, struct err *err)
 {
@@ -293,30 +291,62 @@ static enum status erase_everywhere(struct txn_space *s, enum request_kind kind,
 
     TRY(space_now(s, &now, err));
     close_at(s, what->start, now, how);
-    for (size_t i = 0; i < t->n_replicas; i++) {
-        node_id node = t->replicas[i];
-
-        if (catalog != NULL && node != s->o.node && !space_peer_up(s, node) &&
-            has_replica(catalog, node))
-            continue;
-        if (erase_at(s, kind, node, what, how, err) != ST_OK)
+    for (size_t i = 0; i < t->n_replicas; i++)
+        if (erase_at(s, REQUEST_ERASE, t->replicas[i], what, how, err) != ST_OK)
             st = ST_RETRY;
-    }
 out:
     return st;
 }
 
+static enum status sweep_reachable(struct txn_space *s, const struct txn_tablet *t,
+                                   const struct group_erasure *what, const struct txn_patience *how,
+                                   node_id *io_down, struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < t->n_replicas; i++) {
+        node_id node = t->replicas[i];
+
+        if (node != s->o.node && !space_peer_up(s, node))
+            *io_down = node;
+        else if (erase_at(s, REQUEST_SWEEP, node, what, how, err) != ST_OK)
+            st = ST_RETRY;
+    }
+    return st;
+}
+
+/* A replica must have applied a command from after the drop. One is logged only when a reachable
+ * replica is not done, so that waiting for a node that is down writes nothing. */
+enum status txn_sweep_tablet(struct txn_space *s, const struct txn_tablet *t,
+                             const struct txn_erasure *what, const struct txn_patience *how,
+                             node_id *io_down, struct err *err)
+{
+    const struct group_erasure part = {what->start, what->end, what->died};
+    tstamp now;
+    enum status st;
+
+    if (sweep_reachable(s, t, &part, how, io_down, err) == ST_OK)
+        return ST_OK;
+    TRY(space_now(s, &now, err));
+    close_at(s, part.start, now, how);
+    st = sweep_reachable(s, t, &part, how, io_down, err);
+out:
+    return st;
+}
+
+/* Nodes that are down are waited for, also those with a replica of the catalog: a witness has no
+ * notes, and a replica that catches up by snapshot may never see this one. */
 enum status txn_vacate(struct txn_space *s, const struct txn_erasure *what,
                        const struct txn_patience *how, struct err *err)
 {
-    struct group_erasure part = {what->start, what->end, what->died};
-    struct txn_tablet catalog, t;
+    struct txn_erasure part = *what;
+    struct txn_tablet t;
     bool goes_on = true, all = true;
+    node_id down = 0;
     struct arena mem;
-    enum status st;
+    enum status st = ST_OK;
 
     arena_init(&mem, 0);
-    TRY(txn_tablet_at(s, bytes_of("", 0), how, &mem, &catalog, err));
     while (goes_on) {
         struct err why;
 
@@ -330,10 +360,13 @@ enum status txn_vacate(struct txn_space *s, const struct txn_erasure *what,
                           "tablets of dropped tables are still to be joined");
         part.end = goes_on ? t.end : what->end;
         all &= st == ST_REJECT;
-        all &= erase_everywhere(s, REQUEST_SWEEP, &t, &catalog, &part, how, err) == ST_OK;
+        all &= txn_sweep_tablet(s, &t, &part, how, &down, err) == ST_OK;
         part.start = t.end;
     }
     st = all ? ST_OK : ST_RETRY;
+    if (all && down != 0)
+        st = err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE,
+                     "node %u to erase dropped rows: it is down", down);
 out:
     arena_fini(&mem);
     return st == ST_OK ? ST_OK : ST_RETRY;
@@ -350,7 +383,7 @@ enum status txn_erase(struct txn_space *s, struct txn_erasure *io, const struct 
     if (t.end.len > 0 && bytes_cmp(t.end, part.end) < 0)
         part.end = t.end;
     io->start = part.end;
-    st = erase_everywhere(s, REQUEST_ERASE, &t, NULL, &part, how, err);
+    st = erase_everywhere(s, &t, &part, how, err);
 out:
     return st;
 }
@@ -363,32 +396,50 @@ void txn_erase_old_log(struct txn_space *s, struct bytes key, const struct txn_p
 
     arena_init(&mem, 0);
     if (txn_tablet_at(s, key, how, &mem, &t, &err) == ST_OK)
-        (void)erase_everywhere(s, REQUEST_ERASE, &t, NULL, &(struct group_erasure){.start = key},
-                               how, &err); /* it is asked again */
+        (void)erase_everywhere(s, &t, &(struct group_erasure){.start = key}, how,
+                               &err); /* it is asked again */
     arena_fini(&mem);
 }
 
-void txn_learn_histories(struct txn_space *s, const struct txn_patience *how)
+enum status txn_learn_histories(struct txn_space *s, const struct txn_patience *how,
+                                struct err *err)
 {
-    const struct txn_options opts = {.mode = TXN_READ_ONLY, .cancel = how->cancel};
+    const struct txn_options opts = {
+        .mode = TXN_READ_ONLY, .deadline_mono_ns = how->deadline_mono_ns, .cancel = how->cancel};
     const struct keep_range *rows;
     struct txn_tablet catalog;
     struct txn *t = NULL;
     struct arena mem;
-    struct err err;
     size_t n;
+    enum status st;
 
     arena_init(&mem, 0);
-    if (txn_tablet_at(s, bytes_of("", 0), how, &mem, &catalog, &err) != ST_OK)
-        goto out;
-    if (has_replica(&catalog, s->o.node) && store_has_catalog(s->o.store))
+    TRY(txn_tablet_at(s, bytes_of("", 0), how, &mem, &catalog, err));
+    if (has_replica(&catalog, s->o.node) && store_has_catalog(s->o.store)) {
         store_tell_histories(s->o.store, NULL, 0, 0);
-    else if (txn_begin(s, &opts, &t, &err) == ST_OK &&
-             txn_histories(t, &mem, &rows, &n, &err) == ST_OK)
-        store_tell_histories(s->o.store, rows, n, txn_read_ts(t));
+        goto out;
+    }
+    TRY(txn_begin(s, &opts, &t, err));
+    TRY(txn_histories(t, &mem, &rows, &n, err));
+    store_tell_histories(s->o.store, rows, n, txn_read_ts(t));
 out:
     txn_free(t);
     arena_fini(&mem);
+    return st;
+}
+
+void txn_advance_idle_tablets(struct txn_space *s, const struct txn_patience *how)
+{
+    tstamp now;
+
+    for (struct group *g = NULL; (g = store_next_group(s->o.store, g)) != NULL;) {
+        tstamp due = group_gc_due(g);
+
+        if (due <= tablet_applied_ts(group_tablet(g)) || leader_term(space_leader(g)) == 0)
+            continue;
+        if (space_now(s, &now, NULL) == ST_OK && due <= now)
+            close_at(s, tablet_range(group_tablet(g))->start, now, how);
+    }
 }
 
 void txn_tend_frozen(struct txn_space *s, const struct txn_patience *how)

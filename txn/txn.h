@@ -306,7 +306,11 @@ struct keep_range;
 enum status txn_histories(struct txn *t, struct arena *mem, const struct keep_range **out,
                           size_t *out_n, struct err *err) MRD_CHECKED;
 /* A store without the catalog's tablet is told of that; until then it keeps a week of everything. Every few seconds. */
-void txn_learn_histories(struct txn_space *s, const struct txn_patience *how);
+enum status txn_learn_histories(struct txn_space *s, const struct txn_patience *how,
+                                struct err *err) MRD_CHECKED;
+/* Logs an empty command in each tablet led here whose old versions have expired by the clock, but
+ * not yet by the time of its log, which the GC horizon follows. Call it every few seconds. */
+void txn_advance_idle_tablets(struct txn_space *s, const struct txn_patience *how);
 
 /* It is small, and helps to give room back, as dropping a range does, which says so by itself: it is committed while disks are low
  * and other writes are refused with 53100, out of the reserve that each store keeps. */

@@ -291,10 +291,19 @@ static enum status check_stored(const struct table *t, const struct alter_action
     return ST_OK;
 }
 
+/* A statement that does nothing but set the history is small, and is how a full disk is freed. */
+static bool only_sets_history(const struct alter *a, const struct alter_action *x)
+{
+    return a->b.c->env->txn == NULL && a->s->n_actions == 1 && x->options.n == 1 &&
+           strcmp(x->options.items[0].name.name, "history") == 0;
+}
+
 static enum status set_options(struct alter *a, const struct alter_action *x, struct err *err)
 {
     enum status st = check_stored(a->b.t, x, err);
 
+    if (only_sets_history(a, x))
+        txn_frees_room(a->b.c->txn);
     if (st == ST_OK)
         st = ddl_set_options(a->b.c, a->b.t, &x->options, x->resets, err);
     if (st == ST_OK && a->b.t->n_levels > 0 && a->b.t->history_ns != 0)

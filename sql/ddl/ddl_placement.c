@@ -82,6 +82,8 @@ static enum status change(struct change *c, const void *stmt, struct err *err)
     if (s->of.kind == PLACED_DATABASE)
         TRY(ddl_find_database(c, s->of.name.name, &(struct object){0}, err));
     TRY(check_place(s, &p, err));
+    if (c->env->txn == NULL) /* a policy may shorten a history, or move replicas off full disks */
+        txn_frees_room(c->txn);
     if (s->policy != NULL) {
         policy_print(s->policy, &text);
         text.ptr[text.len - 1] = '\0'; /* in place of the last line's end */

@@ -1122,7 +1122,8 @@ enum cluster_change {
     CLUSTER_DRILL,   /* nodes are cut off for a while, as `drill` says */
     CLUSTER_PAUSE,   /* policies are not kept ... */
     CLUSTER_RESUME,  /* ... until then */
-    CLUSTER_RESET    /* what was placed by hand may move again */
+    CLUSTER_RESET,   /* what was placed by hand may move again */
+    CLUSTER_PURGE    /* dropped rows are removed now */
 };
 enum cluster_part { CLUSTER_VOTER, CLUSTER_LEARNER, CLUSTER_WITNESS };
 enum { CLUSTER_NODES_MAX = 24 };

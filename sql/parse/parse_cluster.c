@@ -9,6 +9,7 @@
  *                             SET LEADER [TO] [NODE] n
  *     ALTER CLUSTER DRAIN NODE n
  *                   {PAUSE | RESUME | RESET} PLACEMENT
+ *                   PURGE DROPPED
  *                   DRILL KILL 'nodes' FOR 'time' [ABORT IF 'rule']
  *
  * and {CANCEL | PAUSE | RESUME} JOB n; and ALTER {TABLE | INDEX} name SPLIT AT VALUES (...), ...
@@ -95,6 +96,11 @@ static bool general_action(struct words *w, struct alter_cluster_stmt *s)
     }
     if (words_accept(w, "drill")) {
         drill(w, s);
+        return true;
+    }
+    if (words_accept(w, "purge")) {
+        s->change = CLUSTER_PURGE;
+        words_expect(w, "dropped");
         return true;
     }
     if (words_accept(w, "pause"))

@@ -231,13 +231,17 @@ void group_stay_awake(struct group *g)
 static enum status check_disks(const struct group *g, const struct command *c, struct err *err)
 {
     if (store_read_only(g->store) && !(c->upkeep && store_has_reserve(g->store)))
-        return err_set(err, ST_REJECT, SQLSTATE_DISK_FULL,
-                       "node %u has no room on its disk and takes no writes", g->store->o.node);
-    if (atomic_load_explicit(&g->disks_low, memory_order_relaxed) && !c->upkeep)
-        return err_set(err, ST_REJECT, SQLSTATE_DISK_FULL,
-                       "too few nodes of group %llu have room on their disks for more writes",
-                       (unsigned long long)g->number);
-    return ST_OK;
+        (void)err_set(err, ST_REJECT, SQLSTATE_DISK_FULL,
+                      "node %u has no room on its disk and takes no writes", g->store->o.node);
+    else if (atomic_load_explicit(&g->disks_low, memory_order_relaxed) && !c->upkeep)
+        (void)err_set(err, ST_REJECT, SQLSTATE_DISK_FULL,
+                      "too few nodes of group %llu have room on their disks for more writes",
+                      (unsigned long long)g->number);
+    else
+        return ST_OK;
+    return err_hint(err, "To free space, DROP or TRUNCATE a table and then run ALTER CLUSTER "
+                         "PURGE DROPPED, or discard old row versions with ALTER TABLE ... SET "
+                         "(history = '1s').");
 }
 
 enum status group_propose(struct group *g, struct command *c, struct err *err)
@@ -352,6 +356,11 @@ tstamp group_horizon_in(struct group *g, struct bytes start, struct bytes end)
 tstamp group_horizon(struct group *g)
 {
     return tablet_horizon(g->tablet);
+}
+
+tstamp group_gc_due(struct group *g)
+{
+    return atomic_load(&g->gc_due);
 }
 
 group_id group_number(const struct group *g)

@@ -100,6 +100,9 @@ tstamp group_horizon(struct group *g);
 /* As tablet_keeps: ask after every slice. Lock-free at or above the group's horizon. */
 bool group_keeps(struct group *g, tstamp t, struct bytes start, struct bytes end);
 tstamp group_horizon_in(struct group *g, struct bytes start, struct bytes end);
+/* The time that the log must reach before more old versions can be collected; 0 if none are
+ * waiting. Known on the leader only. Lock-free. */
+tstamp group_gc_due(struct group *g);
 group_id group_number(const struct group *g);
 bool group_is_over(
     const struct group

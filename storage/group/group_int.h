@@ -126,6 +126,7 @@ struct group {
     /* group_erase wants the log gone up to this slot, for what had died by that time. Written under mu. */
     _Atomic uint64_t erased;
     tstamp erased_ts;
+    _Atomic int64_t gc_due; /* see group_gc_due; written by upkeep */
     struct sweep
         *_Atomic sweep; /* owned: what group_sweep has left to upkeep, which alone takes it away */
     _Atomic uint32_t snapshot_asked; /* a node that needs one; 0 none */

@@ -226,3 +226,34 @@ struct horizons *keeps_raise(const struct keeps *k, const struct horizons *befor
     free(raised);
     return h;
 }
+
+/* Lowers *io_due to the time when the horizon of r, cut to `within`, passes `written`. */
+static void note_due(struct keep_range r, const struct keep_range *within, const struct horizons *h,
+                     tstamp written, tstamp *io_due)
+{
+    tstamp due = written + r.ns + r.ns / STEPS + 1;
+
+    if (bytes_cmp(r.start, within->start) < 0)
+        r.start = within->start;
+    if (r.end.len == 0 || (within->end.len != 0 && bytes_cmp(within->end, r.end) < 0))
+        r.end = within->end;
+    if ((r.end.len == 0 || bytes_cmp(r.start, r.end) < 0) &&
+        horizons_least(h, r.start, r.end) < written && (*io_due == 0 || due < *io_due))
+        *io_due = due;
+}
+
+tstamp keeps_due(const struct keeps *k, const struct horizons *h, struct bytes start,
+                 struct bytes end, tstamp written)
+{
+    const struct keep_range within = {start, end, 0};
+    struct bytes at = {0};
+    tstamp due = 0;
+
+    for (size_t i = 0; i < k->n; i++) {
+        note_due((struct keep_range){at, k->at[i].start, k->ns}, &within, h, written, &due);
+        note_due(k->at[i], &within, h, written, &due);
+        at = k->at[i].end;
+    }
+    note_due((struct keep_range){at, {NULL, 0}, k->ns}, &within, h, written, &due);
+    return due;
+}

@@ -42,5 +42,9 @@ void keeps_copy(const struct keeps *k, struct arena *mem, struct keeps *out);
  * ranges that keep as much. The caller's, for free(). */
 struct horizons *keeps_raise(const struct keeps *k, const struct horizons *before, tstamp now,
                              tstamp limit);
+/* The earliest `now` at which keeps_raise takes a horizon in [start, end) past `written`, of those
+ * that `h` has below it. 0 if all have passed it. An empty end is above all keys. */
+tstamp keeps_due(const struct keeps *k, const struct horizons *h, struct bytes start,
+                 struct bytes end, tstamp written);
 
 #endif

@@ -1,10 +1,13 @@
 #include "tools/meridiand/cluster_change.h"
 
+#include <stdio.h>
+
 #include "placement/manual.h"
 #include "sql/parse/ast.h"
 #include "sql/session/session.h"
 #include "tools/meridiand/cluster_info.h"
 #include "tools/meridiand/drill.h"
+#include "txn/erase.h"
 
 _Static_assert((int)CLUSTER_NODES_MAX <= (int)PAXOS_MEMBERS_MAX,
                "a change has room for all that a statement names");
@@ -27,6 +30,22 @@ static enum status by_hand(struct driver *d, enum manual_kind kind,
             .part = what->parts[i] == CLUSTER_LEARNER ? PAXOS_PART_LEARNER : PAXOS_PART_VOTER,
             .witness = what->parts[i] == CLUSTER_WITNESS};
     return manual_change(d, &change, how, err);
+}
+
+static enum status purge_dropped(struct txn_space *space, const struct cluster_patience *how,
+                                 struct err *err)
+{
+    const struct txn_patience limits = {how->deadline_mono_ns, how->cancel};
+    char text[128];
+    node_id down = 0;
+    enum status st = txn_purge_dropped(space, &limits, &down, err);
+
+    if (down != 0) {
+        (void)snprintf(text, sizeof text,
+                       "node %u is down and keeps its dropped rows until their history ends", down);
+        how->say(how->say_arg, text);
+    }
+    return st;
 }
 
 enum status cluster_change(void *arg, const struct alter_cluster_stmt *what,
@@ -59,6 +78,8 @@ enum status cluster_change(void *arg, const struct alter_cluster_stmt *what,
         return driver_ask(info->driver, DRIVER_RESUME, err);
     case CLUSTER_RESET:
         return driver_unpin_all(info->driver, err);
+    case CLUSTER_PURGE:
+        return purge_dropped(info->space, how, err);
     }
     return ST_OK;
 }

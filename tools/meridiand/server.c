@@ -69,6 +69,8 @@ struct server {
     struct drills *drills;
     struct rounds split_rounds, leader_rounds, driver_rounds, stats_rounds, lock_rounds,
         health_rounds, drill_rounds, history_rounds, expiry_rounds;
+    bool histories_stale; /* of history_rounds: the last refresh has failed */
+    struct metric *m_history_failures;
     bool ending; /* atomic */
     struct peers *peers;
     struct node_info *nodes;
@@ -347,12 +349,32 @@ static int64_t stats_round(void *arg)
     return sql_database_round(sv->db, &sv->ending);
 }
 
+/* While the refresh fails, a node without the catalog's tablet collects no more old versions. */
+static void refresh_histories(struct server *sv, const struct txn_patience *how)
+{
+    struct err err;
+    bool failed = txn_learn_histories(sv->space, how, &err) != ST_OK;
+
+    if (__atomic_load_n(&sv->ending, __ATOMIC_RELAXED))
+        return;
+    if (failed)
+        metric_add(sv->m_history_failures, 1);
+    if (failed && !sv->histories_stale)
+        log_err(sv->log, LOG_WARN, "history.refresh_failed", &err);
+    else if (!failed && sv->histories_stale)
+        log_event(sv->log, LOG_INFO, "history.refreshed", "failures=%lld",
+                  (long long)metric_get(sv->m_history_failures));
+    sv->histories_stale = failed;
+}
+
 static int64_t history_round(void *arg)
 {
     struct server *sv = arg;
+    const int64_t pause = HISTORY_ROUND_S * (int64_t)NS_PER_S;
 
-    txn_learn_histories(sv->space, &(struct txn_patience){.cancel = &sv->ending});
-    return HISTORY_ROUND_S * (int64_t)NS_PER_S;
+    refresh_histories(sv, &(struct txn_patience){mono_now() + pause, &sv->ending});
+    txn_advance_idle_tablets(sv->space, &(struct txn_patience){mono_now() + pause, &sv->ending});
+    return pause;
 }
 
 static int64_t expiry_round(void *arg)
@@ -370,6 +392,9 @@ static enum status start_keepers(struct server *sv, struct err *err)
 {
     enum status st;
 
+    sv->m_history_failures =
+        metrics_counter(sv->metrics, "meridian_history_refresh_failures_total",
+                        "Failed attempts to read the tables' history settings from the catalog.");
     TRY(rounds_start(&sv->split_rounds, "mrd-splits", split_round, sv->splits, err));
     TRY(rounds_start(&sv->leader_rounds, "mrd-leaders", leader_round, sv, err));
     TRY(rounds_start(&sv->driver_rounds, "mrd-placement", placement_round, sv->driver, err));

@@ -228,6 +228,7 @@ static void cluster_changes_are_taken_word_by_word(void **state)
           {CLUSTER_VOTER, CLUSTER_WITNESS, CLUSTER_LEARNER}}},
         {"alter cluster drain node 4", {.change = CLUSTER_DRAIN, 0, {4}, 1, {CLUSTER_VOTER}}},
         {"alter cluster pause placement", {.change = CLUSTER_PAUSE, 0, {0}, 0, {CLUSTER_VOTER}}},
+        {"alter cluster purge dropped", {.change = CLUSTER_PURGE, 0, {0}, 0, {CLUSTER_VOTER}}},
         {"alter cluster reset placement", {.change = CLUSTER_RESET, 0, {0}, 0, {CLUSTER_VOTER}}},
         {"alter cluster resume placement", {.change = CLUSTER_RESUME, 0, {0}, 0, {CLUSTER_VOTER}}},
         {"alter cluster prefer node 5", {.change = CLUSTER_PREFER, 0, {5}, 1, {CLUSTER_VOTER}}},
