@@ -277,7 +277,7 @@ struct dml {
     bool foreign;                                 /* its rows refer to others, or others to them */
     struct query *query;
     struct query *source;
-    const struct copied *copied; /* instead of source; NULL */
+    const struct copied *copied; /* instead of source, rows come from a row_feed; NULL */
     unsigned source_slot;
     unsigned new_slot;
     struct bx **values; /* INSERT: one a column. UPDATE: NULL where the column stays */
@@ -377,17 +377,35 @@ enum bind_place { PLACE_DEFAULT, PLACE_EXECUTE, PLACE_SPLIT, PLACE_AS_OF };
 struct bind_shared; /* bind_int.h */
 struct stats_cache;
 
+/* The types of the columns that an INSERT fills, in the order of its source's outputs. */
+struct bind_targets {
+    const enum sql_type *types;
+    size_t n;
+};
+
+/* The source of INSERT ... SELECT ... AS OF SYSTEM TIME. It belongs to another catalog, so the
+ * caller binds it as a statement of its own, and later supplies its rows through a row_feed. */
+struct bind_past_source {
+    const struct select_stmt *select;
+    enum status (*bind)(void *arg, const struct bind_targets *targets, const struct query **out,
+                        struct err *err);
+    void *arg;
+};
+
 struct bind_options {
     const struct bind_rights *rights; /* NULL: nobody asks */
     const struct catalog *catalog;
     const struct func_env *env;
     struct arena *mem;
     struct bind_params *params;
-    struct bind_uses *uses;         /* NULL: nobody asks */
-    struct stats_cache *statistics; /* for the plans of functions; may be NULL */
-    struct bind_shared *shared;     /* in the body of a function: that of its caller */
-    enum bind_place place;          /* bind_value's */
-    bool by_names;                  /* the body of a function that is kept as a string */
+    struct bind_uses *uses;                     /* NULL: nobody asks */
+    struct stats_cache *statistics;             /* for the plans of functions; may be NULL */
+    struct bind_shared *shared;                 /* in the body of a function: that of its caller */
+    const struct bind_past_source *past_source; /* NULL: AS OF is refused in an INSERT */
+    /* Set when the statement is such a source: outputs without a type take these. */
+    const struct bind_targets *inserted_into;
+    enum bind_place place; /* bind_value's */
+    bool by_names;         /* the body of a function that is kept as a string */
     bool stored;     /* the body of a function whose result an index or a generated column holds */
     bool as_written; /* nothing is computed ahead: the result is to be printed (expr_rule.h) */
 };

@@ -303,10 +303,30 @@ static enum status bind_row_as_select(struct binder *b, struct block *k,
     return bind_query(b, k, true, select, out, err);
 }
 
+/* The rows of a query AS OF SYSTEM TIME arrive as those of COPY do. */
+static enum status bind_past_source(struct binder *b, const struct insert_stmt *s, struct dml *d,
+                                    const uint16_t *map, size_t n_map, const struct query **out,
+                                    struct err *err)
+{
+    const struct bind_past_source *past = b->opts->past_source;
+    enum sql_type *types = arena_alloc(b->mem, (n_map + 1) * sizeof *types);
+
+    if (s->with.n > 0) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                      "an INSERT that reads AS OF SYSTEM TIME cannot begin with WITH");
+        return err_hint(err, "Put the WITH clause directly before the SELECT.");
+    }
+    for (size_t i = 0; i < n_map; i++)
+        types[i] = d->table->columns[map[i]].type;
+    d->copied = arena_zalloc(b->mem, sizeof *d->copied);
+    return past->bind(past->arg, &(struct bind_targets){types, n_map}, out, err);
+}
+
 static enum status bind_source(struct binder *b, struct block *k, const struct insert_stmt *s,
                                struct dml *d, struct err *err)
 {
     const struct table *t = d->table;
+    const struct query *source = NULL;
     uint16_t *map = NULL;
     size_t n_map = 0, width;
     bool coerced = false; /* the source's values are of their columns' types already */
@@ -317,7 +337,9 @@ static enum status bind_source(struct binder *b, struct block *k, const struct i
     TRY(insert_columns(b, s, d, &map, &n_map, err));
     d->values = arena_zalloc(b->mem, t->n_columns * sizeof *d->values);
     if (s->source != NULL) {
-        if (plain_values(s->source)) {
+        if (b->opts->past_source != NULL && b->opts->past_source->select == s->source) {
+            TRY(bind_past_source(b, s, d, map, n_map, &source, err));
+        } else if (plain_values(s->source)) {
             st = bind_insert_values(b, k, s, d, map, n_map, &d->source, err);
             coerced = st == ST_OK;
             if (st != ST_OK && b->refused_rows && s->source->n_rows == 1)
@@ -327,21 +349,22 @@ static enum status bind_source(struct binder *b, struct block *k, const struct i
             b->keep_unknown = s->source->kind == SELECT_PLAIN;
             TRY(bind_query(b, k, true, s->source, &d->source, err));
         }
-        width = d->source->n_visible;
+        source = source != NULL ? source : d->source;
+        width = source->n_visible;
         TRY(check_width(s, d, width, n_map, s->source->pos, err));
         note_inserted(d, map, width);
         for (size_t i = 0; i < width; i++) {
-            if (d->source->out_vars[i]->type == TYPE_UNKNOWN)
+            if (source->out_vars[i]->type == TYPE_UNKNOWN)
                 TRY(retype_output(b, d->source, i, t->columns[map[i]].type, err));
         }
         d->source_slot = query_slots(k->query, width);
         for (size_t i = 0; i < width; i++) {
-            const struct bx *o = d->source->out_vars[i];
+            const struct bx *o = source->out_vars[i];
             enum identity_value whose;
             struct bx *v = bx_var(b, 0, d->source_slot + (unsigned)i, o->type, o->typmod, NULL,
-                                  d->source->names[i]);
+                                  source->names[i]);
 
-            v->pos = d->source->targets[i]->pos;
+            v->pos = source->targets[i]->pos;
             if (coerced) {
                 d->values[map[i]] = v;
                 continue;

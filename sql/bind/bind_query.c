@@ -805,6 +805,23 @@ static enum status check_loose(const struct binder *b, struct err *err)
     return ST_OK;
 }
 
+/* As the source of an INSERT is bound: a literal or a parameter takes the type of its column. */
+static enum status bind_inserted(struct binder *b, const struct select_stmt *s,
+                                 const struct bind_targets *into, struct query **out,
+                                 struct err *err)
+{
+    enum status st;
+
+    b->keep_unknown = s->kind == SELECT_PLAIN;
+    TRY(bind_query(b, NULL, false, s, out, err));
+    for (size_t i = 0; i < (*out)->n_visible; i++) {
+        if ((*out)->out_vars[i]->type == TYPE_UNKNOWN)
+            TRY(retype_output(b, *out, i, i < into->n ? into->types[i] : TYPE_TEXT, err));
+    }
+out:
+    return st;
+}
+
 enum status bind_stmt(const struct bind_options *opts, const struct stmt *stmt, struct bound *out,
                       struct err *err)
 {
@@ -817,12 +834,16 @@ enum status bind_stmt(const struct bind_options *opts, const struct stmt *stmt, 
     own.shared = shared; /* defaults and checks have binders of their own */
     shared->calls = FUNC_IMMUTABLE;
     *out = (struct bound){0};
-    if (stmt->kind == STMT_SELECT)
+    own.inserted_into = NULL;
+    if (opts->inserted_into != NULL)
+        TRY(bind_inserted(&b, stmt->select, opts->inserted_into, &out->query, err));
+    else if (stmt->kind == STMT_SELECT)
         TRY(bind_query(&b, NULL, false, stmt->select, &out->query, err));
     else
         TRY(bind_dml(&b, NULL, stmt, &out->dml, err));
     TRY(check_loose(&b, err));
-    TRY(check_params(opts->params, err));
+    if (opts->inserted_into == NULL) /* else the rest of the INSERT may give them types */
+        TRY(check_params(opts->params, err));
     TRY(bind_check_rights(&b, err));
     out->impure = b.impure;
     out->calls = shared->calls;

@@ -596,6 +596,7 @@ static bool needs_view(const struct bound *b)
     if (d == NULL)
         return false;
     return b->n_subqueries > 0 || b->calls != FUNC_IMMUTABLE ||
+           (d->conflict == CONFLICT_UPDATE && d->copied != NULL) ||
            (d->conflict == CONFLICT_UPDATE && d->source != NULL &&
             (d->source->kind != QUERY_VALUES || d->source->n_rows != 1));
 }

@@ -12,6 +12,7 @@
 #include "sql/session/advisory.h"
 #include "sql/session/expiry.h"
 #include "sql/session/session_int.h"
+#include "sql/session/session_past.h"
 
 #define DATABASE CATALOG_DATABASE_NAME
 
@@ -415,6 +416,8 @@ out:
         session_statement_failed(s, st);
         session_drop_batch(s);
         s->simple.planned = false;
+        past_query_free(s->simple.past);
+        s->simple.past = NULL;
         arena_reset(&s->simple.plan_mem); /* what it has taken would be missing from the next one */
     }
     session_rests(s);

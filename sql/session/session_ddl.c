@@ -10,6 +10,7 @@
 #include "sql/exec/exec_spill.h"
 #include "sql/limits.h"
 #include "sql/session/session_int.h"
+#include "sql/session/session_past.h"
 
 /* The rows of CREATE TABLE AS, read before the schema changes. One part in so many of the statement's memory is for them, the rest go to a file. */
 enum { GATHERED_PART = 4 };
@@ -76,34 +77,31 @@ static enum status keep_writes(struct session *s, struct err *err)
     return session_begin(s, TXN_READ_WRITE, 0, s->age, err);
 }
 
-static enum status gather_from(struct session *s, const struct create_as_stmt *t,
-                               struct prepared *p, const struct datum *params, struct gathered *g,
-                               struct err *err)
+/* Sets g->skip, or fails, if the table's name is taken. */
+static enum status check_name(struct session *s, const struct create_as_stmt *t, struct gathered *g,
+                              struct err *err)
 {
-    struct row_out out = {gather_row, g};
-    struct column_desc *columns;
-    uint64_t count;
-    enum status st = ST_OK;
-
-    TRY(session_catalog(s, err));
-    TRY(prepared_plan(s, p, s->catalog, err));
     g->skip = name_is_taken(s, t);
-    if (g->skip && t->if_not_exists)
+    if (g->skip && !t->if_not_exists)
+        return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_TABLE, "relation \"%s\" already exists",
+                       t->name.name);
+    if (g->skip)
         session_notice(s, SQLSTATE_DUPLICATE_TABLE, "NOTICE",
                        "relation \"%s\" already exists, skipping", t->name.name);
-    else if (g->skip)
-        TRY(err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_TABLE, "relation \"%s\" already exists",
-                    t->name.name));
-    g->writes = !t->no_data && !g->skip && (p->bound.with_writes || p->bound.calls_write);
-    if (g->writes)
-        TRY(keep_writes(s, err));
-    if (!t->no_data && !g->skip)
-        st = session_run_planned(s, p, params, &out, NULL, &count, err);
+    return ST_OK;
+}
+
+/* The query p has ended with st: takes its columns, or reports why its rows were not all taken. */
+static enum status end_gathering(const struct prepared *p, enum status st, struct gathered *g,
+                                 struct err *err)
+{
+    struct column_desc *columns;
+
     if (arena_over_budget(&g->mem))
         st = limit_memory(&g->mem, err);
     if (g->st != ST_OK && err != NULL)
         *err = g->why;
-    TRY(st);
+    TRY(g->st != ST_OK ? g->st : st);
     columns = arena_alloc(&g->mem, (p->n_cols + 1) * sizeof *columns);
     for (size_t i = 0; i < p->n_cols; i++) {
         columns[i] = p->cols[i];
@@ -111,6 +109,53 @@ static enum status gather_from(struct session *s, const struct create_as_stmt *t
     }
     g->rows.columns = columns;
     g->rows.n_columns = p->n_cols;
+out:
+    return st;
+}
+
+static enum status gather_from_past(struct session *s, const struct create_as_stmt *t,
+                                    struct prepared *p, const struct datum *params,
+                                    struct gathered *g, struct err *err)
+{
+    struct past_query *q = past_query_new(s, p, p->stmt->select);
+    const struct prepared *plan = past_query_prepared(q);
+    const struct datum *row;
+    enum status st;
+
+    TRY(session_catalog(s, err));
+    TRY(past_query_plan(q, NULL, err));
+    TRY(check_name(s, t, g, err));
+    if (!t->no_data && !g->skip) {
+        TRY(past_query_open(q, params, err));
+        do
+            st = past_query_next(q, &row, err);
+        while (st == ST_OK && gather_row(g, row, plan->n_cols));
+    }
+    st = end_gathering(plan, st == ST_NOTFOUND ? ST_OK : st, g, err);
+out:
+    past_query_free(q);
+    return session_check_timeout(s, st, err);
+}
+
+static enum status gather_from(struct session *s, const struct create_as_stmt *t,
+                               struct prepared *p, const struct datum *params, struct gathered *g,
+                               struct err *err)
+{
+    struct row_out out = {gather_row, g};
+    uint64_t count;
+    enum status st = ST_OK;
+
+    if (p->stmt->kind == STMT_SELECT && p->stmt->select->as_of != NULL)
+        return gather_from_past(s, t, p, params, g, err);
+    TRY(session_catalog(s, err));
+    TRY(prepared_plan(s, p, s->catalog, err));
+    TRY(check_name(s, t, g, err));
+    g->writes = !t->no_data && !g->skip && (p->bound.with_writes || p->bound.calls_write);
+    if (g->writes)
+        TRY(keep_writes(s, err));
+    if (!t->no_data && !g->skip)
+        st = session_run_planned(s, p, params, &out, NULL, &count, err);
+    st = end_gathering(p, st, g, err);
 out:
     return st;
 }

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/rng.h"
 #include "sql/session/session_int.h"
+#include "sql/session/session_past.h"
 
 enum {
     ENTER_TRIES = 3, /* with the rows that a plan uses; then with all */
@@ -258,7 +259,7 @@ enum status session_open_run(struct session *s, struct prepared *p, const struct
                                .row_seq = &s->row_seq,
                                .deferred = &s->deferred,
                                .moved = s->moved.wanted ? &s->moved : NULL,
-                               .feed = s->feed,
+                               .feed = p->past != NULL ? past_query_feed(p->past) : s->feed,
                                .read_only = is_read_only(s),
                                .in_block = s->state == SESSION_IN_TXN};
 
@@ -364,6 +365,8 @@ static enum status attempt_once(struct attempt *a, tstamp age, struct err *err)
     watch_into(&s->watch, &s->uses);
     a->hold = a->own && s->mode == TXN_READ_WRITE && a->p->n_cols > 0;
     a->held.width = a->p->n_cols; /* it has been planned now */
+    if (a->p->past != NULL)
+        TRY(past_query_open(a->p->past, a->params, err));
     TRY(session_open_run(s, a->p, a->params, a->stats, &run, err));
     TRY(take_rows(a, run, err));
     if (a->p->bound.dml != NULL) {
@@ -372,6 +375,7 @@ static enum status attempt_once(struct attempt *a, tstamp age, struct err *err)
     }
 out:
     run_close(run);
+    past_query_close(a->p->past);
     watch_into(&s->watch, watching);
     if ((st == ST_OK || st == ST_REJECT) && check_covered(s, a->p, err) != ST_OK)
         st = ST_ABORT;

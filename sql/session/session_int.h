@@ -62,6 +62,8 @@ struct prepared {
     const char *audited; /* what the log shall say when it runs; or NULL */
     struct bound bound;
     struct statement_plan plan;
+    struct past_query *past; /* owned: the source of an INSERT that reads AS OF; or NULL */
+    const struct bind_targets *inserted_into; /* while such a source is being planned; or NULL */
     struct column_desc *cols;
     size_t n_cols;
     size_t n_hidden; /* columns behind those, which nobody is shown */

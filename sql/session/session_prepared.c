@@ -5,6 +5,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/virtual_pg.h"
 #include "sql/session/session_int.h"
+#include "sql/session/session_past.h"
 
 bool stmt_is_planned(const struct stmt *stmt)
 {
@@ -50,6 +51,7 @@ void prepared_init(struct session *s, struct prepared *p, const struct stmt *stm
 
 void prepared_fini(struct prepared *p)
 {
+    past_query_free(p->past);
     catalog_unref(p->catalog);
     arena_fini(&p->plan_mem);
     arena_fini(&p->ast_mem);
@@ -136,6 +138,20 @@ static bool has_user_types(const struct prepared *p)
     return false;
 }
 
+/* A query AS OF SYSTEM TIME is described by the catalog of its time, where tables that were dropped
+ * since exist. If that fails the current one is tried: '-5s' means another time when it runs. */
+static enum status plan_first(struct session *s, struct prepared *p, struct err *err)
+{
+    const struct expr *as_of = p->stmt->kind == STMT_SELECT ? p->stmt->select->as_of : NULL;
+    struct err ignored;
+    tstamp at;
+
+    if (as_of != NULL && !as_of_is_bound(as_of) && s->as_of == 0 &&
+        session_plan_in_past(s, p, &at, &ignored) == ST_OK)
+        return ST_OK;
+    return prepared_plan(s, p, s->catalog, err);
+}
+
 static enum status try_new(struct session *s, const char *name, const char *text,
                            const enum sql_type *types, size_t n_types, struct prepared **out,
                            struct err *err)
@@ -156,8 +172,7 @@ static enum status try_new(struct session *s, const char *name, const char *text
         else
             TRY(s->txn == NULL ? session_take_catalog(s, err) : session_renew(s, err));
         TRY(settle_user_types(s->catalog, p, err));
-        TRY(stmt_is_planned(p->stmt) ? prepared_plan(s, p, s->catalog, err)
-                                     : infer_params(s, p, err));
+        TRY(stmt_is_planned(p->stmt) ? plan_first(s, p, err) : infer_params(s, p, err));
     }
     *out = p;
     return ST_OK;
@@ -343,7 +358,8 @@ static enum status plan(struct session *s, struct prepared *p, struct catalog *c
                                 .env = &s->env,
                                 .mem = &p->plan_mem,
                                 .params = &params,
-                                .statistics = s->db->stats};
+                                .statistics = s->db->stats,
+                                .inserted_into = p->inserted_into};
     struct plan_options opts = {
         .catalog = catalog, .env = &s->env, .statistics = s->db->stats, .mem = &p->plan_mem};
     uint64_t stats_version = stats_cache_version(s->db->stats);
@@ -354,13 +370,15 @@ static enum status plan(struct session *s, struct prepared *p, struct catalog *c
     enum status st = ST_OK;
 
     session_follow_roles(s);
-    if (p->planned && stmt_cursor(p->stmt) == NULL && p->catalog->from == catalog->from &&
+    if (p->planned && p->past == NULL && stmt_cursor(p->stmt) == NULL &&
+        p->catalog->from == catalog->from &&
         p->settings_version == settings_plan_version(s->settings) && !is_outdated(s, p) &&
         p->rights_from == s->who.by->from)
         return ST_OK;
     rights =
         (struct bind_rights){s->who.by, catalog, s->who.shown.role, s->who.shown.superuser, NULL};
     bind.rights = &rights;
+    bind.past_source = past_source_of_insert(s, p);
     p->planned = false;
     catalog_unref(p->catalog);
     p->catalog = catalog_ref(catalog);
