@@ -247,7 +247,7 @@ out:
     return st;
 }
 
-static enum status schema_now(struct driver *d, tstamp *out, struct err *err)
+enum status driver_schema(struct driver *d, tstamp *out, struct err *err)
 {
     const struct txn_patience how = {
         .cancel = &d->stop, .deadline_mono_ns = mono_now() + CONFIRM_MS * (int64_t)NS_PER_MS};
@@ -268,7 +268,8 @@ static void plan(struct driver *d, struct drive *r)
     struct err err;
 
     view_init(&v);
-    if (schema_now(d, &r->schema, &err) != ST_OK || driver_plan(d, c->drains, &v, &err) != ST_OK) {
+    if (driver_schema(d, &r->schema, &err) != ST_OK ||
+        driver_plan(d, c->drains, &v, &err) != ST_OK) {
         course_blind(c, &err);
     } else {
         course_planned(c, mono_now(), &v, thread_cpu_ns() - begun);
@@ -298,7 +299,7 @@ static enum status check_plan(struct driver *d, struct drive *r, struct err *err
     tstamp schema;
     enum status st;
 
-    if (schema_now(d, &schema, err) != ST_OK)
+    if (driver_schema(d, &schema, err) != ST_OK)
         return ST_RETRY;
     if (schema == r->schema)
         return ST_OK;
@@ -311,12 +312,26 @@ static enum status check_plan(struct driver *d, struct drive *r, struct err *err
     return st;
 }
 
+bool driver_may_step(struct driver *d, int64_t checked_mono)
+{
+    int64_t ms;
+
+    if (faults_hit(d->o.faults, "placement.step", &ms)) {
+        log_event(d->o.log, LOG_WARN, "placement.fault", "pause_ms=%lld", (long long)ms);
+        mono_sleep_until(mono_now() + ms * NS_PER_MS);
+    }
+    return mono_now() - checked_mono <= WANTED_CHECK_VALID_MS * (int64_t)NS_PER_MS;
+}
+
 static void push(struct driver *d, struct drive *r)
 {
     const struct move *m = course_move(&r->course);
     struct err err;
+    int64_t checked_mono = mono_now();
     enum status st = check_plan(d, r, &err);
 
+    if (st == ST_OK && !driver_may_step(d, checked_mono))
+        st = err_set(&err, ST_RETRY, SQLSTATE_OBJECT_IN_USE, "the policies are checked again");
     if (st == ST_OK)
         st = driver_push(d, &r->far, m, &err);
     if (st == ST_OK) {

@@ -13,6 +13,7 @@
 #ifndef MRD_PLACEMENT_DRIVER_H
 #define MRD_PLACEMENT_DRIVER_H
 
+#include "base/fault.h"
 #include "placement/core/progress.h"
 #include "placement/core/topology.h"
 #include "placement/core/wanted.h"
@@ -37,6 +38,7 @@ struct driver_options {
     int64_t balance_after_ns; /* see driver_is_unsettled */
     struct logger *log;
     struct metrics *metrics;
+    struct faults *faults; /* may be NULL; "placement.step" pauses for ARG ms before a step */
 };
 /* Registers its kinds of jobs: before anything runs. */
 struct driver *driver_new(const struct driver_options *opts);

@@ -300,6 +300,37 @@ enum status driver_manual_begin(struct driver *d, const struct driver_manual *m,
     return st;
 }
 
+static enum status recheck_once(struct driver *d, struct driver_manual *m, struct err *err)
+{
+    int64_t checked_mono = mono_now();
+    tstamp schema;
+    enum status st;
+
+    TRY(driver_schema(d, &schema, err));
+    if (schema != m->schema)
+        TRY(check_residency(d, m, err));
+    m->schema = schema;
+    if (!driver_may_step(d, checked_mono))
+        st = err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE,
+                     "the residencies could not be checked in time");
+out:
+    return st;
+}
+
+enum status driver_manual_recheck(struct driver *d, struct driver_manual *m,
+                                  const struct members_wait *wait, struct err *err)
+{
+    enum { CHECKS_MAX = 20 };
+    enum status st = m->n_coming == 0 ? ST_OK : recheck_once(d, m, err);
+
+    for (int i = 1; st == ST_RETRY && i < CHECKS_MAX && mono_now() < wait->deadline_mono_ns; i++) {
+        if (wait->cancel != NULL && __atomic_load_n(wait->cancel, __ATOMIC_RELAXED))
+            break;
+        st = recheck_once(d, m, err);
+    }
+    return st;
+}
+
 void driver_manual_end(struct driver *d)
 {
     pthread_mutex_lock(&d->mu);

@@ -49,16 +49,25 @@ struct driver_manual {
     size_t n_coming;
     node_id going; /* this one loses its replicas, and none comes in their place; 0: nobody */
     bool pins;     /* it says where replicas are to be: without a policy they stay there (pins.h) */
+    tstamp schema; /* the version under which residencies were last checked; 0: none */
 };
 /* Before it. 55000: a residency, or what a policy promises to survive, forbids it. After ST_OK, and when the change is over however it went, driver_manual_end. */
 enum status driver_manual_begin(struct driver *d, const struct driver_manual *m,
                                 struct err *err) MRD_CHECKED;
+/* J8, before each tablet is changed: checks the residencies again if the schema has changed. */
+enum status driver_manual_recheck(struct driver *d, struct driver_manual *m,
+                                  const struct members_wait *wait, struct err *err) MRD_CHECKED;
 /* After it has succeeded. */
 enum status driver_manual_pin(struct driver *d, const struct driver_manual *m,
                               struct err *err) MRD_CHECKED;
 void driver_manual_end(struct driver *d);
 
 /* driver.c */
+
+/* Returns the current version of the schema, and so of the policies. */
+enum status driver_schema(struct driver *d, tstamp *out, struct err *err) MRD_CHECKED;
+/* J8: is a check of the policies that began at checked_mono recent enough to request a step? */
+bool driver_may_step(struct driver *d, int64_t checked_mono);
 
 struct driver {
     struct driver_options o;

@@ -140,15 +140,19 @@ static node_id find_leader(struct driver *d, group_id group)
 }
 
 static enum status change_one(struct driver *d, const struct manual_change *what,
-                              const struct members_wait *wait, struct err *err)
+                              struct driver_manual *m, const struct members_wait *wait,
+                              struct err *err)
 {
     struct group *g = store_group(d->o.store, what->group);
     bool over = g != NULL && group_is_over(g);
-    node_id leader;
+    bool here = has_part(g) && !over;
+    node_id leader = here || over ? 0 : find_leader(d, what->group);
+    enum status st = driver_manual_recheck(d, m, wait, err);
 
-    if (has_part(g) && !over)
+    if (st != ST_OK)
+        return st;
+    if (here)
         return change_unless_over(g, what, wait, err);
-    leader = over ? 0 : find_leader(d, what->group);
     if (leader == 0)
         return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
                        "group %llu does not exist, or has no leader",
@@ -158,7 +162,8 @@ static enum status change_one(struct driver *d, const struct manual_change *what
 
 /* All groups that this node has a part in, and then all tablets: it may have got a part in one, or lost it, in between. What is done already is not done again. */
 static enum status change_all(struct driver *d, const struct manual_change *what,
-                              const struct members_wait *wait, struct err *err)
+                              struct driver_manual *m, const struct members_wait *wait,
+                              struct err *err)
 {
     const struct txn_patience how = {
         wait->deadline_mono_ns == INT64_MAX ? 0 : wait->deadline_mono_ns, wait->cancel};
@@ -168,11 +173,15 @@ static enum status change_all(struct driver *d, const struct manual_change *what
     enum status st = ST_OK;
 
     arena_init(&mem, 0);
-    for (struct group *g = NULL; (g = store_next_group(d->o.store, g)) != NULL;)
-        if (has_part(g))
-            TRY(change_unless_over(g, what, wait, err));
+    for (struct group *g = NULL; (g = store_next_group(d->o.store, g)) != NULL;) {
+        if (!has_part(g))
+            continue;
+        TRY(driver_manual_recheck(d, m, wait, err));
+        TRY(change_unless_over(g, what, wait, err));
+    }
     do {
         TRY(txn_tablet_at(d->o.space, at, &how, &mem, &t, err));
+        TRY(driver_manual_recheck(d, m, wait, err));
         if (has_part(store_group(d->o.store, t.group)))
             TRY(change_unless_over(store_group(d->o.store, t.group), what, wait, err));
         else
@@ -320,7 +329,7 @@ out:
 }
 
 static enum status change_members(struct driver *d, const struct manual_change *what,
-                                  struct news *news, struct err *err)
+                                  struct driver_manual *m, struct news *news, struct err *err)
 {
     const struct manual_patience *how = news->how;
     struct members_wait wait = {.deadline_mono_ns =
@@ -333,19 +342,19 @@ static enum status change_members(struct driver *d, const struct manual_change *
     enum status st;
 
     if (what->group != 0)
-        return change_one(d, what, &wait, err);
+        return change_one(d, what, m, &wait, err);
     if (what->kind == MANUAL_REPLACE)
         TRY(check_replace(d, what->nodes[0].node, what->nodes[1].node, err));
     if (votes || what->kind == MANUAL_REPLACE || what->kind == MANUAL_MOVE) {
         /* all tablets at once: a node waits a second or two for its first word of each */
         wait.begin = true;
-        TRY(change_all(d, what, &wait, err));
+        TRY(change_all(d, what, m, &wait, err));
         wait.begin = false;
     }
-    TRY(change_all(d, what, &wait, err));
+    TRY(change_all(d, what, m, &wait, err));
     if (what->kind == MANUAL_REMOVE || what->kind == MANUAL_REPLACE) {
         if (find_shared(d, what->nodes[0].node, 0) != 0) /* a step of the driver was under way */
-            TRY(change_all(d, what, &wait, err));
+            TRY(change_all(d, what, m, &wait, err));
         let_go(d->o.store, what->nodes[0].node);
     }
     if (votes)
@@ -359,14 +368,14 @@ enum status manual_change(struct driver *d, const struct manual_change *what,
                           const struct manual_patience *how, struct err *err)
 {
     struct news news = news_for(how);
-    const struct driver_manual m = manual_of(what);
+    struct driver_manual m = manual_of(what);
     struct err why;
     char text[sizeof why.msg + 64];
     enum status st;
 
     TRY(check_nodes(d->o.store, what, err));
     TRY(driver_manual_begin(d, &m, err));
-    st = change_members(d, what, &news, err);
+    st = change_members(d, what, &m, &news, err);
     if (st == ST_OK && driver_manual_pin(d, &m, &why) != ST_OK) {
         (void)snprintf(text, sizeof text, "the replicas have moved, but may be balanced again: %s",
                        why.msg);

@@ -97,6 +97,15 @@ void txn_make_private(struct txn *t, const struct txn_private *range)
                                            .allowance = BUFFERED_BYTES};
 }
 
+void txn_set_private_note(struct txn *t, struct bytes key, struct bytes value)
+{
+    struct private_range *r = private_find(t, key);
+
+    ASSERT(r != NULL);
+    if (!r->noted && !bytes_eq(r->is.value, value))
+        r->is.value = arena_copy(&t->privates->mem, value);
+}
+
 static void range_fini(struct private_range *r)
 {
     buf_fini(&r->highest);

@@ -216,6 +216,8 @@ struct txn_private {
     struct bytes guard;
 };
 void txn_make_private(struct txn *t, const struct txn_private *range);
+/* Replaces the value of the note of the private range at `key`, unless that is committed already. */
+void txn_set_private_note(struct txn *t, struct bytes key, struct bytes value);
 bool txn_is_private(const struct txn *t, struct bytes key);
 
 /* Reads. Values are copied into mem. ST_NOTFOUND: no such key. Own writes are seen. *out_ts (may be NULL) is the

@@ -40,18 +40,34 @@ static bool get_part(struct rd *r, struct arena *mem, struct wanted_range *out)
            bytes_cmp(out->start, out->end) < 0;
 }
 
-enum status left_put(struct txn *t, struct bytes start, const struct wanted_range *parts, size_t n,
-                     struct err *err)
+void left_encode(struct buf *out, const struct wanted_range *parts, size_t n)
 {
-    struct buf key = note_key(start), value = {0};
-    enum status st;
-
-    buf_put_u8(&value, LEFT_FORMAT);
+    buf_put_u8(out, LEFT_FORMAT);
     for (size_t i = 0; i < n; i++)
-        put_part(&value, &parts[i]);
-    st = txn_put(t, buf_bytes(&key), buf_bytes(&value), err);
+        put_part(out, &parts[i]);
+}
+
+enum status left_decode(struct bytes note, struct arena *mem,
+                        void (*take)(void *arg, const struct wanted_range *part), void *arg,
+                        struct err *err)
+{
+    struct rd r = rd_of(note);
+    struct wanted_range part;
+    bool good = rd_u8(&r) == LEFT_FORMAT;
+
+    while (good && rd_left(&r) > 0 && (good = get_part(&r, mem, &part)))
+        take(arg, &part);
+    return good ? ST_OK
+                : err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
+                          "a note of a dropped table is damaged or of an unknown format");
+}
+
+enum status left_put(struct txn *t, struct bytes start, struct bytes note, struct err *err)
+{
+    struct buf key = note_key(start);
+    enum status st = txn_put(t, buf_bytes(&key), note, err);
+
     buf_fini(&key);
-    buf_fini(&value);
     return st;
 }
 
@@ -91,17 +107,8 @@ enum status left_each(struct txn *t, struct arena *mem,
     o.start = buf_bytes(&start);
     o.end = buf_bytes(&end);
     TRY(txn_scan_open(t, &o, &scan, err));
-    while ((st = txn_scan_next(scan, &key, &value, err)) == ST_OK) {
-        struct rd r = rd_of(value);
-        struct wanted_range part;
-        bool good = rd_u8(&r) == LEFT_FORMAT;
-
-        while (good && rd_left(&r) > 0 && (good = get_part(&r, mem, &part)))
-            take(arg, &part);
-        if (!good)
-            TRY(err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
-                        "a note of a dropped table is damaged or of an unknown format"));
-    }
+    while ((st = txn_scan_next(scan, &key, &value, err)) == ST_OK)
+        TRY(left_decode(value, mem, take, arg, err));
     st = st == ST_NOTFOUND ? ST_OK : st;
 out:
     txn_scan_close(scan);

@@ -10,8 +10,15 @@
 #include "placement/core/wanted.h"
 #include "txn/txn.h"
 
-/* The note of the dropped range that begins at `start`: those of its parts that have a residency. */
-enum status left_put(struct txn *t, struct bytes start, const struct wanted_range *parts, size_t n,
+/* Appends a note: those parts of a range that have a residency. */
+void left_encode(struct buf *out, const struct wanted_range *parts, size_t n);
+/* Calls take() for each part of a note, in `mem`. */
+enum status left_decode(struct bytes note, struct arena *mem,
+                        void (*take)(void *arg, const struct wanted_range *part), void *arg,
+                        struct err *err) MRD_CHECKED;
+
+/* Stores the note of the dropped range that begins at `start`. */
+enum status left_put(struct txn *t, struct bytes start, struct bytes note,
                      struct err *err) MRD_CHECKED;
 /* ST_NOTFOUND: the range has no note. Else when it was dropped. Takes no lock. */
 enum status left_since(struct txn *t, struct bytes start, struct arena *mem, tstamp *out,

@@ -5,7 +5,7 @@
 #include "sql/catalog/row.h"
 
 /*
- * A counter: table id -> as placement/counter.h has it. A note: the transaction's id, table id, index id -> format. What its key has before the table
+ * A counter: table id -> as placement/counter.h has it. A note: the transaction's id, table id, index id -> format, and optionally a residency. What its key has before the table
  * id is the guard, under which nothing is ever written.
  */
 enum { NOTE_FORMAT = 1 };
@@ -73,6 +73,16 @@ void new_ids_own(struct txn *t, uint32_t table_id, uint32_t index_id)
     buf_fini(&note);
 }
 
+void new_ids_set_residency(struct txn *t, struct bytes start, struct bytes residency)
+{
+    struct buf value = {0};
+
+    buf_put_u8(&value, NOTE_FORMAT);
+    buf_put(&value, residency.ptr, residency.len);
+    txn_set_private_note(t, start, buf_bytes(&value));
+    buf_fini(&value);
+}
+
 static enum status read_note(struct bytes key, struct bytes value, struct ahead_note *out,
                              struct err *err)
 {
@@ -90,6 +100,7 @@ static enum status read_note(struct bytes key, struct bytes value, struct ahead_
         return err_set(
             err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
             "a note of rows that went ahead of their commit is damaged or of an unknown format");
+    out->residency = bytes_of(value.ptr + 1, value.len - 1);
     return ST_OK;
 }
 
@@ -121,7 +132,7 @@ enum status new_ids_notes(struct txn *t, const struct ahead_query *q, struct are
     o.end = buf_bytes(&end);
     TRY(txn_scan_open(t, &o, &scan, err));
     while (n < q->n_max && (st = txn_scan_next(scan, &key, &value, err)) == ST_OK)
-        TRY(read_note(arena_copy(mem, key), value, &notes[n++], err));
+        TRY(read_note(arena_copy(mem, key), arena_copy(mem, value), &notes[n++], err));
     TRY(st == ST_NOTFOUND ? ST_OK : st);
     *out = notes;
     *out_n = n;

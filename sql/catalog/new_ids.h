@@ -19,11 +19,15 @@ enum status new_ids_take(struct txn_space *s, const struct txn_patience *how, ui
 enum status new_ids_drop(struct txn *t, uint32_t table_id, struct err *err) MRD_CHECKED;
 /* The transaction has taken this id, or that of the table: the index's keys are private. */
 void new_ids_own(struct txn *t, uint32_t table_id, uint32_t index_id);
+/* Records the residency of the private range at `start` (left_encode) in its note, if no rows have
+ * gone there yet. The catalog cannot supply it later if the table itself is never committed. */
+void new_ids_set_residency(struct txn *t, struct bytes start, struct bytes residency);
 
 struct ahead_note {
     struct bytes key;
     struct bytes guard; /* locked for as long as the transaction may commit */
     uint32_t table_id, index_id;
+    struct bytes residency; /* for left_decode; empty if the rows have none */
 };
 /* At most n_max of the notes, those of one transaction together, into mem. guard: only those that have this one; empty: any. after: only those
  * with a higher guard; empty: any. */

@@ -166,27 +166,6 @@ const char *place_rows_text(const struct table *t, const struct placed_value *va
     return copy;
 }
 
-/* The catalog goes with the database, wherever that is wanted one day. */
-static bool lets_out(const struct catalog *c, const struct place *p)
-{
-    struct place whose;
-    struct policy policy;
-
-    return !parse_resident(place_policy(c, p, &whose), &policy) || whose.table == NULL;
-}
-
-bool place_lets_out(const struct catalog *c, const struct table *t)
-{
-    const struct placed_rows *rows = place_rows(c, t);
-    bool out = lets_out(c, &(struct place){.table = t});
-
-    for (size_t i = 0; out && i < t->n_indexes; i++)
-        out = lets_out(c, &(struct place){.table = t, .index = &t->indexes[i]});
-    for (size_t i = 0; out && rows != NULL && i < rows->n; i++)
-        out = lets_out(c, &(struct place){.table = t, .value = &rows->values[i]});
-    return out;
-}
-
 void place_hide_values(const struct catalog *c, uint32_t table_id, enum status st, struct err *err)
 {
     /* Classes whose messages name objects only: constraints, resources, locks, the operator. */
@@ -194,7 +173,7 @@ void place_hide_values(const struct catalog *c, uint32_t table_id, enum status s
     const struct table *t = st == ST_REJECT ? catalog_table_by_id(c, table_id) : NULL;
     bool keeps_message = false;
 
-    if (t == NULL || place_lets_out(c, t))
+    if (t == NULL || !place_has_residency(c, t))
         return;
     for (size_t i = 0; i < sizeof plain / sizeof *plain; i++)
         keeps_message |= strncmp(err->sqlstate, plain[i], 2) == 0;

@@ -43,9 +43,7 @@ int64_t place_history_ns(const char *policy);
 /* The table's own, by its option or else by its policy; 0: it has none. */
 int64_t place_own_history_ns(const struct catalog *c, const struct table *t);
 
-/* May values of the table's rows stand in the catalog? Not if they have a residency other than the database's. */
-bool place_lets_out(const struct catalog *c, const struct table *t);
-/* The error of a job's step that is refused (st) is stored in the catalog, and logged: where they may not stand there, takes out of it what could be such values. Its SQLSTATE stays. */
+/* The error of a job's step that is refused (st) is stored in the catalog, and logged: if the table has a residency, takes out of it what could be values of rows. Its SQLSTATE stays. */
 void place_hide_values(const struct catalog *c, uint32_t table_id, enum status st, struct err *err);
 
 /* Of the table, one of its indexes, or some of its rows. */

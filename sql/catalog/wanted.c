@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "sql/catalog/left.h"
+#include "sql/catalog/new_ids.h"
 #include "sql/catalog/row.h"
 #include "sql/func/func.h"
 
@@ -362,6 +363,25 @@ static void overlay(void *arg, const struct wanted_range *w)
     r->n = from + 1 + n_behind;
 }
 
+/* Bulk-loaded rows of tables that are not committed, and may never be, keep their residency. */
+static enum status overlay_uncommitted(struct ranges *r, struct txn *t, struct err *err)
+{
+    struct ahead_query q = {.lock = TXN_LOCK_NONE, .n_max = 8};
+    struct ahead_note *notes = NULL;
+    size_t n = q.n_max;
+    enum status st = ST_OK;
+
+    while (n == q.n_max) {
+        q.n_max *= 4;
+        TRY(new_ids_notes(t, &q, r->mem, &notes, &n, err));
+    }
+    for (size_t i = 0; i < n; i++)
+        if (notes[i].residency.len > 0 && catalog_table_by_id(r->c, notes[i].table_id) == NULL)
+            TRY(left_decode(notes[i].residency, r->mem, overlay, r, err));
+out:
+    return st;
+}
+
 enum status catalog_ranges(const struct catalog *c, struct txn *t, struct arena *mem,
                            struct wanted_range **out, size_t *out_n, struct err *err)
 {
@@ -370,6 +390,7 @@ enum status catalog_ranges(const struct catalog *c, struct txn *t, struct arena 
 
     TRY(add_all(&r, err));
     TRY(left_each(t, mem, overlay, &r, err));
+    TRY(overlay_uncommitted(&r, t, err));
     TRY(txn_answer(t, err));
     *out = r.items;
     *out_n = r.n;
@@ -408,33 +429,68 @@ out:
     return st;
 }
 
-/* Rows under an id that never became an index's were written where the keys of indexes to come wait, whichever index has come behind them since. */
-enum status catalog_keep_residency(struct txn *txn, const struct catalog *c, uint32_t table_id,
-                                   uint32_t index_id, struct arena *mem, struct err *err)
+/*
+ * Encodes the residencies of an index's keys (index_id 0: of the table's) as left.h has them; *out
+ * is empty if there are none. `which` describes the rows in messages.
+ * Rows under an id that never became an index's were written where the keys of indexes to come wait, whichever index has come behind them since.
+ */
+static enum status encode_residency(struct ranges all, const struct table *t, uint32_t index_id,
+                                    const char *which, struct bytes *out, struct err *err)
 {
-    struct place whole = {.table = catalog_table_by_id(c, table_id)}, strictest;
-    struct ranges all = {.c = c, .mem = mem}, kept = all;
-    struct bytes start, end;
+    struct bytes start = first_key(&all, t->id, index_id), end = prefix_end(&all, start);
+    struct place whole = {.table = t}, strictest;
+    struct ranges kept = all;
+    struct buf note = {0};
     enum status st;
 
-    if (whole.table == NULL || !place_has_residency(c, whole.table))
-        return ST_OK;
-    start = first_key(&all, table_id, index_id);
-    end = prefix_end(&all, start);
-    if (index_id != 0 && table_index_by_id(whole.table, index_id) == NULL &&
-        find_strictest(c, place_root(c, whole.table), &strictest))
+    if (index_id != 0 && table_index_by_id(t, index_id) == NULL &&
+        find_strictest(all.c, place_root(all.c, t), &strictest))
         TRY(add(&all, strictest, start, end, err));
     else
-        TRY(add_table(&all, whole.table, err));
+        TRY(add_table(&all, t, err));
     for (size_t i = 0; i < all.n; i++) {
         struct wanted_range w = all.items[i];
 
-        w.object = arena_printf(mem, "dropped rows of %s", full_name(&all, &whole));
+        w.object = arena_printf(all.mem, "%s rows of %s", which, full_name(&all, &whole));
         if (w.policy->residency.n > 0)
             add_cut(&kept, w, start, end);
     }
     if (kept.n > 0)
-        st = left_put(txn, start, kept.items, kept.n, err);
+        left_encode(&note, kept.items, kept.n);
+    *out = arena_copy(all.mem, buf_bytes(&note));
+out:
+    buf_fini(&note);
+    return st;
+}
+
+enum status catalog_keep_residency(struct txn *txn, const struct catalog *c, uint32_t table_id,
+                                   uint32_t index_id, struct arena *mem, struct err *err)
+{
+    const struct table *t = catalog_table_by_id(c, table_id);
+    const struct ranges r = {.c = c, .mem = mem};
+    struct bytes note;
+    enum status st;
+
+    if (t == NULL || !place_has_residency(c, t))
+        return ST_OK;
+    TRY(encode_residency(r, t, index_id, "dropped", &note, err));
+    if (note.len > 0)
+        st = left_put(txn, first_key(&r, table_id, index_id), note, err);
+out:
+    return st;
+}
+
+enum status catalog_note_residency(struct txn *txn, const struct catalog *c, const struct table *t,
+                                   uint32_t index_id, struct arena *mem, struct err *err)
+{
+    const struct ranges r = {.c = c, .mem = mem};
+    struct bytes start = first_key(&r, t->id, index_id), note;
+    enum status st;
+
+    if (!txn_is_private(txn, start) || !place_has_residency(c, t))
+        return ST_OK;
+    TRY(encode_residency(r, t, index_id, "uncommitted", &note, err));
+    new_ids_set_residency(txn, start, note);
 out:
     return st;
 }

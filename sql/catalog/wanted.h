@@ -22,6 +22,11 @@ enum status catalog_ranges(const struct catalog *c, struct txn *t, struct arena 
 enum status catalog_keep_residency(struct txn *txn, const struct catalog *c, uint32_t table_id,
                                    uint32_t index_id, struct arena *mem,
                                    struct err *err) MRD_CHECKED;
+/* Call before rows are written under an index id that the transaction may have made itself: if it
+ * rolls back, they keep the residency that they have in c (new_ids_set_residency). */
+enum status catalog_note_residency(struct txn *txn, const struct catalog *c, const struct table *t,
+                                   uint32_t index_id, struct arena *mem,
+                                   struct err *err) MRD_CHECKED;
 /* Those that have a residency, of the keys which the table's indexes have now, or will have next. */
 enum status catalog_resident_keys(const struct catalog *c, const struct table *t, struct arena *mem,
                                   struct wanted_range **out, size_t *out_n,

@@ -7,7 +7,9 @@
  */
 #include "base/check.h"
 #include "base/clock.h"
+#include "sql/catalog/left.h"
 #include "sql/catalog/new_ids.h"
+#include "sql/catalog/row.h"
 #include "sql/catalog/wanted.h"
 #include "sql/ddl/ddl_int.h"
 
@@ -52,6 +54,21 @@ out:
     return st;
 }
 
+/* Of a table that was never committed only the note has the residency. */
+static enum status keep_residency(struct txn *t, const struct catalog *c,
+                                  const struct ahead_note *note, struct arena *mem, struct err *err)
+{
+    struct buf start = {0};
+    enum status st;
+
+    if (note->residency.len == 0 || catalog_table_by_id(c, note->table_id) != NULL)
+        return catalog_keep_residency(t, c, note->table_id, note->index_id, mem, err);
+    row_put_prefix(&start, note->table_id, note->index_id);
+    st = left_put(t, buf_bytes(&start), note->residency, err);
+    buf_fini(&start);
+    return st;
+}
+
 /* The notes are read again, under the lock: their transaction may have committed meanwhile. job.at: the last guard that is dealt with. */
 static enum status drop_noted(struct job_slice *s, struct txn *t, const struct catalog *c,
                               struct bytes guard, struct err *err)
@@ -69,7 +86,7 @@ static enum status drop_noted(struct job_slice *s, struct txn *t, const struct c
     for (size_t i = 0; i < n; i++) {
         TRY(txn_delete(t, notes[i].key, err));
         TRY(catalog_forget(t, notes[i].table_id, notes[i].index_id, err));
-        TRY(catalog_keep_residency(t, c, notes[i].table_id, notes[i].index_id, s->mem, err));
+        TRY(keep_residency(t, c, &notes[i], s->mem, err));
     }
     s->job.n_done += n;
     if (n < NOTES_MAX)

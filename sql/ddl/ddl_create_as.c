@@ -1,5 +1,6 @@
 /* CREATE TABLE AS: the table and its rows in one transaction, so that nobody sees a part of them. */
 #include "sql/catalog/names.h"
+#include "sql/catalog/wanted.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/exec/exec_spill.h"
 #include "sql/exec/exec_write.h"
@@ -64,8 +65,10 @@ static enum status put_rows(struct change *c, const struct table *t, const struc
     run_pool_init(&pool, c->env->memory);
     arena_init(&row_mem, 0);
     for (size_t i = 0; (st = next_row(r, i, &row_mem, row, err)) == ST_OK; i++) {
-        if (i == 0)
+        if (i == 0) {
             TRY(residency_check_new(c->env->space, c->catalog, w.env, t, err));
+            TRY(catalog_note_residency(c->txn, c->catalog, t, t->indexes[0].id, c->mem, err));
+        }
         if (i % ROWS_PER_LOOK == 0)
             TRY(limit_time(w.env, err));
         row[r->n_columns] = ddl_row_id(c, &row_mem);

@@ -1,6 +1,7 @@
 /* Ids for new indexes (sql/catalog/new_ids.h). Temporary tables need nothing of this: their rows are the session's, and go back with their ids. */
 #include "sql/catalog/new_ids.h"
 #include "sql/catalog/row.h"
+#include "sql/catalog/wanted.h"
 #include "sql/ddl/ddl_int.h"
 
 enum status ddl_take_index_ids(struct change *c, struct table *t, size_t n, uint32_t *out_first,
@@ -11,10 +12,15 @@ enum status ddl_take_index_ids(struct change *c, struct table *t, size_t n, uint
     enum status st = ST_OK;
 
     if (!catalog_is_temp(t->id)) {
+        const struct table *was = catalog_table_by_id(c->catalog, t->id);
+
         TRY(ddl_check_new_keys(c, t, err));
         TRY(new_ids_take(c->env->space, &how, t->id, first, (uint32_t)n, &first, err));
-        for (uint32_t i = 0; i < n; i++)
+        for (uint32_t i = 0; i < n; i++) {
             new_ids_own(c->txn, t->id, first + i);
+            if (was != NULL)
+                TRY(catalog_note_residency(c->txn, c->catalog, was, first + i, c->mem, err));
+        }
     }
     t->next_index_id = first + (uint32_t)n;
     *out_first = first;

@@ -66,6 +66,24 @@ out:
     return st;
 }
 
+/* J8: a step that was checked under the policies before this catalog may still be in flight. */
+static enum status await_steps(const struct inspection *in, struct err *err)
+{
+    const struct txn_options opts = {.mode = TXN_READ_ONLY, .cancel = in->how.cancel};
+    const int64_t settle_ns = WANTED_SETTLE_MS * (int64_t)NS_PER_MS;
+    struct txn *txn = NULL;
+    int64_t left;
+    enum status st;
+
+    TRY(txn_begin(in->space, &opts, &txn, err));
+    left = in->catalog.version + settle_ns - txn_read_ts(txn);
+    if (left > 0)
+        mono_sleep_until(mono_now() + (left < settle_ns ? left : settle_ns));
+out:
+    txn_free(txn);
+    return st;
+}
+
 /* By what is committed, and without a lock. */
 static enum status has_rows(const struct run *r, const struct table *t, bool *out, struct err *err)
 {
@@ -104,6 +122,7 @@ static enum status await(struct run *r, struct inspection *in, const struct tabl
         TRY(inspect(in, place_root(&in->catalog, t), &outside, err));
     if (filled || outside != 0)
         return ST_OK;
+    TRY(await_steps(in, err));
     for (;;) {
         TRY(inspect(in, t, &outside, err));
         if (outside == 0)
@@ -135,6 +154,8 @@ enum status residency_await(struct run *r, const struct table *t, struct err *er
     if (place_has_residency(&in.catalog, t)) {
         in.mem = run_take(r);
         TRY(await(r, &in, t, err));
+        for (size_t i = 0; i < t->n_indexes; i++)
+            TRY(catalog_note_residency(r->o.txn, &in.catalog, t, t->indexes[i].id, in.mem, err));
     }
     *cleared = (struct cleared_table){t->id, r->o.catalog->from};
 out:
@@ -150,14 +171,16 @@ enum status residency_check_new(struct txn_space *space, const struct catalog *c
                             .how = {env->deadline_mono_ns, env->cancel},
                             .catalog = *c,
                             .mem = &mem};
-    node_id outside;
+    node_id outside = 0;
     enum status st;
 
     in.catalog.watch = NULL;
     if (env->topology == NULL || catalog_is_temp(t->id) || !place_has_residency(&in.catalog, t))
         return ST_OK;
     arena_init(&mem, 0);
-    st = inspect(&in, t, &outside, err);
+    st = await_steps(&in, err);
+    if (st == ST_OK)
+        st = inspect(&in, t, &outside, err);
     arena_fini(&mem);
     return st == ST_OK && outside != 0 ? refuse(t, outside, err) : st;
 }

@@ -89,7 +89,7 @@ static enum status keep_residency(struct sql_database *db, const struct catalog 
     enum status st = ST_OK;
 
     arena_init(&mem, 0);
-    if (has_values(known) && !place_lets_out(catalog, t)) {
+    if (has_values(known) && place_has_residency(catalog, t)) {
         less = *known;
         less.columns = arena_alloc(&mem, known->n_columns * sizeof *less.columns);
         memcpy(less.columns, known->columns, known->n_columns * sizeof *less.columns);
@@ -128,7 +128,7 @@ static enum status analyze(struct sql_database *db, const struct txn_patience *h
         goto out;
     TRY(stats_gather(&o, t, &mem, &made, err));
     TRY(txn_answer(txn, err));
-    if (!place_lets_out(catalog, t))
+    if (place_has_residency(catalog, t))
         forget_values(&made);
     st = write_stats(db, how, put_stats, &made, err);
 out:

@@ -518,6 +518,7 @@ static void open_driver(struct server *sv, const struct options *o, struct logge
                                   .node = o->node,
                                   .lost_after_ns = o->lost_after_ns,
                                   .balance_after_ns = o->balance_after_ns,
+                                  .faults = sv->faults,
                                   .log = log,
                                   .metrics = sv->metrics};
 

@@ -19,10 +19,6 @@ struct check {
 static const char *const residency_gaps[] = {
     "Rows that were written before then stay, whole and readable, in the files of the nodes that "
     "had them. Only deleting the data directories of those nodes removes them.",
-    "Values that statistics and errors of jobs took from a table while it had no residency but the "
-    "database's go wherever the database is wanted later.",
-    "Rows of a table that was made, filled and rolled back in one transaction go with the "
-    "database.",
     "Values of the columns of keys and indexes may stand in the borders of tablets, in the "
     "addresses of transactions and in jobs, on any node.",
     "Rows pass through the node that a client is connected to, and large statements may spill them "

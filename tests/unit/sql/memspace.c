@@ -318,6 +318,13 @@ void txn_make_private(struct txn *t, const struct txn_private *range)
     (void)range;
 }
 
+void txn_set_private_note(struct txn *t, struct bytes key, struct bytes value)
+{
+    (void)t;
+    (void)key;
+    (void)value;
+}
+
 bool txn_is_private(const struct txn *t, struct bytes key)
 {
     (void)t;
