@@ -152,16 +152,29 @@ static bool take_flag(struct world *w, int ch)
     }
 }
 
-/* Flags that one verb needs, and no other takes. */
-static bool has_own_flags(const struct world *w, const struct verb *v)
+/* Returns what is wrong with the arguments of the verb, or NULL. */
+static const char *check_arguments(const struct world *w, const struct verb *v)
 {
-    bool drills = v->run == placement_drill;
+    bool applies = v->run == placement_apply, drills = v->run == placement_drill;
 
-    return (v->run == placement_apply) == (w->hash != NULL) && drills == (w->drill.kill != NULL) &&
-           drills == (w->drill.length != NULL) && (drills || w->drill.abort_if == NULL);
+    if (v->file != FILE_NONE && w->file_path == NULL)
+        return "needs a FILE";
+    if (v->cluster && w->topology_path != NULL)
+        return "needs a running cluster, and does not take --topology";
+    if (applies && w->hash == NULL)
+        return "needs --plan HASH: \"meridian placement plan FILE\" prints the steps and their "
+               "hash";
+    if (!applies && w->hash != NULL)
+        return "does not take --plan";
+    if (drills && (w->drill.kill == NULL || w->drill.length == NULL))
+        return "needs --kill WHO and --for TIME";
+    if (!drills && (w->drill.kill != NULL || w->drill.length != NULL || w->drill.abort_if != NULL))
+        return "does not take --kill, --for or --abort-if";
+    return NULL;
 }
 
-static const struct verb *parse(struct world *w, int argc, char **argv)
+/* NULL if there is no such verb or flag. *out_wrong: what else is wrong with them, or NULL. */
+static const struct verb *parse(struct world *w, int argc, char **argv, const char **out_wrong)
 {
     static const struct option longopts[] = {
         {"host", required_argument, NULL, 'h'},
@@ -185,31 +198,36 @@ static const struct verb *parse(struct world *w, int argc, char **argv)
     for (size_t i = 0; i < sizeof verbs / sizeof *verbs && optind < argc; i++)
         if (strcmp(verbs[i].name, argv[optind]) == 0)
             v = &verbs[i];
-    if (v == NULL || (v->cluster && w->topology_path != NULL))
+    if (v == NULL)
         return NULL;
     optind++;
     if (v->file != FILE_NONE && optind < argc)
         w->file_path = argv[optind++];
     if (optind < argc && w->topology_path == NULL)
         w->where.url = argv[optind++];
-    if (!has_own_flags(w, v))
-        return NULL;
-    return optind < argc || (v->file != FILE_NONE && w->file_path == NULL) ? NULL : v;
+    *out_wrong = optind < argc ? "has too many arguments" : check_arguments(w, v);
+    return v;
 }
 
 int cmd_placement(int argc, char **argv)
 {
     struct world w = {.moves = 1};
     const struct verb *v;
+    const char *wrong = NULL;
     enum placement_exit rc = PLACEMENT_OK;
 
     if (argc > 1 && strcmp(argv[1], "--help") == 0) {
         (void)fputs(usage, stdout);
         return PLACEMENT_OK;
     }
-    v = parse(&w, argc, argv);
+    v = parse(&w, argc, argv, &wrong);
     if (v == NULL) {
         (void)fputs(usage, stderr);
+        return PLACEMENT_USAGE;
+    }
+    if (wrong != NULL) {
+        (void)fprintf(stderr, "meridian placement: %s %s.\nSee \"meridian placement --help\".\n",
+                      v->name, wrong);
         return PLACEMENT_USAGE;
     }
     arena_init(&w.mem, 0);

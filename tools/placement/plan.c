@@ -135,10 +135,11 @@ enum placement_exit placement_apply(struct world *w)
     if (rc != PLACEMENT_OK)
         return rc;
     if (strcmp(s.hash, w->hash) != 0) {
-        (void)fprintf(stderr,
-                      "meridian placement: the plan is another one now, %s: nodes, tablets or the "
-                      "policy have changed. Nothing was done.\nmeridian placement plan %s\n",
-                      s.hash, w->file_path);
+        (void)fprintf(
+            stderr,
+            "meridian placement: the plan is another one now, %s: nodes, tablets, their "
+            "sizes or the policy have changed. Nothing was done.\nmeridian placement plan %s\n",
+            s.hash, w->file_path);
         return PLACEMENT_CHANGED;
     }
     if (s.n == 0)

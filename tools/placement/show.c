@@ -51,7 +51,32 @@ static void put_regions(const struct world *w, const struct layout *l, struct bu
     buf_put_u8(out, 0);
 }
 
-static void show_share(const struct world *w, const struct share *s, struct json *j)
+/* Of the columns whose texts grow with the cluster. */
+struct widths {
+    int nodes, regions, leaders;
+};
+
+static void widen(int *io_width, size_t len)
+{
+    if ((int)len > *io_width)
+        *io_width = (int)len;
+}
+
+static void fit_share(const struct world *w, const struct share *s, struct widths *io)
+{
+    struct buf nodes = {0}, regions = {0};
+
+    put_nodes(w, &s->like->is.now, &nodes);
+    put_regions(w, &s->like->is.now, &regions);
+    widen(&io->nodes, nodes.len - 1);
+    widen(&io->regions, regions.len - 1);
+    widen(&io->leaders, strlen(leader_region(w, s->like)));
+    buf_fini(&nodes);
+    buf_fini(&regions);
+}
+
+static void show_share(const struct world *w, const struct share *s, const struct widths *widths,
+                       struct json *j)
 {
     const struct layout *l = &s->like->is.now;
     const char *leaders = leader_region(w, s->like);
@@ -71,8 +96,9 @@ static void show_share(const struct world *w, const struct share *s, struct json
         json_text(j, "may_be_lost", (const char *)survived.ptr);
         json_close(j, '}');
     } else {
-        (void)printf("%7" PRId64 "  %12" PRId64 "  %-24s  %-22s  %-14s  %s\n", s->tablets, s->bytes,
-                     (const char *)nodes.ptr, (const char *)regions.ptr, leaders,
+        (void)printf("%7" PRId64 "  %12" PRId64 "  %-*s  %-*s  %-*s  %s\n", s->tablets, s->bytes,
+                     widths->nodes, (const char *)nodes.ptr, widths->regions,
+                     (const char *)regions.ptr, widths->leaders, leaders,
                      (const char *)survived.ptr);
     }
     buf_fini(&nodes);
@@ -95,6 +121,7 @@ enum placement_exit placement_show(struct world *w)
 {
     struct plan_tablet *tablets;
     struct share *all;
+    struct widths widths = {.nodes = 24, .regions = 22, .leaders = 14};
     struct json j = {0};
     size_t n, n_shares = 0;
     enum placement_exit rc = world_find_tablets(w, &tablets, &n);
@@ -108,14 +135,17 @@ enum placement_exit placement_show(struct world *w)
         s->tablets++;
         s->bytes += tablets[i].bytes;
     }
+    for (size_t i = 0; i < n_shares; i++)
+        fit_share(w, &all[i], &widths);
     if (w->json)
         json_open(&j, NULL, '[');
     else
-        (void)printf("%7s  %12s  %-24s  %-22s  %-14s  %s\n", "tablets", "bytes", "on nodes",
-                     "in regions", "leaders in", "may be lost at once");
+        (void)printf("%7s  %12s  %-*s  %-*s  %-*s  %s\n", "tablets", "bytes", widths.nodes,
+                     "on nodes", widths.regions, "in regions", widths.leaders, "leaders in",
+                     "may be lost at once");
     for (size_t i = 0; i < n_shares; i++)
         if (all[i].like->is.now.n_votes > 0) /* else it has no leader now, who would know */
-            show_share(w, &all[i], &j);
+            show_share(w, &all[i], &widths, &j);
     if (w->json) {
         json_close(&j, ']');
         (void)putchar('\n');

@@ -99,19 +99,37 @@ static const char *risk_of(struct world *w, const struct layout *was, const stru
     return NULL;
 }
 
+/* Rounds up to three significant bits, so that the choice between nodes that hold about the same
+ * does not change with every write, or with each leader's own estimate. */
+static int64_t coarse_size(int64_t bytes)
+{
+    int64_t unit = 1;
+
+    while (bytes / unit >= 8)
+        unit *= 2;
+    return (bytes + unit - 1) / unit * unit;
+}
+
 static void add_all(struct world *w, struct plan_tablet *tablets, size_t n, struct steps *out)
 {
     struct layout *was = arena_alloc(&w->mem, (n + 1) * sizeof *was);
+    int64_t *bytes = arena_alloc(&w->mem, (n + 1) * sizeof *bytes);
     struct plan p;
 
     for (size_t i = 0; i < n; i++) {
         was[i] = tablets[i].is.now;
+        bytes[i] = tablets[i].bytes;
+        tablets[i].bytes = coarse_size(bytes[i]);
         out->n_residents += tablets[i].back != NULL;
     }
     plan_make(&w->topology, tablets, n, &p);
     for (size_t i = 0; i < p.n; i++) {
-        steps_add(w, out, tablets[p.steps[i].tablet].group, &p.steps[i]);
-        out->at[i].risk = risk_of(w, &was[p.steps[i].tablet], &p.steps[i]);
+        size_t k = p.steps[i].tablet;
+
+        if (bytes[k] > 0) /* so many copies, of the real size */
+            p.steps[i].copied = p.steps[i].copied / tablets[k].bytes * bytes[k];
+        steps_add(w, out, tablets[k].group, &p.steps[i]);
+        out->at[i].risk = risk_of(w, &was[k], &p.steps[i]);
         out->n_risks += out->at[i].risk != NULL;
     }
     out->n_stuck = p.n_stuck;
@@ -129,15 +147,10 @@ static uint64_t hash_of(struct bytes text)
     return hash;
 }
 
-/*
- * Of what the plan is made for: the policy, the nodes, and where each tablet's replicas are. Who leads changes by itself, and is left out. So are the steps: which
- * of two equal nodes is chosen goes by sizes and loads, and each leader has its own estimate of those.
- */
-static void put_hash(const struct world *w, const struct plan_tablet *tablets, size_t n,
-                     struct steps *s)
+/* Describes what the plan is made for: the policy, the nodes, and each tablet's replicas. */
+static struct buf describe_world(const struct world *w, const struct plan_tablet *tablets, size_t n)
 {
     struct buf text = {0};
-    uint64_t hash;
 
     policy_print(&w->policy, &text);
     for (size_t i = 0; i < w->topology.n; i++) {
@@ -152,9 +165,20 @@ static void put_hash(const struct world *w, const struct plan_tablet *tablets, s
                    tablets[i].group);
         put_members(w, &tablets[i].is.now, &text);
     }
-    hash = hash_of(buf_bytes(&text));
-    (void)snprintf(s->hash, sizeof s->hash, "%016" PRIx64, hash);
-    buf_fini(&text);
+    return text;
+}
+
+/* The hash covers the world and every step that moves a replica or prefers a leader for the policy.
+ * Other changes of leader are left out: who leads changes by itself. */
+static void put_hash(const struct world *w, struct buf *io_text, struct steps *s)
+{
+    for (size_t i = 0; i < s->n; i++) {
+        enum step_kind kind = s->at[i].kind;
+
+        if (kind != STEP_LEAD && (kind != STEP_PREFER || w->policy.leaders.n > 0))
+            buf_printf(io_text, "\n%s", s->at[i].statement);
+    }
+    (void)snprintf(s->hash, sizeof s->hash, "%016" PRIx64, hash_of(buf_bytes(io_text)));
 }
 
 enum placement_exit steps_find(struct world *w, struct steps *out)
@@ -162,6 +186,7 @@ enum placement_exit steps_find(struct world *w, struct steps *out)
     struct plan_tablet *tablets;
     enum placement_exit rc;
     struct layout l;
+    struct buf text;
     struct err err;
     size_t n;
 
@@ -172,7 +197,9 @@ enum placement_exit steps_find(struct world *w, struct steps *out)
     if (rc != PLACEMENT_OK)
         return rc;
     out->before = saved_text(w, tablets, n);
-    put_hash(w, tablets, n, out);
+    text = describe_world(w, tablets, n);
     add_all(w, tablets, n, out);
+    put_hash(w, &text, out);
+    buf_fini(&text);
     return PLACEMENT_OK;
 }

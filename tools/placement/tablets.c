@@ -85,19 +85,21 @@ static enum placement_exit find_replicas(struct world *w, struct plan_tablet *al
     return PLACEMENT_OK;
 }
 
-static enum placement_exit find_tablets(struct world *w, struct plan_tablet **out, size_t *out_n)
+/* *out_unmeasured: so many tablets have no size yet, and count as empty. */
+static enum placement_exit find_tablets(struct world *w, struct plan_tablet **out, size_t *out_n,
+                                        size_t *out_unmeasured)
 {
     struct plan_tablet *all;
     struct mrd_rows *r;
     size_t n = 0;
 
     if (mrd_query(w->conn,
-                  "SELECT tablet_id, coalesce(bytes, 0), reads_per_s + writes_per_s "
+                  "SELECT tablet_id, coalesce(bytes, 0), reads_per_s + writes_per_s, bytes IS NULL "
                   "FROM meridian.tablets ORDER BY tablet_id",
                   &r) != MRD_OK)
         return world_no_answer(mrd_error(w->conn)->message);
-    while (mrd_next(r) == MRD_OK)
-        n++;
+    for (*out_unmeasured = 0; mrd_next(r) == MRD_OK; n++)
+        *out_unmeasured += mrd_get_bool(r, 3);
     all = arena_zalloc(&w->mem, n * sizeof *all);
     mrd_rewind(r);
     for (size_t i = 0; i < n && mrd_next(r) == MRD_OK; i++)
@@ -122,19 +124,29 @@ static const struct plan_tablet *without_replicas(const struct plan_tablet *all,
     return NULL;
 }
 
-/* Its leader tells of a tablet's replicas: between two leaders it seems to have none. */
+/* Its leader tells of a tablet's replicas: between two leaders it seems to have none.
+ * Its size is measured anew after a split or a change of leader. */
 enum placement_exit world_find_tablets(struct world *w, struct plan_tablet **out, size_t *out_n)
 {
     int64_t until = mono_now() + LEADERLESS_S * (int64_t)NS_PER_S;
 
     for (;;) {
-        enum placement_exit rc = find_tablets(w, out, out_n);
+        size_t n_unmeasured = 0;
+        enum placement_exit rc = find_tablets(w, out, out_n, &n_unmeasured);
         const struct plan_tablet *missing =
             rc == PLACEMENT_OK ? without_replicas(*out, *out_n) : NULL;
+        bool late = mono_now() >= until;
 
-        if (missing == NULL)
+        if (rc != PLACEMENT_OK || (missing == NULL && n_unmeasured == 0))
             return rc;
-        if (mono_now() >= until)
+        if (late && missing == NULL) {
+            (void)fprintf(stderr,
+                          "meridian placement: the sizes of %zu tablet%s are not measured yet, and "
+                          "count as 0\n",
+                          n_unmeasured, n_unmeasured == 1 ? "" : "s");
+            return rc;
+        }
+        if (late)
             return world_no_answer(arena_printf(&w->mem,
                                                 "the leader of tablet %llu does not report",
                                                 (unsigned long long)missing->group));
