@@ -583,6 +583,9 @@ static void values_stay_in_their_residency(void **state)
     expect_rows(t, kept, "f|2"); /* the catalog may leave, and the index stay */
     expect(t, "ALTER INDEX i RESET PLACEMENT", "ALTER INDEX");
     expect(t, "ANALYZE t", "ANALYZE");
+    expect_rows(t, kept, "f|2"); /* the table may get a residency of its own later */
+    expect(t, "ALTER DATABASE meridian RESET PLACEMENT", "ALTER DATABASE");
+    expect(t, "ANALYZE t", "ANALYZE");
     expect_rows(t, kept, "t|2");
 }
 
