@@ -7,24 +7,32 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/memory_guard.h"
 
-enum { BLOCK_MIN = 8 * 1024, BLOCK_MAX = 1024 * 1024, ALIGN = 16 };
+enum {
+    BLOCK_MIN = 8 * 1024,
+    BLOCK_MAX = 1024 * 1024,
+    BLOCK_IDLE_MAX = 64 * 1024, /* the largest block that arena_trim() keeps */
+    SPILL_BUDGET_MIN = MEMORY_POOL_EXEMPT / 2,
+    ALIGN = 16
+};
 
 struct arena_block {
     struct arena_block *next;
     size_t size; /* of data */
     size_t used;
+    struct memory_pool *pool; /* that it is charged to, or NULL */
     _Alignas(ALIGN) unsigned char data[];
 };
 
 void arena_init(struct arena *a, size_t budget)
 {
-    *a = (struct arena){.budget = budget};
+    *a = (struct arena){.budget = budget, .guard = memory_guard_active()};
 }
 
 void arena_init_shared(struct arena *a, size_t budget, size_t *shared)
 {
-    *a = (struct arena){.budget = budget, .shared = shared};
+    *a = (struct arena){.budget = budget, .shared = shared, .guard = memory_guard_active()};
 }
 
 static void count_none(struct arena *a)
@@ -34,36 +42,100 @@ static void count_none(struct arena *a)
     a->used = 0;
 }
 
-static void free_blocks(struct arena_block *b)
+static void free_block(const struct arena *a, struct arena_block *b)
+{
+    memory_pool_release(b->pool, b->size);
+    if (a->guard != NULL)
+        scratch_free(b);
+    else
+        free(b);
+}
+
+static void free_blocks(const struct arena *a, struct arena_block *b)
 {
     while (b != NULL) {
         struct arena_block *next = b->next;
 
-        free(b);
+        free_block(a, b);
         b = next;
     }
 }
 
 void arena_fini(struct arena *a)
 {
-    free_blocks(a->blocks);
+    free_blocks(a, a->blocks);
     a->blocks = NULL;
+    count_none(a);
+}
+
+static void reset_keeping(struct arena *a, size_t block_max)
+{
+    struct arena_block *b = a->blocks;
+
+    if (b != NULL && b->size > block_max) {
+        free_blocks(a, b);
+        a->blocks = NULL;
+    } else if (b != NULL) {
+        free_blocks(a, b->next);
+        b->next = NULL;
+        b->used = 0;
+    }
     count_none(a);
 }
 
 void arena_reset(struct arena *a)
 {
-    struct arena_block *b = a->blocks;
+    reset_keeping(a, BLOCK_MAX);
+}
 
-    if (b != NULL && b->size > BLOCK_MAX) {
-        free_blocks(b);
-        a->blocks = NULL;
-    } else if (b != NULL) {
-        free_blocks(b->next);
-        b->next = NULL;
-        b->used = 0;
-    }
-    count_none(a);
+void arena_trim(struct arena *a)
+{
+    reset_keeping(a, BLOCK_IDLE_MAX);
+}
+
+void arena_count(struct arena *a, size_t bytes)
+{
+    a->used += bytes;
+    if (a->shared != NULL)
+        *a->shared += bytes;
+}
+
+size_t arena_capacity(const struct arena *a)
+{
+    size_t bytes = 0;
+
+    for (const struct arena_block *b = a->blocks; b != NULL; b = b->next)
+        bytes += b->size;
+    return bytes;
+}
+
+size_t arena_spill_budget(const struct arena *a)
+{
+    int64_t available;
+
+    if (a->budget <= SPILL_BUDGET_MIN)
+        return a->budget;
+    available = (int64_t)arena_counted(a) + memory_pool_spill_room();
+    if (available < SPILL_BUDGET_MIN)
+        return SPILL_BUDGET_MIN;
+    return (size_t)available < a->budget ? (size_t)available : a->budget;
+}
+
+enum status arena_refuse_budget(size_t budget, struct err *err)
+{
+    (void)err_set(err, ST_REJECT, SQLSTATE_OUT_OF_MEMORY, "out of memory");
+    if (err == NULL)
+        return ST_REJECT;
+    (void)err_detail(err, "The statement needs more than its %zu bytes.", budget);
+    return err_hint(err, "Use smaller values, close cursors and prepared statements, or raise "
+                         "--statement-memory.");
+}
+
+enum status arena_refuse(const struct arena *a, size_t size, struct err *err)
+{
+    if (size > a->budget || arena_counted(a) > a->budget - size)
+        return arena_refuse_budget(a->budget, err);
+    return memory_pool_refuse(err);
 }
 
 struct arena_mark arena_mark(const struct arena *a)
@@ -78,7 +150,7 @@ void arena_cut(struct arena *a, const struct arena_mark *m)
 
         ASSERT(b != NULL);
         a->blocks = b->next;
-        free(b);
+        free_block(a, b);
     }
     if (m->block != NULL)
         m->block->used = m->block_used;
@@ -90,13 +162,24 @@ void arena_cut(struct arena *a, const struct arena_mark *m)
 static struct arena_block *add_block(struct arena *a, size_t need)
 {
     size_t size = a->blocks == NULL ? BLOCK_MIN : a->blocks->size * 2;
+    struct memory_guard *guard = memory_guard_active();
     struct arena_block *b;
 
     if (size > BLOCK_MAX)
         size = BLOCK_MAX;
     if (size < need)
         size = need;
-    b = xmalloc(sizeof *b + size);
+    if (guard != NULL && a->guard != NULL)
+        size = memory_guard_admit_scratch(guard, need, size);
+    else if (guard != NULL)
+        memory_guard_admit(guard, a, need);
+    if (a->guard != NULL) {
+        b = scratch_alloc_for(a->guard, sizeof *b + size);
+        b->pool = NULL; /* the guard charges it */
+    } else {
+        b = xmalloc(sizeof *b + size);
+        b->pool = memory_pool_charge(size);
+    }
     b->next = a->blocks;
     b->size = size;
     b->used = 0;
@@ -115,9 +198,7 @@ void *arena_alloc(struct arena *a, size_t size)
         b = add_block(a, n);
     p = b->data + b->used;
     b->used += n;
-    a->used += n;
-    if (a->shared != NULL)
-        *a->shared += n;
+    arena_count(a, n);
     return p;
 }
 

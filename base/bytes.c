@@ -1,23 +1,33 @@
 #include "base/bytes.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "base/check.h"
+#include "base/memory_guard.h"
+
+enum { BUF_DOUBLE_MAX = 8 * 1024 * 1024 }; /* under a guard, a larger one grows by a quarter */
 
 void buf_fini(struct buf *b)
 {
-    free(b->ptr);
+    scratch_free(b->ptr);
     memset(b, 0, sizeof *b);
 }
 
 uint8_t *buf_grow(struct buf *b, size_t n)
 {
+    struct memory_guard *guard = memory_guard_active();
     size_t cap = b->cap < 64 ? 64 : b->cap * 2;
 
     while (cap - b->len < n)
         cap *= 2;
-    b->ptr = xrealloc(b->ptr, cap);
+    if (guard != NULL) {
+        size_t need = b->len + n;
+
+        if (cap > BUF_DOUBLE_MAX)
+            cap = need > b->cap + b->cap / 4 ? need : b->cap + b->cap / 4;
+        cap = b->cap + memory_guard_admit_scratch(guard, need - b->cap, cap - b->cap);
+    }
+    b->ptr = scratch_realloc(b->ptr, b->cap, cap);
     b->cap = cap;
     return b->ptr + b->len;
 }
