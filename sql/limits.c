@@ -4,18 +4,53 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-
-static enum status out_of_memory(const struct arena *mem, struct err *err)
-{
-    (void)err_set(err, ST_REJECT, SQLSTATE_OUT_OF_MEMORY, "out of memory");
-    return err != NULL
-               ? err_detail(err, "The statement needs more than its %zu bytes.", mem->budget)
-               : ST_REJECT;
-}
+#include "sql/types/numeric.h"
+#include "sql/types/type_ops.h"
 
 enum status limit_memory(const struct arena *mem, struct err *err)
 {
-    return arena_over_budget(mem) ? out_of_memory(mem, err) : ST_OK;
+    return arena_over_budget(mem) ? arena_refuse(mem, 0, err) : ST_OK;
+}
+
+enum status limit_room(const struct arena *mem, size_t bytes, struct err *err)
+{
+    return arena_has_room(mem, bytes) ? ST_OK : arena_refuse(mem, bytes, err);
+}
+
+static size_t bytes_behind(const struct datum *d)
+{
+    if (d->null)
+        return 0;
+    if (type_ops(d->type)->form == FORM_BYTES)
+        return d->s.len;
+    return type_ops(d->type)->form == FORM_NUMERIC ? numeric_size(d->n) : 0;
+}
+
+static enum status limit_copy(size_t bytes, struct err *err)
+{
+    if (bytes <= MEMORY_POOL_EXEMPT)
+        return ST_OK;
+    if (bytes > memory_statement_limit())
+        return arena_refuse_budget(memory_statement_limit(), err);
+    return memory_pool_admits(0, bytes) ? ST_OK : memory_pool_refuse(err);
+}
+
+enum status limit_row(const struct datum *row, size_t n, struct err *err)
+{
+    size_t bytes = 0;
+
+    for (size_t i = 0; i < n; i++)
+        bytes += bytes_behind(&row[i]);
+    return limit_copy(bytes, err);
+}
+
+enum status limit_slots(const struct datum *slots, const unsigned *which, size_t n, struct err *err)
+{
+    size_t bytes = 0;
+
+    for (size_t i = 0; i < n; i++)
+        bytes += bytes_behind(&slots[which[i]]);
+    return limit_copy(bytes, err);
 }
 
 /* The lowest address that is fine. */
@@ -61,7 +96,7 @@ enum status limit_value(const struct func_env *env, const struct arena *mem, uin
 {
     enum status st = limit_length(env, bytes, err);
 
-    return st == ST_OK && !arena_has_room(mem, (size_t)bytes) ? out_of_memory(mem, err) : st;
+    return st == ST_OK ? limit_room(mem, (size_t)bytes, err) : st;
 }
 
 enum status limit_time(const struct func_env *env, struct err *err)

@@ -17,6 +17,14 @@ enum {
 
 /* 53200 if the arena is over its budget. */
 enum status limit_memory(const struct arena *mem, struct err *err) MRD_CHECKED;
+/* 53200 if the budget has no room for so many bytes more. */
+enum status limit_room(const struct arena *mem, size_t bytes, struct err *err) MRD_CHECKED;
+/* 53200 if a copy of this row would exceed a whole budget by itself. All columns of a row can point
+ * into one value, so the row can be far larger than the memory that it has taken so far. */
+enum status limit_row(const struct datum *row, size_t n, struct err *err) MRD_CHECKED;
+/* Like limit_row(), for the row that consists of slots[which[0]] to slots[which[n - 1]]. */
+enum status limit_slots(const struct datum *slots, const unsigned *which, size_t n,
+                        struct err *err) MRD_CHECKED;
 /* 54001: half of the thread's stack is in use. What is nested by its text is counted by the parser; views, WITH and domains multiply that. Whatever walks
  * through the same later takes no more than the other half. */
 enum status limit_stack(struct err *err) MRD_CHECKED;

@@ -88,6 +88,8 @@ const struct wbuf_value *local_get(const struct txn_local *l, struct bytes key, 
 enum status local_put(struct txn_local *l, struct bytes key, struct bytes value, bool tombstone,
                       struct err *err)
 {
+    if (!tombstone && !memory_pool_admits(l->w.mem.used, key.len + value.len))
+        return memory_pool_refuse(err);
     if (wbuf_put(&l->w, key, value, tombstone, l->bytes_max, NULL) == ST_OK)
         return ST_OK;
     return err_set(err, ST_REJECT, SQLSTATE_OUT_OF_MEMORY,

@@ -138,6 +138,18 @@ out:
     return st;
 }
 
+size_t txn_scan_bytes(const struct txn_scan *sc)
+{
+    return sizeof *sc + arena_capacity(&sc->mem) + sc->op.a.cap_rows * sizeof *sc->op.a.rows +
+           sc->ahead.n_lanes * READ_AHEAD_BYTES;
+}
+
+void txn_scan_stop_read_ahead(struct txn_scan *sc)
+{
+    read_ahead_fini(&sc->ahead);
+    sc->may_read_ahead = false;
+}
+
 void txn_scan_close(struct txn_scan *sc)
 {
     if (sc == NULL)

@@ -10,7 +10,7 @@
 #include "sql/exec/exec_spill.h"
 #include "sql/limits.h"
 
-enum { POOL_KEEP = 64, TICKS_PER_CLOCK = 256 };
+enum { POOL_KEEP = 64, POOL_BUFFER_KEEP = 64 * 1024, TICKS_PER_CLOCK = 256 };
 
 /* The pool */
 
@@ -39,6 +39,16 @@ void run_pool_fini(struct run_pool *p)
     *p = (struct run_pool){0};
 }
 
+void run_pool_trim(struct run_pool *p)
+{
+    struct buf *buffers[] = {&p->key, &p->key2, &p->value};
+
+    for (size_t i = 0; i < sizeof buffers / sizeof buffers[0]; i++) {
+        if (buffers[i]->cap > POOL_BUFFER_KEEP)
+            buf_fini(buffers[i]);
+    }
+}
+
 struct arena *run_pool_take(struct run_pool *p)
 {
     struct lent *l = p->free;
@@ -63,7 +73,7 @@ void run_pool_give(struct run_pool *p, struct arena *mem)
         free(l);
         return;
     }
-    arena_reset(&l->mem);
+    arena_trim(&l->mem);
     l->next = p->free;
     p->free = l;
     p->n_free++;
@@ -137,6 +147,10 @@ struct node *node_new(struct run *r, const struct plan *p, struct frame *frame)
         n->child = node_new(r, p->child, frame);
     if (p->inner != NULL)
         n->inner = node_new(r, p->inner, frame);
+    if (p->kind == PLAN_SCAN) {
+        n->scan.next_scan = r->scans;
+        r->scans = n;
+    }
     if (p->kind == PLAN_QUERY)
         n->query.block = block_new(r, p->query.block, frame_around(frame, p->query.rte));
     if (p->kind == PLAN_SETOP) {
@@ -509,6 +523,25 @@ void run_set_deadline(struct run *r, int64_t deadline_mono_ns)
 uint64_t run_affected(const struct run *r)
 {
     return r->affected;
+}
+
+size_t run_uncounted_bytes(const struct run *r)
+{
+    size_t bytes = spill_file_cached(r->spill_file);
+
+    for (const struct lent *l = r->taken; l != NULL; l = l->next)
+        bytes += arena_capacity(&l->mem) - l->mem.used;
+    for (const struct node *n = r->scans; n != NULL; n = n->scan.next_scan)
+        bytes += n->scan.scan != NULL ? txn_scan_bytes(n->scan.scan) : 0;
+    return bytes;
+}
+
+void run_stop_read_ahead(struct run *r)
+{
+    for (const struct node *n = r->scans; n != NULL; n = n->scan.next_scan) {
+        if (n->scan.scan != NULL)
+            txn_scan_stop_read_ahead(n->scan.scan);
+    }
 }
 
 void run_close(struct run *r)

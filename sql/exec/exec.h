@@ -33,6 +33,8 @@ struct run_pool {
 };
 void run_pool_init(struct run_pool *p, size_t budget);
 void run_pool_fini(struct run_pool *p); /* all must have come back */
+/* Frees what a large statement has left in the pool's buffers. No statement may be running. */
+void run_pool_trim(struct run_pool *p);
 struct arena *run_pool_take(struct run_pool *p);
 void run_pool_give(struct run_pool *p, struct arena *mem);
 
@@ -85,7 +87,12 @@ void run_set_deadline(struct run *r, int64_t deadline_mono_ns);
 /* It reads through this view of its transaction, which its owner has in use whenever it asks for a row. */
 void run_set_view(struct run *r, uint64_t view);
 uint64_t run_affected(const struct run *r); /* rows inserted, updated, deleted */
-void run_close(struct run *r);              /* NULL is fine */
+/* The memory that a suspended run holds beyond what its arenas count: the unused parts of their
+ * blocks, the rows that its scans have fetched, and cached pages of its spill file. */
+size_t run_uncounted_bytes(const struct run *r);
+/* Drops the rows that its scans have read ahead. They are read again when they are needed. */
+void run_stop_read_ahead(struct run *r);
+void run_close(struct run *r); /* NULL is fine */
 
 /* For bx_eval(): the value of e, a BX_SUBQUERY, in the frame of ev. */
 enum status run_subquery(struct run *r, const struct bx *e, const struct eval *ev,

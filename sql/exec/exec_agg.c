@@ -11,6 +11,7 @@
 #include "sql/exec/exec_partial.h"
 #include "sql/exec/exec_spill.h"
 #include "sql/func/agg_within.h"
+#include "sql/limits.h"
 
 enum {
     LATE_SHARE = 16, /* of the rows that have filled the memory: so many are added at a time */
@@ -75,6 +76,7 @@ static enum status keep_ordered(const struct bx_agg *a, struct agg_cell *cell,
     memcpy(row + a->n_order, args, n_row_args(a) * sizeof *row);
     if (cell->sorter != NULL)
         return sorter_add(cell->sorter, row, err);
+    TRY(limit_row(row, width, err));
     store_add(&cell->ordered, mem, copy_row(row, width, mem));
 out:
     return st;
@@ -295,6 +297,7 @@ static enum status add_row(struct node *n, struct datum *key, struct err *err)
 
     arena_reset(n->row_mem);
     TRY(eval_group(n, key, err));
+    TRY(limit_row(key, width_of(n->plan->agg.query), err));
     hash = row_hash(key, width_of(n->plan->agg.query));
     g = find_group(n, key, hash);
     if (g == NULL)

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "sql/exec/exec_spill.h"
+#include "sql/limits.h"
 
 enum { READ_AHEAD = 8 }; /* rows */
 
@@ -70,6 +71,7 @@ enum status buffer_add(struct row_buffer *b, const struct datum *row, struct err
 {
     enum status st = ST_OK;
 
+    TRY(limit_row(row, b->width, err));
     if (b->rest == NULL && is_full(b))
         TRY(go_to_disk(b, err));
     if (b->rest != NULL)

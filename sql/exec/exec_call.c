@@ -45,6 +45,7 @@ static enum status keep_args(struct node *n, const struct bx *call, struct datum
     for (size_t i = 0; i < call->func.n; i++) {
         TRY(bx_eval_typed(call->func.args[i], &ev, &args[i], err));
         args[i] = datum_copy(&args[i], node_keep(n));
+        TRY(limit_memory(n->keep_mem, err));
         *out_null |= args[i].null;
     }
     *out = args;
@@ -87,7 +88,7 @@ static enum status call_next(struct node *n, struct call_run *c, struct datum *o
     enum status st = ST_NOTFOUND;
 
     if (c->state.func != NULL) {
-        st = c->state.func->next(&c->state, n->row_mem, out, err);
+        st = rows_next(&c->state, n->row_mem, out, err);
         c->state.n_rows++;
     } else if (c->at < c->rows.n) {
         const struct datum *row;

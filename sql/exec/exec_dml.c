@@ -9,6 +9,7 @@
 #include "sql/exec/exec_rules.h"
 #include "sql/exec/exec_spill.h"
 #include "sql/exec/exec_write.h"
+#include "sql/limits.h"
 
 enum {
     PROPOSED_FIRST = 8,
@@ -250,8 +251,10 @@ static enum status proposed_row(struct node *n, struct datum *row, bool *out_wan
 
     TRY(evaluate_row(n, dml_of(n)->values, row, err));
     TRY(is_wanted(n, row, out_wanted, err));
-    if (*out_wanted)
-        st = complete_row(n, row, err);
+    if (!*out_wanted)
+        return ST_OK;
+    TRY(complete_row(n, row, err));
+    TRY(limit_row(row, dml_of(n)->table->n_columns, err));
 out:
     return st;
 }
@@ -292,6 +295,8 @@ enum status dml_updated_row(struct node *n, struct bx *const *values, struct dat
         if (st != ST_OK)
             return st;
     }
+    if (limit_row(out, t->n_columns, err) != ST_OK)
+        return ST_REJECT;
     return rules_complete(&rules, out, err);
 }
 
@@ -673,6 +678,7 @@ static enum status collect_targets(struct node *n, struct err *err)
             continue;
         if (d->kind == DML_UPDATE)
             TRY(dml_updated_row(n, d->values, fresh, err));
+        TRY(limit_slots(n->frame->slots, joined->slots, joined->n, err));
         kept = arena_alloc(n->keep_mem, collected_width(n) * sizeof *kept);
         keep_datums(kept, dml_target_row(n), width, n->keep_mem);
         if (d->kind == DML_UPDATE)

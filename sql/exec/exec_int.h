@@ -48,6 +48,7 @@ struct node {
     union {
         struct {
             struct txn_scan *scan;
+            struct node *next_scan; /* in run.scans */
             struct spans spans;
             size_t at;
             struct lookups points;   /* of spans that are whole keys */
@@ -206,6 +207,7 @@ struct run {
     struct run_options o;
     struct arena *mem;  /* nodes and frames */
     struct lent *taken; /* of the pool */
+    struct node *scans; /* all of its scan nodes */
     struct block_run *root;
     bool calls_write;         /* the outermost run calls a function that writes */
     const struct run *caller; /* it is a statement of a function that this one calls; or NULL */

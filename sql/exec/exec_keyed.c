@@ -4,6 +4,7 @@
  */
 #include "base/check.h"
 #include "sql/exec/exec_int.h"
+#include "sql/limits.h"
 
 enum {
     RUNS_PLAIN = 2, /* runs before rows are kept */
@@ -14,11 +15,10 @@ enum {
 static bool has_room(const struct node *n)
 {
     const struct arena *mem = n->keep_mem;
-    size_t more = hash_growth(n->keyed.table);
+    size_t more = hash_growth(n->keyed.table), budget = arena_spill_budget(mem);
 
-    return mem->budget == 0 ||
-           (mem->used + more < mem->budget / OWN_PARTS &&
-            arena_counted(mem) + more < mem->budget / USED_PARTS * (USED_PARTS - 1));
+    return budget == 0 || (mem->used + more < budget / OWN_PARTS &&
+                           arena_counted(mem) + more < budget / USED_PARTS * (USED_PARTS - 1));
 }
 
 static enum status keep_row(struct node *n, struct err *err)
@@ -33,6 +33,9 @@ static enum status keep_row(struct node *n, struct err *err)
     st = join_keys(n, p->keyed.keys, width, true, n->keyed.key, &null, err);
     if (st != ST_OK || null)
         return st;
+    if (limit_row(n->keyed.key, width, err) != ST_OK ||
+        limit_slots(n->frame->slots, p->keyed.slots.slots, p->keyed.slots.n, err) != ST_OK)
+        return ST_REJECT;
     e = hash_add(n->keyed.table, copy_row(n->keyed.key, width, n->keep_mem),
                  row_hash(n->keyed.key, width));
     e->payload = copy_slots(n->frame->slots, p->keyed.slots.slots, p->keyed.slots.n, n->keep_mem);

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "sql/catalog/row.h"
 #include "sql/exec/exec_int.h"
+#include "sql/limits.h"
 
 struct locked_rel {
     const struct rte *r;
@@ -107,6 +108,7 @@ static enum status gather(struct node *n, struct err *err)
     for (size_t i = 0; i < n->lock.n_rels; i++)
         lookups_begin(n->run, &rels[i].keys, batch);
     while (st == ST_OK) {
+        TRY(limit_slots(n->frame->slots, slots->slots, slots->n, err));
         store_add(&n->lock.rows, n->keep_mem,
                   copy_slots(n->frame->slots, slots->slots, slots->n, n->keep_mem));
         TRY(add_keys(n, err));

@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "sql/exec/exec_spill.h"
+#include "sql/limits.h"
 
 enum { SLOT_BITS_MIN = 10 };
 
@@ -266,6 +267,8 @@ enum status row_map_add(struct row_map *m, const struct datum *key, uint64_t has
 {
     enum status st = ST_OK;
 
+    TRY(limit_row(key, m->key_width, err));
+    TRY(limit_row(payload, m->payload_width, err));
     if (row_map_is_full(m))
         TRY(go_to_disk(m, err));
     if (m->disk != NULL)

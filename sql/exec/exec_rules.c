@@ -29,7 +29,7 @@ void shown_datum(char *out, size_t size, const struct func_env *env, const struc
     size_t len;
 
     arena_init(&mem, 0);
-    text = v->null ? bytes_str("null") : datum_output(v, env, &mem);
+    text = v->null ? bytes_str("null") : datum_display(v, env, &mem);
     len = text.len < max ? text.len : max;
     while (len < text.len && len > 0 && (text.ptr[len] & 0xc0) == 0x80)
         len--; /* no half characters */

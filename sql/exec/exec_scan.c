@@ -8,6 +8,7 @@
 #include "sql/exec/exec_partial.h"
 #include "sql/exec/exec_push.h"
 #include "sql/exec/exec_rules.h"
+#include "sql/limits.h"
 #include "sql/types/array.h"
 #include "sql/types/interval.h"
 
@@ -682,6 +683,7 @@ enum status values_next(struct node *n, struct err *err)
     arena_reset(n->row_mem);
     for (size_t i = 0; i < q->n_visible; i++)
         TRY(bx_eval(q->rows[n->values.at][i], &ev, &n->frame->slots[q->out_slot + i], err));
+    TRY(limit_row(n->frame->slots + q->out_slot, q->n_visible, err));
     n->values.at++;
 out:
     return st;

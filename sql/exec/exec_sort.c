@@ -1,5 +1,6 @@
 /* Sort. With a limit above, only that many rows are kept, in a heap whose root is the last of them. */
 #include "sql/exec/exec_int.h"
+#include "sql/limits.h"
 
 enum { TOP_WASTE = 64 * 1024 };
 
@@ -112,6 +113,7 @@ static enum status sort_all(struct node *n, struct err *err)
     sorter_clear(s);
     sorter_init(s, n->run, node_keep(n), width_of(n->plan), compare_rows, n->plan);
     while ((st = node_next(n->child, err)) == ST_OK) {
+        TRY(limit_slots(n->frame->slots, n->plan->sort.along.slots, n->plan->sort.along.n, err));
         keep_row(n);
         TRY(sorter_make_room(s, 0, err));
     }

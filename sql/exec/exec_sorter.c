@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "sql/exec/exec_spill.h"
+#include "sql/limits.h"
 
 enum {
     FAN_IN_MAX = 256, /* runs that are merged at once; */
@@ -145,7 +146,7 @@ out:
 /* Passes over all runs, until they are few enough to be merged at once. */
 static enum status reduce_runs(struct sorter *s, struct err *err)
 {
-    size_t fit = s->mem->budget / MERGE_PARTS / s->widest;
+    size_t fit = arena_spill_budget(s->mem) / MERGE_PARTS / s->widest;
     size_t fan_in = fit < 2 ? 2 : fit > FAN_IN_MAX ? FAN_IN_MAX : fit;
     enum status st = ST_OK;
 
@@ -225,6 +226,8 @@ enum status sorter_make_room(struct sorter *s, size_t more, struct err *err)
 
 enum status sorter_add(struct sorter *s, const struct datum *row, struct err *err)
 {
+    if (limit_row(row, s->width, err) != ST_OK)
+        return ST_REJECT;
     store_add(&s->rows, s->mem, copy_row(row, s->width, s->mem));
     return sorter_make_room(s, 0, err);
 }

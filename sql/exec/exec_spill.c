@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "sql/limits.h"
 #include "sql/types/type_ops.h"
 
 enum {
@@ -27,6 +28,7 @@ struct spill_file {
     uint64_t n_blocks; /* its length */
     uint64_t *free;    /* blocks that nobody uses */
     size_t n_free, cap_free;
+    struct memory_charge cached; /* the pages that its spills have in memory */
 };
 
 struct page {
@@ -52,10 +54,10 @@ struct spill {
 
 bool memory_is_short(const struct arena *mem, size_t more)
 {
-    size_t all = arena_counted(mem), own = mem->used + more;
+    size_t all = arena_counted(mem), own = mem->used + more, budget = arena_spill_budget(mem);
 
-    return mem->budget != 0 && all + more > mem->budget / USED_PARTS * (USED_PARTS - 1) &&
-           all + own * LEFT_PARTS > mem->budget && own > mem->budget / OWN_PARTS;
+    return budget != 0 && all + more > budget / USED_PARTS * (USED_PARTS - 1) &&
+           all + own * LEFT_PARTS > budget && own > budget / OWN_PARTS;
 }
 
 bool spill_wanted(const struct run *r, const struct arena *mem, size_t more)
@@ -193,18 +195,31 @@ void spill_expect_seeks(struct spill *s)
     s->pages = xcalloc(SEEK_PAGES, sizeof *s->pages);
 }
 
+static size_t page_size(const struct spill *s)
+{
+    return (size_t)1 << s->page_bits;
+}
+
+static void drop_page(struct spill *s, struct page *p)
+{
+    if (p->bytes != NULL)
+        memory_charge_set(&s->file->cached, s->file->cached.bytes - page_size(s));
+    free(p->bytes);
+    p->bytes = NULL;
+}
+
 void spill_free(struct spill *s)
 {
     if (s == NULL)
         return;
     for (size_t i = 0; i < s->n_blocks; i++)
         add_block(&s->file->free, &s->file->n_free, &s->file->cap_free, s->blocks[i]);
+    for (size_t i = 0; i < s->n_pages; i++)
+        drop_page(s, &s->pages[i]);
     if (s->run == NULL)
         spill_file_close(s->file);
     buf_fini(&s->row);
     free(s->blocks);
-    for (size_t i = 0; i < s->n_pages; i++)
-        free(s->pages[i].bytes);
     free(s->pages);
     free(s);
 }
@@ -219,12 +234,17 @@ uint64_t spill_size(const struct spill *s)
     return s->size;
 }
 
-/* Pages */
-
-static size_t page_size(const struct spill *s)
+size_t spill_file_cached(const struct spill_file *f)
 {
-    return (size_t)1 << s->page_bits;
+    return f == NULL ? 0 : f->cached.bytes;
 }
+
+size_t spill_cache_max(const struct spill *s)
+{
+    return s == NULL ? 0 : s->n_pages * page_size(s);
+}
+
+/* Pages */
 
 static off_t place_in_file(const struct spill *s, uint64_t offset)
 {
@@ -280,12 +300,6 @@ static enum status read_page(const struct spill *s, struct page *p, struct err *
     return ST_OK;
 }
 
-static void drop_page(struct page *p)
-{
-    free(p->bytes);
-    p->bytes = NULL;
-}
-
 /* The page at that offset takes the place of p. */
 static enum status replace_page(struct spill *s, struct page *p, uint64_t offset, struct err *err)
 {
@@ -295,13 +309,15 @@ static enum status replace_page(struct spill *s, struct page *p, uint64_t offset
         TRY(run_check(s->run, err));
     if (p->dirty)
         TRY(write_page(s, p, err));
-    if (p->bytes == NULL)
+    if (p->bytes == NULL) {
         p->bytes = xcalloc(1, page_size(s));
+        memory_charge_set(&s->file->cached, s->file->cached.bytes + page_size(s));
+    }
     p->offset = offset;
     if (offset < s->size)
         st = read_page(s, p, err);
     if (st != ST_OK)
-        drop_page(p);
+        drop_page(s, p);
 out:
     return st;
 }
@@ -369,7 +385,7 @@ enum status spill_flush(struct spill *s, struct err *err)
     for (size_t i = 0; i < s->n_pages; i++) {
         if (s->pages[i].dirty)
             TRY(write_page(s, &s->pages[i], err));
-        drop_page(&s->pages[i]);
+        drop_page(s, &s->pages[i]);
     }
     buf_fini(&s->row);
 out:
@@ -399,15 +415,20 @@ static void put_datum(struct buf *out, const struct datum *v)
 enum status spill_put(struct spill *s, const struct datum *row, struct err *err)
 {
     uint64_t len;
-    enum status st;
+    enum status st = ST_OK;
 
+    TRY(limit_row(row, s->width, err));
     buf_reset(&s->row);
     for (size_t i = 0; i < s->width; i++)
         put_datum(&s->row, &row[i]);
     len = s->row.len;
     s->n_rows++;
-    st = spill_write(s, s->size, &len, sizeof len, err);
-    return st == ST_OK ? spill_write(s, s->size, s->row.ptr, len, err) : st;
+    TRY(spill_write(s, s->size, &len, sizeof len, err));
+    TRY(spill_write(s, s->size, s->row.ptr, len, err));
+out:
+    if (s->row.cap > BLOCK) /* each of many partitions would keep room for its widest row */
+        buf_fini(&s->row);
+    return st;
 }
 
 static enum status get_datum(struct rd *in, struct arena *mem, struct datum *out, struct err *err)

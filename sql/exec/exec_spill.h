@@ -36,6 +36,9 @@ enum status spill_flush(struct spill *s, struct err *err) MRD_CHECKED;
 
 /* Random access. Before anything is written: its cache gets many small pages in place of one large one. */
 void spill_expect_seeks(struct spill *s);
+/* Bytes of pages in memory: now for all spills of a file, and at most for one. NULL has none. */
+size_t spill_file_cached(const struct spill_file *f);
+size_t spill_cache_max(const struct spill *s);
 uint64_t spill_size(const struct spill *s); /* in bytes: the offset of the next row that is put */
 enum status spill_row_at(struct spill *s, uint64_t offset, struct arena *mem, struct datum *out,
                          struct err *err) MRD_CHECKED;

@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "sql/exec/exec_spill.h"
+#include "sql/limits.h"
 
 enum status project_next(struct node *n, struct err *err)
 {
@@ -18,7 +19,7 @@ enum status project_next(struct node *n, struct err *err)
         if (st != ST_OK)
             return st;
     }
-    return ST_OK;
+    return limit_row(n->frame->slots + p->project.out_slot, p->project.n, err);
 }
 
 /* The next row of this turn. */

@@ -12,6 +12,7 @@
 #include "sql/exec/exec_window.h"
 
 #include "base/check.h"
+#include "sql/limits.h"
 
 static size_t n_keys(const struct bx_window *w)
 {
@@ -337,6 +338,7 @@ static enum status read_row(struct node *n, struct err *err)
         TRY(bx_eval(key, &ev, &row[i], err));
     }
     join_take_row(n, &n->plan->window.slots, row + n_keys(w));
+    TRY(limit_row(row, width_of(n->plan), err));
 out:
     return st;
 }

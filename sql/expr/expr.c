@@ -63,6 +63,7 @@ static enum status eval_spread(const struct bx *e, const struct eval *ev, struct
     if (array.null)
         return ST_OK;
     array_open(&array, &it);
+    TRY(limit_room(ev->mem, (n + it.n + 1) * sizeof *args, err));
     args = arena_alloc(ev->mem, (n + it.n + 1) * sizeof *args);
     for (size_t i = 0; i < n; i++)
         TRY(bx_eval_typed(e->func.args[i], ev, &args[i], err));
@@ -104,8 +105,10 @@ static enum status eval_func(const struct bx *e, const struct eval *ev, struct d
     }
     if (e->func.func->call == NULL)
         st = routine_call(e->func.func, ev->env, args, ev->mem, out, err);
-    else
+    else if (func_is_plain(e->func.func))
         st = e->func.func->call(ev->env, args, n, ev->mem, out, err);
+    else
+        st = func_call_guarded(e->func.func, ev->env, args, n, ev->mem, out, err);
     return st != ST_OK || is_arithmetic(args, n, out) ? st : check_call(ev, args, n, out, err);
 }
 

@@ -53,6 +53,14 @@ static inline void agg_init(const struct agg *a, void *state)
 /* What a call gives whose first argument is of this type: agg->result does not say which enum. */
 enum sql_type agg_type(const struct agg *a, enum sql_type arg);
 
+/* a->step and a->final under the memory budget of `mem` (base/memory_guard.h), for the aggregates
+ * whose results grow with their input: those that are `in_order`. */
+enum status agg_step_guarded(const struct agg *a, const struct func_env *env, void *state,
+                             const struct datum *args, struct arena *mem,
+                             struct err *err) MRD_CHECKED;
+enum status agg_final_guarded(const struct agg *a, const struct func_env *env, const void *state,
+                              struct arena *mem, struct datum *out, struct err *err) MRD_CHECKED;
+
 /* Arguments are of agg->args types. */
 static inline MRD_CHECKED enum status agg_step(const struct agg *a, const struct func_env *env,
                                                void *state, const struct datum *args,
@@ -60,6 +68,8 @@ static inline MRD_CHECKED enum status agg_step(const struct agg *a, const struct
 {
     if (!a->lax && a->n_args > 0 && args[0].null)
         return ST_OK;
+    if (a->in_order)
+        return agg_step_guarded(a, env, state, args, mem, err);
     return a->step(env, state, args, mem, err);
 }
 
@@ -74,7 +84,8 @@ static inline MRD_CHECKED enum status agg_final(const struct agg *a, const struc
                                                 const void *state, struct arena *mem,
                                                 struct datum *out, struct err *err)
 {
-    enum status st = a->final(env, state, mem, out, err);
+    enum status st = a->in_order ? agg_final_guarded(a, env, state, mem, out, err)
+                                 : a->final(env, state, mem, out, err);
 
     /* A state that serves several types does not know it; one of an enum does. */
     if (st == ST_OK && type_kind(out->type) != a->result)

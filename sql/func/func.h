@@ -339,6 +339,19 @@ struct func {
                         struct err *err);
 };
 
+/* Calls f->call under the memory budget of `mem` (base/memory_guard.h): 53200 at the allocation
+ * that would exceed it. */
+enum status func_call_guarded(const struct func *f, const struct func_env *env,
+                              const struct datum *args, size_t n, struct arena *mem,
+                              struct datum *out, struct err *err) MRD_CHECKED;
+
+/* Comparisons and arithmetic on integers and floats allocate next to nothing, and need no guard. */
+static inline bool func_is_plain(const struct func *f)
+{
+    return f->cmp != CMP_NONE || (f->result <= TYPE_FLOAT8 && f->args[0] != FUNC_ANY &&
+                                  f->args[0] <= TYPE_FLOAT8 && f->args[1] <= TYPE_FLOAT8);
+}
+
 /* Runs it, with NULL in giving NULL out for strict functions. */
 static inline MRD_CHECKED enum status func_call(const struct func *f, const struct func_env *env,
                                                 const struct datum *args, size_t n,
@@ -353,7 +366,9 @@ static inline MRD_CHECKED enum status func_call(const struct func *f, const stru
             }
         }
     }
-    return f->call(env, args, n, mem, out, err);
+    if (func_is_plain(f))
+        return f->call(env, args, n, mem, out, err);
+    return func_call_guarded(f, env, args, n, mem, out, err);
 }
 
 /* The type that argument i must have when f is called. FUNC_ANY: whatever it is (an UNKNOWN becomes text). */

@@ -4,6 +4,7 @@
 #ifndef MRD_SQL_FUNC_INT_H
 #define MRD_SQL_FUNC_INT_H
 
+#include "base/memory_guard.h"
 #include "sql/func/func.h"
 #include "sql/limits.h"
 
@@ -103,7 +104,12 @@ static inline struct datum func_text(const char *s)
 static inline const char *func_show_type(const struct func_env *env, const char *text,
                                          struct arena *mem)
 {
-    return env->catalog == NULL ? text : env->catalog->show_types(env->catalog->arg, text, mem);
+    if (env->catalog == NULL)
+        return text;
+    memory_guard_pause();
+    text = env->catalog->show_types(env->catalog->arg, text, mem);
+    memory_guard_resume();
+    return text;
 }
 
 /* clock_timestamp() */

@@ -34,6 +34,9 @@ struct rows_state {
 /* The signature of func.next. */
 #define ROWS_ARGS struct rows_state *s, struct arena *mem, struct datum *out, struct err *err
 
+/* Calls s->func->next under the memory budget of `mem`. */
+enum status rows_next(ROWS_ARGS) MRD_CHECKED;
+
 /* For a function that gives the items of an array that it has made at its start. */
 enum status rows_next_item(ROWS_ARGS) MRD_CHECKED;
 

@@ -40,11 +40,11 @@ static enum status run_iconv(const struct encoding *from, const struct encoding 
 
     if (st != ST_OK || io->len == 0)
         return st;
+    made = at = arena_alloc(mem, size); /* a memory guard must not find `cd` open */
     cd = iconv_open(to->iconv, from->iconv);
     if ((intptr_t)cd == -1)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "this system cannot convert from %s to %s", from->name, to->name);
-    made = at = arena_alloc(mem, size);
     st = iconv(cd, &in, &in_left, &at, &out_left) == 0 ? ST_OK : ST_NOTFOUND;
     (void)iconv_close(cd); /* it only frees */
     *io = bytes_of(made, size - out_left);
@@ -150,8 +150,10 @@ static enum status normalize(FUNC_ARGS)
     if (made == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_OUT_OF_MEMORY, "could not normalize a text: %s",
                        strerror(errno));
+    memory_guard_pause(); /* `made` is the library's */
     st = func_put_text(arena_copy(mem, bytes_of(made, len)), out);
     free(made);
+    memory_guard_resume();
 out:
     return st;
 }

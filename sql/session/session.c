@@ -248,7 +248,9 @@ const char *session_get(struct session *s, const char *name)
 
 int64_t session_idle_limit_ms(const struct session *s)
 {
-    return settings_idle_limit_ms(s->settings, s->state != SESSION_IDLE);
+    bool may_hold_locks = s->txn != NULL && s->mode == TXN_READ_WRITE; /* before Sync, in COPY */
+
+    return settings_idle_limit_ms(s->settings, s->state != SESSION_IDLE || may_hold_locks);
 }
 
 void session_start_call(struct session *s, const struct sql_sink *sink)
@@ -324,7 +326,7 @@ static enum status run_one(struct session *s, const struct stmt *stmt, const str
         TRY(session_run_planned(s, p, NULL, &out, NULL, &count, err));
         planned_tag(stmt, count, tag, tag_size);
     } else {
-        TRY(session_utility(s, p, NULL, &out, tag, tag_size, err));
+        TRY(session_run_utility(s, p, NULL, &out, tag, tag_size, err));
     }
     if (prepared_returns_rows(p))
         send_columns(&o);
@@ -415,10 +417,6 @@ out:
         session_log_denied(s, err);
         session_statement_failed(s, st);
         session_drop_batch(s);
-        s->simple.planned = false;
-        past_query_free(s->simple.past);
-        s->simple.past = NULL;
-        arena_reset(&s->simple.plan_mem); /* what it has taken would be missing from the next one */
     }
     session_rests(s);
     s->sink = NULL;

@@ -5,6 +5,8 @@
 #include "sql/limits.h"
 #include "sql/session/session_int.h"
 
+enum { IDLE_PORTAL_BYTES = 64 * 1024 }; /* an ended portal that holds more is not reused */
+
 enum { LOOK_AGAIN_MS = 20 };
 
 static void cancel(void *session)
@@ -27,6 +29,23 @@ void session_open_activity(struct session *s, const struct session_options *opts
     session_rests(s);
 }
 
+/* An idle connection must not keep what its last large statement took from the node's pool. */
+static void release_idle_memory(struct session *s)
+{
+    struct portal *unnamed = s->portals;
+
+    s->simple.stmt = NULL;
+    s->simple.planned = false;
+    past_query_free(s->simple.past);
+    s->simple.past = NULL;
+    arena_trim(&s->simple.plan_mem);
+    arena_trim(&s->text_mem);
+    run_pool_trim(&s->pool);
+    if (unnamed != NULL && unnamed->next == NULL && unnamed->ended && s->state == SESSION_IDLE &&
+        s->in_portals > IDLE_PORTAL_BYTES)
+        portal_close(s, unnamed);
+}
+
 void session_rests(struct session *s)
 {
     struct activity_rest now = {.application = settings_application_name(s->settings),
@@ -45,6 +64,7 @@ void session_rests(struct session *s)
         break;
     }
     activity_rest(s->activity, &now);
+    release_idle_memory(s);
 }
 
 /* Stopping others */

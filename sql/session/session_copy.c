@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/memory_guard.h"
 #include "sql/catalog/names.h"
 #include "sql/copy/copy.h"
 #include "sql/session/copy_replay.h"
@@ -278,11 +279,15 @@ struct copy_out {
     const struct prepared *p;
     struct copy_options o;
     bool begun;
-    struct arena mem; /* of one row */
-    struct buf row;   /* as it leaves */
-    struct buf raw;   /* its values in binary */
+    struct arena mem;             /* of one row */
+    struct buf row;               /* as it leaves */
+    struct buf raw;               /* its values in binary */
+    struct memory_charge buffers; /* for these two */
     struct copy_field *fields;
+    const struct datum *values; /* of the current row */
     uint64_t n;
+    enum status st; /* why a row could not be written, with `why` */
+    struct err why;
 };
 
 static bool send(struct copy_out *out)
@@ -359,14 +364,13 @@ static void put_binary(struct copy_out *out, const struct datum *values, size_t 
     }
 }
 
-static bool put_row(void *arg, const struct datum *values, size_t n)
+static enum status format_row(void *arg)
 {
     struct copy_out *out = arg;
+    const struct datum *values = out->values;
+    size_t n = out->p->n_cols;
     bool binary = out->o.format.form == COPY_BINARY;
 
-    if (!begin_out(out) || (binary && !session_row_is_encodable(out->s, values, n)))
-        return false;
-    arena_reset(&out->mem);
     for (size_t i = 0; i < n; i++) {
         out->fields[i].null = values[i].null;
         if (!binary && !values[i].null)
@@ -375,6 +379,25 @@ static bool put_row(void *arg, const struct datum *values, size_t n)
     if (binary)
         put_binary(out, values, n);
     copy_write(&out->row, &out->o.format, out->fields, n);
+    return ST_OK;
+}
+
+static bool put_row(void *arg, const struct datum *values, size_t n)
+{
+    struct copy_out *out = arg;
+
+    ASSERT(n == out->p->n_cols);
+    if (!begin_out(out) ||
+        (out->o.format.form == COPY_BINARY && !session_row_is_encodable(out->s, values, n)))
+        return false;
+    arena_reset(&out->mem);
+    out->values = values;
+    (void)buf_reserve(&out->row, 1); /* both outlive the guard */
+    (void)buf_reserve(&out->raw, 1);
+    out->st = memory_guard_run(&out->mem, format_row, out, &out->why);
+    if (out->st != ST_OK)
+        return false;
+    memory_charge_set(&out->buffers, out->row.cap + out->raw.cap);
     out->n++;
     return send(out);
 }
@@ -426,7 +449,7 @@ static enum status copy_to(struct session *s, const struct stmt *query, const st
     uint64_t count;
     enum status st = ST_OK;
 
-    arena_init(&out.mem, 0);
+    arena_init(&out.mem, s->pool.budget);
     prepared_init(s, &p, query, &s->pool.held);
     TRY(session_catalog(s, err));
     TRY(prepared_plan(s, &p, s->catalog, err));
@@ -442,7 +465,12 @@ static enum status copy_to(struct session *s, const struct stmt *query, const st
     }
     TRY(check_quoted(&o->force_quote, &p, table, err));
     s->last = false;
-    TRY(session_run_planned(s, &p, NULL, &rows, NULL, &count, err));
+    st = session_run_planned(s, &p, NULL, &rows, NULL, &count, err);
+    if (out.st != ST_OK && err != NULL) {
+        (void)err_context(&out.why, "%s", err->context);
+        *err = out.why;
+    }
+    TRY(st);
     TRY(end_out(&out, err));
     *out_count = out.n;
 out:
@@ -450,6 +478,7 @@ out:
     arena_fini(&out.mem);
     buf_fini(&out.row);
     buf_fini(&out.raw);
+    memory_charge_set(&out.buffers, 0);
     free(out.fields);
     return st;
 }

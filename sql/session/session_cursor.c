@@ -10,6 +10,8 @@
 
 #include "base/check.h"
 #include "sql/catalog/names.h"
+#include "sql/exec/exec_spill.h"
+#include "sql/limits.h"
 #include "sql/session/session_int.h"
 
 /* Rows */
@@ -62,8 +64,10 @@ out:
 static enum status read_row(struct session *s, struct portal *p, const struct datum **out,
                             struct err *err)
 {
-    enum status st = p->run == NULL ? ST_NOTFOUND : run_next(p->run, out, err);
+    enum status st = ST_OK;
 
+    TRY(limit_memory(&p->mem, err)); /* the session's other portals may hold too much */
+    st = p->run == NULL ? ST_NOTFOUND : run_next(p->run, out, err);
     if (st == ST_NOTFOUND && p->run != NULL) {
         run_close(p->run);
         p->run = NULL;
@@ -111,17 +115,39 @@ void portal_enter(struct session *s, struct portal *p)
     }
     if (p->run != NULL)
         run_set_deadline(p->run, session_deadline(s));
+    /* While it runs, what it holds outside arenas is as bounded as that of any statement. */
+    s->in_portals -= p->suspended_bytes;
+    p->suspended_bytes = 0;
+}
+
+static size_t uncounted_bytes(const struct portal *p)
+{
+    return (p->run != NULL ? run_uncounted_bytes(p->run) : 0) + spill_cache_max(p->rows.rest) +
+           spill_cache_max(p->rows.offsets);
+}
+
+void portal_count_memory(struct session *s, struct portal *p)
+{
+    s->in_portals -= p->suspended_bytes;
+    p->suspended_bytes = uncounted_bytes(p);
+    /* Reading ahead only saves time, so it gets no more than half of the budget. */
+    if (p->run != NULL && s->in_portals + p->suspended_bytes > arena_spill_budget(&p->mem) / 2) {
+        run_stop_read_ahead(p->run);
+        p->suspended_bytes = uncounted_bytes(p);
+    }
+    s->in_portals += p->suspended_bytes;
 }
 
 void portal_leave(struct session *s, struct portal *p, enum status st)
 {
     if (s->txn != NULL)
         txn_view_use(s->txn, 0);
-    if (st == ST_OK)
-        return;
-    run_close(p->run);
-    p->run = NULL;
-    p->failed = true;
+    if (st != ST_OK) {
+        run_close(p->run);
+        p->run = NULL;
+        p->failed = true;
+    }
+    portal_count_memory(s, p);
 }
 
 /* From now on all rows are kept; those that were lost are read again. */
@@ -563,10 +589,12 @@ enum status session_declare(struct session *s, const struct prepared *by,
         goto out;
     }
     p->prepared = query;
-    p->params = arena_alloc(&p->mem, (by->n_params + 1) * sizeof *p->params);
-    for (size_t i = 0; i < by->n_params; i++)
-        p->params[i] = params[i].null ? params[i] : datum_copy(&params[i], &p->mem);
     describe(p, d);
+    st = portal_keep_params(p, params, by->n_params, err);
+    if (st != ST_OK) {
+        portal_close(s, p);
+        goto out;
+    }
     p->view = s->txn != NULL ? txn_view_open(s->txn) : TXN_VIEW_EMPTY;
     p->n_moved = s->moved.n;
     if (query->n_hidden > 0)

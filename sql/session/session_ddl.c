@@ -44,7 +44,8 @@ static bool gather_row(void *arg, const struct datum *values, size_t n)
     struct gathered *g = arg;
     struct datum *row;
 
-    if (g->spill_dir != NULL && g->mem.budget != 0 && g->mem.used > g->mem.budget / GATHERED_PART)
+    if (g->spill_dir != NULL && g->mem.budget != 0 &&
+        (g->rows.more != NULL || g->mem.used > arena_spill_budget(&g->mem) / GATHERED_PART))
         return spill_row(g, values, n);
     row = arena_alloc(&g->mem, (n + 1) * sizeof *row);
     for (size_t i = 0; i < n; i++)

@@ -2,6 +2,7 @@
  * Result rows in a client_encoding other than UTF-8. The frontend converts them and cannot fail, so
  * the session first checks that every character has an equivalent, and fails the statement if not.
  */
+#include "base/memory_guard.h"
 #include "sql/session/session_int.h"
 #include "sql/types/cast.h"
 #include "sql/types/charset.h"
@@ -15,6 +16,20 @@ static bool is_ascii_type(enum sql_type type)
            category == 'D' || category == 'T';
 }
 
+struct value_check {
+    const struct session *s;
+    const struct datum *value;
+    struct arena *mem;
+    struct err *err;
+};
+
+static enum status check_value(void *arg)
+{
+    const struct value_check *c = arg;
+
+    return charset_check(c->s->result_charset, datum_output(c->value, &c->s->env, c->mem), c->err);
+}
+
 enum status session_check_encoding(struct session *s, const struct datum *values, size_t n,
                                    struct err *err)
 {
@@ -26,7 +41,8 @@ enum status session_check_encoding(struct session *s, const struct datum *values
     arena_init(&mem, 0);
     for (size_t i = 0; st == ST_OK && i < n; i++) {
         if (!values[i].null && !is_ascii_type(values[i].type))
-            st = charset_check(s->result_charset, datum_output(&values[i], &s->env, &mem), err);
+            st = memory_guard_run(&mem, check_value,
+                                  &(struct value_check){s, &values[i], &mem, err}, err);
         arena_reset(&mem);
     }
     arena_fini(&mem);

@@ -303,6 +303,30 @@ static enum status hold_row(struct attempt *a, const struct datum *row, struct e
     return st == ST_OK ? buffer_add(&a->held, row, err) : st;
 }
 
+struct watched_out {
+    const struct row_out *out;
+    bool refused;
+};
+
+static bool watch_row(void *arg, const struct datum *values, size_t n)
+{
+    struct watched_out *w = arg;
+
+    w->refused |= !w->out->row(w->out->arg, values, n);
+    return !w->refused;
+}
+
+enum status session_run_utility(struct session *s, struct prepared *p, const struct datum *params,
+                                const struct row_out *out, char *tag, size_t tag_size,
+                                struct err *err)
+{
+    struct watched_out w = {.out = out};
+    enum status st =
+        session_utility(s, p, params, &(struct row_out){watch_row, &w}, tag, tag_size, err);
+
+    return st == ST_OK && w.refused ? client_gone(err) : st;
+}
+
 static enum status take_rows(struct attempt *a, struct run *run, struct err *err)
 {
     const struct datum *row;
@@ -416,6 +440,8 @@ static enum status deliver_held(struct attempt *a, struct err *err)
             st = client_gone(err);
     }
     run_pool_give(&a->s->pool, mem);
+    if (st != ST_OK && err != NULL)
+        (void)err_context(err, "sending the result of a statement that has been committed");
     return st;
 }
 

@@ -128,8 +128,10 @@ static void reuse(struct session *s, struct portal *p)
     close_view(s, p);
     prepared_unref(p->prepared);
     buffer_clear(&p->rows);
-    arena_reset(&p->read_mem);
-    arena_reset(&p->mem);
+    s->in_portals -= p->suspended_bytes;
+    arena_trim(&p->rows_mem);
+    arena_trim(&p->read_mem);
+    arena_trim(&p->mem);
     was = *p;
     *p = (struct portal){.next = was.next,
                          .name = was.name,
@@ -156,11 +158,27 @@ enum status portal_open(struct session *s, const char *name, struct portal **out
     } else {
         reuse(s, p);
     }
+    if (name[0] != 0)
+        arena_count(&p->mem, SESSION_OBJECT_BYTES + strlen(name));
     buffer_init_apart(&p->rows, s->db->opts.spill_dir, &p->rows_mem, 0);
     p->made = ++s->n_made_portals;
     p->made_us = s->env.stmt_us;
     *out = p;
     return ST_OK;
+}
+
+enum status portal_keep_params(struct portal *p, const struct datum *params, size_t n,
+                               struct err *err)
+{
+    p->params = arena_alloc(&p->mem, (n + 1) * sizeof *p->params);
+    if (n == 0 && p->name[0] == 0) /* CLOSE must get through when the budget is used up */
+        return ST_OK;
+    for (size_t i = 0; i < n; i++) {
+        p->params[i] = datum_copy(&params[i], &p->mem);
+        if (limit_memory(&p->mem, err) != ST_OK)
+            return ST_REJECT;
+    }
+    return limit_memory(&p->mem, err);
 }
 
 enum status session_bind(struct session *s, const char *portal, const char *statement,
@@ -185,9 +203,9 @@ enum status session_bind(struct session *s, const char *portal, const char *stat
     p->refs++;
     if (p->stmt != NULL && p->stmt->kind == STMT_SELECT)
         q->view = s->txn != NULL ? txn_view_open(s->txn) : TXN_VIEW_EMPTY;
-    q->params = arena_alloc(&q->mem, (n_params + 1) * sizeof *q->params);
-    for (size_t i = 0; i < n_params; i++)
-        q->params[i] = params[i].null ? params[i] : datum_copy(&params[i], &q->mem);
+    st = portal_keep_params(q, params, n_params, err);
+    if (st != ST_OK)
+        portal_close(s, q);
 out:
     return fail(s, st, err);
 }
@@ -242,7 +260,7 @@ static enum status run_whole(struct session *s, struct portal *p, const struct r
     enum status st;
 
     if (!stmt_is_planned(p->prepared->stmt))
-        return session_utility(s, p->prepared, p->params, out, p->tag, sizeof p->tag, err);
+        return session_run_utility(s, p->prepared, p->params, out, p->tag, sizeof p->tag, err);
     st = session_run_planned(s, p->prepared, p->params, out, NULL, &count, err);
     if (st == ST_OK)
         set_tag(p, count);
@@ -402,6 +420,7 @@ static void free_portal(struct session *s, struct portal *p)
     close_view(s, p);
     prepared_unref(p->prepared);
     buffer_clear(&p->rows);
+    s->in_portals -= p->suspended_bytes;
     arena_fini(&p->rows_mem);
     arena_fini(&p->read_mem);
     arena_fini(&p->mem);
@@ -421,6 +440,7 @@ void session_end_portals(struct session *s, uint64_t after)
         } else if (p == s->running || p->name[0] == 0) { /* the latter is kept for the next Bind */
             run_close(p->run);
             p->run = NULL;
+            portal_count_memory(s, p);
             close_view(s, p);
             p->ended = true;
             at = &p->next;

@@ -21,6 +21,9 @@
 
 enum {
     AUTOCOMMIT_TRIES = 50,
+    /* What a named statement or portal counts besides its contents: its struct, and the pages of
+     * its arenas that are in use only in part. */
+    SESSION_OBJECT_BYTES = 8 * 1024,
     LEASE_TRIES = 20,         /* of a lease of the schema that holds for a moment */
     RESULT_COLUMNS_MAX = 1664 /* as in PostgreSQL; a row description counts in 16 bits */
 };
@@ -41,9 +44,8 @@ struct sql_database {
  * catalog or a setting that it depends on has changed. */
 struct prepared {
     struct prepared *next;
-    char *name;
-    char *text;
-    const char *written; /* its PREPARE, in ast_mem; NULL: Parse made it */
+    const char *name, *text; /* in ast_mem */
+    const char *written;     /* its PREPARE, in ast_mem; NULL: Parse made it */
     int64_t made_us;
     uint64_t made; /* its number in the session */
     int refs;      /* the session's list, and portals */
@@ -95,6 +97,7 @@ struct portal {
     struct row_buffer rows;
     struct arena rows_mem, read_mem; /* of these, and of the one that was last read from disk */
     size_t row_width;
+    size_t suspended_bytes;   /* what it holds outside arenas' counts; part of session.in_portals */
     const struct datum *hand; /* the row at hand, where it is not kept */
     size_t n_moved;           /* moved_rows.n, when its view was opened */
     char tag[64];
@@ -522,6 +525,11 @@ enum status portal_next(struct session *s, struct portal *p, const struct datum 
                         struct err *err) MRD_CHECKED;
 /* Around whatever reads or runs it: its view of the transaction, and the times of the statement at hand. */
 void portal_enter(struct session *s, struct portal *p);
+/* Copies the values of its parameters. 53200 if the session's portals hold too much with them. */
+enum status portal_keep_params(struct portal *p, const struct datum *params, size_t n,
+                               struct err *err) MRD_CHECKED;
+/* Updates the portal's share of the budget after its run was suspended or closed. */
+void portal_count_memory(struct session *s, struct portal *p);
 void portal_leave(struct session *s, struct portal *p, enum status st);
 enum status session_declare(struct session *s, const struct prepared *by,
                             const struct datum *params, struct err *err) MRD_CHECKED;
@@ -617,6 +625,10 @@ struct stats_room {
 enum status session_run_planned(struct session *s, struct prepared *p, const struct datum *params,
                                 const struct row_out *out, const struct stats_room *stats,
                                 uint64_t *out_count, struct err *err) MRD_CHECKED;
+/* session_utility(), which also fails if `out` has refused a row: SHOW and EXPLAIN only stop. */
+enum status session_run_utility(struct session *s, struct prepared *p, const struct datum *params,
+                                const struct row_out *out, char *tag, size_t tag_size,
+                                struct err *err) MRD_CHECKED;
 /* After a conflict: waits longer each time. */
 void session_back_off(struct session *s, int attempt);
 void planned_tag(const struct stmt *stmt, uint64_t count, char *out, size_t size);

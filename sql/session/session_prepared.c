@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/virtual_pg.h"
+#include "sql/limits.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_past.h"
 
@@ -56,10 +57,6 @@ void prepared_fini(struct prepared *p)
     arena_fini(&p->plan_mem);
     arena_fini(&p->ast_mem);
     free(p->shown_types);
-    free(p->declared);
-    free(p->types);
-    free(p->text);
-    free(p->name);
 }
 
 void prepared_unref(struct prepared *p)
@@ -68,6 +65,23 @@ void prepared_unref(struct prepared *p)
         return;
     prepared_fini(p);
     free(p);
+}
+
+/* The unnamed statement is not charged for its blocks, so that a session whose budget is used up
+ * can still send DEALLOCATE. */
+static enum status keep_text(struct prepared *p, const char *name, const char *text,
+                             struct err *err)
+{
+    size_t name_len = strlen(name), text_len = strlen(text);
+    enum status st = ST_OK;
+
+    if (name_len > 0)
+        arena_count(&p->ast_mem, SESSION_OBJECT_BYTES);
+    TRY(limit_room(&p->ast_mem, name_len + text_len, err));
+    p->name = arena_strndup(&p->ast_mem, name, name_len);
+    p->text = arena_strndup(&p->ast_mem, text, text_len);
+out:
+    return st;
 }
 
 static enum status parse_one(struct prepared *p, struct err *err)
@@ -91,8 +105,8 @@ static void alloc_params(struct prepared *p, const enum sql_type *types, size_t 
     p->n_params = n > n_types ? n : n_types;
     if (p->n_params == 0)
         return;
-    p->declared = xcalloc(p->n_params, sizeof *p->declared);
-    p->types = xcalloc(p->n_params, sizeof *p->types);
+    p->declared = arena_zalloc(&p->ast_mem, p->n_params * sizeof *p->declared);
+    p->types = arena_zalloc(&p->ast_mem, p->n_params * sizeof *p->types);
     if (n_types > 0)
         memcpy(p->declared, types, n_types * sizeof *types);
     memcpy(p->types, p->declared, p->n_params * sizeof *p->types);
@@ -161,10 +175,10 @@ static enum status try_new(struct session *s, const char *name, const char *text
 
     prepared_init(s, p, NULL, &s->kept);
     p->made = ++s->n_made;
-    p->name = xstrdup(name);
-    p->text = xstrdup(text);
+    TRY(keep_text(p, name, text, err));
     TRY(parse_one(p, err));
     alloc_params(p, types, n_types);
+    TRY(limit_memory(&p->ast_mem, err));
     TRY(session_check_state(s, p->stmt, err));
     if (stmt_is_planned(p->stmt) || (p->stmt != NULL && p->stmt->kind == STMT_DECLARE)) {
         if (s->uncovered || !stmt_is_planned(p->stmt) || has_user_types(p))

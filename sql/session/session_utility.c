@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/memory_guard.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/virtual.h"
 #include "sql/ddl/ddl.h"
@@ -419,6 +420,9 @@ static enum status do_deallocate(struct session *s, const char *name, char *tag,
 struct explained {
     struct show show;
     const struct session *s;
+    const struct prepared *p;
+    const struct explain_stmt *how;
+    const struct node_stats *stats; /* NULL without ANALYZE */
 };
 
 static void explain_line(void *arg, const char *line)
@@ -427,10 +431,21 @@ static void explain_line(void *arg, const char *line)
     struct datum row;
     struct arena mem;
 
+    memory_guard_pause();
     arena_init(&mem, 0);
     row = text(names_show_types(x->s->catalog, x->s->env.path, line, &mem));
     show_row(&x->show, &row, 1);
     arena_fini(&mem);
+    memory_guard_resume();
+}
+
+static enum status explain_plan(void *arg)
+{
+    struct explained *x = arg;
+
+    plan_explain(&x->p->plan, &x->p->bound, x->stats, x->how->costs, x->how->timing, explain_line,
+                 x);
+    return ST_OK;
 }
 
 static bool drop_row(void *arg, const struct datum *values, size_t n)
@@ -457,7 +472,7 @@ static enum status do_explain(struct session *s, const struct explain_stmt *t,
                               const struct row_out *out, struct err *err)
 {
     struct prepared p;
-    struct explained w = {.show = {.out = out}, .s = s};
+    struct explained w = {.show = {.out = out}, .s = s, .p = &p, .how = t};
     struct stats_room stats = {0};
     int64_t ns = 0;
     char line[64];
@@ -474,8 +489,8 @@ static enum status do_explain(struct session *s, const struct explain_stmt *t,
         stats.items = xcalloc(stats.cap, sizeof *stats.items);
         if (t->analyze)
             TRY(explain_analyze(s, &p, &stats, &ns, err));
-        plan_explain(&p.plan, &p.bound, t->analyze ? stats.items : NULL, t->costs, t->timing,
-                     explain_line, &w);
+        w.stats = t->analyze ? stats.items : NULL;
+        TRY(memory_guard_run(&p.plan_mem, explain_plan, &w, err));
         if (t->analyze && t->summary) {
             (void)snprintf(line, sizeof line, "Execution Time: %.3f ms", (double)ns / 1e6);
             explain_line(&w, line);

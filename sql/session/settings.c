@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #include "base/check.h"
+#include "base/memory_pool.h"
 #include "sql/catalog/names.h"
 #include "sql/func/func.h"
 #include "sql/types/charset.h"
@@ -135,6 +136,10 @@ static const struct setting_def defs[] = {
     {"xmloption", "content", SET_STRING, false, "Kept for clients."},
     {"is_superuser", "on", SET_FIXED, true, "Whether the current role may do everything."},
 };
+enum {
+    BUDGET_PARTS = 4,       /* all settings together may take one of so many parts of a budget */
+    CUSTOM_NAME_USUAL = 256 /* bytes */
+};
 enum { APPLICATION_NAME = 0, N_DEFS = sizeof defs / sizeof defs[0] };
 
 struct value {
@@ -176,6 +181,8 @@ struct settings {
     size_t last_mark;
     struct saved *saved; /* the last one last */
     size_t n_saved, cap_saved;
+    size_t saved_bytes;          /* of the texts in `saved` */
+    struct memory_charge charge; /* for all texts, as of the last change */
 };
 
 static int find(const char *name)
@@ -192,6 +199,44 @@ static const char *default_of(const struct settings *s, int i)
     if (s->values[i].at_start != NULL)
         return s->values[i].at_start;
     return strcmp(defs[i].name, "session_authorization") == 0 ? s->user : defs[i].value;
+}
+
+static size_t length(const char *text)
+{
+    return text == NULL ? 0 : strlen(text);
+}
+
+static size_t value_bytes(const struct value *v)
+{
+    return sizeof *v + length(v->now) + length(v->after_commit) + length(v->after_rollback);
+}
+
+static size_t all_bytes(const struct settings *s)
+{
+    size_t bytes = s->saved_bytes;
+
+    for (int i = 0; i < N_DEFS; i++)
+        bytes += value_bytes(&s->values[i]);
+    for (size_t c = 0; c < s->n_custom; c++)
+        bytes += length(s->custom_names[c]) + length(s->custom_values[c]);
+    return bytes;
+}
+
+/* 53200 unless the session's settings have room for this one more. RESET always has. */
+static enum status admit(struct settings *s, const char *name, const char *value, struct err *err)
+{
+    size_t held = all_bytes(s), more = length(name) + length(value);
+    size_t limit = memory_statement_limit() / BUDGET_PARTS;
+
+    if (length(value) > 0 || strlen(name) > CUSTOM_NAME_USUAL) {
+        if (held + more > limit)
+            return err_set(err, ST_REJECT, SQLSTATE_OUT_OF_MEMORY,
+                           "the settings of the session would need more than %zu bytes", limit);
+        if (!memory_pool_admits(held, more))
+            return memory_pool_refuse(err);
+    }
+    memory_charge_set(&s->charge, held + more);
+    return ST_OK;
 }
 
 static void put(char **at, const char *value)
@@ -316,6 +361,7 @@ static void save(struct settings *s, int i)
     put(&to->was.now, v->now);
     put(&to->was.after_commit, v->after_commit);
     put(&to->was.after_rollback, v->after_rollback);
+    s->saved_bytes += value_bytes(&to->was);
 }
 
 static void forget_saved(struct settings *s)
@@ -327,6 +373,7 @@ static void forget_saved(struct settings *s)
         free(was->after_commit);
         free(was->after_rollback);
     }
+    s->saved_bytes = 0;
     s->marked = false;
     s->last_mark = 0;
 }
@@ -337,6 +384,7 @@ void settings_free(struct settings *s)
         return;
     forget_saved(s);
     free(s->saved);
+    memory_charge_set(&s->charge, 0);
     set_path(s, "");
     for (int i = 0; i < N_DEFS; i++) {
         free(s->values[i].now);
@@ -687,6 +735,8 @@ enum status settings_set(struct settings *s, const char *name, const char *value
     const char *kept;
     struct value *v;
 
+    if (admit(s, name, value, err) != ST_OK)
+        return ST_REJECT;
     if (i < 0 && strchr(name, '.') != NULL)
         return set_custom(s, name, value, local, err);
     if (i < 0)
@@ -761,6 +811,7 @@ void settings_go_back(struct settings *s, size_t mark)
         bool same = strcmp(v->now, from->was.now) == 0;
 
         s->version++;
+        s->saved_bytes -= value_bytes(&from->was);
         free(v->now);
         free(v->after_commit);
         free(v->after_rollback);
@@ -791,6 +842,8 @@ void settings_end_txn(struct settings *s, bool committed)
     s->any_in_txn = false;
     if (s->marked)
         forget_saved(s);
+    if (s->charge.bytes > MEMORY_POOL_EXEMPT)
+        memory_charge_set(&s->charge, all_bytes(s));
 }
 
 bool settings_unsettled(const struct settings *s)

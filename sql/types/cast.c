@@ -3,6 +3,7 @@
 #include <math.h>
 
 #include "base/check.h"
+#include "base/memory_guard.h"
 #include "sql/limits.h"
 #include "sql/types/array.h"
 #include "sql/types/bits.h"
@@ -390,6 +391,22 @@ const struct cast *cast_find(enum sql_type from, enum sql_type to, enum cast_con
     return there && e->least <= context ? &e->cast : NULL;
 }
 
+struct conversion {
+    const struct cast *cast;
+    const struct func_env *env;
+    const struct datum *in;
+    struct arena *mem;
+    struct datum *out;
+    struct err *err;
+};
+
+static enum status convert(void *arg)
+{
+    const struct conversion *c = arg;
+
+    return c->cast->call(c->env, c->in, c->mem, c->out, c->err);
+}
+
 enum status cast_run_to(enum sql_type to, const struct cast *c, const struct func_env *env,
                         const struct datum *in, struct arena *mem, struct datum *out,
                         struct err *err)
@@ -399,7 +416,10 @@ enum status cast_run_to(enum sql_type to, const struct cast *c, const struct fun
 
     d.type = to;
     if (!in->null && !c->relabel)
-        st = c->call(env, in, mem, &d, err);
+        st = to <= TYPE_FLOAT8 && in->type != TYPE_UNKNOWN && in->type <= TYPE_FLOAT8
+                 ? c->call(env, in, mem, &d, err)
+                 : memory_guard_run(mem, convert, &(struct conversion){c, env, in, mem, &d, err},
+                                    err);
     if (st == ST_OK)
         *out = d;
     return st;
@@ -416,12 +436,29 @@ bool typmod_matters(enum sql_type type, int32_t typmod)
     return typmod >= 0 && type_ops(type)->typmod_apply != NULL;
 }
 
+struct fitting {
+    enum sql_type type;
+    int32_t typmod;
+    enum cast_context context;
+    struct arena *mem;
+    struct datum *value;
+    struct err *err;
+};
+
+static enum status fit(void *arg)
+{
+    const struct fitting *f = arg;
+
+    return type_ops(f->type)->typmod_apply(f->typmod, f->context, f->mem, f->value, f->err);
+}
+
 enum status typmod_apply(enum sql_type type, int32_t typmod, enum cast_context context,
                          struct arena *mem, struct datum *value, struct err *err)
 {
     if (value->null || !typmod_matters(type, typmod))
         return ST_OK;
-    return type_ops(type)->typmod_apply(typmod, context, mem, value, err);
+    return memory_guard_run(mem, fit, &(struct fitting){type, typmod, context, mem, value, err},
+                            err);
 }
 
 /* PostgreSQL's manual, 10.5 (UNION, CASE, and related constructs). */

@@ -68,6 +68,9 @@ enum status datum_input_typmod(enum sql_type t, int32_t typmod, struct bytes tex
                                struct err *err) MRD_CHECKED;
 /* Output function with an environment: timestamps in the session's zone, labels of enums. */
 struct bytes datum_output(const struct datum *d, const struct func_env *env, struct arena *mem);
+/* Like datum_output(), for error messages. A text can be a thousand times the size of its
+ * value; one that would exceed the memory budget is replaced by a remark that says so. */
+struct bytes datum_display(const struct datum *d, const struct func_env *env, struct arena *mem);
 /* Binary forms likewise: an enum's is its label. */
 void datum_send(const struct datum *d, const struct func_env *env, struct buf *out);
 enum status datum_receive(enum sql_type t, struct bytes wire, const struct func_env *env,

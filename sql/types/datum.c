@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #include "base/check.h"
+#include "base/memory_guard.h"
 #include "sql/func/func.h"
 #include "sql/types/array_text.h"
 #include "sql/types/cast.h"
@@ -138,17 +139,66 @@ struct bytes datum_text(const struct datum *d, struct arena *mem)
     return datum_output(d, NULL, mem);
 }
 
+struct display {
+    const struct datum *value;
+    const struct func_env *env;
+    struct arena *mem;
+    struct bytes text;
+};
+
+static enum status display(void *arg)
+{
+    struct display *d = arg;
+
+    d->text = datum_output(d->value, d->env, d->mem);
+    return ST_OK;
+}
+
+struct bytes datum_display(const struct datum *d, const struct func_env *env, struct arena *mem)
+{
+    struct display shown = {.value = d, .env = env, .mem = mem};
+    struct arena_mark mark = arena_mark(mem);
+
+    if (memory_guard_run(mem, display, &shown, NULL) == ST_OK)
+        return shown.text;
+    arena_cut(mem, &mark);
+    return bytes_str("(a value too large to show)");
+}
+
+struct reading {
+    struct type_input in;
+    struct datum value;
+    struct err *err;
+};
+
+/* A few bytes of input can stand for a large value. Values of a fixed size need no guard, and the
+ * catalog, whose arenas have no budget, must be readable whatever the limits are. */
+static enum status read_guarded(enum status (*read)(void *arg), struct reading *r,
+                                struct datum *out)
+{
+    bool guarded =
+        type_info(r->value.type)->wire_len <= 0 && r->in.mem != NULL && r->in.mem->budget != 0;
+    enum status st = guarded ? memory_guard_run(r->in.mem, read, r, r->err) : read(r);
+
+    if (st == ST_OK)
+        *out = r->value;
+    return st;
+}
+
+static enum status read_text(void *arg)
+{
+    struct reading *r = arg;
+
+    return type_ops(r->value.type)->input(&r->in, &r->value, r->err);
+}
+
 enum status datum_input_typmod(enum sql_type t, int32_t typmod, struct bytes text,
                                const struct func_env *env, struct arena *mem, struct datum *out,
                                struct err *err)
 {
-    struct type_input in = {text, typmod, env, mem};
-    struct datum d = {.type = t};
-    enum status st = type_ops(t)->input(&in, &d, err);
+    struct reading r = {{text, typmod, env, mem}, {.type = t}, err};
 
-    if (st == ST_OK)
-        *out = d;
-    return st;
+    return read_guarded(read_text, &r, out);
 }
 
 enum status datum_input(enum sql_type t, struct bytes text, const struct func_env *env,
@@ -217,29 +267,33 @@ void datum_to_binary(const struct datum *d, struct buf *out)
     datum_send(d, NULL, out);
 }
 
+static enum status read_binary(void *arg)
+{
+    struct reading *r = arg;
+    enum sql_type t = r->value.type;
+    const struct type_info *info = type_info(t);
+    const struct charset *charset = wire_charset(t, r->in.env);
+    struct bytes wire;
+
+    if (charset != NULL && decode_wire(charset, &r->in.text, r->in.mem, r->err) != ST_OK)
+        return ST_REJECT;
+    wire = r->in.text;
+    if (type_is_array(t))
+        return array_receive(wire, r->in.env, r->in.mem, &r->value, r->err);
+    if (type_ops(t)->receive == NULL)
+        return read_text(r);
+    if (info->wire_len > 0 && wire.len != (size_t)info->wire_len)
+        return err_set(r->err, ST_REJECT, SQLSTATE_INVALID_BINARY_REPRESENTATION,
+                       "incorrect binary data format: %zu bytes for type %s", wire.len, info->name);
+    return type_ops(t)->receive(wire, r->in.mem, &r->value, r->err);
+}
+
 enum status datum_receive(enum sql_type t, struct bytes wire, const struct func_env *env,
                           struct arena *mem, struct datum *out, struct err *err)
 {
-    const struct type_info *info = type_info(t);
-    const struct charset *charset = wire_charset(t, env);
-    struct datum d = {.type = t};
-    enum status st;
+    struct reading r = {{wire, -1, env, mem}, {.type = t}, err};
 
-    if (charset != NULL && decode_wire(charset, &wire, mem, err) != ST_OK)
-        return ST_REJECT;
-    if (type_is_array(t)) {
-        st = array_receive(wire, env, mem, &d, err);
-    } else if (type_ops(t)->receive == NULL) {
-        st = datum_input(t, wire, env, mem, &d, err);
-    } else if (info->wire_len > 0 && wire.len != (size_t)info->wire_len) {
-        st = err_set(err, ST_REJECT, SQLSTATE_INVALID_BINARY_REPRESENTATION,
-                     "incorrect binary data format: %zu bytes for type %s", wire.len, info->name);
-    } else {
-        st = type_ops(t)->receive(wire, mem, &d, err);
-    }
-    if (st == ST_OK)
-        *out = d;
-    return st;
+    return read_guarded(read_binary, &r, out);
 }
 
 enum status datum_from_binary(enum sql_type t, struct bytes wire, struct arena *mem,

@@ -6,7 +6,21 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/memory_guard.h"
 #include "sql/types/numeric_int.h"
+
+static void free_sized(void *ptr, size_t size)
+{
+    (void)size;
+    scratch_free(ptr);
+}
+
+/* Makes GMP's temporaries scratch memory, so that they are freed when a function is abandoned
+ * between mpz_init() and mpz_clear(). GMP itself is never interrupted. */
+static __attribute__((constructor)) void use_scratch_memory(void)
+{
+    mp_set_memory_functions(scratch_alloc, scratch_realloc, free_sized);
+}
 
 const struct numeric *numeric_special(enum numeric_kind kind, struct arena *mem)
 {

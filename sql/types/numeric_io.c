@@ -91,6 +91,8 @@ static bool spell(struct bytes t, struct arena *mem, struct spelled *out)
     return p == end;
 }
 
+enum { UNCOUNTED_ZEROS_MAX = 64 };
+
 static enum status from_digits(const struct spelled *s, bool neg, struct arena *mem,
                                const struct numeric **out, struct err *err)
 {
@@ -101,6 +103,10 @@ static enum status from_digits(const struct spelled *s, bool neg, struct arena *
         s->scale > NUMERIC_SCALE_MAX)
         return err_set(err, ST_REJECT, SQLSTATE_NUMERIC_VALUE_OUT_OF_RANGE,
                        "value overflows numeric format");
+    /* 1e-16383 is small as a value and large as a text, and the definitions of views and defaults
+     * are printed where no error can be raised. So the zeros count against the budget here. */
+    if (s->scale > (int64_t)s->n + UNCOUNTED_ZEROS_MAX)
+        (void)arena_alloc(mem, (size_t)s->scale);
     if (mpz_init_set_str(z, s->digits, 10) != 0)
         abort(); /* only digits: see spell() */
     if (neg)

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/memory_guard.h"
 #include "sql/types/array.h"
 #include "sql/types/cast.h"
 #include "sql/types/type_ops.h"
@@ -58,6 +59,7 @@ static bool is_number(struct bytes t)
 static enum status reg_in(const struct type_input *in, struct datum *out, struct err *err)
 {
     struct bytes t = text_trim(in->text);
+    enum status st;
 
     if (is_number(t))
         return oid_in(in, out, err);
@@ -68,19 +70,24 @@ static enum status reg_in(const struct type_input *in, struct datum *out, struct
     if (in->env == NULL || in->env->catalog == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "names cannot be looked up here as %s", type_info(out->type)->name);
-    return in->env->catalog->oid_of(in->env->catalog->arg, out->type, t, &out->i, err);
+    memory_guard_pause();
+    st = in->env->catalog->oid_of(in->env->catalog->arg, out->type, t, &out->i, err);
+    memory_guard_resume();
+    return st;
 }
 
 static struct bytes reg_out(const struct datum *d, const struct func_env *env, struct arena *mem)
 {
     struct bytes name;
+    bool named;
 
     if (d->i == 0)
         return bytes_str("-");
-    if (env != NULL && env->catalog != NULL &&
-        env->catalog->name_of(env->catalog->arg, d->type, d->i, mem, &name) == ST_OK)
-        return name;
-    return oid_out(d, env, mem);
+    memory_guard_pause();
+    named = env != NULL && env->catalog != NULL &&
+            env->catalog->name_of(env->catalog->arg, d->type, d->i, mem, &name) == ST_OK;
+    memory_guard_resume();
+    return named ? name : oid_out(d, env, mem);
 }
 
 #define OID_OPS                                                                                   \

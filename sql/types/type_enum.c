@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/memory_guard.h"
 #include "sql/func/func.h"
 #include "sql/types/type_ops.h"
 
@@ -89,9 +90,12 @@ static const char *shown_name(const struct type_input *in, enum sql_type type)
 {
     const char *name = arena_strdup(in->mem, type_called(type).s);
 
-    return in->env->catalog == NULL
-               ? name
-               : in->env->catalog->show_types(in->env->catalog->arg, name, in->mem);
+    if (in->env->catalog == NULL)
+        return name;
+    memory_guard_pause();
+    name = in->env->catalog->show_types(in->env->catalog->arg, name, in->mem);
+    memory_guard_resume();
+    return name;
 }
 
 static enum status enum_in(const struct type_input *in, struct datum *out, struct err *err)

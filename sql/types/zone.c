@@ -10,6 +10,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "base/memory_guard.h"
 #include "sql/types/timestamp.h"
 
 #define ZONE_DIR "/usr/share/zoneinfo"
@@ -188,15 +189,21 @@ static bool read_header(struct rd *r, struct counts *c)
            c->utc <= 256;
 }
 
+/* Scratch memory, because a function that has loaded a zone may be abandoned. */
+static void *zeroed(size_t size)
+{
+    return memset(scratch_alloc(size), 0, size);
+}
+
 /* The second block, with times of 64 bits; then the rule. */
 static bool read_changes(struct rd *r, const struct counts *c, struct zone *z)
 {
     struct bytes which, types, chars;
     char rule[ZONE_NAME_MAX] = "";
 
-    z->at = xcalloc(c->changes + 1, sizeof *z->at);
-    z->offsets = xcalloc(c->changes + 1, sizeof *z->offsets);
-    z->called = xcalloc(c->changes + 1, sizeof *z->called);
+    z->at = zeroed((c->changes + 1) * sizeof *z->at);
+    z->offsets = zeroed((c->changes + 1) * sizeof *z->offsets);
+    z->called = zeroed((c->changes + 1) * sizeof *z->called);
     z->n = c->changes;
     for (size_t i = 0; i < z->n; i++) {
         uint64_t high = be32(r);
@@ -282,12 +289,13 @@ static bool load_file(const char *name, struct zone *z)
             return false;
         p += len;
     }
+    (void)buf_reserve(&bytes, ZONE_FILE_MAX); /* a memory guard must not find the file open */
     f = fopen(path, "re");
-    if (f == NULL)
-        return false;
-    bytes.len = fread(buf_reserve(&bytes, ZONE_FILE_MAX), 1, ZONE_FILE_MAX, f);
-    (void)fclose(f); /* it was only read */
-    ok = parse_file(buf_bytes(&bytes), z);
+    if (f != NULL) {
+        bytes.len = fread(bytes.ptr, 1, ZONE_FILE_MAX, f);
+        (void)fclose(f); /* it was only read */
+    }
+    ok = f != NULL && parse_file(buf_bytes(&bytes), z);
     buf_fini(&bytes);
     (void)snprintf(z->name, sizeof z->name, "%.*s", ZONE_NAME_MAX - 1, path + sizeof ZONE_DIR);
     return ok;
@@ -384,9 +392,9 @@ bool zone_load(const char *name, struct zone *out)
 
 void zone_fini(struct zone *z)
 {
-    free(z->at);
-    free(z->offsets);
-    free(z->called);
+    scratch_free(z->at);
+    scratch_free(z->offsets);
+    scratch_free(z->called);
     *z = (struct zone){0};
 }
 

@@ -491,6 +491,16 @@ static bool passes(struct txn_scan *sc, struct bytes key, struct bytes value)
     return near;
 }
 
+size_t txn_scan_bytes(const struct txn_scan *sc)
+{
+    return sizeof *sc; /* it reads the rows in place */
+}
+
+void txn_scan_stop_read_ahead(struct txn_scan *sc)
+{
+    (void)sc; /* it never reads ahead */
+}
+
 enum status txn_scan_open(struct txn *t, const struct txn_scan_options *opts, struct txn_scan **out,
                           struct err *err)
 {
