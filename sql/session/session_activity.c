@@ -4,6 +4,7 @@
 #include "sql/catalog/virtual.h"
 #include "sql/limits.h"
 #include "sql/session/session_int.h"
+#include "sql/session/session_past.h"
 
 enum { IDLE_PORTAL_BYTES = 64 * 1024 }; /* an ended portal that holds more is not reused */
 

@@ -2,7 +2,7 @@
 find_library(PQ_LIB pq REQUIRED)
 find_path(PQ_INCLUDE libpq-fe.h PATH_SUFFIXES postgresql REQUIRED)
 
-foreach(module frontend reply copy auth options)
+foreach(module frontend reply copy auth options sql_memory)
   add_executable(unit_tools_${module} test_${module}.c)
   target_compile_options(unit_tools_${module} PRIVATE ${MRD_WARNINGS} -Wno-cast-qual -Wno-missing-prototypes)
   target_include_directories(unit_tools_${module} SYSTEM PRIVATE ${PQ_INCLUDE})
@@ -17,3 +17,4 @@ target_sources(unit_tools_auth PRIVATE fake_backend.c ${CMAKE_SOURCE_DIR}/tools/
 target_sources(unit_tools_options PRIVATE ${CMAKE_SOURCE_DIR}/tools/meridiand/options.c
   ${CMAKE_SOURCE_DIR}/tools/meridiand/config_file.c
   ${CMAKE_SOURCE_DIR}/tools/meridiand/net_fault.c)
+target_sources(unit_tools_sql_memory PRIVATE ${CMAKE_SOURCE_DIR}/tools/meridiand/sql_memory.c)

@@ -7,6 +7,7 @@
 #include <sys/time.h>
 
 #include "base/clock.h"
+#include "base/memory_guard.h"
 #include "sql/func/func.h"
 #include "tools/meridiand/frontend_int.h"
 #include "tools/meridiand/listen.h"
@@ -33,8 +34,9 @@ void *conn_main(void *conn_take)
     struct conn *c = conn_take;
 
     (void)pthread_setname_np(pthread_self(), "pg-conn"); /* bench and top tell threads by it */
-    arena_init(&c->msg_mem, 0); /* a message is bounded by WIRE_MESSAGE_MAX */
-    arena_init(&c->row_mem, 0); /* likewise a row, by the statement's own budget */
+    memory_pool_attach(c->f->opts.memory);
+    arena_init(&c->msg_mem, memory_statement_limit());
+    arena_init(&c->row_mem, memory_statement_limit());
     if (conn_startup(c))
         conn_serve(c);
     conn_end(c);
@@ -58,6 +60,8 @@ static void conn_end(struct conn *c)
     extended_forget_portals(c);
     arena_fini(&c->msg_mem);
     arena_fini(&c->row_mem);
+    memory_charge_set(&c->w.in_charge, 0);
+    memory_pool_attach(NULL);
     frontend_leave(c);
 }
 
@@ -67,6 +71,13 @@ bool conn_flush(struct conn *c)
     c->error_waits = false;
     c->seen = true;
     return wire_flush(&c->w);
+}
+
+/* F5. Nothing may leave that rests on a commit; the session keeps such replies short. */
+static void flush_if_full(struct conn *c)
+{
+    if (c->w.out.len >= WIRE_OUT_SOFT && !c->rests)
+        (void)conn_flush(c); /* if the client is gone the next read says so */
 }
 
 bool conn_again(struct conn *c, const struct err *err)
@@ -84,6 +95,11 @@ void conn_error(struct conn *c, const struct err *err)
 {
     struct err stop;
 
+    if (c->row_refused) {
+        c->row_refused = false;
+        (void)err_context(&c->row_error, "%s", err->context);
+        err = &c->row_error;
+    }
     if ((c->f->stopping || c->ended) && strcmp(err->sqlstate, SQLSTATE_QUERY_CANCELED) == 0) {
         (void)err_set(&stop, ST_REJECT, SQLSTATE_ADMIN_SHUTDOWN, "%s", stopping);
         err = &stop; /* it was not the user who cancelled it */
@@ -119,6 +135,23 @@ static bool fatal_err(struct conn *c, const struct err *err)
     return false;
 }
 
+bool conn_idle_too_long(struct conn *c)
+{
+    if (c->at_rest)
+        return conn_fatal(c, SQLSTATE_IDLE_SESSION_TIMEOUT,
+                          "terminating connection due to idle-session timeout");
+    return conn_fatal(c, SQLSTATE_IDLE_IN_TRANSACTION_SESSION_TIMEOUT,
+                      "terminating connection due to idle-in-transaction timeout");
+}
+
+enum status conn_message_error(enum wire_result why, struct err *err)
+{
+    if (why == WIRE_NO_MEMORY)
+        return memory_pool_refuse(err);
+    return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED, "message longer than %d bytes",
+                   WIRE_MESSAGE_MAX);
+}
+
 /* What a failed read means. Returns false, always: the connection is over. */
 static bool read_failed(struct conn *c, enum wire_result r)
 {
@@ -133,14 +166,16 @@ static bool read_failed(struct conn *c, enum wire_result r)
         if (c->s == NULL)
             return conn_fatal(c, SQLSTATE_PROTOCOL_VIOLATION, "no start-up packet within %lld ms",
                               (long long)c->f->opts.startup_ms);
-        if (c->at_rest)
-            return conn_fatal(c, SQLSTATE_IDLE_SESSION_TIMEOUT,
-                              "terminating connection due to idle-session timeout");
-        return conn_fatal(c, SQLSTATE_IDLE_IN_TRANSACTION_SESSION_TIMEOUT,
-                          "terminating connection due to idle-in-transaction timeout");
+        return conn_idle_too_long(c);
+    case WIRE_NO_MEMORY:
+        return conn_fatal(c, SQLSTATE_OUT_OF_MEMORY, "out of memory");
     case WIRE_BAD:
         return conn_fatal(c, SQLSTATE_PROTOCOL_VIOLATION, "invalid message length");
     case WIRE_TOO_BIG:
+        if (c->s == NULL && c->w.tls == NULL && wire_begins_with_tls(&c->w))
+            return conn_fatal(c, SQLSTATE_PROTOCOL_VIOLATION,
+                              "direct TLS connections are not supported: connect with "
+                              "sslnegotiation=postgres");
         return conn_fatal(c, SQLSTATE_PROGRAM_LIMIT_EXCEEDED, "message longer than %d bytes",
                           c->s == NULL ? WIRE_STARTUP_MAX : WIRE_MESSAGE_MAX);
     }
@@ -156,7 +191,7 @@ static void set_receive_timeout(struct conn *c, int64_t ms)
 }
 
 /* A client that sits in a transaction holds locks; the limits are the session's own settings. */
-static void follow_idle_setting(struct conn *c)
+void conn_follow_idle_limit(struct conn *c)
 {
     int64_t limit_ms = c->f->opts.backend->idle_limit_ms(c->s);
 
@@ -179,9 +214,9 @@ bool conn_ready(struct conn *c)
     enum session_state state = c->f->opts.backend->state(c->s);
     struct sql_sink sink = conn_sink(c);
 
-    if (state == SESSION_IDLE && c->portals != NULL && c->portals->next != NULL)
+    if (state == SESSION_IDLE && c->portals_charge.bytes != 0)
         extended_forget_portals(c); /* portals end with their transaction */
-    follow_idle_setting(c);
+    conn_follow_idle_limit(c);
     c->f->opts.backend->report(c->s, &sink);
     encode_ready(&c->w, state);
     atomic_store_explicit(&c->at_rest, state == SESSION_IDLE, memory_order_relaxed);
@@ -200,13 +235,39 @@ static void sink_columns(void *arg, const struct column_desc *cols, size_t n)
     encode_row_description(&c->w, cols, n, c->row_formats);
 }
 
+struct outgoing_row {
+    struct conn *c;
+    const struct datum *values;
+    size_t n;
+};
+
+static enum status put_row(void *arg)
+{
+    const struct outgoing_row *row = arg;
+    struct conn *c = row->c;
+
+    encode_row(&c->w, row->values, row->n, c->row_formats, c->f->opts.backend->env(c->s),
+               &c->row_mem);
+    return ST_OK;
+}
+
 static bool sink_row(void *arg, const struct datum *values, size_t n)
 {
     struct conn *c = arg;
+    struct outgoing_row row = {c, values, n};
+    size_t start = c->w.out.len;
 
-    encode_row(&c->w, values, n, c->row_formats, c->f->opts.backend->env(c->s), &c->row_mem);
+    (void)buf_reserve(&c->w.out, 1); /* it outlives the guard */
+    if (c->rests)
+        (void)put_row(&row); /* these rows are few, and the statement can no longer fail */
+    else
+        c->row_refused = memory_guard_run(&c->row_mem, put_row, &row, &c->row_error) != ST_OK;
     if (c->row_mem.used > ROW_MEM_KEEP)
-        arena_reset(&c->row_mem);
+        arena_trim(&c->row_mem);
+    if (c->row_refused) {
+        c->w.out.len = start;
+        return false;
+    }
     if (c->rests)
         return true; /* the commit is on its way: there is no way back, nor may anything leave yet */
     if (c->w.out.len >= WIRE_OUT_SOFT)
@@ -218,6 +279,7 @@ static void sink_complete(void *arg, const char *tag)
 {
     struct conn *c = arg;
 
+    flush_if_full(c);
     c->complete_at = c->w.out.len;
     encode_command_complete(&c->w, tag);
     c->complete_end = c->w.out.len;
@@ -235,6 +297,7 @@ static void sink_notice(void *arg, const struct err *note, const char *severity)
     struct conn *c = arg;
 
     encode_notice(&c->w, severity, note);
+    flush_if_full(c);
 }
 
 static void sink_flush(void *arg)
@@ -324,6 +387,8 @@ static bool handle(struct conn *c, struct wire_msg *msg)
 
     if (c->skip_to_sync && msg->type != 'S' && msg->type != 'X')
         return true;
+    if (msg->type != 'S') /* Sync may have to take a CommandComplete back (F4) */
+        flush_if_full(c);
     if (charset_converts(c->w.charset) &&
         transcode_message(c->w.charset, msg, &c->msg_mem, &err) != ST_OK)
         return refuse_message(c, msg->type, &err);
@@ -358,21 +423,21 @@ static bool handle(struct conn *c, struct wire_msg *msg)
     }
 }
 
-/* A statement, or its parameters, that is longer than any can be: an error like others. */
-static bool handle_too_big(struct conn *c, uint8_t type)
+/* A statement, or its parameters, that is too long to be received: an error like others. */
+static bool handle_too_big(struct conn *c, uint8_t type, enum wire_result why)
 {
+    bool is_copy_rest = type == 'd' && why == WIRE_NO_MEMORY; /* of a COPY that has failed */
     enum wire_result r;
     struct err err;
 
-    if (type != 'Q' && type != 'P' && type != 'B')
-        return read_failed(c, WIRE_TOO_BIG);
+    if (type != 'Q' && type != 'P' && type != 'B' && !is_copy_rest)
+        return read_failed(c, why);
     r = wire_drop(&c->w);
     if (r != WIRE_OK)
         return read_failed(c, r);
-    if (c->skip_to_sync)
+    if (c->skip_to_sync || is_copy_rest)
         return true;
-    (void)err_set(&err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED, "message longer than %d bytes",
-                  WIRE_MESSAGE_MAX);
+    (void)conn_message_error(why, &err);
     return refuse_message(c, type, &err);
 }
 
@@ -381,6 +446,11 @@ static void next_turn(struct conn *c)
     uint32_t turn = atomic_load_explicit(&c->turn, memory_order_relaxed);
 
     atomic_store_explicit(&c->turn, turn + 1, memory_order_relaxed);
+}
+
+static bool is_message(enum wire_result r)
+{
+    return r == WIRE_OK || r == WIRE_TOO_BIG || r == WIRE_NO_MEMORY;
 }
 
 static void conn_serve(struct conn *c)
@@ -397,21 +467,23 @@ static void conn_serve(struct conn *c)
         /* A client may read before it syncs: it must not wait for an error that waits for it. */
         if (c->error_waits && wire_peek(&c->w, &at) == 0)
             (void)conn_flush(c); /* if the client is gone the next read says so */
+        if (!c->at_rest && !wire_has_message(&c->w))
+            conn_follow_idle_limit(c); /* before Sync, a transaction may be open */
         r = frontend_ends(c) ? WIRE_EOF : wire_read(&c->w, &msg);
         if (frontend_ends(c))
             r = WIRE_EOF; /* a statement that came after the stop is not begun */
-        if (r != WIRE_OK && r != WIRE_TOO_BIG)
+        if (!is_message(r))
             break;
         metric_add(c->f->m_messages, 1);
         seen_message(c);
-        arena_reset(&c->msg_mem);
         atomic_store_explicit(&c->at_rest, false, memory_order_relaxed);
         next_turn(c);
-        alive = r == WIRE_OK ? handle(c, &msg) : handle_too_big(c, msg.type);
+        alive = r == WIRE_OK ? handle(c, &msg) : handle_too_big(c, msg.type, r);
         next_turn(c);
+        arena_trim(&c->msg_mem);
     }
     reply_end(c);
-    if (r != WIRE_OK && r != WIRE_TOO_BIG)
+    if (!is_message(r))
         (void)read_failed(c, r); /* false: it is over either way */
 }
 

@@ -22,6 +22,7 @@ static void copy_in(void *arg, bool binary, size_t n_columns)
     struct conn *c = arg;
 
     put_response(c, 'G', binary, n_columns);
+    conn_follow_idle_limit(c);
     (void)conn_flush(c); /* if the client is gone the next read says so */
 }
 
@@ -46,12 +47,18 @@ static enum status given_up(struct conn *c, struct wire_msg *msg, struct err *er
                    wire_get_str(&r));
 }
 
-static enum status too_long(struct conn *c, struct err *err)
+static enum status too_long(struct conn *c, enum wire_result why, struct err *err)
 {
-    if (wire_drop(&c->w) != WIRE_OK)
-        return gone(c, err);
-    return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED, "message longer than %d bytes",
-                   WIRE_MESSAGE_MAX);
+    return wire_drop(&c->w) == WIRE_OK ? conn_message_error(why, err) : gone(c, err);
+}
+
+/* The COPY holds locks, so a silent client is treated like one that idles in a transaction. */
+static enum status silent(struct conn *c, struct err *err)
+{
+    (void)conn_idle_too_long(c);
+    (void)conn_flush(c);
+    c->w.broken = true; /* nothing follows a fatal error */
+    return gone(c, err);
 }
 
 static enum status copy_read(void *arg, struct bytes *out, struct err *err)
@@ -63,9 +70,9 @@ static enum status copy_read(void *arg, struct bytes *out, struct err *err)
         enum wire_result r = frontend_ends(c) ? WIRE_EOF : wire_read(&c->w, &msg);
 
         if (r == WIRE_TIMEOUT)
-            continue; /* who is slow within a COPY is not idle */
-        if (r == WIRE_TOO_BIG)
-            return too_long(c, err);
+            return silent(c, err);
+        if (r == WIRE_TOO_BIG || r == WIRE_NO_MEMORY)
+            return too_long(c, r, err);
         if (r != WIRE_OK)
             return gone(c, err);
         switch (msg.type) {

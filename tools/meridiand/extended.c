@@ -131,24 +131,64 @@ static enum status check_bind(const struct bind *b, size_t n_wanted, size_t n_co
     return ST_OK;
 }
 
-/* The formats of a portal, by name; made if there are none yet. The unnamed one stays for good. */
-static struct portal_formats *portal_slot(struct conn *c, const char *name)
+static struct portal_formats **portal_at(struct conn *c, const char *name)
 {
-    struct portal_formats **at = &c->portals, *p;
+    struct portal_formats **at = &c->portals;
 
-    for (; *at != NULL; at = &(*at)->next)
-        if (strcmp((*at)->name, name) == 0)
-            return *at;
-    p = xcalloc(1, sizeof *p);
-    p->name = xstrdup(name);
-    *at = p;
-    return p;
+    while (*at != NULL && strcmp((*at)->name, name) != 0)
+        at = &(*at)->next;
+    return at;
+}
+
+/* What an entry counts. The unnamed portal's is reused, and counts nothing. */
+static size_t entry_bytes(const char *name, const struct formats *formats)
+{
+    if (name[0] == '\0')
+        return 0;
+    return sizeof(struct portal_formats) + strlen(name) + formats->n * sizeof *formats->code;
+}
+
+static void forget_portal(struct conn *c, struct portal_formats **at)
+{
+    struct portal_formats *p = *at;
+
+    if (p == NULL)
+        return;
+    *at = p->next;
+    memory_charge_set(&c->portals_charge,
+                      c->portals_charge.bytes - entry_bytes(p->name, &p->formats));
+    free(p->formats.code);
+    free(p->name);
+    free(p);
+}
+
+/* An entry outlives a portal that SQL has closed, so the session's budget does not bound these. */
+static enum status admit_formats(struct conn *c, const struct bind *b, struct err *err)
+{
+    size_t held = c->portals_charge.bytes, more = entry_bytes(b->portal, &b->out);
+
+    if (more == 0)
+        return ST_OK;
+    if (held + more > memory_statement_limit())
+        return arena_refuse_budget(memory_statement_limit(), err);
+    return memory_pool_admits(held, more) ? ST_OK : memory_pool_refuse(err);
 }
 
 static void keep_formats(struct conn *c, const char *portal, const struct formats *formats)
 {
-    struct portal_formats *p = portal_slot(c, portal);
+    struct portal_formats **at = portal_at(c, portal), *p;
 
+    if (*at != NULL && portal[0] != '\0') {
+        forget_portal(c, at);
+        at = portal_at(c, portal);
+    }
+    if (*at == NULL) {
+        *at = xcalloc(1, sizeof **at);
+        (*at)->name = xstrdup(portal);
+        memory_charge_set(&c->portals_charge,
+                          c->portals_charge.bytes + entry_bytes(portal, formats));
+    }
+    p = *at;
     if (formats->n > p->formats.n)
         p->formats.code = xrealloc(p->formats.code, formats->n * sizeof *formats->code);
     if (formats->n != 0)
@@ -168,14 +208,8 @@ static const struct formats *formats_of(struct conn *c, const char *portal)
 
 void extended_forget_portals(struct conn *c)
 {
-    while (c->portals != NULL) {
-        struct portal_formats *p = c->portals;
-
-        c->portals = p->next;
-        free(p->formats.code);
-        free(p->name);
-        free(p);
-    }
+    while (c->portals != NULL)
+        forget_portal(c, &c->portals);
 }
 
 static enum status do_bind(struct conn *c, const struct bind *b, struct err *err)
@@ -189,6 +223,7 @@ static enum status do_bind(struct conn *c, const struct bind *b, struct err *err
 
     TRY(be->describe(c->s, b->statement, &types, &n_types, &cols, &n_cols, err));
     TRY(check_bind(b, n_types, n_cols, err));
+    TRY(admit_formats(c, b, err));
     values = arena_alloc(&c->msg_mem, (b->n_params + 1) * sizeof *values);
     for (size_t i = 0; i < b->n_params; i++)
         TRY(decode_param(c, &b->param[i], format_is_binary(&b->in, i), types[i], &values[i], err));
@@ -311,6 +346,8 @@ bool extended_close(struct conn *c, struct bytes body)
                      : c->f->opts.backend->close_portal(c->s, name, &err);
     if (st != ST_OK)
         return statement_failed(c, &err);
+    if (kind == 'P' && name[0] != '\0')
+        forget_portal(c, portal_at(c, name));
     encode_bare(&c->w, '3');
     return true;
 }

@@ -20,6 +20,7 @@
 
 /* Threads beyond max_connections: for cancel requests, and to tell others 53300. */
 enum { EXTRA_CONNS = 64, ACCEPT_PAUSE_MS = 100, DRAIN_LOOK_MS = 20 };
+enum { KEEPALIVE_IDLE_S = 60, KEEPALIVE_INTERVAL_S = 10, KEEPALIVE_PROBES = 6 };
 
 /* Address space, not memory: pages that a thread never touches cost nothing. */
 #ifdef MRD_SANITIZED
@@ -294,6 +295,36 @@ static bool start_thread(struct conn *c)
     return rc == 0;
 }
 
+/* A client whose machine has vanished is noticed in two minutes, not in the system's two hours. */
+static void keep_alive(int fd)
+{
+    static const int options[][3] = {{SOL_SOCKET, SO_KEEPALIVE, 1},
+                                     {IPPROTO_TCP, TCP_KEEPIDLE, KEEPALIVE_IDLE_S},
+                                     {IPPROTO_TCP, TCP_KEEPINTVL, KEEPALIVE_INTERVAL_S},
+                                     {IPPROTO_TCP, TCP_KEEPCNT, KEEPALIVE_PROBES}};
+
+    for (size_t i = 0; i < sizeof options / sizeof options[0]; i++) /* a Unix socket has none */
+        (void)setsockopt(fd, options[i][0], options[i][1], &options[i][2], sizeof(int));
+}
+
+/* The client is closed without a message, so the log is the only place that says why. */
+static void log_no_thread(struct frontend *f, const struct conn *c)
+{
+    int64_t now = mono_now();
+    unsigned n_conns, n_sessions;
+
+    if (f->closing || (f->full_logged_mono != 0 && now - f->full_logged_mono < NS_PER_S))
+        return;
+    f->full_logged_mono = now;
+    pthread_mutex_lock(&f->mu);
+    n_conns = f->n_conns;
+    n_sessions = f->n_sessions;
+    pthread_mutex_unlock(&f->mu);
+    log_event(f->opts.log, LOG_WARN, "pg.dropped",
+              "client=%s sessions=%u starting=%u reason=\"all connection slots are in use\"",
+              c->peer, n_sessions, n_conns - n_sessions);
+}
+
 static void start_conn(struct frontend *f, int fd, const struct sockaddr_storage *from,
                        socklen_t from_len)
 {
@@ -306,10 +337,11 @@ static void start_conn(struct frontend *f, int fd, const struct sockaddr_storage
     listen_print(from, from_len, c->peer, sizeof c->peer);
     c->local = listen_is_local(from);
     (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on); /* slower without, no more */
-    (void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on); /* likewise: later notice */
+    keep_alive(fd);
     metric_add(f->m_connections, 1);
     if (getrandom(&c->secret, sizeof c->secret, 0) != (ssize_t)sizeof c->secret ||
         !add_conn(f, c)) {
+        log_no_thread(f, c);
         wire_fini(&c->w);
         (void)close(fd);
         free(c);

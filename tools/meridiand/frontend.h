@@ -87,7 +87,8 @@ struct frontend_options {
     unsigned max_connections;       /* 0: FRONTEND_CONNECTIONS; one more is 53300 */
     int64_t startup_ms;             /* 0: FRONTEND_STARTUP_MS */
     struct logger *log;             /* borrowed, may be NULL */
-    struct metrics *metrics;        /* borrowed */
+    struct memory_pool *memory; /* borrowed; connections charge it. NULL: no limit for their sum */
+    struct metrics *metrics;    /* borrowed */
 };
 
 /* Binds and listens; nobody is let in yet. */

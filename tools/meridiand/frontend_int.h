@@ -52,6 +52,9 @@ struct conn {
     struct arena msg_mem; /* one message: parameters */
     struct arena row_mem; /* text of values on their way out */
     struct portal_formats *portals;
+    struct memory_charge portals_charge; /* the bytes of that list */
+    bool row_refused;     /* a row was too large to be sent, so the sink stopped the statement; */
+    struct err row_error; /* this replaces the statement's error */
     const struct formats *row_formats; /* of the portal that is running */
     bool skip_to_sync;                 /* an error in the extended protocol: ignore until Sync */
     bool error_waits;                  /* it has not been sent */
@@ -78,14 +81,15 @@ struct frontend {
 
     pthread_mutex_t mu; /* lock 1 of tools/meridiand: see README.md */
     pthread_cond_t gone;
-    struct conn *conns;    /* guarded by mu */
-    unsigned n_conns;      /* threads; guarded by mu */
-    unsigned n_sessions;   /* of max_connections; guarded by mu */
-    uint32_t next_number;  /* guarded by mu: of a session, for its pid */
-    bool shut_out;         /* by a drill; guarded by mu */
-    _Atomic bool closing;  /* nobody is let in any more; connections at rest end */
-    _Atomic bool stopping; /* all end */
-    int64_t watched_mono;  /* the watcher's: the acceptor, then whoever drains */
+    struct conn *conns;       /* guarded by mu */
+    unsigned n_conns;         /* threads; guarded by mu */
+    unsigned n_sessions;      /* of max_connections; guarded by mu */
+    uint32_t next_number;     /* guarded by mu: of a session, for its pid */
+    bool shut_out;            /* by a drill; guarded by mu */
+    _Atomic bool closing;     /* nobody is let in any more; connections at rest end */
+    _Atomic bool stopping;    /* all end */
+    int64_t full_logged_mono; /* the acceptor's: when it last logged that no thread was left */
+    int64_t watched_mono;     /* the watcher's: the acceptor, then whoever drains */
 
     /* What clients have seen since frontend_watch; from any thread. */
     _Atomic bool measures;
@@ -120,6 +124,12 @@ void seen_error(struct conn *c);
 
 /* Sends what has gathered. */
 bool conn_flush(struct conn *c);
+/* Makes the next read time out after the session's idle limit. */
+void conn_follow_idle_limit(struct conn *c);
+/* Sends the error for an expired idle limit. Returns false, like conn_fatal(). */
+bool conn_idle_too_long(struct conn *c);
+/* Raises the error for a message that wire_read() has refused with `why`. */
+enum status conn_message_error(enum wire_result why, struct err *err);
 /* An error that ends the connection. Returns false, for `return conn_fatal(...)` in handlers. */
 bool conn_fatal(struct conn *c, const char *sqlstate, const char *fmt, ...) MRD_PRINTF(3, 4);
 /* An error of one statement. */

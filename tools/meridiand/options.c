@@ -292,6 +292,11 @@ static enum status set_statement_memory(struct options *o, const char *value, st
     return units_size(value, &o->statement_memory, err);
 }
 
+static enum status set_sql_memory(struct options *o, const char *value, struct err *err)
+{
+    return units_size(value, &o->sql_memory, err);
+}
+
 static enum status set_split_bytes(struct options *o, const char *value, struct err *err)
 {
     return units_size(value, &o->split_bytes, err);
@@ -454,6 +459,11 @@ static const struct option_def defs[] = {
      set_max_connections},
     {"statement-memory", "SIZE", "Memory budget of one statement (default 256MB).",
      set_statement_memory},
+    {"sql-memory", "SIZE",
+     "Memory budget of all SQL sessions together (default: half of the machine's or container's "
+     "memory, less half of --cache). Near it statements spill to disk, and above it large ones "
+     "fail.",
+     set_sql_memory},
     {"op-timeout", "TIME",
      "Time that an operation waits for a tablet's leader before it fails (default 10s).",
      set_op_timeout},

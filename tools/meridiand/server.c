@@ -40,6 +40,7 @@
 #include "tools/meridiand/peers.h"
 #include "tools/meridiand/quorum_watch.h"
 #include "tools/meridiand/rounds.h"
+#include "tools/meridiand/sql_memory.h"
 #include "txn/txn.h"
 
 enum { HAND_OVER_S = 1, HISTORY_ROUND_S = 5 };
@@ -49,6 +50,7 @@ struct server {
     struct logger *log;       /* borrowed */
     struct cluster_info info; /* what SHOW may ask; points at the parts below */
     struct metrics *metrics;
+    struct memory_pool sql_memory;
     struct faults *faults;
     struct tt *tt;
     struct store *store;
@@ -81,6 +83,11 @@ struct server {
     struct frontend *frontend;
     bool store_running;
 };
+
+static uint64_t cache_bytes(const struct options *o)
+{
+    return o->cache_bytes != 0 ? (uint64_t)o->cache_bytes : CACHE_BYTES;
+}
 
 static const struct frontend_backend sql_backend = {
     .login = sql_login,
@@ -162,30 +169,30 @@ static enum status open_store(struct server *sv, const struct options *o, struct
 {
     node_id voters[OPTIONS_PEERS_MAX + 1] = {o->node};
     size_t n_voters = 1;
-    struct store_options opts = {
-        .dir = o->data,
-        .cluster = o->cluster,
-        .node = o->node,
-        .voters = voters,
-        .lease_ns = o->lease_ns,
-        .checkpoint_interval_ns = o->checkpoint_ns,
-        .gc_retention_ns = o->history_ns,
-        .checkpoint_log_bytes = (uint64_t)o->checkpoint_log_bytes,
-        .keep_slots = (uint64_t)o->keep_slots,
-        .lag_slots = (uint64_t)o->lag_slots,
-        .lag_bytes = (uint64_t)o->lag_bytes,
-        .snapshot_bytes_per_s = (uint64_t)o->snapshot_bytes_per_s,
-        .cache_bytes = o->cache_bytes != 0 ? (uint64_t)o->cache_bytes : CACHE_BYTES,
-        .reserve_bytes = o->disk_reserve >= 0 ? (uint64_t)o->disk_reserve : ENGINE_RESERVE_AUTO,
-        .fault_nosync = o->no_sync,
-        .idle_groups = o->bench_groups,
-        .tt = sv->tt,
-        .log = log,
-        .metrics = sv->metrics,
-        .faults = sv->faults,
-        .on_decommissioned = stop_self,
-        .on_fatal = on_fatal,
-        .on_fatal_arg = on_fatal_arg};
+    struct store_options opts = {.dir = o->data,
+                                 .cluster = o->cluster,
+                                 .node = o->node,
+                                 .voters = voters,
+                                 .lease_ns = o->lease_ns,
+                                 .checkpoint_interval_ns = o->checkpoint_ns,
+                                 .gc_retention_ns = o->history_ns,
+                                 .checkpoint_log_bytes = (uint64_t)o->checkpoint_log_bytes,
+                                 .keep_slots = (uint64_t)o->keep_slots,
+                                 .lag_slots = (uint64_t)o->lag_slots,
+                                 .lag_bytes = (uint64_t)o->lag_bytes,
+                                 .snapshot_bytes_per_s = (uint64_t)o->snapshot_bytes_per_s,
+                                 .cache_bytes = cache_bytes(o),
+                                 .reserve_bytes = o->disk_reserve >= 0 ? (uint64_t)o->disk_reserve
+                                                                       : ENGINE_RESERVE_AUTO,
+                                 .fault_nosync = o->no_sync,
+                                 .idle_groups = o->bench_groups,
+                                 .tt = sv->tt,
+                                 .log = log,
+                                 .metrics = sv->metrics,
+                                 .faults = sv->faults,
+                                 .on_decommissioned = stop_self,
+                                 .on_fatal = on_fatal,
+                                 .on_fatal_arg = on_fatal_arg};
 
     for (size_t i = 0; i < o->n_peers; i++)
         if (o->peers[i].node != o->node)
@@ -276,8 +283,12 @@ static void open_jobs(struct server *sv, const struct options *o, struct logger 
 
 static void *run_jobs(void *arg)
 {
+    struct server *sv = arg;
+
     (void)pthread_setname_np(pthread_self(), "mrd-jobs");
-    jobs_run(arg);
+    memory_pool_attach(&sv->sql_memory); /* backfills evaluate the users' expressions */
+    jobs_run(sv->jobs);
+    memory_pool_attach(NULL);
     return NULL;
 }
 
@@ -433,7 +444,7 @@ static void stop_keepers(struct server *sv)
 
 static enum status start_jobs(struct server *sv, struct err *err)
 {
-    int rc = pthread_create(&sv->jobs_thread, NULL, run_jobs, sv->jobs);
+    int rc = pthread_create(&sv->jobs_thread, NULL, run_jobs, sv);
 
     if (rc != 0)
         return err_set(err, ST_REJECT, SQLSTATE_INTERNAL_ERROR, "no thread for jobs: %s",
@@ -566,6 +577,7 @@ static enum status open_frontend(struct server *sv, const struct options *o, str
                                     .backend = &sql_backend,
                                     .db = sv->db,
                                     .max_connections = o->max_connections,
+                                    .memory = &sv->sql_memory,
                                     .log = log,
                                     .metrics = sv->metrics};
 
@@ -597,6 +609,7 @@ enum status server_open(const struct options *opts, struct logger *log,
     open_keepers(sv, opts, log);
     open_info(sv, opts);
     open_driver(sv, opts, log);
+    sql_memory_init(&sv->sql_memory, opts, cache_bytes(opts), sv->metrics, log);
     TRY(open_sql(sv, opts, log, err));
     sv->wanted = sql_database_wanted(sv->db);
     TRY(peers_start(sv->peers, answer_peer, sv, err));

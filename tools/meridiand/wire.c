@@ -9,7 +9,7 @@
 #include "base/clock.h"
 #include "sql/types/charset.h"
 
-enum { SEALED_CHUNK = 8 * 1024 };
+enum { SEALED_CHUNK = 8 * 1024, TLS_HANDSHAKE_RECORD = 0x16, TLS_MAJOR_VERSION = 3 };
 
 void wire_init(struct wire *w, int fd)
 {
@@ -22,6 +22,7 @@ void wire_init(struct wire *w, int fd)
 void wire_fini(struct wire *w)
 {
     free(w->in);
+    memory_charge_set(&w->in_charge, 0);
     tls_free(w->tls);
     buf_fini(&w->sealed);
     buf_fini(&w->out);
@@ -78,6 +79,16 @@ static void make_room(struct wire *w)
         w->in_cap *= have == w->in_cap ? 2 : 1;
         w->in = xrealloc(w->in, w->in_cap);
     }
+    memory_charge_set(&w->in_charge, w->in_cap > WIRE_IN_KEEP ? w->in_cap : 0);
+}
+
+/* False if the next make_room() would double the buffer and the node has no memory for that. */
+static bool may_grow(const struct wire *w)
+{
+    size_t have = w->in_end - w->in_at;
+
+    return (have < w->in_cap && w->in_cap - have >= least_room(w)) ||
+           memory_pool_admits(w->in_cap, w->in_cap);
 }
 
 /* Reads the messages out of what has come. They take no more room than that. */
@@ -129,6 +140,8 @@ static enum wire_result fill(struct wire *w, size_t want)
             return WIRE_EOF;
         if (w->deadline_mono_ns != 0 && mono_now() > w->deadline_mono_ns)
             return WIRE_TIMEOUT;
+        if (!may_grow(w))
+            return WIRE_NO_MEMORY;
         if (w->in_at == w->in_end || w->in_end == w->in_cap || w->in_cap - w->in_at < want ||
             w->in_cap - w->in_end < least_room(w))
             make_room(w);
@@ -225,6 +238,21 @@ uint8_t wire_peek(struct wire *w, size_t *io_at)
     return w->in[at];
 }
 
+bool wire_has_message(const struct wire *w)
+{
+    size_t have = w->in_end - w->in_at;
+
+    return have >= 5 && have > get_be32(w->in + w->in_at + 1);
+}
+
+bool wire_begins_with_tls(const struct wire *w)
+{
+    const uint8_t *first = w->in + w->in_at;
+
+    return w->in_end - w->in_at >= 2 && first[0] == TLS_HANDSHAKE_RECORD &&
+           first[1] == TLS_MAJOR_VERSION;
+}
+
 bool wire_has_more(const struct wire *w)
 {
     return w->in_at < w->in_end;
@@ -267,6 +295,8 @@ bool wire_flush(struct wire *w)
     struct buf *b = outgoing(w);
     size_t at = 0;
 
+    if (b->cap > WIRE_OUT_KEEP) /* a slow client can make it stay for long */
+        memory_charge_set(&w->out_charge, b->cap);
     while (at < b->len && !w->broken) {
         ssize_t n = send(w->fd, b->ptr + at, b->len - at, MSG_NOSIGNAL);
 
@@ -277,6 +307,7 @@ bool wire_flush(struct wire *w)
     }
     w->bytes_out += (int64_t)at;
     clear(b);
+    memory_charge_set(&w->out_charge, 0);
     return !w->broken;
 }
 
@@ -309,11 +340,6 @@ void wire_end_tls(struct wire *w)
         return;
     tls_end(w->tls, &w->sealed);
     (void)wire_send_now(w); /* nobody waits for a client that does not listen */
-}
-
-bool wire_flush_if_full(struct wire *w)
-{
-    return w->out.len < WIRE_OUT_SOFT ? !w->broken : wire_flush(w);
 }
 
 size_t wire_begin(struct wire *w, char type)

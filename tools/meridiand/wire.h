@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "base/memory_pool.h"
 #include "base/tls.h"
 
 enum {
@@ -33,7 +34,8 @@ struct wire {
     size_t hold_at;               /* what was read since is kept, if held */
     bool held;
     struct buf out;
-    struct tls *tls;          /* NULL: messages travel as they are */
+    struct memory_charge in_charge, out_charge; /* for buffers that have grown large */
+    struct tls *tls;                            /* NULL: messages travel as they are */
     struct buf sealed;        /* what TLS has made of messages, and the socket has not taken yet */
     uint32_t message_max;     /* a longer one is not taken */
     int64_t deadline_mono_ns; /* of reading, 0 none: a client that drips bytes ends too */
@@ -48,10 +50,11 @@ struct wire_msg {
 
 enum wire_result {
     WIRE_OK,
-    WIRE_EOF,     /* the peer is gone, orderly or not */
-    WIRE_TIMEOUT, /* nothing came within the socket's receive timeout */
-    WIRE_BAD,     /* a length that no message can have */
-    WIRE_TOO_BIG  /* longer than this server takes */
+    WIRE_EOF,      /* the peer is gone, orderly or not */
+    WIRE_TIMEOUT,  /* nothing came within the socket's receive timeout */
+    WIRE_BAD,      /* a length that no message can have */
+    WIRE_TOO_BIG,  /* longer than this server takes */
+    WIRE_NO_MEMORY /* the node has no memory left for a message of this length */
 };
 
 void wire_init(struct wire *w, int fd);
@@ -64,12 +67,15 @@ void wire_end_tls(struct wire *w); /* says so, if it began */
 
 enum wire_result wire_read_startup(struct wire *w, struct wire_msg *out);
 enum wire_result wire_read(struct wire *w, struct wire_msg *out);
-/* After WIRE_TOO_BIG of wire_read, which has set the type: reads and drops the message, so that the peer can hear of it. */
+/* After WIRE_TOO_BIG or WIRE_NO_MEMORY of wire_read, which has set the type: reads and drops the message, so that the peer can hear of it. */
 enum wire_result wire_drop(struct wire *w);
 /* From now on what is read can be read again, up to WIRE_HOLD_MAX. */
 void wire_hold(struct wire *w);
 /* Back to where wire_hold() was called. False: it was too much to keep. */
 bool wire_rewind(struct wire *w);
+bool wire_has_message(const struct wire *w); /* the next wire_read() will not wait */
+/* After a refused start-up packet: was it the beginning of a TLS handshake? */
+bool wire_begins_with_tls(const struct wire *w);
 bool wire_has_more(const struct wire *w); /* something has come behind what was read */
 /* The type of the message behind those that were read, *io_at bytes further on, if so much has come; 0 if not. Moves
  * *io_at behind it. Start at 0. What was read last stays good. */
@@ -80,8 +86,6 @@ bool wire_flush(struct wire *w);
 /* Sends without waiting, from any thread that the wire is lent to. False: the peer does not take it all now, or is gone; the rest
  * stays for wire_flush. */
 bool wire_send_now(struct wire *w);
-/* Sends only if much has gathered: for the middle of a result. */
-bool wire_flush_if_full(struct wire *w);
 
 /* A message: begin, put, end. Begin returns the handle that end wants. */
 size_t wire_begin(struct wire *w, char type);
