@@ -183,7 +183,7 @@ static enum status take_back(struct node *n, struct err *err)
         arena_reset(n->keep_mem);
         n->dml.at = 0;
     }
-    while (st == ST_OK && n->dml.rows.n < PROPOSED_MAX) {
+    while (st == ST_OK && n->dml.rows.n < PROPOSED_MAX && n->keep_mem->used < PROPOSED_BYTES) {
         struct datum *row = arena_alloc(n->keep_mem, collected_width(n) * sizeof *row);
 
         st = spill_next(n->dml.met, n->keep_mem, row, err);
