@@ -63,18 +63,26 @@ static void put(struct buf *out, const char *text)
     buf_put(out, text, strlen(text));
 }
 
-static void put_similar(struct bytes c, bool *io_in_set, struct buf *out)
+/* The position within a bracket expression, in which % and _ stand for themselves. */
+struct brackets {
+    unsigned depth;                                  /* 2 within [[:alpha:]]; 0 outside */
+    enum { AT_START, AFTER_CARET, AFTER_MEMBER } at; /* only after a member does ] close it */
+};
+
+static void put_similar(struct bytes c, struct brackets *set, struct buf *out)
 {
     uint8_t first = c.ptr[0];
 
-    if (*io_in_set) {
-        *io_in_set = first != ']';
+    if (set->depth > 0) {
+        set->depth += first == '[';
+        set->depth -= first == ']' && set->at == AFTER_MEMBER;
+        set->at = first == '^' && set->at == AT_START ? AFTER_CARET : AFTER_MEMBER;
         put(out, first == '\\' ? "\\" : "");
     } else if (first == '%' || first == '_' || first == '(') {
         put(out, first == '%' ? ".*" : first == '_' ? "." : "(?:");
         return;
     } else {
-        *io_in_set = first == '[';
+        *set = (struct brackets){.depth = first == '[', .at = AT_START};
         put(out, strchr("\\.^$", first) != NULL ? "\\" : "");
     }
     buf_put(out, c.ptr, c.len);
@@ -99,7 +107,8 @@ static enum status read_similar(const struct func_env *env, struct bytes pattern
                                 struct err *err)
 {
     struct buf made = {0};
-    bool escaped = false, in_set = false;
+    struct brackets set = {0};
+    bool escaped = false;
     enum status st = ST_OK;
 
     *out = (struct similar){{"", "", ""}, 0};
@@ -111,7 +120,7 @@ static enum status read_similar(const struct func_env *env, struct bytes pattern
         struct bytes c = bytes_of(rest.ptr, utf8_offset(rest, 1));
 
         at += c.len;
-        if (escaped && c.ptr[0] == '"' && !in_set) {
+        if (escaped && c.ptr[0] == '"' && set.depth == 0) {
             if (out->n + 1 == SIMILAR_PARTS)
                 TRY(err_set(err, ST_REJECT, SQLSTATE_INVALID_ESCAPE_SEQUENCE,
                             "SQL regular expression may not contain more than two "
@@ -120,8 +129,9 @@ static enum status read_similar(const struct func_env *env, struct bytes pattern
         } else if (escaped) {
             put(&made, "\\");
             buf_put(&made, c.ptr, c.len);
+            set.at = AFTER_MEMBER;
         } else if (!bytes_eq(c, escape)) {
-            put_similar(c, &in_set, &made);
+            put_similar(c, &set, &made);
         }
         escaped = !escaped && bytes_eq(c, escape);
     }

@@ -1,352 +1,27 @@
-/*
- * Regular expressions: ~ ~* !~ !~*, regexp_like, regexp_replace and their like. PCRE2 matches; what PostgreSQL's own dialect writes otherwise is
- * translated. Where several matches begin at one place Perl takes the first that it finds, and PostgreSQL the longest, or the shortest if
- * the quantifiers say so: regexp_replace asks PCRE2's other matcher, which sees them all.
- */
-#define PCRE2_CODE_UNIT_WIDTH 8
-#include <ctype.h>
-#include <pcre2.h>
-#include <stdlib.h>
-
+/* The SQL operators and functions for regular expressions: ~, regexp_replace and their like. */
 #include "base/check.h"
 #include "sql/func/func_int.h"
 #include "sql/func/func_rows.h"
-#include "sql/func/regex_posix.h"
+#include "sql/func/regex_match.h"
 #include "sql/types/type_ops.h"
 #include "sql/types/utf8.h"
 
-enum {
-    STEPS_MAX = 2000000, /* of the matcher: some tenths of a second */
-    STATES_MAX = 4096,   /* room for those in which the other matcher is at once */
-    GROUPS_MAX = 32      /* whose texts can be asked for, and the match itself */
-};
-
-enum flag {
-    ANY_CASE = 1,
-    EXPANDED = 2,      /* white space and comments say nothing */
-    STOP_AT_LINES = 4, /* neither . nor [^...] is a newline */
-    ANCHOR_LINES = 8,  /* ^ and $ are at each line, too */
-    LITERAL = 16,      /* every sign stands for itself */
-    BASIC = 32,        /* POSIX's two dialects */
-    EXTENDED = 64,
-    DIALECTS = LITERAL | BASIC | EXTENDED
-};
-
-/* A pattern behind its directors and embedded options, and the flags with these. */
-struct pattern {
-    struct bytes text;
-    uint32_t flags;
-};
-
-/* The pattern that was used last: nearly always it is the same for all rows. */
-struct func_regex {
-    char *pattern;
-    size_t len;
-    uint32_t flags;
-    struct pattern plain; /* of these */
-    struct buf advanced;  /* its text, where that was in one of POSIX's dialects */
-    pcre2_code *code;
-    pcre2_match_data *match;
-    pcre2_match_context *limits;
-    /* For the groups of a match whose end is known; NULL until they are wanted. */
-    pcre2_code *to_end;
-    pcre2_match_data *groups;
-};
-
-struct func_regex *func_regex_new(void)
+static enum status bad_flag(uint8_t letter, struct err *err)
 {
-    struct func_regex *l = xcalloc(1, sizeof *l);
-
-    l->limits = pcre2_match_context_create(NULL);
-    pcre2_set_match_limit(l->limits, STEPS_MAX);
-    return l;
-}
-
-static void forget(struct func_regex *l)
-{
-    free(l->pattern);
-    buf_fini(&l->advanced);
-    l->advanced = (struct buf){0};
-    pcre2_code_free(l->code);
-    pcre2_match_data_free(l->match);
-    pcre2_code_free(l->to_end);
-    pcre2_match_data_free(l->groups);
-    l->to_end = NULL;
-    l->groups = NULL;
-    l->pattern = NULL;
-    l->code = NULL;
-    l->match = NULL;
-}
-
-void func_regex_free(struct func_regex *l)
-{
-    if (l == NULL)
-        return;
-    forget(l);
-    pcre2_match_context_free(l->limits);
-    free(l);
-}
-
-/* One letter of the flags of a function, or of a pattern's embedded options (manual, table 9.24). False: there is no such. */
-static bool take_flag(uint8_t letter, uint32_t *io)
-{
-    enum { LINES = STOP_AT_LINES | ANCHOR_LINES };
-    static const struct {
-        uint8_t letter;
-        uint32_t off, on;
-    } known[] = {{'i', 0, ANY_CASE},
-                 {'c', ANY_CASE, 0},
-                 {'x', 0, EXPANDED},
-                 {'t', EXPANDED, 0},
-                 {'n', 0, LINES},
-                 {'m', 0, LINES},
-                 {'s', LINES, 0},
-                 {'p', LINES, STOP_AT_LINES},
-                 {'w', LINES, ANCHOR_LINES},
-                 {'q', DIALECTS, LITERAL},
-                 {'b', DIALECTS, BASIC},
-                 {'e', DIALECTS, EXTENDED}};
-
-    for (size_t i = 0; i < sizeof known / sizeof *known; i++) {
-        if (known[i].letter == letter) {
-            *io = (*io & ~known[i].off) | known[i].on;
-            return true;
-        }
-    }
-    return false;
-}
-
-static enum status bad_flag(uint8_t letter, const char *sqlstate, struct err *err)
-{
-    return err_set(err, ST_REJECT, sqlstate, "invalid regular expression option: \"%c\"",
-                   letter < 0x80 ? letter : '?');
-}
-
-static bool skip_prefix(struct bytes *io, const char *prefix)
-{
-    size_t n = strlen(prefix);
-
-    if (!bytes_starts(*io, bytes_str(prefix)))
-        return false;
-    *io = bytes_of(io->ptr + n, io->len - n);
-    return true;
-}
-
-/* Behind ***= all is literal, behind ***: in PostgreSQL's own dialect, and (?letters) are flags. */
-static enum status read_prefixes(struct pattern *p, struct err *err)
-{
-    if ((p->flags & LITERAL) != 0 || skip_prefix(&p->text, "***=")) {
-        p->flags = (p->flags & ~DIALECTS) | LITERAL;
-        return ST_OK;
-    }
-    if (skip_prefix(&p->text, "***:"))
-        p->flags &= ~DIALECTS;
-    if ((p->flags & DIALECTS) != 0 || p->text.len < 3 || !isalpha(p->text.ptr[2]) ||
-        !skip_prefix(&p->text, "(?"))
-        return ST_OK;
-    while (!skip_prefix(&p->text, ")")) {
-        uint8_t letter = p->text.len > 0 ? p->text.ptr[0] : '(';
-
-        if (!take_flag(letter, &p->flags))
-            return bad_flag(letter, SQLSTATE_INVALID_REGULAR_EXPRESSION, err);
-        p->text = bytes_of(p->text.ptr + 1, p->text.len - 1);
-    }
-    return ST_OK;
-}
-
-static uint32_t options_of(uint32_t flags)
-{
-    return PCRE2_UTF | PCRE2_UCP | ((flags & ANY_CASE) != 0 ? PCRE2_CASELESS : 0) |
-           ((flags & (EXPANDED | LITERAL)) == EXPANDED ? PCRE2_EXTENDED : 0) |
-           ((flags & STOP_AT_LINES) != 0 ? 0 : PCRE2_DOTALL) |
-           ((flags & ANCHOR_LINES) != 0 ? PCRE2_MULTILINE | PCRE2_ALT_CIRCUMFLEX
-                                        : PCRE2_DOLLAR_ENDONLY);
-}
-
-static void copy_byte(struct bytes *io, struct buf *out)
-{
-    buf_put_u8(out, io->ptr[0]);
-    *io = bytes_of(io->ptr + 1, io->len - 1);
-}
-
-/* What follows a backslash. PostgreSQL's borders of words are \y \Y \m \M, and \Z the end; \b is a backspace, \B a backslash; \u and \U are code points. */
-static void translate_escape(struct bytes *io, struct buf *out)
-{
-    static const char *const words[][2] = {{"y", "\\b"},         {"Y", "\\B"}, {"m", "\\b(?=\\w)"},
-                                           {"M", "\\b(?<=\\w)"}, {"Z", "\\z"}, {"b", "\\x08"},
-                                           {"B", "\\\\"}};
-    size_t digits = io->len == 0 ? 0 : io->ptr[0] == 'u' ? 4 : io->ptr[0] == 'U' ? 8 : 0;
-
-    for (size_t k = 0; k < sizeof words / sizeof words[0]; k++) {
-        if (skip_prefix(io, words[k][0])) {
-            buf_put(out, words[k][1], strlen(words[k][1]));
-            return;
-        }
-    }
-    if (digits > 0 && io->len > digits) {
-        buf_printf(out, "\\x{%.*s}", (int)digits, (const char *)io->ptr + 1);
-        *io = bytes_of(io->ptr + 1 + digits, io->len - 1 - digits);
-        return;
-    }
-    buf_put_u8(out, '\\');
-    if (io->len > 0)
-        copy_byte(io, out);
-}
-
-/* What follows the opening bracket of a set, up to its end. */
-static void translate_set(struct bytes *io, uint32_t flags, struct buf *out)
-{
-    bool negated = skip_prefix(io, "^"), stops = negated && (flags & STOP_AT_LINES) != 0;
-    bool in_class = false;
-
-    buf_printf(out, "%s[%s", stops ? "(?:(?!\\n)" : "", negated ? "^" : "");
-    if (skip_prefix(io, "]"))
-        buf_put_u8(out, ']');
-    while (io->len > 0 && (in_class || io->ptr[0] != ']')) {
-        if ((flags & ANY_CASE) != 0 &&
-            (skip_prefix(io, "[:upper:]") || skip_prefix(io, "[:lower:]"))) {
-            buf_printf(out, "[:alpha:]");
-        } else if (skip_prefix(io, "\\")) {
-            translate_escape(io, out);
-        } else {
-            in_class = bytes_starts(*io, bytes_str("[:")) || (in_class && io->ptr[0] != ']');
-            copy_byte(io, out);
-        }
-    }
-    if (skip_prefix(io, "]"))
-        buf_printf(out, "]%s", stops ? ")" : "");
-}
-
-/* As PCRE2 reads it. */
-static struct bytes translated(struct pattern p, struct arena *mem)
-{
-    struct buf out = {0};
-    struct bytes copy;
-
-    while (p.text.len > 0) {
-        if ((p.flags & LITERAL) != 0) {
-            if (ispunct(p.text.ptr[0]))
-                buf_put_u8(&out, '\\');
-            copy_byte(&p.text, &out);
-        } else if (skip_prefix(&p.text, "\\")) {
-            translate_escape(&p.text, &out);
-        } else if (skip_prefix(&p.text, "[")) {
-            translate_set(&p.text, p.flags, &out);
-        } else {
-            copy_byte(&p.text, &out);
-        }
-    }
-    copy = arena_copy(mem, buf_bytes(&out));
-    buf_fini(&out);
-    return copy;
-}
-
-/* With callouts before each item, or where that makes it too large, at each place that a match is tried from. */
-static pcre2_code *compile_watched(struct bytes text, uint32_t options, struct arena *mem,
-                                   int *out_error)
-{
-    PCRE2_SIZE at;
-    pcre2_code *code =
-        pcre2_compile(text.ptr, text.len, options | PCRE2_AUTO_CALLOUT, out_error, &at, NULL);
-
-    if (code != NULL || *out_error != PCRE2_ERROR_PATTERN_TOO_LARGE)
-        return code;
-    return pcre2_compile(
-        (PCRE2_SPTR)arena_printf(mem, "(?C)%.*s", (int)text.len, (const char *)text.ptr),
-        PCRE2_ZERO_TERMINATED, options, out_error, &at, NULL);
-}
-
-/* The library counts its steps anew at each place in the text, and a run over all of it as one: so the statement's time is looked after here. */
-struct watch {
-    const struct func_env *env;
-    uint64_t work;
-    struct err *err;
-};
-
-static int look_at_time(pcre2_callout_block *b, void *arg)
-{
-    struct watch *w = arg;
-
-    return limit_work(w->env, &w->work, 16 + b->subject_length, w->err) == ST_OK
-               ? 0
-               : PCRE2_ERROR_CALLOUT;
-}
-
-static enum status make_advanced(struct func_regex *l, struct err *err)
-{
-    if ((l->plain.flags & (BASIC | EXTENDED)) == 0)
-        return ST_OK;
-    if (!((l->plain.flags & BASIC) != 0 ? regex_from_basic : regex_from_extended)(l->plain.text,
-                                                                                  &l->advanced))
-        return err_set(err, ST_REJECT, SQLSTATE_INVALID_REGULAR_EXPRESSION,
-                       "invalid regular expression: quantifier operand invalid");
-    l->plain.text = buf_bytes(&l->advanced);
-    return ST_OK;
-}
-
-static enum status compile(struct func_regex *l, struct bytes pattern, uint32_t flags,
-                           struct arena *mem, struct err *err)
-{
-    PCRE2_UCHAR why[120];
-    int code;
-
-    if (l->code != NULL && l->len == pattern.len && l->flags == flags &&
-        memcmp(l->pattern, pattern.ptr, pattern.len) == 0)
-        return ST_OK;
-    forget(l);
-    l->pattern = xmalloc(pattern.len + 1);
-    memcpy(l->pattern, pattern.ptr, pattern.len);
-    l->len = pattern.len;
-    l->flags = flags;
-    l->plain = (struct pattern){bytes_of(l->pattern, l->len), flags};
-    if (read_prefixes(&l->plain, err) != ST_OK || make_advanced(l, err) != ST_OK)
-        return ST_REJECT;
-    l->code = compile_watched(translated(l->plain, mem), options_of(l->plain.flags), mem, &code);
-    if (l->code == NULL) {
-        pcre2_get_error_message(code, why, sizeof why);
-        return err_set(err, ST_REJECT, SQLSTATE_INVALID_REGULAR_EXPRESSION,
-                       "invalid regular expression: %s", (const char *)why);
-    }
-    l->match = pcre2_match_data_create(1, NULL);
-    return ST_OK;
-}
-
-/* error: what a matcher has returned. */
-static enum status gave_up(int error, struct err *err)
-{
-    if (error == PCRE2_ERROR_CALLOUT) /* look_at_time has said why */
-        return ST_REJECT;
-    return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
-                   "the regular expression needs more than %d steps on this text", STEPS_MAX);
-}
-
-static enum status match_with(struct func_regex *l, const struct func_env *env,
-                              const struct datum *args, uint32_t flags, struct arena *mem,
-                              bool *out, struct err *err)
-{
-    enum status st = compile(l, args[1].s, flags, mem, err);
-    struct watch watch = {.env = env, .err = err};
-    int found;
-
-    if (st != ST_OK)
-        return st;
-    pcre2_set_callout(l->limits, look_at_time, &watch);
-    found = pcre2_match(l->code, args[0].s.ptr, args[0].s.len, 0, PCRE2_NO_UTF_CHECK, l->match,
-                        l->limits);
-    if (found < 0 && found != PCRE2_ERROR_NOMATCH)
-        return gave_up(found, err);
-    *out = found >= 0;
-    return ST_OK;
+    return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                   "invalid regular expression option: \"%c\"", letter < 0x80 ? letter : '?');
 }
 
 static enum status matches(const struct func_env *env, const struct datum *args, uint32_t flags,
                            bool wanted, struct arena *mem, struct datum *out, struct err *err)
 {
-    struct func_regex *own = env->regex == NULL ? func_regex_new() : NULL;
+    struct regex re;
     bool yes = false;
-    enum status st = match_with(own != NULL ? own : env->regex, env, args, flags, mem, &yes, err);
+    enum status st = regex_open(&re, env, args[1].s, flags, mem, err);
 
-    func_regex_free(own);
+    if (st == ST_OK)
+        st = regex_test(&re, args[0].s, &yes);
+    regex_close(&re);
     *out = (struct datum){.type = TYPE_BOOL, .b = yes == wanted};
     return st;
 }
@@ -356,12 +31,12 @@ enum status func_regex_like(const struct func_env *env, struct bytes text, struc
 {
     bool plain = strchr(flags, 'q') != NULL;
     const struct datum args[] = {{.type = TYPE_TEXT, .s = text}, {.type = TYPE_TEXT, .s = pattern}};
-    uint32_t how = plain ? LITERAL : strchr(flags, 's') != NULL ? 0 : STOP_AT_LINES;
+    uint32_t how = plain ? REGEX_LITERAL : strchr(flags, 's') != NULL ? 0 : REGEX_STOP_AT_LINES;
     struct datum yes;
     enum status st = ST_OK;
 
-    how |= strchr(flags, 'i') != NULL ? ANY_CASE : 0;
-    how |= strchr(flags, 'm') != NULL ? ANCHOR_LINES : 0;
+    how |= strchr(flags, 'i') != NULL ? REGEX_ANY_CASE : 0;
+    how |= strchr(flags, 'm') != NULL ? REGEX_ANCHOR_LINES : 0;
     TRY(matches(env, args, how, true, mem, &yes, err));
     *out = yes.b;
 out:
@@ -375,9 +50,9 @@ out:
         return matches(env, args, flags, wanted, mem, out, err); \
     }
 MATCH(match, 0, true)
-MATCH(match_any_case, ANY_CASE, true)
+MATCH(match_any_case, REGEX_ANY_CASE, true)
 MATCH(no_match, 0, false)
-MATCH(no_match_any_case, ANY_CASE, false)
+MATCH(no_match_any_case, REGEX_ANY_CASE, false)
 
 /* Flags, of which the last word counts. out_all: there is a g; NULL: there must be none. As an argument, e means what b does:
  * so it is in PostgreSQL, whatever its manual says. */
@@ -387,8 +62,8 @@ static enum status read_flags(struct bytes text, uint32_t *out, bool *out_all, s
     for (size_t i = 0; i < text.len; i++) {
         if (text.ptr[i] == 'g' && out_all != NULL)
             *out_all = true;
-        else if (!take_flag(text.ptr[i] == 'e' ? 'b' : text.ptr[i], out))
-            return bad_flag(text.ptr[i], SQLSTATE_INVALID_PARAMETER_VALUE, err);
+        else if (!regex_apply_flag(text.ptr[i] == 'e' ? 'b' : text.ptr[i], out))
+            return bad_flag(text.ptr[i], err);
     }
     return ST_OK;
 }
@@ -406,144 +81,38 @@ static enum status like_with_flags(FUNC_ARGS)
 
 struct replacing {
     const struct func_env *env;
-    struct func_regex *l;
+    struct regex re;
     struct bytes text, with;
     uint32_t flags;
-    bool shortest;                 /* of the matches that begin at one place */
-    bool groups;                   /* the replacement names some */
-    uint32_t n_groups;             /* that the pattern has; of each_match() */
-    size_t start;                  /* bytes that are left alone */
-    int64_t number;                /* of the match that is replaced; 0: all */
-    PCRE2_SIZE at[2 * GROUPS_MAX]; /* of the match and its groups */
+    bool groups;                     /* the replacement names some */
+    uint32_t n_groups;               /* that the pattern has; of each_match() */
+    size_t start;                    /* bytes that are left alone */
+    int64_t number;                  /* of the match that is replaced; 0: all */
+    size_t at[2 * REGEX_GROUPS_MAX]; /* of the match and its groups */
 };
 
-/* Behind a quantifier, if one begins at i; else i. *out_choice: it may take more or less. */
-static size_t quantifier_end(struct bytes p, size_t i, bool *out_choice)
+/* PostgreSQL takes the longest match or the shortest, by the first quantifier that has a choice.
+ * Where the quantifiers disagree, that means more than PCRE2 can be told. */
+static enum status open_pattern(struct replacing *r, struct bytes pattern, struct arena *mem,
+                                struct err *err)
 {
-    size_t end = i + 1;
+    enum status st = regex_open(&r->re, r->env, pattern, r->flags, mem, err);
 
-    *out_choice = p.ptr[i] == '*' || p.ptr[i] == '+' || p.ptr[i] == '?';
-    if (*out_choice)
-        return end;
-    if (p.ptr[i] != '{' || end == p.len || p.ptr[end] < '0' || p.ptr[end] > '9')
-        return i;
-    for (; end < p.len && p.ptr[end] != '}'; end++)
-        *out_choice |= p.ptr[end] == ',';
-    return end < p.len ? end + 1 : end;
-}
-
-/* PostgreSQL takes the longest match or the shortest by the first quantifier that has a choice. Where they do not agree, that says
- * more than PCRE2 can be told. */
-static enum status find_preference(struct pattern of, bool *out_shortest, struct err *err)
-{
-    struct bytes p = (of.flags & LITERAL) != 0 ? bytes_of(NULL, 0) : of.text;
-    bool greedy = false, lazy = false, in_set = false, choice;
-
-    for (size_t i = 0; i < p.len; i++) {
-        size_t end;
-
-        if (p.ptr[i] == '\\') {
-            i++;
-            continue;
-        }
-        in_set = p.ptr[i] == '[' || (in_set && p.ptr[i] != ']');
-        greedy |= !in_set && p.ptr[i] == '|';
-        if (in_set || (i > 0 && p.ptr[i] == '?' && p.ptr[i - 1] == '('))
-            continue;
-        end = quantifier_end(p, i, &choice);
-        if (end == i)
-            continue;
-        i = end - 1;
-        if (end < p.len && p.ptr[end] == '?') {
-            lazy |= choice;
-            i++;
-        } else {
-            greedy |= choice;
-        }
-    }
-    *out_shortest = lazy;
-    if (!greedy || !lazy)
-        return ST_OK;
+    if (st != ST_OK || !r->re.traits.greedy || !r->re.traits.lazy)
+        return st;
     return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                    "greedy and non-greedy parts in one regular expression are not supported here");
 }
 
-static int ends_there(pcre2_callout_block *b, void *end)
+/* The next match from `from` on. */
+static enum status find_match(struct replacing *r, size_t from, bool *out_found)
 {
-    return b->current_position != *(const PCRE2_SIZE *)end; /* 1: look for another way */
-}
+    enum status st = regex_find(&r->re, r->text, from, r->at);
 
-/* The same expression, with a question at its end. */
-static enum status compile_to_end(struct func_regex *l, struct arena *mem, struct err *err)
-{
-    struct bytes text = translated(l->plain, mem);
-    uint32_t options = options_of(l->plain.flags);
-    const char *whole = arena_printf(mem, "(?:%.*s%s)(?C1)", (int)text.len, (const char *)text.ptr,
-                                     (options & PCRE2_EXTENDED) != 0 ? "\n" : "");
-    PCRE2_SIZE at;
-    int code;
-
-    if (l->to_end != NULL)
-        return ST_OK;
-    l->to_end = pcre2_compile((PCRE2_SPTR)whole, strlen(whole), options | PCRE2_NO_AUTO_POSSESS,
-                              &code, &at, NULL);
-    if (l->to_end == NULL)
-        return err_set(err, ST_REJECT, SQLSTATE_INVALID_REGULAR_EXPRESSION,
-                       "invalid regular expression: its groups cannot be told");
-    l->groups = pcre2_match_data_create(GROUPS_MAX, NULL);
-    return ST_OK;
-}
-
-/* found: what the matcher has returned, the number of groups that are set; 0: all that there is room for. The rest is not written. */
-static void take_groups(struct replacing *r, pcre2_match_data *from, int found)
-{
-    uint32_t n = found == 0 ? pcre2_get_ovector_count(from) : (uint32_t)found;
-
-    for (uint32_t i = 0; i < 2 * GROUPS_MAX; i++)
-        r->at[i] = i < 2 * n ? pcre2_get_ovector_pointer(from)[i] : PCRE2_UNSET;
-}
-
-/* What the groups hold when the match ends where it does. Where several ways lead there, (a|ab)(b?) in "ab", it is the first one, and not
- * as in PostgreSQL the one whose first groups are longest. */
-static enum status find_groups(struct replacing *r, struct arena *mem, struct err *err)
-{
-    PCRE2_SIZE end = r->at[1];
-    enum status st = compile_to_end(r->l, mem, err);
-    int found;
-
-    if (st != ST_OK)
-        return st;
-    pcre2_set_callout(r->l->limits, ends_there, &end);
-    found = pcre2_match(r->l->to_end, r->text.ptr, r->text.len, r->at[0],
-                        PCRE2_NO_UTF_CHECK | PCRE2_ANCHORED, r->l->groups, r->l->limits);
-    if (found < 0)
-        return gave_up(found, err);
-    take_groups(r, r->l->groups, found);
-    return ST_OK;
-}
-
-/* The next match from `from` on. With a reference back to a group it is Perl's choice: the other matcher has no groups. */
-static enum status find_match(struct replacing *r, size_t from, struct arena *mem, bool *out,
-                              struct err *err)
-{
-    int states[STATES_MAX];
-    uint32_t how = PCRE2_NO_UTF_CHECK | (r->shortest ? PCRE2_DFA_SHORTEST : 0);
-    struct watch watch = {.env = r->env, .work = LIMIT_WORK - 1, .err = err};
-    int found;
-
-    pcre2_set_callout(r->l->limits, look_at_time, &watch);
-    found = pcre2_dfa_match(r->l->code, r->text.ptr, r->text.len, from, how, r->l->match,
-                            r->l->limits, states, STATES_MAX);
-    if (found == PCRE2_ERROR_DFA_UITEM)
-        found = pcre2_match(r->l->code, r->text.ptr, r->text.len, from, PCRE2_NO_UTF_CHECK,
-                            r->l->match, r->l->limits);
-    *out = found >= 0;
-    if (found == PCRE2_ERROR_NOMATCH)
-        return ST_OK;
-    if (found < 0)
-        return gave_up(found, err);
-    take_groups(r, r->l->match, found);
-    return r->groups ? find_groups(r, mem, err) : ST_OK;
+    *out_found = st == ST_OK;
+    if (st == ST_OK && r->groups)
+        return regex_find_groups(&r->re, r->text, r->at);
+    return st == ST_NOTFOUND ? ST_OK : st;
 }
 
 /* Number of the group that \1 to \9 or \& at i names; -1: it is a text like any other. */
@@ -561,7 +130,7 @@ static void put_replacement(const struct replacing *r, struct buf *out)
 
         if (k < 0)
             buf_put_u8(out, r->with.ptr[i]);
-        else if (r->at[2 * k] != PCRE2_UNSET)
+        else if (r->at[2 * k] != REGEX_UNSET)
             buf_put(out, r->text.ptr + r->at[2 * k], r->at[2 * k + 1] - r->at[2 * k]);
         i +=
             k >= 0 || (r->with.ptr[i] == '\\' && i + 1 < r->with.len && r->with.ptr[i + 1] == '\\');
@@ -585,11 +154,8 @@ static enum status replace_matches(struct replacing *r, struct arena *mem, struc
     enum status st = ST_OK;
 
     for (size_t from = r->start; from <= r->text.len;) {
-        struct arena_mark mark = arena_mark(mem);
-
         TRY(limit_work(r->env, &work, 64 + r->with.len, err));
-        TRY(find_match(r, from, mem, &found, err));
-        arena_cut(mem, &mark);
+        TRY(find_match(r, from, &found));
         if (!found)
             break;
         from = r->at[0] == r->at[1] ? next_character(r->text, r->at[1]) : r->at[1];
@@ -613,24 +179,21 @@ out:
 static enum status replace(struct replacing *r, const struct datum *args, struct arena *mem,
                            struct datum *out, struct err *err)
 {
-    struct func_regex *own = r->env->regex == NULL ? func_regex_new() : NULL;
     struct buf made = {0};
     enum status st = ST_OK;
 
-    r->l = own != NULL ? own : r->env->regex;
     r->text = args[0].s;
     r->with = args[2].s;
     for (size_t i = 0; i < r->with.len; i++) {
         r->groups |= named_group(r->with, i) > 0;
         i += r->with.ptr[i] == '\\';
     }
-    TRY(compile(r->l, args[1].s, r->flags, mem, err));
-    TRY(find_preference(r->l->plain, &r->shortest, err));
+    TRY(open_pattern(r, args[1].s, mem, err));
     TRY(replace_matches(r, mem, &made, err));
     *out = (struct datum){.type = TYPE_TEXT, .s = arena_copy(mem, buf_bytes(&made))};
 out:
     buf_fini(&made);
-    func_regex_free(own);
+    regex_close(&r->re);
     return st;
 }
 
@@ -687,36 +250,33 @@ static enum status each_match(struct replacing *r, const struct datum *args, str
                               enum status (*fn)(struct replacing *r, void *arg, struct err *err),
                               void *arg, struct err *err)
 {
-    struct func_regex *own = r->env->regex == NULL ? func_regex_new() : NULL;
     uint64_t work = 0;
     bool found = true;
     enum status st = ST_OK;
 
-    r->l = own != NULL ? own : r->env->regex;
     r->text = args[0].s;
-    TRY(compile(r->l, args[1].s, r->flags, mem, err));
-    TRY(find_preference(r->l->plain, &r->shortest, err));
-    (void)pcre2_pattern_info(r->l->code, PCRE2_INFO_CAPTURECOUNT, &r->n_groups); /* it is known */
+    TRY(open_pattern(r, args[1].s, mem, err));
+    r->n_groups = r->re.traits.n_groups;
     r->groups &= r->n_groups > 0;
-    if (r->groups && r->n_groups >= GROUPS_MAX)
+    if (r->groups && r->n_groups >= REGEX_GROUPS_MAX)
         TRY(err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
-                    "a regular expression may capture at most %d groups", GROUPS_MAX - 1));
+                    "a regular expression may capture at most %d groups", REGEX_GROUPS_MAX - 1));
     for (size_t from = r->start; from <= r->text.len;) {
         TRY(limit_work(r->env, &work, 64, err));
-        TRY(find_match(r, from, mem, &found, err));
+        TRY(find_match(r, from, &found));
         if (!found)
             break;
         from = r->at[0] == r->at[1] ? next_character(r->text, r->at[1]) : r->at[1];
         TRY(fn(r, arg, err));
     }
 out:
-    func_regex_free(own);
+    regex_close(&r->re);
     return st == ST_NOTFOUND ? ST_OK : st;
 }
 
 static struct datum piece(const struct replacing *r, size_t from, size_t to)
 {
-    if (from == PCRE2_UNSET)
+    if (from == REGEX_UNSET)
         return datum_null(TYPE_TEXT);
     return (struct datum){.type = TYPE_TEXT, .s = bytes_of(r->text.ptr + from, to - from)};
 }
@@ -759,12 +319,12 @@ static enum status regexp_count(FUNC_ARGS)
 }
 
 /* Where the group begins and ends; NULL: there is none. A pattern without groups is its own first one. */
-static const PCRE2_SIZE *group_at(const struct replacing *r, int64_t group)
+static const size_t *group_at(const struct replacing *r, int64_t group)
 {
     if (r->number != 0 || group > (r->n_groups > 0 ? r->n_groups : 1))
         return NULL;
     group = r->n_groups > 0 ? group : 0;
-    return r->at[2 * group] == PCRE2_UNSET ? NULL : &r->at[2 * group];
+    return r->at[2 * group] == REGEX_UNSET ? NULL : &r->at[2 * group];
 }
 
 /* (text, pattern, start, number, flags, group) */
@@ -772,7 +332,7 @@ static enum status regexp_substr(FUNC_ARGS)
 {
     int64_t group = n > 5 ? args[5].i : 0;
     struct replacing r = {.env = env, .number = 1, .groups = group > 0};
-    const PCRE2_SIZE *at;
+    const size_t *at;
     enum status st =
         group < 0 ? wrong_value("subexpr", group, err) : find_nth(&r, args, n, 4, mem, err);
 
@@ -786,7 +346,7 @@ static enum status regexp_instr(FUNC_ARGS)
 {
     int64_t group = n > 6 ? args[6].i : 0, end = n > 4 ? args[4].i : 0;
     struct replacing r = {.env = env, .number = 1, .groups = group > 0};
-    const PCRE2_SIZE *at;
+    const size_t *at;
     enum status st = ST_OK;
 
     if (group < 0 || (end != 0 && end != 1))
@@ -804,7 +364,7 @@ static enum status first_group(FUNC_ARGS)
 {
     struct replacing r = {.env = env, .number = 1, .groups = true};
     enum status st = find_nth(&r, args, n, 2, mem, err);
-    const PCRE2_SIZE *at = st == ST_OK ? group_at(&r, 1) : NULL;
+    const size_t *at = st == ST_OK ? group_at(&r, 1) : NULL;
 
     *out = at == NULL ? datum_null(TYPE_TEXT) : piece(&r, at[0], at[1]);
     return st;

@@ -9,6 +9,9 @@ import struct
 import sys
 import time
 
+sys.dont_write_bytecode = True
+import patterns
+
 CASES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "cases", "sql")
 TOKEN = re.compile(rb"'(?:[^']|'')*'|\w+|::|[^\w\s]+?")
 ODD = [b"NULL", b"0", b"-1", b"2147483647", b"-2147483648", b"9223372036854775807", b"1e308", b"''",
@@ -214,6 +217,18 @@ def fuzz_json(r, port):
         text = b"SELECT " + r.choice(OF_JSON).encode()
         yield text, values
         s.ask(b"".join(extended(text, values, [25, 25])))
+
+
+def fuzz_regex(r, port):
+    """A text that comes back must be valid UTF-8."""
+    s = Session(port)
+    while True:
+        use, values = r.choice(patterns.USES), [patterns.subject(r), patterns.pattern(r)]
+        yield use, values
+        messages = extended(b"SELECT " + use.encode(), [v.encode() for v in values], [25, 25])
+        for row in s.ask(b"".join(messages)) or []:
+            if "\ufffd" in row[6:].decode(errors="replace"):
+                raise Finding(row)
 
 
 def main(port, target, seed, length):

@@ -1,0 +1,57 @@
+/*
+ * regex_reader.h - the state of the regular expression parser, shared by regex_syntax.c (the
+ * structure of a pattern) and regex_chars.c (escapes and bracket expressions).
+ */
+#ifndef MRD_SQL_REGEX_READER_H
+#define MRD_SQL_REGEX_READER_H
+
+#include "sql/func/regex_syntax.h"
+
+struct regex_reader {
+    struct bytes rest; /* of the pattern */
+    struct buf *out;
+    struct regex_traits traits;
+    uint32_t open_groups[REGEX_NESTING_MAX]; /* their numbers; 0 if one does not capture */
+    unsigned depth;
+    unsigned n_lookarounds; /* that enclose the current position */
+    struct err *err;
+};
+
+enum regex_escape_kind {
+    ESCAPE_CHARACTER,
+    ESCAPE_CLASS,      /* \d and its like */
+    ESCAPE_CONSTRAINT, /* \y and its like */
+    ESCAPE_BACKREFERENCE
+};
+
+struct regex_escape {
+    enum regex_escape_kind kind;
+    uint32_t value;   /* the character, or the number of the group */
+    const char *text; /* PCRE2's spelling of a class or constraint */
+};
+
+#define REGEX_WORD_START "\\b(?=\\w)"
+#define REGEX_WORD_END   "\\b(?<=\\w)"
+
+/* The next byte, or 0 at the end. */
+static inline uint8_t regex_peek(const struct regex_reader *r)
+{
+    return r->rest.len > 0 ? r->rest.ptr[0] : 0;
+}
+
+/* Consumes `text` if it comes next. */
+bool regex_accept(struct regex_reader *r, const char *text);
+/* Consumes one character. The pattern must not be at its end. */
+uint32_t regex_next_char(struct regex_reader *r);
+void regex_emit(struct regex_reader *r, const char *text);
+/* Writes an atom that matches exactly this character. */
+void regex_emit_char(struct regex_reader *r, uint32_t c);
+/* Raises 2201B. */
+enum status regex_invalid(struct regex_reader *r, const char *reason);
+
+/* Parses what follows a backslash. */
+enum status regex_read_escape(struct regex_reader *r, struct regex_escape *out) MRD_CHECKED;
+/* Parses and writes what follows the opening bracket of a bracket expression. */
+enum status regex_read_brackets(struct regex_reader *r) MRD_CHECKED;
+
+#endif

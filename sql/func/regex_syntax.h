@@ -1,0 +1,49 @@
+/*
+ * regex_syntax.h - parses PostgreSQL's regular expressions and writes them out for PCRE2.
+ *
+ * The parser accepts the grammar of PostgreSQL's manual (9.7.3) and nothing else. The output is
+ * generated from what was parsed: no part of a pattern is copied unread. So PCRE2's own constructs,
+ * such as recursion, \K, \C and (*VERB), cannot reach the library.
+ *
+ * Pure functions; no threads.
+ */
+#ifndef MRD_SQL_REGEX_SYNTAX_H
+#define MRD_SQL_REGEX_SYNTAX_H
+
+#include "base/bytes.h"
+#include "base/status.h"
+
+enum {
+    REGEX_NESTING_MAX = 200, /* of parentheses */
+    REGEX_REPEAT_MAX = 255   /* in {m,n}, as in PostgreSQL */
+};
+
+enum regex_flag {
+    REGEX_ANY_CASE = 1,
+    REGEX_EXPANDED = 2,      /* white space and comments are ignored */
+    REGEX_STOP_AT_LINES = 4, /* neither . nor [^...] matches a newline */
+    REGEX_ANCHOR_LINES = 8,  /* ^ and $ also match at each line */
+    REGEX_LITERAL = 16,      /* every character stands for itself */
+    REGEX_BASIC = 32,        /* POSIX's two dialects */
+    REGEX_EXTENDED = 64
+};
+
+/* What the parser has found out about a pattern. */
+struct regex_traits {
+    uint32_t flags; /* the given ones, changed by the pattern's embedded options */
+    uint32_t n_groups;
+    bool has_backreference;
+    bool greedy; /* it has an alternation, or a quantifier that prefers more */
+    bool lazy;   /* it has a quantifier that prefers less */
+};
+
+/* Applies one letter of a function's flags or of embedded options. False if it is none. */
+bool regex_apply_flag(uint8_t letter, uint32_t *io_flags);
+
+/* Appends the translation of a pattern, which must be valid UTF-8; 2201B if it is malformed. The
+ * translation has a callout, (?C), at every choice, where a match can be interrupted. Case
+ * and the meaning of ., ^ and $ are left to PCRE2's options. */
+enum status regex_translate(struct bytes pattern, uint32_t flags, struct buf *out,
+                            struct regex_traits *out_traits, struct err *err) MRD_CHECKED;
+
+#endif
