@@ -157,11 +157,9 @@ struct saved {
 };
 
 struct settings {
-    struct value values[N_DEFS];
+    struct value values[N_DEFS + CUSTOM_MAX]; /* those of defs, then those of custom_names */
     char *user;
     char *custom_names[CUSTOM_MAX]; /* "a.b": any value */
-    char *custom_values[CUSTOM_MAX];
-    bool custom_for_session[CUSTOM_MAX]; /* it was set without LOCAL */
     size_t n_custom;
     struct zone zone;
     struct text_style style;
@@ -194,10 +192,38 @@ static int find(const char *name)
     return -1;
 }
 
+static int count_values(const struct settings *s)
+{
+    return N_DEFS + (int)s->n_custom;
+}
+
+static const char *name_of(const struct settings *s, int i)
+{
+    return i < N_DEFS ? defs[i].name : s->custom_names[i - N_DEFS];
+}
+
+/* Like find(), and among the custom settings too. */
+static int find_any(const struct settings *s, const char *name)
+{
+    for (int i = 0; i < count_values(s); i++) {
+        if (strcasecmp(name_of(s, i), name) == 0)
+            return i;
+    }
+    return -1;
+}
+
+/* Whether RESET ALL applies to it. */
+static bool is_ordinary(int i)
+{
+    return i >= N_DEFS || (defs[i].kind != SET_FIXED && defs[i].kind != SET_ROLE);
+}
+
 static const char *default_of(const struct settings *s, int i)
 {
     if (s->values[i].at_start != NULL)
         return s->values[i].at_start;
+    if (i >= N_DEFS)
+        return "";
     return strcmp(defs[i].name, "session_authorization") == 0 ? s->user : defs[i].value;
 }
 
@@ -215,10 +241,10 @@ static size_t all_bytes(const struct settings *s)
 {
     size_t bytes = s->saved_bytes;
 
-    for (int i = 0; i < N_DEFS; i++)
+    for (int i = 0; i < count_values(s); i++)
         bytes += value_bytes(&s->values[i]);
     for (size_t c = 0; c < s->n_custom; c++)
-        bytes += length(s->custom_names[c]) + length(s->custom_values[c]);
+        bytes += length(s->custom_names[c]);
     return bytes;
 }
 
@@ -386,16 +412,14 @@ void settings_free(struct settings *s)
     free(s->saved);
     memory_charge_set(&s->charge, 0);
     set_path(s, "");
-    for (int i = 0; i < N_DEFS; i++) {
+    for (int i = 0; i < count_values(s); i++) {
         free(s->values[i].now);
         free(s->values[i].at_start);
         free(s->values[i].after_commit);
         free(s->values[i].after_rollback);
     }
-    for (size_t i = 0; i < s->n_custom; i++) {
+    for (size_t i = 0; i < s->n_custom; i++)
         free(s->custom_names[i]);
-        free(s->custom_values[i]);
-    }
     zone_fini(&s->zone);
     free(s->user);
     free(s);
@@ -403,21 +427,13 @@ void settings_free(struct settings *s)
 
 const char *settings_get(struct settings *s, const char *name, const char **out_spelling)
 {
-    int i = find(name);
+    int i = find_any(s, name);
 
-    if (i >= 0) {
-        if (out_spelling != NULL)
-            *out_spelling = defs[i].name;
-        return s->values[i].now;
-    }
-    for (size_t c = 0; c < s->n_custom; c++) {
-        if (strcasecmp(s->custom_names[c], name) == 0) {
-            if (out_spelling != NULL)
-                *out_spelling = s->custom_names[c];
-            return s->custom_values[c];
-        }
-    }
-    return NULL;
+    if (i < 0)
+        return NULL;
+    if (out_spelling != NULL)
+        *out_spelling = name_of(s, i);
+    return s->values[i].now;
 }
 
 bool settings_is_restricted(const char *name)
@@ -636,6 +652,9 @@ static enum status check_supported(const struct setting_def *d, const char *v, s
 /* What the hot path reads is kept ready. */
 static void refresh(struct settings *s, int i)
 {
+    s->version++;
+    if (i >= N_DEFS)
+        return;
     if (defs[i].kind == SET_ZONE) {
         struct zone zone;
 
@@ -684,30 +703,8 @@ static void refresh(struct settings *s, int i)
     } else if (strcmp(defs[i].name, "idle_in_transaction_session_timeout") == 0) {
         s->idle_in_txn_ms = parse_ms(s->values[i].now);
     }
-    s->version++;
     s->values[i].changed = defs[i].report;
     s->any_changed |= defs[i].report;
-}
-
-static enum status set_custom(struct settings *s, const char *name, const char *value, bool local,
-                              struct err *err)
-{
-    size_t c = 0;
-
-    while (c < s->n_custom && strcasecmp(s->custom_names[c], name) != 0)
-        c++;
-    if (c == CUSTOM_MAX)
-        return err_set(err, ST_REJECT, SQLSTATE_CONFIGURATION_LIMIT_EXCEEDED,
-                       "a session may set at most %d parameters of its own", CUSTOM_MAX);
-    if (c == s->n_custom) {
-        s->custom_names[c] = xstrdup(name);
-        s->custom_values[c] = NULL;
-        s->n_custom++;
-    }
-    put(&s->custom_values[c], value != NULL ? value : "");
-    s->custom_for_session[c] |= !local;
-    s->version++;
-    return ST_OK;
 }
 
 static void change(struct settings *s, int i, const char *value, bool local, bool in_txn)
@@ -727,6 +724,24 @@ static void change(struct settings *s, int i, const char *value, bool local, boo
     refresh(s, i);
 }
 
+static enum status set_custom(struct settings *s, const char *name, const char *value, bool local,
+                              bool in_txn, struct err *err)
+{
+    int i = find_any(s, name);
+
+    if (i < 0 && s->n_custom == CUSTOM_MAX)
+        return err_set(err, ST_REJECT, SQLSTATE_CONFIGURATION_LIMIT_EXCEEDED,
+                       "a session may set at most %d parameters of its own", CUSTOM_MAX);
+    if (i < 0) {
+        i = count_values(s);
+        s->custom_names[s->n_custom++] = xstrdup(name);
+        s->values[i].now = xstrdup("");
+    }
+    /* Outside a block nothing would undo LOCAL, and the rest of the statement needs the value. */
+    change(s, i, value != NULL ? value : default_of(s, i), local && in_txn, in_txn);
+    return ST_OK;
+}
+
 enum status settings_set(struct settings *s, const char *name, const char *value, bool local,
                          bool in_txn, struct err *err)
 {
@@ -738,7 +753,7 @@ enum status settings_set(struct settings *s, const char *name, const char *value
     if (admit(s, name, value, err) != ST_OK)
         return ST_REJECT;
     if (i < 0 && strchr(name, '.') != NULL)
-        return set_custom(s, name, value, local, err);
+        return set_custom(s, name, value, local, in_txn, err);
     if (i < 0)
         return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
                        "unrecognized configuration parameter \"%s\"", name);
@@ -764,7 +779,7 @@ enum status settings_set(struct settings *s, const char *name, const char *value
 enum status settings_start(struct settings *s, const char *name, const char *value, struct err *err)
 {
     enum status st = settings_set(s, name, value, false, false, err);
-    int i = find(name);
+    int i = find_any(s, name);
 
     if (st == ST_OK && i >= 0)
         put(&s->values[i].at_start, s->values[i].now);
@@ -773,9 +788,8 @@ enum status settings_start(struct settings *s, const char *name, const char *val
 
 void settings_reset_all(struct settings *s, bool in_txn)
 {
-    for (int i = 0; i < N_DEFS; i++) {
-        if (defs[i].kind != SET_FIXED && defs[i].kind != SET_ROLE &&
-            strcmp(s->values[i].now, default_of(s, i)) != 0)
+    for (int i = 0; i < count_values(s); i++) {
+        if (is_ordinary(i) && strcmp(s->values[i].now, default_of(s, i)) != 0)
             change(s, i, default_of(s, i), false, in_txn);
     }
 }
@@ -826,7 +840,7 @@ void settings_go_back(struct settings *s, size_t mark)
 
 void settings_end_txn(struct settings *s, bool committed)
 {
-    for (int i = 0; s->any_in_txn && i < N_DEFS; i++) {
+    for (int i = 0; s->any_in_txn && i < count_values(s); i++) {
         struct value *v = &s->values[i];
         const char *back = committed ? v->after_commit : v->after_rollback;
 
@@ -886,13 +900,11 @@ void settings_each_changed(const struct settings *s,
     static const char of_one_transaction[] = "transaction_";
     int user = find("session_authorization"), role = find("role");
 
-    for (int i = 0; i < N_DEFS; i++)
-        if (defs[i].kind != SET_FIXED && defs[i].kind != SET_ROLE && is_changed(s, i) &&
-            strncmp(defs[i].name, of_one_transaction, sizeof of_one_transaction - 1) != 0)
-            fn(arg, defs[i].name, committed_value(s, i));
-    for (size_t c = 0; c < s->n_custom; c++)
-        if (s->custom_for_session[c])
-            fn(arg, s->custom_names[c], s->custom_values[c]);
+    for (int i = 0; i < count_values(s); i++)
+        if (is_ordinary(i) && is_changed(s, i) &&
+            (i >= N_DEFS ||
+             strncmp(defs[i].name, of_one_transaction, sizeof of_one_transaction - 1) != 0))
+            fn(arg, name_of(s, i), committed_value(s, i));
     /* These come last because they may give up privileges. The first one resets the second. */
     if (is_changed(s, user))
         fn(arg, defs[user].name, committed_value(s, user));

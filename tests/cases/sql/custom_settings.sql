@@ -1,0 +1,21 @@
+-- Custom settings follow transactions like all others.
+SET app.tenant = 'one';
+BEGIN;
+SET LOCAL app.tenant = 'two';
+SELECT set_config('app.user', 'ann', true);
+SELECT current_setting('app.tenant'), current_setting('app.user');
+COMMIT;
+SELECT current_setting('app.tenant'), current_setting('app.user');
+BEGIN;
+SET app.tenant = 'three';
+ROLLBACK;
+SELECT current_setting('app.tenant');
+BEGIN;
+SET app.tenant = 'four';
+SAVEPOINT s;
+SET app.tenant = 'five';
+ROLLBACK TO s;
+COMMIT;
+SELECT current_setting('app.tenant');
+RESET ALL;
+SELECT current_setting('app.tenant');
