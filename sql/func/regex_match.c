@@ -140,15 +140,15 @@ struct func_regex *func_regex_new(void)
     return xcalloc(1, sizeof(struct func_regex));
 }
 
-void func_regex_free(struct func_regex *c)
+void func_regex_free(struct func_regex *r)
 {
-    if (c == NULL)
+    if (r == NULL)
         return;
-    forget(c);
-    pcre2_match_context_free(c->matching);
-    pcre2_compile_context_free(c->compiling);
-    pcre2_general_context_free(c->general);
-    scratch_free(c);
+    forget(r);
+    pcre2_match_context_free(r->matching);
+    pcre2_compile_context_free(r->compiling);
+    pcre2_general_context_free(r->general);
+    scratch_free(r);
 }
 
 /* Compiling */
