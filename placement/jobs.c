@@ -230,11 +230,12 @@ out:
     return st;
 }
 
-/* It may succeed later. */
+/* It may succeed later. A step that exceeds its memory budget would do so again. */
 static bool is_passing(enum status st, const struct err *err)
 {
     return st == ST_RETRY || st == ST_ABORT || st == ST_UNKNOWN ||
-           (st == ST_REJECT && strncmp(err->sqlstate, "53", 2) == 0);
+           (st == ST_REJECT && strncmp(err->sqlstate, "53", 2) == 0 &&
+            strcmp(err->sqlstate, SQLSTATE_OUT_OF_MEMORY) != 0);
 }
 
 /* How long the next slice may wait for a lock: others have their turn meanwhile, and the job may not have all day. */

@@ -379,7 +379,7 @@ static enum status fill_rows(struct chunk *k, struct bytes start, struct bytes e
         TRY(st);
         bytes += key.len + value.len;
         TRY(take_row(k, key, value, err));
-        if (k->n_batch == BATCH_ROWS)
+        if (k->n_batch == BATCH_ROWS || k->mem->used > CHUNK_BYTES)
             TRY(put_batch(k, err));
     }
     TRY(put_batch(k, err));
