@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "sql/limits.h"
+#include "txn/shown.h"
 
 enum {
     TAKE_TRIES = 50,
@@ -462,23 +463,13 @@ struct reset {
     struct block old; /* a copy */
     int64_t value;
     bool called;
+    struct txn_space *space;
+    const struct txn_patience *how;
 };
 
-static enum status apply_reset(struct row_change *c, struct txn_id txn, struct err *err)
+/* Waits for the leases that end within `rest` nanoseconds. */
+static enum status wait_for_leases(int64_t rest, const struct txn_patience *how, struct err *err)
 {
-    const struct reset *r = c->arg;
-
-    (void)txn;
-    if (took_last(&r->old, &c->state))
-        c->state.leases.taker_until = 0; /* this node discards its block itself */
-    return sequence_reset(c->seq, &c->state, r->value, r->called, err);
-}
-
-/* The commit timestamp has passed when a commit returns, so the rest can be timed locally. */
-static enum status wait_for_leases(const struct row_change *c, const struct txn_patience *how,
-                                   struct err *err)
-{
-    int64_t rest = c->state.leases.others_until - c->committed;
     int64_t longest = SEQUENCE_LEASE_MAX_MS * (int64_t)NS_PER_MS, end;
     enum status st = ST_OK;
 
@@ -493,10 +484,36 @@ static enum status wait_for_leases(const struct row_change *c, const struct txn_
     return st;
 }
 
+/* Would the sequence give values again that nodes have already taken? */
+static bool goes_back(const struct sequence *s, const struct sequence_state *row,
+                      const struct reset *r)
+{
+    if (r->value == row->last)
+        return row->called && !r->called;
+    return s->increment > 0 ? r->value < row->last : r->value > row->last;
+}
+
+/* Going back waits with the row locked, so no lease is renewed, and no new block can overlap one
+ * that is still in use. If the wait is cancelled or this node dies, nothing has changed. */
+static enum status apply_reset(struct row_change *c, struct txn_id txn, struct err *err)
+{
+    const struct reset *r = c->arg;
+    bool back = goes_back(c->seq->sequence, &c->state, r);
+    enum status st;
+
+    (void)txn;
+    if (took_last(&r->old, &c->state))
+        c->state.leases.taker_until = 0; /* this node discards its block itself */
+    st = sequence_reset(c->seq, &c->state, r->value, r->called, err);
+    if (st != ST_OK || !back)
+        return st;
+    return wait_for_leases(c->state.leases.others_until - txn_now(r->space), r->how, err);
+}
+
 enum status sequence_set(struct sequence_blocks *b, const struct object *seq, int64_t value,
                          bool called, const struct txn_patience *how, struct err *err)
 {
-    struct reset r = {.value = value, .called = called};
+    struct reset r = {.value = value, .called = called, .space = b->space, .how = how};
     struct row_change c = {.apply = apply_reset, .seq = seq, .arg = &r};
     struct block *k;
     enum status st;
@@ -515,7 +532,8 @@ enum status sequence_set(struct sequence_blocks *b, const struct object *seq, in
         k->any = false;
     }
     pthread_mutex_unlock(&b->mu);
-    return st == ST_OK ? wait_for_leases(&c, how, err) : st;
+    /* The commit timestamp has passed when a commit returns, so the rest can be timed locally. */
+    return st == ST_OK ? wait_for_leases(c.state.leases.others_until - c.committed, how, err) : st;
 }
 
 void sequence_given(struct sequence_blocks *b, const struct object *seq, struct sequence_state *io)

@@ -7,6 +7,7 @@
  *
  * A block is leased. The sequence's row records until when any node may use one, and setval()
  * waits for that time. So no value from before a setval() is handed out after it has returned.
+ * A setval() that goes back takes effect only after that wait.
  *
  * An ordered sequence (explicit CACHE 1) serves a statement only from blocks that were taken after
  * the statement first asked. So its values exceed those of every statement that ended earlier, on
