@@ -140,10 +140,11 @@ static enum status fill_locks(const struct virtual_source *from, struct virtual_
         if (virtual_is_point(l))
             put_place(row, l->start);
         row[pg_locks_database] = (struct datum){.type = TYPE_OID, .i = DATABASE};
-        row[pg_locks_relation] = (struct datum){.type = TYPE_OID,
-                                                .i = k.index == NULL || k.index->primary
-                                                         ? pg_oid(k.table->id)
-                                                         : pg_part_oid(k.table, k.index->id)};
+        row[pg_locks_relation] =
+            (struct datum){.type = TYPE_OID,
+                           .i = k.index == NULL || k.index->primary
+                                    ? pg_oid(k.table->id)
+                                    : pg_part_oid(from->catalog, k.table, k.index->id)};
         pg_put_text(&row[pg_locks_virtualtransaction],
                     arena_printf(out->mem, "%u/%u", l->by.gateway, l->by.counter));
         if (s != NULL)

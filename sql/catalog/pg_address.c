@@ -490,7 +490,7 @@ static enum status locate_domain_constraint(LOCATE_ARGS)
     o = catalog_object_by_id(from->catalog, type_user_id(type_by_oid((uint32_t)domain.oid)));
     for (size_t i = 0; o != NULL && o->domain != NULL && i < o->domain->n_checks; i++)
         if (strcmp(o->domain->checks[i].name, what->args.items[0]) == 0)
-            out->oid = pg_domain_check_oid(o, i);
+            out->oid = pg_domain_check_oid(from->catalog, o, i);
     return st;
 }
 

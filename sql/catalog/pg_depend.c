@@ -91,7 +91,7 @@ static void put_columns(struct virtual_rows *out, const struct catalog *c, const
 {
     for (size_t i = 0; i < t->n_columns; i++) {
         const struct column *k = &t->columns[i];
-        struct pg_place attrdef = address(PG_OID_ATTRDEF, pg_part_oid(t, k->id));
+        struct pg_place attrdef = address(PG_OID_ATTRDEF, pg_default_oid(c, t, i));
 
         if (k->hidden)
             continue;
@@ -115,9 +115,10 @@ static void put_index_expressions(struct virtual_rows *out, struct pg_place depe
 }
 
 /* The index of a key is a part of its constraint, and the constraint depends on the columns. */
-static void put_index(struct virtual_rows *out, const struct table *t, const struct index *ix)
+static void put_index(struct virtual_rows *out, const struct catalog *c, const struct table *t,
+                      const struct index *ix)
 {
-    struct pg_place index = address(PG_OID_CLASS, pg_part_oid(t, ix->id)), owner = index;
+    struct pg_place index = address(PG_OID_CLASS, pg_part_oid(c, t, ix->id)), owner = index;
 
     if (ix->constraint || ix == table_primary_key(t)) {
         owner.class = PG_OID_CONSTRAINT;
@@ -131,7 +132,7 @@ static void put_index(struct virtual_rows *out, const struct table *t, const str
 static void put_constraint(struct virtual_rows *out, const struct catalog *c, const struct table *t,
                            const struct constraint *k)
 {
-    struct pg_place constraint = address(PG_OID_CONSTRAINT, pg_part_oid(t, k->id));
+    struct pg_place constraint = address(PG_OID_CONSTRAINT, pg_part_oid(c, t, k->id));
     const struct foreign_key *f = k->foreign;
     const struct table *parent;
     const struct index *key;
@@ -149,7 +150,7 @@ static void put_constraint(struct virtual_rows *out, const struct catalog *c, co
     }
     key = table_key_of(parent, f->parent_columns, f->n);
     if (key != NULL)
-        put(out, constraint, address(PG_OID_CLASS, pg_part_oid(parent, key->id)), NORMAL);
+        put(out, constraint, address(PG_OID_CLASS, pg_part_oid(c, parent, key->id)), NORMAL);
 }
 
 static void put_table(const struct virtual_source *from, struct virtual_rows *out,
@@ -159,12 +160,29 @@ static void put_table(const struct virtual_source *from, struct virtual_rows *ou
 
     put_columns(out, from->catalog, t);
     for (size_t i = pg_first_index(t); i < t->n_indexes; i++) {
-        put_index(out, t, &t->indexes[i]);
+        put_index(out, from->catalog, t, &t->indexes[i]);
         if (creates_indexes)
             put_index_expressions(out, relation(t->id), t, &t->indexes[i]);
     }
     for (size_t i = 0; i < t->n_constraints; i++)
         put_constraint(out, from->catalog, t, &t->constraints[i]);
+}
+
+/* A query depends on the relations it reads, and on each primary key its GROUP BY relies on. */
+static void put_needs(struct virtual_rows *out, const struct catalog *c, struct pg_place dependent,
+                      const struct view_def *query)
+{
+    for (size_t i = 0; i < query->n_needs; i++) {
+        const struct view_need *need = &query->needs[i];
+        const struct table *t = catalog_table_by_id(c, need->object);
+
+        put(out, dependent, relation(need->object), NORMAL);
+        for (size_t k = 0; t != NULL && k < need->n_columns; k++) {
+            if (need->columns[k] == VIEW_NEEDS_KEY)
+                put(out, dependent, address(PG_OID_CONSTRAINT, pg_part_oid(c, t, t->indexes[0].id)),
+                    NORMAL);
+        }
+    }
 }
 
 /* A view's rule is a part of the view, and depends on what the query reads. */
@@ -175,8 +193,7 @@ static void put_view(struct virtual_rows *out, const struct catalog *c, const st
 
     put_columns(out, c, pg_as_table(o, &as_table));
     put(out, rule, relation(o->id), INTERNAL);
-    for (size_t i = 0; i < o->view->n_needs; i++)
-        put(out, rule, relation(o->view->needs[i].object), NORMAL);
+    put_needs(out, c, rule, o->view);
     put_mentioned(out, rule, o->view->sql);
 }
 
@@ -199,7 +216,7 @@ static void put_domain(struct virtual_rows *out, const struct catalog *c, const 
     put_sequences(out, c, user_type(o->id), d->default_sql);
     put_mentioned(out, user_type(o->id), d->default_sql);
     for (size_t i = 0; i < d->n_checks; i++) {
-        struct pg_place check = address(PG_OID_CONSTRAINT, pg_domain_check_oid(o, i));
+        struct pg_place check = address(PG_OID_CONSTRAINT, pg_domain_check_oid(c, o, i));
 
         put(out, check, user_type(o->id), AUTO);
         put_mentioned(out, check, d->checks[i].sql);
@@ -215,7 +232,7 @@ static void put_function_type(struct virtual_rows *out, struct pg_place function
         put_type(out, function, t->type, t->domain);
 }
 
-static void put_function(struct virtual_rows *out, const struct object *o)
+static void put_function(struct virtual_rows *out, const struct catalog *c, const struct object *o)
 {
     struct pg_place function = address(PG_OID_PROC, pg_oid(o->id));
     const struct function_def *f = o->function;
@@ -225,8 +242,7 @@ static void put_function(struct virtual_rows *out, const struct object *o)
         put_function_type(out, function, &f->args[i].type);
         put_mentioned(out, function, f->args[i].default_sql);
     }
-    for (size_t i = 0; i < f->body.n_needs; i++)
-        put(out, function, relation(f->body.needs[i].object), NORMAL);
+    put_needs(out, c, function, &f->body);
     if (f->form != BODY_STRING)
         put_mentioned(out, function, f->body.sql);
 }
@@ -262,7 +278,7 @@ static enum status fill_depend(const struct virtual_source *from, struct virtual
         else if (o->domain != NULL)
             put_domain(out, c, o);
         else if (o->function != NULL)
-            put_function(out, o);
+            put_function(out, c, o);
     }
     return ST_OK;
 }

@@ -9,12 +9,13 @@
 
 PG_TABLE(constraint, PG_CONSTRAINT);
 
-static struct datum *put_constraint(struct virtual_rows *out, const struct table *t, uint32_t id,
-                                    const char *name, const char *type)
+static struct datum *put_constraint(struct virtual_rows *out, const struct catalog *c,
+                                    const struct table *t, uint32_t id, const char *name,
+                                    const char *type)
 {
     struct datum *row = PG_ROW(out, constraint);
 
-    row[pg_constraint_oid].i = pg_part_oid(t, id);
+    row[pg_constraint_oid].i = pg_part_oid(c, t, id);
     row[pg_constraint_conname].s = bytes_str(name);
     row[pg_constraint_connamespace].i = pg_oid(t->schema);
     row[pg_constraint_contype].s = bytes_str(type);
@@ -27,17 +28,18 @@ static struct datum *put_constraint(struct virtual_rows *out, const struct table
     return row;
 }
 
-static void put_key(struct virtual_rows *out, const struct table *t, const struct index *ix)
+static void put_key(struct virtual_rows *out, const struct catalog *c, const struct table *t,
+                    const struct index *ix)
 {
     struct datum *row =
-        put_constraint(out, t, ix->id, ix->name, ix == table_primary_key(t) ? "p" : "u");
+        put_constraint(out, c, t, ix->id, ix->name, ix == table_primary_key(t) ? "p" : "u");
     int64_t columns[CATALOG_KEY_PARTS_MAX];
 
     for (size_t i = 0; i < ix->n_parts; i++)
         columns[i] = pg_position(t, ix->parts[i].column);
     row[pg_constraint_condeferrable].b = ix->deferrable;
     row[pg_constraint_condeferred].b = ix->deferred;
-    row[pg_constraint_conindid].i = pg_part_oid(t, ix->id);
+    row[pg_constraint_conindid].i = pg_part_oid(c, t, ix->id);
     pg_put_numbers(&row[pg_constraint_conkey], columns, ix->n_parts, out->mem);
 }
 
@@ -62,12 +64,12 @@ static void put_foreign(struct virtual_rows *out, const struct catalog *c, const
     const struct foreign_key *f = k->foreign;
     const struct table *parent = catalog_table_by_id(c, f->parent);
     const struct index *key = table_key_of(parent, f->parent_columns, f->n);
-    struct datum *row = put_constraint(out, t, k->id, k->name, "f");
+    struct datum *row = put_constraint(out, c, t, k->id, k->name, "f");
 
     row[pg_constraint_condeferrable].b = f->deferrable;
     row[pg_constraint_condeferred].b = f->deferred;
     row[pg_constraint_convalidated].b = !k->not_valid;
-    row[pg_constraint_conindid].i = key == NULL ? 0 : pg_part_oid(parent, key->id);
+    row[pg_constraint_conindid].i = key == NULL ? 0 : pg_part_oid(c, parent, key->id);
     row[pg_constraint_confrelid].i = pg_oid(parent->id);
     row[pg_constraint_confupdtype].s = bytes_str(actions[f->on_update]);
     row[pg_constraint_confdeltype].s = bytes_str(actions[f->on_delete]);
@@ -105,8 +107,9 @@ static void put_check(const struct virtual_source *from, struct virtual_rows *ou
 {
     struct bind_options opts = {.catalog = from->catalog, .env = from->env, .mem = out->mem};
     struct pg_text_source source = {from->catalog, from->env, out->mem, false};
-    struct datum *row = put_constraint(out, t, k->id, k->name, "c");
+    struct datum *row = put_constraint(out, from->catalog, t, k->id, k->name, "c");
     struct looked_at l = {t, arena_alloc(out->mem, t->n_columns * sizeof *l.columns), 0};
+    const struct arena_mark unbound = arena_mark(out->mem);
     struct expr *e;
     struct bx *bound;
 
@@ -114,6 +117,7 @@ static void put_check(const struct virtual_source *from, struct virtual_rows *ou
     if (sql_parse_kept_expr(k->check_sql, out->mem, &e, NULL) == ST_OK &&
         bind_check(&opts, t, e, NULL, &bound, NULL) == ST_OK)
         bx_walk(bound, note_column, &l);
+    arena_cut(out->mem, &unbound);
     if (l.n > 0)
         pg_put_numbers(&row[pg_constraint_conkey], l.columns, l.n, out->mem);
     pg_put_text(&row[pg_constraint_conbin], pg_expr_text(&source, t, k->check_sql));
@@ -127,7 +131,7 @@ static void put_domain_checks(const struct virtual_source *from, struct virtual_
     for (size_t i = 0; o->domain != NULL && i < o->domain->n_checks; i++) {
         struct datum *row = PG_ROW(out, constraint);
 
-        row[pg_constraint_oid].i = pg_domain_check_oid(o, i);
+        row[pg_constraint_oid].i = pg_domain_check_oid(from->catalog, o, i);
         row[pg_constraint_conname].s = bytes_str(o->domain->checks[i].name);
         row[pg_constraint_connamespace].i = pg_oid(o->schema);
         row[pg_constraint_contype].s = bytes_str("c");
@@ -151,7 +155,7 @@ static enum status fill_constraint(const struct virtual_source *from, struct vir
             continue;
         for (size_t k = pg_first_index(t); k < t->n_indexes; k++)
             if (t->indexes[k].constraint || &t->indexes[k] == table_primary_key(t))
-                put_key(out, t, &t->indexes[k]);
+                put_key(out, from->catalog, t, &t->indexes[k]);
         for (size_t k = 0; k < t->n_constraints; k++) {
             if (t->constraints[k].kind == CONSTRAINT_FOREIGN_KEY)
                 put_foreign(out, from->catalog, t, &t->constraints[k]);
@@ -204,11 +208,11 @@ static bool place_of(const struct catalog *c, const struct object *comment, stru
     if (of_constraint) {
         *out = (struct pg_place){PG_OID_CONSTRAINT, 0, 0};
         if (o->table != NULL && has_constraint(o->table, part))
-            out->oid = pg_part_oid(o->table, part);
+            out->oid = pg_part_oid(c, o->table, part);
         return out->oid != 0;
     }
     if (of_index) {
-        out->oid = o->table == NULL ? 0 : pg_part_oid(o->table, part);
+        out->oid = o->table == NULL ? 0 : pg_part_oid(c, o->table, part);
         return out->oid != 0 && pg_index(c, out->oid, &(const struct table *){NULL}) != NULL;
     }
     out->position = part == 0 ? 0 : position_of(o, part);

@@ -2,7 +2,9 @@
 #include "sql/catalog/pg_int.h"
 #include "sql/parse/deparse.h"
 
-enum { FIRST_IO = 10000, FIRST_FUNC = 100000, FIRST_OPER = 200000 };
+/* Each range ends where the next begins; information_schema lies between the last two. */
+enum { FIRST_IO = 7000, FIRST_FUNC = 8000, FIRST_OPER = 14000 };
+_Static_assert(FIRST_IO + 4 * TYPE_ARRAYS <= FIRST_FUNC, "each type has four I/O functions");
 
 static const char *const io_words[] = {
     [PG_INPUT] = "in", [PG_OUTPUT] = "out", [PG_RECEIVE] = "recv", [PG_SEND] = "send"};
@@ -11,7 +13,7 @@ uint32_t pg_io_oid(enum sql_type t, enum pg_io io)
 {
     static const uint32_t of_arrays[] = {750, 751, 2400, 2401};
 
-    return type_is_array(t) ? of_arrays[io] : FIRST_IO + 4 * type_info(t)->oid + io;
+    return type_is_array(t) ? of_arrays[io] : FIRST_IO + 4 * type_kind(t) + io;
 }
 
 /* int4in, date_in */

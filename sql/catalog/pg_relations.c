@@ -135,7 +135,7 @@ static void put_table_class(const struct virtual_source *from, struct virtual_ro
     for (size_t i = pg_first_index(t); i < t->n_indexes; i++) {
         const struct index *ix = &t->indexes[i];
         struct datum *row =
-            put_class(out, &(struct relation){.oid = pg_part_oid(t, ix->id),
+            put_class(out, &(struct relation){.oid = pg_part_oid(from->catalog, t, ix->id),
                                               .schema = pg_oid(o->schema),
                                               .name = ix->name,
                                               .kind = 'i',
@@ -252,15 +252,15 @@ static void put_system_attributes(void *arg, const struct pg_table *t)
     put_virtual_attributes(arg, t->oid, &t->table);
 }
 
-static void put_index_attributes(struct virtual_rows *out, const struct table *t,
-                                 const struct index *ix)
+static void put_index_attributes(const struct virtual_source *from, struct virtual_rows *out,
+                                 const struct table *t, const struct index *ix)
 {
     const char **names = pg_index_columns(t, ix, out->mem);
 
     for (size_t p = 0; p < ix->n_parts + ix->n_included; p++) {
         const struct column *c = &t->columns[index_column(ix, p)];
 
-        put_attribute(out, pg_part_oid(t, ix->id),
+        put_attribute(out, pg_part_oid(from->catalog, t, ix->id),
                       &(struct column){.name = names[p], .type = c->type, .typmod = c->typmod},
                       (int64_t)p + 1);
     }
@@ -283,8 +283,8 @@ static void put_object_attributes(const struct virtual_source *from, struct virt
     int64_t position = 0;
 
     for (size_t k = t == NULL ? 0 : pg_first_index(t); t != NULL && k < t->n_indexes; k++)
-        if (pg_wants(from, pg_part_oid(t, t->indexes[k].id)))
-            put_index_attributes(out, t, &t->indexes[k]);
+        if (pg_wants(from, pg_part_oid(from->catalog, t, t->indexes[k].id)))
+            put_index_attributes(from, out, t, &t->indexes[k]);
     if (!pg_wants(from, pg_oid(o->id)))
         return;
     for (uint16_t k = 0; t != NULL && k < t->n_columns; k++)
@@ -323,7 +323,7 @@ static void put_defaults(const struct pg_text_source *from, struct virtual_rows 
         if (!pg_has_default(c))
             continue;
         row = PG_ROW(out, attrdef);
-        row[pg_attrdef_oid].i = pg_part_oid(t, c->id);
+        row[pg_attrdef_oid].i = pg_default_oid(from->catalog, t, k);
         row[pg_attrdef_adrelid].i = pg_oid(t->id);
         row[pg_attrdef_adnum].i = pg_position(t, k);
         pg_put_text(&row[pg_attrdef_adbin], pg_default_text(from, t, c));
@@ -384,7 +384,7 @@ static void put_index(const struct pg_text_source *from, struct virtual_rows *ou
         collations[i] = pg_layout(t->columns[ix->parts[i].column].type).collation;
         classes[i] = 0;
     }
-    row[pg_index_indexrelid].i = pg_part_oid(t, ix->id);
+    row[pg_index_indexrelid].i = pg_part_oid(from->catalog, t, ix->id);
     row[pg_index_indrelid].i = pg_oid(t->id);
     row[pg_index_indnatts].i = (int64_t)n;
     row[pg_index_indnkeyatts].i = (int64_t)ix->n_parts;

@@ -31,6 +31,7 @@ static const char *print_tree(const struct pg_text_source *from, const struct ta
     struct buf out = {0};
     struct rule_text text = {
         .buf = &out, .env = &env, .pretty = from->pretty, .word = t->name[0] == 0 ? "VALUE" : NULL};
+    const struct arena_mark unbound = arena_mark(from->mem);
     struct bx *bound;
 
     if (bind_over_row(&opts, t, e, want, typmod, &bound, NULL) != ST_OK)
@@ -39,6 +40,7 @@ static const char *print_tree(const struct pg_text_source *from, const struct ta
     rule_print(bound, &text);
     *out_call = rule_is_call(bound) || bound->kind == BX_COALESCE || bound->kind == BX_NULLIF ||
                 bound->kind == BX_MINMAX;
+    arena_cut(from->mem, &unbound); /* binding takes memory for every column of the table */
     return names_show_types(from->catalog, from->env->path, take(&out, from->mem), from->mem);
 }
 
@@ -172,13 +174,6 @@ const char *pg_domain_default_text(const struct pg_text_source *from, const stru
 
     return d->default_sql == NULL ? NULL
                                   : print(from, &nothing, d->default_sql, d->base, d->typmod);
-}
-
-uint32_t pg_domain_check_oid(const struct object *domain, size_t i)
-{
-    const struct table as_table = {.id = domain->id};
-
-    return pg_part_oid(&as_table, (uint32_t)i + 1);
 }
 
 const char *pg_column_text(const struct pg_text_source *from, const struct table *t,

@@ -193,16 +193,16 @@ static enum status fill_enum(const struct virtual_source *from, struct virtual_r
                              struct err *err)
 {
     const struct enum_defs *all = &from->catalog->enums;
+    uint32_t n_large = 0;
 
     (void)err;
     for (size_t i = 0; i < all->n; i++) {
         const struct enum_def *e = &all->items[i];
-        const struct table as_table = {.id = e->id};
 
         for (size_t k = 0; k < e->n_labels; k++) {
             struct datum *row = PG_ROW(out, enum);
 
-            row[pg_enum_oid].i = pg_part_oid(&as_table, e->labels[k].id);
+            row[pg_enum_oid].i = pg_label_oid(from->catalog, e->id, e->labels[k].id, &n_large);
             row[pg_enum_enumtypid].i = type_oid(type_user(TYPE_ENUM, e->id));
             row[pg_enum_enumsortorder].d = (double)k + 1;
             row[pg_enum_enumlabel].s = bytes_str(e->labels[k].name);

@@ -11,12 +11,7 @@
 #include "sql/types/type_ops.h"
 
 /* Numbers: objects come first, then what is a part of a table. Drivers read them as signed. */
-enum {
-    FIRST_OBJECT = PG_OID_FIRST_OBJECT - CATALOG_FIRST_ID,
-    FIRST_PART = 1 << 30,
-    PART_BITS = 10,
-    TABLE_BITS = 20
-};
+enum { FIRST_OBJECT = PG_OID_FIRST_OBJECT - CATALOG_FIRST_ID };
 
 static const struct pg_tables *const groups[] = {
     &pg_relations, &pg_details, &pg_dependencies, &pg_fixed, &pg_procs,   &pg_types,
@@ -74,9 +69,9 @@ uint32_t pg_oid(uint32_t id)
 
 uint32_t pg_id(int64_t oid)
 {
-    return oid == PG_OID_PUBLIC                       ? CATALOG_PUBLIC
-           : oid <= FIRST_OBJECT || oid >= FIRST_PART ? 0
-                                                      : (uint32_t)oid - FIRST_OBJECT;
+    return oid == PG_OID_PUBLIC                              ? CATALOG_PUBLIC
+           : oid <= FIRST_OBJECT || oid >= PG_OID_FIRST_PART ? 0
+                                                             : (uint32_t)oid - FIRST_OBJECT;
 }
 
 static const uint32_t role_oids[] = {[CATALOG_SUPERUSER] = PG_OID_OWNER,
@@ -97,64 +92,6 @@ uint32_t pg_role_id(int64_t oid)
         if (role_oids[id] == oid)
             return id;
     return pg_id(oid);
-}
-
-uint32_t pg_part_oid(const struct table *t, uint32_t id)
-{
-    return FIRST_PART | (t->id & ((1u << TABLE_BITS) - 1)) << PART_BITS |
-           (id & ((1u << PART_BITS) - 1));
-}
-
-/* The lowest id that the owner of a part can have: the oid holds only its low bits. */
-static uint32_t first_owner(int64_t oid)
-{
-    return oid < FIRST_PART || oid > INT32_MAX
-               ? 0
-               : (uint32_t)oid >> PART_BITS & ((1u << TABLE_BITS) - 1);
-}
-
-/* The next table, view or domain, from this id on, that may own the part. */
-static const struct object *next_owner(const struct catalog *c, int64_t oid, uint32_t id)
-{
-    uint32_t last = c->n_objects == 0 ? 0 : c->objects[c->n_objects - 1].id;
-
-    for (; oid >= FIRST_PART && oid <= INT32_MAX && id <= last; id += 1u << TABLE_BITS) {
-        const struct object *o = catalog_object_by_id(c, id);
-
-        if (o != NULL && (o->table != NULL || o->domain != NULL || o->view != NULL))
-            return o;
-    }
-    return NULL;
-}
-
-uint32_t pg_part_owner(const struct catalog *c, int64_t oid)
-{
-    const struct object *o = next_owner(c, oid, first_owner(oid));
-
-    return o == NULL ? 0 : o->id;
-}
-
-const struct table *pg_part(const struct catalog *c, int64_t oid, const struct table *after)
-{
-    const struct object *o =
-        next_owner(c, oid, after != NULL ? after->id + (1u << TABLE_BITS) : first_owner(oid));
-
-    while (o != NULL && o->table == NULL)
-        o = next_owner(c, oid, o->id + (1u << TABLE_BITS));
-    return o == NULL ? NULL : o->table;
-}
-
-const struct index *pg_index(const struct catalog *c, int64_t oid, const struct table **out_table)
-{
-    const struct table *t = NULL;
-
-    while ((t = pg_part(c, oid, t)) != NULL) {
-        *out_table = t;
-        for (size_t i = 0; i < t->n_indexes; i++)
-            if (pg_part_oid(t, t->indexes[i].id) == oid)
-                return &t->indexes[i];
-    }
-    return NULL;
 }
 
 bool pg_relation(const struct catalog *c, const struct search_path *path, int64_t oid,

@@ -38,7 +38,8 @@ enum {
     PG_OID_LANGUAGE = 2612,
     PG_OID_OPERATOR = 2617,
     PG_OID_COLLATION = 3456,
-    PG_OID_FIRST_OBJECT = 16384 /* of a user */
+    PG_OID_FIRST_OBJECT = 16384, /* of a user; everything built in is below */
+    PG_OID_FIRST_PART = 1 << 30  /* see pg_part_oid.c */
 };
 
 /* Roles: those that are there from the start have PostgreSQL's numbers. */
@@ -55,13 +56,18 @@ uint32_t virtual_pg_oid(const char *schema, const char *name);
 uint32_t pg_oid(uint32_t id);
 /* 0: it is none of a user's object. */
 uint32_t pg_id(int64_t oid);
-/* An index or a constraint of a table, by its id there. Two may share a number once a million objects, or a thousand parts of one
- * table, have been made. */
-uint32_t pg_part_oid(const struct table *t, uint32_t id);
-/* The id of the object that it is a part of, the oldest if several fit; 0: there is none. */
+
+/* pg_part_oid.c: the oids of an object's parts. */
+/* An index or a constraint, by its id in the table. */
+uint32_t pg_part_oid(const struct catalog *c, const struct table *t, uint32_t id);
+/* The default of t->columns[column]. */
+uint32_t pg_default_oid(const struct catalog *c, const struct table *t, size_t column);
+uint32_t pg_domain_check_oid(const struct catalog *c, const struct object *domain, size_t i);
+/* Labels with large ids are numbered in the order of the calls; *io_n_large starts at 0. */
+uint32_t pg_label_oid(const struct catalog *c, uint32_t type, uint32_t label, uint32_t *io_n_large);
+/* The object in which to look for the part with this oid. Returns 0 or NULL if there is none. */
 uint32_t pg_part_owner(const struct catalog *c, int64_t oid);
-/* The table that has such a part, if it has it still; after: the next one, as two may share a number. NULL: there is none. */
-const struct table *pg_part(const struct catalog *c, int64_t oid, const struct table *after);
+const struct table *pg_part_table(const struct catalog *c, int64_t oid);
 const struct index *pg_index(const struct catalog *c, int64_t oid, const struct table **out_table);
 
 /* What pg_class has under an oid: an object, an index, or a table of pg_catalog. */
@@ -96,10 +102,9 @@ const char *pg_constraint_text(const struct pg_text_source *from, const struct t
                                const struct constraint *k);
 /* NULL: it has none. */
 const char *pg_domain_default_text(const struct pg_text_source *from, const struct domain *d);
-/* Check number i of a domain, and its number in pg_constraint. */
+/* Check number i of a domain. */
 const char *pg_domain_check_text(const struct pg_text_source *from, const struct domain *d,
                                  size_t i);
-uint32_t pg_domain_check_oid(const struct object *domain, size_t i);
 /* "PRIMARY KEY (a, b)" */
 const char *pg_key_text(const struct pg_text_source *from, const struct table *t,
                         const struct index *ix);

@@ -39,15 +39,15 @@ static struct bytes tell_constraint(const struct session *s, const struct func_q
 
     if (ix != NULL)
         return bytes_str(pg_key_text(source, t, ix));
-    for (t = NULL; (t = pg_part(s->catalog, q->oid, t)) != NULL;)
-        for (size_t i = 0; i < t->n_constraints; i++)
-            if (pg_part_oid(t, t->constraints[i].id) == q->oid)
-                return bytes_str(pg_constraint_text(source, t, &t->constraints[i]));
+    t = pg_part_table(s->catalog, q->oid);
+    for (size_t i = 0; t != NULL && i < t->n_constraints; i++)
+        if (pg_part_oid(s->catalog, t, t->constraints[i].id) == q->oid)
+            return bytes_str(pg_constraint_text(source, t, &t->constraints[i]));
     for (size_t i = 0; i < s->catalog->n_objects; i++) {
         const struct object *o = &s->catalog->objects[i];
 
         for (size_t k = 0; o->domain != NULL && k < o->domain->n_checks; k++)
-            if (pg_domain_check_oid(o, k) == q->oid)
+            if (pg_domain_check_oid(s->catalog, o, k) == q->oid)
                 return bytes_str(pg_domain_check_text(source, o->domain, k));
     }
     return (struct bytes){0};
@@ -243,7 +243,7 @@ static enum status class_oid(const struct session *s, const struct qual_name *na
         return name->schema != NULL && catalog_schema(s->catalog, name->schema) == 0
                    ? no_such(SQLSTATE_INVALID_SCHEMA_NAME, "schema", name->schema, err)
                    : names_missing(name, err);
-    *out = o != NULL ? pg_oid(o->id) : pg_part_oid(t, ix->id);
+    *out = o != NULL ? pg_oid(o->id) : pg_part_oid(s->catalog, t, ix->id);
     return ST_OK;
 }
 

@@ -15,6 +15,11 @@ INSERT INTO visit (id, "when") SELECT g, now() FROM generate_series(1, 50) g;
 INSERT INTO page SELECT g, g % 50 + 1, 'u' || g, g FROM generate_series(1, 500) g;
 INSERT INTO link SELECT 'u' || g, g FROM generate_series(1, 100) g;
 
+-- Queries that are valid only once the primary key is there.
+CREATE VIEW grouped AS SELECT p.id, p.url, count(*) FROM page p JOIN link ON target = id GROUP BY id;
+CREATE VIEW above_grouped AS SELECT url FROM grouped;
+CREATE FUNCTION first_url() RETURNS text RETURN (SELECT url FROM page GROUP BY id LIMIT 1);
+
 -- A table whose first value begins with a byte order mark.
 CREATE TABLE marked (a text);
 INSERT INTO marked VALUES (U&'\FEFFx');

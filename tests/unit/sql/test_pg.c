@@ -40,11 +40,11 @@ static void indexes_are_found_by_their_numbers(void **state)
     const struct table *t = NULL;
 
     (void)state;
-    assert_ptr_equal(pg_index(&c, pg_part_oid(&near_table, 7), &t), &near_indexes[1]);
+    assert_ptr_equal(pg_index(&c, pg_part_oid(&c, &near_table, 7), &t), &near_indexes[1]);
     assert_ptr_equal(t, &near_table);
-    assert_ptr_equal(pg_index(&c, pg_part_oid(&far_table, 2), &t), &far_indexes[0]);
+    assert_ptr_equal(pg_index(&c, pg_part_oid(&c, &far_table, 2), &t), &far_indexes[0]);
     assert_ptr_equal(t, &far_table);
-    assert_null(pg_index(&c, pg_part_oid(&near_table, 3), &t));
+    assert_null(pg_index(&c, pg_part_oid(&c, &near_table, 3), &t));
     assert_null(pg_index(&c, pg_oid(CATALOG_FIRST_ID), &t));
     assert_null(pg_index(&c, -1, &t));
     assert_null(pg_index(&c, INT64_MAX, &t));
