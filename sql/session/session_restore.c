@@ -246,19 +246,75 @@ out:
     return st;
 }
 
-static enum status add_key(struct session *s, const struct stmt *stmt, struct err *err)
+static bool is_column(const struct table *t, const struct index *ix, size_t part, const char *name)
 {
+    const struct column *c = &t->columns[ix->parts[part].column];
+
+    return name == NULL ? c->computed_sql != NULL : !c->hidden && strcmp(c->name, name) == 0;
+}
+
+/* Compares the kind of the index and its columns, but not the text of expressions. */
+static bool is_same_index(const struct table *t, const struct index *ix,
+                          const struct create_index_stmt *wanted)
+{
+    bool same = index_is_unique(ix) == wanted->unique && ix->n_parts == wanted->n_columns &&
+                ix->partial == (wanted->where != NULL) && ix->n_included == wanted->include.n;
+
+    for (size_t i = 0; same && i < ix->n_parts; i++) {
+        const struct expr *e = wanted->columns[i].expr;
+
+        same = is_column(t, ix, i,
+                         e->kind == EXPR_COLUMN ? e->column.names[e->column.n_names - 1] : NULL);
+    }
+    return same;
+}
+
+static bool is_same_key(const struct table *t, const struct index *ix,
+                        const struct table_constraint *wanted)
+{
+    bool same = (wanted->kind == TABLE_PRIMARY_KEY ? ix == table_primary_key(t) : ix->constraint) &&
+                ix->n_parts == wanted->columns.n && ix->n_included == wanted->include.n;
+
+    for (size_t i = 0; same && i < ix->n_parts; i++)
+        same = is_column(t, ix, i, wanted->columns.items[i].name);
+    return same;
+}
+
+/* A restore in one transaction goes on to alter the table, which pending checks would prevent. */
+static enum status check_key_now(struct session *s, const struct table *t, const struct index *ix,
+                                 struct err *err)
+{
+    size_t n_set = s->deferred.n_set;
+    enum status st;
+
+    if (!ix->deferrable || !deferred_looks_at(&s->deferred, t->id))
+        return ST_OK;
+    deferred_set(&s->deferred, &(struct reference){t->id, ix->id}, false);
+    st = session_settle_deferred(s, false, err);
+    s->deferred.n_set = n_set;
+    return st;
+}
+
+/* Runs pg_dump's statement for a key or an index, unless placement_setup has created it. */
+static enum status add_index(struct session *s, const struct stmt *stmt, struct err *err)
+{
+    const struct table_constraint *key = stmt->kind == STMT_ALTER_TABLE ? added_key(stmt) : NULL;
+    const char *name = key != NULL ? key->name : stmt->create_index->name;
     const struct object *o;
+    const struct index *ix;
     enum status st = session_catalog(s, err);
 
     if (st != ST_OK)
         return st;
-    o = names_find(s->catalog, s->env.path, &stmt->alter_table->table);
-    if (o == NULL || o->table == NULL || table_index(o->table, added_key(stmt)->name) == NULL)
+    o = names_find(s->catalog, s->env.path,
+                   key != NULL ? &stmt->alter_table->table : &stmt->create_index->table);
+    ix = o == NULL || o->table == NULL ? NULL : table_index(o->table, name);
+    if (ix == NULL || !(key != NULL ? is_same_key(o->table, ix, key)
+                                    : is_same_index(o->table, ix, stmt->create_index)))
         return run_inside(s, stmt, *stmt, err);
     session_notice(s, SQLSTATE_DUPLICATE_TABLE, "NOTICE",
-                   "relation \"%s\" already exists, skipping", added_key(stmt)->name);
-    return ST_OK;
+                   "relation \"%s\" already exists, skipping", name);
+    return check_key_now(s, o->table, ix, err);
 }
 
 static enum status place_database(struct session *s, const struct stmt *stmt, struct err *err)
@@ -282,6 +338,8 @@ bool session_is_restore_ddl(const struct stmt *stmt)
 {
     if (stmt->kind == STMT_CREATE_TABLE)
         return stmt->create_table->options.n > 0;
+    if (stmt->kind == STMT_CREATE_INDEX)
+        return stmt->create_index->name != NULL && stmt->create_index->options.created_with_table;
     if (stmt->kind == STMT_ALTER_TABLE) {
         const struct table_constraint *key = added_key(stmt);
 
@@ -299,5 +357,5 @@ enum status session_restore_ddl(struct session *s, const struct stmt *stmt, char
     (void)snprintf(tag, size, "%s", ddl_tag(stmt));
     if (stmt->kind == STMT_CREATE_TABLE)
         return create_table(s, stmt, err);
-    return stmt->kind == STMT_ALTER_TABLE ? add_key(s, stmt, err) : place_database(s, stmt, err);
+    return stmt->kind == STMT_ROLE ? place_database(s, stmt, err) : add_index(s, stmt, err);
 }
