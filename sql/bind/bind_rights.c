@@ -152,7 +152,8 @@ static bool showed_more(const struct bind_access *a, const struct object *now)
     const struct object *then = a->object;
 
     if (then->table == NULL)
-        return then->view != NULL && is_replaced(then, now);
+        return then->view != NULL &&
+               (is_replaced(then, now) || (now->view->barrier && !then->view->barrier));
     for (size_t i = 0; i < n_uses(a); i++) {
         struct column_use use = use_of(a, i);
 
@@ -160,6 +161,43 @@ static bool showed_more(const struct bind_access *a, const struct object *now)
             return true;
     }
     return then->table->indexes[0].id != now->table->indexes[0].id;
+}
+
+static bool same_text(const char *a, const char *b)
+{
+    return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
+}
+
+/* A call by name reaches another function after a rename, so that counts as a replacement. */
+static bool function_is_replaced(const struct routine *r, const struct object *now)
+{
+    const struct function_def *then = r->object->function;
+
+    if (now == NULL || !same_text(then->body.sql, now->function->body.sql) ||
+        then->options.strict != now->function->options.strict ||
+        then->n_args != now->function->n_args)
+        return true;
+    for (size_t i = 0; i < then->n_args; i++) {
+        if (!same_text(then->args[i].default_sql, now->function->args[i].default_sql) ||
+            !same_text(then->args[i].name, now->function->args[i].name))
+            return true;
+    }
+    return r->named && (r->object->schema != now->schema || !same_text(r->object->name, now->name));
+}
+
+/* A view shows what the functions that it calls, directly or not, let through. */
+static bool calls_replaced_function(const struct binder *b)
+{
+    const struct bind_rights *whose = b->opts->rights;
+    const struct bind_shared *shared = b->shared != NULL ? b->shared : b->opts->shared;
+
+    if (whose == NULL || whose->catalog == whose->bound || shared == NULL)
+        return false;
+    for (const struct routine *r = shared->routines; r != NULL; r = r->next) {
+        if (function_is_replaced(r, today(whose, r->object)))
+            return true;
+    }
+    return false;
 }
 
 /* Of any relation, as those above it show what it shows. */
@@ -171,7 +209,7 @@ static bool past_showed_more(const struct binder *b)
         if (now != a->object && (now == NULL || showed_more(a, now)))
             return true;
     }
-    return false;
+    return calls_replaced_function(b);
 }
 
 /* then_too: also by the catalog of the past that is read, unless the relation is the role's own. */

@@ -8,6 +8,7 @@
 #include "sql/catalog/names.h"
 #include "sql/session/session_int.h"
 #include "sql/types/timestamp.h"
+#include "txn/shown.h"
 
 void session_pass_notice(void *session, const struct err *note, const char *severity)
 {
@@ -543,11 +544,21 @@ out:
 
 /* Statements */
 
+enum { CLAIMED_AGE_MAX_S = 10 };
+
+/* An age that the session did not get from its own last transaction cannot be verified. It is
+ * bounded, so that a transaction that has been retried for long enough outranks it. */
 static tstamp wanted_age(struct session *s)
 {
     tstamp age = strtoll(settings_get(s->settings, "transaction_age", NULL), NULL, 10);
+    tstamp oldest;
 
-    return age != 0 ? age : session_kept_age(s);
+    if (age == 0)
+        return session_kept_age(s);
+    if (age < 0 || age == s->last_age || s->env.user->superuser)
+        return age;
+    oldest = txn_now(s->db->opts.space) - CLAIMED_AGE_MAX_S * (int64_t)NS_PER_S;
+    return age < oldest ? oldest : age;
 }
 
 static bool on(struct session *s, const char *name)
