@@ -18,7 +18,7 @@ static uint16_t pass_u16(struct transcoder *t)
 {
     struct bytes raw = pass(t, sizeof(uint16_t));
 
-    return raw.len == 0 ? 0 : (uint16_t)(raw.ptr[0] << 8 | raw.ptr[1]);
+    return (uint16_t)(raw.len == 0 ? 0 : raw.ptr[0] << 8 | raw.ptr[1]);
 }
 
 static enum status convert_string(struct transcoder *t, struct err *err)
