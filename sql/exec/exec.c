@@ -396,7 +396,10 @@ struct block_run *block_new(struct run *r, const struct block_plan *plan, const 
 
 enum status block_next(struct block_run *b, struct err *err)
 {
-    return node_next(b->root, err);
+    /* A WITH query runs inside its reader, so a flat list of them can nest without a bound. */
+    enum status st = limit_stack(err);
+
+    return st == ST_OK ? node_next(b->root, err) : st;
 }
 
 void block_rescan(struct block_run *b, const struct frame *outer)
