@@ -384,7 +384,7 @@ static enum status set(void *arg, const char *name, const char *value, bool loca
     if (s->env.user->on_behalf != NULL) /* it would outlast the owner's part of the statement */
         return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
                        "cannot set parameter \"%s\" while acting as the owner of a table", name);
-    return session_set_value(s, name, value, local, err);
+    return session_set_config(s, name, value, local, err);
 }
 
 static void act_as(void *arg, const struct func_user *user)

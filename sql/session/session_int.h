@@ -290,6 +290,9 @@ enum status session_start_value(struct session *s, const char *name, const char 
 /* settings_set(), for who may; and what the two settings ask and do that name roles: 22023, 42501. */
 enum status session_set_value(struct session *s, const char *name, const char *value, bool local,
                               struct err *err) MRD_CHECKED;
+/* set_config(): like session_set_value(), but the calling statement is always a transaction. */
+enum status session_set_config(struct session *s, const char *name, const char *value, bool local,
+                               struct err *err) MRD_CHECKED;
 
 /* session_isolation.c */
 enum isolation session_isolation(const struct session *s); /* never UNSET */

@@ -197,10 +197,10 @@ out:
     return st;
 }
 
-enum status session_set_value(struct session *s, const char *name, const char *value, bool local,
-                              struct err *err)
+static enum status set_value(struct session *s, const char *name, const char *value, bool local,
+                             bool in_block, struct err *err)
 {
-    bool in_block = session_in_block(s), session = strcasecmp(name, session_setting) == 0;
+    bool session = strcasecmp(name, session_setting) == 0;
     enum status st = ST_OK;
 
     TRY(check_restricted(s, name, err));
@@ -215,4 +215,16 @@ enum status session_set_value(struct session *s, const char *name, const char *v
     session_know_roles(s);
 out:
     return st;
+}
+
+enum status session_set_value(struct session *s, const char *name, const char *value, bool local,
+                              struct err *err)
+{
+    return set_value(s, name, value, local, session_in_block(s), err);
+}
+
+enum status session_set_config(struct session *s, const char *name, const char *value, bool local,
+                               struct err *err)
+{
+    return set_value(s, name, value, local, true, err);
 }

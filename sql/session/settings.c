@@ -737,8 +737,8 @@ static enum status set_custom(struct settings *s, const char *name, const char *
         s->custom_names[s->n_custom++] = xstrdup(name);
         s->values[i].now = xstrdup("");
     }
-    /* Outside a block nothing would undo LOCAL, and the rest of the statement needs the value. */
-    change(s, i, value != NULL ? value : default_of(s, i), local && in_txn, in_txn);
+    if (!local || in_txn)
+        change(s, i, value != NULL ? value : default_of(s, i), local, in_txn);
     return ST_OK;
 }
 
