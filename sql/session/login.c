@@ -1,8 +1,11 @@
 /* Who wants to connect: what the catalog says of a name before there is a session. */
 #include <stdlib.h>
 
+#include "base/clock.h"
 #include "sql/catalog/rights.h"
 #include "sql/session/session_int.h"
+
+enum { LOGIN_QUORUM_WAIT_MS = 1500 };
 
 /* Something that only the cluster knows, and all of its nodes alike: the verifier of its oldest password. */
 static struct bytes secret_of(const struct catalog *c)
@@ -40,6 +43,28 @@ enum status login_take_catalog(struct sql_database *db, const struct txn_patienc
     return *out != NULL ? ST_OK : st;
 }
 
+/* Falls back on the last known catalog early enough to leave the client time for its password. A
+ * node that has none waits until the deadline. */
+static enum status take_catalog_in_time(struct sql_database *db, const struct txn_patience *how,
+                                        struct catalog **out, struct err *err)
+{
+    struct txn_patience briefly = {mono_now() + LOGIN_QUORUM_WAIT_MS * (int64_t)NS_PER_MS,
+                                   how->cancel};
+    enum status st = ST_RETRY;
+
+    if (how->deadline_mono_ns == 0 || briefly.deadline_mono_ns < how->deadline_mono_ns)
+        st = login_take_catalog(db, &briefly, out, err);
+    if (st == ST_RETRY)
+        st = login_take_catalog(db, how, out, err);
+    if (st != ST_RETRY)
+        return st;
+    (void)err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
+                  "cannot check the login: this node has not reached the catalog's leader since it "
+                  "started");
+    return err_hint(err, "Start the other nodes, so that the catalog tablet has a majority. Do not "
+                         "delete this node's data.");
+}
+
 enum status sql_login(struct sql_database *db, const char *user, const struct txn_patience *how,
                       struct sql_login *out, struct err *err)
 {
@@ -48,7 +73,7 @@ enum status sql_login(struct sql_database *db, const char *user, const struct tx
     const struct object *o;
     enum status st = ST_OK;
 
-    TRY(login_take_catalog(db, how, &c, err));
+    TRY(take_catalog_in_time(db, how, &c, err));
     o = roles_find(c, NULL, user);
     *out = (struct sql_login){.connections = -1,
                               .valid_until_us = INT64_MAX,
