@@ -190,7 +190,7 @@ enum status past_query_next(struct past_query *q, const struct datum **out_row, 
     struct session_time present = switch_time(q->s, past_time(q->prepared.catalog, q->at, q->txn));
     enum status st = run_next(q->run, out_row, err);
 
-    /* A row, their end or an error is shown only when the commits that it depends on have passed. */
+    /* Nothing is shown before the commits that it depends on have passed. */
     if (st == ST_OK || st == ST_NOTFOUND) {
         enum status answered = txn_answer(q->txn, err);
 
