@@ -123,8 +123,8 @@ enum status frame_parse(struct bytes in, size_t max_payload, struct frame *out, 
                        "frame has magic 0x%04x, not 0x%04x", magic, MAGIC);
     if (version < FRAME_VERSION_MIN || version > FRAME_VERSION)
         return err_set(err, ST_REJECT, SQLSTATE_PROTOCOL_VIOLATION,
-                       "frame has version %u, known are %d to %d", version, FRAME_VERSION_MIN,
-                       FRAME_VERSION);
+                       "frame has version %u, but versions %d to %d are supported", version,
+                       FRAME_VERSION_MIN, FRAME_VERSION);
     if (len > max_payload)
         return err_set(err, ST_REJECT, SQLSTATE_PROTOCOL_VIOLATION,
                        "frame of %u bytes is above the limit of %zu", len, max_payload);

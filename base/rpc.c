@@ -17,26 +17,30 @@ static void make_counters(struct rpc *r, struct metrics *m)
 #define COUNTER(field, name, help) {name, help, offsetof(struct rpc_counters, field)}
         COUNTER(frames_sent, "meridian_rpc_frames_sent_total", "Frames sent to other nodes."),
         COUNTER(frames_received, "meridian_rpc_frames_received_total", "Frames received."),
-        COUNTER(messages_sent, "meridian_rpc_messages_sent_total", "Messages queued for nodes."),
+        COUNTER(messages_sent, "meridian_rpc_messages_sent_total",
+                "Messages queued for other nodes."),
         COUNTER(messages_received, "meridian_rpc_messages_received_total", "Messages received."),
         COUNTER(bytes_sent, "meridian_rpc_bytes_sent_total", "Bytes of frames sent."),
         COUNTER(bytes_received, "meridian_rpc_bytes_received_total", "Bytes of frames received."),
         COUNTER(dropped_down, "meridian_rpc_dropped_down_total",
-                "One-way messages and answers dropped for want of a connection."),
+                "One-way messages and replies dropped because there was no connection."),
         COUNTER(dropped_full, "meridian_rpc_dropped_full_total",
-                "One-way messages and answers dropped because a queue was full or they too large."),
+                "One-way messages and replies dropped because a queue was full or they were too "
+                "large."),
         COUNTER(dropped_fault, "meridian_rpc_dropped_fault_total",
                 "Messages lost by an injected fault."),
         COUNTER(bad_frames, "meridian_rpc_bad_frames_total",
                 "Malformed frames; each closed its connection."),
         COUNTER(refused, "meridian_rpc_refused_total", "Connections refused."),
-        COUNTER(reconnects, "meridian_rpc_connections_lost_total", "Working connections lost."),
-        COUNTER(unhandled, "meridian_rpc_unhandled_total", "Messages of a type nobody handles."),
+        COUNTER(reconnects, "meridian_rpc_connections_lost_total",
+                "Established connections that were lost."),
+        COUNTER(unhandled, "meridian_rpc_unhandled_total",
+                "Messages of a type that has no handler."),
         COUNTER(late_replies, "meridian_rpc_late_replies_total",
-                "Answers to calls that had ended already."),
-        COUNTER(
-            clock_contradictions, "meridian_rpc_clock_contradictions_total",
-            "Frames whose sender's earliest time lay after our latest: a clock broke its bound."),
+                "Replies to calls that had already ended."),
+        COUNTER(clock_contradictions, "meridian_rpc_clock_contradictions_total",
+                "Frames whose sender's earliest time was after this node's latest time, which "
+                "means that a clock exceeded its error bound."),
 #undef COUNTER
     };
 
@@ -132,7 +136,7 @@ static enum status check_options(const struct rpc_options *opts, struct err *err
                                "peer %zu has no node or no address", i);
             if (k < i && opts->peers[k].node == opts->peers[i].node)
                 return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                               "node %u is named twice", opts->peers[i].node);
+                               "node %u is specified twice", opts->peers[i].node);
         }
     return ST_OK;
 }
@@ -270,8 +274,7 @@ enum status rpc_meet(struct rpc *r, node_id node, const char *addr, struct err *
     pthread_mutex_unlock(&r->in_mu);
     if (p == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_CONFIGURATION_LIMIT_EXCEEDED,
-                       "node %u is one more than the %d others that a node can know", node,
-                       RPC_PEERS_MAX);
+                       "cannot add node %u: a node can have at most %d peers", node, RPC_PEERS_MAX);
     loop_wake_by(&r->loop, 0);
     return ST_OK;
 }
@@ -445,7 +448,7 @@ void rpc_reply(struct rpc *r, struct rpc_token token, enum status st, struct byt
                      "the answer of %zu bytes is too large for one message", payload.len);
         err = &own;
     } else if (st != ST_OK && err == NULL) {
-        (void)err_set(&own, st, SQLSTATE_INTERNAL_ERROR, "node %u says %s without a reason",
+        (void)err_set(&own, st, SQLSTATE_INTERNAL_ERROR, "node %u returned %s without a reason",
                       r->node, status_name(st));
         err = &own;
     }

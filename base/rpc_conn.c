@@ -93,7 +93,7 @@ int64_t accepted_tick(struct rpc *r, int64_t now)
         if (greeted && alive < r->runs_since)
             alive = r->runs_since;
         if (now - alive >= rpc_dead_ns(greeted ? c->ch : RPC_CONSENSUS))
-            conn_doom(c, greeted ? "no sign of life" : "no hello");
+            conn_doom(c, greeted ? "heartbeat timed out" : "no hello");
     }
     return r->accepted == NULL ? INT64_MAX : rpc_next_beat(RPC_CONSENSUS, now);
 }
@@ -166,11 +166,10 @@ static void complain(struct conn *c, const char *why)
 
 static const char *const why_not[] = {
     [RPC_REFUSED_PARTED] = "this node has left the cluster",
-    [RPC_REFUSED_STRANGER] = "another store is known under this node's number",
-    [RPC_REFUSED_CLUSTER] =
-        "another cluster of the same name: was one founded where --join was meant?",
+    [RPC_REFUSED_STRANGER] = "another store is registered under this node's id",
+    [RPC_REFUSED_CLUSTER] = "another cluster of the same name: was a node started without --join?",
     [RPC_REFUSED_FORKED] =
-        "a later start of this node's store was heard: this is a copy of it, or runs beside it",
+        "a later start of this node's store was seen: this store is a stale or duplicate copy",
 };
 
 static enum rpc_refusal refusal(const char *why)
@@ -268,7 +267,7 @@ static const char *why_refused(struct rpc *r, const struct hello *h, struct peer
     if (h->to != r->node)
         return "this address belongs to another node than the one dialled";
     if (h->node == r->node)
-        return "this is that node itself";
+        return "the address belongs to this node itself";
     if (rpc_has_parted(r, h->node))
         return why_not[RPC_REFUSED_PARTED];
     refusal = judge(r, h->node, &h->is);
@@ -277,7 +276,7 @@ static const char *why_refused(struct rpc *r, const struct hello *h, struct peer
     if (p == NULL)
         p = rpc_introduced(r, h->node, h->addr);
     if (p == NULL)
-        return "unknown node, which does not say where it can be reached, or one too many";
+        return "unknown node that advertises no address, or too many nodes";
     *out = p;
     return NULL;
 }

@@ -8,7 +8,7 @@
 static const struct end_reason end_down = {ST_RETRY, SQLSTATE_CONNECTION_FAILURE,
                                            "there is no connection"};
 static const struct end_reason end_nobody = {ST_RETRY, SQLSTATE_CONNECTION_FAILURE,
-                                             "this node does not know it"};
+                                             "the node is unknown"};
 static const struct end_reason end_full = {ST_RETRY, SQLSTATE_CONFIGURATION_LIMIT_EXCEEDED,
                                            "the queue is full"};
 static const struct end_reason end_many = {ST_RETRY, SQLSTATE_CONFIGURATION_LIMIT_EXCEEDED,
@@ -16,13 +16,13 @@ static const struct end_reason end_many = {ST_RETRY, SQLSTATE_CONFIGURATION_LIMI
 static const struct end_reason end_large = {ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
                                             "the request is too large for one message"};
 static const struct end_reason end_lost = {ST_UNKNOWN, SQLSTATE_TRANSACTION_RESOLUTION_UNKNOWN,
-                                           "the connection was lost before the answer came"};
+                                           "the connection was lost before the reply arrived"};
 static const struct end_reason end_unsent = {ST_RETRY, SQLSTATE_CONNECTION_FAILURE,
-                                             "the connection was lost before the request left"};
+                                             "the connection was lost before the request was sent"};
 static const struct end_reason end_late = {ST_UNKNOWN, SQLSTATE_TRANSACTION_RESOLUTION_UNKNOWN,
-                                           "no answer came before the deadline"};
+                                           "no reply arrived before the deadline"};
 static const struct end_reason end_stuck = {ST_RETRY, SQLSTATE_CONNECTION_FAILURE,
-                                            "the deadline passed before the request left"};
+                                            "the deadline passed before the request was sent"};
 
 /* ---- sending ---- */
 
@@ -670,7 +670,7 @@ static void beat_locked(struct link *l, int64_t now)
     l->pinged_at = now;
     l->used = false;
     if (l->n_silent >= RPC_SILENT_BEATS + !up) /* a hello leaves between two beats */
-        conn_doom(l->conn, up ? "no sign of life" : "no welcome");
+        conn_doom(l->conn, up ? "heartbeat timed out" : "no welcome");
     else if (up)
         l->ping_due = true;
 }

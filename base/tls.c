@@ -60,7 +60,7 @@ static enum status check_secret(const char *key, struct err *err)
 
     if (stat(key, &s) == 0 && (s.st_mode & (S_IROTH | S_IWOTH)) != 0)
         return err_set(err, ST_REJECT, SQLSTATE_CONFIG_FILE_ERROR,
-                       "private key \"%s\" can be read by everybody on this machine", key);
+                       "private key \"%s\" is readable by all users of this machine", key);
     return ST_OK;
 }
 

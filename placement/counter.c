@@ -25,7 +25,7 @@ static enum status count_up(struct txn *t, struct bytes key, uint64_t n, uint64_
         *io_next = next > *io_next ? next : *io_next;
         if (format == 0 || format > FORMAT || r.bad)
             st = err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
-                         "a counter of ids is damaged or of an unknown format");
+                         "an id counter is damaged or has an unknown format");
     }
     if (st != ST_NOTFOUND)
         TRY(st);
@@ -66,7 +66,8 @@ enum status counter_take_many(struct txn_space *space, struct bytes key, uint64_
         txn_free(t);
     }
     if (st == ST_UNKNOWN) /* a number may be lost; nothing of who asked is in doubt */
-        st = err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE, "no leader has given an id");
+        st = err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
+                     "could not serialize access: no leader responded to a request for an id");
 out:
     return st;
 }

@@ -186,7 +186,7 @@ struct driver *driver_new(const struct driver_options *opts)
     d->settled_mono = mono_now() + opts->balance_after_ns;
     d->absences.gap_ns = GAP_LOOKS * COURSE_LOOK_MS * (int64_t)NS_PER_MS;
     d->m_moves = metrics_counter(opts->metrics, "meridian_placement_steps_total",
-                                 "Replicas and leaders that this node has moved.");
+                                 "Replica moves and leadership transfers made by this node.");
     jobs_register(opts->jobs, &placement);
     jobs_register(opts->jobs, &drain);
     return d;
@@ -305,7 +305,8 @@ static enum status check_plan(struct driver *d, struct drive *r, struct err *err
         return ST_OK;
     st = driver_look(d, r->drains, &v, err) == ST_OK ? ST_OK : ST_RETRY;
     if (st == ST_OK && view_hash(&v) != r->course.hash)
-        st = err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE, "the plan is made anew");
+        st = err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
+                     "the placement plan is being recomputed");
     if (st == ST_OK)
         r->schema = schema;
     view_fini(&v);
@@ -331,7 +332,7 @@ static void push(struct driver *d, struct drive *r)
     enum status st = check_plan(d, r, &err);
 
     if (st == ST_OK && !driver_may_step(d, checked_mono))
-        st = err_set(&err, ST_RETRY, SQLSTATE_OBJECT_IN_USE, "the policies are checked again");
+        st = err_set(&err, ST_RETRY, SQLSTATE_OBJECT_IN_USE, "the policies are being rechecked");
     if (st == ST_OK)
         st = driver_push(d, &r->far, m, &err);
     if (st == ST_OK) {

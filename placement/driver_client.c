@@ -137,10 +137,10 @@ static enum status check_room(struct driver *d, struct errand *io, struct err *e
         const char *region = v.t.nodes[at].at.region;
 
         st = err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_RESOURCES,
-                     "the other nodes cannot take what node %u has", node);
+                     "the other nodes cannot take the replicas of node %u", node);
         (void)err_detail(err,
-                         "Tablet %llu has %zu replicas, each on a node of its own, and no node "
-                         "that is up%s%s can take this one's place.",
+                         "Tablet %llu has %zu replicas, each on a different node, and no node that "
+                         "is up%s%s can replace this node.",
                          (unsigned long long)stays->group, stays->is.now.n,
                          *region == '\0' ? "" : " in region ", region);
         (void)err_hint(err,
@@ -221,9 +221,10 @@ static enum status find_keys(struct driver *d, group_id group, struct view *io,
     for (int i = 0; (seen = view_seen(io, group)) == NULL; i++) {
         if (i > 1 && !io->t.partial)
             return err_set(err, ST_NOTFOUND, SQLSTATE_UNDEFINED_OBJECT,
-                           "no node says that it leads tablet %llu", (unsigned long long)group);
+                           "no node reports being the leader of tablet %llu",
+                           (unsigned long long)group);
         if (i == LOOKS_MAX)
-            return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW, "group %llu has no leader",
+            return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW, "tablet %llu has no leader",
                            (unsigned long long)group);
         if (i > 0)
             mono_sleep_until(mono_now() + COURSE_SOON_MS * (int64_t)NS_PER_MS);
@@ -245,8 +246,8 @@ static enum status check_coming(const struct view *v, const struct driver_manual
             continue;
         (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                       "node %u is outside the residency of %s", m->coming[i].node, w->object);
-        return err_hint(err, "Change its policy first (dropped rows keep theirs until they are "
-                             "gone), or name other tablets: ALTER CLUSTER GROUP n");
+        return err_hint(err, "Change its policy first (dropped rows keep their policy until they "
+                             "are purged), or select other tablets with ALTER CLUSTER GROUP n.");
     }
     return ST_OK;
 }
@@ -277,11 +278,12 @@ static enum status check_promises(struct driver *d, const struct driver_manual *
     w = view_needs(&v, m->group, m->going);
     if (w != NULL) {
         (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-                      "without node %u %s would not survive what its policy promises", m->going,
-                      w->object);
-        st = err_hint(
-            err, "Let others take its replicas (meridian node drain %u), or change the policy.",
-            m->going);
+                      "without node %u, %s would not meet the survival goal of its policy",
+                      m->going, w->object);
+        st = err_hint(err,
+                      "Move its replicas to other nodes first (meridian node drain %u), or change "
+                      "the policy.",
+                      m->going);
     }
 out:
     view_fini(&v);
@@ -312,7 +314,7 @@ static enum status recheck_once(struct driver *d, struct driver_manual *m, struc
     m->schema = schema;
     if (!driver_may_step(d, checked_mono))
         st = err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE,
-                     "the residencies could not be checked in time");
+                     "timed out while checking residency constraints");
 out:
     return st;
 }

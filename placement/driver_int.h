@@ -13,7 +13,7 @@
 
 #define DRIVER_DRAIN          "node drain"
 #define DRIVER_PLACEMENT      "placement"
-#define DRIVER_PLACEMENT_WHAT "replicas and leaders where policies want them"
+#define DRIVER_PLACEMENT_WHAT "place replicas and leaders according to policies"
 
 /* driver_view.c: the cluster, as one job sees it. drains: the node that the job empties; 0: it keeps the policies. Also after an error view_fini. */
 

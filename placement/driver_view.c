@@ -131,7 +131,8 @@ enum status driver_plan(struct driver *d, node_id drains, struct view *out, stru
 
     TRY(driver_look(d, drains, out, err));
     if (drains == 0 && split_for_policies(d, out)) {
-        st = err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE, "tablets are split for their policies");
+        st = err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE,
+                     "splitting tablets at policy boundaries");
         goto out;
     }
     if (drains == 0)
@@ -174,9 +175,9 @@ enum status driver_check_done(struct driver *d, struct err *err)
     moves_make(&v, &moves);
     if (view_cuts(&v, &cuts) > 0)
         st = err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE,
-                     "tablets are to be split for their policies");
+                     "tablets must be split at policy boundaries");
     else if (moves.n > 0)
-        st = err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE, "%zu step%s to be done", moves.n,
+        st = err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE, "%zu step%s remaining", moves.n,
                      moves.n == 1 ? " is" : "s are");
     else if (view_blocked(&v, why, sizeof why))
         st = err_set(err, ST_RETRY, SQLSTATE_INSUFFICIENT_RESOURCES, "%s", why);

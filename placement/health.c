@@ -66,7 +66,7 @@ struct health *health_new(const struct health_options *opts)
     h->gray = gray_new(opts->node);
     h->syncs = metrics_hist(opts->metrics, "meridian_log_sync_ns", "Wall time of one log batch.");
     h->m_slow = metrics_gauge(opts->metrics, "meridian_node_slow",
-                              "1: this node is many times slower than the others.");
+                              "1 while this node is many times slower than the other nodes.");
     pthread_mutex_init(&h->mu, NULL);
     rpc_register(opts->rpc, HEALTH_RPC, HEALTH_RPC, on_report, h);
     return h;

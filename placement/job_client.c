@@ -29,8 +29,8 @@ enum status job_create(struct jobs *j, struct txn *t, const struct job_order *or
 
     ASSERT(jobs_kind(j, order->kind) != NULL);
     if (tt_is_void(now))
-        return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW, "node %u has no time",
-                       j->o.node);
+        return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
+                       "clock error of node %u is unbounded", j->o.node);
     job.created = now.latest;
     job.lease = now.latest + j->o.lease_ns;
     TRY(job_take_id(j->o.space, &job.id, err));
@@ -147,7 +147,8 @@ static enum status how_it_ended(const struct job *job, struct err *err)
 static enum status stopped(uint64_t id, struct err *err)
 {
     return err_set(err, ST_REJECT, SQLSTATE_ADMIN_SHUTDOWN,
-                   "the server stops; job %llu goes on at another node", (unsigned long long)id);
+                   "the server is shutting down; job %llu continues on another node",
+                   (unsigned long long)id);
 }
 
 /* The statement is over, whatever becomes of the job; but most are undone at once, and nobody then finds traces. */
@@ -161,7 +162,7 @@ static enum status give_up(struct jobs *j, uint64_t id, const char *over, struct
 
     if (st != ST_OK && st != ST_REJECT) {
         (void)err_set(err, ST_REJECT, SQLSTATE_QUERY_CANCELED, "%s", over);
-        return err_hint(err, "Job %llu could not be cancelled, and goes on: see SHOW JOBS.",
+        return err_hint(err, "Job %llu could not be cancelled and is still running. See SHOW JOBS.",
                         (unsigned long long)id);
     }
     while (st == ST_OK && mono_now() < end && !jobs_stopping(j)) {
@@ -200,7 +201,7 @@ enum status job_wait(struct jobs *j, uint64_t id, const struct job_wait *how, st
             st = stopped(id, err);
         else if (is_set(how->leave) || (how->only_watches && why_over(how) != NULL))
             st = err_set(err, ST_REJECT, SQLSTATE_QUERY_CANCELED,
-                         "nobody waits for job %llu any more; it goes on", (unsigned long long)id);
+                         "stopped waiting for job %llu; the job continues", (unsigned long long)id);
         else if ((over = why_over(how)) != NULL)
             st = give_up(j, id, over, &mem, err);
         else
@@ -240,9 +241,11 @@ static enum status change(struct jobs *j, struct job *job, enum job_wish wish, s
             return not_now(job, "cancelled", err);
         if (kind != NULL && kind->undo == NULL) {
             (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-                          "job %llu cannot be cancelled: its work has to be done some day",
+                          "job %llu cannot be cancelled: it performs required maintenance",
                           (unsigned long long)job->id);
-            return err != NULL ? err_hint(err, "PAUSE JOB stops it until RESUME JOB.") : ST_REJECT;
+            return err != NULL
+                       ? err_hint(err, "Use PAUSE JOB to suspend it and RESUME JOB to continue it.")
+                       : ST_REJECT;
         }
         job->state = JOB_CANCELLING;
         job->not_before = 0;

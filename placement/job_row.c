@@ -96,7 +96,8 @@ enum status job_decode(struct bytes row, struct arena *mem, struct job *out, str
 
     if (format == 0 || format > ROW_FORMAT)
         return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
-                       "a job's row has format %u, this server knows %d", format, ROW_FORMAT);
+                       "job record has format %u, but this server supports format %d", format,
+                       ROW_FORMAT);
     job.state = (enum job_state)rd_u8(&r);
     job.kind = get_text(&r, mem);
     job.what = get_text(&r, mem);
@@ -124,7 +125,7 @@ enum status job_decode(struct bytes row, struct arena *mem, struct job *out, str
     if (format > 2)
         job.lock_timeout_ns = (int64_t)rd_u64(&r);
     if (r.bad || rd_left(&r) != 0 || job.state < JOB_RUNNING || job.state > JOB_CANCELLED)
-        return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED, "a job's row is malformed");
+        return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED, "malformed job record");
     *out = job;
     return ST_OK;
 }

@@ -94,8 +94,8 @@ static enum status sign(struct jobs *j, struct job *job, struct err *err)
     struct tt_interval now = tt_now(j->o.tt);
 
     if (tt_is_void(now))
-        return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW, "node %u has no time",
-                       j->o.node);
+        return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
+                       "clock error of node %u is unbounded", j->o.node);
     if (job_ended(job))
         job->ended = now.latest;
     if (job_ended(job) || job->not_before != 0 || job->state == JOB_PAUSED) {
@@ -120,8 +120,10 @@ enum status job_save(struct job_slice *s, struct txn *t, struct err *err)
     st = txn_get(t, buf_bytes(&key), TXN_LOCK_EXCLUSIVE, s->mem, &stands, NULL, err);
     if (st == ST_NOTFOUND || (st == ST_OK && !bytes_eq(stands, buf_bytes(&s->row)))) {
         s->lost = true;
-        st = err_set(err, ST_RETRY, SQLSTATE_SERIALIZATION_FAILURE,
-                     "job %llu was taken over or changed", (unsigned long long)s->job.id);
+        st = err_set(
+            err, ST_RETRY, SQLSTATE_SERIALIZATION_FAILURE,
+            "could not serialize access: job %llu was changed or taken over by another node",
+            (unsigned long long)s->job.id);
     }
     TRY(st);
     TRY(sign(s->jobs, &s->job, err));
@@ -266,7 +268,7 @@ static bool waits_for_lock(struct held *h, enum status st, struct err *err)
     if (h->s.job.lock_timeout_ns != 0 && now - h->blocked_mono >= h->s.job.lock_timeout_ns)
         return false;
     (void)err_set(err, ST_RETRY, SQLSTATE_LOCK_NOT_AVAILABLE,
-                  "another transaction holds a lock that is needed");
+                  "another transaction holds a lock that the job needs");
     return true;
 }
 

@@ -35,7 +35,7 @@ struct leaders *leaders_new(const struct leaders_options *opts)
     l->o = *opts;
     rng_seed(&l->rng, opts->node);
     l->m_moved = metrics_counter(opts->metrics, "meridian_tablet_leaders_moved_total",
-                                 "Tablets that this node let another one lead, to share the work.");
+                                 "Leadership transfers made by this node to balance load.");
     return l;
 }
 

@@ -23,7 +23,7 @@ static enum status check_known(struct store *s, node_id node, bool goes, struct 
         mono_sleep_until(mono_now() + LOOK_NS);
     if (known == STORE_KNOWS_LEFT && !goes)
         return err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-                       "node %u has left the cluster, and its number is spent", node);
+                       "node %u was decommissioned, and its id cannot be reused", node);
     if (known != STORE_KNOWS_NOT)
         return ST_OK;
     st = err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT, "node %u does not exist", node);
@@ -155,7 +155,7 @@ static enum status change_one(struct driver *d, const struct manual_change *what
         return change_unless_over(g, what, wait, err);
     if (leader == 0)
         return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
-                       "group %llu does not exist, or has no leader",
+                       "tablet %llu does not exist or has no leader",
                        (unsigned long long)what->group);
     return change_elsewhere(d->o.store, what->group, leader, what, wait, err);
 }
@@ -220,7 +220,8 @@ static void say_waits(void *arg, group_id group, const char *what)
 
     if (!is_time(n))
         return;
-    (void)snprintf(text, sizeof text, "group %llu waits: %s", (unsigned long long)group, what);
+    (void)snprintf(text, sizeof text, "tablet %llu is waiting: %s", (unsigned long long)group,
+                   what);
     n->how->say(n->how->say_arg, text);
 }
 
@@ -248,8 +249,9 @@ static void say_votes(struct driver *d, const struct manual_patience *how)
     n = paxos_config_voters(&a.config);
     if (n == 0 || n % 2 != 0)
         return;
-    (void)snprintf(text, sizeof text, "%zu voters survive the loss of %zu, no more than %zu do", n,
-                   n / 2 - 1, n - 1);
+    (void)snprintf(text, sizeof text,
+                   "%zu voters tolerate the loss of %zu, which is no more than %zu voters tolerate",
+                   n, n / 2 - 1, n - 1);
     how->say(how->say_arg, text);
 }
 
@@ -284,10 +286,9 @@ static enum status check_replace(struct driver *d, node_id old, node_id new_node
     if (both == 0)
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-                  "node %u has a vote of its own in group %llu", new_node,
-                  (unsigned long long)both);
-    return err_hint(err, "Let the cluster choose who takes each replica: meridian node drain %u",
-                    old);
+                  "node %u is already a voter of tablet %llu", new_node, (unsigned long long)both);
+    return err_hint(
+        err, "Let the cluster choose a new node for each replica: meridian node drain %u", old);
 }
 
 static struct driver_manual manual_of(const struct manual_change *what)
@@ -377,8 +378,8 @@ enum status manual_change(struct driver *d, const struct manual_change *what,
     TRY(driver_manual_begin(d, &m, err));
     st = change_members(d, what, &m, &news, err);
     if (st == ST_OK && driver_manual_pin(d, &m, &why) != ST_OK) {
-        (void)snprintf(text, sizeof text, "the replicas have moved, but may be balanced again: %s",
-                       why.msg);
+        (void)snprintf(text, sizeof text,
+                       "the replicas have moved, but rebalancing may move them again: %s", why.msg);
         how->say(how->say_arg, text);
     }
     driver_manual_end(d);

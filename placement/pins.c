@@ -86,7 +86,7 @@ static enum status read_row(struct bytes row, struct arena *mem, struct pinned_r
     out->end = rd_bytes(&r);
     if (r.bad || format != ROW_FORMAT)
         return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
-                       "a row of the keys placed by hand is damaged or of an unknown format");
+                       "a manual placement record is damaged or has an unknown format");
     return ST_OK;
 }
 

@@ -43,12 +43,12 @@ struct splits *splits_new(const struct splits_options *opts)
         metrics_counter(m, "meridian_tablet_splits_total",
                         "Tablets that this node has split because of their size or load.");
     s->m_late = metrics_counter(m, "meridian_tablet_splits_put_off_total",
-                                "Splits that found no quiet moment, and are tried again.");
+                                "Splits deferred because the tablet was busy.");
     s->m_merges = metrics_counter(m, "meridian_tablet_merges_total",
-                                  "Tablets that this node has joined with their neighbours.");
+                                  "Tablets that this node has merged with an adjacent tablet.");
     s->m_full =
         metrics_gauge(m, "meridian_tablets_at_limit",
-                      "1 while a tablet should be split, but there may be no more of them.");
+                      "1 while a tablet needs a split but the limit on tablets has been reached.");
     return s;
 }
 

@@ -46,50 +46,58 @@ static void make_metrics(struct store *s)
     if (r == NULL)
         r = s->own_metrics = metrics_new();
 #define COUNTER(field, name, help) m->field = metrics_counter(r, "meridian_" name, help)
-    COUNTER(log_syncs, "log_syncs_total", "Synced batches of the log writer.");
-    COUNTER(log_bytes, "log_bytes_total", "Bytes of rows that the log writer wrote.");
+    COUNTER(log_syncs, "log_syncs_total", "Log batches written and synced.");
+    COUNTER(log_bytes, "log_bytes_total", "Bytes of rows written to the log.");
     COUNTER(log_writer_ns, "log_writer_ns_total", "Wall time of log batches, sync included.");
     COUNTER(log_writer_cpu_ns, "log_writer_cpu_ns_total", "CPU time of the log writer thread.");
     COUNTER(worker_cpu_ns, "worker_cpu_ns_total", "CPU time of the worker thread.");
-    COUNTER(worker_rounds, "worker_rounds_total", "Rounds of the worker.");
-    COUNTER(worker_drops, "worker_drops_total", "Bundles dropped because the inbox was full.");
-    COUNTER(messages_in, "consensus_messages_in_total", "Consensus messages taken.");
+    COUNTER(worker_rounds, "worker_rounds_total", "Iterations of the worker loop.");
+    COUNTER(worker_drops, "worker_drops_total",
+            "Message batches dropped because the receive queue was full.");
+    COUNTER(messages_in, "consensus_messages_in_total", "Consensus messages received.");
     COUNTER(messages_out, "consensus_messages_out_total", "Consensus messages sent.");
     COUNTER(slots_proposed, "slots_proposed_total", "Slots proposed by this leader.");
-    COUNTER(commands_proposed, "commands_proposed_total", "Commands in those slots.");
+    COUNTER(commands_proposed, "commands_proposed_total",
+            "Commands in the slots proposed by this leader.");
     COUNTER(commands_done, "commands_done_total", "Commands acknowledged.");
     COUNTER(slots_applied, "slots_applied_total", "Slots applied on this node.");
     COUNTER(commands_applied, "commands_applied_total", "Commands applied on this node.");
-    COUNTER(writes_applied, "writes_applied_total", "Row versions written by applying.");
-    COUNTER(duplicates, "duplicate_commands_total", "Commands whose id had an outcome already.");
-    COUNTER(apply_ns, "apply_ns_total", "Wall time of applying on the worker.");
+    COUNTER(writes_applied, "writes_applied_total", "Row versions written by applied commands.");
+    COUNTER(duplicates, "duplicate_commands_total",
+            "Duplicate commands, whose id already had an outcome.");
+    COUNTER(apply_ns, "apply_ns_total", "Wall time that the worker spent applying commands.");
     COUNTER(checkpoints, "checkpoints_total", "Completed checkpoints.");
     COUNTER(checkpoint_ns, "checkpoint_ns_total", "Wall time of checkpoints.");
-    COUNTER(versions_collected, "versions_collected_total", "Old row versions removed.");
-    m->clock_bound_ns = metrics_gauge(r, "meridian_clock_bound_ns",
-                                      "Half width of this node's time interval; -1: void.");
-    m->clock_age_ns =
-        metrics_gauge(r, "meridian_clock_age_ns", "Since the source of time last reported.");
-    m->clock_distrusted = metrics_gauge(r, "meridian_clock_distrusted",
-                                        "1 while the clocks of other nodes contradict this one.");
-    m->commit_wait_ns = metrics_hist(
-        r, "meridian_commit_wait_ns",
-        "From the moment a command was chosen until its time had passed on a majority of clocks.");
+    COUNTER(versions_collected, "versions_collected_total",
+            "Old row versions removed by garbage collection.");
+    m->clock_bound_ns = metrics_gauge(
+        r, "meridian_clock_bound_ns",
+        "Clock uncertainty of this node (half the interval width), or -1 if unbounded.");
+    m->clock_age_ns = metrics_gauge(r, "meridian_clock_age_ns",
+                                    "Time since the last report from the time source.");
+    m->clock_distrusted =
+        metrics_gauge(r, "meridian_clock_distrusted",
+                      "1 while the clocks of other nodes contradict this node's clock.");
+    m->commit_wait_ns = metrics_hist(r, "meridian_commit_wait_ns",
+                                     "Commit wait: time from when a command was chosen until its "
+                                     "timestamp had passed on a majority of clocks.");
     COUNTER(clock_contradictions, "clock_contradictions_total",
-            "Messages whose sender's clock is ahead of what this node thinks possible.");
-    COUNTER(snapshots_sent, "snapshots_sent_total", "Snapshots that another node has installed.");
-    COUNTER(snapshots_installed, "snapshots_installed_total", "Snapshots installed on this node.");
+            "Messages whose sender's clock was ahead of this node's uncertainty interval.");
+    COUNTER(snapshots_sent, "snapshots_sent_total",
+            "Replica snapshots sent to and installed by other nodes.");
+    COUNTER(snapshots_installed, "snapshots_installed_total",
+            "Replica snapshots installed on this node.");
     COUNTER(strangers, "strangers_total",
-            "Bundles refused: of another store than that node's, or of another cluster.");
-    COUNTER(snapshot_bytes, "snapshot_bytes_total", "Bytes of snapshots sent.");
+            "Message batches rejected because they came from a foreign store or another cluster.");
+    COUNTER(snapshot_bytes, "snapshot_bytes_total", "Bytes of replica snapshots sent.");
 #undef COUNTER
     m->queue_length =
-        metrics_gauge(r, "meridian_group_queue_length", "Commands that wait for a slot.");
-    m->groups_resting = metrics_gauge(r, "meridian_groups_resting",
-                                      "Groups here that rest: nothing happens in them.");
-    m->logs_too_long = metrics_gauge(
-        r, "meridian_logs_too_long",
-        "Groups whose log here is beyond its bound: a witness votes, and a voter is absent.");
+        metrics_gauge(r, "meridian_group_queue_length", "Commands waiting for a log slot.");
+    m->groups_resting =
+        metrics_gauge(r, "meridian_groups_resting", "Quiescent (idle) Paxos groups on this node.");
+    m->logs_too_long = metrics_gauge(r, "meridian_logs_too_long",
+                                     "Paxos groups whose log on this node exceeds its size limit "
+                                     "because a witness is voting for an absent voter.");
     m->read_only = metrics_gauge(r, "meridian_read_only", "1 while the disk is full.");
     m->log_sync_ns = metrics_hist(r, "meridian_log_sync_ns", "Wall time of one log batch.");
 }
@@ -239,8 +247,8 @@ static enum status bear_again(struct store *s, const struct birth *b, struct err
     if (registry_find(s->groups, b->child) != NULL)
         return ST_OK;
     st = err_set(err, ST_FATAL, SQLSTATE_DATA_CORRUPTED,
-                 "group %llu was split off from group %llu in slot %llu, which its log does not "
-                 "bring back: %llu of %llu are applied",
+                 "tablet %llu was split from tablet %llu in slot %llu, which log replay did not "
+                 "reach: %llu of %llu slots are applied",
                  (unsigned long long)b->child, (unsigned long long)b->parent,
                  (unsigned long long)b->slot, (unsigned long long)tablet_applied(parent->tablet),
                  (unsigned long long)parent->view.apply);
@@ -269,7 +277,8 @@ static enum status bear_all_again(struct store *s, struct err *err)
         }
         if (left == last)
             return err_set(err, ST_FATAL, SQLSTATE_DATA_CORRUPTED,
-                           "%zu groups were split off from others that are not here", left);
+                           "%zu tablets were split from tablets that are missing from this store",
+                           left);
         last = left;
     } while (left > 0);
     st = ST_OK;
@@ -300,13 +309,12 @@ out:
 /* Said by the store that was refused, at once and at every later start. */
 static enum status copied(const struct store *s, node_id by, enum status st, struct err *err)
 {
-    (void)err_set(
-        err, st, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-        "node %u refuses this store: it is a copy of node %u's, or runs beside it, and has "
-        "forgotten what that one promised",
-        by, s->identity.node);
+    (void)err_set(err, st, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                  "node %u rejects this store: it is a stale or duplicate copy of the store of "
+                  "node %u and lacks state that the node acknowledged",
+                  by, s->identity.node);
     return err_hint(err,
-                    "start an empty store under a new number with --join, then: meridian node "
+                    "Start an empty store under a new node id with --join, then run: meridian node "
                     "replace %u NEW",
                     s->identity.node);
 }
@@ -518,8 +526,8 @@ void store_refused(struct store *s, node_id by, enum rpc_refusal why)
         nodes_remove(s->nodes, s->o.node);
     } else if (why == RPC_REFUSED_STRANGER) {
         (void)err_set(&err, ST_FATAL, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-                      "node %u knows another store as node %u; numbers are never used twice: let "
-                      "this one join under a new number, and remove the old",
+                      "node %u knows another store as node %u; node ids cannot be reused: join "
+                      "with a new node id and remove the old node",
                       by, s->o.node); /* said by store_fatal */
         store_fatal(s, &err);
     } else if (why == RPC_REFUSED_FORKED) {
@@ -677,8 +685,8 @@ void store_look_at_disk(struct store *s)
         return;
     }
     (void)err_set(&err, ST_REJECT, SQLSTATE_DISK_FULL,
-                  room == DISK_LOW ? "little is free on the disk of node %u"
-                                   : "the disk of node %u is full, and its reserve in use",
+                  room == DISK_LOW ? "node %u is low on disk space"
+                                   : "the disk of node %u is full, and its reserve is in use",
                   s->o.node); /* said by store_set_full */
     store_set_full(s, STORE_FULL_SOON, &err);
     for (struct group *g = NULL; !was_read_only && (g = registry_next(s->groups, g)) != NULL;)

@@ -205,12 +205,12 @@ static enum greet meet(struct worker *w, const struct arrival *a, uint64_t tag, 
     if (MUTATED(&w->store->o, copy_is_heard)) {
         forgot = false;
     } else if (verdict == LINEAGE_FORKED) {
-        refuse_fork(w, a->from, tag, start, "it knows nothing of its last start"); /* K9 */
+        refuse_fork(w, a->from, tag, start, "it has no record of its last start"); /* K9 */
         return GREET_IGNORE;
     }
     if (forgot) {
         identity_bar(k, a->from, &w->batch);
-        refuse_fork(w, a->from, tag, start, "its log lacks what it acknowledged"); /* K10 */
+        refuse_fork(w, a->from, tag, start, "its log lacks entries that it acknowledged"); /* K10 */
         return GREET_IGNORE;
     }
     if (identity_remember(k, a->from, tag, lineage_last(&starts), &w->batch))

@@ -218,7 +218,7 @@ static void follow_page(struct tt *tt, struct tt_facts *facts)
     if (tt->n_shm > 0 && !tt_shm_is_replaced(tt->shm[tt->n_shm - 1], tt->spec.where))
         return;
     if (tt->n_shm == MAPPED_MAX) {
-        set_note(facts, "the page was replaced too often: restart this process");
+        set_note(facts, "the time page was replaced too often: restart this process");
     } else if (tt_shm_open(tt->spec.where, &shm, &err) == ST_OK) {
         tt->shm[tt->n_shm++] = shm;
         atomic_store_explicit(&tt->from, tt_shm_page(shm), memory_order_release);
@@ -247,7 +247,7 @@ static void poll_page(struct tt *tt)
     bound = tt_map_bound(&map, mono_now());
     if (bound < 0 && !tt_verdict_is_void((enum tt_verdict)facts.verdict)) {
         facts.verdict = TT_VOID_SILENT;
-        set_note(&facts, "nobody publishes on the page any more");
+        set_note(&facts, "the time page no longer has a publisher");
     }
     tell(tt, &facts, bound);
 }
@@ -335,7 +335,7 @@ static enum status start_publishing(struct tt *tt, const char *path, struct err 
 
     if (tt->spec.kind == TT_PAGE || tt->spec.kind == TT_SIMULATED)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                       "a page of time is not published from source \"%s\"", tt->source);
+                       "cannot publish a time page from source \"%s\"", tt->source);
     TRY(tt_shm_publish(path, &tt->shm[0], err));
     tt->n_shm = 1;
     tt->to = tt_shm_page(tt->shm[0]);
@@ -352,7 +352,7 @@ enum status tt_open(const struct tt_options *opts, struct tt **out, struct err *
     TRY(tt_source_parse(opts->source, &tt->spec, err));
     if (opts->drift_ppb < 0 || opts->drift_ppb > TT_DRIFT_MAX_PPB) {
         st = err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                     "an oscillator's drift is at most %d ppm", TT_DRIFT_MAX_PPB / 1000);
+                     "clock drift cannot exceed %d ppm", TT_DRIFT_MAX_PPB / 1000);
         goto out;
     }
     if (opts->fault_path != NULL)

@@ -99,7 +99,7 @@ static bool scaled(const uint8_t *p, int64_t unit, int64_t *out)
 
 static enum status malformed(struct err *err, const char *what)
 {
-    return err_set(err, ST_REJECT, SQLSTATE_PROTOCOL_VIOLATION, "malformed reply of chronyd: %s",
+    return err_set(err, ST_REJECT, SQLSTATE_PROTOCOL_VIOLATION, "malformed reply from chronyd: %s",
                    what);
 }
 
@@ -116,22 +116,22 @@ static enum status check_head(const uint8_t *f, size_t len, uint32_t sequence, s
     uint32_t status;
 
     if (len < HEAD)
-        return malformed(err, "shorter than its head");
+        return malformed(err, "shorter than its header");
     if (f[1] != TYPE_REPLY || f[2] != 0 || f[3] != 0 || be16(f + 4) != CMD_TRACKING ||
         !all_zero(f + 10, 6) || !all_zero(f + 20, 8))
         return malformed(err, "head");
     if (be32(f + OFF_SEQUENCE) != sequence)
         return err_set(err, ST_RETRY, SQLSTATE_PROTOCOL_VIOLATION,
-                       "reply of chronyd to another request");
+                       "reply from chronyd does not match the request");
     if (f[0] != PROTO_VERSION)
         return err_set(err, ST_REJECT, SQLSTATE_PROTOCOL_VIOLATION,
-                       "chronyd speaks version %d of its protocol, wanted %d", f[0], PROTO_VERSION);
+                       "chronyd uses protocol version %d, expected %d", f[0], PROTO_VERSION);
     status = be16(f + 8);
     if (status != STATUS_OK)
         return err_set(err, ST_REJECT,
                        status == STATUS_UNAUTH ? SQLSTATE_INSUFFICIENT_PRIVILEGE
                                                : SQLSTATE_CONNECTION_FAILURE,
-                       "chronyd declines to report: status %" PRIu32, status);
+                       "chronyd refused the request: status %" PRIu32, status);
     if (be16(f + 6) != REPLY_TRACKING || len != TT_CHRONY_FRAME)
         return malformed(err, "not a tracking report");
     return ST_OK;
@@ -194,11 +194,11 @@ enum status tt_chrony_decode(const uint8_t *f, size_t len, uint32_t sequence,
     if (!address_is_sane(f + OFF_ADDR))
         return malformed(err, "address");
     if (t.stratum > 16 || t.leap > 3)
-        return malformed(err, "stratum or leap status");
+        return malformed(err, "invalid stratum or leap status");
     if (!decode_ref_time(f + OFF_REF_TIME, &t.ref_utc_ns))
         return malformed(err, "reference time");
     if (!decode_floats(f + OFF_FLOATS, &t))
-        return malformed(err, "a number too large");
+        return malformed(err, "number out of range");
     if (t.root_delay_ns < 0 || t.root_dispersion_ns < 0 || t.skew_ppb < 0 || t.rms_offset_ns < 0 ||
         t.update_interval_ns < 0)
         return malformed(err, "a negative width");
@@ -307,7 +307,7 @@ static enum status parse_host(struct tt_chrony *c, const char *where, struct err
     }
     if (port == 0 || !loopback)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                       "chronyd is at a path or at a numeric loopback HOST:PORT, not at \"%s\"",
+                       "chronyd address must be a path or a numeric loopback HOST:PORT, not \"%s\"",
                        where);
     return ST_OK;
 }
@@ -358,8 +358,9 @@ static enum status no_way(struct tt_chrony *c, const char *what, int why, struct
                   refused ? SQLSTATE_INSUFFICIENT_PRIVILEGE : SQLSTATE_CONNECTION_FAILURE,
                   "cannot %s: %s", what, strerror(why));
     if (refused && err != NULL && c->to.any.sa_family == AF_UNIX)
-        (void)err_hint(err,
-                       "run as the user of chronyd, or ask it over UDP: chrony:" TT_CHRONY_UDP);
+        (void)err_hint(
+            err,
+            "Run as the same user as chronyd, or query it over UDP with chrony:" TT_CHRONY_UDP);
     return refused ? ST_REJECT : ST_RETRY;
 }
 
@@ -373,13 +374,13 @@ static enum status bind_beside(struct tt_chrony *c, struct err *err)
                      c->to.un.sun_path, (int)getpid(), c->fd);
 
     if (n < 0 || (size_t)n >= sizeof own.sun_path)
-        return no_way(c, "make a socket beside chronyd's", ENAMETOOLONG, err);
+        return no_way(c, "create a socket in chronyd's directory", ENAMETOOLONG, err);
     (void)unlink(own.sun_path); /* of a process that was killed and had our number */
     if (bind(c->fd, (struct sockaddr *)&own, sizeof own) != 0)
-        return no_way(c, "make a socket beside chronyd's", errno, err);
+        return no_way(c, "create a socket in chronyd's directory", errno, err);
     memcpy(c->own_path, own.sun_path, sizeof c->own_path);
     if (chmod(own.sun_path, 0666) != 0)
-        return no_way(c, "open the socket beside chronyd's to it", errno, err);
+        return no_way(c, "give chronyd access to the reply socket", errno, err);
     return ST_OK;
 }
 
@@ -440,7 +441,7 @@ enum status tt_chrony_ask(struct tt_chrony *c, int64_t wait_ns, struct tt_tracki
     if (send(c->fd, frame, sizeof frame, MSG_NOSIGNAL) != (ssize_t)sizeof frame) {
         /* A stopped chronyd lets its queue fill up; a new one has a new socket. */
         st = errno == EAGAIN ? err_set(err, ST_RETRY, SQLSTATE_CONNECTION_FAILURE,
-                                       "chronyd does not take requests")
+                                       "chronyd is not accepting requests")
                              : no_way(c, "ask chronyd", errno, err);
         goto out;
     }

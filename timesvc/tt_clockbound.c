@@ -175,7 +175,8 @@ void tt_clockbound_ask(struct tt_clockbound *c, struct tt_said *out, const char 
     *out_note = NULL;
     if (fd < 0) {
         *out = (struct tt_said){.answer = errno == EACCES ? TT_SAYS_REFUSED : TT_SAYS_NOTHING};
-        *out_note = errno == EACCES ? "the page may not be read" : "there is no page";
+        *out_note =
+            errno == EACCES ? "permission to read the page is denied" : "the page does not exist";
         return;
     }
     if (read_whole(fd, page, &len)) {
@@ -187,7 +188,7 @@ void tt_clockbound_ask(struct tt_clockbound *c, struct tt_said *out, const char 
             *out_note = "not a ClockBound page of version 1 or 2";
     } else {
         *out = (struct tt_said){.answer = TT_SAYS_GARBAGE};
-        *out_note = "not a page, or never whole";
+        *out_note = "the page is invalid or incomplete";
     }
     close(fd);
 }

@@ -39,7 +39,7 @@ struct tt_shm {
 
 static enum status io_error(struct err *err, enum status st, const char *what, const char *path)
 {
-    return err_set(err, st, SQLSTATE_IO_ERROR, "cannot %s the page of time \"%s\": %s", what, path,
+    return err_set(err, st, SQLSTATE_IO_ERROR, "cannot %s the time page \"%s\": %s", what, path,
                    strerror(errno));
 }
 
@@ -52,7 +52,7 @@ static enum status read_boot(char boot[BOOT_LEN], struct err *err)
     if (fd >= 0)
         close(fd);
     if (n < 0)
-        return io_error(err, ST_REJECT, "tell the boot of", path);
+        return io_error(err, ST_REJECT, "determine the boot id for", path);
     memset(boot + n, 0, (size_t)(BOOT_LEN - n));
     return ST_OK;
 }
@@ -72,7 +72,7 @@ static enum status map_file(int fd, int prot, const char *path, struct tt_shm *s
         return io_error(err, ST_REJECT, "look at", path);
     if (!S_ISREG(sb.st_mode) || sb.st_size != (off_t)sizeof(struct shm_file))
         return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
-                       "\"%s\" is not a page of time of version %d", path, SHM_VERSION);
+                       "\"%s\" is not a time page of version %d", path, SHM_VERSION);
     mem = mmap(NULL, sizeof(struct shm_file), prot, MAP_SHARED, fd, 0);
     if (mem == MAP_FAILED)
         return io_error(err, ST_REJECT, "map", path);
@@ -118,7 +118,7 @@ static enum status open_locked(const char *path, struct tt_shm *shm, struct err 
         return io_error(err, errno == ENOENT ? ST_NOTFOUND : ST_REJECT, "open", path);
     if (flock(shm->fd, LOCK_EX | LOCK_NB) != 0)
         return err_set(err, ST_REJECT, SQLSTATE_OBJECT_IN_USE,
-                       "another publisher holds the page of time \"%s\"", path);
+                       "another publisher holds the time page \"%s\"", path);
     return ST_OK;
 }
 
@@ -152,7 +152,7 @@ enum status tt_shm_publish(const char *path, struct tt_shm **out, struct err *er
     shm->fd = -1;
     if (strlen(path) > PATH_LEN_MAX) {
         st = err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                     "the path of a page of time is longer than %d bytes", PATH_LEN_MAX);
+                     "the path of a time page is longer than %d bytes", PATH_LEN_MAX);
         goto out;
     }
     TRY(read_boot(boot, err));
@@ -182,9 +182,9 @@ static enum status check_owner(int fd, const char *path, struct err *err)
     if (fstat(fd, &sb) != 0)
         return io_error(err, ST_REJECT, "look at", path);
     if ((sb.st_uid != 0 && sb.st_uid != geteuid()) || (sb.st_mode & (S_IWGRP | S_IWOTH)) != 0)
-        return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
-                       "the page of time \"%s\" may be written by others than root and this user",
-                       path);
+        return err_set(
+            err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+            "the time page \"%s\" is writable by users other than root and the current user", path);
     return ST_OK;
 }
 
@@ -205,7 +205,7 @@ enum status tt_shm_open(const char *path, struct tt_shm **out, struct err *err)
     TRY(map_file(fd, PROT_READ, path, shm, err));
     if (!head_is_ours(shm->map) || memcmp(shm->map->boot, boot, BOOT_LEN) != 0) {
         st = err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
-                     "\"%s\" is not a page of time of version %d and of this boot", path,
+                     "\"%s\" is not a time page of version %d from the current boot", path,
                      SHM_VERSION);
         goto out;
     }

@@ -48,7 +48,8 @@ static enum status parse_duration(const char *text, int64_t *out_ns, struct err 
             unit = units[i].ns;
     if (end == text || errno != 0 || unit == 0 || v <= 0 || v > max_ns / unit)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                       "invalid clock bound \"%s\": wanted like 200us, above 0 and at most %ds",
+                       "invalid clock bound \"%s\": expected a duration such as 200us, above 0 and "
+                       "at most %ds",
                        text, TT_BOUND_MAX_MS / 1000);
     *out_ns = v * unit;
     return ST_OK;
@@ -75,11 +76,11 @@ static enum status parse_where(const char *where, struct tt_source_spec *spec, s
 
     if (strlen(where) >= sizeof spec->where)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                       "the place of a clock source is longer than %zu bytes",
+                       "the address of the clock source is longer than %zu bytes",
                        sizeof spec->where - 1);
     if (spec->kind != TT_CHRONY && where[0] != '/')
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                       "a page of time is at an absolute path, not at \"%s\"", where);
+                       "the path of a time page must be absolute, not \"%s\"", where);
     if (spec->kind == TT_CHRONY)
         TRY(tt_chrony_open(where, &c, err)); /* checks, and asks nobody */
     memcpy(spec->where, where, strlen(where) + 1);
@@ -105,7 +106,7 @@ enum status tt_source_parse(const char *text, struct tt_source_spec *out, struct
                                      : parse_where(arg, out, err);
     }
     return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                   "unknown clock source \"%s\": wanted auto, chrony[:PATH|:HOST:PORT], "
+                   "unknown clock source \"%s\": expected auto, chrony[:PATH|:HOST:PORT], "
                    "clockbound[:PATH], page:PATH, kernel, fixed:EPS or simulated",
                    text);
 }

@@ -22,7 +22,8 @@ static enum status give_up(struct batches *b, enum status st, const struct err *
 
     if (st == ST_RETRY || st == ST_UNKNOWN) {
         st = err_set(&lost, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-                     "could not write rows ahead of the commit: %.180s", why->msg);
+                     "could not serialize access: writing intents before the commit failed: %.180s",
+                     why->msg);
         why = &lost;
     }
     (void)txn_fail(b->owner, st, why);

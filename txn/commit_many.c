@@ -381,8 +381,7 @@ static void tell_decision(struct many *m)
     }
     if (m->s_end == 0)
         (void)err_set(&err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-                      "could not serialize access: the transaction's locks did not last, or it was "
-                      "given up");
+                      "could not serialize access: the transaction lost its locks or was aborted");
     tell(m, m->s_end != 0 ? ST_OK : ST_ABORT, &err);
 }
 
@@ -461,7 +460,7 @@ static void after_fate(struct many *m)
 
     if (!decide(m)) {
         (void)err_set(&err, ST_UNKNOWN, SQLSTATE_STATEMENT_COMPLETION_UNKNOWN,
-                      "the commit is in doubt: %.200s", first_failed(m)->err.msg);
+                      "the outcome of the commit is unknown: %.200s", first_failed(m)->err.msg);
         tell(m, ST_UNKNOWN, &err);
         many_free(m); /* the leaders of its parts look after them */
         return;

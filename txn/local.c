@@ -93,7 +93,7 @@ enum status local_put(struct txn_local *l, struct bytes key, struct bytes value,
     if (wbuf_put(&l->w, key, value, tombstone, l->bytes_max, NULL) == ST_OK)
         return ST_OK;
     return err_set(err, ST_REJECT, SQLSTATE_OUT_OF_MEMORY,
-                   "the temporary tables of the session would need more than %zu bytes",
+                   "the session's temporary tables would exceed the limit of %zu bytes",
                    l->bytes_max);
 }
 

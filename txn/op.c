@@ -397,7 +397,7 @@ static void try_op(struct op *op)
 
     if (comes_too_late(op)) {
         end(op, err_set(&op->err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-                        "could not serialize access: the lease of its schema has lapsed"));
+                        "could not serialize access: the transaction's schema lease has expired"));
         return;
     }
 
@@ -519,7 +519,7 @@ static void take_message(struct op *op, const struct op_reply *r)
         routes_learn(&op->s->routes, &op->a.where);
         op->a.where.range = (struct tablet_range){0}; /* its bytes go with the message */
         (void)err_set(&op->err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
-                      "node %u does not lead the tablet", op->called);
+                      "node %u is not the leader of the tablet", op->called);
         if (op->a.where.group == 0)
             op->denied = op->called;
         moved(op);
@@ -576,7 +576,7 @@ static bool waits_for_a_leader_of_old(const struct op *op)
 static void leave_leader_of_old(struct op *op)
 {
     (void)err_set(&op->err, ST_UNKNOWN, SQLSTATE_STATEMENT_COMPLETION_UNKNOWN,
-                  "node %u does not lead any more", op->called);
+                  "node %u is no longer the leader of the tablet", op->called);
     op_reply_drop(op->reply);
     op->reply = NULL;
     on_call_failed(op, ST_UNKNOWN);
@@ -598,8 +598,8 @@ static enum status check_wanted(const struct op *op, int64_t now, struct err *er
                        "canceling statement due to user request");
     if (op->deadline_mono_ns != 0 && now >= op->deadline_mono_ns) {
         (void)err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
-                      op->phase == OP_PARKED ? "another transaction holds a lock that is needed"
-                                             : "the operation did not end before its deadline");
+                      op->phase == OP_PARKED ? "another transaction holds a lock that the job needs"
+                                             : "the operation did not finish before its deadline");
         return op_say_cause(op, now, err);
     }
     /* While a call is out, the leader says when it has waited long enough. */
@@ -647,7 +647,7 @@ static void give_up(struct op *op, enum status st, const struct err *why)
     if (in_flight) {
         op->repeated = false;
         end(op, err_set(&op->err, ST_UNKNOWN, SQLSTATE_STATEMENT_COMPLETION_UNKNOWN,
-                        "the commit is in doubt: %.200s", why->msg));
+                        "the outcome of the commit is unknown: %.200s", why->msg));
         return;
     }
     if (st != ST_RETRY || op->phase == OP_CALLED || op->phase == OP_PARKED || op->err.st == ST_OK)

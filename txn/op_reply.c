@@ -59,7 +59,8 @@ static void finish_reply(struct op_reply *r, enum status st, const struct err *e
     if (st != ST_OK && err != NULL)
         r->err = *err;
     else if (st != ST_OK)
-        (void)err_set(&r->err, st, SQLSTATE_CONNECTION_FAILURE, "the message was lost");
+        (void)err_set(&r->err, st, SQLSTATE_CONNECTION_FAILURE,
+                      "the request to the tablet's leader or its reply was lost");
     pthread_mutex_lock(&r->mu);
     if (r->told.fn != NULL)
         r->told.fn(r->told.arg, st == ST_OK);

@@ -268,7 +268,7 @@ static enum status run_tablet(struct leader *l, const struct request *rq, struct
     a->tablet = out;
     return leader_term(l) != 0 ? ST_OK
                                : err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
-                                         "node %u does not lead the tablet", l->o.node);
+                                         "node %u is not the leader of the tablet", l->o.node);
 }
 
 struct bytes request_key(const struct request *rq, bool *out_below)
@@ -428,7 +428,7 @@ static enum status run(struct leader *l, struct request *rq, struct answer *a,
     case REQUEST_KIND_END:
         break;
     }
-    return err_set(err, ST_REJECT, SQLSTATE_PROTOCOL_VIOLATION, "an unknown kind of request");
+    return err_set(err, ST_REJECT, SQLSTATE_PROTOCOL_VIOLATION, "unknown request type");
 }
 
 enum status request_run(struct leader *l, struct request *rq, struct answer *a,

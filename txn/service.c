@@ -138,7 +138,7 @@ static enum status open_filter(struct served *x, struct err *err)
     x->filter = known == NULL ? NULL : known->open(rq->packed);
     if (x->filter == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                       "node %u does not know the filter of a scan", x->v->s->o.node);
+                       "node %u does not support the scan's pushed-down filter", x->v->s->o.node);
     rq->filter = ask_filter;
     rq->filter_arg = x;
     if (rq->max_rows == REQUEST_SLICE_ROWS && (rq->mode == 0 || rq->limit == 0))
@@ -222,7 +222,7 @@ static enum status check_not_ahead(const struct served *x, struct err *err)
     if (!read || tt_is_void(now) || x->rq.t <= now.latest + READ_AHEAD_MS * (int64_t)NS_PER_MS)
         return ST_OK;
     return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
-                   "the timestamp of the read is %" PRId64 " us ahead of the leader's clock",
+                   "the read timestamp is %" PRId64 " us ahead of the leader's clock",
                    (x->rq.t - now.latest) / NS_PER_US);
 }
 
@@ -270,7 +270,8 @@ static bool run_request(struct served *x)
             return true;
         }
     }
-    st = is_orphan(x) ? err_set(&err, ST_RETRY, SQLSTATE_CONNECTION_FAILURE, "its gateway is gone")
+    st = is_orphan(x) ? err_set(&err, ST_RETRY, SQLSTATE_CONNECTION_FAILURE,
+                                "the transaction's gateway is no longer reachable")
                       : check_not_ahead(x, &err);
     if (st != ST_OK) {
         answer(x, WIRE_ENDED, st, &err);
@@ -462,7 +463,7 @@ static bool serve(struct served *x)
     case WIRE_STUCK:
         st = serve_ids(x) ? ST_OK
                           : err_set(&err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
-                                    "node %u does not lead the group", x->v->s->o.node);
+                                    "node %u is not the leader of the tablet", x->v->s->o.node);
         if (x->wants_reply)
             space_reply(x->v->s, x->token, st, bytes_of(NULL, 0), &err);
         return true;
@@ -555,7 +556,8 @@ static enum status admit_locked(struct service *v, struct served *x, struct err 
                        v->s->o.node);
     if (v->n >= SERVICE_REQUESTS_MAX)
         return err_set(err, ST_RETRY, SQLSTATE_CONFIGURATION_LIMIT_EXCEEDED,
-                       "node %u serves %d requests already", v->s->o.node, SERVICE_REQUESTS_MAX);
+                       "node %u has reached its limit of %d concurrent requests", v->s->o.node,
+                       SERVICE_REQUESTS_MAX);
     x->prev = NULL;
     x->next = v->head;
     if (x->next != NULL)

@@ -403,27 +403,27 @@ static void make_metrics(struct txn_space *s)
     struct metrics *m = s->o.metrics;
 
     s->m_begun =
-        metrics_counter(m, "meridian_txn_begun_total", "Transactions begun at this gateway.");
+        metrics_counter(m, "meridian_txn_begun_total", "Transactions started on this gateway.");
     s->m_remote = metrics_counter(m, "meridian_txn_remote_requests_total",
                                   "Requests sent to a leader on another node.");
-    s->m_points = metrics_counter(
-        m, "meridian_txn_points_total",
-        "Questions to a leader how far the replica here must have applied to be read as of now.");
+    s->m_points =
+        metrics_counter(m, "meridian_txn_points_total",
+                        "Read index requests sent to a leader for strong follower reads.");
     s->m_retries = metrics_counter(m, "meridian_txn_request_retries_total",
-                                   "Requests that have to be made again, for want of a leader.");
-    s->m_unknown = metrics_counter(m, "meridian_txn_in_doubt_total",
-                                   "Commits whose answer was lost, and that were asked for by id.");
-    s->m_circles = metrics_counter(
-        m, "meridian_txn_circles_total",
-        "Transactions that gave up as they waited in a circle over several tablets.");
+                                   "Requests retried because no leader was available.");
+    s->m_unknown = metrics_counter(
+        m, "meridian_txn_in_doubt_total",
+        "Commits whose reply was lost and whose outcome was queried by transaction id.");
+    s->m_circles = metrics_counter(m, "meridian_txn_circles_total",
+                                   "Transactions aborted to resolve a deadlock across tablets.");
     s->pause.took_ns =
         metrics_hist(m, "meridian_tablet_split_pause_ns",
-                     "So long the keys of a new tablet were neither read nor written.");
+                     "Time for which the keys of a new tablet could not be read or written.");
     s->m_lanes = metrics_counter(m, "meridian_txn_read_ahead_total",
-                                 "Tablets that other threads began to read ahead of a scan.");
-    s->m_schema_left =
-        metrics_gauge(m, "meridian_schema_lease_ms",
-                      "So long statements go on here while the catalog's tablet has no leader.");
+                                 "Tablets prefetched by other threads during a scan.");
+    s->m_schema_left = metrics_gauge(m, "meridian_schema_lease_ms",
+                                     "Time for which this node can keep running statements while "
+                                     "the catalog tablet has no leader.");
 }
 
 static void start_scan_threads(struct txn_space *s)
@@ -447,7 +447,8 @@ enum status txn_space_open(const struct txn_space_options *opts, struct txn_spac
     enum status st;
 
     if (group == NULL)
-        return err_set(err, ST_REJECT, SQLSTATE_INTERNAL_ERROR, "the store has no group 1");
+        return err_set(err, ST_REJECT, SQLSTATE_INTERNAL_ERROR,
+                       "the store has no replica of the catalog tablet (tablet 1)");
     st = wspill_clear(store_engine(opts->store), err);
     if (st != ST_OK)
         return st;
@@ -560,11 +561,10 @@ enum status space_now(struct txn_space *s, tstamp *out_latest, struct err *err)
 
     if (tt_is_void(now)) {
         tt_describe(s->o.tt, &report);
-        (void)err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW, "node %u has no time: %s",
-                      s->o.node, report.why);
-        return err_hint(err, "run chronyd (Debian's package chrony) beside the node, or start the "
-                             "node with another source: "
-                             "meridiand --help, --time");
+        (void)err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
+                      "clock error of node %u is unbounded: %s", s->o.node, report.why);
+        return err_hint(err, "Run chronyd (Debian package chrony) on the node's machine, or choose "
+                             "another time source with --time. See docs/operations/clocks.md.");
     }
     *out_latest = now.latest;
     return ST_OK;

@@ -40,7 +40,7 @@ static enum status read_counter(struct txn *t, struct bytes key, group_id *out, 
             r.bad = true;
         *out = rd_u64(&r);
         if (r.bad)
-            st = err_set(err, ST_FATAL, SQLSTATE_DATA_CORRUPTED, "malformed counter of groups");
+            st = err_set(err, ST_FATAL, SQLSTATE_DATA_CORRUPTED, "malformed tablet id counter");
     }
     arena_fini(&mem);
     return st == ST_NOTFOUND ? ST_OK : st;
@@ -185,9 +185,8 @@ static enum status check_replicas(struct txn_space *s, struct bytes at,
     st = txn_tablet_at(s, at, how, &mem, &right, err);
     for (size_t i = 0; st == ST_OK && i < right.n_replicas; i++)
         if (right.replicas[i] != s->o.node && !answers(s, right.replicas[i], at))
-            st =
-                err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-                        "the tablets cannot be joined: node %u does not answer", right.replicas[i]);
+            st = err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                         "cannot merge the tablets: node %u is not responding", right.replicas[i]);
     arena_fini(&mem);
     return st;
 }
@@ -206,9 +205,8 @@ static enum status try_merge(struct txn_space *s, struct bytes at, const struct 
     own.deadline_mono_ns = space_mono(s) + (most < frozen_max_ns(s) ? most : frozen_max_ns(s));
     st = ask_border(s, REQUEST_FREEZE, at, left.generation, &own, &right, err);
     if (st == ST_RETRY && space_mono(s) >= own.deadline_mono_ns)
-        st = err_set(
-            err, st, SQLSTATE_OBJECT_IN_USE,
-            "the tablets cannot be joined now: their nodes do not write it down fast enough");
+        st = err_set(err, st, SQLSTATE_OBJECT_IN_USE,
+                     "cannot merge the tablets now: their nodes did not persist the merge in time");
     own.deadline_mono_ns += most / 2;
     if (st == ST_OK)
         st = ask_border(s, REQUEST_MERGE, at, left.generation, &own, &right, err);
@@ -230,7 +228,7 @@ enum status txn_merge(struct txn_space *s, struct bytes at, const struct txn_pat
     while (st == ST_ABORT && space_mono(s) < until);
     if (st == ST_ABORT)
         st = err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE,
-                     "the tablets cannot be joined: their borders keep changing");
+                     "cannot merge the tablets: their boundaries keep changing");
 out:
     return st;
 }
@@ -357,7 +355,7 @@ enum status txn_vacate(struct txn_space *s, const struct txn_erasure *what,
             continue;
         if (st != ST_REJECT)
             (void)err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE,
-                          "tablets of dropped tables are still to be joined");
+                          "tablets of dropped tables have not been merged yet");
         part.end = goes_on ? t.end : what->end;
         all &= st == ST_REJECT;
         all &= txn_sweep_tablet(s, &t, &part, how, &down, err) == ST_OK;
@@ -580,7 +578,7 @@ enum status txn_split(struct txn_space *s, struct bytes at, bool stays,
     put_first_user_key(&users);
     if (bytes_cmp(at, buf_bytes(&users)) < 0)
         st = err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                     "the catalog stays in one tablet");
+                     "the catalog tablet cannot be split");
     else
         st = txn_check_key(at, err);
     buf_fini(&users);

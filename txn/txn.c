@@ -19,7 +19,7 @@ static enum status check_options(const struct txn_options *o, struct err *err)
     if (o->read_ts < 0 || o->age < 0 || o->id.start < 0 || o->read_ts > RECORD_TS_MAX ||
         o->age > RECORD_TS_MAX || o->id.start > RECORD_TS_MAX)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                       "a timestamp of the transaction is out of range");
+                       "a transaction timestamp is out of range");
     return ST_OK;
 }
 
@@ -122,7 +122,7 @@ enum status txn_usable(const struct txn *t, struct err *err)
     }
     if (t->state != TXN_OPEN)
         return err_set(err, ST_REJECT, SQLSTATE_NO_ACTIVE_SQL_TRANSACTION,
-                       "the transaction has ended");
+                       "the transaction has already ended");
     return ST_OK;
 }
 
@@ -441,7 +441,8 @@ enum status txn_op_run(struct txn *t, struct op *op, struct err *err)
         if (t->lost_locks) {
             op->moved = false;
             st = err_set(&own, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-                         "could not serialize access: the leader of its locks was lost");
+                         "could not serialize access: the leader that held the transaction's locks "
+                         "was lost");
         }
         op->moved |= st == ST_ABORT && locks && renews(t, op, &own);
         if (op->moved)
@@ -477,8 +478,8 @@ enum status txn_check_key(struct bytes key, struct err *err)
 {
     if (key.len == 0 || key.len > TXN_KEY_MAX || key.ptr[0] == 0)
         return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
-                       "a key of %zu bytes exceeds the limit of %d, or is no key of a row", key.len,
-                       TXN_KEY_MAX);
+                       "a key of %zu bytes exceeds the limit of %d or is not a valid row key",
+                       key.len, TXN_KEY_MAX);
     return ST_OK;
 }
 
@@ -918,7 +919,8 @@ static enum status check_stands(struct txn *t, struct txn_part *p, struct err *e
         p->stood = t->seen.newest;
     if (st == ST_RETRY && op.moved)
         st = err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-                     "could not serialize access: the tablet of its locks is gone");
+                     "could not serialize access: the tablet that held the transaction's locks no "
+                     "longer exists");
     op_fini(&op);
     return st;
 }

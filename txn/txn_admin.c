@@ -90,7 +90,8 @@ enum status txn_schema_lease(struct txn_space *s, const struct txn_patience *how
                        &grant); /* if it was called back on its way the next look finds none */
     }
     st = err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
-                 "the schema changes faster than it can be leased");
+                 "could not serialize access: the schema kept changing while a schema lease was "
+                 "being acquired");
 out:
     return st;
 }

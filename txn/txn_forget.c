@@ -63,7 +63,8 @@ static enum status walk_rows(struct txn *t, enum txn_lock lock,
     while ((w->n_max == 0 || w->n < w->n_max) &&
            (st = txn_scan_next(scan, &key, &value, err)) == ST_OK) {
         if (!w->take(w, key, value)) {
-            st = err_set(err, ST_FATAL, SQLSTATE_DATA_CORRUPTED, "malformed note of a range");
+            st = err_set(err, ST_FATAL, SQLSTATE_DATA_CORRUPTED,
+                         "malformed record of a dropped span");
             goto out;
         }
     }

@@ -107,7 +107,7 @@ enum status txn_scan_open(struct txn *t, const struct txn_scan_options *o, struc
     TRY(txn_usable(t, err));
     if (o->start.len > TXN_KEY_MAX + MVCC_SUFFIX || o->end.len > TXN_KEY_MAX + MVCC_SUFFIX) {
         st = err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
-                     "a bound of the scan exceeds the limit of %d bytes", TXN_KEY_MAX);
+                     "a scan bound exceeds the limit of %d bytes", TXN_KEY_MAX);
         goto out;
     }
     sc = xcalloc(1, sizeof *sc);

@@ -12,8 +12,9 @@ static enum status take_moment(struct txn *t, struct err *err)
     TRY(space_now(t->s, &now, err));
     if (t->lease.until != TSTAMP_MAX &&
         (now < t->lease.from || now >= t->lease.until || !gate_take(&t->s->gate, &t->lease, now)))
-        return err_set(err, ST_RETRY, SQLSTATE_SERIALIZATION_FAILURE,
-                       "the schema has changed since the transaction took it");
+        return err_set(
+            err, ST_RETRY, SQLSTATE_SERIALIZATION_FAILURE,
+            "could not serialize access: the schema has changed since the transaction started");
     t->read_ts = now;
 out:
     return st;
@@ -172,7 +173,8 @@ enum status txn_validate(struct txn *t, struct err *err)
 
         (void)txn_fail(t,
                        err_set(&why, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-                               "could not serialize access: what was read could not be locked"),
+                               "could not serialize access: the rows that the transaction read "
+                               "could not be locked"),
                        &why);
     }
     readset_fini(&t->reads);

@@ -310,7 +310,7 @@ static enum status put(struct wbuf *w, struct bytes key, struct bytes value, boo
 
     if (w->seq >= WRITES_MAX)
         return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
-                       "the transaction writes more than %u times", WRITES_MAX);
+                       "the transaction exceeds the limit of %u writes", WRITES_MAX);
     if (w->room != NULL && w->tree.n > 0 &&
         w->mem.used + WRITE_COST + key.len + value.len + moved.len > w->room->memory_max)
         TRY(spill(w, err));

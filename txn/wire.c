@@ -31,7 +31,7 @@ enum { SQLSTATE_LEN = 5 };
 static enum status malformed(struct err *err)
 {
     return err_set(err, ST_REJECT, SQLSTATE_PROTOCOL_VIOLATION,
-                   "a malformed message between transaction spaces");
+                   "malformed transaction message from another node");
 }
 
 void wire_put_id(struct buf *b, struct txn_id id)
@@ -59,8 +59,8 @@ enum status wire_get_version(struct rd *rd, struct err *err)
         return malformed(err);
     if (version != WIRE_VERSION)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                       "a message between transaction spaces has version %u, known is %d", version,
-                       WIRE_VERSION);
+                       "transaction message has version %u, but this node supports version %d",
+                       version, WIRE_VERSION);
     return ST_OK;
 }
 

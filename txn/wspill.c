@@ -152,7 +152,7 @@ static enum status here(const struct wspill *s, struct engine_cursor *c, struct 
     out->v.moved = rd_bytes(&rd);
     out->v.value = rd_raw(&rd, rd_left(&rd));
     if (rd.bad)
-        return err_set(err, ST_FATAL, SQLSTATE_DATA_CORRUPTED, "malformed row of a write buffer");
+        return err_set(err, ST_FATAL, SQLSTATE_DATA_CORRUPTED, "malformed row in a write buffer");
     out->key = bytes_of(key.ptr + PREFIX, end - PREFIX);
     out->v.seq = ~be64_get(key.ptr + end + 1);
     return ST_OK;
@@ -226,9 +226,9 @@ enum status wspill_write_begin(struct wspill *s, struct wspill_writer *out, stru
 {
     *out = (struct wspill_writer){.s = s};
     if (engine_room(s->room->engine) != DISK_ROOM)
-        return err_set(
-            err, ST_REJECT, SQLSTATE_DISK_FULL,
-            "little is free on the disk, and the transaction writes more than fits in memory");
+        return err_set(err, ST_REJECT, SQLSTATE_DISK_FULL,
+                       "the transaction's writes do not fit in memory, and the disk is too full to "
+                       "spill them");
     return engine_begin(s->room->engine, &out->x, err);
 }
 

@@ -149,7 +149,8 @@ static void end_drain(struct course *c, int64_t now, const struct view *v)
         say(c, "");
     } else if (stays != NULL) {
         (void)snprintf(c->waits_for, sizeof c->waits_for,
-                       "no other node of its region has room for tablet %llu, or some are away",
+                       "no other node in its region has disk space for tablet %llu, or some nodes "
+                       "are unavailable",
                        (unsigned long long)stays->group);
     } else {
         c->leave = v->t.nodes[at].state == NODE_DRAINING ? COURSE_STOP_NODE : COURSE_REMOVE_NODE;

@@ -121,15 +121,17 @@ enum status drill_parse(const char *kill, const char *for_how_long, const char *
     for (size_t m = 0; m < DRILL_MEASURES; m++)
         d.limit[m] = -1;
     if (strlen(kill) > DRILL_TEXT_MAX || !parse_nodes(kill, &d))
-        return refuse("choice of nodes", kill,
-                      "Say region=NAME, zone=NAME, both with a comma, or node=NUMBER.", err);
+        return refuse("node selector", kill,
+                      "Specify region=NAME, zone=NAME, both separated by a comma, or node=NUMBER.",
+                      err);
     if (units_duration(for_how_long, 0, &d.for_ns, NULL) != ST_OK || d.for_ns < NS_PER_S ||
         d.for_ns > DRILL_LONGEST_S * (int64_t)NS_PER_S)
-        return refuse("length of a drill", for_how_long, "It takes between 1s and 1h.", err);
+        return refuse("drill duration", for_how_long, "The duration must be between 1s and 1h.",
+                      err);
     if (abort_if != NULL && (strlen(abort_if) > DRILL_TEXT_MAX || !parse_rule(abort_if, &d)))
         return refuse("abort rule", abort_if,
-                      "Join any of these with \"or\", each once: p50 > TIME, p99 > TIME, "
-                      "pause > TIME, errors > NUMBER, failover > TIME.",
+                      "Combine any of these with \"or\", each at most once: p50 > TIME, p99 > "
+                      "TIME, pause > TIME, errors > NUMBER, failover > TIME.",
                       err);
     if (d.limit[DRILL_FAILOVER] < 0)
         d.limit[DRILL_FAILOVER] = DRILL_FAILOVER_S * (int64_t)NS_PER_S;
@@ -204,17 +206,18 @@ static enum status check_nodes(const struct drill *d, const struct topology *t, 
     for (size_t i = 0; i < t->n; i++)
         n_cut += drill_cuts(d, &t->nodes[i]);
     if (n_cut == 0) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT, "the drill would cut off no node");
-        return err_hint(err, "SHOW NODES says where they stand.");
+        (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
+                      "the drill would not isolate any node");
+        return err_hint(err, "SHOW NODES lists the locality of each node.");
     }
     for (size_t i = 0; i < t->n; i++)
         if (t->nodes[i].state != NODE_UP)
             return err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-                           "a drill needs a sound cluster, and node %u is %s", t->nodes[i].node,
-                           node_state_name(t->nodes[i].state));
+                           "a drill requires a healthy cluster, but node %u is %s",
+                           t->nodes[i].node, node_state_name(t->nodes[i].state));
     if (t->partial)
         return err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-                       "a drill needs a sound cluster, and some tablets have no leader");
+                       "a drill requires a healthy cluster, but some tablets have no leader");
     return ST_OK;
 }
 
@@ -230,9 +233,9 @@ static enum status check_tablet(const struct drill *d, const struct topology *t,
 
         if (r[i].comes || r[i].problem != NULL)
             return err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-                           "a drill needs a sound cluster, and the replica of tablet %" PRIu64
+                           "a drill requires a healthy cluster, but the replica of tablet %" PRIu64
                            " on node %u %s",
-                           r->group, r[i].node, r[i].comes ? "is on its way" : r[i].problem);
+                           r->group, r[i].node, r[i].comes ? "is still being added" : r[i].problem);
         votes += r[i].kind != REPLICA_READ;
         votes_left += stays && r[i].kind != REPLICA_READ;
         rows_left += stays && r[i].kind == REPLICA_VOTER;
@@ -242,7 +245,7 @@ static enum status check_tablet(const struct drill *d, const struct topology *t,
     (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                   "tablet %" PRIu64 " would not survive the drill", r->group);
     if (2 * votes_left > votes)
-        return err_detail(err, "Only witnesses would be left, and nobody can lead without rows.");
+        return err_detail(err, "Only witnesses would remain, and a witness cannot become leader.");
     return err_detail(err, "%zu of %zu votes would be left, and %zu are needed.", votes_left, votes,
                       votes / 2 + 1);
 }
@@ -256,8 +259,9 @@ static enum status check_self(const struct drill *d, const struct topology *t, s
     while (other + 1 < t->n && drill_cuts(d, &t->nodes[other]))
         other++;
     (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-                  "node %u cannot watch a drill that cuts it off", t->self);
-    return err_hint(err, "Connect to a node that stays, such as node %u.", t->nodes[other].node);
+                  "node %u cannot run a drill that isolates it", t->self);
+    return err_hint(err, "Connect to a node that the drill does not isolate, such as node %u.",
+                    t->nodes[other].node);
 }
 
 enum status drill_prove(const struct drill *d, const struct topology *t, struct err *err)

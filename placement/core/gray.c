@@ -403,15 +403,16 @@ void gray_say(const struct gray_verdict *v, struct buf *out)
 {
     switch (v->part) {
     case GRAY_PROCESSOR:
-        buf_printf(out, "slow processor: work takes %.0f times as long as elsewhere", times(v));
+        buf_printf(out, "slow CPU: work takes %.0f times as long as on other nodes", times(v));
         break;
     case GRAY_DISK:
-        buf_printf(out, "slow disk: a sync takes %.1f ms, elsewhere %.1f ms",
+        buf_printf(out, "slow disk: a sync takes %.1f ms, compared with %.1f ms on other nodes",
                    (double)v->takes_ns / NS_PER_MS, (double)v->usual_ns / NS_PER_MS);
         break;
     case GRAY_NETWORK:
         buf_printf(out,
-                   "slow network: round trips take %.0f times as long as at best, elsewhere %.1f",
+                   "slow network: round trips take %.0f times their minimum, compared with %.1f on "
+                   "other nodes",
                    (double)v->takes_ns / GRAY_RTT_NS, (double)v->usual_ns / GRAY_RTT_NS);
         break;
     case GRAY_PARTS:

@@ -56,20 +56,21 @@ static enum status parse_part(struct bytes text, struct locality *out, struct er
         name = bytes_of(text.ptr + len + 1, text.len - len - 1);
         if (*part(out, i) != '\0')
             return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                           "locality has two of \"%s\"", keys[i]);
+                           "locality specifies \"%s\" more than once", keys[i]);
         if (name.len == 0 || locality_name_len(name) != name.len) {
             (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                          "\"%.*s\" is no name of a %s", (int)name.len, (const char *)name.ptr,
+                          "\"%.*s\" is not a valid %s name", (int)name.len, (const char *)name.ptr,
                           keys[i]);
             return err_hint(err,
-                            "small letters, digits and single hyphens, as in eu-west-1; at most %d",
+                            "Use lower-case letters, digits and single hyphens, as in eu-west-1, "
+                            "and at most %d characters.",
                             LOCALITY_NAME_MAX);
         }
         memcpy(part(out, i), name.ptr, name.len);
         return ST_OK;
     }
     return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                   "locality has region, zone and rack, not \"%.*s\"", (int)text.len,
+                   "locality key must be region, zone or rack, not \"%.*s\"", (int)text.len,
                    (const char *)text.ptr);
 }
 
@@ -88,8 +89,10 @@ enum status locality_parse(const char *text, struct locality *out, struct err *e
     }
     if (*l.region == '\0' || *l.zone == '\0') {
         (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                      "locality \"%s\" names no %s", text, *l.region == '\0' ? "region" : "zone");
-        st = err_hint(err, "region=eu,zone=eu-1; a zone is what shares power and network");
+                      "locality \"%s\" does not specify a %s", text,
+                      *l.region == '\0' ? "region" : "zone");
+        st = err_hint(err, "Specify a region and a zone, as in region=eu,zone=eu-1. A zone is a "
+                           "set of nodes that share power and network.");
         goto out;
     }
     *out = l;

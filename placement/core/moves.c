@@ -99,13 +99,14 @@ void move_explain(const struct move *m, const struct err *err, char out[static M
     char what[64];
 
     if (m->drops)
-        (void)snprintf(what, sizeof what, "does not need node %u", m->in);
+        (void)snprintf(what, sizeof what, "drops its replica on node %u", m->in);
     else if (m->kind == STEP_REPLACE)
-        (void)snprintf(what, sizeof what, "gets node %u for node %u", m->in, m->out);
+        (void)snprintf(what, sizeof what, "gets a replica on node %u in place of node %u", m->in,
+                       m->out);
     else if (m->kind == STEP_MEMBERS)
-        (void)snprintf(what, sizeof what, "gets other members");
+        (void)snprintf(what, sizeof what, "changes its members");
     else
-        (void)snprintf(what, sizeof what, "is to be led by node %u", m->in);
+        (void)snprintf(what, sizeof what, "transfers leadership to node %u", m->in);
     if (why == NULL || end == NULL)
         why = err->msg;
     else

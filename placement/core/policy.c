@@ -171,7 +171,7 @@ static enum status read_count(struct reader *r, uint32_t max, uint32_t *out, str
     for (size_t i = 0; i < r->word.len && n <= max; i++)
         n = 10 * n + (r->word.ptr[i] - '0');
     if (n == 0 || n > max)
-        return refuse(r->position, err, "from 1 to %u are possible, not %.*s", max,
+        return refuse(r->position, err, "the number must be from 1 to %u, not %.*s", max,
                       r->word.len < 20 ? (int)r->word.len : 20, (const char *)r->word.ptr);
     next(r);
     *out = n;
@@ -215,9 +215,9 @@ static enum status read_region(struct reader *r, const struct clause *c, struct 
     enum status st = ST_OK;
 
     if (r->kind != WORD_NAME || !get_name(r->word, region.name))
-        return wanted(r, "the name of a region", err);
+        return wanted(r, "a region name", err);
     if (policy_find(l, region.name) != NULL)
-        return refuse(r->position, err, "region \"%s\" is there twice", region.name);
+        return refuse(r->position, err, "region \"%s\" is specified more than once", region.name);
     if (l->n == POLICY_REGIONS_MAX)
         return refuse(r->position, err, "more than %d regions", POLICY_REGIONS_MAX);
     next(r);
@@ -293,7 +293,7 @@ static enum status read_history(struct reader *r, struct policy *p, struct err *
         if (u->seconds == 1)
             return wanted(r, "seconds, minutes, hours or days", err);
     if (n > POLICY_HISTORY_MAX_S / u->seconds)
-        return refuse(p->history_position, err, "history is kept for %d days at most",
+        return refuse(p->history_position, err, "history cannot exceed %d days",
                       POLICY_HISTORY_MAX_S / 86400);
     p->history_s = n * u->seconds;
 out:
@@ -305,10 +305,10 @@ static enum status read_clause(struct reader *r, struct policy *p, struct err *e
     int position = r->position;
 
     if (take(r, "survive"))
-        return p->n_survive != 0 ? refuse(position, err, "survive is there twice")
+        return p->n_survive != 0 ? refuse(position, err, "survive is specified more than once")
                                  : read_survive(r, p, err);
     if (take(r, "history"))
-        return p->history_s != 0 ? refuse(position, err, "history is there twice")
+        return p->history_s != 0 ? refuse(position, err, "history is specified more than once")
                                  : read_history(r, p, err);
     for (size_t i = 0; i < N_CLAUSES; i++) {
         const struct clause *c = &clauses[i];
@@ -318,7 +318,7 @@ static enum status read_clause(struct reader *r, struct policy *p, struct err *e
         if (c->words[1] != NULL && !take(r, c->words[1]))
             return wanted(r, c->words[1], err);
         if (list_of(p, c)->n > 0)
-            return refuse(position, err, "%s is there twice", c->words[0]);
+            return refuse(position, err, "%s is specified more than once", c->words[0]);
         return read_list(r, c, list_of(p, c), err);
     }
     return wanted(r, "voters, witnesses, read replicas, leaders, survive, residency or history",
@@ -332,7 +332,7 @@ static enum status check_resident(const struct policy *p, const struct policy_li
 {
     for (size_t i = 0; i < l->n && p->residency.n > 0; i++)
         if (policy_find(&p->residency, l->at[i].name) == NULL)
-            return refuse(l->at[i].position, err, "region \"%s\" is outside of the residency",
+            return refuse(l->at[i].position, err, "region \"%s\" is outside the residency",
                           l->at[i].name);
     return ST_OK;
 }
@@ -344,11 +344,11 @@ static enum status check(const struct policy *p, struct err *err)
 
     if (votes > POLICY_VOTERS_MAX)
         return refuse(p->witnesses.at[0].position, err,
-                      "%u voters and witnesses, and %d are possible", votes, POLICY_VOTERS_MAX);
+                      "%u voters and witnesses exceed the limit of %d", votes, POLICY_VOTERS_MAX);
     for (size_t i = 0; i < p->leaders.n; i++)
         if (policy_find(&p->voters, p->leaders.at[i].name) == NULL)
-            return refuse(p->leaders.at[i].position, err,
-                          "region \"%s\" has no voter that could lead", p->leaders.at[i].name);
+            return refuse(p->leaders.at[i].position, err, "leader region \"%s\" has no voter",
+                          p->leaders.at[i].name);
     TRY(check_resident(p, &p->voters, err));
     TRY(check_resident(p, &p->witnesses, err));
     TRY(check_resident(p, &p->replicas, err));
@@ -371,7 +371,7 @@ enum status policy_parse(struct bytes text, struct policy *out, struct err *err)
         goto out;
     }
     if (p.voters.n == 0) {
-        st = refuse(r.position, err, "voters are missing");
+        st = refuse(r.position, err, "the policy specifies no voters");
         goto out;
     }
     TRY(check(&p, err));

@@ -162,7 +162,7 @@ static enum status check_times(const struct world *w, struct err *err)
                      t->nodes[w->gateways[k]].node, t->nodes[leader].node, err));
     }
     for (size_t k = 0; k < w->l->n_votes; k++)
-        TRY(need(t->nodes[w->l->at[k].node].sync.p50_ns >= 0, "the time of a sync",
+        TRY(need(t->nodes[w->l->at[k].node].sync.p50_ns >= 0, "the sync latency",
                  t->nodes[w->l->at[k].node].node, 0, err));
 out:
     return st;

@@ -209,9 +209,10 @@ static enum status no_region(const struct topology *t, const struct policy_regio
     (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT, "no node is in region \"%s\"",
                   r->name);
     if (*regions == '\0')
-        (void)err_hint(err, "Nodes say where they are: meridiand --locality region=eu,zone=eu-1");
+        (void)err_hint(
+            err, "Set the locality of each node, as in: meridiand --locality region=eu,zone=eu-1");
     else
-        (void)err_hint(err, "There are nodes in: %s", regions);
+        (void)err_hint(err, "Regions with nodes: %s", regions);
     return err_position(err, r->position);
 }
 
@@ -230,8 +231,9 @@ static enum status no_room(const struct topology *t, const struct policy *p,
     (void)err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_RESOURCES,
                   "region \"%s\" has too few nodes for %d replica%s", r->name, (int)n,
                   n == 1 ? "" : "s");
-    (void)err_detail(err, "It has %u node%s, %u of them up; a node holds one replica of a tablet.",
-                     all, all == 1 ? "" : "s", up);
+    (void)err_detail(
+        err, "It has %u node%s, %u of them up; a node can hold only one replica of a tablet.", all,
+        all == 1 ? "" : "s", up);
     return err_position(err, r->position);
 }
 
@@ -282,8 +284,8 @@ enum status layout_check_reachable(const struct topology *t, const struct policy
     (void)err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_RESOURCES,
                   "tablet %llu needs a new node in region \"%s\" for this policy",
                   (unsigned long long)tablet, full->name);
-    (void)err_detail(err, "A node that has held the rows of a tablet cannot become its witness, "
-                          "nor the other way round.");
+    (void)err_detail(err, "A full replica of a tablet cannot be converted to a witness on the same "
+                          "node, or the reverse.");
     return err_position(err, full->position);
 }
 
@@ -434,7 +436,7 @@ void failure_explain(const struct topology *t, const struct policy *p, const str
         buf_printf(out, "%zu of %zu votes are left, and %zu are needed", after.votes_left,
                    l->n_votes, after.votes_needed);
     else
-        buf_printf(out, "only witnesses are left, and nobody has the rows to lead");
+        buf_printf(out, "only witnesses are left, and a witness cannot become leader");
 }
 
 enum status policy_prove(const struct topology *t, const struct policy *p, struct err *err)
@@ -448,7 +450,7 @@ enum status policy_prove(const struct topology *t, const struct policy *p, struc
         return st;
     failure_explain(t, p, &l, &f, &why);
     (void)err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_RESOURCES,
-                  "the policy does not survive what it promises");
+                  "the policy does not meet its survival goal");
     (void)err_detail(err, "If %.*s.", (int)why.len, (const char *)why.ptr);
     buf_fini(&why);
     return err_position(err, p->survive_position);

@@ -60,7 +60,7 @@ static enum status add_node(struct topology *t, const struct line *l, struct err
         (l->n == 4 && strcmp(l->words[3], "down") != 0 && strcmp(l->words[3], "draining") != 0))
         return bad_line(l, "node NUMBER region=NAME,zone=NAME[,rack=NAME] [down | draining]", err);
     if (topology_find(t, n.node) != t->n)
-        return bad_line(l, "this node is there already", err);
+        return bad_line(l, "duplicate node id", err);
     if (t->n == TOPOLOGY_NODES_MAX)
         return bad_line(l, "too many nodes", err);
     st = in_line(l, locality_parse(l->words[2], &n.at, err), err);
@@ -88,7 +88,8 @@ static enum status read_delay(const struct line *l, size_t at, struct delay *out
     if (at + 1 < l->n)
         TRY(in_line(l, units_duration(l->words[at + 1], 0, &out->p99_ns, err), err));
     if (out->p99_ns < out->p50_ns)
-        st = bad_line(l, "the second time is of 99 in 100, and cannot be shorter", err);
+        st = bad_line(l, "the second time is the 99th percentile and cannot be less than the first",
+                      err);
 out:
     return st;
 }
@@ -109,7 +110,7 @@ static enum status read_rtt(const struct topology *t, const struct line *l, stru
                 any = true;
             }
     if (!any && strcmp(l->words[1], l->words[2]) != 0) /* a region may have one node */
-        st = bad_line(l, "there are no such nodes", err);
+        st = bad_line(l, "no matching nodes are defined", err);
 out:
     return st;
 }
@@ -136,7 +137,7 @@ static enum status read_of_node(const struct topology *t, const struct line *l, 
             t->nodes[i].sync = d;
     }
     if (!any)
-        st = bad_line(l, "there is no such node", err);
+        st = bad_line(l, "the node is not defined", err);
 out:
     return st;
 }
@@ -147,7 +148,7 @@ static enum status read_fact(const struct topology *t, const struct line *l, str
         return read_rtt(t, l, err);
     if (strcmp(l->words[0], "clock") == 0 || strcmp(l->words[0], "sync") == 0)
         return read_of_node(t, l, err);
-    return bad_line(l, "a line begins with node, rtt, clock or sync", err);
+    return bad_line(l, "a line must begin with node, rtt, clock or sync", err);
 }
 
 /* Nodes first, wherever they stand; then what is said of them. */
@@ -164,7 +165,7 @@ static enum status each_line(struct bytes text, bool nodes, struct topology *t, 
 
         l.number++;
         if (memchr(text.ptr, '\0', len) != NULL) {
-            st = bad_line(&l, "this is no text", err);
+            st = bad_line(&l, "the file is not a text file", err);
             goto out;
         }
         arena_reset(&mem);

@@ -515,11 +515,10 @@ static bool say_outside(const struct view *v, char *out, size_t size)
 
             if (policy_find(&tb->policy->residency, n->at.region) != NULL)
                 continue;
-            (void)snprintf(
-                out, size,
-                "a residency is broken: tablet %llu is on node %u, in region \"%s\", and "
-                "too few nodes inside are up",
-                (unsigned long long)tb->group, n->node, n->at.region);
+            (void)snprintf(out, size,
+                           "residency violation: tablet %llu is on node %u in region \"%s\", and "
+                           "too few nodes in the allowed regions are up",
+                           (unsigned long long)tb->group, n->node, n->at.region);
             return true;
         }
     }
@@ -536,8 +535,8 @@ static bool say_unfit(const struct view *v, char *out, size_t size)
             layout_check_reachable(&v->t, tb->policy, tb->group, &tb->is, &why) == ST_OK)
             continue;
         (void)snprintf(out, size,
-                       "tablet %llu needs a new node: one that has held its rows cannot be its "
-                       "witness, nor the other way round",
+                       "tablet %llu needs a new node: a full replica cannot be converted to a "
+                       "witness on the same node, or the reverse",
                        (unsigned long long)tb->group);
         return true;
     }
@@ -549,10 +548,10 @@ static bool say_logged(const struct view *v, char *out, size_t size)
     for (size_t i = 0; i < v->t.n_tablets; i++) {
         if (!would_leak(v, &v->t.tablets[i]))
             continue;
-        (void)snprintf(
-            out, size,
-            "tablet %llu stays until its log is cut: that may hold rows with a residency",
-            (unsigned long long)v->t.tablets[i].group);
+        (void)snprintf(out, size,
+                       "tablet %llu cannot move until its log is truncated: the log may contain "
+                       "rows with a residency",
+                       (unsigned long long)v->t.tablets[i].group);
         return true;
     }
     return false;
@@ -574,8 +573,8 @@ bool view_blocked(const struct view *v, char *out, size_t size)
     }
     if (n > 0)
         (void)snprintf(out, size,
-                       "%zu tablet%s, such as %llu, %s a replica on a node that is lost, and no "
-                       "other node may take it",
+                       "%zu tablet%s, such as %llu, %s a replica on a lost node, and no other node "
+                       "is eligible for it",
                        n, n == 1 ? "" : "s", (unsigned long long)first->group,
                        n == 1 ? "has" : "have");
     else if (v->plan.n_stuck > 0)

@@ -114,18 +114,20 @@ enum status call_order_args(struct binder *b, const struct expr *e, struct expr 
     while (call != NULL && call->args[n] != NULL)
         n++;
     if (args->n > n)
-        return bad_names(e, SQLSTATE_UNDEFINED_FUNCTION, "there are no arguments of these names",
-                         err);
+        return bad_names(e, SQLSTATE_UNDEFINED_FUNCTION,
+                         "the function has no arguments with these names", err);
     for (size_t i = 0; i < args->n; i++) {
         size_t at = place_of(args->items[i], i, call->args, n);
 
         if (at == n)
             return bad_names(e, SQLSTATE_UNDEFINED_FUNCTION,
-                             "there are no arguments of these names", err);
+                             "the function has no arguments with these names", err);
         if (items[at] != NULL ||
             (i > 0 && is_named(args->items[i - 1]) && !is_named(args->items[i])))
-            return bad_names(e, SQLSTATE_SYNTAX_ERROR,
-                             "an argument is given twice, or without name behind a named one", err);
+            return bad_names(
+                e, SQLSTATE_SYNTAX_ERROR,
+                "an argument is specified twice, or a positional argument follows a named one",
+                err);
         items[at] = is_named(args->items[i]) ? args->items[i]->op.right : args->items[i];
     }
     for (size_t i = 0; i < n; i++) {

@@ -738,7 +738,7 @@ static enum status limit_nodes(struct binder *b, const struct expr *e, struct bx
         return ST_OK;
     }
     return err_set(err, ST_REJECT, SQLSTATE_STATEMENT_TOO_COMPLEX,
-                   "the expression has more than %d %s when it is written out",
+                   "the expression has more than %d %s when it is expanded",
                    size.n_nodes > NODES_MAX ? NODES_MAX : DEPTH_MAX,
                    size.n_nodes > NODES_MAX ? "parts" : "levels");
 }

@@ -190,7 +190,7 @@ static enum status add_candidate(struct call *c, struct candidate *k, struct err
     }
     if (c->n_candidates == FUNC_OVERLOADS_MAX)
         return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
-                       "a call may mean at most %d functions", FUNC_OVERLOADS_MAX);
+                       "a function call may match at most %d functions", FUNC_OVERLOADS_MAX);
     c->candidates[c->n_candidates++] = &k->func;
     return ST_OK;
 }
@@ -375,7 +375,7 @@ static enum status settle_args(struct binder *b, struct bx **args, size_t n,
     }
     if (!func_settle(&whole, use->types, n, &use->settled))
         return err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
-                       "the polymorphic arguments of %s are not all alike", whole.name);
+                       "the polymorphic arguments of %s do not all have the same type", whole.name);
     for (size_t i = 0; i <= f->n_args; i++) {
         whole.result = i < f->n_args ? f->args[i].type.type : f->result.type;
         TRY(func_check_types(&whole, &use->settled, err));
@@ -418,8 +418,8 @@ static enum status check_stored(const struct block *k, const struct expr *e,
     if (r->failure != NULL && err != NULL)
         *err = *r->failure;
     if (r->failure != NULL)
-        return err_hint(err, "In an index or a generated column, a function finds names in its own "
-                             "schema and in public.");
+        return err_hint(err, "In an index or a generated column, a function resolves names in its "
+                             "own schema and in public.");
     if (!r->ready || r->value != NULL)
         return ST_OK;
     return bind_unsupported(

@@ -752,7 +752,7 @@ enum status bind_query(struct binder *b, struct block *outer, bool opaque,
     TRY(bind_with(b, &k, &s->with, err));
     if (s->as_of != NULL && outer != NULL) {
         st = err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                     "AS OF SYSTEM TIME must stand in the outermost query");
+                     "AS OF SYSTEM TIME must appear in the outermost query");
         goto out;
     }
     if (s->as_of != NULL)

@@ -230,7 +230,7 @@ static enum status bind_step(struct body *body, const struct stmt *stmt, struct 
 
     if (!allowed || (stmt->kind == STMT_SELECT && stmt->select->as_of != NULL)) {
         (void)bind_unsupported(err, 0, "this statement in a function");
-        return err_hint(err, "A function may have SELECT, INSERT, UPDATE, DELETE and MERGE.");
+        return err_hint(err, "A function can contain SELECT, INSERT, UPDATE, DELETE and MERGE.");
     }
     TRY(bind_stmt(&body->opts, stmt, out, err));
     body->opts.shared->writes |= out->dml != NULL || out->with_writes || out->locks;

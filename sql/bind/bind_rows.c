@@ -170,7 +170,7 @@ static enum status bind_one_of(struct binder *b, struct block *k, const struct f
     if (item->alias.types != NULL &&
         (n > 1 || item->func.n_calls > 1 || c->columns.types != NULL || item->func.ordinality))
         return refuse(SQLSTATE_SYNTAX_ERROR,
-                      "a column definition list must stand behind its function inside ROWS FROM()",
+                      "a column definition list must follow its function inside ROWS FROM()",
                       item->alias.pos, err);
     for (size_t i = 0; i < n; i++) {
         struct expr *one = c->call;

@@ -148,7 +148,7 @@ enum status bind_index_expr(const struct bind_options *opts, const struct table 
     }
     if (type_is_record((*out)->type))
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_TABLE_DEFINITION,
-                       "an index cannot be over the pseudo-type record");
+                       "an index column cannot have pseudo-type record");
     if (!bind_is_immutable(*out))
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_OBJECT_DEFINITION,
                        "functions in index %s must be marked IMMUTABLE",

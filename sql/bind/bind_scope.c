@@ -407,7 +407,7 @@ enum status rte_add(struct block *k, struct rte *r, int pos, struct err *err)
         return st;
     if (k->query->n_rtes == BIND_RTES_MAX)
         return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
-                       "a query may name at most %d relations", BIND_RTES_MAX);
+                       "a query may reference at most %d relations", BIND_RTES_MAX);
     r->pos = pos;
     k->query->rtes[k->query->n_rtes++] = r;
     return ST_OK;

@@ -260,7 +260,7 @@ static enum status window_of(struct binder *b, struct query *q, const struct win
     }
     if (++b->n_windows > BIND_WINDOWS_MAX)
         return err_set(err, ST_REJECT, SQLSTATE_STATEMENT_TOO_COMPLEX,
-                       "a statement can have at most %d windows of different order",
+                       "a statement can have at most %d windows with different orderings",
                        BIND_WINDOWS_MAX);
     w = arena_zalloc(b->mem, sizeof *w);
     *w = (struct bx_window){.partition = spec->partition,

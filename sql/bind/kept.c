@@ -299,7 +299,7 @@ static enum status keep_uses(const struct bind_uses *uses, struct arena *mem, st
             keep_row_type(u, mem, need);
         if (++out->n_needs > CATALOG_NEEDS_MAX)
             return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
-                           "a view may look at no more than %d relations", CATALOG_NEEDS_MAX);
+                           "a view may reference at most %d relations", CATALOG_NEEDS_MAX);
     }
     return ST_OK;
 }
@@ -366,7 +366,7 @@ static enum status check_kept(const struct bind_options *opts, const struct view
     stmt.select = (struct select_stmt *)(uintptr_t)s;
     if (bind_stmt(opts, &stmt, &bound, &why) == ST_OK)
         return ST_OK;
-    (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED, "this query cannot be kept: %s",
+    (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED, "this query cannot be stored: %s",
                   why.msg);
     st = err_hint(err, "Give columns and tables of the same name different aliases.");
 out:

@@ -224,7 +224,7 @@ enum status catalog_cache_for(struct catalog_cache *c, const struct txn_patience
         catalog_unref(snap);
     }
     st = err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-                 "the schema changes faster than it can be read");
+                 "could not serialize access: the schema kept changing while it was being read");
 out:
     return st;
 }
@@ -295,5 +295,6 @@ enum status catalog_cache_snapshot(struct catalog_cache *c, const struct txn_pat
         catalog_unref(snap);
     }
     return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-                   "the schema changes faster than it can be leased");
+                   "could not serialize access: the schema kept changing while a schema lease was "
+                   "being acquired");
 }

@@ -864,7 +864,7 @@ enum status object_decode(struct bytes in, struct arena *mem, struct object *out
     }
     if (!good)
         return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
-                       "an object of the catalog is damaged or of an unknown format");
+                       "a catalog object is damaged or has an unknown format");
     *out = o;
     return ST_OK;
 }

@@ -37,7 +37,7 @@ static void meta_key(struct buf *key, int which)
 static enum status damaged(const char *what, struct err *err)
 {
     return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
-                   "the catalog's %s is damaged or of an unknown format", what);
+                   "the catalog's %s is damaged or has an unknown format", what);
 }
 
 static enum status journal_decode(const struct catalog_mark *mark, struct journal *out,
@@ -222,7 +222,8 @@ enum status catalog_take_id(struct txn_space *space, const struct catalog *versi
     TRY(counter_take(space, buf_bytes(&key), j.first_id, how, &id, err));
     if (id >= CATALOG_TEMP)
         TRY(err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
-                    "no more than %d objects can ever be made", CATALOG_TEMP - CATALOG_FIRST_ID));
+                    "cannot create more than %d objects in the lifetime of a cluster",
+                    CATALOG_TEMP - CATALOG_FIRST_ID));
     *out_id = (uint32_t)id;
 out:
     buf_fini(&key);

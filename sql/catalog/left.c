@@ -59,7 +59,7 @@ enum status left_decode(struct bytes note, struct arena *mem,
         take(arg, &part);
     return good ? ST_OK
                 : err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
-                          "a note of a dropped table is damaged or of an unknown format");
+                          "the record of a dropped table is damaged or has an unknown format");
 }
 
 enum status left_put(struct txn *t, struct bytes start, struct bytes note, struct err *err)

@@ -67,7 +67,7 @@ enum status names_type(const struct catalog *c, const struct search_path *path,
         return refuse(name, SQLSTATE_SYNTAX_ERROR, "type modifier is not allowed for type", err);
     if (o->domain != NULL && array && type_is_array(o->domain->base))
         return refuse(name, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                      "arrays are not supported of a domain over an array:", err);
+                      "arrays of a domain over an array are not supported:", err);
     if (o->domain != NULL) {
         type = o->domain->base;
         *out = (struct named_type){array ? type_array_of(type) : type, o->domain->typmod, o->id,

@@ -97,9 +97,8 @@ static enum status read_note(struct bytes key, struct bytes value, struct ahead_
     out->table_id = (uint32_t)key_get_id(&r);
     out->index_id = (uint32_t)key_get_id(&r);
     if (r.bad || out->index_id == 0 || value.len == 0 || value.ptr[0] != NOTE_FORMAT)
-        return err_set(
-            err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
-            "a note of rows that went ahead of their commit is damaged or of an unknown format");
+        return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
+                       "the record of a bulk-load span is damaged or has an unknown format");
     out->residency = bytes_of(value.ptr + 1, value.len - 1);
     return ST_OK;
 }

@@ -24,9 +24,11 @@ static bool look(const struct virtual_source *from, unsigned what, struct arena 
     for (size_t i = 0; i < out->n_silent && session != NULL; i++)
         session->warn(
             session->arg,
-            arena_printf(mem, "node %u does not answer: what it does is missing", out->silent[i]));
+            arena_printf(
+                mem, "node %u does not answer: its sessions and locks are missing from the result",
+                out->silent[i]));
     if (out->cut && session != NULL)
-        session->warn(session->arg, "a node has more locks than it shows");
+        session->warn(session->arg, "the list of locks of a node is truncated");
     return true;
 }
 

@@ -178,7 +178,7 @@ void place_hide_values(const struct catalog *c, uint32_t table_id, enum status s
     for (size_t i = 0; i < sizeof plain / sizeof *plain; i++)
         keeps_message |= strncmp(err->sqlstate, plain[i], 2) == 0;
     if (!keeps_message) {
-        (void)snprintf(err->msg, sizeof err->msg, "%s table \"%s\" is refused",
+        (void)snprintf(err->msg, sizeof err->msg, "%s table \"%s\" was rejected",
                        strncmp(err->sqlstate, "22", 2) == 0 ? "a row of" : "the change of",
                        t->name);
         err->hint[0] = '\0';

@@ -354,7 +354,7 @@ static enum status get_field(struct rd *r, unsigned kind, const struct table *t,
     struct bytes s;
 
     if (kind != (unsigned)kind_of(c->type))
-        return damaged(err, t, "a field has another kind than its column");
+        return damaged(err, t, "a stored field does not match the type of its column");
     datum_set_null(out, c->type);
     out->null = false;
     if (kind == FIELD_INT) {
@@ -371,12 +371,12 @@ static enum status get_field(struct rd *r, unsigned kind, const struct table *t,
     } else {
         s = content(r);
         if (r->bad)
-            return damaged(err, t, "a row is cut short");
+            return damaged(err, t, "a stored row is truncated");
         if (type_ops(c->type)->unpack != NULL)
             return type_ops(c->type)->unpack(s, mem, out, err);
         out->s = s;
     }
-    return r->bad ? damaged(err, t, "a row is cut short") : ST_OK;
+    return r->bad ? damaged(err, t, "a stored row is truncated") : ST_OK;
 }
 
 static bool skip_field(struct rd *r, unsigned kind)
@@ -425,14 +425,14 @@ static enum status decode_value(const struct table *t, struct bytes value, const
         while (c < n_columns && t->columns[c].id < id)
             c++;
         if (c == n_columns)
-            return r.bad ? damaged(err, t, "a row is cut short") : ST_OK;
+            return r.bad ? damaged(err, t, "a stored row is truncated") : ST_OK;
         if (t->columns[c].id == id && want[c]) {
             enum status st = get_field(&r, kind, t, &t->columns[c], &slots[c], mem, err);
 
             if (st != ST_OK)
                 return st;
         } else if (!skip_field(&r, kind)) {
-            return damaged(err, t, "a row is cut short or has a field of an unknown kind");
+            return damaged(err, t, "a stored row is truncated or has a field of an unknown kind");
         }
     }
     return ST_OK;
@@ -501,7 +501,7 @@ static enum status decode_key(const struct table *t, const struct index *ix, str
         whole = whole && ix->primary;
     }
     if (whole && rd_left(&r) > 0)
-        return damaged(err, t, "a key has bytes behind its last part");
+        return damaged(err, t, "a key has trailing bytes after its last column");
 out:
     return st;
 }

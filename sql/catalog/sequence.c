@@ -58,7 +58,7 @@ enum status sequence_get(struct txn *t, uint32_t id, enum txn_lock lock, struct 
     out->leases = rd_left(&r) > 0 ? get_leases(&r) : (struct sequence_leases){0};
     if (r.bad || format != STATE_FORMAT)
         st = err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
-                     "a sequence's state is damaged or of an unknown format");
+                     "a sequence's state is damaged or has an unknown format");
 out:
     arena_fini(&mem);
     buf_fini(&key);

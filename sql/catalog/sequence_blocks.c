@@ -94,8 +94,10 @@ void sequence_blocks_free(struct sequence_blocks *b)
 /* The caller runs under a catalog from before the drop. A retry sees the new one. */
 static enum status gone(const struct object *seq, struct err *err)
 {
-    return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-                   "sequence \"%s\" has been dropped since the transaction began", seq->name);
+    return err_set(
+        err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
+        "could not serialize access: sequence \"%s\" has been dropped since the transaction began",
+        seq->name);
 }
 
 /* Reads the row in a transaction of its own. */

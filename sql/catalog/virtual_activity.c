@@ -327,6 +327,7 @@ enum status virtual_fill_locks(const struct virtual_source *from, struct virtual
         put_lock(from, &v, &v.locks[i], now_us, empty_row(out, virtual_locks_columns), out->mem);
     put_silent(&v, virtual_locks_columns, LOCK_NODE, LOCK_STATE, out);
     if (v.cut && from->env->catalog != NULL)
-        from->env->catalog->warn(from->env->catalog->arg, "a node has more locks than it shows");
+        from->env->catalog->warn(from->env->catalog->arg,
+                                 "the list of locks of a node is truncated");
     return ST_OK;
 }

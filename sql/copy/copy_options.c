@@ -148,7 +148,7 @@ static enum status take_batch(const struct copy_stmt *t, const struct copy_optio
     out->batch = strtoull(o->value, &end, 10);
     if (errno != 0 || *end != 0 || o->value[0] < '0' || o->value[0] > '9' || out->batch == 0)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                       "COPY batch must be a number of rows above 0, not \"%s\"", o->value);
+                       "COPY batch must be a positive number of rows, not \"%s\"", o->value);
     return ST_OK;
 }
 

@@ -154,7 +154,7 @@ void ddl_register_abandoned(const struct ddl_env *env)
                             .arg = (void *)(uintptr_t)env, /* only looked at */
                             .step = step_abandoned,
                             .wanted = wanted,
-                            .wanted_what = "rows of transactions that were rolled back"};
+                            .wanted_what = "delete rows of rolled-back transactions"};
 
     jobs_register(env->jobs, &kind);
 }

@@ -308,7 +308,7 @@ static enum status set_options(struct alter *a, const struct alter_action *x, st
         st = ddl_set_options(a->b.c, a->b.t, &x->options, x->resets, err);
     if (st == ST_OK && a->b.t->n_levels > 0 && a->b.t->history_ns != 0)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                       "table \"%s\" is interleaved in its parent, and has its history",
+                       "table \"%s\" is interleaved and uses the history setting of its parent",
                        a->b.t->name);
     return st != ST_OK ? st : ddl_set_ttl(a->b.t, &x->options, x->resets, err);
 }

@@ -184,7 +184,8 @@ enum status alter_drop_constraint(struct alter *a, const struct alter_action *x,
 
     if (k != NULL && k->foreign != NULL && k->foreign->interleaved)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                       "table \"%s\" is interleaved in its parent, and stays there", t->name);
+                       "table \"%s\" is interleaved and cannot be detached from its parent",
+                       t->name);
     if (k != NULL) {
         drop_constraint_at(a, (size_t)(k - t->constraints));
     } else if (ix != NULL && ix->constraint && (!ix->primary || a->b.has_pk)) {

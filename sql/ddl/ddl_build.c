@@ -75,7 +75,7 @@ enum status ddl_create_build(struct change *c, const struct table *t, const stru
 static enum status index_gone(struct err *err)
 {
     return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
-                   "the index was dropped while it was filled");
+                   "the index was dropped during its backfill");
 }
 
 /* The end. */
@@ -558,7 +558,7 @@ void ddl_register_build(struct ddl_env *env)
                             .step = step_build,
                             .undo = undo_build,
                             .wanted = wanted,
-                            .wanted_what = "indexes that were left half made"};
+                            .wanted_what = "remove incomplete indexes"};
 
     jobs_register(env->jobs, &kind);
 }

@@ -56,8 +56,9 @@ static enum status claim(struct change *c, const struct uses *writes, struct err
     TRY(txn_schema_latest(c->env->space, &how, &lease, err));
     c->outdated = lease.from != c->catalog->version;
     if (c->outdated)
-        st = err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-                     "the schema changes faster than it can be locked");
+        st = err_set(
+            err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
+            "could not serialize access: the schema kept changing while it was being locked");
 out:
     return st;
 }

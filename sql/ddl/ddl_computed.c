@@ -62,7 +62,7 @@ enum status ddl_add_computed(struct change *c, struct table *t, const struct exp
     }
     if (t->n_columns >= CATALOG_COLUMNS_MAX)
         return err_set(err, ST_REJECT, SQLSTATE_TOO_MANY_COLUMNS,
-                       "tables can have at most %d columns, expressions of indexes included",
+                       "tables can have at most %d columns, including index expressions",
                        CATALOG_COLUMNS_MAX);
     new.id = t->next_column_id++;
     new.name = "";

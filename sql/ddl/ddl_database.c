@@ -66,7 +66,7 @@ static enum status create(struct change *c, const struct database_stmt *s, struc
     }
     if (s->locale != NULL)
         ddl_notice(c->env, SQLSTATE_WARNING, "NOTICE",
-                   "text is ordered by its bytes, not as locale \"%s\" would have it", s->locale);
+                   "locale \"%s\" is not supported: text is ordered by its bytes", s->locale);
     TRY(ddl_take_id(c, &o.id, err));
     c->changed = true;
     TRY(catalog_put_object(c->txn, &o, err));
@@ -160,7 +160,7 @@ enum status ddl_find_database(const struct change *c, const char *name, struct o
     /* In the catalog of another one that id is the other's own. */
     if (id == CATALOG_THE_DATABASE && c->env->database != 0 && c->env->database != id) {
         (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                      "database \"%s\" cannot be changed from another one", name);
+                      "database \"%s\" cannot be changed from another database", name);
         return err_hint(err, "Connect to it first.");
     }
     *out = id == CATALOG_THE_DATABASE ? rights_database(c->catalog)

@@ -124,7 +124,7 @@ static enum status check_depth(const struct catalog *c, const struct domain *d, 
     return depth < DOMAIN_DEPTH_MAX
                ? ST_OK
                : err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
-                         "no more than %d domains may lie over each other", DOMAIN_DEPTH_MAX);
+                         "domains cannot be nested more than %d levels deep", DOMAIN_DEPTH_MAX);
 }
 
 enum status ddl_create_domain(struct change *c, const struct type_stmt *s, struct err *err)
@@ -362,7 +362,8 @@ static enum status apply(struct work *w, uint32_t id, const struct alter_action 
     case ALTER_RENAME_COLUMN:
         break;
     }
-    return err_set(err, ST_REJECT, SQLSTATE_INTERNAL_ERROR, "this is no action of ALTER DOMAIN");
+    return err_set(err, ST_REJECT, SQLSTATE_INTERNAL_ERROR,
+                   "this ALTER DOMAIN action is not supported");
 }
 
 enum status ddl_drop_domain_checks(struct change *c, const struct object *domain, const bool *goes,

@@ -349,8 +349,8 @@ enum status ddl_drop_reference(struct change *c, struct table *self, const struc
 
     if (table_constraint_by_id(child, r->constraint)->foreign->interleaved) {
         (void)err_set(err, ST_REJECT, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST,
-                      "rows of table \"%s\" lie in those of its parent", child->name);
-        return err_hint(err, "Drop table \"%s\" first, or with it.", child->name);
+                      "table \"%s\" is interleaved in its parent", child->name);
+        return err_hint(err, "Drop table \"%s\" first, or in the same statement.", child->name);
     }
     for (size_t i = 0; i < child->n_constraints; i++) {
         if (child->constraints[i].id != r->constraint)

@@ -74,7 +74,7 @@ static enum status resolve_type(struct change *c, const struct function_param *p
         return ST_REJECT;
     if (catalog_is_temp(relation->id))
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                       "functions over the rows of temporary tables are not supported");
+                       "functions that use the row type of a temporary table are not supported");
     *out = (struct function_type){.type = TYPE_RECORD, .rows_of = relation->id};
     return ST_OK;
 }

@@ -96,7 +96,7 @@ static enum status put_list(struct change *c, const struct object *o, const stru
 
     if (l->n > ACL_ITEMS_MAX)
         return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
-                       "rights on one object can be given at most %d times", ACL_ITEMS_MAX);
+                       "an object can have at most %d privilege grants", ACL_ITEMS_MAX);
     *acl = (struct acl){l->items, l->n};
     copy.acl = acl;
     return put_any(c, &copy, err);

@@ -29,13 +29,13 @@ static const char *why_not(const struct building *b, const struct table *parent)
     const struct index *above = &parent->indexes[0], *own = &b->indexes[0];
 
     if (catalog_is_temp(b->t->id) || catalog_is_temp(parent->id))
-        return "temporary tables are not";
+        return "temporary tables cannot be interleaved";
     if (parent == b->t || table_has_row_id(parent))
-        return "the rows of the parent do not go by a primary key";
+        return "the parent's rows are not stored in primary key order";
     if (b->t->history_ns != 0)
-        return "its history is the parent's";
+        return "an interleaved table uses the history setting of its parent";
     if (parent->n_levels + 1 >= CATALOG_KEY_PARTS_MAX)
-        return "too many tables lie one in the other";
+        return "tables are interleaved too many levels deep";
     for (size_t i = 0; i < above->n_parts; i++) {
         const struct column *p = &parent->columns[above->parts[i].column];
         const struct column *c =
@@ -110,9 +110,8 @@ enum status ddl_check_family(const struct change *c, const struct table *t, stru
     if (t->n_levels == 0 && !has_children(c, t))
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                  "rows of interleaved table \"%s\" cannot be written anew by ALTER TABLE",
-                  t->name);
-    return err_hint(err, "Add a new column, and fill it in portions.");
+                  "interleaved table \"%s\" cannot be rewritten by ALTER TABLE", t->name);
+    return err_hint(err, "Add a new column and fill it in batches.");
 }
 
 enum status ddl_follow_parents(struct change *c, const struct table *t, struct err *err)

@@ -11,7 +11,7 @@ static enum status bad_value(const struct table_option *o, struct err *err)
 {
     (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
                   "invalid value for option \"%s\"", o->name.name);
-    (void)err_hint(err, "Give a length of time, as '1 hour' or '7 days'.");
+    (void)err_hint(err, "Specify a duration, such as '1 hour' or '7 days'.");
     return err_position(err, o->name.pos);
 }
 
@@ -76,7 +76,7 @@ static enum status ttl_column(const struct table *t, const struct table_option *
     if (name == NULL) {
         (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
                       "invalid value for option \"ttl_column\"");
-        (void)err_hint(err, "Give the name of a column.");
+        (void)err_hint(err, "Specify the name of a column.");
         return err_position(err, o->name.pos);
     }
     i = table_column(t, name);
@@ -109,8 +109,8 @@ enum status ddl_set_ttl(struct table *t, const struct table_options *options, bo
     }
     if (t->ttl_column == 0 && (ttl == NULL || column == NULL)) {
         (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                      "options \"ttl\" and \"ttl_column\" go together");
-        (void)err_hint(err, "For example WITH (ttl = '30 days', ttl_column = created_at).");
+                      "options \"ttl\" and \"ttl_column\" must be specified together");
+        (void)err_hint(err, "For example: WITH (ttl = '30 days', ttl_column = created_at).");
         return err_position(err, (ttl == NULL ? column : ttl)->name.pos);
     }
     if (ttl != NULL)
@@ -135,12 +135,12 @@ static enum status check_ttl(const struct table *t, struct err *err)
                        "rows of temporary tables do not expire");
     if (c == NULL) {
         (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-                      "rows of table \"%s\" expire by a column that is to go", t->name);
-        return err_hint(err, "ALTER TABLE ... RESET (ttl) first.");
+                      "cannot drop the ttl_column of table \"%s\"", t->name);
+        return err_hint(err, "Run ALTER TABLE ... RESET (ttl) first.");
     }
     if (c->type != TYPE_TIMESTAMPTZ && c->type != TYPE_TIMESTAMP && c->type != TYPE_DATE)
         return err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
-                       "rows cannot expire by column \"%s\" of type %s", c->name,
+                       "column \"%s\" of type %s cannot be used as ttl_column", c->name,
                        type_called(c->type).s);
     return ST_OK;
 }
@@ -184,7 +184,7 @@ static enum status set_awaited(struct change *c, const struct table *t,
          n.i < 0)) {
         (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
                       "invalid value for option \"%s\"", o->name.name);
-        (void)err_hint(err, "Give the number of foreign keys that will refer to the table.");
+        (void)err_hint(err, "Specify the number of foreign keys that will reference the table.");
         return err_position(err, o->name.pos);
     }
     return await_references(c, t, (size_t)n.i > t->n_references ? n.i : 0, err);

@@ -52,7 +52,7 @@ enum status ddl_absorb_builds(struct change *c, struct table *copy, struct err *
             continue;
         if (b == NULL)
             return err_set(err, ST_REJECT, SQLSTATE_OBJECT_IN_USE,
-                           "index \"%s\" of table \"%s\" is being made", ix->name, copy->name);
+                           "index \"%s\" of table \"%s\" is being built", ix->name, copy->name);
         if (b->replaced_id != 0) /* the index that it would replace is written anew, too */
             ddl_remove_index(copy, ix);
         else

@@ -10,17 +10,15 @@ static enum status refuse_index(const struct table *t, const struct index *ix, c
 {
     if (ix->primary && table_has_row_id(t))
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_TABLE_DEFINITION,
-                       "table \"%s\" has no primary key that begins with column \"%s\", which "
-                       "says where its rows are",
+                       "table \"%s\" has no primary key that begins with placement column \"%s\"",
                        t->name, column);
     (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_TABLE_DEFINITION,
-                  "index \"%s\" does not begin with column \"%s\", which says where rows of table "
-                  "\"%s\" are",
+                  "index \"%s\" does not begin with placement column \"%s\" of table \"%s\"",
                   ix->name, column, t->name);
     return err_detail(err, "%s",
                       index_is_unique(ix)
-                          ? "Each new key would have to be looked for in all regions."
-                          : "Its entries would be elsewhere than their rows.");
+                          ? "Each new key would have to be checked for uniqueness in all regions."
+                          : "Its entries would not be stored with their rows.");
 }
 
 static enum status check_indexes(const struct table *t, const struct column *column,
@@ -66,10 +64,11 @@ enum status ddl_check_new_keys(struct change *c, const struct table *t, struct e
     if (!has_rows)
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                  "rows of table \"%s\" have residencies that exclude each other", t->name);
-    (void)err_detail(err, "New keys begin in one tablet, so some rows would leave theirs.");
-    st =
-        err_hint(err, "Make a new table with its indexes and policies, and copy the rows into it.");
+                  "rows of table \"%s\" have mutually exclusive residencies", t->name);
+    (void)err_detail(
+        err, "Rewritten rows start in a single tablet, so some rows would leave their residency.");
+    st = err_hint(err,
+                  "Create a new table with its indexes and policies, and copy the rows into it.");
 out:
     return st;
 }
@@ -90,8 +89,7 @@ enum status ddl_check_region(const struct change *c, const struct table *was, co
     TRY(check_indexes(t, column, err));
     if (t->columns[table_column_of_id(t, rows->column)].type != column->type) {
         (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                      "cannot alter type of column \"%s\", which says where rows are",
-                      column->name);
+                      "cannot alter type of placement column \"%s\"", column->name);
         return err_hint(err, "Use ALTER TABLE ... RESET PLACEMENT WHERE %s = ... first.",
                         column->name);
     }
@@ -113,7 +111,7 @@ static enum status find_column(const struct change *c, const struct placement_st
     *out = &t->columns[i];
     if (rows != NULL && rows->column != (*out)->id)
         return err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-                       "column \"%s\" says already where rows of table \"%s\" are",
+                       "column \"%s\" is already the placement column of table \"%s\"",
                        t->columns[table_column_of_id(t, rows->column)].name, t->name);
     if (!row_key_exact((*out)->type))
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
@@ -142,7 +140,7 @@ static enum status take_value(struct change *c, const struct placement_stmt *s,
     TRY(bx_eval(bound, &ev, &v, err));
     if (v.null) {
         (void)err_set(err, ST_REJECT, SQLSTATE_NULL_VALUE_NOT_ALLOWED,
-                      "no row has NULL in column \"%s\"", column->name);
+                      "placement column \"%s\" cannot be NULL", column->name);
         return err_position(err, s->value->pos);
     }
     row_put_part(&key, &v, KEY_ASC);
@@ -184,7 +182,7 @@ enum status ddl_place_rows(struct change *c, const struct placement_stmt *s, con
         values[now.n++] = was->values[i];
     if (now.n > CATALOG_PLACED_VALUES_MAX)
         return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
-                       "rows of a table can be placed by %d values at most",
+                       "rows of a table can be placed by at most %d values",
                        CATALOG_PLACED_VALUES_MAX);
     now.column = column->id;
     now.values = values;

@@ -8,19 +8,20 @@ static enum status check_place(const struct placement_stmt *s, const struct plac
 {
     if (p->table != NULL && catalog_is_temp(p->table->id))
         return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE,
-                       "table \"%s\" is temporary and lies in no tablet", p->table->name);
+                       "table \"%s\" is temporary and is not stored in a tablet", p->table->name);
     if (p->index == NULL && p->table != NULL && p->table->n_levels > 0)
         return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE,
-                       "rows of table \"%s\" lie in those of its parent", p->table->name);
+                       "table \"%s\" is interleaved in its parent", p->table->name);
     if (s->policy != NULL && s->policy->history_s != 0 && (p->index != NULL || s->value != NULL)) {
         (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                      "indexes and rows have the history of their table");
+                      "history can be set only for a whole table, not for an index or for rows");
         return err_position(err, s->policy->history_position);
     }
     if (p->index == NULL || !p->index->primary)
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE,
-                  "the rows of table \"%s\" lie in index \"%s\"", p->table->name, p->index->name);
+                  "the rows of table \"%s\" are stored in index \"%s\"", p->table->name,
+                  p->index->name);
     return err_hint(err, "Use ALTER TABLE ... %s PLACEMENT.", s->policy != NULL ? "SET" : "RESET");
 }
 
@@ -94,10 +95,10 @@ static enum status change(struct change *c, const void *stmt, struct err *err)
     }
     if (place_drops_residency(c->named, &p, (const char *)text.ptr)) {
         (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                      "table \"%s\" has a residency, and the policy for its index does not keep it",
+                      "table \"%s\" has a residency that the policy for its index would violate",
                       p.table->name);
-        st = err_hint(err, "An index holds values of the rows: give it a residency (...) with the "
-                           "same regions, or some of them.");
+        st = err_hint(err, "An index contains values from the table's rows. Give it a residency "
+                           "(...) with the same regions or a subset of them.");
         goto out;
     }
     if (s->policy != NULL)
@@ -153,8 +154,8 @@ enum status ddl_set_placement(const struct ddl_env *env, const struct placement_
     if (outside)
         ddl_notice(
             env, SQLSTATE_OK, "NOTICE",
-            "the residency holds once the tablets have moved (meridian placement watch); "
-            "rows that are written before stay in the files of the nodes that have them now");
+            "the residency takes effect once the tablets have moved (meridian placement watch); "
+            "rows written before then remain in the files of the nodes that hold them now");
 out:
     return st;
 }

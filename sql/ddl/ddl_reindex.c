@@ -48,7 +48,7 @@ enum status ddl_replace_index(struct change *c, struct table *copy, uint32_t old
 
     if (old == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
-                       "the index was dropped while it was made anew");
+                       "the index was dropped while it was being rebuilt");
     TRY(ddl_forget(c, copy, old_id, err));
     ddl_remove_index(copy, table_index_by_id(copy, fresh_id));
     ((struct index *)(uintptr_t)old)->id = fresh_id; /* our own copy */

@@ -299,9 +299,10 @@ static void order_by_key(const struct ddl_env *env, const struct alter_table_stm
 
     if (ddl_change(env, ddl_order_by_key, &s->table, &job, &ts, &why) != ST_OK ||
         ddl_wait(env, job, &why) != ST_OK)
-        ddl_notice(env, SQLSTATE_OK, "WARNING",
-                   "table \"%s\" has its primary key, but its rows are not in that order: %s",
-                   s->table.name, why.msg);
+        ddl_notice(
+            env, SQLSTATE_OK, "WARNING",
+            "table \"%s\" has its primary key, but its rows are not stored in that order: %s",
+            s->table.name, why.msg);
 }
 
 /* Of a large table: its columns become NOT NULL, and get a unique index that is called the primary key. Then the rows are moved there. */

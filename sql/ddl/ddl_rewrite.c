@@ -36,7 +36,7 @@ enum status ddl_check_not_rewritten(const struct table *t, struct err *err)
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_IN_USE, "table \"%s\" is being rewritten",
                   t->name);
-    return err_hint(err, "SHOW JOBS says how far it is.");
+    return err_hint(err, "Use SHOW JOBS to follow its progress.");
 }
 
 /* Which columns it is for: those of whose new values nothing is asked but NOT NULL, as writers of the copy ask nothing. */
@@ -262,7 +262,7 @@ static enum status change_publish(struct change *c, const void *arg, struct err 
 
     if (t == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_TABLE,
-                       "the table was dropped while it was rewritten");
+                       "the table was dropped while it was being rewritten");
     column = &t->columns[table_column_of_id(t, t->rewrite.column)];
     copy = without_rewrite(c, t);
     if (column->hidden) {

@@ -119,7 +119,7 @@ static enum status let_in(struct change *c, const struct object *role, const str
     }
     if (i == CATALOG_MEMBERSHIPS_MAX)
         return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
-                       "a role can be a member of at most %d others", CATALOG_MEMBERSHIPS_MAX);
+                       "a role can be a member of at most %d other roles", CATALOG_MEMBERSHIPS_MAX);
     of[i] = (struct role_membership){role->id, runs_it(c)->id, admin};
     now.n_of += i == now.n_of;
     now.of = of;
@@ -208,16 +208,17 @@ static enum status make_verifier(struct change *c, const char *password, const c
     if (strncmp(password, "md5", 3) == 0 && strlen(password) == 35) {
         (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                       "MD5 passwords are not supported");
-        return err_hint(err, "Give the password itself, or what SCRAM-SHA-256 makes of it.");
+        return err_hint(err, "Specify the password in plain text or as a SCRAM-SHA-256 verifier.");
     }
     for (const char *p = password; *p != '\0'; p++)
         if ((*p & 0x80) != 0 && !scram_verifier_parse(password, &v)) {
             (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                          "a password with other characters than ASCII cannot be set in SQL");
-            return err_hint(err, "Use \\password in psql, which sends what is kept of it.");
+                          "a password with non-ASCII characters cannot be set in SQL");
+            return err_hint(err, "Use \\password in psql, which sends a SCRAM-SHA-256 verifier.");
         }
     if (!scram_verifier_parse(password, &v) && !scram_verifier_make(bytes_str(password), &v))
-        return err_set(err, ST_REJECT, SQLSTATE_INTERNAL_ERROR, "no random bytes for a password");
+        return err_set(err, ST_REJECT, SQLSTATE_INTERNAL_ERROR,
+                       "could not generate a random salt for the password");
     scram_verifier_print(&v, text);
     *out = text;
     return ST_OK;
@@ -330,8 +331,7 @@ static enum status check_alter(const struct change *c, const struct role_stmt *s
     return c->env->deferred == NULL
                ? ST_OK
                : err_set(err, ST_REJECT, SQLSTATE_ACTIVE_SQL_TRANSACTION,
-                         "ALTER ROLE for a password of one's own cannot run inside a transaction "
-                         "block");
+                         "ALTER ROLE cannot change your own password inside a transaction block");
 }
 
 static enum status alter(struct change *c, const struct role_stmt *s, struct err *err)

@@ -184,8 +184,8 @@ static enum status too_large(const struct alter *a, enum status st, struct err *
     if (st == ST_REJECT && a->rewrite && err != NULL &&
         (strcmp(err->sqlstate, SQLSTATE_PROGRAM_LIMIT_EXCEEDED) == 0 ||
          strcmp(err->sqlstate, SQLSTATE_CONFIGURATION_LIMIT_EXCEEDED) == 0))
-        (void)err_hint(err, "This ALTER TABLE writes all rows anew in one transaction. Add a new "
-                            "column, fill it in portions, and drop the old one.");
+        (void)err_hint(err, "This ALTER TABLE rewrites all rows in one transaction. Add a new "
+                            "column, fill it in batches, and drop the old one.");
     return st;
 }
 
@@ -334,7 +334,7 @@ enum status ddl_ask_rows(struct alter *a, struct err *err)
         return walk_rows(a, err);
     *a->rows_left = 0;
     st = err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
-                 "too many rows to be asked at once");
+                 "too many rows to validate at once");
 out:
     return st;
 }

@@ -33,8 +33,8 @@ static enum status add_label(struct enum_def *e, struct enum_label *labels, cons
         return st;
     if (!enum_new_code(e, at, after, &fresh.code))
         return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
-                       "no room is left for a label between \"%s\" and \"%s\"", labels[at - 1].name,
-                       labels[at].name);
+                       "cannot add another enum label between \"%s\" and \"%s\"",
+                       labels[at - 1].name, labels[at].name);
     memmove(&labels[at + 1], &labels[at], (e->n_labels - at) * sizeof *labels);
     labels[at] = fresh;
     e->n_labels++;
@@ -65,7 +65,7 @@ enum status ddl_make_type(struct change *c, struct object *o, struct err *err)
     TRY(ddl_take_id(c, &o->id, err));
     if (o->id > TYPE_USER_ID_MAX)
         return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
-                       "no type can be made after %d schema changes", TYPE_USER_ID_MAX);
+                       "cannot create a type after %d schema changes", TYPE_USER_ID_MAX);
     c->changed = true;
     TRY(ddl_put_object(c, o, err));
 out:

@@ -154,7 +154,7 @@ static bool has_target(const struct verify *v, const struct table *t)
 static enum status target_gone(struct err *err)
 {
     return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
-                   "the constraint was dropped while rows were checked");
+                   "the constraint was dropped while it was being validated");
 }
 
 /* As it is once all rows obey, or if one does not. */

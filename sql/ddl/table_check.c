@@ -154,7 +154,8 @@ static enum status report_row(struct checker *c, const char *name, const char *p
         return st;
     return c->o->row(c->o->arg, out, TABLE_CHECK_COLUMNS)
                ? ST_OK
-               : err_set(err, ST_REJECT, SQLSTATE_CONNECTION_FAILURE, "the client is gone");
+               : err_set(err, ST_REJECT, SQLSTATE_CONNECTION_FAILURE,
+                         "the client has disconnected");
 }
 
 static enum status report(struct checker *c, const struct index *ix, const char *problem,
@@ -179,7 +180,7 @@ static enum status report_broken(void *arg, const struct constraint *k, struct b
     TRY(row_decode(c->t, &c->t->indexes[0], row_key, value, c->all, row, c->mem, err));
     TRY(report_row(c, k->name, "violated", NULL, row,
                    k->kind == CONSTRAINT_FOREIGN_KEY ? "the row has no parent"
-                                                     : "the row does not obey it",
+                                                     : "the row violates the constraint",
                    err));
 out:
     return st;
@@ -220,7 +221,7 @@ static enum status check_enums(struct checker *c, struct err *err)
 
         if (e != NULL && !has_only_labels(c, e, &c->row[i]))
             st = report_row(c, column->name, "invalid", NULL, c->row,
-                            "the column has a value that is no label of its enum", err);
+                            "the column's value is not a label of its enum", err);
     }
     return st;
 }

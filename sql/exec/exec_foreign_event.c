@@ -37,9 +37,9 @@ static enum status check_whole(const struct foreign *f, struct err *err)
 {
     if (!f->torn)
         return ST_OK;
-    return err_set(
-        err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-        "deferred constraints cannot be checked, as an earlier statement found no room for them");
+    return err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                   "deferred constraints cannot be checked because an earlier statement ran out of "
+                   "space to record them");
 }
 
 enum status event_add(struct foreign *f, const struct event *e, struct err *err)

@@ -101,10 +101,10 @@ out:
 static enum status refuse(const struct table *t, node_id outside, struct err *err)
 {
     (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-                  "the residency of table \"%s\" is not in force yet", t->name);
+                  "the residency of table \"%s\" is not in effect yet", t->name);
     (void)err_detail(err, "Its first rows would be written on node %u.", outside);
-    return err_hint(err, "Tablets move once the schema change is committed; \"meridian placement "
-                         "watch\" says what they wait for.");
+    return err_hint(err, "Tablets move after the schema change commits. Run \"meridian placement "
+                         "watch\" to follow their progress.");
 }
 
 static enum status await(struct run *r, struct inspection *in, const struct table *t,

@@ -46,10 +46,10 @@ static enum status check_callers(const struct run *caller, const struct dml *d, 
             const struct dml *outer = writer_at(caller->o.bound, i);
 
             if (outer != NULL && may_change(d, outer))
-                return err_set(
-                    err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                    "a function cannot change table \"%s\" while the statement that calls it does",
-                    outer->table->name);
+                return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                               "a function cannot modify table \"%s\" while the calling statement "
+                               "is modifying it",
+                               outer->table->name);
         }
     }
     return ST_OK;
@@ -179,9 +179,10 @@ static enum status check_call(const struct routine *r, const struct func_env *en
     if (r->failure != NULL)
         return ST_REJECT;
     if (!r->ready || (r->value == NULL && (env->runs == NULL || env->runs->running == NULL)))
-        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                       "function %s is more than one expression, and cannot be called here",
-                       r->func.name);
+        return err_set(
+            err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+            "function %s cannot be called here because its body is not a single expression",
+            r->func.name);
 out:
     return st;
 }

@@ -125,7 +125,7 @@ static enum status check_room(const struct spill_file *f, struct err *err)
     if (left > FREE_MIN && left > least)
         return ST_OK;
     return err_set(err, ST_REJECT, SQLSTATE_DISK_FULL,
-                   "the statement needs a temporary file, and the disk has only %llu MB left",
+                   "the statement needs a temporary file, but the disk has only %llu MB free",
                    (unsigned long long)(left >> 20));
 }
 

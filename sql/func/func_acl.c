@@ -111,7 +111,7 @@ static enum status read_item(const struct func_env *env, const struct datum *ite
     if (!take_until(&rest, '=', &grantee) || !take_until(&rest, '/', &letters) ||
         !read_letters(letters, out))
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_TEXT_REPRESENTATION,
-                       "invalid item in a list of rights: \"%.*s\"", (int)item->s.len,
+                       "invalid item in an access control list: \"%.*s\"", (int)item->s.len,
                        (const char *)item->s.ptr);
     TRY(read_role(env, grantee, mem, &out->grantee, err));
     TRY(read_role(env, rest, mem, &out->grantor, err));

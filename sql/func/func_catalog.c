@@ -332,10 +332,10 @@ static enum status set_config(FUNC_ARGS)
 {
     const char *name = arena_strndup(mem, (const char *)args[0].s.ptr, args[0].s.len);
     const char *value = arena_strndup(mem, (const char *)args[1].s.ptr, args[1].s.len);
-    enum status st =
-        env->catalog == NULL
-            ? err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED, "there are no settings here")
-            : env->catalog->set(env->catalog->arg, name, value, args[2].b, err);
+    enum status st = env->catalog == NULL
+                         ? err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                                   "settings cannot be accessed here")
+                         : env->catalog->set(env->catalog->arg, name, value, args[2].b, err);
 
     (void)n;
     return st == ST_OK ? func_put_text(args[1].s, out) : st;

@@ -11,18 +11,19 @@ struct left_out {
 static const struct left_out groups[] = {
     {" to_tsvector to_tsquery plainto_tsquery phraseto_tsquery websearch_to_tsquery ts_rank"
      " ts_rank_cd ts_headline setweight array_to_tsvector json_to_tsvector jsonb_to_tsvector ",
-     "There is no text search yet; ILIKE and regular expressions find words."},
+     "Full-text search is not supported. Use ILIKE or regular expressions."},
     {" int4range int8range numrange daterange tsrange tstzrange int4multirange int8multirange"
      " nummultirange datemultirange tsmultirange tstzmultirange range_agg range_merge isempty ",
-     "There are no ranges yet; two columns can hold the bounds, and OVERLAPS compares periods."},
+     "Range types are not supported. Store the bounds in two columns, and compare periods with "
+     "OVERLAPS."},
     {" point line lseg box path polygon circle ",
-     "There are no geometric types yet; arrays of numbers can hold the coordinates."},
+     "Geometric types are not supported. Store the coordinates in arrays of numbers."},
     {" host masklen netmask network broadcast set_masklen ",
-     "There are no network types yet; text can hold addresses."},
+     "Network address types are not supported. Store addresses as text."},
     {" xpath xpath_exists xmlagg xmlcomment xmlconcat xml_is_well_formed query_to_xml "
      "table_to_xml ",
-     "There is no XML yet; text or jsonb can hold documents."},
-    {" pg_notify ", "There are no notifications yet; a table can serve as a queue."},
+     "XML is not supported. Store documents as text or jsonb."},
+    {" pg_notify ", "Notifications are not supported. Use a table as a queue."},
     {" txid_current_snapshot txid_snapshot_xip txid_snapshot_xmax txid_snapshot_xmin"
      " txid_visible_in_snapshot pg_current_snapshot pg_snapshot_xip pg_snapshot_xmax"
      " pg_snapshot_xmin pg_visible_in_snapshot pg_export_snapshot ",

@@ -117,7 +117,7 @@ static enum status to_ascii(FUNC_ARGS)
     (void)out;
     (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                   "encoding conversion from UTF8 to ASCII not supported");
-    return err_hint(err, "normalize(text, NFD) takes accents off their letters.");
+    return err_hint(err, "Use normalize(text, NFD) to separate accents from their letters.");
 }
 
 /* Normal forms. */

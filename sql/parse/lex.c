@@ -696,7 +696,8 @@ static enum status check_reserved(const struct lexer *lx, const struct token *t,
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_RESERVED_NAME,
                   "name \"%s\" is reserved for internal use", t->str);
-    (void)err_hint(err, "Refer to objects by their names, and give new ones another name.");
+    (void)err_hint(
+        err, "Refer to objects by their names, and choose a different name for a new object.");
     return err_position(err, t->pos);
 }
 

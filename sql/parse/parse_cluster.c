@@ -34,7 +34,7 @@ static uint64_t number(struct words *w, uint64_t max)
     v = strtoull(t->str, NULL, 10);
     if (errno != 0 || v == 0 || v > max)
         parser_fail(w->p, SQLSTATE_NUMERIC_VALUE_OUT_OF_RANGE, t->pos,
-                    "%s is no number of a node, group or job", t->str);
+                    "%s is not a valid node, group or job id", t->str);
     w->at++;
     return v;
 }

@@ -126,7 +126,8 @@ static bool refuse(struct parser *p, const struct token *t, const char *begins, 
     for (char *c = name; *c != '\0'; c++)
         *c = (char)toupper((unsigned char)*c);
     parser_fail(p, SQLSTATE_FEATURE_NOT_SUPPORTED, t->pos, "%s is not supported yet", name);
-    (void)err_hint(p->err, "sql/README.md lists what Meridian leaves for later.");
+    (void)err_hint(
+        p->err, "See docs/sql/compatibility.md for the features that Meridian does not support.");
     return true;
 }
 

@@ -64,8 +64,8 @@ static bool same_id(struct txn_id a, struct txn_id b)
 static enum status lost(struct err *err)
 {
     (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-                  "the session has lost its advisory locks: its node was cut off for too long");
-    return err_hint(err, "Connect anew, or give them up with pg_advisory_unlock_all().");
+                  "the session has lost its advisory locks: its node was unreachable for too long");
+    return err_hint(err, "Reconnect, or release them with pg_advisory_unlock_all().");
 }
 
 /* Rows */
@@ -111,7 +111,7 @@ static void put_holder(struct buf *b, const struct holder_row *h)
 static enum status damaged(struct err *err)
 {
     return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
-                   "a row of advisory locks is damaged or of an unknown format");
+                   "an advisory lock record is damaged or has an unknown format");
 }
 
 static enum status read_holder(struct bytes value, struct holder_row *out, struct err *err)

@@ -46,11 +46,11 @@ enum status sql_database_open(const struct sql_database_options *opts, struct sq
     }
     if (opts->metrics != NULL) {
         db->statements = metrics_counter(opts->metrics, "meridian_sql_statements_total",
-                                         "Statements that sessions were asked to run.");
+                                         "Statements received by sessions.");
         db->errors = metrics_counter(opts->metrics, "meridian_sql_errors_total",
                                      "Statements that ended with an error.");
         db->retries = metrics_counter(opts->metrics, "meridian_sql_retries_total",
-                                      "Statements run again by themselves after a conflict.");
+                                      "Statements retried automatically after a conflict.");
         db->plans = metrics_counter(opts->metrics, "meridian_sql_plans_total",
                                     "Statements bound and planned.");
     }

@@ -226,7 +226,7 @@ void session_name_conflict(struct session *s, struct err *err)
         bytes_of(c.key, c.len), &mem);
     who = holder(s, c.by, seen, &mem);
     if (err->st == ST_ABORT)
-        (void)err_detail(err, "Key %s was wanted by an older transaction%s.", key, who);
+        (void)err_detail(err, "Key %s was requested by an older transaction%s.", key, who);
     else if (c.waited_ns < NS_PER_MS)
         (void)err_detail(err, "Key %s is locked by another transaction%s.", key, who);
     else

@@ -93,10 +93,10 @@ enum status session_as_of_value(struct session *s, const struct datum *v, tstamp
         *out = 0;
     if (*out <= 0 || *out > now) {
         (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                      *out > now ? "AS OF SYSTEM TIME lies in the future"
+                      *out > now ? "AS OF SYSTEM TIME is in the future"
                                  : "AS OF SYSTEM TIME is not a point in time");
-        return err != NULL ? err_hint(err, "Give an age ('-5s'), a timestamp, or nanoseconds since "
-                                           "1970.")
+        return err != NULL ? err_hint(err, "Specify a negative interval ('-5s'), a timestamp, or "
+                                           "nanoseconds since 1970.")
                            : ST_REJECT;
     }
 out:
@@ -217,7 +217,7 @@ static enum status as_of_bound(struct session *s, const struct expr *e, const st
         TRY(now_latest(s, &now, err));
         if (us < 0 || us * 1000 >= now)
             return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                           "with_max_staleness wants an age, as '10s'");
+                           "with_max_staleness requires an interval, such as '10s'");
         *out = now - (tstamp)us * 1000;
     } else {
         TRY(session_as_of_value(s, &v, out, err));
@@ -261,13 +261,12 @@ static void name_horizon(struct session *s, const struct table *t, tstamp horizo
     char text[TIMESTAMP_TEXT_MAX];
 
     if (t == NULL)
-        (void)err_hint(err, "No table keeps what was before %s.", since(s, horizon, text));
+        (void)err_hint(err, "No table retains history from before %s.", since(s, horizon, text));
     else
-        (void)err_hint(
-            err,
-            "Table \"%.63s\" can be read as of %s or later. ALTER TABLE ... SET (history = "
-            "'7 days') keeps more.",
-            t->name, since(s, horizon, text));
+        (void)err_hint(err,
+                       "Table \"%.63s\" can be read as of %s or later. To retain more, use ALTER "
+                       "TABLE ... SET (history = '7 days').",
+                       t->name, since(s, horizon, text));
 }
 
 void session_name_horizon(struct session *s, struct bytes key, tstamp horizon, struct err *err)

@@ -39,7 +39,7 @@ static enum status authorize_show(struct session *s, const struct show_stmt *t, 
 {
     if (strcasecmp(t->name, "cluster") != 0 || is_public_topic(t->arg != NULL ? t->arg : ""))
         return ST_OK;
-    return session_check_superuser(s, "show this topic of the cluster", err);
+    return session_check_superuser(s, "show this cluster topic", err);
 }
 
 static enum status authorize_maintenance(struct session *s, const struct maintenance_stmt *t,

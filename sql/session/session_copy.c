@@ -196,12 +196,12 @@ static void advise(const struct copy_in *in, uint64_t done, uint64_t line, struc
     if (err == NULL)
         return;
     if (in->o.batch != 0)
-        (void)err_hint(err, "%" PRIu64 " rows are committed: all before line %" PRIu64 ".", done,
-                       line);
+        (void)err_hint(err, "%" PRIu64 " rows were committed: all rows before line %" PRIu64 ".",
+                       done, line);
     else if (!in->reading && (is_state(err, SQLSTATE_PROGRAM_LIMIT_EXCEEDED) ||
                               is_state(err, SQLSTATE_CONFIGURATION_LIMIT_EXCEEDED)))
-        (void)err_hint(err, "Outside a transaction block, COPY ... WITH (BATCH 10000) commits "
-                            "every so many rows.");
+        (void)err_hint(err, "Outside a transaction block, COPY ... WITH (BATCH 10000) commits the "
+                            "rows in batches.");
 }
 
 static bool no_row(void *arg, const struct datum *values, size_t n)
@@ -411,7 +411,7 @@ static enum status end_out(struct copy_out *out, struct err *err)
     if (there && out->row.len > 0)
         there = send(out);
     if (!there)
-        return err_set(err, ST_REJECT, SQLSTATE_CONNECTION_FAILURE, "the client is gone");
+        return err_set(err, ST_REJECT, SQLSTATE_CONNECTION_FAILURE, "the client has disconnected");
     sink->copy->end(sink->arg);
     return ST_OK;
 }
@@ -590,10 +590,10 @@ static enum status refuse_file(const struct copy_stmt *t, struct err *err)
 {
     if (t->program)
         (void)err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
-                      "COPY to or from a program of the server is not allowed");
+                      "COPY to or from a program on the server is not allowed");
     else
         (void)err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
-                      "COPY %s a file of the server is not allowed", t->from ? "from" : "to");
+                      "COPY %s a file on the server is not allowed", t->from ? "from" : "to");
     return err_hint(err, "Anyone can COPY to stdout or from stdin. psql's \\copy command also "
                          "works for anyone.");
 }
@@ -613,7 +613,7 @@ enum status session_copy(struct session *s, const struct copy_stmt *t, char *tag
         return refuse_file(t, err);
     if (s->sink == NULL || s->sink->copy == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                       "this client cannot send or take the rows of a COPY");
+                       "this client cannot send or receive COPY data");
     TRY(session_catalog(s, err));
     catalog = catalog_ref(s->catalog);
     if (t->query == NULL)

@@ -169,7 +169,7 @@ static enum status keep_all(struct session *s, struct portal *p, struct err *err
         st = read_row(s, p, &row, err);
     if (st == ST_NOTFOUND)
         st = err_set(err, ST_REJECT, SQLSTATE_INTERNAL_ERROR,
-                     "the query of cursor \"%s\" has given fewer rows than before", p->name);
+                     "the query of cursor \"%s\" returned fewer rows than before", p->name);
 out:
     return st;
 }
@@ -188,7 +188,7 @@ static enum status show(struct travel *t, const struct datum *row, struct err *e
     t->n++;
     if (t->out == NULL || t->out->row(t->out->arg, row, t->p->row_width))
         return ST_OK;
-    return err_set(err, ST_REJECT, SQLSTATE_CONNECTION_FAILURE, "the client is gone");
+    return err_set(err, ST_REJECT, SQLSTATE_CONNECTION_FAILURE, "the client has disconnected");
 }
 
 /* The row at hand, which is kept. */

@@ -380,8 +380,9 @@ static enum status create_with_writes(struct session *s, struct ddl_env *env,
     env->row_seq = &s->row_seq;
     TRY(temp ? session_change_temp(s, env, stmt, err) : change_in_block(s, env, stmt, err));
     if (!*env->changed) /* another session has taken the name since the query began */
-        return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-                       "the schema has changed since the statement began");
+        return err_set(
+            err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
+            "could not serialize access: the schema has changed since the statement began");
     if (alone)
         TRY(session_commit(s, err));
 out:
@@ -427,9 +428,10 @@ enum status session_ddl(struct session *s, const struct stmt *stmt, char *tag, s
     TRY(check_writable(s, stmt, err));
     TRY(session_catalog(s, err)); /* says who runs it */
     if (s->who.shown.role == 0)   /* nobody owns anything */
-        return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
-                       "permission denied: role \"%s\" is not there any more, or not yours",
-                       s->who.shown.current);
+        return err_set(
+            err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+            "permission denied: role \"%s\" no longer exists or is no longer granted to you",
+            s->who.shown.current);
     if (in_block && stmt->kind == STMT_DATABASE && stmt->database->act <= DATABASE_DROP)
         return err_set(err, ST_REJECT, SQLSTATE_ACTIVE_SQL_TRANSACTION,
                        "%s cannot run inside a transaction block", ddl_tag(stmt));

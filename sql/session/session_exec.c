@@ -117,7 +117,7 @@ static enum status check_mode(const struct session *s, const struct prepared *p,
                   "cannot execute %s in a read-only transaction", what);
     if (s->batch.stream && err != NULL)
         (void)err_hint(err,
-                       "To write between the portions of a result, begin a transaction block.");
+                       "To write while a result is partially fetched, begin a transaction block.");
     return ST_REJECT;
 }
 
@@ -156,7 +156,8 @@ static enum status enter_block(struct session *s, const struct prepared *p, stru
         TRY(session_as_of(s, p->stmt->select->as_of, p->stmt->select, &at, err));
         if (at != s->as_of)
             return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                           "AS OF SYSTEM TIME in a transaction block must be the block's own");
+                           "AS OF SYSTEM TIME in a transaction block must match the timestamp of "
+                           "the transaction");
     }
 out:
     return st;
@@ -235,9 +236,9 @@ static enum status check_covered(struct session *s, struct prepared *p, struct e
     if (session_covers(s, &s->uses))
         return ST_OK;
     p->uses.all = true; /* for its next attempt */
-    return err_set(
-        err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-        "could not serialize access: the statement uses what a schema change is changing");
+    return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
+                   "could not serialize access: the statement uses an object that a concurrent "
+                   "schema change is modifying");
 }
 
 enum status session_open_run(struct session *s, struct prepared *p, const struct datum *params,
@@ -289,7 +290,7 @@ struct attempt {
 
 static enum status client_gone(struct err *err)
 {
-    return err_set(err, ST_REJECT, SQLSTATE_CONNECTION_FAILURE, "the client is gone");
+    return err_set(err, ST_REJECT, SQLSTATE_CONNECTION_FAILURE, "the client has disconnected");
 }
 
 /* Held rows are sent after the commit. A row that cannot be sent must fail the statement before. */

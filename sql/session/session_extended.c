@@ -281,7 +281,8 @@ static enum status fetch(struct session *s, struct portal *p, uint64_t max_rows,
         TRY(st);
         TRY(session_check_encoding(s, row, p->row_width, err));
         if (sink->row != NULL && !sink->row(sink->arg, row, p->row_width))
-            return err_set(err, ST_REJECT, SQLSTATE_CONNECTION_FAILURE, "the client is gone");
+            return err_set(err, ST_REJECT, SQLSTATE_CONNECTION_FAILURE,
+                           "the client has disconnected");
     }
     st = ST_OK;
     *out_suspended = n == max_rows;

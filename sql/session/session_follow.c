@@ -74,7 +74,8 @@ enum status session_note_used(struct session *s, const struct prepared *p, struc
     if (!s->unsnapped)
         return ST_OK;
     return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-                   "a table of the statement has changed since the transaction's snapshot");
+                   "could not serialize access: a table that the statement uses has changed since "
+                   "the transaction's snapshot");
 }
 
 /* Ids of objects, each once. */
@@ -275,8 +276,9 @@ enum status session_follow(struct session *s, struct txn_schema_lease *io, struc
     TRY(session_read_catalog(s, io, &fresh, err));
     if (!leaves_alone(s, fresh)) {
         catalog_unref(fresh);
-        TRY(err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-                    "the schema has changed since the transaction began"));
+        TRY(err_set(
+            err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
+            "could not serialize access: the schema has changed since the transaction began"));
     }
     if (s->snapped == NULL && has_older_snapshot(s, io->from))
         s->snapped = catalog_ref(s->committed != NULL ? s->committed : s->catalog);

@@ -69,7 +69,7 @@ static enum status check_owner(struct session *s, struct txn_id id, bool *out_wa
     if (owner != NULL && owner->role != s->who.login &&
         session_check_signal(s, owner, false, NULL) != ST_OK) {
         (void)err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
-                      "permission denied to settle an open transaction of another role");
+                      "permission denied to resolve an open transaction of another role");
         st = err_hint(err, "Connect as the role that began it, or wait until it has ended.");
     }
     arena_fini(&mem);
@@ -90,7 +90,7 @@ static enum status check_may_settle(struct session *s, struct txn_id id, struct 
         if (mono_now() >= until) {
             (void)err_set(err, ST_REJECT, SQLSTATE_STATEMENT_COMPLETION_UNKNOWN,
                           "the transaction is still open, and its role is not known");
-            return err_hint(err, "Ask again later, or as a superuser.");
+            return err_hint(err, "Retry later, or as a superuser.");
         }
         mono_sleep_until(mono_now() + POLL_MS * (int64_t)NS_PER_MS);
     }
@@ -108,7 +108,7 @@ enum status session_transaction_outcome(struct session *s, const char *id_text, 
 
     if (!parse_id(id_text, &id))
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                       "SHOW transaction_outcome wants an id as SHOW transaction_id gives it");
+                       "SHOW transaction_outcome requires an id returned by SHOW transaction_id");
     TRY(check_may_settle(s, id, err));
     st = txn_outcome(s->db->opts.space, id, &how, &ts, err);
     if (st != ST_OK && st != ST_ABORT)

@@ -115,9 +115,10 @@ static enum status check_type(const struct session *s, const struct column_desc 
     uint32_t id = type_user_id(column->type);
 
     if (type_is_record(column->type))
-        (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                      "column \"%s\" is a record, which cannot be copied from the past",
-                      column->name);
+        (void)err_set(
+            err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+            "column \"%s\" is a record, which cannot be copied from an AS OF SYSTEM TIME query",
+            column->name);
     else if (id != 0 && catalog_object_by_id(s->catalog, id) == NULL)
         (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
                       "the type of column \"%s\" has been dropped", column->name);

@@ -430,9 +430,9 @@ enum status prepared_plan(struct session *s, struct prepared *p, struct catalog 
 
     s->uncovered = !session_covers(s, &p->uses);
     if (s->uncovered)
-        return err_set(
-            err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-            "could not serialize access: the statement uses what a schema change is changing");
+        return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
+                       "could not serialize access: the statement uses an object that a concurrent "
+                       "schema change is modifying");
     if (st == ST_OK && s->txn != NULL)
         uses_join(&s->uses, &p->uses);
     return st == ST_OK ? session_note_used(s, p, err) : st;

@@ -74,7 +74,8 @@ static enum status begin_again(struct session *s, size_t n, struct err *err)
 
     if (!s->savepoints[n - 1].first || s->named)
         return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-                       "the transaction was lost, and its savepoints with it: run all of it again");
+                       "could not serialize access: the transaction was aborted with its "
+                       "savepoints and must be retried from the start");
     session_rollback_own(s);
     TRY(session_begin(s, TXN_READ_WRITE, 0, s->last_age, err));
     for (size_t i = 1; i <= n; i++) {

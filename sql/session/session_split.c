@@ -30,10 +30,10 @@ static enum status find(struct session *s, const struct split_stmt *t, struct bo
                        o->name);
     if (t->at != NULL && o->table->columns[o->table->indexes[0].parts[0].column].hidden)
         return err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-                       "table \"%s\" has no primary key to split it by", o->name);
+                       "cannot split table \"%s\" because it has no primary key", o->name);
     if (catalog_is_temp(o->id))
         return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE,
-                       "table \"%s\" is temporary and lies in no tablet", o->name);
+                       "table \"%s\" is temporary and is not stored in a tablet", o->name);
     *out = (struct border){o->table, &o->table->indexes[0]};
     return ST_OK;
 }
@@ -51,7 +51,8 @@ static enum status put_key(struct session *s, const struct border *at,
 
     if (values->n > ix->n_parts)
         return err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR,
-                       "%zu values for an index of %zu columns", values->n, ix->n_parts);
+                       "%zu values were specified for an index of %zu columns", values->n,
+                       ix->n_parts);
     row_put_start(out, at->table, ix);
     for (size_t i = 0; i < values->n; i++) {
         const struct column *c = &at->table->columns[ix->parts[i].column];

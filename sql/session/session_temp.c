@@ -178,7 +178,7 @@ enum status session_is_temp(struct session *s, const struct stmt *stmt, bool *ou
     *out = n_temp > 0;
     if (n_temp > 0 && n_temp < n)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                       "%s of temporary objects and others at once is not supported",
+                       "%s of temporary and permanent objects in one statement is not supported",
                        ddl_tag(stmt));
 out:
     return st;
@@ -284,8 +284,9 @@ static enum status change(struct session *s, struct ddl_env *env, const struct s
     TRY(open_store(s, err));
     if (count_temp(s, stmt, &n) <
         n) /* what it needed was dropped just now, and the name means another one */
-        return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-                       "the schema has changed since the statement began");
+        return err_set(
+            err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
+            "could not serialize access: the schema has changed since the statement began");
     session_limit_waits(s);
     env->txn = s->txn;
     env->temp_id = &s->next_temp_id;

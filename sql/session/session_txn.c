@@ -234,7 +234,8 @@ enum status session_begin(struct session *s, enum txn_mode mode, tstamp read_ts,
     }
     if (again)
         return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-                       "the schema changes faster than it can be leased");
+                       "could not serialize access: the schema kept changing while a schema lease "
+                       "was being acquired");
     s->aged = age != 0;
     s->as_of = read_ts;
     s->touched = s->named = false;
@@ -576,7 +577,7 @@ static enum status time_of_modes(struct session *s, const struct txn_modes *m, t
         TRY(session_as_of(s, m->as_of, NULL, io_at, err));
     if (*io_at != 0 && m->access == ACCESS_READ_WRITE)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                       "a transaction AS OF SYSTEM TIME can only read");
+                       "an AS OF SYSTEM TIME transaction is read-only");
 out:
     return st;
 }
@@ -631,7 +632,7 @@ enum status session_set_modes(struct session *s, const struct txn_modes *m, stru
                        "SET TRANSACTION can only be used in transaction blocks");
     else if (m->as_of != NULL)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                       "AS OF SYSTEM TIME stands behind BEGIN, or in the SELECT");
+                       "AS OF SYSTEM TIME must be specified in BEGIN or in a SELECT");
     s->no_writes |= m->access == ACCESS_READ_ONLY;
     if (m->isolation != ISOLATION_UNSET)
         s->isolation = m->isolation;

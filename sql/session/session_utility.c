@@ -86,8 +86,8 @@ static enum status show_cluster(struct session *s, const char *topic, struct sho
         return o->cluster_table(o->cluster_info_arg, topic, show_cluster_row, w, err);
     if (o->cluster_info != NULL && !o->cluster_info(o->cluster_info_arg, topic, show_fact, w)) {
         (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                      "SHOW CLUSTER knows no topic \"%s\"", topic);
-        return err_hint(err, "SHOW CLUSTER lists them");
+                      "unrecognized SHOW CLUSTER topic \"%s\"", topic);
+        return err_hint(err, "Run SHOW CLUSTER to list the topics.");
     }
     return ST_OK;
 }
@@ -355,7 +355,7 @@ static enum status find_executed(struct session *s, const struct execute_stmt *t
     }
     (void)err_set(err, ST_REJECT, SQLSTATE_STATEMENT_TOO_COMPLEX, "stack depth limit exceeded");
     return err == NULL ? ST_REJECT
-                       : err_hint(err, "EXECUTE may lead to another one %d times at most.",
+                       : err_hint(err, "EXECUTE can be nested at most %d levels deep.",
                                   EXECUTE_DEPTH_MAX - 1);
 }
 
@@ -664,7 +664,7 @@ static enum status do_alter_cluster(struct session *s, const struct alter_cluste
     TRY(session_check_alone(s, "ALTER CLUSTER", err));
     if (o->cluster_change == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                       "this server cannot change its cluster");
+                       "this server does not support cluster changes");
     st = o->cluster_change(o->cluster_info_arg, t, &how, err);
     if (st == ST_RETRY) /* by the user, who has had enough, not by us */
         st = err->st = ST_REJECT;

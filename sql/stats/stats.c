@@ -113,7 +113,7 @@ static const struct stats_value *get_values(struct rd *in, bool shares, struct a
 static enum status damaged(struct err *err)
 {
     return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
-                   "a table's statistics are damaged or of an unknown format");
+                   "a table's statistics are damaged or have an unknown format");
 }
 
 static enum status get_column(struct bytes value, struct arena *mem, struct column_stats *out,

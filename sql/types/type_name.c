@@ -105,7 +105,7 @@ enum status type_name_resolve(const struct type_name *name, enum sql_type *out_t
         if (is_later(name->name)) {
             (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                           "type \"%s\" is not supported yet", name->name);
-            (void)err_hint(err, "text or jsonb can hold such values.");
+            (void)err_hint(err, "Store such values as text or jsonb.");
             return err_position(err, name->pos);
         }
         (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT, "type \"%s%s%s\" does not exist",

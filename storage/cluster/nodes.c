@@ -95,8 +95,8 @@ static struct row *find_or_add(struct nodes *n, node_id node)
 static enum status own_end(const struct nodes *n, enum status st, struct err *err)
 {
     return err_set(err, st, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-                   "node %u has left the cluster, and its number is spent: an empty store joins "
-                   "under a new one",
+                   "node %u was decommissioned, and its id cannot be reused: join with an empty "
+                   "store and a new node id",
                    n->store->o.node);
 }
 

@@ -141,7 +141,8 @@ bool engine_op_next(struct rd *ops, struct engine_op *out)
 static enum status check_alive(struct engine *e, struct err *err)
 {
     if (atomic_load_explicit(&e->failed, memory_order_relaxed))
-        return err_set(err, ST_FATAL, SQLSTATE_IO_ERROR, "the engine has failed before");
+        return err_set(err, ST_FATAL, SQLSTATE_IO_ERROR,
+                       "the storage engine is unavailable after an earlier failure");
     return ST_OK;
 }
 

@@ -126,8 +126,8 @@ static struct wt_engine *wt(struct engine *e)
 static enum status wt_raise(struct wt_engine *e, int ret, const char *what, struct err *err)
 {
     if (ret == WT_ROLLBACK)
-        return err_set(err, ST_RETRY, SQLSTATE_SERIALIZATION_FAILURE, "%s: met another writer",
-                       what);
+        return err_set(err, ST_RETRY, SQLSTATE_SERIALIZATION_FAILURE,
+                       "%s: conflict with a concurrent writer", what);
     if ((ret < 0 || ret == ENOENT) && damage_raise_noted(&e->damage, err) != ST_OK)
         return ST_FATAL;
     if (ret > 0)
@@ -811,8 +811,8 @@ static enum status open_connection(struct wt_engine *e, const struct engine_opti
 
     if (e->cache_bytes < CACHE_MIB_MIN * MIB)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                       "a cache of %" PRIu64 " bytes is below the least, %d MiB", e->cache_bytes,
-                       CACHE_MIB_MIN);
+                       "a cache of %" PRIu64 " bytes is below the minimum of %d MiB",
+                       e->cache_bytes, CACHE_MIB_MIN);
     engine_wt_files_config(&env, files, sizeof files);
     /* With method=none a sync commit writes to the kernel and stops there: what fault_nosync is for. Files of the log are
      * filled with zeros before they are used: a sync then writes data only, not the extents that it has filled. */
@@ -861,7 +861,8 @@ static enum status read_format(struct wt_engine *e, WT_CURSOR *meta, uint32_t *o
     rd = rd_of(bytes_of(value.data, value.size));
     *out = rd_u32(&rd);
     if (rd.bad || rd_left(&rd) != 0)
-        return err_set(err, ST_FATAL, SQLSTATE_DATA_CORRUPTED, "the store's format is no number");
+        return err_set(err, ST_FATAL, SQLSTATE_DATA_CORRUPTED,
+                       "the store's format version is not a number");
     return ST_OK;
 }
 
@@ -906,8 +907,8 @@ static enum status open_tables(struct wt_engine *e, struct err *err)
         st = write_format(e, meta, err);
     else if (st == ST_OK && format != FORMAT_VERSION)
         st = err_set(err, ST_FATAL, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                     "the store has format %" PRIu32 ", this program knows %d", format,
-                     FORMAT_VERSION);
+                     "the store has format %" PRIu32 ", but this program supports format %d",
+                     format, FORMAT_VERSION);
     if (st != ST_NOTFOUND)
         goto out;
     for (int t = 0; t < ENGINE_TABLES; t++) {

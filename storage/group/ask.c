@@ -268,9 +268,8 @@ void ask_serve(void *store, const struct rpc_msg *msg)
         return;
     x = xcalloc(1, sizeof *x);
     if (!ask_decode_question(&r, &group, &x->ask) || (g = store_group(s, group)) == NULL) {
-        enum status st =
-            err_set(&err, ST_REJECT, SQLSTATE_PROTOCOL_VIOLATION,
-                    "node %u cannot make sense of a question about members", s->o.node);
+        enum status st = err_set(&err, ST_REJECT, SQLSTATE_PROTOCOL_VIOLATION,
+                                 "node %u received a malformed membership request", s->o.node);
 
         rpc_reply(s->rpc, msg->token, st, bytes_of(NULL, 0), &err);
         free(x);

@@ -232,10 +232,10 @@ static enum status check_disks(const struct group *g, const struct command *c, s
 {
     if (store_read_only(g->store) && !(c->upkeep && store_has_reserve(g->store)))
         (void)err_set(err, ST_REJECT, SQLSTATE_DISK_FULL,
-                      "node %u has no room on its disk and takes no writes", g->store->o.node);
+                      "node %u is out of disk space and is rejecting writes", g->store->o.node);
     else if (atomic_load_explicit(&g->disks_low, memory_order_relaxed) && !c->upkeep)
         (void)err_set(err, ST_REJECT, SQLSTATE_DISK_FULL,
-                      "too few nodes of group %llu have room on their disks for more writes",
+                      "too few nodes of tablet %llu have disk space for more writes",
                       (unsigned long long)g->number);
     else
         return ST_OK;
@@ -257,11 +257,11 @@ enum status group_propose(struct group *g, struct command *c, struct err *err)
     pthread_mutex_lock(&g->mu);
     if (c->term == 0 || c->term != g->open_term) {
         st = err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
-                     "node %u no longer leads group %llu in term %llu", g->store->o.node,
-                     (unsigned long long)g->number, (unsigned long long)c->term);
+                     "node %u is no longer the leader of tablet %llu in term %llu",
+                     g->store->o.node, (unsigned long long)g->number, (unsigned long long)c->term);
     } else if (g->queue.n >= GROUP_QUEUE_MAX) {
         st = err_set(err, ST_RETRY, SQLSTATE_CONFIGURATION_LIMIT_EXCEEDED,
-                     "%d commands wait for group %llu already", GROUP_QUEUE_MAX,
+                     "%d commands are already queued for tablet %llu", GROUP_QUEUE_MAX,
                      (unsigned long long)g->number);
     } else {
         ASSERT(c->ts > g->queued_ts); /* M1 */

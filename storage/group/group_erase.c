@@ -26,7 +26,7 @@ void sweep_free(struct sweep *s)
 
 static enum status rows_are_left(struct err *err)
 {
-    return err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE, "its tablet still has some");
+    return err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE, "its tablet still contains some");
 }
 
 static enum status sweep_slice(struct group *g, struct sweep *s, bool *out_done, struct err *err)
@@ -71,7 +71,7 @@ enum status group_sweep(struct group *g, const struct group_erasure *what, struc
 
     if (!tablet_usable(t) || tablet_applied_ts(t) < what->died ||
         tablet_unmoved_ts(t) <= what->died)
-        return err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE, "its replica lags");
+        return err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE, "its replica is lagging");
     if (tablet_is_witness(t))
         return ST_OK;
     if (atomic_load(&g->sweep) != NULL)
@@ -129,7 +129,7 @@ enum status group_erase(struct group *g, const struct group_erasure *what, struc
 
     TRY(group_sweep(g, what, err));
     if (!is_log_cut(g, what->died))
-        st = err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE, "its log still has some");
+        st = err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE, "its log still contains some");
 out:
     return st;
 }

@@ -29,7 +29,7 @@ enum status group_take_installed(struct group *g, struct err *err)
     in.installed.config = &config;
     if (!paxos_config_decode(&r, &config) || r.bad || rd_left(&r) != 0)
         return err_set(err, ST_FATAL, SQLSTATE_DATA_CORRUPTED,
-                       "group %llu: malformed configuration of a snapshot",
+                       "tablet %llu: malformed configuration in a snapshot",
                        (unsigned long long)g->number);
     group_step(g, &in);
     group_settle_role(g);

@@ -121,16 +121,14 @@ static void stop_if_replaced(struct group *g, const struct paxos_out *out)
 
     if (out->replaced == 0 || store_failed(g->store))
         return;
-    (void)err_set(
-        &err, ST_FATAL, SQLSTATE_DATA_CORRUPTED,
-        "group %llu: slot %llu was chosen here, and is another one in the log of the other "
-        "nodes: they have lost acknowledged commits, which this store still holds",
-        (unsigned long long)g->number, (unsigned long long)out->replaced);
-    (void)err_hint(
-        &err,
-        "was a store brought back from a copy? keep this directory; an empty store takes "
-        "this one's place: meridian node replace %u NEW",
-        g->store->o.node);
+    (void)err_set(&err, ST_FATAL, SQLSTATE_DATA_CORRUPTED,
+                  "tablet %llu: slot %llu was chosen on this node but differs in the log of the "
+                  "other nodes: they have lost acknowledged commits, which this store still holds",
+                  (unsigned long long)g->number, (unsigned long long)out->replaced);
+    (void)err_hint(&err,
+                   "Check whether a store was restored from a copy. Keep this directory, and "
+                   "replace this node with an empty store: meridian node replace %u NEW",
+                   g->store->o.node);
     store_fatal(g->store, &err);
 }
 

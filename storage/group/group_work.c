@@ -260,12 +260,12 @@ static bool settle_part(struct group *g)
         tablet_set_witness(g->tablet, m->witness);
         return true;
     }
-    (void)err_set(
-        &err, ST_FATAL, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-        "group %llu has node %u as %s, and its store was %s: let it join under a new number",
-        (unsigned long long)g->number, g->store->o.node,
-        m->witness ? "a witness" : "a replica with data",
-        m->witness ? "one with data" : "a witness"); /* said by store_fatal */
+    (void)err_set(&err, ST_FATAL, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                  "tablet %llu has node %u as %s, but its store was %s: join with an empty store "
+                  "and a new node id",
+                  (unsigned long long)g->number, g->store->o.node,
+                  m->witness ? "a witness" : "a full replica",
+                  m->witness ? "a full replica" : "a witness"); /* said by store_fatal */
     store_fatal(g->store, &err);
     return false;
 }

@@ -41,8 +41,8 @@ enum status members_confirm(struct group *g, struct group_ask *out, struct err *
     if (out->verdict == PAXOS_TAKEN)
         return ST_OK;
     return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
-                   "no quorum of group %llu answers node %u", (unsigned long long)g->number,
-                   g->store->o.node);
+                   "a quorum of tablet %llu is not responding to node %u",
+                   (unsigned long long)g->number, g->store->o.node);
 }
 
 /* *io_pause_ns: 0 at first; grows from one time to the next. */
@@ -52,12 +52,12 @@ static enum status pause_for(struct group *g, const struct members_wait *wait, i
     bool canceled = wait->cancel != NULL && __atomic_load_n(wait->cancel, __ATOMIC_RELAXED);
 
     if (group_is_over(g))
-        return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT, "group %llu was merged",
+        return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT, "tablet %llu was merged",
                        (unsigned long long)g->number);
     if (canceled || mono_now() >= wait->deadline_mono_ns)
         return err_set(err, ST_RETRY, SQLSTATE_QUERY_CANCELED,
-                       "%s for group %llu: %s; it goes on from there when it is asked again",
-                       canceled ? "canceled" : "time is up", (unsigned long long)g->number, what);
+                       "%s for tablet %llu: %s; it goes on from there when the command is repeated",
+                       canceled ? "canceled" : "timed out", (unsigned long long)g->number, what);
     if (wait->waits != NULL)
         wait->waits(wait->waits_arg, g->number, what);
     *io_pause_ns = *io_pause_ns == 0 ? AGAIN_MIN_NS : 2 * *io_pause_ns;
@@ -70,7 +70,7 @@ static enum status pause_for(struct group *g, const struct members_wait *wait, i
 static enum status no_such(struct group *g, const char *what, node_id node, struct err *err)
 {
     return err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-                   "node %u %s group %llu", node, what, (unsigned long long)g->number);
+                   "node %u %s tablet %llu", node, what, (unsigned long long)g->number);
 }
 
 enum status members_ask(struct group *g, const struct members_wait *wait, struct group_ask *out,
@@ -84,7 +84,7 @@ enum status members_ask(struct group *g, const struct members_wait *wait, struct
         ask_leader(g, out);
         if (out->leads)
             return ST_OK;
-        TRY(pause_for(g, wait, &pause, "nobody says that he leads it", err));
+        TRY(pause_for(g, wait, &pause, "no node reports being its leader", err));
     }
 out:
     return st;
@@ -101,7 +101,7 @@ static enum status settled(struct group *g, const struct members_wait *wait, str
         TRY(members_ask(g, wait, a, err));
         if (a->settled && !a->config.joint)
             return ST_OK;
-        TRY(pause_for(g, wait, &pause, "a change is under way", err));
+        TRY(pause_for(g, wait, &pause, "a membership change is in progress", err));
     }
 out:
     return st;
@@ -146,14 +146,15 @@ static enum status make_learners(struct group *g, const struct wish *w, struct p
         struct paxos_member *m = find(io, to->node);
 
         if (m != NULL && m->witness != to->witness && (to->witness || !w->or_stays))
-            return no_such(g, m->witness ? "is a witness of" : "has the data of", m->node, err);
+            return no_such(g, m->witness ? "is a witness of" : "has a full replica of", m->node,
+                           err);
         if (m != NULL && paxos_member_comes(m) && w->mark != MEMBERS_BY_DRIVER)
             m->preference = (uint8_t)w->mark; /* now people want it */
         if (m != NULL)
             continue;
         if (io->n == PAXOS_MEMBERS_MAX)
             return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
-                           "group %llu would have more than %d members",
+                           "tablet %llu would have more than %d members",
                            (unsigned long long)g->number, PAXOS_MEMBERS_MAX);
         io->members[io->n++] = (struct paxos_member){.node = to->node,
                                                      .part = PAXOS_PART_LEARNER,
@@ -171,7 +172,7 @@ static enum status make_place(struct group *g, const struct wish *w, struct paxo
         struct paxos_member *m = find(io, w->come[i].node);
 
         if (m == NULL)
-            return no_such(g, "is no member of", w->come[i].node, err);
+            return no_such(g, "is not a member of", w->come[i].node, err);
         if (paxos_member_comes(m))
             m->preference = 0;
         m->part = (uint8_t)w->come[i].part;
@@ -193,9 +194,9 @@ static enum status make_replaced(struct group *g, const struct wish *w, struct p
     const struct paxos_member *old = find(io, w->goes), *heir = find(io, w->come[0].node);
 
     if (old != NULL && heir != NULL && heir->part == PAXOS_PART_VOTER)
-        return no_such(g, "has a vote of its own in", heir->node, err);
+        return no_such(g, "is already a voter of", heir->node, err);
     if (old == NULL && heir != NULL && heir->part != w->come[0].part)
-        return no_such(g, "is no member of", w->goes, err);
+        return no_such(g, "is not a member of", w->goes, err);
     return make_place(g, w, io, err);
 }
 
@@ -240,7 +241,7 @@ static enum status make_preferred(struct group *g, const struct wish *w, struct 
         struct paxos_member *m = find(io, w->come[i].node);
 
         if (m == NULL || m->part != PAXOS_PART_VOTER || m->witness)
-            return no_such(g, "has no vote, or no data, in", w->come[i].node, err);
+            return no_such(g, "is not a voter with a full replica of", w->come[i].node, err);
         m->preference = 1;
     }
     return ST_OK;
@@ -252,24 +253,24 @@ static enum status check_come(struct group *g, const struct wish *w, struct err 
 {
     for (size_t i = 0; i < w->n_come; i++)
         if (store_knows(g->store, w->come[i].node) == STORE_KNOWS_LEFT)
-            return no_such(g, "has left the cluster, and cannot be a member of", w->come[i].node,
-                           err);
+            return no_such(g, "was decommissioned and cannot be a member of", w->come[i].node, err);
     return ST_OK;
 }
 
 static const char *why_not_yet(const struct group_ask *a)
 {
     if (!a->leads)
-        return "nobody says that he leads it";
+        return "no node reports being its leader";
     if (a->verdict == PAXOS_BEHIND)
-        return "too many of the nodes that are to vote have not caught up";
-    return "the change is not chosen yet, or its leader has yet to hand over";
+        return "too many of the new voters have not caught up";
+    return "the change is not committed yet, or the leadership transfer is pending";
 }
 
 static enum status cannot_be(struct group *g, const char *flaw, struct err *err)
 {
     return err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-                   "group %llu cannot have these members: %s", (unsigned long long)g->number, flaw);
+                   "tablet %llu cannot have these members: %s", (unsigned long long)g->number,
+                   flaw);
 }
 
 /* `io` is the present members, then the leader's answer. */
@@ -283,7 +284,7 @@ static enum status propose(struct group *g, const struct paxos_config *want, str
         ask_leader(g, io);
         if (!io->leads || io->verdict != PAXOS_FLAWED)
             return ST_OK;
-        flaw = "its leader refuses them";
+        flaw = "its leader rejected them";
     }
     return cannot_be(g, flaw, err);
 }
@@ -344,9 +345,9 @@ static enum status check_part(struct group *g, const struct wish *w,
         a = (struct group_ask){.wish = GROUP_LOOK};
         ask_node(g, to->node, &a);
         if (a.holds == GROUP_HOLDS_ROWS && to->witness)
-            return no_such(g, "still has rows, and cannot be a witness of", to->node, err);
+            return no_such(g, "still has rows and cannot be a witness of", to->node, err);
         if (a.holds == GROUP_HOLDS_LOG && !to->witness)
-            return no_such(g, "was a witness, and cannot have the data of", to->node, err);
+            return no_such(g, "was a witness and cannot have a full replica of", to->node, err);
     }
 out:
     return st;
@@ -444,9 +445,9 @@ enum status members_replace(struct group *g, node_id old, node_id new_node,
     was = find(&a.config, old);
     is = find(&a.config, new_node);
     if (was == NULL)
-        return is != NULL ? ST_OK : no_such(g, "is no member of", old, err);
+        return is != NULL ? ST_OK : no_such(g, "is not a member of", old, err);
     if (is != NULL && is->part == PAXOS_PART_VOTER)
-        return no_such(g, "has a vote of its own in", new_node, err);
+        return no_such(g, "is already a voter of", new_node, err);
     to.part = (enum paxos_part)was->part;
     to.witness = was->witness;
     st = in_two_steps(g, &w, wait, err);
@@ -461,7 +462,7 @@ enum status members_move(struct group *g, const struct members_place *to, size_t
 
     for (size_t i = 0; i < n; i++)
         if (is_among(to[i].node, to, i))
-            return no_such(g, "is named twice for", to[i].node, err);
+            return no_such(g, "is specified twice for", to[i].node, err);
     return in_two_steps(g, &w, wait, err);
 }
 
@@ -488,9 +489,10 @@ enum status members_lead(struct group *g, node_id node, const struct members_wai
         a = (struct group_ask){.wish = GROUP_TRANSFER, .to = node};
         ask_leader(g, &a);
         if (a.leads && a.verdict == PAXOS_FLAWED)
-            return no_such(g, "has no vote, or no data, in", node, err);
+            return no_such(g, "is not a voter with a full replica of", node, err);
         TRY(pause_for(g, wait, &pause,
-                      a.verdict == PAXOS_BEHIND ? "it has not caught up" : "it is under way", err));
+                      a.verdict == PAXOS_BEHIND ? "it has not caught up" : "it is in progress",
+                      err));
         TRY(members_ask(g, wait, &a, err));
     }
 out:
@@ -506,12 +508,13 @@ enum status members_leave(struct group *g, const struct members_wait *wait, stru
     atomic_store(&g->in_the_way, false);
     TRY(members_ask(g, wait, &a, err));
     if (!a.settled || a.config.joint || find(&a.config, g->store->o.node) != NULL)
-        return err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE, "node %u has a part in group %llu",
-                       g->store->o.node, (unsigned long long)g->number);
+        return err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE,
+                       "node %u is still a member of tablet %llu", g->store->o.node,
+                       (unsigned long long)g->number);
     a = (struct group_ask){.wish = GROUP_LEAVE};
     ask_here(g, &a);
     if (a.verdict != PAXOS_TAKEN)
-        st = err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE, "group %llu is busy here",
+        st = err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE, "tablet %llu is busy on this node",
                      (unsigned long long)g->number);
 out:
     return st;

@@ -257,7 +257,7 @@ static enum status parse_identity(struct bytes row, struct plog_identity *out, s
 
     if (!r.bad && format != PLOG_FORMAT && format != PLOG_FORMAT_STARTS)
         return err_set(err, ST_FATAL, SQLSTATE_DATA_CORRUPTED,
-                       "store of format %u, this server knows up to %d", format,
+                       "the store has format %u, but this server supports formats up to %d", format,
                        PLOG_FORMAT_STARTS);
     out->node = rd_u32(&r);
     out->incarnation = rd_u64(&r);
@@ -299,7 +299,7 @@ out:
 static enum status draw(void *out, size_t len, struct err *err)
 {
     if (getentropy(out, len) != 0)
-        return err_set(err, ST_FATAL, SQLSTATE_IO_ERROR, "no random bytes for the store");
+        return err_set(err, ST_FATAL, SQLSTATE_IO_ERROR, "could not generate a random store id");
     return ST_OK;
 }
 
@@ -499,7 +499,7 @@ static enum status load_rows(struct engine *e, enum row_kind kind, const struct 
         if (!bytes_starts(engine_key(c), key_bytes(&from)))
             break;
         if (!tell(l, engine_key(c), engine_value(c))) {
-            st = damaged(err, "malformed row of another node", 0, 0);
+            st = damaged(err, "malformed record of another node", 0, 0);
             goto out;
         }
     }
@@ -572,9 +572,9 @@ enum status plog_voters(struct engine *e, group_id group, const struct plog_orig
 
     if (st == ST_NOTFOUND && origin->n_voters > PAXOS_VOTERS_MAX) {
         st = err_set(err, ST_REJECT, SQLSTATE_CONFIGURATION_LIMIT_EXCEEDED,
-                     "%zu nodes cannot found a cluster, %d at most can", origin->n_voters,
+                     "cannot bootstrap a cluster with %zu nodes: the limit is %d", origin->n_voters,
                      PAXOS_VOTERS_MAX);
-        (void)err_hint(err, "Let the others --join it.");
+        (void)err_hint(err, "Start the remaining nodes with --join.");
     } else if (st == ST_NOTFOUND) {
         st = put_origin(e, &key, origin, &row, err);
     }
@@ -676,7 +676,7 @@ static enum status load_chosen(struct engine *e, group_id group, struct plog_sta
             r.bad = true;
         s->chosen = rd_u64(&r);
         if (r.bad || rd_left(&r) != 0)
-            st = damaged(err, "malformed note of what is chosen", group, 0);
+            st = damaged(err, "malformed record of the chosen slot", group, 0);
     } else if (st == ST_NOTFOUND) {
         st = ST_OK;
     }
@@ -752,7 +752,7 @@ static enum status load_entries(struct engine *e, group_id group, struct plog_st
         }
         TRY(parse_entry(group, slot, engine_value(c), &entry, err));
         if (ballot_cmp(entry.ballot, before) < 0) { /* P1 */
-            st = damaged(err, "ballots fall before", group, slot);
+            st = damaged(err, "ballots decrease before", group, slot);
             goto out;
         }
         before = entry.ballot;

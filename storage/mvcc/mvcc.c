@@ -137,10 +137,10 @@ enum status mvcc_version(struct engine_cursor *c, struct mvcc_version *out, stru
 {
     if (!mvcc_decode(engine_key(c), &out->key, &out->ts))
         return err_set(err, ST_FATAL, SQLSTATE_DATA_CORRUPTED,
-                       "a key of %zu bytes among the rows is no version", engine_key(c).len);
+                       "a stored key of %zu bytes is not a valid row version", engine_key(c).len);
     if (!read_value(engine_value(c), out))
         return err_set(err, ST_FATAL, SQLSTATE_DATA_CORRUPTED,
-                       "a version of unknown kind stands among the rows");
+                       "a stored row version has an unknown kind");
     return ST_OK;
 }
 

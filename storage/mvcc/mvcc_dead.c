@@ -66,7 +66,8 @@ static enum status take(struct load *l, const struct mvcc_version *v, struct err
     tstamp since;
 
     if (!dead_parse(v->key, v->value, l->mem, &r, &since))
-        return err_set(err, ST_FATAL, SQLSTATE_DATA_CORRUPTED, "malformed row of a dead range");
+        return err_set(err, ST_FATAL, SQLSTATE_DATA_CORRUPTED,
+                       "malformed record of a dropped span");
     if (v->ts > horizons_least(l->h, r.start, r.end) ||
         (l->after != NULL && v->ts <= horizons_least(l->after, r.start, r.end)))
         return ST_OK;

@@ -176,7 +176,7 @@ enum status keeps_load(struct engine *e, int64_t ns, struct arena *mem, struct k
     while (!done)
         TRY(mvcc_scan(e, &slice, mem, &done, &slice.start, NULL, err));
     if (l.bad) {
-        st = err_set(err, ST_FATAL, SQLSTATE_DATA_CORRUPTED, "malformed row of a history");
+        st = err_set(err, ST_FATAL, SQLSTATE_DATA_CORRUPTED, "malformed history retention record");
         goto out;
     }
     keeps_make(l.at, l.n, ns, mem, out);

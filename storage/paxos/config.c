@@ -63,11 +63,11 @@ bool paxos_config_equal(const struct paxos_config *a, const struct paxos_config 
 static const char *side_flaw(size_t voters, size_t with_data)
 {
     if (voters > PAXOS_VOTERS_MAX)
-        return "it has more voters than a group may have";
+        return "it exceeds the limit on voters";
     if (with_data == 0)
-        return "it has no voter with data";
+        return "it has no voter with a full replica";
     if (voters - with_data > voters / 2)
-        return "its witnesses are a majority, of which nobody could lead";
+        return "its witnesses form a majority, and a witness cannot become leader";
     return NULL;
 }
 
@@ -77,7 +77,7 @@ const char *paxos_config_flaw(const struct paxos_config *c)
     const char *flaw;
 
     if (c->n > PAXOS_MEMBERS_MAX)
-        return "it has more members than a group may have";
+        return "it exceeds the limit on members";
     for (size_t i = 0; i < c->n; i++) {
         const struct paxos_member *m = &c->members[i];
         bool is = m->part == PAXOS_PART_VOTER, was = m->old_part == PAXOS_PART_VOTER;
@@ -85,11 +85,11 @@ const char *paxos_config_flaw(const struct paxos_config *c)
         if (m->node == 0 || m->part > PAXOS_PART_VOTER || m->old_part > PAXOS_PART_VOTER)
             return "a member is malformed";
         if (m->part == PAXOS_PART_NONE && m->old_part == PAXOS_PART_NONE)
-            return "a member has no part in it";
+            return "a member has no role";
         if (!c->joint && m->old_part != PAXOS_PART_NONE)
-            return "a member has an old part, but it is not joint";
+            return "a member has a previous role, but the configuration is not joint";
         if (paxos_config_find(c, m->node) != m)
-            return "a node stands in it twice";
+            return "a node appears twice";
         voters += is;
         with_data += is && !m->witness;
         old_voters += was;

@@ -19,7 +19,7 @@ struct snapshot_install {
 
 static enum status no_sense(const struct tablet *t, const char *what, struct err *err)
 {
-    return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED, "snapshot of group %llu: %s",
+    return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED, "snapshot of tablet %llu: %s",
                    (unsigned long long)t->group, what);
 }
 
@@ -35,7 +35,7 @@ static enum status check_head(struct tablet *t, const struct snapshot_head *h, s
     if (tablet_usable(t) && h->slot <= tablet_applied(t))
         return no_sense(t, "it is older than the tablet", err);
     if (tablet_usable(t) && tablet_applied(t) > 0 && h->witness != tablet_is_witness(t))
-        return no_sense(t, h->witness ? "it is for a witness" : "this is a witness", err);
+        return no_sense(t, h->witness ? "it is for a witness" : "this replica is a witness", err);
     return ST_OK;
 }
 
@@ -198,7 +198,7 @@ static enum status put_rows(struct snapshot_install *in, struct engine_txn *x, s
             return no_sense(in->tablet, "malformed chunk", err);
         if (!good_version(in, key, value) && !good_outcomes_row(in, key, value) &&
             !good_xact_row(in, key, value) && !good_intents_row(in, key, value))
-            return no_sense(in->tablet, "a row that does not belong there", err);
+            return no_sense(in->tablet, "it contains a row outside the tablet", err);
         TRY(engine_put(x, ENGINE_DATA, key, value, err));
         snapshot_sum_add(sum, key, value);
         last = key;
@@ -223,7 +223,7 @@ static enum status verify(struct snapshot_install *in, struct err *err)
     }
     st = snapshot_sum_eq(&sum, &in->sum)
              ? ST_OK
-             : no_sense(in->tablet, "the rows are not those that were sent", err);
+             : no_sense(in->tablet, "the rows received differ from the rows sent", err);
 out:
     buf_fini(&w.from);
     return st;
@@ -301,7 +301,7 @@ static enum status take_chunk(struct snapshot_install *in, const struct snapshot
     TRY(engine_begin(in->tablet->engine, &x, err));
     TRY(put_rows(in, x, c->rows, &sum, &last, err));
     if (!snapshot_sum_eq(&sum, &c->sum)) {
-        st = no_sense(in->tablet, "a chunk does not follow on the last one", err);
+        st = no_sense(in->tablet, "a chunk is out of sequence", err);
         goto out;
     }
     st = engine_commit(x, ENGINE_NOSYNC, err);
@@ -326,7 +326,7 @@ enum status snapshot_put(struct snapshot_install *in, const struct snapshot_chun
     if (c->seq == in->next)
         TRY(take_chunk(in, c, err));
     else if (!c->last || c->seq + 1 != in->next) /* the last one again: its end failed for now */
-        return no_sense(in->tablet, "not the chunk that is wanted", err);
+        return no_sense(in->tablet, "unexpected chunk", err);
     if (c->last)
         TRY(finish(in, c->horizons, err));
     *out_finished = c->last;

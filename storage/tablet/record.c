@@ -412,7 +412,8 @@ enum status record_walk_begin(struct record_walk *w, struct bytes payload, struc
                            payload.len);
         if (walk.format != RECORD_FORMAT)
             return err_set(err, ST_FATAL, SQLSTATE_DATA_CORRUPTED,
-                           "batch of format %u, this server knows %d", walk.format, RECORD_FORMAT);
+                           "log batch has format %u, but this server supports format %d",
+                           walk.format, RECORD_FORMAT);
     }
     *w = walk;
     return ST_OK;

@@ -216,7 +216,7 @@ static enum status load_xact(struct tablet *t, struct bytes row, struct err *err
     struct xact a;
 
     if (!xact_decode(row, &a))
-        return tablet_malformed(t, "malformed part of a transaction", 0, err);
+        return tablet_malformed(t, "malformed transaction participant record", 0, err);
     (void)xacts_add(&t->xacts, &a);
     return ST_OK;
 }

@@ -65,7 +65,7 @@ static enum status apply_writes(struct tablet *t, struct apply *a, const struct 
         const struct record_write *w = &rec->writes[i];
 
         if (!range_holds(range, w->key)) /* M13 */
-            return tablet_malformed(t, "a write outside of the tablet", a->slot, err);
+            return tablet_malformed(t, "a write outside the tablet's key range", a->slot, err);
         TRY(tablet_put_version(a->x, w, rec->ts, err));
         a->n_bytes += w->key.len + MVCC_SUFFIX + 1 + (w->tombstone ? 0 : w->value.len);
     }
@@ -142,7 +142,8 @@ static enum status apply_decide(struct tablet *t, struct apply *a, const struct 
         return ST_OK;
     }
     if (rec->ts_arg != 0 && (rec->ts_arg < x->ts || rec->ts_arg >= x->bound))
-        return tablet_malformed(t, "a decision that its part does not allow", a->slot, err);
+        return tablet_malformed(t, "a decision that contradicts the participant's state", a->slot,
+                                err);
     TRY(record_decode(x->writes, &t->mem, &prepared, err));
     TRY(tablet_end_intents(t, a, &prepared.ahead,
                            rec->ts_arg != 0 ? INTENTS_COMMITTED : INTENTS_DROPPED, rec->ts_arg,
@@ -217,9 +218,9 @@ static enum status apply_record(struct tablet *t, struct apply *a, const struct 
                                 struct bytes body, struct err *err)
 {
     if (rec->ts <= a->state.s_max) /* M1 */
-        return tablet_malformed(t, "timestamps do not rise", a->slot, err);
+        return tablet_malformed(t, "timestamps are not increasing", a->slot, err);
     if (tablet_range(t)->frozen != 0 && rec->kind != RECORD_THAW) /* M15 */
-        return tablet_malformed(t, "a command behind FREEZE", a->slot, err);
+        return tablet_malformed(t, "a command after FREEZE", a->slot, err);
     a->state.s_max = rec->ts;
     a->n_commands++;
     switch (rec->kind) {
@@ -264,7 +265,7 @@ static enum status pass_record(struct tablet *t, struct apply *a, struct bytes b
     tstamp ts = record_ts(body);
 
     if (ts <= a->state.s_max) /* M1 */
-        return tablet_malformed(t, "timestamps do not rise", a->slot, err);
+        return tablet_malformed(t, "timestamps are not increasing", a->slot, err);
     a->state.s_max = ts;
     a->n_commands++;
     return ST_OK;

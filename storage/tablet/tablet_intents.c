@@ -42,7 +42,7 @@ enum status tablet_apply_intents(struct tablet *t, struct apply *a, const struct
     first = rec->writes[0].key;
     last = rec->writes[rec->n_writes - 1].key;
     if (!range_holds(tablet_range(t), first) || !range_holds(tablet_range(t), last)) /* M13 */
-        return tablet_malformed(t, "a write outside of the tablet", a->slot, err);
+        return tablet_malformed(t, "a write outside the tablet's key range", a->slot, err);
     a->touched = true;
     pthread_mutex_lock(&t->mu);
     if (x == NULL)
@@ -70,7 +70,7 @@ enum status tablet_end_intents(struct tablet *t, struct apply *a, const struct r
     x = find(t, ahead->id, &is);
     if (x == NULL || is.state >= INTENTS_COMMITTED || is.last != ahead->last ||
         is.count != ahead->count)
-        return tablet_malformed(t, "a commit without what went ahead of it", a->slot, err);
+        return tablet_malformed(t, "a commit without its write intents", a->slot, err);
     a->touched = true;
     pthread_mutex_lock(&t->mu);
     x->state = state;
@@ -225,13 +225,14 @@ static enum status read_part(struct tablet *t, const struct state_key *key, stru
     TRY(engine_seek(c, state_key_bytes(key), err));
     if (!bytes_eq(engine_key(c), state_key_bytes(key)) ||
         !intents_decode_part(engine_value(c), &first, &last, &body)) {
-        st = tablet_malformed(t, "a part of intents is gone", 0, err);
+        st = tablet_malformed(t, "a batch of write intents is missing", 0, err);
         goto out;
     }
     st = record_decode(arena_copy(mem, body), mem, out, err);
 out:
     engine_cursor_close(c);
-    return st == ST_NOTFOUND ? tablet_malformed(t, "a part of intents is gone", 0, err) : st;
+    return st == ST_NOTFOUND ? tablet_malformed(t, "a batch of write intents is missing", 0, err)
+                             : st;
 }
 
 static enum status put_versions(struct tablet *t, struct engine_txn *x, const struct record *rec,

@@ -112,7 +112,8 @@ static enum status take_row(struct tablet *t, struct apply *a, struct bytes row,
 
     while (rd_left(&r) > 0) {
         if (!tablet_next_outcome(&r, &o))
-            return tablet_malformed(t, "malformed outcomes of its neighbour", a->slot, err);
+            return tablet_malformed(t, "malformed transaction outcomes of the adjacent tablet",
+                                    a->slot, err);
         if (outcome_ts(&o) >= tablet_keep_from(a->state.s_max))
             (void)tablet_settle(t, a, &o, true, a->state.s_max);
     }
@@ -189,7 +190,8 @@ static enum status apply_merge(struct tablet *t, struct apply *a, const struct r
     if (right == NULL || !tablet_usable(right) || tablet_range(right)->frozen != rec->generation ||
         tablet_range(right)->since != rec->frozen ||
         !bytes_eq(tablet_range(right)->start, held->end))
-        return tablet_malformed(t, "its neighbour is not here as it was frozen", a->slot, err);
+        return tablet_malformed(t, "the adjacent tablet is missing or not in its frozen state",
+                                a->slot, err);
     theirs = tablet_range(right);
     pthread_mutex_lock(&t->sweep_mu);
     a->moves = true;

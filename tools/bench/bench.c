@@ -40,7 +40,10 @@ int cmd_bench(int argc, char **argv)
         return EXIT_SUCCESS;
     }
     if (*name != '\0')
-        (void)fprintf(stderr, "bench: there is no bench \"%s\"\n\n", name);
+        (void)fprintf(stderr,
+                      "bench: unknown benchmark \"%s\"\n"
+                      "\n",
+                      name);
     help(stderr);
     return BENCH_USAGE;
 }
@@ -79,7 +82,7 @@ out:
 void bench_stop(struct local_cluster *lc, bool keep)
 {
     if (lc != NULL && keep)
-        (void)fprintf(stderr, "bench: data and logs stay in %s\n", local_cluster_dir(lc));
+        (void)fprintf(stderr, "bench: data and logs are kept in %s\n", local_cluster_dir(lc));
     local_cluster_free(lc, keep);
 }
 
@@ -92,7 +95,7 @@ void bench_describe(const char *where, int n_nodes, const char *lease, const cha
     local_cluster_info(where, "TIME", "bound", bound, sizeof bound);
     if (*source == '\0') /* another server: what it promises is not ours to say */
         (void)snprintf(out, size,
-                       "the server names no clock; what is durable is as it was configured");
+                       "the server reports no clock; durability depends on its configuration");
     else
         (void)snprintf(
             out, size,

@@ -229,7 +229,7 @@ static bool kill_leader(struct failover *fo, int64_t i)
     mono_sleep_until(mono_now() + rng_between(&fo->rng, 0, fo->f->nodes.lease_ns / 2));
     leader = await_leader(fo);
     if (leader == 0)
-        return bench_failed("no node leads");
+        return bench_failed("no node is the leader");
     killed = mono_now();
     local_cluster_kill(fo->lc, leader);
     pthread_mutex_lock(&fo->mu);
@@ -289,7 +289,7 @@ static bool check_writer(struct mrd_conn *c, const struct writer *w, int64_t *lo
     }
     if (n != 0)
         (void)printf("LOST: %" PRId64 " acknowledged writes of client %" PRId64
-                     ", the first is its number %" PRId64 "\n",
+                     ", starting with write %" PRId64 "\n",
                      n, w->number, first);
     *lost += n;
     return true;
@@ -312,7 +312,7 @@ static bool check_writes(struct failover *fo)
     mrd_close(c);
     if (ok)
         (void)printf("%" PRId64 " writes were acknowledged, %" PRId64 " of them are lost (%" PRId64
-                     " tries failed and were made again)\n",
+                     " attempts failed and were retried)\n",
                      acked, lost, retries);
     return ok && lost == 0;
 }
@@ -365,8 +365,13 @@ static void begin_report(const struct failover *fo, const char *where)
     char setting[256];
 
     bench_describe(where, NODES, fo->f->nodes.opts.lease, "all nodes", setting, sizeof setting);
-    (void)printf("%s\n%" PRId64 " clients write without pause, a row a commit; kill -9 of the "
-                 "leader, %" PRId64 " times\n%s\n\n%5s %5s %9s %7s\n",
+    (void)printf("%s\n"
+                 "%" PRId64
+                 " clients write continuously, one row per commit; kill -9 of the leader, %" PRId64
+                 " times\n"
+                 "%s\n"
+                 "\n"
+                 "%5s %5s %9s %7s\n",
                  setting, fo->f->clients, fo->f->kills, where, "kill", "node", "pause ms",
                  "leases");
     (void)fflush(stdout);

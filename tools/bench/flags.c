@@ -105,7 +105,7 @@ static bool take_all(const struct table *t, int argc, char **argv)
         if (!take(&t->flag[i], optarg))
             return false;
     if (ch == -1 && optind < argc)
-        return bench_failed("nothing is known of \"%s\"", argv[optind]);
+        return bench_failed("unexpected argument \"%s\"", argv[optind]);
     return ch == -1; /* otherwise getopt has said why */
 }
 
@@ -133,7 +133,7 @@ bool bench_flags(const char *about, const struct bench_flag *flags, struct bench
     }
     if (take_all(&t, argc, argv) && take_lease(nodes))
         return true;
-    (void)fprintf(stderr, "bench: %s --help tells what it takes\n", argv[0]);
+    (void)fprintf(stderr, "bench: %s --help lists the flags\n", argv[0]);
     *out_code = BENCH_USAGE;
     return false;
 }

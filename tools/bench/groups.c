@@ -133,8 +133,7 @@ static bool measure_rest(const struct watched *w, int64_t watch_ns, struct idle 
     out->pss_mib = after.pss_mib;
     return (count_resting(w) == NODES * out->groups &&
             sum_metric(w, "meridian_slots_proposed_total") == slots) ||
-           bench_failed("the groups were not at rest all the time: somebody wrote, or a leader "
-                        "changed");
+           bench_failed("the groups did not stay quiescent: a client wrote, or a leader changed");
 }
 
 static bool measure(const struct groups_flags *f, struct idle *out)
@@ -157,9 +156,9 @@ static bool measure(const struct groups_flags *f, struct idle *out)
         return false;
     local_cluster_where_node(w.lc, 1, where, sizeof where);
     bench_describe(where, NODES, f->nodes.opts.lease, "no node", out->setting, sizeof out->setting);
-    ok = watch(&w) && await_count(&w, count_led, 1 + out->groups, "groups that are led");
+    ok = watch(&w) && await_count(&w, count_led, 1 + out->groups, "groups with a leader");
     out->led_s = seconds_since(start);
-    ok = ok && await_count(&w, count_resting, NODES * out->groups, "replicas at rest");
+    ok = ok && await_count(&w, count_resting, NODES * out->groups, "quiescent replicas");
     out->rest_s = seconds_since(start);
     ok = ok && measure_rest(&w, f->watch_ns, out);
     for (int i = 0; i < NODES; i++)
@@ -172,10 +171,11 @@ static bool run(const struct groups_flags *f)
 {
     struct idle idle[2] = {{.groups = 0}, {.groups = f->groups}};
 
-    (void)printf("%d nodes, without idle groups and with them: seconds from their start until all "
-                 "groups were led, and at rest;\n"
-                 "then CPU (%% of one core) and memory of all nodes, while they rested for %g "
-                 "s\n\n%11s %8s %8s %8s %9s\n",
+    (void)printf("%d nodes, without and with idle groups: seconds from startup until all groups "
+                 "had a leader, and were quiescent;\n"
+                 "then CPU (%% of one core) and memory of all nodes, while idle for %g s\n"
+                 "\n"
+                 "%11s %8s %8s %8s %9s\n",
                  NODES, (double)f->watch_ns / NS_PER_S, "idle groups", "led", "at rest", "CPU %",
                  "PSS MiB");
     for (size_t i = 0; i < 2; i++) {

@@ -111,7 +111,7 @@ static enum mrd_status get(struct client *cl, int64_t key)
     st = mrd_next(rows);
     if (st == MRD_DONE) {
         mrd_rows_close(rows);
-        remember_error(cl, "a key that was loaded is not there");
+        remember_error(cl, "a loaded key is missing");
         return MRD_ERROR;
     }
     mrd_rows_close(rows);
@@ -393,7 +393,7 @@ static bool await_shares(struct mrd_conn *c, size_t n_nodes)
         if (!shared)
             mono_sleep_until(mono_now() + NS_PER_S);
     }
-    return shared || bench_failed("the nodes do not come to lead as many tablets each");
+    return shared || bench_failed("leaders did not become balanced across the nodes");
 }
 
 static bool cut_all(const struct bench *b, struct mrd_conn *c)

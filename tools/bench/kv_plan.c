@@ -91,11 +91,11 @@ static bool make_plan(const struct kv_flags *f, struct plan *p)
 {
     *p = (struct plan){0};
     if (f->start == (f->where != NULL))
-        return bench_failed("either --start or --where URL");
+        return bench_failed("specify either --start or --where URL");
     if (!plan_ops(p, f->ops))
-        return bench_failed("--op is a list of upsert, get and count, not \"%s\"", f->ops);
+        return bench_failed("--op must be a list of upsert, get and count, not \"%s\"", f->ops);
     if (!plan_keys(p, f->keys))
-        return bench_failed("--keys is uniform, zipfian or both, not \"%s\"", f->keys);
+        return bench_failed("--keys must be uniform, zipfian or both, not \"%s\"", f->keys);
     return plan_clients(p, f->clients);
 }
 
@@ -151,7 +151,7 @@ static int bench_where(struct bench *b, const struct kv_flags *f, const struct p
             return BENCH_USAGE;
         b->pids[b->n_pids++] = (pid_t)pid;
     }
-    bench_describe(b->where[0], (int)b->n_pids, "as the servers were told", "the URL's node",
+    bench_describe(b->where[0], (int)b->n_pids, "as configured on the servers", "the URL's node",
                    b->setting, sizeof b->setting);
     return bench_cluster(b, p, !f->no_load);
 }

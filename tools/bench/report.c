@@ -38,9 +38,10 @@ static double per_op(const struct bench_run *run, double x)
 
 void report_head(const struct bench *b)
 {
-    (void)printf("%s\n%" PRId64
-                 " keys, values of %d bytes, %.0f s a run, closed loop, one connection a "
-                 "client, prepared statements\n\n",
+    (void)printf("%s\n"
+                 "%" PRId64 " keys, values of %d bytes, %.0f s per run, closed loop, one "
+                 "connection per client, prepared statements\n"
+                 "\n",
                  b->setting, b->n_keys, b->value_len, (double)b->run_ns / NS_PER_S);
     (void)printf("%-7s %-8s %7s %9s %8s %8s %8s %8s %6s %9s %8s %8s %9s\n", "op", "keys", "clients",
                  "op/s", "p50 ms", "p99 ms", "p99.9", "max", "errors", "CPUs/1k", "cli/1k",
@@ -105,12 +106,12 @@ static const char *part_of(const char *thread)
         {"pg-accept", "accepting clients"},
         {"mrd-worker", "consensus and apply"},
         {"mrd-log", "log writer and its syncs"},
-        {"mrd-txn", "requests of other nodes, commits"},
+        {"mrd-txn", "requests from other nodes, commits"},
         {"mrd-tick", "transactions' timers"},
         {"mrd-rpc", "messages in and out"},
-        {"mrd-upkeep", "checkpoints, collection of versions"},
+        {"mrd-upkeep", "checkpoints, garbage collection"},
         {"mrd-time", "source of time"},
-        {"nng", "wire between nodes"},
+        {"nng", "network between nodes"},
         {"meridiand", "the engine's own: eviction, checkpoints"},
     };
 
@@ -140,8 +141,8 @@ void report_budget(const struct bench_run *run)
     }
     (void)printf("  %-16s %8s %8s %8.1f\n", "sum", "", "", total);
     if (run->counts[BENCH_SYNCS] >= 0)
-        (void)printf("  of the nodes with clients, per operation: %.2f log syncs, %.2f slots, %.2f "
-                     "frames to other nodes, %.2f rounds of the worker\n",
+        (void)printf("  on the nodes with clients, per operation: %.2f log syncs, %.2f slots, %.2f "
+                     "frames to other nodes, %.2f worker iterations\n",
                      per_op(run, (double)run->counts[BENCH_SYNCS]),
                      per_op(run, (double)run->counts[BENCH_SLOTS]),
                      per_op(run, (double)run->counts[BENCH_FRAMES]),

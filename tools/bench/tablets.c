@@ -90,7 +90,7 @@ static bool make_table(struct mrd_conn *c, int node)
                    node);
     while (ask(c, sql) != 0) {
         if (mono_now() > until)
-            return bench_failed("node %d does not come to lead all tablets", node);
+            return bench_failed("node %d did not become the leader of all tablets", node);
         mono_sleep_until(mono_now() + POLL_MS * NS_PER_MS);
     }
     return true;

@@ -253,7 +253,7 @@ enum mrd_status conn_ready(struct mrd_conn *c)
     /* The rest of a lost transaction must not run as single statements on a new connection. */
     c->error = (struct mrd_error){.status = MRD_LOST};
     copy(c->error.message, sizeof c->error.message, "the connection was lost inside a transaction");
-    copy(c->error.hint, sizeof c->error.hint, "mrd_reconnect() makes a new one");
+    copy(c->error.hint, sizeof c->error.hint, "Call mrd_reconnect() to open a new connection.");
     return MRD_LOST;
 }
 

@@ -48,7 +48,7 @@ static enum mrd_status copy_once(struct mrd_conn *c, const char *sql, const stru
     else if (PQresultStatus(res) == PGRES_FATAL_ERROR)
         st = conn_failed(c, res);
     else
-        st = conn_misuse(c, "the statement is no COPY FROM STDIN or TO STDOUT");
+        st = conn_misuse(c, "the statement is not COPY FROM STDIN or COPY TO STDOUT");
     PQclear(res);
     if (st != MRD_OK) {
         struct mrd_error first = c->error;

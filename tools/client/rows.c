@@ -58,7 +58,7 @@ static enum mrd_status drain(struct mrd_conn *c)
 
     while ((res = PQgetResult(c->pg)) != NULL) {
         if (end_copy(c, res))
-            st = conn_misuse(c, "COPY must stand alone, in mrd_copy");
+            st = conn_misuse(c, "COPY must be run as a single statement with mrd_copy");
         else if (st == MRD_OK && is_error(res))
             st = conn_failed(c, res);
         PQclear(res);
@@ -85,7 +85,7 @@ static enum mrd_status take(struct mrd_rows *r)
     if (is_error(r->res))
         return conn_failed(c, r->res);
     if (end_copy(c, r->res))
-        return conn_misuse(c, "COPY must stand alone, in mrd_copy");
+        return conn_misuse(c, "COPY must be run as a single statement with mrd_copy");
     r->held = PQresultStatus(r->res) == PGRES_SINGLE_TUPLE;
     return MRD_OK;
 }
@@ -121,7 +121,7 @@ enum mrd_status rows_drain(struct mrd_conn *c, int64_t *affected)
         if (is_error(res))
             st = conn_failed(c, res);
         else if (end_copy(c, res))
-            st = conn_misuse(c, "COPY must stand alone, in mrd_copy");
+            st = conn_misuse(c, "COPY must be run as a single statement with mrd_copy");
         else if (affected != NULL)
             *affected = affected_of(res);
         PQclear(res);
@@ -281,7 +281,7 @@ bool mrd_get_bool(struct mrd_rows *r, size_t column)
     const char *text = text_at(r, column);
 
     if (text != NULL && strcmp(text, "t") != 0 && strcmp(text, "f") != 0)
-        (void)conn_misuse(r->conn, "the value is no bool");
+        (void)conn_misuse(r->conn, "the value is not a boolean");
     return text != NULL && *text == 't';
 }
 
@@ -297,7 +297,7 @@ int64_t mrd_get_int64(struct mrd_rows *r, size_t column)
     v = strtoll(text, &end, 10);
     if (errno == 0 && end != text && *end == '\0')
         return v;
-    (void)conn_misuse(r->conn, "the value is no 64-bit integer");
+    (void)conn_misuse(r->conn, "the value is not a 64-bit integer");
     return 0;
 }
 
@@ -312,7 +312,7 @@ double mrd_get_double(struct mrd_rows *r, size_t column)
     v = strtod(text, &end);
     if (end != text && *end == '\0')
         return v;
-    (void)conn_misuse(r->conn, "the value is no number");
+    (void)conn_misuse(r->conn, "the value is not a number");
     return 0;
 }
 
@@ -345,6 +345,6 @@ int64_t mrd_get_timestamp(struct mrd_rows *r, size_t column)
     int64_t us = 0;
 
     if (text != NULL && !timestamp_parse(text, &us))
-        (void)conn_misuse(r->conn, "the value is no timestamp");
+        (void)conn_misuse(r->conn, "the value is not a timestamp");
     return us;
 }

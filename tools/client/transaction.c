@@ -206,7 +206,7 @@ enum mrd_status mrd_transaction(struct mrd_conn *c, const struct mrd_txn_options
     enum mrd_status st;
 
     if (mrd_txn_state(c) != MRD_IDLE)
-        return conn_misuse(c, "a transaction is open already");
+        return conn_misuse(c, "a transaction is already open");
     a.deadline_ns = mono_ns() + timeout_ms * 1000000;
     a.pause_us = PAUSE_MIN_US;
     for (;;) {
@@ -274,7 +274,7 @@ enum mrd_status mrd_read_after(struct mrd_conn *c, const char *token)
             ts = ts * 36 + (digit - digits);
     }
     if (digit == NULL)
-        return conn_misuse(c, "this is no token of a commit");
+        return conn_misuse(c, "invalid commit token");
     if (ts > c->after_ns)
         c->after_ns = ts;
     return MRD_OK;

@@ -94,17 +94,18 @@ static bool show_queries(struct mrd_conn *c, const char *dir)
     return show(c, "The namespaces, largest first.",
                 "SELECT name, owner, files, bytes FROM namespaces ORDER BY bytes DESC LIMIT 6") &&
            show(
-               c, "The largest directories: every file is read.",
+               c, "The largest directories: a full scan of the files.",
                "SELECT dir, count(*) AS files, sum(size) AS bytes FROM files GROUP BY dir ORDER BY "
                "bytes DESC LIMIT 5") &&
-           show(c, "The newest files: the index on mtime, backwards.",
+           show(c, "The newest files: a backward scan of the index on mtime.",
                 "SELECT mtime, path FROM files ORDER BY mtime DESC LIMIT 5") &&
-           show(c, "A directory listing, by index.", sql) && show(c, "How that was done.", plan) &&
+           show(c, "A directory listing, by index.", sql) &&
+           show(c, "The plan of that query.", plan) &&
            show(c, "The tail of a journal.",
                 "SELECT seq, op, files, bytes, at FROM journal WHERE ns_id = 1 ORDER BY seq DESC "
                 "LIMIT "
                 "4") &&
-           show(c, "Programs that run with somebody else's rights, joined and grouped.",
+           show(c, "Setuid and setgid programs: a join with grouping.",
                 "SELECT n.name, f.owner, count(*) AS files FROM namespaces n JOIN files f ON "
                 "f.ns_id = "
                 "n.ns_id WHERE f.mode >= '1000' GROUP BY n.name, f.owner ORDER BY files DESC LIMIT "
@@ -121,7 +122,7 @@ static bool show_past(struct mrd_conn *c, const char *dir)
             MRD_OK ||
         mrd_commit_timestamp(c, &token) != MRD_OK)
         return demo_failed(c, "a commit and its timestamp");
-    demo_say("A commit at %" PRId64 ". Then somebody makes a mistake:", token);
+    demo_say("A commit at %" PRId64 ". Then a user makes a mistake:", token);
     (void)snprintf(sql, sizeof sql, "UPDATE files SET mode = '0000' WHERE dir = '%s'", dir);
     (void)printf("\n    %s;\n\n", sql);
     if (mrd_run(c, sql, NULL) != MRD_OK)
@@ -158,12 +159,12 @@ static void busiest_dir(const struct tree *t, char *out, size_t size)
 static void say_clock(const struct demo_flags *f, const char *bound)
 {
     if (strncmp(f->time, "fixed:", 6) == 0)
-        demo_say("Clock: %s, bound %s. The operator's word that clocks are right within that "
-                 "bound; it is\n  true here because all nodes share this machine's clock. Across "
-                 "machines it would be a guess.",
+        demo_say("Clock: %s, bound %s. This bound is configured, not measured. It holds here "
+                 "because all\n"
+                 "  nodes share this machine's clock. Across machines it would be unsafe.",
                  f->time, bound);
     else
-        demo_say("Clock: %s, bound %s, as that source itself bounds its error.", f->time, bound);
+        demo_say("Clock: %s, bound %s, as reported by that source.", f->time, bound);
 }
 
 /* Where libpq looks by itself, if it is there and ours to write; else where every user may. */
@@ -182,7 +183,7 @@ static void say_where(const struct local_cluster *lc)
         demo_say("From another terminal: meridian sql, or psql -h localhost -p %d -d meridian",
                  port);
     else
-        demo_say("Port %d is taken. From another terminal: meridian sql -p %d, or psql -h "
+        demo_say("Port %d is in use. From another terminal: meridian sql -p %d, or psql -h "
                  "localhost -p %d -d meridian",
                  PG_PORT, port, port);
 }
@@ -198,13 +199,13 @@ static bool start_cluster(struct local_cluster *lc, const struct demo_flags *f)
     TRY(local_cluster_wait_writable(lc, READY_MS, &err));
     local_cluster_where(lc, 1, where, sizeof where);
     local_cluster_info(where, "TIME", "bound", bound, sizeof bound);
-    demo_say("Three nodes run, node %d leads. Data and logs: %s", local_cluster_leader(lc),
-             local_cluster_dir(lc));
+    demo_say("Three nodes are running, and node %d is the leader. Data and logs: %s",
+             local_cluster_leader(lc), local_cluster_dir(lc));
     say_where(lc);
     say_clock(f, bound);
-    demo_say("Lease of the leader: %s. Every commit is synced by two of three nodes before it is "
-             "acknowledged.",
-             f->lease);
+    demo_say(
+        "Leader lease: %s. Every commit is synced by two of three nodes before it is acknowledged.",
+        f->lease);
 out:
     if (st != ST_OK)
         (void)fprintf(stderr, "demo: %s\n", err.msg);
@@ -231,8 +232,8 @@ static bool story(struct local_cluster *lc, const struct demo_flags *f, const st
     demo_part("Tablets");
     ok = demo_spread(lc, c) &&
          show(c,
-              "Each tablet is a Paxos group of its own. Transactions and queries go over all of "
-              "them.",
+              "Each tablet is replicated by its own Paxos group. Transactions and queries can span "
+              "all of them.",
               "SELECT tablet_id, left(start_key, 60) AS start_key, bytes, rows, replicas, leader "
               "FROM meridian.tablets");
     if (ok)
@@ -246,7 +247,7 @@ static bool story(struct local_cluster *lc, const struct demo_flags *f, const st
     if (!ok)
         return false;
     demo_part("The leader dies");
-    demo_say("Eight clients write journal lines, one commit each.");
+    demo_say("Eight clients write journal entries, one per commit.");
     return demo_outage(lc);
 }
 
@@ -257,8 +258,8 @@ static void end_in_shell(const struct local_cluster *lc)
 
     local_cluster_where(lc, 1, where, sizeof where);
     demo_part("Yours");
-    demo_say("The cluster runs until you leave with \\q. Try \\d, \\nodes, \\timing, a query of "
-             "yours.");
+    demo_say("The cluster runs until you quit with \\q. Try \\d, \\n"
+             "odes, \\timing or your own query.");
     optind = 0;             /* GNU: the shell parses flags of its own */
     (void)cmd_sql(2, argv); /* whatever was typed, the demo went well */
 }
@@ -332,7 +333,7 @@ static int run(const struct demo_flags *f)
     if (ok && !f->no_shell && isatty(STDIN_FILENO) == 1)
         end_in_shell(lc);
     if (!ok)
-        (void)fprintf(stderr, "demo: data and logs stay in %s\n", local_cluster_dir(lc));
+        (void)fprintf(stderr, "demo: data and logs are kept in %s\n", local_cluster_dir(lc));
     local_cluster_free(lc, f->keep || !ok);
     return ok ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -94,14 +94,14 @@ static bool await_settled(struct mrd_conn *c, int ms)
 
         if (mrd_query(c, unsettled, &r) != MRD_OK || mrd_next(r) != MRD_OK) {
             mrd_rows_close(r);
-            return demo_failed(c, "looking at the replicas");
+            return demo_failed(c, "querying the replicas");
         }
         left = mrd_get_int64(r, 0);
         mrd_rows_close(r);
         mono_sleep_until(mono_now() + LOOK_MS * (int64_t)NS_PER_MS);
     }
     if (left > 0)
-        (void)fprintf(stderr, "demo: the policy was not kept within %d s\n", ms / 1000);
+        (void)fprintf(stderr, "demo: the policy was not satisfied within %d s\n", ms / 1000);
     return left == 0;
 }
 
@@ -163,7 +163,8 @@ static void compare(const struct global_load *load, const struct forecast *f)
     static const enum operation ops[] = {OP_WRITE, OP_STRONG_READ, OP_STALE_READ};
 
     (void)printf(
-        "\n    ms, half of them   single write          strong read           read of the past\n"
+        "\n"
+        "    median, ms         single write          strong read           historical read\n"
         "    clients in         predicted  measured   predicted  measured   predicted  measured\n");
     for (size_t i = 0; i < GLOBAL_REGIONS; i++) {
         (void)printf("    %-17s", global_regions[i]);
@@ -184,11 +185,11 @@ static void compare(const struct global_load *load, const struct forecast *f)
 
 static bool found(struct local_cluster *lc, struct mrd_conn *c)
 {
-    demo_say("Nine nodes run, in eu, us and asia, each in a zone of its own. Round trips: 30 ms "
-             "between eu "
-             "and us, 80 ms to asia, 1 ms within a region.\n  Data and logs: %s",
+    demo_say("Nine nodes are running in eu, us and asia, each in its own zone. Round trips: 30 ms "
+             "between eu and us, 80 ms to asia, 1 ms within a region.\n"
+             "  Data and logs: %s",
              local_cluster_dir(lc));
-    demo_say("eu has founded the cluster, and has all of it so far.");
+    demo_say("The cluster was bootstrapped in eu, which holds all replicas so far.");
     return run(c, "CREATE TABLE notes (id BIGINT PRIMARY KEY, region TEXT NOT NULL)") &&
            run(c, "ALTER TABLE notes SPLIT AT VALUES (1000000), (2000000)") && global_map(c);
 }
@@ -200,25 +201,25 @@ static bool apply_policy(struct mrd_conn *c, struct global_load *load)
     int64_t began, longest[GLOBAL_REGIONS];
 
     demo_say(
-        "A client in each region writes a note, reads it, and reads the past, again and again.");
+        "A client in each region repeatedly writes a note, reads it, and runs a historical read.");
     if (!global_load_measure(load, MEASURE_MS) || !predict_all(c, &near))
         return false;
     compare(load, &near);
-    demo_say("Nobody could write if eu were lost. So, while they go on:");
+    demo_say(
+        "Losing eu would stop all writes. Change the placement while the clients keep running:");
     if (!predict_all(c, &wide) || !global_load_await(load, BACK_MS, longest))
         return false;
     began = mono_now();
     if (!run(c, "ALTER DATABASE meridian SET PLACEMENT (" WIDE_POLICY ")") ||
         !await_settled(c, MOVE_MS) || !global_load_await(load, BACK_MS, longest) || !global_map(c))
         return false;
-    demo_say(
-        "All is in place after %.0f s. No statement has failed; the longest took %.0f ms in eu, "
-        "%.0f in us, %.0f in asia.",
-        (double)(mono_now() - began) / NS_PER_S, (double)longest[0] / NS_PER_MS,
-        (double)longest[1] / NS_PER_MS, (double)longest[2] / NS_PER_MS);
+    demo_say("All replicas are in place after %.0f s. No statement failed; the longest took %.0f "
+             "ms in eu, %.0f in us, %.0f in asia.",
+             (double)(mono_now() - began) / NS_PER_S, (double)longest[0] / NS_PER_MS,
+             (double)longest[1] / NS_PER_MS, (double)longest[2] / NS_PER_MS);
     if (!global_load_measure(load, MEASURE_MS))
         return false;
-    demo_say("What clients wait now, and what was predicted before anything moved:");
+    demo_say("Measured client latency, and the prediction made before any replica moved:");
     compare(load, &wide);
     return true;
 }
@@ -237,8 +238,8 @@ static bool lose_region(struct local_cluster *lc, struct mrd_conn *c, struct glo
         (void)fprintf(stderr, "demo: writes did not resume within %d ms\n", BACK_MS);
         return false;
     }
-    demo_say("All go on: the longest pause was %.1f s in us, %.1f s in asia, and %.1f s for the "
-             "client in eu, which has gone to another region.",
+    demo_say("All clients continue: the longest pause was %.1f s in us, %.1f s in asia, and %.1f s "
+             "for the client in eu, which reconnected to another region.",
              (double)longest[1] / NS_PER_S, (double)longest[2] / NS_PER_S,
              (double)longest[0] / NS_PER_S);
     if (!global_load_measure(load, MEASURE_MS) || !global_map(c))
@@ -251,10 +252,10 @@ static bool heal_region(struct local_cluster *lc, struct mrd_conn *c, struct glo
 {
     int64_t began = mono_now();
 
-    demo_say("The nodes of eu start again.");
+    demo_say("Restarting the nodes in eu.");
     if (!start_nodes(lc, 1, GLOBAL_ZONES) || !await_settled(c, BACK_MS) || !global_map(c))
         return false;
-    demo_say("After %.0f s they have caught up, and lead again.",
+    demo_say("After %.0f s they have caught up and are the leaders again.",
              (double)(mono_now() - began) / NS_PER_S);
     return !load->failed;
 }

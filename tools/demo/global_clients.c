@@ -163,13 +163,13 @@ bool global_load_check(const struct global_load *l, struct mrd_conn *c)
         mrd_rows_close(rows);
         if (n < cl->acked || n > cl->acked + 1) { /* the last one may have been stopped half way */
             (void)fprintf(stderr,
-                          "demo: BROKEN: the client in %s was told of %" PRId64 " writes, %" PRId64
-                          " are there\n",
+                          "demo: BROKEN: the client in %s had %" PRId64
+                          " writes acknowledged, but %" PRId64 " are present\n",
                           global_regions[i], cl->acked, n);
             return false;
         }
         all += cl->acked;
     }
-    demo_say("Every one of %" PRId64 " acknowledged writes is there.", all);
+    demo_say("All %" PRId64 " acknowledged writes are present.", all);
     return true;
 }

@@ -25,7 +25,7 @@ static bool find_down(struct mrd_conn *c, struct map *m)
     struct mrd_rows *r = NULL;
 
     if (mrd_query(c, "SELECT node FROM meridian.nodes WHERE state <> 'up'", &r) != MRD_OK)
-        return demo_failed(c, "looking at the nodes");
+        return demo_failed(c, "querying the nodes");
     while (mrd_next(r) == MRD_OK)
         m->down[(mrd_get_int64(r, 0) - 1) % GLOBAL_NODES] = true;
     mrd_rows_close(r);
@@ -38,7 +38,7 @@ static bool find_replicas(struct mrd_conn *c, struct map *m)
 
     if (mrd_query(c, "SELECT tablet_id, node, leads FROM meridian.replicas ORDER BY 1, 2", &r) !=
         MRD_OK)
-        return demo_failed(c, "looking at the replicas");
+        return demo_failed(c, "querying the replicas");
     while (mrd_next(r) == MRD_OK) {
         int64_t tablet = mrd_get_int64(r, 0);
         size_t node = (size_t)(mrd_get_int64(r, 1) - 1) % GLOBAL_NODES;

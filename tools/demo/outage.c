@@ -129,11 +129,11 @@ static bool kill_leader(struct outage *o, struct writer *writers, int *out_kille
     int64_t since[WRITERS], gap;
 
     if (leader == 0) {
-        (void)fprintf(stderr, "demo: no node says that it leads\n");
+        (void)fprintf(stderr, "demo: no node reports being the leader\n");
         return false;
     }
-    demo_say("%" PRId64 " writes acknowledged so far. Node %d leads: SIGKILL.", sum_acked(writers),
-             leader);
+    demo_say("%" PRId64 " writes acknowledged so far. Killing the leader, node %d, with SIGKILL.",
+             sum_acked(writers), leader);
     pthread_mutex_lock(&o->mu);
     o->longest_gap = 0;
     pthread_mutex_unlock(&o->mu);
@@ -148,7 +148,7 @@ static bool kill_leader(struct outage *o, struct writer *writers, int *out_kille
     pthread_mutex_lock(&o->mu);
     gap = o->longest_gap;
     pthread_mutex_unlock(&o->mu);
-    demo_say("Writes were paused for %.0f ms. Node %d leads now; all %d writers go on.",
+    demo_say("Writes were paused for %.0f ms. Node %d is the new leader; all %d writers continue.",
              (double)gap / NS_PER_MS, local_cluster_leader(o->lc), WRITERS);
     return true;
 }
@@ -186,8 +186,8 @@ static bool check_writer(struct mrd_conn *c, const struct writer *w)
     if (n == w->acked && last == w->acked)
         return true;
     (void)fprintf(stderr,
-                  "demo: BROKEN: writer %d was told of %" PRId64 " writes, %" PRId64
-                  " are there, the last is %" PRId64 "\n",
+                  "demo: BROKEN: writer %d had %" PRId64 " writes acknowledged, but %" PRId64
+                  " are present and the last is %" PRId64 "\n",
                   w->number, w->acked, n, last);
     return false;
 }
@@ -209,7 +209,7 @@ static bool check_replicas(struct mrd_conn *c, int n_nodes)
     }
     mrd_rows_close(rows);
     if (n != n_nodes || same != n_nodes) {
-        (void)fprintf(stderr, "demo: BROKEN: the replicas were not shown to be the same\n");
+        (void)fprintf(stderr, "demo: BROKEN: the replicas could not be verified as identical\n");
         return false;
     }
     demo_say("All %d replicas hold the same rows (digest %.16s...).", n, first);
@@ -231,8 +231,8 @@ static bool check_all(struct outage *o, const struct writer *writers)
         in_doubt += writers[i].in_doubt;
     }
     if (ok)
-        demo_say("Every one of %" PRId64 " acknowledged writes is there, none twice (%" PRId64
-                 " answers were lost with the node and asked for again).",
+        demo_say("All %" PRId64 " acknowledged writes are present, none twice (%" PRId64
+                 " replies were lost with the node, and their outcomes were queried).",
                  sum_acked(writers), in_doubt);
     ok = ok && check_replicas(c, local_cluster_nodes(o->lc));
     mrd_close(c);

@@ -27,7 +27,7 @@ static bool wait_until_small(struct mrd_conn *c)
                       "SELECT count(*) FROM meridian.tablets WHERE bytes IS NULL OR bytes "
                       "> " DEMO_SPLIT_BYTES,
                       &rows) != MRD_OK)
-            return demo_failed(c, "looking for large tablets");
+            return demo_failed(c, "listing large tablets");
         small = mrd_next(rows) == MRD_OK && mrd_get_int64(rows, 0) == 0;
         mrd_rows_close(rows);
         if (!small)
@@ -42,7 +42,7 @@ static bool find_tablets(struct mrd_conn *c, int64_t *out, size_t *out_n)
 
     *out_n = 0;
     if (mrd_query(c, "SELECT tablet_id FROM meridian.tablets", &rows) != MRD_OK)
-        return demo_failed(c, "looking for tablets");
+        return demo_failed(c, "listing tablets");
     while (*out_n < TABLETS_MAX && mrd_next(rows) == MRD_OK)
         out[(*out_n)++] = mrd_get_int64(rows, 0);
     mrd_rows_close(rows);
@@ -57,8 +57,8 @@ bool demo_spread(const struct local_cluster *lc, struct mrd_conn *c)
 
     if (!wait_until_small(c) || !find_tablets(c, tablets, &n))
         return false;
-    demo_say("While it was loaded the data has grown into %zu tablets: one that holds more than %s "
-             "bytes is split.",
+    demo_say("During the load the data grew into %zu tablets: a tablet is split when it exceeds %s "
+             "bytes.",
              n, DEMO_SPLIT_BYTES);
     (void)printf("\n");
     /* The last one has the journal, on which the leader's death is to be seen. */

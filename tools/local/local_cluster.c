@@ -55,7 +55,8 @@ enum status local_find_server(char *out, size_t size, struct err *err)
         if (access(out, X_OK) == 0)
             return ST_OK;
     }
-    return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT, "meridiand is not beside %s", self);
+    return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
+                   "meridiand is not in the same directory as %s", self);
 }
 
 /* A port that is free (`wanted`, or any for 0), and stays so: it is bound and nobody listens, which SO_REUSEADDR lets the
@@ -243,7 +244,7 @@ static enum status await_ready(struct local_cluster *lc, int node, struct err *e
         k = read(n->out_fd, line + got, sizeof line - 1 - got);
         if (k <= 0)
             return err_set(err, ST_REJECT, SQLSTATE_CANNOT_CONNECT_NOW,
-                           "node %d ended at its start; see %s/n%d.log", node, lc->dir, node);
+                           "node %d exited during startup; see %s/n%d.log", node, lc->dir, node);
         got += (size_t)k;
     }
     return ST_OK;

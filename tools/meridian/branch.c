@@ -54,7 +54,7 @@ const char *branch_command(struct branches *b, const char *name, const char *con
         return enter(&b->open[b->n++], condition, split);
     }
     if (b->n == 0)
-        return "there is no \\if before it";
+        return "no matching \\if";
     top = &b->open[b->n - 1];
     if (strcmp(name, "endif") == 0) {
         b->n--;

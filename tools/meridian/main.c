@@ -63,7 +63,10 @@ int main(int argc, char **argv)
         return 0;
     }
     if (*name != '\0')
-        (void)fprintf(stderr, "meridian: there is no command \"%s\"\n\n", name);
+        (void)fprintf(stderr,
+                      "meridian: unknown command \"%s\"\n"
+                      "\n",
+                      name);
     help(stderr);
     return EXIT_USAGE;
 }

@@ -94,7 +94,7 @@ static void do_quit(struct shell *sh, const char *arg)
 static void do_include(struct shell *sh, const char *arg)
 {
     if (*arg == '\0') {
-        (void)fputs("\\i: a file is missing\n", stderr);
+        (void)fputs("\\i: missing file name\n", stderr);
         sh->failed = true;
         return;
     }
@@ -497,7 +497,7 @@ static void do_watch(struct shell *sh, const char *arg)
     long times = rest == NULL || *rest == '\0' ? -1 : strtol(rest, &rest, 10);
 
     if (sh->last == NULL || (rest != NULL && *rest != '\0') || !(seconds >= 0 && seconds < 1e6)) {
-        (void)fputs("\\watch [SECONDS [TIMES]] needs a statement before it\n", stderr);
+        (void)fputs("\\watch [SECONDS [TIMES]] requires a preceding statement\n", stderr);
         sh->failed = true;
         return;
     }
@@ -591,9 +591,8 @@ static const struct meta metas[] = {
 
 void shell_help(void)
 {
-    (void)puts("Statements end with a semicolon and may span lines. Ctrl-C ends a running one. TAB "
-               "completes words, tables and "
-               "columns.\n");
+    (void)puts("Statements end with a semicolon and may span lines. Ctrl-C cancels a running one. "
+               "TAB completes keywords, tables and columns.\n");
     for (size_t i = 0; i < sizeof metas / sizeof metas[0]; i++) {
         char left[64];
 
@@ -724,7 +723,7 @@ const char *shell_command(struct shell *sh, const char *text, struct split *spli
             run_command(sh, &metas[i], text + 1 + n, split);
             return text + strlen(text);
         }
-    (void)fprintf(stderr, "There is no command \\%s. \\? lists them.\n", name);
+    (void)fprintf(stderr, "Unknown command \\%s. Try \\? for help.\n", name);
     sh->failed = true;
     return text + strlen(text);
 }

@@ -113,11 +113,11 @@ bool pset_change(struct shell *sh, const char *name, const char *value)
     while (o < options + N_OPTIONS && strcmp(o->name, name) != 0)
         o++;
     if (o == options + N_OPTIONS) {
-        (void)fprintf(stderr, "There is no option %s. \\pset lists them.\n", name);
+        (void)fprintf(stderr, "Unknown option %s. Run \\pset to list the options.\n", name);
         return false;
     }
     if (!set(sh, o, value)) {
-        (void)fprintf(stderr, "\"%s\" is no value for %s.\n", value, name);
+        (void)fprintf(stderr, "\"%s\" is not a valid value for %s.\n", value, name);
         return false;
     }
     if (!sh->quiet) {

@@ -108,9 +108,9 @@ static bool obey(struct shell *sh, const char *name, const char *value)
 bool shell_set(struct shell *sh, const char *name, const char *value)
 {
     if (!obey(sh, name, value))
-        (void)fprintf(stderr, "%s is on or off, not \"%s\"\n", name, value);
+        (void)fprintf(stderr, "%s must be on or off, not \"%s\"\n", name, value);
     else if (!vars_set(&sh->vars, name, value))
-        (void)fprintf(stderr, "\"%s\" is no name for a variable\n", name);
+        (void)fprintf(stderr, "\"%s\" is not a valid variable name\n", name);
     else
         return true;
     sh->failed = true;
@@ -270,7 +270,7 @@ static enum mrd_status run_into_vars(struct shell *sh, const char *sql)
     if (st != MRD_OK)
         return st;
     if (mrd_count(rows) != 1 || mrd_next(rows) != MRD_OK) {
-        (void)fprintf(stderr, "\\gset needs one row, not %zu\n", mrd_count(rows));
+        (void)fprintf(stderr, "\\gset requires exactly one row, not %zu\n", mrd_count(rows));
         sh->failed = true;
     }
     for (size_t i = 0; mrd_count(rows) == 1 && i < mrd_columns(rows); i++) {

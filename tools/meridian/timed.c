@@ -93,7 +93,7 @@ static bool take_flags(struct timed_flags *f, int argc, char **argv)
         }
     }
     if (optind < argc || (!f->help && (f->tt.publish == NULL || f->tt.publish[0] != '/'))) {
-        (void)fputs("meridian timed: --page wants an absolute path\n", stderr);
+        (void)fputs("meridian timed: --page requires an absolute path\n", stderr);
         return false;
     }
     return true;

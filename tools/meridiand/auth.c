@@ -35,7 +35,8 @@ static enum status take(struct conn *c, struct bytes *out, struct err *err)
         return ST_OK;
     }
     return err_set(err, ST_REJECT, SQLSTATE_PROTOCOL_VIOLATION,
-                   r == WIRE_TIMEOUT ? "no password in time" : "a password was expected");
+                   r == WIRE_TIMEOUT ? "timed out waiting for the password"
+                                     : "a password was expected");
 }
 
 static enum status malformed(struct err *err)
@@ -146,7 +147,7 @@ static enum status check_sealed(struct conn *c, const char *user, struct err *er
     log_refused(c, user, "not_encrypted");
     (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_AUTHORIZATION_SPECIFICATION,
                   "connections from other machines must be encrypted");
-    return err_hint(err, "connect with sslmode=require, or better verify-full");
+    return err_hint(err, "Connect with sslmode=verify-full (recommended) or sslmode=require.");
 }
 
 enum status auth_check(struct conn *c, const char *user, struct sql_login *out, bool *out_known,

@@ -142,7 +142,7 @@ static void clock_row(const struct store_clock *all, size_t n, const struct stor
     } else {
         for (int i = 0; i < 6; i++)
             put_null(r);
-        put(r, "nothing was heard of it");
+        put(r, "no clock reading received");
         put_null(r);
     }
     put(r, "%" PRIu64, contradictions_of(all, n, c->node));

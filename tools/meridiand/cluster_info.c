@@ -156,7 +156,7 @@ static void placement(const struct cluster_info *info, const struct rows *rows)
     struct err err;
 
     if (driver_check_done(info->driver, &err) == ST_OK)
-        put(rows, "done", "%s", "every tablet is where it should be");
+        put(rows, "done", "%s", "all tablets satisfy their placement");
     else
         put(rows, "waits_for", "%s", err.msg);
 }
@@ -180,14 +180,14 @@ static const struct {
 } topics[] = {
     {"clock_pairs", "each node's clock as each other node sees it", NULL},
     {"clocks", "the clocks of all nodes, and whether they agree", NULL},
-    {"digest", "compares the replicas of every tablet; a row for each node", NULL},
-    {"drill", "the report of the last drill that this node was asked for", drill},
+    {"digest", "compares the replicas of every tablet; one row per node", NULL},
+    {"drill", "the report of the last drill started on this node", drill},
     {"group", "the consensus group that holds the data, as this node sees it", group},
     {"groups", "all groups of this node; group_N shows one, log_N its log", NULL},
-    {"members", "who votes, learns or witnesses, and how far each is", members},
+    {"members", "the voters, learners and witnesses, and the progress of each", members},
     {"metrics", "counters and gauges of this node", metrics},
-    {"placement", "whether all policies are kept now, or what is left to do", placement},
-    {"time", "this node's source of time and its bound", time_source},
+    {"placement", "whether all policies are satisfied, or what remains to be done", placement},
+    {"time", "this node's time source and clock error bound", time_source},
 };
 
 bool cluster_info_rows(void *arg, const char *topic, row_fn fn, void *row_arg)

@@ -156,8 +156,8 @@ enum status commit_file_open(const char *path, struct logger *log, struct commit
     proof_write_head(&f->lines, f->watch);
     rc = pthread_create(&f->thread, NULL, run, f);
     if (rc != 0)
-        st = err_set(err, ST_REJECT, SQLSTATE_INTERNAL_ERROR, "no thread to record commits: %s",
-                     strerror(rc));
+        st = err_set(err, ST_REJECT, SQLSTATE_INTERNAL_ERROR,
+                     "cannot start the thread that records commits: %s", strerror(rc));
 out:
     if (st == ST_OK) {
         *out = f;

@@ -354,7 +354,7 @@ static bool handle_function_call(struct conn *c)
 
     (void)err_set(&err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                   "function call messages are not supported");
-    (void)err_hint(&err, "call the function in a SELECT");
+    (void)err_hint(&err, "Call the function in a SELECT.");
     conn_error(c, &err);
     c->f->opts.backend->failed(c->s);
     return conn_ready(c);

@@ -225,7 +225,7 @@ static bool goes_on(struct run *r)
     failed = find_failed(r);
     if (is_cancelled(r)) {
         r->outcome = OUTCOME_CANCELLED;
-        buf_printf(&r->reason, "the statement was cancelled, or its client has gone");
+        buf_printf(&r->reason, "the statement was cancelled, or its client disconnected");
     } else if (failed != NULL) {
         r->outcome = OUTCOME_ABORTED;
         buf_printf(&r->reason, "node %u has dropped out of the drill", failed->node);
@@ -257,7 +257,7 @@ static enum status watch_before(struct run *r, struct err *err)
             return err_set(err, ST_REJECT, SQLSTATE_OBJECT_IN_USE, "node %u is in another drill",
                            m->node);
     }
-    buf_printf(&r->reason, ", before anything was cut");
+    buf_printf(&r->reason, ", before any link was cut");
     return ST_OK;
 }
 
@@ -278,7 +278,7 @@ static void cut(struct run *r)
     r->cut_ns = mono_now() - began;
     if (r->outcome == OUTCOME_PASSED && r->failover_ns < 0) {
         r->outcome = OUTCOME_ABORTED;
-        buf_printf(&r->reason, "some tablets still had no leader when the time was over");
+        buf_printf(&r->reason, "some tablets still had no leader at the end of the drill");
     }
 }
 
@@ -326,7 +326,7 @@ static void watch_after(struct run *r)
              mono_now() - r->phase_mono < DRILL_RECOVERY_S * (int64_t)NS_PER_S);
     if (r->outcome == OUTCOME_PASSED && r->recovery_ns < 0) {
         r->outcome = is_cancelled(r) ? OUTCOME_CANCELLED : OUTCOME_ABORTED;
-        buf_printf(&r->reason, "the cluster was not seen to recover");
+        buf_printf(&r->reason, "recovery of the cluster could not be confirmed");
     }
 }
 
@@ -452,7 +452,7 @@ static enum status check_length(const struct run *r, struct err *err)
     if (r->drill.for_ns < r->ds->o.lost_after_ns)
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                  "the drill is so long that nodes would count as lost");
+                  "the drill is too long: the isolated nodes would be treated as lost");
     return err_hint(err, "Their replicas are replaced after %" PRId64 " s (--lost-after).",
                     r->ds->o.lost_after_ns / NS_PER_S);
 }

@@ -79,8 +79,8 @@ enum status frontend_open(const struct frontend_options *opts, struct frontend *
         TRY(tls_context_open(opts->tls_cert, opts->tls_key, opts->tls_ca, &f->tls, err));
     f->wake_fd = eventfd(0, EFD_CLOEXEC);
     if (f->wake_fd < 0)
-        st = err_set(err, ST_FATAL, SQLSTATE_INTERNAL_ERROR, "no event descriptor: %s",
-                     strerror(errno));
+        st = err_set(err, ST_FATAL, SQLSTATE_INTERNAL_ERROR,
+                     "cannot create an event descriptor: %s", strerror(errno));
 out:
     if (st == ST_OK)
         *out = f;
@@ -99,8 +99,8 @@ enum status frontend_start(struct frontend *f, struct err *err)
     int rc = pthread_create(&f->acceptor, NULL, accept_main, f);
 
     if (rc != 0)
-        return err_set(err, ST_FATAL, SQLSTATE_INTERNAL_ERROR, "no thread to accept clients: %s",
-                       strerror(rc));
+        return err_set(err, ST_FATAL, SQLSTATE_INTERNAL_ERROR,
+                       "cannot start the thread that accepts clients: %s", strerror(rc));
     f->accepting = true;
     return ST_OK;
 }
@@ -460,16 +460,16 @@ enum status frontend_admit(struct conn *c, const char *user, const struct sql_lo
                f->n_sessions + reserved(f->opts.max_connections) >= f->opts.max_connections) {
         st = err_set(err, ST_RETRY, SQLSTATE_TOO_MANY_CONNECTIONS,
                      "remaining connection slots are reserved for superusers");
-        (void)err_hint(err, "connect to another node, or raise --max-connections");
+        (void)err_hint(err, "Connect to another node, or raise --max-connections.");
     } else if (f->n_sessions >= f->opts.max_connections) {
         st = err_set(err, ST_RETRY, SQLSTATE_TOO_MANY_CONNECTIONS, "too many clients already");
-        (void)err_detail(err, "this node takes %u connections", f->opts.max_connections);
-        (void)err_hint(err, "connect to another node, or raise --max-connections");
+        (void)err_detail(err, "This node accepts at most %u connections.", f->opts.max_connections);
+        (void)err_hint(err, "Connect to another node, or raise --max-connections.");
     } else if (login != NULL && login->connections >= 0 && !login->superuser &&
                count_locked(f, login->role) >= login->connections) {
         st = err_set(err, ST_RETRY, SQLSTATE_TOO_MANY_CONNECTIONS,
                      "too many connections for role \"%s\"", user);
-        (void)err_detail(err, "this node takes %d", login->connections);
+        (void)err_detail(err, "This node accepts at most %d.", login->connections);
     } else {
         f->n_sessions++;
         c->counted = true;

@@ -22,7 +22,7 @@ static enum status check_directory(const char *dir, struct err *err)
 
     if (n < 0 || (size_t)n >= sizeof path || stat(path, &st) != 0)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                       "\"%s\" is not the directory of a node", dir);
+                       "\"%s\" is not the data directory of a node", dir);
     return ST_OK;
 }
 
@@ -35,8 +35,8 @@ enum status inspect_directory(const char *dir, const char *topic, struct err *er
     enum status st;
 
     if (columns == NULL)
-        return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                       "there is nothing to inspect by the name \"%s\"", topic);
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE, "unknown topic \"%s\"",
+                       topic);
     TRY(check_directory(dir, err));
     TRY(engine_wt_open(&opts, &engine, err));
     while (columns[n] != NULL)

@@ -81,7 +81,7 @@ enum status net_fault_parse(char *text, struct net_fault_line lines[NET_FAULT_LI
     for (char *line = strtok_r(text, "\n", &at); line != NULL; line = strtok_r(NULL, "\n", &at)) {
         if (n == NET_FAULT_LINES || !parse_line(line, &lines[n]))
             return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                           "line %zu of the network's faults makes no sense", n + 1);
+                           "line %zu of the network fault file is invalid", n + 1);
         n++;
     }
     *out_n = n;
@@ -190,8 +190,8 @@ enum status net_fault_start(const char *path, struct rpc *rpc, struct logger *lo
     if (rc != 0) {
         pthread_mutex_destroy(&nf->mu);
         free(nf);
-        return err_set(err, ST_FATAL, SQLSTATE_INTERNAL_ERROR, "no thread for the faults: %s",
-                       strerror(rc));
+        return err_set(err, ST_FATAL, SQLSTATE_INTERNAL_ERROR,
+                       "cannot start the fault injection thread: %s", strerror(rc));
     }
     *out = nf;
     return ST_OK;

@@ -423,7 +423,8 @@ static const char *say_slow(const struct gray_verdict *v, struct arena *mem)
     const char *said;
 
     gray_say(v, &text);
-    said = arena_printf(mem, "%.*s; others lead for it", (int)text.len, (const char *)text.ptr);
+    said = arena_printf(mem, "%.*s; leadership is moved to other nodes", (int)text.len,
+                        (const char *)text.ptr);
     buf_fini(&text);
     return said;
 }
@@ -440,17 +441,17 @@ static const char *problem_of(const struct node_info *ni, const struct gathered 
     if (g->certs[i].state == CERT_INVALID)
         return arena_strdup(mem, g->certs[i].text);
     if (r->distrusted)
-        return arena_printf(mem, "clock distrusted (%s): it leads nothing", r->clock_why);
+        return arena_printf(mem, "clock distrusted (%s): it cannot be a leader", r->clock_why);
     if (r->clock_ns < 0)
-        return arena_printf(mem, "clock without a bound (%s): it leads nothing", r->clock_why);
+        return arena_printf(mem, "clock error unbounded (%s): it cannot be a leader", r->clock_why);
     if (r->full)
-        return "disk full: it takes no writes";
+        return "disk full: it rejects writes";
     if (lost > 0)
         return arena_printf(mem, "no leader, or no majority, for %zu of its replicas", lost);
     if (slow.slow)
         return say_slow(&slow, mem);
     if (held.waiting > 0)
-        return arena_printf(mem, "%u of its replicas wait for a snapshot", held.waiting);
+        return arena_printf(mem, "%u of its replicas are waiting for a snapshot", held.waiting);
     if (r->capacity > 0 && held.bytes > (uint64_t)r->capacity)
         return "it holds more than its capacity";
     if (g->certs[i].state == CERT_EXPIRING)
@@ -473,19 +474,19 @@ static void judge(const struct node_info *ni, const struct gathered *g, size_t i
         n->state = NODE_REFUSED;
         n->problem =
             arena_printf(mem,
-                         "its store came back from a copy; start an empty one with --join under a "
-                         "new number, then: meridian node replace %u NEW",
+                         "its store was restored from a copy; start an empty store with --join "
+                         "under a new node id, then run: meridian node replace %u NEW",
                          n->node);
     } else if (!up && rpc_peer_refusal(ni->info->rpc, n->node, why)) {
         n->state = NODE_DOWN;
-        n->problem = arena_printf(mem, "what listens at its address refuses this node: %s", why);
+        n->problem = arena_printf(mem, "the server at its address refuses this node: %s", why);
     } else if (!up && rpc_peer_failure(ni->info->rpc, n->node, failure)) {
         n->state = NODE_DOWN;
         n->problem = arena_printf(mem, "not reached: %s", failure);
     } else {
         n->state = up ? g->states[i] : NODE_DOWN;
-        n->problem =
-            n->state == NODE_STUCK ? "its network answers, and it does not" : "not reached";
+        n->problem = n->state == NODE_STUCK ? "it is reachable, but does not answer requests"
+                                            : "not reached";
     }
 }
 

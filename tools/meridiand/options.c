@@ -202,7 +202,7 @@ static enum status set_lease(struct options *o, const char *value, struct err *e
     TRY(units_duration(value, 0, &o->lease_ns, err));
     if (o->lease_ns < 100 * 1000000LL)
         st = err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                     "a lease is at least 100ms, not \"%s\"", value);
+                     "lease must be at least 100ms, not \"%s\"", value);
 out:
     return st;
 }
@@ -239,7 +239,7 @@ static enum status set_history(struct options *o, const char *value, struct err 
     TRY(units_duration(value, 0, &o->history_ns, err));
     if (o->history_ns < 100 * 1000000LL)
         st = err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                     "history is kept for at least 100ms, not \"%s\"", value);
+                     "history must be at least 100ms, not \"%s\"", value);
 out:
     return st;
 }
@@ -761,13 +761,13 @@ static bool is_open(const struct options *o, struct err *err)
         listen_check_local(o->listen_pg, &why) == ST_OK)
         return false;
     (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                  "--listen-pg %s may let in other machines: that needs --tls-cert and --tls-key, "
-                  "and roles with passwords",
+                  "--listen-pg %s accepts connections from other machines, which requires "
+                  "--tls-cert and --tls-key, and roles with passwords",
                   o->listen_pg);
     (void)err_detail(err, "%s", why.msg);
-    (void)err_hint(err, "\"meridian cert HOST\" makes certificates; the first password is set from "
-                        "this machine: ALTER ROLE postgres PASSWORD '...'. In a closed network: "
-                        "--auth trust");
+    (void)err_hint(
+        err, "Create certificates with \"meridian cert HOST\", and set the first password locally: "
+             "ALTER ROLE postgres PASSWORD '...'. On a private network, use --auth trust.");
     return true;
 }
 
@@ -779,13 +779,13 @@ static bool is_open_to_nodes(const struct options *o, struct err *err)
     if (o->inspect != NULL || o->auth == AUTH_TRUST || o->rpc_cert != NULL ||
         listen_check_local(o->listen_rpc, &why) == ST_OK)
         return false;
-    (void)err_set(
-        err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-        "--listen-rpc %s may let in other machines: that needs --rpc-cert, --rpc-key and --rpc-ca",
-        o->listen_rpc);
+    (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                  "--listen-rpc %s accepts connections from other machines, which requires "
+                  "--rpc-cert, --rpc-key and --rpc-ca",
+                  o->listen_rpc);
     (void)err_detail(err, "%s", why.msg);
-    (void)err_hint(err, "\"meridian cert HOST\" makes server.crt, server.key and ca.crt; all nodes "
-                        "need the same ca.crt. In a closed network: --auth trust");
+    (void)err_hint(err, "Create server.crt, server.key and ca.crt with \"meridian cert HOST\". All "
+                        "nodes need the same ca.crt. On a private network, use --auth trust.");
     return true;
 }
 

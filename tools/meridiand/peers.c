@@ -36,7 +36,8 @@ static void refuse(struct peers *p, struct rpc_token token)
 {
     struct err err;
 
-    (void)err_set(&err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW, "the node answers no questions now");
+    (void)err_set(&err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
+                  "the node is not accepting status requests");
     rpc_reply(p->rpc, token, ST_RETRY, bytes_of(NULL, 0), &err);
 }
 
@@ -240,8 +241,8 @@ enum status peers_start(struct peers *p,
         return ST_OK;
     }
     set_running(p, false);
-    return err_set(err, ST_FATAL, SQLSTATE_INTERNAL_ERROR, "no thread to answer other nodes: %s",
-                   strerror(rc));
+    return err_set(err, ST_FATAL, SQLSTATE_INTERNAL_ERROR,
+                   "cannot start the thread that serves other nodes: %s", strerror(rc));
 }
 
 void peers_stop(struct peers *p)

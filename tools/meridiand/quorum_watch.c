@@ -78,8 +78,9 @@ void quorum_watch_init(struct quorum_watch *w, const struct cluster_info *info, 
     *w = (struct quorum_watch){
         .info = info,
         .log = log,
-        .gauge = metrics_gauge(info->metrics, "meridian_replicas_without_quorum",
-                               "Replicas here whose tablet has had no majority for 10 seconds.")};
+        .gauge = metrics_gauge(
+            info->metrics, "meridian_replicas_without_quorum",
+            "Replicas on this node whose tablet has had no majority for 10 seconds.")};
 }
 
 void quorum_watch_round(struct quorum_watch *w)

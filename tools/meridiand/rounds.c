@@ -42,8 +42,8 @@ enum status rounds_start(struct rounds *r, const char *name, int64_t (*fn)(void 
     rc = pthread_create(&r->thread, NULL, run, r);
     r->running = rc == 0;
     if (rc != 0)
-        return err_set(err, ST_REJECT, SQLSTATE_INTERNAL_ERROR, "no thread %s: %s", name,
-                       strerror(rc));
+        return err_set(err, ST_REJECT, SQLSTATE_INTERNAL_ERROR, "cannot start the thread %s: %s",
+                       name, strerror(rc));
     return ST_OK;
 }
 

@@ -218,11 +218,11 @@ static enum status check_region(const struct server *sv, const struct options *o
         return ST_OK;
     (void)err_set(
         err, ST_REJECT, SQLSTATE_CONFIG_FILE_ERROR,
-        "the store of node %u belongs to region \"%s\", and its rows may have to stay there",
+        "the store of node %u belongs to region \"%s\" and may hold rows that must stay there",
         o->node, was.region);
     return err_hint(err,
-                    "start it with --locality %s; for another region start an empty store there "
-                    "with --join, and drain this node",
+                    "Start it with --locality %s. To change the region, start an empty store there "
+                    "with --join and drain this node.",
                     store_last_locality(sv->store));
 }
 

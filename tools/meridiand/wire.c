@@ -319,7 +319,7 @@ bool wire_start_tls(struct wire *w, struct tls_context *context, char *why, size
 
     w->tls = tls_new(context);
     while ((r = tls_greet(w->tls, &w->sealed, why, size)) == TLS_WANTS_MORE && n > 0) {
-        (void)snprintf(why, size, "the client went, or said nothing"); /* if so */
+        (void)snprintf(why, size, "the client disconnected or timed out"); /* if so */
         if (!wire_flush(w) || (w->deadline_mono_ns != 0 && mono_now() > w->deadline_mono_ns))
             return false;
         n = recv(w->fd, raw, sizeof raw, 0);

@@ -253,7 +253,9 @@ static void on_stop(struct carrier *c)
 {
     pthread_mutex_lock(&c->mu);
     if (++c->stops == 1)
-        (void)fprintf(stderr, "Stops when what was begun is done; Ctrl-C again: at once.\n");
+        (void)fprintf(
+            stderr,
+            "Stopping after the steps in progress. Press Ctrl-C again to stop immediately.\n");
     for (size_t i = 0; i < CARRY_MOVES_MAX && c->stops > 1; i++)
         if (c->movers[i].cancel != NULL)
             mrd_cancel_now(c->movers[i].cancel);

@@ -17,10 +17,10 @@ struct check {
 
 /* placement/README.md has the same at length. */
 static const char *const residency_gaps[] = {
-    "Rows that were written before then stay, whole and readable, in the files of the nodes that "
-    "had them. Only deleting the data directories of those nodes removes them.",
-    "Values of the columns of keys and indexes may stand in the borders of tablets, in the "
-    "addresses of transactions and in jobs, on any node.",
+    "Rows written earlier remain readable in the files of the nodes that held them. Only deleting "
+    "the data directories of those nodes removes them.",
+    "Values of key and index columns can appear on any node, in tablet boundaries, transaction "
+    "anchor keys and job records.",
     "Rows pass through the node that a client is connected to, and large statements may spill them "
     "to its disk."};
 enum { N_RESIDENCY_GAPS = sizeof residency_gaps / sizeof *residency_gaps };
@@ -94,14 +94,14 @@ static void print_notes(const struct check *c)
     const struct policy *p = &c->w->policy;
 
     if (c->l.n_votes % 2 == 0)
-        (void)printf("Note: %zu votes survive no more than %zu do.\n", c->l.n_votes,
+        (void)printf("Note: %zu votes tolerate no more failures than %zu do.\n", c->l.n_votes,
                      c->l.n_votes - 1);
     if (p->history_s > 0)
-        (void)printf(
-            "Note: history counts where SQL sets the policy; apply only moves replicas.\n");
+        (void)printf("Note: history takes effect only when the policy is set in SQL; apply only "
+                     "moves replicas.\n");
     if (p->residency.n > 0)
-        (void)printf("The residency holds for rows that are written after their tablets have "
-                     "moved. It does not hold for these:\n");
+        (void)printf("The residency applies to rows written after their tablets have moved. It "
+                     "does not cover the following:");
     for (size_t i = 0; i < N_RESIDENCY_GAPS && p->residency.n > 0; i++)
         (void)printf("- %s\n", residency_gaps[i]);
 }
@@ -118,14 +118,16 @@ static void print(struct check *c)
     (void)survive_each(&c->w->topology, &c->l, c->domain, 1, print_failure, c);
     buf_reset(&text);
     put_survived(&c->w->topology, p, &c->l, &text);
-    (void)printf("\nMay be lost at once: %.*s.\n", (int)text.len, (const char *)text.ptr);
+    (void)printf("\n"
+                 "Tolerates the simultaneous loss of: %.*s.\n",
+                 (int)text.len, (const char *)text.ptr);
     if (p->n_survive == 0)
-        (void)printf("Kept: the policy promises to survive nothing. But %s.\n",
+        (void)printf("Satisfied: the policy has no survival goal. However, %s.\n",
                      (const char *)c->why.ptr);
     else if (c->kept)
-        (void)printf("Kept: it survives what it promises.\n");
+        (void)printf("Satisfied: the policy meets its survival goal.\n");
     else
-        (void)printf("NOT KEPT: %s.\n", (const char *)c->why.ptr);
+        (void)printf("NOT SATISFIED: %s.\n", (const char *)c->why.ptr);
     print_notes(c);
     buf_fini(&text);
 }

@@ -104,8 +104,8 @@ static void print_report(struct mrd_rows *report)
     (void)putchar('\n');
     if (text_of(report, "cut_us") != NULL) {
         print_fact(report, "The nodes were cut off for", "cut_us");
-        print_fact(report, "Every tablet had a leader again after", "failover_us");
-        print_fact(report, "Once restored, all replicas kept up after", "recovery_us");
+        print_fact(report, "All tablets had a leader again after", "failover_us");
+        print_fact(report, "Once restored, replicas caught up after", "recovery_us");
         (void)printf("%-42s%8s\n\n", "Sessions that ended with those nodes",
                      text_of(report, "sessions_ended"));
     }
@@ -144,7 +144,8 @@ static enum placement_exit show_report(struct world *w)
     outcome = text_of(report, "outcome");
     if (outcome == NULL) {
         mrd_rows_close(report);
-        return world_no_answer("the node that has the report is gone; its log has it, too");
+        return world_no_answer(
+            "the node that has the report is unreachable; the report is also in its log");
     }
     rc = strcmp(outcome, "passed") == 0    ? PLACEMENT_OK
          : strcmp(outcome, "aborted") == 0 ? PLACEMENT_ABORTED
@@ -215,7 +216,7 @@ enum placement_exit placement_drill(struct world *w)
         return show_report(w);
     if (st != MRD_ERROR) {
         (void)world_no_answer(e->message);
-        (void)fprintf(stderr, "The nodes restore their links by themselves, after %d s.\n",
+        (void)fprintf(stderr, "The nodes restore their links automatically after %d s.\n",
                       DRILL_HOLD_MS / 1000);
         return PLACEMENT_NO_ANSWER;
     }

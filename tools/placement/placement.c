@@ -167,7 +167,7 @@ static const char *check_arguments(const struct world *w, const struct verb *v)
     if (!applies && w->hash != NULL)
         return "does not take --plan";
     if (drills && (w->drill.kill == NULL || w->drill.length == NULL))
-        return "needs --kill WHO and --for TIME";
+        return "needs --kill NODES and --for TIME";
     if (!drills && (w->drill.kill != NULL || w->drill.length != NULL || w->drill.abort_if != NULL))
         return "does not take --kill, --for or --abort-if";
     return NULL;

@@ -31,13 +31,14 @@ static void print_summary(const struct world *w, const struct steps *s)
     left_print(time_needed(s));
     (void)printf(", one at a time and at the default --snapshot-rate.\n");
     if (s->n_risks == 0)
-        (void)printf("-- At no moment does a tablet survive less than it does now.");
+        (void)printf("-- No step reduces the fault tolerance of a tablet.");
     else
-        (void)printf("-- After %zu of them a tablet survives less than it does now, as the "
-                     "policy does.",
+        (void)printf("-- After %zu of them a tablet tolerates fewer failures than now, as the "
+                     "policy specifies.",
                      s->n_risks);
-    (void)printf(" To carry them out:\n-- meridian placement apply %s --plan %s\n", w->file_path,
-                 s->hash);
+    (void)printf(" To apply them:\n"
+                 "-- meridian placement apply %s --plan %s\n",
+                 w->file_path, s->hash);
 }
 
 static void print(const struct world *w, const struct steps *s)
@@ -54,12 +55,12 @@ static void print(const struct world *w, const struct steps *s)
         (void)putchar('\n');
     }
     if (s->n_residents > 0)
-        (void)printf("-- Left where they are, as they have a residency that the policy would "
-                     "break: %zu tablet%s.\n",
-                     s->n_residents, s->n_residents == 1 ? "" : "s");
+        (void)printf(
+            "-- Not moved, because the policy would violate their residency: %zu tablet%s.\n",
+            s->n_residents, s->n_residents == 1 ? "" : "s");
     if (s->n_stuck > 0)
-        (void)printf("-- The policy has no room now for %zu tablet%s. (A node that has held rows "
-                     "of a tablet cannot be its witness.)\n",
+        (void)printf("-- No eligible nodes are available for %zu tablet%s. (A node that has held "
+                     "rows of a tablet cannot be its witness.)\n",
                      s->n_stuck, s->n_stuck == 1 ? "" : "s");
 }
 
@@ -122,7 +123,7 @@ static enum placement_exit save(const struct world *w, const struct steps *s, ch
         (void)fprintf(stderr, "meridian placement: cannot write \"%s\": %s\n", path,
                       strerror(errno));
     else if (!w->json)
-        (void)printf("The way back: meridian placement rollback %s\n", path);
+        (void)printf("To undo: meridian placement rollback %s\n", path);
     return good ? PLACEMENT_OK : PLACEMENT_BAD_FILE;
 }
 
@@ -135,11 +136,11 @@ enum placement_exit placement_apply(struct world *w)
     if (rc != PLACEMENT_OK)
         return rc;
     if (strcmp(s.hash, w->hash) != 0) {
-        (void)fprintf(
-            stderr,
-            "meridian placement: the plan is another one now, %s: nodes, tablets, their "
-            "sizes or the policy have changed. Nothing was done.\nmeridian placement plan %s\n",
-            s.hash, w->file_path);
+        (void)fprintf(stderr,
+                      "meridian placement: the plan has changed and is now %s: nodes, tablets, "
+                      "their sizes or the policy have changed. Nothing was done.\n"
+                      "meridian placement plan %s\n",
+                      s.hash, w->file_path);
         return PLACEMENT_CHANGED;
     }
     if (s.n == 0)
@@ -148,7 +149,7 @@ enum placement_exit placement_apply(struct world *w)
     if (rc == PLACEMENT_OK)
         rc = carry_out(w, &s);
     if (rc == PLACEMENT_UNDONE)
-        (void)fprintf(stderr, "Steps are left. What to do from here: meridian placement plan %s\n",
+        (void)fprintf(stderr, "Steps remain. To plan them, run: meridian placement plan %s\n",
                       w->file_path);
     return rc;
 }
@@ -161,6 +162,6 @@ enum placement_exit placement_rollback(struct world *w)
     if (rc == PLACEMENT_OK && s.n > 0)
         rc = carry_out(w, &s);
     if (rc == PLACEMENT_UNDONE)
-        (void)fprintf(stderr, "Steps are left; the same command goes on from here.\n");
+        (void)fprintf(stderr, "Steps remain. Run the same command again to continue.\n");
     return rc;
 }

@@ -17,10 +17,13 @@ static const struct {
 
 static void print_head(void)
 {
-    (void)printf("Milliseconds: half of them are shorter / 99 of 100. Without the way from the "
-                 "client to its node;\na node that leads the tablet itself saves the round trips "
-                 "within its region.\n\n%-14s",
-                 "clients in");
+    (void)printf(
+        "Latency in milliseconds, p50 / p99, excluding the network between the client and its "
+        "node.\n"
+        "A node that is the tablet's leader also saves the round trips within its region.\n"
+        "\n"
+        "%-14s",
+        "clients in");
     for (size_t i = 0; i < OPERATIONS; i++)
         (void)printf("  %15s", ops[i].title);
     (void)printf("  commit wait\n");

@@ -78,19 +78,19 @@ static enum placement_exit read_line(const struct world *w, const char *line, gr
 
     *out = (struct saved){.preferred = w->topology.n, .known = true};
     if (sscanf(at, "tablet %" SCNu64 "%n", out_tablet, &len) != 1)
-        return bad_line(w, line, "that is no tablet");
+        return bad_line(w, line, "invalid tablet");
     for (at += len; at < end; at += len) {
         size_t i;
 
         if (sscanf(at, " %15s %" SCNu32 "%n", word, &node, &len) != 2)
-            return bad_line(w, line, "that is no replica");
+            return bad_line(w, line, "invalid replica");
         i = topology_find(&w->topology, node);
         if (i == w->topology.n || w->topology.nodes[i].state != NODE_UP)
-            return bad_line(w, line, "a node of it is not up");
+            return bad_line(w, line, "one of its nodes is not up");
         if (!take(word, i, out))
-            return bad_line(w, line, "that is no replica");
+            return bad_line(w, line, "invalid replica");
     }
-    return out->l.n_votes > 0 ? PLACEMENT_OK : bad_line(w, line, "nobody has a vote");
+    return out->l.n_votes > 0 ? PLACEMENT_OK : bad_line(w, line, "the tablet has no voter");
 }
 
 /* A tablet that was split off since goes where the one is that had its keys: its neighbour, as tablets come in the order of their keys. */
@@ -146,7 +146,7 @@ static enum placement_exit read_all(struct world *w, struct plan_tablet *tablets
     if (n_read > 0 && n_read == n_written)
         return place_new(w, tablets, n, saved);
     (void)fprintf(stderr,
-                  "%s: tablets are missing: it has %zu, and its last line does not say so\n",
+                  "%s: tablets are missing: the file has %zu, which does not match its last line\n",
                   w->file_path, n_read);
     return PLACEMENT_BAD_FILE;
 }

@@ -148,7 +148,7 @@ enum placement_exit world_find_tablets(struct world *w, struct plan_tablet **out
         }
         if (late)
             return world_no_answer(arena_printf(&w->mem,
-                                                "the leader of tablet %llu does not report",
+                                                "the leader of tablet %llu has not reported",
                                                 (unsigned long long)missing->group));
         mono_sleep_until(mono_now() + AGAIN_MS * (int64_t)NS_PER_MS);
     }

@@ -19,7 +19,7 @@ void conflict_set(struct conflict *c, struct txn_id by, struct bytes key)
 enum status conflict_too_old(struct err *err, struct bytes key, tstamp horizon)
 {
     enum status st = err_set(err, ST_REJECT, SQLSTATE_SNAPSHOT_TOO_OLD,
-                             "the timestamp of the read lies before the history that is kept");
+                             "the read timestamp is older than the retained history");
     struct conflict c;
 
     conflict_set(&c, (struct txn_id){0}, key);

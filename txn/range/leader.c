@@ -42,17 +42,19 @@ struct leader *leader_new(const struct leader_options *opts)
     readmark_mutate(l->marks, opts->mutant);
     lock_mutate(l->locks, opts->mutant);
 #endif
-    l->m_commits = metrics_counter(m, "meridian_txn_commits_total", "Commits proposed here.");
+    l->m_commits =
+        metrics_counter(m, "meridian_txn_commits_total", "Commits proposed by this node.");
     l->m_aborts = metrics_counter(m, "meridian_txn_aborts_total",
-                                  "Transactions that this leader ended by itself.");
+                                  "Transactions aborted by a leader on this node.");
     l->m_wounds =
         metrics_counter(m, "meridian_txn_wounds_total", "Transactions wounded by an older one.");
     l->m_lock_waits =
         metrics_counter(m, "meridian_txn_lock_waits_total", "Requests that waited for a lock.");
     l->m_mark_waits = metrics_counter(m, "meridian_txn_read_waits_total",
                                       "Reads that waited for a pending write.");
-    l->m_expired = metrics_counter(m, "meridian_txn_expired_total",
-                                   "Transactions dropped because their gateway fell silent.");
+    l->m_expired =
+        metrics_counter(m, "meridian_txn_expired_total",
+                        "Transactions aborted because their gateway stopped responding.");
     return l;
 }
 
@@ -124,7 +126,7 @@ enum status leader_moved(const struct leader *l, struct leader_wait *w, struct e
 {
     w->moved = true;
     return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
-                   "group %llu does not hold the key any more",
+                   "tablet %llu no longer contains the key",
                    (unsigned long long)group_number(l->o.group));
 }
 
@@ -297,7 +299,7 @@ enum status leader_leading_locked(struct leader *l, struct err *err)
     if (atomic_load(&l->term) == 0 ||
         (atomic_load(&l->yields) && !TXN_MUTATED(&l->o, grants_after_last_words)))
         return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
-                       "node %u does not lead the group", l->o.node);
+                       "node %u is not the leader of the tablet", l->o.node);
     return ST_OK;
 }
 
@@ -316,8 +318,10 @@ bool leader_means_schema(const struct err *err)
 
 enum status leader_say_circle(bool weak, const struct conflict *lost, struct err *err)
 {
-    enum status st = weak ? err_set(err, ST_ABORT, SQLSTATE_DEADLOCK_DETECTED, "deadlock detected")
-                          : over(err, "an older transaction wanted its locks");
+    enum status st =
+        weak
+            ? err_set(err, ST_ABORT, SQLSTATE_DEADLOCK_DETECTED, "deadlock detected")
+            : over(err, "the transaction was aborted by a lock conflict with an older transaction");
 
     return conflict_say(err, st, lost);
 }
@@ -325,8 +329,10 @@ enum status leader_say_circle(bool weak, const struct conflict *lost, struct err
 static enum status wounded(const struct ltxn *x, struct err *err)
 {
     return x->moved
-               ? conflict_say(err, over(err, "a tablet where it had locks was split or joined"),
-                              &x->owner.lost)
+               ? conflict_say(
+                     err,
+                     over(err, "a tablet in which the transaction held locks was split or merged"),
+                     &x->owner.lost)
                : leader_say_circle(x->weak, &x->owner.lost, err);
 }
 
@@ -400,7 +406,7 @@ enum status leader_find_locked(struct leader *l, struct leader_ref *ref, struct 
     if (TXN_MUTATED(&l->o, locks_of_another_term))
         ref->term = 0;
     if (ref->term != 0 && term == 0 && (ref->term <= l->lost_term || group_is_over(l->o.group)))
-        return over(err, "the leader of its locks has changed");
+        return over(err, "the transaction lost its locks in a leader change");
     TRY(leader_leading_locked(l, err));
     if (l->has_catalog && ref->schema_from >= 0 && ref->schema_from != l->schema.from &&
         !TXN_MUTATED(&l->o, schema_not_compared))
@@ -408,12 +414,14 @@ enum status leader_find_locked(struct leader *l, struct leader_ref *ref, struct 
     n = idmap_get(&l->txns, ref->id);
     if (n == NULL && idmap_get(&l->flight, ref->id) != NULL) /* its locks were handed on: T11 */
         return err_set(err, ST_RETRY, SQLSTATE_SERIALIZATION_FAILURE,
-                       "the transaction's commit is under way");
+                       "could not serialize access: the transaction is already committing");
     if (ref->term != 0 && !has_kept(ref, n))
-        return over(err, ref->term != term ? "the leader of its locks has changed"
-                                           : "its locks were dropped after a silence");
+        return over(err,
+                    ref->term != term
+                        ? "the transaction lost its locks in a leader change"
+                        : "the transaction's locks expired because its gateway stopped responding");
     if (n == NULL && has_ended(l, ref->id))
-        return over(err, "the transaction has ended");
+        return over(err, "the transaction has already ended");
     x = n != NULL ? KEYTREE_OWNER(n, struct ltxn, node) : leader_new_txn_locked(l, ref);
     if (x->owner.state == LOCK_OWNER_WOUNDED)
         return wounded(x, err);
@@ -441,8 +449,9 @@ enum status leader_acquire_locked(struct leader *l, struct ltxn *x, struct bytes
     if (st != ST_OK)
         return st;
     if (x->owner.state != LOCK_OWNER_ACTIVE || x->owner.waiting != NULL) /* a repeated message */
-        return err_set(err, ST_RETRY, SQLSTATE_SERIALIZATION_FAILURE,
-                       "another operation of the transaction is under way");
+        return err_set(
+            err, ST_RETRY, SQLSTATE_SERIALIZATION_FAILURE,
+            "could not serialize access: another operation of the transaction is in progress");
     x->owner.asked_mono = leader_mono(l);
     x->owner.brief = w->brief;
     x->waited.cause.len = 0;
@@ -832,7 +841,7 @@ enum status leader_wait_applied(struct leader *l, tstamp t, int64_t deadline_mon
         st = err_set(err, ST_RETRY, SQLSTATE_ADMIN_SHUTDOWN, "the node is shutting down");
     else if (leader_mono(l) >= deadline_mono_ns)
         st = err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
-                     "node %u has not applied the timestamp yet", l->o.node);
+                     "node %u has not yet applied the log up to the read timestamp", l->o.node);
     else
         leader_park_event_locked(l, w, deadline_mono_ns);
     leader_unlock_mu(l);

@@ -105,7 +105,7 @@ void lcommit_forsaken(struct leader *l)
         l->commits = c->next;
         if (c->state == LCOMMIT_PROPOSED && c->done != NULL) {
             (void)err_set(&err, ST_UNKNOWN, SQLSTATE_STATEMENT_COMPLETION_UNKNOWN,
-                          "the node stopped while the commit was on its way");
+                          "the node stopped while the commit was in progress");
             c->done(c->done_arg, ST_UNKNOWN, c->cmd.ts, &err);
         }
         lcommit_free(c);
@@ -121,12 +121,13 @@ static enum status lost_error(const struct lcommit *c, enum status st, struct er
 {
     if (st == ST_UNKNOWN)
         return err_set(err, ST_UNKNOWN, SQLSTATE_STATEMENT_COMPLETION_UNKNOWN,
-                       "the leader was lost while the commit was on its way");
+                       "the leader was lost while the commit was in progress");
     if (c->blind)
         return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
-                       "the leader was lost before the commit was chosen");
-    return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-                   "could not serialize access: the leader of its locks was lost");
+                       "the leader was lost before the commit was replicated");
+    return err_set(
+        err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
+        "could not serialize access: the leader that held the transaction's locks was lost");
 }
 
 /* Surely not chosen, or nobody knows. */
@@ -263,23 +264,24 @@ enum status lcommit_propose_locked(struct leader *l, struct lcommit *c, struct r
 
     if (tt_is_void(now))
         return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
-                       "the leader's clock is not bounded");
+                       "the leader's clock error is unbounded");
     if (atomic_load(&l->yields))
-        return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW, "the leader hands over");
+        return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
+                       "a leadership transfer is in progress");
     if ((l->freezing || tablet_range(group_tablet(l->o.group))->frozen != 0) &&
         rec->kind != RECORD_THAW && !TXN_MUTATED(&l->o, frozen_tablet_answers))
         return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
-                       "the tablet is being joined with its neighbour");
+                       "the tablet is being merged with an adjacent tablet");
     ask.lease_end = group_lease_end(l->o.group, term);
     ask.above = readmark_write_floor(l->marks, &c->mark); /* T5: after the keys were entered */
     if (TXN_MUTATED(&l->o, mark_read_before_pending))
         ask.above = c->cmd.ts;
     if (!tsalloc_take(&l->ts, &ask, &rec->ts))
         return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
-                       "the leader's lease does not reach the commit's timestamp");
+                       "the leader's lease does not cover the commit timestamp");
     if (rec->ts >= rec->until) {
         st = err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-                     "could not serialize access: the lease of its schema has lapsed");
+                     "could not serialize access: the transaction's schema lease has expired");
         goto out;
     }
     buf_reset(&c->body);
@@ -325,7 +327,7 @@ static enum status met_before(struct leader *l, struct leader_commit *c, struct 
     leader_unlock_mu(l);
     if (st == ST_NOTFOUND && c->id.start < tablet_outcome_floor(tablet))
         return err_set(err, ST_REJECT, SQLSTATE_STATEMENT_COMPLETION_UNKNOWN,
-                       "the transaction's id is older than the outcomes that are kept");
+                       "the transaction is older than the retained commit records");
     return st == ST_OK ? leader_outcome(l, c->id, w, out_s, err) : st;
 }
 
@@ -362,8 +364,9 @@ enum status leader_take_locks(struct leader *l, struct leader_ref *ref, struct l
         if (st == ST_OK && x->owner.state == LOCK_OWNER_PROTECTED && x->commit == NULL) {
             if (!(c->schema && l->has_catalog) &&
                 c->n_writes > 0) /* it was asked for its vote as if it only read here */
-                st = err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-                             "could not serialize access: a tablet was split under it");
+                st = err_set(
+                    err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
+                    "could not serialize access: a tablet was split during the transaction");
             c->n_locked = c->n_writes; /* a schema change, frozen meanwhile, has all its locks */
         }
         for (int i = 0;
@@ -387,8 +390,8 @@ enum status leader_chosen_locked(struct leader *l, const struct leader_ref *ref,
         return ST_OK;
     if (ref->term != atomic_load(&l->term) || (l->lost != 0 && ref->rests >= l->lost))
         return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-                       "could not serialize access: the leader was lost before it was sure of what "
-                       "was read");
+                       "could not serialize access: the leader was lost before the transaction's "
+                       "reads were confirmed");
     if (ref->rests > l->agreed)
         leader_park_event_locked(l, w, 0);
     return ST_OK;
@@ -417,7 +420,7 @@ static enum status prove(struct leader *l, struct leader_ref *ref, struct leader
     leader_lock_mu(l);
     TRY(leader_find_locked(l, ref, &x, err));
     if (tt_is_void(now) || now.latest > group_lease_end(l->o.group, ref->term)) {
-        st = err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW, "the leader's lease has lapsed");
+        st = err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW, "the leader's lease has expired");
         goto out;
     }
     TRY(leader_chosen_locked(l, ref, w, err));
@@ -475,13 +478,14 @@ static enum status still_open_locked(struct leader *l, const struct leader_commi
         return ST_OK;
     if (idmap_get(&l->flight, c->id) != NULL)
         return err_set(err, ST_RETRY, SQLSTATE_SERIALIZATION_FAILURE,
-                       "the same commit, or its end, is under way");
+                       "could not serialize access: a commit or abort of the transaction is "
+                       "already in progress");
     if (tablet_outcome(tablet, c->id, &s) == ST_OK && s != 0)
         return err_set(err, ST_UNKNOWN, SQLSTATE_STATEMENT_COMPLETION_UNKNOWN,
-                       "a transaction of the same id was committed meanwhile");
+                       "a transaction with the same id has already committed");
     if (tablet_outcome(tablet, c->id, &s) == ST_OK || c->id.start < tablet_outcome_floor(tablet))
         return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-                       "could not serialize access: the transaction was given up");
+                       "could not serialize access: the transaction was aborted");
     return ST_OK;
 }
 
@@ -513,8 +517,9 @@ static enum status propose_locked(struct leader *l, struct leader_ref *ref, stru
 
     TRY(find_locked(l, ref, c->blind, &x, err));
     if (x->commit != NULL || x->owner.waiting != NULL) {
-        st = err_set(err, ST_RETRY, SQLSTATE_SERIALIZATION_FAILURE,
-                     "another operation of the transaction is under way");
+        st = err_set(
+            err, ST_RETRY, SQLSTATE_SERIALIZATION_FAILURE,
+            "could not serialize access: another operation of the transaction is in progress");
         goto out;
     }
     st = still_open_locked(l, c, err);
@@ -694,15 +699,18 @@ static enum status outcome_locked(struct leader *l, struct txn_id id, bool look,
             return ST_REJECT;
         if (id.start < tablet_outcome_floor(tablet))
             return err_set(err, ST_REJECT, SQLSTATE_STATEMENT_COMPLETION_UNKNOWN,
-                           "the transaction's id is older than the outcomes that are kept");
+                           "the transaction is older than the retained commit records");
         if (TXN_MUTATED(&l->o, outcome_without_tombstone))
-            return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE, "it is not known");
+            return err_set(
+                err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
+                "could not serialize access: the leader has no record of the transaction");
         st = bury_locked(l, id, err);
         return st == ST_OK ? ST_NOTFOUND : st;
     }
     if (s == 0)
-        return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-                       "the transaction was not committed, and will not be");
+        return err_set(
+            err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
+            "could not serialize access: the transaction was aborted before it committed");
     /* The answer acknowledges the commit: a majority of clocks must have passed s, whoever led then. */
     st = leader_passed_locked(l, s, &passed, err);
     if (st == ST_OK && !passed)

@@ -31,7 +31,7 @@ struct txn_id leader_ahead_id(const struct leader_ref *ref)
 static enum status given_up(struct err *err)
 {
     return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-                   "could not serialize access: what the transaction has written was given up");
+                   "could not serialize access: the transaction's write intents were aborted");
 }
 
 static size_t count_up_to(const struct leader_commit *c, struct bytes last)
@@ -91,8 +91,9 @@ static enum status propose_locked(struct leader *l, struct leader_ref *ref, uint
     TRY(leader_find_locked(l, ref, &x, err));
     rec.id = leader_ahead_id(ref);
     if (x->commit != NULL || x->owner.waiting != NULL) {
-        st = err_set(err, ST_RETRY, SQLSTATE_SERIALIZATION_FAILURE,
-                     "another operation of the transaction is under way");
+        st = err_set(
+            err, ST_RETRY, SQLSTATE_SERIALIZATION_FAILURE,
+            "could not serialize access: another operation of the transaction is in progress");
         goto out;
     }
     TRY(leader_check_writes_locked(l, c, w, err));

@@ -36,7 +36,7 @@ static void describe(const struct leader *l, struct leader_border *out, bool *ou
 static enum status not_now(const char *why, struct err *err)
 {
     return err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-                   "the tablets cannot be joined: %s", why);
+                   "cannot merge the tablets: %s", why);
 }
 
 /* Alone in its slot, at or above that. On its way until leader_range_applied_locked. */
@@ -102,8 +102,9 @@ static enum status freeze_locked(struct leader *l, struct bytes at, uint64_t gen
         goto out;
     }
     if (held->frozen != 0 || !plain) {
-        st = not_now(plain ? "one is being joined already"
-                           : "one has members without data or vote, or they are being changed",
+        st = not_now(plain ? "one of them is already being merged"
+                           : "one of them has witnesses or read replicas, or a membership change "
+                             "is in progress",
                      err);
         goto out;
     }
@@ -140,7 +141,7 @@ static enum status thaw_locked(struct leader *l, struct bytes at, uint64_t gener
     if (held_by(l)->frozen != generation)
         goto out;
     if (right != group_number(l->o.group)) { /* it was taken in, and will find out by that log */
-        st = not_now("one is part of the other already", err);
+        st = not_now("they are already merged", err);
         goto out;
     }
     if (!l->moving)
@@ -180,7 +181,7 @@ static enum status check_end(const struct leader *l, struct bytes at, struct lea
     if (bytes_eq(held->end, at))
         return ST_OK;
     if (range_holds(held, at) && !bytes_eq(held->start, at))
-        return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT, "no tablet begins there");
+        return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT, "no tablet starts at that key");
     return leader_moved(l, w, err);
 }
 
@@ -238,12 +239,12 @@ static enum status merge_locked(struct leader *l, struct bytes at, uint64_t gene
         generation = held->generation;
     if (held->generation != generation || held->right != right->group) {
         st = err_set(err, ST_ABORT, SQLSTATE_OBJECT_IN_USE,
-                     "the tablets cannot be joined: their borders have changed");
+                     "cannot merge the tablets: their boundaries have changed");
         goto out;
     }
     if (!plain ||
         !leader_same_nodes(own.members, own.n_members, right->members, right->n_members)) {
-        st = not_now("they do not lie on the same nodes", err);
+        st = not_now("their replicas are not on the same nodes", err);
         goto out;
     }
     TRY(propose_merge_locked(l, generation, right, err));

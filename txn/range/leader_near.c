@@ -52,7 +52,7 @@ enum status leader_point(struct leader *l, struct bytes key, tstamp t, struct le
     TRY(leader_check_range(l, key, bytes_of(NULL, 0), w, err));
     if (parts)
         return err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-                       "transactions over several tablets are under way");
+                       "distributed transactions are in progress");
     group_urge(l->o.group);
 out:
     return st;
@@ -114,7 +114,7 @@ enum status leader_reached(struct leader *l, tstamp t, struct leader_wait *w, st
         st = ST_OK;
     else if (l->stopped || (l->near.refused >= t && l->near.told < t))
         st = err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-                     "the replica on node %u cannot be read as of now", l->o.node);
+                     "the replica on node %u cannot serve a strong follower read", l->o.node);
     else
         leader_park_event_locked(l, w, 0);
     leader_unlock_mu(l);

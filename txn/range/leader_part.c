@@ -80,12 +80,13 @@ enum status leader_vote(struct leader *l, struct leader_ref *ref, struct leader_
     TRY(leader_find_locked(l, ref, &x, err));
     *out_until = firm_until(l, proof);
     if (*out_until == 0) {
-        st = err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW, "the leader's lease has lapsed");
+        st = err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW, "the leader's lease has expired");
         goto out;
     }
     if (x->commit != NULL || x->owner.waiting != NULL) {
-        st = err_set(err, ST_RETRY, SQLSTATE_SERIALIZATION_FAILURE,
-                     "another operation of the transaction is under way");
+        st = err_set(
+            err, ST_RETRY, SQLSTATE_SERIALIZATION_FAILURE,
+            "could not serialize access: another operation of the transaction is in progress");
         goto out;
     }
     TRY(leader_chosen_locked(l, ref, w, err)); /* T11: a vote tells what was read */
@@ -136,7 +137,7 @@ static enum status known_alias_locked(struct leader *l, const struct leader_part
     if (st != ST_OK && p->alias.start >= tablet_outcome_floor(tablet_of(l)))
         return ST_NOTFOUND;
     if (st != ST_OK || s == 0)
-        return aborted(err, "the transaction was given up");
+        return aborted(err, "the transaction was aborted");
     TRY(leader_passed_locked(l, s, &passed, err));
     if (!passed)
         leader_park_event_locked(l, w, 0);
@@ -227,8 +228,9 @@ static enum status propose_part_locked(struct leader *l, struct leader_ref *ref,
     TRY(leader_find_locked(l, ref, &x, err));
     if (x->commit != NULL || x->owner.waiting != NULL || find_part(l, p, RECORD_PREPARE) != NULL ||
         find_part(l, p, RECORD_DECIDE) != NULL) {
-        st = err_set(err, ST_RETRY, SQLSTATE_SERIALIZATION_FAILURE,
-                     "another operation of the transaction is under way");
+        st = err_set(
+            err, ST_RETRY, SQLSTATE_SERIALIZATION_FAILURE,
+            "could not serialize access: another operation of the transaction is in progress");
         goto out;
     }
     if (!TXN_MUTATED(&l->o, prepared_after_burial) &&
@@ -236,12 +238,12 @@ static enum status propose_part_locked(struct leader *l, struct leader_ref *ref,
          (p->alias.start != 0 && (idmap_get(&l->flight, p->alias) != NULL ||
                                   tablet_outcome(tablet_of(l), p->alias, &s) == ST_OK)))) {
         leader_drop_locked(l, x);
-        st = aborted(err, "the transaction was given up");
+        st = aborted(err, "the transaction was aborted");
         goto out;
     }
     if (leader_check_writes_locked(l, c, w, err) != ST_OK) {
         w->moved = false;
-        st = aborted(err, "a tablet was split under it");
+        st = aborted(err, "a tablet was split during the transaction");
         goto out;
     }
     TRY(leader_check_ahead_locked(l, ref, x, c, err));
@@ -339,11 +341,11 @@ enum status leader_prepare(struct leader *l, struct leader_ref *ref, const struc
     if (st != ST_NOTFOUND)
         return st;
     if (!tt_is_void(now) && now.latest > p->since + REMEMBERED_NS)
-        return aborted(err, "the commit is older than what the log remembers");
+        return aborted(err, "the commit is older than the retained commit records");
     st = leader_take_locks(l, ref, c, w, err);
     if (st != ST_OK && w->moved) {
         w->moved = false;
-        return aborted(err, "a tablet was split or merged under it");
+        return aborted(err, "a tablet was split or merged during the transaction");
     }
     if (st == ST_OK && w->parked)
         note_waiting(l, ref, p);
@@ -539,7 +541,7 @@ static enum status fate_locked(struct leader *l, const struct leader_part *p, st
         goto out;
     }
     if (tt_is_void(now) || now.latest > group_lease_end(l->o.group, atomic_load(&l->term))) {
-        st = err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW, "the leader's lease has lapsed");
+        st = err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW, "the leader's lease has expired");
         goto out;
     }
     if (tablet_applied_ts(tablet_of(l)) > p->since + REMEMBERED_NS) {

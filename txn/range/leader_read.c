@@ -49,7 +49,8 @@ enum status leader_stands(struct leader *l, struct leader_ref *ref, struct err *
     if (st != ST_OK)
         return st;
     if (tt_is_void(now) || now.latest > group_lease_end(l->o.group, ref->term))
-        return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW, "the leader's lease has lapsed");
+        return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
+                       "the leader's lease has expired");
     return ST_OK;
 }
 
@@ -416,7 +417,8 @@ out:
 static enum status changed(struct err *err)
 {
     return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-                   "could not serialize access: what the transaction has read was changed since");
+                   "could not serialize access: data that the transaction read was changed by a "
+                   "concurrent transaction");
 }
 
 /* A write that is pending above t will be a change, unless it comes to nothing; one at or below t has surely been read. */
@@ -524,10 +526,10 @@ enum status leader_covers(struct leader *l, uint64_t term, tstamp t, struct err 
         return ST_OK; /* it is all here, and nothing will come to it */
     if (term == 0)
         return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
-                       "node %u does not lead the group", l->o.node);
+                       "node %u is not the leader of the tablet", l->o.node);
     if (t > group_lease_end(l->o.group, term))
         return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
-                       "the leader's lease does not reach the timestamp of the read");
+                       "the leader's lease does not cover the read timestamp");
     return ST_OK;
 }
 
@@ -554,7 +556,7 @@ enum status leader_check_epoch(struct leader *l, uint64_t epoch, struct err *err
     if (tablet_same_epoch(tablet_of(l), epoch))
         return ST_OK;
     return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
-                   "a snapshot has replaced the replica on node %u during the read", l->o.node);
+                   "a snapshot replaced the replica on node %u during the read", l->o.node);
 }
 
 /* The state of the replica when a read at a timestamp began. */

@@ -97,7 +97,7 @@ static enum status note_grant_locked(struct leader *l, node_id gateway, tstamp u
     }
     if (l->schema.n_grants == LEADER_GATEWAYS_MAX)
         return err_set(err, ST_RETRY, SQLSTATE_CONFIGURATION_LIMIT_EXCEEDED,
-                       "more than %d gateways ask for schema leases", LEADER_GATEWAYS_MAX);
+                       "more than %d gateways have requested schema leases", LEADER_GATEWAYS_MAX);
     if (l->schema.n_grants == l->schema.cap_grants) {
         l->schema.cap_grants = l->schema.cap_grants == 0 ? 8 : l->schema.cap_grants * 2;
         l->schema.grants =
@@ -144,7 +144,7 @@ static enum status lease_locked(struct leader *l, node_id gateway, struct leader
     TRY(leader_leading_locked(l, err));
     if (tt_is_void(now)) {
         st = err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
-                     "the leader's clock is not bounded");
+                     "the leader's clock error is unbounded");
         goto out;
     }
     if (l->schema.change >= CHANGE_FROZEN || is_mute_locked(l, gateway, now.latest)) {
@@ -383,12 +383,13 @@ static enum status change_locked(struct leader *l, struct leader_ref *ref,
     TRY(leader_find_locked(l, ref, &x, err));
     if (!lock_holds(l->locks, &x->owner, leader_schema_key(), bytes_of(NULL, 0), LOCK_EXCLUSIVE)) {
         st = err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-                     "a schema change does not hold the lock on the schema");
+                     "the schema change does not hold the schema lock");
         goto out;
     }
     if (x->owner.waiting != NULL) { /* of an operation that its gateway has given up */
-        st = err_set(err, ST_RETRY, SQLSTATE_SERIALIZATION_FAILURE,
-                     "another operation of the transaction is under way");
+        st = err_set(
+            err, ST_RETRY, SQLSTATE_SERIALIZATION_FAILURE,
+            "could not serialize access: another operation of the transaction is in progress");
         goto out;
     }
     if (l->schema.change <= CHANGE_ANNOUNCED) { /* of an earlier one this has taken the lock away */

@@ -88,9 +88,8 @@ enum status leader_find_quiet_locked(struct leader *l, struct leader_wait *w, st
     }
     l->split_mono = 0;
     leader_wake_events_locked(l); /* those that waited go on */
-    return err_set(
-        err, ST_RETRY, SQLSTATE_OBJECT_IN_USE,
-        "the tablet found no moment without large transactions, or commits over several tablets");
+    return err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE,
+                   "the tablet stayed busy with large or distributed transactions");
 }
 
 /* ST_NOTFOUND: wait for an event and look again. */
@@ -113,12 +112,13 @@ static enum status split_locked(struct leader *l, const struct leader_cut *cut,
     if (bytes_eq(held->start, at) && group_number(l->o.group) == child)
         goto out; /* it is done, and this is what came of it */
     if (bytes_eq(held->start, at)) {
-        st = err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_OBJECT, "a tablet begins there already");
+        st = err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_OBJECT,
+                     "a tablet already starts at that key");
         goto out;
     }
     if (held->generation != cut->generation && !TXN_MUTATED(&l->o, split_again)) {
         st = err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-                     "the tablet's borders have changed");
+                     "the tablet's boundaries have changed");
         goto out;
     }
     TRY(leader_find_quiet_locked(l, w, err));

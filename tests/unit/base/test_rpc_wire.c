@@ -244,9 +244,8 @@ static void hello_unacceptable_is_refused_with_a_reason(void **state)
         {0, 0, "testers", 2, 1, "no common wire version"},
         {1, 1, "tester", 2, 1, "another cluster"},
         {1, 1, "testers", 2, 3, "this address belongs to another node than the one dialled"},
-        {1, 1, "testers", 9, 1,
-         "unknown node, which does not say where it can be reached, or one too many"},
-        {1, 1, "testers", 1, 1, "this is that node itself"},
+        {1, 1, "testers", 9, 1, "unknown node that advertises no address, or too many nodes"},
+        {1, 1, "testers", 1, 1, "the address belongs to this node itself"},
     };
     struct world *w = *state;
 
@@ -524,7 +523,7 @@ static void call_stuck_in_queue_is_taken_back(void **state)
     rpc_call(w->node[0].rpc, 2, RPC_BULK, HOLD, bytes_str("stuck"), in_ms(50),
              (struct rpc_done){waiter_done, &stuck});
     assert_int_equal(waiter_wait(&stuck), ST_RETRY);
-    assert_non_null(strstr(stuck.err.msg, "before the request left"));
+    assert_non_null(strstr(stuck.err.msg, "before the request was sent"));
     rpc_call(w->node[0].rpc, 2, RPC_BULK, FAIL, bytes_str("gone"), in_ms(2000),
              (struct rpc_done){waiter_done, &gone});
     while (kinds[MSG_CALL] == 0) {

@@ -126,14 +126,15 @@ static void drill_that_would_not_be_survived_is_refused(void **state)
     proves("zone=a", "vvv--", "", "55000 1 of 3 votes would be left, and 2 are needed.");
     proves("region=eu", "vvvvr", "", "55000 2 of 4 votes would be left, and 3 are needed.");
     proves("node=1", "vrw-w", "",
-           "55000 Only witnesses would be left, and nobody can lead without rows.");
-    proves("node=1", "vvl--", "",
-           "55000 a drill needs a sound cluster, and the replica of tablet 7 on node 3 does not "
-           "answer");
+           "55000 Only witnesses would remain, and a witness cannot become leader.");
+    proves(
+        "node=1", "vvl--", "",
+        "55000 a drill requires a healthy cluster, but the replica of tablet 7 on node 3 does not "
+        "answer");
     proves("node=1", "vvv--", "node 6 region=us,zone=c down\n",
-           "55000 a drill needs a sound cluster, and node 6 is down");
-    proves("region=mars", "vvv--", "", "42704 the drill would cut off no node");
-    proves("node=5", "vvv--", "", "55000 node 5 cannot watch a drill that cuts it off");
+           "55000 a drill requires a healthy cluster, but node 6 is down");
+    proves("region=mars", "vvv--", "", "42704 the drill would not isolate any node");
+    proves("node=5", "vvv--", "", "55000 node 5 cannot run a drill that isolates it");
 }
 
 /* The parts of the nodes */

@@ -116,7 +116,7 @@ static void slow_disk_is_seen_in_two_seconds_and_named(void **state)
     run_for(&w, 500);
     assert_int_equal(slow_one(&w), 2);
     run_for(&w, 10000);
-    says(&w, 2, "slow disk: a sync takes 40.0 ms, elsewhere 1.5 ms, for 11 s");
+    says(&w, 2, "slow disk: a sync takes 40.0 ms, compared with 1.5 ms on other nodes, for 11 s");
     close_world(&w);
 }
 
@@ -132,7 +132,7 @@ static void slow_processor_is_to_blame_for_what_it_holds_up(void **state)
     w.nodes[2].slower = 20;
     run_for(&w, 2000);
     assert_int_equal(slow_one(&w), 3);
-    says(&w, 3, "slow processor: work takes 9 times as long as elsewhere, for 1 s");
+    says(&w, 3, "slow CPU: work takes 9 times as long as on other nodes, for 1 s");
     close_world(&w);
 }
 
@@ -148,7 +148,8 @@ static void slow_network_is_that_of_the_node_whose_ways_are_all_slow(void **stat
         run_for(&w, 2000);
         assert_int_equal(slow_one(&w), n);
         says(&w, (node_id)n,
-             "slow network: round trips take 10 times as long as at best, elsewhere 1.0, for 1 s");
+             "slow network: round trips take 10 times their minimum, compared with 1.0 on other "
+             "nodes, for 1 s");
         close_world(&w);
     }
 }

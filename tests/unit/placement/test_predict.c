@@ -112,8 +112,8 @@ static void what_is_not_measured_is_named(void **state)
     static const char *const cases[][2] = {
         {"", "the clock bound of node 1 is not known"},
         {"clock 1ms\n", "the round trip between nodes 1 and 2 is not known"},
-        {"clock 1ms\nrtt a b 1ms\n", "the time of a sync of node 1 is not known"},
-        {"clock 1ms\nrtt a b 1ms\nsync 1 1ms\n", "the time of a sync of node 2 is not known"},
+        {"clock 1ms\nrtt a b 1ms\n", "the sync latency of node 1 is not known"},
+        {"clock 1ms\nrtt a b 1ms\nsync 1 1ms\n", "the sync latency of node 2 is not known"},
     };
     char text[256];
     struct prediction p;

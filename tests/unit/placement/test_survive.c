@@ -111,7 +111,7 @@ static void policy_without_nodes_is_refused_at_its_place(void **state)
         int position;
     } bad[] = {
         {"a1b1", "voters (a 1, mars 1)", "no node is in region \"mars\"",
-         "There are nodes in: a, b", "42704", 14},
+         "Regions with nodes: a, b", "42704", 14},
         {"a1b1", "voters (a 1), residency (a, mars)", "no node is in region \"mars\"", "a, b",
          "42704", 29},
         {"a1a2b1", "voters (b 1, a 3)", "region \"a\" has too few nodes for 3 replicas",
@@ -149,7 +149,7 @@ static void promise_that_is_not_kept_is_refused_with_the_failure_that_breaks_it(
         {"a1a2a3", "survive 2 zones, voters (a 3)",
          "If zones a/z1, a/z2 are lost, 1 of 3 votes are left, and 2 are needed.", 9},
         {"a1b1c1", "voters (a 1), witnesses (b 1, c 1), survive node",
-         "If node 1 is lost, only witnesses are left, and nobody has the rows to lead.", 45},
+         "If node 1 is lost, only witnesses are left, and a witness cannot become leader.", 45},
         {"a1b1c1", "voters (a 1, b 1, c 1), survive region", NULL, 0},
         {"a1b1", "voters (a 1, b 1)", NULL, 0}, /* it promises nothing */
     };

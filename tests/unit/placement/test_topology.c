@@ -32,17 +32,17 @@ static void locality_that_is_none_is_refused_with_the_reason(void **state)
     static const char *const bad[][2] = {
         {"", "not \"\""},
         {"eu", "not \"eu\""},
-        {"region=eu", "names no zone"},
-        {"zone=eu", "names no region"},
+        {"region=eu", "does not specify a zone"},
+        {"zone=eu", "does not specify a region"},
         {"region=eu,zone=a,", "not \"\""},
-        {"region=eu,region=us,zone=a", "two of \"region\""},
-        {"region=eu,zone=", "\"\" is no name of a zone"},
-        {"region=EU,zone=a", "\"EU\" is no name of a region"},
-        {"region=eu--1,zone=a", "\"eu--1\" is no name"},
-        {"region=eu-,zone=a", "\"eu-\" is no name"},
-        {"region=1,zone=a", "\"1\" is no name"},
+        {"region=eu,region=us,zone=a", "\"region\" more than once"},
+        {"region=eu,zone=", "\"\" is not a valid zone name"},
+        {"region=EU,zone=a", "\"EU\" is not a valid region name"},
+        {"region=eu--1,zone=a", "\"eu--1\" is not a valid"},
+        {"region=eu-,zone=a", "\"eu-\" is not a valid"},
+        {"region=1,zone=a", "\"1\" is not a valid"},
         {"region=eu,zone=a,rack=a123456789012345678901234567890123456789012345678901234567890123",
-         "is no name of a rack"},
+         "is not a valid rack name"},
     };
 
     (void)state;
@@ -101,20 +101,20 @@ static void line_that_is_wrong_is_named(void **state)
 {
     static const char *const bad[][2] = {
         {"", "no nodes"},
-        {"node 1 region=eu", "names no zone"},
+        {"node 1 region=eu", "does not specify a zone"},
         {"node x region=eu,zone=a", "node NUMBER"},
         {"node 0 region=eu,zone=a", "node NUMBER"},
         {"node 4294967296 region=eu,zone=a", "node NUMBER"},
-        {"node 1 region=eu,zone=a\nnode 1 region=eu,zone=a", "there already"},
+        {"node 1 region=eu,zone=a\nnode 1 region=eu,zone=a", "duplicate node id"},
         {"node 1 region=eu,zone=a up", "node NUMBER"},
-        {"node 1 region=eu,zone=a\nrtt eu us 1ms", "no such nodes"},
-        {"node 1 region=eu,zone=a\nrtt eu eu 2ms 1ms", "cannot be shorter"},
+        {"node 1 region=eu,zone=a\nrtt eu us 1ms", "no matching nodes"},
+        {"node 1 region=eu,zone=a\nrtt eu eu 2ms 1ms", "cannot be less than the first"},
         {"node 1 region=eu,zone=a\nrtt eu eu soon", "\"soon\""},
         {"node 1 region=eu,zone=a\nclock 1", "clock [NODE] TIME"},
-        {"node 1 region=eu,zone=a\nclock 2 1ms", "no such node"},
+        {"node 1 region=eu,zone=a\nclock 2 1ms", "node is not defined"},
         {"node 1 region=eu,zone=a\nsync 1 1ms 2ms 3ms", "sync [NODE]"},
         {"node 1 region=eu,zone=a\nsync 1 1ms 2ms 3ms 4ms", "too many words"},
-        {"node 1 region=eu,zone=a\nspeed 1", "begins with"},
+        {"node 1 region=eu,zone=a\nspeed 1", "must begin with"},
     };
     struct arena mem;
 

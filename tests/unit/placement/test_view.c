@@ -176,7 +176,7 @@ static void replica_outside_its_residency_is_named(void **state)
     v.t.nodes[3].state = NODE_DOWN;
     view_plan(&v, 0);
     assert_true(view_blocked(&v, why, sizeof why));
-    assert_non_null(strstr(why, "a residency is broken: tablet 1 is on node 3, in region \"us\""));
+    assert_non_null(strstr(why, "residency violation: tablet 1 is on node 3 in region \"us\""));
     view_fini(&v);
 }
 
@@ -195,7 +195,7 @@ static void voter_that_would_have_to_become_a_witness_is_the_reason(void **state
     memcpy(v.t.nodes[2].at.region, "us", 3);
     view_plan(&v, 0);
     assert_true(view_blocked(&v, why, sizeof why));
-    assert_non_null(strstr(why, "one that has held its rows cannot be its witness"));
+    assert_non_null(strstr(why, "a full replica cannot be converted to a witness"));
     view_fini(&v);
 }
 

@@ -116,12 +116,13 @@ static void sessions_of_all_nodes_are_shown(void **state)
                 "2000005|2|far|tests|10.0.0.7:4321|idle in transaction|BEGIN; CREATE TEMP TABLE a "
                 "(k INT); INSERT INTO a VALUES (1), (2)|f\n"
                 "~|3|~|~|~|node does not answer|~|t");
-    expect_rows(&w.here,
-                "SELECT pid, usename, state, client_addr, client_port, wait_event, datname FROM "
-                "pg_stat_activity ORDER BY 1",
-                "WARNING: node 3 does not answer: what it does is missing\n"
-                "1000001|near|active|10.0.0.7|4321|~|meridian\n"
-                "2000005|far|idle in transaction|10.0.0.7|4321|ClientRead|meridian");
+    expect_rows(
+        &w.here,
+        "SELECT pid, usename, state, client_addr, client_port, wait_event, datname FROM "
+        "pg_stat_activity ORDER BY 1",
+        "WARNING: node 3 does not answer: its sessions and locks are missing from the result\n"
+        "1000001|near|active|10.0.0.7|4321|~|meridian\n"
+        "2000005|far|idle in transaction|10.0.0.7|4321|ClientRead|meridian");
     expect_in(&w.here, w.s, "SELECT 1 / 0", "ERROR 22012 division by zero");
     expect_rows(&w.here, "SELECT state FROM meridian.sessions WHERE node = 2",
                 "idle in transaction (aborted)");

@@ -435,7 +435,7 @@ static void copy_in_batches_keeps_those_before_an_error(void **state)
     expect_rows(t, "SELECT count(*) FROM b", "4");
     expect_copy(
         t, "COPY b FROM stdin (BATCH 2)", "5\n6\n7\nx\n",
-        "22P02\nCOPY b, line 4, column a: \"x\"\n2 rows are committed: all before line 3.\n");
+        "22P02\nCOPY b, line 4, column a: \"x\"\n2 rows were committed: all rows before line 3.\n");
     expect_rows(t, "SELECT count(*) FROM b", "6");
     expect_copy(t, "COPY b FROM stdin", "7\n8\nx\n", "22P02\nCOPY b, line 3, column a: \"x\"\n\n");
     expect_rows(t, "SELECT count(*) FROM b", "6");
@@ -497,12 +497,11 @@ static void copy_without_a_way_for_bytes_is_refused(void **state)
     struct sqltest *t = *state;
 
     expect(t, "CREATE TABLE f (a int)", "CREATE TABLE");
-    expect(t, "COPY f FROM stdin",
-           "ERROR 0A000 this client cannot send or take the rows of a COPY");
+    expect(t, "COPY f FROM stdin", "ERROR 0A000 this client cannot send or receive COPY data");
     expect(t, "COPY f FROM '/etc/passwd'",
-           "ERROR 42501 COPY from a file of the server is not allowed");
+           "ERROR 42501 COPY from a file on the server is not allowed");
     expect(t, "COPY f TO PROGRAM 'cat'",
-           "ERROR 42501 COPY to or from a program of the server is not allowed");
+           "ERROR 42501 COPY to or from a program on the server is not allowed");
     expect(t, "COPY f FROM stdin COLOUR", "ERROR 42601 syntax error at or near \"COLOUR\" [19]");
 }
 

@@ -115,7 +115,7 @@ static void index_left_half_made_gets_a_job(void **state)
     catalog_cache_free(cache);
     expect_rows(t, public, "write only");
     expect(t, "ALTER TABLE w ALTER a TYPE text",
-           "ERROR 55006 index \"w_a\" of table \"w\" is being made");
+           "ERROR 55006 index \"w_a\" of table \"w\" is being built");
 
     sqltest_restart(t);
     ASSERT(pthread_create(&runner, NULL, run_jobs, t->jobs) == 0);
@@ -127,7 +127,7 @@ static void index_left_half_made_gets_a_job(void **state)
     pthread_join(runner, NULL);
     expect_rows(t, public, "public");
     expect_rows(t, "SELECT what, state, done FROM meridian.jobs WHERE job_id > 1",
-                "indexes that were left half made|done|0\nindex w_a on w|done|10");
+                "remove incomplete indexes|done|0\nindex w_a on w|done|10");
 }
 
 /* The words are no keywords elsewhere. */

@@ -89,13 +89,12 @@ static void what_cannot_be_kept_changes_nothing(void **state)
            "ERROR 42704 no node is in region \"mars\" [44]");
     expect(t, "SELECT 'ü'; ALTER TABLE t SET PLACEMENT (/* ü) */ voters (eu 1, mars 2))",
            "ü\nSELECT 1\nERROR 42704 no node is in region \"mars\" [65]");
-    expect(
-        t, "ALTER TABLE t SET PLACEMENT (voters (eu 2, us 1), survive region)",
-        "ERROR 53000 the policy does not survive what it promises [59] If region eu is lost, 1 of "
-        "3 votes are left, and 2 are needed.");
+    expect(t, "ALTER TABLE t SET PLACEMENT (voters (eu 2, us 1), survive region)",
+           "ERROR 53000 the policy does not meet its survival goal [59] If region eu is lost, 1 of "
+           "3 votes are left, and 2 are needed.");
     expect(t, "ALTER DATABASE meridian SET PLACEMENT (voters (asia 2))",
            "ERROR 53000 region \"asia\" has too few nodes for 2 replicas [48] It has 2 nodes, 1 of "
-           "them up; a node holds one replica of a tablet.");
+           "them up; a node can hold only one replica of a tablet.");
     expect(t, "SHOW PLACEMENT", "table|public|t|~|voters (us 1)|own\nSHOW");
     t->nodes = NULL;
     expect(t, "ALTER TABLE t SET PLACEMENT (voters (us 1))",
@@ -111,7 +110,7 @@ static void what_is_no_policy_is_refused_at_its_place(void **state)
                                            "[30]"},
         {"ALTER TABLE t SET PLACEMENT (voters (eu 1)", "42601 syntax error at end of input [43]"},
         {"ALTER INDEX i SET PLACEMENT (voters (eu 1), leaders (us))",
-         "22023 region \"us\" has no voter that could lead [54]"},
+         "22023 leader region \"us\" has no voter [54]"},
         {"ALTER DATABASE meridian SET PLACEMENT (color (red))",
          "42601 voters, witnesses, read replicas, leaders, survive, residency or history expected "
          "at "
@@ -124,10 +123,10 @@ static void what_is_no_policy_is_refused_at_its_place(void **state)
         {"ALTER TABLE i SET PLACEMENT (voters (eu 1))", "42809 \"i\" is not a table"},
         {"ALTER INDEX t SET PLACEMENT (voters (eu 1))", "42809 \"t\" is not an index"},
         {"ALTER INDEX t_pkey SET PLACEMENT (voters (eu 1))",
-         "42809 the rows of table \"t\" lie in index \"t_pkey\""},
+         "42809 the rows of table \"t\" are stored in index \"t_pkey\""},
         {"ALTER TABLE s SET PLACEMENT (voters (eu 1))", "42809 \"s\" is not a table"},
         {"ALTER TABLE temp SET PLACEMENT (voters (eu 1))",
-         "42809 table \"temp\" is temporary and lies in no tablet"},
+         "42809 table \"temp\" is temporary and is not stored in a tablet"},
         {"SHOW PLACEMENT FOR VIEW t", "42601 syntax error at or near \"VIEW\" [20]"},
         {"SHOW TABLES FOR TABLE t", "42601 syntax error at or near \"FOR\" [13]"},
         {"SHOW PLACEMENT FOR TABLE x", "42P01 relation \"x\" does not exist [26]"},
@@ -460,7 +459,7 @@ static void first_row_waits_for_the_residency(void **state)
     expect(t, "ALTER TABLE t SET PLACEMENT (voters (us 1), residency (us))", "ALTER TABLE");
     expect(t, "INSERT INTO t VALUES (2, 2)", "INSERT 0 1");
     expect_error(t, "CREATE TABLE u (LIKE t INCLUDING ALL); INSERT INTO u VALUES (1, 1)",
-                 "ERROR 55000 the residency of table \"u\" is not in force yet");
+                 "ERROR 55000 the residency of table \"u\" is not in effect yet");
     expect(t, "CREATE TABLE u (LIKE t INCLUDING ALL)", "CREATE TABLE");
     expect_error(t,
                  "SET statement_timeout = 100; MERGE INTO u USING t ON false WHEN NOT MATCHED THEN "
@@ -480,9 +479,9 @@ static void rows_with_residencies_that_exclude_each_other_get_no_new_keys(void *
     expect(t, "ALTER TABLE r SET PLACEMENT (voters (us 1), residency (us)) WHERE h = 'us'",
            "ALTER TABLE");
     expect_error(t, "CREATE INDEX ON r (h, a, b)",
-                 "ERROR 0A000 rows of table \"r\" have residencies");
+                 "ERROR 0A000 rows of table \"r\" have mutually exclusive residencies");
     expect_error(t, "ALTER TABLE r ALTER b TYPE text",
-                 "ERROR 0A000 rows of table \"r\" have residencies");
+                 "ERROR 0A000 rows of table \"r\" have mutually exclusive residencies");
     expect(t, "TRUNCATE r", "TRUNCATE TABLE");
     expect(t, "CREATE INDEX ON r (h, a, b)", "CREATE INDEX");
 }
@@ -507,34 +506,31 @@ static void region_column_begins_all_indexes(void **state)
 {
     static const char *const cases[][2] = {
         {"ALTER TABLE t SET PLACEMENT (voters (us 1)) WHERE b = 1",
-         "42P16 index \"t_pkey\" does not begin with column \"b\", which says where rows of table "
-         "\"t\" are Each new key would have to be looked for in all regions."},
+         "42P16 index \"t_pkey\" does not begin with placement column \"b\" of table \"t\" Each "
+         "new key would have to be checked for uniqueness in all regions."},
         {"ALTER TABLE t SET PLACEMENT (voters (us 1)) WHERE a = 1",
-         "42P16 index \"i\" does not begin with column \"a\", which says where rows of table \"t\" "
-         "are Its entries would be elsewhere than their rows."},
+         "42P16 index \"i\" does not begin with placement column \"a\" of table \"t\" Its entries "
+         "would not be stored with their rows."},
         {"ALTER TABLE heap SET PLACEMENT (voters (us 1)) WHERE a = 1",
-         "42P16 table \"heap\" has no primary key that begins with column \"a\", which says where "
-         "its rows are"},
+         "42P16 table \"heap\" has no primary key that begins with placement column \"a\""},
         {"ALTER TABLE r ADD UNIQUE (mail)",
-         "42P16 index \"r_mail_key\" does not begin with column \"home\", which says where rows of "
-         "table \"r\" are Each new key would have to be looked for in all regions."},
+         "42P16 index \"r_mail_key\" does not begin with placement column \"home\" of table \"r\" "
+         "Each new key would have to be checked for uniqueness in all regions."},
         {"CREATE INDEX ON r (mail)",
-         "42P16 index \"r_mail_idx\" does not begin with column \"home\", which says where rows of "
-         "table \"r\" are Its entries would be elsewhere than their rows."},
+         "42P16 index \"r_mail_idx\" does not begin with placement column \"home\" of table \"r\" "
+         "Its entries would not be stored with their rows."},
         {"ALTER TABLE r DROP CONSTRAINT r_pkey",
-         "42P16 table \"r\" has no primary key that begins with column \"home\", which says where "
-         "its rows are"},
+         "42P16 table \"r\" has no primary key that begins with placement column \"home\""},
         {"ALTER TABLE r DROP home",
-         "42P16 table \"r\" has no primary key that begins with column \"home\", which says where "
-         "its rows are"},
+         "42P16 table \"r\" has no primary key that begins with placement column \"home\""},
         {"ALTER TABLE r ALTER home TYPE int USING 1",
-         "0A000 cannot alter type of column \"home\", which says where rows are"},
+         "0A000 cannot alter type of placement column \"home\""},
         {"ALTER TABLE r SET PLACEMENT (voters (us 1)) WHERE id = 1",
-         "55000 column \"home\" says already where rows of table \"r\" are"},
+         "55000 column \"home\" is already the placement column of table \"r\""},
         {"ALTER TABLE r SET PLACEMENT (voters (us 1)) WHERE x = 1",
          "42703 column \"x\" does not exist [51]"},
         {"ALTER TABLE r SET PLACEMENT (voters (us 1)) WHERE home = NULL",
-         "22004 no row has NULL in column \"home\" [58]"},
+         "22004 placement column \"home\" cannot be NULL [58]"},
         {"ALTER TABLE n SET PLACEMENT (voters (us 1)) WHERE n = 1",
          "0A000 rows cannot be placed by a column of type numeric"},
         {"ALTER INDEX i SET PLACEMENT (voters (us 1)) WHERE b = 1",
@@ -670,7 +666,7 @@ static void damaged_note_is_no_lack_of_a_residency(void **state)
     assert_int_equal(txn_commit_wait(txn, NULL, NULL), ST_OK);
     txn_free(txn);
     buf_fini(&key);
-    expect_error(t, "SELECT * FROM meridian.replicas", "ERROR XX001 a note of a dropped table");
+    expect_error(t, "SELECT * FROM meridian.replicas", "ERROR XX001 the record of a dropped table");
 }
 
 /* The only tablet is on node 1. */
@@ -681,7 +677,7 @@ static void create_table_as_writes_no_row_outside(void **state)
     expect(t, "ALTER DATABASE meridian SET PLACEMENT (voters (us 1), residency (us))",
            "ALTER DATABASE");
     expect_error(t, "CREATE TABLE u AS SELECT 1 AS a",
-                 "ERROR 55000 the residency of table \"u\" is not in force yet");
+                 "ERROR 55000 the residency of table \"u\" is not in effect yet");
     expect(t, "CREATE TABLE u AS SELECT 1 AS a WHERE false", "SELECT 0");
     expect(t, "CREATE TEMP TABLE own AS SELECT 1 AS a", "SELECT 1");
     expect(t, "ALTER DATABASE meridian SET PLACEMENT (voters (eu 1), residency (eu))",
@@ -711,7 +707,7 @@ static void last_step_of_a_job_stores_no_text_of_its_own(void **state)
     expect(t, "ALTER TABLE big SET PLACEMENT (voters (eu 1), residency (eu))", "ALTER TABLE");
     memspace_after_commit(t->space, make_view, t);
     expect_error(t, "ALTER TABLE big ALTER b TYPE text",
-                 "ERROR 0A000 the change of table \"big\" is refused Values are not shown");
+                 "ERROR 0A000 the change of table \"big\" was rejected Values are not shown");
     memspace_after_commit(t->space, NULL, NULL);
 }
 

@@ -630,8 +630,9 @@ static void windows_of_a_statement_are_bounded(void **state)
     struct sqltest *t = *state;
 
     expect_of_windows(t, BIND_WINDOWS_MAX, "SELECT 0");
-    expect_of_windows(t, BIND_WINDOWS_MAX + 1,
-                      "ERROR 54001 a statement can have at most 100 windows of different order");
+    expect_of_windows(
+        t, BIND_WINDOWS_MAX + 1,
+        "ERROR 54001 a statement can have at most 100 windows with different orderings");
 }
 
 static void analyze_counts_what_ran(void **state)

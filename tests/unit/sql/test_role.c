@@ -75,10 +75,12 @@ static void left_role_is_given_up(void **state)
     expect_in(t, s, "SET ROLE boss; CREATE ROLE x", "SET\nCREATE ROLE");
     expect(t, "REVOKE boss FROM r", "REVOKE ROLE");
     expect_in(t, s, "CREATE ROLE y",
-              "ERROR 42501 permission denied: role \"boss\" is not there any more, or not yours");
+              "ERROR 42501 permission denied: role \"boss\" no longer exists or is no longer "
+              "granted to you");
     expect(t, "DROP ROLE boss; CREATE ROLE boss SUPERUSER", "DROP ROLE\nCREATE ROLE");
     expect_in(t, s, "CREATE ROLE y",
-              "ERROR 42501 permission denied: role \"boss\" is not there any more, or not yours");
+              "ERROR 42501 permission denied: role \"boss\" no longer exists or is no longer "
+              "granted to you");
     session_close(s);
 }
 

@@ -15,7 +15,9 @@
 #define FAILED                                                                               \
     "ERROR 25P02 current transaction is aborted, commands ignored until end of transaction " \
     "block"
-#define LOST "ERROR 40001 the transaction was lost, and its savepoints with it: run all of it again"
+#define LOST                                                                                       \
+    "ERROR 40001 could not serialize access: the transaction was aborted with its savepoints and " \
+    "must be retried from the start"
 
 static int set_up(void **state)
 {
@@ -121,7 +123,9 @@ static void lost_transaction_does_not_come_back(void **state)
 
     expect(t, "BEGIN; DELETE FROM kv WHERE k = 1; SAVEPOINT a", "BEGIN\nDELETE 1\nSAVEPOINT");
     change_schema(t);
-    expect(t, "SELECT 1", "ERROR 40001 the schema has changed since the transaction began");
+    expect(t, "SELECT 1",
+           "ERROR 40001 could not serialize access: the schema has changed since the transaction "
+           "began");
     expect(t, "SELECT 1", FAILED);
     expect(t, "ROLLBACK TO a", LOST);
     expect(t, "ROLLBACK TO b", "ERROR 3B001 savepoint \"b\" does not exist");
@@ -138,11 +142,15 @@ static void savepoint_set_first_begins_anew(void **state)
     expect(t, "BEGIN; SET LOCAL work_mem = '1MB'; SAVEPOINT a; SAVEPOINT b; DELETE FROM kv",
            "BEGIN\nSET\nSAVEPOINT\nSAVEPOINT\nDELETE 3");
     change_schema(t);
-    expect(t, "SELECT 1", "ERROR 40001 the schema has changed since the transaction began");
+    expect(t, "SELECT 1",
+           "ERROR 40001 could not serialize access: the schema has changed since the transaction "
+           "began");
     expect(t, "ROLLBACK TO b; SHOW work_mem", "ROLLBACK\n1MB\nSHOW");
     expect(t, "DELETE FROM kv WHERE k = 1; RELEASE b", "DELETE 1\nRELEASE");
     change_schema(t);
-    expect(t, "SELECT 1", "ERROR 40001 the schema has changed since the transaction began");
+    expect(t, "SELECT 1",
+           "ERROR 40001 could not serialize access: the schema has changed since the transaction "
+           "began");
     expect(t, "ROLLBACK TO a; DELETE FROM kv WHERE k = 2; RELEASE a; COMMIT",
            "ROLLBACK\nDELETE 1\nRELEASE\nCOMMIT");
     expect_rows(t, "SELECT k FROM kv ORDER BY k", "1\n3");
@@ -156,7 +164,9 @@ static void named_transaction_does_not_begin_anew(void **state)
     expect(t, "BEGIN; SAVEPOINT a", "BEGIN\nSAVEPOINT");
     (void)sqltest_run(t, t->s, "SHOW transaction_id; SELECT FROM kv");
     change_schema(t);
-    expect(t, "SELECT 1", "ERROR 40001 the schema has changed since the transaction began");
+    expect(t, "SELECT 1",
+           "ERROR 40001 could not serialize access: the schema has changed since the transaction "
+           "began");
     expect(t, "ROLLBACK TO a", LOST);
     expect(t, "ROLLBACK", "ROLLBACK");
 }

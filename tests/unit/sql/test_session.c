@@ -374,7 +374,9 @@ static void schema_change_elsewhere_leaves_a_block_alone(void **state)
     for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
         expect(t, "BEGIN; INSERT INTO kv VALUES (9, '')", "BEGIN\nINSERT 0 1");
         sqltest_run(t, other, others[i]);
-        expect(t, "COMMIT", "ERROR 40001 the schema has changed since the transaction began");
+        expect(t, "COMMIT",
+               "ERROR 40001 could not serialize access: the schema has changed since the "
+               "transaction began");
     }
     session_close(other);
 }
@@ -388,7 +390,8 @@ static void schema_change_fails_an_open_block(void **state)
     expect(t, "INSERT INTO kv VALUES (8, '')", "INSERT 0 1");
     expect_in(t, other, "CREATE INDEX kv_v ON kv (v)", "CREATE INDEX");
     expect(t, "INSERT INTO kv VALUES (9, '')",
-           "ERROR 40001 the schema has changed since the transaction began");
+           "ERROR 40001 could not serialize access: the schema has changed since the transaction "
+           "began");
     expect(t, "ROLLBACK", "ROLLBACK");
     expect(t, "INSERT INTO kv VALUES (9, '')", "INSERT 0 1");
     session_close(other);

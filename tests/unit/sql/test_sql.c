@@ -349,7 +349,7 @@ static void expect_deep_rows_refused(struct sqltest *t)
     buf_printf(&sql, " FROM (VALUES (1)) v (f)");
     buf_put_u8(&sql, 0);
     expect(t, (const char *)sql.ptr,
-           "ERROR 54001 the expression has more than 2000 levels when it is written out");
+           "ERROR 54001 the expression has more than 2000 levels when it is expanded");
     buf_fini(&sql);
 }
 

@@ -141,7 +141,7 @@ static void row_that_breaks_a_constraint_is_found(void **state)
     plant(t, PUT, "w_a", 301, 5);
     plant(t, PUT, "w_u", 301, 5);
     expect(t, "CHECK TABLE w",
-           "w_a_check|violated|~|(k)=(301)|the row does not obey it\nCHECK TABLE");
+           "w_a_check|violated|~|(k)=(301)|the row violates the constraint\nCHECK TABLE");
 }
 
 int main(void)

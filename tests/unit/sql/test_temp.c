@@ -85,7 +85,7 @@ static void rows_have_a_budget(void **state)
         expect_in(t, s, FILL "; DELETE FROM x", "INSERT 0 1500\nDELETE 1500");
     expect_in(t, s, FILL, "INSERT 0 1500");
     expect_in(t, s, "INSERT INTO x SELECT k + 10000, v FROM x",
-              "ERROR 53200 the temporary tables of the session would need more than 1000000 bytes");
+              "ERROR 53200 the session's temporary tables would exceed the limit of 1000000 bytes");
     expect_in(t, s, "SELECT count(*) FROM x", "1500\nSELECT 1");
     expect_in(t, s, "DISCARD TEMP; SELECT * FROM x",
               "DISCARD TEMP\nERROR 42P01 relation \"x\" does not exist [29]");
