@@ -783,9 +783,15 @@ out:
 
 /* Text */
 
-static void put_str(struct buf *out, const char *s)
+struct printer {
+    struct buf *text;
+    enum status st; /* of the first failure; the text is incomplete then */
+    struct err *err;
+};
+
+static void put_str(struct printer *out, const char *s)
 {
-    buf_put(out, s, strlen(s));
+    buf_put(out->text, s, strlen(s));
 }
 
 static int priority(const struct jsonpath *p)
@@ -810,14 +816,14 @@ static int priority(const struct jsonpath *p)
     }
 }
 
-static void put(struct buf *out, const struct jsonpath *p, bool behind, bool brackets);
+static void put(struct printer *out, const struct jsonpath *p, bool brackets);
 
-static void put_operand(struct buf *out, const struct jsonpath *p, const struct jsonpath *of)
+static void put_operand(struct printer *out, const struct jsonpath *p, const struct jsonpath *of)
 {
-    put(out, of, false, priority(of) <= priority(p));
+    put(out, of, priority(of) <= priority(p));
 }
 
-static void put_binary(struct buf *out, const struct jsonpath *p)
+static void put_binary(struct printer *out, const struct jsonpath *p)
 {
     put_operand(out, p, p->left);
     put_str(out, " ");
@@ -827,14 +833,14 @@ static void put_binary(struct buf *out, const struct jsonpath *p)
         put_operand(out, p, p->right);
         return;
     }
-    json_put_string(out, p->text);
+    json_put_string(out->text, p->text);
     if (p->flags[0] != '\0') {
         put_str(out, " flag ");
-        json_put_string(out, bytes_str(p->flags));
+        json_put_string(out->text, bytes_str(p->flags));
     }
 }
 
-static void put_level(struct buf *out, uint32_t level)
+static void put_level(struct printer *out, uint32_t level)
 {
     char s[16];
 
@@ -846,7 +852,7 @@ static void put_level(struct buf *out, uint32_t level)
     put_str(out, s);
 }
 
-static void put_levels(struct buf *out, const struct jsonpath *p)
+static void put_levels(struct printer *out, const struct jsonpath *p)
 {
     put_str(out, "**");
     if (p->first == 0 && p->last == JSONPATH_LEVEL_LAST)
@@ -860,29 +866,29 @@ static void put_levels(struct buf *out, const struct jsonpath *p)
     put_str(out, "}");
 }
 
-static void put_items(struct buf *out, const struct jsonpath *p)
+static void put_items(struct printer *out, const struct jsonpath *p)
 {
     put_str(out, "[");
     for (size_t i = 0; i < p->n_items; i++) {
         put_str(out, i > 0 ? "," : "");
-        put(out, p->items[i].from, false, false);
+        put(out, p->items[i].from, false);
         if (p->items[i].to != NULL) {
             put_str(out, " to ");
-            put(out, p->items[i].to, false, false);
+            put(out, p->items[i].to, false);
         }
     }
     put_str(out, "]");
 }
 
-static void put_around(struct buf *out, const char *before, const struct jsonpath *of,
+static void put_around(struct printer *out, const char *before, const struct jsonpath *of,
                        const char *after)
 {
     put_str(out, before);
-    put(out, of, false, false);
+    put(out, of, false);
     put_str(out, after);
 }
 
-static void put_scalar(struct buf *out, const struct jsonpath *p)
+static void put_scalar(struct printer *out, const struct jsonpath *p)
 {
     if (p->kind == JSONPATH_NULL) {
         put_str(out, "null");
@@ -890,16 +896,16 @@ static void put_scalar(struct buf *out, const struct jsonpath *p)
         put_str(out, p->yes ? "true" : "false");
     } else if (p->kind == JSONPATH_NUMBER) {
         put_str(out, p->next != NULL ? "(" : ""); /* 1.type() would be a number with a point */
-        buf_put(out, p->text.ptr, p->text.len);
+        buf_put(out->text, p->text.ptr, p->text.len);
         put_str(out, p->next != NULL ? ")" : "");
     } else {
         put_str(out, p->kind == JSONPATH_VARIABLE ? "$" : "");
-        json_put_string(out, p->text);
+        json_put_string(out->text, p->text);
     }
 }
 
 /* behind: another item stands before it. */
-static void put_one(struct buf *out, const struct jsonpath *p, bool behind)
+static void put_one(struct printer *out, const struct jsonpath *p, bool behind)
 {
     switch ((int)p->kind) {
     case JSONPATH_ROOT:
@@ -925,7 +931,7 @@ static void put_one(struct buf *out, const struct jsonpath *p, bool behind)
         return;
     case JSONPATH_KEY:
         put_str(out, behind ? "." : "");
-        json_put_string(out, p->text);
+        json_put_string(out->text, p->text);
         return;
     case JSONPATH_ANY_KEY:
         put_str(out, behind ? ".*" : "*");
@@ -945,12 +951,12 @@ static void put_one(struct buf *out, const struct jsonpath *p, bool behind)
         put_str(out, words[p->kind]);
         put_str(out, "(");
         if (p->kind == JSONPATH_DATETIME && p->yes)
-            json_put_string(out, p->text);
+            json_put_string(out->text, p->text);
         put_str(out, ")");
     }
 }
 
-static void put(struct buf *out, const struct jsonpath *p, bool behind, bool brackets)
+static void put_step(struct printer *out, const struct jsonpath *p, bool behind, bool brackets)
 {
     bool unary = p->kind == JSONPATH_PLUS || p->kind == JSONPATH_MINUS;
     bool binary = unary || (p->kind >= JSONPATH_ADD && p->kind <= JSONPATH_MOD) ||
@@ -971,12 +977,25 @@ static void put(struct buf *out, const struct jsonpath *p, bool behind, bool bra
     } else {
         put_one(out, p, behind);
     }
-    if (p->next != NULL)
-        put(out, p->next, true, true);
 }
 
-void jsonpath_print(bool strict, const struct jsonpath *p, struct buf *out)
+/* A chain of accessors may be of any length, so it is walked in a loop. */
+static void put(struct printer *out, const struct jsonpath *p, bool brackets)
 {
-    put_str(out, strict ? "strict " : "");
-    put(out, p, false, true);
+    if (out->st == ST_OK)
+        out->st = limit_stack(out->err);
+    if (out->st != ST_OK)
+        return;
+    put_step(out, p, false, brackets);
+    while ((p = p->next) != NULL)
+        put_step(out, p, true, true);
+}
+
+enum status jsonpath_print(bool strict, const struct jsonpath *p, struct buf *out, struct err *err)
+{
+    struct printer printer = {out, ST_OK, err};
+
+    put_str(&printer, strict ? "strict " : "");
+    put(&printer, p, true);
+    return printer.st;
 }

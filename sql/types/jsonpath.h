@@ -90,7 +90,8 @@ static inline bool jsonpath_is_predicate(const struct jsonpath *p)
 /* 42601; 54001 if it is nested too deep. Into mem. */
 enum status jsonpath_parse(struct bytes text, struct arena *mem, bool *out_strict,
                            struct jsonpath **out, struct err *err) MRD_CHECKED;
-void jsonpath_print(bool strict, const struct jsonpath *p, struct buf *out);
+enum status jsonpath_print(bool strict, const struct jsonpath *p, struct buf *out,
+                           struct err *err) MRD_CHECKED;
 /* "+", "==", "like_regex", "type" ... */
 const char *jsonpath_word(enum jsonpath_kind kind);
 

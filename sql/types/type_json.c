@@ -47,10 +47,11 @@ static enum status jsonpath_in(const struct type_input *in, struct datum *out, s
 
     if (st != ST_OK)
         return st;
-    jsonpath_print(strict, path, &text);
-    out->s = arena_copy(in->mem, buf_bytes(&text));
+    st = jsonpath_print(strict, path, &text, err);
+    if (st == ST_OK)
+        out->s = arena_copy(in->mem, buf_bytes(&text));
     buf_fini(&text);
-    return ST_OK;
+    return st;
 }
 
 /* It has no order for users; what compares bytes inside (a row with itself) may. */
