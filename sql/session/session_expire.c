@@ -55,7 +55,6 @@ struct expiry {
     const struct catalog *catalog;
     struct progress *tables; /* all that have a ttl, by id */
     size_t n_tables;
-    int64_t shortest_ttl_us; /* above 0, if any is */
     int64_t began_mono_ns;
 };
 
@@ -174,8 +173,6 @@ static void list_tables(struct expiry *x)
                                                      .delete_rows = DELETE_ROWS_MAX,
                                                      .sqlstate = "",
                                                      .error = ""};
-        if (t->ttl_us > 0 && (x->shortest_ttl_us == 0 || t->ttl_us < x->shortest_ttl_us))
-            x->shortest_ttl_us = t->ttl_us;
     }
 }
 
@@ -357,21 +354,21 @@ static const char *obstacle(const struct expiry *x, const struct table *t)
                         awaited, OPTION_TTL_AWAITS_REFERENCES);
 }
 
-/* A table whose ttl is 0 is scanned as often as the one with the shortest other ttl. */
-static int64_t pause_of(const struct expiry *x, const struct table *t)
+/* A ttl of 0 says nothing about how soon rows should go, so the cost of a scan decides. */
+static int64_t pause_of(const struct progress *p)
 {
-    int64_t ttl_us = t->ttl_us > 0 ? t->ttl_us : x->shortest_ttl_us;
+    int64_t ttl_us = p->table->ttl_us;
 
-    return clamp(ttl_us > 0 ? ttl_us * (NS_PER_US / PAUSE_FACTOR) : INT64_MAX,
+    return clamp(ttl_us > 0 ? ttl_us * (NS_PER_US / PAUSE_FACTOR) : PAUSE_FACTOR * p->rest_ns,
                  PAUSE_MIN_S * (int64_t)NS_PER_S, PAUSE_MAX_S * (int64_t)NS_PER_S);
 }
 
 static tstamp due_at(const struct expiry *x, const struct progress *p)
 {
-    int64_t pause = (p->flags & PASS_OPEN) != 0 ? 0 : pause_of(x, p->table);
+    int64_t pause = (p->flags & PASS_OPEN) != 0 ? 0 : pause_of(p);
 
     if (obstacle(x, p->table) != NULL)
-        return now_of(x) + pause_of(x, p->table);
+        return now_of(x) + pause_of(p);
     return p->last_turn + (p->rest_ns > pause ? p->rest_ns : pause);
 }
 
