@@ -330,6 +330,9 @@ enum status engine_wt_check(const struct store_check *c, struct err *err)
         goto out;
     if (start.file == 0)
         start.file = 1;
+    if (c->mark.file == 0)
+        log_event(c->log, LOG_WARN, "engine.log_mark_missing",
+                  "message=\"without log.synced, a lost end of the log looks like a torn write\"");
     st = check_log(c, start, err);
 out:
     buf_fini(&turtle);

@@ -421,6 +421,16 @@ static int fs_list_free(WT_FILE_SYSTEM *fs, WT_SESSION *ws, char **names, uint32
     return 0;
 }
 
+/* The library lists only its log files, PREFIX.NUMBER. It would take a copy such as "*.bak" for a
+ * second file of that number. */
+static bool is_numbered_file(const char *name, const char *prefix)
+{
+    size_t len = strlen(prefix);
+
+    return strncmp(name, prefix, len) == 0 && name[len] == '.' &&
+           name[len + 1 + strspn(name + len + 1, "0123456789")] == '\0';
+}
+
 static int list(const char *dir, const char *prefix, uint32_t max, char ***out, uint32_t *out_n)
 {
     DIR *d = opendir(dir);
@@ -432,7 +442,7 @@ static int list(const char *dir, const char *prefix, uint32_t max, char ***out, 
         return errno;
     while (n < max && (e = readdir(d)) != NULL) {
         if (strcmp(e->d_name, ".") == 0 || strcmp(e->d_name, "..") == 0 ||
-            (prefix != NULL && strncmp(e->d_name, prefix, strlen(prefix)) != 0))
+            (prefix != NULL && !is_numbered_file(e->d_name, prefix)))
             continue;
         names = xrealloc(names, (n + 1) * sizeof *names);
         names[n++] = xstrdup(e->d_name);

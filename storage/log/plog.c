@@ -209,9 +209,13 @@ out:
 
 static enum status damaged(struct err *err, const char *what, group_id group, slot_no slot)
 {
-    return err_set(err, ST_FATAL, SQLSTATE_DATA_CORRUPTED,
-                   "consensus log: %s, group %llu, slot %llu", what, (unsigned long long)group,
-                   (unsigned long long)slot);
+    (void)err_set(err, ST_FATAL, SQLSTATE_DATA_CORRUPTED,
+                  "consensus log: %s, group %llu, slot %llu", what, (unsigned long long)group,
+                  (unsigned long long)slot);
+    if (err != NULL)
+        (void)err_hint(err, "The store is damaged. Start an empty node under a new id, and use "
+                            "\"meridian node replace\".");
+    return ST_FATAL;
 }
 
 /* Copies the value of one row. ST_NOTFOUND if it is not there. */

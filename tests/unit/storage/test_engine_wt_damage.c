@@ -522,6 +522,35 @@ static void store_survives_a_run_of_an_earlier_release(void **state)
     }
 }
 
+static void copy_of_a_log_file_is_ignored(void **state)
+{
+    const struct fixture *f = *state;
+    struct record last;
+    struct buf content;
+    char name[NAME_MAX + 8];
+
+    make_image(f);
+    copy_store(f->image, f->trial);
+    last = last_record(f->trial);
+    content = load(f->trial, last.file);
+    (void)snprintf(name, sizeof name, "%s.bak", last.file);
+    save(f->trial, name, &content);
+    assert_int_equal(read_trial(f, COMMITTED, NULL), ST_OK);
+}
+
+static void missing_mark_is_logged(void **state)
+{
+    const struct fixture *f = *state;
+
+    make_image(f);
+    copy_store(f->image, f->trial);
+    assert_int_equal(read_trial(f, COMMITTED, NULL), ST_OK);
+    assert_false(was_logged(f, "engine.log_mark_missing"));
+    remove_file(f->trial, "log.synced");
+    assert_int_equal(read_trial(f, COMMITTED, NULL), ST_OK);
+    assert_true(was_logged(f, "engine.log_mark_missing"));
+}
+
 static void damaged_page_stays_out_of_the_log(void **state)
 {
     const struct fixture *f = *state;
@@ -573,6 +602,8 @@ int main(void)
         TEST(damage_beyond_the_mark_is_told_from_a_torn_write),
         TEST(changed_checkpoint_position_is_refused),
         TEST(store_survives_a_run_of_an_earlier_release),
+        TEST(copy_of_a_log_file_is_ignored),
+        TEST(missing_mark_is_logged),
         TEST(damaged_page_stays_out_of_the_log),
         TEST(mark_stops_at_a_gap),
     };
