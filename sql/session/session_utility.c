@@ -705,8 +705,6 @@ static enum status dispatch(struct session *s, struct prepared *p, const struct 
 {
     const struct stmt *stmt = p->stmt;
 
-    if (session_is_restore_ddl(stmt))
-        return session_restore_ddl(s, stmt, tag, tag_size, err);
     switch (stmt->kind) {
     case STMT_TXN:
         return do_txn(s, stmt->txn, tag, tag_size, err);
@@ -781,7 +779,11 @@ enum status session_utility(struct session *s, struct prepared *p, const struct 
 {
     enum status st = session_authorize(s, p->stmt, err);
 
-    return st == ST_OK ? dispatch(s, p, params, out, tag, tag_size, err) : st;
+    if (st != ST_OK)
+        return st;
+    if (session_is_restore_ddl(p->stmt))
+        return session_restore_ddl(s, p->stmt, tag, tag_size, err);
+    return dispatch(s, p, params, out, tag, tag_size, err);
 }
 
 /* Result columns */

@@ -1,15 +1,15 @@
 #include "tools/meridian/connect_target.h"
 
 #include <ctype.h>
-#include <libpq-fe.h>
 #include <stdlib.h>
 
 #include "base/arena.h"
+#include "tools/client/conninfo.h"
 
 /* A connection string taken apart. */
 struct target {
-    PQconninfoOption *options; /* every libpq keyword; two targets have them in the same order */
-    bool nearest;              /* libmeridian's route=nearest, which libpq does not know */
+    struct conninfo_option *options;
+    bool nearest; /* libmeridian's route=nearest, which libpq does not know */
 };
 
 static const char *skip_blanks(const char *p)
@@ -69,7 +69,7 @@ static enum status parse_target(const char *text, struct arena *mem, struct targ
     char *copy = strncmp(text, scheme, strlen(scheme)) == 0
                      ? arena_printf(mem, "postgresql://%s", text + strlen(scheme))
                      : arena_strdup(mem, text);
-    char *at = strstr(copy, route), *why = NULL;
+    char *at = strstr(copy, route);
 
     out->nearest = at != NULL && at > copy && (at[-1] == '?' || at[-1] == '&');
     if (out->nearest) {
@@ -77,20 +77,14 @@ static enum status parse_target(const char *text, struct arena *mem, struct targ
 
         memmove(at, rest, strlen(rest) + 1);
     }
-    out->options = PQconninfoParse(copy, &why);
-    if (out->options != NULL)
-        return ST_OK;
-    (void)err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR, "%.*s",
-                  why != NULL ? (int)strcspn(why, "\n") : 0, why != NULL ? why : "");
-    PQfreemem(why);
-    return ST_REJECT;
+    return conninfo_parse(copy, mem, &out->options, err);
 }
 
 static const char *value_of(const struct target *t, const char *keyword)
 {
-    for (const PQconninfoOption *o = t->options; o->keyword != NULL; o++)
+    for (const struct conninfo_option *o = t->options; o->keyword != NULL; o++)
         if (strcmp(o->keyword, keyword) == 0)
-            return o->val;
+            return o->value;
     return NULL;
 }
 
@@ -115,11 +109,11 @@ static void put_merged(const struct target *old, const struct target *given, str
 
     buf_printf(url, "postgresql:///?");
     for (size_t i = 0; old->options[i].keyword != NULL; i++) {
-        const char *keyword = old->options[i].keyword, *value = given->options[i].val;
+        const char *keyword = old->options[i].keyword, *value = given->options[i].value;
 
         if (value == NULL && !(other_login && strcmp(keyword, "password") == 0) &&
             !(other_host && strcmp(keyword, "hostaddr") == 0))
-            value = old->options[i].val;
+            value = old->options[i].value;
         if (value != NULL)
             put_url_option(url, keyword, value);
     }
@@ -180,8 +174,6 @@ enum status connect_target(const char *previous, const char *args, const struct 
     put_merged(&old, &given, out);
     buf_put_u8(out, '\0');
 out:
-    PQconninfoFree(old.options);
-    PQconninfoFree(given.options);
     buf_fini(&text);
     arena_fini(&mem);
     return st;
