@@ -8,7 +8,7 @@
 #include "base/check.h"
 #include "sql/catalog/snapshot.h"
 
-enum { WORN_SLACK_BYTES = 1024 * 1024 };
+enum { WORN_SLACK_BYTES = 1024 * 1024, DEAD_ROW_SLACK_BYTES = 128 * 1024 };
 
 /* The objects of a version that was read whole, and of all that were made from it. It only grows. */
 struct shelf {
@@ -25,6 +25,9 @@ struct snapshot {
     struct arena mem;
     struct shelf *shelf; /* of a version: where its objects lie; a reference */
     struct bytes mark;   /* likewise: its row */
+    /* Likewise: the encoded size of the objects put on the shelf, and of those among them that were
+     * dropped or replaced since. */
+    size_t row_bytes, dead_row_bytes;
     struct catalog *
         base; /* whose memory it shares otherwise: a transaction's own, a watched one; a reference */
     struct catalog *under; /* of a part: the one of all databases; a reference, or NULL */
@@ -414,6 +417,7 @@ enum status catalog_scan(struct txn *t, enum txn_lock lock, const struct catalog
             objects = xrealloc(objects, cap * sizeof *objects);
         }
         TRY(object_decode(value, &s->shelf->mem, &objects[n], err));
+        s->row_bytes += value.len;
         n++;
     }
     if (st != ST_NOTFOUND)
@@ -436,13 +440,40 @@ out:
 
 bool catalog_is_worn(const struct catalog *c)
 {
-    struct shelf *shelf = ((const struct snapshot *)c)->shelf;
+    const struct snapshot *s = (const struct snapshot *)c;
+    struct shelf *shelf = s->shelf;
     bool worn;
 
+    if (2 * s->dead_row_bytes > s->row_bytes + DEAD_ROW_SLACK_BYTES)
+        return true;
     pthread_mutex_lock(&shelf->mu);
     worn = shelf->mem.used > 2 * shelf->first_used + WORN_SLACK_BYTES;
     pthread_mutex_unlock(&shelf->mu);
     return worn;
+}
+
+bool catalog_shares_objects(const struct catalog *a, const struct catalog *b)
+{
+    return ((const struct snapshot *)a)->shelf == ((const struct snapshot *)b)->shelf;
+}
+
+static void count_rows(struct snapshot *s, const struct snapshot *base,
+                       const struct catalog_edit *edits, size_t n_edits)
+{
+    struct buf row = {0};
+
+    s->row_bytes = base->row_bytes;
+    s->dead_row_bytes = base->dead_row_bytes;
+    for (size_t i = 0; i < n_edits; i++) {
+        const struct object *was = catalog_object_by_id(&base->pub, edits[i].id);
+
+        buf_reset(&row);
+        if (was != NULL)
+            object_encode(&row, was);
+        s->dead_row_bytes += row.len;
+        s->row_bytes += edits[i].gone ? 0 : edits[i].row.len;
+    }
+    buf_fini(&row);
 }
 
 /* Into out, which has room for those of base and the edits. */
@@ -503,6 +534,7 @@ enum status catalog_edited(struct catalog *base, const struct catalog_edit *edit
         s->shelf = ((struct snapshot *)base)->shelf;
         atomic_fetch_add_explicit(&s->shelf->refs, 1, memory_order_relaxed);
         take_mark(s, mark);
+        count_rows(s, (const struct snapshot *)base, edits, n_edits);
         mem = &s->shelf->mem;
         pthread_mutex_lock(&s->shelf->mu);
     } else {

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "sql/catalog/change.h"
+#include "sql/catalog/snapshot.h"
 
 enum {
     CACHE_SNAPSHOTS = 8,
@@ -85,11 +86,30 @@ struct catalog *catalog_cache_last(struct catalog_cache *c)
     return last;
 }
 
+/* Once the newest version has been read anew, the earlier ones alone keep dropped objects in memory.
+ * Moves them to out, and returns their number. */
+static size_t evict_outdated_locked(struct catalog_cache *c, struct catalog **out)
+{
+    const struct catalog *snap = c->recent[0];
+    size_t n = 0;
+
+    for (size_t i = 1; i < CACHE_SNAPSHOTS && c->recent[i] != NULL; i++) {
+        if (c->recent[i]->from >= snap->from || catalog_shares_objects(c->recent[i], snap))
+            return 0;
+    }
+    for (size_t i = 1; i < CACHE_SNAPSHOTS && c->recent[i] != NULL; i++) {
+        out[n++] = c->recent[i];
+        c->recent[i] = NULL;
+    }
+    return n;
+}
+
 static void remember(struct catalog_cache *c, struct catalog *snap)
 {
     size_t at = CACHE_SNAPSHOTS - 1;
     bool newest;
-    struct catalog *old;
+    struct catalog *old, *outdated[CACHE_SNAPSHOTS];
+    size_t n_outdated;
 
     pthread_mutex_lock(&c->mu);
     /* Reads of the past do not push out the version that the next one is made from. */
@@ -100,8 +120,11 @@ static void remember(struct catalog_cache *c, struct catalog *snap)
     old = c->recent[at];
     touch_locked(c, at);
     c->recent[0] = catalog_ref(snap);
+    n_outdated = evict_outdated_locked(c, outdated);
     pthread_mutex_unlock(&c->mu);
     catalog_unref(old);
+    for (size_t i = 0; i < n_outdated; i++)
+        catalog_unref(outdated[i]);
 }
 
 static enum status read_version(struct catalog_cache *c, struct txn *t, struct catalog **out,

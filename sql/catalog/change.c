@@ -186,6 +186,7 @@ out:
 enum status catalog_read(struct txn *t, struct catalog *known, struct catalog **out,
                          struct err *err)
 {
+    struct catalog *edited = NULL;
     struct catalog_writes edits;
     struct catalog_mark mark;
     struct journal j;
@@ -195,14 +196,16 @@ enum status catalog_read(struct txn *t, struct catalog *known, struct catalog **
     arena_init(&mem, 0);
     TRY(read_mark(t, TXN_LOCK_NONE, &mem, &mark, err));
     TRY(journal_decode(&mark, &j, err));
-    if (known == NULL || known->version < j.since || known->version > mark.version ||
-        catalog_is_worn(known)) {
-        TRY(catalog_scan(t, TXN_LOCK_NONE, &mark, out, err));
-    } else {
+    if (known != NULL && known->version >= j.since && known->version <= mark.version) {
         TRY(read_edits(t, &j, known->version, &mem, &edits, err));
-        TRY(catalog_edited(known, edits.items, edits.n, &mark, out, err));
+        TRY(catalog_edited(known, edits.items, edits.n, &mark, &edited, err));
     }
+    if (edited != NULL && !catalog_is_worn(edited))
+        *out = catalog_ref(edited);
+    else
+        TRY(catalog_scan(t, TXN_LOCK_NONE, &mark, out, err));
 out:
+    catalog_unref(edited);
     arena_fini(&mem);
     return st;
 }
