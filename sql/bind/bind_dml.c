@@ -322,6 +322,12 @@ static enum status bind_past_source(struct binder *b, const struct insert_stmt *
     return past->bind(past->arg, &(struct bind_targets){types, n_map}, out, err);
 }
 
+/* Has a source AS OF SYSTEM TIME left output i as text? See bind_inserted(). */
+static bool is_enum_literal(const struct query *source, size_t i, const struct column *c)
+{
+    return type_user_id(c->type) != 0 && source->kind == QUERY_SELECT && source->untyped[i] != NULL;
+}
+
 static enum status bind_source(struct binder *b, struct block *k, const struct insert_stmt *s,
                                struct dml *d, struct err *err)
 {
@@ -369,6 +375,8 @@ static enum status bind_source(struct binder *b, struct block *k, const struct i
                 d->values[map[i]] = v;
                 continue;
             }
+            if (d->source == NULL && is_enum_literal(source, i, &t->columns[map[i]]))
+                TRY(coerce(b, v, t->columns[map[i]].type, CAST_EXPLICIT, &v, err));
             TRY(insert_generated(&t->columns[map[i]], err));
             TRY(identity_value(s, &t->columns[map[i]], &whose, err));
             if (whose == IDENTITY_GIVEN) /* else the default, below */

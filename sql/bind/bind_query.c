@@ -815,8 +815,17 @@ static enum status bind_inserted(struct binder *b, const struct select_stmt *s,
     b->keep_unknown = s->kind == SELECT_PLAIN;
     TRY(bind_query(b, NULL, false, s, out, err));
     for (size_t i = 0; i < (*out)->n_visible; i++) {
-        if ((*out)->out_vars[i]->type == TYPE_UNKNOWN)
-            TRY(retype_output(b, *out, i, i < into->n ? into->types[i] : TYPE_TEXT, err));
+        struct query *q = *out;
+        enum sql_type type = i < into->n ? into->types[i] : TYPE_TEXT;
+
+        if (q->out_vars[i]->type != TYPE_UNKNOWN)
+            continue;
+        /* An enum literal means today's label, so it stays text until the INSERT converts it. */
+        if (type_user_id(type) != 0 && q->kind == QUERY_SELECT && q->targets[i]->kind == BX_CONST) {
+            q->untyped[i] = q->targets[i];
+            type = TYPE_TEXT;
+        }
+        TRY(retype_output(b, q, i, type, err));
     }
 out:
     return st;
