@@ -181,6 +181,7 @@ enum status plan_pushdown(struct planner *p, struct query *q)
         has_derived |= derived_of(q->rtes[i]) != NULL;
     if (!has_derived)
         return ST_OK;
+    TRY(plan_check(p));
     where = arena_alloc(p->mem, (q->n_where + 1) * sizeof *where);
     for (size_t i = 0; i < q->n_where; i++) {
         TRY(plan_check(p));
