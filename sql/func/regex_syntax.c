@@ -340,14 +340,17 @@ static enum status read_piece(struct regex_reader *r)
     return st == ST_NOTFOUND ? ST_OK : st;
 }
 
-/* Up to a closing parenthesis, or the end. */
+/* Up to a closing parenthesis, or the end. Callouts count against the size of the compiled
+ * pattern, so a long list of alternatives has them only at intervals. */
 static enum status read_alternatives(struct regex_reader *r)
 {
+    enum { CALLOUT_INTERVAL = 64 };
+    size_t n_bars = 0;
     enum status st = ST_OK;
 
     for (skip_ignored(r); r->rest.len > 0 && regex_peek(r) != ')'; skip_ignored(r)) {
         if (regex_accept(r, "|")) {
-            regex_emit(r, "|(?C)");
+            regex_emit(r, n_bars++ % CALLOUT_INTERVAL == 0 ? "|(?C)" : "|");
             r->traits.greedy = true;
         } else {
             TRY(read_piece(r));

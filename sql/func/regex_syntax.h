@@ -41,8 +41,8 @@ struct regex_traits {
 bool regex_apply_flag(uint8_t letter, uint32_t *io_flags);
 
 /* Appends the translation of a pattern, which must be valid UTF-8; 2201B if it is malformed. The
- * translation has a callout, (?C), at every choice, where a match can be interrupted. Case
- * and the meaning of ., ^ and $ are left to PCRE2's options. */
+ * translation has a callout, (?C), in every repetition and list of alternatives, where a match
+ * can be interrupted. Case and the meaning of ., ^ and $ are left to PCRE2's options. */
 enum status regex_translate(struct bytes pattern, uint32_t flags, struct buf *out,
                             struct regex_traits *out_traits, struct err *err) MRD_CHECKED;
 
