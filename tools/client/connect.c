@@ -127,6 +127,15 @@ static bool take_route(char *url)
     return true;
 }
 
+/* libpq reads the environment only for a keyword that has no value. */
+static bool is_set_in_environment(const char *keyword)
+{
+    const char *value =
+        strcmp(keyword, "connect_timeout") == 0 ? getenv("PGCONNECT_TIMEOUT") : NULL;
+
+    return value != NULL && *value != '\0';
+}
+
 /* An empty string makes libpq look at the environment alone; dbname with expansion takes a URL or a list. */
 static PGconn *dial(const struct mrd_conn *c)
 {
@@ -137,7 +146,7 @@ static PGconn *dial(const struct mrd_conn *c)
 
     for (; n < N_DEFAULTS; n++) {
         keys[n] = defaults[n][0];
-        values[n] = defaults[n][1];
+        values[n] = is_set_in_environment(keys[n]) ? NULL : defaults[n][1];
     }
     if (*where != '\0') {
         keys[n] = "dbname";
