@@ -3,6 +3,7 @@
  */
 #include <locale.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "tools/bench/bench.h"
@@ -46,11 +47,10 @@ static void help(FILE *to)
                 to);
 }
 
-int main(int argc, char **argv)
+static int dispatch(int argc, char **argv)
 {
     const char *name = argc > 1 ? argv[1] : "";
 
-    (void)setlocale(LC_CTYPE, ""); /* widths of characters; an unknown locale leaves ASCII */
     for (size_t i = 0; i < N_SUBCOMMANDS; i++)
         if (strcmp(name, subcommands[i].name) == 0)
             return subcommands[i].run(argc - 1, argv + 1);
@@ -69,4 +69,16 @@ int main(int argc, char **argv)
                       name);
     help(stderr);
     return EXIT_USAGE;
+}
+
+int main(int argc, char **argv)
+{
+    int rc;
+
+    (void)setlocale(LC_CTYPE, ""); /* widths of characters; an unknown locale leaves ASCII */
+    rc = dispatch(argc, argv);
+    if (fflush(stdout) == 0 && !ferror(stdout))
+        return rc;
+    (void)fputs("meridian: could not write to standard output\n", stderr);
+    return rc != 0 ? rc : EXIT_FAILURE;
 }

@@ -12,35 +12,52 @@
 #include "tools/meridian/connect_target.h"
 #include "tools/meridian/editor.h"
 #include "tools/meridian/home.h"
+#include "tools/meridian/output.h"
 #include "tools/meridian/password.h"
 #include "tools/meridian/pset.h"
 #include "tools/meridian/shell.h"
 #include "tools/meridian/transfer.h"
 
-struct meta {
-    const char *name, *args, *help;
-    void (*run)(struct shell *sh, const char *arg); /* NULL: run_command does it itself */
+/* Properties of a command. */
+enum {
+    META_SENDS = 1,      /* it runs the current statement */
+    META_PATH = 2,       /* its argument is a file name, in which ~ is expanded */
+    META_WHOLE_LINE = 4, /* its argument is the rest of the line as typed */
+    META_OWN_QUOTES = 8, /* its argument is the text up to the next command as typed */
+    META_NO_VARIABLES = 16
 };
 
-static void put_switch(const char *what, bool on)
+struct meta {
+    const char *name, *args, *help; /* help is NULL for an alias; args is "" if it takes none */
+    /* One of the two is set, or none if run_command does the work. */
+    void (*run)(struct shell *sh, const char *arg); /* the words, joined by blanks */
+    unsigned flags;
+    void (*run_words)(struct shell *sh, const struct arguments *args);
+};
+
+static void fail(struct shell *sh, const char *command, const char *reason)
 {
-    (void)printf("%s is %s.\n", what, on ? "on" : "off");
+    (void)fprintf(stderr, "\\%s: %s\n", command, reason);
+    sh->failed = true;
 }
 
-static bool switched(const char *arg, bool now)
+/* Without an argument the switch is toggled. */
+static void set_switch(struct shell *sh, const char *label, const char *arg, bool *io_on)
 {
-    if (strcmp(arg, "on") == 0 || strcmp(arg, "1") == 0)
-        return true;
-    if (strcmp(arg, "off") == 0 || strcmp(arg, "0") == 0)
-        return false;
-    return !now;
+    if (*arg == '\0') {
+        *io_on = !*io_on;
+    } else if (!vars_read_boolean(arg, io_on)) {
+        (void)fprintf(stderr, "%s must be on or off, not \"%s\"\n", label, arg);
+        sh->failed = true;
+        return;
+    }
+    if (!sh->quiet)
+        (void)printf("%s is %s.\n", label, *io_on ? "on" : "off");
 }
 
 static void do_timing(struct shell *sh, const char *arg)
 {
-    sh->timing = switched(arg, sh->timing);
-    if (!sh->quiet)
-        put_switch("Timing", sh->timing);
+    set_switch(sh, "Timing", arg, &sh->timing);
 }
 
 static void do_pset(struct shell *sh, const char *arg)
@@ -73,11 +90,16 @@ static void do_tuples_only(struct shell *sh, const char *arg)
 
 static void do_csv(struct shell *sh, const char *arg)
 {
-    bool on = switched(arg, sh->table.format == TABLE_CSV);
+    bool on = sh->table.format == TABLE_CSV;
 
-    sh->table.format = on ? TABLE_CSV : TABLE_ALIGNED;
-    if (!sh->quiet)
-        put_switch("CSV", on);
+    set_switch(sh, "CSV", arg, &on);
+    if (!sh->failed)
+        sh->table.format = on ? TABLE_CSV : TABLE_ALIGNED;
+}
+
+static void do_separator(struct shell *sh, const char *arg)
+{
+    set_option(sh, "fieldsep", arg);
 }
 
 static void do_pager(struct shell *sh, const char *arg)
@@ -101,23 +123,48 @@ static void do_include(struct shell *sh, const char *arg)
     (void)shell_file(sh, arg); /* it has said what went wrong, and sh->failed knows */
 }
 
-static void do_output(struct shell *sh, const char *arg)
+static void do_include_relative(struct shell *sh, const char *arg)
 {
-    FILE *to = *arg == '\0' ? stdout : fopen(arg, "we");
+    const char *slash = sh->file != NULL ? strrchr(sh->file, '/') : NULL;
+    struct buf path = {0};
 
-    if (to == NULL) {
-        (void)fprintf(stderr, "%s: %s\n", arg, strerror(errno));
-        sh->failed = true;
-        return;
-    }
-    if (sh->out != stdout)
-        (void)fclose(sh->out);
-    sh->out = to;
+    if (slash != NULL && *arg != '\0' && *arg != '/')
+        buf_put(&path, sh->file, (size_t)(slash + 1 - sh->file));
+    buf_printf(&path, "%s%c", arg, '\0');
+    do_include(sh, (char *)path.ptr);
+    buf_fini(&path);
 }
 
-static void do_echo(struct shell *sh, const char *arg)
+static void do_output(struct shell *sh, const char *arg)
 {
-    (void)fprintf(sh->out, "%s\n", arg);
+    (void)output_redirect(sh, arg); /* sets sh->failed */
+}
+
+static void echo(struct shell *sh, const struct arguments *args, FILE *to)
+{
+    const char *word = arguments_next(args, NULL);
+    bool newline = word == NULL || strcmp(word, "-n") != 0;
+    struct buf text = {0};
+
+    arguments_join(args, newline ? word : arguments_next(args, word), " ", &text);
+    (void)fprintf(to, "%s%s", (char *)text.ptr, newline ? "\n" : "");
+    (void)output_flush(sh, to); /* sets sh->failed */
+    buf_fini(&text);
+}
+
+static void do_echo(struct shell *sh, const struct arguments *args)
+{
+    echo(sh, args, stdout);
+}
+
+static void do_echo_result(struct shell *sh, const struct arguments *args)
+{
+    echo(sh, args, sh->out);
+}
+
+static void do_warn(struct shell *sh, const struct arguments *args)
+{
+    echo(sh, args, stderr);
 }
 
 static void do_connect(struct shell *sh, const char *arg)
@@ -134,12 +181,6 @@ static void do_connect(struct shell *sh, const char *arg)
             (void)fputs("The previous connection is kept.\n", stderr);
     }
     buf_fini(&where);
-}
-
-static void fail(struct shell *sh, const char *command, const char *reason)
-{
-    (void)fprintf(stderr, "\\%s: %s\n", command, reason);
-    sh->failed = true;
 }
 
 /* pg_dump brackets its output with \restrict and \unrestrict, so that text from a hostile server
@@ -206,17 +247,24 @@ static void do_conninfo(struct shell *sh, const char *arg)
                  version == NULL ? "?" : version);
 }
 
-static void do_set(struct shell *sh, const char *arg)
+/* The value is the concatenation of the words after the name. NAME=VALUE is accepted too. */
+static void do_set(struct shell *sh, const struct arguments *args)
 {
-    size_t n = strcspn(arg, " =");
-    char *name = xstrdup(arg);
+    const char *first = arguments_next(args, NULL);
+    struct buf value = {0};
+    char *rest, *name;
 
-    name[n] = '\0';
-    if (*arg != '\0')
-        (void)shell_set(sh, name, arg + n + (arg[n] != '\0')); /* sh->failed knows */
-    else
+    if (first == NULL) {
         for (const struct var *v = sh->vars; v != NULL; v = v->next)
-            (void)fprintf(sh->out, "%s = '%s'\n", v->name, v->value);
+            (void)printf("%s = '%s'\n", v->name, v->value);
+        return;
+    }
+    rest = xstrdup(first);
+    name = strsep(&rest, "=");
+    buf_printf(&value, "%s", rest != NULL ? rest : "");
+    arguments_join(args, arguments_next(args, first), "", &value);
+    (void)shell_set(sh, name, (char *)value.ptr); /* sets sh->failed */
+    buf_fini(&value);
     free(name);
 }
 
@@ -469,17 +517,26 @@ static void do_clock(struct shell *sh, const char *arg)
     describe(sh, "Time", "SHOW CLUSTER TIME");
 }
 
-static void do_again(struct shell *sh, const char *arg)
+static void do_again(struct shell *sh, const struct arguments *args)
 {
-    (void)arg;
     if (sh->last != NULL)
-        (void)shell_run(sh, sh->last);
+        output_run(sh, sh->last, args);
+}
+
+static void do_again_expanded(struct shell *sh, const struct arguments *args)
+{
+    enum table_expanded before = sh->table.expanded;
+
+    sh->table.expanded = TABLE_EXPANDED_ON;
+    do_again(sh, args);
+    sh->table.expanded = before;
 }
 
 static void do_into_vars(struct shell *sh, const char *arg)
 {
     sh->to_vars = arg;
-    do_again(sh, "");
+    if (sh->last != NULL)
+        (void)shell_run(sh, sh->last); /* sets sh->failed */
     sh->to_vars = NULL;
 }
 
@@ -507,7 +564,7 @@ static void do_watch(struct shell *sh, const char *arg)
 
         pause.tv_nsec = (long)((seconds - (double)pause.tv_sec) * 1e9);
         (void)snprintf(title, sizeof title, "Every %g s", seconds);
-        if (!describe(sh, title, sh->last) || ferror(sh->out) || shell_interrupted())
+        if (!describe(sh, title, sh->last) || shell_interrupted())
             return;
         if (times > 0)
             times--;
@@ -539,54 +596,72 @@ static void edit(struct shell *sh, const char *path, struct split *split)
 static void do_help(struct shell *sh, const char *arg);
 
 static const struct meta metas[] = {
-    {"q", "", "Quit.", do_quit},
-    {"d", "[TABLE]", "List tables, or a table's columns, indexes and constraints.", do_describe},
-    {"dt", "", "List tables.", do_tables},
-    {"di", "[PATTERN]", "List indexes. In a pattern, * matches anything.", do_indexes},
-    {"ds", "", "List sequences.", do_sequences},
-    {"dv", "", "List views.", do_views},
-    {"dn", "", "List schemas.", do_schemas},
-    {"df", "[PATTERN]", "List functions written in SQL.", do_functions},
-    {"sf", "NAME[(TYPES)]", "Show the definition of a function.", do_definition},
-    {"du", "[PATTERN]", "List roles.", do_roles},
-    {"dp", "[PATTERN]", "List privileges on tables, views and sequences.", do_privileges},
-    {"l", "", "List databases.", do_databases},
+    {"q", "", "Quit.", .run = do_quit},
+    {"d", "[TABLE]", "List tables, or a table's columns, indexes and constraints.",
+     .run = do_describe},
+    {"dt", "", "List tables.", .run = do_tables},
+    {"di", "[PATTERN]", "List indexes. In a pattern, * matches anything.", .run = do_indexes},
+    {"ds", "", "List sequences.", .run = do_sequences},
+    {"dv", "", "List views.", .run = do_views},
+    {"dn", "", "List schemas.", .run = do_schemas},
+    {"df", "[PATTERN]", "List functions written in SQL.", .run = do_functions},
+    {"sf", "NAME[(TYPES)]", "Show the definition of a function.", .run = do_definition},
+    {"du", "[PATTERN]", "List roles.", .run = do_roles},
+    {"dp", "[PATTERN]", "List privileges on tables, views and sequences.", .run = do_privileges},
+    {"l", "", "List databases.", .run = do_databases},
     {"c", "[DB [USER [HOST [PORT]]]]", "Connect; also takes a URL or host=... port=...",
-     do_connect},
-    {"connect", NULL, NULL, do_connect},
-    {"conninfo", "", "Show the node, user and database of the connection.", do_conninfo},
-    {"encoding", "[NAME]", "Show or set the client encoding.", do_encoding},
-    {"password", "[ROLE]", "Change a password without sending it in clear text.", do_password},
-    {"nodes", "", "List the nodes of the cluster.", do_nodes},
-    {"time", "", "Show the node's time source and clock error bound.", do_clock},
-    {"timing", "[on|off]", "Print the duration of each statement.", do_timing},
+     .run = do_connect, .flags = META_OWN_QUOTES},
+    {"connect", NULL, NULL, .run = do_connect, .flags = META_OWN_QUOTES},
+    {"conninfo", "", "Show the node, user and database of the connection.", .run = do_conninfo},
+    {"encoding", "[NAME]", "Show or set the client encoding.", .run = do_encoding},
+    {"password", "[ROLE]", "Change a password without sending it in clear text.",
+     .run = do_password},
+    {"nodes", "", "List the nodes of the cluster.", .run = do_nodes},
+    {"time", "", "Show the node's time source and clock error bound.", .run = do_clock},
+    {"timing", "[on|off]", "Print the duration of each statement.", .run = do_timing},
     {"pset", "[OPTION [VALUE]]", "Set or list output options: format, null, border and others.",
-     do_pset},
-    {"x", "[on|off|auto]", "Print each value on a line of its own.", do_expanded},
-    {"t", "[on|off]", "Print rows without header and footer.", do_tuples_only},
-    {"csv", "[on|off]", "Print rows as CSV.", do_csv},
-    {"pager", "[on|off]", "Show long results with $PAGER, or less.", do_pager},
-    {"g", "", "Run the current statement, or the last one again.", do_again},
-    {"gset", "[PREFIX]", "Run the query and store its one row in variables.", do_into_vars},
-    {"gexec", "", "Run the query, then run each of its values as a statement.", do_values},
-    {"watch", "[SECONDS [TIMES]]", "Run the statement repeatedly until Ctrl-C.", do_watch},
-    {"e", "[FILE]", "Edit the current or last statement in $EDITOR.", NULL},
-    {"r", "", "Discard the current statement.", NULL},
-    {"copy", "TABLE from|to FILE ...", "Run COPY with a local file.", do_copy},
-    {"i", "FILE", "Run a script.", do_include},
-    {"o", "[FILE]", "Send results to a file, or back to standard output.", do_output},
-    {"echo", "TEXT", "Print TEXT.", do_echo},
-    {"set", "[NAME [VALUE]]", "Set or list variables, for :NAME, :'NAME' and :\"NAME\".", do_set},
-    {"set", "ON_ERROR_STOP [on|off]", "End a script at its first error.", do_set},
+     .run = do_pset},
+    {"x", "[on|off|auto]", "Print each value on a line of its own.", .run = do_expanded},
+    {"t", "[on|off]", "Print rows without header and footer.", .run = do_tuples_only},
+    {"f", "[TEXT]", "Set the field separator of unaligned output.", .run = do_separator},
+    {"csv", "[on|off]", "Print rows as CSV.", .run = do_csv},
+    {"pager", "[on|off]", "Show long results with $PAGER, or less.", .run = do_pager},
+    {"g", "[(OPTION=VALUE ...)] [FILE]", "Run the current statement, or the last one again.",
+     .run_words = do_again, .flags = META_SENDS},
+    {"gx", "[(OPTION=VALUE ...)] [FILE]", "Like \\g, with each value on a line of its own.",
+     .run_words = do_again_expanded, .flags = META_SENDS},
+    {"gset", "[PREFIX]", "Run the query and store its one row in variables.", .run = do_into_vars,
+     .flags = META_SENDS},
+    {"gexec", "", "Run the query, then run each of its values as a statement.", .run = do_values,
+     .flags = META_SENDS},
+    {"watch", "[SECONDS [TIMES]]", "Run the statement repeatedly until Ctrl-C.", .run = do_watch,
+     .flags = META_SENDS},
+    {"e", "[FILE]", "Edit the current or last statement in $EDITOR.", .flags = META_PATH},
+    {"r", "", "Discard the current statement.", .run = NULL},
+    {"copy", "TABLE from|to FILE ...", "Run COPY with a local file.", .run = do_copy,
+     .flags = META_WHOLE_LINE},
+    {"i", "FILE", "Run a script.", .run = do_include, .flags = META_PATH},
+    {"ir", "FILE", "Run a script, relative to the directory of the current one.",
+     .run = do_include_relative, .flags = META_PATH},
+    {"o", "[FILE]", "Send results to a file, or back to standard output.", .run = do_output,
+     .flags = META_PATH},
+    {"echo", "[-n] TEXT", "Print TEXT; with -n, without a newline.", .run_words = do_echo},
+    {"qecho", "[-n] TEXT", "Print TEXT where results go.", .run_words = do_echo_result},
+    {"warn", "[-n] TEXT", "Print TEXT to standard error.", .run_words = do_warn},
+    {"set", "[NAME [VALUE]]", "Set or list variables, for :NAME, :'NAME' and :\"NAME\".",
+     .run_words = do_set},
+    {"set", "ON_ERROR_STOP [on|off]", "End a script at its first error.", .run_words = do_set},
     {"set", "ON_ERROR_ROLLBACK [on|off]", "In a transaction, roll back only a failed statement.",
-     do_set},
+     .run_words = do_set},
     {"set", "AUTOCOMMIT [on|off]", "When off, statements begin a transaction that COMMIT ends.",
-     do_set},
-    {"if", "BOOLEAN", "Run lines conditionally, with \\elif, \\else and \\endif.", NULL},
-    {"unset", "NAME", "Remove a variable.", do_unset},
-    {"restrict", "KEY", "Refuse all commands but \\unrestrict; pg_dump writes this.", do_restrict},
-    {"unrestrict", "KEY", "Allow commands again.", do_unrestrict},
-    {"?", "", "Show this list.", do_help},
+     .run_words = do_set},
+    {"if", "BOOLEAN", "Run lines conditionally, with \\elif, \\else and \\endif.", .run = NULL},
+    {"unset", "NAME", "Remove a variable.", .run = do_unset},
+    {"restrict", "KEY", "Refuse all commands but \\unrestrict; pg_dump writes this.",
+     .run = do_restrict, .flags = META_NO_VARIABLES},
+    {"unrestrict", "KEY", "Allow commands again.", .run = do_unrestrict,
+     .flags = META_NO_VARIABLES},
+    {"?", "", "Show this list.", .run = do_help},
 };
 
 void shell_help(void)
@@ -599,7 +674,7 @@ void shell_help(void)
         if (metas[i].help == NULL)
             continue;
         (void)snprintf(left, sizeof left, "\\%s %s", metas[i].name, metas[i].args);
-        (void)printf("  %-32s%s\n", left, metas[i].help);
+        (void)printf("  %-31s  %s\n", left, metas[i].help);
     }
 }
 
@@ -610,77 +685,33 @@ static void do_help(struct shell *sh, const char *arg)
     shell_help();
 }
 
-/* \n and its like, \101, \x41 in quotes; any other character stands for itself. Returns what follows. */
-static const char *take_escape(const char *p, struct buf *out)
+static const struct meta *find_command(const char *name)
 {
-    static const char letters[] = "ntbrf", meant[] = "\n\t\b\r\f";
-    const char *letter = strchr(letters, p[1]);
-    bool hex = p[1] == 'x' && isxdigit((unsigned char)p[2]);
-    char digits[4], *end;
-
-    if (!hex && (p[1] < '0' || p[1] > '7')) {
-        buf_put(out, letter != NULL ? &meant[letter - letters] : &p[1], 1);
-        return p + 2;
-    }
-    p += hex ? 2 : 1;
-    (void)snprintf(digits, sizeof digits, "%.*s", hex ? 2 : 3, p);
-    buf_put_u8(out, (uint8_t)strtoul(digits, &end, hex ? 16 : 8));
-    return p + (end - digits);
+    for (size_t i = 0; i < sizeof metas / sizeof metas[0]; i++)
+        if (strcmp(name, metas[i].name) == 0)
+            return &metas[i];
+    return NULL;
 }
 
-/* The rest of the line: words with one blank between them, variables put in, single quotes taken off. */
-static void take_arg(const struct var *vars, const char *p, struct buf *out)
+/* `typed` is the text that `args` were read from. */
+static void run_command(struct shell *sh, const struct meta *m, const char *typed,
+                        const struct arguments *args, struct split *split)
 {
-    const char *end = p + strlen(p);
-    bool quoted = false, named = false;
-
-    while (end > p && (isspace((unsigned char)end[-1]) || end[-1] == ';'))
-        end--;
-    p += strspn(p, " \t");
-    while (p < end) {
-        size_t n = quoted || named ? 0 : vars_expand(vars, p, out);
-
-        if (n != 0) {
-            p += n;
-        } else if (!quoted && !named && isspace((unsigned char)*p)) {
-            buf_put_u8(out, ' ');
-            while (isspace((unsigned char)*p))
-                p++;
-        } else if (quoted && *p == '\\' && p + 1 < end) {
-            p = take_escape(p, out);
-        } else if (*p == '\'' && !named && !(quoted && p[1] == '\'')) {
-            quoted = !quoted;
-            p++;
-        } else {
-            named ^= *p == '"' && !quoted;
-            buf_put(out, p, 1);
-            p += *p == '\'' && quoted ? 2 : 1;
-        }
-    }
-    buf_put_u8(out, '\0');
-}
-
-static void run_command(struct shell *sh, const struct meta *m, const char *rest,
-                        struct split *split)
-{
-    bool sends =
-        m->run == do_again || m->run == do_into_vars || m->run == do_values || m->run == do_watch;
     struct buf arg = {0};
 
-    if (sends && !split_is_empty(split)) {
-        buf_put_u8(&split->text, '\0');
-        free(sh->last);
-        sh->last = xstrdup((char *)split->text.ptr);
-        split_reset(split);
-    }
-    take_arg(m->run == do_restrict || m->run == do_unrestrict ? NULL : sh->vars, rest, &arg);
-    if (m->run == do_include || m->run == do_output || strcmp(m->name, "e") == 0)
+    typed += strspn(typed, " \t");
+    if ((m->flags & (META_WHOLE_LINE | META_OWN_QUOTES)) != 0)
+        buf_printf(&arg, "%.*s%c", (int)(args->end - typed), typed, '\0');
+    else
+        arguments_join(args, arguments_next(args, NULL), " ", &arg);
+    if ((m->flags & META_PATH) != 0)
         home_expand(&arg);
-    /* These two have quotes of their own. */
-    if (m->run == do_copy || m->run == do_connect)
-        m->run(sh, rest + strspn(rest, " \t"));
-    else if (m->run != NULL)
+    if (m->args != NULL && *m->args == '\0' && *arg.ptr != '\0')
+        (void)fprintf(stderr, "\\%s: extra argument \"%s\" ignored\n", m->name, (char *)arg.ptr);
+    if (m->run != NULL)
         m->run(sh, (char *)arg.ptr);
+    else if (m->run_words != NULL)
+        m->run_words(sh, args);
     else if (strcmp(m->name, "e") == 0)
         edit(sh, (char *)arg.ptr, split);
     else
@@ -688,42 +719,72 @@ static void run_command(struct shell *sh, const struct meta *m, const char *rest
     buf_fini(&arg);
 }
 
-static void run_branch(struct shell *sh, const char *name, const char *rest, struct split *split)
+static void run_branch(struct shell *sh, const char *name, const struct arguments *args,
+                       struct split *split)
 {
     struct buf condition = {0};
     const char *wrong = "it needs a script";
 
-    take_arg(sh->vars, rest, &condition);
+    arguments_join(args, args->error == NULL ? arguments_next(args, NULL) : NULL, " ", &condition);
     if (sh->branches != NULL)
         wrong = branch_command(sh->branches, name, (char *)condition.ptr, split);
-    if (wrong != NULL) {
-        (void)fprintf(stderr, "\\%s: %s\n", name, wrong);
-        sh->failed = true;
-    }
+    if (wrong != NULL)
+        fail(sh, name, args->error != NULL ? args->error : wrong);
     buf_fini(&condition);
+}
+
+/* Returns false if the command was refused or failed, so that the rest of its line must not run. */
+static bool try_command(struct shell *sh, const struct meta *m, const char *typed,
+                        const struct arguments *args, struct split *split)
+{
+    bool sends = (m->flags & META_SENDS) != 0;
+
+    if (sends && !split_is_empty(split)) {
+        buf_put_u8(&split->text, '\0');
+        free(sh->last);
+        sh->last = xstrdup((char *)split->text.ptr);
+        split_reset(split);
+    }
+    if (args->error != NULL) {
+        fail(sh, m->name, args->error);
+        return false;
+    }
+    run_command(sh, m, typed, args, split);
+    /* The error of a statement is not that of the command that ran it. */
+    return !sh->failed || sends || m->run == do_include || m->run == do_include_relative;
 }
 
 const char *shell_command(struct shell *sh, const char *text, struct split *split)
 {
-    char name[32];
     size_t n = strcspn(text + 1, " \t\\;(");
+    const char *typed = text + 1 + n, *line_end = text + strlen(text);
+    struct arguments args = {.end = line_end};
+    const struct meta *m;
+    bool failed_before = sh->failed;
+    char name[32];
 
     (void)snprintf(name, sizeof name, "%.*s", (int)n, text + 1);
     if (sh->restrict_key != NULL && strcmp(name, "unrestrict") != 0) {
         (void)fputs("Backslash commands are restricted; only \\unrestrict is allowed.\n", stderr);
         sh->failed = true;
-        return text + strlen(text);
+        return line_end;
     }
-    if (branch_is_command(name))
-        run_branch(sh, name, text + 1 + n, split);
-    if (branch_is_command(name) || (sh->branches != NULL && !branch_is_active(sh->branches)))
-        return text + strlen(text);
-    for (size_t i = 0; i < sizeof metas / sizeof metas[0]; i++)
-        if (strcmp(name, metas[i].name) == 0) {
-            run_command(sh, &metas[i], text + 1 + n, split);
-            return text + strlen(text);
+    sh->failed = false;
+    m = find_command(name);
+    if (m == NULL || (m->flags & META_WHOLE_LINE) == 0)
+        arguments_read(&args, typed,
+                       m != NULL && (m->flags & META_NO_VARIABLES) != 0 ? NULL : sh->vars);
+    if (branch_is_command(name)) {
+        run_branch(sh, name, &args, split);
+    } else if (sh->branches == NULL || branch_is_active(sh->branches)) {
+        if (m == NULL) {
+            (void)fprintf(stderr, "Unknown command \\%s. Try \\? for help.\n", name);
+            sh->failed = true;
         }
-    (void)fprintf(stderr, "Unknown command \\%s. Try \\? for help.\n", name);
-    sh->failed = true;
-    return text + strlen(text);
+        if (m == NULL || !try_command(sh, m, typed, &args, split))
+            args.end = line_end;
+    }
+    sh->failed |= failed_before && !sh->on_error_stop;
+    arguments_fini(&args);
+    return strncmp(args.end, "\\\\", 2) == 0 ? args.end + 2 : args.end; /* SQL may follow */
 }

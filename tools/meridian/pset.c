@@ -1,9 +1,11 @@
 #include "tools/meridian/pset.h"
 
 #include <stddef.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
+#include "base/check.h"
 #include "tools/meridian/vars.h"
 
 enum option_kind { OPTION_SWITCH, OPTION_CHOICE, OPTION_TEXT };
@@ -126,6 +128,26 @@ bool pset_change(struct shell *sh, const char *name, const char *value)
         (void)puts(".");
     }
     return true;
+}
+
+bool pset_assign(struct shell *sh, const char *assignment)
+{
+    char *value = xstrdup(assignment), *name = strsep(&value, "=");
+    bool quiet = sh->quiet, ok;
+
+    sh->quiet = true;
+    ok = pset_change(sh, name, value);
+    sh->quiet = quiet;
+    free(name);
+    return ok;
+}
+
+bool pset_is_assignment(const char *text)
+{
+    for (const struct option *o = options; o < options + N_OPTIONS; o++)
+        if (strncmp(text, o->name, strlen(o->name)) == 0 && text[strlen(o->name)] == '=')
+            return true;
+    return false;
 }
 
 void pset_list(struct shell *sh)

@@ -9,6 +9,10 @@
 /* Without a value (NULL) a switch is turned over, the title goes, and any other option stays. Says how it is then, unless the shell is quiet.
  * False: it has been said what is wrong. */
 bool pset_change(struct shell *sh, const char *name, const char *value);
+/* The same for "NAME=VALUE" or "NAME", but it prints only errors. */
+bool pset_assign(struct shell *sh, const char *assignment);
+/* Whether the text is "NAME=VALUE" with the name of an option. */
+bool pset_is_assignment(const char *text);
 void pset_list(struct shell *sh);
 
 #endif

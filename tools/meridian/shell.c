@@ -2,6 +2,7 @@
 
 #include <ctype.h>
 #include <errno.h>
+#include <inttypes.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,6 +13,7 @@
 #include "base/clock.h"
 #include "base/text_file.h"
 #include "tools/meridian/escape.h"
+#include "tools/meridian/output.h"
 #include "tools/meridian/pager.h"
 #include "tools/meridian/password.h"
 #include "tools/meridian/transfer.h"
@@ -60,11 +62,18 @@ static void on_notice(void *arg, const struct mrd_error *notice)
     show_field("HINT", notice->hint);
 }
 
+static void publish(struct shell *sh, const char *name, const char *value)
+{
+    (void)vars_set(&sh->vars, name, value); /* the name is valid */
+}
+
 void shell_init(struct shell *sh)
 {
     struct sigaction sa = {.sa_handler = on_interrupt};
 
     *sh = (struct shell){.table = table_defaults, .out = stdout, .pager = true};
+    publish(sh, "LAST_ERROR_SQLSTATE", "00000");
+    publish(sh, "LAST_ERROR_MESSAGE", "");
     sigemptyset(&sa.sa_mask);
     (void)sigaction(SIGINT, &sa, NULL); /* no SA_RESTART: editing a line must end */
     (void)signal(SIGPIPE, SIG_IGN);     /* "| head" is seen as a write error */
@@ -73,8 +82,6 @@ void shell_init(struct shell *sh)
 void shell_fini(struct shell *sh)
 {
     mrd_close(sh->conn);
-    if (sh->out != stdout)
-        (void)fclose(sh->out);
     free(sh->last);
     free(sh->where);
     free(sh->restrict_key);
@@ -105,9 +112,35 @@ static bool obey(struct shell *sh, const char *name, const char *value)
     return boolean;
 }
 
+/* Variables of psql that change which statements run, so that they must not be ignored. */
+static bool is_unsupported(const char *name, const char *value)
+{
+    bool on = true;
+
+    return (strcmp(name, "SINGLESTEP") == 0 || strcmp(name, "SINGLELINE") == 0) && value != NULL &&
+           (!vars_read_boolean(value, &on) || on);
+}
+
+/* Sets psql's variables for the outcome of a statement. `e` is NULL if it succeeded. */
+static void publish_outcome(struct shell *sh, const struct mrd_error *e)
+{
+    char count[24];
+
+    (void)snprintf(count, sizeof count, "%" PRId64, e == NULL && sh->n_rows > 0 ? sh->n_rows : 0);
+    publish(sh, "ROW_COUNT", count);
+    publish(sh, "ERROR", e != NULL ? "true" : "false");
+    publish(sh, "SQLSTATE", e != NULL ? e->sqlstate : "00000");
+    if (e != NULL) {
+        publish(sh, "LAST_ERROR_SQLSTATE", e->sqlstate);
+        publish(sh, "LAST_ERROR_MESSAGE", e->message);
+    }
+}
+
 bool shell_set(struct shell *sh, const char *name, const char *value)
 {
-    if (!obey(sh, name, value))
+    if (is_unsupported(name, value))
+        (void)fprintf(stderr, "%s is not supported\n", name);
+    else if (!obey(sh, name, value))
         (void)fprintf(stderr, "%s must be on or off, not \"%s\"\n", name, value);
     else if (!vars_set(&sh->vars, name, value))
         (void)fprintf(stderr, "\"%s\" is not a valid variable name\n", name);
@@ -140,6 +173,10 @@ bool shell_connect(struct shell *sh, const char *where)
     free(sh->where);
     sh->where = xstrdup(where);
     mrd_on_notice(conn, on_notice, NULL);
+    publish(sh, "DBNAME", mrd_database(conn));
+    publish(sh, "USER", mrd_user(conn));
+    publish(sh, "HOST", mrd_host(conn));
+    publish(sh, "PORT", mrd_port(conn));
     if (sh->interactive && !sh->quiet)
         (void)printf("Connected to %s:%s as \"%s\", database \"%s\". \\? for help.\n",
                      mrd_host(conn), mrd_port(conn), mrd_user(conn), mrd_database(conn));
@@ -154,7 +191,7 @@ void shell_cut_off(struct shell *sh)
 
 static bool must_stop(const struct shell *sh)
 {
-    return sh->quit || sh->cut_off || (sh->failed && sh->on_error_stop);
+    return sh->quit || sh->cut_off || sh->output_lost || (sh->failed && sh->on_error_stop);
 }
 
 /* Bytes that make up the first n characters of UTF-8. */
@@ -256,6 +293,7 @@ static enum mrd_status print_results(struct shell *sh, struct mrd_rows *rows)
         } else if (!sh->quiet && *mrd_command(rows) != '\0') {
             (void)fprintf(sh->out, "%s\n", mrd_command(rows));
         }
+        sh->n_rows = mrd_affected(rows);
         st = mrd_next_result(rows);
     } while (st == MRD_OK);
     return st;
@@ -269,6 +307,7 @@ static enum mrd_status run_into_vars(struct shell *sh, const char *sql)
 
     if (st != MRD_OK)
         return st;
+    sh->n_rows = (int64_t)mrd_count(rows);
     if (mrd_count(rows) != 1 || mrd_next(rows) != MRD_OK) {
         (void)fprintf(stderr, "\\gset requires exactly one row, not %zu\n", mrd_count(rows));
         sh->failed = true;
@@ -291,7 +330,7 @@ static enum mrd_status run_into_values(struct shell *sh, const char *sql)
     struct mrd_rows *rows = NULL;
     enum mrd_status st = mrd_query(sh->conn, sql, &rows);
 
-    while (st == MRD_OK && mrd_next(rows) == MRD_OK) {
+    for (; st == MRD_OK && mrd_next(rows) == MRD_OK; sh->n_rows++) {
         for (size_t i = 0; i < mrd_columns(rows); i++)
             if (!mrd_is_null(rows, i))
                 buf_printf(sh->to_values, "%s%c", mrd_get_text(rows, i), '\0');
@@ -382,9 +421,11 @@ static bool run_one(struct shell *sh, const char *sql)
     int64_t start = mono_now();
     struct mrd_cancel *cancel = mrd_cancel_new(sh->conn);
     enum mrd_status st;
+    bool written;
 
     if (sh->echo)
-        (void)fprintf(sh->out, "%s\n", sql);
+        (void)printf("%s\n", sql);
+    sh->n_rows = 0;
     interrupt_cancel = cancel;
     interrupted = 0;
     if (transfer_is_copy(sql))
@@ -395,14 +436,15 @@ static bool run_one(struct shell *sh, const char *sql)
         st = sh->to_vars != NULL ? run_into_vars(sh, sql) : run_and_print(sh, sql);
     interrupt_cancel = NULL;
     mrd_cancel_free(cancel);
+    written = output_flush(sh, sh->out);
+    publish_outcome(sh, st != MRD_OK ? mrd_error(sh->conn) : NULL);
     if (st != MRD_OK) {
         show_error(sh, mrd_error(sh->conn), sql);
         sh->failed = true;
     }
     if (sh->timing)
-        (void)fprintf(sh->out, "Time: %.3f ms\n", (double)(mono_now() - start) / NS_PER_MS);
-    (void)fflush(sh->out);
-    return st == MRD_OK;
+        (void)printf("Time: %.3f ms\n", (double)(mono_now() - start) / NS_PER_MS);
+    return output_flush(sh, stdout) && written && st == MRD_OK;
 }
 
 /* What follows a statement that was lost with its connection may depend on it, or on the state of
@@ -504,13 +546,16 @@ static void run_statement(struct shell *sh, struct input *in, struct split *spli
     split_reset(split);
 }
 
-/* A command ends with its line, also where that ends with a CR. */
-static char *run_command_line(struct shell *sh, struct split *split, char *line)
+/* A command ends with its line at the latest, also where that ends with a CR. */
+static const char *run_command_line(struct shell *sh, struct split *split, char *line)
 {
-    char *rest = line;
+    char *end = line + strcspn(line, "\r"), line_end = *end;
+    const char *rest;
 
-    (void)shell_command(sh, strsep(&rest, "\r"), split);
-    return rest != NULL ? rest : line + strlen(line);
+    *end = '\0';
+    rest = shell_command(sh, line, split);
+    *end = line_end;
+    return rest == end && line_end != '\0' ? rest + 1 : rest;
 }
 
 static void take_line(struct shell *sh, struct input *in, struct split *split, char *text)
@@ -617,7 +662,7 @@ int shell_loop(struct shell *sh, struct input *in)
     sh->branches = &branches;
     while (got != INPUT_END && got != INPUT_FAILED) {
         if (sh->interactive)
-            sh->cut_off = false; /* the user has been told */
+            sh->cut_off = sh->output_lost = false; /* the user has been told */
         if (must_stop(sh))
             break;
         got = read_and_run_line(sh, in, &split);
@@ -631,7 +676,8 @@ int shell_loop(struct shell *sh, struct input *in)
         split_reset(&split);
     }
     /* The last statement of a pipe needs no semicolon. What a script left open swallowed the rest of it: the server says so. */
-    if (at_end && (split.in == SPLIT_PLAIN || !sh->interactive)) {
+    if (at_end ? split.in == SPLIT_PLAIN || !sh->interactive
+               : sh->quit && !sh->cut_off && !sh->interactive) {
         if (split.text.len > 0 && split.text.ptr[split.text.len - 1] == '\n')
             split.text.len--; /* an error's line is counted from the last one read */
         run_statement(sh, in, &split);
@@ -643,7 +689,9 @@ int shell_loop(struct shell *sh, struct input *in)
         return SHELL_NO_CONNECTION;
     if (got == INPUT_FAILED)
         return SHELL_FAILED;
-    return sh->failed && sh->on_error_stop ? SHELL_SCRIPT_ERROR : SHELL_OK;
+    if (sh->failed && sh->on_error_stop)
+        return SHELL_SCRIPT_ERROR;
+    return sh->output_lost ? SHELL_FAILED : SHELL_OK;
 }
 
 int shell_file(struct shell *sh, const char *path)
@@ -665,7 +713,7 @@ int shell_file(struct shell *sh, const char *path)
         (void)fclose(from);
         return SHELL_FAILED;
     }
-    in = input_stream(from);
+    in = from == stdin && sh->standard_input != NULL ? sh->standard_input : input_stream(from);
     sh->depth++;
     sh->interactive = false;
     sh->file = path;
@@ -675,7 +723,9 @@ int shell_file(struct shell *sh, const char *path)
     sh->file = outer.file;
     sh->line = outer.line;
     sh->depth--;
-    input_close(in);
+    sh->quit &= sh->cut_off; /* \q ends only the file that it is in */
+    if (in != sh->standard_input)
+        input_close(in);
     if (from != stdin)
         (void)fclose(from);
     return rc;

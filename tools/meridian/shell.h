@@ -31,6 +31,7 @@ struct shell {
     bool quit;
     bool terminal;       /* a user types the outermost input; `interactive` is off inside \i */
     bool cut_off;        /* the connection failed: whatever was to follow must not run */
+    bool output_lost;    /* results could not be written: the same holds */
     bool password_typed; /* PGPASSWORD holds what the user typed for an earlier connection */
     char *restrict_key;  /* of \restrict; heap, NULL if commands are allowed */
     bool failed;         /* a statement failed since the shell began */
@@ -40,12 +41,14 @@ struct shell {
     bool pager;          /* long results on a terminal go through one */
     FILE *out;           /* stdout, or where \o points */
     char *last;          /* the last statement, for \g and \p; heap */
+    int64_t n_rows;      /* that the running statement returned or changed */
     struct var *vars;
-    struct input *in;          /* where the lines come from just now; borrowed */
-    struct branches *branches; /* of that input; borrowed, NULL: there is none */
-    FILE *data;                /* the file of the \copy that runs */
-    const char *to_vars;       /* while \gset runs: what its variables' names begin with */
-    struct buf *to_values;     /* while the query of \gexec runs: where its values go */
+    struct input *in;             /* where the lines come from just now; borrowed */
+    struct input *standard_input; /* borrowed; NULL while the rc file runs */
+    struct branches *branches;    /* of that input; borrowed, NULL: there is none */
+    FILE *data;                   /* the file of the \copy that runs */
+    const char *to_vars;          /* while \gset runs: what its variables' names begin with */
+    struct buf *to_values;        /* while the query of \gexec runs: where its values go */
 };
 
 void shell_init(struct shell *sh);

@@ -11,6 +11,8 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "tools/meridian/complete.h"
+#include "tools/meridian/output.h"
+#include "tools/meridian/pset.h"
 #include "tools/meridian/shell.h"
 #include "tools/meridian/where.h"
 
@@ -28,6 +30,8 @@ struct sql_flags {
     int n_actions;
     char *sets[ACTIONS_MAX]; /* NAME=VALUE */
     int n_sets;
+    const char *psets[ACTIONS_MAX]; /* OPTION=VALUE */
+    int n_psets;
     bool csv, expanded, tuples_only, unaligned, quiet, echo, timing, no_rc;
     const char *null_text, *output;
 };
@@ -59,6 +63,7 @@ static const char usage[] =
     "  -x, --expanded             Print each value on a line of its own.\n"
     "  -t, --tuples-only          Print rows without header and footer.\n"
     "  -P, --null TEXT            Print NULL as TEXT (default: empty).\n"
+    "  -P OPTION=VALUE            Set an output option of \\pset.\n"
     "  -q, --quiet                Print only results and errors.\n"
     "  -e, --echo                 Print each statement before it runs.\n"
     "  --timing                   Print the duration of each statement, in milliseconds.\n"
@@ -66,8 +71,20 @@ static const char usage[] =
     "URL is meridian://[user@]host:port[,host:port...]/database. Without connection flags it\n"
     "defaults to $MERIDIAN_URL.\n"
     "\n"
-    "Exit codes: 0 success; 1 a -c statement failed, or a file cannot be read; 2 the connection\n"
-    "failed or was lost; 3 a script stopped at an error.\n";
+    "Exit codes: 0 success; 1 a -c statement failed, or a file cannot be read or written; 2 the\n"
+    "connection failed or was lost; 3 a script stopped at an error.\n";
+
+/* psql's -P sets an output option, which must not become the text for NULL. */
+static bool take_print_option(struct sql_flags *f)
+{
+    if (!pset_is_assignment(optarg))
+        f->null_text = optarg;
+    else if (f->n_psets < ACTIONS_MAX)
+        f->psets[f->n_psets++] = optarg;
+    else
+        return false;
+    return true;
+}
 
 static bool take_flag(struct sql_flags *f, int ch)
 {
@@ -100,8 +117,7 @@ static bool take_flag(struct sql_flags *f, int ch)
         f->sets[f->n_sets++] = optarg;
         break;
     case 'P':
-        f->null_text = optarg;
-        break;
+        return take_print_option(f);
     case 'C':
         f->csv = true;
         break;
@@ -171,28 +187,38 @@ static bool parse_flags(struct sql_flags *f, int argc, char **argv)
     return optind >= argc;
 }
 
+static int run_command(struct shell *sh, const char *text)
+{
+    struct split split;
+    const char *rest;
+
+    split_init(&split);
+    rest = shell_command(sh, text, &split);
+    split_fini(&split);
+    if (rest[strspn(rest, " \t\r\n")] != '\0') {
+        (void)fprintf(stderr, "-c takes one backslash command; \"%s\" was not run\n", rest);
+        return SHELL_FAILED;
+    }
+    return sh->failed ? SHELL_FAILED : SHELL_OK;
+}
+
 static int run_actions(struct shell *sh, const struct sql_flags *f)
 {
     int rc = SHELL_OK;
 
-    sh->in = input_stream(stdin); /* for COPY FROM STDIN */
+    sh->in = sh->standard_input = input_stream(stdin); /* for COPY FROM STDIN */
     for (int i = 0; i < f->n_actions && rc == SHELL_OK && !sh->quit; i++) {
         const char *what = f->actions[i].what;
-        struct split split;
 
-        if (f->actions[i].kind == RUN_FILE) {
+        if (f->actions[i].kind == RUN_FILE)
             rc = shell_file(sh, what);
-        } else if (*what == '\\') {
-            split_init(&split);
-            (void)shell_command(sh, what, &split); /* takes the whole text */
-            split_fini(&split);
-            rc = sh->failed ? SHELL_FAILED : SHELL_OK;
-        } else {
+        else if (*what == '\\')
+            rc = run_command(sh, what);
+        else
             rc = shell_run(sh, what) ? SHELL_OK : SHELL_FAILED;
-        }
     }
     input_close(sh->in);
-    sh->in = NULL;
+    sh->in = sh->standard_input = NULL;
     return rc;
 }
 
@@ -200,8 +226,11 @@ static int run_input(struct shell *sh)
 {
     struct complete *words = complete_new(&sh->conn);
     struct input *in = sh->interactive ? input_terminal(words) : input_stream(stdin);
-    int rc = shell_loop(sh, in);
+    int rc;
 
+    sh->standard_input = in;
+    rc = shell_loop(sh, in);
+    sh->standard_input = NULL;
     input_close(in);
     complete_free(words);
     return rc;
@@ -238,7 +267,9 @@ static bool start_up(struct shell *sh, const struct sql_flags *f)
 
         ok = shell_set(sh, name, value != NULL ? value : "");
     }
-    return ok;
+    for (int i = 0; i < f->n_psets && ok; i++)
+        ok = pset_assign(sh, f->psets[i]);
+    return ok && !sh->output_lost;
 }
 
 int cmd_sql(int argc, char **argv)
@@ -261,15 +292,13 @@ int cmd_sql(int argc, char **argv)
     where_put(&f.where, &where);
     if (!shell_connect(&sh, (char *)where.ptr)) {
         rc = SHELL_NO_CONNECTION;
-    } else if (f.output != NULL && (sh.out = fopen(f.output, "we")) == NULL) {
-        perror(f.output);
-        sh.out = stdout;
-        rc = SHELL_FAILED;
-    } else if (!start_up(&sh, &f)) {
+    } else if ((f.output != NULL && !output_redirect(&sh, f.output)) || !start_up(&sh, &f)) {
         rc = SHELL_FAILED;
     } else {
         rc = f.n_actions > 0 ? run_actions(&sh, &f) : run_input(&sh);
     }
+    if (!output_redirect(&sh, "") && rc == SHELL_OK)
+        rc = SHELL_FAILED;
     if (sh.cut_off)
         rc = SHELL_NO_CONNECTION;
     buf_fini(&where);

@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "tools/meridian/home.h"
+#include "tools/meridian/output.h"
 
 enum { PROGRESS_EVERY_MS = 200 };
 
@@ -133,6 +134,7 @@ enum mrd_status transfer_run(struct shell *sh, const char *sql)
     t.shows = sh->data != NULL && !sh->quiet && isatty(STDERR_FILENO) == 1;
     t.next_report = t.began + PROGRESS_EVERY_MS * NS_PER_MS;
     st = mrd_copy(sh->conn, sql, &io, &rows);
+    sh->n_rows = rows;
     if (t.shown)
         (void)fputs("\r\033[K", stderr);
     if (st == MRD_OK && !sh->quiet && !to_output)
@@ -154,11 +156,54 @@ static const char *take_path(const char *p, struct buf *out)
     return p;
 }
 
+static bool run_with_file(struct shell *sh, const char *sql, const char *path, const char *mode)
+{
+    bool ok;
+
+    sh->data = fopen(path, mode);
+    if (sh->data == NULL) {
+        perror(path);
+        return false;
+    }
+    ok = shell_run(sh, sql);
+    if (*mode == 'r')
+        (void)fclose(sh->data); /* read_file has seen any error */
+    else if (!output_close(sh, sh->data))
+        ok = false;
+    sh->data = NULL;
+    return ok;
+}
+
+/* pstdin and pstdout are the process's own streams, whichever script runs and whatever \o says. */
+static bool run_with_standard_streams(struct shell *sh, const char *sql)
+{
+    const struct shell before = *sh;
+    bool ok;
+
+    if (sh->standard_input == NULL) {
+        (void)fputs("\\copy: pstdin and pstdout are not available in the rc file\n", stderr);
+        return false;
+    }
+    sh->in = sh->standard_input;
+    sh->out = stdout;
+    ok = shell_run(sh, sql);
+    if (sh->in != before.in)
+        sh->line = before.line;
+    sh->in = before.in;
+    sh->out = before.out;
+    return ok;
+}
+
+static bool names_stream(const char *word, const char *input, const char *output)
+{
+    return strcasecmp(word, input) == 0 || strcasecmp(word, output) == 0;
+}
+
 bool transfer_command(struct shell *sh, const char *text)
 {
     const char *direction = find_direction(text), *place, *options;
     struct buf path = {0}, sql = {0};
-    bool in, own, ok;
+    bool in, ok;
 
     in = direction != NULL && is_word_at(direction, "from");
     place = direction == NULL ? "" : skip_blanks(direction + strlen(in ? "from" : "to"));
@@ -170,18 +215,14 @@ bool transfer_command(struct shell *sh, const char *text)
     }
     options = take_path(place, &path);
     home_expand(&path);
-    own = *place != '\'' && strcasecmp((char *)path.ptr, in ? "stdin" : "stdout") == 0;
     buf_printf(&sql, "COPY %.*s%s%s%c", (int)(direction - text), text,
                in ? "FROM STDIN" : "TO STDOUT", options, '\0');
-    sh->data = own ? NULL : fopen((char *)path.ptr, in ? "re" : "we");
-    if (!own && sh->data == NULL)
-        perror((char *)path.ptr);
-    ok = (own || sh->data != NULL) && shell_run(sh, (char *)sql.ptr);
-    if (sh->data != NULL && fclose(sh->data) != 0) {
-        perror((char *)path.ptr);
-        ok = false;
-    }
-    sh->data = NULL;
+    if (*place != '\'' && names_stream((char *)path.ptr, "stdin", "stdout"))
+        ok = shell_run(sh, (char *)sql.ptr);
+    else if (*place != '\'' && names_stream((char *)path.ptr, "pstdin", "pstdout"))
+        ok = run_with_standard_streams(sh, (char *)sql.ptr);
+    else
+        ok = run_with_file(sh, (char *)sql.ptr, (char *)path.ptr, in ? "re" : "we");
     buf_fini(&path);
     buf_fini(&sql);
     return ok;
