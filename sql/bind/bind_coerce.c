@@ -1,6 +1,7 @@
 /* Types: casts where they are allowed, inferred parameters, folding of constants. */
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
+#include "sql/catalog/names.h"
 #include "sql/catalog/virtual_pg.h"
 #include "sql/types/array.h"
 #include "sql/types/type_name.h"
@@ -131,8 +132,14 @@ static const struct object *object_meant(const struct catalog *c, const struct d
 /* Objects of the users' by their numbers; those of others may change with the build, or with a TRUNCATE. */
 static struct datum kept_name(const struct binder *b, const struct datum *v)
 {
+    const struct table *t;
+    const struct index *ix;
+
     if (v->null)
         return datum_null(TYPE_TEXT);
+    ix = v->type == TYPE_REGCLASS ? pg_index(b->opts->catalog, v->i, &t) : NULL;
+    if (ix != NULL) /* with its schema, so that it is found under any search_path */
+        return (struct datum){.type = TYPE_TEXT, .s = bytes_str(names_show_index(t, ix, b->mem))};
     return (struct datum){
         .type = TYPE_TEXT,
         .s = datum_output(v, object_meant(b->opts->catalog, v) != NULL ? NULL : b->opts->env,

@@ -321,6 +321,11 @@ const char *names_show_full(const struct catalog *c, const struct object *o, str
     return show(catalog_schema_name(c, o->schema), o->name, mem);
 }
 
+const char *names_show_index(const struct table *t, const struct index *ix, struct arena *mem)
+{
+    return show(t->schema_name, ix->name, mem);
+}
+
 enum status names_check_database(const char *name, struct err *err)
 {
     return strcmp(name, CATALOG_DATABASE_NAME) == 0 || strcmp(name, "postgres") == 0

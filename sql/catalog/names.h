@@ -61,6 +61,8 @@ struct qual_name names_shown(const struct catalog *c, const struct search_path *
                              const struct object *o);
 /* Always with its schema. */
 const char *names_show_full(const struct catalog *c, const struct object *o, struct arena *mem);
+/* An index with its schema. */
+const char *names_show_index(const struct table *t, const struct index *ix, struct arena *mem);
 /* names_type.c */
 struct named_type {
     enum sql_type type;

@@ -4,10 +4,14 @@
  */
 #include <stdlib.h>
 
+#include "sql/bind/kept.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/marks.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/pg_int.h"
+#include "sql/parse/parse.h"
+#include "sql/types/array.h"
+#include "sql/types/cast.h"
 
 PG_TABLE(depend, PG_DEPEND);
 
@@ -247,6 +251,131 @@ static void put_function(struct virtual_rows *out, const struct catalog *c, cons
         put_mentioned(out, function, f->body.sql);
 }
 
+/* Objects that literals name, such as 't'::regclass. Only the binder knows which literals do. */
+
+struct literal_scan {
+    const struct virtual_source *from;
+    struct virtual_rows *out;
+    struct arena mem; /* for one binding */
+};
+
+/* Spares most texts the binding. A literal that names a user's object is stored as its oid. */
+static bool may_name_objects(const char *sql)
+{
+    for (const char *at = sql; (at = strchr(at, '\'')) != NULL; at++) {
+        if (strspn(at + 1, "{0123456789") >= strlen("16384"))
+            return true;
+    }
+    return strstr(sql, "reg") != NULL;
+}
+
+static void put_named(struct literal_scan *s, struct pg_place dependent, const struct datum *v)
+{
+    uint32_t class = v->type == TYPE_REGCLASS                                  ? PG_OID_CLASS
+                     : v->type == TYPE_REGTYPE                                 ? PG_OID_TYPE
+                     : v->type == TYPE_REGPROC || v->type == TYPE_REGPROCEDURE ? PG_OID_PROC
+                                                                               : 0;
+
+    if (class != 0 && !v->null && v->i >= PG_OID_FIRST_OBJECT)
+        put(s->out, dependent, address(class, (uint32_t)v->i), NORMAL);
+}
+
+static void put_literals(struct literal_scan *s, struct pg_place dependent,
+                         const struct bind_uses *uses)
+{
+    for (const struct bind_literal *l = uses->literals; l != NULL; l = l->next) {
+        struct array_iter items;
+        struct datum v, item;
+
+        if (!bind_literal_names(l->type) ||
+            datum_input(l->type, bytes_str(l->text), s->from->env, &s->mem, &v, NULL) != ST_OK)
+            continue;
+        if (!type_is_array(l->type)) {
+            put_named(s, dependent, &v);
+            continue;
+        }
+        for (array_open(&v, &items); array_next(&items, &s->mem, &item);)
+            put_named(s, dependent, &item);
+    }
+}
+
+static void scan_expression(struct literal_scan *s, struct pg_place dependent,
+                            const struct table *t, const char *sql, enum sql_type type)
+{
+    struct bind_uses uses = {0};
+    const struct bind_options opts = {.catalog = s->from->catalog,
+                                      .env = s->from->env,
+                                      .mem = &s->mem,
+                                      .uses = &uses,
+                                      .as_written = true};
+    struct expr *e;
+    struct bx *bound;
+
+    arena_reset(&s->mem);
+    if (sql == NULL || !(bind_literal_names(type) || may_name_objects(sql)) ||
+        sql_parse_kept_expr(sql, &s->mem, &e, NULL) != ST_OK ||
+        bind_over_row(&opts, t, e, type, -1, &bound, NULL) != ST_OK)
+        return;
+    for (size_t i = 0; i < uses.n; i++) {
+        if (uses.items[i].as_oid)
+            put(s->out, dependent, relation(uses.items[i].object->id), NORMAL);
+    }
+    put_literals(s, dependent, &uses);
+}
+
+static void scan_table(struct literal_scan *s, const struct table *t)
+{
+    const struct catalog *c = s->from->catalog;
+
+    for (size_t i = 0; i < t->n_columns; i++) {
+        const struct column *k = &t->columns[i];
+
+        if (!k->hidden && pg_has_default(k))
+            scan_expression(s, address(PG_OID_ATTRDEF, pg_default_oid(c, t, i)), t,
+                            k->generated_sql != NULL ? k->generated_sql : k->default_sql, k->type);
+    }
+    for (size_t i = 0; i < t->n_constraints; i++)
+        scan_expression(s, address(PG_OID_CONSTRAINT, pg_part_oid(c, t, t->constraints[i].id)), t,
+                        t->constraints[i].check_sql, TYPE_BOOL);
+}
+
+/* The tables that a view's literals name are among its needs already. */
+static void scan_view(struct literal_scan *s, const struct object *o)
+{
+    struct bind_uses uses = {.of_query = true};
+    const struct func_env env = {.enums = &s->from->catalog->enums,
+                                 .catalog = s->from->env->catalog};
+    const struct bind_options opts = {
+        .catalog = s->from->catalog, .env = &env, .mem = &s->mem, .uses = &uses};
+    const struct select_stmt *query;
+    struct stmt stmt = {.kind = STMT_SELECT};
+    struct bound bound;
+
+    arena_reset(&s->mem);
+    if (!may_name_objects(o->view->sql) ||
+        kept_query_parse(o->view, &s->mem, &query, NULL) != ST_OK)
+        return;
+    stmt.select = (struct select_stmt *)(uintptr_t)query; /* parsed just now, so it is ours */
+    if (bind_stmt(&opts, &stmt, &bound, NULL) == ST_OK)
+        put_literals(s, address(PG_OID_REWRITE, pg_oid(o->id)), &uses);
+}
+
+static void put_named_objects(const struct virtual_source *from, struct virtual_rows *out)
+{
+    struct literal_scan s = {.from = from, .out = out};
+
+    arena_init(&s.mem, out->mem->budget);
+    for (size_t i = 0; i < from->catalog->n_objects; i++) {
+        const struct object *o = from->catalog->by_name[i];
+
+        if (o->table != NULL)
+            scan_table(&s, o->table);
+        else if (o->view != NULL)
+            scan_view(&s, o);
+    }
+    arena_fini(&s.mem);
+}
+
 static void put_schema(struct virtual_rows *out, const struct object *o)
 {
     struct pg_place schema = address(PG_OID_NAMESPACE, pg_oid(o->schema));
@@ -280,6 +409,7 @@ static enum status fill_depend(const struct virtual_source *from, struct virtual
         else if (o->function != NULL)
             put_function(out, c, o);
     }
+    put_named_objects(from, out);
     return ST_OK;
 }
 

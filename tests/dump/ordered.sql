@@ -20,6 +20,12 @@ CREATE VIEW grouped AS SELECT p.id, p.url, count(*) FROM page p JOIN link ON tar
 CREATE VIEW above_grouped AS SELECT url FROM grouped;
 CREATE FUNCTION first_url() RETURNS text RETURN (SELECT url FROM page GROUP BY id LIMIT 1);
 
+-- Literals that name objects which sort later.
+CREATE TABLE a_naming (t regclass DEFAULT 'visit' CHECK (t <> 'link'::regclass),
+                       many regclass[] DEFAULT '{page,grouped}');
+INSERT INTO a_naming VALUES (NULL, NULL);
+CREATE VIEW a_naming_view AS SELECT 'visit'::regclass AS t, 'visit_pkey'::regclass AS i;
+
 -- A table whose first value begins with a byte order mark.
 CREATE TABLE marked (a text);
 INSERT INTO marked VALUES (U&'\FEFFx');
