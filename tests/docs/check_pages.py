@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks the links of all Markdown files, and the line length and index of the manual."""
+"""Checks the links and line length of all Markdown files, and the index of the manual."""
 import re
 import sys
 
@@ -37,11 +37,9 @@ def problems(root):
         if directory.is_dir() and directory.name not in NOT_SOURCE:
             files += sorted(directory.rglob("*.md"))
     for path in files:
-        found = list(broken_links(path))
-        if path == readme or root / "docs" in path.parents:
-            found += long_lines(path)
-            if path != readme and path not in indexed:
-                found.append((1, "README.md does not list this page"))
+        found = [*broken_links(path), *long_lines(path)]
+        if root / "docs" in path.parents and path not in indexed:
+            found.append((1, "README.md does not list this page"))
         for number, message in found:
             yield f"{path.relative_to(root)}:{number}: {message}"
 
