@@ -201,7 +201,7 @@ enum status tt_chrony_decode(const uint8_t *f, size_t len, uint32_t sequence,
         return malformed(err, "number out of range");
     if (t.root_delay_ns < 0 || t.root_dispersion_ns < 0 || t.skew_ppb < 0 || t.rms_offset_ns < 0 ||
         t.update_interval_ns < 0)
-        return malformed(err, "a negative width");
+        return malformed(err, "negative error bound");
     *out = t;
     return ST_OK;
 }
@@ -392,7 +392,7 @@ static enum status ensure_connected(struct tt_chrony *c, struct err *err)
         return ST_OK;
     c->fd = socket(c->to.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (c->fd < 0)
-        return no_way(c, "make a socket", errno, err);
+        return no_way(c, "create a socket", errno, err);
     if (c->to.any.sa_family == AF_UNIX)
         TRY(bind_beside(c, err));
     if (connect(c->fd, &c->to.any, c->to_len) != 0)
@@ -424,7 +424,7 @@ static enum status await_reply(struct tt_chrony *c, int64_t until_mono_ns, struc
             if (st != ST_RETRY) /* else an answer to a question that we gave up */
                 return st;
         } else if (errno != EAGAIN && errno != EINTR) {
-            return no_way(c, "hear chronyd", errno, err);
+            return no_way(c, "receive from chronyd", errno, err);
         }
     }
 }
@@ -442,7 +442,7 @@ enum status tt_chrony_ask(struct tt_chrony *c, int64_t wait_ns, struct tt_tracki
         /* A stopped chronyd lets its queue fill up; a new one has a new socket. */
         st = errno == EAGAIN ? err_set(err, ST_RETRY, SQLSTATE_CONNECTION_FAILURE,
                                        "chronyd is not accepting requests")
-                             : no_way(c, "ask chronyd", errno, err);
+                             : no_way(c, "send to chronyd", errno, err);
         goto out;
     }
     TRY(await_reply(c, until, out, err));

@@ -69,7 +69,7 @@ static enum status map_file(int fd, int prot, const char *path, struct tt_shm *s
     void *mem;
 
     if (fstat(fd, &sb) != 0)
-        return io_error(err, ST_REJECT, "look at", path);
+        return io_error(err, ST_REJECT, "stat", path);
     if (!S_ISREG(sb.st_mode) || sb.st_size != (off_t)sizeof(struct shm_file))
         return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
                        "\"%s\" is not a time page of version %d", path, SHM_VERSION);
@@ -180,7 +180,7 @@ static enum status check_owner(int fd, const char *path, struct err *err)
     struct stat sb;
 
     if (fstat(fd, &sb) != 0)
-        return io_error(err, ST_REJECT, "look at", path);
+        return io_error(err, ST_REJECT, "stat", path);
     if ((sb.st_uid != 0 && sb.st_uid != geteuid()) || (sb.st_mode & (S_IWGRP | S_IWOTH)) != 0)
         return err_set(
             err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,

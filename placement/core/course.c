@@ -166,7 +166,7 @@ void course_confirmed(struct course *c, enum status st, const struct err *err)
         say(c, err->msg);
         return;
     }
-    (void)snprintf(c->waits_for, sizeof c->waits_for, "node %u ends", c->drains);
+    (void)snprintf(c->waits_for, sizeof c->waits_for, "node %u is shutting down", c->drains);
     c->next = c->leave;
 }
 

@@ -112,7 +112,7 @@ static const char *part_of(const char *thread)
         {"mrd-upkeep", "checkpoints, garbage collection"},
         {"mrd-time", "source of time"},
         {"nng", "network between nodes"},
-        {"meridiand", "the engine's own: eviction, checkpoints"},
+        {"meridiand", "storage engine: eviction, checkpoints"},
     };
 
     for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++)

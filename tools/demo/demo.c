@@ -241,7 +241,7 @@ static bool story(struct local_cluster *lc, const struct demo_flags *f, const st
     busiest_dir(tree, dir, sizeof dir);
     ok = ok && show_queries(c, dir);
     if (ok)
-        demo_part("The past");
+        demo_part("Historical reads");
     ok = ok && show_past(c, dir);
     mrd_close(c);
     if (!ok)

@@ -221,7 +221,8 @@ static bool take_ca(const struct cert_flags *f, struct pair *ca)
     if (access(path_of(path, f->dir, "ca", ".crt"), F_OK) == 0)
         return load_ca(f, ca);
     return is_free(f, "ca", "Put its ca.crt back, or choose another --dir for a new CA.") &&
-           (make_ca(ca) || complain("cannot make", "an authority")) && save(f, "ca", ca);
+           (make_ca(ca) || complain("cannot create", "a certificate authority")) &&
+           save(f, "ca", ca);
 }
 
 static bool run(const struct cert_flags *f, const char *name)
@@ -232,7 +233,7 @@ static bool run(const struct cert_flags *f, const char *name)
         (f->force ||
          is_free(f, file, "Move the key and certificate away, or replace them with --force.")) &&
         take_ca(f, &ca) &&
-        (make_leaf(&leaf, &ca, f, name) || complain("cannot make a certificate for", name)) &&
+        (make_leaf(&leaf, &ca, f, name) || complain("cannot create a certificate for", name)) &&
         save(f, file, &leaf);
 
     pair_free(&leaf);

@@ -196,7 +196,7 @@ static void quorum_row(struct group *g, struct row *r)
     if (members_confirm(g, &sure, &err) == ST_OK)
         add(r, "%" PRIu64 " chosen, none above %" PRIu64, sure.chosen, sure.last);
     else
-        add(r, "none answers");
+        add(r, "no quorum answers");
     end_row(r);
 }
 
