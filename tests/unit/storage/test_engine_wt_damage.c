@@ -591,6 +591,13 @@ static void mark_stops_at_a_gap(void **state)
     log_mark_close(reader);
 }
 
+/* WiredTiger leaks buffers when it fails to open a damaged store. The server exits at that point;
+ * only this program goes on. */
+const char *__lsan_default_suppressions(void)
+{
+    return "leak:libwiredtiger";
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
