@@ -73,6 +73,7 @@ struct copy_reader {
     bool dry;    /* the source has no more */
     bool ended;  /* the data have said that they end */
     bool begun;  /* what stands before the first row has been read */
+    bool skipped_byte_order_mark;
 
     /* The row at hand; points into `in` and `row`, good until the next call. */
     uint64_t line; /* its number, from 1; of several lines that of the last */

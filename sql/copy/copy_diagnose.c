@@ -44,6 +44,7 @@ enum status copy_take_byte_order_mark(struct copy_reader *r, struct err *err)
         return err_hint(err, "Specify ENCODING 'UTF8'.");
     }
     r->at += strlen(COPY_BYTE_ORDER_MARK);
+    r->skipped_byte_order_mark = true;
     return ST_OK;
 }
 

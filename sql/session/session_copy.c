@@ -28,7 +28,8 @@ struct copy_in {
     const char **names; /* of the columns, for a header */
     uint64_t left;      /* rows that this transaction may still have */
     bool begun, ended;
-    bool reading; /* an error comes from the data */
+    bool begins_with_text; /* the first column has a string type */
+    bool reading;          /* an error comes from the data */
     /* What is being read, for errors. */
     const struct column *column;
     struct copy_field field;
@@ -56,6 +57,8 @@ static void begin_in(struct copy_in *in, const struct dml *d)
     in->insert.columns = (struct ident_list){columns, c->n_columns};
     sink->copy->in(sink->arg, in->o.format.form == COPY_BINARY, c->n_columns);
     in->begun = true;
+    in->begins_with_text = c->n_columns > 0 &&
+                           type_info(d->table->columns[c->columns[0].column].type)->category == 'S';
 }
 
 static struct copy_field forced(const struct copy_in *in, const struct copied_column *c,
@@ -238,6 +241,17 @@ static enum status run_in(struct copy_in *in, struct prepared *p, uint64_t *out_
     return st;
 }
 
+/* PostgreSQL takes the mark for data, so its dumps may begin a value with one. They are in text
+ * format, and turn notices off. */
+static void report_byte_order_mark(const struct copy_in *in)
+{
+    if (in->reader.skipped_byte_order_mark && in->begins_with_text &&
+        in->o.format.header == COPY_HEADER_NONE)
+        session_notice(
+            in->s, SQLSTATE_WARNING, in->o.format.form == COPY_TEXT ? "WARNING" : "NOTICE",
+            "COPY %s skipped a byte order mark (U+FEFF) before its first value", in->table);
+}
+
 static enum status copy_from(struct session *s, const struct copy_stmt *t,
                              const struct copy_options *o, uint64_t *out_count, struct err *err)
 {
@@ -264,6 +278,7 @@ static enum status copy_from(struct session *s, const struct copy_stmt *t,
     open_reader(&in);
     prepared_init(s, &p, &stmt, &s->pool.held);
     st = run_in(&in, &p, out_count, err);
+    report_byte_order_mark(&in);
     prepared_fini(&p);
     copy_reader_fini(&in.reader);
     copy_replay_fini(&in.replay);
