@@ -13,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 enum { PATH_SIZE = 4096, NAMES_SIZE = 4096, DAYS = 825, CA_DAYS = 3650, DAY_S = 24 * 3600 };
@@ -212,6 +213,30 @@ static bool is_free(const struct cert_flags *f, const char *name, const char *hi
     return true;
 }
 
+/* Refuses a CA whose certificates would never verify, and warns if they will stop doing so early. */
+static bool is_usable_ca(const struct cert_flags *f, const struct pair *ca)
+{
+    time_t leaf_end = time(NULL) + (time_t)f->days * DAY_S;
+    const ASN1_TIME *ca_end = X509_get0_notAfter(ca->cert);
+
+    if (X509_check_private_key(ca->cert, ca->key) != 1) {
+        (void)fprintf(stderr, "meridian: %s/ca.key does not belong to %s/ca.crt\n", f->dir, f->dir);
+        return false;
+    }
+    if (X509_cmp_current_time(ca_end) < 0) {
+        (void)fprintf(stderr,
+                      "meridian: %s/ca.crt has expired\nhint: Choose another --dir for a new CA.\n",
+                      f->dir);
+        return false;
+    }
+    if (X509_cmp_time(ca_end, &leaf_end) < 0)
+        (void)fprintf(stderr,
+                      "meridian: warning: %s/ca.crt expires in less than %d days, and the new "
+                      "certificate with it\n",
+                      f->dir, f->days);
+    return true;
+}
+
 static bool take_ca(const struct cert_flags *f, struct pair *ca)
 {
     char path[PATH_SIZE];
@@ -232,7 +257,7 @@ static bool run(const struct cert_flags *f, const char *name)
     bool good =
         (f->force ||
          is_free(f, file, "Move the key and certificate away, or replace them with --force.")) &&
-        take_ca(f, &ca) &&
+        take_ca(f, &ca) && is_usable_ca(f, &ca) &&
         (make_leaf(&leaf, &ca, f, name) || complain("cannot create a certificate for", name)) &&
         save(f, file, &leaf);
 
@@ -250,7 +275,12 @@ static bool add_name(struct cert_flags *f, const char *host)
                      ip ? "IP" : "DNS", host);
 
     /* A comma would begin another entry of OpenSSL's own language. */
-    return *host != '\0' && strpbrk(host, ",/ ") == NULL && (size_t)n < sizeof f->names - at;
+    if (*host == '\0' || strpbrk(host, ip ? ",/ " : ",/ :") != NULL) {
+        (void)fprintf(stderr, "meridian: \"%s\" is not a host name or an address without a port\n",
+                      host);
+        return false;
+    }
+    return (size_t)n < sizeof f->names - at;
 }
 
 static bool parse(struct cert_flags *f, int argc, char **argv)
