@@ -150,6 +150,28 @@ bool shell_set(struct shell *sh, const char *name, const char *value)
     return false;
 }
 
+bool shell_database_is_missing(struct mrd_conn *conn)
+{
+    const char *name = mrd_database(conn);
+    struct mrd_rows *rows = NULL;
+    bool missing;
+
+    if (strcmp(name, mrd_user(conn)) != 0 || strcmp(name, "postgres") == 0)
+        return false;
+    missing = mrd_query(conn, "SELECT pg_catalog.current_database()", &rows) == MRD_OK &&
+              mrd_next(rows) == MRD_OK && strcmp(mrd_get_text(rows, 0), name) != 0;
+    mrd_rows_close(rows);
+    return missing;
+}
+
+/* A \connect that names another database must not end up in the initial one. */
+static bool misses_database(const struct shell *sh, struct mrd_conn *conn, const char *where)
+{
+    return sh->conn != NULL && strstr(where, "dbname=") != NULL &&
+           strcmp(mrd_database(conn), mrd_database(sh->conn)) != 0 &&
+           shell_database_is_missing(conn);
+}
+
 bool shell_connect(struct shell *sh, const char *where)
 {
     struct mrd_conn *conn = NULL;
@@ -166,6 +188,11 @@ bool shell_connect(struct shell *sh, const char *where)
     }
     if (st != MRD_OK) {
         (void)fprintf(stderr, "meridian: %s\n", err.message);
+        return false;
+    }
+    if (misses_database(sh, conn, where)) {
+        (void)fprintf(stderr, "meridian: database \"%s\" does not exist\n", mrd_database(conn));
+        mrd_close(conn);
         return false;
     }
     mrd_close(sh->conn);

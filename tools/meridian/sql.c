@@ -257,6 +257,9 @@ static bool start_up(struct shell *sh, const struct sql_flags *f)
     char path[1024];
     bool ok = true;
 
+    if (f->where.database != NULL && shell_database_is_missing(sh->conn))
+        (void)fprintf(stderr, "WARNING:  database \"%s\" does not exist; using \"meridian\"\n",
+                      f->where.database);
     (void)snprintf(path, sizeof path, "%s/.meridianrc", home != NULL ? home : "");
     if (!f->no_rc && home != NULL && access(path, F_OK) == 0)
         (void)shell_file(sh, path); /* it has said what went wrong; the work is done all the same */

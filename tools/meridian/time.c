@@ -212,15 +212,21 @@ static void print_here(struct mrd_conn *conn, const struct clock *c)
 
 static void print_others(const struct asked *a)
 {
+    int width = 16;
+
     if (a->n < 2)
         return;
-    (void)printf("\n%4s  %-12s  %9s  %-16s  %s\n", "node", "state", "bound", "source", "why");
+    for (size_t i = 0; i < a->n; i++)
+        if ((int)strlen(a->clocks[i].source) > width)
+            width = (int)strlen(a->clocks[i].source);
+    (void)printf("\n%4s  %-12s  %9s  %-*s  %s\n", "node", "state", "bound", width, "source", "why");
     for (size_t i = 0; i < a->n; i++) {
         const struct clock *c = &a->clocks[i];
         char bound[16];
 
         plot_bound_text(c->bound_us, bound);
-        (void)printf("%4s  %-12s  %9s  %-16s  %s\n", c->node, c->state, bound, c->source, c->why);
+        (void)printf("%4s  %-12s  %9s  %-*s  %s\n", c->node, c->state, bound, width, c->source,
+                     c->why);
     }
 }
 
