@@ -40,8 +40,10 @@ static enum status refuse(const char *what, const char *path, struct err *err)
 {
     char room[160];
 
-    return err_set(err, ST_REJECT, SQLSTATE_CONFIG_FILE_ERROR, "%s \"%s\" cannot be used: %s", what,
-                   path, why_not(room, sizeof room));
+    (void)err_set(err, ST_REJECT, SQLSTATE_CONFIG_FILE_ERROR, "%s \"%s\" cannot be used: %s", what,
+                  path, why_not(room, sizeof room));
+    return err_hint(err, "Certificates and keys must be PEM files, not DER. A key must belong to "
+                         "its certificate and have no passphrase.");
 }
 
 /* A key with a passphrase is refused, rather than asked for at a terminal that a server has not got. */
@@ -126,6 +128,26 @@ enum status tls_context_open_peers(const char *cert, const char *key, const char
     (void)SSL_CTX_set_num_tickets((*out)->ctx, 0);
     (void)SSL_CTX_clear_mode((*out)->ctx, SSL_MODE_RELEASE_BUFFERS); /* these are never idle */
     return ST_OK;
+}
+
+const char *tls_context_verify_own(const struct tls_context *x)
+{
+    X509_STORE_CTX *check = X509_STORE_CTX_new();
+    STACK_OF(X509) *chain = NULL;
+    const char *problem = NULL;
+
+    ASSERT(check != NULL);                          /* only fails for lack of memory */
+    (void)SSL_CTX_get0_chain_certs(x->ctx, &chain); /* it may be empty */
+    if (X509_STORE_CTX_init(check, SSL_CTX_get_cert_store(x->ctx), SSL_CTX_get0_certificate(x->ctx),
+                            chain) == 1 &&
+        X509_STORE_CTX_set_purpose(check, X509_PURPOSE_SSL_SERVER) == 1) {
+        X509_STORE_CTX_set_flags(check, X509_V_FLAG_NO_CHECK_TIME);
+        if (X509_verify_cert(check) != 1)
+            problem = X509_verify_cert_error_string(X509_STORE_CTX_get_error(check));
+    }
+    X509_STORE_CTX_free(check);
+    ERR_clear_error();
+    return problem;
 }
 
 static int64_t unix_seconds(const ASN1_TIME *time)

@@ -27,6 +27,9 @@ enum status tls_context_open(const char *cert, const char *key, const char *ca,
  */
 enum status tls_context_open_peers(const char *cert, const char *key, const char *ca,
                                    struct tls_context **out, struct err *err) MRD_CHECKED;
+/* Why a node with the same CAs would refuse this context's certificate, or NULL. Dates are not
+ * checked. */
+const char *tls_context_verify_own(const struct tls_context *x);
 void tls_context_close(struct tls_context *x); /* NULL is fine */
 /* Gives back what OpenSSL keeps for the calling thread, which it does by itself when a thread is gone. */
 void tls_leave_thread(void);

@@ -26,6 +26,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "storage/engine/engine_cache.h"
 #include "storage/engine/engine_int.h"
 #include "storage/engine/engine_wt_check.h"
 #include "storage/engine/engine_wt_files.h"
@@ -36,8 +37,7 @@ enum {
     WRITERS_MAX = 8,
     SESSIONS_INTERNAL = 64, /* the library's own, generously */
     CONFLICT_RETRIES = 1000,
-    CONFLICT_YIELDS = 100,
-    CACHE_MIB_MIN = 32
+    CONFLICT_YIELDS = 100
 };
 /* A look at the cache gathers all of the library's statistics. Below half of what counts as tight it can wait longer:
  * the other half is not written in that time. */
@@ -809,10 +809,10 @@ static enum status open_connection(struct wt_engine *e, const struct engine_opti
     uint64_t log_file = log_file_bytes(o);
     int ret;
 
-    if (e->cache_bytes < CACHE_MIB_MIN * MIB)
+    if (e->cache_bytes < ENGINE_CACHE_MIB_MIN * MIB)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
                        "a cache of %" PRIu64 " bytes is below the minimum of %d MiB",
-                       e->cache_bytes, CACHE_MIB_MIN);
+                       e->cache_bytes, ENGINE_CACHE_MIB_MIN);
     engine_wt_files_config(&env, files, sizeof files);
     /* With method=none a sync commit writes to the kernel and stops there: what fault_nosync is for. Files of the log are
      * filled with zeros before they are used: a sync then writes data only, not the extents that it has filled. */
@@ -829,6 +829,11 @@ static enum status open_connection(struct wt_engine *e, const struct engine_opti
     ret = wiredtiger_open(o->dir, &e->events, config, &e->conn);
     if (opening.status != ST_OK)
         return opening.status;
+    if (ret == EBUSY) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_IN_USE,
+                      "the store in \"%s\" is in use by another process", o->dir);
+        return err_hint(err, "Stop the meridiand that runs on it, or use another data directory.");
+    }
     return ret == 0 ? ST_OK : wt_raise(e, ret, o->dir, err);
 }
 

@@ -40,7 +40,7 @@ static void flags_all_kinds_are_taken(void **state)
     (void)state;
     assert_int_equal(parse(&o,
                            "--node 2 --data=/d --peer 1=h:1 --peer 3=[::1]:3 --lease 500ms "
-                           "--cache 8MB --max-connections 7 --log-level warn --fault a=1",
+                           "--cache 48MB --max-connections 7 --log-level warn --fault a=1",
                            &err),
                      OPTIONS_RUN);
     assert_int_equal(o.node, 2);
@@ -49,7 +49,7 @@ static void flags_all_kinds_are_taken(void **state)
     assert_int_equal(o.peers[1].node, 3);
     assert_string_equal(o.peers[1].addr, "[::1]:3");
     assert_int_equal(o.lease_ns, 500000000);
-    assert_int_equal(o.cache_bytes, 8 * 1024 * 1024);
+    assert_int_equal(o.cache_bytes, 48 * 1024 * 1024);
     assert_int_equal(o.max_connections, 7);
     assert_int_equal(o.log_level, LOG_WARN);
     assert_string_equal(o.fault[0], "a=1");
@@ -72,6 +72,10 @@ static void flags_bad_are_named(void **state)
         {"--node 1 --data d --locality region=EU,zone=a", "EU"},
         {"--node 1 --data d --lease 1us", "1us"},
         {"--node 1 --data d --cache much", "much"},
+        {"--node 1 --data d --peer 2=a", "NODE=HOST:PORT"},
+        {"--node 1 --data d --peer 2=[::1]", "NODE=HOST:PORT"},
+        {"--node 1 --data d --peer 2=a:99999", "NODE=HOST:PORT"},
+        {"--node 1 --data d --time fixed:0us", "0us"},
         {"--node 1 --data d --log-level loud", "loud"},
         {"--node 1 --data d more", "more"},
         {"--node 1 --data d --config /nonexistent/file", "/nonexistent/file"},
@@ -174,7 +178,7 @@ static void file_keeps_lists_long_lines_and_marks_in_values(void **state)
     (void)snprintf(text, sizeof text,
                    "auth = password\n#%0198dauth = trust\ndata = /a#b;%0300d\n"
                    "cluster = 'it''s # 1'\nlocality = region=eu, zone = a\n"
-                   "peer = 2=h:2\n  3=h:3 # continued\n  peer = 4 = h:4, 5=[::1]:5\n",
+                   "peer = 2=h:2,\n  3=h:3 # continued\n  peer = 4 = h:4, 5=[::1]:5\n",
                    0, 0);
     assert_int_equal(parse_file(&o, text, "--node 1", &err), OPTIONS_RUN);
     assert_int_equal(o.auth, AUTH_PASSWORD);
@@ -199,6 +203,15 @@ static void file_doubtful_lines_are_refused(void **state)
         {"data d", ":1: not of the form"},
         {"data = d\r\n  more\r\n", ":2: unknown name \"more\""},
         {"data = \u201cd\u201d", "typographic quote"},
+        {"data = n1;", ":1: the name of the new data directory"},
+        {"data == n1", "begins with an operator"},
+        {"data = n1 history = 2h", "another setting"},
+        {"data = caf\xe9", "not valid UTF-8"},
+        {"[a]\nnode = 1\n[b]\nnode = 2", ":4: an earlier section"},
+        {"cache = 16MB", ":1: cache must be at least 32MB"},
+        {"statement-memory = 256", ":1: statement-memory must be at least"},
+        {"listen-pg = 127.0.0.1:91796", ":1: the port of listen-pg"},
+        {"locality = region=eu,\n  zone=a", ":1: locality ends with a comma"},
         {"[node] auth = password", ":1: a section header"},
         {"peer = 2=h:2 3=h:3", ":1: peer must be"},
         {"peer = 2=h:2\n  auht = password", ":2: node of a peer"},

@@ -89,7 +89,8 @@ static enum status parse_line(const char *text, struct arena *mem, struct config
                        "not of the form \"name = value\"");
     rest = skip_blanks(rest + 1);
     out->verbatim_value = copy_until_comment(rest, ";", mem);
-    if (*rest == '"' || *rest == '\'')
+    out->quoted = *rest == '"' || *rest == '\'';
+    if (out->quoted)
         return unquote(rest, mem, &out->value, err);
     out->value = copy_until_comment(rest, "#;", mem);
     return check_unquoted(out->value, err);
@@ -105,17 +106,20 @@ static enum status check_section(const char *text, struct err *err)
     return ST_OK;
 }
 
-static enum status read_line(const char *line, config_line_fn fn, void *arg, struct err *err)
+static enum status read_line(const char *line, size_t *io_section, config_line_fn fn, void *arg,
+                             struct err *err)
 {
     const char *text = skip_blanks(line);
-    struct config_line parsed = {.indented = text != line};
+    struct config_line parsed = {.section = *io_section, .indented = text != line};
     struct arena line_mem;
     enum status st;
 
     if (is_comment_or_end(text))
         return ST_OK;
-    if (*text == '[')
+    if (*text == '[') {
+        ++*io_section;
         return check_section(text, err);
+    }
     arena_init(&line_mem, 0); /* bounded by CONFIG_FILE_BYTES_MAX */
     st = parse_line(text, &line_mem, &parsed, err);
     if (st == ST_OK)
@@ -128,12 +132,12 @@ enum status config_file_read(const char *path, config_line_fn fn, void *arg, str
 {
     struct buf text = {0};
     struct err cause;
-    size_t number = 0;
+    size_t number = 0, section = 0;
     enum status st;
 
     TRY(text_file_read(path, CONFIG_FILE_BYTES_MAX, &text, err));
     for (char *rest = (char *)text.ptr; st == ST_OK && rest != NULL; number++)
-        st = read_line(strsep(&rest, "\n"), fn, arg, &cause);
+        st = read_line(strsep(&rest, "\n"), &section, fn, arg, &cause);
     if (st != ST_OK) {
         st = err_set(err, ST_REJECT, SQLSTATE_CONFIG_FILE_ERROR, "%s:%zu: %s", path, number,
                      cause.msg);

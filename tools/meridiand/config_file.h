@@ -13,6 +13,7 @@
 #define MRD_TOOLS_MERIDIAND_CONFIG_FILE_H
 
 #include <stdbool.h>
+#include <stddef.h>
 
 #include "base/status.h"
 
@@ -25,7 +26,8 @@ struct config_line {
     const char *text;  /* the whole line without indentation and comment */
     /* The line and its value with quotes and "#" comment left in, as release 0.1.0 read them. */
     const char *verbatim_text, *verbatim_value;
-    bool indented;
+    size_t section; /* the number of section headers above it */
+    bool indented, quoted;
 };
 
 typedef enum status (*config_line_fn)(void *arg, const struct config_line *line, struct err *err);

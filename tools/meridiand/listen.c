@@ -5,6 +5,7 @@
 #include <netinet/in.h>
 #include <stdbool.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -182,6 +183,26 @@ enum status listen_check_local(const char *address, struct err *err)
     }
     freeaddrinfo(found);
     return st;
+}
+
+/* Negative if the address does not end with a colon and digits. */
+static long port_of(const char *address)
+{
+    const char *colon = strrchr(address, ':');
+
+    if (colon == NULL || colon[1] == '\0' || colon[1 + strspn(colon + 1, "0123456789")] != '\0')
+        return -1;
+    return strtol(colon + 1, NULL, 10);
+}
+
+bool listen_port_is_too_large(const char *address)
+{
+    return port_of(address) > UINT16_MAX;
+}
+
+bool listen_has_port(const char *address)
+{
+    return port_of(address) >= 0 && !listen_port_is_too_large(address);
 }
 
 void listen_addr(int fd, char *out, size_t out_size)

@@ -22,6 +22,10 @@ bool listen_is_local_fd(int fd); /* the address that it is bound to */
 /* ST_OK only if "HOST:PORT" is well-formed and resolves to loopback addresses alone. Otherwise err
  * gives the reason. */
 enum status listen_check_local(const char *address, struct err *err) MRD_CHECKED;
+/* Whether the address ends with a colon and a number that is too large for a port. */
+bool listen_port_is_too_large(const char *address);
+/* Whether it ends with a colon and a valid port. */
+bool listen_has_port(const char *address);
 /* The address that fd is bound to. */
 void listen_addr(int fd, char *out, size_t out_size);
 

@@ -12,6 +12,7 @@
 #include "base/log.h"
 #include "tools/meridiand/inspect.h"
 #include "tools/meridiand/options.h"
+#include "tools/meridiand/preflight.h"
 #include "tools/meridiand/server.h"
 
 enum { EXIT_BAD_FLAGS = 64, EXIT_CANNOT_GO_ON = 70 };
@@ -69,6 +70,11 @@ static int serve(const struct options *opts, const sigset_t *wait_for)
 
     (void)snprintf(name, sizeof name, "%u", opts->node);
     log = log_new(STDERR_FILENO, opts->log_level, name);
+    if (preflight_check(opts, log, &err) != ST_OK) {
+        print_failure(&err);
+        log_free(log);
+        return EXIT_BAD_FLAGS;
+    }
     if (server_open(opts, log, die, log, &sv, &err) != ST_OK) {
         log_err(log, LOG_ERROR, "node.open", &err);
         print_failure(&err);

@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include <sys/stat.h>
 
 #include "base/check.h"
 #include "base/units.h"
@@ -13,11 +12,14 @@
 #include "placement/driver.h"
 #include "placement/splits.h"
 #include "sql/session/session.h"
-#include "tools/meridiand/config_file.h"
+#include "storage/engine/engine_cache.h"
+#include "timesvc/tt_source.h"
 #include "tools/meridiand/frontend.h"
 #include "tools/meridiand/listen.h"
 #include "tools/meridiand/options_int.h"
 #include "txn/txn.h"
+
+enum { SQL_MEMORY_KIB_MIN = 16 }; /* a smaller budget is a size that lacks its unit */
 
 static enum status set_string(char **to, const char *what, const char *value, struct err *err)
 {
@@ -27,6 +29,29 @@ static enum status set_string(char **to, const char *what, const char *value, st
     free(*to);
     *to = xstrdup(value);
     return ST_OK;
+}
+
+static enum status set_address(char **to, const char *what, const char *value, struct err *err)
+{
+    if (listen_port_is_too_large(value))
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                       "the port of %s must be at most 65535: \"%s\"", what, value);
+    return set_string(to, what, value, err);
+}
+
+/* 0 selects the default. */
+static enum status set_memory(int64_t *to, const char *what, int64_t min_kib, const char *value,
+                              struct err *err)
+{
+    bool in_mib = min_kib % 1024 == 0;
+    enum status st = units_size(value, to, err);
+
+    if (st != ST_OK || *to == 0 || *to >= min_kib * 1024)
+        return st;
+    (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                  "%s must be at least %lld%s, not \"%s\"", what,
+                  (long long)(in_mib ? min_kib / 1024 : min_kib), in_mib ? "MB" : "kB", value);
+    return err_hint(err, "A size without a unit is in bytes.");
 }
 
 static enum status set_node(struct options *o, const char *value, struct err *err)
@@ -52,7 +77,7 @@ static enum status set_data(struct options *o, const char *value, struct err *er
 
 static enum status set_listen_pg(struct options *o, const char *value, struct err *err)
 {
-    return set_string(&o->listen_pg, "listen-pg", value, err);
+    return set_address(&o->listen_pg, "listen-pg", value, err);
 }
 
 static enum status set_socket_dir(struct options *o, const char *value, struct err *err)
@@ -111,12 +136,12 @@ static enum status set_audit(struct options *o, const char *value, struct err *e
 
 static enum status set_listen_rpc(struct options *o, const char *value, struct err *err)
 {
-    return set_string(&o->listen_rpc, "listen-rpc", value, err);
+    return set_address(&o->listen_rpc, "listen-rpc", value, err);
 }
 
 static enum status set_advertise_rpc(struct options *o, const char *value, struct err *err)
 {
-    return set_string(&o->advertise_rpc, "advertise-rpc", value, err);
+    return set_address(&o->advertise_rpc, "advertise-rpc", value, err);
 }
 
 /* Copies a list such as "a = 1, b = 2" without the blanks around its commas and equals signs. */
@@ -150,6 +175,10 @@ static enum status add_one_peer(struct options *o, const char *value, struct err
     memcpy(number, value, (size_t)(eq - value));
     number[eq - value] = '\0';
     TRY(units_number("node of a peer", number, 1, UINT32_MAX, &n, err));
+    if (!listen_has_port(eq + 1))
+        return err_set(
+            err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+            "peer must be of the form NODE=HOST:PORT with a port up to 65535, not \"%s\"", value);
     for (size_t i = 0; i < o->n_peers; i++)
         if (o->peers[i].node == (node_id)n)
             return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
@@ -164,15 +193,19 @@ static enum status add_peer(struct options *o, const char *value, struct err *er
     char *list = compact_list(value), *rest = list;
     enum status st = ST_OK;
 
-    while (st == ST_OK && rest != NULL)
+    do /* a trailing comma leads on to the next line */
         st = add_one_peer(o, strsep(&rest, ","), err);
+    while (st == ST_OK && rest != NULL && *rest != '\0');
     free(list);
     return st;
 }
 
 static enum status set_time(struct options *o, const char *value, struct err *err)
 {
-    return set_string(&o->time, "time", value, err);
+    struct tt_source_spec spec;
+    enum status st = tt_source_parse(value, &spec, err);
+
+    return st != ST_OK ? st : set_string(&o->time, "time", value, err);
 }
 
 static enum status set_time_drift(struct options *o, const char *value, struct err *err)
@@ -209,7 +242,7 @@ out:
 
 static enum status set_cache(struct options *o, const char *value, struct err *err)
 {
-    return units_size(value, &o->cache_bytes, err);
+    return set_memory(&o->cache_bytes, "cache", ENGINE_CACHE_MIB_MIN * 1024, value, err);
 }
 
 static enum status set_capacity(struct options *o, const char *value, struct err *err)
@@ -289,12 +322,12 @@ static enum status set_schema_lease(struct options *o, const char *value, struct
 
 static enum status set_statement_memory(struct options *o, const char *value, struct err *err)
 {
-    return units_size(value, &o->statement_memory, err);
+    return set_memory(&o->statement_memory, "statement-memory", SQL_MEMORY_KIB_MIN, value, err);
 }
 
 static enum status set_sql_memory(struct options *o, const char *value, struct err *err)
 {
-    return units_size(value, &o->sql_memory, err);
+    return set_memory(&o->sql_memory, "sql-memory", SQL_MEMORY_KIB_MIN, value, err);
 }
 
 static enum status set_split_bytes(struct options *o, const char *value, struct err *err)
@@ -403,6 +436,9 @@ static enum status set_locality(struct options *o, const char *value, struct err
     struct locality l;
     enum status st;
 
+    if (*list != '\0' && list[strlen(list) - 1] == ',')
+        TRY(err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                    "locality ends with a comma, but cannot continue on the next line"));
     TRY(locality_parse(list, &l, err));
     locality_print(&l, text);
     st = set_string(&o->locality, "locality", text, err);
@@ -411,17 +447,15 @@ out:
     return st;
 }
 
-static enum status set_config(struct options *o, const char *value, struct err *err);
-
 static const struct option_def defs[] = {
     {.help = "Node"},
     {"node", "N", "Id of this node, from 1 and unique in the cluster (required).", set_node},
-    {"data", "DIR", "Directory of this node's store, created if it does not exist (required).",
-     set_data},
+    {"data", "DIR",
+     "Directory of this node's store (required). It is created if its parent exists.", set_data},
     {"config", "FILE",
      "Read settings from FILE, one \"name = value\" per line. The names are those of the flags, "
      "and flags override the file.",
-     set_config},
+     options_read_file},
     {"drain", "TIME", "Time that open transactions get to finish after SIGTERM (default 5s).",
      set_drain},
 
@@ -507,7 +541,7 @@ static const struct option_def defs[] = {
      set_time_drift},
 
     {.help = "Storage"},
-    {"cache", "SIZE", "Memory for cached data pages (default 256MB).", set_cache},
+    {"cache", "SIZE", "Memory for cached data pages, at least 32MB (default 256MB).", set_cache},
     {"disk-reserve", "SIZE",
      "Disk space kept free for a restart. Writes are refused when free space falls to 1.25 times "
      "this size (default: 3/4 of --cache plus 64MB).",
@@ -648,65 +682,6 @@ void options_fini(struct options *o)
         free((char *)(uintptr_t)o->peers[i].addr); /* ours, const only for rpc */
 }
 
-struct file_state {
-    struct options *o;
-    const struct option_def *previous; /* the setting of the line before; NULL at the start */
-};
-
-static const struct option_def *find_setting(const char *name)
-{
-    for (size_t i = 0; i < N_DEFS; i++)
-        if (defs[i].set != NULL && defs[i].set != set_config && strcmp(name, defs[i].name) == 0)
-            return &defs[i];
-    return NULL;
-}
-
-/* Release 0.1.0 took quotes, a "#" comment or the next indented line as the name of the data
- * directory. A node that has its store there must not start with an empty one elsewhere. */
-static enum status check_misnamed_store(const char *dir, struct err *err)
-{
-    struct stat info;
-
-    if (stat(dir, &info) != 0 || !S_ISDIR(info.st_mode))
-        return ST_OK;
-    (void)err_set(err, ST_REJECT, SQLSTATE_CONFIG_FILE_ERROR,
-                  "earlier releases read this line as the data directory \"%s\", which exists",
-                  dir);
-    return err_hint(err, "If it holds this node's store, rename it to the intended name, or set "
-                         "data to its whole name in single quotes. Otherwise move it away.");
-}
-
-static enum status file_line(void *arg, const struct config_line *line, struct err *err)
-{
-    struct file_state *fs = arg;
-    const struct option_def *def = find_setting(line->name);
-    const struct option_def *above = line->indented ? fs->previous : NULL;
-    enum status st = ST_OK;
-
-    if (above != NULL && above->set == set_data)
-        TRY(check_misnamed_store(line->verbatim_text, err));
-    if (def == NULL && above != NULL && (above->set == add_peer || above->set == add_fault))
-        return above->set(fs->o, line->text, err); /* a further item of the list above */
-    if (def == NULL)
-        return err_set(err, ST_REJECT, SQLSTATE_CONFIG_FILE_ERROR, "unknown name \"%s\"",
-                       line->name);
-    if (line->value == NULL && def->arg != NULL)
-        return err_set(err, ST_REJECT, SQLSTATE_CONFIG_FILE_ERROR, "%s requires a value",
-                       def->name);
-    if (def->set == set_data && line->value != NULL &&
-        strcmp(line->value, line->verbatim_value) != 0)
-        TRY(check_misnamed_store(line->verbatim_value, err));
-    fs->previous = def;
-    st = def->set(fs->o, line->value, err);
-out:
-    return st;
-}
-
-static enum status set_config(struct options *o, const char *value, struct err *err)
-{
-    return config_file_read(value, file_line, &(struct file_state){.o = o}, err);
-}
-
 static void make_longopts(struct option *longopts)
 {
     for (int i = 0; i < N_DEFS; i++)
@@ -741,7 +716,7 @@ static enum options_result walk(struct options *o, int argc, char **argv, bool c
             return strcmp(def->name, "version") == 0 ? OPTIONS_VERSION
                    : strcmp(def->name, "help") == 0  ? OPTIONS_HELP
                                                      : OPTIONS_HELP_TESTING;
-        if ((def->set == set_config) == config && def->set(o, optarg, err) != ST_OK)
+        if ((def->set == options_read_file) == config && def->set(o, optarg, err) != ST_OK)
             return OPTIONS_BAD;
     }
     if (optind < argc) {

@@ -19,5 +19,7 @@ struct option_def {
 #define OPTIONS_TESTING_HEADING "Testing"
 
 const struct option_def *options_table(size_t *out_n);
+/* Sets what the configuration file at `path` says. */
+enum status options_read_file(struct options *o, const char *path, struct err *err) MRD_CHECKED;
 
 #endif

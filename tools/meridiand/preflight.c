@@ -1,0 +1,93 @@
+#include "tools/meridiand/preflight.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <libgen.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "base/check.h"
+#include "base/tls.h"
+
+static enum status check_directory(const char *what, const char *path, struct err *err)
+{
+    struct stat info;
+    int error = stat(path, &info) != 0 ? errno : S_ISDIR(info.st_mode) ? 0 : ENOTDIR;
+
+    if (error == 0)
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_CONFIG_FILE_ERROR, "%s \"%s\" cannot be used: %s", what,
+                  path, strerror(error));
+    return err_hint(err, *path == '~' ? "Write the full path: \"~\" is not expanded."
+                                      : "Create or mount the directory, or correct the path.");
+}
+
+/* The parent is not created: it may be a disk that is not mounted. */
+static enum status check_data(const char *data, struct err *err)
+{
+    struct stat info;
+    enum status st;
+    char *copy;
+
+    if (stat(data, &info) == 0)
+        return check_directory("the data directory", data, err);
+    copy = xstrdup(data);
+    st = check_directory("the data directory's parent", dirname(copy), err);
+    free(copy);
+    return st;
+}
+
+static enum status check_certificates(const struct options *o, struct logger *log, struct err *err)
+{
+    struct tls_context *clients = NULL, *peers = NULL;
+    const char *problem = NULL;
+    enum status st = ST_OK;
+
+    if (o->tls_cert != NULL)
+        TRY(tls_context_open(o->tls_cert, o->tls_key, o->tls_ca, &clients, err));
+    if (o->rpc_cert != NULL) {
+        TRY(tls_context_open_peers(o->rpc_cert, o->rpc_key, o->rpc_ca, &peers, err));
+        problem = tls_context_verify_own(peers);
+    }
+    /* No error, because other nodes may trust other CAs than this one does. */
+    if (problem != NULL)
+        log_event(
+            log, LOG_ERROR, "tls.certificate_untrusted",
+            "file=\"%s\" message=\"nodes with this --rpc-ca will refuse the certificate: %s\" "
+            "hint=\"Use a server certificate from the cluster's CA.\"",
+            o->rpc_cert, problem);
+out:
+    tls_context_close(clients);
+    tls_context_close(peers);
+    return st;
+}
+
+static bool has_files(const char *path)
+{
+    DIR *dir = opendir(path);
+    bool found = false;
+
+    if (dir == NULL)
+        return false;
+    for (const struct dirent *entry; !found && (entry = readdir(dir)) != NULL;)
+        found = entry->d_name[0] != '.' && strcmp(entry->d_name, "lost+found") != 0;
+    (void)closedir(dir); /* it was only read */
+    return found;
+}
+
+enum status preflight_check(const struct options *o, struct logger *log, struct err *err)
+{
+    enum status st;
+
+    TRY(check_data(o->data, err));
+    if (o->socket_dir != NULL)
+        TRY(check_directory("the socket directory", o->socket_dir, err));
+    TRY(check_certificates(o, log, err));
+    if (o->join && o->n_peers == 0 && !has_files(o->data))
+        log_event(log, LOG_WARN, "node.no_peers",
+                  "message=\"--join without --peer: the node waits until a member connects to it\" "
+                  "hint=\"Restart it with a --peer of the cluster.\"");
+out:
+    return st;
+}
