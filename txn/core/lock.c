@@ -214,7 +214,7 @@ static void drop_held(struct lock_table *t, struct lock_owner *o)
         lock_free(l);
     }
     t->stats.held -= o->n_held;
-    o->n_held = 0;
+    o->n_held = o->key_bytes = 0;
     lock_sets_end(o);
 }
 
@@ -488,6 +488,15 @@ void lock_wound_range(struct lock_table *t, struct bytes start, struct bytes end
     serve_candidates(t, out); /* of them none is left there */
 }
 
+static size_t counted_bytes(const struct lock *l)
+{
+    size_t len = l->node.key.len + (l->point ? 0 : l->end.len);
+
+    return len <= LOCK_FREE_BYTES || (l->point && l->mode == LOCK_EXCLUSIVE)
+               ? 0
+               : len - LOCK_FREE_BYTES;
+}
+
 enum lock_answer lock_acquire(struct lock_table *t, struct lock_owner *o, struct bytes start,
                               struct bytes end, enum lock_mode mode, struct lock_events *out)
 {
@@ -501,10 +510,11 @@ enum lock_answer lock_acquire(struct lock_table *t, struct lock_owner *o, struct
         free(want);
         return LOCK_GRANTED;
     }
-    if (o->n_locks >= t->locks_max) {
+    if (o->n_locks >= t->locks_max || o->key_bytes + counted_bytes(want) > LOCK_KEY_BYTES_MAX) {
         free(want);
         return LOCK_TOO_MANY;
     }
+    o->key_bytes += counted_bytes(want);
     want->since_mono = o->asked_mono;
     want->upgrade = o->n_held > 0 && overlaps_own(t, want);
     wait = blocked(t, want);

@@ -31,6 +31,9 @@ void lock_mutate(struct lock_table *t, enum txn_mutant mutant); /* the simulator
 
 enum lock_mode { LOCK_SHARED = 1, LOCK_EXCLUSIVE };
 enum { LOCK_SINGLES = 1024 };
+/* The bytes of a lock's keys beyond LOCK_FREE_BYTES count against its owner's limit. Exclusive
+ * points do not count: they come with writes, which have limits of their own. */
+enum { LOCK_FREE_BYTES = 64, LOCK_KEY_BYTES_MAX = 64 * 1024 * 1024 };
 
 enum lock_state {
     LOCK_OWNER_ACTIVE,
@@ -51,6 +54,7 @@ struct lock_owner {
     struct lock *held;     /* list */
     size_t n_held;         /* points and ranges */
     size_t n_locks;        /* in the list */
+    size_t key_bytes;      /* counted against LOCK_KEY_BYTES_MAX */
     struct lock_owner_sets *sets; /* owned: of points; NULL: there are none */
     struct lock *waiting;         /* at most one */
     uint64_t met;                 /* by which search */

@@ -460,8 +460,10 @@ enum status leader_acquire_locked(struct leader *l, struct ltxn *x, struct bytes
     if (a == LOCK_WOUNDED)
         return wounded(x, err);
     if (a == LOCK_TOO_MANY)
-        return err_set(err, ST_REJECT, SQLSTATE_CONFIGURATION_LIMIT_EXCEEDED,
-                       "the transaction holds more than %d locks", TXN_LOCKS_MAX);
+        return err_set(
+            err, ST_REJECT, SQLSTATE_CONFIGURATION_LIMIT_EXCEEDED,
+            "the transaction holds more than %d locks, or locks on more than %d MiB of keys",
+            TXN_LOCKS_MAX, LOCK_KEY_BYTES_MAX >> 20);
     if (a == LOCK_WAITS) {
         w->parked = true;
         w->kind = LEADER_WAIT_LOCK;

@@ -420,6 +420,38 @@ static void too_many_locks_are_refused(void **state)
     lock_table_free(t);
 }
 
+/* Takes distinct locks with 4 KiB of counted keys each, and returns how many were granted. */
+static size_t take_long_locks(struct lock_table *t, bool points, enum lock_mode mode, size_t n_max)
+{
+    uint8_t start[4096 + LOCK_FREE_BYTES] = {0}, end[sizeof start] = {0};
+    size_t len = points ? sizeof start : sizeof start / 2, n = 0;
+    struct lock_owner o = owner(1);
+    struct lock_events ev;
+
+    end[2] = 1;
+    for (; n < n_max; n++) {
+        start[0] = end[0] = (uint8_t)(n >> 8);
+        start[1] = end[1] = (uint8_t)n;
+        if (lock_acquire(t, &o, bytes_of(start, len), points ? POINT : bytes_of(end, len), mode,
+                         &ev) != LOCK_GRANTED)
+            break;
+    }
+    lock_release(t, &o, &ev);
+    return n;
+}
+
+static void locks_on_too_many_bytes_are_refused(void **state)
+{
+    enum { FIT = LOCK_KEY_BYTES_MAX / 4096 };
+    struct lock_table *t = lock_table_new(100000, 100000);
+
+    (void)state;
+    assert_int_equal(take_long_locks(t, false, LOCK_SHARED, FIT + 1), FIT);
+    assert_int_equal(take_long_locks(t, true, LOCK_SHARED, FIT + 1), FIT);
+    assert_int_equal(take_long_locks(t, true, LOCK_EXCLUSIVE, FIT + 1), FIT + 1);
+    lock_table_free(t);
+}
+
 /*
  * Against a model: keys are 0..KEYS-1, a lock is an interval of integers (key k is 2k, and what no key is in
  * lies between 2k and 2k + 2), a list holds all of them.
@@ -689,6 +721,7 @@ int main(void)
         cmocka_unit_test(people_see_who_waits_for_whom),
         cmocka_unit_test(conflict_is_found_again_in_an_error),
         cmocka_unit_test(too_many_locks_are_refused),
+        cmocka_unit_test(locks_on_too_many_bytes_are_refused),
         cmocka_unit_test(random_steps_agree_with_a_model),
         cmocka_unit_test(thousands_of_points_are_held_exactly),
     };
