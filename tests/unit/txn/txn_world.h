@@ -195,6 +195,27 @@ static void world_prepare(struct world *w, size_t i, bool real)
     world_find_addr(n->addr, sizeof n->addr);
 }
 
+static inline void world_wait(bool (*is)(void *arg), void *arg, const char *what)
+{
+    int64_t deadline = mono_now() + WORLD_WAIT_S * (int64_t)NS_PER_S;
+
+    while (!is(arg)) {
+        if (mono_now() > deadline)
+            fail_msg("waited in vain until %s", what);
+        mono_sleep_until(mono_now() + NS_PER_MS);
+    }
+}
+
+static bool world_knows_its_leader(void *arg)
+{
+    struct world *w = arg;
+
+    for (size_t i = 0; i < WORLD_NODES; i++)
+        if (group_leader(leader_group(w->node[i].space->system)) == 0)
+            return false;
+    return true;
+}
+
 /* bound_ns: of the clock that all nodes share. */
 static void world_open_on(struct world *w, int64_t lease_ns, int64_t bound_ns, bool real)
 {
@@ -208,6 +229,8 @@ static void world_open_on(struct world *w, int64_t lease_ns, int64_t bound_ns, b
         world_prepare(w, i, real);
     for (size_t i = 0; i < WORLD_NODES; i++)
         world_start(w, i);
+    /* A commit that is in flight when its gateway first learns of a leader may be aborted. */
+    world_wait(world_knows_its_leader, w, "every node knows the leader");
 }
 
 static inline void world_open(struct world *w, int64_t bound_ns)
@@ -244,17 +267,6 @@ static void world_close(struct world *w)
         rpc_hub_free(w->hub);
     log_free(w->log);
     tt_close(w->tt);
-}
-
-static inline void world_wait(bool (*is)(void *arg), void *arg, const char *what)
-{
-    int64_t deadline = mono_now() + WORLD_WAIT_S * (int64_t)NS_PER_S;
-
-    while (!is(arg)) {
-        if (mono_now() > deadline)
-            fail_msg("waited in vain until %s", what);
-        mono_sleep_until(mono_now() + NS_PER_MS);
-    }
 }
 
 struct world_seek {
