@@ -110,6 +110,9 @@ struct topology {
     struct delay *rtts;                /* n * n, as the first one measures it */
     struct topology_replica *replicas; /* of the tablets that have a leader; none in a file */
     size_t n_replicas;
+    /* Replicas of tablets without a leader, on nodes that answer. Only group and node are set. */
+    struct topology_replica *leaderless;
+    size_t n_leaderless;
     struct topology_tablet *tablets; /* likewise */
     size_t n_tablets;
     struct topology_kept *kept; /* by nodes that are no members any more; likewise */

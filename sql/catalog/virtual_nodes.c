@@ -280,6 +280,18 @@ static const char *residency_of(const struct topology *t, group_id group,
     return text;
 }
 
+/* The kind and the preference of a replica are reported by its leader, so they are NULL here. */
+static void put_leaderless(const struct topology_replica *r, struct datum *row)
+{
+    *row++ = virtual_number((int64_t)r->group);
+    *row++ = virtual_number(r->node);
+    *row++ = datum_null(TYPE_TEXT);
+    *row++ = virtual_flag(false);
+    *row++ = datum_null(TYPE_BOOL);
+    *row++ = virtual_text("no leader, or no majority");
+    *row = virtual_text("?");
+}
+
 enum status virtual_fill_replicas(const struct virtual_source *from, struct virtual_rows *out,
                                   struct err *err)
 {
@@ -303,6 +315,8 @@ enum status virtual_fill_replicas(const struct virtual_source *from, struct virt
         *row++ = virtual_text(r->problem);
         *row = virtual_text(t.n_tablets == 0 ? NULL : residency_of(&t, r->group, &all, out->mem));
     }
+    for (size_t i = 0; i < t.n_leaderless; i++)
+        put_leaderless(&t.leaderless[i], virtual_row(out));
 out:
     return st;
 }

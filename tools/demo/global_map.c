@@ -36,8 +36,10 @@ static bool find_replicas(struct mrd_conn *c, struct map *m)
 {
     struct mrd_rows *r = NULL;
 
-    if (mrd_query(c, "SELECT tablet_id, node, leads FROM meridian.replicas ORDER BY 1, 2", &r) !=
-        MRD_OK)
+    if (mrd_query(c,
+                  "SELECT tablet_id, node, leads FROM meridian.replicas WHERE kind IS NOT NULL "
+                  "ORDER BY 1, 2",
+                  &r) != MRD_OK)
         return demo_failed(c, "querying the replicas");
     while (mrd_next(r) == MRD_OK) {
         int64_t tablet = mrd_get_int64(r, 0);

@@ -595,6 +595,24 @@ static void fill_replicas(const struct gathered *g)
         }
 }
 
+static void fill_leaderless(const struct gathered *g)
+{
+    struct topology *t = g->t;
+    size_t n = 0;
+
+    for (size_t i = 0; i < t->n; i++)
+        n += g->reports[i].headless.n;
+    t->leaderless = arena_alloc(g->mem, n * sizeof *t->leaderless);
+    for (size_t i = 0; i < t->n; i++)
+        for (size_t k = 0; k < g->reports[i].headless.n; k++) {
+            group_id group = g->reports[i].headless.ids[k];
+
+            if (!is_led(g, group))
+                t->leaderless[t->n_leaderless++] =
+                    (struct topology_replica){.group = group, .node = t->nodes[i].node};
+        }
+}
+
 static void fill_tablets(const struct gathered *g)
 {
     size_t n = 0;
@@ -692,6 +710,7 @@ static void look(void *arg, struct arena *mem, struct topology *out)
     if (g.n_lost > 0)
         fill_leaderless_bytes(ni, &g);
     fill_replicas(&g);
+    fill_leaderless(&g);
     fill_tablets(&g);
     mark_old_logs(&g);
     fill_kept(&g);

@@ -70,6 +70,7 @@ static enum placement_exit find_replicas(struct world *w, struct plan_tablet *al
     if (mrd_query(
             w->conn,
             "SELECT tablet_id, node, kind, leads, preferred, residency FROM meridian.replicas "
+            "WHERE kind IS NOT NULL "
             "ORDER BY kind = 'read replica', kind = 'witness', tablet_id, node",
             &r) != MRD_OK)
         return world_no_answer(mrd_error(w->conn)->message);
