@@ -1,11 +1,12 @@
 /* Who wants to connect: what the catalog says of a name before there is a session. */
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/clock.h"
 #include "sql/catalog/rights.h"
 #include "sql/session/session_int.h"
 
-enum { LOGIN_QUORUM_WAIT_MS = 1500 };
+enum { LOGIN_QUORUM_WAIT_MS = 1500, CONFIRM_QUORUM_WAIT_MS = 500 };
 
 /* Something that only the cluster knows, and all of its nodes alike: the verifier of its oldest password. */
 static struct bytes secret_of(const struct catalog *c)
@@ -31,31 +32,40 @@ static bool is_guarded(const struct catalog *c)
 }
 
 /* If no leader says what holds now, the node goes by what it knew last: an operator must get in when there is no quorum. */
-enum status login_take_catalog(struct sql_database *db, const struct txn_patience *how,
-                               struct catalog **out, struct err *err)
+static enum status take_catalog(struct sql_database *db, const struct txn_patience *how,
+                                struct catalog **out, bool *out_stale, struct err *err)
 {
     struct txn_schema_lease lease;
     enum status st = catalog_cache_current(db->cache, how, &lease, out, err);
 
+    *out_stale = st == ST_RETRY;
     if (st != ST_RETRY)
         return st;
     *out = catalog_cache_last(db->cache);
     return *out != NULL ? ST_OK : st;
 }
 
+enum status login_take_catalog(struct sql_database *db, const struct txn_patience *how,
+                               struct catalog **out, struct err *err)
+{
+    bool stale;
+
+    return take_catalog(db, how, out, &stale, err);
+}
+
 /* Falls back on the last known catalog early enough to leave the client time for its password. A
  * node that has none waits until the deadline. */
 static enum status take_catalog_in_time(struct sql_database *db, const struct txn_patience *how,
-                                        struct catalog **out, struct err *err)
+                                        struct catalog **out, bool *out_stale, struct err *err)
 {
     struct txn_patience briefly = {mono_now() + LOGIN_QUORUM_WAIT_MS * (int64_t)NS_PER_MS,
                                    how->cancel};
     enum status st = ST_RETRY;
 
     if (how->deadline_mono_ns == 0 || briefly.deadline_mono_ns < how->deadline_mono_ns)
-        st = login_take_catalog(db, &briefly, out, err);
+        st = take_catalog(db, &briefly, out, out_stale, err);
     if (st == ST_RETRY)
-        st = login_take_catalog(db, how, out, err);
+        st = take_catalog(db, how, out, out_stale, err);
     if (st != ST_RETRY)
         return st;
     (void)err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
@@ -65,15 +75,11 @@ static enum status take_catalog_in_time(struct sql_database *db, const struct tx
                          "delete this node's data.");
 }
 
-enum status sql_login(struct sql_database *db, const char *user, const struct txn_patience *how,
-                      struct sql_login *out, struct err *err)
+static void describe_login(const struct catalog *c, const char *user, struct sql_login *out)
 {
-    struct catalog *c = NULL;
     struct object database;
     const struct object *o;
-    enum status st = ST_OK;
 
-    TRY(take_catalog_in_time(db, how, &c, err));
     o = roles_find(c, NULL, user);
     *out = (struct sql_login){.connections = -1,
                               .valid_until_us = INT64_MAX,
@@ -92,7 +98,61 @@ enum status sql_login(struct sql_database *db, const char *user, const struct tx
     }
     if (!out->has_password)
         scram_verifier_mock(secret_of(c), user, &out->verifier);
-out:
+}
+
+enum status sql_login(struct sql_database *db, const char *user, const struct txn_patience *how,
+                      struct sql_login *out, struct err *err)
+{
+    struct catalog *c = NULL;
+    bool stale = false;
+    enum status st = take_catalog_in_time(db, how, &c, &stale, err);
+
+    if (st != ST_OK)
+        return st;
+    describe_login(c, user, out);
+    out->stale = stale;
     catalog_unref(c);
-    return st;
+    return ST_OK;
+}
+
+static bool is_same_login(const struct sql_login *then, const struct sql_login *now)
+{
+    return now->role == then->role && now->may_login && now->may_connect &&
+           now->valid_until_us >= then->valid_until_us && now->guarded == then->guarded &&
+           now->has_password == then->has_password &&
+           (!now->has_password ||
+            memcmp(now->verifier.stored_key, then->verifier.stored_key, SCRAM_KEY) == 0);
+}
+
+/* What an operator needs on a node that has lost its majority. */
+static bool works_without_majority(const struct stmt *stmt)
+{
+    return stmt->kind == STMT_SHOW || stmt->kind == STMT_SET || stmt->kind == STMT_TXN ||
+           stmt->kind == STMT_ALTER_CLUSTER;
+}
+
+enum status login_confirm(struct session *s, const struct stmt *stmt, struct err *err)
+{
+    struct txn_patience how = session_patience(s);
+    struct txn_schema_lease lease;
+    struct sql_login now;
+    struct catalog *c;
+    enum status st;
+
+    if (works_without_majority(stmt))
+        how.deadline_mono_ns = mono_now() + CONFIRM_QUORUM_WAIT_MS * (int64_t)NS_PER_MS;
+    st = catalog_cache_current(s->db->cache, &how, &lease, &c, err);
+    if (st != ST_OK)
+        return st == ST_RETRY && works_without_majority(stmt) ? ST_OK : st;
+    describe_login(c, s->user, &now);
+    catalog_unref(c);
+    if (is_same_login(&s->stale_login, &now)) {
+        s->stale_login.stale = false;
+        return ST_OK;
+    }
+    (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_AUTHORIZATION_SPECIFICATION,
+                  "the login of role \"%s\" was checked against an outdated catalog and is no "
+                  "longer valid",
+                  s->user);
+    return err_hint(err, "Connect again.");
 }

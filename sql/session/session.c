@@ -173,6 +173,7 @@ enum status session_open(struct sql_database *db, const struct session_options *
     s->env.cancel = &s->cancel;
     if (opts->login != NULL) {
         s->who.login = opts->login->role;
+        s->stale_login = *opts->login;
         s->who.shown.superuser = opts->login->superuser;
         settings_tell_superuser(s->settings, opts->login->superuser);
     }

@@ -143,6 +143,7 @@ struct sql_login {
         verifier; /* of the password; a mock one if there is none, or no such role */
     bool has_password;
     bool guarded; /* some superuser can log in with a password */
+    bool stale;   /* from the last known catalog: the session checks it again before it works */
 };
 /* ST_RETRY: the catalog cannot be read now, nor has this node ever read it. */
 enum status sql_login(struct sql_database *db, const char *user, const struct txn_patience *how,

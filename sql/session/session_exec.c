@@ -27,8 +27,10 @@ void planned_tag(const struct stmt *stmt, uint64_t count, char *out, size_t size
 
 enum status session_check_state(struct session *s, const struct stmt *stmt, struct err *err)
 {
-    if (s->state != SESSION_FAILED || stmt == NULL)
+    if (stmt == NULL)
         return ST_OK;
+    if (s->state != SESSION_FAILED)
+        return s->stale_login.stale ? login_confirm(s, stmt, err) : ST_OK;
     if (stmt->kind == STMT_TXN && (stmt->txn->txn == TXN_COMMIT || stmt->txn->txn == TXN_ROLLBACK ||
                                    stmt->txn->txn == TXN_ROLLBACK_TO))
         return ST_OK;

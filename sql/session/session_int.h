@@ -219,6 +219,7 @@ struct session {
         bool trusted;     /* there is no role of its name: it is the first superuser */
         struct func_user shown; /* names: heap */
     } who;
+    struct sql_login stale_login; /* valid while .stale is set: see login_confirm() */
 
     bool last; /* nothing but Sync follows in this call: its commit may be left to itself */
     struct {
@@ -263,6 +264,9 @@ void session_use_catalog(struct session *s, struct catalog *c);
 /* login.c: the catalog as it is, or, if no leader says that, as the node knew it last. */
 enum status login_take_catalog(struct sql_database *db, const struct txn_patience *how,
                                struct catalog **out, struct err *err) MRD_CHECKED;
+/* Checks a login that was decided on a stale catalog against the current one. 28000 if the role's
+ * password or its permission to log in has changed. */
+enum status login_confirm(struct session *s, const struct stmt *stmt, struct err *err) MRD_CHECKED;
 
 /* What the session's database has of it takes the catalog's place. */
 static inline void session_see_database(struct session *s, struct catalog **io)
@@ -647,7 +651,7 @@ enum status session_answer_error(struct session *s, enum status st, struct err *
 void session_statement_failed(struct session *s, enum status st);
 /* Catalog for planning without a transaction: that of the block, or the present one. */
 enum status session_catalog(struct session *s, struct err *err) MRD_CHECKED;
-/* 25P02 unless the statement ends the block. */
+/* 25P02 unless the statement ends the block; the errors of login_confirm(). */
 enum status session_check_state(struct session *s, const struct stmt *stmt,
                                 struct err *err) MRD_CHECKED;
 

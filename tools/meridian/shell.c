@@ -188,6 +188,10 @@ bool shell_connect(struct shell *sh, const char *where)
     }
     if (st != MRD_OK) {
         (void)fprintf(stderr, "meridian: %s\n", err.message);
+        if (strstr(err.message, "timeout expired") != NULL)
+            (void)fputs("hint: A node without a majority may need 10 s to say so. Try "
+                        "PGCONNECT_TIMEOUT=15.\n",
+                        stderr);
         return false;
     }
     if (misses_database(sh, conn, where)) {

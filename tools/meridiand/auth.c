@@ -166,6 +166,7 @@ enum status auth_check(struct conn *c, const char *user, struct sql_login *out, 
         return ST_OK; /* the session learns later who it is */
     TRY(st);
     *out_known = out->role != 0;
+    out->stale &= !trusted; /* a trusted client may be any role anyway */
     trusted |= auth == AUTH_AUTO && c->local && !out->guarded;
     if (!trusted)
         TRY(check_password(c, user, out, err));
