@@ -182,6 +182,16 @@ static enum mrd_status attach(struct mrd_conn *c)
     return session_state_restore(c);
 }
 
+/* libpq would take such a text for the name of a database, and look for it on a local server. */
+static bool is_misspelled_url(const char *text)
+{
+    bool has_scheme = strncmp(text, "postgresql://", strlen("postgresql://")) == 0 ||
+                      strncmp(text, "postgres://", strlen("postgres://")) == 0;
+
+    return has_scheme ? strpbrk(text, "\r\n") != NULL
+                      : strchr(text, ':') != NULL && strchr(text, '=') == NULL;
+}
+
 enum mrd_status mrd_connect(const char *where, struct mrd_conn **out, struct mrd_error *err)
 {
     struct mrd_conn *c = calloc(1, sizeof *c);
@@ -193,7 +203,12 @@ enum mrd_status mrd_connect(const char *where, struct mrd_conn **out, struct mrd
     (void)clock_gettime(CLOCK_MONOTONIC, &now); /* cannot fail for this clock */
     c->chance = (uint64_t)now.tv_nsec ^ (uint64_t)(uintptr_t)c;
     c->where = libpq_url(where);
-    if (c->where != NULL) {
+    if (c->where != NULL && (where == NULL || *where == '\0') && is_misspelled_url(c->where)) {
+        c->error.status = MRD_LOST;
+        copy(c->error.message, sizeof c->error.message,
+             "MERIDIAN_URL must be meridian://HOST:PORT/DATABASE, without quotes, blanks or a "
+             "carriage return");
+    } else if (c->where != NULL) {
         c->nearest = take_route(c->where);
         c->pg = dial(c);
         st = attach(c);

@@ -5,6 +5,7 @@
 
 #include "base/arena.h"
 #include "tools/client/conninfo.h"
+#include "tools/meridian/where.h"
 
 /* A connection string taken apart. */
 struct target {
@@ -95,13 +96,6 @@ static bool changes(const struct target *old, const struct target *given, const 
     return after != NULL && (before == NULL || strcmp(before, after) != 0);
 }
 
-static void put_url_option(struct buf *url, const char *keyword, const char *value)
-{
-    buf_printf(url, "%s%s=", url->ptr[url->len - 1] == '?' ? "" : "&", keyword);
-    for (const unsigned char *p = (const unsigned char *)value; *p != '\0'; p++)
-        buf_printf(url, *p < 0x80 && isalnum(*p) ? "%c" : "%%%02X", *p);
-}
-
 static void put_merged(const struct target *old, const struct target *given, struct buf *url)
 {
     bool other_host = changes(old, given, "host") || changes(old, given, "hostaddr");
@@ -115,10 +109,10 @@ static void put_merged(const struct target *old, const struct target *given, str
             !(other_host && strcmp(keyword, "hostaddr") == 0))
             value = old->options[i].value;
         if (value != NULL)
-            put_url_option(url, keyword, value);
+            where_put_url_option(url, keyword, value);
     }
     if (old->nearest || given->nearest)
-        put_url_option(url, "route", "nearest");
+        where_put_url_option(url, "route", "nearest");
 }
 
 /* Turns the arguments into a URL or connection string. */
@@ -144,7 +138,7 @@ static enum status read_arguments(const char *args, const struct var *vars, stru
             return err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR, "unexpected argument \"%s\"",
                            word);
         if (strcmp(word, "-") != 0)
-            put_url_option(out, keywords[i], word);
+            where_put_url_option(out, keywords[i], word);
     }
     return ST_OK;
 }

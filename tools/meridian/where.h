@@ -12,8 +12,10 @@ struct where {
     const char *url;
 };
 
-/* A zero-terminated text for mrd_connect. A URL stands alone; without any flag the environment's MERIDIAN_URL decides;
- * else the flags over our own defaults. */
+/* A zero-terminated text for mrd_connect: the flags over the URL, or else over our own defaults.
+ * Without any of them MERIDIAN_URL decides. Warns of variables that name another target. */
 void where_put(const struct where *w, struct buf *out);
+/* Appends an option to a URL that already has its "?". */
+void where_put_url_option(struct buf *url, const char *keyword, const char *value);
 
 #endif
