@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/standard_streams.h"
 #include "tools/bench/bench.h"
 #include "tools/demo/demo.h"
 #include "tools/meridian/cert.h"
@@ -75,6 +76,8 @@ int main(int argc, char **argv)
 {
     int rc;
 
+    if (!standard_streams_reserve())
+        return EXIT_FAILURE;
     (void)setlocale(LC_CTYPE, ""); /* widths of characters; an unknown locale leaves ASCII */
     rc = dispatch(argc, argv);
     if (fflush(stdout) == 0 && !ferror(stdout))

@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/eventfd.h>
 #include <sys/random.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -308,7 +309,7 @@ static void keep_alive(int fd)
 }
 
 /* The client is closed without a message, so the log is the only place that says why. */
-static void log_no_thread(struct frontend *f, const struct conn *c)
+static void log_dropped(struct frontend *f, const struct conn *c, const char *reason)
 {
     int64_t now = mono_now();
     unsigned n_conns, n_sessions;
@@ -321,14 +322,28 @@ static void log_no_thread(struct frontend *f, const struct conn *c)
     n_sessions = f->n_sessions;
     pthread_mutex_unlock(&f->mu);
     log_event(f->opts.log, LOG_WARN, "pg.dropped",
-              "client=%s sessions=%u starting=%u reason=\"all connection slots are in use\"",
-              c->peer, n_sessions, n_conns - n_sessions);
+              "client=%s sessions=%u starting=%u reason=\"%s\"", c->peer, n_sessions,
+              n_conns - n_sessions, reason);
+}
+
+/* A new descriptor is the lowest free one: its number tells how many are in use. */
+bool frontend_is_reserved_descriptor(int fd)
+{
+    enum { RESERVED_MAX = 64 };
+    struct rlimit limit;
+    rlim_t n_reserved;
+
+    if (getrlimit(RLIMIT_NOFILE, &limit) != 0)
+        return false;
+    n_reserved = limit.rlim_cur / 4 < RESERVED_MAX ? limit.rlim_cur / 4 : RESERVED_MAX;
+    return (rlim_t)fd >= limit.rlim_cur - n_reserved;
 }
 
 static void start_conn(struct frontend *f, int fd, const struct sockaddr_storage *from,
                        socklen_t from_len)
 {
     struct conn *c = xcalloc(1, sizeof *c);
+    bool reserved_fd = frontend_is_reserved_descriptor(fd);
     int on = 1;
 
     c->f = f;
@@ -339,9 +354,11 @@ static void start_conn(struct frontend *f, int fd, const struct sockaddr_storage
     (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on); /* slower without, no more */
     keep_alive(fd);
     metric_add(f->m_connections, 1);
-    if (getrandom(&c->secret, sizeof c->secret, 0) != (ssize_t)sizeof c->secret ||
+    if (reserved_fd || getrandom(&c->secret, sizeof c->secret, 0) != (ssize_t)sizeof c->secret ||
         !add_conn(f, c)) {
-        log_no_thread(f, c);
+        log_dropped(f, c,
+                    reserved_fd ? "too few file descriptors are left; raise ulimit -n"
+                                : "all connection slots are in use");
         wire_fini(&c->w);
         (void)close(fd);
         free(c);

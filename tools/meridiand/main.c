@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/log.h"
+#include "base/standard_streams.h"
 #include "tools/meridiand/inspect.h"
 #include "tools/meridiand/options.h"
 #include "tools/meridiand/preflight.h"
@@ -111,6 +112,8 @@ int main(int argc, char **argv)
     sigset_t wait_for;
     int rc = EXIT_SUCCESS;
 
+    if (!standard_streams_reserve())
+        return EXIT_CANNOT_GO_ON;
     block_signals(&wait_for);
     raise_descriptor_limit();
     options_init(&opts);

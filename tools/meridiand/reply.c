@@ -31,6 +31,17 @@ static void on_commit_end(void *arg, bool committed)
     ASSERT(n == sizeof one); /* it takes so many more */
 }
 
+/* Returns -1 if descriptors are short; the connection's own thread then waits for the commit. */
+static int open_wake_fd(void)
+{
+    int fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+
+    if (fd < 0 || !frontend_is_reserved_descriptor(fd))
+        return fd;
+    (void)close(fd); /* it was never used */
+    return -1;
+}
+
 bool reply_may_leave(void *arg, struct txn_told *out)
 {
     struct conn *c = arg;
@@ -39,7 +50,7 @@ bool reply_may_leave(void *arg, struct txn_told *out)
     if (c->seen || !c->w.held)
         return false;
     if (c->wake_fd < 0)
-        c->wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+        c->wake_fd = open_wake_fd();
     if (c->wake_fd < 0)
         return false;
     atomic_store(&c->reply, REPLY_OPEN);
