@@ -452,6 +452,7 @@ enum status ddl_fill_now(struct change *c, const struct table *t, const struct i
     struct arena row_mem;
     struct chunk k = {.mem = &row_mem, .txn = c->txn};
     size_t n_max = ROWS_NOW;
+    bool whole;
     enum status st = ST_OK;
 
     arena_init(&row_mem, 0);
@@ -459,7 +460,10 @@ enum status ddl_fill_now(struct change *c, const struct table *t, const struct i
     k.env.cancel = c->env->cancel;
     k.env.deadline_mono_ns = c->env->deadline_mono_ns;
     /* No job would see temporary rows; no writer waits for the transaction's own; and what rows can refuse must be known before COMMIT. */
-    if (catalog_is_temp(t->id) || ddl_rows_are_own(c, t) || may_be_refused(t, ix))
+    whole = catalog_is_temp(t->id) || ddl_rows_are_own(c, t) || may_be_refused(t, ix);
+    if (!whole)
+        TRY(ddl_has_long_keys(c, t, ix, &whole, err));
+    if (whole)
         n_max = k.bytes_max = SIZE_MAX;
     row_put_range(&start, &end, t, &t->indexes[0]);
     TRY(ddl_claim_table(c, t, err));

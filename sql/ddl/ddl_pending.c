@@ -65,9 +65,11 @@ enum status pending_builds_create_jobs(struct pending_builds *p, const struct dd
                                        const struct catalog *c, struct err *err)
 {
     struct arena mem;
-    struct change change = {.mem = &mem, .txn = env->txn, .env = env};
+    struct ddl_env patient = *env;
+    struct change change = {.mem = &mem, .txn = env->txn, .env = &patient};
     enum status st = ST_OK;
 
+    patient.lock_timeout_ns = 0; /* a timeout would undo an index whose creation has committed */
     arena_init(&mem, 0);
     for (size_t i = 0; i < p->n; i++) {
         struct pending_build *b = &p->items[i];

@@ -79,6 +79,34 @@ out:
     return st;
 }
 
+struct styled_text {
+    const struct text_style *style;
+    bool has_styled_value, has_text;
+};
+
+static void note_styled(void *arg, const struct bx *e, unsigned level)
+{
+    struct styled_text *s = arg;
+    enum sql_type type = type_is_array(e->type) ? type_item_of(e->type) : e->type;
+
+    (void)level;
+    s->has_styled_value |=
+        (type == TYPE_BYTEA && s->style->bytea_escape) ||
+        ((type == TYPE_FLOAT4 || type == TYPE_FLOAT8) && s->style->float_cut != 0);
+    s->has_text |= type_info(type)->category == 'S' || type == TYPE_JSON || type == TYPE_JSONB;
+}
+
+/* Jobs and other writers convert with the defaults of bytea_output and extra_float_digits. */
+static bool depends_on_style(const struct alter *a)
+{
+    struct styled_text s = {.style = a->b.c->env->env->style};
+
+    if (s.style == NULL)
+        return false;
+    bx_walk(a->values[0].value, note_styled, &s);
+    return s.has_styled_value && s.has_text;
+}
+
 static enum status job_fits(struct alter *a, uint16_t at, bool *out, struct err *err)
 {
     const struct column *c = &a->b.columns[at];
@@ -89,7 +117,7 @@ static enum status job_fits(struct alter *a, uint16_t at, bool *out, struct err 
     if (c->domain != 0 || type_user_id(c->type) != 0 || c->generated_sql != NULL ||
         c->identity != IDENTITY_NONE || c->no_new_null || c->id == a->old->ttl_column ||
         a->old->n_columns >= CATALOG_COLUMNS_MAX || !bind_is_immutable(a->values[0].value) ||
-        !indexes_allow(a->b.c->catalog, a->old))
+        depends_on_style(a) || !indexes_allow(a->b.c->catalog, a->old))
         return ST_OK;
     TRY(is_mentioned(a, c, &mentioned, err));
     if (!mentioned)
