@@ -28,6 +28,8 @@ enum {
 /* What Ctrl-C must reach, from a signal handler: the statement that runs, or the line that is edited. */
 static struct mrd_cancel *volatile interrupt_cancel;
 static volatile sig_atomic_t interrupted;
+/* Unlike `interrupted`, this stays set until the user is at the prompt again. */
+static volatile sig_atomic_t scripts_cancelled;
 
 static void on_interrupt(int sig)
 {
@@ -35,6 +37,7 @@ static void on_interrupt(int sig)
 
     (void)sig;
     interrupted = 1;
+    scripts_cancelled = 1;
     if (cancel != NULL)
         mrd_cancel_now(cancel);
 }
@@ -42,6 +45,11 @@ static void on_interrupt(int sig)
 bool shell_interrupted(void)
 {
     return interrupted != 0;
+}
+
+bool shell_script_cancelled(const struct shell *sh)
+{
+    return scripts_cancelled != 0 && !sh->interactive;
 }
 
 /* A message may quote data. */
@@ -222,7 +230,8 @@ void shell_cut_off(struct shell *sh)
 
 static bool must_stop(const struct shell *sh)
 {
-    return sh->quit || sh->cut_off || sh->output_lost || (sh->failed && sh->on_error_stop);
+    return sh->quit || sh->cut_off || sh->output_lost || shell_script_cancelled(sh) ||
+           (sh->failed && sh->on_error_stop);
 }
 
 /* Bytes that make up the first n characters of UTF-8. */
@@ -536,7 +545,8 @@ void shell_run_values(struct shell *sh, const char *sql)
     sh->to_values = NULL;
     for (size_t at = 0; ok && at < values.len; at += strlen((char *)values.ptr + at) + 1) {
         if (!shell_run(sh, (char *)values.ptr + at))
-            ok = !must_stop(sh) && !shell_interrupted();
+            ok = !must_stop(sh);
+        ok = ok && !shell_interrupted();
     }
     buf_fini(&values);
 }
@@ -692,13 +702,15 @@ int shell_loop(struct shell *sh, struct input *in)
     sh->in = in;
     sh->branches = &branches;
     while (got != INPUT_END && got != INPUT_FAILED) {
-        if (sh->interactive)
-            sh->cut_off = sh->output_lost = false; /* the user has been told */
+        if (sh->interactive) { /* the user has been told */
+            sh->cut_off = sh->output_lost = false;
+            scripts_cancelled = 0;
+        }
         if (must_stop(sh))
             break;
         got = read_and_run_line(sh, in, &split);
     }
-    at_end = got == INPUT_END;
+    at_end = got == INPUT_END && !shell_script_cancelled(sh); /* Ctrl-C may cut a pipe short */
     if (at_end && sh->interactive)
         (void)fputs("\\q\n", stdout);
     if (at_end && branches.n > 0) {
@@ -718,6 +730,8 @@ int shell_loop(struct shell *sh, struct input *in)
     sh->branches = outer_branches;
     if (sh->cut_off || !mrd_connected(sh->conn))
         return SHELL_NO_CONNECTION;
+    if (shell_script_cancelled(sh))
+        return SHELL_SCRIPT_ERROR;
     if (got == INPUT_FAILED)
         return SHELL_FAILED;
     if (sh->failed && sh->on_error_stop)

@@ -74,6 +74,8 @@ void shell_take_line(struct shell *sh, struct split *split, const char *line);
 bool shell_set(struct shell *sh, const char *name, const char *value);
 /* Ctrl-C has been pressed since the last statement began. */
 bool shell_interrupted(void);
+/* Ctrl-C has been pressed while a script ran: nothing more of it may run. */
+bool shell_script_cancelled(const struct shell *sh);
 /* Lists what the shell itself understands. */
 void shell_help(void);
 

@@ -155,12 +155,25 @@ void split_end_line(struct split *s)
         buf_put_u8(&s->text, s->cr_ends_lines && s->in != SPLIT_PLAIN ? '\r' : '\n');
 }
 
+/* Removes the semicolon with which a variable's value, from `start` on, ends the statement. */
+static bool take_final_semicolon(struct split *s, size_t start)
+{
+    size_t len = s->text.len;
+
+    while (len > start && isspace(s->text.ptr[len - 1]))
+        len--;
+    if (len == start || s->text.ptr[len - 1] != ';' || s->paren_depth > 0 || s->body_depth > 0)
+        return false;
+    s->text.len = len - 1;
+    return true;
+}
+
 enum split_end split_feed(struct split *s, const char **at)
 {
     const char *p = *at;
 
     while (*p != '\0') {
-        size_t n;
+        size_t start = s->text.len, n;
 
         if (s->in == SPLIT_PLAIN && *p == ';' && s->paren_depth == 0 && s->body_depth == 0) {
             *at = p + 1;
@@ -179,6 +192,9 @@ enum split_end split_feed(struct split *s, const char **at)
         if (n == 0) {
             n = step(s, p);
             buf_put(&s->text, p, n);
+        } else if (take_final_semicolon(s, start)) {
+            *at = p + n;
+            return SPLIT_STATEMENT;
         }
         p += n;
     }
