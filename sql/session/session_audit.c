@@ -86,6 +86,16 @@ static void note_children(void *arg, const struct object *o, unsigned rights)
     }
 }
 
+/* A misspelled role would silently audit no table. Logs once each time the role goes missing. */
+static void track_audit_role(struct sql_database *db, bool missing)
+{
+    if (__atomic_load_n(&db->lacks_audit_role, __ATOMIC_RELAXED) != missing &&
+        !__atomic_exchange_n(&db->lacks_audit_role, missing, __ATOMIC_RELAXED) && missing)
+        log_audit(db->opts.log, LOG_WARN, "audit.role_missing",
+                  "role=\"%s\" message=\"no table is audited until this role exists\"",
+                  db->opts.audit);
+}
+
 void session_note_audit(const struct session *s, struct prepared *p)
 {
     const struct object *o = roles_find(s->who.by, NULL, s->db->opts.audit);
@@ -95,6 +105,7 @@ void session_note_audit(const struct session *s, struct prepared *p)
                       .mem = &p->plan_mem,
                       .text = " "};
 
+    track_audit_role(s->db, o == NULL);
     if (o == NULL)
         return;
     bind_each_right(&p->bound, s->who.by, a.role, note, &a);

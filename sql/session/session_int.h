@@ -38,6 +38,7 @@ struct sql_database {
     struct ddl_env job_env; /* of jobs, which belong to no session */
     struct metric *statements, *errors, *retries, *plans;
     struct slow_rows *slow_rows; /* expired rows that take long to delete; owned */
+    bool lacks_audit_role;       /* it has been logged; any thread, by __atomic */
 };
 
 /* A statement with its plan. The text and the tree live as long as it does; the plan is made anew when the
