@@ -388,6 +388,14 @@ out:
     return st;
 }
 
+enum status ddl_retry_if_interrupted(enum status st, struct err *err)
+{
+    if (st != ST_REJECT || strcmp(err->sqlstate, SQLSTATE_QUERY_CANCELED) != 0)
+        return st;
+    return err_set(err, ST_RETRY, SQLSTATE_QUERY_CANCELED,
+                   "an expression did not finish within the job's time slice");
+}
+
 /* From where the job stands. */
 static enum status fill_from(struct chunk *k, struct job_slice *s, struct err *err)
 {
@@ -504,7 +512,9 @@ static enum status fill_chunk(const struct build *b, struct err *err)
     TRY(job_begin(s, &k.txn, err));
     txn_set_schema(k.txn, &lease);
     txn_in_background(k.txn);
-    st = fill_from(&k, s, err);
+    k.env.cancel = s->stop;
+    k.env.deadline_mono_ns = s->deadline_mono_ns;
+    st = ddl_retry_if_interrupted(fill_from(&k, s, err), err);
     place_hide_values(catalog, b->table_id, st, err);
     TRY(st);
     s->job.at = arena_copy(s->mem, buf_bytes(&k.next));

@@ -592,6 +592,10 @@ enum index_role { INDEX_PLAIN, INDEX_UNIQUE, INDEX_PRIMARY };
 enum status ddl_create_index(const struct ddl_env *env, const struct create_index_stmt *s,
                              enum index_role role, tstamp *out_ts, struct err *err) MRD_CHECKED;
 
+/* A job's expressions stop at the slice's deadline, so that other jobs and CANCEL JOB get their
+ * turn. Turns that error into ST_RETRY. */
+enum status ddl_retry_if_interrupted(enum status st, struct err *err) MRD_CHECKED;
+
 /* ddl_long_keys.c: would a committed row have too long a key in this plain index? Reads a snapshot
  * of its own, without locks and without the transaction's writes. */
 enum status ddl_has_long_keys(struct change *c, const struct table *t, const struct index *ix,

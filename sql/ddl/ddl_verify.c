@@ -334,7 +334,9 @@ static enum status ask_slice(const struct verify *v, struct err *err)
                                        .memory = v->env->memory,
                                        .table = &asked},
                  err));
-    st = ask_rows(v, &a, err);
+    env.cancel = s->stop;
+    env.deadline_mono_ns = s->deadline_mono_ns;
+    st = ddl_retry_if_interrupted(ask_rows(v, &a, err), err);
     place_hide_values(catalog, v->table_id, st, err);
     if (st == ST_OK || st == ST_REJECT) {
         struct err why;
