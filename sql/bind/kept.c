@@ -366,6 +366,10 @@ static enum status check_kept(const struct bind_options *opts, const struct view
     stmt.select = (struct select_stmt *)(uintptr_t)s;
     if (bind_stmt(opts, &stmt, &bound, &why) == ST_OK)
         return ST_OK;
+    if (why.sqlstate[0] == '5' && err != NULL) { /* a limit or a cancel, not the query's names */
+        *err = why;
+        return ST_REJECT;
+    }
     (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED, "this query cannot be stored: %s",
                   why.msg);
     st = err_hint(err, "Give columns and tables of the same name different aliases.");
