@@ -633,7 +633,7 @@ out:
 /* Gives up whatever it is waiting for. */
 static void give_up(struct op *op, enum status st, const struct err *why)
 {
-    bool in_flight = is_in_flight(op);
+    bool in_flight = is_in_flight(op), leaderless = is_alone(op, space_mono(op->s));
     bool unanswered = op->reply != NULL && !op->reply->here && request_locks(op->rq.kind) &&
                       !request_is_bound(&op->rq);
 
@@ -652,7 +652,7 @@ static void give_up(struct op *op, enum status st, const struct err *why)
     }
     if (st != ST_RETRY || op->phase == OP_CALLED || op->phase == OP_PARKED || op->err.st == ST_OK)
         op->err = *why; /* otherwise the last answer says more */
-    if (st == ST_RETRY && op->err.hint[0] == '\0' && is_alone(op, space_mono(op->s)))
+    if (st == ST_RETRY && leaderless && op->err.hint[0] == '\0')
         (void)err_hint(&op->err, "The tablet may have lost its majority. Check SHOW REPLICAS.");
     op->err.st = st;
     end(op, st);
