@@ -71,8 +71,9 @@ static enum status take_catalog_in_time(struct sql_database *db, const struct tx
     (void)err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
                   "cannot check the login: this node has not reached the catalog's leader since it "
                   "started");
-    return err_hint(err, "Start the other nodes, so that the catalog tablet has a majority. Do not "
-                         "delete this node's data.");
+    return err_hint(err,
+                    "The catalog tablet needs a majority, and this node a bounded clock. Check "
+                    "SHOW NODES on another node. Do not delete this node's data.");
 }
 
 static void describe_login(const struct catalog *c, const char *user, struct sql_login *out)

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "storage/engine/engine.h"
 #include "tools/meridiand/group_info.h"
@@ -23,6 +24,12 @@ static enum status check_directory(const char *dir, struct err *err)
     if (n < 0 || (size_t)n >= sizeof path || stat(path, &st) != 0)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
                        "\"%s\" is not the data directory of a node", dir);
+    /* Opening runs recovery, which creates files that the node must be able to use afterwards. */
+    if (st.st_uid != geteuid()) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                      "the store in \"%s\" belongs to another user (uid %u)", dir, st.st_uid);
+        return err_hint(err, "Run the command as that user, for example with \"sudo -u\".");
+    }
     return ST_OK;
 }
 

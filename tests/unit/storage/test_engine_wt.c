@@ -312,7 +312,8 @@ static void store_open_twice_is_refused(void **state)
     struct engine *first = open_at(*state), *second;
     struct err err;
 
-    assert_int_equal(engine_wt_open(&opts, &second, &err), ST_FATAL);
+    assert_int_equal(engine_wt_open(&opts, &second, &err), ST_REJECT);
+    assert_string_equal(err.sqlstate, SQLSTATE_OBJECT_IN_USE);
     engine_close(first);
 }
 
