@@ -905,6 +905,8 @@ static const char *committed_value(const struct settings *s, int i)
 
 static bool is_changed(const struct settings *s, int i)
 {
+    if (i >= N_DEFS && s->values[i].at_start == NULL)
+        return true; /* a custom setting exists only once it is set, even to '' */
     return strcmp(committed_value(s, i), default_of(s, i)) != 0;
 }
 
