@@ -252,7 +252,7 @@ static enum status find_residencies(const struct virtual_source *from, struct ar
                                      .deadline_mono_ns =
                                          mono_now() + LEFT_PATIENCE_MS * (int64_t)NS_PER_MS};
     struct txn *t = NULL;
-    enum status st = txn_begin(from->space, &opts, &t, err);
+    enum status st = from->catalog == NULL ? ST_RETRY : txn_begin(from->space, &opts, &t, err);
 
     if (st == ST_OK)
         st = catalog_ranges(from->catalog, t, mem, &out->wanted, &out->n, err);

@@ -150,8 +150,12 @@ static enum status catalog_to_show(struct session *s, const struct virtual_table
         *out = NULL;
         return ST_OK;
     }
-    if (v->fill == virtual_fill_replicas)
-        return login_take_catalog(s->db, &how, out, err);
+    if (v->fill == virtual_fill_replicas) {
+        st = login_take_catalog(s->db, &how, out, err);
+        if (st == ST_RETRY) /* the node has not seen a catalog since it started */
+            *out = NULL;
+        return st == ST_RETRY ? ST_OK : st;
+    }
     TRY(session_catalog(s, err));
     *out = catalog_ref(s->catalog);
 out:

@@ -101,7 +101,7 @@ void quorum_watch_round(struct quorum_watch *w)
         log_event(w->log, LOG_INFO, "node.quorum_restored", "node=%" PRIu32,
                   w->info->options->node);
         w->logged_mono = 0;
-    } else if (replicas > 0 && (w->logged_mono == 0 ||
+    } else if (replicas > 0 && (w->logged_mono == 0 || replicas > w->logged_replicas ||
                                 now - w->logged_mono >= REPEAT_AFTER_S * (int64_t)NS_PER_S)) {
         log_event(w->log, LOG_ERROR, "node.quorum_lost",
                   "replicas=%" PRId64 " first_tablet=%" PRIu64
@@ -110,5 +110,6 @@ void quorum_watch_round(struct quorum_watch *w)
                   "only copy.\"",
                   replicas, example);
         w->logged_mono = now;
+        w->logged_replicas = replicas;
     }
 }

@@ -21,7 +21,8 @@ struct quorum_watch {
     const struct cluster_info *info; /* borrowed, as are the next two */
     struct logger *log;
     struct metric *gauge;
-    int64_t logged_mono; /* time of the last error line; 0 while no majority is lost */
+    int64_t logged_mono;     /* time of the last error line; 0 while no majority is lost */
+    int64_t logged_replicas; /* the count in that line; a higher one is logged at once */
 };
 
 void quorum_watch_init(struct quorum_watch *w, const struct cluster_info *info, struct logger *log);
