@@ -4,10 +4,13 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <linux/magic.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include "base/check.h"
@@ -31,8 +34,9 @@ struct extent {
 struct log_mark {
     const char *dir;
     struct logger *log;
-    pthread_mutex_t mu; /* guards the fields below */
-    int fd;             /* -1 until log_mark_open() */
+    pthread_mutex_t mu;         /* guards the fields below */
+    int fd;                     /* -1 until log_mark_open() */
+    struct stored_mark *mapped; /* the file's content; NULL if it is written with pwrite() */
     struct log_position position;
     uint32_t current; /* oldest log file of this run that is not yet synced whole and closed */
     uint32_t renamed; /* newest log file that has its final name */
@@ -97,7 +101,25 @@ static bool write_locked(struct log_mark *m)
 
     s.checksum = htole32(checksum_of(&s));
     m->is_dirty = true;
-    return pwrite(m->fd, &s, sizeof s, 0) == sizeof s;
+    if (m->mapped == NULL)
+        return pwrite(m->fd, &s, sizeof s, 0) == sizeof s;
+    *m->mapped = s;
+    return true;
+}
+
+/* The mark is written after every sync of the log, where a pwrite() costs about a tenth of the
+ * commit rate. A mapping is used only on file systems that overwrite in place: on others a store
+ * into it raises SIGBUS when the disk is full. */
+static void map_locked(struct log_mark *m)
+{
+    struct statfs fs;
+    void *page;
+
+    if (fstatfs(m->fd, &fs) != 0 ||
+        (fs.f_type != EXT4_SUPER_MAGIC && fs.f_type != XFS_SUPER_MAGIC && fs.f_type != TMPFS_MAGIC))
+        return;
+    page = mmap(NULL, sizeof *m->mapped, PROT_READ | PROT_WRITE, MAP_SHARED, m->fd, 0);
+    m->mapped = page != MAP_FAILED ? page : NULL;
 }
 
 /* A stale mark is still a lower bound, so a failure weakens the check but endangers no data. */
@@ -133,6 +155,8 @@ enum status log_mark_open(struct log_mark *m, struct reserve *r, struct err *err
     do
         error = create_locked(m);
     while ((error == ENOSPC || error == EDQUOT) && reserve_take(r, MARK_BLOCK_BYTES));
+    if (error == 0)
+        map_locked(m);
     pthread_mutex_unlock(&m->mu);
     m->dir = NULL;
     return error == 0 ? ST_OK : engine_errno(error, LOG_MARK_FILE, err);
@@ -159,6 +183,8 @@ void log_mark_close(struct log_mark *m)
     if (m == NULL)
         return;
     log_mark_sync(m);
+    if (m->mapped != NULL)
+        (void)munmap(m->mapped, sizeof *m->mapped); /* cannot fail for a valid mapping */
     if (m->fd >= 0)
         (void)close(m->fd); /* it has just been synced */
     pthread_mutex_destroy(&m->mu);
