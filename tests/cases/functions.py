@@ -71,7 +71,7 @@ CHAPTERS = {
         txid_status pg_xact_commit_timestamp pg_xact_commit_timestamp_origin pg_last_committed_xact
         pg_control_checkpoint pg_control_system pg_control_init pg_control_recovery""",
 }
-# As the table in sql/README.md has them.
+# As docs/sql/compatibility.md lists them.
 LEFT_OUT = re.compile(r"text @@")
 # What stands for a polymorphic type.
 STAND_INS = {'"any"': "integer", "anyelement": "integer", "anynonarray": "integer", "anycompatible": "integer",

@@ -2,7 +2,7 @@
 """regress.py RUNNER FOLDER POSTGRES_PORT MERIDIAN_PORT [--failures]
 
 Scores Meridian on PostgreSQL's regression records: all of them, and those that need nothing from
-the list for later (sql/README.md).
+the list for later (docs/sql/compatibility.md).
 
 Meridian has no say in which records those are. Statements that name a feature of the list are
 replaced by one that fails, and PostgreSQL 15 runs what is left: a record that it still passes needs
