@@ -8,6 +8,7 @@
 #ifndef MRD_BASE_BYTES_H
 #define MRD_BASE_BYTES_H
 
+#include <endian.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -103,11 +104,10 @@ static inline void be64_put(uint8_t *at, uint64_t v)
 
 static inline uint64_t be64_get(const uint8_t *at)
 {
-    uint64_t v = 0;
+    uint64_t v;
 
-    for (int i = 0; i < 8; i++)
-        v = v << 8 | at[i];
-    return v;
+    memcpy(&v, at, sizeof v);
+    return be64toh(v);
 }
 
 /* After any read past the end or any malformed varint, `bad` is set and all reads give zero. */

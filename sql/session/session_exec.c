@@ -1,5 +1,5 @@
 /* Running planned statements: alone, in a block, retried. */
-#include <stdio.h>
+#include <string.h>
 
 #include "base/check.h"
 #include "base/clock.h"
@@ -21,8 +21,17 @@ void planned_tag(const struct stmt *stmt, uint64_t count, char *out, size_t size
                        : stmt->kind == STMT_DELETE ? "DELETE"
                        : stmt->kind == STMT_MERGE  ? "MERGE"
                                                    : "SELECT";
+    size_t len = strlen(word), n_digits = 1;
 
-    (void)snprintf(out, size, "%s %llu", word, (unsigned long long)count);
+    /* Without snprintf(), which would be 4% of the instructions of a read by key. */
+    for (uint64_t rest = count; rest >= 10; rest /= 10)
+        n_digits++;
+    ASSERT(len + 1 + n_digits < size);
+    memcpy(out, word, len);
+    out[len++] = ' ';
+    out[len + n_digits] = '\0';
+    for (; n_digits > 0; count /= 10)
+        out[len + --n_digits] = (char)('0' + count % 10);
 }
 
 enum status session_check_state(struct session *s, const struct stmt *stmt, struct err *err)
