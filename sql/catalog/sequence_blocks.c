@@ -445,7 +445,7 @@ enum status sequence_next(struct sequence_blocks *b, const struct object *seq,
         k->ordered = sequence_is_ordered(call->catalog, seq);
         k->ordered_version = seq->version;
     }
-    if (call->demand != NULL && call->demand->first_mono_ns == 0)
+    if (call->demand->first_mono_ns == 0)
         call->demand->first_mono_ns = now;
     if (is_usable(k, call, now))
         counter = hand_out(k);

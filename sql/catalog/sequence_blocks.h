@@ -48,7 +48,7 @@ struct sequence_call {
     struct txn_patience how;
     /* The catalog that holds the sequence; NULL: it is not ordered. */
     const struct catalog *catalog;
-    struct sequence_demand *demand; /* required with a catalog */
+    struct sequence_demand *demand; /* required */
     /* The value must follow all that any node has taken, whatever this node has cached. */
     bool uncached;
 };

@@ -241,7 +241,8 @@ static bool has_written(const struct session *s)
 enum status session_txn_number(void *session, bool assign, int64_t *out, struct err *err)
 {
     struct session *s = session;
-    struct sequence_call call = {.how = session_patience(s)};
+    struct sequence_demand demand = {0};
+    struct sequence_call call = {.how = session_patience(s), .demand = &demand};
     enum status st = ST_OK;
 
     if (s->txn_number == 0 && !assign && !has_written(s))

@@ -12,6 +12,7 @@
 #include <unistd.h>
 #include <wiredtiger.h>
 
+#include "base/check.h"
 #include "base/frame.h"
 #include "storage/engine/engine_int.h"
 
@@ -39,6 +40,7 @@ int read_whole_file(int fd, struct buf *out)
     if (fstat(fd, &sb) != 0)
         return errno;
     (void)buf_reserve(out, (size_t)sb.st_size + 1); /* the bytes are used through out->ptr */
+    ASSERT(out->ptr != NULL);
     while (out->len < (size_t)sb.st_size) {
         ssize_t n = pread(fd, out->ptr + out->len, (size_t)sb.st_size - out->len, (off_t)out->len);
 
@@ -320,6 +322,7 @@ enum status engine_wt_check(const struct store_check *c, struct err *err)
 
     if (st == ST_NOTFOUND) /* WiredTiger would create an empty store over the old one */
         return was_created(c) ? damage_raise(c->damage, TURTLE_FILE, err, "it is missing") : ST_OK;
+    ASSERT(st != ST_OK || turtle.ptr != NULL);
     if (st == ST_OK && !turtle_is_intact(&turtle))
         st = damage_raise(c->damage, TURTLE_FILE, err, "it is incomplete or fails its checksum");
     if (st != ST_OK)

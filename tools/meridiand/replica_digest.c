@@ -100,7 +100,7 @@ static enum status compare_tablet(struct comparison *c, const struct txn_tablet 
     struct members_wait wait = {.deadline_mono_ns =
                                     mono_now() + MEMBERS_WAIT_S * (int64_t)NS_PER_S};
     struct group *g = members_elsewhere(c->info->store, tablet->group, tablet->leader);
-    struct replica_digest replicas[PAXOS_MEMBERS_MAX];
+    struct replica_digest replicas[PAXOS_MEMBERS_MAX] = {0};
     struct group_ask members;
     size_t n = 0;
     enum status st;
