@@ -552,6 +552,8 @@ enum status ddl_fill_slice(const struct ddl_env *env, struct job_slice *s, uint3
         s->pace /= 2;
     else if (st == ST_REJECT && strcmp(err->sqlstate, SQLSTATE_LOCK_NOT_AVAILABLE) == 0)
         s->pace = (s->pace + 3) / 4;
+    else if (st == ST_RETRY && strcmp(err->sqlstate, SQLSTATE_QUERY_CANCELED) == 0)
+        s->pace = (s->pace + 3) / 4; /* the expressions of this chunk outlasted the slice */
     return st;
 }
 
