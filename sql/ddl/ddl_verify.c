@@ -258,7 +258,7 @@ static enum status ask_rows(const struct verify *v, struct ask *a, struct err *e
 {
     struct job_slice *s = v->slice;
     const struct table *t = &a->table;
-    struct txn_scan_options o = {.lock = TXN_LOCK_NONE, .limit = SLICE_ROWS};
+    struct txn_scan_options o = {.lock = TXN_LOCK_NONE, .limit = s->pace};
     struct buf start = {0}, end = {0}, next = {0};
     struct txn_scan *scan = NULL;
     struct datum *row = arena_alloc(s->mem, t->n_columns * sizeof *row);
@@ -279,10 +279,10 @@ static enum status ask_rows(const struct verify *v, struct ask *a, struct err *e
     o.end = buf_bytes(&end);
     buf_put_u8(&next, PHASE_ASK);
     TRY(txn_scan_open(a->o.txn, &o, &scan, err));
-    while (n < SLICE_ROWS && (st = txn_scan_next(scan, &key, &value, err)) == ST_OK) {
+    while (n < s->pace && (st = txn_scan_next(scan, &key, &value, err)) == ST_OK) {
         TRY(row_decode(t, &t->indexes[0], key, value, all, row, &a->row_mem, err));
         TRY(ask_row(a, row, err));
-        if (++n == SLICE_ROWS) {
+        if (++n == s->pace) {
             buf_put(&next, key.ptr, key.len);
             buf_put_u8(&next, 1); /* behind this key, and before any other */
         }
@@ -299,6 +299,22 @@ out:
     buf_fini(&start);
     buf_fini(&end);
     buf_fini(&next);
+    return st;
+}
+
+/* Takes fewer rows after a slice in which their expressions did not finish. */
+static enum status validate_paced(const struct verify *v, struct ask *a, struct err *err)
+{
+    struct job_slice *s = v->slice;
+    enum status st;
+
+    if (s->pace == 0 || s->pace > SLICE_ROWS)
+        s->pace = SLICE_ROWS;
+    st = ddl_retry_if_interrupted(ask_rows(v, a, err), err);
+    if (st == ST_OK)
+        s->pace += s->pace / 4 + 1;
+    else if (strcmp(err->sqlstate, SQLSTATE_QUERY_CANCELED) == 0)
+        s->pace = (s->pace + 3) / 4;
     return st;
 }
 
@@ -336,7 +352,7 @@ static enum status ask_slice(const struct verify *v, struct err *err)
                  err));
     env.cancel = s->stop;
     env.deadline_mono_ns = s->deadline_mono_ns;
-    st = ddl_retry_if_interrupted(ask_rows(v, &a, err), err);
+    st = validate_paced(v, &a, err);
     place_hide_values(catalog, v->table_id, st, err);
     if (st == ST_OK || st == ST_REJECT) {
         struct err why;
