@@ -7,6 +7,8 @@
 #                                  -namespaces 1: each node in a network namespace of its own, joined by a bridge (needs root)
 #                                  -found N: the first N found the cluster, the others join it when they are started
 #   cluster::founds {N ...} WITH   these nodes found a cluster of their own, with those in WITH, when they are started
+#   cluster::previous_release      tools/ of the previous release, built on first use; "" without git history
+#   cluster::use N ?BIN?           from its next start, node N runs the build in BIN (default: this one)
 #   cluster::start ?N ...?         starts nodes (all by default) and waits for their ready line
 #   cluster::wait_writable ?MS?    until some node commits a write; returns the node
 #   cluster::signal N SIGNAL       KILL, STOP (waits until it has), CONT ...; `cluster::kill N` waits until the process is gone
@@ -27,6 +29,7 @@
 namespace eval cluster {
     variable s
     array set s {dir "" nodes {} namespaces 0}
+    set s(tests) [file dirname [file dirname [file normalize [info script]]]]
 }
 
 # Debian's psql in the path is a script in Perl that looks for a version: with it a statement costs 60 ms of a processor, without it 12.
@@ -90,6 +93,7 @@ proc cluster::create {args} {
         set s(rpc,$i) [lindex $ports [expr {2 * $i - 1}]]
         set s(pid,$i) 0
         set s(chan,$i) ""
+        use $i
         file mkdir [dir $i]
     }
     if {$s(namespaces)} {
@@ -152,7 +156,7 @@ proc cluster::hosts {{which {}}} {
 
 proc cluster::command {i} {
     variable s
-    set cmd [list $::env(BIN)/meridiand/meridiand --node $i --cluster test --data [dir $i] \
+    set cmd [list $s(bin,$i)/meridiand/meridiand --node $i --cluster test --data [dir $i] \
         --listen-pg [host $i]:$s(pg,$i) --listen-rpc [host $i]:$s(rpc,$i) --time $s(time)]
     set known [lmap j $s(nodes) {if {$j == $i || $j > $s(found)} continue; set j}]
     if {[info exists s(with,$i)]} {
@@ -171,6 +175,23 @@ proc cluster::command {i} {
         lappend cmd --peer $j=[host $j]:$s(rpc,$j)
     }
     return [lmap word [concat $cmd $s(flags)] {fill_in $i $word}]
+}
+
+proc cluster::use {i {bin ""}} {
+    variable s
+    set s(bin,$i) [expr {$bin eq "" ? $::env(BIN) : $bin}]
+}
+
+proc cluster::previous_release {} {
+    variable s
+    try {
+        return [exec $s(tests)/compat/build-release 2>@stderr]
+    } trap CHILDSTATUS {message options} {
+        if {[lindex [dict get $options -errorcode] 2] != 77} {
+            error "the previous release could not be built"
+        }
+        return ""
+    }
 }
 
 proc cluster::founds {which with} {
