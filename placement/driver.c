@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "placement/driver_int.h"
 #include "placement/jobs_int.h"
+#include "txn/admin/admin.h"
 
 enum {
     HOLD_MS = 3000,    /* a job is this node's for so long after its runner has said so */

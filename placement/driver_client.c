@@ -7,6 +7,7 @@
 #include "placement/driver_int.h"
 #include "placement/jobs_int.h"
 #include "placement/pins.h"
+#include "txn/admin/admin.h"
 
 enum { TRIES_MAX = 100, LOOKS_MAX = 15 /* for a tablet that is between two leaders */ };
 

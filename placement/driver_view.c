@@ -5,7 +5,8 @@
 #include "base/clock.h"
 #include "placement/driver_int.h"
 #include "placement/pins.h"
-#include "txn/erase.h"
+#include "txn/admin/admin.h"
+#include "txn/admin/erase.h"
 
 enum {
     CUT_S = 2, /* a split has so long to find a quiet moment */

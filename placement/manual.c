@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "placement/driver_int.h"
+#include "txn/admin/admin.h"
 
 enum {
     LOOK_NS = 20 * NS_PER_MS,

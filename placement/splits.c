@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "txn/admin/admin.h"
 
 enum {
     PAUSE_MAX_MS = 30000,

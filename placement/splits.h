@@ -14,6 +14,7 @@
 #define MRD_PLACEMENT_SPLITS_H
 
 #include "base/log.h"
+#include "txn/admin/admin.h"
 #include "txn/txn.h"
 
 struct splits;

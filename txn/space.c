@@ -4,10 +4,10 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "txn/commit_many.h"
+#include "txn/commit/commit_many.h"
 #include "txn/core/idmap.h"
+#include "txn/rpc/wire.h"
 #include "txn/space_int.h"
-#include "txn/wire.h"
 
 enum { WRITES_MEMORY = 4 * 1024 * 1024 };
 

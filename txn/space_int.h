@@ -9,16 +9,17 @@
 
 #include "base/clock.h"
 #include "base/fault.h"
+#include "storage/store.h"
 #include "txn/core/readset.h"
-#include "txn/local.h"
-#include "txn/op.h"
-#include "txn/pool.h"
+#include "txn/gateway/local.h"
+#include "txn/gateway/wbuf.h"
 #include "txn/range/leader.h"
 #include "txn/range/schema_gate.h"
-#include "txn/service.h"
+#include "txn/rpc/op.h"
+#include "txn/rpc/pool.h"
+#include "txn/rpc/service.h"
 #include "txn/txn.h"
 #include "txn/txn_step.h"
-#include "txn/wbuf.h"
 
 enum {
     SPACE_THREADS = 4,

@@ -11,7 +11,7 @@
 
 #include <stdbool.h>
 
-#include "txn/shown.h"
+#include "txn/admin/shown.h"
 #include "txn/txn.h"
 
 struct activities; /* the sessions of one node */

@@ -7,7 +7,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "sql/limits.h"
-#include "txn/shown.h"
+#include "txn/admin/shown.h"
 
 enum {
     TAKE_TRIES = 50,

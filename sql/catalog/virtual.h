@@ -10,7 +10,7 @@
 
 #include "sql/bind/bind.h"
 
-struct txn_shown_lock; /* txn/shown.h */
+struct txn_shown_lock; /* txn/admin/shown.h */
 struct place;          /* sql/catalog/placement.h */
 
 struct virtual_rows {

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "sql/catalog/row.h"
 #include "sql/catalog/virtual.h"
+#include "txn/admin/admin.h"
 #include "txn/txn.h"
 
 const struct virtual_column virtual_tablets_columns[VIRTUAL_TABLETS_COLUMNS] = {

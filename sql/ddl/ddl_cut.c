@@ -4,6 +4,7 @@
 #include "sql/ddl/ddl_int.h"
 #include "sql/exec/exec_write.h"
 #include "sql/types/cast.h"
+#include "txn/admin/admin.h"
 
 enum { BORDERS = SQL_TABLETS_MAX - 1, TRIES_MAX = 20 };
 

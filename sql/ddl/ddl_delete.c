@@ -13,7 +13,7 @@
 #include "sql/catalog/new_ids.h"
 #include "sql/catalog/wanted.h"
 #include "sql/ddl/ddl_int.h"
-#include "txn/erase.h"
+#include "txn/admin/erase.h"
 
 enum {
     NOTES_LOOK = 10000, /* at a time */

@@ -8,6 +8,7 @@
 #include "sql/catalog/wanted.h"
 #include "sql/exec/exec_int.h"
 #include "sql/exec/exec_write.h"
+#include "txn/admin/admin.h"
 
 enum { RESIDENCY_WAIT_S = 60, LOOK_MS = 250 };
 

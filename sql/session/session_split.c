@@ -6,6 +6,7 @@
 #include "sql/catalog/row.h"
 #include "sql/func/func.h"
 #include "sql/session/session_int.h"
+#include "txn/admin/admin.h"
 
 struct border {
     const struct table *table;

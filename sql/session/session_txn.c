@@ -8,7 +8,7 @@
 #include "sql/catalog/names.h"
 #include "sql/session/session_int.h"
 #include "sql/types/timestamp.h"
-#include "txn/shown.h"
+#include "txn/admin/shown.h"
 
 void session_pass_notice(void *session, const struct err *note, const char *severity)
 {

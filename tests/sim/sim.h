@@ -35,6 +35,7 @@
 #include "storage/mutant.h"
 #include "storage/store.h"
 #include "storage/store_step.h"
+#include "txn/admin/admin.h"
 #include "txn/mutant.h"
 #include "txn/txn.h"
 #include "txn/txn_step.h"

@@ -2,6 +2,7 @@
 #include "sim.h"
 
 #include "storage/group/group_int.h"
+#include "txn/admin/admin.h"
 
 /* In one of four worlds. Its chances are its own: all others are as they would be without it. */
 static void choose_limits(struct world *w)

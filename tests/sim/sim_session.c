@@ -10,6 +10,7 @@
 
 #include "base/check.h"
 #include "base/keycodec.h"
+#include "txn/admin/admin.h"
 #include "txn/core/idmap.h"
 #include "txn/space_int.h"
 

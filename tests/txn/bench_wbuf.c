@@ -16,7 +16,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "txn/wbuf.h"
+#include "txn/gateway/wbuf.h"
 
 enum { KEY = 20, VALUE = 80, MEMORY = 4 << 20, CACHE = 256 << 20, SMALL = 1000000 };
 

@@ -7,6 +7,7 @@
  * lost or done twice, however its commit ended.
  */
 #include "tests/unit/txn/txn_world.h"
+#include "txn/admin/admin.h"
 
 enum { ACCOUNTS = 8, START = 1000, PER_NODE = 3, CLIENTS = WORLD_NODES * PER_NODE, TEXT = 24 };
 

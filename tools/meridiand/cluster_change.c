@@ -7,7 +7,7 @@
 #include "sql/session/session.h"
 #include "tools/meridiand/cluster_info.h"
 #include "tools/meridiand/drill.h"
-#include "txn/erase.h"
+#include "txn/admin/erase.h"
 
 _Static_assert((int)CLUSTER_NODES_MAX <= (int)PAXOS_MEMBERS_MAX,
                "a change has room for all that a statement names");

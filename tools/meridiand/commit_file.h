@@ -11,7 +11,7 @@
 
 #include "base/log.h"
 #include "base/status.h"
-#include "txn/proof.h"
+#include "txn/commit/proof.h"
 
 enum { COMMIT_FILE_BYTES = 4 * 1024 * 1024 }; /* gathered at most */
 

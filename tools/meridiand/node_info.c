@@ -14,6 +14,7 @@
 #include "tools/meridiand/cert_watch.h"
 #include "tools/meridiand/node_report.h"
 #include "tools/meridiand/quorum_watch.h"
+#include "txn/admin/admin.h"
 
 enum { SYNCS_TURN_S = 30, ASK_AGAIN_MS = 20 };
 

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "storage/group/members.h"
+#include "txn/admin/admin.h"
 
 enum { MEMBERS_WAIT_S = 10, LINK_WAIT_S = 5, LINK_POLL_MS = 20 };
 

@@ -41,6 +41,7 @@
 #include "tools/meridiand/quorum_watch.h"
 #include "tools/meridiand/rounds.h"
 #include "tools/meridiand/sql_memory.h"
+#include "txn/admin/admin.h"
 #include "txn/txn.h"
 
 enum { HAND_OVER_S = 1, HISTORY_ROUND_S = 5 };

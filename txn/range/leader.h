@@ -20,13 +20,13 @@
 #include "storage/group/group.h"
 #include "storage/mvcc/mvcc.h"
 #include "timesvc/tt.h"
+#include "txn/commit/proof.h"
 #include "txn/core/load.h"
 #include "txn/core/lock.h"
 #include "txn/core/readmark.h"
 #include "txn/core/readset.h"
 #include "txn/core/scope.h"
 #include "txn/mutant.h"
-#include "txn/proof.h"
 
 struct leader;
 struct txn_hand;
@@ -85,7 +85,7 @@ struct group *leader_group(const struct leader *l);
 const struct tablet_range *leader_range(const struct leader *l);
 /* What is asked of it; whoever runs an operation counts its keys. */
 struct load *leader_load(const struct leader *l);
-/* What the map says of its tablet, as far as this node has written it: txn/map.c keeps it here. */
+/* What the map says of its tablet, as far as this node has written it: txn/admin/map.c keeps it here. */
 struct buf *leader_mapped(struct leader *l);
 
 /* How an operation waits. wake runs under a lock: it signals or enqueues, and returns. */
@@ -299,7 +299,7 @@ bool leader_has_handed(struct leader *l, struct txn_id id);
 void leader_forget(struct leader *l, struct leader_ref *ref);
 /* A gateway's transaction has waited for a lock in another group for long. ST_ABORT: in vain, as it was wounded here. */
 enum status leader_waits_elsewhere(struct leader *l, struct txn_id id, struct err *err) MRD_CHECKED;
-/* A probe for circles of waiting (txn/probe.h). */
+/* A probe for circles of waiting (txn/gateway/probe.h). */
 struct leader_probe {
     struct txn_id origin; /* where it began, and a circle closes */
     struct txn_id whom;   /* it has come to */

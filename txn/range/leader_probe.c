@@ -1,4 +1,4 @@
-/* Circles of waiting through several groups, as far as one leader sees them: txn/probe.h. */
+/* Circles of waiting through several groups, as far as one leader sees them: txn/gateway/probe.h. */
 #include "txn/range/leader_int.h"
 
 /* From `first` on the probe has come by this way. */

@@ -14,7 +14,7 @@
 
 #include "base/check.h"
 #include "txn/range/leader_int.h"
-#include "txn/wire.h"
+#include "txn/rpc/wire.h"
 
 enum {
     VERSION = 1,

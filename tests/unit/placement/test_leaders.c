@@ -1,6 +1,7 @@
 /* Tablets that one node leads are shared among all, and then stay, on three nodes in one process. */
 #include "placement/leaders.h"
 #include "tests/unit/txn/txn_fixture.h"
+#include "txn/admin/admin.h"
 
 enum { TABLETS = 7, ROUNDS = 30 };
 

@@ -1,6 +1,7 @@
 /* Tablets that grow become several, and then no more, on three nodes in one process. */
 #include "placement/splits.h"
 #include "tests/unit/txn/txn_fixture.h"
+#include "txn/admin/admin.h"
 
 enum { ROWS = 400, ROW_BYTES = 250, LIMIT = 30000 };
 

@@ -8,8 +8,9 @@
 #include "base/check.h"
 #include "sql/exec/exec_partial.h"
 #include "sql/exec/exec_push.h"
-#include "txn/erase.h"
-#include "txn/local.h"
+#include "txn/admin/admin.h"
+#include "txn/admin/erase.h"
+#include "txn/gateway/local.h"
 
 struct version {
     tstamp ts;
@@ -1188,7 +1189,7 @@ enum status txn_tablet_at(struct txn_space *s, struct bytes key, const struct tx
     return ST_OK;
 }
 
-/* txn/shown.h */
+/* txn/admin/shown.h */
 
 void memspace_show(struct txn_space *s, const struct memspace_shown *shown)
 {

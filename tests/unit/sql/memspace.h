@@ -9,7 +9,7 @@
 #ifndef MRD_TESTS_MEMSPACE_H
 #define MRD_TESTS_MEMSPACE_H
 
-#include "txn/shown.h"
+#include "txn/admin/shown.h"
 #include "txn/txn.h"
 
 struct txn_space *memspace_new(void);

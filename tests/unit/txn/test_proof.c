@@ -6,7 +6,7 @@
 #include <cmocka.h>
 
 #include "base/check.h"
-#include "txn/wire.h"
+#include "txn/rpc/wire.h"
 
 static const struct part_proof known = {.group = 1,
                                         .writes = true,

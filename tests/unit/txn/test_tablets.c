@@ -1,5 +1,6 @@
-#include "txn/map.h"
+#include "txn/admin/map.h"
 
+#include "txn/admin/admin.h"
 #include "txn_fixture.h"
 
 /* Tablets that are made while the space is used, and transactions over several of them. */

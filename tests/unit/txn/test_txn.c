@@ -1,3 +1,4 @@
+#include "txn/admin/admin.h"
 #include "txn_fixture.h"
 
 static struct txn_space *leader_space(void)

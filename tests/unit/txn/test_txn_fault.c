@@ -1,3 +1,4 @@
+#include "txn/admin/admin.h"
 #include "txn_fixture.h"
 
 /* Nodes that go, clocks with a wide bound, messages that are slow. Each test has a world of its own. */

@@ -1,5 +1,6 @@
 /* Commits over several tablets, and votes, that meet a split or a merge: the two texts that say how each is done alone (README T12 to T18) have a
  * scenario for each place where they touch. */
+#include "txn/admin/admin.h"
 #include "txn_fixture.h"
 
 /* A transaction that writes "k" and "x", each in a tablet of its own, and whose gateway sends one message at a time. */

@@ -1,6 +1,7 @@
 /* Scans that read ahead and take summaries (T28): each row counts once, whatever happens to its tablet. */
 #include "storage/group/members.h"
-#include "txn/read_ahead.h"
+#include "txn/admin/admin.h"
+#include "txn/gateway/read_ahead.h"
 #include "txn_fixture.h"
 
 enum { KEYS = 6000, TABLETS = 4, VALUE_BYTES = 40 };

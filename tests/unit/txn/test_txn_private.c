@@ -1,7 +1,8 @@
 /* Private ranges (T27): to their transaction they are keys as all others, however much of them has gone ahead. */
+#include "txn/admin/shown.h"
 #include "txn/core/keyfilter.h"
-#include "txn/shown.h"
 
+#include "txn/admin/admin.h"
 #include "txn_fixture.h"
 
 /* Values are long, so that a few dozen fill a batch. Each begins with its version; 0 stands for no row. */

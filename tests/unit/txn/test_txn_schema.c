@@ -1,5 +1,6 @@
 #include "txn/range/leader_int.h"
 
+#include "txn/admin/admin.h"
 #include "txn_fixture.h"
 
 /* Schema changes against traffic. Each test has a world of its own. */

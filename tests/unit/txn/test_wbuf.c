@@ -1,4 +1,4 @@
-#include "txn/wbuf.h"
+#include "txn/gateway/wbuf.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

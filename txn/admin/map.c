@@ -1,0 +1,247 @@
+#include "txn/admin/map.h"
+
+#include "base/check.h"
+#include "base/keycodec.h"
+#include "storage/mvcc/mvcc.h"
+#include "txn/admin/admin.h"
+#include "txn/space_int.h"
+
+enum {
+    SYSTEM_DATABASE = 0,
+    TABLE_MAP = 10,
+    ROW_FORMAT = 1,
+    ROWS_MAX = 64 /* in one transaction: more come in the next */
+};
+
+struct map_row {
+    struct route route;
+    uint64_t term;
+    node_id nodes[PAXOS_MEMBERS_MAX];
+    size_t n_nodes;
+};
+
+/* What begins at `start`; NULL: where the table ends. */
+static void put_key(struct buf *out, const struct bytes *start)
+{
+    key_put_id(out, SYSTEM_DATABASE);
+    key_put_id(out, TABLE_MAP + (start == NULL));
+    if (start != NULL)
+        buf_put(out, start->ptr, start->len);
+}
+
+static void put_row(struct buf *out, const struct tablet_range *range, uint64_t term,
+                    const struct group_report *r)
+{
+    buf_put_u8(out, ROW_FORMAT);
+    buf_put_u64(out, range->generation);
+    buf_put_u64(out, term);
+    buf_put_u64(out, r->group);
+    buf_put_u32(out, r->leader);
+    buf_put_bytes(out, range->end);
+    buf_put_varint(out, r->n_members);
+    for (size_t i = 0; i < r->n_members; i++)
+        buf_put_u32(out, r->members[i]);
+}
+
+/* Points into both. False: malformed, or of a later format. */
+static bool read_row(struct bytes key, struct bytes value, struct map_row *out)
+{
+    struct buf prefix = {0};
+    struct rd r = rd_of(value);
+    uint8_t format = rd_u8(&r);
+    size_t skip;
+
+    put_key(&prefix, &(struct bytes){0});
+    skip = prefix.len;
+    buf_fini(&prefix);
+    *out = (struct map_row){0};
+    out->route.range.start = bytes_of(key.ptr + skip, key.len - skip);
+    out->route.range.generation = rd_u64(&r);
+    out->term = rd_u64(&r);
+    out->route.group = rd_u64(&r);
+    out->route.leader = rd_u32(&r);
+    out->route.range.end = rd_bytes(&r);
+    out->n_nodes = rd_varint(&r);
+    if (r.bad || format != ROW_FORMAT || out->n_nodes > PAXOS_MEMBERS_MAX)
+        return false;
+    for (size_t i = 0; i < out->n_nodes; i++)
+        out->nodes[i] = rd_u32(&r);
+    return !r.bad;
+}
+
+/* Reading. */
+
+struct found {
+    struct arena *mem;
+    struct map_row row;
+    bool any;
+};
+
+static bool take_row(void *arg, struct bytes key, tstamp ts, struct bytes value)
+{
+    struct found *f = arg;
+
+    (void)ts;
+    f->any = read_row(arena_copy(f->mem, key), arena_copy(f->mem, value), &f->row);
+    return false;
+}
+
+/* The last row that begins at the key, or before it; below: before it. As of what this replica has applied. */
+static bool find_row(struct txn_space *s, struct bytes key, bool below, struct arena *mem,
+                     struct map_row *out)
+{
+    struct found f = {.mem = mem};
+    struct mvcc_slice slice = {.reverse = true, .max_rows = 1, .row = take_row, .arg = &f};
+    struct mvcc_read seen = {0};
+    struct buf first = {0}, end = {0};
+    struct group *g;
+    struct bytes resume;
+    struct err err;
+    bool done = false;
+
+    put_key(&first, &(struct bytes){0});
+    put_key(&end, below && key.len == 0 ? NULL : &key);
+    if (!below)
+        buf_put_u8(&end, 1); /* the key itself as well: mvcc.h, resume */
+    slice.start = buf_bytes(&first);
+    slice.end = buf_bytes(&end);
+    g = store_group_at(s->o.store, slice.start);
+    slice.t = g == NULL ? 0 : tablet_applied_ts(group_tablet(g));
+    while (slice.t != 0 && !done && !f.any &&
+           mvcc_scan(s->engine, &slice, mem, &done, &resume, &seen, &err) == ST_OK)
+        slice.end = resume;
+    buf_fini(&first);
+    buf_fini(&end);
+    *out = f.row;
+    return f.any;
+}
+
+struct route map_find(struct txn_space *s, struct bytes key, bool below, unsigned n,
+                      struct arena *mem)
+{
+    struct route out = {0};
+    struct map_row row;
+    struct arena own;
+
+    arena_init(&own, 0);
+    if (find_row(s, key, below, &own, &row) && route_covers(&row.route.range, key, below) &&
+        n <= row.n_nodes) {
+        out = row.route;
+        out.leader = n == 0 ? row.route.leader : row.nodes[n - 1];
+        out.range.start = mem == NULL ? bytes_of(NULL, 0) : arena_copy(mem, out.range.start);
+        out.range.end = mem == NULL ? bytes_of(NULL, 0) : arena_copy(mem, out.range.end);
+    }
+    arena_fini(&own);
+    return out;
+}
+
+/* Writing. */
+
+struct news {
+    struct leader *leader;
+    struct buf key, row;
+};
+
+/* Is what the leader says still to be written? */
+static bool has_news(struct group *g, struct news *out)
+{
+    struct leader *l = space_leader(g);
+    const struct tablet_range *range = leader_range(l);
+    uint64_t term = leader_term(l);
+    struct group_report report;
+
+    if (term == 0 || range->none || range->start.len == 0 || range->frozen != 0)
+        return false; /* everybody knows where the first one is: the map itself is there */
+    group_describe(g, &report);
+    out->leader = l;
+    buf_reset(&out->key);
+    buf_reset(&out->row);
+    put_key(&out->key, &range->start);
+    put_row(&out->row, range, term, &report);
+    return !bytes_eq(buf_bytes(&out->row), buf_bytes(leader_mapped(l)));
+}
+
+/* What stood there, of tablets that are parts of this one now, goes. *out_late: this one is a part of another. */
+static enum status clear(struct txn *t, struct bytes start, struct bytes end,
+                         const struct map_row *by, bool *out_late, struct err *err)
+{
+    struct txn_scan_options opts = {.start = start, .end = end, .lock = TXN_LOCK_EXCLUSIVE};
+    struct txn_scan *scan = NULL;
+    struct bytes key, value;
+    enum status st;
+
+    *out_late = false;
+    TRY(txn_scan_open(t, &opts, &scan, err));
+    while (!*out_late && (st = txn_scan_next(scan, &key, &value, err)) == ST_OK) {
+        struct map_row old;
+
+        *out_late = read_row(key, value, &old) &&
+                    (old.route.range.generation > by->route.range.generation ||
+                     (old.route.group == by->route.group && old.term > by->term));
+        if (!*out_late && !bytes_eq(key, start))
+            TRY(txn_delete(t, key, err));
+    }
+    st = *out_late || st == ST_NOTFOUND ? ST_OK : st;
+out:
+    txn_scan_close(scan);
+    return st;
+}
+
+static enum status write_row(struct txn *t, struct bytes key, struct bytes value, struct err *err)
+{
+    struct buf end = {0};
+    struct map_row row;
+    bool late, good = read_row(key, value, &row);
+    enum status st;
+
+    ASSERT(good);
+    put_key(&end, row.route.range.end.len == 0 ? NULL : &row.route.range.end);
+    if (key.len > TXN_KEY_MAX || end.len > TXN_KEY_MAX) {
+        st = ST_OK; /* others will have to ask around */
+        goto out;
+    }
+    TRY(clear(t, key, buf_bytes(&end), &row, &late, err));
+    if (!late)
+        TRY(txn_put(t, key, value, err));
+out:
+    buf_fini(&end);
+    return st;
+}
+
+static enum status write_news(struct txn_space *s, struct news *news, size_t n,
+                              const struct txn_patience *how, struct err *err)
+{
+    struct txn_options opts = {.mode = TXN_READ_WRITE,
+                               .deadline_mono_ns = space_mono(s) + s->o.op_timeout_ns,
+                               .cancel = how->cancel};
+    struct txn *t = NULL;
+    enum status st;
+
+    TRY(txn_begin(s, &opts, &t, err));
+    for (size_t i = 0; i < n; i++)
+        TRY(write_row(t, buf_bytes(&news[i].key), buf_bytes(&news[i].row), err));
+    TRY(txn_commit_wait(t, NULL, err));
+out:
+    txn_free(t);
+    return st;
+}
+
+void txn_write_map(struct txn_space *s, const struct txn_patience *how)
+{
+    struct news news[ROWS_MAX] = {0};
+    struct err err;
+    size_t n = 0;
+
+    for (struct group *g = NULL; n < ROWS_MAX && (g = store_next_group(s->o.store, g)) != NULL;)
+        n += has_news(g, &news[n]);
+    if (n > 0 && write_news(s, news, n, how, &err) == ST_OK) /* otherwise next time */
+        for (size_t i = 0; i < n; i++) {
+            struct buf *mapped = leader_mapped(news[i].leader);
+
+            buf_assign(mapped, buf_bytes(&news[i].row));
+        }
+    for (size_t i = 0; i < ROWS_MAX; i++) {
+        buf_fini(&news[i].key);
+        buf_fini(&news[i].row);
+    }
+}

@@ -1,0 +1,105 @@
+/* Removes the rows of dropped tables and indexes before their history has ended. */
+#include "base/clock.h"
+#include "txn/admin/admin.h"
+#include "txn/admin/erase.h"
+#include "txn/space_int.h"
+
+enum {
+    NOTES_FIRST = 1024, /* doubled until all notes fit */
+    POLL_MS = 50
+};
+
+/* Lists the dropped ranges with the commit timestamps of their drops, into mem. */
+static enum status list_dropped(struct txn_space *s, const struct txn_patience *how,
+                                struct arena *mem, struct txn_erasure **out, size_t *out_n,
+                                struct err *err)
+{
+    const struct txn_options opts = {
+        .mode = TXN_READ_ONLY, .deadline_mono_ns = how->deadline_mono_ns, .cancel = how->cancel};
+    size_t n = NOTES_FIRST / 2, n_max = n;
+    struct txn_erasure *ranges;
+    struct txn_note *notes = NULL;
+    struct txn *t = NULL;
+    struct bytes value;
+    enum status st;
+
+    TRY(txn_begin(s, &opts, &t, err));
+    while (n == n_max) {
+        n_max *= 2;
+        TRY(txn_forgotten(t, TXN_LOCK_NONE, n_max, mem, &notes, &n, err));
+    }
+    ranges = arena_alloc(mem, (n + 1) * sizeof *ranges);
+    for (size_t i = 0; i < n; i++) {
+        ranges[i] = (struct txn_erasure){notes[i].start, notes[i].end, 0};
+        TRY(txn_get(t, notes[i].key, TXN_LOCK_NONE, mem, &value, &ranges[i].died, err));
+    }
+    TRY(txn_answer(t, err));
+    *out = ranges;
+    *out_n = n;
+out:
+    txn_free(t);
+    return st;
+}
+
+/* Waits before the next attempt. At the deadline the last attempt's error stays in err. */
+static enum status pause_before_retry(struct txn_space *s, const struct txn_patience *how,
+                                      struct err *err)
+{
+    if (how->cancel != NULL && __atomic_load_n(how->cancel, __ATOMIC_RELAXED))
+        return err_set(err, ST_REJECT, SQLSTATE_QUERY_CANCELED,
+                       "canceling statement due to user request");
+    if (how->deadline_mono_ns != 0 && space_mono(s) >= how->deadline_mono_ns)
+        return ST_RETRY;
+    mono_sleep_until(mono_now() + POLL_MS * (int64_t)NS_PER_MS);
+    return ST_OK;
+}
+
+/* Goes over the range tablet by tablet. Each attempt looks the tablet up again: it may be split,
+ * merged or moved meanwhile. */
+static enum status purge_range(struct txn_space *s, struct txn_erasure rest,
+                               const struct txn_patience *how, node_id *io_down, struct err *err)
+{
+    struct buf next = {0};
+    struct arena mem;
+    enum status st = ST_OK;
+
+    arena_init(&mem, 0);
+    while (bytes_cmp(rest.start, rest.end) < 0) {
+        struct txn_erasure part = rest;
+        struct txn_tablet t;
+
+        arena_reset(&mem);
+        TRY(txn_tablet_at(s, rest.start, how, &mem, &t, err));
+        if (t.end.len > 0 && bytes_cmp(t.end, rest.end) < 0)
+            part.end = t.end;
+        if (txn_sweep_tablet(s, &t, &part, how, io_down, err) == ST_OK) {
+            buf_assign(&next, part.end);
+            rest.start = buf_bytes(&next);
+        } else {
+            TRY(pause_before_retry(s, how, err));
+        }
+    }
+out:
+    buf_fini(&next);
+    arena_fini(&mem);
+    return st;
+}
+
+enum status txn_purge_dropped(struct txn_space *s, const struct txn_patience *how,
+                              node_id *out_down, struct err *err)
+{
+    struct txn_erasure *ranges = NULL;
+    node_id down = 0;
+    struct arena mem;
+    size_t n = 0;
+    enum status st;
+
+    arena_init(&mem, 0);
+    TRY(list_dropped(s, how, &mem, &ranges, &n, err));
+    for (size_t i = 0; i < n; i++)
+        TRY(purge_range(s, ranges[i], how, &down, err));
+    *out_down = down;
+out:
+    arena_fini(&mem);
+    return st;
+}

@@ -1,0 +1,639 @@
+#include "txn/commit/commit_many.h"
+
+#include <stdlib.h>
+
+#include "base/check.h"
+#include "base/clock.h"
+#include "txn/space_int.h"
+
+enum {
+    LOOK_S = 5,     /* between two looks for the next */
+    OVERDUE_S = 15, /* one that is committed, and not known to all after that, likewise */
+    LOOK_MAX = 64   /* so many at a time */
+};
+
+enum phase { WHERE, VOTE, COMMIT, PREPARE, FATE, DECIDE, KNOWN, KNOWN_AT_HOME };
+
+/* One group in it. */
+struct leg {
+    struct op op; /* first */
+    struct many *m;
+    group_id group;
+    uint64_t term; /* where the transaction held locks before; 0: it held none */
+    uint64_t hold;
+    tstamp rests;
+    node_id at;
+    const struct record_write *writes;
+    size_t n_writes;
+    struct record_ahead ahead; /* in place of these: they have gone before */
+    struct bytes anchor;       /* a key that it writes; none: it was only read */
+    bool ended;                /* COMMIT, PREPARE: what it locked ends by the part's own name */
+    bool runs;                 /* in this phase */
+    enum status st;            /* of this phase */
+    struct leader_fate fate;
+    struct part_proof proof;
+    struct err err;
+};
+
+struct many {
+    struct many *next; /* in space.decided */
+    struct txn_space *s;
+    struct txn *t; /* NULL: it has been told, or there is none */
+    struct txn_done done;
+    enum phase phase;
+    _Atomic size_t n_left; /* legs that run */
+    struct txn_id id;      /* of this attempt */
+    tstamp earlier; /* another attempt of the same transaction was committed then; 0: none was */
+    struct err why; /* st ST_OK: no part has said why it cannot be prepared */
+    tstamp since; /* at or above all that was read, and the clock's latest when the commit began */
+    tstamp until; /* of the schema that it was planned under */
+    tstamp firm_until;     /* of the votes; 0: there are none */
+    enum part_haste haste; /* t NULL */
+    tstamp s_end;          /* its timestamp; 0: it is not committed */
+    struct buf anchors;
+    size_t n_writers;
+    size_t n_asked;    /* ... of which so many have been asked to prepare */
+    struct leg **legs; /* owned; those that write first, by key */
+    size_t n_legs, cap_legs;
+};
+
+static void next_phase(struct many *m);
+
+static void many_free(struct many *m)
+{
+    struct txn_space *s = m->s;
+
+    for (size_t i = 0; i < m->n_legs; i++)
+        free(m->legs[i]);
+    free(m->legs);
+    buf_fini(&m->anchors);
+    free(m);
+    pthread_mutex_lock(&s->mu);
+    s->n_many--;
+    pthread_cond_broadcast(&s->wake);
+    pthread_mutex_unlock(&s->mu);
+}
+
+static struct many *many_new(struct txn_space *s)
+{
+    struct many *m = xcalloc(1, sizeof *m);
+
+    m->s = s;
+    m->until = TSTAMP_MAX;
+    pthread_mutex_lock(&s->mu);
+    s->n_many++;
+    pthread_mutex_unlock(&s->mu);
+    return m;
+}
+
+static struct leg *add_leg(struct many *m, group_id group)
+{
+    struct leg *g = xcalloc(1, sizeof *g);
+
+    g->m = m;
+    g->group = group;
+    if (m->n_legs == m->cap_legs) {
+        m->cap_legs = m->cap_legs == 0 ? 4 : m->cap_legs * 2;
+        m->legs = xrealloc(m->legs, m->cap_legs * sizeof(struct leg *));
+    }
+    m->legs[m->n_legs++] = g;
+    return g;
+}
+
+/* Legs of a phase run at once; whoever ends last goes on. */
+
+static void on_leg(struct op *op, enum status st, struct err *err)
+{
+    struct leg *g = (struct leg *)op;
+    struct many *m = g->m;
+
+    g->st = st;
+    g->fate = op->a.fate;
+    g->err = *err;
+    if (m->phase == VOTE)
+        g->fate.until = op->a.ts;
+    if (m->phase == COMMIT)
+        g->fate.ts = op->a.ts;
+    if (m->phase == COMMIT)
+        g->ended = st == ST_OK && !m->t->own_id;
+    if (m->phase == PREPARE)
+        g->ended = st == ST_OK && g->fate.state == XACT_PREPARED;
+    if (m->phase <= PREPARE) {
+        g->at = op->at;
+        g->group = op->rq.group != 0 ? op->rq.group : g->group;
+        g->term = op->rq.ref.term;
+        g->hold = op->rq.ref.hold;
+    }
+    if (atomic_fetch_sub(&m->n_left, 1) == 1)
+        next_phase(m);
+}
+
+static void begin_leg(struct many *m, struct leg *g, uint32_t part)
+{
+    static const enum request_kind kinds[] = {
+        [WHERE] = REQUEST_WHERE,     [VOTE] = REQUEST_VOTE,          [COMMIT] = REQUEST_COMMIT,
+        [PREPARE] = REQUEST_PREPARE, [FATE] = REQUEST_FATE,          [DECIDE] = REQUEST_DECIDE,
+        [KNOWN] = REQUEST_KNOWN,     [KNOWN_AT_HOME] = REQUEST_KNOWN};
+    struct txn *t = m->t;
+    struct op *op = &g->op;
+
+    if (t != NULL && m->phase <= PREPARE)
+        txn_op_init(t, op, kinds[m->phase], 0);
+    else
+        op_init(op, m->s, kinds[m->phase], NULL);
+    if (m->phase > PREPARE)
+        op->deadline_mono_ns = space_mono(m->s) + m->s->o.op_timeout_ns;
+    op->rq.part = (struct leader_part){.id = m->id,
+                                       .part = part,
+                                       .since = m->since,
+                                       .anchors = buf_bytes(&m->anchors),
+                                       .alias = t != NULL && part == 0 ? t->id : (struct txn_id){0},
+                                       .s = m->s_end,
+                                       .haste = t != NULL ? PART_SENT : m->haste};
+    if (m->phase <= PREPARE) {
+        op->rq.group = g->group;
+        op->rq.start = g->anchor;
+        op->rq.ref.term = g->term;
+        op->rq.ref.hold = g->hold;
+        op->rq.ref.rests = g->rests;
+        op->at = g->at;
+        op->rq.commit = (struct leader_commit){.id = t->id,
+                                               .until = m->until,
+                                               .firm_until = m->firm_until,
+                                               .schema = t->schema,
+                                               .scope = txn_changed_rows(t),
+                                               .frees = t->frees,
+                                               .fresh = !t->own_id,
+                                               .blind = g->at == 0,
+                                               .ahead = g->ahead,
+                                               .writes = g->writes,
+                                               .n_writes = g->n_writes};
+    }
+    if (t != NULL && t->proof != NULL && m->phase > WHERE && m->phase <= PREPARE)
+        op->rq.proof = &g->proof;
+    op->finished = on_leg;
+}
+
+/* Legs first..end-1; none is as if all had ended. */
+static void run_legs(struct many *m, enum phase phase, size_t first, size_t end)
+{
+    m->phase = phase;
+    atomic_store(&m->n_left, end - first + 1);
+    for (size_t i = 0; i < m->n_legs; i++)
+        m->legs[i]->runs = i >= first && i < end;
+    for (size_t i = first; i < end; i++)
+        begin_leg(m, m->legs[i], (uint32_t)i);
+    for (size_t i = first; i < end; i++)
+        op_start_here(&m->legs[i]->op);
+    store_rouse(m->s->o.store);
+    if (atomic_fetch_sub(&m->n_left, 1) == 1)
+        next_phase(m);
+}
+
+/* Who takes part. */
+
+static bool any_unknown(const struct many *m)
+{
+    for (size_t i = 0; i < m->n_writers; i++)
+        if (m->legs[i]->group == 0)
+            return true;
+    return false;
+}
+
+static int by_anchor(const void *a, const void *b)
+{
+    const struct leg *const *x = a;
+    const struct leg *const *y = b;
+
+    return bytes_cmp((*x)->anchor, (*y)->anchor);
+}
+
+/* Wherever writes have gone ahead of the commit. */
+static void plan_ahead(struct many *m)
+{
+    for (const struct txn_part *p = &m->t->part; p != NULL; p = p->more) {
+        struct leg *g;
+
+        if (p->ahead.count == 0)
+            continue;
+        g = add_leg(m, p->group);
+        g->ahead = p->ahead;
+        g->anchor = buf_bytes(&p->first);
+    }
+    qsort(m->legs, m->n_legs, sizeof(struct leg *), by_anchor);
+}
+
+/* Runs of writes that lie in one tablet, as far as is known. */
+static void plan_writers(struct many *m)
+{
+    const struct record_write *writes;
+    struct leg *g = NULL;
+    size_t n = 0;
+
+    writes = m->t->has_writes ? wbuf_writes(&m->t->writes, &n) : NULL;
+    for (size_t i = 0; i < n; i++) {
+        group_id at = routes_find(&m->s->routes, writes[i].key, false, NULL).group;
+
+        if (g == NULL || g->group != at) {
+            g = add_leg(m, at);
+            g->writes = &writes[i];
+            g->anchor = writes[i].key;
+        }
+        g->n_writes++;
+    }
+}
+
+static void plan(struct many *m)
+{
+    for (size_t i = 0; i < m->n_legs; i++)
+        free(m->legs[i]);
+    m->n_legs = 0;
+    if (m->t->n_ahead > 0)
+        plan_ahead(m);
+    else
+        plan_writers(m);
+    m->n_writers = m->n_legs;
+    for (const struct txn_part *p = &m->t->part; p != NULL; p = p->more) {
+        struct leg *g = NULL;
+
+        if (p->at == 0)
+            continue;
+        for (size_t i = 0; i < m->n_writers && g == NULL; i++)
+            if (m->legs[i]->group == p->group)
+                g = m->legs[i];
+        if (g == NULL)
+            g = add_leg(m, p->group);
+        g->term = p->term;
+        g->hold = p->hold;
+        g->rests = p->rests;
+        g->at = p->at;
+    }
+    buf_reset(&m->anchors);
+    if (m->n_writers > 0) {
+        struct bytes *keys = xcalloc(m->n_writers, sizeof *keys);
+
+        for (size_t i = 0; i < m->n_writers; i++)
+            keys[i] = m->legs[i]->anchor;
+        record_put_anchors(&m->anchors, keys, m->n_writers);
+        free(keys);
+    }
+}
+
+/* Its end, for whoever waits for the transaction. */
+
+/* What is committed or prepared in the group has a name of its own: nobody need release it. Several writers may have come to lie in it. */
+static bool ends_by_itself(const struct many *m, group_id group)
+{
+    size_t here = 0, ended = 0;
+
+    for (size_t i = 0; i < m->n_writers; i++) {
+        here += m->legs[i]->group == group;
+        ended += m->legs[i]->group == group && m->legs[i]->ended;
+    }
+    return here > 0 && ended == here;
+}
+
+static void add_proofs(struct many *m)
+{
+    for (size_t i = 0; i < m->n_legs; i++) {
+        struct leg *g = m->legs[i];
+
+        g->proof.group = g->group;
+        g->proof.writes = i < m->n_writers;
+        proof_add(m->t, &g->proof);
+    }
+}
+
+static void tell(struct many *m, enum status st, const struct err *why)
+{
+    struct txn *t = m->t;
+    struct txn_done done = m->done;
+    struct err err;
+    tstamp s;
+
+    if (t == NULL)
+        return;
+    if (st != ST_OK)
+        err = *why;
+    for (struct txn_part *p = &t->part; p != NULL; p = p->more) {
+        p->rests = 0;
+        if (ends_by_itself(m, p->group)) {
+            txn_unlist(p);
+            p->at = 0;
+        }
+    }
+    t->state = TXN_ENDED;
+    txn_let_go(t);
+    s = m->earlier != 0 ? m->earlier : m->s_end;
+    add_proofs(m);
+    proof_end(t, st, s);
+    txn_unbound(t, st, s, false);
+    m->t = NULL;
+    done.fn(done.arg, st, st == ST_OK && m->n_writers > 0 ? s : 0, st == ST_OK ? NULL : &err);
+}
+
+static const struct leg *first_failed(const struct many *m)
+{
+    for (size_t i = 0; i < m->n_legs; i++)
+        if (m->legs[i]->runs && m->legs[i]->st != ST_OK)
+            return m->legs[i];
+    return NULL;
+}
+
+/* The rule: by what all parts say. True: it has an end, and m->s_end is its timestamp or 0. */
+static bool decide(struct many *m)
+{
+    tstamp s = 0, until = TSTAMP_MAX;
+    bool all = true;
+
+    for (size_t i = 0; i < m->n_writers; i++) {
+        const struct leg *g = m->legs[i];
+
+        if (g->st != ST_OK) {
+            all = false;
+            continue;
+        }
+        if (g->fate.state != XACT_PREPARED) { /* somebody else has come to an end already */
+            m->s_end = g->fate.state == XACT_COMMITTED ? g->fate.ts : 0;
+            m->earlier = g->fate.earlier;
+            return true;
+        }
+        s = g->fate.ts > s ? g->fate.ts : s;
+        until = g->fate.until < until ? g->fate.until : until;
+    }
+    if (!all && !TXN_MUTATED(&m->s->o, decided_by_some))
+        return false;
+    m->s_end = s < until || TXN_MUTATED(&m->s->o, bounds_not_compared) ? s : 0;
+    return true;
+}
+
+static void tell_decision(struct many *m)
+{
+    struct err err = m->why;
+
+    if (m->earlier != 0) { /* what the caller wants is there already */
+        tell(m, ST_OK, NULL);
+        return;
+    }
+    if (m->s_end == 0 && err.st != ST_OK) {
+        tell(m, err.st == ST_UNKNOWN ? ST_ABORT : err.st, &err);
+        return;
+    }
+    if (m->s_end == 0)
+        (void)err_set(&err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
+                      "could not serialize access: the transaction lost its locks or was aborted");
+    tell(m, m->s_end != 0 ? ST_OK : ST_ABORT, &err);
+}
+
+/* Phases. */
+
+/* All at once. But who changes the schema may have to wait for leases: the catalog, whose part is the first, is prepared before the others, which
+ * somebody would give up meanwhile. */
+static void prepare_next(struct many *m)
+{
+    size_t first = m->n_asked;
+
+    m->n_asked = m->t->schema && first == 0 ? 1 : m->n_writers;
+    run_legs(m, PREPARE, first, m->n_asked);
+}
+
+static void after_votes(struct many *m)
+{
+    const struct leg *failed = first_failed(m);
+    struct err err;
+
+    if (failed != NULL) {
+        err = failed->err;
+        tell(m, failed->st == ST_UNKNOWN ? ST_RETRY : failed->st, &err);
+        many_free(m);
+        return;
+    }
+    for (size_t i = m->n_writers; i < m->n_legs; i++)
+        if (m->firm_until == 0 || m->legs[i]->fate.until < m->firm_until)
+            m->firm_until = m->legs[i]->fate.until;
+    if (m->n_writers > 1) {
+        prepare_next(m);
+        return;
+    }
+    if (m->n_writers == 1) {
+        run_legs(m, COMMIT, 0, 1);
+        return;
+    }
+    /* Nothing was written: it was all true at `since`, if the locks lasted so long. */
+    m->s_end = m->since < m->firm_until ? m->since : 0;
+    tell_decision(m);
+    many_free(m);
+}
+
+static void after_commit(struct many *m)
+{
+    const struct leg *g = m->legs[0];
+    struct err err = g->err;
+
+    m->s_end = g->fate.ts;
+    tell(m, g->st, &err);
+    many_free(m);
+}
+
+/* Once one PREPARE has left, only the logs say how it ends. */
+static void after_prepare(struct many *m)
+{
+    const struct leg *failed = first_failed(m);
+
+    if (failed != NULL)
+        m->why = failed->err;
+    if (failed == NULL && m->n_asked < m->n_writers && m->legs[0]->fate.state == XACT_PREPARED) {
+        prepare_next(m);
+        return;
+    }
+    if (!decide(m)) {
+        run_legs(m, FATE, 0, m->n_writers);
+        return;
+    }
+    tell_decision(m);
+    run_legs(m, DECIDE, 0, m->n_writers);
+}
+
+static void after_fate(struct many *m)
+{
+    struct err err;
+
+    if (!decide(m)) {
+        (void)err_set(&err, ST_UNKNOWN, SQLSTATE_STATEMENT_COMPLETION_UNKNOWN,
+                      "the outcome of the commit is unknown: %.200s", first_failed(m)->err.msg);
+        tell(m, ST_UNKNOWN, &err);
+        many_free(m); /* the leaders of its parts look after them */
+        return;
+    }
+    tell_decision(m);
+    run_legs(m, DECIDE, 0, m->n_writers);
+}
+
+/* What is forgotten costs syncs as well: so all that have ended since the last tick are forgotten together. */
+static void forget_later(struct many *m)
+{
+    struct txn_space *s = m->s;
+    bool stopped;
+
+    pthread_mutex_lock(&s->mu);
+    stopped = atomic_load(&s->stopped);
+    if (!stopped) {
+        m->next = s->decided;
+        s->decided = m;
+    }
+    pthread_mutex_unlock(&s->mu);
+    if (stopped)
+        many_free(m);
+}
+
+static struct many *take_decided(struct txn_space *s)
+{
+    struct many *all;
+
+    pthread_mutex_lock(&s->mu);
+    all = s->decided;
+    s->decided = NULL;
+    pthread_mutex_unlock(&s->mu);
+    return all;
+}
+
+void many_forsake(struct txn_space *s)
+{
+    for (struct many *m = take_decided(s), *next; m != NULL; m = next) {
+        next = m->next;
+        many_free(m);
+    }
+}
+
+static void next_phase(struct many *m)
+{
+    const struct leg *failed = first_failed(m);
+
+    for (size_t i = 0; i < m->n_legs; i++) {
+        if (!m->legs[i]->runs)
+            continue;
+        if (m->t != NULL && m->phase > WHERE && m->phase <= PREPARE)
+            txn_take_part(m->t, &m->legs[i]->op); /* it may have locked something */
+        op_fini(&m->legs[i]->op);
+    }
+    switch (m->phase) {
+    case WHERE:
+        plan(m);
+        if (any_unknown(m) && failed == NULL)
+            run_legs(m, WHERE, 0, m->n_writers);
+        else
+            run_legs(m, VOTE, m->n_writers, m->n_legs);
+        return;
+    case VOTE:
+        after_votes(m);
+        return;
+    case COMMIT:
+        after_commit(m);
+        return;
+    case PREPARE:
+        after_prepare(m);
+        return;
+    case FATE:
+        after_fate(m);
+        return;
+    case DECIDE:
+        if (failed == NULL && m->s_end != 0) {
+            forget_later(m);
+            return;
+        }
+        break;
+    case KNOWN: /* the first part forgets last: it is the one that reminds the others */
+        if (failed == NULL) {
+            run_legs(m, KNOWN_AT_HOME, 0, 1);
+            return;
+        }
+        break;
+    case KNOWN_AT_HOME:
+        break;
+    }
+    many_free(m);
+}
+
+void many_commit(struct txn *t, struct txn_done done)
+{
+    struct many *m = many_new(t->s);
+    struct err err;
+    tstamp now;
+    enum status st;
+
+    m->t = t;
+    m->done = done;
+    TRY(space_now(t->s, &now, &err));
+    m->id = space_new_id(t->s, now);
+    m->since = now > t->seen.newest ? now : t->seen.newest + 1;
+    TRY(txn_schema_until(t, 0, now, &m->until, &err));
+    plan(m);
+    if (any_unknown(m))
+        run_legs(m, WHERE, 0, m->n_writers);
+    else
+        run_legs(m, VOTE, m->n_writers, m->n_legs);
+    return;
+out:
+    tell(m, st, &err);
+    many_free(m);
+}
+
+/* Looking after what others have left. */
+
+static void look_after(struct txn_space *s, const struct leader_part *p, tstamp ended)
+{
+    struct many *m = many_new(s);
+
+    m->id = p->id;
+    m->since = p->since;
+    m->haste = p->haste;
+    m->s_end = ended;
+    buf_put(&m->anchors, p->anchors.ptr, p->anchors.len);
+    m->n_writers = record_n_anchors(p->anchors);
+    for (size_t i = 0; i < m->n_writers; i++)
+        (void)add_leg(m, 0);
+    run_legs(m, ended == 0 ? FATE : DECIDE, 0, m->n_writers);
+}
+
+static void look_at(struct txn_space *s, struct leader *l, int64_t mono_ns)
+{
+    struct tt_interval now = tt_now(s->o.tt);
+    struct leader_part parts[LOOK_MAX];
+    struct xact overdue[LOOK_MAX];
+    struct arena mem;
+    size_t n;
+
+    arena_init(&mem, 0);
+    n = leader_silent(l, mono_ns, LOOK_MAX, &mem, parts);
+    for (size_t i = 0; i < n; i++)
+        look_after(s, &parts[i], 0);
+    n = tt_is_void(now) || !s->looks_for_overdue
+            ? 0
+            : tablet_unfinished(group_tablet(leader_group(l)),
+                                now.earliest - (tstamp)OVERDUE_S * NS_PER_S, LOOK_MAX, &mem,
+                                overdue);
+    for (size_t i = 0; i < n; i++)
+        look_after(s,
+                   &(struct leader_part){.id = overdue[i].id,
+                                         .since = overdue[i].since,
+                                         .anchors = overdue[i].anchors},
+                   overdue[i].ts);
+    arena_fini(&mem);
+}
+
+void many_look_after(struct txn_space *s, int64_t mono_ns)
+{
+    for (struct many *m = take_decided(s), *next; m != NULL; m = next) {
+        next = m->next;
+        run_legs(m, KNOWN, 1, m->n_writers);
+    }
+    s->looks_for_overdue = mono_ns - s->overdue_mono > (int64_t)LOOK_S * NS_PER_S;
+    if (s->looks_for_overdue)
+        s->overdue_mono = mono_ns;
+    for (size_t i = 0; i < s->n_awake; i++) {
+        struct leader *l = space_leader(s->awake[i]);
+
+        if (leader_term(l) != 0 && leader_has_parts(l))
+            look_at(s, l, mono_ns);
+    }
+}

@@ -1,0 +1,454 @@
+#include <stdlib.h>
+
+#include "base/check.h"
+#include "base/clock.h"
+#include "txn/commit/commit_many.h"
+#include "txn/gateway/private.h"
+#include "txn/space_int.h"
+
+/* An id that a gateway made itself is renewed if it is older: outcomes are kept for a while only. */
+#define ID_FRESH_NS (TXN_NAME_S * (int64_t)NS_PER_S)
+
+enum {
+    LEAVE_BYTES = 64 * 1024,
+    RENEWALS_MAX = 8 /* of the schema at one commit */
+};
+
+void txn_let_go(struct txn *t)
+{
+    struct txn_space *s = t->s;
+
+    for (struct txn_part *p = &t->part; p != NULL; p = p->more) {
+        bool here = p->at == s->o.node;
+
+        txn_unlist(p);
+        /* On this node, and nobody knows in which group: in whichever it was. */
+        if (here ? !space_release_here(s, p->group, t->ref.id)
+                 : p->at != 0 && !abandoned_has(&p->left, p->at))
+            space_release(s, p->at, p->group, t->ref.id);
+        abandoned_release(&p->left, s, t->ref.id);
+        p->at = 0;
+    }
+}
+
+enum status txn_name(struct txn *t, struct txn_id *out, struct err *err)
+{
+    enum status st;
+    tstamp now;
+
+    TRY(txn_usable(t, err));
+    TRY(space_now(t->s, &now, err));
+    if (!t->own_id && now - t->id.start > ID_FRESH_NS)
+        t->id = space_new_id(t->s, now);
+    t->named = true;
+    *out = t->id;
+out:
+    return st;
+}
+
+void txn_frees_room(struct txn *t)
+{
+    t->frees = true;
+}
+
+void txn_in_background(struct txn *t)
+{
+    t->background = true;
+}
+
+/* Who wrote nothing has locks in one group, or asks several. */
+static group_id only_group(struct txn *t, bool *out_several)
+{
+    const struct record_write *writes = NULL;
+    struct txn_part *held = NULL;
+    group_id group = 0;
+    size_t n = 0;
+
+    *out_several = false;
+    for (struct txn_part *p = &t->part; p != NULL; p = p->more) {
+        if (p->at == 0)
+            continue;
+        *out_several |= held != NULL;
+        held = p;
+    }
+    if (t->has_writes && t->n_ahead == 0)
+        writes = wbuf_writes(&t->writes, &n);
+    for (size_t i = 0; i < n && !*out_several; i++) {
+        group_id at = routes_find(&t->s->routes, writes[i].key, false, NULL).group;
+
+        *out_several = i > 0 && at != group;
+        group = at;
+    }
+    *out_several |= held != NULL && n > 0 && held->group != group;
+    return n > 0 ? group : held != NULL ? held->group : 0;
+}
+
+/* leader_commit.versioned */
+static bool is_versioned(const struct txn *t, group_id group)
+{
+    return t->ref.schema_from >= 0 && t->lease.until != TSTAMP_MAX &&
+           group == group_number(leader_group(t->s->system));
+}
+
+/* Up to when the commit may be planned as it is. The leader of the catalog's tablet looks at the version itself. */
+enum status txn_schema_until(struct txn *t, group_id group, tstamp latest, tstamp *out_until,
+                             struct err *err)
+{
+    struct gate_pass pass;
+
+    *out_until = t->schema ? TSTAMP_MAX : t->lease.until; /* a change comes after all leases */
+    if (t->lease.until == TSTAMP_MAX)
+        *out_until = t->commit_before;
+    if (t->schema || t->lease.until == TSTAMP_MAX || is_versioned(t, group))
+        return ST_OK;
+    if (gate_commit(&t->s->gate, &t->lease, latest, &pass)) {
+        t->pass = pass;
+        *out_until = pass.until;
+        return ST_OK;
+    }
+    space_commit_ended(t->s, &pass, 0);
+    return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
+                   "could not serialize access: the schema has changed");
+}
+
+static enum status prepare(struct txn *t, bool *out_several, struct err *err)
+{
+    struct leader_commit *c = &t->op.rq.commit;
+    group_id group;
+    tstamp now;
+    enum status st;
+
+    TRY(txn_usable(t, err));
+    proof_begin(t);
+    TRY(space_now(t->s, &now, err));
+    if (!t->own_id && !t->named && now - t->id.start > ID_FRESH_NS)
+        t->id = space_new_id(t->s, now);
+    group = only_group(t, out_several);
+    if (*out_several)
+        goto out;
+    txn_op_init(t, &t->op, REQUEST_COMMIT, 0);
+    t->op.rq.group = group;
+    t->op.rq.proof = proof_single(t);
+    for (const struct txn_part *p = &t->part; p != NULL; p = p->more) {
+        if (p->at == 0)
+            continue;
+        t->op.rq.ref.term = p->term;
+        t->op.rq.ref.hold = p->hold;
+        t->op.rq.ref.rests = p->rests;
+        t->op.rq.start = buf_bytes(&p->first);
+        c->ahead = p->ahead;
+        t->op.at = p->at;
+    }
+    TRY(txn_schema_until(t, group, now, &c->until, err));
+    c->id = t->id;
+    c->schema = t->schema;
+    c->scope = txn_changed_rows(t);
+    c->frees = t->frees;
+    c->fresh = !t->own_id;
+    c->versioned = is_versioned(t, group);
+    c->blind = t->op.at == 0;
+    if (t->has_writes && t->n_ahead == 0)
+        c->writes = wbuf_writes(&t->writes, &c->n_writes);
+out:
+    return st;
+}
+
+/* Also when it has gone back over all that it wrote. */
+static bool writes_nothing(const struct txn *t)
+{
+    return !t->has_writes || wbuf_is_empty(&t->writes);
+}
+
+/* Nothing that a leader would have to know of. */
+static bool is_empty(const struct txn *t)
+{
+    return t->mode == TXN_READ_ONLY || (!txn_has_locks(t) && writes_nothing(t));
+}
+
+/* What it has read without locks may be younger than its commit. */
+static bool rests_on_reads(const struct txn *t)
+{
+    return t->isolation != TXN_SERIALIZABLE && t->seen.newest > t->answered;
+}
+
+void txn_unbound(struct txn *t, enum status st, tstamp s, bool left)
+{
+    if (t->pass.until == 0)
+        return;
+    /* In doubt, or with a copy of the message on its way, it may still come to any time below its bound. */
+    space_commit_ended(t->s, &t->pass,
+                       st == ST_OK               ? s
+                       : st == ST_ABORT && !left ? 0
+                                                 : t->pass.until - 1);
+    t->pass.until = 0;
+}
+
+/* The last look at an operation that has ended. */
+static enum status conclude(struct txn *t, enum status st)
+{
+    struct part_proof *proof = proof_single(t);
+    bool committed = st == ST_OK;
+
+    if (proof != NULL) {
+        proof->group = t->op.rq.group;
+        proof->writes = true;
+        proof_add(t, proof);
+        proof_end(t, st, t->op.a.ts);
+    }
+    txn_take_part(t, &t->op);
+    txn_unbound(t, st, t->op.a.ts, t->op.left.n != 0);
+    op_fini(&t->op);
+    /* Its locks ended with it; but where the caller names the transaction an earlier commit of that name may have
+     * been the answer, and the locks of this attempt are still held. */
+    for (struct txn_part *p = &t->part; committed && p != NULL; p = p->more) {
+        p->rests = 0;
+        if (!t->own_id) {
+            txn_unlist(p);
+            p->at = 0;
+        }
+    }
+    t->state = TXN_ENDED;
+    txn_let_go(t);
+    return st;
+}
+
+static void on_finished(struct op *op, enum status st, struct err *err)
+{
+    struct txn *t = (struct txn *)((char *)op - offsetof(struct txn, op));
+    tstamp ts = op->a.ts;
+    struct txn_done done = t->done;
+    struct err why = *err;
+
+    st = conclude(t, st);
+    done.fn(done.arg, st, st == ST_OK ? ts : 0, st == ST_OK ? NULL : &why);
+}
+
+void txn_commit(struct txn *t, struct txn_done done)
+{
+    struct err err;
+    bool several;
+    enum status st;
+
+    if (is_empty(t)) {
+        st = txn_usable(t, &err);
+        if (st == ST_OK)
+            t->state = TXN_ENDED;
+        done.fn(done.arg, st, 0, st == ST_OK ? NULL : &err);
+        return;
+    }
+    st = private_flush(t, &err);
+    if (st == ST_OK && txn_is_large(t))
+        st = txn_send_ahead(t, &err);
+    if (st == ST_OK)
+        st = prepare(t, &several, &err);
+    if (st != ST_OK) {
+        done.fn(done.arg, st, 0, &err);
+        return;
+    }
+    t->state = TXN_COMMITTING;
+    if (several) {
+        many_commit(t, done);
+        return;
+    }
+    t->done = done;
+    t->op.finished = on_finished;
+    op_start(&t->op);
+}
+
+bool txn_commit_leave(struct txn *t, struct txn_told told)
+{
+    bool several;
+
+    /* What was only read must have passed before anybody hears of it: that takes a thread. And the writes stay in memory until
+     * txn_commit_wait, which may be long. */
+    if (t->local != NULL || t->privates != NULL || writes_nothing(t) ||
+        t->writes.bytes > LEAVE_BYTES || txn_is_large(t) ||
+        (rests_on_reads(t) && !tt_after(t->s->o.tt, t->seen.newest)) ||
+        prepare(t, &several, NULL) != ST_OK || several)
+        return false;
+    t->state = TXN_COMMITTING;
+    t->op.told = proof_told(t, told);
+    return op_leave(&t->op);
+}
+
+/* Waits for a commit that runs on other threads. Shared: whoever wakes the waiter still touches it when that one has gone on. */
+struct commit_wait {
+    _Atomic int refs;
+    struct waker waker;
+    _Atomic bool ended;
+    enum status st;
+    tstamp ts;
+    struct err err;
+};
+
+static void waiting_unref(struct commit_wait *w)
+{
+    if (atomic_fetch_sub(&w->refs, 1) == 1)
+        free(w);
+}
+
+static void on_ended(void *arg, enum status st, tstamp ts, const struct err *err)
+{
+    struct commit_wait *w = arg;
+
+    w->st = st;
+    w->ts = ts;
+    if (err != NULL)
+        w->err = *err;
+    atomic_store(&w->ended, true);
+    waker_call(&w->waker);
+    waiting_unref(w);
+}
+
+static struct commit_wait *start_with(void (*commit)(struct txn *, struct txn_done), struct txn *t)
+{
+    struct commit_wait *w = xcalloc(1, sizeof *w);
+
+    w->refs = 2;
+    commit(t, (struct txn_done){on_ended, w});
+    return w;
+}
+
+struct commit_wait *txn_commit_start(struct txn *t)
+{
+    return start_with(txn_commit, t);
+}
+
+enum status txn_commit_join(struct txn *t, struct commit_wait *w, tstamp *out_ts, struct err *err)
+{
+    enum status st;
+
+    while (!atomic_load(&w->ended))
+        space_sleep(t->s, &w->waker, -1);
+    st = w->st;
+    *out_ts = w->ts;
+    if (st != ST_OK && err != NULL)
+        *err = w->err;
+    waiting_unref(w);
+    return st;
+}
+
+static void end_local(struct txn *t, bool committed)
+{
+    if (t->local != NULL)
+        local_end(t->local, committed);
+    t->local = NULL;
+}
+
+/* Writes that went ahead took their time: others may have changed the schema. */
+static enum status send_ahead(struct txn *t, struct err *err)
+{
+    enum status st = txn_send_ahead(t, err);
+
+    return st == ST_OK && t->renew != NULL ? t->renew(t->renew_arg, err) : st;
+}
+
+/* The lease of the schema may lapse, or go to a change of something else, until the last moment: then the transaction goes on under what is in force. */
+static enum status prepare_anew(struct txn *t, bool *out_several, struct err *err)
+{
+    struct err own;
+    enum status st;
+
+    for (int i = 0;; i++) {
+        st = prepare(t, out_several, &own);
+        if (st == ST_OK)
+            return ST_OK;
+        if (i == RENEWALS_MAX || !leader_means_schema(&own) || t->renew == NULL ||
+            t->renew(t->renew_arg, NULL) != ST_OK)
+            break;
+    }
+    if (err != NULL)
+        *err = own;
+    return st;
+}
+
+/* The commit has met a newer version than it was planned under. It was refused, as any copy of it will be, and its locks are still there. */
+static bool may_go_on(struct txn *t, enum status st)
+{
+    if (st != ST_ABORT || t->renew == NULL || !leader_means_schema(&t->op.err))
+        return false;
+    txn_take_part(t, &t->op);
+    txn_unbound(t, st, 0, t->op.left.n != 0);
+    op_fini(&t->op);
+    t->state = TXN_OPEN;
+    return true;
+}
+
+static enum status run_commit(struct txn *t, tstamp *out_ts, struct err *err)
+{
+    bool several = false;
+    enum status st;
+
+    for (int i = 0;; i++) {
+        if (t->state != TXN_COMMITTING)
+            TRY(prepare_anew(t, &several, err));
+        t->state = TXN_COMMITTING;
+        if (several)
+            return txn_commit_join(t, start_with(many_commit, t), out_ts, err);
+        st = op_run(&t->op, err);
+        if (i == RENEWALS_MAX || !may_go_on(t, st))
+            break;
+        TRY(t->renew(t->renew_arg, err));
+    }
+    *out_ts = t->op.a.ts;
+    st = conclude(t, st);
+out:
+    return st;
+}
+
+enum status txn_commit_wait(struct txn *t, tstamp *out_ts, struct err *err)
+{
+    tstamp ts = 0;
+    enum status st = ST_OK;
+
+    if (is_empty(t)) {
+        TRY(txn_usable(t, err));
+        t->state = TXN_ENDED;
+        goto answer;
+    }
+    TRY(private_flush(t, err));
+    if (t->state != TXN_COMMITTING && rests_on_reads(t))
+        TRY(txn_pass(t, err));
+    if (t->state != TXN_COMMITTING && txn_is_large(t))
+        TRY(send_ahead(t, err));
+    TRY(run_commit(t, &ts, err));
+answer:
+    /* A commit that writes lies above all that was read, and has passed. One that does not says only what was read. */
+    if (writes_nothing(t))
+        TRY(txn_pass(t, err));
+    end_local(t, true);
+    if (out_ts != NULL)
+        *out_ts = ts;
+out:
+    return st;
+}
+
+void txn_rollback(struct txn *t)
+{
+    ASSERT(t->state != TXN_COMMITTING);
+    end_local(t, false);
+    private_free(t);
+    if (t->state == TXN_OPEN)
+        txn_let_go(t);
+    t->state = TXN_ENDED;
+}
+
+void txn_free(struct txn *t)
+{
+    if (t == NULL)
+        return;
+    txn_rollback(t);
+    proof_drop(t);
+    if (t->has_writes)
+        wbuf_fini(&t->writes);
+    buf_fini(&t->part.first);
+    for (struct txn_part *p = t->part.more, *more; p != NULL; p = more) {
+        more = p->more;
+        buf_fini(&p->first);
+        free(p);
+    }
+    readset_fini(&t->reads);
+    free(t->over);
+    free(t->wound);
+    free(t);
+}

@@ -1,0 +1,245 @@
+#include "txn/gateway/batches.h"
+
+#include "base/check.h"
+
+enum {
+    /* Of one batch: it is an entry of the log, and small commits of others wait behind it. */
+    BATCH_BYTES = 128 * 1024,
+    BATCH_KEYS = 2000,
+    BATCH_MEMORY = 8 * BATCH_BYTES, /* values that were overwritten take some, too */
+    /* A batch is committed within so long after its owner was seen to have its guard, or never. */
+    BATCH_VALID_S = 10,
+    REPEAT_S = 30, /* for so long one is sent again */
+    PAUSE_FIRST_MS = 2,
+    PAUSE_MAX_MS = 200
+};
+
+/* Nobody knows which writes are committed: whatever was the reason, the owner cannot go on. */
+static enum status give_up(struct batches *b, enum status st, const struct err *why,
+                           struct err *err)
+{
+    struct err lost;
+
+    if (st == ST_RETRY || st == ST_UNKNOWN) {
+        st = err_set(&lost, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
+                     "could not serialize access: writing intents before the commit failed: %.180s",
+                     why->msg);
+        why = &lost;
+    }
+    (void)txn_fail(b->owner, st, why);
+    return txn_usable(b->owner, err);
+}
+
+/* It stays in memory, where it is looked into while it is committed. */
+static enum status begin_batch(const struct batches *b, struct txn **out, struct err *err)
+{
+    struct txn_options opts = {.mode = TXN_READ_WRITE, .age = b->owner->ref.age};
+    enum status st = txn_begin(b->owner->s, &opts, out, err);
+
+    if (st == ST_OK) {
+        wbuf_init(&(*out)->writes);
+        (*out)->has_writes = true;
+    }
+    return st;
+}
+
+static enum status add_write(struct txn *batch, const struct record_write *w, struct err *err)
+{
+    return w->tombstone ? txn_delete(batch, w->key, err) : txn_put(batch, w->key, w->value, err);
+}
+
+/* Asks for a lock that the owner has, and so waits for nobody. The end of a statement must not interrupt it: that would end the transaction. */
+static enum status check_guard(struct batches *b, struct err *err)
+{
+    struct txn *t = b->owner;
+    const bool *cancel = t->cancel;
+    int64_t deadline_mono_ns = t->deadline_mono_ns;
+    enum status st;
+
+    t->cancel = NULL;
+    t->deadline_mono_ns = 0;
+    st = txn_lock_key(t, buf_bytes(&b->guard), TXN_LOCK_EXCLUSIVE, err);
+    t->cancel = cancel;
+    t->deadline_mono_ns = deadline_mono_ns;
+    return st;
+}
+
+/* The bound keeps a gateway that stood still for long from writing where all has been cleared away since. */
+static enum status start_commit(struct batches *b, struct batch *batch, struct err *err)
+{
+    tstamp now;
+    enum status st;
+
+    TRY(space_now(b->owner->s, &now, err));
+    TRY(check_guard(b, err));
+    batch->txn->commit_before = now + BATCH_VALID_S * (tstamp)NS_PER_S;
+    batch->commit = txn_commit_start(batch->txn);
+out:
+    return st;
+}
+
+static enum status end_commit(struct batches *b, struct batch *batch, struct err *err)
+{
+    tstamp ts;
+    enum status st = txn_commit_join(batch->txn, batch->commit, &ts, err);
+
+    batch->commit = NULL;
+    if (st == ST_OK && ts > b->newest)
+        b->newest = ts;
+    return st;
+}
+
+/* The same writes, in a transaction that takes the place of the one that failed. */
+static enum status send_again(struct batches *b, struct batch *batch, struct err *err)
+{
+    size_t n;
+    const struct record_write *writes = wbuf_writes(&batch->txn->writes, &n);
+    struct txn *again = NULL, *failed = batch->txn;
+    enum status st;
+
+    TRY(begin_batch(b, &again, err));
+    for (size_t i = 0; i < n; i++)
+        TRY(add_write(again, &writes[i], err));
+    batch->txn = again;
+    again = failed;
+    TRY(start_commit(b, batch, err));
+    TRY(end_commit(b, batch, err));
+out:
+    txn_free(again);
+    return st;
+}
+
+static bool is_interrupted(const struct txn *t)
+{
+    return (t->cancel != NULL && __atomic_load_n(t->cancel, __ATOMIC_RELAXED)) ||
+           (t->deadline_mono_ns != 0 && space_mono(t->s) >= t->deadline_mono_ns) ||
+           atomic_load(&t->s->stopped);
+}
+
+/* Surely not committed, and there is a point in trying again. */
+static bool may_repeat(const struct batches *b, enum status st, int64_t since_mono)
+{
+    const struct txn *t = b->owner;
+
+    return (st == ST_ABORT || st == ST_RETRY) && t->over == NULL && !is_interrupted(t) &&
+           space_mono(t->s) - since_mono < REPEAT_S * (int64_t)NS_PER_S;
+}
+
+static enum status await_oldest(struct batches *b, struct err *err)
+{
+    struct batch *batch = &b->sent[0];
+    int64_t since_mono = space_mono(b->owner->s), pause_ms = PAUSE_FIRST_MS;
+    struct waker nobody = {0};
+    enum status st = end_commit(b, batch, err);
+
+    while (may_repeat(b, st, since_mono)) {
+        space_sleep(b->owner->s, &nobody, pause_ms * NS_PER_MS);
+        pause_ms = 2 * pause_ms < PAUSE_MAX_MS ? 2 * pause_ms : PAUSE_MAX_MS;
+        st = send_again(b, batch, err);
+    }
+    txn_free(batch->txn);
+    memmove(&b->sent[0], &b->sent[1], --b->n_sent * sizeof *batch);
+    return st;
+}
+
+static enum status send_filling(struct batches *b, struct err *err)
+{
+    struct batch batch = {.txn = b->filling};
+    enum status st = ST_OK;
+
+    if (b->n_sent == BATCHES_SENT_MAX)
+        TRY(await_oldest(b, err));
+    TRY(start_commit(b, &batch, err));
+    b->sent[b->n_sent++] = batch;
+    b->filling = NULL;
+out:
+    return st;
+}
+
+static const struct wbuf_value *find_in(const struct txn *batch, struct bytes key)
+{
+    return batch != NULL ? wbuf_find(&batch->writes, key, UINT64_MAX) : NULL;
+}
+
+/* No two of them have the same key. */
+static const struct wbuf_value *find_sent(const struct batches *b, struct bytes key)
+{
+    const struct wbuf_value *v = NULL;
+
+    for (size_t i = 0; v == NULL && i < b->n_sent; i++)
+        v = find_in(b->sent[i].txn, key);
+    return v;
+}
+
+const struct wbuf_value *batches_find(const struct batches *b, struct bytes key)
+{
+    const struct wbuf_value *v = find_in(b->filling, key);
+
+    return v != NULL ? v : find_sent(b, key);
+}
+
+static bool has_room(const struct txn *batch, const struct record_write *w)
+{
+    return batch->writes.tree.n < BATCH_KEYS && batch->writes.mem.used < BATCH_MEMORY &&
+           batch->writes.bytes + w->key.len + w->value.len <= BATCH_BYTES;
+}
+
+/* Afterwards the batch that is being filled takes the write. */
+static enum status make_room(struct batches *b, const struct record_write *w, struct err *err)
+{
+    enum status st = ST_OK;
+
+    if (b->filling != NULL && !has_room(b->filling, w))
+        TRY(send_filling(b, err));
+    if (b->filling == NULL)
+        TRY(begin_batch(b, &b->filling, err));
+out:
+    return st;
+}
+
+enum status batches_put_new(struct batches *b, const struct record_write *w, struct err *err)
+{
+    struct err why;
+    enum status st;
+
+    TRY(make_room(b, w, &why));
+    TRY(add_write(b->filling, w, &why));
+out:
+    return st == ST_OK ? ST_OK : give_up(b, st, &why, err);
+}
+
+enum status batches_put(struct batches *b, const struct record_write *w, struct err *err)
+{
+    struct err why;
+    enum status st;
+
+    TRY(make_room(b, w, &why));
+    while (find_sent(b, w->key) != NULL) /* batches may overtake each other */
+        TRY(await_oldest(b, &why));
+    TRY(add_write(b->filling, w, &why));
+out:
+    return st == ST_OK ? ST_OK : give_up(b, st, &why, err);
+}
+
+enum status batches_flush(struct batches *b, struct err *err)
+{
+    struct err why;
+    enum status st = ST_OK;
+
+    if (b->filling != NULL)
+        TRY(send_filling(b, &why));
+    while (b->n_sent > 0)
+        TRY(await_oldest(b, &why));
+out:
+    return st == ST_OK ? ST_OK : give_up(b, st, &why, err);
+}
+
+void batches_fini(struct batches *b)
+{
+    for (size_t i = 0; i < b->n_sent; i++) {
+        (void)end_commit(b, &b->sent[i], NULL); /* nobody will read its rows */
+        txn_free(b->sent[i].txn);
+    }
+    txn_free(b->filling);
+    buf_fini(&b->guard);
+}

@@ -1,0 +1,46 @@
+#include "txn/gateway/collector.h"
+
+#include "base/clock.h"
+
+void collector_open(struct collector *c, const struct request *rq, struct answer *a)
+{
+    *c = (struct collector){.rq = rq, .a = a};
+    a->n_rows = a->row_bytes = 0;
+    if (rq->reducer.len == 0 || rq->reducers == NULL)
+        return;
+    c->reducer = rq->reducers->open(rq->reducer);
+    c->until_mono = mono_now() + COLLECTOR_REDUCE_MS * (int64_t)NS_PER_MS;
+}
+
+bool collector_row(void *arg, struct bytes key, tstamp ts, struct bytes value)
+{
+    struct collector *c = arg;
+    const struct request *rq = c->rq;
+    enum txn_reduced fate =
+        c->reducer == NULL ? TXN_ROW_LEFT : rq->reducers->add(c->reducer, key, value);
+
+    if (fate == TXN_ROW_LEFT && (rq->filter == NULL || rq->filter(rq->filter_arg, key, value)))
+        answer_add(c->a, key, ts, value);
+    c->full = fate == TXN_ROW_TAKEN_LAST || c->a->row_bytes >= REQUEST_SLICE_BYTES;
+    return !c->full;
+}
+
+size_t collector_max_rows(const struct collector *c)
+{
+    return c->reducer != NULL ? REQUEST_SIFT_ROWS : c->rq->max_rows;
+}
+
+bool collector_goes_on(const struct collector *c, const struct tablet_range *tablet)
+{
+    return c->reducer != NULL && c->rq->mode == 0 && !c->full && !c->a->done &&
+           range_holds(tablet, c->a->resume) && mono_now() < c->until_mono;
+}
+
+void collector_close(struct collector *c)
+{
+    if (c->reducer == NULL)
+        return;
+    answer_add(c->a, bytes_of(NULL, 0), 0, c->rq->reducers->summary(c->reducer));
+    c->rq->reducers->close(c->reducer);
+    c->reducer = NULL;
+}

@@ -1,0 +1,969 @@
+#include "txn/txn.h"
+
+#include <stdlib.h>
+
+#include "base/check.h"
+#include "base/clock.h"
+#include "txn/gateway/private.h"
+#include "txn/gateway/probe.h"
+#include "txn/rpc/wire.h"
+#include "txn/space_int.h"
+
+/* Reads of what was before that ask how far the replica here has got at once (near.c): the answer is good for all that come in the meantime. */
+#define STALE_NS (100 * (tstamp)NS_PER_MS)
+
+/* Begin. */
+
+static enum status check_options(const struct txn_options *o, struct err *err)
+{
+    if (o->read_ts < 0 || o->age < 0 || o->id.start < 0 || o->read_ts > RECORD_TS_MAX ||
+        o->age > RECORD_TS_MAX || o->id.start > RECORD_TS_MAX)
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                       "a transaction timestamp is out of range");
+    return ST_OK;
+}
+
+enum status txn_begin(struct txn_space *s, const struct txn_options *opts, struct txn **out,
+                      struct err *err)
+{
+    struct txn *t;
+    tstamp now;
+    enum status st;
+
+    if (atomic_load_explicit(&s->stopped, memory_order_relaxed))
+        return err_set(err, ST_RETRY, SQLSTATE_ADMIN_SHUTDOWN, "the node is shutting down");
+    TRY(check_options(opts, err));
+    TRY(space_now(s, &now, err));
+    t = xmalloc(sizeof *t);
+    t->s = s;
+    t->meter = (struct txn_meter){0};
+    t->mode = opts->mode;
+    t->isolation = opts->isolation;
+    t->lockless = t->repeats = false;
+    t->wants = opts->wants;
+    if (t->wants != NULL)
+        wants_begin(t->wants);
+    t->reads = (struct readset){0};
+    t->state = TXN_OPEN;
+    t->read_ts = opts->read_ts != 0 ? opts->read_ts : now;
+    t->own_id = opts->id.start != 0;
+    t->id = t->own_id ? opts->id : space_new_id(s, now);
+    /* The lock table's id is always of our own making: the caller may send the same one twice. */
+    t->ref = (struct leader_ref){.id = t->own_id ? space_new_id(s, now) : t->id,
+                                 .age = opts->age != 0 ? opts->age : now,
+                                 .gateway = s->o.node,
+                                 .process = store_incarnation(s->o.store),
+                                 .schema_from = -1,
+                                 .weak = opts->isolation != TXN_SERIALIZABLE};
+    t->part = (struct txn_part){.txn = t};
+    t->past = opts->read_ts != 0 && opts->read_ts < now - STALE_NS;
+    t->n_journeys = t->past;
+    t->deadline_mono_ns = opts->deadline_mono_ns;
+    t->lock_timeout_ns = 0;
+    t->cancel = opts->cancel;
+    t->lease = (struct txn_schema_lease){.from = -1, .until = TSTAMP_MAX};
+    t->narrow = false;
+    t->schema = t->frees = t->background = t->named = t->lost_locks = false;
+    t->renew = NULL;
+    t->pass.until = 0;
+    t->over = t->wound = NULL;
+    t->waits = NULL;
+    t->in_circle = false;
+    t->proof = NULL;
+    t->seen = (struct mvcc_read){0};
+    t->answered = 0;
+    t->has_writes = false;
+    t->n_ahead = 0;
+    t->view = t->local_view = 0;
+    t->local = NULL;
+    t->privates = NULL;
+    t->commit_before = TSTAMP_MAX;
+    metric_add(s->m_begun, 1);
+    *out = t;
+out:
+    return st;
+}
+
+void txn_use_local(struct txn *t, struct txn_local *l)
+{
+    ASSERT(t->local == NULL);
+    t->local = l;
+    local_begin(l);
+    for (size_t i = 0; t->has_writes && i < t->writes.n_marks; i++)
+        (void)wbuf_mark(&l->w);
+}
+
+enum status txn_clear_local(struct txn *t, struct bytes start, struct bytes end, struct err *err)
+{
+    enum status st = txn_usable(t, err);
+
+    return st == ST_OK ? local_clear(t->local, start, end, err) : st;
+}
+
+struct txn_id txn_id_of(const struct txn *t)
+{
+    return t->id;
+}
+
+tstamp txn_read_ts(struct txn *t)
+{
+    ASSERT(t->mode == TXN_READ_ONLY);
+    return t->read_ts;
+}
+
+/* State. */
+
+enum status txn_usable(const struct txn *t, struct err *err)
+{
+    if (t->over != NULL) {
+        if (err != NULL)
+            *err = *t->over;
+        return t->over->st;
+    }
+    if (t->state != TXN_OPEN)
+        return err_set(err, ST_REJECT, SQLSTATE_NO_ACTIVE_SQL_TRANSACTION,
+                       "the transaction has already ended");
+    return ST_OK;
+}
+
+enum status txn_fail(struct txn *t, enum status st, const struct err *why)
+{
+    if (t->over == NULL) {
+        t->over = xmalloc(sizeof *t->over);
+        *t->over = *why;
+        t->over->st = st;
+    }
+    return st;
+}
+
+void txn_saw(struct txn *t, const struct mvcc_read *seen)
+{
+    if (seen->newest > t->seen.newest)
+        t->seen.newest = seen->newest;
+    t->seen.n_versions += seen->n_versions;
+}
+
+int txn_lock_mode(const struct txn *t, enum txn_lock lock)
+{
+    if (t->mode == TXN_READ_ONLY || lock == TXN_LOCK_LOOSE ||
+        (lock == TXN_LOCK_PLAIN && t->lockless))
+        return 0;
+    if (lock == TXN_LOCK_ROW_AND_KEY)
+        return REQUEST_ROW_AND_KEY;
+    if (lock >= TXN_LOCK_KEY_SHARE)
+        return lock == TXN_LOCK_KEY_SHARE ? REQUEST_KEY_SHARED : REQUEST_KEY_EXCLUSIVE;
+    return lock == TXN_LOCK_EXCLUSIVE ? LOCK_EXCLUSIVE : LOCK_SHARED;
+}
+
+void txn_set_deadline(struct txn *t, int64_t deadline_mono_ns)
+{
+    t->deadline_mono_ns = deadline_mono_ns;
+}
+
+void txn_set_lock_timeout(struct txn *t, int64_t timeout_ns)
+{
+    t->lock_timeout_ns = timeout_ns;
+}
+
+bool txn_set_schema(struct txn *t, const struct txn_schema_lease *lease)
+{
+    struct err err;
+
+    t->lease = *lease;
+    if (t->mode == TXN_READ_WRITE) {
+        /* Under the rest of a lease the version says nothing to a leader: the commit gets a bound. */
+        t->ref.schema_from = lease->rest == 0 ? lease->from : -1;
+        return true;
+    }
+    if (t->read_ts >= lease->from && t->read_ts < lease->until &&
+        (lease->until == TSTAMP_MAX || gate_take(&t->s->gate, lease, t->read_ts)))
+        return true;
+    (void)txn_fail(t,
+                   err_set(&err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
+                           "could not serialize access: the schema has changed"),
+                   &err);
+    return false;
+}
+
+void txn_on_schema(struct txn *t, enum status (*renew)(void *arg, struct err *err), void *arg)
+{
+    t->renew = renew;
+    t->renew_arg = arg;
+}
+
+/* Operations. */
+
+/* A read at a timestamp: no leader knows of the transaction by it. */
+static bool is_lockless(const struct op *op)
+{
+    return op->rq.mode == 0 && (op->rq.kind == REQUEST_GET || op->rq.kind == REQUEST_GETS ||
+                                op->rq.kind == REQUEST_SCAN);
+}
+
+void txn_op_init(struct txn *t, struct op *op, enum request_kind kind, int lock_mode)
+{
+    op_init(op, t->s, kind, NULL);
+    op->deadline_mono_ns = t->deadline_mono_ns;
+    op->lock_timeout_ns = t->lock_timeout_ns;
+    op->cancel = t->cancel;
+    op->rq.mode = lock_mode;
+    op->rq.background = t->background;
+    op->rq.t = t->read_ts;
+    if (t->mode == TXN_READ_WRITE && !is_lockless(op))
+        op->rq.ref = t->ref;
+}
+
+/* Its leader must hear of it from now on; also this node's, which may hand over. */
+static void list(struct txn_part *p)
+{
+    struct space_open *open = txn_open_list(p->txn);
+
+    if (p->listed || p->at == 0 || (p->at == p->txn->s->o.node && p->txn->state != TXN_OPEN))
+        return;
+    pthread_mutex_lock(&open->mu);
+    p->prev = NULL;
+    p->next = open->first;
+    if (p->next != NULL)
+        p->next->prev = p;
+    open->first = p;
+    pthread_mutex_unlock(&open->mu);
+    p->listed = true;
+}
+
+void txn_unlist(struct txn_part *p)
+{
+    struct space_open *open = txn_open_list(p->txn);
+
+    if (!p->listed)
+        return;
+    pthread_mutex_lock(&open->mu);
+    if (p->prev != NULL)
+        p->prev->next = p->next;
+    else
+        open->first = p->next;
+    if (p->next != NULL)
+        p->next->prev = p->prev;
+    pthread_mutex_unlock(&open->mu);
+    p->listed = false;
+}
+
+bool txn_has_locks(const struct txn *t)
+{
+    for (const struct txn_part *p = &t->part; p != NULL; p = p->more)
+        if (p->at != 0)
+            return true;
+    return false;
+}
+
+/* What the transaction has in a group; new: it has nothing there yet. Group 0: nobody has said which one it was. */
+static struct txn_part *part_in(struct txn *t, group_id group)
+{
+    struct txn_part *p = &t->part;
+
+    while (!(p->group == group || (p->at == 0 && p->left.n == 0)) && p->more != NULL)
+        p = p->more;
+    if (p->group != group && (p->at != 0 || p->left.n != 0)) {
+        p->more = xcalloc(1, sizeof *p->more);
+        p = p->more;
+        p->txn = t;
+    }
+    if (p->group != group)
+        p->term = 0, p->rests = 0;
+    if (p->group != group) /* one that is listed stays as it is: the ticker reads it */
+        p->group = group;
+    return p;
+}
+
+/* The group that holds what the operation names, as far as is known, and what the transaction has there. */
+static void address(struct txn *t, struct op *op)
+{
+    struct txn_part *p;
+    struct bytes key;
+    bool below;
+
+    key = request_key(&op->rq, &below);
+    op->rq.group = routes_find(&t->s->routes, key, below, NULL).group;
+    for (p = &t->part; p != NULL && p->group != op->rq.group; p = p->more)
+        ;
+    op->rq.ref.term = p == NULL || op->rq.group == 0 ? 0 : p->term;
+    op->rq.ref.hold = p == NULL || op->rq.group == 0 ? 0 : p->hold;
+    op->rq.ref.rests = p == NULL || op->rq.group == 0 ? 0 : p->rests;
+    op->at = p == NULL || op->rq.group == 0 ? 0 : p->at;
+}
+
+void txn_take_part(struct txn *t, const struct op *op)
+{
+    struct txn_part *p;
+
+    if (op->at == 0 && op->left.n == 0)
+        return;
+    p = part_in(t, op->in_doubt ? op->locked_in : op->rq.group);
+    /* A request that did not know whose the key is may have come to a leader where the transaction had locks, and has none any more. */
+    t->lost_locks |= p->term != 0 && op->rq.ref.term != 0 && p->hold != op->rq.ref.hold;
+    if (op->rq.ref.term !=
+        0) { /* otherwise nobody has looked for its locks: what it had before it still has, or has lost */
+        p->term = op->rq.ref.term;
+        p->hold = op->rq.ref.hold;
+        p->rests = op->rq.ref.rests;
+    }
+    for (uint32_t i = 0; i < op->left.n; i++)
+        abandoned_add(&p->left, op->left.nodes[i], t->s, t->ref.id);
+    if (p->at != op->at) {
+        txn_unlist(p);
+        p->at = op->at;
+        list(p);
+    }
+}
+
+static enum status wounded_elsewhere(struct txn *t, struct err *err)
+{
+    struct space_open *list = txn_open_list(t);
+    enum status st = ST_OK;
+
+    pthread_mutex_lock(&list->mu);
+    if (t->wound != NULL) {
+        *err = *t->wound;
+        st = t->wound->st;
+    }
+    pthread_mutex_unlock(&list->mu);
+    return st;
+}
+
+static bool has_locks_elsewhere(const struct txn *t, const struct op *op)
+{
+    for (const struct txn_part *p = &t->part; p != NULL; p = p->more)
+        if (p->at != 0 && p->group != op->rq.group)
+            return true;
+    return false;
+}
+
+/* The leaders of its other locks hear that it waits. */
+static enum status say_stuck(struct txn *t, const struct op *op, struct err *err)
+{
+    struct buf b = {0};
+    enum status st = ST_OK;
+
+    for (const struct txn_part *p = &t->part; st == ST_OK && p != NULL; p = p->more) {
+        node_id at = p->at == 0 ? 0 : space_leader_of(t->s, p->group, p->at);
+        struct group *here = at == t->s->o.node ? store_group(t->s->o.store, p->group) : NULL;
+
+        if (p->group == op->rq.group)
+            continue;
+        if (here != NULL)
+            st = leader_waits_elsewhere(space_leader(here), t->ref.id, err);
+        if (at == 0 || at == t->s->o.node)
+            continue;
+        wire_put_ids_begin(&b);
+        buf_put_u64(&b, p->group);
+        wire_put_id(&b, t->ref.id);
+        space_send(t->s, at, WIRE_STUCK, buf_bytes(&b));
+    }
+    buf_fini(&b);
+    return st;
+}
+
+/* It waits for a lock, while others may wait for those that it has in other groups, or have taken them from it. */
+static enum status on_waits(void *arg, struct op *op, struct err *err)
+{
+    struct txn *t = arg;
+    bool lasts = space_mono(t->s) - op->waits_since >= LEADER_LONG_MS * (int64_t)NS_PER_MS;
+    enum status st = wounded_elsewhere(t, err);
+
+    if (st != ST_OK || !has_locks_elsewhere(t, op))
+        return st;
+    probe_waits(t, op);
+    if (!TXN_MUTATED(&t->s->o, circles_not_looked_for))
+        probe_begin(t, op);
+    return lasts ? say_stuck(t, op, err) : ST_OK;
+}
+
+/* True: the transaction goes on under the schema that is in force, and the leader is asked again. */
+static bool renews(struct txn *t, struct op *op, const struct err *why)
+{
+    tstamp before = t->ref.schema_from;
+
+    if (t->renew == NULL || !leader_means_schema(why) || t->renew(t->renew_arg, NULL) != ST_OK ||
+        t->ref.schema_from == before)
+        return false;
+    op->rq.ref.schema_from = t->ref.schema_from;
+    return true;
+}
+
+/* The operation began after `asked`, and found the locks there: no later writer's timestamp is below that, nor below a version that was read under them. */
+static void note_stood(struct txn *t, const struct op *op, tstamp asked)
+{
+    struct txn_part *p = &t->part;
+
+    while (p != NULL && (p->group != op->rq.group || p->at == 0))
+        p = p->more;
+    if (p == NULL)
+        return;
+    if (op->a.seen.newest > asked)
+        asked = op->a.seen.newest;
+    if (asked > p->stood)
+        p->stood = asked;
+}
+
+/* The tablet that an operation which is over has been to. */
+static group_id answered_by(struct txn *t, const struct op *op)
+{
+    bool below;
+    struct bytes key = request_key(&op->rq, &below);
+
+    return op->rq.group != 0 ? op->rq.group : routes_find(&t->s->routes, key, below, NULL).group;
+}
+
+struct txn_meter txn_use_meter(struct txn *t, struct txn_meter meter)
+{
+    struct txn_meter was = t->meter;
+
+    t->meter = meter;
+    return was;
+}
+
+enum status txn_op_run(struct txn *t, struct op *op, struct err *err)
+{
+    bool locks = !is_lockless(op);
+    tstamp asked = locks ? tt_now(t->s->o.tt).earliest : 0;
+    struct err own;
+    enum status st;
+
+    op->waits_long = on_waits;
+    op->waits_arg = t;
+    do { /* what it looks for may be another tablet's by now */
+        op->moved = false;
+        if (locks)
+            address(t, op);
+        st = !locks && t->past ? nearest_run(op, &own) : op_run(op, &own);
+        probe_waits(t, NULL);
+        if (locks)
+            txn_take_part(t, op);
+        if (t->lost_locks) {
+            op->moved = false;
+            st = err_set(&own, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
+                         "could not serialize access: the leader that held the transaction's locks "
+                         "was lost");
+        }
+        op->moved |= st == ST_ABORT && locks && renews(t, op, &own);
+        if (op->moved)
+            op_again(op);
+    } while (op->moved);
+    if (locks && (st == ST_OK || st == ST_NOTFOUND))
+        note_stood(t, op, asked);
+    if (t->meter.note != NULL)
+        txn_tell_meter(t, answered_by(t, op), op->n_calls);
+    txn_saw(t, &op->a.seen);
+    t->n_journeys += !locks && op->at != t->s->o.node;
+    if (st == ST_ABORT)
+        (void)txn_fail(t, st, &own);
+    if (st != ST_OK && st != ST_NOTFOUND && err != NULL)
+        *err = own;
+    return st;
+}
+
+/* Reads. */
+
+static enum status own_value(const struct wbuf_value *v, struct arena *mem, struct bytes *out_value,
+                             tstamp *out_ts)
+{
+    if (v->tombstone)
+        return ST_NOTFOUND;
+    *out_value = arena_copy(mem, v->value);
+    if (out_ts != NULL)
+        *out_ts = 0;
+    return ST_OK;
+}
+
+enum status txn_check_key(struct bytes key, struct err *err)
+{
+    if (key.len == 0 || key.len > TXN_KEY_MAX || key.ptr[0] == 0)
+        return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                       "a key of %zu bytes exceeds the limit of %d or is not a valid row key",
+                       key.len, TXN_KEY_MAX);
+    return ST_OK;
+}
+
+bool txn_replica_read_is_valid(const struct txn *t, struct group *g, uint64_t epoch,
+                               struct bytes start, struct bytes end)
+{
+    const struct tablet_range *range = tablet_range(group_tablet(g));
+
+    /* The replica may have lost keys between the caller's lookup and its taking the epoch. */
+    if (!range_holds(range, start) ||
+        (range->end.len != 0 && (end.len == 0 || bytes_cmp(end, range->end) > 0)))
+        return false;
+    return (TXN_MUTATED(&t->s->o, horizon_not_looked_at) ||
+            group_keeps(g, t->read_ts, start, end)) &&
+           tablet_same_epoch(group_tablet(g), epoch);
+}
+
+/* Without a message, if this replica has applied everything up to the timestamp. ST_RETRY: it
+ * takes a request. */
+static enum status get_from_replica(struct txn *t, struct group *g, struct bytes key,
+                                    struct arena *mem, struct bytes *out_value, tstamp *out_ts,
+                                    struct err *err)
+{
+    uint64_t epoch = tablet_epoch(group_tablet(g));
+    enum status st;
+
+    txn_tell_meter(t, group_number(g), 0);
+    TRY(tablet_expose_key(group_tablet(g), t->read_ts, key, err));
+    st = mvcc_get(t->s->engine, key, t->read_ts, mem, out_value, out_ts, &t->seen, err);
+out:
+    return txn_replica_read_is_valid(t, g, epoch, key, key) ? st : ST_RETRY;
+}
+
+static void wake_nobody(void *arg)
+{
+    (void)arg;
+}
+
+/* The leader on this node, on the caller's own thread. False: it takes more than that. */
+static bool get_at_once(struct txn *t, struct bytes key, struct arena *mem, struct bytes *out_value,
+                        tstamp *out_ts, enum status *out_st)
+{
+    struct leader *l = space_leads(t->s, key);
+    struct leader_wait w;
+    struct err err;
+
+    if (l == NULL)
+        return false;
+    w.wake = wake_nobody;
+    w.kind = LEADER_WAIT_NONE;
+    *out_st = leader_get_at(l, key, t->read_ts, &w, mem, out_value, out_ts, &t->seen, &err);
+    if (w.parked) {
+        leader_unpark(l, &w);
+        return false;
+    }
+    if (*out_st != ST_OK && *out_st != ST_NOTFOUND)
+        return false;
+    load_note(leader_load(l), LOAD_READ, key);
+    txn_tell_meter(t, group_number(leader_group(l)), 0);
+    return true;
+}
+
+static enum status get_committed(struct txn *t, struct bytes key, int mode, struct arena *mem,
+                                 struct bytes *out_value, tstamp *out_ts, struct err *err)
+{
+    struct group *g;
+    struct op op;
+    enum status st;
+
+    if (mode == 0) {
+        g = space_applied_at(t->s, key, key, false, t->read_ts);
+        if (g == NULL && get_at_once(t, key, mem, out_value, out_ts, &st))
+            return st;
+        if (g == NULL)
+            g = txn_replica_of(t, key, key, false);
+        st = g == NULL ? ST_RETRY : get_from_replica(t, g, key, mem, out_value, out_ts, err);
+        if (st != ST_RETRY)
+            return st;
+    }
+    txn_op_init(t, &op, REQUEST_GET, mode);
+    op.a.mem = mem;
+    op.rq.start = key;
+    st = txn_op_run(t, &op, err);
+    if (st == ST_OK) {
+        *out_value = op.a.value;
+        *out_ts = op.a.ts;
+    }
+    op_fini(&op);
+    return st;
+}
+
+enum status txn_own_value(struct txn *t, struct bytes key, const struct wbuf_value **out,
+                          struct err *err)
+{
+    *out = NULL;
+    if (local_has(t->local, key))
+        *out = local_get(t->local, key, t->local_view);
+    else if (t->has_writes)
+        return wbuf_get_at(&t->writes, key, t->view == 0 ? UINT64_MAX : t->view - 1, out, err);
+    return ST_OK;
+}
+
+static enum status get_private(struct txn *t, struct bytes key, struct arena *mem,
+                               struct bytes *out_value, tstamp *out_ts, struct err *err)
+{
+    struct mvcc_item item = {.key = key};
+    size_t n;
+    enum status st = private_gets(t, private_find(t, key), &item, 1, mem, &n, err);
+
+    if (st != ST_OK || !item.found)
+        return st != ST_OK ? st : ST_NOTFOUND;
+    *out_value = item.value;
+    if (out_ts != NULL)
+        *out_ts = 0;
+    return ST_OK;
+}
+
+enum status txn_get(struct txn *t, struct bytes key, enum txn_lock lock, struct arena *mem,
+                    struct bytes *out_value, tstamp *out_ts, struct err *err)
+{
+    int mode = txn_key_mode(t, key, lock);
+    const struct wbuf_value *own;
+    tstamp ts;
+    enum status st;
+
+    TRY(txn_usable(t, err));
+    TRY(txn_check_key(key, err));
+    if (txn_is_private(t, key))
+        return get_private(t, key, mem, out_value, out_ts, err);
+    if (lock == TXN_LOCK_EXCLUSIVE)
+        txn_want(t, key);
+    if (mode != 0)
+        TRY(txn_validate(t, err));
+    TRY(txn_own_value(t, key, &own, err));
+    if (own != NULL) {
+        if (mode == LOCK_EXCLUSIVE)
+            TRY(txn_lock_key(t, key, lock, err));
+        return own_value(own, mem, out_value, out_ts);
+    }
+    if (local_has(t->local, key))
+        return ST_NOTFOUND;
+    st = get_committed(t, key, mode, mem, out_value, &ts, err);
+    if (st == ST_OK && out_ts != NULL)
+        *out_ts = ts;
+    if (mode == 0 && lock == TXN_LOCK_PLAIN && (st == ST_OK || st == ST_NOTFOUND)) {
+        enum status noted = txn_note_read(t, key, bytes_of(NULL, 0), err);
+
+        st = noted != ST_OK ? noted : st;
+    }
+out:
+    return st;
+}
+
+static enum status lock_any(struct txn *t, struct bytes key, int mode, struct err *err)
+{
+    struct op op;
+    enum status st;
+
+    TRY(txn_validate(t, err));
+    txn_op_init(t, &op, REQUEST_LOCK, mode);
+    op.rq.start = key;
+    st = txn_op_run(t, &op, err);
+    op_fini(&op);
+out:
+    return st;
+}
+
+static enum status check_writable(const struct txn *t, struct err *err)
+{
+    enum status st = txn_usable(t, err);
+
+    if (st == ST_OK && t->mode != TXN_READ_WRITE)
+        st = err_set(err, ST_REJECT, SQLSTATE_READ_ONLY_SQL_TRANSACTION,
+                     "the transaction is read-only");
+    return st;
+}
+
+enum status txn_lock_key(struct txn *t, struct bytes key, enum txn_lock lock, struct err *err)
+{
+    enum status st;
+
+    if (local_has(t->local, key) || txn_is_private(t, key))
+        return txn_usable(t, err);
+    TRY(check_writable(t, err));
+    TRY(txn_check_key(key, err));
+    TRY(lock_any(t, key, txn_lock_mode(t, lock), err));
+out:
+    return st;
+}
+
+enum status txn_schema_change(struct txn *t, const struct schema_scope *rows, struct err *err)
+{
+    enum status st;
+
+    ASSERT(!t->schema);
+    TRY(check_writable(t, err));
+    TRY(lock_any(t, leader_schema_key(), LOCK_EXCLUSIVE, err));
+    t->schema = true;
+    t->narrow = rows != NULL;
+    if (rows != NULL)
+        t->scope = *rows;
+out:
+    return st;
+}
+
+/* Writes. */
+
+void txn_use_writes(struct txn *t)
+{
+    if (t->has_writes)
+        return;
+    wbuf_init(&t->writes);
+    wbuf_use_room(&t->writes, &t->s->spill);
+    t->has_writes = true;
+}
+
+/* A deletion may say where the row has gone. */
+static enum status write_key(struct txn *t, struct bytes key, struct bytes value, bool tombstone,
+                             struct bytes to, struct err *err)
+{
+    struct private_range *range = private_find(t, key);
+    enum status st;
+
+    TRY(txn_check_key(key, err));
+    if (local_has(t->local, key)) {
+        TRY(txn_usable(t, err));
+        return local_put(t->local, key, value, tombstone, err);
+    }
+    TRY(check_writable(t, err));
+    if (value.len > TXN_VALUE_MAX_BYTES) {
+        st = err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                     "a row of %zu bytes exceeds the limit of %d", value.len, TXN_VALUE_MAX_BYTES);
+        goto out;
+    }
+    if (range == NULL)
+        txn_want(t, key);
+    TRY(txn_validate(t, err));
+    if (range != NULL) /* nobody waits there for a row that moves */
+        return private_write(
+            t, range, &(struct record_write){.key = key, .value = value, .tombstone = tombstone},
+            err);
+    txn_use_writes(t);
+    st = to.len > 0 ? wbuf_move(&t->writes, key, to, TXN_WRITES_MAX_BYTES, err)
+                    : wbuf_put(&t->writes, key, value, tombstone, TXN_WRITES_MAX_BYTES, err);
+out:
+    return st;
+}
+
+enum status txn_put(struct txn *t, struct bytes key, struct bytes value, struct err *err)
+{
+    return write_key(t, key, value, false, bytes_of(NULL, 0), err);
+}
+
+enum status txn_delete(struct txn *t, struct bytes key, struct err *err)
+{
+    return write_key(t, key, bytes_of(NULL, 0), true, bytes_of(NULL, 0), err);
+}
+
+enum status txn_move(struct txn *t, struct bytes key, struct bytes to, struct err *err)
+{
+    enum status st;
+
+    TRY(txn_check_key(to, err));
+    st = write_key(t, key, bytes_of(NULL, 0), true, to, err);
+out:
+    return st;
+}
+
+enum status txn_written(struct txn *t, struct bytes start, struct bytes end, struct arena *mem,
+                        struct txn_write **out, size_t *out_n, struct err *err)
+{
+    enum { SLICE = 64 };
+    struct buf from = {0}, all = {0};
+    enum status st = ST_OK;
+    bool more = t->has_writes;
+
+    buf_assign(&from, start);
+    while (more) {
+        struct record_write *rows;
+        size_t n, i;
+
+        TRY(wbuf_slice(&t->writes, buf_bytes(&from), 64 * 1024, SLICE, mem, &rows, &n, err));
+        for (i = 0; i < n && bytes_cmp(rows[i].key, end) < 0; i++)
+            buf_put(&all, &(struct txn_write){rows[i].key, rows[i].value, rows[i].tombstone},
+                    sizeof **out);
+        more = n > 0 && i == n;
+        if (more) {
+            buf_assign(&from, rows[n - 1].key);
+            buf_put_u8(&from, 0);
+        }
+    }
+    *out_n = all.len / sizeof **out;
+    *out = arena_alloc(mem, all.len + 1);
+    if (all.len > 0)
+        memcpy(*out, all.ptr, all.len);
+out:
+    buf_fini(&from);
+    buf_fini(&all);
+    return st;
+}
+
+/* Views: the number of the last write, plus one. */
+
+uint64_t txn_view_open(struct txn *t)
+{
+    uint64_t local = t->local == NULL ? 0 : local_view_open(t->local);
+
+    if (!t->has_writes || t->writes.seq == 0)
+        return local | TXN_VIEW_EMPTY; /* there is nothing to hold on to */
+    return local | (wbuf_scan_begin(&t->writes) + 1);
+}
+
+void txn_view_use(struct txn *t, uint64_t view)
+{
+    t->view = (uint32_t)view;
+    t->local_view = view;
+}
+
+enum status txn_get_newest(struct txn *t, struct bytes key, enum txn_lock lock, struct arena *mem,
+                           struct bytes *out_value, struct err *err)
+{
+    uint64_t view = t->local_view;
+    enum status st;
+
+    txn_view_use(t, 0);
+    st = txn_get(t, key, lock, mem, out_value, NULL, err);
+    txn_view_use(t, view);
+    return st;
+}
+
+enum status txn_wrote_since(struct txn *t, uint64_t view, struct bytes key, bool *out,
+                            struct err *err)
+{
+    bool local = local_has(t->local, key);
+    const struct wbuf_value *own = local ? local_get(t->local, key, 0) : NULL;
+    struct private_range *range = private_find(t, key);
+    enum status st = ST_OK;
+
+    if (range != NULL) {
+        TRY(private_wrote_since(t, range, (uint32_t)view - 1, key, out, err));
+        if (*out)
+            return ST_OK;
+    }
+    if (!local && t->has_writes)
+        TRY(wbuf_get(&t->writes, key, &own, err));
+    *out = own != NULL && own->seq > (local ? local_seen(t->local, view) : (uint32_t)view - 1);
+out:
+    return st;
+}
+
+void txn_view_close(struct txn *t, uint64_t view)
+{
+    if (t->local != NULL)
+        local_view_close(t->local, view);
+    if ((uint32_t)view > TXN_VIEW_EMPTY)
+        wbuf_scan_end(&t->writes, (uint32_t)view - 1);
+}
+
+/* Savepoints: marks of the own writes. */
+
+size_t txn_savepoint(struct txn *t)
+{
+    txn_use_writes(t);
+    if (t->local != NULL) /* whose first mark is where the transaction began */
+        (void)wbuf_mark(&t->local->w);
+    return wbuf_mark(&t->writes);
+}
+
+void txn_release(struct txn *t, size_t savepoint)
+{
+    wbuf_unmark(&t->writes, savepoint);
+    private_release(t, savepoint);
+    if (t->local != NULL)
+        wbuf_unmark(&t->local->w, savepoint + 1);
+}
+
+enum status txn_rollback_to(struct txn *t, size_t savepoint, struct err *err)
+{
+    enum status st = txn_usable(t, err);
+
+    if (st != ST_OK)
+        return st;
+    wbuf_go_back(&t->writes, savepoint);
+    private_rollback_to(t, savepoint);
+    if (t->local != NULL)
+        wbuf_go_back(&t->local->w, savepoint + 1);
+    return ST_OK;
+}
+
+/* A value that was handed over with its lock leaves when it is chosen. */
+static enum status wait_chosen(struct txn *t, struct txn_part *p, struct err *err)
+{
+    struct op op;
+    struct err own;
+    enum status st;
+
+    txn_op_init(t, &op, REQUEST_CHOSEN, 0);
+    op.node = t->s->o.node;
+    op.lock_timeout_ns = 0;
+    op.rq.group = p->group;
+    op.rq.ref.term = p->term;
+    op.rq.ref.hold = p->hold;
+    op.rq.ref.rests = p->rests;
+    st = op_run(&op, &own);
+    op_fini(&op);
+    if (st == ST_OK)
+        p->rests = 0;
+    if (st == ST_ABORT)
+        (void)txn_fail(t, st, &own);
+    if (st != ST_OK && err != NULL)
+        *err = own;
+    return st;
+}
+
+/*
+ * T24: whoever has lost its locks in one group hears of it there, not in the others, where it may meet what was written since. What it has read in a group stands up
+ * to part.stood at least. If something newer was met elsewhere its leader is asked; that one has passed: no later writer there gets a timestamp below it.
+ */
+static enum status check_stands(struct txn *t, struct txn_part *p, struct err *err)
+{
+    struct op op;
+    enum status st;
+
+    if (p->at == 0 || p->term == 0 || p->stood >= t->seen.newest ||
+        TXN_MUTATED(&t->s->o, shown_without_locks))
+        return ST_OK;
+    txn_op_init(t, &op, REQUEST_STANDS, 0);
+    op.rq.group = p->group;
+    op.rq.ref.term = p->term;
+    op.rq.ref.hold = p->hold;
+    op.rq.ref.rests = p->rests;
+    op.rq.ref.schema_from = -1; /* the commit asks for that */
+    op.at = p->at;
+    st = op_run(&op, err);
+    txn_take_part(t, &op);
+    if (st == ST_OK)
+        p->stood = t->seen.newest;
+    if (st == ST_RETRY && op.moved)
+        st = err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
+                     "could not serialize access: the tablet that held the transaction's locks no "
+                     "longer exists");
+    op_fini(&op);
+    return st;
+}
+
+enum status txn_answer(struct txn *t, struct err *err)
+{
+    struct err own;
+    enum status st;
+
+    TRY(txn_pass(t, err));
+    if (t->state != TXN_OPEN) /* its commit has looked */
+        goto out;
+    for (struct txn_part *p = &t->part; p != NULL; p = p->more) {
+        st = check_stands(t, p, &own);
+        if (st == ST_ABORT)
+            (void)txn_fail(t, st, &own);
+        if (st != ST_OK && err != NULL)
+            *err = own;
+        TRY(st);
+    }
+out:
+    return st;
+}
+
+enum status txn_pass(struct txn *t, struct err *err)
+{
+    struct txn_space *s = t->s;
+    int64_t deadline = t->deadline_mono_ns;
+    enum status st = ST_OK;
+
+    if (t->over != NULL)
+        return txn_usable(t, err);
+    for (struct txn_part *p = &t->part; p != NULL; p = p->more)
+        if (p->rests != 0)
+            TRY(wait_chosen(t, p, err));
+    if (t->seen.newest <= t->answered || TXN_MUTATED(&s->o, answered_before_passed))
+        return ST_OK;
+    if (!tt_after(s->o.tt, t->seen.newest)) {
+        if (deadline == 0)
+            deadline = space_mono(s) + s->o.op_timeout_ns;
+        TRY(space_wait_after(s, t->seen.newest, deadline, err));
+    }
+    t->answered = t->seen.newest;
+out:
+    return st;
+}

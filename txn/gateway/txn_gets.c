@@ -1,0 +1,239 @@
+/* Many reads with one question. */
+#include "base/check.h"
+#include "txn/gateway/private.h"
+#include "txn/space_int.h"
+
+static void wake_nobody(void *arg)
+{
+    (void)arg;
+}
+
+/* The leader on this node, on the caller's own thread. False: it takes more than that. */
+static bool gets_at_once(struct txn *t, struct mvcc_item *items, size_t n, struct arena *mem,
+                         size_t *out_n)
+{
+    struct leader *l = space_leads(t->s, items[0].key);
+    struct leader_wait w;
+    struct err err;
+    enum status st;
+
+    if (l == NULL)
+        return false;
+    w.wake = wake_nobody;
+    w.kind = LEADER_WAIT_NONE;
+    st = leader_gets_at(l, items, n, t->read_ts, &w, mem, out_n, &t->seen, &err);
+    if (w.parked) {
+        leader_unpark(l, &w);
+        return false;
+    }
+    if (st == ST_OK)
+        txn_tell_meter(t, group_number(leader_group(l)), 0);
+    return st == ST_OK;
+}
+
+/* Those that its tablet holds; the first one is. ST_RETRY: it takes a request. */
+static enum status gets_from_replica(struct txn *t, struct group *g, struct mvcc_item *items,
+                                     size_t n, struct arena *mem, size_t *out_n, struct err *err)
+{
+    uint64_t epoch = tablet_epoch(group_tablet(g));
+    const struct tablet_range *range = tablet_range(group_tablet(g));
+    size_t done;
+    enum status st = ST_OK;
+
+    txn_tell_meter(t, group_number(g), 0);
+    while (n > 1 && !range_holds(range, items[n - 1].key))
+        n--;
+    for (size_t i = 0; i < n && tablet_unmoved_ts(group_tablet(g)) <= t->read_ts; i++)
+        TRY(tablet_expose_key(group_tablet(g), t->read_ts, items[i].key, err));
+    TRY(mvcc_get_many(t->s->engine, items, n, t->read_ts, LEADER_GETS_BYTES, mem, &done, &t->seen,
+                      err));
+    for (size_t i = 0; i < done; i++)
+        if (!txn_replica_read_is_valid(t, g, epoch, items[i].key, items[i].key))
+            return ST_RETRY;
+    *out_n = done;
+out:
+    return st;
+}
+
+/* How many keys are read. */
+struct way {
+    int mode;
+    bool loose;   /* TXN_LOCK_LOOSE */
+    bool visible; /* request.visible, and request.wait */
+    enum txn_patience_for_locks wait;
+    tstamp at; /* txn_locking.at */
+};
+
+static enum status ask_for_many(struct txn *t, struct mvcc_item *items, size_t n, struct way way,
+                                struct arena *mem, size_t *out_n, struct err *err)
+{
+    struct group *g;
+    struct op op;
+    enum status st;
+
+    if (way.mode == 0) {
+        g = space_applied_at(t->s, items[0].key, items[0].key, false, t->read_ts);
+        if (g == NULL && gets_at_once(t, items, n, mem, out_n))
+            return ST_OK;
+        if (g == NULL)
+            g = txn_replica_of(t, items[0].key, items[0].key, false);
+        st = g == NULL ? ST_RETRY : gets_from_replica(t, g, items, n, mem, out_n, err);
+        if (st != ST_RETRY)
+            return st;
+    }
+    txn_op_init(t, &op, REQUEST_GETS, way.mode);
+    op.rq.visible = way.visible;
+    op.rq.wait = way.wait;
+    if (way.at != 0)
+        op.rq.t = way.at;
+    op.a.mem = mem;
+    op.rq.items = items;
+    op.rq.n_items = n;
+    st = txn_op_run(t, &op, err);
+    if (st == ST_OK)
+        *out_n = op.a.n_got;
+    op_fini(&op);
+    return st;
+}
+
+static enum status gets_committed(struct txn *t, struct mvcc_item *items, size_t n, struct way way,
+                                  struct arena *mem, size_t *out_n, struct err *err)
+{
+    enum status st = ask_for_many(t, items, n, way, mem, out_n, err);
+
+    for (size_t i = 0; way.mode == 0 && !way.loose && st == ST_OK && i < *out_n; i++)
+        st = txn_note_read(t, items[i].key, bytes_of(NULL, 0), err);
+    return st;
+}
+
+/* Not all have been locked when they were written. */
+static enum status lock_own(struct txn *t, struct mvcc_item *own, size_t n, int mode,
+                            struct arena *mem, struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (size_t done = 0, got; st == ST_OK && done < n; done += got)
+        st = gets_committed(t, own + done, n - done, (struct way){.mode = mode}, mem, &got, err);
+    return st;
+}
+
+/* Items that are own writes are answered; the others go to `rest`, with their places. */
+static enum status take_own(struct txn *t, struct mvcc_item *items, size_t n, enum txn_lock lock,
+                            struct arena *mem, struct mvcc_item *rest, size_t *where,
+                            size_t *out_n_rest, struct err *err)
+{
+    struct mvcc_item *locked = lock == TXN_LOCK_EXCLUSIVE || lock >= TXN_LOCK_KEY_UPDATE
+                                   ? arena_alloc(mem, n * sizeof *locked)
+                                   : NULL;
+    size_t n_rest = 0, n_locked = 0;
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < n; i++) {
+        const struct wbuf_value *own;
+
+        TRY(txn_own_value(t, items[i].key, &own, err));
+        if (own == NULL && local_has(t->local, items[i].key)) {
+            items[i].found = false;
+            continue;
+        }
+        if (own == NULL) {
+            where[n_rest] = i;
+            rest[n_rest++] = items[i];
+            continue;
+        }
+        if (locked != NULL && !local_has(t->local, items[i].key))
+            locked[n_locked++] = (struct mvcc_item){.key = items[i].key};
+        items[i].found = !own->tombstone;
+        items[i].ts = 0;
+        items[i].moved = bytes_of(NULL, 0);
+        if (!own->tombstone)
+            items[i].value = arena_copy(mem, own->value);
+    }
+    if (n_locked > 0)
+        TRY(lock_own(t, locked, n_locked, txn_lock_mode(t, lock), mem, err));
+    *out_n_rest = n_rest;
+out:
+    return st;
+}
+
+static enum status gets_over_own(struct txn *t, struct mvcc_item *items, size_t n,
+                                 enum txn_lock lock, struct way way, struct arena *mem,
+                                 size_t *out_n, struct err *err)
+{
+    struct mvcc_item *rest = arena_alloc(mem, n * sizeof *rest);
+    size_t *where = arena_alloc(mem, n * sizeof *where);
+    size_t n_rest, n_got = 0;
+    enum status st = ST_OK;
+
+    TRY(take_own(t, items, n, lock, mem, rest, where, &n_rest, err));
+    if (n_rest > 0)
+        TRY(gets_committed(t, rest, n_rest, way, mem, &n_got, err));
+    for (size_t i = 0; i < n_got; i++)
+        items[where[i]] = rest[i];
+    *out_n = n_got < n_rest ? where[n_got] : n;
+out:
+    return st;
+}
+
+/* How many of the items, from the first one on, lie in that private range; NULL: in none. */
+static size_t count_alike(const struct txn *t, const struct private_range *range,
+                          const struct mvcc_item *items, size_t n)
+{
+    size_t alike = 1;
+
+    while (alike < n && private_find(t, items[alike].key) == range)
+        alike++;
+    return alike;
+}
+
+static enum status get_many(struct txn *t, struct mvcc_item *items, size_t n, enum txn_lock lock,
+                            struct way way, struct arena *mem, size_t *out_n, struct err *err)
+{
+    struct private_range *range;
+    enum status st;
+
+    ASSERT(n > 0 && n <= TXN_GETS_MAX);
+    TRY(txn_usable(t, err));
+    range = private_find(t, items[0].key);
+    if (t->privates != NULL)
+        n = count_alike(t, range, items, n);
+    for (size_t i = 0; i < n; i++) {
+        ASSERT(i == 0 || bytes_cmp(items[i - 1].key, items[i].key) <= 0);
+        TRY(txn_check_key(items[i].key, err));
+        if (way.wait != TXN_WAITS || range != NULL)
+            continue;
+        TRY(txn_take_wanted(t, items[i].key, lock, err));
+        if (lock == TXN_LOCK_EXCLUSIVE || lock == TXN_LOCK_ROW_AND_KEY)
+            txn_want(t, items[i].key);
+    }
+    if (range != NULL)
+        return private_gets(t, range, items, n, mem, out_n, err);
+    if (txn_lock_mode(t, lock) != 0)
+        TRY(txn_validate(t, err));
+    way.mode = txn_lock_mode(t, lock);
+    st = t->has_writes || t->local != NULL ? gets_over_own(t, items, n, lock, way, mem, out_n, err)
+                                           : gets_committed(t, items, n, way, mem, out_n, err);
+out:
+    return st;
+}
+
+enum status txn_get_many(struct txn *t, struct mvcc_item *items, size_t n, enum txn_lock lock,
+                         struct arena *mem, size_t *out_n, struct err *err)
+{
+    return get_many(t, items, n, lock, (struct way){.loose = lock == TXN_LOCK_LOOSE}, mem, out_n,
+                    err);
+}
+
+enum status txn_lock_rows(struct txn *t, struct mvcc_item *items, size_t n,
+                          const struct txn_locking *how, struct arena *mem, size_t *out_n,
+                          struct err *err)
+{
+    struct way way = {.visible = true, .wait = how->wait, .at = how->at};
+    enum status st = get_many(t, items, n, how->lock, way, mem, out_n, err);
+
+    /* A row that has changed since the snapshot ends such a transaction, also one that only wanted to share it. */
+    for (size_t i = 0; st == ST_OK && t->isolation == TXN_REPEATABLE_READ && i < *out_n; i++)
+        if (how->wait == TXN_WAITS && items[i].found && items[i].ts > t->read_ts)
+            txn_want(t, items[i].key);
+    return st;
+}

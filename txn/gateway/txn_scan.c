@@ -1,0 +1,469 @@
+#include <stdlib.h>
+
+#include "base/check.h"
+#include "txn/gateway/collector.h"
+#include "txn/gateway/private.h"
+#include "txn/gateway/read_ahead.h"
+#include "txn/space_int.h"
+
+/* Above every key: a key begins with the code of an id, which is never all ones. */
+static const uint8_t ALL_ONES[] = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
+
+struct txn_scan {
+    struct txn *owner;
+    /* Reads the committed rows: the owner; in a private range a read-only transaction that the scan owns, NULL before the first slice. */
+    struct txn *t;
+    enum txn_lock lock;
+    int mode; /* of the slice: whoever has begun without locks may have to take them */
+    bool reverse;
+    bool (*filter)(void *arg, struct bytes key, struct bytes value);
+    void *filter_arg;
+    struct bytes (*filter_packed)(void *arg);  /* NULL once a leader does not know it */
+    struct bytes (*reducer_packed)(void *arg); /* NULL once no more summaries are asked for */
+    bool may_read_ahead;
+    bool is_long;   /* its first slice has not answered it */
+    bool is_costly; /* a tablet took more than one slice, or a message */
+    struct read_ahead ahead;
+    uint64_t limit;
+    uint32_t slice_rows;
+    /* Committed rows, a slice at a time. */
+    struct buf start, end; /* what is not fetched yet */
+    struct arena mem;      /* of the slice */
+    struct op op;
+    size_t next_row;
+    bool done; /* no slice is left */
+    /* Own writes, as they were when the scan was opened. */
+    bool overlaid;
+    struct wbuf *writes;
+    uint64_t held;           /* what wbuf_scan_begin returned */
+    bool has_own, own_taken; /* own.row comes next; it was handed out, and the one behind it does */
+    struct wbuf_reader own;
+    struct buf low, high; /* the whole range */
+};
+
+static struct bytes upper(const struct buf *end)
+{
+    return end->len == 0 ? bytes_of(ALL_ONES, sizeof ALL_ONES) : buf_bytes(end);
+}
+
+/* st: how the reader came to its row. Own writes outside the range do not count. */
+static enum status clip_own(struct txn_scan *sc, enum status st)
+{
+    struct bytes key = sc->own.row.key;
+
+    sc->own_taken = false;
+    sc->has_own = st == ST_OK && (sc->reverse ? bytes_cmp(key, buf_bytes(&sc->low)) >= 0
+                                              : bytes_cmp(key, upper(&sc->high)) < 0);
+    return st == ST_NOTFOUND ? ST_OK : st;
+}
+
+static enum status first_own(struct txn_scan *sc, uint64_t seq, struct err *err)
+{
+    struct bytes from = sc->reverse ? upper(&sc->high) : buf_bytes(&sc->low);
+
+    sc->own.limit = buf_bytes(sc->reverse ? &sc->low : &sc->high);
+    return clip_own(sc, wbuf_read_from(sc->writes, &sc->own, from, sc->reverse, seq, err));
+}
+
+static enum status next_own(struct txn_scan *sc, struct err *err)
+{
+    return clip_own(sc, wbuf_read_next(sc->writes, &sc->own, err));
+}
+
+/* The own writes that the scan sees, as they are now or as the view in use has them. */
+static enum status overlay(struct txn_scan *sc, bool local, struct err *err)
+{
+    const struct txn *t = sc->owner;
+    uint64_t seq;
+
+    sc->writes = local ? &t->local->w : &sc->owner->writes;
+    sc->held = seq = wbuf_scan_begin(sc->writes);
+    sc->overlaid = true;
+    if (t->view != 0)
+        seq = local ? local_seen(t->local, t->local_view) : t->view - 1;
+    return first_own(sc, seq, err);
+}
+
+/* T28. A summary would count rows that own writes hide, and hide keys that an attempt after a failure is to lock (txn_take_wanted). */
+static void allow_parallel(struct txn_scan *sc, const struct txn_scan_options *o)
+{
+    const struct txn *t = sc->owner;
+    bool wants_keys = t->mode == TXN_READ_WRITE && t->isolation == TXN_SERIALIZABLE &&
+                      t->lockless && t->wants != NULL && t->wants->n > 0;
+
+    if (sc->t != t || o->reverse || o->limit != 0)
+        return;
+    sc->may_read_ahead = o->read_ahead && o->end.len > 0 && t->s->lane_pool != NULL;
+    sc->reducer_packed = sc->has_own || wants_keys ? NULL : o->reducer_packed;
+}
+
+enum status txn_scan_open(struct txn *t, const struct txn_scan_options *o, struct txn_scan **out,
+                          struct err *err)
+{
+    bool local = local_has(t->local, o->start);
+    struct txn_scan *sc = NULL;
+    enum status st;
+
+    TRY(txn_usable(t, err));
+    if (o->start.len > TXN_KEY_MAX + MVCC_SUFFIX || o->end.len > TXN_KEY_MAX + MVCC_SUFFIX) {
+        st = err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                     "a scan bound exceeds the limit of %d bytes", TXN_KEY_MAX);
+        goto out;
+    }
+    sc = xcalloc(1, sizeof *sc);
+    sc->owner = t;
+    sc->t = txn_is_private(t, o->start) ? NULL : t;
+    sc->lock = o->lock;
+    sc->reverse = o->reverse;
+    sc->filter = o->filter;
+    sc->filter_arg = o->filter_arg;
+    sc->filter_packed = o->filter_packed;
+    sc->limit = o->limit;
+    sc->slice_rows =
+        o->limit > 0 && o->limit < REQUEST_SLICE_ROWS ? (uint32_t)o->limit : REQUEST_SLICE_ROWS;
+    sc->done = o->end.len > 0 && bytes_cmp(o->start, o->end) >= 0;
+    arena_init(&sc->mem, 0);
+    buf_put(&sc->start, o->start.ptr, o->start.len);
+    buf_put(&sc->end, o->end.ptr, o->end.len);
+    buf_put(&sc->low, o->start.ptr, o->start.len);
+    buf_put(&sc->high, o->end.ptr, o->end.len);
+    if ((local || t->has_writes) && !sc->done)
+        TRY(overlay(sc, local, err));
+    sc->done |= local; /* there is nothing below them */
+    allow_parallel(sc, o);
+    *out = sc;
+out:
+    if (st != ST_OK)
+        txn_scan_close(sc);
+    return st;
+}
+
+size_t txn_scan_bytes(const struct txn_scan *sc)
+{
+    return sizeof *sc + arena_capacity(&sc->mem) + sc->op.a.cap_rows * sizeof *sc->op.a.rows +
+           sc->ahead.n_lanes * READ_AHEAD_BYTES;
+}
+
+void txn_scan_stop_read_ahead(struct txn_scan *sc)
+{
+    read_ahead_fini(&sc->ahead);
+    sc->may_read_ahead = false;
+}
+
+void txn_scan_close(struct txn_scan *sc)
+{
+    if (sc == NULL)
+        return;
+    if (sc->overlaid)
+        wbuf_scan_end(sc->writes, sc->held);
+    if (sc->t != sc->owner)
+        txn_free(sc->t);
+    read_ahead_fini(&sc->ahead);
+    wbuf_reader_fini(&sc->own);
+    answer_fini(&sc->op.a);
+    arena_fini(&sc->mem);
+    buf_fini(&sc->start);
+    buf_fini(&sc->end);
+    buf_fini(&sc->low);
+    buf_fini(&sc->high);
+    free(sc);
+}
+
+/* Slices. */
+
+/* As far as its tablet goes. ST_RETRY: it takes a request. */
+static enum status slice_from_replica(struct txn_scan *sc, struct group *g, struct bytes from,
+                                      struct collector *c, struct err *err)
+{
+    struct txn *t = sc->t;
+    uint64_t epoch = tablet_epoch(group_tablet(g));
+    struct bytes start = from, end = buf_bytes(&sc->end);
+    bool some = range_cut(tablet_range(group_tablet(g)), &start, &end);
+    struct mvcc_slice slice = {.start = start,
+                               .end = end,
+                               .reverse = sc->reverse,
+                               .t = t->read_ts,
+                               .max_rows = collector_max_rows(c),
+                               .max_ns = txn_slice_ns(t->s->o.hand),
+                               .row = collector_row,
+                               .arg = c};
+    struct answer *a = &sc->op.a;
+    enum status st;
+
+    if (!some) { /* its border has moved since it was found: look again */
+        a->done = false;
+        a->resume = arena_copy(&sc->mem, sc->reverse ? buf_bytes(&sc->end) : from);
+        return ST_OK;
+    }
+    TRY(tablet_expose(group_tablet(g), t->read_ts, sc->reverse, &slice.start, &slice.end, &sc->mem,
+                      err));
+    start = slice.start;
+    end = slice.end;
+    TRY(mvcc_scan(t->s->engine, &slice, &sc->mem, &a->done, &a->resume, &t->seen, err));
+    if (!txn_replica_read_is_valid(t, g, epoch, start, end))
+        return ST_RETRY;
+    if (a->done &&
+        !bytes_eq(sc->reverse ? start : end, buf_bytes(sc->reverse ? &sc->start : &sc->end))) {
+        a->done = false;
+        a->resume = sc->reverse ? start : end;
+    }
+out:
+    return st;
+}
+
+/* A summary goes on over slices as long as the same replica can be read: a merge may have brought keys that it has not got so far. */
+static enum status read_replica(struct txn_scan *sc, struct group *g, struct err *err)
+{
+    struct answer *a = &sc->op.a;
+    struct bytes from = buf_bytes(&sc->start);
+    struct collector c;
+    enum status st;
+
+    txn_tell_meter(sc->t, group_number(g), 0);
+    collector_open(&c, &sc->op.rq, a);
+    while ((st = slice_from_replica(sc, g, from, &c, err)) == ST_OK &&
+           collector_goes_on(&c, tablet_range(group_tablet(g))) &&
+           space_applied_at(sc->t->s, a->resume, buf_bytes(&sc->end), false, sc->t->read_ts) == g)
+        from = a->resume;
+    collector_close(&c);
+    return st;
+}
+
+/* The answer's rows keep their room from slice to slice. */
+static void begin_slice(struct txn_scan *sc)
+{
+    struct answer kept = sc->op.a;
+
+    arena_reset(&sc->mem);
+    sc->mode = txn_lock_mode(sc->t, sc->lock);
+    txn_op_init(sc->t, &sc->op, REQUEST_SCAN, sc->mode);
+    sc->op.a = (struct answer){.mem = &sc->mem, .rows = kept.rows, .cap_rows = kept.cap_rows};
+    sc->next_row = 0;
+}
+
+/* As far as the slice has come. */
+static enum status note_slice(struct txn_scan *sc, struct err *err)
+{
+    const struct answer *a = &sc->op.a;
+    struct bytes start = buf_bytes(&sc->start), end = upper(&sc->end);
+
+    if (!a->done && sc->reverse)
+        start = a->resume;
+    else if (!a->done)
+        end = a->resume;
+    return sc->mode != 0 || sc->lock == TXN_LOCK_LOOSE || bytes_eq(start, end)
+               ? ST_OK
+               : txn_note_read(sc->t, start, end, err);
+}
+
+/* Rows of a slice that was read without locks. */
+static enum status take_wanted(struct txn_scan *sc, struct err *err)
+{
+    const struct answer *a = &sc->op.a;
+    enum status st = ST_OK;
+
+    for (size_t i = 0; st == ST_OK && sc->mode == 0 && i < a->n_rows; i++)
+        if (a->rows[i].key.len > 0)
+            st = txn_take_wanted(sc->t, a->rows[i].key, sc->lock, err);
+    return st;
+}
+
+static void fill_request(struct txn_scan *sc)
+{
+    struct request *rq = &sc->op.rq;
+
+    rq->start = buf_bytes(&sc->start);
+    rq->end = buf_bytes(&sc->end);
+    rq->reverse = sc->reverse;
+    rq->limit = sc->limit;
+    rq->max_rows = sc->slice_rows;
+    rq->filter = sc->filter;
+    rq->filter_arg = sc->filter_arg;
+    rq->filter_packed = sc->filter_packed;
+    rq->reducers = sc->t->s->o.reducers;
+    if (sc->is_long && sc->reducer_packed != NULL)
+        rq->reducer = sc->reducer_packed(sc->filter_arg);
+}
+
+/* True: a lane has read the slice. Its rows are filtered here as those from another node are. */
+static bool take_read_ahead(struct txn_scan *sc)
+{
+    const struct request *rq = &sc->op.rq;
+    struct read_ahead_scan rest = {.start = rq->start,
+                                   .end = rq->end,
+                                   .reducer = rq->reducer,
+                                   .filter_packed = rq->filter_packed,
+                                   .filter_arg = rq->filter_arg};
+    struct answer *a = &sc->op.a;
+    size_t kept = 0;
+
+    if (!read_ahead_take(&sc->ahead, sc->t, rq->start, a)) {
+        read_ahead_extend(&sc->ahead, sc->t, &rest);
+        return false;
+    }
+    a->done = bytes_eq(a->resume, rq->end);
+    for (size_t i = 0; i < a->n_rows; i++) {
+        const struct request_row *row = &a->rows[i];
+
+        if (row->key.len == 0 || sc->filter == NULL ||
+            sc->filter(sc->filter_arg, row->key, row->value))
+            a->rows[kept++] = *row;
+    }
+    a->n_rows = kept;
+    return true;
+}
+
+static enum status read_slice(struct txn_scan *sc, struct err *err)
+{
+    struct request *rq = &sc->op.rq;
+    struct group *g = NULL;
+    enum status st = ST_OK;
+
+    begin_slice(sc);
+    fill_request(sc);
+    if (sc->mode != 0) {
+        read_ahead_fini(&sc->ahead); /* what was read without locks is of no use any more */
+        TRY(txn_validate(sc->t, err));
+    } else if (sc->may_read_ahead && sc->is_costly && take_read_ahead(sc)) {
+        return ST_OK;
+    }
+    if (sc->mode == 0)
+        g = space_applied_at(sc->t->s, rq->start, rq->end, sc->reverse, sc->t->read_ts);
+    if (sc->mode == 0 && g == NULL)
+        g = txn_replica_of(sc->t, rq->start, rq->end, sc->reverse);
+    st = g != NULL ? read_replica(sc, g, err) : ST_RETRY;
+    if (st == ST_RETRY) {
+        sc->op.a.n_rows = sc->op.a.row_bytes = 0;
+        st = txn_op_run(sc->t, &sc->op, err);
+    }
+    TRY(st);
+    sc->filter_packed = rq->filter_packed;
+    if (sc->is_long && rq->reducer.len == 0)
+        sc->reducer_packed = NULL;
+out:
+    return st;
+}
+
+/* Threads are worth it where tablets are large or far: not for a few rows in each of several that lie here. */
+static void note_cost(struct txn_scan *sc)
+{
+    const struct answer *a = &sc->op.a;
+    struct group *g;
+
+    sc->is_long = true;
+    if (!sc->may_read_ahead || sc->is_costly)
+        return;
+    g = store_group_at(sc->t->s->o.store, buf_bytes(&sc->start));
+    sc->is_costly =
+        sc->op.n_calls > 0 || g == NULL || range_holds(tablet_range(group_tablet(g)), a->resume);
+}
+
+static enum status fetch(struct txn_scan *sc, struct err *err)
+{
+    struct answer *a = &sc->op.a;
+    enum status st;
+
+    if (sc->t != sc->owner) {
+        st = private_scan_reader(sc->owner, private_find(sc->owner, buf_bytes(&sc->low)),
+                                 sc->own.seq, &sc->t, err);
+        sc->done = st == ST_NOTFOUND;
+        if (sc->done)
+            return ST_OK;
+        TRY(st);
+    }
+    TRY(read_slice(sc, err));
+    TRY(take_wanted(sc, err));
+    if (sc->mode != txn_lock_mode(sc->t, sc->lock))
+        TRY(read_slice(sc, err)); /* now under locks */
+    TRY(note_slice(sc, err));
+    sc->done = a->done;
+    if (!a->done) {
+        struct buf *bound = sc->reverse ? &sc->end : &sc->start;
+
+        note_cost(sc);
+        buf_assign(bound, a->resume);
+    }
+    /* It wanted more than it said: larger slices cost less. */
+    sc->slice_rows =
+        sc->slice_rows * 2 < REQUEST_SLICE_ROWS ? sc->slice_rows * 2 : REQUEST_SLICE_ROWS;
+out:
+    if (st != ST_OK)
+        a->n_rows = 0;
+    return st;
+}
+
+enum status txn_scan_slice(struct txn_scan *sc, const struct answer **out, struct err *err)
+{
+    ASSERT(!sc->done);
+    sc->is_long = true; /* it is a part of one that is */
+    *out = &sc->op.a;
+    return fetch(sc, err);
+}
+
+/* Merging. */
+
+/* The committed row that comes next; NULL: none is left. */
+static enum status peek_row(struct txn_scan *sc, struct request_row **out, struct err *err)
+{
+    enum status st = ST_OK;
+
+    while (sc->next_row == sc->op.a.n_rows && !sc->done)
+        TRY(fetch(sc, err));
+    *out = sc->next_row < sc->op.a.n_rows ? &sc->op.a.rows[sc->next_row] : NULL;
+out:
+    return st;
+}
+
+/* <0: the row comes first; 0: the own write hides it; >0: the own write comes first. */
+static int which(const struct txn_scan *sc, const struct request_row *row)
+{
+    int c;
+
+    if (row == NULL || !sc->has_own)
+        return row == NULL ? 1 : -1;
+    c = bytes_cmp(row->key, sc->own.row.key);
+    return sc->reverse ? -c : c;
+}
+
+/* False: it is a deletion, or the filter does not want it. */
+static bool take_own(struct txn_scan *sc, struct bytes *out_key, struct bytes *out_value)
+{
+    const struct record_write *own = &sc->own.row;
+
+    sc->own_taken = true;
+    if (own->tombstone || (sc->filter != NULL && !sc->filter(sc->filter_arg, own->key, own->value)))
+        return false;
+    *out_key = own->key;
+    *out_value = own->value;
+    return true;
+}
+
+enum status txn_scan_next(struct txn_scan *sc, struct bytes *out_key, struct bytes *out_value,
+                          struct err *err)
+{
+    struct request_row *row;
+    enum status st;
+
+    for (;;) {
+        int c;
+
+        TRY(txn_usable(sc->owner, err));
+        if (sc->own_taken)
+            TRY(next_own(sc, err));
+        TRY(peek_row(sc, &row, err));
+        if (row == NULL && !sc->has_own)
+            return ST_NOTFOUND;
+        c = which(sc, row);
+        if (c <= 0)
+            sc->next_row++;
+        if (c < 0) {
+            *out_key = row->key;
+            *out_value = row->value;
+            return ST_OK;
+        }
+        if (take_own(sc, out_key, out_value))
+            return ST_OK;
+    }
+out:
+    return st;
+}

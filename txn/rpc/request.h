@@ -1,0 +1,139 @@
+/*
+ * request.h - what a gateway asks of a leader, and what it gets: one form for a leader on this node and for one
+ * that is reached by messages (wire.h), so that both ways run the same code.
+ *
+ * Thread: a request belongs to one thread at a time.
+ */
+#ifndef MRD_TXN_REQUEST_H
+#define MRD_TXN_REQUEST_H
+
+#include "txn/admin/admin.h"
+#include "txn/range/leader.h"
+#include "txn/rpc/route.h"
+#include "txn/txn.h"
+
+enum request_kind {
+    REQUEST_GET = 1,
+    REQUEST_GETS, /* many keys */
+    REQUEST_SCAN,
+    REQUEST_LOCK,
+    REQUEST_COMMIT,
+    REQUEST_OUTCOME,
+    REQUEST_LEASE,  /* of the schema */
+    REQUEST_CLOSE,  /* everything at or below t is applied at the leader */
+    REQUEST_DIGEST, /* of any replica */
+    REQUEST_CHOSEN, /* what was read is chosen; asked on the leader's own node only */
+    REQUEST_WHERE,  /* which tablet holds the key; of any node */
+    REQUEST_VOTE,   /* of a group that was only read; as what follows: txn/commit/commit_many.c */
+    REQUEST_PREPARE,
+    REQUEST_FATE,
+    REQUEST_DECIDE,
+    REQUEST_KNOWN,
+    REQUEST_SPLIT,  /* of the tablet that holds the key, there */
+    REQUEST_TABLET, /* what its leader knows of the tablet that holds the key */
+    REQUEST_FREEZE, /* as what follows: of the tablets that meet at the key, the right one */
+    REQUEST_THAW,
+    REQUEST_MERGE, /* the left one */
+    REQUEST_VOID,
+    REQUEST_VALIDATE, /* what was read at t */
+    REQUEST_INTENTS,  /* commit.writes, ahead of the commit */
+    REQUEST_POINT,    /* how far must a replica have applied to be read at t? */
+    REQUEST_REACHED,  /* the replica here can be read at t; on this node only */
+    REQUEST_STANDS,   /* the transaction still has its locks in the group */
+    REQUEST_GATEWAYS, /* each that has a lease of the schema was heard of since t */
+    REQUEST_ERASE,    /* of any replica: keys that died at t; t 0: its old log */
+    REQUEST_SWEEP,    /* likewise, but they may stay in its log */
+    REQUEST_KIND_END
+};
+
+enum {
+    REQUEST_SLICE_BYTES = 256 * 1024,
+    REQUEST_SLICE_ROWS = 512,
+    REQUEST_SPANS_MAX = 256, /* of one VALIDATE */
+    REQUEST_SIFT_ROWS = 8192 /* looked at for one answer, where a filter has come along */
+};
+
+/* Modes of GETS besides those of lock.h: not the row is locked, but that it has one, which is the point behind its key. ROW_AND_KEY: both, exclusively. */
+enum { REQUEST_KEY_SHARED = LOCK_EXCLUSIVE + 1, REQUEST_KEY_EXCLUSIVE, REQUEST_ROW_AND_KEY };
+
+struct request {
+    enum request_kind kind;
+    /* Which one is asked. 0: whoever holds the key. Afterwards it is the one that has answered. */
+    group_id group;
+    struct leader_ref ref; /* reads with a lock, LOCK, COMMIT; gateway always */
+    int mode;              /* enum lock_mode, or one of those above; 0: at t, without a lock */
+    tstamp t;
+    struct bytes start, end; /* GET, LOCK: start is the key */
+    bool reverse;            /* SCAN */
+    bool
+        background; /* its keys are not counted as load; of a SCAN, which counts as one, other nodes are not told */
+    uint64_t limit;
+    uint32_t max_rows;
+    struct mvcc_item *items; /* GETS: keys, filled with what was found */
+    size_t n_items;
+    bool visible; /* GETS with a lock: only what is there at t is locked, and found */
+    enum txn_patience_for_locks wait; /* of these */
+    struct read_span *spans;          /* VALIDATE */
+    size_t n_spans;
+    struct leader_commit commit; /* COMMIT, PREPARE; OUTCOME: its id; INTENTS: its writes */
+    uint32_t number;             /* INTENTS */
+    struct leader_part part;     /* PREPARE, FATE, DECIDE, KNOWN */
+    group_id child;              /* SPLIT; THAW: as leader_thaw's right */
+    uint64_t generation;         /* SPLIT, FREEZE to VOID */
+    bool stays;                  /* SPLIT */
+    struct leader_border border; /* MERGE: the right one's */
+    /* COMMIT, PREPARE, VOTE: what the leader went by comes here; NULL: nobody asks. */
+    struct part_proof *proof;
+    bool look; /* OUTCOME: an id that is not known is not buried, but ST_NOTFOUND */
+    /* SCAN: as in txn.h. The gateway asks it of what comes, too. */
+    bool (*filter)(void *arg, struct bytes key, struct bytes value);
+    void *filter_arg;
+    struct bytes (*filter_packed)(void *arg);
+    struct bytes packed;                 /* as it came from another node */
+    struct bytes reducer;                /* SCAN: packed; empty: rows come one by one */
+    const struct txn_reducers *reducers; /* of the node that runs the request */
+    bool
+        wants_cause; /* from another node: the gateway reads what an answer WAITS says of the lock */
+};
+
+struct request_row {
+    struct bytes key, value; /* an empty key: a summary */
+    tstamp ts;
+};
+
+/* A second use overwrites the first; rows keep their room. */
+struct answer {
+    struct arena *mem; /* of value, values of items, rows and resume; borrowed */
+    struct mvcc_read seen;
+    struct route
+        where; /* it is not here, but there; also of WHERE. Bytes in mem, or none if it is NULL */
+    struct txn_tablet *tablet;   /* TABLET: in mem */
+    struct leader_fate fate;     /* PREPARE, FATE */
+    struct leader_border border; /* FREEZE, VOID */
+    tstamp ts;                   /* GET, COMMIT, OUTCOME, VOTE, POINT */
+    struct bytes value;          /* GET */
+    size_t n_got;                /* GETS, VALIDATE, INTENTS: items that are answered */
+    struct request_row *rows;
+    size_t n_rows, cap_rows, row_bytes;
+    bool done;           /* SCAN, DIGEST, OUTCOME: no tablet is left to ask */
+    struct bytes resume; /* VALIDATE: as leader_validate has it */
+    struct leader_lease lease;
+    struct mvcc_digest digest;
+    struct conflict cause; /* it still waits: for what */
+};
+
+void answer_fini(struct answer *a); /* zeroed memory is fine */
+void answer_add(struct answer *a, struct bytes key, tstamp ts, struct bytes value); /* copies */
+
+/* The key that says whose it is; below: the keys just below it. An empty one that is not below: the first. */
+struct bytes request_key(const struct request *rq, bool *out_below);
+/* Must it be answered by the group that is named, as that holds the locks? */
+bool request_is_bound(const struct request *rq);
+/* Does the transaction hold locks there afterwards, or may it? */
+bool request_locks(enum request_kind kind);
+
+/* As leader.h's operations: w->parked, then run it again. COMMIT: the end comes through rq->commit.done. */
+enum status request_run(struct leader *l, struct request *rq, struct answer *a,
+                        struct leader_wait *w, struct err *err) MRD_CHECKED;
+
+#endif

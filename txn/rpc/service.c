@@ -1,0 +1,709 @@
+#include "txn/rpc/service.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "base/check.h"
+#include "base/clock.h"
+#include "txn/admin/map.h"
+#include "txn/gateway/probe.h"
+#include "txn/rpc/wire.h"
+#include "txn/space_int.h"
+
+enum {
+    WAIT_MAX_MS = 10000,
+    READ_AHEAD_MS =
+        20 /* of this node's latest: what the bounds of two right clocks may differ by */
+};
+
+/* A message that is being handled. */
+struct served {
+    struct task task; /* first */
+    struct service *v;
+    _Atomic int refs; /* whoever runs it; a commit on its way */
+    uint16_t type;
+    bool wants_reply;
+    node_id from;
+    uint64_t incarnation;
+    struct rpc_token token;
+    struct arena mem;
+    struct bytes payload; /* in mem */
+    bool decoded;
+    bool bound; /* the transaction says itself that it ends */
+    struct request rq;
+    void *filter; /* of the floor above; NULL: none has come */
+    struct answer a;
+    struct leader *leader; /* who was asked last */
+    struct leader_wait wait;
+    bool parked;
+    _Atomic bool woken;
+    _Atomic int64_t wait_until; /* mono; INT64_MAX: not decoded yet */
+    struct served *next, *prev;
+};
+
+static void served_unref(struct served *x)
+{
+    if (atomic_fetch_sub(&x->refs, 1) > 1)
+        return;
+    if (x->filter != NULL)
+        x->v->s->o.filters->close(x->filter);
+    answer_fini(&x->a);
+    arena_fini(&x->mem);
+    free(x);
+}
+
+static void unlist(struct served *x)
+{
+    struct service *v = x->v;
+
+    pthread_mutex_lock(&v->mu);
+    if (x->prev != NULL)
+        x->prev->next = x->next;
+    else
+        v->head = x->next;
+    if (x->next != NULL)
+        x->next->prev = x->prev;
+    v->n--;
+    if (v->head == NULL)
+        pthread_cond_broadcast(&v->empty);
+    pthread_mutex_unlock(&v->mu);
+}
+
+static bool is_gone(struct service *v)
+{
+    bool gone;
+
+    pthread_mutex_lock(&v->mu);
+    gone = v->gone;
+    pthread_mutex_unlock(&v->mu);
+    return gone;
+}
+
+static void answer(struct served *x, enum wire_what what, enum status st, const struct err *err)
+{
+    struct buf b = {0};
+
+    if (!x->wants_reply)
+        return;
+    wire_put_answer(&b, &x->rq, what, st, &x->a, err);
+    space_reply(x->v->s, x->token, ST_OK, buf_bytes(&b), NULL);
+    buf_fini(&b);
+}
+
+/* On the group's worker, or inside leader_commit, or when the store is gone. */
+static void on_committed(void *arg, enum status st, tstamp s, const struct err *err)
+{
+    struct served *x = arg;
+
+    x->a.ts = s;
+    if (!is_gone(x->v))
+        answer(x, WIRE_ENDED, st, err);
+    served_unref(x);
+}
+
+static void on_prepared(void *arg, const struct leader_fate *fate)
+{
+    struct served *x = arg;
+
+    x->a.fate = *fate;
+    on_committed(arg, ST_OK, fate->ts, NULL);
+}
+
+static void on_woken(void *arg)
+{
+    struct served *x = arg;
+
+    atomic_store(&x->woken, true);
+    task_kick(&x->task);
+}
+
+/* Requests. */
+
+static bool ask_filter(void *arg, struct bytes key, struct bytes value)
+{
+    struct served *x = arg;
+
+    return x->v->s->o.filters->wants(x->filter, key, value);
+}
+
+/* A scan's filter runs here as it would at the gateway's own leader. Rows that do not pass cost no message: more of them are looked at for one answer, but
+ * where that would lock more. */
+static enum status open_filter(struct served *x, struct err *err)
+{
+    const struct txn_filters *known = x->v->s->o.filters;
+    struct request *rq = &x->rq;
+
+    if (rq->packed.len == 0)
+        return ST_OK;
+    x->filter = known == NULL ? NULL : known->open(rq->packed);
+    if (x->filter == NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                       "node %u does not support the scan's pushed-down filter", x->v->s->o.node);
+    rq->filter = ask_filter;
+    rq->filter_arg = x;
+    if (rq->max_rows == REQUEST_SLICE_ROWS && (rq->mode == 0 || rq->limit == 0))
+        rq->max_rows = REQUEST_SIFT_ROWS;
+    return ST_OK;
+}
+
+static enum status decode(struct served *x, struct err *err)
+{
+    uint32_t wait_ms;
+    enum status st = wire_get_request(x->payload, &x->mem, &x->rq, &wait_ms, err);
+
+    if (st == ST_OK)
+        st = open_filter(x, err);
+    if (st != ST_OK)
+        return st;
+    x->rq.reducers = x->v->s->o.reducers;
+    x->rq.ref.gateway = x->from;
+    x->rq.ref.process = x->incarnation;
+    atomic_store(&x->wait_until,
+                 space_mono(x->v->s) +
+                     (int64_t)(wait_ms < WAIT_MAX_MS ? wait_ms : WAIT_MAX_MS) * NS_PER_MS);
+    x->rq.commit.done = on_committed;
+    x->rq.commit.prepared = on_prepared;
+    x->rq.commit.done_arg = x;
+    x->rq.commit.proof = x->rq.proof;
+    x->a.mem = &x->mem;
+    x->decoded = true;
+    x->bound = request_is_bound(&x->rq);
+    return ST_OK;
+}
+
+static bool is_stopping(struct service *v)
+{
+    bool stopping;
+
+    pthread_mutex_lock(&v->mu);
+    stopping = v->stopping;
+    pthread_mutex_unlock(&v->mu);
+    return stopping;
+}
+
+/* True: it has time left, and is kicked when that is over. */
+static bool may_wait(struct served *x)
+{
+    int64_t until = atomic_load(&x->wait_until), left = until - space_mono(x->v->s);
+
+    if (is_stopping(x->v) || left <= 0)
+        return false;
+    if (left < (int64_t)SPACE_TICK_MS * NS_PER_MS / 2)
+        space_alarm(x->v->s, until);
+    return true;
+}
+
+/* True: it goes on waiting. Otherwise it is not parked any more; *out_again: nobody woke it. */
+static bool stays_parked(struct served *x, bool *out_again)
+{
+    *out_again = false;
+    if (!atomic_load(&x->woken)) {
+        if (may_wait(x))
+            return true;
+        *out_again = true;
+    }
+    if (*out_again)
+        leader_cause_away(x->leader, &x->wait, &x->a.cause);
+    leader_unpark(x->leader, &x->wait);
+    x->parked = false;
+    return false;
+}
+
+/*
+ * A timestamp from another node is evidence of nothing but that node's clock. A read that is far ahead of this one would
+ * lift the marks, and every writer would have to go above them and wait: it is the reader who has to come again.
+ */
+static enum status check_not_ahead(const struct served *x, struct err *err)
+{
+    struct tt_interval now = tt_now(x->v->s->o.tt);
+    bool read = x->rq.mode == 0 && (x->rq.kind == REQUEST_GET || x->rq.kind == REQUEST_GETS ||
+                                    x->rq.kind == REQUEST_SCAN);
+
+    if (!read || tt_is_void(now) || x->rq.t <= now.latest + READ_AHEAD_MS * (int64_t)NS_PER_MS)
+        return ST_OK;
+    return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
+                   "the read timestamp is %" PRId64 " us ahead of the leader's clock",
+                   (x->rq.t - now.latest) / NS_PER_US);
+}
+
+/* Nobody here can answer; the gateway hears what is known. */
+static bool answer_elsewhere(struct served *x)
+{
+    bool below;
+    struct bytes key = request_key(&x->rq, &below);
+
+    x->a.where = routes_find(&x->v->s->routes, key, below, &x->mem);
+    if (x->a.where.group == 0)
+        x->a.where = map_find(x->v->s, key, below, 0, &x->mem);
+    if (!x->a.where.here && x->a.where.leader == x->v->s->o.node)
+        x->a.where.leader = 0; /* the tablet has left this node, and the map does not say so yet */
+    answer(x, x->rq.kind == REQUEST_WHERE ? WIRE_ENDED : WIRE_ELSEWHERE, ST_OK, NULL);
+    return true;
+}
+
+/* Another process runs at its gateway now: nobody would end what it locks. */
+static bool is_orphan(struct served *x)
+{
+    struct service *v = x->v;
+    bool orphan = false;
+
+    pthread_mutex_lock(&v->mu);
+    for (size_t i = 0; i < v->n_gateways; i++)
+        orphan |= v->gateways[i].node == x->from && v->gateways[i].incarnation > x->incarnation;
+    pthread_mutex_unlock(&v->mu);
+    return orphan && request_locks(x->rq.kind);
+}
+
+/* False: it is parked. */
+static bool run_request(struct served *x)
+{
+    bool commits = x->rq.kind == REQUEST_COMMIT || x->rq.kind == REQUEST_PREPARE, again;
+    struct err err;
+    enum status st;
+
+    err_clear(&err);
+    if (x->parked) {
+        if (stays_parked(x, &again))
+            return false;
+        if (again) {
+            answer(x, WIRE_WAITS, ST_OK, NULL);
+            return true;
+        }
+    }
+    st = is_orphan(x) ? err_set(&err, ST_RETRY, SQLSTATE_CONNECTION_FAILURE,
+                                "the transaction's gateway is no longer reachable")
+                      : check_not_ahead(x, &err);
+    if (st != ST_OK) {
+        answer(x, WIRE_ENDED, st, &err);
+        return true;
+    }
+    x->leader =
+        x->rq.kind == REQUEST_WHERE ? NULL : space_find(x->v->s, &x->rq, &x->mem, &x->a.where);
+    if (x->leader == NULL || !space_may_take(x->v->s, x->leader, &x->rq))
+        return answer_elsewhere(x);
+    atomic_store(&x->woken, false);
+    txn_preempt(x->v->s->o.hand);
+    if (commits)
+        atomic_fetch_add(&x->refs, 1); /* `done` has it */
+    st = request_run(x->leader, &x->rq, &x->a, &x->wait, &err);
+    x->parked = x->wait.parked;
+    if (!commits && is_orphan(x))                       /* since it began */
+        (void)leader_rollback(x->leader, x->rq.ref.id); /* handed on, it ends by that silence */
+    if (commits && st == ST_OK && !x->parked)
+        return true;
+    if (commits)
+        atomic_fetch_sub(&x->refs, 1);
+    if (!x->parked && x->wait.moved) {
+        if (request_locks(x->rq.kind) && !x->bound)
+            leader_forget(x->leader, &x->rq.ref);
+        return answer_elsewhere(x);
+    }
+    if (!x->parked && st == ST_RETRY && x->bound && leader_is_away(x->leader)) {
+        x->a.where = routes_of(leader_group(x->leader));
+        answer(x, WIRE_ELSEWHERE, ST_OK, NULL);
+        return true;
+    }
+    if (!x->parked) {
+        answer(x, WIRE_ENDED, st, &err);
+        return true;
+    }
+    /* One that is woken again and again, and has to wait further each time, must not wait for ever. */
+    if (may_wait(x))
+        return false;
+    leader_cause_away(x->leader, &x->wait, &x->a.cause);
+    leader_unpark(x->leader, &x->wait);
+    x->parked = false;
+    answer(x, WIRE_WAITS, ST_OK, NULL);
+    return true;
+}
+
+static bool serve_call(struct served *x)
+{
+    struct err err;
+    enum status st;
+
+    if (!x->decoded) {
+        st = decode(x, &err);
+        if (st != ST_OK) {
+            if (x->wants_reply)
+                space_reply(x->v->s, x->token, st, bytes_of(NULL, 0), &err);
+            return true;
+        }
+    }
+    return run_request(x);
+}
+
+/* One-way messages. What is malformed is dropped. */
+
+/* A gateway may not know yet who leads: then it is told by its word, if not twice. */
+static void pass_on(struct served *x, struct group *g, struct txn_id id)
+{
+    node_id leader = group_leader(g);
+    struct buf b = {0};
+
+    if (leader == 0 || leader == x->v->s->o.node || id.gateway != x->from)
+        return;
+    wire_put_ids_begin(&b);
+    buf_put_u64(&b, group_number(g));
+    wire_put_id(&b, id);
+    space_send(x->v->s, leader, x->type, buf_bytes(&b));
+    buf_fini(&b);
+}
+
+/* If it waits in vain its gateway hears that. */
+static void serve_stuck(struct served *x, struct leader *l, struct txn_id id)
+{
+    struct buf b = {0};
+    struct err why;
+
+    if (leader_waits_elsewhere(l, id, &why) == ST_OK)
+        return;
+    wire_put_wounded(&b, id, &why);
+    space_send(x->v->s, id.gateway, WIRE_WOUNDED, buf_bytes(&b));
+    buf_fini(&b);
+}
+
+static void serve_id(struct served *x, struct group *g, struct txn_id id, int64_t now)
+{
+    struct leader *l = space_leader(g);
+
+    if (leader_is_away(l)) {
+        pass_on(x, g, id);
+    } else if (x->type == WIRE_STUCK) {
+        serve_stuck(x, l, id);
+    } else {
+        leader_heard(l, &id, 1, now);
+    }
+}
+
+/* What a gateway says itself is passed on to whoever leads by now, until that one has heard it. */
+static bool release(struct served *x, group_id group, struct txn_id id)
+{
+    struct txn_space *s = x->v->s;
+
+    if (space_release_here(s, group, id))
+        return true;
+    if (id.gateway != x->from)
+        return false;
+    space_release(s, s->o.node, group, id);
+    return true;
+}
+
+/* False: another leader may have locks of it. */
+static bool serve_ids(struct served *x)
+{
+    struct store *store = x->v->s->o.store;
+    struct rd rd = rd_of(x->payload);
+    int64_t now = space_mono(x->v->s);
+    bool settled = true;
+
+    if (wire_get_version(&rd, NULL) != ST_OK)
+        return true;
+    while (rd_left(&rd) > 0) {
+        group_id group = rd_u64(&rd);
+        struct txn_id id = wire_get_id(&rd);
+        struct group *g = group == 0 ? NULL : store_group(store, group);
+
+        if (rd.bad)
+            break;
+        if (x->type == WIRE_ROLLBACK) {
+            settled &= release(x, group, id);
+            continue;
+        }
+        if (g != NULL)
+            serve_id(x, g, id, now);
+        while (group == 0 && (g = store_next_group(store, g)) != NULL)
+            serve_id(x, g, id, now);
+    }
+    return settled;
+}
+
+void service_heard(struct service *v, struct bytes ids)
+{
+    struct served x = {.v = v, .type = WIRE_HEARD, .from = v->s->o.node, .payload = ids};
+
+    (void)serve_ids(&x);
+}
+
+static void serve_recall(struct served *x)
+{
+    struct txn_space *s = x->v->s;
+    struct rd rd = rd_of(x->payload);
+    struct schema_scope rows;
+    uint64_t term, fence, bound;
+    bool narrow;
+
+    if (wire_get_version(&rd, NULL) != ST_OK)
+        return;
+    term = rd_u64(&rd);
+    fence = rd_u64(&rd);
+    bound = rd_u64(&rd);
+    narrow = rd_left(&rd) > 0;
+    if (narrow)
+        wire_get_scope(&rd, &rows);
+    if (rd.bad || bound > (uint64_t)RECORD_TS_MAX)
+        return;
+    if (x->type == WIRE_RETURNED)
+        leader_returned(s->system, x->from, term, fence, (tstamp)bound);
+    else
+        space_return_leases(s, x->from, term, fence, narrow ? &rows : NULL);
+}
+
+static bool serve(struct served *x)
+{
+    struct txn_id id;
+    struct err err;
+    enum status st;
+
+    switch (x->type) {
+    case WIRE_CALL:
+        return serve_call(x);
+    case WIRE_ROLLBACK:
+    case WIRE_HEARD:
+    case WIRE_STUCK:
+        st = serve_ids(x) ? ST_OK
+                          : err_set(&err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
+                                    "node %u is not the leader of the tablet", x->v->s->o.node);
+        if (x->wants_reply)
+            space_reply(x->v->s, x->token, st, bytes_of(NULL, 0), &err);
+        return true;
+    case WIRE_WOUNDED:
+        if (wire_get_wounded(x->payload, &id, &err))
+            space_wounded(x->v->s, id, &err);
+        return true;
+    case WIRE_PROBE:
+        space_take_probe(x->v->s, x->payload);
+        return true;
+    case WIRE_RECALL:
+    case WIRE_RETURNED:
+        serve_recall(x);
+        return true;
+    default: /* not an enum: a number from the wire */
+        return true;
+    }
+}
+
+static bool run(struct task *j)
+{
+    struct served *x = (struct served *)j;
+
+    if (!serve(x))
+        return false;
+    unlist(x);
+    served_unref(x);
+    return true;
+}
+
+/* Messages in, on rpc's threads. */
+
+/* True: it is another process than the one that was known, if any was. */
+static bool note_gateway_locked(struct service *v, node_id node, uint64_t incarnation)
+{
+    struct service_gateway *g = NULL;
+    bool other;
+
+    for (size_t i = 0; i < v->n_gateways && g == NULL; i++)
+        if (v->gateways[i].node == node)
+            g = &v->gateways[i];
+    if (g == NULL) {
+        if (v->n_gateways == SERVICE_GATEWAYS_MAX)
+            return false;
+        v->gateways = xrealloc(v->gateways, (v->n_gateways + 1) * sizeof *v->gateways);
+        g = &v->gateways[v->n_gateways++];
+        *g = (struct service_gateway){.node = node};
+    }
+    g->down_since = 0; /* it lives, whether the ticker has looked since it was lost or not */
+    g->lost = false;
+    other = incarnation > g->incarnation;
+    if (other)
+        g->incarnation = incarnation;
+    return other;
+}
+
+static void lose_gateway(struct service *v, node_id gateway, uint64_t process)
+{
+    for (struct group *g = NULL; (g = store_next_group(v->s->o.store, g)) != NULL;)
+        leader_gateway_lost(space_leader(g), gateway, process);
+}
+
+static struct served *served_new(struct service *v, const struct rpc_msg *msg)
+{
+    struct served *x = xcalloc(1, sizeof *x);
+    bool long_work =
+        msg->type == WIRE_CALL && wire_has_reducer(msg->payload) && v->s->reducer_pool != NULL;
+
+    /* Commits and reads by key never wait for a thread behind aggregates. */
+    task_init(&x->task, long_work ? v->s->reducer_pool : v->s->pool, run);
+    x->v = v;
+    x->refs = 1;
+    x->type = msg->type;
+    x->wants_reply = msg->wants_reply;
+    x->from = msg->from;
+    x->incarnation = msg->incarnation;
+    x->token = msg->token;
+    arena_init(&x->mem, 0);
+    x->payload = arena_copy(&x->mem, msg->payload);
+    x->wait.wake = on_woken;
+    x->wait.arg = x;
+    atomic_init(&x->wait_until, INT64_MAX);
+    return x;
+}
+
+static enum status admit_locked(struct service *v, struct served *x, struct err *err)
+{
+    if (v->stopping)
+        return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW, "node %u is shutting down",
+                       v->s->o.node);
+    if (v->n >= SERVICE_REQUESTS_MAX)
+        return err_set(err, ST_RETRY, SQLSTATE_CONFIGURATION_LIMIT_EXCEEDED,
+                       "node %u has reached its limit of %d concurrent requests", v->s->o.node,
+                       SERVICE_REQUESTS_MAX);
+    x->prev = NULL;
+    x->next = v->head;
+    if (x->next != NULL)
+        x->next->prev = x;
+    v->head = x;
+    v->n++;
+    return ST_OK;
+}
+
+void service_deliver(struct service *v, const struct rpc_msg *msg)
+{
+    struct served *x = served_new(v, msg);
+    bool other;
+    enum status st;
+    struct err err;
+
+    space_rouse(v->s);
+    pthread_mutex_lock(&v->mu);
+    other = note_gateway_locked(v, msg->from, msg->incarnation);
+    pthread_mutex_unlock(&v->mu);
+    if (other)
+        lose_gateway(v, msg->from, msg->incarnation);
+    pthread_mutex_lock(&v->mu);
+    st = admit_locked(v, x, &err);
+    if (st == ST_OK)
+        task_kick(&x->task); /* under the lock: from here on it may end at any moment */
+    pthread_mutex_unlock(&v->mu);
+    if (st == ST_OK)
+        return;
+    if (msg->wants_reply)
+        space_reply(v->s, msg->token, st, bytes_of(NULL, 0), &err);
+    served_unref(x);
+}
+
+static void on_rpc(void *arg, const struct rpc_msg *msg)
+{
+    service_deliver(arg, msg);
+}
+
+/* Life. */
+
+void service_init(struct service *v, struct txn_space *s)
+{
+    *v = (struct service){.s = s};
+    pthread_mutex_init(&v->mu, NULL);
+    pthread_cond_init(&v->empty, NULL);
+    if (s->o.hand == NULL)
+        rpc_register(s->o.rpc, TXN_RPC_LO, TXN_RPC_HI, on_rpc, v);
+}
+
+/* The next gateway whose link has been down for long enough; 0: none. */
+static node_id next_lost(struct service *v, int64_t mono_ns)
+{
+    node_id lost = 0;
+
+    pthread_mutex_lock(&v->mu);
+    for (size_t i = 0; i < v->n_gateways && lost == 0; i++) {
+        struct service_gateway *g = &v->gateways[i];
+
+        if (space_peer_up(v->s, g->node)) {
+            g->down_since = 0;
+            g->lost = false;
+        } else if (g->down_since == 0) {
+            g->down_since = mono_ns;
+        } else if (!g->lost && mono_ns - g->down_since > (int64_t)SPACE_PEER_LOST_MS * NS_PER_MS) {
+            g->lost = true;
+            lost = g->node;
+        }
+    }
+    pthread_mutex_unlock(&v->mu);
+    return lost;
+}
+
+/* Transactions that came with the leadership, of gateways that were lost, or had ended, while another node led. */
+static void lose_former(struct service *v, struct leader *l)
+{
+    struct service_gateway *all;
+    size_t n;
+
+    pthread_mutex_lock(&v->mu);
+    n = v->n_gateways;
+    all = xmalloc(n * sizeof *all + 1);
+    if (n > 0)
+        memcpy(all, v->gateways, n * sizeof *all);
+    pthread_mutex_unlock(&v->mu);
+    leader_gateway_lost(l, v->s->o.node, store_incarnation(v->s->o.store));
+    for (size_t i = 0; i < n; i++)
+        leader_gateway_lost(l, all[i].node, all[i].lost ? UINT64_MAX : all[i].incarnation);
+    free(all);
+}
+
+void service_tick(struct service *v, int64_t mono_ns)
+{
+    node_id lost;
+
+    while ((lost = next_lost(v, mono_ns)) != 0) {
+        log_event(v->s->o.log, LOG_INFO, "txn.gateway_lost", "gateway=%u", lost);
+        lose_gateway(v, lost, UINT64_MAX);
+    }
+    for (size_t i = 0; i < v->s->n_awake; i++)
+        if (leader_has_taken_over(space_leader(v->s->awake[i])))
+            lose_former(v, space_leader(v->s->awake[i]));
+    service_end_waits(v, mono_ns);
+}
+
+void service_end_waits(struct service *v, int64_t mono_ns)
+{
+    pthread_mutex_lock(&v->mu);
+    for (struct served *x = v->head; x != NULL; x = x->next)
+        if (atomic_load(&x->wait_until) <= mono_ns)
+            task_kick(&x->task);
+    pthread_mutex_unlock(&v->mu);
+}
+
+bool service_idle(struct service *v)
+{
+    bool idle;
+
+    pthread_mutex_lock(&v->mu);
+    idle = v->head == NULL;
+    pthread_mutex_unlock(&v->mu);
+    return idle;
+}
+
+void service_stop(struct service *v)
+{
+    pthread_mutex_lock(&v->mu);
+    v->stopping = true;
+    for (struct served *x = v->head; x != NULL; x = x->next)
+        task_kick(&x->task);
+    while (v->head != NULL)
+        space_wait(v->s, &v->empty, &v->mu);
+    pthread_mutex_unlock(&v->mu);
+}
+
+void service_gone(struct service *v)
+{
+    pthread_mutex_lock(&v->mu);
+    v->gone = true;
+    pthread_mutex_unlock(&v->mu);
+}
+
+void service_fini(struct service *v)
+{
+    ASSERT(v->head == NULL);
+    free(v->gateways);
+    pthread_cond_destroy(&v->empty);
+    pthread_mutex_destroy(&v->mu);
+}
