@@ -8,7 +8,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "placement/driver_int.h"
-#include "placement/jobs_int.h"
+#include "placement/jobs/jobs_int.h"
 #include "txn/admin/admin.h"
 
 enum {

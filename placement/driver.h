@@ -17,7 +17,7 @@
 #include "placement/core/progress.h"
 #include "placement/core/topology.h"
 #include "placement/core/wanted.h"
-#include "placement/jobs.h"
+#include "placement/jobs/jobs.h"
 #include "storage/store.h"
 
 struct driver;

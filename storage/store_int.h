@@ -13,6 +13,7 @@
 #include "storage/registry.h"
 #include "storage/snapshot/snapshot_shell.h"
 #include "storage/store.h"
+#include "storage/store_runtime.h"
 #include "storage/store_step.h"
 #include "storage/upkeep.h"
 #include "storage/worker.h"
@@ -52,6 +53,7 @@ struct store {
     int64_t quiet_until_mono;                 /* store_quiet_until */
     struct registry *groups;                  /* owned */
     struct worker *worker;                    /* owned */
+    struct waker *waker;                      /* the worker's */
     struct logwriter *logwriter;              /* owned */
     struct upkeep *upkeep;                    /* owned */
     struct snapshots *snapshots;              /* owned */
@@ -70,29 +72,9 @@ struct store {
     atomic_bool distrusted;                    /* the clocks of the others contradict this node's */
 };
 
-/* The node's interval, void if it is wider than the cap allows or distrusted, and the monotonic time it was read at. */
-struct tt_interval store_now(const struct store *s, int64_t *out_mono_ns);
-/* The same as the source says it, whatever we think of it: for judging clocks. */
-struct tt_interval store_now_unjudged(const struct store *s, int64_t *out_mono_ns);
-/* The node's monotonic clock: every timer of the store. */
-int64_t store_mono(const struct store *s);
-/* Calls on_fatal, the first time. Every thread of the store ends soon. */
-void store_fatal(struct store *s, const struct err *err);
 void store_refused(struct store *s, node_id by, enum rpc_refusal why); /* by another node */
 void store_end_fork(struct store *s); /* notes durably that it was refused as a copy, and stops */
-bool store_failed(const struct store *s);
-bool store_is_disk_full(enum status st, const struct err *err);
-/* What has met a full disk. The node takes no writes until each has had room again. */
-enum store_full {
-    STORE_FULL_LOG = 1,
-    STORE_FULL_APPLY = 2,
-    STORE_FULL_CHECKPOINT = 4,
-    STORE_FULL_SOON = 8 /* nothing has: little is free, or the reserve is in use */
-};
-void store_set_full(struct store *s, enum store_full what, const struct err *why); /* NULL: room */
-void store_look_at_disk(struct store *s);                                          /* any thread */
-bool store_has_reserve(const struct store *s);    /* no write has failed for want of room */
-enum disk_room store_room(const struct store *s); /* what other replicas are told */
+void store_look_at_disk(struct store *s); /* any thread */
 /* On the worker, or before it runs. */
 enum status store_make_group(struct store *s, group_id number, const struct group_first *first,
                              struct err *err) MRD_CHECKED;
@@ -100,7 +82,5 @@ enum status store_make_group(struct store *s, group_id number, const struct grou
 slot_no store_had_child(const struct store *s, group_id group);
 /* The tablet holds keys now, or has ceased to: requests must find it, or not. The worker's. */
 void store_place_group(struct store *s, struct group *g);
-/* Starts a thread, or ends the process. */
-void store_thread(pthread_t *out, void *(*run)(void *), void *arg);
 
 #endif

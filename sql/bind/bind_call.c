@@ -5,8 +5,8 @@
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
 #include "sql/catalog/names.h"
-#include "sql/catalog/virtual_pg.h"
 #include "sql/func/agg_within.h"
+#include "sql/sysviews/virtual_pg.h"
 #include "sql/types/type_ops.h"
 
 static enum status at(struct err *err, int pos)

@@ -2,7 +2,7 @@
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
 #include "sql/catalog/names.h"
-#include "sql/catalog/virtual_pg.h"
+#include "sql/sysviews/virtual_pg.h"
 #include "sql/types/array.h"
 #include "sql/types/type_name.h"
 

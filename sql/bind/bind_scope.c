@@ -4,7 +4,7 @@
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
 #include "sql/catalog/names.h"
-#include "sql/catalog/virtual_pg.h"
+#include "sql/sysviews/virtual_pg.h"
 
 struct bx *bx_var(struct binder *b, unsigned level, unsigned slot, enum sql_type type,
                   int32_t typmod, const char *table, const char *name)

@@ -5,7 +5,7 @@
 #include <strings.h>
 
 #include "sql/catalog/names.h"
-#include "sql/catalog/virtual_pg.h"
+#include "sql/catalog/oids.h"
 #include "sql/parse/deparse.h"
 
 /* In the order of their bits, which is PostgreSQL's. */

@@ -5,8 +5,8 @@
 #include "sql/bind/kept.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/row.h"
-#include "sql/catalog/virtual_pg.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/sysviews/virtual_pg.h"
 
 void ddl_own_columns(struct change *c, struct table *t, size_t more)
 {

@@ -8,8 +8,8 @@
 #include "base/clock.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/row.h"
-#include "sql/catalog/virtual_pg.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/sysviews/virtual_pg.h"
 
 enum { NOTICE_FIRST_S = 2, NOTICE_S = 5 }; /* how often a client hears of progress */
 

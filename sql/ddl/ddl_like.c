@@ -3,8 +3,8 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/sequence.h"
-#include "sql/catalog/virtual_pg.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/sysviews/virtual_pg.h"
 
 static enum status find_model(const struct change *c, const struct table_like *like,
                               const struct object **out, struct err *err)

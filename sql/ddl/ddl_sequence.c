@@ -3,8 +3,8 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/sequence_blocks.h"
 #include "sql/catalog/sequence_own.h"
-#include "sql/catalog/virtual_pg.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/sysviews/virtual_pg.h"
 #include "sql/types/numeric.h"
 #include "sql/types/type_name.h"
 

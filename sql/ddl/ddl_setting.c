@@ -4,7 +4,7 @@
 #include "sql/catalog/names.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/parse/deparse.h"
-#include "sql/session/settings.h"
+#include "sql/settings/settings.h"
 
 /* Nobody knows what a parameter of the user's own ("a.b") allows, so it is for superusers, too. */
 static bool may_keep(const struct change *c, const char *name)

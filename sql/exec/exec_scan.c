@@ -3,12 +3,12 @@
 
 #include "base/check.h"
 #include "sql/catalog/row.h"
-#include "sql/catalog/virtual.h"
 #include "sql/exec/exec_int.h"
 #include "sql/exec/exec_partial.h"
 #include "sql/exec/exec_push.h"
 #include "sql/exec/exec_rules.h"
 #include "sql/limits.h"
+#include "sql/sysviews/virtual.h"
 #include "sql/types/array.h"
 #include "sql/types/interval.h"
 

@@ -1,10 +1,10 @@
 /* What others see of a session, what it may do to others, and errors that name who was in the way. */
 #include "base/clock.h"
 #include "sql/catalog/roles.h"
-#include "sql/catalog/virtual.h"
 #include "sql/limits.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_past.h"
+#include "sql/sysviews/virtual.h"
 
 enum { IDLE_PORTAL_BYTES = 64 * 1024 }; /* an ended portal that holds more is not reused */
 

@@ -1,10 +1,10 @@
 /* What functions and types of pg_catalog ask for: definitions as PostgreSQL writes them, names and oids, comments, settings. */
 #include "sql/catalog/names.h"
 #include "sql/catalog/roles.h"
-#include "sql/catalog/virtual_pg.h"
 #include "sql/parse/deparse.h"
 #include "sql/parse/parse.h"
 #include "sql/session/session_int.h"
+#include "sql/sysviews/virtual_pg.h"
 #include "sql/types/type_name.h"
 
 /* Names of relations */

@@ -16,7 +16,7 @@
 #include "sql/parse/parse.h"
 #include "sql/session/session.h"
 #include "sql/session/session_state.h"
-#include "sql/session/settings.h"
+#include "sql/settings/settings.h"
 #include "sql/stats/stats_cache.h"
 
 enum {

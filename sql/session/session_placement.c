@@ -1,7 +1,7 @@
 /* SHOW PLACEMENT: what has a policy of its own; FOR one thing: which one is in force, and from where. */
 #include "sql/catalog/placement.h"
-#include "sql/catalog/virtual.h"
 #include "sql/session/session_int.h"
+#include "sql/sysviews/virtual.h"
 
 enum status session_show_placement(struct session *s, const struct placed_name *of,
                                    const struct row_out *out, struct err *err)

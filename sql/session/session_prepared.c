@@ -3,10 +3,10 @@
 
 #include "base/check.h"
 #include "sql/catalog/names.h"
-#include "sql/catalog/virtual_pg.h"
 #include "sql/limits.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_past.h"
+#include "sql/sysviews/virtual_pg.h"
 
 bool stmt_is_planned(const struct stmt *stmt)
 {

@@ -4,8 +4,8 @@
 
 #include "sql/catalog/names.h"
 #include "sql/catalog/rights.h"
-#include "sql/catalog/virtual_pg.h"
 #include "sql/session/session_int.h"
+#include "sql/sysviews/virtual_pg.h"
 
 enum { RIGHT_NAME_MAX = 64 };
 

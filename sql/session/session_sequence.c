@@ -4,8 +4,8 @@
 #include "base/check.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/rights.h"
-#include "sql/catalog/virtual_pg.h"
 #include "sql/session/session_int.h"
+#include "sql/sysviews/virtual_pg.h"
 
 struct session_sequences {
     struct func_sequences calls;

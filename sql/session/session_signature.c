@@ -1,8 +1,8 @@
 /* regtype, regprocedure, regoper and regoperator: types, and functions and operators with what they take, as people write them. */
 #include "sql/catalog/names.h"
-#include "sql/catalog/virtual_pg.h"
 #include "sql/parse/parse.h"
 #include "sql/session/session_int.h"
+#include "sql/sysviews/virtual_pg.h"
 #include "sql/types/type_name.h"
 #include "sql/types/type_ops.h"
 

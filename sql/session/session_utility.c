@@ -8,12 +8,12 @@
 #include "base/clock.h"
 #include "base/memory_guard.h"
 #include "sql/catalog/names.h"
-#include "sql/catalog/virtual.h"
 #include "sql/ddl/ddl.h"
 #include "sql/ddl/table_check.h"
 #include "sql/limits.h"
 #include "sql/parse/deparse.h"
 #include "sql/session/session_int.h"
+#include "sql/sysviews/virtual.h"
 #include "sql/types/type_name.h"
 
 enum { EXECUTE_DEPTH_MAX = 100, QUORUM_WAIT_MS = 1000 };

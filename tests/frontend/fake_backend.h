@@ -21,7 +21,7 @@
 #ifndef MRD_TESTS_FRONTEND_FAKE_BACKEND_H
 #define MRD_TESTS_FRONTEND_FAKE_BACKEND_H
 
-#include "tools/meridiand/frontend.h"
+#include "tools/meridiand/pgwire/frontend.h"
 
 extern const struct frontend_backend fake_backend;
 

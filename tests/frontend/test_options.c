@@ -12,9 +12,9 @@
 #include <unistd.h>
 
 #include "base/units.h"
-#include "tools/meridiand/listen.h"
 #include "tools/meridiand/net_fault.h"
 #include "tools/meridiand/options.h"
+#include "tools/meridiand/pgwire/listen.h"
 
 enum { ARGS_MAX = 32 };
 

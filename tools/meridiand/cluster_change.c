@@ -5,8 +5,8 @@
 #include "placement/manual.h"
 #include "sql/parse/ast.h"
 #include "sql/session/session.h"
-#include "tools/meridiand/cluster_info.h"
-#include "tools/meridiand/drill.h"
+#include "tools/meridiand/drill/drill.h"
+#include "tools/meridiand/status/cluster_info.h"
 #include "txn/admin/erase.h"
 
 _Static_assert((int)CLUSTER_NODES_MAX <= (int)PAXOS_MEMBERS_MAX,

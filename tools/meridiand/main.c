@@ -11,10 +11,10 @@
 
 #include "base/log.h"
 #include "base/standard_streams.h"
-#include "tools/meridiand/inspect.h"
 #include "tools/meridiand/options.h"
 #include "tools/meridiand/preflight.h"
 #include "tools/meridiand/server.h"
+#include "tools/meridiand/status/inspect.h"
 
 enum { EXIT_BAD_FLAGS = 64, EXIT_CANNOT_GO_ON = 70 };
 

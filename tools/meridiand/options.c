@@ -14,9 +14,9 @@
 #include "sql/session/session.h"
 #include "storage/engine/engine_cache.h"
 #include "timesvc/tt_source.h"
-#include "tools/meridiand/frontend.h"
-#include "tools/meridiand/listen.h"
 #include "tools/meridiand/options_int.h"
+#include "tools/meridiand/pgwire/frontend.h"
+#include "tools/meridiand/pgwire/listen.h"
 #include "txn/txn.h"
 
 enum { SQL_MEMORY_KIB_MIN = 16 }; /* a smaller budget is a size that lacks its unit */

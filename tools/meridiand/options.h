@@ -14,7 +14,7 @@
 #include "base/log.h"
 #include "base/rpc.h"
 #include "base/status.h"
-#include "tools/meridiand/frontend.h"
+#include "tools/meridiand/pgwire/frontend.h"
 
 enum {
     OPTIONS_PEERS_MAX = CLUSTER_SIZE_MAX - 1,

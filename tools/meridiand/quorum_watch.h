@@ -9,7 +9,7 @@
 #ifndef MRD_TOOLS_MERIDIAND_QUORUM_WATCH_H
 #define MRD_TOOLS_MERIDIAND_QUORUM_WATCH_H
 
-#include "tools/meridiand/cluster_info.h"
+#include "tools/meridiand/status/cluster_info.h"
 
 /* Returns true unless the replica is empty or, as far as this node can tell, was removed. */
 bool replica_is_held(const struct cluster_info *info, struct group *g);

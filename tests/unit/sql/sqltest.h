@@ -9,7 +9,7 @@
 #define MRD_TESTS_SQLTEST_H
 
 #include "placement/core/topology.h"
-#include "placement/jobs.h"
+#include "placement/jobs/jobs.h"
 #include "sql/session/session.h"
 #include "tests/unit/sql/memspace.h"
 

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "sql/catalog/virtual_pg.h"
+#include "sql/sysviews/virtual_pg.h"
 #include "tests/unit/sql/sqltest.h"
 
 static void run(struct sqltest *t, const char *sql)

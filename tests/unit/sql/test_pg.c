@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "sql/catalog/virtual_pg.h"
+#include "sql/sysviews/virtual_pg.h"
 
 enum {
     FAR = CATALOG_FIRST_ID + (1 << 20)

@@ -1,0 +1,39 @@
+#include "sql/catalog/oids.h"
+
+#include "sql/catalog/catalog.h"
+#include "sql/catalog/roles.h"
+
+/* Numbers: objects come first, then what is a part of a table. Drivers read them as signed. */
+enum { FIRST_OBJECT = PG_OID_FIRST_OBJECT - CATALOG_FIRST_ID };
+
+uint32_t pg_oid(uint32_t id)
+{
+    return id == 0 ? 0 : id == CATALOG_PUBLIC ? PG_OID_PUBLIC : id + FIRST_OBJECT;
+}
+
+uint32_t pg_id(int64_t oid)
+{
+    return oid == PG_OID_PUBLIC                              ? CATALOG_PUBLIC
+           : oid <= FIRST_OBJECT || oid >= PG_OID_FIRST_PART ? 0
+                                                             : (uint32_t)oid - FIRST_OBJECT;
+}
+
+static const uint32_t role_oids[] = {[CATALOG_SUPERUSER] = PG_OID_OWNER,
+                                     [ROLES_DATABASE_OWNER_ID] = PG_OID_PUBLIC_OWNER,
+                                     [ROLES_MONITOR_ID] = PG_OID_MONITOR,
+                                     [ROLES_READ_ALL_STATS_ID] = PG_OID_READ_ALL_STATS,
+                                     [ROLES_SIGNAL_BACKEND_ID] = PG_OID_SIGNAL_BACKEND};
+enum { N_ROLE_OIDS = sizeof role_oids / sizeof role_oids[0] };
+
+uint32_t pg_role_oid(uint32_t id)
+{
+    return id < N_ROLE_OIDS ? role_oids[id] : pg_oid(id);
+}
+
+uint32_t pg_role_id(int64_t oid)
+{
+    for (uint32_t id = 1; id < N_ROLE_OIDS; id++)
+        if (role_oids[id] == oid)
+            return id;
+    return pg_id(oid);
+}

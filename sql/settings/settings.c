@@ -1,0 +1,989 @@
+#include "sql/settings/settings.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/check.h"
+#include "base/memory_pool.h"
+#include "sql/catalog/names.h"
+#include "sql/func/func.h"
+#include "sql/types/charset.h"
+#include "sql/types/utf8.h"
+#include "sql/types/zone.h"
+
+enum setting_kind {
+    SET_STRING,
+    SET_BOOL,
+    SET_INT,
+    SET_FLOAT_DIGITS,
+    SET_TIME,
+    SET_ZONE,
+    SET_ENCODING,
+    SET_BYTEA,
+    SET_DATES,
+    SET_INTERVALS,
+    SET_PATH,
+    SET_LEVEL,
+    SET_ISOLATION,
+    SET_ROLE,
+    SET_FIXED
+};
+enum { CUSTOM_MAX = 64, PATH_MAX_SCHEMAS = 64 };
+
+struct setting_def {
+    const char *name;
+    const char *value; /* default */
+    enum setting_kind kind;
+    bool report;
+    const char *what;
+};
+
+static const struct setting_def defs[] = {
+    {"application_name", "", SET_STRING, true, "Name of the client application."}, /* first */
+    {"array_nulls", "on", SET_BOOL, false, "For compatibility."},
+    {"backslash_quote", "safe_encoding", SET_STRING, false, "For compatibility."},
+    {"bytea_output", "hex", SET_BYTEA, false, "Output format of bytea: hex or escape."},
+    {"check_function_bodies", "on", SET_BOOL, false, "For compatibility."},
+    {"client_encoding", "UTF8", SET_ENCODING, true,
+     "Client character encoding: UTF8 or a single-byte encoding."},
+    {"client_min_messages", "notice", SET_LEVEL, false, "Notices below this level are not sent."},
+    {"commit_timestamp", "0", SET_FIXED, false,
+     "Timestamp of this session's last commit, in nanoseconds."},
+    {"constraint_exclusion", "partition", SET_STRING, false, "For compatibility."},
+    {"cpu_index_tuple_cost", "0.005", SET_STRING, false, "For compatibility."},
+    {"cpu_operator_cost", "0.0025", SET_STRING, false, "For compatibility."},
+    {"cpu_tuple_cost", "0.01", SET_STRING, false, "For compatibility."},
+    {"DateStyle", "ISO, MDY", SET_DATES, true,
+     "Output format of dates, and the order of day, month and year."},
+    {"default_table_access_method", "heap", SET_STRING, false, "For compatibility."},
+    {"default_tablespace", "", SET_STRING, false, "For compatibility."},
+    {"default_transaction_deferrable", "off", SET_BOOL, false, "For compatibility."},
+    {"default_transaction_isolation", "serializable", SET_ISOLATION, false,
+     "Isolation level of transactions that do not specify one."},
+    {"default_transaction_read_only", "off", SET_BOOL, true,
+     "Whether new transactions are read-only by default."},
+    {"effective_cache_size", "4GB", SET_STRING, false, "For compatibility."},
+    {"enable_bitmapscan", "on", SET_BOOL, false, "For compatibility."},
+    {"enable_hashagg", "on", SET_BOOL, false, "For compatibility."},
+    {"enable_hashjoin", "on", SET_BOOL, false, "For compatibility."},
+    {"enable_indexonlyscan", "on", SET_BOOL, false, "For compatibility."},
+    {"enable_indexscan", "on", SET_BOOL, false, "For compatibility."},
+    {"enable_material", "on", SET_BOOL, false, "For compatibility."},
+    {"enable_memoize", "on", SET_BOOL, false, "For compatibility."},
+    {"enable_mergejoin", "on", SET_BOOL, false, "For compatibility."},
+    {"enable_nestloop", "on", SET_BOOL, false, "For compatibility."},
+    {"enable_seqscan", "on", SET_BOOL, false, "For compatibility."},
+    {"enable_sort", "on", SET_BOOL, false, "For compatibility."},
+    {"escape_string_warning", "on", SET_BOOL, false, "For compatibility."},
+    {"extra_float_digits", "1", SET_FLOAT_DIGITS, false,
+     "Above 0, floating-point values are printed with full precision."},
+    {"from_collapse_limit", "8", SET_INT, false, "For compatibility."},
+    {"geqo", "on", SET_BOOL, false, "For compatibility."},
+    {"idle_in_transaction_session_timeout", "5min", SET_TIME, false,
+     "Ends a session that is idle in a transaction for longer than this (25P03)."},
+    {"idle_session_timeout", "0", SET_TIME, false,
+     "Ends a session that is idle outside a transaction for longer than this (57P05)."},
+    {"in_hot_standby", "off", SET_FIXED, true, "Always off: every node accepts writes."},
+    {"include_placement", "on", SET_BOOL, false,
+     "Whether dumps carry placement policies, and restores apply them."},
+    {"integer_datetimes", "on", SET_FIXED, true, "Timestamps are stored as integers."},
+    {"IntervalStyle", "postgres", SET_INTERVALS, true,
+     "Output format of intervals: postgres, postgres_verbose, sql_standard or iso_8601."},
+    {"jit", "off", SET_BOOL, false, "For compatibility."},
+    {"join_collapse_limit", "8", SET_INT, false, "For compatibility."},
+    {"lc_collate", "C", SET_FIXED, false, "Text is ordered by its bytes."},
+    {"lc_ctype", "C", SET_FIXED, false, "Text is ordered by its bytes."},
+    {"lc_messages", "C", SET_STRING, false, "For compatibility."},
+    {"lc_monetary", "C", SET_STRING, false, "For compatibility."},
+    {"lc_numeric", "C", SET_STRING, false, "For compatibility."},
+    {"lc_time", "C", SET_STRING, false, "For compatibility."},
+    {"lock_timeout", "0", SET_TIME, false,
+     "Cancels a statement that waits for a lock for longer than this (55P03)."},
+    {"log_min_duration_statement", "-1", SET_TIME, false, "For compatibility."},
+    {"log_statement", "none", SET_STRING, false, "For compatibility."},
+    {"maintenance_work_mem", "64MB", SET_STRING, false, "For compatibility."},
+    {"max_identifier_length", "63", SET_FIXED, false, "Maximum length of an identifier, in bytes."},
+    {"max_index_keys", "32", SET_FIXED, false, "Maximum number of columns in an index."},
+    {"max_parallel_workers_per_gather", "0", SET_INT, false, "For compatibility."},
+    {"plan_cache_mode", "auto", SET_STRING, false, "For compatibility."},
+    {"random_page_cost", "4", SET_STRING, false, "For compatibility."},
+    {"role", "none", SET_ROLE, false,
+     "Role whose privileges the session uses; none means the session user."},
+    {"row_security", "on", SET_BOOL, false, "For compatibility."},
+    {"search_path", "\"$user\", public", SET_PATH, false,
+     "Schemas that are searched for unqualified names."},
+    {"seq_page_cost", "1", SET_STRING, false, "For compatibility."},
+    {"server_encoding", "UTF8", SET_FIXED, true, "Encoding of the database."},
+    {"server_version", "15.0", SET_FIXED, true,
+     "PostgreSQL version with which the server is compatible."},
+    {"server_version_num", "150000", SET_FIXED, false, "The value of server_version as a number."},
+    {"session_authorization", "", SET_ROLE, true, "The user of this session."},
+    {"session_replication_role", "origin", SET_STRING, false, "For compatibility."},
+    {"standard_conforming_strings", "on", SET_BOOL, true,
+     "Backslashes in string literals are ordinary characters."},
+    {"statement_timeout", "0", SET_TIME, false,
+     "Cancels a statement that runs for longer than this (57014)."},
+    {"synchronize_seqscans", "on", SET_BOOL, false, "For compatibility."},
+    {"synchronous_commit", "on", SET_STRING, false,
+     "Commits are always synchronous, whatever the value."},
+    {"temp_buffers", "8MB", SET_STRING, false, "For compatibility."},
+    {"TimeZone", "UTC", SET_ZONE, true,
+     "Time zone of timestamps: a name, an offset or a POSIX rule."},
+    {"transaction_age", "0", SET_INT, false,
+     "Start time of the transaction's first attempt, in nanoseconds. Set it before BEGIN to keep "
+     "the priority on a retry."},
+    {"transaction_deferrable", "off", SET_BOOL, false, "For compatibility."},
+    {"transaction_id", "", SET_FIXED, false,
+     "Id of the open transaction, for querying its outcome if the reply to COMMIT is lost."},
+    {"transaction_outcome", "", SET_FIXED, false,
+     "SHOW transaction_outcome \"ID\" returns the commit timestamp in nanoseconds, or 0 if the "
+     "transaction was aborted."},
+    {"transaction_isolation", "serializable", SET_ISOLATION, false,
+     "Isolation level of the current transaction."},
+    {"transaction_read_only", "off", SET_BOOL, false,
+     "Whether the current transaction is read-only (BEGIN READ ONLY)."},
+    {"vacuum_cost_delay", "0", SET_STRING, false, "For compatibility."},
+    {"work_mem", "4MB", SET_STRING, false, "For compatibility."},
+    {"xmloption", "content", SET_STRING, false, "For compatibility."},
+    {"is_superuser", "on", SET_FIXED, true, "Whether the current role is a superuser."},
+};
+enum {
+    BUDGET_PARTS = 4,       /* all settings together may take one of so many parts of a budget */
+    CUSTOM_NAME_USUAL = 256 /* bytes */
+};
+enum { APPLICATION_NAME = 0, N_DEFS = sizeof defs / sizeof defs[0] };
+
+struct value {
+    char *now;
+    char *at_start;       /* from the start-up packet: what RESET goes back to; NULL: the default */
+    char *after_commit;   /* SET LOCAL: what comes back at the end; NULL none */
+    char *after_rollback; /* what was before the transaction; NULL unchanged in it */
+    bool changed;         /* to be reported */
+};
+
+/* What a setting was before it was set, since a mark. */
+struct saved {
+    int i;
+    struct value was; /* its three texts of the transaction */
+};
+
+struct settings {
+    struct value values[N_DEFS + CUSTOM_MAX]; /* those of defs, then those of custom_names */
+    char *user;
+    char *custom_names[CUSTOM_MAX]; /* "a.b": any value */
+    size_t n_custom;
+    struct zone zone;
+    struct text_style style;
+    struct charset charset;
+    struct search_path path;
+    char *path_names[PATH_MAX_SCHEMAS];
+    int64_t timeout_ns, lock_timeout_ns;
+    int64_t idle_ms, idle_in_txn_ms;
+    bool read_only;           /* default_transaction_read_only */
+    enum isolation isolation; /* default_transaction_isolation */
+    uint64_t version;
+    uint64_t plan_version;
+    uint64_t role_version;
+    bool any_changed; /* a reported one waits */
+    bool any_in_txn;  /* one has an `after_` value */
+    bool marked;      /* the transaction has marks: what is set is saved */
+    size_t last_mark;
+    struct saved *saved; /* the last one last */
+    size_t n_saved, cap_saved;
+    size_t saved_bytes;          /* of the texts in `saved` */
+    struct memory_charge charge; /* for all texts, as of the last change */
+};
+
+static int find(const char *name)
+{
+    for (int i = 0; i < N_DEFS; i++) {
+        if (strcasecmp(defs[i].name, name) == 0)
+            return i;
+    }
+    return -1;
+}
+
+static int count_values(const struct settings *s)
+{
+    return N_DEFS + (int)s->n_custom;
+}
+
+static const char *name_of(const struct settings *s, int i)
+{
+    return i < N_DEFS ? defs[i].name : s->custom_names[i - N_DEFS];
+}
+
+/* Like find(), and among the custom settings too. */
+static int find_any(const struct settings *s, const char *name)
+{
+    for (int i = 0; i < count_values(s); i++) {
+        if (strcasecmp(name_of(s, i), name) == 0)
+            return i;
+    }
+    return -1;
+}
+
+/* Whether RESET ALL applies to it. */
+static bool is_ordinary(int i)
+{
+    return i >= N_DEFS || (defs[i].kind != SET_FIXED && defs[i].kind != SET_ROLE);
+}
+
+static const char *default_of(const struct settings *s, int i)
+{
+    if (s->values[i].at_start != NULL)
+        return s->values[i].at_start;
+    if (i >= N_DEFS)
+        return "";
+    return strcmp(defs[i].name, "session_authorization") == 0 ? s->user : defs[i].value;
+}
+
+static size_t length(const char *text)
+{
+    return text == NULL ? 0 : strlen(text);
+}
+
+static size_t value_bytes(const struct value *v)
+{
+    return sizeof *v + length(v->now) + length(v->after_commit) + length(v->after_rollback);
+}
+
+static size_t all_bytes(const struct settings *s)
+{
+    size_t bytes = s->saved_bytes;
+
+    for (int i = 0; i < count_values(s); i++)
+        bytes += value_bytes(&s->values[i]);
+    for (size_t c = 0; c < s->n_custom; c++)
+        bytes += length(s->custom_names[c]);
+    return bytes;
+}
+
+/* 53200 unless the session's settings have room for this one more. RESET always has. */
+static enum status admit(struct settings *s, const char *name, const char *value, struct err *err)
+{
+    size_t held = all_bytes(s), more = length(name) + length(value);
+    size_t limit = memory_statement_limit() / BUDGET_PARTS;
+
+    if (length(value) > 0 || strlen(name) > CUSTOM_NAME_USUAL) {
+        if (held + more > limit)
+            return err_set(err, ST_REJECT, SQLSTATE_OUT_OF_MEMORY,
+                           "the session's settings would exceed the limit of %zu bytes", limit);
+        if (!memory_pool_admits(held, more))
+            return memory_pool_refuse(err);
+    }
+    memory_charge_set(&s->charge, held + more);
+    return ST_OK;
+}
+
+static void put(char **at, const char *value)
+{
+    char *copy = value == NULL ? NULL : xstrdup(value);
+
+    free(*at);
+    *at = copy;
+}
+
+/* The next name of a list, folded unless it is quoted; false at the end. */
+static bool next_schema(const char **at, char *out, size_t size)
+{
+    const char *p = *at + strspn(*at, " ,");
+    bool quoted = *p == '"';
+    size_t n = 0;
+
+    if (*p == 0)
+        return false;
+    for (p += quoted; *p != 0 && (quoted ? *p != '"' || p[1] == '"' : *p != ',' && *p != ' ');
+         p++) {
+        if (quoted && *p == '"')
+            p++;
+        if (n + 1 < size)
+            out[n++] = quoted ? *p : (char)tolower((unsigned char)*p);
+    }
+    out[n] = 0;
+    *at = p + (quoted && *p == '"');
+    return true;
+}
+
+/* The schemas that a path names; $user is the current role's own. */
+static void set_path(struct settings *s, const char *text)
+{
+    const char *role = s->values[find("role")].now;
+    char name[64];
+
+    if (role == NULL || strcmp(role, "none") == 0)
+        role = s->values[find("session_authorization")].now;
+
+    for (size_t i = 0; i < s->path.n; i++)
+        free(s->path_names[i]);
+    s->path.n = 0;
+    while (s->path.n < PATH_MAX_SCHEMAS && next_schema(&text, name, sizeof name))
+        s->path_names[s->path.n++] =
+            xstrdup(strcmp(name, "$user") == 0 && role != NULL ? role : name);
+    s->path.schemas = (const char *const *)s->path_names;
+}
+
+/* Other roles see application_name: invalid bytes and control characters become '?'. */
+static void make_printable(char *name)
+{
+    utf8_repair(name);
+    for (char *at = name; *at != '\0'; at++) {
+        if ((unsigned char)*at < ' ' || *at == 0x7f)
+            *at = '?';
+    }
+}
+
+void settings_name_program(struct settings *s, const char *name)
+{
+    put(&s->values[APPLICATION_NAME].now, name);
+    make_printable(s->values[APPLICATION_NAME].now);
+    put(&s->values[APPLICATION_NAME].at_start, s->values[APPLICATION_NAME].now);
+}
+
+/* "250", "250ms", "5s", "1min", "2h" in milliseconds; -1 if it is none of these. */
+static int64_t parse_ms(const char *v)
+{
+    char *end;
+    long long n = strtoll(v, &end, 10);
+
+    while (*end == ' ')
+        end++;
+    if (end == v || n < 0 || n > INT64_C(1) << 40)
+        return -1;
+    if (*end == 0 || strcmp(end, "ms") == 0)
+        return n;
+    if (strcmp(end, "s") == 0)
+        return n * 1000;
+    if (strcmp(end, "min") == 0)
+        return n * 60000;
+    if (strcmp(end, "h") == 0)
+        return n * 3600000;
+    if (strcmp(end, "d") == 0)
+        return n * 86400000;
+    return -1;
+}
+
+struct settings *settings_new(const char *user, const char *application_name)
+{
+    struct settings *s = xcalloc(1, sizeof *s);
+
+    s->user = xstrdup(user != NULL ? user : "");
+    for (int i = 0; i < N_DEFS; i++)
+        s->values[i].now = xstrdup(default_of(s, i));
+    if (application_name != NULL)
+        settings_name_program(s, application_name);
+    set_path(s, s->values[find("search_path")].now);
+    s->style.charset = &s->charset;
+    s->isolation = ISOLATION_SERIALIZABLE;
+    s->idle_in_txn_ms = parse_ms(s->values[find("idle_in_transaction_session_timeout")].now);
+    return s;
+}
+
+/* Since the last mark once is enough. */
+static void save(struct settings *s, int i)
+{
+    const struct value *v = &s->values[i];
+    struct saved *to;
+
+    for (size_t k = s->last_mark; k < s->n_saved; k++) {
+        if (s->saved[k].i == i)
+            return;
+    }
+    if (s->n_saved == s->cap_saved) {
+        s->cap_saved = s->cap_saved == 0 ? 8 : s->cap_saved * 2;
+        s->saved = xrealloc(s->saved, s->cap_saved * sizeof *s->saved);
+    }
+    to = &s->saved[s->n_saved++];
+    *to = (struct saved){.i = i};
+    put(&to->was.now, v->now);
+    put(&to->was.after_commit, v->after_commit);
+    put(&to->was.after_rollback, v->after_rollback);
+    s->saved_bytes += value_bytes(&to->was);
+}
+
+static void forget_saved(struct settings *s)
+{
+    while (s->n_saved > 0) {
+        struct value *was = &s->saved[--s->n_saved].was;
+
+        free(was->now);
+        free(was->after_commit);
+        free(was->after_rollback);
+    }
+    s->saved_bytes = 0;
+    s->marked = false;
+    s->last_mark = 0;
+}
+
+void settings_free(struct settings *s)
+{
+    if (s == NULL)
+        return;
+    forget_saved(s);
+    free(s->saved);
+    memory_charge_set(&s->charge, 0);
+    set_path(s, "");
+    for (int i = 0; i < count_values(s); i++) {
+        free(s->values[i].now);
+        free(s->values[i].at_start);
+        free(s->values[i].after_commit);
+        free(s->values[i].after_rollback);
+    }
+    for (size_t i = 0; i < s->n_custom; i++)
+        free(s->custom_names[i]);
+    zone_fini(&s->zone);
+    free(s->user);
+    free(s);
+}
+
+const char *settings_get(struct settings *s, const char *name, const char **out_spelling)
+{
+    int i = find_any(s, name);
+
+    if (i < 0)
+        return NULL;
+    if (out_spelling != NULL)
+        *out_spelling = name_of(s, i);
+    return s->values[i].now;
+}
+
+bool settings_is_restricted(const char *name)
+{
+    static const char *const names[] = {"lc_messages", "log_min_duration_statement",
+                                        "log_statement", "session_replication_role"};
+
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        if (strcasecmp(names[i], name) == 0)
+            return true;
+    }
+    return false;
+}
+
+enum status settings_deny(const char *name, struct err *err)
+{
+    return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                   "permission denied to set parameter \"%s\"", name);
+}
+
+/* Values */
+
+static enum status invalid(const char *name, const char *value, struct err *err)
+{
+    return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                   "invalid value for parameter \"%s\": \"%s\"", name, value);
+}
+
+static const char *parse_bool(const char *v)
+{
+    static const char *const yes[] = {"on", "true", "yes", "1", "t", "y"};
+    static const char *const no[] = {"off", "false", "no", "0", "f", "n"};
+
+    for (size_t i = 0; i < sizeof yes / sizeof yes[0]; i++) {
+        if (strcasecmp(v, yes[i]) == 0)
+            return "on";
+        if (strcasecmp(v, no[i]) == 0)
+            return "off";
+    }
+    return NULL;
+}
+
+/* In the largest unit that holds it whole. `room` as normalise(). */
+static const char *put_ms(int64_t ms, char *room)
+{
+    static const struct {
+        int64_t ms;
+        const char *name;
+    } units[] = {{86400000, "d"}, {3600000, "h"}, {60000, "min"}, {1000, "s"}, {1, "ms"}};
+    size_t i = 0;
+
+    while (ms % units[i].ms != 0)
+        i++;
+    (void)snprintf(room, ZONE_NAME_MAX, "%lld%s", (long long)(ms / units[i].ms),
+                   ms == 0 ? "" : units[i].name);
+    return room;
+}
+
+static bool in_range(const char *v, long least, long most)
+{
+    char *end;
+    long n = strtol(v, &end, 10);
+
+    return end != v && *end == '\0' && n >= least && n <= most;
+}
+
+/* The next name of a list, without its quotes; false at the end. */
+static bool next_name(const char **at, char *out, size_t size)
+{
+    const char *p = *at + strspn(*at, " ,");
+    const char *stop = *p == '"' ? "\"" : " ,";
+    size_t n;
+
+    p += *p == '"';
+    n = strcspn(p, stop);
+    *at = p + n + (p[n] == '"');
+    (void)snprintf(out, size, "%.*s", (int)n, p);
+    return n > 0;
+}
+
+struct search_path *settings_path(struct settings *s)
+{
+    return &s->path;
+}
+
+static const char *const date_forms[] = {"ISO", "SQL", "Postgres", "German"};
+static const char *const date_orders[] = {"MDY", "DMY", "YMD"};
+
+/* Its place among these; -1: it has none. */
+static int word_among(const char *word, const char *const *words, int n)
+{
+    while (n-- > 0 && strcasecmp(word, words[n]) != 0)
+        ;
+    return n;
+}
+
+/* Changes the half that v names, or both. False: a word is unknown, or two contradict each other. */
+static bool read_date_style(const char *v, struct text_style *io)
+{
+    int form = -1, order = -1;
+    char word[16];
+
+    while (next_name(&v, word, sizeof word)) {
+        int f = word_among(word, date_forms, 4), o = word_among(word, date_orders, 3);
+
+        if (strncasecmp(word, "euro", 4) == 0)
+            o = DATE_ORDER_DMY;
+        if (strcasecmp(word, "us") == 0 || strncasecmp(word, "noneuro", 7) == 0)
+            o = DATE_ORDER_MDY;
+        if ((f < 0 && o < 0) || (f >= 0 && form >= 0 && f != form) ||
+            (o >= 0 && order >= 0 && o != order))
+            return false;
+        form = f >= 0 ? f : form;
+        order = o >= 0 ? o : order;
+    }
+    if (form >= 0)
+        io->date_form = (enum date_form)form;
+    if (order >= 0 || form == DATE_FORM_GERMAN)
+        io->date_order = order >= 0 ? (enum date_order)order : DATE_ORDER_DMY;
+    return true;
+}
+
+static const char *put_date_style(const char *v, struct text_style style, char *room)
+{
+    if (!read_date_style(v, &style))
+        return NULL;
+    (void)snprintf(room, ZONE_NAME_MAX, "%s, %s", date_forms[style.date_form],
+                   date_orders[style.date_order]);
+    return room;
+}
+
+/* PostgreSQL's levels of messages, the lowest first. */
+static const char *const levels[] = {"debug5", "debug4", "debug3", "debug2",  "debug1",
+                                     "log",    "info",   "notice", "warning", "error"};
+
+static const char *const interval_styles[] = {[INTERVAL_POSTGRES] = "postgres",
+                                              [INTERVAL_VERBOSE] = "postgres_verbose",
+                                              [INTERVAL_STANDARD] = "sql_standard",
+                                              [INTERVAL_ISO] = "iso_8601"};
+
+/* -1: there is none of this name. */
+static int interval_style_of(const char *name)
+{
+    for (int i = 0; i <= INTERVAL_ISO; i++) {
+        if (strcasecmp(name, interval_styles[i]) == 0)
+            return i;
+    }
+    return -1;
+}
+
+static int level_of(const char *name)
+{
+    for (int i = 0; i < (int)(sizeof levels / sizeof levels[0]); i++) {
+        if (strcasecmp(levels[i], name) == 0)
+            return i;
+    }
+    return strcasecmp(name, "debug") == 0 ? level_of("debug2") : -1;
+}
+
+/* The value as it is kept, or NULL if it is not valid. `room` has ZONE_NAME_MAX bytes. */
+static const char *normalise(const struct setting_def *d, const char *v,
+                             const struct text_style *style, char *room)
+{
+    struct zone zone;
+    char *end;
+
+    switch (d->kind) {
+    case SET_BOOL:
+        return parse_bool(v);
+    case SET_INT:
+        (void)strtoll(v, &end, 10);
+        return end != v && *end == 0 ? v : NULL;
+    case SET_FLOAT_DIGITS:
+        return in_range(v, -15, 3) ? v : NULL;
+    case SET_TIME:
+        return parse_ms(v) >= 0 ? put_ms(parse_ms(v), room) : strcmp(v, "-1") == 0 ? v : NULL;
+    case SET_ZONE:
+        if (!zone_load(v, &zone))
+            return NULL;
+        memcpy(room, zone.name, sizeof zone.name);
+        zone_fini(&zone);
+        return room;
+    case SET_ENCODING:
+        return encoding_find(bytes_str(v)) != NULL ? encoding_find(bytes_str(v))->name : NULL;
+    case SET_BYTEA:
+        return strcasecmp(v, "hex") == 0 ? "hex" : strcasecmp(v, "escape") == 0 ? "escape" : NULL;
+    case SET_DATES:
+        return put_date_style(v, *style, room);
+    case SET_INTERVALS:
+        return interval_style_of(v) >= 0 ? interval_styles[interval_style_of(v)] : NULL;
+    case SET_ISOLATION:
+        return isolation_of_name(v) != ISOLATION_UNSET ? isolation_name(isolation_of_name(v))
+                                                       : NULL;
+    case SET_LEVEL:
+        return level_of(v) >= 0 ? levels[level_of(v)] : NULL;
+    case SET_PATH:
+    case SET_STRING:
+    case SET_ROLE:
+    case SET_FIXED:
+        break;
+    }
+    return v;
+}
+
+/* Values that PostgreSQL has and we have not: refused, rather than taken and not kept. */
+static enum status check_supported(const struct setting_def *d, const char *v, struct err *err)
+{
+    if (d->kind == SET_ENCODING)
+        return charset_load(encoding_find(bytes_str(v)), &(struct charset){0}, err);
+    if (strcmp(d->name, "standard_conforming_strings") == 0 && strcmp(v, "on") != 0)
+        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                       "standard_conforming_strings = off is not supported");
+    return ST_OK;
+}
+
+/* What the hot path reads is kept ready. */
+static void refresh(struct settings *s, int i)
+{
+    s->version++;
+    if (i >= N_DEFS)
+        return;
+    if (defs[i].kind == SET_ZONE) {
+        struct zone zone;
+
+        if (zone_load(s->values[i].now, &zone)) {
+            zone_fini(&s->zone);
+            s->zone = zone;
+            s->plan_version++;
+        }
+    } else if (defs[i].kind == SET_ENCODING) {
+        struct charset charset;
+
+        if (charset_load(encoding_find(bytes_str(s->values[i].now)), &charset, NULL) == ST_OK)
+            s->charset = charset;
+    } else if (defs[i].kind == SET_BYTEA) {
+        s->style.bytea_escape = strcmp(s->values[i].now, "escape") == 0;
+        s->plan_version++;
+    } else if (defs[i].kind == SET_DATES) {
+        (void)read_date_style(s->values[i].now, &s->style); /* it has been checked */
+        s->plan_version++;
+    } else if (defs[i].kind == SET_INTERVALS) {
+        s->style.interval = (enum interval_style)interval_style_of(s->values[i].now);
+        s->plan_version++;
+    } else if (defs[i].kind == SET_FLOAT_DIGITS) {
+        int extra = (int)strtol(s->values[i].now, NULL, 10);
+        int cut = extra > 0 ? 0 : 1 - extra;
+
+        s->plan_version += cut != s->style.float_cut;
+        s->style.float_cut = cut;
+    } else if (defs[i].kind == SET_PATH) {
+        set_path(s, s->values[i].now);
+        s->plan_version++;
+    } else if (defs[i].kind == SET_ROLE) {
+        set_path(s, s->values[find("search_path")].now);
+        s->plan_version++;
+        s->role_version++;
+    } else if (strcmp(defs[i].name, "default_transaction_read_only") == 0) {
+        s->read_only = strcmp(s->values[i].now, "on") == 0;
+    } else if (strcmp(defs[i].name, "default_transaction_isolation") == 0) {
+        s->isolation = isolation_of_name(s->values[i].now);
+    } else if (strcmp(defs[i].name, "statement_timeout") == 0) {
+        s->timeout_ns = parse_ms(s->values[i].now) * 1000000;
+    } else if (strcmp(defs[i].name, "lock_timeout") == 0) {
+        s->lock_timeout_ns = parse_ms(s->values[i].now) * 1000000;
+    } else if (strcmp(defs[i].name, "idle_session_timeout") == 0) {
+        s->idle_ms = parse_ms(s->values[i].now);
+    } else if (strcmp(defs[i].name, "idle_in_transaction_session_timeout") == 0) {
+        s->idle_in_txn_ms = parse_ms(s->values[i].now);
+    }
+    s->values[i].changed = defs[i].report;
+    s->any_changed |= defs[i].report;
+}
+
+static void change(struct settings *s, int i, const char *value, bool local, bool in_txn)
+{
+    struct value *v = &s->values[i];
+
+    if (in_txn && s->marked)
+        save(s, i);
+    s->any_in_txn |= in_txn;
+    if (in_txn && v->after_rollback == NULL)
+        put(&v->after_rollback, v->now);
+    if (local && v->after_commit == NULL)
+        put(&v->after_commit, v->now);
+    else if (!local)
+        put(&v->after_commit, NULL);
+    put(&v->now, value);
+    refresh(s, i);
+}
+
+static enum status set_custom(struct settings *s, const char *name, const char *value, bool local,
+                              bool in_txn, struct err *err)
+{
+    int i = find_any(s, name);
+
+    if (i < 0 && s->n_custom == CUSTOM_MAX)
+        return err_set(err, ST_REJECT, SQLSTATE_CONFIGURATION_LIMIT_EXCEEDED,
+                       "a session may set at most %d custom parameters", CUSTOM_MAX);
+    if (i < 0) {
+        i = count_values(s);
+        s->custom_names[s->n_custom++] = xstrdup(name);
+        s->values[i].now = xstrdup("");
+    }
+    if (!local || in_txn)
+        change(s, i, value != NULL ? value : default_of(s, i), local, in_txn);
+    return ST_OK;
+}
+
+enum status settings_set(struct settings *s, const char *name, const char *value, bool local,
+                         bool in_txn, struct err *err)
+{
+    int i = find(name);
+    char room[ZONE_NAME_MAX];
+    const char *kept;
+    struct value *v;
+
+    if (admit(s, name, value, err) != ST_OK)
+        return ST_REJECT;
+    if (i < 0 && strchr(name, '.') != NULL)
+        return set_custom(s, name, value, local, in_txn, err);
+    if (i < 0)
+        return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
+                       "unrecognized configuration parameter \"%s\"", name);
+    v = &s->values[i];
+    kept = normalise(&defs[i], value != NULL ? value : default_of(s, i), &s->style, room);
+    if (kept == NULL)
+        return invalid(defs[i].name, value, err);
+    if (check_supported(&defs[i], kept, err) != ST_OK)
+        return ST_REJECT;
+    if (defs[i].kind == SET_FIXED) {
+        if (strcmp(v->now, kept) == 0)
+            return ST_OK;
+        return err_set(err, ST_REJECT, SQLSTATE_OBJECT_IN_USE, "parameter \"%s\" cannot be changed",
+                       defs[i].name);
+    }
+    if (!local || in_txn)
+        change(s, i, kept, local, in_txn);
+    if (i == APPLICATION_NAME)
+        make_printable(v->now);
+    return ST_OK;
+}
+
+enum status settings_start(struct settings *s, const char *name, const char *value, struct err *err)
+{
+    enum status st = settings_set(s, name, value, false, false, err);
+    int i = find_any(s, name);
+
+    if (st == ST_OK && i >= 0)
+        put(&s->values[i].at_start, s->values[i].now);
+    return st;
+}
+
+void settings_reset_all(struct settings *s, bool in_txn)
+{
+    for (int i = 0; i < count_values(s); i++) {
+        if (is_ordinary(i) && strcmp(s->values[i].now, default_of(s, i)) != 0)
+            change(s, i, default_of(s, i), false, in_txn);
+    }
+}
+
+bool settings_outlasts_reset(const char *name)
+{
+    return find(name) >= 0 && defs[find(name)].kind == SET_ROLE;
+}
+
+void settings_tell_superuser(struct settings *s, bool superuser)
+{
+    int i = find("is_superuser");
+    const char *value = superuser ? "on" : "off";
+
+    if (strcmp(s->values[i].now, value) == 0)
+        return;
+    put(&s->values[i].now, value);
+    refresh(s, i);
+}
+
+size_t settings_mark(struct settings *s)
+{
+    s->marked = true;
+    s->last_mark = s->n_saved;
+    return s->last_mark;
+}
+
+void settings_go_back(struct settings *s, size_t mark)
+{
+    while (s->n_saved > mark) {
+        struct saved *from = &s->saved[--s->n_saved];
+        struct value *v = &s->values[from->i];
+        bool same = strcmp(v->now, from->was.now) == 0;
+
+        s->version++;
+        s->saved_bytes -= value_bytes(&from->was);
+        free(v->now);
+        free(v->after_commit);
+        free(v->after_rollback);
+        v->now = from->was.now;
+        v->after_commit = from->was.after_commit;
+        v->after_rollback = from->was.after_rollback;
+        if (!same)
+            refresh(s, from->i);
+    }
+    s->last_mark = mark;
+}
+
+void settings_end_txn(struct settings *s, bool committed)
+{
+    for (int i = 0; s->any_in_txn && i < count_values(s); i++) {
+        struct value *v = &s->values[i];
+        const char *back = committed ? v->after_commit : v->after_rollback;
+
+        if (back != NULL) {
+            put(&v->now, back);
+            refresh(s, i);
+        }
+        if (v->after_commit != NULL)
+            put(&v->after_commit, NULL);
+        if (v->after_rollback != NULL)
+            put(&v->after_rollback, NULL);
+    }
+    s->any_in_txn = false;
+    if (s->marked)
+        forget_saved(s);
+    if (s->charge.bytes > MEMORY_POOL_EXEMPT)
+        memory_charge_set(&s->charge, all_bytes(s));
+}
+
+bool settings_unsettled(const struct settings *s)
+{
+    return s->any_in_txn || s->any_changed;
+}
+
+void settings_report(struct settings *s, void (*fn)(void *arg, const char *name, const char *value),
+                     void *arg)
+{
+    for (int i = 0; s->any_changed && i < N_DEFS; i++) {
+        if (s->values[i].changed)
+            fn(arg, defs[i].name, s->values[i].now);
+        s->values[i].changed = false;
+    }
+    s->any_changed = false;
+}
+
+void settings_each(struct settings *s,
+                   void (*fn)(void *arg, const char *name, const char *value, const char *what),
+                   void *arg)
+{
+    for (int i = 0; i < N_DEFS; i++)
+        fn(arg, defs[i].name, s->values[i].now, defs[i].what);
+}
+
+static const char *committed_value(const struct settings *s, int i)
+{
+    return s->values[i].after_commit != NULL ? s->values[i].after_commit : s->values[i].now;
+}
+
+static bool is_changed(const struct settings *s, int i)
+{
+    if (i >= N_DEFS && s->values[i].at_start == NULL)
+        return true; /* a custom setting exists only once it is set, even to '' */
+    return strcmp(committed_value(s, i), default_of(s, i)) != 0;
+}
+
+void settings_each_changed(const struct settings *s,
+                           void (*fn)(void *arg, const char *name, const char *value), void *arg)
+{
+    static const char of_one_transaction[] = "transaction_";
+    int user = find("session_authorization"), role = find("role");
+
+    for (int i = 0; i < count_values(s); i++)
+        if (is_ordinary(i) && is_changed(s, i) &&
+            (i >= N_DEFS ||
+             strncmp(defs[i].name, of_one_transaction, sizeof of_one_transaction - 1) != 0))
+            fn(arg, name_of(s, i), committed_value(s, i));
+    /* These come last because they may give up privileges. The first one resets the second. */
+    if (is_changed(s, user))
+        fn(arg, defs[user].name, committed_value(s, user));
+    if (is_changed(s, user) || is_changed(s, role))
+        fn(arg, defs[role].name, committed_value(s, role));
+}
+
+uint64_t settings_version(const struct settings *s)
+{
+    return s->version;
+}
+
+enum isolation settings_isolation(const struct settings *s)
+{
+    return s->isolation;
+}
+
+bool settings_read_only(const struct settings *s)
+{
+    return s->read_only;
+}
+
+bool settings_sends(struct settings *s, const char *severity)
+{
+    return level_of(severity) >= level_of(settings_get(s, "client_min_messages", NULL));
+}
+
+int64_t settings_timeout_ns(struct settings *s)
+{
+    return s->timeout_ns;
+}
+
+const char *settings_application_name(const struct settings *s)
+{
+    return s->values[APPLICATION_NAME].now;
+}
+
+int64_t settings_lock_timeout_ns(const struct settings *s)
+{
+    return s->lock_timeout_ns;
+}
+
+int64_t settings_idle_limit_ms(const struct settings *s, bool in_txn)
+{
+    return in_txn ? s->idle_in_txn_ms : s->idle_ms;
+}
+
+const struct text_style *settings_text_style(const struct settings *s)
+{
+    return &s->style;
+}
+
+const struct zone *settings_zone(const struct settings *s)
+{
+    return &s->zone;
+}
+
+uint64_t settings_role_version(const struct settings *s)
+{
+    return s->role_version;
+}
+
+uint64_t settings_plan_version(const struct settings *s)
+{
+    return s->plan_version;
+}

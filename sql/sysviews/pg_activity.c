@@ -1,0 +1,167 @@
+/* pg_stat_activity and pg_locks, on all nodes. A warning names a node that does not answer. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "sql/activity/activity.h"
+#include "sql/sysviews/pg_int.h"
+
+enum { DATABASE = 5 }; /* pg_database.oid */
+
+static void put_time(struct datum *cell, int64_t us)
+{
+    cell->null = us == 0;
+    cell->i = us;
+}
+
+static bool look(const struct virtual_source *from, unsigned what, struct arena *mem,
+                 struct activity_view *out)
+{
+    const struct func_catalog *session = from->env->catalog;
+
+    if (from->env->activities == NULL)
+        return false;
+    activities_ask(from->env->activities, 0, &(struct activity_question){.what = what}, mem, out);
+    for (size_t i = 0; i < out->n_silent && session != NULL; i++)
+        session->warn(
+            session->arg,
+            arena_printf(
+                mem, "node %u does not answer: its sessions and locks are missing from the result",
+                out->silent[i]));
+    if (out->cut && session != NULL)
+        session->warn(session->arg, "the list of locks of a node is truncated");
+    return true;
+}
+
+PG_TABLE(stat_activity, PG_STAT_ACTIVITY);
+
+/* "127.0.0.1:5433", "[::1]:5433", "local" */
+static void put_client(struct datum *row, const char *client, struct arena *mem)
+{
+    const char *colon = strrchr(client, ':');
+    size_t bracket = client[0] == '[';
+
+    row[pg_stat_activity_client_port].null = false;
+    row[pg_stat_activity_client_port].i = colon == NULL ? -1 : strtol(colon + 1, NULL, 10);
+    if (colon != NULL)
+        pg_put_text(&row[pg_stat_activity_client_addr],
+                    arena_strndup(mem, client + bracket, (size_t)(colon - client) - 2 * bracket));
+}
+
+static bool waits_for_lock(const struct activity_view *v, struct txn_id id)
+{
+    for (size_t i = 0; i < v->n_holders; i++)
+        if (v->holders[i].waits && v->holders[i].id.start == id.start &&
+            v->holders[i].id.counter == id.counter && v->holders[i].id.gateway == id.gateway)
+            return true;
+    return false;
+}
+
+static void put_doing(const struct activity_view *v, const struct activity_session *s,
+                      struct datum *row, struct arena *mem)
+{
+    bool rests = s->state != ACTIVITY_ACTIVE, locked = !rests && waits_for_lock(v, s->txn);
+
+    put_client(row, s->client, mem);
+    put_time(&row[pg_stat_activity_backend_start], s->began_us);
+    put_time(&row[pg_stat_activity_xact_start], s->txn_us);
+    put_time(&row[pg_stat_activity_query_start], s->statement_us);
+    put_time(&row[pg_stat_activity_state_change], s->state_us);
+    pg_put_text(&row[pg_stat_activity_wait_event_type], rests ? "Client" : locked ? "Lock" : NULL);
+    pg_put_text(&row[pg_stat_activity_wait_event], rests ? "ClientRead" : locked ? "tuple" : NULL);
+    pg_put_text(&row[pg_stat_activity_state], activity_state_name(s->state));
+    pg_put_text(&row[pg_stat_activity_query], s->statement);
+    pg_put_text(&row[pg_stat_activity_backend_type], "client backend");
+}
+
+static enum status fill_activity(const struct virtual_source *from, struct virtual_rows *out,
+                                 struct err *err)
+{
+    struct activity_view v = {0};
+
+    (void)err;
+    if (!look(from, ACTIVITY_SESSIONS | ACTIVITY_HOLDERS, out->mem, &v))
+        return ST_OK;
+    for (size_t i = 0; i < v.n_sessions; i++) {
+        const struct activity_session *s = &v.sessions[i];
+        struct datum *row = PG_ROW(out, stat_activity);
+
+        for (size_t k = 0; k < out->n_columns; k++)
+            row[k].null = true;
+        row[pg_stat_activity_datid] = (struct datum){.type = TYPE_OID, .i = DATABASE};
+        row[pg_stat_activity_datname] =
+            (struct datum){.type = TYPE_NAME,
+                           .s = bytes_str(from->env->database == NULL ? "" : from->env->database)};
+        row[pg_stat_activity_pid] = (struct datum){.type = TYPE_INT4, .i = s->id};
+        row[pg_stat_activity_usesysid] =
+            (struct datum){.type = TYPE_OID, .i = pg_role_oid(s->role)};
+        row[pg_stat_activity_usename] = (struct datum){.type = TYPE_NAME, .s = bytes_str(s->user)};
+        pg_put_text(&row[pg_stat_activity_application_name], s->application);
+        if (virtual_shows_session(from, s->role))
+            put_doing(&v, s, row, out->mem);
+        else
+            pg_put_text(&row[pg_stat_activity_query], "<insufficient privilege>");
+    }
+    return ST_OK;
+}
+
+PG_TABLE(locks, PG_LOCKS);
+
+/* Where a row lies, in PostgreSQL; here two numbers that are the same for the same key. Who joins this table with itself to see who is in whose
+ * way goes by them. */
+static void put_place(struct datum *row, struct bytes key)
+{
+    uint64_t h = 0xcbf29ce484222325u; /* FNV-1a */
+
+    for (size_t i = 0; i < key.len; i++)
+        h = (h ^ key.ptr[i]) * 0x100000001b3u;
+    row[pg_locks_page] = (struct datum){.type = TYPE_INT4, .i = (int64_t)(h >> 33)};
+    row[pg_locks_tuple] = (struct datum){.type = TYPE_INT2, .i = (int64_t)(h & INT16_MAX)};
+}
+
+static enum status fill_locks(const struct virtual_source *from, struct virtual_rows *out,
+                              struct err *err)
+{
+    int64_t now_us = txn_now(from->space) / 1000;
+    struct activity_view v = {0};
+
+    (void)err;
+    if (!look(from, ACTIVITY_SESSIONS | ACTIVITY_LOCKS, out->mem, &v))
+        return ST_OK;
+    for (size_t i = 0; i < v.n_locks; i++) {
+        const struct txn_shown_lock *l = &v.locks[i];
+        const struct activity_session *s = activity_of_txn(&v, l->by);
+        struct virtual_key k = virtual_key_of(from->catalog, l->start);
+        struct datum *row;
+
+        if (k.table == NULL) /* the server's own */
+            continue;
+        row = PG_ROW(out, locks);
+        for (size_t c = 0; c < out->n_columns; c++)
+            row[c].null = true;
+        pg_put_text(&row[pg_locks_locktype], virtual_is_point(l) ? "tuple" : "relation");
+        if (virtual_is_point(l))
+            put_place(row, l->start);
+        row[pg_locks_database] = (struct datum){.type = TYPE_OID, .i = DATABASE};
+        row[pg_locks_relation] =
+            (struct datum){.type = TYPE_OID,
+                           .i = k.index == NULL || k.index->primary
+                                    ? pg_oid(k.table->id)
+                                    : pg_part_oid(from->catalog, k.table, k.index->id)};
+        pg_put_text(&row[pg_locks_virtualtransaction],
+                    arena_printf(out->mem, "%u/%u", l->by.gateway, l->by.counter));
+        if (s != NULL)
+            row[pg_locks_pid] = (struct datum){.type = TYPE_INT4, .i = s->id};
+        pg_put_text(&row[pg_locks_mode], l->exclusive ? "ExclusiveLock" : "ShareLock");
+        row[pg_locks_granted] = virtual_flag(!l->waits);
+        row[pg_locks_fastpath] = virtual_flag(false);
+        if (l->waits)
+            put_time(&row[pg_locks_waitstart], now_us == 0 ? 0 : now_us - l->for_ns / 1000);
+    }
+    return ST_OK;
+}
+
+static const struct pg_table activity[] = {
+    PG_ENTRY(12222, 'v', stat_activity, fill_activity),
+    PG_ENTRY(12073, 'v', locks, fill_locks),
+};
+const struct pg_tables pg_activity = {activity, sizeof activity / sizeof activity[0]};

@@ -1,0 +1,295 @@
+/* pg_constraint, pg_description, pg_rewrite: what hangs on the users' objects. */
+#include <stdlib.h>
+
+#include "sql/catalog/names.h"
+#include "sql/parse/parse.h"
+#include "sql/sysviews/pg_int.h"
+
+/* pg_constraint */
+
+PG_TABLE(constraint, PG_CONSTRAINT);
+
+static struct datum *put_constraint(struct virtual_rows *out, const struct catalog *c,
+                                    const struct table *t, uint32_t id, const char *name,
+                                    const char *type)
+{
+    struct datum *row = PG_ROW(out, constraint);
+
+    row[pg_constraint_oid].i = pg_part_oid(c, t, id);
+    row[pg_constraint_conname].s = bytes_str(name);
+    row[pg_constraint_connamespace].i = pg_oid(t->schema);
+    row[pg_constraint_contype].s = bytes_str(type);
+    row[pg_constraint_convalidated].b = true;
+    row[pg_constraint_conrelid].i = pg_oid(t->id);
+    row[pg_constraint_confupdtype].s = row[pg_constraint_confdeltype].s =
+        row[pg_constraint_confmatchtype].s = bytes_str(" ");
+    row[pg_constraint_conislocal].b = true;
+    row[pg_constraint_connoinherit].b = type[0] != 'c';
+    return row;
+}
+
+static void put_key(struct virtual_rows *out, const struct catalog *c, const struct table *t,
+                    const struct index *ix)
+{
+    struct datum *row =
+        put_constraint(out, c, t, ix->id, ix->name, ix == table_primary_key(t) ? "p" : "u");
+    int64_t columns[CATALOG_KEY_PARTS_MAX];
+
+    for (size_t i = 0; i < ix->n_parts; i++)
+        columns[i] = pg_position(t, ix->parts[i].column);
+    row[pg_constraint_condeferrable].b = ix->deferrable;
+    row[pg_constraint_condeferred].b = ix->deferred;
+    row[pg_constraint_conindid].i = pg_part_oid(c, t, ix->id);
+    pg_put_numbers(&row[pg_constraint_conkey], columns, ix->n_parts, out->mem);
+}
+
+static void put_ids(struct datum *cell, const struct table *t, const uint32_t *ids, size_t n,
+                    struct arena *mem)
+{
+    int64_t *positions = arena_alloc(mem, (n + 1) * sizeof *positions);
+
+    for (size_t i = 0; i < n; i++)
+        positions[i] = pg_position(t, table_column_of_id(t, ids[i]));
+    pg_put_numbers(cell, positions, n, mem);
+}
+
+static void put_foreign(struct virtual_rows *out, const struct catalog *c, const struct table *t,
+                        const struct constraint *k)
+{
+    static const char *const actions[] = {[FK_NO_ACTION] = "a",
+                                          [FK_RESTRICT] = "r",
+                                          [FK_CASCADE] = "c",
+                                          [FK_SET_NULL] = "n",
+                                          [FK_SET_DEFAULT] = "d"};
+    const struct foreign_key *f = k->foreign;
+    const struct table *parent = catalog_table_by_id(c, f->parent);
+    const struct index *key = table_key_of(parent, f->parent_columns, f->n);
+    struct datum *row = put_constraint(out, c, t, k->id, k->name, "f");
+
+    row[pg_constraint_condeferrable].b = f->deferrable;
+    row[pg_constraint_condeferred].b = f->deferred;
+    row[pg_constraint_convalidated].b = !k->not_valid;
+    row[pg_constraint_conindid].i = key == NULL ? 0 : pg_part_oid(c, parent, key->id);
+    row[pg_constraint_confrelid].i = pg_oid(parent->id);
+    row[pg_constraint_confupdtype].s = bytes_str(actions[f->on_update]);
+    row[pg_constraint_confdeltype].s = bytes_str(actions[f->on_delete]);
+    row[pg_constraint_confmatchtype].s = bytes_str(f->match == MATCH_FULL ? "f" : "s");
+    put_ids(&row[pg_constraint_conkey], t, f->columns, f->n, out->mem);
+    put_ids(&row[pg_constraint_confkey], parent, f->parent_columns, f->n, out->mem);
+    if (f->n_set > 0)
+        put_ids(&row[pg_constraint_confdelsetcols], t, f->set_columns, f->n_set, out->mem);
+}
+
+struct looked_at {
+    const struct table *t;
+    int64_t *columns;
+    size_t n;
+};
+
+static void note_column(void *arg, const struct bx *e, unsigned level)
+{
+    struct looked_at *l = arg;
+    int64_t position;
+
+    (void)level;
+    if (e->kind != BX_VAR)
+        return;
+    position = pg_position(l->t, (uint16_t)e->var.slot);
+    for (size_t i = 0; i < l->n; i++)
+        if (l->columns[i] == position)
+            return;
+    l->columns[l->n++] = position;
+}
+
+/* The columns that the condition looks at, in its order. */
+static void put_check(const struct virtual_source *from, struct virtual_rows *out,
+                      const struct table *t, const struct constraint *k)
+{
+    struct bind_options opts = {.catalog = from->catalog, .env = from->env, .mem = out->mem};
+    struct pg_text_source source = {from->catalog, from->env, out->mem, false};
+    struct datum *row = put_constraint(out, from->catalog, t, k->id, k->name, "c");
+    struct looked_at l = {t, arena_alloc(out->mem, t->n_columns * sizeof *l.columns), 0};
+    const struct arena_mark unbound = arena_mark(out->mem);
+    struct expr *e;
+    struct bx *bound;
+
+    row[pg_constraint_convalidated].b = !k->not_valid;
+    if (sql_parse_kept_expr(k->check_sql, out->mem, &e, NULL) == ST_OK &&
+        bind_check(&opts, t, e, NULL, &bound, NULL) == ST_OK)
+        bx_walk(bound, note_column, &l);
+    arena_cut(out->mem, &unbound);
+    if (l.n > 0)
+        pg_put_numbers(&row[pg_constraint_conkey], l.columns, l.n, out->mem);
+    pg_put_text(&row[pg_constraint_conbin], pg_expr_text(&source, t, k->check_sql));
+}
+
+static void put_domain_checks(const struct virtual_source *from, struct virtual_rows *out,
+                              const struct object *o)
+{
+    struct pg_text_source source = {from->catalog, from->env, out->mem, false};
+
+    for (size_t i = 0; o->domain != NULL && i < o->domain->n_checks; i++) {
+        struct datum *row = PG_ROW(out, constraint);
+
+        row[pg_constraint_oid].i = pg_domain_check_oid(from->catalog, o, i);
+        row[pg_constraint_conname].s = bytes_str(o->domain->checks[i].name);
+        row[pg_constraint_connamespace].i = pg_oid(o->schema);
+        row[pg_constraint_contype].s = bytes_str("c");
+        row[pg_constraint_convalidated].b = !o->domain->checks[i].not_valid;
+        row[pg_constraint_contypid].i = type_oid(type_user(TYPE_ENUM, o->id));
+        row[pg_constraint_conislocal].b = true;
+        pg_put_text(&row[pg_constraint_conbin], pg_domain_check_text(&source, o->domain, i));
+    }
+}
+
+static enum status fill_constraint(const struct virtual_source *from, struct virtual_rows *out,
+                                   struct err *err)
+{
+    (void)err;
+    for (size_t i = 0; from->only == 0 && i < from->catalog->n_objects; i++)
+        put_domain_checks(from, out, &from->catalog->objects[i]);
+    for (size_t i = 0; i < from->catalog->n_tables; i++) {
+        const struct table *t = from->catalog->tables[i];
+
+        if (!pg_wants(from, pg_oid(t->id)))
+            continue;
+        for (size_t k = pg_first_index(t); k < t->n_indexes; k++)
+            if (t->indexes[k].constraint || &t->indexes[k] == table_primary_key(t))
+                put_key(out, from->catalog, t, &t->indexes[k]);
+        for (size_t k = 0; k < t->n_constraints; k++) {
+            if (t->constraints[k].kind == CONSTRAINT_FOREIGN_KEY)
+                put_foreign(out, from->catalog, t, &t->constraints[k]);
+            else
+                put_check(from, out, t, &t->constraints[k]);
+        }
+    }
+    return ST_OK;
+}
+
+/* pg_description */
+
+PG_TABLE(description, PG_DESCRIPTION);
+
+/* The place of a column, by its id; 0: it has gone. */
+static int64_t position_of(const struct object *o, uint32_t column)
+{
+    for (uint16_t i = 0; o->table != NULL && i < o->table->n_columns; i++)
+        if (o->table->columns[i].id == column)
+            return pg_position(o->table, i);
+    return o->view != NULL && column <= o->view->n_columns ? column : 0;
+}
+
+static bool has_constraint(const struct table *t, uint32_t id)
+{
+    return table_index_by_id(t, id) != NULL || table_constraint_by_id(t, id) != NULL;
+}
+
+/* A comment's name says what of the object it is about: the id of a column, "i" and that of an index, "k" and that of a constraint, or nothing. */
+static bool place_of(const struct catalog *c, const struct object *comment, struct pg_place *out)
+{
+    const struct object *o = catalog_object_by_id(c, comment->schema);
+    bool of_index = comment->name[0] == 'i';
+    bool of_constraint = comment->name[0] == 'k';
+    uint32_t part = (uint32_t)strtoul(comment->name + (of_index || of_constraint), NULL, 10);
+
+    *out = (struct pg_place){PG_OID_CLASS, pg_oid(comment->schema), 0};
+    if (o == NULL || o->kind == OBJECT_SCHEMA) {
+        out->class = PG_OID_NAMESPACE;
+        return o != NULL || comment->schema == CATALOG_PUBLIC;
+    }
+    if (o->function != NULL) {
+        out->class = PG_OID_PROC;
+        return true;
+    }
+    if (object_is_type(o)) {
+        *out = (struct pg_place){PG_OID_TYPE, type_oid(type_user(TYPE_ENUM, o->id)), 0};
+        return true;
+    }
+    if (of_constraint) {
+        *out = (struct pg_place){PG_OID_CONSTRAINT, 0, 0};
+        if (o->table != NULL && has_constraint(o->table, part))
+            out->oid = pg_part_oid(c, o->table, part);
+        return out->oid != 0;
+    }
+    if (of_index) {
+        out->oid = o->table == NULL ? 0 : pg_part_oid(c, o->table, part);
+        return out->oid != 0 && pg_index(c, out->oid, &(const struct table *){NULL}) != NULL;
+    }
+    out->position = part == 0 ? 0 : position_of(o, part);
+    return part == 0 || out->position != 0;
+}
+
+/* The schema that is there from the start has one, unless somebody has written another. */
+static const char *public_comment(const struct catalog *c)
+{
+    const struct object *o = catalog_object_by_id(c, CATALOG_PUBLIC);
+
+    if (o != NULL && strcmp(o->name, CATALOG_SCHEMA) != 0)
+        return NULL;
+    for (size_t i = 0; i < c->n_objects; i++)
+        if (c->objects[i].kind == OBJECT_COMMENT && c->objects[i].schema == CATALOG_PUBLIC)
+            return NULL;
+    return "standard public schema";
+}
+
+const char *pg_comment(const struct catalog *c, size_t i, struct pg_place *out)
+{
+    *out = (struct pg_place){PG_OID_NAMESPACE, PG_OID_PUBLIC, 0};
+    if (i == c->n_objects)
+        return public_comment(c);
+    return c->objects[i].kind == OBJECT_COMMENT && place_of(c, &c->objects[i], out)
+               ? c->objects[i].comment
+               : NULL;
+}
+
+static enum status fill_description(const struct virtual_source *from, struct virtual_rows *out,
+                                    struct err *err)
+{
+    struct pg_place place;
+
+    (void)err;
+    for (size_t i = 0; i <= from->catalog->n_objects; i++) {
+        const char *text = pg_comment(from->catalog, i, &place);
+        struct datum *row;
+
+        if (text == NULL || !pg_wants(from, place.oid))
+            continue;
+        row = PG_ROW(out, description);
+        row[pg_description_objoid].i = place.oid;
+        row[pg_description_classoid].i = place.class;
+        row[pg_description_objsubid].i = place.position;
+        pg_put_text(&row[pg_description_description], text);
+    }
+    return ST_OK;
+}
+
+/* pg_rewrite: the query of each view */
+
+PG_TABLE(rewrite, PG_REWRITE);
+
+static enum status fill_rewrite(const struct virtual_source *from, struct virtual_rows *out,
+                                struct err *err)
+{
+    (void)err;
+    for (size_t i = 0; i < from->catalog->n_objects; i++) {
+        const struct object *o = from->catalog->by_name[i];
+        struct datum *row;
+
+        if (o->view == NULL)
+            continue;
+        row = PG_ROW(out, rewrite);
+        row[pg_rewrite_oid].i = row[pg_rewrite_ev_class].i = pg_oid(o->id);
+        row[pg_rewrite_rulename].s = bytes_str("_RETURN");
+        row[pg_rewrite_ev_type].s = bytes_str("1");
+        row[pg_rewrite_ev_enabled].s = bytes_str("O");
+        row[pg_rewrite_is_instead].b = true;
+    }
+    return ST_OK;
+}
+
+static const struct pg_table tables[] = {
+    PG_ENTRY(PG_OID_REWRITE, 'r', rewrite, fill_rewrite),
+    PG_ENTRY_ABOUT(PG_OID_CONSTRAINT, 'r', constraint, fill_constraint, 1 + pg_constraint_conrelid),
+    PG_ENTRY_ABOUT(2609, 'r', description, fill_description, 1 + pg_description_objoid),
+};
+const struct pg_tables pg_details = {tables, sizeof tables / sizeof tables[0]};

@@ -1,0 +1,226 @@
+/* pg_database, pg_am and their like: what is the same for everybody, or not there at all. */
+#include "sql/catalog/rights.h"
+#include "sql/sysviews/pg_int.h"
+#include "sql/types/type_ops.h"
+
+enum status pg_fill_nothing(const struct virtual_source *from, struct virtual_rows *out,
+                            struct err *err)
+{
+    (void)from;
+    (void)out;
+    (void)err;
+    return ST_OK;
+}
+
+/* Where and how */
+
+PG_TABLE(database, PG_DATABASE);
+PG_TABLE(tablespace, PG_TABLESPACE);
+PG_TABLE(am, PG_AM);
+PG_TABLE(collation, PG_COLLATION);
+PG_TABLE(language, PG_LANGUAGE);
+
+static void put_database(const struct virtual_source *from, struct virtual_rows *out, int64_t oid,
+                         const char *name, const struct object *o)
+{
+    struct datum *row = PG_ROW(out, database);
+
+    row[pg_database_oid].i = oid;
+    row[pg_database_datname].s = bytes_str(name);
+    row[pg_database_datdba].i = pg_role_oid(o->owner);
+    pg_put_acl(&row[pg_database_datacl], from, o, out->mem);
+    row[pg_database_encoding].i = 6; /* UTF8 */
+    row[pg_database_datlocprovider].s = bytes_str("c");
+    row[pg_database_datallowconn].b = true;
+    row[pg_database_datconnlimit].i = -1;
+    row[pg_database_dattablespace].i = PG_OID_TABLESPACE;
+    pg_put_text(&row[pg_database_datcollate], "C.UTF-8");
+    pg_put_text(&row[pg_database_datctype], "C.UTF-8");
+}
+
+static enum status fill_database(const struct virtual_source *from, struct virtual_rows *out,
+                                 struct err *err)
+{
+    const struct catalog *c = from->catalog;
+    struct object here = rights_database(c);
+
+    (void)err;
+    if (strcmp(here.name, CATALOG_DATABASE_NAME) != 0) /* seen from another one */
+        here.acl = NULL;
+    put_database(from, out, PG_DATABASE, CATALOG_DATABASE_NAME, &here);
+    for (size_t i = 0; i < c->n_objects; i++) {
+        const struct object *o = &c->objects[i];
+
+        if (o->kind == OBJECT_DATABASE && o->id != CATALOG_THE_DATABASE)
+            put_database(from, out, pg_oid(o->id), o->name, o);
+    }
+    return ST_OK;
+}
+
+static enum status fill_tablespace(const struct virtual_source *from, struct virtual_rows *out,
+                                   struct err *err)
+{
+    struct datum *row = PG_ROW(out, tablespace);
+
+    (void)from;
+    (void)err;
+    row[pg_tablespace_oid].i = PG_OID_TABLESPACE;
+    row[pg_tablespace_spcname].s = bytes_str("pg_default");
+    row[pg_tablespace_spcowner].i = PG_OID_OWNER;
+    return ST_OK;
+}
+
+static enum status fill_am(const struct virtual_source *from, struct virtual_rows *out,
+                           struct err *err)
+{
+    static const struct {
+        int64_t oid;
+        const char *name, *type;
+    } methods[] = {{PG_OID_HEAP, "heap", "t"}, {PG_OID_BTREE, "btree", "i"}};
+
+    (void)from;
+    (void)err;
+    for (size_t i = 0; i < 2; i++) {
+        struct datum *row = PG_ROW(out, am);
+
+        row[pg_am_oid].i = methods[i].oid;
+        row[pg_am_amname].s = bytes_str(methods[i].name);
+        row[pg_am_amtype].s = bytes_str(methods[i].type);
+    }
+    return ST_OK;
+}
+
+/* Texts are in the order of their bytes, by whatever name. */
+static enum status fill_collation(const struct virtual_source *from, struct virtual_rows *out,
+                                  struct err *err)
+{
+    static const struct {
+        int64_t oid;
+        const char *name, *provider, *locale;
+    } collations[] = {{PG_OID_COLLATION_DEFAULT, "default", "d", NULL},
+                      {PG_OID_COLLATION_C, "C", "c", "C"},
+                      {951, "POSIX", "c", "POSIX"}};
+
+    (void)from;
+    (void)err;
+    for (size_t i = 0; i < 3; i++) {
+        struct datum *row = PG_ROW(out, collation);
+
+        row[pg_collation_oid].i = collations[i].oid;
+        row[pg_collation_collname].s = bytes_str(collations[i].name);
+        row[pg_collation_collnamespace].i = PG_OID_CATALOG;
+        row[pg_collation_collowner].i = PG_OID_OWNER;
+        row[pg_collation_collprovider].s = bytes_str(collations[i].provider);
+        row[pg_collation_collisdeterministic].b = true;
+        row[pg_collation_collencoding].i = -1;
+        pg_put_text(&row[pg_collation_collcollate], collations[i].locale);
+        pg_put_text(&row[pg_collation_collctype], collations[i].locale);
+    }
+    return ST_OK;
+}
+
+static enum status fill_language(const struct virtual_source *from, struct virtual_rows *out,
+                                 struct err *err)
+{
+    struct datum *row = PG_ROW(out, language);
+
+    (void)from;
+    (void)err;
+    row[pg_language_oid].i = PG_OID_INTERNAL;
+    row[pg_language_lanname].s = bytes_str("internal");
+    row[pg_language_lanowner].i = PG_OID_OWNER;
+    row = PG_ROW(out, language);
+    row[pg_language_oid].i = PG_OID_SQL;
+    row[pg_language_lanname].s = bytes_str("sql");
+    row[pg_language_lanowner].i = PG_OID_OWNER;
+    row[pg_language_lanpltrusted].b = true;
+    return ST_OK;
+}
+
+/* What Meridian does not have */
+
+PG_TABLE(range, PG_RANGE);
+PG_TABLE(policy, PG_POLICY);
+PG_TABLE(statistic_ext, PG_STATISTIC_EXT);
+PG_TABLE(publication, PG_PUBLICATION);
+PG_TABLE(publication_rel, PG_PUBLICATION_REL);
+PG_TABLE(publication_namespace, PG_PUBLICATION_NAMESPACE);
+PG_TABLE(trigger, PG_TRIGGER);
+PG_TABLE(inherits, PG_INHERITS);
+PG_TABLE(partitioned_table, PG_PARTITIONED_TABLE);
+PG_TABLE(extension, PG_EXTENSION);
+PG_TABLE(foreign_table, PG_FOREIGN_TABLE);
+PG_TABLE(foreign_server, PG_FOREIGN_SERVER);
+PG_TABLE(foreign_data_wrapper, PG_FOREIGN_DATA_WRAPPER);
+PG_TABLE(shdescription, PG_SHDESCRIPTION);
+PG_TABLE(opclass, PG_OPCLASS);
+PG_TABLE(opfamily, PG_OPFAMILY);
+PG_TABLE(cast, PG_CAST);
+PG_TABLE(conversion, PG_CONVERSION);
+PG_TABLE(event_trigger, PG_EVENT_TRIGGER);
+PG_TABLE(subscription, PG_SUBSCRIPTION);
+PG_TABLE(user_mapping, PG_USER_MAPPING);
+PG_TABLE(largeobject_metadata, PG_LARGEOBJECT_METADATA);
+PG_TABLE(matviews, PG_MATVIEWS);
+PG_TABLE(shdepend, PG_SHDEPEND);
+PG_TABLE(init_privs, PG_INIT_PRIVS);
+PG_TABLE(ts_parser, PG_TS_PARSER);
+PG_TABLE(ts_template, PG_TS_TEMPLATE);
+PG_TABLE(ts_dict, PG_TS_DICT);
+PG_TABLE(ts_config, PG_TS_CONFIG);
+PG_TABLE(ts_config_map, PG_TS_CONFIG_MAP);
+PG_TABLE(transform, PG_TRANSFORM);
+PG_TABLE(amop, PG_AMOP);
+PG_TABLE(amproc, PG_AMPROC);
+PG_TABLE(shseclabel, PG_SHSECLABEL);
+PG_TABLE(parameter_acl, PG_PARAMETER_ACL);
+PG_TABLE(user_mappings, PG_USER_MAPPINGS);
+PG_TABLE(aggregate, PG_AGGREGATE);
+PG_TABLE(subscription_rel, PG_SUBSCRIPTION_REL);
+
+static const struct pg_table tables[] = {
+    PG_ENTRY(PG_OID_DATABASES, 'r', database, fill_database),
+    PG_ENTRY(PG_OID_TABLESPACES, 'r', tablespace, fill_tablespace),
+    PG_ENTRY(PG_OID_AM, 'r', am, fill_am),
+    PG_ENTRY(PG_OID_COLLATION, 'r', collation, fill_collation),
+    PG_ENTRY(PG_OID_LANGUAGE, 'r', language, fill_language),
+    PG_ENTRY(3541, 'r', range, pg_fill_nothing),
+    PG_ENTRY(3256, 'r', policy, pg_fill_nothing),
+    PG_ENTRY(3381, 'r', statistic_ext, pg_fill_nothing),
+    PG_ENTRY(6104, 'r', publication, pg_fill_nothing),
+    PG_ENTRY(6106, 'r', publication_rel, pg_fill_nothing),
+    PG_ENTRY(6237, 'r', publication_namespace, pg_fill_nothing),
+    PG_ENTRY(2620, 'r', trigger, pg_fill_nothing),
+    PG_ENTRY(2611, 'r', inherits, pg_fill_nothing),
+    PG_ENTRY(3350, 'r', partitioned_table, pg_fill_nothing),
+    PG_ENTRY(3079, 'r', extension, pg_fill_nothing),
+    PG_ENTRY(3118, 'r', foreign_table, pg_fill_nothing),
+    PG_ENTRY(1417, 'r', foreign_server, pg_fill_nothing),
+    PG_ENTRY(2328, 'r', foreign_data_wrapper, pg_fill_nothing),
+    PG_ENTRY(2396, 'r', shdescription, pg_fill_nothing),
+    PG_ENTRY(2616, 'r', opclass, pg_fill_nothing),
+    PG_ENTRY(2753, 'r', opfamily, pg_fill_nothing),
+    PG_ENTRY(2605, 'r', cast, pg_fill_nothing),
+    PG_ENTRY(2607, 'r', conversion, pg_fill_nothing),
+    PG_ENTRY(3466, 'r', event_trigger, pg_fill_nothing),
+    PG_ENTRY(6100, 'r', subscription, pg_fill_nothing),
+    PG_ENTRY(1418, 'r', user_mapping, pg_fill_nothing),
+    PG_ENTRY(2995, 'r', largeobject_metadata, pg_fill_nothing),
+    PG_ENTRY(12038, 'v', matviews, pg_fill_nothing),
+    PG_ENTRY(1214, 'r', shdepend, pg_fill_nothing),
+    PG_ENTRY(3394, 'r', init_privs, pg_fill_nothing),
+    PG_ENTRY(3601, 'r', ts_parser, pg_fill_nothing),
+    PG_ENTRY(3764, 'r', ts_template, pg_fill_nothing),
+    PG_ENTRY(3600, 'r', ts_dict, pg_fill_nothing),
+    PG_ENTRY(3602, 'r', ts_config, pg_fill_nothing),
+    PG_ENTRY(3603, 'r', ts_config_map, pg_fill_nothing),
+    PG_ENTRY(3576, 'r', transform, pg_fill_nothing),
+    PG_ENTRY(2602, 'r', amop, pg_fill_nothing),
+    PG_ENTRY(2603, 'r', amproc, pg_fill_nothing),
+    PG_ENTRY(3592, 'r', shseclabel, pg_fill_nothing),
+    PG_ENTRY(6243, 'r', parameter_acl, pg_fill_nothing),
+    PG_ENTRY(12327, 'v', user_mappings, pg_fill_nothing),
+    PG_ENTRY(2600, 'r', aggregate, pg_fill_nothing),
+    PG_ENTRY(6102, 'r', subscription_rel, pg_fill_nothing),
+};
+const struct pg_tables pg_fixed = {tables, sizeof tables / sizeof tables[0]};

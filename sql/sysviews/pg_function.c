@@ -1,0 +1,260 @@
+/* Functions that are written in SQL, as pg_catalog shows them: rows of pg_proc, and the texts that \df and pg_dump ask for. */
+#include "sql/bind/routine.h"
+#include "sql/catalog/function.h"
+#include "sql/parse/deparse.h"
+#include "sql/sysviews/pg_int.h"
+#include "sql/types/array.h"
+
+enum { OID_VOID = 2278 };
+
+static void put(struct buf *out, const char *text)
+{
+    buf_put(out, text, strlen(text));
+}
+
+static void put_type(const struct pg_text_source *from, const struct function_type *t,
+                     struct buf *out)
+{
+    put(out, function_type_text(from->catalog, from->env->path, t, from->mem));
+}
+
+enum shown { SHOWN_ARGUMENTS, SHOWN_IDENTITY, SHOWN_TABLE };
+
+static void put_args(const struct pg_text_source *from, const struct function_def *f,
+                     enum shown what, struct buf *out)
+{
+    static const char *const modes[] = {"", "OUT ", "INOUT ", "VARIADIC ", ""};
+    const char *between = "";
+
+    for (const struct function_arg *a = f->args; a < f->args + f->n_args; a++) {
+        struct domain value = {.base = a->type.type, .typmod = -1, .default_sql = a->default_sql};
+
+        if ((a->mode == MODE_TABLE) != (what == SHOWN_TABLE))
+            continue;
+        put(out, between);
+        put(out, modes[a->mode]);
+        between = ", ";
+        if (a->name != NULL) {
+            deparse_ident(out, a->name);
+            put(out, " ");
+        }
+        put_type(from, &a->type, out);
+        if (what != SHOWN_ARGUMENTS || a->default_sql == NULL)
+            continue;
+        if (function_type_is_polymorphic(value.base))
+            value.base = TYPE_UNKNOWN;
+        put(out, " DEFAULT ");
+        put(out, pg_domain_default_text(from, &value));
+    }
+}
+
+static void put_result(const struct pg_text_source *from, const struct function_def *f,
+                       struct buf *out)
+{
+    if (f->n_args > 0 && f->args[f->n_args - 1].mode == MODE_TABLE) {
+        put(out, "TABLE(");
+        put_args(from, f, SHOWN_TABLE, out);
+        put(out, ")");
+        return;
+    }
+    put(out, f->gives_rows ? "SETOF " : "");
+    if (f->returns_void)
+        put(out, "void");
+    else
+        put_type(from, &f->result, out);
+}
+
+static void put_standard_body(const struct pg_text_source *from, const struct object *o,
+                              struct buf *out)
+{
+    const char *query = routine_query_text(from->catalog, from->env, o, from->mem);
+
+    if (o->function->form == BODY_RETURN)
+        put(out, arena_printf(from->mem, "RETURN%s", query + strlen("SELECT")));
+    else
+        put(out, arena_printf(from->mem, "BEGIN ATOMIC\n %s;\nEND", query));
+}
+
+static void put_options(const struct pg_text_source *from, const struct function_def *f,
+                        struct buf *out)
+{
+    const struct function_options *o = &f->options;
+    size_t before = out->len;
+
+    put(out, o->volatility == 'i' ? " IMMUTABLE" : o->volatility == 's' ? " STABLE" : "");
+    put(out, o->parallel == 's'   ? " PARALLEL SAFE"
+             : o->parallel == 'r' ? " PARALLEL RESTRICTED"
+                                  : "");
+    put(out, o->strict == 't' ? " STRICT" : "");
+    put(out, o->leakproof == 't' ? " LEAKPROOF" : "");
+    if (o->cost != FUNCTION_COST)
+        put(out, arena_printf(from->mem, " COST %g", o->cost));
+    if (f->gives_rows && o->rows != FUNCTION_ROWS)
+        put(out, arena_printf(from->mem, " ROWS %g", o->rows));
+    put(out, out->len > before ? "\n" : "");
+}
+
+static void put_definition(const struct pg_text_source *from, const struct object *o,
+                           struct buf *out)
+{
+    const struct function_def *f = o->function;
+    const char *quote = "$function";
+
+    put(out, "CREATE OR REPLACE FUNCTION ");
+    put(out, names_show_full(from->catalog, o, from->mem));
+    put(out, "(");
+    put_args(from, f, SHOWN_ARGUMENTS, out);
+    put(out, ")\n RETURNS ");
+    put_result(from, f, out);
+    put(out, "\n LANGUAGE sql\n");
+    put_options(from, f, out);
+    if (f->form != BODY_STRING) {
+        put_standard_body(from, o, out);
+    } else {
+        for (unsigned i = 1; strstr(f->body.sql, quote) != NULL; i++)
+            quote = arena_printf(from->mem, "$function%u", i);
+        put(out, arena_printf(from->mem, "AS %s$%s%s$", quote, f->body.sql, quote));
+    }
+    put(out, "\n");
+}
+
+static const char *builtin_text(enum func_fact fact, int64_t oid, struct arena *mem)
+{
+    if (fact == FACT_FUNCTION_VISIBLE)
+        return pg_proc_name(oid, mem) != NULL ? "t" : NULL;
+    if (fact == FACT_RESULT)
+        return pg_proc_result(oid);
+    return fact == FACT_ARGUMENTS || fact == FACT_IDENTITY ? pg_proc_arguments(oid, mem) : NULL;
+}
+
+const char *pg_function_text(const struct pg_text_source *from, enum func_fact fact, int64_t oid)
+{
+    const struct object *o = catalog_object_by_id(from->catalog, pg_id(oid));
+    struct buf out = {0};
+    const char *copy;
+
+    if (o == NULL || o->function == NULL)
+        return builtin_text(fact, oid, from->mem);
+    if (fact == FACT_FUNCTION_VISIBLE)
+        return function_is_visible(from->catalog, from->env->path, o) ? "t" : "f";
+    if (fact == FACT_BODY && o->function->form == BODY_STRING)
+        return NULL;
+    if (fact == FACT_BODY)
+        put_standard_body(from, o, &out);
+    else if (fact == FACT_FUNCTION)
+        put_definition(from, o, &out);
+    else if (fact == FACT_RESULT)
+        put_result(from, o->function, &out);
+    else
+        put_args(from, o->function, fact == FACT_IDENTITY ? SHOWN_IDENTITY : SHOWN_ARGUMENTS, &out);
+    buf_put_u8(&out, 0);
+    copy = arena_strdup(from->mem, (const char *)out.ptr);
+    buf_fini(&out);
+    return copy;
+}
+
+static bool takes(const struct function_def *f, const struct pg_signature *sig)
+{
+    if (function_count(f, function_arg_comes_in) != sig->n)
+        return false;
+    for (size_t i = 0; i < sig->n; i++) {
+        const struct function_type *t = &function_input(f, i)->type;
+
+        if (sig->args[i].oid != 0
+                ? sig->args[i].oid != function_type_oid(t)
+                : !bytes_eq(sig->args[i].name, bytes_str(func_declared(t->type).name)))
+            return false;
+    }
+    return true;
+}
+
+uint32_t pg_function_named(const struct catalog *c, const struct search_path *path,
+                           const struct qual_name *name, const struct pg_signature *sig)
+{
+    uint32_t schema;
+
+    for (size_t i = 0; (schema = function_schema_at(c, path, name->schema, i)) != 0; i++) {
+        size_t n;
+        const struct object *const *all = catalog_functions(c, schema, name->name, &n);
+
+        for (size_t k = 0; k < n; k++) {
+            if (sig == NULL || takes(all[k]->function, sig))
+                return pg_oid(all[k]->id);
+        }
+    }
+    return 0;
+}
+
+/* pg_proc */
+
+PG_TABLE(proc, PG_PROC);
+
+static void put_texts(struct datum *cell, const struct bytes *texts, size_t n, struct arena *mem)
+{
+    struct array_shape shape = array_shape_of(n);
+    struct buf items = {0};
+
+    for (size_t i = 0; i < n; i++)
+        array_put(&items, &(struct datum){.type = type_item_of(cell->type), .s = texts[i]});
+    if (array_make(cell->type, &shape, &items, NULL, mem, cell, NULL) != ST_OK)
+        cell->null = true;
+}
+
+/* The arrays that tell of all parameters are there only if they say anything. */
+static void put_parameters(struct datum *row, const struct function_def *f, struct arena *mem)
+{
+    int64_t *types = arena_alloc(mem, (f->n_args + 1) * sizeof *types);
+    struct bytes *modes = arena_alloc(mem, (f->n_args + 1) * sizeof *modes);
+    struct bytes *names = arena_alloc(mem, (f->n_args + 1) * sizeof *names);
+    const struct function_arg *a;
+    bool named = false, plain = true;
+    size_t n = 0;
+
+    for (; (a = function_input(f, n)) != NULL; n++) {
+        types[n] = function_type_oid(&a->type);
+        row[pg_proc_pronargdefaults].i += a->default_sql != NULL;
+        if (a->mode == MODE_VARIADIC && type_is_array(a->type.type))
+            row[pg_proc_provariadic].i = type_oid(type_item_of(a->type.type));
+    }
+    row[pg_proc_pronargs].i = (int64_t)n;
+    pg_put_numbers(&row[pg_proc_proargtypes], types, n, mem);
+    for (size_t i = 0; i < f->n_args; i++) {
+        types[i] = function_type_oid(&f->args[i].type);
+        modes[i] = pg_letter(mem, "iobvt"[f->args[i].mode]);
+        names[i] = bytes_str(f->args[i].name != NULL ? f->args[i].name : "");
+        named |= f->args[i].name != NULL;
+        plain &= f->args[i].mode == MODE_IN;
+    }
+    if (named)
+        put_texts(&row[pg_proc_proargnames], names, f->n_args, mem);
+    if (plain)
+        return;
+    pg_put_numbers(&row[pg_proc_proallargtypes], types, f->n_args, mem);
+    put_texts(&row[pg_proc_proargmodes], modes, f->n_args, mem);
+}
+
+void pg_put_function(const struct virtual_source *from, struct virtual_rows *out,
+                     const struct object *o)
+{
+    const struct function_def *f = o->function;
+    struct datum *row = PG_ROW(out, proc);
+
+    row[pg_proc_oid].i = pg_oid(o->id);
+    row[pg_proc_proname].s = bytes_str(o->name);
+    row[pg_proc_pronamespace].i = pg_oid(o->schema);
+    row[pg_proc_proowner].i = pg_role_oid(o->owner);
+    row[pg_proc_prolang].i = PG_OID_SQL;
+    row[pg_proc_procost].d = (double)(float)f->options.cost;
+    row[pg_proc_prorows].d = (double)(float)f->options.rows;
+    row[pg_proc_prokind].s = bytes_str("f");
+    row[pg_proc_proleakproof].b = f->options.leakproof == 't';
+    row[pg_proc_proisstrict].b = f->options.strict == 't';
+    row[pg_proc_proretset].b = f->gives_rows;
+    row[pg_proc_provolatile].s = pg_letter(out->mem, f->options.volatility);
+    row[pg_proc_proparallel].s = pg_letter(out->mem, f->options.parallel);
+    row[pg_proc_prorettype].i = f->returns_void ? OID_VOID : function_type_oid(&f->result);
+    pg_put_text(&row[pg_proc_prosrc], f->form == BODY_STRING ? f->body.sql : "");
+    pg_put_text(&row[pg_proc_prosqlbody], f->form == BODY_STRING ? NULL : f->body.sql);
+    pg_put_acl(&row[pg_proc_proacl], from, o, out->mem);
+    put_parameters(row, f, out->mem);
+}

@@ -1,0 +1,108 @@
+/*
+ * pg_int.h - what the files share that fill the tables of pg_catalog.
+ */
+#ifndef MRD_SQL_PG_INT_H
+#define MRD_SQL_PG_INT_H
+
+#include "sql/sysviews/pg_columns.h"
+#include "sql/sysviews/virtual_pg.h"
+
+struct pg_table {
+    uint32_t oid;
+    char kind; /* pg_class.relkind */
+    struct virtual_table table;
+};
+struct pg_tables {
+    const struct pg_table *items;
+    size_t n;
+};
+extern const struct pg_tables pg_relations;    /* pg_relations.c: what users define */
+extern const struct pg_tables pg_details;      /* pg_details.c: what hangs on it */
+extern const struct pg_tables pg_dependencies; /* pg_depend.c */
+extern const struct pg_tables pg_fixed;        /* pg_fixed.c: what is always the same */
+extern const struct pg_tables pg_who;          /* pg_role.c: roles */
+extern const struct pg_tables pg_procs;        /* pg_proc.c */
+extern const struct pg_tables pg_types;        /* pg_type.c */
+extern const struct pg_tables info_schema;     /* info_schema.c */
+extern const struct pg_tables pg_shown;        /* pg_shown.c: the views for people */
+extern const struct pg_tables pg_stats;        /* pg_stats.c */
+extern const struct pg_tables pg_activity;     /* pg_activity.c: what sessions do */
+
+void pg_each_table(void (*fn)(void *arg, const struct pg_table *t), void *arg);
+
+enum { PG_DATABASE = 5 }; /* oid of the one that there is */
+
+#define PG_ENTRY(number, relkind, name, fill) PG_ENTRY_ABOUT(number, relkind, name, fill, 0)
+/* column: + 1, of the relation's oid; `fill` asks pg_wants(). */
+#define PG_ENTRY_ABOUT(number, relkind, name, fill, column) \
+    PG_ENTRY_IN(number, relkind, "pg_catalog", "pg_" #name, name##_columns, fill, column)
+#define PG_ENTRY_IN(number, relkind, schema, name, columns, fill, column)         \
+    {                                                                             \
+        number, relkind,                                                          \
+        {                                                                         \
+            schema, name, columns, sizeof columns / sizeof *columns, fill, column \
+        }                                                                         \
+    }
+static inline bool pg_wants(const struct virtual_source *from, uint32_t oid)
+{
+    return from->only == 0 || from->only == oid;
+}
+
+/* Of tables that are always empty. */
+enum status pg_fill_nothing(const struct virtual_source *from, struct virtual_rows *out,
+                            struct err *err);
+
+/* A new row: numbers 0, flags false, names empty; what else there is, is NULL. */
+struct datum *pg_row(struct virtual_rows *out, const struct virtual_column *columns);
+#define PG_ROW(out, name) pg_row(out, name##_columns)
+
+static inline void pg_put_text(struct datum *cell, const char *s) /* NULL stays NULL */
+{
+    cell->null = s == NULL;
+    cell->s = bytes_str(s == NULL ? "" : s);
+}
+
+static inline struct bytes pg_letter(struct arena *mem, char c)
+{
+    return arena_copy(mem, bytes_of(&c, 1));
+}
+
+/* An object's rights; NULL: the default ones. */
+void pg_put_acl(struct datum *cell, const struct virtual_source *from, const struct object *o,
+                struct arena *mem);
+
+/* An array, or a vector, of whole numbers. */
+void pg_put_numbers(struct datum *cell, const int64_t *items, size_t n, struct arena *mem);
+
+/* pg_options.c: the reloptions of a table or view, and those of an index that a restore creates
+ * with its table. */
+void pg_put_options(struct datum *cell, const struct virtual_source *from, const struct object *o,
+                    struct arena *mem);
+void pg_put_created_with_table(struct datum *cell, const struct virtual_source *from,
+                               struct arena *mem);
+/* Returns whether a dump creates the table's indexes with the table. */
+bool pg_creates_indexes(const struct catalog *c, const struct func_env *env, const struct table *t);
+/* Returns "placement=..." for the database's policy, or NULL. */
+const char *pg_placement_setting(const struct virtual_source *from, struct arena *mem);
+
+/* pg_function.c: the row of pg_proc of a function that is written in SQL. */
+void pg_put_function(const struct virtual_source *from, struct virtual_rows *out,
+                     const struct object *o);
+
+/* The tables of users that have anything to show; the hidden id of rows without a primary key is no index that anybody made. */
+size_t pg_first_index(const struct table *t);
+
+/* The object's table; of a view one in `room` that has its columns and nothing else; else NULL. */
+const struct table *pg_as_table(const struct object *o, struct table *room);
+/* DEFAULT NULL is none. */
+bool pg_has_default(const struct column *c);
+
+/* How a type's values lie in PostgreSQL's rows. */
+struct pg_layout {
+    int16_t len;
+    char align, storage;
+    uint32_t collation;
+};
+struct pg_layout pg_layout(enum sql_type t);
+
+#endif

@@ -1,0 +1,206 @@
+/* pg_class.reloptions, and the database's policy as a setting: see dump_options.h. */
+#include <stdlib.h>
+
+#include "placement/core/policy.h"
+#include "sql/catalog/dump_options.h"
+#include "sql/catalog/placement.h"
+#include "sql/parse/deparse.h"
+#include "sql/sysviews/pg_int.h"
+#include "sql/types/array.h"
+#include "sql/types/interval.h"
+
+struct options {
+    struct pg_text_source from;
+    struct buf items;
+    size_t n;
+};
+
+size_t table_awaited_references(const struct catalog *c, const struct table *t)
+{
+    const struct object *o = catalog_object(c, t->id, AWAITED_REFERENCES_OBJECT);
+
+    return o == NULL ? 0 : strtoul(o->comment, NULL, 10);
+}
+
+bool dump_includes_placement(const struct func_env *env)
+{
+    const char *value =
+        env->catalog == NULL ? NULL : env->catalog->setting(env->catalog->arg, "include_placement");
+
+    return value == NULL || strcmp(value, "on") == 0;
+}
+
+static void add(struct options *o, const char *name, const char *value)
+{
+    const char *text = arena_printf(o->from.mem, "%s=%s", name, value);
+
+    array_put(&o->items, &(struct datum){.type = TYPE_TEXT, .s = bytes_str(text)});
+    o->n++;
+}
+
+static void add_span(struct options *o, const char *name, int64_t us)
+{
+    struct interval span = {.days = (int32_t)(us / US_PER_DAY), .us = us % US_PER_DAY};
+    char text[INTERVAL_TEXT_MAX];
+
+    (void)interval_text(&span, text);
+    add(o, name, text);
+}
+
+static void finish(struct options *o, struct datum *cell)
+{
+    struct array_shape shape = array_shape_of(o->n);
+
+    if (o->n == 0 || array_make(type_array_of(TYPE_TEXT), &shape, &o->items, o->from.env,
+                                o->from.mem, cell, NULL) != ST_OK)
+        cell->null = true;
+    buf_fini(&o->items);
+}
+
+/* A stored policy has one clause per line. */
+static const char *on_one_line(const char *policy, struct arena *mem)
+{
+    char *copy = arena_strdup(mem, policy);
+
+    for (char *at = copy; (at = strchr(at, '\n')) != NULL;)
+        *at = ' ';
+    return copy;
+}
+
+/* Returns the index's own policy, unless the table's residency overrides it. */
+static const char *index_policy(const struct catalog *c, const struct table *t,
+                                const struct index *ix)
+{
+    const struct place p = {.table = t, .index = ix};
+    const char *policy = ix->primary ? NULL : place_own(c, &p);
+
+    return place_drops_residency(c, &p, policy) ? NULL : policy;
+}
+
+bool pg_creates_indexes(const struct catalog *c, const struct func_env *env, const struct table *t)
+{
+    bool needed = place_rows(c, t) != NULL;
+
+    for (size_t i = 0; !needed && i < t->n_indexes; i++)
+        needed = index_policy(c, t, &t->indexes[i]) != NULL;
+    return needed && dump_includes_placement(env);
+}
+
+static void put_index_setup(const struct pg_text_source *from, struct buf *out,
+                            const struct table *t, const struct index *ix, const char *table)
+{
+    const char *policy = index_policy(from->catalog, t, ix);
+
+    if (ix->constraint || ix == table_primary_key(t)) {
+        buf_printf(out, "ALTER TABLE %s ADD CONSTRAINT ", table);
+        deparse_ident(out, ix->name);
+        buf_printf(out, " %s; ", pg_key_text(from, t, ix));
+    } else {
+        buf_printf(out, "%s; ", pg_index_text(from, t, ix, 0));
+    }
+    if (policy == NULL)
+        return;
+    buf_printf(out, "ALTER INDEX ");
+    deparse_ident(out, ix->name);
+    buf_printf(out, " SET PLACEMENT (%s); ", on_one_line(policy, from->mem));
+}
+
+static void add_setup(struct options *o, const struct object *table)
+{
+    const struct pg_text_source *from = &o->from;
+    const struct table *t = table->table;
+    const struct placed_rows *rows = place_rows(from->catalog, t);
+    const char *name = names_show_full(from->catalog, table, from->mem);
+    struct buf sql = {0};
+
+    for (size_t i = pg_first_index(t); i < t->n_indexes; i++) {
+        if (t->indexes[i].state == INDEX_PUBLIC)
+            put_index_setup(from, &sql, t, &t->indexes[i], name);
+    }
+    for (size_t i = 0; rows != NULL && i < rows->n; i++)
+        buf_printf(&sql, "ALTER TABLE %s SET PLACEMENT (%s) WHERE %s; ", name,
+                   on_one_line(rows->values[i].policy, from->mem),
+                   place_rows_text(t, &rows->values[i], from->env, from->mem));
+    if (sql.len > 0)
+        add(o, OPTION_PLACEMENT_SETUP,
+            arena_strndup(from->mem, (const char *)sql.ptr, sql.len - strlen("; ")));
+    buf_fini(&sql);
+}
+
+static bool has_residency(const char *text)
+{
+    struct policy policy;
+
+    return policy_parse(bytes_str(text), &policy, NULL) == ST_OK && policy.residency.n > 0;
+}
+
+/* An interleaved table is restored as an ordinary one, so it carries its root's policies. */
+static void add_placement(struct options *o, const struct object *table)
+{
+    const struct catalog *c = o->from.catalog;
+    struct place whose;
+    const char *policy = place_policy(c, &(struct place){.table = table->table}, &whose);
+
+    if (policy != NULL && (whose.table != NULL || has_residency(policy)) &&
+        dump_includes_placement(o->from.env))
+        add(o, whose.table != NULL ? OPTION_PLACEMENT : OPTION_INHERITED_PLACEMENT,
+            on_one_line(policy, o->from.mem));
+    if (pg_creates_indexes(c, o->from.env, table->table))
+        add_setup(o, table);
+}
+
+static void add_table(struct options *o, const struct object *table)
+{
+    const struct table *t = table->table;
+
+    if (t->history_ns != 0)
+        add_span(o, "history", t->history_ns / 1000);
+    if (t->ttl_column != 0) {
+        add_span(o, "ttl", t->ttl_us);
+        add(o, "ttl_column", t->columns[table_column_of_id(t, t->ttl_column)].name);
+        if (t->n_references > 0)
+            add(o, OPTION_TTL_AWAITS_REFERENCES, arena_printf(o->from.mem, "%zu", t->n_references));
+    }
+    if (!catalog_is_temp(t->id))
+        add_placement(o, table);
+}
+
+static void add_view(struct options *o, const struct view_def *v)
+{
+    if (v->barrier)
+        add(o, "security_barrier", "true");
+    if (v->invoker)
+        add(o, "security_invoker", "true");
+    if (v->check != VIEW_CHECK_NONE)
+        add(o, "check_option", v->check == VIEW_CHECK_LOCAL ? "local" : "cascaded");
+}
+
+void pg_put_options(struct datum *cell, const struct virtual_source *from, const struct object *o,
+                    struct arena *mem)
+{
+    struct options options = {.from = {from->catalog, from->env, mem, false}};
+
+    if (o->table != NULL)
+        add_table(&options, o);
+    else if (o->view != NULL)
+        add_view(&options, o->view);
+    finish(&options, cell);
+}
+
+void pg_put_created_with_table(struct datum *cell, const struct virtual_source *from,
+                               struct arena *mem)
+{
+    struct options options = {.from = {from->catalog, from->env, mem, false}};
+
+    add(&options, OPTION_CREATED_WITH_TABLE, "true");
+    finish(&options, cell);
+}
+
+const char *pg_placement_setting(const struct virtual_source *from, struct arena *mem)
+{
+    const char *policy = place_own(from->catalog, &(struct place){.table = NULL});
+
+    if (policy == NULL || !dump_includes_placement(from->env))
+        return NULL;
+    return arena_printf(mem, OPTION_PLACEMENT "=%s", on_one_line(policy, mem));
+}

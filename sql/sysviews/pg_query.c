@@ -1,0 +1,504 @@
+/*
+ * A view's query as pg_get_viewdef() writes it: every column with its table, a line for each, casts as they are bound.
+ *
+ * The tree says how the query is written, its bound form what the expressions are. What neither tells (a natural join, or one with an alias, say) makes
+ * the whole text the one that is kept.
+ */
+#include "sql/bind/kept.h"
+#include "sql/catalog/names.h"
+#include "sql/expr/expr_rule.h"
+#include "sql/func/func_record.h"
+#include "sql/parse/deparse.h"
+#include "sql/parse/parse.h"
+#include "sql/sysviews/virtual_pg.h"
+
+enum { DEEPER = 8 }; /* blanks before the lines of an inner query */
+
+/* A query that is being printed, inside others: no two relations that can be seen from one place have one name. */
+struct scope {
+    const struct scope *outer;
+    const struct query *q;
+    const char **names; /* of its relations */
+};
+
+struct printer {
+    const struct pg_text_source *from;
+    struct rule_text text; /* its lines are DEEPER than the query's */
+    int indent;
+    const struct scope *scope;
+    bool failed;
+};
+
+static void print_query(struct printer *p, const struct select_stmt *s, const struct query *q,
+                        const struct column *names, bool named);
+
+static void put(struct printer *p, const char *s)
+{
+    buf_put(p->text.buf, s, strlen(s));
+}
+
+static bool is_taken(const struct scope *s, const char *name, size_t n_own)
+{
+    size_t n = n_own;
+
+    for (; s != NULL; s = s->outer, n = s == NULL ? 0 : s->q->n_rtes)
+        for (size_t i = 0; i < n; i++)
+            if (strcmp(s->names[i], name) == 0)
+                return true;
+    return false;
+}
+
+static void name_relations(struct printer *p, struct scope *s)
+{
+    s->names = arena_alloc(p->from->mem, (s->q->n_rtes + 1) * sizeof *s->names);
+    for (size_t i = 0; i < s->q->n_rtes; i++) {
+        const char *alias = s->q->rtes[i]->alias;
+
+        s->names[i] = alias;
+        for (int k = 1; is_taken(s, s->names[i], i); k++)
+            s->names[i] =
+                names_with_suffix(alias, arena_printf(p->from->mem, "_%d", k), p->from->mem);
+    }
+}
+
+/* Of a variable. */
+static const char *table_name(void *arg, const struct bx *var)
+{
+    const struct printer *p = arg;
+    const struct scope *s = p->scope;
+
+    for (unsigned up = 0; s != NULL && up < var->var.level; up++)
+        s = s->outer;
+    for (size_t i = 0; s != NULL && i < s->q->n_rtes; i++) {
+        const struct rte *r = s->q->rtes[i];
+
+        if (var->var.slot >= r->slot && var->var.slot < r->slot + r->n_columns)
+            return s->names[i];
+    }
+    return var->var.table;
+}
+
+/* A new line, so many blanks further in than the query. */
+static void line(struct printer *p, int blanks, const char *word)
+{
+    rule_trim(p->text.buf);
+    put(p, "\n");
+    for (int i = 0; i < p->indent + blanks; i++)
+        put(p, " ");
+    put(p, word);
+}
+
+static void put_expr(struct printer *p, const struct bx *e, bool implicit)
+{
+    p->text.implicit = implicit;
+    rule_print(e, &p->text);
+}
+
+static void put_all(struct printer *p, struct bx **conds, size_t n)
+{
+    struct bx all = {.kind = BX_AND, .type = TYPE_BOOL, .list = {conds, n}};
+
+    put_expr(p, n == 1 ? conds[0] : &all, false);
+}
+
+static void deepen(struct printer *p, int blanks)
+{
+    p->indent += blanks;
+    p->text.indent = p->indent + DEEPER;
+}
+
+static void inner_query(struct printer *p, const struct select_stmt *s, const struct query *q,
+                        bool named)
+{
+    deepen(p, DEEPER);
+    print_query(p, s, q, NULL, named);
+    deepen(p, -DEEPER);
+}
+
+static void print_subquery(void *arg, const struct bx *e)
+{
+    struct printer *p = arg;
+
+    inner_query(p, e->subquery->ast->subquery.select, e->subquery->query, false);
+}
+
+/* FROM */
+
+struct walk {
+    const struct query *q;
+    size_t next; /* relations stand in the order in which they are written */
+};
+
+static void put_names(struct printer *p, const struct rte *r)
+{
+    put(p, "(");
+    for (size_t i = 0; i < r->n_columns; i++) {
+        put(p, i > 0 ? ", " : "");
+        deparse_ident(p->text.buf, r->names[i]);
+    }
+    put(p, ")");
+}
+
+static void print_call(struct printer *p, const struct from_item *item, const struct rte *r,
+                       const char *alias)
+{
+    p->failed |= r->n_calls > 1 || item->func.rows_from || item->alias.types != NULL ||
+                 !rule_is_call(r->calls[0]);
+    put(p, item->func.lateral ? "LATERAL " : "");
+    put_expr(p, r->calls[0], true);
+    put(p, r->ordinality ? " WITH ORDINALITY " : " ");
+    deparse_ident(p->text.buf, alias);
+    put_names(p, r);
+}
+
+static void print_leaf(struct printer *p, const struct from_item *item, const struct rte *r,
+                       const char *alias)
+{
+    const char *name = r->object != NULL ? r->object->name
+                       : r->with != NULL ? r->with->name
+                       : r->virt != NULL ? r->virt->name
+                                         : NULL;
+
+    if (item->kind == FROM_FUNC) {
+        print_call(p, item, r, alias);
+        return;
+    }
+    p->failed |= item->alias.columns.n > 0;
+    if (item->kind == FROM_SUBQUERY) {
+        put(p, item->subquery.lateral ? "LATERAL (" : "(");
+        inner_query(p, item->subquery.select, r->query, true);
+        put(p, ") ");
+    } else if (r->object != NULL) {
+        put(p, names_show(p->from->catalog, p->from->env->path, r->object, p->from->mem));
+    } else {
+        if (r->virt != NULL && strcmp(r->virt->schema, "pg_catalog") != 0)
+            put(p, arena_printf(p->from->mem, "%s.", r->virt->schema));
+        deparse_ident(p->text.buf, name);
+    }
+    if (name != NULL && strcmp(name, alias) == 0)
+        return;
+    put(p, name != NULL ? " " : "");
+    deparse_ident(p->text.buf, alias);
+}
+
+static void print_from(struct printer *p, const struct from_item *item, const struct jtree *j,
+                       struct walk *w);
+
+static void print_join_end(struct printer *p, const struct from_item *item, const struct jtree *j)
+{
+    bool pretty = p->text.pretty;
+
+    if (item->join.using.n > 0) {
+        put(p, " USING (");
+        for (size_t i = 0; i < item->join.using.n; i++) {
+            put(p, i > 0 ? ", " : "");
+            deparse_ident(p->text.buf, item->join.using.items[i].name);
+        }
+        put(p, ")");
+    } else if (j->n_conds > 0) {
+        put(p, pretty ? " ON " : " ON (");
+        put_all(p, j->conds, j->n_conds);
+        put(p, pretty ? "" : ")");
+    }
+}
+
+static void print_join(struct printer *p, const struct from_item *item, const struct jtree *j,
+                       struct walk *w)
+{
+    static const char *const words[] = {[JOIN_INNER] = "JOIN ",
+                                        [JOIN_CROSS] = "CROSS JOIN ",
+                                        [JOIN_LEFT] = "LEFT JOIN ",
+                                        [JOIN_RIGHT] = "RIGHT JOIN ",
+                                        [JOIN_FULL] = "FULL JOIN "};
+    bool turned = item->join.join == JOIN_RIGHT, pretty = p->text.pretty;
+    bool inside = pretty && item->join.right->kind == FROM_JOIN;
+
+    p->failed |= item->join.natural || item->alias.name != NULL || item->join.using_alias != NULL;
+    put(p, pretty ? "" : "(");
+    print_from(p, item->join.left, j->parts[turned], w);
+    line(p, 5, words[item->join.join]);
+    put(p, inside ? "(" : "");
+    print_from(p, item->join.right, j->parts[!turned], w);
+    put(p, inside ? ")" : "");
+    print_join_end(p, item, j);
+    put(p, pretty ? "" : ")");
+}
+
+static void print_from(struct printer *p, const struct from_item *item, const struct jtree *j,
+                       struct walk *w)
+{
+    size_t i = w->next;
+
+    if (item->kind == FROM_JOIN) {
+        print_join(p, item, j, w);
+        return;
+    }
+    w->next++;
+    print_leaf(p, item, w->q->rtes[i], p->scope->names[i]);
+}
+
+/* SELECT */
+
+/* named: others know the columns by their names, also where nobody has given them one. */
+static void print_targets(struct printer *p, const struct query *q, const struct column *names,
+                          bool named)
+{
+    for (size_t i = 0; i < q->n_visible; i++) {
+        const struct bx *e = q->targets[i];
+        const char *name = names != NULL ? names[i].name : q->names[i];
+        const char *own = e->kind == BX_VAR ? e->var.name : named ? NULL : "?column?";
+
+        put(p, i > 0 ? "," : "");
+        if (e->kind == BX_CASE) /* which begins a line by itself */
+            ;
+        else if (i > 0)
+            line(p, 4, "");
+        else
+            put(p, " ");
+        put_expr(p, e, true);
+        if (own != NULL && strcmp(own, name) == 0)
+            continue;
+        put(p, " AS ");
+        deparse_ident(p->text.buf, name);
+    }
+}
+
+/* In parentheses wherever it could be read otherwise. A constant goes by its place among the targets: an integer would be taken for
+ * such a place, and in grouping sets it matters which target is the key. */
+static void put_key(struct printer *p, const struct query *q, const struct bx *e)
+{
+    bool closed = e->kind == BX_VAR || (e->kind == BX_FUNC && func_makes_row(e->func.func)) ||
+                  (!p->text.pretty && !rule_is_call(e));
+    size_t place = 0;
+
+    if (e->kind == BX_CONST && (e->type == TYPE_INT4 || q->n_sets > 0)) {
+        while (place < q->n_visible && q->targets[place] != e)
+            place++;
+        p->failed |= place == q->n_visible;
+        put(p, arena_printf(p->from->mem, "%zu", place + 1));
+        return;
+    }
+    put(p, closed ? "" : "(");
+    put_expr(p, e, true);
+    put(p, closed ? "" : ")");
+}
+
+static void print_tail(struct printer *p, const struct query *q, bool by_number)
+{
+    for (size_t i = 0; i < q->n_order; i++) {
+        const struct order_item *o = &q->order[i];
+
+        if (i == 0)
+            line(p, 2, "ORDER BY ");
+        else
+            put(p, ", ");
+        if (by_number)
+            put(p, arena_printf(p->from->mem, "%u", o->target + 1));
+        else
+            put_key(p, q, q->targets[o->target]);
+        put(p, o->desc ? " DESC" : "");
+        if (o->nulls_first != o->desc)
+            put(p, o->nulls_first ? " NULLS FIRST" : " NULLS LAST");
+    }
+    if (q->offset != NULL) {
+        line(p, 1, "OFFSET ");
+        put_expr(p, q->offset, false);
+    }
+    if (q->limit != NULL) {
+        line(p, 1, "LIMIT ");
+        put_expr(p, q->limit, false);
+    }
+}
+
+/* Whatever they were written as. */
+static void put_sets(struct printer *p, const struct query *q)
+{
+    for (size_t s = 0; s < q->n_sets; s++) {
+        bool any = false;
+
+        put(p, s == 0 ? "GROUPING SETS ((" : ", (");
+        for (size_t i = 0; i < q->n_group_keys; i++) {
+            if ((q->sets[s] >> i & 1) == 0)
+                continue;
+            put(p, any ? ", " : "");
+            put_key(p, q, q->group_keys[i]);
+            any = true;
+        }
+        put(p, ")");
+    }
+    put(p, q->n_sets > 0 ? ")" : "");
+}
+
+static void print_select(struct printer *p, const struct select_stmt *s, const struct query *q,
+                         const struct column *names, bool named)
+{
+    struct walk w = {q, 0};
+
+    put(p, q->distinct ? " SELECT DISTINCT" : " SELECT");
+    print_targets(p, q, names, named);
+    for (size_t i = 0; i < s->from.n; i++) {
+        if (i == 0)
+            line(p, 3, "FROM ");
+        else
+            put(p, ",");
+        if (i > 0)
+            line(p, 4, "");
+        print_from(p, s->from.items[i], q->from->parts[i], &w);
+    }
+    if (q->n_where > 0) {
+        line(p, 2, "WHERE ");
+        put_all(p, q->where, q->n_where);
+    }
+    if (q->n_group_keys > 0 || q->n_sets > 0)
+        line(p, 2, "GROUP BY ");
+    put_sets(p, q);
+    for (size_t i = 0; q->n_sets == 0 && i < q->n_group_keys; i++) {
+        put(p, i > 0 ? ", " : "");
+        put_key(p, q, q->group_keys[i]);
+    }
+    if (q->having != NULL) {
+        line(p, 1, "HAVING ");
+        put_expr(p, q->having, false);
+    }
+}
+
+static void print_values(struct printer *p, const struct query *q)
+{
+    put(p, " VALUES ");
+    for (size_t r = 0; r < q->n_rows; r++) {
+        put(p, r > 0 ? ", (" : "(");
+        for (size_t c = 0; c < q->n_visible; c++) {
+            put(p, c > 0 ? "," : "");
+            put_expr(p, q->rows[r][c], false);
+        }
+        put(p, ")");
+    }
+}
+
+static bool has_tail(const struct select_stmt *s)
+{
+    return s->order_by.n > 0 || s->limit != NULL || s->offset != NULL || s->with.n > 0;
+}
+
+static void print_setop(struct printer *p, const struct select_stmt *s, const struct query *q,
+                        const struct column *names, bool named)
+{
+    static const char *const words[] = {"UNION", "INTERSECT", "EXCEPT"};
+    bool apart = s->right->kind == SELECT_SETOP;
+
+    p->failed |= has_tail(s->left) || has_tail(s->right) ||
+                 (s->left->kind == SELECT_SETOP && s->left->setop != s->setop);
+    print_query(p, s->left, q->left, names, named);
+    line(p, 0, words[s->setop]);
+    put(p, s->setop_all ? " ALL" : "");
+    put(p, apart ? " (" : "");
+    deepen(p, apart ? DEEPER : 0);
+    line(p, 0, "");
+    print_query(p, s->right, q->right, names, false);
+    deepen(p, apart ? -DEEPER : 0);
+    if (apart)
+        line(p, 0, ")");
+}
+
+static void print_with(struct printer *p, const struct with_clause *with, const struct query *q)
+{
+    put(p, with->recursive ? " WITH RECURSIVE " : " WITH ");
+    for (size_t i = 0; i < with->n; i++) {
+        const struct cte *c = &with->items[i];
+        const struct with_query *w = i < q->n_withs ? q->withs[i] : NULL;
+
+        /* One that is bound out of order, or more than once. */
+        p->failed |= w == NULL || strcmp(w->name, c->name.name) != 0 || q->n_withs != with->n ||
+                     c->materialized != CTE_DEFAULT || w->dml != NULL || w->n_tracking > 0;
+        if (p->failed)
+            return;
+        put(p, i > 0 ? ", " : "");
+        deparse_ident(p->text.buf, w->name);
+        for (size_t k = 0; k < c->columns.n; k++) {
+            put(p, k > 0 ? ", " : "(");
+            deparse_ident(p->text.buf, c->columns.items[k].name);
+        }
+        put(p, c->columns.n > 0 ? ") AS (" : " AS (");
+        deepen(p, DEEPER);
+        line(p, 0, "");
+        if (w->step != NULL) {
+            print_query(p, c->stmt->select->left, w->query, NULL, true);
+            line(p, 0, w->distinct ? "UNION" : "UNION ALL");
+            line(p, 0, "");
+            print_query(p, c->stmt->select->right, w->step, NULL, false);
+        } else {
+            print_query(p, c->stmt->select, w->query, NULL, true);
+        }
+        line(p, 0, ")");
+        deepen(p, -DEEPER);
+    }
+    line(p, 0, "");
+}
+
+static void print_query(struct printer *p, const struct select_stmt *s, const struct query *q,
+                        const struct column *names, bool named)
+{
+    struct scope scope = {.outer = p->scope, .q = q};
+
+    p->failed |= s->distinct == DISTINCT_ON || s->locking.n > 0 || s->with_ties || s->n_windows > 0;
+    name_relations(p, &scope);
+    p->scope = &scope;
+    if (s->with.n > 0)
+        print_with(p, &s->with, q);
+    if (p->failed)
+        ; /* nobody will read on */
+    else if (s->kind == SELECT_VALUES)
+        print_values(p, q);
+    else if (s->kind == SELECT_SETOP)
+        print_setop(p, s, q, names, named);
+    else
+        print_select(p, s, q, names, named);
+    if (!p->failed)
+        print_tail(p, q, s->kind != SELECT_PLAIN);
+    p->scope = scope.outer;
+}
+
+/* False: it has something that is not printed in this way. */
+static bool print_view(const struct pg_text_source *from, const char *sql, const struct view_def *v,
+                       struct buf *out)
+{
+    struct bind_options opts = {
+        .catalog = from->catalog, .env = from->env, .mem = from->mem, .as_written = true};
+    struct func_env env = *from->env;
+    struct printer p = {.from = from, .text = {.buf = out, .env = &env, .pretty = from->pretty}};
+    struct stmt_list list;
+    struct bound bound;
+
+    env.enums = NULL; /* labels get their names together with the types */
+
+    if (strstr(sql, " OVER ") != NULL ||
+        sql_parse(bytes_str(sql), from->mem, &list, NULL) != ST_OK || list.n != 1 ||
+        bind_stmt(&opts, list.items[0], &bound, NULL) != ST_OK)
+        return false;
+    deepen(&p, 0);
+    p.text.table = table_name;
+    p.text.subquery = print_subquery;
+    p.text.arg = &p;
+    p.text.failed = &p.failed;
+    print_query(&p, list.items[0]->select, bound.query, v->columns, true);
+    return !p.failed;
+}
+
+const char *pg_view_text(const struct pg_text_source *from, const struct view_def *v)
+{
+    struct view_def unnamed = *v;
+    struct buf out = {0};
+    const char *text, *sql;
+
+    unnamed.n_columns = 0; /* their names are put where they belong */
+    sql = kept_query_show(from->catalog, from->env, &unnamed, from->mem);
+    if (print_view(from, sql, v, &out))
+        text = names_show_types(
+            from->catalog, from->env->path,
+            arena_printf(from->mem, "%.*s;", (int)out.len, (const char *)out.ptr), from->mem);
+    else /* pg_dump cuts the last character off */
+        text = arena_printf(from->mem, " %s;",
+                            kept_query_show(from->catalog, from->env, v, from->mem));
+    buf_fini(&out);
+    return text;
+}

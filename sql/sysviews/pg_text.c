@@ -1,0 +1,294 @@
+/* Expressions and definitions as pg_get_expr(), pg_get_constraintdef() and pg_get_indexdef() write them. */
+#include "sql/catalog/dump_options.h"
+#include "sql/catalog/names.h"
+#include "sql/expr/expr_rule.h"
+#include "sql/parse/deparse.h"
+#include "sql/parse/parse.h"
+#include "sql/sysviews/pg_int.h"
+#include "sql/sysviews/virtual_pg.h"
+
+static void put_str(struct buf *out, const char *s)
+{
+    buf_put(out, s, strlen(s));
+}
+
+static const char *take(struct buf *text, struct arena *mem)
+{
+    const char *copy = arena_strndup(mem, (const char *)text->ptr, text->len);
+
+    buf_fini(text);
+    return copy;
+}
+
+/* It was bound before, in the same way. NULL: that fails all the same. */
+static const char *print_tree(const struct pg_text_source *from, const struct table *t,
+                              const struct expr *e, enum sql_type want, int32_t typmod,
+                              bool *out_call)
+{
+    struct bind_options opts = {
+        .catalog = from->catalog, .env = from->env, .mem = from->mem, .as_written = true};
+    struct func_env env = *from->env;
+    struct buf out = {0};
+    struct rule_text text = {
+        .buf = &out, .env = &env, .pretty = from->pretty, .word = t->name[0] == 0 ? "VALUE" : NULL};
+    const struct arena_mark unbound = arena_mark(from->mem);
+    struct bx *bound;
+
+    if (bind_over_row(&opts, t, e, want, typmod, &bound, NULL) != ST_OK)
+        return NULL;
+    env.enums = NULL; /* labels get their names together with the types */
+    rule_print(bound, &text);
+    *out_call = rule_is_call(bound) || bound->kind == BX_COALESCE || bound->kind == BX_NULLIF ||
+                bound->kind == BX_MINMAX;
+    arena_cut(from->mem, &unbound); /* binding takes memory for every column of the table */
+    return names_show_types(from->catalog, from->env->path, take(&out, from->mem), from->mem);
+}
+
+/* A kept text that cannot be read is shown as it is kept. */
+static const char *print_noting(const struct pg_text_source *from, const struct table *t,
+                                const char *sql, enum sql_type want, int32_t typmod, bool *out_call)
+{
+    const char *text = NULL;
+    struct expr *e;
+
+    if (sql_parse_kept_expr(sql, from->mem, &e, NULL) == ST_OK)
+        text = print_tree(from, t, e, want, typmod, out_call);
+    return text != NULL ? text : names_show_types(from->catalog, from->env->path, sql, from->mem);
+}
+
+static const char *print(const struct pg_text_source *from, const struct table *t, const char *sql,
+                         enum sql_type want, int32_t typmod)
+{
+    return print_noting(from, t, sql, want, typmod, &(bool){false});
+}
+
+const char *pg_default_text(const struct pg_text_source *from, const struct table *t,
+                            const struct column *c)
+{
+    return print(from, t, c->generated_sql != NULL ? c->generated_sql : c->default_sql, c->type,
+                 c->typmod);
+}
+
+const char *pg_expr_text(const struct pg_text_source *from, const struct table *t, const char *sql)
+{
+    return print(from, t, sql, TYPE_UNKNOWN, -1);
+}
+
+struct bytes pg_expr_text_again(const struct pg_text_source *from, const struct table *t,
+                                struct bytes shown)
+{
+    const char *text = NULL;
+    struct expr *e;
+
+    if (sql_parse_expr(shown, from->mem, &e, NULL) == ST_OK)
+        text = print_tree(from, t, e, TYPE_UNKNOWN, -1, &(bool){false});
+    return text != NULL ? bytes_str(text) : shown;
+}
+
+/* With its schema unless it is found without, and who reads it may do without. */
+static const char *table_name(const struct pg_text_source *from, const struct table *t, bool pretty)
+{
+    const struct object *o = catalog_object_by_id(from->catalog, t->id);
+
+    return pretty ? names_show(from->catalog, from->env->path, o, from->mem)
+                  : names_show_full(from->catalog, o, from->mem);
+}
+
+static void put_columns(struct buf *out, const struct table *t, const uint32_t *ids, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        put_str(out, i > 0 ? ", " : "(");
+        deparse_ident(out, t->columns[table_column_of_id(t, ids[i])].name);
+    }
+    put_str(out, ")");
+}
+
+static void put_deferrable(struct buf *out, bool deferrable, bool deferred)
+{
+    put_str(out, deferrable ? " DEFERRABLE" : "");
+    put_str(out, deferred ? " INITIALLY DEFERRED" : "");
+}
+
+void pg_put_foreign_key(struct buf *out, const struct table *t, const struct foreign_key *f,
+                        const struct table *parent, const char *parent_name)
+{
+    static const char *const actions[] = {[FK_NO_ACTION] = NULL,
+                                          [FK_RESTRICT] = "RESTRICT",
+                                          [FK_CASCADE] = "CASCADE",
+                                          [FK_SET_NULL] = "SET NULL",
+                                          [FK_SET_DEFAULT] = "SET DEFAULT"};
+
+    put_str(out, "FOREIGN KEY ");
+    put_columns(out, t, f->columns, f->n);
+    put_str(out, " REFERENCES ");
+    put_str(out, parent_name);
+    put_columns(out, parent, f->parent_columns, f->n);
+    put_str(out, f->match == MATCH_FULL ? " MATCH FULL" : "");
+    if (actions[f->on_update] != NULL) {
+        put_str(out, " ON UPDATE ");
+        put_str(out, actions[f->on_update]);
+    }
+    if (actions[f->on_delete] != NULL) {
+        put_str(out, " ON DELETE ");
+        put_str(out, actions[f->on_delete]);
+    }
+    if (f->n_set > 0) {
+        put_str(out, " ");
+        put_columns(out, t, f->set_columns, f->n_set);
+    }
+    put_deferrable(out, f->deferrable, f->deferred);
+}
+
+const char *pg_constraint_text(const struct pg_text_source *from, const struct table *t,
+                               const struct constraint *k)
+{
+    struct buf out = {0};
+
+    if (k->kind == CONSTRAINT_FOREIGN_KEY) {
+        const struct table *parent = catalog_table_by_id(from->catalog, k->foreign->parent);
+
+        pg_put_foreign_key(&out, t, k->foreign, parent, table_name(from, parent, true));
+    } else {
+        put_str(&out, "CHECK (");
+        put_str(&out, print(from, t, k->check_sql, TYPE_BOOL, -1));
+        put_str(&out, ")");
+    }
+    put_str(&out, k->not_valid ? " NOT VALID" : "");
+    return take(&out, from->mem);
+}
+
+const char *pg_domain_check_text(const struct pg_text_source *from, const struct domain *d,
+                                 size_t i)
+{
+    const struct column value = {.id = 1, .name = DOMAIN_VALUE, .type = d->base, .typmod = -1};
+    const struct table row = {.name = "", .columns = &value, .n_columns = 1};
+
+    return arena_printf(from->mem, "CHECK (%s)%s",
+                        print(from, &row, d->checks[i].sql, TYPE_BOOL, -1),
+                        d->checks[i].not_valid ? " NOT VALID" : "");
+}
+
+const char *pg_domain_default_text(const struct pg_text_source *from, const struct domain *d)
+{
+    static const struct table nothing = {.name = ""};
+
+    return d->default_sql == NULL ? NULL
+                                  : print(from, &nothing, d->default_sql, d->base, d->typmod);
+}
+
+const char *pg_column_text(const struct pg_text_source *from, const struct table *t,
+                           uint16_t column)
+{
+    const struct column *c = &t->columns[column];
+    struct buf out = {0};
+    const char *text;
+    bool call = false;
+
+    if (c->computed_sql == NULL) {
+        deparse_ident(&out, c->name);
+        return take(&out, from->mem);
+    }
+    text = print_noting(from, t, c->computed_sql, TYPE_UNKNOWN, -1, &call);
+    return call ? text : arena_printf(from->mem, "(%s)", text);
+}
+
+static void put_parts(const struct pg_text_source *from, struct buf *out, const struct table *t,
+                      const struct index *ix, bool directions)
+{
+    put_str(out, "(");
+    for (size_t i = 0; i < ix->n_parts; i++) {
+        put_str(out, i > 0 ? ", " : "");
+        put_str(out, pg_column_text(from, t, ix->parts[i].column));
+        put_str(out, directions ? index_order_text(ix->parts[i].dir) : "");
+    }
+    put_str(out, ")");
+}
+
+const char *pg_condition_text(const struct pg_text_source *from, const struct table *t,
+                              const struct index *ix)
+{
+    return ix->partial ? print(from, t, t->columns[ix->where].computed_sql, TYPE_BOOL, -1) : NULL;
+}
+
+static void put_included(struct buf *out, const struct table *t, const struct index *ix)
+{
+    for (size_t i = 0; i < ix->n_included; i++) {
+        put_str(out, i > 0 ? ", " : " INCLUDE (");
+        deparse_ident(out, t->columns[ix->included[i]].name);
+    }
+    put_str(out, ix->n_included > 0 ? ")" : "");
+}
+
+const char *pg_key_text(const struct pg_text_source *from, const struct table *t,
+                        const struct index *ix)
+{
+    struct buf out = {0};
+
+    put_str(&out, ix == table_primary_key(t) ? "PRIMARY KEY " : "UNIQUE ");
+    put_str(&out, ix->nulls_same ? "NULLS NOT DISTINCT " : "");
+    put_parts(from, &out, t, ix, false);
+    put_included(&out, t, ix);
+    put_deferrable(&out, ix->deferrable, ix->deferred);
+    return take(&out, from->mem);
+}
+
+static const char *part_name(const struct column *c, struct arena *mem)
+{
+    struct target target = {0};
+    const char *name;
+
+    if (c->computed_sql == NULL)
+        return c->name;
+    if (sql_parse_kept_expr(c->computed_sql, mem, &target.expr, NULL) != ST_OK)
+        return "expr";
+    name = target_name(&target);
+    return strcmp(name, "?column?") == 0 ? "expr" : name;
+}
+
+static bool is_among(const char *const *names, size_t n, const char *name)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (strcmp(names[i], name) == 0)
+            return true;
+    }
+    return false;
+}
+
+const char **pg_index_columns(const struct table *t, const struct index *ix, struct arena *mem)
+{
+    size_t n = ix->n_parts + ix->n_included;
+    const char **names = arena_alloc(mem, (n + 1) * sizeof *names);
+
+    for (size_t i = 0; i < n; i++) {
+        const char *own = part_name(&t->columns[index_column(ix, i)], mem);
+
+        names[i] = own;
+        for (int k = 1; is_among(names, i, names[i]); k++)
+            names[i] = names_with_suffix(own, arena_printf(mem, "%d", k), mem);
+    }
+    return names;
+}
+
+const char *pg_index_text(const struct pg_text_source *from, const struct table *t,
+                          const struct index *ix, size_t part)
+{
+    struct buf out = {0};
+
+    if (part > 0)
+        return pg_column_text(from, t, index_column(ix, part - 1));
+    put_str(&out, index_is_unique(ix) ? "CREATE UNIQUE INDEX " : "CREATE INDEX ");
+    deparse_ident(&out, ix->name);
+    put_str(&out, " ON ");
+    put_str(&out, table_name(from, t, from->pretty));
+    put_str(&out, " USING btree ");
+    put_parts(from, &out, t, ix, true);
+    put_included(&out, t, ix);
+    put_str(&out, ix->nulls_same ? " NULLS NOT DISTINCT" : "");
+    if (pg_creates_indexes(from->catalog, from->env, t))
+        put_str(&out, " WITH (" OPTION_CREATED_WITH_TABLE "='true')");
+    if (ix->partial) {
+        put_str(&out, " WHERE ");
+        put_str(&out, pg_condition_text(from, t, ix));
+    }
+    return take(&out, from->mem);
+}

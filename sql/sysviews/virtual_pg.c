@@ -1,0 +1,130 @@
+/*
+ * pg_catalog, as far as programs look for anything there. The same facts as in meridian.*, under PostgreSQL's names, numbers and
+ * letters. What Meridian does not have at all (inheritance, extensions) is there, and empty.
+ */
+#include "sql/sysviews/virtual_pg.h"
+
+#include "sql/catalog/names.h"
+#include "sql/catalog/roles.h"
+#include "sql/sysviews/pg_int.h"
+#include "sql/types/array.h"
+#include "sql/types/type_ops.h"
+
+static const struct pg_tables *const groups[] = {
+    &pg_relations, &pg_details, &pg_dependencies, &pg_fixed, &pg_procs,   &pg_types,
+    &info_schema,  &pg_shown,   &pg_who,          &pg_stats, &pg_activity};
+
+static const struct pg_table *find(const char *schema, const char *name, int64_t oid)
+{
+    if (schema == NULL)
+        schema = "pg_catalog"; /* which is looked at first, whatever search_path says */
+    for (size_t g = 0; g < sizeof groups / sizeof groups[0]; g++) {
+        for (size_t i = 0; i < groups[g]->n; i++) {
+            const struct pg_table *t = &groups[g]->items[i];
+
+            if (name == NULL
+                    ? t->oid == oid
+                    : strcmp(t->table.name, name) == 0 && strcmp(t->table.schema, schema) == 0)
+                return t;
+        }
+    }
+    return NULL;
+}
+
+void pg_each_table(void (*fn)(void *arg, const struct pg_table *t), void *arg)
+{
+    for (size_t g = 0; g < sizeof groups / sizeof groups[0]; g++)
+        for (size_t i = 0; i < groups[g]->n; i++)
+            fn(arg, &groups[g]->items[i]);
+}
+
+const struct virtual_table *virtual_pg_find(const char *schema, const char *name)
+{
+    const struct pg_table *t = find(schema, name, 0);
+
+    return t == NULL ? NULL : &t->table;
+}
+
+const struct virtual_table *virtual_pg_by_oid(int64_t oid)
+{
+    const struct pg_table *t = find(NULL, NULL, oid);
+
+    return t == NULL ? NULL : &t->table;
+}
+
+uint32_t virtual_pg_oid(const char *schema, const char *name)
+{
+    const struct pg_table *t = find(schema, name, 0);
+
+    return t == NULL ? 0 : t->oid;
+}
+
+bool pg_relation(const struct catalog *c, const struct search_path *path, int64_t oid,
+                 struct pg_relation *out)
+{
+    const struct object *o = catalog_object_by_id(c, pg_id(oid));
+    const struct pg_table *system = find(NULL, NULL, oid);
+    const struct table *t;
+    const struct index *ix;
+
+    if (system != NULL) {
+        *out = (struct pg_relation){system->kind == 'v' ? "view" : "table", system->table.schema,
+                                    system->table.name,
+                                    strcmp(system->table.schema, "pg_catalog") == 0};
+        return true;
+    }
+    if (o != NULL && (o->table != NULL || o->view != NULL || o->sequence != NULL)) {
+        *out = (struct pg_relation){object_kind_name(o->kind), catalog_schema_name(c, o->schema),
+                                    o->name,
+                                    names_find(c, path, &(struct qual_name){.name = o->name}) == o};
+        return true;
+    }
+    ix = pg_index(c, oid, &t);
+    if (ix == NULL)
+        return false;
+    *out = (struct pg_relation){"index", t->schema_name, ix->name, false};
+    out->visible = names_find_index(c, path, &(struct qual_name){.name = ix->name}, &ix) == t;
+    return true;
+}
+
+int64_t pg_position(const struct table *t, uint16_t column)
+{
+    int64_t position = 0;
+
+    for (uint16_t i = 0; i <= column; i++)
+        position += !t->columns[i].hidden;
+    return position;
+}
+
+size_t pg_first_index(const struct table *t)
+{
+    return t->columns[t->indexes[0].parts[0].column].hidden ? 1 : 0;
+}
+
+struct datum *pg_row(struct virtual_rows *out, const struct virtual_column *columns)
+{
+    struct datum *row = virtual_row(out);
+
+    for (size_t i = 0; i < out->n_columns; i++) {
+        enum sql_type t = columns[i].type;
+
+        row[i].type = t;
+        row[i].null = type_ops(t)->form == FORM_BYTES && t != TYPE_NAME && t != TYPE_CHAR;
+    }
+    return row;
+}
+
+void pg_put_numbers(struct datum *cell, const int64_t *items, size_t n, struct arena *mem)
+{
+    enum sql_type type = cell->type, array = type_array_behind(type);
+    struct array_shape shape = array_shape_of(n);
+    struct buf buf = {0};
+
+    for (size_t i = 0; i < n; i++)
+        array_put(&buf, &(struct datum){.type = type_item_of(array), .i = items[i]});
+    if (type != array)
+        shape.lower[0] = 0;
+    if (array_make(array, &shape, &buf, NULL, mem, cell, NULL) == ST_OK)
+        cell->type = type;
+    buf_fini(&buf);
+}

@@ -1,0 +1,207 @@
+#include "tools/meridiand/status/cluster_info.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/clock.h"
+#include "placement/driver.h"
+#include "storage/group/members.h"
+#include "tools/meridiand/drill/drill.h"
+
+enum { ASK_NS = 200 * NS_PER_MS };
+
+typedef void (*row_fn)(void *row_arg, const char *name, const char *value);
+
+struct rows {
+    row_fn fn;
+    void *arg;
+};
+
+static void put(const struct rows *rows, const char *name, const char *fmt, ...) MRD_PRINTF(3, 4);
+
+static void put(const struct rows *rows, const char *name, const char *fmt, ...)
+{
+    char value[256];
+    va_list ap;
+
+    va_start(ap, fmt);
+    (void)vsnprintf(value, sizeof value, fmt, ap); /* a longer value is cut: it is for people */
+    va_end(ap);
+    rows->fn(rows->arg, name, value);
+}
+
+/* As the leader knows them, if it answers; else as this node does. */
+static void ask_members(struct group *g, struct group_ask *out)
+{
+    struct members_wait wait = {.deadline_mono_ns = mono_now() + ASK_NS};
+    struct err err;
+
+    if (members_ask(g, &wait, out, &err) != ST_OK)
+        members_look(g, out);
+}
+
+static void time_source(const struct cluster_info *info, const struct rows *rows)
+{
+    struct tt_report r;
+
+    tt_describe(info->tt, &r);
+    put(rows, "source", "%s", r.source);
+    if (r.bound_ns < 0)
+        put(rows, "bound", "void");
+    else
+        put(rows, "bound", "%" PRId64 " us", r.bound_ns / 1000);
+    put(rows, "age", "%" PRId64 " us", r.age_ns / 1000);
+    put(rows, "why", "%s", r.why);
+}
+
+static const char *role_name(enum paxos_role role)
+{
+    switch (role) {
+    case PAXOS_FOLLOWER:
+        return "follower";
+    case PAXOS_CANDIDATE:
+        return "candidate";
+    case PAXOS_RECOVERING:
+        return "recovering";
+    case PAXOS_LEADER:
+        return "leader";
+    }
+    return "unknown";
+}
+
+static void group(const struct cluster_info *info, const struct rows *rows)
+{
+    struct group *g = store_group(info->store, 1);
+    struct group_report r;
+
+    if (g == NULL)
+        return;
+    group_describe(g, &r);
+    put(rows, "group", "%" PRIu64, r.group);
+    put(rows, "role", "%s", role_name(r.role));
+    put(rows, "leader", "%" PRIu32, group_leader(g)); /* without a part in it, too */
+    put(rows, "ballot", "%" PRIu64 ".%" PRIu32, r.ballot.round, r.ballot.node);
+    put(rows, "first", "%" PRIu64, r.first);
+    put(rows, "last", "%" PRIu64, r.last);
+    put(rows, "chosen", "%" PRIu64, r.chosen);
+    put(rows, "applied", "%" PRIu64, r.applied);
+    put(rows, "applied_ts", "%" PRId64, r.applied_ts);
+    put(rows, "lease_end", "%" PRId64, r.lease_end);
+}
+
+static const char *part_name(const struct paxos_member *m)
+{
+    switch ((enum paxos_part)m->part) {
+    case PAXOS_PART_NONE:
+        return "leaves";
+    case PAXOS_PART_LEARNER:
+        return "learner";
+    case PAXOS_PART_VOTER:
+        return m->witness ? "witness" : "voter";
+    }
+    return "unknown";
+}
+
+static const char *wish_of(const struct paxos_member *m)
+{
+    return paxos_member_comes(m) ? ", on its way" : m->preference > 0 ? ", preferred" : "";
+}
+
+static int by_member(const void *a, const void *b)
+{
+    const struct paxos_member *x = a, *y = b;
+
+    return (x->node > y->node) - (x->node < y->node);
+}
+
+/* How far each is, only the leader knows. */
+static void members(const struct cluster_info *info, const struct rows *rows)
+{
+    struct group *g = store_group(info->store, 1);
+    struct group_ask a = {0};
+    char name[32];
+
+    if (g == NULL)
+        return;
+    ask_members(g, &a);
+    qsort(a.config.members, a.config.n, sizeof *a.config.members, by_member);
+    for (size_t i = 0; i < a.config.n; i++) {
+        const struct paxos_member *m = &a.config.members[i];
+        const struct paxos_peer_view *p = NULL;
+
+        for (size_t k = 0; k < a.n_peers; k++)
+            if (a.peers[k].node == m->node)
+                p = &a.peers[k];
+        (void)snprintf(name, sizeof name, "%" PRIu32, m->node);
+        if (!a.leads || p == NULL)
+            put(rows, name, "%s%s%s%s", part_name(m), wish_of(m), a.settled ? "" : ", changing",
+                m->node == a.leader ? ", leads" : "");
+        else
+            put(rows, name, "%s%s%s, %s, %" PRIu64 " of %" PRIu64 " slots%s", part_name(m),
+                wish_of(m), a.settled ? "" : ", changing", p->answers ? "answers" : "silent",
+                p->match, a.last, p->wants_snapshot ? ", needs a snapshot" : "");
+    }
+}
+
+static void drill(const struct cluster_info *info, const struct rows *rows)
+{
+    drills_report(info->drills, rows->fn, rows->arg);
+}
+
+static void placement(const struct cluster_info *info, const struct rows *rows)
+{
+    struct err err;
+
+    if (driver_check_done(info->driver, &err) == ST_OK)
+        put(rows, "done", "%s", "all tablets satisfy their placement");
+    else
+        put(rows, "waits_for", "%s", err.msg);
+}
+
+static void one_metric(void *arg, const char *name, int64_t value)
+{
+    put(arg, name, "%" PRId64, value);
+}
+
+static void metrics(const struct cluster_info *info, const struct rows *rows)
+{
+    struct rows to = *rows;
+
+    metrics_each(info->metrics, one_metric, &to);
+}
+
+static const struct {
+    const char *name, *shows;
+    void (*run)(const struct cluster_info *info,
+                const struct rows *rows); /* NULL: a table, by cluster_info_table */
+} topics[] = {
+    {"clock_pairs", "each node's clock as each other node sees it", NULL},
+    {"clocks", "the clocks of all nodes, and whether they agree", NULL},
+    {"digest", "compares the replicas of every tablet; one row per node", NULL},
+    {"drill", "the report of the last drill started on this node", drill},
+    {"group", "the consensus group that holds the data, as this node sees it", group},
+    {"groups", "all groups of this node; group_N shows one, log_N its log", NULL},
+    {"members", "the voters, learners and witnesses, and the progress of each", members},
+    {"metrics", "counters and gauges of this node", metrics},
+    {"placement", "whether all policies are satisfied, or what remains to be done", placement},
+    {"time", "this node's time source and clock error bound", time_source},
+};
+
+bool cluster_info_rows(void *arg, const char *topic, row_fn fn, void *row_arg)
+{
+    const struct cluster_info *info = arg;
+    struct rows rows = {fn, row_arg};
+
+    for (size_t i = 0; i < sizeof topics / sizeof topics[0]; i++) {
+        if (*topic == '\0')
+            put(&rows, topics[i].name, "%s", topics[i].shows);
+        if (strcasecmp(topic, topics[i].name) == 0 && topics[i].run != NULL) {
+            topics[i].run(info, &rows);
+            return true;
+        }
+    }
+    return *topic == '\0';
+}

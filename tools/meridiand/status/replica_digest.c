@@ -1,0 +1,173 @@
+#include "tools/meridiand/status/replica_digest.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/check.h"
+#include "base/clock.h"
+#include "storage/group/members.h"
+#include "txn/admin/admin.h"
+
+enum { MEMBERS_WAIT_S = 10, LINK_WAIT_S = 5, LINK_POLL_MS = 20 };
+
+const char *const replica_digest_columns[] = {"name", "value", "tablets", "mismatches", NULL};
+
+struct node_sum {
+    node_id node;
+    struct mvcc_digest digest;
+    size_t tablets;
+    struct buf mismatches;
+};
+
+struct comparison {
+    const struct cluster_info *info;
+    tstamp ts;
+    struct node_sum *nodes;
+    size_t n_nodes;
+};
+
+struct replica_digest {
+    node_id node;
+    struct mvcc_digest digest;
+};
+
+static struct node_sum *sum_of(struct comparison *c, node_id node)
+{
+    for (size_t i = 0; i < c->n_nodes; i++)
+        if (c->nodes[i].node == node)
+            return &c->nodes[i];
+    c->nodes = xrealloc(c->nodes, (c->n_nodes + 1) * sizeof *c->nodes);
+    c->nodes[c->n_nodes] = (struct node_sum){.node = node};
+    return &c->nodes[c->n_nodes++];
+}
+
+static bool digests_equal(const struct mvcc_digest *a, const struct mvcc_digest *b)
+{
+    return a->lo == b->lo && a->hi == b->hi && a->n_rows == b->n_rows;
+}
+
+static void add_tablet(struct comparison *c, group_id tablet, const struct replica_digest *replicas,
+                       size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        struct node_sum *sum = sum_of(c, replicas[i].node);
+        size_t agreeing = 0;
+
+        for (size_t k = 0; k < n; k++)
+            agreeing += digests_equal(&replicas[i].digest, &replicas[k].digest);
+        mvcc_digest_add(&sum->digest, &replicas[i].digest);
+        sum->tablets++;
+        if (2 * agreeing <= n)
+            buf_printf(&sum->mismatches, "%s%" PRIu64, sum->mismatches.len > 0 ? "," : "", tablet);
+    }
+}
+
+/* Fails sooner for a node that is down than the request for its digest would. */
+static enum status await_link(const struct cluster_info *info, node_id node, struct err *err)
+{
+    int64_t deadline = mono_now() + LINK_WAIT_S * (int64_t)NS_PER_S;
+
+    while (node != info->options->node && !rpc_peer_up(info->rpc, node)) {
+        if (mono_now() >= deadline)
+            return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW, "the node is unreachable");
+        mono_sleep_until(mono_now() + LINK_POLL_MS * (int64_t)NS_PER_MS);
+    }
+    return ST_OK;
+}
+
+static enum status read_replica(const struct comparison *c, const struct txn_tablet *tablet,
+                                struct replica_digest *io, struct err *err)
+{
+    static const uint8_t last_key[] = {0xff};
+    struct bytes end = tablet->end.len > 0 ? tablet->end : bytes_of(last_key, sizeof last_key);
+    struct err cause;
+    enum status st = await_link(c->info, io->node, &cause);
+
+    if (st == ST_OK)
+        st = txn_digest(c->info->space, io->node, tablet->start, end, c->ts, &io->digest, &cause);
+    if (st == ST_OK)
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, cause.sqlstate,
+                  "could not read the replica of tablet %" PRIu64 " on node %" PRIu32 ": %s",
+                  tablet->group, io->node, cause.msg);
+    return err_hint(err, "Check SHOW NODES and SHOW REPLICAS, and retry when the replica is up to "
+                         "date or has been replaced.");
+}
+
+static enum status compare_tablet(struct comparison *c, const struct txn_tablet *tablet,
+                                  struct err *err)
+{
+    struct members_wait wait = {.deadline_mono_ns =
+                                    mono_now() + MEMBERS_WAIT_S * (int64_t)NS_PER_S};
+    struct group *g = members_elsewhere(c->info->store, tablet->group, tablet->leader);
+    struct replica_digest replicas[PAXOS_MEMBERS_MAX] = {0};
+    struct group_ask members;
+    size_t n = 0;
+    enum status st;
+
+    TRY(members_ask(g, &wait, &members, err));
+    for (size_t i = 0; i < members.config.n; i++) {
+        const struct paxos_member *m = &members.config.members[i];
+
+        /* A replica that is being added may not have rows yet; one that leaves may lose them. */
+        if (m->witness || m->part == PAXOS_PART_NONE || paxos_member_comes(m))
+            continue;
+        replicas[n].node = m->node;
+        TRY(read_replica(c, tablet, &replicas[n++], err));
+    }
+    add_tablet(c, tablet->group, replicas, n);
+out:
+    members_forget(g);
+    return st;
+}
+
+static int by_node(const void *a, const void *b)
+{
+    const struct node_sum *x = a, *y = b;
+
+    return (x->node > y->node) - (x->node < y->node);
+}
+
+static void put_row(struct node_sum *sum, group_row_fn fn, void *row_arg)
+{
+    char name[16], value[64], tablets[24];
+    const char *values[] = {name, value, tablets, NULL};
+
+    (void)snprintf(name, sizeof name, "%" PRIu32, sum->node);
+    (void)snprintf(value, sizeof value, "%016" PRIx64 "%016" PRIx64 " rows=%" PRIu64,
+                   sum->digest.hi, sum->digest.lo, sum->digest.n_rows);
+    (void)snprintf(tablets, sizeof tablets, "%zu", sum->tablets);
+    buf_put_u8(&sum->mismatches, '\0');
+    values[3] = (const char *)sum->mismatches.ptr;
+    fn(row_arg, values, sizeof values / sizeof values[0]);
+}
+
+enum status replica_digest_rows(const struct cluster_info *info, group_row_fn fn, void *row_arg,
+                                struct err *err)
+{
+    struct comparison c = {.info = info};
+    struct txn_tablet tablet = {.end = bytes_str("")};
+    struct arena mem;
+    enum status st;
+
+    arena_init(&mem, 0);
+    TRY(txn_stable_ts(info->space, &c.ts, err));
+    do {
+        struct bytes start = tablet.end;
+
+        TRY(txn_tablet_at(info->space, start, NULL, &mem, &tablet, err));
+        tablet.start = start; /* after a merge the keys before it have been compared already */
+        TRY(compare_tablet(&c, &tablet, err));
+    } while (tablet.end.len > 0);
+    ASSERT(c.n_nodes > 0); /* every tablet has a leader with data */
+    qsort(c.nodes, c.n_nodes, sizeof *c.nodes, by_node);
+    for (size_t i = 0; i < c.n_nodes; i++)
+        put_row(&c.nodes[i], fn, row_arg);
+out:
+    for (size_t i = 0; i < c.n_nodes; i++)
+        buf_fini(&c.nodes[i].mismatches);
+    free(c.nodes);
+    arena_fini(&mem);
+    return st;
+}
