@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/neighbours.h"
+#include "base/rpc_types.h"
 
 enum {
     STEP_MS = 500,

@@ -13,8 +13,6 @@
 #include "placement/core/gray.h"
 #include "storage/store.h"
 
-enum { HEALTH_RPC = 0x0300 /* type of message */ };
-
 struct health;
 
 struct health_options {

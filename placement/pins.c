@@ -5,10 +5,9 @@
 
 #include "base/check.h"
 #include "base/keycodec.h"
+#include "base/system_tables.h"
 
 enum {
-    SYSTEM_DATABASE = 0,
-    TABLE_PINS = 24,
     ROW_FORMAT = 1,
     /* Of either border, in the key of a row. The row has them whole. */
     BORDER_BYTES = 256

@@ -24,14 +24,6 @@
 struct store;
 struct store_hand;
 
-/* rpc message types of this floor */
-enum {
-    STORE_RPC_LO = 0x0100,
-    STORE_RPC_SNAPSHOT = 0x0180,
-    STORE_RPC_ASK = 0x01c0,
-    STORE_RPC_HI = 0x01ff
-};
-
 struct store_options {
     const char *dir;         /* data directory; NULL with memdisk */
     struct memdisk *memdisk; /* tests: the memory engine instead of WiredTiger */

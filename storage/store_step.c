@@ -1,5 +1,6 @@
 #include "storage/store_step.h"
 
+#include "base/rpc_types.h"
 #include "storage/store_int.h"
 
 void store_step_deliver(struct store *s, const struct rpc_msg *msg)

@@ -5,6 +5,7 @@
  */
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/rpc_types.h"
 #include "storage/cluster/clocks.h"
 #include "storage/cluster/nodes.h"
 #include "storage/group/group_int.h"
@@ -12,7 +13,6 @@
 #include "storage/worker_int.h"
 
 enum {
-    RPC_BUNDLE = STORE_RPC_LO,
     UNKNOWN_NS = 1 * NS_PER_S,   /* before a group that others speak of is made here */
     BUNDLE_MAX = 8 * 1024 * 1024 /* sent before it grows beyond; a larger message goes alone */
 };

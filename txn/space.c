@@ -626,15 +626,14 @@ bool space_may_take(const struct txn_space *s, const struct leader *l, const str
 /* Whatever it reads is here, whoever leads. */
 static bool is_past(struct group *g, const struct request *rq, struct bytes key)
 {
-    return rq->mode == 0 && rq->kind <= REQUEST_SCAN && tablet_safe_ts(group_tablet(g)) >= rq->t &&
-           group_keeps(g, rq->t, key, key);
+    return rq->mode == 0 && request_kind_has(rq->kind, KIND_READS) &&
+           tablet_safe_ts(group_tablet(g)) >= rq->t && group_keeps(g, rq->t, key, key);
 }
 
 struct leader *space_find(struct txn_space *s, const struct request *rq, struct arena *mem,
                           struct route *out_where)
 {
-    bool below, any_replica = rq->kind == REQUEST_DIGEST || rq->kind == REQUEST_ERASE ||
-                              rq->kind == REQUEST_SWEEP || rq->kind == REQUEST_REACHED;
+    bool below, any_replica = request_kind_has(rq->kind, KIND_ANY_REPLICA);
     struct bytes key = request_key(rq, &below);
     struct group *g;
 

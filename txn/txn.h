@@ -40,8 +40,6 @@ struct txn_local;
 struct txn_hand;
 
 enum {
-    TXN_RPC_LO = 0x0200,
-    TXN_RPC_HI = 0x02ff,
     TXN_WRITES_MAX_BYTES =
         1024 * 1024 * 1024,                /* keys and values of one transaction; more is 54000 */
     TXN_VALUE_MAX_BYTES = 8 * 1024 * 1024, /* one of them; likewise */

@@ -4,12 +4,11 @@
 
 #include "base/check.h"
 #include "base/keycodec.h"
+#include "base/system_tables.h"
 #include "placement/counter.h"
 #include "placement/jobs/jobs_int.h"
 
 enum {
-    SYSTEM_DATABASE = 0,
-    TABLE_JOBS = 4,
     ROW_FORMAT = 3 /* 1 had no names of a violated constraint, 2 no lock_timeout */
 };
 

@@ -16,6 +16,7 @@
 #include <stdint.h>
 
 #include "base/keycodec.h"
+#include "base/system_tables.h"
 #include "sql/catalog/uses.h"
 #include "sql/parse/ast.h"
 #include "sql/types/datum.h"
@@ -23,21 +24,11 @@
 #include "txn/txn.h"
 
 enum {
-    CATALOG_DATABASE = 0, /* database id of the system tables */
+    CATALOG_DATABASE = SYSTEM_DATABASE, /* database id of the system tables */
     CATALOG_USER_DATABASE = 1,
-    CATALOG_LOCAL_DATABASE = 2,  /* what belongs to one session, its part of the catalog included */
-    CATALOG_TABLE_OBJECTS = 1,   /* id -> object */
-    CATALOG_TABLE_META = 2,      /* the version, and the counter of ids: sql/catalog/change.h */
-    CATALOG_TABLE_GARBAGE = 3,   /* dropped ids, as earlier versions noted them */
-    CATALOG_TABLE_SEQUENCES = 6, /* id -> how far a sequence has got */
-    CATALOG_TABLE_STATISTICS = 7, /* sql/stats/stats.h */
-    CATALOG_TABLE_ADVISORY = 11,  /* sql/session/advisory.h */
-    CATALOG_TABLE_LEFT = 13,      /* sql/catalog/left.h */
-    CATALOG_TABLE_CLAIMS = 17,    /* no rows: keys that schema changes lock */
-    CATALOG_TABLE_INDEX_IDS = 18, /* sql/catalog/new_ids.h, as the next one */
-    CATALOG_TABLE_AHEAD = 19,
-    CATALOG_PUBLIC = 1, /* id of the schema public */
-    CATALOG_ROLES = 2,  /* where roles have their names: a schema that is none */
+    CATALOG_LOCAL_DATABASE = 2, /* what belongs to one session, its part of the catalog included */
+    CATALOG_PUBLIC = 1,         /* id of the schema public */
+    CATALOG_ROLES = 2,          /* where roles have their names: a schema that is none */
     CATALOG_THE_DATABASE =
         3, /* id of the database that is always there, and where all have their names */
     CATALOG_TXN_NUMBERS = 4, /* id of a sequence that is no object: see sequence.h */

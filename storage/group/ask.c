@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/rpc_types.h"
 #include "storage/group/group_int.h"
 #include "storage/store_int.h"
 

@@ -3,11 +3,10 @@
 #include <stdlib.h>
 
 #include "base/keycodec.h"
+#include "base/system_tables.h"
 #include "storage/mvcc/mvcc_int.h"
 
 enum {
-    SYSTEM_DATABASE = 0,
-    TABLE_DEAD = 5,
     ROW_FORMAT = 1,
     LOAD_SLICE = 1024, /* rows under one cursor */
     SWEEP_DEFAULT = 1024

@@ -4,11 +4,10 @@
 
 #include "base/check.h"
 #include "base/keycodec.h"
+#include "base/system_tables.h"
 #include "storage/mvcc/mvcc_dead.h"
 
 enum {
-    SYSTEM_DATABASE = 0,
-    TABLE_KEEP = 12,
     ROW_FORMAT = 1,
     STEPS = 10 /* of a horizon, in the time of its history */
 };

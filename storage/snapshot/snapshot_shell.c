@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/rpc_types.h"
 #include "storage/group/group_int.h"
 #include "storage/snapshot/snapshot_shell_int.h"
 

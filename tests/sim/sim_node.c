@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "base/check.h"
+#include "base/rpc_types.h"
 #include "storage/group/group_int.h"
 #include "storage/store_int.h"
 

@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/rpc_types.h"
 
 struct question {
     struct question *next;

@@ -10,7 +10,7 @@
 #include "sql/activity/activity.h"
 #include "storage/store.h"
 
-enum { PEERS_RPC_QUESTION = 0x0400, PEERS_WAITING_MAX = 1000 /* questions; one more is refused */ };
+enum { PEERS_WAITING_MAX = 1000 /* questions; one more is refused */ };
 
 struct peers;
 

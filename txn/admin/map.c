@@ -2,13 +2,12 @@
 
 #include "base/check.h"
 #include "base/keycodec.h"
+#include "base/system_tables.h"
 #include "storage/mvcc/mvcc.h"
 #include "txn/admin/admin.h"
 #include "txn/space_int.h"
 
 enum {
-    SYSTEM_DATABASE = 0,
-    TABLE_MAP = 10,
     ROW_FORMAT = 1,
     ROWS_MAX = 64 /* in one transaction: more come in the next */
 };

@@ -2,14 +2,13 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/keycodec.h"
+#include "base/system_tables.h"
 #include "storage/group/group_erase.h"
 #include "txn/admin/admin.h"
 #include "txn/admin/erase.h"
 #include "txn/space_int.h"
 
 enum {
-    SYSTEM_DATABASE = 0,
-    TABLE_GROUPS = 9, /* one row: the number of the last group that a split has made */
     ROW_FORMAT = 1,
     FIRST_NUMBER =
         1000, /* those below are of the first tablets of a database, and of measurements */

@@ -196,8 +196,7 @@ void txn_on_schema(struct txn *t, enum status (*renew)(void *arg, struct err *er
 /* A read at a timestamp: no leader knows of the transaction by it. */
 static bool is_lockless(const struct op *op)
 {
-    return op->rq.mode == 0 && (op->rq.kind == REQUEST_GET || op->rq.kind == REQUEST_GETS ||
-                                op->rq.kind == REQUEST_SCAN);
+    return op->rq.mode == 0 && request_kind_has(op->rq.kind, KIND_READS);
 }
 
 void txn_op_init(struct txn *t, struct op *op, enum request_kind kind, int lock_mode)

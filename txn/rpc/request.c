@@ -322,8 +322,7 @@ struct bytes request_key(const struct request *rq, bool *out_below)
 
 bool request_locks(enum request_kind kind)
 {
-    return kind <= REQUEST_COMMIT || kind == REQUEST_VOTE || kind == REQUEST_PREPARE ||
-           kind == REQUEST_VALIDATE || kind == REQUEST_INTENTS || kind == REQUEST_STANDS;
+    return request_kind_has(kind, KIND_LOCKS);
 }
 
 bool request_is_bound(const struct request *rq)
@@ -441,7 +440,7 @@ enum status request_run(struct leader *l, struct request *rq, struct answer *a,
     rq->group = group_number(leader_group(l));
     if (rq->background)
         return run(l, rq, a, w, err);
-    if (rq->kind == REQUEST_COMMIT || rq->kind == REQUEST_PREPARE || rq->kind == REQUEST_INTENTS)
+    if (request_kind_has(rq->kind, KIND_WRITES))
         note_writes(l, &rq->commit);
     st = run(l, rq, a, w, err);
     if (!w->parked && (st == ST_OK || st == ST_NOTFOUND))

@@ -9,42 +9,9 @@
 
 #include "txn/admin/admin.h"
 #include "txn/range/leader.h"
+#include "txn/rpc/request_kinds.h"
 #include "txn/rpc/route.h"
 #include "txn/txn.h"
-
-enum request_kind {
-    REQUEST_GET = 1,
-    REQUEST_GETS, /* many keys */
-    REQUEST_SCAN,
-    REQUEST_LOCK,
-    REQUEST_COMMIT,
-    REQUEST_OUTCOME,
-    REQUEST_LEASE,  /* of the schema */
-    REQUEST_CLOSE,  /* everything at or below t is applied at the leader */
-    REQUEST_DIGEST, /* of any replica */
-    REQUEST_CHOSEN, /* what was read is chosen; asked on the leader's own node only */
-    REQUEST_WHERE,  /* which tablet holds the key; of any node */
-    REQUEST_VOTE,   /* of a group that was only read; as what follows: txn/commit/commit_many.c */
-    REQUEST_PREPARE,
-    REQUEST_FATE,
-    REQUEST_DECIDE,
-    REQUEST_KNOWN,
-    REQUEST_SPLIT,  /* of the tablet that holds the key, there */
-    REQUEST_TABLET, /* what its leader knows of the tablet that holds the key */
-    REQUEST_FREEZE, /* as what follows: of the tablets that meet at the key, the right one */
-    REQUEST_THAW,
-    REQUEST_MERGE, /* the left one */
-    REQUEST_VOID,
-    REQUEST_VALIDATE, /* what was read at t */
-    REQUEST_INTENTS,  /* commit.writes, ahead of the commit */
-    REQUEST_POINT,    /* how far must a replica have applied to be read at t? */
-    REQUEST_REACHED,  /* the replica here can be read at t; on this node only */
-    REQUEST_STANDS,   /* the transaction still has its locks in the group */
-    REQUEST_GATEWAYS, /* each that has a lease of the schema was heard of since t */
-    REQUEST_ERASE,    /* of any replica: keys that died at t; t 0: its old log */
-    REQUEST_SWEEP,    /* likewise, but they may stay in its log */
-    REQUEST_KIND_END
-};
 
 enum {
     REQUEST_SLICE_BYTES = 256 * 1024,

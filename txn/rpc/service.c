@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/rpc_types.h"
 #include "txn/admin/map.h"
 #include "txn/gateway/probe.h"
 #include "txn/rpc/wire.h"
@@ -216,8 +217,7 @@ static bool stays_parked(struct served *x, bool *out_again)
 static enum status check_not_ahead(const struct served *x, struct err *err)
 {
     struct tt_interval now = tt_now(x->v->s->o.tt);
-    bool read = x->rq.mode == 0 && (x->rq.kind == REQUEST_GET || x->rq.kind == REQUEST_GETS ||
-                                    x->rq.kind == REQUEST_SCAN);
+    bool read = x->rq.mode == 0 && request_kind_has(x->rq.kind, KIND_READS);
 
     if (!read || tt_is_void(now) || x->rq.t <= now.latest + READ_AHEAD_MS * (int64_t)NS_PER_MS)
         return ST_OK;

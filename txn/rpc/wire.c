@@ -266,22 +266,6 @@ static void get_border(struct rd *rd, struct leader_border *out)
         out->members[out->n_members] = rd_u32(rd);
 }
 
-static bool names_generation(enum request_kind kind)
-{
-    return kind == REQUEST_SPLIT || (kind >= REQUEST_FREEZE && kind <= REQUEST_VOID);
-}
-
-static bool names_part(enum request_kind kind)
-{
-    return kind == REQUEST_PREPARE || kind == REQUEST_FATE || kind == REQUEST_DECIDE ||
-           kind == REQUEST_KNOWN;
-}
-
-static bool has_writes(enum request_kind kind)
-{
-    return kind == REQUEST_COMMIT || kind == REQUEST_PREPARE || kind == REQUEST_INTENTS;
-}
-
 static void put_items(struct buf *b, const struct request *rq)
 {
     buf_put_varint(b, rq->n_items);
@@ -387,7 +371,7 @@ void wire_put_request(struct buf *b, const struct request *rq, uint32_t wait_ms)
                          (request_locks(rq->kind) ? WANTS_CAUSE : 0) | (with_key ? AND_KEY : 0)));
     buf_put_varint(b, rq->limit);
     buf_put_u32(b, rq->max_rows);
-    if (has_writes(rq->kind))
+    if (request_kind_has(rq->kind, KIND_WRITES))
         put_commit(b, &rq->commit);
     else if (rq->kind == REQUEST_GETS)
         put_items(b, rq);
@@ -399,11 +383,11 @@ void wire_put_request(struct buf *b, const struct request *rq, uint32_t wait_ms)
         buf_put_u32(b, rq->number);
     if (rq->kind == REQUEST_OUTCOME)
         buf_put_u8(b, rq->look);
-    if (names_part(rq->kind))
+    if (request_kind_has(rq->kind, KIND_NAMES_PART))
         put_part(b, &rq->part);
     if (rq->kind == REQUEST_SPLIT || rq->kind == REQUEST_THAW)
         buf_put_u64(b, rq->child);
-    if (names_generation(rq->kind))
+    if (request_kind_has(rq->kind, KIND_NAMES_GENERATION))
         buf_put_u64(b, rq->generation);
     if (rq->kind == REQUEST_SPLIT)
         buf_put_u8(b, rq->stays);
@@ -528,7 +512,7 @@ enum status wire_get_request(struct bytes in, struct arena *mem, struct request 
         rq.proof = arena_zalloc(mem, sizeof *rq.proof);
     rq.limit = rd_varint(&rd);
     rq.max_rows = rd_u32(&rd);
-    if (has_writes(rq.kind))
+    if (request_kind_has(rq.kind, KIND_WRITES))
         good = get_commit(&rd, mem, &rq.commit);
     else if (rq.kind == REQUEST_GETS)
         good = get_items(&rd, mem, &rq);
@@ -540,11 +524,11 @@ enum status wire_get_request(struct bytes in, struct arena *mem, struct request 
         rq.number = rd_u32(&rd);
     if (rq.kind == REQUEST_OUTCOME)
         rq.look = rd_u8(&rd) != 0;
-    if (names_part(rq.kind))
+    if (request_kind_has(rq.kind, KIND_NAMES_PART))
         good = good && get_part(&rd, &rq.part);
     if (rq.kind == REQUEST_SPLIT || rq.kind == REQUEST_THAW)
         rq.child = rd_u64(&rd);
-    if (names_generation(rq.kind))
+    if (request_kind_has(rq.kind, KIND_NAMES_GENERATION))
         rq.generation = rd_u64(&rd);
     if (rq.kind == REQUEST_SPLIT)
         rq.stays = rd_u8(&rd) != 0;

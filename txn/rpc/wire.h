@@ -6,22 +6,26 @@
 #ifndef MRD_TXN_WIRE_H
 #define MRD_TXN_WIRE_H
 
+#include "base/rpc_types.h"
 #include "txn/rpc/request.h"
 #include "txn/txn.h"
 
+/*
+ * Payloads of the message types in base/rpc_types.def:
+ *   WIRE_CALL      gateway to leader: a request; its answer comes back
+ *   WIRE_ROLLBACK  gateway to leader: a group and an id; group 0: all that it leads
+ *   WIRE_HEARD     gateway to leader: groups, and ids of open transactions
+ *   WIRE_RECALL    leader to gateway: term, fence, 0; a scope, unless all rows are meant
+ *   WIRE_RETURNED  gateway to leader: term, fence, bound
+ *   WIRE_STUCK     gateway to leader: groups, and ids of transactions that wait elsewhere for long
+ *   WIRE_WOUNDED   leader to gateway: one of these waits in vain, and why
+ *   WIRE_PROBE     either way: probe.h
+ */
 enum {
     WIRE_VERSION = 7,
     WIRE_VERSION_FILTER = 8,  /* of a scan with a filter, which older nodes refuse */
     WIRE_VERSION_REDUCER = 9, /* likewise, with a reducer behind the filter, which may be empty */
-    WIRE_CALL = TXN_RPC_LO,   /* gateway to leader: a request; its answer comes back */
-    WIRE_ROLLBACK,            /* gateway to leader: a group and an id; group 0: all that it leads */
-    WIRE_HEARD,               /* gateway to leader: groups, and ids of open transactions */
-    WIRE_RECALL,   /* leader to gateway: term, fence, 0; a scope, unless all rows are meant */
-    WIRE_RETURNED, /* gateway to leader: term, fence, bound */
-    WIRE_STUCK, /* gateway to leader: groups, and ids of transactions that wait elsewhere for long */
-    WIRE_WOUNDED,         /* leader to gateway: one of these waits in vain, and why */
-    WIRE_PROBE,           /* either way: probe.h */
-    WIRE_HEARD_MAX = 4096 /* ids in one message */
+    WIRE_HEARD_MAX = 4096     /* ids in one message */
 };
 
 void wire_put_request(struct buf *b, const struct request *rq, uint32_t wait_ms);
