@@ -1,5 +1,11 @@
 cmake_minimum_required(VERSION 3.21)
-project(meridian VERSION 0.1.0 LANGUAGES C)
+
+# The release is defined once, in the driver's public header, which must stand alone.
+set(release_header ${CMAKE_CURRENT_SOURCE_DIR}/tools/client/meridian.h)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${release_header})
+file(STRINGS ${release_header} release REGEX "^#define MRD_VERSION ")
+string(REGEX MATCH "[0-9]+\\.[0-9]+\\.[0-9]+" release "${release}")
+project(meridian VERSION ${release} LANGUAGES C)
 
 set(CMAKE_C_STANDARD 11)
 set(CMAKE_C_EXTENSIONS ON)
@@ -27,6 +33,8 @@ find_library(UNISTRING_LIB unistring REQUIRED)
 
 # The floors, lowest first. A floor links only what stands below it.
 mrd_floor(base USES Threads::Threads nng::nng ${XXHASH_LIB} OpenSSL::Crypto OpenSSL::SSL)
+set_source_files_properties(base/version.c PROPERTIES
+  COMPILE_DEFINITIONS MRD_RELEASE="${PROJECT_VERSION}")
 mrd_floor(timesvc BELOW base)
 mrd_floor(storage BELOW timesvc USES ${WIREDTIGER_LIB})
 # The engine's library looks for its files by name in the program (storage/engine/engine_wt_files.c).

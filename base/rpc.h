@@ -29,12 +29,14 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "base/cluster_id.h"
 #include "base/ids.h"
 #include "base/lineage.h"
 #include "base/log.h"
 #include "base/metrics.h"
 #include "base/status.h"
 
+struct cluster_version; /* base/version.h */
 struct rpc;
 struct rpc_hub; /* the in-process network: all rpcs of one process that talk through memory */
 
@@ -56,11 +58,23 @@ enum {
     RPC_ADDR_MAX = 255                    /* bytes of an address */
 };
 
+/* The cluster versions of a node (base/version.h). Those of a peer that is too old to announce them
+ * are derived from its wire version. */
+struct rpc_versions {
+    uint32_t oldest, latest;    /* that its binary supports */
+    uint32_t in_force, minimum; /* 0: it has no store */
+    uint32_t bootstrap;         /* see struct version_state */
+    struct cluster_id cluster_id;
+    char release[32];
+};
+
 /* Who a node is, besides its number. 0: it does not say. */
 struct rpc_identity {
     uint64_t store;        /* which store stands behind the number */
     uint64_t cluster;      /* which one of those that have this name */
     struct lineage starts; /* of that store */
+    /* rpc_admission.own sets only the bootstrap version and the cluster's id. */
+    struct rpc_versions versions;
 };
 
 /* What another node is told that may not come in. Bytes on the wire. */
@@ -80,6 +94,10 @@ struct rpc_admission {
     void (*refused)(void *arg, node_id by,
                     enum rpc_refusal why); /* this node was, by another one */
     void *arg;
+    /* Reports an accepted peer before any of its messages is delivered. May be NULL. */
+    void (*admitted)(void *arg, const struct rpc_identity *is);
+    /* Borrowed. Peers must support its minimum. NULL: any peer is compatible. */
+    const struct cluster_version *version;
 };
 
 struct rpc_peer_addr {

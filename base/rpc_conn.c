@@ -167,7 +167,8 @@ static void complain(struct conn *c, const char *why)
 static const char *const why_not[] = {
     [RPC_REFUSED_PARTED] = "this node has left the cluster",
     [RPC_REFUSED_STRANGER] = "another store is registered under this node's id",
-    [RPC_REFUSED_CLUSTER] = "another cluster of the same name: was a node started without --join?",
+    [RPC_REFUSED_CLUSTER] =
+        "another cluster of the same name: an old disk, or was a node started without --join?",
     [RPC_REFUSED_FORKED] =
         "a later start of this node's store was seen: this store is a stale or duplicate copy",
 };
@@ -196,17 +197,22 @@ static bool is_news(struct rpc *r, node_id node, const char *why)
     return news;
 }
 
-static enum status refuse(struct conn *c, node_id node, const char *why, struct err *err)
+static const char version_conflict[] = "no common cluster version";
+
+/* `kind` is in static storage and identifies the reason; `why` is its text. */
+static enum status refuse(struct conn *c, node_id node, const char *kind, const char *why,
+                          struct err *err)
 {
     size_t at;
 
     metric_add(c->rpc->n.refused, 1);
-    if (is_news(c->rpc, node, why))
+    if (is_news(c->rpc, node, kind))
         log_event(c->rpc->log, LOG_WARN, "rpc.refusing", "peer=%u why=\"%s\"", node, why);
     pthread_mutex_lock(&c->tx_mu);
     at = frame_begin(&c->ctl_wait, FR_REFUSE);
     buf_put_bytes(&c->ctl_wait, bytes_str(why));
-    buf_put_u8(&c->ctl_wait, (uint8_t)refusal(why));
+    buf_put_u8(&c->ctl_wait, (uint8_t)refusal(kind));
+    rpc_put_identity(c->rpc, RPC_WIRE_VERSIONS, &c->ctl_wait); /* older releases ignore it */
     frame_end(&c->ctl_wait, at);
     c->doom_when_sent = true;
     accepted_kick_unlock(c);
@@ -235,6 +241,8 @@ void rpc_put_identity(struct rpc *r, uint16_t version, struct buf *out)
     }
     if (version >= RPC_WIRE_STARTS)
         lineage_put(out, &own.starts);
+    if (version >= RPC_WIRE_VERSIONS)
+        rpc_put_versions(r, &own.versions, out);
 }
 
 static void get_identity(struct rd *rd, uint16_t version, struct rpc_identity *out)
@@ -246,6 +254,7 @@ static void get_identity(struct rd *rd, uint16_t version, struct rpc_identity *o
     }
     if (version >= RPC_WIRE_STARTS)
         lineage_get(rd, &out->starts);
+    rpc_get_versions(rd, version, &out->versions);
 }
 
 static enum rpc_refusal judge(struct rpc *r, node_id node, const struct rpc_identity *is)
@@ -254,16 +263,28 @@ static enum rpc_refusal judge(struct rpc *r, node_id node, const struct rpc_iden
                                       : r->admission.judge(r->admission.arg, node, is);
 }
 
-/* *out: who it is, if it may come in. */
-static const char *why_refused(struct rpc *r, const struct hello *h, struct peer **out)
+static void admit(struct conn *c, const struct rpc_identity *is)
+{
+    const struct rpc_admission *admission = &c->rpc->admission;
+
+    if (admission->admitted != NULL)
+        admission->admitted(admission->arg, is);
+    c->peer_latest = is->versions.latest;
+}
+
+/* *out: who it is, if it may come in. `detail` is set for version_conflict. */
+static const char *why_refused(struct rpc *r, const struct hello *h, struct peer **out,
+                               char detail[static RPC_REFUSAL_MAX])
 {
     struct peer *p = rpc_find_peer(r, h->node);
     enum rpc_refusal refusal;
 
-    if (h->wire_min > RPC_WIRE_MAX || h->wire_max < RPC_WIRE_MIN || h->wire_min > h->wire_max)
-        return "no common wire version";
     if (!bytes_eq(h->cluster, bytes_str(r->cluster)))
         return "another cluster";
+    if (rpc_versions_conflict(r, h->node, &h->is.versions, detail))
+        return version_conflict;
+    if (h->wire_min > RPC_WIRE_MAX || h->wire_max < RPC_WIRE_MIN || h->wire_min > h->wire_max)
+        return "no common wire version";
     if (h->to != r->node)
         return "this address belongs to another node than the one dialled";
     if (h->node == r->node)
@@ -316,6 +337,7 @@ static enum status on_hello(struct conn *c, struct bytes payload, struct err *er
     struct rd rd = rd_of(payload);
     struct hello h = {.wire_min = rd_u16(&rd), .wire_max = rd_u16(&rd)};
     struct peer *p = NULL;
+    char detail[RPC_REFUSAL_MAX];
     const char *why;
     size_t at;
 
@@ -329,11 +351,12 @@ static enum status on_hello(struct conn *c, struct bytes payload, struct err *er
     get_identity(&rd, h.wire_max, &h.is);
     if (rd.bad || h.ch >= RPC_CHANNELS || h.node == 0)
         return err_set(err, ST_REJECT, SQLSTATE_PROTOCOL_VIOLATION, "hello is malformed");
-    why = why_refused(r, &h, &p);
+    why = why_refused(r, &h, &p, detail);
     if (why == NULL && !take_place(c, p, &h))
         why = "a newer incarnation of this node was seen";
     if (why != NULL)
-        return refuse(c, h.node, why, err);
+        return refuse(c, h.node, why, why == version_conflict ? detail : why, err);
+    admit(c, &h.is);
     (void)rpc_introduced(r, h.node, h.addr); /* it may have moved */
     c->version = h.wire_max < RPC_WIRE_MAX ? h.wire_max : RPC_WIRE_MAX;
     c->greeted = true;
@@ -378,6 +401,13 @@ static enum status on_ping(struct conn *c, struct bytes payload, struct err *err
     return ST_OK;
 }
 
+static enum status end_refused(struct conn *c, struct bytes why, struct err *err)
+{
+    link_refused(c->link, (const char *)why.ptr, why.len);
+    conn_doom(c, "refused by the peer");
+    return err_set(err, ST_NOTFOUND, SQLSTATE_PROTOCOL_VIOLATION, "refused");
+}
+
 static enum status on_welcome(struct conn *c, struct bytes payload, struct err *err)
 {
     struct rd rd = rd_of(payload);
@@ -386,12 +416,15 @@ static enum status on_welcome(struct conn *c, struct bytes payload, struct err *
     uint64_t incarnation = rd_u64(&rd);
     struct rpc_identity is;
     enum rpc_refusal refusal;
+    char conflict[RPC_REFUSAL_MAX];
     bool fresh;
 
     get_identity(&rd, version, &is);
     if (rd.bad || version < RPC_WIRE_MIN || version > RPC_WIRE_MAX || node != c->link->peer->node)
         return err_set(err, ST_REJECT, SQLSTATE_PROTOCOL_VIOLATION,
                        "welcome is malformed: version %u node %u", version, node);
+    if (rpc_versions_conflict(c->rpc, node, &is.versions, conflict))
+        return end_refused(c, bytes_str(conflict), err);
     refusal = judge(c->rpc, node, &is);
     /* A copy is not heard, but it must hear: this link brings it the word that it is one. */
     if (refusal != RPC_NOT_REFUSED && refusal != RPC_REFUSED_FORKED)
@@ -403,11 +436,28 @@ static enum status on_welcome(struct conn *c, struct bytes payload, struct err *
     if (!fresh)
         return err_set(err, ST_REJECT, SQLSTATE_PROTOCOL_VIOLATION,
                        "welcome of an old incarnation: %" PRIu64, incarnation);
+    admit(c, &is);
     c->version = version;
     c->incarnation = incarnation;
     c->greeted = true;
     link_welcomed(c->link, c, incarnation);
     return ST_OK;
+}
+
+/* A refusal can stop this node, so it counts only from a store that this node would accept (R11).
+ * Release 0.1.0 does not identify itself in a refusal. */
+static bool is_from_own_cluster(struct conn *c, struct rd *identity)
+{
+    struct rpc_identity is;
+    enum rpc_refusal verdict;
+
+    if (rd_left(identity) == 0)
+        return true;
+    get_identity(identity, RPC_WIRE_VERSIONS, &is);
+    if (identity->bad)
+        return false;
+    verdict = judge(c->rpc, c->link->peer->node, &is);
+    return verdict != RPC_REFUSED_CLUSTER && verdict != RPC_REFUSED_STRANGER;
 }
 
 static enum status on_refuse(struct conn *c, struct bytes payload, struct err *err)
@@ -418,12 +468,10 @@ static enum status on_refuse(struct conn *c, struct bytes payload, struct err *e
 
     if (rd.bad || code > RPC_REFUSED_FORKED)
         return err_set(err, ST_REJECT, SQLSTATE_PROTOCOL_VIOLATION, "refusal is malformed");
-    if (code != RPC_NOT_REFUSED && c->rpc->admission.refused != NULL)
+    if (code != RPC_NOT_REFUSED && c->rpc->admission.refused != NULL && is_from_own_cluster(c, &rd))
         c->rpc->admission.refused(c->rpc->admission.arg, c->link->peer->node,
                                   (enum rpc_refusal)code);
-    link_refused(c->link, (const char *)why.ptr, why.len);
-    conn_doom(c, "refused by the peer");
-    return err_set(err, ST_NOTFOUND, SQLSTATE_PROTOCOL_VIOLATION, "refused");
+    return end_refused(c, why, err);
 }
 
 static enum status on_pong(struct conn *c, struct bytes payload, struct err *err)
@@ -443,6 +491,10 @@ static enum status on_frame(struct conn *c, const struct frame *f, struct err *e
     bool dialled = c->link != NULL, greeted = c->greeted;
 
     metric_add(c->rpc->n.frames_received, 1);
+    if (greeted && conn_is_outdated(c)) {
+        conn_doom(c, "the peer's release is too old");
+        return err_set(err, ST_NOTFOUND, SQLSTATE_PROTOCOL_VIOLATION, "outdated");
+    }
     if (!dialled && !greeted && f->kind == FR_HELLO)
         return on_hello(c, f->payload, err);
     if (!dialled && greeted && f->kind == FR_PING)

@@ -5,6 +5,7 @@
  * rpc_link.c  a link: what leaves for one peer on one channel; its calls and states
  * rpc_queue.c its queue: frames that fill up, and the fault layer in front of them
  * rpc_conn.c  a connection: frames in, hello, heartbeats; accepted ones and dialled ones
+ * rpc_versions.c the cluster versions in the handshake
  * rpc_calls.c the table of calls in flight
  * rpc_loop.c  the one thread of our own: timers, connects, burials, messages to oneself
  * rpc_nng.c, rpc_mem.c  the two transports
@@ -27,12 +28,13 @@
 
 enum {
     RPC_WIRE_MIN = 1, /* versions of what stands inside frames; agreed in the hello */
-    RPC_WIRE_MAX = 6,
-    RPC_WIRE_ECHO = 2,   /* from there on a ping carries the echo of the other side's last ping */
-    RPC_WIRE_ADDR = 3,   /* ... and a hello says where its sender can be reached */
-    RPC_WIRE_STORE = 4,  /* ... and hello and welcome which store and cluster it is */
-    RPC_WIRE_STARTS = 5, /* ... and from which starts that store descends */
-    RPC_WIRE_REST = 6,   /* ... and a ping how long its link may rest */
+    RPC_WIRE_MAX = 7,
+    RPC_WIRE_ECHO = 2,     /* from there on a ping carries the echo of the other side's last ping */
+    RPC_WIRE_ADDR = 3,     /* ... and a hello says where its sender can be reached */
+    RPC_WIRE_STORE = 4,    /* ... and hello and welcome which store and cluster it is */
+    RPC_WIRE_STARTS = 5,   /* ... and from which starts that store descends */
+    RPC_WIRE_REST = 6,     /* ... and a ping how long its link may rest */
+    RPC_WIRE_VERSIONS = 7, /* hello, welcome and refusal carry struct rpc_versions */
     RPC_SILENT_BEATS = RPC_DEAD_MS / RPC_HEARTBEAT_MS,
     RPC_HELLO_MAX = 1024,        /* frames before the hello was believed */
     RPC_CHUNK_SOFT = 256 * 1024, /* a frame that holds so much takes no further message */
@@ -128,6 +130,14 @@ void ended_run(struct ended_list *list, node_id peer);
 
 /* What a hello and a welcome say of us, in that wire version. */
 void rpc_put_identity(struct rpc *r, uint16_t version, struct buf *out);
+
+/* The lowest wire version that this node accepts now. */
+uint16_t rpc_wire_min(const struct rpc *r);
+void rpc_put_versions(const struct rpc *r, const struct rpc_versions *own, struct buf *out);
+void rpc_get_versions(struct rd *rd, uint16_t wire, struct rpc_versions *out);
+/* Returns true, with the reason, if one of the two binaries lacks a version that the other needs. */
+bool rpc_versions_conflict(const struct rpc *r, node_id peer, const struct rpc_versions *its,
+                           char why[static RPC_REFUSAL_MAX]);
 
 /* ---- links ---- */
 
@@ -274,8 +284,9 @@ struct conn {
     struct peer *from; /* accepted: who it is, once greeted */
     enum rpc_channel ch;
     uint64_t incarnation;
-    uint16_t version; /* agreed; constant once greeted */
-    int64_t born;     /* dialled: no ping of ours is older */
+    uint16_t version;     /* agreed; constant once greeted */
+    uint32_t peer_latest; /* the latest cluster version of the peer; constant once greeted */
+    int64_t born;         /* dialled: no ping of ours is older */
     /* sending side: whoever set sending. Dialled: guarded by link.mu; accepted: by tx_mu */
     pthread_mutex_t tx_mu; /* leaf, accepted connections only */
     bool sending, hello_due, pong_due, doom_when_sent;
@@ -296,6 +307,8 @@ uint8_t *conn_room(struct conn *c, size_t *out_len);
 void conn_pump(struct conn *c);
 /* First call wins: the loop will bury it. Any thread. */
 void conn_doom(struct conn *c, const char *why);
+/* Returns true if the minimum version has risen above what the greeted peer supports. */
+bool conn_is_outdated(const struct conn *c);
 int64_t accepted_tick(struct rpc *r, int64_t now);
 
 /* ---- transports ---- */

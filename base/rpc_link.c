@@ -93,7 +93,7 @@ static void ctl_hello(struct conn *c)
     struct rpc *r = c->rpc;
     size_t at = frame_begin(&c->ctl, FR_HELLO);
 
-    buf_put_u16(&c->ctl, RPC_WIRE_MIN);
+    buf_put_u16(&c->ctl, rpc_wire_min(r));
     buf_put_u16(&c->ctl, RPC_WIRE_MAX);
     buf_put_bytes(&c->ctl, bytes_str(r->cluster));
     buf_put_u32(&c->ctl, r->node);
@@ -115,6 +115,8 @@ bool link_next(struct conn *c, struct bytes *out)
     if (c->chunk != NULL)
         queue_recycle_locked(l, c->chunk);
     buf_reset(&c->ctl);
+    if (l->conn == c && l->state == LINK_UP && conn_is_outdated(c))
+        conn_doom(c, "the peer's release is too old");
     if (l->conn == c && !c->dead) {
         if (c->hello_due) {
             ctl_hello(c);

@@ -8,6 +8,7 @@
 #include "base/rpc_types.h"
 #include "storage/cluster/clocks.h"
 #include "storage/cluster/nodes.h"
+#include "storage/cluster/store_version.h"
 #include "storage/engine/engine_mem.h"
 #include "storage/group/ask.h"
 #include "storage/group/group_int.h"
@@ -328,6 +329,21 @@ static enum status check_refused(struct store *s, struct err *err)
     return st == ST_OK && by != 0 ? copied(s, by, ST_REJECT, err) : st;
 }
 
+/* Writes nothing unless this binary can run the store and the store is this node's. */
+static enum status identify(struct store *s, bool *out_fresh, struct err *err)
+{
+    struct store_version_options opts = {
+        .engine = s->engine, .log = s->o.log, .bootstrap = s->o.bootstrap_version};
+    enum status st;
+
+    TRY(store_version_open(&opts, &s->version, err));
+    /* Synced: with it, everything else that recovery found in the log is durable as well. */
+    TRY(plog_identify(s->engine, s->o.cluster, s->o.node, &s->identity, out_fresh, err));
+    TRY(store_version_start(s->version, s->identity.incarnation, *out_fresh, err));
+out:
+    return st;
+}
+
 enum status store_open(const struct store_options *opts, struct store **out, struct err *err)
 {
     struct store *s = xcalloc(1, sizeof *s);
@@ -344,8 +360,7 @@ enum status store_open(const struct store_options *opts, struct store **out, str
     make_metrics(s);
     s->groups = registry_new();
     TRY(open_engine(s, err));
-    /* Synced: with it, everything else that recovery found in the log is durable as well. */
-    TRY(plog_identify(s->engine, opts->cluster, opts->node, &s->identity, &fresh, err));
+    TRY(identify(s, &fresh, err));
     TRY(check_refused(s, err));
     TRY(identity_open(s->engine, &s->identity, &s->identities, err));
     TRY(name_cluster(s, opts, err));
@@ -444,6 +459,7 @@ void store_close(struct store *s)
     worker_free(s->worker);
     identity_close(s->identities);
     nodes_close(s->nodes);
+    store_version_close(s->version);
     if (s->engine != NULL)
         engine_close(s->engine);
     metrics_free(s->own_metrics);
@@ -483,6 +499,16 @@ struct group *store_next_group(struct store *s, const struct group *g)
 struct engine *store_engine(struct store *s)
 {
     return s->engine;
+}
+
+struct store_version *store_version_of(struct store *s)
+{
+    return s->version;
+}
+
+const struct cluster_version *store_cluster_version(struct store *s)
+{
+    return store_version_current(s->version);
 }
 
 size_t store_clocks(struct store *s, struct store_clock *out, size_t max)
@@ -554,9 +580,13 @@ void store_end_fork(struct store *s)
 static void own_identity(void *store, struct rpc_identity *out)
 {
     const struct store *s = store;
+    struct version_state state = store_version_state(s->version);
 
-    *out = (struct rpc_identity){identity_own_tag(s->identities), identity_cluster(s->identities),
-                                 *identity_own_starts(s->identities)};
+    *out =
+        (struct rpc_identity){.store = identity_own_tag(s->identities),
+                              .cluster = identity_cluster(s->identities),
+                              .starts = *identity_own_starts(s->identities),
+                              .versions = {.bootstrap = state.bootstrap, .cluster_id = state.id}};
 }
 
 void store_rouse(struct store *s)
@@ -569,7 +599,11 @@ void store_rouse(struct store *s)
 static enum rpc_refusal judge(void *store, node_id node, const struct rpc_identity *is)
 {
     struct store *s = store;
+    struct cluster_id own = store_version_state(s->version).id;
+    const struct cluster_id *its = &is->versions.cluster_id;
 
+    if (cluster_id_is_known(&own) && cluster_id_is_known(its) && !cluster_id_equal(&own, its))
+        return RPC_REFUSED_CLUSTER;
     if (!identity_may_be(s->identities, IDENTITY_CLUSTER, is->cluster))
         return RPC_REFUSED_CLUSTER;
     if (!identity_may_be(s->identities, node, is->store))
@@ -585,9 +619,21 @@ static void on_refused(void *store, node_id by, enum rpc_refusal why)
     store_refused(store, by, why);
 }
 
+static void on_admitted(void *store, const struct rpc_identity *is)
+{
+    const struct store *s = store;
+
+    store_version_note_peer(s->version, &is->versions);
+}
+
 struct rpc_admission store_admission(struct store *s)
 {
-    return (struct rpc_admission){own_identity, judge, on_refused, s};
+    return (struct rpc_admission){.own = own_identity,
+                                  .judge = judge,
+                                  .refused = on_refused,
+                                  .arg = s,
+                                  .admitted = on_admitted,
+                                  .version = store_cluster_version(s)};
 }
 
 bool store_read_only(struct store *s)

@@ -40,6 +40,9 @@ struct store_options {
         *addr; /* where others reach this node, to be told to all; copied; NULL: nobody is told */
     /* Likewise: where it stands, in words of the floors above, at most STORE_LOCALITY_MAX; NULL: it does not say. */
     const char *locality;
+    /* The cluster version at which a new cluster starts. 0: the store takes no part in upgrades; it
+     * runs at the latest version and does not record that (tests). */
+    uint32_t bootstrap_version;
     int64_t lease_ns;     /* 0: 2 s */
     int64_t bound_cap_ns; /* 0: 500 ms; an interval wider than twice this counts as void */
     int64_t checkpoint_interval_ns; /* 0: 30 s */

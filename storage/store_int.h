@@ -58,6 +58,7 @@ struct store {
     struct upkeep *upkeep;                    /* owned */
     struct snapshots *snapshots;              /* owned */
     struct identities *identities;            /* owned; the worker's */
+    struct store_version *version;            /* owned */
     struct nodes *nodes;                      /* owned */
     void (*born)(void *arg, struct group *g); /* store_on_birth */
     void *born_arg;

@@ -8,6 +8,7 @@
 #include "base/rpc_types.h"
 #include "storage/cluster/clocks.h"
 #include "storage/cluster/nodes.h"
+#include "storage/cluster/store_version.h"
 #include "storage/group/group_int.h"
 #include "storage/store_int.h"
 #include "storage/worker_int.h"
@@ -301,10 +302,23 @@ static bool on_leads_item(struct worker *w, const struct arrival *a, struct rd *
     return true;
 }
 
+/* U5: nothing that a peer sends is stored before the store has recorded that peer's version. */
+static bool has_peers_version(struct store *s)
+{
+    struct err err;
+    enum status st = store_version_catch_up(s->version, &err);
+
+    if (st == ST_FATAL)
+        store_fatal(s, &err);
+    return st == ST_OK;
+}
+
 bool worker_on_bundle(struct worker *w, const struct arrival *a)
 {
     struct rd r = rd_of(a->payload);
 
+    if (!has_peers_version(w->store))
+        return true;
     switch (greet_judge(w, a, &r)) {
     case GREET_HEAR:
         break;

@@ -1112,18 +1112,20 @@ struct show_stmt {
 
 /* ALTER CLUSTER: which nodes hold the data, and which one leads. SQL knows no nodes: the server carries it out. */
 enum cluster_change {
-    CLUSTER_ADD,     /* nodes[0], as parts[0] */
-    CLUSTER_REMOVE,  /* nodes[0] */
-    CLUSTER_REPLACE, /* nodes[0] with nodes[1] */
-    CLUSTER_MOVE,    /* to these alone, as `parts` */
-    CLUSTER_PREFER,  /* nodes[0] should lead; none: nobody in particular */
-    CLUSTER_LEADER,  /* nodes[0] leads now */
-    CLUSTER_DRAIN,   /* nodes[0] is emptied, and leaves */
-    CLUSTER_DRILL,   /* nodes are cut off for a while, as `drill` says */
-    CLUSTER_PAUSE,   /* policies are not kept ... */
-    CLUSTER_RESUME,  /* ... until then */
-    CLUSTER_RESET,   /* what was placed by hand may move again */
-    CLUSTER_PURGE    /* dropped rows are removed now */
+    CLUSTER_ADD,          /* nodes[0], as parts[0] */
+    CLUSTER_REMOVE,       /* nodes[0] */
+    CLUSTER_REPLACE,      /* nodes[0] with nodes[1] */
+    CLUSTER_MOVE,         /* to these alone, as `parts` */
+    CLUSTER_PREFER,       /* nodes[0] should lead; none: nobody in particular */
+    CLUSTER_LEADER,       /* nodes[0] leads now */
+    CLUSTER_DRAIN,        /* nodes[0] is emptied, and leaves */
+    CLUSTER_DRILL,        /* nodes are cut off for a while, as `drill` says */
+    CLUSTER_PAUSE,        /* policies are not kept ... */
+    CLUSTER_RESUME,       /* ... until then */
+    CLUSTER_RESET,        /* what was placed by hand may move again */
+    CLUSTER_PURGE,        /* dropped rows are removed now */
+    CLUSTER_SET_VERSION,  /* finalizes an upgrade to `version` */
+    CLUSTER_RESET_VERSION /* abandons a finalization that has not committed */
 };
 enum cluster_part { CLUSTER_VOTER, CLUSTER_LEARNER, CLUSTER_WITNESS };
 enum { CLUSTER_NODES_MAX = 24 };
@@ -1137,6 +1139,7 @@ struct alter_cluster_stmt {
     struct {
         const char *kill, *length, *abort_if; /* for placement/core/drill.h; the last may be NULL */
     } drill;
+    uint32_t version;
 };
 
 /* CANCEL JOB, PAUSE JOB, RESUME JOB; CANCEL SESSION, CANCEL QUERY */

@@ -281,6 +281,25 @@ void engine_sync_log_mark(struct engine *e)
         e->ops->sync_log_mark(e);
 }
 
+enum status engine_meta_read(struct engine *e, uint32_t *out_format, struct buf *out_row,
+                             struct err *err)
+{
+    buf_reset(out_row);
+    *out_format = ENGINE_FORMAT_BASE;
+    return e->ops->meta_read == NULL ? ST_OK : e->ops->meta_read(e, out_format, out_row, err);
+}
+
+enum status engine_meta_write(struct engine *e, uint32_t format, struct bytes row, struct err *err)
+{
+    enum status st;
+
+    TRY(check_alive(e, err));
+    if (e->ops->meta_write != NULL)
+        TRY(e->ops->meta_write(e, format, row, err));
+out:
+    return note_failure(e, st);
+}
+
 enum disk_room engine_room(struct engine *e)
 {
     enum disk_room room =

@@ -112,6 +112,21 @@ enum status engine_checkpoint(struct engine *e, struct err *err) MRD_CHECKED;
  * after a power failure (README, E8). Blocks for a sync; call it periodically. Any thread. */
 void engine_sync_log_mark(struct engine *e);
 
+/* The formats of a store. Opening a store never changes its format. */
+enum {
+    ENGINE_FORMAT_OLDEST = 1,   /* before release 0.1.0: no row version says where a row has gone */
+    ENGINE_FORMAT_BASE = 2,     /* cluster version 1, and any new store */
+    ENGINE_FORMAT_VERSIONED = 3 /* the row of engine_meta_read() has the minimum cluster version */
+};
+
+/* Returns the store's format and its row about the cluster (storage/cluster/store_version.h),
+ * which is empty if there is none. The memory engine keeps neither. Any thread. */
+enum status engine_meta_read(struct engine *e, uint32_t *out_format, struct buf *out_row,
+                             struct err *err) MRD_CHECKED;
+/* Replaces both at once, and syncs. One thread at a time. */
+enum status engine_meta_write(struct engine *e, uint32_t format, struct bytes row,
+                              struct err *err) MRD_CHECKED;
+
 /* Looks at the disk, and fills the reserve again if there is room. Any thread. */
 enum disk_room engine_room(struct engine *e);
 bool engine_is_spent(const struct engine *e); /* the reserve is in use: DISK_SPENT; one load */

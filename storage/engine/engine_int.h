@@ -44,6 +44,10 @@ struct engine_ops {
                         struct err *err);
     enum status (*checkpoint)(struct engine *e, struct err *err);
     void (*sync_log_mark)(struct engine *e); /* NULL if the engine has no mark */
+    /* Both are NULL if the engine has no meta table. */
+    enum status (*meta_read)(struct engine *e, uint32_t *out_format, struct buf *out_row,
+                             struct err *err);
+    enum status (*meta_write)(struct engine *e, uint32_t format, struct bytes row, struct err *err);
     void (*stats)(struct engine *e, struct engine_stats *out);
     /* Bytes of DATA's file that can be used again. Asked only where there is a reserve. */
     uint64_t (*reusable)(struct engine *e);

@@ -26,14 +26,13 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/version.h"
 #include "storage/engine/engine_cache.h"
 #include "storage/engine/engine_int.h"
 #include "storage/engine/engine_wt_check.h"
 #include "storage/engine/engine_wt_files.h"
 
 enum {
-    FORMAT_VERSION = 2, /* 1 had no versions that say where a row has gone */
-    FORMAT_WITHOUT_MOVES = 1,
     WRITERS_MAX = 8,
     SESSIONS_INTERNAL = 64, /* the library's own, generously */
     CONFLICT_RETRIES = 1000,
@@ -73,6 +72,7 @@ static const char *const uris[ENGINE_TABLES] = {"table:log", "table:data"};
 static const char *const configs[ENGINE_TABLES] = {LOG_CONFIG, DATA_CONFIG};
 static const char meta_uri[] = "table:meta"; /* what the store says of itself; logged */
 static const char format_key[] = "format";
+static const char cluster_key[] = "cluster";
 
 /* A session with its cursors, made at first use and kept. Belongs to whoever took it from the pool; `cursor` is
  * the engine cursor that lives in it meanwhile. */
@@ -612,6 +612,97 @@ static enum status wt_move(struct engine_cursor *c, enum engine_move how, struct
     return ret == WT_NOTFOUND ? ST_NOTFOUND : wt_raise(wt(c->e), ret, "read", err);
 }
 
+/* -- the meta table -- */
+
+/* Opens a cursor in a session of its own, so that a checkpoint does not delay the caller. */
+static int meta_open(struct wt_engine *e, WT_SESSION **out_session, WT_CURSOR **out)
+{
+    int ret = e->conn->open_session(e->conn, NULL, "isolation=snapshot", out_session);
+
+    return ret != 0 ? ret : (*out_session)->open_cursor(*out_session, meta_uri, NULL, NULL, out);
+}
+
+/* Closes the cursor too, and rolls back an open transaction. */
+static void meta_close(WT_SESSION *ws)
+{
+    if (ws != NULL)
+        (void)ws->close(ws, NULL); /* the caller has the result that counts */
+}
+
+static int meta_get(WT_CURSOR *meta, const char *name, struct buf *out)
+{
+    WT_ITEM key = item(bytes_str(name)), value;
+    int ret;
+
+    meta->set_key(meta, &key);
+    ret = meta->search(meta);
+    if (ret == 0)
+        ret = meta->get_value(meta, &value);
+    if (ret == 0)
+        buf_assign(out, bytes_of(value.data, value.size));
+    return ret;
+}
+
+static int meta_put(WT_CURSOR *meta, const char *name, struct bytes bytes)
+{
+    WT_ITEM key = item(bytes_str(name)), value = item(bytes);
+
+    meta->set_key(meta, &key);
+    meta->set_value(meta, &value);
+    return meta->insert(meta);
+}
+
+/* ST_NOTFOUND: the store has no format yet. */
+static enum status wt_meta_read(struct engine *base, uint32_t *out_format, struct buf *out_row,
+                                struct err *err)
+{
+    WT_SESSION *ws = NULL;
+    WT_CURSOR *meta = NULL;
+    struct buf format = {0};
+    struct rd rd;
+    enum status st = ST_OK;
+    int ret = meta_open(wt(base), &ws, &meta);
+
+    if (ret == 0)
+        ret = meta_get(meta, format_key, &format);
+    if (ret == 0) {
+        ret = meta_get(meta, cluster_key, out_row);
+        ret = ret == WT_NOTFOUND ? 0 : ret;
+    }
+    meta_close(ws);
+    rd = rd_of(buf_bytes(&format));
+    *out_format = rd_u32(&rd);
+    if (ret != 0)
+        st = ret == WT_NOTFOUND ? ST_NOTFOUND : wt_raise(wt(base), ret, "read format", err);
+    else if (rd.bad || rd_left(&rd) != 0)
+        st = err_set(err, ST_FATAL, SQLSTATE_DATA_CORRUPTED,
+                     "the store's format version is not a number");
+    buf_fini(&format);
+    return st;
+}
+
+static enum status wt_meta_write(struct engine *base, uint32_t format, struct bytes row,
+                                 struct err *err)
+{
+    WT_SESSION *ws = NULL;
+    WT_CURSOR *meta = NULL;
+    struct buf number = {0};
+    int ret = meta_open(wt(base), &ws, &meta);
+
+    buf_put_u32(&number, format);
+    if (ret == 0)
+        ret = ws->begin_transaction(ws, NULL);
+    if (ret == 0)
+        ret = meta_put(meta, format_key, buf_bytes(&number));
+    if (ret == 0 && row.len > 0)
+        ret = meta_put(meta, cluster_key, row);
+    if (ret == 0)
+        ret = ws->commit_transaction(ws, "sync=on");
+    meta_close(ws);
+    buf_fini(&number);
+    return ret == 0 ? ST_OK : wt_raise(wt(base), ret, "write format", err);
+}
+
 /* -- upkeep -- */
 
 static enum status wt_checkpoint(struct engine *base, struct err *err)
@@ -701,6 +792,8 @@ static const struct engine_ops wt_ops = {
     .move = wt_move,
     .checkpoint = wt_checkpoint,
     .sync_log_mark = wt_sync_log_mark,
+    .meta_read = wt_meta_read,
+    .meta_write = wt_meta_write,
     .stats = wt_stats,
     .reusable = wt_reusable,
 };
@@ -851,82 +944,37 @@ out:
     return st;
 }
 
-static enum status read_format(struct wt_engine *e, WT_CURSOR *meta, uint32_t *out, struct err *err)
+static enum status check_format(uint32_t format, struct err *err)
 {
-    WT_ITEM key = item(bytes_str(format_key)), value;
-    struct rd rd;
-    int ret;
-
-    meta->set_key(meta, &key);
-    ret = meta->search(meta);
-    if (ret == 0)
-        ret = meta->get_value(meta, &value);
-    if (ret != 0)
-        return ret == WT_NOTFOUND ? ST_NOTFOUND : wt_raise(e, ret, "read format", err);
-    rd = rd_of(bytes_of(value.data, value.size));
-    *out = rd_u32(&rd);
-    if (rd.bad || rd_left(&rd) != 0)
-        return err_set(err, ST_FATAL, SQLSTATE_DATA_CORRUPTED,
-                       "the store's format version is not a number");
-    return ST_OK;
-}
-
-static enum status write_format(struct wt_engine *e, WT_CURSOR *meta, struct err *err)
-{
-    WT_SESSION *ws = e->upkeep;
-    struct buf text = {0};
-    WT_ITEM key = item(bytes_str(format_key)), value;
-    int ret;
-
-    buf_put_u32(&text, FORMAT_VERSION);
-    value = item(buf_bytes(&text));
-    ret = ws->begin_transaction(ws, NULL);
-    if (ret == 0) {
-        meta->set_key(meta, &key);
-        meta->set_value(meta, &value);
-        ret = meta->insert(meta);
-        if (ret == 0)
-            ret = ws->commit_transaction(ws, "sync=on");
-        else
-            (void)ws->rollback_transaction(ws, NULL); /* `ret` is what to tell */
-    }
-    buf_fini(&text);
-    return ret == 0 ? ST_OK : wt_raise(e, ret, "write format", err);
+    if (format >= ENGINE_FORMAT_OLDEST && format <= ENGINE_FORMAT_VERSIONED)
+        return ST_OK;
+    (void)err_set(err, ST_FATAL, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                  "the store has format %" PRIu32 ", but release %s supports formats %d to %d",
+                  format, version_release(), ENGINE_FORMAT_OLDEST, ENGINE_FORMAT_VERSIONED);
+    return err_hint(err, "Start the node with the release that last ran on this store.");
 }
 
 /* The format is written last: a store without it is one whose making was cut short, and is empty. */
 static enum status open_tables(struct wt_engine *e, struct err *err)
 {
-    enum status st;
     WT_SESSION *ws = e->upkeep;
-    WT_CURSOR *meta = NULL;
+    struct buf row = {0};
     uint32_t format = 0;
+    enum status st;
     int ret = ws->create(ws, meta_uri, LOG_CONFIG);
 
-    if (ret == 0)
-        ret = ws->open_cursor(ws, meta_uri, NULL, NULL, &meta);
     if (ret != 0)
         return wt_raise(e, ret, meta_uri, err);
-    st = read_format(e, meta, &format, err);
-    if (st == ST_OK && format == FORMAT_WITHOUT_MOVES)
-        st = write_format(e, meta, err);
-    else if (st == ST_OK && format != FORMAT_VERSION)
-        st = err_set(err, ST_FATAL, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                     "the store has format %" PRIu32 ", but this program supports format %d",
-                     format, FORMAT_VERSION);
+    st = wt_meta_read(&e->base, &format, &row, err);
+    buf_fini(&row);
     if (st != ST_NOTFOUND)
-        goto out;
+        return st == ST_OK ? check_format(format, err) : st;
     for (int t = 0; t < ENGINE_TABLES; t++) {
         ret = ws->create(ws, uris[t], configs[t]);
-        if (ret != 0) {
-            st = wt_raise(e, ret, uris[t], err);
-            goto out;
-        }
+        if (ret != 0)
+            return wt_raise(e, ret, uris[t], err);
     }
-    st = write_format(e, meta, err);
-out:
-    (void)meta->close(meta); /* holds nothing */
-    return st;
+    return wt_meta_write(&e->base, ENGINE_FORMAT_BASE, bytes_of(NULL, 0), err);
 }
 
 enum status engine_wt_open(const struct engine_options *opts, struct engine **out, struct err *err)

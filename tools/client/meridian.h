@@ -30,7 +30,7 @@
 extern "C" {
 #endif
 
-#define MRD_VERSION "0.1.0"
+#define MRD_VERSION "0.2.0"
 
 enum mrd_status {
     MRD_OK = 0,

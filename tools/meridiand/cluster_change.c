@@ -81,6 +81,9 @@ enum status cluster_change(void *arg, const struct alter_cluster_stmt *what,
         return driver_unpin_all(info->driver, err);
     case CLUSTER_PURGE:
         return purge_dropped(info->space, how, err);
+    case CLUSTER_SET_VERSION:
+    case CLUSTER_RESET_VERSION:
+        break;
     }
     return ST_OK;
 }

@@ -16,6 +16,7 @@
 #include "base/fault.h"
 #include "base/rpc.h"
 #include "base/tls.h"
+#include "base/version.h"
 #include "placement/core/locality.h"
 #include "placement/core/wanted.h"
 #include "placement/driver.h"
@@ -174,6 +175,7 @@ static enum status open_store(struct server *sv, const struct options *o, struct
                                  .cluster = o->cluster,
                                  .node = o->node,
                                  .voters = voters,
+                                 .bootstrap_version = VERSION_OLDEST,
                                  .lease_ns = o->lease_ns,
                                  .checkpoint_interval_ns = o->checkpoint_ns,
                                  .gc_retention_ns = o->history_ns,

@@ -76,6 +76,8 @@ static void put_hello(struct buf *b, uint16_t wire_min, uint16_t wire_max, const
         buf_put(b, (uint8_t[16]){0}, 16); /* nor who it is */
     if (wire_max >= RPC_WIRE_STARTS)
         lineage_put(b, &(struct lineage){0});
+    if (wire_max >= RPC_WIRE_VERSIONS)
+        rpc_put_versions(&(struct rpc){0}, &(struct rpc_versions){0}, b);
     frame_end(b, at);
 }
 

@@ -1,0 +1,14 @@
+#include "txn/admin/version.h"
+
+#include "storage/cluster/store_version.h"
+#include "txn/space_int.h"
+
+const struct cluster_version *txn_cluster_version(struct txn_space *s)
+{
+    return store_cluster_version(s->o.store);
+}
+
+struct store_version *txn_store_version(struct txn_space *s)
+{
+    return store_version_of(s->o.store);
+}
