@@ -25,6 +25,7 @@ struct zone;
 struct enum_defs;
 struct search_path;     /* sql/catalog/names.h */
 struct activities;      /* sql/activity/activity.h */
+struct status_server;   /* sql/sysviews/status_tables.h */
 struct topology_source; /* placement/core/topology.h */
 struct run_pool;        /* sql/exec/exec.h */
 struct rows_state;      /* sql/func/func_rows.h */
@@ -254,6 +255,7 @@ struct func_env {
     const struct func_catalog *catalog;     /* NULL: it is not known */
     struct activities *activities;          /* what sessions do; NULL: there are none */
     const struct topology_source *topology; /* which nodes there are; NULL: nobody knows */
+    const struct status_server *status;     /* the rows of SHOW CLUSTER */
     struct run_pool *runs;                  /* knows the statement that runs; NULL: none does */
     struct func_regex *regex; /* the session's last pattern; NULL: made anew each time */
     size_t result_max; /* bytes that one text value may have; 0: LIMIT_VALUE_BYTES; more is 54000 */

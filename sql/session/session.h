@@ -15,6 +15,7 @@
 #include <stdint.h>
 
 #include "base/scram.h"
+#include "sql/sysviews/status_tables.h"
 #include "sql/types/datum.h"
 #include "txn/txn.h"
 
@@ -52,21 +53,11 @@ struct sql_database_options {
         tablets; /* tests: each new index is cut into so many, up to SQL_TABLETS_MAX; 0, 1: none is */
     /* Borrowed. Where sorts, groups and joins put rows above that; NULL: nowhere, it is 53200 for them, too. */
     const char *spill_dir;
-    /* For SHOW and cluster information; the server answers. Calls row(name, value); topic "" lists the topics. False: there is
-     * no such topic. May be NULL. */
-    bool (*cluster_info)(void *arg, const char *topic,
-                         void (*row)(void *row_arg, const char *name, const char *value),
-                         void *row_arg);
-    /* Topics that have other columns than name and value: their names, NULL behind the last; NULL: not such
-     * a topic. Rows have a value for each, NULL for null. */
-    const char *const *(*cluster_columns)(void *arg, const char *topic);
-    enum status (*cluster_table)(void *arg, const char *topic,
-                                 void (*row)(void *row_arg, const char *const *values, size_t n),
-                                 void *row_arg, struct err *err);
+    struct status_server status; /* for SHOW CLUSTER; may be zeroed */
     /* ALTER CLUSTER: returns when it is done. */
     enum status (*cluster_change)(void *arg, const struct alter_cluster_stmt *what,
                                   const struct cluster_patience *how, struct err *err);
-    void *cluster_info_arg;                 /* for all four */
+    void *cluster_info_arg;                 /* for cluster_change */
     const struct topology_source *topology; /* borrowed: for SHOW NODES; NULL: nobody knows */
     const struct activity_peers
         *peers; /* borrowed: how other nodes are asked what they do; NULL: there are none */

@@ -6,29 +6,10 @@
 
 #include "sql/session/session_int.h"
 
-/* Topics that show no user data and are cheap. A trailing underscore stands before a number. */
-static const char *const public_cluster_topics[] = {"",        "clock_pairs", "clocks",    "drill",
-                                                    "group",   "group_",      "groups",    "log_",
-                                                    "members", "metrics",     "placement", "time"};
-
 static enum status deny(struct err *err)
 {
     return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
                    "permission denied for this statement");
-}
-
-static bool is_public_topic(const char *topic)
-{
-    for (size_t i = 0; i < sizeof public_cluster_topics / sizeof public_cluster_topics[0]; i++) {
-        const char *name = public_cluster_topics[i];
-        size_t len = strlen(name);
-        bool numbered = len > 0 && name[len - 1] == '_';
-
-        if (strncasecmp(topic, name, len) == 0 &&
-            (numbered ? topic[len] >= '0' && topic[len] <= '9' : topic[len] == '\0'))
-            return true;
-    }
-    return false;
 }
 
 /*
@@ -37,7 +18,10 @@ static bool is_public_topic(const char *topic)
  */
 static enum status authorize_show(struct session *s, const struct show_stmt *t, struct err *err)
 {
-    if (strcasecmp(t->name, "cluster") != 0 || is_public_topic(t->arg != NULL ? t->arg : ""))
+    const struct status_table *topic = status_table_by_topic(t->arg != NULL ? t->arg : "");
+
+    if (strcasecmp(t->name, "cluster") != 0 ||
+        (topic != NULL && (topic->flags & STATUS_SUPERUSER) == 0))
         return ST_OK;
     return session_check_superuser(s, "show this cluster topic", err);
 }

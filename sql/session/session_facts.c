@@ -442,4 +442,5 @@ void session_open_facts(struct session *s)
     s->env.runs = &s->pool;
     s->env.activities = s->db->activities;
     s->env.topology = s->db->opts.topology;
+    s->env.status = &s->db->opts.status;
 }

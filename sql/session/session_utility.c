@@ -50,80 +50,14 @@ static void show_setting(void *arg, const char *name, const char *value, const c
     show_row(arg, row, 3);
 }
 
-static void show_fact(void *arg, const char *name, const char *value)
-{
-    struct datum row[2] = {text(name), text(value)};
-
-    show_row(arg, row, 2);
-}
-
-enum { SHOW_COLUMNS_MAX = 16 };
-
 static void show_cluster_row(void *arg, const char *const *values, size_t n)
 {
-    struct datum row[SHOW_COLUMNS_MAX];
+    struct datum row[STATUS_COLUMNS_MAX];
 
-    ASSERT(n <= SHOW_COLUMNS_MAX);
+    ASSERT(n <= STATUS_COLUMNS_MAX);
     for (size_t i = 0; i < n; i++)
         row[i] = text(values[i]);
     show_row(arg, row, n);
-}
-
-/* NULL: a topic of names and values, or none at all. */
-static const char *const *cluster_columns(struct session *s, const char *topic)
-{
-    const struct sql_database_options *o = &s->db->opts;
-
-    return o->cluster_columns == NULL ? NULL : o->cluster_columns(o->cluster_info_arg, topic);
-}
-
-static enum status show_cluster(struct session *s, const char *topic, struct show *w,
-                                struct err *err)
-{
-    const struct sql_database_options *o = &s->db->opts;
-
-    if (cluster_columns(s, topic) != NULL)
-        return o->cluster_table(o->cluster_info_arg, topic, show_cluster_row, w, err);
-    if (o->cluster_info != NULL && !o->cluster_info(o->cluster_info_arg, topic, show_fact, w)) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                      "unrecognized SHOW CLUSTER topic \"%s\"", topic);
-        return err_hint(err, "Run SHOW CLUSTER to list the topics.");
-    }
-    return ST_OK;
-}
-
-struct show_table {
-    const char *word;
-    const char *table; /* of schema meridian */
-    bool by_table;     /* takes FROM t */
-};
-static const struct show_table show_tables[] = {
-    {"tables", "tables", false},
-    {"columns", "columns", true},
-    {"indexes", "indexes", true},
-    {"index", "indexes", true},
-    {"jobs", "jobs", false},
-    {"tablets", "tablets", true},
-    {"placement", "placement", false},
-    {"nodes", "nodes", false},
-    {"regions", "regions", false},
-    {"replicas", "replicas", false},
-    {"sessions", "sessions", false},
-    {"transactions", "transactions", false},
-    {"locks", "locks", false},
-    {"sequences", "sequences", false},
-    {"views", "views", true},
-    {"schemas", "schemas", false},
-    {"constraints", "constraints", true},
-};
-
-static const struct show_table *show_table_of(const struct show_stmt *t)
-{
-    for (size_t i = 0; i < sizeof show_tables / sizeof show_tables[0]; i++) {
-        if (strcasecmp(show_tables[i].word, t->name) == 0)
-            return &show_tables[i];
-    }
-    return NULL;
 }
 
 /* Rows of this object: by the columns that have its name and its schema's. */
@@ -140,17 +74,17 @@ static bool is_row_of(const struct virtual_table *v, const struct datum *row,
 }
 
 /* A reference, or NULL if none is needed. What the nodes report is wanted most where no majority is left to lease the catalog. */
-static enum status catalog_to_show(struct session *s, const struct virtual_table *v,
+static enum status catalog_to_show(struct session *s, const struct status_table *which,
                                    struct catalog **out, struct err *err)
 {
     const struct txn_patience how = {mono_now() + QUORUM_WAIT_MS * (int64_t)NS_PER_MS, &s->cancel};
     enum status st;
 
-    if (v->fill == virtual_fill_nodes || v->fill == virtual_fill_regions) {
+    if ((which->flags & STATUS_NO_CATALOG) != 0) {
         *out = NULL;
         return ST_OK;
     }
-    if (v->fill == virtual_fill_replicas) {
+    if ((which->flags & STATUS_CATALOG_OPTIONAL) != 0) {
         st = login_take_catalog(s->db, &how, out, err);
         if (st == ST_RETRY) /* the node has not seen a catalog since it started */
             *out = NULL;
@@ -163,9 +97,9 @@ out:
 }
 
 static enum status show_virtual(struct session *s, const struct show_stmt *t,
-                                const struct show_table *which, struct show *w, struct err *err)
+                                const struct status_table *which, struct show *w, struct err *err)
 {
-    const struct virtual_table *v = virtual_table_find("meridian", which->table);
+    const struct virtual_table *v = which->view;
     const struct object *o = NULL;
     struct catalog *catalog = NULL;
     struct arena mem;
@@ -174,14 +108,14 @@ static enum status show_virtual(struct session *s, const struct show_stmt *t,
     enum status st = ST_OK;
 
     arena_init(&mem, 0);
-    TRY(catalog_to_show(s, v, &catalog, err));
-    if (t->of.name != NULL && which->by_table) {
+    TRY(catalog_to_show(s, which, &catalog, err));
+    if (t->of.name != NULL && (which->flags & STATUS_BY_OBJECT) != 0) {
         o = names_find(catalog, s->env.path, &t->of);
         if (o == NULL)
             TRY(names_missing(&(struct qual_name){.schema = t->of.schema, .name = t->of.name},
                               err));
     }
-    whole = v->fill == virtual_fill_tablets; /* it looks at the object itself */
+    whole = (which->flags & STATUS_FILLS_ONE_TABLE) != 0; /* it looks at the object itself */
     if (whole && o != NULL && o->table == NULL) {
         st = err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a table", o->name);
         goto out;
@@ -253,7 +187,7 @@ static enum status do_show(struct session *s, const struct show_stmt *t, const s
                            struct err *err)
 {
     struct show w = {.out = out};
-    const struct show_table *table = show_table_of(t);
+    const struct status_table *table = status_table_by_show(t->name);
     char room[64];
     const char *value;
     struct datum row;
@@ -264,7 +198,8 @@ static enum status do_show(struct session *s, const struct show_stmt *t, const s
         return ST_OK;
     }
     if (strcasecmp(t->name, "cluster") == 0)
-        return show_cluster(s, t->arg != NULL ? t->arg : "", &w, err);
+        return status_topic_rows(&s->db->opts.status, t->arg != NULL ? t->arg : "",
+                                 show_cluster_row, &w, err);
     if (strcasecmp(t->name, "placement") == 0)
         return session_show_placement(s, t->placed, out, err);
     if (table != NULL)
@@ -805,10 +740,10 @@ static void text_columns(const char *const *names, size_t n, struct arena *mem,
     *out_n = n;
 }
 
-static void virtual_columns(const struct show_table *t, struct arena *mem, struct column_desc **out,
-                            size_t *out_n)
+static void virtual_columns(const struct status_table *t, struct arena *mem,
+                            struct column_desc **out, size_t *out_n)
 {
-    const struct virtual_table *v = virtual_table_find("meridian", t->table);
+    const struct virtual_table *v = t->view;
     struct column_desc *cols = arena_zalloc(mem, v->n_columns * sizeof *cols);
 
     for (size_t i = 0; i < v->n_columns; i++)
@@ -821,7 +756,7 @@ static void virtual_columns(const struct show_table *t, struct arena *mem, struc
 static enum status show_columns(struct session *s, const struct show_stmt *t, struct arena *mem,
                                 struct column_desc **out, size_t *out_n, struct err *err)
 {
-    const struct show_table *table = show_table_of(t);
+    const struct status_table *table = status_table_by_show(t->name);
     const char *spelling = NULL;
 
     if (table != NULL) {
@@ -829,14 +764,10 @@ static enum status show_columns(struct session *s, const struct show_stmt *t, st
     } else if (strcasecmp(t->name, "all") == 0) {
         text_columns((const char *[]){"name", "setting", "description"}, 3, mem, out, out_n);
     } else if (strcasecmp(t->name, "cluster") == 0) {
-        static const char *const facts[] = {"name", "value", NULL};
-        const char *const *names = cluster_columns(s, t->arg != NULL ? t->arg : "");
-        size_t n = 0;
-
-        names = names != NULL ? names : facts;
-        while (names[n] != NULL)
-            n++;
-        text_columns(names, n, mem, out, out_n);
+        table = status_table_by_topic(t->arg != NULL ? t->arg : "");
+        virtual_columns(table != NULL ? table : status_table_by_topic(""), mem, out, out_n);
+        for (size_t i = 0; i < *out_n; i++)
+            (*out)[i].type = TYPE_TEXT; /* as released */
     } else {
         if (settings_get(s->settings, t->name, &spelling) == NULL)
             return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,

@@ -8,14 +8,17 @@
 #include "sql/catalog/sequence.h"
 #include "sql/limits.h"
 #include "sql/parse/deparse.h"
+#include "sql/sysviews/status_tables.h"
 #include "sql/sysviews/virtual_pg.h"
 #include "sql/types/type_name.h"
 
 enum status virtual_fill(const struct virtual_table *t, const struct virtual_source *from,
                          struct virtual_rows *out, struct err *err)
 {
-    enum status st = t->fill(from, out, err);
+    enum status st;
 
+    out->table = t;
+    st = t->fill(from, out, err);
     return st == ST_OK ? limit_time(from->env, err) : st;
 }
 
@@ -535,39 +538,32 @@ static enum status fill_sequence(const struct virtual_source *from, struct virtu
 #define COLUMNS(c) c, sizeof(c) / sizeof((c)[0])
 const struct virtual_table virtual_sequence = {NULL, "sequence", COLUMNS(sequence_columns),
                                                fill_sequence, 0};
-static const struct virtual_table virtual_tables[] = {
-    {"meridian", "tables", COLUMNS(tables_columns), fill_tables, 0},
-    {"meridian", "columns", COLUMNS(columns_columns), fill_columns, 0},
-    {"meridian", "indexes", COLUMNS(indexes_columns), fill_indexes, 0},
-    {"meridian", "sequences", COLUMNS(sequences_columns), fill_sequences, 0},
-    {"meridian", "views", COLUMNS(views_columns), fill_views, 0},
-    {"meridian", "schemas", COLUMNS(schemas_columns), fill_schemas, 0},
-    {"meridian", "comments", COLUMNS(comments_columns), fill_comments, 0},
-    {"meridian", "constraints", COLUMNS(constraints_columns), fill_constraints, 0},
-    {"meridian", "jobs", COLUMNS(jobs_columns), fill_jobs, 0},
-    {"meridian", "tablets", COLUMNS(virtual_tablets_columns), virtual_fill_tablets, 0},
-    {"meridian", "placement", COLUMNS(virtual_placement_columns), virtual_fill_placement, 0},
-    {"meridian", "nodes", COLUMNS(virtual_nodes_columns), virtual_fill_nodes, 0},
-    {"meridian", "regions", COLUMNS(virtual_regions_columns), virtual_fill_regions, 0},
-    {"meridian", "latencies", COLUMNS(virtual_latencies_columns), virtual_fill_latencies, 0},
-    {"meridian", "replicas", COLUMNS(virtual_replicas_columns), virtual_fill_replicas, 0},
-    {"meridian", "sessions", COLUMNS(virtual_sessions_columns), virtual_fill_sessions, 0},
-    {"meridian", "transactions", COLUMNS(virtual_transactions_columns), virtual_fill_transactions,
-     0},
-    {"meridian", "locks", COLUMNS(virtual_locks_columns), virtual_fill_locks, 0},
-};
+const struct virtual_table virtual_tables_view = {"meridian", "tables", COLUMNS(tables_columns),
+                                                  fill_tables, 0};
+const struct virtual_table virtual_columns_view = {"meridian", "columns", COLUMNS(columns_columns),
+                                                   fill_columns, 0};
+const struct virtual_table virtual_indexes_view = {"meridian", "indexes", COLUMNS(indexes_columns),
+                                                   fill_indexes, 0};
+const struct virtual_table virtual_sequences_view = {"meridian", "sequences",
+                                                     COLUMNS(sequences_columns), fill_sequences, 0};
+const struct virtual_table virtual_views_view = {"meridian", "views", COLUMNS(views_columns),
+                                                 fill_views, 0};
+const struct virtual_table virtual_schemas_view = {"meridian", "schemas", COLUMNS(schemas_columns),
+                                                   fill_schemas, 0};
+const struct virtual_table virtual_comments_view = {"meridian", "comments",
+                                                    COLUMNS(comments_columns), fill_comments, 0};
+const struct virtual_table virtual_constraints_view = {
+    "meridian", "constraints", COLUMNS(constraints_columns), fill_constraints, 0};
+const struct virtual_table virtual_jobs_view = {"meridian", "jobs", COLUMNS(jobs_columns),
+                                                fill_jobs, 0};
 
 const struct virtual_table *virtual_table_find(const char *schema, const char *name)
 {
     const struct virtual_table *pg = virtual_pg_find(schema, name);
+    const struct status_table *t;
 
     if (pg != NULL || schema == NULL)
         return pg;
-    for (size_t i = 0; i < sizeof virtual_tables / sizeof virtual_tables[0]; i++) {
-        const struct virtual_table *v = &virtual_tables[i];
-
-        if (strcmp(v->schema, schema) == 0 && strcmp(v->name, name) == 0)
-            return v;
-    }
-    return NULL;
+    t = strcmp(schema, "meridian") == 0 ? status_table_by_name(name) : NULL;
+    return t == NULL ? NULL : t->view;
 }

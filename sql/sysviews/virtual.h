@@ -18,7 +18,12 @@ struct virtual_rows {
     size_t n_columns;
     struct datum **rows;
     size_t n, cap;
+    const struct virtual_table *table; /* set by virtual_fill */
 };
+
+extern const struct virtual_table virtual_tables_view, virtual_columns_view, virtual_indexes_view,
+    virtual_sequences_view, virtual_views_view, virtual_schemas_view, virtual_comments_view,
+    virtual_constraints_view, virtual_jobs_view;
 
 /* virtual_key.c: what a key is about, as far as it is known. */
 struct virtual_key {

@@ -10,8 +10,6 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "tools/meridiand/status/cluster_info.h"
-#include "tools/meridiand/status/group_info.h"
-#include "tools/meridiand/status/replica_digest.h"
 
 enum { COLUMNS_MAX = 12, VALUE_MAX = 160 };
 
@@ -100,10 +98,6 @@ static void put_interval(struct row *r, struct tt_interval iv, int64_t moved_ns)
     put_time(r, iv.latest + moved_ns);
 }
 
-static const char *const clocks_columns[] = {"node",   "state",    "source",         "earliest",
-                                             "latest", "bound_us", "age_us",         "heard_us",
-                                             "why",    "peers",    "contradictions", NULL};
-
 static void clock_source(const struct store_clock *c, struct row *r)
 {
     const struct tt_clock_report *rep = &c->report;
@@ -148,9 +142,6 @@ static void clock_row(const struct store_clock *all, size_t n, const struct stor
     put(r, "%" PRIu64, contradictions_of(all, n, c->node));
 }
 
-static const char *const pairs_columns[] = {"node",      "peer",   "view", "contradictions",
-                                            "offset_us", "rtt_us", NULL};
-
 static void pair_row(const struct store_clock *c, const struct tt_pair *pair, struct row *r)
 {
     put(r, "%" PRIu32, c->node);
@@ -189,24 +180,12 @@ static void pairs(const struct store_clock *all, size_t n, table_row_fn fn, void
 
 static const struct {
     const char *topic;
-    const char *const *columns;
     void (*rows)(const struct store_clock *all, size_t n, table_row_fn fn, void *row_arg);
 } tables[] = {
-    {"clocks", clocks_columns, clocks},
-    {"clock_pairs", pairs_columns, pairs},
+    {"clocks", clocks},
+    {"clock_pairs", pairs},
 };
 enum { N_TABLES = sizeof tables / sizeof tables[0] };
-
-const char *const *cluster_info_columns(void *info, const char *topic)
-{
-    (void)info;
-    for (size_t i = 0; i < N_TABLES; i++)
-        if (strcasecmp(topic, tables[i].topic) == 0)
-            return tables[i].columns;
-    if (strcasecmp(topic, "digest") == 0)
-        return replica_digest_columns;
-    return group_info_columns(topic);
-}
 
 static int by_node(const void *a, const void *b)
 {
@@ -215,27 +194,15 @@ static int by_node(const void *a, const void *b)
     return (x->node > y->node) - (x->node < y->node);
 }
 
-static void clock_rows(const struct cluster_info *ci, const char *topic, table_row_fn fn,
-                       void *row_arg)
+void clock_info_rows(const struct cluster_info *info, const char *topic, table_row_fn fn,
+                     void *row_arg)
 {
     struct store_clock *all = xcalloc(TT_SUSPECT_PEERS_MAX + 1, sizeof *all);
-    size_t n = store_clocks(ci->store, all, TT_SUSPECT_PEERS_MAX + 1);
+    size_t n = store_clocks(info->store, all, TT_SUSPECT_PEERS_MAX + 1);
 
     qsort(all, n, sizeof *all, by_node);
     for (size_t i = 0; i < N_TABLES; i++)
         if (strcasecmp(topic, tables[i].topic) == 0)
             tables[i].rows(all, n, fn, row_arg);
     free(all);
-}
-
-enum status cluster_info_table(void *info, const char *topic, table_row_fn fn, void *row_arg,
-                               struct err *err)
-{
-    if (strcasecmp(topic, "digest") == 0)
-        return replica_digest_rows(info, fn, row_arg, err);
-    if (group_info_columns(topic) != NULL)
-        group_info_rows(info, topic, fn, row_arg);
-    else
-        clock_rows(info, topic, fn, row_arg);
-    return ST_OK;
 }

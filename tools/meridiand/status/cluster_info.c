@@ -10,13 +10,13 @@
 #include "placement/driver.h"
 #include "storage/group/members.h"
 #include "tools/meridiand/drill/drill.h"
+#include "tools/meridiand/status/group_info.h"
+#include "tools/meridiand/status/replica_digest.h"
 
 enum { ASK_NS = 200 * NS_PER_MS };
 
-typedef void (*row_fn)(void *row_arg, const char *name, const char *value);
-
 struct rows {
-    row_fn fn;
+    status_row_fn fn;
     void *arg;
 };
 
@@ -30,7 +30,7 @@ static void put(const struct rows *rows, const char *name, const char *fmt, ...)
     va_start(ap, fmt);
     (void)vsnprintf(value, sizeof value, fmt, ap); /* a longer value is cut: it is for people */
     va_end(ap);
-    rows->fn(rows->arg, name, value);
+    rows->fn(rows->arg, (const char *[]){name, value}, 2);
 }
 
 /* As the leader knows them, if it answers; else as this node does. */
@@ -146,9 +146,18 @@ static void members(const struct cluster_info *info, const struct rows *rows)
     }
 }
 
+static void one_fact(void *arg, const char *name, const char *value)
+{
+    const struct rows *rows = arg;
+
+    rows->fn(rows->arg, (const char *[]){name, value}, 2);
+}
+
 static void drill(const struct cluster_info *info, const struct rows *rows)
 {
-    drills_report(info->drills, rows->fn, rows->arg);
+    struct rows to = *rows;
+
+    drills_report(info->drills, one_fact, &to);
 }
 
 static void placement(const struct cluster_info *info, const struct rows *rows)
@@ -173,35 +182,32 @@ static void metrics(const struct cluster_info *info, const struct rows *rows)
     metrics_each(info->metrics, one_metric, &to);
 }
 
+/* The topics whose rows are names and values. */
 static const struct {
-    const char *name, *shows;
-    void (*run)(const struct cluster_info *info,
-                const struct rows *rows); /* NULL: a table, by cluster_info_table */
+    const char *name;
+    void (*run)(const struct cluster_info *info, const struct rows *rows);
 } topics[] = {
-    {"clock_pairs", "each node's clock as each other node sees it", NULL},
-    {"clocks", "the clocks of all nodes, and whether they agree", NULL},
-    {"digest", "compares the replicas of every tablet; one row per node", NULL},
-    {"drill", "the report of the last drill started on this node", drill},
-    {"group", "the consensus group that holds the data, as this node sees it", group},
-    {"groups", "all groups of this node; group_N shows one, log_N its log", NULL},
-    {"members", "the voters, learners and witnesses, and the progress of each", members},
-    {"metrics", "counters and gauges of this node", metrics},
-    {"placement", "whether all policies are satisfied, or what remains to be done", placement},
-    {"time", "this node's time source and clock error bound", time_source},
+    {"drill", drill},     {"group", group},         {"members", members},
+    {"metrics", metrics}, {"placement", placement}, {"time", time_source},
 };
 
-bool cluster_info_rows(void *arg, const char *topic, row_fn fn, void *row_arg)
+enum status cluster_info_rows(void *arg, const char *topic, status_row_fn row, void *row_arg,
+                              struct err *err)
 {
     const struct cluster_info *info = arg;
-    struct rows rows = {fn, row_arg};
+    struct rows rows = {row, row_arg};
 
     for (size_t i = 0; i < sizeof topics / sizeof topics[0]; i++) {
-        if (*topic == '\0')
-            put(&rows, topics[i].name, "%s", topics[i].shows);
-        if (strcasecmp(topic, topics[i].name) == 0 && topics[i].run != NULL) {
+        if (strcasecmp(topic, topics[i].name) == 0) {
             topics[i].run(info, &rows);
-            return true;
+            return ST_OK;
         }
     }
-    return *topic == '\0';
+    if (strcasecmp(topic, "digest") == 0)
+        return replica_digest_rows(info, row, row_arg, err);
+    if (group_info_has(topic))
+        group_info_rows(info, topic, row, row_arg);
+    else
+        clock_info_rows(info, topic, row, row_arg);
+    return ST_OK;
 }

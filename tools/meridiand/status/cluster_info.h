@@ -8,6 +8,7 @@
 #include "base/metrics.h"
 #include "base/rpc.h"
 #include "placement/core/topology.h"
+#include "sql/sysviews/status_tables.h"
 #include "storage/store.h"
 #include "timesvc/tt.h"
 #include "tools/meridiand/options.h"
@@ -28,16 +29,12 @@ struct cluster_info { /* all borrowed */
     const struct cert_watch *certs;
 };
 
-/* For sql_database_options.cluster_info; "" lists the topics, in either case. */
-bool cluster_info_rows(void *info, const char *topic,
-                       void (*row)(void *row_arg, const char *name, const char *value),
-                       void *row_arg);
+/* For struct status_server. sql/sysviews/status_tables.c has the topics and their columns. */
+enum status cluster_info_rows(void *info, const char *topic, status_row_fn row, void *row_arg,
+                              struct err *err) MRD_CHECKED;
 
-/* For sql_database_options.cluster_columns and cluster_table. "clocks": a row a node. "clock_pairs": a row for each node
- * and each other one, as the first sees it. "groups", "group_N", "log_N": group_info.h. "digest": replica_digest.h. */
-const char *const *cluster_info_columns(void *info, const char *topic);
-enum status cluster_info_table(void *info, const char *topic,
-                               void (*row)(void *row_arg, const char *const *values, size_t n),
-                               void *row_arg, struct err *err) MRD_CHECKED;
+/* clock_info.c. "clocks": a row a node. "clock_pairs": a row for each node and each other one, as the first sees it. */
+void clock_info_rows(const struct cluster_info *info, const char *topic, status_row_fn row,
+                     void *row_arg);
 
 #endif

@@ -16,13 +16,6 @@
 
 enum { CELLS_MAX = 12, CELL_BYTES = 48, LOG_READ_BYTES = 1024 * 1024 };
 
-static const char *const list_columns[] = {"group", "role",       "leader",    "ballot",
-                                           "first", "last",       "chosen",    "applied",
-                                           "bytes", "applied_ts", "lease_end", NULL};
-static const char *const one_columns[] = {"name", "value", NULL};
-static const char *const log_columns[] = {"slot",     "ballot",   "kind",    "bytes",
-                                          "commands", "first_ts", "last_ts", NULL};
-
 /* A row being made. Cells that are not set are empty. */
 struct row {
     char cell[CELLS_MAX][CELL_BYTES];
@@ -69,15 +62,12 @@ static bool topic_is(const char *topic, const char *name, group_id *out)
     return *end == '\0';
 }
 
-const char *const *group_info_columns(const char *topic)
+bool group_info_has(const char *topic)
 {
     group_id group;
 
-    if (strcasecmp(topic, "groups") == 0)
-        return list_columns;
-    if (topic_is(topic, "group_", &group))
-        return one_columns;
-    return topic_is(topic, "log_", &group) ? log_columns : NULL;
+    return strcasecmp(topic, "groups") == 0 || topic_is(topic, "group_", &group) ||
+           topic_is(topic, "log_", &group);
 }
 
 /* ---- entries ---- */
@@ -180,7 +170,7 @@ static void turn(void *arg, const char *const *values, size_t n)
     for (size_t i = 0; i < n; i++) {
         if (*values[i] == '\0')
             continue;
-        add(r, "%s", list_columns[i]);
+        add(r, "%s", status_table_by_topic("groups")->view->columns[i].name);
         add(r, "%s", values[i]);
         end_row(r);
     }

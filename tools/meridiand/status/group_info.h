@@ -18,8 +18,7 @@ enum { GROUP_INFO_LOG_MAX = 1000 }; /* slots that "log_N" gives, the last ones *
 
 typedef void (*group_row_fn)(void *row_arg, const char *const *values, size_t n);
 
-/* Ends with NULL; NULL: it is no such topic. */
-const char *const *group_info_columns(const char *topic);
+bool group_info_has(const char *topic);
 void group_info_rows(const struct cluster_info *info, const char *topic, group_row_fn fn,
                      void *row_arg);
 /* ST_FATAL: the log is damaged, and err says where. */

@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "sql/sysviews/status_tables.h"
 #include "storage/engine/engine.h"
 #include "tools/meridiand/status/group_info.h"
 
@@ -35,20 +36,21 @@ static enum status check_directory(const char *dir, struct err *err)
 
 enum status inspect_directory(const char *dir, const char *topic, struct err *err)
 {
-    const char *const *columns = group_info_columns(topic);
+    const char *names[STATUS_COLUMNS_MAX];
+    const struct virtual_table *view;
     struct engine_options opts = {.dir = dir};
     struct engine *engine = NULL;
-    size_t n = 0;
     enum status st;
 
-    if (columns == NULL)
+    if (!group_info_has(topic))
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE, "unknown topic \"%s\"",
                        topic);
     TRY(check_directory(dir, err));
     TRY(engine_wt_open(&opts, &engine, err));
-    while (columns[n] != NULL)
-        n++;
-    print_row(stdout, columns, n);
+    view = status_table_by_topic(topic)->view;
+    for (size_t i = 0; i < view->n_columns; i++)
+        names[i] = view->columns[i].name;
+    print_row(stdout, names, view->n_columns);
     TRY(group_info_offline(engine, topic, print_row, stdout, err));
 out:
     if (engine != NULL)

@@ -11,8 +11,6 @@
 
 enum { MEMBERS_WAIT_S = 10, LINK_WAIT_S = 5, LINK_POLL_MS = 20 };
 
-const char *const replica_digest_columns[] = {"name", "value", "tablets", "mismatches", NULL};
-
 struct node_sum {
     node_id node;
     struct mvcc_digest digest;

@@ -16,8 +16,6 @@
 #include "tools/meridiand/status/cluster_info.h"
 #include "tools/meridiand/status/group_info.h"
 
-extern const char *const replica_digest_columns[];
-
 /* Fails without returning a row if a replica cannot be read. The error names tablet and node. */
 enum status replica_digest_rows(const struct cluster_info *info, group_row_fn fn, void *row_arg,
                                 struct err *err) MRD_CHECKED;
