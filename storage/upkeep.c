@@ -10,6 +10,7 @@
 #include "storage/group/group_int.h"
 #include "storage/mvcc/mvcc_dead.h"
 #include "storage/mvcc/mvcc_keep.h"
+#include "storage/protected_history.h"
 #include "storage/store_int.h"
 
 enum {
@@ -82,8 +83,10 @@ struct upkeep {
     int64_t keeps_mono;
     tstamp keeps_ts; /* what they were after that is not known */
     struct arena told_mem;
-    struct keeps told; /* upkeep_tell_histories */
-    tstamp told_ts;    /* 0: the rows here count */
+    struct keeps told;            /* upkeep_tell_histories */
+    tstamp told_ts;               /* 0: the rows here count */
+    _Atomic int64_t protected_ts; /* store_protect_history */
+    bool overrides_protection;    /* the disk is low, and that was logged */
 };
 
 static struct group *next_group(const struct upkeep *u, const struct group *g)
@@ -97,6 +100,7 @@ struct upkeep *upkeep_new(struct store *s)
     pthread_condattr_t attr;
 
     u->store = s;
+    u->protected_ts = TSTAMP_MAX;
     arena_init(&u->keeps_mem, 0);
     arena_init(&u->told_mem, 0);
     u->checkpoint_mono = store_mono(s);
@@ -348,6 +352,24 @@ void upkeep_tell_histories(struct upkeep *u, const struct keep_range *rows, size
     pthread_mutex_unlock(&u->mu);
 }
 
+void store_protect_history(struct store *s, tstamp ts)
+{
+    atomic_store(&s->upkeep->protected_ts, ts);
+}
+
+/* Returns the highest horizon that protected timestamps allow. A low disk overrides them. */
+static tstamp protection_limit(struct upkeep *u)
+{
+    tstamp ts = atomic_load(&u->protected_ts);
+    bool low = store_read_only(u->store), overrides = low && ts != 0 && ts != TSTAMP_MAX;
+
+    if (overrides && !u->overrides_protection)
+        log_event(u->store->o.log, LOG_ERROR, "protection.overridden",
+                  "timestamp=%lld reason=\"the disk is low\"", (long long)ts);
+    u->overrides_protection = overrides;
+    return low ? TSTAMP_MAX : ts;
+}
+
 /* False: nothing was told. */
 static bool take_told(struct upkeep *u)
 {
@@ -491,6 +513,7 @@ static bool begin_pass(struct upkeep *u, struct group *g)
     struct tablet *t = g->tablet;
     struct maintenance *c = g->maintenance;
     tstamp unmoved = tablet_unmoved_ts(t), now = tablet_applied_ts(t); /* M16 */
+    tstamp limit;
     struct horizons *next;
     enum status st = ST_RETRY;
     struct err err;
@@ -501,7 +524,9 @@ static bool begin_pass(struct upkeep *u, struct group *g)
         unmoved = TSTAMP_MAX;
     look_at_writes(c, t);
     look_at_border(c, tablet_range(t)->end);
-    next = keeps_raise(&u->keeps, c->pass, now < u->keeps_ts ? now : u->keeps_ts, unmoved - 1);
+    limit = protection_limit(u); /* after look_at_keeps: it must be at least as recent */
+    next = keeps_raise(&u->keeps, c->pass, now < u->keeps_ts ? now : u->keeps_ts,
+                       limit < unmoved ? limit : unmoved - 1);
     publish_gc_due(u, g, next);
     if (!horizons_eq(c->pass, next) && has_work(u, g, next)) {
         st = start_pass(u, g, next, &err);

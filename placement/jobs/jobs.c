@@ -191,6 +191,7 @@ static void let_go(struct jobs *j, struct held *h)
     while (*at != h)
         at = &(*at)->next;
     *at = h->next;
+    job_task_detach(j, h);
     buf_fini(&h->s.row);
     buf_fini(&h->s.next);
     arena_fini(&h->mem);
@@ -233,7 +234,7 @@ out:
 }
 
 /* It may succeed later. A step that exceeds its memory budget would do so again. */
-static bool is_passing(enum status st, const struct err *err)
+bool jobs_is_transient(enum status st, const struct err *err)
 {
     return st == ST_RETRY || st == ST_ABORT || st == ST_UNKNOWN ||
            (st == ST_REJECT && strncmp(err->sqlstate, "53", 2) == 0 &&
@@ -312,7 +313,7 @@ static enum status do_slice(struct jobs *j, struct held *h, struct err *err)
     st = kind->step(kind->arg, &h->s, err);
     if (waits_for_lock(h, st, err))
         return ST_RETRY;
-    if (st == ST_OK || is_passing(st, err) || h->s.lost || jobs_stopping(j))
+    if (st == ST_OK || jobs_is_transient(st, err) || h->s.lost || jobs_stopping(j))
         return st;
     why = *err;
     return undo(h, kind, JOB_FAILED, &why, err);
@@ -342,7 +343,7 @@ static void succeeded(struct jobs *j, struct held *h)
     h->s.next = was;
     h->s.age = 0;
     h->fails = 0;
-    h->due_mono = 0;
+    h->due_mono = h->pause_ns == 0 ? 0 : mono_now() + h->pause_ns;
     h->saved_mono = mono_now();
     if (job_ended(&h->s.job))
         log_end(j, &h->s.job);
@@ -586,7 +587,7 @@ int64_t jobs_round(struct jobs *j)
     now = mono_now();
     for (struct held *h = j->held; h != NULL && !jobs_stopping(j); h = next) {
         next = h->next;
-        if (h->due_mono <= now)
+        if (job_task_has_news(h) || h->due_mono <= now)
             work_on(j, h);
     }
     due = j->look_mono;
@@ -637,6 +638,7 @@ void jobs_run(struct jobs *j)
         pthread_mutex_unlock(&j->mu);
     }
     give_back(j);
+    job_tasks_join(j);
 }
 
 void jobs_stop(struct jobs *j)
@@ -654,6 +656,7 @@ void jobs_free(struct jobs *j)
         return;
     while (j->held != NULL)
         let_go(j, j->held);
+    job_tasks_join(j);
     pthread_cond_destroy(&j->wake);
     pthread_cond_destroy(&j->changed);
     pthread_mutex_destroy(&j->mu);

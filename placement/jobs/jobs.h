@@ -27,7 +27,7 @@
 #include "txn/txn.h"
 
 enum {
-    JOBS_KINDS_MAX = 16,
+    JOBS_KINDS_MAX = 32,
     JOBS_LEASE_MS = 5000, /* after that a silent node's jobs are taken over */
     JOBS_LOOK_MS = 3000,  /* how often a node looks for jobs that nobody told it of */
     JOBS_ENDED_MAX = 100  /* ended ones that are remembered */

@@ -6,28 +6,32 @@
 
 #include <pthread.h>
 
-#include "placement/jobs/jobs.h"
+#include "placement/jobs/job_task.h"
 
 /* A job that this node runs. The runner's. */
 struct held {
     struct held *next;
     struct job_slice s;
     struct arena mem;
-    int64_t due_mono;     /* not before */
-    int64_t saved_mono;   /* its lease was written */
-    int64_t blocked_mono; /* since then others hold a lock that it needs; 0: they do not */
-    unsigned fails;       /* in a row */
-    char why[128];        /* the last of them */
+    int64_t due_mono;      /* not before */
+    int64_t saved_mono;    /* its lease was written */
+    int64_t blocked_mono;  /* since then others hold a lock that it needs; 0: they do not */
+    unsigned fails;        /* in a row */
+    char why[128];         /* the last of them */
+    struct job_task *task; /* the attempt that runs here, of a job_task_kind; or NULL */
+    int64_t pause_ns;      /* between a successful slice and the next */
 };
 
 struct jobs {
     struct jobs_options o;
     struct job_kind kinds[JOBS_KINDS_MAX];
     size_t n_kinds;
+    struct job_task_kind task_kinds[JOBS_KINDS_MAX]; /* at the index of their job_kind */
 
     /* Of the runner. */
     struct held *held;
     int64_t look_mono;
+    struct job_task *stopped_tasks; /* owned; a list of those whose thread is not joined yet */
 
     bool stop; /* any thread sets it, by __atomic: also the `cancel` of the runner's transactions */
     pthread_mutex_t mu; /* a leaf; guards what follows */
@@ -58,5 +62,15 @@ bool jobs_stopping(struct jobs *j);
  * mono_now() time. */
 int64_t jobs_round(struct jobs *j);
 void jobs_note_saved(struct jobs *j);
+/* Whether a slice that ended so is tried again. */
+bool jobs_is_transient(enum status st, const struct err *err);
+
+/* job_task.c */
+/* Tells the job's task, if it has one, to stop. Does not wait for it. */
+void job_task_detach(struct jobs *j, struct held *h);
+/* True once, when the job's task has returned. */
+bool job_task_has_news(struct held *h);
+/* Waits for the threads of all detached tasks, and frees them. */
+void job_tasks_join(struct jobs *j);
 
 #endif

@@ -653,6 +653,7 @@ const char *ddl_tag(const struct stmt *stmt)
     case STMT_SHOW:
     case STMT_ALTER_CLUSTER:
     case STMT_JOB:
+    case STMT_BACKUP:
     case STMT_SPLIT:
     case STMT_PREPARE:
     case STMT_EXECUTE:

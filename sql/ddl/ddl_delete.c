@@ -14,6 +14,7 @@
 #include "sql/catalog/wanted.h"
 #include "sql/ddl/ddl_int.h"
 #include "txn/admin/erase.h"
+#include "txn/admin/protection.h"
 
 enum {
     NOTES_LOOK = 10000, /* at a time */
@@ -104,6 +105,19 @@ static const char *until(struct arena *mem, tstamp t)
         tm.tm_year + 1900, tm.tm_mon + 1, tm.tm_mday, tm.tm_hour, tm.tm_min, tm.tm_sec);
 }
 
+/* Returns ST_RETRY while a protected timestamp keeps rows that were dropped at `died`. */
+static enum status check_unprotected(struct job_slice *s, struct txn *t, tstamp died,
+                                     struct err *err)
+{
+    struct protection oldest;
+    enum status st = protections_oldest(t, s->mem, &oldest, err);
+
+    if (st == ST_OK && oldest.ts < died)
+        st = err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE,
+                     "the protected timestamp of \"%s\" keeps the dropped data", oldest.owner);
+    return st;
+}
+
 /* ST_RETRY also where the transaction that dropped it took so long that reads may still ask for it. */
 static enum status vacate(const struct ddl_env *env, struct job_slice *s, struct txn *t,
                           const struct txn_note *note, struct err *err)
@@ -117,6 +131,12 @@ static enum status vacate(const struct ddl_env *env, struct job_slice *s, struct
     if (what.died + history_of(env, note) > s->now)
         return err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE, "%s",
                        until(s->mem, what.died + history_of(env, note)));
+    TRY(check_unprotected(s, t, what.died, err));
+    st = left_since(t, note->start, s->mem, &what.died, err);
+    if (st == ST_OK) /* its protection ended after find_erasure() had passed it over */
+        return err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE, "resident rows to be erased");
+    if (st != ST_NOTFOUND)
+        goto out;
     st = txn_vacate(env->space, &what, &how, err);
 out:
     return st;
@@ -189,6 +209,7 @@ static enum status find_erasure(const struct ddl_env *env, struct job_slice *s,
                                 struct txn_erasure *out, tstamp *out_due, struct err *err)
 {
     struct txn_options opts = {.mode = TXN_READ_ONLY, .cancel = s->stop};
+    struct protection protected;
     struct txn_note *notes;
     struct txn *t = NULL;
     size_t n, n_due = 0;
@@ -196,6 +217,7 @@ static enum status find_erasure(const struct ddl_env *env, struct job_slice *s,
 
     TRY(txn_begin(env->space, &opts, &t, err));
     TRY(txn_forgotten(t, TXN_LOCK_NONE, NOTES_LOOK, s->mem, &notes, &n, err));
+    TRY(protections_oldest(t, s->mem, &protected, err));
     st = ST_NOTFOUND;
     for (size_t i = 0; st == ST_NOTFOUND && i < n && n_due < NOTES_MAX; i++) {
         if (due_at(env, &notes[i]) > s->now)
@@ -204,6 +226,8 @@ static enum status find_erasure(const struct ddl_env *env, struct job_slice *s,
         *out = (struct txn_erasure){notes[i].start, notes[i].end, 0};
         st = left_since(t, notes[i].start, s->mem, &out->died, err);
         *out_due = out->died + history_of(env, &notes[i]);
+        if (st == ST_OK && out->died > protected.ts) /* vacate() reports what it waits for */
+            st = ST_NOTFOUND;
     }
 out:
     txn_free(t);

@@ -389,6 +389,7 @@ enum status ddl_check_rights(struct change *c, const struct stmt *t, struct err 
     case STMT_MERGE:
     case STMT_ALTER_CLUSTER:
     case STMT_JOB:
+    case STMT_BACKUP:
     case STMT_SPLIT:
     case STMT_TXN:
     case STMT_SET:

@@ -19,6 +19,7 @@
 struct expr;
 struct select_stmt;
 struct from_item;
+struct backup_stmt; /* ast_backup.h */
 
 /* A name and where it stood. */
 struct ident {
@@ -1292,6 +1293,7 @@ enum stmt_kind {
     STMT_GRANT,
     STMT_ALTER_CLUSTER,
     STMT_JOB,
+    STMT_BACKUP, /* also RESTORE and the other statements of ast_backup.h */
     STMT_SPLIT,
     STMT_PLACEMENT,
     STMT_TXN,
@@ -1341,6 +1343,7 @@ struct stmt {
         struct split_stmt *split;
         struct placement_stmt *placement;
         struct job_stmt *job;
+        struct backup_stmt *backup;
         struct txn_stmt *txn;
         struct set_stmt *set;
         struct show_stmt *show;

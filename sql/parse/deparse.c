@@ -1149,6 +1149,7 @@ const char *deparse_stmt(const struct stmt *s, struct arena *mem)
     case STMT_GRANT:
     case STMT_ALTER_CLUSTER:
     case STMT_JOB:
+    case STMT_BACKUP:
     case STMT_SPLIT:
     case STMT_PLACEMENT:
     case STMT_TXN:

@@ -10,11 +10,6 @@
 #include "sql/parse/parse_int.h"
 #include "sql/types/utf8.h"
 
-/* The generated parser. */
-void *sql_grammarAlloc(void *(*alloc)(size_t), struct parser *p);
-void sql_grammar(void *machine, int kind, struct token token);
-void sql_grammarFree(void *machine, void (*release)(void *));
-
 void parser_fail(struct parser *p, const char *sqlstate, int pos, const char *fmt, ...)
 {
     va_list ap;
@@ -42,8 +37,7 @@ void parser_syntax_error(struct parser *p, const struct token *t)
                     (const char *)p->text.ptr + t->begin);
 }
 
-/* Bounds what the grammar's stack can hold before any node is built. */
-static void check_nesting(struct parser *p, const struct token *t, int *nesting)
+void parser_check_nesting(struct parser *p, const struct token *t, int *nesting)
 {
     if (t->kind == TK_LP || t->kind == TK_LB || t->kind == TK_CASE)
         (*nesting)++;
@@ -97,6 +91,11 @@ static enum status parse_one(struct parser *p, struct lexer *lx, void *machine,
             p->begin = t.begin;
             return function_stmt_read(p, lx, t, out_last, out_more);
         }
+        if (n == 0 && backup_stmt_begins(p, &t, *lx)) {
+            *out_first = t;
+            p->begin = t.begin;
+            return backup_stmt_read(p, lx, t, out_last, out_more);
+        }
         if (n == 0 && is_job_verb(&t))
             t.kind = TK_JOB_VERB;
         if (n == 0 && t.kind == TK_ID && strcmp(t.str, "security") == 0)
@@ -118,7 +117,7 @@ static enum status parse_one(struct parser *p, struct lexer *lx, void *machine,
             p->begin = t.begin;
         }
         *out_last = t;
-        check_nesting(p, &t, &nesting);
+        parser_check_nesting(p, &t, &nesting);
         TRY(limit_memory(p->mem, p->err));
         if (p->st == ST_OK)
             sql_grammar(machine, t.kind, t);

@@ -27,6 +27,14 @@ struct parser {
     uint32_t begin; /* where the statement that is fed stands in the text */
 };
 
+/* The generated parser. */
+void *sql_grammarAlloc(void *(*alloc)(size_t), struct parser *p);
+void sql_grammar(void *machine, int kind, struct token token);
+void sql_grammarFree(void *machine, void (*release)(void *));
+
+/* Counts open brackets in *nesting, to bound the grammar's stack before any node is built. */
+void parser_check_nesting(struct parser *p, const struct token *t, int *nesting);
+
 /* Keeps the first error. */
 void parser_fail(struct parser *p, const char *sqlstate, int pos, const char *fmt, ...)
     MRD_PRINTF(4, 5);
@@ -71,6 +79,10 @@ struct stmt *job_stmt_new(struct parser *p, struct token verb, struct token what
 /* parse_role.c: {CREATE | ALTER | DROP} {ROLE | USER | GROUP} words, {GRANT | REVOKE} words. */
 struct stmt *role_stmt_new(struct parser *p, enum role_act act, struct token what,
                            struct token_list words);
+/* parse_backup.c: the statements of ast_backup.h. `first` has been read, and lx is after it. */
+bool backup_stmt_begins(struct parser *p, const struct token *first, struct lexer lx);
+enum status backup_stmt_read(struct parser *p, struct lexer *lx, struct token first,
+                             struct token *out_last, bool *out_more) MRD_CHECKED;
 /* parse_function.c: statements about functions, which the grammar never sees. `first` has been read; lx stands behind it. */
 bool function_stmt_begins(struct parser *p, const struct token *first, struct lexer lx);
 /* Up to a semicolon (*out_more) or the end, into p->result. */

@@ -64,6 +64,8 @@ enum status session_authorize(struct session *s, const struct stmt *stmt, struct
     switch (stmt->kind) {
     case STMT_ALTER_CLUSTER:
         return session_check_superuser(s, "alter the cluster", err);
+    case STMT_BACKUP:
+        return session_check_superuser(s, "back up, restore or recover the cluster", err);
     case STMT_JOB:
         return authorize_job(s, stmt->job, err);
     case STMT_MAINTENANCE:

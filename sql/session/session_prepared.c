@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "sql/catalog/names.h"
 #include "sql/limits.h"
+#include "sql/session/session_backup.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_past.h"
 #include "sql/sysviews/virtual_pg.h"
@@ -28,6 +29,7 @@ bool prepared_returns_rows(const struct prepared *p)
         return p->stmt->kind == STMT_SELECT || p->n_cols > 0;
     return p->stmt->kind == STMT_SHOW || p->stmt->kind == STMT_EXPLAIN ||
            p->stmt->kind == STMT_EXECUTE ||
+           (p->stmt->kind == STMT_BACKUP && session_backup_returns_rows(p->stmt->backup)) ||
            (p->stmt->kind == STMT_FETCH && !p->stmt->fetch->move) ||
            (p->stmt->kind == STMT_MAINTENANCE && p->stmt->maintenance->maint == MAINT_CHECK);
 }

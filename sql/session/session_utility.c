@@ -12,6 +12,7 @@
 #include "sql/ddl/table_check.h"
 #include "sql/limits.h"
 #include "sql/parse/deparse.h"
+#include "sql/session/session_backup.h"
 #include "sql/session/session_int.h"
 #include "sql/sysviews/virtual.h"
 #include "sql/types/type_name.h"
@@ -692,6 +693,8 @@ static enum status dispatch(struct session *s, struct prepared *p, const struct 
     case STMT_ALTER_CLUSTER:
         set_tag(tag, tag_size, "ALTER CLUSTER");
         return do_alter_cluster(s, stmt->alter_cluster, err);
+    case STMT_BACKUP:
+        return session_backup_stmt(s, stmt->backup, out, tag, tag_size, err);
     case STMT_SPLIT:
         set_tag(tag, tag_size, stmt->split->index ? "ALTER INDEX" : "ALTER TABLE");
         return session_split(s, stmt->split, err);
@@ -794,6 +797,8 @@ enum status utility_columns(struct session *s, const struct stmt *stmt, struct a
         text_columns(table_check_columns, TABLE_CHECK_COLUMNS, mem, out, out_n);
     } else if (stmt->kind == STMT_SHOW) {
         return show_columns(s, stmt->show, mem, out, out_n, err);
+    } else if (stmt->kind == STMT_BACKUP) {
+        session_backup_columns(stmt->backup, mem, out, out_n);
     } else if (stmt->kind == STMT_EXECUTE) {
         TRY(find_executed(s, stmt->execute, &target, err));
         if (!stmt_is_planned(target->stmt))

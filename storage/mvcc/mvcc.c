@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "storage/engine/engine_int.h"
 #include "storage/mvcc/mvcc_dead.h"
+#include "storage/mvcc/mvcc_export.h"
 #include "storage/mvcc/mvcc_int.h"
 
 #define MANY_NS (2 * NS_PER_MS)
@@ -306,13 +307,18 @@ void mvcc_digest_add(struct mvcc_digest *to, const struct mvcc_digest *d)
 }
 
 /* The key's hash is the seed of the value's, so that no two rows run together alike. */
-static bool digest_row(void *arg, struct bytes key, tstamp ts, struct bytes value)
+void mvcc_digest_add_row(struct mvcc_digest *sum, struct bytes key, tstamp ts, struct bytes value)
 {
     XXH128_hash_t k = XXH3_128bits_withSeed(key.ptr, key.len, (uint64_t)ts ^ key.len);
     XXH128_hash_t v = XXH3_128bits_withSeed(value.ptr, value.len, k.low64 ^ k.high64);
     struct mvcc_digest row = {k.low64 ^ v.low64, k.high64 + v.high64, 1};
 
-    mvcc_digest_add(arg, &row);
+    mvcc_digest_add(sum, &row);
+}
+
+static bool digest_row(void *arg, struct bytes key, tstamp ts, struct bytes value)
+{
+    mvcc_digest_add_row(arg, key, ts, value);
     return true;
 }
 

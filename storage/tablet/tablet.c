@@ -390,6 +390,7 @@ enum status tablet_load(struct tablet *t, struct err *err)
     tablet_set_range(&f, made ? tablet_range(t) : &initial);
     TRY(load_rows(&f, err));
     take_loaded(t, &f);
+    changed_keys_invalidate(&t->changed_keys, t->state.s_max);
     usable = atomic_load(&f.usable);
     witness = atomic_load(&f.witness);
     /* The horizon first: nobody may believe what is below it. */
@@ -419,6 +420,7 @@ enum status tablet_open(struct engine *e, group_id group, struct tablet **out, s
     pthread_mutex_init(&t->mu, NULL);
     pthread_mutex_init(&t->sweep_mu, NULL);
     sizing_init(&t->sizing);
+    changed_keys_init(&t->changed_keys);
     arena_init(&t->mem, 0);
     TRY(tablet_load(t, err));
     *out = t;
@@ -441,6 +443,7 @@ void tablet_close(struct tablet *t)
         return;
     fini(t);
     sizing_fini(&t->sizing);
+    changed_keys_fini(&t->changed_keys);
     pthread_mutex_destroy(&t->mu);
     pthread_mutex_destroy(&t->sweep_mu);
     free(t);

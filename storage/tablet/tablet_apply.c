@@ -70,6 +70,7 @@ static enum status apply_writes(struct tablet *t, struct apply *a, const struct 
         a->n_bytes += w->key.len + MVCC_SUFFIX + 1 + (w->tombstone ? 0 : w->value.len);
     }
     a->n_writes += rec->n_writes;
+    changed_keys_note(&t->changed_keys, rec->writes, rec->n_writes, rec->ts);
 out:
     return st;
 }

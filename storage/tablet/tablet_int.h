@@ -11,6 +11,7 @@
 #include <stdatomic.h>
 
 #include "storage/paxos/paxos.h"
+#include "storage/tablet/changed_keys.h"
 #include "storage/tablet/intents.h"
 #include "storage/tablet/sizing.h"
 #include "storage/tablet/tablet.h"
@@ -92,6 +93,7 @@ struct tablet {
     } closed;
 
     struct sizing sizing;
+    struct changed_keys changed_keys;
     pthread_mutex_t sweep_mu; /* lock 7: who removes or replaces rows otherwise than by applying */
 
     /* The worker's; of whoever installs a snapshot, while the worker keeps its hands off. */

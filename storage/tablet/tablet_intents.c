@@ -71,6 +71,8 @@ enum status tablet_end_intents(struct tablet *t, struct apply *a, const struct r
     if (x == NULL || is.state >= INTENTS_COMMITTED || is.last != ahead->last ||
         is.count != ahead->count)
         return tablet_malformed(t, "a commit without its write intents", a->slot, err);
+    if (state == INTENTS_COMMITTED)
+        changed_keys_invalidate(&t->changed_keys, ts);
     a->touched = true;
     pthread_mutex_lock(&t->mu);
     x->state = state;

@@ -218,6 +218,7 @@ void tablet_take_right(struct tablet *t, struct apply *a)
 {
     struct tablet *right = a->right, **at = &t->ceded;
 
+    changed_keys_invalidate(&t->changed_keys, tablet_applied_ts(right));
     tablet_set_horizons(t, a->horizons);
     a->horizons = NULL;
     atomic_store(&right->heir, t);

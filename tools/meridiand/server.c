@@ -28,6 +28,7 @@
 #include "sql/exec/exec_push.h"
 #include "sql/session/session.h"
 #include "storage/group/members.h"
+#include "storage/protected_history.h"
 #include "storage/store.h"
 #include "timesvc/tt.h"
 #include "tools/meridiand/cert_watch.h"
@@ -363,7 +364,7 @@ static int64_t stats_round(void *arg)
     return sql_database_round(sv->db, &sv->ending);
 }
 
-/* While the refresh fails, a node without the catalog's tablet collects no more old versions. */
+/* While the refresh fails, the node collects no more old versions. */
 static void refresh_histories(struct server *sv, const struct txn_patience *how)
 {
     struct err err;
@@ -385,10 +386,12 @@ static int64_t history_round(void *arg)
 {
     struct server *sv = arg;
     const int64_t pause = HISTORY_ROUND_S * (int64_t)NS_PER_S;
+    int64_t history = sv->info.options->history_ns;
 
     refresh_histories(sv, &(struct txn_patience){mono_now() + pause, &sv->ending});
     txn_advance_idle_tablets(sv->space, &(struct txn_patience){mono_now() + pause, &sv->ending});
-    return pause;
+    /* Garbage collection follows these reads, so a short history needs them more often. */
+    return history > 0 && history < pause ? pause / 5 : pause;
 }
 
 static int64_t expiry_round(void *arg)
@@ -617,6 +620,7 @@ enum status server_open(const struct options *opts, struct logger *log,
     TRY(open_frontend(sv, opts, log, err));
     TRY(net_fault_start(opts->net_fault, sv->rpc, log, &sv->net_fault, err));
     open_drills(sv, opts, log);
+    store_protect_history(sv->store, 0);
     store_start(sv->store);
     sv->store_running = true;
     rpc_start(sv->rpc);

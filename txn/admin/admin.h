@@ -81,8 +81,8 @@ enum status txn_digest(struct txn_space *s, node_id node, struct bytes start, st
 /* A timestamp at or below which this node's leader has applied everything: good for digests. */
 enum status txn_stable_ts(struct txn_space *s, tstamp *out_ts, struct err *err) MRD_CHECKED;
 
-/* A store without the catalog's tablet is told of that; until then it keeps a week of everything.
- * Every few seconds. */
+/* Reads the history settings and the protected timestamps, and passes them to this node's store.
+ * It collects only as far as the last such read allows. Call it every few seconds. */
 enum status txn_learn_histories(struct txn_space *s, const struct txn_patience *how,
                                 struct err *err) MRD_CHECKED;
 /* Logs an empty command in each tablet led here whose old versions have expired by the clock, but

@@ -4,8 +4,10 @@
 #include "base/keycodec.h"
 #include "base/system_tables.h"
 #include "storage/group/group_erase.h"
+#include "storage/protected_history.h"
 #include "txn/admin/admin.h"
 #include "txn/admin/erase.h"
+#include "txn/admin/protection.h"
 #include "txn/space_int.h"
 
 enum {
@@ -271,14 +273,6 @@ static enum status erase_at(struct txn_space *s, enum request_kind kind, node_id
                                  "node %u to erase dropped rows: %.180s", node, why.msg);
 }
 
-static bool has_replica(const struct txn_tablet *t, node_id node)
-{
-    for (size_t i = 0; i < t->n_replicas; i++)
-        if (t->replicas[i] == node)
-            return true;
-    return false;
-}
-
 /* A command goes first: it wakes the group, and tells each replica how far the others are. */
 static enum status erase_everywhere(struct txn_space *s, const struct txn_tablet *t,
                                     const struct group_erasure *what,
@@ -405,20 +399,17 @@ enum status txn_learn_histories(struct txn_space *s, const struct txn_patience *
     const struct txn_options opts = {
         .mode = TXN_READ_ONLY, .deadline_mono_ns = how->deadline_mono_ns, .cancel = how->cancel};
     const struct keep_range *rows;
-    struct txn_tablet catalog;
+    struct protection oldest;
     struct txn *t = NULL;
     struct arena mem;
     size_t n;
     enum status st;
 
     arena_init(&mem, 0);
-    TRY(txn_tablet_at(s, bytes_of("", 0), how, &mem, &catalog, err));
-    if (has_replica(&catalog, s->o.node) && store_has_catalog(s->o.store)) {
-        store_tell_histories(s->o.store, NULL, 0, 0);
-        goto out;
-    }
     TRY(txn_begin(s, &opts, &t, err));
     TRY(txn_histories(t, &mem, &rows, &n, err));
+    TRY(protections_oldest(t, &mem, &oldest, err));
+    store_protect_history(s->o.store, oldest.ts); /* before the read's timestamp lets GC advance */
     store_tell_histories(s->o.store, rows, n, txn_read_ts(t));
 out:
     txn_free(t);
