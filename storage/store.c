@@ -115,6 +115,10 @@ static enum status open_engine(struct store *s, struct err *err)
                                 .log = o->log,
                                 .faults = o->faults};
 
+    if (o->overlay != NULL) {
+        s->engine = o->overlay;
+        return ST_OK;
+    }
     if (o->memdisk != NULL) {
         s->engine = engine_mem_open(o->memdisk, o->faults);
         return ST_OK;
@@ -321,12 +325,25 @@ static enum status copied(const struct store *s, node_id by, enum status st, str
                     s->identity.node);
 }
 
+/* A store that has refused itself: see survivor_bar. */
+static enum status exported(const struct store *s, struct err *err)
+{
+    (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                  "the store of node %u was retired by \"meridian recover export\" and cannot run "
+                  "again",
+                  s->identity.node);
+    return err_hint(err, "Start a new cluster on empty directories, under another --cluster name, "
+                         "and run RESTORE CLUSTER there.");
+}
+
 static enum status check_refused(struct store *s, struct err *err)
 {
     node_id by;
     enum status st = plog_refused(s->engine, &by, err);
 
-    return st == ST_OK && by != 0 ? copied(s, by, ST_REJECT, err) : st;
+    if (st != ST_OK || by == 0 || s->o.overlay != NULL)
+        return st;
+    return by == s->identity.node ? exported(s, err) : copied(s, by, ST_REJECT, err);
 }
 
 /* Writes nothing unless this binary can run the store and the store is this node's. */

@@ -27,6 +27,7 @@ struct store_hand;
 struct store_options {
     const char *dir;         /* data directory; NULL with memdisk */
     struct memdisk *memdisk; /* tests: the memory engine instead of WiredTiger */
+    struct engine *overlay;  /* survivor.h: taken in place of either, even if the store is barred */
     const char *cluster;
     node_id node;
     /* Of the one group, if it is new here; afterwards the log says. None: this node joins a cluster that is there, and

@@ -117,7 +117,8 @@ enum group_wish {
     GROUP_CHANGE,
     GROUP_TRANSFER,
     GROUP_CONFIRM, /* how far is what is chosen? A quorum is asked, so that any replica can be sure, without a leader */
-    GROUP_LEAVE /* this node has no part in it any more, its leader says: its keys may be others' here */
+    GROUP_LEAVE, /* this node has no part in it any more, its leader says: its keys may be others' here */
+    GROUP_DISCARD /* the replica's rows are wrong, and a snapshot must replace them */
 };
 /* What a replica keeps, also of a group that it has left: rows, or as a witness only the log. It stays so as long as the store lives. */
 enum group_holds { GROUP_HOLDS_NOTHING, GROUP_HOLDS_ROWS, GROUP_HOLDS_LOG };

@@ -109,7 +109,10 @@ static enum paxos_verdict change(struct group *g, const struct group_ask *a)
     return v;
 }
 
-static enum paxos_verdict leave(struct group *g)
+/* `lose` makes the tablet unusable. A snapshot is requested for as long as this node is a member. */
+static enum paxos_verdict drop_state(struct group *g,
+                                     enum status (*lose)(struct tablet *t, struct err *err),
+                                     const char *event)
 {
     struct err err;
     enum status st;
@@ -117,17 +120,15 @@ static enum paxos_verdict leave(struct group *g)
     if (group_install_state(g) != GROUP_INSTALL_NONE || g->stage != GROUP_SERVING ||
         g->view.role != PAXOS_FOLLOWER || g->up_term != 0)
         return PAXOS_BUSY;
-    st = tablet_leave(g->tablet, &err);
+    st = lose(g->tablet, &err);
     if (st != ST_OK) {
         if (st != ST_RETRY && !store_is_disk_full(st, &err))
             store_fatal(g->store, &err);
         return PAXOS_BUSY;
     }
-    atomic_store(&g->install,
-                 GROUP_INSTALL_GRANTED); /* should it come back, a snapshot is asked for */
+    atomic_store(&g->install, GROUP_INSTALL_GRANTED);
     store_place_group(g->store, g);
-    log_event(g->store->o.log, LOG_INFO, "group.gives_way", "group=%llu",
-              (unsigned long long)g->number);
+    log_event(g->store->o.log, LOG_INFO, event, "group=%llu", (unsigned long long)g->number);
     return PAXOS_TAKEN;
 }
 
@@ -144,7 +145,12 @@ static void take_up(struct group *g, struct group_ask *a)
         a->verdict = group_want_successor(g, a->to);
         break;
     case GROUP_LEAVE:
-        a->verdict = leave(g);
+        a->verdict = drop_state(g, tablet_leave, "group.gives_way");
+        break;
+    case GROUP_DISCARD: /* M15: a merge counts on every replica of a frozen tablet */
+        a->verdict = tablet_range(g->tablet)->frozen != 0 || g->settled.head != NULL
+                         ? PAXOS_BUSY
+                         : drop_state(g, tablet_discard, "replica.discarded");
         break;
     case GROUP_CONFIRM:
         a->next = g->sure_next;

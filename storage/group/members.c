@@ -519,3 +519,14 @@ enum status members_leave(struct group *g, const struct members_wait *wait, stru
 out:
     return st;
 }
+
+enum status members_discard(struct group *g, struct err *err)
+{
+    struct group_ask a = {.wish = GROUP_DISCARD};
+
+    ask_here(g, &a);
+    if (a.verdict == PAXOS_TAKEN)
+        return ST_OK;
+    return err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE, "tablet %llu is busy on node %u",
+                   (unsigned long long)g->number, g->store->o.node);
+}

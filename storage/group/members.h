@@ -91,5 +91,8 @@ enum status members_lead(struct group *g, node_id node, const struct members_wai
  * group, or there is none to ask: then it will come to where it has not got these keys any more. */
 enum status members_leave(struct group *g, const struct members_wait *wait,
                           struct err *err) MRD_CHECKED;
+/* Discards the rows of this node's replica, which then fetches a snapshot. It keeps its log and its
+ * vote. ST_RETRY 55006: it leads, or is being merged or replaced. */
+enum status members_discard(struct group *g, struct err *err) MRD_CHECKED;
 
 #endif

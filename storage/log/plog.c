@@ -340,21 +340,31 @@ static enum status begin_start(struct plog_identity *id, struct err *err)
     return ST_OK;
 }
 
+enum status plog_read_identity(struct engine *e, struct plog_identity *out, struct err *err)
+{
+    struct row_key key = node_key(ROW_IDENTITY);
+    struct buf row = {0};
+    enum status st = get_row(e, &key, &row, err);
+
+    if (st == ST_OK)
+        st = parse_identity(buf_bytes(&row), out, err);
+    buf_fini(&row);
+    return st;
+}
+
 enum status plog_identify(struct engine *e, const char *cluster, node_id node,
                           struct plog_identity *out, bool *out_new, struct err *err)
 {
     struct row_key key = node_key(ROW_IDENTITY);
     struct plog_identity id = {0};
     struct buf row = {0};
-    enum status st = get_row(e, &key, &row, err);
+    enum status st = plog_read_identity(e, &id, err);
     bool fresh = st == ST_NOTFOUND;
 
     if (fresh)
         TRY(mint(e, cluster, node, &id, err));
     else if (st != ST_OK)
         goto out;
-    else
-        TRY(parse_identity(buf_bytes(&row), &id, err));
     if (id.node != node || strcmp(id.cluster, cluster) != 0) {
         st = err_set(err, ST_REJECT, SQLSTATE_CONFIG_FILE_ERROR,
                      "the store belongs to node %u of cluster \"%s\", not to node %u of \"%s\"",
@@ -362,7 +372,6 @@ enum status plog_identify(struct engine *e, const char *cluster, node_id node,
         goto out;
     }
     TRY(begin_start(&id, err));
-    buf_reset(&row);
     buf_put_u8(&row, PLOG_FORMAT_STARTS);
     buf_put(&row, id.uuid, sizeof id.uuid);
     buf_put_u32(&row, id.node);

@@ -42,6 +42,10 @@ struct plog_identity {
 enum status plog_identify(struct engine *e, const char *cluster, node_id node,
                           struct plog_identity *out, bool *out_new, struct err *err) MRD_CHECKED;
 
+/* Reads the identity and writes nothing. ST_NOTFOUND: the store has none. */
+enum status plog_read_identity(struct engine *e, struct plog_identity *out,
+                               struct err *err) MRD_CHECKED;
+
 /* Another node has refused this store as a copy: it must never run again (synced). The node; 0: none has. */
 enum status plog_note_refused(struct engine *e, node_id by, struct err *err) MRD_CHECKED;
 enum status plog_refused(struct engine *e, node_id *out_by, struct err *err) MRD_CHECKED;

@@ -78,6 +78,9 @@ enum status tablet_apply(struct tablet *t, slot_no first, const struct bytes *pa
  * runs. */
 enum status tablet_leave(struct tablet *t, struct err *err) MRD_CHECKED;
 
+/* Marks its rows as invalid. It keeps its keys, and needs a snapshot. Where tablet_apply runs. */
+enum status tablet_discard(struct tablet *t, struct err *err) MRD_CHECKED;
+
 /* Its keys until its log says otherwise, if it has applied nothing yet; durable with the first slot. */
 void tablet_begin_with(struct tablet *t, const struct tablet_range *range);
 

@@ -409,6 +409,16 @@ enum status tablet_leave(struct tablet *t, struct err *err)
     return st;
 }
 
+enum status tablet_discard(struct tablet *t, struct err *err)
+{
+    enum status st;
+
+    pthread_mutex_lock(&t->sweep_mu);
+    st = lose_state(t, tablet_range(t), err);
+    pthread_mutex_unlock(&t->sweep_mu);
+    return st;
+}
+
 enum status tablet_apply(struct tablet *t, slot_no first, const struct bytes *payloads, size_t n,
                          struct err *err)
 {

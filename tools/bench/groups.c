@@ -122,7 +122,7 @@ static double seconds_since(int64_t mono)
 /* What the nodes use while nothing happens; a figure during which something did is none. */
 static bool measure_rest(const struct watched *w, int64_t watch_ns, struct idle *out)
 {
-    int64_t slots = sum_metric(w, "meridian_slots_proposed_total"), start;
+    int64_t writes = sum_metric(w, "meridian_writes_applied_total"), start;
     struct proc_usage before, after;
 
     start = mono_now();
@@ -132,7 +132,7 @@ static bool measure_rest(const struct watched *w, int64_t watch_ns, struct idle 
     out->cpu_percent = 100 * (after.cpu_s - before.cpu_s) / seconds_since(start);
     out->pss_mib = after.pss_mib;
     return (count_resting(w) == NODES * out->groups &&
-            sum_metric(w, "meridian_slots_proposed_total") == slots) ||
+            sum_metric(w, "meridian_writes_applied_total") == writes) ||
            bench_failed("the groups did not stay quiescent: a client wrote, or a leader changed");
 }
 

@@ -44,6 +44,7 @@
 #include "tools/meridiand/status/cluster_info.h"
 #include "tools/meridiand/status/node_info.h"
 #include "txn/admin/admin.h"
+#include "txn/admin/idle_close.h"
 #include "txn/txn.h"
 
 enum { HAND_OVER_S = 1, HISTORY_ROUND_S = 5 };
@@ -74,6 +75,8 @@ struct server {
     struct drills *drills;
     struct rounds split_rounds, leader_rounds, driver_rounds, stats_rounds, lock_rounds,
         health_rounds, drill_rounds, history_rounds, expiry_rounds;
+    struct rounds close_rounds;
+    struct idle_closer idle_closer;
     bool histories_stale; /* of history_rounds: the last refresh has failed */
     struct metric *m_history_failures;
     bool ending; /* atomic */
@@ -394,6 +397,11 @@ static int64_t history_round(void *arg)
     return history > 0 && history < pause ? pause / 5 : pause;
 }
 
+static int64_t close_round(void *arg)
+{
+    return idle_close_round(arg);
+}
+
 static int64_t expiry_round(void *arg)
 {
     return sql_database_expiry_round(arg);
@@ -419,6 +427,8 @@ static enum status start_keepers(struct server *sv, struct err *err)
     TRY(rounds_start(&sv->drill_rounds, "mrd-drill", drill_round, sv->drill_node, err));
     TRY(rounds_start(&sv->stats_rounds, "mrd-stats", stats_round, sv, err));
     TRY(rounds_start(&sv->history_rounds, "mrd-history", history_round, sv, err));
+    sv->idle_closer.space = sv->space;
+    TRY(rounds_start(&sv->close_rounds, "mrd-idle-close", close_round, &sv->idle_closer, err));
     TRY(rounds_start(&sv->expiry_rounds, "mrd-expiry", expiry_round, sv->db, err));
     st = rounds_start(&sv->lock_rounds, "mrd-locks", lock_round, sv->db, err);
 out:
@@ -442,6 +452,7 @@ static void stop_keepers(struct server *sv)
     rounds_stop(&sv->driver_rounds);
     rounds_stop(&sv->stats_rounds);
     rounds_stop(&sv->history_rounds);
+    rounds_stop(&sv->close_rounds);
     rounds_stop(&sv->lock_rounds);
     rounds_stop(&sv->health_rounds);
     rounds_stop(&sv->drill_rounds);

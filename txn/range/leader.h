@@ -395,6 +395,9 @@ enum status leader_look(struct leader *l, struct txn_id id, struct leader_wait *
 /* Everything at or below t is decided and applied here; logs an empty command if it must. */
 enum status leader_close(struct leader *l, tstamp t, struct leader_wait *w,
                          struct err *err) MRD_CHECKED;
+/* Proposes an empty command, which waits for the caller's store_rouse(). Returns false if that is
+ * not possible now; a quiescent group is then woken, and has its lease a moment later. */
+bool leader_close_idle(struct leader *l);
 
 /* What stands for the whole schema in the lock table; no row has it. A change locks it exclusively, then commits. */
 struct bytes leader_schema_key(void);

@@ -641,21 +641,41 @@ enum status leader_commit(struct leader *l, struct leader_ref *ref, struct leade
 
 /* Outcomes and empty commands. */
 
-enum status leader_start_close_locked(struct leader *l, tstamp t, struct err *err)
+static enum status propose_close_locked(struct leader *l, struct lcommit *c, tstamp t,
+                                        struct err *err)
 {
     struct record rec = {.kind = RECORD_CLOSE, .until = TSTAMP_MAX};
-    struct lcommit *c;
-    enum status st;
+    enum status st = lcommit_propose_locked(l, c, &rec, t, err);
 
-    if (l->closing >= t)
-        return ST_OK;
-    c = lcommit_new(l, RECORD_CLOSE, 0, 0);
-    st = lcommit_propose_locked(l, c, &rec, t, err);
     if (st == ST_OK)
         l->closing = rec.ts;
     else
         lcommit_free(c);
     return st;
+}
+
+enum status leader_start_close_locked(struct leader *l, tstamp t, struct err *err)
+{
+    if (l->closing >= t)
+        return ST_OK;
+    return propose_close_locked(l, lcommit_new(l, RECORD_CLOSE, 0, 0), t, err);
+}
+
+bool leader_close_idle(struct leader *l)
+{
+    struct err err;
+    enum status st;
+
+    leader_lock_mu(l);
+    st = leader_leading_locked(l, &err);
+    if (st == ST_OK && l->closing == 0) {
+        struct lcommit *c = lcommit_new(l, RECORD_CLOSE, 0, 0);
+
+        c->cmd.quiet = true;
+        st = propose_close_locked(l, c, 0, &err);
+    }
+    leader_unlock_mu(l);
+    return st == ST_OK;
 }
 
 static enum status bury_locked(struct leader *l, struct txn_id id, struct err *err)
