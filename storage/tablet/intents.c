@@ -42,6 +42,7 @@ struct intents *intents_add(struct intents_table *t, const struct intents *like)
 {
     struct intents *x = xmalloc(sizeof *x);
 
+    ASSERT(intents_find(t, like->id) == NULL);
     *x = *like;
     x->parts = NULL;
     x->n_parts = x->cap_parts = 0;
@@ -78,6 +79,7 @@ void intents_add_part(struct intents *x, uint32_t number, struct bytes first, st
 void intents_remove_part(struct intents *x, size_t i)
 {
     free_part(&x->parts[i]);
+    ASSERT(i < x->n_parts);
     x->n_parts--;
     memmove(&x->parts[i], &x->parts[i + 1], (x->n_parts - i) * sizeof *x->parts);
 }

@@ -218,6 +218,8 @@ void tablet_take_right(struct tablet *t, struct apply *a)
 {
     struct tablet *right = a->right, **at = &t->ceded;
 
+    ASSERT(right != t);
+    ASSERT(tablet_range(right)->frozen != 0); /* M15 */
     changed_keys_invalidate(&t->changed_keys, tablet_applied_ts(right));
     tablet_set_horizons(t, a->horizons);
     a->horizons = NULL;

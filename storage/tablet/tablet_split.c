@@ -118,6 +118,8 @@ static enum status put_child(struct tablet *t, struct apply *a, const struct rec
     struct buf row = {0};
     enum status st;
 
+    ASSERT(range->generation == a->range.generation); /* both halves */
+    ASSERT(bytes_eq(range->start, a->range.end));
     state.applied = a->slot;
     state.s_max = rec->ts;
     tablet_encode_state(&row, &state);

@@ -174,9 +174,23 @@ static void begin_leg(struct many *m, struct leg *g, uint32_t part)
     op->finished = on_leg;
 }
 
+/* What must hold before a phase starts. */
+static void check_phase(const struct many *m, enum phase phase, size_t end)
+{
+    ASSERT(atomic_load(&m->n_left) == 0); /* phases do not overlap */
+    ASSERT(end <= m->n_legs);
+    ASSERT(phase > PREPARE || m->t != NULL); /* recovery never prepares */
+    ASSERT(phase < DECIDE || m->t == NULL);  /* the client has its answer by then */
+    ASSERT(phase > FATE || m->s_end == 0);   /* nothing is asked after a commit decision */
+    ASSERT(phase < KNOWN || m->s_end != 0);  /* only commits are forgotten explicitly */
+    ASSERT(phase != COMMIT || m->n_writers == 1);
+    ASSERT(phase != PREPARE || m->n_writers > 1);
+}
+
 /* Legs first..end-1; none is as if all had ended. */
 static void run_legs(struct many *m, enum phase phase, size_t first, size_t end)
 {
+    check_phase(m, phase, end);
     m->phase = phase;
     atomic_store(&m->n_left, end - first + 1);
     for (size_t i = 0; i < m->n_legs; i++)
@@ -268,6 +282,8 @@ static void plan(struct many *m)
         g->rests = p->rests;
         g->at = p->at;
     }
+    for (size_t i = 1; i < m->n_writers; i++) /* participants are numbered in key order */
+        ASSERT(bytes_cmp(m->legs[i - 1]->anchor, m->legs[i]->anchor) <= 0);
     buf_reset(&m->anchors);
     if (m->n_writers > 0) {
         struct bytes *keys = xcalloc(m->n_writers, sizeof *keys);
@@ -363,6 +379,9 @@ static bool decide(struct many *m)
     }
     if (!all && !TXN_MUTATED(&m->s->o, decided_by_some))
         return false;
+    /* T13: above everything that was read. Recovery of an ended part has no participants left. */
+    ASSERT(!all || m->n_writers == 0 || s >= m->since ||
+           TXN_MUTATED(&m->s->o, timestamp_below_latest));
     m->s_end = s < until || TXN_MUTATED(&m->s->o, bounds_not_compared) ? s : 0;
     return true;
 }
@@ -393,6 +412,7 @@ static void prepare_next(struct many *m)
 {
     size_t first = m->n_asked;
 
+    ASSERT(first < m->n_writers); /* no participant is asked twice */
     m->n_asked = m->t->schema && first == 0 ? 1 : m->n_writers;
     run_legs(m, PREPARE, first, m->n_asked);
 }

@@ -66,6 +66,7 @@ enum status txn_send_ahead(struct txn *t, struct err *err)
         if (n == 0 || (TXN_MUTATED(&t->s->o, last_part_not_awaited) && t->n_ahead > 1))
             break;
         TRY(send_part(t, writes, n, &mem, &taken, &why));
+        ASSERT(taken > 0 && taken <= n);
         buf_assign(&from, writes[taken - 1].key);
         buf_put_u8(&from, 0x00);
     }

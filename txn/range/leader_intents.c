@@ -105,6 +105,8 @@ static enum status propose_locked(struct leader *l, struct leader_ref *ref, uint
         leader_park_event_locked(l, w, leader_mono(l) + (int64_t)OUTRUN_MS * NS_PER_MS);
         goto out;
     }
+    ASSERT(c->n_writes > 0);
+    ASSERT(leader_find_part(l, rec.id, number, RECORD_INTENTS) == NULL); /* T20: logged once */
     lc = lcommit_new(l, RECORD_INTENTS, 0, 0);
     lc->part = number;
     lc->part_node.id = rec.id;
@@ -191,6 +193,7 @@ void lcommit_add_spans(struct lcommit *c, struct txn_id id)
                             (struct readmark_span *)(void *)buf_extend(&c->spans, n + g.bytes)};
     g.at = c->spans.ptr + n;
     tablet_intents_spans(t, id, gather_span, &g);
+    ASSERT(g.n * sizeof *g.spans <= n); /* no intent was added between the two passes */
     c->mark.spans = g.spans;
     c->mark.n_spans = g.n;
 }

@@ -46,9 +46,12 @@ static enum status propose_locked(struct leader *l, struct record *rec, tstamp a
     struct lcommit *c = lcommit_new(l, rec->kind, 0, 0);
     enum status st;
 
+    ASSERT(!l->moving); /* one change of the range at a time */
+    ASSERT((held_by(l)->frozen != 0) == (rec->kind == RECORD_THAW)); /* M15 */
     rec->until = TSTAMP_MAX;
     c->cmd.alone = true;
     st = lcommit_propose_locked(l, c, rec, at_least, err);
+    ASSERT(st != ST_OK || c->cmd.ts >= at_least);
     l->moving = st == ST_OK;
     if (st != ST_OK)
         lcommit_free(c);
@@ -72,6 +75,7 @@ static enum status propose_freeze_locked(struct leader *l, uint64_t generation, 
     struct bytes start = held_by(l)->start;
     enum status st;
 
+    ASSERT((l->parts.n == 0 && l->n_firm == 0) || TXN_MUTATED(&l->o, split_beside_parts)); /* T18 */
     /* First nobody is answered any more: so all that was is in the marks. */
     leader_serve_up_to_locked(l, start);
     leader_wound_range_locked(l, start, leader_end_of(held_by(l)->end));
@@ -205,6 +209,8 @@ static enum status propose_merge_locked(struct leader *l, uint64_t generation,
     struct buf members = {0};
     enum status st;
 
+    ASSERT(held_by(l)->generation == generation);
+    ASSERT(held_by(l)->right == right->group);
     record_put_members(&members, right->members, right->n_members);
     rec.members = buf_bytes(&members);
     st = propose_locked(l, &rec, right->ts + 1, err);

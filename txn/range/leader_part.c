@@ -260,6 +260,7 @@ static enum status propose_part_locked(struct leader *l, struct leader_ref *ref,
     }
     lc->until = rec.until;
     TRY(lcommit_propose_locked(l, lc, &rec, at_least, err));
+    ASSERT(lc->cmd.ts >= p->since || TXN_MUTATED(&l->o, timestamp_below_latest)); /* T13 */
     if (lc->schema)
         l->schema.change = CHANGE_PROPOSED;
     metric_add(l->m_commits, 1);
@@ -385,6 +386,8 @@ static void hand_on_locked(struct leader *l, struct lcommit *c, tstamp s)
 {
     struct ltxn *x = c->txn;
 
+    ASSERT(c->kind == RECORD_PREPARE);
+    ASSERT(x->commit == c);
     c->decided = s;
     c->txn = NULL;
     x->commit = NULL;
@@ -599,6 +602,7 @@ static void recover_part(void *arg, const struct xact *a)
     arena_init(&mem, 0);
     st = record_decode(a->writes, &mem, &rec, &err);
     ASSERT(st == ST_OK); /* it was when it was applied */
+    ASSERT(a->state == XACT_PREPARED);
     c = lcommit_of_writes(l, RECORD_PREPARE, rec.writes, rec.n_writes);
     c->state = LCOMMIT_CHOSEN;
     c->applied = true;

@@ -43,6 +43,9 @@ static enum status propose_split_locked(struct leader *l, const struct leader_cu
     tstamp promised;
     enum status st;
 
+    ASSERT(!l->moving); /* one change of the range at a time */
+    ASSERT(range_holds(tablet_range(tablet_of(l)), at));
+    ASSERT((l->parts.n == 0 && l->n_firm == 0) || TXN_MUTATED(&l->o, split_beside_parts)); /* T17 */
     /* First nobody is answered there any more: so all that was is in the marks. */
     leader_serve_up_to_locked(l, at);
     if (!TXN_MUTATED(&l->o, split_keeps_locks)) {
@@ -51,6 +54,7 @@ static enum status propose_split_locked(struct leader *l, const struct leader_cu
     promised = readmark_highest(l->marks) + 1;
     c->cmd.alone = true;
     st = lcommit_propose_locked(l, c, &rec, promised, err);
+    ASSERT(st != ST_OK || c->cmd.ts >= promised); /* T17: above every read that was served */
     l->moving = st == ST_OK;
     if (st == ST_OK) {
         atomic_store(&l->o.pause->since_mono, l->held_mono);
