@@ -22,8 +22,8 @@ enum {
 struct backup_file {
     const char *name;   /* "" if the spans had no versions, so that nothing was stored */
     const char *region; /* of the destination's entry that holds it; "" is the home entry */
-    /* The keys whose versions it holds completely, ascending and disjoint. Readers ignore records
-     * outside them. */
+    /* The keys that it accounts for, ascending and disjoint. Readers ignore records outside them.
+     * The versions of one key may continue in another file, which then covers the key too. */
     const struct backup_span *spans;
     size_t n_spans;
     uint64_t size;      /* stored bytes */
@@ -48,8 +48,8 @@ void backup_writer_set_sizes(struct backup_writer *w, size_t block_bytes, size_t
 
 /* Appends a version, which must follow the previous one in the order above (asserted). */
 void backup_writer_add(struct backup_writer *w, const struct backup_record *record);
-/* Declares that all versions of the span's keys have been added. Spans must ascend (asserted);
- * adjacent ones are joined. Records that no span covers are harmless, so a caller can add a slice
+/* Declares that all versions of the span's keys have been added. Their starts must not descend
+ * (asserted); spans that touch are joined. Records that no span covers are harmless, so a caller can add a slice
  * first and cover it only once it knows that the slice was valid. */
 void backup_writer_cover(struct backup_writer *w, struct backup_span span);
 /* True once the file should be finished, which the caller does before it adds another key. */

@@ -19,6 +19,7 @@
 struct backup_entry {
     const char *name; /* for backup_manifest_load() */
     enum backup_kind kind;
+    bool merged; /* as in struct backup_manifest */
     tstamp from, to;
     uint64_t size;   /* stored bytes of its data files */
     tstamp stored;   /* when the manifest was stored, by the clock of the destination */
@@ -38,6 +39,7 @@ struct backup_listing {
     size_t n_entries;
     struct backup_interval *intervals; /* ascending and disjoint */
     size_t n_intervals;
+    size_t n_unknown; /* manifests of a kind that only a later release knows */
 };
 
 /* The ids of the clusters that have a folder in the destination, in order, into mem. */
@@ -53,6 +55,8 @@ enum status backup_choose_cluster(struct destination *d, const char *wanted, con
 /* Lists a cluster's backups into mem. A cluster without a folder has none. */
 enum status backup_list(const struct backup_folder *folder, struct arena *mem,
                         struct backup_listing *out, struct err *err) MRD_CHECKED;
+/* The entry with this name, or NULL. */
+struct backup_entry *backup_listing_find(const struct backup_listing *l, const char *name);
 
 /* Backups to apply in order. Each one contributes its versions above the `to` of the one before. */
 struct backup_chain {

@@ -61,7 +61,7 @@ struct backup_manifest {
     uint32_t cluster_version; /* at `to`; it determines the formats of rows and descriptors */
     const char *release;      /* of the program that wrote it */
 
-    const struct backup_file *files; /* in any order */
+    const struct backup_file *files; /* in any order; their spans may overlap */
     size_t n_files;
     /* The spans that died in (from, to], and any that were left out because they died earlier. */
     const struct backup_dead_span *dead;
@@ -75,7 +75,7 @@ struct backup_manifest {
     const char *schema_sql; /* of a full backup, for operators; no restore depends on it */
 };
 
-/* Completes a backup. Refuses (55000) unless the files' spans are disjoint and cover all keys,
+/* Completes a backup. Refuses (55000) unless the files' spans cover all keys,
  * except those that were dead at `from` (at `to`, if it is full), and unless this node sees every
  * file with its size. Sets name and cluster_id, in mem. Writing the same backup again, after an
  * unknown outcome, leaves two equivalent manifests, which is harmless. */

@@ -17,8 +17,8 @@ enum {
 
 struct backup_merge_options {
     tstamp now;
-    /* Whether this node may read and write the data of a regional entry. Files of other regions are
-     * not read, so backups that have any stay unmerged. NULL allows none. */
+    /* Whether this node may read and write the data of a regional entry. The merged backup refers
+     * to the files of other regions as they are. NULL allows none. */
     bool (*may_read)(void *arg, const char *region);
     void *arg;
 };

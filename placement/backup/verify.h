@@ -17,6 +17,9 @@
 
 struct backup_verification {
     tstamp t; /* the timestamp that was verified, BACKUP_NEWEST resolved */
+    /* When the newest manifest of the listing was stored. Backups that join the chain later were not
+     * read, and are not recorded as verified. 0 is no limit. */
+    tstamp listed;
     uint64_t n_backups, n_files, size;
     uint64_t n_digests; /* spans whose digest was compared */
     uint64_t n_rows;    /* live keys in those spans */
@@ -35,7 +38,7 @@ struct backup_verify_options {
 };
 
 /* Verifies a chain and records nothing. XX001 names the first damaged file or differing span.
- * `out` is also filled on failure. */
+ * `out` is also filled on failure. `err` must not be NULL. */
 enum status backup_verify(const struct backup_folder *folder,
                           const struct backup_verify_options *options,
                           struct backup_verification *out, struct err *err) MRD_CHECKED;
