@@ -30,6 +30,9 @@ find_library(GMP_LIB gmp REQUIRED)
 find_package(OpenSSL REQUIRED)
 find_library(PCRE2_LIB pcre2-8 REQUIRED)
 find_library(UNISTRING_LIB unistring REQUIRED)
+find_library(ZSTD_LIB zstd REQUIRED)
+find_library(JANSSON_LIB jansson REQUIRED)
+find_package(CURL REQUIRED) # only its header: placement/backup/http.c loads it on demand
 
 # The floors, lowest first. A floor links only what stands below it.
 mrd_floor(base USES Threads::Threads nng::nng ${XXHASH_LIB} OpenSSL::Crypto OpenSSL::SSL)
@@ -41,7 +44,7 @@ mrd_floor(storage BELOW timesvc USES ${WIREDTIGER_LIB})
 target_link_options(mrd_storage PUBLIC LINKER:--undefined=engine_wt_files_init
   LINKER:--export-dynamic-symbol=engine_wt_files_init)
 mrd_floor(txn BELOW storage)
-mrd_floor(placement BELOW txn USES m)
+mrd_floor(placement BELOW txn USES m ${ZSTD_LIB} ${JANSSON_LIB} ${CMAKE_DL_LIBS})
 # Its rules need no server: programs that link nothing of one can have them.
 file(GLOB placement_core CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/placement/core/*.c)
 add_library(mrd_placement_core STATIC ${placement_core})

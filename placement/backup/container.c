@@ -151,7 +151,8 @@ enum status container_tail_size(const struct stored_file *f, struct bytes tail, 
     footer = tail.ptr + tail.len - CONTAINER_FOOTER;
     in = rd_of(bytes_of(footer, CONTAINER_FOOTER));
     index_size = rd_u32(&in);
-    if (rd_u32(&in) != crc32c(0, footer, 4) || !bytes_eq(rd_raw(&in, MAGIC_LEN), bytes_str(MAGIC)) ||
+    if (rd_u32(&in) != crc32c(0, footer, 4) ||
+        !bytes_eq(rd_raw(&in, MAGIC_LEN), bytes_str(MAGIC)) ||
         index_size > size - CONTAINER_HEADER - CONTAINER_FOOTER)
         return stored_file_damaged(f, err, "it is cut short, or its footer is invalid");
     *out_len = (size_t)index_size + CONTAINER_FOOTER;
@@ -165,7 +166,8 @@ static enum status refuse_key(const struct stored_file *f, const struct keyring 
 
     if (id == NULL) {
         (void)err_set(err, ST_REJECT, SQLSTATE_CONFIG_FILE_ERROR,
-                      "backup file \"%s\" is not encrypted, but the destination has a key", f->path);
+                      "backup file \"%s\" is not encrypted, but the destination has a key",
+                      f->path);
         return err_hint(err, "To accept backups from before the key was set, add a line "
                              "\"unencrypted\" to the key file.");
     }

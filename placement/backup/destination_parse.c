@@ -142,8 +142,9 @@ static enum status parse_option(char *value, struct arena *mem, const struct des
     if (i == N_OPTIONS) {
         bool can_quote = strlen(name) <= OPTION_NAME_MAX && consists_of(name, LOWER "3_-");
 
-        (void)refuse(e, can_quote ? arena_printf(mem, "unknown option \"%s\"", name)
-                                  : "unknown option", err);
+        (void)refuse(
+            e, can_quote ? arena_printf(mem, "unknown option \"%s\"", name) : "unknown option",
+            err);
         return err_hint(err, "The options are key and region, and for S3 also endpoint, "
                              "credentials, s3-region, ca, timeout and attempts.");
     }
@@ -187,9 +188,8 @@ static enum status apply_s3_options(char **values, struct destination_entry *e, 
         (units_duration(values[OPTION_TIMEOUT], 0, &e->timeout_ns, NULL) != ST_OK ||
          e->timeout_ns < NS_PER_S || e->timeout_ns > 3600 * (int64_t)NS_PER_S))
         return refuse(e, "timeout= must be a duration between 1s and 1h", err);
-    if (values[OPTION_ATTEMPTS] != NULL &&
-        units_number("attempts", values[OPTION_ATTEMPTS], 1, ATTEMPTS_MAX, &e->attempts, NULL) !=
-            ST_OK)
+    if (values[OPTION_ATTEMPTS] != NULL && units_number("attempts", values[OPTION_ATTEMPTS], 1,
+                                                        ATTEMPTS_MAX, &e->attempts, NULL) != ST_OK)
         return refuse(e, "attempts= must be a number between 1 and 100", err);
     return ST_OK;
 }

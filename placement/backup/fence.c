@@ -61,11 +61,11 @@ enum status backup_fence_read(const struct backup_folder *folder, struct arena *
 
     TRY(destination_get(f.at, f.path, 0, FENCE_BYTES_MAX, &text, err));
     document = json_loadb((const char *)text.ptr, text.len, 0, NULL);
-    *out = (struct backup_fence){
-        .at = json_integer_value(json_object_get(document, "at")),
-        .restored_to = json_integer_value(json_object_get(document, "restored_to")),
-        .reason = get_text(document, "reason", mem),
-        .successor = get_text(document, "successor", mem)};
+    *out = (struct backup_fence){.at = json_integer_value(json_object_get(document, "at")),
+                                 .restored_to =
+                                     json_integer_value(json_object_get(document, "restored_to")),
+                                 .reason = get_text(document, "reason", mem),
+                                 .successor = get_text(document, "successor", mem)};
 out:
     json_decref(document);
     buf_fini(&text);

@@ -207,7 +207,8 @@ enum status backup_expire(const struct backup_folder *folder, tstamp now, int64_
             out->n_backups++;
         }
     /* Without any manifest, the data files are all that is left to recover from. */
-    for (size_t i = 0; i < destination_n_entries(folder->destination) && s.listing.n_entries > 0; i++)
+    for (size_t i = 0; i < destination_n_entries(folder->destination) && s.listing.n_entries > 0;
+         i++)
         TRY(sweep_data(&s, destination_region(folder->destination, i), err));
     TRY(sweep_directory(&s, BACKUP_MANIFESTS, err));
     TRY(sweep_directory(&s, BACKUP_VERIFIED, err));

@@ -102,11 +102,12 @@ static enum status refuse_digest(const struct backup_manifest *m, const struct b
 {
     (void)err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
                   "backup \"%s\" does not restore to the state that its digest describes", m->name);
-    (void)err_detail(err, "In one span the files hold %" PRIu64 " keys, and node %u had %" PRIu64 "%s.",
-                     n_rows, d->node, d->digest.n_rows,
-                     n_rows == d->digest.n_rows ? " with other contents" : "");
+    (void)err_detail(
+        err, "In one span the files hold %" PRIu64 " keys, and node %u had %" PRIu64 "%s.", n_rows,
+        d->node, d->digest.n_rows, n_rows == d->digest.n_rows ? " with other contents" : "");
     manifest_name_objects(m, &d->span, 1, err);
-    return err_hint(err, "The replicas may differ. Run ALTER CLUSTER SCRUB, then take a full backup.");
+    return err_hint(err,
+                    "The replicas may differ. Run ALTER CLUSTER SCRUB, then take a full backup.");
 }
 
 static enum status verify_digest(const struct verifier *v, struct backup_reader *r,

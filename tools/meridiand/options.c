@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "base/units.h"
+#include "placement/backup/destination.h"
 #include "placement/core/locality.h"
 #include "placement/driver.h"
 #include "placement/splits.h"
@@ -221,6 +222,11 @@ static enum status set_time_fault(struct options *o, const char *value, struct e
 static enum status set_net_fault(struct options *o, const char *value, struct err *err)
 {
     return set_string(&o->net_fault, "net-fault", value, err);
+}
+
+static enum status add_destination(struct options *o, const char *value, struct err *err)
+{
+    return destinations_add(o->destinations, value, err);
 }
 
 static enum status set_record_commits(struct options *o, const char *value, struct err *err)
@@ -600,6 +606,13 @@ static const struct option_def defs[] = {
      "makes a manual membership change (default 30s).",
      set_balance_after},
 
+    {.help = "Backups"},
+    {"destination", "SPEC",
+     "A place for backups, as \"NAME /DIR\" or \"NAME s3://BUCKET/PATH endpoint=URL "
+     "credentials=FILE\". Add key=FILE to encrypt, and region=REGION for the data of that region; "
+     "may be repeated. It must be the same storage on every node (default: none).",
+     add_destination},
+
     {.help = "Diagnostics"},
     {"log-level", "LEVEL",
      "Least severe level that is logged: error, warn, info or debug (default info).",
@@ -641,6 +654,7 @@ void options_init(struct options *o)
                           .listen_pg = xstrdup("127.0.0.1:5433"),
                           .listen_rpc = xstrdup("127.0.0.1:4700"),
                           .time = xstrdup("auto"),
+                          .destinations = destinations_new(),
                           .disk_reserve = -1,
                           .max_connections = FRONTEND_CONNECTIONS,
                           .lease_ns = OPTIONS_LEASE_S * (int64_t)NS_PER_S,
@@ -676,6 +690,7 @@ void options_fini(struct options *o)
     free(o->inspect);
     free(o->net_fault);
     free(o->record_commits);
+    destinations_free(o->destinations);
     for (size_t i = 0; i < o->n_faults; i++)
         free(o->fault[i]);
     for (size_t i = 0; i < o->n_peers; i++)

@@ -70,7 +70,8 @@ struct options {
     unsigned max_connections;
     unsigned tablets; /* sql_database_options.tablets */
     uint32_t bench_groups;
-    char *inspect; /* NULL: serve */
+    struct destinations *destinations; /* for backups; owned */
+    char *inspect;                     /* NULL: serve */
     enum log_level log_level;
     bool no_sync;
     bool join;

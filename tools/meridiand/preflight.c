@@ -1,4 +1,5 @@
 #include "tools/meridiand/preflight.h"
+#include "placement/backup/destination.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -84,6 +85,7 @@ enum status preflight_check(const struct options *o, struct logger *log, struct 
     if (o->socket_dir != NULL)
         TRY(check_directory("the socket directory", o->socket_dir, err));
     TRY(check_certificates(o, log, err));
+    TRY(destinations_check(o->destinations, err));
     if (o->join && o->n_peers == 0 && !has_files(o->data))
         log_event(log, LOG_WARN, "node.no_peers",
                   "message=\"--join without --peer: the node waits until a member connects to it\" "
