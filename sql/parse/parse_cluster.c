@@ -10,6 +10,8 @@
  *     ALTER CLUSTER DRAIN NODE n
  *                   {PAUSE | RESUME | RESET} PLACEMENT
  *                   PURGE DROPPED
+ *                   SET VERSION [TO | =] n
+ *                   RESET VERSION
  *                   DRILL KILL 'nodes' FOR 'time' [ABORT IF 'rule']
  *
  * and {CANCEL | PAUSE | RESUME} JOB n; and ALTER {TABLE | INDEX} name SPLIT AT VALUES (...), ...
@@ -85,6 +87,22 @@ static void drill(struct words *w, struct alter_cluster_stmt *s)
     s->drill.abort_if = string(w);
 }
 
+static void set_version(struct words *w, struct alter_cluster_stmt *s)
+{
+    const struct token *t;
+
+    s->change = CLUSTER_SET_VERSION;
+    words_expect(w, "set");
+    words_expect(w, "version");
+    if (!words_accept(w, "to"))
+        (void)words_accept(w, "=");
+    t = &w->list.items[w->at];
+    if (w->at < w->list.n && t->kind == TK_ICONST && (strtoull(t->str, NULL, 10) - 1 >= UINT32_MAX))
+        parser_fail(w->p, SQLSTATE_NUMERIC_VALUE_OUT_OF_RANGE, t->pos,
+                    "%s is not a valid cluster version", t->str);
+    s->version = (uint32_t)number(w, UINT32_MAX);
+}
+
 /* What concerns all groups, or none. False: it is something else. */
 static bool general_action(struct words *w, struct alter_cluster_stmt *s)
 {
@@ -96,6 +114,15 @@ static bool general_action(struct words *w, struct alter_cluster_stmt *s)
     }
     if (words_accept(w, "drill")) {
         drill(w, s);
+        return true;
+    }
+    if (words_are(w, "set", "version")) {
+        set_version(w, s);
+        return true;
+    }
+    if (words_are(w, "reset", "version")) {
+        s->change = CLUSTER_RESET_VERSION;
+        w->at += 2;
         return true;
     }
     if (words_accept(w, "purge")) {

@@ -31,6 +31,18 @@ static const struct virtual_column log_columns[] = {
     {"slot", TYPE_INT8},     {"ballot", TYPE_TEXT},   {"kind", TYPE_TEXT},    {"bytes", TYPE_INT8},
     {"commands", TYPE_INT8}, {"first_ts", TYPE_INT8}, {"last_ts", TYPE_INT8},
 };
+static const struct virtual_column id_columns[] = {{"cluster_id", TYPE_TEXT}};
+static const struct virtual_column version_columns[] = {
+    {"node", TYPE_INT8},
+    {"state", TYPE_TEXT},
+    {"cluster_version", TYPE_INT8},
+    {"release", TYPE_TEXT},
+    {"git_commit", TYPE_TEXT},
+    {"oldest_supported", TYPE_INT8},
+    {"latest_supported", TYPE_INT8},
+    {"can_roll_back", TYPE_TEXT},
+    {"cluster_id", TYPE_TEXT},
+};
 
 static enum status fill_topic(const struct virtual_source *from, struct virtual_rows *out,
                               struct err *err);
@@ -89,6 +101,10 @@ static const struct status_table tables[] = {
      .summary = "whether all policies are satisfied, or what remains to be done"},
     {TOPIC(fact_columns), .topic = "time",
      .summary = "this node's time source and clock error bound"},
+    {VIEW("cluster_version", version_columns, fill_topic), .topic = "version",
+     .summary = "the cluster version, each node's release, and whether it can be rolled back"},
+    {VIEW("cluster_id", id_columns, fill_topic), .show = "cluster_id", .topic = "id",
+     .flags = STATUS_NO_CATALOG, .summary = "the random id of this cluster"},
 };
 enum { N_TABLES = sizeof tables / sizeof tables[0] };
 

@@ -8,6 +8,7 @@
 
 #include "base/standard_streams.h"
 #include "tools/bench/bench.h"
+#include "tools/build_info/build_info.h"
 #include "tools/demo/demo.h"
 #include "tools/meridian/cert.h"
 #include "tools/meridian/group.h"
@@ -56,7 +57,7 @@ static int dispatch(int argc, char **argv)
         if (strcmp(name, subcommands[i].name) == 0)
             return subcommands[i].run(argc - 1, argv + 1);
     if (strcmp(name, "version") == 0 || strcmp(name, "--version") == 0) {
-        (void)puts("meridian 0.1.0");
+        build_info_print("meridian");
         return 0;
     }
     if (strcmp(name, "help") == 0 || strcmp(name, "--help") == 0) {

@@ -7,9 +7,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "tools/meridian/node_check.h"
 #include "tools/meridian/sql.h"
 
-enum { NODE_USAGE = 64, STATEMENT_BYTES = 256 };
+enum { STATEMENT_BYTES = 256 };
 
 static const char usage[] =
     "usage: meridian node COMMAND [flags of meridian sql]\n"
@@ -27,6 +28,10 @@ static const char usage[] =
     "                             PLACEMENT.\n"
     "  lead N                     Transfer leadership to node N.\n"
     "  prefer N|none              Make node N the preferred leader from now on, or prefer none.\n"
+    "  can-stop N                 Check that every tablet keeps an up-to-date majority without\n"
+    "                             node N. Run it before you stop a node.\n"
+    "  wait-ready N               Wait until node N votes and its replicas have caught up. Run it\n"
+    "                             after you have restarted a node.\n"
     "\n"
     "Start a new node with meridiand --join and one --peer. After 30s it receives its share of\n"
     "the replicas automatically. Node ids are never reused.\n"
@@ -34,7 +39,12 @@ static const char usage[] =
     "Each command returns when its change is complete. If it is interrupted, run it again to\n"
     "continue.\n"
     "\n"
-    "Exit codes: 0 success; 64 invalid flags; otherwise those of meridian sql.\n";
+    "can-stop and wait-ready change nothing. They take the connection flags of meridian sql, and:\n"
+    "  --timeout TIME             Repeat the check for this long until it succeeds (default 0 for\n"
+    "                             can-stop, 5min for wait-ready).\n"
+    "\n"
+    "Exit codes: 0 success; 1 a check did not succeed; 64 invalid flags; otherwise those of\n"
+    "meridian sql.\n";
 
 static const struct verb {
     const char *name;
@@ -80,6 +90,13 @@ int cmd_node(int argc, char **argv)
     if (argc > 1 && strcmp(argv[1], "--help") == 0) {
         (void)fputs(usage, stdout);
         return 0;
+    }
+    if (argc > 1 && node_check_exists(argv[1])) {
+        int rc = node_check_run(argc - 1, argv + 1);
+
+        if (rc == NODE_USAGE)
+            (void)fputs(usage, stderr);
+        return rc;
     }
     v = find(argc, argv, &n);
     len = v == NULL ? -1

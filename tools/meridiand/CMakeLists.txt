@@ -8,7 +8,7 @@ file(GLOB_RECURSE node CONFIGURE_DEPENDS *.c)
 list(FILTER node EXCLUDE REGEX "/meridiand/(pgwire/[^/]*|main\\.c|memory\\.c)$")
 add_library(mrd_node STATIC ${node})
 target_compile_options(mrd_node PRIVATE ${MRD_WARNINGS})
-target_link_libraries(mrd_node PUBLIC mrd_frontend)
+target_link_libraries(mrd_node PUBLIC mrd_build_info mrd_frontend)
 
 add_executable(meridiand main.c)
 target_compile_options(meridiand PRIVATE ${MRD_WARNINGS})

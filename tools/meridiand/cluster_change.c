@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "placement/manual.h"
+#include "placement/upgrade/upgrade.h"
 #include "sql/parse/ast.h"
 #include "sql/session/session.h"
 #include "tools/meridiand/drill/drill.h"
@@ -54,6 +55,8 @@ enum status cluster_change(void *arg, const struct alter_cluster_stmt *what,
 {
     const struct cluster_info *info = arg;
     const struct manual_patience patience = patience_of(how);
+    const struct upgrade_wait upgrade_wait = {how->deadline_mono_ns, how->cancel, how->leave,
+                                              how->say, how->say_arg};
 
     switch (what->change) {
     case CLUSTER_ADD:
@@ -82,8 +85,9 @@ enum status cluster_change(void *arg, const struct alter_cluster_stmt *what,
     case CLUSTER_PURGE:
         return purge_dropped(info->space, how, err);
     case CLUSTER_SET_VERSION:
+        return upgrade_finalize(info->upgrade, what->version, &upgrade_wait, err);
     case CLUSTER_RESET_VERSION:
-        break;
+        return upgrade_reset(info->upgrade, &upgrade_wait, err);
     }
     return ST_OK;
 }

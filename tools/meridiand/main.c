@@ -11,6 +11,7 @@
 
 #include "base/log.h"
 #include "base/standard_streams.h"
+#include "tools/build_info/build_info.h"
 #include "tools/meridiand/options.h"
 #include "tools/meridiand/preflight.h"
 #include "tools/meridiand/server.h"
@@ -128,7 +129,7 @@ int main(int argc, char **argv)
         options_help_testing(stdout);
         break;
     case OPTIONS_VERSION:
-        (void)printf("meridiand 0.1.0\n");
+        build_info_print("meridiand");
         break;
     case OPTIONS_BAD:
         print_failure(&err);

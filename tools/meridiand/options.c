@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "base/units.h"
+#include "base/version.h"
 #include "placement/backup/destination.h"
 #include "placement/core/locality.h"
 #include "placement/driver.h"
@@ -69,6 +70,17 @@ out:
 static enum status set_cluster(struct options *o, const char *value, struct err *err)
 {
     return set_string(&o->cluster, "cluster", value, err);
+}
+
+static enum status set_cluster_version(struct options *o, const char *value, struct err *err)
+{
+    int64_t version = 0;
+    enum status st;
+
+    TRY(units_number("cluster-version", value, VERSION_OLDEST, VERSION_LATEST, &version, err));
+    o->cluster_version = (uint32_t)version;
+out:
+    return st;
 }
 
 static enum status set_data(struct options *o, const char *value, struct err *err)
@@ -476,6 +488,10 @@ static const struct option_def defs[] = {
      "Join an existing cluster instead of bootstrapping one. The node then receives its share of "
      "the replicas.",
      set_join},
+    {"cluster-version", "N",
+     "Cluster version at which a new cluster starts (default: the latest). Give every initial "
+     "member the same value. It has no effect on an existing cluster.",
+     set_cluster_version},
     {"listen-rpc", "HOST:PORT",
      "Address to listen on for other nodes (default 127.0.0.1:4700). Any address but loopback "
      "requires --rpc-cert or --auth trust. Port 0 suits only a single node.",
@@ -651,6 +667,7 @@ const struct option_def *options_table(size_t *out_n)
 void options_init(struct options *o)
 {
     *o = (struct options){.cluster = xstrdup("meridian"),
+                          .cluster_version = VERSION_LATEST,
                           .listen_pg = xstrdup("127.0.0.1:5433"),
                           .listen_rpc = xstrdup("127.0.0.1:4700"),
                           .time = xstrdup("auto"),

@@ -25,7 +25,8 @@ enum {
 
 struct options {
     node_id node;
-    char *cluster; /* all strings: heap */
+    char *cluster;            /* all strings: heap */
+    uint32_t cluster_version; /* of a cluster that this node bootstraps */
     char *data;
     char *listen_pg;
     char *socket_dir; /* NULL: none */

@@ -198,6 +198,25 @@ static size_t others(void *arg, node_id *out, size_t n_max)
     return n;
 }
 
+static void ask_for_upgrade(void *arg, const node_id *nodes, size_t n, struct bytes question,
+                            int64_t deadline_mono_ns, struct upgrade_listener listener)
+{
+    peers_ask(arg, nodes, n, question, deadline_mono_ns,
+              (struct peers_told){listener.fn, listener.arg});
+}
+
+static bool is_up(void *arg, node_id node)
+{
+    const struct peers *p = arg;
+
+    return rpc_peer_up(p->rpc, node);
+}
+
+struct upgrade_transport peers_upgrade_transport(struct peers *p)
+{
+    return (struct upgrade_transport){ask_for_upgrade, is_up, p};
+}
+
 /* Life */
 
 static void set_running(struct peers *p, bool running)

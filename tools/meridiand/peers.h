@@ -7,6 +7,7 @@
 #define MRD_TOOLS_MERIDIAND_PEERS_H
 
 #include "base/rpc.h"
+#include "placement/upgrade/upgrade.h"
 #include "sql/activity/activity.h"
 #include "storage/store.h"
 
@@ -26,6 +27,8 @@ struct peers_told {
 /* All at once. Tells of each of them before it returns. */
 void peers_ask(struct peers *p, const node_id *nodes, size_t n, struct bytes question,
                int64_t deadline_mono_ns, struct peers_told told);
+/* For upgrade_options; valid as long as p. */
+struct upgrade_transport peers_upgrade_transport(struct peers *p);
 /* Questions are answered from now on. */
 enum status peers_start(struct peers *p,
                         void (*answer)(void *arg, struct bytes question, struct buf *out),

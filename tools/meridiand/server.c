@@ -16,7 +16,6 @@
 #include "base/fault.h"
 #include "base/rpc.h"
 #include "base/tls.h"
-#include "base/version.h"
 #include "placement/core/locality.h"
 #include "placement/core/wanted.h"
 #include "placement/driver.h"
@@ -24,6 +23,7 @@
 #include "placement/jobs/jobs.h"
 #include "placement/leaders.h"
 #include "placement/splits.h"
+#include "placement/upgrade/upgrade.h"
 #include "sql/exec/exec_partial.h"
 #include "sql/exec/exec_push.h"
 #include "sql/session/session.h"
@@ -31,6 +31,7 @@
 #include "storage/protected_history.h"
 #include "storage/store.h"
 #include "timesvc/tt.h"
+#include "tools/build_info/build_info.h"
 #include "tools/meridiand/cert_watch.h"
 #include "tools/meridiand/cluster_change.h"
 #include "tools/meridiand/commit_file.h"
@@ -70,6 +71,8 @@ struct server {
     struct splits *splits;
     struct leaders *leaders;
     struct driver *driver;
+    struct upgrade *upgrade;
+    struct rounds upgrade_rounds;
     struct health *health;
     struct drill_node *drill_node;
     struct drills *drills;
@@ -179,7 +182,7 @@ static enum status open_store(struct server *sv, const struct options *o, struct
                                  .cluster = o->cluster,
                                  .node = o->node,
                                  .voters = voters,
-                                 .bootstrap_version = VERSION_OLDEST,
+                                 .bootstrap_version = o->cluster_version,
                                  .lease_ns = o->lease_ns,
                                  .checkpoint_interval_ns = o->checkpoint_ns,
                                  .gc_retention_ns = o->history_ns,
@@ -355,6 +358,11 @@ static int64_t placement_round(void *arg)
     return driver_round(arg);
 }
 
+static int64_t version_round(void *arg)
+{
+    return upgrade_round(arg);
+}
+
 static int64_t drill_round(void *arg)
 {
     return drill_node_round(arg);
@@ -420,6 +428,7 @@ static enum status start_keepers(struct server *sv, struct err *err)
     sv->m_history_failures =
         metrics_counter(sv->metrics, "meridian_history_refresh_failures_total",
                         "Failed attempts to read the tables' history settings from the catalog.");
+    TRY(rounds_start(&sv->upgrade_rounds, "mrd-version", version_round, sv->upgrade, err));
     TRY(rounds_start(&sv->split_rounds, "mrd-splits", split_round, sv->splits, err));
     TRY(rounds_start(&sv->leader_rounds, "mrd-leaders", leader_round, sv, err));
     TRY(rounds_start(&sv->driver_rounds, "mrd-placement", placement_round, sv->driver, err));
@@ -446,6 +455,8 @@ static void stop_keepers(struct server *sv)
     __atomic_store_n(&sv->ending, true, __ATOMIC_RELAXED);
     if (sv->db != NULL)
         sql_database_stop_expiry(sv->db);
+    upgrade_stop(sv->upgrade);
+    rounds_stop(&sv->upgrade_rounds);
     rounds_stop(&sv->expiry_rounds);
     rounds_stop(&sv->split_rounds);
     rounds_stop(&sv->leader_rounds);
@@ -552,6 +563,20 @@ static void open_driver(struct server *sv, const struct options *o, struct logge
     sv->info.driver = sv->driver;
 }
 
+static void open_upgrade(struct server *sv, const struct options *o, struct logger *log)
+{
+    struct upgrade_options opts = {.node = o->node,
+                                   .commit = build_commit,
+                                   .store = sv->store,
+                                   .space = sv->space,
+                                   .jobs = sv->jobs,
+                                   .transport = peers_upgrade_transport(sv->peers),
+                                   .faults = sv->faults,
+                                   .log = log};
+
+    sv->info.upgrade = sv->upgrade = upgrade_new(&opts);
+}
+
 static void open_drills(struct server *sv, const struct options *o, struct logger *log)
 {
     struct drill_node_options part = {.node = o->node,
@@ -575,6 +600,7 @@ static void answer_peer(void *arg, struct bytes question, struct buf *out)
     if (question.len == 1 && question.ptr[0] == STOP_QUESTION)
         stop_self();
     else if (!node_info_answer(sv->nodes, question, out) &&
+             !upgrade_answer(sv->upgrade, question, out) &&
              !drill_node_answer(sv->drill_node, question, out))
         sql_database_answer(sv->db, question, out);
 }
@@ -624,6 +650,7 @@ enum status server_open(const struct options *opts, struct logger *log,
     open_keepers(sv, opts, log);
     open_info(sv, opts);
     open_driver(sv, opts, log);
+    open_upgrade(sv, opts, log);
     sql_memory_init(&sv->sql_memory, opts, cache_bytes(opts), sv->metrics, log);
     TRY(open_sql(sv, opts, log, err));
     sv->wanted = sql_database_wanted(sv->db);
@@ -728,6 +755,7 @@ void server_close(struct server *sv)
     splits_free(sv->splits);
     leaders_free(sv->leaders);
     driver_free(sv->driver);
+    upgrade_free(sv->upgrade);
     if (sv->store_running)
         store_stop(sv->store);
     net_fault_stop(sv->net_fault);

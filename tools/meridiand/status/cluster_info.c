@@ -12,6 +12,7 @@
 #include "tools/meridiand/drill/drill.h"
 #include "tools/meridiand/status/group_info.h"
 #include "tools/meridiand/status/replica_digest.h"
+#include "tools/meridiand/status/version_info.h"
 
 enum { ASK_NS = 200 * NS_PER_MS };
 
@@ -205,7 +206,11 @@ enum status cluster_info_rows(void *arg, const char *topic, status_row_fn row, v
     }
     if (strcasecmp(topic, "digest") == 0)
         return replica_digest_rows(info, row, row_arg, err);
-    if (group_info_has(topic))
+    if (strcasecmp(topic, "id") == 0)
+        return version_info_id(info, row, row_arg, err);
+    if (strcasecmp(topic, "version") == 0)
+        version_info_rows(info, row, row_arg);
+    else if (group_info_has(topic))
         group_info_rows(info, topic, row, row_arg);
     else
         clock_info_rows(info, topic, row, row_arg);

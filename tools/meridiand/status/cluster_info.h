@@ -24,6 +24,7 @@ struct cluster_info { /* all borrowed */
     const struct topology_source *topology;
     struct jobs *jobs;
     struct driver *driver;
+    struct upgrade *upgrade;
     struct health *health;
     struct drills *drills;
     const struct cert_watch *certs;
