@@ -29,7 +29,8 @@ struct node {
     struct world *w;
     struct rpc *rpc;
     struct metrics *metrics;
-    struct logger *log; /* borrowed; NULL: none */
+    struct logger *log;                    /* borrowed; NULL: none */
+    const struct rpc_admission *admission; /* borrowed; NULL: none */
     uint64_t incarnation;
     _Atomic int counted; /* COUNT messages seen */
     _Atomic int echoed;
@@ -163,7 +164,8 @@ static inline void node_open_as(struct world *w, int i, uint64_t incarnation, co
                                .metrics = n->metrics,
                                .log = n->log,
                                .now = node_now,
-                               .now_arg = n};
+                               .now_arg = n,
+                               .admission = n->admission};
     struct err err;
     int64_t until;
 

@@ -9,6 +9,7 @@
 #include "base/frame.h"
 #include "base/rng.h"
 #include "base/rpc_int.h"
+#include "base/version.h"
 
 static int dial_raw(struct world *w, int node)
 {
@@ -326,6 +327,75 @@ static void ping_is_answered_by_itself_where_no_ping_can(void **state)
     close(unlinked);
 }
 
+static void raised_minimum_closes_and_refuses_older_releases(void **state)
+{
+    struct cluster_version version = {1, 1};
+    struct world *w = *state;
+    struct buf b = {0};
+    size_t at;
+    int fd;
+
+    w->node[0].admission = &(struct rpc_admission){.version = &version};
+    node_open(w, 0, 1);
+    fd = greet_as(w, 1, RPC_WIRE_REST);
+    assert_ponged(fd, 77);
+    atomic_store(&version.minimum, 2);
+    at = frame_begin(&b, FR_PING);
+    buf_put_u64(&b, 78);
+    frame_end(&b, at);
+    send_raw(fd, buf_bytes(&b));
+    buf_reset(&b);
+    assert_true(read_to_end(fd, &b));
+    assert_int_equal(b.len, 0);
+    close(fd);
+
+    fd = dial_raw(w, 0);
+    put_hello(&b, 1, RPC_WIRE_REST, "testers", 2, 1, 1, 0);
+    send_raw(fd, buf_bytes(&b));
+    assert_refused(fd, "node 1 requires cluster version 2, which node 2 (release 0.1.0) does not "
+                       "support");
+    buf_fini(&b);
+    node_close(w, 0);
+}
+
+struct verdicts {
+    _Atomic enum rpc_refusal gives;
+    _Atomic int n_believed;
+};
+
+static enum rpc_refusal give_verdict(void *arg, node_id node, const struct rpc_identity *is)
+{
+    (void)node;
+    (void)is;
+    return ((struct verdicts *)arg)->gives;
+}
+
+static void believe_verdict(void *arg, node_id by, enum rpc_refusal why)
+{
+    (void)by;
+    (void)why;
+    ((struct verdicts *)arg)->n_believed++;
+}
+
+static void refusal_by_a_foreign_store_is_not_believed(void **state)
+{
+    struct verdicts v[2] = {{RPC_REFUSED_STRANGER, 0}, {RPC_REFUSED_STRANGER, 0}};
+    struct world *w = *state;
+    char why[RPC_REFUSAL_MAX];
+
+    for (int i = 0; i < 2; i++) {
+        w->node[i].admission = &(struct rpc_admission){
+            .judge = give_verdict, .refused = believe_verdict, .arg = &v[i]};
+        node_open(w, i, 1);
+    }
+    AWAIT(rpc_peer_refusal(w->node[0].rpc, 2, why));
+    assert_int_equal(v[0].n_believed, 0);
+    v[0].gives = RPC_NOT_REFUSED;
+    AWAIT(v[0].n_believed > 0);
+    node_close(w, 0);
+    node_close(w, 1);
+}
+
 /* Messages in a sound frame whose inside is random or cut: also after the hello nothing is believed. */
 static void messages_malformed_close_the_connection(void **state)
 {
@@ -578,6 +648,8 @@ int main(void)
         OVER_NNG(random_bytes_1000_strings_leave_it_working),
         OVER_NNG(stranger_silent_or_slow_is_closed),
         OVER_NNG(hello_unacceptable_is_refused_with_a_reason),
+        OVER_NNG(raised_minimum_closes_and_refuses_older_releases),
+        OVER_NNG(refusal_by_a_foreign_store_is_not_believed),
         OVER_NNG(messages_malformed_close_the_connection),
         OVER_NNG(ping_is_answered_by_itself_where_no_ping_can),
         OVER_NNG(replies_forged_are_ignored),
