@@ -42,6 +42,11 @@ static struct snapshot *snapshot_new(void)
     return s;
 }
 
+struct catalog *catalog_empty(void)
+{
+    return &snapshot_new()->pub;
+}
+
 static void shelf_unref(struct shelf *shelf)
 {
     if (shelf == NULL || atomic_fetch_sub_explicit(&shelf->refs, 1, memory_order_acq_rel) != 1)

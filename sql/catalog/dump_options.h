@@ -26,8 +26,12 @@ struct func_env;
  * adds foreign keys last, and they would fail if referenced rows had expired by then. */
 #define OPTION_TTL_AWAITS_REFERENCES "ttl_awaits_references"
 
-/* That number is stored as the comment of constraint 0, which no table has. Every release can read
- * such an object, none shows it, and it is dropped with the table. */
+/* The name of the foreign key that INTERLEAVE IN PARENT creates, for SHOW CREATE. With it, the key
+ * columns need not have the parent's names: either side may have been renamed or widened. */
+#define OPTION_INTERLEAVE_CONSTRAINT "interleave_constraint"
+
+/* The number of awaited foreign keys is stored as the comment of constraint 0, which no table has.
+ * Every release can read such an object, none shows it, and it is dropped with the table. */
 #define AWAITED_REFERENCES_OBJECT "k0"
 /* Returns the number, or 0 if the table's expiry does not wait for foreign keys. */
 size_t table_awaited_references(const struct catalog *c, const struct table *t);

@@ -431,7 +431,7 @@ static enum status build(struct building *b, const struct create_table_stmt *s, 
             TRY(ddl_add_constraint(b, &s->constraints[i], err));
     }
     if (s->interleave != NULL)
-        TRY(ddl_interleave(b, s->interleave, err));
+        TRY(ddl_interleave(b, s, err));
     if (!b->has_pk)
         ddl_add_row_id(b);
     for (size_t i = 0; i < b->t->n_indexes; i++)

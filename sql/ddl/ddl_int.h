@@ -565,7 +565,7 @@ enum status ddl_alter_table(const struct ddl_env *env, const struct alter_table_
 void ddl_register_delete(const struct ddl_env *env);
 /* ddl_interleave.c */
 /* Of a new table whose own primary key is known. 42P16 */
-enum status ddl_interleave(struct building *b, const struct references *r,
+enum status ddl_interleave(struct building *b, const struct create_table_stmt *s,
                            struct err *err) MRD_CHECKED;
 /* 0A000 if other tables' rows lie where its own do, so that these cannot get new keys. */
 enum status ddl_check_family(const struct change *c, const struct table *t,

@@ -3,6 +3,7 @@
  * emptied table leaves there cannot go as a range, for other rows lie between: a job deletes it.
  */
 #include "base/clock.h"
+#include "sql/catalog/dump_options.h"
 #include "sql/catalog/row.h"
 #include "sql/ddl/ddl_int.h"
 
@@ -23,8 +24,16 @@ static enum status refuse(const struct building *b, const char *why, const struc
     return err != NULL ? err_position(err, pos) : ST_REJECT;
 }
 
-/* NULL: it can. */
-static const char *why_not(const struct building *b, const struct table *parent)
+/* ALTER COLUMN TYPE moves between these types without changing a key. */
+static bool have_same_keys(enum sql_type a, enum sql_type b)
+{
+    return a == b || (a >= TYPE_INT2 && a <= TYPE_INT8 && b >= TYPE_INT2 && b <= TYPE_INT8) ||
+           ((a == TYPE_TEXT || a == TYPE_VARCHAR) && (b == TYPE_TEXT || b == TYPE_VARCHAR));
+}
+
+/* NULL: it can. constraint: the value of OPTION_INTERLEAVE_CONSTRAINT, or NULL. */
+static const char *why_not(const struct building *b, const struct table *parent,
+                           const char *constraint)
 {
     const struct index *above = &parent->indexes[0], *own = &b->indexes[0];
 
@@ -41,7 +50,8 @@ static const char *why_not(const struct building *b, const struct table *parent)
         const struct column *c =
             !b->has_pk || i >= own->n_parts ? NULL : &b->columns[own->parts[i].column];
 
-        if (c == NULL || strcmp(c->name, p->name) != 0 || c->type != p->type)
+        if (c == NULL || (constraint != NULL ? !have_same_keys(c->type, p->type)
+                                             : strcmp(c->name, p->name) != 0 || c->type != p->type))
             return "its primary key must begin with the parent's columns, by name and type";
     }
     return NULL;
@@ -59,9 +69,30 @@ static void set_levels(struct building *b, const struct table *parent)
     b->t->n_levels = parent->n_levels + 1;
 }
 
-enum status ddl_interleave(struct building *b, const struct references *r, struct err *err)
+static enum status constraint_name(const struct table_options *options, const char **out,
+                                   struct err *err)
+{
+    for (size_t i = 0; i < options->n; i++) {
+        const struct table_option *o = &options->items[i];
+        const struct datum *v =
+            o->value != NULL && o->value->kind == EXPR_CONST ? &o->value->konst.value : NULL;
+
+        if (strcmp(o->name.name, OPTION_INTERLEAVE_CONSTRAINT) != 0)
+            continue;
+        if (v == NULL || v->null || v->type != TYPE_UNKNOWN || v->s.len == 0 ||
+            v->s.len > CATALOG_NAME_MAX)
+            return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                           "option \"%s\" requires a string of 1 to %d bytes", o->name.name,
+                           CATALOG_NAME_MAX);
+        *out = (const char *)v->s.ptr; /* a literal's text is terminated */
+    }
+    return ST_OK;
+}
+
+enum status ddl_interleave(struct building *b, const struct create_table_stmt *s, struct err *err)
 {
     static const struct constraint_options plain;
+    const struct references *r = s->interleave;
     const struct object *o = ddl_find(b->c, &r->table);
     const struct table *parent = o == NULL ? NULL : ddl_latest(b->c, o->table);
     struct foreign_def def = {.references = r, .options = &plain, .pos = r->table.pos};
@@ -76,7 +107,8 @@ enum status ddl_interleave(struct building *b, const struct references *r, struc
             o == NULL ? "relation \"%s\" does not exist" : "\"%s\" is not a table", r->table.name);
         return err != NULL ? err_position(err, r->table.pos) : ST_REJECT;
     }
-    why = why_not(b, parent);
+    TRY(constraint_name(&s->options, &def.name, err));
+    why = why_not(b, parent, def.name);
     if (why != NULL)
         return refuse(b, why, parent, r->table.pos, err);
     def.columns = (struct ident_list){names, parent->indexes[0].n_parts};

@@ -198,7 +198,8 @@ enum status ddl_set_options(struct change *c, struct table *t, const struct tabl
     for (size_t i = 0; i < options->n; i++) {
         const struct table_option *o = &options->items[i];
 
-        if (is_ttl(o))
+        if (is_ttl(o) ||
+            (t->version == 0 && strcmp(o->name.name, OPTION_INTERLEAVE_CONSTRAINT) == 0))
             continue;
         if (strcmp(o->name.name, OPTION_TTL_AWAITS_REFERENCES) == 0) {
             TRY(set_awaited(c, t, o, resets, err));

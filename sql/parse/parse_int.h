@@ -72,6 +72,7 @@ bool is_interval_field(const struct token *t, const int before[2]);
 /* parse_placement.c: SET PLACEMENT (...), of which `how` is what stands in the parentheses, or RESET and that word. */
 struct stmt *placement_new(struct parser *p, enum placed_kind kind, struct qual_name name,
                            bool if_exists, struct token how);
+struct stmt *show_create_new(struct parser *p, struct token kind, struct ident_list name);
 struct stmt *show_placement_new(struct parser *p, struct token topic, struct token word,
                                 struct token kind, struct qual_name name);
 struct stmt *job_stmt_new(struct parser *p, struct token verb, struct token what, struct token id);

@@ -177,6 +177,7 @@ show(A) ::= SHOW ID(N) FROM dotted(X). {
     A->show->of = qual_of(p, X);
 }
 
+show(A) ::= SHOW CREATE anyword(K) dotted(X). { A = show_create_new(p, K, X); }
 show(A) ::= SHOW ID(N) FOR(F) anyword(K) dotted(X). { A = show_placement_new(p, N, F, K, qual_of(p, X)); }
 
 %type alter_cluster {struct stmt *}

@@ -13,6 +13,7 @@
 #include "sql/limits.h"
 #include "sql/parse/deparse.h"
 #include "sql/session/session_backup.h"
+#include "sql/session/session_dump.h"
 #include "sql/session/session_int.h"
 #include "sql/sysviews/virtual.h"
 #include "sql/types/type_name.h"
@@ -201,6 +202,8 @@ static enum status do_show(struct session *s, const struct show_stmt *t, const s
     if (strcasecmp(t->name, "cluster") == 0)
         return status_topic_rows(&s->db->opts.status, t->arg != NULL ? t->arg : "",
                                  show_cluster_row, &w, err);
+    if (show_is_create(t))
+        return session_show_create(s, t, out, err);
     if (strcasecmp(t->name, "placement") == 0)
         return session_show_placement(s, t->placed, out, err);
     if (table != NULL)
@@ -764,6 +767,8 @@ static enum status show_columns(struct session *s, const struct show_stmt *t, st
 
     if (table != NULL) {
         virtual_columns(table, mem, out, out_n);
+    } else if (show_is_create(t)) {
+        text_columns((const char *[]){"statement"}, 1, mem, out, out_n);
     } else if (strcasecmp(t->name, "all") == 0) {
         text_columns((const char *[]){"name", "setting", "description"}, 3, mem, out, out_n);
     } else if (strcasecmp(t->name, "cluster") == 0) {

@@ -1,0 +1,67 @@
+/*
+ * dump.h - prints objects of a catalog snapshot as the SQL statements that create them.
+ *
+ * The statements come in an order in which they can run. SHOW CREATE returns them, RESTORE runs
+ * them, and a full backup stores them. Unfinished schema changes are left out: an index that is
+ * being built, or a NOT NULL that is being validated.
+ *
+ * Thread: any; pure functions over a snapshot.
+ */
+#ifndef MRD_SQL_DUMP_H
+#define MRD_SQL_DUMP_H
+
+#include "sql/catalog/catalog.h"
+#include "sql/func/func.h"
+
+enum dump_part {
+    DUMP_DEFINITION,  /* everything that is not listed below */
+    DUMP_FOREIGN_KEY, /* adds `constraint` to `table`, or comments on it */
+    DUMP_EXPIRY,      /* sets a table's ttl */
+    DUMP_DATABASE     /* the database's own privileges and settings */
+};
+
+struct dump_statement {
+    const char *sql; /* without a semicolon */
+    enum dump_part part;
+    const struct table *table; /* these two are set for DUMP_FOREIGN_KEY */
+    const struct constraint *constraint;
+};
+
+struct dump_options {
+    const struct catalog *catalog; /* of one database */
+    /* Must resolve names in `catalog`. With an empty search path, all names are qualified. */
+    const struct func_env *env;
+    struct arena *mem; /* holds the statements */
+    void (*emit)(void *arg, const struct dump_statement *statement);
+    void *arg;
+    /* A table that has its residency from the cluster's policy keeps it wherever it is created. */
+    bool carry_residency;
+    bool omit_placement;
+    /* Leaves out foreign keys to tables that are not printed, and interleaving in such tables. */
+    bool omit_outside_parents;
+};
+
+/* Prints schemas, types, sequences, functions, tables and views, with their comments, owners and
+ * privileges. A table brings its indexes, constraints, policies and sequences. */
+void dump_objects(const struct dump_options *o, const struct object *const *objects, size_t n);
+
+/* Prints CREATE DATABASE for the database with this id, under another name if `name` differs. */
+void dump_create_database(const struct dump_options *o, const char *name);
+/* Prints the privileges and settings of that database. `id` is its id among all databases. */
+void dump_database_properties(const struct dump_options *o, uint32_t id, const char *name);
+/* Prints everything in the database, to be run in a new one. */
+void dump_database_contents(const struct dump_options *o);
+
+typedef void (*dump_need_fn)(void *arg, const struct object *needed);
+/* Reports the types, functions and relations that the statements of an object name, apart from the
+ * parents of its foreign keys. An object may be reported more than once. */
+void dump_each_need(const struct dump_options *o, const struct object *of, dump_need_fn fn,
+                    void *arg);
+/* Reports the roles that own the object, or have or gave privileges on it or its columns. */
+void dump_each_role(const struct catalog *c, const struct object *of, dump_need_fn fn, void *arg);
+
+/* Return an identifier, quoted where it must be, and a string literal. */
+const char *dump_ident(const char *name, struct arena *mem);
+const char *dump_literal(const char *text, struct arena *mem);
+
+#endif
