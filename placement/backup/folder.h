@@ -56,5 +56,8 @@ static inline bool backup_spans_overlap(struct backup_span a, struct backup_span
 
 /* Writes "2026-01-31 12:00:00.123456+00", with nine decimals if six would round. Returns out. */
 const char *backup_time_text(tstamp ts, char out[static BACKUP_TIME_TEXT]);
+/* Reads what backup_time_text() writes, or a number of nanoseconds since 1970. The fraction is
+ * optional, and so is the offset ("Z", "+02", "-05:30"), which defaults to UTC. 22007 otherwise. */
+enum status backup_time_parse(const char *text, tstamp *out, struct err *err) MRD_CHECKED;
 
 #endif

@@ -10,6 +10,7 @@
 #include "tools/bench/bench.h"
 #include "tools/build_info/build_info.h"
 #include "tools/demo/demo.h"
+#include "tools/meridian/backup.h"
 #include "tools/meridian/cert.h"
 #include "tools/meridian/group.h"
 #include "tools/meridian/node.h"
@@ -31,6 +32,7 @@ static const struct subcommand subcommands[] = {
     {"placement", "Check, plan and apply placement policies; run failure drills.", cmd_placement},
     {"time", "Show the nodes' clocks and their error bounds.", cmd_time},
     {"group", "Inspect the Paxos groups of a running or stopped node.", cmd_group},
+    {"backup", "List and verify backups without a cluster; create backup keys.", cmd_backup},
     {"cert", "Create a certificate authority and certificates for nodes and clients.", cmd_cert},
     {"timed", "Publish this machine's time and error bound for meridiand --time page:FILE.",
      cmd_timed},

@@ -12,6 +12,7 @@
 #include "base/log.h"
 #include "base/standard_streams.h"
 #include "tools/build_info/build_info.h"
+#include "tools/meridiand/backup_command.h"
 #include "tools/meridiand/options.h"
 #include "tools/meridiand/preflight.h"
 #include "tools/meridiand/server.h"
@@ -115,6 +116,8 @@ int main(int argc, char **argv)
 
     if (!standard_streams_reserve())
         return EXIT_CANNOT_GO_ON;
+    if (argc > 1 && strcmp(argv[1], "backup") == 0)
+        return backup_command(argc - 1, argv + 1);
     block_signals(&wait_for);
     raise_descriptor_limit();
     options_init(&opts);
