@@ -192,7 +192,7 @@ static bool is_misspelled_url(const char *text)
                       : strchr(text, ':') != NULL && strchr(text, '=') == NULL;
 }
 
-enum mrd_status mrd_connect(const char *where, struct mrd_conn **out, struct mrd_error *err)
+enum mrd_status mrd_connect_v2(const char *where, struct mrd_conn **out, struct mrd_error *err)
 {
     struct mrd_conn *c = calloc(1, sizeof *c);
     struct timespec now = {0};

@@ -16,6 +16,9 @@
  * advisory locks, statements made by PREPARE and cursors WITH HOLD cannot be restored: if the session had any, every
  * call fails with MRD_LOST (08003) until mrd_reconnect(). With a server of release 0.1.0 that applies to settings too.
  *
+ * Compatibility: the structs of this header never change, so a compiled program runs with every
+ * later libmeridian.so.0.
+ *
  * Threads: a connection, its statements and its rows belong to one thread at a time; mrd_cancel_now from any
  * thread or signal handler. Handles given out are freed by their _close; NULL is fine there.
  */
@@ -63,7 +66,10 @@ struct mrd_rows;
  * libpq's "host=... port=... dbname=..."; NULL or "": the environment's MERIDIAN_URL, then libpq's PG*. Nodes are
  * tried in the order given; with the URL's option route=nearest the one first that answers first, which is measured whenever a
  * connection is made (again). err may be NULL. */
-enum mrd_status mrd_connect(const char *where, struct mrd_conn **out, struct mrd_error *err);
+enum mrd_status mrd_connect_v2(const char *where, struct mrd_conn **out, struct mrd_error *err);
+/* The symbol mrd_connect is for programs that were compiled with earlier headers. It does not set
+ * err->context, which the first struct mrd_error lacked. */
+#define mrd_connect mrd_connect_v2
 void mrd_close(struct mrd_conn *c);
 /* Drops the connection and makes a new one, to any of the nodes. Statements of mrd_prepare stay usable and
  * settings are restored; the caller accepts the loss of all other session state. Fails as long as a setting cannot be
