@@ -98,6 +98,11 @@ static enum status set_socket_dir(struct options *o, const char *value, struct e
     return set_string(&o->socket_dir, "socket-dir", value, err);
 }
 
+static enum status add_database_alias(struct options *o, const char *value, struct err *err)
+{
+    return database_aliases_add(&o->database_aliases, value, err);
+}
+
 static enum status set_auth(struct options *o, const char *value, struct err *err)
 {
     if (strcasecmp(value, "auto") == 0)
@@ -511,6 +516,9 @@ static const struct option_def defs[] = {
      set_listen_pg},
     {"socket-dir", "DIR", "Also listen on the Unix socket DIR/.s.PGSQL.PORT (default: none).",
      set_socket_dir},
+    {"database-alias", "NAME[=DB]",
+     "Connect clients that ask for database NAME to DB (default meridian); may be repeated.",
+     add_database_alias},
     {"max-connections", "N", "Maximum number of SQL connections (default 500).",
      set_max_connections},
     {"statement-memory", "SIZE", "Memory budget of one statement (default 256MB).",

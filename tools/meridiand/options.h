@@ -14,6 +14,7 @@
 #include "base/log.h"
 #include "base/rpc.h"
 #include "base/status.h"
+#include "tools/meridiand/pgwire/database_alias.h"
 #include "tools/meridiand/pgwire/frontend.h"
 
 enum {
@@ -46,6 +47,7 @@ struct options {
     size_t n_faults;
     struct rpc_peer_addr peers[OPTIONS_PEERS_MAX]; /* addr: heap */
     size_t n_peers;
+    struct database_aliases database_aliases;
     int64_t lease_ns;
     int64_t cache_bytes;
     int64_t capacity;     /* 0: any */

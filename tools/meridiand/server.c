@@ -615,6 +615,7 @@ static enum status open_frontend(struct server *sv, const struct options *o, str
                                     .tls_key = o->tls_key,
                                     .tls_ca = o->tls_ca,
                                     .socket_dir = o->socket_dir,
+                                    .aliases = &o->database_aliases,
                                     .backend = &sql_backend,
                                     .db = sv->db,
                                     .max_connections = o->max_connections,

@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/memory_guard.h"
 #include "sql/func/func.h"
+#include "tools/meridiand/pgwire/database_alias.h"
 #include "tools/meridiand/pgwire/frontend_int.h"
 #include "tools/meridiand/pgwire/listen.h"
 #include "tools/meridiand/pgwire/transcode.h"
@@ -701,6 +702,7 @@ static bool start_session(struct conn *c, struct wire_rd *packet, uint32_t versi
 
     if (parse_startup(&r, &su, &err) != ST_OK)
         return fatal_err(c, &err);
+    su.database = database_aliases_resolve(c->f->opts.aliases, su.database);
     if (su.n_unknown != 0 || (version & 0xffff) != 0)
         negotiate(c, &su);
     st = auth_check(c, su.user, &login, &known, &err);

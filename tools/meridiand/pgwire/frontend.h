@@ -74,6 +74,8 @@ enum frontend_auth {
     AUTH_PASSWORD /* everybody; from other machines over TLS alone */
 };
 
+struct database_aliases;
+
 struct frontend_options {
     node_id node;       /* so that no two nodes give a session the same number */
     const char *listen; /* "127.0.0.1:5433", "[::1]:5433"; port 0 asks the system for one */
@@ -81,6 +83,7 @@ struct frontend_options {
         *socket_dir; /* also listen on DIR/.s.PGSQL.PORT there, where libpq looks; NULL: no */
     const struct frontend_backend *backend; /* borrowed */
     struct sql_database *db;                /* borrowed; handed to backend->open */
+    const struct database_aliases *aliases; /* borrowed, may be NULL */
     enum frontend_auth auth;
     const char *tls_cert, *tls_key; /* files; NULL: no TLS */
     const char *tls_ca;             /* clients need a certificate of these; NULL: they need none */

@@ -44,6 +44,52 @@ static void ask_members(struct group *g, struct group_ask *out)
         members_look(g, out);
 }
 
+static int by_node_id(const void *a, const void *b)
+{
+    const struct store_node *x = a, *y = b;
+
+    return (x->node > y->node) - (x->node < y->node);
+}
+
+static const char *activity_of(const struct paxos_member *m)
+{
+    if (m == NULL)
+        return "no replica";
+    if (m->part == PAXOS_PART_LEARNER)
+        return "learns";
+    return m->witness ? "witnesses" : "follows";
+}
+
+/* Scripts of the first release parse these texts. SHOW NODES has the same facts in columns. */
+static void nodes(const struct cluster_info *info, const struct rows *rows)
+{
+    struct group *g = store_group(info->store, 1);
+    node_id leader = g == NULL ? 0 : group_leader(g);
+    struct store_node known[STORE_NODES_MAX];
+    size_t n = store_nodes(info->store, known, STORE_NODES_MAX);
+    struct group_ask a = {0};
+    char name[32];
+
+    if (g != NULL)
+        ask_members(g, &a);
+    qsort(known, n, sizeof *known, by_node_id);
+    for (size_t i = 0; i < n; i++) {
+        node_id node = known[i].node;
+        int64_t rtt_ns = rpc_peer_rtt_ns(info->rpc, node);
+        const char *activity =
+            leader == node ? "leads" : activity_of(paxos_config_find(&a.config, node));
+
+        (void)snprintf(name, sizeof name, "%" PRIu32, node);
+        if (node == info->options->node)
+            put(rows, name, "this node, %s, rpc %s", activity, info->options->listen_rpc);
+        else
+            put(rows, name, "%s, %s, round trip %" PRId64 " us, rpc %s",
+                rpc_peer_up(info->rpc, node) ? "up" : "down", activity,
+                rtt_ns < 0 ? -1 : rtt_ns / 1000,
+                known[i].addr[0] != '\0' ? known[i].addr : "unknown");
+    }
+}
+
 static void time_source(const struct cluster_info *info, const struct rows *rows)
 {
     struct tt_report r;
@@ -188,8 +234,8 @@ static const struct {
     const char *name;
     void (*run)(const struct cluster_info *info, const struct rows *rows);
 } topics[] = {
-    {"drill", drill},     {"group", group},         {"members", members},
-    {"metrics", metrics}, {"placement", placement}, {"time", time_source},
+    {"drill", drill}, {"group", group},         {"members", members},  {"metrics", metrics},
+    {"nodes", nodes}, {"placement", placement}, {"time", time_source},
 };
 
 enum status cluster_info_rows(void *arg, const char *topic, status_row_fn row, void *row_arg,

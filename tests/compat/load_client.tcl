@@ -1,0 +1,75 @@
+# load_client.tcl KIND ID URL - one client of rolling.test. It repeats the step of its KIND through
+# libmeridian, and repeats nothing itself.
+#
+# For each line on its standard input it prints a dict: the number of `steps` that were
+# acknowledged so far, and since the line before, the `errors` and the longest `pause` between two
+# acknowledgements, in ms. It ends after the line "stop".
+package require mrd
+source [file dirname [info script]]/../harness/cluster.tcl
+lassign $argv kind id url
+
+# A transaction over several tablets.
+proc transfer {c n} {
+    set from [expr {int(rand() * 100)}]
+    set to [expr {int(rand() * 100)}]
+    $c transaction {
+        $c run {UPDATE account SET balance = balance - 1 WHERE id = $1} $from
+        $c run {UPDATE account SET balance = balance + 1 WHERE id = $1} $to
+        $c run {INSERT INTO journal (client, n) VALUES ($1, $2)} $::id $n
+    }
+}
+
+# A statement outside a transaction.
+proc insert {c n} {
+    $c run {INSERT INTO journal (client, n) VALUES ($1, $2)} $::id $n
+}
+
+# A filter and an aggregate that other nodes evaluate.
+proc audit {c n} {
+    $c read {set sum [$c rows {SELECT sum(balance) FROM account WHERE balance > -1000000}]}
+    if {$sum != 0} {
+        error "the balances add up to $sum"
+    }
+}
+
+proc schema {c n} {
+    set round [expr {$n / 12}]
+    set statements [list \
+        "CREATE TABLE scratch (k serial PRIMARY KEY, v text CHECK (v <> ''))" \
+        "INSERT INTO scratch (v) SELECT repeat('x', 2000) FROM generate_series(1, 200)" \
+        "CREATE INDEX by_n ON journal (n)" \
+        "ALTER TABLE journal SPLIT AT VALUES ([expr {1 + $round % 3}], [expr {$round * 10}])" \
+        "ALTER TABLE account ADD COLUMN note text DEFAULT 'note'" \
+        "ALTER TABLE account SPLIT AT VALUES (50)" \
+        "CREATE VIEW recent AS SELECT max(k) FROM scratch" \
+        "ALTER TABLE account UNSPLIT AT VALUES (50)" \
+        "ALTER TABLE account DROP COLUMN note" \
+        "ANALYZE account" \
+        "DROP INDEX by_n" \
+        "DROP TABLE scratch CASCADE"]
+    $c run [lindex $statements [expr {$n % 12}]]
+}
+
+set c [mrd::connect $url]
+fconfigure stdin -blocking 0
+fconfigure stdout -buffering line
+set report {steps 0 errors {} pause 0}
+set last [cluster::now]
+for {set n 0} {![eof stdin]} {incr n} {
+    if {[catch {$kind $c $n} message options]} {
+        dict lappend report errors "$kind step $n: [dict get $options -errorcode] $message"
+    } else {
+        set now [cluster::now]
+        dict set report pause [expr {max([dict get $report pause], $now - $last)}]
+        dict incr report steps
+        set last $now
+    }
+    if {[gets stdin line] >= 0} {
+        puts $report
+        set report [dict merge $report {errors {} pause 0}]
+        if {$line eq "stop"} {
+            break
+        }
+    }
+    after 10 ;# leaves CPU for the nodes
+}
