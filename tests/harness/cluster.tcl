@@ -85,6 +85,7 @@ proc cluster::create {args} {
     unset -nocomplain ::env(STEADY_PAGE)
     set s(time) [expr {$o(-time) eq "" ? [steady_time] : $o(-time)}]
     set s(nodes) {}
+    array unset s with,*
     set s(namespaces) $o(-namespaces)
     set ports [free_ports [expr {2 * $o(-nodes)}]]
     for {set i 1} {$i <= $o(-nodes)} {incr i} {
