@@ -34,62 +34,16 @@ void bx_stand_for(struct bx *constant, struct bx *e)
         constant->stands_for = e;
 }
 
-static bool foldable_kind(const struct bx *e)
-{
-    switch (e->kind) {
-    case BX_FUNC:
-        return e->func.func->volatility == FUNC_IMMUTABLE && !e->func.func->gives_rows &&
-               e->func.func->columns == NULL;
-    case BX_CAST:
-        return e->cast.cast->immutable;
-    case BX_AND:
-    case BX_OR:
-    case BX_NOT:
-    case BX_TEST:
-    case BX_TYPMOD:
-    case BX_COALESCE:
-    case BX_NULLIF:
-    case BX_MINMAX:
-    case BX_DISTINCT:
-    case BX_IN:
-    case BX_ANY:
-        return true;
-    case BX_CONST:
-    case BX_PARAM:
-    case BX_VAR:
-    case BX_CASE:
-    case BX_TESTED:
-    case BX_SUBQUERY:
-    case BX_AGG:
-        break;
-    }
-    return false;
-}
-
 /* What can be computed now is computed once, unless it is large: a plan is kept, perhaps for long. An error is left for
  * the execution, which may never come by. */
 enum status bx_fold(struct binder *b, struct bx *e, struct bx **out, struct err *err)
 {
-    enum { FOLD_BYTES_MAX = 1024 * 1024 };
-    struct arena scratch;
-    struct eval ev = {.env = b->opts->env, .mem = &scratch};
-    struct datum v;
-    struct bx *k;
+    struct bx *k = b->opts->as_written ? NULL : bx_folded(e, b->opts->env, b->mem);
 
     (void)err;
-    *out = e;
-    if (b->opts->as_written || !foldable_kind(e) || !bx_each(e, child_is_const, NULL))
-        return ST_OK;
-    arena_init(&scratch, FOLD_BYTES_MAX);
-    if (bx_eval(e, &ev, &v, NULL) == ST_OK) {
-        k = bx_new(b, BX_CONST, e->type, e->pos);
-        k->typmod = e->typmod;
-        k->konst = v.null ? v : datum_copy(&v, b->mem);
-        k->konst.type = e->type;
+    if (k != NULL)
         bx_stand_for(k, e);
-        *out = k;
-    }
-    arena_fini(&scratch);
+    *out = k != NULL ? k : e;
     return ST_OK;
 }
 

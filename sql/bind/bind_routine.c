@@ -241,7 +241,7 @@ out:
 static enum status bind_body(struct body *body, struct routine *r, struct err *err)
 {
     const struct bind_options *o = &body->opts;
-    struct plan_options planning = {o->catalog, o->env, o->statistics, o->mem};
+    struct plan_options planning = {o->catalog, o->env, o->statistics, o->mem, NULL};
     const struct function_def *f = r->object->function;
     struct stmt_list list;
     enum status st = ST_OK;

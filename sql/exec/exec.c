@@ -568,3 +568,8 @@ void run_close(struct run *r)
         run_pool_give(pool, &l->mem);
     }
 }
+
+uint64_t run_rows_examined(const struct run *r)
+{
+    return r->ticks;
+}

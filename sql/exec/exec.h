@@ -87,6 +87,8 @@ void run_set_deadline(struct run *r, int64_t deadline_mono_ns);
 /* It reads through this view of its transaction, which its owner has in use whenever it asks for a row. */
 void run_set_view(struct run *r, uint64_t view);
 uint64_t run_affected(const struct run *r); /* rows inserted, updated, deleted */
+/* Roughly: the rows that its operators have handled so far. */
+uint64_t run_rows_examined(const struct run *r);
 /* The memory that a suspended run holds beyond what its arenas count: the unused parts of their
  * blocks, the rows that its scans have fetched, and cached pages of its spill file. */
 size_t run_uncounted_bytes(const struct run *r);

@@ -291,6 +291,10 @@ bool bx_implied(struct bx *const *conds, size_t n, const struct bx *wanted, stru
 /* Constant as far as a plan is concerned: no variable, parameter, subquery or volatile function. */
 bool bx_is_foldable(const struct bx *e);
 
+/* The constant that e evaluates to if its children are constants. NULL if it is not immutable, is
+ * large or fails: the error is left to the execution, which may never reach it. */
+struct bx *bx_folded(const struct bx *e, const struct func_env *env, struct arena *mem);
+
 /* SQL text for EXPLAIN. */
 struct bx_text {
     struct buf *buf;

@@ -629,6 +629,12 @@ enum status plan_stmt(const struct plan_options *opts, const struct bound *b,
     struct planner p = {.opts = opts, .mem = opts->mem, .err = err};
     enum status st = ST_OK;
 
+    TRY(rewrite_all(&p, b, plan_simplify));
+    if (b->dml != NULL)
+        TRY(plan_simplify(&p, b->dml->query));
+    for (unsigned i = 0; i < b->n_withs; i++)
+        if (b->withs[i]->dml != NULL)
+            TRY(plan_simplify(&p, b->withs[i]->dml->query));
     TRY(rewrite_all(&p, b, plan_pushdown));
     TRY(rewrite_all(&p, b, plan_unnest));
     /* First, so that it is known how many rows they may give. */
@@ -648,6 +654,10 @@ enum status plan_stmt(const struct plan_options *opts, const struct bound *b,
     out->n_nodes = p.n_nodes;
     out->writes = b->dml != NULL || b->with_writes;
     out->views = needs_view(b);
+    out->values_matter = out->reads_large_table = false;
+    out->shape = 0;
+    if (p.has_parameters)
+        plan_summarize_paths(out, b);
 out:
     plan_forget_stats(&p);
     return st;

@@ -213,8 +213,11 @@ struct statement_plan {
     struct block_plan *root;
     unsigned n_nodes;
     bool writes;
-    bool views;    /* its reads must not see what it writes: txn_view_open() */
-    bool by_stats; /* other statistics may make another plan */
+    bool views;             /* its reads must not see what it writes: txn_view_open() */
+    bool by_stats;          /* other statistics may make another plan */
+    bool values_matter;     /* planning with the parameters' values may make it read fewer rows */
+    bool reads_large_table; /* ... and it reads one from end to end */
+    uint64_t shape;         /* a hash of its scans and their paths; 0 without parameters */
 };
 
 struct plan_options {
@@ -222,6 +225,7 @@ struct plan_options {
     const struct func_env *env;     /* for its limits */
     struct stats_cache *statistics; /* NULL: nothing is known of the data */
     struct arena *mem;
+    const struct datum *params; /* borrowed by the plan, which is good for them only; NULL: any */
 };
 
 /* All of the index? */
@@ -241,6 +245,8 @@ enum status plan_stmt(const struct plan_options *opts, const struct bound *b,
 /* Calls fn for each SCAN of the statement, subqueries included; stops on false. */
 bool plan_each_scan(const struct statement_plan *p, const struct bound *b,
                     bool (*fn)(void *arg, const struct plan *scan), void *arg);
+/* Sets values_matter, reads_large_table and shape. */
+void plan_summarize_paths(struct statement_plan *p, const struct bound *b);
 /* PostgreSQL would read such a plan backwards, too: a cursor on it can go back unless it was declared otherwise. */
 bool plan_goes_back(const struct statement_plan *p);
 

@@ -3,17 +3,12 @@
 
 #include "base/check.h"
 #include "sql/catalog/row.h"
-#include "sql/func/like.h"
 #include "sql/plan/plan_int.h"
 
-static struct bx *text_compare(struct planner *p, enum cmp_op op, struct bx *column,
-                               struct bytes value)
+static struct bx *text_compare(struct planner *p, enum cmp_op op, struct bx *column, struct bx *k)
 {
-    struct bx *k = arena_zalloc(p->mem, sizeof *k), *e = arena_zalloc(p->mem, sizeof *e);
+    struct bx *e = arena_zalloc(p->mem, sizeof *e);
 
-    k->kind = BX_CONST;
-    k->type = TYPE_TEXT;
-    k->konst = (struct datum){.type = TYPE_TEXT, .s = value};
     e->kind = BX_FUNC;
     e->type = TYPE_BOOL;
     e->func.func = oper_same_type(op, TYPE_TEXT);
@@ -29,28 +24,18 @@ static void find_prefix(struct planner *p, const struct rte *r, const struct poo
                         struct access *a)
 {
     for (size_t i = 0; i < pool->n && a->n_derived == 0; i++) {
-        const struct bx *e = pool->items[i].e;
-        struct buf end = {0};
-        struct bytes prefix;
-        bool exact;
+        struct prefix_range range;
 
-        if (pool->items[i].used || e->kind != BX_FUNC || e->func.func != func_like(false, false) ||
-            e->func.args[1]->kind != BX_CONST || e->func.args[1]->konst.null ||
-            access_column_of(r, e->func.args[0]) != column ||
-            type_ops(r->types[column])->key_class != TYPE_TEXT)
+        if (pool->items[i].used || type_ops(r->types[column])->key_class != TYPE_TEXT ||
+            !plan_prefix_range(p, pool->items[i].e, &range) ||
+            access_column_of(r, range.text) != column)
             continue;
-        prefix = like_prefix(e->func.args[1]->konst.s, '\\', p->mem, &exact);
-        buf_put(&end, prefix.ptr, prefix.len);
-        if (prefix.len > 0 && key_prefix_end(&end)) {
-            a->derived[0] = text_compare(p, CMP_GE, e->func.args[0], prefix);
-            a->derived[1] =
-                text_compare(p, CMP_LT, e->func.args[0], arena_copy(p->mem, buf_bytes(&end)));
-            a->n_derived = 2;
-            a->base.bound.low = a->derived[0]->func.args[1];
-            a->base.bound.high = a->derived[1]->func.args[1];
-            a->base.bound.high_open = true;
-        }
-        buf_fini(&end);
+        a->derived[0] = text_compare(p, CMP_GE, range.text, range.low);
+        a->derived[1] = text_compare(p, CMP_LT, range.text, range.high);
+        a->n_derived = 2;
+        a->base.bound.low = range.low;
+        a->base.bound.high = range.high;
+        a->base.bound.high_open = true;
     }
 }
 

@@ -146,10 +146,29 @@ static bool subquery_fact(const struct viewer *v, struct bx *e, struct fact *out
     return true;
 }
 
+/* WHERE flag, and WHERE NOT flag */
+static bool flag_fact(const struct viewer *v, const struct bx *e, struct fact *out)
+{
+    int column = access_column_at(v->r, e->kind == BX_NOT ? e->unary : e);
+    struct bx *value;
+
+    if (column < 0)
+        return false;
+    value = arena_zalloc(v->p->mem, sizeof *value);
+    *value = (struct bx){.kind = BX_CONST, .type = TYPE_BOOL, .typmod = -1};
+    value->konst = (struct datum){.type = TYPE_BOOL, .b = e->kind != BX_NOT};
+    *out = (struct fact){.column = column, .op = CMP_EQ, .n = 1};
+    out->values = arena_alloc(v->p->mem, sizeof(struct bx *));
+    out->values[0] = value;
+    return true;
+}
+
 static bool fact_of(const struct viewer *v, struct bx *e, struct fact *out)
 {
     if (e->kind == BX_SUBQUERY)
         return subquery_fact(v, e, out);
+    if (e->kind == BX_VAR || (e->kind == BX_NOT && e->unary->kind == BX_VAR))
+        return flag_fact(v, e, out);
     if (e->kind == BX_ANY)
         return any_fact(v, e, out);
     if (e->kind == BX_FUNC)

@@ -48,6 +48,8 @@ struct planner {
     unsigned n_tried; /* blocks that were planned again to compare */
     const struct bx_list *
         meant; /* of the relation whose path is a union: scan.meant of all its sides; NULL: none is */
+    const struct query *simplifying;
+    bool has_parameters; /* in conditions */
     struct err *err;
     struct known_table {
         struct known_table *next;
@@ -326,6 +328,15 @@ enum status plan_tree(struct planner *p, const struct query *q, struct pool *poo
 /* FROM and WHERE, likewise. */
 enum status plan_from(struct planner *p, const struct query *q, const struct wanted_order *order,
                       struct plan **out, bool *out_ordered) MRD_CHECKED;
+
+/* plan_simplify.c: the conditions of the block and of its derived tables. */
+enum status plan_simplify(struct planner *p, struct query *q) MRD_CHECKED;
+
+/* plan_prefix.c: the condition implies low <= text < high. */
+struct prefix_range {
+    struct bx *text, *low, *high;
+};
+bool plan_prefix_range(struct planner *p, const struct bx *e, struct prefix_range *out);
 
 /* plan_pushdown.c: conditions of the block move into its derived tables, and on from there. Before any subquery becomes a join. */
 enum status plan_pushdown(struct planner *p, struct query *q) MRD_CHECKED;

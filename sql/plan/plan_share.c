@@ -298,8 +298,26 @@ static double share_of_or(struct shares *s, const struct bx *e)
     return 1 - none;
 }
 
+/* False: it fixes no prefix of a column that has statistics. */
+static bool add_prefix(struct shares *s, const struct bx *e)
+{
+    struct prefix_range range;
+    const struct rte *r;
+    int column;
+
+    if (!plan_prefix_range(s->p, e, &range))
+        return false;
+    r = find_column(s->q, range.text, &column);
+    if (r == NULL || !plan_knows(s->p, r))
+        return false;
+    s->all *= plan_share_range(s->p, r, column, range.low, range.high);
+    return true;
+}
+
 void shares_add(struct shares *s, const struct bx *e)
 {
+    if (add_prefix(s, e))
+        return;
     if (e->kind == BX_AND) {
         for (size_t i = 0; i < e->list.n; i++)
             shares_add(s, e->list.items[i]);

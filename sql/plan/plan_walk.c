@@ -1,5 +1,7 @@
 #include "sql/plan/plan.h"
 
+enum { LARGE_SCAN_COST = 2000 };
+
 struct walk {
     bool (*fn)(void *arg, const struct plan *scan);
     void *arg;
@@ -38,6 +40,34 @@ bool plan_each_scan(const struct statement_plan *p, const struct bound *b,
     for (unsigned i = 0; on && i < b->n_withs; i++)
         on = walk_block(&w, b->withs[i]->plan) && walk_block(&w, b->withs[i]->step_plan);
     return on;
+}
+
+static void mix(uint64_t *hash, uint64_t value)
+{
+    *hash = (*hash ^ value) * UINT64_C(0x100000001b3);
+}
+
+static bool summarize_scan(void *arg, const struct plan *n)
+{
+    struct statement_plan *p = arg;
+    const struct scan_bound *first = n->scan.sets[0].bounds;
+
+    /* A scan without a filter reads only what its conditions ask for, whatever their values. */
+    p->values_matter |= !n->scan.point && (n->n_filter > 0 || scan_is_whole(n));
+    p->reads_large_table |= scan_is_whole(n) && n->cost > LARGE_SCAN_COST;
+    mix(&p->shape, n->scan.rte->table->id);
+    mix(&p->shape, n->scan.index->id);
+    mix(&p->shape, n->scan.n_sets);
+    mix(&p->shape, n->scan.sets[0].n);
+    if (n->scan.sets[0].n > 0)
+        mix(&p->shape, 4 * first->n_parts + 2 * (first->low != NULL) + (first->high != NULL));
+    return true;
+}
+
+void plan_summarize_paths(struct statement_plan *p, const struct bound *b)
+{
+    p->shape = 1;
+    (void)plan_each_scan(p, b, summarize_scan, p); /* never stops */
 }
 
 static bool goes_back(const struct plan *n)

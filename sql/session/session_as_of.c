@@ -108,8 +108,10 @@ static enum status eval_alone(struct session *s, const struct expr *e, enum sql_
                               struct arena *mem, struct datum *out, struct err *err)
 {
     struct catalog none = {0};
-    struct bind_options opts = {.catalog = &none, .env = &s->env, .mem = mem, .place = PLACE_AS_OF};
-    struct eval ev = {.env = &s->env, .mem = mem};
+    struct bind_params params = {.types = s->given.types, .n = s->given.n};
+    struct bind_options opts = {
+        .catalog = &none, .env = &s->env, .mem = mem, .params = &params, .place = PLACE_AS_OF};
+    struct eval ev = {.env = &s->env, .mem = mem, .params = s->given.values};
     struct bx *bound;
     enum status st = bind_value(&opts, e, type, -1, &bound, err);
 

@@ -49,7 +49,7 @@ enum status portal_start(struct session *s, struct portal *p, struct err *err)
     enum status st = ST_OK;
 
     s->uses.all = true;
-    TRY(session_enter(s, p->prepared, 0, &own, err));
+    TRY(session_enter(s, p->prepared, p->params, 0, &own, err));
     s->uses.all = true; /* nobody watches what it looks up */
     p->row_width = p->prepared->n_cols;
     TRY(session_open_run(s, p->prepared, p->params, NULL, &p->run, err));

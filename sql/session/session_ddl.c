@@ -187,8 +187,8 @@ static enum status gather(struct session *s, const struct create_as_stmt *t, str
 
     if (t->query->kind == STMT_EXECUTE)
         return gather_executed(s, t, g, err);
-    prepared_init(s, &p, t->query, &s->pool.held);
-    st = gather_from(s, t, &p, NULL, g, err);
+    prepared_init_inner(s, &p, t->query);
+    st = gather_from(s, t, &p, s->given.values, g, err);
     prepared_fini(&p);
     return st;
 }

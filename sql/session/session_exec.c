@@ -219,8 +219,8 @@ out:
 }
 
 /* What a statement uses is known once it is planned. If a schema change has called some of it back, it asks for the lease again, and waits there. */
-enum status session_enter(struct session *s, struct prepared *p, tstamp age, bool *out_own,
-                          struct err *err)
+static enum status enter_covered(struct session *s, struct prepared *p, tstamp age, bool *out_own,
+                                 struct err *err)
 {
     enum status st;
     bool opens;
@@ -236,6 +236,20 @@ enum status session_enter(struct session *s, struct prepared *p, tstamp age, boo
         if (opens)
             session_rollback_own(s);
     }
+}
+
+enum status session_enter(struct session *s, struct prepared *p, const struct datum *params,
+                          tstamp age, bool *out_own, struct err *err)
+{
+    struct given_params outer = s->given;
+    enum status st;
+
+    s->given = (struct given_params){p->types, params, params == NULL ? 0 : p->n_params};
+    p->values = params;
+    st = enter_covered(s, p, age, out_own, err);
+    p->values = NULL;
+    s->given = outer;
+    return st;
 }
 
 /* While it runs a statement may look up more than its plan did, as pg_get_viewdef() does. Nothing may be shown that rests on rows which were called back. */
@@ -397,7 +411,7 @@ static enum status attempt_once(struct attempt *a, tstamp age, struct err *err)
     enum status st = ST_OK;
 
     a->count = 0;
-    TRY(session_enter(s, a->p, age, &a->own, err));
+    TRY(session_enter(s, a->p, a->params, age, &a->own, err));
     watch_into(&s->watch, &s->uses);
     a->hold = a->own && s->mode == TXN_READ_WRITE && a->p->n_cols > 0;
     a->held.width = a->p->n_cols; /* it has been planned now */
@@ -405,6 +419,8 @@ static enum status attempt_once(struct attempt *a, tstamp age, struct err *err)
         TRY(past_query_open(a->p->past, a->params, err));
     TRY(session_open_run(s, a->p, a->params, a->stats, &run, err));
     TRY(take_rows(a, run, err));
+    if (a->p->choice.candidate)
+        plan_choice_executed(&a->p->choice, run_rows_examined(run), a->count + run_affected(run));
     if (a->p->bound.dml != NULL) {
         a->count = run_affected(run);
         stats_cache_wrote(s->db->stats, a->p->bound.dml->table->id, a->count);

@@ -14,6 +14,7 @@
 #include "sql/exec/exec_foreign.h"
 #include "sql/exec/exec_moved.h"
 #include "sql/parse/parse.h"
+#include "sql/session/plan_choice.h"
 #include "sql/session/session.h"
 #include "sql/session/session_state.h"
 #include "sql/settings/settings.h"
@@ -43,6 +44,13 @@ struct sql_database {
 
 /* A statement with its plan. The text and the tree live as long as it does; the plan is made anew when the
  * catalog or a setting that it depends on has changed. */
+/* The parameters of the running statement, for AS OF and for the query in EXPLAIN or CREATE TABLE AS. */
+struct given_params {
+    enum sql_type *types;
+    const struct datum *values;
+    size_t n;
+};
+
 struct prepared {
     struct prepared *next;
     const char *name, *text; /* in ast_mem */
@@ -65,6 +73,9 @@ struct prepared {
     const char *audited; /* what the log shall say when it runs; or NULL */
     struct bound bound;
     struct statement_plan plan;
+    struct plan_choice choice;
+    const struct datum
+        *values;             /* of the parameters, while it is planned for an execution; or NULL */
     struct past_query *past; /* owned: the source of an INSERT that reads AS OF; or NULL */
     const struct bind_targets *inserted_into; /* while such a source is being planned; or NULL */
     struct column_desc *cols;
@@ -135,6 +146,7 @@ struct batch {
 };
 
 struct session {
+    struct given_params given;
     struct sql_database *db;
     uint32_t database; /* id, and name */
     char *database_name;
@@ -602,6 +614,8 @@ enum status prepared_new(struct session *s, const char *name, const char *text,
 void prepared_unref(struct prepared *p);
 /* `held` counts the memory of trees and plans: the statement's (pool.held), or that of all that are kept (kept). */
 void prepared_init(struct session *s, struct prepared *p, const struct stmt *stmt, size_t *held);
+/* For a query inside the running statement, whose parameters it shares. */
+void prepared_init_inner(struct session *s, struct prepared *p, const struct stmt *stmt);
 void prepared_fini(struct prepared *p);
 /* Before *io is run. A run may plan it anew, which frees the plan that a suspended portal still
  * reads by: if there is such a portal, the caller's reference is exchanged for one to a copy. */
@@ -641,8 +655,8 @@ enum status session_run_utility(struct session *s, struct prepared *p, const str
 void session_back_off(struct session *s, int attempt);
 void planned_tag(const struct stmt *stmt, uint64_t count, char *out, size_t size);
 /* A transaction for the statement if none is open (*out_own), and a plan for its catalog. */
-enum status session_enter(struct session *s, struct prepared *p, tstamp age, bool *out_own,
-                          struct err *err) MRD_CHECKED;
+enum status session_enter(struct session *s, struct prepared *p, const struct datum *params,
+                          tstamp age, bool *out_own, struct err *err) MRD_CHECKED;
 enum status session_open_run(struct session *s, struct prepared *p, const struct datum *params,
                              const struct stats_room *stats, struct run **out,
                              struct err *err) MRD_CHECKED;

@@ -52,6 +52,13 @@ void prepared_init(struct session *s, struct prepared *p, const struct stmt *stm
     arena_init_shared(&p->plan_mem, s->pool.budget, held);
 }
 
+void prepared_init_inner(struct session *s, struct prepared *p, const struct stmt *stmt)
+{
+    prepared_init(s, p, stmt, &s->pool.held);
+    p->types = s->given.types;
+    p->n_params = s->given.n;
+}
+
 void prepared_fini(struct prepared *p)
 {
     past_query_free(p->past);
@@ -132,15 +139,34 @@ static enum status settle_user_types(const struct catalog *c, struct prepared *p
     return ST_OK;
 }
 
-/* What a DECLARE binds: its parameters get their types. */
-static enum status infer_params(struct session *s, struct prepared *p, struct err *err)
+/* The query in a DECLARE, or in an EXPLAIN or CREATE TABLE AS with parameters. */
+static bool inner_query(const struct stmt *stmt, struct stmt *out)
+{
+    const struct stmt *inner = NULL;
+
+    if (stmt != NULL && stmt->kind == STMT_DECLARE) {
+        *out = (struct stmt){.kind = STMT_SELECT, .select = stmt->declare->select};
+        return true;
+    }
+    if (stmt != NULL && stmt->max_param > 0)
+        inner = stmt->kind == STMT_EXPLAIN           ? stmt->explain->stmt
+                : stmt->kind == STMT_CREATE_TABLE_AS ? stmt->create_as->query
+                                                     : NULL;
+    if (!stmt_is_planned(inner))
+        return false;
+    *out = *inner;
+    return true;
+}
+
+/* Binds the inner query, so that the parameters get their types. */
+static enum status infer_params(struct session *s, struct prepared *p, const struct stmt *inner,
+                                struct err *err)
 {
     struct bind_params params = {.types = p->types, .n = p->n_params};
     struct bind_options opts = {
         .catalog = s->catalog, .env = &s->env, .mem = &p->plan_mem, .params = &params};
-    struct stmt select = {.kind = STMT_SELECT, .select = p->stmt->declare->select};
     struct bound bound;
-    enum status st = bind_stmt(&opts, &select, &bound, err);
+    enum status st = bind_stmt(&opts, inner, &bound, err);
 
     arena_reset(&p->plan_mem);
     return st;
@@ -173,6 +199,7 @@ static enum status try_new(struct session *s, const char *name, const char *text
                            struct err *err)
 {
     struct prepared *p = xcalloc(1, sizeof *p);
+    struct stmt inner;
     enum status st = ST_OK;
 
     prepared_init(s, p, NULL, &s->kept);
@@ -182,13 +209,13 @@ static enum status try_new(struct session *s, const char *name, const char *text
     alloc_params(p, types, n_types);
     TRY(limit_memory(&p->ast_mem, err));
     TRY(session_check_state(s, p->stmt, err));
-    if (stmt_is_planned(p->stmt) || (p->stmt != NULL && p->stmt->kind == STMT_DECLARE)) {
+    if (stmt_is_planned(p->stmt) || inner_query(p->stmt, &inner)) {
         if (s->uncovered || !stmt_is_planned(p->stmt) || has_user_types(p))
             TRY(session_catalog(s, err));
         else
             TRY(s->txn == NULL ? session_take_catalog(s, err) : session_renew(s, err));
         TRY(settle_user_types(s->catalog, p, err));
-        TRY(stmt_is_planned(p->stmt) ? plan_first(s, p, err) : infer_params(s, p, err));
+        TRY(stmt_is_planned(p->stmt) ? plan_first(s, p, err) : infer_params(s, p, &inner, err));
     }
     *out = p;
     return ST_OK;
@@ -366,8 +393,18 @@ static bool is_outdated(const struct session *s, const struct prepared *p)
            !is_being_read(s, p);
 }
 
-static enum status plan(struct session *s, struct prepared *p, struct catalog *catalog,
-                        struct err *err)
+static bool is_current(const struct session *s, const struct prepared *p,
+                       const struct catalog *catalog)
+{
+    return p->planned && p->past == NULL && stmt_cursor(p->stmt) == NULL &&
+           p->catalog->from == catalog->from &&
+           p->settings_version == settings_plan_version(s->settings) && !is_outdated(s, p) &&
+           p->rights_from == s->who.by->from;
+}
+
+/* values NULL: a generic plan. */
+static enum status make_plan(struct session *s, struct prepared *p, struct catalog *catalog,
+                             const struct datum *values, struct err *err)
 {
     struct bind_params params = {.types = p->types, .n = p->n_params};
     struct bind_options bind = {.catalog = catalog,
@@ -376,8 +413,11 @@ static enum status plan(struct session *s, struct prepared *p, struct catalog *c
                                 .params = &params,
                                 .statistics = s->db->stats,
                                 .inserted_into = p->inserted_into};
-    struct plan_options opts = {
-        .catalog = catalog, .env = &s->env, .statistics = s->db->stats, .mem = &p->plan_mem};
+    struct plan_options opts = {.catalog = catalog,
+                                .env = &s->env,
+                                .statistics = s->db->stats,
+                                .mem = &p->plan_mem,
+                                .params = values};
     uint64_t stats_version = stats_cache_version(s->db->stats);
     struct bind_rights rights;
     const struct stmt *stmt = p->stmt;
@@ -385,12 +425,6 @@ static enum status plan(struct session *s, struct prepared *p, struct catalog *c
     struct stmt found;
     enum status st = ST_OK;
 
-    session_follow_roles(s);
-    if (p->planned && p->past == NULL && stmt_cursor(p->stmt) == NULL &&
-        p->catalog->from == catalog->from &&
-        p->settings_version == settings_plan_version(s->settings) && !is_outdated(s, p) &&
-        p->rights_from == s->who.by->from)
-        return ST_OK;
     rights =
         (struct bind_rights){s->who.by, catalog, s->who.shown.role, s->who.shown.superuser, NULL};
     bind.rights = &rights;
@@ -407,6 +441,7 @@ static enum status plan(struct session *s, struct prepared *p, struct catalog *c
     }
     TRY(bind_stmt(&bind, stmt, &p->bound, err));
     TRY(plan_stmt(&opts, &p->bound, &p->plan, err));
+    plan_choice_planned(&p->choice, &p->plan, values != NULL);
     prepared_note_reach(p);
     TRY(make_columns(p, err));
     TRY(check_columns(p, err));
@@ -423,6 +458,24 @@ out:
     watch_into(&s->watch, watching);
     p->uses.all |= st != ST_OK; /* an error may say anything */
     return st;
+}
+
+static bool wants_custom(const struct session *s, const struct prepared *p)
+{
+    return p->values != NULL && p->past == NULL &&
+           plan_choice_wants_custom(&p->choice, s->settings);
+}
+
+/* A custom plan serves one execution. The generic plan tells whether one is worth making. */
+static enum status plan(struct session *s, struct prepared *p, struct catalog *catalog,
+                        struct err *err)
+{
+    enum status st = ST_OK;
+
+    session_follow_roles(s);
+    if (!is_current(s, p, catalog) || (p->choice.is_custom && !wants_custom(s, p)))
+        st = make_plan(s, p, catalog, NULL, err);
+    return st == ST_OK && wants_custom(s, p) ? make_plan(s, p, catalog, p->values, err) : st;
 }
 
 enum status prepared_plan(struct session *s, struct prepared *p, struct catalog *catalog,

@@ -402,14 +402,65 @@ static bool drop_row(void *arg, const struct datum *values, size_t n)
 }
 
 static enum status explain_analyze(struct session *s, struct prepared *p,
-                                   const struct stats_room *stats, int64_t *out_ns, struct err *err)
+                                   const struct datum *params, const struct stats_room *stats,
+                                   int64_t *out_ns, struct err *err)
 {
     struct row_out nowhere = {drop_row, NULL};
     int64_t start = mono_now();
     uint64_t count;
-    enum status st = session_run_planned(s, p, NULL, &nowhere, stats, &count, err);
+    enum status st = session_run_planned(s, p, params, &nowhere, stats, &count, err);
 
     *out_ns = mono_now() - start;
+    return st;
+}
+
+static enum status explain_prepared(struct session *s, const struct explain_stmt *t,
+                                    struct prepared *p, const struct datum *params,
+                                    const struct row_out *out, struct err *err)
+{
+    struct explained w = {.show = {.out = out}, .s = s, .p = p, .how = t};
+    struct stats_room stats = {0};
+    int64_t ns = 0;
+    char line[64];
+    enum status st = ST_OK;
+
+    if (!stmt_is_planned(p->stmt))
+        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                       "EXPLAIN of this statement is not supported");
+    TRY(session_catalog(s, err));
+    p->values = params;
+    st = prepared_plan(s, p, s->catalog, err);
+    p->values = NULL;
+    TRY(st);
+    stats.cap = p->plan.n_nodes * 2 + 16;
+    stats.items = xcalloc(stats.cap, sizeof *stats.items);
+    if (t->analyze)
+        TRY(explain_analyze(s, p, params, &stats, &ns, err));
+    w.stats = t->analyze && stats.cap >= p->plan.n_nodes ? stats.items : NULL;
+    TRY(memory_guard_run(&p->plan_mem, explain_plan, &w, err));
+    if (t->analyze && t->summary) {
+        (void)snprintf(line, sizeof line, "Execution Time: %.3f ms", (double)ns / 1e6);
+        explain_line(&w, line);
+    }
+out:
+    free(stats.items);
+    return st;
+}
+
+static enum status explain_execute(struct session *s, const struct explain_stmt *t,
+                                   const struct row_out *out, struct err *err)
+{
+    struct prepared *target;
+    struct datum *params = NULL;
+    struct arena mem;
+    enum status st;
+
+    arena_init(&mem, 0);
+    TRY(session_executed(s, t->stmt->execute, &mem, &target, &params, err));
+    st = explain_prepared(s, t, target, params, out, err);
+    prepared_unref(target);
+out:
+    arena_fini(&mem);
     return st;
 }
 
@@ -417,35 +468,15 @@ static enum status do_explain(struct session *s, const struct explain_stmt *t,
                               const struct row_out *out, struct err *err)
 {
     struct prepared p;
-    struct explained w = {.show = {.out = out}, .s = s, .p = &p, .how = t};
-    struct stats_room stats = {0};
-    int64_t ns = 0;
-    char line[64];
-    enum status st = ST_OK;
+    enum status st;
 
     if (t->format != NULL && strcasecmp(t->format, "text") != 0)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "EXPLAIN (FORMAT %s) is not supported", t->format);
-    prepared_init(s, &p, t->stmt, &s->pool.held);
-    if (stmt_is_planned(t->stmt)) {
-        TRY(session_catalog(s, err));
-        TRY(prepared_plan(s, &p, s->catalog, err));
-        stats.cap = p.plan.n_nodes * 2 + 16;
-        stats.items = xcalloc(stats.cap, sizeof *stats.items);
-        if (t->analyze)
-            TRY(explain_analyze(s, &p, &stats, &ns, err));
-        w.stats = t->analyze ? stats.items : NULL;
-        TRY(memory_guard_run(&p.plan_mem, explain_plan, &w, err));
-        if (t->analyze && t->summary) {
-            (void)snprintf(line, sizeof line, "Execution Time: %.3f ms", (double)ns / 1e6);
-            explain_line(&w, line);
-        }
-    } else {
-        st = err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                     "EXPLAIN of this statement is not supported");
-    }
-out:
-    free(stats.items);
+    if (t->stmt->kind == STMT_EXECUTE)
+        return explain_execute(s, t, out, err);
+    prepared_init_inner(s, &p, t->stmt);
+    st = explain_prepared(s, t, &p, s->given.values, out, err);
     prepared_fini(&p);
     return st;
 }
@@ -724,13 +755,17 @@ static enum status dispatch(struct session *s, struct prepared *p, const struct 
 enum status session_utility(struct session *s, struct prepared *p, const struct datum *params,
                             const struct row_out *out, char *tag, size_t tag_size, struct err *err)
 {
+    struct given_params outer = s->given;
     enum status st = session_authorize(s, p->stmt, err);
 
     if (st != ST_OK)
         return st;
     if (session_is_restore_ddl(p->stmt))
         return session_restore_ddl(s, p->stmt, tag, tag_size, err);
-    return dispatch(s, p, params, out, tag, tag_size, err);
+    s->given = (struct given_params){p->types, params, params == NULL ? 0 : p->n_params};
+    st = dispatch(s, p, params, out, tag, tag_size, err);
+    s->given = outer;
+    return st;
 }
 
 /* Result columns */

@@ -1,0 +1,331 @@
+/*
+ * Simplifies the conditions of a block before paths are chosen. Parameters become constants if
+ * their values are given, constant branches disappear, and NOT moves inward. What is left are
+ * comparisons that an index can answer and that the statistics can estimate.
+ *
+ * Subtrees may be shared, so a node is changed in place only if it keeps its value, NULL included.
+ */
+#include "sql/plan/plan_int.h"
+
+static struct bx *simplify(struct planner *p, struct bx *e);
+
+static struct bx *copy_of(struct planner *p, const struct bx *e)
+{
+    return memcpy(arena_alloc(p->mem, sizeof *e), e, sizeof *e);
+}
+
+static struct bx *constant(struct planner *p, const struct bx *like, struct datum value)
+{
+    struct bx *k = arena_alloc(p->mem, sizeof *k);
+
+    *k = (struct bx){.kind = BX_CONST, .type = like->type, .typmod = like->typmod, .konst = value};
+    k->pos = like->pos;
+    k->konst.type = like->type;
+    return k;
+}
+
+static bool is_null(const struct bx *e)
+{
+    return e->kind == BX_CONST && e->konst.null;
+}
+
+static bool is_bool(const struct bx *e, bool value)
+{
+    return e->kind == BX_CONST && !e->konst.null && e->konst.b == value;
+}
+
+static bool is_comparison(const struct bx *e)
+{
+    return e->kind == BX_FUNC && e->func.n == 2 && e->func.func->cmp != CMP_NONE &&
+           e->func.func->routine == NULL && !e->func.func->lax &&
+           !type_is_record(e->func.args[0]->type);
+}
+
+static struct bx *compare(struct planner *p, const struct func *op, struct bx *a, struct bx *b)
+{
+    struct bx *e = arena_alloc(p->mem, sizeof *e);
+
+    *e = (struct bx){.kind = BX_FUNC, .type = TYPE_BOOL, .typmod = -1, .pos = a->pos};
+    e->func.func = op;
+    e->func.n = 2;
+    e->func.args = arena_alloc(p->mem, 2 * sizeof *e->func.args);
+    e->func.args[0] = a;
+    e->func.args[1] = b;
+    return e;
+}
+
+/* NOT */
+
+static struct bx *negation(struct planner *p, struct bx *e);
+
+static struct bx *negated_comparison(struct planner *p, const struct bx *e)
+{
+    static const char *const signs[] = {[CMP_EQ] = "=",  [CMP_NE] = "<>", [CMP_LT] = "<",
+                                        [CMP_LE] = "<=", [CMP_GT] = ">",  [CMP_GE] = ">="};
+    struct bx *a = e->func.args[0], *b = e->func.args[1];
+    enum cmp_op cmp = cmp_negate(e->func.func->cmp);
+    const struct func *op;
+    struct err ignored;
+
+    if (oper_resolve(NULL, signs[cmp], a->type, b->type, e->pos, &op, &ignored) != ST_OK ||
+        op->cmp != cmp || op->args[0] != e->func.func->args[0] ||
+        op->args[1] != e->func.func->args[1])
+        return NULL;
+    return compare(p, op, a, b);
+}
+
+/* NOT e without a NOT at its top, or NULL if there is no such form. */
+static struct bx *pushed_negation(struct planner *p, struct bx *e)
+{
+    struct bx *out;
+
+    if (e->kind == BX_NOT)
+        return e->unary;
+    if (is_comparison(e))
+        return negated_comparison(p, e);
+    if (e->kind != BX_AND && e->kind != BX_OR && e->kind != BX_TEST && e->kind != BX_IN &&
+        e->kind != BX_DISTINCT)
+        return NULL;
+    out = copy_of(p, e);
+    if (e->kind == BX_TEST) {
+        out->test.negated = !e->test.negated;
+    } else if (e->kind == BX_IN) {
+        out->in.negated = !e->in.negated;
+    } else if (e->kind == BX_DISTINCT) {
+        out->distinct.negated = !e->distinct.negated;
+    } else {
+        out->kind = e->kind == BX_AND ? BX_OR : BX_AND;
+        out->list.items = arena_alloc(p->mem, e->list.n * sizeof *out->list.items);
+        for (size_t i = 0; i < e->list.n; i++)
+            out->list.items[i] = negation(p, e->list.items[i]);
+    }
+    return out;
+}
+
+static struct bx *negation(struct planner *p, struct bx *e)
+{
+    struct bx *out = pushed_negation(p, e);
+
+    if (out == NULL) {
+        out = arena_alloc(p->mem, sizeof *out);
+        *out = (struct bx){.kind = BX_NOT, .type = TYPE_BOOL, .typmod = -1, .unary = e};
+        out->pos = e->pos;
+    }
+    return out;
+}
+
+/* Constant branches */
+
+static struct bx *simplify_list(struct planner *p, struct bx *e)
+{
+    bool decides = e->kind == BX_OR;
+    size_t n = 0;
+
+    for (size_t i = 0; i < e->list.n; i++) {
+        if (is_bool(e->list.items[i], decides))
+            return e->list.items[i];
+        n += !is_bool(e->list.items[i], !decides);
+    }
+    if (n == 0)
+        return constant(p, e, (struct datum){.b = !decides});
+    if (n < e->list.n) {
+        struct bx *const *items = e->list.items;
+        size_t n_items = e->list.n;
+
+        e = copy_of(p, e);
+        e->list.items = arena_alloc(p->mem, n * sizeof *e->list.items);
+        e->list.n = 0;
+        for (size_t i = 0; i < n_items; i++)
+            if (!is_bool(items[i], !decides))
+                e->list.items[e->list.n++] = items[i];
+    }
+    return n == 1 ? e->list.items[0] : e;
+}
+
+static struct bx *simplify_coalesce(struct bx *e)
+{
+    size_t i = 0;
+
+    while (i + 1 < e->list.n && is_null(e->list.items[i]))
+        i++;
+    return i + 1 == e->list.n || e->list.items[i]->kind == BX_CONST ? e->list.items[i] : e;
+}
+
+static struct bx *simplify_case(struct bx *e)
+{
+    if (e->kase.arg != NULL)
+        return e;
+    for (size_t i = 0; i < e->kase.n; i++) {
+        if (e->kase.whens[i].when->kind != BX_CONST)
+            return e;
+        if (is_bool(e->kase.whens[i].when, true))
+            return e->kase.whens[i].then;
+    }
+    return e->kase.otherwise != NULL ? e->kase.otherwise : e;
+}
+
+static struct bx *simplify_node(struct planner *p, struct bx *e)
+{
+    struct bx *pushed;
+
+    if (e->kind == BX_AND || e->kind == BX_OR)
+        return simplify_list(p, e);
+    if (e->kind == BX_COALESCE)
+        return simplify_coalesce(e);
+    if (e->kind == BX_CASE)
+        return simplify_case(e);
+    if (is_comparison(e) && (is_null(e->func.args[0]) || is_null(e->func.args[1])))
+        return constant(p, e, datum_null(TYPE_BOOL));
+    pushed = e->kind == BX_NOT ? pushed_negation(p, e->unary) : NULL;
+    return pushed != NULL ? pushed : e;
+}
+
+struct children {
+    struct planner *p;
+    bool changed;
+};
+
+static bool simplify_child(void *arg, struct bx **child)
+{
+    struct children *c = arg;
+    struct bx *before = *child;
+
+    *child = simplify(c->p, before);
+    c->changed |= *child != before;
+    return true;
+}
+
+static bool has_term(const struct bx *whole, const struct bx *e)
+{
+    for (size_t i = 0; (whole->kind == BX_AND || whole->kind == BX_OR) && i < whole->list.n; i++)
+        if (has_term(whole->list.items[i], e))
+            return true;
+    return bx_equal(whole, e);
+}
+
+/* An index expression or the condition of a partial index is matched as it was written. */
+static bool is_indexed_expression(const struct planner *p, const struct bx *e)
+{
+    const struct query *q = p->simplifying;
+
+    for (size_t i = 0; i < q->n_rtes; i++)
+        for (size_t k = 0; k < q->rtes[i]->n_computed; k++)
+            if (has_term(q->rtes[i]->computed[k].value, e))
+                return true;
+    return false;
+}
+
+static struct bx *simplify(struct planner *p, struct bx *e)
+{
+    struct children c = {.p = p};
+    struct bx *out;
+
+    if (e->kind == BX_PARAM) {
+        p->has_parameters = true;
+        if (p->opts->params == NULL || type_is_record(e->type))
+            return e;
+        return constant(p, e, p->opts->params[e->param]);
+    }
+    if (e->kind == BX_VAR || e->kind == BX_CONST || is_indexed_expression(p, e))
+        return e;
+    (void)bx_each(e, simplify_child, &c); /* never stops */
+    out = c.changed ? bx_folded(e, p->opts->env, p->mem) : NULL;
+    if (out != NULL)
+        return out;
+    out = simplify_node(p, e);
+    return out->type == e->type ? out : e;
+}
+
+/* Conditions, where NULL means false */
+
+/* An equivalent that an index can answer. */
+static struct bx *as_condition(struct planner *p, struct bx *e)
+{
+    struct bx *left, *right, *test;
+
+    if (e->kind == BX_TEST && e->test.test == TEST_TRUE && !e->test.negated &&
+        e->test.arg->kind != BX_VAR)
+        return e->test.arg;
+    if (e->kind != BX_DISTINCT || !e->distinct.negated || type_is_record(e->distinct.left->type))
+        return e;
+    left = e->distinct.left;
+    right = e->distinct.right;
+    if (left->kind != BX_CONST && right->kind != BX_CONST)
+        return e;
+    if (!is_null(left) && !is_null(right))
+        return compare(p, e->distinct.eq, left, right);
+    test = arena_alloc(p->mem, sizeof *test);
+    *test = (struct bx){.kind = BX_TEST, .type = TYPE_BOOL, .typmod = -1, .pos = e->pos};
+    test->test.arg = is_null(left) ? right : left;
+    test->test.test = TEST_NULL;
+    return test;
+}
+
+struct conditions {
+    struct bx **items;
+    size_t n, cap;
+};
+
+static void add_condition(struct planner *p, struct conditions *all, struct bx *e)
+{
+    if (!is_indexed_expression(p, e))
+        e = as_condition(p, e);
+    if (e->kind == BX_AND) {
+        for (size_t i = 0; i < e->list.n; i++)
+            add_condition(p, all, e->list.items[i]);
+        return;
+    }
+    if (is_bool(e, true))
+        return;
+    if (all->n == all->cap) {
+        struct bx **grown = arena_alloc(p->mem, 2 * all->cap * sizeof *grown);
+
+        all->items = memcpy(grown, all->items, all->n * sizeof *grown);
+        all->cap *= 2;
+    }
+    all->items[all->n++] = e;
+}
+
+static void simplify_conditions(struct planner *p, struct bx ***io_conds, size_t *io_n)
+{
+    struct conditions all = {.cap = *io_n};
+
+    if (*io_n == 0)
+        return;
+    all.items = arena_alloc(p->mem, all.cap * sizeof *all.items);
+    for (size_t i = 0; i < *io_n; i++)
+        add_condition(p, &all, simplify(p, (*io_conds)[i]));
+    *io_conds = all.items;
+    *io_n = all.n;
+}
+
+static void simplify_joins(struct planner *p, struct jtree *j)
+{
+    if (j == NULL)
+        return;
+    for (size_t i = 0; i < j->n_parts; i++)
+        simplify_joins(p, j->parts[i]);
+    simplify_conditions(p, &j->conds, &j->n_conds);
+}
+
+enum status plan_simplify(struct planner *p, struct query *q)
+{
+    enum status st = ST_OK;
+
+    if (q->kind == QUERY_SETOP) {
+        TRY(plan_simplify(p, q->left));
+        TRY(plan_simplify(p, q->right));
+    }
+    p->simplifying = q;
+    simplify_conditions(p, &q->where, &q->n_where);
+    simplify_joins(p, q->from);
+    if (p->opts->params != NULL && q->limit != NULL)
+        q->limit = simplify(p, q->limit);
+    if (p->opts->params != NULL && q->offset != NULL)
+        q->offset = simplify(p, q->offset);
+    for (size_t i = 0; i < q->n_rtes; i++)
+        if (q->rtes[i]->kind == RTE_QUERY)
+            TRY(plan_simplify(p, q->rtes[i]->query));
+out:
+    return st;
+}
