@@ -15,7 +15,7 @@
 #include <stdint.h>
 
 #include "base/scram.h"
-#include "sql/sysviews/status_tables.h"
+#include "sql/sysviews/status_server.h"
 #include "sql/types/datum.h"
 #include "txn/txn.h"
 

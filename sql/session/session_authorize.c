@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "sql/session/session_int.h"
+#include "sql/sysviews/status_tables.h"
 
 static enum status deny(struct err *err)
 {

@@ -15,6 +15,7 @@
 #include "sql/session/session_backup.h"
 #include "sql/session/session_dump.h"
 #include "sql/session/session_int.h"
+#include "sql/sysviews/status_tables.h"
 #include "sql/sysviews/virtual.h"
 #include "sql/types/type_name.h"
 

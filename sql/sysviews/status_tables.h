@@ -9,6 +9,7 @@
 #define MRD_SQL_SYSVIEWS_STATUS_TABLES_H
 
 #include "sql/bind/bind.h"
+#include "sql/sysviews/status_server.h"
 
 enum { STATUS_COLUMNS_MAX = 16 }; /* of a topic */
 
@@ -27,15 +28,6 @@ struct status_table {
     const char *topic;                /* the word after SHOW CLUSTER, or NULL */
     const char *summary;              /* of a topic; NULL: SHOW CLUSTER does not list it */
     unsigned flags;
-};
-
-/* A value for each column, as text. NULL is null. */
-typedef void (*status_row_fn)(void *arg, const char *const *values, size_t n);
-
-struct status_server {
-    enum status (*topic_rows)(void *arg, const char *topic, status_row_fn row, void *row_arg,
-                              struct err *err);
-    void *arg;
 };
 
 /* The lookups return NULL if there is no such table. Words and topics ignore case. */

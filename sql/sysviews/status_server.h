@@ -1,0 +1,20 @@
+/*
+ * status_server.h - how the server supplies the rows of SHOW CLUSTER topics. Threads: any.
+ */
+#ifndef MRD_SQL_SYSVIEWS_STATUS_SERVER_H
+#define MRD_SQL_SYSVIEWS_STATUS_SERVER_H
+
+#include <stddef.h>
+
+#include "base/status.h"
+
+/* A value for each column, as text. NULL is null. */
+typedef void (*status_row_fn)(void *arg, const char *const *values, size_t n);
+
+struct status_server {
+    enum status (*topic_rows)(void *arg, const char *topic, status_row_fn row, void *row_arg,
+                              struct err *err);
+    void *arg;
+};
+
+#endif
