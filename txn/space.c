@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "txn/admin/lock_memory.h"
 #include "txn/commit/commit_many.h"
 #include "txn/core/idmap.h"
 #include "txn/rpc/wire.h"
@@ -386,6 +387,7 @@ static void make_leader(void *arg, struct group *g)
                                 .recall_arg = s,
                                 .schema_lease_ns = s->o.schema_lease_ns,
                                 .pause = &s->pause,
+                                .lock_budget = &s->lock_budget,
                                 .load = s->o.load,
                                 .hand = s->o.hand};
     struct group_upcalls up;
@@ -471,6 +473,7 @@ enum status txn_space_open(const struct txn_space_options *opts, struct txn_spac
     gate_init(&s->gate);
     TXN_MUTANT_COPY(&s->gate, opts);
     make_metrics(s);
+    lock_budget_init(&s->lock_budget, opts->metrics);
     store_on_birth(opts->store, make_leader, s);
     s->system = space_leader(group);
     routes_init(&s->routes, opts->store, opts->node);
@@ -489,6 +492,11 @@ enum status txn_space_open(const struct txn_space_options *opts, struct txn_spac
     }
     *out = s;
     return ST_OK;
+}
+
+void txn_limit_lock_memory(struct txn_space *s, size_t bytes)
+{
+    metric_set(s->lock_budget.limit, (int64_t)bytes);
 }
 
 void txn_space_stop(struct txn_space *s)

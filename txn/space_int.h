@@ -10,6 +10,7 @@
 #include "base/clock.h"
 #include "base/fault.h"
 #include "storage/store.h"
+#include "txn/core/lock_budget.h"
 #include "txn/core/readset.h"
 #include "txn/gateway/local.h"
 #include "txn/gateway/wbuf.h"
@@ -58,6 +59,7 @@ enum { SPACE_NEAREST = 64 };
 struct txn_space {
     struct txn_space_options o;
     struct leader_pause pause;
+    struct lock_budget lock_budget;
     struct engine *engine;
     struct wspill_room spill; /* of own writes */
     struct leader *system;    /* of the tablet with the catalog */

@@ -46,6 +46,7 @@
 #include "tools/meridiand/status/node_info.h"
 #include "txn/admin/admin.h"
 #include "txn/admin/idle_close.h"
+#include "txn/admin/lock_memory.h"
 #include "txn/txn.h"
 
 enum { HAND_OVER_S = 1, HISTORY_ROUND_S = 5 };
@@ -653,6 +654,7 @@ enum status server_open(const struct options *opts, struct logger *log,
     open_driver(sv, opts, log);
     open_upgrade(sv, opts, log);
     sql_memory_init(&sv->sql_memory, opts, cache_bytes(opts), sv->metrics, log);
+    txn_limit_lock_memory(sv->space, sql_memory_for_locks(&sv->sql_memory));
     TRY(open_sql(sv, opts, log, err));
     sv->wanted = sql_database_wanted(sv->db);
     TRY(peers_start(sv->peers, answer_peer, sv, err));

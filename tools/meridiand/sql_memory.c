@@ -103,3 +103,10 @@ void sql_memory_init(struct memory_pool *pool, const struct options *o, uint64_t
               "limit=%zu statement_limit=%zu cache=%" PRIu64 " available=%" PRIu64, pool->limit,
               pool->statement_limit, cache_bytes, available);
 }
+
+size_t sql_memory_for_locks(const struct memory_pool *pool)
+{
+    enum { LOCK_MEMORY_MIN = 32 * 1024 * 1024 };
+
+    return pool->limit / 2 > LOCK_MEMORY_MIN ? pool->limit / 2 : LOCK_MEMORY_MIN;
+}

@@ -12,6 +12,8 @@
 /* Without --sql-memory the pool gets half of the memory that the storage cache leaves. */
 void sql_memory_init(struct memory_pool *pool, const struct options *o, uint64_t cache_bytes,
                      struct metrics *metrics, struct logger *log);
+/* Returns the limit of the node's lock tables, which comes on top of the pool. */
+size_t sql_memory_for_locks(const struct memory_pool *pool);
 
 /* The smallest memory limit of the control groups that a process belongs to, and of their
  * ancestors; UINT64_MAX if there is none. `membership` is a file like /proc/self/cgroup, and `root`

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "txn/core/idmap.h"
+#include "txn/core/lock_budget.h"
 #include "txn/core/lock_int.h"
 
 enum {
@@ -33,11 +34,18 @@ struct lock_table *lock_table_new(size_t locks_max, size_t singles_max)
     return t;
 }
 
+void lock_table_use_budget(struct lock_table *t, const struct lock_budget *budget)
+{
+    ASSERT(t->bytes == 0);
+    t->budget = budget;
+}
+
 void lock_table_free(struct lock_table *t)
 {
     if (t == NULL)
         return;
     ASSERT(t->held.n == 0 && t->waiting.n == 0);
+    ASSERT(t->bytes == 0 && t->charged == 0);
     free(t->found.at);
     free(t->own.at);
     free(t->candidates.at);
@@ -177,6 +185,23 @@ static void drop_waiting(struct lock_table *t, struct lock_owner *o)
     free(w);
 }
 
+static size_t lock_bytes(const struct lock *l)
+{
+    if (l->set != NULL)
+        return sizeof *l + lock_set_bytes(l->set);
+    return sizeof *l + l->end.len + (l->point ? 0 : l->node.key.len);
+}
+
+static void charge_budget(struct lock_table *t)
+{
+    size_t steps = t->bytes - t->bytes % LOCK_BUDGET_STEP;
+
+    if (steps == t->charged || t->budget == NULL)
+        return;
+    metric_add(t->budget->used, (int64_t)steps - (int64_t)t->charged);
+    t->charged = steps;
+}
+
 void lock_link(struct lock_table *t, struct lock *l)
 {
     struct lock_owner *o = l->owner;
@@ -187,6 +212,7 @@ void lock_link(struct lock_table *t, struct lock *l)
         l->next->prev = l;
     o->held = l;
     o->n_locks++;
+    lock_resized(t, o, 0, lock_bytes(l));
     keytree_insert(&t->held, &l->node);
 }
 
@@ -201,6 +227,7 @@ void lock_unlink(struct lock_table *t, struct lock *l)
     if (l->next != NULL)
         l->next->prev = l->prev;
     o->n_locks--;
+    lock_resized(t, o, lock_bytes(l), 0);
     keytree_remove(&t->held, &l->node);
 }
 
@@ -216,6 +243,8 @@ static void drop_held(struct lock_table *t, struct lock_owner *o)
     t->stats.held -= o->n_held;
     o->n_held = o->key_bytes = 0;
     lock_sets_end(o);
+    ASSERT(o->bytes == 0);
+    charge_budget(t);
 }
 
 /* It may be freed. */
@@ -225,6 +254,7 @@ static void hold(struct lock_table *t, struct lock *l)
     t->stats.held++;
     if (!lock_sets_take(t, l))
         lock_link(t, l);
+    charge_budget(t);
 }
 
 /* Does it wait for something that the other one's owner holds? Where that is what the two have in common, `upgrade` says so. */
@@ -513,6 +543,10 @@ enum lock_answer lock_acquire(struct lock_table *t, struct lock_owner *o, struct
     if (o->n_locks >= t->locks_max || o->key_bytes + counted_bytes(want) > LOCK_KEY_BYTES_MAX) {
         free(want);
         return LOCK_TOO_MANY;
+    }
+    if (t->charged > 0 && !lock_budget_admits(t->budget, o->bytes)) {
+        free(want);
+        return LOCK_NO_MEMORY;
     }
     o->key_bytes += counted_bytes(want);
     want->since_mono = o->asked_mono;

@@ -22,6 +22,7 @@
 #include "txn/core/conflict.h"
 #include "txn/mutant.h"
 
+struct lock_budget;
 struct lock_table;
 struct lock;
 
@@ -55,6 +56,7 @@ struct lock_owner {
     size_t n_held;         /* points and ranges */
     size_t n_locks;        /* in the list */
     size_t key_bytes;      /* counted against LOCK_KEY_BYTES_MAX */
+    size_t bytes;          /* memory of the locks in the list */
     struct lock_owner_sets *sets; /* owned: of points; NULL: there are none */
     struct lock *waiting;         /* at most one */
     uint64_t met;                 /* by which search */
@@ -71,10 +73,12 @@ struct lock_events {
     struct lock_owner *wounded; /* they hold nothing any more */
 };
 
-enum lock_answer { LOCK_GRANTED, LOCK_WAITS, LOCK_WOUNDED, LOCK_TOO_MANY };
+enum lock_answer { LOCK_GRANTED, LOCK_WAITS, LOCK_WOUNDED, LOCK_TOO_MANY, LOCK_NO_MEMORY };
 
 /* Of one owner: no more than locks_max, but for points, which are kept in sets once there are more than singles_max. */
 struct lock_table *lock_table_new(size_t locks_max, size_t singles_max);
+/* Charges the table, which must be empty, to a borrowed budget. Without one it has no limit. */
+void lock_table_use_budget(struct lock_table *t, const struct lock_budget *budget);
 void lock_table_free(struct lock_table *t); /* all owners must hold nothing; NULL is fine */
 
 /* end.ptr NULL: the point `start`. The owner must be active and not waiting. Bytes are copied. WOUNDED: it was the youngest of a circle. */

@@ -45,6 +45,9 @@ struct lock_table {
     struct keytree held;
     struct keytree waiting;
     size_t locks_max, singles_max;
+    const struct lock_budget *budget; /* may be NULL */
+    size_t bytes;                     /* memory of the held locks */
+    size_t charged;                   /* the part of `bytes` that the budget knows of */
     uint64_t next_rank;
     struct lock_list found;      /* scratch of one search */
     struct lock_list own;        /* likewise, of one within it */
@@ -65,11 +68,21 @@ static inline struct lock *lock_of(struct keynode *n)
     return (struct lock *)n;
 }
 
+/* Accounts for a held lock whose memory has changed from `before` to `after` bytes. */
+static inline void lock_resized(struct lock_table *t, struct lock_owner *o, size_t before,
+                                size_t after)
+{
+    o->bytes = o->bytes - before + after;
+    t->bytes = t->bytes - before + after;
+}
+
 /* lock.c: into the tree of what is held, and the owner's list; and out of both. */
 void lock_link(struct lock_table *t, struct lock *l);
 void lock_unlink(struct lock_table *t, struct lock *l);
 
 /* lock_sets.c */
+
+size_t lock_set_bytes(const struct lock_set *s);
 
 /* A point that is granted goes into one of its owner's sets, from the first one on that is too many for locks of their own. False: it stays one. */
 bool lock_sets_take(struct lock_table *t, struct lock *l);

@@ -14,6 +14,12 @@ static struct keytree *sets_of(const struct lock_owner *o, enum lock_mode mode)
     return &o->sets->by_mode[mode - LOCK_SHARED];
 }
 
+size_t lock_set_bytes(const struct lock_set *s)
+{
+    return sizeof *s + s->bounds.cap + s->keys.common.cap + s->keys.rests.cap +
+           s->keys.cap * sizeof *s->keys.ends;
+}
+
 /* Start and end follow the keys: the lock is in no tree. */
 static void set_bounds(struct lock *l)
 {
@@ -87,7 +93,10 @@ static void add(struct lock_table *t, const struct lock *l)
         set = bytes_cmp(l->node.key, upper->node.key) < 0 ? set : upper;
     }
     if (bytes_cmp(set->node.key, l->node.key) < 0 && bytes_cmp(l->node.key, set->end) < 0) {
+        size_t before = lock_set_bytes(set->set);
+
         keyset_add(&set->set->keys, l->node.key);
+        lock_resized(t, l->owner, before, lock_set_bytes(set->set));
         return;
     }
     take_out(t, set);

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "txn/core/lock_budget.h"
 #include "txn/range/leader_int.h"
 #include "txn/txn.h"
 
@@ -34,6 +35,7 @@ struct leader *leader_new(const struct leader_options *opts)
     tsalloc_init(&l->ts);
     l->settling_tail = &l->settling;
     l->locks = lock_table_new(TXN_LOCKS_MAX, opts->hand != NULL ? 2 : LOCK_SINGLES);
+    lock_table_use_budget(l->locks, opts->lock_budget);
     idmap_init(&l->txns);
     idmap_init(&l->flight);
     idmap_init(&l->parts);
@@ -438,6 +440,20 @@ out:
     return st;
 }
 
+static enum status out_of_lock_memory(const struct leader *l, const struct ltxn *x, struct err *err)
+{
+    const struct lock_budget *budget = l->o.lock_budget;
+
+    metric_add(budget->refusals, 1);
+    (void)err_set(err, ST_REJECT, SQLSTATE_OUT_OF_MEMORY,
+                  "out of lock memory on node %u: the transaction holds %zu kB in tablet %llu, and "
+                  "all transactions hold %lld of %lld kB",
+                  l->o.node, x->owner.bytes / 1024, (unsigned long long)group_number(l->o.group),
+                  (long long)metric_get(budget->used) / 1024,
+                  (long long)metric_get(budget->limit) / 1024);
+    return err_hint(err, "Use smaller transactions, or raise --sql-memory on that node.");
+}
+
 enum status leader_acquire_locked(struct leader *l, struct ltxn *x, struct bytes start,
                                   struct bytes end, enum lock_mode mode, struct leader_wait *w,
                                   struct err *err)
@@ -459,6 +475,8 @@ enum status leader_acquire_locked(struct leader *l, struct ltxn *x, struct bytes
     leader_publish_locked(l, &ev);
     if (a == LOCK_WOUNDED)
         return wounded(x, err);
+    if (a == LOCK_NO_MEMORY)
+        return out_of_lock_memory(l, x, err);
     if (a == LOCK_TOO_MANY)
         return err_set(
             err, ST_REJECT, SQLSTATE_CONFIGURATION_LIMIT_EXCEEDED,

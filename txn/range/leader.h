@@ -55,8 +55,9 @@ struct leader_options {
     void (*recall)(void *arg, node_id gateway, uint64_t term, uint64_t fence,
                    const struct schema_scope *rows);
     void *recall_arg;
-    int64_t schema_lease_ns;    /* how far ahead a cap for schema leases is logged */
-    struct leader_pause *pause; /* of all leaders of the node */
+    int64_t schema_lease_ns;               /* how far ahead a cap for schema leases is logged */
+    struct leader_pause *pause;            /* of all leaders of the node */
+    const struct lock_budget *lock_budget; /* shared by all leaders of the node */
     struct load_options load;
     const struct txn_hand *hand; /* the simulator: see txn_step.h; NULL */
     TXN_MUTANT_FIELD

@@ -223,7 +223,8 @@ static bool take_lock(struct leader *l, struct ltxn *x, const struct word *w, in
     got = lock_acquire(l->locks, &x->owner, w->start, w->end, w->mode, &ev);
     leader_publish_locked(l, &ev);
     /* T1: they were held together. But of a large transaction that is prepared only spans are known here, which cover keys that it never had. */
-    DCHECK(got == LOCK_GRANTED || tablet_has_intents(group_tablet(l->o.group)));
+    DCHECK(got == LOCK_GRANTED || got == LOCK_NO_MEMORY ||
+           tablet_has_intents(group_tablet(l->o.group)));
     return got == LOCK_GRANTED;
 }
 
