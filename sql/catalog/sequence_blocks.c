@@ -43,6 +43,7 @@ struct block {
     int64_t asked_ns;   /* when the lease was requested */
     int64_t expires_ns; /* when it ends */
     bool busy;          /* a thread is changing the row */
+    bool revoked;       /* since the last refill began */
     bool ordered;
     uint32_t ordered_version; /* of the descriptor that `ordered` holds for; 0: none */
     struct request *requests; /* oldest first */
@@ -350,6 +351,7 @@ static enum status refill_locked(struct sequence_blocks *b, struct block *k,
     enum status st;
 
     k->busy = true;
+    k->revoked = false;
     pthread_mutex_unlock(&b->mu);
     st = change_row(b->space, &c, &call->how, err);
     pthread_mutex_lock(&b->mu);
@@ -358,7 +360,7 @@ static enum status refill_locked(struct sequence_blocks *b, struct block *k,
     if (st != ST_OK || c.state.generation < k->generation) /* or setval() has overtaken it */
         return st;
     k->asked_ns = c.began_ns;
-    k->expires_ns = needs_lease(&r) ? c.began_ns + r.lease_ns : 0;
+    k->expires_ns = needs_lease(&r) && !k->revoked ? c.began_ns + r.lease_ns : 0;
     k->cost_ns = mono_now() - c.began_ns;
     if (r.taken.n > 0) {
         k->generation = c.state.generation;
@@ -465,9 +467,23 @@ struct reset {
     struct block old; /* a copy */
     int64_t value;
     bool called;
-    struct txn_space *space;
+    struct sequence_blocks *blocks;
+    struct sequence_peers peers;
     const struct txn_patience *how;
 };
+
+void sequence_revoke(struct sequence_blocks *b, uint32_t id)
+{
+    size_t at;
+
+    pthread_mutex_lock(&b->mu);
+    at = find(b, id);
+    if (at < b->n && b->items[at]->id == id) {
+        b->items[at]->expires_ns = 0;
+        b->items[at]->revoked = true; /* a refill that has committed may be about to return */
+    }
+    pthread_mutex_unlock(&b->mu);
+}
 
 /* Waits for the leases that end within `rest` nanoseconds. */
 static enum status wait_for_leases(int64_t rest, const struct txn_patience *how, struct err *err)
@@ -496,10 +512,12 @@ static bool goes_back(const struct sequence *s, const struct sequence_state *row
 }
 
 /* Going back waits with the row locked, so no lease is renewed, and no new block can overlap one
- * that is still in use. If the wait is cancelled or this node dies, nothing has changed. */
+ * that is still in use. If the wait is cancelled or this node dies, nothing has changed. The
+ * wait does not depend on the revocation, which may miss a node. */
 static enum status apply_reset(struct row_change *c, struct txn_id txn, struct err *err)
 {
     const struct reset *r = c->arg;
+    const struct txn_space *space = r->blocks->space;
     bool back = goes_back(c->seq->sequence, &c->state, r);
     enum status st;
 
@@ -509,13 +527,17 @@ static enum status apply_reset(struct row_change *c, struct txn_id txn, struct e
     st = sequence_reset(c->seq, &c->state, r->value, r->called, err);
     if (st != ST_OK || !back)
         return st;
-    return wait_for_leases(c->state.leases.others_until - txn_now(r->space), r->how, err);
+    sequence_revoke(r->blocks, c->seq->id);
+    if (c->state.leases.others_until > txn_now(space))
+        r->peers.revoke(r->peers.arg, c->seq->id);
+    return wait_for_leases(c->state.leases.others_until - txn_now(space), r->how, err);
 }
 
 enum status sequence_set(struct sequence_blocks *b, const struct object *seq, int64_t value,
-                         bool called, const struct txn_patience *how, struct err *err)
+                         bool called, struct sequence_peers peers, const struct txn_patience *how,
+                         struct err *err)
 {
-    struct reset r = {.value = value, .called = called, .space = b->space, .how = how};
+    struct reset r = {.value = value, .called = called, .blocks = b, .peers = peers, .how = how};
     struct row_change c = {.apply = apply_reset, .seq = seq, .arg = &r};
     struct block *k;
     enum status st;

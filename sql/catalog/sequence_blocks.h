@@ -7,7 +7,8 @@
  *
  * A block is leased. The sequence's row records until when any node may use one, and setval()
  * waits for that time. So no value from before a setval() is handed out after it has returned.
- * A setval() that goes back takes effect only after that wait.
+ * A setval() that goes back takes effect only after that wait. It first revokes the leases, so that
+ * nodes wait for it too, instead of handing out values that it is about to give again.
  *
  * An ordered sequence (explicit CACHE 1) serves a statement only from blocks that were taken after
  * the statement first asked. So its values exceed those of every statement that ended earlier, on
@@ -57,9 +58,18 @@ struct sequence_call {
 enum status sequence_next(struct sequence_blocks *b, const struct object *seq,
                           const struct sequence_call *call, int64_t *out,
                           struct err *err) MRD_CHECKED;
+/* How setval() reaches the other nodes. */
+struct sequence_peers {
+    /* Has each of them call sequence_revoke(). Best effort: it must return soon. */
+    void (*revoke)(void *arg, uint32_t id);
+    void *arg;
+};
 /* setval(). Returns once the blocks of other nodes have expired. 22003 beyond the bounds. */
 enum status sequence_set(struct sequence_blocks *b, const struct object *seq, int64_t value,
-                         bool called, const struct txn_patience *how, struct err *err) MRD_CHECKED;
+                         bool called, struct sequence_peers peers, const struct txn_patience *how,
+                         struct err *err) MRD_CHECKED;
+/* Ends this node's lease, so that its next value needs the lock on the row. Does not block. */
+void sequence_revoke(struct sequence_blocks *b, uint32_t id);
 /* Reads the row, adjusted by sequence_given(). */
 enum status sequence_read(struct sequence_blocks *b, const struct object *seq,
                           const struct txn_patience *how, struct sequence_state *out,

@@ -11,6 +11,7 @@
 #include "sql/catalog/wanted.h"
 #include "sql/session/advisory.h"
 #include "sql/session/expiry.h"
+#include "sql/session/sequence_revoke.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_past.h"
 
@@ -78,7 +79,8 @@ void sql_database_close(struct sql_database *db)
 
 void sql_database_answer(struct sql_database *db, struct bytes question, struct buf *out)
 {
-    activities_answer(db->activities, question, out);
+    if (!sequence_revoke_serve(db, question))
+        activities_answer(db->activities, question, out);
 }
 
 void sql_database_cancel(struct sql_database *db, uint32_t pid, uint32_t secret)

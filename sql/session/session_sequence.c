@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/rights.h"
+#include "sql/session/sequence_revoke.h"
 #include "sql/session/session_int.h"
 #include "sql/sysviews/virtual_pg.h"
 
@@ -172,7 +173,8 @@ static enum status set(void *arg, int64_t oid, int64_t value, bool called, struc
     TRY(check_writable(s, o, "setval", err));
     shared = shared_sequence(s, o);
     TRY(shared == NULL ? own_sequences_set(&s->own_sequences, s->txn, o, value, called, err)
-                       : sequence_set(s->db->sequences, shared, value, called, &how, err));
+                       : sequence_set(s->db->sequences, shared, value, called,
+                                      sequence_revoke_peers(s->db), &how, err));
     if (called)
         see(s->sequences, o->id, value);
 out:
