@@ -600,5 +600,9 @@ enum status ddl_retry_if_interrupted(enum status st, struct err *err) MRD_CHECKE
  * of its own, without locks and without the transaction's writes. */
 enum status ddl_has_long_keys(struct change *c, const struct table *t, const struct index *ix,
                               bool *out, struct err *err) MRD_CHECKED;
+/* Fails with 54000 if a row has too long a key in this plain index. Locks the rows in c->txn, so
+ * none is written before the commit makes all writers maintain the index. */
+enum status ddl_exclude_long_keys(struct change *c, const struct table *t, const struct index *ix,
+                                  struct err *err) MRD_CHECKED;
 
 #endif

@@ -78,6 +78,8 @@ enum status pending_builds_create_jobs(struct pending_builds *p, const struct dd
 
         if (ix == NULL || ix->state == INDEX_PUBLIC)
             continue;
+        if (b->replaced_id == 0) /* else the old index has kept long keys out */
+            TRY(ddl_exclude_long_keys(&change, t, ix, err));
         TRY(ddl_create_build(&change, t, ix, b->replaced_id, err));
         b->job = change.job;
     }

@@ -27,7 +27,8 @@ struct pending_builds {
 };
 void pending_builds_clear(struct pending_builds *p);
 
-/* Creates, in env->txn, a job for each index that is still write-only in the catalog. */
+/* Creates, in env->txn, a job for each index that is still write-only in the catalog.
+ * 54000 if a row would make that job fail. */
 enum status pending_builds_create_jobs(struct pending_builds *p, const struct ddl_env *env,
                                        const struct catalog *c, struct err *err) MRD_CHECKED;
 /* After the commit: waits for the jobs. The commit stands whatever happens, so a failure is a
