@@ -4,9 +4,12 @@
 #include <dirent.h>
 #include <errno.h>
 #include <libgen.h>
+#include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/check.h"
 #include "base/tls.h"
@@ -37,6 +40,20 @@ static enum status check_data(const char *data, struct err *err)
     st = check_directory("the data directory's parent", dirname(copy), err);
     free(copy);
     return st;
+}
+
+/* Root could open any store, and would leave files in it that its owner cannot open. */
+static enum status check_owner(const char *data, struct err *err)
+{
+    char path[PATH_MAX];
+    struct stat info;
+    int len = snprintf(path, sizeof path, "%s/WiredTiger", data);
+
+    if (geteuid() != 0 || len >= (int)sizeof path || stat(path, &info) != 0 || info.st_uid == 0)
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                  "the store in \"%s\" belongs to another user (uid %u)", data, info.st_uid);
+    return err_hint(err, "Start meridiand as that user, or give the store to root with chown -R.");
 }
 
 static enum status check_certificates(const struct options *o, struct logger *log, struct err *err)
@@ -82,6 +99,7 @@ enum status preflight_check(const struct options *o, struct logger *log, struct 
     enum status st;
 
     TRY(check_data(o->data, err));
+    TRY(check_owner(o->data, err));
     if (o->socket_dir != NULL)
         TRY(check_directory("the socket directory", o->socket_dir, err));
     TRY(check_certificates(o, log, err));
