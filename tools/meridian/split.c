@@ -155,17 +155,37 @@ void split_end_line(struct split *s)
         buf_put_u8(&s->text, s->cr_ends_lines && s->in != SPLIT_PLAIN ? '\r' : '\n');
 }
 
-/* Removes the semicolon with which a variable's value, from `start` on, ends the statement. */
+static const char *skip_space(const char *p, const char *end);
+
+/* Returns the length of the token at p, in a text that may have several lines. */
+static size_t take_token(struct split *s, const char *p)
+{
+    bool line_comment = s->in == SPLIT_PLAIN && p[0] == '-' && p[1] == '-';
+    size_t n = line_comment ? strcspn(p, "\r\n") : step(s, p);
+
+    buf_put(&s->text, p, n);
+    return n;
+}
+
+/* If a variable's value, from `start` on, ends the statement, removes its last semicolon and the
+ * comments after it. */
 static bool take_final_semicolon(struct split *s, size_t start)
 {
-    size_t len = s->text.len;
+    struct split scan = *s;
+    const char *value, *end, *p;
 
-    while (len > start && isspace(s->text.ptr[len - 1]))
-        len--;
-    if (len == start || s->text.ptr[len - 1] != ';' || s->paren_depth > 0 || s->body_depth > 0)
-        return false;
-    s->text.len = len - 1;
-    return true;
+    buf_put_u8(&s->text, '\0');
+    value = (const char *)s->text.ptr + start;
+    end = (const char *)s->text.ptr + --s->text.len;
+    scan.text = (struct buf){0};
+    for (p = value; *p != '\0'; p += take_token(&scan, p)) {
+        if (*p == ';' && scan.in == SPLIT_PLAIN && scan.paren_depth == 0 && scan.body_depth == 0 &&
+            skip_space(p + 1, end) == end)
+            break;
+    }
+    split_fini(&scan);
+    s->text.len = start + (size_t)(p - value);
+    return *p == ';';
 }
 
 enum split_end split_feed(struct split *s, const char **at)
