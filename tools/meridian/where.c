@@ -83,11 +83,13 @@ static void warn_of_environment(const struct where *w)
         warn_if_ignored("PGSERVICE", "127.0.0.1:5433", "service=NAME as an argument");
     }
     if (w->host == NULL)
-        warn_if_ignored("PGHOST", "127.0.0.1", "-h");
+        warn_if_ignored("PGHOST", "127.0.0.1",
+                        "-h, or the URL meridian:// to follow the PG variables");
     if (w->port == NULL)
-        warn_if_ignored("PGPORT", "5433", "-p");
+        warn_if_ignored("PGPORT", "5433", "-p, or the URL meridian:// to follow the PG variables");
     if (w->database == NULL)
-        warn_if_ignored("PGDATABASE", "meridian", "-d");
+        warn_if_ignored("PGDATABASE", "meridian",
+                        "-d, or the URL meridian:// to follow the PG variables");
 }
 
 void where_put(const struct where *w, struct buf *out)
