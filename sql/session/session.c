@@ -106,7 +106,7 @@ int64_t sql_database_lock_round(struct sql_database *db)
 /* Drivers and tools ask for "postgres", or for a database named like the user, if nobody says otherwise: where there is none of that
  * name, it is the one that is always there. */
 static enum status find_database(struct sql_database *db, const struct session_options *o,
-                                 uint32_t *out, struct err *err)
+                                 uint32_t *out, bool *out_missing, struct err *err)
 {
     struct txn_patience how = {.deadline_mono_ns =
                                    mono_now() + FIND_DATABASE_S * (int64_t)NS_PER_S};
@@ -127,7 +127,8 @@ static enum status find_database(struct sql_database *db, const struct session_o
     catalog_unref(c);
     if (st != ST_OK)
         return err_detail(err, "User does not have CONNECT privilege.");
-    if (*out == 0 && o->user != NULL && strcmp(o->database, o->user) == 0)
+    *out_missing = *out == 0 && o->user != NULL && strcmp(o->database, o->user) == 0;
+    if (*out_missing)
         *out = CATALOG_THE_DATABASE;
     return *out != 0 ? ST_OK
                      : err_set(err, ST_REJECT, SQLSTATE_INVALID_CATALOG_NAME,
@@ -140,13 +141,15 @@ enum status session_open(struct sql_database *db, const struct session_options *
     struct session *s;
     struct search_path *path;
     uint32_t database;
-    enum status st = find_database(db, opts, &database, err);
+    bool missing = false;
+    enum status st = find_database(db, opts, &database, &missing, err);
 
     if (st != ST_OK)
         return st;
     s = xcalloc(1, sizeof *s);
     s->db = db;
     s->database = database;
+    s->database_missing = missing;
     s->database_name = xstrdup(database == CATALOG_THE_DATABASE ? DATABASE : opts->database);
     s->state = SESSION_IDLE;
     s->batch.first_made = 1;

@@ -34,10 +34,25 @@ void planned_tag(const struct stmt *stmt, uint64_t count, char *out, size_t size
         out[len + --n_digits] = (char)('0' + count % 10);
 }
 
+/* Not at login: clients install their handler of notices only once they are connected. */
+static void warn_of_missing_database(struct session *s)
+{
+    struct err note;
+
+    s->database_missing = false;
+    err_clear(&note);
+    (void)err_set(&note, ST_OK, SQLSTATE_WARNING, "database \"%s\" does not exist; using \"%s\"",
+                  s->user, s->database_name);
+    (void)err_hint(&note, "Create the database, or connect to \"%s\" by name.", s->database_name);
+    session_pass_notice(s, &note, "WARNING");
+}
+
 enum status session_check_state(struct session *s, const struct stmt *stmt, struct err *err)
 {
     if (stmt == NULL)
         return ST_OK;
+    if (s->database_missing && s->sink != NULL)
+        warn_of_missing_database(s);
     if (s->state != SESSION_FAILED)
         return s->stale_login.stale ? login_confirm(s, stmt, err) : ST_OK;
     if (stmt->kind == STMT_TXN && (stmt->txn->txn == TXN_COMMIT || stmt->txn->txn == TXN_ROLLBACK ||

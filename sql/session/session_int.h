@@ -150,6 +150,7 @@ struct session {
     struct sql_database *db;
     uint32_t database; /* id, and name */
     char *database_name;
+    bool database_missing; /* the client named another one, and has not been warned yet */
     char *user;
     char *client, *server; /* addresses */
     struct activity *activity;

@@ -158,7 +158,7 @@ bool shell_set(struct shell *sh, const char *name, const char *value)
     return false;
 }
 
-bool shell_database_is_missing(struct mrd_conn *conn)
+static bool database_is_missing(struct mrd_conn *conn)
 {
     const char *name = mrd_database(conn);
     struct mrd_rows *rows = NULL;
@@ -176,8 +176,7 @@ bool shell_database_is_missing(struct mrd_conn *conn)
 static bool misses_database(const struct shell *sh, struct mrd_conn *conn, const char *where)
 {
     return sh->conn != NULL && strstr(where, "dbname=") != NULL &&
-           strcmp(mrd_database(conn), mrd_database(sh->conn)) != 0 &&
-           shell_database_is_missing(conn);
+           strcmp(mrd_database(conn), mrd_database(sh->conn)) != 0 && database_is_missing(conn);
 }
 
 bool shell_connect(struct shell *sh, const char *where)

@@ -55,8 +55,6 @@ void shell_init(struct shell *sh);
 void shell_fini(struct shell *sh);
 /* Connects and says so on a terminal. False: it has been said why not. */
 bool shell_connect(struct shell *sh, const char *where);
-/* Whether the server has substituted its initial database for one with the user's name. */
-bool shell_database_is_missing(struct mrd_conn *conn);
 
 /* Stops the running scripts after a connection has failed. Without a terminal the shell exits. */
 void shell_cut_off(struct shell *sh);

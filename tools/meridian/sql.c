@@ -11,7 +11,6 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "tools/meridian/complete.h"
-#include "tools/meridian/connect_target.h"
 #include "tools/meridian/output.h"
 #include "tools/meridian/pset.h"
 #include "tools/meridian/shell.h"
@@ -253,19 +252,6 @@ static void apply(struct shell *sh, const struct sql_flags *f)
     sh->terminal = sh->interactive;
 }
 
-/* Not if libpq has chosen the name because none was given. */
-static void warn_of_missing_database(struct shell *sh)
-{
-    struct buf url = {0};
-    struct err err;
-
-    if (connect_target(sh->where, "", NULL, &url, &err) == ST_OK &&
-        strstr((char *)url.ptr, "dbname=") != NULL && shell_database_is_missing(sh->conn))
-        (void)fprintf(stderr, "WARNING:  database \"%s\" does not exist; using \"meridian\"\n",
-                      mrd_database(sh->conn));
-    buf_fini(&url);
-}
-
 /* ~/.meridianrc, then -v: the command line has the last word. */
 static bool start_up(struct shell *sh, const struct sql_flags *f)
 {
@@ -273,7 +259,6 @@ static bool start_up(struct shell *sh, const struct sql_flags *f)
     char path[1024];
     bool ok = true;
 
-    warn_of_missing_database(sh);
     (void)snprintf(path, sizeof path, "%s/.meridianrc", home != NULL ? home : "");
     if (!f->no_rc && home != NULL && access(path, F_OK) == 0)
         (void)shell_file(sh, path); /* it has said what went wrong; the work is done all the same */
