@@ -69,10 +69,11 @@ struct copy_reader {
     size_t mark;                 /* reading may go back to here, */
     uint64_t mark_line;
     bool mark_begun;
-    bool marked; /* if so */
-    bool dry;    /* the source has no more */
-    bool ended;  /* the data have said that they end */
-    bool begun;  /* what stands before the first row has been read */
+    bool marked;       /* if so */
+    bool dry;          /* the source has no more */
+    bool ended;        /* the data have said that they end */
+    bool begun;        /* what stands before the first row has been read */
+    bool mark_is_data; /* set by the caller: a leading U+FEFF is part of the first value */
     bool skipped_byte_order_mark;
 
     /* The row at hand; points into `in` and `row`, good until the next call. */

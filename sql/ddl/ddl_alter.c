@@ -157,7 +157,9 @@ static enum status add_constraint(struct alter *a, const struct alter_action *x,
     enum status st = ST_OK;
 
     TRY(ddl_add_constraint(&a->b, &x->constraint, err));
-    if (x->constraint.kind == TABLE_CHECK || x->constraint.kind == TABLE_FOREIGN_KEY)
+    if (x->constraint.kind == TABLE_CHECK)
+        a->ask |= !a->b.t->constraints[a->b.t->n_constraints - 1].not_valid;
+    else if (x->constraint.kind == TABLE_FOREIGN_KEY)
         a->ask |= !x->constraint.options.not_valid;
     else
         a->rewrite = true;

@@ -1,5 +1,6 @@
 /* ALTER TABLE ... DROP COLUMN, DROP CONSTRAINT: and what rests on them. */
 #include "base/check.h"
+#include "sql/catalog/placement.h"
 #include "sql/ddl/ddl_alter.h"
 #include "sql/parse/ast_walk.h"
 #include "sql/parse/parse.h"
@@ -174,6 +175,14 @@ enum status alter_no_constraint(const struct alter *a, const char *name, struct 
                    "constraint \"%s\" of relation \"%s\" does not exist", name, a->b.t->name);
 }
 
+/* "pg_dump --clean" drops a table's constraints and then the table. Placement by row needs the
+ * primary key until then. Dumps turn check_function_bodies off. */
+static bool keeps_key_for_restore(const struct alter *a, const struct index *ix)
+{
+    return ix != NULL && ix->primary && a->b.has_pk && !ddl_checks_bodies(a->b.c) &&
+           place_rows(a->b.c->catalog, a->old) != NULL;
+}
+
 enum status alter_drop_constraint(struct alter *a, const struct alter_action *x, struct err *err)
 {
     struct table *t = a->b.t;
@@ -188,6 +197,11 @@ enum status alter_drop_constraint(struct alter *a, const struct alter_action *x,
                        t->name);
     if (k != NULL) {
         drop_constraint_at(a, (size_t)(k - t->constraints));
+    } else if (keeps_key_for_restore(a, ix)) {
+        ddl_notice(a->b.c->env, SQLSTATE_OK, "NOTICE",
+                   "constraint \"%s\" stays until table \"%s\" is dropped, because its rows are "
+                   "placed by it",
+                   ix->name, t->name);
     } else if (ix != NULL && ix->constraint && (!ix->primary || a->b.has_pk)) {
         d.what = arena_printf(a->b.c->mem, "constraint %s on table %s", ix->name, t->name);
         d.needs = arena_printf(a->b.c->mem, "index %s", ix->name);

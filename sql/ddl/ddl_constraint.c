@@ -1,6 +1,8 @@
 /* CHECK constraints. */
 #include "base/check.h"
 #include "sql/bind/kept.h"
+#include "sql/bind/routine.h"
+#include "sql/catalog/placement.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/parse/ast_walk.h"
 #include "sql/parse/deparse.h"
@@ -69,6 +71,59 @@ enum status ddl_append_constraint(struct table *t, const struct constraint *k, s
     return ST_OK;
 }
 
+struct query_search {
+    const struct routine *seen[ROUTINES_MAX]; /* in the order in which they were found */
+    size_t n_seen;
+};
+
+static void note_routine(void *arg, const struct bx *e, unsigned level)
+{
+    const struct routine *r = e->kind == BX_FUNC ? e->func.func->routine : NULL;
+    struct query_search *search = arg;
+
+    (void)level;
+    for (size_t i = 0; r != NULL && i < search->n_seen; i++)
+        if (search->seen[i] == r)
+            return;
+    if (r != NULL && search->n_seen < ROUTINES_MAX)
+        search->seen[search->n_seen++] = r;
+}
+
+/* Returns whether the expression calls a function that runs a query, directly or through others. */
+static bool calls_query(const struct bx *e)
+{
+    struct query_search search = {.n_seen = 0};
+
+    bx_walk(e, note_routine, &search);
+    for (size_t i = 0; i < search.n_seen; i++) {
+        if (search.seen[i]->value == NULL)
+            return true;
+        bx_walk(search.seen[i]->value, note_routine, &search);
+    }
+    return false;
+}
+
+/* Validation cannot call a function that runs queries. If it reads the table, pg_dump adds the
+ * check after the rows; the restore then keeps it as NOT VALID instead of losing it. */
+static enum status skip_validation_in_restore(struct change *c, const struct table *t,
+                                              const struct bx *check, struct constraint *k,
+                                              struct err *err)
+{
+    const struct table *old = catalog_table_by_id(c->catalog, t->id);
+    enum status st = ST_OK;
+
+    if (k->not_valid || old == NULL || ddl_checks_bodies(c) || !calls_query(check))
+        return ST_OK;
+    TRY(place_has_rows(c->txn, ddl_latest(c, old), TXN_LOCK_SHARED, &k->not_valid, err));
+    if (k->not_valid)
+        ddl_notice(
+            c->env, SQLSTATE_WARNING, "WARNING",
+            "check constraint \"%s\" is restored as NOT VALID, because its function runs a query",
+            k->name);
+out:
+    return st;
+}
+
 enum status ddl_add_check(struct change *c, struct table *t, const char *name, struct expr *e,
                           bool not_valid, struct err *err)
 {
@@ -88,6 +143,7 @@ enum status ddl_add_check(struct change *c, struct table *t, const char *name, s
         TRY(ddl_constraint_name_free(t, name, err));
     else
         k.name = free_constraint_name(c, t, only_column(t, used), "check");
+    TRY(skip_validation_in_restore(c, t, bound, &k, err));
     TRY(kept_copy(e, c->mem, &copy, err));
     opts.uses = &uses;
     TRY(bind_check(&opts, t, copy, NULL, &bound, err));

@@ -168,10 +168,18 @@ static void feed_blame(void *arg, uint64_t line, struct err *err)
                           shown.len > SHOWN_MAX ? "..." : "");
 }
 
+/* Dumps use the text format and turn check_function_bodies off. Their rows have no byte order mark. */
+static bool is_from_dump(const struct copy_in *in)
+{
+    return in->o.format.form == COPY_TEXT &&
+           strcmp(settings_get(in->s->settings, "check_function_bodies", NULL), "off") == 0;
+}
+
 static void open_reader(struct copy_in *in)
 {
     copy_reader_init(&in->reader, &in->o.format,
                      &(struct copy_source){copy_replay_read, &in->replay});
+    in->reader.mark_is_data = is_from_dump(in);
 }
 
 static bool feed_again(void *arg)
@@ -241,8 +249,7 @@ static enum status run_in(struct copy_in *in, struct prepared *p, uint64_t *out_
     return st;
 }
 
-/* PostgreSQL takes the mark for data, so its dumps may begin a value with one. They are in text
- * format, and turn notices off. */
+/* PostgreSQL takes the mark for data, so its output in text format may begin a value with one. */
 static void report_byte_order_mark(const struct copy_in *in)
 {
     if (in->reader.skipped_byte_order_mark && in->begins_with_text &&
