@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/rights.h"
 #include "sql/session/session_int.h"
 #include "sql/types/timestamp.h"
 #include "txn/admin/shown.h"
@@ -547,19 +548,44 @@ out:
 
 enum { CLAIMED_AGE_MAX_S = 10 };
 
+/* Returns whether the current role may write any table, view or column that others can see. */
+static bool may_write(const struct session *s)
+{
+    const unsigned writes = RIGHT_INSERT | RIGHT_UPDATE | RIGHT_DELETE | RIGHT_TRUNCATE;
+    const struct catalog *c = s->who.by;
+
+    for (size_t i = 0; c != NULL && i < c->n_objects; i++) {
+        const struct object *o = &c->objects[i];
+        bool has_rows =
+            o->kind == OBJECT_TABLE || o->kind == OBJECT_VIEW || o->kind == OBJECT_COLUMN;
+
+        if (has_rows && !catalog_is_temp(o->id) &&
+            (rights_held(c, s->env.user->role, o, false) & writes) != 0)
+            return true;
+    }
+    return false;
+}
+
 /* An age that the session did not get from its own last transaction cannot be verified. It is
- * bounded, so that a transaction that has been retried for long enough outranks it. */
-static tstamp wanted_age(struct session *s)
+ * bounded, so that a transaction that has been retried for long enough outranks it. A role that
+ * only reads has no use for an age, except to abort writers. */
+static enum status wanted_age(struct session *s, tstamp *out, struct err *err)
 {
     tstamp age = strtoll(settings_get(s->settings, "transaction_age", NULL), NULL, 10);
     tstamp oldest;
+    enum status st = ST_OK;
 
-    if (age == 0)
-        return session_kept_age(s);
-    if (age < 0 || age == s->last_age || s->env.user->superuser)
-        return age;
-    oldest = txn_now(s->db->opts.space) - CLAIMED_AGE_MAX_S * (int64_t)NS_PER_S;
-    return age < oldest ? oldest : age;
+    if (age > 0 && !s->env.user->superuser) {
+        TRY(session_refresh_roles(s, err));
+        oldest = txn_now(s->db->opts.space) - CLAIMED_AGE_MAX_S * (int64_t)NS_PER_S;
+        if (!may_write(s))
+            age = 0;
+        else if (age != s->last_age && age < oldest)
+            age = oldest;
+    }
+    *out = age != 0 ? age : session_kept_age(s);
+out:
+    return st;
 }
 
 static bool on(struct session *s, const char *name)
@@ -584,9 +610,14 @@ out:
 
 static enum status begin_at(struct session *s, bool read_only, tstamp at, struct err *err)
 {
+    tstamp age;
+    enum status st = wanted_age(s, &age, err);
+
+    if (st != ST_OK)
+        return st;
     /* Its snapshot is that of its first query, or one for each, as if it could write. */
     s->no_writes |= read_only && at == 0;
-    return session_begin(s, at != 0 ? TXN_READ_ONLY : TXN_READ_WRITE, at, wanted_age(s), err);
+    return session_begin(s, at != 0 ? TXN_READ_ONLY : TXN_READ_WRITE, at, age, err);
 }
 
 /* Of the open transaction. */
