@@ -377,6 +377,7 @@ static void try_there(struct op *op, node_id node)
     op->called = node;
     op->n_calls++;
     op->led = leader_now(op);
+    op->called_mono = space_mono(op->s);
     op->call_until = deadline;
     space_call(op->s, node, ch, WIRE_CALL, buf_bytes(&b), deadline,
                (struct rpc_done){op_on_message, op->reply});
@@ -569,6 +570,12 @@ static bool waits_for_a_leader_of_old(const struct op *op)
 {
     node_id leader = leader_now(op);
 
+    /* Asking for the outcome aborts a commit that cannot follow its locks. A healthy node that was
+     * called by mistake refuses it instead, so that node gets the time to answer. */
+    if (!op->reply->here && op->rq.kind == REQUEST_COMMIT && !request_is_bound(&op->rq) &&
+        leader != op->called &&
+        space_mono(op->s) - op->called_mono < space_word_ns(op->s, op->called))
+        return false;
     return op->node == 0 && !op->reply->here && leader != 0 && leader != op->called &&
            (leader != op->led || request_is_bound(&op->rq) || is_in_flight(op));
 }

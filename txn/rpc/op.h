@@ -62,6 +62,7 @@ struct op {
     struct op_reply *reply; /* CALLED */
     node_id called;         /* a reply from another node is awaited from this one ... */
     int64_t call_until;     /* ... until then */
+    int64_t called_mono;    /* when that call was sent */
     node_id led;            /* as it was called: whom this node took for the leader */
     unsigned n_calls;       /* to other nodes, in all */
     node_id denied;         /* the last one that was called, and knew nothing of the tablet */

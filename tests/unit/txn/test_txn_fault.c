@@ -637,6 +637,39 @@ static void search_for_the_leader_does_not_abort_the_transaction(void **state)
     must(commit(t, NULL, &err), &err);
 }
 
+static bool has_called(void *arg)
+{
+    const struct txn_space *s = arg;
+
+    return metric_get(s->m_remote) > 0;
+}
+
+/* A gateway sends its commit to a follower, and hears of the leader before the refusal arrives. */
+static void blind_commit_survives_learning_the_leader(void **state)
+{
+    size_t leader = world_leader(&w), other = (leader + 1) % WORLD_NODES;
+    size_t third = (leader + 2) % WORLD_NODES;
+    struct rpc_fault slow = {.delay_ns = 150 * (int64_t)NS_PER_MS};
+    struct txn_space *s = world_space(&w, other);
+    struct route hint = routes_of(leader_group(s->system));
+    struct txn *t = begin_rw(s);
+    struct committing c;
+
+    (void)state;
+    hint.range.generation++; /* so that it overrides what the gateway's replica knows */
+    hint.leader = w.node[third].id;
+    routes_learn(&s->routes, &hint);
+    rpc_set_fault(w.node[third].rpc, w.node[other].id, &slow);
+    assert_int_equal(put_str(t, "guessed", "x"), ST_OK);
+    start_commit(&c, t);
+    world_wait(has_called, s, "the commit is sent");
+    hint.leader = w.node[leader].id;
+    routes_learn(&s->routes, &hint);
+    pthread_join(c.thread, NULL);
+    must(c.st, &c.err);
+    txn_free(t);
+}
+
 /* A clean stop hands over; what runs meanwhile ends in good order. */
 static void leader_stopped_others_go_on(void **state)
 {
@@ -769,6 +802,7 @@ int main(void)
         WORLD_TEST(call_after_rollback_locks_nothing),
         WORLD_TEST(gateway_restarted_its_locks_are_given_up),
         WORLD_TEST(search_for_the_leader_does_not_abort_the_transaction),
+        WORLD_TEST(blind_commit_survives_learning_the_leader),
         WORLD_TEST(leader_stopped_others_go_on),
         WORLD_TEST(no_majority_operations_end_in_time),
         WORLD_TEST(read_without_a_leader_says_that_it_may_be_tried_again),

@@ -229,7 +229,6 @@ static void world_open_on(struct world *w, int64_t lease_ns, int64_t bound_ns, b
         world_prepare(w, i, real);
     for (size_t i = 0; i < WORLD_NODES; i++)
         world_start(w, i);
-    /* A commit that is in flight when its gateway first learns of a leader may be aborted. */
     world_wait(world_knows_its_leader, w, "every node knows the leader");
 }
 
