@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/rpc_types.h"
+#include "storage/clock_limit.h"
 #include "storage/cluster/clocks.h"
 #include "storage/cluster/nodes.h"
 #include "storage/cluster/store_version.h"
@@ -21,7 +22,7 @@ static void set_defaults(struct store_options *o)
     if (o->lease_ns == 0)
         o->lease_ns = 2LL * NS_PER_S;
     if (o->bound_cap_ns == 0)
-        o->bound_cap_ns = 500LL * NS_PER_MS;
+        o->bound_cap_ns = STORE_BOUND_CAP_MS * (int64_t)NS_PER_MS;
     if (o->checkpoint_interval_ns == 0)
         o->checkpoint_interval_ns = 30LL * NS_PER_S;
     if (o->checkpoint_log_bytes == 0)

@@ -10,6 +10,7 @@
 #include "base/clock.h"
 #include "placement/driver.h"
 #include "placement/health.h"
+#include "storage/clock_limit.h"
 #include "storage/group/members.h"
 #include "tools/meridiand/cert_watch.h"
 #include "tools/meridiand/quorum_watch.h"
@@ -249,6 +250,12 @@ static void report(struct node_info *ni, struct arena *mem, struct node_report *
     r->clock_ns = time.bound_ns;
     r->distrusted = time.distrusted;
     (void)snprintf(r->clock_why, sizeof r->clock_why, "%s", time.why); /* cut if longer */
+    if (time.bound_ns > STORE_BOUND_CAP_MS * (int64_t)NS_PER_MS) {
+        r->clock_ns = -1;
+        (void)snprintf(r->clock_why, sizeof r->clock_why,
+                       "its bound of %lld ms exceeds the limit of %d ms",
+                       (long long)(time.bound_ns / NS_PER_MS), STORE_BOUND_CAP_MS);
+    }
     r->full = store_read_only(info->store);
     r->unsettled = driver_is_unsettled(info->driver);
     r->capacity = info->options->capacity;
