@@ -314,28 +314,27 @@ static enum status check_plan(struct driver *d, struct drive *r, struct err *err
     return st;
 }
 
-bool driver_may_step(struct driver *d, int64_t checked_mono)
-{
-    int64_t ms;
+struct planned_step {
+    struct driver *driver;
+    tstamp schema;
+};
 
-    if (faults_hit(d->o.faults, "placement.step", &ms)) {
-        log_event(d->o.log, LOG_WARN, "placement.fault", "pause_ms=%lld", (long long)ms);
-        mono_sleep_until(mono_now() + ms * NS_PER_MS);
-    }
-    return mono_now() - checked_mono <= WANTED_CHECK_VALID_MS * (int64_t)NS_PER_MS;
+static enum status permit_step(void *arg, tstamp *out_deadline, struct err *err)
+{
+    const struct planned_step *step = arg;
+
+    return driver_permit(step->driver, step->schema, out_deadline, err);
 }
 
 static void push(struct driver *d, struct drive *r)
 {
     const struct move *m = course_move(&r->course);
     struct err err;
-    int64_t checked_mono = mono_now();
     enum status st = check_plan(d, r, &err);
+    struct planned_step step = {d, r->schema};
 
-    if (st == ST_OK && !driver_may_step(d, checked_mono))
-        st = err_set(&err, ST_RETRY, SQLSTATE_OBJECT_IN_USE, "the policies are being rechecked");
     if (st == ST_OK)
-        st = driver_push(d, &r->far, m, &err);
+        st = driver_push(d, &r->far, m, (struct members_guard){permit_step, &step}, &err);
     if (st == ST_OK) {
         metric_add(d->m_moves, 1);
         log_event(d->o.log, LOG_INFO, "placement.step", "group=%llu kind=%d out=%u in=%u",

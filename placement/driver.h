@@ -38,7 +38,7 @@ struct driver_options {
     int64_t balance_after_ns; /* see driver_is_unsettled */
     struct logger *log;
     struct metrics *metrics;
-    struct faults *faults; /* may be NULL; "placement.step" pauses for ARG ms before a step */
+    struct faults *faults; /* may be NULL; see driver_permit.c */
 };
 /* Registers its kinds of jobs: before anything runs. */
 struct driver *driver_new(const struct driver_options *opts);

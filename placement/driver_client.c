@@ -303,9 +303,9 @@ enum status driver_manual_begin(struct driver *d, const struct driver_manual *m,
     return st;
 }
 
-static enum status recheck_once(struct driver *d, struct driver_manual *m, struct err *err)
+static enum status permit_once(struct driver *d, struct driver_manual *m, tstamp *out_deadline,
+                               struct err *err)
 {
-    int64_t checked_mono = mono_now();
     tstamp schema;
     enum status st;
 
@@ -313,23 +313,22 @@ static enum status recheck_once(struct driver *d, struct driver_manual *m, struc
     if (schema != m->schema)
         TRY(check_residency(d, m, err));
     m->schema = schema;
-    if (!driver_may_step(d, checked_mono))
-        st = err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE,
-                     "timed out while checking residency constraints");
+    st = driver_permit(d, schema, out_deadline, err);
 out:
     return st;
 }
 
-enum status driver_manual_recheck(struct driver *d, struct driver_manual *m,
-                                  const struct members_wait *wait, struct err *err)
+enum status driver_manual_permit(struct driver *d, struct driver_manual *m,
+                                 const struct members_wait *wait, tstamp *out_deadline,
+                                 struct err *err)
 {
     enum { CHECKS_MAX = 20 };
-    enum status st = m->n_coming == 0 ? ST_OK : recheck_once(d, m, err);
+    enum status st = permit_once(d, m, out_deadline, err);
 
     for (int i = 1; st == ST_RETRY && i < CHECKS_MAX && mono_now() < wait->deadline_mono_ns; i++) {
         if (wait->cancel != NULL && __atomic_load_n(wait->cancel, __ATOMIC_RELAXED))
             break;
-        st = recheck_once(d, m, err);
+        st = permit_once(d, m, out_deadline, err);
     }
     return st;
 }

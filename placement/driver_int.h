@@ -38,7 +38,7 @@ void far_groups_fini(struct far_groups *f); /* zeroed memory is fine */
 
 /* The move gets further, if it can. Does not wait for what takes long. */
 enum status driver_push(struct driver *d, struct far_groups *io_far, const struct move *m,
-                        struct err *err) MRD_CHECKED;
+                        struct members_guard guard, struct err *err) MRD_CHECKED;
 
 /* driver_client.c */
 
@@ -54,9 +54,11 @@ struct driver_manual {
 /* Before it. 55000: a residency, or what a policy promises to survive, forbids it. After ST_OK, and when the change is over however it went, driver_manual_end. */
 enum status driver_manual_begin(struct driver *d, const struct driver_manual *m,
                                 struct err *err) MRD_CHECKED;
-/* J8, before each tablet is changed: checks the residencies again if the schema has changed. */
-enum status driver_manual_recheck(struct driver *d, struct driver_manual *m,
-                                  const struct members_wait *wait, struct err *err) MRD_CHECKED;
+/* J8, before a replica is added: checks the residencies again if the schema has changed, and then
+ * acts as driver_permit(). */
+enum status driver_manual_permit(struct driver *d, struct driver_manual *m,
+                                 const struct members_wait *wait, tstamp *out_deadline,
+                                 struct err *err) MRD_CHECKED;
 /* After it has succeeded. */
 enum status driver_manual_pin(struct driver *d, const struct driver_manual *m,
                               struct err *err) MRD_CHECKED;
@@ -66,8 +68,13 @@ void driver_manual_end(struct driver *d);
 
 /* Returns the current version of the schema, and so of the policies. */
 enum status driver_schema(struct driver *d, tstamp *out, struct err *err) MRD_CHECKED;
-/* J8: is a check of the policies that began at checked_mono recent enough to request a step? */
-bool driver_may_step(struct driver *d, int64_t checked_mono);
+
+/* driver_permit.c */
+
+/* J8: permits a step that was checked under this version of the schema, and returns the deadline
+ * for struct members_guard. ST_RETRY if the version is no longer current. */
+enum status driver_permit(struct driver *d, tstamp schema, tstamp *out_deadline,
+                          struct err *err) MRD_CHECKED;
 
 struct driver {
     struct driver_options o;

@@ -61,10 +61,11 @@ static enum status push_group(struct group *g, const struct move *m,
 }
 
 enum status driver_push(struct driver *d, struct far_groups *io_far, const struct move *m,
-                        struct err *err)
+                        struct members_guard guard, struct err *err)
 {
     struct members_wait wait = {.deadline_mono_ns = mono_now() + PATIENCE_MS * (int64_t)NS_PER_MS,
                                 .cancel = &d->stop,
+                                .guard = guard,
                                 .mark = PLACE_MUTATED(begun_without_mark) ? MEMBERS_UNMARKED
                                                                           : MEMBERS_BY_DRIVER};
     struct group *own = store_group(d->o.store, m->group);

@@ -141,17 +141,13 @@ static node_id find_leader(struct driver *d, group_id group)
 }
 
 static enum status change_one(struct driver *d, const struct manual_change *what,
-                              struct driver_manual *m, const struct members_wait *wait,
-                              struct err *err)
+                              const struct members_wait *wait, struct err *err)
 {
     struct group *g = store_group(d->o.store, what->group);
     bool over = g != NULL && group_is_over(g);
     bool here = has_part(g) && !over;
     node_id leader = here || over ? 0 : find_leader(d, what->group);
-    enum status st = driver_manual_recheck(d, m, wait, err);
 
-    if (st != ST_OK)
-        return st;
     if (here)
         return change_unless_over(g, what, wait, err);
     if (leader == 0)
@@ -163,8 +159,7 @@ static enum status change_one(struct driver *d, const struct manual_change *what
 
 /* All groups that this node has a part in, and then all tablets: it may have got a part in one, or lost it, in between. What is done already is not done again. */
 static enum status change_all(struct driver *d, const struct manual_change *what,
-                              struct driver_manual *m, const struct members_wait *wait,
-                              struct err *err)
+                              const struct members_wait *wait, struct err *err)
 {
     const struct txn_patience how = {
         wait->deadline_mono_ns == INT64_MAX ? 0 : wait->deadline_mono_ns, wait->cancel};
@@ -174,15 +169,11 @@ static enum status change_all(struct driver *d, const struct manual_change *what
     enum status st = ST_OK;
 
     arena_init(&mem, 0);
-    for (struct group *g = NULL; (g = store_next_group(d->o.store, g)) != NULL;) {
-        if (!has_part(g))
-            continue;
-        TRY(driver_manual_recheck(d, m, wait, err));
-        TRY(change_unless_over(g, what, wait, err));
-    }
+    for (struct group *g = NULL; (g = store_next_group(d->o.store, g)) != NULL;)
+        if (has_part(g))
+            TRY(change_unless_over(g, what, wait, err));
     do {
         TRY(txn_tablet_at(d->o.space, at, &how, &mem, &t, err));
-        TRY(driver_manual_recheck(d, m, wait, err));
         if (has_part(store_group(d->o.store, t.group)))
             TRY(change_unless_over(store_group(d->o.store, t.group), what, wait, err));
         else
@@ -330,6 +321,19 @@ out:
     return st;
 }
 
+struct manual_step {
+    struct driver *driver;
+    struct driver_manual *manual;
+    const struct members_wait *wait;
+};
+
+static enum status permit_step(void *arg, tstamp *out_deadline, struct err *err)
+{
+    const struct manual_step *step = arg;
+
+    return driver_manual_permit(step->driver, step->manual, step->wait, out_deadline, err);
+}
+
 static enum status change_members(struct driver *d, const struct manual_change *what,
                                   struct driver_manual *m, struct news *news, struct err *err)
 {
@@ -341,22 +345,24 @@ static enum status change_members(struct driver *d, const struct manual_change *
                                 .waits = say_waits,
                                 .waits_arg = news};
     bool votes = what->kind == MANUAL_ADD && what->nodes[0].part == PAXOS_PART_VOTER;
+    struct manual_step step = {d, m, &wait};
     enum status st;
 
+    wait.guard = (struct members_guard){permit_step, &step};
     if (what->group != 0)
-        return change_one(d, what, m, &wait, err);
+        return change_one(d, what, &wait, err);
     if (what->kind == MANUAL_REPLACE)
         TRY(check_replace(d, what->nodes[0].node, what->nodes[1].node, err));
     if (votes || what->kind == MANUAL_REPLACE || what->kind == MANUAL_MOVE) {
         /* all tablets at once: a node waits a second or two for its first word of each */
         wait.begin = true;
-        TRY(change_all(d, what, m, &wait, err));
+        TRY(change_all(d, what, &wait, err));
         wait.begin = false;
     }
-    TRY(change_all(d, what, m, &wait, err));
+    TRY(change_all(d, what, &wait, err));
     if (what->kind == MANUAL_REMOVE || what->kind == MANUAL_REPLACE) {
         if (find_shared(d, what->nodes[0].node, 0) != 0) /* a step of the driver was under way */
-            TRY(change_all(d, what, m, &wait, err));
+            TRY(change_all(d, what, &wait, err));
         let_go(d->o.store, what->nodes[0].node);
     }
     if (votes)

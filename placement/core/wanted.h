@@ -34,8 +34,7 @@ struct wanted_source {
                         struct err *err);
 };
 
-/* J8: a step is requested at most WANTED_CHECK_VALID_MS after its policies were last checked, and
- * has shown among its tablet's members WANTED_SETTLE_MS after they have changed. */
-enum { WANTED_CHECK_VALID_MS = 250, WANTED_SETTLE_MS = 1000 };
+/* J8: no step adds a replica later than this after the policies that permitted it have changed. */
+enum { WANTED_SETTLE_MS = 1000 };
 
 #endif

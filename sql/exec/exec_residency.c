@@ -32,10 +32,13 @@ static bool is_outside(const struct inspection *in, const struct wanted_range *k
 static enum status find_outside(struct inspection *in, const struct wanted_range *keys,
                                 node_id *io_node, struct err *err)
 {
+    /* J8: until then a step that earlier policies permitted may still add a replica. */
+    tstamp settled = in->catalog.version + WANTED_SETTLE_MS * (int64_t)NS_PER_MS;
     struct txn_tablet tablet = {.end = keys->start};
     enum status st;
 
     do {
+        TRY(txn_fence_tablet(in->space, tablet.end, settled, &in->how, err));
         TRY(txn_tablet_at(in->space, tablet.end, &in->how, in->mem, &tablet, err));
         for (size_t i = 0; i < tablet.n_replicas; i++)
             if (is_outside(in, keys, tablet.replicas[i]))
@@ -64,24 +67,6 @@ static enum status inspect(struct inspection *in, const struct table *t, node_id
     for (size_t i = 0; i < n && *out_node == 0; i++)
         TRY(find_outside(in, &keys[i], out_node, err));
 out:
-    return st;
-}
-
-/* J8: a step that was checked under the policies before this catalog may still be in flight. */
-static enum status await_steps(const struct inspection *in, struct err *err)
-{
-    const struct txn_options opts = {.mode = TXN_READ_ONLY, .cancel = in->how.cancel};
-    const int64_t settle_ns = WANTED_SETTLE_MS * (int64_t)NS_PER_MS;
-    struct txn *txn = NULL;
-    int64_t left;
-    enum status st;
-
-    TRY(txn_begin(in->space, &opts, &txn, err));
-    left = in->catalog.version + settle_ns - txn_read_ts(txn);
-    if (left > 0)
-        mono_sleep_until(mono_now() + (left < settle_ns ? left : settle_ns));
-out:
-    txn_free(txn);
     return st;
 }
 
@@ -123,7 +108,6 @@ static enum status await(struct run *r, struct inspection *in, const struct tabl
         TRY(inspect(in, place_root(&in->catalog, t), &outside, err));
     if (filled || outside != 0)
         return ST_OK;
-    TRY(await_steps(in, err));
     for (;;) {
         TRY(inspect(in, t, &outside, err));
         if (outside == 0)
@@ -179,9 +163,7 @@ enum status residency_check_new(struct txn_space *space, const struct catalog *c
     if (env->topology == NULL || catalog_is_temp(t->id) || !place_has_residency(&in.catalog, t))
         return ST_OK;
     arena_init(&mem, 0);
-    st = await_steps(&in, err);
-    if (st == ST_OK)
-        st = inspect(&in, t, &outside, err);
+    st = inspect(&in, t, &outside, err);
     arena_fini(&mem);
     return st == ST_OK && outside != 0 ? refuse(t, outside, err) : st;
 }

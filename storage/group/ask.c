@@ -24,6 +24,8 @@ void ask_encode_question(struct buf *out, group_id group, const struct group_ask
         return;
     buf_put_u64(out, a->made_of);
     paxos_config_encode(out, &a->want);
+    if (a->deadline != 0) /* FEATURE_MEMBERSHIP_DEADLINE */
+        buf_put_u64(out, (uint64_t)a->deadline);
 }
 
 bool ask_decode_question(struct rd *r, group_id *out_group, struct group_ask *out)
@@ -41,6 +43,10 @@ bool ask_decode_question(struct rd *r, group_id *out_group, struct group_ask *ou
         out->made_of = rd_u64(r);
         if (!paxos_config_decode(r, &out->want))
             return false;
+        if (rd_left(r) > 0) {
+            out->deadline = (tstamp)rd_u64(r);
+            r->bad |= out->deadline <= 0;
+        }
     }
     return !r->bad && rd_left(r) == 0;
 }

@@ -128,6 +128,8 @@ struct group_ask {
     struct paxos_config want; /* CHANGE: the members that there are to be, all of them ... */
     slot_no
         made_of; /* ... made of those that stood in this slot. BUSY: somebody has changed them since */
+    /* CHANGE: BUSY once the leader's clock may have reached this time; 0: none. */
+    tstamp deadline;
     node_id to; /* TRANSFER: who is to lead; 0: whoever has the longest log */
     /* The answer. */
     enum paxos_verdict

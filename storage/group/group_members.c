@@ -91,6 +91,14 @@ void group_answer_sure(struct group *g)
     ask_quorum(g);
 }
 
+static bool is_too_late(const struct group *g, tstamp deadline)
+{
+    int64_t mono_ns;
+    struct tt_interval now = store_now(g->store, &mono_ns);
+
+    return tt_is_void(now) || now.latest >= deadline;
+}
+
 /* What is wanted names all members: made of others than there are now it would undo what somebody else has changed. */
 static enum paxos_verdict change(struct group *g, const struct group_ask *a)
 {
@@ -99,6 +107,8 @@ static enum paxos_verdict change(struct group *g, const struct group_ask *a)
     slot_no at = 0;
 
     if (paxos_config_at(g->paxos, g->view.last, &at) == NULL || at != a->made_of)
+        return PAXOS_BUSY;
+    if (a->deadline != 0 && is_too_late(g, a->deadline))
         return PAXOS_BUSY;
     /* A frozen group keeps its members: its neighbour counts on them (M15). */
     if (g->watched != 0 || g->won_term != 0 || tablet_applied(g->tablet) < g->alone)

@@ -273,20 +273,33 @@ static enum status cannot_be(struct group *g, const char *flaw, struct err *err)
                    flaw);
 }
 
+static bool adds_member(struct paxos_config *now, const struct paxos_config *want)
+{
+    for (size_t i = 0; i < want->n; i++)
+        if (find(now, want->members[i].node) == NULL)
+            return true;
+    return false;
+}
+
 /* `io` is the present members, then the leader's answer. */
-static enum status propose(struct group *g, const struct paxos_config *want, struct group_ask *io,
-                           struct err *err)
+static enum status propose(struct group *g, const struct paxos_config *want,
+                           struct members_guard guard, struct group_ask *io, struct err *err)
 {
     const char *flaw = paxos_config_flaw(want);
+    tstamp deadline = 0;
+    enum status st = ST_OK;
 
-    if (flaw == NULL) {
-        *io = (struct group_ask){.wish = GROUP_CHANGE, .want = *want, .made_of = io->config_slot};
-        ask_leader(g, io);
-        if (!io->leads || io->verdict != PAXOS_FLAWED)
-            return ST_OK;
-        flaw = "its leader rejected them";
-    }
-    return cannot_be(g, flaw, err);
+    if (flaw != NULL)
+        return cannot_be(g, flaw, err);
+    if (guard.permit != NULL && adds_member(&io->config, want))
+        TRY(guard.permit(guard.arg, &deadline, err));
+    *io = (struct group_ask){
+        .wish = GROUP_CHANGE, .want = *want, .made_of = io->config_slot, .deadline = deadline};
+    ask_leader(g, io);
+    if (io->leads && io->verdict == PAXOS_FLAWED)
+        st = cannot_be(g, "its leader rejected them", err);
+out:
+    return st;
 }
 
 /* Nobody learns for the sake of members that cannot be. */
@@ -320,7 +333,7 @@ static enum status change(struct group *g, const struct wish *w, const struct me
         want = a.config;
         TRY(w->make(g, w, &want, err));
         if (!paxos_config_equal(&want, &a.config))
-            TRY(propose(g, &want, &a, err));
+            TRY(propose(g, &want, wait->guard, &a, err));
         else if (paxos_config_votes(&want, a.leader))
             return ST_OK;
         TRY(pause_for(g, wait, &pause, why_not_yet(&a), err));

@@ -22,6 +22,13 @@ struct store;
  */
 enum members_mark { MEMBERS_UNMARKED, MEMBERS_BY_DRIVER, MEMBERS_BY_HAND };
 
+/* Called before each request that adds a member. An error ends the change. The leader refuses the
+ * request from *out_deadline on, unless that is left at 0. */
+struct members_guard {
+    enum status (*permit)(void *arg, tstamp *out_deadline, struct err *err); /* may be NULL */
+    void *arg;
+};
+
 struct members_wait {
     int64_t deadline_mono_ns;
     const bool *cancel; /* may be NULL */
@@ -29,6 +36,7 @@ struct members_wait {
      * goes on from there. */
     bool begin;
     enum members_mark mark;
+    struct members_guard guard;
     /* Told what it waits for, often; may be NULL. */
     void (*waits)(void *arg, group_id group, const char *what);
     void *waits_arg;

@@ -334,7 +334,7 @@ static void push(struct world *w, struct snode *n, struct sdrive *r)
     enum status st;
 
     w->empties = r->course.drains;
-    st = driver_push(&n->driver, &r->far, m, &err);
+    st = driver_push(&n->driver, &r->far, m, (struct members_guard){0}, &err);
     w->empties = 0;
     if (st == ST_OK && r->course.drains != 0)
         world_cause(w); /* bytes are elsewhere now */

@@ -235,19 +235,36 @@ out:
     return st;
 }
 
-/* Its empty commands are what lets the horizon of a tablet pass a moment where nobody writes any more. */
-static void close_at(struct txn_space *s, struct bytes key, tstamp t,
-                     const struct txn_patience *how)
+static enum status request_close(struct txn_space *s, struct bytes key, tstamp t,
+                                 const struct txn_patience *how, struct err *err)
 {
     struct op op;
-    struct err err;
+    enum status st;
 
     op_init(&op, s, REQUEST_CLOSE, NULL);
     op.rq.start = key;
     op.rq.t = t;
     op_limit(&op, how);
-    (void)!op_run(&op, &err); /* then its rows go with the next write */
+    st = op_run(&op, err);
     op_fini(&op);
+    return st;
+}
+
+/* Its empty commands are what lets the horizon of a tablet pass a moment where nobody writes any more. */
+static void close_at(struct txn_space *s, struct bytes key, tstamp t,
+                     const struct txn_patience *how)
+{
+    struct err err;
+
+    (void)request_close(s, key, t, how, &err); /* then its rows go with the next write */
+}
+
+enum status txn_fence_tablet(struct txn_space *s, struct bytes key, tstamp t,
+                             const struct txn_patience *how, struct err *err)
+{
+    enum status st = space_wait_after(s, t, space_mono(s) + s->o.op_timeout_ns, err);
+
+    return st == ST_OK ? request_close(s, key, t, how, err) : st;
 }
 
 /* kind: ERASE or SWEEP. */

@@ -1176,6 +1176,17 @@ enum status txn_merge(struct txn_space *s, struct bytes at, const struct txn_pat
     return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED, "memory is one tablet");
 }
 
+enum status txn_fence_tablet(struct txn_space *s, struct bytes key, tstamp t,
+                             const struct txn_patience *how, struct err *err)
+{
+    (void)s;
+    (void)key;
+    (void)t;
+    (void)how;
+    (void)err;
+    return ST_OK; /* the members never change */
+}
+
 enum status txn_tablet_at(struct txn_space *s, struct bytes key, const struct txn_patience *how,
                           struct arena *mem, struct txn_tablet *out, struct err *err)
 {
