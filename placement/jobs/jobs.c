@@ -39,6 +39,11 @@ void jobs_register(struct jobs *j, const struct job_kind *kind)
     j->kinds[j->n_kinds++] = *kind;
 }
 
+void jobs_set_gate(struct jobs *j, struct job_gate gate)
+{
+    j->gate = gate;
+}
+
 const struct job_kind *jobs_kind(const struct jobs *j, const char *name)
 {
     for (size_t i = 0; i < j->n_kinds; i++) {
@@ -307,6 +312,8 @@ static enum status do_slice(struct jobs *j, struct held *h, struct err *err)
     h->s.lock_timeout_ns = lock_timeout(j, h);
     h->s.job.waits_for = "";
     h->s.job.not_before = 0;
+    if (kind->changes_data && j->gate.fn != NULL)
+        TRY(j->gate.fn(j->gate.arg, &(struct txn_patience){h->s.deadline_mono_ns, &j->stop}, err));
     if (h->s.job.state == JOB_CANCELLING)
         return undo(h, kind, JOB_CANCELLED, NULL, err);
     err_clear(err);

@@ -93,6 +93,8 @@ struct job_kind {
     /* Asked now and then while no job of the kind is there: is there work for one? `t` reads only. May be NULL. */
     enum status (*wanted)(void *arg, struct txn *t, bool *out, struct err *err);
     const char *wanted_what; /* of such a job */
+    bool changes_data;       /* it writes rows or the schema, so it must pass the gate */
+    bool restored;           /* a cluster restore continues the source's jobs of this kind */
 };
 
 struct jobs_options {
@@ -106,6 +108,12 @@ struct jobs_options {
 };
 struct jobs *jobs_new(const struct jobs_options *opts);
 void jobs_register(struct jobs *j, const struct job_kind *kind); /* before anything runs; copied */
+/* Is asked before each slice of a job that changes data. ST_RETRY makes the job wait. */
+struct job_gate {
+    enum status (*fn)(void *arg, const struct txn_patience *how, struct err *err);
+    void *arg;
+};
+void jobs_set_gate(struct jobs *j, struct job_gate gate); /* before anything runs */
 void jobs_run(struct jobs *j);  /* the runner's thread: returns after jobs_stop() */
 void jobs_stop(struct jobs *j); /* jobs go on elsewhere; whoever waits for one gets 57P01 */
 void jobs_free(struct jobs *j); /* NULL is fine; after the thread has ended */

@@ -27,6 +27,7 @@ struct jobs {
     struct job_kind kinds[JOBS_KINDS_MAX];
     size_t n_kinds;
     struct job_task_kind task_kinds[JOBS_KINDS_MAX]; /* at the index of their job_kind */
+    struct job_gate gate;
 
     /* Of the runner. */
     struct held *held;

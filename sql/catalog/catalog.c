@@ -23,8 +23,9 @@ struct snapshot {
     struct catalog pub;
     _Atomic int refs;
     struct arena mem;
-    struct shelf *shelf; /* of a version: where its objects lie; a reference */
-    struct bytes mark;   /* likewise: its row */
+    struct shelf *shelf;      /* of a version: where its objects lie; a reference */
+    struct bytes mark;        /* likewise: its row */
+    struct cluster_mode mode; /* what that row says */
     /* Likewise: the encoded size of the objects put on the shelf, and of those among them that were
      * dropped or replaced since. */
     size_t row_bytes, dead_row_bytes;
@@ -384,6 +385,15 @@ static void take_mark(struct snapshot *s, const struct catalog_mark *mark)
 {
     s->pub.from = s->pub.version = mark->version;
     s->mark = arena_copy(&s->mem, mark->row);
+    s->mode = catalog_mark_mode(mark);
+}
+
+struct cluster_mode catalog_mode(const struct catalog *c)
+{
+    const struct snapshot *s = (const struct snapshot *)c;
+    const struct catalog *version = s->under != NULL ? s->under : s->base;
+
+    return version != NULL ? catalog_mode(version) : s->mode;
 }
 
 struct bytes catalog_mark_row(const struct catalog *c)

@@ -5,11 +5,13 @@
 
 #include "base/check.h"
 #include "placement/counter.h"
+#include "sql/catalog/cluster_mode.h"
 #include "sql/catalog/snapshot.h"
 
 /*
  * The version's row: u8 format; varint, the first id that is free unless the counter's row says otherwise. From format 2 on the journal: u64 since
  * which version it is complete; varint n; n times u64 the version that was changed, varint the id of an object that this wrote. Oldest first.
+ * Unless the cluster accepts writes, its mode follows: u8 kind, u64 read timestamp.
  */
 enum {
     MARK_FORMAT = 2,
@@ -21,6 +23,7 @@ enum {
 struct journal {
     uint32_t first_id;
     tstamp since;
+    struct cluster_mode mode;
     size_t n;
     struct entry {
         tstamp changed;
@@ -48,6 +51,7 @@ static enum status journal_decode(const struct catalog_mark *mark, struct journa
 
     out->first_id = CATALOG_FIRST_ID;
     out->since = mark->version;
+    out->mode = (struct cluster_mode){.kind = CLUSTER_MODE_READ_WRITE};
     out->n = 0;
     if (mark->row.len == 0)
         return ST_OK;
@@ -63,7 +67,33 @@ static enum status journal_decode(const struct catalog_mark *mark, struct journa
         out->items[i].changed = (tstamp)rd_u64(&r);
         out->items[i].id = (uint32_t)rd_varint(&r);
     }
-    return r.bad ? damaged("version", err) : ST_OK;
+    if (rd_left(&r) > 0) {
+        out->mode.kind = (enum cluster_mode_kind)rd_u8(&r);
+        out->mode.read_ts = (tstamp)rd_u64(&r);
+    }
+    if (out->mode.kind == CLUSTER_MODE_STANDBY && out->mode.read_ts == 0)
+        out->mode.read_ts = mark->version;
+    return r.bad || out->mode.kind > CLUSTER_MODE_STANDBY ? damaged("version", err) : ST_OK;
+}
+
+struct cluster_mode catalog_mark_mode(const struct catalog_mark *mark)
+{
+    struct journal j;
+
+    if (journal_decode(mark, &j, NULL) != ST_OK)
+        return (struct cluster_mode){.kind = CLUSTER_MODE_READ_ONLY};
+    return j.mode;
+}
+
+bool catalog_is_version_key(struct bytes key)
+{
+    struct buf mark = {0};
+    bool is;
+
+    meta_key(&mark, KEY_MARK);
+    is = bytes_eq(key, buf_bytes(&mark));
+    buf_fini(&mark);
+    return is;
 }
 
 static enum status journal_of(const struct catalog *c, struct journal *out, struct err *err)
@@ -80,6 +110,10 @@ static void journal_encode(struct buf *b, const struct journal *j)
     for (size_t i = 0; i < j->n; i++) {
         buf_put_u64(b, (uint64_t)j->items[i].changed);
         buf_put_varint(b, j->items[i].id);
+    }
+    if (j->mode.kind != CLUSTER_MODE_READ_WRITE) {
+        buf_put_u8(b, (uint8_t)j->mode.kind);
+        buf_put_u64(b, (uint64_t)j->mode.read_ts);
     }
 }
 
@@ -233,6 +267,26 @@ out:
     return st;
 }
 
+enum status catalog_is_unused(struct txn *t, const struct catalog *c, bool *out, struct err *err)
+{
+    struct buf key = {0};
+    struct bytes counter;
+    struct journal j;
+    struct arena mem;
+    enum status st;
+
+    arena_init(&mem, 0);
+    meta_key(&key, KEY_COUNTER);
+    TRY(journal_of(c, &j, err));
+    st = txn_get(t, buf_bytes(&key), TXN_LOCK_EXCLUSIVE, &mem, &counter, NULL, err);
+    *out = st == ST_NOTFOUND && j.first_id == CATALOG_FIRST_ID;
+    st = st == ST_NOTFOUND ? ST_OK : st;
+out:
+    arena_fini(&mem);
+    buf_fini(&key);
+    return st;
+}
+
 /* Writing */
 
 enum status catalog_written(struct txn *t, struct arena *mem, struct catalog_writes *out,
@@ -378,14 +432,37 @@ enum status catalog_lock(struct txn *t, const catalog_row *rows, size_t n, enum 
     return st;
 }
 
+/* change: NULL for an ordinary schema change, which only a writable cluster admits. */
+static enum status change_mode(struct journal *j, const struct mode_change *change, struct err *err)
+{
+    struct journal source;
+    enum status st;
+
+    if (change == NULL && j->mode.kind != CLUSTER_MODE_READ_WRITE) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_READ_ONLY_SQL_TRANSACTION,
+                      "cannot change the schema of a cluster that accepts no writes");
+        return cluster_mode_explain(j->mode.kind, err);
+    }
+    if (change == NULL)
+        return ST_OK;
+    j->mode = change->mode;
+    TRY(journal_decode(&(struct catalog_mark){.row = change->source_version_row}, &source, err));
+    if (source.first_id > j->first_id)
+        j->first_id = source.first_id;
+out:
+    return st;
+}
+
 static enum status put_mark(struct txn *t, const struct catalog *last,
-                            const struct catalog_writes *w, struct err *err)
+                            const struct catalog_writes *w, const struct mode_change *change,
+                            struct err *err)
 {
     struct buf key = {0}, value = {0};
     struct journal j;
     enum status st;
 
     TRY(journal_of(last, &j, err));
+    TRY(change_mode(&j, change, err));
     for (size_t i = 0; i < w->n; i++)
         journal_add(&j, last->version, w->items[i].id);
     meta_key(&key, KEY_MARK);
@@ -397,10 +474,11 @@ out:
     return st;
 }
 
-enum status catalog_seal(struct catalog_cache *cache, struct txn_space *space, struct txn *t,
-                         const struct txn_patience *how, struct err *err)
+enum status catalog_seal_mode(struct catalog_cache *cache, struct txn_space *space, struct txn *t,
+                              const struct txn_patience *how, const struct mode_change *change,
+                              struct err *err)
 {
-    struct catalog *base = catalog_cache_last(cache), *last = NULL;
+    struct catalog *base = change == NULL ? catalog_cache_last(cache) : NULL, *last = NULL;
     struct txn_schema_lease lease;
     struct uses changed = {.all = base == NULL};
     struct catalog_writes w;
@@ -414,10 +492,16 @@ enum status catalog_seal(struct catalog_cache *cache, struct txn_space *space, s
     TRY(txn_schema_change(t, uses_scope(&changed), err));
     TRY(txn_schema_latest(space, how, &lease, err));
     TRY(catalog_cache_current(cache, how, &lease, &last, err));
-    TRY(put_mark(t, last, &w, err));
+    TRY(put_mark(t, last, &w, change, err));
 out:
     catalog_unref(base);
     catalog_unref(last);
     arena_fini(&mem);
     return st;
+}
+
+enum status catalog_seal(struct catalog_cache *cache, struct txn_space *space, struct txn *t,
+                         const struct txn_patience *how, struct err *err)
+{
+    return catalog_seal_mode(cache, space, t, how, NULL, err);
 }

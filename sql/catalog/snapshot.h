@@ -2,7 +2,7 @@
 #ifndef MRD_SQL_CATALOG_SNAPSHOT_H
 #define MRD_SQL_CATALOG_SNAPSHOT_H
 
-#include "sql/catalog/catalog.h"
+#include "sql/catalog/cluster_mode.h"
 
 void catalog_object_key(struct buf *key, uint32_t id);
 
@@ -18,6 +18,9 @@ struct catalog_mark {
     tstamp version;
     struct bytes row; /* empty: nothing was ever changed */
 };
+
+/* A row that cannot be decoded means read-only. */
+struct cluster_mode catalog_mark_mode(const struct catalog_mark *mark);
 
 /* The objects are those that the transaction sees. */
 enum status catalog_scan(struct txn *t, enum txn_lock lock, const struct catalog_mark *mark,

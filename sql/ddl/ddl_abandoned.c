@@ -151,6 +151,7 @@ out:
 void ddl_register_abandoned(const struct ddl_env *env)
 {
     struct job_kind kind = {.name = abandoned_kind,
+                            .changes_data = true,
                             .arg = (void *)(uintptr_t)env, /* only looked at */
                             .step = step_abandoned,
                             .wanted = wanted,

@@ -571,6 +571,8 @@ static enum status step_build(void *arg, struct job_slice *s, struct err *err)
 void ddl_register_build(struct ddl_env *env)
 {
     struct job_kind kind = {.name = build_kind,
+                            .changes_data = true,
+                            .restored = true,
                             .arg = env,
                             .step = step_build,
                             .undo = undo_build,

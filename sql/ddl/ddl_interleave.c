@@ -284,8 +284,11 @@ out:
 
 void ddl_register_clear(const struct ddl_env *env)
 {
-    struct job_kind kind = {
-        .name = clear_kind, .arg = (void *)(uintptr_t)env /* only looked at */, .step = step_clear};
+    struct job_kind kind = {.name = clear_kind,
+                            .changes_data = true,
+                            .restored = true,
+                            .arg = (void *)(uintptr_t)env /* only looked at */,
+                            .step = step_clear};
 
     jobs_register(env->jobs, &kind);
 }

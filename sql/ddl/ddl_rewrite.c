@@ -349,6 +349,8 @@ static enum status undo_rewrite(void *arg, struct job_slice *s, struct err *err)
 void ddl_register_rewrite(const struct ddl_env *env)
 {
     struct job_kind kind = {.name = rewrite_kind,
+                            .changes_data = true,
+                            .restored = true,
                             .arg = (void *)(uintptr_t)env, /* only looked at */
                             .step = step_rewrite,
                             .undo = undo_rewrite};

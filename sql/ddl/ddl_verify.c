@@ -389,6 +389,8 @@ out:
 void ddl_register_verify(const struct ddl_env *env)
 {
     struct job_kind kind = {.name = verify_kind,
+                            .changes_data = true,
+                            .restored = true,
                             .arg = (void *)(uintptr_t)env, /* only looked at */
                             .step = step_verify,
                             .undo = undo_verify};

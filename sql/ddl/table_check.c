@@ -1,5 +1,6 @@
 #include "sql/ddl/table_check.h"
 
+#include "sql/catalog/cluster_mode.h"
 #include "sql/catalog/names.h"
 
 #include <xxhash.h>
@@ -404,9 +405,9 @@ enum status table_check(const struct table_check_options *opts, const struct sea
 
     arena_init(&mem, 0);
     arena_init(&row_mem, 0);
-    TRY(catalog_cache_snapshot(opts->cache,
-                               &(struct txn_patience){opts->deadline_mono_ns, opts->cancel}, &c.txn,
-                               &all, err));
+    TRY(catalog_cache_consistent(opts->cache, opts->space,
+                                 &(struct txn_patience){opts->deadline_mono_ns, opts->cancel},
+                                 &c.txn, &all, err));
     catalog = catalog_of_database(all, opts->database);
     o = names_find(catalog, path, table);
     if (o == NULL || o->table == NULL) {

@@ -219,13 +219,6 @@ static enum status unknown_size(FUNC_ARGS)
     return ST_OK;
 }
 
-static enum status never(FUNC_ARGS)
-{
-    FUNC_UNUSED;
-    *out = datum_bool(false);
-    return ST_OK;
-}
-
 /* to_regclass and its like: NULL where a cast finds nothing. */
 static enum status to_reg(enum sql_type type, FUNC_ARGS)
 {
@@ -307,6 +300,16 @@ static enum status database_encoding(FUNC_ARGS)
 {
     FUNC_UNUSED;
     *out = (struct datum){.type = TYPE_NAME, .s = bytes_str("UTF8")};
+    return ST_OK;
+}
+
+static enum status in_recovery(FUNC_ARGS)
+{
+    const char *value =
+        env->catalog == NULL ? NULL : env->catalog->setting(env->catalog->arg, "in_hot_standby");
+
+    FUNC_UNUSED;
+    *out = datum_bool(value != NULL && strcmp(value, "on") == 0);
     return ST_OK;
 }
 
@@ -412,7 +415,10 @@ static const struct func table[] = {
     F("pg_database_size", INT8, unknown_size, TYPE_NAME),
     F("pg_encoding_to_char", TEXT, encoding_name, TYPE_INT4),
     F("pg_char_to_encoding", INT4, encoding_number, TYPE_NAME),
-    {.name = "pg_is_in_recovery", .result = TYPE_BOOL, .volatility = FUNC_STABLE, .call = never},
+    {.name = "pg_is_in_recovery",
+     .result = TYPE_BOOL,
+     .volatility = FUNC_STABLE,
+     .call = in_recovery},
     {.name = "getdatabaseencoding", .result = TYPE_NAME, .call = database_encoding},
     F("current_setting", TEXT, current_setting, TYPE_TEXT),
     F("current_setting", TEXT, current_setting, TYPE_TEXT, TYPE_BOOL),

@@ -13,6 +13,7 @@
 #include "sql/session/expiry.h"
 #include "sql/session/sequence_revoke.h"
 #include "sql/session/session_int.h"
+#include "sql/session/session_mode.h"
 #include "sql/session/session_past.h"
 
 #define DATABASE CATALOG_DATABASE_NAME
@@ -44,6 +45,7 @@ enum status sql_database_open(const struct sql_database_options *opts, struct sq
     if (opts->jobs != NULL) {
         ddl_register_jobs(&db->job_env);
         session_register_expiry(db);
+        session_gate_jobs(db);
     }
     if (opts->metrics != NULL) {
         db->statements = metrics_counter(opts->metrics, "meridian_sql_statements_total",
@@ -144,6 +146,8 @@ enum status session_open(struct sql_database *db, const struct session_options *
     bool missing = false;
     enum status st = find_database(db, opts, &database, &missing, err);
 
+    if (st == ST_OK)
+        st = session_admit(db, opts->login, err);
     if (st != ST_OK)
         return st;
     s = xcalloc(1, sizeof *s);
@@ -187,6 +191,7 @@ enum status session_open(struct sql_database *db, const struct session_options *
     session_open_locks(s);
     session_open_facts(s);
     session_begin_settings(s, opts->application_name);
+    session_begin_mode(s);
     s->env.regex = func_regex_new();
     session_open_activity(s, opts);
     *out = s;

@@ -22,10 +22,12 @@
 struct sql_database; /* catalog cache and plan environment of one node: shared by its sessions */
 struct session;
 struct alter_cluster_stmt; /* sql/parse/ast.h */
-struct func_env;           /* sql/func/func.h */
-struct activity_peers;     /* sql/activity/activity.h */
-struct topology_source;    /* placement/core/topology.h */
-struct wanted_source;      /* placement/core/wanted.h */
+struct cluster_restore;    /* sql/cluster_restore/cluster_restore.h, as the next */
+struct cluster_restore_options;
+struct func_env;        /* sql/func/func.h */
+struct activity_peers;  /* sql/activity/activity.h */
+struct topology_source; /* placement/core/topology.h */
+struct wanted_source;   /* placement/core/wanted.h */
 
 /* How whoever alters the cluster waits, and hears of what goes on. */
 struct cluster_patience {
@@ -62,6 +64,8 @@ struct sql_database_options {
     const struct topology_source *topology; /* borrowed: for SHOW NODES; NULL: nobody knows */
     const struct activity_peers
         *peers; /* borrowed: how other nodes are asked what they do; NULL: there are none */
+    /* Copied. NULL: no RESTORE CLUSTER. The database supplies the catalog cache. */
+    const struct cluster_restore_options *restore;
 };
 enum status sql_database_open(const struct sql_database_options *opts, struct sql_database **out,
                               struct err *err) MRD_CHECKED;
@@ -76,6 +80,8 @@ int64_t sql_database_expiry_round(struct sql_database *db);
 void sql_database_stop_expiry(struct sql_database *db);
 /* Which placement policies are in force, for whoever moves replicas; good until it is closed. See sql/catalog/wanted.h. */
 struct wanted_source sql_database_wanted(struct sql_database *db);
+/* Valid until the database is closed. NULL without sql_database_options.restore. */
+struct cluster_restore *sql_database_restore(struct sql_database *db);
 void sql_database_close(struct sql_database *db);
 /* A question that came through another node's `peers`. Any thread. */
 void sql_database_answer(struct sql_database *db, struct bytes question, struct buf *out);

@@ -116,7 +116,7 @@ static enum status analyze(struct sql_database *db, const struct txn_patience *h
     enum status st = ST_OK;
 
     arena_init(&mem, 0);
-    TRY(catalog_cache_snapshot(db->cache, how, &txn, &catalog, err));
+    TRY(catalog_cache_consistent(db->cache, db->opts.space, how, &txn, &catalog, err));
     t = catalog_table_by_id(catalog, table);
     if (t == NULL)
         goto out;

@@ -10,6 +10,7 @@
 #include "sql/exec/exec_spill.h"
 #include "sql/limits.h"
 #include "sql/session/session_int.h"
+#include "sql/session/session_mode.h"
 #include "sql/session/session_past.h"
 
 /* The rows of CREATE TABLE AS, read before the schema changes. One part in so many of the statement's memory is for them, the rest go to a file. */
@@ -364,9 +365,11 @@ static enum status check_writable(const struct session *s, const struct stmt *st
     bool read_only = s->no_writes || (s->state == SESSION_IDLE ? settings_read_only(s->settings)
                                                                : s->mode == TXN_READ_ONLY);
 
-    return read_only ? err_set(err, ST_REJECT, SQLSTATE_READ_ONLY_SQL_TRANSACTION,
-                               "cannot execute %s in a read-only transaction", ddl_tag(stmt))
-                     : ST_OK;
+    if (!read_only && session_cluster_is_writable(s))
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_READ_ONLY_SQL_TRANSACTION,
+                  "cannot execute %s in a read-only transaction", ddl_tag(stmt));
+    return cluster_mode_explain(s->cluster_mode, err);
 }
 
 /* The table of a query that has written is made in that query's transaction. alone: which ends with the statement. */
@@ -425,9 +428,9 @@ enum status session_ddl(struct session *s, const struct stmt *stmt, char *tag, s
 
     arena_init(&rows.mem, s->pool.budget);
     session_thin_catalogs(s);
-    TRY(check_writable(s, stmt, err));
     TRY(session_catalog(s, err)); /* says who runs it */
-    if (s->who.shown.role == 0)   /* nobody owns anything */
+    TRY(check_writable(s, stmt, err));
+    if (s->who.shown.role == 0) /* nobody owns anything */
         return err_set(
             err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
             "permission denied: role \"%s\" no longer exists or is no longer granted to you",

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/rng.h"
 #include "sql/session/session_int.h"
+#include "sql/session/session_mode.h"
 #include "sql/session/session_past.h"
 
 enum {
@@ -122,7 +123,7 @@ static bool writes_temp(const struct prepared *p)
 /* Outside a block the default decides; a block has been asked for its own mode. */
 static bool is_read_only(const struct session *s)
 {
-    return s->mode == TXN_READ_ONLY || s->no_writes ||
+    return s->mode == TXN_READ_ONLY || s->no_writes || !session_cluster_is_writable(s) ||
            (s->state == SESSION_IDLE && settings_read_only(s->settings));
 }
 
@@ -144,7 +145,7 @@ static enum status check_mode(const struct session *s, const struct prepared *p,
     if (s->batch.stream && err != NULL)
         (void)err_hint(err,
                        "To write while a result is partially fetched, begin a transaction block.");
-    return ST_REJECT;
+    return cluster_mode_explain(s->cluster_mode, err);
 }
 
 static enum status begin_own(struct session *s, struct prepared *p, tstamp age, struct err *err)

@@ -491,6 +491,7 @@ static enum status wanted(void *arg, struct txn *t, bool *out, struct err *err)
 void session_register_expiry(struct sql_database *db)
 {
     struct job_kind kind = {.name = EXPIRY_JOB_KIND,
+                            .changes_data = true,
                             .arg = db,
                             .step = step_expire,
                             .wanted = wanted,

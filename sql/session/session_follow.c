@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "sql/catalog/rights.h"
 #include "sql/session/session_int.h"
+#include "sql/session/session_mode.h"
 
 static struct used *find_used(const struct session *s, uint32_t id)
 {
@@ -274,7 +275,7 @@ enum status session_follow(struct session *s, struct txn_schema_lease *io, struc
     enum status st;
 
     TRY(session_read_catalog(s, io, &fresh, err));
-    if (!leaves_alone(s, fresh)) {
+    if (!leaves_alone(s, fresh) || session_mode_ends_txn(s, fresh)) {
         catalog_unref(fresh);
         TRY(err_set(
             err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,

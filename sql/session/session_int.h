@@ -6,6 +6,7 @@
 
 #include "sql/activity/activity.h"
 #include "sql/catalog/change.h"
+#include "sql/catalog/cluster_mode.h"
 #include "sql/catalog/sequence_blocks.h"
 #include "sql/catalog/sequence_own.h"
 #include "sql/ddl/ddl.h"
@@ -36,7 +37,8 @@ struct sql_database {
     struct advisory *advisory;
     struct stats_cache *stats;
     struct activities *activities;
-    struct ddl_env job_env; /* of jobs, which belong to no session */
+    struct cluster_restore *restore; /* owned; NULL in a server without backups */
+    struct ddl_env job_env;          /* of jobs, which belong to no session */
     struct metric *statements, *errors, *retries, *plans;
     struct slow_rows *slow_rows; /* expired rows that take long to delete; owned */
     bool lacks_audit_role;       /* it has been logged; any thread, by __atomic */
@@ -198,6 +200,7 @@ struct session {
     size_t n_replaced;
     tstamp n_own_catalogs; /* that it has read from its transactions so far */
     struct txn_schema_lease lease;
+    enum cluster_mode_kind cluster_mode; /* of the last current catalog that it has taken */
     struct catalog *
         snapped; /* REPEATABLE READ: that of its snapshot, if there is a newer one; a reference, or NULL */
     bool unsnapped; /* the statement at hand uses what is not the same there */
@@ -345,7 +348,9 @@ static inline bool session_covers(const struct session *s, const struct uses *u)
     return s->lease.rest == 0 ||
            (!u->all && txn_schema_covers(s->db->opts.space, &s->lease, &u->scope));
 }
-/* Makes that the session's. */
+/* Makes the catalog of a past timestamp the session's. */
+enum status session_take_catalog_as_of(struct session *s, tstamp t, struct err *err) MRD_CHECKED;
+/* Makes the current one the session's. */
 enum status session_take_catalog(struct session *s, struct err *err) MRD_CHECKED;
 enum status session_begin(struct session *s, enum txn_mode mode, tstamp read_ts, tstamp age,
                           struct err *err) MRD_CHECKED;

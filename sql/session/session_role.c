@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "sql/catalog/roles.h"
 #include "sql/session/session_int.h"
+#include "sql/session/session_mode.h"
 #include "sql/types/utf8.h"
 
 enum { SUPERUSER_QUORUM_WAIT_S = 2 };
@@ -19,6 +20,7 @@ void session_use_catalog(struct session *s, struct catalog *c)
     catalog_unref(s->who.by);
     s->who.by = catalog_ref(c);
     session_know_roles(s);
+    session_note_mode(s, c);
 }
 
 void session_forget_roles(struct session *s)

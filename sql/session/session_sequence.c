@@ -6,6 +6,7 @@
 #include "sql/catalog/rights.h"
 #include "sql/session/sequence_revoke.h"
 #include "sql/session/session_int.h"
+#include "sql/session/session_mode.h"
 #include "sql/sysviews/virtual_pg.h"
 
 struct session_sequences {
@@ -64,14 +65,15 @@ static const struct object *shared_sequence(const struct session *s, const struc
 static enum status check_writable(const struct session *s, const struct object *seq,
                                   const char *func, struct err *err)
 {
-    bool read_only = s->no_writes || s->as_of != 0 ||
+    bool read_only = s->no_writes || s->as_of != 0 || !session_cluster_is_writable(s) ||
                      (s->state == SESSION_IDLE ? settings_read_only(s->settings)
                                                : s->txn != NULL && s->mode == TXN_READ_ONLY);
 
     if (!read_only || catalog_is_temp(seq->id))
         return ST_OK;
-    return err_set(err, ST_REJECT, SQLSTATE_READ_ONLY_SQL_TRANSACTION,
-                   "cannot execute %s() in a read-only transaction", func);
+    (void)err_set(err, ST_REJECT, SQLSTATE_READ_ONLY_SQL_TRANSACTION,
+                  "cannot execute %s() in a read-only transaction", func);
+    return cluster_mode_explain(s->cluster_mode, err);
 }
 
 static struct seen *find_seen(struct session_sequences *q, uint32_t id)
@@ -249,6 +251,8 @@ enum status session_txn_number(void *session, bool assign, int64_t *out, struct 
 
     if (s->txn_number == 0 && !assign && !has_written(s))
         return ST_NOTFOUND;
+    if (cluster_mode_is_loading(s->cluster_mode)) /* the counter is the source's */
+        return session_check_writable(s, "txid_current()", err);
     if (s->txn_number == 0)
         TRY(sequence_next(s->db->sequences, &sequence_of_txns, &call, &s->txn_number, err));
     *out = s->txn_number;

@@ -8,6 +8,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/rights.h"
 #include "sql/session/session_int.h"
+#include "sql/session/session_mode.h"
 #include "sql/types/timestamp.h"
 #include "txn/admin/shown.h"
 
@@ -125,7 +126,7 @@ out:
     return st;
 }
 
-static enum status take_catalog_as_of(struct session *s, tstamp t, struct err *err)
+enum status session_take_catalog_as_of(struct session *s, tstamp t, struct err *err)
 {
     struct txn_patience how = session_patience(s);
     struct catalog *then;
@@ -187,7 +188,11 @@ static enum status begin_once(struct session *s, enum txn_mode mode, tstamp read
         wants_clear(&s->wants);
     s->contended -= age == 0 && s->contended > 0;
     *out_again = false;
-    TRY(read_ts != 0 ? take_catalog_as_of(s, read_ts, err) : session_take_catalog(s, err));
+    TRY(read_ts != 0 ? session_take_catalog_as_of(s, read_ts, err) : session_take_catalog(s, err));
+    if (read_ts != 0 || s->cluster_mode == CLUSTER_MODE_STANDBY) {
+        TRY(session_choose_consistent(s, &opts, err));
+        mode = opts.mode;
+    }
     TRY(txn_begin(s->db->opts.space, &opts, &s->txn, err));
     if (mode == TXN_READ_ONLY) {
         tstamp t = txn_read_ts(s->txn);
@@ -199,7 +204,7 @@ static enum status begin_once(struct session *s, enum txn_mode mode, tstamp read
             *out_again = true;
             return ST_OK;
         }
-        set_times(s, t);
+        set_times(s, read_ts != 0 ? read_ts : opts.read_ts != 0 ? txn_now(s->db->opts.space) : t);
     } else {
         tstamp start = txn_id_of(s->txn).start;
 

@@ -15,6 +15,7 @@
 #include "sql/session/session_backup.h"
 #include "sql/session/session_dump.h"
 #include "sql/session/session_int.h"
+#include "sql/session/session_mode.h"
 #include "sql/sysviews/status_tables.h"
 #include "sql/sysviews/virtual.h"
 #include "sql/types/type_name.h"
@@ -149,6 +150,10 @@ static const char *live_value(struct session *s, const char *name, char *room, s
         (void)snprintf(room, size, "%lld", (long long)s->last_age);
         return room;
     }
+    if (strcasecmp(name, "transaction_read_only") == 0 || strcasecmp(name, "in_hot_standby") == 0)
+        session_refresh_mode(s);
+    if (strcasecmp(name, "transaction_read_only") == 0 && !session_cluster_is_writable(s))
+        return "on";
     if (strcasecmp(name, "transaction_read_only") == 0 && s->txn != NULL)
         return s->mode == TXN_READ_ONLY || s->no_writes ? "on" : "off";
     if (strcasecmp(name, "transaction_read_only") == 0 && s->state == SESSION_IDLE)

@@ -86,7 +86,8 @@ static const struct setting_def defs[] = {
      "Ends a session that is idle in a transaction for longer than this (25P03)."},
     {"idle_session_timeout", "0", SET_TIME, false,
      "Ends a session that is idle outside a transaction for longer than this (57P05)."},
-    {"in_hot_standby", "off", SET_FIXED, true, "Always off: every node accepts writes."},
+    {"in_hot_standby", "off", SET_FIXED, true,
+     "Whether the whole cluster is read-only, as a standby is."},
     {"include_placement", "on", SET_BOOL, false,
      "Whether dumps carry placement policies, and restores apply them."},
     {"integer_datetimes", "on", SET_FIXED, true, "Timestamps are stored as integers."},
@@ -814,15 +815,25 @@ bool settings_outlasts_reset(const char *name)
     return find(name) >= 0 && defs[find(name)].kind == SET_ROLE;
 }
 
-void settings_tell_superuser(struct settings *s, bool superuser)
+static void tell_fact(struct settings *s, const char *name, bool on)
 {
-    int i = find("is_superuser");
-    const char *value = superuser ? "on" : "off";
+    int i = find(name);
+    const char *value = on ? "on" : "off";
 
     if (strcmp(s->values[i].now, value) == 0)
         return;
     put(&s->values[i].now, value);
     refresh(s, i);
+}
+
+void settings_tell_superuser(struct settings *s, bool superuser)
+{
+    tell_fact(s, "is_superuser", superuser);
+}
+
+void settings_tell_hot_standby(struct settings *s, bool read_only)
+{
+    tell_fact(s, "in_hot_standby", read_only);
 }
 
 size_t settings_mark(struct settings *s)

@@ -48,6 +48,7 @@ void settings_reset_all(struct settings *s, bool in_txn);
 bool settings_outlasts_reset(const char *name); /* is it one of those two? */
 /* is_superuser, which nobody can set. */
 void settings_tell_superuser(struct settings *s, bool superuser);
+void settings_tell_hot_standby(struct settings *s, bool read_only);
 /* The transaction is over: LOCAL values go; after a rollback all values set in it go. */
 void settings_end_txn(struct settings *s, bool committed);
 /* A place in the transaction that its settings can go back to, as often as one likes. */

@@ -1,0 +1,17 @@
+/*
+ * job_import.h - continues jobs of the cluster that a backup was taken from.
+ *
+ * Threads: that of the transaction.
+ */
+#ifndef MRD_PLACEMENT_JOB_IMPORT_H
+#define MRD_PLACEMENT_JOB_IMPORT_H
+
+#include "placement/jobs/jobs.h"
+
+/* True if the row of the jobs table is a job that has not ended, of a kind that is `restored`. */
+bool job_is_importable(const struct jobs *j, struct bytes row);
+/* Writes that job under a new id, with its state and progress, for any node to take. */
+enum status job_import(struct jobs *j, struct txn *t, struct bytes row,
+                       struct err *err) MRD_CHECKED;
+
+#endif

@@ -1,0 +1,40 @@
+/*
+ * session_mode.h - how sessions and jobs obey the cluster's mode (sql/catalog/cluster_mode.h).
+ *
+ * For sql/session only. Thread: the session's.
+ */
+#ifndef MRD_SQL_SESSION_MODE_H
+#define MRD_SQL_SESSION_MODE_H
+
+#include "sql/session/session_int.h"
+
+/* By the mode of the catalog that the session's transaction or statement has taken. */
+static inline bool session_cluster_is_writable(const struct session *s)
+{
+    return s->cluster_mode == CLUSTER_MODE_READ_WRITE;
+}
+/* Fails with 25006, naming `what`, unless the cluster is writable. */
+enum status session_check_writable(const struct session *s, const char *what,
+                                   struct err *err) MRD_CHECKED;
+
+/* Fails with 57P03 if the cluster is being restored and the login is not a superuser's. */
+enum status session_admit(struct sql_database *db, const struct sql_login *login,
+                          struct err *err) MRD_CHECKED;
+/* Gives a new session the mode of the catalog that its login has read. */
+void session_begin_mode(struct session *s);
+/* Takes the mode of a catalog that is current. */
+void session_note_mode(struct session *s, const struct catalog *c);
+/* Learns the current mode outside a transaction. Without a quorum it takes the last known one. */
+void session_refresh_mode(struct session *s);
+/* True if the open read-write transaction must not continue under that newer catalog. */
+bool session_mode_ends_txn(const struct session *s, const struct catalog *newer);
+
+/* The session has taken the catalog for a transaction with these options, which reads the past or
+ * runs on a standby. Moves both to the newest consistent state that is not later. */
+enum status session_choose_consistent(struct session *s, struct txn_options *io,
+                                      struct err *err) MRD_CHECKED;
+
+/* Makes the jobs that change data wait while the cluster accepts no writes. */
+void session_gate_jobs(struct sql_database *db);
+
+#endif
