@@ -2,14 +2,28 @@
 
 #include "placement/jobs/jobs_int.h"
 
-bool job_is_importable(const struct jobs *j, struct bytes row)
+/* The table also holds the counter of ids, and the rows of tasks. */
+static bool is_job_key(struct bytes key)
+{
+    struct buf first = {0}, last = {0};
+    bool is;
+
+    job_key(&first, 1);
+    job_key(&last, INT64_MAX);
+    is = bytes_cmp(buf_bytes(&first), key) <= 0 && bytes_cmp(key, buf_bytes(&last)) < 0;
+    buf_fini(&first);
+    buf_fini(&last);
+    return is;
+}
+
+bool job_is_importable(const struct jobs *j, struct bytes key, struct bytes row)
 {
     const struct job_kind *kind = NULL;
     struct arena mem;
     struct job job;
 
     arena_init(&mem, 0);
-    if (job_decode(row, &mem, &job, NULL) == ST_OK && !job_ended(&job)) /* the counter is none */
+    if (is_job_key(key) && job_decode(row, &mem, &job, NULL) == ST_OK && !job_ended(&job))
         kind = jobs_kind(j, job.kind);
     arena_fini(&mem);
     return kind != NULL && kind->restored;

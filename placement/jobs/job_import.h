@@ -9,7 +9,7 @@
 #include "placement/jobs/jobs.h"
 
 /* True if the row of the jobs table is a job that has not ended, of a kind that is `restored`. */
-bool job_is_importable(const struct jobs *j, struct bytes row);
+bool job_is_importable(const struct jobs *j, struct bytes key, struct bytes row);
 /* Writes that job under a new id, with its state and progress, for any node to take. */
 enum status job_import(struct jobs *j, struct txn *t, struct bytes row,
                        struct err *err) MRD_CHECKED;

@@ -9,6 +9,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/wanted.h"
+#include "sql/cluster_restore/cluster_restore.h"
 #include "sql/session/advisory.h"
 #include "sql/session/expiry.h"
 #include "sql/session/sequence_revoke.h"
@@ -47,6 +48,12 @@ enum status sql_database_open(const struct sql_database_options *opts, struct sq
         session_register_expiry(db);
         session_gate_jobs(db);
     }
+    if (opts->restore != NULL) {
+        struct cluster_restore_options restore = *opts->restore;
+
+        restore.cache = db->cache;
+        db->restore = cluster_restore_new(&restore);
+    }
     if (opts->metrics != NULL) {
         db->statements = metrics_counter(opts->metrics, "meridian_sql_statements_total",
                                          "Statements received by sessions.");
@@ -66,10 +73,16 @@ struct wanted_source sql_database_wanted(struct sql_database *db)
     return catalog_wanted(db->cache);
 }
 
+struct cluster_restore *sql_database_restore(struct sql_database *db)
+{
+    return db->restore;
+}
+
 void sql_database_close(struct sql_database *db)
 {
     if (db == NULL)
         return;
+    cluster_restore_free(db->restore);
     sequence_blocks_free(db->sequences);
     advisory_free(db->advisory);
     stats_cache_free(db->stats);

@@ -6,6 +6,7 @@
 #include "base/units.h"
 #include "placement/jobs/jobs.h"
 #include "sql/parse/parse.h"
+#include "sql/session/session_cluster_restore.h"
 
 enum { OPTIONS_MAX = 8 };
 
@@ -29,10 +30,16 @@ static const struct handler handlers[] = {
     [BACKUP_STMT_RESTORE_DATABASE] = {.tag = "RESTORE"},
     [BACKUP_STMT_RESTORE_TABLE] = {.tag = "RESTORE"},
 
-    [BACKUP_STMT_RESTORE_CLUSTER] = {.tag = "RESTORE"},
-    [BACKUP_STMT_PROMOTE] = {.tag = "ALTER CLUSTER"},
-    [BACKUP_STMT_READ_ONLY] = {.tag = "ALTER CLUSTER"},
-    [BACKUP_STMT_READ_WRITE] = {.tag = "ALTER CLUSTER"},
+    [BACKUP_STMT_RESTORE_CLUSTER] = {.tag = "RESTORE",
+                                     .run = session_restore_cluster,
+                                     .options = {"cluster", "placement", "skip_sequences",
+                                                 "standby"},
+                                     .columns = session_restored_columns},
+    [BACKUP_STMT_PROMOTE] = {.tag = "ALTER CLUSTER",
+                             .run = session_promote,
+                             .columns = session_restored_columns},
+    [BACKUP_STMT_READ_ONLY] = {.tag = "ALTER CLUSTER", .run = session_set_cluster_mode},
+    [BACKUP_STMT_READ_WRITE] = {.tag = "ALTER CLUSTER", .run = session_set_cluster_mode},
 
     [BACKUP_STMT_SCRUB] = {.tag = "ALTER CLUSTER"},
 };

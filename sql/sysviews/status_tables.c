@@ -27,6 +27,10 @@ static const struct virtual_column groups_columns[] = {
     {"chosen", TYPE_INT8},     {"applied", TYPE_INT8},   {"bytes", TYPE_INT8},
     {"applied_ts", TYPE_INT8}, {"lease_end", TYPE_INT8},
 };
+static const struct virtual_column mode_columns[] = {
+    {"mode", TYPE_TEXT},        {"destination", TYPE_TEXT},    {"source_cluster", TYPE_TEXT},
+    {"restored_to", TYPE_TEXT}, {"restored_to_ns", TYPE_INT8}, {"lag_ms", TYPE_INT8},
+};
 static const struct virtual_column log_columns[] = {
     {"slot", TYPE_INT8},     {"ballot", TYPE_TEXT},   {"kind", TYPE_TEXT},    {"bytes", TYPE_INT8},
     {"commands", TYPE_INT8}, {"first_ts", TYPE_INT8}, {"last_ts", TYPE_INT8},
@@ -97,6 +101,8 @@ static const struct status_table tables[] = {
      .summary = "the voters, learners and witnesses, and the progress of each"},
     {VIEW("cluster_metrics", metrics_columns, fill_topic), .topic = "metrics",
      .summary = "counters and gauges of this node"},
+    {VIEW("cluster_mode", mode_columns, fill_topic), .topic = "mode",
+     .summary = "whether the cluster accepts writes; how far a restore or standby is"},
     {TOPIC(fact_columns), .topic = "nodes",
      .summary = "this node's link to each node, and their roles in the first group"},
     {TOPIC(fact_columns), .topic = "placement",

@@ -24,6 +24,7 @@
 #include "placement/leaders.h"
 #include "placement/splits.h"
 #include "placement/upgrade/upgrade.h"
+#include "sql/cluster_restore/cluster_restore.h"
 #include "sql/exec/exec_partial.h"
 #include "sql/exec/exec_push.h"
 #include "sql/session/session.h"
@@ -79,7 +80,7 @@ struct server {
     struct drills *drills;
     struct rounds split_rounds, leader_rounds, driver_rounds, stats_rounds, lock_rounds,
         health_rounds, drill_rounds, history_rounds, expiry_rounds;
-    struct rounds close_rounds;
+    struct rounds close_rounds, restore_rounds;
     struct idle_closer idle_closer;
     bool histories_stale; /* of history_rounds: the last refresh has failed */
     struct metric *m_history_failures;
@@ -416,6 +417,12 @@ static int64_t expiry_round(void *arg)
     return sql_database_expiry_round(arg);
 }
 
+static int64_t restore_round(void *arg)
+{
+    cluster_restore_round(arg); /* it pauses by itself, so that it can be woken */
+    return 0;
+}
+
 static int64_t lock_round(void *arg)
 {
     return sql_database_lock_round(arg);
@@ -440,6 +447,7 @@ static enum status start_keepers(struct server *sv, struct err *err)
     sv->idle_closer.space = sv->space;
     TRY(rounds_start(&sv->close_rounds, "mrd-idle-close", close_round, &sv->idle_closer, err));
     TRY(rounds_start(&sv->expiry_rounds, "mrd-expiry", expiry_round, sv->db, err));
+    TRY(rounds_start(&sv->restore_rounds, "mrd-restore", restore_round, sv->info.restore, err));
     st = rounds_start(&sv->lock_rounds, "mrd-locks", lock_round, sv->db, err);
 out:
     return st;
@@ -458,6 +466,9 @@ static void stop_keepers(struct server *sv)
         sql_database_stop_expiry(sv->db);
     upgrade_stop(sv->upgrade);
     rounds_stop(&sv->upgrade_rounds);
+    if (sv->info.restore != NULL)
+        cluster_restore_stop(sv->info.restore);
+    rounds_stop(&sv->restore_rounds);
     rounds_stop(&sv->expiry_rounds);
     rounds_stop(&sv->split_rounds);
     rounds_stop(&sv->leader_rounds);
@@ -485,6 +496,14 @@ static enum status start_jobs(struct server *sv, struct err *err)
 static enum status open_sql(struct server *sv, const struct options *o, struct logger *log,
                             struct err *err)
 {
+    struct cluster_restore_options restore = {.space = sv->space,
+                                              .jobs = sv->jobs,
+                                              .destinations = o->destinations,
+                                              .topology = &sv->topology,
+                                              .cluster_name = o->cluster,
+                                              .log = log,
+                                              .metrics = sv->metrics,
+                                              .faults = sv->faults};
     struct sql_database_options opts = {.space = sv->space,
                                         .jobs = sv->jobs,
                                         .start_us = (int64_t)time(NULL) * (NS_PER_S / NS_PER_US),
@@ -499,7 +518,8 @@ static enum status open_sql(struct server *sv, const struct options *o, struct l
                                         .cluster_change = cluster_change,
                                         .cluster_info_arg = &sv->info,
                                         .topology = &sv->topology,
-                                        .peers = peers_calls(sv->peers)};
+                                        .peers = peers_calls(sv->peers),
+                                        .restore = &restore};
 
     return sql_database_open(&opts, &sv->db, err);
 }
@@ -657,6 +677,7 @@ enum status server_open(const struct options *opts, struct logger *log,
     txn_limit_lock_memory(sv->space, sql_memory_for_locks(&sv->sql_memory));
     TRY(open_sql(sv, opts, log, err));
     sv->wanted = sql_database_wanted(sv->db);
+    sv->info.restore = sql_database_restore(sv->db);
     TRY(peers_start(sv->peers, answer_peer, sv, err));
     TRY(open_frontend(sv, opts, log, err));
     TRY(net_fault_start(opts->net_fault, sv->rpc, log, &sv->net_fault, err));

@@ -250,6 +250,8 @@ enum status cluster_info_rows(void *arg, const char *topic, status_row_fn row, v
             return ST_OK;
         }
     }
+    if (strcasecmp(topic, "mode") == 0)
+        return mode_info_rows(info, row, row_arg, err);
     if (strcasecmp(topic, "digest") == 0)
         return replica_digest_rows(info, row, row_arg, err);
     if (strcasecmp(topic, "id") == 0)
