@@ -11,6 +11,7 @@
 
 #include "base/check.h"
 #include "tools/local/local_cluster.h"
+#include "tools/meridian/backup_drill.h"
 
 enum { EXIT_USAGE = 64, EXIT_NO_SERVER = 70 };
 
@@ -40,6 +41,8 @@ static const struct {
     {"list", "List the backups in a destination and the restorable intervals.", run_in_server},
     {"verify", "Check every file of a backup and compare its digests.", run_in_server},
     {"schema", "Print the schema that a full backup holds, as SQL.", run_in_server},
+    {"drill", "Restore into a scratch cluster, check it, and report the time and the loss.",
+     cmd_backup_drill},
     {"keygen", "Create a key file for encrypted backups.", run_in_server},
 };
 enum { N_COMMANDS = sizeof commands / sizeof commands[0] };

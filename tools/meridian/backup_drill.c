@@ -1,0 +1,382 @@
+#include "tools/meridian/backup_drill.h"
+
+#include <getopt.h>
+#include <inttypes.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include "base/arena.h"
+#include "base/clock.h"
+#include "base/units.h"
+#include "meridian.h"
+#include "tools/local/local_cluster.h"
+#include "tools/meridiand/config_file.h"
+
+enum { EXIT_DAMAGED = 1, EXIT_USAGE = 64, EXIT_FAILED = 70 };
+enum { SPECS_MAX = 24, SPECS_BYTES_MAX = 2000, LOG_PATH_MAX = 512 };
+
+struct drill {
+    struct arena mem;
+    const char *flags[SPECS_MAX + 2]; /* of the scratch nodes */
+    size_t n_specs, specs_bytes;
+    const char *name; /* of the destination */
+    bool several_names;
+    const char *cluster_id, *as_of, *dir;
+    int64_t n_nodes;
+    bool help;
+
+    struct local_cluster *cluster;
+    int64_t n_databases, n_tables, n_rows, n_faults;
+};
+
+/* A signal kills the scratch nodes. The statement then fails, and their data is removed. */
+static volatile sig_atomic_t scratch_pids[LOCAL_NODES_MAX], interrupted;
+
+static void on_signal(int signal_number)
+{
+    (void)signal_number;
+    interrupted = 1;
+    for (int i = 0; i < LOCAL_NODES_MAX; i++) {
+        if (scratch_pids[i] > 0)
+            (void)kill(scratch_pids[i], SIGKILL);
+    }
+}
+
+static void print_help(void)
+{
+    (void)puts(
+        "usage: meridian backup drill [flags] [NAME]\n\n"
+        "Restores the backups in destination NAME into a scratch cluster on this machine, runs\n"
+        "CHECK TABLE on every table, and reports the time taken and the data that would be lost.\n"
+        "It writes nothing to the destination. Placement policies are dropped.\n\n"
+        "  --config FILE       Take the destinations from a node's configuration file.\n"
+        "  --destination SPEC  A destination, as for meridiand; may be repeated.\n"
+        "  --cluster-id ID     The cluster, or the beginning of its id, if there are several.\n"
+        "  --as-of TIME        The time to restore to, such as \"2026-01-31 12:00:00+00\"\n"
+        "                      (default: the newest one).\n"
+        "  --nodes N           Nodes of the scratch cluster, 1 to 9 (default 1).\n"
+        "  --dir DIRECTORY     Put the stores and logs there, and keep them (default: a directory\n"
+        "                      under $TMPDIR or /var/tmp that is removed).\n\n"
+        "Exit codes: 0 success; 1 a backup is damaged or a table is inconsistent; 64 invalid "
+        "flags;\n70 any other failure.");
+}
+
+static enum status add_destination(struct drill *d, const char *spec, struct err *err)
+{
+    const char *name;
+
+    spec += strspn(spec, " \t");
+    name = arena_strndup(&d->mem, spec, strcspn(spec, " \t"));
+    d->specs_bytes += strlen(spec);
+    if (d->n_specs == SPECS_MAX || d->specs_bytes > SPECS_BYTES_MAX)
+        return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                       "a drill takes at most %d destination entries of %d bytes together",
+                       SPECS_MAX, SPECS_BYTES_MAX);
+    d->flags[d->n_specs++] = arena_printf(&d->mem, "--destination=%s", spec);
+    d->several_names |= d->name != NULL && strcmp(d->name, name) != 0;
+    d->name = name;
+    return ST_OK;
+}
+
+static enum status take_config_line(void *arg, const struct config_line *line, struct err *err)
+{
+    if (strcmp(line->name, "destination") != 0)
+        return ST_OK;
+    return add_destination(arg, line->value != NULL ? line->value : "", err);
+}
+
+static enum status take_flag(struct drill *d, int flag, const char *word, struct err *err)
+{
+    switch (flag) {
+    case 'c':
+        return config_file_read(optarg, take_config_line, d, err);
+    case 'd':
+        return add_destination(d, optarg, err);
+    case 'n':
+        return units_number("--nodes", optarg, 1, LOCAL_NODES_MAX, &d->n_nodes, err);
+    case 'i':
+        d->cluster_id = optarg;
+        return ST_OK;
+    case 't':
+        d->as_of = optarg;
+        return ST_OK;
+    case 'D':
+        d->dir = optarg;
+        return ST_OK;
+    case 'h':
+        d->help = true;
+        return ST_OK;
+    default:
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                       flag == ':' ? "flag \"%.*s\" requires a value" : "unknown flag \"%.*s\"",
+                       (int)strcspn(word, "="), word);
+    }
+}
+
+static enum status parse(struct drill *d, int argc, char **argv, struct err *err)
+{
+    static const struct option flags[] = {{"config", required_argument, NULL, 'c'},
+                                          {"destination", required_argument, NULL, 'd'},
+                                          {"cluster-id", required_argument, NULL, 'i'},
+                                          {"as-of", required_argument, NULL, 't'},
+                                          {"nodes", required_argument, NULL, 'n'},
+                                          {"dir", required_argument, NULL, 'D'},
+                                          {"help", no_argument, NULL, 'h'},
+                                          {0}};
+    const char *problem;
+    enum status st = ST_OK;
+    int flag;
+
+    opterr = 0;
+    while (!d->help && (flag = getopt_long(argc, argv, ":", flags, NULL)) != -1)
+        TRY(take_flag(d, flag, argv[optind - 1], err));
+    problem = argc - optind > 1 ? "too many arguments"
+              : d->n_specs == 0 ? "no destination is configured; use --destination \"NAME "
+                                  "LOCATION\", or --config with a file that has one"
+              : optind == argc && d->several_names
+                  ? "several destinations are configured; name one of them"
+                  : NULL;
+    if (problem != NULL && !d->help)
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE, "%s", problem);
+    if (optind < argc)
+        d->name = argv[optind];
+out:
+    return st;
+}
+
+/* The scratch cluster */
+
+static void print_log_end(const struct drill *d, int node)
+{
+    char path[LOG_PATH_MAX], line[1024], last[sizeof line] = "";
+    FILE *log;
+
+    (void)snprintf(path, sizeof path, "%s/n%d.log", local_cluster_dir(d->cluster), node);
+    log = fopen(path, "r");
+    while (log != NULL && fgets(line, sizeof line, log) != NULL) {
+        if (last[0] == '\0' || strncmp(line, "hint:", 5) != 0)
+            memcpy(last, line, sizeof last);
+    }
+    if (log != NULL)
+        (void)fclose(log);
+    (void)fprintf(stderr, "meridian backup: scratch node %d did not start\n%s", node, last);
+}
+
+static bool start_cluster(struct drill *d)
+{
+    const struct local_options opts = {.n_nodes = (int)d->n_nodes,
+                                       .dir = d->dir,
+                                       .time = "fixed:200us",
+                                       .lease = "2s",
+                                       .more = d->flags};
+    struct sigaction action = {.sa_handler = on_signal};
+    struct err err;
+
+    d->flags[d->n_specs] = "--cluster=backup-drill";
+    (void)sigaction(SIGINT, &action, NULL);
+    (void)sigaction(SIGTERM, &action, NULL);
+    if (local_cluster_new(&opts, &d->cluster, &err) != ST_OK) {
+        (void)fprintf(stderr, "meridian backup: %s\n", err.msg);
+        return false;
+    }
+    for (int node = 1; node <= opts.n_nodes && !interrupted; node++) {
+        if (local_cluster_start(d->cluster, node, &err) != ST_OK) {
+            print_log_end(d, node);
+            return false;
+        }
+        scratch_pids[node - 1] = local_cluster_pid(d->cluster, node);
+    }
+    return !interrupted;
+}
+
+static int complain(const struct mrd_error *e)
+{
+    if (interrupted)
+        return EXIT_FAILED;
+    (void)fprintf(stderr, "meridian backup: %s\n", e->message);
+    if (e->detail[0] != '\0')
+        (void)fprintf(stderr, "detail: %s\n", e->detail);
+    if (e->hint[0] != '\0')
+        (void)fprintf(stderr, "hint: %s\n", e->hint);
+    return strcmp(e->sqlstate, SQLSTATE_DATA_CORRUPTED) == 0 ? EXIT_DAMAGED : EXIT_FAILED;
+}
+
+/* Encloses the text in `quote`, which is doubled inside it, or escaped by a backslash. */
+static const char *quoted(struct drill *d, const char *text, char quote, bool by_backslash)
+{
+    char *out = arena_alloc(&d->mem, 2 * strlen(text) + 3), *at = out;
+
+    *at++ = quote;
+    for (; *text != '\0'; text++) {
+        if (*text == quote || (by_backslash && *text == '\\'))
+            *at++ = (char)(by_backslash ? '\\' : quote);
+        *at++ = *text;
+    }
+    *at++ = quote;
+    *at = '\0';
+    return out;
+}
+
+/* A node on loopback takes a user that is no role for the superuser, whatever roles it restores. */
+static int connect_to(struct drill *d, const char *database, struct mrd_conn **out)
+{
+    const char *where = arena_printf(
+        &d->mem, "host=127.0.0.1 port=%d user='meridian backup drill' sslmode=disable dbname=%s",
+        local_cluster_port(d->cluster, 1), quoted(d, database, '\'', true));
+    struct mrd_error e;
+
+    if (mrd_connect(where, out, &e) != MRD_OK)
+        return complain(&e);
+    if (mrd_run(*out, "SET statement_timeout = 0; SET TIME ZONE 'UTC'", NULL) != MRD_OK)
+        return complain(mrd_error(*out));
+    return EXIT_SUCCESS;
+}
+
+static double seconds_since(int64_t mono_ns)
+{
+    return (double)(mono_now() - mono_ns) / NS_PER_S;
+}
+
+static int restore(struct drill *d, struct mrd_conn *c, int64_t *out_restored_ns)
+{
+    const char *as_of = "", *cluster = "";
+    int64_t began = mono_now();
+    struct mrd_rows *rows = NULL;
+
+    if (d->as_of != NULL)
+        as_of = arena_printf(&d->mem, " AS OF SYSTEM TIME %s", quoted(d, d->as_of, '\'', false));
+    if (d->cluster_id != NULL)
+        cluster = arena_printf(&d->mem, ", cluster = %s", quoted(d, d->cluster_id, '\'', false));
+    if (mrd_query(c,
+                  arena_printf(&d->mem, "RESTORE CLUSTER FROM %s%s WITH (placement = 'drop'%s)",
+                               quoted(d, d->name, '"', false), as_of, cluster),
+                  &rows) != MRD_OK ||
+        mrd_next(rows) != MRD_OK) {
+        mrd_rows_close(rows);
+        return complain(mrd_error(c));
+    }
+    (void)printf("restored cluster %s as of %s\n", mrd_get_text(rows, 0), mrd_get_text(rows, 1));
+    (void)printf("restore time: %.1f s on %d node%s, digests equal\n", seconds_since(began),
+                 (int)d->n_nodes, d->n_nodes == 1 ? "" : "s");
+    (void)fflush(stdout);
+    *out_restored_ns = mrd_get_int64(rows, 2);
+    mrd_rows_close(rows);
+    return EXIT_SUCCESS;
+}
+
+/* Prints only the index and the kind of each fault: the other columns hold row values. */
+static int check_table(struct drill *d, struct mrd_conn *c, const char *table)
+{
+    struct mrd_rows *faults = NULL, *count = NULL;
+    int code = EXIT_SUCCESS;
+
+    if (mrd_query(c, arena_printf(&d->mem, "CHECK TABLE %s", table), &faults) != MRD_OK ||
+        mrd_query(c, arena_printf(&d->mem, "SELECT count(*) FROM %s", table), &count) != MRD_OK ||
+        mrd_next(count) != MRD_OK) {
+        code = complain(mrd_error(c));
+    } else {
+        d->n_tables++;
+        d->n_rows += mrd_get_int64(count, 0);
+        d->n_faults += (int64_t)mrd_count(faults);
+        if (mrd_next(faults) == MRD_OK)
+            (void)printf(
+                "inconsistent: table %s in database %s, faults: %zu, the first in %s: %s\n", table,
+                mrd_database(c), mrd_count(faults), mrd_get_text(faults, 0),
+                mrd_get_text(faults, 1));
+    }
+    mrd_rows_close(faults);
+    mrd_rows_close(count);
+    return code;
+}
+
+static int check_database(struct drill *d, const char *database)
+{
+    struct mrd_conn *c = NULL;
+    struct mrd_rows *tables = NULL;
+    int code = connect_to(d, database, &c);
+
+    if (code == EXIT_SUCCESS && mrd_query(c,
+                                          "SELECT pg_catalog.quote_ident(schema_name) || '.' || "
+                                          "pg_catalog.quote_ident(table_name) FROM meridian.tables",
+                                          &tables) != MRD_OK)
+        code = complain(mrd_error(c));
+    while (code == EXIT_SUCCESS && mrd_next(tables) == MRD_OK)
+        code = check_table(d, c, mrd_get_text(tables, 0));
+    d->n_databases++;
+    mrd_rows_close(tables);
+    mrd_close(c);
+    return code;
+}
+
+static int check_all(struct drill *d, struct mrd_conn *c)
+{
+    int64_t began = mono_now();
+    struct mrd_rows *databases = NULL;
+    int code = EXIT_SUCCESS;
+
+    if (mrd_query(c, "SELECT datname FROM pg_catalog.pg_database", &databases) != MRD_OK)
+        return complain(mrd_error(c));
+    while (code == EXIT_SUCCESS && mrd_next(databases) == MRD_OK)
+        code = check_database(d, mrd_get_text(databases, 0));
+    mrd_rows_close(databases);
+    if (code != EXIT_SUCCESS)
+        return code;
+    (void)printf("check time: %.1f s; databases: %" PRId64 ", tables: %" PRId64 ", rows: %" PRId64
+                 ", faults: %" PRId64 "\n",
+                 seconds_since(began), d->n_databases, d->n_tables, d->n_rows, d->n_faults);
+    return d->n_faults == 0 ? EXIT_SUCCESS : EXIT_DAMAGED;
+}
+
+static int run(struct drill *d)
+{
+    struct mrd_conn *c = NULL;
+    struct timespec began;
+    int64_t restored_ns = 0;
+    double age_s;
+    int code;
+
+    if (!start_cluster(d))
+        return EXIT_FAILED;
+    code = connect_to(d, "meridian", &c);
+    (void)clock_gettime(CLOCK_REALTIME, &began); /* cannot fail for this clock */
+    if (code == EXIT_SUCCESS)
+        code = restore(d, c, &restored_ns);
+    if (code == EXIT_SUCCESS)
+        code = check_all(d, c);
+    mrd_close(c);
+    age_s = (double)(began.tv_sec * (int64_t)NS_PER_S + began.tv_nsec - restored_ns) / NS_PER_S;
+    if (restored_ns != 0)
+        (void)printf("data loss: the commits of the last %.0f s before the drill\n",
+                     age_s > 0 ? age_s : 0);
+    return code;
+}
+
+int cmd_backup_drill(int argc, char **argv)
+{
+    struct drill d = {.n_nodes = 1};
+    struct err err;
+    int code = EXIT_SUCCESS;
+
+    arena_init(&d.mem, 0);
+    if (parse(&d, argc, argv, &err) != ST_OK) {
+        (void)fprintf(stderr,
+                      "meridian backup: %s\nhint: meridian backup drill --help lists the flags\n",
+                      err.msg);
+        code = EXIT_USAGE;
+    } else if (d.help) {
+        print_help();
+    } else {
+        code = run(&d);
+        for (int i = 0; i < LOCAL_NODES_MAX; i++)
+            scratch_pids[i] = 0;
+        local_cluster_free(d.cluster, false);
+        if (interrupted)
+            (void)fputs("meridian backup: the drill was interrupted\n", stderr);
+        else
+            (void)puts(code == EXIT_SUCCESS ? "drill passed" : "drill FAILED");
+    }
+    arena_fini(&d.mem);
+    return code;
+}
