@@ -63,3 +63,12 @@ stop_node() {
   kill "-$2" "${node_pid[$1]}" || return
   wait "${node_pid[$1]}" || [ "$2" = KILL ]
 }
+
+# start_recovery_node CLUSTER SQL_PORT: a cluster of one node that has the destination "main".
+start_recovery_node() {
+  local backups=$ROOT/host1/var/lib/meridian/backups
+  mkdir -p "$backups"
+  meridiand --cluster "$1" --node 1 --data "$ROOT/$1" --listen-pg "127.0.0.1:$2" \
+    --listen-rpc 127.0.0.1:0 --time "$CLOCK" --destination "main $backups" >"$ROOT/$1.log" 2>&1 &
+  await meridian sql -X "meridian://postgres@127.0.0.1:$2/meridian" -c 'SHOW cluster_id'
+}
