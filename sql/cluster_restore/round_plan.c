@@ -6,7 +6,9 @@
 #include "sql/catalog/wanted.h"
 #include "sql/cluster_restore/restore_int.h"
 #include "sql/cluster_restore/row_source.h"
+#include "sql/exec/exec_residency.h"
 #include "txn/admin/admin.h"
+#include "txn/admin/shown.h"
 
 enum {
     PART_BYTES_MIN = 2 << 20, /* of rows, before compression */
@@ -33,68 +35,36 @@ struct round_planner {
 
 /* Residency */
 
-/* Sets *io_node if a node outside the residency has a replica of the range, or leads it. */
-static enum status find_outside(const struct coordinator *c, const struct wanted_range *range,
-                                const struct topology *nodes, struct arena *mem, node_id *io_node,
-                                struct err *err)
-{
-    struct txn_tablet tablet = {.end = range->start};
-    enum status st;
-
-    do {
-        TRY(txn_tablet_at(c->r->o.space, tablet.end, &c->how, mem, &tablet, err));
-        for (size_t i = 0; i <= tablet.n_replicas; i++) {
-            node_id node = i < tablet.n_replicas ? tablet.replicas[i] : tablet.leader;
-
-            if (topology_find(nodes, node) == nodes->n || !wanted_allows(nodes, range, node))
-                *io_node = node;
-        }
-    } while (*io_node == 0 && tablet.end.len > 0 && backup_before_end(tablet.end, range->end));
-out:
-    return st;
-}
-
-static enum status await_residency_of(struct coordinator *c, const struct wanted_range *range,
-                                      struct topology *io_nodes, struct arena *mem, struct err *err)
-{
-    const struct topology_source *source = c->r->o.topology;
-    enum status st;
-
-    for (;;) {
-        node_id outside = 0;
-
-        if (io_nodes->n == 0)
-            source->look(source->arg, mem, io_nodes);
-        TRY(find_outside(c, range, io_nodes, mem, &outside, err));
-        if (outside == 0)
-            return ST_OK;
-        job_task_progress(
-            c->task, c->n_keys,
-            arena_printf(mem, "the tablets of a residency to leave node %u", outside));
-        TRY(job_task_sleep(c->task, RESIDENCY_POLL_MS * (int64_t)NS_PER_MS, err));
-        arena_reset(mem);
-        io_nodes->n = 0;
-    }
-out:
-    return st;
-}
-
 /* R2 */
 static enum status await_residency(struct round_planner *p, struct err *err)
 {
+    struct coordinator *c = p->c;
+    const struct topology_source *source = c->r->o.topology;
     struct topology nodes = {0};
-    bool settled = false;
     struct arena mem;
+    const struct residency_probe probe = {c->r->o.space, &c->how, &nodes, txn_now(c->r->o.space),
+                                          &mem};
     enum status st = ST_OK;
 
     arena_init(&mem, 0);
-    for (size_t i = 0; i < p->n_policies; i++) {
-        if (p->policies[i].policy->residency.n == 0)
+    for (size_t i = 0; i < p->n_policies;) {
+        node_id outside = 0;
+
+        if (p->policies[i].policy->residency.n > 0) {
+            if (nodes.n == 0)
+                source->look(source->arg, &mem, &nodes);
+            TRY(residency_find_outside(&probe, &p->policies[i], &outside, err));
+        }
+        if (outside == 0) {
+            i++;
             continue;
-        if (!settled) /* J8: a move that was planned under the earlier policies may be in flight */
-            TRY(job_task_sleep(p->c->task, WANTED_SETTLE_MS * (int64_t)NS_PER_MS, err));
-        settled = true;
-        TRY(await_residency_of(p->c, &p->policies[i], &nodes, &mem, err));
+        }
+        job_task_progress(
+            c->task, c->n_keys,
+            arena_printf(&mem, "the tablets of a residency to leave node %u", outside));
+        TRY(job_task_sleep(c->task, RESIDENCY_POLL_MS * (int64_t)NS_PER_MS, err));
+        arena_reset(&mem);
+        nodes.n = 0;
     }
 out:
     arena_fini(&mem);

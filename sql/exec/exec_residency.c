@@ -2,6 +2,8 @@
  * An empty table takes no row before its residency is in force. A table begins in whatever tablet has its keys, and so do the keys that TRUNCATE gives it; rows
  * that were written there would stay in the files of those nodes. A table that has rows is not held up: its tablets may take hours to move.
  */
+#include "sql/exec/exec_residency.h"
+
 #include "base/clock.h"
 #include "placement/core/topology.h"
 #include "sql/catalog/placement.h"
@@ -21,32 +23,35 @@ struct inspection {
     struct topology nodes;
 };
 
-static bool is_outside(const struct inspection *in, const struct wanted_range *keys, node_id node)
+static bool is_outside(const struct residency_probe *probe, const struct wanted_range *keys,
+                       node_id node)
 {
-    size_t at = topology_find(&in->nodes, node);
+    size_t at = topology_find(probe->nodes, node);
 
-    return at == in->nodes.n ||
-           policy_find(&keys->policy->residency, in->nodes.nodes[at].at.region) == NULL;
+    return at == probe->nodes->n ||
+           policy_find(&keys->policy->residency, probe->nodes->nodes[at].at.region) == NULL;
 }
 
-static enum status find_outside(struct inspection *in, const struct wanted_range *keys,
-                                node_id *io_node, struct err *err)
+enum status residency_find_outside(const struct residency_probe *probe,
+                                   const struct wanted_range *keys, node_id *io_node,
+                                   struct err *err)
 {
     /* J8: until then a step that earlier policies permitted may still add a replica. */
-    tstamp settled = in->catalog.version + WANTED_SETTLE_MS * (int64_t)NS_PER_MS;
+    tstamp settled = probe->since + WANTED_SETTLE_MS * (int64_t)NS_PER_MS;
     struct txn_tablet tablet = {.end = keys->start};
     enum status st;
 
     do {
-        TRY(txn_fence_tablet(in->space, tablet.end, settled, &in->how, err));
-        TRY(txn_tablet_at(in->space, tablet.end, &in->how, in->mem, &tablet, err));
+        TRY(txn_fence_tablet(probe->space, tablet.end, settled, probe->how, err));
+        TRY(txn_tablet_at(probe->space, tablet.end, probe->how, probe->mem, &tablet, err));
         for (size_t i = 0; i < tablet.n_replicas; i++)
-            if (is_outside(in, keys, tablet.replicas[i]))
+            if (is_outside(probe, keys, tablet.replicas[i]))
                 *io_node = tablet.replicas[i];
         /* One that is no member any more leads, and logs, until it has handed over. */
-        if (is_outside(in, keys, tablet.leader))
+        if (is_outside(probe, keys, tablet.leader))
             *io_node = tablet.leader;
-    } while (*io_node == 0 && tablet.end.len > 0 && bytes_cmp(tablet.end, keys->end) < 0);
+    } while (*io_node == 0 && tablet.end.len > 0 &&
+             (keys->end.len == 0 || bytes_cmp(tablet.end, keys->end) < 0));
 out:
     return st;
 }
@@ -56,6 +61,8 @@ static enum status inspect(struct inspection *in, const struct table *t, node_id
                            struct err *err)
 {
     const struct topology_source *source = in->env->topology;
+    const struct residency_probe probe = {in->space, &in->how, &in->nodes, in->catalog.version,
+                                          in->mem};
     struct wanted_range *keys;
     size_t n;
     enum status st;
@@ -65,7 +72,7 @@ static enum status inspect(struct inspection *in, const struct table *t, node_id
     TRY(catalog_resident_keys(&in->catalog, t, in->mem, &keys, &n, err));
     source->look(source->arg, in->mem, &in->nodes);
     for (size_t i = 0; i < n && *out_node == 0; i++)
-        TRY(find_outside(in, &keys[i], out_node, err));
+        TRY(residency_find_outside(&probe, &keys[i], out_node, err));
 out:
     return st;
 }

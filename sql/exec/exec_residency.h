@@ -1,0 +1,24 @@
+/*
+ * exec_residency.h - whether a residency is in effect, so that rows may be written. Thread: any.
+ */
+#ifndef MRD_SQL_EXEC_RESIDENCY_H
+#define MRD_SQL_EXEC_RESIDENCY_H
+
+#include "placement/core/wanted.h"
+#include "txn/txn.h"
+
+struct residency_probe {
+    struct txn_space *space;
+    const struct txn_patience *how;
+    const struct topology *nodes;
+    tstamp since; /* the policy has been in the catalog since then, at the latest */
+    struct arena *mem;
+};
+
+/* Sets *io_node, which is 0, if a node outside the residency has a replica of the keys or leads
+ * them. If there is none, no step under an earlier policy can add one any more (J8). */
+enum status residency_find_outside(const struct residency_probe *probe,
+                                   const struct wanted_range *keys, node_id *io_node,
+                                   struct err *err) MRD_CHECKED;
+
+#endif
