@@ -595,16 +595,24 @@ void store_end_fork(struct store *s)
     store_fatal(s, &err);
 }
 
+/* U7: a store that has never had a peer does not insist on its cluster's id. It may be the wiped
+ * store of a cluster's only initial member, which must be stopped and not serve an empty database. */
+static struct cluster_id id_for_peers(const struct store *s)
+{
+    return identity_knows_a_peer(s->identities) ? store_version_state(s->version).id
+                                                : (struct cluster_id){0};
+}
+
 static void own_identity(void *store, struct rpc_identity *out)
 {
     const struct store *s = store;
     struct version_state state = store_version_state(s->version);
 
-    *out =
-        (struct rpc_identity){.store = identity_own_tag(s->identities),
-                              .cluster = identity_cluster(s->identities),
-                              .starts = *identity_own_starts(s->identities),
-                              .versions = {.bootstrap = state.bootstrap, .cluster_id = state.id}};
+    *out = (struct rpc_identity){
+        .store = identity_own_tag(s->identities),
+        .cluster = identity_cluster(s->identities),
+        .starts = *identity_own_starts(s->identities),
+        .versions = {.bootstrap = state.bootstrap, .cluster_id = id_for_peers(s)}};
 }
 
 void store_rouse(struct store *s)
@@ -617,7 +625,7 @@ void store_rouse(struct store *s)
 static enum rpc_refusal judge(void *store, node_id node, const struct rpc_identity *is)
 {
     struct store *s = store;
-    struct cluster_id own = store_version_state(s->version).id;
+    struct cluster_id own = id_for_peers(s);
     const struct cluster_id *its = &is->versions.cluster_id;
 
     if (cluster_id_is_known(&own) && cluster_id_is_known(its) && !cluster_id_equal(&own, its))

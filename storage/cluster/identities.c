@@ -120,6 +120,16 @@ uint64_t identity_cluster(struct identities *k)
     return tag;
 }
 
+bool identity_knows_a_peer(struct identities *k)
+{
+    bool knows;
+
+    pthread_mutex_lock(&k->mu);
+    knows = k->n > (find(k, IDENTITY_CLUSTER) != NULL ? 1 : 0);
+    pthread_mutex_unlock(&k->mu);
+    return knows;
+}
+
 bool identity_may_be(struct identities *k, node_id node, uint64_t tag)
 {
     const struct known *known;

@@ -43,6 +43,8 @@ void identity_found(struct identities *k, const node_id *founders, size_t n);
 uint64_t identity_own_tag(const struct identities *k);
 const struct lineage *identity_own_starts(const struct identities *k);
 uint64_t identity_cluster(struct identities *k); /* 0: not known yet */
+/* Returns true if this store has ever heard the store of another node. */
+bool identity_knows_a_peer(struct identities *k);
 /* True: it is the one that we know under this number, or nothing was known or said. */
 bool identity_may_be(struct identities *k, node_id node, uint64_t tag);
 /* Does a start descend from the one that was heard last? */
