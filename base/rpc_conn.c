@@ -197,6 +197,7 @@ static bool is_news(struct rpc *r, node_id node, const char *why)
     return news;
 }
 
+static const char wire_conflict[] = "no common wire version";
 static const char version_conflict[] = "no common cluster version";
 
 /* `kind` is in static storage and identifies the reason; `why` is its text. */
@@ -284,7 +285,7 @@ static const char *why_refused(struct rpc *r, const struct hello *h, struct peer
     if (rpc_versions_conflict(r, h->node, &h->is.versions, detail))
         return version_conflict;
     if (h->wire_min > RPC_WIRE_MAX || h->wire_max < RPC_WIRE_MIN || h->wire_min > h->wire_max)
-        return "no common wire version";
+        return wire_conflict;
     if (h->to != r->node)
         return "this address belongs to another node than the one dialled";
     if (h->node == r->node)
@@ -465,9 +466,14 @@ static enum status on_refuse(struct conn *c, struct bytes payload, struct err *e
     struct rd rd = rd_of(payload);
     struct bytes why = rd_bytes(&rd);
     uint8_t code = rd_left(&rd) > 0 ? rd_u8(&rd) : RPC_NOT_REFUSED;
+    char detail[RPC_REFUSAL_MAX];
 
     if (rd.bad || code > RPC_REFUSED_FORKED)
         return err_set(err, ST_REJECT, SQLSTATE_PROTOCOL_VIOLATION, "refusal is malformed");
+    if (rd_left(&rd) == 0 && bytes_eq(why, bytes_str(wire_conflict))) {
+        rpc_describe_older_peer(c->rpc, c->link->peer->node, detail);
+        why = bytes_str(detail);
+    }
     if (code != RPC_NOT_REFUSED && c->rpc->admission.refused != NULL && is_from_own_cluster(c, &rd))
         c->rpc->admission.refused(c->rpc->admission.arg, c->link->peer->node,
                                   (enum rpc_refusal)code);

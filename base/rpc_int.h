@@ -138,6 +138,8 @@ void rpc_get_versions(struct rd *rd, uint16_t wire, struct rpc_versions *out);
 /* Returns true, with the reason, if one of the two binaries lacks a version that the other needs. */
 bool rpc_versions_conflict(const struct rpc *r, node_id peer, const struct rpc_versions *its,
                            char why[static RPC_REFUSAL_MAX]);
+/* Explains the refusal of a peer that is too old to name its release. */
+void rpc_describe_older_peer(const struct rpc *r, node_id peer, char why[static RPC_REFUSAL_MAX]);
 
 /* ---- links ---- */
 

@@ -98,6 +98,14 @@ bool rpc_versions_conflict(const struct rpc *r, node_id peer, const struct rpc_v
     return false;
 }
 
+void rpc_describe_older_peer(const struct rpc *r, node_id peer, char why[static RPC_REFUSAL_MAX])
+{
+    (void)snprintf(why, RPC_REFUSAL_MAX,
+                   "node %u requires cluster version %u, which node %u (an older release) does not "
+                   "support",
+                   r->node, own_minimum(r), peer);
+}
+
 bool conn_is_outdated(const struct conn *c)
 {
     return c->peer_latest < own_minimum(c->rpc);
