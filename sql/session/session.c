@@ -13,6 +13,7 @@
 #include "sql/session/advisory.h"
 #include "sql/session/expiry.h"
 #include "sql/session/sequence_revoke.h"
+#include "sql/session/session_backup.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_mode.h"
 #include "sql/session/session_past.h"
@@ -54,6 +55,8 @@ enum status sql_database_open(const struct sql_database_options *opts, struct sq
         restore.cache = db->cache;
         db->restore = cluster_restore_new(&restore);
     }
+    if (opts->backups != NULL)
+        session_serve_backups(db);
     if (opts->metrics != NULL) {
         db->statements = metrics_counter(opts->metrics, "meridian_sql_statements_total",
                                          "Statements received by sessions.");

@@ -7,6 +7,7 @@
 #include "placement/jobs/jobs.h"
 #include "sql/parse/parse.h"
 #include "sql/session/session_cluster_restore.h"
+#include "sql/session/session_take_backup.h"
 
 enum { OPTIONS_MAX = 8 };
 
@@ -20,12 +21,27 @@ struct handler {
 };
 
 static const struct handler handlers[] = {
-    [BACKUP_STMT_BACKUP] = {.tag = "BACKUP"},
-    [BACKUP_STMT_CREATE_SCHEDULE] = {.tag = "CREATE BACKUP SCHEDULE"},
-    [BACKUP_STMT_DROP_SCHEDULE] = {.tag = "DROP BACKUP SCHEDULE"},
-    [BACKUP_STMT_SHOW_BACKUPS] = {.tag = "SHOW", .read_only = true},
-    [BACKUP_STMT_SHOW_SCHEDULES] = {.tag = "SHOW", .read_only = true},
-    [BACKUP_STMT_VERIFY] = {.tag = "VERIFY BACKUP"},
+    [BACKUP_STMT_BACKUP] = {.tag = "BACKUP",
+                            .run = session_take_backup,
+                            .options = {"detached", "digests"},
+                            .columns = take_backup_columns},
+    [BACKUP_STMT_CREATE_SCHEDULE] = {.tag = "CREATE BACKUP SCHEDULE",
+                                     .run = session_create_schedule,
+                                     .options = {"every", "full_every", "keep"}},
+    [BACKUP_STMT_DROP_SCHEDULE] = {.tag = "DROP BACKUP SCHEDULE", .run = session_drop_schedule},
+    [BACKUP_STMT_SHOW_BACKUPS] = {.tag = "SHOW",
+                                  .run = session_show_backups,
+                                  .options = {"cluster"},
+                                  .columns = show_backups_columns,
+                                  .read_only = true},
+    [BACKUP_STMT_SHOW_SCHEDULES] = {.tag = "SHOW",
+                                    .run = session_show_schedules,
+                                    .columns = show_schedules_columns,
+                                    .read_only = true},
+    [BACKUP_STMT_VERIFY] = {.tag = "VERIFY BACKUP",
+                            .run = session_verify_backup,
+                            .options = {"cluster", "detached"},
+                            .columns = verify_backup_columns},
 
     [BACKUP_STMT_RESTORE_DATABASE] = {.tag = "RESTORE"},
     [BACKUP_STMT_RESTORE_TABLE] = {.tag = "RESTORE"},
@@ -64,6 +80,14 @@ static enum status check_option(const struct handler *h, const struct backup_opt
                     : err_hint(err, "The options of this statement are: %s.", known);
 }
 
+static void audit(const struct session *s, const struct handler *h)
+{
+    char fields[64];
+
+    (void)snprintf(fields, sizeof fields, "change=\"%s\" object=\"\"", h->tag);
+    session_audit(s, fields);
+}
+
 enum status session_backup_stmt(struct session *s, const struct backup_stmt *t,
                                 const struct row_out *out, char *tag, size_t tag_size,
                                 struct err *err)
@@ -79,6 +103,8 @@ enum status session_backup_stmt(struct session *s, const struct backup_stmt *t,
     if (h->run == NULL || s->db->opts.jobs == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "this server does not support this statement");
+    if (!h->read_only && s->db->opts.audit != NULL)
+        audit(s, h);
     st = h->run(s, t, out, err);
 out:
     return st;

@@ -19,6 +19,9 @@ bool session_backup_returns_rows(const struct backup_stmt *t);
 void session_backup_columns(const struct backup_stmt *t, struct arena *mem,
                             struct column_desc **out, size_t *out_n);
 
+/* backup_source.c: lets the backup jobs of db->opts.backups read the catalog. */
+void session_serve_backups(struct sql_database *db);
+
 /* For the handlers. */
 
 struct backup_column {

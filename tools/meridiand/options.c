@@ -325,6 +325,16 @@ static enum status set_snapshot_rate(struct options *o, const char *value, struc
     return units_size(value, &o->snapshot_bytes_per_s, err);
 }
 
+static enum status set_backup_rate(struct options *o, const char *value, struct err *err)
+{
+    enum status st = units_size(value, &o->backup_bytes_per_s, err);
+
+    if (st == ST_OK && o->backup_bytes_per_s < 1024)
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                       "the rate must be at least 1KB");
+    return st;
+}
+
 static enum status set_op_timeout(struct options *o, const char *value, struct err *err)
 {
     return units_duration(value, 0, &o->op_timeout_ns, err);
@@ -636,6 +646,9 @@ static const struct option_def defs[] = {
      "credentials=FILE\". Add key=FILE to encrypt, and region=REGION for the data of that region; "
      "may be repeated. It must be the same storage on every node (default: none).",
      add_destination},
+    {"backup-rate", "SIZE",
+     "Bytes per second that this node reads for backups, before compression (default 32MB).",
+     set_backup_rate},
 
     {.help = "Diagnostics"},
     {"log-level", "LEVEL",

@@ -74,7 +74,8 @@ struct options {
     unsigned tablets; /* sql_database_options.tablets */
     uint32_t bench_groups;
     struct destinations *destinations; /* for backups; owned */
-    char *inspect;                     /* NULL: serve */
+    int64_t backup_bytes_per_s;
+    char *inspect; /* NULL: serve */
     enum log_level log_level;
     bool no_sync;
     bool join;

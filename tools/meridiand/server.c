@@ -16,6 +16,7 @@
 #include "base/fault.h"
 #include "base/rpc.h"
 #include "base/tls.h"
+#include "placement/backup/backups.h"
 #include "placement/core/locality.h"
 #include "placement/core/wanted.h"
 #include "placement/driver.h"
@@ -70,6 +71,7 @@ struct server {
     struct jobs *jobs;
     pthread_t jobs_thread;
     bool jobs_running;
+    struct backups *backups;
     struct splits *splits;
     struct leaders *leaders;
     struct driver *driver;
@@ -293,6 +295,28 @@ static void open_jobs(struct server *sv, const struct options *o, struct logger 
     sv->jobs = jobs_new(&opts);
 }
 
+static void open_backups(struct server *sv, const struct options *o, struct logger *log)
+{
+    struct locality at = {0};
+    struct backups_options opts = {.node = o->node,
+                                   .region = at.region,
+                                   .cluster = o->cluster,
+                                   .destinations = o->destinations,
+                                   .store = sv->store,
+                                   .rpc = sv->rpc,
+                                   .space = sv->space,
+                                   .jobs = sv->jobs,
+                                   .tt = sv->tt,
+                                   .log = log,
+                                   .metrics = sv->metrics,
+                                   .faults = sv->faults,
+                                   .bytes_per_s = (uint64_t)o->backup_bytes_per_s};
+
+    if (o->locality != NULL)
+        (void)!locality_parse(o->locality, &at, NULL); /* checked with the options */
+    sv->backups = backups_new(&opts);
+}
+
 static void *run_jobs(void *arg)
 {
     struct server *sv = arg;
@@ -403,6 +427,7 @@ static int64_t history_round(void *arg)
 
     refresh_histories(sv, &(struct txn_patience){mono_now() + pause, &sv->ending});
     txn_advance_idle_tablets(sv->space, &(struct txn_patience){mono_now() + pause, &sv->ending});
+    backups_round(sv->backups, &(struct txn_patience){mono_now() + pause, &sv->ending});
     /* Garbage collection follows these reads, so a short history needs them more often. */
     return history > 0 && history < pause ? pause / 5 : pause;
 }
@@ -506,6 +531,7 @@ static enum status open_sql(struct server *sv, const struct options *o, struct l
                                               .faults = sv->faults};
     struct sql_database_options opts = {.space = sv->space,
                                         .jobs = sv->jobs,
+                                        .backups = sv->backups,
                                         .start_us = (int64_t)time(NULL) * (NS_PER_S / NS_PER_US),
                                         .history_ns = o->history_ns,
                                         .log = log,
@@ -669,6 +695,7 @@ enum status server_open(const struct options *opts, struct logger *log,
         TRY(commit_file_open(opts->record_commits, log, &sv->commits, err));
     TRY(open_space(sv, opts, log, err));
     open_jobs(sv, opts, log);
+    open_backups(sv, opts, log);
     open_keepers(sv, opts, log);
     open_info(sv, opts);
     open_driver(sv, opts, log);
@@ -765,6 +792,7 @@ void server_close(struct server *sv)
         jobs_stop(sv->jobs);
     if (sv->jobs_running)
         pthread_join(sv->jobs_thread, NULL);
+    backups_stop(sv->backups);
     if (sv->frontend != NULL)
         frontend_stop(sv->frontend);
     if (sv->space != NULL)
@@ -787,6 +815,7 @@ void server_close(struct server *sv)
         rpc_close(sv->rpc);
     tls_context_close(sv->rpc_tls);
     health_free(sv->health);
+    backups_free(sv->backups);
     node_info_free(sv->nodes);
     cert_watch_free(sv->certs);
     peers_free(sv->peers);

@@ -12,6 +12,9 @@ struct txn_erasure {
     struct bytes start, end;
     tstamp died;
 };
+/* Lists the dropped spans that the read-only transaction sees, by start, into mem. */
+enum status txn_dropped_spans(struct txn *t, struct arena *mem, struct txn_erasure **out,
+                              size_t *out_n, struct err *err) MRD_CHECKED;
 /* Tablets that meet there are joined, unless they lie on different nodes, and their replicas remove the rows. ST_RETRY: not all of that is done yet. */
 enum status txn_vacate(struct txn_space *s, const struct txn_erasure *what,
                        const struct txn_patience *how, struct err *err) MRD_CHECKED;

@@ -1,4 +1,5 @@
 /* Removes the rows of dropped tables and indexes before their history has ended. */
+#include "base/check.h"
 #include "base/clock.h"
 #include "txn/admin/admin.h"
 #include "txn/admin/erase.h"
@@ -9,33 +10,59 @@ enum {
     POLL_MS = 50
 };
 
-/* Lists the dropped ranges with the commit timestamps of their drops, into mem. */
+/* Fills in the commit timestamps of up to TXN_GETS_MAX notes. *out_n are done. */
+static enum status read_drop_times(struct txn *t, const struct txn_note *notes, size_t n,
+                                   struct arena *mem, struct txn_erasure *out, size_t *out_n,
+                                   struct err *err)
+{
+    struct mvcc_item items[TXN_GETS_MAX];
+    enum status st;
+
+    n = n < TXN_GETS_MAX ? n : TXN_GETS_MAX;
+    for (size_t i = 0; i < n; i++)
+        items[i] = (struct mvcc_item){.key = notes[i].key};
+    TRY(txn_get_many(t, items, n, TXN_LOCK_NONE, mem, out_n, err));
+    for (size_t i = 0; i < *out_n; i++) {
+        ASSERT(items[i].found); /* the scan saw it at the same timestamp */
+        out[i] = (struct txn_erasure){notes[i].start, notes[i].end, items[i].ts};
+    }
+out:
+    return st;
+}
+
+enum status txn_dropped_spans(struct txn *t, struct arena *mem, struct txn_erasure **out,
+                              size_t *out_n, struct err *err)
+{
+    size_t n = NOTES_FIRST / 2, n_max = n, n_read = 0;
+    struct txn_erasure *ranges;
+    struct txn_note *notes = NULL;
+    enum status st = ST_OK;
+
+    while (n == n_max) {
+        n_max *= 2;
+        TRY(txn_forgotten(t, TXN_LOCK_NONE, n_max, mem, &notes, &n, err));
+    }
+    ranges = arena_alloc(mem, (n + 1) * sizeof *ranges);
+    for (size_t i = 0; i < n; i += n_read)
+        TRY(read_drop_times(t, notes + i, n - i, mem, ranges + i, &n_read, err));
+    TRY(txn_answer(t, err));
+    *out = ranges;
+    *out_n = n;
+out:
+    return st;
+}
+
 static enum status list_dropped(struct txn_space *s, const struct txn_patience *how,
                                 struct arena *mem, struct txn_erasure **out, size_t *out_n,
                                 struct err *err)
 {
     const struct txn_options opts = {
         .mode = TXN_READ_ONLY, .deadline_mono_ns = how->deadline_mono_ns, .cancel = how->cancel};
-    size_t n = NOTES_FIRST / 2, n_max = n;
-    struct txn_erasure *ranges;
-    struct txn_note *notes = NULL;
     struct txn *t = NULL;
-    struct bytes value;
     enum status st;
 
     TRY(txn_begin(s, &opts, &t, err));
-    while (n == n_max) {
-        n_max *= 2;
-        TRY(txn_forgotten(t, TXN_LOCK_NONE, n_max, mem, &notes, &n, err));
-    }
-    ranges = arena_alloc(mem, (n + 1) * sizeof *ranges);
-    for (size_t i = 0; i < n; i++) {
-        ranges[i] = (struct txn_erasure){notes[i].start, notes[i].end, 0};
-        TRY(txn_get(t, notes[i].key, TXN_LOCK_NONE, mem, &value, &ranges[i].died, err));
-    }
-    TRY(txn_answer(t, err));
-    *out = ranges;
-    *out_n = n;
+    st = txn_dropped_spans(t, mem, out, out_n, err);
 out:
     txn_free(t);
     return st;
