@@ -56,7 +56,7 @@ static enum status put_part(bool text, enum sql_type t, struct bytes v, struct a
     enum status st = ST_OK;
 
     if (text && json_kind(v) == JSON_STRING)
-        TRY(json_string(json_trim(v), mem, &d.s, err));
+        TRY(json_unquote(json_trim(v), mem, &d.s, err));
     d.null = text && json_kind(v) == JSON_NULL;
     *out = d;
 out:
@@ -185,11 +185,11 @@ static bool has_key(struct bytes v, struct bytes key, struct arena *mem)
     struct bytes s;
 
     if (json_kind(v) == JSON_STRING)
-        return json_string(v, mem, &s, NULL) == ST_OK && bytes_eq(s, key);
+        return json_unquote(v, mem, &s, NULL) == ST_OK && bytes_eq(s, key);
     while (json_next(&it)) {
         struct bytes quoted = it.object ? it.key : it.value;
 
-        if (json_kind(quoted) == JSON_STRING && json_string(quoted, mem, &s, NULL) == ST_OK &&
+        if (json_kind(quoted) == JSON_STRING && json_unquote(quoted, mem, &s, NULL) == ST_OK &&
             bytes_eq(s, key))
             return true;
     }

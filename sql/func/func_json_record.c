@@ -87,7 +87,7 @@ static enum status fill_value(const struct func_env *env, struct bytes json, int
     if (type_is_array(type) && kind != JSON_STRING)
         return fill_array(env, json, typmod, mem, io, err);
     if (kind == JSON_STRING && type != TYPE_JSON && type != TYPE_JSONB)
-        TRY(json_string(json, mem, &json, err));
+        TRY(json_unquote(json, mem, &json, err));
     TRY(datum_input_typmod(type, typmod, json, env, mem, io, err));
     if (typmod_matters(type, typmod))
         TRY(typmod_apply(type, typmod, CAST_ASSIGNMENT, mem, io, err));

@@ -295,7 +295,7 @@ static enum found to_double(struct walk *w, const struct jsonpath *p, struct byt
         return fail(w, SQLSTATE_NON_NUMERIC_SQL_JSON_ITEM,
                     "jsonpath item method .double() can only be applied to a string or numeric "
                     "value");
-    if (kind == JSON_STRING && json_string(v, w->mem, &s, NULL) != ST_OK)
+    if (kind == JSON_STRING && json_unquote(v, w->mem, &s, NULL) != ST_OK)
         return FAILED;
     if (datum_from_text(TYPE_FLOAT8, s, w->mem, &d, NULL) != ST_OK || d.d - d.d != 0)
         return fail(w, SQLSTATE_NON_NUMERIC_SQL_JSON_ITEM,
@@ -316,7 +316,7 @@ static enum found to_datetime(struct walk *w, const struct jsonpath *p, struct b
 {
     struct err why;
 
-    if (kind_of(v) != JSON_STRING || json_string(v, w->mem, &v, NULL) != ST_OK)
+    if (kind_of(v) != JSON_STRING || json_unquote(v, w->mem, &v, NULL) != ST_OK)
         return fail(w, SQLSTATE_INVALID_ARGUMENT_FOR_SQL_JSON_DATETIME_FUNCTION,
                     "jsonpath item method .datetime() can only be applied to a string");
     if (path_time_read(v, p->yes ? &p->text : NULL, w->mem, &v, &why) != ST_OK)
@@ -457,7 +457,8 @@ static enum truth compare(struct walk *w, const struct jsonpath *p, struct bytes
     } else if (ka == JSON_NUMBER) {
         c = numeric_cmp(number_of(w, a), number_of(w, b));
     } else if (ka == JSON_STRING) {
-        if (json_string(a, w->mem, &x, NULL) != ST_OK || json_string(b, w->mem, &y, NULL) != ST_OK)
+        if (json_unquote(a, w->mem, &x, NULL) != ST_OK ||
+            json_unquote(b, w->mem, &y, NULL) != ST_OK)
             return UNKNOWN;
         c = bytes_cmp(x, y);
     } else {
@@ -478,13 +479,13 @@ static enum truth test(struct walk *w, const struct jsonpath *p, struct bytes a,
 
     if (p->kind != JSONPATH_STARTS_WITH && p->kind != JSONPATH_LIKE_REGEX)
         return compare(w, p, a, b);
-    if (kind_of(a) != JSON_STRING || json_string(a, w->mem, &x, NULL) != ST_OK)
+    if (kind_of(a) != JSON_STRING || json_unquote(a, w->mem, &x, NULL) != ST_OK)
         return UNKNOWN;
     if (p->kind == JSONPATH_LIKE_REGEX) {
         w->st = func_regex_like(w->env, x, p->text, p->flags, w->mem, &yes, w->err);
         return truth_of(yes);
     }
-    if (kind_of(b) != JSON_STRING || json_string(b, w->mem, &y, NULL) != ST_OK)
+    if (kind_of(b) != JSON_STRING || json_unquote(b, w->mem, &y, NULL) != ST_OK)
         return UNKNOWN;
     return truth_of(y.len <= x.len && memcmp(x.ptr, y.ptr, y.len) == 0);
 }

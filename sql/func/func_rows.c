@@ -204,7 +204,7 @@ static enum status put_part(struct bytes part, enum sql_type type, struct arena 
     if (type != TYPE_TEXT)
         return ST_OK;
     out->null = json_kind(part) == JSON_NULL;
-    return json_kind(part) == JSON_STRING ? json_string(part, mem, &out->s, err) : ST_OK;
+    return json_kind(part) == JSON_STRING ? json_unquote(part, mem, &out->s, err) : ST_OK;
 }
 
 static enum status json_elements(ROWS_ARGS)

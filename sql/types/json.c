@@ -146,7 +146,7 @@ static unsigned low_half(struct bytes s, size_t at)
     return c >= 0xdc00 && c < 0xe000 ? c : 0;
 }
 
-enum status json_string(struct bytes quoted, struct arena *mem, struct bytes *out, struct err *err)
+enum status json_unquote(struct bytes quoted, struct arena *mem, struct bytes *out, struct err *err)
 {
     static const char escapes[] = "bfnrt", plain[] = "\b\f\n\r\t";
     struct bytes s = bytes_of(quoted.ptr + 1, quoted.len - 2);
@@ -224,7 +224,7 @@ bool json_member(struct bytes v, struct bytes key, struct arena *mem, struct byt
     bool found = false;
 
     while (it.object && json_next(&it)) {
-        if (json_string(it.key, mem, &name, NULL) != ST_OK || !bytes_eq(name, key))
+        if (json_unquote(it.key, mem, &name, NULL) != ST_OK || !bytes_eq(name, key))
             continue;
         *out = it.value; /* the last of equal ones */
         found = true;
@@ -363,7 +363,7 @@ static void put_text_order(struct bytes quoted, struct buf *out)
     struct bytes s;
 
     arena_init(&mem, 0);
-    if (json_string(quoted, &mem, &s, NULL) == ST_OK)
+    if (json_unquote(quoted, &mem, &s, NULL) == ST_OK)
         buf_put(out, s.ptr, s.len);
     buf_put_u8(out, 0); /* which no string has */
     arena_fini(&mem);

@@ -45,8 +45,8 @@ bool json_next(struct json_iter *it);
 size_t json_count(struct bytes v);
 
 /* What a string in quotes says. 22P05; 22P02 for half a character. */
-enum status json_string(struct bytes quoted, struct arena *mem, struct bytes *out,
-                        struct err *err) MRD_CHECKED;
+enum status json_unquote(struct bytes quoted, struct arena *mem, struct bytes *out,
+                         struct err *err) MRD_CHECKED;
 void json_put_string(struct buf *out, struct bytes s); /* in quotes */
 
 /* A member, or an item (from the end if negative). False if there is none. */

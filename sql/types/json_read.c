@@ -95,7 +95,7 @@ static enum status read_string(struct reader *r, struct bytes *out_text)
 
     TRY(check_string(r, &quoted));
     if (r->out != NULL) {
-        TRY(json_string(quoted, r->mem, out_text, r->err));
+        TRY(json_unquote(quoted, r->mem, out_text, r->err));
         json_put_string(r->out, *out_text);
     }
 out:
