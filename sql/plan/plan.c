@@ -635,6 +635,9 @@ enum status plan_stmt(const struct plan_options *opts, const struct bound *b,
     for (unsigned i = 0; i < b->n_withs; i++)
         if (b->withs[i]->dml != NULL)
             TRY(plan_simplify(&p, b->withs[i]->dml->query));
+    TRY(rewrite_all(&p, b, plan_outer_joins));
+    TRY(rewrite_all(&p, b, plan_inline));
+    TRY(rewrite_all(&p, b, plan_outer_joins)); /* with the joins and conditions of views */
     TRY(rewrite_all(&p, b, plan_pushdown));
     TRY(rewrite_all(&p, b, plan_unnest));
     /* First, so that it is known how many rows they may give. */

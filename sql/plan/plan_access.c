@@ -5,7 +5,7 @@
 #include "sql/catalog/row.h"
 #include "sql/plan/plan_int.h"
 
-static struct bx *text_compare(struct planner *p, enum cmp_op op, struct bx *column, struct bx *k)
+struct bx *plan_text_compare(struct planner *p, enum cmp_op op, struct bx *column, struct bx *k)
 {
     struct bx *e = arena_zalloc(p->mem, sizeof *e);
 
@@ -30,8 +30,8 @@ static void find_prefix(struct planner *p, const struct rte *r, const struct poo
             !plan_prefix_range(p, pool->items[i].e, &range) ||
             access_column_of(r, range.text) != column)
             continue;
-        a->derived[0] = text_compare(p, CMP_GE, range.text, range.low);
-        a->derived[1] = text_compare(p, CMP_LT, range.text, range.high);
+        a->derived[0] = plan_text_compare(p, CMP_GE, range.text, range.low);
+        a->derived[1] = plan_text_compare(p, CMP_LT, range.text, range.high);
         a->n_derived = 2;
         a->base.bound.low = range.low;
         a->base.bound.high = range.high;

@@ -204,6 +204,7 @@ bool partial_replaces(struct planner *p, const struct query *q, const struct rte
 
 /* plan_access.c */
 enum { ANSWERED_MAX = (KNOWN_ORS_MAX + 1) * (CATALOG_KEY_PARTS_MAX + 2) };
+struct bx *plan_text_compare(struct planner *p, enum cmp_op op, struct bx *column, struct bx *k);
 /* No subquery and no volatile function: asked twice of one row it gives one value. */
 bool access_is_steady(const struct bx *e);
 /* Which of the scan's filters can be asked of entries, before anything is copied or looked up. */
@@ -338,6 +339,14 @@ struct prefix_range {
 };
 bool plan_prefix_range(struct planner *p, const struct bx *e, struct prefix_range *out);
 
+/* plan_inline.c: simple derived tables become a part of the block. */
+enum status plan_inline(struct planner *p, struct query *q) MRD_CHECKED;
+
+/* plan_outer_joins.c: outer joins become inner joins, or move above them. */
+enum status plan_outer_joins(struct planner *p, struct query *q) MRD_CHECKED;
+
+/* The block whose rows the relation alone reads; NULL: there is none. */
+struct query *plan_derived_of(const struct rte *r);
 /* plan_pushdown.c: conditions of the block move into its derived tables, and on from there. Before any subquery becomes a join. */
 enum status plan_pushdown(struct planner *p, struct query *q) MRD_CHECKED;
 

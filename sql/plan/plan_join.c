@@ -302,6 +302,34 @@ static void join_nullable(struct planner *p, const struct query *q, enum jtree_k
         outer->plan->rows = kept;
 }
 
+static enum status plan_side(struct planner *p, const struct query *q, const struct unit *u,
+                             const struct pool *on, uint64_t avail, struct semi_side *out);
+
+/* The right side of a LEFT JOIN is itself a join. For a few outer rows it runs once for each. */
+static enum status try_nested_side(struct planner *p, const struct query *q, struct joined *outer,
+                                   const struct unit *u, struct pool *on, bool *out_joined)
+{
+    struct semi_side each, once;
+    enum status st = ST_OK;
+
+    *out_joined = false;
+    if (u->j->kind == JTREE_RTE || p->n_tried == TRIED_MAX)
+        return ST_OK;
+    p->n_tried++;
+    TRY(plan_side(p, q, u, on, outer->mask, &each));
+    TRY(plan_side(p, q, u, on, 0, &once));
+    if (outer->plan->rows * each.plan->cost >= once.plan->cost)
+        return ST_OK;
+    for (size_t i = 0; i < on->n; i++)
+        on->items[i].used = each.on.items[i].used;
+    outer->plan = make_nestloop(p, q, JTREE_LEFT, outer, each.plan, u->mask);
+    outer->ordering.unique = false;
+    outer->mask |= u->mask;
+    *out_joined = true;
+out:
+    return st;
+}
+
 /* The nullable side of an outer join. */
 static enum status join_unit(struct planner *p, const struct query *q, enum jtree_kind kind,
                              struct joined *outer, const struct unit *u, struct pool *pool,
@@ -310,8 +338,13 @@ static enum status join_unit(struct planner *p, const struct query *q, enum jtre
     struct joined inner = {.mask = u->mask};
     struct pool none = {0};
     struct access a;
+    bool joined = false;
     enum status st = ST_OK;
 
+    if (kind == JTREE_LEFT && u->deps == 0)
+        TRY(try_nested_side(p, q, outer, u, pool, &joined));
+    if (joined)
+        return ST_OK;
     if ((u->deps & outer->mask) != 0) {
         TRY(join_dependent(p, q, kind, outer, u, pool));
     } else if (kind != JTREE_FULL && prefer_lookup(p, q, outer, u, pool, order, &a)) {

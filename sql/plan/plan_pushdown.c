@@ -34,12 +34,29 @@ struct pushdown {
     const struct query *into;
 };
 
+/* DISTINCT ON and windows combine rows. A condition may only remove whole groups of these. */
+static bool is_constant_in_groups(const struct query *q, int target)
+{
+    bool is_key = q->n_distinct_on == 0;
+
+    for (size_t i = 0; i < q->n_distinct_on; i++)
+        is_key |= bx_equal(q->targets[q->distinct_on[i]], q->targets[target]);
+    for (size_t i = 0; is_key && i < q->n_windows; i++) {
+        is_key = q->windows[i]->n_calls == 0;
+        for (size_t k = 0; k < q->windows[i]->n_partition; k++)
+            is_key |= bx_equal(q->windows[i]->partition[k], q->targets[target]);
+    }
+    return is_key;
+}
+
 /* Of a relation of the block, before its rows are grouped; NULL: the target is no such column. */
 static struct bx *column_behind(const struct query *q, int target)
 {
     struct bx *e = q->targets[target];
     const struct bx *bare;
 
+    if (!is_constant_in_groups(q, target))
+        return NULL;
     for (size_t i = 0; q->grouped && i < q->n_group_keys; i++) {
         if (e->kind == BX_VAR && e->var.level == 0 && e->var.slot == q->group_slots[i]) {
             e = q->group_keys[i];
@@ -116,8 +133,8 @@ static struct bx *push_condition(const struct pushdown *d, struct bx *e)
 /* Does it give the same of the rows that pass, whether the others are there or not? */
 static bool takes_conditions(const struct query *q)
 {
-    return q->limit == NULL && q->offset == NULL && q->n_distinct_on == 0 && q->n_windows == 0 &&
-           q->n_sets == 0 && q->key_calls.n == 0 && q->target_calls.n == 0;
+    return q->limit == NULL && q->offset == NULL && q->n_sets == 0 && q->key_calls.n == 0 &&
+           q->target_calls.n == 0;
 }
 
 /* True: every row that `into` gives has passed it. */
@@ -145,8 +162,7 @@ static bool push_into(struct planner *p, const struct rte *from, struct query *i
     return true;
 }
 
-/* The block whose rows the relation alone reads; NULL: there is none. */
-static struct query *derived_of(const struct rte *r)
+struct query *plan_derived_of(const struct rte *r)
 {
     if (r->kind == RTE_WITH && r->with->dml == NULL && r->with->step == NULL &&
         plan_with_at_mention(r->with))
@@ -158,12 +174,20 @@ static struct query *derived_of(const struct rte *r)
 static bool push_where(struct planner *p, const struct query *q, struct bx *e)
 {
     uint64_t mask = plan_mask(q, e);
+    struct prefix_range range;
     const struct rte *r;
 
     if (__builtin_popcountll(mask) != 1 || (mask & nullable_mask(q->from)) != 0)
         return false;
     r = q->rtes[__builtin_ctzll(mask)];
-    return derived_of(r) != NULL && push_into(p, r, derived_of(r), e);
+    if (plan_derived_of(r) == NULL)
+        return false;
+    if (!plan_prefix_range(p, e, &range) || range.text->type != TYPE_TEXT)
+        return push_into(p, r, plan_derived_of(r), e);
+    /* The range moves if it can, and the condition stays. */
+    (void)push_into(p, r, plan_derived_of(r), plan_text_compare(p, CMP_GE, range.text, range.low));
+    (void)push_into(p, r, plan_derived_of(r), plan_text_compare(p, CMP_LT, range.text, range.high));
+    return false;
 }
 
 enum status plan_pushdown(struct planner *p, struct query *q)
@@ -178,7 +202,7 @@ enum status plan_pushdown(struct planner *p, struct query *q)
         return plan_pushdown(p, q->right);
     }
     for (size_t i = 0; i < q->n_rtes; i++)
-        has_derived |= derived_of(q->rtes[i]) != NULL;
+        has_derived |= plan_derived_of(q->rtes[i]) != NULL;
     if (!has_derived)
         return ST_OK;
     TRY(plan_check(p));
@@ -191,8 +215,8 @@ enum status plan_pushdown(struct planner *p, struct query *q)
     q->where = where;
     q->n_where = n;
     for (size_t i = 0; i < q->n_rtes; i++)
-        if (derived_of(q->rtes[i]) != NULL)
-            TRY(plan_pushdown(p, derived_of(q->rtes[i])));
+        if (plan_derived_of(q->rtes[i]) != NULL && (q->inner_only >> i & 1) == 0)
+            TRY(plan_pushdown(p, plan_derived_of(q->rtes[i])));
 out:
     return st;
 }

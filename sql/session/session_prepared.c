@@ -440,10 +440,10 @@ static enum status make_plan(struct session *s, struct prepared *p, struct catal
         stmt = &found;
     }
     TRY(bind_stmt(&bind, stmt, &p->bound, err));
+    TRY(make_columns(p, err)); /* before views are inlined */
     TRY(plan_stmt(&opts, &p->bound, &p->plan, err));
     plan_choice_planned(&p->choice, &p->plan, values != NULL);
     prepared_note_reach(p);
-    TRY(make_columns(p, err));
     TRY(check_columns(p, err));
     p->settings_version = settings_plan_version(s->settings);
     p->rights_from = s->who.by->from;

@@ -651,7 +651,7 @@ static void comparisons_move_into_views(void **state)
 {
     struct sqltest *t = *state;
 
-    expect(t, "CREATE VIEW sized AS SELECT name AS n, size FROM files WHERE size > 0",
+    expect(t, "CREATE VIEW sized AS SELECT name AS n, size FROM files WHERE size > 0 ORDER BY 1",
            "CREATE VIEW");
     explain(t, "SELECT size FROM sized WHERE n = 'f107' AND length(n) = 4",
             "Subquery Scan on sized\n  Filter: (length(n) = 4)\n  ->  Point Get using by_name on "
