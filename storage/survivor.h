@@ -3,7 +3,7 @@
  *
  * The store recovers as it does at a start, and then applies the entries that its log records as
  * chosen. All of that happens in a copy-on-write overlay, so promises, entries, rows and the
- * store's identity stay as they were (docs/internals/recovery.md, R1 and R2).
+ * store's identity stay as they were (docs/internals/recovery.md, G1 and G2).
  * Thread: one at a time.
  */
 #ifndef MRD_STORAGE_SURVIVOR_H

@@ -398,6 +398,17 @@ out:
     return st;
 }
 
+enum status catalog_policy_ranges(const struct catalog *c, struct arena *mem,
+                                  struct wanted_range **out, size_t *out_n, struct err *err)
+{
+    struct ranges r = {.c = c, .mem = mem};
+    enum status st = add_all(&r, err);
+
+    *out = r.items;
+    *out_n = r.n;
+    return st;
+}
+
 /* What the range has of the keys from `start` on and below `end`. */
 static void add_cut(struct ranges *r, struct wanted_range w, struct bytes start, struct bytes end)
 {

@@ -18,6 +18,10 @@ struct wanted_source catalog_wanted(struct catalog_cache *cache);
 /* The same of one catalog, and a transaction that reads at its time or later. */
 enum status catalog_ranges(const struct catalog *c, struct txn *t, struct arena *mem,
                            struct wanted_range **out, size_t *out_n, struct err *err) MRD_CHECKED;
+/* Only the ranges of the catalog's own objects, without those of dropped or uncommitted rows. */
+enum status catalog_policy_ranges(const struct catalog *c, struct arena *mem,
+                                  struct wanted_range **out, size_t *out_n,
+                                  struct err *err) MRD_CHECKED;
 /* The transaction drops an index, or (0) the table: keys that have a residency in `c`, where they are not dropped yet, keep their policy. */
 enum status catalog_keep_residency(struct txn *txn, const struct catalog *c, uint32_t table_id,
                                    uint32_t index_id, struct arena *mem,

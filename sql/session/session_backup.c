@@ -7,6 +7,7 @@
 #include "placement/jobs/jobs.h"
 #include "sql/parse/parse.h"
 #include "sql/session/session_cluster_restore.h"
+#include "sql/session/session_scrub.h"
 #include "sql/session/session_take_backup.h"
 
 enum { OPTIONS_MAX = 8 };
@@ -57,7 +58,9 @@ static const struct handler handlers[] = {
     [BACKUP_STMT_READ_ONLY] = {.tag = "ALTER CLUSTER", .run = session_set_cluster_mode},
     [BACKUP_STMT_READ_WRITE] = {.tag = "ALTER CLUSTER", .run = session_set_cluster_mode},
 
-    [BACKUP_STMT_SCRUB] = {.tag = "ALTER CLUSTER"},
+    [BACKUP_STMT_SCRUB] = {.tag = "ALTER CLUSTER",
+                           .run = session_scrub,
+                           .columns = session_scrub_columns},
 };
 
 static enum status check_option(const struct handler *h, const struct backup_option *option,

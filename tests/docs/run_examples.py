@@ -19,6 +19,7 @@ DOCS = pages.ROOT / "docs"
 OPERATIONS_ORDER = ["deploy", "clocks", "security", "placement", "residency", "drills", "nodes"]
 # This one starts clusters of its own.
 DISASTER_RECOVERY = DOCS / "operations/disaster-recovery.md"
+LOST_MAJORITY = DOCS / "operations/lost-majority.md"
 MANUAL_PORTS = [5433, 5434, 5435, 4700, 4701, 4702]
 EXAMPLE_TIMEOUT_S = 150
 POLL_TIMEOUT_S = 90
@@ -139,7 +140,8 @@ def run_pages(args, paths, setup=None):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=lambda name: Path(name).resolve(), help="build directory")
-    parser.add_argument("suite", choices=["quickstart", "sql", "operations", "disaster"])
+    parser.add_argument("suite", choices=["quickstart", "sql", "operations", "disaster",
+                                          "lost-majority"])
     parser.add_argument("--page", default="*", help="run only this page of the sql suite")
     parser.add_argument("--network", default="127.0.0", help="dbN.example.com is NETWORK.N")
     parser.add_argument("--time", help="time source of the nodes (default: a steady page)")
@@ -148,12 +150,14 @@ def main():
         run_pages(args, [DOCS / "quickstart.md"])
     elif args.suite == "disaster":
         run_pages(args, [DISASTER_RECOVERY])
+    elif args.suite == "lost-majority":
+        run_pages(args, [LOST_MAJORITY])
     elif args.suite == "sql":
         for path in sorted(DOCS.glob(f"sql/{args.page}.md")):
             run_pages(args, [path], setup="start_single_node 5433\n")
     else:
         ordered = [DOCS / f"operations/{name}.md" for name in OPERATIONS_ORDER]
-        others = set(DOCS.glob("operations/*.md")) - {*ordered, DISASTER_RECOVERY}
+        others = set(DOCS.glob("operations/*.md")) - {*ordered, DISASTER_RECOVERY, LOST_MAJORITY}
         run_pages(args, ordered + sorted(others))
 
 

@@ -72,3 +72,22 @@ start_recovery_node() {
     --listen-rpc 127.0.0.1:0 --time "$CLOCK" --destination "main $backups" >"$ROOT/$1.log" 2>&1 &
   await meridian sql -X "meridian://postgres@127.0.0.1:$2/meridian" -c 'SHOW cluster_id'
 }
+
+# lose_majority SQL_PORT... RPC_PORT...: three of each. Leaves the stopped node 1 of a cluster whose
+# other nodes were killed.
+lose_majority() {
+  local ports=("" "$@") n
+  for n in 1 2 3; do
+    mkdir -p "$ROOT/host$n"/{etc/meridian,var/lib/meridian}
+    printf '%s\n' "cluster = production" "node = $n" "time = $CLOCK" \
+      "data = $ROOT/host$n/var/lib/meridian/data" "listen-pg = 127.0.0.1:${ports[n]}" \
+      "listen-rpc = 127.0.0.1:${ports[n + 3]}" "peer = 1=127.0.0.1:$4" "peer = 2=127.0.0.1:$5" \
+      "peer = 3=127.0.0.1:$6" >"$ROOT/host$n/etc/meridian/meridiand.conf"
+  done
+  start_nodes 1 2 3 && await meridian sql -X -c 'SHOW cluster_id' &&
+    meridian sql -Xq -c 'CREATE TABLE orders (id INT PRIMARY KEY)' \
+      -c 'ALTER TABLE orders SPLIT AT VALUES (100)' \
+      -c 'INSERT INTO orders SELECT generate_series(1, 200)' &&
+    meridian sql -X -c 'SHOW CLUSTER digest' &&
+    stop_node 2 KILL && stop_node 3 KILL && stop_node 1 TERM
+}

@@ -15,3 +15,8 @@ foreach(call clock_gettime clock_nanosleep nanosleep syscall pthread_create pthr
     pthread_cond_wait pthread_cond_timedwait pthread_cond_signal pthread_cond_broadcast)
   target_link_options(virtual_time INTERFACE LINKER:--wrap=${call})
 endforeach()
+
+# Damages a stopped node's rows in a way that no checksum notices.
+add_executable(alter_rows alter_rows.c)
+target_compile_options(alter_rows PRIVATE ${MRD_WARNINGS})
+target_link_libraries(alter_rows PRIVATE mrd_storage)

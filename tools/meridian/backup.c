@@ -7,31 +7,15 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
-#include "base/check.h"
-#include "tools/local/local_cluster.h"
 #include "tools/meridian/backup_drill.h"
+#include "tools/meridian/offline.h"
 
-enum { EXIT_USAGE = 64, EXIT_NO_SERVER = 70 };
+enum { EXIT_USAGE = 64 };
 
 static int run_in_server(int argc, char **argv)
 {
-    char path[4096], name[] = "meridiand", mode[] = "backup", **arguments;
-    struct err err;
-
-    if (local_find_server(path, sizeof path, &err) != ST_OK) {
-        (void)fprintf(stderr, "meridian backup: %s\n", err.msg);
-        return EXIT_NO_SERVER;
-    }
-    arguments = xcalloc(argc + 3, sizeof *arguments);
-    arguments[0] = name;
-    arguments[1] = mode;
-    memcpy(arguments + 2, argv, argc * sizeof *argv);
-    (void)execv(path, arguments);
-    perror("meridian backup: meridiand");
-    free(arguments);
-    return EXIT_NO_SERVER;
+    return offline_run("backup", argc, argv);
 }
 
 static const struct {

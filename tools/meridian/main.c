@@ -14,6 +14,7 @@
 #include "tools/meridian/cert.h"
 #include "tools/meridian/group.h"
 #include "tools/meridian/node.h"
+#include "tools/meridian/offline.h"
 #include "tools/meridian/sql.h"
 #include "tools/meridian/time.h"
 #include "tools/meridian/timed.h"
@@ -26,6 +27,11 @@ struct subcommand {
     int (*run)(int argc, char **argv); /* argv[0] is the subcommand's name; returns an exit code */
 };
 
+static int cmd_recover(int argc, char **argv)
+{
+    return offline_run("recover", argc - 1, argv + 1);
+}
+
 static const struct subcommand subcommands[] = {
     {"sql", "Run SQL from a terminal, a pipe, files or the command line.", cmd_sql},
     {"node", "List, add, remove, drain or replace the nodes of a cluster.", cmd_node},
@@ -33,6 +39,7 @@ static const struct subcommand subcommands[] = {
     {"time", "Show the nodes' clocks and their error bounds.", cmd_time},
     {"group", "Inspect the Paxos groups of a running or stopped node.", cmd_group},
     {"backup", "List and verify backups without a cluster; create backup keys.", cmd_backup},
+    {"recover", "Save the data of a cluster that has lost its majority for good.", cmd_recover},
     {"cert", "Create a certificate authority and certificates for nodes and clients.", cmd_cert},
     {"timed", "Publish this machine's time and error bound for meridiand --time page:FILE.",
      cmd_timed},

@@ -15,6 +15,7 @@
 #include "tools/meridiand/backup_command.h"
 #include "tools/meridiand/options.h"
 #include "tools/meridiand/preflight.h"
+#include "tools/meridiand/recover/command.h"
 #include "tools/meridiand/server.h"
 #include "tools/meridiand/status/inspect.h"
 
@@ -118,6 +119,8 @@ int main(int argc, char **argv)
         return EXIT_CANNOT_GO_ON;
     if (argc > 1 && strcmp(argv[1], "backup") == 0)
         return backup_command(argc - 1, argv + 1);
+    if (argc > 1 && strcmp(argv[1], "recover") == 0)
+        return recover_command(argc - 1, argv + 1);
     block_signals(&wait_for);
     raise_descriptor_limit();
     options_init(&opts);

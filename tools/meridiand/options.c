@@ -12,6 +12,7 @@
 #include "placement/backup/destination.h"
 #include "placement/core/locality.h"
 #include "placement/driver.h"
+#include "placement/scrub/scrub.h"
 #include "placement/splits.h"
 #include "sql/session/session.h"
 #include "storage/engine/engine_cache.h"
@@ -393,6 +394,11 @@ static enum status set_merge_after(struct options *o, const char *value, struct 
     return units_duration(value, 0, &o->merge_after_ns, err);
 }
 
+static enum status set_scrub_interval(struct options *o, const char *value, struct err *err)
+{
+    return units_duration(value, 0, &o->scrub_interval_ns, err);
+}
+
 static enum status set_max_connections(struct options *o, const char *value, struct err *err)
 {
     int64_t n = 0;
@@ -613,6 +619,11 @@ static const struct option_def defs[] = {
     {"snapshot-rate", "SIZE",
      "Bytes per second at which a snapshot is sent to another node (default 64MB).",
      set_snapshot_rate},
+    {"scrub-interval", "TIME",
+     "Time between automatic scrubs, which compare the replicas of every tablet and repair one "
+     "that "
+     "differs; 0 disables them (default 7d).",
+     set_scrub_interval},
 
     {.help = "Tablets and placement"},
     {"capacity", "SIZE",
@@ -701,6 +712,7 @@ void options_init(struct options *o)
                           .split_bytes = SPLITS_BYTES,
                           .split_load = SPLITS_KEYS_PER_S,
                           .max_tablets = SPLITS_TABLETS_MAX,
+                          .scrub_interval_ns = SCRUB_INTERVAL_S * (int64_t)NS_PER_S,
                           .merge_after_ns = SPLITS_MERGE_AFTER_S * (int64_t)NS_PER_S,
                           .lost_after_ns = DRIVER_LOST_AFTER_S * (int64_t)NS_PER_S,
                           .balance_after_ns = DRIVER_BALANCE_AFTER_S * (int64_t)NS_PER_S,

@@ -67,9 +67,10 @@ struct options {
     int64_t split_bytes; /* 0: never */
     int64_t split_load;  /* likewise */
     int64_t max_tablets;
-    int64_t merge_after_ns;   /* 0: never */
-    int64_t lost_after_ns;    /* a node that is away so long is replaced */
-    int64_t balance_after_ns; /* as driver_options has it */
+    int64_t merge_after_ns;    /* 0: never */
+    int64_t scrub_interval_ns; /* 0: never */
+    int64_t lost_after_ns;     /* a node that is away so long is replaced */
+    int64_t balance_after_ns;  /* as driver_options has it */
     unsigned max_connections;
     unsigned tablets; /* sql_database_options.tablets */
     uint32_t bench_groups;

@@ -78,25 +78,42 @@ void quorum_watch_init(struct quorum_watch *w, const struct cluster_info *info, 
     *w = (struct quorum_watch){
         .info = info,
         .log = log,
+        .guard = {.space = info->space, .log = log, .node = info->options->node},
+        .started_mono = mono_now(),
         .gauge = metrics_gauge(
             info->metrics, "meridian_replicas_without_quorum",
             "Replicas on this node whose tablet has had no majority for 10 seconds.")};
 }
 
+/* Without a leader of the catalog nothing can be committed, but no store collects either. After a
+ * start it takes a while to tell whether a majority is still lost. */
+static void guard_history(struct quorum_watch *w, int64_t n_lost, int64_t n_leaderless)
+{
+    if (group_leader(store_group(w->info->store, CATALOG_GROUP)) == 0 ||
+        mono_now() - w->started_mono < REPORT_AFTER_S * (int64_t)NS_PER_S)
+        return;
+    if (n_lost > 0 || n_leaderless == 0)
+        history_guard_update(&w->guard, n_lost > 0);
+}
+
 void quorum_watch_round(struct quorum_watch *w)
 {
-    int64_t now = mono_now(), replicas = 0;
+    int64_t now = mono_now(), replicas = 0, leaderless = 0;
     group_id example = 0;
 
     for (struct group *g = NULL; (g = store_next_group(w->info->store, g)) != NULL;) {
         struct group_report r;
 
-        if (!lacks_quorum(w->info, g, &r) || now - r.led_mono < REPORT_AFTER_S * (int64_t)NS_PER_S)
+        if (!lacks_quorum(w->info, g, &r))
+            continue;
+        leaderless++;
+        if (now - r.led_mono < REPORT_AFTER_S * (int64_t)NS_PER_S)
             continue;
         if (replicas++ == 0)
             example = r.group;
     }
     metric_set(w->gauge, replicas);
+    guard_history(w, replicas, leaderless);
     if (replicas == 0 && w->logged_mono != 0) {
         log_event(w->log, LOG_INFO, "node.quorum_restored", "node=%" PRIu32,
                   w->info->options->node);
@@ -107,7 +124,7 @@ void quorum_watch_round(struct quorum_watch *w)
                   "replicas=%" PRId64 " first_tablet=%" PRIu64
                   " message=\"no leader, or no majority, for these replicas\" hint=\"Restart the "
                   "nodes that SHOW NODES lists as down. Do not wipe this node: it may hold the "
-                  "only copy.\"",
+                  "only copy. If they are lost for good, see meridian recover --help.\"",
                   replicas, example);
         w->logged_mono = now;
         w->logged_replicas = replicas;

@@ -9,6 +9,7 @@
 #ifndef MRD_TOOLS_MERIDIAND_QUORUM_WATCH_H
 #define MRD_TOOLS_MERIDIAND_QUORUM_WATCH_H
 
+#include "tools/meridiand/recover/history_guard.h"
 #include "tools/meridiand/status/cluster_info.h"
 
 /* Returns true unless the replica is empty or, as far as this node can tell, was removed. */
@@ -21,12 +22,15 @@ struct quorum_watch {
     const struct cluster_info *info; /* borrowed, as are the next two */
     struct logger *log;
     struct metric *gauge;
+    struct history_guard guard;
+    int64_t started_mono;
     int64_t logged_mono;     /* time of the last error line; 0 while no majority is lost */
     int64_t logged_replicas; /* the count in that line; a higher one is logged at once */
 };
 
 void quorum_watch_init(struct quorum_watch *w, const struct cluster_info *info, struct logger *log);
-/* Updates the gauge and logs a loss of majority and its end. Call periodically from one thread. */
+/* Updates the gauge, logs a loss of majority and its end, and protects history meanwhile. Call it
+ * periodically from one thread. */
 void quorum_watch_round(struct quorum_watch *w);
 
 #endif

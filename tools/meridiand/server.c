@@ -23,6 +23,7 @@
 #include "placement/health.h"
 #include "placement/jobs/jobs.h"
 #include "placement/leaders.h"
+#include "placement/scrub/scrub.h"
 #include "placement/splits.h"
 #include "placement/upgrade/upgrade.h"
 #include "sql/cluster_restore/cluster_restore.h"
@@ -77,6 +78,7 @@ struct server {
     struct driver *driver;
     struct upgrade *upgrade;
     struct rounds upgrade_rounds;
+    struct scrub *scrub;
     struct health *health;
     struct drill_node *drill_node;
     struct drills *drills;
@@ -317,6 +319,20 @@ static void open_backups(struct server *sv, const struct options *o, struct logg
     sv->backups = backups_new(&opts);
 }
 
+static enum status open_scrub(struct server *sv, const struct options *o, struct err *err)
+{
+    struct scrub_options opts = {.store = sv->store,
+                                 .space = sv->space,
+                                 .rpc = sv->rpc,
+                                 .jobs = sv->jobs,
+                                 .log = sv->log,
+                                 .metrics = sv->metrics,
+                                 .data_dir = o->data,
+                                 .interval_ns = o->scrub_interval_ns};
+
+    return scrub_open(&opts, &sv->scrub, err);
+}
+
 static void *run_jobs(void *arg)
 {
     struct server *sv = arg;
@@ -428,6 +444,7 @@ static int64_t history_round(void *arg)
     refresh_histories(sv, &(struct txn_patience){mono_now() + pause, &sv->ending});
     txn_advance_idle_tablets(sv->space, &(struct txn_patience){mono_now() + pause, &sv->ending});
     backups_round(sv->backups, &(struct txn_patience){mono_now() + pause, &sv->ending});
+    scrub_round(sv->scrub, &(struct txn_patience){mono_now() + pause, &sv->ending});
     /* Garbage collection follows these reads, so a short history needs them more often. */
     return history > 0 && history < pause ? pause / 5 : pause;
 }
@@ -696,6 +713,7 @@ enum status server_open(const struct options *opts, struct logger *log,
     TRY(open_space(sv, opts, log, err));
     open_jobs(sv, opts, log);
     open_backups(sv, opts, log);
+    TRY(open_scrub(sv, opts, err));
     open_keepers(sv, opts, log);
     open_info(sv, opts);
     open_driver(sv, opts, log);
@@ -803,6 +821,7 @@ void server_close(struct server *sv)
     drill_node_free(sv->drill_node);
     if (sv->db != NULL)
         sql_database_close(sv->db);
+    scrub_stop(sv->scrub);
     jobs_free(sv->jobs);
     splits_free(sv->splits);
     leaders_free(sv->leaders);
@@ -814,6 +833,7 @@ void server_close(struct server *sv)
     if (sv->rpc != NULL)
         rpc_close(sv->rpc);
     tls_context_close(sv->rpc_tls);
+    scrub_close(sv->scrub);
     health_free(sv->health);
     backups_free(sv->backups);
     node_info_free(sv->nodes);

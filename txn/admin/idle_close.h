@@ -3,7 +3,7 @@
  *
  * Without a quorum, a replica can vouch only for the time of its last log entry. So the leader logs
  * an empty command in each tablet that has been idle for 5 s. That bounds what a recovery from a
- * lost majority has to give up (docs/internals/recovery.md, R7). Thread: one.
+ * lost majority has to give up (docs/internals/recovery.md, G7). Thread: one.
  */
 #ifndef MRD_TXN_IDLE_CLOSE_H
 #define MRD_TXN_IDLE_CLOSE_H

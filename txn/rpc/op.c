@@ -660,7 +660,8 @@ static void give_up(struct op *op, enum status st, const struct err *why)
     if (st != ST_RETRY || op->phase == OP_CALLED || op->phase == OP_PARKED || op->err.st == ST_OK)
         op->err = *why; /* otherwise the last answer says more */
     if (st == ST_RETRY && leaderless && op->err.hint[0] == '\0')
-        (void)err_hint(&op->err, "The tablet may have lost its majority. Check SHOW REPLICAS.");
+        (void)err_hint(&op->err, "The tablet may have lost its majority. Check SHOW REPLICAS. If "
+                                 "its nodes are lost for good, see meridian recover --help.");
     op->err.st = st;
     end(op, st);
 }

@@ -55,6 +55,9 @@ struct world {
 static const struct txn_reducers
     *world_reducers; /* of the nodes that start from now on; may be NULL */
 
+/* Runs before a node starts, when message types can still be registered. May be NULL. */
+static void (*world_on_wired)(struct world *w, size_t i);
+
 static inline void must(enum status st, const struct err *err)
 {
     if (st != ST_OK)
@@ -125,6 +128,8 @@ static void world_start(struct world *w, size_t i)
     xo.store = n->store;
     xo.rpc = n->rpc;
     must(txn_space_open(&xo, &n->space, &err), &err);
+    if (world_on_wired != NULL)
+        world_on_wired(w, i);
     store_start(n->store);
     rpc_start(n->rpc);
     n->up = true;

@@ -15,8 +15,7 @@ static void print_row(void *arg, const char *const *values, size_t n)
     (void)fputc('\n', arg);
 }
 
-/* An engine would be made where there is none. */
-static enum status check_directory(const char *dir, struct err *err)
+enum status inspect_check_directory(const char *dir, struct err *err)
 {
     char path[4096];
     struct stat st;
@@ -45,7 +44,7 @@ enum status inspect_directory(const char *dir, const char *topic, struct err *er
     if (!group_info_has(topic))
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE, "unknown topic \"%s\"",
                        topic);
-    TRY(check_directory(dir, err));
+    TRY(inspect_check_directory(dir, err));
     TRY(engine_wt_open(&opts, &engine, err));
     view = status_table_by_topic(topic)->view;
     for (size_t i = 0; i < view->n_columns; i++)

@@ -1,0 +1,11 @@
+/* catalog_report.h - reads the tables and residencies of a recovery report from a survivor. */
+#ifndef MRD_TOOLS_MERIDIAND_CATALOG_REPORT_H
+#define MRD_TOOLS_MERIDIAND_CATALOG_REPORT_H
+
+#include "placement/recover/report.h"
+
+/* Completes a report after recover_report_describe(). Without a catalog it adds nothing. */
+enum status catalog_report_add(struct recover_report *r, struct survivor *s,
+                               struct err *err) MRD_CHECKED;
+
+#endif
