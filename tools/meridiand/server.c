@@ -47,6 +47,7 @@
 #include "tools/meridiand/sql_memory.h"
 #include "tools/meridiand/status/cluster_info.h"
 #include "tools/meridiand/status/node_info.h"
+#include "txn/admin/drain.h"
 #include "txn/admin/admin.h"
 #include "txn/admin/idle_close.h"
 #include "txn/admin/lock_memory.h"
@@ -813,8 +814,11 @@ void server_close(struct server *sv)
     backups_stop(sv->backups);
     if (sv->frontend != NULL)
         frontend_stop(sv->frontend);
-    if (sv->space != NULL)
+    if (sv->space != NULL) {
+        /* What is left after that, the leaders recover. */
+        (void)txn_space_drain(sv->space, mono_now() + TXN_DRAIN_MS * (int64_t)NS_PER_MS);
         txn_space_stop(sv->space);
+    }
     frontend_close(sv->frontend);
     peers_stop(sv->peers);
     drills_free(sv->drills);

@@ -33,12 +33,23 @@ static void drop_of_gateway(void *arg, struct idnode *n)
     leader_drop_locked(lost->l, x);
 }
 
+/* Returns whether c is a prepared participant whose gateway will never send the decision. */
+static bool is_orphan(const struct lcommit *c, const struct lost_gateway *lost)
+{
+    if (c->kind != RECORD_PREPARE || c->part_node.id.gateway != lost->gateway)
+        return false;
+    return lost->process == UINT64_MAX ||
+           (c->txn != NULL && c->txn->gateway == lost->gateway && c->txn->process < lost->process);
+}
+
 void leader_gateway_lost(struct leader *l, node_id gateway, uint64_t process)
 {
     struct lost_gateway lost = {l, gateway, process};
 
     leader_lock_mu(l);
     idmap_each(&l->txns, drop_of_gateway, &lost);
+    for (struct lcommit *c = l->commits; c != NULL; c = c->next)
+        c->orphaned |= is_orphan(c, &lost);
     leader_unlock_mu(l);
 }
 

@@ -673,10 +673,11 @@ size_t leader_silent(struct leader *l, int64_t mono_ns, size_t n_max, struct are
         if (c->kind != RECORD_PREPARE || !c->applied || c->ended || silent_ms < HINDERS_MS)
             continue;
         hinders = hinders_locked(l, c);
-        if ((silent_ms < SILENT_MS && !hinders) ||
+        if ((silent_ms < SILENT_MS && !hinders && !c->orphaned) ||
             tablet_xact(tablet_of(l), c->part_node.id, c->part, mem, &x) != ST_OK)
             continue;
         c->asked_mono = mono_ns;
+        c->orphaned = false;
         out[n++] = (struct leader_part){.id = x.id,
                                         .part = x.part,
                                         .since = x.since,

@@ -284,12 +284,12 @@ static void take_bound(void *arg, const struct leader_fate *fate)
 /* Of a part that has locked what it writes, and `also`. */
 static tstamp bound_of_part(uint32_t number, const char *also)
 {
+    static const char *const keys[] = {"bound0", "bound1", "bound2"};
     struct txn_space *s = world_space(&w, world_leader(&w));
     tstamp now = tt_now(w.tt).latest;
     struct leader_ref ref = {
         .id = {now, 9, number}, .age = now, .gateway = s->o.node, .schema_from = -1};
-    struct record_write write = {.key = bytes_str(number % 2 == 0 ? "bound0" : "bound1"),
-                                 .value = bytes_str("there")};
+    struct record_write write = {.key = bytes_str(keys[number % 3]), .value = bytes_str("there")};
     struct bound b = {0};
     struct leader_part part = {.id = {now, 8, number}, .since = now};
     struct leader_commit c = {.id = ref.id,
@@ -327,6 +327,46 @@ static void only_locks_that_the_log_has_outlast_the_lease(void **state)
     assert_true(bound_of_part(11, "only read") < TSTAMP_MAX);
 }
 
+static bool is_applied(void *arg)
+{
+    struct leader *l = arg;
+    bool applied = true;
+
+    leader_lock_mu(l);
+    for (const struct lcommit *c = l->commits; c != NULL; c = c->next)
+        applied &= c->applied;
+    leader_unlock_mu(l);
+    return applied;
+}
+
+/* Returns whether recovery would start for that participant in half a second. */
+static bool is_recovered_soon(struct leader *l, uint32_t number)
+{
+    struct leader_part parts[8];
+    struct arena mem;
+    bool found = false;
+
+    arena_init(&mem, 0);
+    for (size_t n = leader_silent(l, mono_now() + NS_PER_S / 2, 8, &mem, parts); n > 0; n--)
+        found |= parts[n - 1].id.counter == number;
+    arena_fini(&mem);
+    return found;
+}
+
+static void participant_of_a_lost_gateway_is_recovered_early(void **state)
+{
+    struct leader *l = world_space(&w, world_leader(&w))->system;
+
+    (void)state;
+    (void)bound_of_part(12, NULL);
+    world_wait(is_applied, l, "the PREPARE is applied");
+    leader_gateway_lost(l, 7, UINT64_MAX);
+    assert_false(is_recovered_soon(l, 12));
+    leader_gateway_lost(l, 8, UINT64_MAX);
+    assert_true(is_recovered_soon(l, 12));
+    assert_false(is_recovered_soon(l, 12));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -339,6 +379,7 @@ int main(void)
         cmocka_unit_test(what_is_not_chosen_is_no_answer),
         cmocka_unit_test(commit_without_one_of_its_parts_fails),
         cmocka_unit_test(only_locks_that_the_log_has_outlast_the_lease),
+        cmocka_unit_test(participant_of_a_lost_gateway_is_recovered_early),
     };
 
     return cmocka_run_group_tests(tests, open_world, world_down);

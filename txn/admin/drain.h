@@ -1,0 +1,20 @@
+/*
+ * drain.h - lets a node that is about to stop finish what its transactions have left to do.
+ */
+#ifndef MRD_TXN_ADMIN_DRAIN_H
+#define MRD_TXN_ADMIN_DRAIN_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct txn_space;
+
+enum { TXN_DRAIN_MS = 1000 }; /* how long a server waits */
+
+/* Waits until the decisions of distributed commits and the lock releases of ended transactions have
+ * been delivered. A client has its answer before that. If the node stopped at once, the rows would
+ * stay locked until their leaders had noticed (T15). Returns false if the deadline passes first.
+ * Call it before txn_space_stop, when no new transactions begin. */
+bool txn_space_drain(struct txn_space *s, int64_t deadline_mono_ns);
+
+#endif
