@@ -95,6 +95,12 @@ enum status members_prefer(struct group *g, node_id node, const struct members_w
 /* Lets this one lead, now; 0: anybody but who leads now. Where another one is preferred it has the lead back soon. */
 enum status members_lead(struct group *g, node_id node, const struct members_wait *wait,
                          struct err *err) MRD_CHECKED;
+/* Transfers every leadership of this node that another member could take. The transfers run
+ * concurrently, so the time does not grow with the number of groups. */
+enum status members_transfer_all(struct store *s, const struct members_wait *wait,
+                                 struct err *err) MRD_CHECKED;
+/* Returns whether this node leads the group, and another member answers. */
+bool members_can_transfer(struct group *g);
 /* This node's replica gives up its keys, as another group wants them here (group_in_the_way). ST_RETRY: the leader says that this node has a part in the
  * group, or there is none to ask: then it will come to where it has not got these keys any more. */
 enum status members_leave(struct group *g, const struct members_wait *wait,

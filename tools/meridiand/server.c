@@ -47,8 +47,8 @@
 #include "tools/meridiand/sql_memory.h"
 #include "tools/meridiand/status/cluster_info.h"
 #include "tools/meridiand/status/node_info.h"
-#include "txn/admin/drain.h"
 #include "txn/admin/admin.h"
+#include "txn/admin/drain.h"
 #include "txn/admin/idle_close.h"
 #include "txn/admin/lock_memory.h"
 #include "txn/txn.h"
@@ -747,24 +747,10 @@ const char *server_pg_addr(const struct server *sv)
     return frontend_addr(sv->frontend);
 }
 
-/* Somebody else might: a node alone need not wait for it. */
-static bool leads_among_others(const struct server *sv, struct group *g)
-{
-    struct group_ask a;
-
-    if (group_leader(g) != sv->info.options->node)
-        return false;
-    members_look(g, &a);
-    for (size_t i = 0; i < a.n_peers; i++)
-        if (a.peers[i].answers)
-            return true;
-    return false;
-}
-
 static bool leads_any_among_others(const struct server *sv)
 {
     for (struct group *g = NULL; (g = store_next_group(sv->store, g)) != NULL;)
-        if (leads_among_others(sv, g))
+        if (members_can_transfer(g))
             return true;
     return false;
 }
@@ -781,9 +767,8 @@ static void hand_over(struct server *sv, int64_t until_mono_ns)
         mono_sleep_until(quiet < until_mono_ns ? quiet : until_mono_ns);
     limit = mono_now() + HAND_OVER_S * (int64_t)NS_PER_S;
     wait.deadline_mono_ns = limit < until_mono_ns ? limit : until_mono_ns;
-    for (struct group *g = NULL; (g = store_next_group(sv->store, g)) != NULL;)
-        if (leads_among_others(sv, g) && members_lead(g, 0, &wait, &err) != ST_OK)
-            log_err(sv->log, LOG_WARN, "node.hand_over", &err);
+    if (members_transfer_all(sv->store, &wait, &err) != ST_OK)
+        log_err(sv->log, LOG_WARN, "node.hand_over", &err);
 }
 
 void server_drain(struct server *sv)
