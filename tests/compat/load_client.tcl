@@ -1,5 +1,5 @@
 # load_client.tcl KIND ID URL - one client of rolling.test. It repeats the step of its KIND through
-# libmeridian, and repeats nothing itself.
+# libmeridian, and retries nothing itself but merges.
 #
 # For each line on its standard input it prints a dict: the number of `steps` that were
 # acknowledged so far, and since the line before, the `errors` and the longest `pause` between two
@@ -37,17 +37,30 @@ proc schema {c n} {
     set statements [list \
         "CREATE TABLE scratch (k serial PRIMARY KEY, v text CHECK (v <> ''))" \
         "INSERT INTO scratch (v) SELECT repeat('x', 2000) FROM generate_series(1, 200)" \
-        "CREATE INDEX by_n ON journal (n)" \
+        "CREATE INDEX by_balance ON account (balance)" \
         "ALTER TABLE journal SPLIT AT VALUES ([expr {1 + $round % 3}], [expr {$round * 10}])" \
         "ALTER TABLE account ADD COLUMN note text DEFAULT 'note'" \
-        "ALTER TABLE account SPLIT AT VALUES (50)" \
+        "ALTER TABLE scratch SPLIT AT VALUES (50)" \
         "CREATE VIEW recent AS SELECT max(k) FROM scratch" \
-        "ALTER TABLE account UNSPLIT AT VALUES (50)" \
+        "ALTER TABLE scratch UNSPLIT AT VALUES (50)" \
         "ALTER TABLE account DROP COLUMN note" \
-        "ANALYZE account" \
-        "DROP INDEX by_n" \
+        "ALTER TABLE account SPLIT AT VALUES ([expr {10 * ($round % 10)}])" \
+        "DROP INDEX by_balance" \
         "DROP TABLE scratch CASCADE"]
-    $c run [lindex $statements [expr {$n % 12}]]
+    set statement [lindex $statements [expr {$n % 12}]]
+    cluster::wait "the merge" 60000 {
+        try {
+            $c run $statement
+            expr 1
+        } trap MRD {message options} {
+            # A merge needs all replicas, so it is refused while a node is down.
+            set state [lindex [dict get $options -errorcode] 1]
+            if {![string match *UNSPLIT* $statement] || $state ni {55000 55006}} {
+                return -options $options $message
+            }
+            expr 0
+        }
+    }
 }
 
 set c [mrd::connect $url]
