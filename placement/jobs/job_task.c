@@ -15,7 +15,8 @@
 #include "base/system_tables.h"
 #include "placement/jobs/jobs_int.h"
 
-enum task_row { ROW_ATTEMPT = 2, ROW_CHECKPOINT = 3 }; /* index ids; 1 is the job's own row */
+/* Index ids; 1 is the job's own row. The last is there only after job_task_finish(). */
+enum task_row { ROW_ATTEMPT = 2, ROW_CHECKPOINT = 3, ROW_RESULT = 4 };
 enum { TRANSACT_TRIES = 20, TRANSACT_PAUSE_MS = 20 };
 
 struct job_task {
@@ -43,6 +44,8 @@ struct job_task {
     pthread_cond_t wake;
     uint64_t n_done;
     char status[256];
+    void (*on_stop)(void *arg);
+    void *on_stop_arg;
 };
 
 /* Rows */
@@ -90,6 +93,18 @@ enum status job_task_save(struct job_task *task, struct txn *t, struct bytes che
 
     arena_init(&mem, 0);
     st = txn_put(t, row_key(ROW_CHECKPOINT, task->job.id, &mem), checkpoint, err);
+    arena_fini(&mem);
+    return st;
+}
+
+enum status job_task_finish(struct job_task *task, struct txn *t, struct bytes result,
+                            struct err *err)
+{
+    struct arena mem;
+    enum status st;
+
+    arena_init(&mem, 0);
+    st = txn_put(t, row_key(ROW_RESULT, task->job.id, &mem), result, err);
     arena_fini(&mem);
     return st;
 }
@@ -144,6 +159,14 @@ uint64_t job_task_attempt(const struct job_task *task)
 const bool *job_task_stop_flag(const struct job_task *task)
 {
     return &task->stop;
+}
+
+void job_task_on_stop(struct job_task *task, void (*fn)(void *arg), void *arg)
+{
+    pthread_mutex_lock(&task->mu);
+    task->on_stop = fn;
+    task->on_stop_arg = arg;
+    pthread_mutex_unlock(&task->mu);
 }
 
 enum status job_task_check(const struct job_task *task, struct err *err)
@@ -294,6 +317,8 @@ void job_task_detach(struct jobs *j, struct held *h)
         return;
     pthread_mutex_lock(&task->mu);
     __atomic_store_n(&task->stop, true, __ATOMIC_RELAXED);
+    if (task->on_stop != NULL)
+        task->on_stop(task->on_stop_arg);
     pthread_cond_broadcast(&task->wake);
     pthread_mutex_unlock(&task->mu);
     h->task = NULL;
@@ -369,6 +394,20 @@ out:
     return st;
 }
 
+/* Work that job_task_finish() has committed cannot be undone by a later cancellation. */
+static enum status take_finished(struct job_slice *s, struct txn *t, struct err *err)
+{
+    struct bytes key = row_key(ROW_RESULT, s->job.id, s->mem), result;
+    enum status st = txn_get(t, key, TXN_LOCK_EXCLUSIVE, s->mem, &result, NULL, err);
+
+    if (st != ST_OK)
+        return st == ST_NOTFOUND ? ST_OK : st;
+    s->job.state = JOB_DONE;
+    s->job.at = result;
+    err_clear(&s->job.error);
+    return txn_delete(t, key, err);
+}
+
 static enum status end_job(void *arg, struct job_slice *s, struct err *err)
 {
     const struct job_task_kind *kind = arg;
@@ -381,6 +420,7 @@ static enum status end_job(void *arg, struct job_slice *s, struct err *err)
     TRY(job_begin(s, &t, err));
     txn_frees_room(t);
     TRY(txn_lock_key(t, attempt, TXN_LOCK_EXCLUSIVE, err));
+    TRY(take_finished(s, t, err));
     if (kind->end != NULL)
         TRY(kind->end(kind->arg, &s->job, t, err));
     TRY(txn_delete(t, attempt, err));
@@ -421,7 +461,10 @@ void job_task_register(struct jobs *j, const struct job_task_kind *kind)
 {
     struct job_task_kind *copy = &j->task_kinds[j->n_kinds];
 
-    jobs_register(
-        j, &(struct job_kind){.name = kind->name, .arg = copy, .step = step, .undo = end_job});
+    jobs_register(j, &(struct job_kind){.name = kind->name,
+                                        .arg = copy,
+                                        .step = step,
+                                        .undo = end_job,
+                                        .changes_data = kind->changes_data});
     *copy = *kind;
 }

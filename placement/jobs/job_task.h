@@ -30,6 +30,7 @@ struct job_task_kind {
      * JOB_FAILED or JOB_CANCELLED. It runs on the runner's thread and must be short. No fence
      * passes after that transaction. May be NULL. */
     enum status (*end)(void *arg, const struct job *job, struct txn *t, struct err *err);
+    bool changes_data; /* as in struct job_kind; it keeps attempts from starting */
 };
 
 /* Like jobs_register(). Jobs of the kind are created and awaited like all others. */
@@ -51,6 +52,8 @@ enum status job_get(struct jobs *j, uint64_t id, const bool *cancel, struct aren
 /* Becomes true when the task must return: the job was paused, cancelled or taken over, or the node
  * stops. For txn_options.cancel and the like. */
 const bool *job_task_stop_flag(const struct job_task *task);
+/* Registers fn, which another thread calls when it sets that flag. It must not block. */
+void job_task_on_stop(struct job_task *task, void (*fn)(void *arg), void *arg);
 /* Fails with 57014 if the task must return. */
 enum status job_task_check(const struct job_task *task, struct err *err) MRD_CHECKED;
 /* Sleeps for ns, or until the task must return; then like job_task_check(). */
@@ -77,5 +80,9 @@ enum status job_task_save(struct job_task *task, struct txn *t, struct bytes che
                           struct err *err) MRD_CHECKED;
 /* Sets the bytes that job.at holds once the job is done. Copied. Only on the task's thread. */
 void job_task_set_result(struct job_task *task, struct bytes result);
+/* For the fenced transaction that makes the work visible. Once that commits, the job ends as done
+ * with this result, even if it is cancelled before the task returns. */
+enum status job_task_finish(struct job_task *task, struct txn *t, struct bytes result,
+                            struct err *err) MRD_CHECKED;
 
 #endif

@@ -36,6 +36,14 @@ struct func_env;
 /* Returns the number, or 0 if the table's expiry does not wait for foreign keys. */
 size_t table_awaited_references(const struct catalog *c, const struct table *t);
 
+/* How the names of the schemas and databases begin in which RESTORE builds objects. pg_dump skips
+ * schemas that begin with "pg_", and users cannot create them. */
+#define RESTORE_STAGING_PREFIX "pg_restore_"
+static inline bool is_staging_name(const char *name)
+{
+    return strncmp(name, RESTORE_STAGING_PREFIX, strlen(RESTORE_STAGING_PREFIX)) == 0;
+}
+
 /* Returns the session's setting include_placement. */
 bool dump_includes_placement(const struct func_env *env);
 

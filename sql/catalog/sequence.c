@@ -7,7 +7,7 @@ bool sequence_is_ordered(const struct catalog *c, const struct object *seq)
     return seq->sequence->cache == 1 && catalog_object(c, seq->id, SEQUENCE_ORDERED_MARK) != NULL;
 }
 
-static void state_key(struct buf *key, uint32_t id)
+void sequence_key(struct buf *key, uint32_t id)
 {
     key_put_id(key, catalog_is_temp(id) ? CATALOG_LOCAL_DATABASE : CATALOG_DATABASE);
     key_put_id(key, CATALOG_TABLE_SEQUENCES);
@@ -36,29 +36,34 @@ static struct sequence_leases get_leases(struct rd *r)
     return l;
 }
 
+enum status sequence_decode(struct bytes value, struct sequence_state *out, struct err *err)
+{
+    struct rd r = rd_of(value);
+    uint8_t format = rd_u8(&r);
+
+    out->last = (int64_t)rd_u64(&r);
+    out->called = rd_u8(&r) != 0;
+    out->generation = rd_varint(&r);
+    out->leases = rd_left(&r) > 0 ? get_leases(&r) : (struct sequence_leases){0};
+    if (r.bad || format != STATE_FORMAT)
+        return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
+                       "a sequence's state is damaged or has an unknown format");
+    return ST_OK;
+}
+
 enum status sequence_get(struct txn *t, uint32_t id, enum txn_lock lock, struct sequence_state *out,
                          struct err *err)
 {
     struct buf key = {0};
     struct arena mem;
     struct bytes value;
-    struct rd r;
-    uint8_t format;
     enum status st = ST_OK;
 
     arena_init(&mem, 0);
-    state_key(&key, id);
+    sequence_key(&key, id);
     /* Not through the statement's view: that hides the values which it has taken itself. */
     TRY(txn_get_newest(t, buf_bytes(&key), lock, &mem, &value, err));
-    r = rd_of(value);
-    format = rd_u8(&r);
-    out->last = (int64_t)rd_u64(&r);
-    out->called = rd_u8(&r) != 0;
-    out->generation = rd_varint(&r);
-    out->leases = rd_left(&r) > 0 ? get_leases(&r) : (struct sequence_leases){0};
-    if (r.bad || format != STATE_FORMAT)
-        st = err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
-                     "a sequence's state is damaged or has an unknown format");
+    TRY(sequence_decode(value, out, err));
 out:
     arena_fini(&mem);
     buf_fini(&key);
@@ -71,7 +76,7 @@ enum status sequence_put(struct txn *t, uint32_t id, const struct sequence_state
     struct buf key = {0}, value = {0};
     enum status st;
 
-    state_key(&key, id);
+    sequence_key(&key, id);
     buf_put_u8(&value, STATE_FORMAT);
     buf_put_u64(&value, (uint64_t)s->last);
     buf_put_u8(&value, s->called);
@@ -88,7 +93,7 @@ enum status sequence_delete(struct txn *t, uint32_t id, struct err *err)
     struct buf key = {0};
     enum status st;
 
-    state_key(&key, id);
+    sequence_key(&key, id);
     st = txn_delete(t, buf_bytes(&key), err);
     buf_fini(&key);
     return st;

@@ -36,6 +36,10 @@ struct sequence_state {
     /* Stored behind the other fields, where older servers ignore it. Zero if it is absent. */
     struct sequence_leases leases;
 };
+/* The row's key and value, for readers that have no transaction. */
+void sequence_key(struct buf *key, uint32_t id);
+enum status sequence_decode(struct bytes value, struct sequence_state *out,
+                            struct err *err) MRD_CHECKED;
 /* ST_NOTFOUND: dropped. */
 enum status sequence_get(struct txn *t, uint32_t id, enum txn_lock lock, struct sequence_state *out,
                          struct err *err) MRD_CHECKED;

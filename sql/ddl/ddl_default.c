@@ -3,6 +3,7 @@
  * the role. Those of a schema come on top of those that hold everywhere.
  */
 #include "base/check.h"
+#include "sql/catalog/dump_options.h"
 #include "sql/catalog/rights.h"
 #include "sql/ddl/ddl_int.h"
 
@@ -75,7 +76,9 @@ const struct acl *ddl_new_acl(struct change *c, enum object_kind kind, uint32_t 
         all = find(c, c->owner, kinds[i].letter, 0);
         here = schema == 0 ? NULL : find(c, c->owner, kinds[i].letter, schema);
     }
-    if (all == NULL && here == NULL)
+    /* A restored table gets the privileges that it had, and no others. */
+    if ((all == NULL && here == NULL) ||
+        (schema != 0 && is_staging_name(catalog_schema_name(c->catalog, schema))))
         return NULL;
     first = all != NULL ? *all->acl : plain(c, kind, c->owner);
     items = arena_alloc(c->mem, (first.n + (here == NULL ? 0 : here->acl->n) + 1) * sizeof *items);

@@ -1,4 +1,5 @@
 /* CREATE SCHEMA, ALTER SCHEMA. What stands in one knows its id. */
+#include "sql/catalog/dump_options.h"
 #include "sql/catalog/roles.h"
 #include "sql/ddl/ddl_int.h"
 
@@ -16,6 +17,8 @@ static enum status check_name(const struct change *c, const char *name, struct e
     static const char *const taken[] = {"information_schema", "meridian"};
     bool exists = catalog_schema(c->catalog, name) != 0;
 
+    if (c->env->sequences == NULL && is_staging_name(name)) /* a job's change, not a session's */
+        return ST_OK;
     if (strncmp(name, "pg_", 3) == 0 || strncmp(name, "meridian.", 9) == 0 || name[0] == 0) {
         (void)err_set(err, ST_REJECT, SQLSTATE_RESERVED_NAME, "unacceptable schema name \"%s\"",
                       name);
@@ -49,7 +52,7 @@ enum status ddl_create_schema(struct change *c, const void *stmt, struct err *er
         TRY(ddl_check_member(c, owner, err));
         o.owner = owner->id;
     }
-    if (o.owner == c->owner)
+    if (o.owner == c->owner && !is_staging_name(o.name))
         o.acl = ddl_new_acl(c, OBJECT_SCHEMA, 0);
     TRY(ddl_take_id(c, &o.id, err));
     c->changed = true;

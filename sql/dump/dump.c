@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <strings.h>
 
+#include "sql/catalog/dump_options.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/rights.h"
 #include "sql/dump/dump_int.h"
@@ -279,14 +280,15 @@ void dump_database_properties(const struct dump_options *o, uint32_t id, const c
     }
 }
 
-static bool is_content(const struct object *o)
+bool dump_is_content(const struct catalog *c, const struct object *o)
 {
     if (catalog_is_temp(o->id))
         return false;
-    if (o->kind == OBJECT_SCHEMA)
-        return o->name[0] != '\0'; /* without a name it marks that "public" was dropped */
-    return o->table != NULL || o->view != NULL || o->sequence != NULL || o->function != NULL ||
-           object_is_type(o);
+    if (o->kind == OBJECT_SCHEMA) /* without a name it marks that "public" was dropped */
+        return o->name[0] != '\0' && !is_staging_name(o->name);
+    return (o->table != NULL || o->view != NULL || o->sequence != NULL || o->function != NULL ||
+            object_is_type(o)) &&
+           !is_staging_name(catalog_schema_name(c, o->schema));
 }
 
 /* The first database's "public" has no descriptor until it is altered. */
@@ -310,7 +312,7 @@ void dump_database_contents(const struct dump_options *o)
 
     put_public_schema(&d);
     for (size_t i = 0; i < c->n_objects; i++) {
-        if (is_content(&c->objects[i]))
+        if (dump_is_content(c, &c->objects[i]))
             d.states[i] = DUMP_WAITING;
     }
     print_selected(&d);

@@ -45,12 +45,14 @@ struct dump_options {
  * privileges. A table brings its indexes, constraints, policies and sequences. */
 void dump_objects(const struct dump_options *o, const struct object *const *objects, size_t n);
 
-/* Prints CREATE DATABASE for the database with this id, under another name if `name` differs. */
+/* Prints CREATE DATABASE for the catalog's database, under this name. */
 void dump_create_database(const struct dump_options *o, const char *name);
 /* Prints the privileges and settings of that database. `id` is its id among all databases. */
 void dump_database_properties(const struct dump_options *o, uint32_t id, const char *name);
 /* Prints everything in the database, to be run in a new one. */
 void dump_database_contents(const struct dump_options *o);
+/* Does that print the object? It leaves out what is temporary, or staged by a restore. */
+bool dump_is_content(const struct catalog *c, const struct object *o);
 
 typedef void (*dump_need_fn)(void *arg, const struct object *needed);
 /* Reports the types, functions and relations that the statements of an object name, apart from the

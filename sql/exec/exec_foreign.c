@@ -242,7 +242,7 @@ static bool is_deferred(const struct deferred_checks *d, const struct link *l)
         if (one->child == 0 || (one->child == l->child->id && one->constraint == l->id))
             wait = d->set_wait[i];
     }
-    return wait && l->deferrable;
+    return d->all_wait || (wait && l->deferrable);
 }
 
 /* A check may wait that finds the row by its primary key: where that changes, by a cascade of the same statement or later in the

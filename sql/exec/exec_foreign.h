@@ -23,6 +23,7 @@ struct deferred_checks {
     size_t n_set; /* ROLLBACK TO takes the later ones back */
     struct foreign *foreign;
     size_t n_kept; /* so many of those that are settled now have been noted again */
+    bool all_wait; /* even those that are not deferrable: RESTORE ... WITH (replace) */
 };
 /* SET CONSTRAINTS; NULL: ALL. What must not wait any longer is for deferred_settle(). */
 void deferred_set(struct deferred_checks *d, const struct reference *one, bool wait);

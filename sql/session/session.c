@@ -17,6 +17,7 @@
 #include "sql/session/session_int.h"
 #include "sql/session/session_mode.h"
 #include "sql/session/session_past.h"
+#include "sql/session/table_restore.h"
 
 #define DATABASE CATALOG_DATABASE_NAME
 
@@ -47,6 +48,7 @@ enum status sql_database_open(const struct sql_database_options *opts, struct sq
     if (opts->jobs != NULL) {
         ddl_register_jobs(&db->job_env);
         session_register_expiry(db);
+        table_restore_register(db);
         session_gate_jobs(db);
     }
     if (opts->restore != NULL) {

@@ -9,6 +9,7 @@
 #include "sql/session/session_cluster_restore.h"
 #include "sql/session/session_scrub.h"
 #include "sql/session/session_take_backup.h"
+#include "sql/session/table_restore.h"
 
 enum { OPTIONS_MAX = 8 };
 
@@ -44,8 +45,15 @@ static const struct handler handlers[] = {
                             .options = {"cluster", "detached"},
                             .columns = verify_backup_columns},
 
-    [BACKUP_STMT_RESTORE_DATABASE] = {.tag = "RESTORE"},
-    [BACKUP_STMT_RESTORE_TABLE] = {.tag = "RESTORE"},
+    [BACKUP_STMT_RESTORE_DATABASE] = {.tag = "RESTORE",
+                                      .run = table_restore_statement,
+                                      .options = {"cluster", "placement", "latest"},
+                                      .columns = table_restore_columns},
+    [BACKUP_STMT_RESTORE_TABLE] = {.tag = "RESTORE",
+                                   .run = table_restore_statement,
+                                   .options = {"replace", "foreign_keys", "cluster", "placement",
+                                               "latest"},
+                                   .columns = table_restore_columns},
 
     [BACKUP_STMT_RESTORE_CLUSTER] = {.tag = "RESTORE",
                                      .run = session_restore_cluster,

@@ -65,8 +65,7 @@ void demo_part(const char *title)
     (void)printf("\n== %s\n\n", title);
 }
 
-/* A query with what it shows, its rows, and how long it took. */
-static bool show(struct mrd_conn *c, const char *what, const char *sql)
+bool demo_show(struct mrd_conn *c, const char *what, const char *sql)
 {
     const struct table_options options = {.format = TABLE_ALIGNED, .null_text = ""};
     struct mrd_rows *rows = NULL;
@@ -91,25 +90,28 @@ static bool show_queries(struct mrd_conn *c, const char *dir)
                    "SELECT path, size, mode FROM files WHERE dir = '%s' ORDER BY path LIMIT 6",
                    dir);
     (void)snprintf(plan, sizeof plan, "EXPLAIN %s", sql);
-    return show(c, "The namespaces, largest first.",
-                "SELECT name, owner, files, bytes FROM namespaces ORDER BY bytes DESC LIMIT 6") &&
-           show(
+    return demo_show(
+               c, "The namespaces, largest first.",
+               "SELECT name, owner, files, bytes FROM namespaces ORDER BY bytes DESC LIMIT 6") &&
+           demo_show(
                c, "The largest directories: a full scan of the files.",
                "SELECT dir, count(*) AS files, sum(size) AS bytes FROM files GROUP BY dir ORDER BY "
                "bytes DESC LIMIT 5") &&
-           show(c, "The newest files: a backward scan of the index on mtime.",
-                "SELECT mtime, path FROM files ORDER BY mtime DESC LIMIT 5") &&
-           show(c, "A directory listing, by index.", sql) &&
-           show(c, "The plan of that query.", plan) &&
-           show(c, "The tail of a journal.",
-                "SELECT seq, op, files, bytes, at FROM journal WHERE ns_id = 1 ORDER BY seq DESC "
-                "LIMIT "
-                "4") &&
-           show(c, "Setuid and setgid programs: a join with grouping.",
-                "SELECT n.name, f.owner, count(*) AS files FROM namespaces n JOIN files f ON "
-                "f.ns_id = "
-                "n.ns_id WHERE f.mode >= '1000' GROUP BY n.name, f.owner ORDER BY files DESC LIMIT "
-                "4");
+           demo_show(c, "The newest files: a backward scan of the index on mtime.",
+                     "SELECT mtime, path FROM files ORDER BY mtime DESC LIMIT 5") &&
+           demo_show(c, "A directory listing, by index.", sql) &&
+           demo_show(c, "The plan of that query.", plan) &&
+           demo_show(
+               c, "The tail of a journal.",
+               "SELECT seq, op, files, bytes, at FROM journal WHERE ns_id = 1 ORDER BY seq DESC "
+               "LIMIT "
+               "4") &&
+           demo_show(
+               c, "Setuid and setgid programs: a join with grouping.",
+               "SELECT n.name, f.owner, count(*) AS files FROM namespaces n JOIN files f ON "
+               "f.ns_id = "
+               "n.ns_id WHERE f.mode >= '1000' GROUP BY n.name, f.owner ORDER BY files DESC LIMIT "
+               "4");
 }
 
 /* A mistake, and the state before it, by the timestamp of an earlier commit. */
@@ -130,13 +132,13 @@ static bool show_past(struct mrd_conn *c, const char *dir)
     (void)snprintf(sql, sizeof sql,
                    "SELECT mode, count(*) FROM files WHERE dir = '%s' GROUP BY mode ORDER BY mode",
                    dir);
-    if (!show(c, "Now:", sql))
+    if (!demo_show(c, "Now:", sql))
         return false;
     (void)snprintf(sql, sizeof sql,
                    "SELECT mode, count(*) FROM files AS OF SYSTEM TIME %" PRId64
                    " WHERE dir = '%s' GROUP BY mode ORDER BY mode",
                    token, dir);
-    return show(c, "As of that commit:", sql);
+    return demo_show(c, "As of that commit:", sql);
 }
 
 /* The directory with the most files, for the listing. */
@@ -231,11 +233,12 @@ static bool story(struct local_cluster *lc, const struct demo_flags *f, const st
         return false;
     demo_part("Tablets");
     ok = demo_spread(lc, c) &&
-         show(c,
-              "Each tablet is replicated by its own Paxos group. Transactions and queries can span "
-              "all of them.",
-              "SELECT tablet_id, left(start_key, 60) AS start_key, bytes, rows, replicas, leader "
-              "FROM meridian.tablets");
+         demo_show(
+             c,
+             "Each tablet is replicated by its own Paxos group. Transactions and queries can span "
+             "all of them.",
+             "SELECT tablet_id, left(start_key, 60) AS start_key, bytes, rows, replicas, leader "
+             "FROM meridian.tablets");
     if (ok)
         demo_part("Questions");
     busiest_dir(tree, dir, sizeof dir);
@@ -248,7 +251,10 @@ static bool story(struct local_cluster *lc, const struct demo_flags *f, const st
         return false;
     demo_part("The leader dies");
     demo_say("Eight clients write journal entries, one per commit.");
-    return demo_outage(lc);
+    if (!demo_outage(lc))
+        return false;
+    demo_part("A table is dropped");
+    return demo_restore(lc);
 }
 
 static void end_in_shell(const struct local_cluster *lc)

@@ -25,10 +25,15 @@ bool demo_spread(const struct local_cluster *lc, struct mrd_conn *c);
  * promise was broken, or the cluster did not come back. */
 bool demo_outage(struct local_cluster *lc);
 
+/* Drops the table of files, restores it, and compares it with what it was. */
+bool demo_restore(const struct local_cluster *lc);
+
 /* The story of --global, on a cluster with these options. False: a promise was broken, or something did not come about. */
 void global_options(struct local_options *o);
 bool demo_global(struct local_cluster *lc);
 
+/* Prints the caption, the statement, its rows, and how long it took. */
+bool demo_show(struct mrd_conn *c, const char *what, const char *sql);
 void demo_part(const char *title);
 void demo_say(const char *fmt, ...) __attribute__((format(printf, 1, 2))); /* a line of the story */
 bool demo_failed(const struct mrd_conn *c, const char *what); /* prints the error; returns false */
