@@ -27,6 +27,7 @@ set(one_thread base/base base/keycodec base/lineage base/scram
   storage/ask storage/horizons storage/intents storage/lag storage/mvcc storage/mvcc_dead storage/paxos storage/paxos_change storage/paxos_lend
   storage/paxos_one storage/plog storage/record storage/sizing storage/snapshot storage/support storage/tablet storage/timers
   txn/keytree txn/load txn/lock txn/proof txn/readset txn/tsalloc txn/wants txn/wbuf
+  placement/backup_damage placement/backup_folder placement/backup_reader
   placement/drill placement/gray placement/plan placement/policy placement/predict placement/survive placement/topology placement/view)
 function(mrd_is_for_tsan out floor module source)
   file(STRINGS ${source} made REGEX "pthread_create")

@@ -174,7 +174,7 @@ static struct curl_slist *make_headers(const struct libcurl *curl, const struct 
     uint8_t hash[SHA2_256];
     struct curl_slist *headers;
 
-    /* S3 requires this header, which libcurl 7.88 does not add. The server checks the body by it. */
+    /* S3 checks the body against this header, which libcurl 7.88 does not add. */
     sha2(SHA2_256, rq->body.len > 0 ? rq->body : bytes_str(""), hash);
     headers = add_header(curl, NULL, "x-amz-content-sha256",
                          hex_encode(bytes_of(hash, sizeof hash), digits));

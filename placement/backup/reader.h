@@ -76,7 +76,7 @@ void backup_scan_close(struct backup_scan *scan);
 struct backup_part {
     struct backup_span span;
     uint64_t raw_bytes; /* estimated from the blocks that begin in it, old versions included */
-    /* The region of the newest backup that holds these keys in a regional entry; "" if none does. */
+    /* The regional entry of the newest backup that holds these keys in one; "" if none does. */
     const char *region;
 };
 

@@ -112,6 +112,28 @@ static void export_that_differs_from_the_digest_fails_verification(void **state)
     model_fini(&m);
 }
 
+static void intact_file_in_another_place_is_refused(void **state)
+{
+    struct backup_manifest b;
+    struct model m;
+    struct err err;
+    char *other;
+
+    (void)state;
+    model_init(&m, 8, false);
+    b = model_backup(&m, 0, 500, false);
+    assert_int_equal(rename(model_path(&m, "home/c1"), model_path(&m, "home/c2")), 0);
+    m.folder.cluster_id = "c2";
+    assert_refused(model_restore(&m, 500, &err), "XX001", "belongs to cluster c1");
+    other = arena_strdup(&m.mem, b.name);
+    other[strlen(other) - 1] = 'z';
+    assert_int_equal(rename(model_path(&m, "home/c2/manifests/%s", b.name),
+                            model_path(&m, "home/c2/manifests/%s", other)),
+                     0);
+    assert_refused(model_restore(&m, 500, &err), "XX001", "written under another name");
+    model_fini(&m);
+}
+
 static void incomplete_backup_gets_no_manifest(void **state)
 {
     struct backup_manifest b, partial;
@@ -362,6 +384,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(thousand_damaged_files_are_refused_and_named),
         cmocka_unit_test(export_that_differs_from_the_digest_fails_verification),
+        cmocka_unit_test(intact_file_in_another_place_is_refused),
         cmocka_unit_test(incomplete_backup_gets_no_manifest),
         cmocka_unit_test(full_destination_fails_the_write_and_leaves_nothing_behind),
         cmocka_unit_test(keys_rotate_and_wrong_ones_are_named),
