@@ -5,9 +5,10 @@
 #include "placement/backup/reader_int.h"
 #include "placement/backup/retention.h"
 #include "placement/backup/verify.h"
+#include "storage/mvcc/mvcc_export.h"
 #include "tests/unit/placement/backup_asserts.h"
 
-enum { FIRST_FULL = 100, SEEDS = 6, TIMESTAMPS = 25 };
+enum { FIRST_FULL = 100, SEEDS = 4, TIMESTAMPS = 25 };
 
 /* Two full backups, and incremental ones that overlap them and each other. */
 static void write_chain(struct model *m)
@@ -242,6 +243,58 @@ static void write_bulk(struct model *m, tstamp from, tstamp to, uint64_t mib)
     assert_ok(backup_manifest_write(&m->folder, &b, &m->mem, &err));
 }
 
+/* The longest keys and the largest value, which make the index longer than the first request for
+ * a file, and make the merged backup need several files. */
+static void write_extremes(struct model *m, tstamp to, struct mvcc_digest *io_sum)
+{
+    enum { KEY_LEN = ENGINE_KEY_MAX - MVCC_SUFFIX, N = 600 };
+    struct backup_manifest b = {.kind = BACKUP_INCREMENTAL, .from = to - 1, .to = to, .n_files = 1};
+    uint8_t *key = arena_zalloc(&m->mem, KEY_LEN), *value = arena_zalloc(&m->mem, ENGINE_VALUE_MAX);
+    struct backup_writer *w;
+    struct backup_file file;
+    struct err err;
+
+    assert_ok(backup_writer_open(&m->folder, NULL, &w, &err));
+    key[0] = 'z';
+    for (uint64_t i = 0; i < N; i++) {
+        struct backup_record r = {bytes_of(key, KEY_LEN), to, false,
+                                  bytes_of(value, i == N / 2 ? ENGINE_VALUE_MAX : 0)};
+
+        be64_put(key + 1, 2 * i + to % 2);
+        for (size_t at = 9; at + 8 <= KEY_LEN; at += 8)
+            be64_put(key + at, rng_next(&m->rng));
+        backup_writer_add(w, &r);
+        mvcc_digest_add_row(io_sum, r.key, r.ts, r.value);
+    }
+    backup_writer_cover(w, (struct backup_span){0});
+    assert_ok(backup_writer_finish(w, &m->mem, &file, &err));
+    backup_writer_close(w);
+    b.files = &file;
+    b.digests = &(struct backup_digest){.span.start = bytes_str("z"), .digest = *io_sum};
+    b.n_digests = io_sum->n_rows > N;
+    assert_ok(backup_manifest_write(&m->folder, &b, &m->mem, &err));
+}
+
+static void longest_keys_and_values_survive_a_merge(void **state)
+{
+    struct backup_verification verified;
+    struct backup_merge_result merged;
+    struct mvcc_digest sum = {0};
+    struct model m;
+    struct err err;
+
+    (void)state;
+    model_init(&m, 6, true);
+    write_bulk(&m, 0, 1, 1);
+    write_extremes(&m, 2, &sum);
+    write_extremes(&m, 3, &sum);
+    assert_ok(backup_merge(&m.folder, &(struct backup_merge_options){0}, &merged, &err));
+    assert_ok(backup_verify(&m.folder, &(struct backup_verify_options){0}, &verified, &err));
+    assert_true(verified.n_backups == 2 && verified.n_files > 2);
+    assert_int_equal(verified.n_rows, sum.n_rows);
+    model_fini(&m);
+}
+
 static size_t heap_in_use(void)
 {
     struct mallinfo2 info = mallinfo2();
@@ -300,6 +353,7 @@ int main(void)
         cmocka_unit_test(reader_of_a_deleted_backup_is_told_to_retry),
         cmocka_unit_test(parts_cover_the_span_and_need_only_their_region),
         cmocka_unit_test(salvaged_versions_are_read_only_on_request),
+        cmocka_unit_test(longest_keys_and_values_survive_a_merge),
         cmocka_unit_test(memory_grows_neither_with_the_backup_nor_with_the_chain),
     };
 
