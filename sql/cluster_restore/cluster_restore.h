@@ -18,6 +18,7 @@
 #include "sql/catalog/cluster_mode.h"
 
 struct cluster_restore;
+struct upgrade;
 
 /* Everything is borrowed. */
 struct cluster_restore_options {
@@ -26,6 +27,7 @@ struct cluster_restore_options {
     struct catalog_cache *cache;
     const struct destinations *destinations;
     const struct topology_source *topology;
+    struct upgrade *upgrade;
     const char *cluster_name;
     struct logger *log;
     struct metrics *metrics;

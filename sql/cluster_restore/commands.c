@@ -1,6 +1,7 @@
 /* RESTORE CLUSTER and ALTER CLUSTER PROMOTE: their checks, and the rows that start the work. */
 #include "base/check.h"
 #include "placement/upgrade/cluster_rows.h"
+#include "placement/upgrade/upgrade.h"
 #include "sql/cluster_restore/restore_int.h"
 
 struct command {
@@ -66,6 +67,30 @@ enum status restore_check_version(struct cluster_restore *r, const struct backup
                     "Upgrade this cluster and run ALTER CLUSTER SET VERSION %u, or restore an "
                     "earlier backup.",
                     needed);
+}
+
+/* Before the finalization a node may run a release that ignores the cluster's mode. */
+static enum status check_releases(struct command *cmd, struct err *err)
+{
+    const uint32_t needed = feature_version(FEATURE_CLUSTER_MODES);
+    const struct node_version *nodes;
+    uint32_t version;
+    size_t n;
+    enum status st = cluster_version_refresh(cmd->r->o.space, cmd->how, &version, err);
+
+    if (st != ST_OK || version >= needed)
+        return st;
+    n = upgrade_survey(cmd->r->o.upgrade, &cmd->mem, &nodes);
+    for (size_t i = 0; i < n; i++) {
+        if (nodes[i].latest >= needed)
+            continue;
+        (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                      "cannot restore the cluster: node %u %s", nodes[i].node,
+                      nodes[i].answers ? "runs a release without restores" : "does not respond");
+        return err_hint(err, "At cluster version %u every node must be running this release.",
+                        version);
+    }
+    return ST_OK;
 }
 
 /* R7 */
@@ -206,6 +231,7 @@ enum status cluster_restore_start(struct cluster_restore *r, const struct restor
     arena_init(&cmd.mem, 0);
     if (request->standby)
         TRY(cluster_require(r->o.space, FEATURE_CLUSTER_MODES, how, err));
+    TRY(check_releases(&cmd, err));
     TRY(choose_backup(&cmd, request, err));
     TRY(restore_transact(r, TXN_READ_WRITE, start_restore, &cmd, how, err));
     jobs_kick(r->o.jobs);

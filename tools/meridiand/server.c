@@ -543,6 +543,7 @@ static enum status open_sql(struct server *sv, const struct options *o, struct l
                                               .jobs = sv->jobs,
                                               .destinations = o->destinations,
                                               .topology = &sv->topology,
+                                              .upgrade = sv->upgrade,
                                               .cluster_name = o->cluster,
                                               .log = log,
                                               .metrics = sv->metrics,
