@@ -93,6 +93,12 @@ foreach(file ${files})
   set_tests_properties(tcl.${name} PROPERTIES TIMEOUT 600 LABELS "tcl"
     ENVIRONMENT "${env};BIN=${CMAKE_BINARY_DIR}/tools;TCLLIBPATH=${CMAKE_BINARY_DIR}/tools/tcl")
 endforeach()
+if(NOT MRD_SANITIZE)
+  add_test(NAME tcl.restore_acceptance_full COMMAND ${TCLSH}
+    ${CMAKE_CURRENT_SOURCE_DIR}/harness/run.tcl ${CMAKE_CURRENT_SOURCE_DIR}/restore_acceptance.test)
+  set_tests_properties(tcl.restore_acceptance_full PROPERTIES TIMEOUT 2400 LABELS "tcl" ENVIRONMENT
+    "RESTORE_ACCEPTANCE=full;BIN=${CMAKE_BINARY_DIR}/tools;TCLLIBPATH=${CMAKE_BINARY_DIR}/tools/tcl")
+endif()
 set_tests_properties(tcl.jobs tcl.residency tcl.meridian tcl.clients tcl.large tcl.gray
   PROPERTIES COST 100) # the longest begin first
 set_tests_properties(tcl.recover PROPERTIES TIMEOUT 3600) # the full tier repeats it 100 times
