@@ -63,7 +63,8 @@ enum status backup_run_plan(struct backups *b, const struct backup_folder *folde
 {
     enum status st;
 
-    (void)b;
+    if (b->catalog.admit != NULL)
+        TRY(b->catalog.admit(b->catalog.arg, folder, err));
     TRY(backup_list(folder, mem, out_listing, err));
     *out_from = 0;
     for (size_t i = 0; i < out_listing->n_intervals; i++) {

@@ -65,6 +65,8 @@ struct backup_catalog_source {
     void *arg;
     enum status (*read)(void *arg, const struct backup_catalog_query *query, struct arena *mem,
                         struct backup_catalog *out, struct err *err);
+    /* Is called before each backup. It may refuse it, and it looks for a fence. May be NULL. */
+    enum status (*admit)(void *arg, const struct backup_folder *folder, struct err *err);
 };
 
 /* Before jobs_run(). Without a source, no keys have a residency. */

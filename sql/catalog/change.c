@@ -447,6 +447,11 @@ static enum status change_mode(struct journal *j, const struct mode_change *chan
         return ST_OK;
     j->mode = change->mode;
     TRY(journal_decode(&(struct catalog_mark){.row = change->source_version_row}, &source, err));
+    if (cluster_mode_is_loading(source.mode.kind)) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                      "the source cluster was itself being restored at that time");
+        return err_hint(err, "Restore to a later time.");
+    }
     if (source.first_id > j->first_id)
         j->first_id = source.first_id;
 out:

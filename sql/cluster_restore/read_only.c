@@ -111,8 +111,10 @@ void fence_check_after_start(struct cluster_restore *r)
 
     if (mono_now() < r->fence_due_mono || search_fence(r, &how, &search, &err) != ST_OK)
         return;
+    __atomic_store_n(r->o.fence_pending, search.found != NULL, __ATOMIC_RELAXED);
     if (search.found != NULL && switch_mode(r, CLUSTER_MODE_FENCED, &how, &err) != ST_OK)
         return; /* there is no quorum yet: the next round tries again */
+    __atomic_store_n(r->o.fence_pending, false, __ATOMIC_RELAXED);
     r->fence_due_mono = search.found == NULL && search.unread.st != ST_OK
                             ? mono_now() + FENCE_RETRY_S * (int64_t)NS_PER_S
                             : INT64_MAX;

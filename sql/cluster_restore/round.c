@@ -120,7 +120,8 @@ static enum status begin_in(void *arg, struct txn *t, struct err *err)
     b->state.round.changed_objects = copy.changed_objects;
     b->state.round.catalog_digest = copy.digest;
     TRY(restore_state_put(t, &b->state, err));
-    change.source_version_row = copy.version_row;
+    if (b->round.method != ROUND_REVERT)
+        change.source_version_row = copy.version_row;
     if (copy.changed_objects) /* R2 */
         TRY(catalog_seal_mode(o->cache, o->space, t, &b->c->how, &change, err));
 out:

@@ -4,6 +4,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/row.h"
 #include "sql/catalog/wanted.h"
+#include "sql/cluster_restore/cluster_restore.h"
 #include "sql/session/session_backup.h"
 #include "sql/session/session_dump.h"
 
@@ -76,7 +77,14 @@ out:
     return st;
 }
 
+static enum status admit(void *arg, const struct backup_folder *folder, struct err *err)
+{
+    const struct sql_database *db = arg;
+
+    return db->restore != NULL ? cluster_restore_admit_backup(db->restore, folder, err) : ST_OK;
+}
+
 void session_serve_backups(struct sql_database *db)
 {
-    backups_set_catalog(db->opts.backups, (struct backup_catalog_source){db, read_catalog});
+    backups_set_catalog(db->opts.backups, (struct backup_catalog_source){db, read_catalog, admit});
 }

@@ -55,6 +55,7 @@ enum status sql_database_open(const struct sql_database_options *opts, struct sq
         struct cluster_restore_options restore = *opts->restore;
 
         restore.cache = db->cache;
+        restore.fence_pending = &db->fence_pending;
         db->restore = cluster_restore_new(&restore);
     }
     if (opts->backups != NULL)

@@ -64,7 +64,7 @@ struct sql_database_options {
     const struct topology_source *topology; /* borrowed: for SHOW NODES; NULL: nobody knows */
     const struct activity_peers
         *peers; /* borrowed: how other nodes are asked what they do; NULL: there are none */
-    /* Copied. NULL: no RESTORE CLUSTER. The database supplies the catalog cache. */
+    /* Copied. NULL: no RESTORE CLUSTER. The database supplies `cache` and `fence_pending`. */
     const struct cluster_restore_options *restore;
 };
 enum status sql_database_open(const struct sql_database_options *opts, struct sql_database **out,

@@ -369,7 +369,7 @@ static enum status check_writable(const struct session *s, const struct stmt *st
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_READ_ONLY_SQL_TRANSACTION,
                   "cannot execute %s in a read-only transaction", ddl_tag(stmt));
-    return cluster_mode_explain(s->cluster_mode, err);
+    return cluster_mode_explain(session_mode(s), err);
 }
 
 /* The table of a query that has written is made in that query's transaction. alone: which ends with the statement. */

@@ -145,7 +145,7 @@ static enum status check_mode(const struct session *s, const struct prepared *p,
     if (s->batch.stream && err != NULL)
         (void)err_hint(err,
                        "To write while a result is partially fetched, begin a transaction block.");
-    return cluster_mode_explain(s->cluster_mode, err);
+    return cluster_mode_explain(session_mode(s), err);
 }
 
 static enum status begin_own(struct session *s, struct prepared *p, tstamp age, struct err *err)

@@ -38,6 +38,7 @@ struct sql_database {
     struct stats_cache *stats;
     struct activities *activities;
     struct cluster_restore *restore; /* owned; NULL in a server without backups */
+    bool fence_pending;              /* atomic; see struct cluster_restore_options */
     struct ddl_env job_env;          /* of jobs, which belong to no session */
     struct metric *statements, *errors, *retries, *plans;
     struct slow_rows *slow_rows; /* expired rows that take long to delete; owned */

@@ -10,7 +10,7 @@ enum status session_check_writable(const struct session *s, const char *what, st
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_READ_ONLY_SQL_TRANSACTION,
                   "cannot execute %s in a cluster that accepts no writes", what);
-    return cluster_mode_explain(s->cluster_mode, err);
+    return cluster_mode_explain(session_mode(s), err);
 }
 
 enum status session_admit(struct sql_database *db, const struct sql_login *login, struct err *err)
@@ -68,7 +68,8 @@ bool session_mode_ends_txn(const struct session *s, const struct catalog *newer)
 
     if (kind == s->cluster_mode || kind == CLUSTER_MODE_READ_WRITE)
         return false;
-    return cluster_mode_is_loading(kind) || (session_cluster_is_writable(s) && !s->no_writes);
+    return cluster_mode_is_loading(kind) ||
+           (s->cluster_mode == CLUSTER_MODE_READ_WRITE && !s->no_writes);
 }
 
 enum status session_choose_consistent(struct session *s, struct txn_options *io, struct err *err)

@@ -8,11 +8,19 @@
 
 #include "sql/session/session_int.h"
 
-/* By the mode of the catalog that the session's transaction or statement has taken. */
+/* The mode of the catalog that the session's transaction or statement has taken, unless this node
+ * has just found a fence. */
+static inline enum cluster_mode_kind session_mode(const struct session *s)
+{
+    return __atomic_load_n(&s->db->fence_pending, __ATOMIC_RELAXED) ? CLUSTER_MODE_FENCED
+                                                                    : s->cluster_mode;
+}
+
 static inline bool session_cluster_is_writable(const struct session *s)
 {
-    return s->cluster_mode == CLUSTER_MODE_READ_WRITE;
+    return session_mode(s) == CLUSTER_MODE_READ_WRITE;
 }
+
 /* Fails with 25006, naming `what`, unless the cluster is writable. */
 enum status session_check_writable(const struct session *s, const char *what,
                                    struct err *err) MRD_CHECKED;

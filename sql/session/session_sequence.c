@@ -73,7 +73,7 @@ static enum status check_writable(const struct session *s, const struct object *
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_READ_ONLY_SQL_TRANSACTION,
                   "cannot execute %s() in a read-only transaction", func);
-    return cluster_mode_explain(s->cluster_mode, err);
+    return cluster_mode_explain(session_mode(s), err);
 }
 
 static struct seen *find_seen(struct session_sequences *q, uint32_t id)
@@ -194,8 +194,12 @@ static enum status read(void *arg, int64_t oid, int64_t *out_last, bool *out_cal
 
     TRY(sequence_of(s, oid, 0, &o, err)); /* whoever reads it as a relation has been asked */
     shared = shared_sequence(s, o);
-    TRY(shared == NULL ? own_sequences_get(&s->own_sequences, s->txn, o->id, &state, err)
-                       : sequence_read(s->db->sequences, shared, &how, &state, err));
+    if (shared == NULL)
+        TRY(own_sequences_get(&s->own_sequences, s->txn, o->id, &state, err));
+    else if (s->cluster_mode == CLUSTER_MODE_STANDBY && s->txn != NULL)
+        TRY(sequence_get(s->txn, o->id, TXN_LOCK_NONE, &state, err)); /* of a complete backup */
+    else
+        TRY(sequence_read(s->db->sequences, shared, &how, &state, err));
     *out_last = state.last;
     *out_called = state.called;
 out:

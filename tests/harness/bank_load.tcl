@@ -4,8 +4,8 @@
 #   changes     splits, merges, builds and drops indexes, truncates and refills a table, and commits
 #               one transaction of MEGABYTES
 #
-# Nodes are killed meanwhile, so errors are expected. It prints "large" once the large transaction
-# has committed, and at its end how often each step succeeded.
+# Nodes are killed meanwhile, so errors are expected. It prints "all" once every step has
+# succeeded, and at its end how often each step succeeded.
 package require mrd
 lassign $argv url kind megabytes
 
@@ -23,8 +23,9 @@ proc transfer {c} {
 }
 
 proc split_and_merge {c} {
-    $c run "ALTER TABLE accounts UNSPLIT ALL"
-    $c run "ALTER TABLE accounts SPLIT AT VALUES ([random 500]), ([expr {501 + [random 499]}])"
+    set at [expr {2 * [random 500] + 1}]
+    $c run "ALTER TABLE accounts SPLIT AT VALUES ($at)"
+    $c run "ALTER TABLE accounts UNSPLIT AT VALUES ($at)"
 }
 
 proc build_index {c} {
@@ -44,8 +45,6 @@ proc large {c} {
     }
     $c run "INSERT INTO large SELECT g, repeat(md5(g::text), 32)
             FROM generate_series(1, 1024 * $::megabytes) g ON CONFLICT DO NOTHING"
-    puts large
-    flush stdout
 }
 
 proc has_ended {} {
@@ -62,7 +61,12 @@ while {![has_ended]} {
         if {[catch {$step $c}]} {
             catch {$c reconnect}
         } else {
+            set is_new [expr {![dict exists $done $step]}]
             dict incr done $step
+            if {$is_new && [dict size $done] == [llength $steps]} {
+                puts all
+                flush stdout
+            }
         }
         after [expr {$kind eq "transfers" ? 5 : 100}]
     }

@@ -8,6 +8,7 @@
 #   clusters::connect NAME N ?USER?   a connection of the driver to node N
 #   clusters::drop NAME               kills its nodes; their logs are still checked at the end
 #   clusters::dump NAME ?DATABASE?    the output of pg_dump
+#   clusters::differences NAME DUMP ?DATABASE?   how it differs from DUMP; empty if it does not
 #   clusters::refusal BODY            the SQLSTATE and the whole text of the error that BODY raises
 #
 # cluster:: itself has no nodes. It owns the directory in which all others lie.
@@ -19,6 +20,7 @@ namespace eval clusters {
 
 cluster::create -nodes 0
 file mkdir [cluster::root]/backups
+set env(TEST_TMP) [cluster::root]
 
 proc clusters::destination {} {
     return [cluster::root]/backups
@@ -28,8 +30,7 @@ proc clusters::new {name args} {
     variable names
     set file [open $::harness_dir/cluster.tcl]
     set renamed [list cluster:: ${name}:: "namespace eval cluster" "namespace eval $name" \
-        "--cluster test" "--cluster $name" {$::env(TEST_TMP)} [cluster::root] \
-        {[info exists ::env(TEST_TMP)]} 1]
+        "--cluster test" "--cluster $name"]
     uplevel #0 [string map $renamed [read $file]]
     close $file
     set options [dict merge [list -time [cluster::time] -flags {} -destination main] $args]
@@ -59,6 +60,14 @@ proc clusters::drop {name} {
 proc clusters::dump {name {database meridian}} {
     set text [exec pg_dump -h 127.0.0.1 -p [${name}::pg 1] -U postgres $database]
     return [regsub -all -line {^\\(un)?restrict .*$} $text ""]
+}
+
+proc clusters::differences {name expected {database meridian}} {
+    set file [open [cluster::root]/expected w]
+    puts $file $expected
+    close $file
+    catch {exec diff [cluster::root]/expected - << [dump $name $database]\n} text
+    return [string range $text 0 2000]
 }
 
 proc clusters::refusal {body} {

@@ -8,6 +8,7 @@
 #include <time.h>
 
 #include "base/arena.h"
+#include "base/array.h"
 #include "base/clock.h"
 #include "base/units.h"
 #include "meridian.h"
@@ -266,46 +267,60 @@ static int restore(struct drill *d, struct mrd_conn *c, int64_t *out_restored_ns
     return EXIT_SUCCESS;
 }
 
-/* Prints only the index and the kind of each fault: the other columns hold row values. */
+struct names {
+    ARRAY_OF(const char *)
+};
+
+/* Appends the first column of a query's rows, in the drill's arena. */
+static int query_names(struct drill *d, struct mrd_conn *c, const char *query, struct names *io)
+{
+    struct mrd_rows *rows;
+
+    if (mrd_query(c, query, &rows) != MRD_OK)
+        return complain(mrd_error(c));
+    while (mrd_next(rows) == MRD_OK)
+        *ARRAY_PUSH(io) = arena_strdup(&d->mem, mrd_get_text(rows, 0));
+    mrd_rows_close(rows);
+    return EXIT_SUCCESS;
+}
+
+/* Prints only the index and the kind of a fault: the other columns hold row values. */
 static int check_table(struct drill *d, struct mrd_conn *c, const char *table)
 {
-    struct mrd_rows *faults = NULL, *count = NULL;
-    int code = EXIT_SUCCESS;
+    struct mrd_rows *rows;
 
-    if (mrd_query(c, arena_printf(&d->mem, "CHECK TABLE %s", table), &faults) != MRD_OK ||
-        mrd_query(c, arena_printf(&d->mem, "SELECT count(*) FROM %s", table), &count) != MRD_OK ||
-        mrd_next(count) != MRD_OK) {
-        code = complain(mrd_error(c));
-    } else {
-        d->n_tables++;
-        d->n_rows += mrd_get_int64(count, 0);
-        d->n_faults += (int64_t)mrd_count(faults);
-        if (mrd_next(faults) == MRD_OK)
-            (void)printf(
-                "inconsistent: table %s in database %s, faults: %zu, the first in %s: %s\n", table,
-                mrd_database(c), mrd_count(faults), mrd_get_text(faults, 0),
-                mrd_get_text(faults, 1));
-    }
-    mrd_rows_close(faults);
-    mrd_rows_close(count);
-    return code;
+    if (mrd_query(c, arena_printf(&d->mem, "CHECK TABLE %s", table), &rows) != MRD_OK)
+        return complain(mrd_error(c));
+    d->n_faults += (int64_t)mrd_count(rows);
+    if (mrd_next(rows) == MRD_OK)
+        (void)printf("inconsistent: table %s in database %s, faults: %zu, the first in %s: %s\n",
+                     table, mrd_database(c), mrd_count(rows), mrd_get_text(rows, 0),
+                     mrd_get_text(rows, 1));
+    mrd_rows_close(rows);
+    if (mrd_query(c, arena_printf(&d->mem, "SELECT count(*) FROM %s", table), &rows) != MRD_OK)
+        return complain(mrd_error(c));
+    if (mrd_next(rows) == MRD_OK)
+        d->n_rows += mrd_get_int64(rows, 0);
+    mrd_rows_close(rows);
+    d->n_tables++;
+    return EXIT_SUCCESS;
 }
 
 static int check_database(struct drill *d, const char *database)
 {
     struct mrd_conn *c = NULL;
-    struct mrd_rows *tables = NULL;
+    struct names tables = {0};
     int code = connect_to(d, database, &c);
 
-    if (code == EXIT_SUCCESS && mrd_query(c,
-                                          "SELECT pg_catalog.quote_ident(schema_name) || '.' || "
-                                          "pg_catalog.quote_ident(table_name) FROM meridian.tables",
-                                          &tables) != MRD_OK)
-        code = complain(mrd_error(c));
-    while (code == EXIT_SUCCESS && mrd_next(tables) == MRD_OK)
-        code = check_table(d, c, mrd_get_text(tables, 0));
+    if (code == EXIT_SUCCESS)
+        code = query_names(d, c,
+                           "SELECT pg_catalog.quote_ident(schema_name) || '.' || "
+                           "pg_catalog.quote_ident(table_name) FROM meridian.tables",
+                           &tables);
+    for (size_t i = 0; code == EXIT_SUCCESS && i < tables.n; i++)
+        code = check_table(d, c, tables.items[i]);
     d->n_databases++;
-    mrd_rows_close(tables);
+    ARRAY_FINI(&tables);
     mrd_close(c);
     return code;
 }
@@ -313,14 +328,12 @@ static int check_database(struct drill *d, const char *database)
 static int check_all(struct drill *d, struct mrd_conn *c)
 {
     int64_t began = mono_now();
-    struct mrd_rows *databases = NULL;
-    int code = EXIT_SUCCESS;
+    struct names databases = {0};
+    int code = query_names(d, c, "SELECT datname FROM pg_catalog.pg_database", &databases);
 
-    if (mrd_query(c, "SELECT datname FROM pg_catalog.pg_database", &databases) != MRD_OK)
-        return complain(mrd_error(c));
-    while (code == EXIT_SUCCESS && mrd_next(databases) == MRD_OK)
-        code = check_database(d, mrd_get_text(databases, 0));
-    mrd_rows_close(databases);
+    for (size_t i = 0; code == EXIT_SUCCESS && i < databases.n; i++)
+        code = check_database(d, databases.items[i]);
+    ARRAY_FINI(&databases);
     if (code != EXIT_SUCCESS)
         return code;
     (void)printf("check time: %.1f s; databases: %" PRId64 ", tables: %" PRId64 ", rows: %" PRId64
