@@ -137,7 +137,7 @@ static bool is_set_in_environment(const char *keyword)
 }
 
 /* An empty string makes libpq look at the environment alone; dbname with expansion takes a URL or a list. */
-static PGconn *dial(const struct mrd_conn *c)
+static PGconn *dial_once(const struct mrd_conn *c)
 {
     const char *keys[N_DEFAULTS + 4] = {0}, *values[N_DEFAULTS + 4] = {0}, *where = c->where;
     char *hosts = NULL, *ports = NULL;
@@ -163,6 +163,31 @@ static PGconn *dial(const struct mrd_conn *c)
     pg = PQconnectdbParams(keys, values, 1);
     free(hosts);
     free(ports);
+    return pg;
+}
+
+/* libpq has no code for this failure, only its text. */
+static bool was_cut_off(const PGconn *pg)
+{
+    static const char *const signs[] = {"server closed the connection unexpectedly",
+                                        "Connection reset by peer", "SSL SYSCALL error"};
+
+    for (size_t i = 0; PQstatus(pg) == CONNECTION_BAD && i < sizeof signs / sizeof signs[0]; i++)
+        if (strstr(PQerrorMessage(pg), signs[i]) != NULL)
+            return true;
+    return false;
+}
+
+/* libpq tries no further host once one has accepted the TCP connection. A node that stops at that
+ * moment refuses the next attempt, which then moves on. */
+static PGconn *dial(const struct mrd_conn *c)
+{
+    PGconn *pg = dial_once(c);
+
+    for (int n = 0; n < REFUSED_MAX && was_cut_off(pg); n++) {
+        PQfinish(pg);
+        pg = dial_once(c);
+    }
     return pg;
 }
 

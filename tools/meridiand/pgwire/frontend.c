@@ -162,9 +162,9 @@ void frontend_refuse(struct frontend *f)
 {
     uint64_t one = 1;
 
-    if (f->closing)
+    if (f->refusing)
         return;
-    f->closing = true;
+    f->refusing = true;
     if (f->wake_fd >= 0 && write(f->wake_fd, &one, sizeof one) != (ssize_t)sizeof one)
         log_event(f->opts.log, LOG_WARN, "pg.wake", "error=%s", strerror(errno));
     if (f->accepting)
@@ -177,6 +177,9 @@ void frontend_refuse(struct frontend *f)
         (void)unlink(f->local_path); /* what stays is replaced by the next server */
     }
     f->listen_fd = f->local_fd = -1;
+    /* Only now may sessions end: a client that reconnected sooner would be reset in the backlog,
+     * and libpq does not try the next host after that. */
+    f->closing = true;
 }
 
 /* Those that wait for their client's next message, or for its first, are woken. */
@@ -389,9 +392,9 @@ static void *accept_main(void *arg)
                            {.fd = f->local_fd, .events = POLLIN}}; /* -1 is passed over */
 
     (void)pthread_setname_np(pthread_self(), "pg-accept"); /* for people */
-    while (!f->closing) {
+    while (!f->refusing) {
         (void)poll(fds, 3, watch(f)); /* interrupted or not: accept4 tells */
-        for (int i = 1; i < 3 && !f->closing; i++)
+        for (int i = 1; i < 3 && !f->refusing; i++)
             if ((fds[i].revents & POLLIN) != 0)
                 accept_one(f, fds[i].fd, &fds[0]);
     }

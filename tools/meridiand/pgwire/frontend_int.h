@@ -86,6 +86,7 @@ struct frontend {
     unsigned n_sessions;      /* of max_connections; guarded by mu */
     uint32_t next_number;     /* guarded by mu: of a session, for its pid */
     bool shut_out;            /* by a drill; guarded by mu */
+    _Atomic bool refusing;    /* the listeners are being closed; `closing` follows */
     _Atomic bool closing;     /* nobody is let in any more; connections at rest end */
     _Atomic bool stopping;    /* all end */
     int64_t full_logged_mono; /* the acceptor's: when it last logged that no thread was left */
