@@ -389,12 +389,19 @@ static void add_empty(struct node *n)
     }
 }
 
+/* One group more than wanted has begun. It is incomplete, and is not shown. */
+static bool has_wanted_groups(const struct node *n)
+{
+    return n->agg.groups_max != 0 && n->agg.turns.rows == NULL &&
+           hash_count(n->agg.groups) > n->agg.groups_max;
+}
+
 /* The groups of one turn. */
 static enum status collect(struct node *n, struct err *err)
 {
     size_t width = width_of(n->plan->agg.query);
     struct datum *key = arena_alloc(node_keep(n), (width + 1) * sizeof *key);
-    enum status st;
+    enum status st = ST_OK;
 
     n->agg.row = arena_alloc(n->keep_mem, (n->plan->agg.slots.n + 1) * sizeof *n->agg.row);
     n->agg.groups = hash_new(n->keep_mem, width);
@@ -405,9 +412,9 @@ static enum status collect(struct node *n, struct err *err)
         arena_reset(n->agg.late_mem);
     if (width == 0)
         TRY(grow_alone(n, add_group(n, key, row_hash(key, 0)), err));
-    while ((st = next_row(n, err)) == ST_OK)
+    while (!has_wanted_groups(n) && (st = next_row(n, err)) == ST_OK)
         TRY(add_next(n, key, err));
-    if (st != ST_NOTFOUND)
+    if (st != ST_OK && st != ST_NOTFOUND)
         return st;
     st = ST_OK;
     if (hash_count(n->agg.groups) == 0)
@@ -572,8 +579,8 @@ enum status agg_next(struct node *n, struct err *err)
         turns_free(&n->agg.turns);
         n->agg.set = 0;
         n->agg.grow = groups_grow(q);
-        n->agg.reduces = n->child->plan->kind == PLAN_SCAN && partial_is_possible(q) &&
-                         scan_reduce_for(n->child, q);
+        n->agg.reduces = n->child->plan->kind == PLAN_SCAN && n->agg.groups_max == 0 &&
+                         partial_is_possible(q) && scan_reduce_for(n->child, q);
         TRY(collect(n, err));
         n->started = true;
     }
@@ -583,6 +590,8 @@ enum status agg_next(struct node *n, struct err *err)
         struct agg_group *g;
 
         TRY(next_group(n, &g, err));
+        if (has_wanted_groups(n) && g->at == n->agg.groups_max)
+            continue;
         arena_reset(n->row_mem);
         e = hash_at(n->agg.groups, g->at);
         for (size_t i = 0; i < q->n_group_keys; i++)

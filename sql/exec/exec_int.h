@@ -108,7 +108,8 @@ struct node {
         struct {
             struct hash_table *groups;
             size_t at;
-            size_t set; /* the next one that the row at hand belongs to; 0: a new row */
+            uint64_t groups_max; /* of ordered input, only the first are wanted; 0: all */
+            size_t set;          /* the next one that the row at hand belongs to; 0: a new row */
             struct turns turns;
             bool reduces; /* rows that wait have one value more: a group of a summary, or NULL */
             struct datum *row;     /* one that waits, or has waited, */

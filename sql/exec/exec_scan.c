@@ -21,6 +21,8 @@ struct span_build {
     struct buf *key; /* parts so far */
     struct eval ev;
     struct datum low, high;
+    const struct subquery *rows_of; /* the parts so far have taken `row` of it; or NULL */
+    const struct datum *row;
     struct spans *out;
     struct err *err;
 };
@@ -129,16 +131,24 @@ out:
 
 static enum status build_rows(struct span_build *b, size_t i, const struct subquery *s)
 {
+    unsigned column = b->bound->parts[i].column;
     struct row_map *set;
     struct hash_entry *e;
     enum status st = ST_OK;
 
+    if (b->rows_of == s)
+        return build_value(b, i, &b->row[column]);
     TRY(subquery_set(b->ev.run, s, &b->ev, &set, b->err));
     for (size_t k = 0; k < set->n; k++) {
         TRY(row_map_at(set, k, &e, b->err));
-        TRY(build_value(b, i, e->key));
+        if (s->n_left > 1) {
+            b->rows_of = s;
+            b->row = e->key;
+        }
+        TRY(build_value(b, i, &e->key[column]));
     }
 out:
+    b->rows_of = b->rows_of == s ? NULL : b->rows_of;
     return st;
 }
 

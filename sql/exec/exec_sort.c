@@ -4,11 +4,10 @@
 
 enum { TOP_WASTE = 64 * 1024 };
 
-static int compare_rows(const void *arg, const struct datum *a, const struct datum *b)
+static int compare_items(const struct plan *p, size_t n_items, const struct datum *a,
+                         const struct datum *b)
 {
-    const struct plan *p = arg;
-
-    for (size_t i = 0; i < p->sort.n; i++) {
+    for (size_t i = 0; i < n_items; i++) {
         const struct order_item *o = &p->sort.items[i];
         int c = datum_order(&a[o->target], &b[o->target], o->desc, o->nulls_first);
 
@@ -16,6 +15,13 @@ static int compare_rows(const void *arg, const struct datum *a, const struct dat
             return c;
     }
     return 0;
+}
+
+static int compare_rows(const void *arg, const struct datum *a, const struct datum *b)
+{
+    const struct plan *p = arg;
+
+    return compare_items(p, p->sort.n, a, b);
 }
 
 /* A row is its targets, and what is kept along with them. */
@@ -105,6 +111,17 @@ static void keep_row(struct node *n)
         move_rows(n);
 }
 
+/* The input is sorted by the first items, and has passed the last row that is wanted. */
+static bool is_past_top(const struct node *n)
+{
+    const struct plan *p = n->plan;
+    const struct row_store *s = &n->sort.sorter.rows;
+
+    return p->sort.n_presorted > 0 && n->sort.top != 0 && s->n == n->sort.top &&
+           compare_items(p, p->sort.n_presorted, n->frame->slots + p->sort.out_slot, s->rows[0]) >
+               0;
+}
+
 static enum status sort_all(struct node *n, struct err *err)
 {
     struct sorter *s = &n->sort.sorter;
@@ -112,12 +129,12 @@ static enum status sort_all(struct node *n, struct err *err)
 
     sorter_clear(s);
     sorter_init(s, n->run, node_keep(n), width_of(n->plan), compare_rows, n->plan);
-    while ((st = node_next(n->child, err)) == ST_OK) {
+    while ((st = node_next(n->child, err)) == ST_OK && !is_past_top(n)) {
         TRY(limit_slots(n->frame->slots, n->plan->sort.along.slots, n->plan->sort.along.n, err));
         keep_row(n);
         TRY(sorter_make_room(s, 0, err));
     }
-    if (st != ST_NOTFOUND)
+    if (st != ST_OK && st != ST_NOTFOUND)
         goto out;
     TRY(sorter_finish(s, err));
     n->started = true;

@@ -158,11 +158,25 @@ static void hint_lock(struct node *n, uint64_t rows)
     hint_limit(n->child, rows);
 }
 
+/* Input that is partly in order need not be read to its end. */
+static void hint_sort(struct node *n, uint64_t rows)
+{
+    struct node *below = n->child->plan->kind == PLAN_PROJECT ? n->child->child : n->child;
+
+    n->sort.top = rows;
+    if (n->plan->sort.n_presorted > 0) {
+        hint_scan(n->child, rows == 0 ? 0 : rows + 1);
+    } else if (below->plan->kind == PLAN_AGG && below->plan->agg.ordered) {
+        below->agg.groups_max = rows;
+        hint_scan(below->child, rows == 0 ? 0 : rows + FILTERED_MIN);
+    }
+}
+
 /* Tells what is below how many rows will be asked for at most; 0: nobody knows. */
 static void hint_limit(struct node *n, uint64_t rows)
 {
     if (n->plan->kind == PLAN_SORT)
-        n->sort.top = rows < SIZE_MAX / 2 ? rows : 0;
+        hint_sort(n, rows < SIZE_MAX / 2 ? rows : 0);
     else if (n->plan->kind == PLAN_PROJECT)
         hint_limit(n->child, rows);
     else if (n->plan->kind == PLAN_LOCK)

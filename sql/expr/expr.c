@@ -196,8 +196,12 @@ static enum status eval_in(const struct bx *e, const struct eval *ev, struct dat
     bool null = false;
     enum status st = ST_OK;
 
-    TRY(check_list(ev, e->in.n, err));
+    TRY(check_list(ev, e->in.set != NULL ? 1 : e->in.n, err));
     TRY(bx_eval(e->in.arg, ev, &pair[0], err));
+    if (e->in.set != NULL) {
+        *out = bx_set_has(e->in.set, &pair[0], e->in.negated);
+        return ST_OK;
+    }
     if (pair[0].null && e->in.n > 0) {
         *out = datum_null(TYPE_BOOL);
         return ST_OK;
@@ -244,6 +248,10 @@ static enum status eval_any(const struct bx *e, const struct eval *ev, struct da
     enum status st = ST_OK;
 
     TRY(bx_eval(e->any.arg, ev, &pair[0], err));
+    if (e->any.set != NULL) {
+        *out = bx_set_has(e->any.set, &pair[0], e->any.all);
+        return ST_OK;
+    }
     TRY(bx_eval(e->any.array, ev, &array, err));
     *out = datum_null(TYPE_BOOL);
     if (array.null)

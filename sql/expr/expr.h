@@ -18,6 +18,7 @@
 
 struct query;
 struct block_plan;
+struct bx_set;
 struct run;
 
 enum bx_kind {
@@ -184,12 +185,14 @@ struct bx {
             const struct func *eq;
             struct bx **items;
             size_t n;
+            const struct bx_set *set; /* of the items, or NULL */
             bool negated;
         } in;
         struct {
             struct bx *arg;
             const struct func *op; /* of arg and an item */
             struct bx *array;
+            const struct bx_set *set; /* of its items, or NULL */
             bool all;
         } any;
         struct {
@@ -294,6 +297,11 @@ bool bx_is_foldable(const struct bx *e);
 /* The constant that e evaluates to if its children are constants. NULL if it is not immutable, is
  * large or fails: the error is left to the execution, which may never reach it. */
 struct bx *bx_folded(const struct bx *e, const struct func_env *env, struct arena *mem);
+
+/* expr_set.c. Gives a BX_IN or BX_ANY a sorted set if it has many constant items. */
+void bx_prepare_set(struct bx *e, struct arena *mem);
+/* value [NOT] IN set */
+struct datum bx_set_has(const struct bx_set *set, const struct datum *value, bool negated);
 
 /* SQL text for EXPLAIN. */
 struct bx_text {

@@ -256,18 +256,26 @@ static void put_sort_key(struct printer *p, struct buf *text, const char *label,
         put_str(text, s->nulls_first ? " NULLS FIRST" : " NULLS LAST");
 }
 
-static void print_sort(struct printer *p, int depth, const struct plan *n)
+static void print_sort_items(struct printer *p, int depth, const struct plan *n, const char *label,
+                             size_t n_items)
 {
     struct buf text = {0};
 
-    for (size_t i = 0; i < n->sort.n; i++) {
+    for (size_t i = 0; i < n_items; i++) {
         const struct order_item *o = &n->sort.items[i];
 
-        put_sort_key(p, &text, "Sort Key: ",
+        put_sort_key(p, &text, label,
                      &(struct bx_sort){n->sort.targets[o->target], o->desc, o->nulls_first});
     }
     emit(p, depth, &text, true);
     buf_fini(&text);
+}
+
+static void print_sort(struct printer *p, int depth, const struct plan *n)
+{
+    print_sort_items(p, depth, n, "Sort Key: ", n->sort.n);
+    if (n->sort.n_presorted > 0)
+        print_sort_items(p, depth, n, "Presorted Key: ", n->sort.n_presorted);
 }
 
 static void print_window(struct printer *p, int depth, const struct plan *n)

@@ -374,7 +374,7 @@ static double limit_of(const struct query *q)
 {
     double rows = 0;
 
-    if (q->limit == NULL || q->distinct || q->n_distinct_on > 0)
+    if (q->limit == NULL)
         return 0;
     for (int i = 0; i < 2; i++) {
         const struct bx *e = i == 0 ? q->limit : q->offset;
@@ -388,24 +388,57 @@ static double limit_of(const struct query *q)
     return rows < 1 ? 1 : rows;
 }
 
-static enum status plan_select(struct planner *p, const struct query *q, struct plan **out)
+/* The order in which the rows of FROM would save work. */
+static struct wanted_order order_of_input(struct planner *p, const struct query *q,
+                                          const struct bx_agg *extreme)
 {
     struct wanted_order order = {.exprs = q->targets, .items = q->order};
+
+    if (extreme != NULL) {
+        struct order_item *first = arena_zalloc(p->mem, sizeof *first);
+
+        first->desc = strcmp(extreme->agg->name, "max") == 0;
+        order = (struct wanted_order){.exprs = extreme->args, .items = first, .n = 1, .limit = 1};
+    } else if (!q->grouped && first_window(q) != NULL) {
+        order = window_order(p, first_window(q));
+    } else if (q->grouped && plan_group_order(p, q, &order)) {
+        order.limit =
+            limit_of(q) * plan_rows_per_group(p, q, order.exprs[order.items[order.n - 1].target]);
+    } else if (!q->grouped && q->target_calls.n == 0 &&
+               (!q->distinct || (q->limit != NULL && plan_order_covers_targets(q)))) {
+        order.n = q->n_order;
+        order.limit = limit_of(q);
+        if (q->distinct || q->n_distinct_on > 0)
+            order.limit *=
+                q->n_order > 0 ? plan_rows_per_group(p, q, q->targets[q->order[0].target]) : 0;
+        else
+            order.partial = order.limit > 0 && !q->with_ties && !locks_rows(q);
+    }
+    return order;
+}
+
+static struct plan *plan_distinct_rows(struct planner *p, const struct query *q, struct plan *child,
+                                       bool ordered)
+{
+    struct plan *n = over(p, ordered ? PLAN_UNIQUE : PLAN_DISTINCT, child);
+    unsigned *all = arena_alloc(p->mem, (q->n_visible + 1) * sizeof *all);
+
+    for (unsigned i = 0; i < q->n_visible; i++)
+        all[i] = i;
+    n->distinct.out_slot = q->out_slot;
+    n->distinct.n = n->distinct.n_on = q->n_visible;
+    n->distinct.on = all;
+    return n;
+}
+
+static enum status plan_select(struct planner *p, const struct query *q, struct plan **out)
+{
     const struct bx_agg *extreme = single_extreme(q);
-    struct order_item first = {0};
+    struct wanted_order order = order_of_input(p, q, extreme);
     struct plan *root;
     bool ordered;
     enum status st;
 
-    if (extreme != NULL) {
-        first.desc = strcmp(extreme->agg->name, "max") == 0;
-        order = (struct wanted_order){.exprs = extreme->args, .items = &first, .n = 1, .limit = 1};
-    } else if (!q->grouped && first_window(q) != NULL) {
-        order = window_order(p, first_window(q));
-    } else if (!q->grouped && !q->distinct && q->target_calls.n == 0) {
-        order.n = q->n_order;
-        order.limit = limit_of(q);
-    }
     if (locks_rows(q))
         want_keys(q);
     st = plan_from(p, q, &order, &root, &ordered);
@@ -413,17 +446,19 @@ static enum status plan_select(struct planner *p, const struct query *q, struct 
         return st;
     if (extreme != NULL && ordered)
         root = first_row(p, root);
-    if (q->grouped)
+    if (q->grouped) {
         root = plan_group(p, q, root);
-    root = plan_windows(p, q, root, ordered && !q->grouped);
-    root = plan_project(p, q, plan_row_calls(p, &q->target_calls, root));
-    if (q->distinct) {
-        root = over(p, PLAN_DISTINCT, root);
-        root->distinct.out_slot = q->out_slot;
-        root->distinct.n = q->n_visible;
+        root->agg.ordered = ordered && extreme == NULL;
+        ordered = false; /* groups that spill come later */
     }
-    ordered = first_window(q) != NULL ? windows_give_order(p, q) : ordered && extreme == NULL;
+    root = plan_windows(p, q, root, ordered);
+    root = plan_project(p, q, plan_row_calls(p, &q->target_calls, root));
+    ordered = first_window(q) != NULL ? windows_give_order(p, q) : ordered;
+    if (q->distinct)
+        root = plan_distinct_rows(p, q, root, ordered);
     *out = plan_tail(p, q, root, ordered && q->target_calls.n == 0);
+    if (order.partial && (*out)->child->kind == PLAN_SORT)
+        (*out)->child->sort.n_presorted = plan_presorted(root);
     return ST_OK;
 }
 
@@ -432,6 +467,7 @@ static enum status plan_setop(struct planner *p, const struct query *q, struct p
     struct plan *n = plan_new(p, PLAN_SETOP);
     enum status st = ST_OK;
 
+    plan_limit_union(p, q);
     TRY(plan_block(p, q->left, &n->setop.left));
     TRY(plan_block(p, q->right, &n->setop.right));
     n->setop.op = q->setop;
@@ -552,6 +588,7 @@ static enum status plan_dml(struct planner *p, const struct dml *d, struct block
             TRY(plan_block(p, d->source, &n->dml.source));
         n->dml.blind = blind_upsert(d);
     } else {
+        TRY(plan_decorrelate(p, d->query));
         TRY(plan_from(p, d->query, &none, &n->child, &ordered));
         if (d->kind != DML_MERGE && d->query->n_rtes > 1)
             n->child = plan_lock(p, d->query, n->child, false);

@@ -47,6 +47,7 @@ struct scan_part {
     bool is_null;  /* IS NULL; n is 0 */
     bool in_array; /* the values are the items of the first one, which is an array; n is a guess */
     bool in_rows;  /* or what the first one, IN (SELECT ...), compares with; likewise */
+    unsigned column; /* of those rows; parts that have the same subquery take one row together */
 };
 
 /* One stretch of an index, or one for each combination of values: leading parts by equality, a range on the next one. */
@@ -108,6 +109,7 @@ struct plan {
             bool point;      /* one set, and at most one row per combination of values: a get */
             bool index_only; /* the entry holds all that is wanted */
             bool reverse;
+            size_t n_presorted; /* leading items of the wanted order that its rows meet */
             size_t
                 n_early; /* the first filters, asked where the tablet is: the entry has all they look at */
             bool *early_want;   /* which columns that is */
@@ -153,6 +155,7 @@ struct plan {
         struct {
             const struct query *query;
             struct slot_set slots; /* of a row, as it comes */
+            bool ordered;          /* groups come one after the other, in the order of ORDER BY */
         } agg;
         struct {
             const struct bx_window *window;
@@ -178,6 +181,7 @@ struct plan {
             const struct order_item *items;
             size_t n;
             unsigned out_slot;
+            size_t n_presorted; /* rows come in the order of so many items */
             size_t n_targets;
             struct bx *const *targets; /* for EXPLAIN */
             struct slot_set along;     /* kept of a row besides: a LOCK above looks at them */

@@ -139,6 +139,7 @@ static struct ordering ordering_of(const struct query *q, unsigned rte,
 {
     struct order_walk w;
     uint64_t decided = order->decided;
+    const struct bx *last_part = NULL;
     size_t i;
 
     *out_reverse = false;
@@ -156,9 +157,11 @@ static struct ordering ordering_of(const struct query *q, unsigned rte,
                 ? !fixed_column(a, column) && (decided >> rte & 1) == 0 && !take_part(&w, o, column)
                 : !depends_only_on(q, e, decided))
             break;
+        if (column >= 0 && !fixed_column(a, column))
+            last_part = e;
     }
     *out_reverse = w.backward;
-    return (struct ordering){.met = i, .unique = at_one_row(&w)};
+    return (struct ordering){.met = i, .unique = at_one_row(&w), .last_part = last_part};
 }
 
 static bool covers(struct planner *p, const struct query *q, const struct rte *r,
@@ -273,15 +276,21 @@ double plan_sort_cost(double rows)
 }
 
 /* What the path is worth where rows are wanted in an order, and perhaps only the first few. found: that pass all conditions. */
-static double rank_of(const struct wanted_order *order, double found, const struct access *a)
+static double rank_of(struct planner *p, const struct query *q, const struct wanted_order *order,
+                      double found, const struct access *a)
 {
-    double rows = order->rows > 0 ? order->rows : found, share;
+    double rows = order->rows > 0 ? order->rows : found, limit = order->limit, share;
 
-    if (a->ordering.met < order->n)
-        return a->cost + plan_sort_cost(rows);
-    if (order->limit == 0 || order->limit >= rows)
+    if (a->ordering.met < order->n) {
+        if (!order->partial || a->ordering.met == 0 || a->ordering.last_part == NULL)
+            return a->cost + plan_sort_cost(rows);
+        limit += plan_rows_per_group(p, q, a->ordering.last_part); /* the last row's ties */
+        if (limit >= rows)
+            return a->cost + plan_sort_cost(rows);
+    }
+    if (limit == 0 || limit >= rows)
         return a->cost;
-    share = order->limit / rows;
+    share = limit / rows;
     if (a->rows > 1.01 * found) /* those that pass may stand further behind than others */
         share = share * GUESS_LATE < 1 ? share * GUESS_LATE : 1;
     return COST_OPEN + (a->cost - COST_OPEN) * share;
@@ -330,7 +339,7 @@ static void rate(struct planner *p, struct search *w, struct access *a)
         return;
     if (w->found == 0 && (w->order->n > 0 || w->order->limit > 0))
         w->found = plan_relation_rows(p, w->q, w->rte, w->pool, w->avail);
-    a->rank = rank_of(w->order, w->found, a);
+    a->rank = rank_of(p, w->q, w->order, w->found, a);
     rows = plan_table_rows(p, r);
     if (!a->point && rows < ROWS_EXPECTED)
         a->rank *= ROWS_EXPECTED / rows;
@@ -562,6 +571,7 @@ struct plan *access_plan(struct planner *p, const struct query *q, unsigned rte,
     n->scan.point = a->point;
     n->scan.index_only = a->index_only;
     n->scan.reverse = a->reverse;
+    n->scan.n_presorted = a->ordering.last_part != NULL ? a->ordering.met : 0;
     n->scan.lock = r->lock;
     if (r->lock != TXN_LOCK_NONE)
         n->scan.meant = p->meant != NULL ? p->meant : access_meant(p, pool, known);

@@ -127,19 +127,20 @@ static bool any_fact(const struct viewer *v, struct bx *e, struct fact *out)
 }
 
 /* column IN (SELECT ...): the subquery runs once, and each of its values is sought. */
-static bool subquery_fact(const struct viewer *v, struct bx *e, struct fact *out)
+static bool subquery_fact(const struct viewer *v, struct bx *e, unsigned i, struct fact *out)
 {
     const struct subquery *s = e->subquery;
     double rows = s->plan == NULL ? GUESS_WITH_ROWS : s->plan->root->rows;
     int column;
 
     if ((s->kind != SUBQUERY_IN && s->kind != SUBQUERY_ANY) || s->negated || s->correlated ||
-        !s->hashable || s->n_left != 1 || rows > IN_ROWS_MAX)
+        !s->hashable || rows > IN_ROWS_MAX)
         return false;
-    column = access_column_of(v->r, s->left[0]);
-    if (column < 0 || !one_key_class(s->right[0]->type, v->r->types[column]))
+    column = access_column_of(v->r, s->left[i]);
+    if (column < 0 || !one_key_class(s->right[i]->type, v->r->types[column]))
         return false;
-    *out = (struct fact){.column = column, .op = CMP_EQ, .in_rows = true};
+    *out = (struct fact){.column = column, .op = CMP_EQ, .in_rows = true, .sub_column = i};
+    out->lossy = s->n_left > 1;
     out->n = rows < 2 ? 2 : (size_t)rows; /* one would be a value that all rows share */
     out->values = arena_alloc(v->p->mem, sizeof(struct bx *));
     out->values[0] = e;
@@ -166,7 +167,7 @@ static bool flag_fact(const struct viewer *v, const struct bx *e, struct fact *o
 static bool fact_of(const struct viewer *v, struct bx *e, struct fact *out)
 {
     if (e->kind == BX_SUBQUERY)
-        return subquery_fact(v, e, out);
+        return e->subquery->n_left == 1 && subquery_fact(v, e, 0, out);
     if (e->kind == BX_VAR || (e->kind == BX_NOT && e->unary->kind == BX_VAR))
         return flag_fact(v, e, out);
     if (e->kind == BX_ANY)
@@ -304,6 +305,27 @@ static bool known_or(const struct viewer *v, struct bx **e, size_t cond, struct 
     return true;
 }
 
+/* (a, b) IN (SELECT ...) has a fact for each column. Only the first such condition is used. */
+static void learn_row_in(const struct viewer *v, const struct pool *pool, struct known *out)
+{
+    size_t n_before = out->n;
+
+    for (size_t i = 0; i < pool->n && out->n == n_before; i++) {
+        struct bx *e = pool->items[i].e;
+
+        if (pool->items[i].used || e->kind != BX_SUBQUERY || e->subquery->n_left < 2)
+            continue;
+        for (unsigned k = 0; k < e->subquery->n_left && k < CATALOG_KEY_PARTS_MAX; k++) {
+            if (out->n == n_before)
+                out->facts = memcpy(
+                    arena_alloc(v->p->mem, (n_before + CATALOG_KEY_PARTS_MAX) * sizeof *out->facts),
+                    out->facts, n_before * sizeof *out->facts);
+            if (subquery_fact(v, e, k, &out->facts[out->n]))
+                out->facts[out->n++].cond = i;
+        }
+    }
+}
+
 void access_learn(struct planner *p, const struct query *q, unsigned rte, const struct pool *pool,
                   uint64_t avail, struct known *out)
 {
@@ -322,6 +344,7 @@ void access_learn(struct planner *p, const struct query *q, unsigned rte, const 
             out->facts[out->n++].cond = i;
         }
     }
+    learn_row_in(&v, pool, out);
 }
 
 /* Bounds */
@@ -350,7 +373,7 @@ static void use_fact(struct view *v, size_t i)
 
     if (v->side != NULL && i < v->side->n)
         v->n_side++;
-    else
+    else if (!f->lossy)
         v->out->used[v->out->n_used++] = f->cond;
 }
 
@@ -395,19 +418,22 @@ static void find_bound(struct view *v)
 {
     struct path *out = v->out;
     size_t product = 1, cond;
+    bool has_row = false;
 
     *out = (struct path){.bound.parts = out->bound.parts};
     for (size_t i = 0; i < v->ix->n_parts; i++) {
         const struct fact *f = find_equality(v, v->ix->parts[i].column, &cond);
+        bool same_row = f != NULL && f->lossy && has_row; /* it multiplies nothing */
 
-        if (f == NULL || (product > 1 && product * f->n > IN_PRODUCT_MAX)) {
+        if (f == NULL || (!same_row && product > 1 && product * f->n > IN_PRODUCT_MAX)) {
             find_range(v, v->ix->parts[i].column);
             return;
         }
-        if (!f->is_null)
+        has_row |= f->lossy;
+        if (!f->is_null && !same_row)
             product *= f->n;
-        out->bound.parts[out->bound.n_parts++] =
-            (struct scan_part){f->values, f->n, f->is_null, f->in_array, f->in_rows};
+        out->bound.parts[out->bound.n_parts++] = (struct scan_part){
+            f->values, same_row ? 2 : f->n, f->is_null, f->in_array, f->in_rows, f->sub_column};
         use_fact(v, cond);
     }
 }

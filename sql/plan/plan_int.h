@@ -20,6 +20,7 @@
 #define GUESS_CALL_ROWS        10.0 /* of a function among the targets, for each row */
 #define GUESS_ARRAY_ITEMS      10   /* of an array that is not known yet */
 #define GUESS_LATE             4.0 /* how much later rows may come than they would if they were spread evenly */
+#define GUESS_GROUP_ROWS       10.0  /* with one value of a column */
 #define GUESS_LIMIT            100.0 /* rows, of a LIMIT that is not known yet */
 
 /* Rows expected of a subquery, and fewer than of a table without statistics: more are kept, and asked for each row. */
@@ -80,6 +81,7 @@ struct wanted_order {
     size_t n;         /* 0: nothing is wanted */
     double limit;     /* so many rows will be asked for; 0: all */
     double rows;      /* of so many that there are in the end; 0: those of the relation */
+    bool partial;     /* with a limit, its first items alone let the reading stop early */
     size_t from;      /* the items before it are met by the relations joined so far, */
     uint64_t decided; /* which have only one row for each value of these */
 };
@@ -87,8 +89,9 @@ struct wanted_order {
 /* How far rows come as they are wanted. Where two rows tie in the items that are met, nothing is known of the later ones:
  * only if there are none such may the next relation go on with them. */
 struct ordering {
-    size_t met;  /* leading items */
-    bool unique; /* no two rows tie in them */
+    size_t met;                 /* leading items */
+    bool unique;                /* no two rows tie in them */
+    const struct bx *last_part; /* the last of them that an index sorts by, or NULL */
 };
 
 struct plan *plan_new(struct planner *p, enum plan_kind kind);
@@ -147,9 +150,11 @@ struct fact {
     struct bx **values;
     size_t n;
     bool is_null;
-    bool in_array; /* the values are the items of the first one; n is a guess */
-    bool in_rows;  /* of a subquery, likewise */
-    size_t cond;   /* of the pool */
+    bool in_array;       /* the values are the items of the first one; n is a guess */
+    bool in_rows;        /* of a subquery, likewise */
+    unsigned sub_column; /* in_rows: of the subquery */
+    bool lossy;          /* the condition says more, and stays a filter */
+    size_t cond;         /* of the pool */
 };
 
 /* The conditions of a pool as far as they bound one relation. */
@@ -339,6 +344,16 @@ struct prefix_range {
 };
 bool plan_prefix_range(struct planner *p, const struct bx *e, struct prefix_range *out);
 
+/* plan_limit.c */
+/* The arms of a UNION ALL get its ORDER BY and LIMIT. */
+void plan_limit_union(struct planner *p, const struct query *q);
+/* True if the limit only needs the first groups of rows that come in the order *out. */
+bool plan_group_order(struct planner *p, const struct query *q, struct wanted_order *out);
+bool plan_order_covers_targets(const struct query *q);
+double plan_rows_per_group(struct planner *p, const struct query *q, const struct bx *key);
+/* The leading items of the wanted order that the node's rows meet. */
+size_t plan_presorted(const struct plan *n);
+
 /* plan_inline.c: simple derived tables become a part of the block. */
 enum status plan_inline(struct planner *p, struct query *q) MRD_CHECKED;
 
@@ -352,6 +367,9 @@ enum status plan_pushdown(struct planner *p, struct query *q) MRD_CHECKED;
 
 /* plan_unnest.c: subqueries among the block's conditions become joins, those of derived tables as well. Subqueries inside subqueries come first. */
 enum status plan_unnest(struct planner *p, struct query *q) MRD_CHECKED;
+
+/* For the block of an UPDATE or DELETE, whose subqueries cannot become joins. */
+enum status plan_decorrelate(struct planner *p, struct query *q) MRD_CHECKED;
 
 /* plan_keyed.c */
 /* Is it own expression = expression of the rows around the block, of one type? Then these are inner and outer. */

@@ -170,6 +170,8 @@ static struct bx *simplify_node(struct planner *p, struct bx *e)
 
     if (e->kind == BX_AND || e->kind == BX_OR)
         return simplify_list(p, e);
+    if (e->kind == BX_IN || e->kind == BX_ANY)
+        bx_prepare_set(e, p->mem);
     if (e->kind == BX_COALESCE)
         return simplify_coalesce(e);
     if (e->kind == BX_CASE)

@@ -421,6 +421,67 @@ out:
     return st;
 }
 
+/* Blocks that lock rows */
+
+/* What reading the relation costs with the block's other conditions. */
+static double cost_without(struct planner *p, const struct query *q, unsigned rte)
+{
+    static const struct wanted_order no_order = {.n = 0};
+    struct pool pool = {0};
+    struct access a;
+
+    for (size_t i = 0; i < q->n_where; i++)
+        pool_add(p, &pool, q, q->where[i]);
+    access_choose(p, q, rte, &pool, 0, &no_order, &a);
+    return a.cost;
+}
+
+/* EXISTS (... WHERE inner = outer) becomes outer IN (SELECT inner ...), if that list is the cheaper
+ * way to the rows. The condition stays with the scan that locks them. */
+static enum status decorrelate(struct planner *p, const struct query *q, struct subquery *s)
+{
+    struct move m = {p, s->query, q->n_slots};
+    struct block_plan *plan;
+    struct query *keys;
+    struct asked a;
+    enum status st = ST_OK;
+
+    if (s->kind != SUBQUERY_EXISTS || s->negated || !s->correlated || !is_movable(s) ||
+        !find_asked(&m, q, s, &a))
+        return ST_OK;
+    keys = select_asked(p, s->query, &a);
+    TRY(plan_block(p, keys, &plan));
+    if (plan->root->rows > IN_ROWS_MAX ||
+        plan->root->cost + plan->root->rows * (COST_FETCH + COST_LOCK) >= cost_without(p, q, 0))
+        return ST_OK;
+    s->kind = SUBQUERY_IN;
+    s->query = keys;
+    s->plan = plan;
+    s->correlated = false;
+    s->hashable = true;
+    s->cmp = a.eq;
+    s->right = keys->out_vars;
+    s->n_left = a.n;
+    s->left = arena_alloc(p->mem, a.n * sizeof(struct bx *));
+    for (size_t i = 0; i < a.n; i++)
+        s->left[i] = a.keys[i].outer;
+out:
+    return st;
+}
+
+enum status plan_decorrelate(struct planner *p, struct query *q)
+{
+    enum status st = ST_OK;
+
+    if (q->n_rtes != 1 || q->rtes[0]->kind != RTE_TABLE || q->rtes[0]->lock == TXN_LOCK_NONE)
+        return ST_OK;
+    for (size_t i = 0; i < q->n_where; i++)
+        if (q->where[i]->kind == BX_SUBQUERY)
+            TRY(decorrelate(p, q, q->where[i]->subquery));
+out:
+    return st;
+}
+
 enum status plan_unnest(struct planner *p, struct query *q)
 {
     struct bx **where = arena_alloc(p->mem, (q->n_where + 1) * sizeof(struct bx *));
@@ -449,6 +510,7 @@ enum status plan_unnest(struct planner *p, struct query *q)
     }
     q->where = where;
     q->n_where = n;
+    st = plan_decorrelate(p, q);
 out:
     return st;
 }
