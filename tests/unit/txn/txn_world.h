@@ -55,6 +55,7 @@ struct world {
 static const struct txn_reducers
     *world_reducers; /* of the nodes that start from now on; may be NULL */
 
+static int64_t world_history_ns; /* of the stores that start from now on; 0: the default */
 /* Runs before a node starts, when message types can still be registered. May be NULL. */
 static void (*world_on_wired)(struct world *w, size_t i);
 
@@ -94,6 +95,7 @@ static void world_start(struct world *w, size_t i)
                                .voters = voters,
                                .n_voters = WORLD_NODES,
                                .lease_ns = w->lease_ns,
+                               .gc_retention_ns = world_history_ns,
                                .tt = w->tt,
                                .log = w->log,
                                .faults = n->faults,
