@@ -17,7 +17,8 @@ import pages
 DOCS = pages.ROOT / "docs"
 # These pages share one cluster, which the first one deploys. Other pages of their folder follow.
 OPERATIONS_ORDER = ["deploy", "clocks", "security", "placement", "residency", "drills", "nodes"]
-# This one starts clusters of its own.
+# These start clusters of their own.
+BACKUP = DOCS / "operations/backup.md"
 DISASTER_RECOVERY = DOCS / "operations/disaster-recovery.md"
 LOST_MAJORITY = DOCS / "operations/lost-majority.md"
 MANUAL_PORTS = [5433, 5434, 5435, 4700, 4701, 4702]
@@ -141,13 +142,15 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=lambda name: Path(name).resolve(), help="build directory")
     parser.add_argument("suite", choices=["quickstart", "sql", "operations", "disaster",
-                                          "lost-majority"])
+                                          "lost-majority", "backup"])
     parser.add_argument("--page", default="*", help="run only this page of the sql suite")
     parser.add_argument("--network", default="127.0.0", help="dbN.example.com is NETWORK.N")
     parser.add_argument("--time", help="time source of the nodes (default: a steady page)")
     args = parser.parse_args()
     if args.suite == "quickstart":
         run_pages(args, [DOCS / "quickstart.md"])
+    elif args.suite == "backup":
+        run_pages(args, [BACKUP])
     elif args.suite == "disaster":
         run_pages(args, [DISASTER_RECOVERY])
     elif args.suite == "lost-majority":
@@ -157,7 +160,8 @@ def main():
             run_pages(args, [path], setup="start_single_node 5433\n")
     else:
         ordered = [DOCS / f"operations/{name}.md" for name in OPERATIONS_ORDER]
-        others = set(DOCS.glob("operations/*.md")) - {*ordered, DISASTER_RECOVERY, LOST_MAJORITY}
+        separate = {BACKUP, DISASTER_RECOVERY, LOST_MAJORITY}
+        others = set(DOCS.glob("operations/*.md")) - separate - set(ordered)
         run_pages(args, ordered + sorted(others))
 
 
