@@ -43,6 +43,7 @@ void backup_export_encode(struct buf *out, const struct backup_export_request *r
     buf_put_bytes(out, bytes_str(request->region));
     buf_put_u64(out, (uint64_t)request->from);
     buf_put_u64(out, (uint64_t)request->to);
+    buf_put_u8(out, request->urgent);
     buf_put_varint(out, request->n_spans);
     for (size_t i = 0; i < request->n_spans; i++) {
         buf_put_bytes(out, request->spans[i].start);
@@ -66,6 +67,7 @@ static bool decode_request(struct rd *in, struct arena *mem, struct backup_expor
     out->region = backups_read_text(in, mem);
     out->from = (tstamp)rd_u64(in);
     out->to = (tstamp)rd_u64(in);
+    out->urgent = rd_u8(in) != 0;
     out->n_spans = rd_varint(in);
     if (out->n_spans == 0 || out->n_spans > rd_left(in) || out->from < 0 || out->from >= out->to)
         return false;
@@ -92,17 +94,26 @@ bool backup_export_decode_reply(struct bytes payload, node_id node, struct backu
 
 /* Exporting */
 
-/* Sleeps until the node's rate, which all requests share, allows for `bytes` more. */
+static int64_t charge(int64_t *io_until_mono, int64_t now, int64_t cost_ns)
+{
+    int64_t earliest = now - BURST_MS * (int64_t)NS_PER_MS;
+
+    *io_until_mono = (*io_until_mono > earliest ? *io_until_mono : earliest) + cost_ns;
+    return *io_until_mono;
+}
+
+/* Sleeps until the node's rate allows for `bytes` more. All requests use up that rate, but an
+ * urgent one waits only for other urgent ones. */
 static enum status pace(struct exporter *x, uint64_t bytes, struct err *err)
 {
     struct backups *b = x->b;
-    int64_t now = mono_now(), until = now - BURST_MS * (int64_t)NS_PER_MS;
+    int64_t cost_ns = (int64_t)((double)bytes * NS_PER_S / (double)b->o.bytes_per_s);
+    int64_t now = mono_now(), until;
 
     pthread_mutex_lock(&b->mu);
-    if (b->paced_until_mono > until)
-        until = b->paced_until_mono;
-    until += (int64_t)((double)bytes * NS_PER_S / (double)b->o.bytes_per_s);
-    b->paced_until_mono = until;
+    until = charge(&b->paced_until_mono, now, cost_ns);
+    if (x->request.urgent)
+        until = charge(&b->urgent_until_mono, now, cost_ns);
     pthread_mutex_unlock(&b->mu);
     for (; !__atomic_load_n(x->cancel, __ATOMIC_RELAXED); now = mono_now()) {
         int64_t nap = now + NAP_MS * (int64_t)NS_PER_MS;
@@ -248,7 +259,7 @@ enum status backup_serve_export(struct backups *b, enum backup_request kind, str
         TRY(backups_malformed("export request", err));
     if (kind == BACKUP_REQUEST_EXPORT)
         TRY(open_writer(&x, err));
-    if (x.request.from == 0) /* an incremental backup must keep up with the writes */
+    if (!x.request.urgent)
         backups_yield_cpu();
     for (size_t i = 0; i == x.n_complete && i < x.request.n_spans && span_st == ST_OK; i++)
         span_st = export_span(&x, x.request.spans[i], &span_err);

@@ -22,6 +22,7 @@ struct backup_export_request {
     tstamp from, to;                 /* as in struct mvcc_export */
     const struct backup_span *spans; /* ascending and disjoint */
     size_t n_spans;
+    bool urgent; /* it has the first claim on the node's rate, and runs at normal CPU priority */
 };
 
 struct backup_export_reply {

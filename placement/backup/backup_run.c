@@ -156,7 +156,8 @@ static void send_next(struct round *r, size_t i)
                                             .destination = destination_name(o->folder->destination),
                                             .cluster_id = o->folder->cluster_id,
                                             .from = r->kind == BACKUP_REQUEST_EXPORT ? o->from : 0,
-                                            .to = o->to};
+                                            .to = o->to,
+                                            .urgent = o->urgent};
     struct backup_spans spans = {0};
     struct buf message = {0};
     size_t key_bytes = 0;

@@ -23,6 +23,7 @@ struct backup_run_options {
     struct job_task *task;
     tstamp from, to; /* `from` is 0 for a full backup */
     bool digests;
+    bool urgent;      /* as in struct backup_export_request */
     int64_t track_ns; /* as in struct backup_survey_options */
     /* Receives each new piece before it counts as done. May be NULL. */
     enum status (*on_piece)(void *arg, struct bytes piece, struct err *err);

@@ -250,6 +250,7 @@ static enum status take_incremental(struct scheduler *s, tstamp from, struct err
                                            .task = s->task,
                                            .from = from,
                                            .to = s->now,
+                                           .urgent = true,
                                            .track_ns = TRACK_PERIODS * s->schedule.every_ns +
                                                        TRACK_SLACK_S * (int64_t)NS_PER_S});
     struct backup_result result;
@@ -345,13 +346,14 @@ static enum status run(void *arg, struct job_task *task, struct err *err)
     TRY(schedule_state_decode(job_task_checkpoint(task), &s.saved, err));
     s.owner = protection_owner(s.schedule.destination, &mem);
     for (;;) {
+        enum status outcome;
         struct err why;
 
         arena_reset(&s.mem);
         s.state = s.saved;
-        st = tick(&s, &why);
+        outcome = tick(&s, &why);
         TRY(job_task_check(task, err));
-        note_outcome(&s, st, &why);
+        note_outcome(&s, outcome, &why);
         if (save(&s, err) != ST_OK) /* the next attempt reads what was committed */
             TRY(err->st = ST_RETRY);
         TRY(job_task_sleep(task, report_and_get_pause(&s), err));

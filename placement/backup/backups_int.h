@@ -26,9 +26,10 @@ struct backups {
     struct backup_rpc *rpc;
     struct changed_keys_budget changed_keys;
 
-    pthread_mutex_t mu;       /* guards the next two; taken before a changed-key list's mutex */
-    int64_t paced_until_mono; /* the bytes exported so far have used up the rate until then */
-    int64_t track_until_mono; /* changed keys are listed until then; 0: they are not */
+    pthread_mutex_t mu;        /* guards the next three; taken before a changed-key list's mutex */
+    int64_t paced_until_mono;  /* the bytes exported so far have used up the rate until then */
+    int64_t urgent_until_mono; /* the same, counting only urgent requests */
+    int64_t track_until_mono;  /* changed keys are listed until then; 0: they are not */
 
     bool lagging; /* backups_round()'s: backup.lagging was logged */
     struct {
