@@ -1,5 +1,5 @@
 /*
- * backup_run.h - takes one backup: has the nodes export and digest its keys, and writes the manifest.
+ * backup_run.h - takes one backup: the nodes export and digest its keys; then the manifest.
  *
  * It works in rounds. A round surveys the nodes, assigns the keys that no piece covers yet, and
  * keeps one request in flight on each node until the node's share is done. Whatever failed, after a

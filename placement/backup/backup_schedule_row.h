@@ -1,5 +1,5 @@
 /*
- * backup_schedule_row.h - a schedule as the arguments and the checkpoint of its job. Pure functions.
+ * backup_schedule_row.h - a schedule as the arguments and the checkpoint of its job. Pure.
  */
 #ifndef MRD_PLACEMENT_BACKUP_BACKUP_SCHEDULE_ROW_H
 #define MRD_PLACEMENT_BACKUP_BACKUP_SCHEDULE_ROW_H

@@ -15,7 +15,7 @@
 enum {
     TRANSACT_TRIES = 20,
     BACKGROUND_NICENESS = 10,
-    /* A schedule is reported as lagging once it has missed this many backups, and this long more. */
+    /* A schedule is lagging once it has missed this many backups, and this long more. */
     LAGGING_PERIODS = 3,
     LAGGING_SLACK_S = 30
 };

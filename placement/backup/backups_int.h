@@ -73,7 +73,7 @@ void backup_job_register(struct backups *b);
 enum status backup_check_start(struct backups *b, const char *destination,
                                const struct txn_patience *how, struct err *err) MRD_CHECKED;
 /* Creates a backup job for a schedule, in t. It records digests and is verified afterwards. It is
- * incremental from `from`, or full if that is 0, and ends at `to`, or when it starts if that is 0. */
+ * incremental from `from`, or full if that is 0, and ends at `to`, or at its start if that is 0. */
 enum status backup_job_for_schedule(struct backups *b, struct txn *t, const char *destination,
                                     tstamp from, tstamp to, uint64_t *out_job,
                                     struct err *err) MRD_CHECKED;

@@ -3,9 +3,11 @@
  * seek them instead of scanning the tablet.
  *
  * Invariant: the key of every version above the timestamp `since` is listed. Whatever is not listed
- * raises `since`: a write while no list is kept, an overflow, resolved intents, a merge, a snapshot,
- * a restart. So even without a list, a tablet knows that nothing has changed since its last write.
- * The list is in memory only. Thread: changed_keys_note() on the tablet's worker, the others on any.
+ * raises `since`: a write while no list is kept, an overflow, resolved intents, a merge, a
+ * snapshot, a restart. So even without a list, a tablet knows that nothing has changed since its
+ * last write. The list is in memory only.
+ *
+ * Thread: changed_keys_note() on the tablet's worker, the others on any.
  */
 #ifndef MRD_STORAGE_CHANGED_KEYS_H
 #define MRD_STORAGE_CHANGED_KEYS_H

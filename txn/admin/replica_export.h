@@ -23,12 +23,12 @@ struct replica_export *replica_export_open(struct txn_space *s, const struct mvc
 void replica_export_close(struct replica_export *x);
 
 /* Passes one slice to what->version. After an error, the versions of that slice are genuine but may
- * be incomplete, and the export can only be closed. ST_RETRY: this node has no usable replica of the
- * next key, or it lags, or it changed during the slice. ST_REJECT 72000: the history is gone. */
+ * be incomplete, and the export can only be closed. ST_RETRY: this node has no usable replica of
+ * the next key, or it lags, or it changed during the slice. ST_REJECT 72000: history is gone. */
 enum status replica_export_next(struct replica_export *x, struct err *err) MRD_CHECKED;
 
 bool replica_export_done(const struct replica_export *x);
-/* The end of the keys that successful slices have exported completely. Valid until the next call. */
+/* The end of the keys that successful slices have completed. Valid until the next call. */
 struct bytes replica_export_reached(const struct replica_export *x);
 /* The number of versions that were read so far, exported or not. */
 uint64_t replica_export_examined(const struct replica_export *x);
