@@ -68,6 +68,7 @@ static enum status run(void *arg, struct job_task *task, struct err *err)
     keep_ns = (int64_t)rd_u64(&args);
     if (format != ARGS_FORMAT || args.bad)
         TRY(backups_malformed("arguments of a retention job", err));
+    backups_yield_cpu();
     TRY(backups_own_folder(b, destination, job_task_stop_flag(task), &mem, &folder, err));
     TRY(backups_now(b, &merge.now, err));
     /* Deleting comes first, because it is the only step that works on a full destination. */

@@ -241,6 +241,7 @@ static enum status run(void *arg, struct job_task *task, struct err *err)
     enum status st;
 
     arena_init(&mem, 0);
+    backups_yield_cpu();
     TRY(decode_chain(arg, &args, &mem, &folder, &t, err));
     TRY(backup_verify_chain(arg, task, &folder, t, &result, err));
     encode_result(&encoded, &result);
