@@ -12,16 +12,17 @@
 #include "meridian.h"
 #include "tools/bench/bench_int.h"
 
-enum { NODES = 3, GROUPS_MAX = 100000, POLL_MS = 50, REST_MS = 120000 };
+enum { NODES = 3, GROUPS_MAX = 100000, POLL_MS = 50, REST_MS = 120000, QUIET_S = 12 };
 
 struct groups_flags {
     struct bench_nodes nodes;
-    int64_t groups, watch_ns;
+    int64_t groups, tablets, watch_ns;
 };
 
 /* One cluster, seen for a while. */
 struct idle {
     int64_t groups;       /* idle ones, beside that of SQL */
+    int64_t tablets;      /* of an empty table */
     double led_s, rest_s; /* from its start until they were */
     double cpu_percent;   /* of one core, all nodes together */
     double pss_mib;       /* of all nodes */
@@ -32,7 +33,9 @@ static const char about[] =
     "usage: meridian bench groups [flags]\n"
     "\n"
     "Measures the cost of idle Paxos groups, by running three local nodes without them and then\n"
-    "with them.\n";
+    "with them. Those groups have no keys. With --tablets it also measures the tablets of an "
+    "empty\n"
+    "table, which are sized and placed, and log an empty command every few seconds.\n";
 
 /* A cluster and a connection to each node, held throughout: a new one would be work for the node that is watched. */
 struct watched {
@@ -119,6 +122,20 @@ static double seconds_since(int64_t mono)
     return (double)(mono_now() - mono) / NS_PER_S;
 }
 
+/* Splits and leader transfers are recorded in the tablet map some time after they happen. */
+static bool await_no_writes(const struct watched *w)
+{
+    int64_t until = mono_now() + REST_MS * (int64_t)NS_PER_MS, before, after;
+
+    after = sum_metric(w, "meridian_writes_applied_total");
+    do {
+        before = after;
+        mono_sleep_until(mono_now() + QUIET_S * (int64_t)NS_PER_S);
+        after = sum_metric(w, "meridian_writes_applied_total");
+    } while (after != before && mono_now() < until);
+    return after == before || bench_failed("the cluster did not stop writing");
+}
+
 /* What the nodes use while nothing happens; a figure during which something did is none. */
 static bool measure_rest(const struct watched *w, int64_t watch_ns, struct idle *out)
 {
@@ -131,7 +148,7 @@ static bool measure_rest(const struct watched *w, int64_t watch_ns, struct idle 
     proc_usage_of(w->pid, NODES, &after);
     out->cpu_percent = 100 * (after.cpu_s - before.cpu_s) / seconds_since(start);
     out->pss_mib = after.pss_mib;
-    return (count_resting(w) == NODES * out->groups &&
+    return ((out->tablets > 0 || count_resting(w) == NODES * out->groups) &&
             sum_metric(w, "meridian_writes_applied_total") == writes) ||
            bench_failed("the groups did not stay quiescent: a client wrote, or a leader changed");
 }
@@ -148,7 +165,8 @@ static bool measure(const struct groups_flags *f, struct idle *out)
     (void)snprintf(flag, sizeof flag, "--bench-groups=%" PRId64, out->groups);
     opts.more = more;
     if (opts.dir != NULL) { /* the clusters know nothing of each other */
-        (void)snprintf(dir, sizeof dir, "%s-%" PRId64, opts.dir, out->groups);
+        (void)snprintf(dir, sizeof dir, "%s-%" PRId64 "%s", opts.dir, out->groups + out->tablets,
+                       out->tablets > 0 ? "-tablets" : "");
         opts.dir = dir;
     }
     w.lc = bench_start(&opts);
@@ -160,11 +178,25 @@ static bool measure(const struct groups_flags *f, struct idle *out)
     out->led_s = seconds_since(start);
     ok = ok && await_count(&w, count_resting, NODES * out->groups, "quiescent replicas");
     out->rest_s = seconds_since(start);
+    if (out->tablets > 0)
+        ok = ok && kv_add_idle_tablets(w.conn[0], out->tablets, NODES) && await_no_writes(&w);
     ok = ok && measure_rest(&w, f->watch_ns, out);
     for (int i = 0; i < NODES; i++)
         mrd_close(w.conn[i]);
     bench_stop(w.lc, f->nodes.keep || !ok);
     return ok;
+}
+
+static bool run_tablets(const struct groups_flags *f)
+{
+    struct idle idle = {.tablets = f->tablets};
+
+    (void)fflush(stdout);
+    if (!measure(f, &idle))
+        return false;
+    (void)printf("\nWith %" PRId64 " idle tablets the nodes use %.2f%% of a core and %.1f MiB.\n",
+                 idle.tablets, idle.cpu_percent, idle.pss_mib);
+    return true;
 }
 
 static bool run(const struct groups_flags *f)
@@ -188,7 +220,7 @@ static bool run(const struct groups_flags *f)
     (void)printf("\nAn idle group takes %.1f KiB of memory on each node.\n%s\n",
                  (idle[1].pss_mib - idle[0].pss_mib) * 1024 / NODES / (double)f->groups,
                  idle[1].setting);
-    return true;
+    return f->tablets == 0 || run_tablets(f);
 }
 
 int bench_groups(int argc, char **argv)
@@ -200,6 +232,8 @@ int bench_groups(int argc, char **argv)
     const struct bench_flag flags[] = {
         {"groups", "N", "Number of idle groups (default 2000).", FLAG_NUMBER, &f.groups, 1,
          GROUPS_MAX},
+        {"tablets", "N", "Number of idle tablets for a third cluster (default: none).", FLAG_NUMBER,
+         &f.tablets, 1, GROUPS_MAX},
         {"seconds", "N", "Time to observe each idle cluster, in seconds (default 20).",
          FLAG_SECONDS, &f.watch_ns, NS_PER_S, BENCH_TIME_MAX},
         {0},

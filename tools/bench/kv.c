@@ -396,15 +396,24 @@ static bool await_shares(struct mrd_conn *c, size_t n_nodes)
     return shared || bench_failed("leaders did not become balanced across the nodes");
 }
 
+static bool create_idle_table(struct mrd_conn *c, int64_t n_tablets)
+{
+    if (mrd_run(c, "DROP TABLE IF EXISTS idle", NULL) != MRD_OK ||
+        mrd_run(c, "CREATE TABLE idle (k BIGINT NOT NULL PRIMARY KEY)", NULL) != MRD_OK)
+        return load_failed(c);
+    return cut(c, "idle", n_tablets, 1);
+}
+
+bool kv_add_idle_tablets(struct mrd_conn *c, int64_t n, size_t n_nodes)
+{
+    return create_idle_table(c, n) && (n <= (int64_t)n_nodes || await_shares(c, n_nodes));
+}
+
 static bool cut_all(const struct bench *b, struct mrd_conn *c)
 {
     if (!cut(c, "kv", b->n_tablets, b->n_keys / b->n_tablets))
         return false;
-    if (b->n_idle > 0 &&
-        (mrd_run(c, "DROP TABLE IF EXISTS idle", NULL) != MRD_OK ||
-         mrd_run(c, "CREATE TABLE idle (k BIGINT NOT NULL PRIMARY KEY)", NULL) != MRD_OK))
-        return load_failed(c);
-    return cut(c, "idle", b->n_idle, 1) &&
+    return (b->n_idle == 0 || create_idle_table(c, b->n_idle)) &&
            (b->n_where == 1 || b->n_tablets + b->n_idle <= (int64_t)b->n_where ||
             await_shares(c, b->n_where));
 }
