@@ -110,14 +110,15 @@ tstamp coverage_highest(const struct coverage *c, struct backup_span span, tstam
     }
 }
 
-bool coverage_is_held(const struct coverage *c, struct backup_span span, tstamp dead_at)
+bool coverage_is_held(const struct coverage *c, struct backup_span span, tstamp dead_at,
+                      tstamp since)
 {
     struct coverage_walk w = {
         .coverage = c, .rest = span, .dead_at = dead_at, .history = TSTAMP_MAX};
     struct coverage_step step;
 
     while (coverage_next(&w, &step))
-        if (step.holding == NULL)
+        if (step.holding == NULL || step.holding->safe < since)
             return false;
     return true;
 }

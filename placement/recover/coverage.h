@@ -38,8 +38,9 @@ bool coverage_next(struct coverage_walk *w, struct coverage_step *out);
 tstamp coverage_highest(const struct coverage *c, struct backup_span span, tstamp t,
                         struct coverage_step *out_limit);
 
-/* True if some survivor has each key of the span, at whatever time. */
-bool coverage_is_held(const struct coverage *c, struct backup_span span, tstamp dead_at);
+/* True if some survivor has each key of the span, at any time from `since` on. */
+bool coverage_is_held(const struct coverage *c, struct backup_span span, tstamp dead_at,
+                      tstamp since);
 /* True if the survivors can still form a quorum for every key. */
 bool coverage_has_majority(const struct coverage *c);
 

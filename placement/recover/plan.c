@@ -167,7 +167,7 @@ static bool find_survivors_cut(struct planner *p)
     if (recover_report_catalog_ts(p->plan->catalog) < floor)
         return false;
     while ((t = lower_cut(p, floor)) != NULL) {
-        bool held = coverage_is_held(&p->coverage, t->span, p->plan->survivors_cut);
+        bool held = coverage_is_held(&p->coverage, t->span, p->plan->survivors_cut, floor);
 
         *ARRAY_PUSH(&p->excluded) = (struct recover_outcome){
             .table = t, .fate = held ? RECOVER_NO_HISTORY : RECOVER_MISSING};

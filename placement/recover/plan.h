@@ -31,7 +31,7 @@ enum recover_fate {
     RECOVER_KEPT,
     RECOVER_GIVEN_UP,  /* it is restored empty, as requested */
     RECOVER_TOO_NEW,   /* it was created after the cut */
-    RECOVER_MISSING,   /* no survivor holds some of its keys */
+    RECOVER_MISSING,   /* some of its keys have no replica, or only an obsolete one */
     RECOVER_NO_HISTORY /* its replicas cannot be read at the same time as the other tables */
 };
 

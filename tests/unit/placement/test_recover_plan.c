@@ -194,6 +194,10 @@ static void missing_keys_need_a_backup_or_consent(void **state)
     assert_plan(RECOVER_IMPOSSIBLE, 0);
     assert_int_equal(plan.tables.items[1].fate, RECOVER_MISSING);
     assert_int_equal(plan.survivors_cut, 900);
+    reports[0].holdings.items[0].horizon = 200;
+    hold(1, "bm", "", 0, 5); /* a replica that was removed long ago */
+    assert_plan(RECOVER_IMPOSSIBLE, 0);
+    assert_int_equal(plan.tables.items[1].fate, RECOVER_MISSING);
     input.backed_up_to = 300;
     assert_plan(RECOVER_BACKUP, 300);
     assert_pieces(&plan.later, "1:a-b@300-900");

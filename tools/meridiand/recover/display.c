@@ -6,7 +6,7 @@
 #include "base/clock.h"
 #include "placement/recover/export.h"
 
-enum { MEMBERS_TEXT = PAXOS_MEMBERS_MAX * 12 };
+enum { MEMBERS_TEXT = PAXOS_MEMBERS_MAX * 12, FAR_BEHIND_S = 120 };
 
 void display_shell_word(const char *word)
 {
@@ -107,6 +107,12 @@ static void print_limit(const struct recover_plan *plan)
                  plan->limit.table != NULL ? "table " : "the catalog",
                  plan->limit.table != NULL ? plan->limit.table->name : "", plan->limit.node,
                  h->safe < h->applied ? "where a transaction is in doubt" : "whose log ends there");
+    if (plan->limit.table == NULL || plan->newest - plan->cut < FAR_BEHIND_S * (int64_t)NS_PER_S)
+        return;
+    (void)fputs("             For a newer cut without that table, compare the plan with --lose",
+                stdout);
+    display_shell_word(plan->limit.table->name);
+    (void)putchar('\n');
 }
 
 static void print_cut(const struct recover_plan *plan)
