@@ -83,6 +83,7 @@ struct bench_run {
 
 /* Makes the table and fills it with every key. False: it has been said why not. */
 bool kv_load(const struct bench *b);
+struct mrd_conn;
 /* Creates an empty table of n tablets, and waits until the nodes share their leaders. */
 bool kv_add_idle_tablets(struct mrd_conn *c, int64_t n, size_t n_nodes);
 /* False: no client could connect; first_error says why. */
