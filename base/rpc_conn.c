@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/rpc_int.h"
+#include "base/version.h"
 
 #define SAY_AGAIN_NS (60 * (int64_t)NS_PER_S)
 
@@ -445,6 +446,20 @@ static enum status on_welcome(struct conn *c, struct bytes payload, struct err *
     return ST_OK;
 }
 
+/* In a finalized cluster every store that knows this node has the id. One without it belongs to a
+ * cluster of release 0.1.0. */
+static bool lacks_cluster_id(struct rpc *r, const struct rpc_identity *peer)
+{
+    struct rpc_identity own = {0};
+
+    if (r->admission.own == NULL || r->admission.version == NULL ||
+        !version_allows(r->admission.version, FEATURE_VERSIONED_PEERS))
+        return false;
+    r->admission.own(r->admission.arg, &own);
+    return cluster_id_is_known(&own.versions.cluster_id) &&
+           !cluster_id_is_known(&peer->versions.cluster_id);
+}
+
 /* A refusal can stop this node, so it counts only from a store that this node would accept (R11).
  * Release 0.1.0 does not identify itself in a refusal. */
 static bool is_from_own_cluster(struct conn *c, struct rd *identity)
@@ -455,7 +470,7 @@ static bool is_from_own_cluster(struct conn *c, struct rd *identity)
     if (rd_left(identity) == 0)
         return true;
     get_identity(identity, RPC_WIRE_VERSIONS, &is);
-    if (identity->bad)
+    if (identity->bad || lacks_cluster_id(c->rpc, &is))
         return false;
     verdict = judge(c->rpc, c->link->peer->node, &is);
     return verdict != RPC_REFUSED_CLUSTER && verdict != RPC_REFUSED_STRANGER;

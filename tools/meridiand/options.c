@@ -469,6 +469,11 @@ static enum status set_join(struct options *o, const char *value, struct err *er
     return units_boolean("join", value != NULL ? value : "true", &o->join, err);
 }
 
+static enum status set_rpc_insecure(struct options *o, const char *value, struct err *err)
+{
+    return units_boolean("rpc-insecure", value != NULL ? value : "true", &o->rpc_insecure, err);
+}
+
 static enum status set_locality(struct options *o, const char *value, struct err *err)
 {
     char text[LOCALITY_TEXT_MAX + 1], *list = compact_list(value);
@@ -515,7 +520,7 @@ static const struct option_def defs[] = {
      set_cluster_version},
     {"listen-rpc", "HOST:PORT",
      "Address to listen on for other nodes (default 127.0.0.1:4700). Any address but loopback "
-     "requires --rpc-cert or --auth trust. Port 0 suits only a single node.",
+     "requires --rpc-cert or --rpc-insecure. Port 0 suits only a single node.",
      set_listen_rpc},
     {"advertise-rpc", "HOST:PORT",
      "Address at which other nodes reach this one (default: that of --listen-rpc).",
@@ -572,6 +577,10 @@ static const struct option_def defs[] = {
      "Certificate of the cluster's own CA. Any holder of a server certificate signed by it is "
      "accepted as a node.",
      set_rpc_ca},
+    {"rpc-insecure", NULL,
+     "Allow --listen-rpc on any address without TLS. Whoever reaches that port can read and write "
+     "all data.",
+     set_rpc_insecure},
     {"audit", "ROLE",
      "Log schema changes, and every statement that needs a table privilege that ROLE holds "
      "(default: no audit log).",
@@ -807,7 +816,7 @@ static bool is_open(const struct options *o, struct err *err)
     (void)err_detail(err, "%s", why.msg);
     (void)err_hint(
         err, "Create certificates with \"meridian cert HOST\", and set the first password locally: "
-             "ALTER ROLE postgres PASSWORD '...'. On a private network, use --auth trust.");
+             "ALTER ROLE postgres PASSWORD '...'. --auth trust turns all passwords off.");
     return true;
 }
 
@@ -816,7 +825,7 @@ static bool is_open_to_nodes(const struct options *o, struct err *err)
 {
     struct err why;
 
-    if (o->inspect != NULL || o->auth == AUTH_TRUST || o->rpc_cert != NULL ||
+    if (o->inspect != NULL || o->auth == AUTH_TRUST || o->rpc_cert != NULL || o->rpc_insecure ||
         listen_check_local(o->listen_rpc, &why) == ST_OK)
         return false;
     (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
@@ -825,7 +834,7 @@ static bool is_open_to_nodes(const struct options *o, struct err *err)
                   o->listen_rpc);
     (void)err_detail(err, "%s", why.msg);
     (void)err_hint(err, "Create server.crt, server.key and ca.crt with \"meridian cert HOST\". All "
-                        "nodes need the same ca.crt. On a private network, use --auth trust.");
+                        "nodes need the same ca.crt. On a private network, use --rpc-insecure.");
     return true;
 }
 

@@ -80,6 +80,7 @@ struct options {
     enum log_level log_level;
     bool no_sync;
     bool join;
+    bool rpc_insecure;
 };
 
 enum options_result {
