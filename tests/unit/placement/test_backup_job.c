@@ -247,6 +247,7 @@ static void an_export_sees_a_large_transaction_that_is_still_staged(void **state
 
     (void)state;
     backup_world_open();
+    split_at(TABLE, -1); /* so that nothing else is written in its tablet after `from` */
     e.node = world_leader(&w);
     e.from = write_rows(OTHER_TABLE, 0, 1, 8);
     set_protection("test", e.from, 100000);
