@@ -234,9 +234,14 @@ enum status session_as_of(struct session *s, const struct expr *e, const struct 
 {
     struct arena mem;
     struct datum v;
+    tstamp now;
     enum status st = ST_OK;
 
     arena_init(&mem, 0);
+    if (s->txn == NULL) { /* otherwise now() would be the start of the previous transaction */
+        TRY(now_latest(s, &now, err));
+        s->env.txn_us = s->env.stmt_us = now / 1000;
+    }
     if (as_of_is_bound(e)) {
         TRY(as_of_bound(s, e, q, &mem, out, err));
     } else {
