@@ -662,6 +662,13 @@ static enum status do_cancel(struct session *s, const struct job_stmt *t, char *
     return session_cancel_stmt(s, t, err);
 }
 
+static enum status do_job_or_cancel(struct session *s, const struct job_stmt *t, char *tag,
+                                    size_t size, struct err *err)
+{
+    return t->of == JOB_STMT_OF_JOB ? do_job(s, t, tag, size, err)
+                                    : do_cancel(s, t, tag, size, err);
+}
+
 static enum status do_role(struct session *s, const struct stmt *stmt, char *tag, size_t size,
                            struct err *err)
 {
@@ -741,8 +748,7 @@ static enum status dispatch(struct session *s, struct prepared *p, const struct 
     case STMT_COPY:
         return session_copy(s, stmt->copy, tag, tag_size, err);
     case STMT_JOB:
-        return stmt->job->of == JOB_STMT_OF_JOB ? do_job(s, stmt->job, tag, tag_size, err)
-                                                : do_cancel(s, stmt->job, tag, tag_size, err);
+        return do_job_or_cancel(s, stmt->job, tag, tag_size, err);
     case STMT_DECLARE:
         set_tag(tag, tag_size, "DECLARE CURSOR");
         return session_declare(s, p, params, err);
