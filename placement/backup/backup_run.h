@@ -36,8 +36,8 @@ struct backup_run;
 struct backup_run *backup_run_new(struct backups *b, const struct backup_run_options *options);
 void backup_run_free(struct backup_run *run);
 
-/* Counts a piece of an earlier attempt at the same backup as done. `run` is a struct backup_run. */
-enum status backup_run_adopt(void *run, struct bytes piece, struct err *err) MRD_CHECKED;
+/* Counts a piece of an earlier attempt at the same backup as done. `arg` is a struct backup_run. */
+enum status backup_run_adopt(void *arg, struct bytes encoded, struct err *err) MRD_CHECKED;
 /* Exports and digests all that is left. ST_RETRY: no replica could do some span for several rounds.
  * ST_REJECT 72000: the history is gone, and only a newer full backup can succeed. */
 enum status backup_run_collect(struct backup_run *run, struct err *err) MRD_CHECKED;
