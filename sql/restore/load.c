@@ -42,7 +42,7 @@ struct loader {
     struct func_user owner;
     struct func_env env;
     struct table_rules rules;
-    struct table checked; /* `to`, with only the constraints that the rows are checked for */
+    struct table checked; /* `to`, with only the constraints and domains that are checked */
     bool checks_rows, checks_keys;
 };
 
@@ -79,12 +79,51 @@ static bool has_computed_part(const struct table *t, const struct index *ix)
     return computed;
 }
 
+/* Does the source's domain, or one below it, have a valid check with this text? */
+static bool source_has_check(const struct catalog *c, uint32_t domain, const char *sql)
+{
+    for (const struct domain *d = domain_of(c, domain); d != NULL; d = domain_of(c, d->over)) {
+        for (size_t i = 0; i < d->n_checks; i++) {
+            if (!d->checks[i].not_valid && strcmp(d->checks[i].sql, sql) == 0)
+                return true;
+        }
+    }
+    return false;
+}
+
+static bool refuses_null(const struct catalog *c, uint32_t domain)
+{
+    const struct domain *d = domain_of(c, domain);
+
+    while (d != NULL && !d->not_null)
+        d = domain_of(c, d->over);
+    return d != NULL;
+}
+
+/* Could the column's domain refuse a value that it accepted at the source? */
+static bool has_stricter_domain(const struct loader *l, size_t column)
+{
+    const struct catalog *then = l->o->source->all, *now = l->catalog;
+    int source = l->mapping.sources[column];
+    uint32_t is = l->to->columns[column].domain;
+    uint32_t was = source < 0 ? 0 : l->o->from->columns[source].domain;
+
+    for (const struct domain *d = domain_of(now, is); d != NULL; d = domain_of(now, d->over)) {
+        for (size_t i = 0; i < d->n_checks; i++) {
+            if (!d->checks[i].not_valid && !source_has_check(then, was, d->checks[i].sql))
+                return true;
+        }
+    }
+    return refuses_null(now, is) && !refuses_null(then, was);
+}
+
 /* Restored tables use the domains, functions and parents of today. */
 static void choose_checks(struct loader *l)
 {
     const struct restore_load_options *o = l->o;
     const struct table *t = l->to;
     const struct constraint *parent_key = interleaving_of(t), *was = interleaving_of(o->from);
+    struct column *columns = arena_alloc(&l->table_mem, t->n_columns * sizeof *columns);
 
     l->checked = *t;
     l->checked.constraints = parent_key;
@@ -92,10 +131,14 @@ static void choose_checks(struct loader *l)
                                restore_must_validate(o->request, o->source->all, was->foreign);
     l->checks_rows = l->checked.n_constraints > 0;
     l->checks_keys = false;
+    l->checked.columns = memcpy(columns, t->columns, t->n_columns * sizeof *columns);
+    for (size_t i = 0; i < t->n_columns; i++) {
+        if (o->request->kind == RESTORE_DATABASE || !has_stricter_domain(l, i))
+            columns[i].domain = 0;
+        l->checks_rows |= columns[i].domain != 0;
+    }
     if (o->request->kind == RESTORE_DATABASE)
         return;
-    for (size_t i = 0; i < t->n_columns; i++)
-        l->checks_rows |= t->columns[i].domain != 0;
     for (size_t i = 0; i < t->n_indexes; i++)
         l->checks_keys |= t->indexes[i].unique && has_computed_part(t, &t->indexes[i]);
 }
@@ -246,6 +289,7 @@ static enum status try_batch(struct loader *l, tstamp *io_age, struct err *err)
     *io_age = *io_age != 0 ? *io_age : txn_id_of(t).start;
     (void)txn_set_schema(t, &lease); /* it refuses only read-only transactions */
     txn_in_background(t);
+    l->env.txn_us = l->env.stmt_us = txn_id_of(t).start / NS_PER_US;
     for (size_t i = 0; i < l->batch.n; i++)
         TRY(make_row(l, t, i, &rows[i], err));
     TRY(insert_rows(l, t, rows, err));

@@ -100,11 +100,13 @@ proc finish {channel} {
     return $said
 }
 
-# Creates a parent, and a dropped table of `rows` rows that is interleaved in it.
+# Creates a parent, and a dropped table of `rows` rows that is interleaved in it. The sibling
+# is there because FOR UPDATE locks a key only if some table references it.
 proc drop_family_member {name rows} {
     run "CREATE TABLE ${name}_parent (p int PRIMARY KEY) WITH (history = '1 hour')" \
         "CREATE TABLE $name (p int, n int, v int UNIQUE, PRIMARY KEY (p, n))
          INTERLEAVE IN PARENT ${name}_parent" \
+        "CREATE TABLE ${name}_sibling (p int REFERENCES ${name}_parent)" \
         "INSERT INTO ${name}_parent VALUES (0), (1)" \
         "INSERT INTO $name SELECT i / $rows, i, i FROM generate_series(1, $rows) i" \
         "DROP TABLE $name"
