@@ -72,6 +72,8 @@ enum status ddl_run(const struct ddl_env *env, const struct stmt *stmt, tstamp *
                     struct err *err) MRD_CHECKED;
 /* Registers the jobs that schema changes leave to be done. env is borrowed; its cancel and notices are not used. */
 void ddl_register_jobs(struct ddl_env *env);
+/* Until the job has ended; 0: there is none. The client is told of its progress. */
+enum status ddl_wait(const struct ddl_env *env, uint64_t job, struct err *err) MRD_CHECKED;
 /* "CREATE TABLE", "DROP INDEX" ... */
 const char *ddl_tag(const struct stmt *stmt);
 

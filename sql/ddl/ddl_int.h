@@ -585,8 +585,6 @@ void ddl_register_verify(const struct ddl_env *env);
 /* ddl_index.c: CREATE INDEX and ALTER TABLE ADD UNIQUE. */
 /* 54000 if the table can have no other index. */
 enum status ddl_check_room(const struct table *t, struct err *err) MRD_CHECKED;
-/* Until the job has ended; 0: there is none. The client is told of its progress. */
-enum status ddl_wait(const struct ddl_env *env, uint64_t job, struct err *err) MRD_CHECKED;
 /* A constraint, by ALTER TABLE, cannot be dropped as an index. */
 enum index_role { INDEX_PLAIN, INDEX_UNIQUE, INDEX_PRIMARY };
 enum status ddl_create_index(const struct ddl_env *env, const struct create_index_stmt *s,

@@ -111,21 +111,41 @@ static void require_object(void *arg, const struct object *needed)
     (void)err_hint(s->err, "Create it first, or restore the whole database under another name.");
 }
 
+static bool has_referenced_key(const struct table *now, const struct table *then,
+                               const struct foreign_key *key)
+{
+    uint32_t ids[CATALOG_KEY_PARTS_MAX];
+
+    for (size_t i = 0; i < key->n; i++) {
+        int column =
+            table_column(now, then->columns[table_column_of_id(then, key->parent_columns[i])].name);
+
+        if (column < 0)
+            return false;
+        ids[i] = now->columns[column].id;
+    }
+    return table_key_of(now, ids, key->n) != NULL;
+}
+
 static enum status check_parents(const struct restore_check *c, const struct object *o,
                                  struct err *err)
 {
     const struct table *t = o->table;
 
     for (const struct constraint *k = t->constraints; k < t->constraints + t->n_constraints; k++) {
-        const struct object *parent;
+        const struct object *parent, *now;
 
         if (k->kind != CONSTRAINT_FOREIGN_KEY || c->request->drop_foreign_keys ||
             restore_spec_has(c->request, k->foreign->parent))
             continue;
         parent = catalog_object_by_id(c->then->catalog, k->foreign->parent);
-        if (counterpart(c, parent) != NULL)
+        now = counterpart(c, parent);
+        if (now != NULL && has_referenced_key(now->table, parent->table, k->foreign))
             continue;
-        (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_TABLE, "table %s does not exist",
+        (void)err_set(err, ST_REJECT,
+                      now == NULL ? SQLSTATE_UNDEFINED_TABLE : SQLSTATE_INVALID_FOREIGN_KEY,
+                      now == NULL ? "table %s does not exist"
+                                  : "table %s has no unique key on the columns of that time",
                       shown(c, parent));
         (void)err_detail(err, "Table %s %s.", shown(c, o),
                          k->foreign->interleaved ? "is interleaved in it" : "references it");

@@ -1,6 +1,7 @@
 /* SHOW CREATE, and the schema of a whole cluster as a script. */
 #include "sql/session/session_dump.h"
 
+#include "sql/catalog/dump_options.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/placement.h"
@@ -87,7 +88,10 @@ static enum status find_object(const struct session *s, const struct show_stmt *
                         : is_type         ? "TYPE"
                                           : "SEQUENCE");
     }
-    *out = o;
+    /* An identity sequence has no statement of its own. */
+    *out = o->sequence != NULL && o->sequence->identity
+               ? catalog_object_by_id(s->catalog, o->sequence->owner)
+               : o;
     return ST_OK;
 }
 
@@ -244,7 +248,8 @@ enum status sql_database_dump_schema(struct sql_database *db, struct catalog *al
     for (size_t i = 0; i < all->n_objects; i++) {
         const struct object *o = &all->objects[i];
 
-        if (o->kind == OBJECT_DATABASE && o->id != CATALOG_THE_DATABASE)
+        if (o->kind == OBJECT_DATABASE && o->id != CATALOG_THE_DATABASE &&
+            !is_staging_name(o->name))
             append_database(s, all, o->id, o->name, out);
     }
     session_close(s);

@@ -116,6 +116,10 @@ static enum status copy_rows(struct restore_run *run, const struct table *from,
     s->feed = NULL;
     if (st != ST_OK)
         session_name_types(s, err);
+    if (st == ST_REJECT && place_has_residency(catalog, to->table) &&
+        strcmp(err->sqlstate, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE) == 0)
+        (void)err_hint(err, "One transaction cannot wait for tablets to move. Restore the table AS "
+                            "another name, and then swap the names.");
     place_hide_values(catalog, to->id, st, err);
 out:
     prepared_fini(&p);

@@ -1,7 +1,6 @@
 /* RESTORE TABLE and RESTORE DATABASE: from the statement to a checked request, and its job. */
 #include "placement/backup/backups.h"
 #include "placement/backup/listing.h"
-#include "placement/upgrade/cluster_rows.h"
 #include "sql/catalog/names.h"
 #include "sql/restore/check.h"
 #include "sql/session/session_dump.h"
@@ -106,15 +105,15 @@ out:
 static enum status choose_cluster(struct planning *p, struct err *err)
 {
     struct restore_spec *r = &p->request;
-    struct backup_folder own = {.cancel = p->how.cancel};
     struct backup_listing listing = {0};
-    struct cluster_id id;
+    struct backup_folder own;
     enum status st;
 
-    TRY(destinations_find(backups_destinations(p->s->db->opts.backups), r->destination,
-                          &own.destination, err));
-    TRY(cluster_id_get(p->s->db->opts.space, &p->how, &id, err));
-    own.cluster_id = cluster_id_format(&id, arena_alloc(&p->mem, CLUSTER_ID_TEXT));
+    if (p->s->db->opts.backups == NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                       "this server does not support backups");
+    TRY(backups_own_folder(p->s->db->opts.backups, r->destination, p->how.cancel, &p->mem, &own,
+                           err));
     if (r->cluster_id == NULL && !r->latest)
         TRY(backup_list(&own, &p->mem, &listing, err));
     if (listing.n_entries > 0)
@@ -372,9 +371,17 @@ static enum status create_job(struct planning *p, uint64_t *out_job, struct err 
             st = txn_commit_wait(t, NULL, err);
         txn_free(t);
     }
-    jobs_kick(p->s->db->opts.jobs);
 out:
     return st;
+}
+
+static void pass_progress(void *session, const struct err *note, const char *severity)
+{
+    const struct sql_sink *sink = ((struct session *)session)->sink;
+
+    session_pass_notice(session, note, severity);
+    if (sink != NULL && sink->flush != NULL)
+        sink->flush(sink->arg);
 }
 
 static enum status run_job(struct planning *p, size_t n_tables, uint64_t id,
@@ -384,11 +391,17 @@ static enum status run_job(struct planning *p, size_t n_tables, uint64_t id,
                           {.type = TYPE_TIMESTAMPTZ, .i = p->request.ts / 1000},
                           {.type = TYPE_INT8, .i = (int64_t)n_tables},
                           {.type = TYPE_INT8}};
+    const struct ddl_env waiter = {.jobs = p->s->db->opts.jobs,
+                                   .cancel = &p->s->cancel,
+                                   .leave = &p->s->left,
+                                   .deadline_mono_ns = session_deadline(p->s),
+                                   .notice = pass_progress,
+                                   .notice_arg = p->s};
     struct job job;
     struct rd result;
     enum status st;
 
-    TRY(backup_stmt_wait(p->s, id, err));
+    TRY(ddl_wait(&waiter, id, err));
     TRY(job_get(p->s->db->opts.jobs, id, NULL, &p->mem, &job, err));
     result = rd_of(job.at);
     row[3].i = (int64_t)rd_varint(&result);
