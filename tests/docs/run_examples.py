@@ -19,6 +19,7 @@ DOCS = pages.ROOT / "docs"
 OPERATIONS_ORDER = ["deploy", "clocks", "security", "placement", "residency", "drills", "nodes"]
 # These start clusters of their own.
 BACKUP = DOCS / "operations/backup.md"
+RESTORE = DOCS / "operations/restore.md"
 DISASTER_RECOVERY = DOCS / "operations/disaster-recovery.md"
 LOST_MAJORITY = DOCS / "operations/lost-majority.md"
 MANUAL_PORTS = [5433, 5434, 5435, 4700, 4701, 4702]
@@ -151,6 +152,7 @@ def main():
         run_pages(args, [DOCS / "quickstart.md"])
     elif args.suite == "backup":
         run_pages(args, [BACKUP])
+        run_pages(args, [RESTORE])
     elif args.suite == "disaster":
         run_pages(args, [DISASTER_RECOVERY])
     elif args.suite == "lost-majority":
@@ -160,7 +162,7 @@ def main():
             run_pages(args, [path], setup="start_single_node 5433\n")
     else:
         ordered = [DOCS / f"operations/{name}.md" for name in OPERATIONS_ORDER]
-        separate = {BACKUP, DISASTER_RECOVERY, LOST_MAJORITY}
+        separate = {BACKUP, RESTORE, DISASTER_RECOVERY, LOST_MAJORITY}
         others = set(DOCS.glob("operations/*.md")) - separate - set(ordered)
         run_pages(args, ordered + sorted(others))
 
