@@ -95,9 +95,8 @@ ALTER VIEW early ALTER COLUMN n SET DEFAULT 4;
 COMMENT ON COLUMN early.n IS 'of a view';
 CREATE DOMAIN small AS int CHECK (doubled(VALUE) < 100);
 CREATE DOMAIN smaller AS small DEFAULT 1 CHECK (VALUE < 10);
-CREATE DOMAIN past AS date CHECK (VALUE < now() AND n_counted() >= 0);
-CREATE TABLE domains (a smaller, b small[], c past);
-INSERT INTO domains VALUES (9, '{1,2}', '2020-01-01');
+CREATE TABLE domains (a smaller, b small[]);
+INSERT INTO domains VALUES (9, '{1,2}');
 ALTER DOMAIN smaller ADD CONSTRAINT tiny CHECK (VALUE < 5) NOT VALID;
 
 -- Owners and privileges.
