@@ -65,7 +65,11 @@ static enum status as_of_text(struct session *s, struct bytes text, tstamp now, 
     } else if (parse_age(copy, &ns)) {
         *out = now - ns;
     } else {
-        st = timestamp_from_text(text, settings_zone(s->settings), now / 1000, &us, err);
+        const struct text_style *style = s->env.style;
+        const struct time_source source = {settings_zone(s->settings), now / 1000,
+                                           style != NULL ? style->date_order : DATE_ORDER_MDY};
+
+        st = zoned_from_text(text, &source, &us, err);
         if (st == ST_OK)
             *out = us > INT64_MAX / 1000 ? INT64_MAX : us * 1000;
     }
