@@ -3,7 +3,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/rights.h"
-#include "sql/restore/rows.h"
+#include "sql/restore/check_int.h"
 #include "sql/restore/sequences.h"
 
 /* One restored object, and the first error that its needs have raised. */
@@ -20,7 +20,7 @@ struct qual_name restore_new_name(const struct restore_spec *r, const struct tab
                               .name = r->new_name[0] != '\0' ? r->new_name : t->name};
 }
 
-static const char *shown(const struct restore_check *c, const struct object *o)
+const char *check_shown(const struct restore_check *c, const struct object *o)
 {
     return names_show_full(c->then->catalog, o, c->then->mem);
 }
@@ -51,8 +51,7 @@ static enum status check_roles(const struct restore_check *c, const struct objec
     return s.st;
 }
 
-/* Returns today's object with the name and the kind of one at the source, or NULL. */
-static const struct object *counterpart(const struct restore_check *c, const struct object *o)
+const struct object *check_counterpart(const struct restore_check *c, const struct object *o)
 {
     uint32_t schema = catalog_schema(c->now, catalog_schema_name(c->then->catalog, o->schema));
     const struct object *found, *const *functions;
@@ -79,8 +78,8 @@ static enum status check_labels(const struct restore_check *c, const struct obje
         if (enum_label(now->labels, bytes_str(label)) != NULL)
             continue;
         (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
-                      "type %s has no label \"%s\", which it has at the source", shown(c, then),
-                      label);
+                      "type %s has no label \"%s\", which it has at the source",
+                      check_shown(c, then), label);
         return err_hint(err, "Add it with ALTER TYPE ... ADD VALUE.");
     }
     return ST_OK;
@@ -96,7 +95,7 @@ static void require_object(void *arg, const struct object *needed)
         restore_spec_has(c->request,
                          needed->sequence != NULL ? needed->sequence->owner : needed->id))
         return;
-    found = counterpart(c, needed);
+    found = check_counterpart(c, needed);
     if (found != NULL) {
         if (needed->labels != NULL)
             s->st = check_labels(c, needed, found, s->err);
@@ -106,8 +105,8 @@ static void require_object(void *arg, const struct object *needed)
                     needed->function != NULL ? SQLSTATE_UNDEFINED_FUNCTION
                     : object_is_type(needed) ? SQLSTATE_UNDEFINED_OBJECT
                                              : SQLSTATE_UNDEFINED_TABLE,
-                    "%s %s does not exist", object_kind_name(needed->kind), shown(c, needed));
-    (void)err_detail(s->err, "Table %s needs it.", shown(c, s->object));
+                    "%s %s does not exist", object_kind_name(needed->kind), check_shown(c, needed));
+    (void)err_detail(s->err, "Table %s needs it.", check_shown(c, s->object));
     (void)err_hint(s->err, "Create it first, or restore the whole database under another name.");
 }
 
@@ -139,15 +138,15 @@ static enum status check_parents(const struct restore_check *c, const struct obj
             restore_spec_has(c->request, k->foreign->parent))
             continue;
         parent = catalog_object_by_id(c->then->catalog, k->foreign->parent);
-        now = counterpart(c, parent);
+        now = check_counterpart(c, parent);
         if (now != NULL && has_referenced_key(now->table, parent->table, k->foreign))
             continue;
         (void)err_set(err, ST_REJECT,
                       now == NULL ? SQLSTATE_UNDEFINED_TABLE : SQLSTATE_INVALID_FOREIGN_KEY,
                       now == NULL ? "table %s does not exist"
                                   : "table %s has no unique key on the columns of that time",
-                      shown(c, parent));
-        (void)err_detail(err, "Table %s %s.", shown(c, o),
+                      check_shown(c, parent));
+        (void)err_detail(err, "Table %s %s.", check_shown(c, o),
                          k->foreign->interleaved ? "is interleaved in it" : "references it");
         return err_hint(err, "Restore it first or in the same statement, or add WITH "
                              "(foreign_keys = 'drop').");
@@ -254,35 +253,55 @@ static enum status probe_sequences(const struct restore_check *c, struct err *er
     return ST_OK;
 }
 
-static bool view_reads(const struct object *view, uint32_t table)
+void check_map_columns(const struct restore_check *c, size_t i, struct row_mapping *out)
 {
-    for (size_t i = 0; view->view != NULL && i < view->view->n_needs; i++) {
-        if (view->view->needs[i].object == table)
-            return true;
-    }
-    return false;
+    const struct restore_table *ids = &c->request->tables[i];
+    const struct mapping_options o = {
+        c->then->catalog, c->now, catalog_table_by_id(c->then->catalog, ids->source),
+        catalog_table_by_id(c->now, ids->current), c->request->same_cluster};
+
+    row_mapping_init(out, &o, c->then->mem);
 }
 
-/* DROP TABLE ... CASCADE took them along, and they belong to other objects. */
-static void warn_of_dependents(const struct restore_check *c, const struct object *o)
+static bool is_integer(enum sql_type t)
 {
-    const struct catalog *then = c->then->catalog;
-    const struct table *t = o->table;
+    return t == TYPE_INT2 || t == TYPE_INT4 || t == TYPE_INT8;
+}
 
-    for (size_t i = 0; i < t->n_references; i++) {
-        const struct object *child = catalog_object_by_id(then, t->references[i].child);
+static bool is_string(enum sql_type t)
+{
+    return t == TYPE_TEXT || t == TYPE_VARCHAR;
+}
 
-        if (!restore_spec_has(c->request, child->id) && counterpart(c, child) != NULL)
-            c->warn(c->arg,
-                    arena_printf(
-                        c->then->mem, "foreign key %s of table %s is not restored",
-                        table_constraint_by_id(child->table, t->references[i].constraint)->name,
-                        shown(c, child)));
+/* Does every value either stay what it is, or raise an error? Enums are matched by label. */
+static bool keeps_values(const struct column *from, const struct column *to)
+{
+    if ((is_integer(from->type) && is_integer(to->type)) ||
+        (is_string(from->type) && is_string(to->type)))
+        return true;
+    return type_kind(from->type) == type_kind(to->type) &&
+           (from->typmod == to->typmod || to->typmod < 0);
+}
+
+/* The USING clause of an ALTER COLUMN TYPE is not recorded, so a cast could give other values. */
+static enum status check_types(const struct restore_check *c, size_t table, struct err *err)
+{
+    struct row_mapping m;
+
+    check_map_columns(c, table, &m);
+    for (size_t i = 0; i < m.to->n_columns; i++) {
+        const struct column *to = &m.to->columns[i];
+
+        if (m.sources[i] < 0 || to->generated_sql != NULL ||
+            keeps_values(&m.from->columns[m.sources[i]], to))
+            continue;
+        (void)err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
+                      "column \"%s\" of table \"%s\" had another type at that time", to->name,
+                      m.to->name);
+        return err_hint(err, "Restore the table AS another name, and convert the values as you "
+                             "copy them back.");
     }
-    for (const struct object *v = then->objects; v < then->objects + then->n_objects; v++) {
-        if (view_reads(v, t->id) && counterpart(c, v) == NULL)
-            c->warn(c->arg, arena_printf(c->then->mem, "view %s is not restored", shown(c, v)));
-    }
+    return ST_OK;
 }
 
 static enum status check_table(const struct restore_check *c, size_t i, struct err *err)
@@ -340,13 +359,14 @@ enum status restore_check(const struct restore_check *c, struct err *err)
         TRY(check_database(c, err));
     for (size_t i = 0; r->kind == RESTORE_TABLES && i < r->n_tables; i++)
         TRY(check_table(c, i, err));
+    for (size_t i = 0; r->kind == RESTORE_REPLACE && i < r->n_tables; i++)
+        TRY(check_types(c, i, err));
     for (size_t i = 0; r->destination[0] == '\0' && i < then->n_tables; i++) {
         if (restore_includes(r, then, catalog_object_by_id(then, then->tables[i]->id)))
             TRY(probe_rows(c, then->tables[i], err));
     }
     TRY(probe_sequences(c, err));
-    for (size_t i = 0; r->kind == RESTORE_TABLES && r->new_name[0] == '\0' && i < r->n_tables; i++)
-        warn_of_dependents(c, catalog_object_by_id(then, r->tables[i].source));
+    check_warn(c);
 out:
     return st;
 }

@@ -15,7 +15,8 @@ struct restore_check {
     struct restore_source *source;
     const struct dump_options *then; /* the catalog of the source's database; it emits nothing */
     const struct catalog *now;       /* the catalog of the database that receives tables */
-    /* Gets what the restore will leave out. */
+    struct txn_space *space;
+    /* Gets what the restore will leave out, or has found changed. */
     void (*warn)(void *arg, const char *text);
     void *arg;
 };

@@ -138,8 +138,9 @@ static enum status advance_sequence(struct restore_run *run, const struct object
     TRY(restore_sequence_position(run->source, run->then, was, &then, err));
     TRY(sequence_get(run->session->txn, is->id, TXN_LOCK_EXCLUSIVE, &now, err));
     if (!restore_sequence_is_ahead(s, &then, &now) || then.last < s->min || then.last > s->max)
-        return ST_OK;
-    /* ALTER SEQUENCE also voids the blocks that nodes hold. */
+        then = now;
+    /* Also if the position stays: nodes may hold blocks with values of the restored rows, and ALTER
+     * SEQUENCE voids those. */
     TRY(restore_sql(run,
                     arena_printf(&run->mem, "ALTER SEQUENCE %s RESTART WITH %" PRId64,
                                  names_show_full(run->session->catalog, is, &run->mem), then.last),
@@ -228,5 +229,11 @@ enum status restore_replace(struct restore_run *run, struct err *err)
 {
     enum status st = restore_open_session(run, err);
 
-    return st == ST_OK ? restore_in_transaction(run, replace_all, NULL, err) : st;
+    if (st == ST_OK)
+        st = restore_in_transaction(run, replace_all, NULL, err);
+    if (st == ST_REJECT && strncmp(err->sqlstate, "23", 2) == 0)
+        (void)err_hint(err, "Restored rows must satisfy today's constraints, also those that are "
+                            "NOT VALID. Drop the constraint first, or restore the table AS another "
+                            "name.");
+    return st;
 }

@@ -325,7 +325,8 @@ static void warn(void *session, const char *text)
 static enum status check_request(struct planning *p, struct err *err)
 {
     const struct dump_options then = {.catalog = p->then, .env = &p->s->env, .mem = &p->mem};
-    const struct restore_check check = {&p->request, p->source, &then, p->now, warn, p->s};
+    const struct restore_check check = {&p->request,          p->source, &then, p->now,
+                                        p->s->db->opts.space, warn,      p->s};
     struct session_names saved;
     enum status st;
 
