@@ -150,7 +150,20 @@ static enum status print_objects(struct session *s, const struct show_stmt *t,
     return ST_OK;
 }
 
-/* Like pg_catalog, it shows any role the database that the session is connected to. */
+static enum status check_all_schemas(const struct session *s, struct err *err)
+{
+    const struct catalog *c = s->catalog;
+    enum status st;
+
+    TRY(names_check_usage(c, s->env.path, CATALOG_SCHEMA, err));
+    for (const struct object *o = c->objects; o < c->objects + c->n_objects; o++) {
+        if (o->kind == OBJECT_SCHEMA && dump_is_content(c, o))
+            TRY(names_check_usage(c, s->env.path, o->name, err));
+    }
+out:
+    return st;
+}
+
 static enum status print_database(struct session *s, const char *name, struct dump_options *o,
                                   struct err *err)
 {
@@ -164,8 +177,8 @@ static enum status print_database(struct session *s, const char *name, struct du
     if (id == 0)
         TRY(err_set(err, ST_REJECT, SQLSTATE_INVALID_CATALOG_NAME, "database \"%s\" does not exist",
                     name));
-    if (id != s->database)
-        TRY(session_check_superuser(s, "show another database", err));
+    TRY(id == s->database ? check_all_schemas(s, err)
+                          : session_check_superuser(s, "show another database", err));
     o->catalog = c = catalog_of_database(all, id);
     session_enter_catalog(s, c, &saved);
     if (id != CATALOG_THE_DATABASE)

@@ -248,6 +248,15 @@ static enum status not_a_table(const struct object *o, struct err *err)
     return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a table", o->name);
 }
 
+/* After a swap of names, either table could be meant, and the wrong one would destroy rows. */
+static enum status ambiguous_name(const char *name, const struct object *same, struct err *err)
+{
+    (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                  "\"%s\" was the name of another relation at that time", name);
+    (void)err_detail(err, "Today's table \"%s\" was called \"%s\".", name, same->name);
+    return err_hint(err, "Restore the table that you want AS another name, and copy its rows.");
+}
+
 static enum status find_table(struct planning *p, const struct qual_name *name,
                               struct restore_table *out, struct err *err)
 {
@@ -261,8 +270,13 @@ static enum status find_table(struct planning *p, const struct qual_name *name,
         }
         if (now->table == NULL || catalog_is_temp(now->id))
             return not_a_table(now, err);
-        if (p->request.same_cluster && catalog_table_by_id(p->then, now->id) != NULL)
-            then = catalog_object_by_id(p->then, now->id); /* it may have had another name */
+        if (p->request.same_cluster && catalog_table_by_id(p->then, now->id) != NULL) {
+            const struct object *same = catalog_object_by_id(p->then, now->id);
+
+            if (then != NULL && then != same)
+                return ambiguous_name(name->name, same, err);
+            then = same; /* it may have had another name */
+        }
     }
     if (then == NULL)
         return missing_at_source(p, SQLSTATE_UNDEFINED_TABLE, "table", name->name, err);
