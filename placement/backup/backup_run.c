@@ -57,6 +57,20 @@ struct round {
     struct err *problem; /* why the round left something undone */
 };
 
+/* Whether a backup that the state at t needs has failed its last verification. */
+static bool is_damaged_at(const struct backup_listing *listing, tstamp t, struct arena *mem)
+{
+    struct backup_chain chain;
+    struct err ignored;
+
+    if (backup_chain_at(listing, t, mem, &chain, &ignored) != ST_OK)
+        return true;
+    for (size_t i = 0; i < chain.n_entries; i++)
+        if (chain.entries[i]->failed != 0)
+            return true;
+    return false;
+}
+
 enum status backup_run_plan(struct backups *b, const struct backup_folder *folder, tstamp preferred,
                             struct arena *mem, struct backup_listing *out_listing, tstamp *out_from,
                             struct err *err)
@@ -76,6 +90,8 @@ enum status backup_run_plan(struct backups *b, const struct backup_folder *folde
         }
         *out_from = interval->to;
     }
+    if (*out_from != 0 && is_damaged_at(out_listing, *out_from, mem))
+        *out_from = 0;
 out:
     return st;
 }

@@ -49,8 +49,8 @@ void backup_writer_set_sizes(struct backup_writer *w, size_t block_bytes, size_t
 /* Appends a version, which must follow the previous one in the order above (asserted). */
 void backup_writer_add(struct backup_writer *w, const struct backup_record *record);
 /* Declares that all versions of the span's keys have been added. Their starts must not descend
- * (asserted); spans that touch are joined. Records that no span covers are harmless, so a caller can add a slice
- * first and cover it only once it knows that the slice was valid. */
+ * (asserted); spans that touch are joined. Records that no span covers are harmless, so a caller
+ * can add a slice first and cover it only once it knows that the slice was valid. */
 void backup_writer_cover(struct backup_writer *w, struct backup_span span);
 /* True once the file should be finished, which the caller does before it adds another key. */
 bool backup_writer_is_full(const struct backup_writer *w);

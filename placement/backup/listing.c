@@ -183,6 +183,25 @@ static tstamp extend(const struct backup_listing *l, tstamp at, tstamp to, struc
     return at;
 }
 
+/* An incremental backup after the last restorable moment proves that a manifest is missing. */
+static enum status check_newest(const struct backup_listing *l, tstamp end, struct err *err)
+{
+    char from[BACKUP_TIME_TEXT], to[BACKUP_TIME_TEXT];
+
+    for (size_t i = 0; i < l->n_entries; i++) {
+        const struct backup_entry *e = &l->entries[i];
+
+        if (e->kind != BACKUP_INCREMENTAL || e->from <= end)
+            continue;
+        (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                      "destination \"%s\" lacks the manifest of the backup from %s to %s",
+                      l->destination, backup_time_text(end, from), backup_time_text(e->from, to));
+        return err_hint(err, "Later backups depend on it. Put it back, take a new backup, or name "
+                             "a time before the gap.");
+    }
+    return ST_OK;
+}
+
 enum status backup_chain_at(const struct backup_listing *listing, tstamp t, struct arena *mem,
                             struct backup_chain *out, struct err *err)
 {
@@ -196,6 +215,8 @@ enum status backup_chain_at(const struct backup_listing *listing, tstamp t, stru
         return ST_REJECT;
     }
     c.to = t == BACKUP_NEWEST ? listing->intervals[listing->n_intervals - 1].to : t;
+    if (t == BACKUP_NEWEST && check_newest(listing, c.to, err) != ST_OK)
+        return ST_REJECT;
     for (size_t i = 0; i < listing->n_entries && listing->entries[i].to <= c.to; i++)
         if (listing->entries[i].kind == BACKUP_FULL) {
             c.entries[0] = &listing->entries[i];

@@ -66,7 +66,8 @@ struct backup_chain {
 };
 
 /* The shortest chain that gives the state at t, from the newest full backup at or before it.
- * 22023 if t is in no restorable interval; the detail lists the intervals. */
+ * 22023 if t is in no restorable interval; the detail lists the intervals. BACKUP_NEWEST is
+ * refused if newer backups exist beyond a gap. */
 enum status backup_chain_at(const struct backup_listing *listing, tstamp t, struct arena *mem,
                             struct backup_chain *out, struct err *err) MRD_CHECKED;
 /* The incremental backups that hold the versions in (from, to]; 22023 if there is a gap. With

@@ -17,8 +17,8 @@
 
 struct backup_verification {
     tstamp t; /* the timestamp that was verified, BACKUP_NEWEST resolved */
-    /* When the newest manifest of the listing was stored. Backups that join the chain later were not
-     * read, and are not recorded as verified. 0 is no limit. */
+    /* When the newest manifest of the listing was stored. Backups that join the chain later were
+     * not read, and are not recorded as verified. 0 is no limit. */
     tstamp listed;
     uint64_t n_backups, n_files, size;
     uint64_t n_digests; /* spans whose digest was compared */

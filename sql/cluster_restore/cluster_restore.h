@@ -29,7 +29,8 @@ struct cluster_restore_options {
     const struct topology_source *topology;
     struct upgrade *upgrade;
     /* Is set, atomically, from when this node finds a fence until the cluster's mode says so. That
-     * takes up to a schema lease after a crash, and the node's sessions must not write meanwhile. */
+     * takes up to a schema lease after a crash, and the node's sessions must not write meanwhile.
+     */
     bool *fence_pending;
     const char *cluster_name;
     struct logger *log;
