@@ -45,10 +45,18 @@ void restore_wake_loader(struct cluster_restore *r)
     pthread_mutex_unlock(&r->mu);
 }
 
+void restore_interrupt_loader(struct cluster_restore *r)
+{
+    pthread_mutex_lock(&r->mu);
+    __atomic_store_n(&r->interrupt, true, __ATOMIC_RELAXED);
+    pthread_mutex_unlock(&r->mu);
+    restore_wake_loader(r);
+}
+
 void cluster_restore_stop(struct cluster_restore *r)
 {
     __atomic_store_n(&r->stop, true, __ATOMIC_RELAXED);
-    restore_wake_loader(r);
+    restore_interrupt_loader(r);
 }
 
 void cluster_restore_free(struct cluster_restore *r)
@@ -178,6 +186,7 @@ static void pause_loader(struct cluster_restore *r, int64_t ms)
            pthread_cond_timedwait(&r->wake, &r->mu, &until) == 0)
         ;
     r->woken = false;
+    __atomic_store_n(&r->interrupt, __atomic_load_n(&r->stop, __ATOMIC_RELAXED), __ATOMIC_RELAXED);
     pthread_mutex_unlock(&r->mu);
 }
 

@@ -10,6 +10,7 @@ struct command {
     struct arena mem;
     struct restore_state wanted; /* of RESTORE CLUSTER */
     uint64_t job;                /* that the last try has created or found */
+    const char *outage;          /* of PROMOTE: why the destination is given up; or "" */
     bool resumed;                /* the cluster was a standby already */
 };
 
@@ -201,6 +202,7 @@ static enum status start_restore(struct txn *t, void *arg, struct err *err)
         state.destination = cmd->wanted.destination;
         state.skip_sequences = cmd->wanted.skip_sequences;
         state.promotion = PROMOTION_NONE;
+        state.warning = "";
         TRY(standby_create_job(cmd->r, t, &state, err));
     } else {
         TRY(restore_check_empty(cmd->r, t, cmd->how, err));
@@ -260,6 +262,7 @@ static enum status request_promotion(struct txn *t, void *arg, struct err *err)
     if (!active)
         TRY(standby_create_job(cmd->r, t, &state, err));
     state.promotion = PROMOTION_REQUESTED;
+    state.warning = cmd->outage;
     cmd->job = state.job;
     txn_frees_room(t);
     TRY(restore_state_put(t, &state, err));
@@ -267,20 +270,54 @@ out:
     return st;
 }
 
+/* The job finds all other errors of the destination quickly by itself. */
+static enum status look_for_outage(struct command *cmd, struct err *err)
+{
+    struct restore_view view = {.mem = &cmd->mem};
+    struct backup_folder folder = {.cancel = cmd->how->cancel};
+    struct err why;
+    enum status st = restore_view_read(cmd->r, cmd->how, &view, err);
+
+    if (st != ST_OK || !is_standby(&view.state))
+        return st == ST_NOTFOUND ? ST_OK : st;
+    folder.cluster_id = view.state.source;
+    if (destinations_find(cmd->r->o.destinations, view.state.destination, &folder.destination,
+                          &why) != ST_OK)
+        return ST_OK;
+    st = fence_probe(folder, &why);
+    if (st == ST_RETRY)
+        cmd->outage = arena_strdup(&cmd->mem, why.msg);
+    if (st != ST_REJECT || strcmp(why.sqlstate, SQLSTATE_QUERY_CANCELED) != 0)
+        return ST_OK;
+    *err = why;
+    return st;
+}
+
+/* It is no error if the job is not in the state for that. */
+static enum status ask_job(const struct command *cmd, enum job_wish wish, struct err *err)
+{
+    const struct job_patience patience = {.cancel = cmd->how->cancel,
+                                          .deadline_mono_ns = cmd->how->deadline_mono_ns};
+    enum status st = job_ask(cmd->r->o.jobs, cmd->job, wish, &patience, err);
+
+    if (st == ST_REJECT && strcmp(err->sqlstate, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE) == 0)
+        return ST_OK;
+    return st;
+}
+
 enum status cluster_promote(struct cluster_restore *r, const struct txn_patience *how,
                             uint64_t *out_job, struct err *err)
 {
-    const struct job_patience patience = {.cancel = how->cancel,
-                                          .deadline_mono_ns = how->deadline_mono_ns};
-    struct command cmd = {.r = r, .how = how};
+    struct command cmd = {.r = r, .how = how, .outage = ""};
     enum status st;
 
     arena_init(&cmd.mem, 0);
+    TRY(look_for_outage(&cmd, err));
     TRY(restore_transact(r, TXN_READ_WRITE, request_promotion, &cmd, how, err));
     jobs_kick(r->o.jobs);
-    st = job_ask(r->o.jobs, cmd.job, JOB_RESUME, &patience, err);
-    if (st == ST_REJECT && strcmp(err->sqlstate, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE) == 0)
-        st = ST_OK; /* it was not paused */
+    if (cmd.outage[0] != '\0') /* ends the attempt that waits for the destination */
+        TRY(ask_job(&cmd, JOB_PAUSE, err));
+    TRY(ask_job(&cmd, JOB_RESUME, err));
     *out_job = cmd.job;
 out:
     arena_fini(&cmd.mem);

@@ -148,7 +148,7 @@ static enum status open_source(struct loader *l, struct row_source *out, struct 
         row_source_open_own(out, &earlier, span);
         return ST_OK;
     }
-    TRY(round_reader_open(backups, l->r, &l->state, &l->r->stop, err));
+    TRY(round_reader_open(backups, l->r, &l->state, &l->r->interrupt, err));
     row_source_open_backup(out, backups->reader, span,
                            l->state.round.method == ROUND_CHANGES ? BACKUP_SCAN_NEWEST
                                                                   : BACKUP_SCAN_LIVE);

@@ -1,8 +1,5 @@
 /* A cluster stops accepting writes when it is told to, or when it finds a fence in its folder. */
-#include <stdio.h>
-
 #include "base/clock.h"
-#include "placement/backup/fence.h"
 #include "placement/upgrade/cluster_rows.h"
 #include "sql/cluster_restore/restore_int.h"
 
@@ -60,18 +57,6 @@ static enum status switch_mode(struct cluster_restore *r, enum cluster_mode_kind
     return st;
 }
 
-static enum status read_fence(const struct backup_folder *folder, struct err *err)
-{
-    struct backup_fence fence;
-    struct arena mem;
-    enum status st;
-
-    arena_init(&mem, 0);
-    st = backup_fence_read(folder, &mem, &fence, err);
-    arena_fini(&mem);
-    return st;
-}
-
 struct fence_search {
     char cluster_id[CLUSTER_ID_TEXT];
     const struct destination *found; /* NULL: none that could be read has a fence */
@@ -92,7 +77,7 @@ static enum status search_fence(struct cluster_restore *r, const struct txn_pati
         struct backup_folder folder = {destinations_at(r->o.destinations, i), out->cluster_id,
                                        how->cancel};
         struct err why;
-        enum status read = read_fence(&folder, &why);
+        enum status read = fence_probe(folder, &why);
 
         if (read == ST_OK)
             out->found = folder.destination;
@@ -134,7 +119,7 @@ enum status cluster_restore_admit_backup(struct cluster_restore *r,
         return cluster_mode_explain(mode.kind, err);
     }
     /* The backup itself reports a destination that cannot be read. */
-    if (mode.kind != CLUSTER_MODE_FENCED && read_fence(folder, err) == ST_OK)
+    if (mode.kind != CLUSTER_MODE_FENCED && fence_probe(*folder, err) == ST_OK)
         TRY(switch_mode(r, CLUSTER_MODE_FENCED, &how, err));
 out:
     return st;

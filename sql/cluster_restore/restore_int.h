@@ -31,7 +31,8 @@ struct cluster_restore {
     int64_t fence_due_mono; /* of the check after the node's start; INT64_MAX once it succeeded */
 
     bool stop;          /* atomic */
-    pthread_mutex_t mu; /* a leaf; guards `woken` */
+    bool interrupt;     /* cancels the loader's requests to destinations; read atomically */
+    pthread_mutex_t mu; /* a leaf; guards `woken` and changes of `interrupt` */
     pthread_cond_t wake;
     bool woken;
 };
@@ -39,6 +40,8 @@ struct cluster_restore {
 /* cluster_restore.c */
 
 void restore_wake_loader(struct cluster_restore *r);
+/* Also ends the loader's wait for a destination. */
+void restore_interrupt_loader(struct cluster_restore *r);
 /* Runs `body` in a transaction as cluster_rows_run() does. `how` may be NULL. */
 enum status restore_transact(struct cluster_restore *r, enum txn_mode mode,
                              enum status (*body)(struct txn *t, void *arg, struct err *err),
@@ -84,6 +87,12 @@ enum status restore_check_version(struct cluster_restore *r, const struct backup
 /* Creates the job that follows the backups, and names it in the state, which the caller stores. */
 enum status standby_create_job(struct cluster_restore *r, struct txn *t,
                                struct restore_state *io_state, struct err *err) MRD_CHECKED;
+
+/* probe.c */
+
+/* Looks for the folder's fence, for ten seconds at most. ST_OK: there is one. ST_NOTFOUND: there is
+ * none. ST_RETRY: the destination does not answer. */
+enum status fence_probe(struct backup_folder folder, struct err *err) MRD_CHECKED;
 
 /* read_only.c */
 

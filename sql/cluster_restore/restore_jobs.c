@@ -97,6 +97,8 @@ static enum status catch_up(struct coordinator *c, struct err *err)
     tstamp to = 0;
     enum status st = ST_OK;
 
+    if (c->view.state.warning[0] != '\0')
+        return err_set(err, ST_RETRY, SQLSTATE_IO_ERROR, "%s", c->view.state.warning);
     if (c->view.state.round.phase != ROUND_NONE) {
         TRY(round_finish(c, err));
         TRY(coordinator_refresh(c, err));

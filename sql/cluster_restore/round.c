@@ -228,6 +228,8 @@ static enum status await_parts(struct coordinator *c, struct err *err)
         struct tally sum = tally_parts(&c->view);
 
         report(c, &sum);
+        if (c->view.state.round.method == ROUND_REVERT) /* it may still work on the round before */
+            restore_interrupt_loader(c->r);
         if (ends_round(&c->view.state, sum.error)) {
             *err = *sum.error;
             return err->st;

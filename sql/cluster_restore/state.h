@@ -55,7 +55,9 @@ struct restore_state {
     bool dirty;     /* a round has begun since then */
     struct restore_round round;
     enum promotion promotion;
-    const char *warning; /* why the promotion may have lost data or left no fence; or "" */
+    /* Of a requested promotion: why it must do without the destination. Of one that is done: why it
+     * may have lost data or left no fence. Otherwise "". */
+    const char *warning;
 };
 
 /* Reads the state into mem. ST_NOTFOUND: no restore was ever started in this cluster. */
