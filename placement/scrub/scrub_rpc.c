@@ -248,11 +248,13 @@ enum status scrub_ask(struct scrub *s, node_id node, const struct scrub_request 
         st = err_set(err, ST_RETRY, SQLSTATE_QUERY_CANCELED, "the scrub was stopped");
     } else if (c->st == ST_OK) {
         st = decode_answer(buf_bytes(&c->reply), out, err);
+    } else if (strcmp(c->err.sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) == 0) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                      "node %u runs a release that cannot scrub", node);
+        st = err_hint(err, "Upgrade all nodes first.");
     } else {
         st = err_set(err, c->st, c->err.sqlstate, "node %u, tablet %llu: %.200s", node,
                      (unsigned long long)rq->tablet, c->err.msg);
-        if (strcmp(c->err.sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) == 0)
-            (void)err_hint(err, "The node runs a release that cannot scrub. Upgrade it first.");
     }
     pthread_mutex_unlock(&c->mu);
     call_unref(c);

@@ -53,6 +53,8 @@ out:
 
 static enum status open_destination(struct command_state *c, struct err *err)
 {
+    const char **ids;
+    size_t n_ids;
     enum status st;
 
     c->destinations = destinations_new();
@@ -66,6 +68,9 @@ static enum status open_destination(struct command_state *c, struct err *err)
     else if (destinations_count(c->destinations) > 1)
         st = err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
                      "there are several destinations: choose one with --to");
+    /* Checks that it can be read, which for a cluster without an id nothing else does. */
+    if (st == ST_OK && c->folder.destination != NULL)
+        st = backup_list_clusters(c->folder.destination, NULL, &c->args.mem, &ids, &n_ids, err);
 out:
     return st;
 }
