@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3
 """Measures what backups cost running upserts, how far a continuous backup and a standby lag, and
 the time and memory of RESTORE CLUSTER against COPY. It starts its own clusters on loopback."""
 import argparse
@@ -200,8 +200,8 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=lambda name: Path(name).resolve(), help="build directory")
     parser.add_argument("--only", choices=["upserts", "restore"], help="measure only this")
-    parser.add_argument("--rows", default="100000,1000000", help="sizes of the restores")
-    parser.add_argument("--seconds", type=int, default=6, help="of a run of upserts")
+    parser.add_argument("--rows", default="400000,1200000", help="sizes of the restores")
+    parser.add_argument("--seconds", type=int, default=5, help="of a run of upserts")
     parser.add_argument("--turns", type=int, default=2, help="with and without each backup")
     args = parser.parse_args()
     with tempfile.TemporaryDirectory(prefix="mrd-backup-speed-", dir="/var/tmp") as directory:

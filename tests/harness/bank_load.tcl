@@ -2,7 +2,7 @@
 #
 #   transfers   moves money between the accounts, and records each transfer in the ledger
 #   changes     splits, merges, builds and drops indexes, truncates and refills a table, and commits
-#               one transaction of MEGABYTES
+#               one transaction of MEGABYTES after it has read a line
 #
 # Nodes are killed meanwhile, so errors are expected. It prints "all" once every step has
 # succeeded, and at its end how often each step succeeded.
@@ -40,15 +40,14 @@ proc refill {c} {
 }
 
 proc large {c} {
-    if {[dict exists $::done large]} {
-        return
-    }
     $c run "INSERT INTO large SELECT g, repeat(md5(g::text), 32)
             FROM generate_series(1, 1024 * $::megabytes) g ON CONFLICT DO NOTHING"
 }
 
 proc has_ended {} {
-    read stdin
+    if {[read stdin] ne ""} {
+        set ::large_is_due 1
+    }
     return [eof stdin]
 }
 
@@ -56,8 +55,12 @@ fconfigure stdin -blocking 0
 set c [mrd::connect $url]
 set steps [dict get {transfers transfer changes {split_and_merge build_index refill large}} $kind]
 set done {}
+set large_is_due 0
 while {![has_ended]} {
     foreach step $steps {
+        if {$step eq "large" && (!$large_is_due || [dict exists $done large])} {
+            continue
+        }
         if {[catch {$step $c}]} {
             catch {$c reconnect}
         } else {
