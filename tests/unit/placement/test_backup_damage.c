@@ -48,7 +48,7 @@ static void damage(struct model *m, const struct victim *v, struct bytes origina
     } else if (how <= 5) {
         model_write_file(v->path, bytes_of(copy, how == 2 ? original.len + 1 : how == 3 ? 0 : at));
     } else {
-        copy[at] ^= 1U << rng_below(&m->rng, 8);
+        copy[at] = (uint8_t)(copy[at] ^ 1U << rng_below(&m->rng, 8));
         model_write_file(v->path, bytes_of(copy, original.len));
     }
 }
