@@ -69,6 +69,11 @@ enum status backup_error_decode(struct rd *in, node_id node, struct err *out)
     if (in->bad)
         return err_set(out, ST_REJECT, SQLSTATE_PROTOCOL_VIOLATION,
                        "malformed backup reply from node %u", node);
+    /* A node whose store has failed is stopping. That is as temporary as a crash. */
+    if (st == ST_FATAL && strcmp(sqlstate, SQLSTATE_IO_ERROR) == 0) {
+        st = ST_RETRY;
+        memcpy(sqlstate, SQLSTATE_CANNOT_CONNECT_NOW, sizeof sqlstate);
+    }
     /* The caller's own replica or transaction is not affected by what happened on that node. */
     st = st == ST_RETRY || st == ST_ABORT || st == ST_UNKNOWN ? ST_RETRY : ST_REJECT;
     (void)err_set(out, st, sqlstate, "node %u: %s", node, msg);

@@ -109,9 +109,12 @@ static struct group *group_at(size_t node, int row)
 static bool all_have_split(void *arg)
 {
     (void)arg;
-    for (size_t i = 0; i < WORLD_NODES; i++)
-        if (group_at(i, 0) == group_at(i, ROWS - 1) || group_leader(group_at(i, ROWS - 1)) == 0)
+    for (size_t i = 0; i < WORLD_NODES; i++) {
+        struct group *right = group_at(i, ROWS - 1); /* NULL in the middle of the split */
+
+        if (right == NULL || right == group_at(i, 0) || group_leader(right) == 0)
             return false;
+    }
     return true;
 }
 
