@@ -78,8 +78,8 @@ void intents_add_part(struct intents *x, uint32_t number, struct bytes first, st
 
 void intents_remove_part(struct intents *x, size_t i)
 {
-    free_part(&x->parts[i]);
     ASSERT(i < x->n_parts);
+    free_part(&x->parts[i]);
     x->n_parts--;
     memmove(&x->parts[i], &x->parts[i + 1], (x->n_parts - i) * sizeof *x->parts);
 }
