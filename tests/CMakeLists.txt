@@ -38,6 +38,9 @@ function(mrd_is_for_tsan out floor module source)
   endif()
 endfunction()
 
+# Optimizing the unit tests' own code would take much longer than it saves when they run.
+set(unit_options -Og -g1 -Wno-format-truncation)
+
 foreach(floor base timesvc storage txn placement sql)
   file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/unit/${floor}/test_*.c)
   file(GLOB shared CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/unit/${floor}/*.c)
@@ -65,6 +68,9 @@ foreach(floor base timesvc storage txn placement sql)
     set(target unit_${floor}_${module})
     add_executable(${target} ${source})
     target_compile_options(${target} PRIVATE ${MRD_WARNINGS} -Wno-cast-qual -Wno-missing-prototypes)
+    if(NOT MRD_SANITIZE)
+      target_compile_options(${target} PRIVATE ${unit_options})
+    endif()
     target_link_libraries(${target} PRIVATE ${support} mrd_${floor} ${CMOCKA_LIB})
     # Nodes in one process, on the memory engine and network, do not wait in real time.
     file(STRINGS ${source} has_world REGEX "#include .*txn_(world|fixture).h")

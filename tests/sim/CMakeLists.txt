@@ -8,7 +8,7 @@ if(MRD_SANITIZE)
 else()
   file(GLOB_RECURSE mutable CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/storage/*.c ${CMAKE_SOURCE_DIR}/txn/*.c)
   add_library(mrd_mutable STATIC ${mutable} ${CMAKE_SOURCE_DIR}/placement/splits.c)
-  target_compile_options(mrd_mutable PRIVATE ${MRD_WARNINGS})
+  target_compile_options(mrd_mutable PRIVATE ${MRD_WARNINGS} -g1)
   target_compile_definitions(mrd_mutable PUBLIC MRD_MUTANTS=1)
   target_link_libraries(mrd_mutable PUBLIC mrd_timesvc ${WIREDTIGER_LIB})
 endif()
@@ -20,16 +20,19 @@ target_link_libraries(meridian-sim PRIVATE mrd_mutable check_lib)
 
 # A plain debug build and the sanitizers take several times as long per seed, and leave the mutants to the release build.
 if(MRD_SANITIZE OR CMAKE_BUILD_TYPE STREQUAL "Debug")
-  set(SIM_SEEDS 1..50)
+  set(SIM_SEEDS 1..20)
+  set(SIM_MORE_SEEDS 21..50)
   set(SIM_CUT 6)
 else()
-  set(SIM_SEEDS 1..600)
+  set(SIM_SEEDS 1..300)
+  set(SIM_MORE_SEEDS 301..600)
   set(SIM_CUT 4)
   add_test(NAME sim.mutants COMMAND nice -n 19 $<TARGET_FILE:meridian-sim> --mutants --seeds 1..3000
     --known ${CMAKE_CURRENT_SOURCE_DIR}/mutants.txt)
   set_tests_properties(sim.mutants PROPERTIES TIMEOUT 900 LABELS sim COST 800)
 endif()
 add_test(NAME sim.seeds COMMAND nice -n 19 $<TARGET_FILE:meridian-sim> --seeds ${SIM_SEEDS})
+add_test(NAME sim.more_seeds COMMAND nice -n 19 $<TARGET_FILE:meridian-sim> --seeds ${SIM_MORE_SEEDS})
 add_test(NAME sim.replay COMMAND nice -n 19 $<TARGET_FILE:meridian-sim> --seed 1) # runs it twice
 add_test(NAME sim.exhaust COMMAND nice -n 19 $<TARGET_FILE:meridian-sim> --exhaust --cut ${SIM_CUT})
 add_test(NAME sim.exhaust.mutant COMMAND nice -n 19 $<TARGET_FILE:meridian-sim> --exhaust --cut 3
@@ -45,5 +48,5 @@ sim_commits_test(done_before_agreed "C3 commit wait")
 sim_commits_test(timestamp_below_latest "C2 start")
 sim_commits_test(timestamp_above_lease_end "C4 lease")
 sim_commits_test(bounds_not_compared "C5 agreement")
-set_tests_properties(sim.seeds sim.replay sim.exhaust sim.exhaust.mutant
+set_tests_properties(sim.seeds sim.more_seeds sim.replay sim.exhaust sim.exhaust.mutant
   PROPERTIES TIMEOUT 900 LABELS sim)
