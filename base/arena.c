@@ -85,6 +85,11 @@ static void reset_keeping(struct arena *a, size_t block_max)
 
 void arena_reset(struct arena *a)
 {
+    const struct arena_block *b = a->blocks;
+
+    /* Scans reset their arenas for every row, and most rows allocate nothing. */
+    if (a->used == 0 && (b == NULL || (b->used == 0 && b->next == NULL && b->size <= BLOCK_MAX)))
+        return;
     reset_keeping(a, BLOCK_MAX);
 }
 

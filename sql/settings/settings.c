@@ -199,10 +199,16 @@ struct settings {
     struct memory_charge charge; /* for all texts, as of the last change */
 };
 
+/* Some settings are looked up for every statement, and the first letter rules out most names. */
+static bool is_same_name(const char *a, const char *b)
+{
+    return (a[0] | 0x20) == (b[0] | 0x20) && strcasecmp(a, b) == 0;
+}
+
 static int find(const char *name)
 {
     for (int i = 0; i < N_DEFS; i++) {
-        if (strcasecmp(defs[i].name, name) == 0)
+        if (is_same_name(defs[i].name, name))
             return i;
     }
     return -1;
@@ -221,11 +227,13 @@ static const char *name_of(const struct settings *s, int i)
 /* Like find(), and among the custom settings too. */
 static int find_any(const struct settings *s, const char *name)
 {
-    for (int i = 0; i < count_values(s); i++) {
-        if (strcasecmp(name_of(s, i), name) == 0)
-            return i;
+    int found = find(name);
+
+    for (int i = N_DEFS; found < 0 && i < count_values(s); i++) {
+        if (is_same_name(name_of(s, i), name))
+            found = i;
     }
-    return -1;
+    return found;
 }
 
 /* Whether RESET ALL applies to it. */

@@ -60,18 +60,30 @@ static char *int_digits(int64_t v, char *end)
     return end;
 }
 
+/* Digits are the same in every client encoding. The copy has a fixed size, so that it is inlined. */
+static void put_int_text(struct wire *w, int64_t v)
+{
+    enum { DIGITS_MAX = 24 };
+    char digits[2 * DIGITS_MAX] = "", *end = digits + DIGITS_MAX, *start = int_digits(v, end);
+    uint8_t *field = buf_reserve(&w->out, 4 + DIGITS_MAX);
+    uint32_t len = (uint32_t)(end - start);
+
+    field[0] = field[1] = field[2] = 0;
+    field[3] = (uint8_t)len;
+    memcpy(field + 4, start, DIGITS_MAX);
+    w->out.len += 4 + len;
+}
+
 static void put_text(struct wire *w, const struct datum *d, const struct func_env *env,
                      struct arena *row_mem)
 {
-    char digits[24], *end = digits + sizeof digits, *start;
     struct bytes text;
 
     if (d->type == TYPE_INT4 || d->type == TYPE_INT8 || d->type == TYPE_INT2) {
-        start = int_digits(d->i, end);
-        text = bytes_of(start, (size_t)(end - start));
-    } else {
-        text = datum_output(d, env, row_mem);
+        put_int_text(w, d->i);
+        return;
     }
+    text = datum_output(d, env, row_mem);
     wire_put_u32(w, (uint32_t)text.len);
     buf_put(&w->out, text.ptr, text.len);
     if (charset_converts(w->charset)) {
