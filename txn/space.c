@@ -260,11 +260,27 @@ static void find_awake(struct txn_space *s, int64_t now)
     }
 }
 
+static void measure_farthest(struct txn_space *s)
+{
+    node_id nodes[STORE_NODES_MAX];
+    size_t n = store_node_ids(s->o.store, nodes);
+    int64_t farthest = 0;
+
+    for (size_t i = 0; i < n; i++) {
+        int64_t rtt = nodes[i] == s->o.node ? 0 : space_rtt_ns(s, nodes[i]);
+
+        if (rtt > farthest)
+            farthest = rtt;
+    }
+    atomic_store(&s->farthest_rtt_ns, farthest);
+}
+
 static void tick(struct txn_space *s)
 {
     int64_t now = space_mono(s);
     bool young = now - s->born_mono < SPACE_YOUNG_MS * (int64_t)NS_PER_MS;
 
+    measure_farthest(s);
     find_awake(s, now);
     for (size_t i = 0; i < s->n_awake; i++)
         leader_tick(space_leader(s->awake[i]), now);
@@ -388,6 +404,7 @@ static void make_leader(void *arg, struct group *g)
                                 .schema_lease_ns = s->o.schema_lease_ns,
                                 .pause = &s->pause,
                                 .lock_budget = &s->lock_budget,
+                                .farthest_rtt_ns = &s->farthest_rtt_ns,
                                 .load = s->o.load,
                                 .hand = s->o.hand};
     struct group_upcalls up;

@@ -59,6 +59,7 @@ enum { SPACE_NEAREST = 64 };
 struct txn_space {
     struct txn_space_options o;
     struct leader_pause pause;
+    _Atomic int64_t farthest_rtt_ns; /* to any other node, as of the last tick */
     struct lock_budget lock_budget;
     struct engine *engine;
     struct wspill_room spill; /* of own writes */

@@ -7,12 +7,14 @@
 #include "txn/space_int.h"
 
 enum {
-    LOOK_S = 5,     /* between two looks for the next */
-    OVERDUE_S = 15, /* one that is committed, and not known to all after that, likewise */
-    LOOK_MAX = 64   /* so many at a time */
+    LOOK_S = 5,             /* between two looks for the next */
+    OVERDUE_S = 15,         /* one that is committed, and not known to all after that, likewise */
+    LOOK_MAX = 64,          /* so many at a time */
+    REVOKED_VOTE_MS = 1500, /* for votes while no lease is granted, plus two round trips */
+    BOUND_IN_THE_PAST = 1   /* no commit has a timestamp below it */
 };
 
-enum phase { WHERE, VOTE, COMMIT, PREPARE, FATE, DECIDE, KNOWN, KNOWN_AT_HOME };
+enum phase { WHERE, REVOKE, VOTE, COMMIT, PREPARE, FATE, DECIDE, KNOWN, KNOWN_AT_HOME };
 
 /* One group in it. */
 struct leg {
@@ -41,6 +43,7 @@ struct many {
     struct txn *t; /* NULL: it has been told, or there is none */
     struct txn_done done;
     enum phase phase;
+    bool revoked;          /* the catalog's leader grants no leases until this commit ends */
     _Atomic size_t n_left; /* legs that run */
     struct txn_id id;      /* of this attempt */
     tstamp earlier; /* another attempt of the same transaction was committed then; 0: none was */
@@ -128,12 +131,22 @@ static void on_leg(struct op *op, enum status st, struct err *err)
         next_phase(m);
 }
 
+/* A participant without a leader must not keep all gateways from renewing their leases. */
+static void limit_vote(const struct many *m, struct op *op)
+{
+    int64_t deadline = space_mono(m->s) + (int64_t)REVOKED_VOTE_MS * NS_PER_MS +
+                       2 * atomic_load(&m->s->farthest_rtt_ns);
+
+    if (op->deadline_mono_ns == 0 || deadline < op->deadline_mono_ns)
+        op->deadline_mono_ns = deadline;
+}
+
 static void begin_leg(struct many *m, struct leg *g, uint32_t part)
 {
     static const enum request_kind kinds[] = {
-        [WHERE] = REQUEST_WHERE,     [VOTE] = REQUEST_VOTE,          [COMMIT] = REQUEST_COMMIT,
-        [PREPARE] = REQUEST_PREPARE, [FATE] = REQUEST_FATE,          [DECIDE] = REQUEST_DECIDE,
-        [KNOWN] = REQUEST_KNOWN,     [KNOWN_AT_HOME] = REQUEST_KNOWN};
+        [WHERE] = REQUEST_WHERE,     [VOTE] = REQUEST_VOTE,           [COMMIT] = REQUEST_COMMIT,
+        [PREPARE] = REQUEST_PREPARE, [FATE] = REQUEST_FATE,           [DECIDE] = REQUEST_DECIDE,
+        [KNOWN] = REQUEST_KNOWN,     [KNOWN_AT_HOME] = REQUEST_KNOWN, [REVOKE] = REQUEST_COMMIT};
     struct txn *t = m->t;
     struct op *op = &g->op;
 
@@ -169,7 +182,11 @@ static void begin_leg(struct many *m, struct leg *g, uint32_t part)
                                                .writes = g->writes,
                                                .n_writes = g->n_writes};
     }
-    if (t != NULL && t->proof != NULL && m->phase > WHERE && m->phase <= PREPARE)
+    if (m->phase == REVOKE)
+        op->rq.commit.firm_until = BOUND_IN_THE_PAST;
+    if (m->phase == VOTE && m->revoked)
+        limit_vote(m, op);
+    if (t != NULL && t->proof != NULL && m->phase >= VOTE && m->phase <= PREPARE)
         op->rq.proof = &g->proof;
     op->finished = on_leg;
 }
@@ -183,6 +200,7 @@ static void check_phase(const struct many *m, enum phase phase, size_t end)
     ASSERT(phase < DECIDE || m->t == NULL);  /* the client has its answer by then */
     ASSERT(phase > FATE || m->s_end == 0);   /* nothing is asked after a commit decision */
     ASSERT(phase < KNOWN || m->s_end != 0);  /* only commits are forgotten explicitly */
+    ASSERT(phase != REVOKE || (m->t->schema && end == 1));
     ASSERT(phase != COMMIT || m->n_writers == 1);
     ASSERT(phase != PREPARE || m->n_writers > 1);
 }
@@ -383,6 +401,8 @@ static bool decide(struct many *m)
     ASSERT(!all || m->n_writers == 0 || s >= m->since ||
            TXN_MUTATED(&m->s->o, timestamp_below_latest));
     m->s_end = s < until || TXN_MUTATED(&m->s->o, bounds_not_compared) ? s : 0;
+    if (m->s_end == 0 && m->why.st == ST_OK)
+        (void)leader_say_late(&m->why);
     return true;
 }
 
@@ -415,6 +435,39 @@ static void prepare_next(struct many *m)
     ASSERT(first < m->n_writers); /* no participant is asked twice */
     m->n_asked = m->t->schema && first == 0 ? 1 : m->n_writers;
     run_legs(m, PREPARE, first, m->n_asked);
+}
+
+/* T8: revoking leases can take longer than a vote lasts, so a schema change does that first. It
+ * sends the catalog's writes as a commit that cannot meet its bound. The leader takes the locks,
+ * revokes the leases, and then refuses the commit but keeps both. */
+static void revoke_or_vote(struct many *m)
+{
+    if (m->t->schema && m->n_writers > 0 && m->n_legs > m->n_writers &&
+        m->legs[0]->group == TXN_CATALOG_GROUP)
+        run_legs(m, REVOKE, 0, 1);
+    else
+        run_legs(m, VOTE, m->n_writers, m->n_legs);
+}
+
+/* The real commit repeats every check, so it may follow any refusal by the leader of its locks. */
+static void after_revoke(struct many *m)
+{
+    const struct leg *g = m->legs[0];
+    struct tt_interval now = tt_now(m->s->o.tt);
+
+    if (g->st != ST_ABORT || g->op.in_doubt || g->term == 0) {
+        struct err err = g->err;
+
+        m->earlier = g->st == ST_OK ? g->op.a.ts : 0; /* an earlier attempt with the caller's id */
+        ASSERT(g->st != ST_OK || m->t->own_id || TXN_MUTATED(&m->s->o, bounds_not_compared));
+        tell(m, g->st, &err);
+        many_free(m);
+        return;
+    }
+    m->revoked = true;
+    if (!tt_is_void(now) && now.latest > m->since) /* T15: the grace period begins now */
+        m->since = now.latest;
+    run_legs(m, VOTE, m->n_writers, m->n_legs);
 }
 
 static void after_votes(struct many *m)
@@ -542,7 +595,10 @@ static void next_phase(struct many *m)
         if (any_unknown(m) && failed == NULL)
             run_legs(m, WHERE, 0, m->n_writers);
         else
-            run_legs(m, VOTE, m->n_writers, m->n_legs);
+            revoke_or_vote(m);
+        return;
+    case REVOKE:
+        after_revoke(m);
         return;
     case VOTE:
         after_votes(m);
@@ -591,7 +647,7 @@ void many_commit(struct txn *t, struct txn_done done)
     if (any_unknown(m))
         run_legs(m, WHERE, 0, m->n_writers);
     else
-        run_legs(m, VOTE, m->n_writers, m->n_legs);
+        revoke_or_vote(m);
     return;
 out:
     tell(m, st, &err);

@@ -268,7 +268,11 @@ bool txn_commit_leave(struct txn *t, struct txn_told told)
         return false;
     t->state = TXN_COMMITTING;
     t->op.told = proof_told(t, told);
-    return op_leave(&t->op);
+    t->op.pass = &t->pass;
+    if (!op_leave(&t->op))
+        return false;
+    t->renew = NULL; /* the caller has gone on, and no longer knows what the transaction used */
+    return true;
 }
 
 /* Waits for a commit that runs on other threads. Shared: whoever wakes the waiter still touches it when that one has gone on. */
@@ -362,10 +366,15 @@ static enum status prepare_anew(struct txn *t, bool *out_several, struct err *er
     return st;
 }
 
-/* The commit has met a newer version than it was planned under. It was refused, as any copy of it will be, and its locks are still there. */
+/* The commit has met a newer version than it was planned under, or has waited beyond its bound. It
+ * was refused, as any copy of it will be, and its locks are still there. */
 static bool may_go_on(struct txn *t, enum status st)
 {
-    if (st != ST_ABORT || t->renew == NULL || !leader_means_schema(&t->op.err))
+    /* In the catalog's tablet the bound rises, so an earlier copy might still succeed. */
+    bool late = st == ST_ABORT && leader_means_late(&t->op.err) && t->pass.until != 0 &&
+                t->op.rq.group != TXN_CATALOG_GROUP;
+
+    if (st != ST_ABORT || t->renew == NULL || !(late || leader_means_schema(&t->op.err)))
         return false;
     txn_take_part(t, &t->op);
     txn_unbound(t, st, 0, t->op.left.n != 0);

@@ -318,6 +318,18 @@ bool leader_means_schema(const struct err *err)
     return err->st == ST_ABORT && strstr(err->msg, other_schema) != NULL;
 }
 
+static const char too_late[] = "the commit waited too long for a lock or for another node";
+
+enum status leader_say_late(struct err *err)
+{
+    return over(err, too_late);
+}
+
+bool leader_means_late(const struct err *err)
+{
+    return err->st == ST_ABORT && strstr(err->msg, too_late) != NULL;
+}
+
 enum status leader_say_circle(bool weak, const struct conflict *lost, struct err *err)
 {
     enum status st =

@@ -55,9 +55,10 @@ struct leader_options {
     void (*recall)(void *arg, node_id gateway, uint64_t term, uint64_t fence,
                    const struct schema_scope *rows);
     void *recall_arg;
-    int64_t schema_lease_ns;               /* how far ahead a cap for schema leases is logged */
-    struct leader_pause *pause;            /* of all leaders of the node */
-    const struct lock_budget *lock_budget; /* shared by all leaders of the node */
+    int64_t schema_lease_ns;                /* how far ahead a cap for schema leases is logged */
+    struct leader_pause *pause;             /* of all leaders of the node */
+    const struct lock_budget *lock_budget;  /* shared by all leaders of the node */
+    const _Atomic int64_t *farthest_rtt_ns; /* the longest round trip to another node; NULL: 0 */
     struct load_options load;
     const struct txn_hand *hand; /* the simulator: see txn_step.h; NULL */
     TXN_MUTANT_FIELD
@@ -70,6 +71,8 @@ void leader_free(struct leader *l); /* the group has stopped; NULL is fine */
 void leader_upcalls(struct leader *l, struct group_upcalls *out);
 /* Every 100 ms or so: silent gateways, lapsed leases, deadlines of waits. */
 void leader_tick(struct leader *l, int64_t mono_ns);
+/* Might a leadership transfer abort a transaction because its locks do not fit (T21)? */
+bool leader_has_many_locks(struct leader *l);
 bool leader_idle(struct leader *l); /* nothing there that a tick could be about */
 /* The same as far as can be told without touching more of it: thousands of tablets rest. Their load and their marks want a tick a second all the same. */
 bool leader_rests(const struct leader *l);
@@ -147,6 +150,10 @@ enum status leader_lock_row(struct leader *l, struct leader_ref *ref, struct byt
                             struct leader_wait *w, struct arena *mem, struct err *err) MRD_CHECKED;
 /* What it says (40001) to a transaction that was planned under another schema than the one in force. */
 bool leader_means_schema(const struct err *err);
+/* The ST_ABORT of a commit whose timestamp would not be below its bound, and a test for it. A
+ * leader that refuses a commit in this way keeps the transaction's locks. */
+enum status leader_say_late(struct err *err);
+bool leader_means_late(const struct err *err);
 /* Has the transaction still all the locks that it had here, within the lease? Asked after each locking read, and before what was read elsewhere is shown (T24). */
 enum status leader_stands(struct leader *l, struct leader_ref *ref, struct err *err) MRD_CHECKED;
 enum status leader_locked_get(struct leader *l, struct leader_ref *ref, struct bytes key,

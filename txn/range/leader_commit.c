@@ -280,8 +280,7 @@ enum status lcommit_propose_locked(struct leader *l, struct lcommit *c, struct r
         return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
                        "the leader's lease does not cover the commit timestamp");
     if (rec->ts >= rec->until) {
-        st = err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-                     "could not serialize access: the transaction's schema lease has expired");
+        st = leader_say_late(err);
         goto out;
     }
     buf_reset(&c->body);

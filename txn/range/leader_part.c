@@ -16,7 +16,8 @@ enum {
     SILENT_MS =
         1000, /* a part that is prepared and has heard nothing for so long is looked after; */
     HINDERS_MS = 100, /* ... if an older transaction waits for it */
-    FIRM_MS = 500     /* so long read locks are firm, and a leader that hands over waits for them */
+    FIRM_MS = 500,    /* so long read locks are firm, and a leader that hands over waits for them */
+    FIRM_ROUND_TRIPS = 3 /* added to that: from a vote to the last PREPARE of a schema change */
 };
 
 /* A log remembers what has ended until then, counted from `since`; and so it takes nothing that is older. */
@@ -56,7 +57,8 @@ static tstamp firm_until(struct leader *l, struct part_proof *proof)
 {
     struct tt_interval now = tt_now(l->o.tt);
     tstamp end = group_lease_end(l->o.group, atomic_load(&l->term));
-    tstamp until = now.latest + (tstamp)FIRM_MS * NS_PER_MS;
+    int64_t rtt_ns = l->o.farthest_rtt_ns == NULL ? 0 : atomic_load(l->o.farthest_rtt_ns);
+    tstamp until = now.latest + (tstamp)FIRM_MS * NS_PER_MS + FIRM_ROUND_TRIPS * rtt_ns;
 
     if (tt_is_void(now) || now.latest >= end)
         return 0;

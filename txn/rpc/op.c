@@ -397,8 +397,7 @@ static void try_op(struct op *op)
     node_id node;
 
     if (comes_too_late(op)) {
-        end(op, err_set(&op->err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-                        "could not serialize access: the transaction's schema lease has expired"));
+        end(op, leader_say_late(&op->err));
         return;
     }
 
@@ -551,6 +550,8 @@ static bool take_reply(struct op *op)
     if (r->here) {
         op->a.ts = r->ts;
         op->a.fate = r->fate;
+        if (r->ends_pass)
+            op->pass->until = 0;
         if (r->st != ST_OK)
             op->err = r->err;
         else if (op->rq.proof != NULL && r->proof.term != 0)
@@ -637,6 +638,13 @@ out:
     return st;
 }
 
+/* Would a client conclude that its connection is broken, or that it may have committed? */
+static bool says_in_doubt(const struct err *err)
+{
+    return memcmp(err->sqlstate, SQLSTATE_CONNECTION_FAILURE, 2) == 0 ||
+           memcmp(err->sqlstate, SQLSTATE_STATEMENT_COMPLETION_UNKNOWN, 5) == 0;
+}
+
 /* Gives up whatever it is waiting for. */
 static void give_up(struct op *op, enum status st, const struct err *why)
 {
@@ -662,6 +670,8 @@ static void give_up(struct op *op, enum status st, const struct err *why)
     if (st == ST_RETRY && leaderless && op->err.hint[0] == '\0')
         (void)err_hint(&op->err, "The tablet may have lost its majority. Check SHOW REPLICAS. If "
                                  "its nodes are lost for good, see meridian recover --help.");
+    if (st == ST_RETRY && says_in_doubt(&op->err)) /* of a lost call; no commit is in doubt */
+        memcpy(op->err.sqlstate, SQLSTATE_CANNOT_CONNECT_NOW, sizeof op->err.sqlstate);
     op->err.st = st;
     end(op, st);
 }
@@ -803,6 +813,7 @@ void op_init(struct op *op, struct txn_space *s, enum request_kind kind, struct 
     op->cancel = NULL;
     op->finished = NULL;
     op->told = (struct txn_told){0};
+    op->pass = NULL;
     op->phase = OP_TRY;
     op->in_doubt = op->moved = op->repeated = op->follows = op->asks_around = false;
     op->leader = NULL;

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "txn/space_int.h"
 
 struct op_reply *op_reply_new(struct op *op, bool here)
 {
@@ -11,6 +12,9 @@ struct op_reply *op_reply_new(struct op *op, bool here)
     pthread_mutex_init(&r->mu, NULL);
     r->op = task_is_own(&op->task) ? NULL : op;
     r->told = here ? op->told : (struct txn_told){0};
+    r->s = op->s;
+    r->pass = r->told.fn != NULL && op->pass != NULL ? *op->pass : (struct gate_pass){0};
+    r->ends_pass = false;
     r->waker = (struct waker){0};
     r->refs = 2;
     r->here = here;
@@ -62,6 +66,7 @@ static void finish_reply(struct op_reply *r, enum status st, const struct err *e
         (void)err_set(&r->err, st, SQLSTATE_CONNECTION_FAILURE,
                       "the request to the tablet's leader or its reply was lost");
     pthread_mutex_lock(&r->mu);
+    r->ends_pass = st == ST_OK && r->told.fn != NULL && r->pass.until != 0;
     if (r->told.fn != NULL)
         r->told.fn(r->told.arg, st == ST_OK);
     atomic_store(&r->finished, true); /* whoever sees it knows that nobody is being told any more */
@@ -69,6 +74,8 @@ static void finish_reply(struct op_reply *r, enum status st, const struct err *e
         task_kick(&r->op->task); /* under the lock: the operation is gone after op_reply_drop */
     pthread_mutex_unlock(&r->mu);
     waker_call(&r->waker);
+    if (r->ends_pass) /* T8: a schema change must not wait for an idle session */
+        space_commit_ended(r->s, &r->pass, r->ts);
     reply_unref(r);
 }
 

@@ -20,7 +20,10 @@ struct op_reply {
     pthread_mutex_t mu; /* lock 2: op, told */
     struct op *op; /* to be kicked; NULL: it runs itself, or the reply is not wanted any more */
     struct txn_told told; /* fn NULL: nobody is to be told */
-    struct waker waker;   /* the owner of an operation that runs itself */
+    struct txn_space *s;
+    struct gate_pass pass; /* of a commit whose owner is away; until 0: none */
+    bool ends_pass;        /* whoever brought the reply ends that pass */
+    struct waker waker;    /* the owner of an operation that runs itself */
     _Atomic unsigned refs;
     bool here;             /* the end of a commit on this node; otherwise a message */
     _Atomic bool finished; /* what follows is filled */
