@@ -69,7 +69,7 @@ static enum status renew_for_statement(struct session *s, struct err *err)
 {
     enum status st = session_renew(s, err);
 
-    return st == ST_OK && s->mode == TXN_READ_ONLY ? session_refresh_roles(s, err) : st;
+    return st == ST_OK && session_keeps_catalog(s) ? session_refresh_roles(s, err) : st;
 }
 
 enum status session_catalog(struct session *s, struct err *err)

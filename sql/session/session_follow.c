@@ -32,6 +32,36 @@ static bool is_same(const struct object *a, const struct object *b)
     return same;
 }
 
+/* Do two versions of a table differ at most in privileges, owner and column defaults? A row that
+ * was written under one is then valid under the other. */
+static bool stores_same_rows(const struct object *was, const struct object *is)
+{
+    struct object o = *is;
+    struct table t;
+    struct column *columns;
+    bool same;
+
+    if (was->kind != OBJECT_TABLE || was->table->n_columns != is->table->n_columns)
+        return false;
+    t = *is->table;
+    columns = xcalloc(t.n_columns + 1, sizeof *columns);
+    for (size_t i = 0; i < t.n_columns; i++) {
+        columns[i] = t.columns[i];
+        columns[i].default_sql = was->table->columns[i].default_sql;
+    }
+    t.columns = columns;
+    t.version = was->table->version;
+    t.owner = was->table->owner;
+    t.acl = was->table->acl;
+    o.table = &t;
+    o.version = was->version;
+    o.owner = was->owner;
+    o.acl = was->acl;
+    same = is_same(was, &o);
+    free(columns);
+    return same;
+}
+
 /* The catalog as others have it. */
 static const struct catalog *without_own(const struct session *s)
 {
@@ -149,14 +179,21 @@ void prepared_note_reach(struct prepared *p)
     free(reach.items);
 }
 
+/* Under READ COMMITTED a later statement owes nothing to what an earlier one has only read. */
+static bool is_tied_by_writes_only(const struct session *s)
+{
+    return s->committed == NULL && txn_isolation_of(s->txn) == TXN_READ_COMMITTED;
+}
+
 /* What the block's statements may have looked at, or may yet, if one is running. A foreign key that has come or gone since then has changed the tables at
  * both of its ends. */
-static struct ids gather_reach(const struct session *s)
+static struct ids gather_reach(const struct session *s, bool with_reads)
 {
     struct ids reach = {0}, written = {0};
 
     for (size_t i = 0; i < s->n_used; i++) {
-        add(&reach, s->used[i].id);
+        if (with_reads || s->used[i].written)
+            add(&reach, s->used[i].id);
         if (s->used[i].written)
             add(&written, s->used[i].id);
     }
@@ -189,7 +226,8 @@ static bool has_column_of(const struct catalog *c, const struct ids *tied, uint3
 
 /* Does a change of the object end the block? Who may do what is asked anew for every statement, sequences belong to no transaction, and a function has done its work
  * when the statement ends. */
-static bool matters(const struct session *s, const struct ids *reach, const struct object *o)
+static bool matters(const struct session *s, const struct ids *reach, const struct ids *typed,
+                    const struct object *o)
 {
     switch (o->kind) {
     case OBJECT_TABLE:
@@ -197,7 +235,7 @@ static bool matters(const struct session *s, const struct ids *reach, const stru
         return is_among(reach, o->id);
     case OBJECT_ENUM:
     case OBJECT_DOMAIN:
-        return has_column_of(s->catalog, reach, o->id);
+        return has_column_of(s->catalog, typed, o->id);
     case OBJECT_FUNCTION:
     case OBJECT_SEQUENCE:
     case OBJECT_SCHEMA:
@@ -224,11 +262,22 @@ static size_t shared_objects(const struct catalog *c)
     return n;
 }
 
+static bool has_open_cursor(const struct session *s)
+{
+    for (const struct portal *p = s->portals; p != NULL; p = p->next)
+        if (p->run != NULL)
+            return true;
+    return false;
+}
+
 static bool leaves_alone(const struct session *s, const struct catalog *is)
 {
     const struct catalog *was = without_own(s);
     size_t n = shared_objects(was), m = shared_objects(is), i = 0, k = 0;
-    struct ids reach = gather_reach(s);
+    bool loose = is_tied_by_writes_only(s);
+    struct ids reach = gather_reach(s, !loose);
+    /* A cursor, or a statement that waits for a lock, may still hold values that it has read. */
+    struct ids typed = gather_reach(s, !loose || !s->never_writes || has_open_cursor(s));
     bool alone = true;
 
     while (alone && (i < n || k < m)) {
@@ -243,8 +292,11 @@ static bool leaves_alone(const struct session *s, const struct catalog *is)
         }
         i += a != NULL;
         k += b != NULL;
-        alone = (a != NULL && b != NULL && is_same(a, b)) || !matters(s, &reach, a != NULL ? a : b);
+        alone = (a != NULL && b != NULL && is_same(a, b)) ||
+                !matters(s, &reach, &typed, a != NULL ? a : b) ||
+                (loose && a != NULL && b != NULL && stores_same_rows(a, b));
     }
+    free(typed.items);
     free(reach.items);
     return alone;
 }

@@ -184,6 +184,7 @@ struct session {
     struct watch watch; /* of all its catalogs */
     bool uncovered;     /* the plan that was asked for last rests on rows that `lease` lacks */
     bool no_writes;     /* what is open, or comes next, was declared READ ONLY late */
+    bool never_writes;  /* the open transaction was READ ONLY from its start, and stays so */
     bool named;         /* the client knows the id of txn, and may ask how it ended */
     int64_t txn_number; /* txid_current(); 0: nobody has asked */
     struct savepoint *savepoints; /* of the block; number i of txn is [i - 1] */
@@ -318,8 +319,10 @@ enum status session_set_config(struct session *s, const char *name, const char *
 
 /* session_isolation.c */
 enum isolation session_isolation(const struct session *s); /* never UNSET */
-/* At which a transaction that begins now is run: as asked, or stronger. age: as in txn_options. */
+/* At which a transaction that begins now is run: with the guarantees asked for, or more. age: as in txn_options. */
 enum txn_isolation session_txn_isolation(const struct session *s, tstamp age);
+/* Does the open transaction stay with the catalog of its snapshot, whatever changes later? */
+bool session_keeps_catalog(const struct session *s);
 /* A statement begins in the open transaction: what its plain reads see. writes: it writes, or locks rows. */
 enum status session_take_snapshot(struct session *s, const struct prepared *p, bool writes,
                                   struct err *err) MRD_CHECKED;

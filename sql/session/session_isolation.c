@@ -51,12 +51,22 @@ enum txn_isolation session_txn_isolation(const struct session *s, tstamp age)
 {
     enum isolation level = session_isolation(s);
 
+    /* One snapshot is serializable if nothing is written: it needs no read set and no locks. */
+    if (s->never_writes && level >= ISOLATION_REPEATABLE_READ)
+        return TXN_REPEATABLE_READ;
     if (level == ISOLATION_REPEATABLE_READ && age != 0 && s->gave_way &&
         s->n_repetitions >= SNAPSHOT_REPETITIONS)
         return TXN_SERIALIZABLE;
     return level == ISOLATION_SERIALIZABLE      ? TXN_SERIALIZABLE
            : level == ISOLATION_REPEATABLE_READ ? TXN_REPEATABLE_READ
                                                 : TXN_READ_COMMITTED;
+}
+
+bool session_keeps_catalog(const struct session *s)
+{
+    return s->mode == TXN_READ_ONLY ||
+           (s->never_writes && s->txn != NULL && txn_isolation_of(s->txn) == TXN_REPEATABLE_READ &&
+            txn_snapshot_ts(s->txn) != 0);
 }
 
 /* One that is alone knows what it wants: it locks what it reads while it reads. So does whatever runs again. */

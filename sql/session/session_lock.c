@@ -63,7 +63,7 @@ static enum status locking_txn(struct session *s, struct txn **out, struct err *
     enum status st = ST_OK;
 
     *out = s->txn;
-    if (s->txn != NULL && s->mode == TXN_READ_WRITE)
+    if (s->txn != NULL && s->mode == TXN_READ_WRITE && !s->never_writes)
         return ST_OK;
     if (s->locks->beside == NULL)
         st = txn_begin(s->db->opts.space, &opts, &s->locks->beside, err);

@@ -117,7 +117,7 @@ enum status session_refresh_roles(struct session *s, struct err *err)
 
     if (s->who.by != NULL && is_superuser_for_good(s))
         return ST_OK;
-    if (s->txn != NULL && s->mode == TXN_READ_WRITE) /* its own changes of roles count */
+    if (s->txn != NULL && !session_keeps_catalog(s)) /* its own changes of roles count */
         return s->state == SESSION_FAILED ? ST_OK : session_renew(s, err);
     TRY(current_catalog(s, &now, err));
     if (s->who.by != NULL && s->who.by->version >= now->version) {

@@ -232,6 +232,9 @@ enum status session_begin(struct session *s, enum txn_mode mode, tstamp read_ts,
     bool again = true;
 
     ASSERT(s->txn == NULL);
+    /* ROLLBACK TO can take back a READ ONLY that came after the first savepoint. */
+    s->never_writes = s->n_savepoints > 0 ? s->savepoints[0].no_writes : s->no_writes;
+    s->uses.all |= s->never_writes; /* its catalog must be valid for whatever it reads later */
     for (int i = 0; again && i < LEASE_TRIES; i++) {
         enum status st = begin_once(s, mode, read_ts, age, &again, err);
 
@@ -533,7 +536,7 @@ enum status session_renew(struct session *s, struct err *err)
     if (s->as_of != 0)
         return ST_OK;
     s->env.stmt_us = s->env.txn_us + (mono_now() - s->txn_mono_ns) / 1000;
-    if (s->mode == TXN_READ_ONLY)
+    if (session_keeps_catalog(s))
         return ST_OK;
     st = txn_schema_lease(s->db->opts.space, &how, session_uses(s), &lease, err);
     if (st != ST_OK)
