@@ -307,7 +307,7 @@ static enum status check_plan(struct driver *d, struct drive *r, struct err *err
     st = driver_look(d, r->drains, &v, err) == ST_OK ? ST_OK : ST_RETRY;
     if (st == ST_OK && view_hash(&v) != r->course.hash)
         st = err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-                     "the placement plan is being recomputed");
+                     "could not serialize access: the placement plan is being recomputed");
     if (st == ST_OK)
         r->schema = schema;
     view_fini(&v);

@@ -120,7 +120,8 @@ enum status job_task_fence(struct txn *t, uint64_t job, uint64_t attempt, struct
     arena_fini(&mem);
     if (st == ST_OK && current != attempt)
         st = err_set(err, ST_RETRY, SQLSTATE_SERIALIZATION_FAILURE,
-                     "job %llu has ended or was taken over", (unsigned long long)job);
+                     "could not serialize access: job %llu has ended or was taken over",
+                     (unsigned long long)job);
     return st;
 }
 

@@ -273,7 +273,9 @@ enum status restore_part_fence(struct txn *t, const struct restore_part *part, e
     arena_fini(&mem);
     if (st == ST_NOTFOUND || (st == ST_OK && !txn_id_eq(stored.claim.id, part->claim.id)))
         return err_set(err, ST_RETRY, SQLSTATE_SERIALIZATION_FAILURE,
-                       "part %u of the restore was taken over or abandoned", part->number);
+                       "could not serialize access: part %u of the restore was taken over or "
+                       "abandoned",
+                       part->number);
     return st;
 }
 

@@ -127,7 +127,7 @@ static enum status wt_raise(struct wt_engine *e, int ret, const char *what, stru
 {
     if (ret == WT_ROLLBACK)
         return err_set(err, ST_RETRY, SQLSTATE_SERIALIZATION_FAILURE,
-                       "%s: conflict with a concurrent writer", what);
+                       "could not serialize access: %s: conflict with a concurrent writer", what);
     if ((ret < 0 || ret == ENOENT) && damage_raise_noted(&e->damage, err) != ST_OK)
         return ST_FATAL;
     if (ret > 0)
