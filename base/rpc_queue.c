@@ -130,7 +130,8 @@ bool queue_fault_takes_locked(struct link *l, uint8_t kind, uint16_t type, uint6
         metric_add(l->rpc->n.dropped_fault, 1);
         return true;
     }
-    twice = rng_chance(&l->rng, l->fault.duplicate);
+    /* A call is delivered at most once: its caller takes the first reply as the only one. */
+    twice = rng_chance(&l->rng, l->fault.duplicate) && kind != MSG_CALL;
     if (twice)
         (void)queue_append_locked(l, kind, type, call_id, payload, &at); /* not to be taken back */
     if (rng_chance(&l->rng, l->fault.reorder))

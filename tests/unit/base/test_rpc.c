@@ -389,7 +389,9 @@ static void fault_duplicate_doubles_messages(void **state)
         rpc_send(w->node[0].rpc, 2, RPC_CONSENSUS, COUNT, bytes_str("x"));
     AWAIT(w->node[1].counted == 200);
     assert_int_equal(call(w, 0, 1, ECHO, "once for the caller"), ST_OK);
-    AWAIT(w->node[1].echoed == 2);
+    rpc_send(w->node[0].rpc, 2, RPC_CONSENSUS, COUNT, bytes_str("x")); /* follows any copy */
+    AWAIT(w->node[1].counted == 202);
+    assert_int_equal(w->node[1].echoed, 1);
 }
 
 static void fault_delay_of_both_sides_is_in_the_round_trip(void **state)
