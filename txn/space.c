@@ -11,6 +11,7 @@
 #include "txn/space_int.h"
 
 enum { WRITES_MEMORY = 4 * 1024 * 1024 };
+enum { COMMIT_ROUND_TRIPS = 3 }; /* to find the leaders, for the votes, and for the writes */
 
 /* The schema lease is renewed before it ends, so that no statement waits for it. */
 
@@ -273,6 +274,7 @@ static void measure_farthest(struct txn_space *s)
             farthest = rtt;
     }
     atomic_store(&s->farthest_rtt_ns, farthest);
+    atomic_store(&s->gate.distance_ns, COMMIT_ROUND_TRIPS * farthest);
 }
 
 static void tick(struct txn_space *s)

@@ -15,6 +15,7 @@ enum {
     FIRST_NUMBER =
         1000, /* those below are of the first tablets of a database, and of measurements */
     TRIES_MAX = 100,
+    FROZEN_ROUND_TRIPS = 6, /* added to FROZEN_MS */
     FROZEN_MS =
         1000 /* so long a tablet is frozen at most, unless whoever wants that falls silent */
 };
@@ -197,7 +198,8 @@ static enum status check_replicas(struct txn_space *s, struct bytes at,
 static enum status try_merge(struct txn_space *s, struct bytes at, const struct txn_patience *how,
                              struct err *err)
 {
-    int64_t most = FROZEN_MS * (int64_t)NS_PER_MS;
+    int64_t most =
+        FROZEN_MS * (int64_t)NS_PER_MS + FROZEN_ROUND_TRIPS * atomic_load(&s->farthest_rtt_ns);
     struct txn_patience own = {.cancel = how == NULL ? NULL : how->cancel};
     struct leader_border left = {0}, right = {0};
     enum status st;

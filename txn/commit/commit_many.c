@@ -433,7 +433,7 @@ static void prepare_next(struct many *m)
     size_t first = m->n_asked;
 
     ASSERT(first < m->n_writers); /* no participant is asked twice */
-    m->n_asked = m->t->schema && first == 0 ? 1 : m->n_writers;
+    m->n_asked = m->t->schema && !m->revoked && first == 0 ? 1 : m->n_writers;
     run_legs(m, PREPARE, first, m->n_asked);
 }
 

@@ -71,8 +71,6 @@ void leader_free(struct leader *l); /* the group has stopped; NULL is fine */
 void leader_upcalls(struct leader *l, struct group_upcalls *out);
 /* Every 100 ms or so: silent gateways, lapsed leases, deadlines of waits. */
 void leader_tick(struct leader *l, int64_t mono_ns);
-/* Might a leadership transfer abort a transaction because its locks do not fit (T21)? */
-bool leader_has_many_locks(struct leader *l);
 bool leader_idle(struct leader *l); /* nothing there that a tick could be about */
 /* The same as far as can be told without touching more of it: thousands of tablets rest. Their load and their marks want a tick a second all the same. */
 bool leader_rests(const struct leader *l);

@@ -31,6 +31,7 @@ struct ltxn {
     bool hinders;   /* somebody older waited for it at the last tick */
     bool moved;     /* wounded because its keys went to another tablet */
     bool handed;    /* it came with the leadership, and its gateway has not been heard since */
+    bool refreshed_lease; /* a vote or PREPARE was repeated because the lease seemed short */
     /* Its last wait for a lock. A request that comes by message goes and comes again: in between it waits as well, for people. */
     struct {
         uint64_t key; /* key_hash() of where it begins */
@@ -178,6 +179,12 @@ struct leader {
 static inline int64_t leader_mono(const struct leader *l)
 {
     return l->o.hand == NULL ? mono_now() : l->o.hand->mono(l->o.hand->arg);
+}
+
+/* Returns the longest round trip from this node to another one. */
+static inline int64_t leader_rtt_ns(const struct leader *l)
+{
+    return l->o.farthest_rtt_ns == NULL ? 0 : atomic_load(l->o.farthest_rtt_ns);
 }
 
 /* In leader.parts while it is under way. */

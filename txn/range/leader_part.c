@@ -52,13 +52,32 @@ static struct lcommit *find_part(struct leader *l, const struct leader_part *p,
     return leader_find_part(l, p->id, p->part, kind);
 }
 
+static int64_t round_trips_ns(const struct leader *l)
+{
+    return FIRM_ROUND_TRIPS * leader_rtt_ns(l);
+}
+
+/* The lease that a quiescent group has published is stale, and would cut a bound short. Reading it
+ * makes the group publish the real one, so the request is repeated. That is done once for each
+ * transaction, because the real lease may be as short. */
+static enum status refresh_lease_locked(struct leader *l, struct ltxn *x, struct err *err)
+{
+    tstamp end = group_lease_end(l->o.group, atomic_load(&l->term));
+    int64_t needed_ns = (int64_t)FIRM_MS * NS_PER_MS + leader_rtt_ns(l);
+
+    if (x->refreshed_lease || end - needed_ns >= tt_now(l->o.tt).latest)
+        return ST_OK;
+    x->refreshed_lease = true;
+    return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
+                   "the leader's lease is about to expire");
+}
+
 /* Up to when locks that the log does not hold are sure to last; 0: the lease is over. */
 static tstamp firm_until(struct leader *l, struct part_proof *proof)
 {
     struct tt_interval now = tt_now(l->o.tt);
     tstamp end = group_lease_end(l->o.group, atomic_load(&l->term));
-    int64_t rtt_ns = l->o.farthest_rtt_ns == NULL ? 0 : atomic_load(l->o.farthest_rtt_ns);
-    tstamp until = now.latest + (tstamp)FIRM_MS * NS_PER_MS + FIRM_ROUND_TRIPS * rtt_ns;
+    tstamp until = now.latest + (tstamp)FIRM_MS * NS_PER_MS + round_trips_ns(l);
 
     if (tt_is_void(now) || now.latest >= end)
         return 0;
@@ -80,6 +99,7 @@ enum status leader_vote(struct leader *l, struct leader_ref *ref, struct leader_
     leader_note_clock(l, proof);
     leader_lock_mu(l);
     TRY(leader_find_locked(l, ref, &x, err));
+    TRY(refresh_lease_locked(l, x, err));
     *out_until = firm_until(l, proof);
     if (*out_until == 0) {
         st = err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW, "the leader's lease has expired");
@@ -252,6 +272,7 @@ static enum status propose_part_locked(struct leader *l, struct leader_ref *ref,
     rec.ahead = c->ahead;
     if (!c->blind && !locks_outlast_the_lease(x, c) &&
         !TXN_MUTATED(&l->o, prepared_without_read_locks)) {
+        TRY(refresh_lease_locked(l, x, err));
         lc->firm_until = firm_until(l, NULL);
         if (lc->firm_until < rec.until)
             rec.until = lc->firm_until;
@@ -527,7 +548,8 @@ static bool waits_for_locks_locked(struct leader *l, const struct leader_part *p
 /* May a part that the log does not know yet still be prepared, so that it is too early to bury it? */
 static bool may_come_locked(struct leader *l, const struct leader_part *p, tstamp latest)
 {
-    if (p->haste == PART_SENT || latest >= p->since + (tstamp)GRACE_MS * NS_PER_MS)
+    if (p->haste == PART_SENT ||
+        latest >= p->since + (tstamp)GRACE_MS * NS_PER_MS + round_trips_ns(l))
         return false;
     return p->haste == PART_MAY_COME || !waits_for_locks_locked(l, p);
 }

@@ -145,7 +145,7 @@ bool gate_commit(struct schema_gate *g, const struct txn_schema_lease *lease, ts
     struct txn_schema_lease now;
 
     out->recalls = (uint32_t)(atomic_fetch_add(&g->commits, 1) >> 32);
-    out->until = latest + (tstamp)GATE_COMMIT_MS * NS_PER_MS;
+    out->until = latest + (tstamp)GATE_COMMIT_MS * NS_PER_MS + atomic_load(&g->distance_ns);
     if (!gate_lease(g, latest, lease->rest != 0 ? &nothing : NULL, &now) || now.from != lease->from)
         return false;
     if (now.until < out->until)

@@ -30,6 +30,7 @@ struct schema_gate {
     /* Above, how many recalls there were; below, the commits that began since the last one and are under way. */
     _Atomic uint64_t commits;
     _Atomic tstamp commits_until; /* above all commits that were counted */
+    _Atomic int64_t distance_ns;  /* added to GATE_COMMIT_MS for a commit's round trips */
     pthread_mutex_t mu;           /* guards changes, and what follows */
     uint64_t term, number;        /* of the lease */
     uint64_t fence_term, fence;   /* grants of this term with a smaller number are void */
