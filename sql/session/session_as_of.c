@@ -11,6 +11,9 @@
 #include "sql/types/zone.h"
 #include "txn/core/conflict.h"
 
+static const char forms_hint[] =
+    "Specify a negative interval ('-5s'), a timestamp, or nanoseconds since 1970.";
+
 /* "-5s", "-100ms", "-2min": an age. False if the text is not of that form. */
 static bool parse_age(const char *text, int64_t *out_ns)
 {
@@ -49,6 +52,19 @@ static enum status now_latest(struct session *s, tstamp *out, struct err *err)
     return st;
 }
 
+/* Like now() + by. A result that is no timestamp of ours becomes 0 or INT64_MAX. */
+static tstamp moved_by(struct session *s, tstamp now, const struct interval *by)
+{
+    struct err out_of_range;
+    int64_t us;
+
+    if (timestamp_plus(now / 1000, by, settings_zone(s->settings), &us, &out_of_range) != ST_OK)
+        return interval_total_us(by) > 0 ? INT64_MAX : 0;
+    return us < 0 ? 0 : us >= INT64_MAX / 1000 ? INT64_MAX : us * 1000 + now % 1000;
+}
+
+/* Nanoseconds, an age, a timestamp, or any other interval. The minus of '-1h30min' applies to all
+ * of its fields. */
 static enum status as_of_text(struct session *s, struct bytes text, tstamp now, tstamp *out,
                               struct err *err)
 {
@@ -68,10 +84,19 @@ static enum status as_of_text(struct session *s, struct bytes text, tstamp now, 
         const struct text_style *style = s->env.style;
         const struct time_source source = {settings_zone(s->settings), now / 1000,
                                            style != NULL ? style->date_order : DATE_ORDER_MDY};
+        struct interval span;
+        struct err ignored;
 
         st = zoned_from_text(text, &source, &us, err);
-        if (st == ST_OK)
-            *out = us > INT64_MAX / 1000 ? INT64_MAX : us * 1000;
+        if (st == ST_OK) {
+            *out = us > INT64_MAX / 1000 ? INT64_MAX : us < 0 ? 0 : us * 1000;
+        } else if (interval_from_standard_text(text, -1, &span, &ignored) == ST_OK &&
+                   strspn(copy, "-0123456789. ") < text.len) { /* not a number, nor a bad date */
+            *out = moved_by(s, now, &span);
+            st = ST_OK;
+        } else if (err != NULL && err->hint[0] == '\0') {
+            (void)err_hint(err, "%s", forms_hint);
+        }
     }
     arena_fini(&mem);
     return st;
@@ -91,6 +116,8 @@ enum status session_as_of_value(struct session *s, const struct datum *v, tstamp
         *out = v->i;
     else if (v->type == TYPE_TIMESTAMPTZ)
         *out = v->i > INT64_MAX / 1000 || v->i < 0 ? 0 : v->i * 1000;
+    else if (v->type == TYPE_INTERVAL)
+        *out = moved_by(s, now, &v->span);
     else if (v->type == TYPE_TEXT || v->type == TYPE_VARCHAR || v->type == TYPE_UNKNOWN)
         TRY(as_of_text(s, v->s, now, out, err));
     else
@@ -99,9 +126,7 @@ enum status session_as_of_value(struct session *s, const struct datum *v, tstamp
         (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
                       *out > now ? "AS OF SYSTEM TIME is in the future"
                                  : "AS OF SYSTEM TIME is not a point in time");
-        return err != NULL ? err_hint(err, "Specify a negative interval ('-5s'), a timestamp, or "
-                                           "nanoseconds since 1970.")
-                           : ST_REJECT;
+        return err != NULL ? err_hint(err, "%s", forms_hint) : ST_REJECT;
     }
 out:
     return st;
