@@ -19,6 +19,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
@@ -100,6 +101,7 @@ struct wt_engine {
     struct engine base;
     WT_EVENT_HANDLER events;
     struct logger *log; /* borrowed */
+    int dir_fd;         /* holds the lock on the directory; -1: not open */
     WT_CONNECTION *conn;
     struct log_mark *mark;
     struct damage damage;
@@ -775,6 +777,8 @@ static void wt_close(struct engine *base)
         log_event(e->log, LOG_ERROR, "engine.close", "error=\"%s\"", wiredtiger_strerror(ret));
     log_mark_close(e->mark);
     reserve_close(e->base.reserve);
+    if (e->dir_fd >= 0)
+        (void)close(e->dir_fd); /* nothing was written through it */
     damage_fini(&e->damage);
     pool_fini(&e->readers);
     pool_fini(&e->writers);
@@ -853,6 +857,26 @@ out:
     return st;
 }
 
+static enum status refuse_in_use(const char *dir, struct err *err)
+{
+    (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_IN_USE,
+                  "the store in \"%s\" is in use by another process", dir);
+    return err_hint(err, "Stop the meridiand that runs on it, or use another data directory.");
+}
+
+/* The library's own lock belongs to the process, so it admits a second engine in the same one, which
+ * would destroy the store. This one belongs to the descriptor. A file system that cannot lock a
+ * directory has only the library's. */
+static enum status lock_dir(struct wt_engine *e, const char *dir, struct err *err)
+{
+    e->dir_fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (e->dir_fd < 0)
+        return engine_errno(errno, dir, err);
+    if (flock(e->dir_fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
+        return refuse_in_use(dir, err);
+    return ST_OK;
+}
+
 static uint64_t log_file_bytes(const struct engine_options *o)
 {
     return o->log_file_bytes != 0 ? o->log_file_bytes : 16 * MIB;
@@ -922,11 +946,8 @@ static enum status open_connection(struct wt_engine *e, const struct engine_opti
     ret = wiredtiger_open(o->dir, &e->events, config, &e->conn);
     if (opening.status != ST_OK)
         return opening.status;
-    if (ret == EBUSY) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_IN_USE,
-                      "the store in \"%s\" is in use by another process", o->dir);
-        return err_hint(err, "Stop the meridiand that runs on it, or use another data directory.");
-    }
+    if (ret == EBUSY)
+        return refuse_in_use(o->dir, err);
     return ret == 0 ? ST_OK : wt_raise(e, ret, o->dir, err);
 }
 
@@ -983,6 +1004,7 @@ enum status engine_wt_open(const struct engine_options *opts, struct engine **ou
     struct wt_engine *e = xcalloc(1, sizeof *e);
 
     voids_init(&e->base.voids);
+    e->dir_fd = -1;
     e->base.ops = &wt_ops;
     e->base.faults = opts->faults;
     e->mark = log_mark_new(opts->dir, opts->log);
@@ -996,6 +1018,7 @@ enum status engine_wt_open(const struct engine_options *opts, struct engine **ou
     pthread_mutex_init(&e->upkeep_mu, NULL);
     pthread_mutex_init(&e->look_mu, NULL);
     TRY(make_dir(opts->dir, err));
+    TRY(lock_dir(e, opts->dir, err));
     TRY(open_reserve(e, opts, err));
     TRY(open_connection(e, opts, err));
     TRY(open_session(e, &e->upkeep, err));

@@ -39,7 +39,7 @@ static enum status system_error(struct err *err)
     return err_set(err, ST_REJECT, SQLSTATE_IO_ERROR, "%s", strerror(errno));
 }
 
-/* The engine's lock keeps out other processes only. Two engines on one store would destroy it. */
+/* A store that is named twice, perhaps by different paths, counts once. */
 static bool is_open(const struct survivors *set, const struct stat *file)
 {
     for (size_t i = 0; i < set->n; i++)
