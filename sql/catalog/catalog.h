@@ -83,6 +83,7 @@ struct column {
     /* Of a column that was added later: what rows show that versions of the table before `since` have written. NULL: NULL. */
     const struct datum *missing;
     uint32_t since;
+    uint32_t n_conversions; /* how often ALTER COLUMN TYPE ... USING has computed new values */
 };
 
 struct index_part {

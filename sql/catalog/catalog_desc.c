@@ -40,7 +40,8 @@ enum section {
     SECTION_DEFERRABLE = 10, /* an index */
     SECTION_INTERLEAVED = 11,
     SECTION_NULLS_SAME = 12, /* an index */
-    SECTION_REWRITE = 13
+    SECTION_REWRITE = 13,
+    SECTION_CONVERSIONS = 14
 };
 
 int table_column(const struct table *t, const char *name)
@@ -347,6 +348,20 @@ static void encode_index_sections(struct buf *out, const struct table *t)
     buf_fini(&content);
 }
 
+static void encode_conversions(struct buf *out, const struct table *t)
+{
+    struct buf content = {0};
+
+    for (size_t i = 0; i < t->n_columns; i++) {
+        if (t->columns[i].n_conversions == 0)
+            continue;
+        buf_put_varint(&content, t->columns[i].id);
+        buf_put_varint(&content, t->columns[i].n_conversions);
+        put_section(out, SECTION_CONVERSIONS, &content);
+    }
+    buf_fini(&content);
+}
+
 static void encode_sections(struct buf *out, const struct table *t)
 {
     struct buf content = {0};
@@ -406,6 +421,7 @@ static void encode_sections(struct buf *out, const struct table *t)
         put_section(out, SECTION_REWRITE, &content);
     }
     encode_index_sections(out, t);
+    encode_conversions(out, t);
     buf_fini(&content);
 }
 
@@ -631,6 +647,14 @@ static void decode_domain_of(struct rd *r, const struct table *t)
     c->domain_items = rd_u8(r) != 0;
 }
 
+static void decode_conversions(struct rd *r, const struct table *t)
+{
+    struct column *c = get_column(r, t);
+
+    if (c != NULL)
+        c->n_conversions = (uint32_t)rd_varint(r);
+}
+
 static void decode_computed(struct rd *r, struct arena *mem, const struct table *t)
 {
     struct column *c = get_column(r, t);
@@ -779,6 +803,8 @@ static void decode_sections(struct rd *r, struct arena *mem, struct table *t)
             decode_interleaved(&content, mem, t);
         else if (tag == SECTION_REWRITE)
             decode_rewrite(&content, t);
+        else if (tag == SECTION_CONVERSIONS)
+            decode_conversions(&content, t);
         else
             r->bad = true;
         r->bad |= content.bad || rd_left(&content) > 0;

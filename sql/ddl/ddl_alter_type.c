@@ -5,6 +5,7 @@
 #include "sql/parse/parse.h"
 #include "sql/types/type_name.h"
 #include "sql/types/type_ops.h"
+#include "txn/admin/version.h"
 
 /* Can the bytes of rows and keys stay as they are? */
 static bool same_bytes(const struct column *c, enum sql_type type, int32_t typmod)
@@ -220,6 +221,24 @@ out:
     return st;
 }
 
+/* Whether USING is absent, the column itself, or only its cast to the new type. */
+static bool is_plain_cast(struct change *ch, const struct expr *using, const struct column *c)
+{
+    struct column cast = *c;
+    struct err ignored;
+
+    if (using == NULL)
+        return true;
+    if (using->kind == EXPR_CAST) {
+        if (ddl_column_type(ch, &using->cast.type, &cast, &ignored) != ST_OK ||
+            cast.type != c->type)
+            return false;
+        using = using->cast.arg;
+    }
+    return using->kind == EXPR_COLUMN &&
+           strcmp(using->column.names[using->column.n_names - 1], c->name) == 0;
+}
+
 enum status alter_type(struct alter *a, const struct alter_action *x, struct err *err)
 {
     struct change *ch = a->b.c;
@@ -249,6 +268,10 @@ enum status alter_type(struct alter *a, const struct alter_action *x, struct err
     } else {
         TRY(bind_conversion(&opts, a->old, &was, c, x->expr, &value, err));
         alter_set_value(a, c, value);
+        /* RESTORE ... WITH (replace) must not bring back values from before the conversion. */
+        if (!is_plain_cast(ch, x->expr, c) &&
+            version_allows(txn_cluster_version(ch->env->space), FEATURE_COLUMN_CONVERSIONS))
+            c->n_conversions++;
     }
     TRY(retype_computed(a, c, c->type == was.type || type_ops(c->type)->key_class == TYPE_TEXT,
                         err));

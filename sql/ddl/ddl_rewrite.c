@@ -185,6 +185,7 @@ static enum status begin(struct alter *a, uint16_t at, struct err *err)
                                .name = to->name,
                                .type = to->type,
                                .typmod = to->typmod,
+                               .n_conversions = to->n_conversions,
                                .hidden = true};
     enum status st = ST_OK;
 
@@ -252,6 +253,7 @@ static void take_new_type(const struct rewrite *w, const struct table *t, struct
 
     column->type = converted->type;
     column->typmod = converted->typmod;
+    column->n_conversions = converted->n_conversions;
     column->domain = 0;
     column->domain_items = false;
     column->default_sql = column->default_sql == NULL ? NULL : w->default_sql;

@@ -283,21 +283,25 @@ static bool keeps_values(const struct column *from, const struct column *to)
            (from->typmod == to->typmod || to->typmod < 0);
 }
 
-/* The USING clause of an ALTER COLUMN TYPE is not recorded, so a cast could give other values. */
+/* The catalog only counts the USING clauses of ALTER COLUMN TYPE, so none can be applied again. */
 static enum status check_types(const struct restore_check *c, size_t table, struct err *err)
 {
     struct row_mapping m;
 
     check_map_columns(c, table, &m);
     for (size_t i = 0; i < m.to->n_columns; i++) {
-        const struct column *to = &m.to->columns[i];
+        const struct column *to = &m.to->columns[i], *from;
 
-        if (m.sources[i] < 0 || to->generated_sql != NULL ||
-            keeps_values(&m.from->columns[m.sources[i]], to))
+        if (m.sources[i] < 0 || to->generated_sql != NULL)
+            continue;
+        from = &m.from->columns[m.sources[i]];
+        if (keeps_values(from, to) && to->n_conversions <= from->n_conversions)
             continue;
         (void)err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
-                      "column \"%s\" of table \"%s\" had another type at that time", to->name,
-                      m.to->name);
+                      "column \"%s\" of table \"%s\" %s", to->name, m.to->name,
+                      keeps_values(from, to)
+                          ? "was converted by ALTER COLUMN TYPE ... USING after that time"
+                          : "had another type at that time");
         return err_hint(err, "Restore the table AS another name, and convert the values as you "
                              "copy them back.");
     }
@@ -361,7 +365,7 @@ enum status restore_check(const struct restore_check *c, struct err *err)
         TRY(check_table(c, i, err));
     for (size_t i = 0; r->kind == RESTORE_REPLACE && i < r->n_tables; i++)
         TRY(check_types(c, i, err));
-    for (size_t i = 0; r->destination[0] == '\0' && i < then->n_tables; i++) {
+    for (size_t i = 0; r->destination[0] == '\0' && c->may_read_rows && i < then->n_tables; i++) {
         if (restore_includes(r, then, catalog_object_by_id(then, then->tables[i]->id)))
             TRY(probe_rows(c, then->tables[i], err));
     }

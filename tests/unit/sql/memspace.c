@@ -10,6 +10,7 @@
 #include "sql/exec/exec_push.h"
 #include "txn/admin/admin.h"
 #include "txn/admin/erase.h"
+#include "txn/admin/version.h"
 #include "txn/gateway/local.h"
 
 struct version {
@@ -1228,6 +1229,14 @@ bool txn_show_holders(struct txn_space *s, size_t n_max, struct arena *mem,
 uint64_t txn_n_writes(const struct txn *t)
 {
     return t->n_writes;
+}
+
+const struct cluster_version *txn_cluster_version(struct txn_space *s)
+{
+    static const struct cluster_version latest = {VERSION_LATEST, VERSION_LATEST};
+
+    (void)s;
+    return &latest;
 }
 
 node_id txn_node(const struct txn_space *s)
