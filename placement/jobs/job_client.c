@@ -23,8 +23,8 @@ enum status job_create(struct jobs *j, struct txn *t, const struct job_order *or
                       .args = order->args,
                       .lock_timeout_ns = order->lock_timeout_ns,
                       .waits_for = "",
-                      .node = j->o.node,
-                      .incarnation = j->o.incarnation};
+                      .node = order->unowned ? 0 : j->o.node,
+                      .incarnation = order->unowned ? 0 : j->o.incarnation};
     enum status st;
 
     ASSERT(jobs_kind(j, order->kind) != NULL);

@@ -458,6 +458,13 @@ static enum status step(void *arg, struct job_slice *s, struct err *err)
     return end_job(arg, s, err);
 }
 
+static bool may_take(void *arg, const struct job *job)
+{
+    const struct job_task_kind *kind = arg;
+
+    return kind->may_take == NULL || kind->may_take(kind->arg, job);
+}
+
 void job_task_register(struct jobs *j, const struct job_task_kind *kind)
 {
     struct job_task_kind *copy = &j->task_kinds[j->n_kinds];
@@ -466,6 +473,7 @@ void job_task_register(struct jobs *j, const struct job_task_kind *kind)
                                         .arg = copy,
                                         .step = step,
                                         .undo = end_job,
+                                        .may_take = may_take,
                                         .changes_data = kind->changes_data});
     *copy = *kind;
 }

@@ -30,6 +30,7 @@ struct job_task_kind {
      * JOB_FAILED or JOB_CANCELLED. It runs on the runner's thread and must be short. No fence
      * passes after that transaction. May be NULL. */
     enum status (*end)(void *arg, const struct job *job, struct txn *t, struct err *err);
+    bool (*may_take)(void *arg, const struct job *job); /* as in struct job_kind */
     bool changes_data; /* as in struct job_kind; it keeps attempts from starting */
 };
 

@@ -429,6 +429,13 @@ static bool is_free(const struct jobs *j, const struct job *job, struct tt_inter
     return job->node == 0 || job->node == j->o.node || tt_passed(now, job->lease);
 }
 
+static bool may_take(const struct jobs *j, const struct job *job)
+{
+    const struct job_kind *kind = jobs_kind(j, job->kind);
+
+    return job->state == JOB_CANCELLING || kind->may_take == NULL || kind->may_take(kind->arg, job);
+}
+
 static void take_over(struct jobs *j, const struct job *job)
 {
     struct held *h = hold(j, job);
@@ -472,7 +479,7 @@ static void consider(struct jobs *j, const struct job *job, struct tt_interval n
     }
     if (is_mine(j, job))
         (void)hold(j, job);
-    else if (is_free(j, job, now))
+    else if (is_free(j, job, now) && may_take(j, job))
         take_over(j, job);
 }
 

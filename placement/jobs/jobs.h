@@ -92,6 +92,8 @@ struct job_kind {
     enum status (*undo)(void *arg, struct job_slice *s, struct err *err);
     /* Asked now and then while no job of the kind is there: is there work for one? `t` reads only. May be NULL. */
     enum status (*wanted)(void *arg, struct txn *t, bool *out, struct err *err);
+    /* Whether this node may take the job. Any node may undo a cancelled one. NULL: it may. */
+    bool (*may_take)(void *arg, const struct job *job);
     const char *wanted_what; /* of such a job */
     bool changes_data;       /* it writes rows or the schema, so it must pass the gate */
     bool restored;           /* a cluster restore continues the source's jobs of this kind */
@@ -129,6 +131,7 @@ struct job_order {
     const char *kind, *what;
     struct bytes args;
     int64_t lock_timeout_ns;
+    bool unowned; /* the first node that looks for jobs and may take it runs it */
 };
 /* Makes a job in the transaction that makes it necessary. This node runs it, once jobs_kick() tells it. */
 enum status job_create(struct jobs *j, struct txn *t, const struct job_order *order,

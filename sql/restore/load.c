@@ -2,6 +2,7 @@
 
 #include "base/array.h"
 #include "base/clock.h"
+#include "base/fault.h"
 #include "sql/catalog/cluster_mode.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/roles.h"
@@ -25,6 +26,7 @@ struct record {
 
 struct loader {
     const struct restore_load_options *o;
+    const bool *stop; /* o->stop, except after a stall */
     struct {
         ARRAY_OF(struct record)
     } batch;
@@ -161,7 +163,7 @@ static enum status use_catalog(struct loader *l, struct catalog *c_take, struct 
         return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_TABLE,
                        "table \"%s\" was dropped while it was being restored", o->from->name);
     l->owner = roles_owner_of(c, l->to, NULL);
-    l->env = (struct func_env){.enums = &c->enums, .user = &l->owner, .cancel = o->stop};
+    l->env = (struct func_env){.enums = &c->enums, .user = &l->owner, .cancel = l->stop};
     row_mapping_init(
         &l->mapping,
         &(struct mapping_options){o->source->all, c, o->from, l->to, o->request->same_cluster},
@@ -174,7 +176,7 @@ static enum status use_catalog(struct loader *l, struct catalog *c_take, struct 
 static enum status follow_catalog(struct loader *l, struct txn_schema_lease *out_lease,
                                   struct err *err)
 {
-    const struct txn_patience how = {.cancel = l->o->stop};
+    const struct txn_patience how = {.cancel = l->stop};
     struct catalog *c;
     enum status st = catalog_cache_current(l->o->cache, &how, out_lease, &c, err);
 
@@ -276,7 +278,7 @@ out:
 static enum status try_batch(struct loader *l, tstamp *io_age, struct err *err)
 {
     const struct restore_load_options *o = l->o;
-    const struct txn_options opts = {.mode = TXN_READ_WRITE, .age = *io_age, .cancel = o->stop};
+    const struct txn_options opts = {.mode = TXN_READ_WRITE, .age = *io_age, .cancel = l->stop};
     struct txn_schema_lease lease;
     struct txn *t = NULL;
     struct datum **rows;
@@ -318,10 +320,22 @@ static enum status write_batch(struct loader *l, struct err *err)
     return st;
 }
 
+/* The fault point restore.stall pauses for ARG ms. The batch then misses the order to stop, as it
+ * may on a node that was stalled, and only the fence keeps it from committing. */
+static void stall_if_armed(struct loader *l)
+{
+    int64_t ms;
+
+    if (!faults_hit(l->o->faults, "restore.stall", &ms))
+        return;
+    mono_sleep_until(mono_now() + ms * NS_PER_MS);
+    l->stop = NULL;
+}
+
 enum status restore_load(const struct restore_load_options *o, uint64_t *out_n_rows,
                          struct err *err)
 {
-    struct loader l = {.o = o};
+    struct loader l = {.o = o, .stop = o->stop};
     enum status st;
 
     arena_init(&l.batch_mem, 0);
@@ -330,6 +344,7 @@ enum status restore_load(const struct restore_load_options *o, uint64_t *out_n_r
     TRY(restore_rows_seek(o->source, o->from, o->after, err));
     while (!l.at_end) {
         TRY(read_batch(&l, err));
+        stall_if_armed(&l);
         if (l.batch.n > 0)
             TRY(write_batch(&l, err));
     }

@@ -15,6 +15,7 @@
 struct restore_load_options {
     struct txn_space *space;
     struct catalog_cache *cache;
+    struct faults *faults; /* may be NULL */
     const bool *stop;
     const struct restore_spec *request;
     struct restore_source *source;

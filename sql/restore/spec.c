@@ -25,6 +25,7 @@ void restore_spec_encode(struct buf *out, const struct restore_spec *r)
     buf_put_varint(out, r->database);
     buf_put_bytes(out, bytes_str(r->new_schema));
     buf_put_bytes(out, bytes_str(r->new_name));
+    buf_put_bytes(out, bytes_str(r->regions));
     buf_put_varint(out, r->n_tables);
     for (size_t i = 0; i < r->n_tables; i++) {
         buf_put_varint(out, r->tables[i].source);
@@ -58,6 +59,7 @@ enum status restore_spec_decode(struct bytes in, struct arena *mem, struct resto
     r.database = (uint32_t)rd_varint(&rd);
     r.new_schema = get_text(&rd, mem);
     r.new_name = get_text(&rd, mem);
+    r.regions = get_text(&rd, mem);
     r.n_tables = (size_t)rd_varint(&rd);
     rd.bad |= r.n_tables > rd_left(&rd);
     r.tables = arena_alloc(mem, (rd.bad ? 1 : r.n_tables + 1) * sizeof *r.tables);

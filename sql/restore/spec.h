@@ -33,6 +33,7 @@ struct restore_spec {
     uint32_t database;      /* the one that receives the tables */
     const char *new_schema; /* of AS schema.name */
     const char *new_name;   /* of AS name; always set for a database */
+    const char *regions;    /* where the job may run, as " eu us "; empty: anywhere */
     struct restore_table *tables;
     size_t n_tables;
 };

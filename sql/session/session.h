@@ -24,8 +24,9 @@ struct session;
 struct alter_cluster_stmt; /* sql/parse/ast.h */
 struct cluster_restore;    /* sql/cluster_restore/cluster_restore.h, as the next */
 struct cluster_restore_options;
-struct func_env;        /* sql/func/func.h */
-struct activity_peers;  /* sql/activity/activity.h */
+struct func_env;       /* sql/func/func.h */
+struct activity_peers; /* sql/activity/activity.h */
+struct faults;
 struct topology_source; /* placement/core/topology.h */
 struct wanted_source;   /* placement/core/wanted.h */
 
@@ -49,6 +50,7 @@ struct sql_database_options {
     const char
         *audit; /* role whose rights say which statements the log tells of; borrowed; NULL: none */
     struct metrics *metrics;
+    struct faults *faults;   /* borrowed; may be NULL */
     int64_t start_us;        /* when the node started, since the Unix epoch */
     int64_t history_ns;      /* as the stores keep it */
     size_t statement_memory; /* budget of one statement's arena, bytes; 0: 256 MiB; more is 53200 */

@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "placement/backup/backups.h"
+#include "sql/restore/regions.h"
 #include "sql/restore/staging.h"
 #include "sql/session/table_restore.h"
 #include "txn/admin/protection.h"
@@ -33,6 +34,25 @@ out:
     return st;
 }
 
+static bool may_run_here(const struct sql_database *db, const struct restore_spec *r)
+{
+    return restore_may_run_on(r, db->opts.topology, txn_node(db->opts.space));
+}
+
+/* RT7. Any node may take a job whose arguments are malformed, and fail it. */
+static bool may_take(void *db, const struct job *job)
+{
+    struct restore_spec request;
+    struct arena mem;
+    bool may;
+
+    arena_init(&mem, 0);
+    may =
+        restore_spec_decode(job->args, &mem, &request, NULL) != ST_OK || may_run_here(db, &request);
+    arena_fini(&mem);
+    return may;
+}
+
 enum status table_restore_create_job(struct sql_database *db, struct txn *t,
                                      const struct restore_spec *r, const char *description,
                                      uint64_t *out_job, struct err *err)
@@ -45,7 +65,8 @@ enum status table_restore_create_job(struct sql_database *db, struct txn *t,
     TRY(job_create(db->opts.jobs, t,
                    &(struct job_order){.kind = TABLE_RESTORE_JOB_KIND,
                                        .what = description,
-                                       .args = buf_bytes(&args)},
+                                       .args = buf_bytes(&args),
+                                       .unowned = !may_run_here(db, r)},
                    out_job, err));
     if (r->destination[0] == '\0') /* RT3 */
         st = protection_set(
@@ -127,5 +148,6 @@ void table_restore_register(struct sql_database *db)
                                                              .arg = db,
                                                              .run = run_attempt,
                                                              .end = end_job,
+                                                             .may_take = may_take,
                                                              .changes_data = true});
 }

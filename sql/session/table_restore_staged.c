@@ -257,6 +257,7 @@ static enum status load_table(const struct staged *g, const struct object *from,
         arena_printf(&run->mem, "rows of %s", names_show_full(run->then, from, &run->mem))};
     struct restore_load_options o = {.space = run->db->opts.space,
                                      .cache = run->db->cache,
+                                     .faults = run->db->opts.faults,
                                      .stop = job_task_stop_flag(run->task),
                                      .request = &run->request,
                                      .source = run->source,

@@ -3,6 +3,7 @@
 #include "placement/backup/listing.h"
 #include "sql/catalog/names.h"
 #include "sql/restore/check.h"
+#include "sql/restore/regions.h"
 #include "sql/session/session_dump.h"
 #include "sql/session/session_mode.h"
 #include "sql/session/table_restore.h"
@@ -21,6 +22,7 @@ struct planning {
     struct txn_patience how;
     struct arena mem;
     struct restore_spec request;
+    bool allow_transit;
     struct catalog *now;     /* of the session's database; a reference */
     struct search_path path; /* the session's, without its check of today's privileges */
     struct restore_source *source;
@@ -81,6 +83,7 @@ static enum status read_options(struct planning *p, struct err *err)
 
     TRY(backup_stmt_boolean(t, "replace", &replace, err));
     TRY(backup_stmt_boolean(t, "latest", &r->latest, err));
+    TRY(backup_stmt_boolean(t, "allow_transit", &p->allow_transit, err));
     TRY(backup_stmt_text(t, "cluster", &r->cluster_id, err));
     TRY(drop_option(t, "placement", &r->drop_placement, err));
     TRY(drop_option(t, "foreign_keys", &r->drop_foreign_keys, err));
@@ -89,6 +92,7 @@ static enum status read_options(struct planning *p, struct err *err)
                                                       : RESTORE_TABLES;
     r->destination = t->from_history ? "" : t->destination.name;
     r->database = p->s->database;
+    r->regions = "";
     r->new_schema = t->new_name.schema != NULL ? t->new_name.schema : "";
     r->new_name = t->new_name.name != NULL      ? t->new_name.name
                   : r->kind == RESTORE_DATABASE ? t->database.name
@@ -339,14 +343,24 @@ static void warn(void *session, const char *text)
 static enum status check_request(struct planning *p, struct err *err)
 {
     const struct dump_options then = {.catalog = p->then, .env = &p->s->env, .mem = &p->mem};
-    const struct restore_check check = {&p->request,          p->source, &then, p->now,
-                                        p->s->db->opts.space, warn,      p->s};
+    const struct sql_database_options *db = &p->s->db->opts;
+    struct restore_check check = {.request = &p->request,
+                                  .source = p->source,
+                                  .then = &then,
+                                  .now = p->now,
+                                  .space = db->space,
+                                  .warn = warn,
+                                  .arg = p->s};
     struct session_names saved;
     enum status st;
 
+    if (!p->allow_transit)
+        TRY(restore_choose_regions(&p->request, p->then, p->now, db->topology, &p->mem, err));
+    check.may_read_rows = restore_may_run_on(&p->request, db->topology, txn_node(db->space));
     session_enter_catalog(p->s, p->then, &saved);
     st = restore_check(&check, err);
     session_leave_catalog(p->s, &saved);
+out:
     return st;
 }
 

@@ -556,6 +556,7 @@ static enum status open_sql(struct server *sv, const struct options *o, struct l
                                         .log = log,
                                         .audit = o->audit,
                                         .metrics = sv->metrics,
+                                        .faults = sv->faults,
                                         .statement_memory = (size_t)o->statement_memory,
                                         .tablets = o->tablets,
                                         .spill_dir = o->data,
