@@ -183,23 +183,33 @@ static tstamp extend(const struct backup_listing *l, tstamp at, tstamp to, struc
     return at;
 }
 
-/* An incremental backup after the last restorable moment proves that a manifest is missing. */
-static enum status check_newest(const struct backup_listing *l, tstamp end, struct err *err)
+enum status backup_check_no_gap(const struct backup_listing *listing, tstamp reached,
+                                struct err *err)
 {
     char from[BACKUP_TIME_TEXT], to[BACKUP_TIME_TEXT];
+    tstamp resumes = TSTAMP_MAX, newest = 0;
 
-    for (size_t i = 0; i < l->n_entries; i++) {
-        const struct backup_entry *e = &l->entries[i];
+    for (size_t i = 0; i < listing->n_entries; i++) {
+        const struct backup_entry *e = &listing->entries[i];
 
-        if (e->kind != BACKUP_INCREMENTAL || e->from <= end)
+        if (e->kind != BACKUP_INCREMENTAL || e->from <= reached)
             continue;
-        (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                      "destination \"%s\" lacks the manifest of the backup from %s to %s",
-                      l->destination, backup_time_text(end, from), backup_time_text(e->from, to));
-        return err_hint(err, "Later backups depend on it. Put it back, take a new backup, or name "
-                             "a time before the gap.");
+        resumes = e->from < resumes ? e->from : resumes;
+        newest = e->to;
     }
-    return ST_OK;
+    if (newest == 0)
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
+                  "destination \"%s\" lacks the backup from %s to %s", listing->destination,
+                  backup_time_text(reached, from), backup_time_text(resumes, to));
+    if (err == NULL)
+        return ST_REJECT;
+    (void)err_detail(err, "Later backups, up to %s, cannot be restored without it.",
+                     backup_time_text(newest, to));
+    return err_hint(err,
+                    "Put its manifest back, take a full backup, or use the state before the gap "
+                    "with AS OF SYSTEM TIME %lld.",
+                    (long long)reached);
 }
 
 enum status backup_chain_at(const struct backup_listing *listing, tstamp t, struct arena *mem,
@@ -215,7 +225,7 @@ enum status backup_chain_at(const struct backup_listing *listing, tstamp t, stru
         return ST_REJECT;
     }
     c.to = t == BACKUP_NEWEST ? listing->intervals[listing->n_intervals - 1].to : t;
-    if (t == BACKUP_NEWEST && check_newest(listing, c.to, err) != ST_OK)
+    if (t == BACKUP_NEWEST && backup_check_no_gap(listing, c.to, err) != ST_OK)
         return ST_REJECT;
     for (size_t i = 0; i < listing->n_entries && listing->entries[i].to <= c.to; i++)
         if (listing->entries[i].kind == BACKUP_FULL) {

@@ -65,9 +65,13 @@ struct backup_chain {
     tstamp from, to; /* as requested, BACKUP_NEWEST resolved; `from` is 0 for a state */
 };
 
+/* XX001 if an incremental backup begins after `reached`, which proves that one is missing. */
+enum status backup_check_no_gap(const struct backup_listing *listing, tstamp reached,
+                                struct err *err) MRD_CHECKED;
+
 /* The shortest chain that gives the state at t, from the newest full backup at or before it.
- * 22023 if t is in no restorable interval; the detail lists the intervals. BACKUP_NEWEST is
- * refused if newer backups exist beyond a gap. */
+ * 22023 if t is in no restorable interval; the detail lists the intervals. BACKUP_NEWEST fails as
+ * backup_check_no_gap() does, so that an older state is never taken for the newest. */
 enum status backup_chain_at(const struct backup_listing *listing, tstamp t, struct arena *mem,
                             struct backup_chain *out, struct err *err) MRD_CHECKED;
 /* The incremental backups that hold the versions in (from, to]; 22023 if there is a gap. With

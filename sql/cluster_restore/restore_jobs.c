@@ -60,9 +60,10 @@ static enum status source_folder(const struct coordinator *c, struct backup_fold
                              err);
 }
 
-/* Sets *out_to to the newest timestamp that can be applied, which may be the applied one. */
+/* Sets *out_to to the newest timestamp that can be applied, which may be the applied one. Sets
+ * *out_gap if later backups lie beyond a missing one. */
 static enum status find_newest(struct coordinator *c, enum round_method *out_method, tstamp *out_to,
-                               struct err *err)
+                               struct err *out_gap, struct err *err)
 {
     tstamp applied = c->view.state.applied, newest;
     struct backup_folder folder;
@@ -87,6 +88,8 @@ static enum status find_newest(struct coordinator *c, enum round_method *out_met
         *out_method = ROUND_COMPARE;
         *out_to = newest;
     }
+    if (newest <= *out_to)
+        out_gap->st = backup_check_no_gap(&listing, *out_to, out_gap);
 out:
     return st;
 }
@@ -94,6 +97,7 @@ out:
 static enum status catch_up(struct coordinator *c, struct err *err)
 {
     enum round_method method = ROUND_CHANGES;
+    struct err gap = {.st = ST_OK};
     tstamp to = 0;
     enum status st = ST_OK;
 
@@ -103,10 +107,14 @@ static enum status catch_up(struct coordinator *c, struct err *err)
         TRY(round_finish(c, err));
         TRY(coordinator_refresh(c, err));
     }
-    TRY(find_newest(c, &method, &to, err));
+    TRY(find_newest(c, &method, &to, &gap, err));
     if (to > c->view.state.applied) {
         TRY(round_begin(c, method, to, err));
         TRY(round_finish(c, err));
+    }
+    if (gap.st != ST_OK) {
+        *err = gap;
+        st = gap.st;
     }
 out:
     return st;
