@@ -207,7 +207,8 @@ static enum status make_plan(struct attempt *a, bool full, struct err *err)
     tstamp now;
     enum status st;
 
-    TRY(backup_run_plan(a->b, &a->folder, a->args.from, &a->mem, &listing, &plan.from, err));
+    TRY(backup_run_plan(a->b, &a->folder, full ? TSTAMP_MAX : a->args.from, &a->mem, &listing,
+                        &plan.from, err));
     TRY(backups_now(a->b, &now, err));
     a->protected_ts = order->as_of != 0 ? order->as_of : now;
     if (full || plan.from >= a->protected_ts)
@@ -430,6 +431,32 @@ out:
     return st;
 }
 
+/* A backup from before the cluster's first commit would be empty, and no restore could use it. */
+static enum status check_cluster_existed(struct backups *b, tstamp at,
+                                         const struct txn_patience *how, struct err *err)
+{
+    const struct txn_options opts = {.mode = TXN_READ_ONLY,
+                                     .read_ts = at,
+                                     .deadline_mono_ns = how->deadline_mono_ns,
+                                     .cancel = how->cancel};
+    char time[BACKUP_TIME_TEXT];
+    struct txn_scan *scan = NULL;
+    struct txn *t = NULL;
+    struct bytes key, value;
+    enum status st;
+
+    TRY(txn_begin(b->o.space, &opts, &t, err));
+    TRY(txn_scan_open(t, &(struct txn_scan_options){.limit = 1}, &scan, err));
+    st = txn_scan_next(scan, &key, &value, err);
+    if (st == ST_NOTFOUND)
+        st = err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                     "the cluster did not exist at %s", backup_time_text(at, time));
+out:
+    txn_scan_close(scan);
+    txn_free(t);
+    return st;
+}
+
 enum status backup_start(struct backups *b, const struct backup_order *order,
                          const struct txn_patience *how, uint64_t *out_job, struct err *err)
 {
@@ -437,6 +464,8 @@ enum status backup_start(struct backups *b, const struct backup_order *order,
     enum status st;
 
     TRY(backup_check_start(b, order->destination, how, err));
+    if (order->as_of != 0)
+        TRY(check_cluster_existed(b, order->as_of, how, err));
     TRY(backups_transact(b, how, create, &c, err));
     *out_job = c.job;
 out:

@@ -8,6 +8,7 @@
 #include "placement/backup/backup_assign.h"
 #include "placement/backup/backup_export.h"
 #include "placement/backup/backup_pieces.h"
+#include "placement/backup/stored_file.h"
 
 enum {
     REQUEST_SPANS_MAX = 1024,
@@ -57,18 +58,62 @@ struct round {
     struct err *problem; /* why the round left something undone */
 };
 
-/* Whether a backup that the state at t needs has failed its last verification. */
-static bool is_damaged_at(const struct backup_listing *listing, tstamp t, struct arena *mem)
+/* Whether a manifest has failed to load because of its own bytes or key, rather than because the
+ * destination or the key file is unavailable. */
+static bool is_unreadable(const struct backup_folder *folder, const char *name,
+                          const struct err *why)
 {
-    struct backup_chain chain;
+    const struct stored_file f = stored_file_of(folder, NULL, BACKUP_MANIFESTS, name);
+    struct keyring ring;
     struct err ignored;
 
-    if (backup_chain_at(listing, t, mem, &chain, &ignored) != ST_OK)
-        return true;
-    for (size_t i = 0; i < chain.n_entries; i++)
-        if (chain.entries[i]->failed != 0)
-            return true;
-    return false;
+    if (strcmp(why->sqlstate, SQLSTATE_CONFIG_FILE_ERROR) != 0)
+        return strcmp(why->sqlstate, SQLSTATE_DATA_CORRUPTED) == 0 ||
+               strcmp(why->sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) == 0;
+    if (stored_file_keys(&f, &ring, &ignored) != ST_OK)
+        return false;
+    keyring_fini(&ring);
+    return true;
+}
+
+/* Sets *io_from to 0 if a backup that its state needs has failed its last verification, or ends at
+ * or after `read_from` and has a manifest that cannot be read. */
+static enum status check_chain(struct backups *b, const struct backup_folder *folder,
+                               const struct backup_listing *listing, tstamp read_from,
+                               tstamp *io_from, struct err *err)
+{
+    struct backup_chain chain = {0};
+    struct backup_manifest m;
+    struct arena mem, manifest_mem;
+    enum status st = ST_OK;
+    bool usable;
+
+    arena_init(&mem, 0);
+    arena_init(&manifest_mem, 0);
+    usable = backup_chain_at(listing, *io_from, &mem, &chain, err) == ST_OK;
+    for (size_t i = 0; usable && i < chain.n_entries; i++) {
+        const struct backup_entry *e = chain.entries[i];
+
+        usable = e->failed == 0;
+        if (!usable || e->to < read_from)
+            continue;
+        arena_reset(&manifest_mem);
+        st = backup_manifest_load(folder, e->name, &manifest_mem, &m, err);
+        if (st == ST_REJECT && is_unreadable(folder, e->name, err)) {
+            log_event(b->o.log, LOG_WARN, "backup.unreadable", "destination=\"%s\" error=\"%s\"",
+                      listing->destination, err->msg);
+            usable = false;
+        } else if (st != ST_NOTFOUND) { /* retention may have merged it since the listing */
+            TRY(st);
+        }
+        st = ST_OK;
+    }
+    if (!usable)
+        *io_from = 0;
+out:
+    arena_fini(&manifest_mem);
+    arena_fini(&mem);
+    return st;
 }
 
 enum status backup_run_plan(struct backups *b, const struct backup_folder *folder, tstamp preferred,
@@ -90,8 +135,8 @@ enum status backup_run_plan(struct backups *b, const struct backup_folder *folde
         }
         *out_from = interval->to;
     }
-    if (*out_from != 0 && is_damaged_at(out_listing, *out_from, mem))
-        *out_from = 0;
+    if (*out_from != 0)
+        st = check_chain(b, folder, out_listing, preferred, out_from, err);
 out:
     return st;
 }

@@ -13,7 +13,8 @@
 
 /* The first step of every backup. Lists the folder into mem, and chooses the timestamp that an
  * incremental backup would continue: `preferred` if it is restorable, else the newest restorable
- * one, or 0 if there is none. */
+ * one, or 0 if there is none or its chain is damaged. It reads the chain's manifests that end at or
+ * after `preferred`, to notice a lost key: all of them for 0, and none for TSTAMP_MAX. */
 enum status backup_run_plan(struct backups *b, const struct backup_folder *folder, tstamp preferred,
                             struct arena *mem, struct backup_listing *out_listing, tstamp *out_from,
                             struct err *err) MRD_CHECKED;

@@ -278,7 +278,8 @@ static enum status tick(struct scheduler *s, struct err *err)
     TRY(backups_now(s->b, &s->now, err));
     TRY(check_children(s, err));
     plan_retention(s);
-    TRY(backup_run_plan(s->b, &s->folder, s->state.backed_up_to, &s->mem, &listing, &from, err));
+    TRY(backup_run_plan(s->b, &s->folder, s->state.needs_full ? TSTAMP_MAX : s->state.backed_up_to,
+                        &s->mem, &listing, &from, err));
     if (from == 0 || s->state.needs_full) {
         await_full(s);
         return ST_OK;

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "base/clock.h"
 #include "placement/backup/manifest_int.h"
 #include "placement/backup/verification_mark.h"
 
@@ -212,6 +213,19 @@ enum status backup_check_no_gap(const struct backup_listing *listing, tstamp rea
                     (long long)reached);
 }
 
+/* A time that was printed has lost its nanoseconds. If it is not restorable itself, it stands for
+ * an interval that begins within its microsecond. */
+static tstamp restore_nanoseconds(const struct backup_listing *l, tstamp t)
+{
+    for (size_t i = 0; t % NS_PER_US == 0 && i < l->n_intervals; i++) {
+        const struct backup_interval *interval = &l->intervals[i];
+
+        if (t <= interval->to)
+            return t < interval->from && interval->from - t < NS_PER_US ? interval->from : t;
+    }
+    return t;
+}
+
 enum status backup_chain_at(const struct backup_listing *listing, tstamp t, struct arena *mem,
                             struct backup_chain *out, struct err *err)
 {
@@ -224,7 +238,8 @@ enum status backup_chain_at(const struct backup_listing *listing, tstamp t, stru
         (void)describe_intervals(listing, t, err);
         return ST_REJECT;
     }
-    c.to = t == BACKUP_NEWEST ? listing->intervals[listing->n_intervals - 1].to : t;
+    c.to = t == BACKUP_NEWEST ? listing->intervals[listing->n_intervals - 1].to
+                              : restore_nanoseconds(listing, t);
     if (t == BACKUP_NEWEST && backup_check_no_gap(listing, c.to, err) != ST_OK)
         return ST_REJECT;
     for (size_t i = 0; i < listing->n_entries && listing->entries[i].to <= c.to; i++)
@@ -288,7 +303,7 @@ static enum status refuse_choice(const struct destination *d, const char *wanted
         (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
                       "destination \"%s\" holds backups of %zu clusters", destination_name(d),
                       n_matches);
-        (void)err_hint(err, "Select one by its id.");
+        (void)err_hint(err, "Select one by its id: WITH (cluster = 'ID') in SQL, or --cluster-id.");
     } else if (wanted != NULL) {
         (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
                       "destination \"%s\" holds no backup of cluster \"%s\"", destination_name(d),
@@ -303,6 +318,18 @@ static enum status refuse_choice(const struct destination *d, const char *wanted
     else
         (void)err_detail(err, "Its location is %s.", destination_location(d, 0));
     return ST_REJECT;
+}
+
+enum status backup_choose_source(struct backup_folder *io_own, const char *wanted,
+                                 struct arena *mem, struct err *err)
+{
+    struct backup_listing own = {0};
+    enum status st = wanted == NULL ? list_manifests(io_own, mem, &own, err) : ST_OK;
+
+    if (st != ST_OK || own.n_entries > 0)
+        return st;
+    return backup_choose_cluster(io_own->destination, wanted, NULL, io_own->cancel, mem,
+                                 &io_own->cluster_id, err);
 }
 
 enum status backup_choose_cluster(struct destination *d, const char *wanted, const char *except,

@@ -51,6 +51,10 @@ enum status backup_list_clusters(struct destination *d, const bool *cancel, stru
 enum status backup_choose_cluster(struct destination *d, const char *wanted, const char *except,
                                   const bool *cancel, struct arena *mem, const char **out_id,
                                   struct err *err) MRD_CHECKED;
+/* Changes this cluster's folder to that of `wanted`. If that is NULL, it stays unless it has no
+ * backups; then it becomes that of the only cluster that has some. Errors as above. */
+enum status backup_choose_source(struct backup_folder *io_own, const char *wanted,
+                                 struct arena *mem, struct err *err) MRD_CHECKED;
 
 /* Lists a cluster's backups into mem. A cluster without a folder has none. */
 enum status backup_list(const struct backup_folder *folder, struct arena *mem,

@@ -168,18 +168,21 @@ out:
 
 /* VERIFY BACKUP */
 
-/* The folder that WITH (cluster = ...) names, or else this cluster's. */
+/* The folder that a restore of tables would read. */
 static enum status choose_folder(struct session *s, struct backups *b, const struct backup_stmt *t,
                                  struct arena *mem, struct backup_folder *out, struct err *err)
 {
-    const char *wanted = NULL;
+    const char *wanted = NULL, *own;
     enum status st;
 
     TRY(backup_stmt_text(t, "cluster", &wanted, err));
     TRY(backups_own_folder(b, t->destination.name, &s->cancel, mem, out, err));
-    if (wanted != NULL)
-        st = backup_choose_cluster(out->destination, wanted, NULL, &s->cancel, mem,
-                                   &out->cluster_id, err);
+    own = out->cluster_id;
+    TRY(backup_choose_source(out, wanted, mem, err));
+    if (wanted == NULL && strcmp(out->cluster_id, own) != 0)
+        session_notice(s, SQLSTATE_OK, "NOTICE",
+                       "this cluster has no backups there; verifying those of cluster %s",
+                       out->cluster_id);
 out:
     return st;
 }
@@ -241,11 +244,16 @@ static bool send_entry(const struct row_out *out, const struct backup_listing *l
     const struct backup_interval restorable = interval_of(listing, e);
     const char *verdict = e->verified != 0 ? "verified" : "unverified";
     const struct datum row[N_COLUMNS(show_backups_columns)] = {
-        text(listing->cluster_id), text(backup_kind_name(e->kind)), moment(e->from), moment(e->to),
-        number(e->to), number(e->size), text(e->failed != 0 ? "damaged" : verdict),
+        text(listing->cluster_id),
+        text(backup_kind_name(e->kind)),
+        moment(e->from),
+        moment(e->to),
+        number(e->to),
+        number(e->size),
+        text(e->failed != 0 ? "damaged" : verdict),
         moment(e->failed != 0 ? e->failed : e->verified),
-        /* Rounded up, so that the time shown can be restored. */
-        moment(restorable.from == 0 ? 0 : restorable.from + NS_PER_US - 1), moment(restorable.to)};
+        moment(restorable.from),
+        moment(restorable.to)};
 
     return out->row(out->arg, row, N_COLUMNS(show_backups_columns));
 }

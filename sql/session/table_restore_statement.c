@@ -109,8 +109,7 @@ out:
 static enum status choose_cluster(struct planning *p, struct err *err)
 {
     struct restore_spec *r = &p->request;
-    struct backup_listing listing = {0};
-    struct backup_folder own;
+    struct backup_folder own, source;
     enum status st;
 
     if (p->s->db->opts.backups == NULL)
@@ -118,13 +117,13 @@ static enum status choose_cluster(struct planning *p, struct err *err)
                        "this server does not support backups");
     TRY(backups_own_folder(p->s->db->opts.backups, r->destination, p->how.cancel, &p->mem, &own,
                            err));
-    if (r->cluster_id == NULL && !r->latest)
-        TRY(backup_list(&own, &p->mem, &listing, err));
-    if (listing.n_entries > 0)
-        r->cluster_id = own.cluster_id;
-    else
+    source = own;
+    if (r->latest) /* only a lost cluster has salvaged versions */
         TRY(backup_choose_cluster(own.destination, r->cluster_id, own.cluster_id, p->how.cancel,
-                                  &p->mem, &r->cluster_id, err));
+                                  &p->mem, &source.cluster_id, err));
+    else
+        TRY(backup_choose_source(&source, r->cluster_id, &p->mem, err));
+    r->cluster_id = source.cluster_id;
     r->same_cluster = strcmp(r->cluster_id, own.cluster_id) == 0;
 out:
     return st;

@@ -310,8 +310,12 @@ static void store_open_twice_is_refused(void **state)
 {
     struct engine_options opts = {.dir = *state};
     struct engine *first = open_at(*state), *second;
+    char other_path[64];
     struct err err;
 
+    assert_int_equal(engine_wt_open(&opts, &second, &err), ST_REJECT);
+    (void)snprintf(other_path, sizeof other_path, "%s/.", opts.dir);
+    opts.dir = other_path;
     assert_int_equal(engine_wt_open(&opts, &second, &err), ST_REJECT);
     assert_string_equal(err.sqlstate, SQLSTATE_OBJECT_IN_USE);
     engine_close(first);
