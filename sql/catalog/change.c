@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "placement/counter.h"
 #include "sql/catalog/cluster_mode.h"
+#include "sql/catalog/placement.h"
 #include "sql/catalog/snapshot.h"
 
 /*
@@ -479,6 +480,25 @@ out:
     return st;
 }
 
+/* Writers obey a residency, but do not list policies among the rows that they use. So a new one
+ * revokes whole leases: no gateway may go on with the part of its lease that seems unaffected. */
+static enum status note_residency(const struct catalog_writes *w, struct arena *mem,
+                                  struct uses *changed, struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < w->n && !changed->all; i++) {
+        struct object o;
+
+        if (w->items[i].gone)
+            continue;
+        TRY(object_decode(w->items[i].row, mem, &o, err));
+        changed->all = place_sets_residency(&o);
+    }
+out:
+    return st;
+}
+
 enum status catalog_seal_mode(struct catalog_cache *cache, struct txn_space *space, struct txn *t,
                               const struct txn_patience *how, const struct mode_change *change,
                               struct err *err)
@@ -494,6 +514,7 @@ enum status catalog_seal_mode(struct catalog_cache *cache, struct txn_space *spa
     TRY(catalog_written(t, &mem, &w, err));
     if (base != NULL) /* what is locked is the same in all versions since */
         TRY(catalog_writes_mean(base, &w, &changed, NULL, err));
+    TRY(note_residency(&w, &mem, &changed, err));
     TRY(txn_schema_change(t, uses_scope(&changed), err));
     TRY(txn_schema_latest(space, how, &lease, err));
     TRY(catalog_cache_current(cache, how, &lease, &last, err));

@@ -186,6 +186,16 @@ void place_hide_values(const struct catalog *c, uint32_t table_id, enum status s
     (void)err_detail(err, "Values are not shown: they would leave the table's residency.");
 }
 
+bool place_sets_residency(const struct object *o)
+{
+    struct policy p;
+    bool sets = o->kind == OBJECT_PLACEMENT && parse_resident(o->comment, &p);
+
+    for (size_t i = 0; !sets && o->kind == OBJECT_PLACED_ROWS && i < o->rows->n; i++)
+        sets = parse_resident(o->rows->values[i].policy, &p);
+    return sets;
+}
+
 bool place_has_residency(const struct catalog *c, const struct table *t)
 {
     const struct placed_rows *rows = place_rows(c, t);
