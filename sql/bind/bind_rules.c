@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
 #include "sql/bind/routine.h"
+#include "sql/catalog/roles.h"
 #include "sql/func/func_record.h"
 #include "sql/parse/parse.h"
 #include "sql/types/type_name.h"
@@ -173,6 +174,30 @@ static uint64_t guards_of(const struct table *t, uint16_t column)
     return guards;
 }
 
+static void note_routine(void *arg, const struct bx *e, unsigned level)
+{
+    bool *found = arg;
+
+    (void)level;
+    *found |= e->kind == BX_FUNC && e->func.func->routine != NULL;
+}
+
+/* Returns row_value.owner. */
+static const struct func_user *owner_for(const struct bind_options *opts, const struct table *t,
+                                         const struct bx *value)
+{
+    struct func_user *owner;
+    bool calls_routine = false;
+
+    bx_walk(value, note_routine, &calls_routine);
+    if (!calls_routine)
+        return NULL;
+    owner = arena_alloc(opts->mem, sizeof *owner);
+    *owner = roles_owner_of(opts->catalog, t, opts->env->user);
+    owner->current = arena_strdup(opts->mem, owner->current);
+    return owner;
+}
+
 /* Predicates come before the expressions that they guard. */
 static int unguarded_first(const void *a, const void *b)
 {
@@ -206,6 +231,7 @@ enum status bind_computed(const struct bind_options *opts, const struct table *t
                               CAST_ASSIGNMENT, &values[n].value, err));
         TRY(settle_unknown(&r.b, values[n].value, &values[n].value, err));
         values[n].guards = guards_of(t, i);
+        values[n].owner = owner_for(opts, t, values[n].value);
         values[n++].column = i;
     }
     qsort(values, n, sizeof *values, unguarded_first);
@@ -392,14 +418,17 @@ enum status bind_rules(const struct bind_options *opts, const struct table *t,
     TRY(bind_checks(opts, t, &rules, err));
     for (uint16_t i = 0; i < t->n_columns; i++) {
         const struct column *c = &t->columns[i];
+        struct row_value *v;
 
         if (c->generated_sql == NULL)
             continue;
         if (rules.generated == NULL)
             rules.generated = arena_zalloc(opts->mem, t->n_columns * sizeof *rules.generated);
         TRY(sql_parse_kept_expr(c->generated_sql, opts->mem, &e, err));
-        rules.generated[rules.n_generated].column = i;
-        TRY(bind_generated(opts, t, c, e, &rules.generated[rules.n_generated++].value, err));
+        v = &rules.generated[rules.n_generated++];
+        v->column = i;
+        TRY(bind_generated(opts, t, c, e, &v->value, err));
+        v->owner = owner_for(opts, t, v->value);
     }
     if (table_has_computed(t))
         TRY(bind_computed(opts, t, 0, &rules.computed, &rules.n_computed, err));

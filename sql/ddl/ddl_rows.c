@@ -48,7 +48,24 @@ static bool keeps_domain(const struct alter *a, const struct column *c)
     return keeps && !any_converted(a, &c->id, 1);
 }
 
-/* A foreign key or a domain that held goes on to hold: only new ones are asked for, those that have just been made valid, and
+static bool converts_a_column(const struct alter *a)
+{
+    bool any = false;
+
+    for (size_t i = 0; i < a->old->n_columns; i++)
+        any |= any_converted(a, &a->old->columns[i].id, 1);
+    return any;
+}
+
+/* Could a constraint that held be violated now? */
+static bool may_break(const struct alter *a, const struct constraint *k)
+{
+    if (k->kind != CONSTRAINT_FOREIGN_KEY)
+        return converts_a_column(a);
+    return any_converted(a, k->foreign->columns, k->foreign->n) || parent_converted(a, k->foreign);
+}
+
+/* A constraint or a domain that held goes on to hold: only new ones are asked for, those that have just been made valid, and
  * those whose columns get new values. */
 static struct table asked_table(const struct alter *a)
 {
@@ -68,8 +85,7 @@ static struct table asked_table(const struct alter *a)
         const struct constraint *k = &a->b.t->constraints[i];
         const struct constraint *was = table_constraint_by_id(a->old, k->id);
 
-        if (k->kind != CONSTRAINT_FOREIGN_KEY || was == NULL || was->not_valid ||
-            any_converted(a, k->foreign->columns, k->foreign->n) || parent_converted(a, k->foreign))
+        if (was == NULL || was->not_valid || may_break(a, k))
             asked[t.n_constraints++] = *k;
     }
     return t;

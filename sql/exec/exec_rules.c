@@ -80,6 +80,28 @@ static bool is_needed(const struct table *t, const struct row_value *v, const st
     return v->guards == 0;
 }
 
+/* A function may be declared immutable and still have effects. It must not get the privileges of
+ * a role that merely deletes a row or alters the table. */
+static enum status eval_as_owner(const struct row_value *v, struct eval *ev, struct func_env *env,
+                                 struct datum *out, struct err *err)
+{
+    const struct func_user *caller = env->user;
+    struct func_user owner = *v->owner;
+    enum status st;
+
+    owner.session = caller->session;
+    owner.superuser_name = caller->superuser_name;
+    owner.on_behalf = caller;
+    env->user = &owner;
+    if (env->catalog != NULL)
+        env->catalog->act_as(env->catalog->arg, &owner);
+    st = bx_eval_typed(v->value, ev, out, err);
+    if (env->catalog != NULL)
+        env->catalog->act_as(env->catalog->arg, caller);
+    env->user = caller;
+    return st;
+}
+
 enum status rules_value(const struct table *t, const struct row_value *v, const struct eval *ev,
                         struct datum *row, struct err *err)
 {
@@ -92,6 +114,8 @@ enum status rules_value(const struct table *t, const struct row_value *v, const 
     }
     env.style = NULL;
     plain.env = &env;
+    if (v->owner != NULL && env.user != NULL && env.user->role != v->owner->role)
+        return eval_as_owner(v, &plain, &env, &row[v->column], err);
     return bx_eval_typed(v->value, &plain, &row[v->column], err);
 }
 

@@ -96,7 +96,7 @@ struct rte *moved_rte(struct move *m, const struct rte *r, size_t n_before)
     out->computed = arena_alloc(m->p->mem, (r->n_computed + 1) * sizeof *out->computed);
     for (size_t i = 0; i < r->n_computed; i++)
         out->computed[i] = (struct row_value){r->computed[i].column, moved(m, r->computed[i].value),
-                                              r->computed[i].guards};
+                                              r->computed[i].guards, r->computed[i].owner};
     return out;
 }
 

@@ -150,7 +150,8 @@ static enum status fill_views(const struct virtual_source *from, struct virtual_
             continue;
         row = ROW(&s, views);
         put_names(&s, row, catalog_schema_name(c, o->schema), o->name);
-        pg_put_text(&row[pg_info_views_view_definition], pg_view_text(&s.text, o->view));
+        if (from->env->user == NULL || rights_owns(c, from->env->user->role, o))
+            pg_put_text(&row[pg_info_views_view_definition], pg_view_text(&s.text, o->view));
         pg_put_text(&row[pg_info_views_check_option], checks[o->view->check]);
     }
     return ST_OK;
