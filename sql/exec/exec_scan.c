@@ -331,7 +331,7 @@ static bool early_filter(void *arg, struct bytes key, struct bytes value)
 
     if (row_is_mixed(r->table, p->scan.index) && !row_is_of(r->table, key))
         return false;
-    if (p->scan.n_early == 0)
+    if (p->scan.n_early == 0 || n->scan.doubt) /* a failure may be slow: it is not repeated */
         return true;
     ev.mem = n->scan.early_mem;
     arena_reset(ev.mem);

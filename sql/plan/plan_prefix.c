@@ -5,6 +5,8 @@
 #include "sql/func/like.h"
 #include "sql/plan/plan_int.h"
 
+enum { PREFIX_MAX = 1024 }; /* bytes; more would hardly narrow a range */
+
 static bool is_text_constant(const struct bx *e)
 {
     return e->kind == BX_CONST && !e->konst.null && e->type == TYPE_TEXT;
@@ -87,16 +89,29 @@ static struct bx *text_constant(struct arena *mem, struct bytes value)
     return k;
 }
 
+static size_t usable_length(struct bytes prefix)
+{
+    size_t len = prefix.len < PREFIX_MAX ? prefix.len : PREFIX_MAX;
+
+    while (len < prefix.len && (prefix.ptr[len] & 0xc0) == 0x80) /* whole UTF-8 characters */
+        len--;
+    return len;
+}
+
 bool plan_prefix_range(struct planner *p, const struct bx *e, struct prefix_range *out)
 {
+    struct arena_mark mark = arena_mark(p->mem);
     struct bytes prefix;
     struct buf end = {0};
     struct bx *text = find_prefix(e, p->mem, &prefix);
     bool bounded;
 
+    if (text != NULL)
+        buf_put(&end, prefix.ptr, usable_length(prefix));
+    arena_cut(p->mem, &mark); /* it may hold several copies of a long pattern */
     if (text == NULL)
         return false;
-    buf_put(&end, prefix.ptr, prefix.len);
+    prefix = arena_copy(p->mem, buf_bytes(&end));
     bounded = key_prefix_end(&end);
     if (bounded)
         *out = (struct prefix_range){text, text_constant(p->mem, prefix),
