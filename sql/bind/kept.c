@@ -493,7 +493,51 @@ static void show_call(const struct catalog *c, const struct search_path *path,
     }
 }
 
-/* CREATE VIEW v (a, b): the names stand around a query that has others. */
+/* The position of the output column that a bare name in ORDER BY means, or n_columns. */
+static size_t sorted_output(const struct expr *e, const char *const *names, size_t n_columns)
+{
+    size_t i = 0;
+
+    if (e->kind != EXPR_COLUMN || e->column.n_names != 1)
+        return n_columns;
+    while (i < n_columns && strcmp(names[i], e->column.names[0]) != 0)
+        i++;
+    return i;
+}
+
+/* CREATE VIEW v (a, b): makes the names aliases of a simple query, so that the view that is created
+ * from the text is still updatable. Returns false, with nothing changed, for any other query. */
+static bool name_targets(struct select_stmt *s, const struct query *q, const struct view_def *v,
+                         struct arena *mem)
+{
+    const char **names = arena_alloc(mem, (v->n_columns + 1) * sizeof *names);
+    size_t n = v->n_columns;
+    bool simple =
+        s->kind == SELECT_PLAIN && s->targets.n == n && s->group_by.n == 0 && s->distinct_on.n == 0;
+    bool same = true;
+
+    for (size_t i = 0; simple && i < n; i++) {
+        names[i] = v->columns[i].name;
+        same &= strcmp(q->names[i], names[i]) == 0;
+        simple = s->targets.items[i].expr->kind != EXPR_STAR;
+    }
+    for (size_t i = 0; simple && i < s->order_by.n; i++) /* a new name must not capture a column */
+        simple = sorted_output(s->order_by.items[i].expr, q->names, n) < n ||
+                 sorted_output(s->order_by.items[i].expr, names, n) == n;
+    if (!simple || same)
+        return false;
+    for (size_t i = 0; i < s->order_by.n; i++) {
+        size_t at = sorted_output(s->order_by.items[i].expr, q->names, n);
+
+        if (at < n)
+            s->order_by.items[i].expr->column.names[0] = names[at];
+    }
+    for (size_t i = 0; i < n; i++)
+        s->targets.items[i].alias = names[i];
+    return true;
+}
+
+/* Otherwise the names stand around a query that has others. */
 static const char *with_names(const struct query *q, const struct view_def *v, const char *sql,
                               struct arena *mem)
 {
@@ -538,6 +582,8 @@ const char *kept_select_show(const struct bind_options *with, const struct searc
     struct stmt stmt = {.kind = STMT_SELECT};
     const struct select_stmt *s;
     struct bound bound;
+    const char *sql;
+    bool named;
 
     opts.uses = &uses;
     if (kept_query_parse(v, mem, &s, NULL) != ST_OK)
@@ -562,5 +608,7 @@ const char *kept_select_show(const struct bind_options *with, const struct searc
         else
             show_name(c, path, &uses.items[i], mem);
     }
-    return with_names(bound.query, v, names_show_types(c, path, deparse_select(s, mem), mem), mem);
+    named = name_targets(stmt.select, bound.query, v, mem);
+    sql = names_show_types(c, path, deparse_select(s, mem), mem);
+    return named ? sql : with_names(bound.query, v, sql, mem);
 }

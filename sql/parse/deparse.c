@@ -445,7 +445,8 @@ static void put_func(struct buf *out, const struct expr_func *f)
     }
     if (put_worded(out, f))
         return;
-    if (f->form == FUNC_WORD || strcmp(f->name, EXPR_GROUPING_SETS) == 0)
+    if (f->form == FUNC_WORD || strcmp(f->name, EXPR_GROUPING_SETS) == 0 ||
+        (f->schema == NULL && strcmp(f->name, "grouping") == 0))
         put(out, f->name);
     else
         deparse_ident(out, f->name);
