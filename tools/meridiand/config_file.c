@@ -31,6 +31,20 @@ static char *copy_until_comment(const char *text, const char *marks, struct aren
     return arena_strndup(mem, text, (size_t)(end - text));
 }
 
+/* Like copy_until_comment(), but a word in double quotes may hold a comment mark. */
+static char *copy_value(const char *text, struct arena *mem)
+{
+    const char *tail = text, *close;
+
+    for (const char *p = text; *p != '\0' && !(is_comment_or_end(p) && isspace((uint8_t)p[-1]));
+         p++) {
+        if (*p == '"' && (close = strchr(p + 1, '"')) != NULL)
+            tail = p = close;
+    }
+    return arena_printf(mem, "%.*s%s", (int)(tail - text), text,
+                        copy_until_comment(tail, "#;", mem));
+}
+
 static enum status unquote(const char *text, struct arena *mem, const char **out, struct err *err)
 {
     char quote = *text, *value = arena_alloc(mem, strlen(text));
@@ -92,7 +106,7 @@ static enum status parse_line(const char *text, struct arena *mem, struct config
     out->quoted = *rest == '"' || *rest == '\'';
     if (out->quoted)
         return unquote(rest, mem, &out->value, err);
-    out->value = copy_until_comment(rest, "#;", mem);
+    out->value = copy_value(rest, mem);
     return check_unquoted(out->value, err);
 }
 

@@ -93,6 +93,16 @@ static enum status check_data(const struct config_line *line, struct err *err)
                : check_misnamed_store(line->verbatim_value, err);
 }
 
+/* A misread name would audit nothing, without a word. */
+static enum status check_role_name(const struct config_line *line, struct err *err)
+{
+    if (line->quoted || (strpbrk(line->value, ",;") == NULL && stray_syntax(line->value) == NULL))
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_CONFIG_FILE_ERROR,
+                  "\"%s\" does not look like the name of one role", line->value);
+    return err_hint(err, "Correct it, or put it in quotes if it is intended.");
+}
+
 /* Sections select nothing, so a file with one for each node would start the last of them. */
 static enum status set_node(struct file_state *fs, const struct config_line *line, struct err *err)
 {
@@ -130,6 +140,8 @@ static enum status file_line(void *arg, const struct config_line *line, struct e
                        def->name);
     if (is_setting(def, "data") && line->value != NULL)
         TRY(check_data(line, err));
+    if (is_setting(def, "audit") && line->value != NULL)
+        TRY(check_role_name(line, err));
     fs->previous = def;
     st = is_setting(def, "node") ? set_node(fs, line, err) : def->set(fs->o, line->value, err);
 out:
