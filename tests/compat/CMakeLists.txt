@@ -11,10 +11,11 @@ foreach(name driver interface)
   set_tests_properties(compat.${name} PROPERTIES TIMEOUT 300 LABELS compat)
 endforeach()
 
-foreach(name old_clients rolling)
+foreach(name old_clients old_server rolling)
   add_test(NAME compat.${name} COMMAND ${TCLSH} ${PROJECT_SOURCE_DIR}/tests/harness/run.tcl
     ${CMAKE_CURRENT_SOURCE_DIR}/${name}.test)
   set_tests_properties(compat.${name} PROPERTIES TIMEOUT 300 LABELS "tcl;compat"
     ENVIRONMENT "BIN=${CMAKE_BINARY_DIR}/tools;TCLLIBPATH=${CMAKE_BINARY_DIR}/tools/tcl")
 endforeach()
-set_tests_properties(compat.rolling PROPERTIES TIMEOUT 1800) # it may build the previous release
+set_tests_properties(compat.old_server compat.rolling PROPERTIES TIMEOUT 1800
+  RESOURCE_LOCK previous_release) # they may build it

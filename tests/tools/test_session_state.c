@@ -24,6 +24,8 @@ static void statements_that_create_state_are_noticed(void **state)
         "SET SESSION CHARACTERISTICS AS TRANSACTION READ ONLY",
         "SET local_thing.x = 1",
         "SELECT pg_catalog.\"set_config\"('role', 'app', false)",
+        "SELECT set_config('a.b', ', true)', false)",
+        "SELECT set_config('a.b', f(1, true), true AND false)",
         "SELECT PG_TRY_ADVISORY_LOCK(1)",
         "CREATE /* for now */ TEMP TABLE t (a int)",
         "CREATE OR REPLACE TEMPORARY VIEW v AS SELECT 1",
@@ -47,6 +49,7 @@ static void ordinary_statements_are_not_suspected(void **state)
         "INSERT INTO weather (temp) VALUES (1) ON CONFLICT (k) DO UPDATE SET temp = 2",
         "SET transaction_age = 5; BEGIN; SHOW transaction_id",
         "BEGIN; SET LOCAL ROLE app; SET TRANSACTION READ ONLY; SET CONSTRAINTS ALL DEFERRED",
+        "SELECT set_config('a.b', f($1, ')'), TRUE )",
         "SELECT pg_advisory_xact_lock(1) /* open",
     };
 

@@ -24,13 +24,19 @@ enum {
     OID_NUMERIC = 1700
 };
 
+enum { REPLAYED_MAX = 64 };
+
 /* What the session has beyond the parameters of its connection. */
 struct session_state {
     char *restore_sql; /* sets the settings of the previous connection; owned, NULL if none */
     bool in_place;     /* the current connection has them */
     bool reported;     /* its server reports the state */
     bool suspected;    /* it does not, and a statement may have created some */
-    char lost[256];    /* state that could not be restored; empty if none. Blocks all statements */
+    /* For such a server: the SET and RESET statements that succeeded outside a transaction, in
+     * order, and one that has not been answered yet. All are owned. */
+    char *replayed[REPLAYED_MAX], *unanswered;
+    size_t n_replayed;
+    char lost[256]; /* state that could not be restored; empty if none. Blocks all statements */
 };
 
 struct mrd_conn {
@@ -84,12 +90,14 @@ MRD_HIDDEN bool conn_was_refused(const struct mrd_conn *c, enum mrd_status st, i
 MRD_HIDDEN void session_state_attached(struct mrd_conn *c);
 MRD_HIDDEN enum mrd_status session_state_restore(struct mrd_conn *c);
 MRD_HIDDEN void session_state_sending(struct mrd_conn *c, const char *sql);
+MRD_HIDDEN void session_state_answered(struct mrd_conn *c, const PGresult *res);
 /* Whether committing the open transaction changes the session's state. */
 MRD_HIDDEN bool session_state_is_pending(const struct mrd_conn *c);
 /* Such a transaction may have committed while its connection was lost. */
 MRD_HIDDEN void session_state_lose_pending(struct mrd_conn *c);
 /* Takes the state from a connection that is about to be closed. */
 MRD_HIDDEN void session_state_save(struct mrd_conn *c);
+MRD_HIDDEN void session_state_fini(struct mrd_conn *c);
 /* Reports session.lost as MRD_LOST. */
 MRD_HIDDEN enum mrd_status session_state_refuse(struct mrd_conn *c);
 

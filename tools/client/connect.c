@@ -253,7 +253,7 @@ void mrd_close(struct mrd_conn *c)
         return;
     PQfinish(c->pg);
     free(c->where);
-    free(c->session.restore_sql);
+    session_state_fini(c);
     free(c);
 }
 

@@ -57,6 +57,7 @@ static enum mrd_status drain(struct mrd_conn *c)
     PGresult *res;
 
     while ((res = PQgetResult(c->pg)) != NULL) {
+        session_state_answered(c, res);
         if (end_copy(c, res))
             st = conn_misuse(c, "COPY must be run as a single statement with mrd_copy");
         else if (st == MRD_OK && is_error(res))
@@ -82,6 +83,7 @@ static enum mrd_status take(struct mrd_rows *r)
     r->res = PQgetResult(c->pg);
     if (r->res == NULL)
         return MRD_DONE;
+    session_state_answered(c, r->res);
     if (is_error(r->res))
         return conn_failed(c, r->res);
     if (end_copy(c, r->res))
@@ -118,6 +120,7 @@ enum mrd_status rows_drain(struct mrd_conn *c, int64_t *affected)
     PGresult *res;
 
     while (st == MRD_OK && (res = PQgetResult(c->pg)) != NULL) {
+        session_state_answered(c, res);
         if (is_error(res))
             st = conn_failed(c, res);
         else if (end_copy(c, res))

@@ -3,6 +3,7 @@
  *
  * The server reports that state as parameters (sql/session/session_state.h). Servers of release
  * 0.1.0 do not, so the text of statements sent to them is searched for whatever creates state.
+ * A plain SET is repeated on the next connection; anything else counts as lost.
  */
 #include <ctype.h>
 #include <stdio.h>
@@ -68,10 +69,33 @@ static bool statement_creates_state(const char *p)
            (is_one_of(p, set) && !is_one_of(next_word(p), of_one_transaction));
 }
 
+/* Whether the call that starts here surely ends in ", true)". */
+static bool is_local_set_config(const char *p)
+{
+    static const char *const yes[] = {"true", NULL};
+    const char *last_argument = NULL;
+    bool quoted = false;
+    int depth = 0;
+
+    for (p = next_word(p); *p != '\0' && (depth > 0 || *p == '('); p++) {
+        if (strchr("\\\"", *p) != NULL || (!quoted && strchr("-/", *p) != NULL) ||
+            (!quoted && *p == '$' && !isdigit((unsigned char)p[1])))
+            return false; /* an escape, a comment or another kind of quote */
+        quoted ^= *p == '\'';
+        depth += quoted ? 0 : (*p == '(') - (*p == ')');
+        if (!quoted && depth == 1 && *p == ',')
+            last_argument = skip_blanks_and_comments(p + 1);
+        if (depth == 0)
+            return last_argument != NULL && is_one_of(last_argument, yes) &&
+                   next_word(last_argument) == p;
+    }
+    return false;
+}
+
 static bool word_creates_state(const char *p)
 {
-    static const char *const alone[] = {"set_config",
-                                        "pg_temp",
+    static const char *const set_config[] = {"set_config", NULL};
+    static const char *const alone[] = {"pg_temp",
                                         "pg_advisory_lock",
                                         "pg_advisory_lock_shared",
                                         "pg_try_advisory_lock",
@@ -81,6 +105,8 @@ static bool word_creates_state(const char *p)
                                         "into",   "with",    NULL};
     static const char *const second[] = {"temp", "temporary", "hold", NULL};
 
+    if (is_one_of(p, set_config))
+        return !is_local_set_config(p);
     return is_one_of(p, alone) || (is_one_of(p, first) && is_one_of(next_word(p), second));
 }
 
@@ -104,10 +130,109 @@ void session_state_attached(struct mrd_conn *c)
     c->session.suspected = false;
 }
 
+/* A single SET or RESET that outlasts its transaction. */
+static bool is_replayable(const char *sql)
+{
+    static const char *const set[] = {"set", NULL}, *const reset[] = {"reset", NULL};
+    const char *start = skip_blanks_and_comments(sql), *end = strchr(start, ';');
+
+    return (is_one_of(start, reset) || (is_one_of(start, set) && statement_creates_state(start))) &&
+           (end == NULL || *skip_blanks_and_comments(end + 1) == '\0');
+}
+
+/* Whether the text may undo a statement that would be repeated. */
+static bool may_reset(const char *sql)
+{
+    static const char *const verbs[] = {"reset", "discard", NULL};
+    bool found = is_one_of(skip_blanks_and_comments(sql), verbs);
+
+    while (!found && (sql = strchr(sql, ';')) != NULL)
+        found = is_one_of(skip_blanks_and_comments(++sql), verbs);
+    return found;
+}
+
 void session_state_sending(struct mrd_conn *c, const char *sql)
 {
-    if (!c->session.reported && !c->session.suspected)
-        c->session.suspected = may_create_state(sql);
+    struct session_state *s = &c->session;
+
+    if (s->reported || s->suspected)
+        return;
+    free(s->unanswered);
+    s->unanswered = NULL;
+    if (PQtransactionStatus(c->pg) == PQTRANS_IDLE && is_replayable(sql)) {
+        s->unanswered = strdup(sql);
+        s->suspected = s->unanswered == NULL;
+    } else {
+        s->suspected = may_create_state(sql) ||
+                       ((s->n_replayed > 0 || s->restore_sql != NULL) && may_reset(sql));
+    }
+}
+
+/* Whether two statements are the same up to the value that they assign. */
+static bool sets_the_same(const char *a, const char *b)
+{
+    const char *to = strcasestr(a, " to ");
+    size_t len = strcspn(a, "=");
+
+    if (to != NULL && (size_t)(to - a) < len)
+        len = (size_t)(to - a) + 3;
+    if (strcspn(a, "'\"-/") < len) /* the = or TO is in a literal or a comment */
+        return strcmp(a, b) == 0;
+    return strncasecmp(a, b, len + 1) == 0;
+}
+
+void session_state_answered(struct mrd_conn *c, const PGresult *res)
+{
+    struct session_state *s = &c->session;
+    char *sql = s->unanswered;
+    size_t n = 0;
+
+    s->unanswered = NULL;
+    if (sql == NULL || PQresultStatus(res) != PGRES_COMMAND_OK) {
+        free(sql);
+        return;
+    }
+    for (size_t i = 0; i < s->n_replayed; i++) {
+        if (sets_the_same(s->replayed[i], sql))
+            free(s->replayed[i]);
+        else
+            s->replayed[n++] = s->replayed[i];
+    }
+    if (n < REPLAYED_MAX) {
+        s->replayed[n++] = sql;
+    } else {
+        free(sql);
+        s->suspected = true;
+    }
+    s->n_replayed = n;
+}
+
+/* Appends the statements to restore_sql. Returns false if memory is short. */
+static bool keep_replayed(struct session_state *s)
+{
+    bool kept = true;
+
+    for (size_t i = 0; i < s->n_replayed; i++) {
+        char *joined;
+
+        kept = kept && asprintf(&joined, "%s\n;%s", s->restore_sql != NULL ? s->restore_sql : "",
+                                s->replayed[i]) >= 0;
+        if (kept) {
+            free(s->restore_sql);
+            s->restore_sql = joined;
+        }
+        free(s->replayed[i]);
+    }
+    s->n_replayed = 0;
+    free(s->unanswered);
+    s->unanswered = NULL;
+    return kept;
+}
+
+void session_state_fini(struct mrd_conn *c)
+{
+    (void)keep_replayed(&c->session); /* only to free them */
+    free(c->session.restore_sql);
 }
 
 static void mark_lost(struct mrd_conn *c, const char *what)
@@ -123,7 +248,7 @@ void session_state_save(struct mrd_conn *c)
     if (!c->session.in_place)
         return; /* the connection never had the state, so it knows nothing about it */
     c->session.in_place = false;
-    if (c->session.suspected)
+    if (!keep_replayed(&c->session) || c->session.suspected)
         mark_lost(c, "settings or other state that this server does not report");
     if (objects != NULL && *objects != '\0')
         mark_lost(c, objects);
