@@ -647,6 +647,10 @@ static enum status do_alter_cluster(struct session *s, const struct alter_cluste
     if (o->cluster_change == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "this server does not support cluster changes");
+    if (o->audit != NULL)
+        session_audit(s, t->change == CLUSTER_PURGE
+                             ? "change=\"ALTER CLUSTER PURGE DROPPED\" object=\"\""
+                             : "change=\"ALTER CLUSTER\" object=\"\"");
     st = o->cluster_change(o->cluster_info_arg, t, &how, err);
     if (st == ST_RETRY) /* by the user, who has had enough, not by us */
         st = err->st = ST_REJECT;
