@@ -223,7 +223,7 @@ static void tell_progress(void *arg, const struct job *job)
                job->state == JOB_PAUSED ? ", paused"
                : job->waits_for[0] != 0 ? ", waits: "
                                         : "",
-               job->waits_for);
+               job->state == JOB_PAUSED ? "" : job->waits_for);
 }
 
 static enum status wait_for_job(const struct ddl_env *env, uint64_t job, struct job_wait how,
