@@ -1,11 +1,11 @@
 /*
- * voids.h - long stretches of DATA in which a read found nothing but deletions, so that the next one steps over them: the head of a queue, whose entries are
- * kept as long as its history.
+ * voids.h - the tombstone-span cache (V9): spans of DATA that hold only deleted rows, which scans
+ * skip in both directions. The head of a queue is one, for as long as its history is kept.
  *
- * Whoever finds one says so; once a second read, which began later, has found the same, it is relied on. A write takes its place out of the stretch. All is in
- * memory, and there are few.
+ * A span that a scan reports is a candidate, because writes since the scan's snapshot are unknown.
+ * A later scan that reports the same keys confirms it. A write cuts its row out of every span.
  *
- * Threads: any. One mutex, a leaf; none is taken where there are no stretches.
+ * Threads: any. One mutex, a leaf, which is not taken while the cache is empty.
  */
 #ifndef MRD_STORAGE_VOIDS_H
 #define MRD_STORAGE_VOIDS_H
@@ -13,41 +13,45 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
+#include "base/array.h"
 #include "base/bytes.h"
 #include "base/ids.h"
 
-enum { VOIDS_MAX = 64 };
+/* Limits of the confirmed spans, and of the candidates. The least recently used is evicted. */
+enum { VOIDS_MAX = 8192, VOIDS_KEY_BYTES_MAX = 4 * 1024 * 1024 };
+
+/* Spans in order of key. None overlaps another. */
+struct void_set {
+    ARRAY_OF(struct void_span *)
+    size_t key_bytes;
+};
 
 struct voids {
     pthread_mutex_t mu;
-    _Atomic size_t n;
-    _Atomic uint64_t clock; /* rises with each stretch that is noted */
-    struct void_span {
-        struct buf start,
-            end;        /* between rows: all versions of one are in it, or none; the end is not */
-        tstamp newest;  /* of the deletions there: no earlier read may skip them */
-        uint64_t since; /* clock */
-        bool sure;      /* found twice */
-        uint64_t used;
-    } at[VOIDS_MAX]; /* in order, none overlaps another */
+    _Atomic size_t n;       /* spans in both sets, as of the last unlock */
+    _Atomic uint64_t clock; /* rises with each candidate */
+    uint64_t n_uses;        /* guarded by mu, as the sets are */
+    struct void_set confirmed, candidates;
 };
 
 void voids_init(struct voids *v);
 void voids_fini(struct voids *v);
 
-/* To be read before the cursor is opened that finds something. */
+/* Must be read before the cursor is opened whose findings are reported. */
 static inline uint64_t voids_clock(struct voids *v)
 {
     return atomic_load(&v->clock);
 }
 
-/* Nothing in [start, end) but deletions, the newest one as given, and no version above the read's timestamp. */
+/* Reports that the newest version of every row in [start, end) is a tombstone, at or below
+ * `newest`. The bounds lie between rows. */
 void voids_found(struct voids *v, struct bytes start, struct bytes end, tstamp newest,
                  uint64_t clock);
-/* True: a read at t whose cursor stands at `key` finds nothing before *out_end (overwritten). */
-bool voids_skip(struct voids *v, struct bytes key, tstamp t, struct buf *out_end,
-                tstamp *out_newest);
-/* There is something now. After the write is there for cursors, and before anybody may rely on it. row: its key, without the version. */
+/* Returns true, and overwrites the outputs, if `key` is in a span that a read at t may skip. */
+bool voids_skip(struct voids *v, struct bytes key, tstamp t, struct buf *out_start,
+                struct buf *out_end, tstamp *out_newest);
+/* Reports a write to a row, by its key without the version. Call it after cursors can see the
+ * write, and before any reader may depend on it. */
 void voids_wrote(struct voids *v, struct bytes row);
 
 #endif

@@ -4,7 +4,7 @@
 
 enum {
     VOID_LEAST = 64, /* deletions in a row: fewer are passed sooner than noted */
-    VOID_LOOK = 16,
+    VOID_LOOK = 16,  /* deletions between two lookups in the cache, and the cost of a skip */
     ROWS_DEFAULT = 256,
     NS_DEFAULT = 2 * NS_PER_MS,
     VERSIONS_MAX = 4096,   /* looked at in one slice, live or not */
@@ -23,17 +23,19 @@ struct scan {
     bool finished; /* the key in `at` has been dealt with */
     struct {
         bool found, tombstone;
+        bool is_newest; /* the key has no version above the timestamp */
         tstamp ts;
         struct buf value;
     } best; /* reverse: the newest visible version met so far */
-    /* Forward: keys in a row of which only deletions are left (storage/engine/voids.h). */
+    /* The current run of consecutive deleted rows and skipped spans (V9). */
     struct {
-        struct buf from;
-        size_t n;
+        struct buf start, end; /* empty: there is no run */
+        size_t cost;           /* of passing it, in rows */
+        size_t n_rows;         /* since its start, or since the last skip */
         tstamp newest;
-        uint64_t clock;
-        bool whole; /* nothing was shown since `from`; an empty one: since the start */
-    } gone;
+    } run;
+    uint64_t voids_clock;
+    struct buf skip_start, skip_end; /* the span that was skipped last */
     size_t n_rows, n_rows_max;
     uint64_t n_versions, next_tick;
     int64_t deadline_ns; /* INT64_MAX: none */
@@ -116,38 +118,45 @@ out:
     return st;
 }
 
-/* Those in a row end before `key`, or with the last one that was looked at. */
-static void end_gone(struct scan *s, struct bytes key)
+/* Reports the current run to the cache if it is long, and ends it. */
+static void end_run(struct scan *s)
 {
-    if (s->gone.n >= VOID_LEAST)
-        voids_found(s->voids, s->gone.from.len == 0 ? s->start : buf_bytes(&s->gone.from), key,
-                    s->gone.newest, s->gone.clock);
-    s->gone.n = 0;
-    s->gone.whole = false;
+    if (s->run.cost >= VOID_LEAST)
+        voids_found(s->voids, buf_bytes(&s->run.start), buf_bytes(&s->run.end), s->run.newest,
+                    s->voids_clock);
+    s->run.start.len = s->run.end.len = s->run.cost = s->run.n_rows = 0;
 }
 
-/* The cursor stands on the newest version of a key. True: it is a deletion, and the cursor goes on at `at`, behind others of which a read has told. */
-static bool skip_gone(struct scan *s, const struct mvcc_version *v)
+static void extend_run(struct scan *s, struct bytes start, struct bytes end, tstamp newest,
+                       size_t cost)
+{
+    bool first = s->run.cost == 0;
+
+    if (first || s->slice->reverse)
+        buf_assign(&s->run.start, start);
+    if (first || !s->slice->reverse)
+        buf_assign(&s->run.end, end);
+    if (first || newest > s->run.newest)
+        s->run.newest = newest;
+    s->run.cost += cost;
+}
+
+/* Adds the row in `at`, whose newest version is a visible tombstone, to the run. Returns true if
+ * the scan may continue beyond the span from skip_start to skip_end, which holds the row. */
+static bool pass_deleted(struct scan *s, tstamp ts)
 {
     tstamp newest;
 
-    if (!v->tombstone || v->ts > s->slice->t) {
-        end_gone(s, v->key);
+    if (s->run.n_rows++ % VOID_LOOK != 0 ||
+        !voids_skip(s->voids, scan_key(s), s->slice->t, &s->skip_start, &s->skip_end, &newest)) {
+        extend_run(s, scan_key(s), buf_bytes(&s->at), ts, 1);
         return false;
     }
-    if (s->gone.n % VOID_LOOK == 0 && voids_skip(s->voids, v->key, s->slice->t, &s->at, &newest)) {
-        end_gone(s, v->key);
-        mvcc_note(s->seen, newest);
-        buf_assign(&s->gone.from, buf_bytes(&s->at));
-        s->gone.whole = s->finished = true;
-        return true;
-    }
-    if (!s->gone.whole)
-        buf_assign(&s->gone.from, v->key);
-    s->gone.whole = true;
-    s->gone.newest = v->ts > s->gone.newest || s->gone.n == 0 ? v->ts : s->gone.newest;
-    s->gone.n++;
-    return false;
+    extend_run(s, buf_bytes(&s->skip_start), buf_bytes(&s->skip_end), newest, VOID_LOOK);
+    s->run.n_rows = 0;
+    mvcc_note(s->seen, newest);
+    look(s);
+    return true;
 }
 
 /* ST_NOTFOUND: the range is exhausted. ST_OK: the slice is over. */
@@ -162,12 +171,16 @@ static enum status scan_forward(struct scan *s, struct err *err)
     while (mvcc_before_end(v.key, s->end)) {
         if (slice_over(s))
             goto out;
-        if (skip_gone(s, &v)) {
+        begin_key(s, v.key);
+        if (!v.tombstone || v.ts > s->slice->t) {
+            end_run(s);
+        } else if (pass_deleted(s, v.ts)) {
+            buf_assign(&s->at, buf_bytes(&s->skip_end));
+            s->finished = true;
             TRY(engine_seek(s->c, buf_bytes(&s->at), err));
             TRY(mvcc_version(s->c, &v, err));
             continue;
         }
-        begin_key(s, v.key);
         TRY(to_visible(s, &v, &visible, err));
         s->finished = true;
         if (!visible)
@@ -177,8 +190,6 @@ static enum status scan_forward(struct scan *s, struct err *err)
     }
     st = ST_NOTFOUND;
 out:
-    if (st == ST_OK || st == ST_NOTFOUND)
-        end_gone(s, buf_bytes(&s->at));
     return st;
 }
 
@@ -206,13 +217,11 @@ static enum status climb(struct scan *s, struct mvcc_version *v, struct err *err
     struct bytes key = scan_key(s);
 
     s->best.found = false;
+    s->best.is_newest = true;
     for (int step = 0; v->ts <= s->slice->t && bytes_eq(v->key, key); step++) {
         if (step == MVCC_STEPS_MAX) {
             TRY(mvcc_seek_version(s->c, key, s->slice->t, err));
             TRY(mvcc_version(s->c, v, err));
-            look(s);
-            keep(s, v);
-            break;
         }
         look(s);
         keep(s, v);
@@ -220,9 +229,24 @@ static enum status climb(struct scan *s, struct mvcc_version *v, struct err *err
         TRY(version_below(s, v, err));
     }
     if (bytes_eq(v->key, key)) { /* only versions above t are left of it */
+        s->best.is_newest = false;
         TRY(engine_seek_before(s->c, key, err));
         TRY(version_below(s, v, err));
     }
+out:
+    return st;
+}
+
+/* Reverse: continues below the span that pass_deleted() has found. */
+static enum status skip_back(struct scan *s, struct mvcc_version *v, struct err *err)
+{
+    enum status st = ST_OK;
+
+    if (bytes_cmp(buf_bytes(&s->skip_start), s->start) <= 0)
+        return ST_NOTFOUND;
+    mvcc_after(&s->at, buf_bytes(&s->skip_start));
+    TRY(engine_seek_before(s->c, scan_key(s), err));
+    st = version_below(s, v, err);
 out:
     return st;
 }
@@ -242,6 +266,10 @@ static enum status scan_reverse(struct scan *s, struct err *err)
         if (s->best.found)
             show(s, s->best.ts, s->best.tombstone, buf_bytes(&s->best.value));
         s->finished = true;
+        if (!s->best.found || !s->best.tombstone || !s->best.is_newest)
+            end_run(s);
+        else if (pass_deleted(s, s->best.ts) && st == ST_OK)
+            st = skip_back(s, &v, err);
         TRY(st);
     }
 out:
@@ -265,7 +293,7 @@ enum status mvcc_scan(struct engine *e, const struct mvcc_slice *slice, struct a
     int64_t max_ns = slice->max_ns == 0 ? NS_DEFAULT : slice->max_ns;
     struct scan s = {
         .voids = &e->voids,
-        .gone = {.clock = voids_clock(&e->voids), .whole = true},
+        .voids_clock = voids_clock(&e->voids),
         .slice = slice,
         .seen = io_seen,
         .start = mvcc_range_start(slice->start),
@@ -284,6 +312,7 @@ enum status mvcc_scan(struct engine *e, const struct mvcc_slice *slice, struct a
     }
     if (st != ST_OK && st != ST_NOTFOUND)
         goto out;
+    end_run(&s);
     *out_done = st == ST_NOTFOUND;
     if (st == ST_OK)
         *out_resume = arena_copy(mem, resume_at(&s));
@@ -291,7 +320,10 @@ enum status mvcc_scan(struct engine *e, const struct mvcc_slice *slice, struct a
 out:
     engine_cursor_close(s.c);
     buf_fini(&s.at);
-    buf_fini(&s.gone.from);
+    buf_fini(&s.run.start);
+    buf_fini(&s.run.end);
+    buf_fini(&s.skip_start);
+    buf_fini(&s.skip_end);
     buf_fini(&s.best.value);
     return st;
 }

@@ -114,28 +114,34 @@ static bool take(void *arg, struct bytes key, tstamp ts, struct bytes value)
     return s->n < SHOWN_MAX;
 }
 
-/* The first rows from `from` on, below `to`. Returns how many versions were looked at. */
-static uint64_t look(struct world *w, int from, int to, tstamp t)
-{
-    struct mvcc_slice slice = {.end = key_of(w, to), .t = t, .max_ns = -1, .row = take};
-    struct shown got = {.w = w};
-    struct mvcc_read seen = {0};
-    struct bytes at = key_of(w, from);
-    bool done = false;
-    int k = from;
+enum direction { FORWARD = 1, BACKWARD = -1 };
 
-    slice.arg = &got;
-    while (!done && got.n < SHOWN_MAX) {
-        slice.start = at;
-        assert_int_equal(mvcc_scan(w->e, &slice, &w->mem, &done, &at, &seen, NULL), ST_OK);
+/* Reads the first rows of [from, to) and compares them with the model. Returns how many versions
+ * were examined. */
+static uint64_t look(struct world *w, int from, int to, enum direction step, tstamp t)
+{
+    struct shown got = {.w = w};
+    struct mvcc_slice slice = {.start = key_of(w, from),
+                               .end = key_of(w, to),
+                               .reverse = step == BACKWARD,
+                               .t = t,
+                               .max_ns = -1,
+                               .row = take,
+                               .arg = &got};
+    struct bytes *resume = slice.reverse ? &slice.end : &slice.start;
+    struct mvcc_read seen = {0};
+    bool done = false;
+    int n = 0;
+
+    while (!done && got.n < SHOWN_MAX)
+        assert_int_equal(mvcc_scan(w->e, &slice, &w->mem, &done, resume, &seen, NULL), ST_OK);
+    for (int k = slice.reverse ? to - 1 : from; k >= from && k < to && n < SHOWN_MAX; k += step) {
+        if (!is_live(w, k, t))
+            continue;
+        assert_true(n < got.n);
+        assert_int_equal(got.key[n++], k);
     }
-    for (int i = 0; i < got.n; i++, k++) {
-        while (k < to && !is_live(w, k, t))
-            k++;
-        assert_int_equal(got.key[i], k);
-    }
-    while (got.n < SHOWN_MAX && k < to)
-        assert_false(is_live(w, k++, t));
+    assert_int_equal(got.n, n);
     assert_true(seen.newest <= t);
     return seen.n_versions;
 }
@@ -154,7 +160,7 @@ static void scans_show_what_is_there(void **state)
         else if (rng_chance(&w->rng, 0.1))
             set(w, from, from + 1, rng_chance(&w->rng, 0.8));
         else
-            (void)look(w, from, to,
+            (void)look(w, from, to, rng_chance(&w->rng, 0.5) ? FORWARD : BACKWARD,
                        rng_chance(&w->rng, 0.7) ? w->now
                                                 : (tstamp)rng_below(&w->rng, (uint64_t)w->now + 1));
         arena_reset(&w->mem);
@@ -169,13 +175,86 @@ static void head_of_a_queue_is_not_passed_again(void **state)
 
     set(w, 0, KEYS, true);
     for (int taken = 0; taken < KEYS; taken++) {
-        uint64_t n = look(w, 0, KEYS, w->now);
+        uint64_t n = look(w, 0, KEYS, FORWARD, w->now);
 
         most = n > most ? n : most;
         set(w, taken, taken + 1, false);
         arena_reset(&w->mem);
     }
     assert_true(most > 64 && most < 200); /* two versions a key */
+}
+
+static void top_of_a_stack_is_not_passed_again(void **state)
+{
+    struct world *w = *state;
+
+    set(w, 0, KEYS, true);
+    for (int top = KEYS - 1; top >= 0; top--) {
+        assert_true(look(w, 0, KEYS, BACKWARD, w->now) < 200);
+        set(w, top, top + 1, false);
+        arena_reset(&w->mem);
+    }
+}
+
+/* Writes tombstones that the model does not know of, at multiples of `stride`. */
+static void delete_keys(struct world *w, int from, int to, int stride)
+{
+    struct engine_txn *x;
+
+    assert_int_equal(engine_begin(w->e, &x, NULL), ST_OK);
+    for (int k = from; k < to; k += stride)
+        assert_int_equal(mvcc_tombstone(x, key_of(w, k), w->now + 1, NULL), ST_OK);
+    assert_int_equal(engine_commit(x, ENGINE_NOSYNC, NULL), ST_OK);
+    w->now++;
+    arena_reset(&w->mem);
+}
+
+/* Scans a span without rows, and returns how many versions were examined. */
+static uint64_t cost_of(struct world *w, int from, int to, enum direction step)
+{
+    struct shown got = {.w = w};
+    struct mvcc_slice slice = {.start = key_of(w, from),
+                               .end = key_of(w, to),
+                               .reverse = step == BACKWARD,
+                               .t = w->now,
+                               .max_ns = -1,
+                               .row = take,
+                               .arg = &got};
+    struct bytes *resume = slice.reverse ? &slice.end : &slice.start;
+    struct mvcc_read seen = {0};
+
+    for (bool done = false; !done;)
+        assert_int_equal(mvcc_scan(w->e, &slice, &w->mem, &done, resume, &seen, NULL), ST_OK);
+    assert_int_equal(got.n, 0);
+    arena_reset(&w->mem);
+    return seen.n_versions;
+}
+
+static void a_thousand_queues_are_remembered(void **state)
+{
+    enum { QUEUES = 1000, DONE = 64 };
+    struct world *w = *state;
+
+    delete_keys(w, 0, QUEUES * DONE, 1);
+    for (int pass = 0; pass < 3; pass++) {
+        for (int q = 0; q < QUEUES; q++)
+            assert_int_equal(cost_of(w, q * DONE, (q + 1) * DONE, FORWARD), pass < 2 ? DONE : 1);
+    }
+}
+
+/* Slices and writes leave a long run in pieces, which later scans put together. */
+static void pieces_of_a_run_are_united(void **state)
+{
+    enum { ROWS = 20000 };
+    struct world *w = *state;
+
+    delete_keys(w, 0, ROWS, 1);
+    for (int step = FORWARD; step >= BACKWARD; step -= 2) {
+        for (int pass = 0; pass < 6; pass++)
+            (void)cost_of(w, 0, ROWS, step);
+        assert_true(cost_of(w, 0, ROWS, step) < 8);
+        delete_keys(w, 0, ROWS, 7);
+    }
 }
 
 /* One writes, the others read what has been applied, as replicas do. */
@@ -260,6 +339,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(scans_show_what_is_there, setup, teardown),
         cmocka_unit_test_setup_teardown(readers_see_all_that_is_applied, setup, teardown),
         cmocka_unit_test_setup_teardown(head_of_a_queue_is_not_passed_again, setup, teardown),
+        cmocka_unit_test_setup_teardown(top_of_a_stack_is_not_passed_again, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_thousand_queues_are_remembered, setup, teardown),
+        cmocka_unit_test_setup_teardown(pieces_of_a_run_are_united, setup, teardown),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
