@@ -137,7 +137,9 @@ struct txn {
     bool lost_locks;       /* a leader took it for a new one, where it had some */
     bool past;             /* it reads what was before, as STALE_NS has it */
     struct txn_meter meter;
-    unsigned n_journeys; /* answers from another node, and one more for a read of the past */
+    uint64_t n_calls;          /* requests of its reads and locks to other nodes */
+    struct prefetch *prefetch; /* owned (prefetch.h); NULL: nothing was prefetched */
+    unsigned n_journeys;       /* answers from another node, and one more for a read of the past */
     int64_t deadline_mono_ns, lock_timeout_ns;
     const bool *cancel;
     struct txn_schema_lease lease;                    /* that it is planned under; from -1: none */

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "txn/commit/commit_many.h"
+#include "txn/gateway/prefetch.h"
 #include "txn/gateway/private.h"
 #include "txn/space_int.h"
 
@@ -457,6 +458,7 @@ void txn_free(struct txn *t)
         free(p);
     }
     readset_fini(&t->reads);
+    txn_prefetch_clear(t);
     free(t->over);
     free(t->wound);
     free(t);

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "txn/gateway/prefetch_cache.h"
 #include "txn/gateway/private.h"
 #include "txn/gateway/probe.h"
 #include "txn/rpc/wire.h"
@@ -37,6 +38,8 @@ enum status txn_begin(struct txn_space *s, const struct txn_options *opts, struc
     t = xmalloc(sizeof *t);
     t->s = s;
     t->meter = (struct txn_meter){0};
+    t->n_calls = 0;
+    t->prefetch = NULL;
     t->mode = opts->mode;
     t->isolation = opts->isolation;
     t->lockless = t->repeats = false;
@@ -427,6 +430,8 @@ enum status txn_op_run(struct txn *t, struct op *op, struct err *err)
     struct err own;
     enum status st;
 
+    if (t->prefetch != NULL && prefetch_answer(t, &op->rq, &op->a, &st))
+        return st;
     op->waits_long = on_waits;
     op->waits_arg = t;
     do { /* what it looks for may be another tablet's by now */
@@ -452,6 +457,7 @@ enum status txn_op_run(struct txn *t, struct op *op, struct err *err)
     if (t->meter.note != NULL)
         txn_tell_meter(t, answered_by(t, op), op->n_calls);
     txn_saw(t, &op->a.seen);
+    t->n_calls += op->n_calls;
     t->n_journeys += !locks && op->at != t->s->o.node;
     if (st == ST_ABORT)
         (void)txn_fail(t, st, &own);

@@ -326,8 +326,7 @@ static node_id find_node(struct op *op)
 /* What reads much, or is rare and does much. */
 static bool is_large(const struct request *rq)
 {
-    return (rq->kind == REQUEST_GETS && rq->n_items > FEW_ITEMS) ||
-           request_kind_has(rq->kind, KIND_LARGE);
+    return rq->n_items > FEW_ITEMS || request_kind_has(rq->kind, KIND_LARGE);
 }
 
 /* When an answer is given up. A connection that is lost ends the call at once; this is for messages that are, and for what is worse. Each

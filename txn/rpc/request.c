@@ -8,6 +8,7 @@
 #include "txn/admin/admin.h"
 #include "txn/gateway/collector.h"
 #include "txn/range/leader_int.h"
+#include "txn/rpc/request_batch.h"
 
 enum { ROWS_MIN = 16, DIGEST_WAIT_S = 10, MOVED_AT_ONCE = 16 };
 
@@ -277,8 +278,10 @@ struct bytes request_key(const struct request *rq, bool *out_below)
     *out_below = false;
     switch (rq->kind) {
     case REQUEST_GETS:
+    case REQUEST_LOCK_KEYS:
         return rq->items[0].key;
     case REQUEST_VALIDATE:
+    case REQUEST_SCANS:
         return rq->spans[0].start;
     case REQUEST_SCAN:
         *out_below = rq->reverse;
@@ -356,6 +359,8 @@ static void note_reads(struct leader *l, const struct request *rq, const struct 
         load_note(leader_load(l), LOAD_READ, rq->start);
     else if (rq->kind == REQUEST_SCAN && a->n_rows > 0)
         load_note(leader_load(l), LOAD_READ, a->rows[0].key.len > 0 ? a->rows[0].key : rq->start);
+    else if (rq->kind == REQUEST_SCANS)
+        load_note(leader_load(l), LOAD_READ, rq->spans[0].start);
     else if (rq->kind == REQUEST_GETS && load_count(leader_load(l), LOAD_READ, a->n_got, &i))
         load_sample(leader_load(l), rq->items[i].key);
 }
@@ -370,6 +375,10 @@ static enum status run(struct leader *l, struct request *rq, struct answer *a,
         return run_gets(l, rq, a, w, err);
     case REQUEST_SCAN:
         return run_scan(l, rq, a, w, err);
+    case REQUEST_SCANS:
+        return request_run_scans(l, rq, a, w, err);
+    case REQUEST_LOCK_KEYS:
+        return request_run_lock_keys(l, rq, a, w, err);
     case REQUEST_LOCK:
         return leader_lock(l, &rq->ref, rq->start, bytes_of(NULL, 0), (enum lock_mode)rq->mode, w,
                            err);

@@ -16,7 +16,7 @@
 enum {
     REQUEST_SLICE_BYTES = 256 * 1024,
     REQUEST_SLICE_ROWS = 512,
-    REQUEST_SPANS_MAX = 256, /* of one VALIDATE */
+    REQUEST_SPANS_MAX = 256, /* of one VALIDATE or SCANS */
     REQUEST_SIFT_ROWS = 8192 /* looked at for one answer, where a filter has come along */
 };
 
@@ -40,7 +40,7 @@ struct request {
     size_t n_items;
     bool visible; /* GETS with a lock: only what is there at t is locked, and found */
     enum txn_patience_for_locks wait; /* of these */
-    struct read_span *spans;          /* VALIDATE */
+    struct read_span *spans;          /* VALIDATE, SCANS */
     size_t n_spans;
     struct leader_commit commit; /* COMMIT, PREPARE; OUTCOME: its id; INTENTS: its writes */
     uint32_t number;             /* INTENTS */

@@ -31,14 +31,16 @@ enum request_kind {
     REQUEST_THAW,
     REQUEST_MERGE, /* the left one */
     REQUEST_VOID,
-    REQUEST_VALIDATE, /* what was read at t */
-    REQUEST_INTENTS,  /* commit.writes, ahead of the commit */
-    REQUEST_POINT,    /* how far must a replica have applied to be read at t? */
-    REQUEST_REACHED,  /* the replica here can be read at t; on this node only */
-    REQUEST_STANDS,   /* the transaction still has its locks in the group */
-    REQUEST_GATEWAYS, /* each that has a lease of the schema was heard of since t */
-    REQUEST_ERASE,    /* of any replica: keys that died at t; t 0: its old log */
-    REQUEST_SWEEP,    /* likewise, but they may stay in its log */
+    REQUEST_VALIDATE,  /* what was read at t */
+    REQUEST_INTENTS,   /* commit.writes, ahead of the commit */
+    REQUEST_POINT,     /* how far must a replica have applied to be read at t? */
+    REQUEST_REACHED,   /* the replica here can be read at t; on this node only */
+    REQUEST_STANDS,    /* the transaction still has its locks in the group */
+    REQUEST_GATEWAYS,  /* each that has a lease of the schema was heard of since t */
+    REQUEST_ERASE,     /* of any replica: keys that died at t; t 0: its old log */
+    REQUEST_SWEEP,     /* likewise, but they may stay in its log */
+    REQUEST_SCANS,     /* the first slice of many scans */
+    REQUEST_LOCK_KEYS, /* the existence of many rows, exclusively */
     REQUEST_KIND_END
 };
 

@@ -312,14 +312,16 @@ static bool get_spans(struct rd *rd, struct arena *mem, struct request *rq)
 {
     uint64_t n = rd_varint(rd);
 
-    if (rd->bad || n == 0 || n > REQUEST_SPANS_MAX || rq->mode != LOCK_SHARED)
+    if (rd->bad || n == 0 || n > REQUEST_SPANS_MAX)
         return false;
     rq->spans = arena_zalloc(mem, (size_t)n * sizeof *rq->spans);
     rq->n_spans = (size_t)n;
     for (size_t i = 0; i < rq->n_spans; i++) {
         rq->spans[i].start = rd_bytes(rd);
         rq->spans[i].end = rd_bytes(rd);
-        if (rd->bad || !span_is_good(&rq->spans[i]))
+        if (rd->bad || !span_is_good(&rq->spans[i]) ||
+            (rq->kind == REQUEST_SCANS &&
+             (rq->spans[i].end.len == 0 || !key_is_good(rq->spans[i].start))))
             return false;
     }
     return true;
@@ -373,9 +375,9 @@ void wire_put_request(struct buf *b, const struct request *rq, uint32_t wait_ms)
     buf_put_u32(b, rq->max_rows);
     if (request_kind_has(rq->kind, KIND_WRITES))
         put_commit(b, &rq->commit);
-    else if (rq->kind == REQUEST_GETS)
+    else if (rq->kind == REQUEST_GETS || rq->kind == REQUEST_LOCK_KEYS)
         put_items(b, rq);
-    else if (rq->kind == REQUEST_VALIDATE)
+    else if (rq->kind == REQUEST_VALIDATE || rq->kind == REQUEST_SCANS)
         put_spans(b, rq);
     else if (rq->kind == REQUEST_OUTCOME)
         wire_put_id(b, rq->commit.id);
@@ -424,6 +426,7 @@ static bool is_sound(const struct request *rq)
     case REQUEST_LOCK: /* the lock on the schema has a key that no row has */
         return locks && rq->start.len > 0;
     case REQUEST_SCAN:
+    case REQUEST_SCANS:
         return rq->max_rows > 0 && rq->max_rows <= REQUEST_SLICE_ROWS;
     case REQUEST_COMMIT:
         return rq->commit.id.start >= 0 && rq->commit.until >= 0;
@@ -439,6 +442,9 @@ static bool is_sound(const struct request *rq)
     case REQUEST_GETS: /* get_items has looked at the items */
         return locks || !rq->visible;
     case REQUEST_VALIDATE: /* get_spans likewise */
+        return rq->mode == LOCK_SHARED;
+    case REQUEST_LOCK_KEYS:
+        return rq->mode == LOCK_EXCLUSIVE;
     case REQUEST_LEASE:
     case REQUEST_CLOSE:
     case REQUEST_DIGEST:
@@ -514,9 +520,9 @@ enum status wire_get_request(struct bytes in, struct arena *mem, struct request 
     rq.max_rows = rd_u32(&rd);
     if (request_kind_has(rq.kind, KIND_WRITES))
         good = get_commit(&rd, mem, &rq.commit);
-    else if (rq.kind == REQUEST_GETS)
+    else if (rq.kind == REQUEST_GETS || rq.kind == REQUEST_LOCK_KEYS)
         good = get_items(&rd, mem, &rq);
-    else if (rq.kind == REQUEST_VALIDATE)
+    else if (rq.kind == REQUEST_VALIDATE || rq.kind == REQUEST_SCANS)
         good = get_spans(&rd, mem, &rq);
     else if (rq.kind == REQUEST_OUTCOME)
         rq.commit.id = wire_get_id(&rd);
@@ -624,11 +630,23 @@ static void get_rows(struct rd *rd, const struct request *rq, struct answer *a)
         tstamp ts = (tstamp)rd_u64(rd);
         struct bytes value = rd_bytes(rd);
 
-        rd->bad |= key.len == 0 && rq->reducer.len == 0; /* a summary that nobody asked for */
+        /* a summary that was not requested */
+        rd->bad |= key.len == 0 && rq->reducer.len == 0 && rq->kind != REQUEST_SCANS;
         if (!rd->bad &&
             (key.len == 0 || rq->filter == NULL || rq->filter(rq->filter_arg, key, value)))
             answer_add(a, key, ts, value);
     }
+}
+
+/* Reads the answer to SCANS, in which a row without a key ends each slice. */
+static void get_slices(struct rd *rd, const struct request *rq, struct answer *a)
+{
+    size_t n_slices = 0;
+
+    get_rows(rd, rq, a);
+    for (size_t i = 0; i < a->n_rows; i++)
+        n_slices += a->rows[i].key.len == 0;
+    rd->bad |= n_slices == 0 || n_slices > rq->n_spans;
 }
 
 static void put_found(struct buf *b, const struct request *rq, const struct answer *a)
@@ -771,6 +789,36 @@ static void get_rest(struct rd *rd, struct answer *a)
     a->resume = a->mem == NULL ? bytes_of(NULL, 0) : arena_copy(a->mem, resume);
 }
 
+static void put_lease(struct buf *b, const struct leader_lease *lease)
+{
+    buf_put_u64(b, (uint64_t)lease->from);
+    buf_put_u64(b, (uint64_t)lease->until);
+    buf_put_u64(b, lease->term);
+    buf_put_u64(b, lease->number);
+}
+
+static void get_lease(struct rd *rd, struct leader_lease *out)
+{
+    out->from = (tstamp)rd_u64(rd);
+    out->until = (tstamp)rd_u64(rd);
+    out->term = rd_u64(rd);
+    out->number = rd_u64(rd);
+}
+
+static void get_digest(struct rd *rd, struct mvcc_digest *out)
+{
+    out->lo = rd_u64(rd);
+    out->hi = rd_u64(rd);
+    out->n_rows = rd_u64(rd);
+}
+
+static void get_locked_keys(struct rd *rd, const struct request *rq, struct answer *a)
+{
+    a->n_got = (size_t)rd_varint(rd);
+    a->ts = (tstamp)rd_u64(rd);
+    rd->bad |= a->n_got == 0 || a->n_got > rq->n_items || a->ts < 0 || a->ts > RECORD_TS_MAX;
+}
+
 static void put_body(struct buf *b, const struct request *rq, enum status st,
                      const struct answer *a)
 {
@@ -783,7 +831,12 @@ static void put_body(struct buf *b, const struct request *rq, enum status st,
         put_found(b, rq, a);
         break;
     case REQUEST_SCAN:
+    case REQUEST_SCANS:
         put_rows(b, a);
+        break;
+    case REQUEST_LOCK_KEYS:
+        buf_put_varint(b, a->n_got);
+        buf_put_u64(b, (uint64_t)a->ts);
         break;
     case REQUEST_COMMIT:
     case REQUEST_VOTE:
@@ -806,10 +859,7 @@ static void put_body(struct buf *b, const struct request *rq, enum status st,
         put_border(b, &a->border);
         break;
     case REQUEST_LEASE:
-        buf_put_u64(b, (uint64_t)a->lease.from);
-        buf_put_u64(b, (uint64_t)a->lease.until);
-        buf_put_u64(b, a->lease.term);
-        buf_put_u64(b, a->lease.number);
+        put_lease(b, &a->lease);
         break;
     case REQUEST_DIGEST:
         buf_put_u64(b, a->digest.lo);
@@ -855,6 +905,12 @@ static void get_body(struct rd *rd, const struct request *rq, struct answer *a)
     case REQUEST_SCAN:
         get_rows(rd, rq, a);
         break;
+    case REQUEST_SCANS:
+        get_slices(rd, rq, a);
+        break;
+    case REQUEST_LOCK_KEYS:
+        get_locked_keys(rd, rq, a);
+        break;
     case REQUEST_COMMIT:
     case REQUEST_VOTE:
     case REQUEST_OUTCOME:
@@ -876,15 +932,10 @@ static void get_body(struct rd *rd, const struct request *rq, struct answer *a)
         get_border(rd, &a->border);
         break;
     case REQUEST_LEASE:
-        a->lease.from = (tstamp)rd_u64(rd);
-        a->lease.until = (tstamp)rd_u64(rd);
-        a->lease.term = rd_u64(rd);
-        a->lease.number = rd_u64(rd);
+        get_lease(rd, &a->lease);
         break;
     case REQUEST_DIGEST:
-        a->digest.lo = rd_u64(rd);
-        a->digest.hi = rd_u64(rd);
-        a->digest.n_rows = rd_u64(rd);
+        get_digest(rd, &a->digest);
         get_rest(rd, a);
         break;
     case REQUEST_VALIDATE:

@@ -1,0 +1,453 @@
+/*
+ * The cache holds committed data only: own writes are merged in above it. An answer stays true
+ * because it was read at a fixed timestamp, or under a lock that lasts as long as the transaction.
+ */
+#include "txn/gateway/prefetch.h"
+
+#include <stdlib.h>
+
+#include "base/array.h"
+#include "base/check.h"
+#include "txn/admin/version.h"
+#include "txn/core/keytree.h"
+#include "txn/gateway/prefetch_cache.h"
+#include "txn/space_int.h"
+
+enum {
+    GENERATION_MIN_BYTES = 512 * 1024,     /* a batch that finds more starts a new generation */
+    GENERATION_MAX_BYTES = 2 * 1024 * 1024 /* no more is fetched into one generation */
+};
+
+/* Everything but the keys that an answer depends on. */
+struct read_kind {
+    bool scan;
+    bool visible;   /* request.visible */
+    int mode;       /* request.mode */
+    tstamp t;       /* 0 for a read of the newest version */
+    uint64_t limit; /* of a scan */
+};
+
+struct entry {
+    struct keynode node; /* the key, or the start of the span */
+    struct read_kind kind;
+    struct bytes end; /* of the span */
+    bool answered;
+    union {
+        struct mvcc_item item;
+        struct {
+            struct request_row *rows;
+            size_t n_rows;
+            struct bytes resume; /* empty: the slice covers the span */
+        } slice;
+    };
+};
+
+struct generation {
+    struct arena mem;
+    struct keytree entries;
+};
+
+struct prefetch {
+    struct generation generations[2];
+    struct generation *current;
+    struct {
+        ARRAY_OF(struct entry *)
+    } queue;
+    uint64_t n_entries;
+    bool recording, recorded, fetching;
+};
+
+static struct prefetch *prefetch_of(struct txn *t)
+{
+    if (t->prefetch != NULL)
+        return t->prefetch;
+    t->prefetch = xcalloc(1, sizeof *t->prefetch);
+    t->prefetch->current = &t->prefetch->generations[0];
+    for (size_t i = 0; i < 2; i++) {
+        arena_init(&t->prefetch->generations[i].mem, 0);
+        keytree_init(&t->prefetch->generations[i].entries, NULL);
+    }
+    return t->prefetch;
+}
+
+void txn_prefetch_clear(struct txn *t)
+{
+    if (t->prefetch == NULL)
+        return;
+    for (size_t i = 0; i < 2; i++)
+        arena_fini(&t->prefetch->generations[i].mem);
+    ARRAY_FINI(&t->prefetch->queue);
+    free(t->prefetch);
+    t->prefetch = NULL;
+}
+
+uint64_t txn_round_trips(const struct txn *t)
+{
+    return t->n_calls;
+}
+
+static void drop_queue(struct prefetch *p)
+{
+    for (size_t i = 0; i < p->queue.n; i++)
+        if (!p->queue.items[i]->answered)
+            keytree_remove(&p->current->entries, &p->queue.items[i]->node);
+    p->queue.n = 0;
+}
+
+void txn_prefetch_begin(struct txn *t)
+{
+    struct prefetch *p = t->prefetch;
+
+    if (p == NULL || p->recording)
+        return;
+    drop_queue(p);
+    if (p->current->mem.used < GENERATION_MIN_BYTES)
+        return;
+    p->current = &p->generations[p->current == &p->generations[0]];
+    arena_reset(&p->current->mem);
+    keytree_init(&p->current->entries, NULL);
+}
+
+/* Lookup */
+
+static int kind_cmp(const struct read_kind *a, const struct read_kind *b)
+{
+    if (a->scan != b->scan)
+        return a->scan - b->scan;
+    if (a->visible != b->visible)
+        return a->visible - b->visible;
+    if (a->mode != b->mode)
+        return a->mode - b->mode;
+    if (a->t != b->t)
+        return a->t < b->t ? -1 : 1;
+    return (a->limit > b->limit) - (a->limit < b->limit);
+}
+
+static struct read_kind kind_of(const struct request *rq)
+{
+    return (struct read_kind){.scan = rq->kind == REQUEST_SCAN,
+                              .visible = rq->visible,
+                              .mode = rq->mode,
+                              .t = rq->mode == 0 || rq->visible ? rq->t : 0,
+                              .limit = rq->limit};
+}
+
+/* Returns whether a read in mode `held` has taken the locks of a read in mode `wanted`. */
+static bool mode_covers(int held, int wanted)
+{
+    return held == wanted || ((held == LOCK_EXCLUSIVE || held == REQUEST_ROW_AND_KEY) &&
+                              (wanted == LOCK_SHARED || wanted == LOCK_EXCLUSIVE));
+}
+
+static struct entry *find(struct prefetch *p, const struct read_kind *kind, struct bytes start,
+                          struct bytes end)
+{
+    for (size_t i = 0; i < 2; i++) {
+        const struct keytree *tree = &p->generations[i].entries;
+
+        for (struct keynode *n = keytree_find(tree, start); n != NULL && bytes_eq(n->key, start);
+             n = keytree_after(tree, n->key, n->rank)) {
+            struct entry *e = KEYTREE_OWNER(n, struct entry, node);
+            struct read_kind same_mode = *kind;
+
+            same_mode.mode = e->kind.mode;
+            if (kind_cmp(&e->kind, &same_mode) == 0 && mode_covers(e->kind.mode, kind->mode) &&
+                bytes_eq(e->end, end))
+                return e;
+        }
+    }
+    return NULL;
+}
+
+/* Queueing */
+
+/* Returns whether each read of this kind is a request to another node that can be batched. */
+static bool is_batchable(struct txn *t, const struct read_kind *kind, struct bytes start,
+                         struct bytes end)
+{
+    struct group *replica;
+
+    if (txn_check_key(start, NULL) != ST_OK || local_has(t->local, start) ||
+        txn_is_private(t, start))
+        return false;
+    if (kind->scan && (end.len > TXN_KEY_MAX || bytes_cmp(start, end) >= 0 ||
+                       !version_allows(txn_cluster_version(t->s), FEATURE_BATCHED_READS)))
+        return false;
+    if (kind->mode != 0)
+        return space_leads(t->s, start) == NULL;
+    replica = store_group_at(t->s->o.store, start);
+    return replica == NULL || !group_is_member(replica); /* otherwise a follower read, T22 */
+}
+
+/* Returns false if the read cannot be batched. */
+static bool enqueue(struct txn *t, const struct read_kind *kind, struct bytes start,
+                    struct bytes end)
+{
+    struct prefetch *p;
+    struct arena *mem;
+    struct entry *e;
+
+    if (!is_batchable(t, kind, start, end))
+        return false;
+    p = prefetch_of(t);
+    mem = &p->current->mem;
+    if (mem->used >= GENERATION_MAX_BYTES || find(p, kind, start, end) != NULL)
+        return true;
+    e = arena_zalloc(mem, sizeof *e);
+    e->node.key = arena_copy(mem, start);
+    e->node.rank = ++p->n_entries;
+    e->kind = *kind;
+    e->end = arena_copy(mem, end);
+    keytree_insert(&p->current->entries, &e->node);
+    *ARRAY_PUSH(&p->queue) = e;
+    return true;
+}
+
+void txn_prefetch_key(struct txn *t, struct bytes key, enum txn_lock lock)
+{
+    int mode = txn_key_mode(t, key, lock);
+    struct read_kind kind = {.mode = mode, .t = mode == 0 ? t->read_ts : 0};
+
+    (void)enqueue(t, &kind, key, bytes_of(NULL, 0));
+}
+
+void txn_prefetch_scan(struct txn *t, const struct txn_scan_options *scan)
+{
+    int mode = txn_lock_mode(t, scan->lock);
+    struct read_kind kind = {
+        .scan = true, .mode = mode, .t = mode == 0 ? t->read_ts : 0, .limit = scan->limit};
+
+    if (!scan->reverse)
+        (void)enqueue(t, &kind, scan->start, scan->end);
+}
+
+void txn_prefetch_record(struct txn *t)
+{
+    struct prefetch *p = prefetch_of(t);
+
+    p->recording = true;
+    p->recorded = false;
+}
+
+bool txn_prefetch_stop_recording(struct txn *t)
+{
+    t->prefetch->recording = false;
+    return t->prefetch->recorded;
+}
+
+/* Fetching */
+
+static void op_for(struct txn *t, const struct read_kind *kind, struct op *op)
+{
+    txn_op_init(t, op, kind->scan ? REQUEST_SCANS : REQUEST_GETS, kind->mode);
+    op->rq.visible = kind->visible;
+    op->rq.limit = kind->limit;
+    if (kind->t != 0)
+        op->rq.t = kind->t;
+    op->a.mem = &t->prefetch->current->mem;
+}
+
+/* Sends one request for entries of one kind, and answers the first *out_n of them. */
+static enum status fetch_keys(struct txn *t, struct entry *const *entries, size_t n, size_t *out_n,
+                              struct err *err)
+{
+    struct mvcc_item items[TXN_GETS_MAX];
+    struct op op;
+    enum status st = ST_OK;
+
+    op_for(t, &entries[0]->kind, &op);
+    op.rq.items = items;
+    op.rq.n_items = n < TXN_GETS_MAX ? n : TXN_GETS_MAX;
+    for (size_t i = 0; i < op.rq.n_items; i++)
+        items[i] = (struct mvcc_item){.key = entries[i]->node.key};
+    TRY(txn_op_run(t, &op, err));
+    for (size_t i = 0; i < op.a.n_got; i++) {
+        entries[i]->item = items[i];
+        entries[i]->answered = true;
+    }
+    *out_n = op.a.n_got;
+out:
+    op_fini(&op);
+    return st;
+}
+
+/* Distributes the answer to a SCANS request. A row without a key ends each slice. */
+static size_t take_slices(struct entry *const *entries, const struct answer *a)
+{
+    size_t n = 0, first = 0;
+
+    for (size_t i = 0; i < a->n_rows; i++) {
+        struct entry *e;
+
+        if (a->rows[i].key.len > 0)
+            continue;
+        e = entries[n++];
+        e->slice.n_rows = i - first;
+        e->slice.rows = arena_alloc(a->mem, (i - first + 1) * sizeof *a->rows);
+        memcpy(e->slice.rows, &a->rows[first], (i - first) * sizeof *a->rows);
+        e->slice.resume = a->rows[i].value;
+        e->answered = true;
+        first = i + 1;
+    }
+    return n;
+}
+
+/* As fetch_keys(), for spans. */
+static enum status fetch_spans(struct txn *t, struct entry *const *entries, size_t n, size_t *out_n,
+                               struct err *err)
+{
+    struct read_span spans[REQUEST_SPANS_MAX];
+    uint64_t limit = entries[0]->kind.limit;
+    struct op op;
+    enum status st = ST_OK;
+
+    op_for(t, &entries[0]->kind, &op);
+    op.rq.max_rows = limit > 0 && limit < REQUEST_SLICE_ROWS ? (uint32_t)limit : REQUEST_SLICE_ROWS;
+    op.rq.spans = spans;
+    op.rq.n_spans = n < REQUEST_SPANS_MAX ? n : REQUEST_SPANS_MAX;
+    for (size_t i = 0; i < op.rq.n_spans; i++)
+        spans[i] = (struct read_span){entries[i]->node.key, entries[i]->end};
+    TRY(txn_op_run(t, &op, err));
+    *out_n = take_slices(entries, &op.a);
+    ASSERT(*out_n > 0 && *out_n <= op.rq.n_spans);
+out:
+    op_fini(&op);
+    return st;
+}
+
+static int by_kind_and_key(const void *a, const void *b)
+{
+    const struct entry *x = *(struct entry *const *)a, *y = *(struct entry *const *)b;
+    int order = kind_cmp(&x->kind, &y->kind);
+
+    return order != 0 ? order : bytes_cmp(x->node.key, y->node.key);
+}
+
+enum status txn_prefetch_fetch(struct txn *t, size_t *out_n, struct err *err)
+{
+    struct prefetch *p = t->prefetch;
+    size_t done = 0, run_end = 0, got = 0;
+    enum status st = ST_OK;
+
+    if (out_n != NULL)
+        *out_n = 0;
+    if (p == NULL || p->queue.n == 0 || p->recording)
+        return ST_OK;
+    p->fetching = true;
+    TRY(txn_usable(t, err));
+    qsort(p->queue.items, p->queue.n, sizeof *p->queue.items, by_kind_and_key);
+    for (; done < p->queue.n && p->current->mem.used < GENERATION_MAX_BYTES; done += got) {
+        struct entry **next = &p->queue.items[done];
+        const struct read_kind *kind = &next[0]->kind;
+
+        while (run_end < p->queue.n && kind_cmp(&p->queue.items[run_end]->kind, kind) == 0)
+            run_end++;
+        if (kind->mode != 0)
+            TRY(txn_validate(t, err));
+        TRY((kind->scan ? fetch_spans : fetch_keys)(t, next, run_end - done, &got, err));
+    }
+out:
+    p->fetching = false;
+    drop_queue(p);
+    if (out_n != NULL)
+        *out_n = done;
+    return st;
+}
+
+/* Answering */
+
+static const struct mvcc_item *cached_item(struct prefetch *p, const struct read_kind *kind,
+                                           struct bytes key)
+{
+    const struct entry *e = find(p, kind, key, bytes_of(NULL, 0));
+    bool key_only = kind->mode == REQUEST_KEY_SHARED || kind->mode == REQUEST_KEY_EXCLUSIVE;
+
+    /* A lock on a row's existence does not keep the row from being inserted. */
+    return e == NULL || !e->answered || (key_only && !e->item.found) ? NULL : &e->item;
+}
+
+static bool answer_gets(struct prefetch *p, const struct read_kind *kind, struct request *rq,
+                        struct answer *a)
+{
+    for (a->n_got = 0; a->n_got < rq->n_items; a->n_got++) {
+        struct mvcc_item *item = &rq->items[a->n_got];
+        const struct mvcc_item *cached = cached_item(p, kind, item->key);
+
+        if (cached == NULL)
+            break;
+        item->found = cached->found;
+        item->ts = cached->ts;
+        item->value = arena_copy(a->mem, cached->found ? cached->value : bytes_of(NULL, 0));
+        item->moved = arena_copy(a->mem, cached->moved);
+    }
+    return a->n_got > 0;
+}
+
+static bool answer_get(struct prefetch *p, const struct read_kind *kind, const struct request *rq,
+                       struct answer *a, enum status *out_st)
+{
+    const struct mvcc_item *cached = cached_item(p, kind, rq->start);
+
+    if (cached == NULL || rq->kind == REQUEST_LOCK)
+        return cached != NULL;
+    if (cached->found) {
+        a->value = arena_copy(a->mem, cached->value);
+        a->ts = cached->ts;
+    }
+    *out_st = cached->found ? ST_OK : ST_NOTFOUND;
+    return true;
+}
+
+static bool answer_scan(struct prefetch *p, const struct read_kind *kind, const struct request *rq,
+                        struct answer *a)
+{
+    const struct entry *e = find(p, kind, rq->start, rq->end);
+
+    if (e == NULL || !e->answered)
+        return false;
+    for (size_t i = 0; i < e->slice.n_rows; i++) {
+        const struct request_row *row = &e->slice.rows[i];
+
+        if (rq->filter == NULL || rq->filter(rq->filter_arg, row->key, row->value))
+            answer_add(a, row->key, row->ts, row->value);
+    }
+    a->done = e->slice.resume.len == 0;
+    a->resume = arena_copy(a->mem, e->slice.resume);
+    return true;
+}
+
+/* Returns false if the request cannot be batched. */
+static bool record(struct txn *t, const struct read_kind *kind, const struct request *rq)
+{
+    if (rq->kind != REQUEST_GETS)
+        return enqueue(t, kind, rq->start, rq->end);
+    if (!enqueue(t, kind, rq->items[0].key, bytes_of(NULL, 0)))
+        return false;
+    for (size_t i = 1; i < rq->n_items; i++)
+        (void)enqueue(t, kind, rq->items[i].key, bytes_of(NULL, 0));
+    return true;
+}
+
+bool prefetch_answer(struct txn *t, struct request *rq, struct answer *a, enum status *out_st)
+{
+    struct prefetch *p = t->prefetch;
+    struct read_kind kind = kind_of(rq);
+    bool answered;
+
+    if (p->fetching || rq->reverse || rq->reducer.len > 0 || rq->wait != TXN_WAITS)
+        return false;
+    *out_st = ST_OK;
+    if (rq->kind == REQUEST_GETS)
+        answered = answer_gets(p, &kind, rq, a);
+    else if (rq->kind == REQUEST_SCAN)
+        answered = answer_scan(p, &kind, rq, a);
+    else if (rq->kind == REQUEST_GET || rq->kind == REQUEST_LOCK)
+        answered = answer_get(p, &kind, rq, a, out_st);
+    else
+        return false;
+    if (answered || !p->recording || !record(t, &kind, rq))
+        return answered;
+    p->recorded = true;
+    *out_st = ST_RETRY;
+    return true;
+}
