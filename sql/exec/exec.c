@@ -9,6 +9,7 @@
 #include "sql/exec/exec_int.h"
 #include "sql/exec/exec_spill.h"
 #include "sql/limits.h"
+#include "txn/gateway/prefetch.h"
 
 enum { POOL_KEEP = 64, POOL_BUFFER_KEEP = 64 * 1024, TICKS_PER_CLOCK = 256 };
 
@@ -510,6 +511,8 @@ enum status run_next(struct run *r, const struct datum **out_values, struct err 
     r->o.pool->running = r;
     st = next_row(r, out_values, err);
     r->o.pool->running = before;
+    if (st != ST_OK && before == NULL && r->o.txn != NULL)
+        txn_prefetch_clear(r->o.txn);
     return st;
 }
 

@@ -576,7 +576,9 @@ static enum status gather_proposed(struct node *n, struct proposed *p, struct er
         n->run->o.feed->blame(n->run->o.feed->arg, 0, &p->why);
     TRY(lock_rows_first(n, p->rows.rows, p->rows.n, p->mem, err));
     if (p->rows.n >= 2)
-        st = write_look_ahead(&w, p->rows.rows, p->rows.n, 0, p->mem, &p->known, err);
+        TRY(write_look_ahead(&w, p->rows.rows, p->rows.n, 0, p->mem, &p->known, err));
+    if (p->known.n > 0 && dml_of(n)->conflict == CONFLICT_UPDATE)
+        st = write_prefetch_conflicts(&w, p->rows.rows, p->rows.n, dml_of(n)->arbiters, err);
 out:
     return st;
 }

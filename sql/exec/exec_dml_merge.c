@@ -4,6 +4,8 @@
  */
 #include "base/check.h"
 #include "sql/exec/exec_int.h"
+#include "sql/exec/exec_write.h"
+#include "txn/gateway/prefetch.h"
 
 /* What is kept of a row: the target's as it was, as it will be, and the number of the action. */
 static size_t kept_width(const struct dml *d)
@@ -115,6 +117,29 @@ out:
     return st;
 }
 
+/* Prefetches the unique keys that the next rows need free. */
+static enum status prefetch_keys(struct node *n, struct err *err)
+{
+    const struct table *t = n->plan->dml.dml->table;
+    struct write_env w = {.txn = n->run->o.txn, .pool = n->run->o.pool, .table = t};
+    enum status st = ST_OK;
+
+    txn_prefetch_begin(w.txn);
+    for (size_t i = n->dml.at; i < n->dml.merged.n && i < n->dml.at + TXN_GETS_MAX; i++) {
+        const struct datum *kept;
+        int64_t action;
+
+        arena_reset(n->row_mem);
+        TRY(buffer_read(&n->dml.merged, i, n->row_mem, &kept, err));
+        action = kept[2 * t->n_columns].i;
+        if (action != MERGE_DELETE)
+            write_prefetch_keys(&w, action == MERGE_INSERT ? NULL : kept, kept + t->n_columns);
+    }
+    st = txn_prefetch_fetch(w.txn, NULL, err);
+out:
+    return st;
+}
+
 enum status dml_merge_next(struct node *n, struct err *err)
 {
     enum status st = ST_OK;
@@ -127,6 +152,8 @@ enum status dml_merge_next(struct node *n, struct err *err)
     while (n->dml.at < n->dml.merged.n) {
         const struct datum *kept;
 
+        if (n->dml.at % TXN_GETS_MAX == 0 && n->dml.merged.n > 1)
+            TRY(prefetch_keys(n, err));
         arena_reset(n->row_mem);
         TRY(run_check(n->run, err));
         TRY(buffer_read(&n->dml.merged, n->dml.at++, n->row_mem, &kept, err));

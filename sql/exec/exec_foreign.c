@@ -4,9 +4,11 @@
 
 #include "base/check.h"
 #include "sql/catalog/rights.h"
+#include "sql/exec/exec_foreign_batch.h"
 #include "sql/exec/exec_foreign_int.h"
 #include "sql/limits.h"
 #include "sql/types/type_ops.h"
+#include "txn/gateway/prefetch.h"
 
 bool same_key_code(enum sql_type a, enum sql_type b)
 {
@@ -26,6 +28,7 @@ struct foreign *foreign_new(const struct foreign_env *e)
     buffer_init_apart(&f->events, e->spill_dir, e->note_mem, 1);
     arena_init_shared(&f->event_mem, e->note_mem->budget, e->note_mem->shared);
     arena_init_shared(&f->found_mem, e->note_mem->budget, e->note_mem->shared);
+    arena_init_shared(&f->batch_mem, e->note_mem->budget, e->note_mem->shared);
     return f;
 }
 
@@ -36,6 +39,7 @@ void foreign_free(struct foreign *f)
     buffer_clear(&f->events);
     arena_fini(&f->event_mem);
     arena_fini(&f->found_mem);
+    arena_fini(&f->batch_mem);
     buf_fini(&f->key);
 }
 
@@ -430,8 +434,7 @@ out:
  * Whoever locks a row has its primary key. So that is kept as well where others refer to another unique key, and first: he wants that one only
  * later. A parent that the snapshot does not have is nobody's yet.
  */
-static enum status keep_parents(struct foreign *f, struct event *const *events, size_t n,
-                                struct err *err)
+enum status keep_parents(struct foreign *f, struct event *const *events, size_t n, struct err *err)
 {
     struct event **by_entry = arena_alloc(f->e.row_mem, n * sizeof *by_entry);
     struct mvcc_item *rows = arena_alloc(f->e.row_mem, n * sizeof *rows);
@@ -460,14 +463,15 @@ out:
 
 /* Of so many in a row: their parents are asked for at once, for each question may be a journey. */
 static enum status settle_children(struct foreign *f, struct event *const *events, size_t n,
-                                   struct err *err)
+                                   size_t end, struct err *err)
 {
     struct mvcc_item *items = arena_alloc(f->e.row_mem, n * sizeof *items);
     enum txn_lock lock = f->e.lock == TXN_LOCK_SHARED ? TXN_LOCK_KEY_SHARE : f->e.lock;
     size_t n_items = 0, n_keys = 0;
     enum status st = ST_OK;
 
-    TRY(keep_parents(f, events, n, err));
+    if (!batch_has_prefetched(f, end))
+        TRY(keep_parents(f, events, n, err));
     for (size_t i = 0; i < n; i++) {
         if (!events[i]->mixed)
             items[n_items++] = (struct mvcc_item){.key = events[i]->parent_key};
@@ -500,42 +504,13 @@ out:
     return st;
 }
 
-/* Keys that have gone: nobody refers to them any more from here on. */
-static enum status lock_gone(struct foreign *f, struct err *err)
-{
-    struct mvcc_item *items = arena_alloc(f->e.row_mem, TXN_GETS_MAX * sizeof *items);
-    size_t n = 0;
-    enum status st = ST_OK;
-
-    if (f->at < f->locked || f->e.lock != TXN_LOCK_SHARED)
-        return ST_OK;
-    for (f->locked = f->at; f->locked < f->events.n && n < TXN_GETS_MAX;) {
-        struct arena_mark before = arena_mark(&f->event_mem);
-        struct event e;
-
-        TRY(event_read(f, &f->locked, &f->event_mem, &e, err));
-        if (e.kind == EVENT_PARENT)
-            TRY(gone_key(f, &e, &items[n++].key, err));
-        arena_cut(&f->event_mem, &before);
-    }
-    qsort(items, n, sizeof *items, by_key);
-    for (size_t at = 0, got; at < n; at += got)
-        TRY(txn_get_many(f->e.txn, &items[at], n - at, TXN_LOCK_KEY_UPDATE, f->e.row_mem, &got,
-                         err));
-out:
-    return st;
-}
-
 /* Checks for the end of the transaction */
 
 /* What an action does is done at once, whatever was declared. */
-static bool may_wait(const struct foreign *f, const struct event *e)
+bool event_may_wait(const struct foreign *f, const struct event *e)
 {
-    const struct foreign_key *k = e->link->foreign;
-
     return f->e.deferred != NULL && is_deferred(f->e.deferred, e->link) &&
-           (e->kind != EVENT_PARENT ||
-            (e->fresh == NULL ? k->on_delete : k->on_update) == FK_NO_ACTION);
+           (e->kind != EVENT_PARENT || event_action(e) == FK_NO_ACTION);
 }
 
 /* Whatever comes of the row in the meantime: it is looked at again when its turn comes. */
@@ -647,11 +622,11 @@ static enum status settle_batch(struct foreign *f, struct event *first, size_t *
         struct event *e = arena_alloc(&f->event_mem, sizeof *e);
 
         TRY(event_read(f, &at, &f->event_mem, e, err));
-        if (e->kind != EVENT_CHILD || may_wait(f, e))
+        if (e->kind != EVENT_CHILD || event_may_wait(f, e))
             break;
         batch[n++] = e;
     }
-    st = settle_children(f, batch, n, err);
+    st = settle_children(f, batch, n, *io_at, err);
 out:
     return st;
 }
@@ -665,15 +640,13 @@ static enum status settle_next(struct foreign *f, struct err *err)
     arena_reset(&f->event_mem);
     arena_reset(f->e.row_mem);
     TRY(event_read(f, &next, &f->event_mem, &e, err));
-    if (may_wait(f, &e)) {
+    if (event_may_wait(f, &e)) {
         TRY(f->at < f->e.deferred->n_kept ? ST_OK : defer(f, &e, err));
     } else if (e.kind == EVENT_CHILD) {
         TRY(settle_batch(f, &e, &next, err));
-    } else if (e.kind == EVENT_KEY) {
-        TRY(settle_key(f, &e, err));
     } else {
-        TRY(lock_gone(f, err));
-        TRY(settle_parent(f, &e, err));
+        TRY(batch_prepare(f, err));
+        TRY(e.kind == EVENT_KEY ? settle_key(f, &e, err) : settle_parent(f, &e, err));
     }
     f->at = next;
 out:
@@ -691,7 +664,9 @@ enum status foreign_settle(struct foreign *f, struct err *err)
     for (struct link *l = f->links; l != NULL; l = l->next)
         l->noted = false;
     buffer_clear(&f->events);
-    f->at = f->locked = 0;
+    batch_end(f);
+    f->at = 0;
 out:
+    txn_prefetch_clear(f->e.txn); /* values under KEY SHARE locks may change */
     return st;
 }

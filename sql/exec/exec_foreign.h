@@ -3,8 +3,8 @@
  * checked at the same time.
  *
  * Whoever writes a row notes it; when the statement has written its last one, all is settled in that order, as PostgreSQL does
- * it: a parent is looked for under a lock that keeps it, and children of a parent that has gone are looked for under a lock
- * that keeps new ones out; then the constraint's action follows, whose rows are noted in turn. So whatever others write at the same
+ * it: a parent is looked for under a lock that keeps it, and children of a parent that has gone are looked for once its key
+ * is locked, which keeps new ones out; then the constraint's action follows, whose rows are noted in turn. So whatever others write at the same
  * time, one of them waits for the other, and meets what it did.
  *
  * Thread: the run's.

@@ -11,6 +11,11 @@ struct event_head {
     bool mixed, has_values, has_fresh;
 };
 
+enum fk_action event_action(const struct event *e)
+{
+    return e->fresh == NULL ? e->link->foreign->on_delete : e->link->foreign->on_update;
+}
+
 static enum status put_bytes(struct foreign *f, struct bytes b, struct err *err)
 {
     return buffer_add(&f->events, &(struct datum){.type = TYPE_BYTEA, .s = b}, err);

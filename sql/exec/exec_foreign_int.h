@@ -58,13 +58,14 @@ struct foreign {
     struct sides *sides;
     struct link *links;
     struct child_rules *rules;
-    struct row_buffer events; /* in the order in which they are settled; in note_mem */
-    size_t at;                /* where the next one begins */
-    size_t locked;            /* up to there keys that have gone are locked */
-    bool torn;                /* one could not be added */
-    struct arena event_mem;   /* of those that are being settled */
-    struct arena found_mem;   /* of the children of one key */
-    struct buf key;           /* scratch */
+    struct row_buffer events;  /* in the order in which they are settled; in note_mem */
+    size_t at;                 /* where the next one begins */
+    struct event_batch *batch; /* exec_foreign_batch.h; NULL: none has started */
+    struct arena batch_mem;
+    bool torn;              /* one could not be added */
+    struct arena event_mem; /* of those that are being settled */
+    struct arena found_mem; /* of the children of one key */
+    struct buf key;         /* scratch */
 };
 
 /* Are keys of the two types the same bytes? */
@@ -80,7 +81,15 @@ enum status note_child(struct foreign *f, const struct link *l, const struct dat
 bool columns_differ(const struct datum *a, const struct datum *b, const uint16_t *columns,
                     size_t n);
 
+/* Locks the primary keys of the parents that up to TXN_GETS_MAX child events refer to by another
+ * unique key. */
+enum status keep_parents(struct foreign *f, struct event *const *events, size_t n,
+                         struct err *err) MRD_CHECKED;
+/* Returns whether the event is deferred to the end of the transaction. */
+bool event_may_wait(const struct foreign *f, const struct event *e);
+
 /* exec_foreign_event.c */
+enum fk_action event_action(const struct event *e); /* of an EVENT_PARENT */
 enum status event_add(struct foreign *f, const struct event *e,
                       struct err *err) MRD_CHECKED; /* copies it */
 /* The one that begins at *io_at, which moves on to the next. It is good until mem is reset. */
@@ -89,12 +98,18 @@ enum status event_read(struct foreign *f, size_t *io_at, struct arena *mem, stru
 
 /* exec_late_key.c: deferrable keys. */
 const struct link *link_of_key(struct foreign *f, const struct table *t, const struct index *ix);
+/* Queues the reads of settle_key() for prefetching. */
+void key_prefetch(struct foreign *f, const struct event *e);
 /* 23505 */
 enum status settle_key(struct foreign *f, const struct event *e, struct err *err) MRD_CHECKED;
 
 /* exec_foreign_act.c: children of a key that has gone. */
 enum status gone_key(struct foreign *f, const struct event *e, struct bytes *out,
                      struct err *err) MRD_CHECKED; /* lives in row_mem */
+/* Returns whether the event's action is a cascading update of a unique key of the children. */
+bool cascade_changes_keys(const struct event *e);
+/* Queues the keys that such an action gives to a child for prefetching. Uses row_mem. */
+void cascade_prefetch(struct foreign *f, const struct event *e, const struct datum *old);
 enum status settle_parent(struct foreign *f, const struct event *e, struct err *err) MRD_CHECKED;
 
 #endif

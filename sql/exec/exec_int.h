@@ -85,6 +85,9 @@ struct node {
         } values, with;
         struct {
             bool have_outer, matched;
+            uint64_t trips;            /* txn_round_trips() when the outer row was returned */
+            size_t n_remote;           /* outer rows that were followed by a round trip */
+            struct outer_batch *batch; /* exec_join_batch.c; NULL until needed */
         } loop;
         struct {
             struct row_map table;

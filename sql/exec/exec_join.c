@@ -1,6 +1,7 @@
 /* Joins that run their inner side anew for each outer row. */
 #include "base/check.h"
 #include "sql/exec/exec_int.h"
+#include "sql/exec/exec_join_batch.h"
 
 void join_set_null(struct node *n, const struct slot_set *set)
 {
@@ -21,6 +22,7 @@ enum status nestloop_next(struct node *n, struct err *err)
 
     if (!n->started) {
         n->loop.have_outer = false;
+        outer_rows_start(n);
         n->started = true;
     }
     for (;;) {
@@ -28,7 +30,7 @@ enum status nestloop_next(struct node *n, struct err *err)
         bool pass;
 
         if (!n->loop.have_outer) {
-            st = node_next(n->child, err);
+            st = outer_rows_next(n, err);
             if (st != ST_OK)
                 return st;
             n->loop.have_outer = true;

@@ -5,6 +5,7 @@
  */
 #include "base/check.h"
 #include "sql/exec/exec_foreign_int.h"
+#include "txn/gateway/prefetch.h"
 
 const struct link *link_of_key(struct foreign *f, const struct table *t, const struct index *ix)
 {
@@ -30,24 +31,52 @@ const struct link *link_of_key(struct foreign *f, const struct table *t, const s
     return l;
 }
 
+/* Returns the scan that counts the entries with the row's key. Its bounds are in the buffers. */
+static struct txn_scan_options key_scan(const struct table *t, const struct index *ix,
+                                        const struct datum *row, struct buf *start, struct buf *end)
+{
+    row_put_prefix(start, t->id, ix->id);
+    for (size_t i = 0; i < ix->n_parts; i++)
+        row_put_part(start, &row[ix->parts[i].column], ix->parts[i].dir);
+    buf_put(end, start->ptr, start->len);
+    ASSERT(key_prefix_end(end));
+    return (struct txn_scan_options){
+        .start = buf_bytes(start), .end = buf_bytes(end), .lock = TXN_LOCK_SHARED, .limit = 2};
+}
+
+/* Returns a row that has the event's key, in row_mem. */
+static struct datum *row_of(struct foreign *f, const struct event *e)
+{
+    const struct link *l = e->link;
+    struct datum *row = arena_zalloc(f->e.row_mem, l->child->n_columns * sizeof *row);
+
+    for (size_t i = 0; i < l->n; i++)
+        row[l->columns[i]] = e->values[i];
+    return row;
+}
+
+void key_prefetch(struct foreign *f, const struct event *e)
+{
+    struct buf start = {0}, end = {0};
+    struct txn_scan_options o = key_scan(e->link->child, e->link->key, row_of(f, e), &start, &end);
+
+    txn_prefetch_key(f->e.txn, o.start, TXN_LOCK_EXCLUSIVE); /* keys are fetched before spans */
+    txn_prefetch_scan(f->e.txn, &o);
+    buf_fini(&start);
+    buf_fini(&end);
+}
+
 enum status key_is_shared(struct write_env *w, const struct index *ix, const struct datum *row,
                           bool *out, struct err *err)
 {
-    struct txn_scan_options o = {.lock = TXN_LOCK_SHARED, .limit = 2};
     struct txn_scan *scan = NULL;
     struct buf start = {0}, end = {0};
+    struct txn_scan_options o = key_scan(w->table, ix, row, &start, &end);
     struct bytes key, value;
     size_t n = 0;
     enum status st = ST_OK;
 
     *out = false;
-    row_put_prefix(&start, w->table->id, ix->id);
-    for (size_t i = 0; i < ix->n_parts; i++)
-        row_put_part(&start, &row[ix->parts[i].column], ix->parts[i].dir);
-    buf_put(&end, start.ptr, start.len);
-    ASSERT(key_prefix_end(&end));
-    o.start = buf_bytes(&start);
-    o.end = buf_bytes(&end);
     TRY(txn_lock_key(w->txn, o.start, TXN_LOCK_EXCLUSIVE, err));
     TRY(txn_scan_open(w->txn, &o, &scan, err));
     while (n < 2 && (st = txn_scan_next(scan, &key, &value, err)) == ST_OK)
@@ -69,12 +98,10 @@ enum status settle_key(struct foreign *f, const struct event *e, struct err *err
                           .mem = f->e.row_mem,
                           .table = l->child,
                           .env = f->e.env};
-    struct datum *row = arena_zalloc(f->e.row_mem, l->child->n_columns * sizeof *row);
+    struct datum *row = row_of(f, e);
     bool shared;
     enum status st = ST_OK;
 
-    for (size_t i = 0; i < l->n; i++)
-        row[l->columns[i]] = e->values[i];
     TRY(key_is_shared(&w, l->key, row, &shared, err));
     if (shared)
         st = write_duplicate(&w, l->key, row, err);

@@ -11,6 +11,7 @@
 #include "sql/sysviews/virtual.h"
 #include "sql/types/array.h"
 #include "sql/types/interval.h"
+#include "txn/gateway/prefetch.h"
 
 /* Spans: the stretches of the index that the path's values name. */
 
@@ -412,6 +413,31 @@ static enum status open_span(struct node *n, const struct span *s, struct err *e
     return txn_scan_open(n->run->o.txn, &o, &n->scan.scan, err);
 }
 
+/* Prefetches the next spans, as many as have been read so far, so that a LIMIT wastes at most half. */
+static enum status prefetch_spans(struct node *n, struct err *err)
+{
+    size_t at = n->scan.at, count = at < TXN_GETS_MAX ? at : TXN_GETS_MAX;
+    bool due = at < TXN_GETS_MAX ? (at & (at - 1)) == 0 : at % TXN_GETS_MAX == 0;
+    struct txn *t = n->run->o.txn;
+    enum status st = ST_OK;
+
+    if (at < 2 || !due || n->plan->scan.reverse)
+        return ST_OK;
+    txn_prefetch_begin(t);
+    for (size_t i = at; i < at + count && i < n->scan.spans.n; i++) {
+        struct span s;
+
+        TRY(spans_at(&n->scan.spans, i, &s, err));
+        txn_prefetch_scan(t, &(struct txn_scan_options){.start = s.start,
+                                                        .end = s.end,
+                                                        .lock = lock_of(n),
+                                                        .limit = n->scan.limit_hint});
+    }
+    st = txn_prefetch_fetch(t, NULL, err);
+out:
+    return st;
+}
+
 /* The next entry of the path: its key and value are good until the node goes on. */
 static enum status next_entry(struct node *n, struct bytes *out_key, struct bytes *out_value,
                               struct err *err)
@@ -432,7 +458,9 @@ static enum status next_entry(struct node *n, struct bytes *out_key, struct byte
         }
         if (n->scan.at == n->scan.spans.n)
             return ST_NOTFOUND;
-        st = scan_next_span(n, &span, err);
+        st = prefetch_spans(n, err);
+        if (st == ST_OK)
+            st = scan_next_span(n, &span, err);
         if (st == ST_OK)
             st = open_span(n, &span, err);
         if (st != ST_OK)

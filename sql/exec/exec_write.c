@@ -10,6 +10,7 @@
 #include "sql/exec/exec_rewrite.h"
 #include "sql/exec/exec_rules.h"
 #include "sql/limits.h"
+#include "txn/gateway/prefetch.h"
 
 enum status write_duplicate(const struct write_env *w, const struct index *ix,
                             const struct datum *row, struct err *err)
@@ -339,6 +340,56 @@ enum status write_look_ahead(struct write_env *w, struct datum *const *rows, siz
     TRY(get_all(w, out->items, out->n, w->yields ? TXN_LOCK_PLAIN : TXN_LOCK_EXCLUSIVE, mem, err));
     if (w->yields)
         st = lock_missing(w, out, mem, err);
+out:
+    return st;
+}
+
+void write_prefetch_keys(struct write_env *w, const struct datum *old, const struct datum *fresh)
+{
+    for (size_t i = 0; i < w->table->n_indexes; i++) {
+        const struct index *ix = &w->table->indexes[i];
+        struct err ignored; /* the write raises it */
+
+        if (must_be_free(w, ix, fresh) &&
+            (old == NULL || !index_takes(ix, old) || parts_differ(ix, old, fresh)) &&
+            entry_key(w, &w->pool->key, ix, fresh, &ignored) == ST_OK)
+            txn_prefetch_key(w->txn, buf_bytes(&w->pool->key), TXN_LOCK_EXCLUSIVE);
+    }
+}
+
+static enum status queue_conflict(struct write_env *w, const struct index *ix,
+                                  const struct datum *row, struct err *err)
+{
+    const struct mvcc_item *entry;
+    struct bytes row_key;
+    enum status st = ST_OK;
+
+    TRY(entry_key(w, &w->pool->key, ix, row, err));
+    entry = bsearch(&(struct mvcc_item){.key = buf_bytes(&w->pool->key)}, w->known->items,
+                    w->known->n, sizeof *entry, by_key);
+    if (entry == NULL || !entry->found)
+        return ST_OK;
+    TRY(write_row_key_of_entry(w, ix, entry->key, entry->value, &row_key, err));
+    txn_prefetch_key(w->txn, row_key, TXN_LOCK_EXCLUSIVE);
+out:
+    return st;
+}
+
+enum status write_prefetch_conflicts(struct write_env *w, struct datum *const *rows, size_t n,
+                                     uint64_t arbiters, struct err *err)
+{
+    enum status st = ST_OK;
+
+    txn_prefetch_begin(w->txn);
+    for (size_t i = 1; i < w->table->n_indexes; i++) {
+        const struct index *ix = &w->table->indexes[i];
+
+        for (size_t k = 0; k < n && (arbiters == 0 || (arbiters >> i & 1) != 0); k++) {
+            if (must_be_free(w, ix, rows[k]))
+                TRY(queue_conflict(w, ix, rows[k], err));
+        }
+    }
+    st = txn_prefetch_fetch(w->txn, NULL, err);
 out:
     return st;
 }

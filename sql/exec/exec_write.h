@@ -52,6 +52,12 @@ enum status write_look_ahead(struct write_env *w, struct datum *const *rows, siz
 enum status write_lock_rows_first(struct write_env *w, struct datum *const *rows, size_t n,
                                   uint64_t arbiters, struct arena *mem,
                                   struct err *err) MRD_CHECKED;
+/* Queues the unique keys that a row needs free for prefetching. old NULL: it is inserted. */
+void write_prefetch_keys(struct write_env *w, const struct datum *old, const struct datum *fresh);
+/* ON CONFLICT DO UPDATE, after write_look_ahead(): prefetches the rows that conflict with these in
+ * the secondary indexes of `arbiters` (0: in any). */
+enum status write_prefetch_conflicts(struct write_env *w, struct datum *const *rows, size_t n,
+                                     uint64_t arbiters, struct err *err) MRD_CHECKED;
 /* Looks in the indexes of `first` (bit i: index i) before the other unique ones. lock: the row that is in the way in one of `first` (0: in any) is locked, and
  * told; otherwise only the index is. */
 enum status write_find_conflict(struct write_env *w, const struct datum *row, uint64_t first,

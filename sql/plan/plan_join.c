@@ -202,6 +202,7 @@ static struct plan *make_nestloop(struct planner *p, const struct query *q, enum
     n->inner = inner;
     n->join.join = kind;
     n->join.inner_slots = plan_slots_of(p, q, inner_mask);
+    n->join.outer_slots = plan_slots_of(p, q, outer->mask);
     n->rows = outer->plan->rows * inner->rows;
     n->cost = outer->plan->cost + outer->plan->rows * inner->cost;
     return n;
