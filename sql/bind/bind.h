@@ -484,6 +484,7 @@ struct virtual_source {
     struct stats_cache *stats; /* sql/stats/stats_cache.h */
     /* Nobody looks at rows that have another number in the table's column `about`; 0: all are wanted. */
     int64_t only;
+    const struct virtual_scope *scope; /* sql/sysviews/virtual_scope.h; NULL: the whole catalog */
 };
 struct virtual_table {
     const char *schema;

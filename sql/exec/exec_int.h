@@ -79,6 +79,8 @@ struct node {
         struct {
             struct row_store rows;
             size_t at;
+            size_t work;              /* of its runs so far, in rows */
+            struct hash_table *cache; /* all rows, for the runs to come; NULL: none yet */
         } virt;
         struct {
             size_t at;

@@ -8,7 +8,6 @@
 #include "sql/exec/exec_push.h"
 #include "sql/exec/exec_rules.h"
 #include "sql/limits.h"
-#include "sql/sysviews/virtual.h"
 #include "sql/types/array.h"
 #include "sql/types/interval.h"
 #include "txn/gateway/prefetch.h"
@@ -633,76 +632,6 @@ enum status query_next(struct node *n, struct err *err)
     }
 out:
     return st;
-}
-
-static void note_own(void *arg, const struct bx *e, unsigned level)
-{
-    bool *own = arg;
-
-    *own |= e->kind == BX_SUBQUERY || (e->kind == BX_VAR && e->var.level == level);
-}
-
-/* The other side of a filter `column = x` whose x is known before there is a row. */
-static const struct bx *known_side(const struct bx *filter, unsigned slot)
-{
-    for (size_t i = 0; filter->kind == BX_FUNC && filter->func.func->cmp == CMP_EQ && i < 2; i++) {
-        const struct bx *column = filter->func.args[i], *other = filter->func.args[1 - i];
-        bool own = false;
-
-        if (column->kind != BX_VAR || column->var.level != 0 || column->var.slot != slot)
-            continue;
-        bx_walk(other, note_own, &own);
-        if (!own)
-            return other;
-    }
-    return NULL;
-}
-
-/* The one relation that the filters ask for; 0: all. An error is theirs to find. */
-static int64_t only_about(struct node *n)
-{
-    const struct rte *r = n->plan->rel.rte;
-    struct eval ev = node_eval(n);
-    struct datum v;
-
-    for (size_t i = 0; r->virt->about > 0 && i < n->plan->n_filter; i++) {
-        const struct bx *x = known_side(n->plan->filter[i], r->slot + (unsigned)r->virt->about - 1);
-
-        if (x != NULL && bx_eval(x, &ev, &v, NULL) == ST_OK && !v.null)
-            return v.i;
-    }
-    return 0;
-}
-
-enum status virtual_next(struct node *n, struct err *err)
-{
-    const struct rte *r = n->plan->rel.rte;
-    bool pass = false;
-    enum status st;
-
-    if (!n->started) {
-        struct virtual_source from = {n->run->o.catalog, n->run->o.space,      n->run->o.env,
-                                      r->object,         n->run->o.statistics, only_about(n)};
-        struct virtual_rows rows = {.mem = node_keep(n), .n_columns = r->n_columns};
-
-        st = virtual_fill(r->virt, &from, &rows, err);
-        if (st != ST_OK)
-            return st;
-        n->virt.rows = (struct row_store){rows.rows, rows.n, rows.cap};
-        n->virt.at = 0;
-        n->started = true;
-    }
-    while (!pass) {
-        if (n->virt.at == n->virt.rows.n)
-            return ST_NOTFOUND;
-        arena_reset(n->row_mem);
-        memcpy(n->frame->slots + r->slot, n->virt.rows.rows[n->virt.at++],
-               r->n_columns * sizeof *n->frame->slots);
-        st = passes(n, &pass, err);
-        if (st != ST_OK)
-            return st;
-    }
-    return ST_OK;
 }
 
 enum status values_next(struct node *n, struct err *err)

@@ -344,6 +344,17 @@ static void print_reduced(struct printer *p, int depth, const struct node_stats 
     buf_fini(&text);
 }
 
+static void print_generated(struct printer *p, int depth, const struct node_stats *s)
+{
+    struct buf text = {0};
+
+    if (s->n_generated == 0)
+        return;
+    buf_printf(&text, "Rows Generated: %llu", (unsigned long long)s->n_generated);
+    emit(p, depth, &text, true);
+    buf_fini(&text);
+}
+
 static void print_spilled(struct printer *p, int depth, const struct node_stats *s)
 {
     struct buf text = {0};
@@ -377,6 +388,7 @@ static void print_details(struct printer *p, int depth, const struct plan *n)
         return;
     print_conds(p, depth, "Filter Sent to Leader: ", n->filter, p->stats[n->id].n_sent);
     print_reduced(p, depth, &p->stats[n->id]);
+    print_generated(p, depth, &p->stats[n->id]);
     print_spilled(p, depth, &p->stats[n->id]);
     print_reads(p, depth, &p->stats[n->id]);
 }

@@ -127,7 +127,8 @@ struct plan {
         } query;
         struct {
             const struct rte *rte;
-        } rel; /* CALLS, VIRTUAL, WITH */
+            const struct view_access *access; /* VIRTUAL: plan_virtual.h */
+        } rel;                                /* CALLS, VIRTUAL, WITH */
         struct {
             const struct query *query;
         } values;
@@ -263,6 +264,7 @@ struct node_stats {
     size_t n_sent; /* of the filters: they went along to a leader on another node */
     uint64_t
         n_reduced; /* of an aggregate: rows that came in summaries, made where their tablets are */
+    uint64_t n_generated;   /* of a system view: rows before its filters */
     uint64_t bytes_spilled; /* to the temporary file, by the node itself */
     /* What the node has read or locked itself, without its children. */
     group_id tablets[EXPLAIN_TABLETS_MAX];

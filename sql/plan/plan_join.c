@@ -3,6 +3,7 @@
  * the cheaper kind of join.
  */
 #include "sql/plan/plan_int.h"
+#include "sql/plan/plan_virtual.h"
 
 #define UNIQUE_PRICE_MIN 200.0 /* what costs less is not planned in another way */
 #define UNIQUE_GAIN_MIN  1.5
@@ -86,6 +87,8 @@ static enum status plan_rte(struct planner *p, const struct query *q, unsigned r
         break;
     }
     plan_take_filters(p, q, pool, avail | UINT64_C(1) << rte, n);
+    if (n->kind == PLAN_VIRTUAL)
+        view_plan_access(p, n);
     *out = n;
     return ST_OK;
 }
@@ -346,7 +349,9 @@ static enum status join_unit(struct planner *p, const struct query *q, enum jtre
         TRY(try_nested_side(p, q, outer, u, pool, &joined));
     if (joined)
         return ST_OK;
-    if ((u->deps & outer->mask) != 0) {
+    if ((u->deps & outer->mask) != 0 ||
+        (kind != JTREE_FULL && view_has_keys(q, u->j) && outer->plan->cost < COST_VIEW_SCAN &&
+         view_can_look_up(p, q, u->j->rte, pool, outer->mask))) {
         TRY(join_dependent(p, q, kind, outer, u, pool));
     } else if (kind != JTREE_FULL && prefer_lookup(p, q, outer, u, pool, order, &a)) {
         join_by_lookup(p, q, kind, outer, u, pool, order, &a);
@@ -489,6 +494,14 @@ static enum status measure(struct planner *p, const struct query *q, struct unit
         }
         return ST_OK;
     }
+    if (view_has_keys(q, u->j)) { /* it is planned where it is joined */
+        bool few = view_can_look_up(p, q, u->j->rte, pool, avail);
+
+        u->rows = few ? GUESS_VIEW_LOOKUP_ROWS : GUESS_WITH_ROWS;
+        u->cost = u->cost_in_order = few ? COST_VIEW_LOOKUP : COST_VIEW_SCAN;
+        u->keeps_order = order->n == 0;
+        return ST_OK;
+    }
     TRY(plan_jtree(p, q, u->j, pool, avail, order, &u->plan, &u->ordering));
     u->rows = u->plan->rows;
     u->cost = u->cost_in_order = u->plan->cost;
@@ -565,7 +578,7 @@ static enum status build_way(const struct building *b, const struct join_way *wa
         join_by_hash(b->p, b->q, JTREE_INNER, out, &inner, b->pool);
     } else if (u->semi != NULL) {
         join_semi(b, way->kind, u, out);
-    } else if (u->deps != 0) {
+    } else if (u->deps != 0 || view_has_keys(b->q, u->j)) {
         TRY(join_dependent(b->p, b->q, JTREE_INNER, out, u, b->pool));
     } else {
         access_choose(b->p, b->q, u->j->rte, b->pool, out->mask | out->avail, &no_order, &a);

@@ -4,6 +4,7 @@
  * wanted in an order, or only the first of them: the one that keeps the order of its outermost relation.
  */
 #include "sql/plan/plan_int.h"
+#include "sql/plan/plan_virtual.h"
 
 enum { DYNAMIC_MAX = 10, LOOKUP_COLUMNS_MAX = 16, ROW_BYTES = 96, SLOT_BYTES = 48 };
 
@@ -230,6 +231,17 @@ bool plan_looks_outside(const struct access *a, const struct pool *pool, uint64_
     return false;
 }
 
+/* After a scan of a whole system view the others are read whole too, and hashed. */
+static double view_lookup_cost(struct ordering_work *w, const struct part *outer,
+                               const struct unit *u)
+{
+    return u->semi == NULL && outer->best[ANY_ORDER].total < COST_VIEW_SCAN &&
+                   is_linked(w, outer->units, UINT64_C(1) << (u - w->units)) &&
+                   view_can_look_up(w->p, w->q, u->j->rte, w->pool, outer->mask)
+               ? COST_VIEW_LOOKUP
+               : -1;
+}
+
 /* Of one lookup for values of the units of `outer`; below 0: no index helps. */
 static double lookup_cost(struct ordering_work *w, const struct part *outer, size_t unit)
 {
@@ -239,6 +251,8 @@ static double lookup_cost(struct ordering_work *w, const struct part *outer, siz
     uint32_t fixed = 0;
     struct access a;
 
+    if (view_has_keys(w->q, w->units[unit].j))
+        return view_lookup_cost(w, outer, &w->units[unit]);
     for (size_t i = 0; i < l->n; i++)
         fixed |= (l->facts[i].needs & ~outer->units) == 0 ? 1U << l->facts[i].column : 0;
     if (fixed == 0)

@@ -31,7 +31,8 @@ static struct bytes prefix_of_like(const struct bx *e, struct arena *mem)
     return like_prefix(pattern, '\\', mem, &exact);
 }
 
-/* The literal characters after a leading ^. SIMILAR TO makes ^(?:...)$ of its pattern. */
+/* The literal characters after a leading ^. SIMILAR TO makes ^(?:...)$ of its pattern, and psql
+ * makes ^(...)$. */
 static struct bytes prefix_of_regex(struct bytes re, struct arena *mem)
 {
     uint8_t *prefix = arena_alloc(mem, re.len + 1);
@@ -39,9 +40,9 @@ static struct bytes prefix_of_regex(struct bytes re, struct arena *mem)
 
     if (!bytes_starts(re, bytes_str("^")) || memchr(re.ptr, '|', re.len) != NULL)
         return bytes_of(prefix, 0);
-    if (bytes_starts(re, bytes_str("^(?:")) && re.ptr[re.len - 1] == '$' &&
+    if (bytes_starts(re, bytes_str("^(")) && re.ptr[re.len - 1] == '$' &&
         memchr(re.ptr, ')', re.len) == re.ptr + re.len - 2)
-        i = 4;
+        i = bytes_starts(re, bytes_str("^(?:")) ? 4 : 2;
     for (; i < re.len; i++) {
         uint8_t c = re.ptr[i];
 

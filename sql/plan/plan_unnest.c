@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "sql/plan/plan_int.h"
 #include "sql/plan/plan_move.h"
+#include "sql/plan/plan_virtual.h"
 
 enum { NESTED_MAX = 3 }; /* semi joins within each other: each is planned in two ways */
 
@@ -211,7 +212,7 @@ static bool is_indexed(const struct query *q, const struct bx *e)
         const struct rte *r = q->rtes[i];
         int column = r->kind == RTE_TABLE ? access_column_of(r, e) : -1;
 
-        if (column >= 0 && plan_is_indexed(r->table, column))
+        if ((column >= 0 && plan_is_indexed(r->table, column)) || view_is_key(r, e))
             return true;
     }
     return false;

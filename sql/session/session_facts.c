@@ -5,6 +5,7 @@
 #include "sql/parse/parse.h"
 #include "sql/session/session_int.h"
 #include "sql/sysviews/virtual_pg.h"
+#include "sql/sysviews/virtual_scope.h"
 #include "sql/types/type_name.h"
 
 /* Names of relations */
@@ -117,12 +118,17 @@ static const char *running_text(const struct session *s)
     return s->text != NULL ? s->text : s->running != NULL ? s->running->prepared->text : NULL;
 }
 
-static struct bytes tell_comment(const struct session *s, const struct func_question *q)
+static struct bytes tell_comment(const struct session *s, const struct func_question *q,
+                                 struct arena *mem)
 {
+    struct virtual_wanted wanted = {
+        .flags = KEY_OID | KEY_COMMENTED, .values = &(struct datum){.i = q->oid}, .n_values = 1};
+    struct virtual_source from = {.catalog = s->catalog,
+                                  .scope = virtual_scope_of(s->catalog, &wanted, mem)};
     struct pg_place place;
 
-    for (size_t i = 0; i <= s->catalog->n_objects; i++) {
-        const char *text = pg_comment(s->catalog, i, &place);
+    for (size_t i = 0; i <= scope_n_objects(&from); i++) {
+        const char *text = pg_comment(&from, i, &place);
 
         if (text != NULL && place.oid == q->oid && place.position == q->part &&
             (q->about.len == 0 ||
@@ -163,7 +169,7 @@ static struct bytes answer(const struct session *s, const struct func_question *
     case FACT_CONSTRAINT:
         return tell_constraint(s, q, &source);
     case FACT_COMMENT:
-        return tell_comment(s, q);
+        return tell_comment(s, q, mem);
     case FACT_EXPR:
         return tell_expr(s, q, &source);
     case FACT_VIEW:

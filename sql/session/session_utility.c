@@ -126,7 +126,7 @@ static enum status show_virtual(struct session *s, const struct show_stmt *t,
     }
     TRY(virtual_fill(v,
                      &(struct virtual_source){catalog, s->db->opts.space, &s->env, whole ? o : NULL,
-                                              s->db->stats, 0},
+                                              s->db->stats, 0, NULL},
                      &rows, err));
     for (size_t i = 0; i < rows.n; i++) {
         if (o == NULL || whole ||

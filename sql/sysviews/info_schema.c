@@ -110,7 +110,10 @@ static void put_table(const struct sink *s, const char *schema, const char *name
 
 static void put_system_table(void *arg, const struct pg_table *t)
 {
-    put_table(arg, t->table.schema, t->table.name, t->kind == 'v', false);
+    const struct sink *s = arg;
+
+    if (scope_has_builtin(s->from, t->oid, t->table.name))
+        put_table(s, t->table.schema, t->table.name, t->kind == 'v', false);
 }
 
 static enum status fill_tables(const struct virtual_source *from, struct virtual_rows *out,
@@ -120,8 +123,8 @@ static enum status fill_tables(const struct virtual_source *from, struct virtual
 
     (void)err;
     pg_each_table(put_system_table, &s);
-    for (size_t i = 0; i < from->catalog->n_objects; i++) {
-        const struct object *o = from->catalog->by_name[i];
+    for (size_t i = 0; i < scope_n_objects(from); i++) {
+        const struct object *o = scope_object(from, i);
 
         if (o->table != NULL || o->view != NULL)
             put_table(&s, catalog_schema_name(from->catalog, o->schema), o->name, o->view != NULL,
@@ -142,8 +145,8 @@ static enum status fill_views(const struct virtual_source *from, struct virtual_
     struct sink s = sink_of(from, out);
 
     (void)err;
-    for (size_t i = 0; i < c->n_objects; i++) {
-        const struct object *o = c->by_name[i];
+    for (size_t i = 0; i < scope_n_objects(from); i++) {
+        const struct object *o = scope_object(from, i);
         struct datum *row;
 
         if (o->view == NULL)
@@ -293,8 +296,8 @@ static enum status fill_columns(const struct virtual_source *from, struct virtua
     struct sink s = sink_of(from, out);
 
     (void)err;
-    for (size_t i = 0; i < c->n_objects; i++) {
-        const struct object *o = c->by_name[i];
+    for (size_t i = 0; i < scope_n_objects(from); i++) {
+        const struct object *o = scope_object(from, i);
         struct table room;
         const struct table *t = pg_as_table(o, &room);
 
@@ -518,19 +521,19 @@ static void constraint_column_usage(const struct sink *s, const struct table *t)
     }
 }
 
-#define FILL_BY(fn, list, n)                                                                  \
+#define FILL_BY(fn, item, count)                                                              \
     static enum status fill_##fn(const struct virtual_source *from, struct virtual_rows *out, \
                                  struct err *err)                                             \
     {                                                                                         \
         struct sink s = sink_of(from, out);                                                   \
                                                                                               \
         (void)err;                                                                            \
-        for (size_t i = 0; i < from->catalog->n; i++)                                         \
-            fn(&s, from->catalog->list[i]);                                                   \
+        for (size_t i = 0; i < count(from); i++)                                              \
+            fn(&s, item(from, i));                                                            \
         return ST_OK;                                                                         \
     }
-#define FILL_BY_TABLE(fn)  FILL_BY(fn, tables, n_tables)
-#define FILL_BY_OBJECT(fn) FILL_BY(fn, by_name, n_objects)
+#define FILL_BY_TABLE(fn)  FILL_BY(fn, scope_table, scope_n_tables)
+#define FILL_BY_OBJECT(fn) FILL_BY(fn, scope_object, scope_n_objects)
 FILL_BY_TABLE(table_constraints)
 FILL_BY_TABLE(check_constraints)
 FILL_BY_TABLE(referential_constraints)
@@ -547,8 +550,8 @@ static enum status fill_sequences(const struct virtual_source *from, struct virt
     struct sink s = sink_of(from, out);
 
     (void)err;
-    for (size_t i = 0; i < from->catalog->n_objects; i++) {
-        const struct object *o = from->catalog->by_name[i];
+    for (size_t i = 0; i < scope_n_objects(from); i++) {
+        const struct object *o = scope_object(from, i);
         struct datum *row;
 
         if (o->sequence == NULL || o->sequence->identity)

@@ -365,8 +365,8 @@ static void put_named_objects(const struct virtual_source *from, struct virtual_
     struct literal_scan s = {.from = from, .out = out};
 
     arena_init(&s.mem, out->mem->budget);
-    for (size_t i = 0; i < from->catalog->n_objects; i++) {
-        const struct object *o = from->catalog->by_name[i];
+    for (size_t i = 0; i < scope_n_objects(from); i++) {
+        const struct object *o = scope_object(from, i);
 
         if (o->table != NULL)
             scan_table(&s, o->table);
@@ -394,8 +394,8 @@ static enum status fill_depend(const struct virtual_source *from, struct virtual
     const struct catalog *c = from->catalog;
 
     (void)err;
-    for (size_t i = 0; i < c->n_objects; i++) {
-        const struct object *o = c->by_name[i];
+    for (size_t i = 0; i < scope_n_objects(from); i++) {
+        const struct object *o = scope_object(from, i);
 
         put_schema(out, o);
         if (o->table != NULL)

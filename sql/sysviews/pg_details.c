@@ -146,10 +146,10 @@ static enum status fill_constraint(const struct virtual_source *from, struct vir
                                    struct err *err)
 {
     (void)err;
-    for (size_t i = 0; from->only == 0 && i < from->catalog->n_objects; i++)
-        put_domain_checks(from, out, &from->catalog->objects[i]);
-    for (size_t i = 0; i < from->catalog->n_tables; i++) {
-        const struct table *t = from->catalog->tables[i];
+    for (size_t i = 0; from->only == 0 && i < scope_n_objects(from); i++)
+        put_domain_checks(from, out, scope_object_by_id(from, i));
+    for (size_t i = 0; i < scope_n_tables(from); i++) {
+        const struct table *t = scope_table(from, i);
 
         if (!pg_wants(from, pg_oid(t->id)))
             continue;
@@ -223,23 +223,22 @@ static bool place_of(const struct catalog *c, const struct object *comment, stru
 static const char *public_comment(const struct catalog *c)
 {
     const struct object *o = catalog_object_by_id(c, CATALOG_PUBLIC);
+    const struct object *own = catalog_object(c, CATALOG_PUBLIC, "");
 
-    if (o != NULL && strcmp(o->name, CATALOG_SCHEMA) != 0)
+    if ((o != NULL && strcmp(o->name, CATALOG_SCHEMA) != 0) ||
+        (own != NULL && own->kind == OBJECT_COMMENT))
         return NULL;
-    for (size_t i = 0; i < c->n_objects; i++)
-        if (c->objects[i].kind == OBJECT_COMMENT && c->objects[i].schema == CATALOG_PUBLIC)
-            return NULL;
     return "standard public schema";
 }
 
-const char *pg_comment(const struct catalog *c, size_t i, struct pg_place *out)
+const char *pg_comment(const struct virtual_source *from, size_t i, struct pg_place *out)
 {
+    const struct object *o = i < scope_n_objects(from) ? scope_object_by_id(from, i) : NULL;
+
     *out = (struct pg_place){PG_OID_NAMESPACE, PG_OID_PUBLIC, 0};
-    if (i == c->n_objects)
-        return public_comment(c);
-    return c->objects[i].kind == OBJECT_COMMENT && place_of(c, &c->objects[i], out)
-               ? c->objects[i].comment
-               : NULL;
+    if (o == NULL)
+        return public_comment(from->catalog);
+    return o->kind == OBJECT_COMMENT && place_of(from->catalog, o, out) ? o->comment : NULL;
 }
 
 static enum status fill_description(const struct virtual_source *from, struct virtual_rows *out,
@@ -248,8 +247,8 @@ static enum status fill_description(const struct virtual_source *from, struct vi
     struct pg_place place;
 
     (void)err;
-    for (size_t i = 0; i <= from->catalog->n_objects; i++) {
-        const char *text = pg_comment(from->catalog, i, &place);
+    for (size_t i = 0; i <= scope_n_objects(from); i++) {
+        const char *text = pg_comment(from, i, &place);
         struct datum *row;
 
         if (text == NULL || !pg_wants(from, place.oid))
@@ -271,8 +270,8 @@ static enum status fill_rewrite(const struct virtual_source *from, struct virtua
                                 struct err *err)
 {
     (void)err;
-    for (size_t i = 0; i < from->catalog->n_objects; i++) {
-        const struct object *o = from->catalog->by_name[i];
+    for (size_t i = 0; i < scope_n_objects(from); i++) {
+        const struct object *o = scope_object(from, i);
         struct datum *row;
 
         if (o->view == NULL)

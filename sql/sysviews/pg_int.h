@@ -6,6 +6,7 @@
 
 #include "sql/sysviews/pg_columns.h"
 #include "sql/sysviews/virtual_pg.h"
+#include "sql/sysviews/virtual_scope.h"
 
 struct pg_table {
     uint32_t oid;

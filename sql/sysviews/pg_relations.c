@@ -34,15 +34,17 @@ static enum status fill_namespace(const struct virtual_source *from, struct virt
                                   struct err *err)
 {
     const struct catalog *c = from->catalog;
+    size_t n;
+    const struct object *const *top = virtual_objects_in(c, 0, &n);
 
     (void)err;
     put_namespace(out, PG_OID_CATALOG, "pg_catalog");
     put_namespace(out, PG_OID_INFO, "information_schema");
     if (catalog_object_by_id(c, CATALOG_PUBLIC) == NULL)
         put_schema(from, out, CATALOG_PUBLIC);
-    for (size_t i = 0; i < c->n_objects; i++) {
-        if (c->by_name[i]->kind == OBJECT_SCHEMA && c->by_name[i]->name[0] != 0)
-            put_schema(from, out, c->by_name[i]->id);
+    for (size_t i = 0; i < n; i++) {
+        if (top[i]->kind == OBJECT_SCHEMA && top[i]->name[0] != 0)
+            put_schema(from, out, top[i]->id);
     }
     return ST_OK;
 }
@@ -148,9 +150,19 @@ static void put_table_class(const struct virtual_source *from, struct virtual_ro
     }
 }
 
+/* The argument of the functions that add rows about the tables of pg_catalog. */
+struct system_rows {
+    const struct virtual_source *from;
+    struct virtual_rows *out;
+};
+
 static void put_system_class(void *arg, const struct pg_table *t)
 {
-    put_class(arg,
+    const struct system_rows *rows = arg;
+
+    if (!scope_has_builtin(rows->from, t->oid, t->table.name))
+        return;
+    put_class(rows->out,
               &(struct relation){.oid = t->oid,
                                  .schema = t->oid >= PG_OID_INFO && t->oid < PG_OID_FIRST_OBJECT
                                                ? PG_OID_INFO
@@ -164,12 +176,10 @@ static void put_system_class(void *arg, const struct pg_table *t)
 static enum status fill_class(const struct virtual_source *from, struct virtual_rows *out,
                               struct err *err)
 {
-    const struct catalog *c = from->catalog;
-
     (void)err;
-    pg_each_table(put_system_class, out);
-    for (size_t i = 0; i < c->n_objects; i++) {
-        const struct object *o = c->by_name[i];
+    pg_each_table(put_system_class, &(struct system_rows){from, out});
+    for (size_t i = 0; i < scope_n_objects(from); i++) {
+        const struct object *o = scope_object(from, i);
 
         if (o->table != NULL)
             put_table_class(from, out, o);
@@ -249,7 +259,10 @@ static void put_virtual_attributes(struct virtual_rows *out, uint32_t relation,
 
 static void put_system_attributes(void *arg, const struct pg_table *t)
 {
-    put_virtual_attributes(arg, t->oid, &t->table);
+    const struct system_rows *rows = arg;
+
+    if (scope_has_builtin(rows->from, t->oid, t->table.name))
+        put_virtual_attributes(rows->out, t->oid, &t->table);
 }
 
 static void put_index_attributes(const struct virtual_source *from, struct virtual_rows *out,
@@ -303,9 +316,9 @@ static enum status fill_attribute(const struct virtual_source *from, struct virt
 {
     (void)err;
     if (from->only < PG_OID_FIRST_OBJECT)
-        pg_each_table(put_system_attributes, out);
-    for (size_t i = 0; i < from->catalog->n_objects; i++)
-        put_object_attributes(from, out, from->catalog->by_name[i]);
+        pg_each_table(put_system_attributes, &(struct system_rows){from, out});
+    for (size_t i = 0; i < scope_n_objects(from); i++)
+        put_object_attributes(from, out, scope_object(from, i));
     return ST_OK;
 }
 
@@ -336,8 +349,8 @@ static enum status fill_attrdef(const struct virtual_source *from, struct virtua
     struct pg_text_source source = {from->catalog, from->env, out->mem, false};
 
     (void)err;
-    for (size_t i = 0; i < from->catalog->n_objects; i++) {
-        const struct object *o = from->catalog->by_name[i];
+    for (size_t i = 0; i < scope_n_objects(from); i++) {
+        const struct object *o = scope_object(from, i);
         struct table room;
 
         if ((o->table != NULL || o->view != NULL) && pg_wants(from, pg_oid(o->id)))
@@ -408,8 +421,8 @@ static enum status fill_index(const struct virtual_source *from, struct virtual_
     struct pg_text_source source = {from->catalog, from->env, out->mem, false};
 
     (void)err;
-    for (size_t i = 0; i < from->catalog->n_tables; i++) {
-        const struct table *t = from->catalog->tables[i];
+    for (size_t i = 0; i < scope_n_tables(from); i++) {
+        const struct table *t = scope_table(from, i);
 
         for (size_t k = pg_first_index(t); pg_wants(from, pg_oid(t->id)) && k < t->n_indexes; k++)
             put_index(&source, out, t, &t->indexes[k]);
@@ -425,8 +438,8 @@ static enum status fill_sequence(const struct virtual_source *from, struct virtu
                                  struct err *err)
 {
     (void)err;
-    for (size_t i = 0; i < from->catalog->n_objects; i++) {
-        const struct object *o = from->catalog->by_name[i];
+    for (size_t i = 0; i < scope_n_objects(from); i++) {
+        const struct object *o = scope_object(from, i);
         const struct sequence *s = o->sequence;
         struct datum *row;
 

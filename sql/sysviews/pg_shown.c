@@ -16,8 +16,8 @@ static enum status fill_tables(const struct virtual_source *from, struct virtual
                                struct err *err)
 {
     (void)err;
-    for (size_t i = 0; i < from->catalog->n_tables; i++) {
-        const struct table *t = from->catalog->tables[i];
+    for (size_t i = 0; i < scope_n_tables(from); i++) {
+        const struct table *t = scope_table(from, i);
         struct datum *row = PG_ROW(out, tables);
 
         row[pg_tables_schemaname].s = bytes_str(t->schema_name);
@@ -39,8 +39,8 @@ static enum status fill_views(const struct virtual_source *from, struct virtual_
     const struct catalog *c = from->catalog;
 
     (void)err;
-    for (size_t i = 0; i < c->n_objects; i++) {
-        const struct object *o = c->by_name[i];
+    for (size_t i = 0; i < scope_n_objects(from); i++) {
+        const struct object *o = scope_object(from, i);
         struct datum *row;
 
         if (o->view == NULL)
@@ -62,8 +62,8 @@ static enum status fill_indexes(const struct virtual_source *from, struct virtua
     struct pg_text_source source = {from->catalog, from->env, out->mem, false};
 
     (void)err;
-    for (size_t i = 0; i < from->catalog->n_tables; i++) {
-        const struct table *t = from->catalog->tables[i];
+    for (size_t i = 0; i < scope_n_tables(from); i++) {
+        const struct table *t = scope_table(from, i);
 
         for (size_t k = pg_first_index(t); k < t->n_indexes; k++) {
             struct datum *row = PG_ROW(out, indexes);
@@ -87,8 +87,8 @@ static enum status fill_sequences(const struct virtual_source *from, struct virt
     const struct catalog *c = from->catalog;
     enum status st = ST_OK;
 
-    for (size_t i = 0; i < c->n_objects && st == ST_OK; i++) {
-        const struct object *o = c->by_name[i];
+    for (size_t i = 0; i < scope_n_objects(from) && st == ST_OK; i++) {
+        const struct object *o = scope_object(from, i);
         const struct sequence *s = o->sequence;
         struct datum *row;
         bool called = false;
@@ -200,8 +200,8 @@ static enum status fill_stat(const struct virtual_source *from, struct virtual_r
                              struct err *err)
 {
     (void)err;
-    for (size_t i = 0; i < from->catalog->n_tables; i++) {
-        const struct table *t = from->catalog->tables[i];
+    for (size_t i = 0; i < scope_n_tables(from); i++) {
+        const struct table *t = scope_table(from, i);
         struct datum *row = virtual_row(out);
 
         for (size_t k = 3; k < out->n_columns; k++)

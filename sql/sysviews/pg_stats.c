@@ -80,8 +80,8 @@ static enum status fill_stats(const struct virtual_source *from, struct virtual_
 {
     enum status st = ST_OK;
 
-    for (size_t i = 0; st == ST_OK && i < from->catalog->n_tables; i++) {
-        const struct table *t = from->catalog->tables[i];
+    for (size_t i = 0; st == ST_OK && i < scope_n_tables(from); i++) {
+        const struct table *t = scope_table(from, i);
         const struct table_stats *s = stats_cache_get(from->stats, t->id);
 
         for (uint16_t c = 0; st == ST_OK && c < t->n_columns; c++) {

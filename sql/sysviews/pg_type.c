@@ -165,14 +165,13 @@ static void put_row_type(struct virtual_rows *out, const struct object *o)
 static enum status fill_type(const struct virtual_source *from, struct virtual_rows *out,
                              struct err *err)
 {
-    const struct catalog *c = from->catalog;
-
     (void)err;
     for (int t = TYPE_UNKNOWN + 1; t < TYPE_COUNT; t++)
-        if (t != TYPE_ENUM && t != TYPE_ARRAY_OF(ENUM))
+        if (t != TYPE_ENUM && t != TYPE_ARRAY_OF(ENUM) &&
+            scope_has_builtin(from, type_oid((enum sql_type)t), ""))
             (void)put_type(out, (enum sql_type)t);
-    for (size_t i = 0; i < c->n_objects; i++) {
-        const struct object *o = &c->objects[i];
+    for (size_t i = 0; i < scope_n_objects(from); i++) {
+        const struct object *o = scope_object_by_id(from, i);
         struct datum *row;
 
         if (o->domain != NULL)

@@ -84,8 +84,8 @@ struct pg_place {
     uint32_t class, oid;
     int64_t position; /* of a column; 0: the whole */
 };
-/* Object i of the catalog as a comment, and the one that is there from the start as the last; NULL: it is none. */
-const char *pg_comment(const struct catalog *c, size_t i, struct pg_place *out);
+/* Object i of the scope as a comment, and the one that is there from the start as the last; NULL: it is none. */
+const char *pg_comment(const struct virtual_source *from, size_t i, struct pg_place *out);
 
 /* Columns as clients count them. */
 int64_t pg_position(const struct table *t, uint16_t column);
