@@ -11,7 +11,9 @@
 #include "txn/admin/admin.h"
 #include "txn/admin/erase.h"
 #include "txn/admin/version.h"
+#include "txn/gateway/key_fence.h"
 #include "txn/gateway/local.h"
+#include "txn/gateway/prefetch.h"
 
 struct version {
     tstamp ts;
@@ -459,6 +461,70 @@ enum status txn_lock_rows(struct txn *t, struct mvcc_item *items, size_t n,
 {
     return txn_get_many(t, items, n, how->lock, mem, out_n, err);
 }
+
+/* Keys are fenced as at cluster version 1, so references are found with locking reads. */
+enum status txn_fence_keys(struct txn *t, struct mvcc_item *keys, size_t n, struct arena *mem,
+                           tstamp *out_ts, struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (size_t i = 0, got; i < n; i++)
+        TRY(txn_get_many(t, &keys[i], 1, TXN_LOCK_KEY_UPDATE, mem, &got, err));
+    *out_ts = 0;
+out:
+    return st;
+}
+
+tstamp txn_fence_read_at(struct txn *t, tstamp ts)
+{
+    ASSERT(ts == t->snapshot);
+    return ts;
+}
+
+/* No read goes to another node, so nothing is prefetched and no fence has a timestamp. */
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wunused-parameter"
+bool txn_fence_is_behind(const struct txn *t, tstamp ts)
+{
+    abort();
+}
+
+enum status txn_fence_advance(struct txn *t, tstamp *io_ts, struct err *err)
+{
+    abort();
+}
+
+enum status txn_fence_finish(struct txn *t, struct err *err)
+{
+    abort();
+}
+
+uint64_t txn_round_trips(const struct txn *t)
+{
+    return 0;
+}
+
+void txn_prefetch_begin(struct txn *t) {}
+void txn_prefetch_key(struct txn *t, struct bytes key, enum txn_lock lock) {}
+void txn_prefetch_scan(struct txn *t, const struct txn_scan_options *scan) {}
+void txn_prefetch_clear(struct txn *t) {}
+
+enum status txn_prefetch_fetch(struct txn *t, size_t *out_n, struct err *err)
+{
+    ASSERT(out_n == NULL);
+    return ST_OK;
+}
+
+void txn_prefetch_record(struct txn *t)
+{
+    abort();
+}
+
+bool txn_prefetch_stop_recording(struct txn *t)
+{
+    abort();
+}
+#pragma GCC diagnostic pop
 
 /* Each filter that can leave is packed, read again and asked, too. Counts the scan. */
 static void open_far_filter(struct txn_scan *sc, const struct txn_scan_options *opts)
