@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "sql/catalog/name_index.h"
 #include "sql/catalog/snapshot.h"
 
 enum { WORN_SLACK_BYTES = 1024 * 1024, DEAD_ROW_SLACK_BYTES = 128 * 1024 };
@@ -32,6 +33,7 @@ struct snapshot {
     struct catalog *
         base; /* whose memory it shares otherwise: a transaction's own, a watched one; a reference */
     struct catalog *under; /* of a part: the one of all databases; a reference, or NULL */
+    struct name_index names;
 };
 
 static struct snapshot *snapshot_new(void)
@@ -74,6 +76,7 @@ void catalog_unref(struct catalog *c)
     catalog_unref(s->under);
     catalog_unref(s->base);
     shelf_unref(s->shelf);
+    name_index_fini(&s->names);
     arena_fini(&s->mem);
     free(s);
 }
@@ -87,6 +90,14 @@ struct catalog *catalog_watched(struct catalog *c, struct watch *w)
     s->base = c;
     s->under = catalog_ref(of->under != NULL ? of->under : c);
     return &s->pub;
+}
+
+struct name_index *catalog_name_index(const struct catalog *c)
+{
+    struct snapshot *s = (struct snapshot *)(uintptr_t)c; /* the index is its only mutable part */
+
+    return s->base != NULL && s->base->objects == c->objects ? catalog_name_index(s->base)
+                                                             : &s->names;
 }
 
 static struct uses *noted_in(const struct catalog *c)

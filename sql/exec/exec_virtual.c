@@ -11,8 +11,8 @@
 
 /* Work is counted in rows that are filled. */
 enum {
-    WORK_FIXED = 200,  /* of the whole view, besides a row for each object */
-    NAMES_PER_ROW = 32 /* objects whose names are compared in the time of one row */
+    WORK_FIXED = 200,   /* of the whole view, besides a row for each object */
+    OBJECTS_PER_ROW = 8 /* that are examined for dependencies in the time of one row */
 };
 
 static struct datum comparable(const struct view_probe *probe, const struct datum *v)
@@ -166,8 +166,8 @@ static enum status fill_for_run(struct node *n, struct err *err)
     n->virt.work += 1 + rows.n;
     if (from.scope == NULL)
         n->virt.work += from.catalog->n_objects + WORK_FIXED / 2;
-    else if (!key->is_number)
-        n->virt.work += from.catalog->n_objects / NAMES_PER_ROW;
+    else if ((key->key_flags & KEY_DEPENDED_ON) != 0)
+        n->virt.work += from.catalog->n_objects / OBJECTS_PER_ROW;
 out:
     return st;
 }

@@ -168,7 +168,8 @@ static enum status fill_type(const struct virtual_source *from, struct virtual_r
     (void)err;
     for (int t = TYPE_UNKNOWN + 1; t < TYPE_COUNT; t++)
         if (t != TYPE_ENUM && t != TYPE_ARRAY_OF(ENUM) &&
-            scope_has_builtin(from, type_oid((enum sql_type)t), ""))
+            scope_has_builtin(from, type_oid((enum sql_type)t),
+                              pg_type_name((enum sql_type)t, out->mem)))
             (void)put_type(out, (enum sql_type)t);
     for (size_t i = 0; i < scope_n_objects(from); i++) {
         const struct object *o = scope_object_by_id(from, i);

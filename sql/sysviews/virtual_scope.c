@@ -1,8 +1,10 @@
 #include "sql/sysviews/virtual_scope.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/array.h"
+#include "sql/catalog/name_index.h"
 #include "sql/sysviews/virtual_pg.h"
 
 /* The fill function of each view that is named here must go through scope_object() and the like. */
@@ -21,6 +23,7 @@ static const struct key_column {
     {"pg_constraint", "conrelid", KEY_OID | KEY_MAY_BE_ZERO},
     {"pg_constraint", "oid", KEY_OID},
     {"pg_depend", "objid", KEY_OID},
+    {"pg_depend", "refobjid", KEY_OID | KEY_REFERENCED | KEY_DEPENDED_ON},
     {"pg_description", "objoid", KEY_OID | KEY_COMMENTED},
     {"pg_index", "indexrelid", KEY_OID},
     {"pg_index", "indrelid", KEY_OID},
@@ -36,6 +39,8 @@ static const struct key_column {
     {"pg_stats", "tablename", KEY_NAME},
     {"pg_tables", "tablename", KEY_NAME},
     {"pg_type", "oid", KEY_OID},
+    {"pg_type", "typname", KEY_NAME | KEY_ARRAY_NAME},
+    {"pg_type", "typrelid", KEY_OID | KEY_MAY_BE_ZERO},
     {"pg_views", "viewname", KEY_NAME},
     /* information_schema */
     {"check_constraints", "constraint_name", KEY_PART_NAME | KEY_NOT_NULL},
@@ -173,28 +178,7 @@ static bool wants_name(const struct virtual_wanted *w, const char *name)
 
     if (w->matches != NULL)
         return bytes_starts(key.s, w->prefix) && w->matches(w->arg, key.s);
-    if (w->n_values == 1)
-        return bytes_eq(key.s, w->values[0].s);
     return bsearch(&key, w->values, w->n_values, sizeof key, by_text) != NULL;
-}
-
-static bool wants_part(const struct virtual_wanted *w, const struct object *o)
-{
-    const struct table *t = o->table;
-
-    for (size_t i = 0; t != NULL && i < t->n_indexes; i++) {
-        if (wants_name(w, t->indexes[i].name))
-            return true;
-    }
-    for (size_t i = 0; t != NULL && i < t->n_constraints; i++) {
-        if (wants_name(w, t->constraints[i].name))
-            return true;
-    }
-    for (size_t i = 0; o->domain != NULL && i < o->domain->n_checks; i++) {
-        if (wants_name(w, o->domain->checks[i].name))
-            return true;
-    }
-    return false;
 }
 
 /* Such a name is <schema oid>_<table oid>_<position>_not_null. */
@@ -208,21 +192,87 @@ static void add_not_null(struct builder *b, struct bytes name)
     add_oid(b, oid);
 }
 
-static void add_names(struct builder *b)
+static void add_named(void *arg, const struct named *n)
 {
+    struct builder *b = arg;
     const struct virtual_wanted *w = b->wanted;
 
-    for (size_t i = 0; i < b->catalog->n_objects; i++) {
-        const struct object *o = &b->catalog->objects[i];
+    if ((w->flags & (n->is_part ? KEY_PART_NAME : KEY_NAME)) != 0 &&
+        (w->matches == NULL || w->matches(w->arg, bytes_str(n->name))))
+        add_sources(b, n->object->id);
+}
 
-        if (((w->flags & KEY_NAME) != 0 && wants_name(w, o->name)) ||
-            ((w->flags & KEY_PART_NAME) != 0 && wants_part(w, o)))
-            add_sources(b, o->id);
+static void add_name(struct builder *b, struct bytes name)
+{
+    if (name.len == 0)
+        return;
+    catalog_each_named(b->catalog, NAME_EQUALS, name, add_named, b);
+    if ((b->wanted->flags & KEY_ARRAY_NAME) != 0 && name.ptr[0] == '_')
+        catalog_each_named(b->catalog, NAME_EQUALS, bytes_of(name.ptr + 1, name.len - 1), add_named,
+                           b);
+    if ((b->wanted->flags & KEY_NOT_NULL) != 0)
+        add_not_null(b, name);
+}
+
+/* Stored SQL names a relation by its id or by its oid. */
+struct table_numbers {
+    char id[16], oid[16];
+};
+
+static bool may_name(const char *sql, const struct table_numbers *table)
+{
+    return sql != NULL && (strstr(sql, table->id) != NULL || strstr(sql, table->oid) != NULL);
+}
+
+static bool may_depend(const struct object *o, uint32_t id, const struct table_numbers *table)
+{
+    size_t n_columns;
+    const struct column *columns = object_columns(o, &n_columns);
+
+    if (o->sequence != NULL)
+        return o->sequence->owner == id;
+    if (o->function != NULL || o->domain != NULL)
+        return true;
+    for (size_t i = 0; i < n_columns; i++) {
+        if (may_name(columns[i].default_sql, table) || may_name(columns[i].generated_sql, table))
+            return true;
     }
-    for (size_t i = 0; (w->flags & KEY_NOT_NULL) != 0 && i < w->n_values; i++) {
-        if (w->values[i].s.len > 0)
-            add_not_null(b, w->values[i].s);
+    for (size_t i = 0; o->table != NULL && i < o->table->n_constraints; i++) {
+        if (may_name(o->table->constraints[i].check_sql, table))
+            return true;
     }
+    for (size_t i = 0; o->view != NULL && i < o->view->n_needs; i++) {
+        if (o->view->needs[i].object == id)
+            return true;
+    }
+    return o->view != NULL && may_name(o->view->sql, table);
+}
+
+/* No list leads from a table to all that depends on it, so this takes a pass over the catalog. */
+static void add_dependents(struct builder *b, uint32_t id)
+{
+    struct table_numbers table;
+
+    (void)snprintf(table.id, sizeof table.id, "%u", id);
+    (void)snprintf(table.oid, sizeof table.oid, "%u", pg_oid(id));
+    for (size_t i = 0; i < b->catalog->n_objects; i++) {
+        if (may_depend(&b->catalog->objects[i], id, &table))
+            *ARRAY_PUSH(b) = &b->catalog->objects[i];
+    }
+}
+
+static bool can_narrow(const struct catalog *c, const struct virtual_wanted *w)
+{
+    if (w->matches != NULL)
+        return (w->flags & (KEY_NOT_NULL | KEY_ARRAY_NAME)) == 0;
+    if ((w->flags & KEY_DEPENDED_ON) != 0)
+        return w->n_values == 1 && catalog_table_by_id(c, pg_id(w->values[0].i)) != NULL &&
+               type_by_oid((uint32_t)w->values[0].i) == TYPE_UNKNOWN;
+    for (size_t i = 0; (w->flags & KEY_MAY_BE_ZERO) != 0 && i < w->n_values; i++) {
+        if (w->values[i].i == 0)
+            return false;
+    }
+    return true;
 }
 
 static int by_name(const void *a, const void *b)
@@ -261,18 +311,20 @@ const struct virtual_scope *virtual_scope_of(const struct catalog *c,
     struct builder b = {.catalog = c, .wanted = wanted};
     bool oids = (wanted->flags & KEY_OID) != 0;
 
-    if (wanted->matches != NULL && (wanted->flags & KEY_NOT_NULL) != 0)
+    if (!can_narrow(c, wanted))
         return NULL;
-    for (size_t i = 0; (wanted->flags & KEY_MAY_BE_ZERO) != 0 && i < wanted->n_values; i++) {
-        if (wanted->values[i].i == 0)
-            return NULL;
-    }
     if (wanted->n_values > 1)
         qsort(wanted->values, wanted->n_values, sizeof *wanted->values, oids ? by_number : by_text);
-    for (size_t i = 0; oids && i < wanted->n_values; i++)
-        add_oid(&b, wanted->values[i].i);
-    if (!oids && (wanted->n_values > 0 || wanted->matches != NULL))
-        add_names(&b);
+    for (size_t i = 0; i < wanted->n_values; i++) {
+        if (oids)
+            add_oid(&b, wanted->values[i].i);
+        else
+            add_name(&b, wanted->values[i].s);
+    }
+    if (wanted->matches != NULL)
+        catalog_each_named(c, NAME_STARTS, wanted->prefix, add_named, &b);
+    if ((wanted->flags & KEY_DEPENDED_ON) != 0)
+        add_dependents(&b, pg_id(wanted->values[0].i));
     return finish(&b, mem);
 }
 

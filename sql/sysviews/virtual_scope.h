@@ -3,7 +3,7 @@
  *
  * Some columns of a view are keys: their value identifies the objects that a row can come from. A
  * scope lists those objects for the wanted values. It may list more, so the rows are still
- * filtered. Oids are found by binary search, and names by one pass over the names of the catalog.
+ * filtered. Oids and names are found by binary search.
  *
  * Thread: the session's.
  */
@@ -19,7 +19,9 @@ enum virtual_key_flag {
     KEY_NOT_NULL = 1 << 3,    /* or the generated name of a NOT NULL constraint */
     KEY_MAY_BE_ZERO = 1 << 4, /* the rows of any object may have the oid 0 */
     KEY_REFERENCED = 1 << 5,  /* rows also come from the tables whose foreign keys refer to it */
-    KEY_COMMENTED = 1 << 6    /* rows come from the comments on it */
+    KEY_COMMENTED = 1 << 6,   /* rows come from the comments on it */
+    KEY_DEPENDED_ON = 1 << 7, /* rows come from the objects that depend on it */
+    KEY_ARRAY_NAME = 1 << 8   /* the name may be that of its array type */
 };
 /* Returns the flags of a column, or 0 if it is not a key. */
 unsigned virtual_key_flags(const struct virtual_table *t, size_t column);
