@@ -165,18 +165,15 @@ static struct entry *find(struct prefetch *p, const struct read_kind *kind, stru
 static bool is_batchable(struct txn *t, const struct read_kind *kind, struct bytes start,
                          struct bytes end)
 {
-    struct group *replica;
-
     if (txn_check_key(start, NULL) != ST_OK || local_has(t->local, start) ||
         txn_is_private(t, start))
         return false;
     if (kind->scan && (end.len > TXN_KEY_MAX || bytes_cmp(start, end) >= 0 ||
                        !version_allows(txn_cluster_version(t->s), FEATURE_BATCHED_READS)))
         return false;
-    if (kind->mode != 0)
-        return space_leads(t->s, start) == NULL;
-    replica = store_group_at(t->s->o.store, start);
-    return replica == NULL || !group_is_member(replica); /* otherwise a follower read, T22 */
+    return space_leads(t->s, start) == NULL &&
+           (kind->mode != 0 ||
+            space_applied_at(t->s, start, kind->scan ? end : start, false, kind->t) == NULL);
 }
 
 /* Returns false if the read cannot be batched. */
