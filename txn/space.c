@@ -5,8 +5,10 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "txn/admin/lock_memory.h"
+#include "txn/admin/version.h"
 #include "txn/commit/commit_many.h"
 #include "txn/core/idmap.h"
+#include "txn/gateway/carried.h"
 #include "txn/rpc/wire.h"
 #include "txn/space_int.h"
 
@@ -402,7 +404,9 @@ static void make_leader(void *arg, struct group *g)
                                 .tt = s->o.tt,
                                 .metrics = s->o.metrics,
                                 .recall = space_recall,
+                                .forward = space_forward,
                                 .recall_arg = s,
+                                .version = txn_cluster_version(s),
                                 .schema_lease_ns = s->o.schema_lease_ns,
                                 .pause = &s->pause,
                                 .lock_budget = &s->lock_budget,
@@ -435,6 +439,9 @@ static void make_metrics(struct txn_space *s)
     s->m_unknown = metrics_counter(
         m, "meridian_txn_in_doubt_total",
         "Commits whose reply was lost and whose outcome was queried by transaction id.");
+    s->m_commit_retries = metrics_counter(
+        m, "meridian_txn_commit_retries_total",
+        "Commits repeated by the gateway after a split, a long wait or a schema change.");
     s->m_circles = metrics_counter(m, "meridian_txn_circles_total",
                                    "Transactions aborted to resolve a deadlock across tablets.");
     s->pause.took_ns =

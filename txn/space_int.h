@@ -97,7 +97,7 @@ struct txn_space {
     struct op renew;          /* of the schema lease; in ops while it runs */
     bool renewing;
     struct metric *m_remote, *m_points, *m_retries, *m_begun, *m_unknown, *m_circles,
-        *m_schema_left, *m_lanes;
+        *m_schema_left, *m_lanes, *m_commit_retries;
 };
 
 enum txn_state { TXN_OPEN, TXN_COMMITTING, TXN_ENDED };
@@ -117,6 +117,7 @@ struct txn_part {
     struct txn_part *more;        /* the transaction's next one; owned */
     struct txn_part *next, *prev; /* in one of space.open */
     bool listed;
+    bool held_before_commit; /* `term` was set when the last commit attempt began */
 };
 
 struct txn {
@@ -137,6 +138,7 @@ struct txn {
     bool lost_locks;       /* a leader took it for a new one, where it had some */
     bool past;             /* it reads what was before, as STALE_NS has it */
     struct txn_meter meter;
+    unsigned n_retries_left;   /* of its commit (T32); 0 unless its owner waits for that */
     uint64_t n_calls;          /* requests of its reads and locks to other nodes */
     struct prefetch *prefetch; /* owned (prefetch.h); NULL: nothing was prefetched */
     unsigned n_journeys;       /* answers from another node, and one more for a read of the past */
@@ -144,6 +146,7 @@ struct txn {
     const bool *cancel;
     struct txn_schema_lease lease;                    /* that it is planned under; from -1: none */
     enum status (*renew)(void *arg, struct err *err); /* txn_on_schema */
+    enum status (*amend)(void *arg, struct err *err); /* txn_before_commit; NULL: none */
     void *renew_arg;
     struct gate_pass pass; /* the commit counts at the gate; until 0: it does not */
     bool schema;           /* changes the schema */
@@ -200,7 +203,13 @@ enum status txn_send_ahead(struct txn *t, struct err *err) MRD_CHECKED;
 struct commit_wait *txn_commit_start(struct txn *t);
 enum status txn_commit_join(struct txn *t, struct commit_wait *w, tstamp *out_ts,
                             struct err *err) MRD_CHECKED;
+void txn_list(struct txn_part *p); /* for heartbeats to its leader */
 void txn_unlist(struct txn_part *p);
+/* Initializes a request that names no key, for the leader that has the locks of p. */
+void txn_part_op_init(const struct txn_part *p, struct op *op, enum request_kind kind);
+/* Asks that leader whether it still has them. A split changes p->hold, and adds a part. */
+enum status txn_check_locks(struct txn_part *p, struct err *err) MRD_CHECKED;
+enum status txn_say_tablet_gone(struct err *err); /* returns ST_ABORT */
 static inline struct space_open *txn_open_list(const struct txn *t)
 {
     return &t->s->open[t->ref.id.counter % SPACE_OPEN_LISTS];

@@ -81,6 +81,9 @@ struct group {
     struct paxos *paxos;             /* owned */
     struct group_upcalls up;
     void *owner; /* group_owner */
+    /* The worker's: the group and slot of the split that this process applied; 0: none. */
+    group_id split_from;
+    slot_no split_slot;
 
     pthread_mutex_t mu; /* lock 1: the next seven */
     struct command_list queue;

@@ -291,6 +291,8 @@ static enum status bear(struct group *g, group_id number, struct err *err)
         TRY(group_take_installed(child, err));
         store_place_group(g->store, child);
     }
+    child->split_from = first.parent;
+    child->split_slot = first.born;
     if (g->up_term != 0)
         group_step(child, &in);
 out:

@@ -325,6 +325,7 @@ struct leadership {
 };
 
 struct profile {
+    uint32_t cluster_version; /* 0: the latest */
     int64_t lease_ns; /* all that goes wrong lasts in proportion: short leases see more of it */
     double loss, duplicate, reorder, late;
     int64_t delay_min_ns, delay_max_ns;

@@ -1,6 +1,7 @@
 /* What goes wrong, and how often: the seed chooses a profile, then one fault after another until all heals. */
 #include "sim.h"
 
+#include "base/version.h"
 #include "storage/group/group_int.h"
 #include "txn/admin/admin.h"
 
@@ -34,6 +35,7 @@ static void suit_mutant(struct world *w)
     enum txn_mutant m = w->o.mutant.txn;
 
     if ((m >= TXN_MUTANT_vote_that_is_not_firm && m <= TXN_MUTANT_thawed_by_the_clock) ||
+        (m >= TXN_MUTANT_split_keeps_epoch && m <= TXN_MUTANT_retry_forgets_epochs) ||
         m == TXN_MUTANT_version_not_looked_at) {
         w->prof.splits = w->prof.merges = true;
         w->prof.limits = (struct txn_limits){0};
@@ -89,6 +91,8 @@ void fault_profile(struct world *w)
     p->lying_clock = rng_chance(r, 0.1) && !w->o.good_clocks;
     p->n_cuts = rng_chance(r, 0.5) ? 0 : 1 + (uint32_t)rng_below(r, 2);
     p->splits = rng_chance(r, 0.3);
+    if (w->o.seed % 8 == 6 && w->o.mutant.storage == 0 && w->o.mutant.txn == 0)
+        p->cluster_version = VERSION_OLDEST;
     choose_limits(w);
     choose_merges(w);
     suit_mutant(w);

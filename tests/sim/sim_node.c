@@ -163,6 +163,7 @@ void node_start(struct world *w, struct sim_node *n)
                               .keep_slots = w->prof.keep_slots,
                               .gc_retention_ns = w->prof.history_ns,
                               .lag_slots = w->prof.lag_slots,
+                              .bootstrap_version = w->prof.cluster_version,
                               .hand = &n->hand,
                               .tt = n->tt,
                               .mutant = w->o.mutant.storage,

@@ -211,6 +211,8 @@ static enum status try_merge(struct txn_space *s, struct bytes at, const struct 
     if (st == ST_RETRY && space_mono(s) >= own.deadline_mono_ns)
         st = err_set(err, st, SQLSTATE_OBJECT_IN_USE,
                      "cannot merge the tablets now: their nodes did not persist the merge in time");
+    if (st == ST_REJECT && memcmp(err->sqlstate, SQLSTATE_OBJECT_IN_USE, 5) == 0)
+        st = err->st = ST_RETRY; /* lock holders; the request itself is not to be repeated */
     own.deadline_mono_ns += most / 2;
     if (st == ST_OK)
         st = ask_border(s, REQUEST_MERGE, at, left.generation, &own, &right, err);

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "txn/commit/commit_retry.h"
 #include "txn/space_int.h"
 
 enum {
@@ -196,10 +197,10 @@ static void check_phase(const struct many *m, enum phase phase, size_t end)
 {
     ASSERT(atomic_load(&m->n_left) == 0); /* phases do not overlap */
     ASSERT(end <= m->n_legs);
-    ASSERT(phase > PREPARE || m->t != NULL); /* recovery never prepares */
-    ASSERT(phase < DECIDE || m->t == NULL);  /* the client has its answer by then */
-    ASSERT(phase > FATE || m->s_end == 0);   /* nothing is asked after a commit decision */
-    ASSERT(phase < KNOWN || m->s_end != 0);  /* only commits are forgotten explicitly */
+    ASSERT(phase > PREPARE || m->t != NULL);                 /* recovery never prepares */
+    ASSERT(phase < DECIDE || m->t == NULL || m->s_end == 0); /* a commit is reported before */
+    ASSERT(phase > FATE || m->s_end == 0);  /* nothing is asked after a commit decision */
+    ASSERT(phase < KNOWN || m->s_end != 0); /* only commits are forgotten explicitly */
     ASSERT(phase != REVOKE || (m->t->schema && end == 1));
     ASSERT(phase != COMMIT || m->n_writers == 1);
     ASSERT(phase != PREPARE || m->n_writers > 1);
@@ -324,7 +325,7 @@ static bool ends_by_itself(const struct many *m, group_id group)
         here += m->legs[i]->group == group;
         ended += m->legs[i]->group == group && m->legs[i]->ended;
     }
-    return here > 0 && ended == here;
+    return m->s_end != 0 && here > 0 && ended == here; /* T32: an abort leaves the locks */
 }
 
 static void add_proofs(struct many *m)
@@ -338,6 +339,14 @@ static void add_proofs(struct many *m)
     }
 }
 
+/* An aborted participant drops its intents, and a schema change its locks in the catalog. */
+static bool may_retry(const struct many *m, const struct err *why)
+{
+    const struct txn *t = m->t;
+
+    return commit_may_retry(t, why) && (m->n_asked == 0 || (t->n_ahead == 0 && !t->schema));
+}
+
 static void tell(struct many *m, enum status st, const struct err *why)
 {
     struct txn *t = m->t;
@@ -349,6 +358,12 @@ static void tell(struct many *m, enum status st, const struct err *why)
         return;
     if (st != ST_OK)
         err = *why;
+    if (st == ST_ABORT && may_retry(m, &err)) { /* it stays in TXN_COMMITTING, with its locks */
+        txn_unbound(t, st, 0, false);
+        m->t = NULL;
+        done.fn(done.arg, st, 0, &err);
+        return;
+    }
     for (struct txn_part *p = &t->part; p != NULL; p = p->more) {
         p->rests = 0;
         if (ends_by_itself(m, p->group)) {
@@ -406,22 +421,35 @@ static bool decide(struct many *m)
     return true;
 }
 
+static bool is_aborted(const struct many *m)
+{
+    return m->s_end == 0 && m->earlier == 0;
+}
+
+static void explain_abort(struct many *m)
+{
+    if (m->why.st == ST_OK)
+        (void)err_set(&m->why, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
+                      "could not serialize access: the transaction lost its locks or was aborted");
+    if (m->why.st == ST_UNKNOWN)
+        m->why.st = ST_ABORT;
+}
+
 static void tell_decision(struct many *m)
 {
-    struct err err = m->why;
+    if (is_aborted(m))
+        explain_abort(m);
+    tell(m, is_aborted(m) ? m->why.st : ST_OK, &m->why);
+}
 
-    if (m->earlier != 0) { /* what the caller wants is there already */
-        tell(m, ST_OK, NULL);
-        return;
-    }
-    if (m->s_end == 0 && err.st != ST_OK) {
-        tell(m, err.st == ST_UNKNOWN ? ST_ABORT : err.st, &err);
-        return;
-    }
-    if (m->s_end == 0)
-        (void)err_set(&err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-                      "could not serialize access: the transaction lost its locks or was aborted");
-    tell(m, m->s_end != 0 ? ST_OK : ST_ABORT, &err);
+/* A retry begins when all participants have made their locks ordinary ones again. */
+static void send_decision(struct many *m)
+{
+    if (m->t != NULL && is_aborted(m))
+        explain_abort(m);
+    if (m->t == NULL || !is_aborted(m) || !may_retry(m, &m->why))
+        tell_decision(m);
+    run_legs(m, DECIDE, 0, m->n_writers);
 }
 
 /* Phases. */
@@ -523,8 +551,7 @@ static void after_prepare(struct many *m)
         run_legs(m, FATE, 0, m->n_writers);
         return;
     }
-    tell_decision(m);
-    run_legs(m, DECIDE, 0, m->n_writers);
+    send_decision(m);
 }
 
 static void after_fate(struct many *m)
@@ -538,8 +565,7 @@ static void after_fate(struct many *m)
         many_free(m); /* the leaders of its parts look after them */
         return;
     }
-    tell_decision(m);
-    run_legs(m, DECIDE, 0, m->n_writers);
+    send_decision(m);
 }
 
 /* What is forgotten costs syncs as well: so all that have ended since the last tick are forgotten together. */
@@ -613,6 +639,8 @@ static void next_phase(struct many *m)
         after_fate(m);
         return;
     case DECIDE:
+        if (m->t != NULL)
+            tell_decision(m);
         if (failed == NULL && m->s_end != 0) {
             forget_later(m);
             return;

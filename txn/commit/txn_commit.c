@@ -2,7 +2,9 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "txn/commit/commit_hook.h"
 #include "txn/commit/commit_many.h"
+#include "txn/commit/commit_retry.h"
 #include "txn/gateway/prefetch.h"
 #include "txn/gateway/private.h"
 #include "txn/space_int.h"
@@ -12,7 +14,8 @@
 
 enum {
     LEAVE_BYTES = 64 * 1024,
-    RENEWALS_MAX = 8 /* of the schema at one commit */
+    RENEWALS_MAX = 8, /* of the schema at one commit attempt */
+    RETRIES_MAX = 32  /* of one commit */
 };
 
 void txn_let_go(struct txn *t)
@@ -124,6 +127,8 @@ static enum status prepare(struct txn *t, bool *out_several, struct err *err)
     TRY(space_now(t->s, &now, err));
     if (!t->own_id && !t->named && now - t->id.start > ID_FRESH_NS)
         t->id = space_new_id(t->s, now);
+    for (struct txn_part *p = &t->part; p != NULL; p = p->more)
+        p->held_before_commit = p->at != 0 && p->term != 0;
     group = only_group(t, out_several);
     if (*out_several)
         goto out;
@@ -224,6 +229,15 @@ static void on_finished(struct op *op, enum status st, struct err *err)
     done.fn(done.arg, st, st == ST_OK ? ts : 0, st == ST_OK ? NULL : &why);
 }
 
+/* The commit of a schema change has no bound, and under weak isolation no tick wounds it. So it
+ * must not wait for a lock where deadlock detection cannot see it. Intents take their own locks. */
+static enum status lock_before_schema_change(struct txn *t, struct err *err)
+{
+    if (!t->schema || !t->ref.weak || writes_nothing(t) || txn_is_large(t) || t->state != TXN_OPEN)
+        return ST_OK;
+    return commit_lock_writes(t, err);
+}
+
 void txn_commit(struct txn *t, struct txn_done done)
 {
     struct err err;
@@ -238,6 +252,8 @@ void txn_commit(struct txn *t, struct txn_done done)
         return;
     }
     st = private_flush(t, &err);
+    if (st == ST_OK)
+        st = lock_before_schema_change(t, &err);
     if (st == ST_OK && txn_is_large(t))
         st = txn_send_ahead(t, &err);
     if (st == ST_OK)
@@ -272,7 +288,8 @@ bool txn_commit_leave(struct txn *t, struct txn_told told)
     t->op.pass = &t->pass;
     if (!op_leave(&t->op))
         return false;
-    t->renew = NULL; /* the caller has gone on, and no longer knows what the transaction used */
+    t->renew = t->amend =
+        NULL; /* the caller has gone on, and no longer knows what the transaction used */
     return true;
 }
 
@@ -348,6 +365,24 @@ static enum status send_ahead(struct txn *t, struct err *err)
     return st == ST_OK && t->renew != NULL ? t->renew(t->renew_arg, err) : st;
 }
 
+void txn_before_commit(struct txn *t, enum status (*amend)(void *arg, struct err *err))
+{
+    t->amend = amend;
+}
+
+/* Intents have left by now, so a large transaction can add no write. */
+static enum status amend_writes(struct txn *t, struct err *err)
+{
+    uint64_t seq = t->has_writes ? t->writes.seq : 0;
+    enum status st = t->amend == NULL ? ST_OK : t->amend(t->renew_arg, err);
+
+    if (st == ST_OK && t->has_writes && t->writes.seq != seq && (t->n_ahead > 0 || txn_is_large(t)))
+        st = err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
+                     "could not serialize access: an index was created during the commit of a "
+                     "large transaction");
+    return st;
+}
+
 /* The lease of the schema may lapse, or go to a change of something else, until the last moment: then the transaction goes on under what is in force. */
 static enum status prepare_anew(struct txn *t, bool *out_several, struct err *err)
 {
@@ -355,6 +390,9 @@ static enum status prepare_anew(struct txn *t, bool *out_several, struct err *er
     enum status st;
 
     for (int i = 0;; i++) {
+        st = amend_writes(t, err);
+        if (st != ST_OK)
+            return st;
         st = prepare(t, out_several, &own);
         if (st == ST_OK)
             return ST_OK;
@@ -367,42 +405,42 @@ static enum status prepare_anew(struct txn *t, bool *out_several, struct err *er
     return st;
 }
 
-/* The commit has met a newer version than it was planned under, or has waited beyond its bound. It
- * was refused, as any copy of it will be, and its locks are still there. */
-static bool may_go_on(struct txn *t, enum status st)
+/* Leaves the transaction in TXN_COMMITTING, with its locks, if another attempt is to follow. */
+static enum status attempt_single(struct txn *t, tstamp *out_ts, struct err *err)
 {
-    /* In the catalog's tablet the bound rises, so an earlier copy might still succeed. */
-    bool late = st == ST_ABORT && leader_means_late(&t->op.err) && t->pass.until != 0 &&
-                t->op.rq.group != TXN_CATALOG_GROUP;
+    enum status st = op_run(&t->op, err);
 
-    if (st != ST_ABORT || t->renew == NULL || !(late || leader_means_schema(&t->op.err)))
-        return false;
+    *out_ts = t->op.a.ts;
+    if (st != ST_ABORT || !commit_may_retry(t, err))
+        return conclude(t, st);
     txn_take_part(t, &t->op);
+    if (t->lost_locks)
+        return conclude(t, st);
     txn_unbound(t, st, 0, t->op.left.n != 0);
     op_fini(&t->op);
-    t->state = TXN_OPEN;
-    return true;
+    return st;
 }
 
 static enum status run_commit(struct txn *t, tstamp *out_ts, struct err *err)
 {
     bool several = false;
+    struct err why;
     enum status st;
 
-    for (int i = 0;; i++) {
+    t->n_retries_left = RETRIES_MAX;
+    for (;;) {
         if (t->state != TXN_COMMITTING)
-            TRY(prepare_anew(t, &several, err));
+            TRY(prepare_anew(t, &several, &why));
         t->state = TXN_COMMITTING;
-        if (several)
-            return txn_commit_join(t, start_with(many_commit, t), out_ts, err);
-        st = op_run(&t->op, err);
-        if (i == RENEWALS_MAX || !may_go_on(t, st))
+        st = several ? txn_commit_join(t, start_with(many_commit, t), out_ts, &why)
+                     : attempt_single(t, out_ts, &why);
+        if (t->state == TXN_ENDED)
             break;
-        TRY(t->renew(t->renew_arg, err));
+        TRY(commit_prepare_retry(t, &why));
     }
-    *out_ts = t->op.a.ts;
-    st = conclude(t, st);
 out:
+    if (st != ST_OK && err != NULL)
+        *err = why;
     return st;
 }
 
@@ -417,6 +455,7 @@ enum status txn_commit_wait(struct txn *t, tstamp *out_ts, struct err *err)
         goto answer;
     }
     TRY(private_flush(t, err));
+    TRY(lock_before_schema_change(t, err));
     if (t->state != TXN_COMMITTING && rests_on_reads(t))
         TRY(txn_pass(t, err));
     if (t->state != TXN_COMMITTING && txn_is_large(t))

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "txn/gateway/carried.h"
 #include "txn/gateway/prefetch_cache.h"
 #include "txn/gateway/private.h"
 #include "txn/gateway/probe.h"
@@ -67,7 +68,8 @@ enum status txn_begin(struct txn_space *s, const struct txn_options *opts, struc
     t->lease = (struct txn_schema_lease){.from = -1, .until = TSTAMP_MAX};
     t->narrow = false;
     t->schema = t->frees = t->background = t->named = t->lost_locks = false;
-    t->renew = NULL;
+    t->renew = t->amend = NULL;
+    t->n_retries_left = 0;
     t->pass.until = 0;
     t->over = t->wound = NULL;
     t->waits = NULL;
@@ -216,7 +218,7 @@ void txn_op_init(struct txn *t, struct op *op, enum request_kind kind, int lock_
 }
 
 /* Its leader must hear of it from now on; also this node's, which may hand over. */
-static void list(struct txn_part *p)
+void txn_list(struct txn_part *p)
 {
     struct space_open *open = txn_open_list(p->txn);
 
@@ -270,7 +272,7 @@ static struct txn_part *part_in(struct txn *t, group_id group)
         p->txn = t;
     }
     if (p->group != group)
-        p->term = 0, p->rests = 0;
+        p->term = 0, p->rests = 0, p->held_before_commit = false;
     if (p->group != group) /* one that is listed stays as it is: the ticker reads it */
         p->group = group;
     return p;
@@ -313,7 +315,7 @@ void txn_take_part(struct txn *t, const struct op *op)
     if (p->at != op->at) {
         txn_unlist(p);
         p->at = op->at;
-        list(p);
+        txn_list(p);
     }
 }
 
@@ -447,6 +449,10 @@ enum status txn_op_run(struct txn *t, struct op *op, struct err *err)
             st = err_set(&own, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
                          "could not serialize access: the leader that held the transaction's locks "
                          "was lost");
+        }
+        if (st == ST_ABORT && leader_means_split(&own)) {
+            st = txn_follow_split(t, op->rq.group, &own);
+            op->moved = st == ST_OK;
         }
         op->moved |= st == ST_ABORT && locks && renews(t, op, &own);
         if (op->moved)
@@ -899,34 +905,58 @@ static enum status wait_chosen(struct txn *t, struct txn_part *p, struct err *er
     return st;
 }
 
+void txn_part_op_init(const struct txn_part *p, struct op *op, enum request_kind kind)
+{
+    txn_op_init(p->txn, op, kind, 0);
+    op->rq.group = p->group;
+    op->rq.ref.term = p->term;
+    op->rq.ref.hold = p->hold;
+    op->rq.ref.rests = p->rests;
+    op->rq.ref.schema_from = -1; /* the commit asks for that */
+    op->at = p->at;
+}
+
+enum status txn_say_tablet_gone(struct err *err)
+{
+    return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
+                   "could not serialize access: the tablet that held the transaction's locks no "
+                   "longer exists");
+}
+
+enum status txn_check_locks(struct txn_part *p, struct err *err)
+{
+    for (;;) {
+        struct op op;
+        enum status st;
+
+        txn_part_op_init(p, &op, REQUEST_STANDS);
+        st = op_run(&op, err);
+        txn_take_part(p->txn, &op);
+        if (st == ST_RETRY && op.moved)
+            st = txn_say_tablet_gone(err);
+        op_fini(&op);
+        if (st != ST_ABORT || !leader_means_split(err))
+            return st;
+        st = txn_follow_split(p->txn, p->group, err);
+        if (st != ST_OK)
+            return st;
+    }
+}
+
 /*
  * T24: whoever has lost its locks in one group hears of it there, not in the others, where it may meet what was written since. What it has read in a group stands up
  * to part.stood at least. If something newer was met elsewhere its leader is asked; that one has passed: no later writer there gets a timestamp below it.
  */
 static enum status check_stands(struct txn *t, struct txn_part *p, struct err *err)
 {
-    struct op op;
     enum status st;
 
     if (p->at == 0 || p->term == 0 || p->stood >= t->seen.newest ||
         TXN_MUTATED(&t->s->o, shown_without_locks))
         return ST_OK;
-    txn_op_init(t, &op, REQUEST_STANDS, 0);
-    op.rq.group = p->group;
-    op.rq.ref.term = p->term;
-    op.rq.ref.hold = p->hold;
-    op.rq.ref.rests = p->rests;
-    op.rq.ref.schema_from = -1; /* the commit asks for that */
-    op.at = p->at;
-    st = op_run(&op, err);
-    txn_take_part(t, &op);
+    st = txn_check_locks(p, err);
     if (st == ST_OK)
         p->stood = t->seen.newest;
-    if (st == ST_RETRY && op.moved)
-        st = err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-                     "could not serialize access: the tablet that held the transaction's locks no "
-                     "longer exists");
-    op_fini(&op);
     return st;
 }
 
@@ -938,8 +968,11 @@ enum status txn_answer(struct txn *t, struct err *err)
     TRY(txn_pass(t, err));
     if (t->state != TXN_OPEN) /* its commit has looked */
         goto out;
-    for (struct txn_part *p = &t->part; p != NULL; p = p->more) {
+    for (struct txn_part *p = &t->part, *next; p != NULL; p = next) {
+        uint64_t hold = p->hold;
+
         st = check_stands(t, p, &own);
+        next = p->hold == hold ? p->more : &t->part; /* a split has added a part, anywhere */
         if (st == ST_ABORT)
             (void)txn_fail(t, st, &own);
         if (st != ST_OK && err != NULL)

@@ -66,7 +66,9 @@ void leader_free(struct leader *l)
         return;
     leader_lock_mu(l);
     end_term_locked(l);
+    leader_drop_parcels_locked(l, 0, INT64_MAX);
     leader_unlock_mu(l);
+    ARRAY_FINI(&l->parcels);
     lcommit_forsaken(l);
     ASSERT(l->events == NULL);
     idmap_fini(&l->txns);
@@ -156,7 +158,7 @@ enum status leader_check_writes_locked(const struct leader *l, const struct lead
 
 /* Waits. */
 
-static void wake_txn_locked(struct ltxn *x)
+void leader_wake_txn_locked(struct ltxn *x)
 {
     struct leader_wait *w = x->wait;
 
@@ -171,11 +173,11 @@ void leader_publish_locked(struct leader *l, const struct lock_events *ev)
 {
     for (struct lock_owner *o = ev->granted; o != NULL; o = o->next) {
         lock_date(o, leader_mono(l));
-        wake_txn_locked(ltxn_of(o));
+        leader_wake_txn_locked(ltxn_of(o));
     }
     for (struct lock_owner *o = ev->wounded; o != NULL; o = o->next) {
         metric_add(l->m_wounds, 1);
-        wake_txn_locked(ltxn_of(o));
+        leader_wake_txn_locked(ltxn_of(o));
     }
 }
 
@@ -227,7 +229,7 @@ void leader_wake_all_locked(struct leader *l)
 {
     for (size_t i = 0; i < l->txns.n_buckets; i++) {
         for (struct idnode *n = l->txns.bucket[i]; n != NULL; n = n->next)
-            wake_txn_locked(KEYTREE_OWNER(n, struct ltxn, node));
+            leader_wake_txn_locked(KEYTREE_OWNER(n, struct ltxn, node));
     }
     leader_wake_events_locked(l);
 }
@@ -429,6 +431,8 @@ enum status leader_find_locked(struct leader *l, struct leader_ref *ref, struct 
     if (n == NULL && idmap_get(&l->flight, ref->id) != NULL) /* its locks were handed on: T11 */
         return err_set(err, ST_RETRY, SQLSTATE_SERIALIZATION_FAILURE,
                        "could not serialize access: the transaction is already committing");
+    if (n != NULL)
+        TRY(leader_check_carried_locked(l, KEYTREE_OWNER(n, struct ltxn, node), ref, err));
     if (ref->term != 0 && !has_kept(ref, n))
         return over(err,
                     ref->term != term
@@ -436,6 +440,9 @@ enum status leader_find_locked(struct leader *l, struct leader_ref *ref, struct 
                         : "the transaction's locks expired because its gateway stopped responding");
     if (n == NULL && has_ended(l, ref->id))
         return over(err, "the transaction has already ended");
+    if (n == NULL && leader_is_draining_locked(l))
+        return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
+                       "the tablet is being merged with an adjacent tablet");
     x = n != NULL ? KEYTREE_OWNER(n, struct ltxn, node) : leader_new_txn_locked(l, ref);
     if (x->owner.state == LOCK_OWNER_WOUNDED)
         return wounded(x, err);
@@ -532,9 +539,11 @@ enum status leader_lock_row(struct leader *l, struct leader_ref *ref, struct byt
     leader_begin(w);
     leader_lock_mu(l);
     st = leader_find_locked(l, ref, &x, err);
-    if (st == ST_OK)
+    if (st == ST_OK) {
+        x->blind = false;
         st = acquire_row_locked(l, x, key, bytes_of(p, key.len + 1), bytes_of(p, key.len + 2), w,
                                 err);
+    }
     leader_unlock_mu(l);
     return st;
 }
@@ -549,8 +558,10 @@ enum status leader_lock(struct leader *l, struct leader_ref *ref, struct bytes s
     leader_begin(w);
     leader_lock_mu(l);
     st = leader_find_locked(l, ref, &x, err);
-    if (st == ST_OK)
+    if (st == ST_OK) {
+        x->blind = false;
         st = leader_acquire_locked(l, x, start, end, mode, w, err);
+    }
     leader_unlock_mu(l);
     return st;
 }
@@ -577,10 +588,13 @@ void leader_drop_locked(struct leader *l, struct ltxn *x)
     l->n_firm -= x->firm_until != 0;
     lock_release(l->locks, &x->owner, &ev);
     leader_publish_locked(l, &ev);
-    wake_txn_locked(x);
+    leader_wake_txn_locked(x);
     if (!x->unlisted)
         idmap_remove(&l->txns, &x->node);
     leader_schema_dropped_locked(l, x->node.id);
+    if (leader_is_draining_locked(l))
+        leader_wake_events_locked(l);
+    ARRAY_FINI(&x->carried);
     free(x);
 }
 
@@ -592,16 +606,22 @@ void leader_end_locked(struct leader *l, struct ltxn *x)
 
 bool leader_rollback(struct leader *l, struct txn_id id)
 {
+    struct forwards forwards = {0};
     struct idnode *n;
     bool away;
 
     leader_lock_mu(l);
     leader_note_ended_locked(l, id);
+    leader_release_parts_locked(l, id);
+    leader_forget_parcels_locked(l, id);
     n = idmap_get(&l->txns, id);
-    if (n != NULL && KEYTREE_OWNER(n, struct ltxn, node)->commit == NULL)
+    if (n != NULL && KEYTREE_OWNER(n, struct ltxn, node)->commit == NULL) {
+        leader_list_carried_locked(KEYTREE_OWNER(n, struct ltxn, node), &forwards);
         leader_drop_locked(l, KEYTREE_OWNER(n, struct ltxn, node));
+    }
     away = leader_is_away(l);
     leader_unlock_mu(l);
+    leader_forward(l, LEADER_RELEASED, &forwards);
     return !away || TXN_MUTATED(&l->o, release_not_passed_on);
 }
 
@@ -651,7 +671,10 @@ static void end_term_locked(struct leader *l)
     idmap_each(&l->txns, drop_each, l);
     leader_wake_events_locked(l);
     l->agreed = l->closing = l->lost = 0;
-    l->split_mono = l->yield_mono = 0;
+    l->split_mono = l->yield_mono = l->drain_mono = 0;
+    /* T31: a later leader may propose the same split, after granting other locks. */
+    leader_drop_parcels_locked(l, l->splitting, INT64_MIN);
+    l->splitting = 0;
     l->moving = l->freezing = false;
     atomic_store(&l->served, NULL);
 }
@@ -669,7 +692,9 @@ static void on_leading(void *arg, uint64_t term, tstamp lease_start, tstamp floo
 {
     struct leader *l = arg;
     struct bytes words = group_last_words(l->o.group);
+    struct buf carried = {0};
 
+    leader_collect_parcels(l, &carried);
     leader_lock_mu(l);
     end_term_locked(l);
     l->firm = 0;
@@ -680,8 +705,10 @@ static void on_leading(void *arg, uint64_t term, tstamp lease_start, tstamp floo
     if (l->last_hold < (uint64_t)lease_start)
         l->last_hold = (uint64_t)lease_start;
     leader_take_words_locked(l, words);
+    leader_take_txns_locked(l, buf_bytes(&carried));
     atomic_store(&l->term, term);
     leader_unlock_mu(l);
+    buf_fini(&carried);
     load_restart(l->load);
     end_pause(l);
 }
@@ -762,7 +789,7 @@ static void drop_silent(void *arg, struct idnode *n)
 
     if (x->firm_until != 0) {
         if (tt_passed(s->now, x->firm_until)) /* writers get timestamps above that now */
-            leader_drop_locked(s->l, x);
+            leader_unpin_locked(s->l, x);
         return;
     }
     /* What came with the leadership may be of a gateway here that has ended before. */
@@ -785,7 +812,8 @@ static void end_hindrance(void *arg, struct idnode *n)
         x->stuck_mono != 0 && s->mono_ns - x->stuck_mono < LEADER_STUCK_MS * (int64_t)NS_PER_MS;
     if (x->owner.state != LOCK_OWNER_ACTIVE || TXN_MUTATED(&s->l->o, circles_not_looked_for))
         return;
-    if (x->weak && x->part.start == 0) { /* a commit over several groups may wait in another one */
+    /* A distributed commit may wait in another tablet. Recovery ends that wait, and T32 retries. */
+    if (x->weak && (x->part.start == 0 || leader_retains_locks(s->l))) {
         stuck = lock_is_stuck(s->l->locks, &x->owner);
     } else {
         bool hinders = lock_has_older_waiter(s->l->locks, &x->owner, NULL);
@@ -817,6 +845,7 @@ void leader_tick(struct leader *l, int64_t mono_ns)
     }
     if (mono_ns - l->handed_mono >= (int64_t)TXN_IDLE_TIMEOUT_S * NS_PER_S)
         leader_forget_handed_locked(l);
+    leader_drop_parcels_locked(l, 0, mono_ns - (int64_t)TXN_IDLE_TIMEOUT_S * NS_PER_S);
     idmap_each(&l->txns, drop_silent, &sweep);
     idmap_each(&l->txns, end_hindrance, &sweep);
     leader_drop_orphans_locked(l);

@@ -17,6 +17,7 @@
 
 #include "base/fault.h"
 #include "base/metrics.h"
+#include "base/version.h"
 #include "storage/group/group.h"
 #include "storage/mvcc/mvcc.h"
 #include "timesvc/tt.h"
@@ -44,6 +45,9 @@ struct leader_pause {
     struct hist *took_ns;
 };
 
+/* What a gateway says of a transaction, and a leader passes on to another tablet. */
+enum leader_news { LEADER_HEARD, LEADER_RELEASED };
+
 struct leader_options {
     node_id node;
     struct group *group; /* borrowed, as all below */
@@ -54,7 +58,11 @@ struct leader_options {
      * `fence`: grants with a smaller number must no longer be taken; 0: it keeps them, and only says that it is there. `rows`: NULL all. Must not block. */
     void (*recall)(void *arg, node_id gateway, uint64_t term, uint64_t fence,
                    const struct schema_scope *rows);
+    /* Passes news to the leader of a tablet that has got locks of the transaction in a split (T31).
+     * It is called with recall_arg and without a lock, and must not block. */
+    void (*forward)(void *arg, enum leader_news news, group_id to, struct txn_id id);
     void *recall_arg;
+    const struct cluster_version *version;
     int64_t schema_lease_ns;                /* how far ahead a cap for schema leases is logged */
     struct leader_pause *pause;             /* of all leaders of the node */
     const struct lock_budget *lock_budget;  /* shared by all leaders of the node */
@@ -152,6 +160,15 @@ bool leader_means_schema(const struct err *err);
  * leader that refuses a commit in this way keeps the transaction's locks. */
 enum status leader_say_late(struct err *err);
 bool leader_means_late(const struct err *err);
+/* Tests for the ST_ABORT that refuses a lock epoch from before a split (T31). No lock is lost: the
+ * gateway calls leader_carried() and repeats its request. */
+bool leader_means_split(const struct err *err);
+struct leader_carried {
+    group_id to;        /* has the locks of the split-off keys, under ref's epoch; 0: no split */
+    uint64_t next_hold; /* replaces ref's epoch in this tablet */
+};
+enum status leader_carried(struct leader *l, struct leader_ref *ref, struct leader_wait *w,
+                           struct leader_carried *out, struct err *err) MRD_CHECKED;
 /* Has the transaction still all the locks that it had here, within the lease? Asked after each locking read, and before what was read elsewhere is shown (T24). */
 enum status leader_stands(struct leader *l, struct leader_ref *ref, struct err *err) MRD_CHECKED;
 enum status leader_locked_get(struct leader *l, struct leader_ref *ref, struct bytes key,

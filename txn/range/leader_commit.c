@@ -333,11 +333,14 @@ static enum status met_before(struct leader *l, struct leader_commit *c, struct 
 static enum status find_locked(struct leader *l, struct leader_ref *ref, bool blind,
                                struct ltxn **out, struct err *err)
 {
+    uint64_t last_hold = l->last_hold;
     enum status st;
     struct idnode *n;
 
     st = leader_find_locked(l, ref, out, err);
-    if (st != ST_ABORT || !blind)
+    if (st == ST_OK && l->last_hold != last_hold) /* it is new here */
+        (*out)->blind = blind;
+    if (st != ST_ABORT || !blind || leader_means_split(err))
         return st;
     if (l->has_catalog && ref->schema_from >= 0 && ref->schema_from != l->schema.from &&
         l->term != 0)

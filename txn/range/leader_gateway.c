@@ -3,6 +3,8 @@
 
 void leader_heard(struct leader *l, const struct txn_id *ids, size_t n, int64_t mono_ns)
 {
+    struct forwards forwards = {0};
+
     leader_lock_mu(l);
     for (size_t i = 0; i < n; i++) {
         struct idnode *node = idmap_get(&l->txns, ids[i]);
@@ -10,9 +12,10 @@ void leader_heard(struct leader *l, const struct txn_id *ids, size_t n, int64_t 
         if (node == NULL)
             continue;
         KEYTREE_OWNER(node, struct ltxn, node)->heard_mono = mono_ns;
-        KEYTREE_OWNER(node, struct ltxn, node)->handed = false;
+        leader_list_carried_locked(KEYTREE_OWNER(node, struct ltxn, node), &forwards);
     }
     leader_unlock_mu(l);
+    leader_forward(l, LEADER_HEARD, &forwards);
 }
 
 struct lost_gateway {
@@ -26,8 +29,10 @@ static void drop_of_gateway(void *arg, struct idnode *n)
     struct lost_gateway *lost = arg;
     struct ltxn *x = KEYTREE_OWNER(n, struct ltxn, node);
 
-    if (x->gateway != lost->gateway || x->process >= lost->process || x->commit != NULL ||
-        x->firm_until != 0)
+    if (x->gateway != lost->gateway || x->process >= lost->process)
+        return;
+    x->released = true;
+    if (x->commit != NULL || x->firm_until != 0)
         return;
     metric_add(lost->l->m_expired, 1);
     leader_drop_locked(lost->l, x);
@@ -48,8 +53,13 @@ void leader_gateway_lost(struct leader *l, node_id gateway, uint64_t process)
 
     leader_lock_mu(l);
     idmap_each(&l->txns, drop_of_gateway, &lost);
-    for (struct lcommit *c = l->commits; c != NULL; c = c->next)
-        c->orphaned |= is_orphan(c, &lost);
+    for (struct lcommit *c = l->commits; c != NULL; c = c->next) {
+        if (!is_orphan(c, &lost))
+            continue;
+        c->orphaned = true;
+        if (c->txn != NULL)
+            c->txn->released = true;
+    }
     leader_unlock_mu(l);
 }
 

@@ -8,11 +8,38 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
+#include "base/array.h"
 #include "base/clock.h"
 #include "txn/core/idmap.h"
 #include "txn/core/tsalloc.h"
 #include "txn/range/leader.h"
 #include "txn/txn_step.h"
+
+/* A split that has taken locks of a transaction to a new tablet (T31). */
+struct carried {
+    uint64_t hold; /* the epoch before the split, under which the new tablet has them */
+    group_id to;
+    bool reported; /* the gateway has asked for it */
+};
+struct carried_list {
+    ARRAY_OF(struct carried)
+};
+
+/* Those locks, encoded, until the new tablet's first leader adopts them. */
+struct parcel {
+    group_id child;
+    struct txn_id id;
+    int64_t since_mono;
+    struct buf locks;
+};
+
+struct forward {
+    group_id to;
+    struct txn_id id;
+};
+struct forwards {
+    ARRAY_OF(struct forward)
+};
 
 /* A transaction that holds locks here, or has been wounded and does not know yet. */
 struct ltxn {
@@ -27,11 +54,14 @@ struct ltxn {
     struct leader_wait *wait; /* parked on a lock */
     int64_t stuck_mono;       /* when its gateway said that it waits elsewhere; 0: it did not */
     bool weak;                /* leader_ref.weak */
-    uint32_t ahead; /* number of the last part that went ahead of its commit; 0: none has */
-    bool hinders;   /* somebody older waited for it at the last tick */
-    bool moved;     /* wounded because its keys went to another tablet */
-    bool handed;    /* it came with the leadership, and its gateway has not been heard since */
+    uint32_t ahead;       /* number of the last part that went ahead of its commit; 0: none has */
+    bool hinders;         /* somebody older waited for it at the last tick */
+    bool moved;           /* wounded because its keys went to another tablet */
+    bool handed;          /* it came with the leadership, and has sent no request since */
     bool refreshed_lease; /* a vote or PREPARE was repeated because the lease seemed short */
+    bool blind;           /* all its locks were taken by a commit, and no read depends on them */
+    bool released; /* its gateway has ended it, or is lost, while it was prepared or pinned */
+    struct carried_list carried; /* owned; oldest first */
     /* Its last wait for a lock. A request that comes by message goes and comes again: in between it waits as well, for people. */
     struct {
         uint64_t key; /* key_hash() of where it begins */
@@ -147,8 +177,13 @@ struct leader {
     int64_t held_mono;  /* since when others wait for a split that has found its moment */
     int64_t
         small_mono; /* until then no more writes go ahead here, so that a split finds its moment */
-    size_t n_firm;  /* transactions that have voted */
-    tstamp firm;    /* locks of an earlier term are relied on up to then */
+    int64_t drain_mono; /* until then no transaction takes its first lock: a merge waits */
+    group_id splitting; /* the new tablet of a split that is proposed and not applied; 0: none */
+    struct {
+        ARRAY_OF(struct parcel)
+    } parcels;
+    size_t n_firm;      /* transactions that have voted */
+    tstamp firm;        /* locks of an earlier term are relied on up to then */
     int64_t grown_mono; /* when the marks were last looked at */
     struct {
         tstamp from;
@@ -185,6 +220,12 @@ static inline int64_t leader_mono(const struct leader *l)
 static inline int64_t leader_rtt_ns(const struct leader *l)
 {
     return l->o.farthest_rtt_ns == NULL ? 0 : atomic_load(l->o.farthest_rtt_ns);
+}
+
+/* Do all gateways follow carried locks (T31), and release those of aborted attempts (T32)? */
+static inline bool leader_retains_locks(const struct leader *l)
+{
+    return version_allows(l->o.version, FEATURE_RETAINED_LOCKS);
 }
 
 /* In leader.parts while it is under way. */
@@ -229,6 +270,7 @@ void leader_drop_locked(struct leader *l, struct ltxn *x); /* releases, wakes, f
 void leader_note_ended_locked(struct leader *l, struct txn_id id);
 void leader_end_locked(struct leader *l, struct ltxn *x); /* ... and its id is not used again */
 void leader_park_event_locked(struct leader *l, struct leader_wait *w, int64_t deadline_mono_ns);
+void leader_wake_txn_locked(struct ltxn *x); /* if it is parked on a lock */
 void leader_wake_events_locked(struct leader *l);
 void leader_wake_all_locked(struct leader *l); /* those, and whoever waits for a lock */
 /* What the clock goes by, before a timestamp is chosen. Takes the clock's lock. */
@@ -305,6 +347,38 @@ bool leader_yield(struct leader *l, uint64_t term); /* group_upcalls.yield */
 /* The term begins: locks that the leader before has handed on. */
 void leader_take_words_locked(struct leader *l, struct bytes words);
 void leader_forget_handed_locked(struct leader *l);
+
+/* Encodes x with its locks in `range`, and returns the number of those locks. */
+size_t leader_put_txn_locked(struct leader *l, const struct ltxn *x,
+                             const struct tablet_range *range, struct buf *b);
+/* Adopts the transactions that leader_put_txn_locked() has encoded for a split. */
+void leader_take_txns_locked(struct leader *l, struct bytes txns);
+
+/* leader_carry.c */
+/* Call in the critical section that has proposed the split. */
+void leader_carry_locked(struct leader *l, struct bytes at, group_id child);
+/* Drops the parcels for that tablet, and all that were made before that time. */
+void leader_drop_parcels_locked(struct leader *l, group_id child, int64_t before_mono);
+void leader_forget_parcels_locked(struct leader *l, struct txn_id id);
+/* At the start of a term, without l->mu: appends what leader_take_txns_locked() may adopt. */
+void leader_collect_parcels(struct leader *l, struct buf *out);
+/* Returns the error of leader_means_split() if the request's gateway has missed a split. */
+enum status leader_check_carried_locked(struct leader *l, const struct ltxn *x,
+                                        struct leader_ref *ref, struct err *err) MRD_CHECKED;
+void leader_list_carried_locked(const struct ltxn *x, struct forwards *io);
+void leader_forward(struct leader *l, enum leader_news news, struct forwards *take);
+
+/* leader_retain.c */
+/* The bound of x's vote has passed: x holds ordinary locks again, or is dropped. */
+void leader_unpin_locked(struct leader *l, struct ltxn *x);
+/* The participant c is aborted: its transaction holds ordinary locks again, or is dropped. */
+void leader_abort_part_locked(struct leader *l, struct lcommit *c);
+/* The transaction has ended: an abort of its prepared participants frees their locks. */
+void leader_release_parts_locked(struct leader *l, struct txn_id id);
+/* ST_OK, and not parked: no open transaction has locks here. ST_REJECT 55006: some stay open. */
+enum status leader_drain_locked(struct leader *l, struct leader_wait *w,
+                                struct err *err) MRD_CHECKED;
+bool leader_is_draining_locked(const struct leader *l);
 
 /* leader_shown.c: it waits for the lock at `start`. */
 void leader_note_wait(struct ltxn *x, struct bytes start, enum lock_mode mode);

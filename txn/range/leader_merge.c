@@ -113,7 +113,9 @@ static enum status freeze_locked(struct leader *l, struct bytes at, uint64_t gen
         goto out;
     }
     if (!l->moving) {
-        TRY(leader_find_quiet_locked(l, w, err));
+        TRY(leader_drain_locked(l, w, err));
+        if (!w->parked)
+            TRY(leader_find_quiet_locked(l, w, err));
         if (w->parked)
             goto out;
         TRY(propose_freeze_locked(l, generation, err));

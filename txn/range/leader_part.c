@@ -259,7 +259,8 @@ static enum status propose_part_locked(struct leader *l, struct leader_ref *ref,
         (tablet_xact(tablet_of(l), p->id, p->part, NULL, &known) == ST_OK ||
          (p->alias.start != 0 && (idmap_get(&l->flight, p->alias) != NULL ||
                                   tablet_outcome(tablet_of(l), p->alias, &s) == ST_OK)))) {
-        leader_drop_locked(l, x);
+        if (c->blind) /* otherwise its gateway releases them, or retries with them */
+            leader_drop_locked(l, x);
         st = aborted(err, "the transaction was aborted");
         goto out;
     }
@@ -417,10 +418,15 @@ static void hand_on_locked(struct leader *l, struct lcommit *c, tstamp s)
     leader_end_locked(l, x);
 }
 
+/* Neither a schema change, nor one with intents, nor one that was recovered from the log. */
+static bool may_outlast_abort(const struct lcommit *c)
+{
+    return c != NULL && c->txn != NULL && !c->schema && c->mark.n_spans == 0 && c->body.len > 0;
+}
+
 static bool may_hand_on(const struct lcommit *c)
 {
-    return c != NULL && c->txn != NULL && !c->schema && c->mark.n_spans == 0 && c->body.len > 0 &&
-           c->body.len <= HANDED_BYTES_MAX;
+    return may_outlast_abort(c) && c->body.len <= HANDED_BYTES_MAX;
 }
 
 /* Then the end itself is urgent for nobody, unless a reader waits already: it goes with the next command. */
@@ -428,11 +434,13 @@ static enum status end_part_locked(struct leader *l, const struct leader_part *p
 {
     struct lcommit *c = find_part(l, p, RECORD_PREPARE);
     bool hands_on = may_hand_on(c);
-    bool lazy = hands_on && l->split_mono == 0 && l->yield_mono == 0 &&
+    bool lazy = hands_on && p->s != 0 && l->split_mono == 0 && l->yield_mono == 0 &&
                 !readmark_is_awaited(l->marks, &c->mark);
     enum status st = propose_decision_locked(l, p, p->s, lazy, err);
 
-    if (st == ST_OK && hands_on)
+    if (st == ST_OK && p->s == 0 && may_outlast_abort(c))
+        leader_abort_part_locked(l, c);
+    else if (st == ST_OK && hands_on)
         hand_on_locked(l, c, p->s);
     return st;
 }

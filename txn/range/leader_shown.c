@@ -73,7 +73,16 @@ struct shown_locks {
     int64_t now;
     bool (*fn)(void *arg, const struct lock_view *v);
     void *arg;
+    const struct tablet_range *range;
 };
+
+/* T31: locks that a split has carried away are listed by the tablet that has them now. */
+static bool show_if_here(void *arg, const struct lock_view *v)
+{
+    const struct shown_locks *to = arg;
+
+    return !range_holds(to->range, v->start) || to->fn(to->arg, v);
+}
 
 static bool show_away(void *arg, const struct ltxn *x)
 {
@@ -97,11 +106,11 @@ static bool show_away(void *arg, const struct ltxn *x)
 
 void leader_each_lock(struct leader *l, bool (*fn)(void *arg, const struct lock_view *v), void *arg)
 {
-    struct shown_locks to = {leader_mono(l), fn, arg};
+    struct shown_locks to = {leader_mono(l), fn, arg, leader_range(l)};
 
     leader_lock_mu(l);
     if (each_txn_locked(l, show_away, &to))
-        lock_each(l->locks, fn, arg);
+        lock_each(l->locks, show_if_here, &to);
     leader_unlock_mu(l);
 }
 

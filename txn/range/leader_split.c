@@ -3,7 +3,7 @@
  *
  * The split is a command with a timestamp above all that was promised to readers there, at a moment when no commit over several groups has a part in the
  * tablet. From the section in which it is proposed on the right part is nobody's until its own group leads: no lock, no write and no read
- * of it is answered here. Who holds locks there has lost them, and hears so.
+ * of it is answered here. Locks there are carried to the new tablet (leader_carry.c), or lost at cluster version 1.
  */
 #include <stdlib.h>
 
@@ -40,6 +40,7 @@ static enum status propose_split_locked(struct leader *l, const struct leader_cu
                          .child = cut->child,
                          .until = TSTAMP_MAX};
     struct lcommit *c = lcommit_new(l, rec.kind, 0, 0);
+    bool carries = leader_retains_locks(l);
     tstamp promised;
     enum status st;
 
@@ -48,7 +49,7 @@ static enum status propose_split_locked(struct leader *l, const struct leader_cu
     ASSERT((l->parts.n == 0 && l->n_firm == 0) || TXN_MUTATED(&l->o, split_beside_parts)); /* T17 */
     /* First nobody is answered there any more: so all that was is in the marks. */
     leader_serve_up_to_locked(l, at);
-    if (!TXN_MUTATED(&l->o, split_keeps_locks)) {
+    if (!carries && !TXN_MUTATED(&l->o, split_keeps_locks)) {
         leader_wound_range_locked(l, at, leader_end_of(tablet_range(tablet_of(l))->end));
     }
     promised = readmark_highest(l->marks) + 1;
@@ -57,6 +58,8 @@ static enum status propose_split_locked(struct leader *l, const struct leader_cu
     ASSERT(st != ST_OK || c->cmd.ts >= promised); /* T17: above every read that was served */
     l->moving = st == ST_OK;
     if (st == ST_OK) {
+        if (carries && !TXN_MUTATED(&l->o, split_keeps_locks))
+            leader_carry_locked(l, at, cut->child);
         atomic_store(&l->o.pause->since_mono, l->held_mono);
         atomic_store(&l->o.pause->child, cut->child);
         return ST_OK;
@@ -155,6 +158,7 @@ void leader_range_applied_locked(struct leader *l, enum record_kind kind)
     struct err err;
 
     l->moving = l->freezing = false;
+    l->splitting = 0;
     atomic_store(&l->served, NULL); /* the tablet itself says so now */
     load_forget(l->load);
     if (kind != RECORD_SPLIT && kind != RECORD_SPLIT_ASKED)

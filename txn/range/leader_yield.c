@@ -4,11 +4,13 @@
  * In one section it stops to grant, to change and to propose anything, and proposes its last words: who holds which locks, since when and how old. They are
  * the last command of its term. Whoever leads next takes them if nothing came in between (group_last_words), as if it had
  * granted them: `hold`, which no two leaders of a group ever give, says to each transaction that it still has all it had. Who waits for a lock
- * is not among them: it is woken, asks whoever leads next, and is as old as before. Neither is who voted (its time is waited for: T12), nor who
+ * is not among them: it is woken, asks whoever leads next, and is as old as before. Neither, at cluster version 1, is who voted (T12), nor who
  * has proposed its commit, which comes before the last words, or whose part is prepared.
  *
  * Format: u8 version; leases of the schema (leader_schema.c); each transaction: id, u64 process of its gateway, u64 age, u64 hold, u32 last part that went ahead, u8 weak, u32 ms since its
  * gateway was heard, its locks, u8 0; each lock: u8 kind, key, end unless it is a point, u32 ms for which it is held.
+ * In version 2 the locks are followed by a varint count and the splits that carried others away
+ * (T31), each: u64 hold, u64 tablet, u8 reported.
  */
 #include <stdlib.h>
 
@@ -18,6 +20,7 @@
 
 enum {
     VERSION = 1,
+    CARRIED_VERSION = 2,
     WORDS_MAX = 1024 * 1024, /* a transaction for which there is no room has lost its locks ... */
     LOCKS_MAX = 100000,      /* ... and so has one that has more, which nobody counts again */
     FIRM_PATIENCE_MS = 200,  /* a round trip between continents, and a sync */
@@ -31,6 +34,8 @@ struct words {
     struct buf *b;
     int64_t now;
     size_t cap;
+    const struct tablet_range *range; /* locks outside of it are left out */
+    size_t bytes_max, n_locks;
 };
 
 static uint32_t ms_since(const struct words *w, int64_t mono)
@@ -44,14 +49,17 @@ static void put_lock(void *arg, const struct lock_view *v)
 {
     struct words *w = arg;
     bool point = lock_view_is_point(v);
+    struct bytes start = v->start, end = v->end;
 
-    if (w->b->len > WORDS_MAX)
+    if (w->b->len > w->bytes_max ||
+        !(point ? range_holds(w->range, start) : range_cut(w->range, &start, &end)))
         return;
+    w->n_locks++;
     buf_put_u8(w->b, (uint8_t)(KIND_LOCK | (v->mode == LOCK_EXCLUSIVE ? KIND_EXCLUSIVE : 0) |
                                (point ? KIND_POINT : 0)));
-    buf_put_bytes(w->b, v->start);
+    buf_put_bytes(w->b, start);
     if (!point)
-        buf_put_bytes(w->b, v->end);
+        buf_put_bytes(w->b, end);
     buf_put_u32(w->b, ms_since(w, v->since_mono));
 }
 
@@ -59,7 +67,41 @@ static bool is_handed(const struct leader *l, const struct ltxn *x)
 {
     if (x->owner.state == LOCK_OWNER_WOUNDED && TXN_MUTATED(&l->o, wounded_are_handed_on))
         return true;
-    return x->commit == NULL && x->firm_until == 0 && x->owner.state != LOCK_OWNER_WOUNDED;
+    /* The next term begins after the bound of a vote, so pinned locks become ordinary ones. */
+    return x->commit == NULL && x->owner.state != LOCK_OWNER_WOUNDED &&
+           (x->firm_until == 0 || (leader_retains_locks(l) && !x->released));
+}
+
+static void put_owner(struct words *w, const struct ltxn *x)
+{
+    wire_put_id(w->b, x->node.id);
+    buf_put_u64(w->b, x->process);
+    buf_put_u64(w->b, (uint64_t)x->owner.age);
+    buf_put_u64(w->b, x->hold);
+    buf_put_u32(w->b, x->ahead);
+    buf_put_u8(w->b, x->weak);
+    buf_put_u32(w->b, x->gateway == w->l->o.node && !x->handed ? 0 : ms_since(w, x->heard_mono));
+    lock_each_held(&x->owner, put_lock, w);
+    buf_put_u8(w->b, 0);
+}
+
+static void put_carried(struct buf *b, const struct carried_list *carried)
+{
+    buf_put_varint(b, carried->n);
+    for (size_t i = 0; i < carried->n; i++) {
+        buf_put_u64(b, carried->items[i].hold);
+        buf_put_u64(b, carried->items[i].to);
+        buf_put_u8(b, carried->items[i].reported);
+    }
+}
+
+size_t leader_put_txn_locked(struct leader *l, const struct ltxn *x,
+                             const struct tablet_range *range, struct buf *b)
+{
+    struct words w = {.l = l, .b = b, .now = leader_mono(l), .range = range, .bytes_max = SIZE_MAX};
+
+    put_owner(&w, x);
+    return w.n_locks;
 }
 
 static void put_txn(void *arg, struct idnode *n)
@@ -72,15 +114,9 @@ static void put_txn(void *arg, struct idnode *n)
     if (!is_handed(l, x) || x->owner.n_held > LOCKS_MAX ||
         (l->stopped && x->gateway == l->o.node)) /* its sessions have ended */
         return;
-    wire_put_id(w->b, x->node.id);
-    buf_put_u64(w->b, x->process);
-    buf_put_u64(w->b, (uint64_t)x->owner.age);
-    buf_put_u64(w->b, x->hold);
-    buf_put_u32(w->b, x->ahead);
-    buf_put_u8(w->b, x->weak);
-    buf_put_u32(w->b, x->gateway == l->o.node && !x->handed ? 0 : ms_since(w, x->heard_mono));
-    lock_each_held(&x->owner, put_lock, w);
-    buf_put_u8(w->b, 0);
+    put_owner(w, x);
+    if (w->b->ptr[0] == CARRIED_VERSION)
+        put_carried(w->b, &x->carried);
     if (w->b->len > WORDS_MAX) {
         w->b->len = before;
         return;
@@ -107,7 +143,8 @@ static int compare_ids(const void *a, const void *b)
 static bool say_locked(struct leader *l)
 {
     struct buf b = {0};
-    struct words w = {.l = l, .b = &b, .now = leader_mono(l)};
+    struct words w = {
+        .l = l, .b = &b, .now = leader_mono(l), .range = leader_range(l), .bytes_max = WORDS_MAX};
     struct record rec = {.kind = RECORD_LOCKS, .until = TSTAMP_MAX};
     struct lcommit *c;
     struct err err;
@@ -116,7 +153,7 @@ static bool say_locked(struct leader *l)
     leader_forget_handed_locked(l);
     if (l->freezing || tablet_range(group_tablet(l->o.group))->frozen != 0)
         return true; /* nothing comes behind FREEZE, which has taken all locks */
-    buf_put_u8(&b, VERSION);
+    buf_put_u8(&b, leader_retains_locks(l) ? CARRIED_VERSION : VERSION);
     leader_schema_put_locked(l, &b);
     idmap_each(&l->txns, put_txn, &w);
     if (l->n_handed > 0 || l->schema.n_grants > 0) {
@@ -228,7 +265,18 @@ static bool take_lock(struct leader *l, struct ltxn *x, const struct word *w, in
     return got == LOCK_GRANTED;
 }
 
-static void take_txn(struct leader *l, struct rd *r, int64_t now)
+static void take_carried(struct rd *r, struct carried_list *out)
+{
+    for (uint64_t n = rd_varint(r); n > 0 && !r->bad; n--) {
+        struct carried *c = ARRAY_PUSH(out);
+
+        c->hold = rd_u64(r);
+        c->to = rd_u64(r);
+        c->reported = rd_u8(r) != 0;
+    }
+}
+
+static void take_txn(struct leader *l, struct rd *r, uint8_t version, int64_t now)
 {
     struct leader_ref ref = {.id = wire_get_id(r)};
     struct ltxn *x;
@@ -256,20 +304,37 @@ static void take_txn(struct leader *l, struct rd *r, int64_t now)
     x->heard_mono = now - silent_ns;
     while (get_lock(r, &w))
         all = all && take_lock(l, x, &w, now);
+    if (version == CARRIED_VERSION)
+        take_carried(r, &x->carried);
     if (!all || r->bad)
         leader_drop_locked(l, x);
+}
+
+static void take_txns(struct leader *l, struct rd *r, uint8_t version)
+{
+    int64_t now = leader_mono(l);
+
+    while (rd_left(r) > 0 && !r->bad)
+        take_txn(l, r, version, now);
+    atomic_store(&l->took_over, true);
+}
+
+void leader_take_txns_locked(struct leader *l, struct bytes txns)
+{
+    struct rd r = rd_of(txns);
+
+    if (txns.len > 0)
+        take_txns(l, &r, VERSION);
 }
 
 void leader_take_words_locked(struct leader *l, struct bytes words)
 {
     struct rd r = rd_of(words);
-    int64_t now = leader_mono(l);
+    uint8_t version = words.len == 0 ? 0 : rd_u8(&r);
 
     leader_forget_handed_locked(l);
-    if (words.len == 0 || rd_u8(&r) != VERSION)
+    if (version != VERSION && version != CARRIED_VERSION)
         return;
     leader_schema_take_locked(l, &r);
-    while (rd_left(&r) > 0 && !r.bad)
-        take_txn(l, &r, now);
-    atomic_store(&l->took_over, true);
+    take_txns(l, &r, version);
 }

@@ -384,11 +384,26 @@ static void try_there(struct op *op, node_id node)
     buf_fini(&b);
 }
 
+/* Returns the bound of a request that is part of a distributed commit, or TSTAMP_MAX. */
+static tstamp bound_of(const struct op *op)
+{
+    const struct leader_commit *c = &op->rq.commit;
+
+    if (op->rq.kind == REQUEST_COMMIT && c->firm_until != 0 && !c->schema)
+        return c->firm_until;
+    if (op->rq.kind != REQUEST_PREPARE)
+        return TSTAMP_MAX;
+    /* T32: no tick wounds it, and it sends no probes. So it waits for a lock in the retry only. */
+    if (c->until == TSTAMP_MAX && op->rq.ref.weak && !c->schema)
+        return op->rq.part.since + (tstamp)GATE_COMMIT_MS * NS_PER_MS +
+               atomic_load(&op->s->gate.distance_ns);
+    return c->until;
+}
+
 /* A part that has waited too long to be prepared: it would only keep its other locks from those whom it waits for. */
 static bool comes_too_late(const struct op *op)
 {
-    return op->rq.kind == REQUEST_PREPARE && op->rq.commit.until != TSTAMP_MAX &&
-           tt_passed(tt_now(op->s->o.tt), op->rq.commit.until);
+    return bound_of(op) != TSTAMP_MAX && tt_passed(tt_now(op->s->o.tt), bound_of(op));
 }
 
 static void try_op(struct op *op)
@@ -678,7 +693,8 @@ static void give_up(struct op *op, enum status st, const struct err *why)
 /* A part of a transaction may have been given up by others while it waits for its locks. */
 static bool looks_again(const struct op *op)
 {
-    return op->rq.kind == REQUEST_PREPARE && space_mono(op->s) >= op->due;
+    return (op->rq.kind == REQUEST_PREPARE || bound_of(op) != TSTAMP_MAX) &&
+           space_mono(op->s) >= op->due;
 }
 
 /* From when on it is not only on its way. */

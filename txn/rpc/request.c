@@ -235,6 +235,20 @@ static enum status run_outcome(struct leader *l, struct request *rq, struct answ
     return leader_look(l, rq->commit.id, w, &a->ts, err);
 }
 
+static enum status run_lock(struct leader *l, struct request *rq, struct leader_wait *w,
+                            struct err *err)
+{
+    return leader_lock(l, &rq->ref, rq->start, bytes_of(NULL, 0), (enum lock_mode)rq->mode, w, err);
+}
+
+static enum status run_split(struct leader *l, const struct request *rq, struct leader_wait *w,
+                             struct err *err)
+{
+    const struct leader_cut cut = {rq->start, rq->child, rq->generation, rq->stays};
+
+    return leader_split(l, &cut, w, err);
+}
+
 static slot_no least(slot_no a, slot_no b)
 {
     return a < b ? a : b;
@@ -314,6 +328,7 @@ struct bytes request_key(const struct request *rq, bool *out_below)
     case REQUEST_POINT:
     case REQUEST_REACHED:
     case REQUEST_STANDS:
+    case REQUEST_CARRIED:
     case REQUEST_GATEWAYS:
     case REQUEST_ERASE:
     case REQUEST_SWEEP:
@@ -380,8 +395,7 @@ static enum status run(struct leader *l, struct request *rq, struct answer *a,
     case REQUEST_LOCK_KEYS:
         return request_run_lock_keys(l, rq, a, w, err);
     case REQUEST_LOCK:
-        return leader_lock(l, &rq->ref, rq->start, bytes_of(NULL, 0), (enum lock_mode)rq->mode, w,
-                           err);
+        return run_lock(l, rq, w, err);
     case REQUEST_COMMIT:
         return leader_commit(l, &rq->ref, begin_commit(rq), w, err);
     case REQUEST_OUTCOME:
@@ -414,8 +428,7 @@ static enum status run(struct leader *l, struct request *rq, struct answer *a,
     case REQUEST_KNOWN:
         return leader_known(l, &rq->part, w, err);
     case REQUEST_SPLIT:
-        return leader_split(
-            l, &(struct leader_cut){rq->start, rq->child, rq->generation, rq->stays}, w, err);
+        return run_split(l, rq, w, err);
     case REQUEST_TABLET:
         return run_tablet(l, rq, a, w, err);
     case REQUEST_FREEZE:
@@ -429,6 +442,8 @@ static enum status run(struct leader *l, struct request *rq, struct answer *a,
     case REQUEST_VALIDATE:
         return leader_validate(l, &rq->ref, rq->spans, rq->n_spans, rq->t, w, a->mem, &a->n_got,
                                &a->resume, err);
+    case REQUEST_CARRIED:
+        return leader_carried(l, &rq->ref, w, &a->carried, err);
     case REQUEST_STANDS:
         return leader_stands(l, &rq->ref, err);
     case REQUEST_INTENTS:

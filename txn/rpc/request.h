@@ -74,12 +74,13 @@ struct answer {
     struct mvcc_read seen;
     struct route
         where; /* it is not here, but there; also of WHERE. Bytes in mem, or none if it is NULL */
-    struct txn_tablet *tablet;   /* TABLET: in mem */
-    struct leader_fate fate;     /* PREPARE, FATE */
-    struct leader_border border; /* FREEZE, VOID */
-    tstamp ts;                   /* GET, COMMIT, OUTCOME, VOTE, POINT */
-    struct bytes value;          /* GET */
-    size_t n_got;                /* GETS, VALIDATE, INTENTS: items that are answered */
+    struct txn_tablet *tablet;     /* TABLET: in mem */
+    struct leader_fate fate;       /* PREPARE, FATE */
+    struct leader_border border;   /* FREEZE, VOID */
+    struct leader_carried carried; /* CARRIED */
+    tstamp ts;                     /* GET, COMMIT, OUTCOME, VOTE, POINT */
+    struct bytes value;            /* GET */
+    size_t n_got;                  /* GETS, VALIDATE, INTENTS: items that are answered */
     struct request_row *rows;
     size_t n_rows, cap_rows, row_bytes;
     bool done;           /* SCAN, DIGEST, OUTCOME: no tablet is left to ask */

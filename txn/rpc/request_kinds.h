@@ -41,6 +41,7 @@ enum request_kind {
     REQUEST_SWEEP,     /* likewise, but they may stay in its log */
     REQUEST_SCANS,     /* the first slice of many scans */
     REQUEST_LOCK_KEYS, /* the existence of many rows, exclusively */
+    REQUEST_CARRIED,   /* where has a split taken the locks of this epoch? */
     REQUEST_KIND_END
 };
 

@@ -458,6 +458,8 @@ static bool is_sound(const struct request *rq)
     case REQUEST_STANDS:
     case REQUEST_GATEWAYS:
         return true;
+    case REQUEST_CARRIED:
+        return rq->ref.term != 0;
     case REQUEST_CHOSEN: /* other nodes get only what is */
     case REQUEST_REACHED:
     case REQUEST_KIND_END:
@@ -774,6 +776,32 @@ static void get_fate(struct rd *rd, struct leader_fate *out)
     out->earlier = (tstamp)rd_u64(rd);
 }
 
+static void put_carried(struct buf *b, const struct leader_carried *carried)
+{
+    buf_put_u64(b, carried->to);
+    buf_put_u64(b, carried->next_hold);
+}
+
+static void get_carried(struct rd *rd, struct leader_carried *out)
+{
+    out->to = rd_u64(rd);
+    out->next_hold = rd_u64(rd);
+}
+
+static void put_digest(struct buf *b, const struct mvcc_digest *digest)
+{
+    buf_put_u64(b, digest->lo);
+    buf_put_u64(b, digest->hi);
+    buf_put_u64(b, digest->n_rows);
+}
+
+static void get_validated(struct rd *rd, const struct request *rq, struct answer *a)
+{
+    a->n_got = (size_t)rd_varint(rd);
+    a->resume = arena_copy(a->mem, rd_bytes(rd));
+    rd->bad |= a->n_got > rq->n_spans || (a->n_got == 0 && a->resume.len == 0);
+}
+
 static void put_rest(struct buf *b, const struct answer *a)
 {
     buf_put_u8(b, a->done);
@@ -858,13 +886,14 @@ static void put_body(struct buf *b, const struct request *rq, enum status st,
     case REQUEST_VOID:
         put_border(b, &a->border);
         break;
+    case REQUEST_CARRIED:
+        put_carried(b, &a->carried);
+        break;
     case REQUEST_LEASE:
         put_lease(b, &a->lease);
         break;
     case REQUEST_DIGEST:
-        buf_put_u64(b, a->digest.lo);
-        buf_put_u64(b, a->digest.hi);
-        buf_put_u64(b, a->digest.n_rows);
+        put_digest(b, &a->digest);
         put_rest(b, a);
         break;
     case REQUEST_VALIDATE:
@@ -931,6 +960,9 @@ static void get_body(struct rd *rd, const struct request *rq, struct answer *a)
     case REQUEST_VOID:
         get_border(rd, &a->border);
         break;
+    case REQUEST_CARRIED:
+        get_carried(rd, &a->carried);
+        break;
     case REQUEST_LEASE:
         get_lease(rd, &a->lease);
         break;
@@ -939,9 +971,7 @@ static void get_body(struct rd *rd, const struct request *rq, struct answer *a)
         get_rest(rd, a);
         break;
     case REQUEST_VALIDATE:
-        a->n_got = (size_t)rd_varint(rd);
-        a->resume = arena_copy(a->mem, rd_bytes(rd));
-        rd->bad |= a->n_got > rq->n_spans || (a->n_got == 0 && a->resume.len == 0);
+        get_validated(rd, rq, a);
         break;
     case REQUEST_INTENTS:
         a->n_got = (size_t)rd_varint(rd);

@@ -192,8 +192,8 @@ static tstamp put(const char *key, const char *value)
     return ts;
 }
 
-/* Locks of a tablet that was taken in are gone: who relies on them without a vote has lost. */
-static void read_locks_end_with_a_merged_tablet(void **state)
+/* A merge would take the locks of the right tablet away. */
+static void merge_waits_for_lock_holders(void **state)
 {
     struct txn *t;
     struct err err;
@@ -204,17 +204,21 @@ static void read_locks_end_with_a_merged_tablet(void **state)
     must_split("m");
     t = begin_rw(world_space(&w, 1));
     assert_int_equal(get_str(t, "x", TXN_LOCK_SHARED, got, sizeof got), ST_OK);
-    must(txn_merge(world_space(&w, 1), bytes_str("m"), NULL, &err), &err);
-    (void)put("x", "2");
+    assert_int_equal(txn_merge(world_space(&w, 1), bytes_str("m"), NULL, &err), ST_RETRY);
+    assert_non_null(strstr(err.msg, "open transactions hold locks"));
     assert_int_equal(put_str(t, "k", got), ST_OK);
-    assert_int_equal(txn_commit_wait(t, NULL, &err), ST_ABORT);
+    must(txn_commit_wait(t, NULL, &err), &err);
     txn_free(t);
-    assert_row("k", "-");
+    must(txn_merge(world_space(&w, 1), bytes_str("m"), NULL, &err), &err);
+    assert_row("k", "1");
 }
 
 /* A vote binds whoever comes after the tablet that gave it: a write there lies above it. */
 static void merge_keeps_what_was_voted(void **state)
 {
+    int64_t until = mono_now() + WORLD_WAIT_S * (int64_t)NS_PER_S;
+    struct group *led;
+    enum status st;
     struct txn *t;
     struct op op;
     struct err err;
@@ -232,7 +236,12 @@ static void merge_keeps_what_was_voted(void **state)
     op.rq.ref.hold = t->part.hold;
     op.at = t->part.at;
     must(op_run(&op, &err), &err);
-    must(txn_merge(world_space(&w, 1), bytes_str("m"), NULL, &err), &err);
+    led = store_group(world_space(&w, op.at - 1)->o.store, op.rq.group);
+    leader_gateway_lost(space_leader(led), 3, UINT64_MAX); /* the pinned locks stay */
+    do
+        st = txn_merge(world_space(&w, 1), bytes_str("m"), NULL, &err);
+    while (st == ST_RETRY && mono_now() < until);
+    must(st, &err);
     assert_true(put("x", "2") > op.a.ts);
     op_fini(&op);
     txn_free(t);
@@ -277,7 +286,7 @@ int main(void)
         WORLD_TEST(split_waits_for_what_is_prepared),
         WORLD_TEST(question_at_a_frozen_tablet_waits),
         WORLD_TEST(merged_tablet_remembers_how_parts_ended),
-        WORLD_TEST(read_locks_end_with_a_merged_tablet),
+        WORLD_TEST(merge_waits_for_lock_holders),
         WORLD_TEST(merge_keeps_what_was_voted),
         WORLD_TEST(commit_that_missed_a_split_is_over_for_good),
     };

@@ -1,0 +1,231 @@
+/* Locks outlast splits (T31) and aborted commit attempts (T32), from every gateway. */
+#include "storage/group/members.h"
+#include "txn/admin/admin.h"
+#include "txn/space_int.h"
+#include "txn_fixture.h"
+
+static void split(const char *at)
+{
+    struct err err;
+
+    must(txn_split(world_space(&w, 0), bytes_str(at), false, NULL, &err), &err);
+}
+
+static void pause_s(double seconds)
+{
+    mono_sleep_until(mono_now() + (int64_t)(seconds * NS_PER_S));
+}
+
+static enum status try_lock(const char *key, int64_t timeout_ms)
+{
+    struct txn *t = begin_rw(world_space(&w, 0));
+    struct err err;
+    enum status st;
+
+    txn_set_lock_timeout(t, timeout_ms * NS_PER_MS);
+    st = txn_lock_key(t, bytes_str(key), TXN_LOCK_EXCLUSIVE, &err);
+    txn_free(t);
+    return st;
+}
+
+static void assert_locked(const char *key)
+{
+    assert_int_equal(try_lock(key, 200), ST_REJECT);
+}
+
+/* Well before a leader would expire the lock. */
+static void assert_free(const char *key)
+{
+    assert_int_equal(try_lock(key, TXN_IDLE_TIMEOUT_S * 1000 / 2), ST_OK);
+}
+
+static void assert_row(const char *key, const char *want)
+{
+    struct txn *t = begin_ro(world_space(&w, 0), 0);
+
+    assert_reads(t, key, TXN_LOCK_NONE, want);
+    txn_free(t);
+}
+
+static struct txn *begin_weak(size_t node)
+{
+    struct txn_options opts = {.mode = TXN_READ_WRITE, .isolation = TXN_READ_COMMITTED};
+    struct txn *t;
+    struct err err;
+
+    must(txn_begin(world_space(&w, node), &opts, &t, &err), &err);
+    return t;
+}
+
+static void lock(struct txn *t, const char *key)
+{
+    struct err err;
+
+    must(txn_lock_key(t, bytes_str(key), TXN_LOCK_EXCLUSIVE, &err), &err);
+}
+
+static void must_commit(struct txn *t)
+{
+    struct err err;
+
+    must(commit(t, NULL, &err), &err);
+}
+
+/* Moves the leadership of the tablet with that key to the next node. */
+static void move_leader(const char *key)
+{
+    const struct members_wait how = {.deadline_mono_ns =
+                                         mono_now() + WORLD_WAIT_S * (int64_t)NS_PER_S};
+    struct txn_tablet tablet;
+    struct arena mem;
+    struct err err;
+
+    arena_init(&mem, 0);
+    must(txn_tablet_at(world_space(&w, 0), bytes_str(key), NULL, &mem, &tablet, &err), &err);
+    must(members_lead(store_group(world_space(&w, tablet.leader - 1)->o.store, tablet.group),
+                      tablet.leader % WORLD_NODES + 1, &how, &err),
+         &err);
+    arena_fini(&mem);
+}
+
+static const char *const left[] = {"a0", "a1", "a2"}, *const middle[] = {"m0", "m1", "m2"},
+                         *const right[] = {"x0", "x1", "x2"};
+
+/* The gateways learn nothing for longer than locks last without a heartbeat. */
+static void locks_follow_splits_and_transfers(void **state)
+{
+    struct txn *t[WORLD_NODES];
+
+    (void)state;
+    for (size_t i = 0; i < WORLD_NODES; i++) {
+        t[i] = begin_weak(i);
+        lock(t[i], left[i]);
+        lock(t[i], middle[i]);
+        lock(t[i], right[i]);
+    }
+    split("f");
+    split("t");
+    move_leader("a");
+    move_leader("m");
+    pause_s(TXN_IDLE_TIMEOUT_S * 1.5);
+    for (size_t i = 0; i < WORLD_NODES; i++) {
+        assert_locked(middle[i]);
+        assert_locked(right[i]);
+        assert_int_equal(put_str(t[i], left[i], "1"), ST_OK);
+        assert_int_equal(put_str(t[i], right[i], "1"), ST_OK);
+        must_commit(t[i]);
+        assert_row(right[i], "1");
+        assert_free(middle[i]);
+    }
+}
+
+static void rollback_reaches_tablets_that_the_gateway_never_knew(void **state)
+{
+    struct txn *t[WORLD_NODES];
+
+    (void)state;
+    for (size_t i = 0; i < WORLD_NODES; i++) {
+        t[i] = begin_rw(world_space(&w, i));
+        lock(t[i], right[i]);
+    }
+    split("f");
+    split("t");
+    for (size_t i = 0; i < WORLD_NODES; i++) {
+        assert_locked(right[i]);
+        txn_free(t[i]);
+        assert_free(right[i]);
+    }
+}
+
+static void range_lock_is_divided(void **state)
+{
+    struct txn_scan_options all = {
+        .start = bytes_str("c"), .end = bytes_str("w"), .lock = TXN_LOCK_SHARED};
+    struct txn *t = begin_rw(world_space(&w, 1));
+    struct bytes key, value;
+    struct txn_scan *scan;
+    struct err err;
+
+    (void)state;
+    must(txn_scan_open(t, &all, &scan, &err), &err);
+    assert_int_equal(txn_scan_next(scan, &key, &value, &err), ST_NOTFOUND);
+    txn_scan_close(scan);
+    split("k");
+    assert_locked("d");
+    assert_locked("k");
+    assert_free("w");
+    assert_int_equal(put_str(t, "a", "1"), ST_OK);
+    must_commit(t);
+    assert_free("k");
+}
+
+static void commit_fails_if_the_new_tablet_has_lost_the_locks(void **state)
+{
+    struct txn *t = begin_weak(1);
+    struct err err;
+
+    (void)state;
+    lock(t, "x");
+    split("t");
+    assert_locked("x");
+    for (size_t i = 0; i < WORLD_NODES; i++) {
+        struct leader *l = space_leads(world_space(&w, i), bytes_str("x"));
+
+        if (l != NULL)
+            assert_true(leader_rollback(l, t->ref.id));
+    }
+    (void)put_surely(world_space(&w, 0), "x", "other");
+    assert_int_equal(put_str(t, "a", "1"), ST_OK);
+    assert_int_equal(commit(t, NULL, &err), ST_ABORT);
+}
+
+static void *roll_back_later(void *arg)
+{
+    pause_s(4);
+    assert_locked("b"); /* the waiting commit has only voted there */
+    assert_locked("m");
+    txn_rollback(arg);
+    return NULL;
+}
+
+/* It waits for longer than its votes last, and than recovery lets a participant stay prepared. */
+static void distributed_commit_outwaits_a_reader(void **state)
+{
+    (void)state;
+    split("f");
+    split("t");
+    for (size_t i = 0; i < 2 * WORLD_NODES; i++) {
+        struct txn *reader = begin_rw(world_space(&w, 0));
+        struct txn *writer = begin_weak(i % WORLD_NODES);
+        pthread_t thread;
+        char got[16];
+
+        (void)get_str(reader, "x", TXN_LOCK_SHARED, got, sizeof got);
+        lock(writer, "b");
+        lock(writer, "m");
+        if (i >= WORLD_NODES) /* two writing participants */
+            assert_int_equal(put_str(writer, "m", "1"), ST_OK);
+        assert_int_equal(put_str(writer, "x", left[i % WORLD_NODES]), ST_OK);
+        pthread_create(&thread, NULL, roll_back_later, reader);
+        must_commit(writer);
+        pthread_join(thread, NULL);
+        txn_free(reader);
+        assert_row("x", left[i % WORLD_NODES]);
+        assert_free("b");
+        assert_free("m");
+    }
+}
+
+int main(void)
+{
+#define WORLD_TEST(name) cmocka_unit_test_setup_teardown(name, calm_world_up, world_down)
+    const struct CMUnitTest tests[] = {
+        WORLD_TEST(locks_follow_splits_and_transfers),
+        WORLD_TEST(rollback_reaches_tablets_that_the_gateway_never_knew),
+        WORLD_TEST(range_lock_is_divided),
+        WORLD_TEST(commit_fails_if_the_new_tablet_has_lost_the_locks),
+        WORLD_TEST(distributed_commit_outwaits_a_reader),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
