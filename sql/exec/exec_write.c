@@ -516,6 +516,16 @@ out:
     return st;
 }
 
+enum status write_remove_entry(struct write_env *w, const struct index *ix, const struct datum *row,
+                               struct err *err)
+{
+    struct index incomplete = *ix;
+    bool had;
+
+    incomplete.state = INDEX_WRITE_ONLY;
+    return remove_entry(w, &incomplete, row, &had, err);
+}
+
 /* `stays`: neither the entry's key nor the primary key changes. */
 static enum status update_shared(struct write_env *w, const struct index *ix, bool stays,
                                  const struct datum *old, const struct datum *fresh,

@@ -93,7 +93,10 @@ enum entry_owner { ENTRY_NONE, ENTRY_OWN, ENTRY_OTHER };
  * index; nothing was written. */
 enum status write_fill(struct write_env *w, const struct index *ix, const struct datum *row,
                        enum entry_owner *out_found, struct err *err) MRD_CHECKED;
-/* Likewise where surely none stands. */
+/* Deletes the entry of a row that may have none: in a unique index only if it is this row's. */
+enum status write_remove_entry(struct write_env *w, const struct index *ix, const struct datum *row,
+                               struct err *err) MRD_CHECKED;
+/* As write_fill(), where surely no entry stands. */
 enum status write_entry(struct write_env *w, const struct index *ix, const struct datum *row,
                         struct err *err) MRD_CHECKED;
 

@@ -217,7 +217,10 @@ static enum status enter_once(struct session *s, struct prepared *p, tstamp age,
         *out_own = alone;
         s->batch.shared |= !alone;
     }
-    TRY(session_take_snapshot(s, p, writes_or_locks(p), err));
+    do { /* each of the two may move the transaction to a newer catalog */
+        TRY(session_catch_up(s, err));
+        TRY(session_take_snapshot(s, p, writes_or_locks(p), err));
+    } while (s->catch_up.pending);
     TRY(prepared_plan(s, p, s->catalog, err));
     /* FOR UPDATE further inside only shows once the statement is bound. */
     if (*out_own && s->mode == TXN_READ_ONLY && (p->bound.locks || p->bound.calls_write) &&

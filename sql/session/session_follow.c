@@ -1,11 +1,12 @@
 /*
  * A schema change beside an open block. What it leaves as it was is read and written as before: the block goes on under the new version, and
- * commits under that. Only one that has used what was changed begins again (40001).
+ * commits under that. Only one that has used what was changed begins again (40001), unless catch_up.c can make up for it.
  */
 #include <stdlib.h>
 
 #include "base/check.h"
 #include "sql/catalog/rights.h"
+#include "sql/session/compatible.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_mode.h"
 
@@ -29,36 +30,6 @@ static bool is_same(const struct object *a, const struct object *b)
     same = bytes_eq(buf_bytes(&x), buf_bytes(&y));
     buf_fini(&x);
     buf_fini(&y);
-    return same;
-}
-
-/* Do two versions of a table differ at most in privileges, owner and column defaults? A row that
- * was written under one is then valid under the other. */
-static bool stores_same_rows(const struct object *was, const struct object *is)
-{
-    struct object o = *is;
-    struct table t;
-    struct column *columns;
-    bool same;
-
-    if (was->kind != OBJECT_TABLE || was->table->n_columns != is->table->n_columns)
-        return false;
-    t = *is->table;
-    columns = xcalloc(t.n_columns + 1, sizeof *columns);
-    for (size_t i = 0; i < t.n_columns; i++) {
-        columns[i] = t.columns[i];
-        columns[i].default_sql = was->table->columns[i].default_sql;
-    }
-    t.columns = columns;
-    t.version = was->table->version;
-    t.owner = was->table->owner;
-    t.acl = was->table->acl;
-    o.table = &t;
-    o.version = was->version;
-    o.owner = was->owner;
-    o.acl = was->acl;
-    same = is_same(was, &o);
-    free(columns);
     return same;
 }
 
@@ -182,7 +153,7 @@ void prepared_note_reach(struct prepared *p)
 /* Under READ COMMITTED a later statement owes nothing to what an earlier one has only read. */
 static bool is_tied_by_writes_only(const struct session *s)
 {
-    return s->committed == NULL && txn_isolation_of(s->txn) == TXN_READ_COMMITTED;
+    return !s->shared_change && txn_isolation_of(s->txn) == TXN_READ_COMMITTED;
 }
 
 /* What the block's statements may have looked at, or may yet, if one is running. A foreign key that has come or gone since then has changed the tables at
@@ -270,7 +241,21 @@ static bool has_open_cursor(const struct session *s)
     return false;
 }
 
-static bool leaves_alone(const struct session *s, const struct catalog *is)
+/* Under READ COMMITTED a change that only adds to a table is made up for afterwards. */
+static bool absorbs(struct session *s, const struct object *was, const struct object *is)
+{
+    if (was == NULL || is == NULL || !is_tied_by_writes_only(s))
+        return false;
+    if (was->kind == OBJECT_ENUM)
+        return enum_is_compatible(was->labels, is->labels);
+    if (was->kind != OBJECT_TABLE || !table_is_compatible(was->table, is->table))
+        return false;
+    if (table_needs_catch_up(was->table, is->table))
+        catch_up_note(&s->catch_up, s->catalog, was->id);
+    return true;
+}
+
+static bool leaves_alone(struct session *s, const struct catalog *is)
 {
     const struct catalog *was = without_own(s);
     size_t n = shared_objects(was), m = shared_objects(is), i = 0, k = 0;
@@ -293,8 +278,7 @@ static bool leaves_alone(const struct session *s, const struct catalog *is)
         i += a != NULL;
         k += b != NULL;
         alone = (a != NULL && b != NULL && is_same(a, b)) ||
-                !matters(s, &reach, &typed, a != NULL ? a : b) ||
-                (loose && a != NULL && b != NULL && stores_same_rows(a, b));
+                !matters(s, &reach, &typed, a != NULL ? a : b) || absorbs(s, a, b);
     }
     free(typed.items);
     free(reach.items);

@@ -15,6 +15,7 @@
 #include "sql/exec/exec_foreign.h"
 #include "sql/exec/exec_moved.h"
 #include "sql/parse/parse.h"
+#include "sql/session/catch_up.h"
 #include "sql/session/plan_choice.h"
 #include "sql/session/session.h"
 #include "sql/session/session_state.h"
@@ -205,6 +206,7 @@ struct session {
     enum cluster_mode_kind cluster_mode; /* of the last current catalog that it has taken */
     struct catalog *
         snapped; /* REPEATABLE READ: that of its snapshot, if there is a newer one; a reference, or NULL */
+    struct catch_up catch_up;
     bool unsnapped; /* the statement at hand uses what is not the same there */
     tstamp as_of;   /* 0: none */
     int64_t txn_mono_ns;

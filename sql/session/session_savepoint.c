@@ -99,6 +99,7 @@ static enum status roll_back_to(struct session *s, size_t n, struct err *err)
         st = begin_again(s, n, err);
     if (st != ST_OK)
         return st;
+    catch_up_again(&s->catch_up);
     TRY(session_schema_back(s, p->changed_schema, err));
     session_limit_waits(s);
     TRY(own_sequences_restore(&s->own_sequences, s->txn, err));

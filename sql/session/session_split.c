@@ -2,11 +2,14 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/clock.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/row.h"
 #include "sql/func/func.h"
 #include "sql/session/session_int.h"
 #include "txn/admin/admin.h"
+
+enum { MERGE_WAIT_S = 10, MERGE_PAUSE_MS = 200 };
 
 struct border {
     const struct table *table;
@@ -68,6 +71,25 @@ out:
     return st;
 }
 
+/* A merge waits for the transactions that hold locks in the right tablet. It pauses between its
+ * attempts, because each keeps new transactions out for a moment. */
+static enum status merge_when_free(struct session *s, struct bytes at,
+                                   const struct txn_patience *how, struct err *err)
+{
+    int64_t until = mono_now() + MERGE_WAIT_S * (int64_t)NS_PER_S;
+
+    if (how->deadline_mono_ns != 0 && how->deadline_mono_ns < until)
+        until = how->deadline_mono_ns;
+    for (;;) {
+        enum status st = txn_merge(s->db->opts.space, at, how, err);
+        int64_t next = mono_now() + MERGE_PAUSE_MS * (int64_t)NS_PER_MS;
+
+        if (st != ST_RETRY || next >= until || strstr(err->msg, "hold locks") == NULL)
+            return st;
+        mono_sleep_until(next);
+    }
+}
+
 /* A border that is there already is fine, and so is one that is gone. */
 static enum status move_border(struct session *s, const struct split_stmt *t, struct bytes at,
                                struct err *err)
@@ -77,7 +99,7 @@ static enum status move_border(struct session *s, const struct split_stmt *t, st
 
     const char *done = t->unsplit ? SQLSTATE_UNDEFINED_OBJECT : SQLSTATE_DUPLICATE_OBJECT;
 
-    st = t->unsplit ? txn_merge(s->db->opts.space, at, &how, err)
+    st = t->unsplit ? merge_when_free(s, at, &how, err)
                     : txn_split(s->db->opts.space, at, true, &how, err);
     return st != ST_OK && memcmp(err->sqlstate, done, 5) == 0 ? ST_OK : st;
 }

@@ -11,6 +11,7 @@
 #include "sql/session/session_mode.h"
 #include "sql/types/timestamp.h"
 #include "txn/admin/shown.h"
+#include "txn/commit/commit_hook.h"
 
 void session_pass_notice(void *session, const struct err *note, const char *severity)
 {
@@ -173,6 +174,11 @@ static enum status renew_between(void *arg, struct err *err)
     return st;
 }
 
+static enum status catch_up_in_commit(void *session, struct err *err)
+{
+    return session_catch_up(session, err);
+}
+
 static enum status begin_once(struct session *s, enum txn_mode mode, tstamp read_ts, tstamp age,
                               bool *out_again, struct err *err)
 {
@@ -209,6 +215,7 @@ static enum status begin_once(struct session *s, enum txn_mode mode, tstamp read
         tstamp start = txn_id_of(s->txn).start;
 
         txn_on_schema(s->txn, renew_between, s);
+        txn_before_commit(s->txn, catch_up_in_commit);
         s->last_age = age != 0 ? age : start; /* a third attempt is as old as the first */
         set_times(s, start);
     }
@@ -261,6 +268,7 @@ static void forget_txn(struct session *s)
     session_forget_own_catalog(s);
     own_sequences_end_txn(&s->own_sequences);
     pending_builds_clear(&s->pending_builds);
+    catch_up_clear(&s->catch_up);
     catalog_unref(s->snapped);
     s->snapped = NULL;
     uses_clear(&s->uses);
@@ -298,7 +306,7 @@ static bool leave_commit(struct session *s)
         return false;
     s->last = false;
     session_limit_waits(s);
-    if (!txn_commit_leave(s->txn, told))
+    if (s->catch_up.pending || !txn_commit_leave(s->txn, told))
         return false;
     activity_end_txn(s->activity);
     s->left_commit.txn = s->txn;
@@ -400,6 +408,8 @@ enum status session_commit_own(struct session *s, struct err *err)
     close_runs(s);
     st = session_settle_deferred(s, true, err);
     if (st == ST_OK)
+        st = session_check_timeout(s, session_catch_up(s, err), err);
+    if (st == ST_OK)
         st = session_end_temp(s, err);
     if (st != ST_OK) {
         session_rollback_own(s);
@@ -409,6 +419,7 @@ enum status session_commit_own(struct session *s, struct err *err)
         deferred_forget(&s->deferred);
         moved_forget(&s->moved);
         own_sequences_end_txn(&s->own_sequences);
+        catch_up_clear(&s->catch_up);
         pending_builds_clear(&s->pending_builds); /* all were rolled back */
         uses_clear(&s->uses);
         s->as_of = 0;

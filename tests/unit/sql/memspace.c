@@ -11,6 +11,7 @@
 #include "txn/admin/admin.h"
 #include "txn/admin/erase.h"
 #include "txn/admin/version.h"
+#include "txn/commit/commit_hook.h"
 #include "txn/gateway/key_fence.h"
 #include "txn/gateway/local.h"
 #include "txn/gateway/prefetch.h"
@@ -994,6 +995,12 @@ void txn_on_schema(struct txn *t, enum status (*renew)(void *arg, struct err *er
     (void)t;
     (void)renew;
     (void)arg;
+}
+
+void txn_before_commit(struct txn *t, enum status (*amend)(void *arg, struct err *err))
+{
+    (void)t;
+    (void)amend;
 }
 
 bool txn_set_schema(struct txn *t, const struct txn_schema_lease *lease)

@@ -1,0 +1,303 @@
+#include "sql/session/catch_up.h"
+
+#include "base/check.h"
+#include "sql/ddl/ddl_ask.h"
+#include "sql/exec/exec_write.h"
+#include "sql/limits.h"
+#include "sql/session/compatible.h"
+#include "sql/session/session_int.h"
+
+void catch_up_note(struct catch_up *c, struct catalog *was, uint32_t table)
+{
+    c->pending = true;
+    for (size_t i = 0; i < c->n; i++)
+        if (c->items[i].id == table)
+            return;
+    *ARRAY_PUSH(c) = (struct outdated_table){table, catalog_ref(was)};
+}
+
+void catch_up_again(struct catch_up *c)
+{
+    c->pending = c->n > 0;
+}
+
+void catch_up_clear(struct catch_up *c)
+{
+    for (size_t i = 0; i < c->n; i++)
+        catalog_unref(c->items[i].was);
+    ARRAY_FINI(c);
+    c->pending = false;
+}
+
+/* The work on one table. */
+struct table_work {
+    struct session *s;
+    const struct table *was, *is;
+    struct table checked; /* `is` with the constraints that the rows must be checked for */
+    struct ask ask;
+    struct write_env w;
+    struct arena mem, row_mem;
+    bool *stored; /* by column */
+    struct txn_write *writes;
+    size_t n_writes;
+};
+
+static enum status conflict(const struct table_work *j, const char *why, struct err *err)
+{
+    return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
+                   "could not serialize access: table \"%s\" was altered concurrently, and %s",
+                   j->is->name, why);
+}
+
+static enum status on_violation(void *arg, const struct constraint *k, struct bytes row_key,
+                                struct err *err)
+{
+    (void)k;
+    (void)row_key;
+    return conflict(arg, "a row that the transaction wrote violates a new constraint", err);
+}
+
+static enum status decode(struct table_work *j, struct bytes key, struct bytes value,
+                          struct datum **out, struct err *err)
+{
+    struct rules_env rules = {&j->ask.table, &j->ask.rules, &j->s->env, &j->row_mem};
+    enum status st;
+
+    *out = arena_zalloc(&j->row_mem, j->is->n_columns * sizeof **out);
+    TRY(row_decode(j->is, &j->is->indexes[0], key, value, j->stored, *out, &j->row_mem, err));
+    TRY(rules_compute(&rules, *out, err));
+out:
+    return st;
+}
+
+/* Compares encodings, because not every type has an equality. */
+static bool are_same_rows(struct table_work *j, const struct datum *a, const struct datum *b)
+{
+    struct run_pool *pool = j->w.pool;
+
+    buf_reset(&pool->key);
+    buf_reset(&pool->value);
+    row_value(&pool->key, j->is, &j->is->indexes[0], a);
+    row_value(&pool->value, j->is, &j->is->indexes[0], b);
+    return bytes_eq(buf_bytes(&pool->key), buf_bytes(&pool->value));
+}
+
+/* A statement that began before a column was added may have locked a row that has a value there.
+ * It has then rewritten the row without that value. */
+static bool has_new_values(struct table_work *j, const struct datum *committed)
+{
+    struct datum *without = arena_alloc(&j->row_mem, j->is->n_columns * sizeof *without);
+
+    for (size_t i = 0; i < j->is->n_columns; i++) {
+        const struct column *c = &j->is->columns[i];
+
+        without[i] = committed[i];
+        if (j->stored[i] && table_find_column(j->was, c->id) == NULL)
+            without[i] = c->missing != NULL ? *c->missing : datum_null(c->type);
+    }
+    return !are_same_rows(j, committed, without);
+}
+
+/* Does the write take away a key that a new foreign key refers to? fresh is NULL for a deletion. */
+static bool removes_referenced_key(const struct table_work *j, const struct datum *committed,
+                                   const struct datum *fresh)
+{
+    for (size_t i = 0; i < j->is->n_references; i++) {
+        const struct reference *r = &j->is->references[i];
+        const struct table *child = catalog_table_by_id(j->ask.o.catalog, r->child);
+        const struct foreign_key *fk = table_constraint_by_id(child, r->constraint)->foreign;
+
+        for (size_t k = 0; k < fk->n && !table_has_reference(j->was, r); k++) {
+            uint16_t c = table_column_of_id(j->is, fk->parent_columns[k]);
+
+            if (!committed[c].null &&
+                (fresh == NULL || fresh[c].null || datum_cmp(&committed[c], &fresh[c]) != 0))
+                return true;
+        }
+    }
+    return false;
+}
+
+static bool is_new_index(const struct table_work *j, size_t i)
+{
+    return table_index_by_id(j->was, j->is->indexes[i].id) == NULL;
+}
+
+/* The backfill may have made entries for the committed version of a row that was written. */
+static enum status retire_row(struct table_work *j, const struct txn_write *write,
+                              struct bytes value, struct err *err)
+{
+    struct datum *committed, *fresh = NULL;
+    enum status st;
+
+    TRY(decode(j, write->key, value, &committed, err));
+    if (!write->deletes)
+        TRY(decode(j, write->key, write->value, &fresh, err));
+    if (has_new_values(j, committed))
+        return conflict(j, "the transaction overwrote a value in a new column", err);
+    if (removes_referenced_key(j, committed, fresh))
+        return conflict(j, "the transaction removed a key that a new foreign key refers to", err);
+    for (size_t i = 0; i < j->is->n_indexes; i++)
+        if (is_new_index(j, i))
+            TRY(write_remove_entry(&j->w, &j->is->indexes[i], committed, err));
+out:
+    return st;
+}
+
+/* Locks the rows from *io_at on, as many as one request takes, and retires their old versions. */
+static enum status retire_rows(struct table_work *j, size_t *io_at, struct err *err)
+{
+    const struct txn_write *writes = &j->writes[*io_at];
+    size_t left = j->n_writes - *io_at, n = left < TXN_GETS_MAX ? left : TXN_GETS_MAX;
+    struct mvcc_item *items = arena_alloc(&j->row_mem, n * sizeof *items);
+    enum status st;
+
+    for (size_t i = 0; i < n; i++)
+        items[i] = (struct mvcc_item){.key = writes[i].key};
+    txn_view_use(j->w.txn, TXN_VIEW_EMPTY);
+    st = txn_get_many(j->w.txn, items, n, TXN_LOCK_EXCLUSIVE, &j->row_mem, &n, err);
+    txn_view_use(j->w.txn, 0);
+    for (size_t i = 0; st == ST_OK && i < n; i++)
+        if (items[i].found)
+            st = retire_row(j, &writes[i], items[i].value, err);
+    *io_at += n;
+    return st;
+}
+
+static enum status admit_row(struct table_work *j, const struct txn_write *write, struct err *err)
+{
+    enum entry_owner owner;
+    struct datum *row;
+    enum status st;
+
+    TRY(decode(j, write->key, write->value, &row, err));
+    TRY(ask_row(&j->ask, row, err));
+    for (size_t i = 0; i < j->is->n_indexes; i++) {
+        if (!is_new_index(j, i))
+            continue;
+        TRY(write_fill(&j->w, &j->is->indexes[i], row, &owner, err));
+        if (owner == ENTRY_OTHER)
+            return write_duplicate(&j->w, &j->is->indexes[i], row, err);
+    }
+out:
+    return st;
+}
+
+static enum status find_writes(struct table_work *j, struct err *err)
+{
+    struct buf start = {0}, end = {0};
+    size_t n;
+    enum status st;
+
+    row_put_range(&start, &end, j->is, &j->is->indexes[0]);
+    TRY(txn_written(j->w.txn, buf_bytes(&start), buf_bytes(&end), &j->mem, &j->writes, &n, err));
+    for (size_t i = 0; i < n; i++)
+        if (!row_is_mixed(j->is, &j->is->indexes[0]) || row_is_of(j->is, j->writes[i].key))
+            j->writes[j->n_writes++] = j->writes[i];
+    TRY(limit_memory(&j->mem, err));
+out:
+    buf_fini(&start);
+    buf_fini(&end);
+    return st;
+}
+
+/* New constraints count even while they are NOT VALID: a validation may be running, and it does
+ * not see these rows. */
+static void choose_checks(struct table_work *j)
+{
+    const struct table *t = j->is;
+    struct column *columns = arena_alloc(&j->mem, t->n_columns * sizeof *columns);
+    struct constraint *added = arena_alloc(&j->mem, (t->n_constraints + 1) * sizeof *added);
+
+    j->checked = *t;
+    j->checked.columns = columns;
+    j->checked.constraints = added;
+    j->checked.n_constraints = 0;
+    j->stored = arena_alloc(&j->mem, t->n_columns * sizeof *j->stored);
+    for (size_t i = 0; i < t->n_columns; i++) {
+        columns[i] = t->columns[i];
+        columns[i].not_null |= columns[i].no_new_null;
+        j->stored[i] = columns[i].computed_sql == NULL;
+    }
+    for (size_t i = 0; i < t->n_constraints; i++) {
+        if (table_constraint_by_id(j->was, t->constraints[i].id) != NULL)
+            continue;
+        added[j->checked.n_constraints] = t->constraints[i];
+        added[j->checked.n_constraints++].not_valid = false;
+    }
+}
+
+/* All old entries go before the first new one comes, because rows may have swapped unique keys. */
+static enum status update_rows(struct table_work *j, struct err *err)
+{
+    enum status st;
+
+    TRY(find_writes(j, err));
+    for (size_t at = 0; at < j->n_writes; arena_reset(&j->row_mem))
+        TRY(retire_rows(j, &at, err));
+    for (size_t i = 0; i < j->n_writes; i++, arena_reset(&j->row_mem))
+        if (!j->writes[i].deletes)
+            TRY(admit_row(j, &j->writes[i], err));
+    TRY(ask_end(&j->ask, err));
+out:
+    return st;
+}
+
+static enum status catch_up_table(struct session *s, struct outdated_table outdated,
+                                  struct err *err)
+{
+    struct catalog *now = catalog_ref(s->catalog); /* a wait for a lock may replace the session's */
+    struct table_work j = {.s = s,
+                           .was = catalog_table_by_id(outdated.was, outdated.id),
+                           .is = catalog_table_by_id(now, outdated.id)};
+    enum status st;
+
+    ASSERT(j.is != NULL); /* dropping it would have ended the transaction */
+    arena_init(&j.mem, s->pool.budget);
+    arena_init(&j.row_mem, s->pool.budget);
+    j.w = (struct write_env){
+        .txn = s->txn, .pool = &s->pool, .mem = &j.row_mem, .table = j.is, .env = &s->env};
+    choose_checks(&j);
+    st = ask_init(&j.ask,
+                  &(struct ask_options){.catalog = now,
+                                        .env = &s->env,
+                                        .txn = s->txn,
+                                        .lock = TXN_LOCK_SHARED,
+                                        .memory = s->pool.budget,
+                                        .table = &j.checked,
+                                        .broken = on_violation,
+                                        .arg = &j},
+                  err);
+    if (st == ST_OK)
+        st = update_rows(&j, err);
+    ask_fini(&j.ask);
+    arena_fini(&j.row_mem);
+    arena_fini(&j.mem);
+    catalog_unref(now);
+    return st;
+}
+
+enum status session_catch_up(struct session *s, struct err *err)
+{
+    struct catch_up *c = &s->catch_up;
+    enum status st = ST_OK;
+
+    if (!c->pending)
+        return ST_OK;
+    if (s->shared_change)
+        return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
+                       "could not serialize access: the transaction changes the schema, and a "
+                       "table that it wrote was altered concurrently");
+    session_limit_waits(s);
+    while (c->pending && st == ST_OK) { /* the schema may change again during a wait */
+        s->uses.all = true;
+        st = session_renew(s, err);
+        c->pending = false;
+        for (size_t i = 0; st == ST_OK && i < c->n; i++)
+            st = catch_up_table(s, c->items[i], err);
+    }
+    c->pending = st != ST_OK;
+    if (st == ST_OK && s->n_savepoints == 0)
+        catch_up_clear(c);
+    return st;
+}

@@ -1,0 +1,108 @@
+#include "sql/session/compatible.h"
+
+#include <string.h>
+
+#include "sql/types/type_enum.h"
+
+bool enum_is_compatible(const struct enum_def *was, const struct enum_def *is)
+{
+    size_t n_found = 0;
+
+    for (size_t i = 0; i < is->n_labels && n_found < was->n_labels; i++) {
+        const struct enum_label *old = &was->labels[n_found];
+
+        n_found += old->code == is->labels[i].code && old->id == is->labels[i].id;
+    }
+    return n_found == was->n_labels;
+}
+
+const struct column *table_find_column(const struct table *t, uint32_t id)
+{
+    for (size_t i = 0; i < t->n_columns; i++)
+        if (t->columns[i].id == id)
+            return &t->columns[i];
+    return NULL;
+}
+
+bool table_has_reference(const struct table *t, const struct reference *r)
+{
+    for (size_t i = 0; i < t->n_references; i++)
+        if (t->references[i].child == r->child && t->references[i].constraint == r->constraint)
+            return true;
+    return false;
+}
+
+static bool same_text(const char *a, const char *b)
+{
+    return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
+}
+
+static bool stores_same_values(const struct column *was, const struct column *is)
+{
+    return is != NULL && was->type == is->type && was->typmod == is->typmod &&
+           was->domain == is->domain && was->domain_items == is->domain_items &&
+           was->since == is->since && (was->missing == NULL) == (is->missing == NULL) &&
+           same_text(was->generated_sql, is->generated_sql);
+}
+
+/* An empty table is not rewritten for a column that is computed for each row. */
+static bool suits_older_rows(const struct column *added)
+{
+    return added->computed_sql != NULL ||
+           (added->generated_sql == NULL && added->identity == IDENTITY_NONE &&
+            (added->missing != NULL || (added->default_sql == NULL && added->domain == 0)));
+}
+
+static bool columns_are_compatible(const struct table *was, const struct table *is)
+{
+    for (size_t i = 0; i < was->n_columns; i++)
+        if (!stores_same_values(&was->columns[i], table_find_column(is, was->columns[i].id)))
+            return false;
+    for (size_t i = 0; i < is->n_columns; i++)
+        if (table_find_column(was, is->columns[i].id) == NULL && !suits_older_rows(&is->columns[i]))
+            return false;
+    return true;
+}
+
+/* Nothing may be written into the span of a dropped index. */
+static bool indexes_are_compatible(const struct table *was, const struct table *is)
+{
+    for (size_t i = 0; i < was->n_indexes; i++)
+        if (table_index_by_id(is, was->indexes[i].id) == NULL)
+            return false;
+    for (size_t i = 0; i < is->n_indexes; i++)
+        if (is->indexes[i].deferrable && table_index_by_id(was, is->indexes[i].id) == NULL)
+            return false;
+    return was->indexes[0].id == is->indexes[0].id;
+}
+
+bool table_is_compatible(const struct table *was, const struct table *is)
+{
+    return was->rewrite.column == is->rewrite.column &&
+           was->rewrite.first_index == is->rewrite.first_index &&
+           (is->rewrite.column == 0 || was->n_indexes == is->n_indexes) &&
+           was->n_levels == is->n_levels && was->has_inner == is->has_inner &&
+           columns_are_compatible(was, is) && indexes_are_compatible(was, is);
+}
+
+static bool rejects_null(const struct column *c)
+{
+    return c->not_null || c->no_new_null;
+}
+
+bool table_needs_catch_up(const struct table *was, const struct table *is)
+{
+    if (is->n_columns != was->n_columns || is->n_indexes != was->n_indexes)
+        return true;
+    for (size_t i = 0; i < was->n_columns; i++)
+        if (!rejects_null(&was->columns[i]) &&
+            rejects_null(table_find_column(is, was->columns[i].id)))
+            return true;
+    for (size_t i = 0; i < is->n_constraints; i++)
+        if (table_constraint_by_id(was, is->constraints[i].id) == NULL)
+            return true;
+    for (size_t i = 0; i < is->n_references; i++)
+        if (!table_has_reference(was, &is->references[i]))
+            return true;
+    return false;
+}

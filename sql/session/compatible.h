@@ -1,0 +1,22 @@
+/*
+ * compatible.h - which changes of an object leave valid what an open transaction has written (Q4).
+ *
+ * Pure functions over two versions of one object.
+ */
+#ifndef MRD_SQL_SESSION_COMPATIBLE_H
+#define MRD_SQL_SESSION_COMPATIBLE_H
+
+#include "sql/catalog/catalog.h"
+
+/* Tells whether every value of `was` means the same in `is`: labels were only added. */
+bool enum_is_compatible(const struct enum_def *was, const struct enum_def *is);
+/* Tells whether rows written under `was` can be committed under `is`, given the work of
+ * catch_up.h. Nothing was dropped or rewritten, and no new column needs a value of its own. */
+bool table_is_compatible(const struct table *was, const struct table *is);
+/* Tells whether such rows need that work. */
+bool table_needs_catch_up(const struct table *was, const struct table *is);
+/* Returns the column with that id, or NULL. */
+const struct column *table_find_column(const struct table *t, uint32_t id);
+bool table_has_reference(const struct table *t, const struct reference *r);
+
+#endif
