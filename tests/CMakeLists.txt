@@ -105,6 +105,16 @@ if(NOT MRD_SANITIZE)
   set_tests_properties(tcl.restore_acceptance_full PROPERTIES TIMEOUT 2400 LABELS "tcl" ENVIRONMENT
     "RESTORE_ACCEPTANCE=full;BIN=${CMAKE_BINARY_DIR}/tools;TCLLIBPATH=${CMAKE_BINARY_DIR}/tools/tcl")
 endif()
+# With distant nodes and a pool of idle connections.
+set(MRD_FAR_ENV "ROUND_TRIP_MS=300;IDLE_POOL=10;TCLLIBPATH=${CMAKE_BINARY_DIR}/tools/tcl")
+if(NOT MRD_SANITIZE)
+  foreach(name sql constraints objects bystanders)
+    add_test(NAME tcl.${name}.far COMMAND ${TCLSH} ${CMAKE_CURRENT_SOURCE_DIR}/harness/run.tcl
+      ${CMAKE_CURRENT_SOURCE_DIR}/${name}.test)
+    set_tests_properties(tcl.${name}.far PROPERTIES TIMEOUT 2400 LABELS "tcl" COST 100
+      ENVIRONMENT "${MRD_FAR_ENV};BIN=${CMAKE_BINARY_DIR}/tools")
+  endforeach()
+endif()
 set_tests_properties(tcl.jobs tcl.residency tcl.meridian tcl.clients tcl.large tcl.gray
   PROPERTIES COST 100) # the longest begin first
 set_tests_properties(tcl.recover PROPERTIES TIMEOUT 3600) # the full tier repeats it 100 times

@@ -24,7 +24,7 @@
 #   cluster::now                   milliseconds that nobody moves, in steps of ten: for limits
 #
 # One cluster per interpreter. Environment: BIN (the build's tools folder), KEEP, TEST_TMP (where directories go), TABLETS (of each new
-# table and index).
+# table and index), ROUND_TRIP_MS (between nodes), IDLE_POOL (connections of idle_pool.tcl).
 
 namespace eval cluster {
     variable s
@@ -99,6 +99,31 @@ proc cluster::create {args} {
     }
     if {$s(namespaces)} {
         make_namespaces
+    }
+    if {[info exists ::env(ROUND_TRIP_MS)]} {
+        delay_messages $::env(ROUND_TRIP_MS)
+    }
+}
+
+proc cluster::delay_messages {round_trip_ms} {
+    variable s
+    if {"--net-fault" ni $s(flags)} {
+        lappend s(flags) --net-fault %r/net.%n
+    }
+    foreach i $s(nodes) {
+        set f [open $s(dir)/net.$i w]
+        puts $f "0 delay=[expr {$round_trip_ms * 500}]us"
+        close $f
+    }
+}
+
+# Returns when every connection of the pool has written. The pool ends with its standard input.
+proc cluster::start_idle_pool {size} {
+    variable s
+    set s(pool) [open [list |[info nameofexecutable] $s(tests)/harness/idle_pool.tcl $size \
+        {*}[split [hosts] ,] 2>@stderr] r+]
+    if {[gets $s(pool)] ne "ready"} {
+        error "the idle pool did not start"
     }
 }
 
@@ -318,6 +343,11 @@ proc cluster::destroy {args} {
     variable s
     array set o {-keep 0}
     array set o $args
+    if {[info exists s(pool)]} {
+        catch {exec kill [::pid $s(pool)]}
+        catch {close $s(pool)}
+        unset s(pool)
+    }
     foreach i $s(nodes) {
         if {$s(pid,$i) != 0} {
             catch {signal $i CONT}
@@ -440,6 +470,9 @@ proc cluster::wait_writable {{ms 20000}} {
             }
         }
         expr {$ok != 0}
+    }
+    if {[info exists ::env(IDLE_POOL)] && ![info exists s(pool)]} {
+        start_idle_pool $::env(IDLE_POOL)
     }
     return $ok
 }
