@@ -1,4 +1,5 @@
 /* GRANT and REVOKE on objects, and to whom they belong: ALTER ... OWNER TO, REASSIGN OWNED, DROP OWNED. */
+#include "sql/catalog/grant_chains.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/rights.h"
 #include "sql/ddl/ddl_int.h"
@@ -207,36 +208,59 @@ static enum status check_grantable(struct change *c, const struct object *o, uns
     return ST_OK;
 }
 
-/* What the grantee cannot pass on any more goes from those to whom it did. */
-static enum status take(struct list *l, uint32_t grantee, uint32_t grantor, unsigned rights,
-                        bool option_only, bool cascade, struct err *err)
+static struct grant_chains chains_of(struct change *c, const struct object *o, const struct list *l)
 {
-    struct acl_item *a = find_item(l, grantee, grantor);
-    unsigned lost, still = 0;
-    enum status st = ST_OK;
+    const struct object *t = column_of(o, 0) ? catalog_object_by_id(c->catalog, o->schema) : NULL;
+    struct list above = t != NULL ? list_of(c, t) : (struct list){0};
+
+    return (struct grant_chains){
+        .owner = o->owner, .own = {l->items, l->n}, .inherited = {above.items, above.n}};
+}
+
+/* A grant option must not return to a role on which it depends, or no REVOKE would end it. */
+static enum status check_not_circular(struct change *c, const struct object *o,
+                                      const struct list *l, const struct acl_item *grant,
+                                      struct err *err)
+{
+    struct grant_chains chains = chains_of(c, o, l);
+
+    chains.without = grant->grantee;
+    if ((grant->options & ~grant_chains_options(&chains, grant->grantor, c->mem)) == 0)
+        return ST_OK;
+    return err_set(err, ST_REJECT, SQLSTATE_INVALID_GRANT_OPERATION,
+                   "grant options cannot be granted back to your own grantor");
+}
+
+/* Takes the privileges from one grant, and from all that depended on its grant option. */
+static enum status take(struct change *c, const struct grant_stmt *s, const struct object *o,
+                        struct list *l, const struct acl_item *taken, struct err *err)
+{
+    struct acl_item *a = find_item(l, taken->grantee, taken->grantor);
+    struct grant_chains chains = chains_of(c, o, l);
+    const unsigned *before = NULL, *after;
 
     if (a == NULL)
         return ST_OK;
-    lost = a->options & rights;
-    a->options &= ~rights;
-    if (!option_only)
-        a->rights &= ~rights;
-    for (size_t i = 0; i < l->n; i++)
-        if (l->items[i].grantee == grantee)
-            still |= l->items[i].options;
-    lost &= ~still;
-    for (size_t i = 0; st == ST_OK && lost != 0 && grantee != ACL_PUBLIC && i < l->n; i++) {
-        if (l->items[i].grantor != grantee || (l->items[i].rights & lost) == 0 ||
-            l->items[i].grantee == grantee)
-            continue;
-        if (!cascade) {
+    if ((a->options & taken->rights) != 0)
+        before = grant_chains_backed(&chains, c->mem);
+    a->options &= ~taken->rights;
+    if (!s->option)
+        a->rights &= ~taken->rights;
+    if (before == NULL)
+        return ST_OK;
+    after = grant_chains_backed(&chains, c->mem);
+    for (size_t i = 0; i < l->n; i++) {
+        unsigned lost = l->items[i].rights & before[i] & ~after[i];
+
+        if (lost != 0 && !s->cascade) {
             (void)err_set(err, ST_REJECT, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST,
                           "dependent privileges exist");
             return err_hint(err, "Use CASCADE to revoke them too.");
         }
-        st = take(l, l->items[i].grantee, grantee, lost, false, true, err);
+        l->items[i].rights &= ~lost;
+        l->items[i].options &= ~lost;
     }
-    return st;
+    return ST_OK;
 }
 
 enum status ddl_change_rights(struct change *c, const struct grant_stmt *s, const struct object *o,
@@ -262,9 +286,12 @@ enum status ddl_change_rights(struct change *c, const struct grant_stmt *s, cons
             return err_set(err, ST_REJECT, SQLSTATE_INVALID_GRANT_OPERATION,
                            "grant options can only be granted to roles");
         if (s->act == GRANT_TAKE) {
-            TRY(take(&l, grantee, grantor, rights, s->option, s->cascade, err));
+            TRY(take(c, s, o, &l, &(struct acl_item){grantee, grantor, rights, rights}, err));
             continue;
         }
+        if (s->option && grantor != o->owner)
+            TRY(check_not_circular(c, o, &l, &(struct acl_item){grantee, grantor, rights, rights},
+                                   err));
         a = need_item(c, &l, grantee, grantor);
         a->rights |= rights;
         if (s->option)
@@ -350,10 +377,11 @@ static enum status find_object(struct change *c, const struct grant_stmt *s,
     }
     if (s->on == GRANT_ON_DATABASE) {
         *out = rights_database(c->catalog);
-        return strcmp(name->name, out->name) == 0
-                   ? ST_OK
-                   : err_set(err, ST_REJECT, SQLSTATE_INVALID_CATALOG_NAME,
-                             "database \"%s\" does not exist", name->name);
+        if (strcmp(name->name, out->name) == 0)
+            return ST_OK;
+        (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_CATALOG_NAME,
+                      "database \"%s\" does not exist, or is not the current one", name->name);
+        return err_hint(err, "Connect to a database to change its privileges.");
     }
     TRY(ddl_check_schema(c->catalog, name, err));
     o = ddl_find(c, name);

@@ -571,9 +571,11 @@ enum status ddl_own_sequence(struct change *c, const struct table *t, struct col
                            .owner_column = column->id};
     struct sequence_state state = {0};
     const char *name;
-    uint32_t id;
+    uint32_t id, creator = c->owner;
     enum status st = ST_OK;
 
+    if (catalog_object_by_id(c->catalog, t->id) != NULL) /* whoever alters the table */
+        c->owner = t->owner != 0 ? t->owner : CATALOG_SUPERUSER;
     TRY(ddl_check_identity_type(column, err));
     TRY(apply(options, true, &seq, &state, err));
     TRY(own_name(c, t, column, options, &name, err));
@@ -581,5 +583,6 @@ enum status ddl_own_sequence(struct change *c, const struct table *t, struct col
     column->default_sql = arena_printf(c->mem, "nextval('%u')", id);
     column->not_null = true;
 out:
+    c->owner = creator;
     return st;
 }
