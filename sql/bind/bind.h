@@ -46,7 +46,7 @@ struct row_value {
     /* Of an index expression that only partial indexes use: those indexes (bit i: index i). It is
      * evaluated only for rows that one of them takes. 0: it is evaluated for every row. */
     uint64_t guards;
-    const struct func_user *owner; /* of the table, if the value calls a SQL function; else NULL */
+    const struct func_user *owner; /* of the table: the value is computed with its privileges */
 };
 
 /* One relation of a FROM clause. */

@@ -174,28 +174,27 @@ static uint64_t guards_of(const struct table *t, uint16_t column)
     return guards;
 }
 
-static void note_routine(void *arg, const struct bx *e, unsigned level)
+/* Stored values are bound and computed with the privileges of the table's owner. Returns the owner,
+ * and makes it the user of `env` until leave_owner(). */
+static const struct func_user *enter_owner(const struct bind_options *opts, const struct table *t,
+                                           struct func_env *env)
 {
-    bool *found = arg;
+    struct func_user *owner = arena_alloc(opts->mem, sizeof *owner);
 
-    (void)level;
-    *found |= e->kind == BX_FUNC && e->func.func->routine != NULL;
+    *owner = roles_owner_of(opts->catalog, t, opts->env->user);
+    owner->current = arena_strdup(opts->mem, owner->current != NULL ? owner->current : "");
+    if (env->user != NULL && env->user->role != owner->role) {
+        env->user = owner;
+        if (env->catalog != NULL)
+            env->catalog->act_as(env->catalog->arg, owner);
+    }
+    return owner;
 }
 
-/* Returns row_value.owner. */
-static const struct func_user *owner_for(const struct bind_options *opts, const struct table *t,
-                                         const struct bx *value)
+static void leave_owner(const struct func_env *env, const struct func_user *owner)
 {
-    struct func_user *owner;
-    bool calls_routine = false;
-
-    bx_walk(value, note_routine, &calls_routine);
-    if (!calls_routine)
-        return NULL;
-    owner = arena_alloc(opts->mem, sizeof *owner);
-    *owner = roles_owner_of(opts->catalog, t, opts->env->user);
-    owner->current = arena_strdup(opts->mem, owner->current);
-    return owner;
+    if (env->user == owner && env->catalog != NULL)
+        env->catalog->act_as(env->catalog->arg, owner->on_behalf);
 }
 
 /* Predicates come before the expressions that they guard. */
@@ -214,6 +213,7 @@ enum status bind_computed(const struct bind_options *opts, const struct table *t
     struct func_env env = *opts->env;
     struct bind_options own = {.catalog = opts->catalog, .env = &env, .mem = opts->mem};
     struct row_value *values = arena_alloc(opts->mem, (t->n_columns + 1) * sizeof *values);
+    const struct func_user *owner = enter_owner(opts, t, &env);
     struct row_binder r;
     struct expr *e;
     size_t n = 0;
@@ -231,13 +231,14 @@ enum status bind_computed(const struct bind_options *opts, const struct table *t
                               CAST_ASSIGNMENT, &values[n].value, err));
         TRY(settle_unknown(&r.b, values[n].value, &values[n].value, err));
         values[n].guards = guards_of(t, i);
-        values[n].owner = owner_for(opts, t, values[n].value);
+        values[n].owner = owner;
         values[n++].column = i;
     }
     qsort(values, n, sizeof *values, unguarded_first);
     *out = values;
     *out_n = n;
 out:
+    leave_owner(&env, owner);
     return st;
 }
 
@@ -407,28 +408,44 @@ static enum status bind_domains(const struct bind_options *opts, const struct ta
     return ST_OK;
 }
 
+static enum status bind_generated_value(const struct bind_options *opts, const struct table *t,
+                                        uint16_t column, struct row_value *out, struct err *err)
+{
+    const struct column *c = &t->columns[column];
+    struct func_env env = *opts->env;
+    struct bind_options own = *opts;
+    struct expr *e;
+    enum status st;
+
+    *out = (struct row_value){.column = column, .owner = enter_owner(opts, t, &env)};
+    own.env = &env;
+    if (env.user == out->owner) { /* the caller's functions are bound with other privileges */
+        own.rights = NULL;
+        own.shared = NULL;
+    }
+    TRY(sql_parse_kept_expr(c->generated_sql, opts->mem, &e, err));
+    TRY(bind_generated(&own, t, c, e, &out->value, err));
+out:
+    leave_owner(&env, out->owner);
+    return st;
+}
+
 enum status bind_rules(const struct bind_options *opts, const struct table *t,
                        struct table_rules *out, struct err *err)
 {
     struct table_rules rules = {0};
-    struct expr *e;
     enum status st = ST_OK;
 
     TRY(bind_domains(opts, t, &rules, err));
     TRY(bind_checks(opts, t, &rules, err));
     for (uint16_t i = 0; i < t->n_columns; i++) {
         const struct column *c = &t->columns[i];
-        struct row_value *v;
 
         if (c->generated_sql == NULL)
             continue;
         if (rules.generated == NULL)
             rules.generated = arena_zalloc(opts->mem, t->n_columns * sizeof *rules.generated);
-        TRY(sql_parse_kept_expr(c->generated_sql, opts->mem, &e, err));
-        v = &rules.generated[rules.n_generated++];
-        v->column = i;
-        TRY(bind_generated(opts, t, c, e, &v->value, err));
-        v->owner = owner_for(opts, t, v->value);
+        TRY(bind_generated_value(opts, t, i, &rules.generated[rules.n_generated++], err));
     }
     if (table_has_computed(t))
         TRY(bind_computed(opts, t, 0, &rules.computed, &rules.n_computed, err));

@@ -80,8 +80,8 @@ static bool is_needed(const struct table *t, const struct row_value *v, const st
     return v->guards == 0;
 }
 
-/* A function may be declared immutable and still have effects. It must not get the privileges of
- * a role that merely deletes a row or alters the table. */
+/* A domain's check, or a function that is declared immutable, may still have effects. It must not
+ * get the privileges of a role that merely deletes a row or alters the table. */
 static enum status eval_as_owner(const struct row_value *v, struct eval *ev, struct func_env *env,
                                  struct datum *out, struct err *err)
 {
@@ -114,7 +114,7 @@ enum status rules_value(const struct table *t, const struct row_value *v, const 
     }
     env.style = NULL;
     plain.env = &env;
-    if (v->owner != NULL && env.user != NULL && env.user->role != v->owner->role)
+    if (env.user != NULL && env.user->role != v->owner->role)
         return eval_as_owner(v, &plain, &env, &row[v->column], err);
     return bx_eval_typed(v->value, &plain, &row[v->column], err);
 }
