@@ -369,6 +369,8 @@ enum status plog_identify(struct engine *e, const char *cluster, node_id node,
         st = err_set(err, ST_REJECT, SQLSTATE_CONFIG_FILE_ERROR,
                      "the store belongs to node %u of cluster \"%s\", not to node %u of \"%s\"",
                      id.node, id.cluster, node, cluster);
+        (void)err_hint(err, "Check --data. If it is right, pass the store's id and name as --node "
+                            "and --cluster.");
         goto out;
     }
     TRY(begin_start(&id, err));
