@@ -44,13 +44,38 @@ static bool is_repeatable(const struct plan *p)
     return !impure;
 }
 
+/* Returns whether `from` reads all rows of the join. */
+static bool reads_all_of(const struct node *from, const struct node *join)
+{
+    while (from != NULL && from != join && from->plan->kind != PLAN_LIMIT) {
+        bool inserts = from->plan->kind == PLAN_DML && from->dml.source != NULL;
+
+        from = inserts ? from->dml.source->root : from->child;
+    }
+    return from == join;
+}
+
+/* Returns whether the statement writes or locks all rows of the join. */
+static bool is_read_to_the_end(const struct node *n)
+{
+    const struct run *r = n->run;
+
+    for (size_t i = 0; i < r->o.bound->n_withs; i++) {
+        const struct block_run *b = r->withs[i].block;
+
+        if (b != NULL && b->root->plan->kind == PLAN_DML && reads_all_of(b->root, n))
+            return true;
+    }
+    return (r->root->root->plan->kind == PLAN_DML || r->o.bound->locks) &&
+           reads_all_of(r->root->root, n);
+}
+
 /* Reading outer rows early must not run volatile functions, or lock rows, beyond a LIMIT. */
 static bool may_batch(const struct node *n)
 {
-    const struct run *r = n->run;
-    bool reads_all = n->frame == &r->root->frame && r->root->root->plan->kind == PLAN_DML;
+    const struct bound *statement = n->run->o.bound;
 
-    return r->o.bound->calls != FUNC_VOLATILE && (reads_all || !r->o.bound->impure) &&
+    return statement->calls != FUNC_VOLATILE && (!statement->impure || is_read_to_the_end(n)) &&
            is_repeatable(n->inner->plan);
 }
 
