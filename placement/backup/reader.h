@@ -66,6 +66,9 @@ struct backup_scan;
 /* Begins a scan in ascending key order. The span is copied. Reads nothing yet. */
 struct backup_scan *backup_scan_open(struct backup_reader *r, struct backup_span span,
                                      enum backup_scan_mode mode);
+/* A scan of the state at t, for a reader of backup_reader_open_latest(). t is at or after the
+ * newest consistent time. */
+struct backup_scan *backup_scan_open_at(struct backup_reader *r, struct backup_span span, tstamp t);
 /* Returns the next record, valid until the next call on this scan. ST_NOTFOUND at the end, and only
  * then. After an error the scan can only be closed. */
 enum status backup_scan_next(struct backup_scan *scan, struct backup_record *out,

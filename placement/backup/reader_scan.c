@@ -106,6 +106,11 @@ struct backup_scan *backup_scan_open(struct backup_reader *r, struct backup_span
     return reader_scan_open(r, &(struct reader_scan_options){span, mode, r->to, NULL});
 }
 
+struct backup_scan *backup_scan_open_at(struct backup_reader *r, struct backup_span span, tstamp t)
+{
+    return reader_scan_open(r, &(struct reader_scan_options){span, BACKUP_SCAN_LIVE, t, NULL});
+}
+
 void backup_scan_close(struct backup_scan *scan)
 {
     if (scan == NULL)

@@ -147,6 +147,27 @@ out:
     return blame(v, m->name, st, err);
 }
 
+static enum status check_presence(const struct verifier *v, const struct backup_manifest *m,
+                                  struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (const struct backup_file *file = m->files; file < m->files + m->n_files; file++) {
+        struct stored_file f;
+        uint64_t size = 0;
+
+        if (!backup_file_is_stored(file) || !is_selected(v, file->region))
+            continue;
+        f = stored_file_of(v->folder, file->region, BACKUP_DATA, file->name);
+        st = destination_size(f.at, f.path, &size, err);
+        TRY(st == ST_NOTFOUND ? reader_missing_file(v->folder, m, file, err) : st);
+        if (size != file->size)
+            TRY(stored_file_damaged(&f, err, "its size has changed"));
+    }
+out:
+    return blame(v, m->name, st, err);
+}
+
 /* The reader names a damaged manifest only in its message, so find which one it is. */
 static void blame_manifest(const struct verifier *v, const struct backup_chain *chain,
                            struct arena *mem)
@@ -191,7 +212,9 @@ enum status backup_verify(const struct backup_folder *folder,
     if (st == ST_REJECT)
         blame_manifest(&v, &chain, &mem);
     for (size_t i = 0; st == ST_OK && i < r->n_manifests; i++)
-        st = verify_backup(&v, r, &r->manifests[i], err);
+        st = options->trust_verified && chain.entries[i]->verified != 0
+                 ? check_presence(&v, &r->manifests[i], err)
+                 : verify_backup(&v, r, &r->manifests[i], err);
 out:
     backup_reader_close(r);
     arena_fini(&mem);

@@ -32,6 +32,8 @@ struct backup_verify_options {
     /* Limits the work to the files and digests of one entry ("" is the home entry), so that each
      * region can verify its own. NULL verifies all. */
     const char *region;
+    /* Of the backups that have passed a verification, checks only that all files are there. */
+    bool trust_verified;
     /* Called after each file and each digest. May be NULL. */
     void (*progress)(void *arg, const struct backup_verification *so_far);
     void *arg;

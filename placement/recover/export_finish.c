@@ -1,5 +1,6 @@
 /* Joins the survivors' parts into manifests. */
 #include "base/version.h"
+#include "placement/backup/salvaged.h"
 #include "placement/recover/export.h"
 #include "placement/recover/part.h"
 
@@ -54,6 +55,24 @@ static struct backup_manifest describe(const struct recover_export *job, struct 
                                     .n_properties = 1};
 }
 
+static void describe_tables(const struct recover_plan *plan, struct backup_manifest *m,
+                            struct arena *mem)
+{
+    struct backup_property *all =
+        arena_alloc(mem, (m->n_properties + plan->tables.n) * sizeof *all);
+
+    m->properties = memcpy(all, m->properties, m->n_properties * sizeof *all);
+    for (size_t i = 0; i < plan->tables.n; i++) {
+        const struct recover_outcome *o = &plan->tables.items[i];
+        struct salvaged_table t = {.time = o->latest != 0 ? o->latest : plan->cut};
+
+        t.read_at = o->fate == RECOVER_GIVEN_UP ? m->to : t.time;
+        t.newest = o->newest != 0 ? o->newest : t.time;
+        if (o->table->root == o->table->id)
+            all[m->n_properties++] = salvaged_property(o->table->id, &t, mem);
+    }
+}
+
 static enum status write_later(const struct recover_export *job, const struct recover_files *files,
                                struct arena *mem, struct err *err)
 {
@@ -67,6 +86,7 @@ static enum status write_later(const struct recover_export *job, const struct re
         m.to = plan->later.items[i].to > m.to ? plan->later.items[i].to : m.to;
     m.files = files->items;
     m.n_files = files->n;
+    describe_tables(plan, &m, mem);
     return backup_manifest_write(&job->folder, &m, mem, err);
 }
 

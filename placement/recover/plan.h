@@ -40,7 +40,8 @@ struct recover_outcome {
     enum recover_fate fate;
     /* The time of the newer state that RESTORE TABLE ... WITH (latest) returns; 0 if none. */
     tstamp latest;
-    bool partial; /* that state lacks keys, or its tablets are from different times */
+    tstamp newest; /* what its newest tablet adds with WITH (latest, partial); 0 if nothing */
+    bool partial;  /* that state lacks keys, or its tablets are from different times */
 };
 
 /* What one survivor exports: the versions in (from, to], or the live ones at `to` if from is 0. */

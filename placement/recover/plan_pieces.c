@@ -82,27 +82,32 @@ static void narrow_to_schema(const struct recover_plan *plan, uint32_t root, tst
     }
 }
 
-/* Adds the changes since the cut, up to the highest time at or below `want.to` that all replicas
- * reach. Returns that time, or 0 if there is none. */
-static tstamp assign_changes(struct recover_plan *plan, const struct coverage *c,
-                             struct recover_piece want)
+/* Adds each replica's changes since the cut, up to `want.to`. Sets o->latest to the highest time
+ * that all of them reach, and o->newest to the highest that any reaches, if that is later. */
+static void assign_changes(struct recover_plan *plan, const struct coverage *c,
+                           struct recover_piece want, struct recover_outcome *o)
 {
     struct coverage_walk w = {
         .coverage = c, .rest = want.span, .dead_at = plan->cut, .history = plan->cut};
+    const tstamp ceiling = want.to > plan->cut ? want.to : plan->cut;
+    tstamp all = ceiling, any = plan->cut;
     struct coverage_step step;
-    bool covered;
 
-    while (coverage_next(&w, &step)) {
-        if (step.holding == NULL || step.holding->safe <= plan->cut)
-            return 0;
-        want.to = step.holding->safe < want.to ? step.holding->safe : want.to;
-    }
-    if (want.to <= plan->cut)
-        return 0;
     want.from = plan->cut;
-    covered = assign(&plan->later, c, want);
-    ASSERT(covered);
-    return want.to;
+    while (coverage_next(&w, &step)) {
+        if (step.holding == NULL || step.holding->safe <= plan->cut || ceiling == plan->cut) {
+            all = plan->cut;
+            continue;
+        }
+        want.node = step.node;
+        want.span = step.span;
+        want.to = step.holding->safe < ceiling ? step.holding->safe : ceiling;
+        add_piece(&plan->later, want);
+        all = want.to < all ? want.to : all;
+        any = want.to > any ? want.to : any;
+    }
+    o->latest = all > plan->cut ? all : 0;
+    o->newest = any > all ? any : 0;
 }
 
 /* Adds whatever is left of a table that is given up: at one time if possible, and otherwise each
@@ -141,7 +146,7 @@ static void assign_family(struct recover_plan *plan, const struct coverage *c,
 
     narrow_to_schema(plan, root->table->id, &floor, &want.to);
     if (root->fate == RECOVER_KEPT)
-        root->latest = assign_changes(plan, c, want);
+        assign_changes(plan, c, want, root);
     else if (root->fate == RECOVER_GIVEN_UP)
         assign_remains(plan, c, want, floor, root);
     for (size_t i = 0; i < plan->tables.n; i++) {
@@ -149,6 +154,7 @@ static void assign_family(struct recover_plan *plan, const struct coverage *c,
 
         if (o->table->root == root->table->id && o->fate == root->fate) {
             o->latest = root->latest;
+            o->newest = root->newest;
             o->partial = root->partial;
         }
     }
@@ -159,8 +165,9 @@ void plan_assign_later(struct recover_plan *plan, const struct coverage *c)
 {
     struct recover_piece sequences = {
         .span = recover_system_table_span(CATALOG_TABLE_SEQUENCES, &plan->mem), .to = plan->newest};
+    struct recover_outcome unused;
 
-    (void)assign_changes(plan, c, sequences); /* none if the catalog ends at the cut */
+    assign_changes(plan, c, sequences, &unused); /* none if the catalog ends at the cut */
     for (size_t i = 0; i < plan->tables.n; i++)
         if (plan->tables.items[i].table->root == plan->tables.items[i].table->id)
             assign_family(plan, c, &plan->tables.items[i]);

@@ -2,6 +2,7 @@
  * May the statement look at, and change, what it names? Asked when all is bound, as only then it is known whether a target is read as well. What a
  * view looks at, it looks at for its owner.
  */
+#include "sql/bind/bind_access.h"
 #include "sql/bind/bind_int.h"
 #include "sql/bind/routine.h"
 #include "sql/catalog/names.h"
@@ -17,6 +18,17 @@ struct bind_access {
     const struct shown_row *row;  /* the object is a view, and rte the table below it; or NULL */
     const struct qual_name *seen; /* see struct bind_change */
 };
+
+const struct object *bind_find_user_table(const struct bind_access *accesses)
+{
+    for (const struct bind_access *a = accesses; a != NULL; a = a->next) {
+        const struct object *o = a->object;
+
+        if (o->table != NULL && o->id >= CATALOG_FIRST_ID && !catalog_is_temp(o->id))
+            return o;
+    }
+    return NULL;
+}
 
 /* As it is today: rights that were given or taken since a past that is read count. NULL: it is gone. */
 static const struct object *today(const struct bind_rights *whose, const struct object *o)

@@ -132,13 +132,13 @@ static void choose_checks(struct loader *l)
     l->checked.n_constraints = parent_key != NULL && was != NULL &&
                                restore_must_validate(o->request, o->source->all, was->foreign);
     l->checks_rows = l->checked.n_constraints > 0;
-    l->checks_keys = false;
     l->checked.columns = memcpy(columns, t->columns, t->n_columns * sizeof *columns);
     for (size_t i = 0; i < t->n_columns; i++) {
         if (o->request->kind == RESTORE_DATABASE || !has_stricter_domain(l, i))
             columns[i].domain = 0;
         l->checks_rows |= columns[i].domain != 0;
     }
+    l->checks_keys = o->request->latest; /* its tablets may be from different times */
     if (o->request->kind == RESTORE_DATABASE)
         return;
     for (size_t i = 0; i < t->n_indexes; i++)

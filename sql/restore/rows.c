@@ -14,7 +14,7 @@ enum status restore_rows_seek(struct restore_source *s, const struct table *t, s
         buf_assign(&start, after);
         buf_put_u8(&start, 1); /* behind all versions of that key, and before any other key */
     }
-    st = s->ops->seek(s, buf_bytes(&start), buf_bytes(&end), err);
+    st = s->ops->seek(s, t, buf_bytes(&start), buf_bytes(&end), err);
     buf_fini(&start);
     buf_fini(&end);
     return st;

@@ -8,15 +8,15 @@
 #ifndef MRD_SQL_RESTORE_SOURCE_H
 #define MRD_SQL_RESTORE_SOURCE_H
 
-#include "placement/backup/folder.h"
+#include "placement/backup/salvaged.h"
 #include "sql/catalog/catalog.h"
 
 struct restore_source;
 
 struct restore_source_ops {
-    /* Puts the cursor before the keys in [start, end). */
-    enum status (*seek)(struct restore_source *s, struct bytes start, struct bytes end,
-                        struct err *err);
+    /* Puts the cursor before the keys in [start, end). They are rows of t, unless that is NULL. */
+    enum status (*seek)(struct restore_source *s, const struct table *t, struct bytes start,
+                        struct bytes end, struct err *err);
     /* Returns the next key and value, valid until the next call. ST_NOTFOUND at the end. */
     enum status (*next)(struct restore_source *s, struct bytes *out_key, struct bytes *out_value,
                         struct err *err);
@@ -45,8 +45,15 @@ enum status restore_search_history(struct txn_space *space, const struct txn_pat
 enum status restore_source_backup(const struct backup_folder *folder, tstamp ts,
                                   struct restore_source **out, struct err *err) MRD_CHECKED;
 /* The newest backups, with the later rows that `meridian recover export` has salvaged. */
-enum status restore_source_latest(const struct backup_folder *folder, struct restore_source **out,
-                                  struct err *err) MRD_CHECKED;
+enum salvaged_rows {
+    SALVAGED_CONSISTENT, /* each table at the newest time that all of its tablets have */
+    SALVAGED_ALL         /* each tablet at its own */
+};
+enum status restore_source_latest(const struct backup_folder *folder, enum salvaged_rows rows,
+                                  struct restore_source **out, struct err *err) MRD_CHECKED;
+/* For such a source: how far it reaches for the table. */
+struct salvaged_table restore_source_salvaged(const struct restore_source *s,
+                                              const struct table *t);
 
 static inline void restore_source_close(struct restore_source *s)
 {

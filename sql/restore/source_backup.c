@@ -10,17 +10,28 @@ struct backups_source {
     struct backup_folder folder;
     struct backup_reader *reader;
     struct backup_scan *scan;
+    bool time_by_table; /* SALVAGED_CONSISTENT */
 };
 
-static enum status backups_seek(struct restore_source *s, struct bytes start, struct bytes end,
-                                struct err *err)
+struct salvaged_table restore_source_salvaged(const struct restore_source *s, const struct table *t)
+{
+    return salvaged_find(((const struct backups_source *)s)->reader,
+                         t->n_levels > 0 ? t->levels[0].table : t->id);
+}
+
+static enum status backups_seek(struct restore_source *s, const struct table *t, struct bytes start,
+                                struct bytes end, struct err *err)
 {
     struct backups_source *b = (struct backups_source *)s;
+    const struct backup_span span = {start, end};
 
     (void)err;
     if (b->scan != NULL)
         backup_scan_close(b->scan);
-    b->scan = backup_scan_open(b->reader, (struct backup_span){start, end}, BACKUP_SCAN_LIVE);
+    if (b->time_by_table && t != NULL)
+        b->scan = backup_scan_open_at(b->reader, span, restore_source_salvaged(s, t).read_at);
+    else
+        b->scan = backup_scan_open(b->reader, span, BACKUP_SCAN_LIVE);
     return ST_OK;
 }
 
@@ -82,10 +93,11 @@ enum status restore_source_backup(const struct backup_folder *folder, tstamp ts,
     return finish_open(b, backup_reader_open(&b->folder, ts, &b->reader, err), out, err);
 }
 
-enum status restore_source_latest(const struct backup_folder *folder, struct restore_source **out,
-                                  struct err *err)
+enum status restore_source_latest(const struct backup_folder *folder, enum salvaged_rows rows,
+                                  struct restore_source **out, struct err *err)
 {
     struct backups_source *b = source_new(folder);
 
+    b->time_by_table = rows == SALVAGED_CONSISTENT;
     return finish_open(b, backup_reader_open_latest(&b->folder, &b->reader, err), out, err);
 }

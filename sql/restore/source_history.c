@@ -34,12 +34,13 @@ static enum status explain(tstamp ts, enum status st, struct err *err)
                          "(history = '7 days').");
 }
 
-static enum status history_seek(struct restore_source *s, struct bytes start, struct bytes end,
-                                struct err *err)
+static enum status history_seek(struct restore_source *s, const struct table *t, struct bytes start,
+                                struct bytes end, struct err *err)
 {
     struct history *h = (struct history *)s;
     const struct txn_scan_options o = {.start = start, .end = end, .lock = TXN_LOCK_NONE};
 
+    (void)t;
     txn_scan_close(h->scan);
     h->scan = NULL;
     return explain(s->ts, txn_scan_open(h->txn, &o, &h->scan, err), err);

@@ -8,7 +8,8 @@ enum {
     FLAG_LATEST = 2,
     FLAG_DROP_PLACEMENT = 4,
     FLAG_DROP_FOREIGN_KEYS = 8,
-    FLAGS_ALL = 15
+    FLAG_PARTIAL = 16,
+    FLAGS_ALL = 31
 };
 
 void restore_spec_encode(struct buf *out, const struct restore_spec *r)
@@ -16,6 +17,7 @@ void restore_spec_encode(struct buf *out, const struct restore_spec *r)
     buf_put_u8(out, REQUEST_FORMAT);
     buf_put_u8(out, (uint8_t)r->kind);
     buf_put_varint(out, (r->same_cluster ? FLAG_SAME_CLUSTER : 0) | (r->latest ? FLAG_LATEST : 0) |
+                            (r->partial ? FLAG_PARTIAL : 0) |
                             (r->drop_placement ? FLAG_DROP_PLACEMENT : 0) |
                             (r->drop_foreign_keys ? FLAG_DROP_FOREIGN_KEYS : 0));
     buf_put_bytes(out, bytes_str(r->destination));
@@ -50,6 +52,7 @@ enum status restore_spec_decode(struct bytes in, struct arena *mem, struct resto
 
     r.same_cluster = (flags & FLAG_SAME_CLUSTER) != 0;
     r.latest = (flags & FLAG_LATEST) != 0;
+    r.partial = (flags & FLAG_PARTIAL) != 0;
     r.drop_placement = (flags & FLAG_DROP_PLACEMENT) != 0;
     r.drop_foreign_keys = (flags & FLAG_DROP_FOREIGN_KEYS) != 0;
     r.destination = get_text(&rd, mem);

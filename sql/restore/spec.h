@@ -27,6 +27,7 @@ struct restore_spec {
     tstamp ts;
     bool same_cluster; /* equal ids at the source and here mean the same object */
     bool latest;       /* WITH (latest) */
+    bool partial;      /* WITH (latest, partial) */
     bool drop_placement;
     bool drop_foreign_keys;
     uint32_t source_database;

@@ -47,13 +47,13 @@ static const struct handler handlers[] = {
 
     [BACKUP_STMT_RESTORE_DATABASE] = {.tag = "RESTORE",
                                       .run = table_restore_statement,
-                                      .options = {"cluster", "placement", "latest",
+                                      .options = {"cluster", "placement", "latest", "partial",
                                                   "allow_transit"},
                                       .columns = table_restore_columns},
     [BACKUP_STMT_RESTORE_TABLE] = {.tag = "RESTORE",
                                    .run = table_restore_statement,
                                    .options = {"replace", "foreign_keys", "cluster", "placement",
-                                               "latest", "allow_transit"},
+                                               "latest", "partial", "allow_transit"},
                                    .columns = table_restore_columns},
 
     [BACKUP_STMT_RESTORE_CLUSTER] = {.tag = "RESTORE",

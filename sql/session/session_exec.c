@@ -232,6 +232,7 @@ static enum status enter_once(struct session *s, struct prepared *p, tstamp age,
         TRY(prepared_plan(s, p, s->catalog, err));
     }
     TRY(check_mode(s, p, err));
+    TRY(session_check_restored(s, p->bound.accesses, err));
     s->touched = true;
 out:
     return st;

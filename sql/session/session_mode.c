@@ -1,6 +1,7 @@
 #include "sql/session/session_mode.h"
 
 #include "base/clock.h"
+#include "sql/bind/bind_access.h"
 
 enum { REFRESH_WAIT_MS = 500 };
 
@@ -11,6 +12,19 @@ enum status session_check_writable(const struct session *s, const char *what, st
     (void)err_set(err, ST_REJECT, SQLSTATE_READ_ONLY_SQL_TRANSACTION,
                   "cannot execute %s in a cluster that accepts no writes", what);
     return cluster_mode_explain(session_mode(s), err);
+}
+
+enum status session_check_restored(const struct session *s, const struct bind_access *accesses,
+                                   struct err *err)
+{
+    const struct object *table =
+        s->cluster_mode == CLUSTER_MODE_RESTORING ? bind_find_user_table(accesses) : NULL;
+
+    if (table == NULL)
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                  "table \"%s\" is not completely restored", table->name);
+    return cluster_mode_explain(s->cluster_mode, err);
 }
 
 enum status session_admit(struct sql_database *db, const struct sql_login *login, struct err *err)

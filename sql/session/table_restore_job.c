@@ -28,7 +28,8 @@ enum status table_restore_open_source(struct sql_database *db, const struct rest
         return restore_source_history(db->opts.space, r->ts, how, out, err);
     TRY(destinations_find(backups_destinations(db->opts.backups), r->destination,
                           &folder.destination, err));
-    st = r->latest ? restore_source_latest(&folder, out, err)
+    st = r->latest ? restore_source_latest(&folder, r->partial ? SALVAGED_ALL : SALVAGED_CONSISTENT,
+                                           out, err)
                    : restore_source_backup(&folder, r->ts, out, err);
 out:
     return st;

@@ -23,6 +23,7 @@ struct planning {
     struct arena mem;
     struct restore_spec request;
     bool allow_transit;
+    tstamp as_of;            /* the restored tables have every commit up to here */
     struct catalog *now;     /* of the session's database; a reference */
     struct search_path path; /* the session's, without its check of today's privileges */
     struct restore_source *source;
@@ -57,6 +58,9 @@ static enum status check_combination(const struct planning *p, struct err *err)
 
     if (t->from_history && (r->latest || r->cluster_id != NULL))
         return conflicting(r->latest ? "option \"latest\"" : "option \"cluster\"", "HISTORY", err);
+    if (r->partial && !r->latest)
+        return err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR,
+                       "option \"partial\" requires option \"latest\"");
     if (r->latest && t->as_of != NULL)
         return conflicting("option \"latest\"", "AS OF SYSTEM TIME", err);
     if (r->kind != RESTORE_REPLACE)
@@ -83,6 +87,7 @@ static enum status read_options(struct planning *p, struct err *err)
 
     TRY(backup_stmt_boolean(t, "replace", &replace, err));
     TRY(backup_stmt_boolean(t, "latest", &r->latest, err));
+    TRY(backup_stmt_boolean(t, "partial", &r->partial, err));
     TRY(backup_stmt_boolean(t, "allow_transit", &p->allow_transit, err));
     TRY(backup_stmt_text(t, "cluster", &r->cluster_id, err));
     TRY(drop_option(t, "placement", &r->drop_placement, err));
@@ -234,7 +239,7 @@ static enum status open_source(struct planning *p, struct err *err)
         TRY(choose_cluster(p, err));
     }
     TRY(table_restore_open_source(p->s->db, r, &p->how, &p->source, err));
-    r->ts = p->source->ts;
+    r->ts = p->as_of = p->source->ts;
     r->source_database = database_at(p, p->source->all);
     if (r->source_database == 0)
         return missing_at_source(p, SQLSTATE_INVALID_CATALOG_NAME, "database", database_name(p),
@@ -363,6 +368,39 @@ out:
     return st;
 }
 
+/* Each salvaged table has a time of its own. The statement reports the oldest. */
+static void note_salvaged(struct planning *p, const struct table *t)
+{
+    const struct salvaged_table reach = restore_source_salvaged(p->source, t);
+    char time[BACKUP_TIME_TEXT], newest[BACKUP_TIME_TEXT];
+
+    p->as_of = reach.time < p->as_of ? reach.time : p->as_of;
+    if (reach.newest <= reach.time)
+        return;
+    (void)backup_time_text(reach.time, time);
+    (void)backup_time_text(reach.newest, newest);
+    session_notice(p->s, SQLSTATE_WARNING, "WARNING",
+                   "table \"%s\" is complete up to %s; some of its tablets reach %s, %s", t->name,
+                   time, newest,
+                   p->request.partial ? "so later transactions may be incomplete"
+                                      : "and WITH (latest, partial) includes their rows");
+}
+
+static size_t list_tables(struct planning *p)
+{
+    size_t n = 0;
+
+    for (const struct object *o = p->then->objects; o < p->then->objects + p->then->n_objects;
+         o++) {
+        if (o->table == NULL || !restore_includes(&p->request, p->then, o))
+            continue;
+        if (p->request.latest)
+            note_salvaged(p, o->table);
+        n++;
+    }
+    return n;
+}
+
 /* The job */
 
 static const char *describe(struct planning *p)
@@ -378,7 +416,7 @@ static const char *describe(struct planning *p)
                             catalog_table_by_id(p->then, r->tables[i].source)->name);
     return arena_printf(
         &p->mem, "%s%s from %s as of %s", text, r->n_tables > DESCRIBED_TABLES_MAX ? ", ..." : "",
-        p->t->from_history ? "history" : r->destination, backup_time_text(r->ts, time));
+        p->t->from_history ? "history" : r->destination, backup_time_text(p->as_of, time));
 }
 
 static enum status create_job(struct planning *p, uint64_t *out_job, struct err *err)
@@ -416,7 +454,7 @@ static enum status run_job(struct planning *p, size_t n_tables, uint64_t id,
                            const struct row_out *out, struct err *err)
 {
     struct datum row[] = {{.type = TYPE_INT8, .i = (int64_t)id},
-                          {.type = TYPE_TIMESTAMPTZ, .i = p->request.ts / 1000},
+                          {.type = TYPE_TIMESTAMPTZ, .i = p->as_of / 1000},
                           {.type = TYPE_INT8, .i = (int64_t)n_tables},
                           {.type = TYPE_INT8}};
     const struct ddl_env waiter = {.jobs = p->s->db->opts.jobs,
@@ -462,9 +500,7 @@ enum status table_restore_statement(struct session *s, const struct backup_stmt 
     TRY(open_source(&p, err));
     TRY(find_tables(&p, err));
     TRY(check_request(&p, err));
-    for (size_t i = 0; i < p.then->n_objects; i++)
-        n_tables += p.then->objects[i].table != NULL &&
-                    restore_includes(&p.request, p.then, &p.then->objects[i]);
+    n_tables = list_tables(&p);
     TRY(create_job(&p, &job, err));
     restore_source_close(p.source); /* the job has its own */
     p.source = NULL;

@@ -5,7 +5,7 @@
  * Table a holds the accounts, table j a row for each transfer, and table m is written only once.
  */
 #include "placement/backup/fence.h"
-#include "placement/backup/reader.h"
+#include "placement/backup/salvaged.h"
 #include "placement/recover/export.h"
 #include "tests/unit/txn/txn_fixture.h"
 #include "txn/admin/admin.h"
@@ -250,6 +250,23 @@ static int64_t balance_of(struct backup_reader *reader, unsigned account)
     return balance;
 }
 
+static int64_t sum_of_balances(struct backup_reader *reader, tstamp at)
+{
+    struct backup_scan *scan =
+        backup_scan_open_at(reader, (struct backup_span){bytes_str("a"), bytes_str("b")}, at);
+    struct backup_record record;
+    struct err err;
+    int64_t sum = 0;
+    char text[32];
+
+    while (backup_scan_next(scan, &record, &err) == ST_OK) {
+        (void)snprintf(text, sizeof text, "%.*s", (int)record.value.len, record.value.ptr);
+        sum += strtoll(text, NULL, 10);
+    }
+    backup_scan_close(scan);
+    return sum;
+}
+
 /* The backup holds exactly the acknowledged transfers up to the cut, and each of them whole. */
 static void check_prefix(const struct recovery *r)
 {
@@ -278,8 +295,7 @@ static void check_prefix(const struct recovery *r)
     if (r->plan.later.n == 0)
         return;
     must(backup_reader_open_latest(&r->folder, &reader, &err), &err);
-    for (unsigned i = 0; i < ACCOUNTS; i++)
-        sum += balance_of(reader, i);
+    sum = sum_of_balances(reader, salvaged_find(reader, r->plan.tables.items[0].table->id).read_at);
     assert_int_equal(sum, ACCOUNTS * BALANCE);
     backup_reader_close(reader);
 }

@@ -124,6 +124,18 @@ static void assert_pieces(const struct recover_pieces *pieces, const char *expec
     buf_fini(&text);
 }
 
+static void an_idle_tablet_does_not_hide_the_later_rows_of_a_busy_one(void **state)
+{
+    (void)state;
+    hold(0, "a", "am", 0, 800);
+    hold(0, "am", "b", 0, 900);
+    hold(0, "b", "", 0, 800);
+    assert_plan(RECOVER_FULL, 800);
+    assert_pieces(&plan.later, "1:am-b@800-900");
+    assert_int_equal(plan.tables.items[0].latest, 0);
+    assert_int_equal(plan.tables.items[0].newest, 900);
+}
+
 static void all_tablets_are_cut_at_the_oldest_safe_time(void **state)
 {
     (void)state;
@@ -312,6 +324,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(all_tablets_are_cut_at_the_oldest_safe_time),
+        TEST(an_idle_tablet_does_not_hide_the_later_rows_of_a_busy_one),
         TEST(survivors_with_other_boundaries_complement_each_other),
         TEST(an_older_replica_serves_where_the_newer_has_no_history),
         TEST(a_table_without_history_is_given_up_and_saved_whole),

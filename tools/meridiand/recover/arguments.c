@@ -26,6 +26,7 @@ static const char usage[] =
     "                             The place for backups, as for meridiand. Earlier backups in it\n"
     "                             are used. Repeatable.\n"
     "  --to NAME                  The destination to use, if there are several.\n"
+    "  --full                     Write a full backup, and ignore the earlier ones.\n"
     "  --lose TABLE               Restore TABLE empty, so that it does not hold back the others.\n"
     "                             Repeatable.\n"
     "\n"
@@ -131,9 +132,11 @@ enum status recover_arguments_parse(int argc, char **argv, struct recover_argume
     for (int i = 2; i < argc; i++) {
         size_t len = strcspn(argv[i], "=");
         const char *name = arena_strndup(&out->mem, argv[i], len);
-        const char *value = argv[i][len] == '=' ? argv[i] + len + 1 : argv[++i];
 
-        TRY(take_flag(out, name, value, err));
+        if (out->verb != RECOVER_VERB_INSPECT && strcmp(argv[i], "--full") == 0)
+            out->full = true;
+        else
+            TRY(take_flag(out, name, argv[i][len] == '=' ? argv[i] + len + 1 : argv[++i], err));
     }
     st = check_complete(out, err);
 out:

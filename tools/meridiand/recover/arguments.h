@@ -23,6 +23,7 @@ struct recover_arguments {
     enum recover_verb verb;
     struct recover_words directories, reports, destinations, lose; /* without repetitions */
     const char *to, *out, *plan;                                   /* NULL if absent */
+    bool full;
 };
 
 /* argv[0] is "recover". *out needs recover_arguments_fini() in any case. */

@@ -5,7 +5,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "placement/backup/listing.h"
+#include "placement/backup/verify.h"
 #include "placement/recover/export.h"
 #include "tools/meridiand/recover/arguments.h"
 #include "tools/meridiand/recover/display.h"
@@ -75,6 +75,35 @@ out:
     return st;
 }
 
+static bool blames_backup(enum status st, const struct err *err)
+{
+    return st == ST_REJECT && (strcmp(err->sqlstate, SQLSTATE_DATA_CORRUPTED) == 0 ||
+                               strcmp(err->sqlstate, SQLSTATE_CONFIG_FILE_ERROR) == 0 ||
+                               strcmp(err->sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) == 0);
+}
+
+/* G9: sets *out to the newest restorable time, unless its backups fail a verification. Regional
+ * entries are left out, since this machine may be outside their residency. */
+static enum status find_last_backup(struct command_state *c, tstamp *out, struct err *err)
+{
+    struct backup_verify_options options = {.region = "", .trust_verified = true};
+    struct backup_verification result;
+    enum status st;
+
+    if (c->listing.n_intervals == 0 || c->args.full)
+        return ST_OK;
+    options.t = c->listing.intervals[c->listing.n_intervals - 1].to;
+    st = backup_verify(&c->folder, &options, &result, err);
+    if (st == ST_OK)
+        *out = options.t;
+    if (!blames_backup(st, err))
+        return st;
+    (void)printf("Warning: the earlier backups cannot be restored, so they are not used:\n  %s\n\n",
+                 err->msg);
+    err_clear(err);
+    return ST_OK;
+}
+
 static enum status make_plan(struct command_state *c, struct err *err)
 {
     struct recover_input in = {
@@ -89,8 +118,7 @@ static enum status make_plan(struct command_state *c, struct err *err)
             c->folder.cluster_id = in.reports[i].cluster_id;
     if (c->folder.destination != NULL && c->folder.cluster_id != NULL)
         TRY(backup_list(&c->folder, &c->args.mem, &c->listing, err));
-    if (c->listing.n_intervals > 0)
-        in.backed_up_to = c->listing.intervals[c->listing.n_intervals - 1].to;
+    TRY(find_last_backup(c, &in.backed_up_to, err));
     TRY(recover_plan(&in, &c->plan, err));
     c->folder.cluster_id = c->plan.cluster_id;
 out:
@@ -102,7 +130,7 @@ static enum status check_plan(const struct command_state *c, struct err *err)
     if (c->plan.method == RECOVER_IMPOSSIBLE) {
         (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                       "the survivors hold no consistent state of all tables, and %s",
-                      c->folder.destination != NULL ? "the destination has no backup"
+                      c->folder.destination != NULL ? "the destination has no usable backup"
                                                     : "no --destination with backups is given");
         return err_hint(err, "Add survivors or backups, or give up tables with --lose.");
     }
@@ -143,7 +171,12 @@ static enum status was_exported(struct command_state *c, bool *out, struct err *
 
         if (c->listing.entries[i].kind == BACKUP_LATEST || c->listing.entries[i].to != c->plan.cut)
             continue;
-        TRY(backup_manifest_load(&c->folder, c->listing.entries[i].name, &c->args.mem, &m, err));
+        st = backup_manifest_load(&c->folder, c->listing.entries[i].name, &c->args.mem, &m, err);
+        if (blames_backup(st, err)) {
+            st = ST_OK;
+            continue;
+        }
+        TRY(st);
         hash = backup_manifest_property(&m, RECOVER_PLAN_PROPERTY);
         *out = hash != NULL && strcmp(hash, c->args.plan) == 0;
     }
@@ -153,14 +186,18 @@ out:
 
 static void print_next_steps(const struct command_state *c)
 {
-    char cut[BACKUP_TIME_TEXT];
+    char cut[BACKUP_TIME_TEXT], as_of[48] = "";
 
+    /* A restore without a time would choose the later backups that the plan could not use. */
+    for (size_t i = 0; i < c->listing.n_entries; i++)
+        if (c->listing.entries[i].kind != BACKUP_LATEST && c->listing.entries[i].to > c->plan.cut)
+            (void)snprintf(as_of, sizeof as_of, " AS OF SYSTEM TIME %" PRId64, c->plan.cut);
     (void)printf("The backup is complete up to %s.\n"
                  "Start a new cluster on empty directories, with a --cluster name other than "
                  "\"%s\"\nand the same --destination. Then run there:\n"
-                 "  RESTORE CLUSTER FROM %s WITH (cluster = '%s');\n",
+                 "  RESTORE CLUSTER FROM %s%s WITH (cluster = '%s');\n",
                  backup_time_text(c->plan.cut, cut), c->plan.cluster_name,
-                 destination_name(c->folder.destination), c->folder.cluster_id);
+                 destination_name(c->folder.destination), as_of, c->folder.cluster_id);
 }
 
 static enum status export_parts(struct command_state *c, struct err *err)
@@ -207,19 +244,25 @@ out:
     return st;
 }
 
-static enum status export(struct command_state *c, struct err *err) {
-    enum status st; bool done;
+static enum status export_plan(struct command_state *c, struct err *err)
+{
+    enum status st;
+    bool done;
 
-    TRY(make_plan(c, err)); TRY(check_plan(c, err)); TRY(was_exported(c, &done, err));
-    if (!done && strcmp(c->args.plan, c->plan.hash) != 0){
+    TRY(make_plan(c, err));
+    TRY(check_plan(c, err));
+    TRY(was_exported(c, &done, err));
+    if (!done && strcmp(c->args.plan, c->plan.hash) != 0) {
         (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                       "these survivors, backups and flags do not give plan %.40s", c->args.plan);
         return err_hint(err, "Nothing was changed. Run \"meridian recover plan\" with the same "
-                             "flags, and read what it would lose.");}
-TRY(done ? retire_stores(c, err) : export_parts(c, err));
-if (!c->pending)
-    print_next_steps(c);
-out : return st;
+                             "flags, and read what it would lose.");
+    }
+    TRY(done ? retire_stores(c, err) : export_parts(c, err));
+    if (!c->pending)
+        print_next_steps(c);
+out:
+    return st;
 }
 
 static enum status run(struct command_state *c, int argc, char **argv, struct err *err)
@@ -230,7 +273,7 @@ static enum status run(struct command_state *c, int argc, char **argv, struct er
     case RECOVER_VERB_PLAN:
         return plan(c, argc, argv, err);
     case RECOVER_VERB_EXPORT:
-        return export(c, err);
+        return export_plan(c, err);
     case RECOVER_VERB_HELP:
         break;
     }

@@ -205,9 +205,12 @@ static enum status print_tables(const struct recover_plan *plan, const struct su
 
         TRY(count_changes(set, o->table, plan->cut, &n, err));
         (void)snprintf(changes, sizeof changes, "%" PRIu64 "%s", n, all_here ? "" : "+");
-        (void)printf("%-*s  %-19s  %12s  %s%s\n", width, o->table->name, fate_text(plan, o->fate),
+        (void)printf("%-*s  %-19s  %12s  %s%s", width, o->table->name, fate_text(plan, o->fate),
                      changes, o->latest != 0 ? time_text(o->latest, latest) : "-",
                      o->latest != 0 && o->partial ? ", only in part" : "");
+        if (o->newest != 0)
+            (void)printf(" (partial: %s)", time_text(o->newest, latest));
+        (void)putchar('\n');
     }
     (void)puts("\n\"Lost changes\" counts the row and index versions after the cut in the stores "
                "given here.");
