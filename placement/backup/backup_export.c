@@ -3,6 +3,7 @@
 #include "base/array.h"
 #include "base/clock.h"
 #include "placement/backup/backup_pieces.h"
+#include "placement/backup/backup_scope.h"
 #include "txn/admin/replica_export.h"
 
 enum {
@@ -30,7 +31,8 @@ struct exporter {
     size_t slice_bytes;
     size_t n_complete;
     struct buf reached;
-    bool advanced; /* some key is done */
+    bool advanced;     /* some key is done */
+    bool has_no_entry; /* BACKUP_NO_ENTRY: no version may be stored */
 };
 
 /* Messages */
@@ -130,6 +132,8 @@ static void take_version(void *arg, const struct mvcc_exported *v)
     struct exporter *x = arg;
 
     x->slice_bytes += v->key.len + v->value.len;
+    if (x->has_no_entry)
+        return;
     if (x->writer != NULL)
         backup_writer_add(x->writer,
                           &(struct backup_record){v->key, v->ts, v->tombstone, v->value});
@@ -187,6 +191,9 @@ static enum status export_span(struct exporter *x, struct backup_span span, stru
 
         x->slice_bytes = 0;
         TRY(replica_export_next(source, err));
+        if (x->has_no_entry && x->slice_bytes > 0)
+            TRY(err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                        "the destination has no entry inside the residency of some rows"));
         checked = x->sum;
         key_bytes += x->slice_bytes;
         if (replica_export_done(source) ||
@@ -219,7 +226,8 @@ static enum status open_writer(struct exporter *x, struct err *err)
     x->folder = (struct backup_folder){.cluster_id = x->request.cluster_id, .cancel = x->cancel};
     TRY(destinations_find(x->b->o.destinations, x->request.destination, &x->folder.destination,
                           err));
-    TRY(backup_writer_open(&x->folder, x->request.region, &x->writer, err));
+    x->has_no_entry = strcmp(x->request.region, BACKUP_NO_ENTRY) == 0;
+    TRY(backup_writer_open(&x->folder, x->has_no_entry ? "" : x->request.region, &x->writer, err));
     backup_writer_set_sizes(x->writer, x->b->o.file_bytes / 4, x->b->o.file_bytes);
 out:
     return st;

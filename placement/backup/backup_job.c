@@ -424,7 +424,8 @@ enum status backup_check_start(struct backups *b, const char *destination,
         }
     }
     TRY(backups_now(b, &now, err));
-    st = backup_scope_read(b, &folder, now - 1, now, &mem, &scope, err);
+    TRY(backup_scope_read(b, &folder, now - 1, now, &mem, &scope, err));
+    st = backup_scope_require_entries(&scope, folder.destination, now, err);
 out:
     backup_scope_fini(&scope);
     arena_fini(&mem);

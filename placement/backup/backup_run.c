@@ -287,6 +287,10 @@ static enum status take_reply(struct round *r, size_t i, const struct backup_rep
     if (!backup_span_holds(queue->items[share->next].span, done.reached))
         return backups_malformed("reply to an export request", err);
     queue->items[share->next].span.start = done.reached;
+    if (done.st == ST_REJECT && queue->items[share->next].missing_region != NULL &&
+        strcmp(done.err.sqlstate, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE) == 0)
+        return backup_scope_refuse(&run->scope, run->o.folder->destination,
+                                   &queue->items[share->next], err);
     if (done.st != ST_OK) {
         note_failure(r, reply->node, queue->items[share->next].span, &done.err);
         share->next = ++share->n_failures == NODE_FAILURES_MAX ? queue->n : share->next + 1;
@@ -329,6 +333,18 @@ out:
     return st;
 }
 
+/* BK10 */
+static enum status check_keys(const struct backup_survey *survey, struct err *err)
+{
+    for (const struct surveyed_node *n = survey->nodes; n < survey->nodes + survey->n_nodes; n++) {
+        if (n->st == ST_REJECT && strcmp(n->err.sqlstate, SQLSTATE_CONFIG_FILE_ERROR) == 0) {
+            *err = n->err;
+            return ST_REJECT;
+        }
+    }
+    return ST_OK;
+}
+
 static enum status run_round(struct round *r, const struct work_spans *work, int n_stalled,
                              struct err *err)
 {
@@ -351,6 +367,7 @@ static enum status run_round(struct round *r, const struct work_spans *work, int
     TRY(backup_survey(run->b, &survey, &r->mem, &r->survey, err));
     r->queues = arena_zalloc(&r->mem, r->survey.n_nodes * sizeof *r->queues);
     r->shares = arena_zalloc(&r->mem, r->survey.n_nodes * sizeof *r->shares);
+    TRY(check_keys(&r->survey, err));
     if (backup_assign(&assignment, work, r->queues, r->problem) == ST_REJECT) {
         *err = *r->problem;
         TRY(ST_REJECT);
@@ -413,6 +430,10 @@ enum status backup_run_collect(struct backup_run *run, struct err *err)
                    err));
     if (!o->digests)
         return ST_OK;
+    for (size_t i = 0; i < run->scope.all.n; i++) { /* no node could verify their digests */
+        if (run->scope.all.items[i].missing_region != NULL)
+            *ARRAY_PUSH(&run->digested) = run->scope.all.items[i].span;
+    }
     qsort(run->exporters.items, run->exporters.n, sizeof *run->exporters.items, by_exported_start);
     st = run_rounds(run, BACKUP_REQUEST_DIGEST, o->to, &run->digested, err);
 out:

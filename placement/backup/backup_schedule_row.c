@@ -120,6 +120,8 @@ static enum status list(struct txn *t, enum txn_lock lock, struct arena *mem,
         s.backed_up_to = state.backed_up_to;
         s.lag_ns = now - (s.backed_up_to != 0 ? s.backed_up_to : jobs[i].created);
         s.last_error = arena_strdup(mem, schedule_state_error(&state));
+        if (s.last_error[0] == '\0')
+            s.last_error = backup_verify_error(jobs, n, &jobs[i], s.schedule.destination, mem);
         (*out)[(*out_n)++] = s;
     }
 out:

@@ -6,8 +6,7 @@
 
 /* Residency */
 
-/* Chooses the entry for resident keys, preferably in a region that has replicas of them. */
-static const char *entry_inside(const struct destination *d, const struct policy *policy)
+const char *backup_entry_inside(const struct destination *d, const struct policy *policy)
 {
     const struct policy_list *lists[] = {&policy->voters, &policy->residency};
 
@@ -23,14 +22,33 @@ static const char *entry_inside(const struct destination *d, const struct policy
     return NULL;
 }
 
-static enum status refuse_residency(const struct destination *d, const struct wanted_range *range,
-                                    struct err *err)
+enum status backup_scope_refuse(const struct backup_scope *scope, const struct destination *d,
+                                const struct work_span *work, struct err *err)
 {
-    (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+    bool dropped = false;
+
+    for (size_t i = 0; i < scope->dead.n; i++)
+        dropped |= backup_span_holds(scope->dead.items[i].span, work->span.start);
+    (void)err_set(err, ST_REJECT,
+                  dropped ? SQLSTATE_SNAPSHOT_TOO_OLD : SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                   "destination \"%s\" has no entry inside the residency of %s", destination_name(d),
-                  range->object);
+                  work->object);
     return err_hint(err, "Add an entry with region=%s to the destination, on every node.",
-                    range->policy->residency.at[0].name);
+                    work->missing_region);
+}
+
+enum status backup_scope_require_entries(const struct backup_scope *scope,
+                                         const struct destination *d, tstamp at, struct err *err)
+{
+    struct work_spans live = backup_scope_remaining(scope, at, &(struct backup_spans){0});
+    enum status st = ST_OK;
+
+    for (size_t i = 0; st == ST_OK && i < live.n; i++) {
+        if (live.items[i].missing_region != NULL)
+            st = backup_scope_refuse(scope, d, &live.items[i], err);
+    }
+    ARRAY_FINI(&live);
+    return st;
 }
 
 static void add_unrestricted(struct work_spans *all, struct bytes start, struct bytes end)
@@ -38,30 +56,38 @@ static void add_unrestricted(struct work_spans *all, struct bytes start, struct 
     *ARRAY_PUSH(all) = (struct work_span){.span = {start, end}, .region = ""};
 }
 
-static enum status cut_by_residency(const struct destination *d, struct backup_scope *scope,
-                                    struct err *err)
+static struct work_span resident_span(const struct destination *d, const struct wanted_range *range)
+{
+    struct work_span work = {.span = {range->start, range->end},
+                             .region = backup_entry_inside(d, range->policy),
+                             .object = range->object};
+
+    if (work.region != NULL) {
+        work.readers = &range->policy->residency;
+    } else { /* any replica can tell that it has no versions */
+        work.region = BACKUP_NO_ENTRY;
+        work.missing_region = range->policy->residency.at[0].name;
+    }
+    return work;
+}
+
+static void cut_by_residency(const struct destination *d, struct backup_scope *scope)
 {
     struct bytes next = {0};
 
     for (size_t i = 0; i < scope->catalog.n_ranges; i++) {
         const struct wanted_range *range = &scope->catalog.ranges[i];
-        const char *region;
 
         if (range->policy == NULL || range->policy->residency.n == 0)
             continue;
-        region = entry_inside(d, range->policy);
-        if (region == NULL)
-            return refuse_residency(d, range, err);
         if (bytes_cmp(next, range->start) < 0)
             add_unrestricted(&scope->all, next, range->start);
-        *ARRAY_PUSH(&scope->all) = (struct work_span){
-            {range->start, range->end}, region, &range->policy->residency, range->object};
+        *ARRAY_PUSH(&scope->all) = resident_span(d, range);
         if (range->end.len == 0)
-            return ST_OK;
+            return;
         next = range->end;
     }
     add_unrestricted(&scope->all, next, bytes_of(NULL, 0));
-    return ST_OK;
 }
 
 /* Dropped spans */
@@ -104,7 +130,7 @@ enum status backup_scope_read(struct backups *b, const struct backup_folder *fol
     TRY(cluster_version_read(at_to, TXN_LOCK_NONE, &out->cluster_version, err));
     if (b->catalog.read != NULL)
         TRY(b->catalog.read(b->catalog.arg, &query, mem, &out->catalog, err));
-    st = cut_by_residency(folder->destination, out, err);
+    cut_by_residency(folder->destination, out);
 out:
     txn_free(at_from);
     txn_free(at_to);

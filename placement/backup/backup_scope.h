@@ -10,11 +10,16 @@
 #include "base/array.h"
 #include "placement/backup/backups.h"
 
+/* In place of a region: the keys have a residency in which the destination has no entry. A backup
+ * can cover them only if it needs none of their versions. */
+#define BACKUP_NO_ENTRY "no entry"
+
 struct work_span {
     struct backup_span span;
     const char *region;                /* of the destination's entry; "" is the home entry */
     const struct policy_list *readers; /* the regions of the nodes that may read it; NULL: any */
     const char *object;                /* that has the residency */
+    const char *missing_region;        /* with BACKUP_NO_ENTRY: one that would do */
 };
 
 /* Ascending and disjoint. */
@@ -36,7 +41,7 @@ struct backup_scope {
 };
 
 /* Reads the scope of a backup of (from, to]; `from` is 0 for a full one. Keys and texts go into
- * mem. 55000: the destination has no entry inside some residency. 72000: the history is gone. */
+ * mem. 72000: the history is gone. */
 enum status backup_scope_read(struct backups *b, const struct backup_folder *folder, tstamp from,
                               tstamp to, struct arena *mem, struct backup_scope *out,
                               struct err *err) MRD_CHECKED;
@@ -47,6 +52,15 @@ void backup_scope_fini(struct backup_scope *scope);
  * may be in any order and may overlap. */
 struct work_spans backup_scope_remaining(const struct backup_scope *scope, tstamp live_at,
                                          const struct backup_spans *done);
+
+/* The error for a span with BACKUP_NO_ENTRY that has versions: 55000, or 72000 if it has been
+ * dropped, because a full backup then succeeds. */
+enum status backup_scope_refuse(const struct backup_scope *scope, const struct destination *d,
+                                const struct work_span *work, struct err *err);
+/* 55000 if keys that were not dropped by `at` have no entry. */
+enum status backup_scope_require_entries(const struct backup_scope *scope,
+                                         const struct destination *d, tstamp at,
+                                         struct err *err) MRD_CHECKED;
 
 /* The lower of two ends of spans. */
 static inline struct bytes backup_lower_end(struct bytes a, struct bytes b)

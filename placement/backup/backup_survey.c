@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "placement/backup/backups_int.h"
+#include "placement/backup/key_agreement.h"
 #include "storage/store.h"
 
 enum { SURVEY_TIMEOUT_S = 3, FLAG_LEADS = 1, FLAG_ALONE = 2 };
@@ -61,6 +62,8 @@ enum status backup_serve_survey(struct backups *b, struct rd *in, struct buf *ou
     const char *name;
     int64_t track_ns;
     tstamp trim_ts;
+    node_id sender;
+    struct bytes keys;
     struct arena mem;
     enum status st;
 
@@ -68,8 +71,11 @@ enum status backup_serve_survey(struct backups *b, struct rd *in, struct buf *ou
     name = backups_read_text(in, &mem);
     track_ns = (int64_t)rd_u64(in);
     trim_ts = (tstamp)rd_u64(in);
+    sender = rd_u32(in);
+    keys = rd_bytes(in);
     TRY(in->bad ? backups_malformed("backup survey", err) : ST_OK);
     TRY(destinations_find(b->o.destinations, name, &destination, err));
+    TRY(key_agreement_check(destination, keys, sender, err));
     if (track_ns > 0)
         track_changed_keys(b, track_ns, trim_ts);
     buf_put_bytes(out, bytes_str(b->region));
@@ -133,6 +139,19 @@ static void read_node(const struct backup_reply *reply, struct arena *mem,
     qsort(out->replicas, n, sizeof *out->replicas, by_start);
 }
 
+static void put_keys(const struct backups *b, const char *name, struct buf *out)
+{
+    struct destination *destination;
+    struct buf keys = {0};
+    struct err ignored; /* this node's own answer reports it */
+
+    if (destinations_find(b->o.destinations, name, &destination, &ignored) == ST_OK)
+        key_agreement_describe(destination, &keys);
+    buf_put_u32(out, b->o.node);
+    buf_put_bytes(out, buf_bytes(&keys));
+    buf_fini(&keys);
+}
+
 enum status backup_survey(struct backups *b, const struct backup_survey_options *options,
                           struct arena *mem, struct backup_survey *out, struct err *err)
 {
@@ -148,6 +167,7 @@ enum status backup_survey(struct backups *b, const struct backup_survey_options 
     buf_put_bytes(&request, bytes_str(options->destination));
     buf_put_u64(&request, (uint64_t)options->track_ns);
     buf_put_u64(&request, (uint64_t)options->trim_ts);
+    put_keys(b, options->destination, &request);
     for (size_t i = 0; i < n; i++)
         backup_calls_send(calls, ids[i], buf_bytes(&request), SURVEY_TIMEOUT_S * (int64_t)NS_PER_S);
     for (size_t i = 0; i < n; i++) {

@@ -204,7 +204,8 @@ enum status backup_verify_chain(struct backups *b, struct job_task *task,
                                 struct backup_verification *out, struct err *err)
 {
     const char *destination = destination_name(folder->destination);
-    const struct backup_verify_options options = {t, "", report_progress, task};
+    const struct backup_verify_options options = {
+        .t = t, .region = "", .progress = report_progress, .arg = task};
     struct err unrecorded;
     tstamp now;
     enum status st;
@@ -225,6 +226,11 @@ enum status backup_verify_chain(struct backups *b, struct job_task *task,
         if (backups_now(b, &now, &unrecorded) != ST_OK ||
             backup_record_verification(folder, out, now, &unrecorded) != ST_OK)
             log_err(b->o.log, LOG_WARN, "backup.damage_unrecorded", &unrecorded);
+    } else if (job_task_check(task, NULL) == ST_OK &&
+               strcmp(err->sqlstate, SQLSTATE_INVALID_PARAMETER_VALUE) != 0) { /* not a bad time */
+        metric_add(b->m.verify_failures, 1);
+        log_event(b->o.log, LOG_ERROR, "backup.verify_failed", "destination=\"%s\" error=\"%s\"",
+                  destination, err->msg);
     }
 out:
     return st;
@@ -276,6 +282,25 @@ enum status backup_verify_create(struct backups *b, struct txn *txn,
                    out_job, err);
     buf_fini(&args);
     return st;
+}
+
+const char *backup_verify_error(const struct job *jobs, size_t n, const struct job *schedule,
+                                const char *destination, struct arena *mem)
+{
+    const char *what = arena_printf(mem, "backups in %s", destination);
+
+    for (size_t i = n; i-- > 0 && jobs[i].id > schedule->id;) {
+        const struct job *j = &jobs[i];
+
+        if (strcmp(j->kind, verify_kind) != 0 || strcmp(j->what, what) != 0)
+            continue;
+        if (j->state == JOB_DONE)
+            break;
+        if (j->state == JOB_FAILED &&
+            strcmp(j->error.sqlstate, SQLSTATE_INVALID_PARAMETER_VALUE) != 0)
+            return arena_printf(mem, "verification failed: %s", j->error.msg);
+    }
+    return "";
 }
 
 struct creation {

@@ -48,9 +48,9 @@ static void register_metrics(struct backups *b)
                                      "Backups that the jobs of this node completed.");
     b->m.failures = metrics_counter(m, "meridian_backup_failures_total",
                                     "Backups that failed in the jobs of this node.");
-    b->m.verify_failures =
-        metrics_counter(m, "meridian_backup_verify_failures_total",
-                        "Verifications in the jobs of this node that found a damaged backup.");
+    b->m.verify_failures = metrics_counter(
+        m, "meridian_backup_verify_failures_total",
+        "Verifications in the jobs of this node that found damage or could not finish.");
     b->m.lag_seconds =
         metrics_gauge(m, "meridian_backup_lag_seconds",
                       "Age of the last backup of the schedule that lags most; 0 without one.");

@@ -147,4 +147,8 @@ enum status backup_schedules_list(struct backups *b, const struct txn_patience *
                                   struct arena *mem, struct backup_schedule_status **out,
                                   size_t *out_n, struct err *err) MRD_CHECKED;
 
+/* The region of the entry for keys with this policy's residency, preferably one that has replicas
+ * of them. NULL if the destination has none. */
+const char *backup_entry_inside(const struct destination *d, const struct policy *policy);
+
 #endif

@@ -86,6 +86,10 @@ void backup_verify_register(struct backups *b);
 enum status backup_verify_create(struct backups *b, struct txn *txn,
                                  const struct backup_folder *folder, tstamp t, uint64_t *out_job,
                                  struct err *err) MRD_CHECKED;
+/* The error of the destination's last verification job since the schedule began, or "". The jobs
+ * are in the order of their ids. */
+const char *backup_verify_error(const struct job *jobs, size_t n, const struct job *schedule,
+                                const char *destination, struct arena *mem);
 /* Verifies the chain at t, each region's files inside that region, and records the result. */
 enum status backup_verify_chain(struct backups *b, struct job_task *task,
                                 const struct backup_folder *folder, tstamp t,

@@ -49,12 +49,13 @@ void dump_emit(const struct dumper *d, enum dump_part part, const char *fmt, ...
     va_start(args, fmt);
     (void)vsnprintf(sql, size, fmt, args);
     va_end(args);
-    d->o->emit(d->o->arg, &(struct dump_statement){.sql = sql, .part = part});
+    d->o->emit(d->o->arg, &(struct dump_statement){.sql = sql, .part = part, .of = *d->current});
 }
 
 void dump_emit_buf(const struct dumper *d, struct buf *sql_take)
 {
-    d->o->emit(d->o->arg, &(struct dump_statement){.sql = take_text(sql_take, d->mem)});
+    d->o->emit(d->o->arg,
+               &(struct dump_statement){.sql = take_text(sql_take, d->mem), .of = *d->current});
 }
 
 bool dump_is_printed(const struct dumper *d, uint32_t id)
@@ -115,6 +116,7 @@ static struct dumper dumper_of(const struct dump_options *o)
                            .mem = o->mem,
                            .text = {.catalog = o->catalog, .env = o->env, .mem = o->mem},
                            .states = arena_zalloc(o->mem, n * sizeof(enum dump_state)),
+                           .current = arena_zalloc(o->mem, sizeof(struct object *)),
                            .postponed = arena_zalloc(o->mem, n * sizeof(bool *))};
 }
 
@@ -161,6 +163,7 @@ static void create_with_needs(const struct dumper *d, const struct object *first
         w.top = w.top->below;
         if (*state == DUMP_CREATED)
             continue;
+        *d->current = o;
         if (o->table != NULL)
             dump_create_table(d, o);
         else
@@ -230,10 +233,12 @@ static void print_selected(const struct dumper *d)
     create_all(d);
     for (size_t k = 0; k < sizeof passes / sizeof passes[0]; k++) {
         for (size_t i = 0; i < c->n_objects; i++) {
+            *d->current = &c->objects[i];
             if (d->states[i] != DUMP_OUTSIDE)
                 passes[k](d, &c->objects[i]);
         }
     }
+    *d->current = NULL;
 }
 
 void dump_objects(const struct dump_options *o, const struct object *const *objects, size_t n)

@@ -25,6 +25,7 @@ struct dump_statement {
     enum dump_part part;
     const struct table *table; /* these two are set for DUMP_FOREIGN_KEY */
     const struct constraint *constraint;
+    const struct object *of; /* what it creates or completes; may be NULL for other parts */
 };
 
 struct dump_options {

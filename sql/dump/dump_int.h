@@ -15,6 +15,7 @@ enum dump_state {
 };
 
 struct dumper {
+    const struct object **current; /* the object whose statements are being printed, or NULL */
     const struct dump_options *o;
     const struct catalog *catalog;
     struct arena *mem;

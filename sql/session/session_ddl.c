@@ -12,6 +12,7 @@
 #include "sql/session/session_int.h"
 #include "sql/session/session_mode.h"
 #include "sql/session/session_past.h"
+#include "sql/session/session_take_backup.h"
 
 /* The rows of CREATE TABLE AS, read before the schema changes. One part in so many of the statement's memory is for them, the rest go to a file. */
 enum { GATHERED_PART = 4 };
@@ -464,6 +465,8 @@ enum status session_ddl(struct session *s, const struct stmt *stmt, char *tag, s
                                : change_alone(s, &env, stmt, err));
     if (changed)
         session_audit_change(s, stmt);
+    if (stmt->kind == STMT_PLACEMENT && !in_block)
+        session_warn_of_schedules(s, stmt->placement->policy);
     (void)snprintf(tag, size, "%s", ddl_tag(stmt));
     if (env.rows != NULL && changed && !stmt->create_as->no_data)
         (void)snprintf(tag, size, "SELECT %zu", count_gathered(&rows));

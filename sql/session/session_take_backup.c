@@ -376,3 +376,31 @@ out:
     arena_fini(&mem);
     return final(st, err);
 }
+
+void session_warn_of_schedules(struct session *s, const struct policy *policy)
+{
+    const struct txn_patience how = session_patience(s);
+    struct backups *b = s->db->opts.backups;
+    struct backup_schedule_status *all;
+    struct destination *d;
+    struct arena mem;
+    struct err ignored; /* it is only advice */
+    size_t n = 0;
+
+    if (b == NULL || policy == NULL || policy->residency.n == 0)
+        return;
+    arena_init(&mem, 0);
+    if (backup_schedules_list(b, &how, &mem, &all, &n, &ignored) != ST_OK)
+        n = 0;
+    for (size_t i = 0; i < n; i++) {
+        const char *name = all[i].schedule.destination;
+
+        if (destinations_find(backups_destinations(b), name, &d, &ignored) == ST_OK &&
+            backup_entry_inside(d, policy) == NULL)
+            session_notice(s, SQLSTATE_WARNING, "WARNING",
+                           "backup destination \"%s\" has no entry inside this residency, so its "
+                           "schedule stops at the first such row",
+                           name);
+    }
+    arena_fini(&mem);
+}

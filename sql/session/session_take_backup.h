@@ -23,4 +23,7 @@ enum status session_drop_schedule(struct session *s, const struct backup_stmt *t
 enum status session_show_schedules(struct session *s, const struct backup_stmt *t,
                                    const struct row_out *out, struct err *err) MRD_CHECKED;
 
+/* After SET PLACEMENT: warns of each schedule that cannot store rows with this policy. */
+void session_warn_of_schedules(struct session *s, const struct policy *policy);
+
 #endif

@@ -47,9 +47,10 @@ struct restore_run {
 
     /* The checkpoint. */
     enum restore_phase phase;
-    uint32_t table;     /* the source's table that is being loaded */
-    struct bytes after; /* its last key that is loaded; empty: none is */
-    uint64_t n_rows;    /* loaded so far, of all tables */
+    uint32_t table;        /* the source's table that is being loaded */
+    struct bytes after;    /* its last key that is loaded; empty: none is */
+    uint64_t n_rows;       /* loaded so far, of all tables */
+    struct bytes warnings; /* for the client, one a line */
 };
 
 /* table_restore_session.c: the job's session */

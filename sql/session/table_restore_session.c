@@ -132,10 +132,12 @@ enum status restore_save(struct restore_run *run, struct txn *t, enum restore_ph
     buf_put_varint(&row, run->table);
     buf_put_bytes(&row, run->after);
     buf_put_varint(&row, run->n_rows);
+    buf_put_bytes(&row, run->warnings);
     TRY(job_task_save(run->task, t, buf_bytes(&row), err));
     if (phase == PHASE_DONE) {
         buf_reset(&row);
         buf_put_varint(&row, run->n_rows);
+        buf_put_bytes(&row, run->warnings);
         TRY(job_task_finish(run->task, t, buf_bytes(&row), err));
     }
 out:
@@ -155,6 +157,7 @@ enum status restore_read_checkpoint(struct restore_run *run, struct err *err)
     run->table = (uint32_t)rd_varint(&r);
     run->after = rd_bytes(&r);
     run->n_rows = rd_varint(&r);
+    run->warnings = rd_bytes(&r);
     if (r.bad || format != CHECKPOINT_FORMAT || run->phase > PHASE_DONE)
         return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
                        "the checkpoint of a restore job is damaged or has an unknown format");

@@ -14,7 +14,7 @@
 #include "sql/session/session_dump.h"
 #include "sql/session/table_restore.h"
 
-enum { STATEMENTS_PER_TRANSACTION = 100, RESIDENCY_POLL_MS = 250 };
+enum { STATEMENTS_PER_TRANSACTION = 100, RESIDENCY_POLL_MS = 250, WARNINGS_BYTES = 4096 };
 
 enum stage { BEFORE_ROWS, AFTER_ROWS, WITH_NAME };
 
@@ -24,6 +24,7 @@ struct staged {
     struct {
         ARRAY_OF(struct dump_statement)
     } script;
+    bool *omitted; /* for each object of `named`: it could not be created */
 };
 
 /* The script */
@@ -89,6 +90,7 @@ static enum status print_script(struct staged *g, struct err *err)
     else
         TRY(staging_catalog(run->source->all, r, run->job, &g->named, err));
     o.catalog = g->named;
+    g->omitted = arena_zalloc(&run->mem, (g->named->n_objects + 1) * sizeof *g->omitted);
     for (size_t i = 0; i < r->n_tables; i++)
         tables[i] = catalog_object_by_id(g->named, r->tables[i].source);
     session_enter_catalog(run->session, g->named, &saved);
@@ -127,19 +129,23 @@ struct script_part {
     const struct staged *g;
     enum stage stage;
     size_t from, to;
+    const struct dump_statement *failed; /* the one that was refused, or NULL */
 };
 
 static enum status run_part(struct restore_run *run, void *arg, struct err *err)
 {
-    const struct script_part *part = arg;
+    struct script_part *part = arg;
+    const struct staged *g = part->g;
     enum status st = ST_OK;
 
     for (size_t i = part->from; i < part->to; i++) {
-        const struct dump_statement *statement = &part->g->script.items[i];
+        const struct dump_statement *statement = &g->script.items[i];
 
-        if (stage_of(part->g, statement) != part->stage)
+        if (stage_of(g, statement) != part->stage ||
+            (statement->of != NULL && g->omitted[statement->of - g->named->objects]))
             continue;
         st = restore_sql(run, statement->sql, err);
+        part->failed = st == ST_REJECT ? statement : NULL;
         if (st == ST_REJECT && strstr(statement->sql, " SET PLACEMENT (") != NULL)
             (void)err_hint(err, "To restore without placement policies, add WITH (placement = "
                                 "'drop').");
@@ -147,6 +153,36 @@ static enum status run_part(struct restore_run *run, void *arg, struct err *err)
     }
 out:
     return st;
+}
+
+/* A view or function whose text no longer binds, as after an overload has made a call ambiguous,
+ * must not keep the rows from coming back. Returns false if the error is of another kind. */
+static bool omit_failed(struct script_part *part, const struct err *why)
+{
+    const struct staged *g = part->g;
+    const struct object *o = part->failed != NULL ? part->failed->of : NULL;
+    struct restore_run *run = g->run;
+    const char *note;
+
+    if (o == NULL || (o->view == NULL && o->function == NULL) ||
+        strncmp(why->sqlstate, "42", 2) != 0)
+        return false;
+    for (const struct dump_statement *s = g->script.items; s < part->failed; s++) {
+        if (s->of == o) /* it exists, and must not stay without its owner or privileges */
+            return false;
+    }
+    g->omitted[o - g->named->objects] = true;
+    part->failed = NULL;
+    if (run->warnings.len > WARNINGS_BYTES)
+        return true;
+    note = arena_printf(&run->mem, "%.*s%s %s is not restored: %s\n", (int)run->warnings.len,
+                        (const char *)run->warnings.ptr, object_kind_name(o->kind),
+                        names_show_full(g->named, o, &run->mem), why->msg);
+    if (strlen(note) > WARNINGS_BYTES)
+        note = arena_printf(&run->mem, "%sfurther objects that are not restored are not listed\n",
+                            note);
+    run->warnings = bytes_str(note);
+    return true;
 }
 
 struct position {
@@ -184,10 +220,14 @@ static enum status create_objects(const struct staged *g, struct err *err)
     struct script_part part = {.g = g, .stage = BEFORE_ROWS};
     enum status st = ST_OK;
 
+    run->warnings = bytes_str("");
     for (; part.from < g->script.n; part.from = part.to) {
         part.to = part.from + STATEMENTS_PER_TRANSACTION;
         part.to = part.to < g->script.n ? part.to : g->script.n;
-        TRY(restore_in_transaction(run, run_part, &part, err));
+        do
+            st = restore_in_transaction(run, run_part, &part, err);
+        while (st == ST_REJECT && omit_failed(&part, err));
+        TRY(st);
     }
     for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
         struct position p = {.g = g, .sequence = o->id};

@@ -450,6 +450,14 @@ static void pass_progress(void *session, const struct err *note, const char *sev
         sink->flush(sink->arg);
 }
 
+static void pass_warnings(struct planning *p, struct bytes lines)
+{
+    char *rest = lines.len > 0 ? arena_strndup(&p->mem, (const char *)lines.ptr, lines.len) : NULL;
+
+    while (rest != NULL && *rest != '\0')
+        warn(p->s, strsep(&rest, "\n"));
+}
+
 static enum status run_job(struct planning *p, size_t n_tables, uint64_t id,
                            const struct row_out *out, struct err *err)
 {
@@ -471,6 +479,7 @@ static enum status run_job(struct planning *p, size_t n_tables, uint64_t id,
     TRY(job_get(p->s->db->opts.jobs, id, NULL, &p->mem, &job, err));
     result = rd_of(job.at);
     row[3].i = (int64_t)rd_varint(&result);
+    pass_warnings(p, rd_bytes(&result));
     (void)out->row(out->arg, row, sizeof row / sizeof row[0]); /* the caller notes a refusal */
 out:
     return st;
