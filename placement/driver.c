@@ -453,7 +453,8 @@ static void make_way(struct driver *d)
         .deadline_mono_ns = mono_now() + COURSE_AGAIN_MS * (int64_t)NS_PER_MS, .cancel = &d->stop};
     struct err err;
 
-    for (struct group *g = NULL; (g = store_next_group(d->o.store, g)) != NULL;)
+    group_scan_begin(&d->way_scan, d->o.store, 0);
+    for (struct group *g; (g = group_scan_next(&d->way_scan)) != NULL;)
         if (group_in_the_way(g) && !group_is_over(g) && members_leave(g, &wait, &err) != ST_OK)
             log_err(d->o.log, LOG_DEBUG, "placement.in_the_way", &err);
 }

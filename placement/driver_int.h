@@ -10,6 +10,7 @@
 #include "placement/core/course.h"
 #include "placement/driver.h"
 #include "storage/group/members.h"
+#include "storage/group_scan.h"
 
 #define DRIVER_DRAIN          "node drain"
 #define DRIVER_PLACEMENT      "placement"
@@ -80,7 +81,8 @@ struct driver {
     struct driver_options o;
     bool stop; /* any thread sets it, by __atomic: also the `cancel` of what blocks */
     struct metric *m_moves;
-    int64_t look_mono; /* of the driver's thread: then it looks at the policies again */
+    int64_t look_mono;          /* of the driver's thread: then it looks at the policies again */
+    struct group_scan way_scan; /* of the same thread */
 
     pthread_mutex_t mu; /* a leaf; guards what follows */
     struct drive *drives;

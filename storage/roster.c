@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/status.h"
+#include "storage/awake_set.h"
 
 static void append(struct group ***list, size_t *n, size_t *cap, struct group *g)
 {
@@ -53,6 +54,7 @@ void roster_activate(struct roster *r, struct group *g)
     g->active = true;
     if (atomic_load_explicit(&g->resting, memory_order_relaxed)) {
         atomic_store(&g->resting, false);
+        awake_set_wake(g);
         r->n_resting--;
     }
     timers_clear(&r->timers, &g->timer);
@@ -90,6 +92,7 @@ void roster_rest(struct roster *r, struct group *g)
     g->active = false;
     r->n_resting++;
     group_trim(g);
+    awake_set_rest(g);
     atomic_store(&g->resting, true);
 }
 

@@ -162,6 +162,7 @@ enum status store_make_group(struct store *s, group_id number, const struct grou
     upkeep_take(s->upkeep, g);
     if (s->born != NULL)
         s->born(s->born_arg, g);
+    awake_set_add(&s->awake, g);
     registry_add(s->groups, g);
     store_place_group(s, g);
     worker_take(s->worker, g);
@@ -472,6 +473,7 @@ void store_close(struct store *s)
     ASSERT(s->phase != STORE_RUNNING);
     snapshots_free(s->snapshots);
     registry_free(s->groups);
+    awake_set_fini(&s->awake);
     upkeep_free(s->upkeep);
     logwriter_free(s->logwriter);
     worker_free(s->worker);

@@ -7,6 +7,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
+#include "storage/awake_set.h"
 #include "storage/cluster/identities.h"
 #include "storage/log/logwriter.h"
 #include "storage/log/plog.h"
@@ -48,9 +49,10 @@ struct store {
     struct plog_identity identity;
     struct metrics *own_metrics; /* owned; only if none were given */
     struct store_metrics m;
-    struct rpc *rpc;                          /* borrowed */
-    enum store_phase phase;                   /* the wiring thread's */
-    int64_t quiet_until_mono;                 /* store_quiet_until */
+    struct rpc *rpc;          /* borrowed */
+    enum store_phase phase;   /* the wiring thread's */
+    int64_t quiet_until_mono; /* store_quiet_until */
+    struct awake_set awake;
     struct registry *groups;                  /* owned */
     struct worker *worker;                    /* owned */
     struct waker *waker;                      /* the worker's */

@@ -78,6 +78,8 @@ struct upkeep {
     _Atomic bool called;  /* upkeep_call */
     /* How large its tablet is is being found out, or was last. NULL: the first comes next. */
     struct group *walked;
+    bool walking; /* some tablet's size is to be found out */
+    struct group_scan scan;
     struct arena keeps_mem;
     struct keeps keeps; /* how long histories are, when last looked; at NULL: not known */
     int64_t keeps_mono;
@@ -679,6 +681,7 @@ static bool reports_size(const struct upkeep *u, struct group *g)
 /* True: there is more to do. */
 static bool walk_one(struct upkeep *u, struct group *g, size_t *io_versions)
 {
+    size_t before = *io_versions;
     bool more = false;
     enum status st;
     struct err err;
@@ -686,6 +689,8 @@ static bool walk_one(struct upkeep *u, struct group *g, size_t *io_versions)
     if (!reports_size(u, g))
         return false;
     st = tablet_walk(g->tablet, io_versions, &more, &err);
+    if (more || *io_versions < before) /* a new size may call for a split */
+        group_mark(g);
     if (st != ST_OK)
         judge(u, st, &err);
     return more && st == ST_OK;
@@ -780,24 +785,38 @@ static void forget_log(struct upkeep *u, struct group *g)
     g->maintenance->forgotten = st == ST_OK;
 }
 
+/* True: it has more to do at once. */
+static bool maintain(struct upkeep *u, struct group *g)
+{
+    bool more = false;
+
+    if (atomic_load(&g->over)) {
+        forget_log(u, g);
+        return false;
+    }
+    drop_head(u, g);
+    more |= store_has_reserve(u->store) && collect(u, g);
+    more |= store_has_reserve(u->store) && group_sweep_on(g);
+    more |= store_has_reserve(u->store) && move(u, g);
+    u->walking = u->walking || (reports_size(u, g) && tablet_needs_walk(g->tablet));
+    if (more || g->maintenance->dropped < atomic_load(&g->erased))
+        group_mark(g);
+    return more;
+}
+
 int64_t upkeep_round(struct upkeep *u)
 {
     int64_t interval = u->store->o.checkpoint_interval_ns;
-    bool collecting = false, moving = false;
+    bool more = false;
 
     store_look_at_disk(u->store);
     checkpoint_if_due(u);
-    for (struct group *g = NULL; (g = next_group(u, g)) != NULL;) {
-        if (atomic_load(&g->over)) {
-            forget_log(u, g);
-            continue;
-        }
-        drop_head(u, g);
-        collecting |= store_has_reserve(u->store) && collect(u, g);
-        collecting |= store_has_reserve(u->store) && group_sweep_on(g);
-        moving |= store_has_reserve(u->store) && move(u, g);
-    }
-    if (walk(u) || collecting || moving)
+    /* On a low disk every tablet must give up what it can. */
+    group_scan_begin(&u->scan, u->store, store_read_only(u->store) ? SIZE_MAX : GROUP_SCAN_IDLE);
+    for (struct group *g; (g = group_scan_next(&u->scan)) != NULL;)
+        more |= maintain(u, g);
+    u->walking = u->walking && walk(u);
+    if (u->walking || more)
         return COLLECT_PAUSE_NS;
     return interval / 2 < TICK_NS ? interval / 2 : TICK_NS;
 }

@@ -181,7 +181,9 @@ static bool idle(struct txn_space *s)
     none = s->ops == NULL && s->n_releases == 0 && s->decided == NULL;
     pthread_mutex_unlock(&s->mu);
     none = none && !has_open(s) && !atomic_load(&s->gate.used) && service_idle(&s->service);
-    for (struct group *g = NULL; none && (g = store_next_group(s->o.store, g)) != NULL;)
+    if (none) /* each tick marks the leaders that are not idle */
+        group_scan_begin(&s->doze_scan, s->o.store, 0);
+    for (struct group *g; none && (g = group_scan_next(&s->doze_scan)) != NULL;)
         none = leader_idle(space_leader(g));
     return none;
 }
@@ -248,11 +250,13 @@ static bool sleep_tick(struct txn_space *s)
 static void find_awake(struct txn_space *s, int64_t now)
 {
     bool all = now - s->all_mono >= NS_PER_S;
+    struct group_scan *scan = all ? &s->second_scan : &s->tick_scan;
 
     s->n_awake = 0;
     if (all)
         s->all_mono = now;
-    for (struct group *g = NULL; (g = store_next_group(s->o.store, g)) != NULL;) {
+    group_scan_begin(scan, s->o.store, all ? GROUP_SCAN_IDLE : 0);
+    for (struct group *g; (g = group_scan_next(scan)) != NULL;) {
         if (!all && leader_rests(space_leader(g)))
             continue;
         if (s->n_awake == s->cap_awake) {

@@ -9,6 +9,7 @@
 
 #include "base/clock.h"
 #include "base/fault.h"
+#include "storage/group_scan.h"
 #include "storage/store.h"
 #include "txn/core/lock_budget.h"
 #include "txn/core/readset.h"
@@ -83,6 +84,8 @@ struct txn_space {
     int64_t all_mono;     /* the ticker's: when it looked after tablets that rest */
     struct group **awake; /* owned, the ticker's: what it looks after in this tick */
     size_t n_awake, cap_awake;
+    struct group_scan tick_scan, second_scan, doze_scan; /* the ticker's */
+    struct group_scan frozen_scan, map_scan, cut_scan;   /* of the thread that tends tablets */
     int64_t overdue_mono; /* as the next the ticker's: commit_many.c */
     bool looks_for_overdue;
     pthread_mutex_t mu; /* lock 3; guards what follows */

@@ -86,6 +86,7 @@ enum status group_sweep(struct group *g, const struct group_erasure *what, struc
         goto out;
     if (atomic_compare_exchange_strong(&g->sweep, &none, s))
         s = NULL;
+    group_mark(g);
     upkeep_call(g->store->upkeep);
     st = rows_are_left(err);
 out:
@@ -118,6 +119,7 @@ static bool is_log_cut(struct group *g, tstamp died)
         g->erased_ts = tablet_applied_ts(g->tablet);
         atomic_store(&g->erased, tablet_applied(g->tablet));
     }
+    group_mark(g);
     is = g->report.first > atomic_load(&g->erased);
     pthread_mutex_unlock(&g->mu);
     return is;
@@ -142,5 +144,6 @@ void group_erase_old_log(struct group *g)
     if (atomic_load(&g->erased) < since)
         atomic_store(&g->erased, since);
     pthread_mutex_unlock(&g->mu);
+    group_mark(g);
     upkeep_call(g->store->upkeep);
 }

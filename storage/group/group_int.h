@@ -75,6 +75,7 @@ struct group {
     group_id number;
     struct group *_Atomic next; /* the registry's, as the next */
     struct registry_node place;
+    _Atomic uint64_t *active_at;     /* its place in the store's awake_set.h */
     struct maintenance *maintenance; /* owned; upkeep's */
     struct store *store;             /* borrowed */
     struct tablet *tablet;           /* owned */

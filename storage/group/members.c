@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "storage/group/ask.h"
 #include "storage/group/group_int.h"
+#include "storage/group/members_int.h"
 #include "storage/store_int.h"
 
 enum { AGAIN_MIN_NS = 1 * NS_PER_MS, AGAIN_MAX_NS = 20 * NS_PER_MS };
@@ -45,9 +46,8 @@ enum status members_confirm(struct group *g, struct group_ask *out, struct err *
                    (unsigned long long)g->number, g->store->o.node);
 }
 
-/* *io_pause_ns: 0 at first; grows from one time to the next. */
-static enum status pause_for(struct group *g, const struct members_wait *wait, int64_t *io_pause_ns,
-                             const char *what, struct err *err)
+enum status members_pause(struct group *g, const struct members_wait *wait, int64_t *io_pause_ns,
+                          const char *what, struct err *err)
 {
     bool canceled = wait->cancel != NULL && __atomic_load_n(wait->cancel, __ATOMIC_RELAXED);
 
@@ -84,7 +84,7 @@ enum status members_ask(struct group *g, const struct members_wait *wait, struct
         ask_leader(g, out);
         if (out->leads)
             return ST_OK;
-        TRY(pause_for(g, wait, &pause, "no node reports being its leader", err));
+        TRY(members_pause(g, wait, &pause, "no node reports being its leader", err));
     }
 out:
     return st;
@@ -101,7 +101,7 @@ static enum status settled(struct group *g, const struct members_wait *wait, str
         TRY(members_ask(g, wait, a, err));
         if (a->settled && !a->config.joint)
             return ST_OK;
-        TRY(pause_for(g, wait, &pause, "a membership change is in progress", err));
+        TRY(members_pause(g, wait, &pause, "a membership change is in progress", err));
     }
 out:
     return st;
@@ -336,7 +336,7 @@ static enum status change(struct group *g, const struct wish *w, const struct me
             TRY(propose(g, &want, wait->guard, &a, err));
         else if (paxos_config_votes(&want, a.leader))
             return ST_OK;
-        TRY(pause_for(g, wait, &pause, why_not_yet(&a), err));
+        TRY(members_pause(g, wait, &pause, why_not_yet(&a), err));
     }
 out:
     return st;
@@ -503,55 +503,11 @@ enum status members_lead(struct group *g, node_id node, const struct members_wai
         ask_leader(g, &a);
         if (a.leads && a.verdict == PAXOS_FLAWED)
             return no_such(g, "is not a voter with a full replica of", node, err);
-        TRY(pause_for(g, wait, &pause,
-                      a.verdict == PAXOS_BEHIND ? "it has not caught up" : "it is in progress",
-                      err));
+        TRY(members_pause(g, wait, &pause,
+                          a.verdict == PAXOS_BEHIND ? "it has not caught up" : "it is in progress",
+                          err));
         TRY(members_ask(g, wait, &a, err));
     }
-out:
-    return st;
-}
-
-bool members_can_transfer(struct group *g)
-{
-    struct group_ask a;
-
-    if (group_leader(g) != g->store->o.node)
-        return false;
-    members_look(g, &a);
-    for (size_t i = 0; i < a.n_peers; i++)
-        if (a.peers[i].answers)
-            return true;
-    return false;
-}
-
-enum status members_transfer_all(struct store *s, const struct members_wait *wait, struct err *err)
-{
-    struct group *last = NULL;
-    struct group_ask a;
-    int64_t pause = 0;
-    enum status st = ST_OK;
-
-    for (;;) {
-        struct group *pending = NULL;
-
-        /* Only this node is asked: a request that followed the leadership would move it again. */
-        for (struct group *g = NULL; (g = store_next_group(s, g)) != NULL;) {
-            if (group_is_over(g) || !members_can_transfer(g))
-                continue;
-            a = (struct group_ask){.wish = GROUP_TRANSFER};
-            ask_here(g, &a);
-            pending = g;
-        }
-        if (pending == NULL)
-            break;
-        last = pending;
-        if (!group_is_over(pending))
-            TRY(pause_for(pending, wait, &pause, "a leader transfer is in progress", err));
-    }
-    /* The node stays until the last successor leads. */
-    if (last != NULL && !group_is_over(last))
-        st = members_ask(last, wait, &a, err);
 out:
     return st;
 }

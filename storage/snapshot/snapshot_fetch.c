@@ -200,7 +200,8 @@ static void ask(struct snapshots *sh, int64_t mono)
     if (mono - sh->asked_mono < ASK_NS)
         return;
     sh->asked_mono = mono;
-    for (struct group *g = NULL; (g = registry_next(s->groups, g)) != NULL;) {
+    group_scan_begin(&sh->ask_scan, s, 0); /* a group without state stays awake */
+    for (struct group *g; (g = group_scan_next(&sh->ask_scan)) != NULL;) {
         struct snapshot_msg m = {.kind = SNAPSHOT_ASK, .group = g->number};
         node_id leader = group_leader(g);
 
@@ -250,6 +251,7 @@ static bool is_taken(struct snapshots *sh, const struct snapshot_head *head)
             range_cut(tablet_range(g->tablet), &start, &end) &&
             !group_may_give_way(g, head->group, &head->range)) {
             atomic_store(&g->in_the_way, true); /* for good, if this node has no part in it */
+            group_mark(g);
             return true;
         }
     }

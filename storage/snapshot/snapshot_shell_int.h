@@ -9,6 +9,7 @@
 #include <stdatomic.h>
 
 #include "base/clock.h"
+#include "storage/group_scan.h"
 #include "storage/inbox.h"
 #include "storage/snapshot/snapshot_msg.h"
 #include "storage/snapshot/snapshot_shell.h"
@@ -74,6 +75,7 @@ struct snapshots {
     struct buf out;
     struct snapshot_send send;
     struct snapshot_fetch fetch;
+    struct group_scan ask_scan;
     uint64_t n_streams;
     struct { /* of streams that are over: what follows on them stays in the log a while */
         struct group *group;

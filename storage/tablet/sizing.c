@@ -143,6 +143,11 @@ static void end_walk(struct sizing *s)
     free_walk(before);
 }
 
+bool sizing_is_current(struct sizing *s, uint64_t epoch)
+{
+    return s->now == NULL && is_good(s, s->last, epoch);
+}
+
 enum status sizing_walk(struct sizing *s, struct engine *e, uint64_t epoch,
                         const struct tablet_range *range, size_t *io_versions, bool *out_more,
                         struct err *err)
@@ -150,7 +155,7 @@ enum status sizing_walk(struct sizing *s, struct engine *e, uint64_t epoch,
     enum status st;
 
     *out_more = false;
-    if (s->now == NULL && is_good(s, s->last, epoch))
+    if (sizing_is_current(s, epoch))
         return ST_OK;
     if (s->now == NULL || s->now->epoch != epoch)
         begin_walk(s, epoch, range->start);

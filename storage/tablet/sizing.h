@@ -51,5 +51,7 @@ enum status sizing_walk(struct sizing *s, struct engine *e, uint64_t epoch,
                         struct err *err) MRD_CHECKED;
 /* As tablet_size. */
 void sizing_tell(struct sizing *s, struct bytes least, struct arena *mem, struct tablet_size *out);
+/* Whether sizing_walk() has nothing to do. On its thread. */
+bool sizing_is_current(struct sizing *s, uint64_t epoch);
 
 #endif

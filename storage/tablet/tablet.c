@@ -651,6 +651,12 @@ void tablet_size(struct tablet *t, struct bytes least, struct arena *mem, struct
     sizing_tell(&t->sizing, least, mem, out);
 }
 
+bool tablet_needs_walk(struct tablet *t)
+{
+    return !tablet_is_witness(t) && tablet_usable(t) && !tablet_range(t)->none &&
+           !sizing_is_current(&t->sizing, atomic_load(&t->sizing.epoch));
+}
+
 enum status tablet_walk(struct tablet *t, size_t *io_versions, bool *out_more, struct err *err)
 {
     uint64_t epoch = atomic_load(&t->sizing.epoch);

@@ -186,6 +186,7 @@ void tablet_size(struct tablet *t, struct bytes least, struct arena *mem, struct
 /* Looks at up to *io_versions versions of it, if that is wanted, and takes them off. *out_more: there are more to look at. One thread at a time. */
 enum status tablet_walk(struct tablet *t, size_t *io_versions, bool *out_more,
                         struct err *err) MRD_CHECKED;
+bool tablet_needs_walk(struct tablet *t); /* on the same thread */
 
 struct tablet_stats {
     uint64_t commands;   /* applied since open */

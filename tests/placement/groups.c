@@ -331,17 +331,3 @@ void groups_make(struct world *w)
         g->leader = voters[0];
     }
 }
-
-/* Only members_transfer_all() needs these two, and the driver never calls it. */
-node_id group_leader(struct group *g)
-{
-    (void)g;
-    abort();
-}
-
-struct group *store_next_group(struct store *s, const struct group *g)
-{
-    (void)s;
-    (void)g;
-    abort();
-}

@@ -7,16 +7,17 @@ enum {
     ROUND_MS = 1000,
     IDLE_MS = 4500, /* half a round short of 5 s, so that every fifth round qualifies */
     WAKE_MS = 20,   /* for a quiescent group to regain its lease */
-    ATTEMPTS_MAX = 10
+    ATTEMPTS_MAX = 10,
+    BACKLOG = 4 * IDLE_CLOSE_BATCH_MAX
 };
 
 /* Inserts into the batch, which is ordered by `ages`, and drops the youngest if it is full. */
-static void keep_oldest(struct idle_closer *c, tstamp ages[static IDLE_CLOSE_PER_S], group_id group,
-                        tstamp last_entry)
+static void keep_oldest(struct idle_closer *c, tstamp ages[static IDLE_CLOSE_BATCH_MAX],
+                        group_id group, tstamp last_entry)
 {
     size_t i = c->n_batch;
 
-    if (i == IDLE_CLOSE_PER_S && ages[--i] <= last_entry)
+    if (i == IDLE_CLOSE_BATCH_MAX && ages[--i] <= last_entry)
         return;
     c->n_batch = i + 1;
     for (; i > 0 && ages[i - 1] > last_entry; i--) {
@@ -31,7 +32,8 @@ static void choose_batch(struct idle_closer *c)
 {
     struct store *store = c->space->o.store;
     node_id nodes[STORE_NODES_MAX];
-    tstamp ages[IDLE_CLOSE_PER_S], now;
+    tstamp ages[IDLE_CLOSE_BATCH_MAX], now;
+    size_t n_idle = 0;
 
     /* A single node has no majority to lose, and a full disk has better uses for its reserve. */
     if (store_node_ids(store, nodes) < 2 || store_read_only(store) ||
@@ -40,10 +42,17 @@ static void choose_batch(struct idle_closer *c)
     for (struct group *g = NULL; (g = store_next_group(store, g)) != NULL;) {
         struct tablet *t = group_tablet(g);
 
-        if (group_term(g) != 0 && !tablet_range(t)->none && tablet_range(t)->frozen == 0 &&
-            now - tablet_applied_ts(t) >= IDLE_MS * (int64_t)NS_PER_MS)
-            keep_oldest(c, ages, group_number(g), tablet_applied_ts(t));
+        if (group_term(g) == 0 || tablet_range(t)->none || tablet_range(t)->frozen != 0 ||
+            now - tablet_applied_ts(t) < IDLE_MS * (int64_t)NS_PER_MS)
+            continue;
+        keep_oldest(c, ages, group_number(g), tablet_applied_ts(t));
+        n_idle++;
     }
+    /* Most of a batch's cost is in waking threads. With a backlog, larger and rarer batches save
+     * that, and each tablet's turn comes about as often. */
+    if (n_idle < BACKLOG && c->n_batch > IDLE_CLOSE_PER_S)
+        c->n_batch = IDLE_CLOSE_PER_S;
+    c->n_chosen = c->n_batch;
 }
 
 /* The commands are proposed together, so that each node writes them with one sync. */
@@ -69,8 +78,10 @@ int64_t idle_close_round(struct idle_closer *c)
         close_batch(c); /* a failed attempt wakes the group */
     if (c->n_batch > 0 && ++c->attempts < ATTEMPTS_MAX)
         return WAKE_MS * (int64_t)NS_PER_MS;
-    pause_ms = ROUND_MS - c->attempts * WAKE_MS;
-    c->n_batch = 0;
+    pause_ms = c->n_chosen > IDLE_CLOSE_PER_S ? ROUND_MS * (int64_t)c->n_chosen / IDLE_CLOSE_PER_S
+                                              : ROUND_MS;
+    pause_ms -= c->attempts * WAKE_MS;
+    c->n_batch = c->n_chosen = 0;
     c->attempts = 0;
     return pause_ms * NS_PER_MS;
 }

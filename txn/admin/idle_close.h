@@ -10,14 +10,18 @@
 
 #include "txn/txn.h"
 
-enum { IDLE_CLOSE_PER_S = 20 }; /* tablets of one node; those idle for longest come first */
+enum {
+    IDLE_CLOSE_PER_S = 20,     /* tablets of one node; those idle for longest come first */
+    IDLE_CLOSE_BATCH_MAX = 100 /* at a time, where so many wait that a tablet's turn is rare */
+};
 
 /* Zeroed memory with `space` set is ready for use. */
 struct idle_closer {
     struct txn_space *space;
-    group_id batch[IDLE_CLOSE_PER_S]; /* tablets that are being woken */
+    group_id batch[IDLE_CLOSE_BATCH_MAX]; /* tablets that are being woken */
     size_t n_batch;
-    int attempts; /* at this batch */
+    size_t n_chosen; /* for this batch */
+    int attempts;    /* at it */
 };
 
 /* Does not block. Returns the pause until the next call, in nanoseconds. */

@@ -231,8 +231,11 @@ void txn_write_map(struct txn_space *s, const struct txn_patience *how)
     struct err err;
     size_t n = 0;
 
-    for (struct group *g = NULL; n < ROWS_MAX && (g = store_next_group(s->o.store, g)) != NULL;)
+    group_scan_begin(&s->map_scan, s->o.store, GROUP_SCAN_IDLE);
+    for (struct group *g; n < ROWS_MAX && (g = group_scan_next(&s->map_scan)) != NULL;)
         n += has_news(g, &news[n]);
+    if (n > 0) /* there may be more, and the write may fail */
+        group_scan_repeat(&s->map_scan);
     if (n > 0 && write_news(s, news, n, how, &err) == ST_OK) /* otherwise next time */
         for (size_t i = 0; i < n; i++) {
             struct buf *mapped = leader_mapped(news[i].leader);

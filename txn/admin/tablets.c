@@ -454,9 +454,13 @@ void txn_advance_idle_tablets(struct txn_space *s, const struct txn_patience *ho
 
 void txn_tend_frozen(struct txn_space *s, const struct txn_patience *how)
 {
-    for (struct group *g = NULL; (g = store_next_group(s->o.store, g)) != NULL;) {
+    group_scan_begin(&s->frozen_scan, s->o.store, GROUP_SCAN_IDLE);
+    for (struct group *g; (g = group_scan_next(&s->frozen_scan)) != NULL;) {
         uint64_t generation;
 
+        if (tablet_range(group_tablet(g))->frozen == 0)
+            continue;
+        group_mark(g);
         if (leader_frozen_ns(space_leader(g), &generation) > frozen_max_ns(s) &&
             !(how->cancel != NULL && __atomic_load_n(how->cancel, __ATOMIC_RELAXED)))
             take_back(s, tablet_range(group_tablet(g))->start, generation);
@@ -508,13 +512,17 @@ static bool find_cut(struct group *g, const struct txn_limits *limits, struct by
 bool txn_next_cut(struct txn_space *s, const struct txn_limits *limits, uint64_t after,
                   struct arena *mem, struct txn_cut *out)
 {
-    struct group *g = after == 0 ? NULL : store_group(s->o.store, after);
+    struct group *g = NULL;
     struct buf least = {0};
     bool found = false;
 
     put_first_user_key(&least);
-    while (!found && (g = store_next_group(s->o.store, g)) != NULL)
+    if (after == 0)
+        group_scan_begin(&s->cut_scan, s->o.store, GROUP_SCAN_IDLE);
+    while (!found && (g = group_scan_next(&s->cut_scan)) != NULL)
         found = find_cut(g, limits, buf_bytes(&least), mem, out);
+    if (found) /* the split may be put off */
+        group_mark(g);
     buf_fini(&least);
     return found;
 }

@@ -123,8 +123,10 @@ static void end_window_locked(struct load *l, int64_t ns)
     free_sample(&oldest);
 }
 
-void load_turn(struct load *l, int64_t mono_ns)
+bool load_turn(struct load *l, int64_t mono_ns)
 {
+    bool busy;
+
     pthread_mutex_lock(&l->mu);
     if (l->began_mono == 0) {
         l->began_mono = mono_ns;
@@ -132,7 +134,9 @@ void load_turn(struct load *l, int64_t mono_ns)
         end_window_locked(l, mono_ns - l->began_mono);
         l->began_mono = mono_ns;
     }
+    busy = l->now != NULL || l->last != NULL;
     pthread_mutex_unlock(&l->mu);
+    return busy;
 }
 
 void load_forget(struct load *l)

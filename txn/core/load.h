@@ -49,7 +49,7 @@ static inline void load_note(struct load *l, enum load_kind kind, struct bytes k
 }
 
 /* Now and then: the window may be over. */
-void load_turn(struct load *l, int64_t mono_ns);
+bool load_turn(struct load *l, int64_t mono_ns); /* true: keys were sampled lately */
 /* The tablet's keys are others than they were: nothing that was seen counts any more. */
 void load_forget(struct load *l);
 /* This node begins to lead: what it has counted so far is not all that the tablet was asked for. */

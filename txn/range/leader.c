@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "storage/group_scan.h"
 #include "txn/core/lock_budget.h"
 #include "txn/range/leader_int.h"
 #include "txn/txn.h"
@@ -12,7 +13,10 @@
 void leader_lock_mu(struct leader *l)
 {
     pthread_mutex_lock(&l->mu);
+    if (!leader_rests(l))
+        return;
     atomic_store_explicit(&l->rests, false, memory_order_relaxed);
+    group_mark(l->o.group); /* for the ticker */
 }
 
 void leader_unlock_mu(struct leader *l)
@@ -837,8 +841,9 @@ void leader_tick(struct leader *l, int64_t mono_ns)
 {
     struct sweep sweep = {l, tt_now(l->o.tt), mono_ns};
 
-    load_turn(l->load, mono_ns);
-    leader_lock_mu(l);
+    if (load_turn(l->load, mono_ns)) /* reads of the past wake neither group nor leader */
+        group_mark(l->o.group);
+    pthread_mutex_lock(&l->mu); /* leader_lock_mu() would mark an idle group */
     if (mono_ns - l->grown_mono >= NS_PER_S && atomic_load(&l->term) != 0) {
         l->grown_mono = mono_ns;
         readmark_grow(l->marks);
@@ -861,6 +866,8 @@ void leader_tick(struct leader *l, int64_t mono_ns)
         }
     }
     atomic_store_explicit(&l->rests, is_idle_locked(l), memory_order_relaxed);
+    if (!leader_rests(l))
+        group_mark(l->o.group);
     leader_unlock_mu(l);
 }
 
