@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/units.h"
+#include "sql/catalog/names.h"
 #include "sql/cluster_restore/cluster_restore.h"
 #include "sql/session/session_mode.h"
 
@@ -42,6 +43,33 @@ out:
     return st;
 }
 
+/* skip_sequences stops at a sequence's bound. This is only advice, so errors end it silently. */
+static void warn_of_spent_sequences(struct session *s, struct arena *mem)
+{
+    const struct txn_patience how = session_patience(s);
+    struct catalog *all;
+    struct txn *t;
+    struct err ignored;
+
+    if (catalog_cache_snapshot(s->db->cache, &how, &t, &all, &ignored) != ST_OK)
+        return;
+    for (const struct object *o = all->objects; o < all->objects + all->n_objects; o++) {
+        struct sequence_state position;
+        struct sequence_range next;
+
+        if (o->sequence == NULL)
+            continue;
+        if (sequence_get(t, o->id, TXN_LOCK_NONE, &position, &ignored) != ST_OK)
+            break;
+        if (sequence_take(o, &position, 1, &next, &ignored) != ST_OK)
+            session_notice(s, SQLSTATE_WARNING, "WARNING",
+                           "sequence %s has no values left; move it back with setval()",
+                           names_show_full(all, o, mem));
+    }
+    txn_free(t);
+    catalog_unref(all);
+}
+
 static enum status report_result(struct session *s, const struct row_out *out, struct err *err)
 {
     const struct txn_patience how = session_patience(s);
@@ -58,6 +86,8 @@ static enum status report_result(struct session *s, const struct row_out *out, s
         (void)err_hint(&note, "Make sure that no client writes to the source cluster.");
         session_pass_notice(s, &note, "WARNING");
     }
+    if (session_cluster_is_writable(s))
+        warn_of_spent_sequences(s, &mem);
     (void)out->row(
         out->arg, /* the caller notices a client that is gone */
         (const struct datum[]){{.type = TYPE_TEXT, .s = bytes_str(status.source)},

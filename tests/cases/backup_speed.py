@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """Measures what backups cost running upserts, how far a continuous backup and a standby lag, and
-the time and memory of RESTORE CLUSTER against COPY. It starts its own clusters on loopback."""
+the time of RESTORE CLUSTER against COPY, and its memory at two sizes. It starts its own
+clusters on loopback."""
 import argparse
 import contextlib
 import io
@@ -19,6 +20,8 @@ import psycopg2
 
 TABLE = ("CREATE TABLE files (id bigint PRIMARY KEY, owner int, size bigint, name text); "
          "CREATE INDEX ON files (owner)")
+GENERATE = ("INSERT INTO files SELECT i, i / 100, i * 104729 % 1000000000, '/home/file-' || i "
+            "FROM generate_series({}::bigint, {}) i")
 COPY_BATCH = 250_000
 CACHE = "64MB"  # small, so that the engine's cache is full at both sizes
 
@@ -106,20 +109,42 @@ def load(cluster, rows):
     return seconds, cpu
 
 
-def restore_against_copy(args, rows):
-    destination = args.dir / f"backups-{rows}"
-    with Cluster(args, "source", destination) as source:
-        copy = load(source, rows)
-        copy_peak = source.peak_mib()
-        source.sql("BACKUP TO main")
-    with Cluster(args, "target", destination) as target:
-        restore = target.measure(lambda: target.sql("RESTORE CLUSTER FROM main"))
-        restore_peak = target.peak_mib()
+def restore(args, destination, rows, nodes):
+    """Returns the seconds, the CPU seconds and the peak memory of a node."""
+    with Cluster(args, "target", destination, nodes) as target:
+        took = target.measure(lambda: target.sql("RESTORE CLUSTER FROM main"))
+        peak = target.peak_mib()
         if target.sql("SELECT count(*) FROM files") != [(rows,)]:
             raise SystemExit("the restore has lost rows")
-    print(f"{rows} rows: COPY {copy[0]:.1f} s, {copy[1]:.1f} s CPU, peak {copy_peak} MiB a node; "
-          f"RESTORE {restore[0]:.1f} s, {restore[1]:.1f} s CPU, peak {restore_peak} MiB a node; "
-          f"{restore[0] / copy[0]:.2f} of COPY's time (bar: 1.00)", flush=True)
+    return *took, peak
+
+
+def restore_against_copy(args):
+    destination = args.dir / "backups-copy"
+    with Cluster(args, "source", destination) as source:
+        copy = load(source, args.rows)
+        source.sql("BACKUP TO main")
+    took = restore(args, destination, args.rows, nodes=3)
+    print(f"{args.rows} rows on three nodes: COPY {copy[0]:.1f} s, {copy[1]:.1f} s CPU; "
+          f"RESTORE {took[0]:.1f} s, {took[1]:.1f} s CPU; "
+          f"{took[0] / copy[0]:.2f} of COPY's time (bar: 1.00)", flush=True)
+
+
+def restore_memory(args):
+    """One node, which holds every part of a restore. The table grows from one size to the next."""
+    destination, loaded, peaks = args.dir / "backups-memory", 0, []
+    with Cluster(args, "source", destination, nodes=1) as source:
+        source.sql(TABLE)
+        for rows in (args.rows, 10 * args.rows):
+            for first in range(loaded, rows, COPY_BATCH):
+                source.sql(GENERATE.format(first, min(first + COPY_BATCH, rows) - 1))
+            loaded = rows
+            source.sql("BACKUP TO main FULL WITH (digests = false)")
+            seconds, _, peak = restore(args, destination, rows, nodes=1)
+            peaks.append(peak)
+            print(f"{rows} rows on one node: RESTORE {seconds:.1f} s, peak {peak} MiB with a cache "
+                  f"of {CACHE}", flush=True)
+    print(f"ten times the rows take {peaks[1] / peaks[0]:.2f} times the memory (bar: no growth)")
 
 
 def upserts_per_second(args, cluster, seconds, first=False):
@@ -199,18 +224,18 @@ def standby_lag(args, primary, destination):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=lambda name: Path(name).resolve(), help="build directory")
-    parser.add_argument("--only", choices=["upserts", "restore"], help="measure only this")
-    parser.add_argument("--rows", default="400000,1200000", help="sizes of the restores")
+    parts = {"upserts": cost_to_upserts, "restore": restore_against_copy, "memory": restore_memory}
+    parser.add_argument("--only", choices=list(parts), help="measure only this")
+    parser.add_argument("--rows", type=int, default=1_000_000,
+                        help="of the restores; memory is also measured at ten times as many")
     parser.add_argument("--seconds", type=int, default=5, help="of a run of upserts")
     parser.add_argument("--turns", type=int, default=2, help="with and without each backup")
     args = parser.parse_args()
     with tempfile.TemporaryDirectory(prefix="mrd-backup-speed-", dir="/var/tmp") as directory:
         args.dir = Path(directory)
-        if args.only != "restore":
-            cost_to_upserts(args)
-        if args.only != "upserts":
-            for rows in args.rows.split(","):
-                restore_against_copy(args, int(rows))
+        for name, part in parts.items():
+            if args.only in (None, name):
+                part(args)
 
 
 if __name__ == "__main__":

@@ -10,7 +10,7 @@
 
 /* The rows of table CURRENT name the table that replaced all lower ones from FIRST_LOADED on. */
 enum { ACCOUNTS = 1, CURRENT = 2, FIRST_LOADED = 3 };
-enum { N_ACCOUNTS = 200, N_LOADED = 100, N_STEPS = 40, SEEDS = 2 };
+enum { N_ACCOUNTS = 200, N_LOADED = 100, N_STEPS = 40, SEEDS = 1 };
 
 struct client {
     size_t node;

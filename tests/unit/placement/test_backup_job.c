@@ -204,6 +204,25 @@ static void a_store_collects_only_as_far_as_its_last_read_allows(void **state)
     assert_false(node_keeps(1, ts));
 }
 
+static void a_low_disk_overrides_the_protections_of_its_node(void **state)
+{
+    struct err err;
+    tstamp ts;
+
+    (void)state;
+    backup_world_open();
+    ts = write_rows(TABLE, 0, 10, 8);
+    set_protection("test", ts, 100000);
+    write_rows(TABLE, 0, 10, 0);
+    pass_ms(SEVERAL_HISTORIES_MS);
+    write_rows(OTHER_TABLE, 0, 1, 8); /* horizons follow the log */
+    assert_true(node_keeps(1, ts) && node_keeps(2, ts));
+    must(faults_arm(w.node[2].faults, "engine.low=1+", &err), &err);
+    pass_ms(SEVERAL_HISTORIES_MS);
+    assert_true(node_keeps(1, ts));
+    assert_false(node_keeps(2, ts));
+}
+
 /* Exports */
 
 static void count_version(void *arg, const struct mvcc_exported *v)
@@ -585,6 +604,7 @@ int main(int argc, char **argv)
         CASE(a_backup_protects_the_tombstones_that_the_next_one_needs),
         CASE(after_the_protection_has_expired_the_next_backup_is_full),
         CASE(a_store_collects_only_as_far_as_its_last_read_allows),
+        CASE(a_low_disk_overrides_the_protections_of_its_node),
         CASE(an_export_sees_a_large_transaction_that_is_still_staged),
         CASE(an_export_notices_history_that_was_collected_under_it),
         CASE(an_export_notices_a_split_under_it),
