@@ -419,18 +419,28 @@ static void look_for_need(struct driver *d)
     int64_t used = thread_cpu_ns(), pause = COURSE_LOOK_MS * (int64_t)NS_PER_MS;
     struct moves moves = {.n = 0};
     char why[160];
-    bool needed;
+    bool needed, planned;
+    uint32_t fingerprint;
     struct view v;
     struct err err;
 
     if (d->o.wanted == NULL || mono_now() < d->look_mono ||
         group_leader(store_group(d->o.store, TXN_CATALOG_GROUP)) != d->o.node)
         return;
-    if (driver_plan(d, 0, &v, &err) == ST_OK)
+    fingerprint = driver_fingerprint(d);
+    if (driver_is_calm(d, fingerprint)) {
+        d->look_mono = mono_now() + pause;
+        return;
+    }
+    d->calm_mono = 0;
+    planned = driver_plan(d, 0, &v, &err) == ST_OK;
+    if (planned)
         moves_make(&v, &moves);
     else
         pause = COURSE_AGAIN_MS * (int64_t)NS_PER_MS;
     needed = moves.n > 0 || view_blocked(&v, why, sizeof why);
+    if (planned && !needed)
+        driver_note_calm(d, &v, fingerprint);
     pthread_mutex_lock(&d->mu);
     d->wanted = needed;
     pthread_mutex_unlock(&d->mu);

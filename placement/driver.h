@@ -26,6 +26,7 @@ enum { DRIVER_LOST_AFTER_S = 300, DRIVER_BALANCE_AFTER_S = 30 };
 
 struct driver_options {
     struct store *store; /* borrowed, as all below */
+    struct rpc *rpc;     /* NULL: no look at the placement is left out */
     struct txn_space *space;
     struct jobs *jobs;
     const struct topology_source *topology;

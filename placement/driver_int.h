@@ -81,7 +81,9 @@ struct driver {
     struct driver_options o;
     bool stop; /* any thread sets it, by __atomic: also the `cancel` of what blocks */
     struct metric *m_moves;
-    int64_t look_mono;          /* of the driver's thread: then it looks at the policies again */
+    int64_t look_mono; /* of the driver's thread: then it looks at the policies again */
+    int64_t calm_mono; /* likewise: until then only a new fingerprint calls for a look */
+    uint32_t calm_fingerprint;
     struct group_scan way_scan; /* of the same thread */
 
     pthread_mutex_t mu; /* a leaf; guards what follows */
@@ -91,5 +93,13 @@ struct driver {
     size_t n_manual;      /* changes by hand that are under way */
     int64_t settled_mono; /* see driver_is_unsettled */
 };
+
+/* driver_calm.c, on the driver's thread */
+/* A checksum of the policies and the reachable nodes; 0 if they are not known. */
+uint32_t driver_fingerprint(struct driver *d);
+/* Whether a look can be left out. */
+bool driver_is_calm(const struct driver *d, uint32_t fingerprint);
+/* The view has found nothing to do. The fingerprint was taken before it. */
+void driver_note_calm(struct driver *d, const struct view *v, uint32_t fingerprint);
 
 #endif

@@ -613,6 +613,7 @@ static void stop_node(void *arg, node_id node)
 static void open_driver(struct server *sv, const struct options *o, struct logger *log)
 {
     struct driver_options opts = {.store = sv->store,
+                                  .rpc = sv->rpc,
                                   .space = sv->space,
                                   .jobs = sv->jobs,
                                   .topology = &sv->topology,
