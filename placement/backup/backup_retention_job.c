@@ -49,6 +49,24 @@ static bool is_own_region(void *arg, const char *region)
     return strcmp(b->region, region) == 0;
 }
 
+/* A verification marks the damaged backup, which raises the alert and makes the schedule take a
+ * full one. */
+static void report_damage(struct backups *b, struct job_task *task,
+                          const struct backup_folder *folder, tstamp at)
+{
+    struct backup_verification result;
+    struct err logged;
+
+    (void)!backup_verify_chain(b, task, folder, at, &result, &logged);
+}
+
+static void report_failure(struct backups *b, struct job_task *task, const struct err *why)
+{
+    metric_add(b->m.failures, 1);
+    log_event(b->o.log, LOG_ERROR, "backup.retention_failed", "job=%llu error=\"%s\"",
+              (unsigned long long)job_task_job(task)->id, why->msg);
+}
+
 static enum status run(void *arg, struct job_task *task, struct err *err)
 {
     struct backups *b = arg;
@@ -81,11 +99,17 @@ static enum status run(void *arg, struct job_task *task, struct err *err)
                   (unsigned long long)expired.size);
     TRY(verify_if_overdue(b, task, &folder, merge.now, &mem, err));
     job_task_progress(task, expired.n_backups, "the merge of small backups");
-    TRY(backup_merge(&folder, &merge, &merged, err));
+    st = backup_merge(&folder, &merge, &merged, err);
+    if (st == ST_REJECT && strcmp(err->sqlstate, SQLSTATE_DATA_CORRUPTED) == 0)
+        report_damage(b, task, &folder, merged.failed_at);
+    TRY(st);
     job_task_progress(task, expired.n_backups + merged.n_merged, "");
 out:
     arena_fini(&mem);
-    return backups_fail_if_unreachable(st, err);
+    st = backups_fail_if_unreachable(st, err);
+    if (st == ST_REJECT && job_task_check(task, NULL) == ST_OK)
+        report_failure(b, task, err);
+    return st;
 }
 
 void backup_retention_register(struct backups *b)

@@ -147,6 +147,19 @@ out:
     return st;
 }
 
+struct backup_listing backup_listing_sound(const struct backup_listing *l, struct arena *mem)
+{
+    struct backup_listing sound = *l;
+
+    sound.entries = arena_alloc(mem, l->n_entries * sizeof *sound.entries);
+    sound.n_entries = sound.n_intervals = 0;
+    for (size_t i = 0; i < l->n_entries; i++)
+        if (l->entries[i].failed == 0)
+            sound.entries[sound.n_entries++] = l->entries[i];
+    find_intervals(&sound, mem);
+    return sound;
+}
+
 /* Names the intervals nearest to t, since an error has room for only a few. */
 static enum status describe_intervals(const struct backup_listing *l, tstamp t, struct err *err)
 {

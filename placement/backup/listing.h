@@ -59,6 +59,8 @@ enum status backup_choose_source(struct backup_folder *io_own, const char *wante
 /* Lists a cluster's backups into mem. A cluster without a folder has none. */
 enum status backup_list(const struct backup_folder *folder, struct arena *mem,
                         struct backup_listing *out, struct err *err) MRD_CHECKED;
+/* The listing without the backups that have failed their last verification, in mem. */
+struct backup_listing backup_listing_sound(const struct backup_listing *l, struct arena *mem);
 /* The entry with this name, or NULL. */
 struct backup_entry *backup_listing_find(const struct backup_listing *l, const char *name);
 

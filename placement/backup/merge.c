@@ -211,6 +211,7 @@ enum status backup_merge(const struct backup_folder *folder,
         out->n_written++;
     }
 out:
+    out->failed_at = st != ST_OK ? run.to : 0;
     arena_fini(&mem);
     return st;
 }

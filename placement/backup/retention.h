@@ -26,6 +26,7 @@ struct backup_merge_options {
 struct backup_merge_result {
     uint64_t n_merged;  /* backups that are now superseded */
     uint64_t n_written; /* backups that replace them */
+    tstamp failed_at;   /* after an error: the end of the run that was being merged, or 0 */
 };
 
 /* Replaces each run of consecutive small incremental backups that were not merged before with one

@@ -142,6 +142,8 @@ static enum status verify_backup(const struct verifier *v, struct backup_reader 
     for (size_t i = 0; i < m->n_digests; i++)
         if (is_selected(v, m->digests[i].region))
             TRY(verify_digest(v, r, m, &m->digests[i], err));
+    if (m->n_digests > 0)
+        v->result->compared = m->to;
     v->result->n_backups++;
 out:
     return blame(v, m->name, st, err);

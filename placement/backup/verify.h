@@ -23,6 +23,7 @@ struct backup_verification {
     uint64_t n_backups, n_files, size;
     uint64_t n_digests; /* spans whose digest was compared */
     uint64_t n_rows;    /* live keys in those spans */
+    tstamp compared;    /* the end of the newest backup that has digests; 0 if none has */
     /* After a failure with XX001: the name of the manifest whose backup is damaged. */
     char damaged[BACKUP_NAME_MAX + 1];
 };

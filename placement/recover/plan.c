@@ -227,7 +227,7 @@ enum status recover_plan(const struct recover_input *in, struct recover_plan *ou
     enum status st;
 
     ASSERT(in->n_reports > 0);
-    *out = (struct recover_plan){.cluster_id = ""};
+    *out = (struct recover_plan){.cluster_id = "", .backed_up_to = in->backed_up_to};
     arena_init(&out->mem, 0);
     for (size_t i = 0; i < in->n_reports; i++) {
         for (size_t k = 0; k < i; k++)

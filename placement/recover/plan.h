@@ -61,8 +61,9 @@ struct recover_plan {
     struct arena mem;
     enum recover_method method;
     tstamp cut;
-    tstamp from;   /* of RECOVER_INCREMENTAL; otherwise 0 */
-    tstamp newest; /* the last entry that any survivor has applied */
+    tstamp from;         /* of RECOVER_INCREMENTAL; otherwise 0 */
+    tstamp backed_up_to; /* as in the input */
+    tstamp newest;       /* the last entry that any survivor has applied */
     /* The cut that the survivors alone allow, once the tables that are RECOVER_MISSING or
      * RECOVER_NO_HISTORY are given up too; 0 if they lack the catalog. */
     tstamp survivors_cut;

@@ -110,6 +110,8 @@ struct coordinator {
     struct round_reader reader;
     uint64_t n_keys;      /* loaded by complete rounds, for SHOW JOBS */
     int64_t renewed_mono; /* when the standby's read timestamp was last renewed */
+    bool unreadable;      /* the standby's last round met a damaged backup, or a lost key */
+    tstamp tried_full;    /* the newest full backup by which it has tried to pass that */
 };
 
 /* round.c */

@@ -60,6 +60,22 @@ static enum status source_folder(const struct coordinator *c, struct backup_fold
                              err);
 }
 
+/* Comparing all rows is expensive, so each full backup gets one try. */
+static bool may_pass_damage(struct coordinator *c, const struct backup_listing *listing)
+{
+    for (size_t i = listing->n_entries; c->unreadable && i-- > 0;) {
+        const struct backup_entry *e = &listing->entries[i];
+
+        if (e->to <= c->view.state.applied || e->to <= c->tried_full)
+            break;
+        if (e->kind == BACKUP_FULL) {
+            c->tried_full = e->to;
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Sets *out_to to the newest timestamp that can be applied, which may be the applied one. Sets
  * *out_gap if later backups lie beyond a missing one. */
 static enum status find_newest(struct coordinator *c, enum round_method *out_method, tstamp *out_to,
@@ -83,8 +99,9 @@ static enum status find_newest(struct coordinator *c, enum round_method *out_met
     *out_to = changes.n_entries > 0 ? changes.to : applied;
     /* Only a full backup leads past a gap. An incremental one may yet close it, unless this is the
      * last look. */
-    if (newest > *out_to &&
-        (changes.n_entries == 0 || c->view.state.promotion == PROMOTION_REQUESTED)) {
+    if (may_pass_damage(c, &listing) ||
+        (newest > *out_to &&
+         (changes.n_entries == 0 || c->view.state.promotion == PROMOTION_REQUESTED))) {
         *out_method = ROUND_COMPARE;
         *out_to = newest;
     }
@@ -204,6 +221,8 @@ static enum status try_catch_up(struct coordinator *c, struct err *out_missed, s
     enum status st = catch_up(c, err);
 
     err_clear(out_missed);
+    c->unreadable = st == ST_REJECT && (strcmp(err->sqlstate, SQLSTATE_DATA_CORRUPTED) == 0 ||
+                                        strcmp(err->sqlstate, SQLSTATE_CONFIG_FILE_ERROR) == 0);
     if (st != ST_OK) {
         *out_missed = *err;
         if (restore_error_is_local(out_missed))

@@ -263,7 +263,7 @@ enum status session_show_backups(struct session *s, const struct backup_stmt *t,
 {
     struct backup_folder folder = {.cancel = &s->cancel};
     const char *wanted = NULL, *chosen, **ids = &chosen;
-    struct backup_listing listing;
+    struct backup_listing listing, sound;
     bool connected = true;
     struct backups *b;
     struct arena mem;
@@ -282,9 +282,10 @@ enum status session_show_backups(struct session *s, const struct backup_stmt *t,
     for (size_t i = 0; i < n && connected; i++) {
         folder.cluster_id = ids[i];
         TRY(backup_list(&folder, &mem, &listing, err));
+        sound = backup_listing_sound(&listing, &mem);
         for (size_t k = 0; k < listing.n_entries && connected; k++)
             connected =
-                listing.entries[k].superseded || send_entry(out, &listing, &listing.entries[k]);
+                listing.entries[k].superseded || send_entry(out, &sound, &listing.entries[k]);
     }
 out:
     arena_fini(&mem);

@@ -46,6 +46,7 @@ static void print_listing(const struct backup_folder *folder, const struct backu
                           struct arena *mem)
 {
     char from[BACKUP_TIME_TEXT], to[BACKUP_TIME_TEXT];
+    const struct backup_listing sound = backup_listing_sound(l, mem);
     struct backup_manifest newest;
 
     (void)printf("cluster %s", l->cluster_id);
@@ -57,11 +58,11 @@ static void print_listing(const struct backup_folder *folder, const struct backu
     for (size_t i = 0; i < l->n_entries; i++)
         if (!l->entries[i].superseded)
             print_entry(&l->entries[i]);
-    for (size_t i = 0; i < l->n_intervals; i++)
-        (void)printf("restorable from %s to %s\n", backup_time_text(l->intervals[i].from, from),
-                     backup_time_text(l->intervals[i].to, to));
-    if (l->n_intervals == 0)
-        (void)puts("nothing is restorable: there is no full backup");
+    for (size_t i = 0; i < sound.n_intervals; i++)
+        (void)printf("restorable from %s to %s\n", backup_time_text(sound.intervals[i].from, from),
+                     backup_time_text(sound.intervals[i].to, to));
+    if (sound.n_intervals == 0)
+        (void)puts("nothing is restorable: there is no sound full backup");
 }
 
 static enum status choose_folder(struct request *rq, struct backup_folder *out, struct err *err)
@@ -125,6 +126,11 @@ static enum status verify(struct request *rq, struct err *err)
     (void)printf("backups: %" PRIu64 ", files: %" PRIu64 ", bytes: %" PRIu64 ", digests: %" PRIu64
                  ", keys: %" PRIu64 "\n",
                  result.n_backups, result.n_files, result.size, result.n_digests, result.n_rows);
+    if (result.compared != result.t)
+        (void)printf("all checksums hold; %s%s\n",
+                     result.compared == 0 ? "no backup has digests to compare the rows with"
+                                          : "the rows were compared with digests as of ",
+                     result.compared == 0 ? "" : backup_time_text(result.compared, text));
     if (rq->record)
         TRY(backup_record_verification(&folder, &result, wall_clock(), err));
 out:

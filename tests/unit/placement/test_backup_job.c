@@ -541,6 +541,35 @@ static void a_schedule_verifies_its_full_backups_and_expires_old_ones(void **sta
     assert_same_rows(digest_backup(0, BACKUP_NEWEST), source_from(TABLE));
 }
 
+static void damage_that_a_merge_finds_leads_to_a_full_backup(void **state)
+{
+    struct backup_listing listing;
+    struct backup_folder folder;
+    struct backup_manifest m;
+    struct err err;
+
+    (void)state;
+    backup_world_open();
+    create_schedule(0, 3600, 12);
+    for (int i = 0; i < 4; i++)
+        await_schedule(0);
+    folder = own_folder(0);
+    listing = list_backups(0);
+    must(backup_manifest_load(&folder, listing.entries[listing.n_entries - 1].name, &test_mem, &m,
+                              &err),
+         &err);
+    for (size_t i = 0; i < m.n_files; i++)
+        if (backup_file_is_stored(&m.files[i]))
+            assert_int_equal(truncate(arena_printf(&test_mem, "%s/home/%s/data/%s", backup_dir,
+                                                   folder.cluster_id, m.files[i].name),
+                                      10),
+                             0);
+    pass_ms(15000);
+    await_schedule(0);
+    assert_int_equal(metric_sum("meridian_backup_verify_failures_total"), 1);
+    must(verify_newest(0, &err), &err);
+}
+
 static void a_schedule_reports_an_outage_and_leaves_no_gap(void **state)
 {
     struct backup_schedule_status *all;
@@ -617,6 +646,7 @@ int main(int argc, char **argv)
         CASE(a_schedule_reads_only_the_keys_that_changed),
         CASE(without_room_for_changed_keys_a_schedule_scans),
         CASE(a_schedule_verifies_its_full_backups_and_expires_old_ones),
+        CASE(damage_that_a_merge_finds_leads_to_a_full_backup),
         CASE(a_schedule_reports_an_outage_and_leaves_no_gap),
         CASE(a_schedule_that_lost_its_history_starts_with_a_full_backup),
     };

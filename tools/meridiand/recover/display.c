@@ -6,7 +6,7 @@
 #include "base/clock.h"
 #include "placement/recover/export.h"
 
-enum { MEMBERS_TEXT = PAXOS_MEMBERS_MAX * 12, FAR_BEHIND_S = 120 };
+enum { MEMBERS_TEXT = PAXOS_MEMBERS_MAX * 12, FAR_BEHIND_S = 120, BACKUP_BEHIND_S = 10 };
 
 void display_shell_word(const char *word)
 {
@@ -102,12 +102,13 @@ void display_report(const struct recover_report *r)
 static void print_limit(const struct recover_plan *plan)
 {
     const struct recover_holding *h = plan->limit.holding;
+    int64_t far_s = plan->method == RECOVER_BACKUP ? BACKUP_BEHIND_S : FAR_BEHIND_S;
 
     (void)printf("Limited by:  tablet %" PRIu64 " (%s%s) on node %" PRIu32 ", %s\n", h->tablet,
                  plan->limit.table != NULL ? "table " : "the catalog",
                  plan->limit.table != NULL ? plan->limit.table->name : "", plan->limit.node,
                  h->safe < h->applied ? "where a transaction is in doubt" : "whose log ends there");
-    if (plan->limit.table == NULL || plan->newest - plan->cut < FAR_BEHIND_S * (int64_t)NS_PER_S)
+    if (plan->limit.table == NULL || plan->newest - plan->cut < far_s * NS_PER_S)
         return;
     (void)fputs("             For a newer cut without that table, compare the plan with --lose",
                 stdout);
@@ -125,6 +126,8 @@ static void print_cut(const struct recover_plan *plan)
                      (double)(plan->newest - plan->cut) / NS_PER_S);
     (void)putchar('\n');
     if (plan->method == RECOVER_BACKUP) {
+        if (plan->survivors_cut != 0 && plan->survivors_cut <= plan->cut)
+            print_limit(plan);
         (void)puts("Method:      the last backup; the survivors have no newer consistent state");
     } else {
         print_limit(plan);
@@ -218,6 +221,22 @@ out:
     return st;
 }
 
+/* The survivors' remains of a table may be a removed replica that is older than the backup. */
+static void print_backed_up_tables(const struct recover_plan *plan)
+{
+    for (size_t i = 0; plan->backed_up_to != 0 && i < plan->tables.n; i++) {
+        const struct recover_outcome *o = &plan->tables.items[i];
+
+        if (o->fate == RECOVER_GIVEN_UP)
+            (void)printf(
+                "\n%s becomes empty, also on a standby. For its state in the last backup%s:"
+                "\n  RESTORE TABLE ... AS OF SYSTEM TIME %" PRId64 " WITH (replace)\n",
+                o->table->name,
+                o->latest < plan->backed_up_to ? ",\nwhich is newer than the survivors'" : "",
+                plan->backed_up_to);
+    }
+}
+
 static bool stands_in_the_way(const struct recover_outcome *o)
 {
     return o->fate == RECOVER_MISSING || o->fate == RECOVER_NO_HISTORY;
@@ -263,6 +282,7 @@ enum status display_plan(const struct recover_plan *plan, const struct survivors
         print_cut(plan);
         if (plan->tables.n > 0)
             TRY(print_tables(plan, set, err));
+        print_backed_up_tables(plan);
     }
     print_alternative(plan);
 out:
