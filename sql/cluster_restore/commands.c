@@ -285,6 +285,8 @@ static enum status look_for_outage(struct command *cmd, struct err *err)
                           &why) != ST_OK)
         return ST_OK;
     st = fence_probe(folder, &why);
+    if (st == ST_OK)
+        return restore_check_successor(cmd->r, &folder, &cmd->mem, &(tstamp){0}, err);
     if (st == ST_RETRY)
         cmd->outage = arena_strdup(&cmd->mem, why.msg);
     if (st != ST_REJECT || strcmp(why.sqlstate, SQLSTATE_QUERY_CANCELED) != 0)

@@ -84,6 +84,11 @@ enum status restore_check_empty(struct cluster_restore *r, struct txn *t,
 /* Fails if a backup was written at a later cluster version than the one in force here. */
 enum status restore_check_version(struct cluster_restore *r, const struct backup_reader *reader,
                                   const struct txn_patience *how, struct err *err) MRD_CHECKED;
+/* R9: fails with 55000, and sets *out_end to the last timestamp that counts, if the source's fence
+ * names another cluster than this one. */
+enum status restore_check_successor(const struct cluster_restore *r,
+                                    const struct backup_folder *source, struct arena *mem,
+                                    tstamp *out_end, struct err *err) MRD_CHECKED;
 /* Creates the job that follows the backups, and names it in the state, which the caller stores. */
 enum status standby_create_job(struct cluster_restore *r, struct txn *t,
                                struct restore_state *io_state, struct err *err) MRD_CHECKED;

@@ -60,6 +60,25 @@ static enum status source_folder(const struct coordinator *c, struct backup_fold
                              err);
 }
 
+enum status restore_check_successor(const struct cluster_restore *r,
+                                    const struct backup_folder *source, struct arena *mem,
+                                    tstamp *out_end, struct err *err)
+{
+    struct backup_fence fence;
+    struct err ignored; /* reading the backups reports a destination that fails */
+
+    if (backup_fence_read(source, mem, &fence, &ignored) != ST_OK || fence.successor == NULL ||
+        fence.successor[0] == '\0' || strcmp(fence.successor, r->o.cluster_name) == 0)
+        return ST_OK;
+    *out_end = fence.restored_to;
+    (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                  "cluster \"%s\" has taken over from the source of this standby", fence.successor);
+    return err_hint(err,
+                    "Make a new standby of that cluster. If it is lost without a backup, "
+                    "delete the file \"%s/fence\" and promote this one.",
+                    source->cluster_id);
+}
+
 /* Comparing all rows is expensive, so each full backup gets one try. */
 static bool may_pass_damage(struct coordinator *c, const struct backup_listing *listing)
 {
@@ -77,11 +96,11 @@ static bool may_pass_damage(struct coordinator *c, const struct backup_listing *
 }
 
 /* Sets *out_to to the newest timestamp that can be applied, which may be the applied one. Sets
- * *out_gap if later backups lie beyond a missing one. */
+ * *out_gap if later backups lie beyond a missing one, or belong to a source that was replaced. */
 static enum status find_newest(struct coordinator *c, enum round_method *out_method, tstamp *out_to,
                                struct err *out_gap, struct err *err)
 {
-    tstamp applied = c->view.state.applied, newest;
+    tstamp applied = c->view.state.applied, newest, end = TSTAMP_MAX;
     struct backup_folder folder;
     struct backup_listing listing;
     struct backup_chain changes;
@@ -107,6 +126,8 @@ static enum status find_newest(struct coordinator *c, enum round_method *out_met
     }
     if (newest <= *out_to)
         out_gap->st = backup_check_no_gap(&listing, *out_to, out_gap);
+    if (restore_check_successor(c->r, &folder, &c->mem, &end, out_gap) != ST_OK && *out_to > end)
+        *out_to = end; /* R9 */
 out:
     return st;
 }

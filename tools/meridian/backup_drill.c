@@ -289,14 +289,19 @@ static int check_table(struct drill *d, struct mrd_conn *c, const char *table)
 {
     struct mrd_rows *rows;
 
-    if (mrd_query(c, arena_printf(&d->mem, "CHECK TABLE %s", table), &rows) != MRD_OK)
-        return complain(mrd_error(c));
-    d->n_faults += (int64_t)mrd_count(rows);
-    if (mrd_next(rows) == MRD_OK)
-        (void)printf("inconsistent: table %s in database %s, faults: %zu, the first in %s: %s\n",
-                     table, mrd_database(c), mrd_count(rows), mrd_get_text(rows, 0),
-                     mrd_get_text(rows, 1));
-    mrd_rows_close(rows);
+    if (mrd_query(c, arena_printf(&d->mem, "CHECK TABLE %s", table), &rows) == MRD_OK) {
+        d->n_faults += (int64_t)mrd_count(rows);
+        if (mrd_next(rows) == MRD_OK)
+            (void)printf(
+                "inconsistent: table %s in database %s, faults: %zu, the first in %s: %s\n", table,
+                mrd_database(c), mrd_count(rows), mrd_get_text(rows, 0), mrd_get_text(rows, 1));
+        mrd_rows_close(rows);
+    } else { /* a check that cannot be run says nothing about the backup */
+        (void)printf("not checked: table %s in database %s: %s\n", table, mrd_database(c),
+                     mrd_error(c)->message);
+        if (strcmp(mrd_error(c)->sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) != 0)
+            return complain(mrd_error(c));
+    }
     if (mrd_query(c, arena_printf(&d->mem, "SELECT count(*) FROM %s", table), &rows) != MRD_OK)
         return complain(mrd_error(c));
     if (mrd_next(rows) == MRD_OK)

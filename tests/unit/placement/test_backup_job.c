@@ -559,7 +559,7 @@ static void damage_that_a_merge_finds_leads_to_a_full_backup(void **state)
                               &err),
          &err);
     for (size_t i = 0; i < m.n_files; i++)
-        if (backup_file_is_stored(&m.files[i]))
+        if (m.files[i].size > 0)
             assert_int_equal(truncate(arena_printf(&test_mem, "%s/home/%s/data/%s", backup_dir,
                                                    folder.cluster_id, m.files[i].name),
                                       10),
