@@ -1,7 +1,7 @@
 /*
- * A look at the placement wakes every tablet's group on every node. So once one has found nothing to
- * do, the next waits for a time that grows with the number of tablets, unless something that is
- * cheap to watch changes: the policies, the nodes, or which of them are reachable.
+ * A look at the placement wakes every group on every node. So once one has found nothing to do, the
+ * next waits for a time that grows with the number of tablets, unless something that is cheap to
+ * watch changes: the policies, the nodes, or which of them are reachable.
  */
 #include "base/clock.h"
 #include "base/frame.h"

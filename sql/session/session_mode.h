@@ -25,7 +25,7 @@ static inline bool session_cluster_is_writable(const struct session *s)
 enum status session_check_writable(const struct session *s, const char *what,
                                    struct err *err) MRD_CHECKED;
 
-/* Fails with 55000 if a statement with these accesses would read a table of an unfinished restore. */
+/* Fails with 55000 if the accesses include a table of an unfinished restore. */
 enum status session_check_restored(const struct session *s, const struct bind_access *accesses,
                                    struct err *err) MRD_CHECKED;
 
