@@ -241,6 +241,11 @@ static enum status check_empty(struct driver *d, node_id node, struct err *err)
                              (unsigned long long)t.group, node);
                 goto out;
             }
+        if (t.leader == node) { /* no member any more, but its transfer is deferred */
+            st = err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE,
+                         "tablet %llu is still led by node %u", (unsigned long long)t.group, node);
+            goto out;
+        }
         at = t.end;
     } while (at.len > 0);
 out:

@@ -136,6 +136,7 @@ struct txn {
     struct txn_id id;      /* of its outcome */
     bool own_id;           /* the caller's: never replaced */
     bool named;            /* somebody was told the id: it stays */
+    bool name_guarded;     /* ... however old it gets (T34) */
     struct leader_ref ref; /* READ_WRITE; but for what each part has of its own */
     struct txn_part part;  /* the first group; group 0: none yet */
     bool lost_locks;       /* a leader took it for a new one, where it had some */
@@ -170,6 +171,7 @@ struct txn {
     uint32_t n_ahead;     /* parts that have gone ahead of the commit; 0: it carries them itself */
     uint64_t view;        /* of own writes that reads see: 0 all, else up to number view - 1 */
     tstamp commit_before; /* of one that has no lease: the bound of a batch (batches.c) */
+    struct staging *staging;   /* owned (staging.h); NULL: nothing was staged */
     struct privates *privates; /* owned (private.h); NULL: it has no such range */
     struct txn_local *local;   /* or NULL */
     uint64_t local_view;       /* as txn_view_use() was told */
@@ -182,6 +184,14 @@ struct txn {
 void txn_op_init(struct txn *t, struct op *op, enum request_kind kind, int lock_mode);
 /* What the transaction has where the operation was. */
 void txn_take_part(struct txn *t, const struct op *op);
+/* Sets the group that a locking operation goes to, and the transaction's lock epoch there. */
+void txn_address(struct txn *t, struct op *op);
+/* Notes that an operation which began after `asked` has found the transaction's locks (T24). */
+void txn_note_stood(struct txn *t, const struct op *op, tstamp asked);
+/* Ends a transaction whose lost_locks is set. Returns ST_ABORT. */
+enum status txn_fail_lost_locks(struct txn *t, struct err *err);
+/* Tells whether the cluster version allows bulk reads, staging (T33) and guarded ids (T34). */
+bool txn_may_pipeline(const struct txn *t);
 /* Runs it on the caller's thread and takes what it learnt. */
 enum status txn_op_run(struct txn *t, struct op *op, struct err *err) MRD_CHECKED;
 static inline void txn_tell_meter(const struct txn *t, group_id tablet, unsigned n_calls)

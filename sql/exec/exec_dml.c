@@ -10,16 +10,24 @@
 #include "sql/exec/exec_spill.h"
 #include "sql/exec/exec_write.h"
 #include "sql/limits.h"
+#include "txn/gateway/bulk_reads.h"
 
 enum {
     PROPOSED_FIRST = 8,
     PROPOSED_MAX = TXN_GETS_MAX,
-    PROPOSED_BYTES = 256 * 1024 /* fewer rows, if they are long */
+    PROPOSED_BYTES = 256 * 1024, /* fewer rows, if they are long */
+    /* An INSERT multiplies both by txn_batch_scale(), up to this size. */
+    BULK_BYTES_MAX = 8 * 1024 * 1024,
+    BULK_FOUND_BYTES = 4 * 1024 * 1024 /* of the existing rows that such a batch meets */
 };
 
 /* What will be written next. */
 struct proposed {
-    struct arena *mem; /* of known and rows */
+    struct arena *mem;          /* of known and rows */
+    size_t scale;               /* txn_batch_scale(); 0: not asked yet */
+    size_t known_end;           /* INSERT: `known` covers the rows from `at` up to this one */
+    bool bulk_failed;           /* existing rows are too large to be read in bulk */
+    struct arena_mark rows_end; /* in mem */
     struct known_keys known;
     /* INSERT: the next rows from the source, as it gave them. */
     struct row_store rows;
@@ -382,14 +390,12 @@ static enum status check_arbiters(const struct dml *d, const struct write_confli
 }
 
 /* SERIALIZABLE has no snapshot to look in, and its clients expect to run a transaction again. */
-static enum status lock_rows_first(struct node *n, struct datum *const *rows, size_t n_rows,
-                                   struct arena *mem, struct err *err)
+static enum status lock_rows_first(struct node *n, struct write_env *w, struct datum *const *rows,
+                                   size_t n_rows, struct arena *mem, struct err *err)
 {
-    struct write_env w = env_of(n);
-
-    if (dml_of(n)->conflict != CONFLICT_UPDATE || txn_isolation_of(w.txn) == TXN_SERIALIZABLE)
+    if (dml_of(n)->conflict != CONFLICT_UPDATE || txn_isolation_of(w->txn) == TXN_SERIALIZABLE)
         return ST_OK;
-    return write_lock_rows_first(&w, rows, n_rows, dml_of(n)->arbiters, mem, err);
+    return write_lock_rows_first(w, rows, n_rows, dml_of(n)->arbiters, mem, err);
 }
 
 /* The proposed row is not discarded: raises the error of an index expression that was put off. */
@@ -417,7 +423,7 @@ enum status dml_insert_row(struct node *n, bool *out_done, struct err *err)
         return note_foreign(n, NULL, row, err);
     }
     if (n->dml.proposed == NULL)
-        TRY(lock_rows_first(n, &row, 1, n->row_mem, err));
+        TRY(lock_rows_first(n, &w, &row, 1, n->row_mem, err));
     TRY(write_find_conflict(&w, row, d->arbiters, d->conflict == CONFLICT_UPDATE, &conflict, err));
     TRY(check_arbiters(d, &conflict, err));
     if (conflict.index == NULL || !is_arbiter(d, conflict.index))
@@ -548,20 +554,42 @@ static struct proposed *propose(struct node *n)
     return n->dml.proposed = p;
 }
 
+/* Sets the scale, once a statement has turned out to have more than a few rows. */
+static void scale_batches(struct node *n, struct proposed *p)
+{
+    const uint64_t *lines = p->lines;
+
+    p->scale = writes_row_by_row(n) ? 1 : txn_batch_scale(n->run->o.txn);
+    if (p->scale == 1 || lines == NULL)
+        return;
+    p->lines = arena_alloc(n->run->mem, p->scale * PROPOSED_MAX * sizeof *p->lines);
+    memcpy(p->lines, lines, p->rows.n * sizeof *p->lines);
+}
+
+/* Tells whether the batch is complete. Far from the leaders it is as large as memory allows. */
+static bool has_gathered_enough(struct node *n, struct proposed *p)
+{
+    if (p->rows.n < p->size && p->mem->used < PROPOSED_BYTES)
+        return false;
+    if (p->scale == 0)
+        scale_batches(n, p);
+    return p->scale == 1 || p->bulk_failed || p->rows.n == p->scale * PROPOSED_MAX ||
+           p->mem->used >= p->scale * PROPOSED_BYTES || p->mem->used >= BULK_BYTES_MAX ||
+           memory_is_short(p->mem, p->mem->used + BULK_FOUND_BYTES);
+}
+
 /* An error of the source waits until the rows before it are written: one of them may fail first. */
-static enum status gather_proposed(struct node *n, struct proposed *p, struct err *err)
+static void gather_proposed(struct node *n, struct proposed *p)
 {
     const struct datum *row = n->frame->slots + dml_of(n)->new_slot;
-    struct write_env w = env_of(n);
-    enum status st = ST_OK;
 
     arena_reset(p->mem);
     p->rows = (struct row_store){0};
-    p->known.n = p->at = 0;
+    p->known.n = p->known_end = p->at = 0;
     p->size = p->size == 0 ? PROPOSED_FIRST : p->size < PROPOSED_MAX ? p->size * 2 : PROPOSED_MAX;
     if (writes_row_by_row(n))
         p->size = 1;
-    while (p->end == ST_OK && p->rows.n < p->size && p->mem->used < PROPOSED_BYTES) {
+    while (p->end == ST_OK && !has_gathered_enough(n, p)) {
         arena_reset(n->row_mem);
         p->end = run_check(n->run, &p->why);
         if (p->end == ST_OK)
@@ -574,13 +602,60 @@ static enum status gather_proposed(struct node *n, struct proposed *p, struct er
     }
     if (p->lines != NULL && p->end == ST_REJECT)
         n->run->o.feed->blame(n->run->o.feed->arg, 0, &p->why);
-    TRY(lock_rows_first(n, p->rows.rows, p->rows.n, p->mem, err));
-    if (p->rows.n >= 2)
-        TRY(write_look_ahead(&w, p->rows.rows, p->rows.n, 0, p->mem, &p->known, err));
-    if (p->known.n > 0 && dml_of(n)->conflict == CONFLICT_UPDATE)
-        st = write_prefetch_conflicts(&w, p->rows.rows, p->rows.n, dml_of(n)->arbiters, err);
+    p->rows_end = arena_mark(p->mem);
+}
+
+/* Locks and reads the keys of the next gathered rows. bulk NULL: of a few; otherwise of all. */
+static enum status look_up_proposed(struct node *n, struct proposed *p, struct txn_bulk *bulk,
+                                    struct err *err)
+{
+    struct datum *const *rows = p->rows.rows + p->at;
+    size_t n_rows = p->rows.n - p->at;
+    struct write_env w = env_of(n);
+    enum status st;
+
+    w.bulk = bulk;
+    if (bulk == NULL && n_rows > PROPOSED_MAX)
+        n_rows = PROPOSED_MAX;
+    arena_cut(p->mem, &p->rows_end);
+    p->known.n = 0;
+    p->known_end = p->at + n_rows;
+    TRY(lock_rows_first(n, &w, rows, n_rows, p->mem, err));
+    if (n_rows >= 2)
+        st = write_look_ahead(&w, rows, n_rows, 0, p->mem, &p->known, err);
 out:
     return st;
+}
+
+/* Two plain INSERTs that want the same key cannot both succeed, so the order of their locks does
+ * not matter. Applications rely on it for upserts. */
+static enum status know_proposed(struct node *n, struct proposed *p, struct err *err)
+{
+    struct txn_bulk bulk = {.order = dml_of(n)->conflict == CONFLICT_NONE ? TXN_ANY_ORDER
+                                                                          : TXN_KEY_ORDER,
+                            .value_bytes_left = BULK_FOUND_BYTES};
+    enum status st;
+
+    if (p->scale <= 1 || p->bulk_failed)
+        return look_up_proposed(n, p, NULL, err);
+    TRY(look_up_proposed(n, p, &bulk, err));
+    p->bulk_failed = bulk.incomplete;
+    if (p->bulk_failed)
+        st = look_up_proposed(n, p, NULL, err);
+out:
+    return st;
+}
+
+static enum status prefetch_conflicts(struct node *n, const struct proposed *p, struct err *err)
+{
+    size_t left = p->rows.n - p->at;
+    struct write_env w = env_of(n);
+
+    if (p->known.n == 0 || dml_of(n)->conflict != CONFLICT_UPDATE)
+        return ST_OK;
+    return write_prefetch_conflicts(&w, p->rows.rows + p->at,
+                                    left < PROPOSED_MAX ? left : PROPOSED_MAX, dml_of(n)->arbiters,
+                                    err);
 }
 
 /* The next row to be inserted, into its slots. */
@@ -594,7 +669,11 @@ static enum status take_proposed(struct node *n, struct err *err)
     if (p == NULL)
         p = propose(n);
     if (p->at == p->rows.n && p->end == ST_OK)
-        TRY(gather_proposed(n, p, err));
+        gather_proposed(n, p);
+    if (p->at < p->rows.n && p->at == p->known_end)
+        TRY(know_proposed(n, p, err));
+    if (p->at < p->rows.n && p->at % PROPOSED_MAX == 0)
+        TRY(prefetch_conflicts(n, p, err));
     if (p->at < p->rows.n) {
         memcpy(n->frame->slots + dml_of(n)->new_slot, p->rows.rows[p->at++],
                dml_of(n)->table->n_columns * sizeof(struct datum));

@@ -10,6 +10,7 @@
 #include "sql/exec/exec_rewrite.h"
 #include "sql/exec/exec_rules.h"
 #include "sql/limits.h"
+#include "txn/gateway/bulk_reads.h"
 #include "txn/gateway/prefetch.h"
 
 enum status write_duplicate(const struct write_env *w, const struct index *ix,
@@ -247,6 +248,8 @@ static enum status get_all(struct write_env *w, struct mvcc_item *items, size_t 
 {
     enum status st = ST_OK;
 
+    if (w->bulk != NULL)
+        return txn_get_all(w->txn, items, n, lock, w->bulk, mem, err);
     for (size_t at = 0, got; at < n; at += got) {
         size_t left = n - at;
 

@@ -18,6 +18,7 @@ struct known_keys {
 
 struct freed_keys;
 struct moved_rows;
+struct txn_bulk;
 
 struct write_env {
     struct txn *txn;
@@ -29,6 +30,9 @@ struct write_env {
     struct moved_rows *moved;       /* NULL: no cursor asks */
     bool yields; /* ON CONFLICT DO NOTHING: a row that is there is neither waited for nor locked */
     struct freed_keys *freed; /* NULL: the transaction ends with the statement */
+    /* How to look ahead for thousands of rows; NULL: there are few. If it ends up `incomplete`,
+     * the known keys are void. */
+    struct txn_bulk *bulk;
 };
 
 /* exec_residency.c: before the first row of a table that is being made, and is not in `c` yet. 55000: its keys lie outside of its residency. */

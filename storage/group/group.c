@@ -534,7 +534,7 @@ void group_retire(struct group *g)
     uint64_t term = g->up_term;
 
     g->retires = true;
-    if (g->stage == GROUP_SERVING && term != 0 && !group_yield(g))
+    if (g->stage == GROUP_SERVING && term != 0 && !group_yield(g, YIELD_REQUIRED))
         return;
     if (g->stage <= GROUP_HANDING_OVER) {
         g->stage = GROUP_RETIRING;

@@ -48,6 +48,18 @@ struct command {
  * does not lead in c->term (57P03), or GROUP_QUEUE_MAX commands wait already (53400). ST_REJECT 53100: the disk
  * is full. */
 enum { GROUP_QUEUE_MAX = 65536 };
+
+/* Why a leader ends its term. */
+enum yield_need {
+    YIELD_REQUIRED, /* the node stops, is slow, or its disk is full */
+    YIELD_OPTIONAL, /* balancing, a preference, a replica move or an operator's request */
+    YIELD_INQUIRY /* it does not: the answer only tells whether YIELD_OPTIONAL would be deferred */
+};
+enum yield_answer {
+    YIELD_DONE,
+    YIELD_SOON,    /* ask again in a moment */
+    YIELD_DEFERRED /* never if required: it would abort a transaction, so the term continues */
+};
 enum status group_propose(struct group *g, struct command *c, struct err *err) MRD_CHECKED;
 /* Somebody waits for what a lazy command does. Any thread; costs next to nothing if none waits. */
 void group_hurry(struct group *g);
@@ -59,9 +71,9 @@ struct group_upcalls {
      * (the largest in the recovered log). `term` names this leadership. */
     void (*leading)(void *arg, uint64_t term, tstamp lease_start, tstamp floor_ts);
     /* It is about to hand over, or to stop: from this on the floor above proposes nothing in the term. What it has proposed, its last
-     * words (RECORD_LOCKS) among them, still goes into the log, if that does not take long. False: not now, ask again. NULL: what waits is
+     * words (RECORD_LOCKS) among them, still goes into the log, if that does not take long. NULL: what waits is
      * surely not chosen. */
-    bool (*yield)(void *arg, uint64_t term);
+    enum yield_answer (*yield)(void *arg, uint64_t term, enum yield_need need);
     void (*lost)(void *arg, uint64_t term); /* all commands of the term have had their `done` */
     /* Asked after `lost` of a clean stop: the highest timestamp that was used or promised (reads!) in the
      * term. The lease is given back only once it has surely passed. NULL: it is left to lapse. */

@@ -16,7 +16,7 @@
 #include "storage/worker.h"
 
 enum {
-    GROUP_BATCH_BYTES = 1024 * 1024, /* bodies of one slot; a larger command goes alone */
+    GROUP_BATCH_BYTES = 2 * 1024 * 1024, /* bodies of one slot; a larger command goes alone */
     GROUP_BATCH_COMMANDS = 8192,
     GROUP_BODY_MAX = 13 * 1024 * 1024, /* one command */
     GROUP_APPLY_SLOTS = 256,           /* slots of one apply */
@@ -201,11 +201,13 @@ struct group {
     uint64_t sure_number;
     int64_t sure_mono;
     int64_t
-        yield_mono;    /* SERVING, but the floor above is asked to yield since then; 0: it is not */
-    bool yielded;      /* ... and has */
-    bool retires;      /* group_retire was called */
-    node_id successor; /* HANDING_OVER: to whom */
-    uint64_t handed_term; /* ... and which term that ends */
+        yield_mono; /* SERVING, but the floor above is asked to yield since then; 0: it is not */
+    bool yielded;   /* ... and has */
+    enum yield_need yield_need; /* of the transfer to `successor` */
+    int64_t deferred_mono;      /* no optional transfer is tried before then */
+    bool retires;               /* group_retire was called */
+    node_id successor;          /* HANDING_OVER: to whom */
+    uint64_t handed_term;       /* ... and which term that ends */
     int64_t hand_over_again_mono;
     enum { GROUP_SERVING, GROUP_HANDING_OVER, GROUP_RETIRING, GROUP_RELEASING, GROUP_GONE } stage;
 };
@@ -235,8 +237,11 @@ void group_trim(struct group *g); /* gives back memory that is not needed at res
 void group_output(struct group *g);
 /* Hands the group's leadership over if it should; group_transfer.c. */
 void group_hand_over(struct group *g);
-/* Its leader is to end its term. True: nothing of it is on its way any more, or that takes too long. */
-bool group_yield(struct group *g);
+/* Its leader is to end its term. True: nothing of it is on its way any more, or that takes too long.
+ * An optional transfer may be deferred: then yield_mono is 0 again. */
+bool group_yield(struct group *g, enum yield_need need);
+/* Tells whether an optional transfer would be deferred now. */
+bool group_would_defer(struct group *g);
 int64_t group_yield_wake(const struct group *g); /* 0: it does not */
 /* Somebody wants `to` (0: anybody) to lead. TAKEN: it begins in this round, or `to` is this node, which leads. */
 enum paxos_verdict group_want_successor(struct group *g, node_id to);

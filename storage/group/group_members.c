@@ -113,6 +113,9 @@ static enum paxos_verdict change(struct group *g, const struct group_ask *a)
     /* A frozen group keeps its members: its neighbour counts on them (M15). */
     if (g->watched != 0 || g->won_term != 0 || tablet_applied(g->tablet) < g->alone)
         return PAXOS_BUSY;
+    /* A leader that cannot transfer leadership yet would go on leading as no member. */
+    if (!paxos_config_votes(&a->want, g->store->o.node) && group_would_defer(g))
+        return PAXOS_BUSY;
     group_step(g, &in);
     v = g->view.verdict;
     group_settle_role(g);

@@ -12,6 +12,8 @@
 
 /* Between two hand-overs for what is wrong with this node: where all disks are full each would hand on to the next, for ever. */
 #define HAND_OVER_PAUSE_NS (5 * (int64_t)NS_PER_S)
+/* A deferred transfer is logged unless another one was deferred within this time. */
+#define DEFERRED_LOG_NS (30 * (int64_t)NS_PER_S)
 
 /* The peer with the longest log that could lead at once, and is well; 0: none. */
 static node_id successor(const struct group *g)
@@ -46,14 +48,18 @@ static node_id wanted(struct group *g, const char **out_why)
 {
     int64_t mono = store_mono(g->store);
     node_id asked = g->successor_asked, to;
+    bool may_try = mono >= g->deferred_mono;
 
     *out_why = "asked";
     g->successor_asked = 0;
-    if (asked != 0)
+    g->yield_need = YIELD_OPTIONAL;
+    if (asked != 0 && may_try)
         return if_able(g, asked);
     *out_why = "preference";
-    if (g->view.yield_to != 0 && (!store_is_slow(g->store, g->view.yield_to) || !has_vote(g)))
+    if (g->view.yield_to != 0 && may_try &&
+        (!store_is_slow(g->store, g->view.yield_to) || !has_vote(g)))
         return if_able(g, g->view.yield_to);
+    g->yield_need = YIELD_REQUIRED;
     *out_why = store_read_only(g->store) ? "disk_full" : "slow";
     if ((!store_read_only(g->store) && !store_is_slow(g->store, g->store->o.node)) ||
         mono < g->hand_over_again_mono)
@@ -106,15 +112,26 @@ static void transfer(struct group *g)
     group_settle_role(g);
 }
 
-static bool is_wanted(struct group *g)
+/* Starts a transfer if one is wanted. Returns what group_yield() does. */
+static bool begin_transfer(struct group *g)
 {
+    bool was_deferred =
+        store_mono(g->store) < g->deferred_mono + DEFERRED_LOG_NS && g->deferred_mono != 0;
     const char *why;
+    bool done;
 
     g->successor = wanted(g, &why);
-    if (g->successor != 0)
+    if (g->successor == 0)
+        return false;
+    done = group_yield(g, g->yield_need);
+    if (done || g->yield_mono != 0)
         log_event(g->store->o.log, LOG_INFO, "group.hand_over", "group=%llu to=%u why=%s",
                   (unsigned long long)g->number, g->successor, why);
-    return g->successor != 0;
+    else if (!was_deferred)
+        log_event(g->store->o.log, LOG_INFO, "group.leader_transfer_deferred",
+                  "group=%llu to=%u reason=large_transaction", (unsigned long long)g->number,
+                  g->successor);
+    return done;
 }
 
 void group_hand_over(struct group *g)
@@ -122,7 +139,7 @@ void group_hand_over(struct group *g)
     if (g->retires)
         return;
     if (g->stage == GROUP_SERVING && g->up_term != 0) {
-        if ((g->yield_mono == 0 && !is_wanted(g)) || !group_yield(g))
+        if (!(g->yield_mono == 0 ? begin_transfer(g) : group_yield(g, g->yield_need)))
             return;
         g->stage = GROUP_HANDING_OVER;
         group_shut_term(g);

@@ -9,13 +9,15 @@
  */
 #include "storage/group/group_int.h"
 
+#include "base/check.h"
 #include "base/clock.h"
 #include "storage/store_int.h"
 
 enum {
     YIELD_PART =
         4, /* of a lease: so long clients wait for what is on its way. The rest is surely not chosen, or in doubt */
-    YIELD_AGAIN_NS = 1 * NS_PER_MS
+    YIELD_AGAIN_NS = 1 * NS_PER_MS,
+    DEFERRED_NS = 200 * NS_PER_MS
 };
 
 static bool is_quiet(struct group *g)
@@ -28,9 +30,10 @@ static bool is_quiet(struct group *g)
     return quiet && g->flight.head == NULL;
 }
 
-bool group_yield(struct group *g)
+bool group_yield(struct group *g, enum yield_need need)
 {
     int64_t mono = store_mono(g->store);
+    enum yield_answer answer;
 
     if (g->up.yield == NULL)
         return true;
@@ -38,11 +41,29 @@ bool group_yield(struct group *g)
         g->yield_mono = mono;
         g->yielded = false;
     }
-    if (!g->yielded)
-        g->yielded = g->up.yield(g->up.arg, g->up_term);
+    answer = g->yielded ? YIELD_DONE : g->up.yield(g->up.arg, g->up_term, need);
+    if (answer == YIELD_DEFERRED) {
+        ASSERT(need == YIELD_OPTIONAL);
+        g->yield_mono = 0;
+        g->deferred_mono = mono + DEFERRED_NS;
+        return false;
+    }
+    g->yielded = answer == YIELD_DONE;
     g->usual = 0; /* a slot waits for nobody: no more commands will come */
     group_hurry(g);
     return (g->yielded && is_quiet(g)) || mono - g->yield_mono >= g->store->o.lease_ns / YIELD_PART;
+}
+
+bool group_would_defer(struct group *g)
+{
+    int64_t mono = store_mono(g->store);
+
+    if (g->up.yield == NULL || g->up_term == 0)
+        return false;
+    if (mono >= g->deferred_mono &&
+        g->up.yield(g->up.arg, g->up_term, YIELD_INQUIRY) == YIELD_DEFERRED)
+        g->deferred_mono = mono + DEFERRED_NS;
+    return mono < g->deferred_mono;
 }
 
 int64_t group_yield_wake(const struct group *g)

@@ -263,7 +263,8 @@ static const char *why_not_yet(const struct group_ask *a)
         return "no node reports being its leader";
     if (a->verdict == PAXOS_BEHIND)
         return "too many of the new voters have not caught up";
-    return "the change is not committed yet, or the leadership transfer is pending";
+    return "the change is not committed yet, or the leadership transfer is pending or waits for a "
+           "large transaction";
 }
 
 static enum status cannot_be(struct group *g, const char *flaw, struct err *err)
@@ -504,7 +505,9 @@ enum status members_lead(struct group *g, node_id node, const struct members_wai
         if (a.leads && a.verdict == PAXOS_FLAWED)
             return no_such(g, "is not a voter with a full replica of", node, err);
         TRY(members_pause(g, wait, &pause,
-                          a.verdict == PAXOS_BEHIND ? "it has not caught up" : "it is in progress",
+                          a.verdict == PAXOS_BEHIND
+                              ? "it has not caught up"
+                              : "it is in progress, or waits for a large transaction",
                           err));
         TRY(members_ask(g, wait, &a, err));
     }

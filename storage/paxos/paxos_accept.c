@@ -9,6 +9,8 @@
 
 enum {
     FLIGHT_BYTES = 8 * 1024 * 1024,
+    RESEND_BYTES = 256 * 1024, /* in flight, for each of which a resend waits once more */
+    RESEND_MORE_MAX = 3,
     GIVEUP_ELECTIONS = 4, /* times without progress after which a recovering leader gives up */
     WATCHED_RATE = 10     /* heartbeats in the time of a resend while others wait for checkpoints */
 };
@@ -233,14 +235,30 @@ void px_send_accept(struct paxos *p, struct peer *peer, const struct paxos_entry
     }
 }
 
-/* A peer gets no more than it takes: so many messages, and so many bytes. */
-static bool flight_full(const struct paxos *p, const struct peer *peer)
+static size_t bytes_in_flight(const struct peer *peer)
 {
-    size_t bytes = 0, max = p->o.flight_bytes != 0 ? p->o.flight_bytes : FLIGHT_BYTES;
+    size_t bytes = 0;
 
     for (size_t i = 0; i < peer->n_flight; i++)
         bytes += peer->flight_bytes[i];
-    return peer->n_flight == FLIGHT_MAX || bytes >= max;
+    return bytes;
+}
+
+/* A peer gets no more than it takes: so many messages, and so many bytes. */
+static bool flight_full(const struct paxos *p, const struct peer *peer)
+{
+    size_t max = p->o.flight_bytes != 0 ? p->o.flight_bytes : FLIGHT_BYTES;
+
+    return peer->n_flight == FLIGHT_MAX || bytes_in_flight(peer) >= max;
+}
+
+/* Returns how long entries in flight may go unacknowledged. Large ones take longer, and are costly
+ * to send in vain. A heartbeat reveals their loss too. */
+static int64_t resend_ns(const struct paxos *p, const struct peer *peer)
+{
+    size_t more = bytes_in_flight(peer) / RESEND_BYTES;
+
+    return p->o.resend_ns * (int64_t)(1 + (more < RESEND_MORE_MAX ? more : RESEND_MORE_MAX));
 }
 
 static int64_t heartbeat_ns(const struct paxos *p, const struct peer *peer)
@@ -286,7 +304,7 @@ static void replicate(struct paxos *p, struct peer *peer)
     /* Who has left learns that, and no row that is written afterwards: it may be in a place where those must not be. */
     slot_no last = peer->left != 0 && peer->left < p->log.last ? peer->left : p->log.last;
 
-    if (peer->n_flight > 0 && p->mono - peer->sent_mono >= p->o.resend_ns) {
+    if (peer->n_flight > 0 && p->mono - peer->sent_mono >= resend_ns(p, peer)) {
         peer->probing = true;
         peer->n_flight = 0;
         peer->next = peer->match != 0 ? peer->match + 1 : peer->flight[0];
@@ -460,7 +478,7 @@ int64_t px_lead_wake(const struct paxos *p)
     for (size_t i = 0; i < p->n_peers; i++) {
         const struct peer *peer = &p->peers[i];
         int64_t due =
-            peer->sent_mono + (peer->n_flight > 0 ? p->o.resend_ns : heartbeat_ns(p, peer));
+            peer->sent_mono + (peer->n_flight > 0 ? resend_ns(p, peer) : heartbeat_ns(p, peer));
 
         if (peer != p->self && due < wake)
             wake = due;

@@ -67,7 +67,7 @@ static void hand_over(struct world *w)
     struct sim_node *n = leader(w);
     node_id to = n != NULL ? successor(w, n) : 0;
 
-    if (to == 0)
+    if (to == 0 || group_would_defer(node_group(n)))
         return;
     w->handover.to = to;
     w->handover.at = w->now;

@@ -12,6 +12,7 @@
 #include "base/keycodec.h"
 #include "txn/admin/admin.h"
 #include "txn/core/idmap.h"
+#include "txn/gateway/bulk_reads.h"
 #include "txn/space_int.h"
 
 enum {
@@ -99,7 +100,12 @@ static enum status get_many(struct session *s, struct txn *t, struct err *err)
         n++;
     }
     for (; at < n; at += got) {
-        TRY(txn_get_many(t, items + at, n - at, lock, &s->mem, &got, err));
+        struct txn_bulk how = {(enum txn_lock_order)rng_below(&s->world->rng, 2), SIZE_MAX, false};
+
+        got = n - at;
+        TRY(rng_chance(&s->world->rng, 0.5)
+                ? txn_get_all(t, items + at, got, lock, &how, &s->mem, err)
+                : txn_get_many(t, items + at, n - at, lock, &s->mem, &got, err));
         for (size_t i = at; i < at + got; i++)
             see(s, (uint32_t)(k[i] - 'a'), items[i].found ? value_of(items[i].value) : 0);
     }
@@ -218,6 +224,36 @@ static enum status write_some(struct session *s, struct txn *t, struct err *err)
 
     for (uint64_t i = 0; i < n; i++)
         TRY(put(s, t, any_key(s), rng_chance(&w->rng, 0.2) ? 0 : ++w->n_values, err));
+out:
+    return st;
+}
+
+/* Many writes, mostly of new keys, some of which a savepoint takes back. Where the buffer spills
+ * they are staged at once (T33). */
+static enum status write_many(struct session *s, struct txn *t, struct err *err)
+{
+    struct world *w = s->world;
+    uint32_t first = any_key(s), undone_from = (uint32_t)rng_below(&w->rng, 2 * KEYS);
+    struct sim_put own[KEYS];
+    size_t savepoint = 0;
+    bool wrote = false;
+    enum status st = ST_OK;
+
+    for (uint32_t i = 0; i < KEYS; i++) {
+        if (i == undone_from) {
+            savepoint = txn_savepoint(t);
+            memcpy(own, s->own, sizeof own);
+            wrote = s->x.writes;
+        }
+        TRY(put(s, t, (first + i) % KEYS, ++w->n_values, err));
+        if (rng_chance(&w->rng, 0.1))
+            fiber_sleep(w, NULL, rng_between(&w->rng, 0, 20 * NS_PER_MS));
+    }
+    if (savepoint != 0) {
+        TRY(txn_rollback_to(t, savepoint, err));
+        memcpy(s->own, own, sizeof own);
+        s->x.writes = wrote;
+    }
 out:
     return st;
 }
@@ -456,7 +492,9 @@ static enum status read_write(struct session *s, tstamp *io_age, struct err *err
         if (rng_chance(&w->rng, 0.2)) /* its client thinks */
             fiber_sleep(w, NULL, rng_between(&w->rng, 0, 20 * NS_PER_MS));
     }
-    if (n == 0 || s->changes_schema || rng_chance(&w->rng, 0.8))
+    if (!s->changes_schema && rng_chance(&w->rng, 0.1))
+        TRY(write_many(s, t, err));
+    else if (n == 0 || s->changes_schema || rng_chance(&w->rng, 0.8))
         TRY(write_some(s, t, err));
     if (rng_chance(&w->rng, 0.03)) { /* it thinks better of it */
         s->x.id = txn_id_of(t);
@@ -518,7 +556,7 @@ static enum status split(struct session *s, struct err *err)
     uint8_t k = (uint8_t)('a' + 1 + rng_below(&s->world->rng, KEYS - 1));
 
     s->x = (struct sim_txn){.kind = SIM_QUESTION, .schema = -1, .began = s->world->now};
-    return txn_split(s->node->space, key_bytes(&k), false, &how, err);
+    return txn_split(s->node->space, key_bytes(&k), rng_chance(&s->world->rng, 0.3), &how, err);
 }
 
 /* Two tablets that meet, as far as this node knows. */

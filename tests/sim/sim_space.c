@@ -221,11 +221,14 @@ static void note_handed(void *arg, struct idnode *idn)
         VEC_PUSH(w->handed, w->r.n_handed, w->cap_handed) = idn->id;
 }
 
-static bool on_yield(void *arg, uint64_t term)
+static enum yield_answer on_yield(void *arg, uint64_t term, enum yield_need need)
 {
     struct sim_node *n = arg;
+    enum yield_answer answer = n->up_calls.yield(n->up_calls.arg, term, need);
 
-    return n->up_calls.yield(n->up_calls.arg, term);
+    if (answer == YIELD_DEFERRED) /* T21: no successor is expected */
+        n->world->handover.to = 0;
+    return answer;
 }
 
 static void on_leading(void *arg, uint64_t term, tstamp lease_start, tstamp floor_ts)

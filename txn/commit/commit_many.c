@@ -178,6 +178,7 @@ static void begin_leg(struct many *m, struct leg *g, uint32_t part)
                                                .scope = txn_changed_rows(t),
                                                .frees = t->frees,
                                                .fresh = !t->own_id,
+                                               .guarded = t->name_guarded,
                                                .blind = g->at == 0,
                                                .ahead = g->ahead,
                                                .writes = g->writes,

@@ -5,12 +5,11 @@
 #include "txn/commit/commit_hook.h"
 #include "txn/commit/commit_many.h"
 #include "txn/commit/commit_retry.h"
+#include "txn/commit/txn_name.h"
 #include "txn/gateway/prefetch.h"
 #include "txn/gateway/private.h"
+#include "txn/gateway/staging.h"
 #include "txn/space_int.h"
-
-/* An id that a gateway made itself is renewed if it is older: outcomes are kept for a while only. */
-#define ID_FRESH_NS (TXN_NAME_S * (int64_t)NS_PER_S)
 
 enum {
     LEAVE_BYTES = 64 * 1024,
@@ -33,21 +32,6 @@ void txn_let_go(struct txn *t)
         abandoned_release(&p->left, s, t->ref.id);
         p->at = 0;
     }
-}
-
-enum status txn_name(struct txn *t, struct txn_id *out, struct err *err)
-{
-    enum status st;
-    tstamp now;
-
-    TRY(txn_usable(t, err));
-    TRY(space_now(t->s, &now, err));
-    if (!t->own_id && now - t->id.start > ID_FRESH_NS)
-        t->id = space_new_id(t->s, now);
-    t->named = true;
-    *out = t->id;
-out:
-    return st;
 }
 
 void txn_frees_room(struct txn *t)
@@ -125,8 +109,7 @@ static enum status prepare(struct txn *t, bool *out_several, struct err *err)
     TRY(txn_usable(t, err));
     proof_begin(t);
     TRY(space_now(t->s, &now, err));
-    if (!t->own_id && !t->named && now - t->id.start > ID_FRESH_NS)
-        t->id = space_new_id(t->s, now);
+    txn_refresh_id(t, now);
     for (struct txn_part *p = &t->part; p != NULL; p = p->more)
         p->held_before_commit = p->at != 0 && p->term != 0;
     group = only_group(t, out_several);
@@ -151,6 +134,7 @@ static enum status prepare(struct txn *t, bool *out_several, struct err *err)
     c->scope = txn_changed_rows(t);
     c->frees = t->frees;
     c->fresh = !t->own_id;
+    c->guarded = t->name_guarded;
     c->versioned = is_versioned(t, group);
     c->blind = t->op.at == 0;
     if (t->has_writes && t->n_ahead == 0)
@@ -477,6 +461,7 @@ void txn_rollback(struct txn *t)
     ASSERT(t->state != TXN_COMMITTING);
     end_local(t, false);
     private_free(t);
+    staging_free(t);
     if (t->state == TXN_OPEN)
         txn_let_go(t);
     t->state = TXN_ENDED;

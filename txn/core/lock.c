@@ -457,7 +457,11 @@ void lock_wound(struct lock_table *t, struct lock_owner *o, struct lock_events *
 {
     *out = (struct lock_events){NULL, NULL};
     t->found.n = 0;
-    push(&t->found, o->held);
+    if (o->held == NULL && o->waiting == NULL) {
+        o->state = LOCK_OWNER_WOUNDED;
+        return;
+    }
+    push(&t->found, o->held != NULL ? o->held : o->waiting);
     wound_found(t, out);
     serve_candidates(t, out);
 }

@@ -1,6 +1,7 @@
 #include "txn/gateway/batches.h"
 
 #include "base/check.h"
+#include "txn/gateway/bulk_reads.h"
 
 enum {
     /* Of one batch: it is an entry of the log, and small commits of others wait behind it. */
@@ -9,7 +10,10 @@ enum {
     BATCH_MEMORY = 8 * BATCH_BYTES, /* values that were overwritten take some, too */
     /* A batch is committed within so long after its owner was seen to have its guard, or never. */
     BATCH_VALID_S = 10,
-    REPEAT_S = 30, /* for so long one is sent again */
+    SENT_NEAR = 4, /* in flight in a local network; one more for every SCALE_PER_BATCH */
+    SCALE_PER_BATCH = 4,
+    GUARD_MS_PER_SCALE = 5, /* the guard is confirmed once in ten round trips */
+    REPEAT_S = 30,          /* for so long one is sent again */
     PAUSE_FIRST_MS = 2,
     PAUSE_MAX_MS = 200
 };
@@ -71,8 +75,12 @@ static enum status start_commit(struct batches *b, struct batch *batch, struct e
     enum status st;
 
     TRY(space_now(b->owner->s, &now, err));
-    TRY(check_guard(b, err));
-    batch->txn->commit_before = now + BATCH_VALID_S * (tstamp)NS_PER_S;
+    if (now - b->guarded >=
+        (tstamp)(txn_batch_scale(b->owner) - 1) * GUARD_MS_PER_SCALE * NS_PER_MS) {
+        TRY(check_guard(b, err));
+        b->guarded = now;
+    }
+    batch->txn->commit_before = b->guarded + BATCH_VALID_S * (tstamp)NS_PER_S;
     batch->commit = txn_commit_start(batch->txn);
 out:
     return st;
@@ -145,9 +153,10 @@ static enum status await_oldest(struct batches *b, struct err *err)
 static enum status send_filling(struct batches *b, struct err *err)
 {
     struct batch batch = {.txn = b->filling};
+    size_t window = SENT_NEAR + txn_batch_scale(b->owner) / SCALE_PER_BATCH;
     enum status st = ST_OK;
 
-    if (b->n_sent == BATCHES_SENT_MAX)
+    if (b->n_sent == BATCHES_SENT_MAX || b->n_sent >= window)
         TRY(await_oldest(b, err));
     TRY(start_commit(b, &batch, err));
     b->sent[b->n_sent++] = batch;

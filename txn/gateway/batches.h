@@ -10,7 +10,7 @@
 
 #include "txn/space_int.h"
 
-enum { BATCHES_SENT_MAX = 4 };
+enum { BATCHES_SENT_MAX = 48 };
 
 struct batch {
     struct txn *txn;
@@ -24,7 +24,8 @@ struct batches {
     struct txn *filling; /* owned, as those that are sent; NULL: nothing waits to be sent */
     struct batch sent[BATCHES_SENT_MAX]; /* the oldest first */
     size_t n_sent;
-    tstamp newest; /* of those that are committed; it has passed */
+    tstamp guarded; /* when the guard was last confirmed */
+    tstamp newest;  /* of those that are committed; it has passed */
 };
 
 enum status batches_put(struct batches *b, const struct record_write *w,

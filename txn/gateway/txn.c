@@ -8,6 +8,7 @@
 #include "txn/gateway/prefetch_cache.h"
 #include "txn/gateway/private.h"
 #include "txn/gateway/probe.h"
+#include "txn/gateway/staging.h"
 #include "txn/rpc/wire.h"
 #include "txn/space_int.h"
 
@@ -82,6 +83,8 @@ enum status txn_begin(struct txn_space *s, const struct txn_options *opts, struc
     t->view = t->local_view = 0;
     t->local = NULL;
     t->privates = NULL;
+    t->staging = NULL;
+    t->name_guarded = false;
     t->commit_before = TSTAMP_MAX;
     metric_add(s->m_begun, 1);
     *out = t;
@@ -139,6 +142,18 @@ enum status txn_fail(struct txn *t, enum status st, const struct err *why)
         t->over->st = st;
     }
     return st;
+}
+
+enum status txn_fail_lost_locks(struct txn *t, struct err *err)
+{
+    struct err why;
+
+    (void)err_set(&why, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
+                  "could not serialize access: the leader that held the transaction's locks "
+                  "was lost");
+    if (err != NULL)
+        *err = why;
+    return txn_fail(t, ST_ABORT, &why);
 }
 
 void txn_saw(struct txn *t, const struct mvcc_read *seen)
@@ -279,7 +294,7 @@ static struct txn_part *part_in(struct txn *t, group_id group)
 }
 
 /* The group that holds what the operation names, as far as is known, and what the transaction has there. */
-static void address(struct txn *t, struct op *op)
+void txn_address(struct txn *t, struct op *op)
 {
     struct txn_part *p;
     struct bytes key;
@@ -394,7 +409,7 @@ static bool renews(struct txn *t, struct op *op, const struct err *why)
 }
 
 /* The operation began after `asked`, and found the locks there: no later writer's timestamp is below that, nor below a version that was read under them. */
-static void note_stood(struct txn *t, const struct op *op, tstamp asked)
+void txn_note_stood(struct txn *t, const struct op *op, tstamp asked)
 {
     struct txn_part *p = &t->part;
 
@@ -439,16 +454,14 @@ enum status txn_op_run(struct txn *t, struct op *op, struct err *err)
     do { /* what it looks for may be another tablet's by now */
         op->moved = false;
         if (locks)
-            address(t, op);
+            txn_address(t, op);
         st = !locks && t->past ? nearest_run(op, &own) : op_run(op, &own);
         probe_waits(t, NULL);
         if (locks)
             txn_take_part(t, op);
         if (t->lost_locks) {
             op->moved = false;
-            st = err_set(&own, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
-                         "could not serialize access: the leader that held the transaction's locks "
-                         "was lost");
+            st = txn_fail_lost_locks(t, &own);
         }
         if (st == ST_ABORT && leader_means_split(&own)) {
             st = txn_follow_split(t, op->rq.group, &own);
@@ -459,7 +472,7 @@ enum status txn_op_run(struct txn *t, struct op *op, struct err *err)
             op_again(op);
     } while (op->moved);
     if (locks && (st == ST_OK || st == ST_NOTFOUND))
-        note_stood(t, op, asked);
+        txn_note_stood(t, op, asked);
     if (t->meter.note != NULL)
         txn_tell_meter(t, answered_by(t, op), op->n_calls);
     txn_saw(t, &op->a.seen);
@@ -733,6 +746,8 @@ static enum status write_key(struct txn *t, struct bytes key, struct bytes value
             t, range, &(struct record_write){.key = key, .value = value, .tombstone = tombstone},
             err);
     txn_use_writes(t);
+    if (wbuf_is_full(&t->writes, key.len + value.len + to.len) && txn_may_pipeline(t))
+        TRY(staging_spill(t, err));
     st = to.len > 0 ? wbuf_move(&t->writes, key, to, TXN_WRITES_MAX_BYTES, err)
                     : wbuf_put(&t->writes, key, value, tombstone, TXN_WRITES_MAX_BYTES, err);
 out:
@@ -873,6 +888,7 @@ enum status txn_rollback_to(struct txn *t, size_t savepoint, struct err *err)
 
     if (st != ST_OK)
         return st;
+    staging_undo(t, t->writes.marks[savepoint - 1].seq);
     wbuf_go_back(&t->writes, savepoint);
     private_rollback_to(t, savepoint);
     if (t->local != NULL)

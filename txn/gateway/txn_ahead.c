@@ -1,5 +1,7 @@
 /* A transaction that is too large for one entry of the log sends its writes ahead of its commit, in parts: T20. */
 #include "base/check.h"
+#include "storage/cluster/store_version.h"
+#include "txn/gateway/staging.h"
 #include "txn/space_int.h"
 
 /* The simulator's transactions write a few keys: to it three are many. */
@@ -13,6 +15,11 @@ static const struct sizes usual = {256 * 1024, 4000, 64 * 1024, 1024},
 static const struct sizes *sizes_of(const struct txn *t)
 {
     return t->s->o.hand == NULL ? &usual : &simulated;
+}
+
+bool txn_may_pipeline(const struct txn *t)
+{
+    return version_allows(store_cluster_version(t->s->o.store), FEATURE_LARGE_TRANSACTIONS);
 }
 
 bool txn_is_large(const struct txn *t)
@@ -48,13 +55,13 @@ out:
     return st;
 }
 
-enum status txn_send_ahead(struct txn *t, struct err *err)
+/* At cluster version 1. */
+static enum status send_one_by_one(struct txn *t, struct err *err)
 {
     const struct sizes *s = sizes_of(t);
     struct record_write *writes;
     struct buf from = {0};
     struct arena mem;
-    struct err why;
     size_t n, taken;
     enum status st;
 
@@ -62,20 +69,30 @@ enum status txn_send_ahead(struct txn *t, struct err *err)
     for (;;) {
         arena_reset(&mem);
         TRY(wbuf_slice(&t->writes, buf_bytes(&from), s->part_bytes, s->part_keys, &mem, &writes, &n,
-                       &why));
+                       err));
         if (n == 0 || (TXN_MUTATED(&t->s->o, last_part_not_awaited) && t->n_ahead > 1))
             break;
-        TRY(send_part(t, writes, n, &mem, &taken, &why));
+        TRY(send_part(t, writes, n, &mem, &taken, err));
         ASSERT(taken > 0 && taken <= n);
         buf_assign(&from, writes[taken - 1].key);
         buf_put_u8(&from, 0x00);
     }
 out:
-    if (st != ST_OK && err != NULL)
-        *err = why;
-    if (st != ST_OK) /* some of it has gone: it cannot be begun again */
-        (void)txn_fail(t, st, &why);
     arena_fini(&mem);
     buf_fini(&from);
     return st;
+}
+
+enum status txn_send_ahead(struct txn *t, struct err *err)
+{
+    struct err why;
+    enum status st = txn_usable(t, &why);
+
+    if (st == ST_OK)
+        st = txn_may_pipeline(t) ? staging_finish(t, &why) : send_one_by_one(t, &why);
+    if (st == ST_OK)
+        return ST_OK;
+    if (err != NULL)
+        *err = why;
+    return txn_fail(t, st, &why); /* some of it has gone: it cannot be begun again */
 }

@@ -164,6 +164,7 @@ static enum status spill_key(struct wbuf *w, struct wspill_writer *x, const stru
     if (mark < w->n_marks)
         w->marks[mark].twice += out->bytes;
     *io_twice += out->bytes;
+    w->n_respilled += out->seq != 0;
     if (is_held(w, out->seq, newer))
         out->seq = 0;
 out:
@@ -225,7 +226,7 @@ out:
     return st;
 }
 
-static enum status spill(struct wbuf *w, struct err *err)
+enum status wbuf_spill(struct wbuf *w, struct err *err)
 {
     const struct wspill_holders h = {is_held, w};
     struct wspill_old *old = xcalloc(w->tree.n, sizeof *old);
@@ -251,6 +252,12 @@ out:
 
 /* Writing. */
 
+bool wbuf_is_full(const struct wbuf *w, size_t bytes)
+{
+    return w->room != NULL && w->tree.n > 0 &&
+           w->mem.used + WRITE_COST + bytes > w->room->memory_max;
+}
+
 /* Would the key's new value be within the limit? `gone`: what its last one takes up. */
 static bool has_room(const struct wbuf *w, size_t gone, size_t added, size_t bytes_max)
 {
@@ -269,7 +276,7 @@ static enum status look_for_room(struct wbuf *w, struct bytes key, size_t len, s
         size_t gone = 0;
 
         if (w->tree.n > 0)
-            TRY(spill(w, err));
+            TRY(wbuf_spill(w, err));
         st = wspill_get(w->spill, key, UINT64_MAX, &last, err);
         if (st == ST_OK)
             gone = key.len + last.value.len;
@@ -311,9 +318,8 @@ static enum status put(struct wbuf *w, struct bytes key, struct bytes value, boo
     if (w->seq >= WRITES_MAX)
         return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
                        "the transaction exceeds the limit of %u writes", WRITES_MAX);
-    if (w->room != NULL && w->tree.n > 0 &&
-        w->mem.used + WRITE_COST + key.len + value.len + moved.len > w->room->memory_max)
-        TRY(spill(w, err));
+    if (wbuf_is_full(w, key.len + value.len + moved.len))
+        TRY(wbuf_spill(w, err));
     k = key_of(keytree_find(&w->tree, key));
     gone = k != NULL ? k->newest->value.len : 0;
     if (!has_room(w, gone, value.len + (k == NULL ? key.len : 0), bytes_max)) {
@@ -376,19 +382,33 @@ enum status wbuf_get_at(struct wbuf *w, struct bytes key, uint64_t seq,
     return ST_OK;
 }
 
-const struct record_write *wbuf_writes(struct wbuf *w, size_t *out_n)
+static size_t list_writes(const struct wbuf *w, struct record_write *out)
 {
-    struct record_write *writes = arena_alloc(&w->mem, w->tree.n * sizeof *writes + 1);
     size_t i = 0;
 
-    ASSERT(!wbuf_is_spilled(w) || wbuf_is_empty(w));
     for (struct keynode *n = first_key(w); n != NULL; n = next_key(w, n)) {
         const struct wbuf_value *v = key_of(n)->newest;
 
-        writes[i++] = (struct record_write){n->key, v->value, v->tombstone, v->moved};
+        out[i++] = (struct record_write){n->key, v->value, v->tombstone, v->moved};
     }
     ASSERT(i == w->tree.n);
-    *out_n = i;
+    return i;
+}
+
+const struct record_write *wbuf_writes(struct wbuf *w, size_t *out_n)
+{
+    struct record_write *writes = arena_alloc(&w->mem, w->tree.n * sizeof *writes + 1);
+
+    ASSERT(!wbuf_is_spilled(w) || wbuf_is_empty(w));
+    *out_n = list_writes(w, writes);
+    return writes;
+}
+
+struct record_write *wbuf_unspilled(const struct wbuf *w, size_t *out_n)
+{
+    struct record_write *writes = xmalloc(w->tree.n * sizeof *writes + 1);
+
+    *out_n = list_writes(w, writes);
     return writes;
 }
 

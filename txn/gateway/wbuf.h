@@ -61,6 +61,7 @@ struct wbuf {
     struct wspill_room *room; /* borrowed; NULL: everything stays in memory */
     struct wspill *spill;     /* owned; NULL: nothing has left it so far */
     struct arena first; /* what was in memory when it spilled first, while scans may point there */
+    size_t n_respilled; /* keys that were spilled when the engine already had a value of them */
     struct wbuf_value found; /* what came from the engine last */
 };
 
@@ -98,6 +99,14 @@ static inline bool wbuf_is_spilled(const struct wbuf *w)
 {
     return w->spill != NULL && wspill_upto(w->spill) > 0;
 }
+
+/* Tells whether a write of so many bytes would make it spill first. */
+bool wbuf_is_full(const struct wbuf *w, size_t bytes);
+/* Moves all that is in memory, which must be something, to the engine. */
+enum status wbuf_spill(struct wbuf *w, struct err *err) MRD_CHECKED;
+/* Returns the last values of the keys in memory, by key. The caller frees the array; its bytes are
+ * valid until the buffer changes. */
+struct record_write *wbuf_unspilled(const struct wbuf *w, size_t *out_n);
 
 /* All, by key, each once; in the buffer's memory. The buffer is not spilled, or has gone back over all. */
 const struct record_write *wbuf_writes(struct wbuf *w, size_t *out_n);

@@ -348,6 +348,8 @@ enum status leader_say_circle(bool weak, const struct conflict *lost, struct err
 
 static enum status wounded(const struct ltxn *x, struct err *err)
 {
+    if (x->resolved)
+        return over(err, "the transaction was aborted by a query for its outcome");
     return x->moved
                ? conflict_say(
                      err,
@@ -717,9 +719,9 @@ static void on_leading(void *arg, uint64_t term, tstamp lease_start, tstamp floo
     end_pause(l);
 }
 
-static bool on_yield(void *arg, uint64_t term)
+static enum yield_answer on_yield(void *arg, uint64_t term, enum yield_need need)
 {
-    return leader_yield(arg, term);
+    return leader_yield(arg, term, need);
 }
 
 static void on_lost(void *arg, uint64_t term)

@@ -283,8 +283,9 @@ struct leader_commit {
     tstamp firm_until; /* its locks in other groups are firm up to then; 0: it has none there */
     bool schema;       /* changes the schema */
     const struct schema_scope *scope; /* ... in these rows; NULL: in any */
-    bool frees; /* small, and gives room back: taken also while disks are low */
-    bool fresh; /* this id was surely never sent before */
+    bool frees;   /* small, and gives room back: taken also while disks are low */
+    bool fresh;   /* this id was surely never sent before */
+    bool guarded; /* the id may be older than the retained outcomes (T34) */
     bool
         versioned; /* only for the catalog's leader, which looks at the schema's version itself: `until` is no bound elsewhere */
     bool quiet;    /* of leader_prepare: as command.quiet */
@@ -313,6 +314,34 @@ enum status leader_commit(struct leader *l, struct leader_ref *ref, struct leade
 enum status leader_intents(struct leader *l, struct leader_ref *ref, uint32_t number,
                            struct leader_commit *c, struct leader_wait *w, size_t *out_n,
                            struct err *err) MRD_CHECKED;
+
+/* Pipelined staging (T33). A batch's number has its generation in the top byte. Those of
+ * leader_intents() are of generation 0. */
+enum {
+    LEADER_STAGE_EARLY = 1, /* the generation that is staged while statements run */
+    LEADER_STAGE_GENERATION_MAX = 255,
+    LEADER_STAGE_SHIFT = 24
+};
+static inline uint32_t leader_stage_number(uint32_t generation, uint32_t index)
+{
+    return generation << LEADER_STAGE_SHIFT | index;
+}
+static inline uint32_t leader_stage_generation(uint32_t number)
+{
+    return number >> LEADER_STAGE_SHIFT;
+}
+struct leader_batch {
+    uint32_t generation;
+    bool may_wait;                      /* for locks; otherwise it fails with 55P03 */
+    const struct leader_commit *commit; /* its writes; none: it seals the generation */
+};
+/* Does what leader_intents() does, for batches that arrive in any order and have no key in common.
+ * ST_REJECT 55000: the generation was discarded. */
+enum status leader_stage(struct leader *l, struct leader_ref *ref, const struct leader_batch *b,
+                         struct leader_wait *w, size_t *out_n, struct err *err) MRD_CHECKED;
+/* Tells whether txn_name() may have derived `name` from the id of a transaction's locks (T34). */
+bool leader_is_name_of(struct txn_id name, struct txn_id id);
+
 /* Gives up locks and waits, unless the commit is on its way. False: it does not lead, and whoever does may have them. */
 bool leader_rollback(struct leader *l, struct txn_id id);
 /* This node had them, and has handed them on. */

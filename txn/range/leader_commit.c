@@ -310,6 +310,14 @@ out:
 
 /* Commits. */
 
+/* Tells whether an earlier outcome of the id may have been forgotten. A commit that is not blind
+ * needs its locks, which an earlier commit would have released (T34). */
+static bool is_too_old(const struct leader *l, const struct leader_commit *c)
+{
+    return c->id.start < tablet_outcome_floor(group_tablet(l->o.group)) &&
+           (!c->guarded || c->blind);
+}
+
 /* Has this id been here before? ST_NOTFOUND: not as far as is known. */
 static enum status met_before(struct leader *l, struct leader_commit *c, struct leader_wait *w,
                               tstamp *out_s, struct err *err)
@@ -324,7 +332,7 @@ static enum status met_before(struct leader *l, struct leader_commit *c, struct 
     if (st == ST_OK && idmap_get(&l->flight, c->id) == NULL)
         st = tablet_outcome(tablet, c->id, out_s);
     leader_unlock_mu(l);
-    if (st == ST_NOTFOUND && c->id.start < tablet_outcome_floor(tablet))
+    if (st == ST_NOTFOUND && is_too_old(l, c))
         return err_set(err, ST_REJECT, SQLSTATE_STATEMENT_COMPLETION_UNKNOWN,
                        "the transaction is older than the retained commit records");
     return st == ST_OK ? leader_outcome(l, c->id, w, out_s, err) : st;
@@ -485,9 +493,14 @@ static enum status still_open_locked(struct leader *l, const struct leader_commi
     if (tablet_outcome(tablet, c->id, &s) == ST_OK && s != 0)
         return err_set(err, ST_UNKNOWN, SQLSTATE_STATEMENT_COMPLETION_UNKNOWN,
                        "a transaction with the same id has already committed");
-    if (tablet_outcome(tablet, c->id, &s) == ST_OK || c->id.start < tablet_outcome_floor(tablet))
+    if (tablet_outcome(tablet, c->id, &s) == ST_OK)
         return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
                        "could not serialize access: the transaction was aborted");
+    if (is_too_old(l, c))
+        return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
+                       "could not serialize access: the transaction's id was requested more than "
+                       "%d s before its commit",
+                       TABLET_OUTCOME_RETENTION_S);
     return ST_OK;
 }
 
@@ -568,7 +581,7 @@ static enum status leader_commit_writes(struct leader *l, struct leader_ref *ref
     leader_note_clock(l, c->proof);
     lc = commit_new(l, c, c->blind);
     if (c->ahead.count != 0)
-        lcommit_add_spans(lc, leader_ahead_id(ref));
+        lcommit_add_spans(lc, leader_ahead_id(ref, c->ahead.last));
     if (TXN_MUTATED(&l->o, mark_read_before_pending)) {
         lc->cmd.ts = readmark_write_floor(l->marks, &lc->mark);
         txn_preempt(l->o.hand);
@@ -702,6 +715,32 @@ enum status leader_passed_locked(struct leader *l, tstamp s, bool *out_passed, s
     return *out_passed ? ST_OK : leader_start_close_locked(l, s, err);
 }
 
+bool leader_is_name_of(struct txn_id name, struct txn_id id)
+{
+    return name.gateway == id.gateway && name.counter == id.counter && name.start >= id.start &&
+           (name.start - id.start) % NS_PER_S == 0;
+}
+
+struct resolved {
+    struct leader *l;
+    struct txn_id name;
+};
+
+/* T34: a transaction that is reported as aborted loses its locks, which outlasts the abort record.
+ * One that has voted commits or fails long before that record is forgotten. */
+static void wound_if_named(void *arg, struct idnode *n)
+{
+    struct ltxn *x = KEYTREE_OWNER(n, struct ltxn, node);
+    const struct resolved *r = arg;
+    struct lock_events ev;
+
+    if (x->owner.state != LOCK_OWNER_ACTIVE || !leader_is_name_of(r->name, n->id))
+        return;
+    x->resolved = true;
+    lock_wound(r->l->locks, &x->owner, &ev);
+    leader_publish_locked(r->l, &ev);
+}
+
 /* ST_NOTFOUND: wait for an event and look again. */
 static enum status outcome_locked(struct leader *l, struct txn_id id, bool look, tstamp *out_s,
                                   struct err *err)
@@ -729,10 +768,12 @@ static enum status outcome_locked(struct leader *l, struct txn_id id, bool look,
         st = bury_locked(l, id, err);
         return st == ST_OK ? ST_NOTFOUND : st;
     }
-    if (s == 0)
+    if (s == 0) {
+        idmap_each(&l->txns, wound_if_named, &(struct resolved){l, id});
         return err_set(
             err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
             "could not serialize access: the transaction was aborted before it committed");
+    }
     /* The answer acknowledges the commit: a majority of clocks must have passed s, whoever led then. */
     st = leader_passed_locked(l, s, &passed, err);
     if (st == ST_OK && !passed)

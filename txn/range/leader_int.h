@@ -58,6 +58,8 @@ struct ltxn {
     bool hinders;         /* somebody older waited for it at the last tick */
     bool moved;           /* wounded because its keys went to another tablet */
     bool handed;          /* it came with the leadership, and has sent no request since */
+    bool sealed;          /* its staged writes are not evicted for a split (T33) */
+    bool resolved;        /* wounded because a query for its outcome was answered (T34) */
     bool refreshed_lease; /* a vote or PREPARE was repeated because the lease seemed short */
     bool blind;           /* all its locks were taken by a commit, and no read depends on them */
     bool released; /* its gateway has ended it, or is lost, while it was prepared or pinned */
@@ -99,7 +101,7 @@ struct lcommit {
     void (*prepared)(void *arg, const struct leader_fate *fate);
     struct txn_id
         ahead; /* whose writes went ahead: of a COMMIT or PREPARE that names them, or of FORGO; start 0: nobody's */
-    struct buf spans; /* what mark.spans points to */
+    struct buf spans; /* what mark.spans points to; INTENTS: its first key */
     struct readmark_write mark;
     struct buf body;
     void (*done)(void *arg, enum status st, tstamp s, const struct err *err);
@@ -322,7 +324,15 @@ enum status leader_passed_locked(struct leader *l, tstamp s, bool *out_passed,
 enum status leader_check_ahead_locked(struct leader *l, const struct leader_ref *ref,
                                       const struct ltxn *x, struct leader_commit *c,
                                       struct err *err) MRD_CHECKED;
-struct txn_id leader_ahead_id(const struct leader_ref *ref); /* under which it went ahead */
+/* Returns the id under which the batch with that number is logged. */
+struct txn_id leader_ahead_id(const struct leader_ref *ref, uint32_t number);
+/* Proposes a batch whose keys x has locked, or parks the caller until that is possible. */
+enum status leader_propose_intents_locked(struct leader *l, const struct leader_ref *ref,
+                                          struct ltxn *x, uint32_t number,
+                                          const struct leader_commit *c, struct leader_wait *w,
+                                          struct err *err) MRD_CHECKED;
+/* leader_stage.c: discards what open transactions have staged. They stage it again at COMMIT. */
+void leader_evict_staged_locked(struct leader *l);
 void lcommit_add_spans(struct lcommit *c, struct txn_id id);
 /* The command of that part which is in flight, or prepared; of INTENTS by the transaction's id and the number. */
 struct lcommit *leader_find_part(struct leader *l, struct txn_id id, uint32_t part,
@@ -343,7 +353,8 @@ enum status leader_find_quiet_locked(struct leader *l, struct leader_wait *w,
 bool leader_waits_for_quiet_locked(struct leader *l, struct leader_wait *w);
 
 /* leader_yield.c */
-bool leader_yield(struct leader *l, uint64_t term); /* group_upcalls.yield */
+/* group_upcalls.yield */
+enum yield_answer leader_yield(struct leader *l, uint64_t term, enum yield_need need);
 /* The term begins: locks that the leader before has handed on. */
 void leader_take_words_locked(struct leader *l, struct bytes words);
 void leader_forget_handed_locked(struct leader *l);

@@ -5,6 +5,8 @@
  * have no marks: the commit itself goes above all that was read in the group, and keeps readers waiting among its keys for as long as it takes to be applied.
  * A transaction that ends otherwise leaves them to the next tick, which drops them; so does one whose leader was lost.
  */
+#include <stdlib.h>
+
 #include "base/check.h"
 #include "txn/range/leader_int.h"
 
@@ -23,9 +25,9 @@ static struct tablet *tablet_of(const struct leader *l)
 }
 
 /* Of what a transaction holds in the group, also if a leader hands that on: begun anew it is another one, also for a replica that still knows the first. */
-struct txn_id leader_ahead_id(const struct leader_ref *ref)
+struct txn_id leader_ahead_id(const struct leader_ref *ref, uint32_t number)
 {
-    return (struct txn_id){.start = (tstamp)ref->hold};
+    return (struct txn_id){.start = (tstamp)ref->hold, .counter = leader_stage_generation(number)};
 }
 
 static enum status given_up(struct err *err)
@@ -56,7 +58,7 @@ static enum status look_locked(struct leader *l, struct leader_ref *ref, uint32_
     enum status st;
 
     TRY(leader_find_locked(l, ref, &x, err));
-    id = leader_ahead_id(ref);
+    id = leader_ahead_id(ref, number);
     st = tablet_intents(tablet_of(l), id, &ahead, &open);
     if (st == ST_NOTFOUND || (open && ahead.last < number)) {
         st = ST_NOTFOUND;
@@ -76,26 +78,20 @@ out:
     return st;
 }
 
-static enum status propose_locked(struct leader *l, struct leader_ref *ref, uint32_t number,
-                                  struct leader_commit *c, struct leader_wait *w, struct err *err)
+enum status leader_propose_intents_locked(struct leader *l, const struct leader_ref *ref,
+                                          struct ltxn *x, uint32_t number,
+                                          const struct leader_commit *c, struct leader_wait *w,
+                                          struct err *err)
 {
     struct record rec = {.kind = RECORD_INTENTS,
+                         .id = leader_ahead_id(ref, number),
                          .number = number,
                          .until = TSTAMP_MAX,
                          .writes = c->writes,
                          .n_writes = c->n_writes};
     struct lcommit *lc;
-    struct ltxn *x;
     enum status st;
 
-    TRY(leader_find_locked(l, ref, &x, err));
-    rec.id = leader_ahead_id(ref);
-    if (x->commit != NULL || x->owner.waiting != NULL) {
-        st = err_set(
-            err, ST_RETRY, SQLSTATE_SERIALIZATION_FAILURE,
-            "could not serialize access: another operation of the transaction is in progress");
-        goto out;
-    }
     TRY(leader_check_writes_locked(l, c, w, err));
     if (leader_mono(l) < l->small_mono && x->ahead == 0) {
         leader_park_event_locked(l, w, l->small_mono);
@@ -110,6 +106,7 @@ static enum status propose_locked(struct leader *l, struct leader_ref *ref, uint
     lc = lcommit_new(l, RECORD_INTENTS, 0, 0);
     lc->part = number;
     lc->part_node.id = rec.id;
+    buf_assign(&lc->spans, c->writes[0].key);
     st = lcommit_propose_locked(l, lc, &rec, 0, err);
     if (st != ST_OK) {
         lcommit_free(lc);
@@ -119,6 +116,21 @@ static enum status propose_locked(struct leader *l, struct leader_ref *ref, uint
     leader_park_event_locked(l, w, 0);
 out:
     return st;
+}
+
+static enum status propose_locked(struct leader *l, struct leader_ref *ref, uint32_t number,
+                                  struct leader_commit *c, struct leader_wait *w, struct err *err)
+{
+    struct ltxn *x;
+    enum status st = leader_find_locked(l, ref, &x, err);
+
+    if (st != ST_OK)
+        return st;
+    if (x->commit != NULL || x->owner.waiting != NULL)
+        return err_set(
+            err, ST_RETRY, SQLSTATE_SERIALIZATION_FAILURE,
+            "could not serialize access: another operation of the transaction is in progress");
+    return leader_propose_intents_locked(l, ref, x, number, c, w, err);
 }
 
 enum status leader_intents(struct leader *l, struct leader_ref *ref, uint32_t number,
@@ -179,6 +191,29 @@ static void gather_span(void *arg, struct bytes first, struct bytes last)
     g->bytes += first.len + last.len;
 }
 
+static int by_first_key(const void *a, const void *b)
+{
+    const struct readmark_span *x = a, *y = b;
+
+    return bytes_cmp(x->first, y->first);
+}
+
+/* Sorts the spans and merges those that overlap, as staged ones may (T33). Returns their number. */
+static size_t unite_spans(struct readmark_span *spans, size_t n)
+{
+    size_t kept = 0;
+
+    if (n > 1)
+        qsort(spans, n, sizeof *spans, by_first_key);
+    for (size_t i = 0; i < n; i++) {
+        if (kept == 0 || bytes_cmp(spans[i].first, spans[kept - 1].last) > 0)
+            spans[kept++] = spans[i];
+        else if (bytes_cmp(spans[i].last, spans[kept - 1].last) > 0)
+            spans[kept - 1].last = spans[i].last;
+    }
+    return kept;
+}
+
 /* Nothing is added to them any more: the transaction's gateway commits, or it is prepared. */
 void lcommit_add_spans(struct lcommit *c, struct txn_id id)
 {
@@ -195,7 +230,8 @@ void lcommit_add_spans(struct lcommit *c, struct txn_id id)
     tablet_intents_spans(t, id, gather_span, &g);
     ASSERT(g.n * sizeof *g.spans <= n); /* no intent was added between the two passes */
     c->mark.spans = g.spans;
-    c->mark.n_spans = g.n;
+    c->mark.n_spans =
+        TXN_MUTATED(&c->l->o, staged_spans_unsorted) ? g.n : unite_spans(g.spans, g.n);
 }
 
 /* Who has them, and who only comes under the same name, is told by the transaction as this leader knows it: its locks have been here all the while. */
@@ -208,7 +244,7 @@ enum status leader_check_ahead_locked(struct leader *l, const struct leader_ref 
 
     if (c->ahead.count == 0)
         return ST_OK;
-    c->ahead.id = leader_ahead_id(ref);
+    c->ahead.id = leader_ahead_id(ref, c->ahead.last);
     if (x->ahead != c->ahead.last ||
         tablet_intents(tablet_of(l), c->ahead.id, &got, &open) != ST_OK || !open ||
         got.last != c->ahead.last || got.count != c->ahead.count)
@@ -219,21 +255,23 @@ enum status leader_check_ahead_locked(struct leader *l, const struct leader_ref 
 /* The end of those that come to nothing. */
 
 struct owner {
-    uint64_t hold;
+    struct txn_id id;
     bool found;
 };
 
 static void compare_hold(void *arg, struct idnode *n)
 {
+    const struct ltxn *x = KEYTREE_OWNER(n, struct ltxn, node);
     struct owner *o = arg;
 
-    o->found |= KEYTREE_OWNER(n, struct ltxn, node)->hold == o->hold;
+    o->found |=
+        x->hold == (uint64_t)o->id.start && leader_stage_generation(x->ahead) == o->id.counter;
 }
 
 /* Its transaction is still here, or something that names it is on its way. */
 static bool is_wanted(struct leader *l, struct txn_id id)
 {
-    struct owner o = {.hold = (uint64_t)id.start};
+    struct owner o = {.id = id};
 
     for (const struct lcommit *c = l->commits; c != NULL; c = c->next)
         if (!c->ended && (txn_id_eq(c->ahead, id) ||

@@ -142,8 +142,8 @@ static enum status answer_fate(struct leader *l, const struct xact *x, struct le
 
 /* Under the id that clients know: was it committed before, or given up? ST_NOTFOUND: neither. */
 static enum status known_alias_locked(struct leader *l, const struct leader_part *p,
-                                      struct leader_wait *w, struct leader_fate *out,
-                                      struct err *err)
+                                      const struct leader_commit *c, struct leader_wait *w,
+                                      struct leader_fate *out, struct err *err)
 {
     bool passed;
     tstamp s;
@@ -156,7 +156,7 @@ static enum status known_alias_locked(struct leader *l, const struct leader_part
         return ST_OK;
     }
     st = tablet_outcome(tablet_of(l), p->alias, &s);
-    if (st != ST_OK && p->alias.start >= tablet_outcome_floor(tablet_of(l)))
+    if (st != ST_OK && (c->guarded || p->alias.start >= tablet_outcome_floor(tablet_of(l))))
         return ST_NOTFOUND;
     if (st != ST_OK || s == 0)
         return aborted(err, "the transaction was aborted");
@@ -185,7 +185,7 @@ static enum status prepared_before(struct leader *l, const struct leader_part *p
         leader_park_event_locked(l, w, 0);
         st = ST_OK;
     } else {
-        st = known_alias_locked(l, p, w, &fate, err);
+        st = known_alias_locked(l, p, c, w, &fate, err);
     }
 out:
     leader_unlock_mu(l);
@@ -315,7 +315,7 @@ static enum status prepare_part(struct leader *l, struct leader_ref *ref,
     leader_note_clock(l, c->proof);
     lc = lcommit_of_writes(l, RECORD_PREPARE, c->writes, c->n_writes);
     if (c->ahead.count != 0)
-        lcommit_add_spans(lc, leader_ahead_id(ref));
+        lcommit_add_spans(lc, leader_ahead_id(ref, c->ahead.last));
     lc->schema = schema;
     lc->part = p->part;
     lc->part_node.id = p->id;

@@ -1,11 +1,14 @@
 #include "base/check.h"
 #include "txn/range/leader_int.h"
+#include "txn/txn.h"
 
 enum { VALIDATED_ROWS = 8192 }; /* looked at for one answer */
 
 /* Above every key: a key begins with the code of an id, which is never all ones. */
 static const uint8_t ALL_ONES[16] = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff,
                                      0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
+
+enum { BULK_GETS_BYTES = 4 * LEADER_GETS_BYTES }; /* of values in the answer to a bulk read */
 
 struct bytes leader_end_of(struct bytes end)
 {
@@ -242,7 +245,8 @@ enum status leader_locked_gets(struct leader *l, struct leader_ref *ref, struct 
         goto out;
     not_parked(w);
     TRY(expose_items(l, items, n, TSTAMP_MAX, err));
-    TRY(mvcc_get_many(l->o.engine, items, n, TSTAMP_MAX, LEADER_GETS_BYTES, mem, &done, io_seen,
+    TRY(mvcc_get_many(l->o.engine, items, n, TSTAMP_MAX,
+                      n > TXN_GETS_MAX ? BULK_GETS_BYTES : LEADER_GETS_BYTES, mem, &done, io_seen,
                       err));
     TRY(leader_stands(l, ref, err));
     *out_n = done;

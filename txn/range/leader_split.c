@@ -128,6 +128,8 @@ static enum status split_locked(struct leader *l, const struct leader_cut *cut,
                      "the tablet's boundaries have changed");
         goto out;
     }
+    if (cut->stays)
+        leader_evict_staged_locked(l);
     TRY(leader_find_quiet_locked(l, w, err));
     if (w->parked)
         goto out;

@@ -23,8 +23,13 @@ enum {
     CARRIED_VERSION = 2,
     WORDS_MAX = 1024 * 1024, /* a transaction for which there is no room has lost its locks ... */
     LOCKS_MAX = 100000,      /* ... and so has one that has more, which nobody counts again */
-    FIRM_PATIENCE_MS = 200,  /* a round trip between continents, and a sync */
-    KIND_LOCK = 1,           /* always */
+    SIMULATED_LOCKS_MAX = 4,
+    FIRM_PATIENCE_MS = 200, /* a round trip between continents, and a sync */
+    LOCK_BYTES = 11,        /* in the record, at most: a lock without its keys, */
+    TXN_BYTES = 64,         /* a transaction without its locks, */
+    CARRIED_BYTES = 17,     /* a split that has carried its locks, */
+    GRANT_BYTES = 16,       /* and a schema lease */
+    KIND_LOCK = 1,          /* always */
     KIND_EXCLUSIVE = 2,
     KIND_POINT = 4
 };
@@ -104,6 +109,11 @@ size_t leader_put_txn_locked(struct leader *l, const struct ltxn *x,
     return w.n_locks;
 }
 
+static bool has_too_many_locks(const struct leader *l, const struct ltxn *x)
+{
+    return x->owner.n_held > (l->o.hand == NULL ? LOCKS_MAX : SIMULATED_LOCKS_MAX);
+}
+
 static void put_txn(void *arg, struct idnode *n)
 {
     struct ltxn *x = KEYTREE_OWNER(n, struct ltxn, node);
@@ -111,7 +121,7 @@ static void put_txn(void *arg, struct idnode *n)
     struct leader *l = w->l;
     size_t before = w->b->len;
 
-    if (!is_handed(l, x) || x->owner.n_held > LOCKS_MAX ||
+    if (!is_handed(l, x) || has_too_many_locks(l, x) ||
         (l->stopped && x->gateway == l->o.node)) /* its sessions have ended */
         return;
     put_owner(w, x);
@@ -191,19 +201,82 @@ static bool awaits_firm_locks_locked(struct leader *l)
     return leader_mono(l) < l->yield_mono;
 }
 
-bool leader_yield(struct leader *l, uint64_t term)
+/* An upper bound of the size of the lock transfer record. */
+struct estimate {
+    struct leader *l;
+    size_t bytes, n_txns;
+};
+
+static void estimate_lock(void *arg, const struct lock_view *v)
 {
-    bool yields;
+    struct estimate *e = arg;
+
+    e->bytes += LOCK_BYTES + v->start.len + (lock_view_is_point(v) ? 0 : v->end.len);
+}
+
+static void estimate_txn(void *arg, struct idnode *n)
+{
+    const struct ltxn *x = KEYTREE_OWNER(n, struct ltxn, node);
+    struct estimate *e = arg;
+
+    if (!is_handed(e->l, x))
+        return;
+    e->n_txns++;
+    e->bytes += TXN_BYTES + x->carried.n * CARRIED_BYTES;
+    if (e->bytes > WORDS_MAX || has_too_many_locks(e->l, x))
+        e->bytes += WORDS_MAX;
+    else
+        lock_each_held(&x->owner, estimate_lock, e);
+}
+
+/* Tells whether a transfer now could cost an open transaction its locks (T21). */
+static bool endangers_locks_locked(struct leader *l, size_t *out_n_txns)
+{
+    struct estimate e = {.l = l, .bytes = l->schema.n_grants * GRANT_BYTES + TXN_BYTES};
+
+    idmap_each(&l->txns, estimate_txn, &e);
+    *out_n_txns = e.n_txns;
+    if (e.bytes > WORDS_MAX || (l->splitting != 0 && l->parcels.n > 0)) /* T31 */
+        return true;
+    /* Behind batches of intents the record may not be chosen in time. Of a large prepared
+     * participant the next leader locks whole spans, which may cover the locks of others. */
+    for (const struct lcommit *c = l->commits; c != NULL && e.n_txns > 0; c = c->next)
+        if (!c->ended &&
+            (c->kind == RECORD_INTENTS || (c->kind == RECORD_PREPARE && c->mark.n_spans > 0)))
+            return true;
+    return false;
+}
+
+static enum yield_answer yield_locked(struct leader *l, enum yield_need need)
+{
+    size_t n_txns = 0;
+
+    if (need == YIELD_INQUIRY)
+        return endangers_locks_locked(l, &n_txns) ? YIELD_DEFERRED : YIELD_SOON;
+    if (need == YIELD_OPTIONAL && endangers_locks_locked(l, &n_txns) &&
+        !TXN_MUTATED(&l->o, transfer_not_deferred)) {
+        l->yield_mono = 0;
+        leader_wake_events_locked(l); /* votes that were held back */
+        return YIELD_DEFERRED;
+    }
+    if (awaits_firm_locks_locked(l) || !say_locked(l))
+        return YIELD_SOON;
+    /* T21: an optional transfer leaves no transaction behind, if it logs a record at all. */
+    ASSERT(l->n_handed == 0 || l->n_handed >= n_txns || l->stopped);
+    atomic_store(&l->yields, true);
+    leader_wake_all_locked(l);
+    return YIELD_DONE;
+}
+
+enum yield_answer leader_yield(struct leader *l, uint64_t term, enum yield_need need)
+{
+    enum yield_answer answer = YIELD_DONE;
 
     leader_lock_mu(l);
-    yields = atomic_load(&l->yields) || atomic_load(&l->term) != term ||
-             (!awaits_firm_locks_locked(l) && say_locked(l));
-    if (yields && atomic_load(&l->term) == term && !atomic_load(&l->yields)) {
-        atomic_store(&l->yields, true);
-        leader_wake_all_locked(l);
-    }
+    if (!atomic_load(&l->yields) && atomic_load(&l->term) == term)
+        answer = yield_locked(l, need);
     leader_unlock_mu(l);
-    return yields;
+    return answer;
 }
 
 bool leader_has_handed(struct leader *l, struct txn_id id)
@@ -300,6 +373,7 @@ static void take_txn(struct leader *l, struct rd *r, uint8_t version, int64_t no
     x = leader_new_txn_locked(l, &ref);
     x->hold = hold;
     x->ahead = ahead;
+    x->sealed = ahead != 0; /* the record does not tell */
     x->handed = true;
     x->heard_mono = now - silent_ns;
     while (get_lock(r, &w))

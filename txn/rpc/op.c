@@ -10,8 +10,10 @@
 #include "txn/space_int.h"
 
 enum {
-    WAIT_MS = 200, /* so long a leader on another node keeps a request parked */
-    WORK_MS = 600, /* what a large one may take besides */
+    WAIT_MS = 200,        /* so long a leader on another node keeps a request parked */
+    STAGE_WAIT_MS = 2000, /* likewise a staged batch, which is costly to send again */
+    ITEMS_PER_MS = 20,    /* what a bulk read may take besides */
+    WORK_MS = 600,        /* what a large one may take besides */
     FEW_ITEMS = 32,
     SILENT_MAX = 3,               /* calls without a word, before somebody else is asked */
     CALL_NS_PER_BYTE = NS_PER_US, /* what a slow wire may take besides */
@@ -329,11 +331,17 @@ static bool is_large(const struct request *rq)
     return rq->n_items > FEW_ITEMS || request_kind_has(rq->kind, KIND_LARGE);
 }
 
+static int64_t park_ms(const struct op *op)
+{
+    return op->rq.kind == REQUEST_STAGE && op->s->o.hand == NULL ? STAGE_WAIT_MS : WAIT_MS;
+}
+
 /* When an answer is given up. A connection that is lost ends the call at once; this is for messages that are, and for what is worse. Each
  * time it is more patient: perhaps the leader is only slow. */
 static int64_t call_deadline(const struct op *op, node_id node, size_t bytes)
 {
-    int64_t ms = WAIT_MS + (is_large(&op->rq) ? WORK_MS : 0);
+    int64_t ms =
+        park_ms(op) + (is_large(&op->rq) ? WORK_MS : 0) + (int64_t)op->rq.n_items / ITEMS_PER_MS;
     int64_t deadline = space_mono(op->s) + ms * NS_PER_MS + (int64_t)bytes * CALL_NS_PER_BYTE +
                        (space_word_ns(op->s, node) << op->n_silent);
 
@@ -348,7 +356,7 @@ static int64_t call_deadline(const struct op *op, node_id node, size_t bytes)
 /* How long the leader may keep it parked. What it does not propose by then can still be given up in time. */
 static uint32_t wait_there(struct op *op)
 {
-    int64_t now = space_mono(op->s), until = now + (int64_t)WAIT_MS * NS_PER_MS;
+    int64_t now = space_mono(op->s), until = now + park_ms(op) * NS_PER_MS;
 
     if (op->waits_since == 0)
         op->waits_since = now;

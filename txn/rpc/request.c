@@ -241,12 +241,29 @@ static enum status run_lock(struct leader *l, struct request *rq, struct leader_
     return leader_lock(l, &rq->ref, rq->start, bytes_of(NULL, 0), (enum lock_mode)rq->mode, w, err);
 }
 
+static enum status run_intents(struct leader *l, struct request *rq, struct answer *a,
+                               struct leader_wait *w, struct err *err)
+{
+    const struct leader_batch batch = {rq->number, rq->wait == TXN_WAITS, &rq->commit};
+
+    if (rq->kind == REQUEST_INTENTS)
+        return leader_intents(l, &rq->ref, rq->number, &rq->commit, w, &a->n_got, err);
+    return leader_stage(l, &rq->ref, &batch, w, &a->n_got, err);
+}
+
 static enum status run_split(struct leader *l, const struct request *rq, struct leader_wait *w,
                              struct err *err)
 {
     const struct leader_cut cut = {rq->start, rq->child, rq->generation, rq->stays};
 
     return leader_split(l, &cut, w, err);
+}
+
+static enum status run_validate(struct leader *l, struct request *rq, struct answer *a,
+                                struct leader_wait *w, struct err *err)
+{
+    return leader_validate(l, &rq->ref, rq->spans, rq->n_spans, rq->t, w, a->mem, &a->n_got,
+                           &a->resume, err);
 }
 
 static slot_no least(slot_no a, slot_no b)
@@ -302,6 +319,7 @@ struct bytes request_key(const struct request *rq, bool *out_below)
         return rq->reverse ? rq->end : rq->start;
     case REQUEST_COMMIT:
     case REQUEST_INTENTS:
+    case REQUEST_STAGE:
         return rq->commit.n_writes > 0 ? rq->commit.writes[0].key : rq->start;
     case REQUEST_PREPARE:
     case REQUEST_FATE:
@@ -440,14 +458,14 @@ static enum status run(struct leader *l, struct request *rq, struct answer *a,
     case REQUEST_VOID:
         return leader_void(l, rq->start, rq->generation, w, &a->border, err);
     case REQUEST_VALIDATE:
-        return leader_validate(l, &rq->ref, rq->spans, rq->n_spans, rq->t, w, a->mem, &a->n_got,
-                               &a->resume, err);
+        return run_validate(l, rq, a, w, err);
     case REQUEST_CARRIED:
         return leader_carried(l, &rq->ref, w, &a->carried, err);
     case REQUEST_STANDS:
         return leader_stands(l, &rq->ref, err);
     case REQUEST_INTENTS:
-        return leader_intents(l, &rq->ref, rq->number, &rq->commit, w, &a->n_got, err);
+    case REQUEST_STAGE:
+        return run_intents(l, rq, a, w, err);
     case REQUEST_WHERE: /* asked of the space */
     case REQUEST_KIND_END:
         break;
@@ -464,7 +482,8 @@ enum status request_run(struct leader *l, struct request *rq, struct answer *a,
     rq->group = group_number(leader_group(l));
     if (rq->background)
         return run(l, rq, a, w, err);
-    if (request_kind_has(rq->kind, KIND_WRITES))
+    /* A staged batch is run again at every event while it waits, and is no reason to split. */
+    if (request_kind_has(rq->kind, KIND_WRITES) && rq->kind != REQUEST_STAGE)
         note_writes(l, &rq->commit);
     st = run(l, rq, a, w, err);
     if (!w->parked && (st == ST_OK || st == ST_NOTFOUND))

@@ -38,6 +38,7 @@ static const unsigned kinds[REQUEST_KIND_END] = {
     [REQUEST_SCANS] = DEFINED | KIND_READS | KIND_LOCKS | KIND_LARGE,
     [REQUEST_LOCK_KEYS] = DEFINED | KIND_LOCKS,
     [REQUEST_CARRIED] = DEFINED | KIND_LARGE | KIND_LOCKS,
+    [REQUEST_STAGE] = DEFINED | KIND_LARGE | KIND_LOCKS | KIND_WRITES,
 };
 
 bool request_kind_has(enum request_kind kind, enum request_property property)

@@ -42,6 +42,7 @@ enum request_kind {
     REQUEST_SCANS,     /* the first slice of many scans */
     REQUEST_LOCK_KEYS, /* the existence of many rows, exclusively */
     REQUEST_CARRIED,   /* where has a split taken the locks of this epoch? */
+    REQUEST_STAGE,     /* as INTENTS, but pipelined; `number` is the generation */
     REQUEST_KIND_END
 };
 

@@ -1,6 +1,7 @@
 #include "txn/rpc/wire.h"
 
 #include "txn/admin/admin.h"
+#include "txn/gateway/bulk_reads.h"
 
 enum {
     COMMIT_SCHEMA = 1,
@@ -10,7 +11,8 @@ enum {
     COMMIT_VERSIONED = 16,
     COMMIT_AHEAD = 32,
     COMMIT_SCOPE = 64,
-    COMMIT_FLAGS = 127
+    COMMIT_GUARDED = 128,
+    COMMIT_FLAGS = 255
 };
 enum {
     SCAN_REVERSE = 1,
@@ -128,11 +130,12 @@ static void put_commit(struct buf *b, const struct leader_commit *c)
     wire_put_id(b, c->id);
     buf_put_u64(b, (uint64_t)c->until);
     buf_put_u64(b, (uint64_t)c->firm_until);
-    buf_put_u8(b, (uint8_t)((c->schema ? COMMIT_SCHEMA : 0) | (c->fresh ? COMMIT_FRESH : 0) |
-                            (c->blind ? COMMIT_BLIND : 0) | (c->frees ? COMMIT_FREES : 0) |
-                            (c->versioned ? COMMIT_VERSIONED : 0) |
-                            (c->ahead.count != 0 ? COMMIT_AHEAD : 0) |
-                            (c->scope != NULL ? COMMIT_SCOPE : 0)));
+    buf_put_u8(
+        b,
+        (uint8_t)((c->schema ? COMMIT_SCHEMA : 0) | (c->fresh ? COMMIT_FRESH : 0) |
+                  (c->blind ? COMMIT_BLIND : 0) | (c->frees ? COMMIT_FREES : 0) |
+                  (c->versioned ? COMMIT_VERSIONED : 0) | (c->ahead.count != 0 ? COMMIT_AHEAD : 0) |
+                  (c->scope != NULL ? COMMIT_SCOPE : 0) | (c->guarded ? COMMIT_GUARDED : 0)));
     if (c->scope != NULL)
         wire_put_scope(b, c->scope);
     if (c->ahead.count != 0) {
@@ -203,6 +206,7 @@ static bool get_commit(struct rd *rd, struct arena *mem, struct leader_commit *c
     flags = rd_u8(rd);
     c->schema = (flags & COMMIT_SCHEMA) != 0;
     c->fresh = (flags & COMMIT_FRESH) != 0;
+    c->guarded = (flags & COMMIT_GUARDED) != 0;
     c->blind = (flags & COMMIT_BLIND) != 0;
     c->frees = (flags & COMMIT_FREES) != 0;
     c->versioned = (flags & COMMIT_VERSIONED) != 0;
@@ -278,7 +282,7 @@ static bool get_items(struct rd *rd, struct arena *mem, struct request *rq)
 {
     uint64_t n = rd_varint(rd);
 
-    if (rd->bad || n == 0 || n > TXN_GETS_MAX)
+    if (rd->bad || n == 0 || n > TXN_BULK_KEYS_MAX || n > rd_left(rd))
         return false;
     rq->items = arena_zalloc(mem, (size_t)n * sizeof *rq->items);
     rq->n_items = (size_t)n;
@@ -381,7 +385,7 @@ void wire_put_request(struct buf *b, const struct request *rq, uint32_t wait_ms)
         put_spans(b, rq);
     else if (rq->kind == REQUEST_OUTCOME)
         wire_put_id(b, rq->commit.id);
-    if (rq->kind == REQUEST_INTENTS)
+    if (rq->kind == REQUEST_INTENTS || rq->kind == REQUEST_STAGE)
         buf_put_u32(b, rq->number);
     if (rq->kind == REQUEST_OUTCOME)
         buf_put_u8(b, rq->look);
@@ -434,6 +438,8 @@ static bool is_sound(const struct request *rq)
         return (rq->commit.n_writes > 0 || rq->commit.ahead.count != 0) && rq->commit.until >= 0;
     case REQUEST_INTENTS:
         return rq->commit.n_writes > 0 && rq->number != 0;
+    case REQUEST_STAGE:
+        return rq->number != 0 && rq->number <= LEADER_STAGE_GENERATION_MAX;
     case REQUEST_OUTCOME:
         return rq->commit.id.start >= 0;
     case REQUEST_ERASE:
@@ -528,7 +534,7 @@ enum status wire_get_request(struct bytes in, struct arena *mem, struct request 
         good = get_spans(&rd, mem, &rq);
     else if (rq.kind == REQUEST_OUTCOME)
         rq.commit.id = wire_get_id(&rd);
-    if (rq.kind == REQUEST_INTENTS)
+    if (rq.kind == REQUEST_INTENTS || rq.kind == REQUEST_STAGE)
         rq.number = rd_u32(&rd);
     if (rq.kind == REQUEST_OUTCOME)
         rq.look = rd_u8(&rd) != 0;
@@ -901,6 +907,7 @@ static void put_body(struct buf *b, const struct request *rq, enum status st,
         buf_put_bytes(b, a->resume);
         break;
     case REQUEST_INTENTS:
+    case REQUEST_STAGE:
         buf_put_varint(b, a->n_got);
         break;
     case REQUEST_LOCK:
@@ -919,6 +926,12 @@ static void put_body(struct buf *b, const struct request *rq, enum status st,
     case REQUEST_KIND_END:
         break;
     }
+}
+
+static void get_logged(struct rd *rd, const struct request *rq, struct answer *a)
+{
+    a->n_got = (size_t)rd_varint(rd);
+    rd->bad |= (a->n_got == 0 && rq->commit.n_writes > 0) || a->n_got > rq->commit.n_writes;
 }
 
 static void get_body(struct rd *rd, const struct request *rq, struct answer *a)
@@ -974,8 +987,8 @@ static void get_body(struct rd *rd, const struct request *rq, struct answer *a)
         get_validated(rd, rq, a);
         break;
     case REQUEST_INTENTS:
-        a->n_got = (size_t)rd_varint(rd);
-        rd->bad |= a->n_got == 0 || a->n_got > rq->commit.n_writes;
+    case REQUEST_STAGE:
+        get_logged(rd, rq, a);
         break;
     case REQUEST_LOCK:
     case REQUEST_CLOSE:

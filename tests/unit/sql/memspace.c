@@ -12,6 +12,7 @@
 #include "txn/admin/erase.h"
 #include "txn/admin/version.h"
 #include "txn/commit/commit_hook.h"
+#include "txn/gateway/bulk_reads.h"
 #include "txn/gateway/key_fence.h"
 #include "txn/gateway/local.h"
 #include "txn/gateway/prefetch.h"
@@ -454,6 +455,23 @@ enum status txn_get_many(struct txn *t, struct mvcc_item *items, size_t n, enum 
     }
     *out_n = slice;
     return ST_OK;
+}
+
+enum status txn_get_all(struct txn *t, struct mvcc_item *items, size_t n, enum txn_lock lock,
+                        struct txn_bulk *io_how, struct arena *mem, struct err *err)
+{
+    enum status st = ST_OK;
+
+    (void)io_how;
+    for (size_t at = 0, got; st == ST_OK && at < n; at += got)
+        st = txn_get_many(t, items + at, 1, lock, mem, &got, err);
+    return st;
+}
+
+size_t txn_batch_scale(const struct txn *t)
+{
+    (void)t;
+    return 1;
 }
 
 enum status txn_lock_rows(struct txn *t, struct mvcc_item *items, size_t n,

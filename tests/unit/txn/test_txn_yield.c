@@ -121,14 +121,12 @@ static void who_waits_goes_on_to_wait(void **state)
     txn_free(x.t);
 }
 
-static void what_is_too_large_is_lost_alone(void **state)
+static struct txn *begin_with_many_locks(size_t gateway)
 {
-    struct txn *small = begin_rw(world_space(&w, 1)), *large = begin_rw(world_space(&w, 1));
+    struct txn *large = begin_rw(world_space(&w, gateway));
     char key[1000];
     struct err err;
 
-    (void)state;
-    let_lead(0);
     memset(key, 'k', sizeof key);
     key[sizeof key - 1] = '\0';
     for (int i = 0; i < 1200; i++) { /* more than a MiB */
@@ -136,8 +134,40 @@ static void what_is_too_large_is_lost_alone(void **state)
         key[4] = 'k';
         must(txn_lock_key(large, bytes_str(key), TXN_LOCK_SHARED, &err), &err);
     }
-    assert_reads(small, "small", TXN_LOCK_EXCLUSIVE, "-");
+    return large;
+}
+
+static void transfer_waits_for_a_large_transaction(void **state)
+{
+    struct members_wait how = {0};
+    struct txn *large;
+    struct err err;
+
+    (void)state;
+    let_lead(0);
+    large = begin_with_many_locks(1);
+    how.deadline_mono_ns = mono_now() + NS_PER_S;
+    assert_int_not_equal(members_lead(leader_group(world_space(&w, 1)->system), 2, &how, &err),
+                         ST_OK);
+    how.deadline_mono_ns = mono_now() + NS_PER_S;
+    assert_int_not_equal(members_remove(leader_group(world_space(&w, 1)->system), 1, &how, &err),
+                         ST_OK);
+    assert_true(group_is_member(leader_group(world_space(&w, 0)->system)));
+    assert_int_equal(put_str(large, "large", "1"), ST_OK);
+    assert_int_equal(commits(large), ST_OK);
     let_lead(1);
+}
+
+/* A node that stops cannot wait. */
+static void what_is_too_large_is_lost_alone(void **state)
+{
+    struct txn *small = begin_rw(world_space(&w, 1)), *large;
+
+    (void)state;
+    let_lead(0);
+    large = begin_with_many_locks(1);
+    assert_reads(small, "small", TXN_LOCK_EXCLUSIVE, "-");
+    world_stop(&w, 0);
     assert_int_equal(put_str(small, "small", "1"), ST_OK);
     assert_int_equal(commits(small), ST_OK);
     assert_int_equal(commits(large), ST_ABORT);
@@ -150,6 +180,7 @@ int main(void)
         WORLD_TEST(open_transactions_keep_their_locks),
         WORLD_TEST(locks_of_an_ended_transaction_are_given_up),
         WORLD_TEST(who_waits_goes_on_to_wait),
+        WORLD_TEST(transfer_waits_for_a_large_transaction),
         WORLD_TEST(what_is_too_large_is_lost_alone),
     };
 

@@ -1,0 +1,76 @@
+#include "txn/gateway/async_op.h"
+
+#include <stdlib.h>
+
+#include "base/check.h"
+
+enum { CANCEL_POLL_MS = 20 };
+
+struct async_op *async_op_new(void)
+{
+    struct async_op *a = xcalloc(1, sizeof *a);
+
+    arena_init(&a->mem, 0);
+    atomic_init(&a->refs, 1);
+    atomic_init(&a->ended, true);
+    return a;
+}
+
+static void unref(struct async_op *a)
+{
+    if (atomic_fetch_sub(&a->refs, 1) > 1)
+        return;
+    op_fini(&a->op);
+    arena_fini(&a->mem);
+    free(a);
+}
+
+static void on_finished(struct op *op, enum status st, struct err *err)
+{
+    struct async_op *a = (struct async_op *)op;
+
+    (void)st; /* both stay in the op */
+    (void)err;
+    atomic_store(&a->ended, true);
+    waker_call(&a->waker);
+    unref(a);
+}
+
+void async_op_start(struct async_op *a)
+{
+    ASSERT(atomic_load(&a->ended));
+    atomic_store(&a->ended, false);
+    atomic_fetch_add(&a->refs, 1);
+    a->op.a.mem = &a->mem;
+    a->op.deadline_mono_ns = 0;
+    a->op.cancel = &a->cancelled;
+    a->op.finished = on_finished;
+    op_start(&a->op);
+}
+
+enum status async_op_wait(struct async_op *a, const struct txn *t, struct err *err)
+{
+    while (!atomic_load(&a->ended)) {
+        if (t->cancel != NULL && __atomic_load_n(t->cancel, __ATOMIC_RELAXED))
+            return err_set(err, ST_REJECT, SQLSTATE_QUERY_CANCELED,
+                           "canceling statement due to user request");
+        if (t->deadline_mono_ns != 0 && space_mono(t->s) >= t->deadline_mono_ns)
+            return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
+                           "the operation did not finish before its deadline");
+        space_sleep(t->s, &a->waker, CANCEL_POLL_MS * (int64_t)NS_PER_MS);
+    }
+    return ST_OK;
+}
+
+void async_op_cancel(struct async_op *a)
+{
+    __atomic_store_n(&a->cancelled, true, __ATOMIC_RELAXED);
+    while (!atomic_load(&a->ended))
+        space_sleep(a->op.s, &a->waker, -1);
+}
+
+void async_op_free(struct async_op *a)
+{
+    __atomic_store_n(&a->cancelled, true, __ATOMIC_RELAXED);
+    unref(a);
+}

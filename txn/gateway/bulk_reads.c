@@ -1,0 +1,237 @@
+#include "txn/gateway/bulk_reads.h"
+
+#include <stdlib.h>
+
+#include "base/check.h"
+#include "txn/gateway/async_op.h"
+
+enum {
+    KEY_BYTES_MAX = 4 * 1024 * 1024, /* in one request */
+    PARALLEL_MAX = 32,               /* requests at a time */
+    NS_PER_SCALE = NS_PER_MS / 2
+};
+
+struct bulk {
+    struct txn *t;
+    struct mvcc_item *items;
+    size_t n;
+    bool *answered; /* owned; one per item */
+    int mode;
+    struct txn_bulk *how;
+    struct arena *mem;
+};
+
+size_t txn_batch_scale(const struct txn *t)
+{
+    int64_t scale = atomic_load(&t->s->farthest_rtt_ns) / NS_PER_SCALE;
+
+    if (scale < 1)
+        return 1;
+    return scale < TXN_BATCH_SCALE_MAX ? (size_t)scale : TXN_BATCH_SCALE_MAX;
+}
+
+static void charge(struct txn_bulk *how, const struct mvcc_item *items, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        size_t len = items[i].found ? items[i].value.len : 0;
+
+        how->value_bytes_left -= len < how->value_bytes_left ? len : how->value_bytes_left;
+    }
+}
+
+/* To be asked while items remain. */
+static bool gives_up(struct txn_bulk *how)
+{
+    how->incomplete |= how->value_bytes_left == 0;
+    return how->incomplete;
+}
+
+static enum status get_in_small_batches(const struct bulk *b, enum txn_lock lock, struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (size_t at = 0, got; at < b->n && !gives_up(b->how); at += got) {
+        size_t n = b->n - at < TXN_GETS_MAX ? b->n - at : TXN_GETS_MAX;
+
+        TRY(txn_get_many(b->t, &b->items[at], n, lock, b->mem, &got, err));
+        charge(b->how, &b->items[at], got);
+    }
+out:
+    return st;
+}
+
+/* Returns how many items from `at` on go into one request. *out_group is 0 if no route is known. */
+static size_t plan_request(const struct bulk *b, size_t at, group_id *out_group)
+{
+    size_t n = 0, bytes = 0;
+    struct route where;
+    struct arena mem;
+
+    arena_init(&mem, 0);
+    where = routes_find(&b->t->s->routes, b->items[at].key, false, &mem);
+    do
+        bytes += b->items[at + n++].key.len;
+    while (at + n < b->n && n < TXN_BULK_KEYS_MAX && bytes < KEY_BYTES_MAX &&
+           !b->answered[at + n] &&
+           (where.group == 0 || range_holds(&where.range, b->items[at + n].key)));
+    arena_fini(&mem);
+    *out_group = where.group;
+    return n;
+}
+
+static void init_request(const struct bulk *b, size_t at, size_t n, struct op *op)
+{
+    txn_op_init(b->t, op, REQUEST_GETS, b->mode);
+    op->rq.items = &b->items[at];
+    op->rq.n_items = n;
+}
+
+static void note_answered(const struct bulk *b, const struct op *op)
+{
+    memset(&b->answered[op->rq.items - b->items], true, op->a.n_got);
+    charge(b->how, op->rq.items, op->a.n_got);
+}
+
+/* Takes the result of a parallel request that has ended. Even one that failed may hold locks. */
+static void finish_parallel(const struct bulk *b, struct op *op, tstamp asked)
+{
+    struct txn *t = b->t;
+    size_t n_got;
+
+    if (!TXN_MUTATED(&t->s->o, parallel_locks_forgotten))
+        txn_take_part(t, op);
+    txn_saw(t, &op->a.seen);
+    txn_tell_meter(t, op->rq.group, op->n_calls);
+    t->n_calls += op->n_calls;
+    n_got = op->st == ST_OK && !t->lost_locks ? op->a.n_got : 0;
+    for (size_t i = 0; i < op->rq.n_items; i++) {
+        struct mvcc_item *item = &op->rq.items[i];
+
+        item->found &= i < n_got;
+        item->value = item->found ? arena_copy(b->mem, item->value) : bytes_of(NULL, 0);
+        item->moved = bytes_of(NULL, 0);
+    }
+    if (n_got > 0) {
+        txn_note_stood(t, op, asked);
+        note_answered(b, op);
+    }
+}
+
+/* Sends one request to each of the next tablets, and advances *io_at past them. What they leave
+ * unanswered, for whatever reason, is left to get_in_order(). */
+static enum status get_in_parallel(const struct bulk *b, size_t *io_at, struct err *err)
+{
+    tstamp asked = tt_now(b->t->s->o.tt).earliest;
+    struct async_op *ops[PARALLEL_MAX];
+    group_id group, previous = 0;
+    enum status st = ST_OK;
+    size_t n_ops = 0;
+
+    for (size_t n; *io_at < b->n && n_ops < PARALLEL_MAX; *io_at += n, previous = group) {
+        struct async_op *a;
+
+        n = plan_request(b, *io_at, &group);
+        if (group == 0 || group == previous || n == b->n)
+            continue;
+        a = ops[n_ops++] = async_op_new();
+        init_request(b, *io_at, n, &a->op);
+        a->op.lock_timeout_ns = NS_PER_MS;
+        txn_address(b->t, &a->op);
+        async_op_start(a);
+    }
+    for (size_t i = 0; i < n_ops; i++) {
+        if (st == ST_OK)
+            st = async_op_wait(ops[i], b->t, err);
+        async_op_cancel(ops[i]); /* it borrows the items */
+        finish_parallel(b, &ops[i]->op, asked);
+        async_op_free(ops[i]);
+    }
+    return st;
+}
+
+static enum status get_in_order(const struct bulk *b, struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (size_t at = 0; at < b->n && st == ST_OK; at++) {
+        group_id group;
+        struct op op;
+
+        if (b->answered[at])
+            continue;
+        if (gives_up(b->how))
+            break;
+        init_request(b, at, plan_request(b, at, &group), &op);
+        op.a.mem = b->mem;
+        st = txn_op_run(b->t, &op, err);
+        if (st == ST_OK)
+            note_answered(b, &op);
+        op_fini(&op);
+    }
+    return st;
+}
+
+static enum status overlay_own_writes(const struct bulk *b, struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < b->n && b->t->has_writes; i++) {
+        struct mvcc_item *item = &b->items[i];
+        const struct wbuf_value *own;
+
+        TRY(txn_own_value(b->t, item->key, &own, err));
+        if (own == NULL)
+            continue;
+        if (gives_up(b->how))
+            break;
+        *item = (struct mvcc_item){.key = item->key, .found = !own->tombstone};
+        if (item->found)
+            item->value = arena_copy(b->mem, own->value);
+        charge(b->how, item, 1);
+    }
+out:
+    return st;
+}
+
+/* Only locking reads of keys that are stored in tablets go in bulk. */
+static bool goes_in_bulk(const struct bulk *b)
+{
+    if (b->mode == 0 || !txn_may_pipeline(b->t))
+        return false;
+    for (size_t i = 0; i < b->n; i++)
+        if (local_has(b->t->local, b->items[i].key) || txn_is_private(b->t, b->items[i].key))
+            return false;
+    return true;
+}
+
+enum status txn_get_all(struct txn *t, struct mvcc_item *items, size_t n, enum txn_lock lock,
+                        struct txn_bulk *io_how, struct arena *mem, struct err *err)
+{
+    struct bulk b = {.t = t, .items = items, .n = n, .how = io_how, .mem = mem};
+    enum status st;
+
+    b.mode = txn_lock_mode(t, lock);
+    for (size_t i = 0; i < n; i++)
+        items[i].found = false;
+    if (n == 0 || !goes_in_bulk(&b))
+        return get_in_small_batches(&b, lock, err);
+    TRY(txn_usable(t, err));
+    for (size_t i = 0; i < n; i++) {
+        ASSERT(i == 0 || bytes_cmp(items[i - 1].key, items[i].key) <= 0);
+        TRY(txn_check_key(items[i].key, err));
+        TRY(txn_take_wanted(t, items[i].key, lock, err));
+        if (lock == TXN_LOCK_EXCLUSIVE || lock == TXN_LOCK_ROW_AND_KEY)
+            txn_want(t, items[i].key);
+    }
+    TRY(txn_validate(t, err));
+    b.answered = xcalloc(n, sizeof *b.answered);
+    for (size_t at = 0; io_how->order == TXN_ANY_ORDER && at < n && !gives_up(io_how);)
+        TRY(get_in_parallel(&b, &at, err));
+    TRY(get_in_order(&b, err));
+    TRY(overlay_own_writes(&b, err));
+out:
+    if (t->lost_locks && st != ST_ABORT)
+        st = txn_fail_lost_locks(t, err);
+    free(b.answered);
+    return st;
+}

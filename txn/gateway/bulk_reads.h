@@ -1,0 +1,37 @@
+/*
+ * bulk_reads.h - reading and locking thousands of keys in about one round trip.
+ *
+ * Thread: the transaction's.
+ */
+#ifndef MRD_TXN_BULK_READS_H
+#define MRD_TXN_BULK_READS_H
+
+#include "txn/txn.h"
+
+enum {
+    TXN_BULK_KEYS_MAX = 32768, /* in one request */
+    TXN_BATCH_SCALE_MAX = 256
+};
+
+enum txn_lock_order {
+    /* Locks are taken in key order, so two such calls never deadlock. One round trip per tablet. */
+    TXN_KEY_ORDER,
+    TXN_ANY_ORDER /* all tablets at once */
+};
+
+struct txn_bulk {
+    enum txn_lock_order order;
+    size_t value_bytes_left; /* calls count it down, and may overshoot by one round of answers */
+    bool incomplete;         /* set when it ran out: the remaining items are unread and not found */
+};
+
+/* Does what txn_get_many() does, for any number of items in ascending key order. Reads without
+ * locks, and all reads at cluster version 1, still take a request for every TXN_GETS_MAX keys. */
+enum status txn_get_all(struct txn *t, struct mvcc_item *items, size_t n, enum txn_lock lock,
+                        struct txn_bulk *io_how, struct arena *mem, struct err *err) MRD_CHECKED;
+
+/* Returns the factor by which batches must grow so that round trips do not dominate: 1 in a local
+ * network, and 2 per millisecond to the farthest node, up to TXN_BATCH_SCALE_MAX. */
+size_t txn_batch_scale(const struct txn *t);
+
+#endif
