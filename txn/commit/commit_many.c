@@ -118,8 +118,8 @@ static void on_leg(struct op *op, enum status st, struct err *err)
         g->fate.until = op->a.ts;
     if (m->phase == COMMIT)
         g->fate.ts = op->a.ts;
-    if (m->phase == COMMIT)
-        g->ended = st == ST_OK && !m->t->own_id;
+    if (m->phase == COMMIT) /* after a merge, a tablet with other locks may report the outcome */
+        g->ended = st == ST_OK && !m->t->own_id && !op->in_doubt;
     if (m->phase == PREPARE)
         g->ended = st == ST_OK && g->fate.state == XACT_PREPARED;
     if (m->phase <= PREPARE) {
@@ -295,6 +295,8 @@ static void plan(struct many *m)
         for (size_t i = 0; i < m->n_writers && g == NULL; i++)
             if (m->legs[i]->group == p->group)
                 g = m->legs[i];
+        if (g == NULL && p->term == 0 && m->n_writers > 0)
+            continue; /* no lock was granted there, and such a vote would reach another tablet */
         if (g == NULL)
             g = add_leg(m, p->group);
         g->term = p->term;
