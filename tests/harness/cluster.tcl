@@ -105,6 +105,10 @@ proc cluster::create {args} {
     }
 }
 
+proc cluster::round_trip_ms {} {
+    return [expr {[info exists ::env(ROUND_TRIP_MS)] ? $::env(ROUND_TRIP_MS) : 0}]
+}
+
 proc cluster::delay_messages {round_trip_ms} {
     variable s
     if {"--net-fault" ni $s(flags)} {

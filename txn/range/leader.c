@@ -580,7 +580,8 @@ void leader_forget(struct leader *l, struct leader_ref *ref)
     leader_lock_mu(l);
     n = idmap_get(&l->txns, ref->id);
     x = n != NULL ? KEYTREE_OWNER(n, struct ltxn, node) : NULL;
-    if (x != NULL && x->commit == NULL && x->owner.waiting == NULL)
+    /* Locks that came with a split or a transfer are not this request's. */
+    if (x != NULL && x->commit == NULL && x->owner.waiting == NULL && !x->handed)
         leader_drop_locked(l, x);
     leader_unlock_mu(l);
     ref->term = 0;

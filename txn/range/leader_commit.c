@@ -538,10 +538,9 @@ static enum status propose_locked(struct leader *l, struct leader_ref *ref, stru
         goto out;
     }
     st = still_open_locked(l, c, err);
-    if (st != ST_OK) { /* nobody would give up locks that a repeated message has taken */
+    if (st != ST_OK && c->blind) /* nobody would give up locks that a repeated message has taken */
         leader_drop_locked(l, x);
-        goto out;
-    }
+    TRY(st);
     TRY(leader_check_writes_locked(l, c, w, err));
     TRY(leader_check_ahead_locked(l, ref, x, c, err));
     rec.ahead = c->ahead;

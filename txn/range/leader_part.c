@@ -259,7 +259,7 @@ static enum status propose_part_locked(struct leader *l, struct leader_ref *ref,
         (tablet_xact(tablet_of(l), p->id, p->part, NULL, &known) == ST_OK ||
          (p->alias.start != 0 && (idmap_get(&l->flight, p->alias) != NULL ||
                                   tablet_outcome(tablet_of(l), p->alias, &s) == ST_OK)))) {
-        if (c->blind) /* otherwise its gateway releases them, or retries with them */
+        if (x->blind) /* otherwise its gateway releases them, or retries with them */
             leader_drop_locked(l, x);
         st = aborted(err, "the transaction was aborted");
         goto out;

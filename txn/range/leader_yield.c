@@ -182,11 +182,18 @@ static bool say_locked(struct leader *l)
     return st != ST_RETRY;
 }
 
+/* T32: the log has only the writes of a prepared participant, and a retry needs its lock epoch. */
+static bool may_need_locks_again(const struct leader *l, const struct lcommit *c)
+{
+    return c->kind == RECORD_PREPARE && c->txn != NULL && c->txn->weak && !c->txn->blind &&
+           leader_retains_locks(l);
+}
+
 /* T12: a commit over several groups counts on read locks here that the log does not hold. */
 static bool has_firm_locks(const struct leader *l)
 {
     for (const struct lcommit *c = l->commits; c != NULL; c = c->next)
-        if (!c->ended && c->firm_until != 0)
+        if (!c->ended && (c->firm_until != 0 || may_need_locks_again(l, c)))
             return true;
     return l->n_firm > 0;
 }
