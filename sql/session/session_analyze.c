@@ -4,6 +4,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/rights.h"
+#include "sql/catalog/roles.h"
 #include "sql/session/session_int.h"
 #include "sql/stats/stats_gather.h"
 
@@ -102,6 +103,27 @@ static enum status keep_residency(struct sql_database *db, const struct catalog 
     return st;
 }
 
+/* The expressions of complete indexes, by column; NULL if there are none or they cannot be bound. */
+static const struct bx **indexed_expressions(const struct bind_options *opts, const struct table *t)
+{
+    const struct bx **out;
+    struct row_value *values;
+    size_t n;
+
+    if (!table_has_computed(t) || bind_computed(opts, t, 0, &values, &n, NULL) != ST_OK)
+        return NULL;
+    out = arena_zalloc(opts->mem, t->n_columns * sizeof(struct bx *));
+    for (size_t i = 0; i < n; i++) {
+        for (size_t k = 0; k < t->n_indexes; k++) {
+            const struct index *ix = &t->indexes[k];
+
+            if (ix->state == INDEX_PUBLIC && !ix->partial && index_has_part(ix, values[i].column))
+                out[values[i].column] = values[i].value;
+        }
+    }
+    return out;
+}
+
 /* At a timestamp of its own. A table that is not there, or not yet, is passed over. n 0: all columns. */
 static enum status analyze(struct sql_database *db, const struct txn_patience *how, uint32_t table,
                            const uint32_t *columns, size_t n, struct err *err)
@@ -110,6 +132,8 @@ static enum status analyze(struct sql_database *db, const struct txn_patience *h
     struct catalog *catalog = NULL;
     struct txn *txn = NULL;
     struct table_stats made = {0};
+    struct func_user owner = {0};
+    struct func_env env = {.user = &owner, .cancel = how->cancel};
     const struct table *t;
     struct arena mem;
     uint16_t *places;
@@ -126,6 +150,12 @@ static enum status analyze(struct sql_database *db, const struct txn_patience *h
     o.n_columns = find_columns(t, columns, n, places);
     if (n > 0 && o.n_columns == 0)
         goto out;
+    owner = roles_owner_of(catalog, t, NULL);
+    env.enums = &catalog->enums;
+    o.env = &env;
+    if (n == 0)
+        o.expressions = indexed_expressions(
+            &(struct bind_options){.catalog = catalog, .env = &env, .mem = &mem}, t);
     TRY(stats_gather(&o, t, &mem, &made, err));
     TRY(txn_answer(txn, err));
     if (place_has_residency(catalog, t))

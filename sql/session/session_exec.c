@@ -444,6 +444,8 @@ static enum status attempt_once(struct attempt *a, tstamp age, struct err *err)
     if (a->p->bound.dml != NULL) {
         a->count = run_affected(run);
         stats_cache_wrote(s->db->stats, a->p->bound.dml->table->id, a->count);
+        if (a->p->bound.dml->kind == DML_INSERT)
+            stats_cache_inserted(s->db->stats, a->p->bound.dml->table->id, a->count);
     }
 out:
     run_close(run);

@@ -5,7 +5,7 @@
 
 #include "base/check.h"
 
-enum { WRITTEN_SLOTS = 1024 };
+enum { WRITTEN_SLOTS = 1024, OUTGROWN_ROWS = 100, OUTGROWN_FACTOR = 4 };
 
 struct stats_cache {
     struct txn_space *space;
@@ -13,8 +13,9 @@ struct stats_cache {
     pthread_mutex_t mu;          /* guards tables; a leaf */
     struct table_stats **tables; /* in order of id; owns a reference each */
     size_t n;
-    uint64_t version;                /* atomic */
-    uint64_t written[WRITTEN_SLOTS]; /* atomic */
+    uint64_t version;                 /* atomic */
+    uint64_t written[WRITTEN_SLOTS];  /* atomic */
+    uint64_t inserted[WRITTEN_SLOTS]; /* atomic */
 };
 
 struct stats_cache *stats_cache_new(struct txn_space *space)
@@ -175,9 +176,12 @@ static void take_over(struct refresh *r)
 
     for (size_t i = 0; i < r->n; i++) {
         const struct table_stats *known = stats_cache_get(c, r->tables[i]->table);
+        size_t slot = r->tables[i]->table % WRITTEN_SLOTS;
 
-        if (known != r->tables[i])
-            __atomic_store_n(&c->written[r->tables[i]->table % WRITTEN_SLOTS], 0, __ATOMIC_RELAXED);
+        if (known != r->tables[i]) {
+            __atomic_store_n(&c->written[slot], 0, __ATOMIC_RELAXED);
+            __atomic_store_n(&c->inserted[slot], 0, __ATOMIC_RELAXED);
+        }
         stats_unref(known);
     }
     pthread_mutex_lock(&c->mu);
@@ -217,4 +221,29 @@ void stats_cache_wrote(struct stats_cache *c, uint32_t table, uint64_t rows)
 uint64_t stats_cache_written(const struct stats_cache *c, uint32_t table)
 {
     return __atomic_load_n(&c->written[table % WRITTEN_SLOTS], __ATOMIC_RELAXED);
+}
+
+void stats_cache_inserted(struct stats_cache *c, uint32_t table, uint64_t rows)
+{
+    uint64_t before =
+        __atomic_fetch_add(&c->inserted[table % WRITTEN_SLOTS], rows, __ATOMIC_RELAXED);
+    const struct table_stats *s;
+
+    /* Cached plans are reconsidered each time the count passes a power of two. */
+    if (before + rows < OUTGROWN_ROWS || (before ^ (before + rows)) <= before)
+        return;
+    s = stats_cache_get(c, table);
+    if (s != NULL && stats_cache_outgrown(c, s))
+        __atomic_add_fetch(&c->version, 1, __ATOMIC_RELEASE);
+    stats_unref(s);
+}
+
+double stats_cache_growth(const struct stats_cache *c, uint32_t table)
+{
+    return (double)__atomic_load_n(&c->inserted[table % WRITTEN_SLOTS], __ATOMIC_RELAXED);
+}
+
+bool stats_cache_outgrown(const struct stats_cache *c, const struct table_stats *s)
+{
+    return stats_cache_growth(c, s->table) > OUTGROWN_ROWS + OUTGROWN_FACTOR * s->rows;
 }

@@ -30,4 +30,11 @@ void stats_cache_wrote(struct stats_cache *c, uint32_t table, uint64_t rows);
 /* So many since its statistics were made, or since the node started. Tables that share a number may be counted together. */
 uint64_t stats_cache_written(const struct stats_cache *c, uint32_t table);
 
+/* So many of the rows written were inserted. */
+void stats_cache_inserted(struct stats_cache *c, uint32_t table, uint64_t rows);
+/* Rows inserted through this node since the statistics were made. */
+double stats_cache_growth(const struct stats_cache *c, uint32_t table);
+/* True if the statistics describe too few of the table's rows to be of use. */
+bool stats_cache_outgrown(const struct stats_cache *c, const struct table_stats *s);
+
 #endif

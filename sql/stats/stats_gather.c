@@ -115,6 +115,25 @@ static void add_row(struct gatherer *g, uint64_t hash, const struct datum *slots
         halve(g);
 }
 
+static const struct bx *expression_of(const struct stats_gather_options *o, uint16_t column)
+{
+    return o->expressions != NULL ? o->expressions[column] : NULL;
+}
+
+/* An expression that fails counts as NULL. */
+static void evaluate(const struct gatherer *g, struct datum *slots, struct arena *mem)
+{
+    struct frame frame = {.slots = slots};
+    struct eval ev = {.frame = &frame, .env = g->o->env, .mem = mem};
+
+    for (size_t i = 0; i < g->n_columns; i++) {
+        const struct bx *e = expression_of(g->o, g->columns[i]);
+
+        if (e != NULL && bx_eval_typed(e, &ev, &slots[g->columns[i]], NULL) != ST_OK)
+            slots[g->columns[i]] = datum_null(e->type);
+    }
+}
+
 static enum status read_rows(struct gatherer *g, struct err *err)
 {
     const struct table *t = g->t;
@@ -129,7 +148,7 @@ static enum status read_rows(struct gatherer *g, struct err *err)
 
     arena_init(&mem, 0);
     for (size_t i = 0; i < g->n_columns; i++)
-        want[g->columns[i]] = true;
+        want[g->columns[i]] = expression_of(g->o, g->columns[i]) == NULL;
     row_put_range(&start, &end, t, &t->indexes[0]);
     o.start = buf_bytes(&start);
     o.end = buf_bytes(&end);
@@ -141,6 +160,7 @@ static enum status read_rows(struct gatherer *g, struct err *err)
             continue;
         arena_reset(&mem);
         TRY(row_decode(t, &t->indexes[0], key, value, want, slots, &mem, err));
+        evaluate(g, slots, &mem);
         add_row(g, hash, slots, &mem);
     }
     st = st == ST_NOTFOUND ? ST_OK : st;
@@ -336,7 +356,7 @@ enum status stats_gather(const struct stats_gather_options *o, const struct tabl
     enum status st = ST_OK;
 
     for (uint16_t i = 0; o->n_columns == 0 && i < t->n_columns; i++) {
-        if (!t->columns[i].hidden)
+        if (!t->columns[i].hidden || expression_of(o, i) != NULL)
             columns[g.n_columns++] = i;
     }
     g.columns = o->n_columns == 0 ? columns : o->columns;

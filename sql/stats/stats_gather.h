@@ -7,13 +7,17 @@
 #ifndef MRD_SQL_STATS_GATHER_H
 #define MRD_SQL_STATS_GATHER_H
 
+#include "sql/expr/expr.h"
 #include "sql/stats/stats.h"
 
 struct stats_gather_options {
     struct txn *txn; /* reads only */
     size_t memory;   /* for the sample, bytes */
     const uint16_t *columns;
-    size_t n_columns; /* 0: all that are kept in rows */
+    size_t n_columns; /* 0: all that are kept in rows, and the indexed expressions */
+    /* NULL, or for each column: the indexed expression that it stands for, or NULL. */
+    const struct bx *const *expressions;
+    const struct func_env *env; /* for these */
 };
 /* Into mem. */
 enum status stats_gather(const struct stats_gather_options *o, const struct table *t,
