@@ -139,7 +139,12 @@ enum status past_query_plan(struct past_query *q, const struct bind_targets *tar
     p->inserted_into = targets;
     p->n_params = outer->n_params;
     p->types = outer->types; /* lent for the call: the binder infers into them */
+    q->at = 0;
     st = session_plan_in_past(q->s, p, &q->at, err);
+    /* The time is a parameter without a value yet. The current catalog describes the statement. */
+    if (st == ST_REJECT && q->s->given.values == NULL && outer->n_params > 0 && err != NULL &&
+        strcmp(err->sqlstate, SQLSTATE_UNDEFINED_PARAMETER) == 0)
+        st = prepared_plan(q->s, p, q->s->catalog, err);
     p->types = NULL;
     p->inserted_into = NULL;
     TRY(st);
@@ -178,6 +183,9 @@ enum status past_query_open(struct past_query *q, const struct datum *params, st
     enum status st;
 
     ASSERT(q->prepared.planned && q->txn == NULL);
+    if (q->at == 0)
+        return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_PARAMETER,
+                       "the parameter of AS OF SYSTEM TIME has no value");
     TRY(txn_begin(s->db->opts.space, &opts, &q->txn, err));
     present = switch_time(s, past_time(q->prepared.catalog, q->at, q->txn));
     st = session_open_run(s, &q->prepared, params, NULL, &q->run, err);
