@@ -543,6 +543,8 @@ static struct bx *get_call(struct expr_reader *r, uint8_t code)
     kids = arena_zalloc(r->mem, (s.n + KIDS_MIN) * sizeof *kids);
     if (!get_children(r, e, s.flags, kids, s.n) || !make(r->mem, e, &s, kids) || !is_sound(e))
         return NULL;
+    if (e->kind == BX_IN || e->kind == BX_ANY)
+        bx_prepare_set(e, r->mem);
     return e->kind != BX_TESTED || (r->tested != NULL && expr_alike(*r->tested, e->type)) ? e
                                                                                           : NULL;
 }
