@@ -187,21 +187,32 @@ static enum status bind_logic(struct binder *b, struct block *k, const struct ex
     return ST_OK;
 }
 
+struct bx *bx_param(struct binder *b, unsigned i, int pos)
+{
+    const struct bind_params *p = b->opts->params;
+    struct bx *x = bx_new(b, BX_PARAM, p->types[i], pos);
+
+    x->param = i;
+    x->typmod = p->typmods != NULL ? p->typmods[i] : -1;
+    if (b->arguments == NULL)
+        return x;
+    *x = *b->arguments[i];
+    if (x->kind == BX_CAST)
+        x->cast.arg = memcpy(arena_alloc(b->mem, sizeof *x), x->cast.arg, sizeof *x);
+    return x;
+}
+
 static enum status bind_param(struct binder *b, const struct expr *e, struct bx **out,
                               struct err *err)
 {
     struct bind_params *p = b->opts->params;
-    struct bx *x;
 
     if (p == NULL || e->param < 1 || (size_t)e->param > p->n) {
         (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_PARAMETER, "there is no parameter $%d",
                       e->param);
         return at(err, e->pos);
     }
-    x = bx_new(b, BX_PARAM, p->types[e->param - 1], e->pos);
-    x->param = (unsigned)(e->param - 1);
-    x->typmod = p->typmods != NULL ? p->typmods[x->param] : -1;
-    *out = x;
+    *out = bx_param(b, (unsigned)(e->param - 1), e->pos);
     return ST_OK;
 }
 

@@ -485,16 +485,9 @@ static struct bx *param_called(struct binder *b, const char *name, int pos)
 {
     const struct bind_params *p = b->opts->params;
 
-    for (unsigned i = 0; i < p->n; i++) {
-        struct bx *x;
-
-        if (p->names[i] == NULL || strcmp(p->names[i], name) != 0)
-            continue;
-        x = bx_new(b, BX_PARAM, p->types[i], pos);
-        x->param = i;
-        x->typmod = p->typmods[i];
-        return x;
-    }
+    for (unsigned i = 0; i < p->n; i++)
+        if (p->names[i] != NULL && strcmp(p->names[i], name) == 0)
+            return bx_param(b, i, pos);
     return NULL;
 }
 

@@ -157,9 +157,16 @@ struct binder {
     const struct field_names *field_names; /* the latest first; a view's end with it */
     struct bx **loose;                     /* parameters whose use gives them no type: IS NULL */
     size_t n_loose;
+    struct bx *const *arguments; /* in an inlined function: what its parameters are; else NULL */
 };
 
+/* bind_routine.c: if r is one call of a set-returning SQL function that can run as a derived table,
+ * binds its body as r->query. The planner then changes the kind of r. */
+enum status routine_inline(struct binder *b, struct rte *r, struct err *err) MRD_CHECKED;
+
 /* bind_expr.c */
+/* Parameter i, from 0 on. */
+struct bx *bx_param(struct binder *b, unsigned i, int pos);
 enum status bind_expr(struct binder *b, struct block *k, const struct expr *e, struct bx **out,
                       struct err *err) MRD_CHECKED;
 /* A condition: bool, else 42804 "argument of WHERE must be type boolean". */

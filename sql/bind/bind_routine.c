@@ -238,6 +238,13 @@ out:
     return st;
 }
 
+static enum status parse_body(const struct function_def *f, struct arena *mem,
+                              struct stmt_list *out, struct err *err)
+{
+    return f->form == BODY_STRING ? sql_parse(bytes_str(f->body.sql), mem, out, err)
+                                  : sql_parse_kept(f->body.sql, mem, out, err);
+}
+
 static enum status bind_body(struct body *body, struct routine *r, struct err *err)
 {
     const struct bind_options *o = &body->opts;
@@ -246,8 +253,7 @@ static enum status bind_body(struct body *body, struct routine *r, struct err *e
     struct stmt_list list;
     enum status st = ST_OK;
 
-    TRY(f->form == BODY_STRING ? sql_parse(bytes_str(f->body.sql), o->mem, &list, err)
-                               : sql_parse_kept(f->body.sql, o->mem, &list, err));
+    TRY(parse_body(f, o->mem, &list, err));
     r->steps = arena_zalloc(o->mem, (list.n + 1) * sizeof *r->steps);
     for (; r->n_steps < list.n; r->n_steps++)
         TRY(bind_step(body, list.items[r->n_steps], &r->steps[r->n_steps].bound, err));
@@ -349,6 +355,81 @@ enum status routine_for(struct binder *b, const struct routine_use *use, struct 
     if (err != NULL)
         *err = *why;
     st = why->st;
+out:
+    return st;
+}
+
+/* Inlining */
+
+/* A function in the body of an inlined one may be inlined, too. This ends a recursion. */
+enum { INLINE_LEVELS_MAX = 4 };
+
+static bool is_plain_argument(const struct bx *e, bool strict)
+{
+    const struct bx *bare = e->kind == BX_CAST ? e->cast.arg : e;
+
+    if (type_is_record(e->type) || e->type == TYPE_UNKNOWN)
+        return false;
+    if (e->kind == BX_CONST)
+        return e->stands_for == NULL && !(strict && e->konst.null);
+    return !strict && (bare->kind == BX_CONST || bare->kind == BX_PARAM);
+}
+
+static bool can_inline(const struct rte *r, const struct bx *call)
+{
+    const struct routine *f = call->func.func->routine;
+    const struct bound *body = f->ready && f->n_steps == 1 ? &f->steps[0].bound : NULL;
+
+    if (body == NULL || f->failure != NULL || f->stored || f->func.volatility == FUNC_VOLATILE ||
+        f->object->function->result.domain != 0 || body->query == NULL || body->with_writes ||
+        body->locks || body->impure || body->query->n_visible != r->n_columns ||
+        call->func.spread || call->func.n != (size_t)f->func.n_args)
+        return false;
+    for (size_t i = 0; i < r->n_columns; i++) {
+        const struct bx *column = body->query->out_vars[i];
+
+        if (column->type != r->types[i] || type_is_record(column->type) ||
+            (r->typmods[i] != -1 && r->typmods[i] != column->typmod))
+            return false;
+    }
+    for (size_t i = 0; i < call->func.n; i++)
+        if (!is_plain_argument(call->func.args[i], !f->func.lax) ||
+            call->func.args[i]->type != f->func.user_args[i])
+            return false;
+    return true;
+}
+
+enum status routine_inline(struct binder *b, struct rte *r, struct err *err)
+{
+    const struct bx *call = r->calls[0];
+    const struct routine *f = bx_gives_rows(call) ? call->func.func->routine : NULL;
+    const struct binder outside = *b;
+    struct routine_use use;
+    struct stmt_list list;
+    struct body body;
+    enum status st = ST_OK;
+
+    if (f == NULL || r->n_calls != 1 || r->ordinality || b->opts->uses != NULL ||
+        b->opts->as_written || b->levels > INLINE_LEVELS_MAX || !can_inline(r, call))
+        return ST_OK;
+    use = (struct routine_use){.object = f->object, .shape = f->asked_shape};
+    use.types = arena_alloc(b->mem, (call->func.n + 1) * sizeof *use.types);
+    use.typmods = arena_alloc(b->mem, (call->func.n + 1) * sizeof *use.typmods);
+    for (size_t i = 0; i < call->func.n; i++) {
+        use.types[i] = f->func.user_args[i];
+        use.typmods[i] = f->typmods[i];
+    }
+    TRY(parse_body(f->object->function, b->mem, &list, err));
+    body_init(&body, b, &use);
+    b->opts = &body.opts;
+    b->arguments = call->func.args;
+    b->field_names = NULL;
+    b->cte = NULL;
+    st = bind_query(b, NULL, false, list.items[0]->select, &r->query, err);
+    b->opts = outside.opts;
+    b->arguments = outside.arguments;
+    b->field_names = outside.field_names;
+    b->cte = outside.cte;
 out:
     return st;
 }

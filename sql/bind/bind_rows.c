@@ -264,6 +264,7 @@ enum status bind_from_func(struct binder *b, struct block *k, const struct from_
     r->ordinality = item->func.ordinality;
     r->deps = deps;
     add_columns(b, r, &all);
+    TRY(routine_inline(b, r, err));
     *out = r;
 out:
     k->lateral_deps = NULL;

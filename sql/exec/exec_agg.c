@@ -6,6 +6,8 @@
  *
  * A group that grows alone, because it is the only one or has many late rows, may be larger than memory: it has sorters for ORDER BY, and for
  * those values of DISTINCT that find no room in its hash table.
+ *
+ * Input that is sorted by some of the keys is grouped in batches, one for each value of these keys.
  */
 #include "base/check.h"
 #include "sql/exec/exec_partial.h"
@@ -228,6 +230,36 @@ static enum status next_below(struct node *n, struct err *err)
     return ST_OK;
 }
 
+/* The next row of presorted input. ST_NOTFOUND at the end of each batch. */
+static enum status next_of_batch(struct node *n, struct err *err)
+{
+    const struct plan *p = n->plan;
+    struct presorted *in = &n->agg.input;
+    struct eval ev = node_eval(n);
+    struct datum *keys;
+    enum status st = ST_OK;
+
+    if (in->holds_row)
+        join_show_row(n, &p->agg.slots, in->held); /* a join below continues from these, too */
+    else
+        TRY(node_next(n->child, err));
+    arena_reset(n->row_mem);
+    keys = arena_alloc(n->row_mem, p->agg.n_presorted * sizeof *keys);
+    for (size_t i = 0; i < p->agg.n_presorted; i++)
+        TRY(bx_eval(p->agg.query->group_keys[p->agg.presorted[i].target], &ev, &keys[i], err));
+    if (in->keys == NULL)
+        in->keys = copy_row(keys, p->agg.n_presorted, n->keep_mem);
+    in->holds_row = !rows_equal(keys, in->keys, p->agg.n_presorted);
+    if (!in->holds_row)
+        return ST_OK;
+    if (in->held == NULL)
+        in->held = arena_alloc(n->run->mem, (p->agg.slots.n + 1) * sizeof *in->held);
+    join_take_row(n, &p->agg.slots, in->held);
+    st = ST_NOTFOUND;
+out:
+    return st;
+}
+
 /* A row that waits is the slots, and one value more: in agg.row[slots.n]. */
 static enum status read_row(struct node *n, struct spill *rows, struct err *err)
 {
@@ -246,7 +278,9 @@ static enum status read_row(struct node *n, struct spill *rows, struct err *err)
 /* A row from below, or one that has waited for this turn. */
 static enum status next_row(struct node *n, struct err *err)
 {
-    return n->agg.turns.rows == NULL ? next_below(n, err) : read_row(n, n->agg.turns.rows, err);
+    if (n->agg.turns.rows != NULL)
+        return read_row(n, n->agg.turns.rows, err);
+    return n->plan->agg.n_presorted > 0 ? next_of_batch(n, err) : next_below(n, err);
 }
 
 /* The row at hand; or, if there is one, that group of a summary. */
@@ -389,13 +423,6 @@ static void add_empty(struct node *n)
     }
 }
 
-/* One group more than wanted has begun. It is incomplete, and is not shown. */
-static bool has_wanted_groups(const struct node *n)
-{
-    return n->agg.groups_max != 0 && n->agg.turns.rows == NULL &&
-           hash_count(n->agg.groups) > n->agg.groups_max;
-}
-
 /* The groups of one turn. */
 static enum status collect(struct node *n, struct err *err)
 {
@@ -407,12 +434,13 @@ static enum status collect(struct node *n, struct err *err)
     n->agg.groups = hash_new(n->keep_mem, width);
     n->agg.at = n->agg.n_added = 0;
     n->agg.completed = NULL;
+    n->agg.input.keys = NULL;
     turns_free(&n->agg.late);
     if (n->agg.late_mem != NULL)
         arena_reset(n->agg.late_mem);
     if (width == 0)
         TRY(grow_alone(n, add_group(n, key, row_hash(key, 0)), err));
-    while (!has_wanted_groups(n) && (st = next_row(n, err)) == ST_OK)
+    while ((st = next_row(n, err)) == ST_OK)
         TRY(add_next(n, key, err));
     if (st != ST_OK && st != ST_NOTFOUND)
         return st;
@@ -472,8 +500,11 @@ static enum status next_group(struct node *n, struct agg_group **out, struct err
             TRY(collect_late(n, err));
             continue;
         }
-        if (!turns_next(&n->agg.turns))
-            return ST_NOTFOUND;
+        if (!turns_next(&n->agg.turns)) {
+            if (!n->agg.input.holds_row)
+                return ST_NOTFOUND;
+            turns_free(&n->agg.turns);
+        }
         arena_reset(n->keep_mem);
         TRY(collect(n, err));
     }
@@ -578,8 +609,9 @@ enum status agg_next(struct node *n, struct err *err)
     if (!n->started) {
         turns_free(&n->agg.turns);
         n->agg.set = 0;
+        n->agg.input.holds_row = false;
         n->agg.grow = groups_grow(q);
-        n->agg.reduces = n->child->plan->kind == PLAN_SCAN && n->agg.groups_max == 0 &&
+        n->agg.reduces = n->child->plan->kind == PLAN_SCAN && n->plan->agg.n_presorted == 0 &&
                          partial_is_possible(q) && scan_reduce_for(n->child, q);
         TRY(collect(n, err));
         n->started = true;
@@ -590,8 +622,6 @@ enum status agg_next(struct node *n, struct err *err)
         struct agg_group *g;
 
         TRY(next_group(n, &g, err));
-        if (has_wanted_groups(n) && g->at == n->agg.groups_max)
-            continue;
         arena_reset(n->row_mem);
         e = hash_at(n->agg.groups, g->at);
         for (size_t i = 0; i < q->n_group_keys; i++)

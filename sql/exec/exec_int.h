@@ -35,6 +35,14 @@ struct lookups {
     size_t batch; /* so many in the next one: it grows, for many are only asked for the first few */
 };
 
+/* Input that is sorted by some keys is processed in batches, which end where these keys change. */
+struct presorted {
+    struct arena *mem;  /* of a sort's `keys`; NULL until wanted */
+    struct datum *keys; /* that the last rows of the batch have; NULL: not known yet */
+    struct datum *held; /* the slots of the row that begins the next batch, without copies */
+    bool holds_row;
+};
+
 struct node {
     const struct plan *plan;
     struct frame *frame;
@@ -113,8 +121,8 @@ struct node {
         struct {
             struct hash_table *groups;
             size_t at;
-            uint64_t groups_max; /* of ordered input, only the first are wanted; 0: all */
-            size_t set;          /* the next one that the row at hand belongs to; 0: a new row */
+            struct presorted input;
+            size_t set; /* the next one that the row at hand belongs to; 0: a new row */
             struct turns turns;
             bool reduces; /* rows that wait have one value more: a group of a summary, or NULL */
             struct datum *row;     /* one that waits, or has waited, */
@@ -135,6 +143,7 @@ struct node {
         } distinct;
         struct {
             struct sorter sorter;
+            struct presorted input;
             uint64_t top;        /* only so many are wanted; 0 all */
             struct arena *spare; /* for moving the rows that still count */
             size_t moved;        /* bytes in use after the last move */
@@ -157,7 +166,8 @@ struct node {
         struct {
             struct block_run *left, *right;
             struct hash_table *table;
-            int side; /* how many have been read to their end */
+            int side; /* how many have been read to their end; in a merge, the one returned last */
+            bool ended[2]; /* the sides of a merge */
             struct turns turns;
             struct datum
                 *row; /* one that waits, or has waited; behind its values: is it counted? */
@@ -332,6 +342,9 @@ enum status join_keys(struct node *n, const struct hash_key *keys, size_t n_keys
 void join_show_row(struct node *n, const struct slot_set *set, const struct datum *row);
 /* The other way: what the slots show, without a copy of what they point to. */
 void join_take_row(const struct node *n, const struct slot_set *set, struct datum *out);
+
+/* exec_tail.c: about so many rows will be asked for, so scans begin with small slices. 0: all. */
+void node_expect_rows(struct node *n, uint64_t rows);
 
 /* exec_join.c */
 void join_set_null(struct node *n, const struct slot_set *set);

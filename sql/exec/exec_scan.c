@@ -82,7 +82,7 @@ static enum status emit_span(struct span_build *b)
         return ST_OK; /* there can be no such row */
     if (b->n->plan->scan.point)
         return spans_add(b->n, b->out, (struct span){buf_bytes(b->key), {0}}, b->err);
-    if (b->bound->low != NULL || b->bound->high != NULL) {
+    if (bound_has_range(b->bound)) {
         range_bounds(b, &start, &end);
     } else {
         buf_put(&start, b->key->ptr, b->key->len);
@@ -318,6 +318,14 @@ out:
     return st;
 }
 
+/* Returns `pass`. */
+static bool count_removed(struct node *n, bool pass)
+{
+    if (!pass && n->run->o.stats != NULL)
+        n->run->o.stats[n->plan->id].n_removed++;
+    return pass;
+}
+
 /* Run where the tablet is, on entries to come: what fails here may never be asked for, so it passes, and fails when it
  * is. */
 static bool early_filter(void *arg, struct bytes key, struct bytes value)
@@ -339,7 +347,7 @@ static bool early_filter(void *arg, struct bytes key, struct bytes value)
         row_decode(r->table, p->scan.index, key, value, p->scan.early_want,
                    n->frame->slots + r->slot, ev.mem, &err) == ST_OK &&
         bx_all_true(p->filter, p->scan.n_early, &ev, &pass, &err) == ST_OK)
-        return pass;
+        return count_removed(n, pass);
     n->scan.doubt = true;
     return true;
 }
@@ -585,7 +593,7 @@ enum status scan_read(struct node *n, struct err *err)
     arena_reset(n->row_mem);
     if (!n->started)
         TRY(scan_start(n, err));
-    while (!pass) {
+    do {
         arena_reset(n->row_mem);
         TRY(run_check(n->run, err));
         if (p->scan.index->primary || p->scan.index_only) {
@@ -603,7 +611,7 @@ enum status scan_read(struct node *n, struct err *err)
         }
         asked = n->scan.doubt ? 0 : p->scan.n_early;
         TRY(bx_all_true(p->filter + asked, p->n_filter - asked, &ev, &pass, err));
-    }
+    } while (!count_removed(n, pass));
 out:
     return st;
 }
@@ -619,12 +627,24 @@ enum status query_next(struct node *n, struct err *err)
 {
     const struct rte *r = n->plan->query.rte;
     struct block_run *b = n->query.block;
+    struct datum max_rank = {.null = true};
+    struct eval ev = node_eval(n);
     bool pass = false;
     enum status st = ST_OK;
 
+    if (n->plan->query.max_rank != NULL) {
+        TRY(bx_eval(n->plan->query.max_rank, &ev, &max_rank, err));
+        if (max_rank.null || max_rank.i < 1)
+            return ST_NOTFOUND;
+        if (!n->started)
+            node_expect_rows(b->root, (uint64_t)max_rank.i + 1);
+    }
     n->started = true;
     while (!pass) {
         TRY(block_next(b, err));
+        if (!max_rank.null &&
+            b->frame.slots[b->plan->out_slot + n->plan->query.rank_column].i > max_rank.i)
+            return ST_NOTFOUND;
         arena_reset(n->row_mem);
         memcpy(n->frame->slots + r->slot, b->frame.slots + b->plan->out_slot,
                r->n_columns * sizeof *b->frame.slots);

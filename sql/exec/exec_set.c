@@ -91,12 +91,52 @@ static void begin_turn(struct node *n)
     n->setop.row = arena_alloc(n->keep_mem, (n->plan->setop.n + 1) * sizeof *n->setop.row);
 }
 
+static bool right_comes_first(const struct node *n)
+{
+    const struct datum *left = block_row(n->setop.left), *right = block_row(n->setop.right);
+
+    for (size_t i = 0; i < n->plan->setop.n_merged; i++) {
+        const struct order_item *o = &n->plan->setop.merged[i];
+        int c = datum_order(&left[o->target], &right[o->target], o->desc, o->nulls_first);
+
+        if (c != 0)
+            return c > 0;
+    }
+    return false;
+}
+
+/* UNION ALL of two sorted sides. */
+static enum status merge_next(struct node *n, struct err *err)
+{
+    struct block_run *sides[] = {n->setop.left, n->setop.right};
+    bool *ended = n->setop.ended;
+
+    for (int i = 0; i < 2; i++) {
+        enum status st;
+
+        if (n->started && (i != n->setop.side || ended[i]))
+            continue;
+        st = block_next(sides[i], err);
+        if (st != ST_OK && st != ST_NOTFOUND)
+            return st;
+        ended[i] = st == ST_NOTFOUND;
+    }
+    n->started = true;
+    if (ended[0] && ended[1])
+        return ST_NOTFOUND;
+    n->setop.side = ended[0] || (!ended[1] && right_comes_first(n));
+    show(n, block_row(sides[n->setop.side]));
+    return ST_OK;
+}
+
 enum status setop_next(struct node *n, struct err *err)
 {
     const struct datum *row = NULL;
     bool counted, wanted = false;
     enum status st = ST_OK;
 
+    if (n->plan->setop.n_merged > 0)
+        return merge_next(n, err);
     if (!n->started) {
         turns_free(&n->setop.turns);
         begin_turn(n);

@@ -1,8 +1,11 @@
-/* Sort. With a limit above, only that many rows are kept, in a heap whose root is the last of them. */
+/*
+ * Sort. With a limit above, only that many rows are kept, in a heap whose root is the last of them.
+ * Input that is sorted by the first items already is sorted in batches (an incremental sort).
+ */
 #include "sql/exec/exec_int.h"
 #include "sql/limits.h"
 
-enum { TOP_WASTE = 64 * 1024 };
+enum { TOP_WASTE = 64 * 1024, BATCH_ROWS_MIN = 16 };
 
 static int compare_items(const struct plan *p, size_t n_items, const struct datum *a,
                          const struct datum *b)
@@ -111,25 +114,50 @@ static void keep_row(struct node *n)
         move_rows(n);
 }
 
-/* The input is sorted by the first items, and has passed the last row that is wanted. */
-static bool is_past_top(const struct node *n)
+/* True if the incoming row begins another batch. It is then held back. */
+static bool ends_batch(struct node *n, uint64_t n_rows)
 {
     const struct plan *p = n->plan;
-    const struct row_store *s = &n->sort.sorter.rows;
+    const struct datum *row = n->frame->slots + p->sort.out_slot;
+    struct presorted *in = &n->sort.input;
 
-    return p->sort.n_presorted > 0 && n->sort.top != 0 && s->n == n->sort.top &&
-           compare_items(p, p->sort.n_presorted, n->frame->slots + p->sort.out_slot, s->rows[0]) >
-               0;
+    if (p->sort.n_presorted == 0 || n_rows + 1 < (n->sort.top != 0 ? n->sort.top : BATCH_ROWS_MIN))
+        return false;
+    if (in->mem == NULL) {
+        in->mem = run_take(n->run);
+        in->held = arena_alloc(n->run->mem, width_of(p) * sizeof *in->held);
+    }
+    if (in->keys == NULL) {
+        arena_reset(in->mem);
+        in->keys = copy_row(row, p->sort.n_targets, in->mem);
+    }
+    if (compare_items(p, p->sort.n_presorted, row, in->keys) == 0)
+        return false;
+    memcpy(in->held, row, p->sort.n_targets * sizeof *row);
+    join_take_row(n, &p->sort.along, in->held + p->sort.n_targets);
+    in->holds_row = true;
+    return true;
 }
 
-static enum status sort_all(struct node *n, struct err *err)
+static enum status next_input(struct node *n, struct err *err)
+{
+    if (!n->sort.input.holds_row)
+        return node_next(n->child, err);
+    n->sort.input.holds_row = false;
+    show(n, n->sort.input.held); /* a join below continues from these slots, too */
+    return ST_OK;
+}
+
+static enum status sort_batch(struct node *n, struct err *err)
 {
     struct sorter *s = &n->sort.sorter;
+    uint64_t n_rows = 0;
     enum status st;
 
     sorter_clear(s);
     sorter_init(s, n->run, node_keep(n), width_of(n->plan), compare_rows, n->plan);
-    while ((st = node_next(n->child, err)) == ST_OK && !is_past_top(n)) {
+    n->sort.input.keys = NULL;
+    while ((st = next_input(n, err)) == ST_OK && !ends_batch(n, n_rows++)) {
         TRY(limit_slots(n->frame->slots, n->plan->sort.along.slots, n->plan->sort.along.n, err));
         keep_row(n);
         TRY(sorter_make_room(s, 0, err));
@@ -147,9 +175,13 @@ enum status sort_next(struct node *n, struct err *err)
     const struct datum *row;
     enum status st = ST_OK;
 
-    if (!n->started)
-        TRY(sort_all(n, err));
-    TRY(sorter_next(&n->sort.sorter, &row, err));
+    if (!n->started) {
+        n->sort.input.holds_row = false;
+        TRY(sort_batch(n, err));
+    }
+    while ((st = sorter_next(&n->sort.sorter, &row, err)) == ST_NOTFOUND && n->sort.input.holds_row)
+        TRY(sort_batch(n, err));
+    TRY(st);
     show(n, row);
 out:
     return st;

@@ -120,31 +120,39 @@ static enum status eval_count(struct node *n, const struct bx *e, uint64_t *out,
 
 enum { FILTERED_MIN = 32 }; /* rows of a first slice where some may not count */
 
-/* Nodes that read of their child only what they are asked for. */
-static bool streams(enum plan_kind kind)
+/* Nodes that read of their child little more than they are asked for. */
+static bool streams(const struct plan *p)
 {
-    return kind == PLAN_PROJECT || kind == PLAN_FILTER || kind == PLAN_DISTINCT ||
-           kind == PLAN_UNIQUE || kind == PLAN_NESTLOOP || kind == PLAN_HASHJOIN ||
-           kind == PLAN_MERGEJOIN;
+    if (p->kind == PLAN_AGG)
+        return p->agg.n_presorted > 0;
+    if (p->kind == PLAN_SORT)
+        return p->sort.n_presorted > 0;
+    if (p->kind == PLAN_WINDOW)
+        return p->window.sorted && (p->window.streams || p->window.window->n_partition > 0);
+    return p->kind == PLAN_PROJECT || p->kind == PLAN_FILTER || p->kind == PLAN_DISTINCT ||
+           p->kind == PLAN_UNIQUE || p->kind == PLAN_NESTLOOP || p->kind == PLAN_HASHJOIN ||
+           p->kind == PLAN_MERGEJOIN;
 }
 
-/* A scan that is not read to its end takes small slices first; a transaction locks no more than these. */
-static void hint_scan(struct node *n, uint64_t rows)
+/* A transaction locks no more than the slices that it has read. */
+void node_expect_rows(struct node *n, uint64_t rows)
 {
-    bool known = rows > 0;
-
-    for (; streams(n->plan->kind); n = n->child)
-        rows = rows > FILTERED_MIN ? rows : FILTERED_MIN;
+    for (; streams(n->plan); n = n->child)
+        if (rows > 0 && rows < FILTERED_MIN && n->plan->kind != PLAN_PROJECT)
+            rows = FILTERED_MIN;
     if (n->plan->kind == PLAN_APPEND) {
-        hint_scan(n->child, known ? rows : 0);
-        hint_scan(n->inner, known ? rows : 0);
+        node_expect_rows(n->child, rows);
+        node_expect_rows(n->inner, rows);
+    } else if (n->plan->kind == PLAN_QUERY) {
+        node_expect_rows(n->query.block->root, rows);
+    } else if (n->plan->kind == PLAN_SETOP && n->plan->setop.op == SETOP_UNION) {
+        node_expect_rows(n->setop.left->root, rows);
+        node_expect_rows(n->setop.right->root, rows);
+    } else if (n->plan->kind == PLAN_SCAN) {
+        n->scan.wanted = rows;
+        n->scan.limit_hint =
+            rows > 0 && rows < FILTERED_MIN && n->plan->n_filter > 0 ? FILTERED_MIN : rows;
     }
-    if (n->plan->kind != PLAN_SCAN)
-        return;
-    n->scan.wanted = known ? rows : 0;
-    if (n->plan->n_filter > 0 && rows < FILTERED_MIN)
-        rows = FILTERED_MIN;
-    n->scan.limit_hint = known ? rows : 0;
 }
 
 static void hint_limit(struct node *n, uint64_t rows);
@@ -154,22 +162,17 @@ static void hint_lock(struct node *n, uint64_t rows)
 {
     n->lock.wanted = rows;
     if (rows > 0 && lock_is_needed(n))
-        rows = n->child->plan->kind == PLAN_SORT ? 0 : rows > FILTERED_MIN ? rows : FILTERED_MIN;
-    hint_limit(n->child, rows);
+        node_expect_rows(n->child, rows > FILTERED_MIN ? rows : FILTERED_MIN);
+    else
+        hint_limit(n->child, rows);
 }
 
 /* Input that is partly in order need not be read to its end. */
 static void hint_sort(struct node *n, uint64_t rows)
 {
-    struct node *below = n->child->plan->kind == PLAN_PROJECT ? n->child->child : n->child;
-
     n->sort.top = rows;
-    if (n->plan->sort.n_presorted > 0) {
-        hint_scan(n->child, rows == 0 ? 0 : rows + 1);
-    } else if (below->plan->kind == PLAN_AGG && below->plan->agg.ordered) {
-        below->agg.groups_max = rows;
-        hint_scan(below->child, rows == 0 ? 0 : rows + FILTERED_MIN);
-    }
+    if (n->plan->sort.n_presorted > 0)
+        node_expect_rows(n, rows == 0 ? 0 : rows + 1);
 }
 
 /* Tells what is below how many rows will be asked for at most; 0: nobody knows. */
@@ -182,7 +185,7 @@ static void hint_limit(struct node *n, uint64_t rows)
     else if (n->plan->kind == PLAN_LOCK)
         hint_lock(n, rows);
     else
-        hint_scan(n, rows);
+        node_expect_rows(n, rows);
 }
 
 static enum status limit_start(struct node *n, struct err *err)

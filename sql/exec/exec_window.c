@@ -2,6 +2,7 @@
  * Window functions. A node reads all rows of its child and sorts them by partition and order, or reads one partition after
  * another if they come so; then it shows them one by one, with what its calls give for each. An argument is evaluated while the
  * row that it is of stands in the frame's slots. The rows lie in a row_buffer, so a partition may be larger than memory.
+ * If the input is sorted and no call looks far ahead, a partition is read only as far as needed.
  *
  * An aggregate goes on from the row before while its frame only grows at the end: with the frame that stands where none is
  * written, with that of a whole partition and with all others from UNBOUNDED PRECEDING on, each row is added once. Where the
@@ -368,27 +369,39 @@ static void keep_first(struct node *n)
     w->first = copy_row(w->incoming, width_of(n->plan), mem);
 }
 
+/* Adds the child's next row to the partition, or finds that the partition is complete. */
+static enum status read_into_partition(struct node *n, struct err *err)
+{
+    struct window_run *w = n->window;
+    enum status st = read_row(n, err);
+
+    if (st == ST_OK && rows_equal(w->incoming, w->first, n->plan->window.window->n_partition))
+        return buffer_add(&w->rows, w->incoming, err);
+    w->incomplete = false;
+    w->first = NULL;
+    if (st == ST_OK)
+        keep_first(n);
+    return st == ST_NOTFOUND ? ST_OK : st;
+}
+
 /* Where rows come in order, one partition is kept at a time. */
 static enum status read_partition(struct node *n, struct err *err)
 {
     struct window_run *w = n->window;
-    const struct datum *first = w->first;
     enum status st = ST_OK;
 
     buffer_clear(&w->rows);
     w->at = w->end = 0;
-    w->first = NULL;
-    if (first == NULL)
+    if (w->first == NULL)
         return ST_OK;
-    show(n, first); /* a join below goes on from the slots that it has shown last */
-    TRY(buffer_add(&w->rows, first, err));
-    while ((st = read_row(n, err)) == ST_OK &&
-           rows_equal(w->incoming, first, n->plan->window.window->n_partition))
-        TRY(buffer_add(&w->rows, w->incoming, err));
-    if (st == ST_OK)
-        keep_first(n);
+    memcpy(w->incoming, w->first, width_of(n->plan) * sizeof *w->first);
+    show(n, w->incoming); /* a join below goes on from the slots that it has shown last */
+    TRY(buffer_add(&w->rows, w->first, err));
+    w->incomplete = true;
+    while (w->incomplete && !n->plan->window.streams)
+        TRY(read_into_partition(n, err));
 out:
-    return st == ST_NOTFOUND ? ST_OK : st;
+    return st;
 }
 
 static bool looks_at_peers(const struct bx_over *call)
@@ -452,6 +465,7 @@ static enum status start(struct node *n, struct err *err)
     window_close(n);
     w->at = w->end = 0;
     w->first = NULL;
+    w->incomplete = false;
     arena_reset(w->offset_mem);
     for (size_t i = 0; i < window->n_calls; i++)
         TRY(frame_open(n, &w->calls[i], err));
@@ -525,6 +539,25 @@ static enum status enter_partition(struct node *n, struct err *err)
     return st == ST_NOTFOUND ? ST_OK : st;
 }
 
+/* Reads until the current row's peers and lookahead are known, and whether another row follows. */
+static enum status read_ahead(struct node *n, struct err *err)
+{
+    struct window_run *w = n->window;
+    size_t group = w->at == w->begin ? 0 : w->group + (w->at == w->peers.to);
+    size_t lookahead = n->plan->window.lookahead;
+    enum status st = ST_OK;
+
+    show(n, w->incoming);
+    while (w->incomplete && (w->end <= w->at + lookahead + 1 ||
+                             (w->n_peer_keys > 0 && w->groups.n <= group + lookahead))) {
+        TRY(read_into_partition(n, err));
+        if (w->incomplete)
+            TRY(extend_partition(n, err));
+    }
+out:
+    return st;
+}
+
 static enum status enter_group(struct node *n, struct err *err)
 {
     struct window_run *w = n->window;
@@ -554,6 +587,8 @@ enum status window_next(struct node *n, struct err *err)
     arena_reset(n->row_mem);
     if (w->at == w->end)
         TRY(enter_partition(n, err));
+    if (w->incomplete)
+        TRY(read_ahead(n, err));
     if (w->at == w->peers.to)
         TRY(enter_group(n, err));
     values = arena_alloc(n->row_mem, window->n_calls * sizeof *values);

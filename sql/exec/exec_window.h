@@ -49,6 +49,7 @@ struct window_run {
     /* Where rows come in order: the first one of the next partition, which has come already, or NULL; its arena; and that of the one before. */
     struct datum *first;
     struct arena *first_mem, *spare;
+    bool incomplete; /* the child may have more rows of the partition */
     struct over_run *calls;
 };
 

@@ -97,7 +97,7 @@ static const char *setop_name(const struct plan *n)
     case SETOP_UNION:
         break;
     }
-    return n->setop.all ? "Append" : "Union";
+    return n->setop.n_merged > 0 ? "Merge Append" : n->setop.all ? "Append" : "Union";
 }
 
 static const char *dml_name(const struct plan *n)
@@ -155,7 +155,9 @@ static void put_title(struct buf *out, const struct plan *n)
         put_join(out, n);
         return;
     case PLAN_AGG:
-        put_str(out, n->agg.query->n_group_keys > 0 ? "HashAggregate" : "Aggregate");
+        put_str(out, n->agg.query->n_group_keys == 0                    ? "Aggregate"
+                     : n->agg.query->n_group_keys == n->agg.n_presorted ? "GroupAggregate"
+                                                                        : "HashAggregate");
         return;
     case PLAN_SETOP:
         put_str(out, setop_name(n));
@@ -310,12 +312,22 @@ static void print_group_keys(struct printer *p, int depth, const struct query *q
     buf_fini(&text);
 }
 
-static void print_group(struct printer *p, int depth, const struct query *q)
+static void print_group(struct printer *p, int depth, const struct plan *n)
 {
+    const struct query *q = n->agg.query;
+    struct buf text = {0};
+
     if (q->n_sets == 0 && q->n_group_keys > 0)
         print_group_keys(p, depth, q, 0);
     for (size_t i = 0; i < q->n_sets; i++)
         print_group_keys(p, depth, q, q->sets[i]);
+    if (n->agg.n_presorted == 0 || n->agg.n_presorted == q->n_group_keys)
+        return;
+    for (size_t i = 0; i < n->agg.n_presorted; i++)
+        put_sort_key(p, &text, "Presorted Key: ",
+                     &(struct bx_sort){.key = q->group_keys[n->agg.presorted[i].target]});
+    emit(p, depth, &text, true);
+    buf_fini(&text);
 }
 
 static void print_reads(struct printer *p, int depth, const struct node_stats *s)
@@ -355,6 +367,18 @@ static void print_generated(struct printer *p, int depth, const struct node_stat
     buf_fini(&text);
 }
 
+/* The count is incomplete if a filter has run on another node. */
+static void print_removed(struct printer *p, int depth, const struct node_stats *s)
+{
+    struct buf text = {0};
+
+    if (s->n_removed == 0 || s->n_sent > 0)
+        return;
+    buf_printf(&text, "Rows Removed by Filter: %llu", (unsigned long long)s->n_removed);
+    emit(p, depth, &text, true);
+    buf_fini(&text);
+}
+
 static void print_spilled(struct printer *p, int depth, const struct node_stats *s)
 {
     struct buf text = {0};
@@ -381,12 +405,13 @@ static void print_details(struct printer *p, int depth, const struct plan *n)
     if (n->kind == PLAN_WINDOW)
         print_window(p, depth, n);
     if (n->kind == PLAN_AGG)
-        print_group(p, depth, n->agg.query);
+        print_group(p, depth, n);
     print_conds(p, depth, n->inner != NULL && n->kind != PLAN_APPEND ? "Join Filter: " : "Filter: ",
                 n->filter, n->n_filter);
     if (p->stats == NULL)
         return;
     print_conds(p, depth, "Filter Sent to Leader: ", n->filter, p->stats[n->id].n_sent);
+    print_removed(p, depth, &p->stats[n->id]);
     print_reduced(p, depth, &p->stats[n->id]);
     print_generated(p, depth, &p->stats[n->id]);
     print_spilled(p, depth, &p->stats[n->id]);

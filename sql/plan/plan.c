@@ -4,6 +4,8 @@
 #include "sql/limits.h"
 #include "sql/plan/plan_int.h"
 
+enum { INLINE_DEPTH_MAX = 3 }; /* SQL functions that call each other */
+
 struct plan *plan_new(struct planner *p, enum plan_kind kind)
 {
     struct plan *n = arena_zalloc(p->mem, sizeof *n);
@@ -104,7 +106,7 @@ void plan_take_filters(struct planner *p, const struct query *q, struct pool *po
 
 /* Blocks */
 
-static struct plan *over(struct planner *p, enum plan_kind kind, struct plan *child)
+struct plan *plan_over(struct planner *p, enum plan_kind kind, struct plan *child)
 {
     struct plan *n = plan_new(p, kind);
 
@@ -123,7 +125,7 @@ static struct plan *plan_row_calls(struct planner *p, const struct row_calls *ca
     for (size_t i = 0; i < calls->n; i++)
         levels = calls->items[i].level >= levels ? calls->items[i].level + 1 : levels;
     for (unsigned level = 0; level < levels; level++) {
-        root = over(p, PLAN_PROJECT_SET, root);
+        root = plan_over(p, PLAN_PROJECT_SET, root);
         root->set.calls = calls;
         root->set.level = level;
         root->rows *= GUESS_CALL_ROWS;
@@ -133,7 +135,7 @@ static struct plan *plan_row_calls(struct planner *p, const struct row_calls *ca
 
 static struct plan *plan_group(struct planner *p, const struct query *q, struct plan *child)
 {
-    struct plan *n = over(p, PLAN_AGG, plan_row_calls(p, &q->key_calls, child));
+    struct plan *n = plan_over(p, PLAN_AGG, plan_row_calls(p, &q->key_calls, child));
 
     n->agg.query = q;
     n->agg.slots = plan_slots_of(p, q, ~q->inner_only);
@@ -150,108 +152,15 @@ static struct plan *plan_group(struct planner *p, const struct query *q, struct 
     return n;
 }
 
-/* All that is known of a row before window functions look at it. */
-static struct slot_set row_slots(struct planner *p, const struct query *q)
+static struct plan *plan_sort(struct planner *p, const struct query *q, struct plan *child,
+                              size_t n_presorted)
 {
-    struct slot_set s = {0};
-
-    if (!q->grouped)
-        return plan_slots_of(p, q, ~q->inner_only);
-    for (size_t i = 0; i < q->n_group_keys; i++)
-        slots_add(p, &s, q->group_slots[i]);
-    for (size_t i = 0; i < q->n_aggs; i++)
-        slots_add(p, &s, q->aggs[i]->slot);
-    if (q->n_sets > 0)
-        slots_add(p, &s, q->set_slot);
-    return s;
-}
-
-/* The window that looks at the rows first; NULL: none does. */
-static const struct bx_window *first_window(const struct query *q)
-{
-    for (size_t i = 0; i < q->n_windows; i++) {
-        if (q->windows[i]->n_calls > 0)
-            return q->windows[i];
-    }
-    return NULL;
-}
-
-/* The order in which it wants them. */
-static struct wanted_order window_order(struct planner *p, const struct bx_window *w)
-{
-    size_t n = w->n_partition + w->n_order;
-    struct bx **exprs = arena_alloc(p->mem, (n + 1) * sizeof *exprs);
-    struct order_item *items = arena_zalloc(p->mem, (n + 1) * sizeof *items);
-    struct wanted_order order = {.exprs = exprs, .items = items};
-
-    for (size_t i = 0; i < n; i++) {
-        const struct bx_sort *s = i < w->n_partition ? NULL : &w->order[i - w->n_partition];
-        struct bx *key = s == NULL ? w->partition[i] : s->key;
-        bool again = false;
-
-        for (size_t k = 0; k < order.n; k++)
-            again |= bx_equal(exprs[k], key);
-        if (again)
-            continue;
-        exprs[order.n] = key;
-        items[order.n] = (struct order_item){.target = (unsigned)order.n,
-                                             .desc = s != NULL && s->desc,
-                                             .nulls_first = s != NULL && s->nulls_first};
-        order.n++;
-    }
-    return order;
-}
-
-/* Rows leave the last window in its order: is it the one that ORDER BY wants? */
-static bool windows_give_order(struct planner *p, const struct query *q)
-{
-    const struct bx_window *last = first_window(q);
-    struct wanted_order given;
-
-    if (last == NULL || q->distinct)
-        return false;
-    for (size_t i = 0; i < q->n_windows; i++)
-        last = q->windows[i]->n_calls > 0 ? q->windows[i] : last;
-    given = window_order(p, last);
-    for (size_t i = 0; i < q->n_order; i++) {
-        const struct order_item *o = &q->order[i];
-
-        if (i == given.n || !bx_equal(q->targets[o->target], given.exprs[i]) ||
-            o->desc != given.items[i].desc || o->nulls_first != given.items[i].nulls_first)
-            return false;
-    }
-    return true;
-}
-
-/* One node for each order; it keeps what those below it have found. sorted: rows come as the first one wants them. */
-static struct plan *plan_windows(struct planner *p, const struct query *q, struct plan *root,
-                                 bool sorted)
-{
-    struct slot_set slots = first_window(q) != NULL ? row_slots(p, q) : (struct slot_set){0};
-
-    for (size_t i = 0; i < q->n_windows; i++) {
-        const struct bx_window *w = q->windows[i];
-
-        if (w->n_calls == 0)
-            continue;
-        root = over(p, PLAN_WINDOW, root);
-        root->window.window = w;
-        root->window.sorted = sorted && w == first_window(q);
-        for (size_t s = 0; s < slots.n; s++)
-            slots_add(p, &root->window.slots, slots.slots[s]);
-        for (size_t c = 0; c < w->n_calls; c++)
-            slots_add(p, &slots, w->calls[c]->slot);
-    }
-    return root;
-}
-
-static struct plan *plan_sort(struct planner *p, const struct query *q, struct plan *child)
-{
-    struct plan *n = over(p, PLAN_SORT, child);
+    struct plan *n = plan_over(p, PLAN_SORT, child);
 
     n->cost += plan_sort_cost(child->rows);
     n->sort.items = q->order;
     n->sort.n = q->n_order;
+    n->sort.n_presorted = n_presorted;
     n->sort.out_slot = q->out_slot;
     n->sort.n_targets = q->n_targets;
     n->sort.targets = q->targets;
@@ -294,7 +203,7 @@ static void leave_locks(struct plan *n)
 static struct plan *plan_lock(struct planner *p, const struct query *q, struct plan *child,
                               bool projected)
 {
-    struct plan *n = over(p, PLAN_LOCK, child);
+    struct plan *n = plan_over(p, PLAN_LOCK, child);
 
     n->lock.query = q;
     n->lock.slots = plan_slots_of(p, q, ~q->inner_only);
@@ -308,23 +217,23 @@ static struct plan *plan_lock(struct planner *p, const struct query *q, struct p
 }
 
 /* ORDER BY, FOR UPDATE, DISTINCT ON, LIMIT: the same above every kind of block. Who joins or sorts rows drops some of them, and LIMIT may want only
- * the first: so they are locked between these. A scan alone locks what it gives. */
+ * the first: so they are locked between these. A scan alone locks what it gives. met: items of ORDER BY that the rows meet. */
 static struct plan *plan_tail(struct planner *p, const struct query *q, struct plan *root,
-                              bool ordered)
+                              size_t met)
 {
-    if (q->n_order > 0 && !ordered)
-        root = plan_sort(p, q, root);
+    if (met < q->n_order)
+        root = plan_sort(p, q, root, met);
     if (locks_rows(q) && (q->n_rtes > 1 || root->kind == PLAN_SORT))
         root = plan_lock(p, q, root, true);
     if (q->n_distinct_on > 0) {
-        root = over(p, PLAN_UNIQUE, root);
+        root = plan_over(p, PLAN_UNIQUE, root);
         root->distinct.out_slot = q->out_slot;
         root->distinct.n = q->n_visible;
         root->distinct.on = q->distinct_on;
         root->distinct.n_on = q->n_distinct_on;
     }
     if (q->limit != NULL || q->offset != NULL) {
-        root = over(p, PLAN_LIMIT, root);
+        root = plan_over(p, PLAN_LIMIT, root);
         root->limit.limit = q->limit;
         root->limit.offset = q->offset;
         root->limit.ties = q->with_ties ? q : NULL;
@@ -337,7 +246,7 @@ static struct plan *plan_tail(struct planner *p, const struct query *q, struct p
 
 static struct plan *plan_project(struct planner *p, const struct query *q, struct plan *child)
 {
-    struct plan *n = over(p, PLAN_PROJECT, child);
+    struct plan *n = plan_over(p, PLAN_PROJECT, child);
 
     n->project.exprs = q->targets;
     n->project.out_slot = q->out_slot;
@@ -345,138 +254,70 @@ static struct plan *plan_project(struct planner *p, const struct query *q, struc
     return n;
 }
 
-/* min(x) or max(x) alone: the first row of an index in order of x gives it. */
-static const struct bx_agg *single_extreme(const struct query *q)
-{
-    const struct bx_agg *a = q->n_aggs == 1 ? q->aggs[0] : NULL;
-
-    if (!q->grouped || q->n_group_keys > 0 || q->n_sets > 0 || query_n_shown(q) != 1 || a == NULL ||
-        !a->agg->first_of_type || a->filter != NULL || a->n_args != 1)
-        return NULL;
-    return a;
-}
-
-static struct plan *first_row(struct planner *p, struct plan *child)
-{
-    struct plan *n = over(p, PLAN_LIMIT, child);
-    struct bx *one = arena_zalloc(p->mem, sizeof *one);
-
-    one->kind = BX_CONST;
-    one->type = TYPE_INT8;
-    one->konst = (struct datum){.type = TYPE_INT8, .i = 1};
-    n->limit.limit = one;
-    n->rows = 1;
-    return n;
-}
-
-/* How many rows will be asked for, as far as that is known; 0: all. */
-static double limit_of(const struct query *q)
-{
-    double rows = 0;
-
-    if (q->limit == NULL)
-        return 0;
-    for (int i = 0; i < 2; i++) {
-        const struct bx *e = i == 0 ? q->limit : q->offset;
-
-        if (e == NULL || (e->kind == BX_CONST && e->konst.null && i == 1))
-            continue;
-        if (e->kind == BX_CONST && e->konst.null)
-            return 0;
-        rows += e->kind == BX_CONST ? (double)e->konst.i : GUESS_LIMIT;
-    }
-    return rows < 1 ? 1 : rows;
-}
-
-/* The order in which the rows of FROM would save work. */
-static struct wanted_order order_of_input(struct planner *p, const struct query *q,
-                                          const struct bx_agg *extreme)
-{
-    struct wanted_order order = {.exprs = q->targets, .items = q->order};
-
-    if (extreme != NULL) {
-        struct order_item *first = arena_zalloc(p->mem, sizeof *first);
-
-        first->desc = strcmp(extreme->agg->name, "max") == 0;
-        order = (struct wanted_order){.exprs = extreme->args, .items = first, .n = 1, .limit = 1};
-    } else if (!q->grouped && first_window(q) != NULL) {
-        order = window_order(p, first_window(q));
-    } else if (q->grouped && plan_group_order(p, q, &order)) {
-        order.limit =
-            limit_of(q) * plan_rows_per_group(p, q, order.exprs[order.items[order.n - 1].target]);
-    } else if (!q->grouped && q->target_calls.n == 0 &&
-               (!q->distinct || (q->limit != NULL && plan_order_covers_targets(q)))) {
-        order.n = q->n_order;
-        order.limit = limit_of(q);
-        if (q->distinct || q->n_distinct_on > 0)
-            order.limit *=
-                q->n_order > 0 ? plan_rows_per_group(p, q, q->targets[q->order[0].target]) : 0;
-        else
-            order.partial = order.limit > 0 && !q->with_ties && !locks_rows(q);
-    }
-    return order;
-}
-
+/* Rows that come partly in the order of all targets are sorted, and neighbours are compared. *io_met:
+ * the items of `order` that they meet; afterwards those of ORDER BY. */
 static struct plan *plan_distinct_rows(struct planner *p, const struct query *q, struct plan *child,
-                                       bool ordered)
+                                       const struct wanted_order *order, size_t *io_met)
 {
-    struct plan *n = over(p, ordered ? PLAN_UNIQUE : PLAN_DISTINCT, child);
     unsigned *all = arena_alloc(p->mem, (q->n_visible + 1) * sizeof *all);
+    struct plan *n;
 
+    if (*io_met > 0 && *io_met < order->n) {
+        child = plan_sort(p, q, child, *io_met);
+        child->sort.items = order->items;
+        child->sort.n = order->n;
+    }
+    n = plan_over(p, *io_met > 0 ? PLAN_UNIQUE : PLAN_DISTINCT, child);
     for (unsigned i = 0; i < q->n_visible; i++)
         all[i] = i;
     n->distinct.out_slot = q->out_slot;
     n->distinct.n = n->distinct.n_on = q->n_visible;
     n->distinct.on = all;
+    *io_met = *io_met > 0 ? q->n_order : 0;
     return n;
 }
 
-static enum status plan_select(struct planner *p, const struct query *q, struct plan **out)
+static enum status plan_select(struct planner *p, const struct query *q, double limit,
+                               struct block_plan *block)
 {
-    const struct bx_agg *extreme = single_extreme(q);
-    struct wanted_order order = order_of_input(p, q, extreme);
+    struct wanted_order order = plan_input_order(p, q, limit);
     struct plan *root;
-    bool ordered;
-    enum status st;
+    size_t met = 0;
+    enum status st = ST_OK;
 
     if (locks_rows(q))
         want_keys(q);
-    st = plan_from(p, q, &order, &root, &ordered);
-    if (st != ST_OK)
-        return st;
-    if (extreme != NULL && ordered)
-        root = first_row(p, root);
+    TRY(plan_extremes(p, q, &block->root));
+    if (block->root == NULL)
+        TRY(plan_from(p, q, &order, &block->root, &met));
     if (q->grouped) {
-        root = plan_group(p, q, root);
-        root->agg.ordered = ordered && extreme == NULL;
-        ordered = false; /* groups that spill come later */
+        block->root = plan_group(p, q, block->root);
+        met = plan_stream_groups(&order, met, block->root);
     }
-    root = plan_windows(p, q, root, ordered);
-    root = plan_project(p, q, plan_row_calls(p, &q->target_calls, root));
-    ordered = first_window(q) != NULL ? windows_give_order(p, q) : ordered;
+    if (plan_has_windows(q))
+        met = plan_windows(p, q, &order, met, block);
+    root = plan_project(p, q, plan_row_calls(p, &q->target_calls, block->root));
     if (q->distinct)
-        root = plan_distinct_rows(p, q, root, ordered);
-    *out = plan_tail(p, q, root, ordered && q->target_calls.n == 0);
-    if (order.partial && (*out)->child->kind == PLAN_SORT)
-        (*out)->child->sort.n_presorted = plan_presorted(root);
-    return ST_OK;
+        root = plan_distinct_rows(p, q, root, &order, &met);
+    block->root = plan_tail(p, q, root, q->target_calls.n == 0 ? met : 0);
+out:
+    return st;
 }
 
-static enum status plan_setop(struct planner *p, const struct query *q, struct plan **out)
+static enum status plan_setop(struct planner *p, const struct query *q, double limit,
+                              struct plan **out)
 {
     struct plan *n = plan_new(p, PLAN_SETOP);
     enum status st = ST_OK;
 
-    plan_limit_union(p, q);
-    TRY(plan_block(p, q->left, &n->setop.left));
-    TRY(plan_block(p, q->right, &n->setop.right));
+    TRY(plan_setop_sides(p, q, limit, n));
     n->setop.op = q->setop;
     n->setop.all = q->setop_all;
     n->setop.out_slot = q->out_slot;
     n->setop.n = q->n_visible;
     n->rows = n->setop.left->root->rows + n->setop.right->root->rows;
     n->cost = n->setop.left->root->cost + n->setop.right->root->cost;
-    *out = plan_tail(p, q, n, false);
+    *out = plan_tail(p, q, n, n->setop.n_merged);
 out:
     return st;
 }
@@ -492,26 +333,33 @@ enum status plan_check(struct planner *p)
 
 enum status plan_block(struct planner *p, struct query *q, struct block_plan **out)
 {
+    return plan_block_for(p, q, 0, out);
+}
+
+enum status plan_block_for(struct planner *p, const struct query *q, double expected,
+                           struct block_plan **out)
+{
+    double limit = plan_rows_wanted(q, expected);
     struct block_plan *block = arena_zalloc(p->mem, sizeof *block);
     enum status st = ST_OK;
     struct plan *n;
 
     TRY(plan_check(p));
+    block->n_slots = q->n_slots;
     switch (q->kind) {
     case QUERY_SELECT:
-        TRY(plan_select(p, q, &block->root));
+        TRY(plan_select(p, q, limit, block));
         break;
     case QUERY_VALUES:
         n = plan_new(p, PLAN_VALUES);
         n->values.query = q;
         n->rows = (double)q->n_rows;
-        block->root = plan_tail(p, q, n, false);
+        block->root = plan_tail(p, q, n, 0);
         break;
     case QUERY_SETOP:
-        TRY(plan_setop(p, q, &block->root));
+        TRY(plan_setop(p, q, limit, &block->root));
         break;
     }
-    block->n_slots = q->n_slots;
     block->out_slot = q->out_slot;
     block->n_out = q->n_visible;
     block->withs = q->withs;
@@ -579,7 +427,7 @@ static enum status plan_dml(struct planner *p, const struct dml *d, struct block
     struct wanted_order none = {.n = 0};
     struct block_plan *block = arena_zalloc(p->mem, sizeof *block);
     struct plan *n = plan_new(p, PLAN_DML);
-    bool ordered;
+    size_t met;
     enum status st = ST_OK;
 
     n->dml.dml = d;
@@ -589,7 +437,7 @@ static enum status plan_dml(struct planner *p, const struct dml *d, struct block
         n->dml.blind = blind_upsert(d);
     } else {
         TRY(plan_decorrelate(p, d->query));
-        TRY(plan_from(p, d->query, &none, &n->child, &ordered));
+        TRY(plan_from(p, d->query, &none, &n->child, &met));
         if (d->kind != DML_MERGE && d->query->n_rtes > 1)
             n->child = plan_lock(p, d->query, n->child, false);
         n->dml.in_place = d->kind != DML_MERGE && single_point(n->child);
@@ -638,24 +486,41 @@ static bool needs_view(const struct bound *b)
             (d->source->kind != QUERY_VALUES || d->source->n_rows != 1));
 }
 
-/* The target of UPDATE and DELETE is locked as it is read: so its conditions stay where it is. */
-static enum status rewrite_all(struct planner *p, const struct bound *b,
-                               enum status (*rewrite)(struct planner *p, struct query *q))
+typedef enum status rewrite_fn(struct planner *p, struct query *q);
+
+/* The target of UPDATE and DELETE is locked as it is read, so their own block is not rewritten. */
+static enum status rewrite_dml(struct planner *p, const struct dml *d, rewrite_fn *rewrite)
+{
+    enum status st = ST_OK;
+
+    if (d->source != NULL)
+        TRY(rewrite(p, d->source));
+    if (rewrite == plan_simplify)
+        return plan_simplify(p, d->query);
+    for (size_t i = 0; i < d->query->n_rtes; i++)
+        if (d->query->rtes[i]->kind == RTE_QUERY)
+            TRY(rewrite(p, d->query->rtes[i]->query));
+out:
+    return st;
+}
+
+static enum status rewrite_all(struct planner *p, const struct bound *b, rewrite_fn *rewrite)
 {
     enum status st = ST_OK;
 
     for (unsigned i = 0; i < b->n_subqueries; i++)
         TRY(rewrite(p, b->subqueries[i]->query));
     for (unsigned i = 0; i < b->n_withs; i++) {
-        if (b->withs[i]->dml == NULL)
-            TRY(rewrite(p, b->withs[i]->query));
-        if (b->withs[i]->step != NULL)
-            TRY(rewrite(p, b->withs[i]->step));
+        const struct with_query *w = b->withs[i];
+
+        if (w->dml != NULL)
+            TRY(rewrite_dml(p, w->dml, rewrite));
+        else if (w->n_mentions > 0)
+            TRY(rewrite(p, w->query));
+        if (w->step != NULL)
+            TRY(rewrite(p, w->step));
     }
-    if (b->query != NULL)
-        TRY(rewrite(p, b->query));
-    if (b->dml != NULL && b->dml->source != NULL)
-        TRY(rewrite(p, b->dml->source));
+    st = b->dml != NULL ? rewrite_dml(p, b->dml, rewrite) : rewrite(p, b->query);
 out:
     return st;
 }
@@ -667,13 +532,12 @@ enum status plan_stmt(const struct plan_options *opts, const struct bound *b,
     enum status st = ST_OK;
 
     TRY(rewrite_all(&p, b, plan_simplify));
-    if (b->dml != NULL)
-        TRY(plan_simplify(&p, b->dml->query));
-    for (unsigned i = 0; i < b->n_withs; i++)
-        if (b->withs[i]->dml != NULL)
-            TRY(plan_simplify(&p, b->withs[i]->dml->query));
     TRY(rewrite_all(&p, b, plan_outer_joins));
     TRY(rewrite_all(&p, b, plan_inline));
+    if (p.has_calls) { /* only now, as a call may match an index of a view's table */
+        p.inline_depth = INLINE_DEPTH_MAX;
+        TRY(rewrite_all(&p, b, plan_simplify));
+    }
     TRY(rewrite_all(&p, b, plan_outer_joins)); /* with the joins and conditions of views */
     TRY(rewrite_all(&p, b, plan_pushdown));
     TRY(rewrite_all(&p, b, plan_unnest));

@@ -56,7 +56,13 @@ struct scan_bound {
     size_t n_parts;
     struct bx *low, *high; /* either may be NULL */
     bool low_open, high_open;
+    bool not_null; /* without low and high, the range is all values but NULL */
 };
+
+static inline bool bound_has_range(const struct scan_bound *b)
+{
+    return b->low != NULL || b->high != NULL || b->not_null;
+}
 
 /* Rows in any of its bounds. */
 struct scan_set {
@@ -109,7 +115,6 @@ struct plan {
             bool point;      /* one set, and at most one row per combination of values: a get */
             bool index_only; /* the entry holds all that is wanted */
             bool reverse;
-            size_t n_presorted; /* leading items of the wanted order that its rows meet */
             size_t
                 n_early; /* the first filters, asked where the tablet is: the entry has all they look at */
             bool *early_want;   /* which columns that is */
@@ -124,6 +129,9 @@ struct plan {
         struct {
             const struct rte *rte;
             struct block_plan *block;
+            /* The column is a rank that never decreases. No row passes once it exceeds max_rank. */
+            const struct bx *max_rank; /* or NULL */
+            size_t rank_column;
         } query;
         struct {
             const struct rte *rte;
@@ -156,12 +164,18 @@ struct plan {
         struct {
             const struct query *query;
             struct slot_set slots; /* of a row, as it comes */
-            bool ordered;          /* groups come one after the other, in the order of ORDER BY */
+            /* The input is sorted by these keys. Groups are returned whenever they change. */
+            const struct order_item *presorted;
+            size_t n_presorted;
         } agg;
         struct {
             const struct bx_window *window;
             struct slot_set slots; /* of a row, as it comes */
             bool sorted;           /* they come in the window's order */
+            /* Sorted, and no call looks further than the row's peers and `lookahead` rows, or
+             * peer groups if any call uses peers. */
+            bool streams;
+            size_t lookahead;
         } window;
         struct {
             const struct row_calls *calls;
@@ -202,6 +216,8 @@ struct plan {
             struct block_plan *left, *right;
             unsigned out_slot;
             size_t n;
+            const struct order_item *merged; /* UNION ALL: both sides have this order; it is kept */
+            size_t n_merged;
         } setop;
         struct {
             const struct dml *dml;
@@ -238,8 +254,7 @@ static inline bool scan_is_whole(const struct plan *n)
 {
     const struct scan_bound *b = n->scan.sets[0].bounds;
 
-    return n->scan.n_sets == 1 && n->scan.sets[0].n == 1 && b->n_parts == 0 && b->low == NULL &&
-           b->high == NULL;
+    return n->scan.n_sets == 1 && n->scan.sets[0].n == 1 && b->n_parts == 0 && !bound_has_range(b);
 }
 
 /* Plans the statement and all of its subqueries. */
@@ -260,6 +275,7 @@ enum { EXPLAIN_TABLETS_MAX = 256 }; /* that are told apart for one node */
 struct node_stats {
     uint64_t rows;
     uint64_t loops;
+    uint64_t n_removed; /* of a scan: rows that its filters have rejected on this node */
     int64_t ns;
     size_t n_sent; /* of the filters: they went along to a leader on another node */
     uint64_t

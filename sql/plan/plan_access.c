@@ -23,13 +23,15 @@ struct bx *plan_text_compare(struct planner *p, enum cmp_op op, struct bx *colum
 static void find_prefix(struct planner *p, const struct rte *r, const struct pool *pool, int column,
                         struct access *a)
 {
-    for (size_t i = 0; i < pool->n && a->n_derived == 0; i++) {
+    for (size_t i = 0; i < pool->n; i++) {
         struct prefix_range range;
 
         if (pool->items[i].used || type_ops(r->types[column])->key_class != TYPE_TEXT ||
             !plan_prefix_range(p, pool->items[i].e, &range) ||
             access_column_of(r, range.text) != column)
             continue;
+        if (a->n_derived > 0 && a->base.bound.low->konst.s.len >= range.low->konst.s.len)
+            continue; /* the longest prefix has the fewest rows */
         a->derived[0] = plan_text_compare(p, CMP_GE, range.text, range.low);
         a->derived[1] = plan_text_compare(p, CMP_LT, range.text, range.high);
         a->n_derived = 2;
@@ -113,6 +115,13 @@ static bool at_one_row(struct order_walk *w)
     return w->at == w->n_parts && w->unique;
 }
 
+static bool may_be_null(const struct order_walk *w, int column)
+{
+    const struct scan_bound *b = &w->a->base.bound;
+
+    return !w->r->table->columns[column].not_null && !(w->at == b->n_parts && bound_has_range(b));
+}
+
 /* Is the item the next part, in the direction of those before? */
 static bool take_part(struct order_walk *w, const struct order_item *o, int column)
 {
@@ -123,8 +132,7 @@ static bool take_part(struct order_walk *w, const struct order_item *o, int colu
         return false;
     backward = o->desc != key_is_desc(part->dir);
     if ((w->directed && backward != w->backward) ||
-        (o->nulls_first == (key_has_nulls_first(part->dir) == backward) &&
-         !w->r->table->columns[column].not_null))
+        (o->nulls_first == (key_has_nulls_first(part->dir) == backward) && may_be_null(w, column)))
         return false;
     w->backward = backward;
     w->directed = true;
@@ -229,6 +237,8 @@ static double bound_rows(struct planner *p, const struct query *q, const struct 
         rows *= part_share(p, q, r, ix->parts[i].column, &b->parts[i]);
     if (b->low != NULL || b->high != NULL)
         rows *= plan_share_range(p, r, ix->parts[b->n_parts].column, b->low, b->high);
+    else if (b->not_null && !ix->partial) /* the condition of a partial index often says the same */
+        rows *= 1 - plan_share_null(p, r, ix->parts[b->n_parts].column);
     if (plan_knows(p, r))
         return rows < 1 ? 1 : rows;
     if (rows < 2)
@@ -334,6 +344,7 @@ static void rate(struct planner *p, struct search *w, struct access *a)
     rows = a->point && a->rows > most && !plan_knows(p, r) ? most : a->rows;
     a->cost = COST_OPEN + rows * row_cost(p, r, a);
     a->ordering = ordering_of(w->q, w->rte, w->order, a, &a->reverse);
+    plan_estimate_ties(p, w->q, w->order, &a->ordering);
     a->rank = a->cost;
     if (a->point && a->rows <= 1)
         return;
@@ -571,7 +582,6 @@ struct plan *access_plan(struct planner *p, const struct query *q, unsigned rte,
     n->scan.point = a->point;
     n->scan.index_only = a->index_only;
     n->scan.reverse = a->reverse;
-    n->scan.n_presorted = a->ordering.last_part != NULL ? a->ordering.met : 0;
     n->scan.lock = r->lock;
     if (r->lock != TXN_LOCK_NONE)
         n->scan.meant = p->meant != NULL ? p->meant : access_meant(p, pool, known);

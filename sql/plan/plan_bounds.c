@@ -95,8 +95,7 @@ static bool compare_fact(const struct viewer *v, const struct bx *e, struct fact
     return false;
 }
 
-/* How many values there are, as far as that is known before they are. */
-static size_t count_items(const struct bx *array)
+size_t plan_count_items(const struct bx *array)
 {
     struct array_iter it = {0};
 
@@ -121,7 +120,7 @@ static bool any_fact(const struct viewer *v, struct bx *e, struct fact *out)
     *out = (struct fact){.column = column,
                          .op = CMP_EQ,
                          .values = &e->any.array,
-                         .n = count_items(e->any.array),
+                         .n = plan_count_items(e->any.array),
                          .in_array = true};
     return true;
 }
@@ -178,6 +177,11 @@ static bool fact_of(const struct viewer *v, struct bx *e, struct fact *out)
     if (e->kind == BX_TEST && e->test.test == TEST_NULL && !e->test.negated) {
         out->column = access_column_of(v->r, e->test.arg);
         out->is_null = true;
+    } else if (e->kind == BX_TEST && e->test.test == TEST_NULL) {
+        out->column = access_column_of(v->r, e->test.arg);
+        out->op = CMP_NE;
+        return out->column >= 0 && !v->r->table->columns[out->column].not_null &&
+               !type_is_record(e->test.arg->type);
     } else if (e->kind == BX_IN && !e->in.negated) {
         out->column = access_column_of(v->r, e->in.arg);
         out->values = e->in.items;
@@ -399,7 +403,7 @@ static void find_range(struct view *v, int column)
     for (size_t i = 0; (f = nth_fact(v, i)) != NULL; i++) {
         bool low = f->op == CMP_GT || f->op == CMP_GE;
 
-        if (f->column != column || f->op == CMP_EQ ||
+        if (f->column != column || f->op == CMP_EQ || f->op == CMP_NE ||
             (low ? out->bound.low != NULL : out->bound.high != NULL))
             continue;
         if (low) {
@@ -410,6 +414,12 @@ static void find_range(struct view *v, int column)
             out->bound.high_open = f->op == CMP_LT;
         }
         use_fact(v, i);
+    }
+    for (size_t i = 0; !bound_has_range(&out->bound) && (f = nth_fact(v, i)) != NULL; i++) {
+        if (f->column == column && f->op == CMP_NE) {
+            out->bound.not_null = true;
+            use_fact(v, i);
+        }
     }
 }
 

@@ -12,8 +12,7 @@ static bool is_given(const struct bx *e)
     return (e->kind == BX_CONST && !e->konst.null) || e->kind == BX_PARAM;
 }
 
-/* The value that conditions of the same operator fix e to; NULL: none does. */
-static struct bx *value_of(const struct pool *fixed, const struct func *eq, const struct bx *e)
+struct bx *plan_fixed_value(const struct pool *fixed, const struct func *eq, const struct bx *e)
 {
     for (size_t i = 0; i < fixed->n; i++) {
         const struct cond *c = &fixed->items[i];
@@ -51,11 +50,11 @@ static bool derive_from(struct planner *p, const struct query *q, struct pool *l
 
         if ((plan_mask(q, known) & ~from) != 0 || plan_mask(q, other) == 0)
             continue;
-        value = value_of(fixed, e->func.func, known);
+        value = plan_fixed_value(fixed, e->func.func, known);
         if (value == NULL)
             continue;
         links->items[i].sure = true;
-        if (value_of(links, e->func.func, other) != NULL)
+        if (plan_fixed_value(links, e->func.func, other) != NULL)
             continue;
         pool_add(p, links, q, make_equal(p, e, other, value));
         links->items[links->n - 1].link = i + 1;

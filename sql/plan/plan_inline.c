@@ -275,15 +275,12 @@ enum status plan_inline(struct planner *p, struct query *q)
         return plan_inline(p, q->right);
     }
     for (unsigned i = 0, n = (unsigned)q->n_rtes; i < n; i++) {
-        struct query *inner = plan_derived_of(q->rtes[i]);
-
-        if (inner == NULL)
+        if (q->rtes[i]->kind != RTE_QUERY)
             continue;
         TRY(plan_check(p));
-        if (q->rtes[i]->kind == RTE_QUERY) /* WITH queries are rewritten before their mention */
-            TRY(plan_inline(p, inner));
+        TRY(plan_inline(p, q->rtes[i]->query));
         if (!has_locks(q))
-            try_inline(p, q, i, inner);
+            try_inline(p, q, i, q->rtes[i]->query);
     }
 out:
     return st;

@@ -47,10 +47,14 @@ struct planner {
     struct arena *mem;
     unsigned n_nodes;
     unsigned n_tried; /* blocks that were planned again to compare */
+    unsigned
+        n_lookups_tried; /* likewise, derived tables and outer joins as the inner side of a loop */
     const struct bx_list *
         meant; /* of the relation whose path is a union: scan.meant of all its sides; NULL: none is */
     const struct query *simplifying;
-    bool has_parameters; /* in conditions */
+    bool has_parameters;   /* in conditions */
+    bool has_calls;        /* of SQL functions, likewise */
+    unsigned inline_depth; /* so many levels of these may still be inlined */
     struct err *err;
     struct known_table {
         struct known_table *next;
@@ -92,22 +96,34 @@ struct ordering {
     size_t met;                 /* leading items */
     bool unique;                /* no two rows tie in them */
     const struct bx *last_part; /* the last of them that an index sorts by, or NULL */
+    double ties;                /* if items are left: the share of the rows that tie with any one */
 };
 
+/* True if the rows come in the wanted order, or in enough of it to stop early. */
+static inline bool ordering_helps(const struct ordering *o, const struct wanted_order *order)
+{
+    return o->met == order->n || (order->partial && o->met > 0 && o->last_part != NULL);
+}
+
 struct plan *plan_new(struct planner *p, enum plan_kind kind);
+/* A node with its child's rows and cost. */
+struct plan *plan_over(struct planner *p, enum plan_kind kind, struct plan *child);
 uint64_t plan_mask(const struct query *q, const struct bx *e);
 void pool_add(struct planner *p, struct pool *pool, const struct query *q, struct bx *e);
 /* plan_derive.c: a = b and a = 1 make b = 1. The former stand in `links`, where the new ones go, the latter in `fixed`, which may be the same;
  * `from`: relations whose columns are fixed by it. */
 void plan_derive(struct planner *p, const struct query *q, struct pool *links,
                  const struct pool *fixed, uint64_t from);
+/* The value that conditions of the same operator fix e to; NULL: none does. */
+struct bx *plan_fixed_value(const struct pool *fixed, const struct func *eq, const struct bx *e);
 /* Moves every unused condition that looks at nothing outside `mask` to the node's filter. */
 void plan_take_filters(struct planner *p, const struct query *q, struct pool *pool, uint64_t mask,
                        struct plan *node);
 
 /* plan_share.c: of the rows of a table, or of all combinations of several tables' rows, those that pass */
 double plan_table_rows(struct planner *p, const struct rte *r); /* at least 1 */
-bool plan_knows(struct planner *p, const struct rte *r);        /* has it statistics? */
+double plan_call_rows(const struct rte *r);              /* of functions in FROM; at least 1 */
+bool plan_knows(struct planner *p, const struct rte *r); /* has it statistics? */
 double plan_share_null(struct planner *p, const struct rte *r, int column);
 /* value NULL: any. */
 double plan_share_equal(struct planner *p, const struct query *q, const struct rte *r, int column,
@@ -143,10 +159,13 @@ int access_column_at(const struct rte *r, const struct bx *e);
 /* The same behind casts that keep order and key code. */
 int access_column_of(const struct rte *r, const struct bx *e);
 
+/* The number of an array's items, or a guess if it is not known yet. */
+size_t plan_count_items(const struct bx *array);
+
 /* What a condition says about one column. */
 struct fact {
     int column;
-    enum cmp_op op;
+    enum cmp_op op; /* CMP_NE: IS NOT NULL */
     struct bx **values;
     size_t n;
     bool is_null;
@@ -290,6 +309,8 @@ struct unit {
     double rows, cost; /* semi: the share of rows that it lets pass */
     bool keeps_order;  /* it can be read as rows are wanted in the end, */
     double cost_in_order;
+    size_t *taken; /* the conditions of the pool that `plan` answers */
+    size_t n_taken;
     struct plan *plan; /* of what is no table, and needs no others before it; else NULL */
     struct ordering ordering;
     struct semi_side { /* semi: its rows, and the conditions that are not asked of them yet */
@@ -327,13 +348,16 @@ bool plan_looks_outside(const struct access *a, const struct pool *pool, uint64_
 void slots_add(struct planner *p, struct slot_set *s, unsigned slot);
 /* The slots of these relations that anybody looks at. */
 struct slot_set plan_slots_of(struct planner *p, const struct query *q, uint64_t mask);
-/* FROM and the conditions of the pool. *out_ordered: rows come as `order` wants them. */
+/* The cost of one run of a unit that is no table, for a row of `avail`; below 0: no index helps. */
+double plan_unit_lookup_cost(struct planner *p, const struct query *q, const struct unit *u,
+                             const struct pool *pool, uint64_t avail);
+/* FROM and the conditions of the pool. *out_met: rows are sorted by so many items of `order`. */
 enum status plan_tree(struct planner *p, const struct query *q, struct pool *pool,
                       const struct wanted_order *order, struct plan **out,
-                      bool *out_ordered) MRD_CHECKED;
-/* FROM and WHERE, likewise. */
+                      size_t *out_met) MRD_CHECKED;
+/* plan_from.c: FROM and WHERE, likewise. */
 enum status plan_from(struct planner *p, const struct query *q, const struct wanted_order *order,
-                      struct plan **out, bool *out_ordered) MRD_CHECKED;
+                      struct plan **out, size_t *out_met) MRD_CHECKED;
 
 /* plan_simplify.c: the conditions of the block and of its derived tables. */
 enum status plan_simplify(struct planner *p, struct query *q) MRD_CHECKED;
@@ -345,25 +369,81 @@ struct prefix_range {
 bool plan_prefix_range(struct planner *p, const struct bx *e, struct prefix_range *out);
 
 /* plan_limit.c */
-/* The arms of a UNION ALL get its ORDER BY and LIMIT. */
-void plan_limit_union(struct planner *p, const struct query *q);
-/* True if the limit only needs the first groups of rows that come in the order *out. */
-bool plan_group_order(struct planner *p, const struct query *q, struct wanted_order *out);
-bool plan_order_covers_targets(const struct query *q);
+/* Sets o->ties. */
+void plan_estimate_ties(struct planner *p, const struct query *q, const struct wanted_order *order,
+                        struct ordering *o);
+/* The rows that LIMIT and OFFSET read, or else those that the block's reader expects; 0: all. */
+double plan_rows_wanted(const struct query *q, double expected);
+/* True if an ORDER BY can be added to the block. */
+bool plan_takes_order(const struct query *q);
+/* Removes a sort of all rows from the top of the block. False: there is none. */
+bool plan_drop_full_sort(struct block_plan *block);
+/* The sides of the set operation n. Those of a UNION ALL are merged if that lets it stop early. */
+enum status plan_setop_sides(struct planner *p, const struct query *q, double limit,
+                             struct plan *n) MRD_CHECKED;
+/* The order in which the rows of FROM would save work, if `limit` rows of the block are read. */
+struct wanted_order plan_input_order(struct planner *p, const struct query *q, double limit);
+/* Makes the aggregate stream if its input meets `met` items of that order. Returns the number of
+ * items of ORDER BY that its groups meet. */
+size_t plan_stream_groups(const struct wanted_order *order, size_t met, struct plan *agg);
 double plan_rows_per_group(struct planner *p, const struct query *q, const struct bx *key);
-/* The leading items of the wanted order that the node's rows meet. */
-size_t plan_presorted(const struct plan *n);
+
+/* plan_extremes.c: if all aggregates are min or max, and indexes lead to their values, *out returns
+ * one row for each. Otherwise it is NULL. */
+enum status plan_extremes(struct planner *p, const struct query *q, struct plan **out) MRD_CHECKED;
+
+/* plan_window.c */
+bool plan_has_windows(const struct query *q);
+/* The order that the first window needs. */
+struct wanted_order plan_window_order(struct planner *p, const struct query *q, double limit);
+/* Puts the windows above block->root, which meets `met` items of `order`. May add slots. Returns
+ * the number of items of ORDER BY that their rows meet. */
+size_t plan_windows(struct planner *p, const struct query *q, const struct wanted_order *order,
+                    size_t met, struct block_plan *block);
+/* True if the target is a rank that never decreases from one row of the block to the next. */
+bool plan_target_ascends(const struct query *q, size_t target);
+
+/* plan_derived.c */
+/* Plans a derived table with the conditions of the pool and the wanted order inside it. */
+enum status plan_derived(struct planner *p, const struct query *q, unsigned rte, struct pool *pool,
+                         uint64_t avail, const struct wanted_order *order, struct plan **out,
+                         struct ordering *out_ordering) MRD_CHECKED;
+/* Makes a derived table of a WITH query that runs at its only mention and uses no outer rows. In a
+ * correlated block that is done only if an index can find its rows; otherwise they are kept. */
+void plan_place_with(struct planner *p, const struct query *q, unsigned rte);
+/* True if running these relations again and again changes nothing but the cost. */
+bool plan_is_repeatable(const struct query *q, uint64_t relations);
+/* True if the condition compares something of these relations that is indexed. */
+bool plan_can_seek(struct planner *p, const struct query *q, const struct bx *e,
+                   uint64_t relations);
+
+/* plan_function.c: the body of a one-expression SQL function with the call's arguments, or NULL. */
+struct bx *plan_inlined_call(struct planner *p, const struct bx *call);
 
 /* plan_inline.c: simple derived tables become a part of the block. */
 enum status plan_inline(struct planner *p, struct query *q) MRD_CHECKED;
 
 /* plan_outer_joins.c: outer joins become inner joins, or move above them. */
 enum status plan_outer_joins(struct planner *p, struct query *q) MRD_CHECKED;
+/* The first step alone, for a copy of a block that has got more conditions. */
+void plan_reduce_outer_joins(struct planner *p, struct query *copy);
 
 /* The block whose rows the relation alone reads; NULL: there is none. */
 struct query *plan_derived_of(const struct rte *r);
 /* plan_pushdown.c: conditions of the block move into its derived tables, and on from there. Before any subquery becomes a join. */
 enum status plan_pushdown(struct planner *p, struct query *q) MRD_CHECKED;
+/* Appends to WHERE, unless the condition is there already. The old array is left unchanged. */
+void plan_add_where(struct planner *p, struct query *q, struct bx *e);
+/* A copy to which conditions and an order can be added. It shares all expressions. */
+struct query *plan_copy_query(struct planner *p, const struct query *q);
+/* Adds a condition on r to `into`, a copy of its query. The condition may use other columns of the
+ * rows around. True: every row of `into` passes it. */
+bool plan_push_condition(struct planner *p, const struct rte *r, struct query *into, struct bx *e);
+/* What an expression over one derived table is in its first SELECT, *out_inner; or NULL. */
+const struct bx *plan_source_of(struct planner *p, const struct query *q, const struct bx *e,
+                                const struct query **out_inner);
+/* True if e is part of an index, also of the tables below a derived table. */
+bool plan_has_index_on(struct planner *p, const struct query *q, const struct bx *e);
 
 /* plan_unnest.c: subqueries among the block's conditions become joins, those of derived tables as well. Subqueries inside subqueries come first. */
 enum status plan_unnest(struct planner *p, struct query *q) MRD_CHECKED;
@@ -379,12 +459,15 @@ bool plan_looks_outside_block(const struct bx *e);
 bool plan_from_is_constant(const struct query *q);
 /* Puts a node that keeps its rows from run to run in place of the plan, where that pays. */
 enum status plan_keyed(struct planner *p, const struct query *q, const struct wanted_order *order,
-                       struct plan **io, bool *io_ordered) MRD_CHECKED;
+                       struct plan **io, size_t *io_met) MRD_CHECKED;
 
 /* plan.c */
 /* Memory and time: asked for each block, and for each relation that joins. */
 enum status plan_check(struct planner *p) MRD_CHECKED;
 enum status plan_block(struct planner *p, struct query *q, struct block_plan **out) MRD_CHECKED;
+/* The same for a reader that probably stops after `expected` rows; 0: it reads all. */
+enum status plan_block_for(struct planner *p, const struct query *q, double expected,
+                           struct block_plan **out) MRD_CHECKED;
 /* Is the query of WITH run where it is mentioned, like a derived table, and not kept? */
 bool plan_with_at_mention(const struct with_query *w);
 

@@ -2,13 +2,13 @@
  * From FROM to nodes. Inner joins of a block are one list of units, whose order plan_order.c chooses. Outer joins stay where they were written, with
  * the cheaper kind of join.
  */
-#include "sql/plan/plan_int.h"
+#include "sql/plan/plan_move.h"
 #include "sql/plan/plan_virtual.h"
 
-#define UNIQUE_PRICE_MIN 200.0 /* what costs less is not planned in another way */
-#define UNIQUE_GAIN_MIN  1.5
-#define TRIED_MAX        8    /* of a statement: each takes as long as the block did */
-#define SEMI_SHARE_MIN   0.01 /* of the rows that pass: nobody knows as well as that */
+#define LOOKUP_GAIN_MIN   1.5
+#define LOOKUP_PRICE_MIN  50.0
+#define LOOKUPS_TRIED_MAX 32
+#define SEMI_SHARE_MIN    0.01 /* of the rows that pass: nobody knows as well as that */
 
 static const struct wanted_order no_order = {.n = 0};
 
@@ -65,25 +65,15 @@ static enum status plan_rte(struct planner *p, const struct query *q, unsigned r
             break;
         }
         /* fall through */
-    case RTE_QUERY: {
-        struct query *inner = r->kind == RTE_WITH ? r->with->query : r->query;
-        struct block_plan *block;
-        enum status st = plan_block(p, inner, &block);
-
-        if (st != ST_OK)
-            return st;
-        n = plan_new(p, PLAN_QUERY);
-        n->query.rte = r;
-        n->query.block = block;
-        n->rows = block->root->rows;
-        n->cost = block->root->cost;
+    case RTE_QUERY:
+        if (plan_derived(p, q, rte, pool, avail, order, &n, out_ordering) != ST_OK)
+            return ST_REJECT;
         break;
-    }
     case RTE_CALLS:
     case RTE_VIRTUAL:
         n = plan_new(p, r->kind == RTE_CALLS ? PLAN_CALLS : PLAN_VIRTUAL);
         n->rel.rte = r;
-        n->rows = n->cost = GUESS_WITH_ROWS;
+        n->rows = n->cost = r->kind == RTE_CALLS ? plan_call_rows(r) : GUESS_WITH_ROWS;
         break;
     }
     plan_take_filters(p, q, pool, avail | UINT64_C(1) << rte, n);
@@ -211,12 +201,23 @@ static struct plan *make_nestloop(struct planner *p, const struct query *q, enum
     return n;
 }
 
+/* So many of the rows will probably be joined. */
+static double rows_to_join(const struct joined *outer, const struct wanted_order *order)
+{
+    double rows = outer->plan->rows, limit = order->limit;
+
+    if (limit == 0 || !ordering_helps(&outer->ordering, order))
+        return rows;
+    limit += rows * outer->ordering.ties;
+    return limit < rows ? limit : rows;
+}
+
 /* True if an index of the unit, sought with values of the rows so far, beats reading it as a whole. */
 static bool prefer_lookup(struct planner *p, const struct query *q, const struct joined *outer,
                           const struct unit *u, const struct pool *pool,
                           const struct wanted_order *order, struct access *out)
 {
-    double rows = outer->plan->rows, inner;
+    double rows = rows_to_join(outer, order), inner;
     struct access alone;
 
     if (u->j->kind != JTREE_RTE || q->rtes[u->j->rte]->kind != RTE_TABLE)
@@ -225,8 +226,6 @@ static bool prefer_lookup(struct planner *p, const struct query *q, const struct
     if (!plan_looks_outside(out, pool, u->mask))
         return false;
     access_choose(p, q, u->j->rte, pool, 0, &no_order, &alone);
-    if (order->limit > 0 && order->limit < rows && outer->ordering.met == order->n)
-        rows = order->limit;
     inner = plan_relation_rows(p, q, u->j->rte, pool, 0);
     return rows * out->cost < alone.cost + inner * COST_BUILD + rows * COST_PROBE;
 }
@@ -244,6 +243,9 @@ static void join_by_lookup(struct planner *p, const struct query *q, enum jtree_
         rest.from = outer->ordering.met;
         rest.decided = outer->mask;
         access_choose(p, q, u->j->rte, pool, known, &rest, a);
+        if (a->ordering.last_part == NULL)
+            a->ordering.last_part = outer->ordering.last_part;
+        a->ordering.ties = outer->ordering.ties;
         outer->ordering = a->ordering;
     } else {
         outer->ordering.unique = false;
@@ -261,7 +263,7 @@ static void join_by_hash(struct planner *p, const struct query *q, enum jtree_ki
     outer->mask |= inner->mask;
 }
 
-/* LATERAL: it is run for each outer row. */
+/* It is run for each outer row: it is LATERAL, or looks up that row's values. */
 static enum status join_dependent(struct planner *p, const struct query *q, enum jtree_kind kind,
                                   struct joined *outer, const struct unit *u, struct pool *pool)
 {
@@ -275,6 +277,7 @@ static enum status join_dependent(struct planner *p, const struct query *q, enum
     outer->plan = make_nestloop(p, q, kind, outer, inner, u->mask);
     outer->ordering.unique = false;
     outer->mask |= u->mask;
+    plan_take_filters(p, q, pool, outer->mask | outer->avail, outer->plan);
     return ST_OK;
 }
 
@@ -283,7 +286,7 @@ static bool is_swapped(enum jtree_kind kind, const struct joined *outer, const s
                        const struct wanted_order *order)
 {
     return kind == JTREE_LEFT && inner->plan->rows > outer->plan->rows &&
-           (order->n == 0 || outer->ordering.met < order->n);
+           (order->n == 0 ? order->limit == 0 : !ordering_helps(&outer->ordering, order));
 }
 
 static void join_nullable(struct planner *p, const struct query *q, enum jtree_kind kind,
@@ -309,20 +312,50 @@ static void join_nullable(struct planner *p, const struct query *q, enum jtree_k
 static enum status plan_side(struct planner *p, const struct query *q, const struct unit *u,
                              const struct pool *on, uint64_t avail, struct semi_side *out);
 
-/* The right side of a LEFT JOIN is itself a join. For a few outer rows it runs once for each. */
+static struct pool copy_pool(struct planner *p, const struct pool *pool)
+{
+    struct pool out = {arena_alloc(p->mem, (pool->n + 1) * sizeof *pool->items), pool->n, pool->n};
+
+    if (pool->n > 0)
+        memcpy(out.items, pool->items, pool->n * sizeof *pool->items);
+    return out;
+}
+
+/* True if it is worth planning a unit that is no table as the inner side of a nested loop. */
+static bool may_look_up(struct planner *p, const struct query *q, const struct unit *u,
+                        const struct pool *pool, uint64_t avail)
+{
+    bool seeks = false;
+
+    if (u->deps != 0 || p->n_lookups_tried == LOOKUPS_TRIED_MAX ||
+        (u->j->kind == JTREE_RTE && q->rtes[u->j->rte]->kind == RTE_TABLE))
+        return false;
+    for (size_t i = 0; i < pool->n && !seeks; i++) {
+        const struct cond *c = &pool->items[i];
+
+        seeks = !c->used && (c->mask & avail) != 0 && (c->mask & ~(avail | u->mask)) == 0 &&
+                plan_can_seek(p, q, c->e, u->mask);
+    }
+    if (!seeks || !plan_is_repeatable(q, u->mask) || !jtree_is_movable(u->j))
+        return false;
+    p->n_lookups_tried++;
+    return true;
+}
+
+/* The right side of a LEFT JOIN is no table. For a few outer rows it runs once for each. */
 static enum status try_nested_side(struct planner *p, const struct query *q, struct joined *outer,
-                                   const struct unit *u, struct pool *on, bool *out_joined)
+                                   const struct unit *u, struct pool *on,
+                                   const struct wanted_order *order, bool *out_joined)
 {
     struct semi_side each, once;
     enum status st = ST_OK;
 
     *out_joined = false;
-    if (u->j->kind == JTREE_RTE || p->n_tried == TRIED_MAX)
+    if (!may_look_up(p, q, u, on, outer->mask))
         return ST_OK;
-    p->n_tried++;
     TRY(plan_side(p, q, u, on, outer->mask, &each));
     TRY(plan_side(p, q, u, on, 0, &once));
-    if (outer->plan->rows * each.plan->cost >= once.plan->cost)
+    if (rows_to_join(outer, order) * each.plan->cost >= once.plan->cost)
         return ST_OK;
     for (size_t i = 0; i < on->n; i++)
         on->items[i].used = each.on.items[i].used;
@@ -345,8 +378,8 @@ static enum status join_unit(struct planner *p, const struct query *q, enum jtre
     bool joined = false;
     enum status st = ST_OK;
 
-    if (kind == JTREE_LEFT && u->deps == 0)
-        TRY(try_nested_side(p, q, outer, u, pool, &joined));
+    if (kind == JTREE_LEFT)
+        TRY(try_nested_side(p, q, outer, u, pool, order, &joined));
     if (joined)
         return ST_OK;
     if ((u->deps & outer->mask) != 0 ||
@@ -436,13 +469,33 @@ static enum status plan_side(struct planner *p, const struct query *q, const str
     struct ordering any;
     enum status st;
 
-    out->on = (struct pool){arena_alloc(p->mem, (on->n + 1) * sizeof *on->items), on->n, on->n};
-    if (on->n > 0)
-        memcpy(out->on.items, on->items, on->n * sizeof *on->items);
+    out->on = copy_pool(p, on);
     st = plan_jtree(p, q, u->j, &out->on, avail, &no_order, &out->plan, &any);
     if (st == ST_OK)
         out->plan = filter_rest(p, q, &out->on, u->mask | avail, out->plan);
     return st;
+}
+
+/* Makes the conditions that the unit's own plan has taken available to another plan of it. */
+static void release_conditions(const struct unit *u, struct pool *pool)
+{
+    for (size_t i = 0; i < u->n_taken; i++)
+        pool->items[u->taken[i]].used = false;
+}
+
+double plan_unit_lookup_cost(struct planner *p, const struct query *q, const struct unit *u,
+                             const struct pool *pool, uint64_t avail)
+{
+    struct semi_side each;
+    struct pool all;
+
+    if (u->cost < LOOKUP_PRICE_MIN || !may_look_up(p, q, u, pool, avail))
+        return -1;
+    all = copy_pool(p, pool);
+    release_conditions(u, &all);
+    if (plan_side(p, q, u, &all, avail, &each) != ST_OK)
+        return -1; /* the next plan_check() reports a lack of memory or time */
+    return each.plan->cost * LOOKUP_GAIN_MIN < u->cost ? each.plan->cost : -1;
 }
 
 /* The second part of a semi join, in both ways in which it can be asked. */
@@ -473,6 +526,7 @@ static enum status measure(struct planner *p, const struct query *q, struct unit
                            struct pool *pool, uint64_t avail, const struct wanted_order *order)
 {
     struct access a;
+    struct pool before;
     enum status st = ST_OK;
 
     if (u->semi != NULL)
@@ -489,8 +543,9 @@ static enum status measure(struct planner *p, const struct query *q, struct unit
         if (order->n > 0) {
             access_choose(p, q, u->j->rte, pool, avail, order, &a);
             u->cost_in_order = a.cost;
-            u->keeps_order =
-                a.ordering.met == order->n || (a.ordering.unique && a.ordering.met > order->from);
+            u->keeps_order = ordering_helps(&a.ordering, order) ||
+                             (a.ordering.unique && a.ordering.met > order->from);
+            u->ordering = a.ordering;
         }
         return ST_OK;
     }
@@ -502,10 +557,15 @@ static enum status measure(struct planner *p, const struct query *q, struct unit
         u->keeps_order = order->n == 0;
         return ST_OK;
     }
+    before = copy_pool(p, pool);
     TRY(plan_jtree(p, q, u->j, pool, avail, order, &u->plan, &u->ordering));
+    u->taken = arena_alloc(p->mem, (before.n + 1) * sizeof *u->taken);
+    for (size_t i = 0; i < before.n; i++)
+        if (pool->items[i].used && !before.items[i].used)
+            u->taken[u->n_taken++] = i;
     u->rows = u->plan->rows;
     u->cost = u->cost_in_order = u->plan->cost;
-    u->keeps_order = u->ordering.met == order->n;
+    u->keeps_order = ordering_helps(&u->ordering, order);
 out:
     return st;
 }
@@ -578,7 +638,8 @@ static enum status build_way(const struct building *b, const struct join_way *wa
         join_by_hash(b->p, b->q, JTREE_INNER, out, &inner, b->pool);
     } else if (u->semi != NULL) {
         join_semi(b, way->kind, u, out);
-    } else if (u->deps != 0 || view_has_keys(b->q, u->j)) {
+    } else if (u->deps != 0 || u->plan != NULL || view_has_keys(b->q, u->j)) {
+        release_conditions(u, b->pool);
         TRY(join_dependent(b->p, b->q, JTREE_INNER, out, u, b->pool));
     } else {
         access_choose(b->p, b->q, u->j->rte, b->pool, out->mask | out->avail, &no_order, &a);
@@ -663,20 +724,8 @@ static enum status plan_jtree(struct planner *p, const struct query *q, const st
     return plan_outer(p, q, j, pool, avail, order, out, out_ordering);
 }
 
-/* A condition that no row can meet, if there is one: then nothing is read, nor computed. */
-static struct bx *never_met(const struct query *q)
-{
-    for (size_t i = 0; i <= q->n_where; i++) {
-        struct bx *e = i < q->n_where ? q->where[i] : q->having;
-
-        if (e != NULL && e->kind == BX_CONST && !datum_is_true(&e->konst))
-            return e;
-    }
-    return NULL;
-}
-
 enum status plan_tree(struct planner *p, const struct query *q, struct pool *pool,
-                      const struct wanted_order *order, struct plan **out, bool *out_ordered)
+                      const struct wanted_order *order, struct plan **out, size_t *out_met)
 {
     struct ordering ordering = {0};
     enum status st;
@@ -684,78 +733,11 @@ enum status plan_tree(struct planner *p, const struct query *q, struct pool *poo
     st = plan_jtree(p, q, q->from, pool, 0, order, out, &ordering);
     if (st != ST_OK)
         return st;
-    *out_ordered = order->n > 0 && ordering.met == order->n;
-    for (struct plan *n = *out; *out_ordered && n != NULL; n = n->child) {
+    *out_met = ordering_helps(&ordering, order) ? ordering.met : 0;
+    for (struct plan *n = *out; *out_met > 0 && n != NULL; n = n->child) {
         if (n->kind == PLAN_HASHJOIN)
             n->join.keeps_order = true;
     }
     *out = filter_rest(p, q, pool, UINT64_MAX, *out);
     return ST_OK;
-}
-
-static enum status plan_where(struct planner *p, const struct query *q,
-                              const struct wanted_order *order, struct plan **out,
-                              bool *out_ordered)
-{
-    struct pool pool = {0};
-
-    for (size_t i = 0; i < q->n_where; i++)
-        pool_add(p, &pool, q, q->where[i]);
-    return plan_tree(p, q, &pool, order, out, out_ordered);
-}
-
-/* Of as many rows as will be asked for, in the order that is wanted. */
-static double price(const struct plan *n, const struct wanted_order *order, bool ordered)
-{
-    if (order->n > 0 && !ordered)
-        return n->cost + plan_sort_cost(n->rows);
-    return order->limit > 0 && order->limit < n->rows ? n->cost * order->limit / n->rows : n->cost;
-}
-
-/* A semi join that asks for few rows may find them by an index: its keys, each once, are joined first. */
-static enum status try_unique(struct planner *p, const struct query *q, struct jtree *j,
-                              const struct wanted_order *order, struct plan **io, bool *io_ordered)
-{
-    struct plan *n;
-    bool ordered;
-    enum status st = ST_OK;
-
-    for (size_t i = 0; i < j->n_parts && !(is_semi(j->kind) && i > 0); i++)
-        TRY(try_unique(p, q, j->parts[i], order, io, io_ordered));
-    if (j->unique == NULL || p->n_tried == TRIED_MAX ||
-        price(*io, order, *io_ordered) < UNIQUE_PRICE_MIN)
-        return ST_OK;
-    p->n_tried++;
-    j->as_inner = true;
-    TRY(plan_where(p, q, order, &n, &ordered));
-    j->as_inner = price(n, order, ordered) * UNIQUE_GAIN_MIN < price(*io, order, *io_ordered);
-    if (j->as_inner) {
-        *io = n;
-        *io_ordered = ordered;
-    }
-out:
-    return st;
-}
-
-enum status plan_from(struct planner *p, const struct query *q, const struct wanted_order *order,
-                      struct plan **out, bool *out_ordered)
-{
-    struct bx *never = never_met(q);
-    struct pool pool = {0};
-    enum status st = ST_OK;
-
-    if (never == NULL && q->from != NULL) {
-        TRY(plan_where(p, q, order, out, out_ordered));
-        TRY(try_unique(p, q, q->from, order, out, out_ordered));
-        return plan_keyed(p, q, order, out, out_ordered);
-    }
-    for (size_t i = 0; never == NULL && i < q->n_where; i++)
-        pool_add(p, &pool, q, q->where[i]);
-    if (never != NULL)
-        pool_add(p, &pool, q, never);
-    *out = plan_new(p, PLAN_RESULT);
-    *out_ordered = false;
-    plan_take_filters(p, q, &pool, UINT64_MAX, *out);
-out:
-    return st;
 }

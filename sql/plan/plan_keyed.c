@@ -113,19 +113,19 @@ static bool sort_conditions(struct planner *p, const struct query *q, struct poo
 }
 
 enum status plan_keyed(struct planner *p, const struct query *q, const struct wanted_order *order,
-                       struct plan **io, bool *io_ordered)
+                       struct plan **io, size_t *io_met)
 {
     struct pool pool = {0};
     struct plan keyed = {.kind = PLAN_KEYED}, *n;
-    bool ordered;
+    size_t met;
     enum status st = ST_OK;
 
     if (!q->correlated || (*io)->cost < RUN_CHEAP || !plan_from_is_constant(q) ||
         !sort_conditions(p, q, &pool, &keyed))
         return ST_OK;
-    TRY(plan_tree(p, q, &pool, order, &keyed.child, &ordered));
+    TRY(plan_tree(p, q, &pool, order, &keyed.child, &met));
     keyed.keyed.slots = plan_slots_of(p, q, ~q->inner_only);
-    if ((*io_ordered && !ordered) || (*io)->cost * RUNS_MIN < keyed.child->cost)
+    if (met < *io_met || (*io)->cost * RUNS_MIN < keyed.child->cost)
         return ST_OK;
     n = plan_new(p, PLAN_KEYED);
     keyed.id = n->id;
@@ -133,7 +133,7 @@ enum status plan_keyed(struct planner *p, const struct query *q, const struct wa
     keyed.cost = keyed.child->cost + COST_BUILD * keyed.child->rows;
     *n = keyed;
     *io = n;
-    *io_ordered = ordered;
+    *io_met = met;
 out:
     return st;
 }

@@ -1,5 +1,46 @@
 #include "sql/plan/plan_move.h"
 
+struct copying {
+    struct planner *p;
+    struct bx *(*leaf)(void *arg, struct bx *copy);
+    void *arg;
+};
+
+static void *duplicate(struct planner *p, const void *items, size_t size)
+{
+    void *out = arena_alloc(p->mem, size + 1);
+
+    return size == 0 ? out : memcpy(out, items, size);
+}
+
+static bool copy_child(void *arg, struct bx **child)
+{
+    const struct copying *c = arg;
+
+    *child = plan_copy(c->p, *child, c->leaf, c->arg);
+    return *child != NULL;
+}
+
+struct bx *plan_copy(struct planner *p, const struct bx *e,
+                     struct bx *(*leaf)(void *arg, struct bx *copy), void *arg)
+{
+    struct bx *out = duplicate(p, e, sizeof *e);
+
+    if (e->kind == BX_VAR || e->kind == BX_PARAM)
+        return leaf(arg, out);
+    if (e->kind == BX_FUNC)
+        out->func.args = duplicate(p, e->func.args, e->func.n * sizeof(struct bx *));
+    else if (e->kind == BX_AND || e->kind == BX_OR || e->kind == BX_COALESCE)
+        out->list.items = duplicate(p, e->list.items, e->list.n * sizeof(struct bx *));
+    else if (e->kind == BX_IN)
+        out->in.items = duplicate(p, e->in.items, e->in.n * sizeof(struct bx *));
+    else if (e->kind == BX_MINMAX)
+        out->minmax.items = duplicate(p, e->minmax.items, e->minmax.n * sizeof(struct bx *));
+    else if (e->kind == BX_CASE)
+        out->kase.whens = duplicate(p, e->kase.whens, e->kase.n * sizeof *e->kase.whens);
+    return bx_each(out, copy_child, &(struct copying){p, leaf, arg}) ? out : NULL;
+}
+
 static struct bx **moved_list(struct move *m, struct bx *const *items, size_t n)
 {
     struct bx **out = arena_alloc(m->p->mem, (n + 1) * sizeof(struct bx *));
@@ -9,26 +50,14 @@ static struct bx **moved_list(struct move *m, struct bx *const *items, size_t n)
     return out;
 }
 
-static struct bx_when *moved_whens(struct move *m, const struct bx_when *whens, size_t n)
-{
-    struct bx_when *out = arena_alloc(m->p->mem, (n + 1) * sizeof *out);
-
-    for (size_t i = 0; i < n; i++)
-        out[i] = (struct bx_when){moved(m, whens[i].when), moved(m, whens[i].then)};
-    return out;
-}
-
-static bool move_child(void *arg, struct bx **child)
-{
-    *child = moved(arg, *child);
-    return true;
-}
-
 /* What the subquery gives stands for itself: its targets are not computed any more. */
-static struct bx *moved_var(struct move *m, struct bx *e)
+static struct bx *moved_leaf(void *arg, struct bx *e)
 {
+    struct move *m = arg;
     unsigned out = m->from->out_slot;
 
+    if (e->kind != BX_VAR)
+        return e;
     if (e->var.level > 0) {
         e->var.level--;
         return e;
@@ -41,48 +70,7 @@ static struct bx *moved_var(struct move *m, struct bx *e)
 
 struct bx *moved(struct move *m, const struct bx *e)
 {
-    struct bx *out = arena_alloc(m->p->mem, sizeof *out);
-
-    *out = *e;
-    switch (e->kind) {
-    case BX_VAR:
-        return moved_var(m, out);
-    case BX_FUNC:
-        out->func.args = moved_list(m, e->func.args, e->func.n);
-        return out;
-    case BX_AND:
-    case BX_OR:
-    case BX_COALESCE:
-        out->list.items = moved_list(m, e->list.items, e->list.n);
-        return out;
-    case BX_IN:
-        out->in.arg = moved(m, e->in.arg);
-        out->in.items = moved_list(m, e->in.items, e->in.n);
-        return out;
-    case BX_MINMAX:
-        out->minmax.items = moved_list(m, e->minmax.items, e->minmax.n);
-        return out;
-    case BX_CASE:
-        out->kase.arg = e->kase.arg == NULL ? NULL : moved(m, e->kase.arg);
-        out->kase.whens = moved_whens(m, e->kase.whens, e->kase.n);
-        out->kase.otherwise = e->kase.otherwise == NULL ? NULL : moved(m, e->kase.otherwise);
-        return out;
-    case BX_CONST:
-    case BX_PARAM:
-    case BX_NOT:
-    case BX_TEST:
-    case BX_DISTINCT:
-    case BX_NULLIF:
-    case BX_ANY:
-    case BX_CAST:
-    case BX_TYPMOD:
-    case BX_TESTED:
-    case BX_SUBQUERY:
-    case BX_AGG:
-        break;
-    }
-    (void)bx_each(out, move_child, m); /* all children stand in the node itself */
-    return out;
+    return plan_copy(m->p, e, moved_leaf, m);
 }
 
 struct rte *moved_rte(struct move *m, const struct rte *r, size_t n_before)
@@ -131,7 +119,7 @@ bool all_movable(struct bx *const *exprs, size_t n)
     return !unmovable;
 }
 
-static bool jtree_is_movable(const struct jtree *j)
+bool jtree_is_movable(const struct jtree *j)
 {
     for (size_t i = 0; i < j->n_parts; i++) {
         if (!jtree_is_movable(j->parts[i]))

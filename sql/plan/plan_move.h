@@ -7,6 +7,11 @@
 
 #include "sql/plan/plan_int.h"
 
+/* A deep copy in which `leaf` replaces each variable and parameter. NULL if `leaf` returns NULL.
+ * Subqueries are shared, so they must have no left side. */
+struct bx *plan_copy(struct planner *p, const struct bx *e,
+                     struct bx *(*leaf)(void *arg, struct bx *copy), void *arg);
+
 /* A subquery's expressions move to the block around it. */
 struct move {
     struct planner *p;
@@ -16,6 +21,7 @@ struct move {
 
 /* No volatile function, and no subquery that depends on the block. */
 bool all_movable(struct bx *const *exprs, size_t n);
+bool jtree_is_movable(const struct jtree *j);
 bool from_is_movable(const struct query *q);
 
 struct bx *moved(struct move *m, const struct bx *e);

@@ -3,6 +3,8 @@
  * so that none is missed. Above that, the two parts are joined next that give the fewest rows together. Each set has a second way where rows are
  * wanted in an order, or only the first of them: the one that keeps the order of its outermost relation.
  */
+#include <math.h>
+
 #include "sql/plan/plan_int.h"
 #include "sql/plan/plan_virtual.h"
 
@@ -37,7 +39,7 @@ struct lookups_known {
         uint16_t column;
         uint64_t needs; /* units */
     } facts[64];
-    uint16_t columns[LOOKUP_COLUMNS_MAX];
+    size_t columns[LOOKUP_COLUMNS_MAX];
     size_t n_columns;
     struct lookup_cost {
         struct lookup_cost *next;
@@ -193,32 +195,42 @@ bool plan_is_indexed(const struct table *t, int column)
     return false;
 }
 
-static void find_lookups(struct ordering_work *w, size_t unit)
+/* `what` is a column, or stands for a condition that is no fact about one column. */
+static void add_lookup(struct ordering_work *w, size_t unit, size_t cond, size_t what)
 {
     struct lookups_known *l = &w->lookups[unit];
-    const struct jtree *j = w->units[unit].j;
-    struct known known;
+    uint64_t needs = units_of(w, w->pool->items[cond].mask) & ~(UINT64_C(1) << unit);
+    size_t at = 0;
 
-    if (j->kind != JTREE_RTE || w->q->rtes[j->rte]->kind != RTE_TABLE ||
-        w->units[unit].semi != NULL)
+    while (at < l->n_columns && l->columns[at] != what)
+        at++;
+    if (needs == 0 || at == LOOKUP_COLUMNS_MAX || l->n == sizeof l->facts / sizeof l->facts[0])
         return;
-    access_learn(w->p, w->q, j->rte, w->pool, ~(UINT64_C(1) << j->rte), &known);
-    for (size_t i = 0; i < known.n && l->n < sizeof l->facts / sizeof l->facts[0]; i++) {
-        uint64_t needs = units_of(w, w->pool->items[known.facts[i].cond].mask);
-        uint16_t column = (uint16_t)known.facts[i].column;
-        size_t at = 0;
+    if (at == l->n_columns)
+        l->columns[l->n_columns++] = what;
+    l->facts[l->n].column = (uint16_t)at;
+    l->facts[l->n++].needs = needs;
+}
 
-        needs &= ~(UINT64_C(1) << unit);
-        if (needs == 0 || !plan_is_indexed(w->q->rtes[j->rte]->table, column))
-            continue;
-        while (at < l->n_columns && l->columns[at] != column)
-            at++;
-        if (at == LOOKUP_COLUMNS_MAX)
-            continue;
-        if (at == l->n_columns)
-            l->columns[l->n_columns++] = column;
-        l->facts[l->n].column = (uint16_t)at;
-        l->facts[l->n++].needs = needs;
+static void find_lookups(struct ordering_work *w, size_t unit)
+{
+    const struct unit *u = &w->units[unit];
+    bool is_table = u->plan == NULL;
+    struct known known = {0};
+
+    if (u->semi != NULL || u->deps != 0 || view_has_keys(w->q, u->j))
+        return;
+    if (is_table)
+        access_learn(w->p, w->q, u->j->rte, w->pool, ~u->mask, &known);
+    for (size_t i = 0; i < known.n; i++)
+        if (plan_is_indexed(w->q->rtes[u->j->rte]->table, known.facts[i].column))
+            add_lookup(w, unit, known.facts[i].cond, (size_t)known.facts[i].column);
+    for (size_t i = 0; i < w->pool->n; i++) {
+        const struct cond *c = &w->pool->items[i];
+
+        if (!c->used && (c->mask & u->mask) != 0 && (!is_table || c->e->kind == BX_OR) &&
+            plan_can_seek(w->p, w->q, c->e, u->mask))
+            add_lookup(w, unit, i, UINT16_MAX + 1 + i);
     }
 }
 
@@ -259,14 +271,18 @@ static double lookup_cost(struct ordering_work *w, const struct part *outer, siz
         return -1;
     while (c != NULL && c->fixed != fixed)
         c = c->next;
-    if (c == NULL) {
-        access_choose(w->p, w->q, w->units[unit].j->rte, w->pool, outer->mask, &no_order, &a);
-        c = arena_alloc(w->p->mem, sizeof *c);
-        *c = (struct lookup_cost){l->costs, fixed, -1};
-        if (plan_looks_outside(&a, w->pool, w->units[unit].mask))
-            c->cost = a.cost;
-        l->costs = c;
+    if (c != NULL)
+        return c->cost;
+    c = arena_alloc(w->p->mem, sizeof *c);
+    *c = (struct lookup_cost){l->costs, fixed, -1};
+    l->costs = c;
+    if (w->units[unit].plan != NULL) {
+        c->cost = plan_unit_lookup_cost(w->p, w->q, &w->units[unit], w->pool, outer->mask);
+        return c->cost;
     }
+    access_choose(w->p, w->q, w->units[unit].j->rte, w->pool, outer->mask, &no_order, &a);
+    if (plan_looks_outside(&a, w->pool, w->units[unit].mask))
+        c->cost = a.cost;
     return c->cost;
 }
 
@@ -543,6 +559,9 @@ const struct join_way *order_joins(struct planner *p, const struct query *q, str
     rows = rows_of(&w, UINT64_MAX);
     if (order->limit > 0 && order->limit < rows)
         w.share = order->limit / rows;
+    for (size_t i = 0; i < n; i++) /* a partial order is read to the end of the last row's ties */
+        if (units[i].keeps_order)
+            w.share = fmin(1, w.share + units[i].ordering.ties);
     all = n <= DYNAMIC_MAX ? join_exactly(&w) : join_greedily(&w);
     if (all == NULL || all->best[ANY_ORDER].kind == WAY_NONE)
         return NULL;

@@ -79,8 +79,33 @@ static void reduce(const struct query *q, struct jtree *j, uint64_t rejected)
         reduce(q, j->parts[1], own);
         return;
     }
+    if (j->kind == JTREE_SEMI || j->kind == JTREE_ANTI) {
+        reduce(q, j->parts[0], rejected);
+        return;
+    }
     for (size_t i = 0; i < j->n_parts; i++)
         reduce(q, j->parts[i], j->kind == JTREE_INNER ? rejected | own : 0);
+}
+
+static struct jtree *copy_jtree(struct planner *p, const struct jtree *j)
+{
+    struct jtree *out = memcpy(arena_alloc(p->mem, sizeof *j), j, sizeof *j);
+
+    out->parts = arena_alloc(p->mem, (j->n_parts + 1) * sizeof(struct jtree *));
+    for (size_t i = 0; i < j->n_parts; i++)
+        out->parts[i] = copy_jtree(p, j->parts[i]);
+    return out;
+}
+
+void plan_reduce_outer_joins(struct planner *p, struct query *copy)
+{
+    if (copy->kind == QUERY_SETOP) {
+        plan_reduce_outer_joins(p, copy->left);
+        plan_reduce_outer_joins(p, copy->right);
+    } else if (copy->from != NULL && nullable_mask(copy->from) != 0) {
+        copy->from = copy_jtree(p, copy->from);
+        reduce(copy, copy->from, rejected_by_all(copy, copy->where, copy->n_where));
+    }
 }
 
 static bool any_joins(const struct query *q, struct bx *const *conds, size_t n, uint64_t a,

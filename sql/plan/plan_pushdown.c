@@ -2,37 +2,52 @@
  * Predicate pushdown: conditions of WHERE move into views, derived tables and both sides of a UNION,
  * where an index may answer them.
  *
- * Only comparisons of plain columns with values that no row decides move. They cannot fail, and
+ * Only comparisons of plain columns or indexed expressions with values move. They cannot fail, and
  * hand the row to no other function: so it does not show that they are now asked of rows which the
  * view hides (security_barrier).
+ *
+ * Before planning, conditions move for good, and their values depend on no row. Later, those that
+ * use the rows of other relations are added to a copy of the query (plan_derived.c).
  */
 #include "base/check.h"
-#include "sql/plan/plan_int.h"
-
-static bool is_value(const struct bx *e);
-
-static bool child_is_value(void *arg, struct bx **child)
-{
-    (void)arg;
-    return is_value(*child);
-}
-
-/* The same in every block, and for all rows. */
-static bool is_value(const struct bx *e)
-{
-    if (e->kind == BX_VAR || e->kind == BX_SUBQUERY ||
-        (e->kind == BX_FUNC &&
-         (e->func.func->volatility == FUNC_VOLATILE || e->func.func->routine != NULL)))
-        return false;
-    return bx_each(e, child_is_value, NULL);
-}
+#include "sql/plan/plan_move.h"
 
 /* A condition on the columns of `from` is made anew of those of `into`, whose rows these are. */
 struct pushdown {
     struct planner *p;
     const struct rte *from;
     const struct query *into;
+    unsigned depth;  /* of `into` below the condition's block; 0: values may use no column */
+    bool correlated; /* the new condition uses a column of a block around `into` */
+    bool weakened;   /* it lets more rows pass than the original */
 };
+
+/* The same for all rows of the derived table. */
+static bool is_value(void *arg, struct bx **at)
+{
+    const struct pushdown *d = arg;
+    const struct bx *e = *at;
+
+    if (e->kind == BX_VAR)
+        return d->depth > 0 && access_column_at(d->from, e) < 0;
+    if (e->kind == BX_SUBQUERY)
+        return d->depth > 0 && !e->subquery->correlated && e->subquery->n_left == 0;
+    if (e->kind == BX_FUNC &&
+        (e->func.func->volatility == FUNC_VOLATILE || e->func.func->routine != NULL))
+        return false;
+    return bx_each(e, is_value, arg);
+}
+
+static struct bx *outer_leaf(void *arg, struct bx *leaf)
+{
+    struct pushdown *d = arg;
+
+    if (leaf->kind == BX_VAR) {
+        leaf->var.level += d->depth;
+        d->correlated = true;
+    }
+    return leaf;
+}
 
 /* DISTINCT ON and windows combine rows. A condition may only remove whole groups of these. */
 static bool is_constant_in_groups(const struct query *q, int target)
@@ -75,27 +90,42 @@ static struct bx *copy_of(const struct pushdown *d, const struct bx *e)
     return memcpy(arena_alloc(d->p->mem, sizeof *e), e, sizeof *e);
 }
 
-/* This and the next three: NULL if it cannot move. */
-static struct bx *push_operand(const struct pushdown *d, struct bx *e)
+static struct bx *inner_leaf(void *arg, struct bx *leaf)
 {
-    int column = access_column_of(d->from, e);
-    struct bx *out;
+    const struct pushdown *d = arg;
+    int column = access_column_at(d->from, leaf);
+    struct bx *out = column < 0 ? NULL : column_behind(d->into, column);
 
-    if (column < 0)
-        return is_value(e) ? e : NULL;
-    if (type_is_record(e->type)) /* comparing them fails where a field has no order */
-        return NULL;
-    if (e->kind == BX_VAR) {
-        out = column_behind(d->into, column);
-        return out != NULL && out->type == e->type ? out : NULL;
-    }
-    out = copy_of(d, e);
-    out->cast.arg = push_operand(d, e->cast.arg);
-    return out->cast.arg == NULL ? NULL : out;
+    return out != NULL && out->type == leaf->type ? out : NULL;
 }
 
-static struct bx **push_all(const struct pushdown *d, struct bx *const *items, size_t n,
-                            struct bx *(*push)(const struct pushdown *d, struct bx *e))
+/* An expression over the columns of d->from, in terms of d->into; or NULL. */
+static struct bx *translated(struct pushdown *d, const struct bx *e)
+{
+    if (d->into->kind != QUERY_SELECT || !access_is_steady(e))
+        return NULL;
+    return plan_copy(d->p, e, inner_leaf, d);
+}
+
+/* This and the next three: NULL if it cannot move. */
+static struct bx *push_operand(struct pushdown *d, struct bx *e)
+{
+    struct bx *out;
+
+    if (is_value(d, &e))
+        return d->depth > 0 ? plan_copy(d->p, e, outer_leaf, d) : e;
+    if (type_is_record(e->type)) /* comparing them fails where a field has no order */
+        return NULL;
+    out = translated(d, e);
+    /* An indexed expression has been evaluated for every row, so it cannot fail on any. */
+    return out != NULL &&
+                   (access_column_of(d->from, e) >= 0 || plan_has_index_on(d->p, d->into, out))
+               ? out
+               : NULL;
+}
+
+static struct bx **push_all(struct pushdown *d, struct bx *const *items, size_t n,
+                            struct bx *(*push)(struct pushdown *d, struct bx *e))
 {
     struct bx **out = arena_alloc(d->p->mem, (n + 1) * sizeof *out);
 
@@ -110,10 +140,44 @@ static bool compares(const struct func *f)
     return f->cmp != CMP_NONE && f->routine == NULL;
 }
 
-static struct bx *push_condition(const struct pushdown *d, struct bx *e)
+/* Of a condition such as LIKE 'abc%', the range that it implies moves. */
+static struct bx *push_prefix(struct pushdown *d, const struct bx *e)
+{
+    struct prefix_range range;
+    struct bx *text, *both;
+
+    if (!plan_prefix_range(d->p, e, &range) || range.text->type != TYPE_TEXT ||
+        (text = push_operand(d, range.text)) == NULL)
+        return NULL;
+    both = arena_alloc(d->p->mem, sizeof *both);
+    *both = (struct bx){.kind = BX_AND, .type = TYPE_BOOL, .typmod = -1, .pos = e->pos};
+    both->list.n = 2;
+    both->list.items = arena_alloc(d->p->mem, 2 * sizeof(struct bx *));
+    both->list.items[0] = plan_text_compare(d->p, CMP_GE, text, range.low);
+    both->list.items[1] = plan_text_compare(d->p, CMP_LT, text, range.high);
+    d->weakened = true;
+    return both;
+}
+
+/* x IN (SELECT ...) that has its plan. The copy shares the rows that the original has read. */
+static bool push_membership(struct pushdown *d, struct bx *copy)
+{
+    struct subquery *s = copy->subquery;
+
+    if (d->depth == 0 || s->correlated || s->plan == NULL || !s->hashable || s->n_left == 0)
+        return false;
+    for (size_t i = 0; i < s->n_left; i++)
+        if (!compares(s->cmp[i]))
+            return false;
+    copy->subquery = memcpy(arena_alloc(d->p->mem, sizeof *s), s, sizeof *s);
+    copy->subquery->left = push_all(d, s->left, s->n_left, push_operand);
+    return copy->subquery->left != NULL;
+}
+
+static struct bx *push_condition(struct pushdown *d, struct bx *e)
 {
     struct bx *out = copy_of(d, e);
-    bool good = false;
+    bool good;
 
     if (e->kind == BX_AND || e->kind == BX_OR) {
         good = (out->list.items = push_all(d, e->list.items, e->list.n, push_condition)) != NULL;
@@ -122,10 +186,15 @@ static struct bx *push_condition(const struct pushdown *d, struct bx *e)
     } else if (e->kind == BX_IN && compares(e->in.eq)) {
         good = (out->in.arg = push_operand(d, e->in.arg)) != NULL &&
                (out->in.items = push_all(d, e->in.items, e->in.n, push_operand)) != NULL;
-    } else if (e->kind == BX_ANY && compares(e->any.op) && is_value(e->any.array)) {
-        good = (out->any.arg = push_operand(d, e->any.arg)) != NULL;
+    } else if (e->kind == BX_ANY && compares(e->any.op) && is_value(d, &e->any.array)) {
+        good = (out->any.arg = push_operand(d, e->any.arg)) != NULL &&
+               (out->any.array = push_operand(d, e->any.array)) != NULL;
     } else if (e->kind == BX_TEST) {
         good = (out->test.arg = push_operand(d, e->test.arg)) != NULL;
+    } else if (e->kind == BX_SUBQUERY) {
+        good = push_membership(d, out);
+    } else {
+        return push_prefix(d, e);
     }
     return good ? out : NULL;
 }
@@ -137,29 +206,117 @@ static bool takes_conditions(const struct query *q)
            q->target_calls.n == 0;
 }
 
-/* True: every row that `into` gives has passed it. */
-static bool push_into(struct planner *p, const struct rte *from, struct query *into, struct bx *e)
+void plan_add_where(struct planner *p, struct query *q, struct bx *e)
 {
-    struct bx *pushed, **where;
+    struct bx **where;
+
+    if (e->kind == BX_AND) {
+        for (size_t i = 0; i < e->list.n; i++)
+            plan_add_where(p, q, e->list.items[i]);
+        return;
+    }
+    for (size_t i = 0; e->kind != BX_SUBQUERY && i < q->n_where; i++)
+        if (bx_equal(q->where[i], e))
+            return;
+    where = arena_alloc(p->mem, (q->n_where + 1) * sizeof *where);
+    for (size_t i = 0; i < q->n_where; i++)
+        where[i] = q->where[i];
+    where[q->n_where++] = e;
+    q->where = where;
+}
+
+/* True: every row that `into` gives has passed it. */
+static bool push_into(struct planner *p, const struct rte *from, struct query *into, struct bx *e,
+                      unsigned depth)
+{
+    struct pushdown d = {.p = p, .from = from, .into = into, .depth = depth};
+    struct bx *pushed;
     bool left, right;
 
     if (!takes_conditions(into) || into->kind == QUERY_VALUES)
         return false;
     if (into->kind == QUERY_SETOP) {
+        depth += depth > 0;
         /* All rows of an EXCEPT come from its left side. */
-        left = push_into(p, from, into->left, e);
-        right = into->setop == SETOP_EXCEPT || push_into(p, from, into->right, e);
+        left = push_into(p, from, into->left, e, depth);
+        right = into->setop == SETOP_EXCEPT || push_into(p, from, into->right, e, depth);
         return left && right;
     }
-    pushed = push_condition(&(struct pushdown){p, from, into}, e);
+    pushed = push_condition(&d, e);
     if (pushed == NULL)
         return false;
-    where = arena_alloc(p->mem, (into->n_where + 1) * sizeof *where);
-    for (size_t i = 0; i < into->n_where; i++)
-        where[i] = into->where[i];
-    where[into->n_where++] = pushed;
-    into->where = where;
-    return true;
+    plan_add_where(p, into, pushed);
+    into->correlated |= d.correlated;
+    return !d.weakened;
+}
+
+bool plan_push_condition(struct planner *p, const struct rte *r, struct query *into, struct bx *e)
+{
+    return push_into(p, r, into, e, 1);
+}
+
+struct query *plan_copy_query(struct planner *p, const struct query *q)
+{
+    struct query *out = memcpy(arena_alloc(p->mem, sizeof *q), q, sizeof *q);
+
+    if (q->kind == QUERY_SETOP) {
+        out->left = plan_copy_query(p, q->left);
+        out->right = plan_copy_query(p, q->right);
+    }
+    return out;
+}
+
+/* The only relation that e uses, or NULL. */
+static const struct rte *relation_of(const struct query *q, const struct bx *e)
+{
+    uint64_t mask = plan_mask(q, e);
+
+    return __builtin_popcountll(mask) == 1 ? q->rtes[__builtin_ctzll(mask)] : NULL;
+}
+
+const struct bx *plan_source_of(struct planner *p, const struct query *q, const struct bx *e,
+                                const struct query **out_inner)
+{
+    const struct rte *r = relation_of(q, e);
+    const struct query *inner = r == NULL ? NULL : plan_derived_of(r);
+
+    if (inner == NULL)
+        return NULL;
+    while (inner->kind == QUERY_SETOP)
+        inner = inner->left;
+    *out_inner = inner;
+    return translated(&(struct pushdown){.p = p, .from = r, .into = inner}, e);
+}
+
+static bool has_index_below(struct planner *p, const struct rte *r, const struct query *inner,
+                            const struct bx *e)
+{
+    if (!takes_conditions(inner))
+        return false;
+    if (inner->kind == QUERY_SETOP)
+        return has_index_below(p, r, inner->left, e) && has_index_below(p, r, inner->right, e);
+    e = translated(&(struct pushdown){.p = p, .from = r, .into = inner}, e);
+    return e != NULL && plan_has_index_on(p, inner, e);
+}
+
+/* An expression that only partial indexes have was not evaluated for every row. */
+static bool is_guarded(const struct rte *r, int column)
+{
+    for (size_t i = 0; i < r->n_computed; i++)
+        if (r->computed[i].column == column)
+            return r->computed[i].guards != 0;
+    return false;
+}
+
+bool plan_has_index_on(struct planner *p, const struct query *q, const struct bx *e)
+{
+    const struct rte *r = relation_of(q, e);
+    int column;
+
+    if (r != NULL && plan_derived_of(r) != NULL)
+        return has_index_below(p, r, plan_derived_of(r), e);
+    column = r != NULL && r->kind == RTE_TABLE ? access_column_of(r, e) : -1;
+    return column >= 0 && plan_is_indexed(r->table, column) && !is_guarded(r, column);
 }
 
 struct query *plan_derived_of(const struct rte *r)
@@ -173,21 +330,11 @@ struct query *plan_derived_of(const struct rte *r)
 /* True: the condition has moved, and need not be asked here any more. */
 static bool push_where(struct planner *p, const struct query *q, struct bx *e)
 {
-    uint64_t mask = plan_mask(q, e);
-    struct prefix_range range;
-    const struct rte *r;
+    const struct rte *r = relation_of(q, e);
 
-    if (__builtin_popcountll(mask) != 1 || (mask & nullable_mask(q->from)) != 0)
+    if (r == NULL || plan_derived_of(r) == NULL || (plan_mask(q, e) & nullable_mask(q->from)) != 0)
         return false;
-    r = q->rtes[__builtin_ctzll(mask)];
-    if (plan_derived_of(r) == NULL)
-        return false;
-    if (!plan_prefix_range(p, e, &range) || range.text->type != TYPE_TEXT)
-        return push_into(p, r, plan_derived_of(r), e);
-    /* The range moves if it can, and the condition stays. */
-    (void)push_into(p, r, plan_derived_of(r), plan_text_compare(p, CMP_GE, range.text, range.low));
-    (void)push_into(p, r, plan_derived_of(r), plan_text_compare(p, CMP_LT, range.text, range.high));
-    return false;
+    return push_into(p, r, plan_derived_of(r), e, 0);
 }
 
 enum status plan_pushdown(struct planner *p, struct query *q)

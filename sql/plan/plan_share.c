@@ -2,11 +2,15 @@
  * How many rows pass a condition: from the statistics of their tables, else by guesses. A value that is not known yet is taken for an average one;
  * a range up to such a value for a small part, as those who ask for a range by a parameter rarely want all.
  */
+#include <math.h>
+
 #include "sql/catalog/row.h"
 #include "sql/plan/plan_int.h"
 #include "sql/types/type_ops.h"
 
 #define SHARE_MIN 1e-9
+/* At least so many of the rows are expected beyond a histogram: other nodes insert rows, too. */
+#define SHARE_UNSEEN_MIN 0.005
 
 enum { LIST_LOOKED_AT = 32 }; /* values of a list: the others are like them */
 
@@ -21,6 +25,11 @@ static const struct table_stats *stats_of(struct planner *p, const struct table 
         *k = (struct known_table){.next = p->known, .table = t};
         if (p->opts->statistics != NULL)
             k->stats = stats_cache_get(p->opts->statistics, t->id);
+        if (k->stats != NULL &&
+            (k->stats->rows < 1 || stats_cache_outgrown(p->opts->statistics, k->stats))) {
+            stats_unref(k->stats);
+            k->stats = NULL;
+        }
         p->known = k;
     }
     return k->stats;
@@ -45,6 +54,32 @@ double plan_table_rows(struct planner *p, const struct rte *r)
     if (s == NULL)
         return GUESS_TABLE_ROWS;
     return s->rows < 1 ? 1 : s->rows;
+}
+
+static bool is_integer(const struct bx *e)
+{
+    return e->kind == BX_CONST && !e->konst.null && (e->type == TYPE_INT4 || e->type == TYPE_INT8);
+}
+
+static double rows_of_call(const struct bx *e)
+{
+    if (!bx_gives_rows(e) || e->func.func->routine != NULL)
+        return GUESS_WITH_ROWS;
+    if (strcmp(e->func.func->name, "unnest") == 0 && type_is_array(e->func.args[0]->type))
+        return (double)plan_count_items(e->func.args[0]);
+    if (strcmp(e->func.func->name, "generate_series") == 0 && e->func.n == 2 &&
+        is_integer(e->func.args[0]) && is_integer(e->func.args[1]))
+        return (double)e->func.args[1]->konst.i - (double)e->func.args[0]->konst.i + 1;
+    return GUESS_WITH_ROWS;
+}
+
+double plan_call_rows(const struct rte *r)
+{
+    double rows = 1;
+
+    for (size_t i = 0; i < r->n_calls; i++)
+        rows = fmax(rows, rows_of_call(r->calls[i]));
+    return rows;
 }
 
 /* NULL: nothing is known, not even how many values there are. */
@@ -97,8 +132,12 @@ double plan_distinct(struct planner *p, const struct query *q, const struct bx *
 {
     int column;
     const struct rte *r = find_column(q, e, &column);
+    const struct query *inner;
 
-    return r == NULL ? 0 : column_distinct(p, r, column);
+    if (r != NULL)
+        return column_distinct(p, r, column);
+    e = plan_source_of(p, q, e, &inner);
+    return e == NULL ? 0 : plan_distinct(p, inner, e);
 }
 
 static bool comparable(const struct rte *r, int column, const struct datum *v)
@@ -115,6 +154,14 @@ double plan_share_null(struct planner *p, const struct rte *r, int column)
     if (r->table->columns[column].not_null)
         return 0;
     return c == NULL ? GUESS_EQ : c->null_share;
+}
+
+/* The rows inserted since the table was analyzed, relative to those that it had. */
+static double share_unseen(struct planner *p, const struct rte *r)
+{
+    double share = stats_cache_growth(p->opts->statistics, r->table->id) / plan_table_rows(p, r);
+
+    return share < 1 ? share : 1;
 }
 
 /* Each row meets those of its value: as many as there are in the side with more of them. */
@@ -143,7 +190,8 @@ double plan_share_equal(struct planner *p, const struct query *q, const struct r
         row_put_part(&key, &value->konst, KEY_ASC);
         share = stats_share_equal(c, plan_table_rows(p, r), buf_bytes(&key));
         buf_fini(&key);
-        return share;
+        /* A value that the statistics lack may be among the new rows. */
+        return share > 0 ? share : share_unseen(p, r) / (column_distinct(p, r, column) + 1);
     }
     distinct = column_distinct(p, r, column);
     return distinct < 1 ? GUESS_EQ : (1 - (c == NULL ? 0 : c->null_share)) / distinct;
@@ -179,10 +227,18 @@ static bool share_below(struct planner *p, const struct rte *r, int column, cons
 double plan_share_range(struct planner *p, const struct rte *r, int column, const struct bx *low,
                         const struct bx *high)
 {
-    double from = 0, to = 1 - plan_share_null(p, r, column);
+    double all = 1 - plan_share_null(p, r, column), from = 0, to = all;
     bool known = (low == NULL || share_below(p, r, column, low, &from)) &&
                  (high == NULL || share_below(p, r, column, high, &to));
 
+    /* Keys and times grow, so the new rows are expected above the greatest value that is known. */
+    if (known && low != NULL && to >= all - SHARE_MIN) {
+        double unseen = share_unseen(p, r);
+
+        if (to - from <= SHARE_MIN && unseen < SHARE_UNSEEN_MIN)
+            unseen = SHARE_UNSEEN_MIN;
+        to = to + unseen < 1 + from ? to + unseen : 1 + from;
+    }
     if (known)
         return to - from > SHARE_MIN ? to - from : SHARE_MIN;
     if (low != NULL && high != NULL)
@@ -275,11 +331,24 @@ static double share_of_list(struct shares *s, const struct bx *arg, struct bx *c
     return negated ? 1 - share : share;
 }
 
+static double share_of_any(struct shares *s, const struct bx *e)
+{
+    int column;
+    const struct rte *r = find_column(s->q, e->any.arg, &column);
+    double share = r == NULL ? GUESS_EQ : plan_share_equal(s->p, s->q, r, column, NULL);
+
+    if (e->any.op->cmp != (e->any.all ? CMP_NE : CMP_EQ))
+        return GUESS_FILTER;
+    share *= (double)plan_count_items(e->any.array);
+    share = share < 1 ? share : 1;
+    return e->any.all ? 1 - share : share;
+}
+
 /* Of an IN (SELECT ...). */
 static double share_of_subquery(struct shares *s, const struct subquery *sub)
 {
     int column;
-    const struct rte *r = sub->n_left == 1 ? find_column(s->q, sub->left[0], &column) : NULL;
+    const struct rte *r = sub->n_left > 0 ? find_column(s->q, sub->left[0], &column) : NULL;
     double share;
 
     if (r == NULL || sub->plan == NULL || (sub->kind != SUBQUERY_IN && sub->kind != SUBQUERY_ANY))
@@ -329,6 +398,8 @@ void shares_add(struct shares *s, const struct bx *e)
         s->all *= share_of_test(s, e);
     } else if (e->kind == BX_IN) {
         s->all *= share_of_list(s, e->in.arg, e->in.items, e->in.n, e->in.negated);
+    } else if (e->kind == BX_ANY) {
+        s->all *= share_of_any(s, e);
     } else if (e->kind == BX_SUBQUERY) {
         s->all *= share_of_subquery(s, e->subquery);
     } else if (e->kind == BX_FUNC && e->func.n == 2 && e->func.func->cmp != CMP_NONE) {

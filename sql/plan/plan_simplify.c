@@ -164,6 +164,19 @@ static struct bx *simplify_case(struct bx *e)
     return e->kase.otherwise != NULL ? e->kase.otherwise : e;
 }
 
+static struct bx *simplify_call(struct planner *p, struct bx *e)
+{
+    struct bx *body = p->inline_depth > 0 ? plan_inlined_call(p, e) : NULL;
+
+    p->has_calls = true;
+    if (body == NULL)
+        return e;
+    p->inline_depth--;
+    body = simplify(p, body);
+    p->inline_depth++;
+    return body;
+}
+
 static struct bx *simplify_node(struct planner *p, struct bx *e)
 {
     struct bx *pushed;
@@ -172,6 +185,8 @@ static struct bx *simplify_node(struct planner *p, struct bx *e)
         return simplify_list(p, e);
     if (e->kind == BX_IN || e->kind == BX_ANY)
         bx_prepare_set(e, p->mem);
+    if (e->kind == BX_FUNC && e->func.func->routine != NULL)
+        return simplify_call(p, e);
     if (e->kind == BX_COALESCE)
         return simplify_coalesce(e);
     if (e->kind == BX_CASE)
@@ -321,13 +336,23 @@ enum status plan_simplify(struct planner *p, struct query *q)
     p->simplifying = q;
     simplify_conditions(p, &q->where, &q->n_where);
     simplify_joins(p, q->from);
-    if (p->opts->params != NULL && q->limit != NULL)
+    /* A page of one table is read in the same way whatever its size. */
+    if ((p->opts->params != NULL || q->n_rtes > 1 || q->grouped) && q->limit != NULL)
         q->limit = simplify(p, q->limit);
     if (p->opts->params != NULL && q->offset != NULL)
         q->offset = simplify(p, q->offset);
-    for (size_t i = 0; i < q->n_rtes; i++)
-        if (q->rtes[i]->kind == RTE_QUERY)
-            TRY(plan_simplify(p, q->rtes[i]->query));
+    for (size_t i = 0; i < q->n_rtes; i++) {
+        struct rte *r = q->rtes[i];
+
+        if (r->kind == RTE_WITH)
+            plan_place_with(p, q, (unsigned)i);
+        if (r->kind == RTE_CALLS && r->query != NULL) { /* see routine_inline */
+            r->kind = RTE_QUERY;
+            r->n_calls = 0;
+        }
+        if (r->kind == RTE_QUERY && (q->inner_only >> i & 1) == 0)
+            TRY(plan_simplify(p, r->query));
+    }
 out:
     return st;
 }

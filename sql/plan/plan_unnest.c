@@ -12,6 +12,12 @@
 
 enum { NESTED_MAX = 3 }; /* semi joins within each other: each is planned in two ways */
 
+#define LIST_PRICE_MIN 100.0 /* a list that costs less is made without comparing */
+
+struct estimate {
+    double rows, cost;
+};
+
 /* Can an expression be NULL? */
 
 static bool is_nullable_side(const struct jtree *j, uint64_t rte)
@@ -257,7 +263,8 @@ static bool find_asked(struct move *m, const struct query *q, const struct subqu
         out->eq[out->n++] = equality_of(s, i);
     }
     for (size_t i = 0; i < out->n; i++)
-        indexed |= is_indexed(q, out->keys[i].outer);
+        indexed |=
+            is_indexed(q, out->keys[i].outer) || plan_has_index_on(m->p, q, out->keys[i].outer);
     return indexed;
 }
 
@@ -377,9 +384,34 @@ static void join(struct move *m, struct query *q, const struct query *from, stru
     *at = j;
 }
 
+/* What FROM takes without the subquery's condition, if that has `n_keys` rows. A LIMIT makes the
+ * scan stop once enough of them have been met. */
+static enum status estimate_without(struct planner *p, const struct query *q,
+                                    const struct subquery *s, double n_keys, struct estimate *out)
+{
+    static const struct wanted_order no_order = {.n = 0};
+    struct query *rest = plan_copy_query(p, q);
+    double limit = q->grouped ? 0 : plan_rows_wanted(q, 0) * GUESS_LATE;
+    double share = limit > 0 && limit < n_keys ? limit / n_keys : 1;
+    struct plan *rows;
+    size_t met;
+    enum status st;
+
+    rest->where = arena_alloc(p->mem, q->n_where * sizeof(struct bx *));
+    rest->n_where = 0;
+    for (size_t i = 0; i < q->n_where; i++)
+        if (q->where[i]->kind != BX_SUBQUERY || q->where[i]->subquery != s)
+            rest->where[rest->n_where++] = q->where[i];
+    st = plan_from(p, rest, &no_order, &rows, &met);
+    if (st == ST_OK)
+        *out = (struct estimate){rows->rows * share, rows->cost * share};
+    return st;
+}
+
 /* A short list of values that an index is sought with is better than a join. */
 static enum status is_list(struct planner *p, const struct query *q, struct subquery *s, bool *out)
 {
+    struct estimate rest;
     enum status st = ST_OK;
 
     *out = false;
@@ -387,6 +419,10 @@ static enum status is_list(struct planner *p, const struct query *q, struct subq
         return ST_OK;
     TRY(plan_block(p, s->query, &s->plan));
     *out = s->plan->root->rows <= IN_ROWS_MAX;
+    if (!*out || s->plan->root->cost < LIST_PRICE_MIN)
+        return ST_OK;
+    TRY(estimate_without(p, q, s, s->plan->root->rows, &rest));
+    *out = s->plan->root->cost <= rest.cost;
 out:
     return st;
 }
@@ -424,19 +460,6 @@ out:
 
 /* Blocks that lock rows */
 
-/* What reading the relation costs with the block's other conditions. */
-static double cost_without(struct planner *p, const struct query *q, unsigned rte)
-{
-    static const struct wanted_order no_order = {.n = 0};
-    struct pool pool = {0};
-    struct access a;
-
-    for (size_t i = 0; i < q->n_where; i++)
-        pool_add(p, &pool, q, q->where[i]);
-    access_choose(p, q, rte, &pool, 0, &no_order, &a);
-    return a.cost;
-}
-
 /* EXISTS (... WHERE inner = outer) becomes outer IN (SELECT inner ...), if that list is the cheaper
  * way to the rows. The condition stays with the scan that locks them. */
 static enum status decorrelate(struct planner *p, const struct query *q, struct subquery *s)
@@ -444,6 +467,7 @@ static enum status decorrelate(struct planner *p, const struct query *q, struct 
     struct move m = {p, s->query, q->n_slots};
     struct block_plan *plan;
     struct query *keys;
+    struct estimate rest;
     struct asked a;
     enum status st = ST_OK;
 
@@ -452,8 +476,10 @@ static enum status decorrelate(struct planner *p, const struct query *q, struct 
         return ST_OK;
     keys = select_asked(p, s->query, &a);
     TRY(plan_block(p, keys, &plan));
-    if (plan->root->rows > IN_ROWS_MAX ||
-        plan->root->cost + plan->root->rows * (COST_FETCH + COST_LOCK) >= cost_without(p, q, 0))
+    if (plan->root->rows > IN_ROWS_MAX)
+        return ST_OK;
+    TRY(estimate_without(p, q, s, plan->root->rows, &rest));
+    if (plan->root->cost + plan->root->rows * (COST_FETCH + COST_LOCK) >= rest.cost)
         return ST_OK;
     s->kind = SUBQUERY_IN;
     s->query = keys;
@@ -470,15 +496,86 @@ out:
     return st;
 }
 
-enum status plan_decorrelate(struct planner *p, struct query *q)
+static struct bx *from_inside(void *arg, struct bx *leaf)
 {
+    (void)arg;
+    if (leaf->kind == BX_VAR)
+        leaf->var.level++;
+    return leaf;
+}
+
+/* The reverse: outer IN (SELECT inner ...) becomes EXISTS if few outer rows look up their partners. */
+static enum status correlate(struct planner *p, const struct query *q, struct subquery *s)
+{
+    struct move stay = {p, s->query, 0};
+    struct block_plan *all, *one;
+    struct estimate rest;
+    struct query *lookup;
     enum status st = ST_OK;
 
-    if (q->n_rtes != 1 || q->rtes[0]->kind != RTE_TABLE || q->rtes[0]->lock == TXN_LOCK_NONE)
+    if (s->correlated || s->negated || s->kind == SUBQUERY_ALL || !is_membership(s) ||
+        !is_movable(s) || s->plan != NULL)
         return ST_OK;
-    for (size_t i = 0; i < q->n_where; i++)
-        if (q->where[i]->kind == BX_SUBQUERY)
-            TRY(decorrelate(p, q, q->where[i]->subquery));
+    TRY(plan_block(p, s->query, &all));
+    if (all->root->cost < LIST_PRICE_MIN)
+        return ST_OK;
+    lookup = plan_copy_query(p, s->query);
+    lookup->correlated = true;
+    lookup->n_order = 0;
+    for (size_t i = 0; i < s->n_left; i++)
+        plan_add_where(p, lookup,
+                       make_equal(p, equality_of(s, i), moved(&stay, s->right[i]),
+                                  plan_copy(p, s->left[i], from_inside, NULL)));
+    TRY(plan_block(p, lookup, &one));
+    TRY(estimate_without(p, q, s, all->root->rows, &rest));
+    if (rest.cost + rest.rows * one->root->cost >= all->root->cost)
+        return ST_OK;
+    *s = (struct subquery){.kind = SUBQUERY_EXISTS,
+                           .id = s->id,
+                           .query = lookup,
+                           .ast = s->ast,
+                           .plan = one,
+                           .correlated = true};
+out:
+    return st;
+}
+
+/* EXISTS (... WHERE inner = outer AND inner = value) implies outer = value. */
+static void derive_from_exists(struct planner *p, struct query *q, const struct subquery *s)
+{
+    const struct query *from = s->query;
+    struct move m = {p, from, q->n_slots};
+    struct pool own = {0};
+    struct hash_key key;
+
+    if (s->kind != SUBQUERY_EXISTS || s->negated || !is_movable(s))
+        return;
+    for (size_t i = 0; i < from->n_where; i++)
+        pool_add(p, &own, from, from->where[i]);
+    for (size_t i = 0; i < from->n_where; i++) {
+        const struct bx *e = from->where[i];
+        struct bx *value =
+            plan_asked_key(from, e, &key) ? plan_fixed_value(&own, e->func.func, key.inner) : NULL;
+
+        if (value != NULL && key.outer->kind == BX_VAR && key.outer->var.level == 1)
+            plan_add_where(p, q, make_equal(p, e->func.func, moved(&m, key.outer), value));
+    }
+}
+
+enum status plan_decorrelate(struct planner *p, struct query *q)
+{
+    bool locks = false;
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < q->n_rtes; i++)
+        locks |= q->rtes[i]->lock != TXN_LOCK_NONE;
+    for (size_t i = 0; locks && i < q->n_where; i++) {
+        if (q->where[i]->kind != BX_SUBQUERY)
+            continue;
+        derive_from_exists(p, q, q->where[i]->subquery);
+        TRY(q->where[i]->subquery->correlated ? decorrelate(p, q, q->where[i]->subquery)
+                                              : correlate(p, q, q->where[i]->subquery));
+    }
 out:
     return st;
 }

@@ -47,13 +47,23 @@ static void mix(uint64_t *hash, uint64_t value)
     *hash = (*hash ^ value) * UINT64_C(0x100000001b3);
 }
 
+struct summary {
+    struct statement_plan *plan;
+    size_t n_scans;
+    bool has_range; /* or a list of unknown length */
+};
+
 static bool summarize_scan(void *arg, const struct plan *n)
 {
-    struct statement_plan *p = arg;
+    struct summary *s = arg;
+    struct statement_plan *p = s->plan;
     const struct scan_bound *first = n->scan.sets[0].bounds;
 
     /* A scan without a filter reads only what its conditions ask for, whatever their values. */
     p->values_matter |= !n->scan.point && (n->n_filter > 0 || scan_is_whole(n));
+    s->n_scans++;
+    for (size_t i = 0; n->scan.sets[0].n > 0 && i <= first->n_parts; i++)
+        s->has_range |= i < first->n_parts ? first->parts[i].in_array : bound_has_range(first);
     p->reads_large_table |= scan_is_whole(n) && n->cost > LARGE_SCAN_COST;
     mix(&p->shape, n->scan.rte->table->id);
     mix(&p->shape, n->scan.index->id);
@@ -64,10 +74,21 @@ static bool summarize_scan(void *arg, const struct plan *n)
     return true;
 }
 
+static bool has_sort_or_view(const struct plan *n)
+{
+    while (n != NULL && n->kind != PLAN_QUERY && n->kind != PLAN_SORT)
+        n = n->child;
+    return n != NULL;
+}
+
 void plan_summarize_paths(struct statement_plan *p, const struct bound *b)
 {
+    struct summary s = {.plan = p};
+
     p->shape = 1;
-    (void)plan_each_scan(p, b, summarize_scan, p); /* never stops */
+    (void)plan_each_scan(p, b, summarize_scan, &s); /* never stops */
+    /* The size of a range decides the join order, and whether sorting it is best. */
+    p->values_matter |= s.has_range && (s.n_scans > 1 || has_sort_or_view(p->root->root));
 }
 
 static bool goes_back(const struct plan *n)

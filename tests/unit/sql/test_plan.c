@@ -444,8 +444,9 @@ static void subplans_say_how_often_they_run(void **state)
         "files g WHERE g.ns = f.ns AND g.id = f.parent))",
         "Index Scan using by_size on files f\n  Index Cond: (size = (SubPlan 1))\n  Filter: ((id = "
         "1) OR EXISTS("
-        "SubPlan 2))\n  SubPlan 1 (run once)\n  ->  Aggregate\n        ->  Seq Scan on files\n  "
-        "SubPlan "
+        "SubPlan 2))\n  SubPlan 1 (run once)\n  ->  Aggregate\n        ->  Limit\n"
+        "              ->  Index Only Scan using by_size on files\n"
+        "                    Index Cond: (size IS NOT NULL)\n  SubPlan "
         "2\n  ->  Point Get using files_pkey on files g\n        Index Cond: ((ns = f.ns) AND (id "
         "= "
         "f.parent))");
