@@ -177,12 +177,13 @@ static double rows_for_limit(struct planner *p, const struct query *q, unsigned 
     return limit / shares_total(&s);
 }
 
-static enum status plan_in_order(struct planner *p, const struct query *q, unsigned rte,
-                                 const struct pool *pool, const struct wanted_order *order,
+static enum status plan_in_order(struct planner *p, const struct derived_use *use,
                                  struct query *inner, struct plan *n, size_t *out_met)
 {
+    const struct wanted_order *order = use->order;
+    const struct query *q = use->q;
     struct order_item *items = arena_alloc(p->mem, (order->n + 1) * sizeof *items);
-    size_t n_items = order->limit > 0 ? own_items(q->rtes[rte], order, items) : 0;
+    size_t n_items = order->limit > 0 ? own_items(q->rtes[use->rte], order, items) : 0;
     const struct bx *max_rank = n->query.max_rank;
     bool adds_order = n_items > 0 && max_rank == NULL && plan_takes_order(inner);
     double expected = 0;
@@ -198,7 +199,7 @@ static enum status plan_in_order(struct planner *p, const struct query *q, unsig
                        ? (double)max_rank->konst.i
                        : GUESS_LIMIT;
     else if (*out_met > 0 || (order->n == 0 && query_n_shown(q) == 1))
-        expected = rows_for_limit(p, q, rte, pool, order->limit);
+        expected = rows_for_limit(p, q, use->rte, use->pool, order->limit);
     TRY(plan_block_for(p, inner, expected, &n->query.block));
     if (adds_order && plan_drop_full_sort(n->query.block)) /* the reader's sort keeps fewer rows */
         *out_met = 0;
@@ -206,27 +207,27 @@ out:
     return st;
 }
 
-enum status plan_derived(struct planner *p, const struct query *q, unsigned rte, struct pool *pool,
-                         uint64_t avail, const struct wanted_order *order, struct plan **out,
+enum status plan_derived(struct planner *p, const struct derived_use *use, struct plan **out,
                          struct ordering *out_ordering)
 {
-    const struct rte *r = q->rtes[rte];
+    const struct wanted_order *order = use->order;
+    const struct rte *r = use->q->rtes[use->rte];
     struct query *inner = plan_copy_query(p, r->kind == RTE_WITH ? r->with->query : r->query);
     struct plan *n = plan_new(p, PLAN_QUERY);
     size_t met;
     enum status st = ST_OK;
 
     if (r->kind == RTE_QUERY) /* a WITH query runs below the frame of the block that defines it */
-        push_conditions(p, q, rte, pool, avail, inner);
-    find_max_rank(r, inner, pool, n);
-    TRY(plan_in_order(p, q, rte, pool, order, inner, n, &met));
+        push_conditions(p, use->q, use->rte, use->pool, use->avail, inner);
+    find_max_rank(r, inner, use->pool, n);
+    TRY(plan_in_order(p, use, inner, n, &met));
     n->query.rte = r;
     n->rows = n->query.block->root->rows;
     n->cost = n->query.block->root->cost;
     *out_ordering = (struct ordering){.met = order->from + met};
     if (met > 0)
         out_ordering->last_part = order->exprs[order->items[met - 1].target];
-    plan_estimate_ties(p, q, order, out_ordering);
+    plan_estimate_ties(p, use->q, order, out_ordering);
     *out = n;
 out:
     return st;

@@ -35,7 +35,7 @@ static double price(const struct plan *n, const struct wanted_order *order, size
     return order->limit > 0 && order->limit < n->rows ? n->cost * order->limit / n->rows : n->cost;
 }
 
-/* A semi join that asks for few rows may find them by an index: its keys, each once, are joined first. */
+/* A semi join with few keys may find its rows by an index: the distinct keys are joined first. */
 static enum status try_unique(struct planner *p, const struct query *q, struct jtree *j,
                               const struct wanted_order *order, struct plan **io, size_t *io_met)
 {

@@ -404,9 +404,16 @@ size_t plan_windows(struct planner *p, const struct query *q, const struct wante
 bool plan_target_ascends(const struct query *q, size_t target);
 
 /* plan_derived.c */
+struct derived_use {
+    const struct query *q;
+    unsigned rte;
+    struct pool *pool;
+    uint64_t avail; /* the relations whose row is known */
+    const struct wanted_order *order;
+};
+
 /* Plans a derived table with the conditions of the pool and the wanted order inside it. */
-enum status plan_derived(struct planner *p, const struct query *q, unsigned rte, struct pool *pool,
-                         uint64_t avail, const struct wanted_order *order, struct plan **out,
+enum status plan_derived(struct planner *p, const struct derived_use *use, struct plan **out,
                          struct ordering *out_ordering) MRD_CHECKED;
 /* Makes a derived table of a WITH query that runs at its only mention and uses no outer rows. In a
  * correlated block that is done only if an index can find its rows; otherwise they are kept. */

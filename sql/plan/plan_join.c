@@ -66,7 +66,8 @@ static enum status plan_rte(struct planner *p, const struct query *q, unsigned r
         }
         /* fall through */
     case RTE_QUERY:
-        if (plan_derived(p, q, rte, pool, avail, order, &n, out_ordering) != ST_OK)
+        if (plan_derived(p, &(struct derived_use){q, rte, pool, avail, order}, &n, out_ordering) !=
+            ST_OK)
             return ST_REJECT;
         break;
     case RTE_CALLS:
