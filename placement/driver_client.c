@@ -10,6 +10,7 @@
 #include "txn/admin/admin.h"
 
 enum { TRIES_MAX = 100, LOOKS_MAX = 15 /* for a tablet that is between two leaders */ };
+enum { LOCALITY_WAIT_S = 5 }; /* a node repeats its announcement at least every 2 s */
 
 /* The job of that kind that has not ended, for this node (0: whatever it is for); NULL: there is none. All jobs are locked. */
 static enum status find_job(struct txn *t, const char *kind, node_id node, struct arena *mem,
@@ -253,6 +254,30 @@ static enum status check_coming(const struct view *v, const struct driver_manual
     return ST_OK;
 }
 
+/* Is a node rejected only because its locality is not known here? */
+static bool lacks_locality(const struct view *v, const struct driver_manual *m)
+{
+    for (size_t i = 0; i < m->n_coming; i++) {
+        size_t at = topology_find(&v->t, m->coming[i].node);
+
+        if (at < v->t.n && v->t.nodes[at].at.region[0] == '\0' &&
+            view_forbids(v, m->group, (struct pinned_range){0}, m->coming[i].node) != NULL)
+            return true;
+    }
+    return false;
+}
+
+/* A node that has just joined answers before its locality has reached all other nodes. */
+static void await_localities(struct driver *d, const struct driver_manual *m, struct view *io)
+{
+    const int64_t deadline = mono_now() + LOCALITY_WAIT_S * (int64_t)NS_PER_S;
+
+    while (lacks_locality(io, m) && mono_now() < deadline) {
+        mono_sleep_until(mono_now() + COURSE_SOON_MS * (int64_t)NS_PER_MS);
+        d->o.topology->look(d->o.topology->arg, &io->mem, &io->t);
+    }
+}
+
 /* Where all keys may come to these nodes, a group need not have a leader yet. */
 static enum status check_residency(struct driver *d, const struct driver_manual *m, struct err *err)
 {
@@ -261,6 +286,7 @@ static enum status check_residency(struct driver *d, const struct driver_manual 
     enum status st;
 
     TRY(driver_look(d, 0, &v, err));
+    await_localities(d, m, &v);
     if (m->group != 0 && check_coming(&v, m, keys, err) != ST_OK)
         TRY(find_keys(d, m->group, &v, &keys, err));
     st = check_coming(&v, m, keys, err);
