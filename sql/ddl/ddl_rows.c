@@ -48,12 +48,18 @@ static bool keeps_domain(const struct alter *a, const struct column *c)
     return keeps && !any_converted(a, &c->id, 1);
 }
 
+/* A new type alone can change the result of an expression, although the values stay. */
 static bool converts_a_column(const struct alter *a)
 {
     bool any = false;
 
-    for (size_t i = 0; i < a->old->n_columns; i++)
-        any |= any_converted(a, &a->old->columns[i].id, 1);
+    for (size_t i = 0; i < a->old->n_columns; i++) {
+        const struct column *was = &a->old->columns[i];
+
+        any |= any_converted(a, &was->id, 1);
+        for (size_t k = 0; k < a->b.t->n_columns; k++)
+            any |= a->b.t->columns[k].id == was->id && a->b.t->columns[k].type != was->type;
+    }
     return any;
 }
 
