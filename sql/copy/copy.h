@@ -8,6 +8,7 @@
 #define MRD_SQL_COPY_H
 
 #include "base/arena.h"
+#include "base/memory_pool.h"
 #include "base/status.h"
 #include "sql/parse/ast.h"
 #include "sql/types/charset.h"
@@ -75,6 +76,7 @@ struct copy_reader {
     bool begun;        /* what stands before the first row has been read */
     bool mark_is_data; /* set by the caller: a leading U+FEFF is part of the first value */
     bool skipped_byte_order_mark;
+    struct memory_charge charge; /* for the buffers */
 
     /* The row at hand; points into `in` and `row`, good until the next call. */
     uint64_t line; /* its number, from 1; of several lines that of the last */
@@ -95,7 +97,8 @@ enum status copy_read(struct copy_reader *r, const char *const *names, size_t n,
 /* Adds a detail and a hint to the error of the current row, if it does not have n fields because
  * the line is empty or uses another delimiter. */
 void copy_explain_fields(const struct copy_reader *r, size_t n, struct err *err);
-/* From now on reading can go back to here, as long as not more than COPY_KEEP_MAX has come since. */
+/* From now on reading can go back to here, as long as not more than COPY_KEEP_MAX has come since.
+ * While the node is short of memory, the limit is MEMORY_POOL_EXEMPT. */
 void copy_reader_mark(struct copy_reader *r);
 bool copy_reader_back(struct copy_reader *r); /* false: it cannot */
 

@@ -29,6 +29,7 @@ void copy_reader_fini(struct copy_reader *r)
     buf_fini(&r->row);
     buf_fini(&r->decoded);
     free(r->fields);
+    memory_charge_set(&r->charge, 0);
     *r = (struct copy_reader){0};
 }
 
@@ -54,9 +55,10 @@ bool copy_reader_back(struct copy_reader *r)
 /* Before a row: gives room back that no one will look at again. */
 static void forget_read(struct copy_reader *r)
 {
+    const size_t kept = r->marked ? r->in.len - r->mark : 0;
     size_t from;
 
-    if (r->marked && r->in.len - r->mark > COPY_KEEP_MAX)
+    if (kept > COPY_KEEP_MAX || (kept > MEMORY_POOL_EXEMPT && memory_pool_spill_room() < 0))
         r->marked = false;
     from = r->marked ? r->mark : r->at;
     if (from < MOVE_AT || from < r->in.len - from)
@@ -65,6 +67,17 @@ static void forget_read(struct copy_reader *r)
     r->in.len -= from;
     r->at -= from;
     r->mark = 0;
+}
+
+static enum status append_input(struct copy_reader *r, struct bytes more, struct err *err)
+{
+    const bool grows = more.len > r->in.cap - r->in.len; /* by doubling */
+
+    if (grows && !memory_pool_admits(r->charge.bytes, r->in.cap + more.len))
+        return memory_pool_refuse(err);
+    buf_put(&r->in, more.ptr, more.len);
+    memory_charge_set(&r->charge, r->in.cap + r->row.cap + r->decoded.cap);
+    return ST_OK;
 }
 
 enum status copy_fill(struct copy_reader *r, size_t len, struct err *err)
@@ -77,10 +90,10 @@ enum status copy_fill(struct copy_reader *r, size_t len, struct err *err)
         enum status st = r->source.read(r->source.arg, &more, err);
 
         if (st == ST_OK)
-            buf_put(&r->in, more.ptr, more.len);
-        else if (st == ST_NOTFOUND)
+            st = append_input(r, more, err);
+        if (st == ST_NOTFOUND)
             r->dry = true;
-        else
+        else if (st != ST_OK)
             return st;
     }
     return ST_OK;
