@@ -1,5 +1,6 @@
 #include "tools/meridian/backup_drill.h"
 
+#include <dirent.h>
 #include <getopt.h>
 #include <inttypes.h>
 #include <signal.h>
@@ -45,6 +46,21 @@ static void on_signal(int signal_number)
     }
 }
 
+/* No ordinary way of ending the drill may leave the decrypted rows behind. */
+static void catch_signals(void)
+{
+    static const int ending[] = {SIGHUP, SIGINT, SIGQUIT, SIGTERM};
+    const struct sigaction action = {.sa_handler = on_signal};
+    struct sigaction before;
+
+    for (size_t i = 0; i < sizeof ending / sizeof ending[0]; i++) {
+        (void)sigaction(ending[i], &action, &before);
+        if (ending[i] == SIGHUP && before.sa_handler == SIG_IGN) /* under nohup */
+            (void)sigaction(SIGHUP, &before, NULL);
+    }
+    (void)signal(SIGPIPE, SIG_IGN);
+}
+
 static void print_help(void)
 {
     (void)puts(
@@ -58,8 +74,8 @@ static void print_help(void)
         "  --as-of TIME        The time to restore to, such as \"2026-01-31 12:00:00+00\"\n"
         "                      (default: the newest one).\n"
         "  --nodes N           Nodes of the scratch cluster, 1 to 9 (default 1).\n"
-        "  --dir DIRECTORY     Put the stores and logs there, and keep them (default: a directory\n"
-        "                      under $TMPDIR or /var/tmp that is removed).\n\n"
+        "  --dir DIRECTORY     Keep the stores and logs in this new or empty directory (default:\n"
+        "                      a directory under $TMPDIR or /var/tmp that is removed).\n\n"
         "Exit codes: 0 success; 1 a backup is damaged or a table is inconsistent; 64 invalid "
         "flags;\n70 any other failure.");
 }
@@ -116,6 +132,21 @@ static enum status take_flag(struct drill *d, int flag, const char *word, struct
     }
 }
 
+static bool has_files(const char *path)
+{
+    DIR *dir = opendir(path);
+    const struct dirent *entry;
+    bool has = false;
+
+    if (dir == NULL) /* it is created later, or the reason why not is reported */
+        return false;
+    while (!has && (entry = readdir(dir)) != NULL)
+        has = strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0 &&
+              strcmp(entry->d_name, "lost+found") != 0;
+    (void)closedir(dir);
+    return has;
+}
+
 static enum status parse(struct drill *d, int argc, char **argv, struct err *err)
 {
     static const struct option flags[] = {{"config", required_argument, NULL, 'c'},
@@ -141,6 +172,11 @@ static enum status parse(struct drill *d, int argc, char **argv, struct err *err
                   : NULL;
     if (problem != NULL && !d->help)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE, "%s", problem);
+    if (d->dir != NULL && !d->help && has_files(d->dir))
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                       "--dir \"%s\" is not empty; empty it, or set TMPDIR instead for a directory "
+                       "that is removed after the drill",
+                       d->dir);
     if (optind < argc)
         d->name = argv[optind];
 out:
@@ -172,12 +208,10 @@ static bool start_cluster(struct drill *d)
                                        .time = "fixed:200us",
                                        .lease = "2s",
                                        .more = d->flags};
-    struct sigaction action = {.sa_handler = on_signal};
     struct err err;
 
     d->flags[d->n_specs] = "--cluster=backup-drill";
-    (void)sigaction(SIGINT, &action, NULL);
-    (void)sigaction(SIGTERM, &action, NULL);
+    catch_signals();
     if (local_cluster_new(&opts, &d->cluster, &err) != ST_OK) {
         (void)fprintf(stderr, "meridian backup: %s\n", err.msg);
         return false;
@@ -192,10 +226,19 @@ static bool start_cluster(struct drill *d)
     return !interrupted;
 }
 
-static int complain(const struct mrd_error *e)
+static int complain(const struct drill *d, const struct mrd_error *e)
 {
     if (interrupted)
         return EXIT_FAILED;
+    /* The server's text would be taken for a report on the real cluster, and advises DROP. */
+    if (strcmp(e->sqlstate, SQLSTATE_DISK_FULL) == 0) {
+        (void)fprintf(stderr,
+                      "meridian backup: the scratch directory \"%s\" is out of disk space\n"
+                      "hint: Each scratch node needs room for all the data and for its disk "
+                      "reserve. Choose another directory with TMPDIR or --dir.\n",
+                      local_cluster_dir(d->cluster));
+        return EXIT_FAILED;
+    }
     (void)fprintf(stderr, "meridian backup: %s\n", e->message);
     if (e->detail[0] != '\0')
         (void)fprintf(stderr, "detail: %s\n", e->detail);
@@ -229,9 +272,9 @@ static int connect_to(struct drill *d, const char *database, struct mrd_conn **o
     struct mrd_error e;
 
     if (mrd_connect(where, out, &e) != MRD_OK)
-        return complain(&e);
+        return complain(d, &e);
     if (mrd_run(*out, "SET statement_timeout = 0; SET TIME ZONE 'UTC'", NULL) != MRD_OK)
-        return complain(mrd_error(*out));
+        return complain(d, mrd_error(*out));
     return EXIT_SUCCESS;
 }
 
@@ -256,7 +299,7 @@ static int restore(struct drill *d, struct mrd_conn *c, int64_t *out_restored_ns
                   &rows) != MRD_OK ||
         mrd_next(rows) != MRD_OK) {
         mrd_rows_close(rows);
-        return complain(mrd_error(c));
+        return complain(d, mrd_error(c));
     }
     (void)printf("restored cluster %s as of %s\n", mrd_get_text(rows, 0), mrd_get_text(rows, 1));
     (void)printf("restore time: %.1f s on %d node%s, digests equal\n", seconds_since(began),
@@ -277,7 +320,7 @@ static int query_names(struct drill *d, struct mrd_conn *c, const char *query, s
     struct mrd_rows *rows;
 
     if (mrd_query(c, query, &rows) != MRD_OK)
-        return complain(mrd_error(c));
+        return complain(d, mrd_error(c));
     while (mrd_next(rows) == MRD_OK)
         *ARRAY_PUSH(io) = arena_strdup(&d->mem, mrd_get_text(rows, 0));
     mrd_rows_close(rows);
@@ -300,10 +343,10 @@ static int check_table(struct drill *d, struct mrd_conn *c, const char *table)
         (void)printf("not checked: table %s in database %s: %s\n", table, mrd_database(c),
                      mrd_error(c)->message);
         if (strcmp(mrd_error(c)->sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) != 0)
-            return complain(mrd_error(c));
+            return complain(d, mrd_error(c));
     }
     if (mrd_query(c, arena_printf(&d->mem, "SELECT count(*) FROM %s", table), &rows) != MRD_OK)
-        return complain(mrd_error(c));
+        return complain(d, mrd_error(c));
     if (mrd_next(rows) == MRD_OK)
         d->n_rows += mrd_get_int64(rows, 0);
     mrd_rows_close(rows);
