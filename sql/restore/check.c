@@ -5,6 +5,7 @@
 #include "sql/catalog/rights.h"
 #include "sql/restore/check_int.h"
 #include "sql/restore/sequences.h"
+#include "sql/types/type_name.h"
 
 /* One restored object, and the first error that its needs have raised. */
 struct subject {
@@ -85,6 +86,40 @@ static enum status check_labels(const struct restore_check *c, const struct obje
     return ST_OK;
 }
 
+static bool is_integer(enum sql_type t)
+{
+    return t == TYPE_INT2 || t == TYPE_INT4 || t == TYPE_INT8;
+}
+
+static bool is_string(enum sql_type t)
+{
+    return t == TYPE_TEXT || t == TYPE_VARCHAR;
+}
+
+/* Does every value either stay what it is, or raise an error? Enums are matched by label. */
+static bool keeps_values(enum sql_type from, int32_t from_typmod, enum sql_type to,
+                         int32_t to_typmod)
+{
+    if ((is_integer(from) && is_integer(to)) || (is_string(from) && is_string(to)))
+        return true;
+    return type_kind(from) == type_kind(to) && (from_typmod == to_typmod || to_typmod < 0);
+}
+
+static enum status check_base_type(const struct restore_check *c, const struct object *then,
+                                   const struct object *now, struct err *err)
+{
+    const struct domain *from = then->domain, *to = now->domain;
+
+    if (keeps_values(from->base, from->typmod, to->base, to->typmod))
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
+                  "domain %s has base type %s, but had %s at the source", check_shown(c, then),
+                  type_name_format(to->base, to->typmod, c->then->mem),
+                  type_name_format(from->base, from->typmod, c->then->mem));
+    return err_hint(err, "Create the domain with its former base type, or restore the whole "
+                         "database under another name.");
+}
+
 static void require_object(void *arg, const struct object *needed)
 {
     struct subject *s = arg;
@@ -99,6 +134,8 @@ static void require_object(void *arg, const struct object *needed)
     if (found != NULL) {
         if (needed->labels != NULL)
             s->st = check_labels(c, needed, found, s->err);
+        else if (needed->domain != NULL && found->domain != NULL)
+            s->st = check_base_type(c, needed, found, s->err);
         return;
     }
     s->st = err_set(s->err, ST_REJECT,
@@ -263,26 +300,6 @@ void check_map_columns(const struct restore_check *c, size_t i, struct row_mappi
     row_mapping_init(out, &o, c->then->mem);
 }
 
-static bool is_integer(enum sql_type t)
-{
-    return t == TYPE_INT2 || t == TYPE_INT4 || t == TYPE_INT8;
-}
-
-static bool is_string(enum sql_type t)
-{
-    return t == TYPE_TEXT || t == TYPE_VARCHAR;
-}
-
-/* Does every value either stay what it is, or raise an error? Enums are matched by label. */
-static bool keeps_values(const struct column *from, const struct column *to)
-{
-    if ((is_integer(from->type) && is_integer(to->type)) ||
-        (is_string(from->type) && is_string(to->type)))
-        return true;
-    return type_kind(from->type) == type_kind(to->type) &&
-           (from->typmod == to->typmod || to->typmod < 0);
-}
-
 /* The catalog only counts the USING clauses of ALTER COLUMN TYPE, so none can be applied again. */
 static enum status check_types(const struct restore_check *c, size_t table, struct err *err)
 {
@@ -291,17 +308,18 @@ static enum status check_types(const struct restore_check *c, size_t table, stru
     check_map_columns(c, table, &m);
     for (size_t i = 0; i < m.to->n_columns; i++) {
         const struct column *to = &m.to->columns[i], *from;
+        bool same_values;
 
         if (m.sources[i] < 0 || to->generated_sql != NULL)
             continue;
         from = &m.from->columns[m.sources[i]];
-        if (keeps_values(from, to) && to->n_conversions <= from->n_conversions)
+        same_values = keeps_values(from->type, from->typmod, to->type, to->typmod);
+        if (same_values && to->n_conversions <= from->n_conversions)
             continue;
         (void)err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
                       "column \"%s\" of table \"%s\" %s", to->name, m.to->name,
-                      keeps_values(from, to)
-                          ? "was converted by ALTER COLUMN TYPE ... USING after that time"
-                          : "had another type at that time");
+                      same_values ? "was converted by ALTER COLUMN TYPE ... USING after that time"
+                                  : "had another type at that time");
         return err_hint(err, "Restore the table AS another name, and convert the values as you "
                              "copy them back.");
     }
