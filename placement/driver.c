@@ -469,9 +469,13 @@ static void make_way(struct driver *d)
     struct err err;
 
     group_scan_begin(&d->way_scan, d->o.store, 0);
-    for (struct group *g; (g = group_scan_next(&d->way_scan)) != NULL;)
-        if (group_in_the_way(g) && !group_is_over(g) && members_leave(g, &wait, &err) != ST_OK)
+    for (struct group *g; (g = group_scan_next(&d->way_scan)) != NULL;) {
+        if (!group_in_the_way(g) || group_is_over(g))
+            continue;
+        group_mark(g); /* until it is out of the way */
+        if (members_leave(g, &wait, &err) != ST_OK)
             log_err(d->o.log, LOG_DEBUG, "placement.in_the_way", &err);
+    }
 }
 
 int64_t driver_round(struct driver *d)

@@ -54,13 +54,17 @@ void awake_set_fini(struct awake_set *a)
 
 void group_mark(struct group *g)
 {
-    uint64_t now = atomic_load(&g->store->awake.epoch), old;
+    _Atomic uint64_t *epoch = &g->store->awake.epoch;
+    uint64_t now, old;
 
     if (g->active_at == NULL) /* it is being opened, and will count as awake */
         return;
-    old = atomic_load(g->active_at);
-    while (old < now && !atomic_compare_exchange_weak(g->active_at, &old, now))
-        continue;
+    do { /* passes that began before the mark was stored have missed it, and made it too old */
+        now = atomic_load(epoch);
+        old = atomic_load(g->active_at);
+        while (old < now && !atomic_compare_exchange_weak(g->active_at, &old, now))
+            continue;
+    } while (atomic_load(epoch) != now);
 }
 
 void group_scan_begin(struct group_scan *scan, struct store *s, size_t n_idle)
