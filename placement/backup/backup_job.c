@@ -204,11 +204,11 @@ static enum status make_plan(struct attempt *a, bool full, struct err *err)
     struct plan plan = {.number = a->plan.number + 1};
     struct backup_listing listing;
     bool digested = false;
-    tstamp now;
+    tstamp preferred = full ? TSTAMP_MAX : a->args.from, now;
     enum status st;
 
-    TRY(backup_run_plan(a->b, &a->folder, full ? TSTAMP_MAX : a->args.from, &a->mem, &listing,
-                        &plan.from, err));
+    TRY(backup_run_plan(a->b, &a->folder, preferred, preferred, &a->mem, &listing, &plan.from,
+                        err));
     TRY(backups_now(a->b, &now, err));
     a->protected_ts = order->as_of != 0 ? order->as_of : now;
     if (full || plan.from >= a->protected_ts)

@@ -13,6 +13,7 @@ enum {
 };
 
 static const char retention_kind[] = "backup retention";
+static const char verified_result[] = "verified";
 
 const struct backup_entry *backup_newest_full(const struct backup_listing *listing)
 {
@@ -35,11 +36,19 @@ static enum status verify_if_overdue(struct backups *b, struct job_task *task,
 
     TRY(backup_list(folder, mem, &listing, err));
     full = backup_newest_full(&listing);
-    if (full != NULL && full->verified == 0 && full->failed == 0 &&
-        full->stored < now - UNVERIFIED_S * (int64_t)NS_PER_S)
-        st = backup_verify_chain(b, task, folder, full->to, &result, err);
+    if (full == NULL || full->verified != 0 || full->failed != 0 ||
+        full->stored >= now - UNVERIFIED_S * (int64_t)NS_PER_S)
+        goto out;
+    TRY(backup_verify_chain(b, task, folder, full->to, &result, err));
+    job_task_set_result(task, bytes_str(verified_result));
 out:
     return st;
+}
+
+bool backup_retention_has_verified(const struct job *job)
+{
+    return strcmp(job->kind, retention_kind) == 0 && job->state == JOB_DONE &&
+           bytes_eq(job->at, bytes_str(verified_result));
 }
 
 static bool is_own_region(void *arg, const char *region)

@@ -117,8 +117,8 @@ out:
 }
 
 enum status backup_run_plan(struct backups *b, const struct backup_folder *folder, tstamp preferred,
-                            struct arena *mem, struct backup_listing *out_listing, tstamp *out_from,
-                            struct err *err)
+                            tstamp read_from, struct arena *mem, struct backup_listing *out_listing,
+                            tstamp *out_from, struct err *err)
 {
     enum status st;
 
@@ -136,7 +136,7 @@ enum status backup_run_plan(struct backups *b, const struct backup_folder *folde
         *out_from = interval->to;
     }
     if (*out_from != 0)
-        st = check_chain(b, folder, out_listing, preferred, out_from, err);
+        st = check_chain(b, folder, out_listing, read_from, out_from, err);
 out:
     return st;
 }

@@ -14,10 +14,10 @@
 /* The first step of every backup. Lists the folder into mem, and chooses the timestamp that an
  * incremental backup would continue: `preferred` if it is restorable, else the newest restorable
  * one, or 0 if there is none or its chain is damaged. It reads the chain's manifests that end at or
- * after `preferred`, to notice a lost key: all of them for 0, and none for TSTAMP_MAX. */
+ * after `read_from`, to notice a lost key: all of them for 0, and none for TSTAMP_MAX. */
 enum status backup_run_plan(struct backups *b, const struct backup_folder *folder, tstamp preferred,
-                            struct arena *mem, struct backup_listing *out_listing, tstamp *out_from,
-                            struct err *err) MRD_CHECKED;
+                            tstamp read_from, struct arena *mem, struct backup_listing *out_listing,
+                            tstamp *out_from, struct err *err) MRD_CHECKED;
 
 struct backup_run_options {
     const struct backup_folder *folder; /* borrowed */

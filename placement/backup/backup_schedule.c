@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "placement/backup/backup_run.h"
 #include "placement/backup/backup_schedule_row.h"
+#include "placement/backup/key_agreement.h"
 #include "txn/admin/protection.h"
 
 enum {
@@ -34,6 +35,7 @@ struct scheduler {
     struct backup_schedule schedule;
     const char *owner;           /* of its protection */
     struct schedule_state saved; /* as last committed */
+    struct buf checked_keys;     /* the ids of the keys that last read all manifests of the chain */
     /* Of the current tick. */
     struct arena mem;
     struct backup_folder folder;
@@ -266,6 +268,27 @@ out:
     return st;
 }
 
+/* BK11: the newest manifest does not prove that the key of the older ones is still there. So all
+ * are read again whenever the key file has changed. */
+static enum status plan(struct scheduler *s, struct backup_listing *out_listing, tstamp *out_from,
+                        struct err *err)
+{
+    tstamp preferred = s->state.needs_full ? TSTAMP_MAX : s->state.backed_up_to;
+    struct buf keys = {0};
+    bool read_all;
+    enum status st;
+
+    key_agreement_describe(s->folder.destination, &keys);
+    read_all = !s->state.needs_full && !bytes_eq(buf_bytes(&keys), buf_bytes(&s->checked_keys));
+    TRY(backup_run_plan(s->b, &s->folder, preferred, read_all ? 0 : preferred, &s->mem, out_listing,
+                        out_from, err));
+    if (read_all && *out_from != 0)
+        buf_assign(&s->checked_keys, buf_bytes(&keys));
+out:
+    buf_fini(&keys);
+    return st;
+}
+
 /* Does what is due. Its decisions are left in s->state and s->changes, also after an error. */
 static enum status tick(struct scheduler *s, struct err *err)
 {
@@ -278,8 +301,7 @@ static enum status tick(struct scheduler *s, struct err *err)
     TRY(backups_now(s->b, &s->now, err));
     TRY(check_children(s, err));
     plan_retention(s);
-    TRY(backup_run_plan(s->b, &s->folder, s->state.needs_full ? TSTAMP_MAX : s->state.backed_up_to,
-                        &s->mem, &listing, &from, err));
+    TRY(plan(s, &listing, &from, err));
     if (from == 0 || s->state.needs_full) {
         await_full(s);
         return ST_OK;
@@ -360,6 +382,7 @@ static enum status run(void *arg, struct job_task *task, struct err *err)
         TRY(job_task_sleep(task, report_and_get_pause(&s), err));
     }
 out:
+    buf_fini(&s.checked_keys);
     arena_fini(&s.mem);
     arena_fini(&mem);
     return st;

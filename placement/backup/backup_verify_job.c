@@ -292,7 +292,8 @@ const char *backup_verify_error(const struct job *jobs, size_t n, const struct j
     for (size_t i = n; i-- > 0 && jobs[i].id > schedule->id;) {
         const struct job *j = &jobs[i];
 
-        if (strcmp(j->kind, verify_kind) != 0 || strcmp(j->what, what) != 0)
+        if (strcmp(j->what, what) != 0 ||
+            (strcmp(j->kind, verify_kind) != 0 && !backup_retention_has_verified(j)))
             continue;
         if (j->state == JOB_DONE)
             break;

@@ -86,7 +86,7 @@ void backup_verify_register(struct backups *b);
 enum status backup_verify_create(struct backups *b, struct txn *txn,
                                  const struct backup_folder *folder, tstamp t, uint64_t *out_job,
                                  struct err *err) MRD_CHECKED;
-/* The error of the destination's last verification job since the schedule began, or "". The jobs
+/* The error of the destination's last verification since the schedule began, or "". The jobs
  * are in the order of their ids. */
 const char *backup_verify_error(const struct job *jobs, size_t n, const struct job *schedule,
                                 const char *destination, struct arena *mem);
@@ -101,6 +101,8 @@ void backup_retention_register(struct backups *b);
 enum status backup_retention_create(struct backups *b, struct txn *t, const char *destination,
                                     int64_t keep_ns, uint64_t *out_job,
                                     struct err *err) MRD_CHECKED;
+/* Whether it is a retention job that has verified an overdue full backup. */
+bool backup_retention_has_verified(const struct job *job);
 /* Returns NULL if the listing has no full backup. */
 const struct backup_entry *backup_newest_full(const struct backup_listing *listing);
 
