@@ -116,9 +116,9 @@ out:
     return st;
 }
 
-enum status backup_run_plan(struct backups *b, const struct backup_folder *folder, tstamp preferred,
-                            tstamp read_from, struct arena *mem, struct backup_listing *out_listing,
-                            tstamp *out_from, struct err *err)
+enum status backup_run_plan(struct backups *b, const struct backup_folder *folder,
+                            struct backup_base base, struct arena *mem,
+                            struct backup_listing *out_listing, tstamp *out_from, struct err *err)
 {
     enum status st;
 
@@ -129,14 +129,14 @@ enum status backup_run_plan(struct backups *b, const struct backup_folder *folde
     for (size_t i = 0; i < out_listing->n_intervals; i++) {
         const struct backup_interval *interval = &out_listing->intervals[i];
 
-        if (interval->from <= preferred && preferred <= interval->to) {
-            *out_from = preferred;
+        if (interval->from <= base.preferred && base.preferred <= interval->to) {
+            *out_from = base.preferred;
             break;
         }
         *out_from = interval->to;
     }
     if (*out_from != 0)
-        st = check_chain(b, folder, out_listing, read_from, out_from, err);
+        st = check_chain(b, folder, out_listing, base.read_from, out_from, err);
 out:
     return st;
 }

@@ -11,13 +11,21 @@
 
 #include "placement/backup/backups_int.h"
 
+/* The backups that a new one would like to continue. */
+struct backup_base {
+    tstamp preferred; /* where they end */
+    /* The manifests that end at or after this are read, to notice a lost key: all of them for 0,
+     * and none for TSTAMP_MAX. */
+    tstamp read_from;
+};
+
 /* The first step of every backup. Lists the folder into mem, and chooses the timestamp that an
- * incremental backup would continue: `preferred` if it is restorable, else the newest restorable
- * one, or 0 if there is none or its chain is damaged. It reads the chain's manifests that end at or
- * after `read_from`, to notice a lost key: all of them for 0, and none for TSTAMP_MAX. */
-enum status backup_run_plan(struct backups *b, const struct backup_folder *folder, tstamp preferred,
-                            tstamp read_from, struct arena *mem, struct backup_listing *out_listing,
-                            tstamp *out_from, struct err *err) MRD_CHECKED;
+ * incremental backup would continue: the preferred one if it is restorable, else the newest
+ * restorable one, or 0 if there is none or its chain is damaged. */
+enum status backup_run_plan(struct backups *b, const struct backup_folder *folder,
+                            struct backup_base base, struct arena *mem,
+                            struct backup_listing *out_listing, tstamp *out_from,
+                            struct err *err) MRD_CHECKED;
 
 struct backup_run_options {
     const struct backup_folder *folder; /* borrowed */
