@@ -686,7 +686,9 @@ static const struct option_def defs[] = {
     {"fault", "SPEC", "Arm a fault point, such as store.sync=1+; may be repeated.", add_fault},
     {"time-fault", "FILE", "Distort this node's clock as the shared page in FILE specifies.",
      set_time_fault},
-    {"net-fault", "FILE", "Cut, drop, delay or reorder messages to other nodes as FILE specifies.",
+    {"net-fault", "FILE",
+     "Cut, drop, delay or reorder messages to other nodes as FILE specifies. Each line names a "
+     "node (0 for all) and its faults: '2 cut', '0 delay=100ms drop=0.1 reorder=0.05'.",
      set_net_fault},
     {"record-commits", "FILE",
      "Append a trace of every commit to FILE, for meridian-check commits.", set_record_commits},
