@@ -52,6 +52,7 @@ struct foreign_env {
     enum status (*orphan)(void *arg, const struct constraint *k, struct bytes row_key,
                           struct err *err);
     void *arg;
+    bool no_actions;                  /* every foreign key counts as NO ACTION */
     bool only_foreign;                /* keys are not looked at */
     struct deferred_checks *deferred; /* NULL: nothing may wait */
     struct freed_keys *freed;         /* as in write_env */

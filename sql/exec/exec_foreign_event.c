@@ -13,6 +13,8 @@ struct event_head {
 
 enum fk_action event_action(const struct event *e)
 {
+    if (e->link->no_actions)
+        return FK_NO_ACTION;
     return e->fresh == NULL ? e->link->foreign->on_delete : e->link->foreign->on_update;
 }
 

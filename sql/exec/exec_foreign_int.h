@@ -12,6 +12,7 @@
 struct link {
     uint32_t id; /* of the constraint within its table, the child */
     bool deferrable, deferred;
+    bool no_actions;                     /* see foreign_env */
     const struct constraint *constraint; /* NULL: a key */
     const struct foreign_key *foreign;
     const struct table *child, *parent;

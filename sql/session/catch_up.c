@@ -35,6 +35,9 @@ struct table_work {
     const struct table *was, *is;
     struct table checked; /* `is` with the constraints that the rows must be checked for */
     struct ask ask;
+    struct table referenced;  /* `is` with only the new foreign keys that refer to it */
+    struct foreign *removals; /* of keys that those refer to; NULL if there are none */
+    struct arena note_mem, removal_mem;
     struct write_env w;
     struct arena mem, row_mem;
     bool *stored; /* by column */
@@ -98,26 +101,6 @@ static bool has_new_values(struct table_work *j, const struct datum *committed)
     return !are_same_rows(j, committed, without);
 }
 
-/* Does the write take away a key that a new foreign key refers to? fresh is NULL for a deletion. */
-static bool removes_referenced_key(const struct table_work *j, const struct datum *committed,
-                                   const struct datum *fresh)
-{
-    for (size_t i = 0; i < j->is->n_references; i++) {
-        const struct reference *r = &j->is->references[i];
-        const struct table *child = catalog_table_by_id(j->ask.o.catalog, r->child);
-        const struct foreign_key *fk = table_constraint_by_id(child, r->constraint)->foreign;
-
-        for (size_t k = 0; k < fk->n && !table_has_reference(j->was, r); k++) {
-            uint16_t c = table_column_of_id(j->is, fk->parent_columns[k]);
-
-            if (!committed[c].null &&
-                (fresh == NULL || fresh[c].null || datum_cmp(&committed[c], &fresh[c]) != 0))
-                return true;
-        }
-    }
-    return false;
-}
-
 static bool is_new_index(const struct table_work *j, size_t i)
 {
     return table_index_by_id(j->was, j->is->indexes[i].id) == NULL;
@@ -135,8 +118,8 @@ static enum status retire_row(struct table_work *j, const struct txn_write *writ
         TRY(decode(j, write->key, write->value, &fresh, err));
     if (has_new_values(j, committed))
         return conflict(j, "the transaction overwrote a value in a new column", err);
-    if (removes_referenced_key(j, committed, fresh))
-        return conflict(j, "the transaction removed a key that a new foreign key refers to", err);
+    if (j->removals != NULL)
+        TRY(foreign_note(j->removals, &j->referenced, committed, fresh, err));
     for (size_t i = 0; i < j->is->n_indexes; i++)
         if (is_new_index(j, i))
             TRY(write_remove_entry(&j->w, &j->is->indexes[i], committed, err));
@@ -227,6 +210,47 @@ static void choose_checks(struct table_work *j)
     }
 }
 
+/* A removed key is only checked. An action cannot follow, because the writes do not tell a deletion
+ * from a change of the primary key. */
+static void watch_removals(struct table_work *j, const struct catalog *now)
+{
+    const struct table *t = j->is;
+    struct reference *added = arena_alloc(&j->mem, (t->n_references + 1) * sizeof *added);
+
+    j->referenced = *t;
+    j->referenced.references = added;
+    j->referenced.n_references = j->referenced.n_constraints = 0;
+    for (size_t i = 0; i < t->n_references; i++)
+        if (!table_has_reference(j->was, &t->references[i]))
+            added[j->referenced.n_references++] = t->references[i];
+    if (j->referenced.n_references > 0)
+        j->removals = foreign_new(&(struct foreign_env){.catalog = now,
+                                                        .txn = j->s->txn,
+                                                        .env = &j->s->env,
+                                                        .pool = &j->s->pool,
+                                                        .lock = TXN_LOCK_SHARED,
+                                                        .mem = &j->mem,
+                                                        .note_mem = &j->note_mem,
+                                                        .row_mem = &j->removal_mem,
+                                                        .spill_dir = j->s->db->opts.spill_dir,
+                                                        .no_actions = true,
+                                                        .only_foreign = true});
+}
+
+static enum status check_removals(struct table_work *j, struct err *err)
+{
+    struct err why;
+    enum status st = j->removals == NULL ? ST_OK : foreign_settle(j->removals, &why);
+
+    if (st == ST_OK)
+        return ST_OK;
+    if (memcmp(why.sqlstate, SQLSTATE_FOREIGN_KEY_VIOLATION, 5) == 0)
+        return conflict(j, "a new foreign key refers to a row that the transaction removed", err);
+    if (err != NULL)
+        *err = why;
+    return st;
+}
+
 /* All old entries go before the first new one comes, because rows may have swapped unique keys. */
 static enum status update_rows(struct table_work *j, struct err *err)
 {
@@ -239,6 +263,7 @@ static enum status update_rows(struct table_work *j, struct err *err)
         if (!j->writes[i].deletes)
             TRY(admit_row(j, &j->writes[i], err));
     TRY(ask_end(&j->ask, err));
+    TRY(check_removals(j, err));
 out:
     return st;
 }
@@ -255,9 +280,12 @@ static enum status catch_up_table(struct session *s, struct outdated_table outda
     ASSERT(j.is != NULL); /* dropping it would have ended the transaction */
     arena_init(&j.mem, s->pool.budget);
     arena_init(&j.row_mem, s->pool.budget);
+    arena_init(&j.note_mem, s->pool.budget);
+    arena_init(&j.removal_mem, s->pool.budget);
     j.w = (struct write_env){
         .txn = s->txn, .pool = &s->pool, .mem = &j.row_mem, .table = j.is, .env = &s->env};
     choose_checks(&j);
+    watch_removals(&j, now);
     st = ask_init(&j.ask,
                   &(struct ask_options){.catalog = now,
                                         .env = &s->env,
@@ -271,6 +299,9 @@ static enum status catch_up_table(struct session *s, struct outdated_table outda
     if (st == ST_OK)
         st = update_rows(&j, err);
     ask_fini(&j.ask);
+    foreign_free(j.removals);
+    arena_fini(&j.removal_mem);
+    arena_fini(&j.note_mem);
     arena_fini(&j.row_mem);
     arena_fini(&j.mem);
     catalog_unref(now);
