@@ -145,8 +145,13 @@ void prepared_note_reach(struct prepared *p)
 
     bind_each_access(&p->bound, add_written, &written);
     add_reach(p->catalog, written, &reach);
-    for (size_t i = 0; i < reach.n; i++)
+    for (size_t i = 0; i < reach.n; i++) {
+        const struct table *t = catalog_table_by_id(p->catalog, reach.items[i]);
+
         uses_add(&p->uses, reach.items[i]);
+        if (t != NULL) /* referential actions run as the owner */
+            uses_add(&p->uses, t->owner != 0 ? t->owner : CATALOG_SUPERUSER);
+    }
     free(reach.items);
 }
 

@@ -69,9 +69,10 @@ bool gate_covers(struct schema_gate *g, const struct txn_schema_lease *lease,
 {
     bool good;
 
-    /* Also when it has been replaced: what it lacked is known until the next one is torn. */
+    /* Also when it has been replaced: a later recall is of a change that commits later. */
     pthread_mutex_lock(&g->mu);
-    good = lease->rest == g->n_rests && !scope_meets(&g->recalled, uses);
+    good = g->n_rests - lease->rest < GATE_RESTS_KEPT &&
+           !scope_meets(&g->lacked[lease->rest % GATE_RESTS_KEPT], uses);
     pthread_mutex_unlock(&g->mu);
     return good;
 }
@@ -204,6 +205,7 @@ static void tear_locked(struct schema_gate *g, const struct schema_scope *rows)
     scope_join(&g->recalled, rows);
     if (whole || !TXN_MUTATED(g, rest_outlasts_recall))
         g->rest = ++g->n_rests;
+    g->lacked[g->rest % GATE_RESTS_KEPT] = g->recalled;
 }
 
 /* Those that begin from now on have seen the recall, and do not keep the change waiting. */

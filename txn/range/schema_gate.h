@@ -22,6 +22,8 @@
 #include "txn/range/leader.h"
 #include "txn/txn.h"
 
+enum { GATE_RESTS_KEPT = 64 };
+
 struct schema_gate {
     _Atomic uint32_t version;   /* odd: there is no whole lease, or it is being changed */
     _Atomic tstamp from, until; /* of the lease */
@@ -38,9 +40,11 @@ struct schema_gate {
     bool torn;                    /* rows of this lease were called back by name */
     uint64_t rest, n_rests;       /* the number of what is left of it; 0: nothing is */
     struct schema_scope recalled; /* what that lacks */
-    uint32_t awaited;             /* commits under way that began before the last recall */
-    node_id owed;                 /* the leader that is to hear when they have ended; 0: nobody */
-    tstamp owed_least;            /* the bound without them */
+    /* What the latest ones lacked, by number, for statements that are still running under them. */
+    struct schema_scope lacked[GATE_RESTS_KEPT];
+    uint32_t awaited;  /* commits under way that began before the last recall */
+    node_id owed;      /* the leader that is to hear when they have ended; 0: nobody */
+    tstamp owed_least; /* the bound without them */
     TXN_MUTANT_FIELD
 };
 

@@ -564,6 +564,28 @@ static void change_of_some_rows_leaves_the_others_leased(void **state)
     assert_true(rest.from > whole.from);
 }
 
+/* A statement may still run under the rest of a lease when the next change recalls other rows. */
+static void later_recall_does_not_concern_a_running_statement(void **state)
+{
+    struct txn_space *s = world_space(&w, 0);
+    struct schema_scope first = {0}, second = {0};
+    struct txn_schema_lease rest;
+    struct err err;
+
+    (void)state;
+    scope_add(&first, 1);
+    scope_add(&second, 2);
+    must(txn_schema_lease(s, NULL, NULL, &rest, &err), &err);
+    gate_recall(&s->gate, &first, &(struct gate_return){0});
+    pthread_mutex_lock(&s->gate.mu);
+    rest.rest = s->gate.n_rests;
+    pthread_mutex_unlock(&s->gate.mu);
+    assert_int_not_equal(rest.rest, 0);
+    gate_recall(&s->gate, &second, &(struct gate_return){0});
+    assert_false(txn_schema_covers(s, &rest, &first));
+    assert_true(txn_schema_covers(s, &rest, &second));
+}
+
 int main(void)
 {
 #define WORLD_TEST(name) cmocka_unit_test_setup_teardown(name, open_world, world_down)
@@ -578,6 +600,7 @@ int main(void)
         WORLD_TEST(split_waits_for_a_frozen_change),
         WORLD_TEST(silent_gateway_delays_only_the_change),
         WORLD_TEST(change_of_some_rows_leaves_the_others_leased),
+        WORLD_TEST(later_recall_does_not_concern_a_running_statement),
         WORLD_TEST(gateway_lost_change_waits_for_its_lease),
         WORLD_TEST(leader_lost_change_waits_for_its_leases),
     };
