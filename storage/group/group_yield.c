@@ -48,6 +48,8 @@ bool group_yield(struct group *g, enum yield_need need)
         g->deferred_mono = mono + DEFERRED_NS;
         return false;
     }
+    if (!g->yielded && need == YIELD_OPTIONAL) /* the layer above bounds its own wait */
+        g->yield_mono = mono;
     g->yielded = answer == YIELD_DONE;
     g->usual = 0; /* a slot waits for nobody: no more commands will come */
     group_hurry(g);

@@ -82,7 +82,8 @@ static enum status remove_cause(struct txn *t, struct err *io_err)
         return t->renew(t->renew_arg, io_err);
     for (struct txn_part *p = &t->part; p != NULL; p = p->more) { /* the commit checks new ones */
         st = p->at == 0 || p->term == 0 ? ST_OK : txn_check_locks(p, &why);
-        if (st != ST_OK && (st != ST_ABORT || leader_means_split(io_err)))
+        if (st != ST_OK &&
+            (st != ST_ABORT || leader_means_split(io_err) || says(&why, "leader change")))
             *io_err = why; /* otherwise the locks went with the attempt, for its reason */
         TRY(st);
     }

@@ -3,7 +3,8 @@
  *
  * A transaction that writes a reference holds TXN_LOCK_KEY_SHARE on the referenced key. So the
  * holder of TXN_LOCK_KEY_UPDATE sees all references in any snapshot that is at or above the commit
- * timestamps of the earlier holders. This module takes the locks and finds such a timestamp.
+ * timestamps of the earlier holders. This module takes the locks and finds such a timestamp. The
+ * caller must write the keys too, which orders later holders after its commit.
  *
  * Thread: the transaction's.
  */

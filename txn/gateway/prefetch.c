@@ -236,7 +236,9 @@ bool txn_prefetch_stop_recording(struct txn *t)
 
 static void op_for(struct txn *t, const struct read_kind *kind, struct op *op)
 {
-    txn_op_init(t, op, kind->scan ? REQUEST_SCANS : REQUEST_GETS, kind->mode);
+    int mode = TXN_MUTATED(&t->s->o, prefetch_without_locks) ? 0 : kind->mode;
+
+    txn_op_init(t, op, kind->scan ? REQUEST_SCANS : REQUEST_GETS, mode);
     op->rq.visible = kind->visible;
     op->rq.limit = kind->limit;
     if (kind->t != 0)

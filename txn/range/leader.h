@@ -438,9 +438,10 @@ enum status leader_void(struct leader *l, struct bytes at, uint64_t generation,
 int64_t leader_frozen_ns(struct leader *l, uint64_t *out_generation);
 
 /* How a commit ended: ST_OK and its timestamp, or ST_ABORT: surely not, and never will be; ST_REJECT: too old.
- * An unknown id gets a tombstone first. */
-enum status leader_outcome(struct leader *l, struct txn_id id, struct leader_wait *w, tstamp *out_s,
-                           struct err *err) MRD_CHECKED;
+ * An unknown id gets a tombstone first. An aborted transaction loses its locks (T34), unless it is
+ * the one that asks. */
+enum status leader_outcome(struct leader *l, const struct leader_ref *asker, struct txn_id id,
+                           struct leader_wait *w, tstamp *out_s, struct err *err) MRD_CHECKED;
 /* The same of an id that may belong elsewhere: an unknown one is ST_NOTFOUND, and stays unknown. */
 enum status leader_look(struct leader *l, struct txn_id id, struct leader_wait *w, tstamp *out_s,
                         struct err *err) MRD_CHECKED;

@@ -319,8 +319,9 @@ static bool is_too_old(const struct leader *l, const struct leader_commit *c)
 }
 
 /* Has this id been here before? ST_NOTFOUND: not as far as is known. */
-static enum status met_before(struct leader *l, struct leader_commit *c, struct leader_wait *w,
-                              tstamp *out_s, struct err *err)
+static enum status met_before(struct leader *l, const struct leader_ref *ref,
+                              struct leader_commit *c, struct leader_wait *w, tstamp *out_s,
+                              struct err *err)
 {
     enum status st;
     struct tablet *tablet = group_tablet(l->o.group);
@@ -335,7 +336,7 @@ static enum status met_before(struct leader *l, struct leader_commit *c, struct 
     if (st == ST_NOTFOUND && is_too_old(l, c))
         return err_set(err, ST_REJECT, SQLSTATE_STATEMENT_COMPLETION_UNKNOWN,
                        "the transaction is older than the retained commit records");
-    return st == ST_OK ? leader_outcome(l, c->id, w, out_s, err) : st;
+    return st == ST_OK ? leader_outcome(l, ref, c->id, w, out_s, err) : st;
 }
 
 static enum status find_locked(struct leader *l, struct leader_ref *ref, bool blind,
@@ -598,11 +599,11 @@ static enum status leader_commit_writes(struct leader *l, struct leader_ref *ref
 }
 
 /* met_before(), and the answer of then. ST_NOTFOUND: it is new; anything else, or that it is parked, is for the caller's caller. */
-static enum status answer_again(struct leader *l, struct leader_commit *c, struct leader_wait *w,
-                                struct err *err)
+static enum status answer_again(struct leader *l, const struct leader_ref *ref,
+                                struct leader_commit *c, struct leader_wait *w, struct err *err)
 {
     tstamp s = 0;
-    enum status st = met_before(l, c, w, &s, err);
+    enum status st = met_before(l, ref, c, w, &s, err);
 
     if (w->parked)
         return ST_OK;
@@ -619,12 +620,12 @@ enum status leader_commit(struct leader *l, struct leader_ref *ref, struct leade
     enum status st;
 
     leader_begin(w);
-    st = answer_again(l, c, w, err);
+    st = answer_again(l, ref, c, w, err);
     if (st != ST_NOTFOUND)
         return st;
     st = leader_take_locks(l, ref, c, w, &why);
     if (st == ST_ABORT) { /* perhaps an earlier copy of the message was through since we looked */
-        st = answer_again(l, c, w, err);
+        st = answer_again(l, ref, c, w, err);
         if (st != ST_NOTFOUND)
             return st;
         st = ST_ABORT;
@@ -640,7 +641,7 @@ enum status leader_commit(struct leader *l, struct leader_ref *ref, struct leade
         /* Some of its keys are another tablet's now. It is never divided: a copy of the message that comes later must find it buried, and does so where
          * its first key is. */
         c->fresh = false;
-        return leader_outcome(l, c->id, w, &s, err);
+        return leader_outcome(l, ref, c->id, w, &s, err);
     }
     if (st != ST_OK && err != NULL)
         *err = why;
@@ -722,18 +723,20 @@ bool leader_is_name_of(struct txn_id name, struct txn_id id)
 
 struct resolved {
     struct leader *l;
-    struct txn_id name;
+    struct txn_id name, asker;
 };
 
 /* T34: a transaction that is reported as aborted loses its locks, which outlasts the abort record.
- * One that has voted commits or fails long before that record is forgotten. */
+ * One that has voted commits or fails long before that record is forgotten. One that asks about its
+ * own commit attempt either ends, or retries under another id with these locks (T32). */
 static void wound_if_named(void *arg, struct idnode *n)
 {
     struct ltxn *x = KEYTREE_OWNER(n, struct ltxn, node);
     const struct resolved *r = arg;
     struct lock_events ev;
 
-    if (x->owner.state != LOCK_OWNER_ACTIVE || !leader_is_name_of(r->name, n->id))
+    if (x->owner.state != LOCK_OWNER_ACTIVE || !leader_is_name_of(r->name, n->id) ||
+        txn_id_eq(r->asker, n->id) || TXN_MUTATED(&r->l->o, reported_abort_keeps_locks))
         return;
     x->resolved = true;
     lock_wound(r->l->locks, &x->owner, &ev);
@@ -767,12 +770,10 @@ static enum status outcome_locked(struct leader *l, struct txn_id id, bool look,
         st = bury_locked(l, id, err);
         return st == ST_OK ? ST_NOTFOUND : st;
     }
-    if (s == 0) {
-        idmap_each(&l->txns, wound_if_named, &(struct resolved){l, id});
+    if (s == 0)
         return err_set(
             err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
             "could not serialize access: the transaction was aborted before it committed");
-    }
     /* The answer acknowledges the commit: a majority of clocks must have passed s, whoever led then. */
     st = leader_passed_locked(l, s, &passed, err);
     if (st == ST_OK && !passed)
@@ -781,14 +782,16 @@ static enum status outcome_locked(struct leader *l, struct txn_id id, bool look,
     return st;
 }
 
-enum status leader_outcome(struct leader *l, struct txn_id id, struct leader_wait *w, tstamp *out_s,
-                           struct err *err)
+enum status leader_outcome(struct leader *l, const struct leader_ref *asker, struct txn_id id,
+                           struct leader_wait *w, tstamp *out_s, struct err *err)
 {
     enum status st;
 
     leader_begin(w);
     leader_lock_mu(l);
     st = outcome_locked(l, id, false, out_s, err);
+    if (st == ST_ABORT)
+        idmap_each(&l->txns, wound_if_named, &(struct resolved){l, id, asker->id});
     if (st == ST_NOTFOUND)
         leader_park_event_locked(l, w, 0);
     leader_unlock_mu(l);
@@ -803,6 +806,8 @@ enum status leader_look(struct leader *l, struct txn_id id, struct leader_wait *
     leader_begin(w);
     leader_lock_mu(l);
     st = outcome_locked(l, id, true, out_s, err);
+    if (st == ST_ABORT)
+        idmap_each(&l->txns, wound_if_named, &(struct resolved){.l = l, .name = id});
     if (st == ST_NOTFOUND)
         leader_park_event_locked(l, w, 0);
     leader_unlock_mu(l);

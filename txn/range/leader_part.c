@@ -355,6 +355,25 @@ static void note_waiting(struct leader *l, const struct leader_ref *ref,
     leader_unlock_mu(l);
 }
 
+/* T32: a merge may bring a participant that held no locks into the tablet of another one. They
+ * cannot share a lock epoch, so the attempt is aborted before it costs the transaction its locks. */
+static bool meets_own_participant(struct leader *l, const struct leader_ref *ref,
+                                  const struct leader_part *p, const struct leader_commit *c)
+{
+    struct idnode *n;
+    bool meets;
+
+    if (!c->blind || !ref->weak || !leader_retains_locks(l))
+        return false;
+    leader_lock_mu(l);
+    n = idmap_get(&l->txns, ref->id);
+    meets = n != NULL && !KEYTREE_OWNER(n, struct ltxn, node)->blind;
+    for (struct lcommit *lc = l->parts.n == 0 ? NULL : l->commits; lc != NULL; lc = lc->next)
+        meets |= lc->txn != NULL && lc->part != p->part && txn_id_eq(lc->txn->node.id, ref->id);
+    leader_unlock_mu(l);
+    return meets;
+}
+
 enum status leader_prepare(struct leader *l, struct leader_ref *ref, const struct leader_part *p,
                            struct leader_commit *c, struct leader_wait *w, struct err *err)
 {
@@ -367,6 +386,8 @@ enum status leader_prepare(struct leader *l, struct leader_ref *ref, const struc
         return st;
     if (!tt_is_void(now) && now.latest > p->since + REMEMBERED_NS)
         return aborted(err, "the commit is older than the retained commit records");
+    if (meets_own_participant(l, ref, p, c))
+        return aborted(err, "a tablet was split or merged during the transaction");
     st = leader_take_locks(l, ref, c, w, err);
     if (st != ST_OK && w->moved) {
         w->moved = false;

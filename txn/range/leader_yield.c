@@ -25,6 +25,7 @@ enum {
     LOCKS_MAX = 100000,      /* ... and so has one that has more, which nobody counts again */
     SIMULATED_LOCKS_MAX = 4,
     FIRM_PATIENCE_MS = 200, /* a round trip between continents, and a sync */
+    FIRM_ROUND_TRIPS = 2,   /* added to that if the transfer is optional */
     LOCK_BYTES = 11,        /* in the record, at most: a lock without its keys, */
     TXN_BYTES = 64,         /* a transaction without its locks, */
     CARRIED_BYTES = 17,     /* a split that has carried its locks, */
@@ -183,28 +184,33 @@ static bool say_locked(struct leader *l)
 }
 
 /* T32: the log has only the writes of a prepared participant, and a retry needs its lock epoch. */
-static bool may_need_locks_again(const struct leader *l, const struct lcommit *c)
+static bool may_need_locks_again(const struct leader *l)
 {
-    return c->kind == RECORD_PREPARE && c->txn != NULL && c->txn->weak && !c->txn->blind &&
-           leader_retains_locks(l);
+    for (const struct lcommit *c = l->commits; c != NULL; c = c->next)
+        if (!c->ended && c->kind == RECORD_PREPARE && c->txn != NULL && c->txn->weak &&
+            !c->txn->blind)
+            return leader_retains_locks(l);
+    return false;
 }
 
 /* T12: a commit over several groups counts on read locks here that the log does not hold. */
 static bool has_firm_locks(const struct leader *l)
 {
     for (const struct lcommit *c = l->commits; c != NULL; c = c->next)
-        if (!c->ended && (c->firm_until != 0 || may_need_locks_again(l, c)))
+        if (!c->ended && c->firm_until != 0)
             return true;
-    return l->n_firm > 0;
+    return l->n_firm > 0 || may_need_locks_again(l);
 }
 
 /* Locks that are firm when the term ends keep the next one from beginning until their time is over. Their commits end far sooner. */
-static bool awaits_firm_locks_locked(struct leader *l)
+static bool awaits_firm_locks_locked(struct leader *l, enum yield_need need)
 {
+    int64_t distance_ns = need == YIELD_OPTIONAL ? FIRM_ROUND_TRIPS * leader_rtt_ns(l) : 0;
+
     if (!has_firm_locks(l))
         return false;
     if (l->yield_mono == 0)
-        l->yield_mono = leader_mono(l) + (int64_t)FIRM_PATIENCE_MS * NS_PER_MS;
+        l->yield_mono = leader_mono(l) + (int64_t)FIRM_PATIENCE_MS * NS_PER_MS + distance_ns;
     return leader_mono(l) < l->yield_mono;
 }
 
@@ -254,6 +260,13 @@ static bool endangers_locks_locked(struct leader *l, size_t *out_n_txns)
     return false;
 }
 
+static enum yield_answer defer_locked(struct leader *l)
+{
+    l->yield_mono = 0;
+    leader_wake_events_locked(l); /* votes that were held back */
+    return YIELD_DEFERRED;
+}
+
 static enum yield_answer yield_locked(struct leader *l, enum yield_need need)
 {
     size_t n_txns = 0;
@@ -261,13 +274,14 @@ static enum yield_answer yield_locked(struct leader *l, enum yield_need need)
     if (need == YIELD_INQUIRY)
         return endangers_locks_locked(l, &n_txns) ? YIELD_DEFERRED : YIELD_SOON;
     if (need == YIELD_OPTIONAL && endangers_locks_locked(l, &n_txns) &&
-        !TXN_MUTATED(&l->o, transfer_not_deferred)) {
-        l->yield_mono = 0;
-        leader_wake_events_locked(l); /* votes that were held back */
-        return YIELD_DEFERRED;
-    }
-    if (awaits_firm_locks_locked(l) || !say_locked(l))
+        !TXN_MUTATED(&l->o, transfer_not_deferred))
+        return defer_locked(l);
+    if (awaits_firm_locks_locked(l, need))
         return YIELD_SOON;
+    if (need == YIELD_OPTIONAL && may_need_locks_again(l))
+        return defer_locked(l);
+    if (!say_locked(l))
+        return need == YIELD_OPTIONAL ? defer_locked(l) : YIELD_SOON;
     /* T21: an optional transfer leaves no transaction behind, if it logs a record at all. */
     ASSERT(l->n_handed == 0 || l->n_handed >= n_txns || l->stopped);
     atomic_store(&l->yields, true);

@@ -231,7 +231,7 @@ static enum status run_outcome(struct leader *l, struct request *rq, struct answ
     a->done = r->end.len == 0;
     a->resume = r->end;
     if (!rq->look)
-        return leader_outcome(l, rq->commit.id, w, &a->ts, err);
+        return leader_outcome(l, &rq->ref, rq->commit.id, w, &a->ts, err);
     return leader_look(l, rq->commit.id, w, &a->ts, err);
 }
 

@@ -216,6 +216,84 @@ static void distributed_commit_outwaits_a_reader(void **state)
     }
 }
 
+/* After a leader transfer a gateway may have to ask for the outcome of its own commit attempt. */
+static void own_query_for_the_outcome_keeps_the_locks(void **state)
+{
+    struct txn *t = begin_weak(1);
+    struct err err;
+    struct op op;
+
+    (void)state;
+    lock(t, "a");
+    txn_op_init(t, &op, REQUEST_OUTCOME, 0);
+    op.rq.ref = t->ref;
+    op.rq.commit.id = t->id;
+    op.rq.start = bytes_str("a");
+    assert_int_equal(op_run(&op, &err), ST_ABORT);
+    op_fini(&op);
+    assert_locked("a");
+    assert_int_equal(put_str(t, "a", "1"), ST_OK);
+    must_commit(t); /* the second attempt, under a new id */
+    assert_row("a", "1");
+}
+
+/* The commit was planned for two tablets, which were merged before its second PREPARE arrived. */
+static void participant_of_a_merged_tablet_leaves_the_locks_alone(void **state)
+{
+    const struct bytes anchors[] = {bytes_str("a"), bytes_str("x")};
+    const struct record_write write = {.key = anchors[1], .value = bytes_str("1")};
+    struct txn *t = begin_weak(1);
+    struct buf encoded = {0};
+    struct err err;
+    struct op op;
+
+    (void)state;
+    lock(t, "a");
+    record_put_anchors(&encoded, anchors, 2);
+    txn_op_init(t, &op, REQUEST_PREPARE, 0);
+    op.rq.start = write.key;
+    op.rq.part = (struct leader_part){
+        .id = t->id, .part = 1, .since = t->id.start, .anchors = buf_bytes(&encoded)};
+    op.rq.commit = (struct leader_commit){
+        .id = t->id, .until = TSTAMP_MAX, .blind = true, .writes = &write, .n_writes = 1};
+    assert_int_equal(op_run(&op, &err), ST_ABORT);
+    op_fini(&op);
+    buf_fini(&encoded);
+    assert_int_equal(put_str(t, "x", "1"), ST_OK);
+    must_commit(t);
+}
+
+static void *transfer_then_roll_back(void *arg)
+{
+    pause_s(0.1);
+    move_leader("m");
+    txn_rollback(arg);
+    return NULL;
+}
+
+/* The transfer begins while one participant is prepared and the other waits for a lock. */
+static void transfer_waits_for_a_participant_that_may_be_retried(void **state)
+{
+    struct txn *reader, *writer;
+    pthread_t thread;
+    char got[16];
+
+    (void)state;
+    split("f");
+    split("t");
+    reader = begin_rw(world_space(&w, 0));
+    writer = begin_weak(1);
+    (void)get_str(reader, "x", TXN_LOCK_SHARED, got, sizeof got);
+    lock(writer, "m");
+    assert_int_equal(put_str(writer, "m", "1"), ST_OK);
+    assert_int_equal(put_str(writer, "x", "1"), ST_OK);
+    pthread_create(&thread, NULL, transfer_then_roll_back, reader);
+    must_commit(writer);
+    pthread_join(thread, NULL);
+    txn_free(reader);
+    assert_row("x", "1");
+}
+
 int main(void)
 {
 #define WORLD_TEST(name) cmocka_unit_test_setup_teardown(name, calm_world_up, world_down)
@@ -225,6 +303,9 @@ int main(void)
         WORLD_TEST(range_lock_is_divided),
         WORLD_TEST(commit_fails_if_the_new_tablet_has_lost_the_locks),
         WORLD_TEST(distributed_commit_outwaits_a_reader),
+        WORLD_TEST(own_query_for_the_outcome_keeps_the_locks),
+        WORLD_TEST(participant_of_a_merged_tablet_leaves_the_locks_alone),
+        WORLD_TEST(transfer_waits_for_a_participant_that_may_be_retried),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
