@@ -93,7 +93,8 @@ static void check_agreement(const struct rules *u, const struct commit *x)
     for (uint32_t i = 0; i < x->n; i++) {
         known &= !parts[i].writes || parts[i].ballot[0] != 0;
         highest = parts[i].ts > highest ? parts[i].ts : highest;
-        if (x->s >= parts[i].until)
+        /* The bounds of a repeated attempt do not bind the attempt that committed. */
+        if (x->s >= parts[i].until && x->outcome != COMMIT_REPEATED)
             commit_breaks(u, x, "C5 agreement: committed above what a part allows");
     }
     if (known && x->s != highest)

@@ -255,8 +255,9 @@ struct sim_txn {
     size_t n_seen;
     struct sim_put {
         bool there;
-        uint64_t value; /* 0: deleted */
-    } put[KEYS];        /* what it wrote */
+        uint64_t value;    /* 0: deleted */
+    } put[KEYS];           /* what it wrote */
+    uint64_t undone[KEYS]; /* values that a savepoint took back; 0: none */
     tstamp from,
         until; /* the checker's: what it saw or wrote is of `from`, and was over at `until` */
 };
@@ -326,6 +327,7 @@ struct leadership {
 
 struct profile {
     uint32_t cluster_version; /* 0: the latest */
+    bool references;          /* writers of one key lock another, as for a foreign key (T30) */
     int64_t lease_ns; /* all that goes wrong lasts in proportion: short leases see more of it */
     double loss, duplicate, reorder, late;
     int64_t delay_min_ns, delay_max_ns;

@@ -52,6 +52,8 @@ static void suit_mutant(struct world *w)
     }
     if (m == TXN_MUTANT_locked_read_without_recheck)
         w->prof.preempt = 0.3;
+    if (m == TXN_MUTANT_fence_at_gateway_clock || m == TXN_MUTANT_fence_without_lock)
+        w->prof.references = true;
 }
 
 void fault_profile(struct world *w)
@@ -93,6 +95,7 @@ void fault_profile(struct world *w)
     p->splits = rng_chance(r, 0.3);
     if (w->o.seed % 8 == 6 && w->o.mutant.storage == 0 && w->o.mutant.txn == 0)
         p->cluster_version = VERSION_OLDEST;
+    p->references = w->o.seed % 5 == 2 && w->o.mutant.storage == 0 && w->o.mutant.txn == 0;
     choose_limits(w);
     choose_merges(w);
     suit_mutant(w);

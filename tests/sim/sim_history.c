@@ -363,6 +363,9 @@ static void check_put(struct world *w, const struct history *h, const struct sim
             sim_fail(w,
                      "a transaction at %lld has written %llu to %c, and the log has something else",
                      (long long)x->ts, (unsigned long long)x->put[k].value, (int)('a' + k));
+        if (x->undone[k] != 0 && value_at(h, k, x->ts) == x->undone[k])
+            sim_fail(w, "a transaction at %lld has committed a write to %c that it had undone",
+                     (long long)x->ts, (int)('a' + k));
     }
 }
 

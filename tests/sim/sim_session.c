@@ -13,12 +13,16 @@
 #include "txn/admin/admin.h"
 #include "txn/core/idmap.h"
 #include "txn/gateway/bulk_reads.h"
+#include "txn/gateway/key_fence.h"
+#include "txn/gateway/prefetch.h"
 #include "txn/space_int.h"
 
 enum {
     TRIES = 6,
     ROWS_MAX = 4,
-    WANTS_EVERY = 4,        /* seeds: attempts go by what those before them have wanted (T25) */
+    WANTS_EVERY = 4, /* seeds: attempts go by what those before them have wanted (T25) */
+    PARENT = 1,      /* keys: see profile.references */
+    CHILD = 4,
     LARGE_EVERY = 50,       /* values */
     LARGE_BYTES = 33 * 1024 /* more than a commit may have that hands its locks on (T11) */
 };
@@ -154,6 +158,24 @@ static void see_gap(struct session *s, const struct txn_scan_options *o, uint32_
         see(s, *next, 0);
 }
 
+/* T29: the scan that follows, the span below it, and keys that later reads may ask for. */
+static enum status prefetch(struct session *s, struct txn *t, const struct txn_scan_options *next,
+                            struct err *err)
+{
+    struct txn_scan_options below = {
+        .start = bytes_str("a"), .end = next->start, .lock = next->lock, .limit = next->limit};
+
+    txn_prefetch_begin(t);
+    txn_prefetch_scan(t, next);
+    txn_prefetch_scan(t, &below);
+    for (uint32_t i = any_key(s); i < KEYS; i++) {
+        uint8_t k = (uint8_t)('a' + i);
+
+        txn_prefetch_key(t, key_bytes(&k), next->lock);
+    }
+    return txn_prefetch_fetch(t, NULL, err);
+}
+
 static enum status scan(struct session *s, struct txn *t, struct err *err)
 {
     struct rng *r = &s->world->rng;
@@ -170,6 +192,8 @@ static enum status scan(struct session *s, struct txn *t, struct err *err)
     uint64_t n = 0;
     enum status st;
 
+    if (rng_chance(r, 0.2))
+        TRY(prefetch(s, t, &o, err));
     TRY(txn_scan_open(t, &o, &sc, err));
     while ((st = txn_scan_next(sc, &key, &value, err)) == ST_OK) {
         see_gap(s, &o, &next, (uint32_t)(key.ptr[0] - 'a'));
@@ -198,13 +222,27 @@ static enum status read_some(struct session *s, struct txn *t, struct err *err)
 
 /* -------- writes -------- */
 
+static enum status refer_to_parent(struct session *s, struct txn *t, struct err *err)
+{
+    uint8_t k = 'a' + PARENT;
+    struct mvcc_item item = {.key = key_bytes(&k)};
+    size_t n;
+
+    /* A read of an own write takes no KEY SHARE lock. */
+    return txn_get_many(t, &item, 1,
+                        s->own[PARENT].there ? TXN_LOCK_KEY_UPDATE : TXN_LOCK_KEY_SHARE, &s->mem,
+                        &n, err);
+}
+
 static enum status put(struct session *s, struct txn *t, uint32_t key, uint64_t value,
                        struct err *err)
 {
     uint8_t k = (uint8_t)('a' + key);
     struct buf b = {0};
-    enum status st;
+    enum status st = key == CHILD && s->world->prof.references ? refer_to_parent(s, t, err) : ST_OK;
 
+    if (st != ST_OK)
+        return st;
     buf_put_u64(&b, value);
     if (value % LARGE_EVERY == 1)
         memset(buf_extend(&b, LARGE_BYTES), 0, LARGE_BYTES);
@@ -228,6 +266,48 @@ out:
     return st;
 }
 
+/* T30: the remover of the parent reads the child without a lock, and that must stand until the
+ * commit, as a locking read does. */
+static enum status remove_parent(struct session *s, struct txn *t, struct err *err)
+{
+    uint8_t parent = 'a' + PARENT, child = 'a' + CHILD;
+    struct mvcc_item item = {.key = key_bytes(&parent)};
+    tstamp fence, snapshot;
+    size_t n;
+    enum status st;
+
+    TRY(txn_fence_keys(t, &item, 1, &s->mem, &fence, err));
+    item = (struct mvcc_item){.key = key_bytes(&child)};
+    snapshot = txn_fence_read_at(t, fence);
+    st = txn_get_many(t, &item, 1, fence != 0 ? TXN_LOCK_LOOSE : TXN_LOCK_SHARED, &s->mem, &n, err);
+    (void)txn_fence_read_at(t, snapshot); /* returns the fence */
+    TRY(st);
+    TRY(txn_fence_finish(t, err));
+    /* The read does not check that the fence still stands. A commit or a result does. */
+    TRY(txn_fence_keys(t, &(struct mvcc_item){.key = key_bytes(&parent)}, 1, &s->mem, &fence, err));
+    s->sees_at = 0;
+    see(s, CHILD, item.found ? value_of(item.value) : 0);
+    st = put(s, t, PARENT, 0, err);
+out:
+    return st;
+}
+
+/* T31: a split of a tablet in which the session's transaction may have locks or staged writes.
+ * Others then have time to contest them. */
+static void split_meanwhile(struct session *s)
+{
+    struct world *w = s->world;
+    struct txn_patience how = {.deadline_mono_ns = space_mono(s->node->space) + NS_PER_S / 2};
+    uint8_t k = (uint8_t)('a' + 1 + rng_below(&w->rng, KEYS - 1));
+    struct err err;
+
+    if (!w->prof.splits || w->healed || w->n_splits >= SPLITS_MAX || !rng_chance(&w->rng, 0.05))
+        return;
+    w->n_splits++;
+    if (txn_split(s->node->space, key_bytes(&k), rng_chance(&w->rng, 0.5), &how, &err) == ST_OK)
+        fiber_sleep(w, NULL, rng_between(&w->rng, 0, 100 * NS_PER_MS));
+}
+
 /* Many writes, mostly of new keys, some of which a savepoint takes back. Where the buffer spills
  * they are staged at once (T33). */
 static enum status write_many(struct session *s, struct txn *t, struct err *err)
@@ -246,6 +326,10 @@ static enum status write_many(struct session *s, struct txn *t, struct err *err)
             wrote = s->x.writes;
         }
         TRY(put(s, t, (first + i) % KEYS, ++w->n_values, err));
+        if (savepoint != 0)
+            s->x.undone[(first + i) % KEYS] = s->own[(first + i) % KEYS].value;
+        if (i >= KEYS / 2)
+            split_meanwhile(s);
         if (rng_chance(&w->rng, 0.1))
             fiber_sleep(w, NULL, rng_between(&w->rng, 0, 20 * NS_PER_MS));
     }
@@ -302,6 +386,23 @@ static void note(struct session *s)
         VEC_PUSH(w->txns, w->n_txns, w->cap_txns) = s->x;
 }
 
+/* T34: the commit of a guarded id needs no abort record to fail, because its locks are gone. No
+ * run is long enough for that record to be forgotten. */
+static void check_guard(struct session *s, struct txn *t)
+{
+    struct txn_patience how = {.deadline_mono_ns = space_mono(t->s) + NS_PER_S};
+    struct err err;
+    tstamp ts;
+
+    if (txn_outcome(t->s, s->x.id, &how, &ts, &err) != ST_ABORT)
+        return;
+    for (struct txn_part *p = &t->part; p != NULL; p = p->more)
+        if (p->at != 0 && p->term != 0 && txn_check_locks(p, &err) != ST_OK)
+            return;
+    if (!s->world->prof.lying_clock)
+        sim_fail(s->world, "a guarded id was reported as aborted, and has kept all its locks");
+}
+
 static enum status end_writer(struct session *s, struct txn *t, struct err *err)
 {
     struct world *w = s->world;
@@ -309,6 +410,8 @@ static enum status end_writer(struct session *s, struct txn *t, struct err *err)
     enum status st;
 
     s->named = rng_chance(&w->rng, 0.6) && txn_name(t, &s->x.id, err) == ST_OK;
+    if (s->named && t->name_guarded && rng_chance(&w->rng, 0.01))
+        check_guard(s, t);
     /* What was read need not be answered for before the commit, which has to lie above it. */
     st = s->x.writes && rng_chance(&w->rng, 0.2) ? commit_async(s, t, &ts, err)
                                                  : txn_commit_wait(t, &ts, err);
@@ -346,6 +449,7 @@ static enum status begin(struct session *s, struct txn_options *o, struct txn **
     enum status st = ST_OK;
 
     memset(s->own, 0, sizeof s->own);
+    memset(s->x.undone, 0, sizeof s->x.undone);
     s->named = false;
     s->x.n_seen = s->x.n_shown = 0;
     s->x.writes = false;
@@ -481,7 +585,8 @@ static enum status read_write(struct session *s, tstamp *io_age, struct err *err
     for (uint64_t i = 0; i < n; i++) {
         if (lockless)
             TRY(txn_snapshot(t, err));
-        TRY(read_some(s, t, err));
+        TRY(w->prof.references && rng_chance(&w->rng, 0.2) ? remove_parent(s, t, err)
+                                                           : read_some(s, t, err));
         if (rng_chance(&w->rng, 0.2))
             TRY(write_some(s, t, err));
         if (rng_chance(&w->rng, 0.1)) { /* its client is shown what there is so far */
@@ -492,6 +597,8 @@ static enum status read_write(struct session *s, tstamp *io_age, struct err *err
         if (rng_chance(&w->rng, 0.2)) /* its client thinks */
             fiber_sleep(w, NULL, rng_between(&w->rng, 0, 20 * NS_PER_MS));
     }
+    if (n > 0)
+        split_meanwhile(s);
     if (!s->changes_schema && rng_chance(&w->rng, 0.1))
         TRY(write_many(s, t, err));
     else if (n == 0 || s->changes_schema || rng_chance(&w->rng, 0.8))
