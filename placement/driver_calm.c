@@ -15,7 +15,7 @@ uint32_t driver_fingerprint(struct driver *d)
     node_id nodes[STORE_NODES_MAX];
     size_t n_nodes = store_node_ids(d->o.store, nodes), n_ranges = 0;
     struct wanted_range *ranges;
-    struct buf all = {0};
+    struct buf all = {0}, text = {0};
     struct arena mem;
     struct err err;
     uint32_t sum = 0;
@@ -26,7 +26,9 @@ uint32_t driver_fingerprint(struct driver *d)
         for (size_t i = 0; i < n_ranges; i++) {
             buf_put_bytes(&all, ranges[i].start);
             buf_put_bytes(&all, ranges[i].end);
-            policy_print(ranges[i].policy, &all);
+            buf_reset(&text);
+            policy_print(ranges[i].policy, &text);
+            buf_put_bytes(&all, buf_bytes(&text));
         }
         for (size_t i = 0; i < n_nodes; i++) {
             buf_put_u32(&all, nodes[i]);
@@ -34,6 +36,7 @@ uint32_t driver_fingerprint(struct driver *d)
         }
         sum = crc32c(0, all.ptr, all.len);
     }
+    buf_fini(&text);
     buf_fini(&all);
     arena_fini(&mem);
     return sum;
