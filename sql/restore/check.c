@@ -109,8 +109,11 @@ static enum status check_base_type(const struct restore_check *c, const struct o
                                    const struct object *now, struct err *err)
 {
     const struct domain *from = then->domain, *to = now->domain;
+    /* A shorter varchar cuts trailing blanks off without an error. */
+    bool shorter =
+        is_string(to->base) && to->typmod >= 0 && (from->typmod < 0 || to->typmod < from->typmod);
 
-    if (keeps_values(from->base, from->typmod, to->base, to->typmod))
+    if (!shorter && keeps_values(from->base, from->typmod, to->base, to->typmod))
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
                   "domain %s has base type %s, but had %s at the source", check_shown(c, then),
