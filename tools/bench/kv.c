@@ -18,7 +18,7 @@
 enum {
     LOAD_BATCH = 500,
     CUT_BATCH = 50,
-    SHARED_S = 300,
+    SHARED_S = 600,
     CLIENT_STACK = 256 * 1024,
     VALUE_MAX = 4096
 };
