@@ -113,8 +113,14 @@ static enum status ask_domains(struct ask *a, const struct rules_env *e, const s
         return rules_check_domains(e, row, err);
     err_clear(&why);
     st = rules_check_domains(e, row, &why);
-    return st == ST_OK ? ST_OK
-                       : tell_broken(a, &(struct constraint){.name = why.constraint}, row, err);
+    if (st == ST_OK)
+        return ST_OK;
+    if (strcmp(why.sqlstate, SQLSTATE_CHECK_VIOLATION) == 0 ||
+        strcmp(why.sqlstate, SQLSTATE_NOT_NULL_VIOLATION) == 0)
+        return tell_broken(a, &(struct constraint){.name = why.constraint}, row, err);
+    if (err != NULL) /* a check that could not be run says nothing about the row */
+        *err = why;
+    return st;
 }
 
 enum status ask_row(struct ask *a, const struct datum *row, struct err *err)
