@@ -41,6 +41,8 @@ static bool is_repeatable(const struct plan *p)
         bx_walk(p->filter[i], find_impure, &impure);
     for (size_t i = 0; i < p->scan.n_conds; i++)
         bx_walk(p->scan.conds[i], find_impure, &impure);
+    for (size_t i = 0; i < p->scan.gates.n; i++)
+        bx_walk(p->scan.gates.items[i], find_impure, &impure);
     return !impure;
 }
 

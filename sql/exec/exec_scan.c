@@ -229,6 +229,16 @@ static enum status build_spans(struct node *n, struct buf *key, struct err *err)
     return st;
 }
 
+static enum status build_unless_gated(struct node *n, struct buf *key, struct err *err)
+{
+    const struct bx_list *gates = &n->plan->scan.gates;
+    struct eval ev = node_eval(n);
+    bool pass;
+    enum status st = bx_all_true(gates->items, gates->n, &ev, &pass, err);
+
+    return st == ST_OK && pass ? build_spans(n, key, err) : st;
+}
+
 static void forget_lookups(struct lookups *l)
 {
     l->n = l->at = l->batch = 0;
@@ -252,7 +262,7 @@ enum status scan_start(struct node *n, struct err *err)
     row_put_start(&key, p->scan.rte->table, p->scan.index);
     /* The subqueries in the bounds may use the pool's buffers themselves. */
     n->run->o.pool->key2 = (struct buf){0};
-    TRY(build_spans(n, &key, err));
+    TRY(p->scan.gates.n == 0 ? build_spans(n, &key, err) : build_unless_gated(n, &key, err));
     n->started = true;
 out:
     buf_fini(&n->run->o.pool->key2);

@@ -436,7 +436,6 @@ static enum status plan_dml(struct planner *p, const struct dml *d, struct block
             TRY(plan_block(p, d->source, &n->dml.source));
         n->dml.blind = blind_upsert(d);
     } else {
-        TRY(plan_decorrelate(p, d->query));
         TRY(plan_from(p, d->query, &none, &n->child, &met));
         if (d->kind != DML_MERGE && d->query->n_rtes > 1)
             n->child = plan_lock(p, d->query, n->child, false);
@@ -465,9 +464,9 @@ static enum status plan_with(struct planner *p, struct with_query *w)
         return plan_dml(p, w->dml, &w->plan);
     if (w->n_mentions == 0 || plan_with_at_mention(w))
         return ST_OK;
-    if (w->step != NULL && plan_block(p, w->step, &w->step_plan) != ST_OK)
+    if (plan_block(p, w->query, &w->plan) != ST_OK)
         return ST_REJECT;
-    return plan_block(p, w->query, &w->plan);
+    return w->step != NULL ? plan_block(p, w->step, &w->step_plan) : ST_OK;
 }
 
 /* A statement sees the data as they were before it. Most read all that they need before they write; not so several
@@ -488,18 +487,22 @@ static bool needs_view(const struct bound *b)
 
 typedef enum status rewrite_fn(struct planner *p, struct query *q);
 
-/* The target of UPDATE and DELETE is locked as it is read, so their own block is not rewritten. */
+/* The target of UPDATE and DELETE must stay the first relation, so nothing is inlined into their
+ * own block. The join of MERGE decides which action applies, and is kept as it is. */
 static enum status rewrite_dml(struct planner *p, const struct dml *d, rewrite_fn *rewrite)
 {
     enum status st = ST_OK;
 
     if (d->source != NULL)
         TRY(rewrite(p, d->source));
-    if (rewrite == plan_simplify)
-        return plan_simplify(p, d->query);
+    if (rewrite == plan_simplify ||
+        (rewrite == plan_outer_joins && (d->kind == DML_UPDATE || d->kind == DML_DELETE)))
+        return rewrite(p, d->query);
     for (size_t i = 0; i < d->query->n_rtes; i++)
         if (d->query->rtes[i]->kind == RTE_QUERY)
             TRY(rewrite(p, d->query->rtes[i]->query));
+    if (rewrite == plan_unnest && d->kind != DML_INSERT)
+        TRY(plan_decorrelate(p, d->query));
 out:
     return st;
 }

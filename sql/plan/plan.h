@@ -125,6 +125,7 @@ struct plan {
             bool *entry_want;  /* what is decoded from the entry */
             struct bx **conds; /* what the path answers, for EXPLAIN */
             size_t n_conds;
+            struct bx_list gates; /* conditions that use no row: unless all hold, nothing is read */
         } scan;
         struct {
             const struct rte *rte;

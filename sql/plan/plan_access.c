@@ -5,42 +5,6 @@
 #include "sql/catalog/row.h"
 #include "sql/plan/plan_int.h"
 
-struct bx *plan_text_compare(struct planner *p, enum cmp_op op, struct bx *column, struct bx *k)
-{
-    struct bx *e = arena_zalloc(p->mem, sizeof *e);
-
-    e->kind = BX_FUNC;
-    e->type = TYPE_BOOL;
-    e->func.func = oper_same_type(op, TYPE_TEXT);
-    e->func.n = 2;
-    e->func.args = arena_alloc(p->mem, 2 * sizeof *e->func.args);
-    e->func.args[0] = column;
-    e->func.args[1] = k;
-    return e;
-}
-
-/* column LIKE 'abc%' lies in ['abc', 'abd'). */
-static void find_prefix(struct planner *p, const struct rte *r, const struct pool *pool, int column,
-                        struct access *a)
-{
-    for (size_t i = 0; i < pool->n; i++) {
-        struct prefix_range range;
-
-        if (pool->items[i].used || type_ops(r->types[column])->key_class != TYPE_TEXT ||
-            !plan_prefix_range(p, pool->items[i].e, &range) ||
-            access_column_of(r, range.text) != column)
-            continue;
-        if (a->n_derived > 0 && a->base.bound.low->konst.s.len >= range.low->konst.s.len)
-            continue; /* the longest prefix has the fewest rows */
-        a->derived[0] = plan_text_compare(p, CMP_GE, range.text, range.low);
-        a->derived[1] = plan_text_compare(p, CMP_LT, range.text, range.high);
-        a->n_derived = 2;
-        a->base.bound.low = range.low;
-        a->base.bound.high = range.high;
-        a->base.bound.high_open = true;
-    }
-}
-
 /* Parts in the order in which entries really stand: a non-unique index goes on with the primary key. */
 static size_t effective_parts(const struct table *t, const struct index *ix, struct index_part *out)
 {
@@ -157,7 +121,7 @@ static struct ordering ordering_of(const struct query *q, unsigned rte,
     for (i = order->from; i < order->n; i++) {
         const struct order_item *o = &order->items[i];
         const struct bx *e = order->exprs[o->target];
-        int column = access_column_at(w.r, e);
+        int column = access_column_of(w.r, e);
 
         if (at_one_row(&w))
             decided |= UINT64_C(1) << rte;
@@ -367,6 +331,17 @@ static void add_used(struct access *a, size_t cond, bool exact)
     a->used[a->n_used++] = (struct answered){.cond = cond, .exact = exact};
 }
 
+static void add_implied(struct access *a)
+{
+    for (size_t i = 0; i < a->base.n_implied; i++) {
+        size_t n = a->n_used;
+
+        add_used(a, a->base.implied[i]->cond, false);
+        if (a->n_used > n)
+            a->used[n].silent = a->base.implied[i]->shown != NULL;
+    }
+}
+
 /* What every row obeys that has an entry. */
 static void add_partial(struct planner *p, const struct rte *r, const struct pool *pool,
                         struct access *a)
@@ -391,7 +366,7 @@ static bool implies_base(const struct access *a, const struct path_set *set)
         for (size_t k = 0; k < set->n_used; k++)
             n += set->used[k] == a->base.used[i];
     }
-    return n == a->base.n_used && a->n_derived == 0;
+    return n == a->base.n_used && a->base.n_implied == 0;
 }
 
 static void add_or(struct access *a)
@@ -411,15 +386,13 @@ static void try_index(struct planner *p, struct search *w, const struct index *i
 
     a->index = ix;
     a->united = NULL;
-    a->n_ors = a->n_derived = a->n_used = 0;
+    a->n_ors = a->n_used = 0;
     a->base_implied = false;
     a->base.bound.parts = a->parts;
     access_bound(known, ix, &a->base);
-    if (a->base.bound.n_parts < ix->n_parts && a->base.bound.low == NULL &&
-        a->base.bound.high == NULL)
-        find_prefix(p, r, w->pool, ix->parts[a->base.bound.n_parts].column, a);
     for (size_t i = 0; i < a->base.n_used; i++)
         add_used(a, a->base.used[i], true);
+    add_implied(a);
     for (size_t i = 0; i < known->n_ors; i++) {
         if (access_or(p, known, &known->ors[i], ix, &a->ors[a->n_ors]))
             add_or(a);
@@ -535,7 +508,7 @@ static void plan_sets(struct planner *p, const struct access *a, struct plan *n)
 /* What the path answers is not asked again. */
 static void plan_conds(struct planner *p, struct pool *pool, const struct access *a, struct plan *n)
 {
-    struct bx **conds = arena_alloc(p->mem, (a->n_used + a->n_derived + 1) * sizeof *conds);
+    struct bx **conds = arena_alloc(p->mem, (a->n_used + a->base.n_implied + 1) * sizeof *conds);
 
     n->scan.conds = conds;
     for (size_t i = 0; i < a->n_used; i++) {
@@ -545,11 +518,34 @@ static void plan_conds(struct planner *p, struct pool *pool, const struct access
             conds[n->scan.n_conds++] = c->e;
         c->used = a->used[i].exact;
     }
-    for (size_t i = 0; i < a->n_derived; i++)
-        conds[n->scan.n_conds++] = a->derived[i];
+    for (size_t i = 0; i < a->base.n_implied; i++) {
+        const struct fact *f = a->base.implied[i];
+
+        pool->items[f->cond].sure = true; /* the range has counted its share */
+        if (f->shown != NULL)
+            conds[n->scan.n_conds++] = f->shown;
+    }
     for (size_t i = 0; i < pool->n; i++) { /* the rows that it joins have the value */
         if (pool->items[i].link > 0 && pool->items[pool->items[i].link - 1].used)
             pool->items[i].used = true;
+    }
+}
+
+/* Conditions that use no row are tested once, before anything is read. If one is false the whole
+ * join has no rows, so each of its tables that is read only once tests it again. */
+static void plan_gates(struct planner *p, struct pool *pool, uint64_t avail, struct plan *n)
+{
+    struct bx_list *gates = &n->scan.gates;
+
+    for (size_t i = 0; i < pool->n; i++) {
+        struct cond *c = &pool->items[i];
+
+        if (c->mask != 0 || (c->used && avail != 0) || plan_is_volatile(c->e))
+            continue;
+        if (gates->n == 0)
+            gates->items = arena_alloc(p->mem, pool->n * sizeof(struct bx *));
+        gates->items[gates->n++] = c->e;
+        c->used = true;
     }
 }
 
@@ -587,6 +583,7 @@ struct plan *access_plan(struct planner *p, const struct query *q, unsigned rte,
         n->scan.meant = p->meant != NULL ? p->meant : access_meant(p, pool, known);
     n->scan.entry_want = entry_columns(p, r, a);
     plan_conds(p, pool, a, n);
+    plan_gates(p, pool, avail, n);
     plan_take_filters(p, q, pool, known, n);
     return n;
 }

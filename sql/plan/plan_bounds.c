@@ -55,24 +55,14 @@ struct viewer {
     uint64_t avail; /* relations whose values are known */
 };
 
-static void note_volatile(void *arg, const struct bx *e, unsigned level)
-{
-    (void)level;
-    if (e->kind == BX_FUNC && e->func.func->volatility == FUNC_VOLATILE)
-        *(bool *)arg = true;
-}
-
 /* One value for the whole scan, whose items or which itself has a key code that compares with the column's. */
 static bool usable_value(const struct viewer *v, int column, const struct bx *value, bool items)
 {
-    bool changes = false;
-
     if (!one_key_class(items ? type_item_of(value->type) : value->type, v->r->types[column]))
         return false;
     if (value->kind == BX_CONST || value->kind == BX_PARAM)
         return true;
-    bx_walk(value, note_volatile, &changes);
-    return !changes && (plan_mask(v->q, value) & ~v->avail) == 0;
+    return !plan_is_volatile(value) && (plan_mask(v->q, value) & ~v->avail) == 0;
 }
 
 static bool compare_fact(const struct viewer *v, const struct bx *e, struct fact *out)
@@ -146,20 +136,16 @@ static bool subquery_fact(const struct viewer *v, struct bx *e, unsigned i, stru
     return true;
 }
 
-/* WHERE flag, and WHERE NOT flag */
-static bool flag_fact(const struct viewer *v, const struct bx *e, struct fact *out)
+/* WHERE flag, NOT flag, flag IS TRUE and flag IS FALSE */
+static bool flag_fact(const struct viewer *v, const struct bx *flag, bool wanted, struct fact *out)
 {
-    int column = access_column_at(v->r, e->kind == BX_NOT ? e->unary : e);
-    struct bx *value;
+    int column = access_column_at(v->r, flag);
 
     if (column < 0)
         return false;
-    value = arena_zalloc(v->p->mem, sizeof *value);
-    *value = (struct bx){.kind = BX_CONST, .type = TYPE_BOOL, .typmod = -1};
-    value->konst = (struct datum){.type = TYPE_BOOL, .b = e->kind != BX_NOT};
     *out = (struct fact){.column = column, .op = CMP_EQ, .n = 1};
     out->values = arena_alloc(v->p->mem, sizeof(struct bx *));
-    out->values[0] = value;
+    out->values[0] = plan_constant(v->p, (struct datum){.type = TYPE_BOOL, .b = wanted});
     return true;
 }
 
@@ -168,7 +154,10 @@ static bool fact_of(const struct viewer *v, struct bx *e, struct fact *out)
     if (e->kind == BX_SUBQUERY)
         return e->subquery->n_left == 1 && subquery_fact(v, e, 0, out);
     if (e->kind == BX_VAR || (e->kind == BX_NOT && e->unary->kind == BX_VAR))
-        return flag_fact(v, e, out);
+        return flag_fact(v, e->kind == BX_VAR ? e : e->unary, e->kind == BX_VAR, out);
+    if (e->kind == BX_TEST && !e->test.negated &&
+        (e->test.test == TEST_TRUE || e->test.test == TEST_FALSE))
+        return flag_fact(v, e->test.arg, e->test.test == TEST_TRUE, out);
     if (e->kind == BX_ANY)
         return any_fact(v, e, out);
     if (e->kind == BX_FUNC)
@@ -192,6 +181,20 @@ static bool fact_of(const struct viewer *v, struct bx *e, struct fact *out)
         }
     }
     return out->column >= 0;
+}
+
+/* Adds at most two facts. */
+static void learn(const struct viewer *v, struct bx *e, size_t cond, struct fact *facts,
+                  size_t *io_n)
+{
+    struct fact found[2];
+    size_t n = fact_of(v, e, found) ? 1 : plan_implied_ranges(v->p, v->r, e, found);
+
+    for (size_t i = 0; i < n; i++) {
+        found[i].cond = cond;
+        if (!found[i].implied || usable_value(v, found[i].column, found[i].values[0], false))
+            plan_add_fact(v->p, v->q, facts, io_n, &found[i]);
+    }
 }
 
 /* OR, multiplied out: each side a list of conditions that hold together. */
@@ -281,6 +284,16 @@ static bool multiply_out(struct planner *p, struct bx **e, struct sides *out)
     return true;
 }
 
+/* The conditions that may have two facts. */
+static size_t n_calls(const struct side *side)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < side->n; i++)
+        n += side->conds[i]->kind == BX_FUNC;
+    return n;
+}
+
 /* False if a side says nothing about the relation: then the OR bounds no index of it. */
 static bool known_or(const struct viewer *v, struct bx **e, size_t cond, struct known_or *out)
 {
@@ -294,15 +307,10 @@ static bool known_or(const struct viewer *v, struct bx **e, size_t cond, struct 
         struct known_side *side = &out->sides[i];
 
         side->n_conds = sides.items[i].n;
-        side->facts = arena_alloc(v->p->mem, (side->n_conds + 1) * sizeof *side->facts);
-        for (size_t k = 0; k < side->n_conds; k++) {
-            struct fact *f = &side->facts[side->n];
-
-            if (fact_of(v, sides.items[i].conds[k], f)) {
-                f->cond = cond;
-                side->n++;
-            }
-        }
+        side->facts = arena_alloc(v->p->mem, (side->n_conds + n_calls(&sides.items[i]) + 1) *
+                                                 sizeof *side->facts);
+        for (size_t k = 0; k < side->n_conds; k++)
+            learn(v, sides.items[i].conds[k], cond, side->facts, &side->n);
         if (side->n == 0)
             return false;
     }
@@ -335,7 +343,7 @@ void access_learn(struct planner *p, const struct query *q, unsigned rte, const 
 {
     struct viewer v = {p, q, q->rtes[rte], avail};
 
-    *out = (struct known){.facts = arena_alloc(p->mem, (pool->n + 1) * sizeof *out->facts)};
+    *out = (struct known){.facts = arena_alloc(p->mem, (2 * pool->n + 1) * sizeof *out->facts)};
     for (size_t i = 0; i < pool->n; i++) {
         const struct cond *c = &pool->items[i];
 
@@ -344,8 +352,8 @@ void access_learn(struct planner *p, const struct query *q, unsigned rte, const 
         if (c->e->kind == BX_OR) {
             out->n_ors += out->n_ors < KNOWN_ORS_MAX &&
                           known_or(&v, &pool->items[i].e, i, &out->ors[out->n_ors]);
-        } else if (fact_of(&v, c->e, &out->facts[out->n])) {
-            out->facts[out->n++].cond = i;
+        } else {
+            learn(&v, c->e, i, out->facts, &out->n);
         }
     }
     learn_row_in(&v, pool, out);
@@ -359,7 +367,8 @@ struct view {
     const struct known *known;
     const struct index *ix;
     struct path *out;
-    size_t n_side; /* of the facts used: from the side */
+    size_t n_side;  /* conditions of the side that the bound answers */
+    bool uses_side; /* or that narrow it */
 };
 
 static const struct fact *nth_fact(const struct view *v, size_t i)
@@ -374,8 +383,12 @@ static const struct fact *nth_fact(const struct view *v, size_t i)
 static void use_fact(struct view *v, size_t i)
 {
     const struct fact *f = nth_fact(v, i);
+    bool of_side = v->side != NULL && i < v->side->n;
 
-    if (v->side != NULL && i < v->side->n)
+    v->uses_side |= of_side;
+    if (f->implied)
+        v->out->implied[v->out->n_implied++] = f;
+    else if (of_side)
         v->n_side++;
     else if (!f->lossy)
         v->out->used[v->out->n_used++] = f->cond;
@@ -484,7 +497,7 @@ bool access_or(struct planner *p, const struct known *known, const struct known_
         struct scan_bound *bound = &out->set.bounds[out->set.n++];
 
         find_bound(&v);
-        if (v.n_side == 0)
+        if (!v.uses_side)
             return false;
         out->exact &= v.n_side == o->sides[i].n_conds;
         if (i == 0) {

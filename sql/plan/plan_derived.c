@@ -58,9 +58,14 @@ static bool has_no_index(void *arg, struct bx **operand)
 
 bool plan_can_seek(struct planner *p, const struct query *q, const struct bx *e, uint64_t relations)
 {
+    struct prefix_range range;
+
     if (e->kind == BX_IN || e->kind == BX_ANY ||
         (e->kind == BX_FUNC && e->func.func->cmp != CMP_NONE))
         return !bx_each(e, has_no_index, &(struct seek){p, q, relations});
+    if (e->kind == BX_FUNC && e->func.n >= 2 && e->func.func->routine == NULL &&
+        (plan_prefix_range(p, e, &range) || plan_late_prefix_range(p, e, &range)))
+        return !has_no_index(&(struct seek){p, q, relations}, &range.text);
     for (size_t i = 0; (e->kind == BX_AND || e->kind == BX_OR) && i < e->list.n; i++)
         if (plan_can_seek(p, q, e->list.items[i], relations))
             return true;

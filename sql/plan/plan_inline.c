@@ -81,12 +81,12 @@ static bool is_simple(const struct query *q)
     if (q->kind != QUERY_SELECT || q->from == NULL || q->correlated || q->through_with ||
         q->grouped || q->having != NULL || q->n_windows > 0 || q->target_calls.n > 0 ||
         q->n_withs > 0 || q->distinct || q->n_distinct_on > 0 || q->n_order > 0 ||
-        q->limit != NULL || q->offset != NULL || has_locks(q))
+        q->limit != NULL || q->offset != NULL)
         return false;
     for (size_t i = 0; i < q->n_rtes; i++)
         if ((q->inner_only >> i & 1) == 0 && q->rtes[i]->kind != RTE_TABLE)
             return false;
-    return from_is_movable(q) && all_movable(q->where, q->n_where) &&
+    return jtree_is_movable(q->from) && all_movable(q->where, q->n_where) &&
            all_movable(q->targets, q->n_targets);
 }
 
@@ -257,7 +257,8 @@ static void try_inline(struct planner *p, struct query *q, unsigned rte, const s
 {
     struct position at;
 
-    if (q->n_rtes + inner->n_rtes > BIND_RTES_MAX || !is_simple(inner))
+    if (q->n_rtes + inner->n_rtes > BIND_RTES_MAX || !is_simple(inner) ||
+        (has_locks(inner) && !q->rtes[rte]->locks_below))
         return;
     at = find_position(q, rte);
     query_walk(q, want_column, q->rtes[rte]);
@@ -279,8 +280,7 @@ enum status plan_inline(struct planner *p, struct query *q)
             continue;
         TRY(plan_check(p));
         TRY(plan_inline(p, q->rtes[i]->query));
-        if (!has_locks(q))
-            try_inline(p, q, i, q->rtes[i]->query);
+        try_inline(p, q, i, q->rtes[i]->query);
     }
 out:
     return st;

@@ -17,6 +17,7 @@
 #define GUESS_LIST             0.06 /* at most, of a list of values: always better than all rows */
 #define GUESS_PARTIAL          0.1  /* of the rows have an entry in a partial index */
 #define GUESS_WITH_ROWS        100.0
+#define GUESS_RECURSION_GROWTH 10.0 /* rows in a round of WITH RECURSIVE, for each of the first */
 #define GUESS_CALL_ROWS        10.0 /* of a function among the targets, for each row */
 #define GUESS_ARRAY_ITEMS      10   /* of an array that is not known yet */
 #define GUESS_LATE             4.0 /* how much later rows may come than they would if they were spread evenly */
@@ -108,6 +109,13 @@ static inline bool ordering_helps(const struct ordering *o, const struct wanted_
 struct plan *plan_new(struct planner *p, enum plan_kind kind);
 /* A node with its child's rows and cost. */
 struct plan *plan_over(struct planner *p, enum plan_kind kind, struct plan *child);
+/* plan_expr.c: new expressions. A comparison is one of two values of b's type. */
+struct bx *plan_constant(struct planner *p, struct datum value);
+struct bx *plan_integer(struct planner *p, int32_t value);
+struct bx *plan_call(struct planner *p, const struct func *f, struct bx *const *args, size_t n);
+struct bx *plan_compare(struct planner *p, enum cmp_op op, struct bx *a, struct bx *b);
+/* True if e calls a volatile function, also in a subquery. */
+bool plan_is_volatile(const struct bx *e);
 uint64_t plan_mask(const struct query *q, const struct bx *e);
 void pool_add(struct planner *p, struct pool *pool, const struct query *q, struct bx *e);
 /* plan_derive.c: a = b and a = 1 make b = 1. The former stand in `links`, where the new ones go, the latter in `fixed`, which may be the same;
@@ -173,8 +181,18 @@ struct fact {
     bool in_rows;        /* of a subquery, likewise */
     unsigned sub_column; /* in_rows: of the subquery */
     bool lossy;          /* the condition says more, and stays a filter */
+    bool implied;        /* a range that may be wider than its condition, likewise */
+    struct bx *shown;    /* implied: what EXPLAIN prints for it; NULL: the condition */
     size_t cond;         /* of the pool */
 };
+
+/* plan_ranges.c: returns the number of bounds that the condition implies for a column of r. Their
+ * values may depend on any relation. */
+size_t plan_implied_ranges(struct planner *p, const struct rte *r, const struct bx *e,
+                           struct fact out[2]);
+/* Appends the fact, or merges it with a bound on the same end of the same column. */
+void plan_add_fact(struct planner *p, const struct query *q, struct fact *facts, size_t *io_n,
+                   const struct fact *f);
 
 /* The conditions of a pool as far as they bound one relation. */
 enum { KNOWN_ORS_MAX = 4 }; /* more stay filters */
@@ -201,6 +219,8 @@ struct path {
     struct scan_bound bound;
     size_t used[CATALOG_KEY_PARTS_MAX + 1];
     size_t n_used;
+    const struct fact *implied[2]; /* the ends of its range that answer no condition */
+    size_t n_implied;
 };
 struct path_set {
     struct scan_set set;
@@ -227,8 +247,7 @@ bool partial_replaces(struct planner *p, const struct query *q, const struct rte
                       const struct index *ix, const struct pool *pool, uint16_t column);
 
 /* plan_access.c */
-enum { ANSWERED_MAX = (KNOWN_ORS_MAX + 1) * (CATALOG_KEY_PARTS_MAX + 2) };
-struct bx *plan_text_compare(struct planner *p, enum cmp_op op, struct bx *column, struct bx *k);
+enum { ANSWERED_MAX = (KNOWN_ORS_MAX + 1) * (CATALOG_KEY_PARTS_MAX + 2) + 2 };
 /* No subquery and no volatile function: asked twice of one row it gives one value. */
 bool access_is_steady(const struct bx *e);
 /* Which of the scan's filters can be asked of entries, before anything is copied or looked up. */
@@ -252,8 +271,6 @@ struct access {
     size_t n_used;
     bool point, index_only, reverse;
     struct ordering ordering;
-    struct bx *derived[2]; /* a range that LIKE 'abc%' implies; LIKE itself stays a filter */
-    size_t n_derived;
     struct access_union *united; /* several paths, and nothing of the above but used; NULL: one */
     double rows;                 /* that it meets */
     double cost;                 /* of reading all of them */
@@ -367,6 +384,8 @@ struct prefix_range {
     struct bx *text, *low, *high;
 };
 bool plan_prefix_range(struct planner *p, const struct bx *e, struct prefix_range *out);
+/* The same for a pattern that is no constant: the bounds are computed at execution. */
+bool plan_late_prefix_range(struct planner *p, const struct bx *e, struct prefix_range *out);
 
 /* plan_limit.c */
 /* Sets o->ties. */
@@ -439,6 +458,8 @@ void plan_reduce_outer_joins(struct planner *p, struct query *copy);
 struct query *plan_derived_of(const struct rte *r);
 /* plan_pushdown.c: conditions of the block move into its derived tables, and on from there. Before any subquery becomes a join. */
 enum status plan_pushdown(struct planner *p, struct query *q) MRD_CHECKED;
+/* Conditions of HAVING that only use grouping keys move to WHERE. */
+void plan_push_having(struct planner *p, struct query *q);
 /* Appends to WHERE, unless the condition is there already. The old array is left unchanged. */
 void plan_add_where(struct planner *p, struct query *q, struct bx *e);
 /* A copy to which conditions and an order can be added. It shares all expressions. */

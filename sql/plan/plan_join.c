@@ -61,7 +61,9 @@ static enum status plan_rte(struct planner *p, const struct query *q, unsigned r
         if (!plan_with_at_mention(r->with)) {
             n = plan_new(p, PLAN_WITH);
             n->rel.rte = r;
-            n->rows = n->cost = GUESS_WITH_ROWS;
+            n->rows = n->cost = r->self && r->with->plan != NULL
+                                    ? r->with->plan->root->rows * GUESS_RECURSION_GROWTH
+                                    : GUESS_WITH_ROWS;
             break;
         }
         /* fall through */
@@ -539,6 +541,8 @@ static enum status measure(struct planner *p, const struct query *q, struct unit
     if (u->j->kind == JTREE_RTE && q->rtes[u->j->rte]->kind == RTE_TABLE) {
         access_choose(p, q, u->j->rte, pool, avail, &no_order, &a);
         u->rows = plan_relation_rows(p, q, u->j->rte, pool, avail);
+        if ((a.n_ors > 0 || a.base.n_implied > 0) && a.rows < u->rows)
+            u->rows = a.rows; /* the path has found more in the conditions than their shares show */
         u->cost = u->cost_in_order = a.cost;
         u->keeps_order = order->n == 0;
         if (order->n > 0) {

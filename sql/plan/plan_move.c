@@ -38,6 +38,11 @@ struct bx *plan_copy(struct planner *p, const struct bx *e,
         out->minmax.items = duplicate(p, e->minmax.items, e->minmax.n * sizeof(struct bx *));
     else if (e->kind == BX_CASE)
         out->kase.whens = duplicate(p, e->kase.whens, e->kase.n * sizeof *e->kase.whens);
+    if (e->kind == BX_SUBQUERY && e->subquery->n_left > 0) { /* both share the plan and its rows */
+        out->subquery = duplicate(p, e->subquery, sizeof *e->subquery);
+        out->subquery->left =
+            duplicate(p, e->subquery->left, e->subquery->n_left * sizeof(struct bx *));
+    }
     return bx_each(out, copy_child, &(struct copying){p, leaf, arg}) ? out : NULL;
 }
 
@@ -105,7 +110,8 @@ struct jtree *moved_jtree(struct move *m, const struct jtree *j, unsigned n_befo
 static void note_unmovable(void *arg, const struct bx *e, unsigned level)
 {
     (void)level;
-    if ((e->kind == BX_SUBQUERY && (e->subquery->correlated || e->subquery->n_left > 0)) ||
+    if ((e->kind == BX_SUBQUERY &&
+         (e->subquery->correlated || (e->subquery->n_left > 0 && e->subquery->plan == NULL))) ||
         (e->kind == BX_FUNC && e->func.func->volatility == FUNC_VOLATILE))
         *(bool *)arg = true;
 }

@@ -101,9 +101,11 @@ static bool links_column(const struct link *l, const struct rte *r, int column)
                                 access_column_of(r, l->cond->func.args[1]) == column);
 }
 
-/* Columns that are a key together let one row pass, however few values each of them has: the last link makes up for what the others
- * have taken too much. */
-static void correct_key(struct ordering_work *w, const struct rte *r, const struct index *ix)
+/* Equalities between two units that cover a key let one row pass, however few values each column
+ * has: the last link makes up for the others. The columns of a table that links two others are
+ * joined to different units, and stay independent. */
+static void correct_key(struct ordering_work *w, const struct rte *r, const struct index *ix,
+                        uint64_t units)
 {
     double wanted = 1 / plan_table_rows(w->p, r), share = 1;
     struct link *last = NULL;
@@ -111,7 +113,7 @@ static void correct_key(struct ordering_work *w, const struct rte *r, const stru
 
     for (size_t k = 0; k < ix->n_parts; k++) {
         for (size_t i = 0; i < w->n_links; i++) {
-            if (!links_column(&w->links[i], r, ix->parts[k].column))
+            if (w->links[i].units != units || !links_column(&w->links[i], r, ix->parts[k].column))
                 continue;
             last = &w->links[i];
             share *= last->share;
@@ -132,8 +134,9 @@ static void correct_keys(struct ordering_work *w)
         for (size_t k = 0; r != NULL && r->kind == RTE_TABLE && k < r->table->n_indexes; k++) {
             const struct index *ix = &r->table->indexes[k];
 
-            if (ix->unique && !ix->partial && ix->n_parts > 1)
-                correct_key(w, r, ix);
+            for (size_t l = 0; ix->unique && !ix->partial && ix->n_parts > 1 && l < w->n_links; l++)
+                if (links_column(&w->links[l], r, ix->parts[0].column))
+                    correct_key(w, r, ix, w->links[l].units);
         }
     }
 }

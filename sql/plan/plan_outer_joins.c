@@ -7,42 +7,75 @@
  */
 #include "sql/plan/plan_int.h"
 
+/* The relation of q that a variable belongs to, if it stands `level` blocks further in. */
+static uint64_t relation_of(const struct query *q, const struct bx *var, unsigned level)
+{
+    struct bx own = *var;
+
+    own.var.level = 0;
+    return var->var.level == level ? plan_mask(q, &own) : 0;
+}
+
 /* The relations whose NULL-extended row makes e NULL. */
-static uint64_t null_if_null(const struct query *q, const struct bx *e)
+static uint64_t null_if_null(const struct query *q, const struct bx *e, unsigned level)
 {
     uint64_t mask = 0;
 
     if (e->kind == BX_VAR)
-        return plan_mask(q, e);
+        return relation_of(q, e, level);
     if (e->kind == BX_CAST)
-        return null_if_null(q, e->cast.arg);
+        return null_if_null(q, e->cast.arg, level);
     if (e->kind == BX_NOT)
-        return null_if_null(q, e->unary);
+        return null_if_null(q, e->unary, level);
     if (e->kind == BX_IN && e->in.n > 0)
-        return null_if_null(q, e->in.arg);
+        return null_if_null(q, e->in.arg, level);
     if (e->kind != BX_FUNC || e->func.func->lax || e->func.func->routine != NULL)
         return 0;
     for (size_t i = 0; i < e->func.n; i++)
-        mask |= null_if_null(q, e->func.args[i]);
+        mask |= null_if_null(q, e->func.args[i], level);
+    return mask;
+}
+
+static uint64_t rejected_by(const struct query *q, const struct bx *e, unsigned level);
+
+/* IN needs an equal row. EXISTS needs a row that passes its WHERE, unless it aggregates. */
+static uint64_t rejected_by_subquery(const struct query *q, const struct subquery *s,
+                                     unsigned level)
+{
+    const struct query *inner = s->query;
+    uint64_t mask = 0;
+
+    if (s->negated ||
+        (s->kind != SUBQUERY_EXISTS && s->kind != SUBQUERY_IN && s->kind != SUBQUERY_ANY))
+        return 0;
+    for (size_t i = 0; i < s->n_left; i++)
+        if (s->cmp[i]->cmp == CMP_EQ && s->equal == NULL && !s->cmp[i]->lax)
+            mask |= null_if_null(q, s->left[i], level);
+    if (inner->kind != QUERY_SELECT || inner->grouped || inner->having != NULL)
+        return mask;
+    for (size_t i = 0; i < inner->n_where; i++)
+        mask |= rejected_by(q, inner->where[i], level + 1);
     return mask;
 }
 
 /* The relations whose NULL-extended row does not pass the condition. */
-static uint64_t rejected_by(const struct query *q, const struct bx *e)
+static uint64_t rejected_by(const struct query *q, const struct bx *e, unsigned level)
 {
     uint64_t any = 0, all = UINT64_MAX;
 
     if (e->kind == BX_TEST) {
         bool passes_null = (e->test.test == TEST_NULL || e->test.test == TEST_UNKNOWN);
 
-        return passes_null != e->test.negated ? 0 : null_if_null(q, e->test.arg);
+        return passes_null != e->test.negated ? 0 : null_if_null(q, e->test.arg, level);
     }
     if (e->kind == BX_ANY && !e->any.all && !e->any.op->lax)
-        return null_if_null(q, e->any.arg);
+        return null_if_null(q, e->any.arg, level);
+    if (e->kind == BX_SUBQUERY)
+        return rejected_by_subquery(q, e->subquery, level);
     if (e->kind != BX_AND && e->kind != BX_OR)
-        return null_if_null(q, e);
+        return null_if_null(q, e, level);
     for (size_t i = 0; i < e->list.n; i++) {
-        uint64_t mask = rejected_by(q, e->list.items[i]);
+        uint64_t mask = rejected_by(q, e->list.items[i], level);
 
         any |= mask;
         all &= mask;
@@ -55,7 +88,7 @@ static uint64_t rejected_by_all(const struct query *q, struct bx *const *conds, 
     uint64_t mask = 0;
 
     for (size_t i = 0; i < n; i++)
-        mask |= rejected_by(q, conds[i]);
+        mask |= rejected_by(q, conds[i], 0);
     return mask;
 }
 

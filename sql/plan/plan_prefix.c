@@ -7,9 +7,9 @@
 
 enum { PREFIX_MAX = 1024 }; /* bytes; more would hardly narrow a range */
 
-static bool is_text_constant(const struct bx *e)
+static bool is_string_constant(const struct bx *e)
 {
-    return e->kind == BX_CONST && !e->konst.null && e->type == TYPE_TEXT;
+    return e->kind == BX_CONST && !e->konst.null && (e->type == TYPE_TEXT || e->type == TYPE_BYTEA);
 }
 
 static bool is_builtin(const struct bx *e, const char *name, size_t n_args)
@@ -18,31 +18,79 @@ static bool is_builtin(const struct bx *e, const char *name, size_t n_args)
            strcmp(e->func.func->name, name) == 0;
 }
 
-static struct bytes prefix_of_like(const struct bx *e, struct arena *mem)
-{
-    struct bytes pattern = e->func.args[1]->konst.s, none = {0};
-    struct err ignored; /* the execution reports it */
-    bool exact;
+struct prefix {
+    struct bytes start;
+    bool exact; /* nothing follows it */
+};
 
-    if (e->func.n == 3 &&
-        (!is_text_constant(e->func.args[2]) ||
-         like_escape(pattern, e->func.args[2]->konst.s, mem, &pattern, &ignored) != ST_OK))
-        return none;
-    return like_prefix(pattern, '\\', mem, &exact);
+static struct prefix prefix_of_like(struct bytes pattern, const struct datum *escape,
+                                    struct arena *mem)
+{
+    struct prefix out = {0};
+    struct err ignored; /* the execution reports it */
+
+    if (escape == NULL || like_escape(pattern, escape->s, mem, &pattern, &ignored) == ST_OK)
+        out.start = like_prefix(pattern, '\\', mem, &out.exact);
+    return out;
 }
 
-/* The literal characters after a leading ^. SIMILAR TO makes ^(?:...)$ of its pattern, and psql
- * makes ^(...)$. */
+/* Up to the first character that may have another case. */
+static struct prefix without_letters(struct prefix all)
+{
+    size_t len = 0;
+
+    while (len < all.start.len && all.start.ptr[len] < 0x80 && !isalpha(all.start.ptr[len]))
+        len++;
+    return (struct prefix){.start = bytes_of(all.start.ptr, len)};
+}
+
+/* Where the group that begins at `from` ends, or else the expression. SIZE_MAX if it has
+ * alternatives of its own, or a syntax in which parentheses and bars may mean something else. */
+static size_t end_of_sequence(struct bytes re, size_t from)
+{
+    size_t depth = 0;
+
+    for (size_t i = from; i < re.len; i++) {
+        uint8_t c = re.ptr[i];
+        bool is_comment = c == '#' && i > 0 && re.ptr[i - 1] == '?';
+        bool is_control = c == '\\' && i + 1 < re.len && isalpha(re.ptr[i + 1]) &&
+                          strchr("dDsSwW", re.ptr[i + 1]) == NULL;
+
+        if (c == '[' || is_comment || is_control || (c == '|' && depth == 0))
+            return SIZE_MAX;
+        if (c == ')' && depth-- == 0)
+            return i;
+        depth += c == '(';
+        i += c == '\\';
+    }
+    return re.len;
+}
+
+/* Where the characters after a leading ^ begin. SIMILAR TO makes ^(?:...)$ of its pattern, and psql
+ * makes ^(...)$. 0: not all matches begin there. */
+static size_t start_of_regex(struct bytes re)
+{
+    bool has_bar = memchr(re.ptr, '|', re.len) != NULL;
+    size_t inside = bytes_starts(re, bytes_str("^(?:")) ? 4 : 2, end;
+
+    if (!bytes_starts(re, bytes_str("^")) || (has_bar && end_of_sequence(re, 1) != re.len))
+        return 0;
+    if (!bytes_starts(re, bytes_str("^(")))
+        return 1;
+    if (!has_bar && re.ptr[re.len - 1] == '$' && memchr(re.ptr, ')', re.len) == re.ptr + re.len - 2)
+        return inside;
+    end = end_of_sequence(re, inside);
+    return end < re.len && (end + 1 == re.len || strchr("*?{(", re.ptr[end + 1]) == NULL) ? inside
+                                                                                          : 0;
+}
+
 static struct bytes prefix_of_regex(struct bytes re, struct arena *mem)
 {
     uint8_t *prefix = arena_alloc(mem, re.len + 1);
-    size_t n = 0, last = 0, i = 1;
+    size_t n = 0, last = 0, i = start_of_regex(re);
 
-    if (!bytes_starts(re, bytes_str("^")) || memchr(re.ptr, '|', re.len) != NULL)
+    if (i == 0)
         return bytes_of(prefix, 0);
-    if (bytes_starts(re, bytes_str("^(")) && re.ptr[re.len - 1] == '$' &&
-        memchr(re.ptr, ')', re.len) == re.ptr + re.len - 2)
-        i = bytes_starts(re, bytes_str("^(?:")) ? 4 : 2;
     for (; i < re.len; i++) {
         uint8_t c = re.ptr[i];
 
@@ -60,34 +108,42 @@ static struct bytes prefix_of_regex(struct bytes re, struct arena *mem)
     return bytes_of(prefix, i < re.len && re.ptr[i] == '(' ? last : n);
 }
 
-/* Returns the text whose start is fixed, or NULL. */
-static struct bx *find_prefix(const struct bx *e, struct arena *mem, struct bytes *out)
+static bool is_starts_with(const struct bx *e)
 {
-    struct bx *text;
-
-    if (e->kind != BX_FUNC || e->func.n < 2 || !is_text_constant(e->func.args[1]))
-        return NULL;
-    text = e->func.args[0];
-    *out = e->func.args[1]->konst.s;
-    if (e->func.func == func_like(false, e->func.n == 3))
-        *out = prefix_of_like(e, mem);
-    else if (is_builtin(e, "~", 2))
-        *out = prefix_of_regex(*out, mem);
-    else if (e->func.func->cmp == CMP_EQ && is_builtin(text, "left", 2))
-        text = text->func.args[0];
-    else if (!is_builtin(e, "starts_with", 2) && !is_builtin(e, "^@", 2))
-        return NULL;
-    return out->len > 0 ? text : NULL;
+    return is_builtin(e, "starts_with", 2) || is_builtin(e, "^@", 2);
 }
 
-static struct bx *text_constant(struct arena *mem, struct bytes value)
+/* Returns the string whose start is fixed, or NULL. */
+static struct bx *find_prefix(const struct bx *e, struct arena *mem, struct prefix *out)
 {
-    struct bx *k = arena_zalloc(mem, sizeof *k);
+    const struct datum *escape;
+    struct bx *text;
 
-    k->kind = BX_CONST;
-    k->type = TYPE_TEXT;
-    k->konst = (struct datum){.type = TYPE_TEXT, .s = value};
-    return k;
+    if (e->kind != BX_FUNC || e->func.n < 2 || !is_string_constant(e->func.args[1]) ||
+        (e->func.n > 2 &&
+         (!is_string_constant(e->func.args[2]) || e->func.args[2]->type != TYPE_TEXT)))
+        return NULL;
+    text = e->func.args[0];
+    if (text->kind == BX_CAST && text->cast.cast->relabel && text->cast.arg->type == TYPE_BPCHAR)
+        text = text->cast.arg;
+    escape = e->func.n > 2 ? &e->func.args[2]->konst : NULL;
+    *out = (struct prefix){.start = e->func.args[1]->konst.s};
+    if (is_builtin(e, "~~", e->func.n))
+        *out = prefix_of_like(out->start, escape, mem);
+    else if (is_builtin(e, "~~*", e->func.n) && escape == NULL)
+        *out = without_letters(prefix_of_like(out->start, NULL, mem));
+    else if (is_builtin(e, "~", 2))
+        out->start = prefix_of_regex(out->start, mem);
+    else if (is_builtin(e, "~*", 2))
+        *out = without_letters((struct prefix){.start = prefix_of_regex(out->start, mem)});
+    else if (e->func.func->cmp == CMP_EQ && is_builtin(text, "left", 2))
+        text = text->func.args[0];
+    else if (!is_starts_with(e))
+        return NULL;
+    return out->start.len > 0 && (text->type == TYPE_TEXT || text->type == TYPE_BPCHAR ||
+                                  text->type == TYPE_BYTEA)
+               ? text
+               : NULL;
 }
 
 static size_t usable_length(struct bytes prefix)
@@ -99,24 +155,103 @@ static size_t usable_length(struct bytes prefix)
     return len;
 }
 
+/* Writes the least string that has the prefix, and the least one after all that do. */
+static bool put_range(struct prefix prefix, enum sql_type type, struct buf *low, struct buf *high)
+{
+    size_t len = usable_length(prefix.start);
+
+    while (type == TYPE_BPCHAR && len > 0 && prefix.start.ptr[len - 1] <= ' ')
+        len--; /* the order of char(n) ignores blanks at the end */
+    buf_put(low, prefix.start.ptr, len);
+    buf_put(high, prefix.start.ptr, len);
+    if (!prefix.exact || len < prefix.start.len || type == TYPE_BPCHAR)
+        return len > 0 && key_prefix_end(high);
+    buf_put(high, "\x01", 1);
+    return true;
+}
+
+static struct datum string_of(enum sql_type type, const struct buf *text, struct arena *mem)
+{
+    return (struct datum){.type = type, .s = arena_copy(mem, buf_bytes(text))};
+}
+
 bool plan_prefix_range(struct planner *p, const struct bx *e, struct prefix_range *out)
 {
     struct arena_mark mark = arena_mark(p->mem);
-    struct bytes prefix;
-    struct buf end = {0};
+    struct prefix prefix;
+    struct buf low = {0}, high = {0};
     struct bx *text = find_prefix(e, p->mem, &prefix);
-    bool bounded;
+    bool bounded = text != NULL && put_range(prefix, text->type, &low, &high);
 
-    if (text != NULL)
-        buf_put(&end, prefix.ptr, usable_length(prefix));
     arena_cut(p->mem, &mark); /* it may hold several copies of a long pattern */
-    if (text == NULL)
-        return false;
-    prefix = arena_copy(p->mem, buf_bytes(&end));
-    bounded = key_prefix_end(&end);
     if (bounded)
-        *out = (struct prefix_range){text, text_constant(p->mem, prefix),
-                                     text_constant(p->mem, arena_copy(p->mem, buf_bytes(&end)))};
-    buf_fini(&end);
+        *out = (struct prefix_range){text, plan_constant(p, string_of(text->type, &low, p->mem)),
+                                     plan_constant(p, string_of(text->type, &high, p->mem))};
+    buf_fini(&low);
+    buf_fini(&high);
     return bounded;
+}
+
+/* Patterns that are known only at execution */
+
+enum { BOUND_HIGH = 1, BOUND_OF_LIKE = 2 };
+
+/* Arguments: BOUND_ flags, the pattern and perhaps its escape character. */
+static enum status call_prefix_bound(const struct func_env *env, const struct datum *args, size_t n,
+                                     struct arena *mem, struct datum *out, struct err *err)
+{
+    struct prefix prefix = {.start = args[1].s};
+    struct buf low = {0}, high = {0};
+
+    (void)env, (void)err;
+    if ((args[0].i & BOUND_OF_LIKE) != 0)
+        prefix = prefix_of_like(args[1].s, n > 2 ? &args[2] : NULL, mem);
+    if (!put_range(prefix, TYPE_TEXT, &low, &high))
+        buf_put(&high, "\xff", 1); /* after all UTF-8 */
+    *out = string_of(TYPE_TEXT, (args[0].i & BOUND_HIGH) != 0 ? &high : &low, mem);
+    buf_fini(&low);
+    buf_fini(&high);
+    return ST_OK;
+}
+
+static void note_column(void *arg, const struct bx *e, unsigned level)
+{
+    *(bool *)arg |= e->kind == BX_VAR && e->var.level >= level;
+}
+
+/* Without a prefix the whole index is read, which is too much to risk for each row of a join. */
+static bool is_likely_prefix(const struct bx *pattern)
+{
+    const struct bx *first = pattern;
+    bool uses_column = false;
+
+    while (is_builtin(first, "||", 2) || (first->kind == BX_FUNC && first->func.n > 0 &&
+                                          is_builtin(first, "concat", first->func.n)))
+        first = first->func.args[0];
+    if (first->kind == BX_CONST)
+        return is_string_constant(first) && first->konst.s.len > 0 &&
+               first->konst.s.ptr[0] != '%' && first->konst.s.ptr[0] != '_';
+    bx_walk(pattern, note_column, &uses_column);
+    return first != pattern || !uses_column;
+}
+
+bool plan_late_prefix_range(struct planner *p, const struct bx *e, struct prefix_range *out)
+{
+    static const struct func bound = {.name = "prefix_bound",
+                                      .n_args = 3,
+                                      .args = {TYPE_INT4, TYPE_TEXT, TYPE_TEXT},
+                                      .result = TYPE_TEXT,
+                                      .call = call_prefix_bound};
+    bool is_like = e->func.func == func_like(false, e->func.n == 3);
+    struct bx *args[] = {NULL, e->func.args[1], e->func.n == 3 ? e->func.args[2] : NULL};
+    int32_t form = is_like ? BOUND_OF_LIKE : 0;
+
+    if (args[1]->kind == BX_CONST || !(is_like ? is_likely_prefix(args[1]) : is_starts_with(e)))
+        return false;
+    out->text = e->func.args[0];
+    args[0] = plan_integer(p, form);
+    out->low = plan_call(p, &bound, args, e->func.n);
+    args[0] = plan_integer(p, form | BOUND_HIGH);
+    out->high = plan_call(p, &bound, args, e->func.n);
+    return true;
 }

@@ -64,25 +64,45 @@ static bool is_constant_in_groups(const struct query *q, int target)
     return is_key;
 }
 
-/* Of a relation of the block, before its rows are grouped; NULL: the target is no such column. */
+static bool is_input_column(const struct query *q, const struct bx *e)
+{
+    for (size_t i = 0; e->kind == BX_VAR && i < q->n_rtes; i++)
+        if (access_column_at(q->rtes[i], e) >= 0)
+            return true;
+    return false;
+}
+
+/* Evaluating it costs nothing and cannot fail. */
+static bool is_plain(const struct query *q, const struct bx *e)
+{
+    e = e->kind == BX_CAST && e->cast.cast->relabel ? e->cast.arg : e;
+    return e->kind == BX_CONST || e->kind == BX_PARAM || is_input_column(q, e);
+}
+
+static bool uses_only_input(void *arg, struct bx **at)
+{
+    return (*at)->kind == BX_VAR ? is_input_column(arg, *at) : bx_each(*at, uses_only_input, arg);
+}
+
+/* The grouping key that a variable shows, or NULL. */
+static struct bx *key_behind(const struct query *q, const struct bx *e)
+{
+    for (size_t i = 0; q->grouped && i < q->n_group_keys; i++)
+        if (e->kind == BX_VAR && e->var.level == 0 && e->var.slot == q->group_slots[i])
+            return q->group_keys[i];
+    return NULL;
+}
+
+/* The target in terms of the block's relations, before their rows are grouped; or NULL. */
 static struct bx *column_behind(const struct query *q, int target)
 {
-    struct bx *e = q->targets[target];
-    const struct bx *bare;
+    struct bx *e = q->targets[target], *key = key_behind(q, e);
 
-    if (!is_constant_in_groups(q, target))
+    if (!is_constant_in_groups(q, target) ||
+        (q->grouped && key == NULL && (q->n_group_keys == 0 || !is_plain(q, e))))
         return NULL;
-    for (size_t i = 0; q->grouped && i < q->n_group_keys; i++) {
-        if (e->kind == BX_VAR && e->var.level == 0 && e->var.slot == q->group_slots[i]) {
-            e = q->group_keys[i];
-            break;
-        }
-    }
-    bare = e->kind == BX_CAST && e->cast.cast->relabel ? e->cast.arg : e;
-    for (size_t i = 0; bare->kind == BX_VAR && i < q->n_rtes; i++)
-        if (access_column_at(q->rtes[i], bare) >= 0)
-            return e;
-    return NULL;
+    e = key != NULL ? key : e;
+    return access_is_steady(e) && uses_only_input((void *)(uintptr_t)q, &e) ? e : NULL;
 }
 
 static struct bx *copy_of(const struct pushdown *d, const struct bx *e)
@@ -111,17 +131,18 @@ static struct bx *translated(struct pushdown *d, const struct bx *e)
 static struct bx *push_operand(struct pushdown *d, struct bx *e)
 {
     struct bx *out;
+    int column;
 
     if (is_value(d, &e))
         return d->depth > 0 ? plan_copy(d->p, e, outer_leaf, d) : e;
     if (type_is_record(e->type)) /* comparing them fails where a field has no order */
         return NULL;
     out = translated(d, e);
+    column = access_column_of(d->from, e);
+    if (out == NULL || (column >= 0 && is_plain(d->into, column_behind(d->into, column))))
+        return out;
     /* An indexed expression has been evaluated for every row, so it cannot fail on any. */
-    return out != NULL &&
-                   (access_column_of(d->from, e) >= 0 || plan_has_index_on(d->p, d->into, out))
-               ? out
-               : NULL;
+    return plan_has_index_on(d->p, d->into, out) ? out : NULL;
 }
 
 static struct bx **push_all(struct pushdown *d, struct bx *const *items, size_t n,
@@ -146,15 +167,14 @@ static struct bx *push_prefix(struct pushdown *d, const struct bx *e)
     struct prefix_range range;
     struct bx *text, *both;
 
-    if (!plan_prefix_range(d->p, e, &range) || range.text->type != TYPE_TEXT ||
-        (text = push_operand(d, range.text)) == NULL)
+    if (!plan_prefix_range(d->p, e, &range) || (text = push_operand(d, range.text)) == NULL)
         return NULL;
     both = arena_alloc(d->p->mem, sizeof *both);
     *both = (struct bx){.kind = BX_AND, .type = TYPE_BOOL, .typmod = -1, .pos = e->pos};
     both->list.n = 2;
     both->list.items = arena_alloc(d->p->mem, 2 * sizeof(struct bx *));
-    both->list.items[0] = plan_text_compare(d->p, CMP_GE, text, range.low);
-    both->list.items[1] = plan_text_compare(d->p, CMP_LT, text, range.high);
+    both->list.items[0] = plan_compare(d->p, CMP_GE, text, range.low);
+    both->list.items[1] = plan_compare(d->p, CMP_LT, text, range.high);
     d->weakened = true;
     return both;
 }
@@ -202,8 +222,7 @@ static struct bx *push_condition(struct pushdown *d, struct bx *e)
 /* Does it give the same of the rows that pass, whether the others are there or not? */
 static bool takes_conditions(const struct query *q)
 {
-    return q->limit == NULL && q->offset == NULL && q->n_sets == 0 && q->key_calls.n == 0 &&
-           q->target_calls.n == 0;
+    return q->limit == NULL && q->offset == NULL && q->n_sets == 0 && q->key_calls.n == 0;
 }
 
 void plan_add_where(struct planner *p, struct query *q, struct bx *e)
@@ -223,6 +242,47 @@ void plan_add_where(struct planner *p, struct query *q, struct bx *e)
         where[i] = q->where[i];
     where[q->n_where++] = e;
     q->where = where;
+}
+
+struct ungrouping {
+    const struct query *q;
+};
+
+static struct bx *ungrouped_leaf(void *arg, struct bx *leaf)
+{
+    const struct query *q = ((const struct ungrouping *)arg)->q;
+    struct bx *key = key_behind(q, leaf);
+
+    if (leaf->kind != BX_VAR || leaf->var.level > 0 || is_input_column(q, leaf))
+        return leaf;
+    return key != NULL && access_is_steady(key) ? key : NULL;
+}
+
+void plan_push_having(struct planner *p, struct query *q)
+{
+    bool is_list = q->having->kind == BX_AND;
+    size_t n = is_list ? q->having->list.n : 1, n_kept = 0;
+    struct bx **conds = is_list ? q->having->list.items : &q->having, **kept;
+
+    if (q->n_group_keys == 0 || q->n_sets > 0 || q->key_calls.n > 0)
+        return;
+    kept = arena_alloc(p->mem, n * sizeof *kept);
+    for (size_t i = 0; i < n; i++) {
+        struct bx *e = access_is_steady(conds[i])
+                           ? plan_copy(p, conds[i], ungrouped_leaf, &(struct ungrouping){q})
+                           : NULL;
+
+        if (e != NULL && plan_can_seek(p, q, e, UINT64_MAX))
+            plan_add_where(p, q, e);
+        else
+            kept[n_kept++] = conds[i];
+    }
+    if (n_kept <= 1) {
+        q->having = n_kept == 0 ? NULL : kept[0];
+        return;
+    }
+    q->having->list.items = kept;
+    q->having->list.n = n_kept;
 }
 
 /* True: every row that `into` gives has passed it. */

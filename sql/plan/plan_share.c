@@ -209,16 +209,44 @@ double plan_share_list(struct planner *p, const struct query *q, const struct rt
     return share < 1 ? share : 1;
 }
 
+static bool is_time_arithmetic(void *arg, struct bx **at)
+{
+    const struct bx *e = *at;
+
+    if (e->kind == BX_CONST)
+        return true;
+    if (e->kind == BX_FUNC
+            ? e->func.func->routine != NULL || e->func.func->volatility == FUNC_VOLATILE
+            : e->kind != BX_CAST && e->kind != BX_MINMAX)
+        return false;
+    return (e->type == TYPE_TIMESTAMPTZ || e->type == TYPE_TIMESTAMP || e->type == TYPE_DATE ||
+            e->type == TYPE_INTERVAL) &&
+           bx_each(e, is_time_arithmetic, arg);
+}
+
+/* A constant, or what an expression such as now() - interval '1 day' is at present. */
+static bool present_value(struct planner *p, const struct bx *e, struct datum *out)
+{
+    struct eval ev = {.env = p->opts->env, .mem = p->mem};
+    struct bx *root = (struct bx *)(uintptr_t)e; /* only read */
+    struct err ignored;
+
+    if (e->kind != BX_CONST && (ev.env == NULL || ev.env->txn_us == 0))
+        return false;
+    return is_time_arithmetic(NULL, &root) && bx_eval(e, &ev, out, &ignored) == ST_OK;
+}
+
 /* Of the rows, those below; false: nobody can say. */
 static bool share_below(struct planner *p, const struct rte *r, int column, const struct bx *value,
                         double *out)
 {
     const struct column_stats *c = column_stats_of(p, r, column);
     struct buf key = {0};
+    struct datum v;
 
-    if (c == NULL || value->kind != BX_CONST || !comparable(r, column, &value->konst))
+    if (c == NULL || !present_value(p, value, &v) || !comparable(r, column, &v))
         return false;
-    row_put_part(&key, &value->konst, KEY_ASC);
+    row_put_part(&key, &v, KEY_ASC);
     *out = stats_share_below(c, buf_bytes(&key));
     buf_fini(&key);
     return true;
@@ -318,6 +346,17 @@ static double share_of_test(struct shares *s, const struct bx *e)
     return e->test.negated ? 1 - share : share;
 }
 
+static double share_of_flag(struct shares *s, const struct bx *e)
+{
+    struct bx yes = {.kind = BX_CONST, .type = TYPE_BOOL, .konst = {.type = TYPE_BOOL, .b = true}};
+    int column;
+    const struct rte *r = find_column(s->q, e, &column);
+
+    if (r == NULL || column_stats_of(s->p, r, column) == NULL)
+        return GUESS_FILTER;
+    return plan_share_equal(s->p, s->q, r, column, &yes);
+}
+
 static double share_of_list(struct shares *s, const struct bx *arg, struct bx *const *items,
                             size_t n, bool negated)
 {
@@ -394,6 +433,8 @@ void shares_add(struct shares *s, const struct bx *e)
         s->all *= share_of_or(s, e);
     } else if (e->kind == BX_NOT) {
         s->all *= 1 - share_of(s->p, s->q, e->unary);
+    } else if (e->kind == BX_VAR) {
+        s->all *= share_of_flag(s, e);
     } else if (e->kind == BX_TEST) {
         s->all *= share_of_test(s, e);
     } else if (e->kind == BX_IN) {

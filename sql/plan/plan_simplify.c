@@ -8,6 +8,7 @@
 #include "sql/plan/plan_int.h"
 
 static struct bx *simplify(struct planner *p, struct bx *e);
+static bool is_indexed_expression(const struct planner *p, const struct bx *e);
 
 static struct bx *copy_of(struct planner *p, const struct bx *e)
 {
@@ -43,35 +44,52 @@ static bool is_comparison(const struct bx *e)
 
 static struct bx *compare(struct planner *p, const struct func *op, struct bx *a, struct bx *b)
 {
-    struct bx *e = arena_alloc(p->mem, sizeof *e);
-
-    *e = (struct bx){.kind = BX_FUNC, .type = TYPE_BOOL, .typmod = -1, .pos = a->pos};
-    e->func.func = op;
-    e->func.n = 2;
-    e->func.args = arena_alloc(p->mem, 2 * sizeof *e->func.args);
-    e->func.args[0] = a;
-    e->func.args[1] = b;
-    return e;
+    return plan_call(p, op, (struct bx *[]){a, b}, 2);
 }
 
 /* NOT */
 
 static struct bx *negation(struct planner *p, struct bx *e);
 
-static struct bx *negated_comparison(struct planner *p, const struct bx *e)
+/* The operator for the same types that is true where this one is false; or NULL. */
+static const struct func *negator_of(const struct func *f, enum sql_type left, enum sql_type right)
 {
     static const char *const signs[] = {[CMP_EQ] = "=",  [CMP_NE] = "<>", [CMP_LT] = "<",
                                         [CMP_LE] = "<=", [CMP_GT] = ">",  [CMP_GE] = ">="};
-    struct bx *a = e->func.args[0], *b = e->func.args[1];
-    enum cmp_op cmp = cmp_negate(e->func.func->cmp);
+    enum cmp_op cmp = cmp_negate(f->cmp);
     const struct func *op;
     struct err ignored;
 
-    if (oper_resolve(NULL, signs[cmp], a->type, b->type, e->pos, &op, &ignored) != ST_OK ||
-        op->cmp != cmp || op->args[0] != e->func.func->args[0] ||
-        op->args[1] != e->func.func->args[1])
+    if (oper_resolve(NULL, signs[cmp], left, right, 0, &op, &ignored) != ST_OK || op->cmp != cmp ||
+        op->args[0] != f->args[0] || op->args[1] != f->args[1])
         return NULL;
-    return compare(p, op, a, b);
+    return op;
+}
+
+static struct bx *negated_comparison(struct planner *p, const struct bx *e)
+{
+    struct bx *a = e->func.args[0], *b = e->func.args[1];
+    const struct func *op = negator_of(e->func.func, a->type, b->type);
+
+    return op == NULL ? NULL : compare(p, op, a, b);
+}
+
+/* NOT (a <> ALL (array)) is a = ANY (array). */
+static struct bx *negated_all(struct planner *p, const struct bx *e)
+{
+    const struct func *op = e->any.op;
+    struct bx *out;
+
+    if (!e->any.all || op->cmp != CMP_NE || op->routine != NULL || op->lax ||
+        type_is_record(e->any.arg->type) || !type_is_array(e->any.array->type))
+        return NULL;
+    op = negator_of(op, e->any.arg->type, type_item_of(e->any.array->type));
+    if (op == NULL)
+        return NULL;
+    out = copy_of(p, e);
+    out->any.op = op;
+    out->any.all = false;
+    return out;
 }
 
 /* NOT e without a NOT at its top, or NULL if there is no such form. */
@@ -83,6 +101,8 @@ static struct bx *pushed_negation(struct planner *p, struct bx *e)
         return e->unary;
     if (is_comparison(e))
         return negated_comparison(p, e);
+    if (e->kind == BX_ANY)
+        return negated_all(p, e);
     if (e->kind != BX_AND && e->kind != BX_OR && e->kind != BX_TEST && e->kind != BX_IN &&
         e->kind != BX_DISTINCT)
         return NULL;
@@ -151,17 +171,30 @@ static struct bx *simplify_coalesce(struct bx *e)
     return i + 1 == e->list.n || e->list.items[i]->kind == BX_CONST ? e->list.items[i] : e;
 }
 
-static struct bx *simplify_case(struct bx *e)
+/* The condition of a branch, with the value that CASE tests if both are constants. */
+static const struct bx *when_of(struct planner *p, const struct bx *e, size_t i)
 {
-    if (e->kase.arg != NULL)
+    const struct bx *when = e->kase.whens[i].when, *folded = NULL;
+
+    if (e->kase.arg != NULL && is_comparison(when) && when->func.args[0]->kind == BX_TESTED)
+        folded = bx_folded(compare(p, when->func.func, e->kase.arg, when->func.args[1]),
+                           p->opts->env, p->mem);
+    return folded != NULL ? folded : when;
+}
+
+static struct bx *simplify_case(struct planner *p, struct bx *e)
+{
+    if (e->kase.arg != NULL && e->kase.arg->kind != BX_CONST)
         return e;
     for (size_t i = 0; i < e->kase.n; i++) {
-        if (e->kase.whens[i].when->kind != BX_CONST)
+        const struct bx *when = when_of(p, e, i);
+
+        if (when->kind != BX_CONST)
             return e;
-        if (is_bool(e->kase.whens[i].when, true))
+        if (is_bool(when, true))
             return e->kase.whens[i].then;
     }
-    return e->kase.otherwise != NULL ? e->kase.otherwise : e;
+    return e->kase.otherwise != NULL ? e->kase.otherwise : constant(p, e, datum_null(e->type));
 }
 
 static struct bx *simplify_call(struct planner *p, struct bx *e)
@@ -177,6 +210,32 @@ static struct bx *simplify_call(struct planner *p, struct bx *e)
     return body;
 }
 
+/* condition = true, and the like. A column keeps its comparison, which an index answers. */
+static struct bx *simplify_boolean_comparison(struct planner *p, struct bx *e)
+{
+    enum cmp_op op = e->func.func->cmp;
+    struct bx *a = e->func.args[0], *b = e->func.args[1];
+    struct bx *value = a->kind == BX_CONST ? a : b, *other = value == a ? b : a;
+    bool wanted = is_bool(value, op == CMP_EQ);
+
+    if (value->kind != BX_CONST || (op != CMP_EQ && op != CMP_NE) ||
+        (op == CMP_EQ && other->kind == BX_VAR) || is_indexed_expression(p, other))
+        return e;
+    return wanted ? other : negation(p, other);
+}
+
+/* ~<~ and its siblings compare bytes, as the plain operators do here. */
+static struct bx *simplify_pattern_operator(struct planner *p, struct bx *e)
+{
+    static const char *const signs[] = {
+        [CMP_LT] = "~<~", [CMP_LE] = "~<=~", [CMP_GT] = "~>~", [CMP_GE] = "~>=~"};
+
+    for (int op = CMP_LT; op <= CMP_GE; op++)
+        if (strcmp(e->func.func->name, signs[op]) == 0)
+            return plan_compare(p, (enum cmp_op)op, e->func.args[0], e->func.args[1]);
+    return e;
+}
+
 static struct bx *simplify_node(struct planner *p, struct bx *e)
 {
     struct bx *pushed;
@@ -190,9 +249,13 @@ static struct bx *simplify_node(struct planner *p, struct bx *e)
     if (e->kind == BX_COALESCE)
         return simplify_coalesce(e);
     if (e->kind == BX_CASE)
-        return simplify_case(e);
+        return simplify_case(p, e);
     if (is_comparison(e) && (is_null(e->func.args[0]) || is_null(e->func.args[1])))
         return constant(p, e, datum_null(TYPE_BOOL));
+    if (is_comparison(e) && e->func.args[0]->type == TYPE_BOOL)
+        return simplify_boolean_comparison(p, e);
+    if (e->kind == BX_FUNC && e->func.func->name[0] == '~' && e->func.n == 2)
+        return simplify_pattern_operator(p, e);
     pushed = e->kind == BX_NOT ? pushed_negation(p, e->unary) : NULL;
     return pushed != NULL ? pushed : e;
 }
@@ -246,7 +309,8 @@ static struct bx *simplify(struct planner *p, struct bx *e)
     if (e->kind == BX_VAR || e->kind == BX_CONST || is_indexed_expression(p, e))
         return e;
     (void)bx_each(e, simplify_child, &c); /* never stops */
-    out = c.changed ? bx_folded(e, p->opts->env, p->mem) : NULL;
+    /* The arguments of an inlined function may be constants. */
+    out = c.changed || p->has_calls ? bx_folded(e, p->opts->env, p->mem) : NULL;
     if (out != NULL)
         return out;
     out = simplify_node(p, e);
@@ -325,6 +389,14 @@ static void simplify_joins(struct planner *p, struct jtree *j)
     simplify_conditions(p, &j->conds, &j->n_conds);
 }
 
+/* ORDER BY CASE WHEN $1 = 'size' THEN size END */
+static void simplify_sort_keys(struct planner *p, struct query *q)
+{
+    for (size_t i = q->n_visible; q->kind == QUERY_SELECT && i < q->n_targets; i++)
+        if (q->targets[i]->kind == BX_CASE)
+            q->targets[i] = simplify(p, q->targets[i]);
+}
+
 enum status plan_simplify(struct planner *p, struct query *q)
 {
     enum status st = ST_OK;
@@ -334,8 +406,11 @@ enum status plan_simplify(struct planner *p, struct query *q)
         TRY(plan_simplify(p, q->right));
     }
     p->simplifying = q;
+    if (q->having != NULL)
+        plan_push_having(p, q);
     simplify_conditions(p, &q->where, &q->n_where);
     simplify_joins(p, q->from);
+    simplify_sort_keys(p, q);
     /* A page of one table is read in the same way whatever its size. */
     if ((p->opts->params != NULL || q->n_rtes > 1 || q->grouped) && q->limit != NULL)
         q->limit = simplify(p, q->limit);

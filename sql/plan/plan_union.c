@@ -87,8 +87,7 @@ static void try_cond(struct planner *p, const struct query *q, unsigned rte,
         rows += s->access.rows;
         cost += s->access.cost;
         rank += s->access.rank;
-        /* access_or() knows no prefixes. */
-        several |= s->access.index != u->sides[0].access.index || s->access.n_derived > 0;
+        several |= s->access.index != u->sides[0].access.index;
         if (rank + (order->n > 0 ? plan_sort_cost(rows) : 0) >= io->rank)
             return;
     }

@@ -13,6 +13,7 @@
 enum { NESTED_MAX = 3 }; /* semi joins within each other: each is planned in two ways */
 
 #define LIST_PRICE_MIN 100.0 /* a list that costs less is made without comparing */
+#define LOOKUP_PENALTY 4.0   /* each run of a correlated subquery may take a round trip */
 
 struct estimate {
     double rows, cost;
@@ -528,7 +529,7 @@ static enum status correlate(struct planner *p, const struct query *q, struct su
                                   plan_copy(p, s->left[i], from_inside, NULL)));
     TRY(plan_block(p, lookup, &one));
     TRY(estimate_without(p, q, s, all->root->rows, &rest));
-    if (rest.cost + rest.rows * one->root->cost >= all->root->cost)
+    if (rest.cost + rest.rows * one->root->cost * LOOKUP_PENALTY >= all->root->cost)
         return ST_OK;
     *s = (struct subquery){.kind = SUBQUERY_EXISTS,
                            .id = s->id,

@@ -56,6 +56,8 @@ BODIES = {
     "every": "SELECT id, up, path, size FROM f UNION ALL SELECT * FROM old",
     "sorted": "SELECT id, up, path, size FROM f ORDER BY up, id",
     "nested": "SELECT * FROM totals WHERE up > 1",
+    "listed": "SELECT id, up, path, size FROM f WHERE up IN (SELECT id FROM sh WHERE who < 90)",
+    "summed": "SELECT id + up AS id, up, path, 1 AS size FROM f WHERE id % 8 = 0",
     "stacked": "SELECT * FROM every WHERE id <> 5",
 }
 SCHEMA += "".join(f";\nCREATE VIEW {name} AS {body}" for name, body in BODIES.items())
@@ -67,6 +69,8 @@ FILTERS = [
     "SELECT count(*), sum(x.size) FROM {x} WHERE {p} AND {w}",
     "SELECT x.id FROM {x} WHERE {p} OR x.id = <<{n}>>",
     "SELECT x.id FROM {x} WHERE {p} AND {w} ORDER BY x.{c} {o}, x.id LIMIT <<{k}>>",
+    "SELECT x.{c}, count(*) FROM {x} GROUP BY 1 HAVING x.{c} <= <<{k}>> AND count(*) > 0",
+    "SELECT x.id FROM {x} WHERE {p} AND EXISTS (SELECT FROM sh WHERE id = <<{n}>> AND file > 300)",
     "SELECT x.id FROM {x} WHERE x.{c} = (SELECT other FROM sh WHERE id = <<{n}>>)",
 ]
 JOINS = [
@@ -107,6 +111,11 @@ JOINS = [
     "ON x.{c} = sh.file WHERE {s}",
     "SELECT x.id, r.n FROM {x} LEFT JOIN rev r ON r.file = x.id JOIN sh "
     "ON sh.file = x.id AND coalesce(r.n, 0) < sh.id WHERE {s}",
+    "SELECT sh.id, x.id FROM sh JOIN {x} ON x.path LIKE '/d' || sh.id || '/%' WHERE {s}",
+    "SELECT x.id FROM {x} LEFT JOIN sh ON sh.file = x.id "
+    "WHERE sh.id IN (SELECT id FROM f WHERE up = <<{k}>>)",
+    "SELECT x.id FROM {x} WHERE EXISTS (SELECT FROM sh WHERE file = x.id "
+    "AND sh.id IN (SELECT id FROM f WHERE up = <<{k}>>))",
     "SELECT x.id FROM unnest(<<'{{{n},8}}'>>::int[]) u(i) JOIN {x} ON x.{c} = u.i",
     "SELECT x.id FROM {x} WHERE EXISTS (SELECT FROM sh WHERE file = x.{c} AND {s})",
 ]
@@ -147,6 +156,8 @@ PAGES = [
     "SELECT x.id FROM {x} WHERE (x.up, x.id) > (<<{n}>>, 0) ORDER BY x.up, x.id LIMIT {k}",
     "SELECT x.id FROM {x} WHERE NOT EXISTS (SELECT FROM rev WHERE file = x.id) "
     "ORDER BY x.{c}, x.id {e} LIMIT {k}",
+    "SELECT x.id FROM {x} ORDER BY CASE WHEN <<{k}>> < 0 THEN x.path END, "
+    "CASE <<{k}>>::int WHEN {k} THEN x.{c} END {o}, x.id LIMIT {k}",
     "SELECT min(x.{c}), max(x.{c}), max(x.{d}) FROM {x}",
     "SELECT max(x.{c}) - min(x.id) FROM {x} WHERE {w}",
     "SELECT max(x.{c}) FROM {x} WHERE {p}",
@@ -167,6 +178,10 @@ WRITES = [
     "DELETE FROM rev WHERE (file, n) IN (SELECT x.id, 1 FROM {x} ORDER BY x.id LIMIT {k}) "
     "RETURNING file",
     "DELETE FROM sh WHERE file IN (SELECT x.id FROM {x} WHERE {p}) RETURNING sh.id",
+    "DELETE FROM sh WHERE {s} AND file IN (SELECT x.id FROM {x}) RETURNING sh.id",
+    "UPDATE old SET size = 0 FROM {x} LEFT JOIN sh ON sh.file = x.id WHERE old.id = -x.id AND {s} "
+    "RETURNING old.id",
+    "SELECT l.id, x.id FROM live l JOIN {x} ON x.id = l.id WHERE {p} FOR UPDATE OF l",
     "UPDATE sh SET who = (SELECT x.size FROM {x} WHERE x.id = sh.file) WHERE {s} RETURNING who",
     "SELECT sh.id FROM sh JOIN {x} ON x.id = sh.file ORDER BY sh.who, sh.id DESC LIMIT {k} "
     "FOR UPDATE OF sh",
@@ -179,6 +194,10 @@ SELECTIVE = [
     "x.up IS NULL", "(<<{n}>>::int IS NULL OR x.id = <<{n}>>)", "x.id + x.up = <<{n}>>",
     "x.path LIKE <<'/d{n}/%'>>", "x.path LIKE <<'!/d{n}/%'>> ESCAPE '!'", "x.path ~ <<'^/d{n}/'>>",
     "starts_with(x.path, <<'/d{n}/'>>)", "upper(x.path) = <<'/D1/9'>>",
+    "x.path >= <<'/d'>> AND x.path LIKE <<'/d{n}/%'>>", "x.path ~ <<'^/d{n}/(1|2|3)'>>",
+    "x.path LIKE concat(<<'/d{n}/'>>::text, '%')", "(x.{c} = <<{n}>>) = true",
+    "(x.path LIKE <<'/d{n}/%'>> OR x.path LIKE '/d77/%')", "NOT x.{c} <> ALL (<<'{{{n},9}}'>>)",
+    "x.{c} > <<0>> AND x.{c} >= <<{n}>> AND x.{c} < <<9999>> AND x.{c} < {n} + 5",
     "same(x.{c}, <<{n}>>)", "near(x.{c}, <<{n}>>)",
 ]
 WEAK = ["x.id % 3 <> <<1>>", "x.size IS NOT NULL", "x.path <> <<'/d1/9'>>", "x.up > <<1>>"]
