@@ -327,6 +327,7 @@ struct leadership {
 
 struct profile {
     uint32_t cluster_version; /* 0: the latest */
+    bool splits_under_locks;  /* most splits carry locks (T31) */
     bool references;          /* writers of one key lock another, as for a foreign key (T30) */
     int64_t lease_ns; /* all that goes wrong lasts in proportion: short leases see more of it */
     double loss, duplicate, reorder, late;

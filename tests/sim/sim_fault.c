@@ -54,6 +54,8 @@ static void suit_mutant(struct world *w)
         w->prof.preempt = 0.3;
     if (m == TXN_MUTANT_fence_at_gateway_clock || m == TXN_MUTANT_fence_without_lock)
         w->prof.references = true;
+    if (m == TXN_MUTANT_split_keeps_epoch || m == TXN_MUTANT_carried_locks_unchecked)
+        w->prof.splits_under_locks = true;
 }
 
 void fault_profile(struct world *w)

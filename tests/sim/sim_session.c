@@ -292,20 +292,47 @@ out:
     return st;
 }
 
-/* T31: a split of a tablet in which the session's transaction may have locks or staged writes.
- * Others then have time to contest them. */
-static void split_meanwhile(struct session *s)
+/* Splits at the key with some chance, while the session's transaction is open. */
+static bool split_meanwhile(struct session *s, uint32_t key, double chance)
 {
     struct world *w = s->world;
     struct txn_patience how = {.deadline_mono_ns = space_mono(s->node->space) + NS_PER_S / 2};
-    uint8_t k = (uint8_t)('a' + 1 + rng_below(&w->rng, KEYS - 1));
+    uint8_t k = (uint8_t)('a' + key);
     struct err err;
 
-    if (!w->prof.splits || w->healed || w->n_splits >= SPLITS_MAX || !rng_chance(&w->rng, 0.05))
-        return;
+    if (!w->prof.splits || w->healed || w->n_splits >= SPLITS_MAX || key == 0 ||
+        !rng_chance(&w->rng, chance))
+        return false;
     w->n_splits++;
-    if (txn_split(s->node->space, key_bytes(&k), rng_chance(&w->rng, 0.5), &how, &err) == ST_OK)
-        fiber_sleep(w, NULL, rng_between(&w->rng, 0, 100 * NS_PER_MS));
+    return txn_split(s->node->space, key_bytes(&k), rng_chance(&w->rng, 0.5), &how, &err) == ST_OK;
+}
+
+/* T31: a split carries the lock of a read away. The new tablet may lose it, as if it had expired,
+ * and others then have time to write the key. */
+static enum status read_across_split(struct session *s, struct txn *t, struct err *err)
+{
+    struct world *w = s->world;
+    uint32_t key = any_key(s);
+    uint8_t k = (uint8_t)('a' + key);
+    struct mvcc_item item = {.key = key_bytes(&k)};
+    size_t n;
+    enum status st;
+
+    TRY(txn_get_many(t, &item, 1, TXN_LOCK_SHARED, &s->mem, &n, err));
+    s->sees_at = 0;
+    see(s, key, item.found ? value_of(item.value) : 0);
+    if (!split_meanwhile(s, key, 1))
+        goto out;
+    fiber_sleep(w, NULL, rng_between(&w->rng, 0, 100 * NS_PER_MS));
+    for (size_t i = 0; i < w->n_nodes; i++) {
+        struct leader *l = w->nodes[i].up ? space_leads(w->nodes[i].space, item.key) : NULL;
+
+        if (l != NULL && rng_chance(&w->rng, 0.5))
+            (void)leader_rollback(l, t->ref.id);
+    }
+    fiber_sleep(w, NULL, rng_between(&w->rng, 0, NS_PER_S / 2));
+out:
+    return st;
 }
 
 /* Many writes, mostly of new keys, some of which a savepoint takes back. Where the buffer spills
@@ -329,7 +356,7 @@ static enum status write_many(struct session *s, struct txn *t, struct err *err)
         if (savepoint != 0)
             s->x.undone[(first + i) % KEYS] = s->own[(first + i) % KEYS].value;
         if (i >= KEYS / 2)
-            split_meanwhile(s);
+            (void)split_meanwhile(s, any_key(s), 0.05);
         if (rng_chance(&w->rng, 0.1))
             fiber_sleep(w, NULL, rng_between(&w->rng, 0, 20 * NS_PER_MS));
     }
@@ -597,8 +624,8 @@ static enum status read_write(struct session *s, tstamp *io_age, struct err *err
         if (rng_chance(&w->rng, 0.2)) /* its client thinks */
             fiber_sleep(w, NULL, rng_between(&w->rng, 0, 20 * NS_PER_MS));
     }
-    if (n > 0)
-        split_meanwhile(s);
+    if (w->prof.splits && rng_chance(&w->rng, w->prof.splits_under_locks ? 0.5 : 0.05))
+        TRY(read_across_split(s, t, err));
     if (!s->changes_schema && rng_chance(&w->rng, 0.1))
         TRY(write_many(s, t, err));
     else if (n == 0 || s->changes_schema || rng_chance(&w->rng, 0.8))
