@@ -4,12 +4,14 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "placement/jobs/jobs_int.h"
+#include "txn/admin/distance.h"
 
 enum {
-    READ_MS = 500,       /* how often a job that another node runs is looked at */
-    NAP_MS = 20,         /* how soon a cancelled statement ends */
-    READ_WAIT_MS = 1000, /* for a leader */
-    UNDO_WAIT_MS = 2000, /* a cancelled statement waits that long for its job to clean up */
+    READ_MS = 500,        /* how often a job that another node runs is looked at */
+    NAP_MS = 20,          /* how soon a cancelled statement ends */
+    READ_WAIT_MS = 1000,  /* for a leader */
+    READ_ROUND_TRIPS = 4, /* added to that */
+    UNDO_WAIT_MS = 2000,  /* a cancelled statement waits that long for its job to clean up */
     ASK_TRIES = 100
 };
 
@@ -32,7 +34,7 @@ enum status job_create(struct jobs *j, struct txn *t, const struct job_order *or
         return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
                        "clock error of node %u is unbounded", j->o.node);
     job.created = now.latest;
-    job.lease = now.latest + j->o.lease_ns;
+    job.lease = now.latest + jobs_lease_ns(j);
     TRY(job_take_id(j->o.space, &job.id, err));
     TRY(job_write(t, &job, err));
     *out_id = job.id;
@@ -56,8 +58,9 @@ static enum status no_such_job(uint64_t id, struct err *err)
 static enum status read_job(struct jobs *j, uint64_t id, struct arena *mem, struct job *out,
                             struct err *err)
 {
-    struct txn_options opts = {.mode = TXN_READ_ONLY,
-                               .deadline_mono_ns = mono_now() + READ_WAIT_MS * (int64_t)NS_PER_MS};
+    int64_t wait_ns =
+        READ_WAIT_MS * (int64_t)NS_PER_MS + READ_ROUND_TRIPS * txn_farthest_rtt_ns(j->o.space);
+    struct txn_options opts = {.mode = TXN_READ_ONLY, .deadline_mono_ns = mono_now() + wait_ns};
     struct txn *t = NULL;
     enum status st;
 

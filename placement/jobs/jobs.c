@@ -7,11 +7,13 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "placement/jobs/jobs_int.h"
+#include "txn/admin/distance.h"
 
 enum {
     BACKOFF_MS = 2, /* doubled with each failure in a row */
     BACKOFF_MAX_MS = 1000,
-    RELEASE_MS = 500 /* for giving jobs back when the node stops */
+    LEASE_ROUND_TRIPS = 120, /* a slice has a quarter of them, and may commit a schema change */
+    RELEASE_MS = 500         /* for giving jobs back when the node stops */
 };
 
 struct jobs *jobs_new(const struct jobs_options *opts)
@@ -31,6 +33,13 @@ struct jobs *jobs_new(const struct jobs_options *opts)
     pthread_cond_init(&j->changed, &attr);
     pthread_condattr_destroy(&attr);
     return j;
+}
+
+int64_t jobs_lease_ns(const struct jobs *j)
+{
+    int64_t distant_ns = LEASE_ROUND_TRIPS * txn_farthest_rtt_ns(j->o.space);
+
+    return distant_ns > j->o.lease_ns ? distant_ns : j->o.lease_ns;
 }
 
 void jobs_register(struct jobs *j, const struct job_kind *kind)
@@ -111,7 +120,7 @@ static enum status sign(struct jobs *j, struct job *job, struct err *err)
     }
     job->node = j->o.node;
     job->incarnation = j->o.incarnation;
-    job->lease = now.latest + j->o.lease_ns;
+    job->lease = now.latest + jobs_lease_ns(j);
     return ST_OK;
 }
 
@@ -249,7 +258,7 @@ bool jobs_is_transient(enum status st, const struct err *err)
 /* How long the next slice may wait for a lock: others have their turn meanwhile, and the job may not have all day. */
 static int64_t lock_timeout(const struct jobs *j, const struct held *h)
 {
-    int64_t ns = j->o.lease_ns / 8, left;
+    int64_t ns = jobs_lease_ns(j) / 8, left;
 
     if (h->s.job.lock_timeout_ns == 0)
         return ns;
@@ -287,7 +296,7 @@ static enum status undo(struct held *h, const struct job_kind *kind, enum job_st
     if (why != NULL)
         cause = *why;
     TRY(restore(h, err));
-    h->s.deadline_mono_ns = mono_now() + h->s.jobs->o.lease_ns / 4;
+    h->s.deadline_mono_ns = mono_now() + jobs_lease_ns(h->s.jobs) / 4;
     h->s.lock_timeout_ns = 0;
     h->s.job.state = end;
     h->s.job.waits_for = "";
@@ -308,7 +317,7 @@ static enum status do_slice(struct jobs *j, struct held *h, struct err *err)
     kind = jobs_kind(j, h->s.job.kind);
     ASSERT(kind != NULL);
     h->s.now = tt_now(j->o.tt).latest; /* void: it cannot be saved */
-    h->s.deadline_mono_ns = mono_now() + j->o.lease_ns / 4;
+    h->s.deadline_mono_ns = mono_now() + jobs_lease_ns(j) / 4;
     h->s.lock_timeout_ns = lock_timeout(j, h);
     h->s.job.waits_for = "";
     h->s.job.not_before = 0;
@@ -375,10 +384,10 @@ static void failed(struct jobs *j, struct held *h, enum status st, const struct 
         h->blocked_mono + h->s.job.lock_timeout_ns < h->due_mono)
         h->due_mono = h->blocked_mono + h->s.job.lock_timeout_ns;
     (void)snprintf(h->why, sizeof h->why, "%.*s", (int)sizeof h->why - 1, why->msg);
-    if (h->s.lost || mono_now() - h->saved_mono < j->o.lease_ns / 3 || restore(h, &err) != ST_OK)
+    if (h->s.lost || mono_now() - h->saved_mono < jobs_lease_ns(j) / 3 || restore(h, &err) != ST_OK)
         return;
     h->s.job.waits_for = h->why;
-    h->s.deadline_mono_ns = mono_now() + j->o.lease_ns / 4;
+    h->s.deadline_mono_ns = mono_now() + jobs_lease_ns(j) / 4;
     st = save_alone(NULL, &h->s, &err);
     if (st == ST_OK) {
         struct buf was = h->s.row;
@@ -442,7 +451,7 @@ static void take_over(struct jobs *j, const struct job *job)
     struct err err;
     enum status st;
 
-    h->s.deadline_mono_ns = mono_now() + j->o.lease_ns / 4;
+    h->s.deadline_mono_ns = mono_now() + jobs_lease_ns(j) / 4;
     TRY(restore(h, &err));
     h->s.job.not_before = 0;
     TRY(save_alone(NULL, &h->s, &err));

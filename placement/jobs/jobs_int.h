@@ -59,6 +59,8 @@ enum status job_write(struct txn *t, const struct job *job, struct err *err) MRD
 /* jobs.c */
 const struct job_kind *jobs_kind(const struct jobs *j, const char *name);
 bool jobs_stopping(struct jobs *j);
+/* J2: the lease of a job, which also bounds its slices. It grows with the distance of the nodes. */
+int64_t jobs_lease_ns(const struct jobs *j);
 /* One look, if it is time, and one slice of each job at hand. Returns when there is something to do again, a
  * mono_now() time. */
 int64_t jobs_round(struct jobs *j);

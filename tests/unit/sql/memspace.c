@@ -9,6 +9,7 @@
 #include "sql/exec/exec_partial.h"
 #include "sql/exec/exec_push.h"
 #include "txn/admin/admin.h"
+#include "txn/admin/distance.h"
 #include "txn/admin/erase.h"
 #include "txn/admin/version.h"
 #include "txn/commit/commit_hook.h"
@@ -466,6 +467,12 @@ enum status txn_get_all(struct txn *t, struct mvcc_item *items, size_t n, enum t
     for (size_t at = 0, got; st == ST_OK && at < n; at += got)
         st = txn_get_many(t, items + at, 1, lock, mem, &got, err);
     return st;
+}
+
+int64_t txn_farthest_rtt_ns(const struct txn_space *s)
+{
+    (void)s;
+    return 0;
 }
 
 size_t txn_batch_scale(const struct txn *t)
