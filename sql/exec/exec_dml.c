@@ -6,11 +6,13 @@
 #include "base/check.h"
 #include "sql/exec/exec_foreign.h"
 #include "sql/exec/exec_int.h"
+#include "sql/exec/exec_join_batch.h"
 #include "sql/exec/exec_rules.h"
 #include "sql/exec/exec_spill.h"
 #include "sql/exec/exec_write.h"
 #include "sql/limits.h"
 #include "txn/gateway/bulk_reads.h"
+#include "txn/gateway/prefetch.h"
 
 enum {
     PROPOSED_FIRST = 8,
@@ -308,28 +310,42 @@ enum status dml_updated_row(struct node *n, struct bx *const *values, struct dat
     return rules_complete(&rules, out, err);
 }
 
-static enum status conflict_update(struct node *n, struct bytes old_key, struct bytes old_value,
-                                   bool *out_done, struct err *err)
+/* Shows the conflicting row in the target's slots, and computes what DO UPDATE makes of it. */
+static enum status updated_conflict(struct node *n, struct bytes old_key, struct bytes old_value,
+                                    struct datum *out, bool *out_updates, struct err *err)
 {
     const struct dml *d = dml_of(n);
     const struct table *t = d->table;
-    struct write_env w = env_of(n);
     struct datum *old = dml_target_row(n);
-    struct datum *fresh = arena_alloc(n->row_mem, t->n_columns * sizeof *fresh);
     struct eval ev = node_eval(n);
     struct rules_env rules = rules_of(n);
     enum status st = ST_OK;
 
-    TRY(check_untouched(n, old_key, err));
     TRY(row_decode(t, &t->indexes[0], old_key, old_value, d->query->rtes[0]->want, old, n->row_mem,
                    err));
     TRY(rules_compute(&rules, old, err));
-    *out_done = true;
+    *out_updates = true;
     if (d->conflict_where != NULL)
-        TRY(bx_true(d->conflict_where, &ev, out_done, err));
+        TRY(bx_true(d->conflict_where, &ev, out_updates, err));
+    if (*out_updates)
+        st = dml_updated_row(n, d->conflict_values, out, err);
+out:
+    return st;
+}
+
+static enum status conflict_update(struct node *n, struct bytes old_key, struct bytes old_value,
+                                   bool *out_done, struct err *err)
+{
+    const struct table *t = dml_of(n)->table;
+    struct write_env w = env_of(n);
+    struct datum *old = dml_target_row(n);
+    struct datum *fresh = arena_alloc(n->row_mem, t->n_columns * sizeof *fresh);
+    enum status st = ST_OK;
+
+    TRY(check_untouched(n, old_key, err));
+    TRY(updated_conflict(n, old_key, old_value, fresh, out_done, err));
     if (!*out_done)
         return ST_OK;
-    TRY(dml_updated_row(n, d->conflict_values, fresh, err));
     TRY(check_row(n, fresh, err));
     TRY(write_update(&w, old, fresh, err));
     TRY(note_foreign(n, old, fresh, err));
@@ -646,16 +662,59 @@ out:
     return st;
 }
 
+/* Returns whether DO UPDATE may change a unique key, and its new row can be computed twice. */
+static bool can_foresee_keys(const struct dml *d)
+{
+    bool changes_key = false;
+
+    for (uint16_t c = 0; c < d->table->n_columns; c++) {
+        if (d->conflict_values[c] == NULL)
+            continue;
+        if (!expr_is_repeatable(d->conflict_values[c]))
+            return false;
+        for (size_t i = 0; i < d->table->n_indexes; i++)
+            changes_key |= d->table->indexes[i].unique && index_has_part(&d->table->indexes[i], c);
+    }
+    return changes_key && (d->conflict_where == NULL || expr_is_repeatable(d->conflict_where));
+}
+
+/* Queues the unique keys that the update of the proposed row's conflicting row needs free. */
+static enum status queue_updated_keys(struct node *n, const struct datum *row, struct err *err)
+{
+    const struct dml *d = dml_of(n);
+    struct datum *fresh = arena_alloc(n->row_mem, d->table->n_columns * sizeof *fresh);
+    struct write_env w = env_of(n);
+    struct write_conflict c;
+    struct err ignored; /* the update raises it */
+    bool updates;
+    enum status st = write_find_conflict(&w, row, d->arbiters, true, &c, err);
+
+    if (st != ST_OK || c.index == NULL || !is_arbiter(d, c.index))
+        return st;
+    memcpy(n->frame->slots + d->new_slot, row, d->table->n_columns * sizeof *row);
+    if (updated_conflict(n, c.row_key, c.row_value, fresh, &updates, &ignored) == ST_OK && updates)
+        write_prefetch_keys(&w, dml_target_row(n), fresh);
+    return ST_OK;
+}
+
 static enum status prefetch_conflicts(struct node *n, const struct proposed *p, struct err *err)
 {
-    size_t left = p->rows.n - p->at;
+    size_t left = p->rows.n - p->at, n_rows = left < PROPOSED_MAX ? left : PROPOSED_MAX;
     struct write_env w = env_of(n);
+    enum status st = ST_OK;
 
     if (p->known.n == 0 || dml_of(n)->conflict != CONFLICT_UPDATE)
         return ST_OK;
-    return write_prefetch_conflicts(&w, p->rows.rows + p->at,
-                                    left < PROPOSED_MAX ? left : PROPOSED_MAX, dml_of(n)->arbiters,
-                                    err);
+    TRY(write_prefetch_conflicts(&w, p->rows.rows + p->at, n_rows, dml_of(n)->arbiters, err));
+    if (txn_round_trips(w.txn) == 0 || !can_foresee_keys(dml_of(n)))
+        return ST_OK;
+    for (size_t i = p->at; i < p->at + n_rows && i < p->known_end; i++) {
+        TRY(queue_updated_keys(n, p->rows.rows[i], err));
+        arena_reset(n->row_mem);
+    }
+    st = txn_prefetch_fetch(w.txn, NULL, err);
+out:
+    return st;
 }
 
 /* The next row to be inserted, into its slots. */

@@ -30,6 +30,14 @@ static void find_impure(void *arg, const struct bx *e, unsigned level)
                 (e->func.func->volatility == FUNC_VOLATILE || e->func.func->routine != NULL));
 }
 
+bool expr_is_repeatable(const struct bx *e)
+{
+    bool impure = false;
+
+    bx_walk(e, find_impure, &impure);
+    return !impure;
+}
+
 /* Returns whether the scan can be abandoned and repeated without any effect but its locks. */
 static bool is_repeatable(const struct plan *p)
 {
@@ -41,8 +49,8 @@ static bool is_repeatable(const struct plan *p)
         bx_walk(p->filter[i], find_impure, &impure);
     for (size_t i = 0; i < p->scan.n_conds; i++)
         bx_walk(p->scan.conds[i], find_impure, &impure);
-    for (size_t i = 0; i < p->scan.gates.n; i++)
-        bx_walk(p->scan.gates.items[i], find_impure, &impure);
+    for (size_t i = 0; i < p->gates.n; i++)
+        bx_walk(p->gates.items[i], find_impure, &impure);
     return !impure;
 }
 

@@ -231,7 +231,7 @@ static enum status build_spans(struct node *n, struct buf *key, struct err *err)
 
 static enum status build_unless_gated(struct node *n, struct buf *key, struct err *err)
 {
-    const struct bx_list *gates = &n->plan->scan.gates;
+    const struct bx_list *gates = &n->plan->gates;
     struct eval ev = node_eval(n);
     bool pass;
     enum status st = bx_all_true(gates->items, gates->n, &ev, &pass, err);
@@ -262,7 +262,7 @@ enum status scan_start(struct node *n, struct err *err)
     row_put_start(&key, p->scan.rte->table, p->scan.index);
     /* The subqueries in the bounds may use the pool's buffers themselves. */
     n->run->o.pool->key2 = (struct buf){0};
-    TRY(p->scan.gates.n == 0 ? build_spans(n, &key, err) : build_unless_gated(n, &key, err));
+    TRY(p->gates.n == 0 ? build_spans(n, &key, err) : build_unless_gated(n, &key, err));
     n->started = true;
 out:
     buf_fini(&n->run->o.pool->key2);
@@ -642,6 +642,13 @@ enum status query_next(struct node *n, struct err *err)
     bool pass = false;
     enum status st = ST_OK;
 
+    if (!n->started && n->plan->gates.n > 0) {
+        bool is_open;
+
+        TRY(bx_all_true(n->plan->gates.items, n->plan->gates.n, &ev, &is_open, err));
+        if (!is_open)
+            return ST_NOTFOUND;
+    }
     if (n->plan->query.max_rank != NULL) {
         TRY(bx_eval(n->plan->query.max_rank, &ev, &max_rank, err));
         if (max_rank.null || max_rank.i < 1)

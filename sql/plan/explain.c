@@ -392,10 +392,9 @@ static void print_spilled(struct printer *p, int depth, const struct node_stats 
 
 static void print_details(struct printer *p, int depth, const struct plan *n)
 {
-    if (n->kind == PLAN_SCAN) {
-        print_conds(p, depth, "One-Time Filter: ", n->scan.gates.items, n->scan.gates.n);
+    print_conds(p, depth, "One-Time Filter: ", n->gates.items, n->gates.n);
+    if (n->kind == PLAN_SCAN)
         print_conds(p, depth, "Index Cond: ", n->scan.conds, n->scan.n_conds);
-    }
     if (n->kind == PLAN_HASHJOIN)
         print_keys(p, depth, "Hash Cond: ", n->join.keys, n->join.n_keys, n->join.null_aware);
     if (n->kind == PLAN_MERGEJOIN)

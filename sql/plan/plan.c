@@ -225,6 +225,8 @@ static struct plan *plan_tail(struct planner *p, const struct query *q, struct p
         root = plan_sort(p, q, root, met);
     if (locks_rows(q) && (q->n_rtes > 1 || root->kind == PLAN_SORT))
         root = plan_lock(p, q, root, true);
+    else if (met < q->n_order)
+        root = plan_postpone_volatile(p, q, root);
     if (q->n_distinct_on > 0) {
         root = plan_over(p, PLAN_UNIQUE, root);
         root->distinct.out_slot = q->out_slot;
@@ -500,7 +502,8 @@ static enum status rewrite_dml(struct planner *p, const struct dml *d, rewrite_f
         return rewrite(p, d->query);
     for (size_t i = 0; i < d->query->n_rtes; i++)
         if (d->query->rtes[i]->kind == RTE_QUERY)
-            TRY(rewrite(p, d->query->rtes[i]->query));
+            TRY((rewrite == plan_unnest ? plan_unnest_derived : rewrite)(p,
+                                                                         d->query->rtes[i]->query));
     if (rewrite == plan_unnest && d->kind != DML_INSERT)
         TRY(plan_decorrelate(p, d->query));
 out:

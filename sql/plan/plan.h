@@ -105,6 +105,7 @@ struct plan {
     struct plan *inner;
     struct bx **filter; /* rows must pass; of a join: part of its condition */
     size_t n_filter;
+    struct bx_list gates; /* SCAN, QUERY: conditions that use no row, tested before any is read */
     union {
         struct {
             const struct rte *rte;
@@ -125,7 +126,6 @@ struct plan {
             bool *entry_want;  /* what is decoded from the entry */
             struct bx **conds; /* what the path answers, for EXPLAIN */
             size_t n_conds;
-            struct bx_list gates; /* conditions that use no row: unless all hold, nothing is read */
         } scan;
         struct {
             const struct rte *rte;

@@ -533,9 +533,9 @@ static void plan_conds(struct planner *p, struct pool *pool, const struct access
 
 /* Conditions that use no row are tested once, before anything is read. If one is false the whole
  * join has no rows, so each of its tables that is read only once tests it again. */
-static void plan_gates(struct planner *p, struct pool *pool, uint64_t avail, struct plan *n)
+void plan_gates(struct planner *p, struct pool *pool, uint64_t avail, struct plan *n)
 {
-    struct bx_list *gates = &n->scan.gates;
+    struct bx_list *gates = &n->gates;
 
     for (size_t i = 0; i < pool->n; i++) {
         struct cond *c = &pool->items[i];

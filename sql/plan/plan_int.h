@@ -283,6 +283,8 @@ void access_choose_index(struct planner *p, const struct query *q, unsigned rte,
 /* Makes the scan, marks its conditions as used and adds all others that it can check. */
 /* Conditions of the pool that look at nothing else than the relations of the mask, and were not asked yet. */
 const struct bx_list *access_meant(struct planner *p, const struct pool *pool, uint64_t mask);
+/* Moves the conditions that use no row to the node's gates. */
+void plan_gates(struct planner *p, struct pool *pool, uint64_t avail, struct plan *n);
 struct plan *access_plan(struct planner *p, const struct query *q, unsigned rte, struct pool *pool,
                          uint64_t avail, const struct access *a);
 
@@ -411,6 +413,10 @@ double plan_rows_per_group(struct planner *p, const struct query *q, const struc
  * one row for each. Otherwise it is NULL. */
 enum status plan_extremes(struct planner *p, const struct query *q, struct plan **out) MRD_CHECKED;
 
+/* plan_postpone.c: moves volatile targets from the projection below the sort to one above it.
+ * Returns the new top. */
+struct plan *plan_postpone_volatile(struct planner *p, const struct query *q, struct plan *sort);
+
 /* plan_window.c */
 bool plan_has_windows(const struct query *q);
 /* The order that the first window needs. */
@@ -475,6 +481,8 @@ bool plan_has_index_on(struct planner *p, const struct query *q, const struct bx
 
 /* plan_unnest.c: subqueries among the block's conditions become joins, those of derived tables as well. Subqueries inside subqueries come first. */
 enum status plan_unnest(struct planner *p, struct query *q) MRD_CHECKED;
+/* The same for a derived table of an UPDATE, DELETE or MERGE. */
+enum status plan_unnest_derived(struct planner *p, struct query *q) MRD_CHECKED;
 
 /* For the block of an UPDATE or DELETE, whose subqueries cannot become joins. */
 enum status plan_decorrelate(struct planner *p, struct query *q) MRD_CHECKED;

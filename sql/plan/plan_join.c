@@ -71,6 +71,7 @@ static enum status plan_rte(struct planner *p, const struct query *q, unsigned r
         if (plan_derived(p, &(struct derived_use){q, rte, pool, avail, order}, &n, out_ordering) !=
             ST_OK)
             return ST_REJECT;
+        plan_gates(p, pool, avail, n);
         break;
     case RTE_CALLS:
     case RTE_VIRTUAL:

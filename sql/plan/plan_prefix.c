@@ -105,7 +105,8 @@ static struct bytes prefix_of_regex(struct bytes re, struct arena *mem)
         prefix[n++] = c;
     }
     /* A quantifier after an ignored group, as in a(?#comment)*, still applies to the character. */
-    return bytes_of(prefix, i < re.len && re.ptr[i] == '(' ? last : n);
+    return bytes_of(prefix,
+                    bytes_starts(bytes_of(re.ptr + i, re.len - i), bytes_str("(?#")) ? last : n);
 }
 
 static bool is_starts_with(const struct bx *e)

@@ -272,7 +272,7 @@ void plan_push_having(struct planner *p, struct query *q)
                            ? plan_copy(p, conds[i], ungrouped_leaf, &(struct ungrouping){q})
                            : NULL;
 
-        if (e != NULL && plan_can_seek(p, q, e, UINT64_MAX))
+        if (e != NULL)
             plan_add_where(p, q, e);
         else
             kept[n_kept++] = conds[i];

@@ -389,12 +389,22 @@ static void simplify_joins(struct planner *p, struct jtree *j)
     simplify_conditions(p, &j->conds, &j->n_conds);
 }
 
-/* ORDER BY CASE WHEN $1 = 'size' THEN size END */
+/* ORDER BY CASE WHEN $1 = 'size' THEN size END. A key that has become a constant is dropped. */
 static void simplify_sort_keys(struct planner *p, struct query *q)
 {
-    for (size_t i = q->n_visible; q->kind == QUERY_SELECT && i < q->n_targets; i++)
-        if (q->targets[i]->kind == BX_CASE)
-            q->targets[i] = simplify(p, q->targets[i]);
+    size_t n = 0;
+
+    if (q->kind != QUERY_SELECT || q->n_distinct_on > 0 || q->with_ties)
+        return;
+    for (size_t i = 0; i < q->n_order; i++) {
+        unsigned target = q->order[i].target;
+
+        if (target >= q->n_visible && q->targets[target]->kind == BX_CASE)
+            q->targets[target] = simplify(p, q->targets[target]);
+        if (q->targets[target]->kind != BX_CONST)
+            q->order[n++] = q->order[i];
+    }
+    q->n_order = n;
 }
 
 enum status plan_simplify(struct planner *p, struct query *q)

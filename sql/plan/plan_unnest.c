@@ -15,6 +15,9 @@ enum { NESTED_MAX = 3 }; /* semi joins within each other: each is planned in two
 #define LIST_PRICE_MIN 100.0 /* a list that costs less is made without comparing */
 #define LOOKUP_PENALTY 4.0   /* each run of a correlated subquery may take a round trip */
 
+/* The reader of a derived table may want few of its rows, so a list is not made for it in advance. */
+enum block_role { BLOCK_ALONE, BLOCK_DERIVED };
+
 struct estimate {
     double rows, cost;
 };
@@ -429,12 +432,13 @@ out:
 }
 
 /* *out: the condition has become a join. */
-static enum status unnest(struct planner *p, struct query *q, const struct bx *e, bool *out)
+static enum status unnest(struct planner *p, struct query *q, const struct bx *e,
+                          enum block_role role, bool *out)
 {
     struct move m = {.p = p, .slots = q->n_slots};
     struct subquery *s;
     struct jtree *j;
-    bool negated = false, list;
+    bool negated = false, list = false;
     enum status st = ST_OK;
 
     *out = false;
@@ -447,7 +451,8 @@ static enum status unnest(struct planner *p, struct query *q, const struct bx *e
     negated ^= s->negated ^ (s->kind == SUBQUERY_ALL);
     if ((s->kind != SUBQUERY_EXISTS && !is_membership(s)) || !takes(q, s) || !is_movable(s))
         return ST_OK;
-    TRY(is_list(p, q, s, &list));
+    if (role == BLOCK_ALONE)
+        TRY(is_list(p, q, s, &list));
     j = list ? NULL : make_join(&m, q, s, negated);
     if (j == NULL)
         return ST_OK;
@@ -549,7 +554,8 @@ static void derive_from_exists(struct planner *p, struct query *q, const struct 
     struct pool own = {0};
     struct hash_key key;
 
-    if (s->kind != SUBQUERY_EXISTS || s->negated || !is_movable(s))
+    if (s->kind != SUBQUERY_EXISTS || s->negated || from->kind != QUERY_SELECT || from->grouped ||
+        from->having != NULL)
         return;
     for (size_t i = 0; i < from->n_where; i++)
         pool_add(p, &own, from, from->where[i]);
@@ -581,7 +587,7 @@ out:
     return st;
 }
 
-enum status plan_unnest(struct planner *p, struct query *q)
+static enum status unnest_block(struct planner *p, struct query *q, enum block_role role)
 {
     struct bx **where = arena_alloc(p->mem, (q->n_where + 1) * sizeof(struct bx *));
     size_t n = 0;
@@ -589,21 +595,21 @@ enum status plan_unnest(struct planner *p, struct query *q)
 
     TRY(plan_check(p));
     if (q->kind == QUERY_SETOP) {
-        TRY(plan_unnest(p, q->left));
-        TRY(plan_unnest(p, q->right));
+        TRY(unnest_block(p, q->left, role));
+        TRY(unnest_block(p, q->right, role));
     }
     for (size_t i = 0; i < q->n_rtes; i++) {
         struct query *derived = q->rtes[i]->query;
 
         if (q->rtes[i]->kind != RTE_QUERY || (q->inner_only >> i & 1) != 0)
             continue;
-        TRY(plan_unnest(p, derived));
+        TRY(unnest_block(p, derived, BLOCK_DERIVED));
         q->n_nested = q->n_nested > derived->n_nested ? q->n_nested : derived->n_nested;
     }
     for (size_t i = 0; i < q->n_where; i++) {
         bool joined;
 
-        TRY(unnest(p, q, q->where[i], &joined));
+        TRY(unnest(p, q, q->where[i], role, &joined));
         if (!joined)
             where[n++] = q->where[i];
     }
@@ -612,4 +618,14 @@ enum status plan_unnest(struct planner *p, struct query *q)
     st = plan_decorrelate(p, q);
 out:
     return st;
+}
+
+enum status plan_unnest(struct planner *p, struct query *q)
+{
+    return unnest_block(p, q, BLOCK_ALONE);
+}
+
+enum status plan_unnest_derived(struct planner *p, struct query *q)
+{
+    return unnest_block(p, q, BLOCK_DERIVED);
 }

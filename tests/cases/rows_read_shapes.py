@@ -56,8 +56,8 @@ BODIES = {
     "every": "SELECT id, up, path, size FROM f UNION ALL SELECT * FROM old",
     "sorted": "SELECT id, up, path, size FROM f ORDER BY up, id",
     "nested": "SELECT * FROM totals WHERE up > 1",
-    "listed": "SELECT id, up, path, size FROM f WHERE up IN (SELECT id FROM sh WHERE who < 90)",
-    "summed": "SELECT id + up AS id, up, path, 1 AS size FROM f WHERE id % 8 = 0",
+    "listed": "SELECT id, up, path, size FROM f WHERE up IN (SELECT id FROM sh WHERE who < 400)",
+    "summed": "SELECT id + up AS id, up, path, size FROM f WHERE up IS NOT NULL",
     "stacked": "SELECT * FROM every WHERE id <> 5",
 }
 SCHEMA += "".join(f";\nCREATE VIEW {name} AS {body}" for name, body in BODIES.items())

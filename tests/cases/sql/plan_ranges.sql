@@ -69,4 +69,10 @@ SELECT d, count(*) FROM pr GROUP BY ROLLUP (d) HAVING d IS NULL OR d = '1970-01-
 SELECT count(*) FROM pr x LEFT JOIN pr y ON y.id = x.id + 1 WHERE y.id NOT IN (SELECT id FROM pr WHERE false);
 SELECT count(*) FROM pr x LEFT JOIN pr y ON y.id = x.id + 1 WHERE EXISTS (SELECT count(*) FROM pr WHERE id = y.id);
 SELECT count(*) FROM pr x LEFT JOIN pr y ON y.id = x.id + 1 WHERE EXISTS (SELECT FROM pr WHERE id = y.id);
+-- Volatile targets are evaluated after the sort
+CREATE SEQUENCE pr_seq;
+SELECT id, nextval('pr_seq') + length(t) FROM pr WHERE t > '' ORDER BY t || '' DESC LIMIT 2 OFFSET 1;
+SELECT flag, nextval('pr_seq') * count(*), sum(id) FROM pr GROUP BY flag ORDER BY 3 DESC LIMIT 2;
+SELECT nextval('pr_seq');
+DROP SEQUENCE pr_seq;
 DROP TABLE pr;

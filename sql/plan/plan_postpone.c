@@ -1,0 +1,66 @@
+/*
+ * Volatile expressions of the select list that are no sort keys are evaluated after the sort, as in
+ * PostgreSQL: in the order of the result, and not for the rows that LIMIT leaves unread.
+ */
+#include "sql/plan/plan_int.h"
+
+static bool is_postponed(const struct query *q, size_t target)
+{
+    for (size_t i = 0; i < q->n_order; i++)
+        if (q->order[i].target == target)
+            return false;
+    return plan_is_volatile(q->targets[target]);
+}
+
+struct inputs {
+    struct planner *p;
+    struct slot_set *slots;
+};
+
+static void keep_input(void *arg, const struct bx *e, unsigned level)
+{
+    const struct inputs *in = arg;
+
+    if (e->kind != BX_VAR || e->var.level != level)
+        return;
+    for (size_t i = 0; i < in->slots->n; i++)
+        if (in->slots->slots[i] == e->var.slot)
+            return;
+    slots_add(in->p, in->slots, e->var.slot);
+}
+
+static struct bx *sorted_value(struct planner *p, const struct query *q, size_t target)
+{
+    struct bx *e = arena_zalloc(p->mem, sizeof *e);
+
+    e->kind = BX_VAR;
+    e->type = q->targets[target]->type;
+    e->typmod = q->targets[target]->typmod;
+    e->var.slot = q->out_slot + (unsigned)target;
+    return e;
+}
+
+struct plan *plan_postpone_volatile(struct planner *p, const struct query *q, struct plan *sort)
+{
+    struct plan *before = sort->child, *after;
+    bool any = false;
+
+    for (size_t i = 0; i < q->n_visible && before->kind == PLAN_PROJECT && !any; i++)
+        any = is_postponed(q, i);
+    if (!any || q->distinct || q->n_distinct_on > 0)
+        return sort;
+    after = plan_over(p, PLAN_PROJECT, sort);
+    after->project = before->project;
+    before->project.exprs = arena_alloc(p->mem, q->n_targets * sizeof(struct bx *));
+    after->project.exprs = arena_alloc(p->mem, q->n_targets * sizeof(struct bx *));
+    for (size_t i = 0; i < q->n_targets; i++) {
+        struct bx *e = q->targets[i];
+        bool late = is_postponed(q, i);
+
+        before->project.exprs[i] = late ? plan_constant(p, datum_null(e->type)) : e;
+        after->project.exprs[i] = late ? e : sorted_value(p, q, i);
+        if (late)
+            bx_walk(e, keep_input, &(struct inputs){p, &sort->sort.along});
+    }
+    return after;
+}
