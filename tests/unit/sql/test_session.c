@@ -417,8 +417,7 @@ static void as_of_sees_rows_and_catalog_of_then(void **state)
     expect(t, "COMMIT", "COMMIT");
     expect(t, "SELECT * FROM kv AS OF SYSTEM TIME '-1h'",
            "ERROR 42P01 relation \"kv\" does not exist [15]");
-    expect(t, "SELECT 1 AS OF SYSTEM TIME '+1h'",
-           "ERROR 22007 invalid input syntax for type timestamp with time zone: \"+1h\"");
+    expect(t, "SELECT 1 AS OF SYSTEM TIME '+1h'", "ERROR 22023 AS OF SYSTEM TIME is in the future");
 }
 
 /* Extended protocol */
