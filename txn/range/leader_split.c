@@ -10,7 +10,10 @@
 #include "base/check.h"
 #include "txn/range/leader_int.h"
 
-enum { PATIENCE_MS = 50 }; /* so long others wait for a moment that suits the split */
+enum {
+    PATIENCE_MS = 50, /* so long others wait for a moment that suits the split */
+    CARRIED_LOCKS_MAX = 30000
+};
 
 static struct tablet *tablet_of(const struct leader *l)
 {
@@ -99,6 +102,25 @@ enum status leader_find_quiet_locked(struct leader *l, struct leader_wait *w, st
                    "the tablet stayed busy with large or distributed transactions");
 }
 
+static void count_locks(void *arg, struct idnode *n)
+{
+    *(size_t *)arg += KEYTREE_OWNER(n, struct ltxn, node)->owner.n_held;
+}
+
+/* T31: the replication worker adopts the carried locks, and meanwhile renews no lease. */
+static enum status check_few_locks(struct leader *l, struct err *err)
+{
+    size_t n_locks = 0;
+
+    idmap_each(&l->txns, count_locks, &n_locks);
+    if (n_locks <= CARRIED_LOCKS_MAX || !leader_retains_locks(l))
+        return ST_OK;
+    (void)err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE,
+                  "cannot split tablet %llu now: open transactions hold more than %d locks in it",
+                  (unsigned long long)group_number(l->o.group), CARRIED_LOCKS_MAX);
+    return err_hint(err, "Try again when they have ended. SHOW LOCKS lists them.");
+}
+
 /* ST_NOTFOUND: wait for an event and look again. */
 static enum status split_locked(struct leader *l, const struct leader_cut *cut,
                                 struct leader_wait *w, struct err *err)
@@ -128,6 +150,7 @@ static enum status split_locked(struct leader *l, const struct leader_cut *cut,
                      "the tablet's boundaries have changed");
         goto out;
     }
+    TRY(check_few_locks(l, err));
     if (cut->stays)
         leader_evict_staged_locked(l);
     TRY(leader_find_quiet_locked(l, w, err));

@@ -158,6 +158,29 @@ static void requested_split_evicts_staged_writes(void **state)
     assert_int_equal(count_rows('a'), ROWS);
 }
 
+static void split_waits_for_many_locks(void **state)
+{
+    enum { LOCKS = 31000 };
+    static char keys[LOCKS][KEY_BYTES];
+    static struct mvcc_item items[LOCKS];
+    struct txn_bulk how = {.order = TXN_ANY_ORDER, .value_bytes_left = SIZE_MAX};
+    struct txn *t = begin_rw(follower());
+    struct txn_patience patience = {0};
+    struct arena mem;
+    struct err err;
+
+    (void)state;
+    for (unsigned i = 0; i < LOCKS; i++)
+        items[i].key = key_of(i, keys[i]);
+    arena_init(&mem, 0);
+    must(txn_get_all(t, items, LOCKS, TXN_LOCK_EXCLUSIVE, &how, &mem, &err), &err);
+    patience.deadline_mono_ns = mono_now() + NS_PER_S;
+    assert_int_equal(txn_split(follower(), bytes_str("k1"), true, &patience, &err), ST_RETRY);
+    must_commit(t);
+    split_at("k1");
+    arena_fini(&mem);
+}
+
 static void staged_writes_survive_a_leader_transfer(void **state)
 {
     const struct members_wait how = {.deadline_mono_ns =
@@ -278,6 +301,7 @@ int main(void)
         WORLD_TEST(last_write_of_a_key_wins),
         WORLD_TEST(savepoint_takes_staged_writes_back),
         WORLD_TEST(requested_split_evicts_staged_writes),
+        WORLD_TEST(split_waits_for_many_locks),
         WORLD_TEST(staged_writes_survive_a_leader_transfer),
         WORLD_TEST(staging_obeys_the_lock_timeout),
         WORLD_TEST(bulk_read_takes_one_request_per_tablet),
