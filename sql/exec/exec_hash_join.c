@@ -374,6 +374,8 @@ enum status hashjoin_next(struct node *n, struct err *err)
 
     if (!n->started)
         TRY(build(n, err));
+    if (n->hash.parts == NULL && n->hash.table.n == 0 && !keeps_outer(n->plan))
+        return ST_NOTFOUND; /* no outer row can match, so none is read */
     while ((st = joined_next(n, err)) == ST_NOTFOUND && n->hash.parts != NULL &&
            n->hash.parts->at + 1 < PARTS) {
         n->hash.parts->at++;

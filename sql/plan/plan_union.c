@@ -2,7 +2,7 @@
  * a = 1 OR b = 2: no index has both. Each side is read through an index of its own, and leaves out the rows that a side before it
  * has given: so every row comes once, and only what may be wanted is read and locked.
  */
-#include "sql/plan/plan_int.h"
+#include "sql/plan/plan_move.h"
 
 enum { SIDES_MAX = 16 };
 
@@ -17,7 +17,7 @@ static size_t sides_of(struct bx *e, struct bx **out, size_t n)
         }
         return n;
     }
-    if (n == SIDES_MAX || !access_is_steady(e))
+    if (n == SIDES_MAX || !all_movable(&e, 1))
         return 0;
     out[n] = e;
     return n + 1;
