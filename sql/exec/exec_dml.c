@@ -109,6 +109,13 @@ static enum status check_row(struct node *n, const struct datum *row, struct err
     return rules_check(&e, row, err);
 }
 
+static enum status check_updated_row(struct node *n, const struct datum *row, struct err *err)
+{
+    struct rules_env e = rules_of(n);
+
+    return rules_check_update(&e, dml_of(n), row, err);
+}
+
 /* WITH CHECK OPTION comes after all that the table itself asks. The row is left in the target's slots. */
 static enum status check_views(struct node *n, const struct datum *row, struct err *err)
 {
@@ -346,7 +353,7 @@ static enum status conflict_update(struct node *n, struct bytes old_key, struct 
     TRY(updated_conflict(n, old_key, old_value, fresh, out_done, err));
     if (!*out_done)
         return ST_OK;
-    TRY(check_row(n, fresh, err));
+    TRY(check_updated_row(n, fresh, err));
     TRY(write_update(&w, old, fresh, err));
     TRY(note_foreign(n, old, fresh, err));
     TRY(check_views(n, fresh, err));
@@ -870,7 +877,7 @@ enum status dml_change_row(struct node *n, const struct datum *old, const struct
     if (overtaken)
         return ST_OK;
     if (fresh != NULL) {
-        TRY(check_row(n, fresh, err));
+        TRY(check_updated_row(n, fresh, err));
         TRY(write_update(&w, old, fresh, err));
     } else {
         TRY(write_delete(&w, old, err));

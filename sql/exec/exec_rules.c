@@ -214,25 +214,54 @@ static enum status check_not_null(const struct rules_env *e, const struct datum 
     return ST_OK;
 }
 
-enum status rules_check_domains(const struct rules_env *e, const struct datum *row, struct err *err)
+static bool may_assign(const struct dml *update, size_t column)
+{
+    if (update->table->columns[column].generated_sql != NULL)
+        return true;
+    if (update->kind == DML_UPDATE)
+        return update->values[column] != NULL;
+    if (update->kind == DML_INSERT)
+        return update->conflict_values[column] != NULL;
+    for (size_t i = 0; i < update->n_actions; i++)
+        if (update->actions[i].act == MERGE_UPDATE && update->actions[i].values[column] != NULL)
+            return true;
+    return false;
+}
+
+static enum status check_domains(const struct rules_env *e, const struct dml *update,
+                                 const struct datum *row, struct err *err)
 {
     for (size_t i = 0; i < e->rules->n_domains; i++) {
         const struct row_domain *d = &e->rules->domains[i];
-        enum status st = domain_check(d->domain, &row[d->column], e->env, e->mem, err);
+        enum status st;
 
+        if (update != NULL && !may_assign(update, d->column))
+            continue;
+        st = domain_check(d->domain, &row[d->column], e->env, e->mem, err);
         if (st != ST_OK)
             return st;
     }
     return ST_OK;
 }
 
+enum status rules_check_domains(const struct rules_env *e, const struct datum *row, struct err *err)
+{
+    return check_domains(e, NULL, row, err);
+}
+
 enum status rules_check(const struct rules_env *e, const struct datum *row, struct err *err)
+{
+    return rules_check_update(e, NULL, row, err);
+}
+
+enum status rules_check_update(const struct rules_env *e, const struct dml *update,
+                               const struct datum *row, struct err *err)
 {
     const struct table *t = e->table;
     bool holds;
     enum status st = ST_OK;
 
-    TRY(rules_check_domains(e, row, err));
+    TRY(check_domains(e, update, row, err));
     TRY(check_not_null(e, row, err));
     for (size_t i = 0; i < e->rules->n_checks; i++) {
         const struct row_check *c = &e->rules->checks[i];

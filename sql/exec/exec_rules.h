@@ -35,6 +35,9 @@ enum status rules_complete(const struct rules_env *e, struct datum *row,
  * arbiters: bit i is index i; 0 means all. */
 enum status rules_complete_proposed(const struct rules_env *e, uint64_t arbiters, struct datum *row,
                                     bool *io_incomplete, struct err *err) MRD_CHECKED;
+/* As rules_check, but of the domains only those of the columns that the statement assigns. */
+enum status rules_check_update(const struct rules_env *e, const struct dml *update,
+                               const struct datum *row, struct err *err) MRD_CHECKED;
 /* Columns of domains alone. */
 enum status rules_check_domains(const struct rules_env *e, const struct datum *row,
                                 struct err *err) MRD_CHECKED;
