@@ -11,6 +11,7 @@
 
 #include "base/check.h"
 #include "base/log_fields.h"
+#include "base/log_tap.h"
 
 enum { HEAD_MAX = 192 };
 
@@ -18,7 +19,8 @@ struct logger {
     int fd; /* borrowed */
     _Atomic int level;
     char node[32];
-    pthread_mutex_t mu; /* held while a line is written; no other lock is taken under it */
+    struct log_tap tap; /* guarded by mu */
+    pthread_mutex_t mu; /* held while a line is written; only the tap takes a lock under it */
 };
 
 struct logger *log_new(int fd, enum log_level level, const char *node)
@@ -99,10 +101,36 @@ static void write_line(struct logger *log, enum log_level level, const char *eve
     buf_fini(&line);
 }
 
+void log_set_tap(struct logger *log, struct log_tap tap)
+{
+    pthread_mutex_lock(&log->mu);
+    log->tap = tap;
+    pthread_mutex_unlock(&log->mu);
+}
+
+MRD_PRINTF(4, 0)
+static void feed_tap(struct logger *log, enum log_level level, const char *event, const char *fmt,
+                     va_list ap)
+{
+    struct buf fields = {0};
+
+    log_put_fields(&fields, LOG_FIELDS_MAX, fmt, ap);
+    pthread_mutex_lock(&log->mu);
+    if (log->tap.fn != NULL)
+        log->tap.fn(log->tap.arg, level, event, buf_bytes(&fields));
+    pthread_mutex_unlock(&log->mu);
+    buf_fini(&fields);
+}
+
 void log_event(struct logger *log, enum log_level level, const char *event, const char *fmt, ...)
 {
     va_list ap;
 
+    if (log != NULL && level <= LOG_WARN) {
+        va_start(ap, fmt);
+        feed_tap(log, level, event, fmt, ap);
+        va_end(ap);
+    }
     if (log == NULL || log->fd < 0 ||
         (int)level > atomic_load_explicit(&log->level, memory_order_relaxed))
         return;

@@ -5,14 +5,13 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/metrics_view.h"
 #include "base/status.h"
-
-enum item_kind { ITEM_COUNTER, ITEM_GAUGE, ITEM_HIST };
 
 struct item {
     const char *name;
     const char *help;
-    enum item_kind kind;
+    enum metric_kind kind;
     union {
         struct metric metric;
         struct hist hist;
@@ -45,7 +44,7 @@ void metrics_free(struct metrics *m)
 }
 
 static struct item *insert_at(struct metrics *m, size_t at, const char *name, const char *help,
-                              enum item_kind kind)
+                              enum metric_kind kind)
 {
     struct item *it = xcalloc(1, sizeof *it);
 
@@ -60,7 +59,7 @@ static struct item *insert_at(struct metrics *m, size_t at, const char *name, co
 }
 
 static struct item *find_or_add(struct metrics *m, const char *name, const char *help,
-                                enum item_kind kind)
+                                enum metric_kind kind)
 {
     struct item *it = NULL;
     size_t at = 0;
@@ -79,17 +78,17 @@ static struct item *find_or_add(struct metrics *m, const char *name, const char 
 
 struct metric *metrics_counter(struct metrics *m, const char *name, const char *help)
 {
-    return &find_or_add(m, name, help, ITEM_COUNTER)->metric;
+    return &find_or_add(m, name, help, METRIC_COUNTER)->metric;
 }
 
 struct metric *metrics_gauge(struct metrics *m, const char *name, const char *help)
 {
-    return &find_or_add(m, name, help, ITEM_GAUGE)->metric;
+    return &find_or_add(m, name, help, METRIC_GAUGE)->metric;
 }
 
 struct hist *metrics_hist(struct metrics *m, const char *name, const char *help)
 {
-    return &find_or_add(m, name, help, ITEM_HIST)->hist;
+    return &find_or_add(m, name, help, METRIC_HISTOGRAM)->hist;
 }
 
 /* Values below HIST_SUB have a bucket each; above, the exponent picks a row and the next 4 bits a step. */
@@ -103,7 +102,7 @@ static size_t bucket_of(uint64_t v)
     return (size_t)(exp - 3) * HIST_SUB + (size_t)(v >> (exp - 4) & (HIST_SUB - 1));
 }
 
-static uint64_t bucket_top(size_t i)
+uint64_t hist_bucket_top(size_t i)
 {
     size_t row = i / HIST_SUB;
 
@@ -137,7 +136,7 @@ int64_t hist_quantile(const struct hist *h, double q)
     for (size_t i = 0; i < HIST_BUCKETS; i++) {
         seen += atomic_load_explicit(&h->bucket[i], memory_order_relaxed);
         if (seen > want)
-            return (int64_t)(bucket_top(i) < max ? bucket_top(i) : max);
+            return (int64_t)(hist_bucket_top(i) < max ? hist_bucket_top(i) : max);
     }
     return (int64_t)max;
 }
@@ -216,32 +215,45 @@ int64_t recent_quantile(const struct recent *r, size_t last, double q)
     return (int64_t)us[at < n ? at : n - 1] * 1000;
 }
 
-/* Text */
+/* Reading */
 
-static void item_text(const struct item *it, struct buf *out)
+static struct metric_view view_of(const struct item *it)
 {
-    static const double quantiles[] = {0.5, 0.99, 0.999};
+    struct metric_view v = {.name = it->name, .help = it->help, .kind = it->kind};
 
-    if (it->kind != ITEM_HIST) {
-        buf_printf(out, "# HELP %s %s\n# TYPE %s %s\n%s %lld\n", it->name, it->help, it->name,
-                   it->kind == ITEM_COUNTER ? "counter" : "gauge", it->name,
-                   (long long)metric_get(&it->metric));
-        return;
-    }
-    buf_printf(out, "# HELP %s %s\n# TYPE %s summary\n", it->name, it->help, it->name);
-    for (size_t i = 0; i < sizeof quantiles / sizeof quantiles[0]; i++)
-        buf_printf(out, "%s{quantile=\"%g\"} %.9f\n", it->name, quantiles[i],
-                   (double)hist_quantile(&it->hist, quantiles[i]) / 1e9);
-    buf_printf(out, "%s_sum %.9f\n%s_count %llu\n", it->name,
-               (double)atomic_load_explicit(&it->hist.sum, memory_order_relaxed) / 1e9, it->name,
-               (unsigned long long)atomic_load_explicit(&it->hist.count, memory_order_relaxed));
+    if (it->kind == METRIC_HISTOGRAM)
+        v.hist = &it->hist;
+    else
+        v.value = metric_get(&it->metric);
+    return v;
 }
 
-void metrics_text(struct metrics *m, struct buf *out)
+bool metrics_find(struct metrics *m, const char *name, struct metric_view *out)
+{
+    *out = (struct metric_view){0};
+    pthread_mutex_lock(&m->mu);
+    for (size_t i = 0; i < m->n_items && out->name == NULL; i++)
+        if (strcmp(m->items[i]->name, name) == 0)
+            *out = view_of(m->items[i]);
+    pthread_mutex_unlock(&m->mu);
+    return out->name != NULL;
+}
+
+int64_t metrics_value(struct metrics *m, const char *name)
+{
+    struct metric_view v;
+
+    return metrics_find(m, name, &v) ? v.value : 0;
+}
+
+void metrics_visit(struct metrics *m, void (*fn)(void *arg, const struct metric_view *v), void *arg)
 {
     pthread_mutex_lock(&m->mu);
-    for (size_t i = 0; i < m->n_items; i++)
-        item_text(m->items[i], out);
+    for (size_t i = 0; i < m->n_items; i++) {
+        struct metric_view v = view_of(m->items[i]);
+
+        fn(arg, &v);
+    }
     pthread_mutex_unlock(&m->mu);
 }
 
@@ -266,7 +278,7 @@ void metrics_each(struct metrics *m, void (*fn)(void *arg, const char *name, int
     for (size_t i = 0; i < m->n_items; i++) {
         const struct item *it = m->items[i];
 
-        if (it->kind == ITEM_HIST)
+        if (it->kind == METRIC_HISTOGRAM)
             hist_each(it, fn, arg);
         else
             fn(arg, it->name, metric_get(&it->metric));

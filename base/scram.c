@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/scram_password.h"
 #include "base/sha2.h"
 
 enum { SALT = 16, NONCE = 18, KEY_TEXT = (SCRAM_KEY + 2) / 3 * 4 };
@@ -99,22 +100,38 @@ void scram_verifier_print(const struct scram_verifier *v, char out[SCRAM_VERIFIE
                    stored, server); /* it fits */
 }
 
+/* Sets the keys of a verifier that has its salt and iterations. */
+static bool derive_keys(struct scram_verifier *v, struct bytes password)
+{
+    uint8_t salted[SCRAM_KEY], client_key[SCRAM_KEY];
+
+    if (PKCS5_PBKDF2_HMAC((const char *)password.ptr, (int)password.len, v->salt, (int)v->salt_len,
+                          v->iterations, EVP_sha256(), SCRAM_KEY, salted) != 1)
+        return false;
+    hmac(salted, SCRAM_KEY, bytes_str("Client Key"), client_key);
+    hmac(salted, SCRAM_KEY, bytes_str("Server Key"), v->server_key);
+    hash(client_key, v->stored_key);
+    OPENSSL_cleanse(salted, sizeof salted);
+    OPENSSL_cleanse(client_key, sizeof client_key);
+    return true;
+}
+
 bool scram_verifier_make(struct bytes password, struct scram_verifier *out)
 {
     struct scram_verifier v = {.iterations = SCRAM_ITERATIONS, .salt_len = SALT};
-    uint8_t salted[SCRAM_KEY], client_key[SCRAM_KEY];
 
-    if (RAND_bytes(v.salt, SALT) != 1 ||
-        PKCS5_PBKDF2_HMAC((const char *)password.ptr, (int)password.len, v.salt, SALT, v.iterations,
-                          EVP_sha256(), SCRAM_KEY, salted) != 1)
+    if (RAND_bytes(v.salt, SALT) != 1 || !derive_keys(&v, password))
         return false;
-    hmac(salted, SCRAM_KEY, bytes_str("Client Key"), client_key);
-    hmac(salted, SCRAM_KEY, bytes_str("Server Key"), v.server_key);
-    hash(client_key, v.stored_key);
-    OPENSSL_cleanse(salted, sizeof salted);
-    OPENSSL_cleanse(client_key, sizeof client_key);
     *out = v;
     return true;
+}
+
+bool scram_password_matches(const struct scram_verifier *v, struct bytes password)
+{
+    struct scram_verifier given = *v;
+
+    return derive_keys(&given, password) &&
+           CRYPTO_memcmp(given.stored_key, v->stored_key, SCRAM_KEY) == 0;
 }
 
 void scram_verifier_mock(struct bytes secret, const char *name, struct scram_verifier *out)

@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "sql/catalog/rights.h"
+#include "sql/session/monitoring.h"
 #include "sql/session/session_int.h"
 
 enum { LOGIN_QUORUM_WAIT_MS = 1500, CONFIRM_QUORUM_WAIT_MS = 500 };
@@ -114,6 +115,19 @@ enum status sql_login(struct sql_database *db, const char *user, const struct tx
     out->stale = stale;
     catalog_unref(c);
     return ST_OK;
+}
+
+bool sql_login_cached(struct sql_database *db, const char *user, struct sql_login *out,
+                      bool *out_monitor)
+{
+    struct catalog *c = catalog_cache_last(db->cache);
+
+    if (c == NULL)
+        return false;
+    describe_login(c, user, out);
+    *out_monitor = out->role != 0 && roles_has_rights_of(c, out->role, ROLES_MONITOR_ID);
+    catalog_unref(c);
+    return true;
 }
 
 static bool is_same_login(const struct sql_login *then, const struct sql_login *now)

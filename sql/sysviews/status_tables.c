@@ -47,9 +47,21 @@ static const struct virtual_column version_columns[] = {
     {"can_roll_back", TYPE_TEXT},
     {"cluster_id", TYPE_TEXT},
 };
+static const struct virtual_column problems_columns[] = {
+    {"severity", TYPE_TEXT},     {"alert", TYPE_TEXT},   {"node", TYPE_INT8},
+    {"since", TYPE_TIMESTAMPTZ}, {"summary", TYPE_TEXT}, {"action", TYPE_TEXT},
+};
+static const struct virtual_column events_columns[] = {
+    {"time", TYPE_TIMESTAMPTZ}, {"node", TYPE_INT8},   {"level", TYPE_TEXT},
+    {"event", TYPE_TEXT},       {"fields", TYPE_TEXT},
+};
 
 static enum status fill_topic(const struct virtual_source *from, struct virtual_rows *out,
                               struct err *err);
+static enum status fill_from_monitor(const struct virtual_source *from, struct virtual_rows *out,
+                                     struct err *err);
+static enum status fill_events(const struct virtual_source *from, struct virtual_rows *out,
+                               struct err *err);
 
 #define VIEW(name, columns, fill)                                                                  \
     (&(const struct virtual_table){"meridian", name, columns, sizeof(columns) / sizeof *(columns), \
@@ -67,6 +79,10 @@ static const struct status_table tables[] = {
     {&virtual_comments_view, .show = NULL},
     {&virtual_constraints_view, .show = "constraints", .flags = STATUS_BY_OBJECT},
     {&virtual_jobs_view, .show = "jobs"},
+    {VIEW("problems", problems_columns, fill_from_monitor), .show = "problems",
+     .flags = STATUS_NO_CATALOG},
+    {VIEW("events", events_columns, fill_events), .show = "events",
+     .flags = STATUS_CATALOG_OPTIONAL},
     {VIEW("tablets", virtual_tablets_columns, virtual_fill_tablets), .show = "tablets",
      .flags = STATUS_BY_OBJECT | STATUS_FILLS_ONE_TABLE},
     {VIEW("placement", virtual_placement_columns, virtual_fill_placement), .show = "placement"},
@@ -180,11 +196,11 @@ static void put_typed_row(void *arg, const char *const *values, size_t n)
         const char *value = values[i];
         enum sql_type type = out->table->columns[i].type;
 
-        ASSERT(type == TYPE_TEXT || type == TYPE_INT8);
+        ASSERT(type == TYPE_TEXT || type == TYPE_INT8 || type == TYPE_TIMESTAMPTZ);
         if (value == NULL || (type == TYPE_INT8 && *value == '\0'))
             row[i] = datum_null(type);
-        else if (type == TYPE_INT8)
-            row[i] = virtual_number(strtoll(value, NULL, 10));
+        else if (type != TYPE_TEXT) /* a timestamp comes as microseconds since 1970 */
+            row[i] = (struct datum){.type = type, .i = strtoll(value, NULL, 10)};
         else
             row[i] = virtual_text(arena_strndup(out->mem, value, strlen(value)));
     }
@@ -197,4 +213,26 @@ static enum status fill_topic(const struct virtual_source *from, struct virtual_
 
     ASSERT((t->flags & STATUS_SUPERUSER) == 0); /* every role can read schema meridian */
     return status_topic_rows(from->env->status, t->topic, put_typed_row, out, err);
+}
+
+/* The server supplies these tables under their own names, although they are not topics. */
+static enum status fill_from_monitor(const struct virtual_source *from, struct virtual_rows *out,
+                                     struct err *err)
+{
+    const struct status_server *server = from->env->status;
+
+    if (server->topic_rows == NULL)
+        return ST_OK;
+    return server->topic_rows(server->arg, out->table->name, put_typed_row, out, err);
+}
+
+/* The log names the roles and addresses of other clients. */
+static enum status fill_events(const struct virtual_source *from, struct virtual_rows *out,
+                               struct err *err)
+{
+    if (virtual_shows_session(from, 0))
+        return fill_from_monitor(from, out, err);
+    (void)err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                  "permission denied to show events");
+    return err_hint(err, "The role must be a member of pg_monitor or pg_read_all_stats.");
 }

@@ -85,8 +85,11 @@ static int serve(const struct options *opts, const sigset_t *wait_for)
         log_free(log);
         return EXIT_CANNOT_GO_ON;
     }
-    (void)printf("meridiand ready node=%u pg=%s rpc=%s pid=%d\n", opts->node, server_pg_addr(sv),
+    (void)printf("meridiand ready node=%u pg=%s rpc=%s pid=%d", opts->node, server_pg_addr(sv),
                  opts->listen_rpc, (int)getpid());
+    if (server_http_addr(sv) != NULL)
+        (void)printf(" http=%s", server_http_addr(sv));
+    (void)putchar('\n');
     (void)fflush(stdout);
     log_event(log, LOG_INFO, "node.ready", "pg=%s rpc=%s", server_pg_addr(sv), opts->listen_rpc);
     (void)sigwait(wait_for, &sig); /* fails only for a signal set that does not exist */

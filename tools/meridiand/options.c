@@ -118,6 +118,11 @@ static enum status set_auth(struct options *o, const char *value, struct err *er
     return ST_OK;
 }
 
+static enum status set_listen_http(struct options *o, const char *value, struct err *err)
+{
+    return set_address(&o->listen_http, "listen-http", value, err);
+}
+
 static enum status set_tls_cert(struct options *o, const char *value, struct err *err)
 {
     return set_string(&o->tls_cert, "tls-cert", value, err);
@@ -553,6 +558,13 @@ static const struct option_def defs[] = {
      "Time that an operation waits for a tablet's leader before it fails (default 10s).",
      set_op_timeout},
 
+    {.help = "Monitoring"},
+    {"listen-http", "HOST:PORT",
+     "Address to serve metrics, health probes, the JSON API and the console on (default: none). "
+     "With --tls-cert it serves HTTPS. Any address but loopback requires --tls-cert or --auth "
+     "trust.",
+     set_listen_http},
+
     {.help = "Security"},
     {"auth", "MODE",
      "Which clients need a password: password (all), trust (none) or auto (default). With auto, "
@@ -735,6 +747,7 @@ void options_fini(struct options *o)
     free(o->cluster);
     free(o->data);
     free(o->listen_pg);
+    free(o->listen_http);
     free(o->socket_dir);
     free(o->tls_cert);
     free(o->tls_key);
@@ -804,17 +817,17 @@ static enum options_result walk(struct options *o, int argc, char **argv, bool c
 }
 
 /* A port without TLS must be provably local, so that a forgotten flag exposes no data. */
-static bool is_open(const struct options *o, struct err *err)
+static bool is_open(const struct options *o, const char *flag, const char *address, struct err *err)
 {
     struct err why;
 
-    if (o->inspect != NULL || o->auth == AUTH_TRUST || o->tls_cert != NULL ||
-        listen_check_local(o->listen_pg, &why) == ST_OK)
+    if (address == NULL || o->inspect != NULL || o->auth == AUTH_TRUST || o->tls_cert != NULL ||
+        listen_check_local(address, &why) == ST_OK)
         return false;
     (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                  "--listen-pg %s accepts connections from other machines, which requires "
+                  "--%s %s accepts connections from other machines, which requires "
                   "--tls-cert and --tls-key, and roles with passwords",
-                  o->listen_pg);
+                  flag, address);
     (void)err_detail(err, "%s", why.msg);
     (void)err_hint(
         err, "Create certificates with \"meridian cert HOST\", and set the first password locally: "
@@ -865,7 +878,10 @@ static enum options_result check(const struct options *o, struct err *err)
                       missing);
         return OPTIONS_BAD;
     }
-    return is_open(o, err) || is_open_to_nodes(o, err) ? OPTIONS_BAD : OPTIONS_RUN;
+    if (is_open(o, "listen-pg", o->listen_pg, err) ||
+        is_open(o, "listen-http", o->listen_http, err) || is_open_to_nodes(o, err))
+        return OPTIONS_BAD;
+    return OPTIONS_RUN;
 }
 
 enum options_result options_parse(struct options *o, int argc, char **argv, struct err *err)

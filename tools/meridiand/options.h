@@ -30,7 +30,8 @@ struct options {
     uint32_t cluster_version; /* of a cluster that this node bootstraps */
     char *data;
     char *listen_pg;
-    char *socket_dir; /* NULL: none */
+    char *listen_http; /* NULL: no HTTP port */
+    char *socket_dir;  /* NULL: none */
     enum frontend_auth auth;
     char *tls_cert, *tls_key, *tls_ca; /* NULL: none */
     char *rpc_cert, *rpc_key, *rpc_ca; /* between nodes: all three, or none */

@@ -39,6 +39,8 @@
 #include "tools/meridiand/cluster_change.h"
 #include "tools/meridiand/commit_file.h"
 #include "tools/meridiand/drill/drill.h"
+#include "tools/meridiand/http/http_server.h"
+#include "tools/meridiand/monitor/monitor.h"
 #include "tools/meridiand/net_fault.h"
 #include "tools/meridiand/peers.h"
 #include "tools/meridiand/pgwire/frontend.h"
@@ -97,6 +99,9 @@ struct server {
     struct wanted_source wanted;     /* from db */
     struct sql_database *db;
     struct frontend *frontend;
+    struct events *events;
+    struct monitor *monitor;
+    struct http_server *http; /* NULL without --listen-http */
     bool store_running;
 };
 
@@ -507,6 +512,7 @@ static void stop_keepers(struct server *sv)
     __atomic_store_n(&sv->ending, true, __ATOMIC_RELAXED);
     if (sv->db != NULL)
         sql_database_stop_expiry(sv->db);
+    monitor_stop(sv->monitor);
     upgrade_stop(sv->upgrade);
     rounds_stop(&sv->upgrade_rounds);
     if (sv->info.restore != NULL)
@@ -668,6 +674,7 @@ static void answer_peer(void *arg, struct bytes question, struct buf *out)
     if (question.len == 1 && question.ptr[0] == STOP_QUESTION)
         stop_self();
     else if (!node_info_answer(sv->nodes, question, out) &&
+             !monitor_answer(sv->monitor, question, out) &&
              !upgrade_answer(sv->upgrade, question, out) &&
              !drill_node_answer(sv->drill_node, question, out))
         sql_database_answer(sv->db, question, out);
@@ -694,6 +701,28 @@ static enum status open_frontend(struct server *sv, const struct options *o, str
     return frontend_open(&opts, &sv->frontend, err);
 }
 
+static void open_monitor(struct server *sv)
+{
+    struct monitor_options opts = {.info = &sv->info,
+                                   .peers = sv->peers,
+                                   .db = sv->db,
+                                   .backups = sv->backups,
+                                   .events = sv->events};
+
+    sv->info.monitor = sv->monitor = monitor_new(&opts);
+}
+
+static enum status open_http(struct server *sv, const struct options *o, struct err *err)
+{
+    struct http_node node = {.info = &sv->info,
+                             .db = sv->db,
+                             .frontend = sv->frontend,
+                             .monitor = sv->monitor,
+                             .log = sv->log};
+
+    return o->listen_http != NULL ? http_server_open(&node, &sv->http, err) : ST_OK;
+}
+
 enum status server_open(const struct options *opts, struct logger *log,
                         void (*on_fatal)(void *arg, const struct err *err), void *on_fatal_arg,
                         struct server **out, struct err *err)
@@ -702,6 +731,7 @@ enum status server_open(const struct options *opts, struct logger *log,
     enum status st = ST_OK;
 
     sv->log = log;
+    sv->events = events_new(log, opts->node);
     sv->metrics = metrics_new();
     sv->faults = faults_new();
     TRY(arm_faults(sv, opts, err));
@@ -727,8 +757,10 @@ enum status server_open(const struct options *opts, struct logger *log,
     TRY(open_sql(sv, opts, log, err));
     sv->wanted = sql_database_wanted(sv->db);
     sv->info.restore = sql_database_restore(sv->db);
+    open_monitor(sv);
     TRY(peers_start(sv->peers, answer_peer, sv, err));
     TRY(open_frontend(sv, opts, log, err));
+    TRY(open_http(sv, opts, err));
     TRY(net_fault_start(opts->net_fault, sv->rpc, log, &sv->net_fault, err));
     open_drills(sv, opts, log);
     store_protect_history(sv->store, 0);
@@ -737,7 +769,10 @@ enum status server_open(const struct options *opts, struct logger *log,
     rpc_start(sv->rpc);
     TRY(start_jobs(sv, err));
     TRY(start_keepers(sv, err));
+    TRY(monitor_start(sv->monitor, err));
     TRY(frontend_start(sv->frontend, err));
+    if (sv->http != NULL)
+        TRY(http_server_start(sv->http, err));
     *out = sv;
 out:
     if (st != ST_OK)
@@ -748,6 +783,11 @@ out:
 const char *server_pg_addr(const struct server *sv)
 {
     return frontend_addr(sv->frontend);
+}
+
+const char *server_http_addr(const struct server *sv)
+{
+    return sv->http != NULL ? http_server_addr(sv->http) : NULL;
 }
 
 static bool leads_any_among_others(const struct server *sv)
@@ -807,8 +847,10 @@ void server_close(struct server *sv)
         (void)txn_space_drain(sv->space, mono_now() + TXN_DRAIN_MS * (int64_t)NS_PER_MS);
         txn_space_stop(sv->space);
     }
+    http_server_close(sv->http);
     frontend_close(sv->frontend);
     peers_stop(sv->peers);
+    monitor_free(sv->monitor);
     drills_free(sv->drills);
     drill_node_free(sv->drill_node);
     if (sv->db != NULL)
@@ -840,5 +882,6 @@ void server_close(struct server *sv)
         tt_close(sv->tt);
     faults_free(sv->faults);
     metrics_free(sv->metrics);
+    events_free(sv->events);
     free(sv);
 }

@@ -17,6 +17,7 @@ enum status server_open(const struct options *opts, struct logger *log,
                         void (*on_fatal)(void *arg, const struct err *err), void *on_fatal_arg,
                         struct server **out, struct err *err) MRD_CHECKED;
 const char *server_pg_addr(const struct server *s);
+const char *server_http_addr(const struct server *s); /* NULL without --listen-http */
 /* Before server_close, for a planned stop: lets another node lead, and clients go between their transactions. Takes as long as
  * those, --drain at most. */
 void server_drain(struct server *s);

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/rng.h"
+#include "txn/core/load_hot.h"
 
 enum {
     SAMPLES = 128,
@@ -231,4 +232,38 @@ bool load_middle(struct load *l, uint64_t above_per_s, struct bytes least, struc
     }
     pthread_mutex_unlock(&l->mu);
     return found;
+}
+
+/* Boyer-Moore majority vote: if a key has the majority, it is the candidate that remains. */
+static struct bytes majority_candidate(const struct sample *s)
+{
+    struct bytes candidate = bytes_of(NULL, 0);
+    size_t lead = 0;
+
+    for (size_t i = 0; i < s->n; i++) {
+        if (lead == 0)
+            candidate = buf_bytes(&s->keys[i]);
+        lead = bytes_eq(candidate, buf_bytes(&s->keys[i])) ? lead + 1 : lead - 1;
+    }
+    return candidate;
+}
+
+uint64_t load_hot_key(struct load *l, struct arena *mem, struct bytes *out_key)
+{
+    uint64_t per_s = 0;
+
+    pthread_mutex_lock(&l->mu);
+    if (l->last != NULL && l->last->n >= SAMPLES_LEAST) {
+        struct bytes key = majority_candidate(l->last);
+        size_t hits = 0;
+
+        for (size_t i = 0; i < l->last->n; i++)
+            hits += bytes_eq(key, buf_bytes(&l->last->keys[i]));
+        if (2 * hits > l->last->n) {
+            per_s = (l->rates.reads + l->rates.writes) * hits / l->last->n;
+            *out_key = arena_copy(mem, key);
+        }
+    }
+    pthread_mutex_unlock(&l->mu);
+    return per_s;
 }

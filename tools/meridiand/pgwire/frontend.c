@@ -443,6 +443,26 @@ size_t frontend_shut_out(struct frontend *f)
     return n;
 }
 
+bool frontend_accepts_clients(struct frontend *f)
+{
+    bool accepts;
+
+    pthread_mutex_lock(&f->mu);
+    accepts = !f->refusing && !f->closing && !f->shut_out;
+    pthread_mutex_unlock(&f->mu);
+    return accepts;
+}
+
+uint32_t frontend_new_session_id(struct frontend *f)
+{
+    uint32_t id;
+
+    pthread_mutex_lock(&f->mu);
+    id = new_pid_locked(f);
+    pthread_mutex_unlock(&f->mu);
+    return id;
+}
+
 void frontend_let_in(struct frontend *f)
 {
     pthread_mutex_lock(&f->mu);

@@ -100,6 +100,10 @@ enum status frontend_open(const struct frontend_options *opts, struct frontend *
 /* The address that clients can use, with the port that the system gave. Borrowed. */
 const char *frontend_addr(const struct frontend *f);
 enum status frontend_start(struct frontend *f, struct err *err) MRD_CHECKED;
+/* Returns false while the node shuts down or a drill shuts clients out. Any thread. */
+bool frontend_accepts_clients(struct frontend *f);
+/* Returns an id that no connection has, for a short session without one. Any thread. */
+uint32_t frontend_new_session_id(struct frontend *f);
 
 /* For drills; any thread. What clients see, measured from a request's first message until its answer leaves. It is measured only between
  * frontend_watch, which begins with nothing, and frontend_unwatch. */

@@ -10,6 +10,7 @@
 #include "placement/driver.h"
 #include "storage/group/members.h"
 #include "tools/meridiand/drill/drill.h"
+#include "tools/meridiand/monitor/monitor.h"
 #include "tools/meridiand/status/group_info.h"
 #include "tools/meridiand/status/replica_digest.h"
 #include "tools/meridiand/status/version_info.h"
@@ -238,6 +239,19 @@ static const struct {
     {"nodes", nodes}, {"placement", placement}, {"time", time_source},
 };
 
+/* Returns false if the monitor has no report of this name. */
+static bool monitor_rows(const struct cluster_info *info, const char *name, const struct rows *rows)
+{
+    struct monitor_report report;
+
+    if (!monitor_report(info->monitor, name, 0, &report))
+        return false;
+    for (size_t i = 0; i < text_rows_count(&report.rows); i++)
+        rows->fn(rows->arg, text_rows_at(&report.rows, i), report.rows.width);
+    text_rows_fini(&report.rows);
+    return true;
+}
+
 enum status cluster_info_rows(void *arg, const char *topic, status_row_fn row, void *row_arg,
                               struct err *err)
 {
@@ -250,6 +264,8 @@ enum status cluster_info_rows(void *arg, const char *topic, status_row_fn row, v
             return ST_OK;
         }
     }
+    if (monitor_rows(info, topic, &rows))
+        return ST_OK;
     if (strcasecmp(topic, "mode") == 0)
         return mode_info_rows(info, row, row_arg, err);
     if (strcasecmp(topic, "digest") == 0)

@@ -29,6 +29,7 @@ struct cluster_info { /* all borrowed */
     struct drills *drills;
     struct cluster_restore *restore;
     const struct cert_watch *certs;
+    struct monitor *monitor;
 };
 
 /* For struct status_server. sql/sysviews/status_tables.c has the topics and their columns. */

@@ -1,0 +1,241 @@
+#include "tools/meridiand/monitor/monitor.h"
+
+#include <pthread.h>
+
+#include "base/check.h"
+#include "base/clock.h"
+#include "base/metrics_view.h"
+#include "tools/meridiand/monitor/history.h"
+#include "tools/meridiand/monitor/problems.h"
+#include "tools/meridiand/rounds.h"
+
+enum { CATALOG_WAIT_MS = 1000 };
+
+/* The numbers are sent to other nodes. */
+enum report_kind { REPORT_PROBLEMS, REPORT_EVENTS, REPORT_SAMPLES, REPORT_TABLET_LOAD };
+enum { N_REPORT_KINDS = REPORT_TABLET_LOAD + 1 };
+
+struct monitor {
+    struct monitor_options o;
+    struct history *history;
+    struct problems *problems;
+    struct rounds rounds;
+    bool stopping; /* atomic */
+
+    /* Owner: the thread of the rounds. */
+    struct job_watch jobs;
+    bool warm; /* a round has run; the first one sees links and clocks that are not up yet */
+
+    pthread_mutex_t mu; /* a leaf; guards what follows */
+    int64_t worker_rounds, worker_advanced_mono;
+};
+
+struct monitor *monitor_new(const struct monitor_options *options)
+{
+    struct monitor *m = xcalloc(1, sizeof *m);
+    struct metrics *metrics = options->info->metrics;
+
+    m->o = *options;
+    m->history = history_new(metrics, options->info->options->node);
+    m->problems = problems_new(options->info->options->node);
+    m->worker_advanced_mono = mono_now();
+    pthread_mutex_init(&m->mu, NULL);
+    readings_publish(&(struct readings){0}, metrics);
+    job_findings_publish(&(struct job_findings){0}, metrics);
+    metric_set(metrics_gauge(metrics, "meridian_process_start_time_seconds",
+                             "Unix time at which the node started."),
+               wall_clock_us() / (NS_PER_S / NS_PER_US));
+    return m;
+}
+
+void monitor_free(struct monitor *m)
+{
+    if (m == NULL)
+        return;
+    job_watch_fini(&m->jobs);
+    problems_free(m->problems);
+    history_free(m->history);
+    pthread_mutex_destroy(&m->mu);
+    free(m);
+}
+
+/* An idle worker still runs a round every second. */
+const char *monitor_stall(struct monitor *m)
+{
+    const int64_t limit = MONITOR_STALL_S * (int64_t)NS_PER_S;
+    int64_t rounds = metrics_value(m->o.info->metrics, "meridian_worker_rounds_total");
+    int64_t now = mono_now(), idle_ns;
+
+    pthread_mutex_lock(&m->mu);
+    if (rounds > m->worker_rounds) {
+        m->worker_rounds = rounds;
+        m->worker_advanced_mono = now;
+    }
+    idle_ns = now - m->worker_advanced_mono;
+    pthread_mutex_unlock(&m->mu);
+    if (store_log_busy_ns(m->o.info->store) > limit)
+        return "a write to the log does not return";
+    return idle_ns > limit ? "the worker thread makes no progress" : NULL;
+}
+
+static void judge(struct monitor *m, const struct readings *readings, struct arena *mem)
+{
+    struct txn_patience how = {mono_now() + CATALOG_WAIT_MS * (int64_t)NS_PER_MS, &m->stopping};
+    struct job_findings jobs;
+
+    job_watch_look(&m->jobs, m->o.info, m->o.backups, &how, mem, &jobs);
+    job_findings_publish(&jobs, m->o.info->metrics);
+    problems_update(m->problems,
+                    &(struct evidence){.info = m->o.info,
+                                       .db = m->o.db,
+                                       .how = &how,
+                                       .mem = mem,
+                                       .readings = readings,
+                                       .jobs = &jobs,
+                                       .mean_sync_ns = history_mean_sync_ns(m->history),
+                                       .stall = monitor_stall(m)});
+}
+
+/* Rounds start at multiples of the interval on the wall clock, so that the samples of different
+ * nodes have equal times and can be added. */
+static int64_t run_round(void *arg)
+{
+    const int64_t interval_us = HISTORY_INTERVAL_S * (int64_t)(NS_PER_S / NS_PER_US);
+    int64_t time_us = (wall_clock_us() + interval_us / 2) / interval_us * interval_us, pause_us;
+    struct monitor *m = arg;
+    struct readings readings;
+    struct arena mem;
+
+    arena_init(&mem, 0);
+    readings_take(m->o.info, &mem, &readings);
+    readings_publish(&readings, m->o.info->metrics);
+    history_add(m->history, time_us, &readings);
+    if (m->warm)
+        judge(m, &readings, &mem);
+    m->warm = true;
+    arena_fini(&mem);
+    pause_us = time_us + interval_us - wall_clock_us();
+    if (pause_us < 0 || pause_us > 2 * interval_us) /* the clock has stepped */
+        pause_us = interval_us;
+    return pause_us * NS_PER_US;
+}
+
+enum status monitor_start(struct monitor *m, struct err *err)
+{
+    return rounds_start(&m->rounds, "mrd-monitor", run_round, m, err);
+}
+
+void monitor_stop(struct monitor *m)
+{
+    if (m == NULL)
+        return;
+    __atomic_store_n(&m->stopping, true, __ATOMIC_RELAXED);
+    rounds_stop(&m->rounds);
+}
+
+/* Reports */
+
+static const struct virtual_table *table_of(enum report_kind kind)
+{
+    switch (kind) {
+    case REPORT_PROBLEMS:
+        return status_table_by_name("problems")->view;
+    case REPORT_EVENTS:
+        return status_table_by_name("events")->view;
+    case REPORT_SAMPLES:
+        return &history_samples_table;
+    case REPORT_TABLET_LOAD:
+        break;
+    }
+    return &history_tablet_load_table;
+}
+
+static void own_rows(struct monitor *m, enum report_kind kind, int64_t since_us,
+                     struct text_rows *out)
+{
+    text_rows_init(out, table_of(kind)->n_columns);
+    switch (kind) {
+    case REPORT_PROBLEMS:
+        problems_rows(m->problems, out);
+        break;
+    case REPORT_EVENTS:
+        events_rows(m->o.events, since_us, out);
+        break;
+    case REPORT_SAMPLES:
+        history_sample_rows(m->history, since_us, out);
+        break;
+    case REPORT_TABLET_LOAD:
+        history_tablet_load_rows(m->history, since_us, out);
+        break;
+    }
+}
+
+bool monitor_answer(struct monitor *m, struct bytes question, struct buf *out)
+{
+    struct rd r = rd_of(question);
+    struct text_rows rows;
+    int64_t since_us;
+    uint8_t kind;
+
+    if (rd_u8(&r) != MONITOR_QUESTION)
+        return false;
+    kind = rd_u8(&r);
+    since_us = (int64_t)rd_u64(&r);
+    if (r.bad || kind >= N_REPORT_KINDS)
+        return true; /* an empty answer: this release has no such report */
+    own_rows(m, (enum report_kind)kind, since_us, &rows);
+    text_rows_encode(&rows, out);
+    text_rows_fini(&rows);
+    return true;
+}
+
+static void take_answer(void *arg, node_id node, enum status st, struct bytes answer)
+{
+    struct monitor_report *report = arg;
+
+    if (st != ST_OK || (answer.len > 0 && !text_rows_decode(answer, &report->rows)))
+        report->silent[report->n_silent++] = node;
+}
+
+static void ask_other_nodes(struct monitor *m, enum report_kind kind, int64_t since_us,
+                            struct monitor_report *report)
+{
+    const struct activity_peers *calls = peers_calls(m->o.peers);
+    node_id nodes[STORE_NODES_MAX];
+    size_t n = calls->nodes(calls->arg, nodes, STORE_NODES_MAX);
+    struct buf question = {0};
+
+    buf_put_u8(&question, MONITOR_QUESTION);
+    buf_put_u8(&question, (uint8_t)kind);
+    buf_put_u64(&question, (uint64_t)since_us);
+    peers_ask(m->o.peers, nodes, n, buf_bytes(&question),
+              mono_now() + MONITOR_WAIT_MS * (int64_t)NS_PER_MS,
+              (struct peers_told){take_answer, report});
+    buf_fini(&question);
+}
+
+static int by_time(const void *a, const void *b)
+{
+    const char *const *x = a, *const *y = b;
+
+    return strverscmp(x[0] != NULL ? x[0] : "", y[0] != NULL ? y[0] : "");
+}
+
+bool monitor_report(struct monitor *m, const char *name, int64_t since_us,
+                    struct monitor_report *out)
+{
+    for (int i = 0; i < N_REPORT_KINDS; i++) {
+        enum report_kind kind = (enum report_kind)i;
+
+        if (strcmp(table_of(kind)->name, name) != 0)
+            continue;
+        *out = (struct monitor_report){.table = table_of(kind)};
+        own_rows(m, kind, since_us, &out->rows);
+        ask_other_nodes(m, kind, since_us, out);
+        for (size_t k = 0; kind == REPORT_PROBLEMS && k < out->n_silent; k++)
+            problems_add_silent_node(out->silent[k], &out->rows);
+        text_rows_sort(&out->rows, kind == REPORT_PROBLEMS ? problems_compare : by_time);
+        return true;
+    }
+    return false;
+}

@@ -1,0 +1,42 @@
+/*
+ * problems.h - the rules by which a node reports what is wrong with it, and what to do.
+ *
+ * Each rule has an alert of the same name and threshold in tools/monitoring/alerts.yml, and a
+ * runbook in docs/operations/alerts.md. No text contains a key or a row's value.
+ * Thread: problems_update() from one thread, the rows from any.
+ */
+#ifndef MRD_TOOLS_MERIDIAND_MONITOR_PROBLEMS_H
+#define MRD_TOOLS_MERIDIAND_MONITOR_PROBLEMS_H
+
+#include "tools/meridiand/monitor/job_watch.h"
+#include "tools/meridiand/monitor/readings.h"
+#include "tools/meridiand/monitor/rows.h"
+
+struct problems;
+struct sql_database;
+
+/* What the rules judge. */
+struct evidence {
+    const struct cluster_info *info;
+    struct sql_database *db;
+    const struct txn_patience *how; /* for looking up names */
+    struct arena *mem;              /* for texts */
+    const struct readings *readings;
+    const struct job_findings *jobs;
+    int64_t mean_sync_ns;
+    const char *stall; /* why the node is not healthy, or NULL */
+};
+
+struct problems *problems_new(node_id node);
+void problems_free(struct problems *p);
+
+/* Applies all rules. A problem that persists keeps the time at which it was first found. */
+void problems_update(struct problems *p, const struct evidence *e);
+/* Adds a row of meridian.problems for each problem of the last update. */
+void problems_rows(struct problems *p, struct text_rows *out);
+/* Adds the row for another node that did not answer. */
+void problems_add_silent_node(node_id node, struct text_rows *out);
+/* For text_rows_sort(): critical problems first, then by alert and node. */
+int problems_compare(const void *a, const void *b);
+
+#endif
