@@ -1,0 +1,2 @@
+install(FILES alerts.yml prometheus.yml grafana-dashboard.json
+  COMPONENT programs DESTINATION share/meridian/monitoring)
