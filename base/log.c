@@ -11,6 +11,7 @@
 
 #include "base/check.h"
 #include "base/log_fields.h"
+#include "base/log_level.h"
 #include "base/log_tap.h"
 
 enum { HEAD_MAX = 192 };
@@ -33,6 +34,11 @@ struct logger *log_new(int fd, enum log_level level, const char *node)
     if (node != NULL)
         (void)snprintf(log->node, sizeof log->node, "%s", node); /* a long name is cut */
     return log;
+}
+
+void log_set_level(struct logger *log, enum log_level level)
+{
+    log->level = (int)level;
 }
 
 void log_free(struct logger *log)

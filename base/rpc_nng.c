@@ -495,6 +495,8 @@ static enum status nng_port_open(struct rpc *r, const struct rpc_options *opts, 
     port->rpc = r;
     pthread_mutex_init(&port->mu, NULL);
     port->tls = opts->tls;
+    if (opts->listen_addr == NULL) /* an embedded database accepts no peers */
+        return ST_OK;
     return open_listener(port, opts->listen_addr, err); /* rpc_close follows a failure, and frees */
 }
 
@@ -511,7 +513,8 @@ static void nng_port_start(struct rpc *r)
 {
     struct nng_port *port = r->port;
 
-    nng_stream_listener_accept(port->listener, port->accept_aio);
+    if (port->listener != NULL)
+        nng_stream_listener_accept(port->listener, port->accept_aio);
 }
 
 static void stop_dialler(struct dialler *d)

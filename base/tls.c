@@ -6,6 +6,7 @@
 #include <openssl/ssl.h>
 #include <openssl/x509.h>
 #include <openssl/x509v3.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -13,15 +14,21 @@
 
 #include "base/check.h"
 
+struct binding {
+    uint8_t hash[EVP_MAX_MD_SIZE];
+    size_t len;
+};
+
 struct tls_context {
+    pthread_mutex_t mu; /* a leaf; guards both fields once the context is shared */
     SSL_CTX *ctx;
-    uint8_t binding[EVP_MAX_MD_SIZE];
-    size_t binding_len;
+    struct binding binding;
 };
 
 struct tls {
     SSL *ssl;
     BIO *in, *out; /* the SSL's own */
+    struct binding binding;
 };
 
 /* The oldest complaint is the cause; the queue is the thread's, and empty afterwards. */
@@ -78,8 +85,8 @@ static void find_binding(struct tls_context *x)
         hash == NID_undef)
         return;
     md = hash == NID_md5 || hash == NID_sha1 ? EVP_sha256() : EVP_get_digestbynid(hash);
-    if (md != NULL && X509_digest(cert, md, x->binding, &len) == 1)
-        x->binding_len = len;
+    if (md != NULL && X509_digest(cert, md, x->binding.hash, &len) == 1)
+        x->binding.len = len;
 }
 
 enum status tls_context_open(const char *cert, const char *key, const char *ca,
@@ -88,6 +95,7 @@ enum status tls_context_open(const char *cert, const char *key, const char *ca,
     struct tls_context *x = xcalloc(1, sizeof *x);
     enum status st = ST_OK;
 
+    pthread_mutex_init(&x->mu, NULL);
     x->ctx = SSL_CTX_new(TLS_method());
     ASSERT(x->ctx != NULL); /* it fails for want of memory alone */
     (void)SSL_CTX_set_min_proto_version(x->ctx, TLS1_2_VERSION); /* both are known */
@@ -184,12 +192,26 @@ void tls_context_close(struct tls_context *x)
     if (x == NULL)
         return;
     SSL_CTX_free(x->ctx);
+    pthread_mutex_destroy(&x->mu);
     free(x);
 }
 
-struct bytes tls_context_binding(const struct tls_context *x)
+void tls_context_replace(struct tls_context *x, struct tls_context *fresh_take)
 {
-    return bytes_of(x->binding, x->binding_len);
+    SSL_CTX *old;
+
+    pthread_mutex_lock(&x->mu);
+    old = x->ctx;
+    x->ctx = fresh_take->ctx;
+    x->binding = fresh_take->binding;
+    pthread_mutex_unlock(&x->mu);
+    fresh_take->ctx = old; /* each of its connections holds a reference */
+    tls_context_close(fresh_take);
+}
+
+struct bytes tls_binding(const struct tls *t)
+{
+    return bytes_of(t->binding.hash, t->binding.len);
 }
 
 void tls_leave_thread(void)
@@ -201,7 +223,10 @@ struct tls *tls_new(struct tls_context *x)
 {
     struct tls *t = xcalloc(1, sizeof *t);
 
+    pthread_mutex_lock(&x->mu);
     t->ssl = SSL_new(x->ctx);
+    t->binding = x->binding;
+    pthread_mutex_unlock(&x->mu);
     t->in = BIO_new(BIO_s_mem());
     t->out = BIO_new(BIO_s_mem());
     ASSERT(t->ssl != NULL && t->in != NULL && t->out != NULL); /* memory */

@@ -33,8 +33,8 @@ const char *tls_context_verify_own(const struct tls_context *x);
 void tls_context_close(struct tls_context *x); /* NULL is fine */
 /* Gives back what OpenSSL keeps for the calling thread, which it does by itself when a thread is gone. */
 void tls_leave_thread(void);
-/* By which a client tells this connection from one that somebody else has put between (tls-server-end-point). Empty: the certificate has none. */
-struct bytes tls_context_binding(const struct tls_context *x);
+/* Makes new connections of `x` use the certificates of `fresh_take`. Open ones keep theirs. */
+void tls_context_replace(struct tls_context *x, struct tls_context *fresh_take);
 
 /* A chain needs all of its certificates; of a list of CAs any one is enough. */
 enum tls_file { TLS_FILE_CHAIN, TLS_FILE_CAS };
@@ -49,6 +49,9 @@ struct tls;
 struct tls *tls_new(struct tls_context *x);         /* for a connection that was accepted */
 struct tls *tls_new_dialled(struct tls_context *x); /* this side begins */
 void tls_free(struct tls *t);                       /* NULL is fine */
+
+/* The channel binding tls-server-end-point of this connection. Empty: its certificate has none. */
+struct bytes tls_binding(const struct tls *t);
 
 /* What came from the peer. */
 void tls_put(struct tls *t, struct bytes received);

@@ -367,7 +367,7 @@ enum status store_open(const struct store_options *opts, struct store **out, str
 {
     struct store *s = xcalloc(1, sizeof *s);
     enum status st;
-    bool fresh;
+    bool fresh, no_leases;
 
     ASSERT(opts->n_peers <= SUPPORT_PEERS_MAX);
     s->o = *opts;
@@ -390,9 +390,10 @@ enum status store_open(const struct store_options *opts, struct store **out, str
         s->o.addr = s->addr;
     }
     TRY(nodes_open(s, &s->nodes, err));
-    s->worker = worker_new(s, s->o.peers, s->o.n_peers, fresh);
+    no_leases = fresh || (opts->stopped_alone && nodes_list(s->nodes, (node_id[2]){0}, 2) == 1);
+    s->worker = worker_new(s, s->o.peers, s->o.n_peers, no_leases);
     s->waker = worker_waker(s->worker);
-    s->quiet_until_mono = fresh ? 0 : store_mono(s) + s->o.lease_ns + s->o.bound_cap_ns;
+    s->quiet_until_mono = no_leases ? 0 : store_mono(s) + s->o.lease_ns + s->o.bound_cap_ns;
     nodes_greet(s->nodes);
     s->logwriter = logwriter_new(s, worker_waker(s->worker));
     s->upkeep = upkeep_new(s);
@@ -438,6 +439,8 @@ void store_start(struct store *s)
     ASSERT(s->phase == STORE_OPENED);
     s->phase = STORE_RUNNING;
     nodes_note_own(s->nodes);
+    for (struct group *g = NULL; s->o.campaign_at_start && (g = store_next_group(s, g)) != NULL;)
+        group_step(g, &(struct paxos_in){.kind = PAXOS_IN_CAMPAIGN});
     logwriter_start(s->logwriter);
     worker_start(s->worker);
     upkeep_start(s->upkeep);

@@ -64,6 +64,10 @@ struct store_options {
     size_t n_cuts;
     /* So many groups besides these, without a range: to measure what they cost. */
     uint32_t idle_groups;
+    /* The last run stopped cleanly and had no peers, so no lease of it is left to wait for. It is
+     * ignored if the store knows another node. */
+    bool stopped_alone;
+    bool campaign_at_start; /* without an election timeout: for a node that has no peers */
     MUTANT_FIELD
     const struct store_hand *hand; /* the simulator: no threads, see store_step.h; NULL */
     struct tt *tt;                 /* borrowed, as all below */

@@ -12,6 +12,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "timesvc/tt_fault.h"
+#include "timesvc/tt_local.h"
 #include "timesvc/tt_page.h"
 #include "timesvc/tt_shm.h"
 #include "timesvc/tt_source.h"
@@ -34,8 +35,9 @@ struct tt {
 
     /* The poller's alone, while there is one. */
     struct tt_bound bound;
-    struct tt_source *src; /* owned; NULL: simulated, page */
-    struct tt_page *to;    /* where mappings are published: one's own page, or shm's */
+    struct tt_source *src;  /* owned; NULL: simulated, page */
+    struct tt_local *local; /* owned; in place of src for the source "local" */
+    struct tt_page *to;     /* where mappings are published: one's own page, or shm's */
     struct tt_shm *shm
         [MAPPED_MAX]; /* owned. The page that is published; or all that were ever read, the last in use:
                                      * a reader may still be on an earlier one */
@@ -252,10 +254,32 @@ static void poll_page(struct tt *tt)
     tell(tt, &facts, bound);
 }
 
+static void poll_local(struct tt *tt)
+{
+    struct tt_facts facts = {.verdict = TT_OK_WORD, .via = "local", .ref_raw_ns = -1};
+    struct tt_sample sample;
+    struct tt_map map;
+    struct err err;
+
+    tt_sample_take(&sample);
+    if (tt_local_step(tt->local, sample.raw_ns, sample.utc_ns, &map, &err) == ST_OK)
+        tt_page_write(tt->to, &map);
+    else
+        set_note(&facts, err.msg);
+    tt_page_read(tt->to, &map);
+    facts.said_ns = tt_map_bound(&map, mono_now());
+    facts.said_raw_ns = map.base_raw_ns;
+    if (facts.said_ns < 0)
+        facts.verdict = TT_VOID_SILENT;
+    tell(tt, &facts, facts.said_ns);
+}
+
 static void poll_once(struct tt *tt)
 {
     if (tt->spec.kind == TT_PAGE)
         poll_page(tt);
+    else if (tt->spec.kind == TT_LOCAL)
+        poll_local(tt);
     else
         poll_source(tt);
 }
@@ -333,7 +357,7 @@ static enum status start_publishing(struct tt *tt, const char *path, struct err 
 {
     enum status st = ST_OK;
 
-    if (tt->spec.kind == TT_PAGE || tt->spec.kind == TT_SIMULATED)
+    if (tt->spec.kind == TT_PAGE || tt->spec.kind == TT_SIMULATED || tt->spec.kind == TT_LOCAL)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
                        "cannot publish a time page from source \"%s\"", tt->source);
     TRY(tt_shm_publish(path, &tt->shm[0], err));
@@ -360,7 +384,9 @@ enum status tt_open(const struct tt_options *opts, struct tt **out, struct err *
     if (opts->publish != NULL)
         TRY(start_publishing(tt, opts->publish, err));
     tt_bound_init(&tt->bound, opts->drift_ppb);
-    if (tt->spec.kind != TT_SIMULATED && tt->spec.kind != TT_PAGE)
+    if (tt->spec.kind == TT_LOCAL)
+        TRY(tt_local_open(tt->spec.where, &tt->local, err));
+    else if (tt->spec.kind != TT_SIMULATED && tt->spec.kind != TT_PAGE)
         TRY(tt_source_open(&tt->spec, &tt->src, err));
     if (tt->spec.kind != TT_SIMULATED)
         TRY(start_poller(tt, err));
@@ -382,6 +408,7 @@ void tt_close(struct tt *tt)
     if (tt->has_poller)
         pthread_join(tt->poller, NULL);
     tt_source_close(tt->src);
+    tt_local_close(tt->local, mono_now());
     tt_fault_close(tt->fault);
     for (size_t i = 0; i < tt->n_shm; i++)
         tt_shm_close(tt->shm[i]);

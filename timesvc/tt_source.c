@@ -66,7 +66,7 @@ static const struct {
     {"fixed", TT_FIXED, ARG_MUST},         {"kernel", TT_KERNEL, ARG_NONE},
     {"chrony", TT_CHRONY, ARG_MAY},        {"clockbound", TT_CLOCKBOUND, ARG_MAY},
     {"auto", TT_AUTO, ARG_NONE},           {"page", TT_PAGE, ARG_MUST},
-    {"simulated", TT_SIMULATED, ARG_NONE},
+    {"simulated", TT_SIMULATED, ARG_NONE}, {"local", TT_LOCAL, ARG_MUST},
 };
 
 static enum status parse_where(const char *where, struct tt_source_spec *spec, struct err *err)
@@ -250,6 +250,7 @@ static void ask_one(struct asked *a, struct tt_sample *clocks, struct tt_said *s
     case TT_AUTO:
     case TT_PAGE:
     case TT_SIMULATED:
+    case TT_LOCAL:
         break;
     }
     ASSERT(!"nobody to ask");
@@ -283,7 +284,7 @@ enum status tt_source_open(const struct tt_source_spec *spec, struct tt_source *
     struct tt_source *src = xcalloc(1, sizeof *src);
     const char *where = spec->where;
 
-    ASSERT(spec->kind != TT_SIMULATED && spec->kind != TT_PAGE);
+    ASSERT(spec->kind != TT_SIMULATED && spec->kind != TT_PAGE && spec->kind != TT_LOCAL);
     if (spec->kind == TT_AUTO || (spec->kind == TT_CHRONY && where[0] == '\0')) {
         TRY(add_asked(src, TT_CHRONY, TT_CHRONY_SOCKET, err));
         TRY(add_asked(src, TT_CHRONY, TT_CHRONY_UDP, err));

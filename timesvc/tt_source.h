@@ -21,7 +21,8 @@ enum tt_source_kind {
     TT_CLOCKBOUND,
     TT_AUTO,
     TT_PAGE,
-    TT_SIMULATED
+    TT_SIMULATED,
+    TT_LOCAL
 };
 
 enum {
@@ -37,7 +38,7 @@ struct tt_source_spec {
 };
 
 /* "fixed:200us" (units ns us ms s), "kernel", "chrony[:PATH|:HOST:PORT]", "clockbound[:PATH]", "auto",
- * "page:PATH", "simulated". ST_REJECT 22023 on anything else. */
+ * "page:PATH", "local:PATH" (tt_local.h), "simulated". ST_REJECT 22023 on anything else. */
 enum status tt_source_parse(const char *text, struct tt_source_spec *out,
                             struct err *err) MRD_CHECKED;
 

@@ -8,7 +8,7 @@ if(NOT MRD_SANITIZE)
   add_test(NAME docs.checkers COMMAND ${docs_python} ${CMAKE_CURRENT_SOURCE_DIR}/test_checkers.py)
   add_test(NAME docs.reference COMMAND ${docs_python} ${CMAKE_SOURCE_DIR}/tools/dev/gen-reference
     --check ${CMAKE_BINARY_DIR})
-  foreach(suite quickstart sql operations backup disaster lost-majority)
+  foreach(suite quickstart embedded sql operations backup disaster lost-majority)
     add_test(NAME docs.${suite} COMMAND ${docs_python} ${CMAKE_CURRENT_SOURCE_DIR}/run_examples.py
       ${CMAKE_BINARY_DIR} ${suite})
   endforeach()

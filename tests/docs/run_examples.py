@@ -143,13 +143,13 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=lambda name: Path(name).resolve(), help="build directory")
     parser.add_argument("suite", choices=["quickstart", "sql", "operations", "disaster",
-                                          "lost-majority", "backup"])
+                                          "lost-majority", "backup", "embedded"])
     parser.add_argument("--page", default="*", help="run only this page of the sql suite")
     parser.add_argument("--network", default="127.0.0", help="dbN.example.com is NETWORK.N")
     parser.add_argument("--time", help="time source of the nodes (default: a steady page)")
     args = parser.parse_args()
-    if args.suite == "quickstart":
-        run_pages(args, [DOCS / "quickstart.md"])
+    if args.suite in ("quickstart", "embedded"):
+        run_pages(args, [DOCS / f"{args.suite}.md"])
     elif args.suite == "backup":
         run_pages(args, [BACKUP])
         run_pages(args, [RESTORE])

@@ -12,6 +12,7 @@
 #include "tools/demo/demo.h"
 #include "tools/meridian/backup.h"
 #include "tools/meridian/cert.h"
+#include "tools/meridian/embedded.h"
 #include "tools/meridian/group.h"
 #include "tools/meridian/node.h"
 #include "tools/meridian/offline.h"
@@ -34,6 +35,8 @@ static int cmd_recover(int argc, char **argv)
 
 static const struct subcommand subcommands[] = {
     {"sql", "Run SQL from a terminal, a pipe, files or the command line.", cmd_sql},
+    {"start", "Keep the embedded database in a directory running for an application.", cmd_start},
+    {"stop", "Stop an embedded database.", cmd_stop},
     {"node", "List, add, remove, drain or replace the nodes of a cluster.", cmd_node},
     {"placement", "Check, plan and apply placement policies; run failure drills.", cmd_placement},
     {"time", "Show the nodes' clocks and their error bounds.", cmd_time},

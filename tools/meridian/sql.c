@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "tools/meridian/complete.h"
+#include "tools/meridian/embedded.h"
 #include "tools/meridian/output.h"
 #include "tools/meridian/pset.h"
 #include "tools/meridian/shell.h"
@@ -26,6 +27,7 @@ struct action {
 
 struct sql_flags {
     struct where where;
+    const char *directory; /* of an embedded database, or NULL */
     struct action actions[ACTIONS_MAX];
     int n_actions;
     char *sets[ACTIONS_MAX]; /* NAME=VALUE */
@@ -37,7 +39,7 @@ struct sql_flags {
 };
 
 static const char usage[] =
-    "usage: meridian sql [flags] [URL | DATABASE]\n"
+    "usage: meridian sql [flags] [URL | DATABASE | DIR]\n"
     "\n"
     "Runs SQL from a terminal, a pipe, files or the command line. In the shell, \\? lists the\n"
     "commands.\n"
@@ -70,6 +72,10 @@ static const char usage[] =
     "\n"
     "URL is meridian://[user@]host:port[,host:port...]/database. Without connection flags it\n"
     "defaults to $MERIDIAN_URL.\n"
+    "\n"
+    "DIR is a path with a slash, such as ./app. The embedded database in it is opened, or "
+    "created,\n"
+    "and needs no server or configuration. The default role there is postgres.\n"
     "\n"
     "Exit codes: 0 success; 1 a -c statement failed, or a file cannot be read or written; 2 the\n"
     "connection failed or was lost; 3 a script stopped at an error.\n";
@@ -179,7 +185,9 @@ static bool parse_flags(struct sql_flags *f, int argc, char **argv)
     if (optind < argc) {
         const char *rest = argv[optind++];
 
-        if (strstr(rest, "://") != NULL || strchr(rest, '=') != NULL)
+        if (f->where.host == NULL && f->where.port == NULL && embedded_is_path(rest))
+            f->directory = rest;
+        else if (strstr(rest, "://") != NULL || strchr(rest, '=') != NULL)
             f->where.url = rest;
         else
             f->where.database = rest;
@@ -274,11 +282,24 @@ static bool start_up(struct shell *sh, const struct sql_flags *f)
     return ok && !sh->output_lost;
 }
 
+/* Appends the text for mrd_connect. No variable of the environment may lead elsewhere. */
+static void put_embedded(const struct where *given, const struct embedded_dir *d, struct buf *out)
+{
+    struct where w = {.url = "hostaddr=''",
+                      .host = d->socket_dir,
+                      .port = EMBEDDED_PORT,
+                      .user = given->user != NULL ? given->user : "postgres",
+                      .database = given->database != NULL ? given->database : "meridian"};
+
+    where_put(&w, out);
+}
+
 int cmd_sql(int argc, char **argv)
 {
     struct sql_flags f = {0};
     struct shell sh;
     struct buf where = {0};
+    struct embedded_dir *embedded = NULL;
     int rc;
 
     if (argc > 1 && strcmp(argv[1], "--help") == 0) {
@@ -289,9 +310,14 @@ int cmd_sql(int argc, char **argv)
         (void)fputs(usage, stderr);
         return SHELL_FAILED;
     }
+    if (f.directory != NULL && (embedded = embedded_attach(f.directory)) == NULL)
+        return SHELL_NO_CONNECTION;
     shell_init(&sh);
     apply(&sh, &f);
-    where_put(&f.where, &where);
+    if (embedded != NULL)
+        put_embedded(&f.where, embedded, &where);
+    else
+        where_put(&f.where, &where);
     if (!shell_connect(&sh, (char *)where.ptr)) {
         rc = SHELL_NO_CONNECTION;
     } else if ((f.output != NULL && !output_redirect(&sh, f.output)) || !start_up(&sh, &f)) {
@@ -305,6 +331,8 @@ int cmd_sql(int argc, char **argv)
         rc = SHELL_NO_CONNECTION;
     buf_fini(&where);
     shell_fini(&sh);
+    (void)fflush(stdout); /* before the wait; main checks for errors */
+    embedded_detach(embedded);
     return rc;
 }
 

@@ -10,7 +10,8 @@ add_library(mrd_node STATIC ${node})
 target_compile_options(mrd_node PRIVATE ${MRD_WARNINGS})
 find_library(MICROHTTPD_LIB microhttpd REQUIRED)
 find_library(GNUTLS_LIB gnutls REQUIRED)
-target_link_libraries(mrd_node PUBLIC mrd_build_info mrd_frontend ${MICROHTTPD_LIB} ${GNUTLS_LIB})
+target_link_libraries(mrd_node PUBLIC mrd_build_info mrd_embedded mrd_frontend
+  ${MICROHTTPD_LIB} ${GNUTLS_LIB})
 
 add_executable(meridiand main.c)
 target_compile_options(meridiand PRIVATE ${MRD_WARNINGS})

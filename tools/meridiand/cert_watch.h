@@ -1,8 +1,8 @@
 /*
  * cert_watch.h - reports certificates of this node that have expired or soon will.
  *
- * It reads the files once, as TLS does, so it describes the certificates in use even if the files
- * are replaced later. Thread: any may ask; one calls cert_watch_round.
+ * It reads the files when TLS does, at the start and at a reload, so it describes the certificates
+ * in use even if the files are replaced later. Thread: any.
  */
 #ifndef MRD_TOOLS_MERIDIAND_CERT_WATCH_H
 #define MRD_TOOLS_MERIDIAND_CERT_WATCH_H
@@ -25,12 +25,14 @@ struct cert_problem {
 
 struct cert_watch;
 
-/* Logs the problems that exist now. The arguments are borrowed. */
+/* Logs the problems that exist now. The logger and the metrics are borrowed. */
 struct cert_watch *cert_watch_new(const struct options *o, struct logger *log,
                                   struct metrics *metrics);
 void cert_watch_free(struct cert_watch *w); /* NULL is fine */
+/* Reads the files that `o` names in place of the earlier ones, and logs their problems. */
+void cert_watch_reload(struct cert_watch *w, const struct options *o);
 /* Logs a problem when it appears and once a day after that, and updates the metric. */
 void cert_watch_round(struct cert_watch *w);
-struct cert_problem cert_watch_worst(const struct cert_watch *w);
+struct cert_problem cert_watch_worst(struct cert_watch *w);
 
 #endif

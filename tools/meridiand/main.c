@@ -9,17 +9,22 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/log.h"
 #include "base/standard_streams.h"
 #include "tools/build_info/build_info.h"
 #include "tools/meridiand/backup_command.h"
+#include "tools/meridiand/embedded.h"
+#include "tools/meridiand/notify.h"
 #include "tools/meridiand/options.h"
 #include "tools/meridiand/preflight.h"
 #include "tools/meridiand/recover/command.h"
+#include "tools/meridiand/reload.h"
 #include "tools/meridiand/server.h"
 #include "tools/meridiand/status/inspect.h"
 
 enum { EXIT_BAD_FLAGS = 64, EXIT_CANNOT_GO_ON = 70 };
+enum { UNUSED_POLL_MS = 500 }; /* for shells that are killed; the others send SIGUSR1 */
 
 /* Before any thread is there, so that all inherit it: signals then come to sigwait alone. */
 static void block_signals(sigset_t *out_wait_for)
@@ -29,10 +34,10 @@ static void block_signals(sigset_t *out_wait_for)
     sigemptyset(out_wait_for);
     sigaddset(out_wait_for, SIGTERM);
     sigaddset(out_wait_for, SIGINT);
+    sigaddset(out_wait_for, SIGHUP);
+    sigaddset(out_wait_for, SIGUSR1);
     blocked = *out_wait_for;
-    sigaddset(&blocked, SIGHUP);
     sigaddset(&blocked, SIGPIPE);
-    sigaddset(&blocked, SIGUSR1);
     sigaddset(&blocked, SIGUSR2);
     (void)pthread_sigmask(SIG_BLOCK, &blocked, NULL); /* cannot fail for these arguments */
 }
@@ -64,41 +69,100 @@ static void print_failure(const struct err *err)
         (void)fprintf(stderr, "hint: %s\n", err->hint);
 }
 
-static int serve(const struct options *opts, const sigset_t *wait_for)
-{
+/* What the process was started with, and what it runs. */
+struct process {
+    int argc;
+    char **argv;
+    struct options *opts;
+    sigset_t wait_for;
     struct logger *log;
-    struct server *sv = NULL;
+    struct embedded_dir *embedded; /* NULL for an ordinary node */
+    struct server *server;
+};
+
+/* Handles signals. Returns the one that stops the node, or 0 if it is embedded and unused. */
+static int wait_for_stop(const struct process *p)
+{
+    const struct timespec unused_poll = {.tv_nsec = UNUSED_POLL_MS * (long)NS_PER_MS};
+    bool stops_unused = p->opts->stop_when_unused;
+
+    while (!stops_unused || !embedded_is_unused(p->embedded)) {
+        int sig = sigtimedwait(&p->wait_for, NULL, stops_unused ? &unused_poll : NULL);
+
+        if (sig == SIGTERM || sig == SIGINT)
+            return sig;
+        if (sig == SIGHUP) {
+            notify_supervisor(p->log, "RELOADING=1");
+            reload_configuration(p->server, p->opts, p->argc, p->argv, p->log);
+            notify_supervisor(p->log, "READY=1");
+        }
+    }
+    return 0;
+}
+
+static enum status announce(const struct process *p, struct err *err)
+{
+    const struct options *o = p->opts;
+    const char *addr = server_pg_addr(p->server), *http = server_http_addr(p->server);
+    enum status st = ST_OK;
+
+    if (p->embedded != NULL)
+        TRY(embedded_announce(p->embedded, o->listen_pg_given ? addr : NULL, err));
+    else
+        (void)printf("meridiand ready node=%u pg=%s rpc=%s pid=%d%s%s\n", o->node, addr,
+                     o->listen_rpc, (int)getpid(), http != NULL ? " http=" : "",
+                     http != NULL ? http : "");
+    (void)fflush(stdout);
+    log_event(p->log, LOG_INFO, "node.ready", "pg=%s rpc=%s", addr, o->listen_rpc);
+    notify_supervisor(p->log, "READY=1");
+out:
+    return st;
+}
+
+static enum status run_node(struct process *p, struct err *err)
+{
+    enum status st;
+
+    if (p->opts->embedded)
+        TRY(embedded_begin(p->opts, &p->embedded, err));
+    else
+        TRY(embedded_leave(p->opts->data, err));
+    TRY(server_open(p->opts, p->log, die, p->log, &p->server, err));
+    TRY(announce(p, err));
+    log_event(p->log, LOG_INFO, "node.stop", "signal=%d", wait_for_stop(p));
+    notify_supervisor(p->log, "STOPPING=1");
+    if (p->embedded != NULL)
+        embedded_unlock(p->embedded, EMBEDDED_READY);
+    server_drain(p->server);
+out:
+    server_close(p->server);
+    if (st == ST_OK && p->embedded != NULL)
+        embedded_note_clean_stop(p->embedded);
+    if (st == ST_OK)
+        log_event(p->log, LOG_INFO, "node.stopped", "pid=%d", (int)getpid());
+    embedded_dir_close(p->embedded);
+    return st;
+}
+
+static int serve(struct process *p)
+{
+    const struct options *opts = p->opts;
     char name[16];
     struct err err;
-    int sig = 0;
+    int rc = EXIT_SUCCESS;
 
     (void)snprintf(name, sizeof name, "%u", opts->node);
-    log = log_new(STDERR_FILENO, opts->log_level, name);
-    if (preflight_check(opts, log, &err) != ST_OK) {
-        print_failure(&err);
-        log_free(log);
-        return EXIT_BAD_FLAGS;
+    p->log = log_new(STDERR_FILENO, opts->log_level, name);
+    if (preflight_check(opts, p->log, &err) != ST_OK) {
+        rc = EXIT_BAD_FLAGS;
+    } else if (run_node(p, &err) != ST_OK) {
+        log_err(p->log, LOG_ERROR, "node.open", &err);
+        rc = EXIT_CANNOT_GO_ON;
     }
-    if (server_open(opts, log, die, log, &sv, &err) != ST_OK) {
-        log_err(log, LOG_ERROR, "node.open", &err);
+    if (rc != EXIT_SUCCESS)
         print_failure(&err);
-        log_free(log);
-        return EXIT_CANNOT_GO_ON;
-    }
-    (void)printf("meridiand ready node=%u pg=%s rpc=%s pid=%d", opts->node, server_pg_addr(sv),
-                 opts->listen_rpc, (int)getpid());
-    if (server_http_addr(sv) != NULL)
-        (void)printf(" http=%s", server_http_addr(sv));
-    (void)putchar('\n');
-    (void)fflush(stdout);
-    log_event(log, LOG_INFO, "node.ready", "pg=%s rpc=%s", server_pg_addr(sv), opts->listen_rpc);
-    (void)sigwait(wait_for, &sig); /* fails only for a signal set that does not exist */
-    log_event(log, LOG_INFO, "node.stop", "signal=%d", sig);
-    server_drain(sv);
-    server_close(sv);
-    log_event(log, LOG_INFO, "node.stopped", "pid=%d", (int)getpid());
-    log_free(log);
-    return EXIT_SUCCESS;
+    log_free(p->log);
+    return rc;
 }
 
 static int inspect(const struct options *opts)
@@ -115,7 +179,7 @@ int main(int argc, char **argv)
 {
     struct options opts;
     struct err err;
-    sigset_t wait_for;
+    struct process process = {.argc = argc, .argv = argv, .opts = &opts};
     int rc = EXIT_SUCCESS;
 
     if (!standard_streams_reserve())
@@ -124,12 +188,12 @@ int main(int argc, char **argv)
         return backup_command(argc - 1, argv + 1);
     if (argc > 1 && strcmp(argv[1], "recover") == 0)
         return recover_command(argc - 1, argv + 1);
-    block_signals(&wait_for);
+    block_signals(&process.wait_for);
     raise_descriptor_limit();
     options_init(&opts);
     switch (options_parse(&opts, argc, argv, &err)) {
     case OPTIONS_RUN:
-        rc = opts.inspect != NULL ? inspect(&opts) : serve(&opts, &wait_for);
+        rc = opts.inspect != NULL ? inspect(&opts) : serve(&process);
         break;
     case OPTIONS_HELP:
         options_help(stdout);

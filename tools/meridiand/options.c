@@ -17,6 +17,7 @@
 #include "sql/session/session.h"
 #include "storage/engine/engine_cache.h"
 #include "timesvc/tt_source.h"
+#include "tools/meridiand/embedded.h"
 #include "tools/meridiand/options_int.h"
 #include "tools/meridiand/pgwire/frontend.h"
 #include "tools/meridiand/pgwire/listen.h"
@@ -91,6 +92,7 @@ static enum status set_data(struct options *o, const char *value, struct err *er
 
 static enum status set_listen_pg(struct options *o, const char *value, struct err *err)
 {
+    o->listen_pg_given = true;
     return set_address(&o->listen_pg, "listen-pg", value, err);
 }
 
@@ -229,6 +231,9 @@ static enum status set_time(struct options *o, const char *value, struct err *er
     struct tt_source_spec spec;
     enum status st = tt_source_parse(value, &spec, err);
 
+    if (st == ST_OK && spec.kind == TT_LOCAL)
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                       "the clock source \"local\" is only for embedded databases");
     return st != ST_OK ? st : set_string(&o->time, "time", value, err);
 }
 
@@ -479,6 +484,17 @@ static enum status set_rpc_insecure(struct options *o, const char *value, struct
     return units_boolean("rpc-insecure", value != NULL ? value : "true", &o->rpc_insecure, err);
 }
 
+static enum status set_embedded(struct options *o, const char *value, struct err *err)
+{
+    return units_boolean("embedded", value != NULL ? value : "true", &o->embedded, err);
+}
+
+static enum status set_stop_when_unused(struct options *o, const char *value, struct err *err)
+{
+    return units_boolean("stop-when-unused", value != NULL ? value : "true", &o->stop_when_unused,
+                         err);
+}
+
 static enum status set_locality(struct options *o, const char *value, struct err *err)
 {
     char text[LOCALITY_TEXT_MAX + 1], *list = compact_list(value);
@@ -503,10 +519,16 @@ static const struct option_def defs[] = {
      "Directory of this node's store (required). It is created if its parent exists.", set_data},
     {"config", "FILE",
      "Read settings from FILE, one \"name = value\" per line. The names are those of the flags, "
-     "and flags override the file.",
+     "and flags override the file. SIGHUP reloads the certificates and the log level.",
      options_read_file},
     {"drain", "TIME", "Time that open transactions get to finish after SIGTERM (default 5s).",
      set_drain},
+    {"embedded", NULL,
+     "Serve --data as an embedded database: one node on a private socket, without peers or a "
+     "clock source. meridian start and meridian sql DIR pass this flag.",
+     set_embedded},
+    {"stop-when-unused", NULL, "With --embedded, stop when no meridian sql has the directory open.",
+     set_stop_when_unused},
 
     {.help = "Cluster"},
     {"cluster", "NAME",
@@ -724,7 +746,7 @@ void options_init(struct options *o)
     *o = (struct options){.cluster = xstrdup("meridian"),
                           .cluster_version = VERSION_LATEST,
                           .listen_pg = xstrdup("127.0.0.1:5433"),
-                          .listen_rpc = xstrdup("127.0.0.1:4700"),
+                          .listen_rpc = xstrdup(OPTIONS_RPC_ADDR),
                           .time = xstrdup("auto"),
                           .destinations = destinations_new(),
                           .disk_reserve = -1,
@@ -764,6 +786,7 @@ void options_fini(struct options *o)
     free(o->inspect);
     free(o->net_fault);
     free(o->record_commits);
+    buf_fini(&o->file_settings);
     destinations_free(o->destinations);
     for (size_t i = 0; i < o->n_faults; i++)
         free(o->fault[i]);
@@ -841,7 +864,7 @@ static bool is_open_to_nodes(const struct options *o, struct err *err)
     struct err why;
 
     if (o->inspect != NULL || o->auth == AUTH_TRUST || o->rpc_cert != NULL || o->rpc_insecure ||
-        listen_check_local(o->listen_rpc, &why) == ST_OK)
+        o->embedded || listen_check_local(o->listen_rpc, &why) == ST_OK)
         return false;
     (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
                   "--listen-rpc %s accepts connections from other machines, which requires "
@@ -891,7 +914,7 @@ enum options_result options_parse(struct options *o, int argc, char **argv, stru
     if (r == OPTIONS_RUN)
         r = walk(o, argc, argv, false, err);
     if (r == OPTIONS_RUN)
-        r = check(o, err);
+        r = embedded_check_options(o, err) == ST_OK ? check(o, err) : OPTIONS_BAD;
     return r;
 }
 
@@ -899,7 +922,7 @@ const char *options_rpc_addr(const struct options *o)
 {
     static const char *const any[] = {"0.0.0.0:", "[::]:", "*:", ":"};
 
-    if (o->advertise_rpc != NULL)
+    if (o->advertise_rpc != NULL || o->embedded)
         return o->advertise_rpc;
     for (size_t i = 0; i < sizeof any / sizeof *any; i++)
         if (strncmp(o->listen_rpc, any[i], strlen(any[i])) == 0)

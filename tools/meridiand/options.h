@@ -10,6 +10,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
+#include "base/bytes.h"
 #include "base/ids.h"
 #include "base/log.h"
 #include "base/rpc.h"
@@ -23,6 +24,8 @@ enum {
     OPTIONS_DRAIN_S = 5,
     OPTIONS_LEASE_S = 2
 };
+
+#define OPTIONS_RPC_ADDR "127.0.0.1:4700"
 
 struct options {
     node_id node;
@@ -82,6 +85,10 @@ struct options {
     bool no_sync;
     bool join;
     bool rpc_insecure;
+    bool embedded, stop_when_unused;
+    bool listen_pg_given;     /* an embedded database has no TCP port otherwise */
+    bool stopped_cleanly;     /* of an embedded database: its last run; set by embedded_begin */
+    struct buf file_settings; /* of the configuration file: zero-terminated names and values */
 };
 
 enum options_result {

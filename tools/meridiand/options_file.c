@@ -121,6 +121,14 @@ static enum status set_node(struct file_state *fs, const struct config_line *lin
     return st;
 }
 
+/* Keeps the text of a setting, so that a reload can tell which ones have changed. */
+static void remember(struct options *o, const char *name, const char *value)
+{
+    buf_put(&o->file_settings, name, strlen(name) + 1);
+    buf_printf(&o->file_settings, "%s", value != NULL ? value : "");
+    buf_put_u8(&o->file_settings, 0);
+}
+
 static enum status file_line(void *arg, const struct config_line *line, struct err *err)
 {
     struct file_state *fs = arg;
@@ -130,8 +138,10 @@ static enum status file_line(void *arg, const struct config_line *line, struct e
 
     if (is_setting(above, "data"))
         TRY(check_misnamed_store(line->verbatim_text, err));
-    if (def == NULL && (is_setting(above, "peer") || is_setting(above, "fault")))
+    if (def == NULL && (is_setting(above, "peer") || is_setting(above, "fault"))) {
+        remember(fs->o, above->name, line->text);
         return above->set(fs->o, line->text, err); /* a further item of the list above */
+    }
     if (def == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_CONFIG_FILE_ERROR, "unknown name \"%s\"",
                        line->name);
@@ -143,6 +153,7 @@ static enum status file_line(void *arg, const struct config_line *line, struct e
     if (is_setting(def, "audit") && line->value != NULL)
         TRY(check_role_name(line, err));
     fs->previous = def;
+    remember(fs->o, def->name, line->value);
     st = is_setting(def, "node") ? set_node(fs, line, err) : def->set(fs->o, line->value, err);
 out:
     return st;

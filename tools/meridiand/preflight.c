@@ -56,7 +56,9 @@ static enum status check_owner(const char *data, struct err *err)
     return err_hint(err, "Start meridiand as that user, or give the store to root with chown -R.");
 }
 
-static enum status check_certificates(const struct options *o, struct logger *log, struct err *err)
+enum status preflight_certificates(const struct options *o, struct logger *log,
+                                   struct tls_context **out_clients, struct tls_context **out_peers,
+                                   struct err *err)
 {
     struct tls_context *clients = NULL, *peers = NULL;
     const char *problem = NULL;
@@ -75,6 +77,9 @@ static enum status check_certificates(const struct options *o, struct logger *lo
             "file=\"%s\" message=\"nodes with this --rpc-ca will refuse the certificate: %s\" "
             "hint=\"Use a server certificate from the cluster's CA.\"",
             o->rpc_cert, problem);
+    *out_clients = clients;
+    *out_peers = peers;
+    return ST_OK;
 out:
     tls_context_close(clients);
     tls_context_close(peers);
@@ -96,13 +101,16 @@ static bool has_files(const char *path)
 
 enum status preflight_check(const struct options *o, struct logger *log, struct err *err)
 {
+    struct tls_context *clients = NULL, *peers = NULL;
     enum status st;
 
     TRY(check_data(o->data, err));
     TRY(check_owner(o->data, err));
     if (o->socket_dir != NULL)
         TRY(check_directory("the socket directory", o->socket_dir, err));
-    TRY(check_certificates(o, log, err));
+    TRY(preflight_certificates(o, log, &clients, &peers, err));
+    tls_context_close(clients);
+    tls_context_close(peers);
     TRY(destinations_check(o->destinations, err));
     if (o->join && o->n_peers == 0 && !has_files(o->data))
         log_event(log, LOG_WARN, "node.no_peers",

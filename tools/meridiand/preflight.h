@@ -13,4 +13,11 @@
 enum status preflight_check(const struct options *o, struct logger *log,
                             struct err *err) MRD_CHECKED;
 
+struct tls_context;
+/* Loads the certificates of the SQL port and of the port between nodes. A port without TLS gets
+ * NULL. The caller closes both. */
+enum status preflight_certificates(const struct options *o, struct logger *log,
+                                   struct tls_context **out_clients, struct tls_context **out_peers,
+                                   struct err *err) MRD_CHECKED;
+
 #endif

@@ -39,11 +39,13 @@
 #include "tools/meridiand/cluster_change.h"
 #include "tools/meridiand/commit_file.h"
 #include "tools/meridiand/drill/drill.h"
+#include "tools/meridiand/embedded.h"
 #include "tools/meridiand/http/http_server.h"
 #include "tools/meridiand/monitor/monitor.h"
 #include "tools/meridiand/net_fault.h"
 #include "tools/meridiand/peers.h"
 #include "tools/meridiand/pgwire/frontend.h"
+#include "tools/meridiand/preflight.h"
 #include "tools/meridiand/quorum_watch.h"
 #include "tools/meridiand/rounds.h"
 #include "tools/meridiand/sql_memory.h"
@@ -208,6 +210,8 @@ static enum status open_store(struct server *sv, const struct options *o, struct
                                                                        : ENGINE_RESERVE_AUTO,
                                  .fault_nosync = o->no_sync,
                                  .idle_groups = o->bench_groups,
+                                 .stopped_alone = o->stopped_cleanly,
+                                 .campaign_at_start = o->embedded,
                                  .tt = sv->tt,
                                  .log = log,
                                  .metrics = sv->metrics,
@@ -255,7 +259,7 @@ static enum status open_rpc(struct server *sv, const struct options *o, struct l
     struct rpc_options opts = {.cluster = o->cluster,
                                .node = o->node,
                                .incarnation = store_incarnation(sv->store),
-                               .listen_addr = o->listen_rpc,
+                               .listen_addr = o->embedded ? NULL : o->listen_rpc,
                                .advertise = options_rpc_addr(o),
                                .peers = o->peers,
                                .n_peers = o->n_peers,
@@ -683,7 +687,9 @@ static void answer_peer(void *arg, struct bytes question, struct buf *out)
 static enum status open_frontend(struct server *sv, const struct options *o, struct logger *log,
                                  struct err *err)
 {
-    struct frontend_options opts = {.listen = o->listen_pg,
+    struct frontend_options opts = {.listen =
+                                        o->embedded && !o->listen_pg_given ? NULL : o->listen_pg,
+                                    .socket_port = o->embedded ? EMBEDDED_PORT : NULL,
                                     .node = o->node,
                                     .auth = o->auth,
                                     .tls_cert = o->tls_cert,
@@ -738,6 +744,8 @@ enum status server_open(const struct options *opts, struct logger *log,
     TRY(make_directory(opts->data, err));
     TRY(open_time(sv, opts, log, err));
     TRY(open_store(sv, opts, log, on_fatal, on_fatal_arg, err));
+    if (opts->embedded)
+        TRY(embedded_check_alone(sv->store, opts, err));
     TRY(check_region(sv, opts, err));
     TRY(open_rpc(sv, opts, log, err));
     sv->certs = cert_watch_new(opts, log, sv->metrics);
@@ -788,6 +796,27 @@ const char *server_pg_addr(const struct server *sv)
 const char *server_http_addr(const struct server *sv)
 {
     return sv->http != NULL ? http_server_addr(sv->http) : NULL;
+}
+
+enum status server_reload_certificates(struct server *sv, const struct options *fresh,
+                                       struct err *err)
+{
+    struct tls_context *clients = NULL, *peers = NULL;
+    enum status st = preflight_certificates(fresh, sv->log, &clients, &peers, err);
+
+    if (st == ST_OK)
+        st = http_server_reload(sv->http, fresh, err);
+    if (st != ST_OK) {
+        tls_context_close(clients);
+        tls_context_close(peers);
+        return st;
+    }
+    if (clients != NULL)
+        tls_context_replace(frontend_tls(sv->frontend), clients);
+    if (peers != NULL)
+        tls_context_replace(sv->rpc_tls, peers);
+    cert_watch_reload(sv->certs, fresh);
+    return ST_OK;
 }
 
 static bool leads_any_among_others(const struct server *sv)

@@ -16,6 +16,10 @@ struct server;
 enum status server_open(const struct options *opts, struct logger *log,
                         void (*on_fatal)(void *arg, const struct err *err), void *on_fatal_arg,
                         struct server **out, struct err *err) MRD_CHECKED;
+/* Makes new connections use the certificate files that `fresh` names, which must use TLS on the
+ * same ports as the node does. After an error nothing has changed. */
+enum status server_reload_certificates(struct server *sv, const struct options *fresh,
+                                       struct err *err) MRD_CHECKED;
 const char *server_pg_addr(const struct server *s);
 const char *server_http_addr(const struct server *s); /* NULL without --listen-http */
 /* Before server_close, for a planned stop: lets another node lead, and clients go between their transactions. Takes as long as

@@ -203,15 +203,16 @@ static enum status check_key_pair(const struct daemon *d, struct err *err)
                    gnutls_strerror(rc));
 }
 
-static enum status daemon_start(struct http_server *s, struct daemon *d, struct err *err)
+static enum status daemon_start(struct http_server *s, const struct options *o, struct daemon *d,
+                                struct err *err)
 {
     enum status st;
     int fd;
 
     *d = (struct daemon){0};
-    TRY(read_pem(s->options->tls_cert, &d->cert, err));
-    TRY(read_pem(s->options->tls_key, &d->key, err));
-    TRY(read_pem(s->options->tls_ca, &d->ca, err));
+    TRY(read_pem(o->tls_cert, &d->cert, err));
+    TRY(read_pem(o->tls_key, &d->key, err));
+    TRY(read_pem(o->tls_ca, &d->ca, err));
     if (d->cert.len > 0)
         TRY(check_key_pair(d, err));
     fd = fcntl(s->listen_fd, F_DUPFD_CLOEXEC, 0);
@@ -251,7 +252,7 @@ enum status http_server_start(struct http_server *s, struct err *err)
     enum status st;
 
     TRY(routes_start(s->routes, err));
-    st = daemon_start(s, &s->daemon, err);
+    st = daemon_start(s, s->options, &s->daemon, err);
 out:
     return st;
 }
@@ -261,14 +262,14 @@ const char *http_server_addr(const struct http_server *s)
     return s->addr;
 }
 
-enum status http_server_reload(struct http_server *s, struct err *err)
+enum status http_server_reload(struct http_server *s, const struct options *fresh, struct err *err)
 {
     struct daemon next;
     enum status st = ST_OK;
 
     if (s == NULL || s->options->tls_cert == NULL)
         return ST_OK;
-    TRY(daemon_start(s, &next, err));
+    TRY(daemon_start(s, fresh, &next, err));
     daemon_stop(&s->daemon);
     s->daemon = next;
 out:

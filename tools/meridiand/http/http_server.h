@@ -19,9 +19,10 @@ enum status http_server_open(const struct http_node *node, struct http_server **
 enum status http_server_start(struct http_server *s, struct err *err) MRD_CHECKED;
 /* Returns HOST:PORT, with the port that the system gave. */
 const char *http_server_addr(const struct http_server *s);
-/* Reads the certificate files again and closes the open connections. After an error the old
+/* Reads the certificate files of `fresh` and closes the open connections. After an error the old
  * certificate stays in use. s may be NULL. */
-enum status http_server_reload(struct http_server *s, struct err *err) MRD_CHECKED;
+enum status http_server_reload(struct http_server *s, const struct options *fresh,
+                               struct err *err) MRD_CHECKED;
 /* Waits for the requests in progress. NULL is fine. */
 void http_server_close(struct http_server *s);
 

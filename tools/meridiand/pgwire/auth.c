@@ -123,7 +123,7 @@ static enum status check_password(struct conn *c, const char *user, const struct
     enum status st = ST_OK;
 
     if (c->w.tls != NULL)
-        s.binding = tls_context_binding(c->f->tls);
+        s.binding = tls_binding(c->w.tls);
     TRY(exchange(c, &s, &result, err));
     why = l->role == 0             ? "unknown_role"
           : !l->has_password       ? "no_password"

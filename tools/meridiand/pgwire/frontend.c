@@ -46,7 +46,8 @@ static void make_metrics(struct frontend *f, struct metrics *m)
 /* Named as PostgreSQL names its own, so that clients find it by directory and port. */
 static enum status listen_local(struct frontend *f, struct err *err)
 {
-    const char *port = strrchr(f->addr, ':') + 1;
+    const char *port =
+        f->opts.socket_port != NULL ? f->opts.socket_port : strrchr(f->addr, ':') + 1;
 
     if (snprintf(f->local_path, sizeof f->local_path, "%s/.s.PGSQL.%s", f->opts.socket_dir, port) >=
         (int)sizeof f->local_path)
@@ -70,10 +71,14 @@ enum status frontend_open(const struct frontend_options *opts, struct frontend *
     pthread_mutex_init(&f->mu, NULL);
     pthread_cond_init(&f->gone, NULL);
     make_metrics(f, opts->metrics);
-    TRY(listen_tcp(opts->listen, &f->listen_fd, err));
-    listen_addr(f->listen_fd, f->addr, sizeof f->addr);
+    if (opts->listen != NULL) {
+        TRY(listen_tcp(opts->listen, &f->listen_fd, err));
+        listen_addr(f->listen_fd, f->addr, sizeof f->addr);
+    } else {
+        (void)snprintf(f->addr, sizeof f->addr, "local:%s", opts->socket_port);
+    }
     f->opts.listen = f->addr;
-    f->shut_in = listen_is_local_fd(f->listen_fd);
+    f->shut_in = opts->listen == NULL || listen_is_local_fd(f->listen_fd);
     if (opts->socket_dir != NULL)
         TRY(listen_local(f, err));
     if (opts->tls_cert != NULL)
@@ -93,6 +98,11 @@ out:
 const char *frontend_addr(const struct frontend *f)
 {
     return f->addr;
+}
+
+struct tls_context *frontend_tls(const struct frontend *f)
+{
+    return f->tls;
 }
 
 enum status frontend_start(struct frontend *f, struct err *err)

@@ -75,10 +75,13 @@ enum frontend_auth {
 };
 
 struct database_aliases;
+struct tls_context;
 
 struct frontend_options {
     node_id node;       /* so that no two nodes give a session the same number */
     const char *listen; /* "127.0.0.1:5433", "[::1]:5433"; port 0 asks the system for one */
+    /* The port in the name of the socket; NULL: that of `listen`. With it, `listen` may be NULL. */
+    const char *socket_port;
     const char
         *socket_dir; /* also listen on DIR/.s.PGSQL.PORT there, where libpq looks; NULL: no */
     const struct frontend_backend *backend; /* borrowed */
@@ -99,6 +102,8 @@ enum status frontend_open(const struct frontend_options *opts, struct frontend *
                           struct err *err) MRD_CHECKED;
 /* The address that clients can use, with the port that the system gave. Borrowed. */
 const char *frontend_addr(const struct frontend *f);
+/* The TLS context of new connections; NULL without TLS. Borrowed. */
+struct tls_context *frontend_tls(const struct frontend *f);
 enum status frontend_start(struct frontend *f, struct err *err) MRD_CHECKED;
 /* Returns false while the node shuts down or a drill shuts clients out. Any thread. */
 bool frontend_accepts_clients(struct frontend *f);

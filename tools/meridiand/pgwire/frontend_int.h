@@ -73,7 +73,7 @@ struct frontend {
     struct frontend_options opts;
     struct tls_context *tls; /* NULL: plain connections alone */
     bool shut_in;            /* it listens for clients of this machine alone */
-    char addr[96], local_path[96];
+    char addr[96], local_path[108];
     int listen_fd, wake_fd;
     int local_fd; /* -1: no socket in the file system */
     pthread_t acceptor;

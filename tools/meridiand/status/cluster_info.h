@@ -28,7 +28,7 @@ struct cluster_info { /* all borrowed */
     struct health *health;
     struct drills *drills;
     struct cluster_restore *restore;
-    const struct cert_watch *certs;
+    struct cert_watch *certs;
     struct monitor *monitor;
 };
 
