@@ -12,6 +12,7 @@
 #include "tools/demo/demo.h"
 #include "tools/meridian/backup.h"
 #include "tools/meridian/cert.h"
+#include "tools/meridian/debug.h"
 #include "tools/meridian/embedded.h"
 #include "tools/meridian/group.h"
 #include "tools/meridian/node.h"
@@ -41,6 +42,7 @@ static const struct subcommand subcommands[] = {
     {"placement", "Check, plan and apply placement policies; run failure drills.", cmd_placement},
     {"time", "Show the nodes' clocks and their error bounds.", cmd_time},
     {"group", "Inspect the Paxos groups of a running or stopped node.", cmd_group},
+    {"debug", "Collect status tables, logs and configuration for a bug report.", cmd_debug},
     {"backup", "List and verify backups without a cluster; create backup keys.", cmd_backup},
     {"recover", "Save the data of a cluster that has lost its majority for good.", cmd_recover},
     {"cert", "Create a certificate authority and certificates for nodes and clients.", cmd_cert},
