@@ -179,26 +179,26 @@ tests:
 
   - interval: 15s
     input_series:
-      - {series: 'meridian_job_stalled_seconds{instance="good"}', values: 10+0x40}
-      - {series: 'meridian_job_stalled_seconds{instance="bad"}', values: 20+0x40}
+      - {series: 'meridian_job_stalled_seconds{job="good"}', values: 10+0x40}
+      - {series: 'meridian_job_stalled_seconds{job="bad"}', values: 20+0x40}
     alert_rule_test:
       - eval_time: 8m
         alertname: MeridianJobStuck
         exp_alerts:
-          - exp_labels: {severity: warning, instance: bad}
+          - exp_labels: {severity: warning, job: bad}
             exp_annotations:
               summary: "A job makes no progress"
               runbook: docs/operations/alerts.md#meridianjobstuck
 
   - interval: 15s
     input_series:
-      - {series: 'meridian_backup_schedules_late{instance="good"}', values: 0+0x40}
-      - {series: 'meridian_backup_schedules_late{instance="bad"}', values: 1+0x40}
+      - {series: 'meridian_backup_schedules_late{job="good"}', values: 0+0x40}
+      - {series: 'meridian_backup_schedules_late{job="bad"}', values: 1+0x40}
     alert_rule_test:
       - eval_time: 8m
         alertname: MeridianBackupLate
         exp_alerts:
-          - exp_labels: {severity: warning, instance: bad}
+          - exp_labels: {severity: warning, job: bad}
             exp_annotations:
               summary: "A schedule has missed three backups"
               runbook: docs/operations/alerts.md#meridianbackuplate

@@ -14,7 +14,7 @@
 #include "tools/meridian/sql.h"
 #include "tools/meridian/table.h"
 
-enum { EXIT_USAGE = 64, READY_MS = 30000, DIR_MAX = 160, PG_PORT = 5433 };
+enum { EXIT_USAGE = 64, READY_MS = 30000, DIR_MAX = 160, PG_PORT = 5433, HTTP_PORT = 8433 };
 
 struct demo_flags {
     const char *root, *dir, *time, *lease;
@@ -188,6 +188,7 @@ static void say_where(const struct local_cluster *lc)
         demo_say("Port %d is in use. From another terminal: meridian sql -p %d, or psql -h "
                  "localhost -p %d -d meridian",
                  PG_PORT, port, port);
+    demo_say("The console: http://127.0.0.1:%d/", local_cluster_http_port(lc, 1));
 }
 
 static bool start_cluster(struct local_cluster *lc, const struct demo_flags *f)
@@ -317,6 +318,7 @@ static int run(const struct demo_flags *f)
                                  .time = f->time,
                                  .lease = f->lease,
                                  .pg_port = PG_PORT,
+                                 .http_port = HTTP_PORT,
                                  .socket_dir = socket_dir()};
     struct local_cluster *lc = NULL;
     struct tree tree = {.n_files = 0};

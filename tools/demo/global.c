@@ -189,6 +189,8 @@ static bool found(struct local_cluster *lc, struct mrd_conn *c)
              "between eu and us, 80 ms to asia, 1 ms within a region.\n"
              "  Data and logs: %s",
              local_cluster_dir(lc));
+    demo_say("The console, on a node that stays up: http://127.0.0.1:%d/",
+             local_cluster_http_port(lc, GLOBAL_NODES));
     demo_say("The cluster was bootstrapped in eu, which holds all replicas so far.");
     return run(c, "CREATE TABLE notes (id BIGINT PRIMARY KEY, region TEXT NOT NULL)") &&
            run(c, "ALTER TABLE notes SPLIT AT VALUES (1000000), (2000000)") && global_map(c);

@@ -21,7 +21,7 @@
 #include "meridian.h"
 
 enum { STOP_MS = 10000, ARGS_MAX = 64, POLL_MS = 20 };
-enum { PORT_PG, PORT_RPC, PORTS };
+enum { PORT_PG, PORT_RPC, PORT_HTTP, PORTS };
 
 struct local_node {
     pid_t pid;  /* 0: not running */
@@ -95,14 +95,25 @@ static bool hold_known_ports(struct local_cluster *lc)
     return ok;
 }
 
+static enum status hold_http_port(struct local_node *n, int wanted, struct err *err)
+{
+    if (hold_port(wanted, &n->port[PORT_HTTP], &n->port_fd[PORT_HTTP], NULL) == ST_OK)
+        return ST_OK;
+    if (n->port_fd[PORT_HTTP] >= 0)
+        (void)close(n->port_fd[PORT_HTTP]);
+    return hold_port(0, &n->port[PORT_HTTP], &n->port_fd[PORT_HTTP], err);
+}
+
 static enum status hold_ports(struct local_cluster *lc, struct err *err)
 {
     bool known = lc->opts.pg_port != 0 && hold_known_ports(lc);
     enum status st = ST_OK;
 
     for (int i = 1; i <= lc->opts.n_nodes; i++)
-        for (int k = known ? PORT_RPC : PORT_PG; k < PORTS; k++)
+        for (int k = known ? PORT_RPC : PORT_PG; k <= PORT_RPC; k++)
             TRY(hold_port(0, &lc->node[i].port[k], &lc->node[i].port_fd[k], err));
+    for (int i = 1; lc->opts.http_port != 0 && i <= lc->opts.n_nodes; i++)
+        TRY(hold_http_port(&lc->node[i], lc->opts.http_port + i - 1, err));
 out:
     return st;
 }
@@ -142,7 +153,7 @@ enum status local_cluster_new(const struct local_options *opts, struct local_clu
 
     lc->opts = *opts;
     for (int i = 0; i <= LOCAL_NODES_MAX; i++)
-        lc->node[i].out_fd = lc->node[i].port_fd[PORT_PG] = lc->node[i].port_fd[PORT_RPC] = -1;
+        lc->node[i] = (struct local_node){.out_fd = -1, .port_fd = {-1, -1, -1}};
     ASSERT(opts->n_nodes >= 1 && opts->n_nodes <= LOCAL_NODES_MAX);
     TRY(local_find_server(lc->binary, sizeof lc->binary, err));
     TRY(make_dir(lc, err));
@@ -169,6 +180,8 @@ static void make_args(const struct local_cluster *lc, int node, char **args, cha
     ARG("--data=%s/n%d", lc->dir, node);
     ARG("--listen-pg=127.0.0.1:%d", lc->node[node].port[PORT_PG]);
     ARG("--listen-rpc=127.0.0.1:%d", lc->node[node].port[PORT_RPC]);
+    if (o->http_port != 0)
+        ARG("--listen-http=127.0.0.1:%d", lc->node[node].port[PORT_HTTP]);
     ARG("--time=%s", o->time);
     if (o->localities != NULL)
         ARG("--locality=%s", o->localities[node - 1]);
@@ -362,6 +375,11 @@ void local_cluster_where(const struct local_cluster *lc, int first, char *out, s
         len += snprintf(out + len, size - (size_t)len, "%s127.0.0.1:%d", i == 0 ? "" : ",",
                         lc->node[1 + (first - 1 + i) % n].port[PORT_PG]);
     (void)snprintf(out + len, size - (size_t)len, "/meridian?sslmode=disable");
+}
+
+int local_cluster_http_port(const struct local_cluster *lc, int node)
+{
+    return lc->node[node].port[PORT_HTTP];
 }
 
 int local_cluster_port(const struct local_cluster *lc, int node)

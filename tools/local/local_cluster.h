@@ -21,6 +21,8 @@ struct local_options {
     const char *time;  /* "fixed:200us" */
     const char *lease; /* "2s" */
     int pg_port;       /* of node 1, the next ones for the others; 0, or one of them taken: any */
+    /* Likewise for the HTTP ports, except that 0 means none. */
+    int http_port;
     const char *socket_dir; /* node 1 also listens there, as its --socket-dir; NULL: no */
     /* The first so many found the cluster; the others join it, and hold nothing before they are told to. 0: all do. */
     int n_founders;
@@ -56,6 +58,8 @@ const char *local_cluster_dir(const struct local_cluster *lc);
 void local_cluster_where(const struct local_cluster *lc, int first, char *out, size_t size);
 /* The SQL port of a node. */
 int local_cluster_port(const struct local_cluster *lc, int node);
+/* Its HTTP port; 0 if it has none. */
+int local_cluster_http_port(const struct local_cluster *lc, int node);
 /* One node only. */
 void local_cluster_where_node(const struct local_cluster *lc, int node, char *out, size_t size);
 /* The node that says it leads; 0 if none does. */

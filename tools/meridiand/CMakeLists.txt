@@ -6,7 +6,16 @@ target_link_libraries(mrd_frontend PUBLIC mrd_sql)
 
 file(GLOB_RECURSE node CONFIGURE_DEPENDS *.c)
 list(FILTER node EXCLUDE REGEX "/meridiand/(pgwire/[^/]*|main\\.c|memory\\.c)$")
-add_library(mrd_node STATIC ${node})
+
+# The console is compiled in, with its chart library and the runbooks.
+find_file(DYGRAPHS_JS dygraph.min.js PATHS /usr/share/javascript/dygraphs REQUIRED)
+file(GLOB console CONFIGURE_DEPENDS console/*.html console/*.css console/*.js console/*.svg)
+list(APPEND console ${DYGRAPHS_JS} ${CMAKE_SOURCE_DIR}/docs/operations/alerts.md)
+set(embed ${CMAKE_SOURCE_DIR}/cmake/EmbedFiles.cmake)
+add_custom_command(OUTPUT console_assets.c DEPENDS ${console} ${embed} VERBATIM
+  COMMAND ${CMAKE_COMMAND} -DOUTPUT=console_assets.c "-DFILES=${console}" -P ${embed})
+
+add_library(mrd_node STATIC ${node} console_assets.c)
 target_compile_options(mrd_node PRIVATE ${MRD_WARNINGS})
 find_library(MICROHTTPD_LIB microhttpd REQUIRED)
 find_library(GNUTLS_LIB gnutls REQUIRED)

@@ -107,7 +107,7 @@ groups:
           runbook: docs/operations/alerts.md#meridianhotkey
 
       - alert: MeridianJobStuck
-        expr: meridian_job_stalled_seconds > 15
+        expr: max by (job) (meridian_job_stalled_seconds) >= 15
         for: 30s
         labels: {severity: warning}
         annotations:
@@ -115,7 +115,7 @@ groups:
           runbook: docs/operations/alerts.md#meridianjobstuck
 
       - alert: MeridianBackupLate
-        expr: meridian_backup_schedules_late > 0
+        expr: max by (job) (meridian_backup_schedules_late) > 0
         for: 1m
         labels: {severity: warning}
         annotations:

@@ -10,7 +10,7 @@
 
 #include "base/clock.h"
 #include "base/rng.h"
-#include "txn/core/load.h"
+#include "txn/core/load_hot.h"
 
 enum { PER_WINDOW = 20000 };
 static const int64_t window = LOAD_WINDOW_S * (int64_t)NS_PER_S;
@@ -132,6 +132,23 @@ static void burst_is_not_enough(void **state)
     assert_int_equal(middle_of(t, 1000, ""), -1);
 }
 
+static void hot_key_is_found_while_it_dominates(void **state)
+{
+    const uint64_t per_s = PER_WINDOW / LOAD_WINDOW_S;
+    struct traffic *t = *state;
+    struct arena mem;
+    struct bytes key;
+
+    arena_init(&mem, 0);
+    assert_int_equal(load_hot_key(t->l, &mem, &key), 0);
+    pass_window(t, mostly_one, PER_WINDOW);
+    assert_in_range(load_hot_key(t->l, &mem, &key), per_s * 7 / 10, per_s * 9 / 10);
+    assert_non_null(memmem(key.ptr, key.len, "500", 3));
+    pass_window(t, any, PER_WINDOW);
+    assert_int_equal(load_hot_key(t->l, &mem, &key), 0);
+    arena_fini(&mem);
+}
+
 int main(void)
 {
 #define LOAD_TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -139,6 +156,7 @@ int main(void)
         LOAD_TEST(even_traffic_is_halved_once_it_lasts),
         LOAD_TEST(hot_key_is_not_helped),
         LOAD_TEST(rising_keys_are_not_helped),
+        LOAD_TEST(hot_key_is_found_while_it_dominates),
         LOAD_TEST(burst_is_not_enough),
     };
 

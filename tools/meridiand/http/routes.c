@@ -7,6 +7,7 @@
 #include "base/version.h"
 #include "tools/build_info/build_info.h"
 #include "tools/meridiand/http/api.h"
+#include "tools/meridiand/http/assets.h"
 #include "tools/meridiand/http/readiness.h"
 
 static const char api_prefix[] = "/api/v1/";
@@ -69,6 +70,35 @@ static void answer_metrics(struct routes *r, struct http_response *out)
               readiness_obstacle(r->readiness) == NULL);
 }
 
+static const char *content_type_of(const char *name)
+{
+    static const char *const types[][2] = {{".html", "text/html; charset=utf-8"},
+                                           {".css", "text/css; charset=utf-8"},
+                                           {".js", "text/javascript; charset=utf-8"},
+                                           {".svg", "image/svg+xml"}};
+    const char *extension = strrchr(name, '.');
+
+    for (size_t i = 0; extension != NULL && i < sizeof types / sizeof *types; i++)
+        if (strcmp(extension, types[i][0]) == 0)
+            return types[i][1];
+    return "text/plain; charset=utf-8";
+}
+
+static void answer_asset(const char *path, struct http_response *out)
+{
+    if (strcmp(path, "/") == 0)
+        path = "/index.html";
+    for (const struct asset *a = console_assets; path[0] == '/' && a->name != NULL; a++) {
+        if (strcmp(path + 1, a->name) == 0) {
+            out->status = HTTP_OK;
+            out->content_type = content_type_of(a->name);
+            buf_assign(&out->body, a->content);
+            return;
+        }
+    }
+    http_reply_text(out, HTTP_NOT_FOUND, "not found");
+}
+
 void routes_answer(struct routes *r, const struct http_request *request, struct http_response *out)
 {
     const char *path = request->path;
@@ -85,5 +115,5 @@ void routes_answer(struct routes *r, const struct http_request *request, struct 
     else if (strncmp(path, api_prefix, strlen(api_prefix)) == 0)
         api_answer(&r->node, &caller, request, path + strlen(api_prefix), out);
     else
-        http_reply_text(out, HTTP_NOT_FOUND, "not found");
+        answer_asset(path, out);
 }

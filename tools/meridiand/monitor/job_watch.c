@@ -26,11 +26,10 @@ static bool may_be_stalled(const struct job *job, tstamp now)
     return job->waits_for[0] != '\0' || job->lease < now;
 }
 
+/* A job that fails for one reason after another has not advanced, so waits_for does not count. */
 static uint64_t progress_of(const struct job *job)
 {
-    uint64_t hash = XXH64(job->at.ptr, job->at.len, job->n_done + (uint64_t)job->not_before);
-
-    return XXH64(job->waits_for, strlen(job->waits_for), hash + job->state);
+    return XXH64(job->at.ptr, job->at.len, job->n_done + (uint64_t)job->not_before + job->state);
 }
 
 static int64_t unchanged_since(const struct job_watch *w, const struct watched_job *now)
@@ -49,14 +48,17 @@ static void find_stalled(struct job_watch *w, const struct job *jobs, size_t n, 
 
     for (const struct job *job = jobs; job < jobs + n; job++) {
         struct watched_job watched = {job->id, progress_of(job), mono};
+        int64_t stalled_ns;
 
         if (!may_be_stalled(job, now))
             continue;
         watched.unchanged_since_mono = unchanged_since(w, &watched);
         *ARRAY_PUSH(&next) = watched;
-        if (mono - watched.unchanged_since_mono > out->stalled_ns) {
+        /* In whole seconds, so that a round that runs slightly early does not miss a threshold. */
+        stalled_ns = (mono - watched.unchanged_since_mono + NS_PER_S / 2) / NS_PER_S * NS_PER_S;
+        if (stalled_ns > out->stalled_ns) {
             out->stalled = job;
-            out->stalled_ns = mono - watched.unchanged_since_mono;
+            out->stalled_ns = stalled_ns;
         }
     }
     ARRAY_FINI(w);
@@ -110,13 +112,19 @@ static void find_late_schedules(struct backups *backups, const struct txn_patien
 void job_watch_look(struct job_watch *w, const struct cluster_info *info, struct backups *backups,
                     const struct txn_patience *how, struct arena *mem, struct job_findings *out)
 {
+    struct group *catalog = store_group(info->store, CATALOG_GROUP);
     struct err err;
 
     *out = (struct job_findings){0};
-    if (group_leader(store_group(info->store, CATALOG_GROUP)) != info->options->node)
+    if (!group_is_member(catalog))
         ARRAY_FINI(w);
     else if (read_jobs(w, info->space, how, mem, out, &err) == ST_OK)
         find_late_schedules(backups, how, mem, out);
+    else
+        return;
+    job_findings_publish(out, info->metrics);
+    if (group_leader(catalog) != info->options->node)
+        *out = (struct job_findings){0};
 }
 
 void job_watch_fini(struct job_watch *w)
@@ -127,12 +135,12 @@ void job_watch_fini(struct job_watch *w)
 void job_findings_publish(const struct job_findings *f, struct metrics *m)
 {
     metric_set(metrics_gauge(m, "meridian_job_stalled_ns",
-                             "Longest time without progress of a job (on the catalog's leader)."),
+                             "Longest time without progress of a job (on catalog replicas)."),
                f->stalled_ns);
     metric_set(metrics_gauge(m, "meridian_backup_schedules_late",
-                             "Schedules that have missed three backups (on the catalog's leader)."),
+                             "Schedules that have missed three backups (on catalog replicas)."),
                f->n_late);
     metric_set(metrics_gauge(m, "meridian_protected_timestamp_age_ns",
-                             "Age of the oldest protected timestamp (on the catalog's leader)."),
+                             "Age of the oldest protected timestamp (on catalog replicas)."),
                f->protected_age_ns);
 }

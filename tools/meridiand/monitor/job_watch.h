@@ -1,8 +1,9 @@
 /*
  * job_watch.h - finds jobs that make no progress and backup schedules that are late.
  *
- * Only the leader of the catalog tablet looks, because it reads the rows locally and because a
- * finding should be reported once. Thread: one at a time.
+ * Every replica of the catalog tablet looks, so that a change of its leader does not restart the
+ * count of a stall. Only the leader returns findings, so that each is reported once.
+ * Thread: one at a time.
  */
 #ifndef MRD_TOOLS_MERIDIAND_MONITOR_JOB_WATCH_H
 #define MRD_TOOLS_MERIDIAND_MONITOR_JOB_WATCH_H
@@ -30,7 +31,8 @@ struct job_findings {
     int64_t protected_age_ns; /* of the oldest protected timestamp; 0 without one */
 };
 
-/* What *out points to is in mem. Nothing is found if the catalog cannot be read in time. */
+/* Also sets the gauges. What *out points to is in mem. If the catalog cannot be read in time,
+ * nothing is found and the gauges keep their values. */
 void job_watch_look(struct job_watch *w, const struct cluster_info *info, struct backups *backups,
                     const struct txn_patience *how, struct arena *mem, struct job_findings *out);
 void job_watch_fini(struct job_watch *w);

@@ -84,7 +84,6 @@ static void judge(struct monitor *m, const struct readings *readings, struct are
     struct job_findings jobs;
 
     job_watch_look(&m->jobs, m->o.info, m->o.backups, &how, mem, &jobs);
-    job_findings_publish(&jobs, m->o.info->metrics);
     problems_update(m->problems,
                     &(struct evidence){.info = m->o.info,
                                        .db = m->o.db,

@@ -167,7 +167,7 @@ static const char *job_stuck(const struct evidence *e)
     const struct job *job = e->jobs->stalled;
     const char *cause;
 
-    if (e->jobs->stalled_ns <= JOB_STALLED_S * (int64_t)NS_PER_S)
+    if (e->jobs->stalled_ns < JOB_STALLED_S * (int64_t)NS_PER_S)
         return NULL;
     cause = job->state == JOB_PAUSED    ? "It is paused"
             : job->waits_for[0] != '\0' ? arena_printf(e->mem, "Waiting for: %s", job->waits_for)

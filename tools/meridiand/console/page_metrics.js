@@ -1,0 +1,42 @@
+// Charts of the last hour.
+import { num } from './api.js';
+import { byNode, chartPanel, latency, throughput, totalRate } from './chart.js';
+import * as format from './format.js';
+import { perSecond } from './history.js';
+
+/** @param {string} column */
+const valueByNode = column => byNode(sample => num(sample, column));
+/** @param {string} column */
+const rateByNode = column => byNode(sample => perSecond(sample, column));
+
+/** @type {import('./chart.js').ChartSpec[]} */
+const CHARTS = [
+  throughput,
+  latency,
+  { title: 'Commits', unit: 'per second, by leader', format: format.count, stacked: true,
+    series: rateByNode('commits') },
+  { title: 'Contention and errors', unit: 'per second', format: format.count,
+    series: () => [{ label: 'lock waits', value: totalRate('lock_waits') },
+      { label: 'retries', value: totalRate('retries') },
+      { label: 'errors', value: totalRate('errors') }] },
+  { title: 'Log sync', unit: 'p99', format: format.micros, series: valueByNode('log_sync_p99_us') },
+  { title: 'Commit wait', unit: 'p99', format: format.micros,
+    series: valueByNode('commit_wait_p99_us') },
+  { title: 'CPU', unit: '100% is one core', format: format.percent,
+    series: byNode(sample => perSecond(sample, 'cpu_us') / 1e6) },
+  { title: 'Memory', unit: 'resident', format: format.bytes,
+    series: valueByNode('resident_bytes') },
+  { title: 'Sessions', unit: 'open', format: format.count, stacked: true,
+    series: valueByNode('sessions') },
+  { title: 'Clock bound', unit: 'to either side', format: format.micros,
+    series: valueByNode('clock_bound_us') },
+];
+
+/** @type {import('./widgets.js').Page} */
+export const metricsPage = {
+  id: 'metrics',
+  title: 'Metrics',
+  subtitle: 'Sampled every five seconds; times are UTC',
+  timed: true,
+  create: () => CHARTS.map(chartPanel),
+};
