@@ -11,6 +11,7 @@
 
 #include "base/check.h"
 #include "base/log_fields.h"
+#include "base/log_json.h"
 #include "base/log_level.h"
 #include "base/log_tap.h"
 
@@ -20,6 +21,7 @@ struct logger {
     int fd; /* borrowed */
     _Atomic int level;
     char node[32];
+    bool is_json;
     struct log_tap tap; /* guarded by mu */
     pthread_mutex_t mu; /* held while a line is written; only the tap takes a lock under it */
 };
@@ -39,6 +41,11 @@ struct logger *log_new(int fd, enum log_level level, const char *node)
 void log_set_level(struct logger *log, enum log_level level)
 {
     log->level = (int)level;
+}
+
+void log_use_json(struct logger *log)
+{
+    log->is_json = true;
 }
 
 void log_free(struct logger *log)
@@ -102,6 +109,14 @@ static void write_line(struct logger *log, enum log_level level, const char *eve
                    log->node[0] != '\0' ? " " : "", event); /* likewise */
     buf_put(&line, head, strlen(head));
     log_put_fields(&line, fields_max, fmt, ap);
+    if (log->is_json) {
+        struct buf text = line;
+        struct bytes fields = bytes_of(text.ptr + strlen(head), text.len - strlen(head));
+
+        line = (struct buf){0};
+        log_put_json(&line, &(struct log_line){time, level_name(level), log->node, event, fields});
+        buf_fini(&text);
+    }
     buf_put_u8(&line, '\n');
     write_all(log, buf_bytes(&line));
     buf_fini(&line);

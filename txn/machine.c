@@ -1,5 +1,6 @@
 /* What a space has from the machine: its own threads, rpc and clocks, or what the simulator hands in. */
 #include "base/clock.h"
+#include "base/time_account.h"
 #include "txn/space_int.h"
 
 void space_send(struct txn_space *s, node_id to, uint16_t type, struct bytes payload)
@@ -70,8 +71,13 @@ enum status space_wait_after(struct txn_space *s, tstamp t, int64_t deadline_mon
 {
     struct tt_interval now;
 
-    if (s->o.hand == NULL)
-        return tt_wait_after(s->o.tt, t, deadline_mono_ns, err);
+    if (s->o.hand == NULL) {
+        struct time_span wait = time_span_begin();
+        enum status st = tt_wait_after(s->o.tt, t, deadline_mono_ns, err);
+
+        time_span_end(wait, TIME_COMMIT_WAIT);
+        return st;
+    }
     while (now = tt_now(s->o.tt), !tt_is_void(now) && !tt_passed(now, t) &&
                                       space_mono(s) < deadline_mono_ns && !atomic_load(&s->stopped))
         s->o.hand->sleep(s->o.hand->arg, NULL, t - now.earliest + 1);

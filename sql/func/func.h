@@ -25,6 +25,8 @@ struct zone;
 struct enum_defs;
 struct search_path;     /* sql/catalog/names.h */
 struct activities;      /* sql/activity/activity.h */
+struct statement_stats; /* sql/activity/statement_stats.h */
+struct quotas;          /* sql/quota/quotas.h */
 struct status_server;   /* sql/sysviews/status_tables.h */
 struct topology_source; /* placement/core/topology.h */
 struct run_pool;        /* sql/exec/exec.h */
@@ -177,6 +179,9 @@ struct func_stop {
     int64_t wait_ms; /* until it has ended; 0: nobody waits */
 };
 
+/* What pg_table_size() and its relatives measure. */
+enum func_size { SIZE_OF_RELATION, SIZE_OF_INDEXES, SIZE_OF_ALL, SIZE_OF_DATABASE };
+
 struct func_user;
 
 /* The catalog, settings and cursors, as the functions and tables of pg_catalog ask for them. */
@@ -217,6 +222,12 @@ struct func_catalog {
     void (*act_as)(void *arg, const struct func_user *user);
     /* For the audit log: pg_stats is about to show values of this column, by ids. */
     void (*audit_statistics)(void *arg, uint32_t table, uint32_t column);
+    /* Measures stored bytes. Returns ST_NOTFOUND if no object has the oid. */
+    enum status (*size)(void *arg, enum func_size what, const struct func_named *of,
+                        int64_t *out_bytes, struct err *err);
+    /* Discards statement statistics on all nodes. An argument of 0 matches everything. */
+    enum status (*reset_statements)(void *arg, int64_t role_oid, int64_t database_oid,
+                                    int64_t fingerprint, struct err *err);
     void *arg;
 };
 
@@ -254,6 +265,8 @@ struct func_env {
     const struct func_locks *locks;         /* NULL: there are none */
     const struct func_catalog *catalog;     /* NULL: it is not known */
     struct activities *activities;          /* what sessions do; NULL: there are none */
+    struct statement_stats *statements;     /* NULL: none are collected */
+    struct quotas *quotas;                  /* NULL: none are enforced */
     const struct topology_source *topology; /* which nodes there are; NULL: nobody knows */
     const struct status_server *status;     /* the rows of SHOW CLUSTER */
     struct run_pool *runs;                  /* knows the statement that runs; NULL: none does */

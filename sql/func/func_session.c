@@ -117,6 +117,17 @@ static enum status terminate_backend(FUNC_ARGS)
     return stop_session(env, &what, out, err);
 }
 
+static enum status reset_statements(FUNC_ARGS)
+{
+    enum status st = ST_OK;
+
+    FUNC_UNUSED;
+    if (env->catalog != NULL)
+        st = env->catalog->reset_statements(env->catalog->arg, n > 0 ? args[0].i : 0,
+                                            n > 1 ? args[1].i : 0, n > 2 ? args[2].i : 0, err);
+    return st == ST_OK ? func_put_text(bytes_str(""), out) : st;
+}
+
 /* The sessions that one waits for; 0: a transaction that is none of a session, as PostgreSQL has it for prepared ones. */
 static void put_blockers(const struct activity_view *v, int64_t pid, struct buf *out, size_t *out_n)
 {
@@ -205,6 +216,12 @@ static enum status type_of(FUNC_ARGS)
         .name = fname, .n_args = 1, .args = {t}, .result = TYPE_TEXT, .volatility = FUNC_VOLATILE, \
         .call = fn                                                                                 \
     }
+#define RESET_STATEMENTS(count)                                                                    \
+    {                                                                                              \
+        .name = "pg_stat_statements_reset", .n_args = count,                                       \
+        .args = {TYPE_OID, TYPE_OID, TYPE_INT8}, .result = TYPE_TEXT, .volatility = FUNC_VOLATILE, \
+        .call = reset_statements                                                                   \
+    }
 
 static const struct func table[] = {
     NAME("current_user", current_user),
@@ -240,6 +257,10 @@ static const struct func table[] = {
      .result = TYPE_BOOL,
      .volatility = FUNC_VOLATILE,
      .call = terminate_backend},
+    RESET_STATEMENTS(0),
+    RESET_STATEMENTS(1),
+    RESET_STATEMENTS(2),
+    RESET_STATEMENTS(3),
     SLEEP("pg_sleep", TYPE_FLOAT8, sleep_seconds),
     SLEEP("pg_sleep_for", TYPE_INTERVAL, sleep_for),
     SLEEP("pg_sleep_until", TYPE_TIMESTAMPTZ, sleep_until),

@@ -1314,8 +1314,9 @@ struct stmt {
     int pos;      /* of its first token */
     size_t begin; /* byte range in the parsed text, without surrounding blanks and the semicolon */
     size_t len;
-    int max_param; /* highest $n that occurs, 0 if none */
-    bool locks;    /* FOR UPDATE or the like stands somewhere in it */
+    int max_param;        /* highest $n that occurs, 0 if none */
+    bool locks;           /* FOR UPDATE or the like stands somewhere in it */
+    uint64_t fingerprint; /* see fingerprint.h; set in top-level statements only */
     union {
         struct select_stmt *select;
         struct insert_stmt *insert;

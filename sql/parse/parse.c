@@ -96,6 +96,7 @@ static enum status parse_one(struct parser *p, struct lexer *lx, void *machine,
             p->begin = t.begin;
             return backup_stmt_read(p, lx, t, out_last, out_more);
         }
+        (void)fingerprint_add(&p->fingerprint, p->text, &t); /* only the hash is needed */
         if (n == 0 && is_job_verb(&t))
             t.kind = TK_JOB_VERB;
         if (n == 0 && t.kind == TK_ID && strcmp(t.str, "security") == 0)
@@ -145,6 +146,9 @@ static struct stmt *finish_stmt(struct parser *p, const struct token *first,
     s->len = last->end - first->begin;
     s->max_param = p->max_param;
     s->locks = p->locks;
+    s->fingerprint = p->fingerprint.hash;
+    if (s->fingerprint == 0) /* it was read without the grammar */
+        s->fingerprint = fingerprint_of(bytes_of(p->text.ptr + s->begin, s->len), p->mem);
     if (s->kind == STMT_PREPARE)
         s->prepare->text = bytes_of(p->text.ptr + s->begin, s->len);
     return s;
@@ -156,6 +160,7 @@ static void parser_reset(struct parser *p)
     p->expr_result = NULL;
     p->max_param = 0;
     p->locks = false;
+    p->fingerprint = (struct fingerprint){0};
 }
 
 static enum status parse_all(struct parser *p, struct lexer *lx, struct stmt_list *out)

@@ -160,7 +160,8 @@ static struct stmt *drop_nothing(struct parser *p, const struct token *what, str
 /* CREATE EXTENSION [IF NOT EXISTS] of one whose functions, as far as they are here, are always here. */
 static struct stmt *create_extension(struct parser *p, struct words *w)
 {
-    static const char *const known[] = {"plpgsql", "pgcrypto", "uuid-ossp", NULL};
+    static const char *const known[] = {"plpgsql", "pgcrypto", "uuid-ossp", "pg_stat_statements",
+                                        NULL};
     bool if_not_exists = words_are(w, "if", "not");
     struct token name;
 

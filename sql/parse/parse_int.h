@@ -11,6 +11,7 @@
 #include "base/arena.h"
 #include "base/status.h"
 #include "sql/parse/ast.h"
+#include "sql/parse/fingerprint.h"
 #include "sql/parse/lex.h"
 #include "sql/parse/parse.h"
 
@@ -23,8 +24,9 @@ struct parser {
     struct expr *expr_result; /* of sql_parse_expr() */
     int max_param;
     bool locks;
-    bool kept;      /* see sql_parse_kept() */
-    uint32_t begin; /* where the statement that is fed stands in the text */
+    bool kept;                      /* see sql_parse_kept() */
+    uint32_t begin;                 /* where the statement that is fed stands in the text */
+    struct fingerprint fingerprint; /* of that statement */
 };
 
 /* The generated parser. */

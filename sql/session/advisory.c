@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/keycodec.h"
+#include "base/time_account.h"
 #include "sql/catalog/catalog.h"
 #include "sql/limits.h"
 
@@ -435,9 +436,11 @@ static enum status nap(struct waiting *w, const struct advisory_wait *how, struc
 {
     struct func_env env = {.cancel = how->patience.cancel,
                            .deadline_mono_ns = how->patience.deadline_mono_ns};
+    struct time_span wait = time_span_begin();
 
     w->nap = w->nap == 0 ? NAP_MIN_NS : w->nap < NAP_MAX_NS ? 2 * w->nap : w->nap;
     mono_sleep_until(mono_now() + w->nap);
+    time_span_end(wait, TIME_LOCK);
     if (how->lock_timeout_ns > 0 && mono_now() - w->since >= how->lock_timeout_ns)
         return err_set(err, ST_REJECT, SQLSTATE_LOCK_NOT_AVAILABLE,
                        "canceling statement due to lock timeout");

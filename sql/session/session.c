@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/rng.h"
+#include "sql/activity/statement_cluster.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/wanted.h"
@@ -40,6 +41,7 @@ enum status sql_database_open(const struct sql_database_options *opts, struct sq
     db->stats = stats_cache_new(opts->space);
     db->slow_rows = slow_rows_new();
     db->activities = activities_new(opts->space, opts->peers);
+    db->statement_stats = statement_stats_new(opts->peers);
     db->job_env = (struct ddl_env){.space = opts->space,
                                    .cache = db->cache,
                                    .jobs = opts->jobs,
@@ -69,6 +71,8 @@ enum status sql_database_open(const struct sql_database_options *opts, struct sq
                                       "Statements retried automatically after a conflict.");
         db->plans = metrics_counter(opts->metrics, "meridian_sql_plans_total",
                                     "Statements bound and planned.");
+        db->latency = metrics_hist(opts->metrics, "meridian_sql_statement_ns",
+                                   "Duration of statements, including their commit.");
     }
     *out = db;
     return ST_OK;
@@ -95,12 +99,14 @@ void sql_database_close(struct sql_database *db)
     slow_rows_free(db->slow_rows);
     catalog_cache_free(db->cache);
     activities_free(db->activities);
+    statement_stats_free(db->statement_stats);
     free(db);
 }
 
 void sql_database_answer(struct sql_database *db, struct bytes question, struct buf *out)
 {
-    if (!sequence_revoke_serve(db, question))
+    if (!sequence_revoke_serve(db, question) &&
+        !statement_cluster_serve(db->statement_stats, question, out))
         activities_answer(db->activities, question, out);
 }
 
@@ -209,6 +215,7 @@ enum status session_open(struct sql_database *db, const struct session_options *
     session_open_sequences(s);
     session_open_locks(s);
     session_open_facts(s);
+    session_stats_open(s);
     session_begin_settings(s, opts->application_name);
     session_begin_mode(s);
     s->env.regex = func_regex_new();
@@ -241,6 +248,7 @@ void session_close(struct session *s)
     free(s->used);
     func_regex_free(s->env.regex);
     activity_close(s->activity);
+    session_stats_close(s);
     settings_free(s->settings);
     free(s->rng);
     free(s->client);
@@ -355,6 +363,7 @@ static enum status run_one(struct session *s, const struct stmt *stmt, const str
     if (stmt_is_planned(stmt)) {
         TRY(session_run_planned(s, p, NULL, &out, NULL, &count, err));
         planned_tag(stmt, count, tag, tag_size);
+        s->stats.rows = (int64_t)count;
     } else {
         TRY(session_run_utility(s, p, NULL, &out, tag, tag_size, err));
     }
@@ -412,9 +421,12 @@ static enum status run_all(struct session *s, const struct stmt_list *list,
     for (size_t i = 0; i < list->n; i++) {
         tag[0] = 0;
         s->last = i + 1 == list->n;
-        TRY(run_one(s, list->items[i], sink, tag, sizeof tag, err));
-        if (i + 1 == list->n)
-            TRY(session_end_batch(s, err));
+        session_stats_begin(s, list->items[i], s->text, 0);
+        st = run_one(s, list->items[i], sink, tag, sizeof tag, err);
+        if (st == ST_OK && i + 1 == list->n)
+            st = session_end_batch(s, err);
+        session_stats_end(s, st, err);
+        TRY(st);
         if (sink->complete != NULL)
             sink->complete(sink->arg, tag);
     }

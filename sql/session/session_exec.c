@@ -370,6 +370,8 @@ enum status session_run_utility(struct session *s, struct prepared *p, const str
     enum status st =
         session_utility(s, p, params, &(struct row_out){watch_row, &w}, tag, tag_size, err);
 
+    if (st == ST_OK)
+        session_stats_count_tag(s, tag);
     return st == ST_OK && w.refused ? client_gone(err) : st;
 }
 
@@ -524,6 +526,7 @@ enum status session_run_planned(struct session *s, struct prepared *p, const str
             break;
         if (s->db->retries != NULL)
             metric_add(s->db->retries, 1);
+        s->stats.retries++;
         age = s->mode == TXN_READ_WRITE ? s->last_age : 0;
         s->gave_way = age != 0;
         buffer_clear(&a.held);

@@ -3,7 +3,9 @@
 
 #include "base/check.h"
 #include "sql/limits.h"
+#include "sql/parse/fingerprint.h"
 #include "sql/session/session_int.h"
+#include "txn/admin/shown.h"
 
 /* Extended protocol */
 
@@ -22,6 +24,7 @@ static enum status fail(struct session *s, enum status st, struct err *err)
 enum status session_prepare(struct session *s, const char *name, const char *text,
                             const enum sql_type *param_types, size_t n_params, struct err *err)
 {
+    int64_t planned_ns = thread_time.ns[TIME_PLANNING];
     struct prepared *p;
     enum status st = ST_OK;
 
@@ -32,6 +35,7 @@ enum status session_prepare(struct session *s, const char *name, const char *tex
         (void)session_drop_prepared(s, name,
                                     NULL); /* also if the new text is none; mostly there is none */
     TRY(prepared_new(s, name, text, param_types, n_params, &p, err));
+    p->planning_ns = thread_time.ns[TIME_PLANNING] - planned_ns;
     TRY(session_add_prepared(s, p, err));
 out:
     return fail(s, st, err);
@@ -262,9 +266,11 @@ static enum status run_whole(struct session *s, struct portal *p, const struct r
     if (!stmt_is_planned(p->prepared->stmt))
         return session_run_utility(s, p->prepared, p->params, out, p->tag, sizeof p->tag, err);
     st = session_run_planned(s, p->prepared, p->params, out, NULL, &count, err);
-    if (st == ST_OK)
-        set_tag(p, count);
-    return st;
+    if (st != ST_OK)
+        return st;
+    set_tag(p, count);
+    s->stats.rows = (int64_t)count;
+    return ST_OK;
 }
 
 static enum status fetch(struct session *s, struct portal *p, uint64_t max_rows,
@@ -288,6 +294,7 @@ static enum status fetch(struct session *s, struct portal *p, uint64_t max_rows,
     *out_suspended = n == max_rows;
     p->done = !*out_suspended;
     set_tag(p, n);
+    s->stats.rows = (int64_t)n;
 out:
     return st;
 }
@@ -404,10 +411,15 @@ enum status session_execute(struct session *s, const char *portal, uint64_t max_
     s->running = p;
     if (!p->begun && !p->done)
         TRY(prepared_unshare(s, &p->prepared, err));
-    TRY(run_portal(s, p, max_rows, sink, out_suspended, err));
-    s->batch.begun = true;
-    if (next == SESSION_NEXT_SYNC && !*out_suspended)
-        TRY(session_end_batch(s, err));
+    s->stats.is_resumed = p->begun || p->done;
+    session_stats_begin(s, p->prepared->stmt, p->prepared->text, p->prepared->planning_ns);
+    p->prepared->planning_ns = 0;
+    st = run_portal(s, p, max_rows, sink, out_suspended, err);
+    s->batch.begun |= st == ST_OK;
+    if (st == ST_OK && next == SESSION_NEXT_SYNC && !*out_suspended)
+        st = session_end_batch(s, err);
+    session_stats_end(s, st, err);
+    TRY(st);
     if (!*out_suspended && sink->complete != NULL)
         sink->complete(sink->arg, p->tag);
 out:
@@ -462,12 +474,33 @@ void session_free_portals(struct session *s)
     }
 }
 
+/* The commit of several pipelined statements belongs to none of them, and counts as a COMMIT. */
+static enum status commit_batch(struct session *s, struct err *err)
+{
+    static const char text[] = "COMMIT";
+    struct txn_stmt commit = {.txn = TXN_COMMIT};
+    struct stmt stmt = {.kind = STMT_TXN, .len = sizeof text - 1, .txn = &commit};
+    struct arena mem;
+    enum status st;
+
+    arena_init(&mem, 0);
+    stmt.fingerprint = fingerprint_of(bytes_str(text), &mem);
+    arena_fini(&mem);
+    session_stats_begin(s, &stmt, text, 0);
+    st = session_end_batch(s, err);
+    session_stats_end(s, st, err);
+    return st;
+}
+
 enum status session_sync(struct session *s, struct err *err)
 {
     enum status st;
 
     session_start_clock(s);
-    st = session_end_batch(s, err);
+    if (s->txn != NULL && s->state == SESSION_IDLE && txn_n_writes(s->txn) > 0)
+        st = commit_batch(s, err);
+    else
+        st = session_end_batch(s, err);
     if (st != ST_OK) {
         session_name_conflict(s, err);
         session_statement_failed(s, st);
@@ -499,6 +532,7 @@ bool session_again(struct session *s)
                 ;
             if (s->db->retries != NULL)
                 metric_add(s->db->retries, 1);
+            session_stats_retry(s);
             s->tries++;
             s->age = s->last_age;
             return true;

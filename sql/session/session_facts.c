@@ -442,6 +442,7 @@ void session_open_facts(struct session *s)
                                      .warn = warn,
                                      .act_as = act_as,
                                      .audit_statistics = session_audit_statistics,
+                                     .reset_statements = session_reset_statements,
                                      .arg = s};
     s->env.catalog = &s->facts;
     s->env.node_start_us = s->db->opts.start_us;

@@ -19,6 +19,7 @@
 #include "sql/session/plan_choice.h"
 #include "sql/session/session.h"
 #include "sql/session/session_state.h"
+#include "sql/session/session_stats.h"
 #include "sql/settings/settings.h"
 #include "sql/stats/stats_cache.h"
 
@@ -38,10 +39,12 @@ struct sql_database {
     struct advisory *advisory;
     struct stats_cache *stats;
     struct activities *activities;
+    struct statement_stats *statement_stats;
     struct cluster_restore *restore; /* owned; NULL in a server without backups */
     bool fence_pending;              /* atomic; see struct cluster_restore_options */
     struct ddl_env job_env;          /* of jobs, which belong to no session */
     struct metric *statements, *errors, *retries, *plans;
+    struct hist *latency;        /* of statements; NULL without metrics */
     struct slow_rows *slow_rows; /* expired rows that take long to delete; owned */
     bool lacks_audit_role;       /* it has been logged; any thread, by __atomic */
 };
@@ -78,6 +81,7 @@ struct prepared {
     struct bound bound;
     struct statement_plan plan;
     struct plan_choice choice;
+    int64_t planning_ns; /* spent when it was prepared, and not counted yet */
     const struct datum
         *values;             /* of the parameters, while it is planned for an execution; or NULL */
     struct past_query *past; /* owned: the source of an INSERT that reads AS OF; or NULL */
@@ -271,6 +275,7 @@ struct session {
     struct portal *running;
     struct row_feed *feed;       /* of the COPY FROM that runs; NULL */
     const struct sql_sink *sink; /* of the call that runs, for notices */
+    struct session_stats stats;
 };
 
 /* Where the rows of a statement go. */

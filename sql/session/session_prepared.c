@@ -419,6 +419,7 @@ static enum status make_plan(struct session *s, struct prepared *p, struct catal
                                 .mem = &p->plan_mem,
                                 .params = values};
     uint64_t stats_version = stats_cache_version(s->db->stats);
+    struct time_span planning = time_span_begin();
     struct bind_rights rights;
     const struct stmt *stmt = p->stmt;
     struct uses *watching;
@@ -456,6 +457,7 @@ static enum status make_plan(struct session *s, struct prepared *p, struct catal
         metric_add(s->db->plans, 1);
 out:
     watch_into(&s->watch, watching);
+    time_span_end(planning, TIME_PLANNING);
     p->uses.all |= st != ST_OK; /* an error may say anything */
     return st;
 }

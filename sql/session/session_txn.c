@@ -306,7 +306,7 @@ static bool leave_commit(struct session *s)
         return false;
     s->last = false;
     session_limit_waits(s);
-    if (s->catch_up.pending || !txn_commit_leave(s->txn, told))
+    if (s->catch_up.pending || !txn_commit_leave(s->txn, session_stats_leave_commit(s, told)))
         return false;
     activity_end_txn(s->activity);
     s->left_commit.txn = s->txn;
@@ -330,7 +330,9 @@ enum status session_settle(struct session *s, struct err *err)
 
     if (t == NULL)
         return ST_OK;
+    session_stats_begin_settle(s);
     st = txn_commit_wait(t, &ts, err);
+    session_stats_end_settle(s, st, err);
     txn_free(t);
     s->left_commit.txn = NULL;
     if (st == ST_OK) {

@@ -16,6 +16,7 @@
 #include "sql/session/session_dump.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_mode.h"
+#include "sql/session/statement_log.h"
 #include "sql/sysviews/status_tables.h"
 #include "sql/sysviews/virtual.h"
 #include "sql/types/type_name.h"
@@ -342,6 +343,7 @@ static enum status do_execute(struct session *s, const struct execute_stmt *t,
     arena_init(&mem, 0);
     TRY(session_executed(s, t, &mem, &target, &params, err));
     if (stmt_is_planned(target->stmt)) {
+        session_stats_redirect(s, target->stmt, target->text);
         st = session_run_planned(s, target, params, out, NULL, &count, err);
         if (st == ST_OK)
             planned_tag(target->stmt, count, tag, size);
@@ -414,10 +416,26 @@ static enum status explain_analyze(struct session *s, struct prepared *p,
     struct row_out nowhere = {drop_row, NULL};
     int64_t start = mono_now();
     uint64_t count;
-    enum status st = session_run_planned(s, p, params, &nowhere, stats, &count, err);
+    enum status st;
 
+    s->last = false; /* the commit is a part of the time, so it is waited for here */
+    st = session_run_planned(s, p, params, &nowhere, stats, &count, err);
     *out_ns = mono_now() - start;
     return st;
+}
+
+/* The split covers the whole EXPLAIN statement up to end_mono, so it includes the planning. */
+static void explain_times(struct explained *w, int64_t execution_ns, int64_t end_mono)
+{
+    struct time_account split = {0};
+    char parts[TIME_SPLIT_TEXT_MAX], line[TIME_SPLIT_TEXT_MAX + 16];
+
+    (void)snprintf(line, sizeof line, "Execution Time: %.3f ms", (double)execution_ns / 1e6);
+    explain_line(w, line);
+    time_account_since(&w->s->stats.before, &split);
+    time_split_format(end_mono - w->s->stats.start_mono, &split, parts);
+    (void)snprintf(line, sizeof line, "Time Split: %s", parts);
+    explain_line(w, line);
 }
 
 static enum status explain_prepared(struct session *s, const struct explain_stmt *t,
@@ -426,8 +444,7 @@ static enum status explain_prepared(struct session *s, const struct explain_stmt
 {
     struct explained w = {.show = {.out = out}, .s = s, .p = p, .how = t};
     struct stats_room stats = {0};
-    int64_t ns = 0;
-    char line[64];
+    int64_t ns = 0, end_mono;
     enum status st = ST_OK;
 
     if (!stmt_is_planned(p->stmt))
@@ -442,12 +459,11 @@ static enum status explain_prepared(struct session *s, const struct explain_stmt
     stats.items = xcalloc(stats.cap, sizeof *stats.items);
     if (t->analyze)
         TRY(explain_analyze(s, p, params, &stats, &ns, err));
+    end_mono = mono_now();
     w.stats = t->analyze && stats.cap >= p->plan.n_nodes ? stats.items : NULL;
     TRY(memory_guard_run(&p->plan_mem, explain_plan, &w, err));
-    if (t->analyze && t->summary) {
-        (void)snprintf(line, sizeof line, "Execution Time: %.3f ms", (double)ns / 1e6);
-        explain_line(&w, line);
-    }
+    if (t->analyze && t->summary)
+        explain_times(&w, ns, end_mono);
 out:
     free(stats.items);
     return st;

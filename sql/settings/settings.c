@@ -27,6 +27,7 @@ enum setting_kind {
     SET_INTERVALS,
     SET_PATH,
     SET_LEVEL,
+    SET_LOG_STATEMENT,
     SET_ISOLATION,
     SET_ROLE,
     SET_FIXED
@@ -103,8 +104,10 @@ static const struct setting_def defs[] = {
     {"lc_time", "C", SET_STRING, false, "For compatibility."},
     {"lock_timeout", "0", SET_TIME, false,
      "Cancels a statement that waits for a lock for longer than this (55P03)."},
-    {"log_min_duration_statement", "-1", SET_TIME, false, "For compatibility."},
-    {"log_statement", "none", SET_STRING, false, "For compatibility."},
+    {"log_min_duration_statement", "-1", SET_TIME, false,
+     "Logs statements that take at least this long, with their time split; -1 logs none."},
+    {"log_statement", "none", SET_LOG_STATEMENT, false,
+     "Statements that are logged before they run: none, ddl, mod or all."},
     {"maintenance_work_mem", "64MB", SET_STRING, false, "For compatibility."},
     {"max_identifier_length", "63", SET_FIXED, false, "Maximum length of an identifier, in bytes."},
     {"max_index_keys", "32", SET_FIXED, false, "Maximum number of columns in an index."},
@@ -184,6 +187,7 @@ struct settings {
     char *path_names[PATH_MAX_SCHEMAS];
     int64_t timeout_ns, lock_timeout_ns;
     int64_t idle_ms, idle_in_txn_ms;
+    struct log_settings log;
     bool read_only;           /* default_transaction_read_only */
     enum isolation isolation; /* default_transaction_isolation */
     uint64_t version;
@@ -388,6 +392,7 @@ struct settings *settings_new(const char *user, const char *application_name)
     set_path(s, s->values[find("search_path")].now);
     s->style.charset = &s->charset;
     s->isolation = ISOLATION_SERIALIZABLE;
+    s->log.min_duration_ns = -1;
     s->idle_in_txn_ms = parse_ms(s->values[find("idle_in_transaction_session_timeout")].now);
     return s;
 }
@@ -617,6 +622,19 @@ static int level_of(const char *name)
     return strcasecmp(name, "debug") == 0 ? level_of("debug2") : -1;
 }
 
+static const char *const log_classes[] = {"none", "ddl", "mod", "all"};
+
+/* Returns -1 for an unknown name. */
+static int log_class_of(const char *name)
+{
+    return word_among(name, log_classes, LOG_STATEMENTS_ALL + 1);
+}
+
+const struct log_settings *settings_log(const struct settings *s)
+{
+    return &s->log;
+}
+
 /* The value as it is kept, or NULL if it is not valid. `room` has ZONE_NAME_MAX bytes. */
 static const char *normalise(const struct setting_def *d, const char *v,
                              const struct text_style *style, char *room)
@@ -653,6 +671,8 @@ static const char *normalise(const struct setting_def *d, const char *v,
                                                        : NULL;
     case SET_LEVEL:
         return level_of(v) >= 0 ? levels[level_of(v)] : NULL;
+    case SET_LOG_STATEMENT:
+        return log_class_of(v) >= 0 ? log_classes[log_class_of(v)] : NULL;
     case SET_PATH:
     case SET_STRING:
     case SET_ROLE:
@@ -720,6 +740,10 @@ static void refresh(struct settings *s, int i)
         s->isolation = isolation_of_name(s->values[i].now);
     } else if (strcmp(defs[i].name, "statement_timeout") == 0) {
         s->timeout_ns = parse_ms(s->values[i].now) * 1000000;
+    } else if (defs[i].kind == SET_LOG_STATEMENT) {
+        s->log.statements = (enum log_statements)log_class_of(s->values[i].now);
+    } else if (strcmp(defs[i].name, "log_min_duration_statement") == 0) {
+        s->log.min_duration_ns = parse_ms(s->values[i].now) * 1000000;
     } else if (strcmp(defs[i].name, "lock_timeout") == 0) {
         s->lock_timeout_ns = parse_ms(s->values[i].now) * 1000000;
     } else if (strcmp(defs[i].name, "idle_session_timeout") == 0) {

@@ -79,6 +79,21 @@ enum isolation settings_isolation(const struct settings *s); /* default_transact
 int64_t settings_timeout_ns(struct settings *s);             /* statement_timeout; 0 none */
 int64_t settings_idle_limit_ms(const struct settings *s, bool in_txn); /* 0 none */
 int64_t settings_lock_timeout_ns(const struct settings *s);            /* 0 none */
+
+/* Each value includes the statements of those before it. */
+enum log_statements {
+    LOG_STATEMENTS_NONE,
+    LOG_STATEMENTS_DDL,
+    LOG_STATEMENTS_MOD,
+    LOG_STATEMENTS_ALL
+};
+struct log_settings {
+    enum log_statements statements; /* log_statement */
+    int64_t min_duration_ns;        /* log_min_duration_statement; negative: off */
+};
+/* Returns the same object for the life of the settings. */
+const struct log_settings *settings_log(const struct settings *s);
+
 /* The session's time zone; the same object whatever it is set to. */
 const struct zone *settings_zone(const struct settings *s);
 struct search_path *settings_path(struct settings *s);                  /* likewise */

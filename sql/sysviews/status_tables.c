@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "sql/sysviews/virtual.h"
+#include "sql/sysviews/virtual_statements.h"
 
 static const struct virtual_column fact_columns[] = {{"name", TYPE_TEXT}, {"value", TYPE_TEXT}};
 static const struct virtual_column metrics_columns[] = {{"name", TYPE_TEXT}, {"value", TYPE_INT8}};
@@ -96,6 +97,7 @@ static const struct status_table tables[] = {
     {VIEW("transactions", virtual_transactions_columns, virtual_fill_transactions),
      .show = "transactions"},
     {VIEW("locks", virtual_locks_columns, virtual_fill_locks), .show = "locks"},
+    {&virtual_statements_view, .show = "statements"},
 
     {TOPIC(fact_columns), .topic = ""},
     {VIEW("cluster_clock_pairs", clock_pairs_columns, fill_topic), .topic = "clock_pairs",

@@ -11,6 +11,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/log_json.h"
 #include "base/standard_streams.h"
 #include "tools/build_info/build_info.h"
 #include "tools/meridiand/backup_command.h"
@@ -153,6 +154,8 @@ static int serve(struct process *p)
 
     (void)snprintf(name, sizeof name, "%u", opts->node);
     p->log = log_new(STDERR_FILENO, opts->log_level, name);
+    if (opts->log_json)
+        log_use_json(p->log);
     if (preflight_check(opts, p->log, &err) != ST_OK) {
         rc = EXIT_BAD_FLAGS;
     } else if (run_node(p, &err) != ST_OK) {

@@ -460,6 +460,15 @@ static enum status set_log_level(struct options *o, const char *value, struct er
                    "log-level must be error, warn, info or debug, not \"%s\"", value);
 }
 
+static enum status set_log_format(struct options *o, const char *value, struct err *err)
+{
+    o->log_json = strcasecmp(value, "json") == 0;
+    if (o->log_json || strcasecmp(value, "text") == 0)
+        return ST_OK;
+    return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                   "log-format must be text or json, not \"%s\"", value);
+}
+
 static enum status add_fault(struct options *o, const char *value, struct err *err)
 {
     if (o->n_faults == OPTIONS_FAULTS_MAX)
@@ -708,6 +717,8 @@ static const struct option_def defs[] = {
     {"log-level", "LEVEL",
      "Least severe level that is logged: error, warn, info or debug (default info).",
      set_log_level},
+    {"log-format", "FORMAT",
+     "Format of the log: text, or json for one object a line (default text).", set_log_format},
     {"inspect", "TOPIC",
      "Print groups, group_N or log_N from the store of a stopped node, and exit.", set_inspect},
     {"help", NULL, "Print this help and exit.", NULL},

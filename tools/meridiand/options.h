@@ -82,6 +82,7 @@ struct options {
     int64_t backup_bytes_per_s;
     char *inspect; /* NULL: serve */
     enum log_level log_level;
+    bool log_json;
     bool no_sync;
     bool join;
     bool rpc_insecure;

@@ -9,6 +9,7 @@
 #include "txn/gateway/prefetch.h"
 #include "txn/gateway/private.h"
 #include "txn/gateway/staging.h"
+#include "txn/rpc/op_time.h"
 #include "txn/space_int.h"
 
 enum {
@@ -322,10 +323,13 @@ struct commit_wait *txn_commit_start(struct txn *t)
 
 enum status txn_commit_join(struct txn *t, struct commit_wait *w, tstamp *out_ts, struct err *err)
 {
+    int64_t from = space_mono(t->s);
     enum status st;
 
     while (!atomic_load(&w->ended))
         space_sleep(t->s, &w->waker, -1);
+    if (t->s->o.hand == NULL)
+        txn_account_commit(t->s, space_mono(t->s) - from);
     st = w->st;
     *out_ts = w->ts;
     if (st != ST_OK && err != NULL)

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/time_account.h"
 
 enum { CANCEL_POLL_MS = 20 };
 
@@ -51,6 +52,8 @@ void async_op_start(struct async_op *a)
 enum status async_op_wait(struct async_op *a, const struct txn *t, struct err *err)
 {
     while (!atomic_load(&a->ended)) {
+        struct time_span wait = time_span_begin();
+
         if (t->cancel != NULL && __atomic_load_n(t->cancel, __ATOMIC_RELAXED))
             return err_set(err, ST_REJECT, SQLSTATE_QUERY_CANCELED,
                            "canceling statement due to user request");
@@ -58,6 +61,7 @@ enum status async_op_wait(struct async_op *a, const struct txn *t, struct err *e
             return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
                            "the operation did not finish before its deadline");
         space_sleep(t->s, &a->waker, CANCEL_POLL_MS * (int64_t)NS_PER_MS);
+        time_span_end(wait, a->op.rq.kind == REQUEST_STAGE ? TIME_REPLICATION : TIME_REMOTE);
     }
     return ST_OK;
 }

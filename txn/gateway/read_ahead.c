@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/time_account.h"
 #include "txn/admin/admin.h"
 #include "txn/admin/map.h"
 #include "txn/space_int.h"
@@ -271,9 +272,13 @@ static bool is_given_up(const struct txn *t)
 static bool lane_join(struct lane *l, const struct txn *t)
 {
     while (!lane_stop(l)) {
+        struct time_span wait = time_span_begin();
+
         if (is_given_up(t))
             return false;
         space_sleep(t->s, &l->over, CANCEL_POLL_MS * (int64_t)NS_PER_MS);
+        if (!l->here)
+            time_span_end(wait, TIME_REMOTE);
     }
     return true;
 }

@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "txn/admin/map.h"
 #include "txn/rpc/op_reply.h"
+#include "txn/rpc/op_time.h"
 #include "txn/rpc/wire.h"
 #include "txn/space_int.h"
 
@@ -875,8 +876,11 @@ void op_fini(struct op *op)
 static void sleep_own(struct op *op)
 {
     struct waker *w = op->phase == OP_CALLED ? &op->reply->waker : &op->task.waker;
+    int64_t from = space_mono(op->s);
 
     space_sleep(op->s, w, next_look(op));
+    if (op->s->o.hand == NULL)
+        op_account_sleep(op, from);
 }
 
 bool op_leave(struct op *op)

@@ -1,0 +1,27 @@
+/*
+ * log_json.h - a log line as one JSON object (--log-format json).
+ *
+ *     {"time":"...","level":"info","node":"1","event":"pg.listen","fields":{"port":5433}}
+ *
+ * An unquoted value that is a number of at most 15 digits becomes a JSON number. Longer ones become
+ * strings, because many readers would round them. A key that is repeated gets an array.
+ */
+#ifndef MRD_BASE_LOG_JSON_H
+#define MRD_BASE_LOG_JSON_H
+
+#include "base/bytes.h"
+
+struct logger;
+
+/* Switches a logger to this format. Call it before other threads use the logger. In log.c. */
+void log_use_json(struct logger *log);
+
+struct log_line {
+    const char *time, *level, *node, *event;
+    struct bytes fields; /* as log_fields.h formats them */
+};
+
+/* Appends the object, without a newline. */
+void log_put_json(struct buf *out, const struct log_line *line);
+
+#endif

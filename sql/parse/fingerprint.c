@@ -1,0 +1,127 @@
+#include "sql/parse/fingerprint.h"
+
+#include <ctype.h>
+
+#include "lemon/parse.h"
+
+#define FNV_PRIME UINT64_C(0x100000001b3)
+
+static const char omitted[] = " /*, ... */", cut_off[] = " ...";
+
+static bool is_constant(int kind)
+{
+    return kind == TK_ICONST || kind == TK_FCONST || kind == TK_SCONST || kind == TK_BCONST ||
+           kind == TK_PARAM;
+}
+
+/* Recognizes the minus of a negative number where it cannot be a subtraction. */
+static bool is_sign(const struct fingerprint *f, struct bytes text, const struct token *t)
+{
+    static const int before[] = {TK_LP, TK_LB,   TK_COMMA, TK_EQ,    TK_NE,     TK_LT,     TK_LE,
+                                 TK_GT, TK_GE,   TK_PLUS,  TK_MINUS, TK_STAR,   TK_SLASH,  TK_AND,
+                                 TK_OR, TK_THEN, TK_ELSE,  TK_WHEN,  TK_SELECT, TK_BETWEEN};
+
+    if (t->kind != TK_MINUS || t->end == text.len || !isdigit(text.ptr[t->end]))
+        return false;
+    for (size_t i = 0; i < sizeof before / sizeof before[0]; i++)
+        if (f->previous[0] == before[i])
+            return true;
+    return false;
+}
+
+static void begin_list(struct fingerprint *f, int kind)
+{
+    if (kind == TK_LP && f->previous[0] == TK_VALUES)
+        f->list = LIST_OF_ROWS;
+    else if (is_constant(kind) && ((f->previous[0] == TK_LP && f->previous[1] == TK_IN) ||
+                                   (f->previous[0] == TK_LB && f->previous[1] == TK_ARRAY)))
+        f->list = LIST_OF_CONSTANTS;
+    f->list_depth = f->depth;
+}
+
+/* Handles a token at the depth of the list's commas. */
+static void continue_list(struct fingerprint *f, int kind)
+{
+    bool ends = f->list == LIST_OF_ROWS ? kind != TK_COMMA && kind != TK_LP
+                                        : kind == TK_RP || kind == TK_RB;
+
+    if (ends)
+        f->list = LIST_NONE;
+    f->skipping = !ends && (f->skipping || kind == TK_COMMA);
+}
+
+static uint64_t hash_token(uint64_t hash, struct bytes text, const struct token *t)
+{
+    if (is_constant(t->kind)) {
+        hash = (hash ^ '$') * FNV_PRIME;
+    } else if (text.ptr[t->begin] == '"') {
+        for (const char *c = t->str; *c != '\0'; c++)
+            hash = (hash ^ (uint8_t)*c) * FNV_PRIME;
+    } else {
+        for (const uint8_t *c = text.ptr + t->begin; c < text.ptr + t->end; c++)
+            hash = (hash ^ (*c >= 'A' && *c <= 'Z' ? *c | 0x20u : *c)) * FNV_PRIME;
+    }
+    return (hash ^ hash >> 29 ^ ' ') * FNV_PRIME;
+}
+
+bool fingerprint_add(struct fingerprint *f, struct bytes text, const struct token *t)
+{
+    if (f->list == LIST_NONE)
+        begin_list(f, t->kind);
+    else if (f->depth == f->list_depth)
+        continue_list(f, t->kind);
+    f->depth += (t->kind == TK_LP || t->kind == TK_LB) - (t->kind == TK_RP || t->kind == TK_RB);
+    if (f->skipping || is_sign(f, text, t))
+        return false;
+    f->hash = hash_token(f->hash, text, t);
+    f->previous[1] = f->previous[0];
+    f->previous[0] = t->kind;
+    return true;
+}
+
+uint64_t fingerprint_of(struct bytes statement, struct arena *mem)
+{
+    struct fingerprint f = {0};
+    struct lexer lx;
+    struct token t;
+    struct err ignored;
+
+    lex_init(&lx, statement, mem);
+    while (lex_next(&lx, &t, &ignored) == ST_OK && t.kind != 0)
+        (void)fingerprint_add(&f, statement, &t); /* only the hash is needed */
+    return f.hash;
+}
+
+void fingerprint_normalize(struct bytes statement, size_t max_len, struct buf *out)
+{
+    size_t limit = out->len + max_len - (sizeof cut_off - 1), whole = out->len;
+    uint32_t last_end = 0, n_constants = 0;
+    struct fingerprint f = {0};
+    struct arena mem;
+    struct lexer lx;
+    struct token t;
+    struct err ignored;
+    enum status st = ST_OK;
+
+    arena_init(&mem, 0);
+    lex_init(&lx, statement, &mem);
+    while (out->len <= limit && (st = lex_next(&lx, &t, &ignored)) == ST_OK && t.kind != 0) {
+        bool was_skipping = f.skipping, counts = fingerprint_add(&f, statement, &t);
+
+        whole = out->len;
+        if (f.skipping && !was_skipping)
+            buf_put(out, omitted, sizeof omitted - 1);
+        if (!f.skipping && t.begin > last_end && last_end > 0)
+            buf_put_u8(out, ' ');
+        if (counts && is_constant(t.kind))
+            buf_printf(out, "$%u", ++n_constants);
+        else if (counts)
+            buf_put(out, statement.ptr + t.begin, t.end - t.begin);
+        last_end = t.end;
+    }
+    if (out->len > limit || st != ST_OK) {
+        out->len = out->len > limit ? whole : out->len;
+        buf_put(out, cut_off, sizeof cut_off - 1);
+    }
+    arena_fini(&mem);
+}

@@ -1,0 +1,74 @@
+#include "txn/rpc/op_time.h"
+
+#include "base/time_account.h"
+#include "txn/rpc/op_reply.h"
+#include "txn/rpc/request_kinds.h"
+#include "txn/space_int.h"
+
+/* A leader is assumed to serve a request that waits for no lock within this time. */
+enum { SERVICE_MS = 2 };
+
+/* Accounts the part of [*io_from, to) that lies before `until`, and advances *io_from past it. */
+static void account_until(enum time_kind kind, int64_t *io_from, int64_t to, int64_t until)
+{
+    int64_t end = until < to ? until : to;
+
+    if (end <= *io_from)
+        return;
+    time_account_add(kind, end - *io_from);
+    *io_from = end;
+}
+
+/* Commit wait overlaps replication. It lasts as long as the clock's interval is wide, and only the
+ * time beyond that counts as replication. */
+static void account_commit(struct txn_space *s, int64_t proposed, int64_t from, int64_t to)
+{
+    struct tt_interval now = tt_now(s->o.tt);
+
+    if (!tt_is_void(now))
+        account_until(TIME_COMMIT_WAIT, &from, to, proposed + (now.latest - now.earliest));
+    account_until(TIME_REPLICATION, &from, to, to);
+}
+
+void txn_account_commit(struct txn_space *s, int64_t ns)
+{
+    account_commit(s, 0, 0, ns);
+}
+
+static bool acquires_locks(const struct request *rq)
+{
+    return rq->kind == REQUEST_LOCK || rq->kind == REQUEST_LOCK_KEYS ||
+           (request_kind_has(rq->kind, KIND_READS) && rq->mode != 0);
+}
+
+static void account_call(const struct op *op, int64_t from, int64_t to)
+{
+    int64_t rtt = space_rtt_ns(op->s, op->called);
+    int64_t served = op->called_mono + (rtt > 0 ? rtt : 0);
+    /* The leader has answered an earlier call with "still waiting". */
+    bool was_parked = op->n_calls > 1 && op->alone_since > op->waits_since;
+
+    if (op->rq.kind == REQUEST_COMMIT && !was_parked) {
+        account_until(TIME_REMOTE, &from, to, served);
+        account_commit(op->s, served, from, to);
+    } else if (was_parked || acquires_locks(&op->rq)) {
+        account_until(TIME_REMOTE, &from, to, served + SERVICE_MS * (int64_t)NS_PER_MS);
+        account_until(TIME_LOCK, &from, to, to);
+    } else {
+        account_until(TIME_REMOTE, &from, to, to);
+    }
+}
+
+void op_account_sleep(const struct op *op, int64_t from_mono)
+{
+    int64_t now = space_mono(op->s);
+
+    if (op->phase == OP_PARKED)
+        time_account_add(TIME_LOCK, now - from_mono);
+    else if (op->phase != OP_CALLED) /* it is looking for the leader */
+        time_account_add(TIME_REMOTE, now - from_mono);
+    else if (op->reply->here)
+        account_commit(op->s, op->alone_since, from_mono, now);
+    else
+        account_call(op, from_mono, now);
+}

@@ -1,0 +1,21 @@
+/*
+ * op_time.h - attributes a gateway's waits to locks, other nodes, replication and commit wait
+ * (base/time_account.h).
+ *
+ * A reply does not report how the leader spent its time, so the gateway estimates that from the
+ * link's round-trip time and the clock's uncertainty. Thread: the one that has waited.
+ */
+#ifndef MRD_TXN_OP_TIME_H
+#define MRD_TXN_OP_TIME_H
+
+#include <stdint.h>
+
+struct op;
+struct txn_space;
+
+/* Accounts a sleep of the operation that began at from_mono and has just ended. */
+void op_account_sleep(const struct op *op, int64_t from_mono);
+/* Accounts the whole of a commit that took so long after it was proposed. */
+void txn_account_commit(struct txn_space *s, int64_t ns);
+
+#endif
