@@ -3,6 +3,8 @@
 #include <errno.h>
 #include <time.h>
 
+#include "base/admission.h"
+
 static int64_t read_clock(clockid_t id)
 {
     struct timespec ts;
@@ -20,6 +22,7 @@ void mono_sleep_until(int64_t until_ns)
 {
     int64_t left;
 
+    admission_release();
     /* The raw clock cannot be slept on; its distance to a sleepable clock is taken anew each round. */
     while ((left = until_ns - mono_now()) > 0) {
         struct timespec ts = {left / NS_PER_S, left % NS_PER_S};

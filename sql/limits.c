@@ -2,6 +2,7 @@
 
 #include <pthread.h>
 
+#include "base/admission.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "sql/types/numeric.h"
@@ -110,6 +111,12 @@ enum status limit_time(const struct func_env *env, struct err *err)
     return ST_OK;
 }
 
+enum status limit_progress(const struct func_env *env, struct err *err)
+{
+    admission_check();
+    return limit_time(env, err);
+}
+
 enum status limit_count(const struct func_env *env, uint64_t work, struct err *err)
 {
     static _Thread_local uint64_t since_look;
@@ -118,7 +125,7 @@ enum status limit_count(const struct func_env *env, uint64_t work, struct err *e
     since_look += work;
     if (since_look < LIMIT_WORK)
         return ST_OK;
-    st = limit_time(env, err);
+    st = limit_progress(env, err);
     if (st == ST_OK) /* else the next call says so again: not every caller can pass an error on */
         since_look = 0;
     return st;

@@ -35,6 +35,8 @@ enum status limit_value(const struct func_env *env, const struct arena *mem, uin
                         struct err *err) MRD_CHECKED;
 /* 57014 if the statement was cancelled or its time is over. */
 enum status limit_time(const struct func_env *env, struct err *err) MRD_CHECKED;
+/* The same after much work: the thread may first wait for an admission slot. */
+enum status limit_progress(const struct func_env *env, struct err *err) MRD_CHECKED;
 /* The same for inner loops: *io_work counts, and the clock is only looked at every LIMIT_WORK. */
 static inline MRD_CHECKED enum status limit_work(const struct func_env *env, uint64_t *io_work,
                                                  uint64_t more, struct err *err)
@@ -42,7 +44,7 @@ static inline MRD_CHECKED enum status limit_work(const struct func_env *env, uin
     uint64_t before = *io_work / LIMIT_WORK;
 
     *io_work += more;
-    return *io_work / LIMIT_WORK == before ? ST_OK : limit_time(env, err);
+    return *io_work / LIMIT_WORK == before ? ST_OK : limit_progress(env, err);
 }
 
 /* For work that nobody counts in one place, as that of an expression's parts: the thread does. */

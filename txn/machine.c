@@ -1,4 +1,5 @@
 /* What a space has from the machine: its own threads, rpc and clocks, or what the simulator hands in. */
+#include "base/admission.h"
 #include "base/clock.h"
 #include "base/time_account.h"
 #include "txn/space_int.h"
@@ -49,10 +50,12 @@ int64_t space_word_ns(struct txn_space *s, node_id peer)
 
 void space_sleep(struct txn_space *s, struct waker *w, int64_t timeout_ns)
 {
-    if (s->o.hand == NULL)
-        waker_wait(w, timeout_ns);
-    else
+    if (s->o.hand != NULL) {
         s->o.hand->sleep(s->o.hand->arg, w, timeout_ns);
+        return;
+    }
+    admission_release();
+    waker_wait(w, timeout_ns);
 }
 
 void space_wait(struct txn_space *s, pthread_cond_t *cond, pthread_mutex_t *mu)

@@ -2,9 +2,11 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/admission.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "txn/admin/lock_memory.h"
+#include "txn/admin/space_admission.h"
 #include "txn/admin/version.h"
 #include "txn/commit/commit_many.h"
 #include "txn/core/idmap.h"
@@ -508,6 +510,7 @@ enum status txn_space_open(const struct txn_space_options *opts, struct txn_spac
     s->system = space_leader(group);
     routes_init(&s->routes, opts->store, opts->node);
     group_stay_awake(group); /* a read at the leader sends no message, however long nobody read */
+    s->admission = s->o.hand == NULL ? admission_new(opts->metrics) : NULL;
     s->pool = pool_new(s->o.hand == NULL ? SPACE_THREADS : 0);
     if (s->o.hand == NULL && s->o.reducers != NULL)
         start_scan_threads(s);
@@ -522,6 +525,16 @@ enum status txn_space_open(const struct txn_space_options *opts, struct txn_spac
     }
     *out = s;
     return ST_OK;
+}
+
+struct admission *txn_admission(const struct txn_space *s)
+{
+    return s->admission;
+}
+
+bool txn_holds_locks(const struct txn *t)
+{
+    return txn_has_locks(t);
 }
 
 void txn_limit_lock_memory(struct txn_space *s, size_t bytes)
@@ -578,6 +591,7 @@ void txn_space_close(struct txn_space *s)
     pool_free(s->pool);
     pool_free(s->lane_pool);
     pool_free(s->reducer_pool);
+    admission_free(s->admission);
     free(s->awake);
     service_fini(&s->service);
     gate_fini(&s->gate);

@@ -71,6 +71,7 @@ struct txn_space {
     struct pool *lane_pool, *reducer_pool;
     unsigned
         n_scan_threads; /* that may work for one scan, or for other nodes' summaries: about the processors */
+    struct admission *admission; /* owned; NULL in a space without threads */
     struct service service;
     struct space_open open[SPACE_OPEN_LISTS]; /* by the transaction's id */
     struct schema_gate gate;

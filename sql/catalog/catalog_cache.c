@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/admission.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "sql/catalog/change.h"
@@ -166,17 +167,21 @@ static bool begin_load(struct catalog_cache *c)
     struct timespec until = cond_deadline(LOAD_WAIT_MS * (int64_t)NS_PER_MS);
     bool first;
 
+    admission_release();
     pthread_mutex_lock(&c->mu);
     while (c->loading && pthread_cond_timedwait(&c->loaded, &c->mu, &until) == 0)
         ;
     first = !c->loading;
     c->loading = true;
     pthread_mutex_unlock(&c->mu);
+    if (first)
+        admission_pin(); /* other sessions wait for it */
     return first;
 }
 
 static void end_load(struct catalog_cache *c)
 {
+    admission_unpin();
     pthread_mutex_lock(&c->mu);
     c->loading = false;
     pthread_cond_broadcast(&c->loaded);

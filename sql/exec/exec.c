@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "base/admission.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "sql/exec/exec_foreign.h"
@@ -93,6 +94,8 @@ struct arena *run_take(struct run *r)
 
 enum status run_check(struct run *r, struct err *err)
 {
+    if (r->ticks % TICKS_PER_CLOCK == TICKS_PER_CLOCK - 1)
+        admission_check();
     if (r->o.cancel != NULL && __atomic_load_n(r->o.cancel, __ATOMIC_RELAXED))
         return err_set(err, ST_REJECT, SQLSTATE_QUERY_CANCELED,
                        "canceling statement due to user request");

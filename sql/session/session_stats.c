@@ -9,13 +9,27 @@
 #include "sql/session/session_int.h"
 #include "sql/session/statement_log.h"
 #include "sql/sysviews/virtual_statements.h"
+#include "txn/admin/space_admission.h"
 #include "txn/rpc/op_time.h"
+
+static void describe_statement(void *session, struct admission_claim *out)
+{
+    const struct session *s = session;
+
+    *out = (struct admission_claim){.tenant = s->who.login,
+                                    .fingerprint = s->stats.stmt->fingerprint,
+                                    .holds_locks = s->txn != NULL && txn_holds_locks(s->txn),
+                                    .cancel = &s->cancel,
+                                    .deadline_mono_ns = s->deadline_mono_ns};
+}
 
 void session_stats_open(struct session *s)
 {
     statement_recorder_init(&s->stats.recorder, s->db->statement_stats);
     s->stats.log = settings_log(s->settings);
     s->stats.latency = s->db->latency;
+    s->stats.ticket = (struct admission_ticket){
+        .admission = txn_admission(s->db->opts.space), .describe = describe_statement, .arg = s};
     s->env.statements = s->db->statement_stats;
 }
 
@@ -33,6 +47,7 @@ void session_stats_begin(struct session *s, const struct stmt *stmt, const char 
     t->source = source;
     t->rows = t->retries = 0;
     t->before = thread_time;
+    (void)admission_begin(&t->ticket); /* a nested session counts against the outer one */
     t->start_mono = mono_now() - planning_ns;
     if (planning_ns != 0)
         time_account_add(TIME_PLANNING, planning_ns);
@@ -113,6 +128,7 @@ void session_stats_end(struct session *s, enum status st, const struct err *err)
     struct statement_key key = {t->stmt->fingerprint, s->database, s->who.shown.role};
     int64_t ns = mono_now() - t->start_mono;
 
+    admission_end(&t->ticket);
     t->slot = statement_recorder_slot(&t->recorder, key,
                                       bytes_of(t->source + t->stmt->begin, t->stmt->len));
     if (thread_time.total_ns != t->before.total_ns || s->left_commit.txn != NULL || is_slow(t, ns))

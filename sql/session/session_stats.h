@@ -5,6 +5,7 @@
 #ifndef MRD_SQL_SESSION_STATS_H
 #define MRD_SQL_SESSION_STATS_H
 
+#include "base/admission.h"
 #include "sql/activity/statement_stats.h"
 #include "sql/parse/ast.h"
 #include "txn/txn.h"
@@ -13,6 +14,7 @@ struct session;
 
 struct session_stats {
     struct statement_recorder recorder;
+    struct admission_ticket ticket; /* attached to the thread while a statement runs */
     const struct log_settings *log; /* sql/settings/settings.h */
     struct hist *latency;           /* the node's; may be NULL */
     struct statement_slot *slot;    /* of the last statement that ended; NULL: none has */

@@ -409,6 +409,23 @@ static enum status set_scrub_interval(struct options *o, const char *value, stru
     return units_duration(value, 0, &o->scrub_interval_ns, err);
 }
 
+static enum status set_admission_slots(struct options *o, const char *value, struct err *err)
+{
+    return units_number("admission-slots", value, 0, 10000, &o->admission_slots, err);
+}
+
+static enum status set_client_keepalive(struct options *o, const char *value, struct err *err)
+{
+    enum { LEAST_S = 4, MOST_S = 7200 };
+    enum status st = units_duration(value, 0, &o->client_keepalive_ns, err);
+
+    if (st == ST_OK && (o->client_keepalive_ns < LEAST_S * (int64_t)NS_PER_S ||
+                        o->client_keepalive_ns > MOST_S * (int64_t)NS_PER_S))
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                       "client-keepalive must be between 4s and 2h, not \"%s\"", value);
+    return st;
+}
+
 static enum status set_max_connections(struct options *o, const char *value, struct err *err)
 {
     int64_t n = 0;
@@ -578,6 +595,14 @@ static const struct option_def defs[] = {
      add_database_alias},
     {"max-connections", "N", "Maximum number of SQL connections (default 500).",
      set_max_connections},
+    {"client-keepalive", "TIME",
+     "Time after which the session of a client that no longer answers is ended and its locks are "
+     "released (default 60s).",
+     set_client_keepalive},
+    {"admission-slots", "N",
+     "Number of long statements and jobs that run at once; the others take turns (default: the "
+     "number of CPUs). 0 turns admission control off.",
+     set_admission_slots},
     {"statement-memory", "SIZE", "Memory budget of one statement (default 256MB).",
      set_statement_memory},
     {"sql-memory", "SIZE",
@@ -761,6 +786,7 @@ void options_init(struct options *o)
                           .time = xstrdup("auto"),
                           .destinations = destinations_new(),
                           .disk_reserve = -1,
+                          .admission_slots = -1,
                           .max_connections = FRONTEND_CONNECTIONS,
                           .lease_ns = OPTIONS_LEASE_S * (int64_t)NS_PER_S,
                           .drain_ns = OPTIONS_DRAIN_S * (int64_t)NS_PER_S,

@@ -83,6 +83,8 @@ struct options {
     char *inspect; /* NULL: serve */
     enum log_level log_level;
     bool log_json;
+    int64_t admission_slots; /* -1: one for each CPU */
+    int64_t client_keepalive_ns;
     bool no_sync;
     bool join;
     bool rpc_insecure;

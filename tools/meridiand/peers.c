@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/admission.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/rpc_types.h"
@@ -142,6 +143,7 @@ void peers_ask(struct peers *p, const node_id *nodes, size_t n, struct bytes que
     struct asked *all = xcalloc(1, sizeof *all);
 
     ASSERT(n <= RPC_PEERS_MAX);
+    admission_release();
     pthread_mutex_init(&all->mu, NULL);
     pthread_cond_init(&all->wake, NULL);
     all->n_left = n;

@@ -11,6 +11,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/admission.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/fault.h"
@@ -55,6 +56,7 @@
 #include "txn/admin/drain.h"
 #include "txn/admin/idle_close.h"
 #include "txn/admin/lock_memory.h"
+#include "txn/admin/space_admission.h"
 #include "txn/txn.h"
 
 enum { HAND_OVER_S = 1, HISTORY_ROUND_S = 5 };
@@ -577,6 +579,8 @@ static enum status open_sql(struct server *sv, const struct options *o, struct l
                                         .peers = peers_calls(sv->peers),
                                         .restore = &restore};
 
+    if (o->admission_slots >= 0)
+        admission_set_slots(txn_admission(sv->space), (unsigned)o->admission_slots);
     return sql_database_open(&opts, &sv->db, err);
 }
 
@@ -700,6 +704,7 @@ static enum status open_frontend(struct server *sv, const struct options *o, str
                                     .backend = &sql_backend,
                                     .db = sv->db,
                                     .max_connections = o->max_connections,
+                                    .keepalive_ns = o->client_keepalive_ns,
                                     .memory = &sv->sql_memory,
                                     .log = log,
                                     .metrics = sv->metrics};

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "base/admission.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "storage/tablet/changed_keys.h"
@@ -183,10 +184,13 @@ static void stall_if_armed(const struct replica_export *x)
 enum status replica_export_next(struct replica_export *x, struct err *err)
 {
     struct bytes start = buf_bytes(&x->reached), end = buf_bytes(&x->end);
+    struct admission_ticket ticket;
     struct arena mem;
     enum status st;
 
     ASSERT(!x->done);
+    admission_enter(&ticket, x->s->admission,
+                    (struct admission_claim){.tenant = ADMISSION_BACKGROUND, .is_helper = true});
     arena_init(&mem, 0);
     TRY(attach(x, err));
     x->what.end = end;
@@ -199,6 +203,7 @@ enum status replica_export_next(struct replica_export *x, struct err *err)
     x->at.done = false;
     buf_assign(&x->reached, buf_bytes(&x->at.key));
 out:
+    admission_end(&ticket);
     arena_fini(&mem);
     return st;
 }

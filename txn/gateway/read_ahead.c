@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "base/admission.h"
 #include "base/check.h"
 #include "base/time_account.h"
 #include "txn/admin/admin.h"
@@ -27,6 +28,7 @@ struct lane {
     struct txn_space *s;
     bool here;     /* this node has a replica: the lane takes one of its processors */
     struct txn *t; /* owned until it has read */
+    struct admission_claim claim;
     struct arena mem;
     struct bytes start, end, packed_filter, packed_reducer; /* in mem */
     void *filter;                                           /* opened for one slice; or NULL */
@@ -122,7 +124,11 @@ static bool run_lane(struct task *j)
     enum lane_state queued = LANE_QUEUED;
 
     if (atomic_compare_exchange_strong(&l->state, &queued, LANE_READING)) {
+        struct admission_ticket ticket;
+
+        admission_enter(&ticket, l->s->admission, l->claim);
         read_tablet(l);
+        admission_end(&ticket);
         atomic_store(&l->state, LANE_OVER);
         waker_call(&l->over);
     }
@@ -133,14 +139,14 @@ static bool run_lane(struct task *j)
 
 /* The scan's thread. */
 
-/* NULL: the space has no time, or stops. */
+/* NULL: the space has no time, or stops, or the scan is throttled. */
 static struct lane *lane_start(struct txn *owner, const struct read_ahead_scan *scan, bool here)
 {
     struct lane *l = xcalloc(1, sizeof *l);
     struct txn_options o = {.mode = TXN_READ_ONLY, .read_ts = owner->read_ts, .cancel = &l->cancel};
     struct err err;
 
-    if (txn_begin(owner->s, &o, &l->t, &err) != ST_OK) {
+    if (!admission_claim_helper(&l->claim) || txn_begin(owner->s, &o, &l->t, &err) != ST_OK) {
         free(l);
         return NULL;
     }
@@ -149,6 +155,7 @@ static struct lane *lane_start(struct txn *owner, const struct read_ahead_scan *
     l->t->n_journeys = owner->n_journeys;
     l->t->meter = (struct txn_meter){note_tablet, l};
     l->s = owner->s;
+    l->claim.cancel = &l->cancel;
     l->here = here;
     l->refs = 2;
     arena_init(&l->mem, 0);

@@ -1,5 +1,6 @@
 #include <stdlib.h>
 
+#include "base/admission.h"
 #include "base/check.h"
 #include "txn/gateway/collector.h"
 #include "txn/gateway/private.h"
@@ -211,6 +212,16 @@ out:
     return st;
 }
 
+/* No engine cursor is open here, so the pin of admit_and_fetch() can be lifted. */
+static void check_between_slices(const struct txn_scan *sc)
+{
+    if (sc->t->s->admission == NULL)
+        return;
+    admission_unpin();
+    admission_check();
+    admission_pin();
+}
+
 /* A summary goes on over slices as long as the same replica can be read: a merge may have brought keys that it has not got so far. */
 static enum status read_replica(struct txn_scan *sc, struct group *g, struct err *err)
 {
@@ -222,9 +233,12 @@ static enum status read_replica(struct txn_scan *sc, struct group *g, struct err
     txn_tell_meter(sc->t, group_number(g), 0);
     collector_open(&c, &sc->op.rq, a);
     while ((st = slice_from_replica(sc, g, from, &c, err)) == ST_OK &&
-           collector_goes_on(&c, tablet_range(group_tablet(g))) &&
-           space_applied_at(sc->t->s, a->resume, buf_bytes(&sc->end), false, sc->t->read_ts) == g)
+           collector_goes_on(&c, tablet_range(group_tablet(g)))) {
+        check_between_slices(sc);
+        if (space_applied_at(sc->t->s, a->resume, buf_bytes(&sc->end), false, sc->t->read_ts) != g)
+            break;
         from = a->resume;
+    }
     collector_close(&c);
     return st;
 }
@@ -392,12 +406,38 @@ out:
     return st;
 }
 
+/* The first slice of a statement's scan is free. A filter runs with an engine cursor open, so the
+ * thread must not queue while it reads (A2). */
+static enum status admit_and_fetch(struct txn_scan *sc, struct err *err)
+{
+    struct txn *t = sc->owner;
+    struct admission_ticket background;
+    enum status st;
+
+    if (t->s->admission == NULL)
+        return fetch(sc, err);
+    if (t->background)
+        admission_enter(&background, t->s->admission,
+                        (struct admission_claim){.tenant = ADMISSION_BACKGROUND,
+                                                 .is_helper = true,
+                                                 .holds_locks = txn_has_locks(t),
+                                                 .cancel = t->cancel});
+    else if (sc->is_long)
+        admission_check();
+    admission_pin();
+    st = fetch(sc, err);
+    admission_unpin();
+    if (t->background)
+        admission_end(&background);
+    return st;
+}
+
 enum status txn_scan_slice(struct txn_scan *sc, const struct answer **out, struct err *err)
 {
     ASSERT(!sc->done);
     sc->is_long = true; /* it is a part of one that is */
     *out = &sc->op.a;
-    return fetch(sc, err);
+    return admit_and_fetch(sc, err);
 }
 
 /* Merging. */
@@ -408,7 +448,7 @@ static enum status peek_row(struct txn_scan *sc, struct request_row **out, struc
     enum status st = ST_OK;
 
     while (sc->next_row == sc->op.a.n_rows && !sc->done)
-        TRY(fetch(sc, err));
+        TRY(admit_and_fetch(sc, err));
     *out = sc->next_row < sc->op.a.n_rows ? &sc->op.a.rows[sc->next_row] : NULL;
 out:
     return st;

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "base/admission.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/rpc_types.h"
@@ -494,6 +495,25 @@ static bool run(struct task *j)
     return true;
 }
 
+/* The caller gives up on a slow answer, so an aggregate queues only for a limited time. */
+static bool run_admitted(struct task *j)
+{
+    enum { QUEUE_MAX_MS = 50 };
+    struct admission_claim claim = {.tenant = ADMISSION_REMOTE,
+                                    .is_helper = true,
+                                    .deadline_mono_ns =
+                                        mono_now() + QUEUE_MAX_MS * (int64_t)NS_PER_MS};
+    struct admission_ticket ticket;
+    bool ended;
+
+    admission_enter(&ticket, ((struct served *)j)->v->s->admission, claim);
+    admission_pin();
+    ended = run(j);
+    admission_unpin();
+    admission_end(&ticket);
+    return ended;
+}
+
 /* Messages in, on rpc's threads. */
 
 /* True: it is another process than the one that was known, if any was. */
@@ -533,7 +553,8 @@ static struct served *served_new(struct service *v, const struct rpc_msg *msg)
         msg->type == WIRE_CALL && wire_has_reducer(msg->payload) && v->s->reducer_pool != NULL;
 
     /* Commits and reads by key never wait for a thread behind aggregates. */
-    task_init(&x->task, long_work ? v->s->reducer_pool : v->s->pool, run);
+    task_init(&x->task, long_work ? v->s->reducer_pool : v->s->pool,
+              long_work ? run_admitted : run);
     x->v = v;
     x->refs = 1;
     x->type = msg->type;

@@ -753,6 +753,7 @@ static bool conn_startup(struct conn *c)
             return read_failed(c, result);
         r = wire_rd_of(msg.body);
         code = wire_get_u32(&r);
+        c->has_spoken = code != REQUEST_SSL && code != REQUEST_GSS;
         if (code == REQUEST_CANCEL) {
             uint32_t pid = wire_get_u32(&r), secret = wire_get_u32(&r);
 

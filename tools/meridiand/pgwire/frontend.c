@@ -21,7 +21,6 @@
 
 /* Threads beyond max_connections: for cancel requests, and to tell others 53300. */
 enum { EXTRA_CONNS = 64, ACCEPT_PAUSE_MS = 100, DRAIN_LOOK_MS = 20 };
-enum { KEEPALIVE_IDLE_S = 60, KEEPALIVE_INTERVAL_S = 10, KEEPALIVE_PROBES = 6 };
 
 /* Address space, not memory: pages that a thread never touches cost nothing. */
 #ifdef MRD_SANITIZED
@@ -41,6 +40,9 @@ static void make_metrics(struct frontend *f, struct metrics *m)
     f->m_bytes_in = metrics_counter(m, "meridian_pg_bytes_in_total", "Bytes read from clients.");
     f->m_bytes_out = metrics_counter(m, "meridian_pg_bytes_out_total", "Bytes sent to clients.");
     f->m_errors = metrics_counter(m, "meridian_pg_errors_total", "Errors sent to clients.");
+    f->m_evictions =
+        metrics_counter(m, "meridian_pg_evictions_total",
+                        "Connections closed before their login to make room for a new one.");
 }
 
 /* Named as PostgreSQL names its own, so that clients find it by directory and port. */
@@ -67,6 +69,8 @@ enum status frontend_open(const struct frontend_options *opts, struct frontend *
         f->opts.max_connections = FRONTEND_CONNECTIONS;
     if (f->opts.startup_ms == 0)
         f->opts.startup_ms = FRONTEND_STARTUP_MS;
+    if (f->opts.keepalive_ns == 0)
+        f->opts.keepalive_ns = FRONTEND_KEEPALIVE_S * (int64_t)NS_PER_S;
     f->listen_fd = f->local_fd = f->wake_fd = -1;
     pthread_mutex_init(&f->mu, NULL);
     pthread_cond_init(&f->gone, NULL);
@@ -132,6 +136,7 @@ static void watch_locked(struct frontend *f)
     if (now - f->watched_mono < FRONTEND_WATCH_MS * (int64_t)NS_PER_MS)
         return;
     f->watched_mono = now;
+    silent_end_vanished_locked(f, now);
     for (struct conn *c = f->conns; c != NULL; c = c->next) {
         uint32_t turn = c->turn;
 
@@ -275,12 +280,19 @@ static uint32_t new_pid_locked(struct frontend *f)
     }
 }
 
-static bool add_conn(struct frontend *f, struct conn *c)
+/* When threads or descriptors are used up, a client that has not logged in makes room. Its thread
+ * may take a moment to end, so the limit can be exceeded by EXTRA_CONNS. */
+static bool add_conn(struct frontend *f, struct conn *c, bool reserved_fd)
 {
+    unsigned limit = f->opts.max_connections + EXTRA_CONNS, n_before;
     bool room;
 
     pthread_mutex_lock(&f->mu);
-    room = f->n_conns < f->opts.max_connections + EXTRA_CONNS && !f->closing;
+    n_before = f->n_conns;
+    room = !reserved_fd && f->n_conns < limit;
+    if (!room && silent_evict_locked(f))
+        room = f->n_conns < (reserved_fd ? n_before : limit + EXTRA_CONNS);
+    room &= !f->closing;
     if (room) {
         f->n_conns++;
         c->pid = new_pid_locked(f);
@@ -307,18 +319,6 @@ static bool start_thread(struct conn *c)
     if (rc != 0)
         log_event(c->f->opts.log, LOG_ERROR, "pg.thread", "error=%s", strerror(rc));
     return rc == 0;
-}
-
-/* A client whose machine has vanished is noticed in two minutes, not in the system's two hours. */
-static void keep_alive(int fd)
-{
-    static const int options[][3] = {{SOL_SOCKET, SO_KEEPALIVE, 1},
-                                     {IPPROTO_TCP, TCP_KEEPIDLE, KEEPALIVE_IDLE_S},
-                                     {IPPROTO_TCP, TCP_KEEPINTVL, KEEPALIVE_INTERVAL_S},
-                                     {IPPROTO_TCP, TCP_KEEPCNT, KEEPALIVE_PROBES}};
-
-    for (size_t i = 0; i < sizeof options / sizeof options[0]; i++) /* a Unix socket has none */
-        (void)setsockopt(fd, options[i][0], options[i][1], &options[i][2], sizeof(int));
 }
 
 /* The client is closed without a message, so the log is the only place that says why. */
@@ -361,14 +361,15 @@ static void start_conn(struct frontend *f, int fd, const struct sockaddr_storage
 
     c->f = f;
     c->wake_fd = -1;
+    c->accepted_mono = mono_now();
     wire_init(&c->w, fd);
     listen_print(from, from_len, c->peer, sizeof c->peer);
     c->local = listen_is_local(from);
     (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on); /* slower without, no more */
-    keep_alive(fd);
+    silent_keep_alive(f, fd);
     metric_add(f->m_connections, 1);
-    if (reserved_fd || getrandom(&c->secret, sizeof c->secret, 0) != (ssize_t)sizeof c->secret ||
-        !add_conn(f, c)) {
+    if (getrandom(&c->secret, sizeof c->secret, 0) != (ssize_t)sizeof c->secret ||
+        !add_conn(f, c, reserved_fd)) {
         log_dropped(f, c,
                     reserved_fd ? "too few file descriptors are left; raise ulimit -n"
                                 : "all connection slots are in use");

@@ -60,6 +60,7 @@ struct frontend_backend {
 
 enum {
     FRONTEND_CONNECTIONS = 500,
+    FRONTEND_KEEPALIVE_S = 60,
     FRONTEND_STARTUP_MS = 10000, /* from accept until the start-up packet is complete */
     FRONTEND_WATCH_MS =
         300 /* a statement that runs for longer is ended if its client has gone: within two of these */
@@ -92,7 +93,8 @@ struct frontend_options {
     const char *tls_ca;             /* clients need a certificate of these; NULL: they need none */
     unsigned max_connections;       /* 0: FRONTEND_CONNECTIONS; one more is 53300 */
     int64_t startup_ms;             /* 0: FRONTEND_STARTUP_MS */
-    struct logger *log;             /* borrowed, may be NULL */
+    int64_t keepalive_ns;       /* until a vanished client is noticed; 0: FRONTEND_KEEPALIVE_S */
+    struct logger *log;         /* borrowed, may be NULL */
     struct memory_pool *memory; /* borrowed; connections charge it. NULL: no limit for their sum */
     struct metrics *metrics;    /* borrowed */
 };

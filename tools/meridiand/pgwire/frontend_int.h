@@ -34,15 +34,17 @@ struct conn {
     bool counted;             /* holds one of max_connections; guarded by f->mu */
     uint32_t role;            /* that holds one of its own connections, or 0; likewise */
     uint32_t pid, secret;     /* BackendKeyData; constant */
+    int64_t accepted_mono;    /* constant */
 
     /* Stored by the connection's thread, read by those that watch it. */
     _Atomic uint32_t
         turn; /* one more when a message is begun, and when it is done: odd while it runs */
     _Atomic bool
         at_rest; /* it has said ReadyForQuery, outside a transaction, and has begun nothing since */
-    _Atomic bool gone;  /* set by a watcher: nobody listens any more */
-    _Atomic bool ended; /* set by anybody: somebody who may do so wants the session to end */
-    uint32_t turn_seen; /* the watcher's */
+    _Atomic bool has_spoken; /* its start-up packet or cancel request has arrived */
+    _Atomic bool gone;       /* set by a watcher: nobody listens any more */
+    _Atomic bool ended;      /* set by anybody: somebody who may do so wants the session to end */
+    uint32_t turn_seen;      /* the watcher's */
     _Atomic int64_t asked_mono; /* when the request that waits came, if that is measured; else 0 */
 
     /* The rest belongs to the connection's thread. */
@@ -91,6 +93,7 @@ struct frontend {
     _Atomic bool stopping;    /* all end */
     int64_t full_logged_mono; /* the acceptor's: when it last logged that no thread was left */
     int64_t watched_mono;     /* the watcher's: the acceptor, then whoever drains */
+    int64_t probed_mono;      /* the watcher's: when it last looked for vanished clients */
 
     /* What clients have seen since frontend_watch; from any thread. */
     _Atomic bool measures;
@@ -98,6 +101,7 @@ struct frontend {
     _Atomic uint64_t n_errors;
 
     struct metric *m_sessions, *m_connections, *m_messages, *m_bytes_in, *m_bytes_out, *m_errors;
+    struct metric *m_evictions;
 };
 
 /* Body of a connection thread: takes c, which is in f->conns. */
@@ -119,6 +123,14 @@ enum status frontend_admit(struct conn *c, const char *user, const struct sql_lo
                            struct err *err) MRD_CHECKED;
 void frontend_publish_session(struct conn *c, struct session *s); /* NULL: before it is closed */
 void frontend_leave(struct conn *c); /* the connection thread's last call; frees c */
+
+/* frontend_silent.c */
+void silent_keep_alive(const struct frontend *f, int fd);
+/* Ends the sessions whose clients have stopped acknowledging data. */
+void silent_end_vanished_locked(struct frontend *f, int64_t now);
+/* Closes a connection that has not logged in, and waits briefly for its thread to end. Returns false
+ * if there is none. Only the acceptor may call it. */
+bool silent_evict_locked(struct frontend *f);
 
 /* frontend_seen.c. A request begins with its first message, on the connection's thread; it ends on any. */
 void seen_message(struct conn *c);

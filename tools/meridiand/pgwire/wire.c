@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <sys/socket.h>
 
+#include "base/admission.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "sql/types/charset.h"
@@ -113,6 +114,8 @@ static ssize_t receive(struct wire *w, int flags)
     uint8_t raw[SEALED_CHUNK];
     ssize_t n;
 
+    if (admission_thread.ticket != NULL) /* COPY waits for its client */
+        admission_release();
     if (w->tls == NULL) {
         n = recv(w->fd, w->in + w->in_end, room, flags);
         w->in_end += n > 0 ? (size_t)n : 0;
@@ -293,17 +296,22 @@ bool wire_send_now(struct wire *w)
 bool wire_flush(struct wire *w)
 {
     struct buf *b = outgoing(w);
+    int flags = MSG_NOSIGNAL | MSG_DONTWAIT;
     size_t at = 0;
 
     if (b->cap > WIRE_OUT_KEEP) /* a slow client can make it stay for long */
         memory_charge_set(&w->out_charge, b->cap);
     while (at < b->len && !w->broken) {
-        ssize_t n = send(w->fd, b->ptr + at, b->len - at, MSG_NOSIGNAL);
+        ssize_t n = send(w->fd, b->ptr + at, b->len - at, flags);
 
-        if (n >= 0)
+        if (n >= 0) {
             at += (size_t)n;
-        else if (errno != EINTR)
+        } else if (errno == EAGAIN && flags != MSG_NOSIGNAL) {
+            admission_release(); /* the client reads slowly */
+            flags = MSG_NOSIGNAL;
+        } else if (errno != EINTR) {
             w->broken = true;
+        }
     }
     w->bytes_out += (int64_t)at;
     clear(b);
