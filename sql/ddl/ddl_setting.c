@@ -4,6 +4,7 @@
 #include "sql/catalog/names.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/parse/deparse.h"
+#include "sql/quota/quota_setting.h"
 #include "sql/settings/settings.h"
 
 /* Nobody knows what a parameter of the user's own ("a.b") allows, so it is for superusers, too. */
@@ -32,6 +33,20 @@ static enum status remove_all(struct change *c, uint32_t of, const char *prefix,
 enum status ddl_forget_settings(struct change *c, const struct object *role, struct err *err)
 {
     return remove_all(c, role->id, NULL, err);
+}
+
+/* value is NULL for RESET, which is always possible. */
+static enum status check_quota(const char *prefix, const char *name, const char *value,
+                               struct err *err)
+{
+    enum quota_kind kind = quota_kind_of(name);
+    int64_t limit;
+
+    if (value == NULL || kind == QUOTA_KINDS)
+        return ST_OK;
+    if (strcmp(prefix, SETTING_PLAIN) != 0)
+        return quota_misplaced(name, err);
+    return quota_parse(kind, value, &limit, err);
 }
 
 enum status ddl_set(struct change *c, const struct role_stmt *s, struct err *err)
@@ -64,6 +79,7 @@ enum status ddl_set(struct change *c, const struct role_stmt *s, struct err *err
         return settings_deny(set->name, err);
     if (set->set == SET_VALUE)
         value = deparse_setting(set->name, &set->values, c->mem);
+    TRY(check_quota(prefix, set->name, value, err));
     TRY(ddl_put_text(c, OBJECT_SETTING, of, arena_printf(c->mem, "%s%s", prefix, set->name), value,
                      err));
 out:

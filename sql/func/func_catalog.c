@@ -211,13 +211,34 @@ static enum status get_expr(FUNC_ARGS)
     return ST_OK;
 }
 
-/* `meridian.tablets` knows how much they hold. */
-static enum status unknown_size(FUNC_ARGS)
+/* NULL if no object has the oid. */
+static enum status size_of(enum func_size what, const struct datum *object,
+                           const struct func_env *env, struct datum *out, struct err *err)
 {
-    FUNC_UNUSED;
-    *out = datum_null(TYPE_INT8);
-    return ST_OK;
+    struct func_named of = {0};
+    int64_t bytes = 0;
+    enum status st = ST_NOTFOUND;
+
+    if (object->type == TYPE_NAME)
+        of.name = object->s.len > 0 ? object->s : bytes_str("");
+    else
+        of.oid = object->i;
+    if (env->catalog != NULL)
+        st = env->catalog->size(env->catalog->arg, what, &of, &bytes, err);
+    *out = (struct datum){.type = TYPE_INT8, .null = st != ST_OK, .i = bytes};
+    return st == ST_NOTFOUND ? ST_OK : st;
 }
+
+#define SIZE_FUNCTION(fname, what)                     \
+    static enum status fname(FUNC_ARGS)                \
+    {                                                  \
+        FUNC_UNUSED;                                   \
+        return size_of(what, &args[0], env, out, err); \
+    }
+SIZE_FUNCTION(relation_size, SIZE_OF_RELATION)
+SIZE_FUNCTION(indexes_size, SIZE_OF_INDEXES)
+SIZE_FUNCTION(total_size, SIZE_OF_ALL)
+SIZE_FUNCTION(database_size, SIZE_OF_DATABASE)
 
 /* to_regclass and its like: NULL where a cast finds nothing. */
 static enum status to_reg(enum sql_type type, FUNC_ARGS)
@@ -407,12 +428,12 @@ static const struct func table[] = {
     F("to_regcollation", REGCOLLATION, to_regcollation, TYPE_TEXT),
     F("to_regrole", REGROLE, to_regrole, TYPE_TEXT),
     F("pg_size_pretty", TEXT, size_pretty, TYPE_INT8),
-    F("pg_table_size", INT8, unknown_size, TYPE_REGCLASS),
-    F("pg_relation_size", INT8, unknown_size, TYPE_REGCLASS),
-    F("pg_indexes_size", INT8, unknown_size, TYPE_REGCLASS),
-    F("pg_total_relation_size", INT8, unknown_size, TYPE_REGCLASS),
-    F("pg_database_size", INT8, unknown_size, TYPE_OID),
-    F("pg_database_size", INT8, unknown_size, TYPE_NAME),
+    F("pg_table_size", INT8, relation_size, TYPE_REGCLASS),
+    F("pg_relation_size", INT8, relation_size, TYPE_REGCLASS),
+    F("pg_indexes_size", INT8, indexes_size, TYPE_REGCLASS),
+    F("pg_total_relation_size", INT8, total_size, TYPE_REGCLASS),
+    F("pg_database_size", INT8, database_size, TYPE_OID),
+    F("pg_database_size", INT8, database_size, TYPE_NAME),
     F("pg_encoding_to_char", TEXT, encoding_name, TYPE_INT4),
     F("pg_char_to_encoding", INT4, encoding_number, TYPE_NAME),
     {.name = "pg_is_in_recovery",

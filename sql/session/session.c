@@ -42,6 +42,7 @@ enum status sql_database_open(const struct sql_database_options *opts, struct sq
     db->slow_rows = slow_rows_new();
     db->activities = activities_new(opts->space, opts->peers);
     db->statement_stats = statement_stats_new(opts->peers);
+    db->quotas = quotas_new(opts->space, db->cache, opts->peers, opts->metrics);
     db->job_env = (struct ddl_env){.space = opts->space,
                                    .cache = db->cache,
                                    .jobs = opts->jobs,
@@ -100,12 +101,13 @@ void sql_database_close(struct sql_database *db)
     catalog_cache_free(db->cache);
     activities_free(db->activities);
     statement_stats_free(db->statement_stats);
+    quotas_free(db->quotas);
     free(db);
 }
 
 void sql_database_answer(struct sql_database *db, struct bytes question, struct buf *out)
 {
-    if (!sequence_revoke_serve(db, question) &&
+    if (!sequence_revoke_serve(db, question) && !quotas_serve(db->quotas, question, out) &&
         !statement_cluster_serve(db->statement_stats, question, out))
         activities_answer(db->activities, question, out);
 }
@@ -126,6 +128,11 @@ void sql_database_cancel(struct sql_database *db, uint32_t pid, uint32_t secret)
 int64_t sql_database_lock_round(struct sql_database *db)
 {
     return advisory_round(db->advisory);
+}
+
+int64_t sql_database_quota_round(struct sql_database *db, const bool *stop)
+{
+    return quotas_round(db->quotas, stop);
 }
 
 /* A session's life */
@@ -162,22 +169,53 @@ static enum status find_database(struct sql_database *db, const struct session_o
                                "database \"%s\" does not exist", o->database);
 }
 
+/* Decides whether the client may have a session. Superusers are exempt from quotas. */
+static enum status admit_client(struct sql_database *db, const struct sql_login *login,
+                                uint32_t database, struct tenancy *out, struct err *err)
+{
+    enum status st = session_admit(db, login, err);
+
+    if (st != ST_OK || login == NULL || login->role == 0 || login->superuser)
+        return st;
+    return tenancy_open(out, db->quotas, login->role, database, err);
+}
+
+static void open_env(struct session *s, const struct session_options *opts)
+{
+    struct search_path *path = settings_path(s->settings);
+
+    s->env.zone = settings_zone(s->settings);
+    s->env.style = settings_text_style(s->settings);
+    s->result_charset = s->env.style->charset;
+    path->usable = session_may_use_schema;
+    path->usable_arg = s;
+    s->env.path = path;
+    s->env.user = &s->who.shown;
+    s->env.database = s->database_name;
+    s->env.client = s->client;
+    s->env.server = s->server;
+    s->env.pid = (int32_t)opts->pid;
+    s->env.rng = s->rng;
+    s->env.cancel = &s->cancel;
+}
+
 enum status session_open(struct sql_database *db, const struct session_options *opts,
                          struct session **out, struct err *err)
 {
     struct session *s;
-    struct search_path *path;
+    struct tenancy tenancy = {0};
     uint32_t database;
     bool missing = false;
     enum status st = find_database(db, opts, &database, &missing, err);
 
     if (st == ST_OK)
-        st = session_admit(db, opts->login, err);
+        st = admit_client(db, opts->login, database, &tenancy, err);
     if (st != ST_OK)
         return st;
     s = xcalloc(1, sizeof *s);
     s->db = db;
     s->database = database;
+    s->tenancy = tenancy;
     s->database_missing = missing;
     s->database_name = xstrdup(database == CATALOG_THE_DATABASE ? DATABASE : opts->database);
     s->state = SESSION_IDLE;
@@ -191,20 +229,7 @@ enum status session_open(struct sql_database *db, const struct session_options *
     prepared_init(s, &s->simple, NULL, &s->pool.held);
     s->rng = xcalloc(1, sizeof *s->rng);
     rng_seed(s->rng, (uint64_t)mono_now() ^ (uint64_t)(uintptr_t)s);
-    s->env.zone = settings_zone(s->settings);
-    s->env.style = settings_text_style(s->settings);
-    s->result_charset = s->env.style->charset;
-    path = settings_path(s->settings);
-    path->usable = session_may_use_schema;
-    path->usable_arg = s;
-    s->env.path = path;
-    s->env.user = &s->who.shown;
-    s->env.database = s->database_name;
-    s->env.client = s->client;
-    s->env.server = s->server;
-    s->env.pid = (int32_t)opts->pid;
-    s->env.rng = s->rng;
-    s->env.cancel = &s->cancel;
+    open_env(s, opts);
     if (opts->login != NULL) {
         s->who.login = opts->login->role;
         s->stale_login = *opts->login;
@@ -249,6 +274,7 @@ void session_close(struct session *s)
     func_regex_free(s->env.regex);
     activity_close(s->activity);
     session_stats_close(s);
+    tenancy_close(&s->tenancy);
     settings_free(s->settings);
     free(s->rng);
     free(s->client);
@@ -358,6 +384,8 @@ static enum status run_one(struct session *s, const struct stmt *stmt, const str
     p->n_cols = 0;
     session_start_clock(s);
     TRY(session_check_state(s, stmt, err));
+    if (tenancy_may_be_limited(&s->tenancy))
+        TRY(session_check_quotas(s, stmt, err));
     if (s->db->statements != NULL)
         metric_add(s->db->statements, 1);
     if (stmt_is_planned(stmt)) {

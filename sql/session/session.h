@@ -76,6 +76,8 @@ enum status sql_database_open(const struct sql_database_options *opts, struct sq
 int64_t sql_database_round(struct sql_database *db, const bool *stop);
 /* Keeps the advisory locks of this node's sessions alive: likewise, by another thread. */
 int64_t sql_database_lock_round(struct sql_database *db);
+/* Shares out quotas among the nodes and measures storage: likewise, by a thread of its own. */
+int64_t sql_database_quota_round(struct sql_database *db, const bool *stop);
 /* Deletes one expired row that takes too long for the row expiry job: likewise, by a third thread.
  * sql_database_stop_expiry(), from any thread, cancels the current round and all later ones. */
 int64_t sql_database_expiry_round(struct sql_database *db);

@@ -233,6 +233,8 @@ static enum status enter_once(struct session *s, struct prepared *p, tstamp age,
     }
     TRY(check_mode(s, p, err));
     TRY(session_check_restored(s, p->bound.accesses, err));
+    if (tenancy_may_be_limited(&s->tenancy))
+        TRY(session_check_storage(s, &p->bound, err));
     s->touched = true;
 out:
     return st;

@@ -354,6 +354,8 @@ static enum status execute(struct session *s, struct portal *p, uint64_t max_row
         set_tag(p, 0); /* a second Execute finds no more rows */
         return ST_OK;
     }
+    if (tenancy_may_be_limited(&s->tenancy))
+        TRY(session_check_quotas(s, p->prepared->stmt, err));
     if (s->db->statements != NULL)
         metric_add(s->db->statements, 1);
     if (p->begun || (max_rows > 0 && rows))

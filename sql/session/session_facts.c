@@ -443,11 +443,13 @@ void session_open_facts(struct session *s)
                                      .act_as = act_as,
                                      .audit_statistics = session_audit_statistics,
                                      .reset_statements = session_reset_statements,
+                                     .size = session_size,
                                      .arg = s};
     s->env.catalog = &s->facts;
     s->env.node_start_us = s->db->opts.start_us;
     s->env.runs = &s->pool;
     s->env.activities = s->db->activities;
+    s->env.quotas = s->db->quotas;
     s->env.topology = s->db->opts.topology;
     s->env.status = &s->db->opts.status;
 }

@@ -15,9 +15,11 @@
 #include "sql/exec/exec_foreign.h"
 #include "sql/exec/exec_moved.h"
 #include "sql/parse/parse.h"
+#include "sql/quota/quotas.h"
 #include "sql/session/catch_up.h"
 #include "sql/session/plan_choice.h"
 #include "sql/session/session.h"
+#include "sql/session/session_quota.h"
 #include "sql/session/session_state.h"
 #include "sql/session/session_stats.h"
 #include "sql/settings/settings.h"
@@ -40,6 +42,7 @@ struct sql_database {
     struct stats_cache *stats;
     struct activities *activities;
     struct statement_stats *statement_stats;
+    struct quotas *quotas;
     struct cluster_restore *restore; /* owned; NULL in a server without backups */
     bool fence_pending;              /* atomic; see struct cluster_restore_options */
     struct ddl_env job_env;          /* of jobs, which belong to no session */
@@ -276,6 +279,7 @@ struct session {
     struct row_feed *feed;       /* of the COPY FROM that runs; NULL */
     const struct sql_sink *sink; /* of the call that runs, for notices */
     struct session_stats stats;
+    struct tenancy tenancy;
 };
 
 /* Where the rows of a statement go. */

@@ -21,6 +21,7 @@ void session_use_catalog(struct session *s, struct catalog *c)
     s->who.by = catalog_ref(c);
     session_know_roles(s);
     session_note_mode(s, c);
+    quotas_refresh(s->db->quotas);
 }
 
 void session_forget_roles(struct session *s)
@@ -193,6 +194,8 @@ enum status session_set(struct session *s, const char *name, const char *value, 
     TRY(utf8_check(bytes_str(name), err));
     if (value != NULL && strcasecmp(name, "application_name") != 0)
         TRY(utf8_check(bytes_str(value), err));
+    if (quota_kind_of(name) != QUOTA_KINDS)
+        return quota_misplaced(name, err);
     TRY(check_restricted(s, name, err));
     TRY(session_start_value(s, name, value, err));
 out:

@@ -20,7 +20,9 @@ static void describe_statement(void *session, struct admission_claim *out)
                                     .fingerprint = s->stats.stmt->fingerprint,
                                     .holds_locks = s->txn != NULL && txn_holds_locks(s->txn),
                                     .cancel = &s->cancel,
-                                    .deadline_mono_ns = s->deadline_mono_ns};
+                                    .deadline_mono_ns = s->deadline_mono_ns,
+                                    .throttle =
+                                        tenancy_limits_cpu(&s->tenancy) ? session_throttle : NULL};
 }
 
 void session_stats_open(struct session *s)
@@ -129,6 +131,8 @@ void session_stats_end(struct session *s, enum status st, const struct err *err)
     int64_t ns = mono_now() - t->start_mono;
 
     admission_end(&t->ticket);
+    if (s->tenancy.cpu_ns != 0) /* it has a CPU quota */
+        tenancy_charge_cpu(&s->tenancy);
     t->slot = statement_recorder_slot(&t->recorder, key,
                                       bytes_of(t->source + t->stmt->begin, t->stmt->len));
     if (thread_time.total_ns != t->before.total_ns || s->left_commit.txn != NULL || is_slow(t, ns))

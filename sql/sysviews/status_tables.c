@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "sql/sysviews/virtual.h"
+#include "sql/sysviews/virtual_quotas.h"
 #include "sql/sysviews/virtual_statements.h"
 
 static const struct virtual_column fact_columns[] = {{"name", TYPE_TEXT}, {"value", TYPE_TEXT}};
@@ -98,6 +99,7 @@ static const struct status_table tables[] = {
      .show = "transactions"},
     {VIEW("locks", virtual_locks_columns, virtual_fill_locks), .show = "locks"},
     {&virtual_statements_view, .show = "statements"},
+    {&virtual_quotas_view, .show = "quotas"},
 
     {TOPIC(fact_columns), .topic = ""},
     {VIEW("cluster_clock_pairs", clock_pairs_columns, fill_topic), .topic = "clock_pairs",

@@ -193,6 +193,31 @@ static struct bytes middle(const struct sizing_walk *w, struct bytes least)
     return best;
 }
 
+/* Estimates the bytes below a key as the middle between the two marks around it. */
+static double bytes_below(const struct sizing_walk *w, struct bytes key)
+{
+    size_t i = 0;
+
+    while (i < w->n_marks && bytes_cmp(buf_bytes(&w->marks[i].key), key) < 0)
+        i++;
+    return ((double)(i > 0 ? w->marks[i - 1].below : 0) +
+            (double)(i < w->n_marks ? w->marks[i].below : w->bytes)) /
+           2;
+}
+
+double sizing_share(struct sizing *s, struct bytes start, struct bytes end)
+{
+    const struct sizing_walk *w;
+    double share = -1;
+
+    pthread_mutex_lock(&s->mu);
+    w = s->last;
+    if (is_good(s, w, atomic_load(&s->epoch)) && w->bytes > 0)
+        share = (bytes_below(w, end) - bytes_below(w, start)) / (double)w->bytes;
+    pthread_mutex_unlock(&s->mu);
+    return share;
+}
+
 void sizing_tell(struct sizing *s, struct bytes least, struct arena *mem, struct tablet_size *out)
 {
     const struct sizing_walk *w;

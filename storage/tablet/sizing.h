@@ -51,6 +51,8 @@ enum status sizing_walk(struct sizing *s, struct engine *e, uint64_t epoch,
                         struct err *err) MRD_CHECKED;
 /* As tablet_size. */
 void sizing_tell(struct sizing *s, struct bytes least, struct arena *mem, struct tablet_size *out);
+/* As tablet_span_share. */
+double sizing_share(struct sizing *s, struct bytes start, struct bytes end);
 /* Whether sizing_walk() has nothing to do. On its thread. */
 bool sizing_is_current(struct sizing *s, uint64_t epoch);
 

@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "storage/mvcc/mvcc.h"
 #include "storage/mvcc/mvcc_dead.h"
+#include "storage/tablet/span_share.h"
 #include "storage/tablet/tablet_int.h"
 
 enum { STATE_FORMAT = 1, BASE_FORMAT = 1, WITNESS_FORMAT = 1 };
@@ -649,6 +650,11 @@ out:
 void tablet_size(struct tablet *t, struct bytes least, struct arena *mem, struct tablet_size *out)
 {
     sizing_tell(&t->sizing, least, mem, out);
+}
+
+double tablet_span_share(struct tablet *t, struct bytes start, struct bytes end)
+{
+    return sizing_share(&t->sizing, start, end);
 }
 
 bool tablet_needs_walk(struct tablet *t)

@@ -91,6 +91,7 @@ struct server {
     struct drills *drills;
     struct rounds split_rounds, leader_rounds, driver_rounds, stats_rounds, lock_rounds,
         health_rounds, drill_rounds, history_rounds, expiry_rounds;
+    struct rounds quota_rounds;
     struct rounds close_rounds, restore_rounds;
     struct idle_closer idle_closer;
     bool histories_stale; /* of history_rounds: the last refresh has failed */
@@ -422,6 +423,13 @@ static int64_t drill_round(void *arg)
     return drill_node_round(arg);
 }
 
+static int64_t quota_round(void *arg)
+{
+    struct server *sv = arg;
+
+    return sql_database_quota_round(sv->db, &sv->ending);
+}
+
 static int64_t stats_round(void *arg)
 {
     struct server *sv = arg;
@@ -497,6 +505,7 @@ static enum status start_keepers(struct server *sv, struct err *err)
     TRY(rounds_start(&sv->health_rounds, "mrd-health", one_health_round, sv->health, err));
     TRY(rounds_start(&sv->drill_rounds, "mrd-drill", drill_round, sv->drill_node, err));
     TRY(rounds_start(&sv->stats_rounds, "mrd-stats", stats_round, sv, err));
+    TRY(rounds_start(&sv->quota_rounds, "mrd-quotas", quota_round, sv, err));
     TRY(rounds_start(&sv->history_rounds, "mrd-history", history_round, sv, err));
     sv->idle_closer.space = sv->space;
     TRY(rounds_start(&sv->close_rounds, "mrd-idle-close", close_round, &sv->idle_closer, err));
@@ -529,6 +538,7 @@ static void stop_keepers(struct server *sv)
     rounds_stop(&sv->leader_rounds);
     rounds_stop(&sv->driver_rounds);
     rounds_stop(&sv->stats_rounds);
+    rounds_stop(&sv->quota_rounds);
     rounds_stop(&sv->history_rounds);
     rounds_stop(&sv->close_rounds);
     rounds_stop(&sv->lock_rounds);

@@ -1,0 +1,163 @@
+#include "sql/session/session_quota.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "sql/catalog/rights.h"
+#include "sql/catalog/roles.h"
+#include "sql/limits.h"
+#include "sql/quota/relation_size.h"
+#include "sql/session/session_int.h"
+#include "sql/sysviews/virtual_pg.h"
+#include "sql/sysviews/virtual_statements.h"
+#include "txn/admin/space_admission.h"
+
+enum {
+    NAP_MS = 50,    /* between two checks for cancellation */
+    REFUSAL_MS = 10 /* before a refusal, so that a client that retries at once costs little */
+};
+
+static void wait_until(struct session *s, int64_t until_mono)
+{
+    struct time_span wait = time_span_begin();
+
+    for (int64_t now = wait.start_mono; now < until_mono && limit_time(&s->env, NULL) == ST_OK;
+         now = mono_now()) {
+        int64_t nap_end = now + NAP_MS * (int64_t)NS_PER_MS;
+
+        mono_sleep_until(until_mono < nap_end ? until_mono : nap_end);
+    }
+    if (wait.start_mono < until_mono)
+        time_span_end(wait, TIME_ADMISSION);
+}
+
+void session_throttle(void *session)
+{
+    struct session *s = session;
+
+    tenancy_charge_cpu(&s->tenancy);
+    wait_until(s, s->tenancy.resume_mono);
+}
+
+static bool builds_storage(const struct stmt *stmt)
+{
+    return stmt->kind == STMT_CREATE_TABLE_AS || stmt->kind == STMT_CREATE_INDEX;
+}
+
+/* Transaction control is free, so that a tenant can always release its locks. For the same reason
+ * a transaction that holds locks is not delayed between statements; its next one pays for it. */
+enum status session_check_quotas(struct session *s, const struct stmt *stmt, struct err *err)
+{
+    enum status st;
+
+    if (stmt->kind == STMT_TXN)
+        return ST_OK;
+    st = tenancy_admit(&s->tenancy, err);
+    if (st == ST_OK && builds_storage(stmt))
+        st = tenancy_check_storage(&s->tenancy, s->who.shown.role, err);
+    if (s->txn != NULL && txn_holds_locks(s->txn))
+        return st;
+    if (st != ST_OK)
+        wait_until(s, mono_now() + REFUSAL_MS * (int64_t)NS_PER_MS);
+    else if (s->tenancy.resume_mono != 0)
+        wait_until(s, s->tenancy.resume_mono);
+    return st == ST_OK ? limit_time(&s->env, err) : st;
+}
+
+struct storage_check {
+    struct session *s;
+    enum status st;
+    struct err *err;
+};
+
+static void check_access(void *arg, const struct object *o, unsigned rights)
+{
+    struct storage_check *c = arg;
+
+    if (c->st == ST_OK && o->table != NULL && (rights & (RIGHT_INSERT | RIGHT_UPDATE)) != 0 &&
+        !catalog_is_temp(o->id))
+        c->st = tenancy_check_storage(&c->s->tenancy, o->owner, c->err);
+}
+
+enum status session_check_storage(struct session *s, const struct bound *bound, struct err *err)
+{
+    struct storage_check c = {s, ST_OK, err};
+
+    if (bound->dml != NULL || bound->with_writes || bound->calls_write)
+        bind_each_access(bound, check_access, &c);
+    return c.st;
+}
+
+/* Sizes */
+
+static enum status find_database(const struct catalog *all, const struct func_named *of,
+                                 uint32_t *out, struct err *err)
+{
+    const struct object *o;
+    char name[TENANT_NAME_MAX];
+
+    if (of->name.ptr == NULL) {
+        *out = pg_database_id_of(of->oid);
+        o = catalog_object_by_id(all, *out);
+        return *out == CATALOG_THE_DATABASE || (o != NULL && o->kind == OBJECT_DATABASE)
+                   ? ST_OK
+                   : ST_NOTFOUND;
+    }
+    (void)snprintf(name, sizeof name, "%.*s", (int)of->name.len, (const char *)of->name.ptr);
+    *out = strcmp(name, "postgres") == 0 ? CATALOG_THE_DATABASE : catalog_database(all, name);
+    return *out != 0 ? ST_OK
+                     : err_set(err, ST_REJECT, SQLSTATE_INVALID_CATALOG_NAME,
+                               "database \"%s\" does not exist", name);
+}
+
+/* As in PostgreSQL, it takes the CONNECT privilege or pg_read_all_stats. */
+static enum status measure_database(struct session *s, const struct func_named *of,
+                                    struct size_meter *m, struct err *err)
+{
+    struct catalog *all = catalog_cache_last(s->db->cache);
+    uint32_t role = s->who.shown.role, id;
+    struct object database;
+    enum status st = all == NULL ? ST_NOTFOUND : ST_OK;
+
+    TRY(st);
+    TRY(find_database(all, of, &id, err));
+    database = id == CATALOG_THE_DATABASE ? rights_database(all) : *catalog_object_by_id(all, id);
+    if (!roles_has_rights_of(all, role, ROLES_READ_ALL_STATS_ID))
+        TRY(rights_check(all, role, &database, RIGHT_CONNECT, err));
+    TRY(size_of_tenant(m, all, id, err));
+out:
+    catalog_unref(all);
+    return st;
+}
+
+/* The primary key is the table itself, so as an index it takes no space. */
+static enum status measure_relation(struct session *s, enum func_size what, int64_t oid,
+                                    struct size_meter *m, struct err *err)
+{
+    const struct object *o = catalog_object_by_id(s->catalog, pg_id(oid));
+    const struct table *t = NULL;
+    const struct index *ix;
+    struct pg_relation other;
+
+    if (o != NULL && o->table != NULL)
+        return size_of_indexes(m, o->table, what == SIZE_OF_INDEXES ? 1 : 0,
+                               what == SIZE_OF_RELATION ? 1 : o->table->n_indexes, err);
+    ix = pg_index(s->catalog, oid, &t);
+    if (ix != NULL && !ix->primary && what != SIZE_OF_INDEXES)
+        return size_of_indexes(m, t, (size_t)(ix - t->indexes), (size_t)(ix - t->indexes) + 1, err);
+    return pg_relation(s->catalog, s->env.path, oid, &other) ? ST_OK : ST_NOTFOUND;
+}
+
+enum status session_size(void *session, enum func_size what, const struct func_named *of,
+                         int64_t *out_bytes, struct err *err)
+{
+    struct session *s = session;
+    struct size_meter m = {s->db->opts.space, session_patience(s), s->local, 0};
+    enum status st = what == SIZE_OF_DATABASE ? measure_database(s, of, &m, err)
+                     : s->catalog == NULL     ? ST_NOTFOUND
+                                              : measure_relation(s, what, of->oid, &m, err);
+
+    *out_bytes = (int64_t)m.bytes;
+    return st;
+}

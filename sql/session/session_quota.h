@@ -1,0 +1,26 @@
+/*
+ * session_quota.h - applies quotas to a session's statements, and measures relations for it.
+ * Thread: the session's.
+ */
+#ifndef MRD_SQL_SESSION_QUOTA_H
+#define MRD_SQL_SESSION_QUOTA_H
+
+#include "sql/bind/bind.h"
+
+struct session;
+
+/* Call these three only if tenancy_may_be_limited(). */
+/* Waits for the tenant's share of CPU before a statement. Returns 53400 above a quota. */
+enum status session_check_quotas(struct session *s, const struct stmt *stmt,
+                                 struct err *err) MRD_CHECKED;
+/* Returns 53400 if the statement adds to a table whose owner or database has no storage left. */
+enum status session_check_storage(struct session *s, const struct bound *bound,
+                                  struct err *err) MRD_CHECKED;
+/* Charges the CPU used so far, and sleeps until the tenant's share has earned it. */
+void session_throttle(void *session);
+
+/* Implements func_catalog.size. */
+enum status session_size(void *session, enum func_size what, const struct func_named *of,
+                         int64_t *out_bytes, struct err *err) MRD_CHECKED;
+
+#endif
