@@ -21,7 +21,9 @@ enum {
     DELAY_PER_COST = 200, /* A4: work yields to later arrivals for this multiple of its cost, */
     DELAY_MAX_MS = 10000, /* but no longer than this */
     BACKGROUND_ONE_IN = 10,
-    YIELD_US = 100
+    YIELD_US = 100,
+    YIELD_WAITERS = 8, /* fewer waiters than this are not an overload */
+    YIELD_COST_MAX = 4 /* time given away, for each unit of time that the thread runs */
 };
 
 /* A tenant's place in the fair queue. */
@@ -169,7 +171,7 @@ void admission_set_slots(struct admission *a, unsigned n_slots)
     pthread_mutex_unlock(&a->mu);
 }
 
-/* Charges the time in the slot to the tenant. Among many tenants, background work pays less (A6). */
+/* Charges the tenant for the slot. Among many tenants, background work pays less (A6). */
 static void charge_locked(struct admission *a, struct admission_ticket *t, int64_t now)
 {
     int64_t ns = now > t->granted_mono ? now - t->granted_mono : 0;
@@ -335,10 +337,11 @@ static bool has_free_time(struct admission_ticket *t, int64_t now)
 /* A7: the kernel lets a running thread finish its time slice before one that has just woken. */
 static void yield_if_overloaded(struct admission_ticket *t, int64_t now)
 {
-    if (now - t->yielded_mono < US(YIELD_US) || metric_get(t->admission->m_waiting) == 0)
+    if (now - t->yielded_mono < US(YIELD_US) || metric_get(t->admission->m_waiting) < YIELD_WAITERS)
         return;
     (void)sched_yield(); /* it cannot fail on Linux */
     t->yielded_mono = mono_now();
+    t->yielded_mono += (t->yielded_mono - now) / YIELD_COST_MAX;
 }
 
 void admission_check(void)

@@ -605,8 +605,10 @@ void deferred_forget(struct deferred_checks *d)
 {
     if (d->foreign != NULL)
         free_deferred(d->foreign);
-    free(d->set);
-    free(d->set_wait);
+    if (d->set != NULL) { /* free(NULL) takes the allocator's slow path, at every statement */
+        free(d->set);
+        free(d->set_wait);
+    }
     *d = (struct deferred_checks){0};
 }
 

@@ -229,6 +229,8 @@ out:
 
 void tenancy_close(struct tenancy *t)
 {
+    if (t->cpu_ns != 0)
+        tenancy_charge_cpu(t); /* for its last statement */
     for (size_t i = 0; i < 2 && t->tenants[i] != NULL; i++) {
         pthread_mutex_lock(&t->quotas->mu); /* load_locked() reads the count under this lock */
         pthread_mutex_lock(&t->tenants[i]->mu);

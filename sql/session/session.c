@@ -429,10 +429,14 @@ static bool has_volatile_function(struct session *s)
 /* The statements of a text are one transaction: a snapshot, without locks, if none of them may write. */
 static void begin_text(struct session *s, const struct stmt_list *list)
 {
-    bool writes = false;
+    bool writes = false, copies = false;
 
-    for (size_t i = 0; i < list->n; i++)
+    for (size_t i = 0; i < list->n; i++) {
         writes |= may_write(list->items[i]);
+        copies |= list->items[i]->kind == STMT_COPY;
+    }
+    if (copies) /* the client's rows will overwrite the text, which statistics need afterwards */
+        s->text = arena_strdup(&s->text_mem, s->text);
     if (list->n > 1)
         s->batch.several = s->batch.begun = s->batch.used = true;
     s->batch.apart = s->txn == NULL && list->n == 1;

@@ -299,7 +299,8 @@ void session_forget_own_catalog(struct session *s)
         session_use_catalog(s, s->committed);
         s->committed = NULL;
     }
-    drop_replaced(s, true);
+    if (s->replaced != NULL)
+        drop_replaced(s, true);
 }
 
 static enum status try_in_block(struct session *s, struct ddl_env *env, const struct stmt *stmt,

@@ -194,8 +194,6 @@ enum status session_set(struct session *s, const char *name, const char *value, 
     TRY(utf8_check(bytes_str(name), err));
     if (value != NULL && strcasecmp(name, "application_name") != 0)
         TRY(utf8_check(bytes_str(value), err));
-    if (quota_kind_of(name) != QUOTA_KINDS)
-        return quota_misplaced(name, err);
     TRY(check_restricted(s, name, err));
     TRY(session_start_value(s, name, value, err));
 out:
@@ -208,6 +206,8 @@ static enum status set_value(struct session *s, const char *name, const char *va
     bool session = strcasecmp(name, session_setting) == 0;
     enum status st = ST_OK;
 
+    if (quota_kind_of(name) != QUOTA_KINDS)
+        return quota_misplaced(name, err);
     TRY(check_restricted(s, name, err));
     if (!session && strcasecmp(name, role_setting) != 0)
         return settings_set(s->settings, name, value, local, in_block, err);

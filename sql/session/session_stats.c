@@ -113,7 +113,7 @@ static __attribute__((noinline)) void end_with_split(struct session *s, int64_t 
     if (is_slow(t, session_leaves(s) ? INT64_MAX : ns))
         text = statement_log_text(t->stmt, t->source);
     if (session_leaves(s)) {
-        t->commit.proposed_mono = t->start_mono + ns;
+        t->commit.proposed_mono += thread_time.total_ns - t->commit.accounted_ns; /* lock waits */
         t->commit.split = split;
         t->commit.text = text;
         return;
@@ -131,8 +131,6 @@ void session_stats_end(struct session *s, enum status st, const struct err *err)
     int64_t ns = mono_now() - t->start_mono;
 
     admission_end(&t->ticket);
-    if (s->tenancy.cpu_ns != 0) /* it has a CPU quota */
-        tenancy_charge_cpu(&s->tenancy);
     t->slot = statement_recorder_slot(&t->recorder, key,
                                       bytes_of(t->source + t->stmt->begin, t->stmt->len));
     if (thread_time.total_ns != t->before.total_ns || s->left_commit.txn != NULL || is_slow(t, ns))
@@ -169,6 +167,8 @@ struct txn_told session_stats_leave_commit(struct session *s, struct txn_told to
     struct session_stats *t = &s->stats;
 
     t->commit.told = told;
+    t->commit.proposed_mono = mono_now();
+    t->commit.accounted_ns = thread_time.total_ns;
     t->commit.ended_mono = 0;
     return (struct txn_told){on_commit_end, t};
 }
@@ -208,7 +208,7 @@ enum status session_reset_statements(void *session, int64_t role_oid, int64_t da
 {
     struct session *s = session;
     struct statement_key which = {(uint64_t)fingerprint, pg_database_id_of(database_oid),
-                                  pg_role_id(role_oid)};
+                                  role_oid == 0 ? 0 : pg_role_id(role_oid)};
     struct statement_report report;
 
     if (!s->env.user->superuser)

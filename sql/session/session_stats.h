@@ -32,6 +32,7 @@ struct session_stats {
     struct {
         struct time_account split;
         int64_t proposed_mono;
+        int64_t accounted_ns;       /* the thread's total when the commit began */
         _Atomic int64_t ended_mono; /* set by the thread that ends the commit; 0: not yet */
         struct txn_told told;       /* the frontend's callback */
         char *text;                 /* owned; NULL unless slow statements are logged */

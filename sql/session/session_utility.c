@@ -343,7 +343,8 @@ static enum status do_execute(struct session *s, const struct execute_stmt *t,
     arena_init(&mem, 0);
     TRY(session_executed(s, t, &mem, &target, &params, err));
     if (stmt_is_planned(target->stmt)) {
-        session_stats_redirect(s, target->stmt, target->text);
+        if (target->refs > 1) /* a private copy is freed before the statement is recorded */
+            session_stats_redirect(s, target->stmt, target->text);
         st = session_run_planned(s, target, params, out, NULL, &count, err);
         if (st == ST_OK)
             planned_tag(target->stmt, count, tag, size);

@@ -7,13 +7,13 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/roles.h"
 #include "sql/sysviews/pg_int.h"
-#include "sql/sysviews/virtual_statements.h"
 #include "sql/types/array.h"
 #include "sql/types/type_ops.h"
 
 static const struct pg_tables *const groups[] = {
-    &pg_relations, &pg_details, &pg_dependencies, &pg_fixed, &pg_procs,    &pg_types,
-    &info_schema,  &pg_shown,   &pg_who,          &pg_stats, &pg_activity, &pg_statements};
+    &pg_relations, &pg_details,    &pg_dependencies, &pg_fixed, &pg_procs,
+    &pg_types,     &info_schema,   &pg_shown,        &pg_who,   &pg_stats,
+    &pg_activity,  &pg_statements, &pg_monitoring};
 
 static const struct pg_table *find(const char *schema, const char *name, int64_t oid)
 {

@@ -7,7 +7,6 @@
 #include "sql/bind/bind.h"
 
 extern const struct virtual_table virtual_statements_view;
-extern const struct pg_tables pg_statements; /* sql/sysviews/pg_int.h */
 
 /* Converts between a database's id and its pg_database.oid. */
 uint32_t pg_database_oid_of(uint32_t id);

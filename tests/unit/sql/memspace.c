@@ -11,12 +11,15 @@
 #include "txn/admin/admin.h"
 #include "txn/admin/distance.h"
 #include "txn/admin/erase.h"
+#include "txn/admin/space_admission.h"
+#include "txn/admin/span_size.h"
 #include "txn/admin/version.h"
 #include "txn/commit/commit_hook.h"
 #include "txn/gateway/bulk_reads.h"
 #include "txn/gateway/key_fence.h"
 #include "txn/gateway/local.h"
 #include "txn/gateway/prefetch.h"
+#include "txn/rpc/op_time.h"
 
 struct version {
     tstamp ts;
@@ -1418,6 +1421,43 @@ enum status txn_written(struct txn *t, struct bytes start, struct bytes end, str
 void txn_frees_room(struct txn *t)
 {
     (void)t; /* memory has no disk */
+}
+
+struct admission *txn_admission(const struct txn_space *s)
+{
+    (void)s;
+    return NULL;
+}
+
+bool txn_holds_locks(const struct txn *t)
+{
+    (void)t; /* it validates at commit instead */
+    return false;
+}
+
+void txn_account_commit(struct txn_space *s, int64_t ns)
+{
+    (void)s;
+    (void)ns;
+}
+
+enum status txn_span_size(struct txn_space *s, struct bytes start, struct bytes end,
+                          const struct txn_patience *how, uint64_t *io_bytes, struct err *err)
+{
+    struct txn_scan *scan = NULL;
+    struct bytes key, value;
+    struct txn *t = NULL;
+    enum status st;
+
+    (void)how;
+    TRY(txn_begin(s, &(struct txn_options){.mode = TXN_READ_ONLY}, &t, err));
+    TRY(txn_scan_open(t, &(struct txn_scan_options){.start = start, .end = end}, &scan, err));
+    while ((st = txn_scan_next(scan, &key, &value, err)) == ST_OK)
+        *io_bytes += key.len + value.len;
+out:
+    txn_scan_close(scan);
+    txn_free(t);
+    return st == ST_NOTFOUND ? ST_OK : st;
 }
 
 void txn_in_background(struct txn *t)
