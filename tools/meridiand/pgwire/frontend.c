@@ -1,6 +1,7 @@
 #include "tools/meridiand/pgwire/frontend.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
@@ -280,19 +281,14 @@ static uint32_t new_pid_locked(struct frontend *f)
     }
 }
 
-/* When threads or descriptors are used up, a client that has not logged in makes room. Its thread
- * may take a moment to end, so the limit can be exceeded by EXTRA_CONNS. */
-static bool add_conn(struct frontend *f, struct conn *c, bool reserved_fd)
+/* An evicted connection's thread may take a moment to end, so the limit is higher after one. */
+static bool add_conn(struct frontend *f, struct conn *c, bool has_evicted)
 {
-    unsigned limit = f->opts.max_connections + EXTRA_CONNS, n_before;
     bool room;
 
     pthread_mutex_lock(&f->mu);
-    n_before = f->n_conns;
-    room = !reserved_fd && f->n_conns < limit;
-    if (!room && silent_evict_locked(f))
-        room = f->n_conns < (reserved_fd ? n_before : limit + EXTRA_CONNS);
-    room &= !f->closing;
+    room =
+        f->n_conns < f->opts.max_connections + (has_evicted ? 2 : 1) * EXTRA_CONNS && !f->closing;
     if (room) {
         f->n_conns++;
         c->pid = new_pid_locked(f);
@@ -322,7 +318,7 @@ static bool start_thread(struct conn *c)
 }
 
 /* The client is closed without a message, so the log is the only place that says why. */
-static void log_dropped(struct frontend *f, const struct conn *c, const char *reason)
+static void log_dropped(struct frontend *f, const char *peer, bool reserved_fd)
 {
     int64_t now = mono_now();
     unsigned n_conns, n_sessions;
@@ -335,8 +331,10 @@ static void log_dropped(struct frontend *f, const struct conn *c, const char *re
     n_sessions = f->n_sessions;
     pthread_mutex_unlock(&f->mu);
     log_event(f->opts.log, LOG_WARN, "pg.dropped",
-              "client=%s sessions=%u starting=%u reason=\"%s\"", c->peer, n_sessions,
-              n_conns - n_sessions, reason);
+              "client=%s sessions=%u starting=%u reason=\"%s\"", peer, n_sessions,
+              n_conns - n_sessions,
+              reserved_fd ? "too few file descriptors are left; raise ulimit -n"
+                          : "all connection slots are in use");
 }
 
 /* A new descriptor is the lowest free one: its number tells how many are in use. */
@@ -352,10 +350,33 @@ bool frontend_is_reserved_descriptor(int fd)
     return (rlim_t)fd >= limit.rlim_cur - n_reserved;
 }
 
+/* If threads or descriptors are used up, evicts a client that has not logged in and returns true.
+ * A new client on a reserved descriptor moves to the one that has become free. */
+static bool make_room(struct frontend *f, int *io_fd)
+{
+    bool reserved_fd = frontend_is_reserved_descriptor(*io_fd), has_evicted;
+    char peer[CONN_PEER_MAX];
+    int lower;
+
+    pthread_mutex_lock(&f->mu);
+    has_evicted = (reserved_fd || f->n_conns >= f->opts.max_connections + EXTRA_CONNS) &&
+                  silent_evict_locked(f, peer);
+    pthread_mutex_unlock(&f->mu);
+    if (!has_evicted)
+        return false;
+    log_dropped(f, peer, reserved_fd);
+    if (reserved_fd && (lower = fcntl(*io_fd, F_DUPFD_CLOEXEC, 0)) >= 0) {
+        (void)close(*io_fd); /* the socket stays open */
+        *io_fd = lower;
+    }
+    return true;
+}
+
 static void start_conn(struct frontend *f, int fd, const struct sockaddr_storage *from,
                        socklen_t from_len)
 {
     struct conn *c = xcalloc(1, sizeof *c);
+    bool has_evicted = make_room(f, &fd);
     bool reserved_fd = frontend_is_reserved_descriptor(fd);
     int on = 1;
 
@@ -368,11 +389,9 @@ static void start_conn(struct frontend *f, int fd, const struct sockaddr_storage
     (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on); /* slower without, no more */
     silent_keep_alive(f, fd);
     metric_add(f->m_connections, 1);
-    if (getrandom(&c->secret, sizeof c->secret, 0) != (ssize_t)sizeof c->secret ||
-        !add_conn(f, c, reserved_fd)) {
-        log_dropped(f, c,
-                    reserved_fd ? "too few file descriptors are left; raise ulimit -n"
-                                : "all connection slots are in use");
+    if (reserved_fd || getrandom(&c->secret, sizeof c->secret, 0) != (ssize_t)sizeof c->secret ||
+        !add_conn(f, c, has_evicted)) {
+        log_dropped(f, c->peer, reserved_fd);
         wire_fini(&c->w);
         (void)close(fd);
         free(c);

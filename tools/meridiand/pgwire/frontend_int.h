@@ -13,6 +13,8 @@
 #include "tools/meridiand/pgwire/frontend.h"
 #include "tools/meridiand/pgwire/wire.h"
 
+enum { CONN_PEER_MAX = 64 };
+
 struct portal_formats {
     char *name;             /* heap; "" is the unnamed portal */
     struct formats formats; /* code: heap */
@@ -49,7 +51,7 @@ struct conn {
 
     /* The rest belongs to the connection's thread. */
     struct wire w;
-    char peer[64];
+    char peer[CONN_PEER_MAX];
     bool local;           /* the client is on this machine */
     struct arena msg_mem; /* one message: parameters */
     struct arena row_mem; /* text of values on their way out */
@@ -130,7 +132,7 @@ void silent_keep_alive(const struct frontend *f, int fd);
 void silent_end_vanished_locked(struct frontend *f, int64_t now);
 /* Closes a connection that has not logged in, and waits briefly for its thread to end. Returns false
  * if there is none. Only the acceptor may call it. */
-bool silent_evict_locked(struct frontend *f);
+bool silent_evict_locked(struct frontend *f, char out_peer[static CONN_PEER_MAX]);
 
 /* frontend_seen.c. A request begins with its first message, on the connection's thread; it ends on any. */
 void seen_message(struct conn *c);

@@ -1,6 +1,7 @@
 /* Clients that stay silent: before they have logged in, and because their machine has vanished. */
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <string.h>
 #include <sys/socket.h>
 
 #include "base/clock.h"
@@ -70,7 +71,7 @@ static struct conn *choose_victim_locked(const struct frontend *f)
     return silent != NULL ? silent : slow;
 }
 
-bool silent_evict_locked(struct frontend *f)
+bool silent_evict_locked(struct frontend *f, char out_peer[static CONN_PEER_MAX])
 {
     struct conn *victim = choose_victim_locked(f);
     unsigned n_before = f->n_conns;
@@ -79,6 +80,7 @@ bool silent_evict_locked(struct frontend *f)
     if (victim == NULL)
         return false;
     victim->gone = true;
+    memcpy(out_peer, victim->peer, CONN_PEER_MAX);
     (void)shutdown(victim->w.fd, SHUT_RDWR); /* fails if the client went first, which is as good */
     metric_add(f->m_evictions, 1);
     (void)clock_gettime(CLOCK_REALTIME, &until); /* cannot fail for this clock */
