@@ -14,8 +14,8 @@
 #include "txn/admin/space_admission.h"
 
 enum {
-    NAP_MS = 50,    /* between two checks for cancellation */
-    REFUSAL_MS = 10 /* before a refusal, so that a client that retries at once costs little */
+    NAP_MS = 50,     /* between two checks for cancellation */
+    REFUSAL_MS = 100 /* before a refusal, so that a client that retries at once costs little */
 };
 
 static void wait_until(struct session *s, int64_t until_mono)

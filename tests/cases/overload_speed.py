@@ -145,13 +145,18 @@ def beside_tenant(c):
     quiet, _ = c.point_reads()
     c.sql(f"ALTER ROLE tenant SET quota.statements_per_second = {TENANT_QUOTA}")
     # pgbench stops at an error, so the tenant's clients are psql processes that repeat a query.
-    clients = 10 * TENANT_QUOTA // 80
+    # Unless it is refused, each of them sends far more than 250 statements per second.
+    clients = 10 * TENANT_QUOTA // 250
     loop = (f"for i in $(seq {clients}); do yes 'SELECT v FROM kv WHERE k = 1;' | psql -Xq -h "
             f"127.0.0.1 -p {c.port} -U tenant -d meridian >/dev/null 2>&1 & done; wait")
     with subprocess.Popen(["sh", "-c", loop], start_new_session=True) as load:
         try:
+            deadline = time.monotonic() + 60
+            connected = "SELECT count(*) FROM pg_stat_activity WHERE usename = 'tenant'"
+            while int(c.sql(connected)) < clients:
+                assert time.monotonic() < deadline, "the tenant's clients did not connect"
+                time.sleep(0.5)
             time.sleep(c.args.warm_up)
-            before = int(c.sql("SELECT refusals FROM meridian.quotas"))
             loaded, _ = c.point_reads()
             row = c.sql("SELECT used, refusals FROM meridian.quotas")
             used, refusals = map(int, row.split("|"))
@@ -159,7 +164,7 @@ def beside_tenant(c):
             os.killpg(load.pid, 9)
     c.sql("ALTER ROLE tenant RESET ALL")
     print(f"p99 {quiet:.3f} ms alone, {loaded:.3f} ms beside a tenant with {used} statements/s "
-          f"admitted and {(refusals - before) / c.args.seconds:.0f}/s refused")
+          f"admitted and {refusals} refused in all")
     return report("p99 beside the tenant / quiet", loaded / quiet, 1.5)
 
 
