@@ -54,8 +54,12 @@ static enum status add_tablet(struct txn_space *s, const struct txn_tablet *tabl
     uint64_t max_bytes = share < 0 ? UINT64_MAX : is_large ? 0 : SPAN_SIZE_EXACT_BYTES;
     enum status st = count_rows(s, span, how, max_bytes, &counted, err);
 
+    if (st == ST_OK && counted > max_bytes && estimate > counted)
+        counted = estimate;
+    else if (st == ST_OK && counted > max_bytes) /* the estimate lags behind recent writes */
+        st = count_rows(s, span, how, UINT64_MAX, &counted, err);
     if (st == ST_OK)
-        *io_bytes += counted > max_bytes && estimate > counted ? estimate : counted;
+        *io_bytes += counted;
     return st;
 }
 
