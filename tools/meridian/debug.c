@@ -83,6 +83,8 @@ static const struct table {
     {"tablets", "SHOW TABLETS"},
     {"jobs", "SHOW JOBS"},
     {"placement", "SHOW PLACEMENT"},
+    {"statements", "SHOW STATEMENTS"},
+    {"quotas", "SHOW QUOTAS"},
     {"latencies", "SELECT * FROM meridian.latencies"},
 };
 
