@@ -476,7 +476,7 @@ void session_free_portals(struct session *s)
     }
 }
 
-/* The commit of several pipelined statements belongs to none of them, and counts as a COMMIT. */
+/* A commit at a Sync that arrives after its statements have been recorded counts as a COMMIT. */
 static enum status commit_batch(struct session *s, struct err *err)
 {
     static const char text[] = "COMMIT";
