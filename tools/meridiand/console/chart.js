@@ -119,6 +119,7 @@ function appearance(spec, series) {
     strokeWidth: 1.75,
     highlightCircleSize: 3.5,
     includeZero: true,
+    labelsKMG2: spec.format === format.bytes,
     legend: 'never',
     showLabelsOnHighlight: false,
     interactionModel: {},

@@ -59,7 +59,7 @@ function problemsPanel() {
       const entry = entries.get(alert) || problemEntry(found[0]);
       fill(entry.findings, found.map(row => el('li', el('span.node-tag', `n${row.node}`),
         el('span', row.summary,
-          row.since && el('span.muted', ` Began ${format.ago(row.since)}.`)))));
+          row.since && el('span.muted', ` Reported ${format.ago(row.since)}.`)))));
       return [alert, entry];
     }));
     const shown = entries.size > 0 ? [...entries.values()].map(entry => entry.root) : [healthy];

@@ -39,7 +39,7 @@ export function panel(root, update) {
       root.classList.remove('stale');
     } catch (error) {
       const explained = error instanceof Error && !(error instanceof Unreachable);
-      fill(notice, explained ? error.message : '');
+      fill(notice, explained ? `Not up to date: ${error.message}` : '');
       root.classList.add('stale');
     }
   };
@@ -131,7 +131,7 @@ export class DataTable {
     this.descending = false;
     this.headers = columns.map(column => this.header(column));
     this.body = el('tbody');
-    this.footer = el('p.empty');
+    this.footer = el('p.empty', 'Loading…');
     this.root = el('div',
       el('div.scroll', el('table', el('thead', el('tr', this.headers)), this.body)), this.footer);
   }
