@@ -15,6 +15,7 @@
 
 enum {
     COPY_ROW_MAX = 32 * 1024 * 1024, /* bytes of one row as it comes; more is 54000 */
+    COPY_KEEP_MIN = 512 * 1024,      /* bytes that are kept even if memory is short */
     COPY_KEEP_MAX = 16 * 1024 * 1024 /* bytes that are kept to be read again */
 };
 
@@ -70,11 +71,12 @@ struct copy_reader {
     size_t mark;                 /* reading may go back to here, */
     uint64_t mark_line;
     bool mark_begun;
-    bool marked;       /* if so */
-    bool dry;          /* the source has no more */
-    bool ended;        /* the data have said that they end */
-    bool begun;        /* what stands before the first row has been read */
-    bool mark_is_data; /* set by the caller: a leading U+FEFF is part of the first value */
+    bool marked;         /* if so */
+    bool dry;            /* the source has no more */
+    bool ended;          /* the data have said that they end */
+    bool begun;          /* what stands before the first row has been read */
+    bool mark_is_data;   /* set by the caller: a leading U+FEFF is part of the first value */
+    bool source_replays; /* set by the caller: it can repeat input beyond COPY_KEEP_MIN itself */
     bool skipped_byte_order_mark;
     struct memory_charge charge; /* for the buffers */
 
@@ -98,7 +100,7 @@ enum status copy_read(struct copy_reader *r, const char *const *names, size_t n,
  * the line is empty or uses another delimiter. */
 void copy_explain_fields(const struct copy_reader *r, size_t n, struct err *err);
 /* From now on reading can go back to here, as long as not more than COPY_KEEP_MAX has come since.
- * While the node is short of memory, the limit is MEMORY_POOL_EXEMPT. */
+ * The limit is COPY_KEEP_MIN while the node is short of memory, or if the source replays. */
 void copy_reader_mark(struct copy_reader *r);
 bool copy_reader_back(struct copy_reader *r); /* false: it cannot */
 

@@ -52,13 +52,38 @@ bool copy_reader_back(struct copy_reader *r)
     return true;
 }
 
+static void charge_buffers(struct copy_reader *r)
+{
+    memory_charge_set(&r->charge, r->in.cap + r->row.cap + r->decoded.cap);
+}
+
+/* Keeping input for a retry is optional, so the buffer must be able to double without taking memory
+ * that statements need. */
+static bool may_keep(const struct copy_reader *r, size_t kept)
+{
+    if (kept <= COPY_KEEP_MIN)
+        return true;
+    return kept <= COPY_KEEP_MAX && !r->source_replays &&
+           memory_pool_spill_room() >= (int64_t)r->in.cap;
+}
+
+/* Frees the part of the buffer that only kept input or an earlier long row needed. */
+static void shrink(struct copy_reader *r)
+{
+    if (r->marked || r->in.cap <= COPY_KEEP_MIN || r->in.len > r->in.cap / 8)
+        return;
+    r->in.cap = 2 * r->in.len + MOVE_AT;
+    r->in.ptr = xrealloc(r->in.ptr, r->in.cap);
+    charge_buffers(r);
+}
+
 /* Before a row: gives room back that no one will look at again. */
 static void forget_read(struct copy_reader *r)
 {
     const size_t kept = r->marked ? r->in.len - r->mark : 0;
     size_t from;
 
-    if (kept > COPY_KEEP_MAX || (kept > MEMORY_POOL_EXEMPT && memory_pool_spill_room() < 0))
+    if (!may_keep(r, kept))
         r->marked = false;
     from = r->marked ? r->mark : r->at;
     if (from < MOVE_AT || from < r->in.len - from)
@@ -67,6 +92,7 @@ static void forget_read(struct copy_reader *r)
     r->in.len -= from;
     r->at -= from;
     r->mark = 0;
+    shrink(r);
 }
 
 static enum status append_input(struct copy_reader *r, struct bytes more, struct err *err)
@@ -76,7 +102,7 @@ static enum status append_input(struct copy_reader *r, struct bytes more, struct
     if (grows && !memory_pool_admits(r->charge.bytes, r->in.cap + more.len))
         return memory_pool_refuse(err);
     buf_put(&r->in, more.ptr, more.len);
-    memory_charge_set(&r->charge, r->in.cap + r->row.cap + r->decoded.cap);
+    charge_buffers(r);
     return ST_OK;
 }
 

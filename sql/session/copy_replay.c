@@ -3,8 +3,7 @@
 #include "sql/exec/exec_spill.h"
 
 /* Up to here the reader can go back by itself. */
-enum { HEAD_BYTES = 1024 * 1024 };
-_Static_assert((int)HEAD_BYTES < (int)COPY_KEEP_MAX, "one or the other can always go back");
+enum { HEAD_BYTES = COPY_KEEP_MIN };
 
 void copy_replay_init(struct copy_replay *r, const struct copy_source *from, const char *dir)
 {
@@ -42,6 +41,7 @@ static void keep(struct copy_replay *r, struct bytes piece)
     }
     if (st != ST_OK || spill_put(r->file, &row, &why) != ST_OK)
         forget(r);
+    buf_fini(&r->head);
 }
 
 static void take_piece(struct copy_replay *r, struct bytes *out)

@@ -127,6 +127,7 @@ static enum status feed_next(void *arg, const struct dml *d, struct datum *out, 
     in->left--;
     in->reading = true;
     in->column = NULL;
+    in->reader.source_replays = in->replay.file != NULL;
     st = copy_read(&in->reader, in->names, d->copied->n_columns, err);
     in->ended = st == ST_NOTFOUND;
     if (st == ST_OK) {

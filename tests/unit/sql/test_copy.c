@@ -479,6 +479,34 @@ static void copy_of_more_than_memory_keeps_is_run_again(void **state)
     buf_fini(&data);
 }
 
+static enum status next_long_row(void *row, struct bytes *out, struct err *err)
+{
+    (void)err;
+    *out = buf_bytes(row);
+    return ST_OK;
+}
+
+static void reader_keeps_little_of_a_source_that_replays(void **state)
+{
+    enum { ROW_BYTES = 16 * 1024, ROWS = COPY_KEEP_MAX / 4 / ROW_BYTES };
+    const struct copy_format format = format_of(COPY_TEXT);
+    struct copy_reader r;
+    struct buf row = {0};
+
+    (void)state;
+    buf_printf(&row, "%*s\n", ROW_BYTES, "x");
+    copy_reader_init(&r, &format, &(struct copy_source){next_long_row, &row});
+    copy_reader_mark(&r);
+    for (int i = 0; i < ROWS; i++)
+        assert_int_equal(copy_read(&r, NULL, 1, NULL), ST_OK);
+    assert_true(r.charge.bytes >= COPY_KEEP_MAX / 4);
+    r.source_replays = true;
+    assert_int_equal(copy_read(&r, NULL, 1, NULL), ST_OK);
+    assert_true(r.charge.bytes < COPY_KEEP_MIN);
+    copy_reader_fini(&r);
+    buf_fini(&row);
+}
+
 static void copy_keeps_its_columns_when_the_table_changes(void **state)
 {
     struct sqltest *t = *state;
@@ -508,6 +536,7 @@ static void copy_without_a_way_for_bytes_is_refused(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(reader_keeps_little_of_a_source_that_replays),
         cmocka_unit_test(text_is_read_as_written),
         cmocka_unit_test(csv_is_read_as_written),
         cmocka_unit_test(csv_escape_may_differ_from_quote),
