@@ -6,6 +6,8 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/cpu_slice.h"
+#include "base/memory_pressure.h"
 #include "base/metrics.h"
 #include "base/time_account.h"
 
@@ -21,9 +23,9 @@ enum {
     DELAY_PER_COST = 200, /* A4: work yields to later arrivals for this multiple of its cost, */
     DELAY_MAX_MS = 10000, /* but no longer than this */
     BACKGROUND_ONE_IN = 10,
-    YIELD_US = 100,
-    YIELD_WAITERS = 8, /* fewer waiters than this are not an overload */
-    YIELD_COST_MAX = 4 /* time given away, for each unit of time that the thread runs */
+    YIELD_US = 50,        /* A7: a slot's holder offers its CPU to other threads so often */
+    SLICE_US = 100,       /* A7: the shortest time slice that the kernel grants */
+    MEMORY_WAIT_MS = 1000 /* A8: one new statement starts so often, however short memory is */
 };
 
 /* A tenant's place in the fair queue. */
@@ -39,11 +41,14 @@ struct admission {
     struct admission_ticket *queue, *running;
     struct admission_ticket *watchdog; /* the one waiter that sleeps with a timeout */
     int64_t served_ns;                 /* of the flow that was last granted a slot */
+    const struct memory_pool *memory;  /* may be NULL */
+    int64_t started_mono;              /* when a statement last got its first slot */
+    int64_t paused_mono; /* when one that holds memory last released its slot to wait */
     struct admission_flow flows[FLOWS];
     /* The upper half of a fingerprint, and the microseconds that its last run took. */
     _Atomic uint64_t hints[HINTS];
     struct metrics *own_metrics; /* owned; NULL if the registry is the caller's */
-    struct metric *m_slots, *m_running, *m_waiting;
+    struct metric *m_slots, *m_running, *m_waiting, *m_memory_waits;
     struct hist *m_wait;
 };
 
@@ -70,6 +75,9 @@ struct admission *admission_new(struct metrics *metrics)
                                  "Long statements and jobs that hold an admission slot.");
     a->m_waiting = metrics_gauge(metrics, "meridian_admission_waiting",
                                  "Long statements and jobs that wait for an admission slot.");
+    a->m_memory_waits = metrics_counter(
+        metrics, "meridian_admission_memory_waits_total",
+        "Long statements that had to wait because --sql-memory was nearly used up.");
     a->m_wait = metrics_hist(metrics, "meridian_admission_wait_ns",
                              "Duration of waits for an admission slot.");
     admission_set_slots(a, admission_count_cpus());
@@ -146,14 +154,52 @@ static bool goes_before(const struct admission_ticket *x, const struct admission
     return x_ns != y_ns ? x_ns < y_ns : x->due_mono < y->due_mono;
 }
 
+/* Lock holders never wait for memory: the statements that hold it may be waiting for them. */
+static bool may_wait_for_memory(const struct admission_ticket *t)
+{
+    return !t->has_started && !t->claim.is_helper && !t->claim.holds_locks;
+}
+
+static bool any_holds_memory(const struct admission_ticket *list)
+{
+    for (const struct admission_ticket *t = list; t != NULL; t = t->next)
+        if (t->holds_memory)
+            return true;
+    return false;
+}
+
+/* A8: waiting helps only while a statement that will free memory makes progress. */
+static bool defers_new_work_locked(const struct admission *a, int64_t now)
+{
+    if (a->n_slots == 0 || a->memory == NULL || !memory_pool_is_short(a->memory) ||
+        now - a->started_mono >= MS(MEMORY_WAIT_MS))
+        return false;
+    return now - a->paused_mono < MS(MEMORY_WAIT_MS) || any_holds_memory(a->running) ||
+           any_holds_memory(a->queue);
+}
+
+/* Returns NULL if no waiter may run. */
+static struct admission_ticket *next_to_run_locked(const struct admission *a, int64_t now)
+{
+    bool defers = defers_new_work_locked(a, now);
+    struct admission_ticket *best = NULL;
+
+    for (struct admission_ticket *t = a->queue; t != NULL; t = t->next)
+        if (!(defers && may_wait_for_memory(t)) && (best == NULL || goes_before(t, best)))
+            best = t;
+    return best;
+}
+
 static void dispatch_locked(struct admission *a, int64_t now)
 {
     while (a->queue != NULL && (a->n_slots == 0 || a->n_running < a->n_slots)) {
-        struct admission_ticket *best = a->queue;
+        struct admission_ticket *best = next_to_run_locked(a, now);
 
-        for (struct admission_ticket *t = best->next; t != NULL; t = t->next)
-            if (goes_before(t, best))
-                best = t;
+        if (best == NULL)
+            return;
+        if (may_wait_for_memory(best))
+            a->started_mono = now;
+        best->has_started = true;
         if (best->flow->served_ns > a->served_ns)
             a->served_ns = best->flow->served_ns;
         best->granted_mono = now;
@@ -168,6 +214,13 @@ void admission_set_slots(struct admission *a, unsigned n_slots)
     a->n_slots = n_slots;
     metric_set(a->m_slots, n_slots);
     dispatch_locked(a, mono_now());
+    pthread_mutex_unlock(&a->mu);
+}
+
+void admission_set_memory(struct admission *a, const struct memory_pool *pool)
+{
+    pthread_mutex_lock(&a->mu);
+    a->memory = pool;
     pthread_mutex_unlock(&a->mu);
 }
 
@@ -245,12 +298,20 @@ static void stop_running(struct admission_ticket *t, int64_t now)
     t->state = TICKET_LONG;
 }
 
-static void release(struct admission_ticket *t, int64_t now)
+static bool holds_memory(const struct admission_ticket *t)
+{
+    return memory_pool_thread_balance() - t->first_balance > MEMORY_POOL_EXEMPT;
+}
+
+/* `resumes` is false at the end of the work. */
+static void release(struct admission_ticket *t, int64_t now, bool resumes)
 {
     struct admission *a = t->admission;
 
     stop_running(t, now);
     pthread_mutex_lock(&a->mu);
+    if (resumes && holds_memory(t))
+        a->paused_mono = now;
     if (t->place == TICKET_IN_SLOT) {
         charge_locked(a, t, now);
         move_locked(a, t, TICKET_OUTSIDE);
@@ -291,6 +352,9 @@ static void take_turn(struct admission_ticket *t, int64_t now)
         t->flow = flow_locked(a, t->claim.tenant);
     if (t->turn_used_ns == 0)
         t->due_mono = due_mono(t, now);
+    t->holds_memory = t->has_started && holds_memory(t);
+    if (may_wait_for_memory(t) && defers_new_work_locked(a, now))
+        metric_add(a->m_memory_waits, 1);
     t->wake = &wake;
     move_locked(a, t, TICKET_IN_QUEUE);
     dispatch_locked(a, now);
@@ -321,6 +385,8 @@ static void start_free_time(struct admission_ticket *t, int64_t now)
     t->expected_ns = hint >> 32 == t->claim.fingerprint >> 32 ? US((uint32_t)hint) : 0;
     t->used_ns = t->turn_used_ns = t->first_cpu_ns = 0;
     t->first_mono = now;
+    t->first_balance = memory_pool_thread_balance();
+    t->has_started = false;
     t->state = t->claim.is_helper || t->expected_ns > 0 ? TICKET_LONG : TICKET_FREE;
 }
 
@@ -334,14 +400,28 @@ static bool has_free_time(struct admission_ticket *t, int64_t now)
     return thread_cpu_ns() - t->first_cpu_ns < US(ADMISSION_FREE_US - UNMEASURED_US);
 }
 
-/* A7: the kernel lets a running thread finish its time slice before one that has just woken. */
-static void yield_if_overloaded(struct admission_ticket *t, int64_t now)
+/* A7: the kernel lets a running thread finish its time slice before one that has just woken. A
+ * yield can forfeit the rest of the slice, so the slice is made as short as possible. */
+static void yield_if_due(struct admission_ticket *t, int64_t now)
 {
-    if (now - t->yielded_mono < US(YIELD_US) || metric_get(t->admission->m_waiting) < YIELD_WAITERS)
+    const struct admission *a = t->admission;
+
+    if (now - t->yielded_mono < US(YIELD_US) || metric_get(a->m_slots) == 0 ||
+        metric_get(a->m_running) < metric_get(a->m_slots))
         return;
+    if (!t->has_short_slices)
+        cpu_slice_set(US(SLICE_US));
+    t->has_short_slices = true;
     (void)sched_yield(); /* it cannot fail on Linux */
     t->yielded_mono = mono_now();
-    t->yielded_mono += (t->yielded_mono - now) / YIELD_COST_MAX;
+}
+
+void admission_yield(void)
+{
+    struct admission_ticket *t = admission_thread.ticket;
+
+    if (t != NULL && t->state == TICKET_RUNNING)
+        yield_if_due(t, mono_now());
 }
 
 void admission_check(void)
@@ -358,7 +438,7 @@ void admission_check(void)
         return;
     if (t->state == TICKET_RUNNING) {
         if (t->turn_used_ns + now - t->running_mono < MS(ADMISSION_TURN_MS)) {
-            yield_if_overloaded(t, now);
+            yield_if_due(t, now);
             return;
         }
         if (t->claim.throttle == NULL && !is_cancelled(&t->claim, now)) {
@@ -367,7 +447,7 @@ void admission_check(void)
             take_turn(t, now);
             return;
         }
-        release(t, now);
+        release(t, now, true);
     }
     if (t->turn_used_ns >= MS(ADMISSION_TURN_MS)) {
         t->turn_used_ns = 0;
@@ -386,7 +466,7 @@ void admission_release(void)
     struct admission_ticket *t = admission_thread.ticket;
 
     if (t != NULL && t->state == TICKET_RUNNING)
-        release(t, mono_now());
+        release(t, mono_now(), true);
 }
 
 bool admission_claim_helper(struct admission_claim *out)
@@ -408,7 +488,10 @@ void admission_finish(struct admission_ticket *t)
     uint64_t us, hint = 0;
 
     if (t->state == TICKET_RUNNING)
-        release(t, mono_now());
+        release(t, mono_now(), false);
+    if (t->has_short_slices)
+        cpu_slice_set(0);
+    t->has_short_slices = false;
     us = (uint64_t)t->used_ns / NS_PER_US;
     if (t->used_ns >= MS(ADMISSION_TURN_MS))
         hint = t->claim.fingerprint >> 32 << 32 | (us < UINT32_MAX ? us : UINT32_MAX);

@@ -4,7 +4,7 @@
  * A thread attaches a ticket for one piece of work, such as a statement, and calls
  * admission_check() now and then. The first ADMISSION_FREE_US of CPU are free, so short work never
  * touches shared state. After that the thread needs one of the node's slots, for one turn at a
- * time. Tenants get equal shares of the slots. The rules A1 to A7 are in docs/internals/sql.md.
+ * time. Tenants get equal shares of the slots. The rules A1 to A8 are in docs/internals/sql.md.
  *
  * Thread: any. A ticket belongs to the thread that it is attached to. The mutex is a leaf.
  */
@@ -16,6 +16,7 @@
 #include <stdint.h>
 
 struct admission;
+struct memory_pool;
 struct metrics;
 
 enum { ADMISSION_FREE_US = 2000, ADMISSION_TURN_MS = 10 };
@@ -48,12 +49,16 @@ struct admission_ticket {
     int64_t first_mono, first_cpu_ns; /* while it is free */
     int64_t used_ns, expected_ns, turn_used_ns;
     int64_t running_mono, yielded_mono;
+    int64_t first_balance; /* memory_pool_thread_balance() at the first check */
+    bool has_short_slices; /* the thread's slices in the kernel must be restored */
     /* Guarded by the admission's mutex. */
     enum ticket_place { TICKET_OUTSIDE, TICKET_IN_QUEUE, TICKET_IN_SLOT } place;
     struct admission_ticket *next, *prev;
     struct admission_flow *flow;
     int64_t due_mono; /* orders the tickets of a tenant */
     int64_t granted_mono;
+    bool has_started;  /* it has had a slot */
+    bool holds_memory; /* the pool gains if it ends */
     pthread_cond_t *wake;
 };
 
@@ -68,6 +73,8 @@ struct admission *admission_new(struct metrics *metrics);
 void admission_free(struct admission *a); /* no ticket is in use; NULL is fine */
 /* 0 admits everything at once. */
 void admission_set_slots(struct admission *a, unsigned n_slots);
+/* New long work waits while this pool is short of memory (A8). The pool outlives all tickets. */
+void admission_set_memory(struct admission *a, const struct memory_pool *pool);
 unsigned admission_count_cpus(void);
 
 /* Attaches the ticket. Returns false, and does nothing, if the thread has one already. */
@@ -81,6 +88,9 @@ static inline bool admission_begin(struct admission_ticket *t)
 
 /* May wait for a slot. Returns early if the work is cancelled; the caller checks for that. */
 void admission_check(void);
+/* Lets other threads use the CPU if the thread has a slot, but never queues (A7). Work that cannot
+ * call admission_check() calls this every few microseconds. */
+void admission_yield(void);
 /* Releases the thread's slot, if it has one, before it blocks. The next check takes one again. */
 void admission_release(void);
 

@@ -1,5 +1,6 @@
 #include "base/memory_pool.h"
 
+#include "base/memory_pressure.h"
 #include "base/metrics.h"
 
 enum {
@@ -9,7 +10,7 @@ enum {
 
 struct attachment {
     struct memory_pool *pool;
-    int64_t unpublished;
+    int64_t published, unpublished;
     bool overdrew; /* one of this thread's charges ended above the limit */
 };
 
@@ -28,6 +29,7 @@ static int64_t room(const struct attachment *t)
 static void publish(struct attachment *t)
 {
     metric_add(t->pool->used, t->unpublished);
+    t->published += t->unpublished;
     t->unpublished = 0;
 }
 
@@ -99,6 +101,16 @@ int64_t memory_pool_spill_room(void)
     const struct attachment *t = this_thread();
 
     return t->pool == NULL ? INT64_MAX / 2 : room(t) - (int64_t)(t->pool->limit / SPILL_PARTS);
+}
+
+bool memory_pool_is_short(const struct memory_pool *pool)
+{
+    return metric_get(pool->used) > (int64_t)(pool->limit - pool->limit / SPILL_PARTS);
+}
+
+int64_t memory_pool_thread_balance(void)
+{
+    return this_thread()->published + this_thread()->unpublished;
 }
 
 enum status memory_pool_refuse(struct err *err)

@@ -18,6 +18,16 @@ enum {
     REFUSAL_MS = 100 /* before a refusal, so that a client that retries at once costs little */
 };
 
+/* The pause varies by half of its length. Otherwise refused clients would all return at the same
+ * moment, and use up the tokens of the whole pause in one burst. */
+static int64_t end_of_refusal_pause(void)
+{
+    const uint64_t mean_ns = REFUSAL_MS * (uint64_t)NS_PER_MS, mix = 0x9e3779b97f4a7c15;
+    int64_t now = mono_now();
+
+    return now + (int64_t)(mean_ns / 2 + ((uint64_t)now * mix >> 32) % mean_ns);
+}
+
 static void wait_until(struct session *s, int64_t until_mono)
 {
     struct time_span wait = time_span_begin();
@@ -59,7 +69,7 @@ enum status session_check_quotas(struct session *s, const struct stmt *stmt, str
     if (s->txn != NULL && txn_holds_locks(s->txn))
         return st;
     if (st != ST_OK)
-        wait_until(s, mono_now() + REFUSAL_MS * (int64_t)NS_PER_MS);
+        wait_until(s, end_of_refusal_pause());
     else if (s->tenancy.resume_mono != 0)
         wait_until(s, s->tenancy.resume_mono);
     return st == ST_OK ? limit_time(&s->env, err) : st;

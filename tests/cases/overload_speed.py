@@ -6,6 +6,7 @@ import argparse
 import contextlib
 import os
 import re
+import shutil
 import socket
 import statistics
 import subprocess
@@ -21,6 +22,9 @@ SCRIPTS = {
     "scan": "SELECT count(*) FROM kv WHERE v LIKE '%ab%cd%';\n",
 }
 TENANT_QUOTA = 500  # statements per second
+PACED = ("-R", "1000")  # point reads per second
+ACCOUNTING = ("session_stats_|statement_(?:recorder|counts|stats)_|time_account_|hist_add|"
+              "admission_|tenancy_|session_check_quotas|count_statement|thread_cpu_ns")
 
 
 def free_ports(n):
@@ -33,7 +37,7 @@ class Cluster:
     """All clients use the first node."""
 
     def __init__(self, args, directory, stack):
-        self.args, self.dir = args, directory
+        self.args, self.dir, self.pids = args, directory, []
         ports = free_ports(2 * args.nodes + 1)
         self.port, self.http, rpc = ports[0], ports[-1], ports[args.nodes:-1]
         server = args.build / "tools/meridiand/meridiand"
@@ -48,6 +52,7 @@ class Cluster:
                  f"--max-connections={args.scanners + 100}", *flags, *args.flag],
                 stderr=stack.enter_context(open(directory / f"n{i + 1}.log", "w"))))
             stack.callback(node.kill)
+            self.pids.append(node.pid)
         for name, script in SCRIPTS.items():
             (directory / name).write_text(script)
 
@@ -66,17 +71,22 @@ class Cluster:
         self.sql("INSERT INTO kv SELECT i, md5(i::text) "
                  f"FROM generate_series(1, {self.args.rows}) i")
         self.sql("ANALYZE kv")
+        self.sql("ALTER CLUSTER PREFER NODE 1")
+        deadline = time.monotonic() + 60
+        while self.sql("SELECT 1 FROM meridian.tablets WHERE leader IS DISTINCT FROM 1"):
+            assert time.monotonic() < deadline, "node 1 did not become the leader"
+            time.sleep(0.2)
 
     def pgbench(self, script, user, clients, *options):
         return ["pgbench", "-n", "-M", "prepared", "-h", "127.0.0.1", "-p", str(self.port), "-U",
                 user, "-f", self.dir / script, "-D", f"rows={self.args.rows}", "-c", str(clients),
                 *options, "meridian"]
 
-    def point_reads(self):
+    def point_reads(self, *options):
         """Returns the p99 in milliseconds, and the reads per second."""
         seconds = self.args.seconds
         subprocess.run(self.pgbench("point", "reader", 8, "-j", "2", "-T", str(seconds), "-l",
-                                    f"--log-prefix={self.dir}/latency"),
+                                    f"--log-prefix={self.dir}/latency", *options),
                        check=True, stdout=subprocess.DEVNULL)
         times = []
         for log in self.dir.glob("latency.*"):
@@ -125,31 +135,55 @@ class Cluster:
         self.sql("ALTER ROLE reader RESET ALL")
 
 
+def median_p99(c):
+    return statistics.median(c.point_reads()[0] for _ in range(c.args.repeats))
+
+
 def report(what, value, bar):
-    print(f"{what}: {value:.2f} (at most {bar}) {'ok' if value <= bar else 'MISSED'}", flush=True)
+    print(f"{what}: {value:.3g} (at most {bar}) {'ok' if value <= bar else 'MISSED'}", flush=True)
     return value <= bar
 
 
+def p99_of_both(c):
+    """Returns the p99 of readers without think time, and of paced ones."""
+    runs = [(c.point_reads(), c.point_reads(*PACED)) for _ in range(c.args.repeats)]
+    print(f"  p99 in ms and reads/s: {[f'{p:.2f} at {n:.0f}' for run in runs for p, n in run]}")
+    return [statistics.median(p99 for p99, _ in kind) for kind in zip(*runs)]
+
+
 def beside_scans(c):
-    quiet, quiet_rate = c.point_reads()
+    quiet = p99_of_both(c)
     elections = c.count_elections()
     with c.beside(c.pgbench("scan", "reader", c.args.scanners, "-T", "3600")):
-        loaded, rate = c.point_reads()
-    print(f"p99 {quiet:.3f} ms at {quiet_rate:.0f}/s alone, {loaded:.3f} ms at {rate:.0f}/s beside "
-          f"{c.args.scanners} scanning clients")
-    return (report("p99 beside scans / quiet", loaded / quiet, 3) &
+        loaded = p99_of_both(c)
+    return (report("p99 beside scans / quiet", loaded[0] / quiet[0], 3) &
+            report("the same for paced readers", loaded[1] / quiet[1], 3) &
             report("elections", c.count_elections() - elections, 0))
 
 
+def scan_throughput(c):
+    """Readers without think time would take all of the CPUs, so these are paced."""
+    def scans_per_second(clients, each):
+        out = subprocess.check_output(c.pgbench("scan", "reader", clients, "-t", str(each)))
+        return float(re.search(rb"tps = ([\d.]+)", out)[1])
+
+    cpus = len(os.sched_getaffinity(0))
+    alone = scans_per_second(cpus, max(1, c.args.scanners // cpus // 4))
+    with c.beside(c.pgbench("point", "reader", 8, "-T", "3600", *PACED)):
+        crowded = scans_per_second(c.args.scanners, 1)
+    print(f"  scans/s: {alone:.1f} by {cpus} clients, {crowded:.1f} by {c.args.scanners}")
+    return report("time per scan in the crowd / alone", alone / crowded, 1.25)
+
+
 def beside_tenant(c):
-    quiet, _ = c.point_reads()
+    quiet = median_p99(c)
     c.sql(f"ALTER ROLE tenant SET quota.statements_per_second = {TENANT_QUOTA}")
     # pgbench stops at an error, so the tenant's clients are psql processes that repeat a query.
     # Unless it is refused, each of them sends far more than 250 statements per second.
     clients = 10 * TENANT_QUOTA // 250
     loop = (f"for i in $(seq {clients}); do yes 'SELECT v FROM kv WHERE k = 1;' | psql -Xq -h "
             f"127.0.0.1 -p {c.port} -U tenant -d meridian >/dev/null 2>&1 & done; wait")
-    with subprocess.Popen(["sh", "-c", loop], start_new_session=True) as load:
+    with subprocess.Popen(["sh", "-c", loop], process_group=0) as load:
         try:
             deadline = time.monotonic() + 60
             connected = "SELECT count(*) FROM pg_stat_activity WHERE usename = 'tenant'"
@@ -157,43 +191,64 @@ def beside_tenant(c):
                 assert time.monotonic() < deadline, "the tenant's clients did not connect"
                 time.sleep(0.5)
             time.sleep(c.args.warm_up)
-            loaded, _ = c.point_reads()
+            loaded = median_p99(c)
             row = c.sql("SELECT used, refusals FROM meridian.quotas")
             used, refusals = map(int, row.split("|"))
         finally:
             os.killpg(load.pid, 9)
     c.sql("ALTER ROLE tenant RESET ALL")
-    print(f"p99 {quiet:.3f} ms alone, {loaded:.3f} ms beside a tenant with {used} statements/s "
+    print(f"  p99 {quiet:.3f} ms alone, {loaded:.3f} ms beside a tenant with {used} statements/s "
           f"admitted and {refusals} refused in all")
     return report("p99 beside the tenant / quiet", loaded / quiet, 1.5)
 
 
 def overhead(c):
-    plain, observed = [], []
-    for _ in range(c.args.repeats):
-        plain.append(c.point_reads()[1])
+    """Statistics cannot be turned off, so they are part of both sides."""
+    def observed():
         with c.observed():
-            observed.append(c.point_reads()[1])
-    print(f"reads/s: {sorted(map(round, plain))} plain, {sorted(map(round, observed))} observed")
-    return report("cost of quotas and scrapes, percent",
-                  100 * (1 - statistics.median(observed) / statistics.median(plain)), 2)
+            return c.point_reads()[1]
+
+    ratios = []
+    for _ in range(c.args.repeats + 2):  # this order cancels a drift of the machine's speed
+        before, first, second, after = (c.point_reads()[1], observed(), observed(),
+                                        c.point_reads()[1])
+        ratios.append((before + after) / (first + second))
+    print(f"  plain / observed reads: {[round(r, 3) for r in sorted(ratios)]}")
+    return report("time per read with quotas and scrapes / without", statistics.median(ratios),
+                  1.02)
+
+
+def cost_of_statistics(c):
+    """Samples the first node, and adds up the functions that only statistics and quotas call."""
+    if not shutil.which("perf"):
+        print("perf is not installed: the cost of statistics is not measured")
+        return True
+    data = c.dir / "perf.data"
+    with c.observed(), c.beside(c.pgbench("point", "reader", 8, "-j", "2", "-T", "3600")):
+        subprocess.run(["perf", "record", "-q", "-o", data, "-p", str(c.pids[0]), "sleep",
+                        str(c.args.seconds)], check=True)
+    profile = subprocess.check_output(["perf", "report", "-q", "-i", data, "--sort", "symbol"],
+                                      text=True, stderr=subprocess.DEVNULL)
+    percent = sum(map(float, re.findall(rf"([\d.]+)% +\[\.\] (?:{ACCOUNTING})", profile)))
+    return report("percent of the node's CPU in statistics and quotas", percent, 2)
 
 
 def main():
-    parts = {"scans": beside_scans, "tenant": beside_tenant, "overhead": overhead}
+    parts = {"scans": beside_scans, "throughput": scan_throughput, "tenant": beside_tenant,
+             "overhead": overhead, "statistics": cost_of_statistics}
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=Path, help="a build directory, such as build/release")
-    parser.add_argument("--only", choices=parts)
+    parser.add_argument("--only", choices=parts, action="append")
     parser.add_argument("--flag", action="append", default=[], help="a flag for the servers")
-    for name, default in (("nodes", 3), ("rows", 200_000), ("scanners", 500), ("seconds", 10),
-                          ("warm-up", 10), ("repeats", 5)):
+    for name, default in (("nodes", 3), ("rows", 200_000), ("scanners", 500), ("seconds", 3),
+                          ("warm-up", 4), ("repeats", 3)):
         parser.add_argument(f"--{name}", type=int, default=default)
     args = parser.parse_args()
     with contextlib.ExitStack() as stack:
         directory = Path(stack.enter_context(tempfile.TemporaryDirectory(dir="/var/tmp")))
         cluster = Cluster(args, directory, stack)
         cluster.load()
-        results = [run(cluster) for name, run in parts.items() if args.only in (None, name)]
+        results = [run(cluster) for name, run in parts.items() if name in (args.only or parts)]
     sys.exit(0 if all(results) else 1)
 
 

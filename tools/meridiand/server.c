@@ -776,6 +776,7 @@ enum status server_open(const struct options *opts, struct logger *log,
     open_driver(sv, opts, log);
     open_upgrade(sv, opts, log);
     sql_memory_init(&sv->sql_memory, opts, cache_bytes(opts), sv->metrics, log);
+    admission_set_memory(txn_admission(sv->space), &sv->sql_memory);
     txn_limit_lock_memory(sv->space, sql_memory_for_locks(&sv->sql_memory));
     TRY(open_sql(sv, opts, log, err));
     sv->wanted = sql_database_wanted(sv->db);

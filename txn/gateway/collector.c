@@ -1,6 +1,9 @@
 #include "txn/gateway/collector.h"
 
+#include "base/admission.h"
 #include "base/clock.h"
+
+enum { ROWS_PER_YIELD = 32 };
 
 void collector_open(struct collector *c, const struct request *rq, struct answer *a)
 {
@@ -21,6 +24,8 @@ bool collector_row(void *arg, struct bytes key, tstamp ts, struct bytes value)
 
     if (fate == TXN_ROW_LEFT && (rq->filter == NULL || rq->filter(rq->filter_arg, key, value)))
         answer_add(c->a, key, ts, value);
+    if (++c->n_rows % ROWS_PER_YIELD == 0)
+        admission_yield();
     c->full = fate == TXN_ROW_TAKEN_LAST || c->a->row_bytes >= REQUEST_SLICE_BYTES;
     return !c->full;
 }

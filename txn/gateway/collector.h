@@ -18,6 +18,7 @@ struct collector {
     struct answer *a;
     void *reducer; /* owned; NULL: rows are only filtered */
     int64_t until_mono;
+    unsigned n_rows; /* that it has been given */
     bool full;
 };
 

@@ -10,6 +10,7 @@
 
 #include "base/admission.h"
 #include "base/clock.h"
+#include "base/memory_pool.h"
 #include "base/metrics.h"
 
 enum { WORKERS_MAX = 4, PATIENCE_S = 60 };
@@ -176,6 +177,47 @@ static void admission_blocked_holder_loses_the_slot(void **state)
     admission_end(&w->holder);
 }
 
+/* The holder takes most of the pool, and pauses, as it does to wait for another node. Its start is
+ * recent, so unless this thread stalls for a second, a new statement has to wait. */
+static bool waits_for_memory(struct world *w, struct admission_claim claim)
+{
+    struct memory_pool pool = {.limit = 2 * MEMORY_POOL_EXEMPT,
+                               .used = metrics_gauge(w->metrics, "used", "")};
+    struct metric *waits = metrics_counter(w->metrics, "meridian_admission_memory_waits_total", "");
+    int64_t before = metric_get(waits);
+    struct admission_ticket later;
+
+    admission_set_memory(w->admission, &pool);
+    memory_pool_attach(&pool);
+    admission_enter(&w->holder, w->admission, (struct admission_claim){.tenant = 1});
+    while (w->holder.state != TICKET_RUNNING)
+        admission_check();
+    (void)memory_pool_charge(pool.limit);
+    admission_release();
+    admission_end(&w->holder);
+    admission_enter(&later, w->admission, claim);
+    while (later.state == TICKET_FREE)
+        admission_check();
+    admission_end(&later);
+    memory_pool_release(&pool, pool.limit);
+    memory_pool_attach(NULL);
+    admission_set_memory(w->admission, NULL);
+    return metric_get(waits) > before;
+}
+
+static void admission_short_memory_defers_new_work_without_locks(void **state)
+{
+    enum { ATTEMPTS = 30 };
+    struct world *w = *state;
+    bool waited = false;
+
+    assert_false(waits_for_memory(w, (struct admission_claim){.holds_locks = true}));
+    assert_false(waits_for_memory(w, (struct admission_claim){.is_helper = true}));
+    for (int i = 0; i < ATTEMPTS && !waited; i++)
+        waited = waits_for_memory(w, (struct admission_claim){.tenant = 2});
+    assert_true(waited);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -185,6 +227,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(admission_cancel_and_deadline_end_the_wait, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(admission_blocked_holder_loses_the_slot, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(admission_short_memory_defers_new_work_without_locks,
+                                        set_up, tear_down),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,16 @@
+/*
+ * memory_pressure.h - what admission control needs to know of a memory pool (memory_pool.h).
+ *
+ * Thread: any.
+ */
+#ifndef MRD_BASE_MEMORY_PRESSURE_H
+#define MRD_BASE_MEMORY_PRESSURE_H
+
+#include "base/memory_pool.h"
+
+/* Returns whether the pool is so full that operators spill early. */
+bool memory_pool_is_short(const struct memory_pool *pool);
+/* Returns the calling thread's charges less its releases. Only differences have a meaning. */
+int64_t memory_pool_thread_balance(void);
+
+#endif
