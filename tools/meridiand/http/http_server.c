@@ -10,6 +10,7 @@
 
 #include "base/check.h"
 #include "base/text_file.h"
+#include "tools/meridiand/http/http_clients.h"
 #include "tools/meridiand/http/routes.h"
 #include "tools/meridiand/pgwire/listen.h"
 
@@ -26,6 +27,7 @@ struct http_server {
     int listen_fd; /* each daemon gets a duplicate */
     char addr[ADDRESS_SIZE];
     struct routes *routes;
+    struct http_clients *clients;
     struct daemon daemon;
     struct metric *requests;
 };
@@ -102,6 +104,19 @@ static enum MHD_Result send_response(struct MHD_Connection *c, struct http_respo
     return result;
 }
 
+/* The library reports the end of a connection before it closes the socket. */
+static void on_connection(void *arg, struct MHD_Connection *c, void **io_client,
+                          enum MHD_ConnectionNotificationCode event)
+{
+    struct http_server *s = arg;
+
+    if (event == MHD_CONNECTION_NOTIFY_STARTED)
+        *io_client = http_clients_add(
+            s->clients, MHD_get_connection_info(c, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd);
+    else
+        http_clients_remove(s->clients, *io_client);
+}
+
 /* The library calls this after the headers, for each part of a body, and at the end. A response
  * to the first call would close the connection. */
 /* NOLINTNEXTLINE(readability-function-size): the library dictates the parameters */
@@ -122,7 +137,12 @@ static enum MHD_Result on_request(void *arg, struct MHD_Connection *c, const cha
     } else if (*io_body_len > 0) {
         return MHD_NO; /* no request has a body */
     } else {
+        struct http_client *client =
+            MHD_get_connection_info(c, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
+
+        http_clients_set_busy(s->clients, client, true);
         answer(s, c, path, &response);
+        http_clients_set_busy(s->clients, client, false);
     }
     metric_add(s->requests, 1);
     return send_response(c, &response);
@@ -180,7 +200,7 @@ static struct MHD_Daemon *run_library(struct http_server *s, const struct daemon
     if (d->ca.len > 0)
         *next = (struct MHD_OptionItem){MHD_OPTION_HTTPS_MEM_TRUST, 0, d->ca.ptr};
     return MHD_start_daemon(flags, 0, NULL, NULL, on_request, s, MHD_OPTION_ARRAY, options,
-                            MHD_OPTION_END);
+                            MHD_OPTION_NOTIFY_CONNECTION, on_connection, s, MHD_OPTION_END);
 }
 
 /* Whether the library closes its socket after a failed start depends on the cause, so the usual
@@ -238,6 +258,7 @@ enum status http_server_open(const struct http_node *node, struct http_server **
     s = xcalloc(1, sizeof *s);
     s->options = node->info->options;
     s->listen_fd = fd;
+    s->clients = http_clients_new(HTTP_CONNECTIONS_KEPT, node->info->metrics);
     listen_addr(fd, s->addr, sizeof s->addr);
     s->routes = routes_new(node, listen_is_local_fd(fd) ? HTTP_LOOPBACK : HTTP_NETWORK);
     s->requests = metrics_counter(node->info->metrics, "meridian_http_requests_total",
@@ -282,6 +303,7 @@ void http_server_close(struct http_server *s)
         return;
     daemon_stop(&s->daemon);
     routes_free(s->routes);
+    http_clients_free(s->clients);
     (void)close(s->listen_fd);
     free(s);
 }

@@ -9,7 +9,12 @@
 
 #include "tools/meridiand/http/exchange.h"
 
-enum { HTTP_CONNECTIONS_MAX = 64, HTTP_CONNECTIONS_PER_CLIENT_MAX = 32, HTTP_IDLE_S = 5 };
+enum {
+    HTTP_CONNECTIONS_KEPT = 64, /* beyond these, a new connection evicts a silent one */
+    HTTP_CONNECTIONS_MAX = 128,
+    HTTP_CONNECTIONS_PER_CLIENT_MAX = 96,
+    HTTP_IDLE_S = 5
+};
 
 struct http_server;
 
