@@ -42,8 +42,10 @@ static enum status check_quota(const char *prefix, const char *name, const char 
     enum quota_kind kind = quota_kind_of(name);
     int64_t limit;
 
-    if (value == NULL || kind == QUOTA_KINDS)
+    if (value == NULL)
         return ST_OK;
+    if (kind == QUOTA_KINDS)
+        return quota_check_other_name(name, err);
     if (strcmp(prefix, SETTING_PLAIN) != 0)
         return quota_misplaced(name, err);
     return quota_parse(kind, value, &limit, err);

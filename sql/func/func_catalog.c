@@ -240,6 +240,23 @@ SIZE_FUNCTION(indexes_size, SIZE_OF_INDEXES)
 SIZE_FUNCTION(total_size, SIZE_OF_ALL)
 SIZE_FUNCTION(database_size, SIZE_OF_DATABASE)
 
+/* Of PostgreSQL's forks of a relation, only the main one takes space here. */
+static enum status fork_size(FUNC_ARGS)
+{
+    struct bytes fork = args[1].s;
+    enum status st;
+
+    FUNC_UNUSED;
+    if (bytes_eq(fork, bytes_str("main")))
+        return size_of(SIZE_OF_RELATION, &args[0], env, out, err);
+    if (!bytes_eq(fork, bytes_str("fsm")) && !bytes_eq(fork, bytes_str("vm")) &&
+        !bytes_eq(fork, bytes_str("init")))
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE, "invalid fork name");
+    st = size_of(SIZE_OF_RELATION, &args[0], env, out, err); /* NULL if there is no relation */
+    out->i = 0;
+    return st;
+}
+
 /* to_regclass and its like: NULL where a cast finds nothing. */
 static enum status to_reg(enum sql_type type, FUNC_ARGS)
 {
@@ -430,6 +447,7 @@ static const struct func table[] = {
     F("pg_size_pretty", TEXT, size_pretty, TYPE_INT8),
     F("pg_table_size", INT8, relation_size, TYPE_REGCLASS),
     F("pg_relation_size", INT8, relation_size, TYPE_REGCLASS),
+    F("pg_relation_size", INT8, fork_size, TYPE_REGCLASS, TYPE_TEXT),
     F("pg_indexes_size", INT8, indexes_size, TYPE_REGCLASS),
     F("pg_total_relation_size", INT8, total_size, TYPE_REGCLASS),
     F("pg_database_size", INT8, database_size, TYPE_OID),

@@ -50,8 +50,18 @@ void session_throttle(void *session)
     wait_until(s, s->tenancy.resume_mono);
 }
 
+static bool action_builds_storage(const struct alter_action *a)
+{
+    if (a->kind == ALTER_ADD_CONSTRAINT)
+        return a->constraint.kind == TABLE_PRIMARY_KEY || a->constraint.kind == TABLE_UNIQUE;
+    return a->kind == ALTER_ADD_COLUMN || a->kind == ALTER_TYPE;
+}
+
 static bool builds_storage(const struct stmt *stmt)
 {
+    for (size_t i = 0; stmt->kind == STMT_ALTER_TABLE && i < stmt->alter_table->n_actions; i++)
+        if (action_builds_storage(&stmt->alter_table->actions[i]))
+            return true;
     return stmt->kind == STMT_CREATE_TABLE_AS || stmt->kind == STMT_CREATE_INDEX;
 }
 
