@@ -117,6 +117,8 @@ function appearance(spec, series) {
     fillGraph: Boolean(spec.stacked),
     fillAlpha: 0.22,
     strokeWidth: 1.75,
+    pointSize: 2.5, // of a sample without neighbors
+    xRangePad: 4,
     highlightCircleSize: 3.5,
     includeZero: true,
     labelsKMG2: spec.format === format.bytes,

@@ -5,10 +5,10 @@ import * as format from './format.js';
 import { legendItem, tablePanel } from './widgets.js';
 
 const PHASES = [
-  ['execution_ms', 'execution'], ['planning_ms', 'planning'], ['lock_ms', 'locks'],
-  ['remote_ms', 'other nodes'], ['replication_ms', 'replication'],
-  ['commit_wait_ms', 'commit wait'], ['admission_ms', 'admission'],
-].map(([column, label], i) => ({ column, label, color: `var(--series-${i + 1})` }));
+  ['execution_ms', 'execution', '1'], ['planning_ms', 'planning', '2'], ['lock_ms', 'locks', '3'],
+  ['remote_ms', 'other nodes', '4'], ['replication_ms', 'replication', '5'],
+  ['commit_wait_ms', 'commit wait', '7'], ['admission_ms', 'admission', '9'],
+].map(([column, label, series]) => ({ column, label, color: `var(--series-${series})` }));
 
 /** @param {import('./api.js').Row} row */
 function timeSplit(row) {
@@ -36,11 +36,11 @@ export const statementsPage = {
       { title: 'Statement', key: 'statement', wide: true,
         cell: row => [withAttributes(el('code.clamped', row.statement), { title: row.statement }),
           el('small', `${row.user_name} · ${row.database_name}`)] },
-      { title: 'Time spent in', key: 'lock_ms', cell: timeSplit },
       { title: 'Calls', key: 'calls', number: format.count },
       { title: 'Mean', key: 'mean_ms', number: format.millis },
       { title: 'p99', key: 'p99_ms', number: format.millis },
       { title: 'Total', key: 'total_ms', number: format.millis },
+      { title: 'Time spent in', key: 'lock_ms', cell: timeSplit },
       { title: 'Rows', key: 'rows', number: format.count },
       { title: 'Retries', key: 'retries', number: format.count },
       { title: 'Errors', key: 'errors', number: format.count },
