@@ -16,6 +16,7 @@
 #include "tools/build_info/build_info.h"
 #include "tools/client/conninfo.h"
 #include "tools/client/meridian.h"
+#include "tools/embedded/directory.h"
 #include "tools/meridian/archive.h"
 #include "tools/meridian/password.h"
 #include "tools/meridian/redact.h"
@@ -29,7 +30,7 @@ enum { EXIT_NO_NODE = 2, EXIT_USAGE = 64 };
 enum { LOG_TAIL_BYTES = 16 * 1024 * 1024, TIMEOUT_S = 3 };
 
 static const char usage[] =
-    "usage: meridian debug bundle [flags] [URL]\n"
+    "usage: meridian debug bundle [flags] [URL | DIR]\n"
     "\n"
     "Writes an archive for a bug report: the status tables as each listed node shows them, and\n"
     "the log and configuration on this machine. It works without a majority. Keys, statement\n"
@@ -53,7 +54,7 @@ static const char usage[] =
     "  -U, --user USER            Role to connect as (default $PGUSER, then $USER).\n"
     "\n"
     "URL is meridian://[user@]host:port[,host:port...]/database. Without connection flags it\n"
-    "defaults to $MERIDIAN_URL.\n"
+    "defaults to $MERIDIAN_URL. DIR is an embedded database; its log is included.\n"
     "\n"
     "Exit codes: 0 the archive is written, and its file summary.txt lists what is missing; 1 it\n"
     "cannot be written; 2 it is written, but no node answered; 64 invalid flags.\n";
@@ -374,6 +375,28 @@ static int make_bundle(struct bundle *b)
     return b->n_answered > 0 ? 0 : EXIT_NO_NODE;
 }
 
+/* The database is not started: if it does not run, the bundle has only its log. */
+static int make_bundle_of_directory(struct bundle *b, const char *path)
+{
+    struct embedded_dir *d = NULL;
+    struct err err;
+    int rc;
+
+    if (embedded_dir_open(path, &d, &err) != ST_OK) {
+        (void)fprintf(stderr, "meridian debug: %s\n", err.msg);
+        return EXIT_FAILURE;
+    }
+    b->where = (struct where){.url = "hostaddr=''",
+                              .host = d->socket_dir,
+                              .port = EMBEDDED_PORT,
+                              .user = b->where.user != NULL ? b->where.user : "postgres",
+                              .database = "meridian"};
+    *ARRAY_PUSH(&b->logs) = arena_printf(&b->mem, "%s/" EMBEDDED_SUBDIR "/" EMBEDDED_LOG, d->path);
+    rc = make_bundle(b);
+    embedded_dir_close(d);
+    return rc;
+}
+
 static bool parse_flags(struct bundle *b, int argc, char **argv)
 {
     static const struct option flags[] = {
@@ -417,7 +440,9 @@ int cmd_debug(int argc, char **argv)
     }
     arena_init(&b.mem, 0);
     if (argc > 1 && strcmp(argv[1], "bundle") == 0 && parse_flags(&b, argc - 1, argv + 1))
-        rc = make_bundle(&b);
+        rc = b.where.url != NULL && embedded_dir_exists(b.where.url)
+                 ? make_bundle_of_directory(&b, b.where.url)
+                 : make_bundle(&b);
     else
         (void)fputs(usage, stderr);
     ARRAY_FINI(&b.logs);

@@ -69,6 +69,19 @@ static enum status lock_as_server(struct embedded_dir *d, struct err *err)
                     "Connect with \"meridian sql DIR\", or end it with \"meridian stop DIR\".");
 }
 
+/* A script would otherwise go on with an empty URL, which drivers take for their default server. */
+static enum status check_reachable(const struct options *o, const struct embedded_dir *d,
+                                   struct err *err)
+{
+    if (!d->socket_dir_is_private || o->listen_pg_given || o->stop_when_unused)
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                  "applications cannot reach the socket: its directory has a comma or more than "
+                  "%zu bytes",
+                  EMBEDDED_SOCKET_DIR_MAX - strlen("/" EMBEDDED_SUBDIR));
+    return err_hint(err, "Add --listen-pg, or use a shorter path.");
+}
+
 enum status embedded_begin(struct options *o, struct embedded_dir **out, struct err *err)
 {
     char clock[sizeof "local:/" EMBEDDED_CLOCK + EMBEDDED_SOCKET_DIR_MAX];
@@ -76,6 +89,7 @@ enum status embedded_begin(struct options *o, struct embedded_dir **out, struct 
     enum status st;
 
     TRY(embedded_dir_open(o->data, &d, err));
+    TRY(check_reachable(o, d, err));
     if (!o->stop_when_unused) { /* otherwise the shell that started it holds both */
         TRY(embedded_lock(d, EMBEDDED_USERS, EMBEDDED_WAIT_SHARED, err));
         TRY(embedded_lock(d, EMBEDDED_LAUNCH, EMBEDDED_WAIT, err));
@@ -123,11 +137,6 @@ enum status embedded_announce(struct embedded_dir *d, const char *tcp_addr, stru
         (void)printf("postgresql://postgres@%s/meridian\n", tcp_addr);
     else if (!d->socket_dir_is_private)
         print_url(d);
-    else
-        (void)fprintf(stderr,
-                      "hint: Only \"meridian sql\" can reach the socket, because its directory has "
-                      "a comma or more than %d bytes. For applications, add --listen-pg.\n",
-                      EMBEDDED_SOCKET_DIR_MAX);
     (void)fflush(stdout);
     return embedded_lock(d, EMBEDDED_READY, EMBEDDED_WAIT, err);
 }
