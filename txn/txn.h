@@ -60,6 +60,9 @@ struct txn_filters {
     /* False: the gateway surely does not want the row. As txn_scan_options.filter otherwise. */
     bool (*wants)(void *filter, struct bytes key, struct bytes value);
     void (*close)(void *filter);
+    /* Returns the filter's txn_scan_options.skip, which takes the filter as its argument, or NULL
+     * if it has none. May be NULL itself. */
+    mvcc_skip_fn *(*skip_of)(void *filter);
 };
 
 /* Likewise, what makes one summary of many rows where they lie: partial aggregates. One is opened for each slice, on any thread; it must not block. */
@@ -253,6 +256,9 @@ struct txn_scan_options {
     /* Pushed down: false drops a row before it is copied. Runs on any thread, must not block; NULL none. */
     bool (*filter)(void *arg, struct bytes key, struct bytes value);
     void *filter_arg;
+    /* Names spans in which `filter` rejects every key, so that the scan can seek past them. They
+     * are locked like the rest. Called with filter_arg, as `filter` is. NULL: none. */
+    mvcc_skip_fn *skip;
     /* The same, or a part of it, for a leader on another node (txn_filters): asked for when one is to be asked, and good until the scan is closed.
      * What comes from there is filtered here as well. NULL, or empty bytes: rows come whole. */
     struct bytes (*filter_packed)(void *arg);

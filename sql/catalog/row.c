@@ -176,6 +176,73 @@ bool row_is_of(const struct table *t, struct bytes key)
     return own;
 }
 
+/* Below `row`, the key of an ancestor's row, the table's rows all begin with the key in io_start.
+ * Makes the span of the keys of `row` that lie on the same side of them as `key`. */
+static bool span_beside(struct bytes row, struct bytes key, struct buf *io_start,
+                        struct buf *out_end)
+{
+    if (bytes_cmp(key, buf_bytes(io_start)) < 0) {
+        buf_assign(out_end, buf_bytes(io_start));
+        buf_assign(io_start, row);
+        return out_end->len <= TXN_KEY_MAX;
+    }
+    buf_assign(out_end, row);
+    return key_prefix_end(io_start) && key_prefix_end(out_end);
+}
+
+/* Reads the parts of a key for as long as it may be a row of `t`. Returns how many it has read, and
+ * stops behind the last of them. 0: the key is malformed, or outside the table's range. */
+static size_t get_shared_parts(struct rd *r, const struct table *t, bool *out_all,
+                               struct arena *mem)
+{
+    const struct index *pk = &t->indexes[0];
+    struct key_level first = level_at(t, 0);
+    struct datum v;
+
+    (void)key_get_id(r);
+    *out_all = false;
+    if (key_get_id(r) != first.table || key_get_id(r) != first.index)
+        return 0;
+    for (size_t i = 0; i < pk->n_parts; i++) {
+        struct rd levels;
+
+        row_get_part(r, t->columns[pk->parts[i].column].type, pk->parts[i].dir, &v, mem);
+        if (r->bad)
+            return 0;
+        levels = *r;
+        if (!get_levels(&levels, t, i + 1))
+            return i + 1;
+        *r = levels;
+    }
+    *out_all = true;
+    return pk->n_parts;
+}
+
+bool row_foreign_span(const struct table *t, struct bytes key, struct buf *out_start,
+                      struct buf *out_end)
+{
+    struct rd r = rd_of(key);
+    struct arena mem;
+    struct bytes row;
+    size_t n_parts;
+    bool is_own_prefix;
+
+    arena_init(&mem, 0);
+    n_parts = get_shared_parts(&r, t, &is_own_prefix, &mem);
+    arena_fini(&mem);
+    if (n_parts == 0 || (is_own_prefix && rd_left(&r) == 0))
+        return false;
+    row = bytes_of(key.ptr, key.len - rd_left(&r));
+    buf_assign(out_start, row);
+    if (!is_own_prefix) {
+        put_levels(out_start, t, n_parts);
+        return span_beside(row, key, out_start, out_end);
+    }
+    buf_put_u8(out_start, 0x01); /* above the row and its versions, below its descendants */
+    buf_assign(out_end, row);
+    return key_prefix_end(out_end);
+}
+
 bool row_inner(const struct table *t, struct bytes key, struct key_level *out)
 {
     struct rd r = rd_of(key);
@@ -204,11 +271,17 @@ static bool is_own_row(void *table, struct bytes key, struct bytes value)
     return row_is_of(table, key);
 }
 
+static bool skip_others(void *table, struct bytes key, struct buf *out_start, struct buf *out_end)
+{
+    return row_foreign_span(table, key, out_start, out_end);
+}
+
 void row_leave_out_others(struct txn_scan_options *o, const struct table *t, const struct index *ix)
 {
     if (!row_is_mixed(t, ix))
         return;
     o->filter = is_own_row;
+    o->skip = skip_others;
     o->filter_arg = (void *)(uintptr_t)t; /* only looked at */
 }
 

@@ -38,6 +38,10 @@ void row_put_range(struct buf *start, struct buf *end, const struct table *t,
  * asking for each key. */
 bool row_is_mixed(const struct table *t, const struct index *ix);
 bool row_is_of(const struct table *t, struct bytes key);
+/* Returns true if the key belongs to another table, and appends the bounds of a span around it that
+ * holds no row of `t`, as an mvcc_skip_fn does. */
+bool row_foreign_span(const struct table *t, struct bytes key, struct buf *out_start,
+                      struct buf *out_end);
 void row_leave_out_others(struct txn_scan_options *o, const struct table *t,
                           const struct index *ix);
 /* True for keys that lie in a row of `t`, whatever lies between them; *out: in it, whose rows they belong to or lie in (not n_parts). */

@@ -93,8 +93,9 @@ static void put_levels(struct buf *out, const struct table *t)
     }
 }
 
-bool push_put_scan(struct buf *out, const struct plan *p, const bool *want, const struct eval *ev,
-                   struct expr_writer *out_writer, size_t *out_n)
+/* Writes how to decode the columns in `want`. Returns false if they are too many. */
+static bool put_layout(struct buf *out, const struct plan *p, const bool *want,
+                       const struct eval *ev, struct expr_writer *out_writer)
 {
     const struct table *t = p->scan.rte->table;
     uint16_t *names = arena_alloc(ev->mem, (t->n_columns + 1) * sizeof *names);
@@ -103,14 +104,40 @@ bool push_put_scan(struct buf *out, const struct plan *p, const bool *want, cons
     if (row_is_mixed(t, p->scan.index))
         put_levels(out, t);
     buf_put_varint(out, t->id);
-    if (!writes_plainly(ev->env) || !put_columns(out, p, want, names))
+    if (!put_columns(out, p, want, names))
         return false;
     put_index(out, &t->indexes[0], names);
     put_index(out, p->scan.index, names);
     *out_writer = (struct expr_writer){
         .out = out, .ev = ev, .slot = p->scan.rte->slot, .n = t->n_columns, .names = names};
+    return true;
+}
+
+bool push_put_scan(struct buf *out, const struct plan *p, const bool *want, const struct eval *ev,
+                   struct expr_writer *out_writer, size_t *out_n)
+{
+    if (!writes_plainly(ev->env) || !put_layout(out, p, want, ev, out_writer))
+        return false;
     *out_n = put_filters(out_writer, p);
     return true;
+}
+
+/* Writes a filter that only tells the rows of an interleaved table from those of the others. Its
+ * condition is TRUE, because the format requires one. */
+static bool put_table_filter(struct buf *out, const struct plan *p, const struct eval *ev)
+{
+    const struct bx always = {.kind = BX_CONST, .type = TYPE_BOOL, .konst = datum_bool(true)};
+    const bool *none = arena_zalloc(ev->mem, p->scan.rte->table->n_columns + 1);
+    struct expr_writer w;
+
+    buf_reset(out);
+    if (!put_layout(out, p, none, ev, &w))
+        return false;
+    buf_put_u8(out, 1);
+    if (!expr_put(&w, &always))
+        return false;
+    buf_put_u8(out, 0);
+    return out->len <= TXN_FILTER_MAX;
 }
 
 struct bytes push_pack(const struct plan *p, const struct eval *ev, struct arena *mem,
@@ -120,9 +147,11 @@ struct bytes push_pack(const struct plan *p, const struct eval *ev, struct arena
     struct bytes packed = {0};
     struct buf out = {0};
 
-    if (!push_put_scan(&out, p, p->scan.early_want, ev, &w, out_n) || out.len > TXN_FILTER_MAX)
+    if (p->scan.n_early == 0 || !push_put_scan(&out, p, p->scan.early_want, ev, &w, out_n) ||
+        out.len > TXN_FILTER_MAX)
         *out_n = 0;
-    if (*out_n > 0)
+    if (*out_n > 0 ||
+        (row_is_mixed(p->scan.rte->table, p->scan.index) && put_table_filter(&out, p, ev)))
         packed = arena_copy(mem, buf_bytes(&out));
     buf_fini(&out);
     return packed;
@@ -329,9 +358,24 @@ static bool wants(void *filter, struct bytes key, struct bytes value)
     return !has_time(filter, mono_now()) || pushed_ask(filter, key, value) != PUSHED_FAILS;
 }
 
+static bool skip_other_tables(void *filter, struct bytes key, struct buf *out_start,
+                              struct buf *out_end)
+{
+    const struct pushed *p = filter;
+
+    return row_foreign_span(&p->table, key, out_start, out_end);
+}
+
+static mvcc_skip_fn *skip_of(void *filter)
+{
+    const struct pushed *p = filter;
+
+    return p->table.has_inner ? skip_other_tables : NULL;
+}
+
 const struct txn_filters *push_filters(void)
 {
-    static const struct txn_filters filters = {open_pushed, wants, close_pushed};
+    static const struct txn_filters filters = {open_pushed, wants, close_pushed, skip_of};
 
     return &filters;
 }

@@ -19,7 +19,8 @@ enum {
     PUSH_MS = 20                       /* of work in one answer */
 };
 
-/* The first *out_n of the scan's filters, as many as can leave, into mem; empty: none can. `ev` has what stands still. */
+/* The first *out_n of the scan's filters, as many as can leave, into mem; empty: none can. `ev` has what stands still.
+ * A scan of an interleaved table gets a filter in any case, with which the leader skips the other tables. */
 struct bytes push_pack(const struct plan *scan, const struct eval *ev, struct arena *mem,
                        size_t *out_n);
 /* For the key space: what becomes of them on the other side. */

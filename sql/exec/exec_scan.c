@@ -380,6 +380,14 @@ static struct bytes early_packed(void *arg)
     return n->scan.packed;
 }
 
+static bool skip_other_tables(void *arg, struct bytes key, struct buf *out_start,
+                              struct buf *out_end)
+{
+    const struct node *n = arg;
+
+    return row_foreign_span(n->plan->scan.rte->table, key, out_start, out_end);
+}
+
 /* Made when a scan turns out to be long. */
 static struct bytes reducer_packed(void *arg)
 {
@@ -420,12 +428,14 @@ static enum status open_span(struct node *n, const struct span *s, struct err *e
                                  .read_ahead = n->scan.wanted == 0,
                                  .reducer_packed =
                                      n->scan.reduced_for != NULL ? reducer_packed : NULL};
+    bool mixed = row_is_mixed(p->scan.rte->table, p->scan.index);
 
-    if (p->scan.n_early > 0 || row_is_mixed(p->scan.rte->table, p->scan.index)) {
+    if (p->scan.n_early > 0 || mixed) {
         if (n->scan.early_mem == NULL)
             n->scan.early_mem = run_take(n->run);
         o.filter = early_filter;
-        o.filter_packed = p->scan.n_early > 0 ? early_packed : NULL;
+        o.filter_packed = early_packed;
+        o.skip = mixed ? skip_other_tables : NULL;
     }
     return txn_scan_open(n->run->o.txn, &o, &n->scan.scan, err);
 }

@@ -51,6 +51,14 @@ static bool is_sampled(void *arg, struct bytes key, struct bytes value)
     return key_hash(key) <= g->rate;
 }
 
+static bool skip_other_tables(void *arg, struct bytes key, struct buf *out_start,
+                              struct buf *out_end)
+{
+    const struct gatherer *g = arg;
+
+    return row_foreign_span(g->t, key, out_start, out_end);
+}
+
 static uint32_t width_of(const struct datum *v)
 {
     const struct type_ops *ops = type_ops(v->type);
@@ -137,7 +145,10 @@ static void evaluate(const struct gatherer *g, struct datum *slots, struct arena
 static enum status read_rows(struct gatherer *g, struct err *err)
 {
     const struct table *t = g->t;
-    struct txn_scan_options o = {.lock = TXN_LOCK_NONE, .filter = is_sampled, .filter_arg = g};
+    struct txn_scan_options o = {.lock = TXN_LOCK_NONE,
+                                 .filter = is_sampled,
+                                 .filter_arg = g,
+                                 .skip = row_is_mixed(t, t->indexes) ? skip_other_tables : NULL};
     struct buf start = {0}, end = {0};
     struct txn_scan *scan = NULL;
     struct bytes key, value;

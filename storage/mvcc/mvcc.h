@@ -68,6 +68,17 @@ enum status mvcc_get_many(struct engine *e, struct mvcc_item *items, size_t n, t
 /* Ranges of user keys: an empty start is the first user key, an empty end lies above all. Neither begins
  * with 0x00. */
 
+/* Returns true if the scan wants no key of a span that holds `key`, and appends the bounds of that
+ * span to the two empty buffers. Opens no cursor. */
+typedef bool mvcc_skip_fn(void *arg, struct bytes key, struct buf *out_start, struct buf *out_end);
+
+/* Lets a slice seek past spans of unwanted keys (V10, skip scan). */
+struct mvcc_skip {
+    mvcc_skip_fn *span; /* NULL: nothing is skipped */
+    void *arg;
+    uint64_t max_rows; /* nothing is skipped once the slice has delivered so many; 0: no limit */
+};
+
 /* One slice of a scan of [start, end) at t: calls row() for each live key in order (descending if
  * reverse) until it returns false (having had that row), the slice is over (max_rows, max_ns of work,
  * versions looked at), or the range is. key and value are borrowed for the call; row() opens no cursor.
@@ -81,6 +92,7 @@ struct mvcc_slice {
     int64_t max_ns;  /* 0: 2 ms; below 0: as long as it takes, for simulators */
     bool (*row)(void *arg, struct bytes key, tstamp ts, struct bytes value);
     void *arg;
+    struct mvcc_skip skip;
 };
 enum status mvcc_scan(struct engine *e, const struct mvcc_slice *slice, struct arena *mem,
                       bool *out_done, struct bytes *out_resume, struct mvcc_read *io_seen,

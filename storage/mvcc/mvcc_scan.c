@@ -159,6 +159,39 @@ static bool pass_deleted(struct scan *s, tstamp ts)
     return true;
 }
 
+/* V10. Returns true if the key in `at` lies in an unwanted span, from skip_start to skip_end. */
+static bool is_unwanted(struct scan *s)
+{
+    const struct mvcc_skip *skip = &s->slice->skip;
+
+    if (skip->span == NULL || (skip->max_rows != 0 && s->n_rows >= skip->max_rows))
+        return false;
+    s->skip_start.len = s->skip_end.len = 0;
+    /* The bounds are checked because they may derive from a filter that another node sent. */
+    return skip->span(skip->arg, scan_key(s), &s->skip_start, &s->skip_end) &&
+           bytes_cmp(buf_bytes(&s->skip_start), scan_key(s)) <= 0 &&
+           bytes_cmp(scan_key(s), buf_bytes(&s->skip_end)) < 0;
+}
+
+/* Forward: continues at skip_end. A short span is left by steps, which cost less than a seek. */
+static enum status skip_unwanted(struct scan *s, struct mvcc_version *v, struct err *err)
+{
+    struct bytes end = buf_bytes(&s->skip_end);
+    enum status st = ST_OK;
+
+    if (!mvcc_before_end(end, s->end))
+        return ST_NOTFOUND;
+    buf_assign(&s->at, end);
+    s->finished = true;
+    for (int step = 0; step <= MVCC_STEPS_MAX && bytes_cmp(v->key, end) < 0; step++) {
+        look(s);
+        TRY(step < MVCC_STEPS_MAX ? engine_next(s->c, err) : engine_seek(s->c, end, err));
+        TRY(mvcc_version(s->c, v, err));
+    }
+out:
+    return st;
+}
+
 /* ST_NOTFOUND: the range is exhausted. ST_OK: the slice is over. */
 static enum status scan_forward(struct scan *s, struct err *err)
 {
@@ -174,6 +207,10 @@ static enum status scan_forward(struct scan *s, struct err *err)
         begin_key(s, v.key);
         if (!v.tombstone || v.ts > s->slice->t) {
             end_run(s);
+            if (is_unwanted(s)) {
+                TRY(skip_unwanted(s, &v, err));
+                continue;
+            }
         } else if (pass_deleted(s, v.ts)) {
             buf_assign(&s->at, buf_bytes(&s->skip_end));
             s->finished = true;
@@ -237,7 +274,7 @@ out:
     return st;
 }
 
-/* Reverse: continues below the span that pass_deleted() has found. */
+/* Reverse: continues below skip_start. */
 static enum status skip_back(struct scan *s, struct mvcc_version *v, struct err *err)
 {
     enum status st = ST_OK;
@@ -251,10 +288,27 @@ out:
     return st;
 }
 
+/* Reverse: as skip_unwanted(), from a version below the key in `at`. */
+static enum status skip_unwanted_back(struct scan *s, struct mvcc_version *v, struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (int step = 0; bytes_cmp(v->key, buf_bytes(&s->skip_start)) >= 0; step++) {
+        look(s);
+        if (step == MVCC_STEPS_MAX)
+            return skip_back(s, v, err);
+        TRY(engine_prev(s->c, err));
+        TRY(version_below(s, v, err));
+    }
+out:
+    return st;
+}
+
 static enum status scan_reverse(struct scan *s, struct err *err)
 {
     enum status st;
     struct mvcc_version v;
+    bool deleted, unwanted;
 
     TRY(engine_seek_before(s->c, s->end, err));
     TRY(version_below(s, &v, err));
@@ -263,13 +317,17 @@ static enum status scan_reverse(struct scan *s, struct err *err)
         st = climb(s, &v, err);
         if (st != ST_OK && st != ST_NOTFOUND)
             goto out;
-        if (s->best.found)
+        deleted = s->best.found && s->best.tombstone && s->best.is_newest;
+        unwanted = !deleted && is_unwanted(s);
+        if (s->best.found && !unwanted)
             show(s, s->best.ts, s->best.tombstone, buf_bytes(&s->best.value));
         s->finished = true;
-        if (!s->best.found || !s->best.tombstone || !s->best.is_newest)
+        if (!deleted)
             end_run(s);
         else if (pass_deleted(s, s->best.ts) && st == ST_OK)
             st = skip_back(s, &v, err);
+        if (unwanted && st == ST_OK)
+            st = skip_unwanted_back(s, &v, err);
         TRY(st);
     }
 out:

@@ -329,6 +329,7 @@ struct profile {
     uint32_t cluster_version; /* 0: the latest */
     bool splits_under_locks;  /* most splits carry locks (T31) */
     bool references;          /* writers of one key lock another, as for a foreign key (T30) */
+    bool skip_scans;          /* half of the scans seek past some keys (V10) */
     int64_t lease_ns; /* all that goes wrong lasts in proportion: short leases see more of it */
     double loss, duplicate, reorder, late;
     int64_t delay_min_ns, delay_max_ns;

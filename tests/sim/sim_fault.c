@@ -98,6 +98,7 @@ void fault_profile(struct world *w)
     if (w->o.seed % 8 == 6 && w->o.mutant.storage == 0 && w->o.mutant.txn == 0)
         p->cluster_version = VERSION_OLDEST;
     p->references = w->o.seed % 5 == 2 && w->o.mutant.storage == 0 && w->o.mutant.txn == 0;
+    p->skip_scans = w->o.seed % 3 == 0 && w->o.mutant.storage == 0 && w->o.mutant.txn == 0;
     choose_limits(w);
     choose_merges(w);
     suit_mutant(w);

@@ -150,12 +150,33 @@ out:
     return st;
 }
 
+/* V10: the keys that a skip scan does not want. */
+static bool is_skipped(uint32_t key)
+{
+    return key == 2 || key == 3;
+}
+
+static bool is_not_skipped(void *arg, struct bytes key, struct bytes value)
+{
+    (void)arg;
+    (void)value;
+    return !is_skipped((uint32_t)(key.ptr[0] - 'a'));
+}
+
+static bool skipped_span(void *arg, struct bytes key, struct buf *out_start, struct buf *out_end)
+{
+    buf_put_u8(out_start, 'c');
+    buf_put_u8(out_end, 'e');
+    return !is_not_skipped(arg, key, key);
+}
+
 /* Keys that the scan passed without a row, from *next to the one that it has come to. */
 static void see_gap(struct session *s, const struct txn_scan_options *o, uint32_t *next,
                     uint32_t to)
 {
     for (; *next != to; *next += o->reverse ? -1u : 1u)
-        see(s, *next, 0);
+        if (o->skip == NULL || !is_skipped(*next))
+            see(s, *next, 0);
 }
 
 /* T29: the scan that follows, the span below it, and keys that later reads may ask for. */
@@ -192,6 +213,10 @@ static enum status scan(struct session *s, struct txn *t, struct err *err)
     uint64_t n = 0;
     enum status st;
 
+    if (s->world->prof.skip_scans && rng_chance(r, 0.5)) {
+        o.filter = is_not_skipped;
+        o.skip = skipped_span;
+    }
     if (rng_chance(r, 0.2))
         TRY(prefetch(s, t, &o, err));
     TRY(txn_scan_open(t, &o, &sc, err));

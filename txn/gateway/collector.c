@@ -35,6 +35,13 @@ size_t collector_max_rows(const struct collector *c)
     return c->reducer != NULL ? REQUEST_SIFT_ROWS : c->rq->max_rows;
 }
 
+struct mvcc_skip collector_skip(const struct collector *c)
+{
+    const struct request *rq = c->rq;
+
+    return (struct mvcc_skip){.span = rq->skip, .arg = rq->filter_arg, .max_rows = rq->limit};
+}
+
 bool collector_goes_on(const struct collector *c, const struct tablet_range *tablet)
 {
     return c->reducer != NULL && c->rq->mode == 0 && !c->full && !c->a->done &&

@@ -28,6 +28,9 @@ void collector_open(struct collector *c, const struct request *rq, struct answer
 bool collector_row(void *arg, struct bytes key, tstamp ts, struct bytes value);
 /* For mvcc_slice.max_rows. */
 size_t collector_max_rows(const struct collector *c);
+/* Returns mvcc_slice.skip. A limited scan skips only until it has its rows, so that it locks no
+ * span of unwanted keys that lies beyond them. */
+struct mvcc_skip collector_skip(const struct collector *c);
 /* The engine's slice is over: should the next one go into the same answer? Not under locks, which are taken once for a request. */
 bool collector_goes_on(const struct collector *c, const struct tablet_range *tablet);
 /* Adds the summary, if there is a reducer. */

@@ -26,12 +26,14 @@ struct lane {
     bool cancel;       /* at once: txn_options.cancel */
     struct waker over;
     struct txn_space *s;
+    bool skips;    /* the scan is a skip scan */
     bool here;     /* this node has a replica: the lane takes one of its processors */
     struct txn *t; /* owned until it has read */
     struct admission_claim claim;
     struct arena mem;
     struct bytes start, end, packed_filter, packed_reducer; /* in mem */
     void *filter;                                           /* opened for one slice; or NULL */
+    mvcc_skip_fn *skip;                                     /* of `filter`; or NULL */
     struct answer got; /* resume is empty until a slice was read */
     group_id tablet;
     unsigned n_calls;
@@ -53,6 +55,13 @@ static bool ask_filter(void *arg, struct bytes key, struct bytes value)
     struct lane *l = arg;
 
     return l->filter == NULL || l->s->o.filters->wants(l->filter, key, value);
+}
+
+static bool ask_skip(void *arg, struct bytes key, struct buf *out_start, struct buf *out_end)
+{
+    struct lane *l = arg;
+
+    return l->skip != NULL && l->skip(l->filter, key, out_start, out_end);
 }
 
 static struct bytes packed_filter(void *arg)
@@ -82,6 +91,7 @@ static bool read_slice(struct lane *l, struct txn_scan *sc)
     enum status st;
 
     l->filter = known == NULL || l->packed_filter.len == 0 ? NULL : known->open(l->packed_filter);
+    l->skip = l->filter != NULL && known->skip_of != NULL ? known->skip_of(l->filter) : NULL;
     st = txn_scan_slice(sc, &a, &err);
     if (l->filter != NULL)
         known->close(l->filter);
@@ -104,6 +114,7 @@ static void read_tablet(struct lane *l)
                                  .end = l->end,
                                  .filter = ask_filter,
                                  .filter_arg = l,
+                                 .skip = l->skips ? ask_skip : NULL,
                                  .filter_packed = l->packed_filter.len > 0 ? packed_filter : NULL,
                                  .reducer_packed = packed_reducer};
     struct txn_scan *sc;
@@ -157,6 +168,7 @@ static struct lane *lane_start(struct txn *owner, const struct read_ahead_scan *
     l->s = owner->s;
     l->claim.cancel = &l->cancel;
     l->here = here;
+    l->skips = scan->skips;
     l->refs = 2;
     arena_init(&l->mem, 0);
     l->start = arena_copy(&l->mem, scan->start);

@@ -19,13 +19,14 @@ struct txn_scan {
     bool reverse;
     bool (*filter)(void *arg, struct bytes key, struct bytes value);
     void *filter_arg;
+    mvcc_skip_fn *skip;
     struct bytes (*filter_packed)(void *arg);  /* NULL once a leader does not know it */
     struct bytes (*reducer_packed)(void *arg); /* NULL once no more summaries are asked for */
     bool may_read_ahead;
     bool is_long;   /* its first slice has not answered it */
     bool is_costly; /* a tablet took more than one slice, or a message */
     struct read_ahead ahead;
-    uint64_t limit;
+    uint64_t limit; /* of a skip scan: what is left of it, at least 1 */
     uint32_t slice_rows;
     /* Committed rows, a slice at a time. */
     struct buf start, end; /* what is not fetched yet */
@@ -118,6 +119,7 @@ enum status txn_scan_open(struct txn *t, const struct txn_scan_options *o, struc
     sc->reverse = o->reverse;
     sc->filter = o->filter;
     sc->filter_arg = o->filter_arg;
+    sc->skip = o->skip;
     sc->filter_packed = o->filter_packed;
     sc->limit = o->limit;
     sc->slice_rows =
@@ -187,7 +189,8 @@ static enum status slice_from_replica(struct txn_scan *sc, struct group *g, stru
                                .max_rows = collector_max_rows(c),
                                .max_ns = txn_slice_ns(t->s->o.hand),
                                .row = collector_row,
-                               .arg = c};
+                               .arg = c,
+                               .skip = collector_skip(c)};
     struct answer *a = &sc->op.a;
     enum status st;
 
@@ -293,6 +296,7 @@ static void fill_request(struct txn_scan *sc)
     rq->max_rows = sc->slice_rows;
     rq->filter = sc->filter;
     rq->filter_arg = sc->filter_arg;
+    rq->skip = sc->skip;
     rq->filter_packed = sc->filter_packed;
     rq->reducers = sc->t->s->o.reducers;
     if (sc->is_long && sc->reducer_packed != NULL)
@@ -307,7 +311,8 @@ static bool take_read_ahead(struct txn_scan *sc)
                                    .end = rq->end,
                                    .reducer = rq->reducer,
                                    .filter_packed = rq->filter_packed,
-                                   .filter_arg = rq->filter_arg};
+                                   .filter_arg = rq->filter_arg,
+                                   .skips = rq->skip != NULL};
     struct answer *a = &sc->op.a;
     size_t kept = 0;
 
@@ -397,6 +402,8 @@ static enum status fetch(struct txn_scan *sc, struct err *err)
         note_cost(sc);
         buf_assign(bound, a->resume);
     }
+    if (sc->skip != NULL && sc->limit != 0)
+        sc->limit = sc->limit > a->n_rows ? sc->limit - a->n_rows : 1;
     /* It wanted more than it said: larger slices cost less. */
     sc->slice_rows =
         sc->slice_rows * 2 < REQUEST_SLICE_ROWS ? sc->slice_rows * 2 : REQUEST_SLICE_ROWS;

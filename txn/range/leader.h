@@ -205,6 +205,7 @@ struct leader_scan {
     /* Called for each row; false ends the slice. Rows of a call that fails or parks are void. */
     bool (*row)(void *arg, struct bytes key, tstamp ts, struct bytes value);
     void *arg;
+    struct mvcc_skip skip;
 };
 enum status leader_locked_scan(struct leader *l, struct leader_ref *ref,
                                const struct leader_scan *scan, enum lock_mode mode,

@@ -317,7 +317,8 @@ static enum status reach(struct leader *l, const struct leader_scan *scan, struc
                               .t = TSTAMP_MAX,
                               .max_rows = scan->max_rows,
                               .max_ns = txn_slice_ns(l->o.hand),
-                              .row = count_row};
+                              .row = count_row,
+                              .skip = scan->skip};
     struct bytes resume;
     bool done;
     enum status st = ST_OK;
@@ -375,7 +376,8 @@ static enum status locked_slice(struct leader *l, struct leader_ref *ref,
                                .max_rows = scan->max_rows,
                                .max_ns = txn_slice_ns(l->o.hand),
                                .row = scan->row,
-                               .arg = scan->arg};
+                               .arg = scan->arg,
+                               .skip = scan->skip};
     bool done;
     enum status st = ST_OK;
 
@@ -687,7 +689,8 @@ enum status leader_scan_at(struct leader *l, const struct leader_scan *scan, tst
                                .max_rows = scan->max_rows,
                                .max_ns = txn_slice_ns(l->o.hand),
                                .row = scan->row,
-                               .arg = scan->arg};
+                               .arg = scan->arg,
+                               .skip = scan->skip};
     const struct read_start began = start_read(l);
     enum status st;
 

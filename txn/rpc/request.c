@@ -169,6 +169,7 @@ static enum status run_scan(struct leader *l, struct request *rq, struct answer 
 
     collector_open(&c, rq, a);
     scan.max_rows = collector_max_rows(&c);
+    scan.skip = collector_skip(&c);
     while ((st = scan_slice(l, rq, &scan, a, w, err)) == ST_OK && !w->parked &&
            collector_goes_on(&c, leader_range(l)))
         scan.start = a->resume;

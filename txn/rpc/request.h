@@ -55,6 +55,7 @@ struct request {
     /* SCAN: as in txn.h. The gateway asks it of what comes, too. */
     bool (*filter)(void *arg, struct bytes key, struct bytes value);
     void *filter_arg;
+    mvcc_skip_fn *skip;
     struct bytes (*filter_packed)(void *arg);
     struct bytes packed;                 /* as it came from another node */
     struct bytes reducer;                /* SCAN: packed; empty: rows come one by one */

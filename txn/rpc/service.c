@@ -121,13 +121,6 @@ static void on_woken(void *arg)
 
 /* Requests. */
 
-static bool ask_filter(void *arg, struct bytes key, struct bytes value)
-{
-    struct served *x = arg;
-
-    return x->v->s->o.filters->wants(x->filter, key, value);
-}
-
 /* A scan's filter runs here as it would at the gateway's own leader. Rows that do not pass cost no message: more of them are looked at for one answer, but
  * where that would lock more. */
 static enum status open_filter(struct served *x, struct err *err)
@@ -141,8 +134,9 @@ static enum status open_filter(struct served *x, struct err *err)
     if (x->filter == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "node %u does not support the scan's pushed-down filter", x->v->s->o.node);
-    rq->filter = ask_filter;
-    rq->filter_arg = x;
+    rq->filter = known->wants;
+    rq->filter_arg = x->filter;
+    rq->skip = known->skip_of != NULL ? known->skip_of(x->filter) : NULL;
     if (rq->max_rows == REQUEST_SLICE_ROWS && (rq->mode == 0 || rq->limit == 0))
         rq->max_rows = REQUEST_SIFT_ROWS;
     return ST_OK;

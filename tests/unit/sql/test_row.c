@@ -487,6 +487,17 @@ static void row_of_interleaved_table_lies_behind_its_parent(void **state)
         assert_int_equal(row_inner(&parent, buf_bytes(&keys[i]), &in), i % 3 != 0);
         assert_true(i % 3 == 0 || (in.table == 300 && in.index == 1));
     }
+    for (size_t i = 0; i < 8; i++) { /* a foreign span holds its key, and no row of the table */
+        const struct table *t = i < 4 ? &parent : &child;
+        bool foreign = row_foreign_span(t, buf_bytes(&keys[i % 4]), &start, &end);
+
+        assert_int_equal(foreign, !row_is_of(t, buf_bytes(&keys[i % 4])));
+        for (size_t k = 0; foreign && k < 4; k++)
+            assert_int_equal(bytes_cmp(buf_bytes(&start), buf_bytes(&keys[k])) <= 0 &&
+                                 bytes_cmp(buf_bytes(&keys[k]), buf_bytes(&end)) < 0,
+                             t == &parent ? k % 3 != 0 : k == i % 4);
+        start.len = end.len = 0;
+    }
     row_value(&f->value, &child, &indexes[0], f->row);
     assert_int_equal(row_decode(&child, &indexes[0], buf_bytes(&keys[1]), buf_bytes(&f->value), all,
                                 slots, &f->mem, NULL),

@@ -32,7 +32,32 @@ static struct bytes pack_even(void *arg)
     return bytes_str("even");
 }
 
-static const struct txn_filters filters = {open_even, only_even, close_even};
+static const struct txn_filters filters = {open_even, only_even, close_even, NULL};
+
+/* The filter of skip scans wants every hundredth key, "k00100" and so on. */
+static bool is_hundredth(void *arg, struct bytes key, struct bytes value)
+{
+    (void)arg;
+    (void)value;
+    return key.ptr[4] == '0' && key.ptr[5] == '0';
+}
+
+static bool span_between(void *arg, struct bytes key, struct buf *out_start, struct buf *out_end)
+{
+    buf_put(out_start, key.ptr, 4);
+    buf_put(out_start, "01", 2);
+    buf_put(out_end, key.ptr, 4);
+    buf_put_u8(out_end, '9' + 1);
+    return !is_hundredth(arg, key, key);
+}
+
+static mvcc_skip_fn *skip_of_hundredth(void *filter)
+{
+    (void)filter;
+    return span_between;
+}
+
+static const struct txn_filters skipping = {open_even, is_hundredth, close_even, skip_of_hundredth};
 
 static int open_world(void **state)
 {
@@ -41,6 +66,13 @@ static int open_world(void **state)
     for (size_t i = 0; i < WORLD_NODES; i++)
         world_space(&w, i)->o.filters = &filters;
     return 0;
+}
+
+/* For a test that counts versions, and so must not meet those of earlier tests. */
+static int reopen_world(void **state)
+{
+    world_close(&w);
+    return open_world(state);
 }
 
 struct model {
@@ -479,6 +511,73 @@ static void leader_elsewhere_sends_what_passes(void **state)
     is_known = true;
 }
 
+/* Scans the first 1000 keys for n_rows hundredths, and checks how many versions that examined. */
+static void skip_scan(struct txn *t, struct txn_scan_options o, unsigned n_rows)
+{
+    struct txn_scan *sc;
+    struct bytes k, v;
+    struct err err;
+    char key[16];
+
+    o.end = bytes_str("k01000");
+    o.filter = is_hundredth;
+    o.filter_packed = pack_even;
+    o.skip = span_between;
+    must(txn_scan_open(t, &o, &sc, &err), &err);
+    for (unsigned i = 0; i < n_rows; i++) {
+        must(txn_scan_next(sc, &k, &v, &err), &err);
+        key_of(100 * (o.reverse ? 9 - i : i), key);
+        assert_true(bytes_eq(k, bytes_str(key)));
+    }
+    if (o.limit == 0)
+        assert_int_equal(txn_scan_next(sc, &k, &v, &err), ST_NOTFOUND);
+    txn_scan_close(sc);
+    assert_in_range(t->seen.n_versions, n_rows, 40 * n_rows);
+}
+
+static bool is_locked(struct txn_space *s, const char *key)
+{
+    bool cancel = true; /* an operation that would have to wait ends */
+    struct txn_options o = {.mode = TXN_READ_WRITE, .cancel = &cancel};
+    char got[VALUE_MAX + 300];
+    struct txn *t;
+    struct err err;
+    enum status st;
+
+    must(txn_begin(s, &o, &t, &err), &err);
+    st = get_str(t, key, TXN_LOCK_EXCLUSIVE, got, sizeof got);
+    txn_free(t);
+    return st == ST_REJECT;
+}
+
+static void skip_scan_seeks_past_spans_and_locks_them(void **state)
+{
+    struct txn_space *leader = world_space(&w, world_leader(&w));
+
+    (void)state;
+    is_known = true;
+    for (size_t i = 0; i < WORLD_NODES; i++)
+        world_space(&w, i)->o.filters = &skipping;
+    fill(leader, 1000);
+    for (size_t i = 0; i < 2 * WORLD_NODES; i++) {
+        struct txn_space *gateway = world_space(&w, i / 2);
+        struct txn_scan_options o = {.reverse = i % 2 == 1};
+        struct txn *t = begin_ro(gateway, 0);
+
+        skip_scan(t, o, 10);
+        txn_free(t);
+        t = begin_rw(gateway);
+        o.lock = TXN_LOCK_EXCLUSIVE;
+        o.limit = 3;
+        skip_scan(t, o, 3);
+        assert_true(is_locked(leader, o.reverse ? "k00750" : "k00150"));
+        assert_false(is_locked(leader, o.reverse ? "k00699" : "k00201"));
+        txn_free(t);
+    }
+    for (size_t i = 0; i < WORLD_NODES; i++)
+        world_space(&w, i)->o.filters = &filters;
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -492,6 +591,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(savepoint_brings_back_all_keys, spill_writes, keep_writes),
         cmocka_unit_test(limited_scan_locks_what_it_read),
         cmocka_unit_test(leader_elsewhere_sends_what_passes),
+        cmocka_unit_test_setup_teardown(skip_scan_seeks_past_spans_and_locks_them, reopen_world,
+                                        NULL),
     };
 
     return cmocka_run_group_tests(tests, open_world, world_down);
