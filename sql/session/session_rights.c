@@ -298,6 +298,28 @@ static struct held held_on_parameters(const struct catalog *c, uint32_t role)
     return (struct held){all, held, held};
 }
 
+/* A session's catalog has only its own database. Returns false if no other has this name. */
+static bool held_on_other_database(const struct session *s, const char *name, uint32_t role,
+                                   struct held *out)
+{
+    struct catalog *all;
+    uint32_t id;
+
+    if (name == NULL || strcmp(name, rights_database(s->who.by).name) == 0)
+        return false;
+    all = catalog_cache_last(s->db->cache);
+    id = all != NULL ? catalog_database(all, name) : 0;
+    if (id != 0) {
+        struct object o =
+            id == CATALOG_THE_DATABASE ? rights_database(all) : *catalog_object_by_id(all, id);
+
+        *out = (struct held){rights_of_kind(o.kind), rights_held(all, role, &o, false),
+                             rights_held(all, role, &o, true)};
+    }
+    catalog_unref(all);
+    return id != 0;
+}
+
 static enum status find_held(struct session *s, const struct func_claim *q, uint32_t role,
                              struct arena *mem, struct held *out, struct err *err)
 {
@@ -316,6 +338,8 @@ static enum status find_held(struct session *s, const struct func_claim *q, uint
         *out = held_on_parameters(s->who.by, role);
         return ST_OK;
     }
+    if (q->on == CLAIM_DATABASE && held_on_other_database(s, name_of(&q->object, mem), role, out))
+        return ST_OK;
     if (q->on == CLAIM_DATABASE)
         TRY(find_database(s, name_of(&q->object, mem), &o, err));
     else if (q->on == CLAIM_SCHEMA)
