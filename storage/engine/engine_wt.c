@@ -917,7 +917,8 @@ static enum status open_connection(struct wt_engine *e, const struct engine_opti
                                    struct err *err)
 {
     struct opening opening = {.engine = e, .options = o, .err = err};
-    const struct engine_wt_files env = {.reserve = e->base.reserve,
+    const struct engine_wt_files env = {.dir_fd = e->dir_fd,
+                                        .reserve = e->base.reserve,
                                         .mark = e->mark,
                                         .damage = &e->damage,
                                         .on_locked = check_before_recovery,

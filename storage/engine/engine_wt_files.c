@@ -296,6 +296,26 @@ static int file_truncate(WT_FILE_HANDLE *fh, WT_SESSION *ws, wt_off_t size)
 
 /* -- names -- */
 
+/* Returns ESTALE if the path no longer leads to the store's directory. After that was removed or
+ * renamed, the path may belong to another store, whose files must not be touched. */
+static int check_directory(WT_FILE_SYSTEM *fs, const char *dir)
+{
+    struct stat own, found;
+
+    if (fstat(env_of(fs)->dir_fd, &own) != 0 || stat(dir, &found) != 0)
+        return errno == ENOENT ? ESTALE : errno;
+    return own.st_dev == found.st_dev && own.st_ino == found.st_ino ? 0 : ESTALE;
+}
+
+static int check_above(WT_FILE_SYSTEM *fs, const char *name)
+{
+    char *copy = xstrdup(name);
+    int rc = check_directory(fs, dirname(copy));
+
+    free(copy);
+    return rc;
+}
+
 /* What was made, renamed or removed in the directory above is durable. */
 static int sync_above(const char *name)
 {
@@ -332,9 +352,13 @@ static bool ends_with(const char *text, const char *suffix)
 static int fs_open(WT_FILE_SYSTEM *fs, WT_SESSION *ws, const char *name, WT_FS_OPEN_FILE_TYPE type,
                    uint32_t flags, WT_FILE_HANDLE **out)
 {
-    struct file *f = xcalloc(1, sizeof *f);
-    int rc = 0;
+    int rc =
+        type == WT_FS_OPEN_FILE_TYPE_DIRECTORY ? check_directory(fs, name) : check_above(fs, name);
+    struct file *f;
 
+    if (rc != 0)
+        return rc;
+    f = xcalloc(1, sizeof *f);
     f->fh = (WT_FILE_HANDLE){.file_system = fs,
                              .name = xstrdup(name),
                              .close = file_close,
@@ -393,8 +417,11 @@ static int fs_size(WT_FILE_SYSTEM *fs, WT_SESSION *ws, const char *name, wt_off_
 
 static int fs_remove(WT_FILE_SYSTEM *fs, WT_SESSION *ws, const char *name, uint32_t flags)
 {
-    (void)fs;
+    int rc = check_above(fs, name);
+
     (void)ws;
+    if (rc != 0)
+        return rc;
     if (unlink(name) != 0)
         return errno;
     return (flags & WT_FS_DURABLE) != 0 ? sync_above(name) : 0;
@@ -403,7 +430,11 @@ static int fs_remove(WT_FILE_SYSTEM *fs, WT_SESSION *ws, const char *name, uint3
 static int fs_rename(WT_FILE_SYSTEM *fs, WT_SESSION *ws, const char *from, const char *to,
                      uint32_t flags)
 {
+    int rc = check_above(fs, from);
+
     (void)ws;
+    if (rc != 0)
+        return rc;
     while (rename(from, to) != 0)
         if (!again(fs, NAME_BYTES))
             return errno;
@@ -456,9 +487,10 @@ static int list(const char *dir, const char *prefix, uint32_t max, char ***out, 
 static int fs_list(WT_FILE_SYSTEM *fs, WT_SESSION *ws, const char *dir, const char *prefix,
                    char ***out, uint32_t *out_n)
 {
-    (void)fs;
+    int rc = check_directory(fs, dir);
+
     (void)ws;
-    return list(dir, prefix, UINT32_MAX, out, out_n);
+    return rc != 0 ? rc : list(dir, prefix, UINT32_MAX, out, out_n);
 }
 
 static int fs_list_single(WT_FILE_SYSTEM *fs, WT_SESSION *ws, const char *dir, const char *prefix,

@@ -15,6 +15,7 @@
 
 /* The reserve, the mark and the damage are borrowed until the connection is closed. */
 struct engine_wt_files {
+    int dir_fd; /* borrowed: the store's directory, as it was opened */
     struct reserve *reserve;
     struct log_mark *mark;
     struct damage *damage;

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -271,6 +272,17 @@ int cmd_start(int argc, char **argv)
                       : exec_server(argv[0], n - 1, argv + 1);
 }
 
+/* A process that has a store open holds a lock on its directory. */
+static bool is_store_open(const char *path)
+{
+    int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    bool is_open = fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+
+    if (fd >= 0)
+        (void)close(fd); /* nothing was written through it */
+    return is_open;
+}
+
 static enum status stop_server(const char *path, struct err *err)
 {
     struct embedded_dir *d = NULL;
@@ -282,6 +294,9 @@ static enum status stop_server(const char *path, struct err *err)
                        "\"%s\" is not an embedded database that this user can open", path);
     TRY(embedded_dir_open(path, &d, err));
     server = embedded_holder(d, EMBEDDED_SERVER);
+    if (!server.held && is_store_open(path))
+        TRY(err_set(err, ST_REJECT, SQLSTATE_OBJECT_IN_USE,
+                    "\"%s\" runs as an ordinary node; stop its meridiand with SIGTERM", path));
     if (server.held && (server.pid == 0 || (kill(server.pid, SIGTERM) != 0 && errno != ESRCH)))
         TRY(err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
                     "the server of \"%s\" runs in another container, or as another user", path));
