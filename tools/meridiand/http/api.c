@@ -88,6 +88,8 @@ static enum status run_statement(const struct http_node *node, const struct http
     TRY(session_set(s, "statement_timeout", statement_timeout, err));
     result.env = session_env(s);
     st = session_run(s, statement, &sink, err);
+    if (st != ST_OK && strcmp(err->sqlstate, SQLSTATE_QUERY_CANCELED) == 0)
+        (void)err_hint(err, "A majority may be lost. /api/v1/problems does not need one.");
 out:
     session_close(s);
     return st;
