@@ -11,6 +11,7 @@
 #include "storage/mvcc/mvcc_dead.h"
 #include "storage/mvcc/mvcc_keep.h"
 #include "storage/protected_history.h"
+#include "storage/reclaim.h"
 #include "storage/store_int.h"
 
 enum {
@@ -24,6 +25,7 @@ enum {
     ELECTION_S = 5,       /* an election that can succeed takes less */
     PHASES = 5,           /* of the time between two checkpoints */
     KEEP_BYTES = 64 * 1024 * 1024, /* of the log's end are enough, however few slots that is */
+    TAIL_QUIET_S = 30,             /* without writes, after which the log's end is not kept */
     LAG_MARKS = 32                 /* how finely bytes of log are known by slot */
 };
 
@@ -46,6 +48,8 @@ struct maintenance {
     bool forgotten; /* then: its log is gone */
     struct mark *marks; /* owned; oldest first, no more than LAG_MARKS */
     size_t n_marks, cap_marks;
+    struct log_tail tail;
+    bool frees_tail; /* the released tail is yet to be dropped */
     /* Removal of old versions. */
     bool collecting;
     struct horizons *pass; /* owned; of this pass, or of the last one */
@@ -80,6 +84,7 @@ struct upkeep {
     struct group *walked;
     bool walking; /* some tablet's size is to be found out */
     struct group_scan scan;
+    struct compactor compactor;
     struct arena keeps_mem;
     struct keeps keeps; /* how long histories are, when last looked; at NULL: not known */
     int64_t keeps_mono;
@@ -191,6 +196,24 @@ static bool anything_new(struct upkeep *u)
     return is;
 }
 
+/* E9. Follows a periodic checkpoint, so an idle store never gets here. */
+static void compact_files(struct upkeep *u)
+{
+    bool more = false;
+    enum status st;
+    struct err err;
+
+    if (store_read_only(u->store) || !store_has_reserve(u->store))
+        return; /* moving pages takes space first */
+    pthread_mutex_lock(&u->checkpoint_mu);
+    st = compactor_run(&u->compactor, u->store->engine, u->store->o.log, &more, &err);
+    pthread_mutex_unlock(&u->checkpoint_mu);
+    if (st != ST_OK)
+        judge(u, st, &err);
+    if (more && atomic_load(&u->wanted) <= atomic_load(&u->begun))
+        atomic_store(&u->wanted, atomic_load(&u->begun) + 1);
+}
+
 static void checkpoint_if_due(struct upkeep *u)
 {
     const struct store_options *o = &u->store->o;
@@ -213,6 +236,8 @@ static void checkpoint_if_due(struct upkeep *u)
     pthread_mutex_unlock(&u->checkpoint_mu);
     if (by_time || by_bytes || was_full)
         judge(u, st, &err);
+    if (by_time && !hurries && st == ST_OK)
+        compact_files(u);
 }
 
 static slot_no least(slot_no a, slot_no b)
@@ -304,7 +329,19 @@ static slot_no keep_bound(struct upkeep *u, struct group *g, const struct mainte
     slot_no keep = u->store->o.keep_slots, last = atomic_load(&g->last);
     slot_no bound = slot_before(c, atomic_load(&g->bytes_logged), KEEP_BYTES);
 
+    bound = most(bound, c->tail.released.slot);
     return most(most(bound, last > keep ? last - keep : 0), unwanted_bound(u, g));
+}
+
+/* E9: the log of a burst of writes is not kept once the group has become quiet. */
+static void release_tail(struct upkeep *u, struct group *g, struct maintenance *c)
+{
+    struct log_position end = {atomic_load(&g->last), atomic_load(&g->bytes_logged)};
+
+    if (!log_tail_observe(&c->tail, end, store_mono(u->store), TAIL_QUIET_S * (int64_t)NS_PER_S))
+        return;
+    c->frees_tail = true;
+    want_room(u); /* the log is cut only behind two checkpoints */
 }
 
 /* Asks the worker to let Paxos forget; once it has, the rows go. */
@@ -321,9 +358,11 @@ static void drop_head(struct upkeep *u, struct group *g)
         if (st != ST_OK)
             return;
         c->dropped = agreed;
-        if (store_read_only(u->store))
+        if (store_read_only(u->store) || c->frees_tail)
             want_room(u);
+        c->frees_tail = c->frees_tail && agreed < c->tail.released.slot;
     }
+    release_tail(u, g, c);
     pthread_mutex_lock(&u->checkpoint_mu);
     upto = c->before;
     pthread_mutex_unlock(&u->checkpoint_mu);

@@ -275,6 +275,23 @@ out:
     return note_failure(e, st);
 }
 
+struct engine_file engine_file_size(struct engine *e, enum engine_table t)
+{
+    return e->ops->file_size != NULL ? e->ops->file_size(e, t) : (struct engine_file){0};
+}
+
+enum status engine_compact(struct engine *e, enum engine_table t, struct err *err)
+{
+    enum status st;
+
+    if (e->ops->compact == NULL || atomic_load(&e->failed))
+        return ST_OK;
+    st = e->ops->compact(e, t, err);
+    if (st == ST_FATAL)
+        atomic_store(&e->failed, true); /* E4 */
+    return st;
+}
+
 void engine_sync_log_mark(struct engine *e)
 {
     if (e->ops->sync_log_mark != NULL)

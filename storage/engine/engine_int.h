@@ -11,6 +11,7 @@
 #include <stdatomic.h>
 
 #include "storage/engine/engine.h"
+#include "storage/engine/engine_compact.h"
 #include "storage/engine/voids.h"
 
 enum engine_move { ENGINE_SEEK, ENGINE_SEEK_BEFORE, ENGINE_NEXT, ENGINE_PREV };
@@ -51,6 +52,9 @@ struct engine_ops {
     void (*stats)(struct engine *e, struct engine_stats *out);
     /* Bytes of DATA's file that can be used again. Asked only where there is a reserve. */
     uint64_t (*reusable)(struct engine *e);
+    /* Both are NULL if the engine has no files. */
+    struct engine_file (*file_size)(struct engine *e, enum engine_table t);
+    enum status (*compact)(struct engine *e, enum engine_table t, struct err *err);
 };
 
 /* Transactions that ended, kept with their buffers for the next ones: one for each thread that usually commits. */

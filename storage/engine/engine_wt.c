@@ -744,23 +744,45 @@ static void wt_stats(struct engine *base, struct engine_stats *out)
     pthread_mutex_unlock(&e->look_mu);
 }
 
-/* 0 if it cannot be told. */
-static uint64_t wt_reusable(struct engine *base)
+static struct engine_file wt_file_size(struct engine *base, enum engine_table t)
 {
     struct wt_engine *e = wt(base);
     WT_SESSION *ws = e->statistics->session;
     WT_CURSOR *c;
     char uri[64];
-    uint64_t bytes = 0;
+    struct engine_file file = {0};
 
-    (void)snprintf(uri, sizeof uri, "statistics:%s", uris[ENGINE_DATA]);
+    (void)snprintf(uri, sizeof uri, "statistics:%s", uris[t]);
     pthread_mutex_lock(&e->look_mu);
     if (ws->open_cursor(ws, uri, NULL, "statistics=(fast)", &c) == 0) {
-        bytes = statistic(c, WT_STAT_DSRC_BLOCK_REUSE_BYTES);
+        file.bytes = statistic(c, WT_STAT_DSRC_BLOCK_SIZE);
+        file.free_bytes = statistic(c, WT_STAT_DSRC_BLOCK_REUSE_BYTES);
         (void)c->close(c); /* holds nothing */
     }
     pthread_mutex_unlock(&e->look_mu);
-    return bytes;
+    return file;
+}
+
+/* 0 if it cannot be told. */
+static uint64_t wt_reusable(struct engine *base)
+{
+    return wt_file_size(base, ENGINE_DATA).free_bytes;
+}
+
+/* The library's compaction takes no exclusive handle and checkpoints all tables together (E6). */
+static enum status wt_compact(struct engine *base, enum engine_table t, struct err *err)
+{
+    struct wt_engine *e = wt(base);
+    int ret;
+
+    pthread_mutex_lock(&e->upkeep_mu);
+    atomic_store(&e->in_checkpoint, true);
+    ret = e->upkeep->compact(e->upkeep, uris[t], "timeout=2");
+    atomic_store(&e->in_checkpoint, false);
+    pthread_mutex_unlock(&e->upkeep_mu);
+    if (ret == 0 || ret == ETIMEDOUT || ret == EBUSY) /* EBUSY: the cache is under pressure */
+        return ST_OK;
+    return wt_raise(e, ret, "compact", err);
 }
 
 /* Closing the connection closes its sessions and cursors, and checkpoints unless it has panicked. */
@@ -800,6 +822,8 @@ static const struct engine_ops wt_ops = {
     .meta_write = wt_meta_write,
     .stats = wt_stats,
     .reusable = wt_reusable,
+    .file_size = wt_file_size,
+    .compact = wt_compact,
 };
 
 /* -- opening -- */
