@@ -90,6 +90,21 @@ static enum status merge_when_free(struct session *s, struct bytes at,
     }
 }
 
+/* The transaction layer words a wait that reaches its deadline for jobs, which retry. */
+static enum status split_at(struct session *s, struct bytes at, const struct txn_patience *how,
+                            struct err *err)
+{
+    enum status st = txn_split(s->db->opts.space, at, true, how, err);
+
+    if (st != ST_RETRY || strstr(err->msg, "that the job needs") == NULL ||
+        (how->deadline_mono_ns != 0 && mono_now() >= how->deadline_mono_ns))
+        return st;
+    (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_IN_USE,
+                  "could not split the tablet in time: it waited for concurrent transactions or "
+                  "for another split or merge");
+    return err_hint(err, "Run the statement again. SHOW LOCKS lists the open transactions' locks.");
+}
+
 /* A border that is there already is fine, and so is one that is gone. */
 static enum status move_border(struct session *s, const struct split_stmt *t, struct bytes at,
                                struct err *err)
@@ -99,8 +114,7 @@ static enum status move_border(struct session *s, const struct split_stmt *t, st
 
     const char *done = t->unsplit ? SQLSTATE_UNDEFINED_OBJECT : SQLSTATE_DUPLICATE_OBJECT;
 
-    st = t->unsplit ? merge_when_free(s, at, &how, err)
-                    : txn_split(s->db->opts.space, at, true, &how, err);
+    st = t->unsplit ? merge_when_free(s, at, &how, err) : split_at(s, at, &how, err);
     return st != ST_OK && memcmp(err->sqlstate, done, 5) == 0 ? ST_OK : st;
 }
 
