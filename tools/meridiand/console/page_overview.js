@@ -91,8 +91,8 @@ function summaryPanel() {
         format.plural(sum(latest, 'sessions'), 'session')),
       tile('Latency, p99', format.micros(highest('statement_p99_us')(latest)),
         `median ${format.micros(highest('statement_p50_us')(latest))}`),
-      tile('Tablets with a leader', format.integer(sum(nodes, 'leaders')),
-        format.plural(sum(nodes, 'replicas'), 'replica')),
+      tile(up.length < nodes.length ? 'Tablets with a leader' : 'Tablets',
+        format.integer(sum(nodes, 'leaders')), format.plural(sum(nodes, 'replicas'), 'replica')),
       tile('Data', format.bytes(sum(nodes, 'bytes')), 'in all replicas'),
       tile('Clock bound', format.micros(highest('clock_bound_us')(nodes)), 'widest of any node'));
   });
