@@ -186,6 +186,7 @@ void leader_range_applied_locked(struct leader *l, enum record_kind kind)
     l->splitting = 0;
     atomic_store(&l->served, NULL); /* the tablet itself says so now */
     load_forget(l->load);
+    l->small_mono = 0; /* large transactions were held back for this change */
     if (kind != RECORD_SPLIT && kind != RECORD_SPLIT_ASKED)
         return;
     /* Followers hear of what is chosen with the next command: until they have applied the split nobody can lead the new group. */

@@ -158,6 +158,23 @@ static void requested_split_evicts_staged_writes(void **state)
     assert_int_equal(count_rows('a'), ROWS);
 }
 
+/* A split that finds staged writes holds new large transactions back, for at most 5 s. */
+static void large_transactions_resume_when_the_split_is_done(void **state)
+{
+    struct txn *before = begin_staged(), *after;
+    struct txn_options opts = {.mode = TXN_READ_WRITE};
+    struct err err;
+
+    (void)state;
+    split_at("m");
+    txn_free(before);
+    opts.deadline_mono_ns = mono_now() + 2 * (int64_t)NS_PER_S;
+    must(txn_begin(follower(), &opts, &after, &err), &err);
+    assert_int_equal(write_rows(after, ROWS, ROWS, 'b'), ST_OK);
+    must_commit(after);
+    assert_int_equal(count_rows('b'), ROWS);
+}
+
 static void split_waits_for_many_locks(void **state)
 {
     enum { LOCKS = 31000 };
@@ -301,6 +318,7 @@ int main(void)
         WORLD_TEST(last_write_of_a_key_wins),
         WORLD_TEST(savepoint_takes_staged_writes_back),
         WORLD_TEST(requested_split_evicts_staged_writes),
+        WORLD_TEST(large_transactions_resume_when_the_split_is_done),
         WORLD_TEST(split_waits_for_many_locks),
         WORLD_TEST(staged_writes_survive_a_leader_transfer),
         WORLD_TEST(staging_obeys_the_lock_timeout),
