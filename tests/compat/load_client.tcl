@@ -33,10 +33,11 @@ proc audit {c n} {
 }
 
 proc schema {c n} {
-    set round [expr {$n / 12}]
+    set round [expr {$n / 13}]
     set statements [list \
         "CREATE TABLE scratch (k serial PRIMARY KEY, v text CHECK (v <> ''))" \
-        "INSERT INTO scratch (v) SELECT repeat('x', 2000) FROM generate_series(1, 200)" \
+        "INSERT INTO scratch (v) SELECT 'x' FROM generate_series(1, 200)" \
+        "INSERT INTO bulk (v) SELECT repeat('x', 2000) FROM generate_series(1, 200)" \
         "CREATE INDEX by_balance ON account (balance)" \
         "ALTER TABLE journal SPLIT AT VALUES ([expr {1 + $round % 3}], [expr {$round * 10}])" \
         "ALTER TABLE account ADD COLUMN note text DEFAULT 'note'" \
@@ -47,7 +48,7 @@ proc schema {c n} {
         "ALTER TABLE account SPLIT AT VALUES ([expr {10 * ($round % 10)}])" \
         "DROP INDEX by_balance" \
         "DROP TABLE scratch CASCADE"]
-    set statement [lindex $statements [expr {$n % 12}]]
+    set statement [lindex $statements [expr {$n % 13}]]
     cluster::wait "the merge" 60000 {
         try {
             $c run $statement
