@@ -83,19 +83,24 @@ static void reset_keeping(struct arena *a, size_t block_max)
     count_none(a);
 }
 
-void arena_reset(struct arena *a)
+/* Arenas are reset for every row and every message, and most of those allocate nothing. */
+static bool is_reset(const struct arena *a, size_t block_max)
 {
     const struct arena_block *b = a->blocks;
 
-    /* Scans reset their arenas for every row, and most rows allocate nothing. */
-    if (a->used == 0 && (b == NULL || (b->used == 0 && b->next == NULL && b->size <= BLOCK_MAX)))
-        return;
-    reset_keeping(a, BLOCK_MAX);
+    return a->used == 0 && (b == NULL || (b->used == 0 && b->next == NULL && b->size <= block_max));
+}
+
+void arena_reset(struct arena *a)
+{
+    if (!is_reset(a, BLOCK_MAX))
+        reset_keeping(a, BLOCK_MAX);
 }
 
 void arena_trim(struct arena *a)
 {
-    reset_keeping(a, BLOCK_IDLE_MAX);
+    if (!is_reset(a, BLOCK_IDLE_MAX))
+        reset_keeping(a, BLOCK_IDLE_MAX);
 }
 
 void arena_count(struct arena *a, size_t bytes)

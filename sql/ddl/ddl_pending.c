@@ -7,7 +7,8 @@
 
 void pending_builds_clear(struct pending_builds *p)
 {
-    free(p->items);
+    if (p->items != NULL) /* free(NULL) takes the allocator's slow path */
+        free(p->items);
     *p = (struct pending_builds){0};
 }
 

@@ -25,7 +25,8 @@ void catch_up_clear(struct catch_up *c)
 {
     for (size_t i = 0; i < c->n; i++)
         catalog_unref(c->items[i].was);
-    ARRAY_FINI(c);
+    if (c->items != NULL) /* free(NULL) takes the allocator's slow path */
+        ARRAY_FINI(c);
     c->pending = false;
 }
 

@@ -418,8 +418,10 @@ enum status session_execute(struct session *s, const char *portal, uint64_t max_
     p->prepared->planning_ns = 0;
     st = run_portal(s, p, max_rows, sink, out_suspended, err);
     s->batch.begun |= st == ST_OK;
-    if (st == ST_OK && next == SESSION_NEXT_SYNC && !*out_suspended)
+    if (st == ST_OK && next == SESSION_NEXT_SYNC && !*out_suspended) {
         st = session_end_batch(s, err);
+        s->batch.committed = st == ST_OK && s->state == SESSION_IDLE;
+    }
     session_stats_end(s, st, err);
     TRY(st);
     if (!*out_suspended && sink->complete != NULL)

@@ -144,6 +144,7 @@ struct savepoint {
 
 /* An implicit transaction: the statements of one text, or those between two Syncs. */
 struct batch {
+    bool committed; /* by its last Execute, so the Sync that follows has nothing to commit */
     bool several;   /* it has more than one statement */
     bool begun;     /* others than the one that runs now belong to it */
     bool apart;     /* the one that runs now is a transaction by itself all the same */

@@ -14,6 +14,8 @@ static void forget_after(struct session *s, size_t n)
 
 void session_forget_savepoints(struct session *s)
 {
+    if (s->savepoints == NULL)
+        return;
     forget_after(s, 0);
     free(s->savepoints);
     s->savepoints = NULL;

@@ -78,10 +78,11 @@ void session_limit_waits(struct session *s)
 
 enum status session_check_timeout(const struct session *s, enum status st, struct err *err)
 {
-    struct conflict c = {0};
+    struct conflict c;
 
     if (st != ST_RETRY || s->deadline_mono_ns == 0 || mono_now() < s->deadline_mono_ns)
         return st;
+    c = (struct conflict){0}; /* it is large, and every statement passes here */
     if (err != NULL)
         (void)conflict_read(err->detail, &c); /* mostly it waited for no lock */
     (void)err_set(err, ST_REJECT, SQLSTATE_QUERY_CANCELED,
@@ -501,7 +502,9 @@ enum status session_end_batch(struct session *s, struct err *err)
     enum status st = ST_OK;
 
     if (s->state == SESSION_IDLE) {
-        TRY(session_commit(s, err));
+        ASSERT(!s->batch.committed || s->txn == NULL);
+        if (!s->batch.committed)
+            TRY(session_commit(s, err));
         session_end_portals(s, 0);
     }
     forget_batch(s);

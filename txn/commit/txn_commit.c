@@ -487,7 +487,9 @@ void txn_free(struct txn *t)
     }
     readset_fini(&t->reads);
     txn_prefetch_clear(t);
-    free(t->over);
-    free(t->wound);
+    if (t->over != NULL || t->wound != NULL) { /* free(NULL) takes the allocator's slow path */
+        free(t->over);
+        free(t->wound);
+    }
     free(t);
 }
