@@ -24,11 +24,13 @@ void txn_let_go(struct txn *t)
 
     for (struct txn_part *p = &t->part; p != NULL; p = p->more) {
         bool here = p->at == s->o.node;
+        /* The release of an abandoned request names no tablet, so it reaches a later leader only
+         * while that node remembers the transfer (T21). It cannot replace one that names it. */
+        bool is_duplicate = p->group == 0 && abandoned_has(&p->left, p->at);
 
         txn_unlist(p);
         /* On this node, and nobody knows in which group: in whichever it was. */
-        if (here ? !space_release_here(s, p->group, t->ref.id)
-                 : p->at != 0 && !abandoned_has(&p->left, p->at))
+        if (here ? !space_release_here(s, p->group, t->ref.id) : p->at != 0 && !is_duplicate)
             space_release(s, p->at, p->group, t->ref.id);
         abandoned_release(&p->left, s, t->ref.id);
         p->at = 0;

@@ -212,6 +212,83 @@ static void staged_writes_survive_a_leader_transfer(void **state)
     assert_int_equal(count_rows('a'), 2 * ROWS);
 }
 
+struct lost_answer {
+    struct txn_space *gateway;
+    struct rpc *leader;
+    int64_t calls_before;
+};
+
+static bool has_called_again(void *arg)
+{
+    const struct lost_answer *lost = arg;
+
+    return metric_get(lost->gateway->m_remote) >= lost->calls_before + 2;
+}
+
+static void *restore_link(void *arg)
+{
+    struct lost_answer *lost = arg;
+
+    world_wait(has_called_again, lost, "the request is repeated");
+    rpc_set_fault(lost->leader, lost->gateway->o.node, &(struct rpc_fault){0});
+    return NULL;
+}
+
+/* Begins a transaction whose first lock request is answered only when it is repeated. */
+static struct txn *begin_with_lost_answer(struct txn_space *gateway, struct world_node *leader)
+{
+    struct txn *t = begin_rw(gateway);
+    struct lost_answer lost = {gateway, leader->rpc, metric_get(gateway->m_remote)};
+    pthread_t thread;
+
+    rpc_set_fault(leader->rpc, gateway->o.node, &(struct rpc_fault){.drop = 1});
+    pthread_create(&thread, NULL, restore_link, &lost);
+    assert_reads(t, "first", TXN_LOCK_EXCLUSIVE, "-");
+    pthread_join(thread, NULL);
+    assert_true(abandoned_has(&t->part.left, leader->id));
+    return t;
+}
+
+static bool is_leading(void *arg)
+{
+    return leader_term(arg) != 0;
+}
+
+static bool has_staged_writes(void *arg)
+{
+    return tablet_has_intents(group_tablet(leader_group(arg)));
+}
+
+static bool has_no_transactions(void *arg)
+{
+    struct leader_stats stats;
+
+    leader_stats(arg, &stats);
+    return stats.txns == 0;
+}
+
+/* Only background batches reach the new leader, so the session still knows the old one, which
+ * cannot forward a release. Locks at a transaction's own gateway never expire. */
+static void rollback_reaches_a_leader_that_only_batches_have_found(void **state)
+{
+    const struct members_wait how = {.deadline_mono_ns =
+                                         mono_now() + WORLD_WAIT_S * (int64_t)NS_PER_S};
+    size_t old = world_leader(&w);
+    struct txn_space *gateway = follower();
+    struct txn *t = begin_with_lost_answer(gateway, &w.node[old]);
+    struct err err;
+
+    (void)state;
+    must(members_lead(leader_group(gateway->system), gateway->o.node, &how, &err), &err);
+    world_wait(is_leading, gateway->system, "the gateway leads");
+    world_stop(&w, old);
+    assert_int_equal(write_rows(t, 0, ROWS / 2, 'a'), ST_OK);
+    world_wait(has_staged_writes, gateway->system, "writes are staged");
+    assert_int_equal(t->part.at, w.node[old].id);
+    txn_free(t);
+    world_wait(has_no_transactions, gateway->system, "the locks are released");
+}
+
 /* The statement that meets the lock fails, and the transaction goes on. */
 static void staging_obeys_the_lock_timeout(void **state)
 {
@@ -321,6 +398,7 @@ int main(void)
         WORLD_TEST(large_transactions_resume_when_the_split_is_done),
         WORLD_TEST(split_waits_for_many_locks),
         WORLD_TEST(staged_writes_survive_a_leader_transfer),
+        WORLD_TEST(rollback_reaches_a_leader_that_only_batches_have_found),
         WORLD_TEST(staging_obeys_the_lock_timeout),
         WORLD_TEST(bulk_read_takes_one_request_per_tablet),
         WORLD_TEST(old_id_commits_unless_it_was_reported_aborted),
