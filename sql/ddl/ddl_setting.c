@@ -42,10 +42,8 @@ static enum status check_quota(const char *prefix, const char *name, const char 
     enum quota_kind kind = quota_kind_of(name);
     int64_t limit;
 
-    if (value == NULL)
+    if (value == NULL || kind == QUOTA_KINDS)
         return ST_OK;
-    if (kind == QUOTA_KINDS)
-        return quota_check_other_name(name, err);
     if (strcmp(prefix, SETTING_PLAIN) != 0)
         return quota_misplaced(name, err);
     return quota_parse(kind, value, &limit, err);
@@ -82,6 +80,11 @@ enum status ddl_set(struct change *c, const struct role_stmt *s, struct err *err
     if (set->set == SET_VALUE)
         value = deparse_setting(set->name, &set->values, c->mem);
     TRY(check_quota(prefix, set->name, value, err));
+    if (value != NULL && quota_is_unknown(set->name)) /* no error: it is a valid custom parameter */
+        ddl_notice(c->env, SQLSTATE_WARNING, "WARNING",
+                   "\"%s\" limits nothing; the quotas are %s, %s, %s and %s", set->name,
+                   quota_name(QUOTA_CPU), quota_name(QUOTA_STATEMENTS), quota_name(QUOTA_STORAGE),
+                   quota_name(QUOTA_CONNECTIONS));
     TRY(ddl_put_text(c, OBJECT_SETTING, of, arena_printf(c->mem, "%s%s", prefix, set->name), value,
                      err));
 out:

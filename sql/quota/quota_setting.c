@@ -38,15 +38,10 @@ enum status quota_misplaced(const char *setting, struct err *err)
                        : err_hint(err, "Use ALTER ROLE name SET or ALTER DATABASE name SET.");
 }
 
-enum status quota_check_other_name(const char *setting, struct err *err)
+bool quota_is_unknown(const char *setting)
 {
     static const char prefix[] = "quota.";
 
-    if (strncasecmp(setting, prefix, sizeof prefix - 1) != 0)
-        return ST_OK;
-    (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_NAME, "there is no quota \"%s\"", setting);
-    return err == NULL ? ST_REJECT
-                       : err_hint(err, "The quotas are %s, %s, %s and %s.", quota_name(QUOTA_CPU),
-                                  quota_name(QUOTA_STATEMENTS), quota_name(QUOTA_STORAGE),
-                                  quota_name(QUOTA_CONNECTIONS));
+    return strncasecmp(setting, prefix, sizeof prefix - 1) == 0 &&
+           quota_kind_of(setting) == QUOTA_KINDS;
 }

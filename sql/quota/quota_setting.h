@@ -24,7 +24,7 @@ enum status quota_parse(enum quota_kind kind, const char *value, int64_t *out,
                         struct err *err) MRD_CHECKED;
 /* Raises 0A000 for a quota that is set anywhere but on one role or one database. */
 enum status quota_misplaced(const char *setting, struct err *err);
-/* For a setting that is not a quota: 42602 if its name has the prefix of quotas. */
-enum status quota_check_other_name(const char *setting, struct err *err) MRD_CHECKED;
+/* Returns whether the setting has the prefix of quotas, but is none of them. */
+bool quota_is_unknown(const char *setting);
 
 #endif
