@@ -7,6 +7,7 @@
 #ifndef MRD_SQL_QUOTA_SETTING_H
 #define MRD_SQL_QUOTA_SETTING_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/status.h"
