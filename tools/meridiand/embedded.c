@@ -16,46 +16,12 @@
 /* Exists from a clean stop until the next start. */
 #define CLEAN_STOP "stopped"
 
-enum { CACHE_MIB = 64, CLOCK_WAIT_MAX_S = 2 };
+enum { CLOCK_WAIT_MAX_S = 2 };
 
 static void replace(char **to, const char *value)
 {
     free(*to);
     *to = xstrdup(value);
-}
-
-static const char *flag_of_a_cluster(const struct options *o)
-{
-    return o->n_peers > 0                                 ? "peer"
-           : o->join                                      ? "join"
-           : o->node > 1                                  ? "node"
-           : o->advertise_rpc != NULL                     ? "advertise-rpc"
-           : strcmp(o->listen_rpc, OPTIONS_RPC_ADDR) != 0 ? "listen-rpc"
-           : strcmp(o->time, "auto") != 0                 ? "time"
-           : o->socket_dir != NULL                        ? "socket-dir"
-                                                          : NULL;
-}
-
-enum status embedded_check_options(struct options *o, struct err *err)
-{
-    const char *flag = flag_of_a_cluster(o);
-
-    if (!o->embedded && o->stop_when_unused)
-        return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                       "--stop-when-unused requires --embedded");
-    if (!o->embedded)
-        return ST_OK;
-    if (flag != NULL) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                      "--%s does not apply to an embedded database", flag);
-        return err_hint(err, "To make it the first node of a cluster, run meridiand --node 1 "
-                             "--data DIR with a real clock source, such as --time chrony.");
-    }
-    o->node = 1;
-    replace(&o->listen_rpc, "none");
-    if (o->cache_bytes == 0)
-        o->cache_bytes = (int64_t)CACHE_MIB << 20;
-    return ST_OK;
 }
 
 static enum status lock_as_server(struct embedded_dir *d, struct err *err)

@@ -9,9 +9,6 @@
 #include "tools/embedded/directory.h"
 #include "tools/meridiand/options.h"
 
-/* Refuses the flags of a cluster, and sets the defaults that need no access to the directory. */
-enum status embedded_check_options(struct options *o, struct err *err) MRD_CHECKED;
-
 /* Opens and locks the directory, and completes the options. The caller closes the directory after
  * the server, which lets the next one start. */
 enum status embedded_begin(struct options *o, struct embedded_dir **out,

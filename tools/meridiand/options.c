@@ -17,7 +17,7 @@
 #include "sql/session/session.h"
 #include "storage/engine/engine_cache.h"
 #include "timesvc/tt_source.h"
-#include "tools/meridiand/embedded.h"
+#include "tools/meridiand/options_embedded.h"
 #include "tools/meridiand/options_int.h"
 #include "tools/meridiand/pgwire/frontend.h"
 #include "tools/meridiand/pgwire/listen.h"
