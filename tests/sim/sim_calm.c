@@ -2,7 +2,7 @@
  * What is asked of the group once nothing goes wrong any more: it hands over quickly, to whom it is told; it rests when
  * nobody wants anything, and keeps its leader meanwhile.
  */
-#include "sim.h"
+#include "sim_session.h"
 
 enum {
     VOTED_NS = 500 * NS_PER_MS
@@ -104,10 +104,15 @@ void calm_serves(struct world *w, struct sim_node *n)
 
 /* -------- rest -------- */
 
+static int64_t idle_ns(const struct world *w)
+{
+    return 5 * w->prof.lease_ns / 2;
+}
+
 static void begin_rest(struct world *w)
 {
     w->idle_from = w->now;
-    w->idle_until = w->now + 5 * w->prof.lease_ns / 2;
+    w->idle_until = w->now + idle_ns(w);
     w->leaders_before = w->r.n_leaders;
     sim_trace(w, "clients are idle for %.3f s", (double)(w->idle_until - w->now) / 1e9);
     sim_event(w, w->idle_until, EV_CALM, 0, TRANSFERS + 1, 0, NULL);
@@ -122,21 +127,51 @@ static void check_awake(struct world *w)
         sim_fail(w, "nobody holds a lease, though the group is to stay awake");
 }
 
+/* Returns a member that should have been quiescent in the idle period and was not, or 0. */
+static node_id never_quiescent(struct world *w)
+{
+    /* A truncation may have woken it since; or the end of a commit over several groups, that not all of them had heard of. Where commits take long
+     * some that had been begun may only just have ended. */
+    if (!w->prof.may_rest || w->prof.n_cuts > 0 || w->prof.splits ||
+        w->prof.bound_max_ns >= SLOW_BOUND_NS)
+        return 0;
+    for (size_t i = 0; i < w->n_nodes; i++)
+        if (members_has(w, w->nodes[i].id) && w->nodes[i].rested_at < w->idle_from)
+            return w->nodes[i].id;
+    return 0;
+}
+
+/* Transactions that were open when the idle period began may have used it up. Then the period
+ * counts from the end of the last one. Returns true if it was extended. */
+static bool extend_idle_period(struct world *w)
+{
+    int64_t busy_until = sessions_open(w) > 0 ? w->now
+                         : w->n_txns > 0      ? w->txns[w->n_txns - 1].ended
+                                              : 0;
+
+    if (never_quiescent(w) == 0 || busy_until + idle_ns(w) <= w->now)
+        return false;
+    w->idle_until = busy_until + idle_ns(w);
+    if (w->idle_until > w->end_at)
+        return false;
+    sim_trace(w, "clients stay idle for %.3f s more", (double)(w->idle_until - w->now) / 1e9);
+    clients_postpone(w);
+    sim_event(w, w->idle_until, EV_CALM, 0, TRANSFERS + 1, 0, NULL);
+    return true;
+}
+
 static void check_rest(struct world *w)
 {
+    node_id active = never_quiescent(w);
+
     if (w->r.n_leaders != w->leaders_before)
         sim_fail(w, "another leader came, though nothing went wrong and nobody wanted anything");
     if (!w->prof.may_rest) {
         check_awake(w);
         return;
     }
-    /* A truncation may have woken it since; or the end of a commit over several groups, that not all of them had heard of. Where commits take long
-     * some that had been begun may only just have ended. */
-    for (size_t i = 0; i < w->n_nodes && w->prof.n_cuts == 0 && !w->prof.splits &&
-                       w->prof.bound_max_ns < SLOW_BOUND_NS;
-         i++)
-        if (members_has(w, w->nodes[i].id) && w->nodes[i].rested_at < w->idle_from)
-            sim_fail(w, "n%u does not rest, though nobody wants anything", w->nodes[i].id);
+    if (active != 0)
+        sim_fail(w, "n%u does not rest, though nobody wants anything", active);
     w->r.n_rests++;
 }
 
@@ -184,7 +219,8 @@ void calm_event(struct world *w, uint64_t i)
     } else if (i == TRANSFERS) {
         begin_rest(w);
     } else if (i == TRANSFERS + 1) {
-        end_rest(w);
+        if (!extend_idle_period(w))
+            end_rest(w);
     } else {
         check_successor(w);
     }

@@ -16,6 +16,13 @@ static void think(struct world *w, uint32_t client)
     call(w, client, idle + rng_between(&w->rng, w->prof.think_ns / 4, w->prof.think_ns * 2));
 }
 
+void clients_postpone(struct world *w)
+{
+    for (uint32_t i = 0; i < w->n_clients; i++)
+        if (!w->clients[i].busy)
+            think(w, i);
+}
+
 static bool gateway_works(struct world *w, node_id id)
 {
     struct sim_node *n = sim_node(w, id);
