@@ -1,6 +1,7 @@
 #include "sql/settings/settings.h"
 
 #include <ctype.h>
+#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -357,26 +358,23 @@ void settings_name_program(struct settings *s, const char *name)
     put(&s->values[APPLICATION_NAME].at_start, s->values[APPLICATION_NAME].now);
 }
 
-/* "250", "250ms", "5s", "1min", "2h" in milliseconds; -1 if it is none of these. */
+/* "250", "250ms", "1.5s", "1min", "2h", rounded to milliseconds; -1 if it is none of these. */
 static int64_t parse_ms(const char *v)
 {
+    static const struct {
+        const char *name;
+        double ms;
+    } units[] = {{"", 1},        {"us", 0.001},  {"ms", 1},      {"s", 1000},
+                 {"min", 60000}, {"h", 3600000}, {"d", 86400000}};
     char *end;
-    long long n = strtoll(v, &end, 10);
+    double n = strtod(v, &end);
 
-    while (*end == ' ')
-        end++;
-    if (end == v || n < 0 || n > INT64_C(1) << 40)
+    if (end == v || !(n >= 0 && n <= (double)(INT64_C(1) << 40)))
         return -1;
-    if (*end == 0 || strcmp(end, "ms") == 0)
-        return n;
-    if (strcmp(end, "s") == 0)
-        return n * 1000;
-    if (strcmp(end, "min") == 0)
-        return n * 60000;
-    if (strcmp(end, "h") == 0)
-        return n * 3600000;
-    if (strcmp(end, "d") == 0)
-        return n * 86400000;
+    end += strspn(end, " ");
+    for (size_t i = 0; i < sizeof units / sizeof units[0]; i++)
+        if (strcmp(end, units[i].name) == 0 && n * units[i].ms < (double)INT64_MAX)
+            return llrint(n * units[i].ms);
     return -1;
 }
 

@@ -1,0 +1,10 @@
+SET lock_timeout = '1.5s';
+SHOW lock_timeout;
+SET lock_timeout = '2600us';
+SHOW lock_timeout;
+SET lock_timeout = '0.5 min';
+SHOW lock_timeout;
+SET lock_timeout = 2.5;
+SHOW lock_timeout;
+SET lock_timeout = 'nan';
+SET lock_timeout = '1.5 weeks';
