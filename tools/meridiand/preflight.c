@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "base/check.h"
@@ -83,6 +84,33 @@ enum status preflight_certificates(const struct options *o, struct logger *log,
 out:
     tls_context_close(clients);
     tls_context_close(peers);
+    return st;
+}
+
+static enum status check_dates(const char *path, struct err *err)
+{
+    struct tls_validity valid;
+    int64_t now_s = time(NULL);
+
+    if (path == NULL || !tls_file_validity(path, TLS_FILE_CHAIN, &valid) ||
+        (valid.from_s <= now_s && now_s <= valid.until_s))
+        return ST_OK;
+    return err_set(err, ST_REJECT, SQLSTATE_CONFIG_FILE_ERROR, "the certificate \"%s\" %s", path,
+                   now_s < valid.from_s ? "is not valid yet" : "has expired");
+}
+
+enum status preflight_replacements(const struct options *o, const struct tls_context *peers,
+                                   struct err *err)
+{
+    const char *problem = peers != NULL ? tls_context_verify_own(peers) : NULL;
+    enum status st;
+
+    if (problem != NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_CONFIG_FILE_ERROR,
+                       "rpc-ca does not accept the certificate \"%s\": %s", o->rpc_cert, problem);
+    TRY(check_dates(o->rpc_cert, err));
+    TRY(check_dates(o->tls_cert, err));
+out:
     return st;
 }
 

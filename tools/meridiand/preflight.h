@@ -19,5 +19,9 @@ struct tls_context;
 enum status preflight_certificates(const struct options *o, struct logger *log,
                                    struct tls_context **out_clients, struct tls_context **out_peers,
                                    struct err *err) MRD_CHECKED;
+/* Refuses to replace the certificates of a running node by ones that are out of date, or that its
+ * own rpc-ca does not accept. Open connections would hide the mistake. `peers` may be NULL. */
+enum status preflight_replacements(const struct options *o, const struct tls_context *peers,
+                                   struct err *err) MRD_CHECKED;
 
 #endif

@@ -821,6 +821,8 @@ enum status server_reload_certificates(struct server *sv, const struct options *
     enum status st = preflight_certificates(fresh, sv->log, &clients, &peers, err);
 
     if (st == ST_OK)
+        st = preflight_replacements(fresh, peers, err);
+    if (st == ST_OK)
         st = http_server_reload(sv->http, fresh, err);
     if (st != ST_OK) {
         tls_context_close(clients);
