@@ -262,10 +262,14 @@ int __wrap_pthread_cond_broadcast(pthread_cond_t *cond)
     return 0;
 }
 
-/* Supports the two futex operations of storage/waker.c. */
+/* Supports the two futex operations of storage/waker.c, and declines base/cpu_slice.c's request. */
 long __wrap_syscall(long number, _Atomic uint32_t *word, int op, uint32_t value,
                     const struct timespec *timeout)
 {
+    if (number == SYS_sched_getattr) {
+        errno = ENOSYS;
+        return -1;
+    }
     if (number != SYS_futex || (op != FUTEX_WAIT_PRIVATE && op != FUTEX_WAKE_PRIVATE))
         abort();
     if (op == FUTEX_WAKE_PRIVATE) {
