@@ -89,7 +89,7 @@ static void put_values(struct buf *out, struct field *fields, size_t n)
         if (!bytes_eq(f->key, fields->key))
             continue;
         put_text(out, f > fields ? "," : "");
-        if (!f->is_quoted && is_number(f->value))
+        if (!f->is_quoted && is_number(f->value) && !bytes_eq(f->key, bytes_str("sqlstate")))
             buf_put(out, f->value.ptr, f->value.len);
         else
             put_string(out, f->value, f->is_quoted);

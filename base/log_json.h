@@ -4,7 +4,8 @@
  *     {"time":"...","level":"info","node":"1","event":"pg.listen","fields":{"port":5433}}
  *
  * An unquoted value that is a number of at most 15 digits becomes a JSON number. Longer ones become
- * strings, because many readers would round them. A key that is repeated gets an array.
+ * strings, because many readers would round them. So does a SQLSTATE. A key that is repeated gets
+ * an array.
  */
 #ifndef MRD_BASE_LOG_JSON_H
 #define MRD_BASE_LOG_JSON_H

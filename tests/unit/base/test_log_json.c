@@ -30,9 +30,9 @@ static void log_json_only_exact_numbers_are_numbers(void **state)
     struct buf f = {0};
 
     (void)state;
-    log_add_fields(&f, "a=-1.5 b=007 c=1798345369000000000 d=\"7\" e=1. f= g=0");
+    log_add_fields(&f, "a=-1.5 b=007 c=1798345369000000000 d=\"7\" e=1. f= g=0 sqlstate=40001");
     expect(&f, "{\"a\":-1.5,\"b\":\"007\",\"c\":\"1798345369000000000\",\"d\":\"7\",\"e\":\"1.\","
-               "\"f\":\"\",\"g\":0}");
+               "\"f\":\"\",\"g\":0,\"sqlstate\":\"40001\"}");
 }
 
 static void log_json_values_cannot_forge_fields(void **state)
