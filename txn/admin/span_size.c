@@ -1,30 +1,57 @@
 #include "txn/admin/span_size.h"
 
+#include "base/clock.h"
 #include "storage/tablet/span_share.h"
 #include "txn/admin/admin.h"
+#include "txn/admin/distance.h"
 #include "txn/space_int.h"
 
-/* Counts the current rows, and stops above max_bytes. */
-static enum status count_rows(struct txn_space *s, const struct txn_scan_options *span,
-                              const struct txn_patience *how, uint64_t max_bytes, uint64_t *out,
-                              struct err *err)
+enum { SNAPSHOT_MS = 500, SNAPSHOT_ROUND_TRIPS = 8 }; /* how long one snapshot is used */
+
+struct measurement {
+    struct txn_space *space;
+    const struct txn_patience *how;
+    struct txn *snapshot; /* owned; NULL before the first span */
+    int64_t renew_mono;
+    struct txn_tablet tablet; /* the last one looked up, in mem; group 0: none */
+    struct arena mem;
+};
+
+/* A snapshot is renewed now and then, because a table's history may be short. */
+static enum status renew_snapshot(struct measurement *m, struct err *err)
 {
-    struct txn_options opts = {
-        .mode = TXN_READ_ONLY, .deadline_mono_ns = how->deadline_mono_ns, .cancel = how->cancel};
+    struct txn_options opts = {.mode = TXN_READ_ONLY,
+                               .deadline_mono_ns = m->how->deadline_mono_ns,
+                               .cancel = m->how->cancel};
+    enum status st = ST_OK;
+
+    if (m->snapshot != NULL && space_mono(m->space) < m->renew_mono)
+        return ST_OK;
+    txn_free(m->snapshot);
+    m->snapshot = NULL;
+    TRY(txn_begin(m->space, &opts, &m->snapshot, err));
+    txn_in_background(m->snapshot);
+    m->renew_mono = space_mono(m->space) + SNAPSHOT_MS * (int64_t)NS_PER_MS +
+                    SNAPSHOT_ROUND_TRIPS * txn_farthest_rtt_ns(m->space);
+out:
+    return st;
+}
+
+/* Counts the current rows, and stops above max_bytes. */
+static enum status count_rows(struct measurement *m, const struct txn_scan_options *span,
+                              uint64_t max_bytes, uint64_t *out, struct err *err)
+{
     struct txn_scan *scan = NULL;
     struct bytes key, value;
-    struct txn *t = NULL;
     enum status st;
 
     *out = 0;
-    TRY(txn_begin(s, &opts, &t, err));
-    txn_in_background(t);
-    TRY(txn_scan_open(t, span, &scan, err));
+    TRY(renew_snapshot(m, err));
+    TRY(txn_scan_open(m->snapshot, span, &scan, err));
     while (*out <= max_bytes && (st = txn_scan_next(scan, &key, &value, err)) == ST_OK)
         *out += key.len + value.len;
 out:
     txn_scan_close(scan);
-    txn_free(t);
     return st == ST_NOTFOUND ? ST_OK : st;
 }
 
@@ -43,42 +70,57 @@ static double share_of(struct txn_space *s, const struct txn_tablet *tablet,
     return tablet_span_share(group_tablet(g), span->start, span->end);
 }
 
-static enum status add_tablet(struct txn_space *s, const struct txn_tablet *tablet,
-                              const struct txn_scan_options *span, const struct txn_patience *how,
+static enum status add_tablet(struct measurement *m, const struct txn_scan_options *span,
                               uint64_t *io_bytes, struct err *err)
 {
-    double share = share_of(s, tablet, span);
+    const struct txn_tablet *tablet = &m->tablet;
+    double share = share_of(m->space, tablet, span);
     uint64_t estimate = share < 0 ? 0 : (uint64_t)(share * (double)tablet->bytes), counted = 0;
     /* A whole large tablet is only checked for being empty. */
     bool is_large = share >= 1 && estimate > SPAN_SIZE_EXACT_BYTES;
     uint64_t max_bytes = share < 0 ? UINT64_MAX : is_large ? 0 : SPAN_SIZE_EXACT_BYTES;
-    enum status st = count_rows(s, span, how, max_bytes, &counted, err);
+    enum status st = count_rows(m, span, max_bytes, &counted, err);
 
     if (st == ST_OK && counted > max_bytes && estimate > counted)
         counted = estimate;
     else if (st == ST_OK && counted > max_bytes) /* the estimate lags behind recent writes */
-        st = count_rows(s, span, how, UINT64_MAX, &counted, err);
+        st = count_rows(m, span, UINT64_MAX, &counted, err);
     if (st == ST_OK)
         *io_bytes += counted;
     return st;
 }
 
-enum status txn_span_size(struct txn_space *s, struct bytes start, struct bytes end,
+static enum status find_tablet(struct measurement *m, struct bytes key, struct err *err)
+{
+    const struct txn_tablet *t = &m->tablet;
+
+    if (t->group != 0 && bytes_cmp(t->start, key) <= 0 &&
+        (t->end.len == 0 || bytes_cmp(key, t->end) < 0))
+        return ST_OK;
+    return txn_tablet_at(m->space, key, m->how, &m->mem, &m->tablet, err);
+}
+
+enum status txn_span_size(struct txn_space *s, const struct key_span *spans, size_t n,
                           const struct txn_patience *how, uint64_t *io_bytes, struct err *err)
 {
-    struct txn_scan_options span = {.end = start};
-    struct txn_tablet tablet;
-    struct arena mem;
+    struct measurement m = {.space = s, .how = how};
     enum status st = ST_OK;
 
-    arena_init(&mem, 0);
-    while (bytes_cmp(span.end, end) < 0) {
-        span.start = span.end;
-        TRY(txn_tablet_at(s, span.start, how, &mem, &tablet, err));
-        span.end = tablet.end.len > 0 && bytes_cmp(tablet.end, end) < 0 ? tablet.end : end;
-        TRY(add_tablet(s, &tablet, &span, how, io_bytes, err));
+    arena_init(&m.mem, 0);
+    for (const struct key_span *whole = spans; whole < spans + n; whole++) {
+        struct txn_scan_options part = {.end = whole->start};
+
+        while (bytes_cmp(part.end, whole->end) < 0) {
+            part.start = part.end;
+            TRY(find_tablet(&m, part.start, err));
+            part.end = m.tablet.end.len > 0 && bytes_cmp(m.tablet.end, whole->end) < 0
+                           ? m.tablet.end
+                           : whole->end;
+            TRY(add_tablet(&m, &part, io_bytes, err));
+        }
     }
 out:
-    arena_fini(&mem);
+    txn_free(m.snapshot);
+    arena_fini(&m.mem);
     return st;
 }

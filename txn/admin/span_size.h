@@ -8,10 +8,14 @@
 
 enum { SPAN_SIZE_EXACT_BYTES = 2 * 1024 * 1024 };
 
-/* Adds the bytes of the keys and values in [start, end) to *io_bytes. Up to SPAN_SIZE_EXACT_BYTES
- * in each tablet, the current rows are counted. Above that the tablet's own estimate is used, which
- * includes old versions. `end` is not empty. */
-enum status txn_span_size(struct txn_space *s, struct bytes start, struct bytes end,
+struct key_span {
+    struct bytes start, end; /* `end` is not empty */
+};
+
+/* Adds the bytes of the keys and values in the spans to *io_bytes. Up to SPAN_SIZE_EXACT_BYTES of a
+ * span in each tablet, the current rows are counted. Above that the tablet's own estimate is used,
+ * which includes old versions. Consecutive spans in one tablet share their round trips. */
+enum status txn_span_size(struct txn_space *s, const struct key_span *spans, size_t n,
                           const struct txn_patience *how, uint64_t *io_bytes,
                           struct err *err) MRD_CHECKED;
 

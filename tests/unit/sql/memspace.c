@@ -1441,15 +1441,14 @@ void txn_account_commit(struct txn_space *s, int64_t ns)
     (void)ns;
 }
 
-enum status txn_span_size(struct txn_space *s, struct bytes start, struct bytes end,
-                          const struct txn_patience *how, uint64_t *io_bytes, struct err *err)
+static enum status add_span_size(struct txn_space *s, struct bytes start, struct bytes end,
+                                 uint64_t *io_bytes, struct err *err)
 {
     struct txn_scan *scan = NULL;
     struct bytes key, value;
     struct txn *t = NULL;
     enum status st;
 
-    (void)how;
     TRY(txn_begin(s, &(struct txn_options){.mode = TXN_READ_ONLY}, &t, err));
     TRY(txn_scan_open(t, &(struct txn_scan_options){.start = start, .end = end}, &scan, err));
     while ((st = txn_scan_next(scan, &key, &value, err)) == ST_OK)
@@ -1458,6 +1457,17 @@ out:
     txn_scan_close(scan);
     txn_free(t);
     return st == ST_NOTFOUND ? ST_OK : st;
+}
+
+enum status txn_span_size(struct txn_space *s, const struct key_span *spans, size_t n,
+                          const struct txn_patience *how, uint64_t *io_bytes, struct err *err)
+{
+    enum status st = ST_OK;
+
+    (void)how;
+    for (size_t i = 0; st == ST_OK && i < n; i++)
+        st = add_span_size(s, spans[i].start, spans[i].end, io_bytes, err);
+    return st;
 }
 
 void txn_in_background(struct txn *t)
