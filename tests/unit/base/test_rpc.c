@@ -437,8 +437,14 @@ static void queue_full_is_dropped_and_retry(void **state)
 
     open_pair(w);
     rpc_set_fault(w->node[0].rpc, 2, &fault);
-    for (int i = 0; i < 20; i++)
+    for (int i = 0; i < 20; i++) {
+        int64_t heard = counter(w, 1, "meridian_rpc_bytes_received_total");
+
         rpc_send(w->node[0].rpc, 2, RPC_CONSENSUS, COUNT, bytes_of(big, len));
+        /* Under a sanitizer, copying them all in one go can keep the link's heartbeats from leaving
+         * until the peer closes it, which empties the queue. */
+        AWAIT(i >= 16 || counter(w, 1, "meridian_rpc_bytes_received_total") > heard);
+    }
     assert_int_equal(counter(w, 0, "meridian_rpc_dropped_full_total"), 20 - 16);
     call_start(w, 0, 1, COUNT, bytes_of(big, len), in_ms(20000), &wait);
     assert_int_equal(waiter_wait(&wait), ST_RETRY);
