@@ -11,7 +11,7 @@ enum {
     QUESTION_USE = 42, /* first byte of the question and the answer; older releases send nothing */
     ROUND_MS = 1000,
     MEASURE_MAX_S = 60,
-    MEASURE_ONE_IN = 20 /* of the time may be spent measuring a tenant's storage */
+    MEASURE_ONE_IN = 20 /* of a CPU may be spent measuring a tenant's storage */
 };
 
 /* A copy of a tenant that has limits. */
@@ -194,7 +194,7 @@ static enum status measure(struct quotas *q, uint32_t id, const struct txn_patie
     struct size_meter m = {.space = q->space, .how = *how};
     struct catalog *all = catalog_cache_last(q->cache);
     struct tenant *t = lock_tenant(q, id);
-    int64_t start = mono_now(), end;
+    int64_t start = mono_now(), start_cpu = thread_cpu_ns(), end, pause_ns;
     enum status st;
 
     if (t != NULL) {
@@ -203,6 +203,8 @@ static enum status measure(struct quotas *q, uint32_t id, const struct txn_patie
     }
     st = all == NULL ? ST_OK : size_of_tenant(&m, all, id, err);
     end = mono_now();
+    /* Waiting for distant nodes costs little, so it counts only once. */
+    pause_ns = (thread_cpu_ns() - start_cpu) * MEASURE_ONE_IN + (end - start);
     catalog_unref(all);
     *out_bytes = (int64_t)m.bytes;
     t = lock_tenant(q, id);
@@ -211,8 +213,7 @@ static enum status measure(struct quotas *q, uint32_t id, const struct txn_patie
     if (st == ST_OK || *out_bytes > t->stored_bytes) /* a partial sum is a lower bound */
         t->stored_bytes = *out_bytes;
     t->was_written |= st != ST_OK;
-    t->measure_after_mono = end + (int64_t)fmin((double)(end - start) * MEASURE_ONE_IN,
-                                                (double)MEASURE_MAX_S * NS_PER_S);
+    t->measure_after_mono = end + (int64_t)fmin((double)pause_ns, (double)MEASURE_MAX_S * NS_PER_S);
     unlock_tenant(q, t);
     return st;
 }
