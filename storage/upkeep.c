@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "storage/group/group_erase.h"
 #include "storage/group/group_int.h"
+#include "storage/mvcc/mvcc_changes.h"
 #include "storage/mvcc/mvcc_dead.h"
 #include "storage/mvcc/mvcc_keep.h"
 #include "storage/protected_history.h"
@@ -94,6 +95,7 @@ struct upkeep {
     tstamp told_ts;               /* 0: the rows here count */
     _Atomic int64_t protected_ts; /* store_protect_history */
     bool overrides_protection;    /* the disk is low, and that was logged */
+    struct buf trim_resume;       /* the progress through the change index */
 };
 
 static struct group *next_group(const struct upkeep *u, const struct group *g)
@@ -843,6 +845,29 @@ static bool maintain(struct upkeep *u, struct group *g)
     return more;
 }
 
+/* Trims one slice of the change index to the tables' histories. True if more may be due. */
+static bool trim_changes(struct upkeep *u)
+{
+    int64_t mono;
+    struct tt_interval now = store_now_unjudged(u->store, &mono);
+    struct horizons *none, *h;
+    size_t removed = 0;
+    enum status st;
+    struct err err;
+
+    if (u->keeps.at == NULL || tt_is_void(now) || !store_has_reserve(u->store))
+        return false;
+    none = horizons_of(0);
+    h = keeps_raise(&u->keeps, none, now.earliest < u->keeps_ts ? now.earliest : u->keeps_ts,
+                    TSTAMP_MAX);
+    st = mvcc_trim_changes(u->store->engine, h, &u->trim_resume, &removed, &err);
+    if (st != ST_OK)
+        judge(u, st, &err);
+    free(none);
+    free(h);
+    return removed > 0 && u->trim_resume.len > 0;
+}
+
 int64_t upkeep_round(struct upkeep *u)
 {
     int64_t interval = u->store->o.checkpoint_interval_ns;
@@ -854,6 +879,7 @@ int64_t upkeep_round(struct upkeep *u)
     group_scan_begin(&u->scan, u->store, store_read_only(u->store) ? SIZE_MAX : GROUP_SCAN_IDLE);
     for (struct group *g; (g = group_scan_next(&u->scan)) != NULL;)
         more |= maintain(u, g);
+    more |= trim_changes(u);
     u->walking = u->walking && walk(u);
     if (u->walking || more)
         return COLLECT_PAUSE_NS;
@@ -916,6 +942,7 @@ void upkeep_free(struct upkeep *u)
     ASSERT(!u->started);
     arena_fini(&u->keeps_mem);
     arena_fini(&u->told_mem);
+    buf_fini(&u->trim_resume);
     pthread_mutex_destroy(&u->mu);
     pthread_mutex_destroy(&u->checkpoint_mu);
     pthread_cond_destroy(&u->cond);

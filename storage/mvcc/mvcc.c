@@ -85,25 +85,45 @@ enum status mvcc_tombstone(struct engine_txn *x, struct bytes key, tstamp ts, st
     return put_version(x, key, ts, MVCC_TOMBSTONE, bytes_of(NULL, 0), err);
 }
 
-enum status mvcc_move(struct engine_txn *x, struct bytes key, tstamp ts, const struct bytes *value,
-                      struct bytes moved, struct err *err)
+static enum status put_annotated(struct engine_txn *x, const struct mvcc_version *version,
+                                 unsigned flags, struct err *err)
 {
-    size_t len = MVCC_NOTE + moved.len + (value == NULL ? 0 : value->len);
+    struct bytes key = version->key, moved = version->moved;
+    size_t head = moved.len > 0 ? MVCC_NOTE + moved.len : 1;
+    size_t len = version->tombstone ? 0 : version->value.len;
     uint8_t *k, *v;
     enum status st;
 
-    ASSERT(key.len > 0 && key.ptr[0] != 0x00 && moved.len > 0 && moved.len <= ENGINE_KEY_MAX);
-    TRY(engine_put_room(x, ENGINE_DATA, key.len + MVCC_SUFFIX, len, &k, &v, err));
+    ASSERT(key.len > 0 && key.ptr[0] != 0x00 && moved.len <= ENGINE_KEY_MAX);
+    TRY(engine_put_room(x, ENGINE_DATA, key.len + MVCC_SUFFIX, head + len, &k, &v, err));
     memcpy(k, key.ptr, key.len);
-    put_suffix(k + key.len, ts);
-    v[0] = (uint8_t)(MVCC_MOVED | (value == NULL ? MVCC_TOMBSTONE : MVCC_VALUE));
-    v[1] = (uint8_t)(moved.len >> 8);
-    v[2] = (uint8_t)moved.len;
-    memcpy(v + MVCC_NOTE, moved.ptr, moved.len);
-    if (value != NULL && value->len > 0)
-        memcpy(v + MVCC_NOTE + moved.len, value->ptr, value->len);
+    put_suffix(k + key.len, version->ts);
+    v[0] = (uint8_t)(flags | (version->tombstone ? MVCC_TOMBSTONE : MVCC_VALUE));
+    if (moved.len > 0) {
+        v[0] |= MVCC_MOVED;
+        v[1] = (uint8_t)(moved.len >> 8);
+        v[2] = (uint8_t)moved.len;
+        memcpy(v + MVCC_NOTE, moved.ptr, moved.len);
+    }
+    if (len > 0)
+        memcpy(v + head, version->value.ptr, len);
 out:
     return st;
+}
+
+enum status mvcc_move(struct engine_txn *x, struct bytes key, tstamp ts, const struct bytes *value,
+                      struct bytes moved, struct err *err)
+{
+    const struct mvcc_version v = {key, ts, value == NULL,
+                                   value != NULL ? *value : bytes_of(NULL, 0), moved};
+
+    ASSERT(moved.len > 0);
+    return put_annotated(x, &v, 0, err);
+}
+
+enum status mvcc_put_flagged(struct engine_txn *x, const struct mvcc_version *v, struct err *err)
+{
+    return put_annotated(x, v, MVCC_TRACKED, err);
 }
 
 /* False: it is no version's. */
@@ -111,7 +131,7 @@ static bool read_value(struct bytes value, struct mvcc_version *out)
 {
     size_t head = 1, len = 0;
 
-    if (value.len == 0 || value.ptr[0] > (MVCC_MOVED | MVCC_TOMBSTONE))
+    if (value.len == 0 || value.ptr[0] > (MVCC_TRACKED | MVCC_MOVED | MVCC_TOMBSTONE))
         return false;
     out->tombstone = (value.ptr[0] & MVCC_TOMBSTONE) != 0;
     if ((value.ptr[0] & MVCC_MOVED) != 0) {

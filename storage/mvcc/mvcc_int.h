@@ -8,7 +8,7 @@
 #include "storage/mvcc/mvcc.h"
 
 /* MOVED comes on top: u16 length of a key, the key. */
-enum mvcc_kind { MVCC_VALUE = 0, MVCC_TOMBSTONE = 1, MVCC_MOVED = 2 };
+enum mvcc_kind { MVCC_VALUE = 0, MVCC_TOMBSTONE = 1, MVCC_MOVED = 2, MVCC_TRACKED = 4 };
 
 enum {
     MVCC_KEY_MAX = ENGINE_KEY_MAX - MVCC_SUFFIX,
@@ -24,6 +24,10 @@ struct mvcc_version {
     struct bytes value;
     struct bytes moved; /* mvcc_move; empty: nobody says so */
 };
+
+/* Stores a version with the bit MVCC_TRACKED, which mvcc_changes.h explains. */
+enum status mvcc_put_flagged(struct engine_txn *x, const struct mvcc_version *v,
+                             struct err *err) MRD_CHECKED;
 
 /* What stands under the cursor. ST_FATAL: no version, which in the range of user keys is damage. */
 enum status mvcc_version(struct engine_cursor *c, struct mvcc_version *out,

@@ -1,6 +1,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "storage/mvcc/mvcc_changes.h"
 #include "storage/mvcc/mvcc_int.h"
 #include "storage/snapshot/snapshot_int.h"
 
@@ -200,6 +201,7 @@ static enum status put_rows(struct snapshot_install *in, struct engine_txn *x, s
             !good_xact_row(in, key, value) && !good_intents_row(in, key, value))
             return no_sense(in->tablet, "it contains a row outside the tablet", err);
         TRY(engine_put(x, ENGINE_DATA, key, value, err));
+        TRY(mvcc_index_copied(x, key, value, err)); /* CS2 */
         snapshot_sum_add(sum, key, value);
         last = key;
     }

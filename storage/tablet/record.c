@@ -23,6 +23,8 @@ static struct txn_id get_id(struct rd *r)
 
 /* In a write's code, above any length: the key that the row has now stands behind the value. */
 #define WRITE_MOVED (UINT64_C(1) << 32)
+/* Also in the code: the write is tracked (FEATURE_CHANGE_STREAMS). */
+#define WRITE_TRACKED (UINT64_C(1) << 33)
 
 /* A write is its key, then a code, 0 for a tombstone or the value's length + 1, and the value. */
 static void put_writes(struct buf *out, const struct record *rec)
@@ -33,7 +35,8 @@ static void put_writes(struct buf *out, const struct record *rec)
 
         buf_put_bytes(out, w->key);
         buf_put_varint(out, (w->tombstone ? 0 : w->value.len + 1) |
-                                (w->moved.len > 0 ? WRITE_MOVED : 0));
+                                (w->moved.len > 0 ? WRITE_MOVED : 0) |
+                                (w->tracked ? WRITE_TRACKED : 0));
         if (!w->tombstone)
             buf_put(out, w->value.ptr, w->value.len);
         if (w->moved.len > 0)
@@ -214,7 +217,8 @@ static bool get_write(struct rd *r, struct bytes before, struct record_write *w)
     w->key = rd_bytes(r);
     code = rd_varint(r);
     moved = (code & WRITE_MOVED) != 0;
-    code &= ~WRITE_MOVED;
+    w->tracked = (code & WRITE_TRACKED) != 0;
+    code &= ~(WRITE_MOVED | WRITE_TRACKED);
     if (code > rd_left(r) + 1)
         r->bad = true;
     if (r->bad || !key_is_good(w->key, before))

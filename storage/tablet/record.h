@@ -54,6 +54,7 @@ struct record_write {
     struct bytes value;
     bool tombstone;
     struct bytes moved; /* the row that was here has this key from now on; empty: nobody says so */
+    bool tracked;       /* the version is listed in the change index (mvcc_changes.h) */
 };
 
 struct record {

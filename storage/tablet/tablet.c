@@ -337,6 +337,16 @@ void tablet_close_at(struct tablet *t, tstamp ts, tstamp last)
     pthread_mutex_unlock(&t->mu);
 }
 
+tstamp tablet_first_prepared(struct tablet *t)
+{
+    tstamp ts;
+
+    pthread_mutex_lock(&t->mu);
+    ts = t->closed.prepared;
+    pthread_mutex_unlock(&t->mu);
+    return ts;
+}
+
 void tablet_publish(struct tablet *t)
 {
     const struct xact *first = t->xacts.first;

@@ -91,6 +91,8 @@ slot_no tablet_applied(struct tablet *t);
 tstamp tablet_applied_ts(struct tablet *t); /* of the last command */
 /* Every commit at or below it is visible here: the same, or below what is prepared and not decided. */
 tstamp tablet_safe_ts(struct tablet *t);
+/* Returns the lowest timestamp of an undecided participant, or TSTAMP_MAX. */
+tstamp tablet_first_prepared(struct tablet *t);
 
 /* ST_OK: *out_ts is the commit timestamp, 0 if the id was aborted. ST_NOTFOUND: no outcome within the retention. */
 enum status tablet_outcome(struct tablet *t, struct txn_id id, tstamp *out_ts) MRD_CHECKED;

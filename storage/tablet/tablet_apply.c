@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "storage/mvcc/mvcc.h"
+#include "storage/mvcc/mvcc_changes.h"
 #include "storage/mvcc/mvcc_dead.h"
 #include "storage/tablet/tablet_int.h"
 
@@ -49,6 +50,8 @@ static bool settle(struct tablet *t, struct apply *a, const struct record *rec)
 enum status tablet_put_version(struct engine_txn *x, const struct record_write *w, tstamp ts,
                                struct err *err)
 {
+    if (w->tracked)
+        return mvcc_put_tracked(x, w, ts, err); /* CS2 */
     if (w->moved.len > 0)
         return mvcc_move(x, w->key, ts, w->tombstone ? NULL : &w->value, w->moved, err);
     return w->tombstone ? mvcc_tombstone(x, w->key, ts, err)

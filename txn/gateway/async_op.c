@@ -17,10 +17,32 @@ struct async_op *async_op_new(void)
     return a;
 }
 
+struct async_group *async_group_new(void)
+{
+    struct async_group *g = xcalloc(1, sizeof *g);
+
+    atomic_init(&g->refs, 1);
+    return g;
+}
+
+void async_group_unref(struct async_group *g)
+{
+    if (g != NULL && atomic_fetch_sub(&g->refs, 1) == 1)
+        free(g);
+}
+
+void async_group_add(struct async_group *g, struct async_op *a)
+{
+    ASSERT(a->group == NULL && atomic_load(&a->ended));
+    atomic_fetch_add(&g->refs, 1);
+    a->group = g;
+}
+
 static void unref(struct async_op *a)
 {
     if (atomic_fetch_sub(&a->refs, 1) > 1)
         return;
+    async_group_unref(a->group);
     op_fini(&a->op);
     arena_fini(&a->mem);
     free(a);
@@ -33,7 +55,7 @@ static void on_finished(struct op *op, enum status st, struct err *err)
     (void)st; /* both stay in the op */
     (void)err;
     atomic_store(&a->ended, true);
-    waker_call(&a->waker);
+    waker_call(a->group != NULL ? &a->group->waker : &a->waker);
     unref(a);
 }
 

@@ -10,6 +10,12 @@
 
 #include "txn/space_int.h"
 
+/* Lets one thread wait for the first of several requests. */
+struct async_group {
+    _Atomic int refs;
+    struct waker waker; /* called whenever a request of the group ends */
+};
+
 struct async_op {
     struct op op;     /* first; op.st is the result once `ended` is set */
     struct arena mem; /* for the request and its answer */
@@ -17,7 +23,13 @@ struct async_op {
     _Atomic bool ended;
     bool cancelled; /* op.cancel */
     struct waker waker;
+    struct async_group *group; /* a reference; or NULL */
 };
+
+struct async_group *async_group_new(void);
+void async_group_unref(struct async_group *g); /* NULL is fine */
+/* Adds a request that is not running, and in no group, to the group. */
+void async_group_add(struct async_group *g, struct async_op *a);
 
 /* Returns a request that is not running. The caller fills in `op` with txn_op_init(). */
 struct async_op *async_op_new(void);

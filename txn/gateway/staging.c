@@ -55,7 +55,8 @@ static void queue_batch(struct staging *g, const struct record_write *writes, si
         copy[i] = (struct record_write){.key = arena_copy(mem, writes[i].key),
                                         .value = arena_copy(mem, writes[i].value),
                                         .tombstone = writes[i].tombstone,
-                                        .moved = arena_copy(mem, writes[i].moved)};
+                                        .moved = arena_copy(mem, writes[i].moved),
+                                        .tracked = writes[i].tracked};
         b.bytes += size_of(&writes[i]);
     }
     b.writes = copy;

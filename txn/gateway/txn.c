@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "txn/changes/tracked.h"
 #include "txn/gateway/carried.h"
 #include "txn/gateway/prefetch_cache.h"
 #include "txn/gateway/private.h"
@@ -721,9 +722,10 @@ void txn_use_writes(struct txn *t)
 }
 
 /* A deletion may say where the row has gone. */
-static enum status write_key(struct txn *t, struct bytes key, struct bytes value, bool tombstone,
-                             struct bytes to, struct err *err)
+static enum status write_key(struct txn *t, const struct record_write *w, struct err *err)
 {
+    struct bytes key = w->key, value = w->value, to = w->moved;
+    bool tombstone = w->tombstone;
     struct private_range *range = private_find(t, key);
     enum status st;
 
@@ -748,20 +750,19 @@ static enum status write_key(struct txn *t, struct bytes key, struct bytes value
     txn_use_writes(t);
     if (wbuf_is_full(&t->writes, key.len + value.len + to.len) && txn_may_pipeline(t))
         TRY(staging_spill(t, err));
-    st = to.len > 0 ? wbuf_move(&t->writes, key, to, TXN_WRITES_MAX_BYTES, err)
-                    : wbuf_put(&t->writes, key, value, tombstone, TXN_WRITES_MAX_BYTES, err);
+    st = wbuf_write(&t->writes, w, TXN_WRITES_MAX_BYTES, err);
 out:
     return st;
 }
 
 enum status txn_put(struct txn *t, struct bytes key, struct bytes value, struct err *err)
 {
-    return write_key(t, key, value, false, bytes_of(NULL, 0), err);
+    return write_key(t, &(struct record_write){.key = key, .value = value}, err);
 }
 
 enum status txn_delete(struct txn *t, struct bytes key, struct err *err)
 {
-    return write_key(t, key, bytes_of(NULL, 0), true, bytes_of(NULL, 0), err);
+    return write_key(t, &(struct record_write){.key = key, .tombstone = true}, err);
 }
 
 enum status txn_move(struct txn *t, struct bytes key, struct bytes to, struct err *err)
@@ -769,9 +770,28 @@ enum status txn_move(struct txn *t, struct bytes key, struct bytes to, struct er
     enum status st;
 
     TRY(txn_check_key(to, err));
-    st = write_key(t, key, bytes_of(NULL, 0), true, to, err);
+    st = write_key(t, &(struct record_write){.key = key, .tombstone = true, .moved = to}, err);
 out:
     return st;
+}
+
+enum status txn_put_tracked(struct txn *t, struct bytes key, struct bytes value, struct err *err)
+{
+    return write_key(t, &(struct record_write){.key = key, .value = value, .tracked = true}, err);
+}
+
+enum status txn_delete_tracked(struct txn *t, struct bytes key, struct err *err)
+{
+    return write_key(t, &(struct record_write){.key = key, .tombstone = true, .tracked = true},
+                     err);
+}
+
+enum status txn_move_tracked(struct txn *t, struct bytes key, struct bytes to, struct err *err)
+{
+    const struct record_write w = {.key = key, .tombstone = true, .moved = to, .tracked = true};
+    enum status st = txn_check_key(to, err);
+
+    return st != ST_OK ? st : write_key(t, &w, err);
 }
 
 enum status txn_written(struct txn *t, struct bytes start, struct bytes end, struct arena *mem,

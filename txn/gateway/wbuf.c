@@ -154,7 +154,7 @@ static enum status spill_key(struct wbuf *w, struct wspill_writer *x, const stru
 
     TRY(wspill_write_key(x, k->node.key, out, err));
     for (const struct wbuf_value *v = k->newest; v != NULL; v = v->older) {
-        struct wspill_value to = {v->value, v->tombstone, v->seq, v->moved};
+        struct wspill_value to = {v->value, v->tombstone, v->seq, v->moved, v->tracked};
 
         if (newer == UINT64_MAX || is_held(w, v->seq, newer))
             TRY(wspill_write(x, k->node.key, &to, err));
@@ -291,9 +291,9 @@ out:
     return st;
 }
 
-static void set_value(struct wbuf *w, struct wbuf_key *k, struct bytes value, bool tombstone,
-                      struct bytes moved)
+static void set_value(struct wbuf *w, struct wbuf_key *k, const struct record_write *write)
 {
+    struct bytes value = write->value, moved = write->moved;
     struct bytes before = k->newest != NULL ? k->newest->moved : bytes_of(NULL, 0);
     struct wbuf_value *v = place_for(w, k, value.len);
 
@@ -303,14 +303,16 @@ static void set_value(struct wbuf *w, struct wbuf_key *k, struct bytes value, bo
         memmove(to, value.ptr, value.len);
     }
     v->value.len = value.len;
-    v->tombstone = tombstone;
+    v->tombstone = write->tombstone;
+    v->tracked = write->tracked;
     v->moved = moved.len > 0 ? arena_copy(&w->mem, moved) : before;
     v->seq = ++w->seq;
 }
 
-static enum status put(struct wbuf *w, struct bytes key, struct bytes value, bool tombstone,
-                       struct bytes moved, size_t bytes_max, struct err *err)
+enum status wbuf_write(struct wbuf *w, const struct record_write *write, size_t bytes_max,
+                       struct err *err)
 {
+    struct bytes key = write->key, value = write->value, moved = write->moved;
     struct wbuf_key *k;
     size_t gone;
     enum status st = ST_OK;
@@ -329,7 +331,7 @@ static enum status put(struct wbuf *w, struct bytes key, struct bytes value, boo
     }
     if (k == NULL)
         k = add_key(w, key);
-    set_value(w, k, value, tombstone, moved);
+    set_value(w, k, write);
     w->bytes += value.len - gone;
 out:
     return st;
@@ -338,13 +340,17 @@ out:
 enum status wbuf_put(struct wbuf *w, struct bytes key, struct bytes value, bool tombstone,
                      size_t bytes_max, struct err *err)
 {
-    return put(w, key, value, tombstone, bytes_of(NULL, 0), bytes_max, err);
+    const struct record_write write = {.key = key, .value = value, .tombstone = tombstone};
+
+    return wbuf_write(w, &write, bytes_max, err);
 }
 
 enum status wbuf_move(struct wbuf *w, struct bytes key, struct bytes to, size_t bytes_max,
                       struct err *err)
 {
-    return put(w, key, bytes_of(NULL, 0), true, to, bytes_max, err);
+    const struct record_write write = {.key = key, .tombstone = true, .moved = to};
+
+    return wbuf_write(w, &write, bytes_max, err);
 }
 
 /* Reading. */
@@ -389,7 +395,7 @@ static size_t list_writes(const struct wbuf *w, struct record_write *out)
     for (struct keynode *n = first_key(w); n != NULL; n = next_key(w, n)) {
         const struct wbuf_value *v = key_of(n)->newest;
 
-        out[i++] = (struct record_write){n->key, v->value, v->tombstone, v->moved};
+        out[i++] = (struct record_write){n->key, v->value, v->tombstone, v->moved, v->tracked};
     }
     ASSERT(i == w->tree.n);
     return i;
@@ -575,7 +581,7 @@ static bool add_row(struct slice *s, const struct record_write *row)
 
 static bool add_near(struct slice *s, struct bytes key, const struct wbuf_value *v)
 {
-    struct record_write row = {key, v->value, v->tombstone, v->moved};
+    struct record_write row = {key, v->value, v->tombstone, v->moved, v->tracked};
 
     if (!add_row(s, &row))
         return false;
@@ -664,7 +670,7 @@ static enum status read_near(const struct wbuf *w, struct wbuf_reader *r, struct
 
     if (!find_near(w, from, begins, sight_of(r), &key, &v))
         return ST_NOTFOUND;
-    r->row = (struct record_write){key, v->value, v->tombstone, v->moved};
+    r->row = (struct record_write){key, v->value, v->tombstone, v->moved, v->tracked};
     return ST_OK;
 }
 

@@ -35,6 +35,7 @@ struct wbuf_mark {
 struct wbuf_value {
     struct bytes value;
     bool tombstone;
+    bool tracked; /* as record_write.tracked */
     uint64_t seq;
     struct wbuf_value *older; /* for scans and marks */
     struct bytes moved;       /* as record_write.moved */
@@ -81,6 +82,9 @@ enum status wbuf_put(struct wbuf *w, struct bytes key, struct bytes value, bool 
 /* Deletes it, and says where its row is from now on. That stays when the key is written again, unless it has left the memory. */
 enum status wbuf_move(struct wbuf *w, struct bytes key, struct bytes to, size_t bytes_max,
                       struct err *err) MRD_CHECKED;
+/* Buffers any write: one that wbuf_put or wbuf_move would make, tracked or not. */
+enum status wbuf_write(struct wbuf *w, const struct record_write *write, size_t bytes_max,
+                       struct err *err) MRD_CHECKED;
 /* As it was after write number seq, which an open scan or view holds on to. *out is good until the next call; NULL: not written. */
 enum status wbuf_get_at(struct wbuf *w, struct bytes key, uint64_t seq,
                         const struct wbuf_value **out, struct err *err) MRD_CHECKED;

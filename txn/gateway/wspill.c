@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 
+enum { ROW_TOMBSTONE = 1, ROW_TRACKED = 2 };
 enum {
     PREFIX = 10,      /* 0x00 0xfe, number */
     SUFFIX = 9,       /* 0x00, inverse */
@@ -143,12 +144,15 @@ static enum status here(const struct wspill *s, struct engine_cursor *c, struct 
     struct bytes key = engine_key(c);
     struct rd rd = rd_of(engine_value(c));
     size_t end = key.len - SUFFIX;
+    uint8_t flags;
 
     if (!bytes_starts(key, bytes_of(s->prefix, PREFIX)))
         return ST_NOTFOUND;
     if (key.len <= PREFIX + SUFFIX || key.ptr[end] != 0x00)
         rd.bad = true;
-    out->v.tombstone = rd_u8(&rd) != 0;
+    flags = rd_u8(&rd);
+    out->v.tombstone = (flags & ROW_TOMBSTONE) != 0;
+    out->v.tracked = (flags & ROW_TRACKED) != 0;
     out->v.moved = rd_bytes(&rd);
     out->v.value = rd_raw(&rd, rd_left(&rd));
     if (rd.bad)
@@ -298,7 +302,8 @@ enum status wspill_write(struct wspill_writer *x, struct bytes key, const struct
     if (bytes_cmp(key, buf_bytes(&s->highest)) > 0)
         buf_assign(&s->highest, key);
     buf_reset(&s->value);
-    buf_put_u8(&s->value, v->tombstone);
+    buf_put_u8(&s->value,
+               (uint8_t)((v->tombstone ? ROW_TOMBSTONE : 0) | (v->tracked ? ROW_TRACKED : 0)));
     buf_put_bytes(&s->value, v->moved);
     buf_put(&s->value, v->value.ptr, v->value.len);
     TRY(engine_put(x->x, ENGINE_DATA, row_key(s, key, v->seq), buf_bytes(&s->value), err));
@@ -347,8 +352,9 @@ out:
 
 static void take(struct wspill_walk *w, const struct row *row)
 {
-    w->row = (struct record_write){arena_copy(w->mem, row->key), arena_copy(w->mem, row->v.value),
-                                   row->v.tombstone, arena_copy(w->mem, row->v.moved)};
+    w->row =
+        (struct record_write){arena_copy(w->mem, row->key), arena_copy(w->mem, row->v.value),
+                              row->v.tombstone, arena_copy(w->mem, row->v.moved), row->v.tracked};
     w->has = true;
 }
 

@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "storage/group/group_erase.h"
 #include "txn/admin/admin.h"
+#include "txn/changes/change_request.h"
 #include "txn/gateway/collector.h"
 #include "txn/range/leader_int.h"
 #include "txn/rpc/request_batch.h"
@@ -351,6 +352,7 @@ struct bytes request_key(const struct request *rq, bool *out_below)
     case REQUEST_GATEWAYS:
     case REQUEST_ERASE:
     case REQUEST_SWEEP:
+    case REQUEST_CHANGES:
     case REQUEST_KIND_END:
         break;
     }
@@ -467,6 +469,8 @@ static enum status run(struct leader *l, struct request *rq, struct answer *a,
     case REQUEST_INTENTS:
     case REQUEST_STAGE:
         return run_intents(l, rq, a, w, err);
+    case REQUEST_CHANGES:
+        return request_run_changes(l, rq, a, w, err);
     case REQUEST_WHERE: /* asked of the space */
     case REQUEST_KIND_END:
         break;

@@ -57,6 +57,10 @@ struct request {
     void *filter_arg;
     mvcc_skip_fn *skip;
     struct bytes (*filter_packed)(void *arg);
+    struct {
+        struct bytes key; /* with `t`, the position of the first change that is wanted */
+        tstamp want;      /* it may wait until the span is complete through this timestamp */
+    } changes;            /* CHANGES; `limit` is the size of the answer in bytes */
     struct bytes packed;                 /* as it came from another node */
     struct bytes reducer;                /* SCAN: packed; empty: rows come one by one */
     const struct txn_reducers *reducers; /* of the node that runs the request */

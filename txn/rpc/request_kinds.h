@@ -43,6 +43,7 @@ enum request_kind {
     REQUEST_LOCK_KEYS, /* the existence of many rows, exclusively */
     REQUEST_CARRIED,   /* where has a split taken the locks of this epoch? */
     REQUEST_STAGE,     /* as INTENTS, but pipelined; `number` is the generation */
+    REQUEST_CHANGES,   /* the changes of a span from a position on (txn/changes/) */
     REQUEST_KIND_END
 };
 

@@ -26,7 +26,7 @@ enum {
     AND_KEY =
         128 /* with LOCK_EXCLUSIVE: ROW_AND_KEY; VISIBLE, LOCK_SHARED: KEY_SHARED. Older leaders lock the row alone */
 };
-enum { WRITE_TOMBSTONE = 1, WRITE_MOVED = 2 };
+enum { WRITE_TOMBSTONE = 1, WRITE_MOVED = 2, WRITE_TRACKED = 4 };
 enum { ITEM_FOUND = 1, ITEM_MOVED = 2 };
 enum { SQLSTATE_LEN = 5 };
 
@@ -146,7 +146,8 @@ static void put_commit(struct buf *b, const struct leader_commit *c)
     for (size_t i = 0; i < c->n_writes; i++) {
         buf_put_bytes(b, c->writes[i].key);
         buf_put_u8(b, (uint8_t)((c->writes[i].tombstone ? WRITE_TOMBSTONE : 0) |
-                                (c->writes[i].moved.len > 0 ? WRITE_MOVED : 0)));
+                                (c->writes[i].moved.len > 0 ? WRITE_MOVED : 0) |
+                                (c->writes[i].tracked ? WRITE_TRACKED : 0)));
         if (!c->writes[i].tombstone)
             buf_put_bytes(b, c->writes[i].value);
         if (c->writes[i].moved.len > 0)
@@ -176,10 +177,11 @@ static bool get_writes(struct rd *rd, struct arena *mem, struct leader_commit *c
         what = rd_u8(rd);
         moved = (what & WRITE_MOVED) != 0;
         writes[i].tombstone = (what & WRITE_TOMBSTONE) != 0;
+        writes[i].tracked = (what & WRITE_TRACKED) != 0;
         writes[i].value = writes[i].tombstone ? bytes_of(NULL, 0) : rd_bytes(rd);
         writes[i].moved = moved ? rd_bytes(rd) : bytes_of(NULL, 0);
-        if (rd->bad || what > (WRITE_TOMBSTONE | WRITE_MOVED) || !key_is_good(writes[i].key) ||
-            (moved && !key_is_good(writes[i].moved)) ||
+        if (rd->bad || what > (WRITE_TOMBSTONE | WRITE_MOVED | WRITE_TRACKED) ||
+            !key_is_good(writes[i].key) || (moved && !key_is_good(writes[i].moved)) ||
             (i > 0 && bytes_cmp(writes[i - 1].key, writes[i].key) >= 0))
             return false;
     }
@@ -399,6 +401,10 @@ void wire_put_request(struct buf *b, const struct request *rq, uint32_t wait_ms)
         buf_put_u8(b, rq->stays);
     if (rq->kind == REQUEST_MERGE)
         put_border(b, &rq->border);
+    if (rq->kind == REQUEST_CHANGES) {
+        buf_put_bytes(b, rq->changes.key);
+        buf_put_u64(b, (uint64_t)rq->changes.want);
+    }
     if (packed.len > 0 || rq->reducer.len > 0)
         buf_put_bytes(b, packed);
     if (rq->reducer.len > 0)
@@ -464,6 +470,9 @@ static bool is_sound(const struct request *rq)
     case REQUEST_STANDS:
     case REQUEST_GATEWAYS:
         return true;
+    case REQUEST_CHANGES:
+        return rq->start.len > 0 && rq->start.ptr[0] != 0 && bytes_cmp(rq->start, rq->end) < 0 &&
+               rq->t > 0 && rq->limit > 0 && rq->limit <= REQUEST_SLICE_BYTES;
     case REQUEST_CARRIED:
         return rq->ref.term != 0;
     case REQUEST_CHOSEN: /* other nodes get only what is */
@@ -472,6 +481,13 @@ static bool is_sound(const struct request *rq)
         break;
     }
     return false;
+}
+
+static void get_changes(struct rd *rd, struct request *rq)
+{
+    rq->changes.key = rd_bytes(rd);
+    rq->changes.want = (tstamp)rd_u64(rd);
+    rd->bad |= rq->changes.key.len > TXN_KEY_MAX || rq->changes.want < 0;
 }
 
 static bool get_filter(struct rd *rd, struct request *rq)
@@ -548,6 +564,8 @@ enum status wire_get_request(struct bytes in, struct arena *mem, struct request 
         rq.stays = rd_u8(&rd) != 0;
     if (rq.kind == REQUEST_MERGE)
         get_border(&rd, &rq.border);
+    if (rq.kind == REQUEST_CHANGES)
+        get_changes(&rd, &rq);
     if (filtered)
         good = good && (wire_has_reducer(in) ? get_reducer(&rd, &rq) : get_filter(&rd, &rq));
     if (rd.bad || rd_left(&rd) != 0 || !good || !is_sound(&rq)) {
@@ -895,6 +913,10 @@ static void put_body(struct buf *b, const struct request *rq, enum status st,
     case REQUEST_CARRIED:
         put_carried(b, &a->carried);
         break;
+    case REQUEST_CHANGES:
+        buf_put_bytes(b, a->value);
+        put_rest(b, a);
+        break;
     case REQUEST_LEASE:
         put_lease(b, &a->lease);
         break;
@@ -975,6 +997,10 @@ static void get_body(struct rd *rd, const struct request *rq, struct answer *a)
         break;
     case REQUEST_CARRIED:
         get_carried(rd, &a->carried);
+        break;
+    case REQUEST_CHANGES:
+        a->value = arena_copy(a->mem, rd_bytes(rd));
+        get_rest(rd, a);
         break;
     case REQUEST_LEASE:
         get_lease(rd, &a->lease);

@@ -293,7 +293,7 @@ static void check_scan(struct wbuf *w, uint64_t seq, const struct model *want, b
             continue;
         assert_int_equal(st, ST_OK);
         check_row(&r.row, want, k);
-        check_row(&(struct record_write){r.row.key, v->value, v->tombstone, {0}}, want, k);
+        check_row(&(struct record_write){r.row.key, v->value, v->tombstone, {0}, false}, want, k);
         st = wbuf_read_next(w, &r, NULL);
     }
     assert_int_equal(st, ST_NOTFOUND);

@@ -1,0 +1,277 @@
+#include "storage/mvcc/mvcc_changes.h"
+
+#include "base/array.h"
+#include "base/keycodec.h"
+#include "storage/engine/engine_int.h"
+#include "storage/mvcc/mvcc_int.h"
+
+enum {
+    HEAD_LEN = 3, /* 0x00, 0xfd, the length of the table prefix */
+    TS_LEN = 8,
+    READ_EXAMINED_MAX = 16384, /* entries of one slice, in the span or not */
+    READ_FOUND_MAX = 2048,
+    TRIM_STEPS_MAX = 2048
+};
+
+static const uint8_t index_start[] = {0x00, 0xfd};
+
+static struct bytes table_prefix(struct bytes key)
+{
+    struct rd r = rd_of(key);
+
+    (void)key_get_id(&r);
+    (void)key_get_id(&r);
+    return bytes_of(key.ptr, r.bad ? 0 : key.len - rd_left(&r));
+}
+
+/* Writes the key of the table's floor, with which all its entries begin. */
+static void put_floor_key(struct buf *out, struct bytes prefix)
+{
+    buf_assign(out, bytes_of(index_start, sizeof index_start));
+    buf_put_u8(out, (uint8_t)prefix.len);
+    buf_put(out, prefix.ptr, prefix.len);
+}
+
+/* Decodes an entry whose table has that floor key. False if the row is no such entry. */
+static bool parse_entry(struct bytes row, struct bytes floor_key, tstamp *out_ts,
+                        struct buf *out_key)
+{
+    if (row.len < floor_key.len + TS_LEN || !bytes_starts(row, floor_key))
+        return false;
+    *out_ts = (tstamp)be64_get(row.ptr + floor_key.len);
+    buf_assign(out_key, bytes_of(floor_key.ptr + HEAD_LEN, floor_key.len - HEAD_LEN));
+    buf_put(out_key, row.ptr + floor_key.len + TS_LEN, row.len - floor_key.len - TS_LEN);
+    return true;
+}
+
+/* Writing. */
+
+static enum status put_entry(struct engine_txn *x, struct bytes key, tstamp ts, struct err *err)
+{
+    size_t n = table_prefix(key).len;
+    uint8_t *k, *v;
+    enum status st;
+
+    TRY(engine_put_room(x, ENGINE_DATA, HEAD_LEN + key.len + TS_LEN, 0, &k, &v, err));
+    memcpy(k, index_start, sizeof index_start);
+    k[HEAD_LEN - 1] = (uint8_t)n;
+    memcpy(k + HEAD_LEN, key.ptr, n);
+    be64_put(k + HEAD_LEN + n, (uint64_t)ts);
+    memcpy(k + HEAD_LEN + n + TS_LEN, key.ptr + n, key.len - n);
+out:
+    return st;
+}
+
+enum status mvcc_put_tracked(struct engine_txn *x, const struct record_write *w, tstamp ts,
+                             struct err *err)
+{
+    const struct mvcc_version v = {w->key, ts, w->tombstone, w->value, w->moved};
+    enum status st = mvcc_put_flagged(x, &v, err);
+
+    return st != ST_OK ? st : put_entry(x, w->key, ts, err);
+}
+
+enum status mvcc_index_copied(struct engine_txn *x, struct bytes engine_key,
+                              struct bytes engine_value, struct err *err)
+{
+    struct bytes key;
+    tstamp ts;
+
+    if (engine_value.len == 0 || (engine_value.ptr[0] & MVCC_TRACKED) == 0 ||
+        !mvcc_decode(engine_key, &key, &ts))
+        return ST_OK;
+    return put_entry(x, key, ts, err);
+}
+
+/* Reading. */
+
+struct positions {
+    ARRAY_OF(struct change_position)
+};
+
+/* ST_NOTFOUND if entries at or after `from` were trimmed. */
+static enum status check_floor(struct engine_cursor *c, struct bytes floor_key, tstamp from,
+                               struct err *err)
+{
+    enum status st = engine_seek(c, floor_key, err);
+
+    if (st == ST_OK && bytes_eq(engine_key(c), floor_key)) {
+        struct rd r = rd_of(engine_value(c));
+
+        return (tstamp)rd_u64(&r) >= from ? ST_NOTFOUND : ST_OK; /* CS3 */
+    }
+    return st == ST_NOTFOUND ? ST_OK : st;
+}
+
+/* Lists the entries of the span. Lowers *io_next if it stops before `through`. */
+static enum status list_entries(struct engine_cursor *c, const struct mvcc_changes *what,
+                                struct arena *mem, struct positions *out,
+                                struct change_position *io_next, struct err *err)
+{
+    struct bytes prefix = table_prefix(what->start), from_key = what->from.key;
+    struct buf floor_key = {0}, seek = {0}, key = {0};
+    size_t n_examined = 0;
+    enum status st;
+    tstamp ts;
+
+    put_floor_key(&floor_key, prefix);
+    TRY(check_floor(c, buf_bytes(&floor_key), what->from.ts, err));
+    buf_assign(&seek, buf_bytes(&floor_key));
+    be64_put(buf_extend(&seek, TS_LEN), (uint64_t)what->from.ts);
+    if (from_key.len > prefix.len)
+        buf_put(&seek, from_key.ptr + prefix.len, from_key.len - prefix.len);
+    for (st = engine_seek(c, buf_bytes(&seek), err); st == ST_OK; st = engine_next(c, err)) {
+        if (!parse_entry(engine_key(c), buf_bytes(&floor_key), &ts, &key) || ts > what->through)
+            break;
+        if (n_examined++ == READ_EXAMINED_MAX || out->n == READ_FOUND_MAX) {
+            *io_next = (struct change_position){ts, arena_copy(mem, buf_bytes(&key))};
+            break;
+        }
+        if (bytes_cmp(buf_bytes(&key), what->start) >= 0 &&
+            mvcc_before_end(buf_bytes(&key), what->end))
+            *ARRAY_PUSH(out) = (struct change_position){ts, arena_copy(mem, buf_bytes(&key))};
+    }
+    st = st == ST_NOTFOUND ? ST_OK : st;
+out:
+    buf_fini(&floor_key);
+    buf_fini(&seek);
+    buf_fini(&key);
+    return st;
+}
+
+/* Reads the version at io->at, and its predecessor. The new value is copied to `scratch`. */
+static enum status read_versions(struct engine_cursor *c, struct buf *scratch,
+                                 struct row_change *io, struct err *err)
+{
+    struct mvcc_version v;
+    enum status st;
+
+    TRY(mvcc_seek_version(c, io->at.key, io->at.ts, err));
+    TRY(mvcc_version(c, &v, err));
+    if (v.ts != io->at.ts || !bytes_eq(v.key, io->at.key))
+        return ST_NOTFOUND;
+    buf_assign(scratch, v.value);
+    io->has_new = !v.tombstone;
+    io->new_value = buf_bytes(scratch);
+    st = engine_next(c, err);
+    if (st != ST_OK)
+        return st == ST_NOTFOUND ? ST_OK : st;
+    TRY(mvcc_version(c, &v, err));
+    io->has_old = !v.tombstone && bytes_eq(v.key, io->at.key);
+    if (io->has_old)
+        io->old_value = v.value;
+out:
+    return st;
+}
+
+enum status mvcc_read_changes(struct engine *e, const struct mvcc_changes *what, struct arena *mem,
+                              struct change_position *out_next, struct err *err)
+{
+    struct change_position next = {.ts = what->through + 1};
+    struct engine_cursor *c = NULL;
+    struct positions found = {0};
+    struct buf scratch = {0};
+    size_t bytes = 0;
+    enum status st;
+
+    ASSERT(what->from.ts <= what->through && what->max_bytes > 0);
+    TRY(engine_cursor_open(e, ENGINE_DATA, &c, err));
+    TRY(list_entries(c, what, mem, &found, &next, err));
+    for (size_t i = 0; i < found.n; i++) {
+        struct row_change change = {.at = found.items[i]};
+
+        if (bytes >= what->max_bytes) {
+            next = change.at; /* CS5 */
+            break;
+        }
+        TRY(read_versions(c, &scratch, &change, err));
+        bytes += change.at.key.len + change.old_value.len + change.new_value.len;
+        if (change.has_old || change.has_new)
+            what->change(what->arg, &change);
+    }
+    *out_next = next;
+out:
+    engine_cursor_close(c);
+    ARRAY_FINI(&found);
+    buf_fini(&scratch);
+    return st;
+}
+
+/* Trimming. */
+
+struct trim {
+    struct engine_cursor *c;
+    struct engine_txn *x; /* NULL until something is removed */
+    struct buf floor_key, key;
+    size_t n_steps, n_removed;
+};
+
+/* Removes the old entries of the table under the cursor, and raises its floor with them (CS3). */
+static enum status trim_table(struct engine *e, struct trim *t, const struct horizons *h,
+                              struct err *err)
+{
+    struct bytes row = engine_key(t->c);
+    tstamp floor = 0, before, ts;
+    enum status st = ST_OK;
+
+    if (row.len < HEAD_LEN || row.len < (size_t)HEAD_LEN + row.ptr[HEAD_LEN - 1])
+        return err_set(err, ST_FATAL, SQLSTATE_DATA_CORRUPTED, "malformed change index entry");
+    buf_assign(&t->floor_key, bytes_of(row.ptr, (size_t)HEAD_LEN + row.ptr[HEAD_LEN - 1]));
+    if (row.len == t->floor_key.len) {
+        struct rd r = rd_of(engine_value(t->c));
+
+        floor = (tstamp)rd_u64(&r);
+        st = engine_next(t->c, err);
+    }
+    before = floor;
+    while (st == ST_OK && ++t->n_steps < TRIM_STEPS_MAX &&
+           parse_entry(engine_key(t->c), buf_bytes(&t->floor_key), &ts, &t->key) &&
+           ts <= horizons_at(h, buf_bytes(&t->key))) {
+        if (t->x == NULL)
+            TRY(engine_begin(e, &t->x, err));
+        TRY(engine_delete(t->x, ENGINE_DATA, engine_key(t->c), err));
+        t->n_removed++;
+        floor = ts > floor ? ts : floor;
+        st = engine_next(t->c, err);
+    }
+    TRY(st == ST_NOTFOUND ? ST_OK : st);
+    if (floor > before) {
+        buf_reset(&t->key);
+        buf_put_u64(&t->key, (uint64_t)floor);
+        st = engine_put(t->x, ENGINE_DATA, buf_bytes(&t->floor_key), buf_bytes(&t->key), err);
+    }
+out:
+    return st;
+}
+
+enum status mvcc_trim_changes(struct engine *e, const struct horizons *h, struct buf *io_resume,
+                              size_t *out_removed, struct err *err)
+{
+    const struct bytes first = bytes_of(index_start, sizeof index_start);
+    struct trim t = {0};
+    enum status st;
+
+    TRY(engine_cursor_open(e, ENGINE_DATA, &t.c, err));
+    while (t.n_steps < TRIM_STEPS_MAX) {
+        st = engine_seek(t.c, io_resume->len > 0 ? buf_bytes(io_resume) : first, err);
+        if (st == ST_NOTFOUND || (st == ST_OK && !bytes_starts(engine_key(t.c), first))) {
+            buf_reset(io_resume);
+            break;
+        }
+        TRY(st);
+        TRY(trim_table(e, &t, h, err));
+        buf_assign(io_resume, buf_bytes(&t.floor_key));
+        if (t.n_steps < TRIM_STEPS_MAX)
+            (void)key_prefix_end(io_resume); /* it begins with a zero byte, so it has an end */
+    }
+    st = t.x != NULL ? engine_commit(t.x, ENGINE_NOSYNC, err) : ST_OK;
+    t.x = NULL;
+    if (st == ST_OK)
+        *out_removed = t.n_removed;
+out:
+    engine_abort(t.x);
+    engine_cursor_close(t.c);
+    buf_fini(&t.floor_key);
+    buf_fini(&t.key);
+    return st;
+}

@@ -1,0 +1,301 @@
+#include "txn/changes/change_reader.h"
+
+#include "base/check.h"
+#include "base/heap.h"
+#include "txn/changes/change_request.h"
+#include "txn/gateway/async_op.h"
+
+enum {
+    BUFFER_BYTES = 4 * 1024 * 1024, /* of the answers of all spans together */
+    ANSWER_MIN_BYTES = 4096,
+    CANCEL_POLL_MS = 20,
+    IDLE_ROUND_MS = 2 /* between the rounds of a wait, while other tables keep a tablet busy */
+};
+
+/* The keys that one tablet is believed to hold. */
+struct span {
+    struct bytes start, end; /* in change_reader.mem */
+    /* The next change, or without one the position up to which the span is complete. It points
+     * into `answered`. */
+    struct row_change head;
+    bool has_change;
+    struct rd rest;
+    tstamp newest;                     /* of the changes in `answered` */
+    struct async_op *asked, *answered; /* owned, or NULL */
+};
+
+struct change_reader {
+    struct txn_space *s;
+    struct arena mem;
+    struct heap spans; /* by head */
+    struct async_group *group;
+    tstamp after, passed;
+    bool returned; /* the least head has been returned to the caller */
+};
+
+static bool precedes(const void *a, const void *b, void *arg)
+{
+    (void)arg;
+    return change_position_cmp(((const struct span *)a)->head.at,
+                               ((const struct span *)b)->head.at) < 0;
+}
+
+struct change_reader *change_reader_open(struct txn_space *s, tstamp after)
+{
+    struct change_reader *r = xcalloc(1, sizeof *r);
+
+    r->s = s;
+    r->after = after;
+    r->spans.less = precedes;
+    r->group = async_group_new();
+    arena_init(&r->mem, 0);
+    return r;
+}
+
+static void add_span(struct change_reader *r, struct bytes start, struct bytes end,
+                     struct change_position at)
+{
+    struct span *p = arena_zalloc(&r->mem, sizeof *p);
+
+    p->start = arena_copy(&r->mem, start);
+    p->end = arena_copy(&r->mem, end);
+    p->head.at = (struct change_position){at.ts, arena_copy(&r->mem, at.key)};
+    heap_push(&r->spans, p);
+}
+
+void change_reader_add(struct change_reader *r, struct bytes start, struct bytes end)
+{
+    while (bytes_cmp(start, end) < 0) {
+        struct bytes cut = routes_find(&r->s->routes, start, false, &r->mem).range.end;
+
+        if (bytes_cmp(cut, start) <= 0 || bytes_cmp(cut, end) > 0)
+            cut = end;
+        add_span(r, start, cut, (struct change_position){.ts = r->after + 1});
+        start = cut;
+    }
+}
+
+static void drop_request(struct async_op **io)
+{
+    if (*io != NULL)
+        async_op_free(*io);
+    *io = NULL;
+}
+
+void change_reader_close(struct change_reader *r)
+{
+    if (r == NULL)
+        return;
+    for (size_t i = 0; i < r->spans.n; i++) {
+        struct span *p = r->spans.items[i];
+
+        drop_request(&p->asked);
+        drop_request(&p->answered);
+    }
+    heap_fini(&r->spans);
+    async_group_unref(r->group);
+    arena_fini(&r->mem);
+    free(r);
+}
+
+/* Requests the span's next changes. A request that might wait beyond `want` is replaced. */
+static void ask(struct change_reader *r, struct span *p, tstamp want)
+{
+    size_t share = BUFFER_BYTES / r->spans.n;
+    struct async_op *a = p->asked;
+
+    if (a != NULL && (a->op.rq.changes.want <= want || atomic_load(&a->ended)))
+        return;
+    drop_request(&p->asked);
+    a = p->asked = async_op_new();
+    op_init(&a->op, r->s, REQUEST_CHANGES, &a->mem);
+    a->op.rq.start = arena_copy(&a->mem, p->start);
+    a->op.rq.end = arena_copy(&a->mem, p->end);
+    a->op.rq.t = p->head.at.ts;
+    a->op.rq.changes.key = arena_copy(&a->mem, p->head.at.key);
+    a->op.rq.changes.want = want;
+    a->op.rq.limit = share < ANSWER_MIN_BYTES      ? ANSWER_MIN_BYTES
+                     : share > REQUEST_SLICE_BYTES ? REQUEST_SLICE_BYTES
+                                                   : share;
+    a->op.rq.background = true;
+    async_group_add(r->group, a);
+    async_op_start(a);
+}
+
+static void ask_all(struct change_reader *r, tstamp want)
+{
+    for (size_t i = 0; i < r->spans.n; i++) {
+        struct span *p = r->spans.items[i];
+
+        if (!p->has_change && p->head.at.ts <= want)
+            ask(r, p, want);
+    }
+}
+
+/* Checks that a batch is well-formed and ascends from the span's position (CS7). */
+static bool is_valid_batch(struct span *p, struct bytes batch)
+{
+    struct change_position before = p->head.at;
+    struct rd rd = rd_of(batch);
+    struct row_change c;
+
+    while (change_batch_next(&rd, &c) && change_position_cmp(before, c.at) <= 0) {
+        before = c.at;
+        p->newest = c.at.ts;
+    }
+    return !rd.bad && rd_left(&rd) == 0 && change_position_cmp(before, c.at) <= 0;
+}
+
+/* Takes the answer of a request that has ended. The caller restores the order of the heap. */
+static enum status take_answer(struct span *p, struct change_position *out_from,
+                               struct bytes *out_cut, struct err *err)
+{
+    const struct op *op = &p->asked->op;
+
+    if (op->st != ST_OK) {
+        if (err != NULL)
+            *err = op->err;
+        return op->st;
+    }
+    *out_from = (struct change_position){op->rq.t, op->rq.changes.key};
+    *out_cut = op->a.done ? p->end : op->a.resume;
+    if (!is_valid_batch(p, op->a.value) || bytes_cmp(*out_cut, p->start) <= 0 ||
+        bytes_cmp(*out_cut, p->end) > 0)
+        return err_set(err, ST_REJECT, SQLSTATE_PROTOCOL_VIOLATION,
+                       "malformed batch of changes from another node");
+    drop_request(&p->answered);
+    p->answered = p->asked;
+    p->asked = NULL;
+    p->rest = rd_of(op->a.value);
+    p->has_change = change_batch_next(&p->rest, &p->head);
+    return ST_OK;
+}
+
+/* Takes all answers that have arrived. Keys that an answer does not cover become a span of their
+ * own, at the position of the request (CS7). */
+static enum status take_answers(struct change_reader *r, bool *out_any, struct err *err)
+{
+    struct heap was = r->spans;
+    enum status st = ST_OK;
+
+    *out_any = false;
+    r->spans = (struct heap){.less = precedes};
+    for (size_t i = 0; i < was.n; i++) {
+        struct span *p = was.items[i];
+        struct change_position from = {0};
+        struct bytes cut = p->end;
+
+        if (st == ST_OK && p->asked != NULL && atomic_load(&p->asked->ended)) {
+            *out_any = true;
+            st = take_answer(p, &from, &cut, err);
+        }
+        if (st == ST_OK && !bytes_eq(cut, p->end)) {
+            add_span(r, cut, p->end, from);
+            p->end = arena_copy(&r->mem, cut);
+        }
+        heap_push(&r->spans, p);
+    }
+    heap_fini(&was);
+    return st;
+}
+
+static enum status check_patience(const struct change_reader *r, const struct txn_patience *how,
+                                  struct err *err)
+{
+    if (how->cancel != NULL && __atomic_load_n(how->cancel, __ATOMIC_RELAXED))
+        return err_set(err, ST_REJECT, SQLSTATE_QUERY_CANCELED,
+                       "canceling statement due to user request");
+    if (how->deadline_mono_ns != 0 && space_mono(r->s) >= how->deadline_mono_ns)
+        return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
+                       "the operation did not finish before its deadline");
+    return ST_OK;
+}
+
+static void skip_returned(struct change_reader *r)
+{
+    struct span *p = heap_top(&r->spans);
+
+    if (!r->returned)
+        return;
+    r->returned = false;
+    p->has_change = change_batch_next(&p->rest, &p->head);
+    heap_top_changed(&r->spans);
+}
+
+enum status change_reader_next(struct change_reader *r, tstamp through,
+                               const struct txn_patience *how, struct row_change *out,
+                               struct err *err)
+{
+    enum status st = ST_OK;
+    struct span *p;
+    bool any;
+
+    skip_returned(r);
+    if (through > r->passed) { /* CS8 */
+        TRY(space_wait_after(r->s, through, space_mono(r->s) + r->s->o.op_timeout_ns, err));
+        r->passed = through;
+    }
+    while ((p = heap_top(&r->spans)) != NULL && p->head.at.ts <= through) {
+        if (p->has_change) {
+            r->returned = true;
+            *out = p->head;
+            return ST_OK;
+        }
+        TRY(check_patience(r, how, err));
+        ask_all(r, through);
+        TRY(take_answers(r, &any, err));
+        if (!any)
+            space_sleep(r->s, &r->group->waker, CANCEL_POLL_MS * (int64_t)NS_PER_MS);
+    }
+    st = ST_NOTFOUND;
+out:
+    return st;
+}
+
+/* Returns the timestamp of the newest buffered change, or 0. */
+static tstamp newest_change(const struct change_reader *r)
+{
+    tstamp newest = 0;
+
+    for (size_t i = 0; i < r->spans.n; i++) {
+        const struct span *p = r->spans.items[i];
+
+        if (p->has_change && p->newest > newest)
+            newest = p->newest;
+    }
+    return newest;
+}
+
+enum status change_reader_wait(struct change_reader *r, int64_t wait_ns,
+                               const struct txn_patience *how, tstamp *out_through, struct err *err)
+{
+    const int64_t poll_ns = CANCEL_POLL_MS * (int64_t)NS_PER_MS;
+    int64_t until = space_mono(r->s) + wait_ns, round_at = 0, now;
+    tstamp latest;
+    enum status st;
+    bool any;
+
+    skip_returned(r);
+    TRY(space_now(r->s, &latest, err));
+    for (;;) {
+        int64_t pause_ns;
+
+        TRY(take_answers(r, &any, err));
+        *out_through = newest_change(r);
+        if (*out_through != 0)
+            return ST_OK;
+        now = space_mono(r->s);
+        if (now >= until)
+            return space_now(r->s, out_through, err);
+        TRY(check_patience(r, how, err));
+        pause_ns = round_at - now;
+        if (pause_ns <= 0) {
+            ask_all(r, latest + wait_ns);
+            round_at = now + IDLE_ROUND_MS * (int64_t)NS_PER_MS;
+            pause_ns = until - now < poll_ns ? until - now : poll_ns;
+        }
+        space_sleep(r->s, &r->group->waker, pause_ns);
+    }
+out:
+    return st;
+}

@@ -1,0 +1,172 @@
+#include "txn/changes/change_request.h"
+
+#include "base/check.h"
+#include "txn/range/leader_int.h"
+
+enum { HAS_OLD = 1, HAS_NEW = 2 };
+enum {
+    RESOLVE_STEPS_MAX = 32, /* batches of intents that one request resolves */
+    PARK_MAX_MS = 1000
+};
+
+/* What the leader knew when it chose the resolved timestamp. */
+struct resolution {
+    tstamp through; /* every commit at or below it is applied */
+    tstamp promised, pending, applied;
+    uint64_t term, epoch;
+    const struct tablet_range *held;
+    struct bytes end; /* of the span's keys in this tablet */
+};
+
+static void put_change(void *batch, const struct row_change *c)
+{
+    buf_put_u8(batch, (uint8_t)((c->has_old ? HAS_OLD : 0) | (c->has_new ? HAS_NEW : 0)));
+    buf_put_u64(batch, (uint64_t)c->at.ts);
+    buf_put_bytes(batch, c->at.key);
+    if (c->has_old)
+        buf_put_bytes(batch, c->old_value);
+    if (c->has_new)
+        buf_put_bytes(batch, c->new_value);
+}
+
+bool change_batch_next(struct rd *r, struct row_change *out)
+{
+    uint8_t flags = rd_u8(r);
+
+    *out =
+        (struct row_change){.has_old = (flags & HAS_OLD) != 0, .has_new = (flags & HAS_NEW) != 0};
+    out->at.ts = (tstamp)rd_u64(r);
+    out->at.key = rd_bytes(r);
+    if (out->has_old)
+        out->old_value = rd_bytes(r);
+    if (out->has_new)
+        out->new_value = rd_bytes(r);
+    r->bad |= flags > (HAS_OLD | HAS_NEW);
+    return flags != 0 && !r->bad;
+}
+
+/* Returns the lowest timestamp at which a proposed or prepared transaction may still commit. A
+ * participant that was prepared in an earlier term is not in flight. */
+static tstamp first_pending_locked(struct leader *l)
+{
+    tstamp in_flight = l->ts.n > 0 ? tsalloc_quiet(&l->ts) + 1 : TSTAMP_MAX;
+    tstamp prepared = tablet_first_prepared(group_tablet(l->o.group));
+
+    return in_flight < prepared ? in_flight : prepared;
+}
+
+/* CS4: the term, the key range, the promise and the pending commits are of one critical section. */
+static enum status resolve(struct leader *l, const struct request *rq, struct leader_wait *w,
+                           struct resolution *out, struct err *err)
+{
+    struct tablet *t = group_tablet(l->o.group);
+    struct tt_interval now = tt_now(l->o.tt);
+    struct bytes start = rq->start;
+    enum status st;
+
+    leader_lock_mu(l);
+    *out = (struct resolution){.promised = now.latest,
+                               .applied = tablet_applied_ts(t),
+                               .term = leader_term(l),
+                               .epoch = tablet_epoch(t),
+                               .held = tablet_range(t),
+                               .end = rq->end};
+    TRY(leader_leading_locked(l, err));
+    if (!range_holds(leader_range(l), start) || !range_cut(leader_range(l), &start, &out->end))
+        TRY(leader_moved(l, w, err));
+    if (tt_is_void(now) || atomic_load(&l->yields) ||
+        !tsalloc_promise(&l->ts, now.latest, group_lease_end(l->o.group, out->term)))
+        TRY(err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
+                    "the leader's lease does not cover the change stream's timestamp"));
+    out->pending = first_pending_locked(l);
+    out->through = out->pending <= now.latest ? out->pending - 1 : now.latest;
+out:
+    leader_unlock_mu(l);
+    return st;
+}
+
+/* Resolves the span's committed intents, also those before the position: they are old rows. */
+static enum status resolve_intents(struct leader *l, struct bytes start, const struct resolution *r,
+                                   struct arena *mem, bool *out_done, struct err *err)
+{
+    enum status st = ST_OK;
+
+    *out_done = false;
+    for (int i = 0; i < RESOLVE_STEPS_MAX && !*out_done; i++) {
+        struct bytes end = r->end;
+
+        TRY(tablet_expose(group_tablet(l->o.group), r->through, false, &start, &end, mem, err));
+        *out_done = bytes_eq(end, r->end);
+        start = end;
+    }
+out:
+    return st;
+}
+
+/* CS6: a read counts only if the replica kept its rows throughout. `st` is the read's result. */
+static enum status check_read(struct leader *l, const struct request *rq,
+                              const struct resolution *r, enum status st, struct leader_wait *w,
+                              struct err *err)
+{
+    struct tablet *t = group_tablet(l->o.group);
+    bool kept = group_keeps(l->o.group, rq->t - 1, rq->start, r->end);
+
+    if (!tablet_same_epoch(t, r->epoch) || !tablet_usable(t) || tablet_range(t) != r->held)
+        return leader_moved(l, w, err);
+    if (st == ST_NOTFOUND || !kept)
+        return err_set(err, ST_REJECT, SQLSTATE_SNAPSHOT_TOO_OLD,
+                       "tablet %llu no longer has the requested changes",
+                       (unsigned long long)group_number(l->o.group));
+    return st;
+}
+
+/* Parks the request until the next event, unless one has happened since the resolution. */
+static void park(struct leader *l, const struct resolution *r, tstamp want, struct leader_wait *w)
+{
+    const int64_t longest = PARK_MAX_MS * (int64_t)NS_PER_MS;
+    int64_t wait_ns = want > r->promised ? want - r->promised : longest;
+
+    if (r->pending <= want)
+        group_hurry(l->o.group);
+    leader_lock_mu(l);
+    if (!l->stopped && leader_term(l) == r->term && first_pending_locked(l) == r->pending &&
+        tablet_applied_ts(group_tablet(l->o.group)) == r->applied) {
+        w->looked = true;
+        leader_park_event_locked(l, w, leader_mono(l) + (wait_ns < longest ? wait_ns : longest));
+    }
+    leader_unlock_mu(l);
+}
+
+enum status request_run_changes(struct leader *l, struct request *rq, struct answer *a,
+                                struct leader_wait *w, struct err *err)
+{
+    struct row_change last = {.at = {rq->t, rq->changes.key}};
+    struct buf batch = {0};
+    struct resolution r;
+    bool resolved;
+    enum status st;
+
+    TRY(resolve(l, rq, w, &r, err));
+    txn_preempt(l->o.hand);
+    TRY(resolve_intents(l, rq->start, &r, a->mem, &resolved, err));
+    if (resolved && r.through >= rq->t) {
+        const struct mvcc_changes what = {rq->start, r.end,      last.at, r.through,
+                                          rq->limit, put_change, &batch};
+
+        st = mvcc_read_changes(l->o.engine, &what, a->mem, &last.at, err);
+    }
+    txn_preempt(l->o.hand);
+    TRY(check_read(l, rq, &r, st, w, err));
+    if (batch.len == 0 && last.at.ts > r.through && r.through < rq->changes.want && !w->looked) {
+        park(l, &r, rq->changes.want, w);
+        if (w->parked)
+            goto out;
+    }
+    put_change(&batch, &last);
+    a->value = arena_copy(a->mem, buf_bytes(&batch));
+    a->done = bytes_eq(r.end, rq->end);
+    a->resume = arena_copy(a->mem, r.end);
+out:
+    buf_fini(&batch);
+    return st;
+}
