@@ -86,8 +86,14 @@ static const struct named_call named_calls[] = {
     PATH_CALLS("jsonb_path_query_first"),
 };
 
+static const struct named_call changes_call = {"changes",
+                                               {"tables", "after", "prefix", "wait", "max_rows"},
+                                               {NULL, "now", "[]", "0", "10000"}};
+
 static const struct named_call *find_call(const struct expr_func *f)
 {
+    if (f->schema != NULL && strcmp(f->schema, "meridian") == 0)
+        return strcmp(f->name, changes_call.name) == 0 ? &changes_call : NULL;
     for (size_t i = 0; i < sizeof named_calls / sizeof named_calls[0] && is_ours(f->schema); i++)
         if (strcmp(named_calls[i].name, f->name) == 0)
             return &named_calls[i];

@@ -191,6 +191,7 @@ struct table {
     const struct key_level *levels; /* its parents, from the outermost on */
     size_t n_levels;                /* 0: its rows lie in a range of their own */
     bool has_inner;                 /* rows of others lie between its own, or did */
+    bool changes;                   /* writes of its rows are tracked for change streams */
     struct table_rewrite rewrite;
 };
 

@@ -41,7 +41,8 @@ enum section {
     SECTION_INTERLEAVED = 11,
     SECTION_NULLS_SAME = 12, /* an index */
     SECTION_REWRITE = 13,
-    SECTION_CONVERSIONS = 14
+    SECTION_CONVERSIONS = 14,
+    SECTION_CHANGES = 15 /* empty */
 };
 
 int table_column(const struct table *t, const char *name)
@@ -420,6 +421,8 @@ static void encode_sections(struct buf *out, const struct table *t)
         buf_put_varint(&content, t->rewrite.first_index);
         put_section(out, SECTION_REWRITE, &content);
     }
+    if (t->changes)
+        put_section(out, SECTION_CHANGES, &content);
     encode_index_sections(out, t);
     encode_conversions(out, t);
     buf_fini(&content);
@@ -805,6 +808,8 @@ static void decode_sections(struct rd *r, struct arena *mem, struct table *t)
             decode_rewrite(&content, t);
         else if (tag == SECTION_CONVERSIONS)
             decode_conversions(&content, t);
+        else if (tag == SECTION_CHANGES)
+            t->changes = true;
         else
             r->bad = true;
         r->bad |= content.bad || rd_left(&content) > 0;

@@ -378,6 +378,7 @@ enum status put_table(struct change *c, struct table *t, struct err *err)
 
     TRY(check_scope(c, t->id, t->name, err));
     TRY(ddl_follow_ttl(c, was, t, err));
+    TRY(ddl_follow_changes(c, was, t, err));
     c->changed = true;
     if (was != NULL && t->rewrite.column != 0 && !keeps_shape(was, t))
         TRY(ddl_check_not_rewritten(was, err));

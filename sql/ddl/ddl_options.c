@@ -1,11 +1,12 @@
 /* What WITH (...) says of a table: how much of the past can be read, and when its rows expire. */
 #include "base/clock.h"
+#include "placement/upgrade/cluster_rows.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/placement.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/types/interval.h"
 
-enum { HISTORY_MIN_S = 1, TTL_MAX_DAYS = 36500 };
+enum { HISTORY_MIN_S = 1, TTL_MAX_DAYS = 36500, CHANGES_HISTORY_S = 24 * 3600 };
 
 static enum status bad_value(const struct table_option *o, struct err *err)
 {
@@ -190,6 +191,57 @@ static enum status set_awaited(struct change *c, const struct table *t,
     return await_references(c, t, (size_t)n.i > t->n_references ? n.i : 0, err);
 }
 
+/* Reads a Boolean option, which is true if it has no value. */
+static enum status truth_of(const struct table_option *o, struct arena *mem, bool *out,
+                            struct err *err)
+{
+    const struct expr *e = o->value;
+    struct bytes text = bytes_str(e == NULL ? "on" : "");
+    struct datum v;
+
+    if (e != NULL && e->kind == EXPR_COLUMN && e->column.n_names == 1)
+        text = bytes_str(e->column.names[0]);
+    else if (e != NULL && e->kind == EXPR_CONST && !e->konst.value.null)
+        text = datum_text(&e->konst.value, mem);
+    if (datum_from_text(TYPE_BOOL, text, mem, &v, NULL) != ST_OK) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                      "invalid value for boolean option \"%s\"", o->name.name);
+        return err_position(err, o->name.pos);
+    }
+    *out = v.b;
+    return ST_OK;
+}
+
+static enum status set_changes(struct change *c, struct table *t, const struct table_option *o,
+                               bool resets, struct err *err)
+{
+    struct txn_patience how = ddl_patience(c->env);
+    enum status st = ST_OK;
+
+    t->changes = false;
+    if (!resets)
+        TRY(truth_of(o, c->mem, &t->changes, err));
+    if (t->changes && catalog_is_temp(t->id))
+        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                       "temporary tables have no change stream");
+    if (t->changes)
+        st = cluster_require(c->env->space, FEATURE_CHANGE_STREAMS, &how, err);
+out:
+    return st;
+}
+
+enum status ddl_follow_changes(struct change *c, const struct table *was, struct table *t,
+                               struct err *err)
+{
+    if (!t->changes || (was != NULL && was->changes) || t->n_levels > 0 ||
+        place_own_history_ns(c->catalog, t) != 0 ||
+        place_history_ns(place_own(c->catalog, &(struct place){.table = NULL})) != 0 ||
+        c->env->history_ns >= CHANGES_HISTORY_S * (int64_t)NS_PER_S)
+        return ST_OK;
+    t->history_ns = CHANGES_HISTORY_S * (int64_t)NS_PER_S;
+    return catalog_keep(c->txn, t->id, t->history_ns, err);
+}
+
 enum status ddl_set_options(struct change *c, struct table *t, const struct table_options *options,
                             bool resets, struct err *err)
 {
@@ -203,6 +255,10 @@ enum status ddl_set_options(struct change *c, struct table *t, const struct tabl
             continue;
         if (strcmp(o->name.name, OPTION_TTL_AWAITS_REFERENCES) == 0) {
             TRY(set_awaited(c, t, o, resets, err));
+            continue;
+        }
+        if (strcmp(o->name.name, "changes") == 0) {
+            TRY(set_changes(c, t, o, resets, err));
             continue;
         }
         if (strcmp(o->name.name, "history") != 0) {

@@ -166,11 +166,13 @@ static void put_options(const struct dumper *d, struct buf *out, const struct ta
     const char *inherited = d->o->carry_residency && !d->o->omit_placement && parent_key == NULL
                                 ? inherited_residency(d, t)
                                 : NULL;
-    const char *options[3];
+    const char *options[4];
     size_t n = 0;
 
     if (t->history_ns != 0)
         options[n++] = arena_printf(d->mem, "history = %s", duration(d, t->history_ns / 1000));
+    if (t->changes)
+        options[n++] = "changes = on";
     if (inherited != NULL)
         options[n++] = arena_printf(d->mem, OPTION_INHERITED_PLACEMENT " = %s",
                                     dump_literal(on_one_line(d, inherited), d->mem));

@@ -20,10 +20,18 @@ static void open_calls(struct node *n, size_t count)
     n->calls.n_items = count;
 }
 
+static void call_end(struct call_run *c)
+{
+    buffer_clear(&c->rows);
+    if (c->state.release != NULL)
+        c->state.release(c->state.held);
+    c->state = (struct rows_state){0};
+}
+
 void calls_close(struct node *n)
 {
     for (size_t i = 0; i < n->calls.n_items; i++)
-        buffer_clear(&n->calls.items[i].rows);
+        call_end(&n->calls.items[i]);
 }
 
 static struct row_buffer *rows_of(struct node *n, struct call_run *c)
@@ -61,7 +69,7 @@ static enum status call_start(struct node *n, const struct bx *call, struct call
     bool null;
     enum status st = ST_OK;
 
-    buffer_clear(&out->rows);
+    call_end(out);
     *out = (struct call_run){.call = call, .rows = out->rows};
     if (!bx_gives_rows(call)) {
         TRY(bx_eval_typed(call, &ev, &value, err));

@@ -29,6 +29,7 @@ struct table rewrite_target(const struct table *t, struct arena *mem)
     target.columns = columns;
     target.indexes = indexes;
     target.n_indexes = 0;
+    target.changes = false; /* no stream reads the copy before it becomes the table */
     target.rewrite = (struct table_rewrite){0};
     for (uint32_t i = 0; i < t->n_indexes; i++) {
         if (!row_index_covers(t, &t->indexes[i], at))

@@ -10,6 +10,7 @@
 #include "sql/exec/exec_rewrite.h"
 #include "sql/exec/exec_rules.h"
 #include "sql/limits.h"
+#include "txn/changes/tracked.h"
 #include "txn/gateway/bulk_reads.h"
 #include "txn/gateway/prefetch.h"
 
@@ -182,6 +183,12 @@ enum status write_find_conflict(struct write_env *w, const struct datum *row, ui
     return st;
 }
 
+/* CS1: change streams read the primary rows of tables with changes on. */
+static bool is_tracked(const struct write_env *w, const struct index *ix)
+{
+    return w->table->changes && ix->primary;
+}
+
 static enum status put_entry(struct write_env *w, const struct index *ix, const struct datum *row,
                              struct err *err)
 {
@@ -190,7 +197,8 @@ static enum status put_entry(struct write_env *w, const struct index *ix, const 
     TRY(entry_key(w, &w->pool->key, ix, row, err));
     buf_reset(&w->pool->value);
     row_value(&w->pool->value, w->table, ix, row);
-    TRY(txn_put(w->txn, buf_bytes(&w->pool->key), buf_bytes(&w->pool->value), err));
+    TRY((is_tracked(w, ix) ? txn_put_tracked : txn_put)(w->txn, buf_bytes(&w->pool->key),
+                                                        buf_bytes(&w->pool->value), err));
 out:
     return st;
 }
@@ -477,7 +485,7 @@ static enum status drop_entry(struct write_env *w, const struct index *ix, const
     struct bytes key = buf_bytes(&w->pool->key);
     enum status st = ST_OK;
 
-    TRY(txn_delete(w->txn, key, err));
+    TRY((is_tracked(w, ix) ? txn_delete_tracked : txn_delete)(w->txn, key, err));
     if (w->freed != NULL && !ix->primary &&
         (is_unique_for(ix, row) || ix->deferrable || leads_to_children(w->table, ix)))
         st = freed_note(w->freed, w->txn, key, err);
@@ -496,7 +504,8 @@ static enum status leave_key(struct write_env *w, const struct datum *old,
     TRY(entry_key(w, &w->pool->key, pk, old, err));
     from = arena_copy(w->mem, buf_bytes(&w->pool->key));
     TRY(entry_key(w, &w->pool->key, pk, fresh, err));
-    st = txn_move(w->txn, from, buf_bytes(&w->pool->key), err);
+    st = (is_tracked(w, pk) ? txn_move_tracked : txn_move)(w->txn, from, buf_bytes(&w->pool->key),
+                                                           err);
 out:
     return st;
 }

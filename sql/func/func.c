@@ -20,6 +20,7 @@ static const struct func_table *const func_tables[] = {
     &func_to_number_table, &func_escape_table,      &func_unicode_table,    &func_system_table,
     &func_address_table,   &func_acl_table,         &func_control_table,
 };
+static const struct func_table *const meridian_tables[] = {&func_changes_table};
 static const struct func_table *const binary_tables[] = {
     &oper_cmp_table,       &oper_arith_table,    &oper_time_table,  &oper_json_table,
     &oper_json_edit_table, &oper_regex_table,    &oper_array_table, &oper_like_table,
@@ -477,6 +478,8 @@ enum status func_choose(const struct func_choice *among, const enum sql_type *ar
     cs.n = 0;
     if (!among->users_only && has_builtins(schema, name))
         gather(func_tables, sizeof func_tables / sizeof func_tables[0], &c, &cs);
+    else if (schema != NULL && strcmp(schema, "meridian") == 0)
+        gather(meridian_tables, sizeof meridian_tables / sizeof meridian_tables[0], &c, &cs);
     ASSERT(cs.n + among->n_users <= CANDIDATES_MAX);
     for (size_t i = 0; i < among->n_users; i++) {
         if (!is_hidden(&cs, among->users[i], n))

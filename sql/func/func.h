@@ -228,6 +228,9 @@ struct func_catalog {
     /* Discards statement statistics on all nodes. An argument of 0 matches everything. */
     enum status (*reset_statements)(void *arg, int64_t role_oid, int64_t database_oid,
                                     int64_t fingerprint, struct err *err);
+    /* Fills `columns` with the next row of meridian.changes(); ST_NOTFOUND after the last. */
+    enum status (*next_change)(void *arg, struct rows_state *call, struct arena *mem,
+                               struct datum *columns, struct err *err);
     void *arg;
 };
 

@@ -18,6 +18,10 @@ struct rows_state {
     size_t n_args;
     struct arena *keep; /* likewise */
     uint64_t n_rows;    /* so far; 0: the function has to set up what follows */
+    /* What the function holds outside `keep`. Unless `release` is NULL, the caller calls it once
+     * when it abandons the state, whether or not all rows were read. */
+    void *held;
+    void (*release)(void *held);
     union {
         struct datum last;
         struct json_iter json;

@@ -82,6 +82,7 @@ bool table_is_compatible(const struct table *was, const struct table *is)
            was->rewrite.first_index == is->rewrite.first_index &&
            (is->rewrite.column == 0 || was->n_indexes == is->n_indexes) &&
            was->n_levels == is->n_levels && was->has_inner == is->has_inner &&
+           was->changes == is->changes && /* CS1 */
            columns_are_compatible(was, is) && indexes_are_compatible(was, is);
 }
 

@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/rights.h"
+#include "sql/session/session_changes.h"
 #include "sql/session/session_int.h"
 
 struct audit {
@@ -137,6 +138,21 @@ void session_audit_statistics(void *session, uint32_t table, uint32_t column)
         return;
     arena_init(&mem, 0);
     session_audit(s, arena_printf(&mem, "SELECT=%s via=pg_stats", name_field(s->who.by, o, &mem)));
+    arena_fini(&mem);
+}
+
+void session_audit_changes(void *session, uint32_t table)
+{
+    const struct session *s = session;
+    const char *audit = s->db->opts.audit;
+    const struct object *role = audit == NULL ? NULL : roles_find(s->who.by, NULL, audit);
+    const struct object *o = role == NULL ? NULL : catalog_object_by_id(s->who.by, table);
+    struct arena mem;
+
+    if (o == NULL || (rights_held(s->who.by, role->id, o, false) & RIGHT_SELECT) == 0)
+        return;
+    arena_init(&mem, 0);
+    session_audit(s, arena_printf(&mem, "SELECT=%s via=changes", name_field(s->who.by, o, &mem)));
     arena_fini(&mem);
 }
 

@@ -3,6 +3,7 @@
 #include "sql/catalog/roles.h"
 #include "sql/parse/deparse.h"
 #include "sql/parse/parse.h"
+#include "sql/session/session_changes.h"
 #include "sql/session/session_int.h"
 #include "sql/sysviews/virtual_pg.h"
 #include "sql/sysviews/virtual_scope.h"
@@ -444,6 +445,7 @@ void session_open_facts(struct session *s)
                                      .audit_statistics = session_audit_statistics,
                                      .reset_statements = session_reset_statements,
                                      .size = session_size,
+                                     .next_change = session_next_change,
                                      .arg = s};
     s->env.catalog = &s->facts;
     s->env.node_start_us = s->db->opts.start_us;
