@@ -61,8 +61,8 @@ struct request {
         struct bytes key; /* with `t`, the position of the first change that is wanted */
         tstamp want;      /* it may wait until the span is complete through this timestamp */
     } changes;            /* CHANGES; `limit` is the size of the answer in bytes */
-    struct bytes packed;                 /* as it came from another node */
-    struct bytes reducer;                /* SCAN: packed; empty: rows come one by one */
+    struct bytes packed;  /* as it came from another node */
+    struct bytes reducer; /* SCAN: packed; empty: rows come one by one */
     const struct txn_reducers *reducers; /* of the node that runs the request */
     bool
         wants_cause; /* from another node: the gateway reads what an answer WAITS says of the lock */

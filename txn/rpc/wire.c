@@ -812,13 +812,6 @@ static void get_carried(struct rd *rd, struct leader_carried *out)
     out->next_hold = rd_u64(rd);
 }
 
-static void put_digest(struct buf *b, const struct mvcc_digest *digest)
-{
-    buf_put_u64(b, digest->lo);
-    buf_put_u64(b, digest->hi);
-    buf_put_u64(b, digest->n_rows);
-}
-
 static void get_validated(struct rd *rd, const struct request *rq, struct answer *a)
 {
     a->n_got = (size_t)rd_varint(rd);
@@ -857,18 +850,57 @@ static void get_lease(struct rd *rd, struct leader_lease *out)
     out->number = rd_u64(rd);
 }
 
-static void get_digest(struct rd *rd, struct mvcc_digest *out)
-{
-    out->lo = rd_u64(rd);
-    out->hi = rd_u64(rd);
-    out->n_rows = rd_u64(rd);
-}
-
 static void get_locked_keys(struct rd *rd, const struct request *rq, struct answer *a)
 {
     a->n_got = (size_t)rd_varint(rd);
     a->ts = (tstamp)rd_u64(rd);
     rd->bad |= a->n_got == 0 || a->n_got > rq->n_items || a->ts < 0 || a->ts > RECORD_TS_MAX;
+}
+
+static void put_digest(struct buf *b, const struct answer *a)
+{
+    buf_put_u64(b, a->digest.lo);
+    buf_put_u64(b, a->digest.hi);
+    buf_put_u64(b, a->digest.n_rows);
+    put_rest(b, a);
+}
+
+static void get_digest(struct rd *rd, struct answer *a)
+{
+    a->digest.lo = rd_u64(rd);
+    a->digest.hi = rd_u64(rd);
+    a->digest.n_rows = rd_u64(rd);
+    get_rest(rd, a);
+}
+
+static void put_batch(struct buf *b, const struct answer *a)
+{
+    buf_put_bytes(b, a->value);
+    put_rest(b, a);
+}
+
+static void get_batch(struct rd *rd, struct answer *a)
+{
+    a->value = arena_copy(a->mem, rd_bytes(rd));
+    get_rest(rd, a);
+}
+
+static void put_locked_keys(struct buf *b, const struct answer *a)
+{
+    buf_put_varint(b, a->n_got);
+    buf_put_u64(b, (uint64_t)a->ts);
+}
+
+static void put_validated(struct buf *b, const struct answer *a)
+{
+    buf_put_varint(b, a->n_got);
+    buf_put_bytes(b, a->resume);
+}
+
+static void get_value(struct rd *rd, struct answer *a)
+{
+    a->ts = (tstamp)rd_u64(rd);
+    a->value = arena_copy(a->mem, rd_bytes(rd));
 }
 
 static void put_body(struct buf *b, const struct request *rq, enum status st,
@@ -887,8 +919,7 @@ static void put_body(struct buf *b, const struct request *rq, enum status st,
         put_rows(b, a);
         break;
     case REQUEST_LOCK_KEYS:
-        buf_put_varint(b, a->n_got);
-        buf_put_u64(b, (uint64_t)a->ts);
+        put_locked_keys(b, a);
         break;
     case REQUEST_COMMIT:
     case REQUEST_VOTE:
@@ -914,19 +945,16 @@ static void put_body(struct buf *b, const struct request *rq, enum status st,
         put_carried(b, &a->carried);
         break;
     case REQUEST_CHANGES:
-        buf_put_bytes(b, a->value);
-        put_rest(b, a);
+        put_batch(b, a);
         break;
     case REQUEST_LEASE:
         put_lease(b, &a->lease);
         break;
     case REQUEST_DIGEST:
-        put_digest(b, &a->digest);
-        put_rest(b, a);
+        put_digest(b, a);
         break;
     case REQUEST_VALIDATE:
-        buf_put_varint(b, a->n_got);
-        buf_put_bytes(b, a->resume);
+        put_validated(b, a);
         break;
     case REQUEST_INTENTS:
     case REQUEST_STAGE:
@@ -960,8 +988,7 @@ static void get_body(struct rd *rd, const struct request *rq, struct answer *a)
 {
     switch (rq->kind) {
     case REQUEST_GET:
-        a->ts = (tstamp)rd_u64(rd);
-        a->value = arena_copy(a->mem, rd_bytes(rd));
+        get_value(rd, a);
         break;
     case REQUEST_GETS:
         get_found(rd, rq, a);
@@ -999,15 +1026,13 @@ static void get_body(struct rd *rd, const struct request *rq, struct answer *a)
         get_carried(rd, &a->carried);
         break;
     case REQUEST_CHANGES:
-        a->value = arena_copy(a->mem, rd_bytes(rd));
-        get_rest(rd, a);
+        get_batch(rd, a);
         break;
     case REQUEST_LEASE:
         get_lease(rd, &a->lease);
         break;
     case REQUEST_DIGEST:
-        get_digest(rd, &a->digest);
-        get_rest(rd, a);
+        get_digest(rd, a);
         break;
     case REQUEST_VALIDATE:
         get_validated(rd, rq, a);
