@@ -270,6 +270,7 @@ struct sim_job {
         JOB_REPEAT, /* these writes, under this id, whether they were sent before or not */
         JOB_ASK,    /* how the transaction of this id has ended */
         JOB_SPLIT,  /* a tablet, at any key */
+        JOB_STREAM, /* read a change stream */
         JOB_MERGE   /* two tablets */
     } kind;
     struct txn_id id;
@@ -327,6 +328,7 @@ struct leadership {
 
 struct profile {
     uint32_t cluster_version; /* 0: the latest */
+    bool streams;             /* writes are tracked, and clients read change streams */
     bool splits_under_locks;  /* most splits carry locks (T31) */
     bool references;          /* writers of one key lock another, as for a foreign key (T30) */
     bool skip_scans;          /* half of the scans seek past some keys (V10) */
@@ -397,6 +399,7 @@ struct world {
     struct fiber *spare;      /* stacks */
     struct session *sessions; /* all that there were */
     /* what the world knows */
+    const struct sim_round *rounds;   /* that consumers of change streams have completed */
     struct group_log log[GROUPS_MAX]; /* by number */
     unsigned n_splits;                /* that were tried */
     slot_no acked;                    /* the highest that was acknowledged */

@@ -75,6 +75,10 @@ static void new_job(struct world *w, struct sim_client *c)
                                                                                  : JOB_SPLIT};
         return;
     }
+    if (w->prof.streams && rng_chance(&w->rng, 0.15)) {
+        c->job = (struct sim_job){.kind = JOB_STREAM};
+        return;
+    }
     if (rng_chance(&w->rng, 0.05) && ask_again(w, &c->job))
         return;
 

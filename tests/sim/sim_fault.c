@@ -58,6 +58,25 @@ static void suit_mutant(struct world *w)
         w->prof.splits_under_locks = true;
 }
 
+/* In one of four worlds without a mutant, and with every mutant of change streams. */
+static void choose_streams(struct world *w)
+{
+    enum txn_mutant m = w->o.mutant.txn;
+    bool mutated =
+        m >= TXN_MUTANT_stream_ignores_in_flight && m <= TXN_MUTANT_stream_ignores_horizon;
+
+    w->prof.streams =
+        mutated || (w->o.seed % 4 == 3 && !sim_mutant_any(w->o.mutant) && !w->prof.lying_clock);
+    if (mutated)
+        w->prof.lying_clock = false;
+    if (m == TXN_MUTANT_stream_ignores_prepared)
+        w->prof.n_cuts = 2;
+    if (m == TXN_MUTANT_stream_cut_skips)
+        w->prof.splits = true;
+    if (m == TXN_MUTANT_stream_ignores_horizon)
+        w->prof.history_ns = 200 * NS_PER_MS;
+}
+
 void fault_profile(struct world *w)
 {
     struct profile *p = &w->prof;
@@ -102,6 +121,7 @@ void fault_profile(struct world *w)
     choose_limits(w);
     choose_merges(w);
     suit_mutant(w);
+    choose_streams(w);
     if (w->o.plain_network)
         p->loss = p->duplicate = p->reorder = p->late = 0;
 }

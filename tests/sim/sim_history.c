@@ -7,8 +7,10 @@
  */
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "base/check.h"
 #include "sim_session.h"
+#include "sim_stream.h"
 #include "storage/group/group_int.h"
 #include "storage/tablet/record.h"
 #include "txn/range/leader.h"
@@ -637,6 +639,27 @@ static void check_liveness(struct world *w)
                      (unsigned long long)applied_by(&w->nodes[i]), (unsigned long long)last);
 }
 
+static void check_round(struct world *w, const struct history *h, const struct sim_round *round)
+{
+    for (uint32_t k = 0; k < KEYS; k++) {
+        struct {
+            ARRAY_OF(struct sim_change)
+        } truth = {0};
+
+        for (size_t i = place_at(h, k, round->after) + 1;
+             k >= round->low && k < round->high && i < h->n[k] && h->v[k][i].ts <= round->through;
+             i++) {
+            struct sim_change c = {h->v[k][i].ts, k, i > 0 ? h->v[k][i - 1].value : 0,
+                                   h->v[k][i].value};
+
+            if (c.old != 0 || c.new != 0)
+                *ARRAY_PUSH(&truth) = c;
+        }
+        stream_check_key(w, round, truth.items, truth.n, k);
+        ARRAY_FINI(&truth);
+    }
+}
+
 void check_end(struct world *w)
 {
     struct history h = {0};
@@ -656,6 +679,8 @@ void check_end(struct world *w)
     check_parts(w, &h);
     for (size_t i = 0; i < w->n_txns && !w->r.failed; i++)
         check_txn(w, &h, &w->txns[i]);
+    for (const struct sim_round *r = w->rounds; r != NULL && !w->r.failed; r = r->next)
+        check_round(w, &h, r);
     if (!w->r.failed)
         check_real_time(w);
     for (size_t k = 0; k < KEYS; k++)

@@ -10,7 +10,9 @@
 
 #include "base/check.h"
 #include "base/keycodec.h"
+#include "sim_stream.h"
 #include "txn/admin/admin.h"
+#include "txn/changes/tracked.h"
 #include "txn/core/idmap.h"
 #include "txn/gateway/bulk_reads.h"
 #include "txn/gateway/key_fence.h"
@@ -271,8 +273,10 @@ static enum status put(struct session *s, struct txn *t, uint32_t key, uint64_t 
     buf_put_u64(&b, value);
     if (value % LARGE_EVERY == 1)
         memset(buf_extend(&b, LARGE_BYTES), 0, LARGE_BYTES);
-    st = value == 0 ? txn_delete(t, key_bytes(&k), err)
-                    : txn_put(t, key_bytes(&k), buf_bytes(&b), err);
+    st = value == 0
+             ? (s->world->prof.streams ? txn_delete_tracked : txn_delete)(t, key_bytes(&k), err)
+             : (s->world->prof.streams ? txn_put_tracked : txn_put)(t, key_bytes(&k), buf_bytes(&b),
+                                                                    err);
     buf_fini(&b);
     s->own[key] = (struct sim_put){true, value};
     s->x.writes = true;
@@ -754,6 +758,8 @@ static enum status run_job(struct session *s, struct err *err)
         return write_again(s, err);
     if (s->job.kind == JOB_SPLIT)
         return split(s, err);
+    if (s->job.kind == JOB_STREAM)
+        return stream_consume(s, err);
     if (s->job.kind == JOB_MERGE)
         return merge(s, err);
     for (int i = 0; i < TRIES; i++) {

@@ -8,6 +8,7 @@
 enum {
     BUFFER_BYTES = 4 * 1024 * 1024, /* of the answers of all spans together */
     ANSWER_MIN_BYTES = 4096,
+    SIMULATED_ANSWER_BYTES = 200,
     CANCEL_POLL_MS = 20,
     IDLE_ROUND_MS = 2 /* between the rounds of a wait, while other tables keep a tablet busy */
 };
@@ -117,6 +118,8 @@ static void ask(struct change_reader *r, struct span *p, tstamp want)
     a->op.rq.limit = share < ANSWER_MIN_BYTES      ? ANSWER_MIN_BYTES
                      : share > REQUEST_SLICE_BYTES ? REQUEST_SLICE_BYTES
                                                    : share;
+    if (r->s->o.hand != NULL) /* the simulator has few rows, and needs full answers too */
+        a->op.rq.limit = SIMULATED_ANSWER_BYTES;
     a->op.rq.background = true;
     async_group_add(r->group, a);
     async_op_start(a);
@@ -190,7 +193,7 @@ static enum status take_answers(struct change_reader *r, bool *out_any, struct e
             st = take_answer(p, &from, &cut, err);
         }
         if (st == ST_OK && !bytes_eq(cut, p->end)) {
-            add_span(r, cut, p->end, from);
+            add_span(r, cut, p->end, TXN_MUTATED(&r->s->o, stream_cut_skips) ? p->head.at : from);
             p->end = arena_copy(&r->mem, cut);
         }
         heap_push(&r->spans, p);

@@ -52,6 +52,10 @@ static tstamp first_pending_locked(struct leader *l)
     tstamp in_flight = l->ts.n > 0 ? tsalloc_quiet(&l->ts) + 1 : TSTAMP_MAX;
     tstamp prepared = tablet_first_prepared(group_tablet(l->o.group));
 
+    if (TXN_MUTATED(&l->o, stream_ignores_in_flight))
+        return prepared;
+    if (TXN_MUTATED(&l->o, stream_ignores_prepared))
+        return in_flight;
     return in_flight < prepared ? in_flight : prepared;
 }
 
@@ -91,7 +95,7 @@ static enum status resolve_intents(struct leader *l, struct bytes start, const s
 {
     enum status st = ST_OK;
 
-    *out_done = false;
+    *out_done = TXN_MUTATED(&l->o, stream_skips_intents);
     for (int i = 0; i < RESOLVE_STEPS_MAX && !*out_done; i++) {
         struct bytes end = r->end;
 
@@ -113,7 +117,7 @@ static enum status check_read(struct leader *l, const struct request *rq,
 
     if (!tablet_same_epoch(t, r->epoch) || !tablet_usable(t) || tablet_range(t) != r->held)
         return leader_moved(l, w, err);
-    if (st == ST_NOTFOUND || !kept)
+    if (st == ST_NOTFOUND || (!kept && !TXN_MUTATED(&l->o, stream_ignores_horizon)))
         return err_set(err, ST_REJECT, SQLSTATE_SNAPSHOT_TOO_OLD,
                        "tablet %llu no longer has the requested changes",
                        (unsigned long long)group_number(l->o.group));
@@ -154,6 +158,8 @@ enum status request_run_changes(struct leader *l, struct request *rq, struct ans
                                           rq->limit, put_change, &batch};
 
         st = mvcc_read_changes(l->o.engine, &what, a->mem, &last.at, err);
+        if (TXN_MUTATED(&l->o, stream_full_answer_skips))
+            last.at = (struct change_position){.ts = r.through + 1};
     }
     txn_preempt(l->o.hand);
     TRY(check_read(l, rq, &r, st, w, err));
