@@ -216,6 +216,8 @@ enum status session_open(struct sql_database *db, const struct session_options *
     s->db = db;
     s->database = database;
     s->tenancy = tenancy;
+    s->open_outbox = opts->open_outbox;
+    s->outbox_arg = opts->outbox_arg;
     s->database_missing = missing;
     s->database_name = xstrdup(database == CATALOG_THE_DATABASE ? DATABASE : opts->database);
     s->state = SESSION_IDLE;

@@ -27,6 +27,7 @@ struct cluster_restore_options;
 struct func_env;       /* sql/func/func.h */
 struct activity_peers; /* sql/activity/activity.h */
 struct faults;
+struct outbox;
 struct topology_source; /* placement/core/topology.h */
 struct wanted_source;   /* placement/core/wanted.h */
 
@@ -163,6 +164,10 @@ struct session_options {
      * block. NULL: sessions cannot be ended. */
     void (*end)(void *end_arg);
     void *end_arg;
+    /* Returns the connection's outbox (sql/stream/outbox.h), or NULL if none can be made. It is
+     * called on the session's thread. NULL: the client takes no asynchronous messages. */
+    struct outbox *(*open_outbox)(void *outbox_arg);
+    void *outbox_arg;
 };
 /* 3D000. "postgres" means "meridian", and so does the user's own name where no database has it. */
 enum status session_open(struct sql_database *db, const struct session_options *opts,

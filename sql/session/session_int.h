@@ -281,6 +281,8 @@ struct session {
     const struct sql_sink *sink; /* of the call that runs, for notices */
     struct session_stats stats;
     struct tenancy tenancy;
+    struct outbox *(*open_outbox)(void *outbox_arg); /* as in session_options */
+    void *outbox_arg;
 };
 
 /* Where the rows of a statement go. */

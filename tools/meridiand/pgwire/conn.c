@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/memory_guard.h"
 #include "sql/func/func.h"
+#include "sql/stream/outbox.h"
 #include "tools/meridiand/pgwire/database_alias.h"
 #include "tools/meridiand/pgwire/frontend_int.h"
 #include "tools/meridiand/pgwire/listen.h"
@@ -56,6 +57,7 @@ static void conn_end(struct conn *c)
         c->f->opts.backend->close(s);
         log_event(c->f->opts.log, LOG_DEBUG, "pg.end", "pid=%u client=%s", c->pid, c->peer);
     }
+    outbox_unref(c->outbox);
     metric_add(c->f->m_bytes_in, c->w.bytes_in);
     metric_add(c->f->m_bytes_out, c->w.bytes_out);
     extended_forget_portals(c);
@@ -219,6 +221,8 @@ bool conn_ready(struct conn *c)
         extended_forget_portals(c); /* portals end with their transaction */
     conn_follow_idle_limit(c);
     c->f->opts.backend->report(c->s, &sink);
+    if (c->outbox != NULL && state == SESSION_IDLE && !c->rests && !async_put_queued(c))
+        return false;
     encode_ready(&c->w, state);
     atomic_store_explicit(&c->at_rest, state == SESSION_IDLE, memory_order_relaxed);
     return reply_hand_over(c) || conn_turn(c);
@@ -470,6 +474,8 @@ static void conn_serve(struct conn *c)
             (void)conn_flush(c); /* if the client is gone the next read says so */
         if (!c->at_rest && !wire_has_message(&c->w))
             conn_follow_idle_limit(c); /* before Sync, a transaction may be open */
+        if (c->outbox != NULL && c->at_rest && !async_serve_idle(c))
+            break;
         r = frontend_ends(c) ? WIRE_EOF : wire_read(&c->w, &msg);
         if (frontend_ends(c))
             r = WIRE_EOF; /* a statement that came after the stop is not begun */
@@ -670,7 +676,9 @@ static enum status open_session(struct conn *c, const struct startup *su,
                                    .pid = c->pid,
                                    .secret = c->secret,
                                    .end = frontend_end_session,
-                                   .end_arg = c};
+                                   .end_arg = c,
+                                   .open_outbox = async_open_outbox,
+                                   .outbox_arg = c};
     struct session *s = NULL;
     enum status st;
 

@@ -350,6 +350,16 @@ bool frontend_is_reserved_descriptor(int fd)
     return (rlim_t)fd >= limit.rlim_cur - n_reserved;
 }
 
+int frontend_open_event_fd(void)
+{
+    int fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+
+    if (fd < 0 || !frontend_is_reserved_descriptor(fd))
+        return fd;
+    (void)close(fd); /* it was never used */
+    return -1;
+}
+
 /* If threads or descriptors are used up, evicts a client that has not logged in and returns true.
  * A new client on a reserved descriptor moves to the one that has become free. */
 static bool make_room(struct frontend *f, int *io_fd)

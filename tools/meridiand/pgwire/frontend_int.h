@@ -67,10 +67,11 @@ struct conn {
     size_t complete_at, complete_end;  /* a CommandComplete that still is the last thing in w.out */
     bool rests; /* what is in w.out from rests_at on rests on a commit that may be on its way */
     size_t rests_at;
-    bool handed_over;  /* the reply is whole: reply_settle comes next */
-    _Atomic int reply; /* enum reply_state */
-    int wake_fd;       /* calls the thread back to its reply; -1: none was left so far */
-    bool called;       /* it has been; good once the commit is settled */
+    bool handed_over;      /* the reply is whole: reply_settle comes next */
+    _Atomic int reply;     /* enum reply_state */
+    int wake_fd;           /* calls the thread back to its reply; -1: none was left so far */
+    bool called;           /* it has been; good once the commit is settled */
+    struct outbox *outbox; /* a reference; NULL until the session asks for one */
 };
 
 struct frontend {
@@ -119,6 +120,8 @@ void frontend_cancel(struct frontend *f, uint32_t pid, uint32_t secret);
 void frontend_end_session(void *conn);
 /* The store stops the node if it cannot open a file, so clients must not keep the last descriptors. */
 bool frontend_is_reserved_descriptor(int fd);
+/* Returns a non-blocking eventfd, or -1 if descriptors are short. */
+int frontend_open_event_fd(void);
 /* One of max_connections for c, and one of those that the role may have; its session can be cancelled from now on. 53300 if there is none
  * left. login: NULL if no role is known. */
 enum status frontend_admit(struct conn *c, const char *user, const struct sql_login *login,
@@ -171,6 +174,13 @@ bool reply_hand_over(struct conn *c);
 /* Waits for the client's next message, or for a reply that has not left, and settles the commit. */
 bool reply_settle(struct conn *c);
 void reply_end(struct conn *c); /* the connection ends, perhaps in the middle of a reply */
+
+/* async.c. session_options.open_outbox; the argument is the connection. */
+struct outbox *async_open_outbox(void *conn);
+/* Moves the outbox's messages to the write buffer. False, as below: the connection is over. */
+bool async_put_queued(struct conn *c);
+/* Sends the outbox's messages as they come, until there is something to read from the client. */
+bool async_serve_idle(struct conn *c);
 
 /* Messages of the extended protocol. False: the connection is over. */
 bool extended_parse(struct conn *c, struct bytes body);

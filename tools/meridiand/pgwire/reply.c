@@ -4,7 +4,6 @@
  * other way is the thread's again: a commit that failed, or a client that does not take its bytes.
  */
 #include <poll.h>
-#include <sys/eventfd.h>
 #include <unistd.h>
 
 #include "base/check.h"
@@ -31,17 +30,6 @@ static void on_commit_end(void *arg, bool committed)
     ASSERT(n == sizeof one); /* it takes so many more */
 }
 
-/* Returns -1 if descriptors are short; the connection's own thread then waits for the commit. */
-static int open_wake_fd(void)
-{
-    int fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-
-    if (fd < 0 || !frontend_is_reserved_descriptor(fd))
-        return fd;
-    (void)close(fd); /* it was never used */
-    return -1;
-}
-
 bool reply_may_leave(void *arg, struct txn_told *out)
 {
     struct conn *c = arg;
@@ -49,8 +37,10 @@ bool reply_may_leave(void *arg, struct txn_told *out)
     /* Only what the client has seen nothing of can be run again. */
     if (c->seen || !c->w.held)
         return false;
+    if (c->outbox != NULL) /* its messages follow the commit, and precede ReadyForQuery */
+        return false;
     if (c->wake_fd < 0)
-        c->wake_fd = open_wake_fd();
+        c->wake_fd = frontend_open_event_fd();
     if (c->wake_fd < 0)
         return false;
     atomic_store(&c->reply, REPLY_OPEN);

@@ -1,0 +1,67 @@
+/* Asynchronous messages: a connection with an outbox sends them between transactions. */
+#include <errno.h>
+#include <limits.h>
+#include <poll.h>
+
+#include "base/clock.h"
+#include "sql/stream/outbox.h"
+#include "tools/meridiand/pgwire/frontend_int.h"
+
+struct outbox *async_open_outbox(void *conn)
+{
+    struct conn *c = conn;
+    int fd;
+
+    if (c->outbox == NULL && (fd = frontend_open_event_fd()) >= 0)
+        c->outbox = outbox_new(fd);
+    return c->outbox;
+}
+
+static void put_notification(void *conn, const struct notification *n)
+{
+    struct wire *w = &((struct conn *)conn)->w;
+    size_t m = wire_begin(w, 'A');
+
+    wire_put_u32(w, n->pid);
+    wire_put_str(w, n->channel);
+    wire_put_str(w, (const char *)n->payload.ptr);
+    wire_end(w, m);
+}
+
+bool async_put_queued(struct conn *c)
+{
+    struct err err;
+
+    if (outbox_drain(c->outbox, put_notification, c, &err) == ST_OK)
+        return true;
+    metric_add(c->f->m_errors, 1);
+    encode_error(&c->w, "FATAL", &err);
+    log_event(c->f->opts.log, LOG_INFO, "pg.fatal", "client=%s sqlstate=%s error=\"%s\"", c->peer,
+              err.sqlstate, err.msg);
+    return false;
+}
+
+bool async_serve_idle(struct conn *c)
+{
+    struct pollfd fds[] = {{.fd = c->w.fd, .events = POLLIN},
+                           {.fd = outbox_fd(c->outbox), .events = POLLIN}};
+    int64_t since = mono_now();
+
+    while (!wire_has_more(&c->w) && !frontend_ends(c)) {
+        int64_t left_ms = c->idle_limit_ms - (mono_now() - since) / NS_PER_MS;
+        int n;
+
+        if (c->idle_limit_ms == 0 || left_ms > INT_MAX)
+            left_ms = INT_MAX;
+        if (left_ms <= 0)
+            return conn_idle_too_long(c);
+        n = poll(fds, 2, (int)left_ms);
+        if (n < 0 && errno == EINTR)
+            continue;
+        if (n < 0 || fds[0].revents != 0)
+            break; /* the read that follows finds out what has happened */
+        if (!async_put_queued(c) || !wire_flush(&c->w))
+            return false;
+    }
+    return true;
+}
