@@ -129,6 +129,14 @@ void row_put_next(struct buf *out, const struct table *t, const struct index *ix
         put_levels(out, t, i + 1);
 }
 
+void row_put_next_code(struct buf *out, const struct table *t, const struct index *ix, size_t i,
+                       struct bytes code)
+{
+    buf_put(out, code.ptr, code.len);
+    if (ix->primary && t->n_levels > 0)
+        put_levels(out, t, i + 1);
+}
+
 void row_put_range(struct buf *start, struct buf *end, const struct table *t,
                    const struct index *ix)
 {

@@ -31,6 +31,9 @@ void row_put_part(struct buf *out, const struct datum *v, enum key_dir dir);
 void row_put_start(struct buf *out, const struct table *t, const struct index *ix);
 void row_put_next(struct buf *out, const struct table *t, const struct index *ix, size_t i,
                   const struct datum *v);
+/* Like row_put_next(), for a part that row_put_part() has encoded. */
+void row_put_next_code(struct buf *out, const struct table *t, const struct index *ix, size_t i,
+                       struct bytes code);
 /* All keys of the index lie between these. */
 void row_put_range(struct buf *start, struct buf *end, const struct table *t,
                    const struct index *ix);

@@ -31,6 +31,7 @@ struct status_server;   /* sql/sysviews/status_tables.h */
 struct topology_source; /* placement/core/topology.h */
 struct run_pool;        /* sql/exec/exec.h */
 struct rows_state;      /* sql/func/func_rows.h */
+struct func_stream;     /* func_stream.h */
 struct routine;         /* sql/bind/routine.h */
 
 enum interval_style { INTERVAL_POSTGRES, INTERVAL_VERBOSE, INTERVAL_STANDARD, INTERVAL_ISO };
@@ -231,6 +232,13 @@ struct func_catalog {
     /* Fills `columns` with the next row of meridian.changes(); ST_NOTFOUND after the last. */
     enum status (*next_change)(void *arg, struct rows_state *call, struct arena *mem,
                                struct datum *columns, struct err *err);
+    /* pg_notify(): queues a notification in the current transaction. */
+    enum status (*notify)(void *arg, struct bytes channel, struct bytes payload, struct err *err);
+    /* The session's channel number i, in the order of LISTEN; NULL after the last. */
+    const char *(*listening)(void *arg, size_t i);
+    /* The rows of meridian.streams. */
+    void (*each_stream)(void *arg, void (*fn)(void *fn_arg, const struct func_stream *s),
+                        void *fn_arg);
     void *arg;
 };
 

@@ -1238,7 +1238,11 @@ enum maintenance_kind {
     MAINT_CHECKPOINT,
     MAINT_DISCARD,
     MAINT_CLOSE,
-    MAINT_UNLISTEN, /* nobody listens: what drivers send to clean up */
+    MAINT_LISTEN, /* these five: `name` is the channel, or NULL for * */
+    MAINT_UNLISTEN,
+    MAINT_NOTIFY,
+    MAINT_WATCH,
+    MAINT_UNWATCH,
     MAINT_LOCK,     /* LOCK TABLE ... IN ACCESS SHARE MODE: what a reader does by itself */
     MAINT_CHECK,    /* CHECK TABLE: indexes against rows */
     MAINT_ABSENT,   /* DROP of what there never is, as triggers; tables: its name */
@@ -1264,6 +1268,8 @@ struct maintenance_stmt {
     struct qual_name_list tables;  /* of the others */
     const char *
         name; /* ABSENT: "TRIGGER", "MATERIALIZED VIEW"; DISCARD: "all", "plans", "sequences", "temp"; CLOSE: the cursor, NULL is ALL */
+    const char *payload;        /* NOTIFY */
+    struct expr *where, *after; /* WATCH; each may be NULL */
 };
 
 enum stmt_kind {

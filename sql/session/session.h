@@ -83,6 +83,10 @@ int64_t sql_database_quota_round(struct sql_database *db, const bool *stop);
  * sql_database_stop_expiry(), from any thread, cancels the current round and all later ones. */
 int64_t sql_database_expiry_round(struct sql_database *db);
 void sql_database_stop_expiry(struct sql_database *db);
+/* Serves this node's watches and listeners, by a thread of its own. It waits for work itself, until
+ * sql_database_stop_watches() is called from any thread. */
+int64_t sql_database_watch_round(struct sql_database *db);
+void sql_database_stop_watches(struct sql_database *db);
 /* Which placement policies are in force, for whoever moves replicas; good until it is closed. See sql/catalog/wanted.h. */
 struct wanted_source sql_database_wanted(struct sql_database *db);
 /* Valid until the database is closed. NULL without sql_database_options.restore. */

@@ -38,9 +38,13 @@ static enum status authorize_maintenance(struct session *s, const struct mainten
     case MAINT_VACUUM: /* session_analyze() skips tables that the role does not own */
     case MAINT_ANALYZE:
     case MAINT_LOCK:    /* session_lock_tables() checks SELECT */
-    case MAINT_DISCARD: /* these three concern only the session itself */
+    case MAINT_DISCARD: /* these four concern only the session itself */
     case MAINT_CLOSE:
     case MAINT_UNLISTEN:
+    case MAINT_UNWATCH:
+    case MAINT_LISTEN: /* these two are open to every role, as in PostgreSQL */
+    case MAINT_NOTIFY:
+    case MAINT_WATCH:  /* session_watch() checks SELECT */
     case MAINT_ABSENT: /* these two change nothing */
     case MAINT_EXTENSION:
         return ST_OK;

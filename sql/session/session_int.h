@@ -43,6 +43,7 @@ struct sql_database {
     struct activities *activities;
     struct statement_stats *statement_stats;
     struct quotas *quotas;
+    struct watch_hub *watches;
     struct cluster_restore *restore; /* owned; NULL in a server without backups */
     bool fence_pending;              /* atomic; see struct cluster_restore_options */
     struct ddl_env job_env;          /* of jobs, which belong to no session */
@@ -137,6 +138,7 @@ struct savepoint {
     size_t settings;          /* settings_mark() */
     size_t n_set_constraints; /* deferred_checks.n_set */
     size_t n_moved;           /* moved_rows.n */
+    size_t n_notifies;        /* session_notify_mark() */
     bool no_writes;           /* as the session's */
     bool changed_schema;      /* the block had, when it was set */
     bool first;               /* nothing of the transaction comes before it */
@@ -283,6 +285,8 @@ struct session {
     struct tenancy tenancy;
     struct outbox *(*open_outbox)(void *outbox_arg); /* as in session_options */
     void *outbox_arg;
+    struct subscriber *subscriber;   /* owned; NULL until the first WATCH or LISTEN */
+    struct notify_actions *notifies; /* owned; NULL unless the transaction has such actions */
 };
 
 /* Where the rows of a statement go. */

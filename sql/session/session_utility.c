@@ -601,6 +601,10 @@ static enum status do_maintenance(struct session *s, const struct maintenance_st
     case MAINT_CLOSE:
         set_tag(tag, size, t->name == NULL ? "CLOSE CURSOR ALL" : "CLOSE CURSOR");
         return session_close_cursor(s, t->name, err);
+    case MAINT_LISTEN:
+    case MAINT_NOTIFY:
+    case MAINT_WATCH:
+    case MAINT_UNWATCH:
     case MAINT_UNLISTEN:
         set_tag(tag, size, "UNLISTEN");
         break;
