@@ -94,8 +94,11 @@ static struct bytes end_of(const struct followed *f, struct buf *out)
 /* Interleaved tables share keys: true if the span of another table contains that of number i. */
 static bool is_covered(const struct stream *s, size_t i)
 {
+    const struct table *t = s->tables[i].table;
     struct bytes own = buf_bytes(&s->tables[i].prefix);
 
+    if (!row_is_mixed(t, &t->indexes[0]))
+        return false;
     for (size_t k = 0; k < s->o.n_tables; k++) {
         struct bytes other = buf_bytes(&s->tables[k].prefix);
 
@@ -123,6 +126,38 @@ out:
     return st;
 }
 
+/* Follows the tables that o.follows selects in s->catalog, in order of id. Returns true if they
+ * are not the same as before. */
+static bool select_tables(struct stream *s)
+{
+    const struct catalog *c = s->catalog;
+    struct followed *was = s->tables;
+    size_t n_was = s->o.n_tables, n_kept = 0, at = 0;
+
+    s->tables = xcalloc(c->n_tables + 1, sizeof *s->tables);
+    s->o.n_tables = 0;
+    for (size_t i = 0; i < c->n_objects; i++) {
+        const struct table *t = c->objects[i].table;
+        struct followed *f = &s->tables[s->o.n_tables];
+
+        if (t == NULL || !t->changes || !s->o.follows(s->o.follows_arg, c, t))
+            continue;
+        s->o.n_tables++;
+        f->table = t;
+        while (at < n_was && was[at].table->id < t->id)
+            at++;
+        if (at < n_was && was[at].table->id == t->id) {
+            *f = was[at];
+            was[at].prefix = (struct buf){0};
+            n_kept++;
+        }
+    }
+    for (size_t i = 0; i < n_was; i++)
+        buf_fini(&was[i].prefix);
+    free(was);
+    return n_kept != n_was || n_kept != s->o.n_tables;
+}
+
 enum status stream_open(const struct stream_options *o, struct stream **out, struct err *err)
 {
     struct stream *s = xcalloc(1, sizeof *s);
@@ -131,10 +166,13 @@ enum status stream_open(const struct stream_options *o, struct stream **out, str
     s->o = *o;
     s->tables = xcalloc(o->n_tables, sizeof *s->tables);
     s->resolved = s->known = o->after;
-    s->n_announced = o->n_tables;
     TRY(catalog_cache_as_of(o->cache, o->after, &o->how, &s->catalog, err));
-    for (size_t i = 0; i < o->n_tables; i++)
-        TRY(find_table(s->catalog, o->tables[i], o->after, &s->tables[i].table, err));
+    if (o->follows != NULL)
+        (void)select_tables(s);
+    s->n_announced = s->o.n_tables;
+    for (size_t i = 0; i < s->o.n_tables; i++)
+        TRY(find_table(s->catalog, o->follows != NULL ? s->tables[i].table : o->tables[i], o->after,
+                       &s->tables[i].table, err));
     TRY(open_reader(s, err));
     *out = s;
     s = NULL;
@@ -234,7 +272,7 @@ static bool same_shape(const struct table *a, const struct table *b)
 static enum status take_version(struct stream *s, struct err *err)
 {
     tstamp version = s->versions.items[--s->versions.n];
-    bool any_replaced = false;
+    bool new_spans;
     struct catalog *next;
     enum status st;
 
@@ -244,6 +282,7 @@ static enum status take_version(struct stream *s, struct err *err)
     s->before = s->catalog;
     s->catalog = next;
     s->n_announced = 0;
+    new_spans = s->o.follows != NULL && select_tables(s);
     for (size_t i = 0; i < s->o.n_tables; i++) {
         struct followed *f = &s->tables[i];
         const struct table *was = f->table;
@@ -252,9 +291,13 @@ static enum status take_version(struct stream *s, struct err *err)
         f->was = same_shape(was, f->table) ? NULL : was;
         f->replaced = was->indexes[0].id != f->table->indexes[0].id;
         f->reload = f->replaced ? RELOAD_TRUNCATE : RELOAD_NONE;
-        any_replaced |= f->replaced;
+        if (catalog_table_by_id(s->before, was->id) == NULL) { /* CS10 holds for a new table too */
+            f->replaced = true;
+            f->reload = RELOAD_ROWS;
+        }
+        new_spans |= f->replaced;
     }
-    if (any_replaced)
+    if (new_spans)
         st = open_reader(s, err);
 out:
     return st;

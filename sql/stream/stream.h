@@ -23,6 +23,10 @@ struct stream_options {
     struct txn_patience how;
     const struct table *const *tables; /* distinct; only their ids and names are used */
     size_t n_tables;
+    /* Instead of `tables`: selects them anew in each catalog version, among those with changes on.
+     * A table joins and leaves without an event, but a new one brings its first rows as inserts. */
+    bool (*follows)(void *arg, const struct catalog *c, const struct table *t);
+    void *follows_arg;
     const struct bytes *prefix; /* the text of the leading primary key values */
     size_t n_prefix;
     tstamp after;
