@@ -117,7 +117,9 @@ static enum status open_reader(struct stream *s, struct err *err)
         TRY(encode_prefix(s, &s->tables[i], err));
     change_reader_close(s->reader);
     s->reader = change_reader_open(s->o.space, s->resolved);
-    for (size_t i = 0; i < s->o.n_tables; i++)
+    if (s->o.add_spans != NULL)
+        s->o.add_spans(s->o.spans_arg, s->catalog, s->reader);
+    for (size_t i = 0; i < s->o.n_tables && s->o.add_spans == NULL; i++)
         if (!is_covered(s, i))
             change_reader_add(s->reader, buf_bytes(&s->tables[i].prefix),
                               end_of(&s->tables[i], &end));
@@ -313,6 +315,9 @@ static enum status reload_row(struct stream *s, const struct followed *f, struct
     if (s->reload_scan == NULL) {
         struct txn_scan_options o = {.start = buf_bytes(&f->prefix), .end = end_of(f, &end)};
 
+        change_reader_narrow(s->reader, &o.start, &o.end);
+        if (bytes_cmp(o.start, o.end) >= 0)
+            TRY(ST_NOTFOUND);
         row_leave_out_others(&o, f->table, &f->table->indexes[0]);
         TRY(begin_at(s, io->ts, &s->reload_txn, err));
         TRY(txn_scan_open(s->reload_txn, &o, &s->reload_scan, err));
@@ -403,7 +408,7 @@ enum status stream_next(struct stream *s, tstamp through, struct stream_event *o
         if (s->versions.n > 0 && s->versions.items[s->versions.n - 1] <= through)
             limit = s->versions.items[s->versions.n - 1] - 1;
         st = next_row(s, limit, out, err);
-        if (st != ST_NOTFOUND)
+        if (st != ST_NOTFOUND || change_reader_is_pending(s->reader))
             break;
         s->resolved = limit > s->resolved ? limit : s->resolved;
         if (limit == through)

@@ -13,6 +13,7 @@
 
 enum { STREAM_TABLES_MAX = 256 };
 
+struct change_reader;
 struct stream;
 
 /* All pointers are borrowed until the stream is closed. */
@@ -30,6 +31,11 @@ struct stream_options {
     const struct bytes *prefix; /* the text of the leading primary key values */
     size_t n_prefix;
     tstamp after;
+    /* If set, it adds the spans to each new reader, in place of the stream. It is called at the
+     * start, and when a catalog version changes the tables or their keys. If it attaches the reader
+     * to a waiter, stream_next() also returns ST_NOTFOUND while the reader is pending. */
+    void (*add_spans)(void *arg, struct catalog *c, struct change_reader *r);
+    void *spans_arg;
 };
 
 enum stream_op { STREAM_INSERT, STREAM_UPDATE, STREAM_DELETE, STREAM_TRUNCATE, STREAM_SCHEMA };

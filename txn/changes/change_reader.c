@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/heap.h"
 #include "txn/changes/change_request.h"
+#include "txn/changes/change_waiter.h"
 #include "txn/gateway/async_op.h"
 
 enum {
@@ -10,7 +11,9 @@ enum {
     ANSWER_MIN_BYTES = 4096,
     SIMULATED_ANSWER_BYTES = 200,
     CANCEL_POLL_MS = 20,
-    IDLE_ROUND_MS = 2 /* between the rounds of a wait, while other tables keep a tablet busy */
+    /* The pause between the rounds of a wait, while other tables keep a tablet busy. */
+    IDLE_ROUND_US = 2000,
+    IDLE_ROUND_SPAN_US = 20
 };
 
 /* The keys that one tablet is believed to hold. */
@@ -31,7 +34,9 @@ struct change_reader {
     struct heap spans; /* by head */
     struct async_group *group;
     tstamp after, passed;
-    bool returned; /* the least head has been returned to the caller */
+    int64_t round_at_mono; /* when a wait may send its next requests */
+    bool returned;         /* the least head has been returned to the caller */
+    bool attached, pending;
 };
 
 static bool precedes(const void *a, const void *b, void *arg)
@@ -174,6 +179,11 @@ static enum status take_answer(struct span *p, struct change_position *out_from,
     return ST_OK;
 }
 
+static bool has_answer(const struct span *p)
+{
+    return p->asked != NULL && atomic_load(&p->asked->ended);
+}
+
 /* Takes all answers that have arrived. Keys that an answer does not cover become a span of their
  * own, at the position of the request (CS7). */
 static enum status take_answers(struct change_reader *r, bool *out_any, struct err *err)
@@ -182,16 +192,18 @@ static enum status take_answers(struct change_reader *r, bool *out_any, struct e
     enum status st = ST_OK;
 
     *out_any = false;
+    for (size_t i = 0; i < was.n && !*out_any; i++)
+        *out_any = has_answer(was.items[i]);
+    if (!*out_any)
+        return ST_OK;
     r->spans = (struct heap){.less = precedes};
     for (size_t i = 0; i < was.n; i++) {
         struct span *p = was.items[i];
         struct change_position from = {0};
         struct bytes cut = p->end;
 
-        if (st == ST_OK && p->asked != NULL && atomic_load(&p->asked->ended)) {
-            *out_any = true;
+        if (st == ST_OK && has_answer(p))
             st = take_answer(p, &from, &cut, err);
-        }
         if (st == ST_OK && !bytes_eq(cut, p->end)) {
             add_span(r, cut, p->end, TXN_MUTATED(&r->s->o, stream_cut_skips) ? p->head.at : from);
             p->end = arena_copy(&r->mem, cut);
@@ -234,6 +246,7 @@ enum status change_reader_next(struct change_reader *r, tstamp through,
     bool any;
 
     skip_returned(r);
+    r->pending = false;
     if (through > r->passed) { /* CS8 */
         TRY(space_wait_after(r->s, through, space_mono(r->s) + r->s->o.op_timeout_ns, err));
         r->passed = through;
@@ -247,6 +260,9 @@ enum status change_reader_next(struct change_reader *r, tstamp through,
         TRY(check_patience(r, how, err));
         ask_all(r, through);
         TRY(take_answers(r, &any, err));
+        r->pending = !any && r->attached;
+        if (r->pending)
+            break;
         if (!any)
             space_sleep(r->s, &r->group->waker, CANCEL_POLL_MS * (int64_t)NS_PER_MS);
     }
@@ -269,36 +285,96 @@ static tstamp newest_change(const struct change_reader *r)
     return newest;
 }
 
+enum status change_reader_poll(struct change_reader *r, tstamp want, tstamp *out_through,
+                               int64_t *out_pause_ns, struct err *err)
+{
+    int64_t now = space_mono(r->s);
+    bool any, due = false;
+    enum status st;
+
+    skip_returned(r);
+    TRY(take_answers(r, &any, err));
+    *out_through = newest_change(r);
+    *out_pause_ns = -1;
+    for (size_t i = 0; i < r->spans.n && *out_through == 0 && !due; i++) {
+        const struct span *p = r->spans.items[i];
+
+        due = p->asked == NULL && p->head.at.ts <= want;
+    }
+    if (due && now < r->round_at_mono) {
+        *out_pause_ns = r->round_at_mono - now;
+    } else if (due) {
+        ask_all(r, want);
+        r->round_at_mono =
+            now + (IDLE_ROUND_US + (int64_t)r->spans.n * IDLE_ROUND_SPAN_US) * NS_PER_US;
+    }
+out:
+    return st;
+}
+
 enum status change_reader_wait(struct change_reader *r, int64_t wait_ns,
                                const struct txn_patience *how, tstamp *out_through, struct err *err)
 {
     const int64_t poll_ns = CANCEL_POLL_MS * (int64_t)NS_PER_MS;
-    int64_t until = space_mono(r->s) + wait_ns, round_at = 0, now;
+    int64_t until = space_mono(r->s) + wait_ns;
     tstamp latest;
     enum status st;
-    bool any;
 
-    skip_returned(r);
     TRY(space_now(r->s, &latest, err));
     for (;;) {
-        int64_t pause_ns;
+        int64_t pause_ns, left_ns;
 
-        TRY(take_answers(r, &any, err));
-        *out_through = newest_change(r);
+        TRY(change_reader_poll(r, latest + wait_ns, out_through, &pause_ns, err));
         if (*out_through != 0)
             return ST_OK;
-        now = space_mono(r->s);
-        if (now >= until)
+        left_ns = until - space_mono(r->s);
+        if (left_ns <= 0)
             return space_now(r->s, out_through, err);
         TRY(check_patience(r, how, err));
-        pause_ns = round_at - now;
-        if (pause_ns <= 0) {
-            ask_all(r, latest + wait_ns);
-            round_at = now + IDLE_ROUND_MS * (int64_t)NS_PER_MS;
-            pause_ns = until - now < poll_ns ? until - now : poll_ns;
-        }
-        space_sleep(r->s, &r->group->waker, pause_ns);
+        if (pause_ns < 0 || pause_ns > poll_ns)
+            pause_ns = poll_ns;
+        space_sleep(r->s, &r->group->waker, left_ns < pause_ns ? left_ns : pause_ns);
     }
 out:
     return st;
+}
+
+void change_reader_attach(struct change_reader *r, struct change_waiter *w)
+{
+    async_group_unref(r->group);
+    r->group = change_waiter_group(w);
+    r->attached = true;
+}
+
+bool change_reader_is_pending(const struct change_reader *r)
+{
+    return r->pending;
+}
+
+void change_reader_narrow(const struct change_reader *r, struct bytes *io_start,
+                          struct bytes *io_end)
+{
+    struct bytes first = *io_end, last = *io_start;
+
+    for (size_t i = 0; i < r->spans.n; i++) {
+        const struct span *p = r->spans.items[i];
+
+        first = bytes_cmp(p->start, first) < 0 ? p->start : first;
+        last = bytes_cmp(p->end, last) > 0 ? p->end : last;
+    }
+    *io_start = bytes_cmp(first, *io_start) > 0 ? first : *io_start;
+    *io_end = bytes_cmp(last, *io_end) < 0 ? last : *io_end;
+}
+
+group_id change_reader_awaited(const struct change_reader *r)
+{
+    const struct span *p = heap_top(&r->spans);
+
+    return r->pending ? routes_find(&r->s->routes, p->start, false, NULL).group : 0;
+}
+
+bool change_keys_share_tablet(struct txn_space *s, struct bytes first, struct bytes second)
+{
+    return routes_find(&s->routes, first, false, NULL).group ==
+           routes_find(&s->routes, second, false, NULL).group;
 }
