@@ -23,7 +23,6 @@ static const struct left_out groups[] = {
     {" xpath xpath_exists xmlagg xmlcomment xmlconcat xml_is_well_formed query_to_xml "
      "table_to_xml ",
      "XML is not supported. Store documents as text or jsonb."},
-    {" pg_notify ", "Notifications are not supported. Use a table as a queue."},
     {" txid_current_snapshot txid_snapshot_xip txid_snapshot_xmax txid_snapshot_xmin"
      " txid_visible_in_snapshot pg_current_snapshot pg_snapshot_xip pg_snapshot_xmax"
      " pg_snapshot_xmin pg_visible_in_snapshot pg_export_snapshot ",

@@ -1,4 +1,4 @@
-/* What programs ask about the server itself. Where Meridian has nothing of a kind (triggers, LISTEN, log files), the answer is PostgreSQL's for none. */
+/* What programs ask about the server itself. Where Meridian has nothing of a kind (triggers, log files), the answer is PostgreSQL's for none. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -29,12 +29,6 @@ static enum status no_pids(FUNC_ARGS)
 
     FUNC_UNUSED;
     return array_make(type_array_of(TYPE_INT4), &shape, &items, env, mem, out, err);
-}
-
-static enum status no_channels(ROWS_ARGS)
-{
-    (void)s, (void)mem, (void)out, (void)err;
-    return ST_NOTFOUND;
 }
 
 /* Flags are read once, when the node starts. */
@@ -279,7 +273,6 @@ static const struct func table[] = {
     F1("pg_ts_dict_is_visible", TYPE_BOOL, unknown, TYPE_OID),
     F1("pg_ts_parser_is_visible", TYPE_BOOL, unknown, TYPE_OID),
     F1("pg_ts_template_is_visible", TYPE_BOOL, unknown, TYPE_OID),
-    {.name = "pg_listening_channels", .result = TYPE_TEXT, .gives_rows = true, .next = no_channels},
 };
 
 const struct func_table func_system_table = {table, sizeof table / sizeof table[0]};

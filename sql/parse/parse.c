@@ -72,6 +72,24 @@ static bool begins_rows_from(const struct token *t, struct lexer ahead)
            next.kind == TK_FROM && lex_next(&ahead, &next, &unsaid) == ST_OK && next.kind == TK_LP;
 }
 
+/* Returns the token kind of a name that is a keyword only at the start of a statement. */
+static int first_word_kind(const struct token *t)
+{
+    static const struct {
+        const char *word;
+        int kind;
+    } words[] = {{"listen", TK_LISTEN},
+                 {"notify", TK_NOTIFY},
+                 {"security", TK_SECURITY},
+                 {"unwatch", TK_UNWATCH},
+                 {"watch", TK_WATCH}};
+
+    for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)
+        if (strcmp(t->str, words[i].word) == 0)
+            return words[i].kind;
+    return TK_ID;
+}
+
 /* Feeds one statement, up to a semicolon or the end. *out_last is the last token before that; it and the first
  * are the same kind-0 token if there was nothing. */
 static enum status parse_one(struct parser *p, struct lexer *lx, void *machine,
@@ -99,8 +117,8 @@ static enum status parse_one(struct parser *p, struct lexer *lx, void *machine,
         (void)fingerprint_add(&p->fingerprint, p->text, &t); /* only the hash is needed */
         if (n == 0 && is_job_verb(&t))
             t.kind = TK_JOB_VERB;
-        if (n == 0 && t.kind == TK_ID && strcmp(t.str, "security") == 0)
-            t.kind = TK_SECURITY;
+        if (n == 0 && t.kind == TK_ID)
+            t.kind = first_word_kind(&t);
         if (t.kind == TK_CURRENT_LA && before[0] != TK_WHERE) /* a column, and what it is called */
             t.kind = TK_CURRENT;
         if (is_interleave(&t, before[0]))

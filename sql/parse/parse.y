@@ -28,6 +28,16 @@ static inline struct ident_list one_ident(struct parser *p, struct ident id)
     return ident_add(p, (struct ident_list){NULL, 0}, id);
 }
 
+static inline struct stmt *channel_stmt_new(struct parser *p, enum maintenance_kind kind,
+                                            const char *channel)
+{
+    struct stmt *s = maintenance_new(p, kind, (struct qual_name_list){NULL, 0});
+
+    s->maintenance->name = channel;
+    s->maintenance->payload = "";
+    return s;
+}
+
 static inline struct expr_list one_expr(struct parser *p, struct expr *e)
 {
     return list_add(p, (struct expr_list){NULL, 0}, e);

@@ -20,8 +20,8 @@ static const char *const things[] = {
 
 /* Other statements, by their first words. */
 static const char *const statements[] = {
-    "alter index", "alter table", "call",   "cluster",  "comment", "do",
-    "import",      "listen",      "load",   "lock",     "notify",  "prepare transaction",
+    "alter index", "alter table", "call",   "cluster",  "comment",
+    "do",          "import",      "load",   "lock",     "prepare transaction",
     "refresh",     "reindex",     "revoke", "security",
 };
 

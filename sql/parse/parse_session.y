@@ -334,12 +334,25 @@ maintenance(A) ::= CLOSE colid(N). {
     A = maintenance_new(p, MAINT_CLOSE, (struct qual_name_list){NULL, 0});
     A->maintenance->name = N.name;
 }
-maintenance(A) ::= UNLISTEN STAR. {
-    A = maintenance_new(p, MAINT_UNLISTEN, (struct qual_name_list){NULL, 0});
+maintenance(A) ::= LISTEN colid(N). { A = channel_stmt_new(p, MAINT_LISTEN, N.name); }
+maintenance(A) ::= UNLISTEN STAR. { A = channel_stmt_new(p, MAINT_UNLISTEN, NULL); }
+maintenance(A) ::= UNLISTEN colid(N). { A = channel_stmt_new(p, MAINT_UNLISTEN, N.name); }
+maintenance(A) ::= NOTIFY colid(N). { A = channel_stmt_new(p, MAINT_NOTIFY, N.name); }
+maintenance(A) ::= NOTIFY colid(N) COMMA SCONST(T). {
+    A = channel_stmt_new(p, MAINT_NOTIFY, N.name);
+    A->maintenance->payload = T.str;
 }
-maintenance(A) ::= UNLISTEN colid. {
-    A = maintenance_new(p, MAINT_UNLISTEN, (struct qual_name_list){NULL, 0});
+maintenance(A) ::= WATCH colid(N) ON relation(R) opt_where(X) watch_after(T). {
+    A = channel_stmt_new(p, MAINT_WATCH, N.name);
+    A->maintenance->tables = qual_add(p, (struct qual_name_list){NULL, 0}, R);
+    A->maintenance->where = X;
+    A->maintenance->after = T;
 }
+maintenance(A) ::= UNWATCH STAR. { A = channel_stmt_new(p, MAINT_UNWATCH, NULL); }
+maintenance(A) ::= UNWATCH colid(N). { A = channel_stmt_new(p, MAINT_UNWATCH, N.name); }
+%type watch_after {struct expr *}
+watch_after(A) ::= . { A = NULL; }
+watch_after(A) ::= AFTER expr(X). { A = X; }
 %type discard_what {struct token}
 discard_what(A) ::= ALL(A).
 discard_what(A) ::= TEMP(A).

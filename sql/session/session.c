@@ -19,6 +19,7 @@
 #include "sql/session/session_mode.h"
 #include "sql/session/session_past.h"
 #include "sql/session/table_restore.h"
+#include "sql/watch/subscriber.h"
 
 #define DATABASE CATALOG_DATABASE_NAME
 
@@ -43,6 +44,7 @@ enum status sql_database_open(const struct sql_database_options *opts, struct sq
     db->activities = activities_new(opts->space, opts->peers);
     db->statement_stats = statement_stats_new(opts->peers);
     db->quotas = quotas_new(opts->space, db->cache, opts->peers, opts->metrics);
+    db->watches = watch_hub_new(opts->space, db->cache, opts->metrics);
     db->job_env = (struct ddl_env){.space = opts->space,
                                    .cache = db->cache,
                                    .jobs = opts->jobs,
@@ -93,6 +95,7 @@ void sql_database_close(struct sql_database *db)
 {
     if (db == NULL)
         return;
+    watch_hub_free(db->watches);
     cluster_restore_free(db->restore);
     sequence_blocks_free(db->sequences);
     advisory_free(db->advisory);
@@ -258,6 +261,7 @@ void session_close(struct session *s)
     if (session_settle(s, NULL) != ST_OK)
         s->state = SESSION_IDLE; /* nobody is there to hear of it */
     session_rollback(s);
+    subscriber_close(s->subscriber);
     session_free_portals(s);
     while (s->statements != NULL)
         (void)session_drop_prepared(s, s->statements->name, NULL); /* it is there */
@@ -329,6 +333,8 @@ void session_start_call(struct session *s, const struct sql_sink *sink)
 
 void session_report(struct session *s, const struct sql_sink *sink)
 {
+    if (s->subscriber != NULL && s->state == SESSION_IDLE)
+        subscriber_settle(s->subscriber, &s->cancel);
     settings_report(s->settings, sink->parameter, sink->arg);
     session_report_state(s, sink);
 }

@@ -15,8 +15,7 @@ enum { OUT_COMMIT_TS, OUT_OP, OUT_TABLE, OUT_KEY, OUT_OLD, OUT_NEW, OUT_TOKEN };
 enum {
     MAX_ROWS_DEFAULT = 10000,
     WAIT_MAX_S = 3600,
-    ROUND_MS = 1000, /* a wait looks for schema changes so often */
-    AHEAD_MAX_S = 1  /* a token may be so far ahead of this node's clock */
+    ROUND_MS = 1000 /* a wait looks for schema changes so often */
 };
 
 struct poll {
@@ -50,6 +49,7 @@ static enum status add_table(struct poll *p, struct bytes text, const struct tab
     enum status st;
 
     TRY(session_split_name(s, text, mem, &name, err));
+    TRY(names_check_usage(p->named_in, s->env.path, name.schema, err));
     o = names_find(p->named_in, s->env.path, &name);
     if (o == NULL)
         return names_missing(&name, err);
@@ -140,10 +140,8 @@ static enum status read_position(struct poll *p, const struct rows_state *call, 
     if (after == NULL || (after->type != TYPE_INT8 && bytes_eq(after->s, bytes_str("now"))))
         goto out;
     TRY(stream_token_parse(datum_text(after, call->keep), &p->cluster, &p->options.after, err));
-    if (p->options.after > p->through + AHEAD_MAX_S * (int64_t)NS_PER_S)
-        st = err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                     "the change stream token is in the future");
-    else if (p->options.after > p->through)
+    TRY(stream_token_check_past(p->options.after, p->through, err));
+    if (p->options.after > p->through)
         p->through = p->options.after;
 out:
     txn_free(now);
@@ -296,12 +294,7 @@ enum status session_next_change(void *session, struct rows_state *call, struct a
     st = next_columns(session, call, mem, columns, &why);
     if (st == ST_OK || st == ST_NOTFOUND)
         return st;
-    if (strcmp(why.sqlstate, SQLSTATE_SNAPSHOT_TOO_OLD) == 0) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_SNAPSHOT_TOO_OLD,
-                      "the change stream token is older than the retained history");
-        return err_hint(err, "Start from a new snapshot. To retain more, use ALTER TABLE ... SET "
-                             "(history = '7 days').");
-    }
+    st = stream_token_explain(st, &why);
     if (err != NULL)
         *err = why;
     return session_check_timeout(session, st, err);

@@ -6,6 +6,7 @@
 #include "base/rng.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_mode.h"
+#include "sql/session/session_notify.h"
 #include "sql/session/session_past.h"
 
 enum {
@@ -515,6 +516,7 @@ enum status session_run_planned(struct session *s, struct prepared *p, const str
 {
     struct attempt a = {.s = s, .p = p, .params = params, .out = out, .stats = stats};
     bool alone = s->txn == NULL, first = session_may_begin_again(s);
+    size_t n_notifies = s->notifies == NULL ? 0 : session_notify_mark(s);
     tstamp age = 0;
     enum status st;
 
@@ -532,6 +534,7 @@ enum status session_run_planned(struct session *s, struct prepared *p, const str
         age = s->mode == TXN_READ_WRITE ? s->last_age : 0;
         s->gave_way = age != 0;
         buffer_clear(&a.held);
+        session_notify_go_back(s, n_notifies);
         if (first && (st = session_begin_again(s, err)) != ST_OK)
             break;
         session_back_off(s, i);

@@ -5,6 +5,8 @@
 #include "sql/parse/parse.h"
 #include "sql/session/session_changes.h"
 #include "sql/session/session_int.h"
+#include "sql/session/session_notify.h"
+#include "sql/session/session_watch.h"
 #include "sql/sysviews/virtual_pg.h"
 #include "sql/sysviews/virtual_scope.h"
 #include "sql/types/type_name.h"
@@ -446,6 +448,9 @@ void session_open_facts(struct session *s)
                                      .reset_statements = session_reset_statements,
                                      .size = session_size,
                                      .next_change = session_next_change,
+                                     .notify = session_notify,
+                                     .listening = session_listening,
+                                     .each_stream = session_each_stream,
                                      .arg = s};
     s->env.catalog = &s->facts;
     s->env.node_start_us = s->db->opts.start_us;

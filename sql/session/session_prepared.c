@@ -31,7 +31,8 @@ bool prepared_returns_rows(const struct prepared *p)
            p->stmt->kind == STMT_EXECUTE ||
            (p->stmt->kind == STMT_BACKUP && session_backup_returns_rows(p->stmt->backup)) ||
            (p->stmt->kind == STMT_FETCH && !p->stmt->fetch->move) ||
-           (p->stmt->kind == STMT_MAINTENANCE && p->stmt->maintenance->maint == MAINT_CHECK);
+           (p->stmt->kind == STMT_MAINTENANCE && (p->stmt->maintenance->maint == MAINT_CHECK ||
+                                                  p->stmt->maintenance->maint == MAINT_WATCH));
 }
 
 bool stmt_changes_data(const struct stmt *stmt)

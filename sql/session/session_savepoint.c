@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "sql/session/session_int.h"
+#include "sql/session/session_notify.h"
 
 enum { SAVEPOINTS_MAX = 100000 }; /* of one transaction; drivers set one before each statement */
 
@@ -60,6 +61,7 @@ static enum status set_savepoint(struct session *s, const char *name, struct err
                             .settings = settings_mark(s->settings),
                             .n_set_constraints = s->deferred.n_set,
                             .n_moved = s->moved.n,
+                            .n_notifies = session_notify_mark(s),
                             .no_writes = s->no_writes,
                             .changed_schema = s->committed != NULL,
                             .first = !s->touched && s->mode == TXN_READ_WRITE};
@@ -108,6 +110,7 @@ static enum status roll_back_to(struct session *s, size_t n, struct err *err)
     settings_go_back(s->settings, p->settings);
     if (s->deferred.n_set > p->n_set_constraints)
         s->deferred.n_set = p->n_set_constraints;
+    session_notify_go_back(s, p->n_notifies);
     moved_go_back(&s->moved, p->n_moved);
     s->no_writes = p->no_writes;
     forget_after(s, n);

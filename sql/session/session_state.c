@@ -4,8 +4,17 @@
 
 #include "base/keycodec.h"
 #include "sql/session/session_int.h"
+#include "sql/watch/subscriber.h"
 
-enum state_kind { TEMP_OBJECTS, ADVISORY_LOCKS, PREPARED, HELD_CURSORS, LONG_SETTINGS, N_KINDS };
+enum state_kind {
+    TEMP_OBJECTS,
+    ADVISORY_LOCKS,
+    PREPARED,
+    HELD_CURSORS,
+    LONG_SETTINGS,
+    SUBSCRIPTIONS,
+    N_KINDS
+};
 
 static const char *const kind_names[N_KINDS] = {
     [TEMP_OBJECTS] = "temporary objects",
@@ -13,6 +22,7 @@ static const char *const kind_names[N_KINDS] = {
     [PREPARED] = "statements made by PREPARE",
     [HELD_CURSORS] = "cursors WITH HOLD",
     [LONG_SETTINGS] = "settings too long to restore",
+    [SUBSCRIPTIONS] = "watches or notification channels",
 };
 
 /* Escapes keep the literal ASCII, so it means the same in every client encoding. */
@@ -90,6 +100,8 @@ static unsigned find_objects(const struct session *s)
            (unsigned)session_holds_locks(s) << ADVISORY_LOCKS |
            (unsigned)(s->n_sql_prepared > 0) << PREPARED |
            (unsigned)has_held_cursors(s) << HELD_CURSORS |
+           (unsigned)(s->subscriber != NULL && subscriber_is_active(s->subscriber))
+               << SUBSCRIPTIONS |
            (unsigned)s->state_report.settings_too_long << LONG_SETTINGS;
 }
 

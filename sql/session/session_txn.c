@@ -9,6 +9,7 @@
 #include "sql/catalog/rights.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_mode.h"
+#include "sql/session/session_notify.h"
 #include "sql/types/timestamp.h"
 #include "txn/admin/shown.h"
 #include "txn/commit/commit_hook.h"
@@ -403,7 +404,7 @@ static void finish_builds(struct session *s)
     pending_builds_clear(&builds);
 }
 
-enum status session_commit_own(struct session *s, struct err *err)
+static enum status commit_txn(struct session *s, struct err *err)
 {
     tstamp ts = 0;
     enum status st = ST_OK;
@@ -449,6 +450,22 @@ enum status session_commit_own(struct session *s, struct err *err)
     return st;
 }
 
+enum status session_commit_own(struct session *s, struct err *err)
+{
+    enum status st;
+
+    if (!session_txn_notifies(s))
+        return commit_txn(s, err);
+    close_runs(s);
+    st = session_notify_begin_commit(s, err);
+    if (st == ST_OK)
+        st = commit_txn(s, err);
+    else
+        session_rollback_own(s);
+    session_notify_end_commit(s, st == ST_OK);
+    return st;
+}
+
 void session_rollback_own(struct session *s)
 {
     close_runs(s);
@@ -461,6 +478,8 @@ static void end_txn(struct session *s, bool committed)
 {
     settings_end_txn(s->settings, committed);
     session_forget_savepoints(s);
+    if (s->notifies != NULL)
+        session_notify_go_back(s, 0);
     s->no_writes = false;
     s->isolation = ISOLATION_UNSET;
     s->batch.read_ts = 0;
@@ -478,6 +497,8 @@ enum status session_commit(struct session *s, struct err *err)
         st = session_commit_own(s, err);
     else
         session_rollback_own(s);
+    if (st == ST_OK && s->notifies != NULL)
+        st = session_notify_commit(s, err);
     end_txn(s, st == ST_OK);
     if (st == ST_OK && came_through)
         s->failed_age = 0;

@@ -16,6 +16,8 @@
 #include "sql/session/session_dump.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_mode.h"
+#include "sql/session/session_notify.h"
+#include "sql/session/session_watch.h"
 #include "sql/session/statement_log.h"
 #include "sql/sysviews/status_tables.h"
 #include "sql/sysviews/virtual.h"
@@ -546,6 +548,7 @@ static enum status do_discard(struct session *s, const char *what, char *tag, si
     settings_reset_all(s->settings, false);
     session_forget_sequences(s);
     session_forget_contention(s);
+    session_unsubscribe(s);
     TRY(session_unlock_all(s, err));
     TRY(do_deallocate(s, NULL, ignored, sizeof ignored, err));
 out:
@@ -603,11 +606,11 @@ static enum status do_maintenance(struct session *s, const struct maintenance_st
         return session_close_cursor(s, t->name, err);
     case MAINT_LISTEN:
     case MAINT_NOTIFY:
+    case MAINT_UNLISTEN:
+        return session_notify_stmt(s, t, tag, size, err);
     case MAINT_WATCH:
     case MAINT_UNWATCH:
-    case MAINT_UNLISTEN:
-        set_tag(tag, size, "UNLISTEN");
-        break;
+        return session_watch_stmt(s, t, out, tag, size, err);
     case MAINT_ABSENT:
     case MAINT_EXTENSION:
         return say_nothing_to_do(s, t, tag, size, err);
@@ -872,6 +875,8 @@ enum status utility_columns(struct session *s, const struct stmt *stmt, struct a
         text_columns(plan, 1, mem, out, out_n);
     } else if (stmt->kind == STMT_MAINTENANCE && stmt->maintenance->maint == MAINT_CHECK) {
         text_columns(table_check_columns, TABLE_CHECK_COLUMNS, mem, out, out_n);
+    } else if (stmt->kind == STMT_MAINTENANCE && stmt->maintenance->maint == MAINT_WATCH) {
+        session_watch_columns(mem, out, out_n);
     } else if (stmt->kind == STMT_SHOW) {
         return show_columns(s, stmt->show, mem, out, out_n, err);
     } else if (stmt->kind == STMT_BACKUP) {

@@ -2,14 +2,25 @@
 
 #include <ctype.h>
 
-enum { CLUSTER_DIGITS = 12 };
+#include "base/clock.h"
+
+enum { CLUSTER_DIGITS = 12, AHEAD_MAX_S = 1 };
+
+#define TOKEN_FORMAT "%lld@%.*s"
 
 const char *stream_token_format(tstamp ts, const struct cluster_id *cluster, struct arena *mem)
 {
     char id[CLUSTER_ID_TEXT];
 
-    return arena_printf(mem, "%lld@%.*s", (long long)ts, CLUSTER_DIGITS,
+    return arena_printf(mem, TOKEN_FORMAT, (long long)ts, CLUSTER_DIGITS,
                         cluster_id_format(cluster, id));
+}
+
+void stream_token_put(struct buf *out, tstamp ts, const struct cluster_id *cluster)
+{
+    char id[CLUSTER_ID_TEXT];
+
+    buf_printf(out, TOKEN_FORMAT, (long long)ts, CLUSTER_DIGITS, cluster_id_format(cluster, id));
 }
 
 enum status stream_token_parse(struct bytes text, const struct cluster_id *cluster, tstamp *out,
@@ -35,4 +46,22 @@ enum status stream_token_parse(struct bytes text, const struct cluster_id *clust
     }
     *out = ts;
     return ST_OK;
+}
+
+enum status stream_token_check_past(tstamp ts, tstamp now, struct err *err)
+{
+    if (ts <= now + AHEAD_MAX_S * (int64_t)NS_PER_S)
+        return ST_OK;
+    return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                   "the change stream token is in the future");
+}
+
+enum status stream_token_explain(enum status st, struct err *err)
+{
+    if (st == ST_OK || err == NULL || strcmp(err->sqlstate, SQLSTATE_SNAPSHOT_TOO_OLD) != 0)
+        return st;
+    (void)err_set(err, ST_REJECT, SQLSTATE_SNAPSHOT_TOO_OLD,
+                  "the change stream token is older than the retained history");
+    return err_hint(err, "Start from a new snapshot. To retain more, use ALTER TABLE ... SET "
+                         "(history = '7 days').");
 }

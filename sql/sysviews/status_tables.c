@@ -8,6 +8,7 @@
 #include "sql/sysviews/virtual.h"
 #include "sql/sysviews/virtual_quotas.h"
 #include "sql/sysviews/virtual_statements.h"
+#include "sql/sysviews/virtual_streams.h"
 
 static const struct virtual_column fact_columns[] = {{"name", TYPE_TEXT}, {"value", TYPE_TEXT}};
 static const struct virtual_column metrics_columns[] = {{"name", TYPE_TEXT}, {"value", TYPE_INT8}};
@@ -100,6 +101,7 @@ static const struct status_table tables[] = {
     {VIEW("locks", virtual_locks_columns, virtual_fill_locks), .show = "locks"},
     {&virtual_statements_view, .show = "statements"},
     {&virtual_quotas_view, .show = "quotas"},
+    {&virtual_streams_view, .show = NULL},
 
     {TOPIC(fact_columns), .topic = ""},
     {VIEW("cluster_clock_pairs", clock_pairs_columns, fill_topic), .topic = "clock_pairs",

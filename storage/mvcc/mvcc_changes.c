@@ -2,6 +2,7 @@
 
 #include "base/array.h"
 #include "base/keycodec.h"
+#include "base/system_tables.h"
 #include "storage/engine/engine_int.h"
 #include "storage/mvcc/mvcc_int.h"
 
@@ -139,6 +140,14 @@ out:
     return st;
 }
 
+static bool is_notification(struct bytes key)
+{
+    struct rd r = rd_of(key);
+    uint64_t database = key_get_id(&r);
+
+    return database == SYSTEM_DATABASE && key_get_id(&r) == TABLE_NOTIFICATIONS;
+}
+
 /* Reads the version at io->at, and its predecessor. The new value is copied to `scratch`. */
 static enum status read_versions(struct engine_cursor *c, struct buf *scratch,
                                  struct row_change *io, struct err *err)
@@ -150,8 +159,8 @@ static enum status read_versions(struct engine_cursor *c, struct buf *scratch,
     TRY(mvcc_version(c, &v, err));
     if (v.ts != io->at.ts || !bytes_eq(v.key, io->at.key))
         return ST_NOTFOUND;
-    buf_assign(scratch, v.value);
-    io->has_new = !v.tombstone;
+    io->has_new = !v.tombstone || is_notification(v.key);
+    buf_assign(scratch, v.tombstone ? v.moved : v.value);
     io->new_value = buf_bytes(scratch);
     st = engine_next(c, err);
     if (st != ST_OK)

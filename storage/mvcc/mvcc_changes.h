@@ -24,7 +24,8 @@ static inline int change_position_cmp(struct change_position a, struct change_po
     return a.ts != b.ts ? (a.ts < b.ts ? -1 : 1) : bytes_cmp(a.key, b.key);
 }
 
-/* A tracked version and the one before it. At least one of the two is a row. */
+/* A tracked version and the one before it. At least one of the two is a row.
+ * A notification is a tombstone with a note, and is reported as a new row with that value. */
 struct row_change {
     struct change_position at;
     bool has_old, has_new;

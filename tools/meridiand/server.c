@@ -91,7 +91,7 @@ struct server {
     struct drills *drills;
     struct rounds split_rounds, leader_rounds, driver_rounds, stats_rounds, lock_rounds,
         health_rounds, drill_rounds, history_rounds, expiry_rounds;
-    struct rounds quota_rounds;
+    struct rounds quota_rounds, watch_rounds;
     struct rounds close_rounds, restore_rounds;
     struct idle_closer idle_closer;
     bool histories_stale; /* of history_rounds: the last refresh has failed */
@@ -485,6 +485,11 @@ static int64_t restore_round(void *arg)
     return 0;
 }
 
+static int64_t watch_round(void *arg)
+{
+    return sql_database_watch_round(arg);
+}
+
 static int64_t lock_round(void *arg)
 {
     return sql_database_lock_round(arg);
@@ -510,6 +515,7 @@ static enum status start_keepers(struct server *sv, struct err *err)
     sv->idle_closer.space = sv->space;
     TRY(rounds_start(&sv->close_rounds, "mrd-idle-close", close_round, &sv->idle_closer, err));
     TRY(rounds_start(&sv->expiry_rounds, "mrd-expiry", expiry_round, sv->db, err));
+    TRY(rounds_start(&sv->watch_rounds, "mrd-watches", watch_round, sv->db, err));
     TRY(rounds_start(&sv->restore_rounds, "mrd-restore", restore_round, sv->info.restore, err));
     st = rounds_start(&sv->lock_rounds, "mrd-locks", lock_round, sv->db, err);
 out:
@@ -525,8 +531,10 @@ static void stop_keepers(struct server *sv)
     if (sv->driver != NULL)
         driver_stop(sv->driver);
     __atomic_store_n(&sv->ending, true, __ATOMIC_RELAXED);
-    if (sv->db != NULL)
+    if (sv->db != NULL) {
         sql_database_stop_expiry(sv->db);
+        sql_database_stop_watches(sv->db);
+    }
     monitor_stop(sv->monitor);
     upgrade_stop(sv->upgrade);
     rounds_stop(&sv->upgrade_rounds);
@@ -534,6 +542,7 @@ static void stop_keepers(struct server *sv)
         cluster_restore_stop(sv->info.restore);
     rounds_stop(&sv->restore_rounds);
     rounds_stop(&sv->expiry_rounds);
+    rounds_stop(&sv->watch_rounds);
     rounds_stop(&sv->split_rounds);
     rounds_stop(&sv->leader_rounds);
     rounds_stop(&sv->driver_rounds);

@@ -109,7 +109,7 @@ static void what_is_no_sql_is_an_error_at_its_place(void **state)
     } cases[] = {
         {"selec 1", "42601", "syntax error at or near \"selec\"", 1},
         {"create or replace rule v as select 1", "0A000", "CREATE RULE is not supported yet", 19},
-        {"select 1; listen s", "0A000", "LISTEN is not supported yet", 11},
+        {"select 1; cluster s", "0A000", "CLUSTER is not supported yet", 11},
         {"grant usage on language l to r", "0A000",
          "GRANT on this kind of object is not supported yet", 16},
         {"grant r to", "42601", "syntax error at end of input", 0},
