@@ -5,6 +5,8 @@ include(GNUInstallDirs)
 
 add_library(meridian_objects OBJECT
   compat.c connect.c copy.c nearest.c rows.c session_state.c stmt.c transaction.c value.c)
+target_sources(meridian_objects PRIVATE
+  notification.c watch.c watch_link.c watch_message.c watch_sql.c)
 target_compile_options(meridian_objects PRIVATE ${MRD_WARNINGS} -Wno-cast-qual)
 target_include_directories(meridian_objects PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_include_directories(meridian_objects SYSTEM PRIVATE ${PQ_INCLUDE})

@@ -56,6 +56,8 @@ struct mrd_conn {
     uint64_t chance;    /* state of the generator for pauses */
     void (*notice)(void *arg, const struct mrd_error *notice);
     void *notice_arg;
+    PGnotify *notified; /* owned, or NULL: `notification` points into it */
+    struct mrd_notification notification;
 };
 
 /* Parameters as libpq takes them: arrays of n in one block. */

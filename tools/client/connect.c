@@ -252,6 +252,7 @@ void mrd_close(struct mrd_conn *c)
     if (c == NULL)
         return;
     PQfinish(c->pg);
+    PQfreemem(c->notified);
     free(c->where);
     session_state_fini(c);
     free(c);

@@ -13,8 +13,8 @@
  * good order ends connections between transactions: the statement that meets this is sent to another node, and nobody notices.
  *
  * A new connection gets the settings of the lost one (SET, SET ROLE, set_config). Temporary objects, session-level
- * advisory locks, statements made by PREPARE and cursors WITH HOLD cannot be restored: if the session had any, every
- * call fails with MRD_LOST (08003) until mrd_reconnect(). With a server of release 0.1.0 that applies to settings too.
+ * advisory locks, statements made by PREPARE, cursors WITH HOLD, LISTEN and WATCH cannot be restored: if the session
+ * had any, every call fails with MRD_LOST (08003) until mrd_reconnect(). With a server of release 0.1.0 that applies to settings too.
  *
  * Compatibility: the structs of this header never change, so a compiled program runs with every
  * later libmeridian.so.0.
@@ -225,6 +225,73 @@ enum mrd_status mrd_read_after(struct mrd_conn *c, const char *token);
 
 /* A literal of SQL text: quoted, zero-terminated, to be freed with free(). */
 char *mrd_quote(struct mrd_conn *c, const char *text);
+
+/* ---- notifications ---- */
+
+/* It belongs to the connection, and is valid until the next mrd_notification_next(). */
+struct mrd_notification {
+    const char *channel, *payload;
+    int pid; /* of the notifying session; 0 for a message of WATCH */
+};
+
+/* Returns the next notification of the connection's LISTEN and WATCH statements. It waits for
+ * timeout_ms (negative: without limit). MRD_DONE: the time is over, or a signal was handled.
+ * MRD_LOST: notifications may have been missed; call mrd_reconnect() and listen again. */
+enum mrd_status mrd_notification_next(struct mrd_conn *c, int timeout_ms,
+                                      const struct mrd_notification **out);
+
+/* ---- watches ---- */
+
+/* A set of watches with a connection of its own, for one thread at a time. If the node is lost, it
+ * connects to another one and resumes: every change is returned exactly once. */
+struct mrd_watch;
+
+enum mrd_change_op {
+    MRD_CHANGE_NONE, /* never returned */
+    MRD_CHANGE_INSERT,
+    MRD_CHANGE_UPDATE,
+    MRD_CHANGE_DELETE,
+    MRD_CHANGE_TRUNCATE, /* the table's rows are gone; inserts follow for those that it has now */
+    MRD_CHANGE_SCHEMA,   /* old_row and new_row describe the table */
+    MRD_CHANGE_COMMIT,   /* the watch's changes at commit_ns are complete */
+    MRD_CHANGE_RESOLVED, /* so are those of all watches through commit_ns; about once a second */
+    MRD_CHANGE_FAILED    /* the watch has ended and was removed; mrd_watch_error() says why */
+};
+
+/* It belongs to the library, and is valid until the next call on its set other than
+ * mrd_watch_error() and mrd_watch_token(). A string is NULL where the event has none. */
+struct mrd_change {
+    enum mrd_change_op op;
+    int64_t watch; /* its id; 0 for MRD_CHANGE_RESOLVED */
+    int64_t commit_ns;
+    const char *table;             /* with its schema */
+    const char *key;               /* a JSON array */
+    const char *old_row, *new_row; /* JSON objects */
+    const char *token;             /* of COMMIT and RESOLVED: where to resume */
+};
+
+/* `where` and `err` are as for mrd_connect(). */
+enum mrd_status mrd_watch_open(const char *where, struct mrd_watch **out, struct mrd_error *err);
+void mrd_watch_close(struct mrd_watch *w);
+const struct mrd_error *mrd_watch_error(const struct mrd_watch *w);
+
+/* Watches the rows of a table, and of those interleaved in it, whose primary key begins with the n
+ * values of `prefix`. `table` is a name as in SQL. `after` is a token, a timestamp in nanoseconds,
+ * or NULL to start now. out_id may be NULL. */
+enum mrd_status mrd_watch_add(struct mrd_watch *w, const char *table,
+                              const struct mrd_value *prefix, size_t n, const char *after,
+                              int64_t *out_id);
+/* Nothing more is returned for the watch. An unknown id is ignored. */
+void mrd_watch_remove(struct mrd_watch *w, int64_t id);
+/* Returns the token through which the watch's changes were returned, at first its start; NULL for
+ * an unknown id. It begins with its timestamp, and is valid as long as a change is. */
+const char *mrd_watch_token(const struct mrd_watch *w, int64_t id);
+
+/* Returns the next event. The changes of one watch come in commit order; those of different watches
+ * may interleave. It waits for timeout_ms (negative: without limit), and longer only while it is
+ * connecting. MRD_DONE: the time is over, or a signal was handled. MRD_LOST: likewise, and there is
+ * no connection at present; the next call tries again. MRD_MISUSE: the set has no watch. */
+enum mrd_status mrd_watch_next(struct mrd_watch *w, int timeout_ms, const struct mrd_change **out);
 
 #ifdef __cplusplus
 }

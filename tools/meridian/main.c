@@ -20,6 +20,7 @@
 #include "tools/meridian/sql.h"
 #include "tools/meridian/time.h"
 #include "tools/meridian/timed.h"
+#include "tools/meridian/watch.h"
 #include "tools/placement/placement.h"
 
 enum { EXIT_USAGE = 64 };
@@ -36,6 +37,7 @@ static int cmd_recover(int argc, char **argv)
 
 static const struct subcommand subcommands[] = {
     {"sql", "Run SQL from a terminal, a pipe, files or the command line.", cmd_sql},
+    {"watch", "Print the changes of a table as JSON lines.", cmd_watch},
     {"start", "Keep the embedded database in a directory running for an application.", cmd_start},
     {"stop", "Stop an embedded database.", cmd_stop},
     {"node", "List, add, remove, drain or replace the nodes of a cluster.", cmd_node},

@@ -455,6 +455,26 @@ static void end_savepoint(struct shell *sh)
                              : "RELEASE " SAVEPOINT);
 }
 
+/* Prints what has arrived for LISTEN and WATCH, in psql's words. */
+static void show_notifications(struct shell *sh)
+{
+    const char *objects = mrd_parameter(sh->conn, "meridian_session_objects");
+    const struct mrd_notification *n;
+
+    if (objects == NULL || strstr(objects, "notification channels") == NULL)
+        return;
+    while (!interrupted && mrd_connected(sh->conn) &&
+           mrd_notification_next(sh->conn, 0, &n) == MRD_OK) {
+        (void)fputs("Asynchronous notification \"", stdout);
+        escape_text(stdout, n->channel);
+        if (*n->payload != '\0') {
+            (void)fputs("\" with payload \"", stdout);
+            escape_text(stdout, n->payload);
+        }
+        (void)printf("\" received from server process with PID %d.\n", n->pid);
+    }
+}
+
 static bool run_one(struct shell *sh, const char *sql)
 {
     int64_t start = mono_now();
@@ -481,6 +501,7 @@ static bool run_one(struct shell *sh, const char *sql)
         show_error(sh, mrd_error(sh->conn), sql);
         sh->failed = true;
     }
+    show_notifications(sh);
     if (sh->timing)
         (void)printf("Time: %.3f ms\n", (double)(mono_now() - start) / NS_PER_MS);
     return output_flush(sh, stdout) && written && st == MRD_OK;

@@ -1,0 +1,288 @@
+/* The connection of a set of watches: its statements and its messages. No wait is unbounded. */
+#include <errno.h>
+#include <inttypes.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "watch_int.h"
+
+enum { RESUME_BATCH = 256 }; /* WATCH statements in one query */
+
+int64_t watch_clock_ms(void)
+{
+    struct timespec now = {0};
+
+    (void)clock_gettime(CLOCK_MONOTONIC, &now); /* cannot fail for this clock */
+    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+}
+
+enum mrd_status watch_fail(struct mrd_watch *w, enum mrd_status st, const char *sqlstate,
+                           const char *message)
+{
+    w->error = (struct mrd_error){.status = st};
+    (void)snprintf(w->error.sqlstate, sizeof w->error.sqlstate, "%s", sqlstate);
+    (void)snprintf(w->error.message, sizeof w->error.message, "%s", message);
+    w->is_linked &= st != MRD_LOST;
+    return st;
+}
+
+static enum mrd_status out_of_memory(struct mrd_watch *w)
+{
+    return watch_fail(w, MRD_RETRY, "53200", "out of memory");
+}
+
+static enum mrd_status take_error(struct mrd_watch *w, const PGresult *res)
+{
+    enum mrd_status st = conn_failed(w->conn, res);
+
+    w->error = w->conn->error;
+    if (res == NULL || strcmp(w->error.severity, "FATAL") == 0)
+        st = w->error.status = MRD_LOST;
+    w->is_linked &= st != MRD_LOST;
+    return st;
+}
+
+/* Reads what the server has sent. MRD_DONE: nothing came before until_ms or a signal. */
+static enum mrd_status read_input(struct mrd_watch *w, int64_t until_ms)
+{
+    struct pollfd input = {.fd = PQsocket(w->conn->pg), .events = POLLIN};
+    int64_t silent_ms = w->heard_ms + SILENCE_MAX_MS;
+    int64_t wait_ms = (until_ms < silent_ms ? until_ms : silent_ms) - watch_clock_ms();
+    int n = input.fd < 0 ? 1 : poll(&input, 1, wait_ms > 0 ? (int)wait_ms : 0);
+
+    if (n == 0 && watch_clock_ms() >= silent_ms)
+        return watch_fail(w, MRD_LOST, "08006", "the server has stopped sending");
+    if (n == 0 || (n < 0 && errno == EINTR))
+        return MRD_DONE;
+    if (PQconsumeInput(w->conn->pg) == 0)
+        return take_error(w, NULL);
+    w->heard_ms = watch_clock_ms();
+    return MRD_OK;
+}
+
+/* Statements. */
+
+/* Sets *out to the next result, or to NULL after the last. */
+static enum mrd_status next_result(struct mrd_watch *w, PGresult **out)
+{
+    while (PQisBusy(w->conn->pg))
+        if (read_input(w, INT64_MAX) == MRD_LOST)
+            return MRD_LOST;
+    *out = PQgetResult(w->conn->pg);
+    return MRD_OK;
+}
+
+/* Reads all results of the query that was sent. Successful ones go to `take`, unless it is NULL. */
+static enum mrd_status finish_query(struct mrd_watch *w,
+                                    bool (*take)(void *arg, const PGresult *res), void *arg)
+{
+    enum mrd_status st = MRD_OK;
+    PGresult *res;
+
+    w->heard_ms = watch_clock_ms();
+    while (next_result(w, &res) == MRD_OK) {
+        if (res == NULL)
+            return st;
+        if (PQresultStatus(res) == PGRES_FATAL_ERROR)
+            st = take_error(w, res);
+        else if (take != NULL && !take(arg, res))
+            st = out_of_memory(w);
+        PQclear(res);
+    }
+    return MRD_LOST;
+}
+
+static bool take_table(void *table, const PGresult *res)
+{
+    for (int i = 0; i < PQntuples(res); i++)
+        if (!watch_table_add_row(table, PQgetvalue(res, i, 0), PQgetvalue(res, i, 1)))
+            return false;
+    return true;
+}
+
+static void forget_table(struct mrd_watch *w)
+{
+    watch_table_fini(&w->table);
+    free(w->looked_up);
+    w->looked_up = NULL;
+}
+
+/* Reads the entry's table into w->table, unless it is there. */
+static enum mrd_status look_up(struct mrd_watch *w, const struct watch_entry *e)
+{
+    const char *name = e->table;
+    enum mrd_status st;
+
+    if (w->looked_up == NULL || strcmp(w->looked_up, name) != 0) {
+        forget_table(w);
+        if (!PQsendQueryParams(w->conn->pg, watch_table_query, 1, NULL, &name, NULL, NULL, 0))
+            return take_error(w, NULL);
+        st = finish_query(w, take_table, &w->table);
+        if (st != MRD_OK)
+            return st;
+        if (w->table.name == NULL || (w->looked_up = strdup(name)) == NULL)
+            return out_of_memory(w);
+    }
+    if (e->n_values > w->table.n_key)
+        return watch_fail(w, MRD_ERROR, "22023",
+                          "the prefix has more values than the table's primary key");
+    return MRD_OK;
+}
+
+struct batch {
+    struct watch_entry *entries;
+    size_t n, n_started;
+};
+
+static bool take_start(void *batch, const PGresult *res)
+{
+    struct batch *b = batch;
+
+    if (b->n_started < b->n && PQntuples(res) == 1 && PQnfields(res) >= 2)
+        (void)snprintf(b->entries[b->n_started++].token, WATCH_TOKEN_SIZE, "%s",
+                       PQgetvalue(res, 0, 1));
+    return true;
+}
+
+/* Moves libpq's messages to our list. Heartbeats do not cover the watches that were started after
+ * them, so all are dropped (D9). */
+static void drop_heartbeats(struct mrd_watch *w)
+{
+    PGnotify **link = w->last != NULL ? &w->last->next : &w->first, *n;
+
+    while ((n = PQnotifies(w->conn->pg)) != NULL) {
+        if (strcmp(n->relname, RESOLVED_CHANNEL) == 0) {
+            PQfreemem(n);
+            continue;
+        }
+        *link = w->last = n;
+        link = &n->next;
+    }
+}
+
+/* Starts the watches of one table, up to the first that fails. */
+static enum mrd_status start_batch(struct mrd_watch *w, struct batch *b)
+{
+    enum mrd_status st = look_up(w, &b->entries[0]);
+    char *sql = NULL;
+    size_t size;
+    FILE *out;
+
+    if (st != MRD_OK)
+        return st;
+    out = open_memstream(&sql, &size);
+    for (size_t i = 0; out != NULL && i < b->n; i++) {
+        struct watch_entry *e = &b->entries[i];
+
+        if (e->n_values > w->table.n_key)
+            break;
+        (void)fprintf(out, "WATCH w%" PRId64 " ON %s", e->id, w->table.name);
+        watch_put_condition(out, &w->table, e->literals, e->n_values);
+        if (e->token[0] != '\0')
+            (void)fprintf(out, " AFTER '%s'", e->token);
+        (void)fputc(';', out);
+        e->n_received = 0;
+    }
+    if (out == NULL || fclose(out) != 0)
+        st = out_of_memory(w);
+    else
+        st = PQsendQuery(w->conn->pg, sql) ? finish_query(w, take_start, b) : take_error(w, NULL);
+    free(sql);
+    drop_heartbeats(w);
+    return st;
+}
+
+enum mrd_status watch_start(struct mrd_watch *w, struct watch_entry *e)
+{
+    bool was_looked_up = w->looked_up != NULL;
+    enum mrd_status st = start_batch(w, &(struct batch){e, 1, 0});
+
+    if (st != MRD_ERROR || !was_looked_up)
+        return st;
+    forget_table(w); /* the table may have been altered since */
+    return start_batch(w, &(struct batch){e, 1, 0});
+}
+
+void watch_stop(struct mrd_watch *w, int64_t id)
+{
+    char sql[40];
+
+    (void)snprintf(sql, sizeof sql, "UNWATCH w%" PRId64, id);
+    /* After a failure the next connection is made without it. */
+    w->is_linked =
+        w->is_linked && PQsendQuery(w->conn->pg, sql) && finish_query(w, NULL, NULL) == MRD_OK;
+}
+
+/* Errors that concern the node or the moment, and not the watch. */
+static bool is_transient(const struct mrd_error *e)
+{
+    return e->status != MRD_ERROR || strncmp(e->sqlstate, "53", 2) == 0 ||
+           strncmp(e->sqlstate, "57", 2) == 0;
+}
+
+enum mrd_status watch_relink(struct mrd_watch *w)
+{
+    enum mrd_status st = mrd_reconnect(w->conn);
+
+    watch_drop_messages(w);
+    forget_table(w);
+    w->is_linked = false;
+    if (st != MRD_OK) {
+        w->error = w->conn->error;
+        return st;
+    }
+    for (size_t i = 0; i < w->n_entries;) {
+        struct batch b = {&w->entries[i], 0, 0};
+
+        while (b.n < RESUME_BATCH && i + b.n < w->n_entries && b.entries[b.n].failure == NULL &&
+               strcmp(b.entries[b.n].table, b.entries[0].table) == 0)
+            b.n++;
+        st = b.n == 0 ? MRD_OK : start_batch(w, &b);
+        i += b.n == 0 ? 1 : b.n_started;
+        if (st == MRD_OK)
+            continue;
+        if (is_transient(&w->error) || b.n_started == b.n)
+            return st;
+        w->entries[i].failure = malloc(sizeof w->error);
+        if (w->entries[i].failure == NULL)
+            return out_of_memory(w);
+        *w->entries[i++].failure = w->error;
+        w->n_failures++;
+    }
+    w->is_linked = true;
+    w->heard_ms = watch_clock_ms();
+    return MRD_OK;
+}
+
+/* Messages. */
+
+static PGnotify *take_message(struct mrd_watch *w)
+{
+    PGnotify *n = w->first;
+
+    if (n == NULL)
+        return PQnotifies(w->conn->pg);
+    w->first = n->next;
+    if (w->first == NULL)
+        w->last = NULL;
+    return n;
+}
+
+PGnotify *watch_receive(struct mrd_watch *w, int64_t until_ms)
+{
+    PGnotify *n;
+
+    while ((n = take_message(w)) == NULL && read_input(w, until_ms) == MRD_OK)
+        continue;
+    return n;
+}
+
+void watch_drop_messages(struct mrd_watch *w)
+{
+    while (w->first != NULL)
+        PQfreemem(take_message(w));
+    PQfreemem(w->current);
+    w->current = NULL;
+}
