@@ -411,7 +411,9 @@ static void make_leader(void *arg, struct group *g)
                                 .metrics = s->o.metrics,
                                 .recall = space_recall,
                                 .forward = space_forward,
+                                .notify_cache = cache_notify,
                                 .recall_arg = s,
+                                .lease_metrics = cache_relay_metrics(s->caches),
                                 .version = txn_cluster_version(s),
                                 .schema_lease_ns = s->o.schema_lease_ns,
                                 .pause = &s->pause,
@@ -506,6 +508,7 @@ enum status txn_space_open(const struct txn_space_options *opts, struct txn_spac
     TXN_MUTANT_COPY(&s->gate, opts);
     make_metrics(s);
     lock_budget_init(&s->lock_budget, opts->metrics);
+    s->caches = cache_relay_new(opts->metrics);
     store_on_birth(opts->store, make_leader, s);
     s->system = space_leader(group);
     routes_init(&s->routes, opts->store, opts->node);
@@ -587,6 +590,7 @@ void txn_space_close(struct txn_space *s)
     pool_stop(s->pool);
     for (struct group *g = NULL; (g = store_next_group(s->o.store, g)) != NULL;)
         leader_free(space_leader(g));
+    cache_relay_free(s->caches);
     routes_fini(&s->routes);
     pool_free(s->pool);
     pool_free(s->lane_pool);

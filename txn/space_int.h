@@ -73,6 +73,7 @@ struct txn_space {
         n_scan_threads; /* that may work for one scan, or for other nodes' summaries: about the processors */
     struct admission *admission; /* owned; NULL in a space without threads */
     struct service service;
+    struct cache_relay *caches;               /* owned */
     struct space_open open[SPACE_OPEN_LISTS]; /* by the transaction's id */
     struct schema_gate gate;
     _Atomic bool stopped;
@@ -131,6 +132,7 @@ struct txn {
     enum txn_isolation isolation;
     tstamp read_ts;        /* READ_ONLY, and READ_WRITE while it is lockless */
     bool lockless;         /* plain reads are at read_ts */
+    bool records_reads;    /* txn_record_reads: `reads` has everything that it has read */
     bool repeats;          /* txn_preclaim was called */
     struct wants *wants;   /* the caller's, or NULL */
     struct readset reads;  /* SERIALIZABLE and lockless: what it has read so */

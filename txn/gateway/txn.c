@@ -45,7 +45,7 @@ enum status txn_begin(struct txn_space *s, const struct txn_options *opts, struc
     t->prefetch = NULL;
     t->mode = opts->mode;
     t->isolation = opts->isolation;
-    t->lockless = t->repeats = false;
+    t->lockless = t->repeats = t->records_reads = false;
     t->wants = opts->wants;
     if (t->wants != NULL)
         wants_begin(t->wants);
@@ -649,7 +649,8 @@ enum status txn_get(struct txn *t, struct bytes key, enum txn_lock lock, struct 
     st = get_committed(t, key, mode, mem, out_value, &ts, err);
     if (st == ST_OK && out_ts != NULL)
         *out_ts = ts;
-    if (mode == 0 && lock == TXN_LOCK_PLAIN && (st == ST_OK || st == ST_NOTFOUND)) {
+    if (mode == 0 && (lock == TXN_LOCK_PLAIN || t->records_reads) &&
+        (st == ST_OK || st == ST_NOTFOUND)) {
         enum status noted = txn_note_read(t, key, bytes_of(NULL, 0), err);
 
         st = noted != ST_OK ? noted : st;

@@ -100,8 +100,9 @@ static enum status gets_committed(struct txn *t, struct mvcc_item *items, size_t
                                   struct arena *mem, size_t *out_n, struct err *err)
 {
     enum status st = ask_for_many(t, items, n, way, mem, out_n, err);
+    bool notes = way.mode == 0 && (!way.loose || t->records_reads);
 
-    for (size_t i = 0; way.mode == 0 && !way.loose && st == ST_OK && i < *out_n; i++)
+    for (size_t i = 0; notes && st == ST_OK && i < *out_n; i++)
         st = txn_note_read(t, items[i].key, bytes_of(NULL, 0), err);
     return st;
 }

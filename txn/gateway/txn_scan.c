@@ -268,7 +268,8 @@ static enum status note_slice(struct txn_scan *sc, struct err *err)
         start = a->resume;
     else if (!a->done)
         end = a->resume;
-    return sc->mode != 0 || sc->lock == TXN_LOCK_LOOSE || bytes_eq(start, end)
+    return sc->mode != 0 || (sc->lock == TXN_LOCK_LOOSE && !sc->t->records_reads) ||
+                   bytes_eq(start, end)
                ? ST_OK
                : txn_note_read(sc->t, start, end, err);
 }

@@ -183,10 +183,13 @@ enum status txn_validate(struct txn *t, struct err *err)
 
 enum status txn_note_read(struct txn *t, struct bytes start, struct bytes end, struct err *err)
 {
-    if (!t->lockless || t->isolation != TXN_SERIALIZABLE)
+    if (!t->records_reads && (!t->lockless || t->isolation != TXN_SERIALIZABLE))
         return ST_OK;
     if (t->reads.spans == NULL)
         readset_init(&t->reads);
     readset_add(&t->reads, start, end);
-    return t->reads.n < READSET_MAX ? ST_OK : txn_validate(t, err);
+    if (t->reads.n < READSET_MAX)
+        return ST_OK;
+    t->records_reads = false;
+    return txn_validate(t, err);
 }

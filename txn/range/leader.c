@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "storage/group_scan.h"
+#include "txn/cache/leader_leases.h"
 #include "txn/core/lock_budget.h"
 #include "txn/range/leader_int.h"
 #include "txn/txn.h"
@@ -676,6 +677,7 @@ static void end_term_locked(struct leader *l)
             l->firm = c->firm_until;
     lcommit_lost_locked(l);
     idmap_each(&l->txns, drop_each, l);
+    leader_end_leases_locked(l);
     leader_wake_events_locked(l);
     l->agreed = l->closing = l->lost = 0;
     l->split_mono = l->yield_mono = l->drain_mono = 0;
@@ -737,8 +739,9 @@ static void on_lost(void *arg, uint64_t term)
 
 tstamp leader_promised_locked(struct leader *l)
 {
-    tstamp highest = readmark_highest(l->marks);
+    tstamp highest = readmark_highest(l->marks), leased = leader_leases_end_locked(l);
 
+    highest = leased > highest ? leased : highest; /* RL8 */
     highest = l->ts.used > highest ? l->ts.used : highest;
     highest = l->ts.promised > highest ? l->ts.promised : highest;
     return l->firm > highest && !TXN_MUTATED(&l->o, votes_not_awaited) ? l->firm : highest;
@@ -837,7 +840,8 @@ static void end_hindrance(void *arg, struct idnode *n)
 static bool is_idle_locked(struct leader *l)
 {
     return l->txns.n == 0 && !tablet_has_intents(group_tablet(l->o.group)) && l->flight.n == 0 &&
-           l->parts.n == 0 && l->events == NULL && l->schema.change == CHANGE_NONE;
+           l->parts.n == 0 && l->events == NULL && l->schema.change == CHANGE_NONE &&
+           l->leases == NULL;
 }
 
 void leader_tick(struct leader *l, int64_t mono_ns)
@@ -857,6 +861,7 @@ void leader_tick(struct leader *l, int64_t mono_ns)
     idmap_each(&l->txns, drop_silent, &sweep);
     idmap_each(&l->txns, end_hindrance, &sweep);
     leader_drop_orphans_locked(l);
+    leader_expire_leases_locked(l);
     if (l->schema.change == CHANGE_ANNOUNCED || l->schema.change == CHANGE_FROZEN) {
         leader_wake_events_locked(l); /* leases may have lapsed */
     } else {

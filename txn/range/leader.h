@@ -29,7 +29,9 @@
 #include "txn/core/scope.h"
 #include "txn/mutant.h"
 
+struct cache_id;
 struct leader;
+struct lease_metrics;
 struct txn_hand;
 
 enum {
@@ -61,7 +63,12 @@ struct leader_options {
     /* Passes news to the leader of a tablet that has got locks of the transaction in a split (T31).
      * It is called with recall_arg and without a lock, and must not block. */
     void (*forward)(void *arg, enum leader_news news, group_id to, struct txn_id id);
+    /* Sends a message to a client cache. It is called with recall_arg under the leader's mutex, and
+     * must neither block nor call the leader. */
+    void (*notify_cache)(void *arg, node_id gateway, const struct cache_id *cache,
+                         struct bytes message);
     void *recall_arg;
+    const struct lease_metrics *lease_metrics; /* shared by all leaders of the node */
     const struct cluster_version *version;
     int64_t schema_lease_ns;                /* how far ahead a cap for schema leases is logged */
     struct leader_pause *pause;             /* of all leaders of the node */

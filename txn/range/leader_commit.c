@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "txn/cache/leader_leases.h"
 #include "txn/range/leader_int.h"
 
 enum { LOCKS_PER_SECTION = 256 }; /* acquired without letting go of the mutex */
@@ -549,6 +550,8 @@ static enum status propose_locked(struct leader *l, struct leader_ref *ref, stru
         leader_park_event_locked(l, w, 0);
         goto out;
     }
+    if (leader_awaits_leases_locked(l, x, lc, w))
+        goto out;
     TRY(lcommit_propose_locked(l, lc, &rec, at_least, err));
     metric_add(l->m_commits, 1);
     if (!c->schema && c->ahead.count == 0 && lc->cmd.body.len <= HANDED_BYTES_MAX) {

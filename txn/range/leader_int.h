@@ -63,6 +63,7 @@ struct ltxn {
     bool refreshed_lease; /* a vote or PREPARE was repeated because the lease seemed short */
     bool blind;           /* all its locks were taken by a commit, and no read depends on them */
     bool released; /* its gateway has ended it, or is lost, while it was prepared or pinned */
+    int64_t lease_wait_mono;     /* since when its commit waits for read leases; 0: it does not */
     struct carried_list carried; /* owned; oldest first */
     /* Its last wait for a lock. A request that comes by message goes and comes again: in between it waits as well, for people. */
     struct {
@@ -184,9 +185,14 @@ struct leader {
     struct {
         ARRAY_OF(struct parcel)
     } parcels;
-    size_t n_firm;      /* transactions that have voted */
-    tstamp firm;        /* locks of an earlier term are relied on up to then */
-    int64_t grown_mono; /* when the marks were last looked at */
+    /* Read leases of client caches: txn/cache/leader_leases.h. */
+    struct lease_table *leases;   /* owned; NULL: there are none */
+    tstamp leases_end;            /* of those that earlier terms left behind */
+    int64_t no_grants_mono;       /* none is granted until then */
+    int64_t leases_patience_mono; /* a forced transfer waits for them until then; 0: none does */
+    size_t n_firm;                /* transactions that have voted */
+    tstamp firm;                  /* locks of an earlier term are relied on up to then */
+    int64_t grown_mono;           /* when the marks were last looked at */
     struct {
         tstamp from;
         tstamp cap;       /* logged and applied: leases may be given up to it */
@@ -285,6 +291,10 @@ tstamp leader_promised_locked(struct leader *l);
 
 /* leader_read.c: does the lease of the term reach t? */
 enum status leader_covers(struct leader *l, uint64_t term, tstamp t, struct err *err) MRD_CHECKED;
+/* Finds the timestamp of the newest version in the first slice of s. *out_resume is the start of
+ * the next slice, or empty. */
+enum status leader_newest_in(struct leader *l, const struct read_span *s, struct arena *mem,
+                             tstamp *out, struct bytes *out_resume, struct err *err) MRD_CHECKED;
 
 /* leader_commit.c */
 struct lcommit *lcommit_new(struct leader *l, enum record_kind kind, size_t n_keys,

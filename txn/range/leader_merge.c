@@ -6,6 +6,7 @@
  * (storage/tablet/tablet_merge.c).
  */
 #include "base/check.h"
+#include "txn/cache/leader_leases.h"
 #include "txn/range/leader_int.h"
 
 enum { KEPT_LOOK_MS = 5 /* between two looks at how far checkpoints are */ };
@@ -113,7 +114,9 @@ static enum status freeze_locked(struct leader *l, struct bytes at, uint64_t gen
         goto out;
     }
     if (!l->moving) {
-        TRY(leader_drain_locked(l, w, err));
+        if (TXN_MUTATED(&l->o, cache_freeze_does_not_wait) ||
+            !leader_awaits_all_leases_locked(l, w))
+            TRY(leader_drain_locked(l, w, err));
         if (!w->parked)
             TRY(leader_find_quiet_locked(l, w, err));
         if (w->parked)

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "txn/cache/leader_leases.h"
 #include "txn/range/leader_int.h"
 
 enum {
@@ -270,6 +271,8 @@ static enum status propose_part_locked(struct leader *l, struct leader_ref *ref,
         goto out;
     }
     TRY(leader_check_ahead_locked(l, ref, x, c, err));
+    if (leader_awaits_leases_locked(l, x, lc, w))
+        goto out;
     rec.ahead = c->ahead;
     if (!c->blind && !locks_outlast_the_lease(x, c) &&
         !TXN_MUTATED(&l->o, prepared_without_read_locks)) {

@@ -436,8 +436,7 @@ static bool is_pending(struct leader *l, const struct read_span *s)
                            : readmark_blocked_range(l->marks, s->start, s->end, TSTAMP_MAX, NULL);
 }
 
-/* The newest version there, of a slice; *out_resume is empty if that was all. */
-static enum status newest_in(struct leader *l, const struct read_span *s, struct arena *mem,
+enum status leader_newest_in(struct leader *l, const struct read_span *s, struct arena *mem,
                              tstamp *out, struct bytes *out_resume, struct err *err)
 {
     struct mvcc_slice slice = {.start = s->start,
@@ -489,7 +488,7 @@ static enum status validate_one(struct leader *l, struct leader_ref *ref,
     not_parked(w);
     if (is_pending(l, &s))
         return changed(err);
-    TRY(newest_in(l, &s, mem, &newest, out_resume, err));
+    TRY(leader_newest_in(l, &s, mem, &newest, out_resume, err));
     if (newest > t && !TXN_MUTATED(&l->o, validated_without_look))
         return changed(err);
     if (out_resume->len == 0 && !point && !bytes_eq(s.end, span->end))

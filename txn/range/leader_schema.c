@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "txn/cache/leader_leases.h"
 #include "txn/range/leader_int.h"
 
 enum {
@@ -439,6 +440,8 @@ enum status leader_schema_freeze(struct leader *l, struct leader_ref *ref,
     struct tt_interval now;
     enum status st;
 
+    if (leader_awaits_catalog_leases(l, w))
+        return ST_OK;
     for (int i = 0; i < 3; i++) { /* this node's own gateway answers each question at once */
         leader_lock_mu(l);
         st = change_locked(l, ref, rows, err);

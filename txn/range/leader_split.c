@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "txn/cache/leader_leases.h"
 #include "txn/range/leader_int.h"
 
 enum {
@@ -151,6 +152,8 @@ static enum status split_locked(struct leader *l, const struct leader_cut *cut,
         goto out;
     }
     TRY(check_few_locks(l, err));
+    if (!TXN_MUTATED(&l->o, cache_split_does_not_wait) && leader_awaits_all_leases_locked(l, w))
+        goto out;
     if (cut->stays)
         leader_evict_staged_locked(l);
     TRY(leader_find_quiet_locked(l, w, err));
@@ -186,7 +189,8 @@ void leader_range_applied_locked(struct leader *l, enum record_kind kind)
     l->splitting = 0;
     atomic_store(&l->served, NULL); /* the tablet itself says so now */
     load_forget(l->load);
-    l->small_mono = 0; /* large transactions were held back for this change */
+    l->small_mono = 0;     /* large transactions were held back for this change */
+    l->no_grants_mono = 0; /* and so were read leases */
     if (kind != RECORD_SPLIT && kind != RECORD_SPLIT_ASKED)
         return;
     /* Followers hear of what is chosen with the next command: until they have applied the split nobody can lead the new group. */

@@ -15,6 +15,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "txn/cache/leader_leases.h"
 #include "txn/range/leader_int.h"
 #include "txn/rpc/wire.h"
 
@@ -276,7 +277,7 @@ static enum yield_answer yield_locked(struct leader *l, enum yield_need need)
     if (need == YIELD_OPTIONAL && endangers_locks_locked(l, &n_txns) &&
         !TXN_MUTATED(&l->o, transfer_not_deferred))
         return defer_locked(l);
-    if (awaits_firm_locks_locked(l, need))
+    if (leader_transfer_awaits_leases_locked(l, need) || awaits_firm_locks_locked(l, need))
         return YIELD_SOON;
     if (need == YIELD_OPTIONAL && may_need_locks_again(l))
         return defer_locked(l);

@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "storage/group/group_erase.h"
 #include "txn/admin/admin.h"
+#include "txn/cache/lease_request.h"
 #include "txn/changes/change_request.h"
 #include "txn/gateway/collector.h"
 #include "txn/range/leader_int.h"
@@ -261,6 +262,18 @@ static enum status run_split(struct leader *l, const struct request *rq, struct 
     return leader_split(l, &cut, w, err);
 }
 
+static enum status run_merge_step(struct leader *l, const struct request *rq, struct answer *a,
+                                  struct leader_wait *w, struct err *err)
+{
+    if (rq->kind == REQUEST_FREEZE)
+        return leader_freeze(l, rq->start, rq->generation, w, &a->border, err);
+    if (rq->kind == REQUEST_THAW)
+        return leader_thaw(l, rq->start, rq->generation, rq->child, w, err);
+    if (rq->kind == REQUEST_MERGE)
+        return leader_merge(l, rq->start, rq->generation, &rq->border, w, err);
+    return leader_void(l, rq->start, rq->generation, w, &a->border, err);
+}
+
 static enum status run_validate(struct leader *l, struct request *rq, struct answer *a,
                                 struct leader_wait *w, struct err *err)
 {
@@ -316,6 +329,8 @@ struct bytes request_key(const struct request *rq, bool *out_below)
     case REQUEST_VALIDATE:
     case REQUEST_SCANS:
         return rq->spans[0].start;
+    case REQUEST_CACHE_LEASE:
+        return rq->n_spans > 0 ? rq->spans[0].start : rq->start;
     case REQUEST_SCAN:
         *out_below = rq->reverse;
         return rq->reverse ? rq->end : rq->start;
@@ -453,13 +468,10 @@ static enum status run(struct leader *l, struct request *rq, struct answer *a,
     case REQUEST_TABLET:
         return run_tablet(l, rq, a, w, err);
     case REQUEST_FREEZE:
-        return leader_freeze(l, rq->start, rq->generation, w, &a->border, err);
     case REQUEST_THAW:
-        return leader_thaw(l, rq->start, rq->generation, rq->child, w, err);
     case REQUEST_MERGE:
-        return leader_merge(l, rq->start, rq->generation, &rq->border, w, err);
     case REQUEST_VOID:
-        return leader_void(l, rq->start, rq->generation, w, &a->border, err);
+        return run_merge_step(l, rq, a, w, err);
     case REQUEST_VALIDATE:
         return run_validate(l, rq, a, w, err);
     case REQUEST_CARRIED:
@@ -471,6 +483,8 @@ static enum status run(struct leader *l, struct request *rq, struct answer *a,
         return run_intents(l, rq, a, w, err);
     case REQUEST_CHANGES:
         return request_run_changes(l, rq, a, w, err);
+    case REQUEST_CACHE_LEASE:
+        return request_run_cache_lease(l, rq, a, w, err);
     case REQUEST_WHERE: /* asked of the space */
     case REQUEST_KIND_END:
         break;

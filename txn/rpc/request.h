@@ -8,6 +8,7 @@
 #define MRD_TXN_REQUEST_H
 
 #include "txn/admin/admin.h"
+#include "txn/cache/cache_gateway.h"
 #include "txn/range/leader.h"
 #include "txn/rpc/request_kinds.h"
 #include "txn/rpc/route.h"
@@ -58,11 +59,12 @@ struct request {
     mvcc_skip_fn *skip;
     struct bytes (*filter_packed)(void *arg);
     struct {
-        struct bytes key; /* with `t`, the position of the first change that is wanted */
-        tstamp want;      /* it may wait until the span is complete through this timestamp */
-    } changes;            /* CHANGES; `limit` is the size of the answer in bytes */
-    struct bytes packed;  /* as it came from another node */
-    struct bytes reducer; /* SCAN: packed; empty: rows come one by one */
+        struct bytes key;       /* with `t`, the position of the first change that is wanted */
+        tstamp want;            /* it may wait until the span is complete through this timestamp */
+    } changes;                  /* CHANGES; `limit` is the size of the answer in bytes */
+    struct lease_request lease; /* CACHE_LEASE, with `spans` and `t` */
+    struct bytes packed;        /* as it came from another node */
+    struct bytes reducer;       /* SCAN: packed; empty: rows come one by one */
     const struct txn_reducers *reducers; /* of the node that runs the request */
     bool
         wants_cause; /* from another node: the gateway reads what an answer WAITS says of the lock */

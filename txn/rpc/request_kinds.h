@@ -31,19 +31,20 @@ enum request_kind {
     REQUEST_THAW,
     REQUEST_MERGE, /* the left one */
     REQUEST_VOID,
-    REQUEST_VALIDATE,  /* what was read at t */
-    REQUEST_INTENTS,   /* commit.writes, ahead of the commit */
-    REQUEST_POINT,     /* how far must a replica have applied to be read at t? */
-    REQUEST_REACHED,   /* the replica here can be read at t; on this node only */
-    REQUEST_STANDS,    /* the transaction still has its locks in the group */
-    REQUEST_GATEWAYS,  /* each that has a lease of the schema was heard of since t */
-    REQUEST_ERASE,     /* of any replica: keys that died at t; t 0: its old log */
-    REQUEST_SWEEP,     /* likewise, but they may stay in its log */
-    REQUEST_SCANS,     /* the first slice of many scans */
-    REQUEST_LOCK_KEYS, /* the existence of many rows, exclusively */
-    REQUEST_CARRIED,   /* where has a split taken the locks of this epoch? */
-    REQUEST_STAGE,     /* as INTENTS, but pipelined; `number` is the generation */
-    REQUEST_CHANGES,   /* the changes of a span from a position on (txn/changes/) */
+    REQUEST_VALIDATE,    /* what was read at t */
+    REQUEST_INTENTS,     /* commit.writes, ahead of the commit */
+    REQUEST_POINT,       /* how far must a replica have applied to be read at t? */
+    REQUEST_REACHED,     /* the replica here can be read at t; on this node only */
+    REQUEST_STANDS,      /* the transaction still has its locks in the group */
+    REQUEST_GATEWAYS,    /* each that has a lease of the schema was heard of since t */
+    REQUEST_ERASE,       /* of any replica: keys that died at t; t 0: its old log */
+    REQUEST_SWEEP,       /* likewise, but they may stay in its log */
+    REQUEST_SCANS,       /* the first slice of many scans */
+    REQUEST_LOCK_KEYS,   /* the existence of many rows, exclusively */
+    REQUEST_CARRIED,     /* where has a split taken the locks of this epoch? */
+    REQUEST_STAGE,       /* as INTENTS, but pipelined; `number` is the generation */
+    REQUEST_CHANGES,     /* the changes of a span from a position on (txn/changes/) */
+    REQUEST_CACHE_LEASE, /* a read lease for a client cache (txn/cache/) */
     REQUEST_KIND_END
 };
 

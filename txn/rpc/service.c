@@ -473,6 +473,10 @@ static bool serve(struct served *x)
     case WIRE_RETURNED:
         serve_recall(x);
         return true;
+    case WIRE_CACHE_TO_LEADER:
+    case WIRE_CACHE_TO_CLIENT:
+        cache_receive(x->v->s, x->from, x->type, x->payload);
+        return true;
     default: /* not an enum: a number from the wire */
         return true;
     }

@@ -333,6 +333,29 @@ static bool get_spans(struct rd *rd, struct arena *mem, struct request *rq)
     return true;
 }
 
+static void put_lease_request(struct buf *b, const struct request *rq)
+{
+    buf_put(b, rq->lease.cache.bytes, sizeof rq->lease.cache.bytes);
+    buf_put_u64(b, rq->lease.id);
+    buf_put_u64(b, (uint64_t)rq->lease.duration_ns);
+    buf_put_u32(b, rq->lease.gateway);
+    if (rq->n_spans > 0)
+        put_spans(b, rq);
+}
+
+static bool get_lease_request(struct rd *rd, struct arena *mem, struct request *rq)
+{
+    struct bytes cache = rd_raw(rd, sizeof rq->lease.cache.bytes);
+
+    rq->lease.id = rd_u64(rd);
+    rq->lease.duration_ns = (int64_t)rd_u64(rd);
+    rq->lease.gateway = rd_u32(rd);
+    if (rd->bad)
+        return false;
+    memcpy(rq->lease.cache.bytes, cache.ptr, cache.len);
+    return rd_left(rd) == 0 || get_spans(rd, mem, rq);
+}
+
 /* Only then it is on the wire at all. */
 static bool wants_proof(const struct request *rq)
 {
@@ -385,6 +408,8 @@ void wire_put_request(struct buf *b, const struct request *rq, uint32_t wait_ms)
         put_items(b, rq);
     else if (rq->kind == REQUEST_VALIDATE || rq->kind == REQUEST_SCANS)
         put_spans(b, rq);
+    else if (rq->kind == REQUEST_CACHE_LEASE)
+        put_lease_request(b, rq);
     else if (rq->kind == REQUEST_OUTCOME)
         wire_put_id(b, rq->commit.id);
     if (rq->kind == REQUEST_INTENTS || rq->kind == REQUEST_STAGE)
@@ -473,6 +498,8 @@ static bool is_sound(const struct request *rq)
     case REQUEST_CHANGES:
         return rq->start.len > 0 && rq->start.ptr[0] != 0 && bytes_cmp(rq->start, rq->end) < 0 &&
                rq->t > 0 && rq->limit > 0 && rq->limit <= REQUEST_SLICE_BYTES;
+    case REQUEST_CACHE_LEASE:
+        return rq->n_spans <= CACHE_SPANS_MAX && rq->lease.duration_ns > 0;
     case REQUEST_CARRIED:
         return rq->ref.term != 0;
     case REQUEST_CHOSEN: /* other nodes get only what is */
@@ -548,6 +575,8 @@ enum status wire_get_request(struct bytes in, struct arena *mem, struct request 
         good = get_items(&rd, mem, &rq);
     else if (rq.kind == REQUEST_VALIDATE || rq.kind == REQUEST_SCANS)
         good = get_spans(&rd, mem, &rq);
+    else if (rq.kind == REQUEST_CACHE_LEASE)
+        good = get_lease_request(&rd, mem, &rq);
     else if (rq.kind == REQUEST_OUTCOME)
         rq.commit.id = wire_get_id(&rd);
     if (rq.kind == REQUEST_INTENTS || rq.kind == REQUEST_STAGE)
@@ -897,6 +926,12 @@ static void put_validated(struct buf *b, const struct answer *a)
     buf_put_bytes(b, a->resume);
 }
 
+static void put_value(struct buf *b, enum status st, const struct answer *a)
+{
+    buf_put_u64(b, st == ST_OK ? (uint64_t)a->ts : 0);
+    buf_put_bytes(b, st == ST_OK ? a->value : bytes_of(NULL, 0));
+}
+
 static void get_value(struct rd *rd, struct answer *a)
 {
     a->ts = (tstamp)rd_u64(rd);
@@ -908,8 +943,7 @@ static void put_body(struct buf *b, const struct request *rq, enum status st,
 {
     switch (rq->kind) {
     case REQUEST_GET:
-        buf_put_u64(b, st == ST_OK ? (uint64_t)a->ts : 0);
-        buf_put_bytes(b, st == ST_OK ? a->value : bytes_of(NULL, 0));
+        put_value(b, st, a);
         break;
     case REQUEST_GETS:
         put_found(b, rq, a);
@@ -945,6 +979,7 @@ static void put_body(struct buf *b, const struct request *rq, enum status st,
         put_carried(b, &a->carried);
         break;
     case REQUEST_CHANGES:
+    case REQUEST_CACHE_LEASE:
         put_batch(b, a);
         break;
     case REQUEST_LEASE:
@@ -994,10 +1029,8 @@ static void get_body(struct rd *rd, const struct request *rq, struct answer *a)
         get_found(rd, rq, a);
         break;
     case REQUEST_SCAN:
-        get_rows(rd, rq, a);
-        break;
     case REQUEST_SCANS:
-        get_slices(rd, rq, a);
+        (rq->kind == REQUEST_SCAN ? get_rows : get_slices)(rd, rq, a);
         break;
     case REQUEST_LOCK_KEYS:
         get_locked_keys(rd, rq, a);
@@ -1026,6 +1059,7 @@ static void get_body(struct rd *rd, const struct request *rq, struct answer *a)
         get_carried(rd, &a->carried);
         break;
     case REQUEST_CHANGES:
+    case REQUEST_CACHE_LEASE:
         get_batch(rd, a);
         break;
     case REQUEST_LEASE:

@@ -20,6 +20,7 @@
  *   WIRE_STUCK     gateway to leader: groups, and ids of transactions that wait elsewhere for long
  *   WIRE_WOUNDED   leader to gateway: one of these waits in vain, and why
  *   WIRE_PROBE     either way: probe.h
+ *   WIRE_CACHE_TO_LEADER, WIRE_CACHE_TO_CLIENT: txn/cache/cache_relay.c
  */
 enum {
     WIRE_VERSION = 7,
