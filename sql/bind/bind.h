@@ -400,6 +400,7 @@ struct bind_options {
     struct arena *mem;
     struct bind_params *params;
     struct bind_uses *uses;                     /* NULL: nobody asks */
+    struct bind_inputs *inputs;                 /* bind_inputs.h; NULL: they are not listed */
     struct stats_cache *statistics;             /* for the plans of functions; may be NULL */
     struct bind_shared *shared;                 /* in the body of a function: that of its caller */
     const struct bind_past_source *past_source; /* NULL: AS OF is refused in an INSERT */

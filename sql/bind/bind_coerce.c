@@ -1,5 +1,6 @@
 /* Types: casts where they are allowed, inferred parameters, folding of constants. */
 #include "base/check.h"
+#include "sql/bind/bind_inputs.h"
 #include "sql/bind/bind_int.h"
 #include "sql/catalog/names.h"
 #include "sql/sysviews/virtual_pg.h"
@@ -14,6 +15,8 @@ struct bx *bx_new(struct binder *b, enum bx_kind kind, enum sql_type type, int p
     e->type = type;
     e->typmod = -1;
     e->pos = pos;
+    if (kind == BX_FUNC && b->opts->inputs != NULL)
+        bind_inputs_add(b->opts, NULL, e);
     return e;
 }
 

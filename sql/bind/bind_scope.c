@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "base/check.h"
+#include "sql/bind/bind_inputs.h"
 #include "sql/bind/bind_int.h"
 #include "sql/catalog/names.h"
 #include "sql/sysviews/virtual_pg.h"
@@ -376,6 +377,8 @@ struct rte *rte_new(struct binder *b, struct block *k, enum rte_kind kind, size_
     r->slot = query_slots(k->query, n_columns);
     for (size_t i = 0; i < n_columns; i++)
         r->typmods[i] = -1;
+    if (b->opts->inputs != NULL)
+        bind_inputs_add(b->opts, r, NULL);
     return r;
 }
 

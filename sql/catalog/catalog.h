@@ -192,6 +192,7 @@ struct table {
     size_t n_levels;                /* 0: its rows lie in a range of their own */
     bool has_inner;                 /* rows of others lie between its own, or did */
     bool changes;                   /* writes of its rows are tracked for change streams */
+    int64_t cache_lease_ns;         /* for which clients may cache its rows; 0: they may not */
     struct table_rewrite rewrite;
 };
 

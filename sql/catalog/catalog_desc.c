@@ -42,7 +42,8 @@ enum section {
     SECTION_NULLS_SAME = 12, /* an index */
     SECTION_REWRITE = 13,
     SECTION_CONVERSIONS = 14,
-    SECTION_CHANGES = 15 /* empty */
+    SECTION_CHANGES = 15, /* empty */
+    SECTION_CACHE_LEASE = 18
 };
 
 int table_column(const struct table *t, const char *name)
@@ -420,6 +421,10 @@ static void encode_sections(struct buf *out, const struct table *t)
         buf_put_varint(&content, t->rewrite.converted);
         buf_put_varint(&content, t->rewrite.first_index);
         put_section(out, SECTION_REWRITE, &content);
+    }
+    if (t->cache_lease_ns != 0) {
+        buf_put_varint(&content, (uint64_t)t->cache_lease_ns);
+        put_section(out, SECTION_CACHE_LEASE, &content);
     }
     if (t->changes)
         put_section(out, SECTION_CHANGES, &content);
@@ -808,6 +813,8 @@ static void decode_sections(struct rd *r, struct arena *mem, struct table *t)
             decode_rewrite(&content, t);
         else if (tag == SECTION_CONVERSIONS)
             decode_conversions(&content, t);
+        else if (tag == SECTION_CACHE_LEASE)
+            t->cache_lease_ns = (int64_t)rd_varint(&content);
         else if (tag == SECTION_CHANGES)
             t->changes = true;
         else

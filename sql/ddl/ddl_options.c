@@ -5,6 +5,7 @@
 #include "sql/catalog/placement.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/types/interval.h"
+#include "txn/cache/cache_gateway.h"
 
 enum { HISTORY_MIN_S = 1, TTL_MAX_DAYS = 36500, CHANGES_HISTORY_S = 24 * 3600 };
 
@@ -16,23 +17,39 @@ static enum status bad_value(const struct table_option *o, struct err *err)
     return err_position(err, o->name.pos);
 }
 
-/* A length of time from min_s on; a month counts as 30 days. */
-static enum status span_of(const struct table_option *o, int min_s, int max_days, int64_t *out_us,
-                           struct err *err)
+/* Reads a length of time; a month counts as 30 days. False if the value is none. */
+static bool read_span(const struct table_option *o, __int128 *out_us)
 {
     const struct datum *v =
         o->value == NULL || o->value->kind != EXPR_CONST ? NULL : &o->value->konst.value;
     struct interval span;
-    __int128 us;
 
     if (v == NULL || v->null || (v->type != TYPE_UNKNOWN && v->type != TYPE_TEXT) ||
         interval_from_text(v->s, -1, &span, NULL) != ST_OK)
+        return false;
+    *out_us = interval_total_us(&span);
+    return true;
+}
+
+static void say_out_of_bounds(const struct table_option *o, struct err *err)
+{
+    struct bytes text = o->value->konst.value.s;
+
+    (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                  "value %.*s out of bounds for option \"%s\"", (int)text.len,
+                  (const char *)text.ptr, o->name.name);
+}
+
+/* A length of time from min_s on. */
+static enum status span_of(const struct table_option *o, int min_s, int max_days, int64_t *out_us,
+                           struct err *err)
+{
+    __int128 us;
+
+    if (!read_span(o, &us))
         return bad_value(o, err);
-    us = interval_total_us(&span);
     if (us < min_s * US_PER_SECOND || us > max_days * US_PER_DAY) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                      "value %.*s out of bounds for option \"%s\"", (int)v->s.len,
-                      (const char *)v->s.ptr, o->name.name);
+        say_out_of_bounds(o, err);
         (void)err_detail(err, "Valid values are between \"%d second%s\" and \"%d days\".", min_s,
                          min_s == 1 ? "" : "s", max_days);
         return err_position(err, o->name.pos);
@@ -230,6 +247,32 @@ out:
     return st;
 }
 
+static enum status set_cache_lease(struct change *c, struct table *t, const struct table_option *o,
+                                   bool resets, struct err *err)
+{
+    struct txn_patience how = ddl_patience(c->env);
+    __int128 us;
+
+    t->cache_lease_ns = 0;
+    if (resets)
+        return ST_OK;
+    if (catalog_is_temp(t->id))
+        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                       "temporary tables cannot be cached");
+    if (!read_span(o, &us)) {
+        (void)bad_value(o, err);
+        return err_hint(err, "Specify a duration, such as '1s' or '250ms'.");
+    }
+    if (us < CACHE_LEASE_MIN_MS * 1000 || us > CACHE_LEASE_MAX_MS * 1000) {
+        say_out_of_bounds(o, err);
+        (void)err_detail(err, "Valid values are between \"%d ms\" and \"%d seconds\".",
+                         CACHE_LEASE_MIN_MS, CACHE_LEASE_MAX_MS / 1000);
+        return err_position(err, o->name.pos);
+    }
+    t->cache_lease_ns = (int64_t)us * NS_PER_US;
+    return cluster_require(c->env->space, FEATURE_CACHE_LEASES, &how, err);
+}
+
 enum status ddl_follow_changes(struct change *c, const struct table *was, struct table *t,
                                struct err *err)
 {
@@ -259,6 +302,10 @@ enum status ddl_set_options(struct change *c, struct table *t, const struct tabl
         }
         if (strcmp(o->name.name, "changes") == 0) {
             TRY(set_changes(c, t, o, resets, err));
+            continue;
+        }
+        if (strcmp(o->name.name, "cache_lease") == 0) {
+            TRY(set_cache_lease(c, t, o, resets, err));
             continue;
         }
         if (strcmp(o->name.name, "history") != 0) {

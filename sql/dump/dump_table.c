@@ -166,11 +166,14 @@ static void put_options(const struct dumper *d, struct buf *out, const struct ta
     const char *inherited = d->o->carry_residency && !d->o->omit_placement && parent_key == NULL
                                 ? inherited_residency(d, t)
                                 : NULL;
-    const char *options[4];
+    const char *options[5];
     size_t n = 0;
 
     if (t->history_ns != 0)
         options[n++] = arena_printf(d->mem, "history = %s", duration(d, t->history_ns / 1000));
+    if (t->cache_lease_ns != 0)
+        options[n++] =
+            arena_printf(d->mem, "cache_lease = %s", duration(d, t->cache_lease_ns / 1000));
     if (t->changes)
         options[n++] = "changes = on";
     if (inherited != NULL)

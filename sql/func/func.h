@@ -31,6 +31,7 @@ struct status_server;   /* sql/sysviews/status_tables.h */
 struct topology_source; /* placement/core/topology.h */
 struct run_pool;        /* sql/exec/exec.h */
 struct rows_state;      /* sql/func/func_rows.h */
+struct func_cache_call; /* func_cache.h */
 struct func_stream;     /* func_stream.h */
 struct routine;         /* sql/bind/routine.h */
 
@@ -232,6 +233,9 @@ struct func_catalog {
     /* Fills `columns` with the next row of meridian.changes(); ST_NOTFOUND after the last. */
     enum status (*next_change)(void *arg, struct rows_state *call, struct arena *mem,
                                struct datum *columns, struct err *err);
+    /* meridian.cache_*() */
+    enum status (*cache_call)(void *arg, const struct func_cache_call *call, struct arena *mem,
+                              struct datum *out, struct err *err);
     /* pg_notify(): queues a notification in the current transaction. */
     enum status (*notify)(void *arg, struct bytes channel, struct bytes payload, struct err *err);
     /* The session's channel number i, in the order of LISTEN; NULL after the last. */
@@ -261,8 +265,9 @@ struct func_env {
     int64_t stmt_us; /* statement_timestamp() */
     int64_t (*clock_us)(void *arg); /* clock_timestamp(); NULL: stmt_us */
     void *clock_arg;
-    int64_t node_start_us;          /* pg_postmaster_start_time() */
-    const struct zone *zone;        /* the session's; NULL is UTC */
+    bool *clock_read;        /* set when a conversion uses txn_us, as for 'today'; may be NULL */
+    int64_t node_start_us;   /* pg_postmaster_start_time() */
+    const struct zone *zone; /* the session's; NULL is UTC */
     const struct text_style *style; /* NULL: the default */
     const struct func_user *user;   /* NULL: nobody, who may do all */
     const char *database;

@@ -15,6 +15,7 @@
 #include "sql/session/expiry.h"
 #include "sql/session/sequence_revoke.h"
 #include "sql/session/session_backup.h"
+#include "sql/session/session_cache.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_mode.h"
 #include "sql/session/session_past.h"
@@ -263,6 +264,7 @@ void session_close(struct session *s)
     session_rollback(s);
     subscriber_close(s->subscriber);
     session_free_portals(s);
+    session_cache_close(s);
     while (s->statements != NULL)
         (void)session_drop_prepared(s, s->statements->name, NULL); /* it is there */
     prepared_fini(&s->simple);
@@ -337,6 +339,8 @@ void session_report(struct session *s, const struct sql_sink *sink)
         subscriber_settle(s->subscriber, &s->cancel);
     settings_report(s->settings, sink->parameter, sink->arg);
     session_report_state(s, sink);
+    if (s->cache != NULL)
+        session_cache_report(s, sink);
 }
 
 /* Simple protocol */

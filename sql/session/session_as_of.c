@@ -83,7 +83,8 @@ static enum status as_of_text(struct session *s, struct bytes text, tstamp now, 
     } else {
         const struct text_style *style = s->env.style;
         const struct time_source source = {settings_zone(s->settings), now / 1000,
-                                           style != NULL ? style->date_order : DATE_ORDER_MDY};
+                                           style != NULL ? style->date_order : DATE_ORDER_MDY,
+                                           NULL};
         struct interval span;
         struct err ignored;
 

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/rng.h"
+#include "sql/session/session_cache.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_mode.h"
 #include "sql/session/session_notify.h"
@@ -433,6 +434,7 @@ static enum status attempt_once(struct attempt *a, tstamp age, struct err *err)
     struct session *s = a->s;
     struct uses *watching = watch_into(&s->watch, NULL);
     struct run *run = NULL;
+    bool leases = false;
     enum status st = ST_OK;
 
     a->count = 0;
@@ -440,6 +442,7 @@ static enum status attempt_once(struct attempt *a, tstamp age, struct err *err)
     watch_into(&s->watch, &s->uses);
     a->hold = a->own && s->mode == TXN_READ_WRITE && a->p->n_cols > 0;
     a->held.width = a->p->n_cols; /* it has been planned now */
+    leases = s->cache != NULL && a->own && session_cache_begin(s, a->p);
     if (a->p->past != NULL)
         TRY(past_query_open(a->p->past, a->params, err));
     TRY(session_open_run(s, a->p, a->params, a->stats, &run, err));
@@ -461,6 +464,8 @@ out:
     st = session_answer_error(s, session_check_timeout(s, st, err), err);
     if (st == ST_OK) /* a full disk must show before the commit */
         st = buffer_flush(&a->held, err);
+    if (st == ST_OK && leases)
+        session_cache_lease(s, a->p);
     /* A long statement must not commit under a lease that has run out. */
     if (a->own && st == ST_OK)
         st = session_renew(s, err);

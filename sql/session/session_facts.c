@@ -3,6 +3,7 @@
 #include "sql/catalog/roles.h"
 #include "sql/parse/deparse.h"
 #include "sql/parse/parse.h"
+#include "sql/session/session_cache.h"
 #include "sql/session/session_changes.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_notify.h"
@@ -451,6 +452,7 @@ void session_open_facts(struct session *s)
                                      .notify = session_notify,
                                      .listening = session_listening,
                                      .each_stream = session_each_stream,
+                                     .cache_call = session_cache_call,
                                      .arg = s};
     s->env.catalog = &s->facts;
     s->env.node_start_us = s->db->opts.start_us;

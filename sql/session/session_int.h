@@ -79,9 +79,10 @@ struct prepared {
     bool planned;
     struct catalog *catalog; /* a reference */
     uint64_t settings_version, stats_version;
-    struct uses uses;    /* what the plan rests on */
-    tstamp rights_from;  /* of the catalog that said what its role may do */
-    const char *audited; /* what the log shall say when it runs; or NULL */
+    struct uses uses;       /* what the plan rests on */
+    tstamp rights_from;     /* of the catalog that said what its role may do */
+    int64_t cache_lease_ns; /* for which a client cache may keep its result; 0: it may not */
+    const char *audited;    /* what the log shall say when it runs; or NULL */
     struct bound bound;
     struct statement_plan plan;
     struct plan_choice choice;
@@ -281,6 +282,7 @@ struct session {
     struct portal *running;
     struct row_feed *feed;       /* of the COPY FROM that runs; NULL */
     const struct sql_sink *sink; /* of the call that runs, for notices */
+    struct session_cache *cache; /* owned; NULL unless it belongs to a client cache */
     struct session_stats stats;
     struct tenancy tenancy;
     struct outbox *(*open_outbox)(void *outbox_arg); /* as in session_options */

@@ -5,6 +5,7 @@
 #include "sql/catalog/names.h"
 #include "sql/limits.h"
 #include "sql/session/session_backup.h"
+#include "sql/session/session_cache.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_past.h"
 #include "sql/sysviews/virtual_pg.h"
@@ -408,7 +409,9 @@ static enum status make_plan(struct session *s, struct prepared *p, struct catal
                              const struct datum *values, struct err *err)
 {
     struct bind_params params = {.types = p->types, .n = p->n_params};
+    struct bind_inputs inputs = {0};
     struct bind_options bind = {.catalog = catalog,
+                                .inputs = s->cache != NULL ? &inputs : NULL,
                                 .env = &s->env,
                                 .mem = &p->plan_mem,
                                 .params = &params,
@@ -452,6 +455,8 @@ static enum status make_plan(struct session *s, struct prepared *p, struct catal
     p->audited = NULL;
     if (s->db->opts.audit != NULL)
         session_note_audit(s, p);
+    if (s->cache != NULL)
+        session_cache_planned(s, p, &inputs);
     p->stats_version = stats_version;
     p->planned = true;
     if (s->db->plans != NULL)

@@ -155,6 +155,8 @@ static void add_table(struct options *o, const struct object *table)
 
     if (t->history_ns != 0)
         add_span(o, "history", t->history_ns / 1000);
+    if (t->cache_lease_ns != 0)
+        add_span(o, "cache_lease", t->cache_lease_ns / 1000);
     if (t->changes)
         add(o, "changes", "on");
     if (t->ttl_column != 0) {

@@ -64,6 +64,8 @@ enum status cast_to_timetz(CAST_ARGS)
         local = local_of(in->i, zone);
         out->tz.us = local - day_of(local) * US_PER_DAY;
     } else {
+        if (env != NULL && env->clock_read != NULL)
+            *env->clock_read = true;
         local = day_of(local_of(now, zone)) * US_PER_DAY + in->i;
         out->tz = (struct time_tz){in->i, zone_offset_of_local(zone, local)};
     }

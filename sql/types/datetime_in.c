@@ -38,6 +38,7 @@ struct reading {
     struct err *err;
     const struct zone *session;
     int64_t now_us;
+    bool *now_read; /* as in time_source */
     enum date_order order;
     bool time_only; /* a time of day: a date may stand there only to tell the zone's offset */
     struct time_fields f;
@@ -526,19 +527,24 @@ static enum status read_date_field(struct reading *r, int i)
     return read_time_and_offset(r, s);
 }
 
+static struct civil local_now(const struct reading *r)
+{
+    if (r->now_read != NULL)
+        *r->now_read = true;
+    return civil_of(r->now_us, zone_offset(r->session, r->now_us));
+}
+
 static void take_date_of(struct reading *r, int64_t shift_days)
 {
-    struct civil today = civil_of(r->now_us, zone_offset(r->session, r->now_us));
+    struct civil today = local_now(r);
 
     civil_set_days(&r->c, civil_days(&today) + shift_days);
 }
 
 static enum status read_now(struct reading *r)
 {
-    int32_t zone_s = zone_offset(r->session, r->now_us);
-
-    r->c = civil_of(r->now_us, zone_s);
-    r->zone_s = zone_s;
+    r->c = local_now(r);
+    r->zone_s = zone_offset(r->session, r->now_us);
     r->now = r->time_only ? HAS_TIME : HAS_DATE | HAS_TIME | HAS_ZONE;
     return ST_OK;
 }
@@ -707,7 +713,7 @@ static enum status find_offset(struct reading *r)
     if (r->time_only && (r->have & HAS_DATE) != HAS_DATE) {
         if ((r->have & HAS_DATE) != 0 || (r->has_place && (r->place.n > 0 || r->place.has_dst)))
             return malformed(r); /* the place's offset changes: there must be a date */
-        today = civil_of(r->now_us, zone_offset(r->session, r->now_us));
+        today = local_now(r);
         civil_set_days(&c, civil_days(&today));
     }
     r->zone_s =
@@ -757,6 +763,7 @@ static enum status read_text(struct reading *r, const char *type, struct bytes t
     r->err = err;
     r->session = src->zone;
     r->now_us = src->now_us;
+    r->now_read = src->now_read;
     r->order = src->order;
     st = time_split(text, ROOM, &r->f) ? read_fields(r) : malformed(r);
     if (r->has_place)

@@ -72,6 +72,7 @@ struct time_source {
     const struct zone *zone; /* NULL is UTC */
     int64_t now_us;
     enum date_order order;
+    bool *now_read; /* set if now_us is used; may be NULL */
 };
 enum status zoned_from_text(struct bytes text, const struct time_source *src, int64_t *out,
                             struct err *err) MRD_CHECKED; /* timestamp_from_text() */

@@ -13,7 +13,8 @@ static struct time_source source_of(const struct func_env *env)
     if (env == NULL)
         return (struct time_source){0};
     return (struct time_source){env->zone, env->txn_us,
-                                env->style != NULL ? env->style->date_order : DATE_ORDER_MDY};
+                                env->style != NULL ? env->style->date_order : DATE_ORDER_MDY,
+                                env->clock_read};
 }
 
 /* 0: the session wants ISO's form. */
