@@ -20,3 +20,8 @@ endforeach()
 add_executable(alter_rows alter_rows.c)
 target_compile_options(alter_rows PRIVATE ${MRD_WARNINGS})
 target_link_libraries(alter_rows PRIVATE mrd_storage)
+
+# Reads through a client cache, or writes, and records a history.
+add_executable(cache_client cache_client.c)
+target_compile_options(cache_client PRIVATE ${MRD_WARNINGS})
+target_link_libraries(cache_client PRIVATE mrd_base meridian_static)

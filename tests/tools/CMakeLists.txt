@@ -1,5 +1,5 @@
 # Parts of the tools that are pure: no server is needed.
-foreach(module split time_plot value session_state zipf commit_file)
+foreach(module split time_plot value session_state zipf commit_file cache_table)
   add_executable(unit_tools_${module} test_${module}.c)
   target_compile_options(unit_tools_${module} PRIVATE ${MRD_WARNINGS} -Wno-cast-qual -Wno-missing-prototypes)
   add_test(NAME unit.tools.${module} COMMAND unit_tools_${module})
@@ -14,3 +14,5 @@ target_include_directories(unit_tools_session_state SYSTEM PRIVATE ${PQ_INCLUDE}
 target_link_libraries(unit_tools_session_state PRIVATE meridian_static ${CMOCKA_LIB})
 target_link_libraries(unit_tools_zipf PRIVATE mrd_bench ${CMOCKA_LIB})
 target_link_libraries(unit_tools_commit_file PRIVATE mrd_node check_lib ${CMOCKA_LIB})
+target_include_directories(unit_tools_cache_table PRIVATE ${CMAKE_SOURCE_DIR})
+target_link_libraries(unit_tools_cache_table PRIVATE meridian_static ${CMOCKA_LIB})

@@ -7,8 +7,11 @@ add_library(meridian_objects OBJECT
   compat.c connect.c copy.c nearest.c rows.c session_state.c stmt.c transaction.c value.c)
 target_sources(meridian_objects PRIVATE
   notification.c watch.c watch_link.c watch_message.c watch_sql.c)
+target_sources(meridian_objects PRIVATE
+  cache.c cache_conn.c cache_holders.c cache_listener.c cache_table.c stored_rows.c)
 target_compile_options(meridian_objects PRIVATE ${MRD_WARNINGS} -Wno-cast-qual)
 target_include_directories(meridian_objects PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
+target_include_directories(meridian_objects PRIVATE ${CMAKE_SOURCE_DIR}) # the protocol of the cache
 target_include_directories(meridian_objects SYSTEM PRIVATE ${PQ_INCLUDE})
 
 add_library(meridian_static STATIC $<TARGET_OBJECTS:meridian_objects>)
@@ -21,7 +24,7 @@ target_link_options(meridian_shared PRIVATE
 set_target_properties(meridian_shared PROPERTIES LINK_DEPENDS ${symbols})
 foreach(lib meridian_static meridian_shared)
   target_include_directories(${lib} PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
-  target_link_libraries(${lib} PUBLIC ${PQ_LIB})
+  target_link_libraries(${lib} PUBLIC ${PQ_LIB} Threads::Threads)
 endforeach()
 
 # The example as a user would build it: the header and the library that pkg-config names.

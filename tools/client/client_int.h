@@ -77,6 +77,7 @@ MRD_HIDDEN void nearest_first(const char *where, char **out_hosts, char **out_po
 /* Fills c->error from what libpq knows and returns its status. */
 MRD_HIDDEN enum mrd_status conn_failed(struct mrd_conn *c, const PGresult *res);
 MRD_HIDDEN enum mrd_status conn_misuse(struct mrd_conn *c, const char *what);
+MRD_HIDDEN enum mrd_status error_misuse(struct mrd_error *e, const char *what);
 MRD_HIDDEN void error_from_result(struct mrd_error *e, const PGresult *res);
 /* Ready for a statement: no rows open, connected (again, if it was lost outside a transaction). */
 MRD_HIDDEN enum mrd_status conn_ready(struct mrd_conn *c);

@@ -67,11 +67,16 @@ enum mrd_status conn_failed(struct mrd_conn *c, const PGresult *res)
     return e->status;
 }
 
+enum mrd_status error_misuse(struct mrd_error *e, const char *what)
+{
+    *e = (struct mrd_error){.status = MRD_MISUSE};
+    copy(e->message, sizeof e->message, what);
+    return MRD_MISUSE;
+}
+
 enum mrd_status conn_misuse(struct mrd_conn *c, const char *what)
 {
-    c->error = (struct mrd_error){.status = MRD_MISUSE};
-    copy(c->error.message, sizeof c->error.message, what);
-    return MRD_MISUSE;
+    return error_misuse(&c->error, what);
 }
 
 static void on_notice(void *arg, const PGresult *res)

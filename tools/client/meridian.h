@@ -223,6 +223,48 @@ enum mrd_status mrd_commit_token(struct mrd_conn *c, char out[MRD_TOKEN_SIZE]);
  * are strong again. MRD_MISUSE: that is no token. */
 enum mrd_status mrd_read_after(struct mrd_conn *c, const char *token);
 
+/* ---- the cache ---- */
+
+/* Keeps results of queries in this process's memory, and never returns a stale one: a query sees
+ * every commit that was acknowledged before the call, as it would without the cache. Only queries
+ * of tables with the option cache_lease are kept; others are run each time.
+ *
+ * A cache has its own connections and one thread. Any number of threads may call it at once, except
+ * for mrd_cache_close. A child process cannot use its parent's cache. */
+struct mrd_cache;
+
+/* `where` is as for mrd_connect, and gives the role and settings of all queries. err may be NULL. */
+enum mrd_status mrd_cache_open(const char *where, struct mrd_cache **out, struct mrd_error *err);
+/* Returns the leases, so that no writer waits for them. Rows that are still open stay valid. */
+void mrd_cache_close(struct mrd_cache *cache);
+
+/* Runs one query as a read-only transaction by itself, or returns its result from memory. The rows
+ * belong to no connection: several may be open, and a value that is read as the wrong type gives 0
+ * without an error. MRD_MISUSE if the statement returns no rows or changes its session. err may be
+ * NULL, and is written only on failure. */
+enum mrd_status mrd_cache_query(struct mrd_cache *cache, const char *sql,
+                                const struct mrd_value *values, size_t n, struct mrd_rows **out,
+                                struct mrd_error *err);
+
+/* Later releases add to these two enums. */
+enum mrd_cache_option {
+    MRD_CACHE_MAX_BYTES = 1,        /* memory for entries; default 64 MiB; 0 keeps nothing */
+    MRD_CACHE_MAX_RESULT_BYTES = 2, /* larger results are not kept; default 256 KiB, up to 1 GiB */
+    MRD_CACHE_MAX_CONNECTIONS = 3   /* for concurrent misses; default 8, from 1 to 1024 */
+};
+enum mrd_cache_statistic {
+    MRD_CACHE_HITS = 1,
+    MRD_CACHE_MISSES = 2,      /* including queries that cannot be kept */
+    MRD_CACHE_REVOCATIONS = 3, /* entries dropped because a writer needed their rows */
+    MRD_CACHE_EVICTIONS = 4,   /* entries dropped for MRD_CACHE_MAX_BYTES */
+    MRD_CACHE_ENTRIES = 5,     /* in memory now, including expired ones */
+    MRD_CACHE_BYTES = 6        /* that those take */
+};
+/* May be called at any time. MRD_MISUSE if the option is unknown or the value out of range. */
+enum mrd_status mrd_cache_set(struct mrd_cache *cache, enum mrd_cache_option option, int64_t value);
+/* Returns -1 if this version of the library does not know the statistic. */
+int64_t mrd_cache_stat(struct mrd_cache *cache, enum mrd_cache_statistic stat);
+
 /* A literal of SQL text: quoted, zero-terminated, to be freed with free(). */
 char *mrd_quote(struct mrd_conn *c, const char *text);
 

@@ -4,9 +4,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "stored_rows.h"
+
 struct mrd_rows {
-    struct mrd_conn *conn;
-    PGresult *res; /* the result that is being read; in a stream, its current row */
+    struct mrd_conn *conn;      /* NULL: they come from a cache */
+    struct stored_rows *stored; /* a reference, instead of `res`; or NULL */
+    PGresult *res;              /* the result that is being read; in a stream, its current row */
     enum fetch how;
     int at;     /* current row; -1 before the first */
     bool held;  /* a stream's first row has been received, but mrd_next has not been called */
@@ -114,6 +117,30 @@ enum mrd_status rows_open(struct mrd_conn *c, enum fetch how, struct mrd_rows **
     return st;
 }
 
+struct mrd_rows *rows_detached(struct stored_rows *stored, PGresult *res)
+{
+    struct mrd_rows *r = malloc(sizeof *r);
+
+    if (r != NULL) {
+        *r = (struct mrd_rows){.stored = stored, .res = res, .how = FETCH_ALL, .at = -1};
+    } else {
+        stored_rows_unref(stored);
+        PQclear(res);
+    }
+    return r;
+}
+
+static int n_rows(const struct mrd_rows *r)
+{
+    return r->stored != NULL ? (int)r->stored->n_rows : PQntuples(r->res);
+}
+
+static void note_misuse(const struct mrd_rows *r, const char *what)
+{
+    if (r->conn != NULL)
+        (void)conn_misuse(r->conn, what);
+}
+
 enum mrd_status rows_drain(struct mrd_conn *c, int64_t *affected)
 {
     enum mrd_status st = MRD_OK;
@@ -146,12 +173,15 @@ void mrd_rows_close(struct mrd_rows *r)
 
     if (r == NULL)
         return;
-    last = r->conn->error;
+    stored_rows_unref(r->stored);
     PQclear(r->res);
     PQfreemem(r->bytes);
-    (void)drain(r->conn); /* nobody reads it any more */
-    r->conn->error = last;
-    r->conn->open = NULL;
+    if (r->conn != NULL) {
+        last = r->conn->error;
+        (void)drain(r->conn); /* nobody reads it any more */
+        r->conn->error = last;
+        r->conn->open = NULL;
+    }
     free(r);
 }
 
@@ -184,7 +214,7 @@ enum mrd_status mrd_next(struct mrd_rows *r)
         return MRD_DONE;
     if (r->how == FETCH_STREAM)
         return next_streamed(r);
-    if (r->at + 1 < PQntuples(r->res)) {
+    if (r->at + 1 < n_rows(r)) {
         r->at++;
         return MRD_OK;
     }
@@ -204,6 +234,8 @@ enum mrd_status mrd_next_result(struct mrd_rows *r)
 {
     enum mrd_status st = MRD_OK;
 
+    if (r->conn == NULL)
+        return MRD_DONE;
     while (r->how == FETCH_STREAM && st == MRD_OK && PQnfields(r->res) > 0 && !r->ended)
         st = mrd_next(r);
     if (st != MRD_OK && st != MRD_DONE)
@@ -213,19 +245,21 @@ enum mrd_status mrd_next_result(struct mrd_rows *r)
 
 size_t mrd_columns(const struct mrd_rows *r)
 {
-    return (size_t)PQnfields(r->res);
+    return r->stored != NULL ? r->stored->n_columns : (size_t)PQnfields(r->res);
 }
 
 const char *mrd_column_name(const struct mrd_rows *r, size_t column)
 {
-    return column < mrd_columns(r) ? PQfname(r->res, (int)column) : NULL;
+    if (column >= mrd_columns(r))
+        return NULL;
+    return r->stored != NULL ? stored_rows_name(r->stored, column) : PQfname(r->res, (int)column);
 }
 
 enum mrd_type mrd_column_type(const struct mrd_rows *r, size_t column)
 {
     if (column >= mrd_columns(r))
         return MRD_NULL;
-    switch (PQftype(r->res, (int)column)) {
+    switch (r->stored != NULL ? r->stored->words[column] : PQftype(r->res, (int)column)) {
     case OID_BOOL:
         return MRD_BOOL;
     case OID_BYTEA:
@@ -249,26 +283,28 @@ enum mrd_type mrd_column_type(const struct mrd_rows *r, size_t column)
 
 size_t mrd_count(const struct mrd_rows *r)
 {
-    return r->how == FETCH_ALL ? (size_t)PQntuples(r->res) : 0;
+    return r->how == FETCH_ALL ? (size_t)n_rows(r) : 0;
 }
 
 int64_t mrd_affected(const struct mrd_rows *r)
 {
-    return affected_of(r->res);
+    return r->stored != NULL ? r->stored->n_rows : affected_of(r->res);
 }
 
 const char *mrd_command(const struct mrd_rows *r)
 {
-    return PQcmdStatus(r->res);
+    return r->stored != NULL ? stored_rows_command(r->stored) : PQcmdStatus(r->res);
 }
 
 /* The text of a value, or NULL if it is SQL's NULL, or if there is none (which is the caller's mistake). */
 static const char *text_at(const struct mrd_rows *r, size_t column)
 {
-    if (column >= mrd_columns(r) || r->at < 0 || r->at >= PQntuples(r->res)) {
-        (void)conn_misuse(r->conn, "no such column, or no current row");
+    if (column >= mrd_columns(r) || r->at < 0 || r->at >= n_rows(r)) {
+        note_misuse(r, "no such column, or no current row");
         return NULL;
     }
+    if (r->stored != NULL)
+        return stored_rows_value(r->stored, (size_t)r->at, column);
     if (PQgetisnull(r->res, r->at, (int)column))
         return NULL;
     return PQgetvalue(r->res, r->at, (int)column);
@@ -284,7 +320,7 @@ bool mrd_get_bool(struct mrd_rows *r, size_t column)
     const char *text = text_at(r, column);
 
     if (text != NULL && strcmp(text, "t") != 0 && strcmp(text, "f") != 0)
-        (void)conn_misuse(r->conn, "the value is not a boolean");
+        note_misuse(r, "the value is not a boolean");
     return text != NULL && *text == 't';
 }
 
@@ -300,7 +336,7 @@ int64_t mrd_get_int64(struct mrd_rows *r, size_t column)
     v = strtoll(text, &end, 10);
     if (errno == 0 && end != text && *end == '\0')
         return v;
-    (void)conn_misuse(r->conn, "the value is not a 64-bit integer");
+    note_misuse(r, "the value is not a 64-bit integer");
     return 0;
 }
 
@@ -315,7 +351,7 @@ double mrd_get_double(struct mrd_rows *r, size_t column)
     v = strtod(text, &end);
     if (end != text && *end == '\0')
         return v;
-    (void)conn_misuse(r->conn, "the value is not a number");
+    note_misuse(r, "the value is not a number");
     return 0;
 }
 
@@ -334,7 +370,7 @@ const void *mrd_get_bytes(struct mrd_rows *r, size_t column, size_t *len)
     if (text == NULL)
         return "";
     if (mrd_column_type(r, column) != MRD_BYTES) {
-        *len = (size_t)PQgetlength(r->res, r->at, (int)column);
+        *len = strlen(text);
         return text;
     }
     PQfreemem(r->bytes);
@@ -348,6 +384,6 @@ int64_t mrd_get_timestamp(struct mrd_rows *r, size_t column)
     int64_t us = 0;
 
     if (text != NULL && !timestamp_parse(text, &us))
-        (void)conn_misuse(r->conn, "the value is not a timestamp");
+        note_misuse(r, "the value is not a timestamp");
     return us;
 }

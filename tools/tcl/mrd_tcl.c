@@ -15,6 +15,10 @@
  *   $c null ?TEXT?                  how NULL is given back (NULL)
  *   $c reconnect | close
  *
+ *   set k [mrd::cache URL]          a command for a cache, with rows, columns, tag and close as above
+ *   $k stat NAME                    hits, misses, revocations, evictions, entries or bytes
+ *   $k set NAME VALUE               max_bytes, max_result_bytes or max_connections
+ *
  * An error's code is {MRD SQLSTATE STATUS POSITION}, STATUS being retry, unknown, lost, error or misuse. The
  * interpreter's thread owns its connections.
  */
@@ -26,6 +30,7 @@
 
 struct handle {
     struct mrd_conn *conn;
+    struct mrd_cache *cache;            /* instead of conn */
     Tcl_Obj *null_text, *columns, *tag; /* each holds a reference */
 };
 
@@ -328,13 +333,69 @@ static int do_reconnect(struct handle *h, Tcl_Interp *ip, int objc, Tcl_Obj *con
     return mrd_reconnect(h->conn) == MRD_OK ? TCL_OK : fail(ip, mrd_error(h->conn));
 }
 
+static int do_cached_rows(struct handle *h, Tcl_Interp *ip, int objc, Tcl_Obj *const objv[])
+{
+    struct mrd_value values[VALUES_MAX];
+    struct mrd_error err;
+    struct mrd_rows *rows;
+    Tcl_Obj *result = NULL;
+
+    if (take_values(ip, objc - 1, objv + 1, values) != TCL_OK)
+        return TCL_ERROR;
+    if (mrd_cache_query(h->cache, Tcl_GetString(objv[0]), values, (size_t)objc - 1, &rows, &err) !=
+        MRD_OK)
+        return fail(ip, &err);
+    (void)collect(h, rows, false, &result); /* rows in memory cannot fail */
+    mrd_rows_close(rows);
+    Tcl_SetObjResult(ip, result);
+    Tcl_DecrRefCount(result);
+    return TCL_OK;
+}
+
+static int do_stat(struct handle *h, Tcl_Interp *ip, int objc, Tcl_Obj *const objv[])
+{
+    static const char *const names[] = {"hits",    "misses", "revocations", "evictions",
+                                        "entries", "bytes",  NULL};
+    int i;
+
+    (void)objc;
+    if (Tcl_GetIndexFromObj(ip, objv[0], names, "statistic", TCL_EXACT, &i) != TCL_OK)
+        return TCL_ERROR;
+    Tcl_SetObjResult(ip, Tcl_NewWideIntObj(mrd_cache_stat(h->cache, MRD_CACHE_HITS + i)));
+    return TCL_OK;
+}
+
+static int do_set(struct handle *h, Tcl_Interp *ip, int objc, Tcl_Obj *const objv[])
+{
+    static const char *const names[] = {"max_bytes", "max_result_bytes", "max_connections", NULL};
+    Tcl_WideInt value;
+    int i;
+
+    (void)objc;
+    if (Tcl_GetIndexFromObj(ip, objv[0], names, "option", TCL_EXACT, &i) != TCL_OK ||
+        Tcl_GetWideIntFromObj(ip, objv[1], &value) != TCL_OK)
+        return TCL_ERROR;
+    if (mrd_cache_set(h->cache, MRD_CACHE_MAX_BYTES + i, value) == MRD_OK)
+        return TCL_OK;
+    return fail(ip, &(struct mrd_error){.status = MRD_MISUSE, .message = "value out of range"});
+}
+
 struct verb {
     const char *name;
     int min, max; /* arguments */
     const char *args;
     int (*run)(struct handle *h, Tcl_Interp *ip, int objc, Tcl_Obj *const objv[]);
 };
-static const struct verb verbs[] = {
+static const struct verb cache_verbs[] = {
+    {"rows", 1, VALUES_MAX, "sql ?value ...?", do_cached_rows},
+    {"columns", 0, 0, "", do_columns},
+    {"tag", 0, 0, "", do_tag},
+    {"stat", 1, 1, "name", do_stat},
+    {"set", 2, 2, "name value", do_set},
+    {"close", 0, 0, "", NULL},
+    {NULL, 0, 0, NULL, NULL},
+};
+static const struct verb conn_verbs[] = {
     {"rows", 1, VALUES_MAX, "sql ?value ...?", do_rows},
     {"dicts", 1, VALUES_MAX, "sql ?value ...?", do_dicts},
     {"run", 1, VALUES_MAX, "sql ?value ...?", do_run},
@@ -357,6 +418,7 @@ static const struct verb verbs[] = {
 static int conn_command(ClientData data, Tcl_Interp *ip, int objc, Tcl_Obj *const objv[])
 {
     struct handle *h = data;
+    const struct verb *verbs = h->cache != NULL ? cache_verbs : conn_verbs;
     int i = 0;
 
     if (objc < 2) {
@@ -380,29 +442,19 @@ static void conn_deleted(ClientData data)
     struct handle *h = data;
 
     mrd_close(h->conn);
+    mrd_cache_close(h->cache);
     Tcl_DecrRefCount(h->null_text);
     Tcl_DecrRefCount(h->columns);
     Tcl_DecrRefCount(h->tag);
     ckfree((char *)h);
 }
 
-static int connect_command(ClientData data, Tcl_Interp *ip, int objc, Tcl_Obj *const objv[])
+static int make_command(Tcl_Interp *ip, unsigned long *n_made, struct handle opened)
 {
-    unsigned long *n_made = data;
-    struct mrd_conn *conn = NULL;
-    struct mrd_error err = {0};
-    struct handle *h;
+    struct handle *h = (struct handle *)ckalloc(sizeof *h);
     Tcl_Obj *name;
 
-    if (objc != 2) {
-        Tcl_WrongNumArgs(ip, 1, objv, "url");
-        return TCL_ERROR;
-    }
-    if (mrd_connect(Tcl_GetString(objv[1]), &conn, &err) != MRD_OK)
-        return fail(ip, &err);
-    h = (struct handle *)ckalloc(sizeof *h);
-    memset(h, 0, sizeof *h);
-    h->conn = conn;
+    *h = opened;
     set_obj(&h->null_text, str("NULL"));
     set_obj(&h->columns, Tcl_NewListObj(0, NULL));
     set_obj(&h->tag, str(""));
@@ -410,6 +462,34 @@ static int connect_command(ClientData data, Tcl_Interp *ip, int objc, Tcl_Obj *c
     Tcl_CreateObjCommand(ip, Tcl_GetString(name), conn_command, h, conn_deleted);
     Tcl_SetObjResult(ip, name);
     return TCL_OK;
+}
+
+static int connect_command(ClientData data, Tcl_Interp *ip, int objc, Tcl_Obj *const objv[])
+{
+    struct mrd_conn *conn = NULL;
+    struct mrd_error err = {0};
+
+    if (objc != 2) {
+        Tcl_WrongNumArgs(ip, 1, objv, "url");
+        return TCL_ERROR;
+    }
+    if (mrd_connect(Tcl_GetString(objv[1]), &conn, &err) != MRD_OK)
+        return fail(ip, &err);
+    return make_command(ip, data, (struct handle){.conn = conn});
+}
+
+static int cache_command(ClientData data, Tcl_Interp *ip, int objc, Tcl_Obj *const objv[])
+{
+    struct mrd_cache *cache = NULL;
+    struct mrd_error err = {0};
+
+    if (objc != 2) {
+        Tcl_WrongNumArgs(ip, 1, objv, "url");
+        return TCL_ERROR;
+    }
+    if (mrd_cache_open(Tcl_GetString(objv[1]), &cache, &err) != MRD_OK)
+        return fail(ip, &err);
+    return make_command(ip, data, (struct handle){.cache = cache});
 }
 
 static void count_deleted(ClientData data)
@@ -430,5 +510,6 @@ int Mrd_Init(Tcl_Interp *ip)
     *n_made = 0;
     Tcl_CreateNamespace(ip, "::mrd", NULL, NULL);
     Tcl_CreateObjCommand(ip, "::mrd::connect", connect_command, n_made, count_deleted);
+    Tcl_CreateObjCommand(ip, "::mrd::cache", cache_command, n_made, NULL);
     return Tcl_PkgProvide(ip, "mrd", MRD_VERSION);
 }
