@@ -10,7 +10,7 @@ function(model_test name)
   endif()
 endfunction()
 
-foreach(model commit split schema)
+foreach(model commit split schema cache)
   add_executable(${model}_model ${model}_model.c)
   # They count in bytes and bits, where every sum is an int.
   target_compile_options(${model}_model PRIVATE ${MRD_WARNINGS} -Wno-conversion)

@@ -14,7 +14,8 @@ else()
 endif()
 
 file(GLOB sim CONFIGURE_DEPENDS *.c)
-add_executable(meridian-sim ${sim})
+add_executable(meridian-sim ${sim}
+  ${CMAKE_SOURCE_DIR}/tools/client/cache_table.c ${CMAKE_SOURCE_DIR}/tools/client/cache_holders.c)
 target_compile_options(meridian-sim PRIVATE ${MRD_WARNINGS})
 target_link_libraries(meridian-sim PRIVATE mrd_mutable check_lib)
 

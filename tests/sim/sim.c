@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "sim_cache.h"
 
 static const int64_t true_epoch = INT64_C(1000000000) * NS_PER_S;
 
@@ -209,6 +210,7 @@ static void setup(struct world *w, const struct sim_options *opts)
         sim_event(w, w->now + rng_between(&w->rng, 0, 500 * NS_PER_MS), EV_CLIENT, 0, c, 0, NULL);
     sim_event(w, w->now + w->prof.fault_gap_ns, EV_FAULT, 0, 0, 0, NULL);
     sim_event(w, w->heal_at, EV_HEAL, 0, 0, 0, NULL);
+    caches_start(w);
 }
 
 static void run_event(struct world *w, const struct event *e)
@@ -241,6 +243,8 @@ static void run_event(struct world *w, const struct event *e)
         fault_heal(w);
     } else if (e->kind == EV_CALM) {
         calm_event(w, e->a);
+    } else if (e->kind == EV_CACHE) {
+        caches_event(w, e);
     }
 }
 
@@ -289,6 +293,7 @@ void sim_run(const struct sim_options *opts, struct sim_result *out)
     for (size_t i = 0; i < w->n_nodes; i++)
         node_fini(&w->nodes[i]);
     copy_drop(w);
+    caches_free(w);
     arena_fini(&w->mem);
     free(w->heap);
     for (size_t i = 0; i < GROUPS_MAX; i++)

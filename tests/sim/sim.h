@@ -127,7 +127,8 @@ enum event_kind {
     EV_SPACE, /* the disk of node a has room again */
     EV_COPY,  /* copy_event; a: its step */
     EV_HEAL,
-    EV_CALM /* all is healed: something is asked for, or looked at; a: its number */
+    EV_CALM, /* all is healed: something is asked for, or looked at; a: its number */
+    EV_CACHE /* caches_event; a: the cache */
 };
 
 struct event {
@@ -271,6 +272,7 @@ struct sim_job {
         JOB_ASK,    /* how the transaction of this id has ended */
         JOB_SPLIT,  /* a tablet, at any key */
         JOB_STREAM, /* read a change stream */
+        JOB_CACHE,  /* misses of a client cache */
         JOB_MERGE   /* two tablets */
     } kind;
     struct txn_id id;
@@ -329,6 +331,7 @@ struct leadership {
 struct profile {
     uint32_t cluster_version; /* 0: the latest */
     bool streams;             /* writes are tracked, and clients read change streams */
+    bool caches;              /* clients have caches */
     bool splits_under_locks;  /* most splits carry locks (T31) */
     bool references;          /* writers of one key lock another, as for a foreign key (T30) */
     bool skip_scans;          /* half of the scans seek past some keys (V10) */
@@ -398,7 +401,9 @@ struct world {
     struct fiber *lingers;    /* its node hands over while it reads; NULL: none */
     struct fiber *spare;      /* stacks */
     struct session *sessions; /* all that there were */
+    struct sim_cache *caches; /* NULL: there are none */
     /* what the world knows */
+    const struct sim_cached *cached;  /* all results that caches have kept */
     const struct sim_round *rounds;   /* that consumers of change streams have completed */
     struct group_log log[GROUPS_MAX]; /* by number */
     unsigned n_splits;                /* that were tried */

@@ -2,6 +2,7 @@
 #include "sim.h"
 
 #include "base/version.h"
+#include "sim_cache.h"
 #include "storage/group/group_int.h"
 #include "txn/admin/admin.h"
 
@@ -122,6 +123,7 @@ void fault_profile(struct world *w)
     choose_merges(w);
     suit_mutant(w);
     choose_streams(w);
+    caches_choose(w);
     if (w->o.plain_network)
         p->loss = p->duplicate = p->reorder = p->late = 0;
 }

@@ -9,6 +9,7 @@
 
 #include "base/array.h"
 #include "base/check.h"
+#include "sim_cache.h"
 #include "sim_session.h"
 #include "sim_stream.h"
 #include "storage/group/group_int.h"
@@ -660,6 +661,20 @@ static void check_round(struct world *w, const struct history *h, const struct s
     }
 }
 
+/* RL1: no commit between a cached read and its last hit has written what it depends on. */
+static void check_cached(struct world *w, const struct history *h, const struct sim_cached *c)
+{
+    if (c->last_hit <= c->read_at)
+        return;
+    for (uint32_t k = c->low; k < c->high; k++)
+        if (place_at(h, k, c->last_hit) != place_at(h, k, c->read_at))
+            sim_fail(w, "cache: %c was read at %lld, and is stale in a hit at %lld", (int)('a' + k),
+                     (long long)c->read_at, (long long)c->last_hit);
+    if (schema_at(h, SIM_OBJECTS, c->last_hit) > c->catalog)
+        sim_fail(w, "cache: a hit at %lld is of the outdated catalog version %lld",
+                 (long long)c->last_hit, (long long)c->catalog);
+}
+
 void check_end(struct world *w)
 {
     struct history h = {0};
@@ -681,6 +696,8 @@ void check_end(struct world *w)
         check_txn(w, &h, &w->txns[i]);
     for (const struct sim_round *r = w->rounds; r != NULL && !w->r.failed; r = r->next)
         check_round(w, &h, r);
+    for (const struct sim_cached *c = w->cached; c != NULL && !w->r.failed; c = c->next)
+        check_cached(w, &h, c);
     if (!w->r.failed)
         check_real_time(w);
     for (size_t k = 0; k < KEYS; k++)

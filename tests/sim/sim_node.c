@@ -461,6 +461,7 @@ static void turn(struct world *w, struct sim_node *n, const struct event *e)
     case EV_COPY:
     case EV_HEAL:
     case EV_CALM:
+    case EV_CACHE:
         ASSERT(!"an event of the world");
         break;
     }
