@@ -1,4 +1,5 @@
 # `meridian bench`: linked into the command in tools/meridian. Flags are read as the server reads its own.
-add_library(mrd_bench STATIC bench.c flags.c kv_plan.c kv.c report.c zipf.c failover.c groups.c tablets.c)
+add_library(mrd_bench STATIC bench.c flags.c kv_plan.c kv.c report.c zipf.c failover.c groups.c tablets.c
+  cache.c)
 target_compile_options(mrd_bench PRIVATE ${MRD_WARNINGS})
 target_link_libraries(mrd_bench PUBLIC mrd_local Threads::Threads m)

@@ -15,6 +15,7 @@ static const struct {
     {"failover", "Measure how long writes pause when the leader is killed.", bench_failover},
     {"groups", "Measure the cost of idle Paxos groups.", bench_groups},
     {"tablets", "Measure the cost of transactions that span several tablets.", bench_tablets},
+    {"cache", "Measure hits, misses and writers' waits of the client cache.", bench_cache},
 };
 enum { READY_MS = 30000 };
 enum { N_BENCHES = sizeof benches / sizeof benches[0] };

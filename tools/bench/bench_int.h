@@ -22,6 +22,7 @@ int bench_kv(int argc, char **argv);
 int bench_failover(int argc, char **argv);
 int bench_groups(int argc, char **argv);
 int bench_tablets(int argc, char **argv);
+int bench_cache(int argc, char **argv);
 
 /* Says what went wrong; returns false. */
 bool bench_failed(const char *fmt, ...) MRD_PRINTF(1, 2);
