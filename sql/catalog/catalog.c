@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "sql/catalog/name_index.h"
+#include "sql/catalog/publication.h"
 #include "sql/catalog/snapshot.h"
 
 enum { WORN_SLACK_BYTES = 1024 * 1024, DEAD_ROW_SLACK_BYTES = 128 * 1024 };
@@ -749,6 +750,8 @@ uint32_t catalog_home(const struct catalog *all, const struct object *o)
     case OBJECT_DATABASE:
     case OBJECT_SETTING:
         return 0;
+    case OBJECT_PUBLICATION:
+        return o->publication->database;
     case OBJECT_DEFAULTS:
         in = catalog_object_by_id(all, catalog_defaults_scope(o));
         return in == NULL                    ? CATALOG_THE_DATABASE

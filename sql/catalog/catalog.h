@@ -31,10 +31,11 @@ enum {
     CATALOG_ROLES = 2,          /* where roles have their names: a schema that is none */
     CATALOG_THE_DATABASE =
         3, /* id of the database that is always there, and where all have their names */
-    CATALOG_TXN_NUMBERS = 4, /* id of a sequence that is no object: see sequence.h */
-    CATALOG_SUPERUSER = 10,  /* id of the role that is there from the start */
-    CATALOG_FIRST_ID = 100,  /* first id of a user's object */
-    CATALOG_TEMP = 1 << 29,  /* id of the schema pg_temp; all above it are temporary objects */
+    CATALOG_TXN_NUMBERS = 4,  /* id of a sequence that is no object: see sequence.h */
+    CATALOG_PUBLICATIONS = 5, /* the namespace of publications */
+    CATALOG_SUPERUSER = 10,   /* id of the role that is there from the start */
+    CATALOG_FIRST_ID = 100,   /* first id of a user's object */
+    CATALOG_TEMP = 1 << 29,   /* id of the schema pg_temp; all above it are temporary objects */
     CATALOG_COLUMNS_MAX = 1600,
     CATALOG_INDEXES_MAX = 64,
     CATALOG_KEY_PARTS_MAX = 32,
@@ -105,7 +106,8 @@ struct index {
     bool primary;
     bool
         declared_primary; /* PRIMARY KEY of a table whose rows go by a hidden id: it came when they were many */
-    bool constraint; /* made by UNIQUE in CREATE TABLE */
+    bool constraint;       /* made by UNIQUE in CREATE TABLE */
+    bool replica_identity; /* named by REPLICA IDENTITY USING INDEX */
     enum index_state state;
     const struct index_part *parts;
     size_t n_parts;
@@ -193,6 +195,9 @@ struct table {
     bool has_inner;                 /* rows of others lie between its own, or did */
     bool changes;                   /* writes of its rows are tracked for change streams */
     int64_t cache_lease_ns;         /* for which clients may cache its rows; 0: they may not */
+    bool changes_implied;           /* `changes` is on only because the table is published */
+    uint32_t n_truncations;         /* how often it was truncated with changes on */
+    enum replica_identity replica_identity;
     struct table_rewrite rewrite;
 };
 
@@ -381,6 +386,7 @@ enum object_kind {
     OBJECT_COLUMN = 11,    /* rights on a column: stands in its table, and its name tells the id */
     OBJECT_PLACEMENT = 13, /* a policy: stands in the database or a table */
     OBJECT_FUNCTION = 15,
+    OBJECT_PUBLICATION = 16,
     OBJECT_PLACED_ROWS = 14 /* those of a table's rows, by a column */
 };
 #define COLUMN_OBJECT "c%u"
@@ -418,6 +424,7 @@ struct object {
     const struct function_def *function;
     const struct role *role;
     const struct placed_rows *rows;
+    const struct publication *publication; /* see sql/catalog/publication.h */
     const char *
         comment; /* or the value of a setting, or a policy. A comment's name is the id of a column, "i" and that of an index, or empty */
 };

@@ -43,6 +43,7 @@ enum section {
     SECTION_REWRITE = 13,
     SECTION_CONVERSIONS = 14,
     SECTION_CHANGES = 15, /* empty */
+    SECTION_REPLICATION = 16,
     SECTION_CACHE_LEASE = 18
 };
 
@@ -428,6 +429,8 @@ static void encode_sections(struct buf *out, const struct table *t)
     }
     if (t->changes)
         put_section(out, SECTION_CHANGES, &content);
+    if (table_replication_encode(&content, t))
+        put_section(out, SECTION_REPLICATION, &content);
     encode_index_sections(out, t);
     encode_conversions(out, t);
     buf_fini(&content);
@@ -817,6 +820,8 @@ static void decode_sections(struct rd *r, struct arena *mem, struct table *t)
             t->cache_lease_ns = (int64_t)rd_varint(&content);
         else if (tag == SECTION_CHANGES)
             t->changes = true;
+        else if (tag == SECTION_REPLICATION)
+            table_replication_decode(&content, t);
         else
             r->bad = true;
         r->bad |= content.bad || rd_left(&content) > 0;

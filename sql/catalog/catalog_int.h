@@ -55,4 +55,11 @@ bool table_decode(struct rd *r, uint8_t format, const struct object *o, struct a
 void column_encode(struct buf *out, const struct column *c);
 void column_decode(struct rd *r, struct arena *mem, struct column *out);
 
+/* publication.c */
+void publication_encode(struct buf *out, const struct publication *p);
+bool publication_decode(struct rd *r, struct arena *mem, struct object *io);
+/* Returns false, and writes nothing, if the table needs no section for replication. */
+bool table_replication_encode(struct buf *out, const struct table *t);
+void table_replication_decode(struct rd *r, struct table *io);
+
 #endif

@@ -93,6 +93,14 @@ int64_t place_own_history_ns(const struct catalog *c, const struct table *t)
                               : place_history_ns(place_own(c, &(struct place){.table = t}));
 }
 
+int64_t place_table_history_ns(const struct catalog *c, const struct table *t, int64_t of_nodes)
+{
+    int64_t ns = place_own_history_ns(c, place_root(c, t));
+
+    ns = ns != 0 ? ns : place_history_ns(place_own(c, &(struct place){.table = NULL}));
+    return ns != 0 ? ns : of_nodes;
+}
+
 const struct table *place_root(const struct catalog *c, const struct table *t)
 {
     return t->n_levels == 0 ? t : catalog_table_by_id(c, t->levels[0].table);

@@ -42,6 +42,8 @@ bool place_same(const struct place *a, const struct place *b);
 int64_t place_history_ns(const char *policy);
 /* The table's own, by its option or else by its policy; 0: it has none. */
 int64_t place_own_history_ns(const struct catalog *c, const struct table *t);
+/* Returns the history that is in force for the table; `of_nodes` if nothing sets one. */
+int64_t place_table_history_ns(const struct catalog *c, const struct table *t, int64_t of_nodes);
 
 /* The error of a job's step that is refused (st) is stored in the catalog, and logged: if the table has a residency, takes out of it what could be values of rows. Its SQLSTATE stays. */
 void place_hide_values(const struct catalog *c, uint32_t table_id, enum status st, struct err *err);

@@ -40,6 +40,7 @@ unsigned rights_of_kind(enum object_kind kind)
     case OBJECT_COMMENT:
     case OBJECT_PLACEMENT:
     case OBJECT_PLACED_ROWS:
+    case OBJECT_PUBLICATION:
     case OBJECT_SETTING:
     case OBJECT_ENUM:
     case OBJECT_DOMAIN:

@@ -10,7 +10,7 @@ enum { RENEW_S = 60 };
 
 static const char protection_owner[] = "standby";
 
-struct publication {
+struct publishing {
     struct coordinator *c;
     const char *warning;
     struct txn *txn;
@@ -20,7 +20,7 @@ struct publication {
 
 /* The protection keeps the read timestamp that is in force until this commit. So transactions that
  * began under it can finish, and the new one is kept too. */
-static enum status protect_reads(struct publication *p, struct err *err)
+static enum status protect_reads(struct publishing *p, struct err *err)
 {
     const struct cluster_restore_options *o = &p->c->r->o;
     tstamp now = txn_id_of(p->txn).start;
@@ -36,7 +36,7 @@ out:
     return st;
 }
 
-static enum status seal(struct publication *p, enum cluster_mode_kind kind, struct err *err)
+static enum status seal(struct publishing *p, enum cluster_mode_kind kind, struct err *err)
 {
     const struct cluster_restore_options *o = &p->c->r->o;
     enum status st;
@@ -50,7 +50,7 @@ out:
 }
 
 /* A sequence that has fewer values left stops at its bound. */
-static enum status skip_sequences(struct publication *p, struct err *err)
+static enum status skip_sequences(struct publishing *p, struct err *err)
 {
     struct txn_schema_lease lease;
     struct catalog *c = NULL;
@@ -78,13 +78,13 @@ out:
 
 static enum status import_job(void *arg, struct bytes key, struct bytes value, struct err *err)
 {
-    struct publication *p = arg;
+    struct publishing *p = arg;
     enum status st = job_import(p->c->r->o.jobs, p->txn, value, err);
 
     return st == ST_OK ? txn_delete(p->txn, key, err) : st;
 }
 
-static enum status open_for_writes(struct publication *p, struct err *err)
+static enum status open_for_writes(struct publishing *p, struct err *err)
 {
     enum status st;
 
@@ -99,7 +99,7 @@ out:
 }
 
 /* R6 */
-static enum status drop_dead_spans(struct publication *p, struct err *err)
+static enum status drop_dead_spans(struct publishing *p, struct err *err)
 {
     struct span_list spans = {0};
     enum status st;
@@ -113,7 +113,7 @@ out:
     return st;
 }
 
-static enum status lock_state(struct publication *p, struct txn *t, struct err *err)
+static enum status lock_state(struct publishing *p, struct txn *t, struct err *err)
 {
     p->txn = t;
     txn_frees_room(t);
@@ -122,7 +122,7 @@ static enum status lock_state(struct publication *p, struct txn *t, struct err *
 
 static enum status complete_round(void *arg, struct txn *t, struct err *err)
 {
-    struct publication *p = arg;
+    struct publishing *p = arg;
     struct restore_state *state = &p->state;
     enum status st;
 
@@ -147,7 +147,7 @@ out:
 
 static enum status renew(void *arg, struct txn *t, struct err *err)
 {
-    struct publication *p = arg;
+    struct publishing *p = arg;
     enum status st;
 
     TRY(lock_state(p, t, err));
@@ -160,7 +160,7 @@ out:
 
 static enum status promote(void *arg, struct txn *t, struct err *err)
 {
-    struct publication *p = arg;
+    struct publishing *p = arg;
     enum status st;
 
     TRY(lock_state(p, t, err));
@@ -173,7 +173,7 @@ out:
     return st;
 }
 
-static enum status publish(struct publication p,
+static enum status publish(struct publishing p,
                            enum status (*body)(void *arg, struct txn *t, struct err *err),
                            struct err *err)
 {
@@ -190,7 +190,7 @@ out:
 
 enum status publish_round(struct coordinator *c, struct err *err)
 {
-    return publish((struct publication){.c = c}, complete_round, err);
+    return publish((struct publishing){.c = c}, complete_round, err);
 }
 
 enum status publish_renew(struct coordinator *c, struct err *err)
@@ -198,10 +198,10 @@ enum status publish_renew(struct coordinator *c, struct err *err)
     if (c->view.state.applied == 0 ||
         (c->renewed_mono != 0 && mono_now() - c->renewed_mono < RENEW_S * (int64_t)NS_PER_S))
         return ST_OK;
-    return publish((struct publication){.c = c}, renew, err);
+    return publish((struct publishing){.c = c}, renew, err);
 }
 
 enum status publish_promotion(struct coordinator *c, const char *warning, struct err *err)
 {
-    return publish((struct publication){.c = c, .warning = warning}, promote, err);
+    return publish((struct publishing){.c = c, .warning = warning}, promote, err);
 }

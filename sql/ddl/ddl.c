@@ -8,6 +8,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/placement.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/ddl/ddl_replication.h"
 
 enum { CHANGE_TRIES = 50, RETRY_NS = 2 * NS_PER_MS };
 
@@ -292,9 +293,12 @@ enum status ddl_put_object(struct change *c, const struct object *o, struct err 
 {
     uint32_t database = c->env->database;
     struct object own = *o;
+    enum status st = check_scope(c, o->id, o->name, err);
 
-    if (check_scope(c, o->id, o->name, err) != ST_OK)
-        return ST_REJECT;
+    if (st == ST_OK)
+        st = ddl_require_types(c, o, err);
+    if (st != ST_OK)
+        return st;
     if (database == 0 || database == CATALOG_THE_DATABASE)
         return catalog_put_object(c->txn, o, err);
     if (o->kind == OBJECT_SCHEMA)
@@ -378,6 +382,8 @@ enum status put_table(struct change *c, struct table *t, struct err *err)
 
     TRY(check_scope(c, t->id, t->name, err));
     TRY(ddl_follow_ttl(c, was, t, err));
+    TRY(ddl_require_types(c, &(struct object){.table = t}, err));
+    ddl_follow_publications(c, was, t);
     TRY(ddl_follow_changes(c, was, t, err));
     c->changed = true;
     if (was != NULL && t->rewrite.column != 0 && !keeps_shape(was, t))
@@ -515,6 +521,7 @@ static enum status truncate(struct change *c, const struct table *t, struct err 
     for (size_t k = 0; k < t->n_indexes; k++)
         TRY(ddl_forget(c, t, t->indexes[k].id, err));
     c->truncates = true;
+    copy->n_truncations += t->changes;
     TRY(ddl_take_index_ids(c, copy, copy->n_indexes, &id, err));
     for (size_t k = 0; k < copy->n_indexes; k++)
         indexes[k].id = id++;
@@ -632,6 +639,8 @@ const char *ddl_tag(const struct stmt *stmt)
         return database_tags[stmt->database->act];
     case STMT_PLACEMENT:
         return placed_tags[stmt->placement->of.kind];
+    case STMT_PUBLICATION:
+        return ddl_publication_tag(stmt->publication);
     case STMT_GRANT:
         return stmt->grant->defaults ? "ALTER DEFAULT PRIVILEGES" : grant_tags[stmt->grant->act];
     case STMT_ROLE:
@@ -706,6 +715,8 @@ static enum status run(const struct ddl_env *env, const struct stmt *stmt, tstam
         return ddl_change(env, ddl_alter_sequence, stmt->sequence, NULL, out_ts, err);
     if (stmt->kind == STMT_PLACEMENT)
         return ddl_set_placement(env, stmt->placement, out_ts, err);
+    if (stmt->kind == STMT_PUBLICATION)
+        return ddl_change(env, ddl_publication, stmt->publication, NULL, out_ts, err);
     if (stmt->kind == STMT_TRUNCATE)
         return ddl_change(env, change_truncate, stmt->truncate, NULL, out_ts, err);
     if (stmt->kind == STMT_ALTER_TABLE)

@@ -4,6 +4,7 @@
  */
 #include "sql/ddl/ddl_alter.h"
 #include "base/check.h"
+#include "sql/ddl/ddl_replication.h"
 #include "sql/parse/parse.h"
 
 static enum status at(struct err *err, int pos)
@@ -304,6 +305,8 @@ static enum status set_options(struct alter *a, const struct alter_action *x, st
 {
     enum status st = check_stored(a->b.t, x, err);
 
+    if (st == ST_OK && x->sets_replica_identity)
+        return ddl_set_replica_identity(a->b.c, a->b.t, x, err);
     if (only_sets_history(a, x))
         txn_frees_room(a->b.c->txn);
     if (st == ST_OK)

@@ -63,17 +63,27 @@ out:
     return st;
 }
 
-enum status ddl_claim_table(struct change *c, const struct table *t, struct err *err)
+static enum status claim_row(struct change *c, catalog_row row, struct err *err)
 {
     struct uses one = {.lists = true};
     enum status st;
 
     if (c->claims == NULL)
         return ST_OK;
-    uses_add(&one, t->id);
+    uses_add(&one, row);
     st = claim(c, &one, err);
     uses_fini(&one);
     return st;
+}
+
+enum status ddl_claim_table(struct change *c, const struct table *t, struct err *err)
+{
+    return claim_row(c, t->id, err);
+}
+
+enum status ddl_claim_name(struct change *c, uint32_t schema, const char *name, struct err *err)
+{
+    return claim_row(c, row_of_name(schema, name), err);
 }
 
 enum status ddl_claim_all(struct change *c, struct err *err)

@@ -2,6 +2,7 @@
 #include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/ddl/ddl_replication.h"
 
 static enum status check_creator(const struct change *c, struct err *err)
 {
@@ -144,6 +145,7 @@ static enum status drop_it(struct change *c, const struct database_stmt *s, stru
     TRY(empty(c, id, err));
     TRY(ddl_forget_settings(c, o, err));
     TRY(forget_defaults(c, id, err));
+    TRY(ddl_drop_publications(c, id, err));
     TRY(catalog_delete(c->txn, id, err));
 out:
     return st;

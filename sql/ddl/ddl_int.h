@@ -38,13 +38,16 @@ struct change {
     struct new_sequence *sequences; /* that it has made */
     struct altered_sequence *altered_sequences;
     const struct changed_role *roles; /* that it has written so far */
-    uint64_t n_row_ids;               /* where no block counts them */
-    struct watch *watch;              /* of its catalogs */
-    struct claims *claims;            /* NULL: it is about temporary objects */
-    struct catalog_writes earlier;    /* what the transaction had written before this run */
-    bool outdated;                    /* it has to run again, by a newer catalog */
-    struct buf notices;               /* told once the run counts */
-    bool authorized;                  /* a privilege check has allowed it (ddl_rights.c) */
+    /* The database's publications as it leaves them; NULL: as in the catalog. */
+    const struct object **publications;
+    size_t n_publications;
+    uint64_t n_row_ids;            /* where no block counts them */
+    struct watch *watch;           /* of its catalogs */
+    struct claims *claims;         /* NULL: it is about temporary objects */
+    struct catalog_writes earlier; /* what the transaction had written before this run */
+    bool outdated;                 /* it has to run again, by a newer catalog */
+    struct buf notices;            /* told once the run counts */
+    bool authorized;               /* a privilege check has allowed it (ddl_rights.c) */
     bool changed;
     bool truncates; /* no row is written under the ids that it takes */
     uint64_t job;   /* that does the rest; 0: nothing is left to be done */
@@ -55,6 +58,9 @@ void claims_init(struct claims *k);
 void claims_fini(struct claims *k);
 /* Before the rows of a table are read, which takes long, and means nothing if somebody else changes the table. */
 enum status ddl_claim_table(struct change *c, const struct table *t, struct err *err) MRD_CHECKED;
+/* Locks a name exclusively, against changes that have looked it up. */
+enum status ddl_claim_name(struct change *c, uint32_t schema, const char *name,
+                           struct err *err) MRD_CHECKED;
 /* After the run; also before it writes many rows, which it would have to write again. */
 enum status ddl_claim_all(struct change *c, struct err *err) MRD_CHECKED;
 

@@ -167,6 +167,7 @@ static enum status copy_index(struct building *b, const struct table *from, cons
     to = primary ? &b->indexes[0] : &b->indexes[b->t->n_indexes];
     *to = *ix;
     to->state = INDEX_PUBLIC;
+    to->replica_identity = false;
     to->primary = primary;
     to->declared_primary = ix->declared_primary && !primary;
     to->parts = parts;

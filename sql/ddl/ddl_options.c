@@ -3,11 +3,12 @@
 #include "placement/upgrade/cluster_rows.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/placement.h"
+#include "sql/catalog/publication.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/types/interval.h"
 #include "txn/cache/cache_gateway.h"
 
-enum { HISTORY_MIN_S = 1, TTL_MAX_DAYS = 36500, CHANGES_HISTORY_S = 24 * 3600 };
+enum { HISTORY_MIN_S = 1, TTL_MAX_DAYS = 36500 };
 
 static enum status bad_value(const struct table_option *o, struct err *err)
 {
@@ -235,7 +236,7 @@ static enum status set_changes(struct change *c, struct table *t, const struct t
     struct txn_patience how = ddl_patience(c->env);
     enum status st = ST_OK;
 
-    t->changes = false;
+    t->changes = t->changes_implied = false;
     if (!resets)
         TRY(truth_of(o, c->mem, &t->changes, err));
     if (t->changes && catalog_is_temp(t->id))

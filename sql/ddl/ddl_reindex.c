@@ -77,6 +77,7 @@ static enum status add_twin(struct change *c, uint32_t table_id, uint32_t index_
     twin->name = free_index_name(c, t, old->name, NULL, "ccnew");
     twin->state = INDEX_WRITE_ONLY;
     twin->declared_primary = false;
+    twin->replica_identity = false;
     TRY(ddl_cut_new(c, t, copy, err));
     if (c->env->txn != NULL)
         TRY(ddl_fill_now(c, copy, twin, &filled, err));

@@ -378,9 +378,10 @@ enum status ddl_check_rights(struct change *c, const struct stmt *t, struct err 
         return authorize_grant(c, t->grant, err);
     case STMT_TRUNCATE: /* each table is checked as it is emptied: CASCADE adds more */
         return authorize_if(c, check_each_usage(c, &t->truncate->tables, err));
-    case STMT_FUNCTION: /* ddl_function.c checks, once it has resolved the overload */
-    case STMT_ROLE:     /* ddl_role.c, by role attributes and admin options */
-    case STMT_DATABASE: /* ddl_database.c, by CREATEDB and ownership */
+    case STMT_FUNCTION:    /* ddl_function.c checks, once it has resolved the overload */
+    case STMT_ROLE:        /* ddl_role.c, by role attributes and admin options */
+    case STMT_DATABASE:    /* ddl_database.c, by CREATEDB and ownership */
+    case STMT_PUBLICATION: /* ddl_publication.c */
         return authorize_if(c, ST_OK);
     case STMT_SELECT: /* not schema changes: see sql/session/session_authorize.c */
     case STMT_INSERT:

@@ -321,6 +321,7 @@ void dump_database_contents(const struct dump_options *o)
             d.states[i] = DUMP_WAITING;
     }
     print_selected(&d);
+    dump_publications(&d);
     for (size_t i = 0; i < c->n_objects; i++) { /* last, or they would apply to the above */
         if (c->objects[i].kind == OBJECT_DEFAULTS)
             dump_default_privileges(&d, &c->objects[i]);

@@ -17,7 +17,7 @@ enum dump_part {
     DUMP_DEFINITION,  /* everything that is not listed below */
     DUMP_FOREIGN_KEY, /* adds `constraint` to `table`, or comments on it */
     DUMP_EXPIRY,      /* sets a table's ttl */
-    DUMP_DATABASE     /* the database's own privileges and settings */
+    DUMP_DATABASE     /* the database's own privileges, settings and publications */
 };
 
 struct dump_statement {

@@ -64,6 +64,9 @@ void dump_complete_object(const struct dumper *d, const struct object *o);
 /* Appends the options that differ from those of a new sequence of type `implied`. */
 void dump_sequence_options(struct buf *out, const struct sequence *s, enum sql_type implied);
 
+/* dump_publication.c */
+void dump_publications(const struct dumper *d);
+
 /* dump_privileges.c */
 const char *dump_role(const struct dumper *d, uint32_t id);
 void dump_owner(const struct dumper *d, const struct object *o);

@@ -3,6 +3,7 @@
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/placement.h"
+#include "sql/catalog/publication.h"
 #include "sql/dump/dump_int.h"
 #include "sql/parse/deparse.h"
 #include "sql/types/interval.h"
@@ -169,12 +170,12 @@ static void put_options(const struct dumper *d, struct buf *out, const struct ta
     const char *options[5];
     size_t n = 0;
 
-    if (t->history_ns != 0)
+    if (table_declares_history(t))
         options[n++] = arena_printf(d->mem, "history = %s", duration(d, t->history_ns / 1000));
     if (t->cache_lease_ns != 0)
         options[n++] =
             arena_printf(d->mem, "cache_lease = %s", duration(d, t->cache_lease_ns / 1000));
-    if (t->changes)
+    if (t->changes && !t->changes_implied)
         options[n++] = "changes = on";
     if (inherited != NULL)
         options[n++] = arena_printf(d->mem, OPTION_INHERITED_PLACEMENT " = %s",
@@ -300,6 +301,19 @@ static void put_placement(const struct dumper *d, const struct object *o)
                   place_rows_text(t, &rows->values[i], d->o->env, d->mem));
 }
 
+static void put_replica_identity(const struct dumper *d, const struct object *o)
+{
+    const struct table *t = o->table;
+    const struct index *ix = table_identity_index(t);
+
+    if (t->replica_identity == REPLICA_INDEX && ix != NULL)
+        dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s REPLICA IDENTITY USING INDEX %s",
+                  dump_name(d, o), dump_ident(ix->name, d->mem));
+    else if (t->replica_identity != REPLICA_DEFAULT)
+        dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s REPLICA IDENTITY %s", dump_name(d, o),
+                  t->replica_identity == REPLICA_FULL ? "FULL" : "NOTHING");
+}
+
 void dump_complete_table(const struct dumper *d, const struct object *o)
 {
     const struct table *t = o->table;
@@ -320,6 +334,7 @@ void dump_complete_table(const struct dumper *d, const struct object *o)
             put_constraint_comment(d, o, k->id, k->name, (struct dump_statement){0});
     }
     put_indexes(d, o);
+    put_replica_identity(d, o);
     if (!d->o->omit_placement)
         put_placement(d, o);
 }

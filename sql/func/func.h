@@ -35,6 +35,8 @@ struct func_cache_call; /* func_cache.h */
 struct func_stream;     /* func_stream.h */
 struct routine;         /* sql/bind/routine.h */
 
+struct func_replication; /* func_replication.h */
+
 enum interval_style { INTERVAL_POSTGRES, INTERVAL_VERBOSE, INTERVAL_STANDARD, INTERVAL_ISO };
 
 /* How values are written. Zeroed: as they are by default. */
@@ -73,6 +75,7 @@ struct func_lock {
     int64_t key;
     bool pair; /* of two integers: another lock than that of the one number */
     bool shared;
+    bool of_slot; /* the lock of a replication slot, which applications cannot take */
 };
 struct func_locks {
     /* for_txn: until the transaction ends, else until it is released as often as taken. *out_got is false only if `wait` is. */
@@ -243,6 +246,7 @@ struct func_catalog {
     /* The rows of meridian.streams. */
     void (*each_stream)(void *arg, void (*fn)(void *fn_arg, const struct func_stream *s),
                         void *fn_arg);
+    const struct func_replication *replication; /* its calls take `arg` too */
     void *arg;
 };
 

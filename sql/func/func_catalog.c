@@ -431,7 +431,6 @@ static const struct func table[] = {
     ASK("pg_collation_is_visible", BOOL, always),
     ASK("pg_conversion_is_visible", BOOL, always),
     ASK("pg_statistics_obj_is_visible", BOOL, always),
-    F("pg_relation_is_publishable", BOOL, always, TYPE_REGCLASS),
     ASK("pg_get_userbyid", NAME, user_by_id),
     F("pg_get_expr", TEXT, get_expr, TYPE_TEXT, TYPE_OID),
     F("pg_get_expr", TEXT, get_expr, TYPE_TEXT, TYPE_OID, TYPE_BOOL),

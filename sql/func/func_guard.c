@@ -24,9 +24,9 @@ struct call {
 static bool uses_session(const struct func *f)
 {
     static const struct func_table *const tables[] = {
-        &func_session_table, &func_sequence_table, &func_lock_table,    &func_catalog_table,
-        &func_rights_table,  &func_system_table,   &func_control_table, &func_address_table,
-        &func_changes_table, &func_notify_table};
+        &func_session_table, &func_sequence_table, &func_lock_table,       &func_catalog_table,
+        &func_rights_table,  &func_system_table,   &func_control_table,    &func_address_table,
+        &func_changes_table, &func_notify_table,   &func_replication_table};
 
     if (f->volatility == FUNC_VOLATILE) /* variants of nextval() are in no table */
         return true;

@@ -67,6 +67,10 @@ extern const struct func_table func_predicate_table;   /* func_predicate.c */
 extern const struct func_table func_to_number_table;   /* func_to_number.c */
 extern const struct func_table func_window_table;      /* func_window.c */
 
+extern const struct func_table func_lsn_table; /* func_lsn.c */
+extern const struct func_table oper_lsn_table;
+extern const struct func_table func_replication_table; /* func_replication.c */
+
 /* The signature that every function has; unused ones are marked where they are not looked at. */
 #define FUNC_ARGS                                                                      \
     const struct func_env *env, const struct datum *args, size_t n, struct arena *mem, \

@@ -6,7 +6,6 @@
 #include "sql/func/func_rows.h"
 #include "sql/types/array.h"
 #include "sql/types/cast.h"
-#include "sql/types/numeric.h"
 #include "sql/types/type_ops.h"
 
 #define ANSWER(fname, value)            \
@@ -167,47 +166,6 @@ static enum status collation_for(FUNC_ARGS)
     return ST_OK;
 }
 
-/* Monitoring agents compute with WAL positions. They are text here, as in "16/B374D848". */
-static enum status read_lsn(struct bytes text, uint64_t *out, struct err *err)
-{
-    static const char hex[] = "0123456789abcdefABCDEF";
-    char lsn[sizeof "FFFFFFFF/FFFFFFFF"] = "";
-    size_t high, low;
-
-    if (text.len > 0 && text.len < sizeof lsn)
-        memcpy(lsn, text.ptr, text.len);
-    high = strspn(lsn, hex);
-    low = lsn[high] == '/' ? strspn(lsn + high + 1, hex) : 0;
-    if (high < 1 || high > 8 || low < 1 || low > 8 || high + 1 + low != text.len)
-        return err_set(err, ST_REJECT, SQLSTATE_INVALID_TEXT_REPRESENTATION,
-                       "invalid input syntax for type pg_lsn: \"%.*s\"", (int)text.len,
-                       (const char *)text.ptr);
-    *out = strtoull(lsn, NULL, 16) << 32 | strtoull(lsn + high + 1, NULL, 16);
-    return ST_OK;
-}
-
-static enum status to_lsn(FUNC_ARGS)
-{
-    uint64_t lsn;
-
-    FUNC_UNUSED;
-    *out = args[0];
-    return read_lsn(args[0].s, &lsn, err);
-}
-
-static enum status lsn_diff(FUNC_ARGS)
-{
-    uint64_t a = 0, b = 0;
-    enum status st;
-
-    FUNC_UNUSED;
-    TRY(read_lsn(args[0].s, &a, err));
-    TRY(read_lsn(args[1].s, &b, err));
-    *out = (struct datum){.type = TYPE_NUMERIC, .n = numeric_from_int128((__int128)a - b, mem)};
-out:
-    return st;
-}
-
 #define F0(fname, r, fn)                                                  \
     {                                                                     \
         .name = fname, .result = r, .volatility = FUNC_STABLE, .call = fn \
@@ -256,13 +214,6 @@ static const struct func table[] = {
      .sees_unknown = true,
      .volatility = FUNC_STABLE,
      .call = collation_for},
-    F0("pg_current_wal_lsn", TYPE_TEXT, no_text), /* each tablet has a log of its own */
-    F1("pg_lsn", TYPE_TEXT, to_lsn, TYPE_TEXT),
-    {.name = "pg_wal_lsn_diff",
-     .n_args = 2,
-     .args = {TYPE_TEXT, TYPE_TEXT},
-     .result = TYPE_NUMERIC,
-     .call = lsn_diff},
     F0("pg_jit_available", TYPE_BOOL, no),
     F0("pg_trigger_depth", TYPE_INT4, zero),
     F0("pg_notification_queue_usage", TYPE_FLOAT8, zero_share),

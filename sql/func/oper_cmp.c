@@ -76,6 +76,7 @@ static const struct func table[] = {
     SAME(TYPE_CHAR),
     SAME(TYPE_INT2VECTOR),
     SAME(TYPE_OIDVECTOR),
+    SAME(TYPE_LSN),
     /* A real is compared with a number of another type in double precision. */
     ALL_SIGNS(TYPE_FLOAT4, TYPE_FLOAT8),
     ALL_SIGNS(TYPE_FLOAT8, TYPE_FLOAT4),

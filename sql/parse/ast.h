@@ -1002,6 +1002,9 @@ enum alter_kind {
     ALTER_RENAME_CONSTRAINT
 };
 
+/* Which columns of an old row logical replication sends. The numbers are stored. */
+enum replica_identity { REPLICA_DEFAULT, REPLICA_NOTHING, REPLICA_FULL, REPLICA_INDEX };
+
 /* ALTER TABLE t action, ... */
 struct alter_action {
     enum alter_kind kind;
@@ -1014,6 +1017,8 @@ struct alter_action {
     struct sequence_options identity;   /* ADD GENERATED AS IDENTITY, SET ... */
     struct table_options options;       /* SET (...), RESET (...) */
     bool resets;
+    bool sets_replica_identity; /* REPLICA IDENTITY; its index is new_name */
+    enum replica_identity replica_identity;
     bool if_exists; /* ADD COLUMN: IF NOT EXISTS */
     bool cascade;
     int pos;
@@ -1302,6 +1307,7 @@ enum stmt_kind {
     STMT_BACKUP, /* also RESTORE and the other statements of ast_backup.h */
     STMT_SPLIT,
     STMT_PLACEMENT,
+    STMT_PUBLICATION, /* see ast_publication.h */
     STMT_TXN,
     STMT_SET, /* also RESET */
     STMT_SHOW,
@@ -1351,6 +1357,7 @@ struct stmt {
         struct placement_stmt *placement;
         struct job_stmt *job;
         struct backup_stmt *backup;
+        struct publication_stmt *publication;
         struct txn_stmt *txn;
         struct set_stmt *set;
         struct show_stmt *show;

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "lemon/parse.h"
-#include "sql/limits.h"
 #include "sql/parse/ast_backup.h"
 #include "sql/parse/words.h"
 
@@ -61,41 +60,6 @@ bool backup_stmt_begins(struct parser *p, const struct token *first, struct lexe
     return accept_opening(&w) != NULL;
 }
 
-/* Names */
-
-/* True for an identifier and for any keyword. */
-static bool is_name(const struct words *w, const struct token *t)
-{
-    uint8_t c;
-
-    if (t->kind == 0 || t->kind == TK_SCONST)
-        return false;
-    c = w->p->text.ptr[t->begin];
-    return t->kind == TK_ID || ((c | 0x20) >= 'a' && (c | 0x20) <= 'z');
-}
-
-static struct ident take_name(struct words *w)
-{
-    const struct token *t = words_next(w);
-
-    if (!is_name(w, t)) {
-        words_refuse(w);
-        return (struct ident){"", t->pos};
-    }
-    w->at++;
-    return ident_of(*t);
-}
-
-static struct qual_name take_qualified_name(struct words *w)
-{
-    struct ident_list parts = {0};
-
-    do
-        parts = ident_add(w->p, parts, take_name(w));
-    while (words_accept(w, "."));
-    return qual_of(w->p, parts);
-}
-
 /* Clauses */
 
 /* The expression ends at the next AS or WITH outside parentheses. */
@@ -135,27 +99,13 @@ static void take_as_of(struct words *w, struct backup_stmt *s)
     s->as_of = p->expr_result;
 }
 
-static const char *take_option_value(struct words *w)
-{
-    bool negative = words_accept(w, "-");
-    const struct token *t = words_next(w);
-    bool number = t->kind == TK_ICONST || t->kind == TK_FCONST;
-
-    if (!number && (negative || (t->kind != TK_SCONST && !is_name(w, t)))) {
-        words_refuse(w);
-        return "";
-    }
-    w->at++;
-    return negative ? arena_printf(w->p->mem, "-%s", t->str) : t->str;
-}
-
 static void take_option(struct words *w, struct backup_stmt *s)
 {
-    struct ident name = take_name(w);
+    struct ident name = words_name(w);
     struct backup_option option = {.name = name.name, .pos = name.pos};
 
     if (words_accept(w, "="))
-        option.value = take_option_value(w);
+        option.value = words_option_value(w);
     for (size_t i = 0; i < s->n_options; i++) {
         if (strcmp(s->options[i].name, option.name) == 0)
             parser_fail(w->p, SQLSTATE_SYNTAX_ERROR, option.pos,
@@ -179,7 +129,7 @@ static void take_options(struct words *w, struct backup_stmt *s)
 static void take_destination(struct words *w, const char *preposition, struct backup_stmt *s)
 {
     words_expect(w, preposition);
-    s->destination = take_name(w);
+    s->destination = words_name(w);
 }
 
 /* Statements */
@@ -198,11 +148,11 @@ static void take_schedule(struct words *w, struct backup_stmt *s)
 static void take_restore_objects(struct words *w, struct backup_stmt *s)
 {
     if (s->verb == BACKUP_STMT_RESTORE_DATABASE) {
-        s->database = take_name(w);
+        s->database = words_name(w);
     } else {
         words_expect(w, "table");
         do
-            s->tables = qual_add(w->p, s->tables, take_qualified_name(w));
+            s->tables = qual_add(w->p, s->tables, words_qualified_name(w));
         while (w->p->st == ST_OK && words_accept(w, ","));
     }
     s->from_history = words_are(w, "from", "history");
@@ -213,7 +163,7 @@ static void take_restore_objects(struct words *w, struct backup_stmt *s)
     take_as_of(w, s);
     if (!words_accept(w, "as"))
         return;
-    s->new_name = take_qualified_name(w);
+    s->new_name = words_qualified_name(w);
     if (s->tables.n > 1)
         parser_fail(w->p, SQLSTATE_SYNTAX_ERROR, s->new_name.pos,
                     "RESTORE ... AS takes a single table");
@@ -268,20 +218,9 @@ enum status backup_stmt_read(struct parser *p, struct lexer *lx, struct token fi
 {
     struct backup_stmt *s = arena_zalloc(p->mem, sizeof *s);
     struct words w = {.p = p};
-    struct token t = first;
-    int nesting = 0;
-    enum status st = ST_OK;
+    enum status st;
 
-    while (t.kind != 0 && t.kind != LEX_SEMICOLON) {
-        w.list = token_add(p, w.list, t);
-        *out_last = t;
-        parser_check_nesting(p, &t, &nesting);
-        TRY(p->st);
-        TRY(limit_memory(p->mem, p->err));
-        TRY(lex_next(lx, &t, p->err));
-    }
-    *out_more = t.kind == LEX_SEMICOLON;
-    w.end = (struct token){.str = "", .pos = t.pos};
+    TRY(words_read(&w, lx, first, out_last, out_more));
     s->verb = accept_opening(&w)->verb;
     take_clauses(&w, s);
     p->result = stmt_new(p, STMT_BACKUP, s);

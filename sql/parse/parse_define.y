@@ -503,17 +503,21 @@ alter_action(A) ::= ID(W) ON colid(N). {
 }
 alter_action(A) ::= ID(W) IDENTITY replica_identity(N). {
     A = alter_storage(p, W, (const char *const[]){"replica", NULL}, W.pos);
-    A->new_name = N.str;
+    A->sets_replica_identity = true;
+    A->replica_identity = N.kind;
+    A->new_name = N.index;
 }
 storage_value ::= ICONST.
 storage_value ::= MINUS ICONST.
 storage_value ::= ID.
 storage_value ::= DEFAULT.
-%type replica_identity {struct token}
-replica_identity(A) ::= FULL. { A = (struct token){0}; }
-replica_identity(A) ::= DEFAULT. { A = (struct token){0}; }
-replica_identity(A) ::= NOTHING. { A = (struct token){0}; }
-replica_identity(A) ::= USING INDEX colid(N). { A = (struct token){.str = N.name}; }
+%type replica_identity {struct replica_clause}
+replica_identity(A) ::= FULL. { A = (struct replica_clause){REPLICA_FULL, NULL}; }
+replica_identity(A) ::= DEFAULT. { A = (struct replica_clause){REPLICA_DEFAULT, NULL}; }
+replica_identity(A) ::= NOTHING. { A = (struct replica_clause){REPLICA_NOTHING, NULL}; }
+replica_identity(A) ::= USING INDEX colid(N). {
+    A = (struct replica_clause){REPLICA_INDEX, N.name};
+}
 opt_set_data ::= .
 opt_set_data ::= SET DATA.
 %type identity_settings {struct sequence_options}

@@ -86,6 +86,16 @@ struct stmt *role_stmt_new(struct parser *p, enum role_act act, struct token wha
 bool backup_stmt_begins(struct parser *p, const struct token *first, struct lexer lx);
 enum status backup_stmt_read(struct parser *p, struct lexer *lx, struct token first,
                              struct token *out_last, bool *out_more) MRD_CHECKED;
+/* parse_publication.c: likewise, the statements of ast_publication.h. */
+bool publication_stmt_begins(const struct token *first, struct lexer lx);
+enum status publication_stmt_read(struct parser *p, struct lexer *lx, struct token first,
+                                  struct token *out_last, bool *out_more) MRD_CHECKED;
+/* Returns the timestamp of SET TRANSACTION SNAPSHOT 'name', as AS OF SYSTEM TIME takes it. */
+struct expr *snapshot_time(struct parser *p, struct token word, struct token name);
+struct replica_clause {
+    enum replica_identity kind;
+    const char *index;
+};
 /* parse_function.c: statements about functions, which the grammar never sees. `first` has been read; lx stands behind it. */
 bool function_stmt_begins(struct parser *p, const struct token *first, struct lexer lx);
 /* Up to a semicolon (*out_more) or the end, into p->result. */

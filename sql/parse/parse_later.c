@@ -12,10 +12,10 @@ enum { WORDS_MAX = 2, WORDS_SIZE = WORDS_MAX * (IDENT_MAX + 1) };
 
 /* What CREATE, ALTER and DROP may be followed by. */
 static const char *const things[] = {
-    "access", "aggregate",  "cast",        "collation", "conversion", "database",   "default",
-    "domain", "event",      "extension",   "foreign",   "language",   "large",      "operator",
-    "policy", "procedure",  "publication", "rule",      "server",     "statistics", "subscription",
-    "system", "tablespace", "text",        "transform", "trigger",    "type",
+    "access",     "aggregate", "cast",      "collation", "conversion", "database",     "default",
+    "domain",     "event",     "extension", "foreign",   "language",   "large",        "operator",
+    "policy",     "procedure", "rule",      "server",    "statistics", "subscription", "system",
+    "tablespace", "text",      "transform", "trigger",   "type",
 };
 
 /* Other statements, by their first words. */
@@ -47,7 +47,6 @@ static const struct {
     {"insert into", "["},
     {"rollback", "prepared"},
     {"select", "tablesample"},
-    {"set transaction", "snapshot"},
     {"set xml", "option"},
     {"with", "cycle"},
     {"with", "search"},

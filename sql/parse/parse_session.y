@@ -74,6 +74,10 @@ set(A) ::= SET TRANSACTION modes(M). {
     A = set_new(p, SET_TRANSACTION, "transaction", (struct expr_list){NULL, 0});
     A->set->modes = M;
 }
+set(A) ::= SET TRANSACTION ID(W) SCONST(N). {
+    A = set_new(p, SET_TRANSACTION, "transaction", (struct expr_list){NULL, 0});
+    A->set->modes.as_of = snapshot_time(p, W, N);
+}
 set(A) ::= SET CONSTRAINTS constraint_names(L) DEFERRED. {
     A = set_new(p, SET_CONSTRAINTS_DEFERRED, "constraints", (struct expr_list){NULL, 0});
     A->set->constraints = L;

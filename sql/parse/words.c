@@ -4,6 +4,7 @@
 #include <strings.h>
 
 #include "lemon/parse.h"
+#include "sql/limits.h"
 
 struct token_list token_add(struct parser *p, struct token_list l, struct token t)
 {
@@ -54,4 +55,73 @@ void words_end(struct words *w)
 {
     if (w->at < w->list.n)
         words_refuse(w);
+}
+
+/* True for an identifier and for any keyword. */
+static bool is_name(const struct words *w, const struct token *t)
+{
+    uint8_t c;
+
+    if (t->kind == 0 || t->kind == TK_SCONST)
+        return false;
+    c = w->p->text.ptr[t->begin];
+    return t->kind == TK_ID || ((c | 0x20) >= 'a' && (c | 0x20) <= 'z');
+}
+
+struct ident words_name(struct words *w)
+{
+    const struct token *t = words_next(w);
+
+    if (!is_name(w, t)) {
+        words_refuse(w);
+        return (struct ident){"", t->pos};
+    }
+    w->at++;
+    return ident_of(*t);
+}
+
+struct qual_name words_qualified_name(struct words *w)
+{
+    struct ident_list parts = {0};
+
+    do
+        parts = ident_add(w->p, parts, words_name(w));
+    while (words_accept(w, "."));
+    return qual_of(w->p, parts);
+}
+
+const char *words_option_value(struct words *w)
+{
+    bool negative = words_accept(w, "-");
+    const struct token *t = words_next(w);
+    bool number = t->kind == TK_ICONST || t->kind == TK_FCONST;
+
+    if (!number && (negative || (t->kind != TK_SCONST && !is_name(w, t)))) {
+        words_refuse(w);
+        return "";
+    }
+    w->at++;
+    return negative ? arena_printf(w->p->mem, "-%s", t->str) : t->str;
+}
+
+enum status words_read(struct words *w, struct lexer *lx, struct token first,
+                       struct token *out_last, bool *out_more)
+{
+    struct parser *p = w->p;
+    struct token t = first;
+    int nesting = 0;
+    enum status st = ST_OK;
+
+    while (t.kind != 0 && t.kind != LEX_SEMICOLON) {
+        w->list = token_add(p, w->list, t);
+        *out_last = t;
+        parser_check_nesting(p, &t, &nesting);
+        TRY(p->st);
+        TRY(limit_memory(p->mem, p->err));
+        TRY(lex_next(lx, &t, p->err));
+    }
+    *out_more = t.kind == LEX_SEMICOLON;
+    w->end = (struct token){.str = "", .pos = t.pos};
+out:
+    return st;
 }

@@ -26,6 +26,13 @@ void words_refuse(struct words *w);
 void words_expect(struct words *w, const char *word);
 /* 42601 if any are left. */
 void words_end(struct words *w);
+/* These consume an identifier or keyword; one with dots; a string, word or number. */
+struct ident words_name(struct words *w);
+struct qual_name words_qualified_name(struct words *w);
+const char *words_option_value(struct words *w);
+/* Fills the list with a statement's tokens, from `first` to a semicolon (*out_more) or the end. */
+enum status words_read(struct words *w, struct lexer *lx, struct token first,
+                       struct token *out_last, bool *out_more) MRD_CHECKED;
 
 /* parse_setting.c: ALTER ROLE ... SET, from there on */
 bool setting_begins(const struct words *w);

@@ -365,7 +365,7 @@ static enum status check_database(const struct restore_check *c, struct err *err
     }
     TRY(check_roles(c, &database, err));
     for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
-        if (o->kind == OBJECT_DEFAULTS || dump_is_content(then, o))
+        if (o->kind == OBJECT_DEFAULTS || o->kind == OBJECT_PUBLICATION || dump_is_content(then, o))
             TRY(check_roles(c, o, err));
         if (o->table != NULL && dump_is_content(then, o))
             TRY(check_residency(c, o->table, err));

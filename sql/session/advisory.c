@@ -81,7 +81,10 @@ static void put_table(struct buf *key, unsigned index)
 static void put_lock(struct buf *key, unsigned index, const struct func_lock *lock)
 {
     put_table(key, index);
-    key_put_bool(key, lock->pair, KEY_ASC);
+    if (lock->of_slot)
+        key_put_null(key, KEY_ASC);
+    else
+        key_put_bool(key, lock->pair, KEY_ASC);
     key_put_int(key, lock->key, KEY_ASC);
 }
 
@@ -539,6 +542,17 @@ enum status advisory_take_point(struct advisory *a, struct txn *t, const struct 
         TRY(nap(&w, how, err));
     }
 out:
+    return st;
+}
+
+enum status advisory_is_free(struct advisory *a, const struct func_lock *lock,
+                             const struct txn_patience *how, bool *out, struct err *err)
+{
+    const struct advisory_wait wait = {.patience = *how, .never = true};
+    enum status st = ST_ABORT;
+
+    for (int i = 0; i < TRIES && st == ST_ABORT; i++)
+        st = look(a, lock, &(struct advisory_holder){0}, true, false, &wait, out, err);
     return st;
 }
 

@@ -44,6 +44,10 @@ struct advisory_wait {
 enum status advisory_take_point(struct advisory *a, struct txn *t, const struct func_lock *lock,
                                 const struct advisory_holder *me, const struct advisory_wait *how,
                                 bool *out_got, struct err *err) MRD_CHECKED;
+/* Sets *out if no session holds the lock. Does not take it. */
+enum status advisory_is_free(struct advisory *a, const struct func_lock *lock,
+                             const struct txn_patience *how, bool *out,
+                             struct err *err) MRD_CHECKED;
 /* Writes the session down as a holder. has_point: a transaction of the session has locked the point in this mode, and must
  * be found to have it still afterwards. */
 enum status advisory_hold(struct advisory *a, const struct func_lock *lock,

@@ -19,6 +19,7 @@
 #include "sql/session/session_int.h"
 #include "sql/session/session_mode.h"
 #include "sql/session/session_past.h"
+#include "sql/session/session_replication.h"
 #include "sql/session/table_restore.h"
 #include "sql/watch/subscriber.h"
 
@@ -77,6 +78,7 @@ enum status sql_database_open(const struct sql_database_options *opts, struct sq
                                     "Statements bound and planned.");
         db->latency = metrics_hist(opts->metrics, "meridian_sql_statement_ns",
                                    "Duration of statements, including their commit.");
+        replication_metrics_init(&db->replication, opts->metrics);
     }
     *out = db;
     return ST_OK;
@@ -251,8 +253,14 @@ enum status session_open(struct sql_database *db, const struct session_options *
     session_begin_mode(s);
     s->env.regex = func_regex_new();
     session_open_activity(s, opts);
-    *out = s;
-    return ST_OK;
+    s->replication = opts->replication;
+    if (s->replication)
+        st = session_check_replication(s, "start walsender", err);
+    if (st == ST_OK)
+        *out = s;
+    else
+        session_close(s);
+    return st;
 }
 
 void session_close(struct session *s)
@@ -274,6 +282,7 @@ void session_close(struct session *s)
     run_pool_fini(&s->pool);
     session_close_sequences(s);
     session_close_locks(s);
+    slots_close(s);
     session_state_report_fini(&s->state_report);
     txn_local_free(s->local);
     wants_clear(&s->wants);
@@ -494,6 +503,10 @@ enum status session_run(struct session *s, const char *text, const struct sql_si
     s->text = text;
     arena_reset(&s->text_mem);
     (void)session_drop_prepared(s, "", NULL); /* as PostgreSQL does; mostly there is none */
+    if (s->replication && command_begins(text)) {
+        st = session_replication_command(s, text, err);
+        goto out;
+    }
     TRY(sql_parse(bytes_str(text), &s->text_mem, &list, err));
     begin_text(s, &list);
     TRY(run_all(s, &list, sink, err));

@@ -26,6 +26,7 @@ struct cluster_restore;    /* sql/cluster_restore/cluster_restore.h, as the next
 struct cluster_restore_options;
 struct func_env;       /* sql/func/func.h */
 struct activity_peers; /* sql/activity/activity.h */
+struct sql_copy_both;  /* sql/session/copy_both.h */
 struct faults;
 struct outbox;
 struct topology_source; /* placement/core/topology.h */
@@ -79,6 +80,8 @@ int64_t sql_database_round(struct sql_database *db, const bool *stop);
 int64_t sql_database_lock_round(struct sql_database *db);
 /* Shares out quotas among the nodes and measures storage: likewise, by a thread of its own. */
 int64_t sql_database_quota_round(struct sql_database *db, const bool *stop);
+/* Updates the metrics of replication slots. Call it now and then, from one thread. */
+void sql_database_slot_round(struct sql_database *db, const struct txn_patience *how);
 /* Deletes one expired row that takes too long for the row expiry job: likewise, by a third thread.
  * sql_database_stop_expiry(), from any thread, cancels the current round and all later ones. */
 int64_t sql_database_expiry_round(struct sql_database *db);
@@ -136,7 +139,8 @@ struct sql_sink {
      * nothing that the sink gets from here on may leave before *out has been told that it is committed, and session_settle() comes
      * before anything but session_sync(). NULL: commits are waited for. */
     bool (*leave)(void *arg, struct txn_told *out);
-    const struct sql_copy *copy; /* NULL: COPY is refused */
+    const struct sql_copy *copy;           /* NULL: COPY is refused */
+    const struct sql_copy_both *copy_both; /* NULL: START_REPLICATION is refused */
 };
 
 /* login.c: who wants to connect, for a server that asks for passwords. */
@@ -168,6 +172,7 @@ struct session_options {
      * block. NULL: sessions cannot be ended. */
     void (*end)(void *end_arg);
     void *end_arg;
+    bool replication; /* it also accepts the commands of the replication protocol */
     /* Returns the connection's outbox (sql/stream/outbox.h), or NULL if none can be made. It is
      * called on the session's thread. NULL: the client takes no asynchronous messages. */
     struct outbox *(*open_outbox)(void *outbox_arg);

@@ -328,11 +328,7 @@ static const struct qual_name *first_table(const struct select_stmt *q)
 
 static int64_t history_of(const struct session *s, const struct table *t)
 {
-    const struct catalog *c = s->who.by;
-    int64_t ns = place_own_history_ns(c, place_root(c, t));
-
-    ns = ns != 0 ? ns : place_history_ns(place_own(c, &(struct place){.table = NULL}));
-    return ns != 0 ? ns : s->db->opts.history_ns;
+    return place_table_history_ns(s->who.by, t, s->db->opts.history_ns);
 }
 
 /* What fails then is reading the catalog of that time, which is kept as long as the table with the longest history. */

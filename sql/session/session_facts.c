@@ -7,6 +7,7 @@
 #include "sql/session/session_changes.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_notify.h"
+#include "sql/session/session_replication.h"
 #include "sql/session/session_watch.h"
 #include "sql/sysviews/virtual_pg.h"
 #include "sql/sysviews/virtual_scope.h"
@@ -453,6 +454,7 @@ void session_open_facts(struct session *s)
                                      .listening = session_listening,
                                      .each_stream = session_each_stream,
                                      .cache_call = session_cache_call,
+                                     .replication = &session_replication_functions,
                                      .arg = s};
     s->env.catalog = &s->facts;
     s->env.node_start_us = s->db->opts.start_us;

@@ -34,6 +34,11 @@ enum {
     RESULT_COLUMNS_MAX = 1664 /* as in PostgreSQL; a row description counts in 16 bits */
 };
 
+/* Without a registry they are NULL. */
+struct replication_metrics {
+    struct metric *slots, *lost, *lag, *senders, *bytes;
+};
+
 struct sql_database {
     struct sql_database_options opts;
     struct catalog_cache *cache;
@@ -48,6 +53,7 @@ struct sql_database {
     bool fence_pending;              /* atomic; see struct cluster_restore_options */
     struct ddl_env job_env;          /* of jobs, which belong to no session */
     struct metric *statements, *errors, *retries, *plans;
+    struct replication_metrics replication;
     struct hist *latency;        /* of statements; NULL without metrics */
     struct slow_rows *slow_rows; /* expired rows that take long to delete; owned */
     bool lacks_audit_role;       /* it has been logged; any thread, by __atomic */
@@ -285,6 +291,8 @@ struct session {
     struct session_cache *cache; /* owned; NULL unless it belongs to a client cache */
     struct session_stats stats;
     struct tenancy tenancy;
+    bool replication;        /* session_options.replication */
+    struct held_slot *slots; /* the replication slots that it has locked; owned */
     struct outbox *(*open_outbox)(void *outbox_arg); /* as in session_options */
     void *outbox_arg;
     struct subscriber *subscriber;   /* owned; NULL until the first WATCH or LISTEN */

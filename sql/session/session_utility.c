@@ -758,6 +758,7 @@ static enum status dispatch(struct session *s, struct prepared *p, const struct 
     case STMT_CREATE_TABLE_AS:
     case STMT_COMMENT:
     case STMT_PLACEMENT:
+    case STMT_PUBLICATION:
     case STMT_CREATE_TYPE:
     case STMT_ALTER_TYPE:
     case STMT_FUNCTION:

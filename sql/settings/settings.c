@@ -58,6 +58,7 @@ static const struct setting_def defs[] = {
     {"cpu_index_tuple_cost", "0.005", SET_STRING, false, "For compatibility."},
     {"cpu_operator_cost", "0.0025", SET_STRING, false, "For compatibility."},
     {"cpu_tuple_cost", "0.01", SET_STRING, false, "For compatibility."},
+    {"data_directory_mode", "0700", SET_FIXED, false, "Tools create their files with this mode."},
     {"DateStyle", "ISO, MDY", SET_DATES, true,
      "Output format of dates, and the order of day, month and year."},
     {"default_table_access_method", "heap", SET_STRING, false, "For compatibility."},
@@ -113,6 +114,8 @@ static const struct setting_def defs[] = {
     {"max_identifier_length", "63", SET_FIXED, false, "Maximum length of an identifier, in bytes."},
     {"max_index_keys", "32", SET_FIXED, false, "Maximum number of columns in an index."},
     {"max_parallel_workers_per_gather", "0", SET_INT, false, "For compatibility."},
+    {"max_replication_slots", "100", SET_FIXED, false, "Maximum number of replication slots."},
+    {"max_wal_senders", "100", SET_FIXED, false, "Each replication slot can have one sender."},
     {"plan_cache_mode", "auto", SET_STRING, false,
      "Planning with parameter values: auto, force_custom_plan or force_generic_plan."},
     {"random_page_cost", "4", SET_STRING, false, "For compatibility."},
@@ -152,6 +155,9 @@ static const struct setting_def defs[] = {
     {"transaction_read_only", "off", SET_BOOL, false,
      "Whether the current transaction is read-only (BEGIN READ ONLY)."},
     {"vacuum_cost_delay", "0", SET_STRING, false, "For compatibility."},
+    {"wal_level", "logical", SET_FIXED, false, "Logical replication needs no configuration."},
+    {"wal_sender_timeout", "1min", SET_TIME, false,
+     "Disconnects a replication client that is silent for longer than this; 0 never does."},
     {"work_mem", "4MB", SET_STRING, false, "For compatibility."},
     {"xmloption", "content", SET_STRING, false, "For compatibility."},
     {"is_superuser", "on", SET_FIXED, true, "Whether the current role is a superuser."},
@@ -1008,6 +1014,11 @@ int64_t settings_lock_timeout_ns(const struct settings *s)
 int64_t settings_idle_limit_ms(const struct settings *s, bool in_txn)
 {
     return in_txn ? s->idle_in_txn_ms : s->idle_ms;
+}
+
+int64_t settings_sender_timeout_ms(const struct settings *s)
+{
+    return parse_ms(s->values[find("wal_sender_timeout")].now);
 }
 
 const struct text_style *settings_text_style(const struct settings *s)

@@ -142,9 +142,6 @@ static enum status fill_language(const struct virtual_source *from, struct virtu
 PG_TABLE(range, PG_RANGE);
 PG_TABLE(policy, PG_POLICY);
 PG_TABLE(statistic_ext, PG_STATISTIC_EXT);
-PG_TABLE(publication, PG_PUBLICATION);
-PG_TABLE(publication_rel, PG_PUBLICATION_REL);
-PG_TABLE(publication_namespace, PG_PUBLICATION_NAMESPACE);
 PG_TABLE(trigger, PG_TRIGGER);
 PG_TABLE(inherits, PG_INHERITS);
 PG_TABLE(partitioned_table, PG_PARTITIONED_TABLE);
@@ -187,9 +184,6 @@ static const struct pg_table tables[] = {
     PG_ENTRY(3541, 'r', range, pg_fill_nothing),
     PG_ENTRY(3256, 'r', policy, pg_fill_nothing),
     PG_ENTRY(3381, 'r', statistic_ext, pg_fill_nothing),
-    PG_ENTRY(6104, 'r', publication, pg_fill_nothing),
-    PG_ENTRY(6106, 'r', publication_rel, pg_fill_nothing),
-    PG_ENTRY(6237, 'r', publication_namespace, pg_fill_nothing),
     PG_ENTRY(2620, 'r', trigger, pg_fill_nothing),
     PG_ENTRY(2611, 'r', inherits, pg_fill_nothing),
     PG_ENTRY(3350, 'r', partitioned_table, pg_fill_nothing),

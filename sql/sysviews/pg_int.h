@@ -29,6 +29,7 @@ extern const struct pg_tables pg_shown;        /* pg_shown.c: the views for peop
 extern const struct pg_tables pg_stats;        /* pg_stats.c */
 extern const struct pg_tables pg_activity;     /* pg_activity.c: what sessions do */
 extern const struct pg_tables pg_monitoring;   /* pg_monitoring.c */
+extern const struct pg_tables pg_replication;  /* pg_replication.c */
 extern const struct pg_tables pg_statements;   /* virtual_statements.c */
 
 void pg_each_table(void (*fn)(void *arg, const struct pg_table *t), void *arg);

@@ -1,7 +1,6 @@
 /*
- * The views that PostgreSQL's monitoring agents query. Meridian has no WAL senders, replication
- * slots, archiver or background writer, so those views are empty or zero. Counters that Meridian
- * does not keep for each database are NULL.
+ * The views that PostgreSQL's monitoring agents query. Meridian has no archiver or background
+ * writer, so those views are zero. Counters that Meridian does not keep for each database are NULL.
  */
 #include "sql/sysviews/pg_int.h"
 
@@ -35,30 +34,12 @@
     C(arch, last_archived_time, TIMESTAMPTZ) C(arch, failed_count, INT8)                          \
     C(arch, last_failed_wal, TEXT) C(arch, last_failed_time, TIMESTAMPTZ)                         \
     C(arch, stats_reset, TIMESTAMPTZ)
-
-#define PG_STAT_REPLICATION(C)                                                                    \
-    C(repl, pid, INT4) C(repl, usesysid, OID) C(repl, usename, NAME)                              \
-    C(repl, application_name, TEXT) C(repl, client_addr, TEXT) C(repl, client_hostname, TEXT)     \
-    C(repl, client_port, INT4) C(repl, backend_start, TIMESTAMPTZ) C(repl, backend_xmin, OID)     \
-    C(repl, state, TEXT) C(repl, sent_lsn, TEXT) C(repl, write_lsn, TEXT)                         \
-    C(repl, flush_lsn, TEXT) C(repl, replay_lsn, TEXT) C(repl, write_lag, INTERVAL)               \
-    C(repl, flush_lag, INTERVAL) C(repl, replay_lag, INTERVAL) C(repl, sync_priority, INT4)       \
-    C(repl, sync_state, TEXT) C(repl, reply_time, TIMESTAMPTZ)
-
-#define PG_REPLICATION_SLOTS(C)                                                                   \
-    C(slot, slot_name, NAME) C(slot, plugin, NAME) C(slot, slot_type, TEXT) C(slot, datoid, OID)  \
-    C(slot, database, NAME) C(slot, temporary, BOOL) C(slot, active, BOOL)                        \
-    C(slot, active_pid, INT4) C(slot, xmin, OID) C(slot, catalog_xmin, OID)                       \
-    C(slot, restart_lsn, TEXT) C(slot, confirmed_flush_lsn, TEXT) C(slot, wal_status, TEXT)       \
-    C(slot, safe_wal_size, INT8) C(slot, two_phase, BOOL)
 /* clang-format on */
 
 PG_TABLE(stat_database, PG_STAT_DATABASE);
 PG_TABLE(stat_database_conflicts, PG_STAT_DATABASE_CONFLICTS);
 PG_TABLE(stat_bgwriter, PG_STAT_BGWRITER);
 PG_TABLE(stat_archiver, PG_STAT_ARCHIVER);
-PG_TABLE(stat_replication, PG_STAT_REPLICATION);
-PG_TABLE(replication_slots, PG_REPLICATION_SLOTS);
 
 static void put_database(struct virtual_rows *out, int64_t oid, const char *name)
 {
@@ -109,7 +90,5 @@ static const struct pg_table tables[] = {
     PG_ENTRY(12902, 'v', stat_database_conflicts, fill_databases),
     PG_ENTRY(12903, 'v', stat_bgwriter, fill_bgwriter),
     PG_ENTRY(12904, 'v', stat_archiver, fill_archiver),
-    PG_ENTRY(12905, 'v', stat_replication, pg_fill_nothing),
-    PG_ENTRY(12906, 'v', replication_slots, pg_fill_nothing),
 };
 const struct pg_tables pg_monitoring = {tables, sizeof tables / sizeof tables[0]};

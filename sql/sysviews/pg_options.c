@@ -4,6 +4,7 @@
 #include "placement/core/policy.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/placement.h"
+#include "sql/catalog/publication.h"
 #include "sql/parse/deparse.h"
 #include "sql/sysviews/pg_int.h"
 #include "sql/types/array.h"
@@ -153,11 +154,11 @@ static void add_table(struct options *o, const struct object *table)
 {
     const struct table *t = table->table;
 
-    if (t->history_ns != 0)
+    if (table_declares_history(t))
         add_span(o, "history", t->history_ns / 1000);
     if (t->cache_lease_ns != 0)
         add_span(o, "cache_lease", t->cache_lease_ns / 1000);
-    if (t->changes)
+    if (t->changes && !t->changes_implied)
         add(o, "changes", "on");
     if (t->ttl_column != 0) {
         add_span(o, "ttl", t->ttl_us);

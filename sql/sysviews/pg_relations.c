@@ -1,5 +1,6 @@
 /* pg_class, pg_attribute, pg_attrdef, pg_index, pg_sequence, pg_namespace: what users define. */
 #include "sql/catalog/names.h"
+#include "sql/catalog/publication.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/sequence.h"
 #include "sql/parse/sequence_label.h"
@@ -94,6 +95,9 @@ static void put_owned(const struct virtual_source *from, struct virtual_rows *ou
 
     if (names_row_type_number(o) != TYPE_UNKNOWN)
         row[pg_class_reltype].i = type_oid(names_row_type_number(o));
+    if (o->table != NULL)
+        row[pg_class_relreplident].s =
+            pg_letter(out->mem, replica_identity_letter(o->table->replica_identity));
     row[pg_class_relowner].i = pg_role_oid(o->owner);
     pg_put_acl(&row[pg_class_relacl], from, o, out->mem);
     pg_put_options(&row[pg_class_reloptions], from, o, out->mem);
@@ -405,6 +409,7 @@ static void put_index(const struct pg_text_source *from, struct virtual_rows *ou
     row[pg_index_indnullsnotdistinct].b = ix->nulls_same;
     row[pg_index_indisprimary].b = ix == table_primary_key(t);
     row[pg_index_indimmediate].b = !ix->deferrable;
+    row[pg_index_indisreplident].b = ix->replica_identity;
     row[pg_index_indisvalid].b = ix->state == INDEX_PUBLIC;
     row[pg_index_indisready].b = row[pg_index_indislive].b = true;
     pg_put_numbers(&row[pg_index_indkey], columns, n, out->mem);

@@ -46,7 +46,8 @@ static const char *const type_names[TYPE_ARRAYS] = {[TYPE_UNKNOWN] = "unknown",
                                                     [TYPE_INT2VECTOR] = "int2vector",
                                                     [TYPE_OIDVECTOR] = "oidvector",
                                                     [TYPE_RECORD] = "record",
-                                                    [TYPE_ENUM] = "enum"};
+                                                    [TYPE_ENUM] = "enum",
+                                                    [TYPE_LSN] = "pg_lsn"};
 
 const char *pg_type_name(enum sql_type t, struct arena *mem)
 {

@@ -324,4 +324,5 @@ const struct type_ops type_arrays[] = {
     ARRAY(OIDVECTOR, "oidvector", "oidvector", 1013, OIDVECTOR, NULL),
     ARRAY(RECORD, "record", "record", 2287, RECORD, NULL),
     ARRAY(ENUM, "anyenum", "anyenum", 0, ENUM, NULL),
+    ARRAY(LSN, "pg_lsn", "pg_lsn", 3221, LSN, NULL),
 };

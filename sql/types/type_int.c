@@ -105,7 +105,7 @@ const struct type_ops type_int2 = {
 const struct type_ops type_int4 = {
     .info = {TYPE_INT4, "integer", 23, 4, 'N'}, .spellings = {"int4", "int"}, INT_OPS};
 const struct type_ops type_int8 = {
-    .info = {TYPE_INT8, "bigint", 20, 8, 'N'}, .spellings = {"int8"}, INT_OPS};
+    .info = {TYPE_INT8, "bigint", 20, 8, 'N'}, .spellings = {"int8", "xid8"}, INT_OPS};
 
 /* PostgreSQL takes any beginning of a word that is not ambiguous. */
 static enum status bool_in(const struct type_input *in, struct datum *out, struct err *err)

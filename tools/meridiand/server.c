@@ -465,6 +465,7 @@ static int64_t history_round(void *arg)
     txn_advance_idle_tablets(sv->space, &(struct txn_patience){mono_now() + pause, &sv->ending});
     backups_round(sv->backups, &(struct txn_patience){mono_now() + pause, &sv->ending});
     scrub_round(sv->scrub, &(struct txn_patience){mono_now() + pause, &sv->ending});
+    sql_database_slot_round(sv->db, &(struct txn_patience){mono_now() + pause, &sv->ending});
     /* Garbage collection follows these reads, so a short history needs them more often. */
     return history > 0 && history < pause ? pause / 5 : pause;
 }

@@ -185,7 +185,7 @@ static bool read_failed(struct conn *c, enum wire_result r)
     return false;
 }
 
-static void set_receive_timeout(struct conn *c, int64_t ms)
+void conn_set_receive_timeout(struct conn *c, int64_t ms)
 {
     struct timeval tv = {.tv_sec = ms / 1000, .tv_usec = (ms % 1000) * 1000};
 
@@ -199,7 +199,7 @@ void conn_follow_idle_limit(struct conn *c)
     int64_t limit_ms = c->f->opts.backend->idle_limit_ms(c->s);
 
     if (limit_ms != c->idle_limit_ms)
-        set_receive_timeout(c, limit_ms);
+        conn_set_receive_timeout(c, limit_ms);
 }
 
 bool conn_turn(struct conn *c)
@@ -331,7 +331,8 @@ struct sql_sink conn_sink(struct conn *c)
                              .flush = sink_flush,
                              .parameter = sink_parameter,
                              .leave = reply_may_leave,
-                             .copy = &conn_copy};
+                             .copy = &conn_copy,
+                             .copy_both = &conn_copy_both};
 }
 
 static bool handle_query(struct conn *c, struct bytes body)
@@ -501,6 +502,7 @@ struct startup {
     size_t n_settings;
     const char *unknown[STARTUP_OPTIONS_MAX]; /* protocol options that this server does not know */
     size_t n_unknown;
+    bool replication;
 };
 
 static enum status take_startup_option(struct startup *su, const char *name, const char *value,
@@ -515,10 +517,13 @@ static enum status take_startup_option(struct startup *su, const char *name, con
     } else if (strcmp(name, "options") == 0) {
         su->options = value;
     } else if (strcmp(name, "replication") == 0) {
-        if (strcasecmp(value, "false") != 0 && strcmp(value, "0") != 0 &&
-            strcasecmp(value, "off") != 0 && strcasecmp(value, "no") != 0)
-            return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                           "streaming replication connections are not supported");
+        su->replication = strcmp(value, "database") == 0;
+        if (!su->replication && strcasecmp(value, "false") != 0 && strcmp(value, "0") != 0 &&
+            strcasecmp(value, "off") != 0 && strcasecmp(value, "no") != 0) {
+            (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                          "physical replication connections are not supported");
+            return err_hint(err, "For logical replication, connect with replication=database.");
+        }
     } else if (strncmp(name, "_pq_.", 5) == 0) {
         su->unknown[su->n_unknown++] = name;
     } else {
@@ -677,6 +682,7 @@ static enum status open_session(struct conn *c, const struct startup *su,
                                    .secret = c->secret,
                                    .end = frontend_end_session,
                                    .end_arg = c,
+                                   .replication = su->replication,
                                    .open_outbox = async_open_outbox,
                                    .outbox_arg = c};
     struct session *s = NULL;
@@ -722,7 +728,7 @@ static bool start_session(struct conn *c, struct wire_rd *packet, uint32_t versi
     log_event(c->f->opts.log, LOG_DEBUG, "pg.start", "pid=%u client=%s", c->pid, c->peer);
     greet(c);
     c->w.deadline_mono_ns = 0;
-    set_receive_timeout(c, 0);
+    conn_set_receive_timeout(c, 0);
     return conn_ready(c);
 }
 
@@ -750,7 +756,7 @@ static bool answer_tls(struct conn *c)
 static bool conn_startup(struct conn *c)
 {
     c->w.deadline_mono_ns = mono_now() + c->f->opts.startup_ms * NS_PER_MS;
-    set_receive_timeout(c, c->f->opts.startup_ms);
+    conn_set_receive_timeout(c, c->f->opts.startup_ms);
     for (int i = 0; i < STARTUP_PACKETS; i++) {
         struct wire_msg msg;
         enum wire_result result = wire_read_startup(&c->w, &msg);

@@ -144,6 +144,7 @@ void seen_error(struct conn *c);
 
 /* Sends what has gathered. */
 bool conn_flush(struct conn *c);
+void conn_set_receive_timeout(struct conn *c, int64_t ms); /* 0: none */
 /* Makes the next read time out after the session's idle limit. */
 void conn_follow_idle_limit(struct conn *c);
 /* Sends the error for an expired idle limit. Returns false, like conn_fatal(). */
@@ -159,8 +160,9 @@ void conn_error(struct conn *c, const struct err *err);
 bool conn_again(struct conn *c, const struct err *err);
 struct sql_sink conn_sink(struct conn *c);
 extern const struct sql_copy conn_copy; /* copy.c */
-bool conn_ready(struct conn *c);        /* ReadyForQuery. False, as below: the connection is over */
-bool conn_turn(struct conn *c);         /* sends what there is: it is the client's turn */
+extern const struct sql_copy_both conn_copy_both;
+bool conn_ready(struct conn *c); /* ReadyForQuery. False, as below: the connection is over */
+bool conn_turn(struct conn *c);  /* sends what there is: it is the client's turn */
 
 /* auth.c: the client may come in as this user. 28P01, 28000, 08P01; ST_NOTFOUND: it has left. *out_known: there is such a role; whom the
  * server trusts need not be one. */

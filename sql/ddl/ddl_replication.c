@@ -1,0 +1,153 @@
+/* What logical replication adds to tables: tracked changes while published, REPLICA IDENTITY. */
+#include "sql/ddl/ddl_replication.h"
+
+#include <string.h>
+
+#include "placement/upgrade/cluster_rows.h"
+#include "sql/catalog/publication.h"
+
+/* No publication has this name. Changes of publications lock it, and those of tables share it
+ * (LR1). */
+#define MEMBERSHIP_LOCK ""
+
+static bool is_published(const struct change *c, const struct table *t)
+{
+    const struct object table = object_of_table(t);
+    size_t n = c->n_publications;
+    const struct object *const *all =
+        c->publications != NULL ? c->publications : catalog_publications(c->catalog, &n);
+
+    /* A session's catalog has only its own database, and a job's has all. */
+    for (size_t i = 0; i < n; i++)
+        if (publication_includes(c->catalog, all[i]->publication, t) &&
+            (c->env->database != 0 ||
+             all[i]->publication->database == catalog_home(c->catalog, &table)))
+            return true;
+    return false;
+}
+
+void ddl_note_publication(struct change *c, uint32_t id, const struct object *now)
+{
+    size_t n = c->n_publications;
+    const struct object *const *was =
+        c->publications != NULL ? c->publications : catalog_publications(c->catalog, &n);
+
+    c->publications = arena_alloc(c->mem, (n + 1) * sizeof *c->publications);
+    c->n_publications = 0;
+    for (size_t i = 0; i < n; i++)
+        if (was[i]->id != id)
+            c->publications[c->n_publications++] = was[i];
+    if (now != NULL)
+        c->publications[c->n_publications++] = now;
+    c->changed = true;
+}
+
+void ddl_follow_publications(struct change *c, const struct table *was, struct table *t)
+{
+    if (catalog_is_temp(t->id) || (t->changes && !t->changes_implied) ||
+        (was != NULL && was->schema == t->schema && was->changes == t->changes))
+        return;
+    (void)catalog_object(c->catalog, CATALOG_PUBLICATIONS, MEMBERSHIP_LOCK); /* shares the lock */
+    if (was != NULL && was->changes && !t->changes && is_published(c, t))
+        ddl_notice(c->env, SQLSTATE_OK, "NOTICE",
+                   "changes of table \"%s\" stay on while it is published", t->name);
+    t->changes = t->changes_implied = is_published(c, t);
+}
+
+enum status ddl_follow_members(struct change *c, struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < c->catalog->n_tables; i++) {
+        const struct table *t = ddl_latest(c, c->catalog->tables[i]);
+        struct table *copy;
+
+        if (catalog_is_temp(t->id) || t->changes != t->changes_implied ||
+            t->changes == is_published(c, t))
+            continue;
+        copy = table_copy(c, t, 0);
+        copy->changes = copy->changes_implied = !t->changes;
+        TRY(put_table(c, copy, err));
+    }
+    st = ddl_claim_name(c, CATALOG_PUBLICATIONS, MEMBERSHIP_LOCK, err);
+out:
+    return st;
+}
+
+static enum status check_identity_index(const struct change *c, const struct table *t,
+                                        const struct index *ix, struct err *err)
+{
+    const char *kind = ix->deferrable                ? "non-immediate"
+                       : ix->partial                 ? "partial"
+                       : !ddl_index_counts(c, t, ix) ? "invalid"
+                                                     : NULL;
+
+    if (!index_is_unique(ix))
+        return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE,
+                       "cannot use non-unique index \"%s\" as replica identity", ix->name);
+    for (size_t i = 0; i < ix->n_parts; i++)
+        if (t->columns[ix->parts[i].column].hidden)
+            kind = "expression";
+    if (kind != NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                       "cannot use %s index \"%s\" as replica identity", kind, ix->name);
+    for (size_t i = 0; i < ix->n_parts; i++)
+        if (!t->columns[ix->parts[i].column].not_null)
+            return err_set(
+                err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE,
+                "index \"%s\" cannot be used as replica identity because column \"%s\" is nullable",
+                ix->name, t->columns[ix->parts[i].column].name);
+    return ST_OK;
+}
+
+static enum status require_feature(const struct change *c, struct err *err)
+{
+    struct txn_patience how = ddl_patience(c->env);
+
+    return cluster_require(c->env->space, FEATURE_LOGICAL_REPLICATION, &how, err);
+}
+
+/* Cluster version 1 accepts the clause and ignores it, so that is no error. */
+enum status ddl_set_replica_identity(struct change *c, struct table *t,
+                                     const struct alter_action *x, struct err *err)
+{
+    const struct index *named = x->new_name == NULL ? NULL : table_index(t, x->new_name);
+    struct err gate;
+    enum status st = require_feature(c, &gate);
+
+    if (st == ST_REJECT && strcmp(gate.sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) == 0) {
+        ddl_notice(c->env, SQLSTATE_WARNING, "WARNING", "REPLICA IDENTITY is ignored: %s",
+                   gate.msg);
+        return ST_OK;
+    }
+    if (st != ST_OK && err != NULL)
+        *err = gate;
+    TRY(st);
+    if (named != NULL)
+        TRY(check_identity_index(c, t, named, err));
+    t->replica_identity = x->replica_identity;
+    for (size_t i = 0; i < t->n_indexes; i++) /* they are the copy's own */
+        ((struct index *)(uintptr_t)&t->indexes[i])->replica_identity = &t->indexes[i] == named;
+out:
+    return st;
+}
+
+static bool is_lsn(enum sql_type t)
+{
+    return t == TYPE_LSN || t == type_array_of(TYPE_LSN);
+}
+
+enum status ddl_require_types(const struct change *c, const struct object *o, struct err *err)
+{
+    const struct function_def *f = o->function;
+    size_t n_columns;
+    const struct column *columns = object_columns(o, &n_columns);
+    bool found =
+        (o->domain != NULL && is_lsn(o->domain->base)) || (f != NULL && is_lsn(f->result.type));
+
+    for (size_t i = 0; i < n_columns; i++)
+        found |= is_lsn(columns[i].type);
+    for (size_t i = 0; f != NULL && i < f->n_args; i++)
+        found |= is_lsn(f->args[i].type.type);
+    return found ? require_feature(c, err) : ST_OK;
+}

@@ -1,0 +1,30 @@
+/*
+ * ddl_replication.h - the schema changes of logical replication. For sql/ddl only.
+ */
+#ifndef MRD_SQL_DDL_DDL_REPLICATION_H
+#define MRD_SQL_DDL_DDL_REPLICATION_H
+
+#include "sql/ddl/ddl_int.h"
+
+/* ddl_publication.c */
+/* Runs CREATE, ALTER or DROP PUBLICATION, and checks its privileges. */
+enum status ddl_publication(struct change *c, const void *stmt, struct err *err) MRD_CHECKED;
+const char *ddl_publication_tag(const struct publication_stmt *s);
+enum status ddl_drop_publications(struct change *c, uint32_t database, struct err *err) MRD_CHECKED;
+
+/* ddl_replication.c */
+/* Turns changes on in a table that is published, and off if only a publication needed them. `t`
+ * replaces `was`, which is NULL for a new table. */
+void ddl_follow_publications(struct change *c, const struct table *was, struct table *t);
+/* Records a publication as the change leaves it, which is borrowed; NULL if it was dropped. */
+void ddl_note_publication(struct change *c, uint32_t id, const struct object *now);
+/* Makes all tables follow the publications that were recorded. */
+enum status ddl_follow_members(struct change *c, struct err *err) MRD_CHECKED;
+/* Applies REPLICA IDENTITY to the table's copy. */
+enum status ddl_set_replica_identity(struct change *c, struct table *t,
+                                     const struct alter_action *x, struct err *err) MRD_CHECKED;
+/* The version gate of descriptors that name the type pg_lsn. */
+enum status ddl_require_types(const struct change *c, const struct object *o,
+                              struct err *err) MRD_CHECKED;
+
+#endif

@@ -1,0 +1,383 @@
+#!/usr/bin/env python3
+"""Checks the replication protocol message by message. LRn are in docs/internals/replication.md.
+
+usage: protocol.py CHECK PORT...
+
+Each check has a database of its own. It prints nothing if it passes.
+"""
+import sys
+import threading
+
+from client import TICK, Connection, Keepalive, lsn_of, lsn_text, sqlstate, wait_for
+
+NAME, *PORTS = sys.argv[1], *map(int, sys.argv[2:])
+Connection(PORTS[0]).run(f"CREATE DATABASE {NAME}")
+sql = Connection(PORTS[0], database=NAME)
+
+
+def expect(got, wanted):
+    assert got == wanted, f"got {str(got)[:2000]}\nwanted {str(wanted)[:2000]}"
+
+
+def connect(node=1, **options):
+    return Connection(PORTS[node], database=NAME, replication="database", **options)
+
+
+def publish(schema, clause="FOR ALL TABLES"):
+    """Returns the LSN of a new slot."""
+    sql.run(f"{schema}; CREATE PUBLICATION p {clause}")
+    return lsn_of(sql.value(f"SELECT lsn FROM pg_create_logical_replication_slot('{NAME}', "
+                            "'pgoutput')"))
+
+
+def follow(node=1, publications="p", lsn=0, more="", **options):
+    stream = connect(node, **options)
+    stream.start(NAME, publications, lsn, more)
+    return stream
+
+
+def slot(column, name=NAME):
+    rows = sql.run(f"SELECT {column} FROM pg_replication_slots WHERE slot_name = '{name}'")
+    return rows[0][0] if rows else None
+
+
+def replicate(stream, statements):
+    sql.run(statements)
+    return stream.changes()
+
+
+def lsns():
+    """LR2"""
+    publish("CREATE TABLE t (k int PRIMARY KEY)")
+    sql.run("ALTER TABLE t SPLIT AT VALUES (1000)")
+    sql.run("INSERT INTO t SELECT generate_series(1, 2100)")
+    sql.run("INSERT INTO t VALUES (0)")
+    current = lsn_of(sql.value("SELECT pg_current_wal_lsn()"))
+
+    def first(node, lsn=0):
+        stream = follow(node, lsn=lsn)
+        messages = stream.transaction()
+        stream.stop()
+        return messages
+    messages = first(1)
+    begin, *changes, commit = [m.lsn for m in messages if m.lsn]
+    expect((begin % TICK, commit - begin, len(changes)), (0, TICK - 1, 2100))
+    assert all(a != b and begin < b < commit - 1 for a, b in zip([begin] + changes, changes))
+    expect(first(2), messages)
+    expect(first(0, changes[5]), messages)
+    expect(first(0, commit - 1), messages)
+    expect(len(first(0, commit)), 4)
+    assert commit < first(0, commit + 1)[-1].lsn <= current
+
+
+def positions():
+    """LR3"""
+    start = publish("CREATE TABLE t (k int PRIMARY KEY)")
+    for k in range(20):
+        sql.run(f"INSERT INTO t VALUES ({k})")
+    stream = connect()
+    stream.send(b"Q", f"START_REPLICATION SLOT {NAME} LOGICAL 0/0 (proto_version '1', "
+                      "publication_names 'p')\0".encode())
+    expect(stream.input.peek()[:14], b"W\0\0\0\7\0\0\0d\0\0\0\x16k")
+    stream.results()
+    expect(stream.next(), Keepalive(start, False))
+    stream.confirm(0, ping=True)
+    announced, n_commits = start, 0
+    while n_commits < 20:
+        message = stream.next()
+        if isinstance(message, Keepalive):
+            announced = message.lsn
+        else:
+            expect(message.server_lsn, message.lsn)
+            assert message.lsn == 0 or message.lsn > announced
+            n_commits += message.body[:1] == b"C"
+    current = lsn_of(sql.value("SELECT pg_current_wal_lsn()"))
+    wait_for("keepalives advance", lambda: stream.next().lsn >= current)
+    stream.confirm(1 << 63)
+    stream.stop()
+    assert current <= lsn_of(slot("confirmed_flush_lsn")) < current + 3600 * 10**9
+
+
+def order():
+    """LR4"""
+    publish("CREATE TABLE t (k int PRIMARY KEY, name text UNIQUE, mail text, n int);"
+            "CREATE UNIQUE INDEX ON t (lower(mail));"
+            "INSERT INTO t VALUES (2, 'a', 'a', 0), (3, 'b', 'b', 0), (4, 'c', 'c', 0)")
+    stream = follow()
+    expect(replicate(stream, "DELETE FROM t WHERE k = 4; UPDATE t SET name = 'c' WHERE k = 3;"
+                             "INSERT INTO t VALUES (1, 'b', 'd', 0)"),
+           ["D t K(4,~,~,~)", "U t N(3,c,b,0)", "I t N(1,b,d,0)"])
+    expect(replicate(stream, "UPDATE t SET n = 1 WHERE k < 3"),
+           ["U t N(1,b,d,1)", "U t N(2,a,a,1)"])
+    swap = ("UPDATE t SET {0} = NULL WHERE k = 1; UPDATE t SET {0} = '{1}' WHERE k = 2;"
+            "UPDATE t SET {0} = 'a' WHERE k = 1; UPDATE t SET n = n + 1 WHERE k = 3")
+    expect(replicate(stream, swap.format("name", "b")),
+           ["D t K(1,~,~,~)", "D t K(2,~,~,~)", "U t N(3,c,b,1)", "I t N(1,a,d,1)",
+            "I t N(2,b,a,1)"])
+    expect([text[0] for text in replicate(stream, swap.format("mail", "d"))], list("DDUII"))
+
+
+def large():
+    """LR4 above the buffer, for a client that does not read."""
+    publish("CREATE TABLE t (k int PRIMARY KEY, u int UNIQUE, v text);"
+            "INSERT INTO t SELECT k, k, '' FROM generate_series(1001, 1600) k")
+    sql.run("INSERT INTO t SELECT k, k, repeat('i', 40000) FROM generate_series(1, 200) k;"
+            "UPDATE t SET v = repeat('u', 40000) WHERE k BETWEEN 1001 AND 1200;"
+            "UPDATE t SET u = -u WHERE k BETWEEN 1201 AND 1400; DELETE FROM t WHERE k > 1400")
+    stuck = follow()
+    wait_for("the stream is shown", lambda: sql.run("SELECT * FROM pg_stat_replication"))
+    sql.run("INSERT INTO t VALUES (0)")
+    sql.run(f"SELECT pg_terminate_backend({slot('active_pid')})")
+    wait_for("the blocked sender ends", lambda: slot("active") == "f")
+    stuck.close()
+    stream = follow(2)
+    got = [(text[0], int(text[6:].split(",")[0])) for text in stream.changes()]
+    expect(got, [(kind, k) for kind, first, n in [("D", 1201, 400), ("U", 1001, 200),
+                                                  ("I", 1, 200), ("I", 1201, 200)]
+                 for k in range(first, first + n)])
+    expect(stream.changes(), ["I t N(0,~,~)"])
+
+
+def identities():
+    publish("CREATE TYPE mood AS ENUM ('low'); CREATE DOMAIN amount AS int;"
+            "CREATE TABLE t (k int PRIMARY KEY, u amount NOT NULL UNIQUE, m mood,"
+            "g int GENERATED ALWAYS AS (k) STORED); CREATE TABLE heap (a int, b text)")
+    stream = follow()
+    expect(replicate(stream, "INSERT INTO t VALUES (1, 1, 'low'); INSERT INTO heap VALUES (1)"),
+           ["I t N(1,1,low)", "I heap N(1,~)"])
+    expect(stream.descriptions, ["public.mood", "public.t d *k u m", "public.heap f *a *b"])
+    expect(replicate(stream, "UPDATE heap SET b = 'x'"), ["U heap O(1,~) N(1,x)"])
+    sql.run("ALTER TABLE t REPLICA IDENTITY USING INDEX t_u_key")
+    expect(replicate(stream, "UPDATE t SET m = NULL"), ["U t N(1,1,~)"])
+    expect(stream.descriptions[-1], "public.t i k *u m")
+    expect(replicate(stream, "UPDATE t SET u = 2"), ["U t K(~,1,~) N(1,2,~)"])
+    sql.run("ALTER TABLE t REPLICA IDENTITY FULL")
+    expect(replicate(stream, "DELETE FROM t"), ["D t O(1,2,~)"])
+
+
+def formats():
+    publish("CREATE TABLE t (k int PRIMARY KEY, v text, d date)")
+    sql.run("INSERT INTO t VALUES (1, 'é', '2000-01-02')")
+    sql.run("INSERT INTO t VALUES (2, '€')")
+    stream = follow(more=", binary 'true', streaming 'on'")
+    expect(stream.changes(), ["I t N(x00000001,xc3a9,x00000001)"])
+    stream.stop()
+    stream = follow(client_encoding="LATIN1", DateStyle="German")
+    expect(stream.changes(), ["I t N(1,é,02.01.2000)"])
+    expect(sqlstate(stream.changes), "22P05")
+    read = ("SELECT chr(get_byte(data, 0)) FROM pg_logical_slot_{}_binary_changes('" + NAME +
+            "', NULL, {}, 'proto_version', '1', 'publication_names', 'p')")
+    expect(["".join(kind for kind, in sql.run(read.format(*how)))
+            for how in [("peek", "NULL"), ("get", 1), ("get", "NULL"), ("get", "NULL")]],
+           ["BRICBIC", "BRIC", "BRIC", ""])
+
+
+def schema_changes():
+    """LR5, read only after all of them."""
+    publish("CREATE TABLE t (k int PRIMARY KEY, v text); CREATE TABLE r (k int REFERENCES t)")
+    steps = [
+        ("INSERT INTO t VALUES (1, '7')", ["I t N(1,7)"]),
+        ("ALTER TABLE t ALTER v TYPE int USING v::int + 1", ["D t K(1,~)", "I t N(1,8)"]),
+        ("ALTER TABLE t ADD n int DEFAULT 5; UPDATE t SET v = 9", ["U t N(1,9,5)"]),
+        ("TRUNCATE t CASCADE; INSERT INTO t VALUES (2)", ["T t r", "I t N(2,~,5)"]),
+        ("CREATE TABLE made AS SELECT 3 AS k", ["I made N(3)"]),
+        ("CREATE TABLE c (k int PRIMARY KEY) INTERLEAVE IN PARENT t", None),
+        ("INSERT INTO c VALUES (2)", ["I c N(2)"]),
+        ("INSERT INTO made VALUES (4)", ["I made N(4)"]),
+        ("DROP TABLE made", None),
+        ("ALTER TABLE t RENAME TO u", None),
+        ("DELETE FROM c; DELETE FROM u", ["D u K(2,~,~)", "D c K(2)"])]
+    for statements, _ in steps:
+        sql.run(statements)
+    stream = follow()
+    for _, wanted in steps:
+        if wanted:
+            expect(stream.changes(), wanted)
+
+
+def membership():
+    publish("CREATE TABLE a (k int PRIMARY KEY); CREATE TABLE b (k int PRIMARY KEY);"
+            "CREATE SCHEMA s", "FOR TABLE a WITH (publish = 'insert')")
+    sql.run("CREATE PUBLICATION q FOR TABLES IN SCHEMA s")
+    stream = follow(publications='p, "q"')
+    write = "INSERT INTO a VALUES ({0}); INSERT INTO b VALUES ({0}); DELETE FROM a WHERE k < {0}"
+    expect(replicate(stream, write.format(1)), ["I a N(1)"])
+    sql.run("ALTER TABLE b SET SCHEMA s; SET search_path = public, s")
+    sql.run("ALTER TABLE b SET (changes = off)")
+    expect(replicate(stream, write.format(2)), ["I a N(2)", "I b N(2)"])
+    sql.run("ALTER TABLE a ALTER k TYPE text")
+    sql.run("ALTER PUBLICATION p DROP TABLE a")
+    expect(replicate(stream, "INSERT INTO a VALUES (3); DELETE FROM b WHERE k = 1"), ["D b K(1)"])
+    expect(sqlstate(sql.run, "SELECT * FROM meridian.changes('{a}')"), "55000")
+    sql.run("DROP PUBLICATION q")
+    expect(sqlstate(stream.changes), "42704")
+
+
+def concurrent_ddl():
+    """LR1"""
+    other = Connection(PORTS[1], database=NAME)
+    other.run("BEGIN; CREATE SCHEMA s; CREATE TABLE s.t (k int)")
+    creating = threading.Thread(target=sql.run, args=["CREATE PUBLICATION p FOR ALL TABLES"])
+    creating.start()
+    watcher = Connection(PORTS[2], database=NAME)
+    wait_for("CREATE PUBLICATION waits or ends", lambda: not creating.is_alive() or watcher.run(
+        "SELECT 1 FROM meridian.locks WHERE state = 'waits'"))
+    other.run("COMMIT")
+    creating.join()
+    expect(sqlstate(sql.run, "SELECT * FROM meridian.changes('{s.t}')"), "ok")
+
+
+def snapshots():
+    """LR8"""
+    sql.run("CREATE TABLE t (k int PRIMARY KEY); CREATE PUBLICATION p FOR TABLE t;"
+            "INSERT INTO t VALUES (1)")
+    exporter, user = connect(1), connect(2)
+    create = "CREATE_REPLICATION_SLOT {} TEMPORARY LOGICAL pgoutput {}"
+    name = exporter.run(create.format("exported", "EXPORT_SNAPSHOT"))[0][2]
+    sql.run("INSERT INTO t VALUES (2)")
+    expect(sqlstate(user.run, create.format("used", "(SNAPSHOT 'use')")), "25P01")
+    user.run("BEGIN READ ONLY ISOLATION LEVEL REPEATABLE READ")
+    user.run(create.format("used", "(SNAPSHOT 'use')"))
+    sql.run("INSERT INTO t VALUES (3)")
+    expect(user.run("SELECT k FROM t"), [["1"], ["2"]])
+    again = user.value("SELECT pg_export_snapshot()")
+    user.run("COMMIT")
+    read = ("BEGIN; SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; SET TRANSACTION SNAPSHOT "
+            "'{}'; SELECT count(*), txid_current() > 0 FROM t; COMMIT")
+    expect([sql.run(read.format(n)) for n in (name, again)], [[["1", "t"]], [["2", "t"]]])
+    expect(sqlstate(sql.run, "SET TRANSACTION SNAPSHOT 'yesterday'"), "22023")
+    exporter.start("exported", "p")
+    user.start("used", "p")
+    expect((exporter.changes(), user.changes()), (["I t N(2)"], ["I t N(3)"]))
+    expect(slot("temporary AND active", "used"), "t")
+    user.close()
+    wait_for("the temporary slot is dropped", lambda: slot("1", "used") is None)
+
+
+def slots():
+    """LR6"""
+    start = publish("CREATE TABLE t (k int PRIMARY KEY)")
+    stream, other = follow(application_name="reader"), connect(2)
+    expect(sqlstate(other.start, NAME, "p"), "55006")
+    expect(sqlstate(other.run, f"DROP_REPLICATION_SLOT {NAME}"), "55006")
+    sql.run("INSERT INTO t VALUES (1)")
+    end = stream.transaction()[-1].lsn
+    stream.confirm(end)
+    stream.confirm(start)
+    wait_for("the position is stored", lambda: sql.run(
+        "SELECT application_name, flush_lsn FROM pg_stat_replication") == [
+            ["reader", lsn_text(end)]])
+    sql.run("INSERT INTO t VALUES (2)")
+    stream.confirm(stream.transaction()[-1].lsn)
+    stream.close()
+    wait_for("the slot is free", lambda: slot("active") == "f")
+    sql.run("INSERT INTO t VALUES (3)")
+    other.start(NAME, "p")
+    expect(other.changes(), ["I t N(3)"])
+    other.stop()
+    advance = f"SELECT end_lsn FROM pg_replication_slot_advance('{NAME}', '{{}}')"
+    expect(sqlstate(sql.run, advance.format(lsn_text(start))), "55000")
+    expect(sql.value(advance.format("FFFFFFFF/0")), slot("confirmed_flush_lsn"))
+    other.start(NAME, "p")
+    expect(replicate(other, "INSERT INTO t VALUES (4)"), ["I t N(4)"])
+    dropping = connect(0)
+    dropping.send(b"Q", f"DROP_REPLICATION_SLOT {NAME} WAIT\0".encode())
+    other.stop()
+    dropping.results()
+    expect(slot("1"), None)
+
+
+def quiet():
+    """LR7"""
+    start = publish("CREATE TABLE t (k int); CREATE TABLE u (k int);"
+                    "CREATE PUBLICATION q FOR TABLE u", "FOR TABLE t")
+    sql.run("INSERT INTO u VALUES (1)")
+    current = lsn_of(sql.value("SELECT pg_current_wal_lsn()"))
+    stream = follow()
+    wait_for("the idle slot advances", lambda: lsn_of(slot("restart_lsn")) >= current)
+    expect(replicate(stream, "INSERT INTO t VALUES (2)"), ["I t N(2)"])
+    stream.stop()
+    expect(lsn_of(slot("confirmed_flush_lsn")), start)
+    for publication, wanted in [("p", "I t N(2)"), ("q", "I u N(1)")]:
+        stream.start(NAME, publication)
+        expect(stream.changes(), [wanted])
+        stream.stop()
+
+
+def privileges():
+    publish("CREATE TABLE t (k int); CREATE ROLE plain LOGIN;"
+            "CREATE ROLE replicator LOGIN REPLICATION")
+    expect(sqlstate(connect, user="plain"), "42501")
+    plain = Connection(PORTS[1], "plain", NAME)
+    for call in ["pg_create_logical_replication_slot('x', 'pgoutput')",
+                 f"pg_drop_replication_slot('{NAME}')",
+                 f"pg_replication_slot_advance('{NAME}', 'FFFFFFFF/0')",
+                 f"pg_logical_slot_peek_binary_changes('{NAME}', NULL, NULL)"]:
+        expect(sqlstate(plain.run, f"SELECT {call}"), "42501")
+    expect(sqlstate(plain.run, "IDENTIFY_SYSTEM"), "42601")
+    stream = follow(user="replicator")
+    expect(replicate(stream, "INSERT INTO t VALUES (1)"), ["I t N(1)"])
+    sql.run("ALTER ROLE replicator NOREPLICATION")
+    expect(sqlstate(stream.changes), "42501")
+
+
+def mistakes():
+    publish("CREATE TABLE t (k int)")
+    c = connect()
+    start = f"START_REPLICATION SLOT {NAME} LOGICAL "
+    for text, wanted in [
+            (f"CREATE_REPLICATION_SLOT {NAME} LOGICAL pgoutput", "42710"),
+            ('CREATE_REPLICATION_SLOT "Big" LOGICAL pgoutput', "42602"),
+            (f"CREATE_REPLICATION_SLOT {'x' * 64} LOGICAL pgoutput", "42622"),
+            ("CREATE_REPLICATION_SLOT x LOGICAL wal2json", "0A000"),
+            ("CREATE_REPLICATION_SLOT x LOGICAL pgoutput (TWO_PHASE)", "0A000"),
+            ("CREATE_REPLICATION_SLOT x PHYSICAL", "0A000"),
+            ('CREATE_REPLICATION_SLOT "x', "42601"),
+            ("DROP_REPLICATION_SLOT x", "42704"),
+            ("BASE_BACKUP", "0A000"),
+            (start + "0/0", "22023"),
+            (start + "zero", "42601"),
+            (start + "0/0 (proto_version '4', publication_names 'p')", "0A000"),
+            (start + "0/0 (proto_version '1', publication_names 'p,')", "22023"),
+            (start + "0/0 (proto_version '1', publication_names 'q')", "42704"),
+            (start + "FFFFFFFF/0 (proto_version '1', publication_names 'p')", "22023"),
+            ("CREATE PUBLICATION q FOR TABLE t (k)", "0A000"),
+            ("CREATE PUBLICATION q FOR TABLE t WHERE (k > 0)", "0A000"),
+            ("identify_system;", "ok")]:
+        expect((text, sqlstate(c.run, text)), (text, wanted))
+    elsewhere = Connection(PORTS[0], replication="database")
+    expect(sqlstate(elsewhere.start, NAME, "p"), "55000")
+    expect(sqlstate(Connection, PORTS[0], replication="true"), "0A000")
+    c.start(NAME, "p")
+    c.send(b"d", b"r")
+    expect(sqlstate(c.changes), "08P01")
+    c.run("SET wal_sender_timeout = '200ms'")
+    c.start(NAME, "p")
+    wait_for("the silent client is disconnected", lambda: slot("active") == "f")
+    c.input.read()  # returns at the end of the connection
+
+
+def dropped_database():
+    publish("CREATE TABLE t (k int)")
+    other = Connection(PORTS[1])
+    expect(other.run("SELECT * FROM pg_publication"), [])
+    other.run("CREATE PUBLICATION p; DROP PUBLICATION p")
+    other.run(f"DROP DATABASE {NAME}")
+    expect(other.run(f"SELECT * FROM pg_replication_slots WHERE slot_name = '{NAME}'"), [])
+    other.run(f"SELECT pg_create_logical_replication_slot('{NAME}', 'pgoutput', true)")
+
+
+def lost():
+    publish("CREATE TABLE t (k int PRIMARY KEY, v int) WITH (history = '1s')")
+    sql.run("INSERT INTO t VALUES (1, 0)")
+    peek = (f"SELECT count(*) FROM pg_logical_slot_peek_binary_changes('{NAME}', NULL, 1, "
+            "'proto_version', '1', 'publication_names', 'p')")
+
+    def is_lost():
+        sql.run("UPDATE t SET v = v + 1")
+        return sqlstate(sql.run, peek) == "72000"
+    wait_for("the history is collected", is_lost)
+    expect(slot("wal_status"), "lost")
+
+
+globals()[NAME]()
