@@ -717,6 +717,13 @@ static enum status do_txn(struct session *s, const struct txn_stmt *t, char *tag
     return st;
 }
 
+static enum status do_split(struct session *s, const struct split_stmt *t, char *tag, size_t size,
+                            struct err *err)
+{
+    set_tag(tag, size, t->index ? "ALTER INDEX" : "ALTER TABLE");
+    return session_split(s, t, err);
+}
+
 static enum status dispatch(struct session *s, struct prepared *p, const struct datum *params,
                             const struct row_out *out, char *tag, size_t tag_size, struct err *err)
 {
@@ -772,8 +779,7 @@ static enum status dispatch(struct session *s, struct prepared *p, const struct 
     case STMT_BACKUP:
         return session_backup_stmt(s, stmt->backup, out, tag, tag_size, err);
     case STMT_SPLIT:
-        set_tag(tag, tag_size, stmt->split->index ? "ALTER INDEX" : "ALTER TABLE");
-        return session_split(s, stmt->split, err);
+        return do_split(s, stmt->split, tag, tag_size, err);
     case STMT_COPY:
         return session_copy(s, stmt->copy, tag, tag_size, err);
     case STMT_JOB:
