@@ -139,6 +139,7 @@ static enum status prepare(struct txn *t, bool *out_several, struct err *err)
     c->fresh = !t->own_id;
     c->guarded = t->name_guarded;
     c->versioned = is_versioned(t, group);
+    t->op.pass = &t->pass;
     c->blind = t->op.at == 0;
     if (t->has_writes && t->n_ahead == 0)
         c->writes = wbuf_writes(&t->writes, &c->n_writes);
@@ -272,7 +273,6 @@ bool txn_commit_leave(struct txn *t, struct txn_told told)
         return false;
     t->state = TXN_COMMITTING;
     t->op.told = proof_told(t, told);
-    t->op.pass = &t->pass;
     if (!op_leave(&t->op))
         return false;
     t->renew = t->amend =

@@ -165,8 +165,11 @@ static bool bind_schema(struct op *op)
     struct gate_pass pass;
     bool good = gate_commit(&op->s->gate, &lease, now.latest, &pass);
 
-    /* Nobody counts it further: a change waits for the bound. */
-    space_commit_ended(op->s, &pass, good ? pass.until - 1 : 0);
+    ASSERT(op->pass != NULL && op->pass->until == 0);
+    if (good)
+        *op->pass = pass; /* the transaction ends it, with the commit's timestamp */
+    else
+        space_commit_ended(op->s, &pass, 0);
     if (!good || tt_is_void(now)) {
         end(op, err_set(&op->err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
                         "could not serialize access: the schema has changed"));

@@ -40,8 +40,9 @@ struct op {
     void *waits_arg;
     void (*finished)(struct op *op, enum status st, struct err *err); /* op_start: its last act */
     struct txn_told told;                                             /* op_leave: set before */
-    /* op_leave: the commit's pass at the schema gate, or NULL. If the commit succeeds while its
-     * owner is away, the pass is ended for it and pass->until is 0 after op_run. */
+    /* The commit's pass at the schema gate, or NULL. A versioned commit gets one here if it leaves
+     * the catalog's tablet. After op_leave, if the commit succeeds while its owner is away, the
+     * pass is ended for it and pass->until is 0 after op_run. */
     struct gate_pass *pass;
     /* The operation's own, as what follows. */
     enum op_phase phase;

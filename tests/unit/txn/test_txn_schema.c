@@ -114,6 +114,7 @@ static void commit_meant_for_the_catalog_is_turned_back_elsewhere(void **state)
         txn_set_schema(t, &lease);
         (void)change_schema(s, "y", &took);
         txn_op_init(t, &op, REQUEST_COMMIT, 0);
+        op.pass = &t->pass;
         op.rq.commit = (struct leader_commit){.id = txn_id_of(t),
                                               .until = TSTAMP_MAX,
                                               .versioned = true,
@@ -125,6 +126,26 @@ static void commit_meant_for_the_catalog_is_turned_back_elsewhere(void **state)
         op_fini(&op);
         txn_free(t);
     }
+}
+
+/* The bound that such a commit gets on its way ends with the commit, not a second later. */
+static void rerouted_commit_does_not_delay_the_next_change(void **state)
+{
+    size_t leader = world_leader(&w);
+    struct txn_space *s = world_space(&w, (leader + 1) % WORLD_NODES);
+    struct txn *t = begin_rw(s);
+    struct txn_schema_lease lease;
+    struct err err;
+    int64_t took;
+
+    (void)state;
+    must(txn_schema_lease(s, NULL, NULL, &lease, &err), &err);
+    txn_set_schema(t, &lease);
+    assert_int_equal(put_str(t, "row", "x"), ST_OK);
+    must(txn_split(world_space(&w, leader), bytes_str("p"), false, NULL, &err), &err);
+    must(commit(t, NULL, &err), &err);
+    (void)change_schema(world_space(&w, leader), "y", &took);
+    assert_true(took < GATE_COMMIT_MS / 2 * (int64_t)NS_PER_MS); /* on virtual time */
 }
 
 /* A change that waits for a gateway's lease has proposed nothing: it ends in time, and lets the others go on. */
@@ -593,6 +614,7 @@ int main(void)
         WORLD_TEST(change_makes_new_version),
         WORLD_TEST(old_version_is_refused),
         WORLD_TEST(commit_meant_for_the_catalog_is_turned_back_elsewhere),
+        WORLD_TEST(rerouted_commit_does_not_delay_the_next_change),
         WORLD_TEST(change_given_up_holds_nobody_up),
         WORLD_TEST(changes_under_traffic_take_milliseconds),
         WORLD_TEST(changes_at_once_all_happen),
