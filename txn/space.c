@@ -40,7 +40,8 @@ static void renew(struct txn_space *s)
     bool busy;
 
     metric_set(s->m_schema_left, tt_is_void(now) ? 0 : left / NS_PER_MS);
-    if (tt_is_void(now) || atomic_load(&s->stopped) || !atomic_load(&s->gate.used) ||
+    if (tt_is_void(now) || atomic_load(&s->stopped) || atomic_load(&s->releasing_lease) ||
+        !atomic_load(&s->gate.used) ||
         left > s->o.schema_lease_ns - (tstamp)SPACE_RENEW_MS * NS_PER_MS)
         return;
     pthread_mutex_lock(&s->mu);

@@ -76,8 +76,9 @@ struct txn_space {
     struct space_open open[SPACE_OPEN_LISTS]; /* by the transaction's id */
     struct schema_gate gate;
     _Atomic bool stopped;
-    _Atomic bool dozing; /* the ticker sleeps for long: what begins rouses it */
-    int64_t alarm_mono;  /* mu; 0: none is set */
+    _Atomic bool releasing_lease; /* the schema lease is no longer renewed */
+    _Atomic bool dozing;          /* the ticker sleeps for long: what begins rouses it */
+    int64_t alarm_mono;           /* mu; 0: none is set */
     _Atomic uint32_t next_id;
     pthread_t ticker;
     int64_t told_mono; /* the ticker's: when open transactions were named last */

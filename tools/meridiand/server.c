@@ -892,6 +892,8 @@ void server_close(struct server *sv)
     if (sv->space != NULL) {
         /* What is left after that, the leaders recover. */
         (void)txn_space_drain(sv->space, mono_now() + TXN_DRAIN_MS * (int64_t)NS_PER_MS);
+        if (sv->store_running)
+            (void)txn_release_schema_lease(sv->space); /* otherwise it expires */
         txn_space_stop(sv->space);
     }
     http_server_close(sv->http);

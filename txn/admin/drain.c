@@ -1,9 +1,10 @@
 #include "txn/admin/drain.h"
 
 #include "base/clock.h"
+#include "txn/rpc/wire.h"
 #include "txn/space_int.h"
 
-enum { POLL_MS = 2 };
+enum { POLL_MS = 2, RELEASE_WAIT_MS = 100, RELEASE_REPEAT_MS = 20 };
 
 static bool is_drained(struct txn_space *s)
 {
@@ -20,6 +21,47 @@ bool txn_space_drain(struct txn_space *s, int64_t deadline_mono_ns)
     while (!is_drained(s)) {
         if (mono_now() >= deadline_mono_ns)
             return false;
+        mono_sleep_until(mono_now() + POLL_MS * (int64_t)NS_PER_MS);
+    }
+    return true;
+}
+
+static bool may_hold_lease(struct txn_space *s)
+{
+    struct tt_interval now = tt_now(s->o.tt);
+    bool renewing;
+
+    pthread_mutex_lock(&s->mu);
+    renewing = s->renewing;
+    pthread_mutex_unlock(&s->mu);
+    return renewing || tt_is_void(now) || gate_is_held(&s->gate, now.earliest);
+}
+
+static void request_release(struct txn_space *s)
+{
+    struct route catalog = routes_find(&s->routes, leader_schema_key(), false, NULL);
+    node_id leader = space_leader_of(s, group_number(leader_group(s->system)), catalog.leader);
+
+    if (leader == s->o.node)
+        leader_release_lease(s->system, leader);
+    else if (leader != 0)
+        space_send(s, leader, WIRE_RELEASE_LEASE, bytes_of(NULL, 0));
+}
+
+bool txn_release_schema_lease(struct txn_space *s)
+{
+    int64_t next_request = mono_now();
+    int64_t deadline =
+        next_request + RELEASE_WAIT_MS * (int64_t)NS_PER_MS + atomic_load(&s->gate.distance_ns);
+
+    atomic_store(&s->releasing_lease, true);
+    while (may_hold_lease(s)) {
+        if (mono_now() >= deadline)
+            return false;
+        if (mono_now() >= next_request) {
+            request_release(s);
+            next_request = mono_now() + RELEASE_REPEAT_MS * (int64_t)NS_PER_MS;
+        }
         mono_sleep_until(mono_now() + POLL_MS * (int64_t)NS_PER_MS);
     }
     return true;

@@ -17,4 +17,9 @@ enum { TXN_DRAIN_MS = 1000 }; /* how long a server waits */
  * Call it before txn_space_stop, when no new transactions begin. */
 bool txn_space_drain(struct txn_space *s, int64_t deadline_mono_ns);
 
+/* Gives this node's schema lease back and stops renewing it, so that schema changes need not wait
+ * for it to expire (T9). Returns false if the catalog's leader has not revoked it within 100 ms
+ * and three round trips. Call it before txn_space_stop. */
+bool txn_release_schema_lease(struct txn_space *s);
+
 #endif

@@ -466,6 +466,8 @@ enum status leader_schema_lease(struct leader *l, node_id gateway, struct leader
 /* Waits until each gateway has answered at `since` or later, or its lease has lapsed. Stops nobody, and promises nothing. */
 enum status leader_await_gateways(struct leader *l, tstamp since, struct leader_wait *w,
                                   struct err *err) MRD_CHECKED;
+/* Revokes the leases of this gateway alone, at its request (T9). */
+void leader_release_lease(struct leader *l, node_id gateway);
 /* The gateway has taken no timestamp above `bound` under the leases before `fence`, and will not. Fence 0: it is there. */
 void leader_returned(struct leader *l, node_id gateway, uint64_t term, uint64_t fence,
                      tstamp bound);

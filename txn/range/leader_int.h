@@ -120,6 +120,8 @@ struct lgrant {
     tstamp until;      /* a schema change gets a timestamp at or above it */
     tstamp bound;      /* ... or above this, once the rows of that change are returned */
     uint64_t recalled; /* the fence of the change that froze them; 0: not asked for */
+    /* The fence of the revocation that the gateway itself requested; 0: none since its last grant. */
+    uint64_t release_fence;
     bool returned;
     bool mute;          /* it did not answer: its lease is not prolonged until it does */
     bool unconfirmed;   /* not heard of since the change was announced */

@@ -9,7 +9,7 @@ enum {
     CAP_STALE_MS = 3000, /* ... and so old: leases wait for that */
     NEAR_MS = 20,    /* a change may be so far ahead of the clock: it then waits for that to pass */
     THERE_MS = 1500, /* a gateway heard of since then will answer */
-    ASK_MS = 500,    /* a silent one is asked so often */
+    ASK_MS = 50,     /* a silent one is asked so often */
     LAPSE_MS = 100,  /* ... and its lease looked at */
     FROZEN_MS = 1500 /* so long all others wait for one that does not answer after all */
 };
@@ -93,6 +93,7 @@ static enum status note_grant_locked(struct leader *l, node_id gateway, tstamp u
         g->until = until > g->until ? until : g->until;
         g->heard_mono = leader_mono(l);
         g->mute = g->unconfirmed = false;
+        g->release_fence = 0; /* T9: the pending answer does not cover this grant */
         return ST_OK;
     }
     if (l->schema.n_grants == LEADER_GATEWAYS_MAX)
@@ -162,6 +163,8 @@ static enum status lease_locked(struct leader *l, node_id gateway, struct leader
                                  .until = l->schema.cap,
                                  .term = atomic_load(&l->term),
                                  .number = ++l->schema.number};
+    if (l->schema.change == CHANGE_ANNOUNCED)
+        leader_wake_events_locked(l); /* the change may have been waiting for this gateway */
 out:
     return st;
 }
@@ -232,6 +235,38 @@ static tstamp reach_of(const struct lgrant *g)
     return g->returned ? g->bound : g->until;
 }
 
+void leader_release_lease(struct leader *l, node_id gateway)
+{
+    uint64_t term, fence;
+
+    leader_lock_mu(l);
+    term = atomic_load(&l->term);
+    /* A schema change uses number + 1, so skip it: the answer to that may cover only some rows. */
+    fence = l->schema.number += 2;
+    for (size_t i = 0; i < l->schema.n_grants; i++) {
+        struct lgrant *g = &l->schema.grants[i];
+
+        if (g->gateway != gateway)
+            continue;
+        if (g->release_fence == 0)
+            g->release_fence = fence;
+        fence = g->release_fence;
+    }
+    leader_unlock_mu(l);
+    if (term != 0)
+        l->o.recall(l->o.recall_arg, gateway, term, fence, NULL);
+}
+
+/* The gateway has returned all of its leases, and has been granted none since. */
+static void note_release_locked(struct leader *l, struct lgrant *g, tstamp bound)
+{
+    if (bound + 1 < g->until)
+        g->until = bound + 1;
+    if (g->until < g->bound)
+        g->bound = g->until;
+    leader_wake_events_locked(l);
+}
+
 void leader_returned(struct leader *l, node_id gateway, uint64_t term, uint64_t fence, tstamp bound)
 {
     leader_lock_mu(l);
@@ -248,6 +283,8 @@ void leader_returned(struct leader *l, node_id gateway, uint64_t term, uint64_t 
             if (!l->schema.narrow)
                 g->until = g->bound;
         }
+        if (fence != 0 && fence == g->release_fence)
+            note_release_locked(l, g, bound);
         if (fence == 0 || l->schema.change == CHANGE_FROZEN || l->schema.change == CHANGE_ANNOUNCED)
             leader_wake_events_locked(l);
     }

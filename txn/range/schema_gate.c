@@ -24,6 +24,16 @@ tstamp gate_left(const struct schema_gate *g, tstamp latest)
     return (atomic_load(&g->version) & 1) != 0 || until <= latest ? 0 : until - latest;
 }
 
+bool gate_is_held(struct schema_gate *g, tstamp latest)
+{
+    bool held;
+
+    pthread_mutex_lock(&g->mu);
+    held = atomic_load(&g->until) > latest && ((atomic_load(&g->version) & 1) == 0 || g->rest != 0);
+    pthread_mutex_unlock(&g->mu);
+    return held;
+}
+
 static bool whole_lease(const struct schema_gate *g, struct txn_schema_lease *out)
 {
     uint32_t version = atomic_load(&g->version);

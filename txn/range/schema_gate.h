@@ -53,6 +53,8 @@ void gate_fini(struct schema_gate *g);
 
 /* How long the whole lease still lasts; 0: there is none. */
 tstamp gate_left(const struct schema_gate *g, tstamp latest);
+/* Is the lease, or the rest of it, valid beyond `latest`? */
+bool gate_is_held(struct schema_gate *g, tstamp latest);
 /* The lease, if it is good for timestamps a little above `latest`, and for these rows; NULL: for all. */
 bool gate_lease(struct schema_gate *g, tstamp latest, const struct schema_scope *uses,
                 struct txn_schema_lease *out);

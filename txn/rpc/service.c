@@ -473,6 +473,9 @@ static bool serve(struct served *x)
     case WIRE_RETURNED:
         serve_recall(x);
         return true;
+    case WIRE_RELEASE_LEASE:
+        leader_release_lease(x->v->s->system, x->from);
+        return true;
     default: /* not an enum: a number from the wire */
         return true;
     }
