@@ -1,5 +1,5 @@
 # load_client.tcl KIND ID URL - one client of rolling.test. It repeats the step of its KIND through
-# libmeridian, and retries nothing itself but merges.
+# libmeridian, and retries nothing itself.
 #
 # For each line on its standard input it prints a dict: the number of `steps` that were
 # acknowledged so far, and since the line before, the `errors` and the longest `pause` between two
@@ -49,18 +49,15 @@ proc schema {c n} {
         "DROP INDEX by_balance" \
         "DROP TABLE scratch CASCADE"]
     set statement [lindex $statements [expr {$n % 13}]]
-    cluster::wait "the merge" 60000 {
-        try {
-            $c run $statement
-            expr 1
-        } trap MRD {message options} {
-            # A merge needs all replicas, so it is refused while a node is down.
-            set state [lindex [dict get $options -errorcode] 1]
-            if {![string match *UNSPLIT* $statement] || $state ni {55000 55006}} {
-                return -options $options $message
-            }
-            expr 0
+    try {
+        $c run $statement
+    } trap MRD {message options} {
+        # A merge needs all replicas, so it is refused while a node is down.
+        set state [lindex [dict get $options -errorcode] 1]
+        if {![string match *UNSPLIT* $statement] || $state ni {55000 55006}} {
+            return -options $options $message
         }
+        return refused
     }
 }
 
@@ -72,7 +69,7 @@ set last [cluster::now]
 for {set n 0} {![eof stdin]} {incr n} {
     if {[catch {$kind $c $n} message options]} {
         dict lappend report errors "$kind step $n: [dict get $options -errorcode] $message"
-    } else {
+    } elseif {$message ne "refused"} {
         set now [cluster::now]
         dict set report pause [expr {max([dict get $report pause], $now - $last)}]
         dict incr report steps
