@@ -190,7 +190,7 @@ static enum status conclude(struct txn *t, enum status st)
         proof_end(t, st, t->op.a.ts);
     }
     txn_take_part(t, &t->op);
-    txn_unbound(t, st, t->op.a.ts, t->op.left.n != 0);
+    txn_unbound(t, st, t->op.a.ts, t->op.may_arrive);
     op_fini(&t->op);
     /* Its locks ended with it; but where the caller names the transaction an earlier commit of that name may have
      * been the answer, and the locks of this attempt are still held. */
@@ -406,7 +406,7 @@ static enum status attempt_single(struct txn *t, tstamp *out_ts, struct err *err
     txn_take_part(t, &t->op);
     if (t->lost_locks)
         return conclude(t, st);
-    txn_unbound(t, st, 0, t->op.left.n != 0);
+    txn_unbound(t, st, 0, t->op.may_arrive);
     op_fini(&t->op);
     return st;
 }

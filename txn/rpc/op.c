@@ -471,13 +471,20 @@ static void doubt_route(struct op *op)
     routes_doubt(&op->s->routes, routes_find(&op->s->routes, key, below, NULL).group, op->called);
 }
 
+/* The request may still arrive at the node that was called, and take locks there. */
+static void abandon_call(struct op *op)
+{
+    abandoned_add(&op->left, op->called, op->s, op->rq.ref.id);
+    op->may_arrive = true;
+}
+
 /* The call itself failed. */
 static void on_call_failed(struct op *op, enum status st)
 {
     node_id leader = leader_now(op);
 
     if (request_locks(op->rq.kind) && !request_is_bound(&op->rq))
-        abandoned_add(&op->left, op->called, op->s, op->rq.ref.id);
+        abandon_call(op);
     if (asks_again(op, st))
         return;
     doubt_route(op);
@@ -683,7 +690,7 @@ static void give_up(struct op *op, enum status st, const struct err *why)
     if (op->reply != NULL && !op_reply_forgo(op->reply))
         return;     /* the next step takes it */
     if (unanswered) /* it may lock something yet, in whichever group has the key by then */
-        abandoned_add(&op->left, op->called, op->s, op->rq.ref.id);
+        abandon_call(op);
     op->reply = NULL;
     if (in_flight) {
         op->repeated = false;
@@ -831,6 +838,7 @@ void op_init(struct op *op, struct txn_space *s, enum request_kind kind, struct 
     op->a = (struct answer){.mem = mem};
     op->node = op->at = 0;
     op->left.n = 0;
+    op->may_arrive = false;
     op->once = false;
     op->n_calls = 0;
     op->deadline_mono_ns = op->lock_timeout_ns = 0;
@@ -867,6 +875,7 @@ void op_again(struct op *op)
     ASSERT(op->phase == OP_OVER && op->reply == NULL);
     pause_op(op); /* where the tablet is now may not be known yet */
     op->left.n = 0;
+    op->may_arrive = false;
     op->err.st = ST_OK;
     op->wait.kind = LEADER_WAIT_NONE;
 }

@@ -73,6 +73,7 @@ struct op {
     node_id denied;         /* the last one that was called, and knew nothing of the tablet */
     unsigned n_silent;      /* calls since the last word */
     struct abandoned left;  /* nodes that did not answer a lock request */
+    bool may_arrive;        /* a copy of the request may still be on its way to one of them */
     enum status st;
     struct err err; /* why not yet, or why not */
     struct op *next, *prev;

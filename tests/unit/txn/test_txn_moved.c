@@ -270,6 +270,8 @@ static void commit_that_missed_a_split_is_over_for_good(void **state)
     op.rq.commit = (struct leader_commit){
         .id = named.id, .until = TSTAMP_MAX, .fresh = true, .writes = &write, .n_writes = 1};
     assert_int_equal(op_run(&op, &err), ST_ABORT);
+    assert_int_equal(op.left.n, 1);
+    assert_false(op.may_arrive); /* so no schema change waits for its bound */
     op_fini(&op);
     txn_free(t);
     must(txn_begin(world_space(&w, 1), &named, &t, &err), &err);

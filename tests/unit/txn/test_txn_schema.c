@@ -128,24 +128,50 @@ static void commit_meant_for_the_catalog_is_turned_back_elsewhere(void **state)
     }
 }
 
-/* The bound that such a commit gets on its way ends with the commit, not a second later. */
-static void rerouted_commit_does_not_delay_the_next_change(void **state)
+static void *commit_anyhow(void *arg)
 {
-    size_t leader = world_leader(&w);
-    struct txn_space *s = world_space(&w, (leader + 1) % WORLD_NODES);
+    struct err err;
+
+    (void)!commit(arg, NULL, &err); /* the split may abort it */
+    return NULL;
+}
+
+/* Splits at `at` while a commit of "row" is on its way. Returns how long the next change takes. */
+static int64_t change_after_split_under_commit(const char *at, bool locks_row)
+{
+    size_t leader = world_leader(&w), gateway = (leader + 1) % WORLD_NODES;
+    struct rpc_fault slow = {.delay_ns = 50 * (int64_t)NS_PER_MS};
+    struct txn_space *s = world_space(&w, gateway);
     struct txn *t = begin_rw(s);
     struct txn_schema_lease lease;
+    pthread_t committer;
     struct err err;
+    char got[300];
     int64_t took;
 
-    (void)state;
     must(txn_schema_lease(s, NULL, NULL, &lease, &err), &err);
     txn_set_schema(t, &lease);
+    if (locks_row)
+        assert_true(get_str(t, "row", TXN_LOCK_EXCLUSIVE, got, sizeof got) != ST_ABORT);
     assert_int_equal(put_str(t, "row", "x"), ST_OK);
-    must(txn_split(world_space(&w, leader), bytes_str("p"), false, NULL, &err), &err);
-    must(commit(t, NULL, &err), &err);
+    rpc_set_fault(w.node[gateway].rpc, w.node[leader].id, &slow);
+    assert_int_equal(pthread_create(&committer, NULL, commit_anyhow, t), 0);
+    mono_sleep_until(mono_now() + NS_PER_MS); /* virtual time: the commit has left */
+    must(txn_split(world_space(&w, leader), bytes_str(at), false, NULL, &err), &err);
+    assert_int_equal(pthread_join(committer, NULL), 0);
+    rpc_set_fault(w.node[gateway].rpc, w.node[leader].id, &(struct rpc_fault){0});
     (void)change_schema(world_space(&w, leader), "y", &took);
-    assert_true(took < GATE_COMMIT_MS / 2 * (int64_t)NS_PER_MS); /* on virtual time */
+    return took;
+}
+
+/* The bound of a commit that a split has turned back ends with the commit, not a second later. */
+static void rerouted_commit_does_not_delay_the_next_change(void **state)
+{
+    const int64_t limit = GATE_COMMIT_MS / 2 * (int64_t)NS_PER_MS; /* of virtual time */
+
+    (void)state;
+    assert_true(change_after_split_under_commit("p", false) < limit); /* the catalog's tablet */
+    assert_true(change_after_split_under_commit("q", true) < limit);
 }
 
 /* A change that waits for a gateway's lease has proposed nothing: it ends in time, and lets the others go on. */
