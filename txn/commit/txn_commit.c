@@ -139,6 +139,7 @@ static enum status prepare(struct txn *t, bool *out_several, struct err *err)
     c->fresh = !t->own_id;
     c->guarded = t->name_guarded;
     c->versioned = is_versioned(t, group);
+    t->op.pass = &t->pass;
     c->blind = t->op.at == 0;
     if (t->has_writes && t->n_ahead == 0)
         c->writes = wbuf_writes(&t->writes, &c->n_writes);
@@ -189,7 +190,7 @@ static enum status conclude(struct txn *t, enum status st)
         proof_end(t, st, t->op.a.ts);
     }
     txn_take_part(t, &t->op);
-    txn_unbound(t, st, t->op.a.ts, t->op.left.n != 0);
+    txn_unbound(t, st, t->op.a.ts, t->op.may_arrive);
     op_fini(&t->op);
     /* Its locks ended with it; but where the caller names the transaction an earlier commit of that name may have
      * been the answer, and the locks of this attempt are still held. */
@@ -272,7 +273,6 @@ bool txn_commit_leave(struct txn *t, struct txn_told told)
         return false;
     t->state = TXN_COMMITTING;
     t->op.told = proof_told(t, told);
-    t->op.pass = &t->pass;
     if (!op_leave(&t->op))
         return false;
     t->renew = t->amend =
@@ -406,7 +406,7 @@ static enum status attempt_single(struct txn *t, tstamp *out_ts, struct err *err
     txn_take_part(t, &t->op);
     if (t->lost_locks)
         return conclude(t, st);
-    txn_unbound(t, st, 0, t->op.left.n != 0);
+    txn_unbound(t, st, 0, t->op.may_arrive);
     op_fini(&t->op);
     return st;
 }

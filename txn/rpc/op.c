@@ -165,8 +165,11 @@ static bool bind_schema(struct op *op)
     struct gate_pass pass;
     bool good = gate_commit(&op->s->gate, &lease, now.latest, &pass);
 
-    /* Nobody counts it further: a change waits for the bound. */
-    space_commit_ended(op->s, &pass, good ? pass.until - 1 : 0);
+    ASSERT(op->pass != NULL && op->pass->until == 0);
+    if (good)
+        *op->pass = pass; /* the transaction ends it, with the commit's timestamp */
+    else
+        space_commit_ended(op->s, &pass, 0);
     if (!good || tt_is_void(now)) {
         end(op, err_set(&op->err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
                         "could not serialize access: the schema has changed"));
@@ -468,13 +471,20 @@ static void doubt_route(struct op *op)
     routes_doubt(&op->s->routes, routes_find(&op->s->routes, key, below, NULL).group, op->called);
 }
 
+/* The request may still arrive at the node that was called, and take locks there. */
+static void abandon_call(struct op *op)
+{
+    abandoned_add(&op->left, op->called, op->s, op->rq.ref.id);
+    op->may_arrive = true;
+}
+
 /* The call itself failed. */
 static void on_call_failed(struct op *op, enum status st)
 {
     node_id leader = leader_now(op);
 
     if (request_locks(op->rq.kind) && !request_is_bound(&op->rq))
-        abandoned_add(&op->left, op->called, op->s, op->rq.ref.id);
+        abandon_call(op);
     if (asks_again(op, st))
         return;
     doubt_route(op);
@@ -680,7 +690,7 @@ static void give_up(struct op *op, enum status st, const struct err *why)
     if (op->reply != NULL && !op_reply_forgo(op->reply))
         return;     /* the next step takes it */
     if (unanswered) /* it may lock something yet, in whichever group has the key by then */
-        abandoned_add(&op->left, op->called, op->s, op->rq.ref.id);
+        abandon_call(op);
     op->reply = NULL;
     if (in_flight) {
         op->repeated = false;
@@ -828,6 +838,7 @@ void op_init(struct op *op, struct txn_space *s, enum request_kind kind, struct 
     op->a = (struct answer){.mem = mem};
     op->node = op->at = 0;
     op->left.n = 0;
+    op->may_arrive = false;
     op->once = false;
     op->n_calls = 0;
     op->deadline_mono_ns = op->lock_timeout_ns = 0;
@@ -864,6 +875,7 @@ void op_again(struct op *op)
     ASSERT(op->phase == OP_OVER && op->reply == NULL);
     pause_op(op); /* where the tablet is now may not be known yet */
     op->left.n = 0;
+    op->may_arrive = false;
     op->err.st = ST_OK;
     op->wait.kind = LEADER_WAIT_NONE;
 }

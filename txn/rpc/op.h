@@ -40,8 +40,9 @@ struct op {
     void *waits_arg;
     void (*finished)(struct op *op, enum status st, struct err *err); /* op_start: its last act */
     struct txn_told told;                                             /* op_leave: set before */
-    /* op_leave: the commit's pass at the schema gate, or NULL. If the commit succeeds while its
-     * owner is away, the pass is ended for it and pass->until is 0 after op_run. */
+    /* The commit's pass at the schema gate, or NULL. A versioned commit gets one here if it leaves
+     * the catalog's tablet. After op_leave, if the commit succeeds while its owner is away, the
+     * pass is ended for it and pass->until is 0 after op_run. */
     struct gate_pass *pass;
     /* The operation's own, as what follows. */
     enum op_phase phase;
@@ -72,6 +73,7 @@ struct op {
     node_id denied;         /* the last one that was called, and knew nothing of the tablet */
     unsigned n_silent;      /* calls since the last word */
     struct abandoned left;  /* nodes that did not answer a lock request */
+    bool may_arrive;        /* a copy of the request may still be on its way to one of them */
     enum status st;
     struct err err; /* why not yet, or why not */
     struct op *next, *prev;

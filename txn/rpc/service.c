@@ -477,6 +477,9 @@ static bool serve(struct served *x)
     case WIRE_CACHE_TO_CLIENT:
         cache_receive(x->v->s, x->from, x->type, x->payload);
         return true;
+    case WIRE_RELEASE_LEASE:
+        leader_release_lease(x->v->s->system, x->from);
+        return true;
     default: /* not an enum: a number from the wire */
         return true;
     }

@@ -114,6 +114,7 @@ static void commit_meant_for_the_catalog_is_turned_back_elsewhere(void **state)
         txn_set_schema(t, &lease);
         (void)change_schema(s, "y", &took);
         txn_op_init(t, &op, REQUEST_COMMIT, 0);
+        op.pass = &t->pass;
         op.rq.commit = (struct leader_commit){.id = txn_id_of(t),
                                               .until = TSTAMP_MAX,
                                               .versioned = true,
@@ -125,6 +126,52 @@ static void commit_meant_for_the_catalog_is_turned_back_elsewhere(void **state)
         op_fini(&op);
         txn_free(t);
     }
+}
+
+static void *commit_anyhow(void *arg)
+{
+    struct err err;
+
+    (void)!commit(arg, NULL, &err); /* the split may abort it */
+    return NULL;
+}
+
+/* Splits at `at` while a commit of "row" is on its way. Returns how long the next change takes. */
+static int64_t change_after_split_under_commit(const char *at, bool locks_row)
+{
+    size_t leader = world_leader(&w), gateway = (leader + 1) % WORLD_NODES;
+    struct rpc_fault slow = {.delay_ns = 50 * (int64_t)NS_PER_MS};
+    struct txn_space *s = world_space(&w, gateway);
+    struct txn *t = begin_rw(s);
+    struct txn_schema_lease lease;
+    pthread_t committer;
+    struct err err;
+    char got[300];
+    int64_t took;
+
+    must(txn_schema_lease(s, NULL, NULL, &lease, &err), &err);
+    txn_set_schema(t, &lease);
+    if (locks_row)
+        assert_true(get_str(t, "row", TXN_LOCK_EXCLUSIVE, got, sizeof got) != ST_ABORT);
+    assert_int_equal(put_str(t, "row", "x"), ST_OK);
+    rpc_set_fault(w.node[gateway].rpc, w.node[leader].id, &slow);
+    assert_int_equal(pthread_create(&committer, NULL, commit_anyhow, t), 0);
+    mono_sleep_until(mono_now() + NS_PER_MS); /* virtual time: the commit has left */
+    must(txn_split(world_space(&w, leader), bytes_str(at), false, NULL, &err), &err);
+    assert_int_equal(pthread_join(committer, NULL), 0);
+    rpc_set_fault(w.node[gateway].rpc, w.node[leader].id, &(struct rpc_fault){0});
+    (void)change_schema(world_space(&w, leader), "y", &took);
+    return took;
+}
+
+/* The bound of a commit that a split has turned back ends with the commit, not a second later. */
+static void rerouted_commit_does_not_delay_the_next_change(void **state)
+{
+    const int64_t limit = GATE_COMMIT_MS / 2 * (int64_t)NS_PER_MS; /* of virtual time */
+
+    (void)state;
+    assert_true(change_after_split_under_commit("p", false) < limit); /* the catalog's tablet */
+    assert_true(change_after_split_under_commit("q", true) < limit);
 }
 
 /* A change that waits for a gateway's lease has proposed nothing: it ends in time, and lets the others go on. */
@@ -593,6 +640,7 @@ int main(void)
         WORLD_TEST(change_makes_new_version),
         WORLD_TEST(old_version_is_refused),
         WORLD_TEST(commit_meant_for_the_catalog_is_turned_back_elsewhere),
+        WORLD_TEST(rerouted_commit_does_not_delay_the_next_change),
         WORLD_TEST(change_given_up_holds_nobody_up),
         WORLD_TEST(changes_under_traffic_take_milliseconds),
         WORLD_TEST(changes_at_once_all_happen),
