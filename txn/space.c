@@ -60,7 +60,7 @@ static void renew(struct txn_space *s)
 static void tell(struct txn_space *s, node_id to, const struct buf *ids)
 {
     if (to == s->o.node)
-        service_heard(&s->service, buf_bytes(ids));
+        service_take_ids(&s->service, WIRE_HEARD, buf_bytes(ids));
     else if (to != 0)
         space_send(s, to, WIRE_HEARD, buf_bytes(ids));
 }

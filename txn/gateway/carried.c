@@ -63,6 +63,7 @@ enum status txn_follow_split(struct txn *t, group_id group, struct err *err)
 void space_forward(void *arg, enum leader_news news, group_id to, struct txn_id id)
 {
     struct txn_space *s = arg;
+    uint16_t type = news == LEADER_STUCK ? WIRE_STUCK : WIRE_HEARD;
     node_id leader = space_leader_of(s, to, 0);
     struct buf b = {0};
 
@@ -74,8 +75,8 @@ void space_forward(void *arg, enum leader_news news, group_id to, struct txn_id 
     buf_put_u64(&b, to);
     wire_put_id(&b, id);
     if (leader == s->o.node)
-        service_heard(&s->service, buf_bytes(&b));
+        service_take_ids(&s->service, type, buf_bytes(&b));
     else if (leader != 0)
-        space_send(s, leader, WIRE_HEARD, buf_bytes(&b));
+        space_send(s, leader, type, buf_bytes(&b));
     buf_fini(&b);
 }

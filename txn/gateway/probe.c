@@ -169,15 +169,16 @@ void probe_waits(struct txn *t, struct op *op)
 {
     struct space_open *list = txn_open_list(t);
 
-    if (t->waits == op) /* nobody else writes it */
+    /* Only this thread writes these. A split or a transfer moves the wait of the same operation. */
+    if (t->waits == op && (op == NULL || (t->waits_in == op->rq.group && t->waits_at == op->at)))
         return;
     pthread_mutex_lock(&list->mu);
-    t->waits = op;
-    if (t->in_circle) { /* it has its lock after all */
+    if (t->waits != op && t->in_circle) { /* it has its lock after all */
         free(t->wound);
         t->wound = NULL;
+        t->in_circle = false;
     }
-    t->in_circle = false;
+    t->waits = op;
     t->waits_in = op == NULL ? 0 : op->rq.group;
     t->waits_at = op == NULL ? 0 : op->at;
     pthread_mutex_unlock(&list->mu);

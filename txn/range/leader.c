@@ -634,6 +634,7 @@ bool leader_rollback(struct leader *l, struct txn_id id)
 
 enum status leader_waits_elsewhere(struct leader *l, struct txn_id id, struct err *err)
 {
+    struct forwards forwards = {0};
     enum status st = ST_OK;
     struct idnode *n;
 
@@ -645,8 +646,10 @@ enum status leader_waits_elsewhere(struct leader *l, struct txn_id id, struct er
         x->stuck_mono = leader_mono(l);
         if (x->owner.state == LOCK_OWNER_WOUNDED)
             st = wounded(x, err);
+        leader_list_carried_locked(x, &forwards);
     }
     leader_unlock_mu(l);
+    leader_forward(l, LEADER_STUCK, &forwards);
     return st;
 }
 

@@ -46,7 +46,7 @@ struct leader_pause {
 };
 
 /* What a gateway says of a transaction, and a leader passes on to another tablet. */
-enum leader_news { LEADER_HEARD, LEADER_RELEASED };
+enum leader_news { LEADER_HEARD, LEADER_RELEASED, LEADER_STUCK };
 
 struct leader_options {
     node_id node;

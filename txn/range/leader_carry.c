@@ -5,7 +5,7 @@
  * into a parcel. The new tablet's first leader adopts it, if that is this node. Each affected
  * transaction gets a new lock epoch in the old tablet, so its gateway can neither read nor commit
  * there before it has asked where the old epoch went. This leader forwards the
- * transaction's heartbeats and its release.
+ * transaction's heartbeats, its reports of waits and its release.
  *
  * The old tablet's table keeps its copies of the locks. No request can reach them.
  */

@@ -353,6 +353,10 @@ static void serve_stuck(struct served *x, struct leader *l, struct txn_id id)
 
     if (leader_waits_elsewhere(l, id, &why) == ST_OK)
         return;
+    if (id.gateway == x->v->s->o.node) { /* the report was forwarded after a split */
+        space_wounded(x->v->s, id, &why);
+        return;
+    }
     wire_put_wounded(&b, id, &why);
     space_send(x->v->s, id.gateway, WIRE_WOUNDED, buf_bytes(&b));
     buf_fini(&b);
@@ -413,9 +417,9 @@ static bool serve_ids(struct served *x)
     return settled;
 }
 
-void service_heard(struct service *v, struct bytes ids)
+void service_take_ids(struct service *v, uint16_t type, struct bytes ids)
 {
-    struct served x = {.v = v, .type = WIRE_HEARD, .from = v->s->o.node, .payload = ids};
+    struct served x = {.v = v, .type = type, .from = v->s->o.node, .payload = ids};
 
     (void)serve_ids(&x);
 }

@@ -41,8 +41,8 @@ struct service {
 
 void service_init(struct service *v, struct txn_space *s);          /* registers the messages */
 void service_deliver(struct service *v, const struct rpc_msg *msg); /* any thread */
-/* Ids of open transactions, as WIRE_HEARD has them, whose leader this node is. */
-void service_heard(struct service *v, struct bytes ids);
+/* Serves a WIRE_HEARD or WIRE_STUCK from this node itself. */
+void service_take_ids(struct service *v, uint16_t type, struct bytes ids);
 void service_tick(struct service *v, int64_t mono_ns);
 /* Kicks the requests that have been parked for as long as they may. */
 void service_end_waits(struct service *v, int64_t mono_ns);

@@ -294,6 +294,76 @@ static void transfer_waits_for_a_participant_that_may_be_retried(void **state)
     assert_row("x", "1");
 }
 
+static void *lock_z(void *arg)
+{
+    struct err err;
+
+    return txn_lock_key(arg, bytes_str("z"), TXN_LOCK_EXCLUSIVE, &err) == ST_OK ? arg : NULL;
+}
+
+static group_id tablet_that_probes_ask(struct txn *t)
+{
+    group_id group;
+
+    pthread_mutex_lock(&txn_open_list(t)->mu);
+    group = t->waits_in;
+    pthread_mutex_unlock(&txn_open_list(t)->mu);
+    return group;
+}
+
+static void probes_follow_a_wait_into_the_new_tablet(void **state)
+{
+    struct txn *holder = begin_weak(0), *t = begin_weak(1);
+    pthread_t waiter;
+    group_id before;
+    void *locked;
+
+    (void)state;
+    split("m");
+    lock(holder, "z");
+    lock(t, "a");
+    assert_int_equal(pthread_create(&waiter, NULL, lock_z, t), 0);
+    pause_s(0.2);
+    before = tablet_that_probes_ask(t);
+    assert_int_not_equal(before, 0);
+    split("x");
+    pause_s(2);
+    assert_true(tablet_that_probes_ask(t) > before);
+    txn_free(holder);
+    assert_int_equal(pthread_join(waiter, &locked), 0);
+    assert_non_null(locked);
+    txn_free(t);
+}
+
+/* T2: a weak transaction that has long waited elsewhere yields to an older one, also in a tablet
+ * that its gateway does not know of. */
+static void report_of_a_wait_reaches_carried_locks(void **state)
+{
+    const char *const keys[WORLD_NODES] = {"h", "f", "d"};
+
+    (void)state;
+    split("m");
+    for (size_t node = 0; node < WORLD_NODES; node++) {
+        struct txn *holder = begin_weak(0), *older = begin_weak(0), *t;
+        pthread_t waiter;
+        void *locked;
+
+        pause_s(0.1);
+        t = begin_weak(node);
+        lock(holder, "z");
+        lock(t, keys[node]);
+        split(keys[node]);
+        assert_int_equal(pthread_create(&waiter, NULL, lock_z, t), 0);
+        txn_set_lock_timeout(older, 5 * (int64_t)NS_PER_S);
+        lock(older, keys[node]);
+        assert_int_equal(pthread_join(waiter, &locked), 0);
+        assert_null(locked);
+        txn_free(t);
+        txn_free(older);
+        txn_free(holder);
+    }
+}
+
 int main(void)
 {
 #define WORLD_TEST(name) cmocka_unit_test_setup_teardown(name, calm_world_up, world_down)
@@ -306,6 +376,8 @@ int main(void)
         WORLD_TEST(own_query_for_the_outcome_keeps_the_locks),
         WORLD_TEST(participant_of_a_merged_tablet_leaves_the_locks_alone),
         WORLD_TEST(transfer_waits_for_a_participant_that_may_be_retried),
+        WORLD_TEST(probes_follow_a_wait_into_the_new_tablet),
+        WORLD_TEST(report_of_a_wait_reaches_carried_locks),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
