@@ -52,7 +52,7 @@ static enum status start_listening(struct session *s, const struct datum *id, st
                                    struct err *err)
 {
     struct outbox *outbox;
-    struct cache_id cache;
+    struct cache_id cache = {0};
     enum status st;
 
     TRY(take_id(s, id, &cache, err));
