@@ -68,12 +68,12 @@ static void carry_txn(void *arg, struct idnode *n)
         x->hold = ++l->last_hold;
 }
 
-void leader_carry_locked(struct leader *l, struct bytes at, group_id child)
+void leader_carry_locked(struct leader *l, const struct tablet_range *right, group_id child)
 {
-    struct split split = {l, child, *tablet_range(group_tablet(l->o.group))};
+    struct split split = {l, child, *right};
 
     ASSERT(l->moving);
-    split.right.start = at;
+    ASSERT(range_holds(right, right->start));
     l->splitting = child;
     idmap_each(&l->txns, cancel_wait, l);
     idmap_each(&l->txns, carry_txn, &split);

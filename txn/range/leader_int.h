@@ -369,7 +369,7 @@ void leader_take_txns_locked(struct leader *l, struct bytes txns);
 
 /* leader_carry.c */
 /* Call in the critical section that has proposed the split. */
-void leader_carry_locked(struct leader *l, struct bytes at, group_id child);
+void leader_carry_locked(struct leader *l, const struct tablet_range *right, group_id child);
 /* Drops the parcels for that tablet, and all that were made before that time. */
 void leader_drop_parcels_locked(struct leader *l, group_id child, int64_t before_mono);
 void leader_forget_parcels_locked(struct leader *l, struct txn_id id);

@@ -43,6 +43,8 @@ static enum status propose_split_locked(struct leader *l, const struct leader_cu
                          .child = cut->child,
                          .until = TSTAMP_MAX};
     struct lcommit *c = lcommit_new(l, rec.kind, 0, 0);
+    /* Read before proposing: the worker may apply the split while this thread holds l->mu. */
+    struct tablet_range right = *tablet_range(tablet_of(l));
     bool carries = leader_retains_locks(l);
     tstamp promised;
     enum status st;
@@ -50,6 +52,7 @@ static enum status propose_split_locked(struct leader *l, const struct leader_cu
     ASSERT(!l->moving); /* one change of the range at a time */
     ASSERT(range_holds(tablet_range(tablet_of(l)), at));
     ASSERT((l->parts.n == 0 && l->n_firm == 0) || TXN_MUTATED(&l->o, split_beside_parts)); /* T17 */
+    right.start = at;
     /* First nobody is answered there any more: so all that was is in the marks. */
     leader_serve_up_to_locked(l, at);
     if (!carries && !TXN_MUTATED(&l->o, split_keeps_locks)) {
@@ -62,7 +65,7 @@ static enum status propose_split_locked(struct leader *l, const struct leader_cu
     l->moving = st == ST_OK;
     if (st == ST_OK) {
         if (carries && !TXN_MUTATED(&l->o, split_keeps_locks))
-            leader_carry_locked(l, at, cut->child);
+            leader_carry_locked(l, &right, cut->child);
         atomic_store(&l->o.pause->since_mono, l->held_mono);
         atomic_store(&l->o.pause->child, cut->child);
         return ST_OK;
