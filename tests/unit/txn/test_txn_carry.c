@@ -306,7 +306,7 @@ static group_id tablet_that_probes_ask(struct txn *t)
     group_id group;
 
     pthread_mutex_lock(&txn_open_list(t)->mu);
-    group = t->waits_in;
+    group = t->waits != NULL ? t->waits_in : 0;
     pthread_mutex_unlock(&txn_open_list(t)->mu);
     return group;
 }
@@ -315,7 +315,7 @@ static void probes_follow_a_wait_into_the_new_tablet(void **state)
 {
     struct txn *holder = begin_weak(0), *t = begin_weak(1);
     pthread_t waiter;
-    group_id before;
+    group_id before = 0;
     void *locked;
 
     (void)state;
@@ -323,8 +323,8 @@ static void probes_follow_a_wait_into_the_new_tablet(void **state)
     lock(holder, "z");
     lock(t, "a");
     assert_int_equal(pthread_create(&waiter, NULL, lock_z, t), 0);
-    pause_s(0.2);
-    before = tablet_that_probes_ask(t);
+    for (int i = 0; i < 100 && (before = tablet_that_probes_ask(t)) == 0; i++)
+        pause_s(0.1);
     assert_int_not_equal(before, 0);
     split("x");
     pause_s(2);
