@@ -21,3 +21,16 @@ set_source_files_properties(${lemon_dir}/parse.c PROPERTIES COMPILE_OPTIONS
   "-Wno-missing-prototypes;-Wno-unused-parameter;-Wno-unused-variable;-Wno-conversion;-Wno-cast-qual;-Wno-undef;-Wno-switch-enum;-Wno-implicit-fallthrough;-Wno-type-limits")
 include_directories(${MRD_GENERATED})
 list(APPEND sources ${lemon_dir}/parse.c ${lemon_dir}/parse.h)
+
+# PL/pgSQL. Without -c, default reductions would hide the states in which a keyword is expected,
+# and it would fall back to a plain word there.
+set(plpgsql_grammar ${CMAKE_SOURCE_DIR}/sql/plpgsql/grammar.y)
+add_custom_command(
+  OUTPUT ${lemon_dir}/grammar.c ${lemon_dir}/grammar.h
+  COMMAND ${LEMON} -q -l -c -T${LEMPAR} -d${lemon_dir} ${plpgsql_grammar}
+  DEPENDS ${plpgsql_grammar} ${LEMPAR}
+  COMMENT "lemon sql/plpgsql/grammar.y"
+  VERBATIM)
+get_source_file_property(lemon_options ${lemon_dir}/parse.c COMPILE_OPTIONS)
+set_source_files_properties(${lemon_dir}/grammar.c PROPERTIES COMPILE_OPTIONS "${lemon_options}")
+list(APPEND sources ${lemon_dir}/grammar.c ${lemon_dir}/grammar.h)

@@ -308,6 +308,9 @@ struct bound {
     bool locks;                     /* FOR UPDATE or FOR SHARE */
     const struct routine *routines; /* all that it may call, through others too */
     bool calls_write;               /* one of them changes data, or locks rows */
+    bool calls_interpreted;         /* one of them plans its statements when it runs */
+    /* Of a CALL: the call of the procedure. The query returns its arguments as one record. */
+    const struct bx *procedure;
     /* Of the users' functions that it calls, by defaults and checks too, the most volatile one. */
     enum func_volatility calls;
     bool
@@ -322,6 +325,7 @@ struct bind_params {
     const char *function;
     const char *const *names;
     const int32_t *typmods;
+    const struct bind_variables *variables; /* of a PL/pgSQL function (variables.h); or NULL */
 };
 
 /* An object of the catalog, and where it was mentioned; or what a star stands for. */

@@ -460,6 +460,10 @@ enum status bind_func(struct binder *b, struct block *k, const struct expr *e, s
     struct bx *call = NULL;
     enum status st = ST_OK;
 
+    if (f->form == FUNC_PROCEDURE)
+        return bind_procedure_call(b, k, e, out, err);
+    if (f->form == FUNC_SET_ITEM)
+        return bind_set_item(b, k, e, out, err);
     if (plain && call_may_be_users(b, f))
         TRY(bind_users_call(b, k, e, &call, err));
     if (call == NULL)

@@ -207,6 +207,10 @@ static enum status bind_param(struct binder *b, const struct expr *e, struct bx 
 {
     struct bind_params *p = b->opts->params;
 
+    if (bind_variable(b, e, out, err) != ST_OK)
+        return ST_REJECT;
+    if (*out != NULL)
+        return ST_OK;
     if (p == NULL || e->param < 1 || (size_t)e->param > p->n) {
         (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_PARAMETER, "there is no parameter $%d",
                       e->param);

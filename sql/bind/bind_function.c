@@ -249,6 +249,31 @@ out:
     return st;
 }
 
+/* A CALL passes an argument for each parameter of a procedure, OUT parameters included. */
+static const struct object *as_called(const struct call *c, const struct object *o)
+{
+    const struct function_def *f = o->function;
+    struct object *copy;
+    struct function_def *def;
+    struct function_arg *args;
+
+    if (!f->procedure || f->n_args > FUNC_USER_ARGS_MAX)
+        return o;
+    copy = arena_alloc(c->b->mem, sizeof *copy);
+    def = arena_alloc(c->b->mem, sizeof *def);
+    args = arena_alloc(c->b->mem, (f->n_args + 1) * sizeof *args);
+    for (size_t i = 0; i < f->n_args; i++) {
+        args[i] = f->args[i];
+        if (args[i].mode == MODE_OUT)
+            args[i].mode = MODE_INOUT;
+    }
+    *def = *f;
+    def->args = args;
+    *copy = *o;
+    copy->function = def;
+    return copy;
+}
+
 /* *out NULL: a built-in function is meant. */
 static enum status choose(struct call *c, const struct candidate **out, struct err *err)
 {
@@ -260,7 +285,7 @@ static enum status choose(struct call *c, const struct candidate **out, struct e
 
     *out = NULL;
     for (size_t i = 0; (o = function_at(c->b, f, i)) != NULL; i++) {
-        struct candidate *k = candidate_new(c, o);
+        struct candidate *k = candidate_new(c, as_called(c, o));
 
         if (k != NULL)
             TRY(add_candidate(c, k, err));
@@ -401,6 +426,10 @@ static enum status note_call(struct binder *b, const struct block *k, const stru
     bool of_table = is_stored(k) || k->clause == CLAUSE_CHECK || k->clause == CLAUSE_DEFAULT;
     struct bind_type_use *use;
 
+    if (b->opts->uses != NULL && catalog_is_temp(o->id)) {
+        (void)bind_unsupported(err, e->pos, "a temporary function in a stored definition");
+        return err_hint(err, "Create the function in a permanent schema.");
+    }
     if (b->opts->uses != NULL) {
         use = arena_alloc(b->mem, sizeof *use);
         *use = (struct bind_type_use){.call = &e->func, .id = o->id, .next = b->opts->uses->types};
@@ -438,6 +467,45 @@ static void as_written(const struct call *c, const struct candidate *k, struct b
     io->func.spread = n > 0 && function_input(k->object->function, n - 1)->mode == MODE_VARIADIC;
 }
 
+/* Raises an error about the call as a whole: "[before]name(types) after". */
+static enum status refuse_call(const struct call *c, const char *sqlstate, const char *before,
+                               const char *after, struct err *err)
+{
+    const struct expr_func *f = &c->e->func;
+    const char *types = "";
+
+    for (size_t i = 0; i < c->n; i++)
+        types = arena_printf(c->b->mem, "%s%s%s%s%s", types, i > 0 ? ", " : "",
+                             c->names[i] != NULL ? c->names[i] : "",
+                             c->names[i] != NULL ? " => " : "", type_called(c->types[i]).s);
+    return refuse(c->e, sqlstate,
+                  arena_printf(c->b->mem, "%s%s%s%s(%s) %s", before,
+                               f->schema != NULL ? f->schema : "", f->schema != NULL ? "." : "",
+                               f->name, types, after),
+                  err);
+}
+
+/* Like choose(), and checks that a procedure is called by CALL and a function is not. */
+static enum status choose_kind(struct call *c, const struct candidate **out, struct err *err)
+{
+    bool in_call = c->e->func.form == FUNC_PROCEDURE;
+    struct err why;
+    enum status st = choose(c, out, &why);
+
+    if (st != ST_OK && in_call && strcmp(why.sqlstate, SQLSTATE_UNDEFINED_FUNCTION) == 0) {
+        (void)refuse_call(c, SQLSTATE_UNDEFINED_FUNCTION, "procedure ", "does not exist", err);
+        return err_hint(err, "Check the name and the argument types, or add explicit casts.");
+    }
+    if (st != ST_OK && err != NULL)
+        *err = why;
+    if (st != ST_OK || in_call == (*out != NULL && (*out)->object->function->procedure))
+        return st;
+    (void)refuse_call(c, SQLSTATE_WRONG_OBJECT_TYPE, "",
+                      in_call ? "is not a procedure" : "is a procedure", err);
+    return err_hint(err,
+                    in_call ? "To call a function, use SELECT." : "To call a procedure, use CALL.");
+}
+
 enum status bind_users_call(struct binder *b, struct block *k, const struct expr *e,
                             struct bx **out, struct err *err)
 {
@@ -450,7 +518,7 @@ enum status bind_users_call(struct binder *b, struct block *k, const struct expr
     enum status st = ST_OK;
 
     TRY(bind_args(&c, k, err));
-    TRY(choose(&c, &chosen, err));
+    TRY(choose_kind(&c, &chosen, err));
     if (chosen == NULL)
         return ST_OK;
     use.object = chosen->object;
@@ -479,6 +547,27 @@ out:
     return st;
 }
 
+enum status bind_procedure_call(struct binder *b, struct block *k, const struct expr *e,
+                                struct bx **out, struct err *err)
+{
+    struct bx *call = NULL;
+    enum status st = ST_OK;
+
+    TRY(bind_users_call(b, k, e, &call, err));
+    if (b->out->n_subqueries > 0)
+        return refuse(e, SQLSTATE_FEATURE_NOT_SUPPORTED, "cannot use subquery in CALL argument",
+                      err);
+    if (k->gives_rows || k->query->n_aggs > 0 || k->query->n_windows > 0)
+        return refuse(e, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                      "aggregate, window and set-returning functions are not allowed in CALL "
+                      "arguments",
+                      err);
+    b->out->procedure = call;
+    TRY(bx_row(b, call->func.args, NULL, call->func.n, e->pos, out, err));
+out:
+    return st;
+}
+
 /* Within a body */
 
 static struct bx *param_called(struct binder *b, const char *name, int pos)
@@ -501,7 +590,7 @@ enum status bind_param_name(struct binder *b, const struct expr *e, struct bx **
 
     *out = NULL;
     if (p == NULL || p->function == NULL)
-        return ST_OK;
+        return bind_variable(b, e, out, err);
     if (n > 1 && strcmp(names[0], p->function) == 0)
         *out = param_called(b, names[1], e->pos);
     if (*out == NULL) {

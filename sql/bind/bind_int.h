@@ -132,6 +132,7 @@ struct bind_shared {
     struct routine *routines;
     size_t n_routines;
     bool writes;                  /* one of them changes data, or locks rows */
+    bool interpreted;             /* see bound.calls_interpreted */
     enum func_volatility calls;   /* bound.calls of the statement that is being bound */
     uint32_t watched;             /* an enum: see bind_column_reaches() */
     size_t n_labels;              /* literals of it that have been read */
@@ -406,6 +407,31 @@ enum status bind_users_call(struct binder *b, struct block *k, const struct expr
 /* A parameter of the function whose body is bound, or a field of one; *out stays NULL if e names none. */
 enum status bind_param_name(struct binder *b, const struct expr *e, struct bx **out,
                             struct err *err) MRD_CHECKED;
+
+/* Binds the call in a CALL statement. */
+enum status bind_procedure_call(struct binder *b, struct block *k, const struct expr *e,
+                                struct bx **out, struct err *err) MRD_CHECKED;
+
+/* bind_variable.c: the variables of PL/pgSQL */
+/* Returns whether e, a column reference, can be read as a variable or as a field of one. */
+bool names_variable(struct binder *b, const struct expr *e);
+/* Binds a column reference, `name.*` or `$n` as a variable. *out is NULL if there is none. */
+enum status bind_variable(struct binder *b, const struct expr *e, struct bx **out,
+                          struct err *err) MRD_CHECKED;
+/* Handles a name of both a column and a variable. *out is NULL if the column is meant. 42702 */
+enum status bind_name_conflict(struct binder *b, const struct expr *e, struct bx **out,
+                               struct err *err) MRD_CHECKED;
+/* Returns `variable.*` as `(variable).*`, and any other expression as it is. */
+struct expr *variable_star_as_fields(struct binder *b, const struct block *k, struct expr *e);
+/* Replaces each `variable.*` in the VALUES of an INSERT by the variable's fields. */
+enum status bind_expand_inserted(struct binder *b, const struct stmt **io,
+                                 struct err *err) MRD_CHECKED;
+/* Binds a call of the form FUNC_SET_ITEM. */
+enum status bind_set_item(struct binder *b, struct block *k, const struct expr *e, struct bx **out,
+                          struct err *err) MRD_CHECKED;
+
+/* bind_routine_writes.c: returns false if a call of the interpreted routine surely only reads. */
+bool routine_may_write(const struct catalog *c, const struct object *o, struct arena *mem);
 
 /* bind_routine.c */
 /* The function for arguments of these types and shapes, with its body bound. shape: that the query gives its records, or -1. */

@@ -844,6 +844,7 @@ enum status bind_stmt(const struct bind_options *opts, const struct stmt *stmt, 
     shared->calls = FUNC_IMMUTABLE;
     *out = (struct bound){0};
     own.inserted_into = NULL;
+    TRY(bind_expand_inserted(&b, &stmt, err));
     if (opts->inserted_into != NULL)
         TRY(bind_inserted(&b, stmt->select, opts->inserted_into, &out->query, err));
     else if (stmt->kind == STMT_SELECT)
@@ -859,6 +860,7 @@ enum status bind_stmt(const struct bind_options *opts, const struct stmt *stmt, 
     if (opts->shared == NULL) {
         out->routines = shared->routines;
         out->calls_write = shared->writes;
+        out->calls_interpreted = shared->interpreted;
     }
 out:
     shared->calls = callers;

@@ -537,14 +537,17 @@ enum status bind_expand_targets(struct binder *b, struct block *k, const struct 
 
     *out = in;
     for (size_t i = 0; i < in->n; i++)
-        any |= is_all_fields(in->items[i].expr);
+        any |= is_all_fields(variable_star_as_fields(b, k, in->items[i].expr));
     if (!any)
         return ST_OK;
     for (size_t i = 0; i < in->n; i++) {
-        if (is_all_fields(in->items[i].expr))
-            TRY(add_fields(b, k, &in->items[i], &all, err));
+        struct target t = in->items[i];
+
+        t.expr = variable_star_as_fields(b, k, t.expr);
+        if (is_all_fields(t.expr))
+            TRY(add_fields(b, k, &t, &all, err));
         else
-            add_target(b, &all, in->items[i]);
+            add_target(b, &all, t);
     }
     /* Whoever keeps the tree owns it, and must find the fields in it. */
     kept = b->opts->uses != NULL ? (struct target_list *)(uintptr_t)in

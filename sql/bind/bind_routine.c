@@ -106,7 +106,7 @@ static enum status describe_result(struct binder *b, const struct routine_use *u
     struct func_columns *columns;
 
     r->func.result = func_type_in(&use->settled, f->result.type);
-    if (function_count(f, function_arg_goes_out) > 1)
+    if (function_count(f, function_arg_goes_out) > (f->procedure ? 0 : 1))
         return shape_of_outputs(b, use, &r->shape, err);
     for (const struct function_arg *a = f->args; a < f->args + f->n_args; a++) {
         if (!function_arg_goes_out(a) || a->name == NULL || r->func.result == TYPE_RECORD)
@@ -273,6 +273,18 @@ out:
     return st;
 }
 
+/* The interpreter plans the body's statements when it reaches them. */
+static void leave_to_interpreter(struct binder *b, struct routine *r)
+{
+    struct bind_shared *all = binder_shared(b);
+    const struct shape *shape = r->func.result == TYPE_RECORD ? shape_at(b, r->shape) : NULL;
+
+    r->blank = shape != NULL ? shape->record : datum_null(TYPE_RECORD);
+    r->interpreted = r->ready = true;
+    all->interpreted = true;
+    all->writes = all->writes || routine_may_write(b->opts->catalog, r->object, b->mem);
+}
+
 static enum status routine_new(struct binder *b, const struct routine_use *use,
                                struct routine **out, struct err *err)
 {
@@ -346,8 +358,12 @@ enum status routine_for(struct binder *b, const struct routine_use *use, struct 
         return ST_OK;
     body_init(&body, b, use);
     why = arena_alloc(b->mem, sizeof *why);
-    if (check_execute(body.opts.rights, use->object, why) == ST_OK &&
-        bind_body(&body, *out, why) == ST_OK)
+    st = check_execute(body.opts.rights, use->object, why);
+    if (st == ST_OK && function_is_interpreted(use->object->function))
+        leave_to_interpreter(b, *out);
+    else if (st == ST_OK)
+        st = bind_body(&body, *out, why);
+    if (st == ST_OK)
         return ST_OK;
     (*out)->failure = why;
     if (!ends_statement(why))

@@ -288,7 +288,7 @@ enum status bind_conversion(const struct bind_options *opts, const struct table 
                             const struct expr *using, struct bx **out, struct err *err)
 {
     const char *type = type_name_format(to->type, -1, opts->mem);
-    struct expr column = {.kind = EXPR_COLUMN, .column = {1, {from->name}}};
+    struct expr column = {.kind = EXPR_COLUMN, .column = {1, {from->name}, true}};
     struct row_binder r;
     struct bx *value;
     enum status st = ST_OK;

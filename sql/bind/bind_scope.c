@@ -288,6 +288,10 @@ static enum status bind_other_name(struct binder *b, struct block *k, const stru
         found = bind_tableoid(b, k, schema, table, e->pos);
     if (found == NULL && table == NULL)
         TRY(bind_whole_row(b, k, e, &found, err));
+    if (found != NULL && names_variable(b, e)) {
+        TRY(bind_name_conflict(b, e, out, err));
+        found = *out != NULL ? *out : found;
+    }
     if (found == NULL)
         TRY(bind_param_name(b, e, &found, err));
     if (found == NULL)
@@ -352,6 +356,11 @@ enum status bind_column(struct binder *b, struct block *k, const struct expr *e,
     }
     if (found == NULL)
         return bind_other_name(b, k, e, out, err);
+    if (names_variable(b, e)) {
+        st = bind_name_conflict(b, e, out, err);
+        if (st != ST_OK || *out != NULL)
+            return st;
+    }
     if (schema != NULL && b->opts->uses != NULL)
         forget_schema(k, home, e);
     if (found->join != NULL) /* columns of several relations go by its name */

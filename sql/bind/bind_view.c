@@ -41,7 +41,7 @@ static struct expr *column_named(struct binder *b, const struct bx *value, const
     struct expr *e = arena_zalloc(b->mem, sizeof *e);
     const char *table = value->kind == BX_VAR ? value->var.table : NULL;
 
-    *e = (struct expr){.kind = EXPR_COLUMN, .depth = 1};
+    *e = (struct expr){.kind = EXPR_COLUMN, .depth = 1, .column.stored = true};
     e->column.n_names = table == NULL ? 1 : 2;
     e->column.names[0] = table == NULL ? name : table;
     if (table != NULL)

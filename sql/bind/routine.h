@@ -28,7 +28,11 @@ struct routine {
     struct routine *next;
 
     const struct err *failure; /* why it cannot be called; or NULL */
-    bool ready;                /* false while its body is being bound */
+    /* The session's interpreter runs the body (function_is_interpreted), and the fields below
+     * are empty. */
+    bool interpreted;
+    struct datum blank; /* the result's fields as a record of NULLs; NULL if they are unknown */
+    bool ready;         /* false while its body is being bound */
     /* A body that is one expression needs no plan, and no transaction. */
     struct bx *value;
     struct routine_step *steps; /* all others */

@@ -632,6 +632,13 @@ static bool has_column(const struct object *o, uint32_t column)
     return false;
 }
 
+static bool has_type(const struct gathering *g, const struct function_type *t)
+{
+    uint32_t id = t->rows_of != 0 ? t->rows_of : t->domain != 0 ? t->domain : type_user_id(t->type);
+
+    return id == 0 || gathered(g, id) != NULL;
+}
+
 /* Is all there still that a temporary object needs? Those who drop it know nothing of this session. */
 static bool is_founded(const struct gathering *g, const struct object *o)
 {
@@ -653,7 +660,11 @@ static bool is_founded(const struct gathering *g, const struct object *o)
             (c->domain != 0 && gathered(g, c->domain) == NULL))
             return false;
     }
-    return true;
+    for (size_t i = 0; o->function != NULL && i < o->function->n_args; i++) {
+        if (!has_type(g, &o->function->args[i].type))
+            return false;
+    }
+    return o->function == NULL || has_type(g, &o->function->result);
 }
 
 /* What is left out may have been needed by others. */

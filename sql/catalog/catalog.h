@@ -306,7 +306,11 @@ struct function_def {
     const struct function_arg *args; /* those that come in and those that go out, as written */
     size_t n_args;
     struct function_type result; /* a record, where several go out */
-    bool gives_rows, returns_void;
+    bool gives_rows, returns_void, returns_trigger;
+    bool procedure;
+    enum function_language language;
+    const struct function_setting *settings; /* in effect during a call; each has a value */
+    size_t n_settings;
     struct function_options options; /* none of them is 0 */
     enum function_form form;
     /* A string stays as it was written, and needs nothing. The other forms are one query, kept as that of a view is. */

@@ -14,6 +14,7 @@ enum {
     DOMAIN_FORMAT = 1,
     ROLE_FORMAT = 1,
     FUNCTION_FORMAT = 1,
+    FUNCTION_EXTENDED_FORMAT = 2,
     PLACEMENT_FORMAT = 1, /* the text that policy_print makes */
     PLACED_ROWS_FORMAT = 1
 };
@@ -134,13 +135,49 @@ static const char *get_optional(struct rd *r, struct arena *mem)
     return s[0] == 0 ? NULL : s;
 }
 
+enum { ROUTINE_IS_PROCEDURE = 1, ROUTINE_IS_DEFINER = 2, ROUTINE_IS_TRIGGER = 4 };
+
+/* The fields that FUNCTION_EXTENDED_FORMAT adds. */
+static void encode_extension(struct buf *out, const struct function_def *f)
+{
+    buf_put_u8(out, (uint8_t)f->language);
+    buf_put_u8(out, (uint8_t)((f->procedure ? ROUTINE_IS_PROCEDURE : 0) |
+                              (f->options.definer == 't' ? ROUTINE_IS_DEFINER : 0) |
+                              (f->returns_trigger ? ROUTINE_IS_TRIGGER : 0)));
+    buf_put_varint(out, f->n_settings);
+    for (size_t i = 0; i < f->n_settings; i++) {
+        put_string(out, f->settings[i].name);
+        put_string(out, f->settings[i].value);
+    }
+}
+
+static void decode_extension(struct rd *r, struct arena *mem, struct function_def *f)
+{
+    struct function_setting *settings;
+    uint8_t flags;
+
+    f->language = (enum function_language)rd_u8(r);
+    flags = rd_u8(r);
+    r->bad |= f->language > LANGUAGE_PLPGSQL ||
+              flags > (ROUTINE_IS_PROCEDURE | ROUTINE_IS_DEFINER | ROUTINE_IS_TRIGGER);
+    f->procedure = (flags & ROUTINE_IS_PROCEDURE) != 0;
+    f->options.definer = (flags & ROUTINE_IS_DEFINER) != 0 ? 't' : 'f';
+    f->returns_trigger = (flags & ROUTINE_IS_TRIGGER) != 0;
+    f->n_settings = get_count(r, FUNCTION_SETTINGS_MAX);
+    f->settings = settings = arena_zalloc(mem, (f->n_settings + 1) * sizeof *settings);
+    for (size_t i = 0; i < f->n_settings; i++) {
+        settings[i].name = get_string(r, mem);
+        settings[i].value = get_string(r, mem);
+    }
+}
+
 static void encode_function(struct buf *out, const struct function_def *f)
 {
     const struct function_options *o = &f->options;
     const char letters[] = {o->volatility, o->parallel, o->strict, o->leakproof};
     uint64_t bits[2];
 
-    buf_put_u8(out, FUNCTION_FORMAT);
+    buf_put_u8(out, function_is_extended(f) ? FUNCTION_EXTENDED_FORMAT : FUNCTION_FORMAT);
     buf_put_varint(out, f->n_args);
     for (const struct function_arg *a = f->args; a < f->args + f->n_args; a++) {
         put_string(out, a->name != NULL ? a->name : "");
@@ -156,6 +193,8 @@ static void encode_function(struct buf *out, const struct function_def *f)
     buf_put_u64(out, bits[0]);
     buf_put_u64(out, bits[1]);
     buf_put_u8(out, (uint8_t)f->form);
+    if (function_is_extended(f))
+        encode_extension(out, f);
     encode_view(out, &f->body);
 }
 
@@ -186,7 +225,11 @@ static bool decode_function(struct rd *r, struct arena *mem, struct function_def
     memcpy(&f->options.cost, &bits[0], sizeof bits[0]);
     memcpy(&f->options.rows, &bits[1], sizeof bits[1]);
     f->form = (enum function_form)rd_u8(r);
-    return format == FUNCTION_FORMAT && f->form <= BODY_ATOMIC &&
+    f->options.definer = 'f';
+    if (format == FUNCTION_EXTENDED_FORMAT)
+        decode_extension(r, mem, f);
+    return (format == FUNCTION_FORMAT || format == FUNCTION_EXTENDED_FORMAT) &&
+           f->form <= BODY_ATOMIC &&
            function_count(f, function_arg_comes_in) <= FUNC_USER_ARGS_MAX &&
            decode_view(r, mem, &f->body);
 }

@@ -24,6 +24,20 @@ const struct function_arg *function_input(const struct function_def *f, size_t i
     return NULL;
 }
 
+static bool is_cursor(const struct function_type *t)
+{
+    return t->type == TYPE_REFCURSOR || t->type == type_array_of(TYPE_REFCURSOR);
+}
+
+bool function_is_extended(const struct function_def *f)
+{
+    for (size_t i = 0; i < f->n_args; i++) {
+        if (is_cursor(&f->args[i].type))
+            return true;
+    }
+    return function_is_interpreted(f) || is_cursor(&f->result);
+}
+
 /* Types */
 
 static const enum sql_type polymorphic[] = {FUNC_ELEMENT, FUNC_ARRAY, FUNC_COMPATIBLE,
@@ -85,11 +99,14 @@ bool function_same_inputs(const struct function_def *a, const struct function_de
 uint32_t function_schema_at(const struct catalog *c, const struct search_path *path,
                             const char *schema, size_t i)
 {
-    if (schema == NULL)
-        schema = names_path_schema(c, path, i);
-    else if (i > 0)
-        return 0;
-    return schema == NULL ? 0 : catalog_schema(c, schema);
+    if (schema != NULL)
+        return i == 0 ? catalog_schema(c, schema) : 0;
+    /* A temporary function must be named with its schema, so that it cannot hide another. */
+    for (size_t k = 0; (schema = names_path_schema(c, path, k)) != NULL; k++) {
+        if (strcmp(schema, CATALOG_TEMP_SCHEMA) != 0 && i-- == 0)
+            return catalog_schema(c, schema);
+    }
+    return 0;
 }
 
 const struct object *function_find(const struct catalog *c, uint32_t schema, const char *name,

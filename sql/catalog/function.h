@@ -11,6 +11,7 @@
 #include "sql/func/func.h"
 
 enum { FUNCTION_ARGS_MAX = FUNC_USER_ARGS_MAX + CATALOG_COLUMNS_MAX }; /* in and out together */
+enum { FUNCTION_SETTINGS_MAX = 100 };
 enum { FUNCTION_COST = 100, FUNCTION_ROWS = 1000 }; /* if nobody says otherwise */
 
 static inline bool function_arg_comes_in(const struct function_arg *a)
@@ -20,6 +21,19 @@ static inline bool function_arg_comes_in(const struct function_arg *a)
 static inline bool function_arg_goes_out(const struct function_arg *a)
 {
     return a->mode != MODE_IN && a->mode != MODE_VARIADIC;
+}
+/* Returns whether sql/plpgsql runs the body. Otherwise it is planned with the calling statement. */
+static inline bool function_is_interpreted(const struct function_def *f)
+{
+    return f->language == LANGUAGE_PLPGSQL || f->procedure || f->options.definer == 't' ||
+           f->n_settings > 0;
+}
+/* Returns whether the definition needs FEATURE_PROCEDURAL_ROUTINES. */
+bool function_is_extended(const struct function_def *f);
+/* Returns "function" or "procedure". */
+static inline const char *function_kind_name(const struct function_def *f)
+{
+    return f->procedure ? "procedure" : "function";
 }
 size_t function_count(const struct function_def *f, bool (*is)(const struct function_arg *a));
 /* Number i of those that come in; NULL behind the last. */

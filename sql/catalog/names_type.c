@@ -100,6 +100,11 @@ enum sql_type names_row_type_number(const struct object *o)
 
 enum status names_check_column_type(const char *column, enum sql_type type, struct err *err)
 {
+    if (type == TYPE_REFCURSOR || type == type_array_of(TYPE_REFCURSOR)) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                      "column \"%s\" cannot be of type refcursor", column);
+        return err_hint(err, "Store the name of the cursor as text.");
+    }
     return !type_is_record(type)
                ? ST_OK
                : err_set(err, ST_REJECT, SQLSTATE_INVALID_TABLE_DEFINITION,

@@ -671,6 +671,7 @@ const char *ddl_tag(const struct stmt *stmt)
     case STMT_EXPLAIN:
     case STMT_MAINTENANCE:
     case STMT_COPY:
+    case STMT_CALL:
     case STMT_DECLARE:
     case STMT_FETCH:
         break;

@@ -1,9 +1,14 @@
 /* Functions that are written in SQL: CREATE, ALTER, DROP, and what is said of them. */
+#include <strings.h>
+
+#include "placement/upgrade/cluster_rows.h"
 #include "sql/bind/kept.h"
 #include "sql/bind/routine.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/rights.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/plpgsql/plpgsql.h"
+#include "sql/settings/settings.h"
 
 static enum status invalid(const char *why, struct err *err)
 {
@@ -72,7 +77,7 @@ static enum status resolve_type(struct change *c, const struct function_param *p
     relation = names_row_type(c->catalog, c->env->env->path, &p->type);
     if (relation == NULL)
         return ST_REJECT;
-    if (catalog_is_temp(relation->id))
+    if (catalog_is_temp(relation->id) && c->env->temp_id == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "functions that use the row type of a temporary table are not supported");
     *out = (struct function_type){.type = TYPE_RECORD, .rows_of = relation->id};
@@ -101,8 +106,19 @@ out:
 
 /* Finding one */
 
-static enum status find_by_name(struct change *c, const struct qual_name *name,
-                                const struct object **out, struct err *err)
+static const char *kind_named(const struct function_stmt *s)
+{
+    return s->procedure ? "procedure" : "function";
+}
+
+static bool is_of_kind(const struct function_stmt *s, const struct object *o)
+{
+    return s->routine || s->procedure == o->function->procedure;
+}
+
+static enum status find_by_name(struct change *c, const struct function_stmt *s,
+                                const struct qual_name *name, const struct object **out,
+                                struct err *err)
 {
     uint32_t schema;
 
@@ -112,9 +128,11 @@ static enum status find_by_name(struct change *c, const struct qual_name *name,
         const struct object *const *all = catalog_functions(c->catalog, schema, name->name, &n);
 
         for (size_t k = 0; k < n; k++) {
+            if (!is_of_kind(s, all[k]))
+                continue;
             if (*out != NULL && !function_same_inputs((*out)->function, all[k]->function)) {
                 (void)err_set(err, ST_REJECT, SQLSTATE_AMBIGUOUS_FUNCTION,
-                              "function name \"%s\" is not unique", name->name);
+                              "%s name \"%s\" is not unique", kind_named(s), name->name);
                 return err_hint(err,
                                 "Specify the argument list to select the function unambiguously.");
             }
@@ -123,11 +141,31 @@ static enum status find_by_name(struct change *c, const struct qual_name *name,
     }
     return *out != NULL ? ST_OK
                         : err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_FUNCTION,
-                                  "could not find a function named \"%s\"", name->name);
+                                  "could not find a %s named \"%s\"", kind_named(s), name->name);
 }
 
-static enum status find(struct change *c, const struct function_name *f, const struct object **out,
-                        struct err *err)
+/* A procedure can also be named by the types of all its parameters, without their modes. */
+static const struct object *find_procedure(const struct catalog *c, uint32_t schema,
+                                           const char *name, const struct function_def *wanted)
+{
+    size_t n;
+    const struct object *const *all = catalog_functions(c, schema, name, &n);
+
+    for (size_t k = 0; k < n; k++) {
+        const struct function_def *f = all[k]->function;
+        bool same = f->procedure && f->n_args == wanted->n_args;
+
+        for (size_t i = 0; same && i < f->n_args; i++)
+            same = wanted->args[i].mode == MODE_IN &&
+                   function_types_equal(&f->args[i].type, &wanted->args[i].type);
+        if (same)
+            return all[k];
+    }
+    return NULL;
+}
+
+static enum status find(struct change *c, const struct function_stmt *s,
+                        const struct function_name *f, const struct object **out, struct err *err)
 {
     const struct search_path *path = c->env->env->path;
     struct function_def wanted = {0};
@@ -138,15 +176,23 @@ static enum status find(struct change *c, const struct function_name *f, const s
     TRY(ddl_check_schema(c->catalog, &f->name, err));
     TRY(names_check_usage(c->catalog, path, f->name.schema, err));
     if (!f->has_params)
-        return find_by_name(c, &f->name, out, err);
+        return find_by_name(c, s, &f->name, out, err);
     TRY(resolve_args(c, f, &wanted, err));
     for (size_t i = 0;
-         *out == NULL && (schema = function_schema_at(c->named, path, f->name.schema, i)) != 0; i++)
+         *out == NULL && (schema = function_schema_at(c->named, path, f->name.schema, i)) != 0;
+         i++) {
         *out = function_find(c->catalog, schema, f->name.name, &wanted);
+        if (*out == NULL && (s->procedure || s->routine))
+            *out = find_procedure(c->catalog, schema, f->name.name, &wanted);
+    }
     if (*out == NULL)
-        return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_FUNCTION,
-                       "function %s(%s) does not exist", f->name.name,
+        return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_FUNCTION, "%s %s(%s) does not exist",
+                       kind_named(s), f->name.name,
                        function_types_text(c->catalog, path, &wanted, ", ", c->mem));
+    if (!is_of_kind(s, *out))
+        return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "%s(%s) is not a %s",
+                       f->name.name, function_types_text(c->catalog, path, &wanted, ", ", c->mem),
+                       kind_named(s));
 out:
     return st;
 }
@@ -161,12 +207,13 @@ static enum status enter_schema(struct change *c, const struct qual_name *name, 
 {
     enum status st = ST_OK;
 
-    if (name->schema != NULL && strcmp(name->schema, CATALOG_TEMP_SCHEMA) == 0)
+    if ((name->schema != NULL && strcmp(name->schema, CATALOG_TEMP_SCHEMA) == 0) !=
+        (c->env->temp_id != NULL))
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                       "temporary functions are not supported");
+                       "cannot move objects into or out of temporary schemas");
     TRY(ddl_check_schema(c->catalog, name, err));
     c->schema = function_schema_at(c->named, c->env->env->path, name->schema, 0);
-    if (c->schema == 0 || catalog_is_temp(c->schema))
+    if (c->schema == 0)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_SCHEMA_NAME,
                        "no schema has been selected to create in");
     TRY(ddl_check_create_in(c, c->owner, c->schema, err));
@@ -176,6 +223,14 @@ out:
 
 static enum status put(struct change *c, struct object *o, struct err *err)
 {
+    const struct txn_patience how = {c->env->deadline_mono_ns, c->env->cancel};
+
+    if (function_is_extended(o->function) && !catalog_is_temp(o->id)) {
+        enum status st = cluster_require(c->env->space, FEATURE_PROCEDURAL_ROUTINES, &how, err);
+
+        if (st != ST_OK)
+            return st;
+    }
     c->changed = true;
     o->version++;
     return ddl_put_object(c, o, err);
@@ -201,6 +256,11 @@ static enum status check_deducible(const struct function_def *f, enum sql_type r
     }
     return function_type_is_polymorphic(result) ? invalid("cannot determine result data type", err)
                                                 : ST_OK;
+}
+
+static bool has_default(const struct function_arg *a)
+{
+    return a->default_sql != NULL;
 }
 
 /* Parameter i, beside those before it. */
@@ -229,7 +289,11 @@ static enum status check_arg(const struct function_def *f, size_t i, struct err 
         return invalid("VARIADIC parameter must be an array", err);
     if (!in && a->default_sql != NULL)
         return invalid("only input parameters can have default values", err);
-    if (in && type_is_record(type) && a->type.rows_of == 0)
+    if (f->procedure && !in && i > 0 &&
+        function_count(&(struct function_def){.args = f->args, .n_args = i}, has_default) > 0)
+        return invalid("procedure OUT parameters cannot appear after one with a default value",
+                       err);
+    if (in && type_is_record(type) && a->type.rows_of == 0 && f->language == LANGUAGE_SQL)
         return invalid("SQL functions cannot have arguments of type record", err);
     return out ? check_deducible(f, type, err) : ST_OK;
 }
@@ -266,10 +330,24 @@ static enum status make_result(struct change *c, const struct function_stmt *s,
             of_args = io->args[i].type;
     }
     io->result = of_args;
+    if (s->procedure) {
+        io->returns_void = n_out == 0;
+        io->result = (struct function_type){.type = n_out == 0 ? TYPE_TEXT : TYPE_RECORD};
+        return io->n_args <= FUNC_USER_ARGS_MAX
+                   ? ST_OK
+                   : err_set(err, ST_REJECT, SQLSTATE_TOO_MANY_ARGUMENTS,
+                             "procedures cannot have more than %d arguments", FUNC_USER_ARGS_MAX);
+    }
     if (s->result == NULL)
         return n_out > 0 ? ST_OK : invalid("function result type must be specified", err);
-    if (is_plain_name(&s->result->type) && strcmp(s->result->type.name, "trigger") == 0)
+    io->returns_trigger =
+        is_plain_name(&s->result->type) && strcmp(s->result->type.name, "trigger") == 0;
+    if (io->returns_trigger && s->language == LANGUAGE_SQL)
         return invalid("SQL functions cannot return type trigger", err);
+    if (io->returns_trigger && io->n_args > 0)
+        return invalid("trigger functions cannot have declared arguments", err);
+    if (io->returns_trigger)
+        return ST_OK;
     io->returns_void = is_plain_name(&s->result->type) && strcmp(s->result->type.name, "void") == 0;
     if (io->returns_void)
         io->result = (struct function_type){.type = TYPE_TEXT}; /* always NULL */
@@ -284,11 +362,88 @@ out:
     return st;
 }
 
-static enum status set_options(const struct change *c, const struct function_options *said,
+/* Checks a SET clause, and returns it with the setting's own spelling and its value. */
+static enum status resolve_setting(const struct change *c, struct function_setting *io,
+                                   struct err *err)
+{
+    const struct func_catalog *session = c->env->env->catalog;
+    struct settings *trial = settings_new(NULL, NULL);
+    const char *spelling = io->name;
+    enum status st = ST_OK;
+
+    if (io->from_current && session != NULL && session->setting(session->arg, io->name) != NULL)
+        io->value = arena_strdup(c->mem, session->setting(session->arg, io->name));
+    if (settings_outlasts_reset(io->name)) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                      "a function cannot set parameter \"%s\"", io->name);
+        TRY(err_hint(err, "Declare the function SECURITY DEFINER instead."));
+    }
+    if (settings_is_restricted(io->name) && !ddl_is_free(c))
+        TRY(settings_deny(io->name, err));
+    TRY(settings_set(trial, io->name, io->value, false, false, err));
+    (void)settings_get(trial, io->name, &spelling);
+    io->name = arena_strdup(c->mem, spelling);
+out:
+    settings_free(trial);
+    return st;
+}
+
+static enum status set_settings(const struct change *c, const struct function_stmt *s,
+                                struct function_def *io, struct err *err)
+{
+    struct function_setting *all =
+        arena_alloc(c->mem, (io->n_settings + s->n_settings + 1) * sizeof *all);
+    size_t n = io->n_settings;
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < n; i++)
+        all[i] = io->settings[i];
+    for (size_t i = 0; i < s->n_settings; i++) {
+        struct function_setting clause = s->settings[i];
+        size_t at = 0;
+
+        if (clause.name == NULL) {
+            n = 0;
+            continue;
+        }
+        TRY(resolve_setting(c, &clause, err));
+        while (at < n && strcasecmp(all[at].name, clause.name) != 0)
+            at++;
+        if (clause.value != NULL) {
+            n += at == n;
+            all[at] = clause;
+        } else if (at < n) {
+            memmove(&all[at], &all[at + 1], (--n - at) * sizeof *all);
+        }
+        if (n > FUNCTION_SETTINGS_MAX)
+            return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                           "a function can have at most %d SET clauses", FUNCTION_SETTINGS_MAX);
+    }
+    io->settings = all;
+    io->n_settings = n;
+out:
+    return st;
+}
+
+static enum status check_form(const struct change *c, const struct function_def *f, struct err *err)
+{
+    if (f->form == BODY_STRING || (!function_is_interpreted(f) && c->env->temp_id == NULL))
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                  "RETURN and BEGIN ATOMIC are not supported in procedures, in temporary "
+                  "functions, or with SECURITY DEFINER or SET");
+    return err_hint(err, "Write the body as a string: AS $$ ... $$.");
+}
+
+static enum status set_options(const struct change *c, const struct function_stmt *s,
                                struct function_def *io, struct err *err)
 {
+    const struct function_options *said = &s->options;
     struct function_options *o = &io->options;
 
+    if (io->procedure && (said->volatility != 0 || said->parallel != 0 || said->strict != 0 ||
+                          said->leakproof != 0 || said->cost != 0 || said->rows != 0))
+        return invalid("invalid attribute in procedure definition", err);
     if (said->rows != 0 && !io->gives_rows)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
                        "ROWS is not applicable when function does not return a set");
@@ -301,7 +456,8 @@ static enum status set_options(const struct change *c, const struct function_opt
     o->leakproof = said->leakproof != 0 ? said->leakproof : o->leakproof;
     o->cost = said->cost != 0 ? said->cost : o->cost;
     o->rows = said->rows != 0 ? said->rows : o->rows;
-    return ST_OK;
+    o->definer = said->definer != 0 ? said->definer : o->definer;
+    return set_settings(c, s, io, err) == ST_OK ? check_form(c, io, err) : ST_REJECT;
 }
 
 static bool same_name(const char *a, const char *b)
@@ -313,7 +469,7 @@ static bool same_outputs(const struct function_def *a, const struct function_def
 {
     size_t n = function_count(a, function_arg_goes_out), k = 0;
 
-    if (n <= 1 && function_count(b, function_arg_goes_out) <= 1)
+    if (n <= 1 && function_count(b, function_arg_goes_out) <= 1 && !a->procedure)
         return true;
     if (n != function_count(b, function_arg_goes_out))
         return false;
@@ -332,7 +488,8 @@ static bool same_outputs(const struct function_def *a, const struct function_def
 static bool computes_the_same(const struct function_def *a, const struct function_def *b)
 {
     return strcmp(a->body.sql, b->body.sql) == 0 && a->options.strict == b->options.strict &&
-           a->options.volatility == b->options.volatility;
+           a->options.volatility == b->options.volatility &&
+           function_is_interpreted(a) == function_is_interpreted(b);
 }
 
 /* OR REPLACE: whoever calls it can go on doing so. */
@@ -342,8 +499,13 @@ static enum status check_replacement(const struct change *c, const struct object
     const struct function_def *was = old->function;
     const struct function_arg *a;
 
+    if (was->procedure != f->procedure) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "cannot change routine kind");
+        return err_detail(err, "\"%s\" is a %s.", old->name, function_kind_name(was));
+    }
     if (!function_types_equal(&was->result, &f->result) || was->gives_rows != f->gives_rows ||
-        was->returns_void != f->returns_void || !same_outputs(was, f))
+        was->returns_trigger != f->returns_trigger || was->returns_void != f->returns_void ||
+        !same_outputs(was, f))
         return invalid("cannot change return type of existing function", err);
     for (size_t i = 0; (a = function_input(was, i)) != NULL; i++) {
         if (a->name != NULL && !same_name(a->name, function_input(f, i)->name))
@@ -369,12 +531,25 @@ static enum status taken(const struct object *o, struct err *err)
                    "function \"%s\" already exists with same argument types", o->name);
 }
 
+/* A SET clause can change what the names in a body mean, so such a body is only parsed. */
+static enum status check_body(const struct bind_options *opts, const struct object *o,
+                              struct err *err)
+{
+    const struct function_def *f = o->function;
+
+    if (f->language == LANGUAGE_SQL && !f->procedure && f->n_settings == 0)
+        return routine_check(opts, o, err);
+    return pl_check(opts->catalog, opts->env->path, o, opts->mem, err);
+}
+
 static enum status create(struct change *c, const struct function_stmt *s, struct err *err)
 {
     struct bind_options opts = {.catalog = c->named, .env = c->env->env, .mem = c->mem};
     struct function_def f = {
         .gives_rows = s->gives_rows,
-        .options = {'v', 'u', 'f', 'f', FUNCTION_COST, s->gives_rows ? FUNCTION_ROWS : 0},
+        .procedure = s->procedure,
+        .language = s->language,
+        .options = {'v', 'u', 'f', 'f', 'f', FUNCTION_COST, s->gives_rows ? FUNCTION_ROWS : 0},
         .form = s->form,
         .body.sql = s->text};
     struct object o = {
@@ -386,7 +561,7 @@ static enum status create(struct change *c, const struct function_stmt *s, struc
     o.schema = c->schema;
     TRY(make_args(c, &s->names[0], &f, err));
     TRY(make_result(c, s, &f, err));
-    TRY(set_options(c, &s->options, &f, err));
+    TRY(set_options(c, s, &f, err));
     if (f.form != BODY_STRING)
         TRY(routine_keep(&opts, &o, &f.body, err));
     old = function_find(c->catalog, o.schema, o.name, &f);
@@ -403,7 +578,7 @@ static enum status create(struct change *c, const struct function_stmt *s, struc
     }
     opts.catalog = c->catalog; /* a string may name temporary tables */
     if (ddl_checks_bodies(c))
-        TRY(routine_check(&opts, &o, err));
+        TRY(check_body(&opts, &o, err));
     TRY(put(c, &o, err));
 out:
     return st;
@@ -433,11 +608,12 @@ static enum status drop(struct change *c, const struct function_stmt *s, struct 
         struct object schema;
         struct err why;
 
-        if (s->if_exists && find(c, &s->names[i], &all[n], &why) != ST_OK && says_missing(&why)) {
+        if (s->if_exists && find(c, s, &s->names[i], &all[n], &why) != ST_OK &&
+            says_missing(&why)) {
             ddl_notice(c->env, SQLSTATE_OK, "NOTICE", "%s, skipping", why.msg);
             continue;
         }
-        TRY(find(c, &s->names[i], &all[n], err));
+        TRY(find(c, s, &s->names[i], &all[n], err));
         schema = rights_schema(c->catalog, all[n]->schema);
         if (check_owner(c, &schema, NULL) != ST_OK)
             TRY(check_owner(c, all[n], err));
@@ -456,7 +632,7 @@ static enum status grant(struct change *c, const struct function_stmt *s, struct
     enum status st = ST_OK;
 
     for (size_t i = 0; i < s->n_names; i++) {
-        TRY(find(c, &s->names[i], &o, err));
+        TRY(find(c, s, &s->names[i], &o, err));
         TRY(ddl_read_rights(s->grant, o, &rights, err));
         TRY(ddl_change_rights(c, s->grant, o, rights, err));
     }
@@ -472,7 +648,7 @@ static enum status alter(struct change *c, const struct function_stmt *s, const 
     enum status st = ST_OK;
 
     o.function = &f;
-    TRY(set_options(c, &s->options, &f, err));
+    TRY(set_options(c, s, &f, err));
     if (!computes_the_same(&f, old->function))
         TRY(ddl_check_not_stored(c, old, REACH_BY_ID, err));
     if (s->act == FUNCTION_RENAME) {
@@ -507,7 +683,7 @@ enum status ddl_function(struct change *c, const void *stmt, struct err *err)
         return drop(c, s, err);
     if (s->act == FUNCTION_GRANT)
         return grant(c, s, err);
-    TRY(find(c, &s->names[0], &o, err));
+    TRY(find(c, s, &s->names[0], &o, err));
     TRY(check_owner(c, o, err));
     if (s->act == FUNCTION_COMMENT)
         TRY(ddl_put_text(c, OBJECT_COMMENT, o->id, "",
@@ -524,9 +700,9 @@ const char *ddl_function_tag(const struct function_stmt *s)
 {
     switch (s->act) {
     case FUNCTION_CREATE:
-        return "CREATE FUNCTION";
+        return s->procedure ? "CREATE PROCEDURE" : "CREATE FUNCTION";
     case FUNCTION_DROP:
-        return s->routine ? "DROP ROUTINE" : "DROP FUNCTION";
+        return s->routine ? "DROP ROUTINE" : s->procedure ? "DROP PROCEDURE" : "DROP FUNCTION";
     case FUNCTION_COMMENT:
         return "COMMENT";
     case FUNCTION_GRANT:
@@ -537,5 +713,5 @@ const char *ddl_function_tag(const struct function_stmt *s)
     case FUNCTION_OWNER:
         break;
     }
-    return s->routine ? "ALTER ROUTINE" : "ALTER FUNCTION";
+    return s->routine ? "ALTER ROUTINE" : s->procedure ? "ALTER PROCEDURE" : "ALTER FUNCTION";
 }

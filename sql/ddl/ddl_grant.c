@@ -358,6 +358,8 @@ static enum status in_schema(struct change *c, const struct grant_stmt *s, const
                     : s->on == GRANT_ON_SEQUENCE ? o->sequence != NULL
                                                  : o->table != NULL || o->view != NULL;
 
+        if (o->function != NULL && (o->function->procedure ? s->no_procedures : s->no_functions))
+            fits = false;
         if (o->schema == id && fits)
             st = change_one(c, s, o, err);
     }

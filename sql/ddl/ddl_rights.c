@@ -401,6 +401,7 @@ enum status ddl_check_rights(struct change *c, const struct stmt *t, struct err 
     case STMT_EXPLAIN:
     case STMT_MAINTENANCE:
     case STMT_COPY:
+    case STMT_CALL:
     case STMT_DECLARE:
     case STMT_FETCH:
         break;

@@ -82,7 +82,7 @@ const char *dump_keyword(const struct object *o)
            : o->sequence != NULL ? "SEQUENCE"
            : o->labels != NULL   ? "TYPE"
            : o->domain != NULL   ? "DOMAIN"
-           : o->function != NULL ? "FUNCTION"
+           : o->function != NULL ? (o->function->procedure ? "PROCEDURE" : "FUNCTION")
                                  : "SCHEMA";
 }
 

@@ -524,6 +524,26 @@ void run_set_view(struct run *r, uint64_t view)
     r->view_in_use = view;
 }
 
+uint64_t run_view(const struct run *r)
+{
+    return r->view_in_use;
+}
+
+void run_set_caller(struct run *r, const struct run *caller)
+{
+    r->caller = caller;
+}
+
+const struct run *run_caller(const struct run *r)
+{
+    return r->caller;
+}
+
+const struct run_options *run_options_of(const struct run *r)
+{
+    return &r->o;
+}
+
 void run_set_deadline(struct run *r, int64_t deadline_mono_ns)
 {
     r->o.deadline_mono_ns = deadline_mono_ns;

@@ -16,6 +16,16 @@
 
 enum { RUN_POOL_CLEARED = 32 };
 
+struct row_buffer;
+
+/* A call of a routine whose body the session interprets. */
+struct interpreted_call {
+    const struct routine *routine;
+    const struct datum *args;
+    struct run *caller;
+    struct row_buffer *results; /* receives one value for each row */
+};
+
 /* Arenas and buffers that a session lends to its runs: nested ones, one after another, and those of portals, which end in
  * any order. */
 struct run_pool {
@@ -25,6 +35,9 @@ struct run_pool {
     size_t budget;               /* for all of the arenas together */
     size_t held;
     struct run *running; /* the innermost that is making a row now; or NULL */
+    /* Runs PL/pgSQL; NULL in a pool that belongs to no session. */
+    enum status (*interpret)(void *session, const struct interpreted_call *call, struct err *err);
+    void *session;
     /* Tables that no residency keeps from taking rows, under the catalog with that `from`. */
     struct cleared_table {
         uint32_t id;
@@ -95,6 +108,16 @@ size_t run_uncounted_bytes(const struct run *r);
 /* Drops the rows that its scans have read ahead. They are read again when they are needed. */
 void run_stop_read_ahead(struct run *r);
 void run_close(struct run *r); /* NULL is fine */
+
+/* Marks r as a statement of a function that `caller` is executing. caller may be NULL. */
+void run_set_caller(struct run *r, const struct run *caller);
+const struct run *run_caller(const struct run *r);
+const struct run_options *run_options_of(const struct run *r);
+/* Returns the buffer view through which the run reads now, or 0. */
+uint64_t run_view(const struct run *r);
+/* 0A000 if the statement would modify rows that `caller` or its callers are modifying (Q3). */
+enum status routine_check_writes(const struct run *caller, const struct bound *b,
+                                 struct err *err) MRD_CHECKED;
 
 /* For bx_eval(): the value of e, a BX_SUBQUERY, in the frame of ev. */
 enum status run_subquery(struct run *r, const struct bx *e, const struct eval *ev,

@@ -55,6 +55,17 @@ static enum status check_callers(const struct run *caller, const struct dml *d, 
     return ST_OK;
 }
 
+enum status routine_check_writes(const struct run *caller, const struct bound *b, struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (unsigned i = 0; st == ST_OK && i <= b->n_withs; i++) {
+        if (writer_at(b, i) != NULL)
+            st = check_callers(caller, writer_at(b, i), err);
+    }
+    return st;
+}
+
 static enum status check_write(const struct invocation *v, const char *what, bool temporary,
                                struct err *err)
 {
@@ -157,6 +168,9 @@ static enum status run_body(struct invocation *v, struct err *err)
     enum status st = ST_OK;
 
     pool->key = pool->key2 = pool->value = (struct buf){0};
+    if (r->interpreted)
+        st = pool->interpret(pool->session,
+                             &(struct interpreted_call){r, v->args, v->caller, v->results}, err);
     for (size_t i = 0; st == ST_OK && i < r->n_steps; i++) {
         st = run_step(v, &r->steps[i], i + 1 == r->n_steps, err);
         if (st != ST_OK && err != NULL && err->context[0] == 0)
@@ -181,7 +195,8 @@ static enum status check_call(const struct routine *r, const struct func_env *en
         *err = *r->failure;
     if (r->failure != NULL)
         return ST_REJECT;
-    if (!r->ready || (r->value == NULL && (env->runs == NULL || env->runs->running == NULL)))
+    if (!r->ready || (r->value == NULL && (env->runs == NULL || env->runs->running == NULL)) ||
+        (r->interpreted && env->runs->running->o.pool->interpret == NULL))
         return err_set(
             err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
             "function %s cannot be called here because its body is not a single expression",

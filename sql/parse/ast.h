@@ -104,6 +104,7 @@ enum { EXPR_COLUMN_NAMES_MAX = 4 };
 struct expr_column {
     int n_names;
     const char *names[EXPR_COLUMN_NAMES_MAX]; /* outermost qualifier first, the column last */
+    bool stored; /* it comes from the catalog, so it never names a PL/pgSQL variable */
 };
 
 struct expr_op {
@@ -134,6 +135,8 @@ struct case_when {
 enum func_form {
     FUNC_PLAIN, /* name(args) */
     FUNC_WORD,  /* CURRENT_TIMESTAMP, CURRENT_USER ...: no parentheses; args may hold a precision */
+    FUNC_PROCEDURE, /* the call in a CALL statement */
+    FUNC_SET_ITEM,  /* PL/pgSQL's a[i] := x, with these two arguments; returns the new array */
     FUNC_SQL /* EXTRACT(f FROM x), SUBSTRING(x FROM a), POSITION(a IN b), TRIM(...): special syntax, plain meaning */
 };
 
@@ -890,9 +893,10 @@ enum grant_on {
 struct grant_stmt {
     enum grant_act act;
     enum grant_on on;
-    struct ident_list rights;   /* as written; n 0: ALL */
-    struct ident_list *columns; /* of right i; n 0: the whole object */
-    bool defaults;              /* ALTER DEFAULT PRIVILEGES FOR ROLE `of` IN SCHEMA `objects` */
+    bool no_functions, no_procedures; /* ON ALL PROCEDURES; ON ALL FUNCTIONS */
+    struct ident_list rights;         /* as written; n 0: ALL */
+    struct ident_list *columns;       /* of right i; n 0: the whole object */
+    bool defaults; /* ALTER DEFAULT PRIVILEGES FOR ROLE `of` IN SCHEMA `objects` */
     struct role_names of;
     bool in_schema; /* ALL TABLES, SEQUENCES or FUNCTIONS IN SCHEMA: `objects` are schemas */
     struct qual_name_list objects;
@@ -938,15 +942,29 @@ enum function_form { BODY_STRING, BODY_RETURN, BODY_ATOMIC };
 struct function_options {
     char volatility, parallel;
     char strict, leakproof; /* 't', 'f' */
+    char definer;           /* 't': SECURITY DEFINER; 'f': SECURITY INVOKER */
     double cost, rows;
 };
 
-/* Whatever is said about functions. */
+enum function_language { LANGUAGE_SQL, LANGUAGE_PLPGSQL };
+
+/* A SET or RESET clause of a function. */
+struct function_setting {
+    const char *name;  /* NULL: RESET ALL */
+    const char *value; /* NULL: RESET, or FROM CURRENT */
+    bool from_current;
+};
+
+/* Whatever is said about functions and procedures. */
 struct function_stmt {
     enum function_act act;
     struct function_name *names; /* one, but for DROP and GRANT */
     size_t n_names;
-    bool routine; /* they are called ROUTINE */
+    bool routine;   /* they are called ROUTINE */
+    bool procedure; /* they are called PROCEDURE */
+    enum function_language language;
+    struct function_setting *settings;
+    size_t n_settings;
     bool replace, if_exists, cascade;
     const struct function_param *result; /* RETURNS, unless it is a TABLE; or NULL */
     bool gives_rows;
@@ -955,6 +973,12 @@ struct function_stmt {
     const char *text; /* the body, a comment (or NULL), a new name or schema */
     struct role_name owner;
     const struct grant_stmt *grant; /* without objects */
+};
+
+/* DO or CALL. */
+struct call_stmt {
+    const char *body;         /* of DO; NULL for CALL */
+    const struct stmt *query; /* of CALL: a SELECT of one call, whose form is FUNC_PROCEDURE */
 };
 
 enum type_change { TYPE_ADD_VALUE, TYPE_RENAME_VALUE };
@@ -1317,6 +1341,7 @@ enum stmt_kind {
     STMT_EXPLAIN,
     STMT_MAINTENANCE,
     STMT_COPY,
+    STMT_CALL, /* also DO */
     STMT_DECLARE,
     STMT_FETCH /* also MOVE */
 };
@@ -1367,6 +1392,7 @@ struct stmt {
         struct explain_stmt *explain;
         struct maintenance_stmt *maintenance;
         struct copy_stmt *copy;
+        struct call_stmt *call;
         struct declare_stmt *declare;
         struct fetch_stmt *fetch;
     };

@@ -1163,6 +1163,7 @@ const char *deparse_stmt(const struct stmt *s, struct arena *mem)
     case STMT_EXPLAIN:
     case STMT_MAINTENANCE:
     case STMT_COPY:
+    case STMT_CALL:
     case STMT_DECLARE:
     case STMT_FETCH:
         ASSERT(!"a statement that is shown by its own text");

@@ -676,7 +676,8 @@ static enum status lex_plain(struct lexer *lx, struct token *out, struct err *er
     }
     if (c == '.' && next == '.') { /* a token that SQL has no use for */
         lx->at += 2;
-        return fail(lx, begin, "syntax error", err);
+        out->kind = LEX_RANGE;
+        return lx->ranges ? ST_OK : fail(lx, begin, "syntax error", err);
     }
     lx->at++;
     out->str = arena_strndup(lx->mem, (const char *)lx->text.ptr + begin, 1);

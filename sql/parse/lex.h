@@ -17,6 +17,7 @@
 
 enum {
     IDENT_MAX = 63,     /* bytes of an identifier; more are cut, as PostgreSQL does */
+    LEX_RANGE = 998,    /* kind of "..", see lexer.ranges */
     LEX_SEMICOLON = 999 /* kind of the token between statements, which the grammar never sees */
 };
 
@@ -38,6 +39,7 @@ struct lexer {
     bool after_dot; /* what follows a dot is a name, whatever word it is */
     /* The text comes from the catalog: it may use internal names, and quoted names are not cut. */
     bool stored;
+    bool ranges; /* ".." is a token, as in PL/pgSQL */
     bool has_ahead;
     struct token ahead; /* one token read too far */
 };

@@ -109,6 +109,11 @@ static enum status parse_one(struct parser *p, struct lexer *lx, void *machine,
             p->begin = t.begin;
             return function_stmt_read(p, lx, t, out_last, out_more);
         }
+        if (n == 0 && call_stmt_begins(p, &t)) {
+            *out_first = t;
+            p->begin = t.begin;
+            return call_stmt_read(p, lx, t, out_last, out_more);
+        }
         if (n == 0 && backup_stmt_begins(p, &t, *lx)) {
             *out_first = t;
             p->begin = t.begin;
@@ -242,6 +247,7 @@ static enum status parse_expr(struct parser p, struct expr **out, struct err *er
     TRY(lex_check(p.text, err));
     lex_init(&lx, p.text, p.mem);
     lx.stored = p.kept;
+    p.wants_expr = true;
     machine = sql_grammarAlloc(malloc, &p);
     sql_grammar(machine, TK_WANT_EXPR, (struct token){.str = "", .kind = TK_WANT_EXPR});
     TRY(parse_one(&p, &lx, machine, &first, &last, &more));

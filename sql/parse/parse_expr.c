@@ -164,6 +164,7 @@ struct expr *expr_column(struct parser *p, struct ident_list names)
 {
     struct expr *e = expr_new(p, EXPR_COLUMN, names.items[0].pos);
 
+    e->column.stored = p->kept;
     if (names.n > EXPR_COLUMN_NAMES_MAX) {
         parser_fail(p, SQLSTATE_SYNTAX_ERROR, e->pos,
                     "improper qualified name (too many dotted names): %s", dotted_text(p, names));

@@ -7,6 +7,7 @@
 
 #include "lemon/parse.h"
 #include "sql/limits.h"
+#include "sql/parse/deparse.h"
 #include "sql/parse/parse.h"
 #include "sql/parse/words.h"
 
@@ -45,7 +46,8 @@ static bool accept_two(struct words *w, const char *word, const char *second)
 
 static bool says_function(const struct words *w)
 {
-    return words_are(w, "function", NULL) || words_are(w, "routine", NULL);
+    return words_are(w, "function", NULL) || words_are(w, "routine", NULL) ||
+           words_are(w, "procedure", NULL);
 }
 
 bool function_stmt_begins(struct parser *p, const struct token *first, struct lexer lx)
@@ -297,9 +299,60 @@ static bool refuse_option(struct words *w, const char *what)
     return true;
 }
 
-/* What CREATE and ALTER have in common. False: it is none of that. */
-static bool accept_option(struct words *w, struct function_options *o)
+/* Returns the end of the SET or RESET clause that begins at the next word. */
+static size_t setting_end(const struct words *w)
 {
+    struct words ahead = *w;
+    bool resets = words_accept(&ahead, "reset");
+
+    ahead.at += !resets;
+    if (accept_two(&ahead, "time", "zone") || (!resets && words_accept(&ahead, "schema")))
+        return ahead.at + !resets;
+    do
+        ahead.at++;
+    while (accept_kind(&ahead, TK_DOT));
+    if (resets || words_are(&ahead, "from", "current"))
+        return ahead.at;
+    ahead.at++; /* TO or = */
+    do
+        ahead.at += 1 + (words_next(&ahead)->kind == TK_MINUS);
+    while (accept_kind(&ahead, TK_COMMA));
+    return ahead.at;
+}
+
+/* The clause is parsed as the statement that it resembles. */
+static bool take_setting(struct words *w, struct function_stmt *s)
+{
+    size_t end = setting_end(w) < w->list.n ? setting_end(w) : w->list.n;
+    struct function_setting clause = {0};
+    struct words after = {w->p, w->list, end, w->end};
+    struct bytes text = text_until(w, end, "");
+    const struct set_stmt *set = NULL;
+    struct stmt_list list;
+
+    clause.from_current = words_are(w, "set", NULL) && accept_two(&after, "from", "current");
+    if (clause.from_current)
+        text = bytes_str(arena_printf(w->p->mem, "%s TO DEFAULT", (const char *)text.ptr));
+    if (sql_parse(text, w->p->mem, &list, NULL) == ST_OK && list.n == 1 &&
+        list.items[0]->kind == STMT_SET)
+        set = list.items[0]->set;
+    if (set == NULL || set->set > SET_RESET_ALL || set->scope != SET_SESSION) {
+        words_refuse(w);
+        return true;
+    }
+    clause.name = set->set == SET_RESET_ALL ? NULL : set->name;
+    if (set->set == SET_VALUE)
+        clause.value = deparse_setting(set->name, &set->values, w->p->mem);
+    s->settings = vec_grow(w->p, s->settings, s->n_settings, sizeof *s->settings);
+    s->settings[s->n_settings++] = clause;
+    w->at = after.at;
+    return true;
+}
+
+/* What CREATE and ALTER have in common. False: it is none of that. */
+static bool accept_option(struct words *w, struct function_stmt *s)
+{
+    struct function_options *o = &s->options;
     char first = words_next(w)->str[0];
     bool called = words_are(w, "called", "on");
 
@@ -322,11 +375,13 @@ static bool accept_option(struct words *w, struct function_options *o)
     if (words_accept(w, "rows"))
         return set_number(w, "ROWS", &o->rows);
     (void)words_accept(w, "external");
-    if (words_are(w, "security", "definer"))
-        return refuse_option(w, "SECURITY DEFINER");
-    if (words_are(w, "set", NULL) || words_are(w, "support", NULL) || words_are(w, "window", NULL))
-        return refuse_option(w, "SET, SUPPORT or WINDOW");
-    return accept_two(w, "security", "invoker");
+    if (accept_two(w, "security", "definer"))
+        return set_letter(w, &o->definer, 't');
+    if (words_are(w, "set", NULL) || words_are(w, "reset", NULL))
+        return take_setting(w, s);
+    if (words_are(w, "support", NULL) || words_are(w, "window", NULL))
+        return refuse_option(w, "SUPPORT or WINDOW");
+    return accept_two(w, "security", "invoker") && set_letter(w, &o->definer, 'f');
 }
 
 /* CREATE */
@@ -374,19 +429,23 @@ static void take_standard_body(struct words *w, struct function_stmt *s)
     expect_kind(w, TK_END);
 }
 
-static void check_language(struct words *w, const char *language, const struct function_stmt *s)
+static void check_language(struct words *w, const char *language, struct function_stmt *s)
 {
     if (language == NULL && s->form == BODY_STRING)
         refuse_definition(w, "no language specified");
-    else if (language != NULL && (strcmp(language, "plpgsql") == 0 || strcmp(language, "c") == 0 ||
-                                  strcmp(language, "internal") == 0)) {
+    else if (language != NULL && strcmp(language, "plpgsql") == 0)
+        s->language = LANGUAGE_PLPGSQL;
+    else if (language != NULL &&
+             (strcmp(language, "c") == 0 || strcmp(language, "internal") == 0)) {
         parser_fail(w->p, SQLSTATE_FEATURE_NOT_SUPPORTED, 0,
                     "functions in language \"%s\" are not supported yet", language);
-        (void)err_hint(w->p->err, "Functions can be written in LANGUAGE sql.");
+        (void)err_hint(w->p->err, "Functions can be written in LANGUAGE sql or plpgsql.");
     } else if (language != NULL && strcmp(language, "sql") != 0)
         parser_fail(w->p, SQLSTATE_UNDEFINED_OBJECT, 0, "language \"%s\" does not exist", language);
     if (s->text == NULL)
         refuse_definition(w, "no function body specified");
+    if (s->language != LANGUAGE_SQL && s->form != BODY_STRING)
+        refuse_definition(w, "inline SQL function body only valid for language SQL");
 }
 
 static void take_create(struct words *w, struct function_stmt *s)
@@ -395,7 +454,7 @@ static void take_create(struct words *w, struct function_stmt *s)
     bool two_strings = false;
 
     take_function(w, s);
-    if (good(w))
+    if (good(w) && !s->procedure)
         take_result(w, s);
     while (good(w) && w->at < w->list.n) {
         if (words_accept(w, "language")) {
@@ -410,14 +469,16 @@ static void take_create(struct words *w, struct function_stmt *s)
             two_strings = accept_kind(w, TK_COMMA) && accept_kind(w, TK_SCONST);
         } else if (words_are(w, "return", NULL) || words_are(w, "begin", "atomic")) {
             take_standard_body(w, s);
-        } else if (!accept_option(w, &s->options)) {
+        } else if (!accept_option(w, s)) {
             words_refuse(w);
         }
     }
     if (good(w))
         check_language(w, language, s);
     if (two_strings)
-        refuse_definition(w, "only one AS item needed for language \"sql\"");
+        parser_fail(w->p, SQLSTATE_INVALID_FUNCTION_DEFINITION, 0,
+                    "only one AS item needed for language \"%s\"",
+                    language != NULL ? language : "sql");
 }
 
 /* The others */
@@ -434,7 +495,7 @@ static void take_alter(struct words *w, struct function_stmt *s)
         s->owner = words_role(w, false);
     } else {
         do {
-            if (!accept_option(w, &s->options))
+            if (!accept_option(w, s))
                 words_refuse(w);
         } while (good(w) && w->at < w->list.n && !words_accept(w, "restrict"));
     }
@@ -472,7 +533,8 @@ static void take_stmt(struct words *w, struct function_stmt *s)
     if (verb == TK_COMMENT)
         words_expect(w, "on");
     s->routine = verb != TK_CREATE && words_accept(w, "routine");
-    if (!s->routine)
+    s->procedure = !s->routine && words_accept(w, "procedure");
+    if (!s->routine && !s->procedure)
         words_expect(w, "function");
     s->act = verb == TK_CREATE  ? FUNCTION_CREATE
              : verb == TK_ALTER ? FUNCTION_ALTER

@@ -79,14 +79,15 @@ static void take_objects(struct words *w, struct grant_stmt *s)
     words_expect(w, "on");
     if (words_accept(w, "all")) {
         s->in_schema = true;
+        s->no_functions = words_are(w, "procedures", NULL);
+        s->no_procedures = words_are(w, "functions", NULL);
         if (words_accept(w, "tables"))
             s->on = GRANT_ON_TABLE;
         else if (words_accept(w, "sequences"))
             s->on = GRANT_ON_SEQUENCE;
-        else if (words_accept(w, "functions") || words_accept(w, "routines"))
+        else if (words_accept(w, "functions") || words_accept(w, "routines") ||
+                 words_accept(w, "procedures"))
             s->on = GRANT_ON_FUNCTION;
-        else if (words_are(w, "procedures", NULL))
-            refuse_later(w, "GRANT on this kind of object");
         else
             words_refuse(w);
         words_expect(w, "in");
@@ -184,7 +185,9 @@ const struct grant_stmt *grant_on_functions(struct words *w, bool revoke, struct
 
     take_what(w, s, revoke);
     words_expect(w, "on");
-    w->at += w->at < w->list.n; /* FUNCTION, ROUTINE */
+    of->routine = words_are(w, "routine", NULL);
+    of->procedure = words_are(w, "procedure", NULL);
+    w->at += w->at < w->list.n; /* FUNCTION, PROCEDURE, ROUTINE */
     function_names(w, of);
     return take_whom(w, s, revoke)->grant;
 }

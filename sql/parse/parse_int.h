@@ -24,6 +24,7 @@ struct parser {
     struct expr *expr_result; /* of sql_parse_expr() */
     int max_param;
     bool locks;
+    bool wants_expr;                /* the text is an expression */
     bool kept;                      /* see sql_parse_kept() */
     uint32_t begin;                 /* where the statement that is fed stands in the text */
     struct fingerprint fingerprint; /* of that statement */
@@ -101,6 +102,10 @@ bool function_stmt_begins(struct parser *p, const struct token *first, struct le
 /* Up to a semicolon (*out_more) or the end, into p->result. */
 enum status function_stmt_read(struct parser *p, struct lexer *lx, struct token first,
                                struct token *out_last, bool *out_more) MRD_CHECKED;
+/* parse_call.c: DO and CALL, likewise. */
+bool call_stmt_begins(const struct parser *p, const struct token *first);
+enum status call_stmt_read(struct parser *p, struct lexer *lx, struct token first,
+                           struct token *out_last, bool *out_more) MRD_CHECKED;
 struct stmt *grant_new(struct parser *p, bool revoke, struct token_list words);
 const struct role_name *role_copy(struct parser *p, struct role_name name);
 /* parse_grant.c: {GRANT | REVOKE} ... ON ..., {REASSIGN | DROP} OWNED BY words. */

@@ -12,17 +12,16 @@ enum { WORDS_MAX = 2, WORDS_SIZE = WORDS_MAX * (IDENT_MAX + 1) };
 
 /* What CREATE, ALTER and DROP may be followed by. */
 static const char *const things[] = {
-    "access",     "aggregate", "cast",      "collation", "conversion", "database",     "default",
-    "domain",     "event",     "extension", "foreign",   "language",   "large",        "operator",
-    "policy",     "procedure", "rule",      "server",    "statistics", "subscription", "system",
-    "tablespace", "text",      "transform", "trigger",   "type",
+    "access", "aggregate", "cast",      "collation",  "conversion",   "database", "default",
+    "domain", "event",     "extension", "foreign",    "language",     "large",    "operator",
+    "policy", "rule",      "server",    "statistics", "subscription", "system",   "tablespace",
+    "text",   "transform", "trigger",   "type",
 };
 
 /* Other statements, by their first words. */
 static const char *const statements[] = {
-    "alter index", "alter table", "call",   "cluster",  "comment",
-    "do",          "import",      "load",   "lock",     "prepare transaction",
-    "refresh",     "reindex",     "revoke", "security",
+    "alter index", "alter table",         "cluster", "comment", "import", "load",
+    "lock",        "prepare transaction", "refresh", "reindex", "revoke", "security",
 };
 
 /* Clauses: the statement's first words, and the word at which the grammar stopped. */

@@ -35,7 +35,7 @@ const char *sql_redact_passwords(const char *text, struct arena *mem)
     struct lexer lx;
     struct token t;
     size_t done = 0; /* bytes of the text that `out` stands for */
-    bool is_password = false;
+    bool is_password = false, at_start = true, in_do = false;
     const char *shown;
     enum status st;
 
@@ -45,8 +45,12 @@ const char *sql_redact_passwords(const char *text, struct arena *mem)
     while ((st = lex_next(&lx, &t, NULL)) == ST_OK && t.kind != 0) {
         if (is_password && t.kind == TK_SCONST)
             buf_printf(&out, "%.*s%s", (int)(t.begin - done), text + done, mask);
+        else if (in_do && t.kind == TK_SCONST) /* its code may build the password in any way */
+            put_unreadable(&out, arena_strndup(mem, text + done, t.end - done), false);
         else
             buf_put(&out, text + done, t.end - done);
+        in_do = at_start ? t.kind == TK_DO : in_do;
+        at_start = t.kind == LEX_SEMICOLON;
         done = t.end;
         is_password = t.kind == TK_ID && strcmp(t.str, keyword) == 0;
     }

@@ -248,6 +248,7 @@ enum status session_open(struct sql_database *db, const struct session_options *
     session_open_sequences(s);
     session_open_locks(s);
     session_open_facts(s);
+    session_open_routines(s);
     session_stats_open(s);
     session_begin_settings(s, opts->application_name);
     session_begin_mode(s);
@@ -273,6 +274,7 @@ void session_close(struct session *s)
     subscriber_close(s->subscriber);
     session_free_portals(s);
     session_cache_close(s);
+    session_close_routines(s);
     while (s->statements != NULL)
         (void)session_drop_prepared(s, s->statements->name, NULL); /* it is there */
     prepared_fini(&s->simple);
@@ -374,7 +376,7 @@ static void send_columns(struct simple_out *o)
         return;
     o->columns_sent = true;
     arena_init(&mem, 0);
-    if (!stmt_is_planned(o->p->stmt))
+    if (!stmt_is_planned(o->p->stmt) && o->p->stmt->kind != STMT_CALL)
         o->st = utility_columns(o->s, o->p->stmt, &mem, &cols, &n, NULL);
     if (o->st == ST_OK && cols != NULL && o->sink->columns != NULL)
         o->sink->columns(o->sink->arg, cols, n);
@@ -425,7 +427,7 @@ out:
 /* It writes or locks, or opens a block that may do so later. */
 static bool may_write(const struct stmt *t)
 {
-    if (t->locks || t->kind == STMT_EXECUTE || t->kind == STMT_FUNCTION)
+    if (t->locks || t->kind == STMT_EXECUTE || t->kind == STMT_FUNCTION || t->kind == STMT_CALL)
         return true;
     if (t->kind == STMT_COPY)
         return t->copy->from || stmt_changes_data(t->copy->query);

@@ -86,6 +86,7 @@ enum status session_authorize(struct session *s, const struct stmt *stmt, struct
     case STMT_EXECUTE:
     case STMT_EXPLAIN:
     case STMT_COPY:
+    case STMT_CALL: /* the binder checks EXECUTE, and each statement in the body is checked */
     case STMT_DECLARE:
     case STMT_CREATE_TABLE: /* schema changes are checked in their transaction (ddl_rights.c) */
     case STMT_CREATE_INDEX:

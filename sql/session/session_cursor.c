@@ -113,8 +113,11 @@ void portal_enter(struct session *s, struct portal *p)
             txn_snapshot_use(s->txn, p->snapshot);
         session_limit_waits(s);
     }
-    if (p->run != NULL)
+    if (p->run != NULL) {
         run_set_deadline(p->run, session_deadline(s));
+        run_set_caller(p->run, session_routine_caller(s));
+    }
+    p->active = true;
     /* While it runs, what it holds outside arenas is as bounded as that of any statement. */
     s->in_portals -= p->suspended_bytes;
     p->suspended_bytes = 0;
@@ -140,6 +143,7 @@ void portal_count_memory(struct session *s, struct portal *p)
 
 void portal_leave(struct session *s, struct portal *p, enum status st)
 {
+    p->active = false;
     if (s->txn != NULL)
         txn_view_use(s->txn, 0);
     if (st != ST_OK) {
@@ -324,7 +328,7 @@ enum status session_fetch(struct session *s, const struct fetch_stmt *t, const s
 
     if (p == NULL)
         return no_cursor(t->name, err);
-    if (p->failed || p == s->running || (!p->begun && !portal_reads(p)))
+    if (p->failed || p->active || p == s->running || (!p->begun && !portal_reads(p)))
         return err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                        "portal \"%s\" cannot be run", t->name);
     s->batch.kept |= p->made == 0;
@@ -373,7 +377,7 @@ static struct expr *find_row(const struct datum *row, const struct table *t, con
 
         e[0] = (struct expr){.kind = EXPR_OP, .depth = 2};
         e[0].op = (struct expr_op){.name = "=", .left = &e[1], .right = &e[2]};
-        e[1] = (struct expr){.kind = EXPR_COLUMN, .depth = 1};
+        e[1] = (struct expr){.kind = EXPR_COLUMN, .depth = 1, .column.stored = true};
         e[1].column.n_names = 2;
         e[1].column.names[0] = alias;
         e[1].column.names[1] = key_column_name(t, &key->parts[i]);
@@ -458,12 +462,15 @@ enum status session_close_cursor(struct session *s, const char *name, struct err
 
     if (name != NULL && p == NULL)
         return no_cursor(name, err);
-    if (name != NULL && p == s->running)
+    if (name != NULL && p->pinned)
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_CURSOR_STATE,
+                       "cannot drop pinned portal \"%s\"", name);
+    if (name != NULL && (p == s->running || p->active))
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_CURSOR_STATE,
                        "cannot drop active portal \"%s\"", name);
     for (struct portal *next; p != NULL; p = next) {
         next = name == NULL ? p->next : NULL;
-        if (p == s->running)
+        if (p == s->running || p->active || p->pinned)
             continue;
         s->batch.kept |= p->made == 0;
         portal_close(s, p);
@@ -521,7 +528,7 @@ static enum status make_query(struct session *s, const struct prepared *by, stru
 }
 
 /* WHERE CURRENT OF finds a row by its key: the query of one table gives that, too, behind what it was asked for. */
-static enum status add_key(struct session *s, struct prepared *q, struct err *err)
+enum status prepared_add_key(struct session *s, struct prepared *q, struct err *err)
 {
     const struct query *b = q->bound.query;
     const struct rte *r = query_n_shown(b) == 1 ? b->rtes[0] : NULL;
@@ -539,7 +546,7 @@ static enum status add_key(struct session *s, struct prepared *q, struct err *er
     for (size_t i = 0; i < key->n_parts; i++) {
         struct expr *e = arena_zalloc(&q->ast_mem, sizeof *e);
 
-        *e = (struct expr){.kind = EXPR_COLUMN, .depth = 1};
+        *e = (struct expr){.kind = EXPR_COLUMN, .depth = 1, .column.stored = true};
         e->column.n_names = 2;
         e->column.names[0] = arena_strdup(&q->ast_mem, r->alias);
         e->column.names[1] = arena_strdup(&q->ast_mem, key_column_name(r->table, &key->parts[i]));
@@ -552,14 +559,21 @@ static enum status add_key(struct session *s, struct prepared *q, struct err *er
     return prepared_plan(s, q, s->catalog, err);
 }
 
-static void describe(struct portal *p, const struct declare_stmt *d)
+void portal_set_scroll(struct portal *p, enum cursor_scroll scroll)
 {
     const struct prepared *q = p->prepared;
     bool back = !q->bound.locks && plan_goes_back(&q->plan);
 
-    p->declared = arena_strndup(&p->mem, (const char *)d->text.ptr, d->text.len);
-    p->scroll = d->scroll == CURSOR_SCROLL || (d->scroll == CURSOR_SCROLL_UNSET && back);
+    p->scroll = scroll == CURSOR_SCROLL || (scroll == CURSOR_SCROLL_UNSET && back);
     p->keeps = p->scroll && (!back || q->bound.impure);
+}
+
+static void describe(struct portal *p, const struct declare_stmt *d)
+{
+    const struct prepared *q = p->prepared;
+
+    p->declared = arena_strndup(&p->mem, (const char *)d->text.ptr, d->text.len);
+    portal_set_scroll(p, d->scroll);
     p->hold = d->hold;
     p->binary = d->binary;
     for (size_t i = 0; i < q->n_cols; i++)
@@ -581,7 +595,7 @@ enum status session_declare(struct session *s, const struct prepared *by,
     TRY(make_query(s, by, &query, err));
     st = check_locks(d, query->bound.locks, err);
     if (st == ST_OK && !d->hold)
-        st = add_key(s, query, err);
+        st = prepared_add_key(s, query, err);
     if (st == ST_OK)
         st = portal_open(s, d->name, &p, err);
     if (st != ST_OK) {
@@ -629,6 +643,16 @@ out:
     return st;
 }
 
+enum status portal_hold(struct session *s, struct portal *p, struct err *err)
+{
+    enum status st;
+
+    portal_enter(s, p);
+    st = hold(s, p, err);
+    portal_leave(s, p, st);
+    return st;
+}
+
 enum status session_hold_cursors(struct session *s, struct err *err)
 {
     enum status st = ST_OK;
@@ -637,9 +661,7 @@ enum status session_hold_cursors(struct session *s, struct err *err)
         if (!to_be_held(p))
             continue;
         s->last = false; /* whether they stay is known when the commit is */
-        portal_enter(s, p);
-        st = hold(s, p, err);
-        portal_leave(s, p, st);
+        st = portal_hold(s, p, err);
     }
     return st;
 }
@@ -682,7 +704,7 @@ enum status session_check_unused(struct session *s, const struct stmt *by, struc
         if (p->run != NULL || (p->declared != NULL && p->made != 0 && !p->ended && !p->failed))
             (void)plan_each_scan(&p->prepared->plan, &p->prepared->bound, find_lost, &u);
     if (u.lost == NULL)
-        return ST_OK;
+        return session_check_callers(s, by, err);
     return err_set(err, ST_REJECT, SQLSTATE_OBJECT_IN_USE,
                    "cannot %s \"%s\" because it is being used by active queries in this session",
                    by->kind == STMT_TRUNCATE ? "TRUNCATE" : ddl_tag(by), u.lost->name);

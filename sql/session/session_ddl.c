@@ -222,7 +222,8 @@ void session_thin_catalogs(struct session *s)
 {
     bool needed = s->deferred.foreign != NULL;
 
-    if (s->n_replaced == 0)
+    /* A statement that is still running may yet defer checks under its catalog. */
+    if (s->n_replaced == 0 || session_routine_caller(s) != NULL)
         return;
     for (const struct portal *p = s->portals; p != NULL; p = p->next)
         needed |= p->run != NULL;
@@ -352,7 +353,7 @@ static enum status change_alone(struct session *s, const struct ddl_env *env,
 }
 
 /* Of several statements the first opens the transaction that all share. */
-static enum status join_others(struct session *s, struct err *err)
+enum status session_join_batch(struct session *s, struct err *err)
 {
     if (s->txn != NULL && s->mode == TXN_READ_ONLY) {
         session_rollback_own(s); /* a snapshot, which nothing can be written to */
@@ -444,7 +445,7 @@ enum status session_ddl(struct session *s, const struct stmt *stmt, char *tag, s
     s->last = false;
     s->batch.kept |= !in_block;
     if (several)
-        TRY(join_others(s, err));
+        TRY(session_join_batch(s, err));
     TRY(session_drops_nothing(s, stmt, &nothing, err)); /* by the catalog of the transaction */
     if (stmt->kind == STMT_CREATE_TABLE_AS) {
         TRY(gather(s, stmt->create_as, &rows, err));

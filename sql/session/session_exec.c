@@ -150,6 +150,29 @@ static enum status check_mode(const struct session *s, const struct prepared *p,
     return cluster_mode_explain(session_mode(s), err);
 }
 
+enum status session_check_plan(struct session *s, const struct prepared *p, struct err *err)
+{
+    enum status st = ST_OK;
+
+    TRY(check_mode(s, p, err));
+    TRY(session_check_restored(s, p->bound.accesses, err));
+    if (tenancy_may_be_limited(&s->tenancy))
+        TRY(session_check_storage(s, &p->bound, err));
+    if (s->routines.frame != NULL)
+        TRY(routine_check_writes(session_routine_caller(s), &p->bound, err));
+out:
+    return st;
+}
+
+/* Under READ COMMITTED each statement of a volatile function takes a snapshot, which a read-only
+ * transaction cannot do. */
+static bool needs_read_write(const struct session *s, const struct bound *b)
+{
+    return b->locks || b->calls_write ||
+           (b->calls_interpreted && b->calls == FUNC_VOLATILE &&
+            session_isolation(s) <= ISOLATION_READ_COMMITTED);
+}
+
 static enum status begin_own(struct session *s, struct prepared *p, tstamp age, struct err *err)
 {
     const struct expr *as_of = p->stmt->kind == STMT_SELECT ? p->stmt->select->as_of : NULL;
@@ -225,18 +248,14 @@ static enum status enter_once(struct session *s, struct prepared *p, tstamp age,
     } while (s->catch_up.pending);
     TRY(prepared_plan(s, p, s->catalog, err));
     /* FOR UPDATE further inside only shows once the statement is bound. */
-    if (*out_own && s->mode == TXN_READ_ONLY && (p->bound.locks || p->bound.calls_write) &&
-        s->as_of == 0) {
+    if (*out_own && s->mode == TXN_READ_ONLY && needs_read_write(s, &p->bound) && s->as_of == 0) {
         session_rollback_own(s);
         uses_join(&s->uses, &p->uses);
         TRY(session_begin(s, TXN_READ_WRITE, 0, age, err));
         TRY(session_take_snapshot(s, p, true, err));
         TRY(prepared_plan(s, p, s->catalog, err));
     }
-    TRY(check_mode(s, p, err));
-    TRY(session_check_restored(s, p->bound.accesses, err));
-    if (tenancy_may_be_limited(&s->tenancy))
-        TRY(session_check_storage(s, &p->bound, err));
+    TRY(session_check_plan(s, p, err));
     s->touched = true;
 out:
     return st;
@@ -268,7 +287,8 @@ enum status session_enter(struct session *s, struct prepared *p, const struct da
     struct given_params outer = s->given;
     enum status st;
 
-    s->given = (struct given_params){p->types, params, params == NULL ? 0 : p->n_params};
+    s->given =
+        (struct given_params){p->types, params, params == NULL ? 0 : p->n_params, p->variables};
     p->values = params;
     st = enter_covered(s, p, age, out_own, err);
     p->values = NULL;
@@ -311,7 +331,8 @@ enum status session_open_run(struct session *s, struct prepared *p, const struct
                                .moved = s->moved.wanted ? &s->moved : NULL,
                                .feed = p->past != NULL ? past_query_feed(p->past) : s->feed,
                                .read_only = is_read_only(s),
-                               .in_block = s->state == SESSION_IN_TXN};
+                               .in_block = s->state == SESSION_IN_TXN || s->routines.frame != NULL};
+    enum status st;
 
     s->run_from = p->catalog->from;
     if (p->audited != NULL)
@@ -319,7 +340,20 @@ enum status session_open_run(struct session *s, struct prepared *p, const struct
     if (stats != NULL && stats->cap >= p->plan.n_nodes)
         opts.stats = stats->items;
     session_limit_waits(s);
-    return run_open(&opts, out, err);
+    st = run_open(&opts, out, err);
+    if (st == ST_OK && s->routines.frame != NULL)
+        run_set_caller(*out, session_routine_caller(s));
+    return st;
+}
+
+uint64_t session_count_writes(struct session *s, const struct prepared *p, const struct run *run)
+{
+    const struct dml *d = p->bound.dml;
+
+    stats_cache_wrote(s->db->stats, d->table->id, run_affected(run));
+    if (d->kind == DML_INSERT)
+        stats_cache_inserted(s->db->stats, d->table->id, run_affected(run));
+    return run_affected(run);
 }
 
 /* One attempt */
@@ -379,6 +413,16 @@ enum status session_run_utility(struct session *s, struct prepared *p, const str
     return st == ST_OK && w.refused ? client_gone(err) : st;
 }
 
+/* The client is about to see this attempt. The statements of a routine have no attempts. */
+static void end_retries(struct session *s)
+{
+    if (s->routines.frame != NULL)
+        return;
+    s->routines.may_retry = false;
+    if (s->routines.marked)
+        session_keep_attempt(s);
+}
+
 static enum status take_rows(struct attempt *a, struct run *run, struct err *err)
 {
     const struct datum *row;
@@ -394,6 +438,8 @@ static enum status take_rows(struct attempt *a, struct run *run, struct err *err
         } else {
             st = txn_answer(a->s->txn, err);
             if (st == ST_OK) {
+                if (!a->delivered)
+                    end_retries(a->s);
                 a->delivered = true;
                 if (!a->out->row(a->out->arg, row, a->p->n_cols))
                     st = client_gone(err);
@@ -449,12 +495,8 @@ static enum status attempt_once(struct attempt *a, tstamp age, struct err *err)
     TRY(take_rows(a, run, err));
     if (a->p->choice.candidate)
         plan_choice_executed(&a->p->choice, run_rows_examined(run), a->count + run_affected(run));
-    if (a->p->bound.dml != NULL) {
-        a->count = run_affected(run);
-        stats_cache_wrote(s->db->stats, a->p->bound.dml->table->id, a->count);
-        if (a->p->bound.dml->kind == DML_INSERT)
-            stats_cache_inserted(s->db->stats, a->p->bound.dml->table->id, a->count);
-    }
+    if (a->p->bound.dml != NULL)
+        a->count = session_count_writes(s, a->p, run);
 out:
     run_close(run);
     past_query_close(a->p->past);
@@ -507,7 +549,7 @@ static enum status deliver_held(struct attempt *a, struct err *err)
 
 /* The first statement of a block has given way. REPEATABLE READ owes its client the 40001 of a row that has changed since the snapshot; a
  * deadlock, or a failure before the snapshot was taken, says nothing of that kind. */
-static bool block_may_run_again(const struct session *s, const struct err *why)
+bool session_block_may_retry(const struct session *s, const struct err *why)
 {
     if (s->txn == NULL || s->mode != TXN_READ_WRITE || s->feed != NULL)
         return false;
@@ -526,9 +568,10 @@ enum status session_run_planned(struct session *s, struct prepared *p, const str
     enum status st;
 
     buffer_init_apart(&a.held, s->db->opts.spill_dir, run_pool_take(&s->pool), 0);
+    s->routines.may_retry |= s->routines.frame == NULL;
     for (int i = 0;; i++) {
         st = attempt_once(&a, age, err);
-        if (st != ST_ABORT || !(first ? block_may_run_again(s, err) : alone && a.own) ||
+        if (st != ST_ABORT || !(first ? session_block_may_retry(s, err) : alone && a.own) ||
             a.delivered || i + 1 >= AUTOCOMMIT_TRIES ||
             __atomic_load_n(&s->cancel, __ATOMIC_RELAXED) ||
             (s->feed != NULL && !s->feed->again(s->feed->arg)))
@@ -540,10 +583,12 @@ enum status session_run_planned(struct session *s, struct prepared *p, const str
         s->gave_way = age != 0;
         buffer_clear(&a.held);
         session_notify_go_back(s, n_notifies);
+        session_undo_attempt(s);
         if (first && (st = session_begin_again(s, err)) != ST_OK)
             break;
         session_back_off(s, i);
     }
+    end_retries(s);
     if (st == ST_OK && a.hold)
         st = deliver_held(&a, err);
     *out_count = a.count;

@@ -70,7 +70,7 @@ static enum status describe(struct session *s, struct prepared *p,
 {
     enum status st = ST_OK;
 
-    if (!stmt_is_planned(p->stmt)) {
+    if (!stmt_is_planned(p->stmt) && (p->stmt == NULL || p->stmt->kind != STMT_CALL)) {
         struct column_desc *cols;
 
         TRY(utility_columns(s, p->stmt, &p->plan_mem, &cols, out_n, err));

@@ -375,6 +375,8 @@ static const char *setting(void *arg, const char *name)
 {
     struct session *s = arg;
 
+    if (strcasecmp(name, "transaction_isolation") == 0)
+        return isolation_name(session_isolation(s));
     return settings_get(s->settings, name, NULL);
 }
 

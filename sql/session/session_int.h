@@ -18,6 +18,7 @@
 #include "sql/quota/quotas.h"
 #include "sql/session/catch_up.h"
 #include "sql/session/plan_choice.h"
+#include "sql/session/routines.h"
 #include "sql/session/session.h"
 #include "sql/session/session_quota.h"
 #include "sql/session/session_state.h"
@@ -66,6 +67,7 @@ struct given_params {
     enum sql_type *types;
     const struct datum *values;
     size_t n;
+    const struct bind_variables *variables; /* as in struct prepared */
 };
 
 struct prepared {
@@ -80,6 +82,8 @@ struct prepared {
     enum sql_type *declared; /* as the client gave them */
     enum sql_type *types;    /* as resolved */
     size_t n_params;
+    /* Resolves the variables of a function while one of its statements is planned; else NULL. */
+    const struct bind_variables *variables;
 
     struct arena plan_mem;
     bool planned;
@@ -118,6 +122,8 @@ struct portal {
     bool ended;      /* its transaction is over: there is no such portal */
     bool done;       /* no rows are left */
     bool failed;     /* it cannot go on, even if its block can */
+    bool active;     /* it is producing a row, so the functions that it calls must not use it */
+    bool pinned;     /* a FOR loop reads it, and closes it */
     bool begun;      /* its run, whose rows come bit by bit; or all of them wait here */
 
     /* Rows, counted from 1. */
@@ -148,6 +154,7 @@ struct savepoint {
     size_t n_notifies;        /* session_notify_mark() */
     bool no_writes;           /* as the session's */
     bool changed_schema;      /* the block had, when it was set */
+    tstamp catalog_from;      /* of the session's catalog then */
     bool first;               /* nothing of the transaction comes before it */
 };
 
@@ -255,6 +262,7 @@ struct session {
         uint64_t version; /* of the settings that it goes by */
         uint32_t login;   /* the role that has connected; 0: no catalog has said it yet */
         bool trusted;     /* there is no role of its name: it is the first superuser */
+        uint32_t definer; /* the owner of the running SECURITY DEFINER function; or 0 */
         struct func_user shown; /* names: heap */
     } who;
     struct sql_login stale_login; /* valid while .stale is set: see login_confirm() */
@@ -289,6 +297,7 @@ struct session {
     struct row_feed *feed;       /* of the COPY FROM that runs; NULL */
     const struct sql_sink *sink; /* of the call that runs, for notices */
     struct session_cache *cache; /* owned; NULL unless it belongs to a client cache */
+    struct session_routines routines;
     struct session_stats stats;
     struct tenancy tenancy;
     bool replication;        /* session_options.replication */
@@ -508,6 +517,8 @@ void session_name_past(struct session *s, const struct select_stmt *q, struct er
 /* session_ddl.c */
 enum status session_ddl(struct session *s, const struct stmt *stmt, char *tag, size_t size,
                         struct err *err) MRD_CHECKED;
+/* Opens the read-write transaction that the statements of a text or batch share, if necessary. */
+enum status session_join_batch(struct session *s, struct err *err) MRD_CHECKED;
 /* The block has gone back to a savepoint; changed: it had changed the schema before that. */
 enum status session_own_catalog(struct session *s, struct err *err) MRD_CHECKED;
 enum status session_schema_back(struct session *s, bool changed, struct err *err) MRD_CHECKED;
@@ -545,6 +556,11 @@ enum status session_analyze(struct session *s, const struct analyzed_list *table
 /* session_savepoint.c: SAVEPOINT, RELEASE, ROLLBACK TO */
 enum status session_savepoint_stmt(struct session *s, const struct txn_stmt *t,
                                    const char **out_tag, struct err *err) MRD_CHECKED;
+/* A savepoint without a name, for a PL/pgSQL block with exception handlers. The other two calls
+ * end the newest one. */
+enum status session_begin_subtxn(struct session *s, struct err *err) MRD_CHECKED;
+void session_release_subtxn(struct session *s);
+enum status session_rollback_subtxn(struct session *s, struct err *err) MRD_CHECKED;
 /* The block has failed. True if it may go on from a savepoint: its transaction is kept, unless it is lost. */
 bool session_keep_savepoints(struct session *s, enum status st);
 void session_forget_savepoints(struct session *s);
@@ -598,6 +614,12 @@ enum status session_at_cursor(struct session *s, const struct stmt *stmt,
                               const struct catalog *catalog, struct arena *mem, struct stmt *out,
                               struct err *err) MRD_CHECKED;
 enum status session_close_cursor(struct session *s, const char *name, struct err *err) MRD_CHECKED;
+/* Plans a cursor's query again with the hidden columns that WHERE CURRENT OF needs. */
+enum status prepared_add_key(struct session *s, struct prepared *q, struct err *err) MRD_CHECKED;
+/* Sets how a planned cursor may move. */
+void portal_set_scroll(struct portal *p, enum cursor_scroll scroll);
+/* Reads the remaining rows into the portal, so that it can outlive its transaction. */
+enum status portal_hold(struct session *s, struct portal *p, struct err *err) MRD_CHECKED;
 /* Before COMMIT: the rows of cursors WITH HOLD are read; and behind it. */
 enum status session_hold_cursors(struct session *s, struct err *err) MRD_CHECKED;
 void session_keep_cursors(struct session *s);
@@ -649,6 +671,9 @@ void session_each_prepared(void *session, void (*fn)(void *fn_arg, const struct 
 enum status prepared_new(struct session *s, const char *name, const char *text,
                          const enum sql_type *types, size_t n_types, struct prepared **out,
                          struct err *err) MRD_CHECKED;
+/* Likewise, without a name or a plan. */
+enum status prepared_parse(struct session *s, const char *text, struct prepared **out,
+                           struct err *err) MRD_CHECKED;
 void prepared_unref(struct prepared *p);
 /* `held` counts the memory of trees and plans: the statement's (pool.held), or that of all that are kept (kept). */
 void prepared_init(struct session *s, struct prepared *p, const struct stmt *stmt, size_t *held);
@@ -662,6 +687,11 @@ struct prepared *prepared_find(struct session *s, const char *name);
 /* A plan for this catalog; nothing to do if the plan at hand fits. */
 enum status prepared_plan(struct session *s, struct prepared *p, struct catalog *catalog,
                           struct err *err) MRD_CHECKED;
+/* Returns whether the plan is valid for this catalog and the session's settings and role. */
+bool prepared_is_current(const struct session *s, const struct prepared *p,
+                         const struct catalog *catalog);
+/* Like prepared_plan() for a current plan, which it never replaces. */
+enum status prepared_reuse(struct session *s, struct prepared *p, struct err *err) MRD_CHECKED;
 /* WHERE CURRENT OF this one; or NULL. */
 const char *stmt_cursor(const struct stmt *stmt);
 /* Statements that have a plan: SELECT, INSERT, UPDATE, DELETE. */
@@ -698,6 +728,13 @@ enum status session_enter(struct session *s, struct prepared *p, const struct da
 enum status session_open_run(struct session *s, struct prepared *p, const struct datum *params,
                              const struct stats_room *stats, struct run **out,
                              struct err *err) MRD_CHECKED;
+/* Checks that the session may run the planned statement now: 25006, storage quotas, restores. */
+enum status session_check_plan(struct session *s, const struct prepared *p,
+                               struct err *err) MRD_CHECKED;
+/* Returns the number of rows that a finished run has changed, and counts them for statistics. */
+uint64_t session_count_writes(struct session *s, const struct prepared *p, const struct run *run);
+/* Returns whether the first statement of a block may be retried after it failed with ST_ABORT. */
+bool session_block_may_retry(const struct session *s, const struct err *why);
 /* An error tells what was read, as rows do: it leaves when they could. Returns st, or why it must not leave at all. */
 enum status session_answer_error(struct session *s, enum status st, struct err *err) MRD_CHECKED;
 /* The statement has failed: an open block is over but for its ROLLBACK. */

@@ -28,6 +28,8 @@ bool prepared_returns_rows(const struct prepared *p)
 {
     if (stmt_is_planned(p->stmt))
         return p->stmt->kind == STMT_SELECT || p->n_cols > 0;
+    if (p->stmt->kind == STMT_CALL)
+        return p->n_cols > 0;
     return p->stmt->kind == STMT_SHOW || p->stmt->kind == STMT_EXPLAIN ||
            p->stmt->kind == STMT_EXECUTE ||
            (p->stmt->kind == STMT_BACKUP && session_backup_returns_rows(p->stmt->backup)) ||
@@ -59,6 +61,7 @@ void prepared_init_inner(struct session *s, struct prepared *p, const struct stm
     prepared_init(s, p, stmt, &s->pool.held);
     p->types = s->given.types;
     p->n_params = s->given.n;
+    p->variables = s->given.variables;
 }
 
 void prepared_fini(struct prepared *p)
@@ -107,6 +110,24 @@ static enum status parse_one(struct prepared *p, struct err *err)
                        "cannot insert multiple commands into a prepared statement");
     p->stmt = list.n == 1 ? list.items[0] : NULL;
     return ST_OK;
+}
+
+enum status prepared_parse(struct session *s, const char *text, struct prepared **out,
+                           struct err *err)
+{
+    struct prepared *p = xcalloc(1, sizeof *p);
+    enum status st;
+
+    prepared_init(s, p, NULL, &s->kept);
+    arena_count(&p->ast_mem, SESSION_OBJECT_BYTES);
+    st = keep_text(p, "", text, err);
+    if (st == ST_OK)
+        st = parse_one(p, err);
+    if (st == ST_OK)
+        *out = p;
+    else
+        prepared_unref(p);
+    return st;
 }
 
 static void alloc_params(struct prepared *p, const enum sql_type *types, size_t n_types)
@@ -218,6 +239,10 @@ static enum status try_new(struct session *s, const char *name, const char *text
             TRY(s->txn == NULL ? session_take_catalog(s, err) : session_renew(s, err));
         TRY(settle_user_types(s->catalog, p, err));
         TRY(stmt_is_planned(p->stmt) ? plan_first(s, p, err) : infer_params(s, p, &inner, err));
+    } else if (p->stmt != NULL && p->stmt->kind == STMT_CALL && p->stmt->call->query != NULL) {
+        TRY(session_catalog(s, err));
+        TRY(settle_user_types(s->catalog, p, err));
+        TRY(session_describe_call(s, p, err));
     }
     *out = p;
     return ST_OK;
@@ -395,8 +420,8 @@ static bool is_outdated(const struct session *s, const struct prepared *p)
            !is_being_read(s, p);
 }
 
-static bool is_current(const struct session *s, const struct prepared *p,
-                       const struct catalog *catalog)
+bool prepared_is_current(const struct session *s, const struct prepared *p,
+                         const struct catalog *catalog)
 {
     return p->planned && p->past == NULL && stmt_cursor(p->stmt) == NULL &&
            p->catalog->from == catalog->from &&
@@ -408,7 +433,7 @@ static bool is_current(const struct session *s, const struct prepared *p,
 static enum status make_plan(struct session *s, struct prepared *p, struct catalog *catalog,
                              const struct datum *values, struct err *err)
 {
-    struct bind_params params = {.types = p->types, .n = p->n_params};
+    struct bind_params params = {.types = p->types, .n = p->n_params, .variables = p->variables};
     struct bind_inputs inputs = {0};
     struct bind_options bind = {.catalog = catalog,
                                 .inputs = s->cache != NULL ? &inputs : NULL,
@@ -464,7 +489,8 @@ static enum status make_plan(struct session *s, struct prepared *p, struct catal
 out:
     watch_into(&s->watch, watching);
     time_span_end(planning, TIME_PLANNING);
-    p->uses.all |= st != ST_OK; /* an error may say anything */
+    /* An error may say anything, and a PL/pgSQL function may use anything. */
+    p->uses.all |= st != ST_OK || p->bound.calls_interpreted;
     return st;
 }
 
@@ -481,16 +507,14 @@ static enum status plan(struct session *s, struct prepared *p, struct catalog *c
     enum status st = ST_OK;
 
     session_follow_roles(s);
-    if (!is_current(s, p, catalog) || (p->choice.is_custom && !wants_custom(s, p)))
+    if (!prepared_is_current(s, p, catalog) || (p->choice.is_custom && !wants_custom(s, p)))
         st = make_plan(s, p, catalog, NULL, err);
     return st == ST_OK && wants_custom(s, p) ? make_plan(s, p, catalog, p->values, err) : st;
 }
 
-enum status prepared_plan(struct session *s, struct prepared *p, struct catalog *catalog,
-                          struct err *err)
+/* Records what a plan uses. Planning it has ended with st. */
+static enum status note_plan(struct session *s, struct prepared *p, enum status st, struct err *err)
 {
-    enum status st = plan(s, p, catalog, err);
-
     s->uncovered = !session_covers(s, &p->uses);
     if (s->uncovered)
         return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
@@ -499,4 +523,15 @@ enum status prepared_plan(struct session *s, struct prepared *p, struct catalog 
     if (st == ST_OK && s->txn != NULL)
         uses_join(&s->uses, &p->uses);
     return st == ST_OK ? session_note_used(s, p, err) : st;
+}
+
+enum status prepared_plan(struct session *s, struct prepared *p, struct catalog *catalog,
+                          struct err *err)
+{
+    return note_plan(s, p, plan(s, p, catalog, err), err);
+}
+
+enum status prepared_reuse(struct session *s, struct prepared *p, struct err *err)
+{
+    return note_plan(s, p, ST_OK, err);
 }

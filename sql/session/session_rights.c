@@ -223,6 +223,9 @@ static enum status find_fixed(const struct fixed_kind *k, const struct func_name
                               struct object *out, struct err *err)
 {
     *out = system_object(OBJECT_SCHEMA);
+    if (k->on == CLAIM_LANGUAGE &&
+        (n->name.ptr == NULL ? n->oid == PG_OID_PLPGSQL : bytes_eq(n->name, bytes_str("plpgsql"))))
+        return ST_OK;
     if (n->name.ptr == NULL)
         return k->name != NULL && n->oid == k->oid ? ST_OK : ST_NOTFOUND;
     if (k->name != NULL && bytes_eq(n->name, bytes_str(k->name)))

@@ -76,6 +76,15 @@ static uint32_t current_role(const struct session *s, const char *session, const
                : 0;
 }
 
+static void know_definer(struct session *s)
+{
+    uint32_t role = roles_by_id(s->who.by, s->who.definer) != NULL ? s->who.definer : 0;
+
+    set_name(&s->who.shown.current, role != 0 ? roles_name(s->who.by, &s->who.shown, role) : "");
+    s->who.shown.role = role;
+    s->who.shown.superuser = roles_is_superuser(s->who.by, role);
+}
+
 void session_know_roles(struct session *s)
 {
     const char *session = settings_get(s->settings, session_setting, NULL);
@@ -83,6 +92,10 @@ void session_know_roles(struct session *s)
 
     s->who.version = settings_role_version(s->settings);
     set_name(&s->who.shown.session, session);
+    if (s->who.definer != 0) {
+        know_definer(s);
+        return;
+    }
     set_name(&s->who.shown.current, strcmp(role, "none") == 0 ? session : role);
     if (s->who.by == NULL)
         return;
@@ -211,6 +224,10 @@ static enum status set_value(struct session *s, const char *name, const char *va
     TRY(check_restricted(s, name, err));
     if (!session && strcasecmp(name, role_setting) != 0)
         return settings_set(s->settings, name, value, local, in_block, err);
+    if (s->who.definer != 0)
+        return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                       "cannot set parameter \"%s\" within security-definer function",
+                       session ? session_setting : role_setting);
     if (value != NULL && (session || strcmp(value, "none") != 0))
         TRY(check_role(s, value, session, err));
     TRY(settings_set(s->settings, name, value, local, in_block, err));

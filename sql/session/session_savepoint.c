@@ -64,6 +64,7 @@ static enum status set_savepoint(struct session *s, const char *name, struct err
                             .n_notifies = session_notify_mark(s),
                             .no_writes = s->no_writes,
                             .changed_schema = s->committed != NULL,
+                            .catalog_from = s->catalog->from,
                             .first = !s->touched && s->mode == TXN_READ_WRITE};
     n = txn_savepoint(s->txn);
     ASSERT(n == s->n_savepoints);
@@ -91,20 +92,15 @@ out:
     return st;
 }
 
-static enum status roll_back_to(struct session *s, size_t n, struct err *err)
+/* The transaction is back at savepoint n: the rest of the session's state follows. */
+static enum status restore(struct session *s, size_t n, bool schema_too, struct err *err)
 {
     const struct savepoint *p = &s->savepoints[n - 1];
-    enum status st = ST_ABORT;
+    enum status st = ST_OK;
 
-    session_end_portals(s, p->n_made_portals);
-    if (s->txn != NULL)
-        st = txn_rollback_to(s->txn, n, err);
-    if (st == ST_ABORT)
-        st = begin_again(s, n, err);
-    if (st != ST_OK)
-        return st;
     catch_up_again(&s->catch_up);
-    TRY(session_schema_back(s, p->changed_schema, err));
+    if (schema_too)
+        TRY(session_schema_back(s, p->changed_schema, err));
     session_limit_waits(s);
     TRY(own_sequences_restore(&s->own_sequences, s->txn, err));
     settings_go_back(s->settings, p->settings);
@@ -114,8 +110,55 @@ static enum status roll_back_to(struct session *s, size_t n, struct err *err)
     moved_go_back(&s->moved, p->n_moved);
     s->no_writes = p->no_writes;
     forget_after(s, n);
-    s->state = SESSION_IN_TXN;
 out:
+    return st;
+}
+
+static enum status roll_back_to(struct session *s, size_t n, struct err *err)
+{
+    enum status st = ST_ABORT;
+
+    session_end_portals(s, s->savepoints[n - 1].n_made_portals);
+    if (s->txn != NULL)
+        st = txn_rollback_to(s->txn, n, err);
+    if (st == ST_ABORT)
+        st = begin_again(s, n, err);
+    if (st == ST_OK)
+        st = restore(s, n, true, err);
+    if (st == ST_OK)
+        s->state = SESSION_IN_TXN;
+    return st;
+}
+
+enum status session_begin_subtxn(struct session *s, struct err *err)
+{
+    return set_savepoint(s, "", err);
+}
+
+void session_release_subtxn(struct session *s)
+{
+    size_t n = s->n_savepoints;
+    size_t outer = n > 1 ? s->savepoints[n - 2].settings : 0;
+
+    txn_release(s->txn, n);
+    forget_after(s, n - 1);
+    if (s->routines.marked && s->routines.settings_mark > outer)
+        outer = s->routines.settings_mark;
+    settings_release(s->settings, outer);
+}
+
+enum status session_rollback_subtxn(struct session *s, struct err *err)
+{
+    size_t n = s->n_savepoints;
+    const struct savepoint *p = &s->savepoints[n - 1];
+    enum status st;
+
+    session_end_portals(s, p->n_made_portals);
+    st = txn_rollback_to(s->txn, n, err);
+    /* A new catalog would invalidate every plan. */
+    if (st == ST_OK)
+        st = restore(s, n, s->catalog->from != p->catalog_from, err);
+    session_release_subtxn(s);
     return st;
 }
 

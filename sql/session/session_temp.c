@@ -157,6 +157,19 @@ static size_t count_temp(const struct session *s, const struct stmt *stmt, size_
     return n;
 }
 
+/* A temporary function is always named with its schema. */
+static size_t count_temp_functions(const struct function_stmt *f)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < f->n_names; i++) {
+        const char *schema = f->names[i].name.schema;
+
+        n += schema != NULL && strcmp(schema, CATALOG_TEMP_SCHEMA) == 0;
+    }
+    return n;
+}
+
 enum status session_is_temp(struct session *s, const struct stmt *stmt, bool *out, struct err *err)
 {
     enum on_commit on_commit;
@@ -169,12 +182,16 @@ enum status session_is_temp(struct session *s, const struct stmt *stmt, bool *ou
     if (on_commit != ON_COMMIT_UNSET)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_TABLE_DEFINITION,
                        "ON COMMIT can only be used on temporary tables");
-    if (s->local == NULL)
+    if (s->local == NULL && stmt->kind != STMT_FUNCTION)
         return ST_OK;
     TRY(session_catalog(s, err));
     if (stmt->kind == STMT_CREATE_VIEW)
         return looks_at_temp(s, stmt->view, out, err);
     n_temp = count_temp(s, stmt, &n);
+    if (stmt->kind == STMT_FUNCTION) {
+        n_temp = count_temp_functions(stmt->function);
+        n = stmt->function->n_names;
+    }
     *out = n_temp > 0;
     if (n_temp > 0 && n_temp < n)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,

@@ -18,7 +18,8 @@ void session_pass_notice(void *session, const struct err *note, const char *seve
 {
     struct session *s = session;
 
-    if (s->sink != NULL && s->sink->notice != NULL && settings_sends(s->settings, severity))
+    if (s->sink != NULL && s->sink->notice != NULL && settings_sends(s->settings, severity) &&
+        !session_hold_notice(s, note, severity))
         s->sink->notice(s->sink->arg, note, severity);
 }
 

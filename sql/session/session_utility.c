@@ -235,7 +235,8 @@ out:
 
 /* PREPARE, EXECUTE */
 
-static enum status do_prepare(struct session *s, const struct prepared *p, struct err *err)
+static enum status do_prepare(struct session *s, const struct prepared *p, char *tag, size_t size,
+                              struct err *err)
 {
     const struct prepare_stmt *t = p->stmt->prepare;
     enum sql_type *types = xcalloc(t->n_types + 1, sizeof *types);
@@ -245,6 +246,7 @@ static enum status do_prepare(struct session *s, const struct prepared *p, struc
     struct named_type type;
     enum status st = ST_OK;
 
+    set_tag(tag, size, "PREPARE");
     arena_init(&mem, 0);
     TRY(session_catalog(s, err));
     for (size_t i = 0; i < t->n_types; i++) {
@@ -320,6 +322,11 @@ enum status session_executed(struct session *s, const struct execute_stmt *t, st
     struct prepared *target = prepared_find(s, t->name.name);
     enum status st = ST_OK;
 
+    if (s->routines.frame != NULL) { /* it may be the statement that is running */
+        (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                      "a function cannot execute a prepared statement");
+        return err_hint(err, "Write the statement in the function, which caches its plan.");
+    }
     TRY(find_executed(s, t, &last, err)); /* that there is an end, before the first one runs */
     TRY(limit_time(&s->env, err));
     TRY(execute_params(s, t, target, mem, out_params, err));
@@ -724,6 +731,20 @@ static enum status do_split(struct session *s, const struct split_stmt *t, char 
     return session_split(s, t, err);
 }
 
+static enum status do_call(struct session *s, struct prepared *p, const struct datum *params,
+                           const struct row_out *out, char *tag, size_t size, struct err *err)
+{
+    set_tag(tag, size, p->stmt->call->body != NULL ? "DO" : "CALL");
+    return session_call(s, p, params, out, err);
+}
+
+static enum status do_declare(struct session *s, const struct prepared *p,
+                              const struct datum *params, char *tag, size_t size, struct err *err)
+{
+    set_tag(tag, size, "DECLARE CURSOR");
+    return session_declare(s, p, params, err);
+}
+
 static enum status dispatch(struct session *s, struct prepared *p, const struct datum *params,
                             const struct row_out *out, char *tag, size_t tag_size, struct err *err)
 {
@@ -738,8 +759,7 @@ static enum status dispatch(struct session *s, struct prepared *p, const struct 
         set_tag(tag, tag_size, "SHOW");
         return do_show(s, stmt->show, out, err);
     case STMT_PREPARE:
-        set_tag(tag, tag_size, "PREPARE");
-        return do_prepare(s, p, err);
+        return do_prepare(s, p, tag, tag_size, err);
     case STMT_EXECUTE:
         return do_execute(s, stmt->execute, out, tag, tag_size, err);
     case STMT_DEALLOCATE:
@@ -784,9 +804,10 @@ static enum status dispatch(struct session *s, struct prepared *p, const struct 
         return session_copy(s, stmt->copy, tag, tag_size, err);
     case STMT_JOB:
         return do_job_or_cancel(s, stmt->job, tag, tag_size, err);
+    case STMT_CALL:
+        return do_call(s, p, params, out, tag, tag_size, err);
     case STMT_DECLARE:
-        set_tag(tag, tag_size, "DECLARE CURSOR");
-        return session_declare(s, p, params, err);
+        return do_declare(s, p, params, tag, tag_size, err);
     case STMT_FETCH:
         return session_fetch(s, stmt->fetch, out, tag, tag_size, err);
     case STMT_SELECT:
@@ -809,7 +830,8 @@ enum status session_utility(struct session *s, struct prepared *p, const struct 
         return st;
     if (session_is_restore_ddl(p->stmt))
         return session_restore_ddl(s, p->stmt, tag, tag_size, err);
-    s->given = (struct given_params){p->types, params, params == NULL ? 0 : p->n_params};
+    s->given =
+        (struct given_params){p->types, params, params == NULL ? 0 : p->n_params, p->variables};
     st = dispatch(s, p, params, out, tag, tag_size, err);
     s->given = outer;
     return st;

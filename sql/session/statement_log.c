@@ -38,9 +38,9 @@ char *statement_log_text(const struct stmt *stmt, const char *source)
 /* Returns the lowest value of log_statement that covers the statement. */
 static enum log_statements class_of(const struct stmt *stmt)
 {
-    static const enum stmt_kind reading[] = {STMT_SELECT,      STMT_TXN,     STMT_SET,
-                                             STMT_SHOW,        STMT_EXECUTE, STMT_DEALLOCATE,
-                                             STMT_MAINTENANCE, STMT_DECLARE, STMT_FETCH};
+    static const enum stmt_kind reading[] = {
+        STMT_SELECT,     STMT_TXN,         STMT_SET,     STMT_SHOW,  STMT_EXECUTE,
+        STMT_DEALLOCATE, STMT_MAINTENANCE, STMT_DECLARE, STMT_FETCH, STMT_CALL};
 
     if (stmt->kind == STMT_PREPARE)
         return class_of(stmt->prepare->stmt);

@@ -182,6 +182,8 @@ struct saved {
     struct value was; /* its three texts of the transaction */
 };
 
+enum { PLAN_VERSIONS_KEPT = 8 };
+
 struct settings {
     struct value values[N_DEFS + CUSTOM_MAX]; /* those of defs, then those of custom_names */
     char *user;
@@ -198,7 +200,13 @@ struct settings {
     bool read_only;           /* default_transaction_read_only */
     enum isolation isolation; /* default_transaction_isolation */
     uint64_t version;
-    uint64_t plan_version;
+    uint64_t plan_version, n_plan_versions;
+    /* The values behind the newest plan versions: those of v are at v % PLAN_VERSIONS_KEPT. */
+    struct plan_values {
+        struct buf values;
+        uint64_t version;
+    } plan_values[PLAN_VERSIONS_KEPT];
+    char *acting_role; /* see settings_act_as() */
     uint64_t role_version;
     bool any_changed; /* a reported one waits */
     bool any_in_txn;  /* one has an `after_` value */
@@ -332,7 +340,7 @@ static bool next_schema(const char **at, char *out, size_t size)
 /* The schemas that a path names; $user is the current role's own. */
 static void set_path(struct settings *s, const char *text)
 {
-    const char *role = s->values[find("role")].now;
+    const char *role = s->acting_role != NULL ? s->acting_role : s->values[find("role")].now;
     char name[64];
 
     if (role == NULL || strcmp(role, "none") == 0)
@@ -384,6 +392,38 @@ static int64_t parse_ms(const char *v)
     return -1;
 }
 
+static bool affects_plans(const struct setting_def *d)
+{
+    return d->kind == SET_ZONE || d->kind == SET_BYTEA || d->kind == SET_DATES ||
+           d->kind == SET_INTERVALS || d->kind == SET_PATH || d->kind == SET_ROLE;
+}
+
+/* Gives the current values the number that they had recently, or a new one. */
+static void update_plan_version(struct settings *s)
+{
+    struct buf values = {0};
+    struct plan_values *slot;
+
+    for (int i = 0; i < N_DEFS; i++) {
+        if (affects_plans(&defs[i]))
+            buf_put(&values, s->values[i].now, strlen(s->values[i].now) + 1);
+    }
+    buf_put_u8(&values, (uint8_t)s->style.float_cut);
+    if (s->acting_role != NULL)
+        buf_put(&values, s->acting_role, strlen(s->acting_role));
+    for (slot = s->plan_values; slot < s->plan_values + PLAN_VERSIONS_KEPT; slot++) {
+        if (slot->version != 0 && bytes_eq(buf_bytes(&slot->values), buf_bytes(&values))) {
+            s->plan_version = slot->version;
+            buf_fini(&values);
+            return;
+        }
+    }
+    s->plan_version = ++s->n_plan_versions;
+    slot = &s->plan_values[s->plan_version % PLAN_VERSIONS_KEPT];
+    buf_fini(&slot->values);
+    *slot = (struct plan_values){values, s->plan_version};
+}
+
 struct settings *settings_new(const char *user, const char *application_name)
 {
     struct settings *s = xcalloc(1, sizeof *s);
@@ -394,6 +434,7 @@ struct settings *settings_new(const char *user, const char *application_name)
     if (application_name != NULL)
         settings_name_program(s, application_name);
     set_path(s, s->values[find("search_path")].now);
+    update_plan_version(s);
     s->style.charset = &s->charset;
     s->isolation = ISOLATION_SERIALIZABLE;
     s->log.min_duration_ns = -1;
@@ -453,6 +494,9 @@ void settings_free(struct settings *s)
     }
     for (size_t i = 0; i < s->n_custom; i++)
         free(s->custom_names[i]);
+    for (size_t i = 0; i < PLAN_VERSIONS_KEPT; i++)
+        buf_fini(&s->plan_values[i].values);
+    free(s->acting_role);
     zone_fini(&s->zone);
     free(s->user);
     free(s);
@@ -709,7 +753,6 @@ static void refresh(struct settings *s, int i)
         if (zone_load(s->values[i].now, &zone)) {
             zone_fini(&s->zone);
             s->zone = zone;
-            s->plan_version++;
         }
     } else if (defs[i].kind == SET_ENCODING) {
         struct charset charset;
@@ -718,25 +761,18 @@ static void refresh(struct settings *s, int i)
             s->charset = charset;
     } else if (defs[i].kind == SET_BYTEA) {
         s->style.bytea_escape = strcmp(s->values[i].now, "escape") == 0;
-        s->plan_version++;
     } else if (defs[i].kind == SET_DATES) {
         (void)read_date_style(s->values[i].now, &s->style); /* it has been checked */
-        s->plan_version++;
     } else if (defs[i].kind == SET_INTERVALS) {
         s->style.interval = (enum interval_style)interval_style_of(s->values[i].now);
-        s->plan_version++;
     } else if (defs[i].kind == SET_FLOAT_DIGITS) {
         int extra = (int)strtol(s->values[i].now, NULL, 10);
-        int cut = extra > 0 ? 0 : 1 - extra;
 
-        s->plan_version += cut != s->style.float_cut;
-        s->style.float_cut = cut;
+        s->style.float_cut = extra > 0 ? 0 : 1 - extra;
     } else if (defs[i].kind == SET_PATH) {
         set_path(s, s->values[i].now);
-        s->plan_version++;
     } else if (defs[i].kind == SET_ROLE) {
         set_path(s, s->values[find("search_path")].now);
-        s->plan_version++;
         s->role_version++;
     } else if (strcmp(defs[i].name, "default_transaction_read_only") == 0) {
         s->read_only = strcmp(s->values[i].now, "on") == 0;
@@ -757,6 +793,8 @@ static void refresh(struct settings *s, int i)
     }
     s->values[i].changed = defs[i].report;
     s->any_changed |= defs[i].report;
+    if (affects_plans(&defs[i]) || defs[i].kind == SET_FLOAT_DIGITS)
+        update_plan_version(s);
 }
 
 static void change(struct settings *s, int i, const char *value, bool local, bool in_txn)
@@ -900,6 +938,75 @@ void settings_go_back(struct settings *s, size_t mark)
     s->last_mark = mark;
 }
 
+void settings_release(struct settings *s, size_t outer)
+{
+    size_t n = outer;
+
+    /* Only the oldest saved value of each setting since `outer` can still be restored. */
+    for (size_t k = outer; k < s->n_saved; k++) {
+        struct saved *entry = &s->saved[k];
+        bool is_first = true;
+
+        for (size_t before = outer; before < n; before++)
+            is_first &= s->saved[before].i != entry->i;
+        if (is_first) {
+            s->saved[n++] = *entry;
+            continue;
+        }
+        s->saved_bytes -= value_bytes(&entry->was);
+        free(entry->was.now);
+        free(entry->was.after_commit);
+        free(entry->was.after_rollback);
+    }
+    s->n_saved = n;
+    s->last_mark = outer;
+}
+
+enum status settings_override(struct settings *s, const char *name, const char *value,
+                              struct setting_override *out, struct err *err)
+{
+    struct value *v;
+    /* Outside a transaction a local value is only checked, and a custom setting is created. */
+    enum status st = settings_set(s, name, value, true, false, err);
+
+    if (st != ST_OK)
+        return st;
+    *out = (struct setting_override){.i = find_any(s, name)};
+    v = &s->values[out->i];
+    put(&out->now, v->now);
+    put(&out->after_commit, v->after_commit);
+    put(&out->after_rollback, v->after_rollback);
+    st = settings_set(s, name, value, true, true, err);
+    if (st != ST_OK)
+        settings_end_override(s, out, false);
+    return st;
+}
+
+void settings_end_override(struct settings *s, struct setting_override *o, bool keep_set)
+{
+    struct value *v = &s->values[o->i];
+
+    if (!keep_set || v->after_commit != NULL) {
+        put(&v->now, o->now);
+        put(&v->after_commit, o->after_commit);
+        put(&v->after_rollback, o->after_rollback);
+        refresh(s, o->i);
+    }
+    free(o->now);
+    free(o->after_commit);
+    free(o->after_rollback);
+}
+
+void settings_act_as(struct settings *s, const char *role)
+{
+    if (role == NULL ? s->acting_role == NULL
+                     : s->acting_role != NULL && strcmp(role, s->acting_role) == 0)
+        return;
+    put(&s->acting_role, role);
+    set_path(s, s->values[find("search_path")].now);
+    update_plan_version(s);
+}
+
 void settings_end_txn(struct settings *s, bool committed)
 {
     for (int i = 0; s->any_in_txn && i < count_values(s); i++) {
@@ -993,7 +1100,9 @@ bool settings_read_only(const struct settings *s)
 
 bool settings_sends(struct settings *s, const char *severity)
 {
-    return level_of(severity) >= level_of(settings_get(s, "client_min_messages", NULL));
+    return strcmp(severity, "INFO") == 0 ||
+           level_of(strcmp(severity, "DEBUG") == 0 ? "debug1" : severity) >=
+               level_of(settings_get(s, "client_min_messages", NULL));
 }
 
 int64_t settings_timeout_ns(struct settings *s)

@@ -54,6 +54,22 @@ void settings_end_txn(struct settings *s, bool committed);
 /* A place in the transaction that its settings can go back to, as often as one likes. */
 size_t settings_mark(struct settings *s);
 void settings_go_back(struct settings *s, size_t mark);
+/* Forgets the marks after `outer`, which is the last one that stays; 0 if none does. */
+void settings_release(struct settings *s, size_t outer);
+
+/* What a function's SET clause has replaced. */
+struct setting_override {
+    int i;
+    char *now, *after_commit, *after_rollback;
+};
+/* Sets a value for the duration of a call. Fails like settings_set(). */
+enum status settings_override(struct settings *s, const char *name, const char *value,
+                              struct setting_override *out, struct err *err) MRD_CHECKED;
+/* Restores the earlier value, unless a SET without LOCAL has run since and `keep_set` is true. */
+void settings_end_override(struct settings *s, struct setting_override *o, bool keep_set);
+/* Makes "$user" on the search path mean this role; NULL: the current role again. */
+void settings_act_as(struct settings *s, const char *role);
+
 /* Is there any whose value depends on how the transaction ends, or that the client is still to hear of? */
 bool settings_unsettled(const struct settings *s);
 
@@ -99,10 +115,11 @@ const struct log_settings *settings_log(const struct settings *s);
 const struct zone *settings_zone(const struct settings *s);
 struct search_path *settings_path(struct settings *s);                  /* likewise */
 const struct text_style *settings_text_style(const struct settings *s); /* likewise */
-/* Grows whenever a setting that plans depend on has changed (TimeZone and the like). */
+/* Identifies the values of the settings that plans depend on (TimeZone and the like). A recent
+ * number returns with its values, so a function's SET clause invalidates no plan. */
 uint64_t settings_plan_version(const struct settings *s);
 
-/* Likewise of "role" and "session_authorization". Who sets them sees to it that they are allowed. */
+/* Grows with each change of "role" and "session_authorization". Who sets them sees to it that they are allowed. */
 uint64_t settings_role_version(const struct settings *s);
 
 #endif

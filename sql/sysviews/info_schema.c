@@ -790,24 +790,27 @@ static void routines(const struct sink *s, const struct object *o)
     udt = &row[pg_info_routines_type_udt_catalog];
     put_specific(s, row, o);
     put_object(s, &row[pg_info_routines_routine_catalog], o);
-    pg_put_text(&row[pg_info_routines_routine_type], "FUNCTION");
-    if (f->returns_void)
-        put_pseudo_type(s, type, udt, "void");
-    else
+    pg_put_text(&row[pg_info_routines_routine_type], f->procedure ? "PROCEDURE" : "FUNCTION");
+    if (!f->procedure && (f->returns_void || f->returns_trigger))
+        put_pseudo_type(s, type, udt, f->returns_void ? "void" : "trigger");
+    else if (!f->procedure)
         put_function_type(s, type, udt, &f->result);
     put_decimal(s, &row[pg_info_routines_dtd_identifier], 0);
-    pg_put_text(&row[pg_info_routines_routine_body], "SQL");
+    pg_put_text(&row[pg_info_routines_routine_body],
+                f->language == LANGUAGE_SQL ? "SQL" : "EXTERNAL");
     if (user == NULL || user->superuser || rights_owns(s->from->catalog, user->role, o))
         pg_put_text(&row[pg_info_routines_routine_definition],
                     f->form == BODY_STRING ? f->body.sql : "");
-    pg_put_text(&row[pg_info_routines_external_language], "SQL");
+    pg_put_text(&row[pg_info_routines_external_language],
+                f->language == LANGUAGE_SQL ? "SQL" : "PLPGSQL");
     pg_put_text(&row[pg_info_routines_parameter_style], "GENERAL");
     put_yes(&row[pg_info_routines_is_deterministic], f->options.volatility == 'i');
     pg_put_text(&row[pg_info_routines_sql_data_access], "MODIFIES");
     put_yes(&row[pg_info_routines_is_null_call], f->options.strict == 't');
     put_yes(&row[pg_info_routines_schema_level_routine], true);
     put_number(&row[pg_info_routines_max_dynamic_result_sets], 0);
-    pg_put_text(&row[pg_info_routines_security_type], "INVOKER");
+    pg_put_text(&row[pg_info_routines_security_type],
+                f->options.definer == 't' ? "DEFINER" : "INVOKER");
     put_yes(&row[pg_info_routines_as_locator], false);
     put_yes(&row[pg_info_routines_is_udt_dependent], false);
 }

@@ -134,6 +134,11 @@ static enum status fill_language(const struct virtual_source *from, struct virtu
     row[pg_language_lanname].s = bytes_str("sql");
     row[pg_language_lanowner].i = PG_OID_OWNER;
     row[pg_language_lanpltrusted].b = true;
+    row = PG_ROW(out, language);
+    row[pg_language_oid].i = PG_OID_PLPGSQL;
+    row[pg_language_lanname].s = bytes_str("plpgsql");
+    row[pg_language_lanowner].i = PG_OID_OWNER;
+    row[pg_language_lanpltrusted].b = true;
     return ST_OK;
 }
 

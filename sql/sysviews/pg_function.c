@@ -5,7 +5,7 @@
 #include "sql/sysviews/pg_int.h"
 #include "sql/types/array.h"
 
-enum { OID_VOID = 2278 };
+enum { OID_VOID = 2278, OID_TRIGGER = 2279 };
 
 static void put(struct buf *out, const char *text)
 {
@@ -32,7 +32,7 @@ static void put_args(const struct pg_text_source *from, const struct function_de
         if ((a->mode == MODE_TABLE) != (what == SHOWN_TABLE))
             continue;
         put(out, between);
-        put(out, modes[a->mode]);
+        put(out, f->procedure && a->mode == MODE_IN ? "IN " : modes[a->mode]);
         between = ", ";
         if (a->name != NULL) {
             deparse_ident(out, a->name);
@@ -58,8 +58,8 @@ static void put_result(const struct pg_text_source *from, const struct function_
         return;
     }
     put(out, f->gives_rows ? "SETOF " : "");
-    if (f->returns_void)
-        put(out, "void");
+    if (f->returns_void || f->returns_trigger)
+        put(out, f->returns_void ? "void" : "trigger");
     else
         put_type(from, &f->result, out);
 }
@@ -86,6 +86,7 @@ static void put_options(const struct pg_text_source *from, const struct function
              : o->parallel == 'r' ? " PARALLEL RESTRICTED"
                                   : "");
     put(out, o->strict == 't' ? " STRICT" : "");
+    put(out, o->definer == 't' ? " SECURITY DEFINER" : "");
     put(out, o->leakproof == 't' ? " LEAKPROOF" : "");
     if (o->cost != FUNCTION_COST)
         put(out, arena_printf(from->mem, " COST %g", o->cost));
@@ -94,20 +95,69 @@ static void put_options(const struct pg_text_source *from, const struct function
     put(out, out->len > before ? "\n" : "");
 }
 
+static void put_literal(struct buf *out, const char *text, size_t len)
+{
+    buf_put_u8(out, '\'');
+    for (size_t i = 0; i < len; i++) {
+        if (text[i] == '\'')
+            buf_put_u8(out, '\'');
+        buf_put_u8(out, (uint8_t)text[i]);
+    }
+    buf_put_u8(out, '\'');
+}
+
+/* A search path is a list of names, which may be quoted. Each becomes a literal. */
+static void put_path(const char *path, struct buf *out)
+{
+    do {
+        struct buf name = {0};
+        bool quoted = false;
+
+        path += strspn(path, " ");
+        for (; *path != 0 && (quoted || *path != ','); path++) {
+            if (*path != '"')
+                buf_put_u8(&name, (uint8_t)*path);
+            else if (quoted && path[1] == '"')
+                buf_put_u8(&name, (uint8_t)*path++);
+            else
+                quoted = !quoted;
+        }
+        put_literal(out, (const char *)name.ptr, name.len);
+        buf_fini(&name);
+        put(out, *path == ',' ? ", " : "");
+    } while (*path++ == ',');
+}
+
+static void put_settings(const struct function_def *f, struct buf *out)
+{
+    for (const struct function_setting *s = f->settings; s < f->settings + f->n_settings; s++) {
+        put(out, " SET ");
+        deparse_ident(out, s->name);
+        put(out, " TO ");
+        if (strcmp(s->name, "search_path") == 0)
+            put_path(s->value, out);
+        else
+            put_literal(out, s->value, strlen(s->value));
+        put(out, "\n");
+    }
+}
+
 static void put_definition(const struct pg_text_source *from, const struct object *o,
                            struct buf *out)
 {
     const struct function_def *f = o->function;
-    const char *quote = "$function";
+    const char *quote = f->procedure ? "$procedure" : "$function";
 
-    put(out, "CREATE OR REPLACE FUNCTION ");
+    put(out, f->procedure ? "CREATE OR REPLACE PROCEDURE " : "CREATE OR REPLACE FUNCTION ");
     put(out, names_show_full(from->catalog, o, from->mem));
     put(out, "(");
     put_args(from, f, SHOWN_ARGUMENTS, out);
-    put(out, ")\n RETURNS ");
-    put_result(from, f, out);
-    put(out, "\n LANGUAGE sql\n");
+    put(out, f->procedure ? ")" : ")\n RETURNS ");
+    if (!f->procedure)
+        put_result(from, f, out);
+    put(out, f->language == LANGUAGE_SQL ? "\n LANGUAGE sql\n" : "\n LANGUAGE plpgsql\n");
     put_options(from, f, out);
+    put_settings(f, out);
     if (f->form != BODY_STRING) {
         put_standard_body(from, o, out);
     } else {
@@ -137,7 +187,8 @@ const char *pg_function_text(const struct pg_text_source *from, enum func_fact f
         return builtin_text(fact, oid, from->mem);
     if (fact == FACT_FUNCTION_VISIBLE)
         return function_is_visible(from->catalog, from->env->path, o) ? "t" : "f";
-    if (fact == FACT_BODY && o->function->form == BODY_STRING)
+    if ((fact == FACT_BODY && o->function->form == BODY_STRING) ||
+        (fact == FACT_RESULT && o->function->procedure))
         return NULL;
     if (fact == FACT_BODY)
         put_standard_body(from, o, &out);
@@ -233,6 +284,16 @@ static void put_parameters(struct datum *row, const struct function_def *f, stru
     put_texts(&row[pg_proc_proargmodes], modes, f->n_args, mem);
 }
 
+static void put_config(struct datum *cell, const struct function_def *f, struct arena *mem)
+{
+    struct bytes *items = arena_alloc(mem, (f->n_settings + 1) * sizeof *items);
+
+    for (size_t i = 0; i < f->n_settings; i++)
+        items[i] = bytes_str(arena_printf(mem, "%s=%s", f->settings[i].name, f->settings[i].value));
+    if (f->n_settings > 0)
+        put_texts(cell, items, f->n_settings, mem);
+}
+
 void pg_put_function(const struct virtual_source *from, struct virtual_rows *out,
                      const struct object *o)
 {
@@ -243,16 +304,20 @@ void pg_put_function(const struct virtual_source *from, struct virtual_rows *out
     row[pg_proc_proname].s = bytes_str(o->name);
     row[pg_proc_pronamespace].i = pg_oid(o->schema);
     row[pg_proc_proowner].i = pg_role_oid(o->owner);
-    row[pg_proc_prolang].i = PG_OID_SQL;
+    row[pg_proc_prolang].i = f->language == LANGUAGE_SQL ? PG_OID_SQL : PG_OID_PLPGSQL;
     row[pg_proc_procost].d = (double)(float)f->options.cost;
     row[pg_proc_prorows].d = (double)(float)f->options.rows;
-    row[pg_proc_prokind].s = bytes_str("f");
+    row[pg_proc_prokind].s = bytes_str(f->procedure ? "p" : "f");
+    row[pg_proc_prosecdef].b = f->options.definer == 't';
+    put_config(&row[pg_proc_proconfig], f, out->mem);
     row[pg_proc_proleakproof].b = f->options.leakproof == 't';
     row[pg_proc_proisstrict].b = f->options.strict == 't';
     row[pg_proc_proretset].b = f->gives_rows;
     row[pg_proc_provolatile].s = pg_letter(out->mem, f->options.volatility);
     row[pg_proc_proparallel].s = pg_letter(out->mem, f->options.parallel);
-    row[pg_proc_prorettype].i = f->returns_void ? OID_VOID : function_type_oid(&f->result);
+    row[pg_proc_prorettype].i = f->returns_void      ? OID_VOID
+                                : f->returns_trigger ? OID_TRIGGER
+                                                     : function_type_oid(&f->result);
     pg_put_text(&row[pg_proc_prosrc], f->form == BODY_STRING ? f->body.sql : "");
     pg_put_text(&row[pg_proc_prosqlbody], f->form == BODY_STRING ? NULL : f->body.sql);
     pg_put_acl(&row[pg_proc_proacl], from, o, out->mem);

@@ -45,6 +45,7 @@ static const char *const type_names[TYPE_ARRAYS] = {[TYPE_UNKNOWN] = "unknown",
                                                     [TYPE_CHAR] = "char",
                                                     [TYPE_INT2VECTOR] = "int2vector",
                                                     [TYPE_OIDVECTOR] = "oidvector",
+                                                    [TYPE_REFCURSOR] = "refcursor",
                                                     [TYPE_RECORD] = "record",
                                                     [TYPE_ENUM] = "enum",
                                                     [TYPE_LSN] = "pg_lsn"};

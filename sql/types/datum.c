@@ -57,6 +57,7 @@ const struct type_ops *const type_table[TYPE_COUNT] = {[TYPE_UNKNOWN] = &type_un
                                                        [TYPE_CHAR] = &type_one_char,
                                                        [TYPE_INT2VECTOR] = &type_int2vector,
                                                        [TYPE_OIDVECTOR] = &type_oidvector,
+                                                       [TYPE_REFCURSOR] = &type_refcursor,
 #define ARRAY_ENTRY(T) [TYPE_ARRAY_OF(T)] = &type_arrays[TYPE_##T - TYPE_BOOL],
                                                        TYPES_OF_ITEMS(ARRAY_ENTRY)};
 

@@ -325,4 +325,5 @@ const struct type_ops type_arrays[] = {
     ARRAY(RECORD, "record", "record", 2287, RECORD, NULL),
     ARRAY(ENUM, "anyenum", "anyenum", 0, ENUM, NULL),
     ARRAY(LSN, "pg_lsn", "pg_lsn", 3221, LSN, NULL),
+    ARRAY(REFCURSOR, "refcursor", "refcursor", 2201, REFCURSOR, NULL),
 };

@@ -190,6 +190,10 @@ const struct type_ops type_text = {.info = {TYPE_TEXT, "text", 25, -1, 'S'},
                                    .key_class = TYPE_TEXT,
                                    TEXT_IO,
                                    TEXT_ORDER};
+const struct type_ops type_refcursor = {.info = {TYPE_REFCURSOR, "refcursor", 1790, -1, 'U'},
+                                        .key_class = TYPE_REFCURSOR,
+                                        TEXT_IO,
+                                        TEXT_ORDER};
 const struct type_ops type_varchar = {.info = {TYPE_VARCHAR, "character varying", 1043, -1, 'S'},
                                       .spellings = {"varchar"},
                                       .key_class = TYPE_TEXT,

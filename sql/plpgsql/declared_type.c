@@ -1,0 +1,74 @@
+/* Looks up the declared types of variables in the catalog. */
+#include "sql/bind/bind.h"
+#include "sql/plpgsql/program.h"
+
+static enum status no_column(const struct pl_variable *v, struct err *err)
+{
+    return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
+                   "column \"%s\" of relation \"%s\" does not exist", v->column, v->written.name);
+}
+
+/* A system view has no row type, so its %ROWTYPE is a plain record. */
+static enum status type_in_system_view(const struct virtual_table *view,
+                                       const struct pl_variable *v, struct pl_type *out,
+                                       struct err *err)
+{
+    if (v->source != TYPE_OF_COLUMN)
+        return ST_OK;
+    for (size_t i = 0; i < view->n_columns; i++) {
+        if (strcmp(view->columns[i].name, v->column) == 0) {
+            out->base.type = view->columns[i].type;
+            return ST_OK;
+        }
+    }
+    return no_column(v, err);
+}
+
+static enum status type_of_column(const struct object *relation, const struct pl_variable *v,
+                                  struct pl_type *out, struct err *err)
+{
+    size_t n;
+    const struct column *columns = object_columns(relation, &n);
+
+    for (const struct column *c = columns; c < columns + n; c++) {
+        if (!c->hidden && strcmp(c->name, v->column) == 0) {
+            out->base = (struct named_type){c->type, c->typmod, c->domain, c->domain_items};
+            return ST_OK;
+        }
+    }
+    return no_column(v, err);
+}
+
+enum status pl_resolve_type(const struct catalog *c, const struct search_path *path,
+                            const struct pl_variable *v, struct pl_type *out, struct err *err)
+{
+    const struct type_name *name = &v->written;
+    const struct object *relation;
+    const struct virtual_table *view;
+
+    *out = (struct pl_type){0};
+    if (v->source == TYPE_BY_NAME && names_type(c, path, name, &out->base, err) == ST_OK)
+        return ST_OK;
+    out->base = (struct named_type){.type = TYPE_RECORD, .typmod = -1};
+    relation = names_row_type(c, path, name);
+    if (relation != NULL && v->source == TYPE_OF_COLUMN)
+        return type_of_column(relation, v, out, err);
+    if (relation != NULL) {
+        out->rows_of = relation->id;
+        return ST_OK;
+    }
+    if (name->array_dims > 0 &&
+        names_row_type(c, path, &(struct type_name){.schema = name->schema, .name = name->name})) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                      "an array of row type \"%s\" is not supported", name->name);
+        return err_hint(err, "Use a temporary table, or an array of jsonb.");
+    }
+    view = virtual_table_find(name->schema != NULL ? name->schema : "pg_catalog", name->name);
+    if (view != NULL && name->array_dims == 0)
+        return type_in_system_view(view, v, out, err);
+    if (v->source == TYPE_BY_NAME)
+        return ST_REJECT; /* names_type() has said why */
+    if (names_check_usage(c, path, name->schema, err) != ST_OK)
+        return ST_REJECT;
+    return names_missing(&(struct qual_name){.schema = name->schema, .name = name->name}, err);
+}

@@ -1,0 +1,354 @@
+/* The variables of a running call: their types, conversions and storage. */
+#include <xxhash.h>
+
+#include "base/memory_guard.h"
+#include "sql/limits.h"
+#include "sql/plpgsql/interpreter.h"
+
+enum { COMPACT_SLACK = 16 * 1024 };
+
+/* Types */
+
+static bool has_loose_fields(const struct pl_slot *slot)
+{
+    return slot->type.base.type == TYPE_RECORD && slot->type.rows_of == 0;
+}
+
+/* A collision makes a plan read a wrong field, whose type the executor still checks. */
+static uint64_t hash_fields(const struct datum *record, struct arena *mem)
+{
+    struct record_iter it;
+    struct record_field field;
+    uint64_t hash = 0;
+
+    if (record->null || record->type != TYPE_RECORD)
+        return 0;
+    record_open(record, &it);
+    while (record_next(&it, mem, &field)) {
+        uint64_t detail = type_is_record(field.value.type) ? hash_fields(&field.value, mem)
+                                                           : (uint32_t)field.typmod;
+
+        hash = XXH3_64bits_withSeed(field.name.ptr, field.name.len,
+                                    (hash * 31 + detail) * 31 + field.value.type);
+    }
+    return hash | 1;
+}
+
+void frame_set_type(struct pl_frame *f, unsigned slot, struct pl_type type)
+{
+    uint32_t detail = type.rows_of != 0 ? type.rows_of : (uint32_t)type.base.typmod;
+
+    f->slots[slot] = (struct pl_slot){type, (uint64_t)type.base.type << 32 | detail};
+    if (has_loose_fields(&f->slots[slot]))
+        f->slots[slot].signature = 0;
+    datum_set_null(&f->values[slot], type.base.type);
+}
+
+static enum status declared_type(struct pl_frame *f, struct pl_variable *v, struct pl_type *out,
+                                 struct err *err)
+{
+    const struct catalog *c = f->host->catalog(f->host->arg);
+    uint64_t settings = f->host->settings_version(f->host->arg);
+    enum status st = ST_OK;
+
+    if (pl_type_needs_catalog(v) &&
+        (!v->resolved || v->catalog_from != c->from || v->settings_version != settings)) {
+        v->resolved = false;
+        TRY(pl_resolve_type(c, f->host->env->path, v, &v->type, err));
+        v->resolved = true;
+        v->catalog_from = c->from;
+        v->settings_version = settings;
+    }
+    *out = v->source == TYPE_OF_VARIABLE ? f->slots[v->like].type : v->type;
+out:
+    return st;
+}
+
+enum status frame_declare(struct pl_frame *f, unsigned slot, struct err *err)
+{
+    struct pl_variable *v = f->program->variables[slot];
+    struct datum value = datum_null(TYPE_TEXT);
+    struct pl_type type;
+    enum status st = ST_OK;
+
+    TRY(declared_type(f, v, &type, err));
+    frame_set_type(f, slot, type);
+    if (v->query != NULL)
+        value = (struct datum){.type = TYPE_REFCURSOR, .s = bytes_str(v->name)};
+    else if (v->initial != NULL)
+        TRY(frame_eval(f, v->initial, &value, err));
+    else if (type.base.domain == 0)
+        return ST_OK;
+    TRY(frame_assign(f, (struct pl_target){slot, NULL}, value, err));
+out:
+    return st;
+}
+
+/* Conversions */
+
+struct conversion {
+    const struct func_env *env;
+    struct arena *mem;
+    const struct named_type *to;
+    struct datum *value;
+    struct err *err;
+};
+
+static enum status cast_value(void *arg)
+{
+    const struct conversion *c = arg;
+    enum sql_type to = c->to->type;
+    const struct cast *cast = cast_find(c->value->type, to, CAST_ASSIGNMENT);
+    enum status st = ST_OK;
+
+    if (c->value->type != to && cast != NULL)
+        TRY(cast_run_to(to, cast, c->env, c->value, c->mem, c->value, c->err));
+    else if (c->value->type != to)
+        TRY(datum_input_typmod(to, c->to->typmod, datum_output(c->value, c->env, c->mem), c->env,
+                               c->mem, c->value, c->err));
+    if (!type_is_record(to) && typmod_matters(to, c->to->typmod))
+        TRY(typmod_apply(to, c->to->typmod, CAST_ASSIGNMENT, c->mem, c->value, c->err));
+out:
+    return st;
+}
+
+static enum status check_domain(struct pl_frame *f, const struct named_type *t,
+                                const struct datum *value, struct err *err)
+{
+    struct bind_options opts = {
+        .catalog = f->host->catalog(f->host->arg), .env = f->host->env, .mem = f->scratch};
+    const struct domain_rules *rules;
+    enum status st = ST_OK;
+
+    if (domain_of(opts.catalog, t->domain) == NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
+                       "the domain of a variable has been dropped");
+    TRY(bind_domain(&opts, t->domain, t->domain_items, &rules, err));
+    TRY(domain_check(rules, value, f->host->env, f->scratch, err));
+out:
+    return st;
+}
+
+enum status frame_convert(struct pl_frame *f, const struct named_type *to, struct datum *io,
+                          struct err *err)
+{
+    struct conversion c = {f->host->env, f->scratch, to, io, err};
+    enum status st = ST_OK;
+
+    if (io->null)
+        io->type = to->type;
+    else if (io->type != to->type || to->typmod >= 0)
+        TRY(memory_guard_run(f->scratch, cast_value, &c, err));
+    if (to->domain != 0)
+        TRY(check_domain(f, to, io, err));
+out:
+    return st;
+}
+
+/* Records */
+
+struct datum *frame_row_values(struct pl_frame *f, const struct datum *record, size_t *out_n)
+{
+    const struct record_field *fields = record_fields(record, f->scratch, out_n);
+    struct datum *values = arena_alloc(f->scratch, (*out_n + 1) * sizeof *values);
+
+    for (size_t i = 0; i < *out_n; i++)
+        values[i] = fields[i].value;
+    return values;
+}
+
+static enum status set_field(struct pl_frame *f, struct record_field *field, struct datum value,
+                             struct err *err)
+{
+    struct named_type type = {.type = field->value.type, .typmod = field->typmod};
+
+    field->value = value;
+    return frame_convert(f, &type, &field->value, err);
+}
+
+enum status frame_make_row(struct pl_frame *f, struct record_field *fields, size_t n_fields,
+                           const struct datum *values, size_t n, struct datum *out, struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < n_fields; i++)
+        TRY(set_field(f, &fields[i], i < n ? values[i] : datum_null(TYPE_TEXT), err));
+    TRY(record_make(fields, n_fields, f->host->env, f->scratch, out, err));
+out:
+    return st;
+}
+
+/* Returns the current columns of a row type as fields that are NULL. */
+static enum status fields_of_type(struct pl_frame *f, unsigned slot, struct record_field **out,
+                                  size_t *out_n, struct err *err)
+{
+    const struct object *relation =
+        catalog_object_by_id(f->host->catalog(f->host->arg), f->slots[slot].type.rows_of);
+    const struct column *columns;
+    size_t n;
+
+    if (relation == NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_TABLE,
+                       "the row type of variable \"%s\" has been dropped",
+                       f->program->variables[slot]->name);
+    columns = object_columns(relation, &n);
+    *out = arena_alloc(f->scratch, (n + 1) * sizeof **out);
+    *out_n = 0;
+    for (const struct column *c = columns; c < columns + n; c++) {
+        if (!c->hidden)
+            (*out)[(*out_n)++] =
+                (struct record_field){bytes_str(c->name), c->typmod, datum_null(c->type)};
+    }
+    return ST_OK;
+}
+
+static enum status make_typed_row(struct pl_frame *f, unsigned slot, const struct datum *values,
+                                  size_t n, struct datum *out, struct err *err)
+{
+    struct record_field *fields = NULL;
+    size_t n_fields = 0;
+    enum status st = fields_of_type(f, slot, &fields, &n_fields, err);
+
+    return st == ST_OK ? frame_make_row(f, fields, n_fields, values, n, out, err) : st;
+}
+
+static enum status assign_field(struct pl_frame *f, struct pl_target target, struct datum value,
+                                struct err *err)
+{
+    const char *name = f->program->variables[target.slot]->name;
+    struct datum record = f->values[target.slot];
+    struct record_field *fields = NULL;
+    size_t n = 0, i = 0;
+    enum status st = ST_OK;
+
+    if (record.type != TYPE_RECORD)
+        return err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR, "\"%s.%s\" is not a known variable",
+                       name, target.field);
+    if (!record.null)
+        fields = record_fields(&record, f->scratch, &n);
+    else if (!has_loose_fields(&f->slots[target.slot]))
+        TRY(fields_of_type(f, target.slot, &fields, &n, err));
+    else
+        return err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                       "record \"%s\" is not assigned yet", name);
+    while (i < n && !bytes_eq(fields[i].name, bytes_str(target.field)))
+        i++;
+    if (i == n)
+        return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
+                       "record \"%s\" has no field \"%s\"", name, target.field);
+    TRY(set_field(f, &fields[i], value, err));
+    TRY(record_make(fields, n, f->host->env, f->scratch, &record, err));
+    TRY(frame_store(f, target.slot, &record, err));
+out:
+    return st;
+}
+
+/* Assignment */
+
+enum status frame_store(struct pl_frame *f, unsigned slot, const struct datum *value,
+                        struct err *err)
+{
+    struct pl_slot *s = &f->slots[slot];
+
+    if (value->null || value->type <= TYPE_FLOAT8) { /* nothing to copy */
+        f->values[slot] = *value;
+        f->values[slot].type = s->type.base.type;
+    } else {
+        if (type_ops(value->type)->form == FORM_BYTES &&
+            limit_room(f->values_mem, value->s.len, err) != ST_OK)
+            return ST_REJECT;
+        f->values[slot] = datum_copy(value, f->values_mem);
+    }
+    if (has_loose_fields(s))
+        s->signature = hash_fields(&f->values[slot], f->scratch);
+    return ST_OK;
+}
+
+enum status frame_assign(struct pl_frame *f, struct pl_target target, struct datum value,
+                         struct err *err)
+{
+    const struct pl_variable *v = f->program->variables[target.slot];
+    const struct pl_type *type = &f->slots[target.slot].type;
+    enum status st = ST_OK;
+
+    if (target.field != NULL)
+        return assign_field(f, target, value, err);
+    if (v->source == TYPE_OF_VALUE)
+        frame_set_type(f, target.slot, (struct pl_type){.base = {value.type, -1}});
+    if (value.null && v->not_null)
+        return err_set(err, ST_REJECT, SQLSTATE_NULL_VALUE_NOT_ALLOWED,
+                       "null value cannot be assigned to variable \"%s\" declared NOT NULL",
+                       v->name);
+    if (type->base.type == TYPE_RECORD && value.type != TYPE_RECORD && !value.null) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                      "cannot assign a value of type %s to record variable \"%s\"",
+                      type_called(value.type).s, v->name);
+        return err_hint(err, "Assign a row, such as ROW(1, 'a').");
+    }
+    TRY(frame_convert(f, &type->base, &value, err));
+    if (type->rows_of != 0 && !value.null) {
+        size_t n;
+        const struct datum *values = frame_row_values(f, &value, &n);
+
+        TRY(make_typed_row(f, target.slot, values, n, &value, err));
+    }
+    TRY(frame_store(f, target.slot, &value, err));
+out:
+    return st;
+}
+
+static enum status assign_record(struct pl_frame *f, unsigned slot,
+                                 const struct record_field *columns, const struct datum *values,
+                                 size_t n, struct err *err)
+{
+    struct record_field *fields;
+    struct datum record;
+    enum status st = ST_OK;
+
+    if (!has_loose_fields(&f->slots[slot])) {
+        TRY(make_typed_row(f, slot, values, values != NULL ? n : 0, &record, err));
+        return frame_store(f, slot, &record, err);
+    }
+    fields = arena_alloc(f->scratch, (n + 1) * sizeof *fields);
+    for (size_t i = 0; i < n; i++) {
+        fields[i] = columns[i];
+        if (values != NULL && !values[i].null)
+            fields[i].value = values[i];
+    }
+    TRY(record_make(fields, n, f->host->env, f->scratch, &record, err));
+    TRY(frame_store(f, slot, &record, err));
+out:
+    return st;
+}
+
+enum status frame_assign_row(struct pl_frame *f, const struct pl_targets *into,
+                             const struct record_field *columns, const struct datum *values,
+                             size_t n, struct err *err)
+{
+    const struct pl_target *first = &into->items[0];
+    enum status st = ST_OK;
+
+    if (into->n == 1 && first->field == NULL && f->values[first->slot].type == TYPE_RECORD)
+        return assign_record(f, first->slot, columns, values, n, err);
+    for (size_t i = 0; st == ST_OK && i < into->n; i++)
+        st = frame_assign(f, into->items[i],
+                          values != NULL && i < n ? values[i] : datum_null(TYPE_TEXT), err);
+    return st;
+}
+
+/* Copying costs as much as the live values, and happens after at least as much was appended. */
+void frame_compact(struct pl_frame *f)
+{
+    struct arena *fresh;
+
+    if (f->compact_at == 0) {
+        f->compact_at = f->values_mem->used + COMPACT_SLACK;
+        return;
+    }
+    fresh = run_pool_take(f->host->pool);
+    for (size_t i = 0; i < f->program->n_variables; i++)
+        f->values[i] = datum_copy(&f->values[i], fresh);
+    run_pool_give(f->host->pool, f->values_mem);
+    f->values_mem = fresh;
+    f->compact_at = 2 * fresh->used + COMPACT_SLACK;
+}

@@ -1,0 +1,289 @@
+/* Entering and leaving a routine: its role, its settings, and the state of its caller. */
+#include "sql/session/routine_frame.h"
+
+#include <stdlib.h>
+
+#include "base/check.h"
+#include "sql/bind/routine.h"
+#include "sql/catalog/rights.h"
+#include "sql/limits.h"
+#include "sql/plpgsql/plpgsql.h"
+
+/* Roles */
+
+/* The caller's statement may hold its role's name as a value, so that string is kept. */
+static void assume_role(struct session *s, struct routine_frame *frame, uint32_t role)
+{
+    bool for_table_owner = s->env.user != &s->who.shown;
+
+    frame->changed_role = true;
+    frame->definer = s->who.definer;
+    frame->user = s->env.user;
+    frame->shown = s->who.shown;
+    s->who.shown.current = NULL;
+    if (for_table_owner)
+        s->who.shown.on_behalf = &frame->shown;
+    s->who.definer = role;
+    s->env.user = &s->who.shown;
+    session_know_roles(s);
+    settings_act_as(s->settings, s->who.shown.current);
+}
+
+static void resume_role(struct session *s, const struct routine_frame *frame)
+{
+    free((char *)(uintptr_t)s->who.shown.current); /* session_know_roles() allocated it */
+    s->who.shown.current = frame->shown.current;
+    s->who.shown.on_behalf = frame->shown.on_behalf;
+    s->who.definer = frame->definer;
+    s->env.user = frame->user;
+    session_know_roles(s);
+    settings_act_as(s->settings, s->who.definer != 0 ? s->who.shown.current : NULL);
+}
+
+/* A read of the past must not revive code that runs with another role's privileges. */
+static enum status check_unchanged(const struct session *s, const struct object *then,
+                                   struct err *err)
+{
+    const struct object *now = catalog_object_by_id(s->who.by, then->id);
+
+    if (now != NULL && now->version == then->version && now->owner == then->owner)
+        return ST_OK;
+    (void)rights_deny(then, err);
+    return err_detail(err,
+                      "This SECURITY DEFINER function has changed since the time of the read.");
+}
+
+static enum status apply_options(struct session *s, struct routine_frame *frame,
+                                 const struct object *routine, struct err *err)
+{
+    const struct function_def *f = routine->function;
+    enum status st = ST_OK;
+
+    if (f->options.definer == 't' && s->as_of != 0 && !s->env.user->superuser)
+        TRY(check_unchanged(s, routine, err));
+    if (f->options.definer == 't')
+        assume_role(s, frame, routine->owner != 0 ? routine->owner : CATALOG_SUPERUSER);
+    else if (s->env.user != &s->who.shown) /* a referential action runs as its table's owner */
+        assume_role(s, frame, s->env.user->role);
+    if (f->n_settings > 0)
+        frame->overrides = xcalloc(f->n_settings, sizeof *frame->overrides);
+    for (size_t i = 0; i < f->n_settings; i++) {
+        TRY(settings_override(s->settings, f->settings[i].name, f->settings[i].value,
+                              &frame->overrides[i], err));
+        frame->n_overrides++;
+    }
+out:
+    return st;
+}
+
+/* Frames */
+
+enum status routine_enter(struct session *s, struct routine_frame *frame,
+                          const struct object *routine, const struct run *caller, struct err *err)
+{
+    bool read_only = routine != NULL && routine->function->options.volatility != 'v';
+
+    *frame = (struct routine_frame){.outer = s->routines.frame,
+                                    .caller = caller != NULL ? caller : session_routine_caller(s),
+                                    .read_only = read_only,
+                                    .view = read_only ? run_view(caller) : 0,
+                                    .running = s->pool.running,
+                                    .feed = s->feed,
+                                    .batch = s->batch,
+                                    .snapshot = txn_snapshot_ts(s->txn),
+                                    .stmt_us = s->env.stmt_us};
+    routine_mark_attempt(s);
+    s->routines.frame = frame;
+    s->pool.running = NULL;
+    s->feed = NULL;
+    /* Its statements share the transaction, as those of one query string do. */
+    s->batch.several = s->batch.begun = true;
+    s->batch.apart = false;
+    s->touched |= s->state == SESSION_IN_TXN;
+    txn_view_use(s->txn, frame->view);
+    return routine != NULL ? apply_options(s, frame, routine, err) : ST_OK;
+}
+
+void routine_leave(struct session *s, enum status st)
+{
+    struct routine_frame *frame = s->routines.frame;
+    bool kept = s->batch.kept;
+
+    while (frame->n_overrides > 0)
+        settings_end_override(s->settings, &frame->overrides[--frame->n_overrides], st == ST_OK);
+    free(frame->overrides);
+    if (frame->changed_role)
+        resume_role(s, frame);
+    s->batch = frame->batch;
+    s->batch.kept = kept;
+    s->feed = frame->feed;
+    s->pool.running = frame->running;
+    s->env.stmt_us = frame->stmt_us;
+    s->routines.frame = frame->outer;
+    if (frame->running == NULL)
+        return;
+    txn_view_use(s->txn, run_view(frame->running));
+    txn_snapshot_use(s->txn, frame->snapshot);
+    session_limit_waits(s);
+}
+
+const struct run *session_routine_caller(const struct session *s)
+{
+    return s->routines.frame != NULL ? s->routines.frame->caller : NULL;
+}
+
+/* run_pool.interpret */
+static enum status interpret(void *session, const struct interpreted_call *call, struct err *err)
+{
+    struct session *s = session;
+    const struct run_options *caller = run_options_of(call->caller);
+    struct pl_call body = {caller->catalog, call->routine, call->args, call->results};
+    struct arena *mem = err == NULL ? run_pool_take(&s->pool) : NULL;
+    struct routine_frame frame;
+    enum status st;
+
+    if (mem != NULL)
+        err = arena_alloc(mem, sizeof *err);
+    if (s->txn == NULL || caller->txn != s->txn) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                      "function %s cannot be called in this part of a statement",
+                      call->routine->func.name);
+        st = err_hint(err, "Copy the rows of the past first, and call the function on the copy.");
+    } else {
+        st = routine_enter(s, &frame, call->routine->object, call->caller, err);
+        if (st == ST_OK)
+            st = pl_call(routine_cache(s), &body, err);
+        routine_leave(s, st);
+    }
+    if (mem != NULL)
+        run_pool_give(&s->pool, mem);
+    return st;
+}
+
+/* Schema changes under a calling statement */
+
+struct table_change {
+    const struct catalog *now;
+    const struct object *changed;
+};
+
+static void note_change(void *arg, const struct object *o, unsigned rights)
+{
+    struct table_change *change = arg;
+    const struct table *now = catalog_table_by_id(change->now, o->id);
+
+    (void)rights;
+    if (o->table != NULL && (now == NULL || now->version != o->table->version))
+        change->changed = o;
+}
+
+/* Its checks and referential actions may reach any table that has a foreign key. */
+static void note_foreign_changes(const struct catalog *then, struct table_change *change)
+{
+    for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
+        bool is_linked = o->table != NULL && o->table->n_references > 0;
+
+        for (size_t i = 0; o->table != NULL && i < o->table->n_constraints; i++)
+            is_linked |= o->table->constraints[i].foreign != NULL;
+        if (is_linked)
+            note_change(change, o, 0);
+    }
+}
+
+enum status session_check_callers(struct session *s, const struct stmt *by, struct err *err)
+{
+    struct table_change change = {.now = s->catalog};
+
+    for (const struct run *r = session_routine_caller(s); r != NULL; r = run_caller(r)) {
+        const struct run_options *o = run_options_of(r);
+
+        bind_each_access(o->bound, note_change, &change);
+        if (o->bound->with_writes || (o->bound->dml != NULL && o->bound->dml->foreign))
+            note_foreign_changes(o->catalog, &change);
+    }
+    if (change.changed == NULL)
+        return ST_OK;
+    return err_set(err, ST_REJECT, SQLSTATE_OBJECT_IN_USE,
+                   "cannot %s \"%s\" because it is being used by active queries in this session",
+                   by->kind == STMT_TRUNCATE ? "TRUNCATE" : ddl_tag(by), change.changed->name);
+}
+
+/* The host */
+
+static const struct catalog *current_catalog(void *session)
+{
+    return ((const struct session *)session)->catalog;
+}
+
+static uint64_t path_version(void *session)
+{
+    return settings_plan_version(((const struct session *)session)->settings);
+}
+
+static enum status begin_subtxn(void *session, struct err *err)
+{
+    return session_begin_subtxn(session, err);
+}
+
+static void release_subtxn(void *session)
+{
+    session_release_subtxn(session);
+}
+
+/* L2: no handler sees an error that ends the transaction or the client's statement. */
+static enum status rollback_subtxn(void *session, enum status st, struct err *err)
+{
+    struct session *s = session;
+
+    st = session_check_timeout(s, st, err);
+    if ((st != ST_REJECT &&
+         (st != ST_RETRY || strcmp(err->sqlstate, SQLSTATE_LOCK_NOT_AVAILABLE))) ||
+        limit_time(&s->env, NULL) != ST_OK) {
+        session_release_subtxn(s);
+        return st;
+    }
+    err->st = st;
+    session_name_types(s, err);
+    session_log_denied(s, err);
+    st = session_rollback_subtxn(s, err);
+    routine_end_statement(s);
+    return st;
+}
+
+struct pl_cache *routine_cache(struct session *s)
+{
+    if (s->routines.cache == NULL)
+        s->routines.cache =
+            pl_cache_new(&(struct pl_host){.arg = s,
+                                           .env = &s->env,
+                                           .pool = &s->pool,
+                                           .cached_bytes = &s->routines.cached_bytes,
+                                           .catalog = current_catalog,
+                                           .settings_version = path_version,
+                                           .execute = routine_execute,
+                                           .expression = routine_expression,
+                                           .release = prepared_unref,
+                                           .open = routine_open,
+                                           .next = routine_next,
+                                           .close = routine_close,
+                                           .fetch = routine_fetch,
+                                           .close_named = routine_close_named,
+                                           .begin_subtxn = begin_subtxn,
+                                           .release_subtxn = release_subtxn,
+                                           .rollback_subtxn = rollback_subtxn,
+                                           .end_transaction = routine_end_transaction,
+                                           .notice = routine_notice});
+    return s->routines.cache;
+}
+
+void session_open_routines(struct session *s)
+{
+    s->pool.interpret = interpret;
+    s->pool.session = s;
+}
+
+void session_close_routines(struct session *s)
+{
+    pl_cache_free(s->routines.cache);
+    ARRAY_FINI(&s->routines.notices);
+}

@@ -1,0 +1,64 @@
+/*
+ * routines.h - the session's side of PL/pgSQL: DO, CALL, and the statements that routines run.
+ *
+ * docs/internals/plpgsql.md has the design and the invariants L1 to L8. Thread: the session's.
+ */
+#ifndef MRD_SQL_SESSION_ROUTINES_H
+#define MRD_SQL_SESSION_ROUTINES_H
+
+#include "base/array.h"
+#include "sql/types/datum.h"
+
+struct session;
+struct prepared;
+struct row_out;
+struct routine_frame;
+struct pl_cache;
+struct run;
+struct stmt;
+
+struct held_notice {
+    struct err note;
+    const char *severity;
+};
+
+struct session_routines {
+    struct pl_cache *cache;      /* compiled bodies; owned; NULL until the first call */
+    struct routine_frame *frame; /* the innermost running routine; or NULL */
+    size_t cached_bytes;         /* the memory of the cache and its plans */
+    uint64_t n_unnamed;          /* cursors that were given a generated name */
+
+    bool may_retry; /* the statement may run again, as the client has seen nothing of it */
+    /* The state before this attempt called its first routine (L4). */
+    bool marked;
+    size_t settings_mark;
+    uint64_t n_made_portals;
+    struct {
+        ARRAY_OF(struct held_notice)
+    } notices;
+};
+
+void session_open_routines(struct session *s);
+void session_close_routines(struct session *s);
+
+/* Keeps a notice of an attempt that may be retried. Returns false if it must be sent now. */
+bool session_hold_notice(struct session *s, const struct err *note, const char *severity);
+/* Ends an attempt whose result the client will see: sends the notices that were held. */
+void session_keep_attempt(struct session *s);
+/* Ends an attempt that will be retried: discards its notices, settings and cursors. */
+void session_undo_attempt(struct session *s);
+
+/* Returns the statement that has called the innermost running routine, or NULL. */
+const struct run *session_routine_caller(const struct session *s);
+/* 55006 if a schema change has altered a table that a calling statement uses (L3). */
+enum status session_check_callers(struct session *s, const struct stmt *by,
+                                  struct err *err) MRD_CHECKED;
+
+/* Runs DO or CALL. */
+enum status session_call(struct session *s, struct prepared *p, const struct datum *params,
+                         const struct row_out *out, struct err *err) MRD_CHECKED;
+/* Infers the parameter types of a prepared CALL, and sets its result columns. */
+enum status session_describe_call(struct session *s, struct prepared *p,
+                                  struct err *err) MRD_CHECKED;
+
+#endif
