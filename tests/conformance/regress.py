@@ -17,7 +17,6 @@ import sys
 import tempfile
 
 LATER = {
-    "PL/pgSQL": r"\bplpgsql\b|^\s*do\s+(\$|')",
     "triggers": r"\b(create|alter)\s+(or\s+replace\s+)?(constraint\s+|event\s+)?trigger\b|\b(en|dis)able\s+(\w+\s+)?trigger\b",
     "rules": r"\b(create|alter)\s+(or\s+replace\s+)?rule\b",
     "inheritance": r"\binherits\s*\(|\balter\s+table\b[^(]*\binherit\s+\w",

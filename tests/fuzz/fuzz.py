@@ -14,6 +14,9 @@ import patterns
 
 CASES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "cases", "sql")
 TOKEN = re.compile(rb"'(?:[^']|'')*'|\w+|::|[^\w\s]+?")
+PL_TOKEN = re.compile(rb"'(?:[^']|'')*'|\"[^\"]*\"|\$?\w+|::|:=|=>|\.\.|<<|>>|[<>]=|\|\||\S")
+BODY = re.compile(rb"(?s)\$\$(.+?)\$\$")
+STATEMENT = re.compile(rb"(?s)(?:\$\$.*?\$\$|[^;])+;")
 ODD = [b"NULL", b"0", b"-1", b"2147483647", b"-2147483648", b"9223372036854775807", b"1e308", b"''",
        b"'NaN'", b"'infinity'", b"'{}'", b"'[]'", b"(", b")", b",", b"*", b"$1", b"ROW()", b"DEFAULT",
        b"(SELECT 1)", b"ARRAY[NULL]", b"ROW(1, NULL)", b"generate_series(1, 2)", b"count(*)"]
@@ -147,6 +150,32 @@ def fuzz_parser(r, port):
             s.ask(query(spare(statement)))
         s.ask(query(b"ROLLBACK"))
         s.ask(query(b"DROP SCHEMA %s CASCADE" % schema))
+        s.close()
+
+
+def fuzz_plpgsql(r, port):
+    """The PL/pgSQL cases in their order, each statement after twins with a garbled body."""
+    files = [STATEMENT.findall(re.sub(rb"(?m)^--.*", b"", open(f, "rb").read()))
+             for f in sorted(glob.glob(os.path.join(CASES, "plpgsql_*.sql")))]
+    while True:
+        statements = [s for s in r.choice(files) if not SPARED.search(s)]
+        words = [w for s in statements for body in BODY.findall(s) for w in PL_TOKEN.findall(body)]
+        s = Session(port)
+        for statement in statements:
+            body = BODY.search(statement)
+            for _ in range(6 if body else 0):
+                t = PL_TOKEN.findall(body[1])
+                at = r.randrange(len(t))
+                end = at + r.choice([0, 1, 1, 1, 2, 5])
+                t[at:end] = r.choice([[], [r.choice(words)], [r.choice(t)], [r.choice(ODD)],
+                                      [garble(r, t[at])], t[at:end] * r.choice([2, 400])])
+                text = statement[:body.start(1)] + b" ".join(t) + statement[body.end(1):]
+                name = re.match(rb"\s*create function (\w+)\(\)", text)
+                yield text
+                s.ask(query(spare(b"BEGIN;" + text + (b"SELECT %s()" % name[1] if name else b""))))
+                s.ask(query(b"ROLLBACK"))
+            yield statement
+            s.ask(query(statement))
         s.close()
 
 

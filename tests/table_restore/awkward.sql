@@ -86,6 +86,8 @@ CREATE FUNCTION n_counted() RETURNS bigint STABLE RETURN (SELECT count(*) FROM c
 CREATE FUNCTION doubled(x int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT x * 2';
 CREATE FUNCTION doubled(x text) RETURNS text IMMUTABLE RETURN x || x;
 CREATE FUNCTION all_counted() RETURNS SETOF counted LANGUAGE sql AS 'TABLE counted';
+CREATE PROCEDURE recount(INOUT n bigint, OUT c refcursor) LANGUAGE plpgsql SECURITY DEFINER
+    SET search_path = public, "it's odd" AS $$ BEGIN n := n + n_counted(); END $$;
 ALTER TABLE counted ALTER COLUMN n SET DEFAULT n_counted();
 CREATE UNIQUE INDEX ON counted (doubled(id));
 INSERT INTO counted (id, expires) VALUES (1, '2999-01-01'), (2, NULL);
