@@ -6,6 +6,7 @@
 #include "sql/session/session_replication.h"
 #include "sql/sysviews/virtual_pg.h"
 #include "sql/types/lsn.h"
+#include "txn/changes/change_reader.h"
 
 #define CALL_ARGS                                                                                \
     void *session, const struct datum *args, size_t n, struct arena *mem, struct datum *columns, \
@@ -46,7 +47,7 @@ static enum status export_snapshot(CALL_ARGS)
         return err_hint(err, "Export it from a REPEATABLE READ transaction.");
     }
     columns[0] = (struct datum){.type = TYPE_TEXT, .s = bytes_str(snapshot_name(ts, mem))};
-    return ST_OK;
+    return change_await_timestamp(s->db->opts.space, ts, err); /* or other nodes may refuse it */
 }
 
 /* Publications. */

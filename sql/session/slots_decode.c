@@ -42,15 +42,21 @@ enum status slots_check_decoding(struct session *s, const struct held_slot *h, s
                : st;
 }
 
-static void set_publications(struct held_slot *h, const struct output_options *output)
+/* Returns the slot's row as it is once it streams these publications. */
+static struct slot_row with_publications(struct held_slot *h, const struct output_options *output)
 {
-    const char **names = arena_alloc(&h->mem, output->n_publications * sizeof *names);
+    struct slot_row row = h->row;
+    const char **names;
 
+    if (same_publications(&row.publications, output))
+        return row;
+    names = arena_alloc(&h->mem, output->n_publications * sizeof *names);
     for (size_t i = 0; i < output->n_publications; i++)
         names[i] = arena_strdup(&h->mem, output->publications[i]);
-    h->row.publications.items = names;
-    h->row.publications.n = output->n_publications;
-    h->row.quiet = 0; /* LR7: it was true only of the others */
+    row.publications.items = names;
+    row.publications.n = output->n_publications;
+    row.quiet = 0; /* LR7: it was true only of the others */
+    return row;
 }
 
 enum status slots_open_decoder(struct session *s, struct held_slot *h,
@@ -58,6 +64,7 @@ enum status slots_open_decoder(struct session *s, struct held_slot *h,
                                struct decoder **out, struct err *err)
 {
     uint64_t requested = (uint64_t)o.source.after;
+    struct slot_row row;
     tstamp now = 0;
     enum status st;
 
@@ -68,19 +75,19 @@ enum status slots_open_decoder(struct session *s, struct held_slot *h,
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
                        "requested starting point %s is in the future",
                        lsn_text(requested, &h->mem));
-    if (!same_publications(&h->row.publications, output))
-        set_publications(h, output);
-    if (o.source.after < slot_restart_lsn(&h->row))
-        o.source.after = slot_restart_lsn(&h->row);
+    row = with_publications(h, output);
+    if (o.source.after < slot_restart_lsn(&row))
+        o.source.after = slot_restart_lsn(&row);
     o.source.space = s->db->opts.space;
     o.source.cache = s->db->cache;
     o.source.env = &s->env;
     o.source.how = session_patience(s);
-    o.source.publications = h->row.publications;
+    o.source.publications = row.publications;
     o.binary = output->binary;
     o.on_table = session_audit_changes;
     o.on_table_arg = s;
-    st = decoder_open(&o, out, err);
+    TRY(decoder_open(&o, out, err));
+    h->row = row;
 out:
     return st;
 }
