@@ -1,4 +1,6 @@
 /* What programs ask of the catalog by numbers: pg_get_indexdef and its like. The session knows the answers (func_catalog in func.h). */
+#include <math.h>
+
 #include "sql/func/func_int.h"
 #include "sql/func/func_rows.h"
 #include "sql/types/cast.h"
@@ -293,6 +295,12 @@ static enum status size_pretty(FUNC_ARGS)
     size_t unit = 0;
 
     FUNC_UNUSED;
+    if (args[0].type == TYPE_FLOAT8) {
+        if (!(fabs(args[0].d) < 0x1p63))
+            return err_set(err, ST_REJECT, SQLSTATE_NUMERIC_VALUE_OUT_OF_RANGE,
+                           "bigint out of range");
+        v = llround(args[0].d);
+    }
     /* One bit more is kept, to round by. */
     for (int64_t limit = 10 * 1024; unit < 5 && (v >= limit || v <= -limit); unit++) {
         v /= unit == 0 ? 512 : 1024;
@@ -444,6 +452,8 @@ static const struct func table[] = {
     F("to_regcollation", REGCOLLATION, to_regcollation, TYPE_TEXT),
     F("to_regrole", REGROLE, to_regrole, TYPE_TEXT),
     F("pg_size_pretty", TEXT, size_pretty, TYPE_INT8),
+    /* For numeric, such as a difference of LSNs. That type itself would make integers ambiguous. */
+    F("pg_size_pretty", TEXT, size_pretty, TYPE_FLOAT8),
     F("pg_table_size", INT8, relation_size, TYPE_REGCLASS),
     F("pg_relation_size", INT8, relation_size, TYPE_REGCLASS),
     F("pg_relation_size", INT8, fork_size, TYPE_REGCLASS, TYPE_TEXT),

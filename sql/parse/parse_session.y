@@ -315,12 +315,14 @@ maintenance(A) ::= ANALYZE opt_verbose opt_vacuum_tables(L). {
 maintenance(A) ::= CHECKPOINT. {
     A = maintenance_new(p, MAINT_CHECKPOINT, (struct qual_name_list){NULL, 0});
 }
-maintenance(A) ::= LOCK(T) opt_table relations(L) IN ID(W) SHARE ID(M). {
+maintenance(A) ::= LOCK(T) opt_table relations(L) IN ID(W) SHARE ID(M) opt_nowait. {
     A = maintenance_new(p, MAINT_LOCK, L);
     if (strcmp(W.str, "access") != 0 || strcmp(M.str, "mode") != 0)
         parser_fail(p, SQLSTATE_FEATURE_NOT_SUPPORTED, T.pos,
                     "LOCK in another mode than ACCESS SHARE is not supported");
 }
+opt_nowait ::= .
+opt_nowait ::= NOWAIT.
 maintenance(A) ::= LOCK(T) opt_table relations(L). {
     A = maintenance_new(p, MAINT_LOCK, L);
     parser_fail(p, SQLSTATE_FEATURE_NOT_SUPPORTED, T.pos,

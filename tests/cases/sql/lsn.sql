@@ -10,6 +10,7 @@ select 'FFFFFFFF/FFFFFFFF'::pg_lsn + 1;
 select pg_typeof(pg_current_wal_lsn()), pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn();
 select '7'::xid8, pg_typeof('{1/2}'::pg_lsn[]), '{1/2,NULL}'::pg_lsn[], '1/2'::pg_lsn::text;
 select oid, typname, typlen, typarray, typinput from pg_type where typname = 'pg_lsn';
+select pg_size_pretty('1/0'::pg_lsn - '0/0');
 create table positions (at pg_lsn primary key, other pg_lsn);
 insert into positions values ('FFFFFFFF/0', '1/1'), ('0/1', '80000000/0'), ('7FFFFFFF/0', null);
 select * from positions order by at;
