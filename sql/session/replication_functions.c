@@ -6,7 +6,7 @@
 #include "sql/session/session_replication.h"
 #include "sql/sysviews/virtual_pg.h"
 #include "sql/types/lsn.h"
-#include "txn/changes/change_reader.h"
+#include "txn/changes/change_waiter.h"
 
 #define CALL_ARGS                                                                                \
     void *session, const struct datum *args, size_t n, struct arena *mem, struct datum *columns, \
@@ -47,7 +47,7 @@ static enum status export_snapshot(CALL_ARGS)
         return err_hint(err, "Export it from a REPEATABLE READ transaction.");
     }
     columns[0] = (struct datum){.type = TYPE_TEXT, .s = bytes_str(snapshot_name(ts, mem))};
-    return change_await_timestamp(s->db->opts.space, ts, err); /* or other nodes may refuse it */
+    return change_clock_wait(s->db->opts.space, ts, err); /* or other nodes may refuse it */
 }
 
 /* Publications. */

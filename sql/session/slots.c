@@ -7,7 +7,7 @@
 #include "placement/upgrade/cluster_rows.h"
 #include "sql/catalog/roles.h"
 #include "sql/replication/ticks.h"
-#include "txn/changes/change_reader.h"
+#include "txn/changes/change_waiter.h"
 
 enum { RELEASE_WAIT_S = 1 };
 
@@ -32,13 +32,10 @@ out:
 
 enum status session_current_lsn(struct session *s, tstamp *out, struct err *err)
 {
-    struct txn *now = NULL;
-    enum status st;
+    enum status st = change_clock_now(s->db->opts.space, out, err);
 
-    TRY(txn_begin(s->db->opts.space, &(struct txn_options){.mode = TXN_READ_ONLY}, &now, err));
-    *out = tick_complete_at(txn_read_ts(now));
-out:
-    txn_free(now);
+    if (st == ST_OK)
+        *out = tick_complete_at(*out);
     return st;
 }
 
@@ -317,7 +314,7 @@ static enum status write_new(struct session *s, struct held_slot *h, bool tempor
                                .claim = lsn,
                                .confirmed = lsn,
                                .sent = lsn};
-    TRY(change_await_timestamp(s->db->opts.space, lsn, err));
+    TRY(change_clock_wait(s->db->opts.space, lsn, err));
     st = slot_row_create(table_of(s), &h->row, err);
 out:
     return st;

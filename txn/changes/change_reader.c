@@ -237,11 +237,6 @@ static void skip_returned(struct change_reader *r)
     heap_top_changed(&r->spans);
 }
 
-enum status change_await_timestamp(struct txn_space *s, tstamp ts, struct err *err)
-{
-    return space_wait_after(s, ts, space_mono(s) + s->o.op_timeout_ns, err);
-}
-
 enum status change_reader_next(struct change_reader *r, tstamp through,
                                const struct txn_patience *how, struct row_change *out,
                                struct err *err)
@@ -253,7 +248,7 @@ enum status change_reader_next(struct change_reader *r, tstamp through,
     skip_returned(r);
     r->pending = false;
     if (through > r->passed) { /* CS8 */
-        TRY(change_await_timestamp(r->s, through, err));
+        TRY(change_clock_wait(r->s, through, err));
         r->passed = through;
     }
     while ((p = heap_top(&r->spans)) != NULL && p->head.at.ts <= through) {

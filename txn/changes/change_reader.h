@@ -51,7 +51,4 @@ group_id change_reader_awaited(const struct change_reader *r);
 /* Returns whether two keys are in one tablet, as far as this node knows. */
 bool change_keys_share_tablet(struct txn_space *s, struct bytes first, struct bytes second);
 
-/* Waits until the timestamp has passed, so that every later commit lies above it. */
-enum status change_await_timestamp(struct txn_space *s, tstamp ts, struct err *err) MRD_CHECKED;
-
 #endif
