@@ -1,5 +1,6 @@
 #include "sql/catalog/publication.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"
@@ -181,6 +182,13 @@ char replica_identity_letter(enum replica_identity kind)
                                    [REPLICA_INDEX] = 'i'};
 
     return letters[kind];
+}
+
+bool table_had_lone_rewrite(const struct catalog *c, const struct table *t)
+{
+    const struct object *o = catalog_object(c, t->id, LONE_REWRITE_OBJECT);
+
+    return o != NULL && strtoul(o->comment, NULL, 10) == t->indexes[0].id;
 }
 
 bool table_declares_history(const struct table *t)

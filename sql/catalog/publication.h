@@ -14,6 +14,10 @@ enum {
     CHANGES_HISTORY_S = 24 * 3600 /* what a table gets when its changes are turned on */
 };
 
+/* The id of the primary index that the last rewrite outside a transaction block has made is stored
+ * as the comment of index 0, which no table has. It is not shown, and is dropped with the table. */
+#define LONE_REWRITE_OBJECT "i0"
+
 /* The numbers are stored. */
 enum publish_action {
     PUBLISH_INSERT = 1,
@@ -63,6 +67,8 @@ unsigned publications_actions(const struct catalog *c, const struct publication_
 /* Returns the index whose columns identify an old row; NULL if the whole row has to. */
 const struct index *table_identity_index(const struct table *t);
 char replica_identity_letter(enum replica_identity kind); /* as in pg_class.relreplident */
+/* True if the table's rows come from a rewrite whose transaction did nothing else. */
+bool table_had_lone_rewrite(const struct catalog *c, const struct table *t);
 /* False if the table has no history option, or only the one that a publication implies. */
 bool table_declares_history(const struct table *t);
 

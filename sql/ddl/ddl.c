@@ -384,6 +384,7 @@ enum status put_table(struct change *c, struct table *t, struct err *err)
     TRY(ddl_follow_ttl(c, was, t, err));
     TRY(ddl_require_types(c, &(struct object){.table = t}, err));
     ddl_follow_publications(c, was, t);
+    TRY(ddl_note_rewrite(c, was, t, err));
     TRY(ddl_follow_changes(c, was, t, err));
     c->changed = true;
     if (was != NULL && t->rewrite.column != 0 && !keeps_shape(was, t))

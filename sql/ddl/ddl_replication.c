@@ -74,6 +74,16 @@ out:
     return st;
 }
 
+enum status ddl_note_rewrite(struct change *c, const struct table *was, const struct table *t,
+                             struct err *err)
+{
+    if (was == NULL || !t->changes || was->indexes[0].id == t->indexes[0].id || c->truncates ||
+        c->env->txn != NULL)
+        return ST_OK;
+    return ddl_put_text(c, OBJECT_COMMENT, t->id, LONE_REWRITE_OBJECT,
+                        arena_printf(c->mem, "%u", t->indexes[0].id), err);
+}
+
 static enum status check_identity_index(const struct change *c, const struct table *t,
                                         const struct index *ix, struct err *err)
 {

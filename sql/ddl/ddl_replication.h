@@ -20,6 +20,9 @@ void ddl_follow_publications(struct change *c, const struct table *was, struct t
 void ddl_note_publication(struct change *c, uint32_t id, const struct object *now);
 /* Makes all tables follow the publications that were recorded. */
 enum status ddl_follow_members(struct change *c, struct err *err) MRD_CHECKED;
+/* Records it if `t` replaces `was` by a rewrite outside a transaction block (LR5). */
+enum status ddl_note_rewrite(struct change *c, const struct table *was, const struct table *t,
+                             struct err *err) MRD_CHECKED;
 /* Applies REPLICA IDENTITY to the table's copy. */
 enum status ddl_set_replica_identity(struct change *c, struct table *t,
                                      const struct alter_action *x, struct err *err) MRD_CHECKED;

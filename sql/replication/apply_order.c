@@ -205,11 +205,11 @@ static enum status note_replaced(struct apply_order *a, struct touched *t, struc
     if (was->n_truncations != t->table->n_truncations) {
         if ((t->actions & PUBLISH_TRUNCATE) != 0)
             *ARRAY_PUSH(&c->truncated) = t->table;
-    } else if (deletes_and_inserts(t)) {
+    } else if (deletes_and_inserts(t) && !table_had_lone_rewrite(c->catalog, t->table)) {
         t->rewritten = was;
         c->needed |= 1U << PASS_OLD_ROWS;
     } else {
-        t->actions = 0; /* inserts alone would duplicate the rows */
+        t->actions = 0; /* the subscriber keeps its rows, as with PostgreSQL */
     }
 out:
     return st;

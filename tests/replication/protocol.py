@@ -177,7 +177,9 @@ def schema_changes():
     publish("CREATE TABLE t (k int PRIMARY KEY, v text); CREATE TABLE r (k int REFERENCES t)")
     steps = [
         ("INSERT INTO t VALUES (1, '7')", ["I t N(1,7)"]),
-        ("ALTER TABLE t ALTER v TYPE int USING v::int + 1", ["D t K(1,~)", "I t N(1,8)"]),
+        ("ALTER TABLE t ALTER v TYPE bigint USING v::int - 1", None),
+        ("UPDATE t SET v = v + 1; ALTER TABLE t ALTER v TYPE int USING v + 1",
+         ["D t K(1,~)", "I t N(1,8)"]),
         ("ALTER TABLE t ADD n int DEFAULT 5; UPDATE t SET v = 9", ["U t N(1,9,5)"]),
         ("TRUNCATE t CASCADE; INSERT INTO t VALUES (2)", ["T t r", "I t N(2,~,5)"]),
         ("CREATE TABLE made AS SELECT 3 AS k", ["I made N(3)"]),
@@ -193,6 +195,7 @@ def schema_changes():
     for _, wanted in steps:
         if wanted:
             expect(stream.changes(), wanted)
+    expect(sql.run("SELECT description FROM pg_description WHERE objoid = 'u'::regclass"), [])
 
 
 def membership():
@@ -205,7 +208,7 @@ def membership():
     sql.run("ALTER TABLE b SET SCHEMA s; SET search_path = public, s")
     sql.run("ALTER TABLE b SET (changes = off)")
     expect(replicate(stream, write.format(2)), ["I a N(2)", "I b N(2)"])
-    sql.run("ALTER TABLE a ALTER k TYPE text")
+    sql.run("BEGIN; ALTER TABLE a ALTER k TYPE text; COMMIT")
     sql.run("ALTER PUBLICATION p DROP TABLE a")
     expect(replicate(stream, "INSERT INTO a VALUES (3); DELETE FROM b WHERE k = 1"), ["D b K(1)"])
     expect(sqlstate(sql.run, "SELECT * FROM meridian.changes('{a}')"), "55000")
