@@ -370,6 +370,20 @@ def dropped_database():
     other.run(f"SELECT pg_create_logical_replication_slot('{NAME}', 'pgoutput', true)")
 
 
+def read_only():
+    publish("CREATE TABLE t (k int)")
+    sql.run("INSERT INTO t VALUES (1)")
+    sql.run("ALTER CLUSTER SET READ ONLY")
+    try:
+        stream = follow()
+        end = stream.transaction()[-1].lsn
+        stream.confirm(end)
+        stream.stop()
+        expect(slot("confirmed_flush_lsn"), lsn_text(end))
+    finally:
+        sql.run("ALTER CLUSTER SET READ WRITE")
+
+
 def lost():
     publish("CREATE TABLE t (k int PRIMARY KEY, v int) WITH (history = '1s')")
     sql.run("INSERT INTO t VALUES (1, 0)")
