@@ -10,6 +10,7 @@ import sys
 import time
 
 sys.dont_write_bytecode = True
+import imports
 import patterns
 
 CASES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "cases", "sql")
@@ -258,6 +259,14 @@ def fuzz_regex(r, port):
         for row in s.ask(b"".join(messages)) or []:
             if "\ufffd" in row[6:].decode(errors="replace"):
                 raise Finding(row)
+
+
+def fuzz_dump(r, port):
+    return imports.fuzz(r, port, "sql", garble, Finding)
+
+
+def fuzz_csv(r, port):
+    return imports.fuzz(r, port, "csv", garble, Finding)
 
 
 def main(port, target, seed, length):

@@ -12,5 +12,5 @@ add_executable(meridian main.c backup.c backup_drill.c offline.c timed.c cert.c
   debug.c archive.c redact.c ../meridiand/config_file.c)
 target_sources(meridian PRIVATE watch.c)
 target_compile_options(meridian PRIVATE ${MRD_WARNINGS})
-target_link_libraries(meridian PRIVATE mrd_shell mrd_build_info mrd_bench mrd_demo mrd_placement_tool mrd_timesvc)
+target_link_libraries(meridian PRIVATE mrd_shell mrd_build_info mrd_bench mrd_demo mrd_import mrd_placement_tool mrd_timesvc)
 install(TARGETS meridian COMPONENT programs RUNTIME DESTINATION bin)

@@ -10,6 +10,7 @@
 #include "tools/bench/bench.h"
 #include "tools/build_info/build_info.h"
 #include "tools/demo/demo.h"
+#include "tools/import/import.h"
 #include "tools/meridian/backup.h"
 #include "tools/meridian/cert.h"
 #include "tools/meridian/debug.h"
@@ -40,6 +41,7 @@ static const struct subcommand subcommands[] = {
     {"watch", "Print the changes of a table as JSON lines.", cmd_watch},
     {"start", "Keep the embedded database in a directory running for an application.", cmd_start},
     {"stop", "Stop an embedded database.", cmd_stop},
+    {"import", "Copy tables from MySQL, MariaDB, mysqldump files or CSV files.", cmd_import},
     {"node", "List, add, remove, drain or replace the nodes of a cluster.", cmd_node},
     {"placement", "Check, plan and apply placement policies; run failure drills.", cmd_placement},
     {"time", "Show the nodes' clocks and their error bounds.", cmd_time},

@@ -1,0 +1,26 @@
+/*
+ * options.h - the command line of `meridian import`.
+ */
+#ifndef MRD_TOOLS_IMPORT_OPTIONS_H
+#define MRD_TOOLS_IMPORT_OPTIONS_H
+
+#include "tools/import/schema.h"
+
+/* Strings are NULL if their flag is absent and has no default. */
+struct import_options {
+    struct strings sources; /* as given, so they may contain passwords */
+    struct strings tables;  /* patterns; empty selects all tables */
+    const char *to, *schema, *into, *shard_column;
+    const char *format, *encoding, *mysql_config;
+    const char *columns, *null_text;
+    char delimiter; /* 0: detected from the first line */
+    int64_t jobs, max_rejects;
+    bool dry_run, latin1_as_utf8;
+    struct arena mem;
+};
+
+/* Returns ST_NOTFOUND after printing the help. Erases passwords from argv, which ps shows. */
+enum status import_options_parse(struct import_options *o, int argc, char **argv, struct err *err);
+void import_options_fini(struct import_options *o);
+
+#endif

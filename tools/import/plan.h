@@ -1,0 +1,92 @@
+/*
+ * plan.h - which rows of which sources go into which tables.
+ *
+ * Thread: the main thread builds it. Workers change only the fields that say so.
+ */
+#ifndef MRD_TOOLS_IMPORT_PLAN_H
+#define MRD_TOOLS_IMPORT_PLAN_H
+
+#include <stdatomic.h>
+
+#include "tools/import/convert.h"
+#include "tools/import/source.h"
+
+struct target_column {
+    const char *name;
+    const struct source_column *source; /* NULL for the shard column */
+    /* Its type and not_null come from the destination's catalog. */
+    struct conversion conversion;
+    bool has_sequence;
+    _Atomic int64_t n_converted[N_RULES];
+};
+
+struct foreign_key {
+    const char *name;
+    const char *add_sql; /* ALTER TABLE ... ADD CONSTRAINT */
+};
+
+struct target_table {
+    const char *name;
+    const char *sql_name; /* qualified and quoted */
+    const struct source_table *definition;
+    const struct source *defined_by;
+    int64_t next_id; /* the highest AUTO_INCREMENT option of its sources */
+    struct target_column *columns;
+    size_t n_columns;
+    const char *column_list; /* quoted */
+    const char *create_sql;  /* the table, its indexes and its comments */
+    struct {
+        ARRAY_OF(struct foreign_key)
+    } foreign_keys;
+    /* The totals of the stored progress, as of the last time they were read. */
+    int64_t n_loaded, n_rejected;
+    uint64_t checksum;
+    /* What the verification found in the table. */
+    int64_t n_found;
+    uint64_t found_checksum;
+};
+
+struct stream_column {
+    size_t position; /* in a row that does not name its fields */
+    enum charset charset;
+};
+
+/* The rows of one table of one source. */
+struct stream {
+    const struct source *source;
+    const char *name; /* of the table in the source */
+    struct target_table *table;
+    /* One for each column of table->definition. NULL if a dump has only the table's rows. */
+    struct stream_column *columns;
+    int64_t n_rows_expected;
+    /* Read so far in this pass; owned by the stream's reader. */
+    int64_t n_rows, n_batches;
+};
+
+struct import_plan {
+    const struct import_options *options;
+    struct arena mem;
+    const char *sql_schema; /* quoted */
+    struct source *sources;
+    struct {
+        ARRAY_OF(struct schema *)
+    } schemas; /* those that hold a table's definition */
+    struct {
+        ARRAY_OF(struct target_table *)
+    } tables;
+    struct {
+        ARRAY_OF(struct stream)
+    } streams; /* those of one source are adjacent */
+    struct strings notes;
+};
+
+/* Reads and merges the definitions of all sources. Needs import_plan_fini() even if it fails. */
+enum status import_plan_init(struct import_plan *p, const struct import_options *options,
+                             struct err *err);
+void import_plan_fini(struct import_plan *p);
+/* Returns the name of the table that a source's table of this name goes into. */
+const char *import_plan_target_name(struct import_plan *p, const char *source_name);
+
+#define import_plan_note(p, ...) strings_add_once(&(p)->notes, &(p)->mem, __VA_ARGS__)
+
+#endif

@@ -1,0 +1,98 @@
+/*
+ * schema.h - the tables of one source, as that source defines them.
+ *
+ * All strings live in the schema's arena. Thread: the main thread writes; workers only read.
+ */
+#ifndef MRD_TOOLS_IMPORT_SCHEMA_H
+#define MRD_TOOLS_IMPORT_SCHEMA_H
+
+#include "base/arena.h"
+#include "tools/import/row.h"
+
+struct strings {
+    ARRAY_OF(const char *)
+};
+
+enum default_kind { DEFAULT_NONE, DEFAULT_LITERAL, DEFAULT_NOW };
+
+struct source_column {
+    const char *name;
+    const char *type;                /* the first word, in lower case; NULL for CSV */
+    int length, scale;               /* the numbers after the type; -1 if absent */
+    struct strings labels;           /* of an ENUM or SET */
+    const char *charset, *collation; /* NULL if the table's apply */
+    const char *comment;
+    bool is_unsigned, not_null, auto_increment, generated;
+    bool holds_json;      /* MariaDB's JSON: text with a json_valid() check */
+    bool holds_serial_id; /* it is AUTO_INCREMENT, or references such a column */
+    enum default_kind default_kind;
+    enum field_form default_form;
+    struct bytes default_value;
+};
+
+struct key_part {
+    const char *column;
+    int prefix; /* indexed characters or bytes; 0 for all */
+    bool descending;
+};
+
+enum key_kind { KEY_PRIMARY, KEY_UNIQUE, KEY_INDEX, KEY_FOREIGN };
+
+struct source_key {
+    enum key_kind kind;
+    const char *name;
+    struct {
+        ARRAY_OF(struct key_part)
+    } parts;
+    /* For a foreign key. The actions are SQL keywords, or NULL. */
+    const char *parent, *on_delete, *on_update;
+    struct strings parent_columns;
+};
+
+struct source_table {
+    const char *name;
+    struct {
+        ARRAY_OF(struct source_column)
+    } columns; /* empty if a dump has only the table's rows */
+    struct {
+        ARRAY_OF(struct source_key)
+    } keys;
+    const char *charset, *collation, *comment;
+    int64_t next_id;      /* the AUTO_INCREMENT option */
+    int64_t n_rows;       /* exact for a file, an estimate for a server */
+    struct strings notes; /* parts of the definition that are not translated */
+};
+
+struct schema {
+    struct arena mem;
+    struct {
+        ARRAY_OF(struct source_table *)
+    } tables;
+    struct strings notes; /* objects that are not translated, and warnings */
+};
+
+void schema_init(struct schema *s);
+void schema_fini(struct schema *s);
+struct source_table *schema_find(const struct schema *s, const char *name);
+/* Returns the table of this name, which is added without columns if it is new. */
+struct source_table *schema_table(struct schema *s, const char *name);
+void schema_remove(struct schema *s, const char *name);
+/* Lists a view, trigger or similar object as not translated. */
+void schema_note_object(struct schema *s, const char *kind, const char *name);
+/* Sets holds_serial_id, once all tables are known. */
+void schema_trace_serial_ids(struct schema *s);
+
+void source_key_fini(struct source_key *key);
+/* Column names are compared in any case. Returns NULL if there is no such column. */
+struct source_column *source_table_column(const struct source_table *t, const char *name);
+enum charset source_column_charset(const struct source_table *t, const struct source_column *c);
+bool source_column_ignores_case(const struct source_table *t, const struct source_column *c);
+/* Classifies the name of a MySQL character set or collation. */
+enum charset charset_named(const char *name);
+
+bool strings_contain(const struct strings *list, const char *text);
+/* Appends a formatted string, allocated in `mem`, unless the list has it already. */
+void strings_add_once(struct strings *list, struct arena *mem, const char *fmt, ...)
+    MRD_PRINTF(3, 4);
+
+#endif

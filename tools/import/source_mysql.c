@@ -1,0 +1,325 @@
+/*
+ * source_mysql.c - reads from a MySQL or MariaDB server.
+ *
+ * The client library is loaded on first use, so that `meridian` starts without it. Definitions come
+ * from SHOW CREATE TABLE, and go through the same parser as those of a dump.
+ */
+#include "tools/import/source.h"
+
+#include <dlfcn.h>
+#include <mariadb/mysql.h>
+
+#include "base/check.h"
+#include "tools/import/ddl.h"
+#include "tools/import/error.h"
+#include "tools/import/mysql_address.h"
+#include "tools/import/text.h"
+
+enum { CONNECT_TIMEOUT_S = 10, PACKET_BYTES_MAX = 1 << 30 };
+
+/* A reader pauses while the destination is slow, and no server setting may cut its result short. */
+static const char session_settings[] =
+    "SET NAMES utf8mb4, time_zone = '+00:00', sql_mode = '', sql_quote_show_create = 1,"
+    " net_write_timeout = 86400, sql_select_limit = 18446744073709551615"
+    " /*M!100101 , max_statement_time = 0 */ /*!50708 , max_execution_time = 0 */";
+
+static const char list_tables[] =
+    "SELECT table_name, table_type, table_rows FROM information_schema.tables"
+    " WHERE table_schema = DATABASE() ORDER BY 1";
+
+static const char *const list_objects[] = {
+    "SELECT 'trigger', trigger_name FROM information_schema.triggers"
+    " WHERE trigger_schema = DATABASE() ORDER BY 2",
+    "SELECT routine_type, routine_name FROM information_schema.routines"
+    " WHERE routine_schema = DATABASE() ORDER BY 1, 2",
+    "SELECT 'event', event_name FROM information_schema.events"
+    " WHERE event_schema = DATABASE() ORDER BY 2",
+};
+
+struct libmariadb {
+    __typeof__(mysql_init) *init;
+    __typeof__(mysql_options) *set_option;
+    __typeof__(mysql_real_connect) *connect;
+    __typeof__(mysql_query) *query;
+    __typeof__(mysql_use_result) *use_result;
+    __typeof__(mysql_num_fields) *num_fields;
+    __typeof__(mysql_fetch_row) *fetch_row;
+    __typeof__(mysql_fetch_lengths) *fetch_lengths;
+    __typeof__(mysql_free_result) *free_result;
+    __typeof__(mysql_errno) *error_code;
+    __typeof__(mysql_error) *error_text;
+    __typeof__(mariadb_cancel) *shut_down;
+    __typeof__(mysql_close) *close;
+};
+
+struct connection {
+    struct libmariadb lib;
+    MYSQL *mysql;
+    MYSQL_RES *result; /* of the query in progress, or NULL */
+    const char *table;
+};
+
+static void *find(void *library, const char *name, bool *io_complete)
+{
+    void *function = dlsym(library, name);
+
+    *io_complete = *io_complete && function != NULL;
+    return function;
+}
+
+/* The library stays loaded. The main thread initializes it, when it describes the first source. */
+static enum status load_library(struct libmariadb *lib, struct err *err)
+{
+    void *library = dlopen("libmariadb.so.3", RTLD_NOW | RTLD_LOCAL);
+    bool complete = library != NULL;
+
+    if (library != NULL) {
+        lib->init = find(library, "mysql_init", &complete);
+        lib->set_option = find(library, "mysql_options", &complete);
+        lib->connect = find(library, "mysql_real_connect", &complete);
+        lib->query = find(library, "mysql_query", &complete);
+        lib->use_result = find(library, "mysql_use_result", &complete);
+        lib->num_fields = find(library, "mysql_num_fields", &complete);
+        lib->fetch_row = find(library, "mysql_fetch_row", &complete);
+        lib->fetch_lengths = find(library, "mysql_fetch_lengths", &complete);
+        lib->free_result = find(library, "mysql_free_result", &complete);
+        lib->error_code = find(library, "mysql_errno", &complete);
+        lib->error_text = find(library, "mysql_error", &complete);
+        lib->shut_down = find(library, "mariadb_cancel", &complete);
+        lib->close = find(library, "mysql_close", &complete);
+    }
+    if (complete)
+        return ST_OK;
+    (void)import_error(err, "could not load MariaDB's client library: %s",
+                       library == NULL ? dlerror() : "it lacks a function");
+    return err_hint(err, "Install the package libmariadb3, or import a dump.");
+}
+
+static enum status server_error(const struct connection *c, struct err *err)
+{
+    if (c->table != NULL)
+        return import_error(err, "could not read table %s: %s", c->table,
+                            c->lib.error_text(c->mysql));
+    return import_error(err, "%s", c->lib.error_text(c->mysql));
+}
+
+static enum status connect_to(struct connection *c, const struct source *source, struct err *err)
+{
+    const struct mysql_address *a = source->address;
+    const unsigned timeout_s = CONNECT_TIMEOUT_S, off = 0, tcp = MYSQL_PROTOCOL_TCP;
+    const unsigned long packet_bytes = PACKET_BYTES_MAX;
+
+    if (load_library(&c->lib, err) != ST_OK)
+        return err->st;
+    c->mysql = c->lib.init(NULL);
+    ASSERT(c->mysql != NULL);
+    /* Setting these options cannot fail. */
+    (void)c->lib.set_option(c->mysql, MYSQL_OPT_CONNECT_TIMEOUT, &timeout_s);
+    (void)c->lib.set_option(c->mysql, MYSQL_OPT_LOCAL_INFILE, &off);
+    (void)c->lib.set_option(c->mysql, MYSQL_OPT_MAX_ALLOWED_PACKET, &packet_bytes);
+    (void)c->lib.set_option(c->mysql, MYSQL_SET_CHARSET_NAME, "utf8mb4");
+    /* For "localhost" the library would ignore the port, and reach another shard by its socket. */
+    if (a->port != 0 && a->socket == NULL)
+        (void)c->lib.set_option(c->mysql, MYSQL_OPT_PROTOCOL, &tcp);
+    if (source->options->mysql_config != NULL)
+        (void)c->lib.set_option(c->mysql, MYSQL_READ_DEFAULT_FILE, source->options->mysql_config);
+    if (c->lib.connect(c->mysql, a->host, a->user, a->password, a->database, a->port, a->socket,
+                       0) == NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_CONNECTION_FAILURE, "could not connect: %s",
+                       c->lib.error_text(c->mysql));
+    return c->lib.query(c->mysql, session_settings) == 0 ? ST_OK : server_error(c, err);
+}
+
+static void disconnect(struct connection *c)
+{
+    if (c->result != NULL) { /* freeing the result would first receive all its rows */
+        (void)c->lib.shut_down(c->mysql);
+        c->lib.free_result(c->result);
+    }
+    if (c->mysql != NULL)
+        c->lib.close(c->mysql);
+}
+
+static enum status start_query(struct connection *c, const char *sql, struct err *err)
+{
+    ASSERT(c->result == NULL);
+    if (c->lib.query(c->mysql, sql) == 0)
+        c->result = c->lib.use_result(c->mysql);
+    return c->result != NULL ? ST_OK : server_error(c, err);
+}
+
+/* Returns ST_NOTFOUND after the last row. */
+static enum status fetch(struct connection *c, struct row *row, struct err *err)
+{
+    MYSQL_ROW values = c->lib.fetch_row(c->result);
+    const unsigned long *lengths;
+
+    if (values == NULL) {
+        enum status st = c->lib.error_code(c->mysql) != 0 ? server_error(c, err) : ST_NOTFOUND;
+
+        c->lib.free_result(c->result);
+        c->result = NULL;
+        return st;
+    }
+    lengths = c->lib.fetch_lengths(c->result);
+    row_reset(row, 0);
+    for (unsigned i = 0, n = c->lib.num_fields(c->result); i < n; i++)
+        row_add(row, values[i] != NULL ? FIELD_STRING : FIELD_NULL,
+                values[i] != NULL ? bytes_of(values[i], lengths[i]) : bytes_str(""));
+    return ST_OK;
+}
+
+static const char *field_text(const struct row *row, size_t i, struct arena *mem)
+{
+    struct bytes value = i < row->fields.n ? row_value(row, i) : bytes_str("");
+
+    return arena_strndup(mem, (const char *)value.ptr, value.len);
+}
+
+static enum status parse_definition(struct schema *schema, struct source_table *table,
+                                    struct bytes sql, struct err *err)
+{
+    struct statement statement;
+    struct lexer lexer;
+    struct scanner in;
+    enum status st;
+
+    scanner_init_memory(&in, sql);
+    lexer_init(&lexer, &in);
+    statement_init(&statement);
+    TRY(lexer_next(&lexer, err));
+    TRY(statement_read(&statement, &lexer, err));
+    statement_expect(&statement, "CREATE TABLE");
+    (void)statement_name(&statement, &statement.mem);
+    ddl_create_table(&statement, schema, table);
+    TRY(statement_status(&statement, err));
+out:
+    statement_fini(&statement);
+    lexer_fini(&lexer);
+    if (st != ST_OK)
+        (void)err_detail(err, "The line refers to SHOW CREATE TABLE %s.", table->name);
+    return st;
+}
+
+static enum status read_definition(struct connection *c, struct schema *schema,
+                                   struct source_table *table, struct row *row, struct err *err)
+{
+    const char *name = text_quoted(&schema->mem, '`', table->name);
+    enum status st;
+
+    c->table = table->name;
+    st = start_query(c, arena_printf(&schema->mem, "SHOW CREATE TABLE %s", name), err);
+    while (st == ST_OK && (st = fetch(c, row, err)) == ST_OK)
+        st = parse_definition(schema, table, row_value(row, row->fields.n - 1), err);
+    c->table = NULL;
+    return st == ST_NOTFOUND ? ST_OK : st;
+}
+
+static enum status read_table_list(struct connection *c, struct schema *schema, struct row *row,
+                                   struct err *err)
+{
+    enum status st = start_query(c, list_tables, err);
+
+    while (st == ST_OK && (st = fetch(c, row, err)) == ST_OK) {
+        const char *name = field_text(row, 0, &schema->mem);
+        const char *type = field_text(row, 1, &schema->mem);
+
+        if (strcmp(type, "BASE TABLE") == 0 || strcmp(type, "SYSTEM VERSIONED") == 0)
+            schema_table(schema, name)->n_rows =
+                strtoll(field_text(row, 2, &schema->mem), NULL, 10);
+        else
+            schema_note_object(schema, type, name);
+    }
+    return st == ST_NOTFOUND ? ST_OK : st;
+}
+
+static enum status note_objects(struct connection *c, struct schema *schema, const char *sql,
+                                struct row *row, struct err *err)
+{
+    enum status st = start_query(c, sql, err);
+
+    while (st == ST_OK && (st = fetch(c, row, err)) == ST_OK)
+        schema_note_object(schema, field_text(row, 0, &schema->mem),
+                           field_text(row, 1, &schema->mem));
+    return st == ST_NOTFOUND ? ST_OK : st;
+}
+
+static enum status live_describe(const struct source *source, struct schema *schema,
+                                 struct err *err)
+{
+    struct connection c = {0};
+    struct row row = {0};
+    enum status st;
+
+    TRY(connect_to(&c, source, err));
+    TRY(read_table_list(&c, schema, &row, err));
+    for (size_t i = 0; i < schema->tables.n; i++)
+        TRY(read_definition(&c, schema, schema->tables.items[i], &row, err));
+    for (size_t i = 0; i < sizeof list_objects / sizeof list_objects[0]; i++)
+        TRY(note_objects(&c, schema, list_objects[i], &row, err));
+out:
+    row_fini(&row);
+    disconnect(&c);
+    return st;
+}
+
+static void put_select(struct buf *sql, const char *name, const struct source_table *definition)
+{
+    for (size_t i = 0; i < definition->columns.n; i++) {
+        buf_printf(sql, "%s", i == 0 ? "SELECT " : ", ");
+        text_put_quoted(sql, '`', definition->columns.items[i].name);
+        /* The server would round a FLOAT to six digits. */
+        if (strcmp(definition->columns.items[i].type, "float") == 0)
+            buf_printf(sql, " + 0e0");
+    }
+    buf_printf(sql, " FROM ");
+    text_put_quoted(sql, '`', name);
+    for (size_t k = 0; k < definition->keys.n; k++) {
+        const struct source_key *key = &definition->keys.items[k];
+
+        for (size_t i = 0; key->kind == KEY_PRIMARY && i < key->parts.n; i++) {
+            buf_printf(sql, "%s", i == 0 ? " ORDER BY " : ", ");
+            text_put_quoted(sql, '`', key->parts.items[i].column);
+            buf_printf(sql, "%s", key->parts.items[i].descending ? " DESC" : "");
+        }
+    }
+}
+
+static enum status live_open(const struct source *source, const char *name,
+                             const struct source_table *definition, void **out_reader,
+                             struct err *err)
+{
+    struct connection *c = xcalloc(1, sizeof *c);
+    struct buf sql = {0};
+    enum status st;
+
+    *out_reader = c;
+    c->table = name;
+    put_select(&sql, name, definition);
+    TRY(connect_to(c, source, err));
+    TRY(start_query(c, text_of(&sql), err));
+out:
+    buf_fini(&sql);
+    return st;
+}
+
+static enum status live_next(void *reader, struct row *row, struct err *err)
+{
+    struct connection *c = reader;
+
+    if (row->header.len == 0)
+        row_add_name(row, c->table);
+    return fetch(c, row, err);
+}
+
+static void live_close(void *reader)
+{
+    disconnect(reader);
+    free(reader);
+}
+
+const struct source_type source_type_mysql = {.is_live = true,
+                                              .describe = live_describe,
+                                              .open = live_open,
+                                              .next = live_next,
+                                              .close = live_close};

@@ -1,0 +1,209 @@
+#include "tools/import/tables.h"
+
+#include <inttypes.h>
+
+#include "tools/import/error.h"
+#include "tools/import/journal.h"
+#include "tools/import/text.h"
+
+struct step {
+    struct import_plan *plan;
+    struct target_table *table;
+    const struct foreign_key *key;
+    bool key_exists;
+};
+
+static const char *literal(struct import_plan *p, const char *text)
+{
+    return text_quoted(&p->mem, '\'', text);
+}
+
+static enum status create_schema(struct mrd_conn *c, void *arg, struct err *err)
+{
+    struct import_plan *p = arg;
+    int64_t exists;
+    enum status st;
+
+    /* IF NOT EXISTS alone would require the privilege to create one. */
+    TRY(destination_integer(c, &exists, err, "SELECT 1 FROM pg_namespace WHERE nspname = %s",
+                            literal(p, p->options->schema)));
+    if (!exists)
+        TRY(destination_run(c, err, "CREATE SCHEMA IF NOT EXISTS %s", p->sql_schema));
+    TRY(journal_create(c, p, err));
+out:
+    return st;
+}
+
+static enum status create_table(struct mrd_conn *c, void *arg, struct err *err)
+{
+    const struct step *s = arg;
+    int64_t exists;
+    enum status st =
+        destination_integer(c, &exists, err, "SELECT (to_regclass(%s) IS NOT NULL)::int",
+                            literal(s->plan, s->table->sql_name));
+
+    return st != ST_OK || exists ? st : destination_run(c, err, "%s", s->table->create_sql);
+}
+
+static enum status describe_column(struct import_plan *p, const struct target_table *t,
+                                   struct target_column *column, struct mrd_rows *attributes,
+                                   struct err *err)
+{
+    struct conversion *how = &column->conversion;
+
+    mrd_rewind(attributes);
+    while (mrd_next(attributes) == MRD_OK) {
+        const char *name = mrd_get_text(attributes, 0);
+
+        if (column->source != NULL && strcmp(name, column->source->name) == 0)
+            column->name = column->source->name; /* an existing table may keep the case */
+        if (strcmp(name, column->name) != 0)
+            continue;
+        how->type = value_type_named(mrd_get_text(attributes, 1), how->origin != ORIGIN_CSV);
+        how->not_null = mrd_get_bool(attributes, 2);
+        column->has_sequence = mrd_get_bool(attributes, 3) && how->type.kind == VALUE_NUMBER;
+        if (how->type.kind == VALUE_OPAQUE)
+            import_plan_note(p, "table %s: the checksum covers only whether column %s (%s) is NULL",
+                             t->name, column->name, mrd_get_text(attributes, 1));
+        return ST_OK;
+    }
+    (void)import_error(err, "it exists, but has no column \"%s\"", column->name);
+    return err_hint(
+        err, "%s",
+        column->source != NULL && column->source->type == NULL
+            ? "The first line of a CSV file must name the columns, unless --columns does."
+            : "Add the column, drop the table, or choose another --schema.");
+}
+
+static enum status describe_table(struct mrd_conn *c, void *arg, struct err *err)
+{
+    const struct step *s = arg;
+    struct target_table *t = s->table;
+    struct mrd_rows *attributes;
+    struct buf list = {0};
+    enum status st;
+
+    TRY(destination_query(c, &attributes, err,
+                          "SELECT attname, format_type(atttypid, atttypmod), attnotnull,"
+                          " attidentity <> '' OR atthasdef FROM pg_attribute"
+                          " WHERE attrelid = %s::regclass AND attnum > 0 AND NOT attisdropped",
+                          literal(s->plan, t->sql_name)));
+    for (size_t i = 0; i < t->n_columns; i++) {
+        TRY(describe_column(s->plan, t, &t->columns[i], attributes, err));
+        buf_printf(&list, "%s", i > 0 ? ", " : "");
+        text_put_quoted(&list, '"', t->columns[i].name);
+    }
+    t->column_list = arena_strdup(&s->plan->mem, text_of(&list));
+out:
+    buf_fini(&list);
+    mrd_rows_close(attributes);
+    return st;
+}
+
+static enum status register_table(struct mrd_conn *c, void *arg, struct err *err)
+{
+    const struct step *s = arg;
+    enum status st = journal_register(c, s->plan, s->table, err);
+
+    return st == ST_OK ? journal_read_totals(c, s->plan, s->table, err) : st;
+}
+
+enum status tables_prepare(struct mrd_conn *c, struct import_plan *p, struct err *err)
+{
+    if (destination_transaction(c, create_schema, p, err) != ST_OK)
+        return err_context(err, "schema %s", p->options->schema);
+    for (size_t i = 0; i < p->tables.n; i++) {
+        struct step s = {.plan = p, .table = p->tables.items[i]};
+
+        if (destination_transaction(c, create_table, &s, err) != ST_OK ||
+            destination_retry(c, describe_table, &s, err) != ST_OK ||
+            destination_transaction(c, register_table, &s, err) != ST_OK)
+            return err_context(err, "table %s", s.table->name);
+    }
+    return ST_OK;
+}
+
+/* setval() does nothing for a column without a sequence, whose name is NULL. */
+static enum status advance_sequences(struct mrd_conn *c, void *arg, struct err *err)
+{
+    const struct step *s = arg;
+    const struct target_table *t = s->table;
+    struct import_plan *p = s->plan;
+    enum status st = ST_OK;
+
+    for (size_t i = 0; st == ST_OK && i < t->n_columns; i++) {
+        const struct target_column *column = &t->columns[i];
+        bool is_serial = column->source != NULL && column->source->auto_increment;
+
+        if (column->has_sequence)
+            st = destination_run(c, err,
+                                 "SELECT setval(name, last::bigint) FROM"
+                                 " (SELECT pg_get_serial_sequence(%s, %s) AS name) AS sequence,"
+                                 " LATERAL (SELECT greatest(max(%s), %" PRId64 ") AS last FROM %s"
+                                 " WHERE name IS NOT NULL) AS used WHERE last > 0",
+                                 literal(p, t->sql_name), literal(p, column->name),
+                                 text_quoted(&p->mem, '"', column->name),
+                                 is_serial ? t->next_id - 1 : 0, t->sql_name);
+    }
+    return st;
+}
+
+static enum status add_foreign_key(struct mrd_conn *c, void *arg, struct err *err)
+{
+    struct step *s = arg;
+    struct import_plan *p = s->plan;
+    int64_t exists;
+    enum status st;
+
+    TRY(destination_integer(
+        c, &exists, err,
+        "SELECT 1 FROM pg_constraint WHERE conrelid = %s::regclass AND conname = %s",
+        literal(p, s->table->sql_name), literal(p, s->key->name)));
+    if (!exists)
+        TRY(destination_run(c, err, "%s NOT VALID", s->key->add_sql));
+    s->key_exists = true;
+    TRY(destination_run(c, err, "ALTER TABLE %s VALIDATE CONSTRAINT %s", s->table->sql_name,
+                        text_quoted(&p->mem, '"', s->key->name)));
+out:
+    return st;
+}
+
+static enum status analyze(struct mrd_conn *c, void *arg, struct err *err)
+{
+    const struct step *s = arg;
+
+    return destination_run(c, err, "ANALYZE %s", s->table->sql_name);
+}
+
+static enum status finish_table(struct mrd_conn *c, struct import_plan *p, struct target_table *t,
+                                size_t *io_n_failed, struct err *err)
+{
+    struct step s = {.plan = p, .table = t};
+    enum status st;
+
+    TRY(destination_retry(c, advance_sequences, &s, err));
+    TRY(destination_retry(c, analyze, &s, err));
+    for (size_t i = 0; i < t->foreign_keys.n; i++) {
+        s.key = &t->foreign_keys.items[i];
+        s.key_exists = false;
+        if (destination_retry(c, add_foreign_key, &s, err) == ST_OK)
+            continue;
+        if (!text_in_list(bytes_of(err->sqlstate, 2), "0A 23 42"))
+            return err->st;
+        ++*io_n_failed;
+        import_plan_note(p, "table %s: foreign key %s %s: %s", t->name, s.key->name,
+                         s.key_exists ? "is left NOT VALID" : "is not created", err->msg);
+    }
+out:
+    return st;
+}
+
+enum status tables_finish(struct mrd_conn *c, struct import_plan *p, size_t *out_n_failed,
+                          struct err *err)
+{
+    *out_n_failed = 0;
+    for (size_t i = 0; i < p->tables.n; i++)
+        if (finish_table(c, p, p->tables.items[i], out_n_failed, err) != ST_OK)
+            return err_context(err, "table %s", p->tables.items[i]->name);
+    return ST_OK;
+}
