@@ -103,6 +103,8 @@ static void add_result(struct sim_result *sum, const struct sim_result *r)
     sum->n_splits += r->n_splits;
     sum->n_merges += r->n_merges;
     sum->n_rests += r->n_rests;
+    sum->n_cached += r->n_cached;
+    sum->n_hits += r->n_hits;
 }
 
 static void print_sum(const struct sim_result *sum, uint64_t n, double took)
@@ -125,6 +127,8 @@ static void print_sum(const struct sim_result *sum, uint64_t n, double took)
            (double)sum->transfer_max_ns / 1e6);
     printf("%zu open transactions were handed on with their locks, %zu of them committed\n",
            sum->n_handed, sum->n_survived);
+    printf("client caches kept %" PRIu64 " results, which had %" PRIu64 " hits\n", sum->n_cached,
+           sum->n_hits);
 }
 
 static int run_seeds(const struct args *a)

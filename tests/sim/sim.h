@@ -93,7 +93,8 @@ struct sim_result {
     uint64_t n_events, n_leaders, n_crashes, n_faults;
     /* Transactions that wrote, that read, changes of the schema; those that had to begin again, and in doubt. */
     uint64_t n_writes, n_reads, n_schemas, n_again, n_doubts;
-    uint64_t n_proofs; /* commits whose records were judged */
+    uint64_t n_cached, n_hits; /* results that client caches kept, and their hits */
+    uint64_t n_proofs;         /* commits whose records were judged */
     /* Open transactions that the first group's leaders have handed on, and how many of them were committed. */
     size_t n_handed, n_survived;
 };
@@ -272,7 +273,6 @@ struct sim_job {
         JOB_ASK,    /* how the transaction of this id has ended */
         JOB_SPLIT,  /* a tablet, at any key */
         JOB_STREAM, /* read a change stream */
-        JOB_CACHE,  /* misses of a client cache */
         JOB_MERGE   /* two tablets */
     } kind;
     struct txn_id id;

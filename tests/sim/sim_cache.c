@@ -4,7 +4,7 @@
 #include "txn/cache/cache_gateway.h"
 #include "txn/space_int.h"
 
-enum { CACHES = 2, FILLS = 4, TICK_MAX_MS = 8 };
+enum { CACHES = 2, QUERIES = 2 * KEYS, MISSES_MAX = 6, TICK_MAX_MS = 10 };
 enum cache_event { CACHE_TICK, CACHE_TO_CLIENT, CACHE_TO_GATEWAY };
 
 struct sim_cache {
@@ -19,7 +19,17 @@ struct sim_cache {
     int64_t frozen_until; /* its process is stopped */
     int64_t deaf_until;   /* revocations are lost, and only renewals list them */
     int64_t mute_until;   /* nothing that it sends arrives */
+    int n_misses;         /* that are running */
     bool closed;
+};
+
+/* A miss, on a thread of any node. */
+struct miss {
+    struct sim_cache *cache;
+    struct world *world;
+    struct sim_node *node;
+    uint32_t query;
+    struct arena mem;
 };
 
 struct message {
@@ -35,6 +45,10 @@ void caches_choose(struct world *w)
 
     w->prof.caches =
         mutated || (w->o.seed % 7 < 2 && !sim_mutant_any(w->o.mutant) && !w->prof.lying_clock);
+    if (w->prof.caches) { /* with more faults and locks, hardly a lease would be granted */
+        w->prof.fault_gap_ns *= 3;
+        w->prof.think_ns *= 2;
+    }
     if (!mutated)
         return;
     w->prof.lying_clock = false;
@@ -131,17 +145,43 @@ static struct cache_key key_of(uint32_t query, uint32_t *out_range)
     return (struct cache_key){out_range, 2 * sizeof *out_range};
 }
 
-static void probe(struct sim_cache *c)
+/* Returns one of the queries that miss; QUERIES if none does. */
+static uint32_t probe(struct sim_cache *c)
 {
-    for (uint32_t query = 0; query < 2 * KEYS; query++) {
+    struct world *w = c->world;
+    uint32_t missed = QUERIES, n_missed = 0;
+
+    for (uint32_t query = 0; query < QUERIES; query++) {
         uint32_t range[2];
         bool wants_lease;
         struct sim_cached *hit =
             cache_table_get(c->table, key_of(query, range), clock_of(c), &wants_lease);
 
-        if (hit != NULL)
-            hit->last_hit = c->world->now;
+        if (hit != NULL) {
+            hit->last_hit = w->now;
+            w->r.n_hits++;
+        } else if (rng_below(&w->rng, ++n_missed) == 0) {
+            missed = query;
+        }
     }
+    return missed;
+}
+
+static void run_miss(void *arg);
+
+static void start_miss(struct sim_cache *c, uint32_t query)
+{
+    struct world *w = c->world;
+    struct sim_node *n = &w->nodes[rng_below(&w->rng, w->n_founders)];
+    struct miss *m;
+
+    if (query == QUERIES || c->n_misses == MISSES_MAX || !rng_chance(&w->rng, 0.15) || !n->up ||
+        n->stopping || w->now < n->paused_until)
+        return;
+    m = arena_alloc(&w->mem, sizeof *m);
+    *m = (struct miss){.cache = c, .world = w, .node = n, .query = query};
+    c->n_misses++;
+    fiber_start(w, n, run_miss, m);
 }
 
 static void tick(struct sim_cache *c)
@@ -157,7 +197,7 @@ static void tick(struct sim_cache *c)
     }
     if (!is_connected(c) || rng_chance(&w->rng, 0.002))
         reconnect(c);
-    probe(c);
+    start_miss(c, probe(c));
     send_due(c);
     if (rng_chance(&w->rng, 0.004))
         *faults[rng_below(&w->rng, 4)] = w->now + rng_between(&w->rng, 0, 2 * c->duration_ns);
@@ -180,7 +220,7 @@ void caches_event(struct world *w, const struct event *e)
     } else if (e->b == CACHE_TICK) {
         tick(c);
     } else if (!c->closed) {
-        probe(c);
+        (void)probe(c);
         cache_table_receive(c->table, m->text, clock_of(c));
         send_due(c);
     }
@@ -194,7 +234,7 @@ static void keep_in_world(void *result)
 void caches_start(struct world *w)
 {
     const struct cache_table_options options = {
-        .bytes_max = 2500, .release = keep_in_world, .mutant = w->o.mutant.txn};
+        .bytes_max = 1800, .release = keep_in_world, .mutant = w->o.mutant.txn};
 
     if (!w->prof.caches)
         return;
@@ -234,22 +274,22 @@ static struct cache_fill *begin_fill(struct sim_cache *c, struct lease_request *
 }
 
 /* Returns the grants once they have travelled to a client that runs. */
-static const char *receive_grants(struct session *s, struct sim_cache *c, struct buf *grants)
+static const char *receive_grants(struct miss *m, struct sim_cache *c, struct buf *grants)
 {
-    struct world *w = s->world;
+    struct world *w = m->world;
     const char *text;
 
     buf_put_u8(grants, '\0');
-    text = arena_strdup(&s->mem, (const char *)grants->ptr);
+    text = arena_strdup(&m->mem, (const char *)grants->ptr);
     buf_fini(grants);
+    sim_trace(w, "cache %d at n%u is granted: %s", (int)(c - w->caches), m->node->id, text);
     fiber_sleep(w, NULL, any_delay(w));
     if (w->now < c->frozen_until)
         fiber_sleep(w, NULL, c->frozen_until - w->now);
-    return c->closed || !s->node->up ? NULL : text;
+    return c->closed || !m->node->up ? NULL : text;
 }
 
-static enum status read_keys(struct session *s, struct txn *t, const uint32_t *range,
-                             struct err *err)
+static enum status read_keys(struct miss *m, struct txn *t, const uint32_t *range, struct err *err)
 {
     const uint8_t bounds[] = {(uint8_t)('a' + range[0]), (uint8_t)('a' + range[1])};
     struct txn_scan_options o = {.start = bytes_of(&bounds[0], 1), .end = bytes_of(&bounds[1], 1)};
@@ -258,8 +298,8 @@ static enum status read_keys(struct session *s, struct txn *t, const uint32_t *r
     enum status st;
 
     if (range[1] == range[0] + 1)
-        return txn_get(t, o.start, TXN_LOCK_NONE, &s->mem, &value, NULL, err);
-    o.reverse = rng_chance(&s->world->rng, 0.3);
+        return txn_get(t, o.start, TXN_LOCK_NONE, &m->mem, &value, NULL, err);
+    o.reverse = rng_chance(&m->world->rng, 0.3);
     TRY(txn_scan_open(t, &o, &scan, err));
     while ((st = txn_scan_next(scan, &key, &value, err)) == ST_OK)
         ;
@@ -269,80 +309,79 @@ out:
 }
 
 /* The gateway's part, as sql/session/session_cache.c has it. */
-static enum status read_and_lease(struct session *s, const struct lease_request *request,
+static enum status read_and_lease(struct miss *m, const struct lease_request *request,
                                   struct sim_cached *result, struct buf *grants, struct err *err)
 {
-    struct txn_patience how = {.deadline_mono_ns = space_mono(s->node->space) + NS_PER_S};
+    struct txn_patience how = {.deadline_mono_ns = space_mono(m->node->space) + NS_PER_S / 2};
     struct txn_options o = {.mode = TXN_READ_ONLY, .deadline_mono_ns = how.deadline_mono_ns};
     struct txn_schema_lease lease;
     struct txn *t = NULL;
     enum status st;
 
-    TRY(txn_schema_lease(s->node->space, &how, NULL, &lease, err));
-    TRY(txn_begin(s->node->space, &o, &t, err));
+    TRY(txn_schema_lease(m->node->space, &how, NULL, &lease, err));
+    TRY(txn_begin(m->node->space, &o, &t, err));
     result->read_at = txn_read_ts(t);
     result->catalog = lease.from;
     if (result->read_at < lease.from || !txn_set_schema(t, &lease))
         goto out;
     txn_record_reads(t);
-    st = read_keys(s, t, (const uint32_t[]){result->low, result->high}, err);
+    st = read_keys(m, t, (const uint32_t[]){result->low, result->high}, err);
     if (st != ST_OK && st != ST_NOTFOUND)
         goto out;
     TRY(txn_answer(t, err));
-    if (rng_chance(&s->world->rng, 0.2))
-        fiber_sleep(s->world, NULL, rng_between(&s->world->rng, 0, 50 * NS_PER_MS));
+    if (rng_chance(&m->world->rng, 0.2))
+        fiber_sleep(m->world, NULL, rng_between(&m->world->rng, 0, 50 * NS_PER_MS));
     txn_lease_reads(t, request, lease.from, grants);
 out:
     txn_free(t);
     return st;
 }
 
-static void lease_catalog(struct session *s, struct sim_cache *c, tstamp version)
+static void lease_catalog(struct miss *m, struct sim_cache *c, tstamp version)
 {
     struct lease_request request;
     struct cache_fill *fill = begin_fill(c, &request);
     struct buf grants = {0};
     const char *text;
 
-    txn_lease_catalog(s->node->space, &request, version, &grants);
-    text = receive_grants(s, c, &grants);
+    txn_lease_catalog(m->node->space, &request, version, &grants);
+    text = receive_grants(m, c, &grants);
     cache_table_finish_catalog(c->table, fill, text, clock_of(c));
 }
 
-static enum status miss(struct session *s, struct sim_cache *c, struct err *err)
+static void fill_entry(struct miss *m)
 {
-    struct world *w = s->world;
+    struct sim_cache *c = m->cache;
+    struct world *w = m->world;
     struct sim_cached *result = arena_zalloc(&w->mem, sizeof *result);
     uint32_t range[2];
-    struct cache_answer answer = {.key = key_of((uint32_t)rng_below(&w->rng, 2 * KEYS), range),
-                                  .result = result};
+    struct cache_answer answer = {.key = key_of(m->query, range), .result = result};
     struct lease_request request;
     struct cache_fill *fill = begin_fill(c, &request);
     struct buf grants = {0};
-    enum status st;
+    struct err err;
 
     *result = (struct sim_cached){.low = range[0], .high = range[1]};
-    st = read_and_lease(s, &request, result, &grants, err);
-    answer.grants = receive_grants(s, c, &grants);
+    if (read_and_lease(m, &request, result, &grants, &err) != ST_OK)
+        answer.result = NULL;
+    answer.grants = receive_grants(m, c, &grants);
     if (!cache_table_finish(c->table, fill, &answer, clock_of(c)))
-        return st;
+        return;
+    w->r.n_cached++;
     result->next = w->cached;
     w->cached = result;
     if (!cache_table_has_catalog(c->table, clock_of(c)))
-        lease_catalog(s, c, result->catalog);
+        lease_catalog(m, c, result->catalog);
     if (w->now >= c->frozen_until)
-        probe(c);
-    return st;
+        (void)probe(c);
 }
 
-enum status caches_fill(struct session *s, struct err *err)
+static void run_miss(void *arg)
 {
-    struct world *w = s->world;
-    struct sim_cache *c = &w->caches[rng_below(&w->rng, CACHES)];
-    enum status st = ST_OK;
+    struct miss *m = arg;
 
-    s->x = (struct sim_txn){.kind = SIM_QUESTION, .schema = -1, .began = w->now};
-    for (int i = 0; i < FILLS && st == ST_OK && !w->healed && s->node->up && !s->cancelled; i++)
-        st = miss(s, c, err);
-    return st;
+    arena_init(&m->mem, 0);
+    fill_entry(m);
+    arena_fini(&m->mem);
+    m->cache->n_misses--;
 }

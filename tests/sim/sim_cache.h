@@ -5,7 +5,7 @@
 #ifndef MRD_TESTS_SIM_SIM_CACHE_H
 #define MRD_TESTS_SIM_SIM_CACHE_H
 
-#include "sim_session.h"
+#include "sim.h"
 
 /* A result that a cache has kept. Nothing that it depends on may change before its last hit. */
 struct sim_cached {
@@ -19,8 +19,6 @@ struct sim_cached {
 void caches_choose(struct world *w);
 void caches_start(struct world *w);
 void caches_event(struct world *w, const struct event *e);
-/* Runs a JOB_CACHE: a few misses of one cache. */
-enum status caches_fill(struct session *s, struct err *err);
 void caches_free(struct world *w);
 
 #endif

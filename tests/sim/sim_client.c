@@ -79,10 +79,6 @@ static void new_job(struct world *w, struct sim_client *c)
         c->job = (struct sim_job){.kind = JOB_STREAM};
         return;
     }
-    if (w->prof.caches && !w->healed && rng_chance(&w->rng, 0.4)) {
-        c->job = (struct sim_job){.kind = JOB_CACHE};
-        return;
-    }
     if (rng_chance(&w->rng, 0.05) && ask_again(w, &c->job))
         return;
 

@@ -10,7 +10,6 @@
 
 #include "base/check.h"
 #include "base/keycodec.h"
-#include "sim_cache.h"
 #include "sim_stream.h"
 #include "txn/admin/admin.h"
 #include "txn/changes/tracked.h"
@@ -761,8 +760,6 @@ static enum status run_job(struct session *s, struct err *err)
         return split(s, err);
     if (s->job.kind == JOB_STREAM)
         return stream_consume(s, err);
-    if (s->job.kind == JOB_CACHE)
-        return caches_fill(s, err);
     if (s->job.kind == JOB_MERGE)
         return merge(s, err);
     for (int i = 0; i < TRIES; i++) {
