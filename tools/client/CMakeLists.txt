@@ -31,6 +31,9 @@ endforeach()
 add_executable(meridian_example example.c)
 target_compile_options(meridian_example PRIVATE ${MRD_WARNINGS})
 target_link_libraries(meridian_example PRIVATE meridian_shared)
+add_executable(meridian_listing example_listing.c)
+target_compile_options(meridian_listing PRIVATE ${MRD_WARNINGS})
+target_link_libraries(meridian_listing PRIVATE meridian_shared)
 
 # The file finds its prefix from its own place, because "cmake --install --prefix" can change it.
 file(RELATIVE_PATH MRD_PC_TO_PREFIX ${CMAKE_INSTALL_FULL_LIBDIR}/pkgconfig ${CMAKE_INSTALL_PREFIX})
