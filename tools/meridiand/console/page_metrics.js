@@ -30,6 +30,11 @@ const CHARTS = [
     series: valueByNode('sessions') },
   { title: 'Clock bound', unit: 'to either side', format: format.micros,
     series: valueByNode('clock_bound_us') },
+  { title: 'Client caches', unit: 'per second', format: format.count,
+    series: () => [{ label: 'hits', value: totalRate('cache_hits') },
+      { label: 'misses', value: totalRate('cache_misses') }] },
+  { title: 'Waits for caches', unit: 'p99 of commits that wait', format: format.micros,
+    series: valueByNode('cache_wait_p99_us') },
 ];
 
 /** @type {import('./widgets.js').Page} */

@@ -27,20 +27,36 @@ enum series {
     RESIDENT_BYTES,
     DISK_FREE_BYTES,
     DISK_SIZE_BYTES,
+    CACHE_HITS, /* a count, as the next */
+    CACHE_MISSES,
+    CACHE_WAIT_P99_US,
     N_SERIES
 };
 
 static const struct virtual_column sample_columns[] = {
-    {"time", TYPE_TIMESTAMPTZ},      {"node", TYPE_INT8},
-    {"interval_us", TYPE_INT8},      {"statements", TYPE_INT8},
-    {"errors", TYPE_INT8},           {"retries", TYPE_INT8},
-    {"commits", TYPE_INT8},          {"lock_waits", TYPE_INT8},
-    {"cpu_us", TYPE_INT8},           {"log_syncs", TYPE_INT8},
-    {"log_sync_us", TYPE_INT8},      {"statement_p50_us", TYPE_INT8},
-    {"statement_p99_us", TYPE_INT8}, {"commit_wait_p99_us", TYPE_INT8},
-    {"log_sync_p99_us", TYPE_INT8},  {"clock_bound_us", TYPE_INT8},
-    {"sessions", TYPE_INT8},         {"resident_bytes", TYPE_INT8},
-    {"disk_free_bytes", TYPE_INT8},  {"disk_size_bytes", TYPE_INT8},
+    {"time", TYPE_TIMESTAMPTZ},
+    {"node", TYPE_INT8},
+    {"interval_us", TYPE_INT8},
+    {"statements", TYPE_INT8},
+    {"errors", TYPE_INT8},
+    {"retries", TYPE_INT8},
+    {"commits", TYPE_INT8},
+    {"lock_waits", TYPE_INT8},
+    {"cpu_us", TYPE_INT8},
+    {"log_syncs", TYPE_INT8},
+    {"log_sync_us", TYPE_INT8},
+    {"statement_p50_us", TYPE_INT8},
+    {"statement_p99_us", TYPE_INT8},
+    {"commit_wait_p99_us", TYPE_INT8},
+    {"log_sync_p99_us", TYPE_INT8},
+    {"clock_bound_us", TYPE_INT8},
+    {"sessions", TYPE_INT8},
+    {"resident_bytes", TYPE_INT8},
+    {"disk_free_bytes", TYPE_INT8},
+    {"disk_size_bytes", TYPE_INT8},
+    {"cache_hits", TYPE_INT8},
+    {"cache_misses", TYPE_INT8},
+    {"cache_wait_p99_us", TYPE_INT8},
 };
 _Static_assert(sizeof sample_columns / sizeof *sample_columns == 2 + N_SERIES, "one per series");
 
@@ -72,6 +88,8 @@ struct history {
     bool started;
     int64_t totals[N_COUNTS];
     struct hist statements, commit_waits, syncs;
+    int64_t cache_hits, cache_misses;
+    struct hist cache_waits;
 
     pthread_mutex_t mu; /* a leaf; guards what follows */
     uint64_t n;         /* samples so far */
@@ -145,6 +163,19 @@ static void measure_counts(struct history *h, const struct readings *r,
     }
 }
 
+static void measure_caches(struct history *h, int64_t values[static N_SERIES])
+{
+    struct hist recent;
+
+    values[CACHE_HITS] = metrics_value(h->metrics, "meridian_cache_hits_total") - h->cache_hits;
+    values[CACHE_MISSES] =
+        metrics_value(h->metrics, "meridian_cache_misses_total") - h->cache_misses;
+    h->cache_hits += values[CACHE_HITS];
+    h->cache_misses += values[CACHE_MISSES];
+    take_new_values(h->metrics, "meridian_cache_writer_wait_ns", &h->cache_waits, &recent);
+    values[CACHE_WAIT_P99_US] = quantile_us(&recent, 0.99);
+}
+
 void history_add(struct history *h, int64_t time_us, const struct readings *r)
 {
     int64_t bound_ns = metrics_value(h->metrics, "meridian_clock_bound_ns");
@@ -153,6 +184,7 @@ void history_add(struct history *h, int64_t time_us, const struct readings *r)
 
     measure_latencies(h, s.values);
     measure_counts(h, r, s.values);
+    measure_caches(h, s.values);
     if (!h->started) {
         h->started = true;
         return;
