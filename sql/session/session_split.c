@@ -71,8 +71,8 @@ out:
     return st;
 }
 
-/* A merge waits for the transactions that hold locks in the right tablet. It pauses between its
- * attempts, because each keeps new transactions out for a moment. */
+/* A merge waits for the transactions that hold locks in the right tablet, and for its read leases.
+ * It pauses between its attempts, because each keeps new transactions out for a moment. */
 static enum status merge_when_free(struct session *s, struct bytes at,
                                    const struct txn_patience *how, struct err *err)
 {
@@ -84,7 +84,8 @@ static enum status merge_when_free(struct session *s, struct bytes at,
         enum status st = txn_merge(s->db->opts.space, at, how, err);
         int64_t next = mono_now() + MERGE_PAUSE_MS * (int64_t)NS_PER_MS;
 
-        if (st != ST_RETRY || next >= until || strstr(err->msg, "hold locks") == NULL)
+        if (st != ST_RETRY || next >= until ||
+            (strstr(err->msg, "hold locks") == NULL && strstr(err->msg, "read leases") == NULL))
             return st;
         mono_sleep_until(next);
     }

@@ -8,7 +8,8 @@ enum {
     /* Grants stay suspended for so long after the last lease ends, so that an operation which has
      * given up waiting succeeds when it is retried. */
     SUSPENSION_MS = 1000,
-    FORCED_PATIENCE_MS = 100 /* of a transfer that cannot wait for the leases to expire */
+    FORCED_PATIENCE_MS = 100, /* of a transfer that cannot wait for the leases to expire */
+    FREEZE_PATIENCE_MS = 500  /* a merge has about a second in all */
 };
 
 int64_t leader_extend_holder_locked(struct leader *l, struct lease_holder *h)
@@ -74,6 +75,28 @@ static int64_t revoke_keys_locked(struct leader *l, const struct lcommit *c)
     return until;
 }
 
+/* Parks the writer until `until`, or notes that its wait is over if that is 0. */
+static bool park_writer_locked(struct leader *l, struct ltxn *x, int64_t until, bool has_spans,
+                               struct leader_wait *w)
+{
+    if (until == 0) {
+        if (x->lease_wait_mono == 0)
+            return false;
+        hist_add(l->o.lease_metrics->wait_ns, leader_mono(l) - x->lease_wait_mono);
+        x->lease_wait_mono = 0;
+        if (has_spans)
+            l->no_grants_mono = 0;
+        return false;
+    }
+    if (x->lease_wait_mono == 0)
+        x->lease_wait_mono = leader_mono(l);
+    /* Locks keep new leases off the written keys, but not off the other keys within a span. */
+    if (has_spans)
+        suspend_grants_locked(l, until);
+    leader_park_event_locked(l, w, until);
+    return true;
+}
+
 bool leader_revoke_for_write_locked(struct leader *l, struct ltxn *x, const struct lcommit *c,
                                     struct leader_wait *w)
 {
@@ -81,22 +104,20 @@ bool leader_revoke_for_write_locked(struct leader *l, struct ltxn *x, const stru
                  (c->kind == RECORD_COMMIT && TXN_MUTATED(&l->o, cache_commit_does_not_wait));
     int64_t until = l->leases == NULL || skips ? 0 : revoke_keys_locked(l, c);
 
-    if (until == 0) {
-        if (x->lease_wait_mono == 0)
-            return false;
-        hist_add(l->o.lease_metrics->wait_ns, leader_mono(l) - x->lease_wait_mono);
-        x->lease_wait_mono = 0;
-        if (c->mark.n_spans > 0)
-            l->no_grants_mono = 0;
-        return false;
+    return park_writer_locked(l, x, until, c->mark.n_spans > 0, w);
+}
+
+bool leader_batch_awaits_leases_locked(struct leader *l, struct ltxn *x,
+                                       const struct leader_commit *batch, struct leader_wait *w)
+{
+    int64_t until = 0;
+
+    if (l->leases != NULL && !TXN_MUTATED(&l->o, cache_ignores_intents)) {
+        leases_revoke(l->leases, batch->writes[0].key, batch->writes[batch->n_writes - 1].key,
+                      leader_lease_clock(l), &until);
+        notify_caches_locked(l);
     }
-    if (x->lease_wait_mono == 0)
-        x->lease_wait_mono = leader_mono(l);
-    /* Locks keep new leases off the written keys, but not off the other keys within a span. */
-    if (c->mark.n_spans > 0)
-        suspend_grants_locked(l, until);
-    leader_park_event_locked(l, w, until);
-    return true;
+    return park_writer_locked(l, x, until, true, w);
 }
 
 bool leader_awaits_catalog_leases(struct leader *l, struct leader_wait *w)
@@ -141,6 +162,25 @@ bool leader_awaits_all_leases_locked(struct leader *l, struct leader_wait *w)
     if (until != 0)
         leader_park_event_locked(l, w, until);
     return until != 0;
+}
+
+enum status leader_freeze_awaits_leases_locked(struct leader *l, struct leader_wait *w,
+                                               struct err *err)
+{
+    int64_t until = TXN_MUTATED(&l->o, cache_freeze_does_not_wait) ? 0 : revoke_all_locked(l);
+
+    if (until != 0 && l->leases_patience_mono == 0)
+        l->leases_patience_mono = leader_mono(l) + FREEZE_PATIENCE_MS * (int64_t)NS_PER_MS;
+    if (until != 0 && leader_mono(l) < l->leases_patience_mono) {
+        leader_park_event_locked(l, w,
+                                 until < l->leases_patience_mono ? until : l->leases_patience_mono);
+        return ST_OK;
+    }
+    l->leases_patience_mono = 0;
+    if (until == 0)
+        return ST_OK;
+    return err_set(err, ST_REJECT, SQLSTATE_OBJECT_IN_USE,
+                   "cannot merge the tablets now: client caches hold read leases on one of them");
 }
 
 bool leader_transfer_awaits_leases_locked(struct leader *l, enum yield_need need)

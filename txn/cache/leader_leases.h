@@ -29,12 +29,20 @@ static inline bool leader_awaits_leases_locked(struct leader *l, struct ltxn *x,
            leader_revoke_for_write_locked(l, x, c, w);
 }
 
+/* The same for a batch of intents, whose keys ascend. Safety does not need it, but a transaction
+ * with intents is not retried when its PREPARE waits for long. */
+bool leader_batch_awaits_leases_locked(struct leader *l, struct ltxn *x,
+                                       const struct leader_commit *batch, struct leader_wait *w);
+
 /* RL7: revokes the leases on the catalog version, before a schema change stops any gateway. Returns
  * true if the caller is parked. Takes l->mu. */
 bool leader_awaits_catalog_leases(struct leader *l, struct leader_wait *w);
 
-/* RL8: revokes all leases before a split or FREEZE. Returns true if the caller is parked. */
+/* RL8: revokes all leases before a split. Returns true if the caller is parked. */
 bool leader_awaits_all_leases_locked(struct leader *l, struct leader_wait *w);
+/* The same before a FREEZE. Parks the caller briefly, then fails with ST_REJECT and 55006. */
+enum status leader_freeze_awaits_leases_locked(struct leader *l, struct leader_wait *w,
+                                               struct err *err);
 /* RL8: revokes all leases before the term ends. Returns true if the transfer has to wait. */
 bool leader_transfer_awaits_leases_locked(struct leader *l, enum yield_need need);
 

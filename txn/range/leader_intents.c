@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "txn/cache/leader_leases.h"
 #include "txn/range/leader_int.h"
 
 enum {
@@ -102,6 +103,8 @@ enum status leader_propose_intents_locked(struct leader *l, const struct leader_
         goto out;
     }
     ASSERT(c->n_writes > 0);
+    if (leader_batch_awaits_leases_locked(l, x, c, w))
+        goto out;
     ASSERT(leader_find_part(l, rec.id, number, RECORD_INTENTS) == NULL); /* T20: logged once */
     lc = lcommit_new(l, RECORD_INTENTS, 0, 0);
     lc->part = number;

@@ -114,8 +114,8 @@ static enum status freeze_locked(struct leader *l, struct bytes at, uint64_t gen
         goto out;
     }
     if (!l->moving) {
-        if (TXN_MUTATED(&l->o, cache_freeze_does_not_wait) ||
-            !leader_awaits_all_leases_locked(l, w))
+        TRY(leader_freeze_awaits_leases_locked(l, w, err));
+        if (!w->parked)
             TRY(leader_drain_locked(l, w, err));
         if (!w->parked)
             TRY(leader_find_quiet_locked(l, w, err));
