@@ -213,6 +213,7 @@ void caches_event(struct world *w, const struct event *e)
     if (e->b == CACHE_TO_GATEWAY) {
         if (!is_connected(c) || w->now < c->gateway->paused_until)
             return;
+        space_set_time(w, c->gateway); /* a leader on that node answers within the call */
         cache_send(c->gateway->space, &c->listener.cache, m->to, bytes_str(m->text));
         node_stirred(w, c->gateway);
     } else if (w->now < c->frozen_until) {

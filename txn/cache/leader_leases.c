@@ -9,7 +9,7 @@ enum {
      * given up waiting succeeds when it is retried. */
     SUSPENSION_MS = 1000,
     FORCED_PATIENCE_MS = 100, /* of a transfer that cannot wait for the leases to expire */
-    FREEZE_PATIENCE_MS = 500  /* a merge has about a second in all */
+    FREEZE_PATIENCE_MS = 300  /* a merge has about a second in all */
 };
 
 int64_t leader_extend_holder_locked(struct leader *l, struct lease_holder *h)

@@ -232,6 +232,24 @@ static void split_that_gives_up_succeeds_when_retried(void **state)
     must(txn_split(world_space(&w, 0), bytes_str("c"), true, &how, &err), &err);
 }
 
+static void merge_names_the_leases_and_succeeds_when_retried(void **state)
+{
+    struct txn_space *s = world_space(&w, 0);
+    int64_t until = mono_now() + MS(1000) * WORLD_WAIT_S;
+    bool named = false;
+    struct err err;
+    enum status st;
+
+    (void)state;
+    must(txn_split(s, bytes_str("c"), true, NULL, &err), &err);
+    while (lease("k") == 0 && mono_now() < until)
+        mono_sleep_until(mono_now() + MS(10));
+    while ((st = txn_merge(s, bytes_str("c"), NULL, &err)) == ST_RETRY && mono_now() < until)
+        named |= strstr(err.msg, "read leases") != NULL;
+    must(st, &err);
+    assert_true(named);
+}
+
 /* RL8 */
 static void stopping_leader_holds_back_its_successor(void **state)
 {
@@ -263,6 +281,7 @@ int main(void)
         WORLD_TEST(large_transaction_suspends_grants_while_it_waits),
         WORLD_TEST(many_revocations_end_the_holder),
         WORLD_TEST(split_that_gives_up_succeeds_when_retried),
+        WORLD_TEST(merge_names_the_leases_and_succeeds_when_retried),
         WORLD_TEST(stopping_leader_holds_back_its_successor),
         WORLD_TEST(transfer_waits_for_the_leases),
     };
