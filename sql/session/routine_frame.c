@@ -145,10 +145,9 @@ static enum status interpret(void *session, const struct interpreted_call *call,
     if (mem != NULL)
         err = arena_alloc(mem, sizeof *err);
     if (s->txn == NULL || caller->txn != s->txn) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                      "function %s cannot be called in this part of a statement",
-                      call->routine->func.name);
-        st = err_hint(err, "Copy the rows of the past first, and call the function on the copy.");
+        st = err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                     "function %s cannot be called outside the session's transaction",
+                     call->routine->func.name);
     } else {
         st = routine_enter(s, &frame, call->routine->object, call->caller, err);
         if (st == ST_OK)

@@ -151,6 +151,13 @@ enum status past_query_plan(struct past_query *q, const struct bind_targets *tar
     if (p->bound.with_writes || p->bound.locks)
         return err_set(err, ST_REJECT, SQLSTATE_READ_ONLY_SQL_TRANSACTION,
                        "a query AS OF SYSTEM TIME cannot change or lock rows");
+    /* Its savepoints and cursors would belong to the session's other transaction. */
+    if (p->bound.calls_interpreted) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                      "a copy from the past cannot call a PL/pgSQL or SECURITY DEFINER function, "
+                      "or one with a SET clause");
+        return err_hint(err, "Copy the rows first, and call the function on the copy.");
+    }
     for (size_t i = 0; i < p->n_cols; i++)
         TRY(check_type(q->s, &p->cols[i], err));
 out:
