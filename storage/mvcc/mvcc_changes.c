@@ -9,7 +9,7 @@
 enum {
     HEAD_LEN = 3, /* 0x00, 0xfd, the length of the table prefix */
     TS_LEN = 8,
-    READ_EXAMINED_MAX = 16384, /* entries of one slice, in the span or not */
+    SPARSE_RATIO = 8, /* a span is sparse if it has less than one in so many entries */
     READ_FOUND_MAX = 2048,
     TRIM_STEPS_MAX = 2048
 };
@@ -124,7 +124,7 @@ static enum status list_entries(struct engine_cursor *c, const struct mvcc_chang
     for (st = engine_seek(c, buf_bytes(&seek), err); st == ST_OK; st = engine_next(c, err)) {
         if (!parse_entry(engine_key(c), buf_bytes(&floor_key), &ts, &key) || ts > what->through)
             break;
-        if (n_examined++ == READ_EXAMINED_MAX || out->n == READ_FOUND_MAX) {
+        if (n_examined++ == what->max_examined || out->n == READ_FOUND_MAX) {
             *io_next = (struct change_position){ts, arena_copy(mem, buf_bytes(&key))};
             break;
         }
@@ -137,6 +137,45 @@ out:
     buf_fini(&floor_key);
     buf_fini(&seek);
     buf_fini(&key);
+    return st;
+}
+
+static int compare_positions(const void *a, const void *b)
+{
+    return change_position_cmp(*(const struct change_position *)a,
+                               *(const struct change_position *)b);
+}
+
+/* Lists all wanted changes from the span's own versions, which passes over no other keys. Leaves
+ * *io_found and *io_next as they are if the span has more than max_examined versions. */
+static enum status list_versions(struct engine_cursor *c, const struct mvcc_changes *what,
+                                 struct arena *mem, struct positions *io_found,
+                                 struct change_position *io_next, struct err *err)
+{
+    struct positions all = {0};
+    size_t n_examined = 0;
+    struct mvcc_version v;
+    enum status st;
+
+    for (st = engine_seek(c, what->start, err); st == ST_OK; st = engine_next(c, err)) {
+        TRY(mvcc_version(c, &v, err));
+        if (!mvcc_before_end(v.key, what->end))
+            break;
+        if (n_examined++ == what->max_examined)
+            goto out;
+        if ((engine_value(c).ptr[0] & MVCC_TRACKED) != 0 && v.ts <= what->through &&
+            change_position_cmp((struct change_position){v.ts, v.key}, what->from) >= 0)
+            *ARRAY_PUSH(&all) = (struct change_position){v.ts, arena_copy(mem, v.key)};
+    }
+    TRY(st == ST_NOTFOUND ? ST_OK : st);
+    if (all.n > 1)
+        qsort(all.items, all.n, sizeof *all.items, compare_positions);
+    ARRAY_FINI(io_found);
+    *io_found = all;
+    *io_next = (struct change_position){.ts = what->through + 1};
+    return ST_OK;
+out:
+    ARRAY_FINI(&all);
     return st;
 }
 
@@ -186,6 +225,8 @@ enum status mvcc_read_changes(struct engine *e, const struct mvcc_changes *what,
     ASSERT(what->from.ts <= what->through && what->max_bytes > 0);
     TRY(engine_cursor_open(e, ENGINE_DATA, &c, err));
     TRY(list_entries(c, what, mem, &found, &next, err));
+    if (next.ts <= what->through && found.n < what->max_examined / SPARSE_RATIO)
+        TRY(list_versions(c, what, mem, &found, &next, err));
     for (size_t i = 0; i < found.n; i++) {
         struct row_change change = {.at = found.items[i]};
 

@@ -43,7 +43,8 @@ struct mvcc_changes {
     struct bytes start, end; /* keys with one table prefix */
     struct change_position from;
     tstamp through;
-    size_t max_bytes; /* the slice ends with the change that reaches this size */
+    size_t max_bytes;    /* the slice ends with the change that reaches this size */
+    size_t max_examined; /* or after so many index entries, of the span or not */
     /* Receives each change in order, borrowed for the call. It must not open a cursor. */
     void (*change)(void *arg, const struct row_change *c);
     void *arg;

@@ -119,6 +119,8 @@ void changed_keys_note(struct changed_keys *c, const struct record_write *writes
 {
     size_t n_listed = 0;
 
+    if (n > 0 && ts > atomic_load_explicit(&c->last_write, memory_order_relaxed))
+        atomic_store_explicit(&c->last_write, ts, memory_order_release);
     if (atomic_load_explicit(&c->budget, memory_order_relaxed) != NULL) {
         pthread_mutex_lock(&c->mu);
         while (n_listed < n && append_locked(c, writes[n_listed].key, ts))
@@ -127,6 +129,13 @@ void changed_keys_note(struct changed_keys *c, const struct record_write *writes
     }
     if (n_listed < n)
         changed_keys_invalidate(c, ts);
+}
+
+tstamp changed_keys_newest(struct changed_keys *c)
+{
+    tstamp since = atomic_load(&c->since), newest = atomic_load(&c->last_write);
+
+    return since > newest ? since : newest;
 }
 
 /* Copies the chunks that have entries above `from`, so that the worker is not kept waiting while

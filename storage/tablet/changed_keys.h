@@ -30,6 +30,7 @@ struct changed_keys_budget {
 
 struct changed_keys {
     _Atomic int64_t since;
+    _Atomic int64_t last_write;                 /* of the commits that were noted */
     struct changed_keys_budget *_Atomic budget; /* NULL: no list is kept. Changed under mu */
     pthread_mutex_t mu;                         /* a leaf; guards the chunks */
     struct key_chunk *oldest, *newest;
@@ -47,6 +48,8 @@ void changed_keys_note(struct changed_keys *c, const struct record_write *writes
                        tstamp ts);
 /* Declares that versions up to ts may exist whose keys are not listed. */
 void changed_keys_invalidate(struct changed_keys *c, tstamp ts);
+/* Returns a timestamp above which the tablet has no version. */
+tstamp changed_keys_newest(struct changed_keys *c);
 /* Frees entries at or below ts. */
 void changed_keys_trim(struct changed_keys *c, tstamp ts);
 

@@ -63,8 +63,7 @@ static void suit_mutant(struct world *w)
 static void choose_streams(struct world *w)
 {
     enum txn_mutant m = w->o.mutant.txn;
-    bool mutated =
-        m >= TXN_MUTANT_stream_ignores_in_flight && m <= TXN_MUTANT_stream_ignores_horizon;
+    bool mutated = m >= TXN_MUTANT_stream_ignores_in_flight && m <= TXN_MUTANT_stream_no_promise;
 
     w->prof.streams =
         mutated || (w->o.seed % 4 == 3 && !sim_mutant_any(w->o.mutant) && !w->prof.lying_clock);

@@ -4,6 +4,7 @@
 #include "base/heap.h"
 #include "txn/changes/change_request.h"
 #include "txn/changes/change_waiter.h"
+#include "txn/changes/quiet_check.h"
 #include "txn/gateway/async_op.h"
 
 enum {
@@ -26,6 +27,11 @@ struct span {
     struct rd rest;
     tstamp newest;                     /* of the changes in `answered` */
     struct async_op *asked, *answered; /* owned, or NULL */
+    /* CS11: quiet checks advance the span while `asked` stays parked. */
+    struct quiet_check *check; /* a reference to the one in flight, or NULL */
+    size_t check_at;           /* the span's number in it */
+    tstamp checked;            /* the timestamp for which the last one was made */
+    tstamp quiet_through;      /* the newest of their results */
 };
 
 struct change_reader {
@@ -97,11 +103,18 @@ void change_reader_close(struct change_reader *r)
 
         drop_request(&p->asked);
         drop_request(&p->answered);
+        quiet_check_unref(p->check);
     }
     heap_fini(&r->spans);
     async_group_unref(r->group);
     arena_fini(&r->mem);
     free(r);
+}
+
+static bool may_outwait(const struct span *p, tstamp want)
+{
+    return p->asked != NULL && p->asked->op.rq.changes.want > want &&
+           !atomic_load(&p->asked->ended);
 }
 
 /* Requests the span's next changes. A request that might wait beyond `want` is replaced. */
@@ -110,7 +123,7 @@ static void ask(struct change_reader *r, struct span *p, tstamp want)
     size_t share = BUFFER_BYTES / r->spans.n;
     struct async_op *a = p->asked;
 
-    if (a != NULL && (a->op.rq.changes.want <= want || atomic_load(&a->ended)))
+    if (a != NULL && !may_outwait(p, want))
         return;
     drop_request(&p->asked);
     a = p->asked = async_op_new();
@@ -130,20 +143,76 @@ static void ask(struct change_reader *r, struct span *p, tstamp want)
     async_op_start(a);
 }
 
+struct checks {
+    ARRAY_OF(struct quiet_check *)
+};
+
+/* Adds the span to a check of its leader's node. Returns false if that is not known. */
+static bool add_to_check(struct change_reader *r, struct span *p, struct checks *checks)
+{
+    node_id node = routes_find(&r->s->routes, p->start, false, NULL).leader;
+    size_t i = 0;
+
+    if (node == 0)
+        return false;
+    while (i < checks->n && !quiet_check_takes(checks->items[i], node))
+        i++;
+    if (i == checks->n)
+        *ARRAY_PUSH(checks) = quiet_check_new(r->s, node, r->group);
+    p->check = quiet_check_ref(checks->items[i]);
+    p->check_at = quiet_check_add(p->check, p->start, p->end, p->head.at.ts);
+    return true;
+}
+
+/* Makes every span advance through `want`. One whose request may be parked beyond that gets a quiet
+ * check first, and a new request only if that is not enough. */
 static void ask_all(struct change_reader *r, tstamp want)
 {
+    struct checks checks = {0};
+
     for (size_t i = 0; i < r->spans.n; i++) {
         struct span *p = r->spans.items[i];
 
-        if (!p->has_change && p->head.at.ts <= want)
+        if (p->has_change || p->head.at.ts > want || p->check != NULL)
+            continue;
+        if (p->checked >= want || !may_outwait(p, want) || !add_to_check(r, p, &checks))
             ask(r, p, want);
+        p->checked = want;
     }
+    for (size_t i = 0; i < checks.n; i++) {
+        quiet_check_start(checks.items[i]);
+        quiet_check_unref(checks.items[i]);
+    }
+    ARRAY_FINI(&checks);
 }
 
-/* Checks that a batch is well-formed and ascends from the span's position (CS7). */
-static bool is_valid_batch(struct span *p, struct bytes batch)
+/* Moves a span without a buffered change past the time in which it is known to be quiet. */
+static void skip_quiet(struct span *p)
 {
-    struct change_position before = p->head.at;
+    if (!p->has_change && p->head.at.ts <= p->quiet_through)
+        p->head.at = (struct change_position){.ts = p->quiet_through + 1};
+}
+
+static void advance(struct span *p)
+{
+    p->has_change = change_batch_next(&p->rest, &p->head);
+    skip_quiet(p);
+}
+
+static void take_check(struct span *p)
+{
+    tstamp through = quiet_check_result(p->check, p->check_at);
+
+    quiet_check_unref(p->check);
+    p->check = NULL;
+    if (through > p->quiet_through && !p->has_change)
+        p->quiet_through = through;
+    skip_quiet(p);
+}
+
+/* Checks that a batch is well-formed and ascends from the request's position (CS7). */
+static bool is_valid_batch(struct span *p, struct change_position before, struct bytes batch)
+{
     struct rd rd = rd_of(batch);
     struct row_change c;
 
@@ -167,7 +236,7 @@ static enum status take_answer(struct span *p, struct change_position *out_from,
     }
     *out_from = (struct change_position){op->rq.t, op->rq.changes.key};
     *out_cut = op->a.done ? p->end : op->a.resume;
-    if (!is_valid_batch(p, op->a.value) || bytes_cmp(*out_cut, p->start) <= 0 ||
+    if (!is_valid_batch(p, *out_from, op->a.value) || bytes_cmp(*out_cut, p->start) <= 0 ||
         bytes_cmp(*out_cut, p->end) > 0)
         return err_set(err, ST_REJECT, SQLSTATE_PROTOCOL_VIOLATION,
                        "malformed batch of changes from another node");
@@ -175,13 +244,18 @@ static enum status take_answer(struct span *p, struct change_position *out_from,
     p->answered = p->asked;
     p->asked = NULL;
     p->rest = rd_of(op->a.value);
-    p->has_change = change_batch_next(&p->rest, &p->head);
+    advance(p);
     return ST_OK;
 }
 
 static bool has_answer(const struct span *p)
 {
     return p->asked != NULL && atomic_load(&p->asked->ended);
+}
+
+static bool has_result(const struct span *p)
+{
+    return p->check != NULL && quiet_check_has_ended(p->check);
 }
 
 /* Takes all answers that have arrived. Keys that an answer does not cover become a span of their
@@ -193,7 +267,7 @@ static enum status take_answers(struct change_reader *r, bool *out_any, struct e
 
     *out_any = false;
     for (size_t i = 0; i < was.n && !*out_any; i++)
-        *out_any = has_answer(was.items[i]);
+        *out_any = has_answer(was.items[i]) || has_result(was.items[i]);
     if (!*out_any)
         return ST_OK;
     r->spans = (struct heap){.less = precedes};
@@ -202,6 +276,8 @@ static enum status take_answers(struct change_reader *r, bool *out_any, struct e
         struct change_position from = {0};
         struct bytes cut = p->end;
 
+        if (has_result(p))
+            take_check(p);
         if (st == ST_OK && has_answer(p))
             st = take_answer(p, &from, &cut, err);
         if (st == ST_OK && !bytes_eq(cut, p->end)) {
@@ -233,7 +309,7 @@ static void skip_returned(struct change_reader *r)
     if (!r->returned)
         return;
     r->returned = false;
-    p->has_change = change_batch_next(&p->rest, &p->head);
+    advance(p);
     heap_top_changed(&r->spans);
 }
 
@@ -285,6 +361,11 @@ static tstamp newest_change(const struct change_reader *r)
     return newest;
 }
 
+static bool is_unasked(const struct span *p, tstamp want)
+{
+    return p->asked == NULL && p->head.at.ts <= want;
+}
+
 enum status change_reader_poll(struct change_reader *r, tstamp want, tstamp *out_through,
                                int64_t *out_pause_ns, struct err *err)
 {
@@ -296,15 +377,14 @@ enum status change_reader_poll(struct change_reader *r, tstamp want, tstamp *out
     TRY(take_answers(r, &any, err));
     *out_through = newest_change(r);
     *out_pause_ns = -1;
-    for (size_t i = 0; i < r->spans.n && *out_through == 0 && !due; i++) {
-        const struct span *p = r->spans.items[i];
-
-        due = p->asked == NULL && p->head.at.ts <= want;
-    }
+    for (size_t i = 0; i < r->spans.n && *out_through == 0 && !due; i++)
+        due = is_unasked(r->spans.items[i], want);
     if (due && now < r->round_at_mono) {
         *out_pause_ns = r->round_at_mono - now;
     } else if (due) {
-        ask_all(r, want);
+        for (size_t i = 0; i < r->spans.n; i++)
+            if (is_unasked(r->spans.items[i], want))
+                ask(r, r->spans.items[i], want);
         r->round_at_mono =
             now + (IDLE_ROUND_US + (int64_t)r->spans.n * IDLE_ROUND_SPAN_US) * NS_PER_US;
     }

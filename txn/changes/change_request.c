@@ -1,11 +1,14 @@
 #include "txn/changes/change_request.h"
 
 #include "base/check.h"
+#include "storage/tablet/changed_keys.h"
 #include "txn/range/leader_int.h"
 
 enum { HAS_OLD = 1, HAS_NEW = 2 };
 enum {
     RESOLVE_STEPS_MAX = 32, /* batches of intents that one request resolves */
+    EXAMINED_MAX = 16384,   /* index entries, or versions, that one request looks at */
+    SIMULATED_EXAMINED_MAX = 16,
     PARK_MAX_MS = 1000
 };
 
@@ -13,6 +16,7 @@ enum {
 struct resolution {
     tstamp through; /* every commit at or below it is applied */
     tstamp promised, pending, applied;
+    tstamp written; /* no version at or below `through` is newer */
     uint64_t term, epoch;
     const struct tablet_range *held;
     struct bytes end; /* of the span's keys in this tablet */
@@ -60,12 +64,11 @@ static tstamp first_pending_locked(struct leader *l)
 }
 
 /* CS4: the term, the key range, the promise and the pending commits are of one critical section. */
-static enum status resolve(struct leader *l, const struct request *rq, struct leader_wait *w,
-                           struct resolution *out, struct err *err)
+static enum status resolve(struct leader *l, struct bytes start, struct bytes end,
+                           struct leader_wait *w, struct resolution *out, struct err *err)
 {
     struct tablet *t = group_tablet(l->o.group);
     struct tt_interval now = tt_now(l->o.tt);
-    struct bytes start = rq->start;
     enum status st;
 
     leader_lock_mu(l);
@@ -74,19 +77,33 @@ static enum status resolve(struct leader *l, const struct request *rq, struct le
                                .term = leader_term(l),
                                .epoch = tablet_epoch(t),
                                .held = tablet_range(t),
-                               .end = rq->end};
+                               .end = end};
     TRY(leader_leading_locked(l, err));
     if (!range_holds(leader_range(l), start) || !range_cut(leader_range(l), &start, &out->end))
         TRY(leader_moved(l, w, err));
     if (tt_is_void(now) || atomic_load(&l->yields) ||
-        !tsalloc_promise(&l->ts, now.latest, group_lease_end(l->o.group, out->term)))
+        !tsalloc_promise(&l->ts, TXN_MUTATED(&l->o, stream_no_promise) ? 0 : now.latest,
+                         group_lease_end(l->o.group, out->term)))
         TRY(err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
                     "the leader's lease does not cover the change stream's timestamp"));
     out->pending = first_pending_locked(l);
     out->through = out->pending <= now.latest ? out->pending - 1 : now.latest;
+    /* A commit is noted before it stops being pending, so this is read last. */
+    out->written = changed_keys_newest(tablet_changed_keys(t));
 out:
     leader_unlock_mu(l);
     return st;
+}
+
+tstamp change_quiet_through(struct leader *l, struct bytes start, struct bytes end, tstamp from)
+{
+    struct leader_wait unused = {0};
+    struct resolution r;
+    struct err ignored;
+
+    if (resolve(l, start, end, &unused, &r, &ignored) != ST_OK || !bytes_eq(r.end, end))
+        return 0;
+    return r.written < from || TXN_MUTATED(&l->o, stream_quiet_ignores_writes) ? r.through : 0;
 }
 
 /* Resolves the span's committed intents, also those before the position: they are old rows. */
@@ -150,12 +167,21 @@ enum status request_run_changes(struct leader *l, struct request *rq, struct ans
     bool resolved;
     enum status st;
 
-    TRY(resolve(l, rq, w, &r, err));
+    TRY(resolve(l, rq->start, rq->end, w, &r, err));
     txn_preempt(l->o.hand);
     TRY(resolve_intents(l, rq->start, &r, a->mem, &resolved, err));
-    if (resolved && r.through >= rq->t) {
-        const struct mvcc_changes what = {rq->start, r.end,      last.at, r.through,
-                                          rq->limit, put_change, &batch};
+    if (r.through >= rq->t && r.written < rq->t) {
+        last.at = (struct change_position){.ts = r.through + 1}; /* CS11 */
+    } else if (r.through >= rq->t && resolved) {
+        const struct mvcc_changes what = {
+            .start = rq->start,
+            .end = r.end,
+            .from = last.at,
+            .through = r.through,
+            .max_bytes = rq->limit,
+            .max_examined = l->o.hand == NULL ? EXAMINED_MAX : SIMULATED_EXAMINED_MAX,
+            .change = put_change,
+            .arg = &batch};
 
         st = mvcc_read_changes(l->o.engine, &what, a->mem, &last.at, err);
         if (TXN_MUTATED(&l->o, stream_full_answer_skips))

@@ -16,6 +16,10 @@
 enum status request_run_changes(struct leader *l, struct request *rq, struct answer *a,
                                 struct leader_wait *w, struct err *err) MRD_CHECKED;
 
+/* CS11: returns a timestamp such that the span has no change from `from` through it. 0 if the
+ * tablet was written since, holds only a part of the span, or cannot promise a timestamp. */
+tstamp change_quiet_through(struct leader *l, struct bytes start, struct bytes end, tstamp from);
+
 /* Decodes the next item of a batch. False at the last one, which has only a position, and if the
  * batch is malformed (r->bad). */
 bool change_batch_next(struct rd *r, struct row_change *out);

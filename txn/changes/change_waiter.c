@@ -37,8 +37,7 @@ void change_waiter_wait(struct change_waiter *w, int64_t timeout_ns)
 
 struct async_group *change_waiter_group(struct change_waiter *w)
 {
-    atomic_fetch_add(&w->group->refs, 1);
-    return w->group;
+    return async_group_ref(w->group);
 }
 
 enum status change_clock_now(struct txn_space *s, tstamp *out, struct err *err)

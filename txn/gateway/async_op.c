@@ -25,6 +25,12 @@ struct async_group *async_group_new(void)
     return g;
 }
 
+struct async_group *async_group_ref(struct async_group *g)
+{
+    atomic_fetch_add(&g->refs, 1);
+    return g;
+}
+
 void async_group_unref(struct async_group *g)
 {
     if (g != NULL && atomic_fetch_sub(&g->refs, 1) == 1)
@@ -34,8 +40,7 @@ void async_group_unref(struct async_group *g)
 void async_group_add(struct async_group *g, struct async_op *a)
 {
     ASSERT(a->group == NULL && atomic_load(&a->ended));
-    atomic_fetch_add(&g->refs, 1);
-    a->group = g;
+    a->group = async_group_ref(g);
 }
 
 static void unref(struct async_op *a)

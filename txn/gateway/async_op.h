@@ -27,6 +27,7 @@ struct async_op {
 };
 
 struct async_group *async_group_new(void);
+struct async_group *async_group_ref(struct async_group *g);
 void async_group_unref(struct async_group *g); /* NULL is fine */
 /* Adds a request that is not running, and in no group, to the group. */
 void async_group_add(struct async_group *g, struct async_op *a);

@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/rpc_types.h"
 #include "txn/admin/map.h"
+#include "txn/changes/quiet_check.h"
 #include "txn/gateway/probe.h"
 #include "txn/rpc/wire.h"
 #include "txn/space_int.h"
@@ -312,6 +313,18 @@ static bool run_request(struct served *x)
     return true;
 }
 
+/* Readers of change streams leave half of the node's requests to transactions: beyond that, they
+ * are answered without waiting. */
+static bool may_park_reader(struct service *v)
+{
+    bool may;
+
+    pthread_mutex_lock(&v->mu);
+    may = v->n < SERVICE_REQUESTS_MAX / 2;
+    pthread_mutex_unlock(&v->mu);
+    return may;
+}
+
 static bool serve_call(struct served *x)
 {
     struct err err;
@@ -324,6 +337,8 @@ static bool serve_call(struct served *x)
                 space_reply(x->v->s, x->token, st, bytes_of(NULL, 0), &err);
             return true;
         }
+        if (x->rq.kind == REQUEST_CHANGES && !may_park_reader(x->v))
+            x->wait.looked = true;
     }
     return run_request(x);
 }
@@ -448,6 +463,16 @@ static void serve_recall(struct served *x)
         space_return_leases(s, x->from, term, fence, narrow ? &rows : NULL);
 }
 
+static void serve_quiet_check(struct served *x)
+{
+    struct buf reply = {0};
+
+    quiet_check_serve(x->v->s, x->payload, &reply);
+    if (x->wants_reply)
+        space_reply(x->v->s, x->token, ST_OK, buf_bytes(&reply), NULL);
+    buf_fini(&reply);
+}
+
 static bool serve(struct served *x)
 {
     struct txn_id id;
@@ -469,6 +494,9 @@ static bool serve(struct served *x)
     case WIRE_WOUNDED:
         if (wire_get_wounded(x->payload, &id, &err))
             space_wounded(x->v->s, id, &err);
+        return true;
+    case WIRE_QUIET_CHECK:
+        serve_quiet_check(x);
         return true;
     case WIRE_PROBE:
         space_take_probe(x->v->s, x->payload);
