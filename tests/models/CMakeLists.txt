@@ -10,7 +10,7 @@ function(model_test name)
   endif()
 endfunction()
 
-foreach(model commit split schema cache)
+foreach(model commit split schema cache streams)
   add_executable(${model}_model ${model}_model.c)
   # They count in bytes and bits, where every sum is an int.
   target_compile_options(${model}_model PRIVATE ${MRD_WARNINGS} -Wno-conversion)
@@ -18,6 +18,7 @@ foreach(model commit split schema cache)
   mrd_release_only(${model}_model)
   model_test(${model} $<TARGET_FILE:${model}_model>)
 endforeach()
+target_sources(streams_model PRIVATE streams_world.c)
 
 find_program(PYTHON3 python3 REQUIRED)
 model_test(large ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/large_sim.py)
