@@ -49,7 +49,6 @@ static enum status add_table(struct poll *p, struct bytes text, const struct tab
     enum status st;
 
     TRY(session_split_name(s, text, mem, &name, err));
-    TRY(names_check_usage(p->named_in, s->env.path, name.schema, err));
     o = names_find(p->named_in, s->env.path, &name);
     if (o == NULL)
         return names_missing(&name, err);
@@ -183,12 +182,15 @@ out:
 static enum status check_privileges(const struct poll *p, struct err *err)
 {
     struct txn_schema_lease lease;
-    struct catalog *now = NULL;
+    struct catalog *now = NULL, *all;
     enum status st;
 
     TRY(catalog_cache_current(p->options.cache, &p->options.how, &lease, &now, err));
     if (now->version == p->session->who.by->version || p->session->who.trusted)
         goto out;
+    all = now;
+    now = catalog_of_database(all, p->session->database);
+    catalog_unref(all);
     for (size_t i = 0; i < p->options.n_tables; i++) {
         uint32_t id = p->options.tables[i]->id;
         const struct object *o = catalog_object_by_id(now, id);

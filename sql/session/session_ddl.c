@@ -398,6 +398,7 @@ out:
 static struct ddl_env statement_env(struct session *s, bool in_block, bool *changed)
 {
     return (struct ddl_env){.space = s->db->opts.space,
+                            .history_ns = s->db->opts.history_ns,
                             .cache = s->db->cache,
                             .database = s->database,
                             .sequences = s->db->sequences,

@@ -70,27 +70,29 @@ struct request {
     struct buf encoded;
 };
 
-/* Evaluates an expression without columns. A parameter may have no type, so it is read as text. */
+/* Evaluates an expression without columns. The value is converted through its text, because a
+ * parameter may have no type, and an assignment cast would round 1.4 to the key 1. */
 static enum status evaluate(struct request *r, const struct expr *e, enum sql_type type,
                             struct datum *out, struct err *err)
 {
     struct session *s = r->session;
     struct bind_options opts = {
         .catalog = s->catalog, .env = &s->env, .mem = &r->mem, .place = PLACE_EXECUTE};
+    enum status st = ST_OK;
     struct bx *bound;
-    enum status st;
+    struct datum v;
 
     if (e->kind == EXPR_PARAM && (size_t)e->param <= s->given.n) {
-        const struct datum *v = &s->given.values[e->param - 1];
-
-        *out = datum_null(type);
-        if (v->null)
-            return ST_OK;
-        return datum_input(type, v->type == TYPE_UNKNOWN ? v->s : datum_output(v, &s->env, &r->mem),
-                           &s->env, &r->mem, out, err);
+        v = s->given.values[e->param - 1];
+    } else {
+        TRY(bind_value(&opts, e, TYPE_UNKNOWN, -1, &bound, err));
+        TRY(bx_eval(bound, &(struct eval){.env = &s->env, .mem = &r->mem}, &v, err));
     }
-    TRY(bind_value(&opts, e, type, -1, &bound, err));
-    st = bx_eval(bound, &(struct eval){.env = &s->env, .mem = &r->mem}, out, err);
+    if (v.null || v.type == type)
+        *out = v;
+    else
+        st = datum_input(type, v.type == TYPE_UNKNOWN ? v.s : datum_output(&v, &s->env, &r->mem),
+                         &s->env, &r->mem, out, err);
 out:
     return st;
 }

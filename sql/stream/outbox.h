@@ -19,8 +19,8 @@ enum { OUTBOX_FULL_BYTES = 1024 * 1024 };
 struct outbox;
 
 struct notification {
-    uint32_t pid;         /* of the notifying session; 0 for messages of the server */
-    const char *channel;  /* UTF-8 */
+    uint32_t pid;        /* of the notifying session; 0 for the server, which sends JSON or ASCII */
+    const char *channel; /* UTF-8 */
     struct bytes payload; /* UTF-8 without a zero byte; the outbox's copy is followed by one */
 };
 

@@ -10,6 +10,7 @@ struct encoder {
     const struct stream_event *event;
     struct func_env env; /* with the enums of the event's catalog */
     struct arena *mem;
+    bool checks_values; /* the event has a value that jsonb cannot hold */
 };
 
 const char *stream_op_name(enum stream_op op)
@@ -37,6 +38,35 @@ static void put_name(struct buf *text, const char *name)
     buf_put_u8(text, ':');
 }
 
+/* Errors of the data, as opposed to those of resources or of a cancel request. */
+static bool is_refusal_of_value(const struct err *err)
+{
+    return strncmp(err->sqlstate, "22", 2) == 0 ||
+           strcmp(err->sqlstate, SQLSTATE_STATEMENT_TOO_COMPLEX) == 0;
+}
+
+/* Appends a value that lies `depth` levels deep. One that jsonb cannot hold there, such as the json
+ * "\u0000", becomes a string of its JSON text: an error would block the stream for good. */
+static void put_value(const struct encoder *x, const struct datum *v, size_t depth,
+                      struct buf *text)
+{
+    size_t start = text->len;
+    struct bytes json, nested, normal;
+    struct err why;
+
+    json_put_datum(&x->env, v, x->mem, text);
+    if (!x->checks_values)
+        return;
+    json = arena_copy(x->mem, bytes_of(text->ptr + start, text->len - start));
+    nested = bytes_str(arena_printf(x->mem, "%.*s%.*s%.*s", (int)depth, "[[[", (int)json.len,
+                                    (const char *)json.ptr, (int)depth, "]]]"));
+    if (json_normalize(nested, &x->env, x->mem, &normal, &why) == ST_OK ||
+        !is_refusal_of_value(&why))
+        return;
+    text->len = start;
+    json_put_string(text, json);
+}
+
 static enum status encode_key(const struct encoder *x, const struct datum *row, struct datum *out,
                               struct err *err)
 {
@@ -46,7 +76,7 @@ static enum status encode_key(const struct encoder *x, const struct datum *row, 
     buf_put_u8(&text, '[');
     for (size_t i = 0; i < pk->n_parts; i++) {
         separate(&text);
-        json_put_datum(&x->env, &row[pk->parts[i].column], x->mem, &text);
+        put_value(x, &row[pk->parts[i].column], 1, &text);
     }
     buf_put_u8(&text, ']');
     return json_put_made(TYPE_JSONB, &x->env, &text, x->mem, out, err);
@@ -72,7 +102,7 @@ static enum status encode_row(const struct encoder *x, struct bytes value, struc
         if (t->columns[i].hidden)
             continue;
         put_name(&text, t->columns[i].name);
-        json_put_datum(&x->env, &row[i], x->mem, &text);
+        put_value(x, &row[i], 1, &text);
     }
     buf_put_u8(&text, '}');
     st = json_put_made(TYPE_JSONB, &x->env, &text, x->mem, out, err);
@@ -92,7 +122,7 @@ static void put_column(const struct encoder *x, const struct column *c, struct b
     json_put_string(text, bytes_str(names_show_types(x->event->catalog, NULL, type, x->mem)));
     if (c->missing != NULL) {
         put_name(text, "missing_value");
-        json_put_datum(&x->env, c->missing, x->mem, text);
+        put_value(x, c->missing, 3, text);
     }
     buf_put_u8(text, '}');
 }
@@ -121,24 +151,34 @@ static enum status encode_shape(const struct encoder *x, const struct table *t, 
     return json_put_made(TYPE_JSONB, &x->env, &text, x->mem, out, err);
 }
 
-enum status stream_event_json(const struct stream_event *e, const struct func_env *env,
-                              struct arena *mem, struct stream_json *out, struct err *err)
+static enum status encode_event(const struct encoder *x, struct stream_json *out, struct err *err)
 {
     struct stream_json json = {datum_null(TYPE_JSONB), datum_null(TYPE_JSONB),
                                datum_null(TYPE_JSONB)};
-    struct encoder x = {e, *env, mem};
+    const struct stream_event *e = x->event;
     enum status st = ST_OK;
 
-    x.env.enums = &e->catalog->enums;
     if (e->op == STREAM_UPDATE || e->op == STREAM_INSERT)
-        TRY(encode_row(&x, e->new_value, &json.key, &json.new, err));
+        TRY(encode_row(x, e->new_value, &json.key, &json.new, err));
     if (e->op == STREAM_UPDATE || e->op == STREAM_DELETE)
-        TRY(encode_row(&x, e->old_value, &json.key, &json.old, err));
+        TRY(encode_row(x, e->old_value, &json.key, &json.old, err));
     if (e->op == STREAM_SCHEMA) {
-        TRY(encode_shape(&x, e->was, &json.old, err));
-        TRY(encode_shape(&x, e->table, &json.new, err));
+        TRY(encode_shape(x, e->was, &json.old, err));
+        TRY(encode_shape(x, e->table, &json.new, err));
     }
     *out = json;
 out:
     return st;
+}
+
+enum status stream_event_json(const struct stream_event *e, const struct func_env *env,
+                              struct arena *mem, struct stream_json *out, struct err *err)
+{
+    struct encoder x = {.event = e, .env = *env, .mem = mem};
+    enum status st;
+
+    x.env.enums = &e->catalog->enums;
+    st = encode_event(&x, out, err);
+    x.checks_values = st != ST_OK && is_refusal_of_value(err);
+    return x.checks_values ? encode_event(&x, out, err) : st;
 }

@@ -12,7 +12,8 @@ struct stream_json {
 };
 
 const char *stream_op_name(enum stream_op op);
-/* Converts the values as to_jsonb() does, into mem. */
+/* Converts the values as to_jsonb() does, into mem. One that jsonb cannot hold becomes a string.
+ * `err` must not be NULL. */
 enum status stream_event_json(const struct stream_event *e, const struct func_env *env,
                               struct arena *mem, struct stream_json *out,
                               struct err *err) MRD_CHECKED;

@@ -2,7 +2,6 @@
 #include "base/check.h"
 #include "base/memory_guard.h"
 #include "sql/catalog/names.h"
-#include "sql/catalog/rights.h"
 #include "sql/stream/stream_json.h"
 #include "sql/stream/stream_token.h"
 #include "sql/types/json.h"
@@ -170,22 +169,12 @@ out:
     return st;
 }
 
-/* WA5: an interleaved child needs a privilege of its own. A dropped one has its last ones. */
-static bool may_see(const struct watcher *w, const struct stream_event *e)
-{
-    const struct catalog *now = w->subscriber->hub->current;
-    const struct object *o = catalog_object_by_id(now, e->table->id);
-
-    if (o == NULL)
-        o = catalog_object_by_id(e->catalog, e->table->id);
-    return (rights_held(now, w->role, o, false) & RIGHT_SELECT) != 0;
-}
-
 static void give_change(struct feed *f, struct watcher *w, struct encoding *x)
 {
     size_t before = w->batch.len;
 
-    if (!may_see(w, x->event))
+    /* WA5: an interleaved child needs a privilege of its own. */
+    if (watcher_check_table(w, x->event->table->id, x->event->catalog, NULL) != ST_OK)
         return;
     if (!x->is_done)
         x->st = memory_guard_run(&f->hub->event_mem, encode_change, x, &x->err);

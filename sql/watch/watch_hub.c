@@ -22,6 +22,8 @@ static void make_metrics(struct watch_hub *h, struct metrics *m)
                                      "session's own.");
     h->m_lag = metrics_gauge(m, "meridian_watch_lag_ns",
                              "Largest lag of a shared reader of watches or notifications.");
+    h->m_catch_up_lag = metrics_gauge(m, "meridian_watch_catch_up_lag_ns",
+                                      "Largest lag of a watch or listener that is catching up.");
     h->m_changes =
         metrics_counter(m, "meridian_watch_changes_total", "Changes queued for watches.");
     h->m_notifications = metrics_counter(m, "meridian_notifications_delivered_total",
@@ -135,14 +137,44 @@ static void each_watcher(struct watch_hub *h, void (*fn)(struct watch_hub *h, st
     }
 }
 
+/* Returns hub.current as the subscriber's database sees it. */
+static const struct catalog *current_catalog(struct subscriber *s)
+{
+    if (s->catalog == NULL || s->catalog->from != s->hub->current->from) {
+        catalog_unref(s->catalog);
+        s->catalog = catalog_of_database(s->hub->current, s->o.database);
+    }
+    return s->catalog;
+}
+
+enum status watcher_check_table(const struct watcher *w, uint32_t id, const struct catalog *then,
+                                struct err *err)
+{
+    const struct catalog *now = current_catalog(w->subscriber);
+    const struct object *o = catalog_object_by_id(now, id);
+    enum status st = ST_OK;
+
+    if (o != NULL) {
+        struct object schema = rights_schema(now, o->schema);
+
+        TRY(rights_check(now, w->role, &schema, RIGHT_USAGE, err));
+    } else if (then != NULL) {
+        o = catalog_object_by_id(then, id);
+    }
+    if (o != NULL)
+        st = rights_check(now, w->role, o, RIGHT_SELECT, err);
+out:
+    return st;
+}
+
 static void check_privilege(struct watch_hub *h, struct watcher *w)
 {
-    const struct object *o = catalog_object_by_id(h->current, w->target.table);
     struct err why;
 
+    (void)h;
     /* A dropped table ends its watches when their feed reaches that schema change. */
-    if (w->target.root != NOTIFICATIONS_ROOT && o != NULL &&
-        rights_check(h->current, w->role, o, RIGHT_SELECT, &why) != ST_OK)
+    if (w->target.root != NOTIFICATIONS_ROOT &&
+        watcher_check_table(w, w->target.table, NULL, &why) != ST_OK)
         watcher_fail(w, &why);
 }
 
@@ -204,6 +236,7 @@ static void free_subscriber(struct watch_hub *h, struct subscriber *s)
         if (h->feeds.items[i]->owner == s)
             drop_feed(h, i);
     ARRAY_FINI(&s->feeds);
+    catalog_unref(s->catalog);
     outbox_unref(s->o.outbox);
     free(s);
 }
@@ -278,9 +311,17 @@ static void post_resolved(struct watch_hub *h, struct watcher *w)
     w->subscriber->resolved = 0;
 }
 
+static tstamp least_position(const struct watchers *list, tstamp least)
+{
+    for (size_t i = 0; i < list->n; i++)
+        if (watcher_position(list->items[i]) < least)
+            least = watcher_position(list->items[i]);
+    return least;
+}
+
 static struct func_stream describe(const struct feed *f, tstamp now)
 {
-    tstamp resolved = f->resolved != 0 && f->resolved < now ? f->resolved : now;
+    tstamp resolved = least_position(&f->members, least_position(&f->joining, now));
 
     return (struct func_stream){.table = f->root,
                                 .pid = f->owner == NULL ? 0 : f->owner->o.pid,
@@ -296,21 +337,23 @@ static struct func_stream describe(const struct feed *f, tstamp now)
 
 static void publish_report(struct watch_hub *h, tstamp now)
 {
-    int64_t lag_ns = 0, n_catching_up = 0;
+    int64_t lag_ns = 0, catch_up_lag_ns = 0, n_catching_up = 0;
 
     pthread_mutex_lock(&h->mu);
     h->report.n = 0;
     for (size_t i = 0; i < h->feeds.n; i++) {
         struct func_stream row = describe(h->feeds.items[i], now);
+        bool is_shared = h->feeds.items[i]->owner == NULL;
+        int64_t *largest = is_shared ? &lag_ns : &catch_up_lag_ns;
 
         *ARRAY_PUSH(&h->report) = row;
-        if (h->feeds.items[i]->owner != NULL)
-            n_catching_up += (int64_t)row.n_watchers;
-        else if (row.lag_ns > lag_ns)
-            lag_ns = row.lag_ns;
+        n_catching_up += is_shared ? 0 : (int64_t)row.n_watchers;
+        if (row.lag_ns > *largest)
+            *largest = row.lag_ns;
     }
     pthread_mutex_unlock(&h->mu);
     metric_set(h->m_lag, lag_ns);
+    metric_set(h->m_catch_up_lag, catch_up_lag_ns);
     metric_set(h->m_catching_up, n_catching_up);
 }
 

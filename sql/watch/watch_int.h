@@ -78,8 +78,9 @@ struct subscriber {
 
     struct {
         ARRAY_OF(struct feed *)
-    } feeds;         /* its catch-up feeds */
-    tstamp resolved; /* the least position of its watches, during a heartbeat; or 0 */
+    } feeds;                 /* its catch-up feeds */
+    struct catalog *catalog; /* a reference: its database in a recent hub.current; or NULL */
+    tstamp resolved;         /* the least position of its watches, during a heartbeat; or 0 */
 };
 
 /* A change of a table, or a notification. It is valid until the feed's reader is used again. */
@@ -135,7 +136,7 @@ struct watch_hub {
     struct change_waiter *waiter;
     struct metrics *own_metrics; /* where the node has none */
     struct metric *m_watches, *m_listeners, *m_lag, *m_catching_up, *m_changes, *m_notifications;
-    struct metric *m_slow, *m_failures;
+    struct metric *m_catch_up_lag, *m_slow, *m_failures;
     bool stop; /* any thread, by __atomic */
 
     pthread_mutex_t mu; /* it may be held while an outbox is used */
@@ -164,6 +165,10 @@ struct watch_hub {
 void hub_send_locked(struct watch_hub *h, struct command c);
 /* Returns the subscriber's catch-up feed, which is made if necessary. */
 struct feed *hub_catch_up_feed(struct watch_hub *h, struct subscriber *s, uint32_t root);
+/* 42501 unless the watcher's role may read the table by hub.current. A table that was dropped has
+ * its privileges of `then`, or needs none if that is NULL. */
+enum status watcher_check_table(const struct watcher *w, uint32_t id, const struct catalog *then,
+                                struct err *err) MRD_CHECKED;
 /* WA5: ends the watches whose roles have lost SELECT. */
 enum status hub_check_privileges(struct watch_hub *h, struct err *err);
 

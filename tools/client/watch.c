@@ -18,7 +18,13 @@ enum mrd_status mrd_watch_open(const char *where, struct mrd_watch **out, struct
         return MRD_LOST;
     }
     st = mrd_connect(where, &w->conn, err);
+    if (st == MRD_OK && strcmp(pg_encoding_to_char(PQclientEncoding(w->conn->pg)), "UTF8") != 0) {
+        st = mrd_run(w->conn, "SET client_encoding = 'UTF8'", NULL);
+        if (err != NULL)
+            *err = w->conn->error;
+    }
     if (st != MRD_OK) {
+        mrd_close(w->conn);
         free(w);
         return st;
     }

@@ -195,7 +195,7 @@ static int print_snapshot(const struct flags *f, const char *where, const char *
 
     if (mrd_connect(where, &c, &err) != MRD_OK)
         return report(&err);
-    st = mrd_run(c, "SET TimeZone = 'UTC'", NULL);
+    st = mrd_run(c, "SET TimeZone = 'UTC'; SET client_encoding = 'UTF8'", NULL);
     if (st == MRD_OK)
         st = read_table(c, f->table, &table);
     if (st == MRD_OK && table.n_key >= f->n_prefix)

@@ -5,6 +5,8 @@
 
 #include "base/clock.h"
 #include "sql/stream/outbox.h"
+#include "sql/types/charset.h"
+#include "sql/types/utf8.h"
 #include "tools/meridiand/pgwire/frontend_int.h"
 
 struct outbox *async_open_outbox(void *conn)
@@ -17,6 +19,22 @@ struct outbox *async_open_outbox(void *conn)
     return c->outbox;
 }
 
+/* Writes UTF-8 JSON as ASCII with escapes, which every client encoding can carry. */
+static void put_ascii_json(struct wire *w, struct bytes json)
+{
+    for (size_t at = 0; at < json.len; at += utf8_step(json, at)) {
+        uint32_t code = utf8_get(json, at);
+
+        if (code < 0x80)
+            wire_put_u8(w, (uint8_t)code);
+        else if (code < 0x10000)
+            buf_printf(&w->out, "\\u%04x", code);
+        else
+            buf_printf(&w->out, "\\u%04x\\u%04x", 0xd7c0 + (code >> 10), 0xdc00 + (code & 0x3ff));
+    }
+    wire_put_u8(w, 0);
+}
+
 static void put_notification(void *conn, const struct notification *n)
 {
     struct wire *w = &((struct conn *)conn)->w;
@@ -24,7 +42,10 @@ static void put_notification(void *conn, const struct notification *n)
 
     wire_put_u32(w, n->pid);
     wire_put_str(w, n->channel);
-    wire_put_str(w, (const char *)n->payload.ptr);
+    if (n->pid == 0 && charset_converts(w->charset))
+        put_ascii_json(w, n->payload);
+    else
+        wire_put_str(w, (const char *)n->payload.ptr);
     wire_end(w, m);
 }
 
