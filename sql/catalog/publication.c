@@ -109,6 +109,8 @@ unsigned publications_actions(const struct catalog *c, const struct publication_
     for (size_t i = 0; i < names->n; i++) {
         const struct object *o = catalog_publication(c, names->database, names->items[i]);
 
+        if (o == NULL && names->ids != NULL)
+            o = catalog_object_by_id(c, names->ids[i]);
         if (o != NULL && publication_includes(c, o->publication, t))
             actions |= o->publication->actions;
     }

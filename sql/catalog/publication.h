@@ -41,6 +41,7 @@ struct publication_names {
     uint32_t database;
     const char *const *items;
     size_t n;
+    const uint32_t *ids; /* what they are today, for catalogs from before a rename; or NULL */
 };
 
 /* Returns the name of the action with bit number i; NULL after the last. */

@@ -53,7 +53,7 @@ static enum status decode(struct bytes value, struct arena *mem, struct slot_row
     const char **names;
     uint64_t n;
 
-    out->name = get_name(&r, mem);
+    *out = (struct slot_row){.name = get_name(&r, mem)};
     flags = rd_u8(&r);
     out->temporary = (flags & TEMPORARY_BIT) != 0;
     out->streaming = (flags & STREAMING_BIT) != 0;

@@ -16,8 +16,8 @@ static bool same_publications(const struct publication_names *a, const struct ou
     return a->n == b->n_publications;
 }
 
-static enum status check_publications(struct session *s, const char *const *names, size_t n,
-                                      struct err *err)
+static enum status find_publications(struct session *s, const char *const *names, size_t n,
+                                     uint32_t *out_ids, struct err *err)
 {
     struct txn_patience how = session_patience(s);
     struct txn_schema_lease lease;
@@ -25,9 +25,14 @@ static enum status check_publications(struct session *s, const char *const *name
     enum status st;
 
     TRY(catalog_cache_current(s->db->cache, &how, &lease, &all, err));
-    for (size_t i = 0; i < n; i++)
-        if (catalog_publication(all, s->database, names[i]) == NULL)
-            TRY(publication_missing(names[i], err));
+    for (size_t i = 0; i < n && st == ST_OK; i++) {
+        const struct object *o = catalog_publication(all, s->database, names[i]);
+
+        if (o != NULL)
+            out_ids[i] = o->id;
+        else
+            st = publication_missing(names[i], err);
+    }
 out:
     catalog_unref(all);
     return st;
@@ -35,11 +40,11 @@ out:
 
 enum status slots_check_decoding(struct session *s, const struct held_slot *h, struct err *err)
 {
+    const struct publication_names *names = &h->row.publications;
+    uint32_t ids[OUTPUT_PUBLICATIONS_MAX];
     enum status st = session_check_replication(s, "use replication slots", err);
 
-    return st == ST_OK
-               ? check_publications(s, h->row.publications.items, h->row.publications.n, err)
-               : st;
+    return st == ST_OK ? find_publications(s, names->items, names->n, ids, err) : st;
 }
 
 /* Returns the slot's row as it is once it streams these publications. */
@@ -64,12 +69,13 @@ enum status slots_open_decoder(struct session *s, struct held_slot *h,
                                struct decoder **out, struct err *err)
 {
     uint64_t requested = (uint64_t)o.source.after;
+    uint32_t *ids = arena_alloc(&h->mem, (output->n_publications + 1) * sizeof *ids);
     struct slot_row row;
     tstamp now = 0;
     enum status st;
 
     TRY(output_options_check(output, err));
-    TRY(check_publications(s, output->publications, output->n_publications, err));
+    TRY(find_publications(s, output->publications, output->n_publications, ids, err));
     TRY(session_current_lsn(s, &now, err));
     if (requested > (uint64_t)now + AHEAD_MAX_S * (uint64_t)NS_PER_S)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
@@ -83,6 +89,7 @@ enum status slots_open_decoder(struct session *s, struct held_slot *h,
     o.source.env = &s->env;
     o.source.how = session_patience(s);
     o.source.publications = row.publications;
+    o.source.publications.ids = ids;
     o.binary = output->binary;
     o.on_table = session_audit_changes;
     o.on_table_arg = s;
@@ -100,6 +107,6 @@ enum status slots_explain(const struct held_slot *h, enum status st, struct err 
         err, ST_REJECT, SQLSTATE_SNAPSHOT_TOO_OLD,
         "replication slot \"%s\" is lost: its position is older than the retained history",
         h->row.name);
-    return err_hint(err, "Drop the slot and start from a new copy. To retain more, use ALTER TABLE "
-                         "... SET (history = '7 days').");
+    return err_hint(err, "Drop the slot and start from a new copy. To retain more for the next "
+                         "slot, use ALTER TABLE ... SET (history = '7 days').");
 }

@@ -216,6 +216,14 @@ def membership():
     expect(sqlstate(stream.changes), "42704")
 
 
+def renamed_publication():
+    publish("CREATE TABLE t (k int)")
+    sql.run("INSERT INTO t VALUES (1)")
+    sql.run("ALTER PUBLICATION p RENAME TO q")
+    sql.run("INSERT INTO t VALUES (2)")
+    expect(follow(publications="q").changes(), ["I t N(1)"])
+
+
 def concurrent_ddl():
     """LR1"""
     other = Connection(PORTS[1], database=NAME)
