@@ -230,10 +230,28 @@ static enum status truth_of(const struct table_option *o, struct arena *mem, boo
     return ST_OK;
 }
 
+/* Streams see only committed catalog versions, so they would miss the writes in between (CS1). */
+static enum status check_not_turned_off(const struct change *c, const struct table *t,
+                                        struct err *err)
+{
+    struct catalog *committed = catalog_cache_last(c->env->cache);
+    const struct table *was = committed == NULL ? NULL : catalog_table_by_id(committed, t->id);
+    bool was_on = was != NULL && was->changes;
+
+    catalog_unref(committed);
+    if (!was_on)
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                  "cannot turn changes of table \"%s\" off and on again in one transaction",
+                  t->name);
+    return err_hint(err, "Commit first. That ends the table's streams, which would miss rows.");
+}
+
 static enum status set_changes(struct change *c, struct table *t, const struct table_option *o,
                                bool resets, struct err *err)
 {
     struct txn_patience how = ddl_patience(c->env);
+    bool was_on = t->changes;
     enum status st = ST_OK;
 
     t->changes = t->changes_implied = false;
@@ -242,6 +260,8 @@ static enum status set_changes(struct change *c, struct table *t, const struct t
     if (t->changes && catalog_is_temp(t->id))
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "temporary tables have no change stream");
+    if (t->changes && !was_on)
+        TRY(check_not_turned_off(c, t, err));
     if (t->changes)
         st = cluster_require(c->env->space, FEATURE_CHANGE_STREAMS, &how, err);
 out:
