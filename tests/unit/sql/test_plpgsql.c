@@ -65,7 +65,6 @@ static void retry_leaves_no_trace(void **state)
 
 static void wound_next(void *space)
 {
-    memspace_after_commit(space, NULL, NULL);
     memspace_wound(space, 1);
 }
 
@@ -82,6 +81,7 @@ static void procedure_is_retried_until_it_commits(void **state)
     expect_rows(t, "SELECT count(*) FROM t", "2");
     memspace_after_commit(t->space, wound_next, t->space);
     expect_state(t, "CALL p()", "40001");
+    memspace_after_commit(t->space, NULL, NULL);
     expect_rows(t, "SELECT count(*) FROM t", "3");
 }
 
