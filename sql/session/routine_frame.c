@@ -236,7 +236,7 @@ static enum status rollback_subtxn(void *session, enum status st, struct err *er
 
     st = session_check_timeout(s, st, err);
     if ((st != ST_REJECT &&
-         (st != ST_RETRY || strcmp(err->sqlstate, SQLSTATE_LOCK_NOT_AVAILABLE))) ||
+         (st != ST_RETRY || strcmp(err->sqlstate, SQLSTATE_LOCK_NOT_AVAILABLE) != 0)) ||
         limit_time(&s->env, NULL) != ST_OK) {
         session_release_subtxn(s);
         return st;
