@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "placement/upgrade/cluster_rows.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/oids.h"
 #include "sql/session/session_changes.h"
 #include "sql/session/session_outbox.h"
 #include "sql/stream/stream_token.h"
@@ -16,7 +17,8 @@
 
 static const struct column_desc watch_columns[] = {
     {.name = "commit_ts", .type = TYPE_INT8, .typmod = -1},
-    {.name = "token", .type = TYPE_TEXT, .typmod = -1}};
+    {.name = "token", .type = TYPE_TEXT, .typmod = -1},
+    {.name = "table_oid", .type = TYPE_OID, .typmod = -1}};
 
 int64_t sql_database_watch_round(struct sql_database *db)
 {
@@ -228,7 +230,7 @@ static enum status start_watch(struct request *r, const struct maintenance_stmt 
 {
     struct session *s = r->session;
     struct watch_options o = {.name = t->name};
-    struct datum row[2];
+    struct datum row[3];
     enum status st;
 
     TRY(session_check_channel(t->name, err));
@@ -247,7 +249,8 @@ static enum status start_watch(struct request *r, const struct maintenance_stmt 
     row[1] = (struct datum){
         .type = TYPE_TEXT,
         .s = bytes_str(stream_token_format(o.after, subscriber_cluster(s->subscriber), &r->mem))};
-    (void)out->row(out->arg, row, 2); /* session_run_utility() notices a refusal */
+    row[2] = (struct datum){.type = TYPE_OID, .i = pg_oid(r->table->id)};
+    (void)out->row(out->arg, row, 3); /* session_run_utility() notices a refusal */
 out:
     return st;
 }

@@ -12,12 +12,14 @@
 
 enum {
     WATCH_TOKEN_SIZE = 64,
+    WATCH_OID_SIZE = 11,
     SILENCE_MAX_MS = 10000 /* a server that sends nothing for so long counts as lost */
 };
 
 struct watch_entry {
     int64_t id;
-    char *table, *literals; /* owned */
+    char *table, *literals;   /* owned */
+    char oid[WATCH_OID_SIZE]; /* of the table, which may be renamed; "" before the start */
     size_t n_values;
     char token[WATCH_TOKEN_SIZE]; /* the caller has everything through it; "" before the start */
     /* D8: the caller has n_returned changes of the transaction at partial_ns, and this connection

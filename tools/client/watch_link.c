@@ -112,7 +112,7 @@ static void forget_table(struct mrd_watch *w)
 /* Reads the entry's table into w->table, unless it is there. */
 static enum mrd_status look_up(struct mrd_watch *w, const struct watch_entry *e)
 {
-    const char *name = e->table;
+    const char *name = e->oid[0] != '\0' ? e->oid : e->table;
     enum mrd_status st;
 
     if (w->looked_up == NULL || strcmp(w->looked_up, name) != 0) {
@@ -125,6 +125,8 @@ static enum mrd_status look_up(struct mrd_watch *w, const struct watch_entry *e)
         if (w->table.name == NULL || (w->looked_up = strdup(name)) == NULL)
             return out_of_memory(w);
     }
+    if (strcmp(w->table.name, e->oid) == 0) /* no table has that oid */
+        return watch_fail(w, MRD_ERROR, "42P01", "the watched table has been dropped");
     if (e->n_values > w->table.n_key)
         return watch_fail(w, MRD_ERROR, "22023",
                           "the prefix has more values than the table's primary key");
@@ -134,15 +136,21 @@ static enum mrd_status look_up(struct mrd_watch *w, const struct watch_entry *e)
 struct batch {
     struct watch_entry *entries;
     size_t n, n_started;
+    bool is_other_table; /* the name has passed to another table since it was looked up */
 };
 
 static bool take_start(void *batch, const PGresult *res)
 {
     struct batch *b = batch;
+    struct watch_entry *e;
 
-    if (b->n_started < b->n && PQntuples(res) == 1 && PQnfields(res) >= 2)
-        (void)snprintf(b->entries[b->n_started++].token, WATCH_TOKEN_SIZE, "%s",
-                       PQgetvalue(res, 0, 1));
+    if (b->n_started == b->n || PQntuples(res) != 1 || PQnfields(res) < 3)
+        return true;
+    e = &b->entries[b->n_started++];
+    (void)snprintf(e->token, sizeof e->token, "%s", PQgetvalue(res, 0, 1));
+    if (e->oid[0] == '\0')
+        (void)snprintf(e->oid, sizeof e->oid, "%s", PQgetvalue(res, 0, 2));
+    b->is_other_table |= strcmp(e->oid, PQgetvalue(res, 0, 2)) != 0;
     return true;
 }
 
@@ -191,18 +199,20 @@ static enum mrd_status start_batch(struct mrd_watch *w, struct batch *b)
         st = PQsendQuery(w->conn->pg, sql) ? finish_query(w, take_start, b) : take_error(w, NULL);
     free(sql);
     drop_heartbeats(w);
+    if (b->is_other_table)
+        return watch_fail(w, MRD_LOST, "40001", "the table was renamed while its watch resumed");
     return st;
 }
 
 enum mrd_status watch_start(struct mrd_watch *w, struct watch_entry *e)
 {
     bool was_looked_up = w->looked_up != NULL;
-    enum mrd_status st = start_batch(w, &(struct batch){e, 1, 0});
+    enum mrd_status st = start_batch(w, &(struct batch){.entries = e, .n = 1});
 
     if (st != MRD_ERROR || !was_looked_up)
         return st;
     forget_table(w); /* the table may have been altered since */
-    return start_batch(w, &(struct batch){e, 1, 0});
+    return start_batch(w, &(struct batch){.entries = e, .n = 1});
 }
 
 void watch_stop(struct mrd_watch *w, int64_t id)
@@ -234,10 +244,10 @@ enum mrd_status watch_relink(struct mrd_watch *w)
         return st;
     }
     for (size_t i = 0; i < w->n_entries;) {
-        struct batch b = {&w->entries[i], 0, 0};
+        struct batch b = {.entries = &w->entries[i]};
 
         while (b.n < RESUME_BATCH && i + b.n < w->n_entries && b.entries[b.n].failure == NULL &&
-               strcmp(b.entries[b.n].table, b.entries[0].table) == 0)
+               strcmp(b.entries[b.n].oid, b.entries[0].oid) == 0)
             b.n++;
         st = b.n == 0 ? MRD_OK : start_batch(w, &b);
         i += b.n == 0 ? 1 : b.n_started;
