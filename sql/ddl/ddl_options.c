@@ -244,14 +244,14 @@ static enum status check_not_turned_off(const struct change *c, const struct tab
     (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                   "cannot turn changes of table \"%s\" off and on again in one transaction",
                   t->name);
-    return err_hint(err, "Commit first. That ends the table's streams, which would miss rows.");
+    return err_hint(err, "Commit first, which ends the table's streams. To keep them while its "
+                         "publications change, set changes = on beforehand.");
 }
 
 static enum status set_changes(struct change *c, struct table *t, const struct table_option *o,
                                bool resets, struct err *err)
 {
     struct txn_patience how = ddl_patience(c->env);
-    bool was_on = t->changes;
     enum status st = ST_OK;
 
     t->changes = t->changes_implied = false;
@@ -260,8 +260,6 @@ static enum status set_changes(struct change *c, struct table *t, const struct t
     if (t->changes && catalog_is_temp(t->id))
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "temporary tables have no change stream");
-    if (t->changes && !was_on)
-        TRY(check_not_turned_off(c, t, err));
     if (t->changes)
         st = cluster_require(c->env->space, FEATURE_CHANGE_STREAMS, &how, err);
 out:
@@ -297,8 +295,11 @@ static enum status set_cache_lease(struct change *c, struct table *t, const stru
 enum status ddl_follow_changes(struct change *c, const struct table *was, struct table *t,
                                struct err *err)
 {
-    if (!t->changes || (was != NULL && was->changes) || t->n_levels > 0 ||
-        place_own_history_ns(c->catalog, t) != 0 ||
+    if (!t->changes || (was != NULL && was->changes))
+        return ST_OK;
+    if (was != NULL && check_not_turned_off(c, t, err) != ST_OK)
+        return ST_REJECT;
+    if (t->n_levels > 0 || place_own_history_ns(c->catalog, t) != 0 ||
         place_history_ns(place_own(c->catalog, &(struct place){.table = NULL})) != 0 ||
         c->env->history_ns >= CHANGES_HISTORY_S * (int64_t)NS_PER_S)
         return ST_OK;
