@@ -6,6 +6,10 @@
 #include "sql/types/json.h"
 #include "sql/types/type_name.h"
 
+/* jsonb writes exponents out, so 1e100000 becomes 100 kB. A value may grow by this many digits, and
+ * by a multiple of its size that admits any array of floats. */
+enum { GROWTH_ALLOWANCE = 4096, GROWTH_FACTOR = 64, EXPONENT_CAP = 1000000 };
+
 struct encoder {
     const struct stream_event *event;
     struct func_env env; /* with the enums of the event's catalog */
@@ -45,6 +49,30 @@ static bool is_refusal_of_value(const struct err *err)
            strcmp(err->sqlstate, SQLSTATE_STATEMENT_TOO_COMPLEX) == 0;
 }
 
+/* Tells whether the exponents in a JSON text make it too large as jsonb. */
+static bool grows_too_much(struct bytes json)
+{
+    size_t growth = 0, exponent = 0;
+    bool in_string = false, in_exponent = false;
+
+    for (size_t i = 0; i < json.len; i++) {
+        uint8_t c = json.ptr[i];
+
+        if (in_string) {
+            i += c == '\\';
+            in_string = c != '"';
+        } else if (in_exponent && c >= '0' && c <= '9') {
+            exponent = exponent < EXPONENT_CAP ? exponent * 10 + (size_t)(c - '0') : exponent;
+        } else if (c != '+' && c != '-') {
+            growth += exponent;
+            exponent = 0;
+            in_exponent = c == 'e' || c == 'E';
+            in_string = c == '"';
+        }
+    }
+    return growth + exponent > GROWTH_ALLOWANCE + GROWTH_FACTOR * json.len;
+}
+
 /* Appends a value that lies `depth` levels deep. One that jsonb cannot hold there, such as the json
  * "\u0000", becomes a string of its JSON text: an error would block the stream for good. */
 static void put_value(const struct encoder *x, const struct datum *v, size_t depth,
@@ -53,15 +81,18 @@ static void put_value(const struct encoder *x, const struct datum *v, size_t dep
     size_t start = text->len;
     struct bytes json, nested, normal;
     struct err why;
+    bool too_large;
 
     json_put_datum(&x->env, v, x->mem, text);
-    if (!x->checks_values)
+    json = bytes_of(text->ptr + start, text->len - start);
+    too_large = json.ptr[0] != '"' && grows_too_much(json);
+    if (!x->checks_values && !too_large)
         return;
-    json = arena_copy(x->mem, bytes_of(text->ptr + start, text->len - start));
+    json = arena_copy(x->mem, json);
     nested = bytes_str(arena_printf(x->mem, "%.*s%.*s%.*s", (int)depth, "[[[", (int)json.len,
                                     (const char *)json.ptr, (int)depth, "]]]"));
-    if (json_normalize(nested, &x->env, x->mem, &normal, &why) == ST_OK ||
-        !is_refusal_of_value(&why))
+    if (!too_large && (json_normalize(nested, &x->env, x->mem, &normal, &why) == ST_OK ||
+                       !is_refusal_of_value(&why)))
         return;
     text->len = start;
     json_put_string(text, json);
