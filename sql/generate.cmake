@@ -34,3 +34,7 @@ add_custom_command(
 get_source_file_property(lemon_options ${lemon_dir}/parse.c COMPILE_OPTIONS)
 set_source_files_properties(${lemon_dir}/grammar.c PROPERTIES COMPILE_OPTIONS "${lemon_options}")
 list(APPEND sources ${lemon_dir}/grammar.c ${lemon_dir}/grammar.h)
+
+# The generated parsers alone, without the libraries below sql. The linter needs their headers.
+add_custom_target(grammars DEPENDS ${lemon_dir}/parse.h ${lemon_dir}/grammar.h)
+set(generators grammars)
