@@ -15,6 +15,8 @@
  * The file is compiled without sanitizers and locks with a raw futex. ThreadSanitizer would take a
  * pthread mutex here for synchronization between all threads, and miss their races.
  */
+#include "virtual_time.h"
+
 #include <errno.h>
 #include <linux/futex.h>
 #include <pthread.h>
@@ -51,6 +53,7 @@ static struct {
     _Atomic int64_t now;
     int64_t realtime_offset;
     int running;
+    bool ignores_cpu;
     struct waiter *waiters; /* in order of arrival */
     struct thread threads[THREADS_MAX];
 } vt = {.running = 1};
@@ -189,10 +192,18 @@ static void *follow_cpu_time(void *arg)
         before += used;
         /* A spinning thread on another CPU must not move the clock faster than real time. */
         lock();
-        advance_locked(used < CPU_POLL_NS ? used : CPU_POLL_NS);
+        if (!vt.ignores_cpu)
+            advance_locked(used < CPU_POLL_NS ? used : CPU_POLL_NS);
         unlock();
     }
     return arg;
+}
+
+void virtual_time_count_cpu(bool counts)
+{
+    lock();
+    vt.ignores_cpu = !counts;
+    unlock();
 }
 
 __attribute__((constructor)) static void start_clock(void)

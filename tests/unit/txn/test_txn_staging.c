@@ -1,6 +1,7 @@
 /* Large transactions: pipelined staging (T33), bulk reads, and ids that get old (T34). */
 #include "storage/cluster/store_version.h"
 #include "storage/group/members.h"
+#include "tests/harness/virtual_time.h"
 #include "txn/gateway/bulk_reads.h"
 #include "txn_fixture.h"
 
@@ -332,7 +333,9 @@ static void bulk_read_takes_one_request_per_tablet(void **state)
         items[i].key = key_of(i, keys[i]);
     arena_init(&mem, 0);
     (void)txn_use_meter(t, (struct txn_meter){.note = count_calls, .arg = &n_requests});
+    virtual_time_count_cpu(false); /* a leader answers only what it reads in one time slice */
     must(txn_get_all(t, items, ROWS, TXN_LOCK_EXCLUSIVE, &how, &mem, &err), &err);
+    virtual_time_count_cpu(true);
     assert_in_range(n_requests, 2, 4); /* a parallel one that fails is repeated */
     for (unsigned i = 0; i < ROWS; i++)
         assert_int_equal(items[i].found, i == 1 || i == 400);
