@@ -296,6 +296,7 @@ struct dml {
 struct bind_access; /* bind_rights.c: a relation that is looked at or changed */
 
 struct bound {
+    const char *unpopulated; /* the name of a materialized view that it cannot read yet; or NULL */
     const struct bind_access *accesses; /* noted where bind_options.rights are given */
     struct query *query;                /* SELECT */
     struct dml *dml;

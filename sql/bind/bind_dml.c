@@ -158,6 +158,9 @@ enum status bind_target(struct binder *b, struct block *k, const struct qual_nam
             bind_note_change(b, &(struct bind_change){o, r, rights, d->view, NULL}, name->pos, err);
     if (st != ST_OK)
         return st;
+    if (r->table->query != NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE,
+                       "cannot change materialized view \"%s\"", r->table->name);
     for (size_t i = 0; i < r->n_columns; i++)
         r->want[i] = true;
     r->lock = TXN_LOCK_EXCLUSIVE;

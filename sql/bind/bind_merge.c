@@ -1,6 +1,7 @@
 /* MERGE: the source's rows, each with those of the target that it meets, or with none. */
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
+#include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 
 static enum status at(struct err *err, int pos)
@@ -83,10 +84,10 @@ enum status bind_merge(struct binder *b, struct block *k, const struct merge_stm
     size_t n_target;
     enum status st = ST_OK;
 
-    if (o != NULL && o->view != NULL) {
+    if (o != NULL && object_query(o) != NULL) {
         (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                       "cannot execute MERGE on relation \"%s\"", o->name);
-        return err_detail(err, "This operation is not supported for views.");
+        return err_detail(err, "This operation is not supported for %ss.", object_noun(o));
     }
     TRY(check_reachable(s, err));
     d->n_actions = s->n_whens;

@@ -497,6 +497,8 @@ static enum status rte_of_object(struct binder *b, struct block *k, const struct
     else
         r = rte_of_virtual(b, k, &virtual_sequence);
     r->object = o;
+    if (o->table != NULL && o->table->unpopulated)
+        b->out->unpopulated = o->name;
     TRY(rte_compute(b, r, err));
     for (size_t i = 0; i < r->n_columns; i++)
         r->hidden[i] |= !names_shows_column(name, rte_column_id(r, i));

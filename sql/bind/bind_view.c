@@ -1,6 +1,7 @@
 /* Views in FROM, and what whoever keeps a query must know of it: see kept.h. */
 #include "sql/bind/bind_int.h"
 #include "sql/bind/kept.h"
+#include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/limits.h"
 #include "sql/parse/deparse.h"
@@ -446,7 +447,7 @@ static enum status show_below(struct binder *b, struct block *k, const struct ob
         return ST_OK;
     item = s->from.items[0];
     below = names_find(b->opts->catalog, NULL, &item->table.name);
-    if (below == NULL || below->sequence != NULL)
+    if (below == NULL || below->sequence != NULL || object_is_matview(below))
         return ST_OK;
     /* The statement's conditions would stand beside the view's, in any order. */
     if (view->view->barrier && how.kind != DML_INSERT && s->where != NULL)

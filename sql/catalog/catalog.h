@@ -135,6 +135,7 @@ struct foreign_key {
 };
 
 struct acl;
+struct view_def;
 
 /* What holds for every row. Unique constraints are indexes. */
 struct constraint {
@@ -199,6 +200,8 @@ struct table {
     uint32_t n_truncations;         /* how often it was truncated with changes on */
     enum replica_identity replica_identity;
     struct table_rewrite rewrite;
+    const struct view_def *query; /* it is a materialized view of this query; or NULL */
+    bool unpopulated;             /* such a view cannot be read before it is refreshed */
 };
 
 /* Position of a visible column; -1 if there is none. */

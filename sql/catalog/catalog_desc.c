@@ -42,6 +42,7 @@ enum section {
     SECTION_NULLS_SAME = 12, /* an index */
     SECTION_REWRITE = 13,
     SECTION_CONVERSIONS = 14,
+    SECTION_MATVIEW = 30,
     SECTION_CHANGES = 15, /* empty */
     SECTION_REPLICATION = 16,
     SECTION_CACHE_LEASE = 18
@@ -365,6 +366,18 @@ static void encode_conversions(struct buf *out, const struct table *t)
     buf_fini(&content);
 }
 
+static void encode_matview(struct buf *out, const struct table *t)
+{
+    struct buf content = {0};
+
+    if (t->query == NULL)
+        return;
+    buf_put_u8(&content, t->unpopulated);
+    view_encode(&content, t->query);
+    put_section(out, SECTION_MATVIEW, &content);
+    buf_fini(&content);
+}
+
 static void encode_sections(struct buf *out, const struct table *t)
 {
     struct buf content = {0};
@@ -427,6 +440,7 @@ static void encode_sections(struct buf *out, const struct table *t)
         buf_put_varint(&content, (uint64_t)t->cache_lease_ns);
         put_section(out, SECTION_CACHE_LEASE, &content);
     }
+    encode_matview(out, t);
     if (t->changes)
         put_section(out, SECTION_CHANGES, &content);
     if (table_replication_encode(&content, t))
@@ -765,6 +779,16 @@ static void decode_rewrite(struct rd *r, struct table *t)
         t->rewrite = (struct table_rewrite){column->id, converted->id, (uint32_t)rd_varint(r)};
 }
 
+static void decode_matview(struct rd *r, struct arena *mem, struct table *t)
+{
+    struct view_def *query = arena_zalloc(mem, sizeof *query);
+
+    t->unpopulated = rd_u8(r) != 0;
+    if (!view_decode(r, mem, query) || query->n_columns >= t->n_columns)
+        r->bad = true;
+    t->query = query;
+}
+
 static void decode_reference(struct rd *r, struct table *t)
 {
     struct reference *out = (struct reference *)(uintptr_t)&t->references[t->n_references++];
@@ -804,6 +828,8 @@ static void decode_sections(struct rd *r, struct arena *mem, struct table *t)
             decode_reference(&content, t);
         else if (tag == SECTION_HISTORY)
             t->history_ns = (int64_t)rd_varint(&content);
+        else if (tag == SECTION_MATVIEW)
+            decode_matview(&content, mem, t);
         else if (tag == SECTION_TTL)
             decode_ttl(&content, t);
         else if (tag == SECTION_DEFERRABLE)

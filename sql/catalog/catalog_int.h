@@ -55,6 +55,10 @@ bool table_decode(struct rd *r, uint8_t format, const struct object *o, struct a
 void column_encode(struct buf *out, const struct column *c);
 void column_decode(struct rd *r, struct arena *mem, struct column *out);
 
+/* A view's definition takes up the rest of the input. */
+void view_encode(struct buf *out, const struct view_def *v);
+bool view_decode(struct rd *r, struct arena *mem, struct view_def *v);
+
 /* publication.c */
 void publication_encode(struct buf *out, const struct publication *p);
 bool publication_decode(struct rd *r, struct arena *mem, struct object *io);

@@ -55,7 +55,7 @@ static bool decode_sequence(struct rd *r, struct sequence *s)
            s->increment != 0 && s->min < s->max && s->cache > 0;
 }
 
-static void encode_view(struct buf *out, const struct view_def *v)
+void view_encode(struct buf *out, const struct view_def *v)
 {
     uint8_t flags = (v->barrier ? VIEW_IS_BARRIER : 0) | (v->invoker ? VIEW_IS_INVOKER : 0);
     uint8_t format = flags != 0                    ? VIEW_SECURE_FORMAT
@@ -80,7 +80,7 @@ static void encode_view(struct buf *out, const struct view_def *v)
         buf_put_u8(out, flags);
 }
 
-static bool decode_view(struct rd *r, struct arena *mem, struct view_def *v)
+bool view_decode(struct rd *r, struct arena *mem, struct view_def *v)
 {
     uint8_t format = rd_u8(r), flags;
     struct column *columns;
@@ -195,7 +195,7 @@ static void encode_function(struct buf *out, const struct function_def *f)
     buf_put_u8(out, (uint8_t)f->form);
     if (function_is_extended(f))
         encode_extension(out, f);
-    encode_view(out, &f->body);
+    view_encode(out, &f->body);
 }
 
 static bool decode_function(struct rd *r, struct arena *mem, struct function_def *f)
@@ -231,7 +231,7 @@ static bool decode_function(struct rd *r, struct arena *mem, struct function_def
     return (format == FUNCTION_FORMAT || format == FUNCTION_EXTENDED_FORMAT) &&
            f->form <= BODY_ATOMIC &&
            function_count(f, function_arg_comes_in) <= FUNC_USER_ARGS_MAX &&
-           decode_view(r, mem, &f->body);
+           view_decode(r, mem, &f->body);
 }
 
 static void encode_enum(struct buf *out, const struct enum_def *e)
@@ -399,7 +399,7 @@ void body_encode(struct buf *out, const struct object *o)
         encode_sequence(out, o->sequence);
         break;
     case OBJECT_VIEW:
-        encode_view(out, o->view);
+        view_encode(out, o->view);
         break;
     case OBJECT_SCHEMA:
     case OBJECT_DATABASE:
@@ -455,7 +455,7 @@ bool body_decode(struct rd *r, struct object *o, struct arena *mem)
         return decode_sequence(r, sequence);
     case OBJECT_VIEW:
         o->view = view = arena_zalloc(mem, sizeof *view);
-        return decode_view(r, mem, view);
+        return view_decode(r, mem, view);
     case OBJECT_SCHEMA:
         return !r->bad && rd_left(r) == 0;
     case OBJECT_DATABASE:

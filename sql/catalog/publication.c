@@ -64,7 +64,8 @@ bool table_is_publishable(const struct catalog *c, const struct table *t)
 {
     const struct object *schema = catalog_object_by_id(c, t->schema);
 
-    return !catalog_is_temp(t->id) && (schema == NULL || !is_staging_name(schema->name));
+    return !catalog_is_temp(t->id) && t->query == NULL &&
+           (schema == NULL || !is_staging_name(schema->name));
 }
 
 bool publication_lists(const struct publication *p, uint32_t id)

@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "sql/catalog/function.h"
+#include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/oids.h"
 #include "sql/parse/deparse.h"
@@ -97,9 +98,8 @@ unsigned rights_held(const struct catalog *c, uint32_t role, const struct object
 
 enum status rights_deny(const struct object *o, struct err *err)
 {
-    return err_set(
-        err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE, "permission denied for %s %s",
-        o->function != NULL ? function_kind_name(o->function) : object_kind_name(o->kind), o->name);
+    return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE, "permission denied for %s %s",
+                   o->function != NULL ? function_kind_name(o->function) : object_noun(o), o->name);
 }
 
 enum status rights_check(const struct catalog *c, uint32_t role, const struct object *o,

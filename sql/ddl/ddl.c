@@ -8,6 +8,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/placement.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/ddl/ddl_matview.h"
 #include "sql/ddl/ddl_replication.h"
 
 enum { CHANGE_TRIES = 50, RETRY_NS = 2 * NS_PER_MS };
@@ -381,6 +382,8 @@ enum status put_table(struct change *c, struct table *t, struct err *err)
     enum status st = ST_OK;
 
     TRY(check_scope(c, t->id, t->name, err));
+    if (t->query != NULL)
+        TRY(ddl_follow_matview(c, t, err));
     TRY(ddl_follow_ttl(c, was, t, err));
     TRY(ddl_require_types(c, &(struct object){.table = t}, err));
     ddl_follow_publications(c, was, t);
@@ -431,7 +434,8 @@ const struct object *ddl_find(const struct change *c, const struct qual_name *na
 
 bool ddl_names_relation(enum drop_kind kind)
 {
-    return kind == DROP_TABLE || kind == DROP_INDEX || kind == DROP_VIEW || kind == DROP_SEQUENCE;
+    return kind == DROP_TABLE || kind == DROP_INDEX || kind == DROP_VIEW || kind == DROP_MATVIEW ||
+           kind == DROP_SEQUENCE;
 }
 
 const struct object *ddl_find_relation_or_index(const struct catalog *c,
@@ -541,7 +545,7 @@ static enum status change_truncate(struct change *c, const void *arg, struct err
 
     for (size_t i = 0; i < s->tables.n; i++) {
         const struct object *o = ddl_find(c, &s->tables.items[i]);
-        const struct table *t = o == NULL ? NULL : o->table;
+        const struct table *t = o == NULL || object_is_matview(o) ? NULL : o->table;
         bool listed = false;
 
         TRY(ddl_check_schema(c->catalog, &s->tables.items[i], err));
@@ -582,9 +586,10 @@ static const char *const role_tags[] = {
     [ROLE_DROP] = "DROP ROLE",     [ROLE_GRANT] = "GRANT ROLE", [ROLE_REVOKE] = "REVOKE ROLE",
     [ROLE_SETTING] = "ALTER ROLE"};
 static const char *const alter_tags[] = {
-    [DROP_TABLE] = "ALTER TABLE",       [DROP_INDEX] = "ALTER INDEX",   [DROP_VIEW] = "ALTER VIEW",
-    [DROP_SEQUENCE] = "ALTER SEQUENCE", [DROP_SCHEMA] = "ALTER SCHEMA", [DROP_TYPE] = "ALTER TYPE",
-    [DROP_DOMAIN] = "ALTER DOMAIN"};
+    [DROP_TABLE] = "ALTER TABLE",   [DROP_INDEX] = "ALTER INDEX",
+    [DROP_VIEW] = "ALTER VIEW",     [DROP_SEQUENCE] = "ALTER SEQUENCE",
+    [DROP_SCHEMA] = "ALTER SCHEMA", [DROP_TYPE] = "ALTER TYPE",
+    [DROP_DOMAIN] = "ALTER DOMAIN", [DROP_MATVIEW] = "ALTER MATERIALIZED VIEW"};
 
 static const char *const database_tags[] = {[DATABASE_CREATE] = "CREATE DATABASE",
                                             [DATABASE_DROP] = "DROP DATABASE",
@@ -599,13 +604,20 @@ static const char *alter_table_tag(const struct alter_table_stmt *s)
 {
     if (s->actions[0].kind == ALTER_REINDEX)
         return "REINDEX";
+    if (s->matview)
+        return alter_tags[DROP_MATVIEW];
     return s->index ? "ALTER INDEX" : s->view ? "ALTER VIEW" : "ALTER TABLE";
 }
 
 static const char *const drop_tags[] = {
-    [DROP_TABLE] = "DROP TABLE",       [DROP_INDEX] = "DROP INDEX",   [DROP_VIEW] = "DROP VIEW",
-    [DROP_SEQUENCE] = "DROP SEQUENCE", [DROP_SCHEMA] = "DROP SCHEMA", [DROP_TYPE] = "DROP TYPE",
-    [DROP_DOMAIN] = "DROP DOMAIN"};
+    [DROP_TABLE] = "DROP TABLE",   [DROP_INDEX] = "DROP INDEX",
+    [DROP_VIEW] = "DROP VIEW",     [DROP_SEQUENCE] = "DROP SEQUENCE",
+    [DROP_SCHEMA] = "DROP SCHEMA", [DROP_TYPE] = "DROP TYPE",
+    [DROP_DOMAIN] = "DROP DOMAIN", [DROP_MATVIEW] = "DROP MATERIALIZED VIEW"};
+
+static const char *const create_as_tags[] = {[CREATE_AS_TABLE] = "CREATE TABLE AS",
+                                             [CREATE_AS_MATVIEW] = "CREATE MATERIALIZED VIEW",
+                                             [CREATE_AS_REFRESH] = "REFRESH MATERIALIZED VIEW"};
 
 const char *ddl_tag(const struct stmt *stmt)
 {
@@ -623,7 +635,7 @@ const char *ddl_tag(const struct stmt *stmt)
     case STMT_COMMENT:
         return "COMMENT";
     case STMT_CREATE_TABLE_AS:
-        return "CREATE TABLE AS";
+        return create_as_tags[stmt->create_as->kind];
     case STMT_CREATE_SEQUENCE:
         return "CREATE SEQUENCE";
     case STMT_ALTER_SEQUENCE:
@@ -693,6 +705,8 @@ static enum status run(const struct ddl_env *env, const struct stmt *stmt, tstam
         return ddl_change(env, ddl_create_view, stmt->view, NULL, out_ts, err);
     if (stmt->kind == STMT_COMMENT)
         return ddl_change(env, ddl_comment, stmt->comment, NULL, out_ts, err);
+    if (stmt->kind == STMT_CREATE_TABLE_AS && stmt->create_as->kind == CREATE_AS_REFRESH)
+        return ddl_change(env, ddl_refresh_matview, stmt->create_as, NULL, out_ts, err);
     if (stmt->kind == STMT_CREATE_TABLE_AS)
         return ddl_change(env, ddl_create_as, stmt->create_as, NULL, out_ts, err);
     if (stmt->kind == STMT_CREATE_SCHEMA)

@@ -24,6 +24,8 @@ struct ddl_rows {
     struct datum **rows;
     size_t n;
     struct spill *more; /* those behind them, which did not fit in memory; or NULL */
+    /* REFRESH: the ids of the view and of its primary index when the query began. */
+    uint32_t view_id, index_id;
 };
 
 struct own_sequences;

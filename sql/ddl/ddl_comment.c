@@ -87,7 +87,7 @@ static enum status find_subject(struct change *c, const struct comment_stmt *s, 
         return names_missing(&name, err);
     if (s->column)
         return find_column(c, o, s->column_name, out, err);
-    if (!ddl_is_kind(s->kind, o->kind))
+    if (!ddl_is_kind(s->kind, o))
         return ddl_wrong_kind(s->kind, o->name, NULL, err);
     if (s->constraint != NULL)
         return find_constraint(c, o->table, s->constraint, out, err);

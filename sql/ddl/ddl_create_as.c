@@ -2,6 +2,8 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/wanted.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/ddl/ddl_matview.h"
+#include "sql/exec/exec_rules.h"
 #include "sql/exec/exec_spill.h"
 #include "sql/exec/exec_write.h"
 #include "sql/limits.h"
@@ -52,9 +54,27 @@ static enum status next_row(const struct ddl_rows *r, size_t i, struct arena *me
     return spill_next(r->more, mem, out, err);
 }
 
-static enum status put_rows(struct change *c, const struct table *t, const struct ddl_rows *r,
-                            struct err *err)
+/* For a table with secondary indexes: computes their expressions, and checks the unique ones. */
+static enum status check_keys(struct write_env *w, const struct table_rules *rules,
+                              struct datum *row, struct err *err)
 {
+    struct rules_env env = {.table = w->table, .rules = rules, .env = w->env, .mem = w->mem};
+    struct write_conflict conflict;
+    enum status st = ST_OK;
+
+    TRY(rules_complete(&env, row, err));
+    TRY(write_find_conflict(w, row, 0, false, &conflict, err));
+    if (conflict.index != NULL)
+        return ddl_duplicated(w, conflict.index, row, err);
+out:
+    return st;
+}
+
+enum status ddl_put_query_rows(struct change *c, const struct table *t, struct err *err)
+{
+    const struct ddl_rows *r = c->env->rows;
+    struct bind_options opts = {.catalog = c->catalog, .env = c->env->env, .mem = c->mem};
+    struct table_rules rules = {0};
     struct run_pool pool; /* its buffers alone */
     struct arena row_mem;
     struct write_env w = {
@@ -64,6 +84,8 @@ static enum status put_rows(struct change *c, const struct table *t, const struc
 
     run_pool_init(&pool, c->env->memory);
     arena_init(&row_mem, 0);
+    if (t->n_indexes > 1)
+        TRY(bind_rules(&opts, t, &rules, err));
     for (size_t i = 0; (st = next_row(r, i, &row_mem, row, err)) == ST_OK; i++) {
         if (i == 0) {
             TRY(residency_check_new(c->env->space, c->catalog, w.env, t, err));
@@ -72,6 +94,8 @@ static enum status put_rows(struct change *c, const struct table *t, const struc
         if (i % ROWS_PER_LOOK == 0)
             TRY(limit_time(w.env, err));
         row[r->n_columns] = ddl_row_id(c, &row_mem);
+        if (t->n_indexes > 1)
+            TRY(check_keys(&w, &rules, row, err));
         TRY(write_insert(&w, row, err));
         arena_reset(&row_mem);
     }
@@ -117,6 +141,8 @@ enum status ddl_create_as(struct change *c, const void *stmt, struct err *err)
     t.acl = ddl_new_acl(c, OBJECT_TABLE, c->schema);
     rowid.name = free_index_name(c, NULL, t.name, NULL, "rowid");
     TRY(ddl_take_id(c, &t.id, err));
+    if (s->kind == CREATE_AS_MATVIEW)
+        TRY(ddl_define_matview(c, s, &t, err));
     c->changed = true;
     ddl_own_indexes(c, &t);
     TRY(ddl_set_options(c, &t, &s->options, false, err));
@@ -124,7 +150,7 @@ enum status ddl_create_as(struct change *c, const void *stmt, struct err *err)
     TRY(put_table(c, &t, err));
     if (c->claims != NULL)
         TRY(ddl_claim_all(c, err));
-    TRY(put_rows(c, &t, r, err));
+    TRY(ddl_put_query_rows(c, &t, err));
 out:
     return st;
 }

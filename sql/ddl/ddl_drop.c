@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "sql/bind/kept.h"
 #include "sql/catalog/function.h"
+#include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/ddl/ddl_int.h"
 
@@ -41,6 +42,8 @@ static const char *kind_word(enum drop_kind kind)
         return "index";
     case DROP_VIEW:
         return "view";
+    case DROP_MATVIEW:
+        return "materialized view";
     case DROP_SEQUENCE:
         return "sequence";
     case DROP_SCHEMA:
@@ -74,7 +77,7 @@ static enum status missing(const struct change *c, const struct drop_stmt *s,
 
 enum status ddl_wrong_kind(enum drop_kind wanted, const char *name, const char *is, struct err *err)
 {
-    char upper[16];
+    char upper[32];
     size_t i = 0;
 
     (void)err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not %s %s", name,
@@ -82,14 +85,18 @@ enum status ddl_wrong_kind(enum drop_kind wanted, const char *name, const char *
     if (is == NULL)
         return ST_REJECT;
     for (; is[i] != 0 && i + 1 < sizeof upper; i++)
-        upper[i] = (char)(is[i] - 'a' + 'A');
+        upper[i] = is[i] == ' ' ? ' ' : (char)(is[i] - 'a' + 'A');
     upper[i] = 0;
     return err_hint(err, "Use DROP %s to remove %s %s.", upper,
                     strcmp(is, "index") == 0 ? "an" : "a", is);
 }
 
-bool ddl_is_kind(enum drop_kind wanted, enum object_kind kind)
+bool ddl_is_kind(enum drop_kind wanted, const struct object *o)
 {
+    enum object_kind kind = o->kind;
+
+    if (object_is_matview(o))
+        return wanted == DROP_MATVIEW;
     return (wanted == DROP_TABLE && kind == OBJECT_TABLE) ||
            (wanted == DROP_SEQUENCE && kind == OBJECT_SEQUENCE) ||
            (wanted == DROP_VIEW && kind == OBJECT_VIEW);
@@ -128,7 +135,7 @@ static enum status drop_index(struct change *c, const struct drop_stmt *s,
     const struct table *t = ddl_latest(c, names_find_index(c->named, c->env->env->path, name, &ix));
 
     if (other != NULL)
-        return ddl_wrong_kind(s->drop, name->name, object_kind_name(other->kind), err);
+        return ddl_wrong_kind(s->drop, name->name, object_noun(other), err);
     if (t == NULL)
         return missing(c, s, name, err);
     if (ix->primary || ix->constraint) {
@@ -187,7 +194,7 @@ static void add_found(struct drop_set *d, struct dependent found)
 /* column 0: any. */
 static bool view_needs(const struct object *o, uint32_t id, uint32_t column)
 {
-    const struct view_def *v = o->function != NULL ? &o->function->body : o->view;
+    const struct view_def *v = o->function != NULL ? &o->function->body : object_query(o);
 
     for (size_t i = 0; v != NULL && i < v->n_needs; i++) {
         const struct view_need *n = &v->needs[i];
@@ -298,6 +305,16 @@ static void add_defaults(struct drop_set *d, const struct object *o, const struc
     }
 }
 
+/* Does its query name the type or function, or is one of its columns of that type? */
+static bool matview_uses(const struct table *t, uint32_t id)
+{
+    bool uses = names_mention_type(t->query->sql, id);
+
+    for (size_t i = 0; i < t->query->n_columns; i++)
+        uses |= type_user_id(t->columns[i].type) == id;
+    return uses;
+}
+
 /* Who needs this one, and who those? The newest come first, as PostgreSQL looks at them. Views look at others that were there before
  * them, and no deeper than a query may nest. */
 static void add_dependents(struct drop_set *d, const struct object *on)
@@ -311,6 +328,10 @@ static void add_dependents(struct drop_set *d, const struct object *on)
 
         if (goes(d, o->id))
             continue;
+        if (by_id && object_is_matview(o) && matview_uses(o->table, on->id)) {
+            add_dependent(d, o, on);
+            continue;
+        }
         if (by_id && o->table != NULL)
             add_type_uses(d, o, on);
         if (o->domain != NULL)
@@ -338,6 +359,12 @@ static void add_dependents(struct drop_set *d, const struct object *on)
     ddl_end_search(d->c, watching);
 }
 
+/* Is it a table's use of a type or function, rather than a view that needs such a column? */
+static bool changes_table(const struct dependent *f)
+{
+    return f->use != NULL && f->object->table != NULL && f->on->table == NULL;
+}
+
 static const char *line_of(const struct drop_set *d, const struct dependent *f)
 {
     const struct catalog *c = d->c->catalog;
@@ -345,7 +372,7 @@ static const char *line_of(const struct drop_set *d, const struct dependent *f)
     struct arena *mem = d->c->mem;
     const char *what = names_show(c, path, f->object, mem), *on = names_show(c, path, f->on, mem);
 
-    if (f->use != NULL && f->object->table != NULL)
+    if (changes_table(f))
         what = ddl_show_type_use(f->use, what, mem);
     else if (f->check != NULL)
         what = arena_printf(mem, "constraint %s", f->check->name);
@@ -355,16 +382,16 @@ static const char *line_of(const struct drop_set *d, const struct dependent *f)
             table_constraint_by_id(f->object->table, f->reference->constraint)->name, what);
     else if (f->default_of != NULL)
         what = arena_printf(mem, "default value for column %s of %s %s", f->default_of->name,
-                            object_kind_name(f->object->kind), what);
+                            object_noun(f->object), what);
     else
-        what = arena_printf(mem, "%s %s", object_kind_name(f->object->kind), what);
+        what = arena_printf(mem, "%s %s", object_noun(f->object), what);
     if (d->s->cascade)
         return arena_printf(mem, "drop cascades to %s", what);
     if (f->on == d->root)
         return arena_printf(mem, "%s depends on %s", what, d->root_name);
-    if (f->use != NULL && f->object->view != NULL)
+    if (f->use != NULL && object_query(f->object) != NULL)
         return arena_printf(mem, "%s depends on %s", what, ddl_show_type_use(f->use, on, mem));
-    return arena_printf(mem, "%s depends on %s %s%s", what, object_kind_name(f->on->kind), on,
+    return arena_printf(mem, "%s depends on %s %s%s", what, object_noun(f->on), on,
                         f->use != NULL && f->use->array ? "[]" : "");
 }
 
@@ -404,8 +431,7 @@ static enum status refuse(struct drop_set *d, struct err *err)
                       "cannot drop desired object(s) because other objects depend on them");
     else
         (void)err_set(err, ST_REJECT, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST,
-                      "cannot drop %s %s because other objects depend on it",
-                      object_kind_name(o->kind),
+                      "cannot drop %s %s because other objects depend on it", object_noun(o),
                       names_show(d->c->catalog, d->c->env->env->path, o, d->c->mem));
     put_detail(d, err);
     return err_hint(err, "Use DROP ... CASCADE to drop the dependent objects too.");
@@ -433,8 +459,8 @@ static void forget_covered(struct drop_set *d)
 
     for (size_t i = 0; i < d->n_found; i++) {
         const struct dependent *f = &d->found[i];
-        bool part = f->reference != NULL || f->check != NULL || f->default_of != NULL ||
-                    (f->object->table != NULL && f->use != NULL);
+        bool part =
+            f->reference != NULL || f->check != NULL || f->default_of != NULL || changes_table(f);
 
         if (!part || !goes(d, f->object->id))
             d->found[n++] = *f;
@@ -461,7 +487,7 @@ static enum status drop_type_uses(struct drop_set *d, struct err *err)
         const struct dependent *f = &d->found[i];
         enum status st = ST_OK;
 
-        if (f->use != NULL && f->object->table != NULL)
+        if (changes_table(f))
             st = ddl_drop_type_use(d->c, f->object->table, f->use, err);
         if (st != ST_OK)
             return st;
@@ -639,7 +665,7 @@ static enum status drop_type(struct drop_set *d, const struct qual_name *name, s
         return err_hint(err, "You can drop type %s instead.", item);
     }
     if (o == NULL && relation != NULL && (relation->table != NULL || relation->view != NULL)) {
-        const char *kind = object_kind_name(relation->kind);
+        const char *kind = object_noun(relation);
 
         (void)err_set(err, ST_REJECT, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST,
                       "cannot drop type %s because %s %s requires it", name->name, kind,
@@ -676,8 +702,8 @@ static enum status drop_name(struct drop_set *d, const struct qual_name *name, s
         return ddl_wrong_kind(d->s->drop, name->name, "index", err);
     if (o == NULL)
         return missing(c, d->s, name, err);
-    if (!ddl_is_kind(d->s->drop, o->kind))
-        return ddl_wrong_kind(d->s->drop, name->name, object_kind_name(o->kind), err);
+    if (!ddl_is_kind(d->s->drop, o))
+        return ddl_wrong_kind(d->s->drop, name->name, object_noun(o), err);
     add(d, o);
     return ST_OK;
 }
@@ -788,7 +814,8 @@ enum status ddl_refuse_view_column(const struct change *c, const struct table *t
             continue;
         (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                       "cannot alter type of a column used by a view or rule");
-        return err_detail(err, "rule _RETURN on view %s depends on column \"%s\"",
+        return err_detail(err, "rule _RETURN on %s %s depends on column \"%s\"",
+                          object_is_matview(o) ? "materialized view" : "view",
                           names_show(c->catalog, c->env->env->path, o, c->mem), column->name);
     }
     return ST_OK;
@@ -801,8 +828,7 @@ enum status ddl_check_names_free(const struct change *c, uint32_t relation, stru
 
         if (view_needs(o, relation, VIEW_NEEDS_NAMES))
             return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                           "cannot rename a column of a row type that %s %s uses",
-                           object_kind_name(o->kind),
+                           "cannot rename a column of a row type that %s %s uses", object_noun(o),
                            names_show(c->catalog, c->env->env->path, o, c->mem));
     }
     return ST_OK;

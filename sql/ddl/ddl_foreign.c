@@ -60,7 +60,7 @@ static enum status find_parent(struct making *m, struct err *err)
         return st;
     if (names_itself(m, name, o))
         m->parent = m->b->t;
-    else if (o != NULL && o->table != NULL)
+    else if (o != NULL && o->table != NULL && o->table->query == NULL)
         m->parent = ddl_latest(c, o->table);
     else if (o != NULL || names_find_index(c->catalog, c->env->env->path, name, &ix) != NULL)
         return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE,

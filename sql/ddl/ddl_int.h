@@ -180,7 +180,7 @@ enum status ddl_check_names_free(const struct change *c, uint32_t relation,
 /* 42809 "... is not a view", and which DROP to use instead. */
 enum status ddl_wrong_kind(enum drop_kind wanted, const char *name, const char *is,
                            struct err *err) MRD_CHECKED;
-bool ddl_is_kind(enum drop_kind wanted, enum object_kind kind);
+bool ddl_is_kind(enum drop_kind wanted, const struct object *o);
 
 /* ddl_drop_type.c */
 /* What a table uses a type for, and what goes of it with the type. */

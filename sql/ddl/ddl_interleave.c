@@ -101,7 +101,7 @@ enum status ddl_interleave(struct building *b, const struct create_table_stmt *s
     enum status st = ST_OK;
 
     TRY(ddl_check_schema(b->c->catalog, &r->table, err));
-    if (parent == NULL) {
+    if (parent == NULL || parent->query != NULL) {
         (void)err_set(
             err, ST_REJECT, o == NULL ? SQLSTATE_UNDEFINED_TABLE : SQLSTATE_WRONG_OBJECT_TYPE,
             o == NULL ? "relation \"%s\" does not exist" : "\"%s\" is not a table", r->table.name);

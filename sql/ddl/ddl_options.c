@@ -2,6 +2,7 @@
 #include "base/clock.h"
 #include "placement/upgrade/cluster_rows.h"
 #include "sql/catalog/dump_options.h"
+#include "sql/catalog/matview.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/publication.h"
 #include "sql/ddl/ddl_int.h"
@@ -316,6 +317,8 @@ enum status ddl_set_options(struct change *c, struct table *t, const struct tabl
         const struct table_option *o = &options->items[i];
 
         if (is_ttl(o) ||
+            (t->query != NULL && t->version == 0 &&
+             strcmp(o->name.name, OPTION_ROWS_FOLLOW) == 0) ||
             (t->version == 0 && strcmp(o->name.name, OPTION_INTERLEAVE_CONSTRAINT) == 0))
             continue;
         if (strcmp(o->name.name, OPTION_TTL_AWAITS_REFERENCES) == 0) {

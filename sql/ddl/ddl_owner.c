@@ -39,8 +39,7 @@ static enum status find_relation(struct change *c, const struct owner_stmt *s,
     if (o == NULL && !is_index)
         return names_missing(&s->name, err);
     /* ALTER TABLE means any relation here, and pg_dump uses it for all of them. */
-    if (s->kind != DROP_TABLE &&
-        (is_index ? s->kind != DROP_INDEX : !ddl_is_kind(s->kind, o->kind)))
+    if (s->kind != DROP_TABLE && (is_index ? s->kind != DROP_INDEX : !ddl_is_kind(s->kind, o)))
         return ddl_wrong_kind(s->kind, s->name.name, NULL, err);
     *out = o;
 out:

@@ -3,6 +3,7 @@
 #include <strings.h>
 
 #include "placement/upgrade/cluster_rows.h"
+#include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/publication.h"
 #include "sql/catalog/rights.h"
@@ -104,7 +105,8 @@ static enum status find_table(const struct draft *d, const struct qual_name *nam
         (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
                       "cannot add relation \"%s\" to publication", o->name);
         return err_detail(err, "This operation is not supported for %ss.",
-                          o->table != NULL ? "temporary table" : object_kind_name(o->kind));
+                          o->table != NULL && !object_is_matview(o) ? "temporary table"
+                                                                    : object_noun(o));
     }
     *out = o->id;
 out:

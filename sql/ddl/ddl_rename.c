@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "sql/catalog/names.h"
 #include "sql/ddl/ddl_alter.h"
+#include "sql/ddl/ddl_matview.h"
 #include "sql/parse/ast_walk.h"
 #include "sql/parse/deparse.h"
 #include "sql/parse/parse.h"
@@ -189,6 +190,8 @@ static enum status change_alter(struct change *c, const void *arg, struct err *e
     const struct table *t;
     enum status st;
 
+    if (o != NULL && ddl_check_matview_alter(o, s, err) != ST_OK)
+        return ST_REJECT;
     if (o != NULL && ((o->view != NULL && x->kind == ALTER_RENAME_COLUMN) ||
                       ((o->view != NULL || o->sequence != NULL) && x->kind == ALTER_RENAME)))
         return ddl_rename(
@@ -362,7 +365,7 @@ enum status ddl_alter_table(const struct ddl_env *env, const struct alter_table_
 
     if (s->actions[0].kind == ALTER_REINDEX)
         return ddl_reindex(env, s, out_ts, err);
-    if (s->view || s->n_actions > 1 || s->actions[0].kind != ALTER_ADD_CONSTRAINT ||
+    if (s->view || s->matview || s->n_actions > 1 || s->actions[0].kind != ALTER_ADD_CONSTRAINT ||
         con->kind != TABLE_UNIQUE || con->columns.n > CATALOG_KEY_PARTS_MAX)
         return change_or_verify(env, s, out_ts, err);
     TRY(ddl_check_options("UNIQUE", &con->options, err));

@@ -6,6 +6,7 @@
  * object and the role has the privilege. If the object is missing, the statement runs so that it
  * can report that, but ddl_check_authorized() refuses whatever it changes.
  */
+#include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/rights.h"
 #include "sql/ddl/ddl_int.h"
@@ -26,7 +27,7 @@ enum status ddl_check_owner(const struct change *c, const struct object *o, stru
     if (rights_owns(c->catalog, role_of(c), o))
         return ST_OK;
     return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE, "must be owner of %s %s",
-                   object_kind_name(o->kind), o->name);
+                   object_noun(o), o->name);
 }
 
 enum status ddl_check_member(const struct change *c, const struct object *role, struct err *err)
@@ -147,6 +148,7 @@ static struct ddl_target find_target(const struct change *c, enum drop_kind kind
     case DROP_TABLE:
     case DROP_INDEX:
     case DROP_VIEW:
+    case DROP_MATVIEW:
     case DROP_SEQUENCE:
         o = ddl_find_relation_or_index(c->named, path, name, &t.is_index);
         break;
@@ -347,7 +349,9 @@ enum status ddl_check_rights(struct change *c, const struct stmt *t, struct err 
     case STMT_CREATE_TABLE:
         return authorize_create_table(c, t->create_table, err);
     case STMT_CREATE_TABLE_AS: /* the binder checks the query */
-        return authorize_create(c, &t->create_as->name, err);
+        return t->create_as->kind == CREATE_AS_REFRESH
+                   ? authorize_owner(c, DROP_MATVIEW, &t->create_as->name, err)
+                   : authorize_create(c, &t->create_as->name, err);
     case STMT_CREATE_SEQUENCE:
         return authorize_create(c, &t->sequence->name, err);
     case STMT_CREATE_TYPE:

@@ -1,5 +1,6 @@
 /* CREATE VIEW, and new names for objects that are no tables. */
 #include "sql/bind/kept.h"
+#include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/types/type_name.h"
@@ -56,7 +57,8 @@ static bool needs(const struct catalog *c, const struct view_def *v, uint32_t id
     for (size_t i = 0; i < v->n_needs; i++) {
         const struct object *o = catalog_object_by_id(c, v->needs[i].object);
 
-        if (v->needs[i].object == id || (o != NULL && o->view != NULL && needs(c, o->view, id)))
+        if (v->needs[i].object == id ||
+            (o != NULL && object_query(o) != NULL && needs(c, object_query(o), id)))
             return true;
     }
     return false;
@@ -233,8 +235,7 @@ enum status ddl_rename(struct change *c, const void *stmt, struct err *err)
     if (o == NULL)
         return names_missing(&(struct qual_name){.schema = s->name.schema, .name = s->name.name},
                              err);
-    if (s->kind != DROP_TABLE &&
-        !ddl_is_kind(s->kind, o->kind)) /* ALTER TABLE takes any relation */
+    if (s->kind != DROP_TABLE && !ddl_is_kind(s->kind, o)) /* ALTER TABLE takes any relation */
         return ddl_wrong_kind(s->kind, o->name, NULL, err);
     if (s->column != NULL)
         return rename_column(c, o, s, err);

@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "sql/catalog/dump_options.h"
+#include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/rights.h"
 #include "sql/dump/dump_int.h"
@@ -77,6 +78,8 @@ const char *dump_name(const struct dumper *d, const struct object *o)
 
 const char *dump_keyword(const struct object *o)
 {
+    if (object_is_matview(o))
+        return "MATERIALIZED VIEW";
     return o->table != NULL      ? "TABLE"
            : o->view != NULL     ? "VIEW"
            : o->sequence != NULL ? "SEQUENCE"

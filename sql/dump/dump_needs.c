@@ -105,6 +105,8 @@ static void need_columns(const struct search *s, const struct object *o)
         need(s, c->domain != 0 ? c->domain : type_user_id(c->type));
         need_expression(s, o, c->generated_sql);
     }
+    if (t->query != NULL)
+        need_query(s, t->query);
 }
 
 void dump_each_early_need(const struct dump_options *o, const struct object *of, dump_need_fn fn,

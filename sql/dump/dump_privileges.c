@@ -138,7 +138,8 @@ void dump_privileges(const struct dumper *d, const struct object *o)
     if (rights_of_kind(o->kind) == 0)
         return;
     t = target_of(d, o,
-                  arena_printf(d->mem, "%s %s", o->view != NULL ? "TABLE" : dump_keyword(o),
+                  arena_printf(d->mem, "%s %s",
+                               o->view != NULL || o->table != NULL ? "TABLE" : dump_keyword(o),
                                dump_name(d, o)));
     put_acl(d, &t);
     t.initial.n = 0;

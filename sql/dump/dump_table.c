@@ -1,6 +1,7 @@
 /* A table: its columns, keys, indexes, constraints, policies and options. */
 #include "placement/core/policy.h"
 #include "sql/catalog/dump_options.h"
+#include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/publication.h"
@@ -167,9 +168,11 @@ static void put_options(const struct dumper *d, struct buf *out, const struct ta
     const char *inherited = d->o->carry_residency && !d->o->omit_placement && parent_key == NULL
                                 ? inherited_residency(d, t)
                                 : NULL;
-    const char *options[5];
+    const char *options[6];
     size_t n = 0;
 
+    if (t->query != NULL && !t->unpopulated && d->o->rows_follow)
+        options[n++] = OPTION_ROWS_FOLLOW;
     if (table_declares_history(t))
         options[n++] = arena_printf(d->mem, "history = %s", duration(d, t->history_ns / 1000));
     if (t->cache_lease_ns != 0)
@@ -191,6 +194,17 @@ static void put_options(const struct dumper *d, struct buf *out, const struct ta
                    parent_key->foreign->on_delete == FK_CASCADE ? " ON DELETE CASCADE" : "");
 }
 
+static void create_matview(const struct dumper *d, const struct object *o)
+{
+    const char *query = pg_view_text(&d->text, o->table->query);
+    struct buf sql = {0};
+
+    buf_printf(&sql, "CREATE MATERIALIZED VIEW %s", dump_name(d, o));
+    put_options(d, &sql, o->table);
+    buf_printf(&sql, " AS\n%.*s\n  WITH NO DATA", (int)(strlen(query) - strlen(";")), query);
+    dump_emit_buf(d, &sql);
+}
+
 void dump_create_table(const struct dumper *d, const struct object *o)
 {
     const struct table *t = o->table;
@@ -198,6 +212,10 @@ void dump_create_table(const struct dumper *d, const struct object *o)
 
     d->postponed[dump_index_of(d, o)] =
         arena_zalloc(d->mem, (t->n_columns + t->n_constraints) * sizeof(bool));
+    if (t->query != NULL) {
+        create_matview(d, o);
+        return;
+    }
     buf_printf(&sql, "CREATE TABLE %s (", dump_name(d, o));
     for (size_t i = 0; i < t->n_columns; i++) {
         if (t->columns[i].hidden)

@@ -424,10 +424,17 @@ void block_close(struct block_run *b)
 
 enum status run_open(const struct run_options *opts, struct run **out, struct err *err)
 {
-    struct arena *mem = run_pool_take(opts->pool);
-    struct run *r = arena_zalloc(mem, sizeof *r);
+    struct arena *mem;
+    struct run *r;
 
-    (void)err;
+    if (opts->bound->unpopulated != NULL) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                      "materialized view \"%s\" has not been populated", opts->bound->unpopulated);
+        (void)err_hint(err, "Use the REFRESH MATERIALIZED VIEW command.");
+        return ST_REJECT;
+    }
+    mem = run_pool_take(opts->pool);
+    r = arena_zalloc(mem, sizeof *r);
     r->o = *opts;
     r->mem = mem;
     r->taken = (struct lent *)mem;

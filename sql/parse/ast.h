@@ -763,6 +763,7 @@ enum drop_kind {
     DROP_TABLE,
     DROP_INDEX,
     DROP_VIEW,
+    DROP_MATVIEW,
     DROP_SEQUENCE,
     DROP_SCHEMA,
     DROP_TYPE,
@@ -776,8 +777,13 @@ struct drop_stmt {
     struct qual_name_list names;
 };
 
-/* CREATE TABLE name AS, and SELECT ... INTO name where it is the statement. */
+enum create_as_kind { CREATE_AS_TABLE, CREATE_AS_MATVIEW, CREATE_AS_REFRESH };
+
+/* Stores the rows of a query: CREATE TABLE name AS, SELECT ... INTO name where it is the statement,
+ * and CREATE or REFRESH MATERIALIZED VIEW. A REFRESH has no `query`. */
 struct create_as_stmt {
+    enum create_as_kind kind;
+    bool concurrently; /* REFRESH */
     struct qual_name name;
     struct ident_list columns;
     const struct stmt *query; /* STMT_SELECT or STMT_EXECUTE */
@@ -1053,6 +1059,7 @@ struct alter_table_stmt {
     bool if_exists;
     bool index; /* ALTER INDEX */
     bool view;  /* ALTER VIEW */
+    bool matview;
     struct alter_action *actions;
     size_t n_actions;
 };
@@ -1296,7 +1303,7 @@ struct maintenance_stmt {
     struct analyzed_list analyzed; /* VACUUM, ANALYZE; n 0: all tables */
     struct qual_name_list tables;  /* of the others */
     const char *
-        name; /* ABSENT: "TRIGGER", "MATERIALIZED VIEW"; DISCARD: "all", "plans", "sequences", "temp"; CLOSE: the cursor, NULL is ALL */
+        name; /* ABSENT: "TRIGGER", "RULE"; DISCARD: "all", "plans", "sequences", "temp"; CLOSE: the cursor, NULL is ALL */
     const char *payload;        /* NOTIFY */
     struct expr *where, *after; /* WATCH; each may be NULL */
 };

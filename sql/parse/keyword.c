@@ -324,7 +324,7 @@ static const struct keyword keywords[] = {
     {"ref", TK_ID, KEYWORD_UNRESERVED},
     {"references", TK_REFERENCES, KEYWORD_RESERVED},
     {"referencing", TK_ID, KEYWORD_UNRESERVED},
-    {"refresh", TK_ID, KEYWORD_UNRESERVED},
+    {"refresh", TK_REFRESH, KEYWORD_UNRESERVED},
     {"reindex", TK_REINDEX, KEYWORD_UNRESERVED},
     {"relative", TK_ID, KEYWORD_UNRESERVED},
     {"release", TK_RELEASE, KEYWORD_UNRESERVED},

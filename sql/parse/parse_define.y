@@ -311,6 +311,7 @@ drop(A) ::= DROP drop_kind(K) opt_if_exists(E) relations(L) drop_behavior(B). {
 drop_kind(A) ::= TABLE. { A = DROP_TABLE; }
 drop_kind(A) ::= INDEX opt_concurrently. { A = DROP_INDEX; }
 drop_kind(A) ::= VIEW. { A = DROP_VIEW; }
+drop_kind(A) ::= MATERIALIZED VIEW. { A = DROP_MATVIEW; }
 drop_kind(A) ::= SEQUENCE. { A = DROP_SEQUENCE; }
 drop_kind(A) ::= SCHEMA. { A = DROP_SCHEMA; }
 drop_kind(A) ::= TYPE. { A = DROP_TYPE; }

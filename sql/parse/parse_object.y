@@ -54,6 +54,41 @@ view_check(A) ::= WITH CHECK ID(O). { A = view_check_of(p, NULL, O); }
 view_check(A) ::= WITH LOCAL(W) CHECK ID(O). { A = view_check_of(p, &W, O); }
 view_check(A) ::= WITH ID(W) CHECK ID(O). { A = view_check_of(p, &W, O); }
 
+create_as(A) ::= CREATE MATERIALIZED VIEW opt_if_not_exists(E) relation(R) opt_names(N)
+                 view_options(O) AS select(S) opt_data(D). {
+    A = create_as_new(p, R, N, stmt_new(p, STMT_SELECT, S));
+    A->create_as->kind = CREATE_AS_MATVIEW;
+    A->create_as->options = O;
+    A->create_as->if_not_exists = E != 0;
+    A->create_as->no_data = D != 0;
+}
+create_as(A) ::= REFRESH MATERIALIZED VIEW opt_concurrently(C) relation(R) opt_data(D). {
+    A = create_as_new(p, R, (struct ident_list){NULL, 0}, NULL);
+    A->create_as->kind = CREATE_AS_REFRESH;
+    A->create_as->concurrently = C != 0;
+    A->create_as->no_data = D != 0;
+}
+alter_table(A) ::= ALTER MATERIALIZED VIEW opt_if_exists(E) relation(R) matview_actions(L). {
+    L->table = R;
+    L->if_exists = E != 0;
+    L->matview = true;
+    A = stmt_new(p, STMT_ALTER_TABLE, L);
+}
+%type matview_actions {struct alter_table_stmt *}
+matview_actions(A) ::= alter_actions(A).
+matview_actions(A) ::= rename(X). { A = alter_add(p, NULL, X); }
+rename_object(A) ::= ALTER MATERIALIZED VIEW opt_if_exists(E) relation(R) SET SCHEMA colid(N). {
+    A = rename_new(p, DROP_MATVIEW, R, N.name, E != 0);
+    A->rename->to_schema = true;
+}
+owner(A) ::= ALTER MATERIALIZED VIEW opt_if_exists(E) relation(R) ID(W) TO owner_role(O). {
+    A = owner_new(p, DROP_MATVIEW, W, R, E != 0, O);
+}
+comment(A) ::= COMMENT ON anyword(K) colid(W) dotted(N) IS comment_text(T). {
+    K.str = arena_printf(p->mem, "%s %s", K.str, W.name);
+    A = comment_new(p, K, N, T.str);
+}
+
 %type schema {struct stmt *}
 schema(A) ::= CREATE SCHEMA opt_if_not_exists(E) colid(N). { A = schema_new(p, N, E != 0); }
 schema(A) ::= CREATE SCHEMA opt_if_not_exists(E) colid(N) AUTHORIZATION owner_role(O). {

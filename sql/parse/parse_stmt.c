@@ -697,9 +697,10 @@ struct stmt *comment_new(struct parser *p, struct token kind, struct ident_list 
     static const struct {
         const char *word;
         enum drop_kind kind;
-    } kinds[] = {{"table", DROP_TABLE},       {"column", DROP_TABLE}, {"index", DROP_INDEX},
-                 {"sequence", DROP_SEQUENCE}, {"view", DROP_VIEW},    {"schema", DROP_SCHEMA},
-                 {"type", DROP_TYPE},         {"domain", DROP_DOMAIN}};
+    } kinds[] = {
+        {"table", DROP_TABLE},       {"column", DROP_TABLE},  {"index", DROP_INDEX},
+        {"sequence", DROP_SEQUENCE}, {"view", DROP_VIEW},     {"schema", DROP_SCHEMA},
+        {"type", DROP_TYPE},         {"domain", DROP_DOMAIN}, {"materialized view", DROP_MATVIEW}};
     struct comment_stmt *s = arena_zalloc(p->mem, sizeof *s);
     size_t i = 0;
 

@@ -1,4 +1,5 @@
 /* What a restore of tables leaves out, or finds changed, without having to refuse. */
+#include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/restore/check_int.h"
 #include "sql/restore/rows.h"
@@ -6,8 +7,8 @@
 
 static bool view_reads(const struct object *view, uint32_t table)
 {
-    for (size_t i = 0; view->view != NULL && i < view->view->n_needs; i++) {
-        if (view->view->needs[i].object == table)
+    for (size_t i = 0; object_query(view) != NULL && i < object_query(view)->n_needs; i++) {
+        if (object_query(view)->needs[i].object == table)
             return true;
     }
     return false;
@@ -29,8 +30,8 @@ static void warn_of_dependents(const struct restore_check *c, const struct table
     }
     for (const struct object *v = then->objects; v < then->objects + then->n_objects; v++) {
         if (view_reads(v, t->id) && check_counterpart(c, v) == NULL)
-            c->warn(c->arg,
-                    arena_printf(c->then->mem, "view %s is not restored", check_shown(c, v)));
+            c->warn(c->arg, arena_printf(c->then->mem, "%s %s is not restored", object_noun(v),
+                                         check_shown(c, v)));
     }
 }
 

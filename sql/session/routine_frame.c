@@ -12,7 +12,7 @@
 /* Roles */
 
 /* The caller's statement may hold its role's name as a value, so that string is kept. */
-static void assume_role(struct session *s, struct routine_frame *frame, uint32_t role)
+void routine_assume_role(struct session *s, struct routine_frame *frame, uint32_t role)
 {
     bool for_table_owner = s->env.user != &s->who.shown;
 
@@ -29,7 +29,7 @@ static void assume_role(struct session *s, struct routine_frame *frame, uint32_t
     settings_act_as(s->settings, s->who.shown.current);
 }
 
-static void resume_role(struct session *s, const struct routine_frame *frame)
+void routine_resume_role(struct session *s, const struct routine_frame *frame)
 {
     free((char *)(uintptr_t)s->who.shown.current); /* session_know_roles() allocated it */
     s->who.shown.current = frame->shown.current;
@@ -62,9 +62,9 @@ static enum status apply_options(struct session *s, struct routine_frame *frame,
     if (f->options.definer == 't' && s->as_of != 0 && !s->env.user->superuser)
         TRY(check_unchanged(s, routine, err));
     if (f->options.definer == 't')
-        assume_role(s, frame, routine->owner != 0 ? routine->owner : CATALOG_SUPERUSER);
+        routine_assume_role(s, frame, routine->owner != 0 ? routine->owner : CATALOG_SUPERUSER);
     else if (s->env.user != &s->who.shown) /* a referential action runs as its table's owner */
-        assume_role(s, frame, s->env.user->role);
+        routine_assume_role(s, frame, s->env.user->role);
     if (f->n_settings > 0)
         frame->overrides = xcalloc(f->n_settings, sizeof *frame->overrides);
     for (size_t i = 0; i < f->n_settings; i++) {
@@ -113,7 +113,7 @@ void routine_leave(struct session *s, enum status st)
         settings_end_override(s->settings, &frame->overrides[--frame->n_overrides], st == ST_OK);
     free(frame->overrides);
     if (frame->changed_role)
-        resume_role(s, frame);
+        routine_resume_role(s, frame);
     s->batch = frame->batch;
     s->batch.kept = kept;
     s->feed = frame->feed;

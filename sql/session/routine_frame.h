@@ -36,6 +36,10 @@ enum status routine_enter(struct session *s, struct routine_frame *frame,
                           struct err *err) MRD_CHECKED;
 /* Ends the innermost frame, whose work has ended with st. */
 void routine_leave(struct session *s, enum status st);
+/* Acts as `role`, as a SECURITY DEFINER routine does, until routine_resume_role(). The frame need
+ * not have been entered. */
+void routine_assume_role(struct session *s, struct routine_frame *frame, uint32_t role);
+void routine_resume_role(struct session *s, const struct routine_frame *frame);
 /* Returns the session's interpreter. */
 struct pl_cache *routine_cache(struct session *s);
 

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/memory_guard.h"
+#include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/copy/copy.h"
 #include "sql/session/copy_replay.h"
@@ -575,11 +576,11 @@ static enum status find_table(struct session *s, const struct copy_stmt *t,
     const char *way = t->from ? "to" : "from";
 
     *out = o != NULL ? o->table : NULL;
-    if (o == NULL || o->table != NULL)
+    if (o == NULL || (o->table != NULL && !object_is_matview(o)))
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "cannot copy %s %s \"%s\"", way,
-                  object_kind_name(o->kind), o->name);
-    if (o->kind == OBJECT_VIEW && !t->from)
+                  object_noun(o), o->name);
+    if (object_query(o) != NULL && !t->from)
         (void)err_hint(err, "Try the COPY (SELECT ...) TO variant.");
     return ST_REJECT;
 }

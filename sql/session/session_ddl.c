@@ -6,10 +6,13 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "sql/bind/kept.h"
 #include "sql/catalog/names.h"
 #include "sql/exec/exec_spill.h"
 #include "sql/limits.h"
+#include "sql/session/routine_frame.h"
 #include "sql/session/session_int.h"
+#include "sql/session/session_matview.h"
 #include "sql/session/session_mode.h"
 #include "sql/session/session_past.h"
 #include "sql/session/session_take_backup.h"
@@ -84,7 +87,7 @@ static enum status keep_writes(struct session *s, struct err *err)
 static enum status check_name(struct session *s, const struct create_as_stmt *t, struct gathered *g,
                               struct err *err)
 {
-    g->skip = name_is_taken(s, t);
+    g->skip = t->kind != CREATE_AS_REFRESH && name_is_taken(s, t);
     if (g->skip && !t->if_not_exists)
         return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_TABLE, "relation \"%s\" already exists",
                        t->name.name);
@@ -181,12 +184,44 @@ static enum status gather_executed(struct session *s, const struct create_as_stm
     return st;
 }
 
-static enum status gather(struct session *s, const struct create_as_stmt *t, struct gathered *g,
-                          struct err *err)
+/* The query runs as the view's owner, whose functions must not get the privileges of a superuser. */
+static enum status gather_refreshed(struct session *s, const struct create_as_stmt *t,
+                                    struct gathered *g, struct err *err)
 {
+    struct stmt query = {.kind = STMT_SELECT};
+    struct routine_frame as_owner = {0};
+    const struct select_stmt *select;
+    const struct table *view = NULL;
     struct prepared p;
     enum status st;
 
+    TRY(session_find_refreshed(s, t, &view, err));
+    g->rows.view_id = view->id;
+    g->rows.index_id = view->indexes[0].id;
+    if (t->no_data)
+        return ST_OK;
+    TRY(kept_query_parse(view->query, &g->mem, &select, err));
+    query.select = (struct select_stmt *)(uintptr_t)select; /* parsed just now, so it is ours */
+    routine_assume_role(s, &as_owner, view->owner != 0 ? view->owner : CATALOG_SUPERUSER);
+    prepared_init_inner(s, &p, &query);
+    st = gather_from(s, t, &p, s->given.values, g, err);
+    prepared_fini(&p);
+    routine_resume_role(s, &as_owner);
+out:
+    return st;
+}
+
+static enum status gather(struct session *s, const struct stmt *stmt, struct gathered *g,
+                          struct err *err)
+{
+    const struct create_as_stmt *t = stmt->create_as;
+    struct prepared p;
+    enum status st;
+
+    if (t->kind == CREATE_AS_REFRESH)
+        return gather_refreshed(s, t, g, err);
+    if (t->kind == CREATE_AS_MATVIEW && (st = session_check_matview(s, stmt, err)) != ST_OK)
+        return st;
     if (t->query->kind == STMT_EXECUTE)
         return gather_executed(s, t, g, err);
     prepared_init_inner(s, &p, t->query);
@@ -420,8 +455,13 @@ static struct ddl_env statement_env(struct session *s, bool in_block, bool *chan
                             .row_seq = in_block ? &s->row_seq : NULL};
 }
 
-enum status session_ddl(struct session *s, const struct stmt *stmt, char *tag, size_t size,
-                        struct err *err)
+static bool is_refresh(const struct stmt *stmt)
+{
+    return stmt->kind == STMT_CREATE_TABLE_AS && stmt->create_as->kind == CREATE_AS_REFRESH;
+}
+
+static enum status try_ddl(struct session *s, const struct stmt *stmt, char *tag, size_t size,
+                           struct err *err)
 {
     struct gathered rows = {.spill_dir = s->db->opts.spill_dir};
     bool several = s->state == SESSION_IDLE && s->batch.several && !s->batch.apart;
@@ -449,7 +489,7 @@ enum status session_ddl(struct session *s, const struct stmt *stmt, char *tag, s
         TRY(session_join_batch(s, err));
     TRY(session_drops_nothing(s, stmt, &nothing, err)); /* by the catalog of the transaction */
     if (stmt->kind == STMT_CREATE_TABLE_AS) {
-        TRY(gather(s, stmt->create_as, &rows, err));
+        TRY(gather(s, stmt, &rows, err));
         env.rows = &rows.rows;
         if (!in_block && !rows.writes && s->txn != NULL)
             TRY(session_commit(s, err));
@@ -471,11 +511,28 @@ enum status session_ddl(struct session *s, const struct stmt *stmt, char *tag, s
     if (stmt->kind == STMT_PLACEMENT && !in_block)
         session_warn_of_schedules(s, stmt->placement->policy);
     (void)snprintf(tag, size, "%s", ddl_tag(stmt));
-    if (env.rows != NULL && changed && !stmt->create_as->no_data)
+    if (env.rows != NULL && changed && !stmt->create_as->no_data && !is_refresh(stmt))
         (void)snprintf(tag, size, "SELECT %zu", count_gathered(&rows));
 out:
     spill_free(rows.rows.more);
     free(rows.rows.rows);
     arena_fini(&rows.mem);
+    return st;
+}
+
+/* A REFRESH that another one has overtaken runs again, unless it is part of a transaction. */
+enum status session_ddl(struct session *s, const struct stmt *stmt, char *tag, size_t size,
+                        struct err *err)
+{
+    enum status st = try_ddl(s, stmt, tag, size, err);
+
+    for (int i = 1; st == ST_REJECT && is_refresh(stmt) && s->state == SESSION_IDLE &&
+                    s->txn == NULL && i < AUTOCOMMIT_TRIES && err != NULL &&
+                    strcmp(err->sqlstate, SQLSTATE_SERIALIZATION_FAILURE) == 0;
+         i++) {
+        session_back_off(s, i);
+        err_clear(err);
+        st = try_ddl(s, stmt, tag, size, err);
+    }
     return st;
 }

@@ -1,4 +1,5 @@
 /* What functions and types of pg_catalog ask for: definitions as PostgreSQL writes them, names and oids, comments, settings. */
+#include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/roles.h"
 #include "sql/parse/deparse.h"
@@ -178,8 +179,9 @@ static struct bytes answer(const struct session *s, const struct func_question *
     case FACT_EXPR:
         return tell_expr(s, q, &source);
     case FACT_VIEW:
-        return o == NULL || o->view == NULL ? (struct bytes){0}
-                                            : bytes_str(pg_view_text(&source, o->view));
+        return o == NULL || object_query(o) == NULL
+                   ? (struct bytes){0}
+                   : bytes_str(pg_view_text(&source, object_query(o)));
     case FACT_VISIBLE:
         return pg_relation(s->catalog, s->env.path, q->oid, &r) ? truth(r.visible)
                                                                 : (struct bytes){0};

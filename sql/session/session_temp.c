@@ -63,7 +63,7 @@ static const struct qual_name *made_name(const struct stmt *t, bool *out_tempora
         *out_on_commit = t->create_table->on_commit;
         return &t->create_table->table;
     }
-    if (t->kind == STMT_CREATE_TABLE_AS) {
+    if (t->kind == STMT_CREATE_TABLE_AS && t->create_as->kind != CREATE_AS_REFRESH) {
         *out_temporary = t->create_as->temporary;
         *out_on_commit = t->create_as->on_commit;
         return &t->create_as->name;
@@ -86,6 +86,8 @@ const struct qual_name *session_subjects(const struct stmt *stmt, size_t *out_n)
     bool temporary;
     const struct qual_name *made = made_name(stmt, &temporary, &on_commit);
 
+    if (stmt->kind == STMT_CREATE_TABLE_AS) /* REFRESH, too */
+        made = &stmt->create_as->name;
     *out_n = made != NULL ? 1 : subjects.n;
     return made != NULL ? made : subjects.names;
 }
@@ -231,8 +233,8 @@ enum status session_drops_nothing(struct session *s, const struct stmt *stmt, bo
     enum status st = ST_OK;
 
     *out = stmt->kind == STMT_DROP && d->if_exists &&
-           (d->drop == DROP_TABLE || d->drop == DROP_VIEW || d->drop == DROP_SEQUENCE ||
-            d->drop == DROP_INDEX);
+           (d->drop == DROP_TABLE || d->drop == DROP_VIEW || d->drop == DROP_MATVIEW ||
+            d->drop == DROP_SEQUENCE || d->drop == DROP_INDEX);
     if (!*out)
         return ST_OK;
     TRY(session_catalog(s, err));

@@ -80,6 +80,7 @@ static enum status print_script(struct staged *g, struct err *err)
                              .emit = add_statement,
                              .arg = g,
                              .carry_residency = true,
+                             .rows_follow = true,
                              .omit_placement = r->drop_placement,
                              .omit_outside_parents = r->drop_foreign_keys};
     struct session_names saved;

@@ -276,7 +276,7 @@ static enum status find_table(struct planning *p, const struct qual_name *name,
             (void)names_missing(name, err);
             return err_hint(err, "To restore a dropped table, leave out WITH (replace).");
         }
-        if (now->table == NULL || catalog_is_temp(now->id))
+        if (now->table == NULL || now->table->query != NULL || catalog_is_temp(now->id))
             return not_a_table(now, err);
         if (p->request.same_cluster && catalog_table_by_id(p->then, now->id) != NULL) {
             const struct object *same = catalog_object_by_id(p->then, now->id);
@@ -288,7 +288,7 @@ static enum status find_table(struct planning *p, const struct qual_name *name,
     }
     if (then == NULL)
         return missing_at_source(p, SQLSTATE_UNDEFINED_TABLE, "table", name->name, err);
-    if (then->table == NULL)
+    if (then->table == NULL || then->table->query != NULL)
         return not_a_table(then, err);
     if (restore_spec_has(&p->request, then->id))
         return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_TABLE,

@@ -1,5 +1,6 @@
 /* information_schema: what the standard has programs ask, as far as they do. */
 #include "sql/catalog/function.h"
+#include "sql/catalog/matview.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
 #include "sql/parse/parse.h"
@@ -126,7 +127,7 @@ static enum status fill_tables(const struct virtual_source *from, struct virtual
     for (size_t i = 0; i < scope_n_objects(from); i++) {
         const struct object *o = scope_object(from, i);
 
-        if (o->table != NULL || o->view != NULL)
+        if ((o->table != NULL && !object_is_matview(o)) || o->view != NULL)
             put_table(&s, catalog_schema_name(from->catalog, o->schema), o->name, o->view != NULL,
                       true);
     }
@@ -301,7 +302,7 @@ static enum status fill_columns(const struct virtual_source *from, struct virtua
         struct table room;
         const struct table *t = pg_as_table(o, &room);
 
-        if (t != NULL)
+        if (t != NULL && !object_is_matview(o))
             put_columns(&s, catalog_schema_name(c, o->schema), t);
     }
     return ST_OK;
@@ -622,7 +623,7 @@ static void table_privileges(const struct sink *s, const struct object *o)
     struct acl_item room[RIGHTS_DEFAULT_MAX];
     struct acl list;
 
-    if (o->table == NULL && o->view == NULL)
+    if ((o->table == NULL && o->view == NULL) || object_is_matview(o))
         return;
     list = rights_list(o, room);
     for (size_t k = 0; k < list.n; k++)
@@ -670,7 +671,7 @@ static void column_privileges(const struct sink *s, const struct object *o)
     struct table table_room;
     const struct table *t = pg_as_table(o, &table_room);
 
-    for (size_t k = 0; t != NULL && k < t->n_columns; k++) {
+    for (size_t k = 0; t != NULL && !object_is_matview(o) && k < t->n_columns; k++) {
         const struct column *c = &t->columns[k];
         const struct object *own = rights_column(s->from->catalog, o, c->id);
         struct acl of_table = rights_list(o, room);

@@ -1,5 +1,6 @@
 /* Objects of any kind: from the address that pg_depend has for one to what it is called, and back. */
 #include "sql/catalog/function.h"
+#include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/roles.h"
 #include "sql/parse/deparse.h"
@@ -196,7 +197,7 @@ static void identify_rule(const struct pg_text_source *from, const struct func_a
 {
     const struct object *o = catalog_object_by_id(from->catalog, pg_id(at->oid));
 
-    if (o == NULL || o->view == NULL)
+    if (o == NULL || object_query(o) == NULL)
         return;
     identify_relation(from, &(struct func_address){.oid = at->oid}, out);
     name_part(from, "rule", "rule", VIEW_RULE, out);
@@ -457,7 +458,7 @@ static enum status locate_rule(LOCATE_ARGS)
     enum status st = read_owner(from, what, &view, err);
     const struct object *o = catalog_object_by_id(from->catalog, pg_id(view));
 
-    if (o != NULL && o->view != NULL && strcmp(last_name(what), VIEW_RULE) == 0)
+    if (o != NULL && object_query(o) != NULL && strcmp(last_name(what), VIEW_RULE) == 0)
         out->oid = view;
     return st;
 }

@@ -7,6 +7,7 @@
 #include "sql/bind/kept.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/marks.h"
+#include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/parse/parse.h"
 #include "sql/sysviews/pg_int.h"
@@ -195,10 +196,11 @@ static void put_view(struct virtual_rows *out, const struct catalog *c, const st
     struct pg_place rule = address(PG_OID_REWRITE, pg_oid(o->id));
     struct table as_table;
 
-    put_columns(out, c, pg_as_table(o, &as_table));
+    if (o->view != NULL)
+        put_columns(out, c, pg_as_table(o, &as_table));
     put(out, rule, relation(o->id), INTERNAL);
-    put_needs(out, c, rule, o->view);
-    put_mentioned(out, rule, o->view->sql);
+    put_needs(out, c, rule, object_query(o));
+    put_mentioned(out, rule, object_query(o)->sql);
 }
 
 static void put_sequence(struct virtual_rows *out, const struct catalog *c, const struct object *o)
@@ -352,8 +354,8 @@ static void scan_view(struct literal_scan *s, const struct object *o)
     struct bound bound;
 
     arena_reset(&s->mem);
-    if (!may_name_objects(o->view->sql) ||
-        kept_query_parse(o->view, &s->mem, &query, NULL) != ST_OK)
+    if (!may_name_objects(object_query(o)->sql) ||
+        kept_query_parse(object_query(o), &s->mem, &query, NULL) != ST_OK)
         return;
     stmt.select = (struct select_stmt *)(uintptr_t)query; /* parsed just now, so it is ours */
     if (bind_stmt(&opts, &stmt, &bound, NULL) == ST_OK)
@@ -370,7 +372,7 @@ static void put_named_objects(const struct virtual_source *from, struct virtual_
 
         if (o->table != NULL)
             scan_table(&s, o->table);
-        else if (o->view != NULL)
+        if (object_query(o) != NULL)
             scan_view(&s, o);
     }
     arena_fini(&s.mem);
@@ -400,7 +402,7 @@ static enum status fill_depend(const struct virtual_source *from, struct virtual
         put_schema(out, o);
         if (o->table != NULL)
             put_table(from, out, o->table);
-        else if (o->view != NULL)
+        if (object_query(o) != NULL)
             put_view(out, c, o);
         else if (o->sequence != NULL)
             put_sequence(out, c, o);

@@ -1,6 +1,7 @@
 /* pg_constraint, pg_description, pg_rewrite: what hangs on the users' objects. */
 #include <stdlib.h>
 
+#include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/parse/parse.h"
 #include "sql/sysviews/pg_int.h"
@@ -274,7 +275,7 @@ static enum status fill_rewrite(const struct virtual_source *from, struct virtua
         const struct object *o = scope_object(from, i);
         struct datum *row;
 
-        if (o->view == NULL)
+        if (object_query(o) == NULL)
             continue;
         row = PG_ROW(out, rewrite);
         row[pg_rewrite_oid].i = row[pg_rewrite_ev_class].i = pg_oid(o->id);

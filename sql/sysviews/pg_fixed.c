@@ -163,7 +163,6 @@ PG_TABLE(event_trigger, PG_EVENT_TRIGGER);
 PG_TABLE(subscription, PG_SUBSCRIPTION);
 PG_TABLE(user_mapping, PG_USER_MAPPING);
 PG_TABLE(largeobject_metadata, PG_LARGEOBJECT_METADATA);
-PG_TABLE(matviews, PG_MATVIEWS);
 PG_TABLE(shdepend, PG_SHDEPEND);
 PG_TABLE(init_privs, PG_INIT_PRIVS);
 PG_TABLE(ts_parser, PG_TS_PARSER);
@@ -205,7 +204,6 @@ static const struct pg_table tables[] = {
     PG_ENTRY(6100, 'r', subscription, pg_fill_nothing),
     PG_ENTRY(1418, 'r', user_mapping, pg_fill_nothing),
     PG_ENTRY(2995, 'r', largeobject_metadata, pg_fill_nothing),
-    PG_ENTRY(12038, 'v', matviews, pg_fill_nothing),
     PG_ENTRY(1214, 'r', shdepend, pg_fill_nothing),
     PG_ENTRY(3394, 'r', init_privs, pg_fill_nothing),
     PG_ENTRY(3601, 'r', ts_parser, pg_fill_nothing),

@@ -57,7 +57,7 @@ PG_TABLE(class, PG_CLASS);
 struct relation {
     uint32_t oid, schema;
     const char *name;
-    char kind; /* r, i, v, S */
+    char kind; /* r, m, i, v, S */
     size_t n_columns, n_checks;
     bool indexed, references;
     double rows; /* of a table, as counted last; -1: nobody has */
@@ -66,13 +66,13 @@ struct relation {
 static struct datum *put_class(struct virtual_rows *out, const struct relation *r)
 {
     struct datum *row = PG_ROW(out, class);
-    bool stored = r->kind == 'r' || r->kind == 'i';
+    bool heap = r->kind == 'r' || r->kind == 'm', stored = heap || r->kind == 'i';
 
     row[pg_class_oid].i = r->oid;
     row[pg_class_relname].s = bytes_str(r->name);
     row[pg_class_relnamespace].i = r->schema;
     row[pg_class_relowner].i = PG_OID_OWNER;
-    row[pg_class_relam].i = r->kind == 'i' ? PG_OID_BTREE : r->kind == 'r' ? PG_OID_HEAP : 0;
+    row[pg_class_relam].i = r->kind == 'i' ? PG_OID_BTREE : heap ? PG_OID_HEAP : 0;
     row[pg_class_relfilenode].i = stored ? r->oid : 0;
     row[pg_class_relpages].i = r->kind == 'i';
     row[pg_class_reltuples].d = r->rows;
@@ -81,7 +81,7 @@ static struct datum *put_class(struct virtual_rows *out, const struct relation *
     row[pg_class_relkind].s = pg_letter(out->mem, r->kind);
     row[pg_class_relnatts].i = (int64_t)r->n_columns;
     row[pg_class_relchecks].i = (int64_t)r->n_checks;
-    row[pg_class_relhasrules].b = r->kind == 'v';
+    row[pg_class_relhasrules].b = r->kind == 'v' || r->kind == 'm';
     row[pg_class_relhastriggers].b = r->references;
     row[pg_class_relispopulated].b = true;
     row[pg_class_relreplident].s = bytes_str(r->kind == 'r' ? "d" : "n");
@@ -98,6 +98,7 @@ static void put_owned(const struct virtual_source *from, struct virtual_rows *ou
     if (o->table != NULL)
         row[pg_class_relreplident].s =
             pg_letter(out->mem, replica_identity_letter(o->table->replica_identity));
+    row[pg_class_relispopulated].b = o->table == NULL || !o->table->unpopulated;
     row[pg_class_relowner].i = pg_role_oid(o->owner);
     pg_put_acl(&row[pg_class_relacl], from, o, out->mem);
     pg_put_options(&row[pg_class_reloptions], from, o, out->mem);
@@ -128,7 +129,7 @@ static void put_table_class(const struct virtual_source *from, struct virtual_ro
     struct relation r = {.oid = pg_oid(o->id),
                          .schema = pg_oid(o->schema),
                          .name = o->name,
-                         .kind = 'r',
+                         .kind = t->query != NULL ? 'm' : 'r',
                          .n_columns = shown_columns(t),
                          .indexed = t->n_indexes > pg_first_index(t),
                          .references = table_has_late_checks(t),

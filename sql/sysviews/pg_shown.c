@@ -18,8 +18,11 @@ static enum status fill_tables(const struct virtual_source *from, struct virtual
     (void)err;
     for (size_t i = 0; i < scope_n_tables(from); i++) {
         const struct table *t = scope_table(from, i);
-        struct datum *row = PG_ROW(out, tables);
+        struct datum *row;
 
+        if (t->query != NULL)
+            continue;
+        row = PG_ROW(out, tables);
         row[pg_tables_schemaname].s = bytes_str(t->schema_name);
         row[pg_tables_tablename].s = bytes_str(t->name);
         row[pg_tables_tableowner].s = owner_name(from, t->owner);
@@ -50,6 +53,32 @@ static enum status fill_views(const struct virtual_source *from, struct virtual_
         row[pg_views_viewname].s = bytes_str(o->name);
         row[pg_views_viewowner].s = owner_name(from, o->owner);
         pg_put_text(&row[pg_views_definition], pg_view_text(&source, o->view));
+    }
+    return ST_OK;
+}
+
+PG_TABLE(matviews, PG_MATVIEWS);
+
+static enum status fill_matviews(const struct virtual_source *from, struct virtual_rows *out,
+                                 struct err *err)
+{
+    struct pg_text_source source = {from->catalog, from->env, out->mem, false};
+
+    (void)err;
+    for (size_t i = 0; i < scope_n_tables(from); i++) {
+        const struct table *t = scope_table(from, i);
+        struct datum *row;
+
+        if (t->query == NULL)
+            continue;
+        row = PG_ROW(out, matviews);
+        row[pg_matviews_schemaname].s = bytes_str(t->schema_name);
+        row[pg_matviews_matviewname].s = bytes_str(t->name);
+        row[pg_matviews_matviewowner].s = owner_name(from, t->owner);
+        row[pg_matviews_tablespace].null = true;
+        row[pg_matviews_hasindexes].b = t->n_indexes > pg_first_index(t);
+        row[pg_matviews_ispopulated].b = !t->unpopulated;
+        pg_put_text(&row[pg_matviews_definition], pg_view_text(&source, t->query));
     }
     return ST_OK;
 }
@@ -218,6 +247,7 @@ static enum status fill_stat(const struct virtual_source *from, struct virtual_r
 static const struct pg_table shown[] = {
     PG_ENTRY(12033, 'v', tables, fill_tables),
     PG_ENTRY(12028, 'v', views, fill_views),
+    PG_ENTRY(12038, 'v', matviews, fill_matviews),
     PG_ENTRY(12043, 'v', indexes, fill_indexes),
     PG_ENTRY(12048, 'v', sequences, fill_sequences),
     PG_ENTRY(12104, 'v', settings, fill_settings),

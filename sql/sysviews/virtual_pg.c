@@ -4,6 +4,7 @@
  */
 #include "sql/sysviews/virtual_pg.h"
 
+#include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/roles.h"
 #include "sql/sysviews/pg_int.h"
@@ -75,8 +76,7 @@ bool pg_relation(const struct catalog *c, const struct search_path *path, int64_
         return true;
     }
     if (o != NULL && (o->table != NULL || o->view != NULL || o->sequence != NULL)) {
-        *out = (struct pg_relation){object_kind_name(o->kind), catalog_schema_name(c, o->schema),
-                                    o->name,
+        *out = (struct pg_relation){object_noun(o), catalog_schema_name(c, o->schema), o->name,
                                     names_find(c, path, &(struct qual_name){.name = o->name}) == o};
         return true;
     }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/array.h"
+#include "sql/catalog/matview.h"
 #include "sql/catalog/name_index.h"
 #include "sql/sysviews/virtual_pg.h"
 
@@ -241,11 +242,11 @@ static bool may_depend(const struct object *o, uint32_t id, const struct table_n
         if (may_name(o->table->constraints[i].check_sql, table))
             return true;
     }
-    for (size_t i = 0; o->view != NULL && i < o->view->n_needs; i++) {
-        if (o->view->needs[i].object == id)
+    for (size_t i = 0; object_query(o) != NULL && i < object_query(o)->n_needs; i++) {
+        if (object_query(o)->needs[i].object == id)
             return true;
     }
-    return o->view != NULL && may_name(o->view->sql, table);
+    return object_query(o) != NULL && may_name(object_query(o)->sql, table);
 }
 
 /* No list leads from a table to all that depends on it, so this takes a pass over the catalog. */

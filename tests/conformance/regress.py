@@ -22,7 +22,6 @@ LATER = {
     "inheritance": r"\binherits\s*\(|\balter\s+table\b[^(]*\binherit\s+\w",
     "partitions": r"\bpartition\s+by\s+(range|list|hash)\b|\bpartition\s+of\b|\b(at|de)tach\s+partition\b",
     "ranges": r"\b(int4|int8|num|ts|tstz|date|any|anycompatible)(multi)?range\b|\bas\s+range\b",
-    "materialized views": r"\b(create|alter|refresh)\s+(unlogged\s+)?materialized\s+view\b",
     "composite types": r"\bcreate\s+type\s+\S+\s+as\s*\(",
     "LISTEN": r"^\s*(listen|unlisten|notify)\b",
     "geometric types": r"\b(point|lseg|box|polygon|circle)\b",

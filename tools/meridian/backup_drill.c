@@ -363,7 +363,10 @@ static int check_database(struct drill *d, const char *database)
     if (code == EXIT_SUCCESS)
         code = query_names(d, c,
                            "SELECT pg_catalog.quote_ident(schema_name) || '.' || "
-                           "pg_catalog.quote_ident(table_name) FROM meridian.tables",
+                           "pg_catalog.quote_ident(table_name) FROM meridian.tables "
+                           "WHERE (schema_name::text, table_name::text) NOT IN (SELECT "
+                           "schemaname::text, matviewname::text "
+                           "FROM pg_catalog.pg_matviews WHERE NOT ispopulated)",
                            &tables);
     for (size_t i = 0; code == EXIT_SUCCESS && i < tables.n; i++)
         code = check_table(d, c, tables.items[i]);

@@ -390,13 +390,14 @@ static void do_privileges(struct shell *sh, const char *arg)
     describe_matching(
         sh, "Access privileges",
         "SELECT nspname AS schema, relname AS name, "
-        "CASE relkind WHEN 'r' THEN 'table' WHEN 'v' THEN 'view' ELSE 'sequence' END AS type, "
+        "CASE relkind WHEN 'r' THEN 'table' WHEN 'v' THEN 'view' "
+        "WHEN 'm' THEN 'materialized view' ELSE 'sequence' END AS type, "
         "array_to_string(relacl, chr(10)) AS privileges, "
         "(SELECT string_agg(attname || ': ' || array_to_string(attacl, ', '), chr(10) "
         "ORDER BY attnum) FROM pg_catalog.pg_attribute WHERE attrelid = c.oid "
         "AND attacl IS NOT NULL) AS column_privileges "
         "FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = relnamespace "
-        "WHERE relkind IN ('r', 'v', 'S') "
+        "WHERE relkind IN ('r', 'v', 'm', 'S') "
         "AND nspname NOT IN ('pg_catalog', 'information_schema', 'meridian') AND relname ~",
         arg, "ORDER BY 1, 2");
 }

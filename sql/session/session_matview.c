@@ -1,0 +1,86 @@
+#include "sql/session/session_matview.h"
+
+#include "sql/bind/kept.h"
+#include "sql/catalog/matview.h"
+#include "sql/catalog/rights.h"
+
+enum status session_check_matview(struct session *s, const struct stmt *stmt, struct err *err)
+{
+    const struct create_as_stmt *t = stmt->create_as;
+    struct arena mem;
+    struct bind_options opts = {.catalog = s->catalog, .env = &s->env, .mem = &mem};
+    struct view_def query = {0};
+    enum status st = ST_OK;
+
+    if (stmt->max_param > 0)
+        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                       "materialized views may not be defined using bound parameters");
+    arena_init(&mem, s->pool.budget);
+    TRY(kept_query(&opts, t->query->select, &t->columns, &query, err));
+    for (size_t i = 0; i < query.n_needs; i++) {
+        if (catalog_is_temp(query.needs[i].object))
+            TRY(err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                        "materialized views must not use temporary tables or views"));
+    }
+out:
+    arena_fini(&mem);
+    return st;
+}
+
+static bool has_plain_unique_index(const struct table *t)
+{
+    for (const struct index *ix = t->indexes + 1; ix < t->indexes + t->n_indexes; ix++) {
+        bool plain = ix->unique && !ix->partial && ix->state == INDEX_PUBLIC;
+
+        for (size_t i = 0; i < ix->n_parts; i++)
+            plain &= !t->columns[ix->parts[i].column].hidden;
+        if (plain)
+            return true;
+    }
+    return false;
+}
+
+/* Every refresh lets readers go on. These are PostgreSQL's conditions, kept for portability. */
+static enum status check_concurrently(const struct create_as_stmt *refresh, const struct table *t,
+                                      struct err *err)
+{
+    if (t->unpopulated)
+        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                       "CONCURRENTLY cannot be used when the materialized view is not populated");
+    if (refresh->no_data)
+        return err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR,
+                       "CONCURRENTLY and WITH NO DATA options cannot be used together");
+    if (has_plain_unique_index(t))
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                  "cannot refresh materialized view \"%s.%s\" concurrently", t->schema_name,
+                  t->name);
+    return err_hint(err, "Create a unique index with no WHERE clause on one or more columns of "
+                         "the materialized view.");
+}
+
+enum status session_find_refreshed(struct session *s, const struct create_as_stmt *refresh,
+                                   const struct table **out, struct err *err)
+{
+    const struct object *o = names_find(s->catalog, s->env.path, &refresh->name);
+    enum status st = ST_OK;
+
+    TRY(ddl_check_schema(s->catalog, &refresh->name, err));
+    TRY(names_check_usage(s->catalog, s->env.path, refresh->name.schema, err));
+    if (o == NULL)
+        return names_missing(&refresh->name, err);
+    if (o->table == NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE,
+                       "\"%s\" is not a table or materialized view", o->name);
+    if (!s->env.user->superuser && !rights_owns(s->catalog, s->env.user->role, o))
+        return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE, "must be owner of %s %s",
+                       object_noun(o), o->name);
+    if (!object_is_matview(o))
+        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                       "\"%s\" is not a materialized view", o->name);
+    if (refresh->concurrently)
+        TRY(check_concurrently(refresh, o->table, err));
+    *out = o->table;
+out:
+    return st;
+}

@@ -1,0 +1,19 @@
+/*
+ * session_matview.h - what a session checks before it runs the query of a materialized view.
+ *
+ * Thread: the session's.
+ */
+#ifndef MRD_SQL_SESSION_MATVIEW_H
+#define MRD_SQL_SESSION_MATVIEW_H
+
+#include "sql/session/session_int.h"
+
+/* CREATE: 0A000 if the query has parameters, changes data or uses temporary objects. */
+enum status session_check_matview(struct session *s, const struct stmt *stmt,
+                                  struct err *err) MRD_CHECKED;
+/* REFRESH: finds the view, and checks that the session's role may refresh it in this way. The
+ * result points into the session's catalog. */
+enum status session_find_refreshed(struct session *s, const struct create_as_stmt *refresh,
+                                   const struct table **out, struct err *err) MRD_CHECKED;
+
+#endif
