@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "base/check.h"
+#include "base/frame.h"
 
 enum {
     /* Grants stay suspended for so long after the last lease ends, so that an operation which has
@@ -111,12 +112,20 @@ bool leader_batch_awaits_leases_locked(struct leader *l, struct ltxn *x,
                                        const struct leader_commit *batch, struct leader_wait *w)
 {
     int64_t until = 0;
+    uint32_t name;
 
     if (l->leases != NULL && !TXN_MUTATED(&l->o, cache_ignores_intents)) {
         leases_revoke(l->leases, batch->writes[0].key, batch->writes[batch->n_writes - 1].key,
                       leader_lease_clock(l), &until);
         notify_caches_locked(l);
     }
+    if (until == 0 && x->lease_wait_mono == 0)
+        return false;
+    /* Batches are pipelined: one that passes does not end the wait of another. */
+    name = crc32c(0, batch->writes[0].key.ptr, batch->writes[0].key.len);
+    if (until == 0 && name != x->lease_wait_batch)
+        return false;
+    x->lease_wait_batch = name;
     return park_writer_locked(l, x, until, true, w);
 }
 

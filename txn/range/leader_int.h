@@ -64,6 +64,7 @@ struct ltxn {
     bool blind;           /* all its locks were taken by a commit, and no read depends on them */
     bool released; /* its gateway has ended it, or is lost, while it was prepared or pinned */
     int64_t lease_wait_mono;     /* since when its commit waits for read leases; 0: it does not */
+    uint32_t lease_wait_batch;   /* checksum of the first key of the batch that waited last */
     struct carried_list carried; /* owned; oldest first */
     /* Its last wait for a lock. A request that comes by message goes and comes again: in between it waits as well, for people. */
     struct {

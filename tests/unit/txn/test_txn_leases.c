@@ -181,10 +181,11 @@ static void uncooperative_cache_delays_a_writer_for_one_lease(void **state)
     join_writer(&wr);
 }
 
-/* Its spans also cover keys that it has not locked. */
+/* Its spans also cover keys that it has not locked. Only the first of its batches meets the lease;
+ * the others, which pass, must not end the suspension. */
 static void large_transaction_suspends_grants_while_it_waits(void **state)
 {
-    uint64_t id = lease("b0500");
+    uint64_t id = lease("b0002");
     struct txn *t = begin_rw(world_space(&w, 2));
     char key[16], value[1000] = {0};
     struct writer wr;
@@ -196,7 +197,10 @@ static void large_transaction_suspends_grants_while_it_waits(void **state)
         assert_int_equal(put_str(t, key, value), ST_OK);
     }
     start_writer(&wr, t, CACHE_REVOKED);
-    assert_int_equal(lease("b0001"), 0);
+    for (int ms = 0; ms < LEASE_MS / 4; ms += 50) {
+        assert_int_equal(lease("b0001"), 0);
+        mono_sleep_until(mono_now() + MS(50));
+    }
     send_record(CACHE_DROPPED, id);
     join_writer(&wr);
     assert_int_not_equal(lease("z"), 0);
