@@ -280,20 +280,31 @@ static enum mrd_status fill(struct miss *m, struct cache_conn *c)
     return st;
 }
 
+static enum mrd_status run_on(struct miss *m, struct cache_conn *c)
+{
+    c->conn->error.sqlstate[0] = '\0';
+    if (m->wants_lease && cache_conn_attach(m->cache, c))
+        return fill(m, c);
+    return cache_conn_is_cut_off(c) ? MRD_RETRY : cache_conn_query(c, &m->query, false, &m->res);
+}
+
+/* A tablet without a quorum fails on every node, and slowly, so one other node is enough. */
 static enum mrd_status run_miss(struct miss *m, struct mrd_error *err)
 {
     enum mrd_status st = MRD_LOST;
+    bool tries_again = true;
+    int n_left_nodes = 0;
 
-    for (int i = 0; i < TRIES && st == MRD_LOST; i++) {
+    for (int i = 0; i < TRIES && tries_again; i++) {
         struct cache_conn *c;
 
         st = cache_conn_take(m->cache, &c, err);
         if (st != MRD_OK)
             return st;
-        if (m->wants_lease && cache_conn_attach(m->cache, c))
-            st = fill(m, c);
-        else
-            st = cache_conn_query(c, &m->query, false, &m->res);
+        st = run_on(m, c);
+        tries_again = st == MRD_LOST;
+        if (st == MRD_RETRY && cache_conn_is_cut_off(c) && cache_leave_node(m->cache, c))
+            tries_again = ++n_left_nodes == 1;
         if (st != MRD_OK)
             *err = c->conn->error;
         cache_conn_return(m->cache, c);

@@ -31,7 +31,39 @@ static void close_conn(struct cache_conn *c)
     free(c);
 }
 
-static enum mrd_status open_conn(const struct mrd_cache *cache, struct cache_conn **out,
+enum mrd_status cache_connect(struct mrd_cache *cache, struct mrd_conn **out, uint64_t *out_n_moves,
+                              struct mrd_error *err)
+{
+    struct node_address avoided;
+
+    pthread_mutex_lock(&cache->mu);
+    avoided = cache->avoided;
+    *out_n_moves = cache->n_moves;
+    pthread_mutex_unlock(&cache->mu);
+    return conn_open(cache->where, &avoided, out, err);
+}
+
+bool cache_conn_is_cut_off(const struct cache_conn *c)
+{
+    return strcmp(c->conn->error.sqlstate, "57P03") == 0;
+}
+
+bool cache_leave_node(struct mrd_cache *cache, const struct cache_conn *c)
+{
+    if (!conn_names_other_nodes(c->conn))
+        return false;
+    pthread_mutex_lock(&cache->mu);
+    if (c->n_moves == cache->n_moves) { /* or else a concurrent miss has moved it */
+        node_address_of(c->conn, &cache->avoided);
+        cache->n_moves++;
+    }
+    pthread_mutex_unlock(&cache->mu);
+    cache_listener_wake(cache);
+    cache_conn_close_idle(cache);
+    return true;
+}
+
+static enum mrd_status open_conn(struct mrd_cache *cache, struct cache_conn **out,
                                  struct mrd_error *err)
 {
     struct cache_conn *c = calloc(1, sizeof *c);
@@ -39,7 +71,7 @@ static enum mrd_status open_conn(const struct mrd_cache *cache, struct cache_con
 
     if (c == NULL)
         return error_misuse(err, "out of memory");
-    st = mrd_connect(cache->where, &c->conn, err);
+    st = cache_connect(cache, &c->conn, &c->n_moves, err);
     if (st == MRD_OK)
         st = mrd_run(c->conn, "SET default_transaction_read_only = on", NULL);
     if (st == MRD_OK && (c->settings = strdup(reported(c, "meridian_session_settings"))) == NULL)
@@ -50,6 +82,8 @@ static enum mrd_status open_conn(const struct mrd_cache *cache, struct cache_con
     }
     if (c->conn != NULL)
         *err = c->conn->error;
+    if (c->conn != NULL && cache_conn_is_cut_off(c))
+        (void)cache_leave_node(cache, c); /* for the next miss */
     close_conn(c);
     return st;
 }
@@ -89,7 +123,7 @@ void cache_conn_return(struct mrd_cache *cache, struct cache_conn *c)
     bool stays;
 
     pthread_mutex_lock(&cache->mu);
-    stays = !c->spoiled && cache->n_conns <= cache->conns_max;
+    stays = !c->spoiled && c->n_moves == cache->n_moves && cache->n_conns <= cache->conns_max;
     if (stays) {
         c->next = cache->idle;
         cache->idle = c;

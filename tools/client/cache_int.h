@@ -29,6 +29,8 @@ struct mrd_cache {
     pthread_cond_t conn_returned;
     struct cache_conn *idle; /* owned */
     int64_t n_conns, conns_max;
+    struct node_address avoided; /* the last node that the cache has left */
+    uint64_t n_moves;            /* how often it has left one; older connections are closed */
 };
 
 /* cache.c: returns the time for the table. */
@@ -38,6 +40,8 @@ MRD_HIDDEN int64_t cache_now_locked(struct mrd_cache *cache);
 MRD_HIDDEN enum mrd_status cache_listener_start(struct mrd_cache *cache, struct mrd_error *err);
 /* Wakes the thread if the table has work for it before it would wake. */
 MRD_HIDDEN void cache_listener_notify_locked(struct mrd_cache *cache);
+/* Wakes the thread in any case. */
+MRD_HIDDEN void cache_listener_wake(struct mrd_cache *cache);
 MRD_HIDDEN void cache_listener_stop(struct mrd_cache *cache);
 
 /* cache_conn.c: the pool of connections on which misses run. */
@@ -58,9 +62,18 @@ struct cache_conn {
     uint64_t gateway;       /* as the session was last told; 0: it is not attached */
     struct cache_fill fill; /* has the lease ids that the session may still use */
     struct cache_statement statements[CACHE_STATEMENTS];
-    bool spoiled; /* it is closed when it is returned */
+    bool spoiled;     /* it is closed when it is returned */
+    uint64_t n_moves; /* of the cache, when it was opened */
 };
 
+/* Connects to a node other than the one that the cache has left, if that is possible. Sets
+ * *out_n_moves to cache->n_moves. */
+MRD_HIDDEN enum mrd_status cache_connect(struct mrd_cache *cache, struct mrd_conn **out,
+                                         uint64_t *out_n_moves, struct mrd_error *err);
+/* Whether the last statement has failed because its node cannot reach a leader (57P03). */
+MRD_HIDDEN bool cache_conn_is_cut_off(const struct cache_conn *c);
+/* Moves all connections of the cache away from the node of `c`. False if there is no other node. */
+MRD_HIDDEN bool cache_leave_node(struct mrd_cache *cache, const struct cache_conn *c);
 /* Waits for an idle connection, or opens one. */
 MRD_HIDDEN enum mrd_status cache_conn_take(struct mrd_cache *cache, struct cache_conn **out,
                                            struct mrd_error *err);

@@ -25,6 +25,7 @@ struct listener {
     struct mrd_conn *conn; /* NULL: it is not connected */
     int n_in_flight;       /* messages whose statement has not ended */
     int64_t heard_at;      /* of the gateway's last sign of life, or of the first such message */
+    uint64_t n_moves;      /* of the cache, when the connection was made */
     char message[CACHE_MESSAGE_MAX];
 };
 
@@ -168,12 +169,22 @@ static bool is_closing(struct mrd_cache *cache)
     return closing;
 }
 
-/* Runs until the connection fails, or the cache has closed and returned its leases. */
+static bool has_moved(const struct listener *l)
+{
+    bool moved;
+
+    pthread_mutex_lock(&l->cache->mu);
+    moved = l->n_moves != l->cache->n_moves;
+    pthread_mutex_unlock(&l->cache->mu);
+    return moved;
+}
+
+/* Runs until the connection fails, the cache moves, or it has closed and returned its leases. */
 static void serve(struct listener *l)
 {
     int64_t leave_at = INT64_MAX;
 
-    for (;;) {
+    while (!has_moved(l)) {
         bool closing = is_closing(l->cache);
         int64_t now, until;
         int unflushed;
@@ -213,7 +224,7 @@ static void *run(void *arg)
         if (is_closing(cache))
             break;
         pause = 2 * pause < PAUSE_MAX_NS ? 2 * pause : PAUSE_MAX_NS;
-        if (mrd_connect(cache->where, &conn, NULL) == MRD_OK)
+        if (cache_connect(cache, &conn, &l->n_moves, NULL) == MRD_OK)
             l->conn = keep_if_listening(cache, conn);
     }
     free(l);
@@ -229,7 +240,7 @@ enum mrd_status cache_listener_start(struct mrd_cache *cache, struct mrd_error *
 
     if (l == NULL)
         return error_misuse(err, "out of memory");
-    st = mrd_connect(cache->where, &conn, err);
+    st = cache_connect(cache, &conn, &l->n_moves, err);
     if (st != MRD_OK) {
         free(l);
         return st;
@@ -247,12 +258,17 @@ enum mrd_status cache_listener_start(struct mrd_cache *cache, struct mrd_error *
     return st;
 }
 
+void cache_listener_wake(struct mrd_cache *cache)
+{
+    (void)eventfd_write(cache->wake_fd, 1); /* fails only if it is readable already */
+}
+
 void cache_listener_notify_locked(struct mrd_cache *cache)
 {
     if (cache_table_due(cache->table) >= cache->wakes_at)
         return;
     cache->wakes_at = 0;
-    (void)eventfd_write(cache->wake_fd, 1); /* fails only if it is readable already */
+    cache_listener_wake(cache);
 }
 
 void cache_listener_stop(struct mrd_cache *cache)
@@ -261,6 +277,6 @@ void cache_listener_stop(struct mrd_cache *cache)
     cache->closing = true;
     cache_table_close(cache->table);
     pthread_mutex_unlock(&cache->mu);
-    (void)eventfd_write(cache->wake_fd, 1); /* fails only if it is readable already */
+    cache_listener_wake(cache);
     pthread_join(cache->listener, NULL);
 }

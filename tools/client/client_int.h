@@ -39,6 +39,11 @@ struct session_state {
     char lost[256]; /* state that could not be restored; empty if none. Blocks all statements */
 };
 
+/* A node as its connection string names it. An empty host is no node. */
+struct node_address {
+    char host[256], port[8];
+};
+
 struct mrd_conn {
     PGconn *pg;
     char *where;           /* as libpq takes it; owned */
@@ -58,6 +63,7 @@ struct mrd_conn {
     void *notice_arg;
     PGnotify *notified; /* owned, or NULL: `notification` points into it */
     struct mrd_notification notification;
+    struct node_address avoided; /* it is tried last */
 };
 
 /* Parameters as libpq takes them: arrays of n in one block. */
@@ -73,6 +79,18 @@ MRD_HIDDEN void params_fini(struct params *p);
 
 /* nearest.c: the nodes of a connection string that names several, those first that answer first, for free(). NULL: there is nothing to choose. */
 MRD_HIDDEN void nearest_first(const char *where, char **out_hosts, char **out_ports);
+
+/* host_order.c */
+MRD_HIDDEN bool conn_names_other_nodes(const struct mrd_conn *c);
+MRD_HIDDEN void node_address_of(const struct mrd_conn *c, struct node_address *out);
+/* Rotates the lists so that they end with the node. They are for free(); NULL stands for the list
+ * of `where`. */
+MRD_HIDDEN void host_order_put_last(const char *where, const struct node_address *node,
+                                    char **io_hosts, char **io_ports);
+
+/* As mrd_connect(), but tries one node last. */
+MRD_HIDDEN enum mrd_status conn_open(const char *where, const struct node_address *avoided,
+                                     struct mrd_conn **out, struct mrd_error *err);
 
 /* Fills c->error from what libpq knows and returns its status. */
 MRD_HIDDEN enum mrd_status conn_failed(struct mrd_conn *c, const PGresult *res);

@@ -159,6 +159,8 @@ static PGconn *dial_once(const struct mrd_conn *c)
     }
     if (c->nearest)
         nearest_first(where, &hosts, &ports);
+    if (c->avoided.host[0] != '\0')
+        host_order_put_last(where, &c->avoided, &hosts, &ports);
     if (hosts != NULL && ports != NULL) {
         keys[n] = "host";
         values[n++] = hosts;
@@ -224,6 +226,12 @@ static bool is_misspelled_url(const char *text)
 
 enum mrd_status mrd_connect_v2(const char *where, struct mrd_conn **out, struct mrd_error *err)
 {
+    return conn_open(where, &(struct node_address){0}, out, err);
+}
+
+enum mrd_status conn_open(const char *where, const struct node_address *avoided,
+                          struct mrd_conn **out, struct mrd_error *err)
+{
     struct mrd_conn *c = calloc(1, sizeof *c);
     struct timespec now = {0};
     enum mrd_status st = MRD_LOST;
@@ -232,6 +240,7 @@ enum mrd_status mrd_connect_v2(const char *where, struct mrd_conn **out, struct 
         return MRD_LOST;
     (void)clock_gettime(CLOCK_MONOTONIC, &now); /* cannot fail for this clock */
     c->chance = (uint64_t)now.tv_nsec ^ (uint64_t)(uintptr_t)c;
+    c->avoided = *avoided;
     c->where = libpq_url(where);
     if (c->where != NULL && (where == NULL || *where == '\0') && is_misspelled_url(c->where)) {
         c->error.status = MRD_LOST;
