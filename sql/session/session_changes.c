@@ -9,6 +9,8 @@
 #include "sql/stream/stream_json.h"
 #include "sql/stream/stream_token.h"
 #include "sql/types/interval.h"
+#include "sql/watch/watch_hub.h"
+#include "txn/changes/change_waiter.h"
 
 enum { ARG_TABLES, ARG_AFTER, ARG_PREFIX, ARG_WAIT, ARG_MAX_ROWS };
 enum { OUT_COMMIT_TS, OUT_OP, OUT_TABLE, OUT_KEY, OUT_OLD, OUT_NEW, OUT_TOKEN };
@@ -231,6 +233,15 @@ static struct datum text_of(const char *text)
                         : (struct datum){.type = TYPE_TEXT, .s = bytes_str(text)};
 }
 
+static void observe_lag(const struct poll *p, tstamp ts)
+{
+    struct err ignored;
+    tstamp now;
+
+    if (change_clock_now(p->options.space, &now, &ignored) == ST_OK)
+        watch_hub_observe_stream_lag(p->session->db->watches, now - ts);
+}
+
 static enum status put_event(struct poll *p, const struct stream_event *e, struct arena *mem,
                              struct datum *columns, struct err *err)
 {
@@ -238,6 +249,8 @@ static enum status put_event(struct poll *p, const struct stream_event *e, struc
     struct stream_json json;
     enum status st;
 
+    if (!p->has_rows)
+        observe_lag(p, e->ts);
     p->has_rows = true;
     if (--p->rows_left == 0)
         p->through = e->ts; /* the transaction is completed */

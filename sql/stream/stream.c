@@ -13,6 +13,7 @@ struct followed {
     /* What the schema change that made stream.catalog has done to it. */
     const struct table *was; /* in stream.before, until the schema event is returned; or NULL */
     bool replaced;           /* its rows have new keys */
+    bool joins;              /* until the schema event that announces it is returned */
     enum { RELOAD_NONE, RELOAD_TRUNCATE, RELOAD_ROWS } reload;
 };
 
@@ -27,6 +28,9 @@ struct stream {
         ARRAY_OF(tstamp)
     } versions;         /* the newest first */
     size_t n_announced; /* tables whose events of the schema change were all returned */
+    struct {
+        ARRAY_OF(const struct table *)
+    } leaving; /* in stream.before, until their schema events are returned */
     struct txn *reload_txn;
     struct txn_scan *reload_scan;
 };
@@ -135,6 +139,7 @@ static bool select_tables(struct stream *s)
     const struct catalog *c = s->catalog;
     struct followed *was = s->tables;
     size_t n_was = s->o.n_tables, n_kept = 0, at = 0;
+    bool announces = s->o.announces_tables && s->before != NULL;
 
     s->tables = xcalloc(c->n_tables + 1, sizeof *s->tables);
     s->o.n_tables = 0;
@@ -146,16 +151,20 @@ static bool select_tables(struct stream *s)
             continue;
         s->o.n_tables++;
         f->table = t;
+        f->joins = announces;
         while (at < n_was && was[at].table->id < t->id)
             at++;
         if (at < n_was && was[at].table->id == t->id) {
             *f = was[at];
-            was[at].prefix = (struct buf){0};
+            was[at++] = (struct followed){0};
             n_kept++;
         }
     }
-    for (size_t i = 0; i < n_was; i++)
+    for (size_t i = 0; i < n_was; i++) {
+        if (announces && was[i].table != NULL)
+            *ARRAY_PUSH(&s->leaving) = was[i].table;
         buf_fini(&was[i].prefix);
+    }
     free(was);
     return n_kept != n_was || n_kept != s->o.n_tables;
 }
@@ -202,6 +211,7 @@ void stream_close(struct stream *s)
     catalog_unref(s->catalog);
     catalog_unref(s->before);
     ARRAY_FINI(&s->versions);
+    ARRAY_FINI(&s->leaving);
     free(s->tables);
     free(s);
 }
@@ -291,7 +301,7 @@ static enum status take_version(struct stream *s, struct err *err)
 
         TRY(find_table(next, was, version, &f->table, err));
         f->was = same_shape(was, f->table) ? NULL : was;
-        f->replaced = was->indexes[0].id != f->table->indexes[0].id;
+        f->replaced = f->joins || was->indexes[0].id != f->table->indexes[0].id;
         f->reload = f->replaced ? RELOAD_TRUNCATE : RELOAD_NONE;
         if (catalog_table_by_id(s->before, was->id) == NULL) { /* CS10 holds for a new table too */
             f->replaced = true;
@@ -332,17 +342,30 @@ out:
 /* Returns the next event of the schema change itself; ST_NOTFOUND after the last. */
 static enum status announce(struct stream *s, struct stream_event *out, struct err *err)
 {
+    if (s->leaving.n > 0) {
+        const struct table *t = s->leaving.items[--s->leaving.n];
+
+        *out = (struct stream_event){.op = STREAM_SCHEMA,
+                                     .ts = s->catalog->from,
+                                     .catalog = s->before,
+                                     .table = t,
+                                     .was = t,
+                                     .leaves = true};
+        return ST_OK;
+    }
     for (; s->n_announced < s->o.n_tables; s->n_announced++) {
         struct followed *f = &s->tables[s->n_announced];
         enum status st;
 
-        *out = (struct stream_event){.op = f->was != NULL ? STREAM_SCHEMA : STREAM_TRUNCATE,
+        *out = (struct stream_event){.op = f->was != NULL || f->joins ? STREAM_SCHEMA
+                                                                      : STREAM_TRUNCATE,
                                      .ts = s->catalog->from,
                                      .catalog = s->catalog,
                                      .table = f->table,
                                      .was = f->was};
-        if (f->was != NULL) {
+        if (out->op == STREAM_SCHEMA) {
             f->was = NULL;
+            f->joins = false;
             return ST_OK;
         }
         if (f->reload == RELOAD_TRUNCATE) {

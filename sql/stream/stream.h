@@ -28,6 +28,9 @@ struct stream_options {
      * A table joins and leaves without an event, but a new one brings its first rows as inserts. */
     bool (*follows)(void *arg, const struct catalog *c, const struct table *t);
     void *follows_arg;
+    /* With `follows`: a table joins and leaves with a schema event. One that existed before it
+     * joined then has a truncate, and its rows as inserts. */
+    bool announces_tables;
     const struct bytes *prefix; /* the text of the leading primary key values */
     size_t n_prefix;
     tstamp after;
@@ -44,9 +47,12 @@ enum stream_op { STREAM_INSERT, STREAM_UPDATE, STREAM_DELETE, STREAM_TRUNCATE, S
 struct stream_event {
     enum stream_op op;
     tstamp ts;
-    const struct catalog *catalog;     /* as of ts */
-    const struct table *table;         /* as of ts; it also decodes the old row */
-    const struct table *was;           /* STREAM_SCHEMA: the descriptor before */
+    const struct catalog *catalog; /* as of ts */
+    const struct table *table;     /* as of ts; it also decodes the old row */
+    const struct table *was;       /* STREAM_SCHEMA: the descriptor before */
+    /* STREAM_SCHEMA: `was` is NULL if the table joins. If it leaves, `catalog` and `table` are
+     * those before ts. */
+    bool leaves;
     struct bytes key;                  /* of a row */
     struct bytes old_value, new_value; /* UPDATE and DELETE; INSERT and UPDATE */
 };

@@ -193,10 +193,10 @@ static enum status encode_event(const struct encoder *x, struct stream_json *out
         TRY(encode_row(x, e->new_value, &json.key, &json.new, err));
     if (e->op == STREAM_UPDATE || e->op == STREAM_DELETE)
         TRY(encode_row(x, e->old_value, &json.key, &json.old, err));
-    if (e->op == STREAM_SCHEMA) {
+    if (e->op == STREAM_SCHEMA && e->was != NULL)
         TRY(encode_shape(x, e->was, &json.old, err));
+    if (e->op == STREAM_SCHEMA && !e->leaves)
         TRY(encode_shape(x, e->table, &json.new, err));
-    }
     *out = json;
 out:
     return st;

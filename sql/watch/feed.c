@@ -72,6 +72,7 @@ static enum status open_source(struct feed *f, struct err *err)
                                .how = {.cancel = &h->stop},
                                .follows = follows,
                                .follows_arg = f,
+                               .announces_tables = true,
                                .add_spans = feed_add_spans,
                                .spans_arg = f,
                                .after = TSTAMP_MAX};
@@ -105,7 +106,13 @@ static enum status begin_round(struct feed *f, tstamp want, int64_t *out_pause_n
         f->through = want;
         return ST_OK;
     }
+    if (f->stops_at_beat && h->reported < h->beat) {
+        *out_pause_ns = -1;
+        return ST_OK;
+    }
     TRY(change_reader_poll(f->reader, h->next_beat, &f->through, out_pause_ns, err));
+    if (f->stops_at_beat && f->through > h->next_beat && h->next_beat > f->resolved)
+        f->through = h->next_beat;
 out:
     return st;
 }

@@ -12,13 +12,16 @@ enum { BATCHED_BYTES_MAX = 1024 * 1024 }; /* of one feed */
 
 /* Messages. */
 
-static void post(struct watcher *w, struct bytes payload)
+/* `token` is the timestamp of the payload's token, or 0. */
+static void post(struct watcher *w, struct bytes payload, tstamp token)
 {
     struct subscriber *s = w->subscriber;
 
     pthread_mutex_lock(&s->hub->mu);
     if (!w->removed)
         outbox_post(s->o.outbox, &(struct notification){0, w->name, payload});
+    if (token > s->newest_token)
+        s->newest_token = token;
     pthread_mutex_unlock(&s->hub->mu);
 }
 
@@ -39,7 +42,7 @@ static void post_batch(struct watcher *w, bool is_last)
     }
     buf_put(&text, w->batch.ptr, w->batch.len);
     buf_printf(&text, "]}");
-    post(w, buf_bytes(&text));
+    post(w, buf_bytes(&text), is_last ? w->event_ts : 0);
     w->is_begun = !is_last;
     w->feed->batched_bytes -= w->batch.len;
     buf_fini(&w->batch);
@@ -119,9 +122,12 @@ void subscriber_post_resolved(struct subscriber *s)
 
     stream_token_put(&token, s->resolved, &s->o.cluster);
     pthread_mutex_lock(&s->hub->mu);
-    if (s->n_unadopted == 0 && !outbox_is_full(s->o.outbox)) /* WA4 */
+    s->is_overtaken = s->resolved < s->newest_token;
+    if (!s->is_overtaken && s->n_unadopted == 0 && !outbox_is_full(s->o.outbox)) { /* WA4, WA9 */
         outbox_post(s->o.outbox,
                     &(struct notification){0, WATCH_RESOLVED_CHANNEL, buf_bytes(&token)});
+        s->newest_token = s->resolved;
+    }
     pthread_mutex_unlock(&s->hub->mu);
     buf_fini(&token);
 }

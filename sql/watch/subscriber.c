@@ -125,6 +125,8 @@ enum status subscriber_watch(struct subscriber *s, const struct watch_options *o
                     "a session cannot have more than %d watches", SUBSCRIBER_WATCHES_MAX));
     if (o->after > s->newest_start)
         s->newest_start = o->after;
+    if (o->after > s->newest_token)
+        s->newest_token = o->after;
     w = add_watcher_locked(s, o);
     keytree_insert(&s->watches, &w->by_name);
     outbox_discard(s->o.outbox, is_of_watch_or_heartbeat, w);

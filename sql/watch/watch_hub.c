@@ -33,6 +33,9 @@ static void make_metrics(struct watch_hub *h, struct metrics *m)
                                 "did not read.");
     h->m_failures = metrics_counter(m, "meridian_watch_failures_total",
                                     "Watches and listeners that ended with an error.");
+    h->m_stream_lag =
+        metrics_hist(m, "meridian_change_stream_lag_ns",
+                     "Age of the first change that a call of meridian.changes() returns.");
 }
 
 struct watch_hub *watch_hub_new(struct txn_space *space, struct catalog_cache *cache,
@@ -365,6 +368,23 @@ static bool has_reached_beat(const struct watch_hub *h)
     return true;
 }
 
+/* WA9: a busy feed would overtake every heartbeat of a session that also watches a quiet one. So
+ * it waits for the others at the next beat, unless one of them is held up. */
+static void choose_stopping_feeds(struct watch_hub *h)
+{
+    bool is_none_held_up = has_reached_beat(h);
+
+    for (size_t i = 0; i < h->feeds.n; i++) {
+        struct feed *f = h->feeds.items[i];
+
+        f->stops_at_beat = false;
+        if (!is_none_held_up || f->root == NOTIFICATIONS_ROOT)
+            continue;
+        for (size_t k = 0; k < f->members.n && !f->stops_at_beat; k++)
+            f->stops_at_beat = f->members.items[k]->subscriber->is_overtaken;
+    }
+}
+
 /* Once a second all shared feeds read up to one timestamp. The heartbeats leave when they have, or
  * at the next beat if a feed is held up. Returns the time until that beat. */
 static int64_t keep_beat(struct watch_hub *h)
@@ -381,6 +401,7 @@ static int64_t keep_beat(struct watch_hub *h)
             (void)hub_check_privileges(h, &ignored); /* no change is delivered without a check */
         each_watcher(h, lower_resolved);
         each_watcher(h, post_resolved);
+        choose_stopping_feeds(h);
         publish_report(h, now);
     }
     if (now >= h->next_beat) {
@@ -469,6 +490,11 @@ void watch_hub_free(struct watch_hub *h)
     if (h->own_metrics != NULL)
         metrics_free(h->own_metrics);
     free(h);
+}
+
+void watch_hub_observe_stream_lag(struct watch_hub *h, int64_t lag_ns)
+{
+    hist_add(h->m_stream_lag, lag_ns);
 }
 
 void watch_hub_each_stream(struct watch_hub *h, void (*fn)(void *arg, const struct func_stream *s),

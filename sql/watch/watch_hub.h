@@ -25,5 +25,7 @@ void watch_hub_free(struct watch_hub *h);
 /* Lists the readers as they were within the last two seconds. */
 void watch_hub_each_stream(struct watch_hub *h, void (*fn)(void *arg, const struct func_stream *s),
                            void *arg);
+/* Records the lag of a call of meridian.changes(), beside that of the watches. Any thread. */
+void watch_hub_observe_stream_lag(struct watch_hub *h, int64_t lag_ns);
 
 #endif

@@ -75,12 +75,14 @@ struct subscriber {
     struct keytree channels; /* only the session changes it */
     size_t n_unadopted;      /* watchers that the hub's thread has not seen yet */
     tstamp synced;           /* the last COMMAND_SYNC that is complete */
+    tstamp newest_token;     /* of those that the client was given */
 
     struct {
         ARRAY_OF(struct feed *)
     } feeds;                 /* its catch-up feeds */
     struct catalog *catalog; /* a reference: its database in a recent hub.current; or NULL */
     tstamp resolved;         /* the least position of its watches, during a heartbeat; or 0 */
+    bool is_overtaken;       /* a newer token has suppressed its last heartbeat */
 };
 
 /* A change of a table, or a notification. It is valid until the feed's reader is used again. */
@@ -113,6 +115,7 @@ struct feed {
     tstamp resolved; /* the members were given all transactions through it */
     tstamp through;  /* the end of the current round; 0 between rounds */
     int64_t retry_at_mono;
+    bool stops_at_beat;      /* WA9: it does not pass the next beat before the heartbeats */
     struct feed_event held;  /* what a full outbox has interrupted */
     struct watchers touched; /* the members that the current transaction concerns */
     size_t batched_bytes;
@@ -137,6 +140,7 @@ struct watch_hub {
     struct metrics *own_metrics; /* where the node has none */
     struct metric *m_watches, *m_listeners, *m_lag, *m_catching_up, *m_changes, *m_notifications;
     struct metric *m_catch_up_lag, *m_slow, *m_failures;
+    struct hist *m_stream_lag;
     bool stop; /* any thread, by __atomic */
 
     pthread_mutex_t mu; /* it may be held while an outbox is used */

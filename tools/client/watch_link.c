@@ -8,7 +8,10 @@
 
 #include "watch_int.h"
 
-enum { RESUME_BATCH = 256 }; /* WATCH statements in one query */
+enum {
+    RESUME_BATCH = 256, /* WATCH statements in one query */
+    PING_AFTER_MS = SILENCE_MAX_MS / 2
+};
 
 int64_t watch_clock_ms(void)
 {
@@ -75,13 +78,12 @@ static enum mrd_status next_result(struct mrd_watch *w, PGresult **out)
 }
 
 /* Reads all results of the query that was sent. Successful ones go to `take`, unless it is NULL. */
-static enum mrd_status finish_query(struct mrd_watch *w,
+static enum mrd_status read_results(struct mrd_watch *w,
                                     bool (*take)(void *arg, const PGresult *res), void *arg)
 {
     enum mrd_status st = MRD_OK;
     PGresult *res;
 
-    w->heard_ms = watch_clock_ms();
     while (next_result(w, &res) == MRD_OK) {
         if (res == NULL)
             return st;
@@ -92,6 +94,14 @@ static enum mrd_status finish_query(struct mrd_watch *w,
         PQclear(res);
     }
     return MRD_LOST;
+}
+
+/* The same for a query that restarts the limit on the server's silence. */
+static enum mrd_status finish_query(struct mrd_watch *w,
+                                    bool (*take)(void *arg, const PGresult *res), void *arg)
+{
+    w->heard_ms = watch_clock_ms();
+    return read_results(w, take, arg);
 }
 
 static bool take_table(void *table, const PGresult *res)
@@ -280,11 +290,24 @@ static PGnotify *take_message(struct mrd_watch *w)
     return n;
 }
 
+/* A live server sends no heartbeat while one watch is behind another's token, so it is asked. */
+static enum mrd_status read_or_ping(struct mrd_watch *w, int64_t until_ms)
+{
+    int64_t ping_ms = w->heard_ms + PING_AFTER_MS;
+    enum mrd_status st = read_input(w, until_ms < ping_ms ? until_ms : ping_ms);
+
+    if (st != MRD_DONE || watch_clock_ms() < ping_ms)
+        return st;
+    st = PQsendQuery(w->conn->pg, "") ? read_results(w, NULL, NULL) : take_error(w, NULL);
+    w->is_linked &= st == MRD_OK;
+    return st;
+}
+
 PGnotify *watch_receive(struct mrd_watch *w, int64_t until_ms)
 {
     PGnotify *n;
 
-    while ((n = take_message(w)) == NULL && read_input(w, until_ms) == MRD_OK)
+    while ((n = take_message(w)) == NULL && read_or_ping(w, until_ms) == MRD_OK)
         continue;
     return n;
 }

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/check.h"
 #include "tools/client/watch_sql.h"
 #include "tools/meridian/where.h"
@@ -22,7 +23,8 @@ static const char usage[] =
     "  --prefix VALUE             Watch only rows whose primary key begins with VALUE. Repeat\n"
     "                             it for further key columns.\n"
     "  --after TOKEN              Start after this token (default: now).\n"
-    "  --snapshot                 First print the table's existing rows as inserts.\n"
+    "  --snapshot                 First print the existing rows as inserts, also those of\n"
+    "                             interleaved children.\n"
     "  --heartbeats               Also print a resolved line every second.\n"
     "  --count N                  Exit after N transactions (default: never).\n"
     "  -h, --host HOST[,HOST...]  Hosts of the nodes (default 127.0.0.1).\n"
@@ -182,34 +184,89 @@ static char *snapshot_query(struct mrd_conn *c, const struct flags *f, const str
     return sql;
 }
 
-static int print_snapshot(const struct flags *f, const char *where, const char *token)
+static enum mrd_status print_rows(struct mrd_conn *c, const struct flags *f, const char *name,
+                                  int64_t at_ns)
 {
-    struct mrd_change row = {.op = MRD_CHANGE_INSERT, .commit_ns = strtoll(token, NULL, 10)};
+    struct mrd_change row = {.op = MRD_CHANGE_INSERT, .commit_ns = at_ns};
     struct watch_table table = {0};
     struct mrd_rows *rows = NULL;
-    struct mrd_error err;
-    struct mrd_conn *c;
-    enum mrd_status st;
+    enum mrd_status st = read_table(c, name, &table);
     char *sql = NULL;
-    int code;
 
-    if (mrd_connect(where, &c, &err) != MRD_OK)
-        return report(&err);
-    st = mrd_run(c, "SET TimeZone = 'UTC'; SET client_encoding = 'UTF8'", NULL);
-    if (st == MRD_OK)
-        st = read_table(c, f->table, &table);
     if (st == MRD_OK && table.n_key >= f->n_prefix)
-        st = mrd_stream(c, sql = snapshot_query(c, f, &table, row.commit_ns), &rows);
+        st = mrd_stream(c, sql = snapshot_query(c, f, &table, at_ns), &rows);
     while (rows != NULL && (st = mrd_next(rows)) == MRD_OK) {
         row.table = mrd_get_text(rows, 0);
         row.key = mrd_get_text(rows, 1);
         row.new_row = mrd_get_text(rows, 2);
         print_change(&row);
     }
-    code = st == MRD_DONE ? EXIT_SUCCESS : report(mrd_error(c));
     mrd_rows_close(rows);
     free(sql);
     watch_table_fini(&table);
+    return st;
+}
+
+/* Prints a child's rows if the watch includes it: if the role could start a stream of it. */
+static enum mrd_status print_child(struct mrd_conn *c, const struct flags *f, const char *name,
+                                   int64_t at_ns)
+{
+    const struct mrd_value values[] = {mrd_text(name), mrd_int64(at_ns)};
+    enum mrd_status st = mrd_run_values(
+        c, "SELECT FROM meridian.changes(ARRAY[$1::text], after => $2::int8) LIMIT 1", values, 2,
+        NULL);
+    const char *sqlstate = mrd_error(c)->sqlstate;
+
+    if (st == MRD_OK)
+        return print_rows(c, f, name, at_ns);
+    return strcmp(sqlstate, "55000") == 0 || strcmp(sqlstate, "42501") == 0 ? MRD_DONE : st;
+}
+
+/* Prints the table and its interleaved children, each after its parent. MRD_DONE on success. */
+static enum mrd_status print_family(struct mrd_conn *c, const struct flags *f, int64_t at_ns)
+{
+    static const char children_query[] =
+        "WITH RECURSIVE family (oid, depth) AS (SELECT $1::text::regclass::oid, 0 UNION ALL"
+        " SELECT k.conrelid, f.depth + 1 FROM family f"
+        " JOIN pg_catalog.pg_constraint k ON k.confrelid = f.oid AND k.conrelid <> f.oid"
+        " JOIN pg_catalog.pg_class t ON t.oid = k.conrelid"
+        " WHERE (t.relname::text, k.conname::text) IN (SELECT table_name, constraint_name"
+        " FROM meridian.constraints WHERE definition LIKE 'INTERLEAVE %'))"
+        " SELECT oid::regclass::text FROM family WHERE depth > 0 ORDER BY depth, oid";
+    const struct mrd_value parent = mrd_text(f->table);
+    struct mrd_rows *rows = NULL;
+    struct {
+        ARRAY_OF(char *)
+    } children = {0};
+    enum mrd_status st = mrd_query_values(c, children_query, &parent, 1, &rows);
+
+    while (st == MRD_OK && mrd_next(rows) == MRD_OK)
+        *ARRAY_PUSH(&children) = xstrdup(mrd_get_text(rows, 0));
+    mrd_rows_close(rows);
+    if (st == MRD_OK)
+        st = print_rows(c, f, f->table, at_ns);
+    for (size_t i = 0; i < children.n; i++) {
+        if (st == MRD_DONE)
+            st = print_child(c, f, children.items[i], at_ns);
+        free(children.items[i]);
+    }
+    ARRAY_FINI(&children);
+    return st;
+}
+
+static int print_snapshot(const struct flags *f, const char *where, const char *token)
+{
+    struct mrd_error err;
+    struct mrd_conn *c;
+    enum mrd_status st;
+    int code;
+
+    if (mrd_connect(where, &c, &err) != MRD_OK)
+        return report(&err);
+    st = mrd_run(c, "SET TimeZone = 'UTC'; SET client_encoding = 'UTF8'", NULL);
+    if (st == MRD_OK)
+        st = print_family(c, f, strtoll(token, NULL, 10));
+    code = st == MRD_DONE ? EXIT_SUCCESS : report(mrd_error(c));
     mrd_close(c);
     return code;
 }

@@ -35,6 +35,14 @@ const CHARTS = [
       { label: 'misses', value: totalRate('cache_misses') }] },
   { title: 'Waits for caches', unit: 'p99 of commits that wait', format: format.micros,
     series: valueByNode('cache_wait_p99_us') },
+  { title: 'Change stream lag', unit: 'p99 age of a first change', format: format.micros,
+    series: valueByNode('stream_lag_p99_us') },
+  { title: 'Watch lag', unit: 'largest, with listeners', format: format.micros,
+    series: valueByNode('watch_lag_us') },
+  { title: 'Watches catching up', unit: 'largest lag', format: format.micros,
+    series: valueByNode('watch_catch_up_lag_us') },
+  { title: 'Replication slot lag', unit: 'oldest position', format: format.micros,
+    series: valueByNode('slot_lag_us') },
 ];
 
 /** @type {import('./widgets.js').Page} */

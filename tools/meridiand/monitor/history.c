@@ -30,6 +30,10 @@ enum series {
     CACHE_HITS, /* a count, as the next */
     CACHE_MISSES,
     CACHE_WAIT_P99_US,
+    STREAM_LAG_P99_US,
+    WATCH_LAG_US,
+    WATCH_CATCH_UP_LAG_US,
+    SLOT_LAG_US,
     N_SERIES
 };
 
@@ -57,6 +61,10 @@ static const struct virtual_column sample_columns[] = {
     {"cache_hits", TYPE_INT8},
     {"cache_misses", TYPE_INT8},
     {"cache_wait_p99_us", TYPE_INT8},
+    {"stream_lag_p99_us", TYPE_INT8},
+    {"watch_lag_us", TYPE_INT8},
+    {"watch_catch_up_lag_us", TYPE_INT8},
+    {"slot_lag_us", TYPE_INT8},
 };
 _Static_assert(sizeof sample_columns / sizeof *sample_columns == 2 + N_SERIES, "one per series");
 
@@ -89,7 +97,7 @@ struct history {
     int64_t totals[N_COUNTS];
     struct hist statements, commit_waits, syncs;
     int64_t cache_hits, cache_misses;
-    struct hist cache_waits;
+    struct hist cache_waits, stream_lags;
 
     pthread_mutex_t mu; /* a leaf; guards what follows */
     uint64_t n;         /* samples so far */
@@ -176,6 +184,29 @@ static void measure_caches(struct history *h, int64_t values[static N_SERIES])
     values[CACHE_WAIT_P99_US] = quantile_us(&recent, 0.99);
 }
 
+/* Returns the lag of some consumers, or -1 if the gauge of their number is 0. */
+static int64_t lag_us(struct history *h, const char *count_name, const char *lag_name)
+{
+    return metrics_value(h->metrics, count_name) > 0
+               ? metrics_value(h->metrics, lag_name) / NS_PER_US
+               : -1;
+}
+
+static void measure_lags(struct history *h, int64_t values[static N_SERIES])
+{
+    const char *watchers = metrics_value(h->metrics, "meridian_watches") > 0 ? "meridian_watches"
+                                                                             : "meridian_listeners";
+    struct hist recent;
+
+    take_new_values(h->metrics, "meridian_change_stream_lag_ns", &h->stream_lags, &recent);
+    values[STREAM_LAG_P99_US] = quantile_us(&recent, 0.99);
+    values[WATCH_LAG_US] = lag_us(h, watchers, "meridian_watch_lag_ns");
+    values[WATCH_CATCH_UP_LAG_US] =
+        lag_us(h, "meridian_watches_catching_up", "meridian_watch_catch_up_lag_ns");
+    values[SLOT_LAG_US] =
+        lag_us(h, "meridian_replication_slots", "meridian_replication_slot_lag_ns");
+}
+
 void history_add(struct history *h, int64_t time_us, const struct readings *r)
 {
     int64_t bound_ns = metrics_value(h->metrics, "meridian_clock_bound_ns");
@@ -185,6 +216,7 @@ void history_add(struct history *h, int64_t time_us, const struct readings *r)
     measure_latencies(h, s.values);
     measure_counts(h, r, s.values);
     measure_caches(h, s.values);
+    measure_lags(h, s.values);
     if (!h->started) {
         h->started = true;
         return;
