@@ -16,6 +16,9 @@ static const struct {
     {"groups", "Measure the cost of idle Paxos groups.", bench_groups},
     {"tablets", "Measure the cost of transactions that span several tablets.", bench_tablets},
     {"cache", "Measure hits, misses and writers' waits of the client cache.", bench_cache},
+    {"changes", "Measure the CPU and the latency of change streams.", bench_changes},
+    {"catch-up", "Measure how fast a reader of changes catches up.", bench_catch_up},
+    {"watches", "Measure the memory, idle CPU and latency of many watches.", bench_watches},
 };
 enum { READY_MS = 30000 };
 enum { N_BENCHES = sizeof benches / sizeof benches[0] };
@@ -61,6 +64,19 @@ bool bench_failed(const char *fmt, ...)
     va_end(ap);
     (void)fputc('\n', stderr);
     return false;
+}
+
+static int compare_figures(const void *a, const void *b)
+{
+    double x = *(const double *)a, y = *(const double *)b;
+
+    return (x > y) - (x < y);
+}
+
+double bench_median(double *figures, size_t n)
+{
+    qsort(figures, n, sizeof *figures, compare_figures);
+    return (figures[(n - 1) / 2] + figures[n / 2]) / 2;
 }
 
 struct local_cluster *bench_start(const struct local_options *opts)

@@ -23,6 +23,9 @@ int bench_failover(int argc, char **argv);
 int bench_groups(int argc, char **argv);
 int bench_tablets(int argc, char **argv);
 int bench_cache(int argc, char **argv);
+int bench_changes(int argc, char **argv);
+int bench_catch_up(int argc, char **argv);
+int bench_watches(int argc, char **argv);
 
 /* Says what went wrong; returns false. */
 bool bench_failed(const char *fmt, ...) MRD_PRINTF(1, 2);
@@ -33,6 +36,8 @@ void bench_stop(struct local_cluster *lc, bool keep);
 /* Replicas, clock, bound and lease, for a report's head: `where` is asked. */
 void bench_describe(const char *where, int n_nodes, const char *lease, const char *place, char *out,
                     size_t size);
+/* Sorts the figures, and returns the middle one, or the mean of the two in the middle. */
+double bench_median(double *figures, size_t n);
 
 /* ---- bench kv ---- */
 
@@ -46,6 +51,7 @@ enum {
     BENCH_TABLETS_MAX = 10000,
     BENCH_PIDS_MAX = 64
 };
+enum { BENCH_STAMP_MARK = '@', BENCH_STAMP_LEN = 20 };
 
 struct bench {
     char where[BENCH_NODES_MAX]
@@ -59,6 +65,7 @@ struct bench {
     struct zipf zipf;
     pid_t pids[BENCH_PIDS_MAX];
     size_t n_pids;
+    bool counts_children;  /* the CPU of their child processes counts too */
     const char *disk_path; /* on the disk whose flushes count; NULL: not known */
     char setting[256];     /* clock, bound, lease, replicas: stands in every report */
     FILE *tsv;             /* NULL: none */
@@ -72,9 +79,14 @@ struct bench_run {
     enum bench_op op;
     enum bench_keys keys;
     int clients;
+    int64_t rate; /* operations per second of all clients together; 0: a closed loop */
+    /* A value begins with BENCH_STAMP_MARK and 19 digits: mono_now() at the start of its upsert, or
+     * 0 outside the measurement. */
+    bool stamps;
     /* measured */
     double elapsed_s, client_cpu_s;
     int64_t ops, errors, retries;
+    int64_t n_stamped;    /* acknowledged operations that began during the measurement */
     struct hist *latency; /* heap, the run's */
     struct proc_usage used;
     struct disk_usage disk;

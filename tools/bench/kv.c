@@ -1,5 +1,6 @@
 /*
- * The clients of one run: a thread and a connection each, closed loop, no think time, prepared statements.
+ * The clients of one run: a thread and a connection each, and prepared statements.
+ * The loop is closed, without think time, unless the run has a rate.
  */
 #include <inttypes.h>
 #include <pthread.h>
@@ -20,7 +21,8 @@ enum {
     CUT_BATCH = 50,
     SHARED_S = 600,
     CLIENT_STACK = 256 * 1024,
-    VALUE_MAX = 4096
+    VALUE_MAX = 4096,
+    PROCESSES_MAX = 2 * BENCH_CLIENTS_MAX
 };
 
 #define STALL_MAX_NS (30 * (int64_t)NS_PER_S)
@@ -32,8 +34,9 @@ struct crowd {
     struct bench_run *run;
     _Atomic enum phase phase;
     _Atomic int connected, failed;
-    _Atomic bool counted; /* some operation was */
-    pthread_mutex_t mu;   /* guards run->first_error */
+    _Atomic bool counted;     /* some operation was */
+    _Atomic int64_t next_due; /* with a rate: when the next operation is to begin */
+    pthread_mutex_t mu;       /* guards run->first_error */
 };
 
 struct client {
@@ -44,7 +47,7 @@ struct client {
     struct mrd_stmt *stmt;
     struct rng rng;
     struct hist *latency; /* own, merged at the end */
-    int64_t ops, errors, retries;
+    int64_t ops, errors, retries, n_stamped;
     char value[VALUE_MAX + 1];
 };
 
@@ -139,6 +142,12 @@ static enum mrd_status run_op(struct client *cl, int64_t key)
     return count(cl);
 }
 
+static void stamp(struct client *cl, int64_t mono_ns)
+{
+    (void)snprintf(cl->value, BENCH_STAMP_LEN + 1, "%c%019" PRId64, BENCH_STAMP_MARK, mono_ns);
+    cl->value[BENCH_STAMP_LEN] = 'v';
+}
+
 /* One operation, until it is done; what the server asks to be run again is, and its time counts. */
 static void operate(struct client *cl)
 {
@@ -146,10 +155,13 @@ static void operate(struct client *cl)
     bool measured = cl->crowd->phase == PHASE_MEASURE;
     enum mrd_status st;
 
+    if (cl->crowd->run->stamps)
+        stamp(cl, measured ? start : 0);
     do {
         st = run_op(cl, key);
         cl->retries += measured && st == MRD_RETRY;
     } while (st == MRD_RETRY && cl->crowd->phase != PHASE_STOP);
+    cl->n_stamped += measured && st == MRD_OK;
     if (st != MRD_OK) {
         remember_error(cl, mrd_error(cl->conn)->message);
         cl->errors += measured;
@@ -163,6 +175,12 @@ static void operate(struct client *cl)
     }
 }
 
+static void await_turn(struct crowd *cr)
+{
+    if (cr->run->rate > 0)
+        mono_sleep_until(atomic_fetch_add(&cr->next_due, NS_PER_S / cr->run->rate));
+}
+
 static void *client_main(void *arg)
 {
     struct client *cl = arg;
@@ -173,8 +191,10 @@ static void *client_main(void *arg)
         cl->crowd->failed++;
     while (cl->crowd->phase == PHASE_CONNECT)
         mono_sleep_until(mono_now() + NS_PER_MS);
-    while (cl->crowd->phase != PHASE_STOP && cl->stmt != NULL)
+    while (cl->crowd->phase != PHASE_STOP && cl->stmt != NULL) {
+        await_turn(cl->crowd);
         operate(cl);
+    }
     return NULL;
 }
 
@@ -215,6 +235,7 @@ static void end_clients(struct crowd *cr, struct client *clients, int n)
         cr->run->ops += cl->ops;
         cr->run->errors += cl->errors;
         cr->run->retries += cl->retries;
+        cr->run->n_stamped += cl->n_stamped;
         hist_merge(cr->run->latency, cl->latency);
         mrd_stmt_close(cl->stmt);
         mrd_close(cl->conn);
@@ -274,6 +295,17 @@ static struct disk_usage disk_now(const struct bench *b)
     return b->disk_path == NULL ? (struct disk_usage){0} : disk_usage_of(b->disk_path);
 }
 
+static void usage_now(const struct bench *b, struct proc_usage *out)
+{
+    pid_t pids[PROCESSES_MAX];
+    size_t n = b->n_pids;
+
+    memcpy(pids, b->pids, n * sizeof *pids);
+    for (size_t i = 0; b->counts_children && i < b->n_pids; i++)
+        n += proc_children_of(b->pids[i], pids + n, PROCESSES_MAX - n);
+    proc_usage_of(pids, n, out);
+}
+
 /* Usage is read while the clients still are connected: a thread's CPU time goes with the thread. */
 static void measure(struct crowd *cr)
 {
@@ -284,10 +316,11 @@ static void measure(struct crowd *cr)
     int64_t start, counts[BENCH_COUNTS];
     double cpu;
 
+    cr->next_due = mono_now();
     cr->phase = PHASE_WARM;
     mono_sleep_until(mono_now() + b->warmup_ns);
     counts_now(b, counts);
-    proc_usage_of(b->pids, b->n_pids, &before);
+    usage_now(b, &before);
     d0 = disk_now(b);
     cpu = own_cpu_s();
     start = mono_now();
@@ -299,7 +332,7 @@ static void measure(struct crowd *cr)
     cr->phase = PHASE_WARM;
     run->elapsed_s = (double)(mono_now() - start) / NS_PER_S;
     run->client_cpu_s = own_cpu_s() - cpu;
-    proc_usage_of(b->pids, b->n_pids, &after);
+    usage_now(b, &after);
     d1 = disk_now(b);
     run->used = proc_usage_since(&after, &before);
     run->disk.flushes = d1.flushes - d0.flushes;

@@ -154,6 +154,22 @@ void proc_usage_of(const pid_t *pids, size_t n, struct proc_usage *out)
     }
 }
 
+size_t proc_children_of(pid_t pid, pid_t *out, size_t max)
+{
+    char path[64], word[16];
+    size_t n = 0;
+    FILE *f;
+
+    (void)snprintf(path, sizeof path, "/proc/%d/task/%d/children", (int)pid, (int)pid);
+    f = fopen(path, "re");
+    if (f == NULL)
+        return 0;
+    while (n < max && fscanf(f, "%15s", word) == 1)
+        out[n++] = (pid_t)strtol(word, NULL, 10);
+    (void)fclose(f);
+    return n;
+}
+
 /* The exact sum, split as the ticks say; by halves if there were none. */
 static void split_exact(struct proc_kind *k)
 {

@@ -26,6 +26,8 @@ struct proc_usage {
 };
 
 void proc_usage_of(const pid_t *pids, size_t n, struct proc_usage *out);
+/* Lists up to `max` processes that the main thread of `pid` has started. Returns their number. */
+size_t proc_children_of(pid_t pid, pid_t *out, size_t max);
 /* a - b; kinds matched by name; memory is a's. */
 struct proc_usage proc_usage_since(const struct proc_usage *a, const struct proc_usage *b);
 

@@ -1,0 +1,42 @@
+/*
+ * source.h - the table whose changes a benchmark reads, and the upserts that change it.
+ *
+ * Hides whether the table is on three local nodes or on a PostgreSQL server. It is the table of
+ * `bench kv`. A function that returns false has printed the reason.
+ */
+#ifndef MRD_TOOLS_BENCH_SOURCE_H
+#define MRD_TOOLS_BENCH_SOURCE_H
+
+#include "tools/bench/bench_int.h"
+
+enum { SOURCE_NODES = 3, SOURCE_TURNS_MAX = 99, SOURCE_RATE_MAX = 1000000 };
+
+struct source {
+    /* Set before source_open(). */
+    struct bench_nodes nodes;
+    const char *postgres; /* its URL; NULL: local nodes are started */
+    const char *pids;     /* of its postmasters, with commas; may be NULL */
+    int64_t n_tablets, n_clients;
+    bool warms_up; /* a run begins with upserts that are not measured */
+
+    struct bench kv; /* kv.where lists the nodes */
+    struct local_cluster *cluster;
+    struct mrd_conn *conn;
+    bool is_published;
+};
+
+/* Sets the defaults. */
+void source_init(struct source *s);
+bool source_open(struct source *s);
+/* Keeps the nodes' logs unless `ok`. Returns the benchmark's exit code. */
+int source_close(struct source *s, bool ok);
+
+/* Makes the table anew, with changes off. */
+bool source_load(struct source *s, int64_t n_rows);
+/* Creates or drops the publication "kv", which turns the table's changes on or off. */
+bool source_publish(struct source *s, bool on);
+/* Runs stamped upserts at `rate` (0: a closed loop). Any failed upsert makes it fail. The caller
+ * frees out->latency in both cases. */
+bool source_write(struct source *s, int64_t rate, int64_t run_ns, struct bench_run *out);
+
+#endif
