@@ -217,6 +217,13 @@ enum status coerce(struct binder *b, struct bx *e, enum sql_type to, enum cast_c
     if (e->type == TYPE_UNKNOWN && e->kind == BX_CONST)
         return input_literal(b, e, to, -1, out, err);
     cast = cast_find(e->type, to, context);
+    if (cast == NULL && context == CAST_EXPLICIT && type_is_array(to) &&
+        cast_find(type_array_behind(e->type), to, context) != NULL) {
+        /* An oidvector or int2vector has the casts of the array that it is. */
+        enum status st = coerce(b, e, type_array_behind(e->type), context, &e, err);
+
+        return st == ST_OK ? coerce(b, e, to, context, out, err) : st;
+    }
     if (cast == NULL) {
         (void)err_set(err, ST_REJECT,
                       context == CAST_EXPLICIT ? SQLSTATE_CANNOT_COERCE

@@ -230,6 +230,7 @@ static enum status bind_op(struct binder *b, struct block *k, const struct expr 
         TRY(bind_expr(b, k, e->op.left, &left, err));
     TRY(bind_expr(b, k, e->op.right, &right, err));
     TRY(bind_operator(b, e->op.schema, e->op.name, left, right, e->pos, out, err));
+    TRY(bind_ctid_lookup(b, out, err));
 out:
     return st;
 }

@@ -195,6 +195,13 @@ enum status bind_items(struct binder *b, struct block *k, const struct expr_list
 /* 0A000 "... is not supported". */
 enum status bind_unsupported(struct err *err, int pos, const char *what);
 
+/* bind_ctid.c */
+/* e names ctid. *out stays NULL if no table is in sight. */
+enum status bind_ctid(struct binder *b, struct block *k, const struct expr *e, struct bx **out,
+                      struct err *err) MRD_CHECKED;
+/* If *io is ctid = value, adds conditions on the primary key, so that the row is looked up. */
+enum status bind_ctid_lookup(struct binder *b, struct bx **io, struct err *err) MRD_CHECKED;
+
 /* bind_collate.c */
 enum status bind_collate(struct binder *b, struct block *k, const struct expr *e, struct bx **out,
                          struct err *err) MRD_CHECKED;

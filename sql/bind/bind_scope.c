@@ -286,6 +286,8 @@ static enum status bind_other_name(struct binder *b, struct block *k, const stru
 
     if (strcmp(name, "tableoid") == 0)
         found = bind_tableoid(b, k, schema, table, e->pos);
+    if (strcmp(name, "ctid") == 0)
+        TRY(bind_ctid(b, k, e, &found, err));
     if (found == NULL && table == NULL)
         TRY(bind_whole_row(b, k, e, &found, err));
     if (found != NULL && names_variable(b, e)) {

@@ -223,6 +223,50 @@ out:
     return st;
 }
 
+/* Is the target a column of `below` that can be written? */
+static bool is_writable_target(const struct expr *target, const struct from_item *item,
+                               const struct object *below, const bool *writable)
+{
+    size_t n, shown = 0;
+    const struct column *columns = object_columns(below, &n);
+
+    for (size_t i = 0; target->kind == EXPR_COLUMN && i < n && shown < item->alias.columns.n; i++) {
+        uint32_t id = below->table != NULL ? columns[i].id : (uint32_t)i + 1;
+
+        if (names_shows_column(&item->table.name, id) &&
+            strcmp(item->alias.columns.items[shown++].name,
+                   target->column.names[target->column.n_names - 1]) == 0)
+            return writable[i];
+    }
+    return false;
+}
+
+bool kept_is_updatable(const struct bind_options *opts, const struct object *o, bool **out_columns)
+{
+    const struct select_stmt *s;
+    const struct object *below;
+    const char *why;
+    bool *below_columns;
+    struct err err;
+    size_t n;
+
+    (void)object_columns(o, &n);
+    *out_columns = arena_alloc(opts->mem, n + 1);
+    memset(*out_columns, true, n);
+    if (o->view == NULL)
+        return o->table != NULL && !object_is_matview(o);
+    if (limit_stack(&err) != ST_OK || kept_query_parse(o->view, opts->mem, &s, &err) != ST_OK ||
+        find_why_read_only(opts, s, &why, &err) != ST_OK || why != NULL)
+        return false;
+    below = names_find(opts->catalog, NULL, &s->from.items[0]->table.name);
+    if (below == NULL || !kept_is_updatable(opts, below, &below_columns))
+        return false;
+    for (size_t i = 0; i < n; i++)
+        (*out_columns)[i] =
+            is_writable_target(s->targets.items[i].expr, s->from.items[0], below, below_columns);
+    return true;
+}
+
 /* Writing through a view */
 
 /* A table as one or more views show it. */

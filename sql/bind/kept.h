@@ -38,6 +38,9 @@ enum status kept_query(const struct bind_options *opts, const struct select_stmt
 /* 0A000 unless rows can be written through the view: it is to have a check option. */
 enum status kept_check_writable(const struct bind_options *opts, const struct view_def *v,
                                 struct err *err) MRD_CHECKED;
+/* Returns whether DELETE can go through the table or view. If so, *out_columns tells for each of
+ * object_columns() whether INSERT and UPDATE can write it. */
+bool kept_is_updatable(const struct bind_options *opts, const struct object *o, bool **out_columns);
 enum status kept_query_parse(const struct view_def *v, struct arena *mem,
                              const struct select_stmt **out, struct err *err) MRD_CHECKED;
 /* As people write it. Once the session's statement is cancelled it is the text as it is kept: ask limit_time() before showing it. */

@@ -24,18 +24,19 @@ const struct function_arg *function_input(const struct function_def *f, size_t i
     return NULL;
 }
 
-static bool is_cursor(const struct function_type *t)
+static bool is_transient(const struct function_type *t)
 {
-    return t->type == TYPE_REFCURSOR || t->type == type_array_of(TYPE_REFCURSOR);
+    return t->type == TYPE_REFCURSOR || t->type == type_array_of(TYPE_REFCURSOR) ||
+           t->type == TYPE_TID || t->type == type_array_of(TYPE_TID);
 }
 
 bool function_is_extended(const struct function_def *f)
 {
     for (size_t i = 0; i < f->n_args; i++) {
-        if (is_cursor(&f->args[i].type))
+        if (is_transient(&f->args[i].type))
             return true;
     }
-    return function_is_interpreted(f) || is_cursor(&f->result);
+    return function_is_interpreted(f) || is_transient(&f->result);
 }
 
 /* Types */

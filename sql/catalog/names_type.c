@@ -105,6 +105,11 @@ enum status names_check_column_type(const char *column, enum sql_type type, stru
                       "column \"%s\" cannot be of type refcursor", column);
         return err_hint(err, "Store the name of the cursor as text.");
     }
+    if (type == TYPE_TID || type == type_array_of(TYPE_TID)) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                      "column \"%s\" cannot be of type tid", column);
+        return err_hint(err, "A ctid is valid only within a transaction. Store the primary key.");
+    }
     return !type_is_record(type)
                ? ST_OK
                : err_set(err, ST_REJECT, SQLSTATE_INVALID_TABLE_DEFINITION,

@@ -70,8 +70,12 @@ enum status rewrite_row(const struct write_env *w, const struct datum *old,
                         const struct datum *fresh, struct err *err)
 {
     struct table target = rewrite_target(w->table, w->mem);
-    struct write_env to = {
-        .txn = w->txn, .pool = w->pool, .mem = w->mem, .table = &target, .env = w->env};
+    struct write_env to = {.txn = w->txn,
+                           .pool = w->pool,
+                           .mem = w->mem,
+                           .table = &target,
+                           .env = w->env,
+                           .is_copy = true};
     enum status st = ST_OK;
 
     if (old != NULL)

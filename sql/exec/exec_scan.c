@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "sql/activity/usage.h"
 #include "sql/catalog/row.h"
 #include "sql/exec/exec_int.h"
 #include "sql/exec/exec_partial.h"
@@ -244,12 +245,24 @@ static void forget_lookups(struct lookups *l)
     l->n = l->at = l->batch = 0;
 }
 
+static void count_scan(const struct node *n)
+{
+    const struct plan *p = n->plan;
+    const struct table *t = p->scan.rte->table;
+
+    if (plan_is_seq_scan(p))
+        usage_add(n->run->o.env->usage, t->id, 0, USAGE_SEQ_SCANS, 1);
+    else
+        usage_add(n->run->o.env->usage, t->id, p->scan.index->id, USAGE_INDEX_SCANS, 1);
+}
+
 enum status scan_start(struct node *n, struct err *err)
 {
     const struct plan *p = n->plan;
     struct buf key = n->run->o.pool->key2;
     enum status st = ST_OK;
 
+    count_scan(n);
     spans_clear(&n->scan.spans);
     n->scan.at = 0;
     n->scan.doubt = false;

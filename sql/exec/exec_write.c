@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "sql/activity/usage.h"
 #include "sql/catalog/rights.h"
 #include "sql/exec/exec_freed.h"
 #include "sql/exec/exec_moved.h"
@@ -217,6 +218,12 @@ out:
     return st;
 }
 
+static void count_write(const struct write_env *w, enum usage_counter counter)
+{
+    if (w->env != NULL && !w->is_copy)
+        usage_add(w->env->usage, w->table->id, 0, counter, 1);
+}
+
 enum status write_insert(struct write_env *w, const struct datum *row, struct err *err)
 {
     for (size_t i = 0; i < w->table->n_indexes; i++) {
@@ -225,6 +232,7 @@ enum status write_insert(struct write_env *w, const struct datum *row, struct er
         if (st != ST_OK)
             return st;
     }
+    count_write(w, USAGE_INSERTED);
     return follow_change(w, NULL, row, err);
 }
 
@@ -627,6 +635,7 @@ enum status write_update(struct write_env *w, const struct datum *old, const str
         if (st != ST_OK)
             return st;
     }
+    count_write(w, USAGE_UPDATED);
     return follow_change(w, old, fresh, err);
 }
 
@@ -640,6 +649,7 @@ enum status write_delete(struct write_env *w, const struct datum *old, struct er
         if (st != ST_OK)
             return st;
     }
+    count_write(w, USAGE_DELETED);
     return follow_change(w, old, NULL, err);
 }
 

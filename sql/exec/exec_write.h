@@ -30,6 +30,7 @@ struct write_env {
     struct moved_rows *moved;       /* NULL: no cursor asks */
     bool yields; /* ON CONFLICT DO NOTHING: a row that is there is neither waited for nor locked */
     struct freed_keys *freed; /* NULL: the transaction ends with the statement */
+    bool is_copy;             /* a rewrite repeats a write that has been counted */
     /* How to look ahead for thousands of rows; NULL: there are few. If it ends up `incomplete`,
      * the known keys are void. */
     struct txn_bulk *bulk;

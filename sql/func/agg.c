@@ -638,7 +638,7 @@ enum status agg_combine(const struct agg *a, void *state, const struct agg_parti
         EXTREME(fname, TYPE_TIMESTAMP, fn), EXTREME(fname, TYPE_DATE, fn),                       \
         EXTREME(fname, TYPE_TIME, fn), EXTREME(fname, TYPE_TIMETZ, fn),                          \
         EXTREME(fname, TYPE_INTERVAL, fn), EXTREME(fname, TYPE_OID, fn),                         \
-        EXTREME(fname, TYPE_ENUM, fn), EXTREME(fname, TYPE_LSN, fn)
+        EXTREME(fname, TYPE_ENUM, fn), EXTREME(fname, TYPE_LSN, fn), EXTREME(fname, TYPE_TID, fn)
 
 /* What tells how far values lie from their mean. */
 #define SPREAD(fname, fn)                                                                    \

@@ -19,7 +19,7 @@ static const struct func_table *const func_tables[] = {
     &func_rows_table,      &func_json_record_table, &func_trig_table,       &func_predicate_table,
     &func_to_number_table, &func_escape_table,      &func_unicode_table,    &func_system_table,
     &func_address_table,   &func_acl_table,         &func_control_table,    &func_notify_table,
-    &func_lsn_table,       &func_replication_table,
+    &func_lsn_table,       &func_replication_table, &func_extension_table,
 };
 static const struct func_table *const meridian_tables[] = {&func_changes_table, &func_cache_table};
 static const struct func_table *const binary_tables[] = {

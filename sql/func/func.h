@@ -36,6 +36,8 @@ struct func_stream;     /* func_stream.h */
 struct routine;         /* sql/bind/routine.h */
 
 struct func_replication; /* func_replication.h */
+struct usage_recorder;   /* sql/activity/usage.h */
+struct row_numbers;      /* func_ctid.h */
 
 enum interval_style { INTERVAL_POSTGRES, INTERVAL_VERBOSE, INTERVAL_STANDARD, INTERVAL_ISO };
 
@@ -105,6 +107,7 @@ enum func_fact {
     FACT_QUERY,     /* the text that the session runs; of no object */
     FACT_DATABASES, /* in a tablespace: their oids, as the text of an array */
     FACT_RESET,     /* about: a setting; does RESET ALL reset it: "t" or "f" */
+    FACT_UPDATABLE, /* is the relation automatically updatable, or its column `part` */
     FACT_COMMENT, /* part: number of a column; about: "pg_class" or another table that has the object */
     FACT_EXPR     /* about: an expression over a row of the relation, wanted in the other form */
 };
@@ -233,6 +236,10 @@ struct func_catalog {
     /* Discards statement statistics on all nodes. An argument of 0 matches everything. */
     enum status (*reset_statements)(void *arg, int64_t role_oid, int64_t database_oid,
                                     int64_t fingerprint, struct err *err);
+    /* Discards the usage counts of the current database on all nodes. */
+    enum status (*reset_usage)(void *arg, struct err *err);
+    /* The cluster's id, as IDENTIFY_SYSTEM reports it. */
+    enum status (*system_identifier)(void *arg, int64_t *out, struct err *err);
     /* Fills `columns` with the next row of meridian.changes(); ST_NOTFOUND after the last. */
     enum status (*next_change)(void *arg, struct rows_state *call, struct arena *mem,
                                struct datum *columns, struct err *err);
@@ -286,6 +293,8 @@ struct func_env {
     const struct func_catalog *catalog;     /* NULL: it is not known */
     struct activities *activities;          /* what sessions do; NULL: there are none */
     struct statement_stats *statements;     /* NULL: none are collected */
+    struct usage_recorder *usage;           /* NULL: nothing is counted */
+    struct row_numbers *row_numbers;        /* for ctid; NULL outside a session */
     struct quotas *quotas;                  /* NULL: none are enforced */
     const struct topology_source *topology; /* which nodes there are; NULL: nobody knows */
     const struct status_server *status;     /* the rows of SHOW CLUSTER */

@@ -108,6 +108,33 @@ static enum status index_has(FUNC_ARGS)
     return n > 2 && q.part < 1 ? ST_OK : tell_truth(env, &q, mem, out);
 }
 
+/* (relation, include_triggers): PostgreSQL's mask of the commands that the relation allows. */
+static enum status relation_is_updatable(FUNC_ARGS)
+{
+    enum { CAN_UPDATE = 4, CAN_INSERT = 8, CAN_DELETE = 16 };
+    struct datum answer;
+    int commands = 0;
+    enum status st = ST_OK;
+
+    (void)n, (void)err;
+    TRY(tell(env, &(struct func_question){.fact = FACT_UPDATABLE, .oid = args[0].i}, mem, &answer));
+    if (!answer.null && answer.s.ptr[0] != 'f')
+        commands = answer.s.ptr[0] == 't' ? CAN_UPDATE | CAN_INSERT | CAN_DELETE : CAN_DELETE;
+    st = func_put_int(TYPE_INT4, commands, out);
+out:
+    return st;
+}
+
+/* (relation, column, include_triggers) */
+static enum status column_is_updatable(FUNC_ARGS)
+{
+    struct func_question q = {.fact = FACT_UPDATABLE, .oid = args[0].i, .part = args[1].i};
+
+    (void)n, (void)err;
+    *out = datum_bool(false);
+    return q.part < 1 ? ST_OK : tell_truth(env, &q, mem, out);
+}
+
 /* Every index is a btree. */
 static enum status method_has(FUNC_ARGS)
 {
@@ -411,6 +438,8 @@ static const struct func table[] = {
     F("pg_index_has_property", BOOL, index_has, TYPE_REGCLASS, TYPE_TEXT),
     F("pg_index_column_has_property", BOOL, index_has, TYPE_REGCLASS, TYPE_INT4, TYPE_TEXT),
     F("pg_indexam_has_property", BOOL, method_has, TYPE_OID, TYPE_TEXT),
+    F("pg_relation_is_updatable", INT4, relation_is_updatable, TYPE_REGCLASS, TYPE_BOOL),
+    F("pg_column_is_updatable", BOOL, column_is_updatable, TYPE_REGCLASS, TYPE_INT2, TYPE_BOOL),
     {.name = "current_query",
      .result = TYPE_TEXT,
      .volatility = FUNC_VOLATILE,

@@ -1,4 +1,4 @@
-/* pg_control_system() and its like. There is no control file: each gives one row with PostgreSQL's columns, all of them NULL. */
+/* pg_control_system() and its relatives. There is no control file; only the cluster's id exists. */
 #include "sql/func/func_int.h"
 
 static const struct func_columns of_system = {
@@ -27,34 +27,38 @@ static const struct func_columns of_checkpoint = {
      TYPE_INT8, TYPE_INT8, TYPE_INT8, TYPE_OID, TYPE_INT8, TYPE_INT8, TYPE_OID, TYPE_INT8,
      TYPE_INT8, TYPE_TIMESTAMPTZ}};
 
-static enum status put_nulls(const struct func_columns *columns, const struct func_env *env,
-                             struct arena *mem, struct datum *out, struct err *err)
+static enum status no_control_file(FUNC_ARGS)
 {
-    struct datum values[FUNC_COLUMNS_MAX];
-
-    for (size_t i = 0; i < columns->n; i++)
-        values[i] = datum_null(columns->types[i]);
-    return func_put_row(columns, values, env, mem, out, err);
+    FUNC_UNUSED;
+    (void)out;
+    (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                  "control file data is not supported");
+    return err_hint(
+        err, "Meridian has no control file or WAL. See meridian.nodes and meridian.tablets.");
 }
 
-#define ANSWER(part)                                      \
-    static enum status control_##part(FUNC_ARGS)          \
-    {                                                     \
-        FUNC_UNUSED;                                      \
-        return put_nulls(&of_##part, env, mem, out, err); \
-    }
-ANSWER(system)
-ANSWER(init)
-ANSWER(recovery)
-ANSWER(checkpoint)
+static enum status control_system(FUNC_ARGS)
+{
+    struct datum values[] = {datum_null(TYPE_INT4),
+                             datum_null(TYPE_INT4),
+                             {.type = TYPE_INT8},
+                             datum_null(TYPE_TIMESTAMPTZ)};
+    enum status st;
 
-#define CONTROL(part)                                                              \
+    if (env->catalog == NULL)
+        return no_control_file(env, args, n, mem, out, err);
+    st = env->catalog->system_identifier(env->catalog->arg, &values[2].i, err);
+    return st == ST_OK ? func_put_row(&of_system, values, env, mem, out, err) : st;
+}
+
+#define CONTROL(part, fn)                                                          \
     {                                                                              \
         .name = "pg_control_" #part, .result = TYPE_RECORD, .columns = &of_##part, \
-        .volatility = FUNC_STABLE, .call = control_##part                          \
+        .volatility = FUNC_STABLE, .call = (fn)                                    \
     }
 
-static const struct func table[] = {CONTROL(system), CONTROL(init), CONTROL(recovery),
-                                    CONTROL(checkpoint)};
+static const struct func table[] = {CONTROL(system, control_system), CONTROL(init, no_control_file),
+                                    CONTROL(recovery, no_control_file),
+                                    CONTROL(checkpoint, no_control_file)};
 
 const struct func_table func_control_table = {table, sizeof table / sizeof table[0]};

@@ -69,6 +69,7 @@ extern const struct func_table func_window_table;      /* func_window.c */
 
 extern const struct func_table func_lsn_table; /* func_lsn.c */
 extern const struct func_table oper_lsn_table;
+extern const struct func_table func_extension_table;   /* func_extension.c */
 extern const struct func_table func_replication_table; /* func_replication.c */
 
 /* The signature that every function has; unused ones are marked where they are not looked at. */

@@ -25,7 +25,7 @@ static const struct left_out groups[] = {
      "XML is not supported. Store documents as text or jsonb."},
     {" txid_current_snapshot txid_snapshot_xip txid_snapshot_xmax txid_snapshot_xmin"
      " txid_visible_in_snapshot pg_current_snapshot pg_snapshot_xip pg_snapshot_xmax"
-     " pg_snapshot_xmin pg_visible_in_snapshot pg_export_snapshot ",
+     " pg_snapshot_xmin pg_visible_in_snapshot ",
      "A snapshot is a timestamp, not a list of transactions: see AS OF SYSTEM TIME."},
 };
 

@@ -128,6 +128,15 @@ static enum status reset_statements(FUNC_ARGS)
     return st == ST_OK ? func_put_text(bytes_str(""), out) : st;
 }
 
+static enum status reset_usage(FUNC_ARGS)
+{
+    enum status st =
+        env->catalog == NULL ? ST_OK : env->catalog->reset_usage(env->catalog->arg, err);
+
+    FUNC_UNUSED;
+    return st == ST_OK ? func_put_text(bytes_str(""), out) : st;
+}
+
 /* The sessions that one waits for; 0: a transaction that is none of a session, as PostgreSQL has it for prepared ones. */
 static void put_blockers(const struct activity_view *v, int64_t pid, struct buf *out, size_t *out_n)
 {
@@ -224,6 +233,10 @@ static enum status type_of(FUNC_ARGS)
     }
 
 static const struct func table[] = {
+    {.name = "pg_stat_reset",
+     .result = TYPE_TEXT,
+     .volatility = FUNC_VOLATILE,
+     .call = reset_usage},
     NAME("current_user", current_user),
     NAME("session_user", session_user),
     NAME("current_role", current_user),

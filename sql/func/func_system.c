@@ -109,16 +109,20 @@ static enum status txid_if_assigned(FUNC_ARGS)
     return txn_number(env, false, out, err);
 }
 
-/* Outcomes are not kept by these numbers: NULL is what PostgreSQL says of one that it does not know any more. */
+/* Outcomes are not kept by these numbers, so only the session's open transaction is known. */
 static enum status txid_status(FUNC_ARGS)
 {
     struct datum own;
     enum status st = txn_number(env, false, &own, err);
 
     FUNC_UNUSED;
-    if (st == ST_OK)
-        *out = func_text(!own.null && own.i == args[0].i ? "in progress" : NULL);
-    return st;
+    if (st != ST_OK)
+        return st;
+    if (!own.null && own.i == args[0].i)
+        return func_put_text(bytes_str("in progress"), out);
+    (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                  "looking up the status of another transaction by its number is not supported");
+    return err_hint(err, "Use SHOW transaction_id before COMMIT, and SHOW transaction_outcome.");
 }
 
 /* As with track_commit_timestamp off. */

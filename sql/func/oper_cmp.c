@@ -77,6 +77,7 @@ static const struct func table[] = {
     SAME(TYPE_INT2VECTOR),
     SAME(TYPE_OIDVECTOR),
     SAME(TYPE_LSN),
+    SAME(TYPE_TID),
     SAME(TYPE_REFCURSOR),
     /* A real is compared with a number of another type in double precision. */
     ALL_SIGNS(TYPE_FLOAT4, TYPE_FLOAT8),

@@ -1279,7 +1279,7 @@ enum maintenance_kind {
     MAINT_NOTIFY,
     MAINT_WATCH,
     MAINT_UNWATCH,
-    MAINT_LOCK,     /* LOCK TABLE ... IN ACCESS SHARE MODE: what a reader does by itself */
+    MAINT_LOCK,     /* LOCK TABLE */
     MAINT_CHECK,    /* CHECK TABLE: indexes against rows */
     MAINT_ABSENT,   /* DROP of what there never is, as triggers; tables: its name */
     MAINT_EXTENSION /* CREATE EXTENSION of one that is always there; tables: its name */
@@ -1296,6 +1296,17 @@ struct analyzed_list {
     size_t n;
 };
 
+enum table_lock_mode {
+    LOCK_ACCESS_SHARE,
+    LOCK_ROW_SHARE,
+    LOCK_ROW_EXCLUSIVE,
+    LOCK_SHARE_UPDATE_EXCLUSIVE,
+    LOCK_SHARE_TABLE,
+    LOCK_SHARE_ROW_EXCLUSIVE,
+    LOCK_EXCLUSIVE_TABLE,
+    LOCK_ACCESS_EXCLUSIVE
+};
+
 struct maintenance_stmt {
     enum maintenance_kind maint;
     bool analyze;                  /* VACUUM ANALYZE */
@@ -1306,6 +1317,8 @@ struct maintenance_stmt {
         name; /* ABSENT: "TRIGGER", "RULE"; DISCARD: "all", "plans", "sequences", "temp"; CLOSE: the cursor, NULL is ALL */
     const char *payload;        /* NOTIFY */
     struct expr *where, *after; /* WATCH; each may be NULL */
+    enum table_lock_mode mode;  /* LOCK */
+    bool nowait;                /* LOCK */
 };
 
 enum stmt_kind {

@@ -356,6 +356,8 @@ struct expr *set_word(struct parser *p, struct token t);
 struct stmt *show_new(struct parser *p, const char *name, const char *arg);
 struct prepare_stmt *prepare_type(struct parser *p, struct prepare_stmt *s,
                                   const struct type_name *t);
+/* words.str is what follows IN: "row exclusive mode". */
+enum table_lock_mode lock_mode_named(struct parser *p, struct token words);
 struct explain_stmt *explain_option(struct parser *p, struct explain_stmt *x, struct token name,
                                     const char *value);
 struct stmt *explain_new(struct parser *p, struct explain_stmt *options, struct stmt *target);

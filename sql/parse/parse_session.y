@@ -315,19 +315,23 @@ maintenance(A) ::= ANALYZE opt_verbose opt_vacuum_tables(L). {
 maintenance(A) ::= CHECKPOINT. {
     A = maintenance_new(p, MAINT_CHECKPOINT, (struct qual_name_list){NULL, 0});
 }
-maintenance(A) ::= LOCK(T) opt_table relations(L) IN ID(W) SHARE ID(M) opt_nowait. {
+maintenance(A) ::= LOCK opt_table relations(L) lock_mode(M) opt_nowait(N). {
     A = maintenance_new(p, MAINT_LOCK, L);
-    if (strcmp(W.str, "access") != 0 || strcmp(M.str, "mode") != 0)
-        parser_fail(p, SQLSTATE_FEATURE_NOT_SUPPORTED, T.pos,
-                    "LOCK in another mode than ACCESS SHARE is not supported");
+    A->maintenance->mode = M;
+    A->maintenance->nowait = N != 0;
 }
-opt_nowait ::= .
-opt_nowait ::= NOWAIT.
-maintenance(A) ::= LOCK(T) opt_table relations(L). {
-    A = maintenance_new(p, MAINT_LOCK, L);
-    parser_fail(p, SQLSTATE_FEATURE_NOT_SUPPORTED, T.pos,
-                "LOCK in another mode than ACCESS SHARE is not supported");
+%type lock_mode {enum table_lock_mode}
+lock_mode(A) ::= . { A = LOCK_ACCESS_EXCLUSIVE; }
+lock_mode(A) ::= IN lock_words(W). { A = lock_mode_named(p, W); }
+%type lock_words {struct token}
+lock_words(A) ::= ID|ROW|SHARE(W). { A = W; }
+lock_words(A) ::= lock_words(W) ID|ROW|SHARE|UPDATE(N). {
+    A = W;
+    A.str = arena_printf(p->mem, "%.40s %s", W.str, N.str);
 }
+%type opt_nowait {int}
+opt_nowait(A) ::= . { A = 0; }
+opt_nowait(A) ::= NOWAIT. { A = 1; }
 maintenance(A) ::= CHECK TABLE relations(L). { A = maintenance_new(p, MAINT_CHECK, L); }
 maintenance(A) ::= DISCARD discard_what(T). {
     A = maintenance_new(p, MAINT_DISCARD, (struct qual_name_list){NULL, 0});

@@ -786,6 +786,26 @@ struct prepare_stmt *prepare_type(struct parser *p, struct prepare_stmt *s,
     return s;
 }
 
+enum table_lock_mode lock_mode_named(struct parser *p, struct token words)
+{
+    static const char *const names[] = {[LOCK_ACCESS_SHARE] = "access share mode",
+                                        [LOCK_ROW_SHARE] = "row share mode",
+                                        [LOCK_ROW_EXCLUSIVE] = "row exclusive mode",
+                                        [LOCK_SHARE_UPDATE_EXCLUSIVE] =
+                                            "share update exclusive mode",
+                                        [LOCK_SHARE_TABLE] = "share mode",
+                                        [LOCK_SHARE_ROW_EXCLUSIVE] = "share row exclusive mode",
+                                        [LOCK_EXCLUSIVE_TABLE] = "exclusive mode",
+                                        [LOCK_ACCESS_EXCLUSIVE] = "access exclusive mode"};
+
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        if (strcmp(words.str, names[i]) == 0)
+            return (enum table_lock_mode)i;
+    }
+    parser_fail(p, SQLSTATE_SYNTAX_ERROR, words.pos, "unrecognized lock mode \"%s\"", words.str);
+    return LOCK_ACCESS_EXCLUSIVE;
+}
+
 static struct explain_stmt *explain_defaults(struct parser *p)
 {
     struct explain_stmt *x = arena_zalloc(p->mem, sizeof *x);

@@ -1,23 +1,37 @@
-/* EXPLAIN: a plan as indented lines. */
+/* EXPLAIN: one walk over the plan, which writes indented lines or JSON. */
+#include "sql/plan/explain.h"
+
 #include <stdio.h>
 
 #include "sql/parse/deparse.h"
-#include "sql/plan/plan.h"
+#include "sql/plan/explain_node.h"
 
 enum { DEPTH_MAX = 60 };
 
 struct printer {
     const struct bound *bound;
-    const struct node_stats *stats;
-    bool costs, timing;
-    bool qualified; /* the block has several relations */
-    void (*line)(void *arg, const char *text);
-    void *arg;
+    const struct explain_options *opts;
+    struct json_writer *json; /* NULL: text */
+    bool qualified;           /* the block has several relations */
+    struct arena mem;         /* for one line or value */
+};
+
+/* How a node hangs below its parent, in JSON. */
+struct edge {
+    const char *relationship; /* NULL for the root */
+    const char *subplan;      /* its name, or NULL */
 };
 
 static void put_str(struct buf *out, const char *s)
 {
     buf_put(out, s, strlen(s));
+}
+
+/* The result is valid until the next call. */
+static const char *with_type_names(struct printer *p, const char *text)
+{
+    arena_reset(&p->mem);
+    return p->opts->show_types(p->opts->arg, text, &p->mem);
 }
 
 static void emit(struct printer *p, int depth, struct buf *text, bool detail)
@@ -32,9 +46,62 @@ static void emit(struct printer *p, int depth, struct buf *text, bool detail)
         put_str(&line, "  ");
     buf_put(&line, text->ptr, text->len);
     buf_put_u8(&line, 0);
-    p->line(p->arg, (const char *)line.ptr);
+    p->opts->line(p->opts->arg, with_type_names(p, (const char *)line.ptr));
     buf_fini(&line);
     buf_reset(text);
+}
+
+/* Prints "label: value", and frees the value. */
+static void print_detail(struct printer *p, int depth, const char *label, struct buf *value)
+{
+    struct buf line = {0};
+
+    buf_put_u8(value, 0);
+    if (p->json != NULL) {
+        json_writer_string(p->json, label, with_type_names(p, (const char *)value->ptr));
+    } else {
+        buf_printf(&line, "%s: %s", label, (const char *)value->ptr);
+        emit(p, depth, &line, true);
+    }
+    buf_fini(&line);
+    buf_fini(value);
+}
+
+/* Prints a list whose items each end in a zero byte, and frees it. */
+static void print_list(struct printer *p, int depth, const char *label, struct buf *items)
+{
+    struct buf joined = {0};
+
+    if (p->json != NULL)
+        json_writer_open(p->json, label, '[');
+    for (size_t at = 0; at < items->len; at += strlen((const char *)items->ptr + at) + 1) {
+        const char *item = (const char *)items->ptr + at;
+
+        if (p->json != NULL)
+            json_writer_string(p->json, NULL, with_type_names(p, item));
+        else
+            buf_printf(&joined, "%s%s", at > 0 ? ", " : "", item);
+    }
+    if (p->json != NULL) {
+        json_writer_close(p->json, ']');
+    } else {
+        put_str(&joined, items->len == 0 ? "()" : "");
+        print_detail(p, depth, label, &joined);
+    }
+    buf_fini(items);
+}
+
+/* Prints nothing for 0. */
+static void print_count(struct printer *p, int depth, const char *label, uint64_t count)
+{
+    struct buf value = {0};
+
+    if (count > 0 && p->json != NULL) {
+        json_writer_number(p->json, label, (double)count, 0);
+    } else if (count > 0) {
+        buf_printf(&value, "%llu", (unsigned long long)count);
+        print_detail(p, depth, label, &value);
+    }
 }
 
 static void put_relation(struct buf *out, const struct rte *r, const char *name)
@@ -49,9 +116,8 @@ static void put_relation(struct buf *out, const struct rte *r, const char *name)
 static void put_scan(struct buf *out, const struct plan *n)
 {
     const struct rte *r = n->scan.rte;
-    bool bounded = !scan_is_whole(n);
 
-    if (n->scan.index->primary && !bounded && !n->scan.reverse) {
+    if (plan_is_seq_scan(n)) {
         put_str(out, "Seq Scan on ");
     } else {
         put_str(out, n->scan.point        ? "Point Get"
@@ -188,25 +254,29 @@ static void put_numbers(struct printer *p, struct buf *out, const struct plan *n
 {
     char text[128];
 
-    if (p->costs) {
+    if (p->opts->costs && p->opts->postgresql_costs) {
+        buf_printf(out, "  (cost=%.2f..%.2f rows=%.0f width=%d)", explain_startup_cost(n), n->cost,
+                   n->rows < 1 ? 1 : n->rows, explain_width(n));
+    } else if (p->opts->costs) {
         (void)snprintf(text, sizeof text, "  (cost=%.0f rows=%.0f)", n->cost,
                        n->rows < 1 ? 1 : n->rows);
         put_str(out, text);
     }
-    if (p->stats == NULL)
+    if (p->opts->stats == NULL)
         return;
-    if (p->stats[n->id].loops == 0) {
+    if (p->opts->stats[n->id].loops == 0) {
         put_str(out, " (never executed)");
         return;
     }
-    if (p->timing)
+    if (p->opts->timing)
         (void)snprintf(text, sizeof text, " (actual time=%.3f ms rows=%llu loops=%llu)",
-                       (double)p->stats[n->id].ns / 1e6, (unsigned long long)p->stats[n->id].rows,
-                       (unsigned long long)p->stats[n->id].loops);
+                       (double)p->opts->stats[n->id].ns / 1e6,
+                       (unsigned long long)p->opts->stats[n->id].rows,
+                       (unsigned long long)p->opts->stats[n->id].loops);
     else
         (void)snprintf(text, sizeof text, " (actual rows=%llu loops=%llu)",
-                       (unsigned long long)p->stats[n->id].rows,
-                       (unsigned long long)p->stats[n->id].loops);
+                       (unsigned long long)p->opts->stats[n->id].rows,
+                       (unsigned long long)p->opts->stats[n->id].loops);
     put_str(out, text);
 }
 
@@ -217,15 +287,13 @@ static void print_conds(struct printer *p, int depth, const char *label, struct 
 
     if (n == 0)
         return;
-    put_str(&text, label);
     put_str(&text, n > 1 ? "(" : "");
     for (size_t i = 0; i < n; i++) {
         put_str(&text, i > 0 ? " AND " : "");
         bx_print(conds[i], &(struct bx_text){&text, p->qualified});
     }
     put_str(&text, n > 1 ? ")" : "");
-    emit(p, depth, &text, true);
-    buf_fini(&text);
+    print_detail(p, depth, label, &text);
 }
 
 static void print_keys(struct printer *p, int depth, const char *label, const struct hash_key *keys,
@@ -235,7 +303,6 @@ static void print_keys(struct printer *p, int depth, const char *label, const st
 
     if (n == 0)
         return;
-    put_str(&text, label);
     for (size_t i = 0; i < n; i++) {
         put_str(&text, i > 0 ? " AND (" : null_aware ? "((" : "(");
         bx_print(keys[i].outer, &(struct bx_text){&text, p->qualified});
@@ -243,19 +310,17 @@ static void print_keys(struct printer *p, int depth, const char *label, const st
         bx_print(keys[i].inner, &(struct bx_text){&text, p->qualified});
         put_str(&text, null_aware ? ") IS NOT FALSE)" : ")");
     }
-    emit(p, depth, &text, true);
-    buf_fini(&text);
+    print_detail(p, depth, label, &text);
 }
 
-/* Behind those that stand there already. */
-static void put_sort_key(struct printer *p, struct buf *text, const char *label,
-                         const struct bx_sort *s)
+/* Appends an item for print_list(). */
+static void put_sort_key(struct printer *p, struct buf *text, const struct bx_sort *s)
 {
-    put_str(text, text->len > 0 ? ", " : label);
     bx_print(s->key, &(struct bx_text){text, p->qualified});
     put_str(text, s->desc ? " DESC" : "");
     if (s->nulls_first != s->desc)
         put_str(text, s->nulls_first ? " NULLS FIRST" : " NULLS LAST");
+    buf_put_u8(text, 0);
 }
 
 static void print_sort_items(struct printer *p, int depth, const struct plan *n, const char *label,
@@ -266,157 +331,126 @@ static void print_sort_items(struct printer *p, int depth, const struct plan *n,
     for (size_t i = 0; i < n_items; i++) {
         const struct order_item *o = &n->sort.items[i];
 
-        put_sort_key(p, &text, label,
+        put_sort_key(p, &text,
                      &(struct bx_sort){n->sort.targets[o->target], o->desc, o->nulls_first});
     }
-    emit(p, depth, &text, true);
-    buf_fini(&text);
+    print_list(p, depth, label, &text);
 }
 
 static void print_sort(struct printer *p, int depth, const struct plan *n)
 {
-    print_sort_items(p, depth, n, "Sort Key: ", n->sort.n);
+    print_sort_items(p, depth, n, "Sort Key", n->sort.n);
     if (n->sort.n_presorted > 0)
-        print_sort_items(p, depth, n, "Presorted Key: ", n->sort.n_presorted);
+        print_sort_items(p, depth, n, "Presorted Key", n->sort.n_presorted);
 }
 
 static void print_window(struct printer *p, int depth, const struct plan *n)
 {
     const struct bx_window *w = n->window.window;
-    const char *label = n->window.sorted ? "Presorted Key: " : "Sort Key: ";
+    const char *label = n->window.sorted ? "Presorted Key" : "Sort Key";
     struct buf text = {0};
 
     for (size_t i = 0; i < w->n_partition; i++)
-        put_sort_key(p, &text, label, &(struct bx_sort){.key = w->partition[i]});
+        put_sort_key(p, &text, &(struct bx_sort){.key = w->partition[i]});
     for (size_t i = 0; i < w->n_order; i++)
-        put_sort_key(p, &text, label, &w->order[i]);
+        put_sort_key(p, &text, &w->order[i]);
     if (text.len > 0)
-        emit(p, depth, &text, true);
-    buf_fini(&text);
+        print_list(p, depth, label, &text);
 }
 
 static void print_group_keys(struct printer *p, int depth, const struct query *q, uint64_t which)
 {
-    struct buf text = {0};
-    size_t n = 0;
+    struct buf keys = {0};
 
-    put_str(&text, "Group Key: ");
     for (size_t i = 0; i < q->n_group_keys; i++) {
-        if (q->n_sets > 0 && (which >> i & 1) == 0)
-            continue;
-        put_str(&text, n++ > 0 ? ", " : "");
-        bx_print(q->group_keys[i], &(struct bx_text){&text, p->qualified});
+        if (q->n_sets == 0 || (which >> i & 1) != 0)
+            put_sort_key(p, &keys, &(struct bx_sort){.key = q->group_keys[i]});
     }
-    put_str(&text, n == 0 ? "()" : "");
-    emit(p, depth, &text, true);
-    buf_fini(&text);
+    print_list(p, depth, "Group Key", &keys);
+}
+
+static void print_grouping_sets(struct printer *p, int depth, const struct query *q)
+{
+    if (p->json != NULL)
+        json_writer_open(p->json, "Grouping Sets", '[');
+    for (size_t i = 0; i < q->n_sets; i++) {
+        if (p->json != NULL)
+            json_writer_open(p->json, NULL, '{');
+        print_group_keys(p, depth, q, q->sets[i]);
+        if (p->json != NULL)
+            json_writer_close(p->json, '}');
+    }
+    if (p->json != NULL)
+        json_writer_close(p->json, ']');
 }
 
 static void print_group(struct printer *p, int depth, const struct plan *n)
 {
     const struct query *q = n->agg.query;
-    struct buf text = {0};
+    struct buf keys = {0};
 
-    if (q->n_sets == 0 && q->n_group_keys > 0)
+    if (q->n_sets > 0)
+        print_grouping_sets(p, depth, q);
+    else if (q->n_group_keys > 0)
         print_group_keys(p, depth, q, 0);
-    for (size_t i = 0; i < q->n_sets; i++)
-        print_group_keys(p, depth, q, q->sets[i]);
     if (n->agg.n_presorted == 0 || n->agg.n_presorted == q->n_group_keys)
         return;
     for (size_t i = 0; i < n->agg.n_presorted; i++)
-        put_sort_key(p, &text, "Presorted Key: ",
-                     &(struct bx_sort){.key = q->group_keys[n->agg.presorted[i].target]});
-    emit(p, depth, &text, true);
-    buf_fini(&text);
+        put_sort_key(p, &keys, &(struct bx_sort){.key = q->group_keys[n->agg.presorted[i].target]});
+    print_list(p, depth, "Presorted Key", &keys);
 }
 
-static void print_reads(struct printer *p, int depth, const struct node_stats *s)
+static void print_measured(struct printer *p, int depth, const struct node_stats *s)
 {
     struct buf text = {0};
-    char line[96];
 
-    if (s->n_tablets == 0 && s->n_round_trips == 0)
+    if (s->n_sent == 0) /* the count is incomplete if a filter has run on another node */
+        print_count(p, depth, "Rows Removed by Filter",
+                    p->json != NULL && s->loops > 1 ? s->n_removed / s->loops : s->n_removed);
+    print_count(p, depth, "Rows Aggregated at Tablets", s->n_reduced);
+    print_count(p, depth, "Rows Generated", s->n_generated);
+    if (p->json != NULL) {
+        print_count(p, depth, "Spilled to Disk", s->bytes_spilled / 1024);
+        print_count(p, depth, "Tablets", s->n_tablets);
+        print_count(p, depth, "Round Trips", s->n_round_trips);
         return;
-    (void)snprintf(line, sizeof line, "Tablets: %zu%s  Round Trips: %llu", s->n_tablets,
+    }
+    if (s->bytes_spilled > 0) {
+        buf_printf(&text, "Spilled to Disk: %llukB", (unsigned long long)(s->bytes_spilled / 1024));
+        emit(p, depth, &text, true);
+    }
+    if (s->n_tablets > 0 || s->n_round_trips > 0) {
+        buf_printf(&text, "Tablets: %zu%s  Round Trips: %llu", s->n_tablets,
                    s->n_tablets == EXPLAIN_TABLETS_MAX ? " or more" : "",
                    (unsigned long long)s->n_round_trips);
-    put_str(&text, line);
-    emit(p, depth, &text, true);
-    buf_fini(&text);
-}
-
-static void print_reduced(struct printer *p, int depth, const struct node_stats *s)
-{
-    struct buf text = {0};
-
-    if (s->n_reduced == 0)
-        return;
-    buf_printf(&text, "Rows Aggregated at Tablets: %llu", (unsigned long long)s->n_reduced);
-    emit(p, depth, &text, true);
-    buf_fini(&text);
-}
-
-static void print_generated(struct printer *p, int depth, const struct node_stats *s)
-{
-    struct buf text = {0};
-
-    if (s->n_generated == 0)
-        return;
-    buf_printf(&text, "Rows Generated: %llu", (unsigned long long)s->n_generated);
-    emit(p, depth, &text, true);
-    buf_fini(&text);
-}
-
-/* The count is incomplete if a filter has run on another node. */
-static void print_removed(struct printer *p, int depth, const struct node_stats *s)
-{
-    struct buf text = {0};
-
-    if (s->n_removed == 0 || s->n_sent > 0)
-        return;
-    buf_printf(&text, "Rows Removed by Filter: %llu", (unsigned long long)s->n_removed);
-    emit(p, depth, &text, true);
-    buf_fini(&text);
-}
-
-static void print_spilled(struct printer *p, int depth, const struct node_stats *s)
-{
-    struct buf text = {0};
-
-    if (s->bytes_spilled == 0)
-        return;
-    buf_printf(&text, "Spilled to Disk: %llukB", (unsigned long long)(s->bytes_spilled / 1024));
-    emit(p, depth, &text, true);
+        emit(p, depth, &text, true);
+    }
     buf_fini(&text);
 }
 
 static void print_details(struct printer *p, int depth, const struct plan *n)
 {
-    print_conds(p, depth, "One-Time Filter: ", n->gates.items, n->gates.n);
+    print_conds(p, depth, "One-Time Filter", n->gates.items, n->gates.n);
     if (n->kind == PLAN_SCAN)
-        print_conds(p, depth, "Index Cond: ", n->scan.conds, n->scan.n_conds);
+        print_conds(p, depth, "Index Cond", n->scan.conds, n->scan.n_conds);
     if (n->kind == PLAN_HASHJOIN)
-        print_keys(p, depth, "Hash Cond: ", n->join.keys, n->join.n_keys, n->join.null_aware);
+        print_keys(p, depth, "Hash Cond", n->join.keys, n->join.n_keys, n->join.null_aware);
     if (n->kind == PLAN_MERGEJOIN)
-        print_keys(p, depth, "Merge Cond: ", n->merge.keys, n->merge.n, false);
+        print_keys(p, depth, "Merge Cond", n->merge.keys, n->merge.n, false);
     if (n->kind == PLAN_KEYED)
-        print_conds(p, depth, "Hash Cond: ", n->keyed.conds, n->keyed.n_keys);
+        print_conds(p, depth, "Hash Cond", n->keyed.conds, n->keyed.n_keys);
     if (n->kind == PLAN_SORT)
         print_sort(p, depth, n);
     if (n->kind == PLAN_WINDOW)
         print_window(p, depth, n);
     if (n->kind == PLAN_AGG)
         print_group(p, depth, n);
-    print_conds(p, depth, n->inner != NULL && n->kind != PLAN_APPEND ? "Join Filter: " : "Filter: ",
+    print_conds(p, depth, n->inner != NULL && n->kind != PLAN_APPEND ? "Join Filter" : "Filter",
                 n->filter, n->n_filter);
-    if (p->stats == NULL)
+    if (p->opts->stats == NULL)
         return;
-    print_conds(p, depth, "Filter Sent to Leader: ", n->filter, p->stats[n->id].n_sent);
-    print_removed(p, depth, &p->stats[n->id]);
-    print_reduced(p, depth, &p->stats[n->id]);
-    print_generated(p, depth, &p->stats[n->id]);
-    print_spilled(p, depth, &p->stats[n->id]);
-    print_reads(p, depth, &p->stats[n->id]);
+    print_conds(p, depth, "Filter Sent to Leader", n->filter, p->opts->stats[n->id].n_sent);
+    print_measured(p, depth, &p->opts->stats[n->id]);
 }
 
 /* More than one relation below: column names need their table's. */
@@ -429,15 +463,109 @@ static bool several(const struct plan *n)
     return false;
 }
 
-static void print_node(struct printer *p, int depth, const struct plan *n)
+static void print_node(struct printer *p, int depth, const struct plan *n, struct edge edge);
+
+static void print_children(struct printer *p, int depth, const struct plan *n)
+{
+    const struct edge member = {.relationship = "Member"};
+    const struct edge outer = {.relationship = "Outer"}, inner = {.relationship = "Inner"};
+
+    for (; n->kind == PLAN_APPEND && n->inner->kind == PLAN_APPEND; n = n->inner)
+        print_node(p, depth, n->child, member);
+    if (n->child != NULL)
+        print_node(p, depth, n->child, n->kind == PLAN_APPEND ? member : outer);
+    if (n->inner != NULL)
+        print_node(p, depth, n->inner, n->kind == PLAN_APPEND ? member : inner);
+    if (n->kind == PLAN_QUERY) {
+        bool was_qualified = p->qualified;
+
+        p->qualified = several(n->query.block->root);
+        print_node(p, depth, n->query.block->root, (struct edge){.relationship = "Subquery"});
+        p->qualified = was_qualified;
+    }
+    if (n->kind == PLAN_SETOP) {
+        print_node(p, depth, n->setop.left->root, member);
+        print_node(p, depth, n->setop.right->root, member);
+    }
+    if (n->kind == PLAN_DML && n->dml.source != NULL)
+        print_node(p, depth, n->dml.source->root, outer);
+}
+
+/* Frees the name. `step` may be NULL. */
+static void print_subplan(struct printer *p, struct buf *name, const char *relationship,
+                          const struct block_plan *plan, const struct block_plan *step)
+{
+    struct edge edge = {.relationship = relationship};
+
+    if (p->json == NULL) {
+        emit(p, 0, name, true);
+    } else {
+        buf_put_u8(name, 0);
+        edge.subplan = (const char *)name->ptr;
+    }
+    p->qualified = several(plan->root);
+    print_node(p, 1, plan->root, edge);
+    if (step != NULL)
+        print_node(p, 1, step->root, edge);
+    buf_fini(name);
+}
+
+static void print_subplans(struct printer *p)
+{
+    const struct bound *b = p->bound;
+
+    for (unsigned i = 0; i < b->n_withs; i++) {
+        struct buf name = {0};
+
+        if (b->withs[i]->plan == NULL)
+            continue;
+        put_str(&name, "CTE ");
+        deparse_ident(&name, b->withs[i]->name);
+        print_subplan(p, &name, "InitPlan", b->withs[i]->plan, b->withs[i]->step_plan);
+    }
+    for (unsigned i = 0; i < b->n_subqueries; i++) {
+        const struct subquery *s = b->subqueries[i];
+        struct buf name = {0};
+
+        if (s->joined)
+            continue;
+        buf_printf(&name, "SubPlan %u%s", i + 1,
+                   s->correlated || p->json != NULL ? "" : " (run once)");
+        print_subplan(p, &name, s->correlated ? "SubPlan" : "InitPlan", s->plan, NULL);
+    }
+}
+
+static void print_json_node(struct printer *p, int depth, const struct plan *n, struct edge edge)
+{
+    struct json_writer *w = p->json;
+    size_t len_before;
+
+    json_writer_open(w, depth == 0 ? "Plan" : NULL, '{');
+    explain_node_json(n, p->opts, w);
+    if (edge.relationship != NULL)
+        json_writer_string(w, "Parent Relationship", edge.relationship);
+    if (edge.subplan != NULL)
+        json_writer_string(w, "Subplan Name", edge.subplan);
+    print_details(p, depth, n);
+    len_before = w->text.len;
+    json_writer_open(w, "Plans", '[');
+    print_children(p, depth + 1, n);
+    if (depth == 0)
+        print_subplans(p);
+    json_writer_close_or_omit(w, ']', len_before);
+    json_writer_close(w, '}');
+}
+
+static void print_node(struct printer *p, int depth, const struct plan *n, struct edge edge)
 {
     struct buf text = {0};
 
     if (depth > DEPTH_MAX)
         return;
-    /* A projection or a filter tells nothing by itself. */
-    if (n->kind == PLAN_PROJECT) {
-        print_node(p, depth, n->child);
+    while (n->kind == PLAN_PROJECT) /* it tells nothing by itself */
+        n = n->child;
+    if (p->json != NULL) {
+        print_json_node(p, depth, n, edge);
         return;
     }
     put_title(&text, n);
@@ -445,57 +573,18 @@ static void print_node(struct printer *p, int depth, const struct plan *n)
     emit(p, depth, &text, false);
     buf_fini(&text);
     print_details(p, depth, n);
-    for (; n->kind == PLAN_APPEND && n->inner->kind == PLAN_APPEND; n = n->inner)
-        print_node(p, depth + 1, n->child);
-    if (n->child != NULL)
-        print_node(p, depth + 1, n->child);
-    if (n->inner != NULL)
-        print_node(p, depth + 1, n->inner);
-    if (n->kind == PLAN_QUERY) {
-        bool outer = p->qualified;
-
-        p->qualified = several(n->query.block->root);
-        print_node(p, depth + 1, n->query.block->root);
-        p->qualified = outer;
-    }
-    if (n->kind == PLAN_SETOP) {
-        print_node(p, depth + 1, n->setop.left->root);
-        print_node(p, depth + 1, n->setop.right->root);
-    }
-    if (n->kind == PLAN_DML && n->dml.source != NULL)
-        print_node(p, depth + 1, n->dml.source->root);
+    print_children(p, depth + 1, n);
+    if (depth == 0)
+        print_subplans(p);
 }
 
-void plan_explain(const struct statement_plan *plan, const struct bound *b,
-                  const struct node_stats *stats, bool costs, bool timing,
-                  void (*line)(void *arg, const char *text), void *arg)
+void explain_plan(const struct statement_plan *plan, const struct bound *b,
+                  const struct explain_options *opts)
 {
-    struct printer p = {b, stats, costs, timing, several(plan->root->root), line, arg};
-    struct buf text = {0};
+    struct printer p = {
+        .bound = b, .opts = opts, .json = opts->json, .qualified = several(plan->root->root)};
 
-    print_node(&p, 0, plan->root->root);
-    for (unsigned i = 0; i < b->n_withs; i++) {
-        if (b->withs[i]->plan == NULL)
-            continue;
-        put_str(&text, "CTE ");
-        deparse_ident(&text, b->withs[i]->name);
-        emit(&p, 0, &text, true);
-        p.qualified = several(b->withs[i]->plan->root);
-        print_node(&p, 1, b->withs[i]->plan->root);
-        if (b->withs[i]->step_plan != NULL)
-            print_node(&p, 1, b->withs[i]->step_plan->root);
-    }
-    for (unsigned i = 0; i < b->n_subqueries; i++) {
-        char name[32];
-
-        if (b->subqueries[i]->joined)
-            continue;
-        (void)snprintf(name, sizeof name, "SubPlan %u%s", i + 1,
-                       b->subqueries[i]->correlated ? "" : " (run once)");
-        put_str(&text, name);
-        emit(&p, 0, &text, true);
-        p.qualified = several(b->subqueries[i]->plan->root);
-        print_node(&p, 1, b->subqueries[i]->plan->root);
-    }
-    buf_fini(&text);
+    arena_init(&p.mem, 0);
+    print_node(&p, 0, plan->root->root, (struct edge){0});
+    arena_fini(&p.mem);
 }

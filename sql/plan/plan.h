@@ -271,7 +271,13 @@ void plan_summarize_paths(struct statement_plan *p, const struct bound *b);
 /* PostgreSQL would read such a plan backwards, too: a cursor on it can go back unless it was declared otherwise. */
 bool plan_goes_back(const struct statement_plan *p);
 
-/* EXPLAIN's lines. `stats` (by node id) adds what ANALYZE measured; NULL for plain EXPLAIN. */
+/* Does the scan read a whole table in the order of its key? */
+static inline bool plan_is_seq_scan(const struct plan *n)
+{
+    return n->scan.index->primary && scan_is_whole(n) && !n->scan.reverse;
+}
+
+/* What EXPLAIN ANALYZE measures. */
 enum { EXPLAIN_TABLETS_MAX = 256 }; /* that are told apart for one node */
 struct node_stats {
     uint64_t rows;
@@ -288,8 +294,5 @@ struct node_stats {
     size_t n_tablets;
     uint64_t n_round_trips; /* to other nodes */
 };
-void plan_explain(const struct statement_plan *p, const struct bound *b,
-                  const struct node_stats *stats, bool costs, bool timing,
-                  void (*line)(void *arg, const char *text), void *arg);
 
 #endif

@@ -7,10 +7,12 @@
 #include "base/clock.h"
 #include "base/rng.h"
 #include "sql/activity/statement_cluster.h"
+#include "sql/activity/usage_cluster.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/wanted.h"
 #include "sql/cluster_restore/cluster_restore.h"
+#include "sql/func/func_ctid.h"
 #include "sql/session/advisory.h"
 #include "sql/session/expiry.h"
 #include "sql/session/sequence_revoke.h"
@@ -45,6 +47,7 @@ enum status sql_database_open(const struct sql_database_options *opts, struct sq
     db->slow_rows = slow_rows_new();
     db->activities = activities_new(opts->space, opts->peers);
     db->statement_stats = statement_stats_new(opts->peers);
+    db->usage = usage_new(opts->peers);
     db->quotas = quotas_new(opts->space, db->cache, opts->peers, opts->metrics);
     db->watches = watch_hub_new(opts->space, db->cache, opts->metrics);
     db->job_env = (struct ddl_env){.space = opts->space,
@@ -107,6 +110,7 @@ void sql_database_close(struct sql_database *db)
     catalog_cache_free(db->cache);
     activities_free(db->activities);
     statement_stats_free(db->statement_stats);
+    usage_free(db->usage);
     quotas_free(db->quotas);
     free(db);
 }
@@ -114,7 +118,8 @@ void sql_database_close(struct sql_database *db)
 void sql_database_answer(struct sql_database *db, struct bytes question, struct buf *out)
 {
     if (!sequence_revoke_serve(db, question) && !quotas_serve(db->quotas, question, out) &&
-        !statement_cluster_serve(db->statement_stats, question, out))
+        !statement_cluster_serve(db->statement_stats, question, out) &&
+        !usage_cluster_serve(db->usage, question, out))
         activities_answer(db->activities, question, out);
 }
 
@@ -250,6 +255,7 @@ enum status session_open(struct sql_database *db, const struct session_options *
     session_open_facts(s);
     session_open_routines(s);
     session_stats_open(s);
+    s->env.row_numbers = row_numbers_new(rng_next(s->rng));
     session_begin_settings(s, opts->application_name);
     session_begin_mode(s);
     s->env.regex = func_regex_new();
@@ -293,6 +299,7 @@ void session_close(struct session *s)
     func_regex_free(s->env.regex);
     activity_close(s->activity);
     session_stats_close(s);
+    row_numbers_free(s->env.row_numbers);
     tenancy_close(&s->tenancy);
     settings_free(s->settings);
     free(s->rng);

@@ -269,6 +269,20 @@ out:
     return st;
 }
 
+/* An object that is newer than the catalog may exist. */
+static bool may_exist(const void *catalog, struct usage_key key)
+{
+    const struct catalog *c = catalog;
+    uint32_t id = key.table != 0 ? key.table : key.database;
+    const struct object *o = catalog_object_by_id(c, id);
+
+    if (o == NULL)
+        return id == CATALOG_THE_DATABASE || c->n_objects == 0 ||
+               id > c->objects[c->n_objects - 1].id;
+    return key.index == 0 || key.index >= o->table->next_index_id ||
+           table_index_by_id(o->table, key.index) != NULL;
+}
+
 static enum status look_around(struct sql_database *db, const bool *stop, struct err *err)
 {
     struct txn_patience how = {mono_now() + READ_S * (int64_t)NS_PER_S, stop};
@@ -280,6 +294,7 @@ static enum status look_around(struct sql_database *db, const bool *stop, struct
     TRY(stats_cache_refresh(db->stats, &how, err));
     TRY(catalog_cache_current(db->cache, &how, &lease, &catalog, err));
     TRY(forget_dropped(db, catalog, &how, err));
+    usage_prune(db->usage, may_exist, catalog);
     how.deadline_mono_ns = 0;
     for (size_t i = 0; i < catalog->n_tables; i++) {
         TRY(keep_residency(db, catalog, catalog->tables[i], &how, err));

@@ -153,6 +153,19 @@ static struct bytes tell_expr(const struct session *s, const struct func_questio
                                          : pg_expr_text_again(source, o->table, q->about);
 }
 
+/* Returns "t" or "f"; for a whole view without a writable column, "d": it allows only DELETE. */
+static struct bytes tell_updatable(const struct object *o, int64_t position,
+                                   const struct pg_text_source *source)
+{
+    struct pg_updatable updatable = o == NULL ? (struct pg_updatable){0} : pg_updatable(source, o);
+
+    if (!updatable.rows || o->table != NULL)
+        return truth(updatable.rows);
+    if (position == 0)
+        return bytes_str(updatable.any_column ? "t" : "d");
+    return truth((size_t)position <= o->view->n_columns && updatable.columns[position - 1]);
+}
+
 static struct bytes tell_reset(const struct session *s, const struct func_question *q,
                                struct arena *mem)
 {
@@ -195,6 +208,8 @@ static struct bytes answer(const struct session *s, const struct func_question *
         return not_null(q->oid == PG_OID_TABLESPACE ? pg_oids_in(&source, PG_OID_DATABASES) : NULL);
     case FACT_RESET:
         return tell_reset(s, q, mem);
+    case FACT_UPDATABLE:
+        return tell_updatable(o, q->part, &source);
     case FACT_ARGUMENTS:
     case FACT_IDENTITY:
     case FACT_RESULT:
@@ -452,6 +467,8 @@ void session_open_facts(struct session *s)
                                      .act_as = act_as,
                                      .audit_statistics = session_audit_statistics,
                                      .reset_statements = session_reset_statements,
+                                     .reset_usage = session_reset_usage,
+                                     .system_identifier = session_system_identifier,
                                      .size = session_size,
                                      .next_change = session_next_change,
                                      .notify = session_notify,

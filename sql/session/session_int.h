@@ -48,6 +48,7 @@ struct sql_database {
     struct stats_cache *stats;
     struct activities *activities;
     struct statement_stats *statement_stats;
+    struct usage *usage;
     struct quotas *quotas;
     struct watch_hub *watches;
     struct cluster_restore *restore; /* owned; NULL in a server without backups */
@@ -770,8 +771,8 @@ enum status session_utility(struct session *s, struct prepared *p, const struct 
 enum status utility_columns(struct session *s, const struct stmt *stmt, struct arena *mem,
                             struct column_desc **out, size_t *out_n, struct err *err) MRD_CHECKED;
 
-/* LOCK TABLE ... IN ACCESS SHARE MODE. 25P01, 42P01 */
-enum status session_lock_tables(struct session *s, const struct qual_name_list *tables,
+/* session_lock_table.c: LOCK TABLE. 25P01, 42P01, 55P03 */
+enum status session_lock_tables(struct session *s, const struct maintenance_stmt *lock,
                                 struct err *err) MRD_CHECKED;
 
 #endif

@@ -27,20 +27,29 @@ static void send_row(const struct session *s, const char *const names[static RES
     (void)s->sink->row(s->sink->arg, values, RESULT_COLUMNS); /* a lost client is noticed later */
 }
 
+enum status session_system_identifier(void *session, int64_t *out, struct err *err)
+{
+    struct session *s = session;
+    struct txn_patience how = session_patience(s);
+    struct cluster_id cluster;
+    enum status st = cluster_id_get(s->db->opts.space, &how, &cluster, err);
+
+    if (st == ST_OK) /* clients read it as a signed number */
+        *out = (int64_t)(get_be(bytes_of(cluster.bytes, sizeof *out)) >> 1);
+    return st;
+}
+
 static enum status identify_system(struct session *s, struct err *err)
 {
     static const char *const names[] = {"systemid", "timeline", "xlogpos", "dbname"};
-    struct txn_patience how = session_patience(s);
-    struct cluster_id cluster;
-    uint64_t id;
+    int64_t id = 0;
     tstamp lsn;
     enum status st;
 
-    TRY(cluster_id_get(s->db->opts.space, &how, &cluster, err));
+    TRY(session_system_identifier(s, &id, err));
     TRY(session_current_lsn(s, &lsn, err));
-    id = get_be(bytes_of(cluster.bytes, sizeof id)) >> 1; /* clients read it as a signed number */
     send_row(s, names,
-             (struct datum[]){text_of(arena_printf(&s->text_mem, "%" PRIu64, id)),
+             (struct datum[]){text_of(arena_printf(&s->text_mem, "%" PRId64, id)),
                               {.type = TYPE_INT4, .i = TIMELINE},
                               text_of(lsn_text((uint64_t)lsn, &s->text_mem)),
                               text_of(s->database_name)});

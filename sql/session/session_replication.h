@@ -16,4 +16,7 @@ enum status session_send_changes(struct session *s, const struct command *c,
 /* replication_functions.c */
 extern const struct func_replication session_replication_functions;
 
+/* Implements func_catalog.system_identifier. */
+enum status session_system_identifier(void *session, int64_t *out, struct err *err) MRD_CHECKED;
+
 #endif

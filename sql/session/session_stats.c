@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "sql/activity/statement_cluster.h"
+#include "sql/activity/usage_cluster.h"
 #include "sql/catalog/oids.h"
 #include "sql/session/session_int.h"
 #include "sql/session/statement_log.h"
@@ -33,11 +34,14 @@ void session_stats_open(struct session *s)
     s->stats.ticket = (struct admission_ticket){
         .admission = txn_admission(s->db->opts.space), .describe = describe_statement, .arg = s};
     s->env.statements = s->db->statement_stats;
+    usage_recorder_open(&s->stats.usage, s->db->usage, s->database);
+    s->env.usage = &s->stats.usage;
 }
 
 void session_stats_close(struct session *s)
 {
     statement_recorder_fini(&s->stats.recorder);
+    usage_recorder_close(&s->stats.usage);
 }
 
 void session_stats_begin(struct session *s, const struct stmt *stmt, const char *source,
@@ -48,6 +52,7 @@ void session_stats_begin(struct session *s, const struct stmt *stmt, const char 
     t->stmt = stmt;
     t->source = source;
     t->rows = t->retries = 0;
+    t->in_txn |= s->state != SESSION_FAILED;
     t->before = thread_time;
     (void)admission_begin(&t->ticket); /* a nested session counts against the outer one */
     t->start_mono = mono_now() - planning_ns;
@@ -131,6 +136,8 @@ void session_stats_end(struct session *s, enum status st, const struct err *err)
     int64_t ns = mono_now() - t->start_mono;
 
     admission_end(&t->ticket);
+    if (st != ST_OK && err != NULL && strcmp(err->sqlstate, SQLSTATE_DEADLOCK_DETECTED) == 0)
+        usage_add(&t->usage, 0, 0, USAGE_DEADLOCKS, 1);
     t->slot = statement_recorder_slot(&t->recorder, key,
                                       bytes_of(t->source + t->stmt->begin, t->stmt->len));
     if (thread_time.total_ns != t->before.total_ns || s->left_commit.txn != NULL || is_slow(t, ns))
@@ -201,6 +208,32 @@ void session_stats_end_settle(struct session *s, enum status st, const struct er
         statement_log_slow(s, t->commit.text, ns, &t->commit.split, st == ST_OK ? NULL : err);
     free(t->commit.text);
     t->commit.text = NULL;
+}
+
+void session_stats_end_txn(struct session *s, bool committed)
+{
+    struct session_stats *t = &s->stats;
+
+    if (t->in_txn)
+        usage_add(&t->usage, 0, 0, committed ? USAGE_COMMITS : USAGE_ROLLBACKS, 1);
+    t->in_txn = false;
+    usage_flush(&t->usage);
+}
+
+enum status session_reset_usage(void *session, struct err *err)
+{
+    struct session *s = session;
+    struct usage_report report;
+
+    if (!s->env.user->superuser)
+        return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                       "permission denied for function pg_stat_reset");
+    usage_flush(&s->stats.usage);
+    usage_cluster_reset(s->db->usage, s->database, &report);
+    for (size_t i = 0; i < report.n_silent; i++)
+        session_notice(s, SQLSTATE_WARNING, "WARNING",
+                       "node %u does not answer: its counts were not reset", report.silent[i]);
+    return ST_OK;
 }
 
 enum status session_reset_statements(void *session, int64_t role_oid, int64_t database_oid,

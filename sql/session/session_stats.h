@@ -7,6 +7,7 @@
 
 #include "base/admission.h"
 #include "sql/activity/statement_stats.h"
+#include "sql/activity/usage.h"
 #include "sql/parse/ast.h"
 #include "txn/txn.h"
 
@@ -14,6 +15,8 @@ struct session;
 
 struct session_stats {
     struct statement_recorder recorder;
+    struct usage_recorder usage;
+    bool in_txn; /* a statement has begun since the last transaction was counted */
     struct admission_ticket ticket; /* attached to the thread while a statement runs */
     const struct log_settings *log; /* sql/settings/settings.h */
     struct hist *latency;           /* the node's; may be NULL */
@@ -58,6 +61,11 @@ struct txn_told session_stats_leave_commit(struct session *s, struct txn_told to
 /* These two surround the wait for such a commit. */
 void session_stats_begin_settle(struct session *s);
 void session_stats_end_settle(struct session *s, enum status st, const struct err *err);
+
+/* Counts the transaction that has ended, and publishes its usage counts. */
+void session_stats_end_txn(struct session *s, bool committed);
+/* Implements func_catalog.reset_usage. Returns 42501 unless the role is a superuser. */
+enum status session_reset_usage(void *session, struct err *err) MRD_CHECKED;
 
 /* Implements func_catalog.reset_statements. Returns 42501 unless the role is a superuser. */
 enum status session_reset_statements(void *session, int64_t role_oid, int64_t database_oid,

@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/rights.h"
+#include "sql/func/func_ctid.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_mode.h"
 #include "sql/session/session_notify.h"
@@ -342,6 +343,8 @@ enum status session_settle(struct session *s, struct err *err)
         s->last_commit = ts;
         return ST_OK;
     }
+    usage_add(&s->stats.usage, 0, 0, USAGE_COMMITS, -1); /* it is counted again, as a rollback */
+    s->stats.in_txn = true;
     s->state_report.resend = true; /* the reply that assumed a commit is discarded */
     s->deadline_mono_ns = s->left_commit.deadline_mono_ns;
     st = session_check_timeout(s, st, err);
@@ -478,6 +481,8 @@ void session_rollback_own(struct session *s)
 static void end_txn(struct session *s, bool committed)
 {
     settings_end_txn(s->settings, committed);
+    session_stats_end_txn(s, committed);
+    row_numbers_clear(s->env.row_numbers);
     session_forget_savepoints(s);
     if (s->notifies != NULL)
         session_notify_go_back(s, 0);
@@ -816,28 +821,6 @@ enum status session_txn_stmt(struct session *s, const struct txn_stmt *t, const 
     case TXN_RELEASE:
     case TXN_ROLLBACK_TO:
         return session_savepoint_stmt(s, t, out_tag, err);
-    }
-out:
-    return st;
-}
-
-/* A block reads one snapshot, of the schema as well: no reader needs more than that the tables are there. */
-enum status session_lock_tables(struct session *s, const struct qual_name_list *tables,
-                                struct err *err)
-{
-    enum status st = ST_OK;
-
-    if (!session_in_block(s))
-        return err_set(err, ST_REJECT, SQLSTATE_NO_ACTIVE_SQL_TRANSACTION,
-                       "LOCK TABLE can only be used in transaction blocks");
-    TRY(session_catalog(s, err));
-    for (size_t i = 0; i < tables->n; i++) {
-        const struct object *o = names_find(s->catalog, s->env.path, &tables->items[i]);
-
-        if (o == NULL)
-            return names_missing(&tables->items[i], err);
-        TRY(names_check_usage(s->catalog, s->env.path, tables->items[i].schema, err));
-        TRY(session_check_right(s, o, RIGHT_SELECT, err));
     }
 out:
     return st;

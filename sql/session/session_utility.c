@@ -12,6 +12,7 @@
 #include "sql/ddl/table_check.h"
 #include "sql/limits.h"
 #include "sql/parse/deparse.h"
+#include "sql/plan/explain.h"
 #include "sql/session/session_backup.h"
 #include "sql/session/session_dump.h"
 #include "sql/session/session_int.h"
@@ -386,28 +387,89 @@ struct explained {
     const struct prepared *p;
     const struct explain_stmt *how;
     const struct node_stats *stats; /* NULL without ANALYZE */
+    int64_t execution_ns, end_mono; /* of ANALYZE */
 };
 
-static void explain_line(void *arg, const char *line)
+static bool explains_as_json(const struct explain_stmt *t)
 {
-    struct explained *x = arg;
-    struct datum row;
-    struct arena mem;
+    return strcasecmp(t->format, "json") == 0;
+}
 
+static void explain_row(struct explained *x, struct datum row)
+{
     memory_guard_pause();
-    arena_init(&mem, 0);
-    row = text(names_show_types(x->s->catalog, x->s->env.path, line, &mem));
     show_row(&x->show, &row, 1);
-    arena_fini(&mem);
     memory_guard_resume();
 }
 
-static enum status explain_plan(void *arg)
+static void explain_line(void *arg, const char *line)
+{
+    explain_row(arg, text(line));
+}
+
+static const char *explain_types(void *arg, const char *text, struct arena *mem)
+{
+    const struct explained *x = arg;
+
+    return names_show_types(x->s->catalog, x->s->env.path, text, mem);
+}
+
+/* postgres_fdw parses the costs for its remote estimates, and cannot be told to set anything. */
+static bool wants_postgresql_costs(const struct session *s)
+{
+    static const char fdw[] = "postgres_fdw";
+
+    return strcmp(settings_get(s->settings, "explain_postgresql_costs", NULL), "on") == 0 ||
+           strncmp(settings_get(s->settings, "application_name", NULL), fdw, strlen(fdw)) == 0;
+}
+
+/* The split covers the whole EXPLAIN statement up to end_mono, so it includes the planning. */
+static void explain_times(struct explained *x, struct json_writer *json)
+{
+    struct time_account split = {0};
+    char parts[TIME_SPLIT_TEXT_MAX], line[TIME_SPLIT_TEXT_MAX + 16];
+    double execution_ms = (double)x->execution_ns / NS_PER_MS;
+
+    time_account_since(&x->s->stats.before, &split);
+    time_split_format(x->end_mono - x->s->stats.start_mono, &split, parts);
+    if (json != NULL) {
+        json_writer_number(json, "Planning Time", (double)split.ns[TIME_PLANNING] / NS_PER_MS, 3);
+        json_writer_number(json, "Execution Time", execution_ms, 3);
+        json_writer_string(json, "Time Split", parts);
+        return;
+    }
+    (void)snprintf(line, sizeof line, "Execution Time: %.3f ms", execution_ms);
+    explain_line(x, line);
+    (void)snprintf(line, sizeof line, "Time Split: %s", parts);
+    explain_line(x, line);
+}
+
+static enum status show_plan(void *arg)
 {
     struct explained *x = arg;
+    struct json_writer json = {0};
+    struct explain_options opts = {.stats = x->stats,
+                                   .costs = x->how->costs,
+                                   .timing = x->how->timing,
+                                   .postgresql_costs = wants_postgresql_costs(x->s),
+                                   .show_types = explain_types,
+                                   .json = explains_as_json(x->how) ? &json : NULL,
+                                   .line = explain_line,
+                                   .arg = x};
 
-    plan_explain(&x->p->plan, &x->p->bound, x->stats, x->how->costs, x->how->timing, explain_line,
-                 x);
+    if (opts.json != NULL) {
+        json_writer_open(&json, NULL, '[');
+        json_writer_open(&json, NULL, '{');
+    }
+    explain_plan(&x->p->plan, &x->p->bound, &opts);
+    if (x->how->analyze && x->how->summary)
+        explain_times(x, opts.json);
+    if (opts.json != NULL) {
+        json_writer_close(&json, '}');
+        json_writer_close(&json, ']');
+        explain_row(x, (struct datum){.type = TYPE_JSON, .s = buf_bytes(&json.text)});
+    }
+    buf_fini(&json.text);
     return ST_OK;
 }
 
@@ -434,27 +496,12 @@ static enum status explain_analyze(struct session *s, struct prepared *p,
     return st;
 }
 
-/* The split covers the whole EXPLAIN statement up to end_mono, so it includes the planning. */
-static void explain_times(struct explained *w, int64_t execution_ns, int64_t end_mono)
-{
-    struct time_account split = {0};
-    char parts[TIME_SPLIT_TEXT_MAX], line[TIME_SPLIT_TEXT_MAX + 16];
-
-    (void)snprintf(line, sizeof line, "Execution Time: %.3f ms", (double)execution_ns / 1e6);
-    explain_line(w, line);
-    time_account_since(&w->s->stats.before, &split);
-    time_split_format(end_mono - w->s->stats.start_mono, &split, parts);
-    (void)snprintf(line, sizeof line, "Time Split: %s", parts);
-    explain_line(w, line);
-}
-
 static enum status explain_prepared(struct session *s, const struct explain_stmt *t,
                                     struct prepared *p, const struct datum *params,
                                     const struct row_out *out, struct err *err)
 {
     struct explained w = {.show = {.out = out}, .s = s, .p = p, .how = t};
     struct stats_room stats = {0};
-    int64_t ns = 0, end_mono;
     enum status st = ST_OK;
 
     if (!stmt_is_planned(p->stmt))
@@ -468,12 +515,10 @@ static enum status explain_prepared(struct session *s, const struct explain_stmt
     stats.cap = p->plan.n_nodes * 2 + 16;
     stats.items = xcalloc(stats.cap, sizeof *stats.items);
     if (t->analyze)
-        TRY(explain_analyze(s, p, params, &stats, &ns, err));
-    end_mono = mono_now();
+        TRY(explain_analyze(s, p, params, &stats, &w.execution_ns, err));
+    w.end_mono = mono_now();
     w.stats = t->analyze && stats.cap >= p->plan.n_nodes ? stats.items : NULL;
-    TRY(memory_guard_run(&p->plan_mem, explain_plan, &w, err));
-    if (t->analyze && t->summary)
-        explain_times(&w, ns, end_mono);
+    TRY(memory_guard_run(&p->plan_mem, show_plan, &w, err));
 out:
     free(stats.items);
     return st;
@@ -502,9 +547,11 @@ static enum status do_explain(struct session *s, const struct explain_stmt *t,
     struct prepared p;
     enum status st;
 
-    if (t->format != NULL && strcasecmp(t->format, "text") != 0)
-        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                       "EXPLAIN (FORMAT %s) is not supported", t->format);
+    if (strcasecmp(t->format, "text") != 0 && !explains_as_json(t)) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                      "EXPLAIN (FORMAT %s) is not supported", t->format);
+        return err_hint(err, "Use FORMAT TEXT or FORMAT JSON.");
+    }
     if (t->stmt->kind == STMT_EXECUTE)
         return explain_execute(s, t, out, err);
     prepared_init_inner(s, &p, t->stmt);
@@ -604,7 +651,7 @@ static enum status do_maintenance(struct session *s, const struct maintenance_st
         break;
     case MAINT_LOCK:
         set_tag(tag, size, "LOCK TABLE");
-        return session_lock_tables(s, &t->tables, err);
+        return session_lock_tables(s, t, err);
     case MAINT_CHECK:
         set_tag(tag, size, "CHECK TABLE");
         return check_tables(s, t, out, err);
@@ -902,6 +949,7 @@ enum status utility_columns(struct session *s, const struct stmt *stmt, struct a
         return ST_OK;
     if (stmt->kind == STMT_EXPLAIN) {
         text_columns(plan, 1, mem, out, out_n);
+        (*out)->type = explains_as_json(stmt->explain) ? TYPE_JSON : TYPE_TEXT;
     } else if (stmt->kind == STMT_MAINTENANCE && stmt->maintenance->maint == MAINT_CHECK) {
         text_columns(table_check_columns, TABLE_CHECK_COLUMNS, mem, out, out_n);
     } else if (stmt->kind == STMT_MAINTENANCE && stmt->maintenance->maint == MAINT_WATCH) {

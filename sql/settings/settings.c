@@ -81,6 +81,8 @@ static const struct setting_def defs[] = {
     {"enable_seqscan", "on", SET_BOOL, false, "For compatibility."},
     {"enable_sort", "on", SET_BOOL, false, "For compatibility."},
     {"escape_string_warning", "on", SET_BOOL, false, "For compatibility."},
+    {"explain_postgresql_costs", "off", SET_BOOL, false,
+     "Whether EXPLAIN prints costs as PostgreSQL does: cost=A..B rows=N width=N."},
     {"extra_float_digits", "1", SET_FLOAT_DIGITS, false,
      "Above 0, floating-point values are printed with full precision."},
     {"from_collapse_limit", "8", SET_INT, false, "For compatibility."},

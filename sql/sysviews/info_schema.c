@@ -129,7 +129,7 @@ static enum status fill_tables(const struct virtual_source *from, struct virtual
 
         if ((o->table != NULL && !object_is_matview(o)) || o->view != NULL)
             put_table(&s, catalog_schema_name(from->catalog, o->schema), o->name, o->view != NULL,
-                      true);
+                      pg_updatable(&s.text, o).any_column);
     }
     return ST_OK;
 }
@@ -148,11 +148,15 @@ static enum status fill_views(const struct virtual_source *from, struct virtual_
     (void)err;
     for (size_t i = 0; i < scope_n_objects(from); i++) {
         const struct object *o = scope_object(from, i);
+        struct pg_updatable updatable;
         struct datum *row;
 
         if (o->view == NULL)
             continue;
+        updatable = pg_updatable(&s.text, o);
         row = ROW(&s, views);
+        put_yes(&row[pg_info_views_is_updatable], updatable.any_column);
+        put_yes(&row[pg_info_views_is_insertable_into], updatable.any_column);
         put_names(&s, row, catalog_schema_name(c, o->schema), o->name);
         if (from->env->user == NULL || rights_owns(c, from->env->user->role, o))
             pg_put_text(&row[pg_info_views_view_definition], pg_view_text(&s.text, o->view));
@@ -269,11 +273,11 @@ static struct datum *put_column(const struct sink *s, const char *schema, const 
     put_yes(&row[pg_info_columns_is_identity], false);
     put_yes(&row[pg_info_columns_identity_cycle], false);
     pg_put_text(&row[pg_info_columns_is_generated], c->generated_sql != NULL ? "ALWAYS" : "NEVER");
-    put_yes(&row[pg_info_columns_is_updatable], true);
     return row;
 }
 
-static void put_columns(const struct sink *s, const char *schema, const struct table *t)
+static void put_columns(const struct sink *s, const char *schema, const struct table *t,
+                        struct pg_updatable updatable)
 {
     for (uint16_t k = 0; k < t->n_columns; k++) {
         const struct column *c = &t->columns[k];
@@ -282,6 +286,7 @@ static void put_columns(const struct sink *s, const char *schema, const struct t
         if (c->hidden)
             continue;
         row = put_column(s, schema, t->name, c, pg_position(t, k));
+        put_yes(&row[pg_info_columns_is_updatable], updatable.rows && updatable.columns[k]);
         put_identity(s, row, t, c);
         if (pg_has_default(c))
             pg_put_text(&row[c->generated_sql != NULL ? pg_info_columns_generation_expression
@@ -303,7 +308,7 @@ static enum status fill_columns(const struct virtual_source *from, struct virtua
         const struct table *t = pg_as_table(o, &room);
 
         if (t != NULL && !object_is_matview(o))
-            put_columns(&s, catalog_schema_name(c, o->schema), t);
+            put_columns(&s, catalog_schema_name(c, o->schema), t, pg_updatable(&s.text, o));
     }
     return ST_OK;
 }

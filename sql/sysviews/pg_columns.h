@@ -295,6 +295,10 @@
     C(extension, extversion, TEXT) C(extension, extconfig, ARRAY_OF(OID))                         \
     C(extension, extcondition, ARRAY_OF(TEXT))
 
+#define PG_AVAILABLE_EXTENSIONS(C)                                                                \
+    C(available, name, NAME) C(available, default_version, TEXT)                                  \
+    C(available, installed_version, TEXT) C(available, comment, TEXT)
+
 #define PG_REWRITE(C)                                                                             \
     C(rewrite, oid, OID) C(rewrite, rulename, NAME) C(rewrite, ev_class, OID)                     \
     C(rewrite, ev_type, CHAR) C(rewrite, ev_enabled, CHAR) C(rewrite, is_instead, BOOL)           \
@@ -326,6 +330,15 @@
     C(operator, oprcanhash, BOOL) C(operator, oprleft, OID) C(operator, oprright, OID)            \
     C(operator, oprresult, OID) C(operator, oprcom, OID) C(operator, oprnegate, OID)              \
     C(operator, oprcode, REGPROC) C(operator, oprrest, REGPROC) C(operator, oprjoin, REGPROC)
+
+#define PG_POLICIES(C)                                                                            \
+    C(policies, schemaname, NAME) C(policies, tablename, NAME) C(policies, policyname, NAME)      \
+    C(policies, permissive, TEXT) C(policies, roles, ARRAY_OF(NAME)) C(policies, cmd, TEXT)       \
+    C(policies, qual, TEXT) C(policies, with_check, TEXT)
+
+#define PG_RULES(C)                                                                               \
+    C(rules, schemaname, NAME) C(rules, tablename, NAME) C(rules, rulename, NAME)                 \
+    C(rules, definition, TEXT)
 
 #define PG_OPCLASS(C)                                                                             \
     C(opclass, oid, OID) C(opclass, opcmethod, OID) C(opclass, opcname, NAME)                     \
@@ -473,21 +486,6 @@
     C(stat_all_tables, autovacuum_count, INT8) C(stat_all_tables, analyze_count, INT8)            \
     C(stat_all_tables, autoanalyze_count, INT8)
 
-#define PG_STAT_USER_TABLES(C)                                                                    \
-    C(stat_user_tables, relid, OID) C(stat_user_tables, schemaname, NAME)                         \
-    C(stat_user_tables, relname, NAME) C(stat_user_tables, seq_scan, INT8)                        \
-    C(stat_user_tables, seq_tup_read, INT8) C(stat_user_tables, idx_scan, INT8)                   \
-    C(stat_user_tables, idx_tup_fetch, INT8) C(stat_user_tables, n_tup_ins, INT8)                 \
-    C(stat_user_tables, n_tup_upd, INT8) C(stat_user_tables, n_tup_del, INT8)                     \
-    C(stat_user_tables, n_tup_hot_upd, INT8) C(stat_user_tables, n_live_tup, INT8)                \
-    C(stat_user_tables, n_dead_tup, INT8) C(stat_user_tables, n_mod_since_analyze, INT8)          \
-    C(stat_user_tables, n_ins_since_vacuum, INT8) C(stat_user_tables, last_vacuum, TIMESTAMPTZ)   \
-    C(stat_user_tables, last_autovacuum, TIMESTAMPTZ)                                             \
-    C(stat_user_tables, last_analyze, TIMESTAMPTZ)                                                \
-    C(stat_user_tables, last_autoanalyze, TIMESTAMPTZ) C(stat_user_tables, vacuum_count, INT8)    \
-    C(stat_user_tables, autovacuum_count, INT8) C(stat_user_tables, analyze_count, INT8)          \
-    C(stat_user_tables, autoanalyze_count, INT8)
-
 #define PG_STATIO_ALL_TABLES(C)                                                                   \
     C(statio_all_tables, relid, OID) C(statio_all_tables, schemaname, NAME)                       \
     C(statio_all_tables, relname, NAME) C(statio_all_tables, heap_blks_read, INT8)                \
@@ -496,13 +494,34 @@
     C(statio_all_tables, toast_blks_hit, INT8) C(statio_all_tables, tidx_blks_read, INT8)         \
     C(statio_all_tables, tidx_blks_hit, INT8)
 
-#define PG_STATIO_USER_TABLES(C)                                                                  \
-    C(statio_user_tables, relid, OID) C(statio_user_tables, schemaname, NAME)                     \
-    C(statio_user_tables, relname, NAME) C(statio_user_tables, heap_blks_read, INT8)              \
-    C(statio_user_tables, heap_blks_hit, INT8) C(statio_user_tables, idx_blks_read, INT8)         \
-    C(statio_user_tables, idx_blks_hit, INT8) C(statio_user_tables, toast_blks_read, INT8)        \
-    C(statio_user_tables, toast_blks_hit, INT8) C(statio_user_tables, tidx_blks_read, INT8)       \
-    C(statio_user_tables, tidx_blks_hit, INT8)
+#define PG_STAT_ALL_INDEXES(C)                                                                    \
+    C(stat_all_indexes, relid, OID) C(stat_all_indexes, indexrelid, OID)                          \
+    C(stat_all_indexes, schemaname, NAME) C(stat_all_indexes, relname, NAME)                      \
+    C(stat_all_indexes, indexrelname, NAME) C(stat_all_indexes, idx_scan, INT8)                   \
+    C(stat_all_indexes, idx_tup_read, INT8) C(stat_all_indexes, idx_tup_fetch, INT8)
+
+#define PG_STATIO_ALL_INDEXES(C)                                                                  \
+    C(statio_all_indexes, relid, OID) C(statio_all_indexes, indexrelid, OID)                      \
+    C(statio_all_indexes, schemaname, NAME) C(statio_all_indexes, relname, NAME)                  \
+    C(statio_all_indexes, indexrelname, NAME) C(statio_all_indexes, idx_blks_read, INT8)          \
+    C(statio_all_indexes, idx_blks_hit, INT8)
+
+#define PG_STAT_DATABASE(C)                                                                       \
+    C(db, datid, OID) C(db, datname, NAME) C(db, numbackends, INT4) C(db, xact_commit, INT8)      \
+    C(db, xact_rollback, INT8) C(db, blks_read, INT8) C(db, blks_hit, INT8)                       \
+    C(db, tup_returned, INT8) C(db, tup_fetched, INT8) C(db, tup_inserted, INT8)                  \
+    C(db, tup_updated, INT8) C(db, tup_deleted, INT8) C(db, conflicts, INT8)                      \
+    C(db, temp_files, INT8) C(db, temp_bytes, INT8) C(db, deadlocks, INT8)                        \
+    C(db, checksum_failures, INT8) C(db, checksum_last_failure, TIMESTAMPTZ)                      \
+    C(db, blk_read_time, FLOAT8) C(db, blk_write_time, FLOAT8) C(db, session_time, FLOAT8)        \
+    C(db, active_time, FLOAT8) C(db, idle_in_transaction_time, FLOAT8) C(db, sessions, INT8)      \
+    C(db, sessions_abandoned, INT8) C(db, sessions_fatal, INT8) C(db, sessions_killed, INT8)      \
+    C(db, stats_reset, TIMESTAMPTZ)
+
+#define PG_STAT_DATABASE_CONFLICTS(C)                                                             \
+    C(confl, datid, OID) C(confl, datname, NAME) C(confl, confl_tablespace, INT8)                 \
+    C(confl, confl_lock, INT8) C(confl, confl_snapshot, INT8) C(confl, confl_bufferpin, INT8)     \
+    C(confl, confl_deadlock, INT8)
 
 /* information_schema */
 

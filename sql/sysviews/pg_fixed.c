@@ -1,5 +1,6 @@
 /* pg_database, pg_am and their like: what is the same for everybody, or not there at all. */
 #include "sql/catalog/rights.h"
+#include "sql/func/func_extension.h"
 #include "sql/sysviews/pg_int.h"
 #include "sql/types/type_ops.h"
 
@@ -142,6 +143,44 @@ static enum status fill_language(const struct virtual_source *from, struct virtu
     return ST_OK;
 }
 
+PG_TABLE(extension, PG_EXTENSION);
+PG_TABLE(available_extensions, PG_AVAILABLE_EXTENSIONS);
+
+static enum status fill_extension(const struct virtual_source *from, struct virtual_rows *out,
+                                  struct err *err)
+{
+    const struct extension *e;
+
+    (void)from, (void)err;
+    for (size_t i = 0; (e = extension_at(i)) != NULL; i++) {
+        struct datum *row = PG_ROW(out, extension);
+
+        row[pg_extension_oid].i = e->oid;
+        row[pg_extension_extname].s = bytes_str(e->name);
+        row[pg_extension_extowner].i = PG_OID_OWNER;
+        row[pg_extension_extnamespace].i = PG_OID_CATALOG;
+        pg_put_text(&row[pg_extension_extversion], e->version);
+    }
+    return ST_OK;
+}
+
+static enum status fill_available_extensions(const struct virtual_source *from,
+                                             struct virtual_rows *out, struct err *err)
+{
+    const struct extension *e;
+
+    (void)from, (void)err;
+    for (size_t i = 0; (e = extension_at(i)) != NULL; i++) {
+        struct datum *row = PG_ROW(out, available_extensions);
+
+        row[pg_available_name].s = bytes_str(e->name);
+        pg_put_text(&row[pg_available_default_version], e->version);
+        pg_put_text(&row[pg_available_installed_version], e->version);
+        pg_put_text(&row[pg_available_comment], e->comment);
+    }
+    return ST_OK;
+}
+
 /* What Meridian does not have */
 
 PG_TABLE(range, PG_RANGE);
@@ -150,13 +189,12 @@ PG_TABLE(statistic_ext, PG_STATISTIC_EXT);
 PG_TABLE(trigger, PG_TRIGGER);
 PG_TABLE(inherits, PG_INHERITS);
 PG_TABLE(partitioned_table, PG_PARTITIONED_TABLE);
-PG_TABLE(extension, PG_EXTENSION);
 PG_TABLE(foreign_table, PG_FOREIGN_TABLE);
 PG_TABLE(foreign_server, PG_FOREIGN_SERVER);
 PG_TABLE(foreign_data_wrapper, PG_FOREIGN_DATA_WRAPPER);
 PG_TABLE(shdescription, PG_SHDESCRIPTION);
-PG_TABLE(opclass, PG_OPCLASS);
-PG_TABLE(opfamily, PG_OPFAMILY);
+PG_TABLE(policies, PG_POLICIES);
+PG_TABLE(rules, PG_RULES);
 PG_TABLE(cast, PG_CAST);
 PG_TABLE(conversion, PG_CONVERSION);
 PG_TABLE(event_trigger, PG_EVENT_TRIGGER);
@@ -191,13 +229,14 @@ static const struct pg_table tables[] = {
     PG_ENTRY(2620, 'r', trigger, pg_fill_nothing),
     PG_ENTRY(2611, 'r', inherits, pg_fill_nothing),
     PG_ENTRY(3350, 'r', partitioned_table, pg_fill_nothing),
-    PG_ENTRY(3079, 'r', extension, pg_fill_nothing),
+    PG_ENTRY(3079, 'r', extension, fill_extension),
+    PG_ENTRY(12081, 'v', available_extensions, fill_available_extensions),
     PG_ENTRY(3118, 'r', foreign_table, pg_fill_nothing),
     PG_ENTRY(1417, 'r', foreign_server, pg_fill_nothing),
     PG_ENTRY(2328, 'r', foreign_data_wrapper, pg_fill_nothing),
     PG_ENTRY(2396, 'r', shdescription, pg_fill_nothing),
-    PG_ENTRY(2616, 'r', opclass, pg_fill_nothing),
-    PG_ENTRY(2753, 'r', opfamily, pg_fill_nothing),
+    PG_ENTRY(12018, 'v', policies, pg_fill_nothing),
+    PG_ENTRY(12023, 'v', rules, pg_fill_nothing),
     PG_ENTRY(2605, 'r', cast, pg_fill_nothing),
     PG_ENTRY(2607, 'r', conversion, pg_fill_nothing),
     PG_ENTRY(3466, 'r', event_trigger, pg_fill_nothing),

@@ -29,6 +29,8 @@ extern const struct pg_tables pg_shown;        /* pg_shown.c: the views for peop
 extern const struct pg_tables pg_stats;        /* pg_stats.c */
 extern const struct pg_tables pg_activity;     /* pg_activity.c: what sessions do */
 extern const struct pg_tables pg_monitoring;   /* pg_monitoring.c */
+extern const struct pg_tables pg_opclasses;    /* pg_opclass.c */
+extern const struct pg_tables pg_usage;        /* pg_usage.c */
 extern const struct pg_tables pg_replication;  /* pg_replication.c */
 extern const struct pg_tables pg_statements;   /* virtual_statements.c */
 
@@ -88,6 +90,9 @@ void pg_put_created_with_table(struct datum *cell, const struct virtual_source *
 bool pg_creates_indexes(const struct catalog *c, const struct func_env *env, const struct table *t);
 /* Returns "placement=..." for the database's policy, or NULL. */
 const char *pg_placement_setting(const struct virtual_source *from, struct arena *mem);
+
+/* pg_opclass.c: the operator class that orders index keys of this type; 0 if there is none. */
+uint32_t pg_opclass_of(enum sql_type type);
 
 /* pg_function.c: the row of pg_proc of a function that is written in SQL. */
 void pg_put_function(const struct virtual_source *from, struct virtual_rows *out,

@@ -218,32 +218,6 @@ static enum status fill_prepared(const struct virtual_source *from, struct virtu
     return ST_OK;
 }
 
-/* Nobody counts how tables are used: their names are all that these have. */
-
-PG_TABLE(stat_all_tables, PG_STAT_ALL_TABLES);
-PG_TABLE(stat_user_tables, PG_STAT_USER_TABLES);
-PG_TABLE(statio_all_tables, PG_STATIO_ALL_TABLES);
-PG_TABLE(statio_user_tables, PG_STATIO_USER_TABLES);
-
-static enum status fill_stat(const struct virtual_source *from, struct virtual_rows *out,
-                             struct err *err)
-{
-    (void)err;
-    for (size_t i = 0; i < scope_n_tables(from); i++) {
-        const struct table *t = scope_table(from, i);
-        struct datum *row = virtual_row(out);
-
-        for (size_t k = 3; k < out->n_columns; k++)
-            row[k].null = true;
-        row[pg_stat_all_tables_relid] = (struct datum){.type = TYPE_OID, .i = pg_oid(t->id)};
-        row[pg_stat_all_tables_schemaname] =
-            (struct datum){.type = TYPE_NAME, .s = bytes_str(t->schema_name)};
-        row[pg_stat_all_tables_relname] =
-            (struct datum){.type = TYPE_NAME, .s = bytes_str(t->name)};
-    }
-    return ST_OK;
-}
-
 static const struct pg_table shown[] = {
     PG_ENTRY(12033, 'v', tables, fill_tables),
     PG_ENTRY(12028, 'v', views, fill_views),
@@ -253,9 +227,5 @@ static const struct pg_table shown[] = {
     PG_ENTRY(12104, 'v', settings, fill_settings),
     PG_ENTRY(12077, 'v', cursors, fill_cursors),
     PG_ENTRY(12095, 'v', prepared_statements, fill_prepared),
-    PG_ENTRY(12142, 'v', stat_all_tables, fill_stat),
-    PG_ENTRY(12161, 'v', stat_user_tables, fill_stat),
-    PG_ENTRY(12170, 'v', statio_all_tables, fill_stat),
-    PG_ENTRY(12179, 'v', statio_user_tables, fill_stat),
 };
 const struct pg_tables pg_shown = {shown, sizeof shown / sizeof shown[0]};

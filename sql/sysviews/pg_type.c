@@ -48,6 +48,7 @@ static const char *const type_names[TYPE_ARRAYS] = {[TYPE_UNKNOWN] = "unknown",
                                                     [TYPE_REFCURSOR] = "refcursor",
                                                     [TYPE_RECORD] = "record",
                                                     [TYPE_ENUM] = "enum",
+                                                    [TYPE_TID] = "tid",
                                                     [TYPE_LSN] = "pg_lsn"};
 
 const char *pg_type_name(enum sql_type t, struct arena *mem)

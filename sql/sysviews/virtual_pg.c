@@ -4,6 +4,7 @@
  */
 #include "sql/sysviews/virtual_pg.h"
 
+#include "sql/bind/kept.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/roles.h"
@@ -12,9 +13,9 @@
 #include "sql/types/type_ops.h"
 
 static const struct pg_tables *const groups[] = {
-    &pg_relations, &pg_details,    &pg_dependencies, &pg_fixed,      &pg_procs,
-    &pg_types,     &info_schema,   &pg_shown,        &pg_who,        &pg_stats,
-    &pg_activity,  &pg_statements, &pg_monitoring,   &pg_replication};
+    &pg_relations,  &pg_details,     &pg_dependencies, &pg_fixed, &pg_procs,    &pg_types,
+    &info_schema,   &pg_shown,       &pg_who,          &pg_stats, &pg_activity, &pg_statements,
+    &pg_monitoring, &pg_replication, &pg_opclasses,    &pg_usage};
 
 static const struct pg_table *find(const char *schema, const char *name, int64_t oid)
 {
@@ -86,6 +87,18 @@ bool pg_relation(const struct catalog *c, const struct search_path *path, int64_
     *out = (struct pg_relation){"index", t->schema_name, ix->name, false};
     out->visible = names_find_index(c, path, &(struct qual_name){.name = ix->name}, &ix) == t;
     return true;
+}
+
+struct pg_updatable pg_updatable(const struct pg_text_source *from, const struct object *o)
+{
+    struct bind_options opts = {.catalog = from->catalog, .env = from->env, .mem = from->mem};
+    bool *columns;
+    size_t n;
+
+    if (!kept_is_updatable(&opts, o, &columns))
+        return (struct pg_updatable){0};
+    (void)object_columns(o, &n);
+    return (struct pg_updatable){true, memchr(columns, true, n) != NULL, columns};
 }
 
 int64_t pg_position(const struct table *t, uint16_t column)

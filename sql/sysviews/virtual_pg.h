@@ -87,6 +87,14 @@ struct pg_place {
 /* Object i of the scope as a comment, and the one that is there from the start as the last; NULL: it is none. */
 const char *pg_comment(const struct virtual_source *from, size_t i, struct pg_place *out);
 
+/* What statements can write of a relation. */
+struct pg_updatable {
+    bool rows;           /* DELETE */
+    bool any_column;     /* INSERT and UPDATE */
+    const bool *columns; /* for each of object_columns(); NULL unless `rows` */
+};
+struct pg_updatable pg_updatable(const struct pg_text_source *from, const struct object *o);
+
 /* Columns as clients count them. */
 int64_t pg_position(const struct table *t, uint16_t column);
 /* The internal name of a type: "int4", "_int4"; NULL: it has none. */

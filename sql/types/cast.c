@@ -249,6 +249,7 @@ static const struct entry casts[TYPE_COUNT][TYPE_COUNT] = {
     TEXT_FORM(INTERVAL, false),
     TEXT_FORM(UUID, true),
     TEXT_FORM(LSN, true),
+    TEXT_FORM(TID, true),
     TEXT_FORM(JSON, true),
     TEXT_FORM(JSONB, true),
     TEXT_FORM(JSONPATH, true),

@@ -43,6 +43,7 @@ const struct type_ops *const type_table[TYPE_COUNT] = {[TYPE_UNKNOWN] = &type_un
                                                        [TYPE_RECORD] = &type_record,
                                                        [TYPE_ENUM] = &type_enum,
                                                        [TYPE_LSN] = &type_lsn,
+                                                       [TYPE_TID] = &type_tid,
                                                        [TYPE_OID] = &type_of_oid,
                                                        [TYPE_REGCLASS] = &type_regclass,
                                                        [TYPE_REGTYPE] = &type_regtype,

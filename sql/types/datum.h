@@ -56,6 +56,7 @@ enum sql_type {
     TYPE_RECORD,     /* a row as a value; see record.h. No column is of this type */
     TYPE_ENUM,       /* any of those that users define: see type_user() */
     TYPE_LSN,        /* pg_lsn; see lsn.h */
+    TYPE_TID,        /* ctid: block << 16 | offset. No column is of this type */
     TYPE_REFCURSOR,  /* the name of a cursor. No column is of this type */
     TYPE_ARRAYS, /* from here on, in the same order, the arrays of those above: type_array_of() */
     TYPE_COUNT = TYPE_ARRAYS + TYPE_REFCURSOR

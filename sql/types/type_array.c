@@ -325,5 +325,6 @@ const struct type_ops type_arrays[] = {
     ARRAY(RECORD, "record", "record", 2287, RECORD, NULL),
     ARRAY(ENUM, "anyenum", "anyenum", 0, ENUM, NULL),
     ARRAY(LSN, "pg_lsn", "pg_lsn", 3221, LSN, NULL),
+    ARRAY(TID, "tid", "tid", 1010, TID, NULL),
     ARRAY(REFCURSOR, "refcursor", "refcursor", 2201, REFCURSOR, NULL),
 };

@@ -68,7 +68,6 @@ static bool is_later(const char *name)
                                         "path",
                                         "point",
                                         "polygon",
-                                        "tid",
                                         "tsquery",
                                         "tsrange",
                                         "tstzrange",

@@ -110,6 +110,7 @@ extern const struct type_ops type_regnamespace, type_regcollation, type_regrole;
 extern const struct type_ops type_name_text, type_one_char, type_int2vector, type_oidvector;
 extern const struct type_ops type_refcursor; /* type_text.c */
 extern const struct type_ops type_lsn;       /* lsn.c */
+extern const struct type_ops type_tid;       /* type_tid.c */
 extern const struct type_ops type_record;    /* record.c */
 extern const struct type_ops type_enum;      /* type_enum.c */
 extern const struct type_ops type_arrays[];  /* type_array.c: from TYPE_ARRAYS on */
@@ -122,7 +123,7 @@ extern const struct type_ops type_arrays[];  /* type_array.c: from TYPE_ARRAYS o
     X(UUID) X(BIT) X(VARBIT) X(JSON) X(JSONB) X(JSONPATH) X(OID) X(REGCLASS) X(REGTYPE) X(REGPROC)                \
     X(REGPROCEDURE) X(REGOPER) X(REGOPERATOR) X(REGNAMESPACE) X(REGCOLLATION)             \
     X(REGROLE) X(NAME) X(CHAR) X(INT2VECTOR) X(OIDVECTOR) X(RECORD) X(ENUM) X(LSN) \
-    X(REFCURSOR)
+    X(TID) X(REFCURSOR)
 /* clang-format on */
 #define TYPE_ARRAY_OF(T) ((enum sql_type)(TYPE_##T - TYPE_BOOL + TYPE_ARRAYS))
 

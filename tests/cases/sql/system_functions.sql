@@ -62,4 +62,4 @@ drop role stranger;
 drop sequence counter;
 select txid_status(txid_current()), pg_xact_status(pg_current_xact_id());
 select * from pg_last_committed_xact();
-select count(system_identifier) <= 1, count(*) from pg_control_system(), pg_control_init(), pg_control_recovery(), pg_control_checkpoint();
+select count(system_identifier) <= 1, count(*) from pg_control_system();

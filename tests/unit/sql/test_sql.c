@@ -367,8 +367,7 @@ static void schema_changes_and_their_errors(void **state)
     expect(t, "CREATE TABLE x (a tsvector)",
            "ERROR 0A000 type \"tsvector\" is not supported yet [19]");
     expect_deep_rows_refused(t);
-    expect(t, "LOCK TABLE s",
-           "ERROR 0A000 LOCK in another mode than ACCESS SHARE is not supported [1]");
+    expect(t, "LOCK TABLE s", "ERROR 25P01 LOCK TABLE can only be used in transaction blocks");
     expect(t, "SELECT to_date('1', repeat('D', 70000))",
            "ERROR 54000 a format may have at most 65536 bytes");
     expect(t, "CREATE TABLE typed (a int); CREATE VIEW field AS SELECT (NULL::typed).a",

@@ -1,0 +1,148 @@
+/* The system column ctid, which is computed from the primary key: see sql/func/func_ctid.h. */
+#include "sql/bind/bind_int.h"
+#include "sql/func/func_ctid.h"
+
+static struct bx *integer(struct binder *b, int64_t value, int pos)
+{
+    return bx_const(b, (struct datum){.type = TYPE_INT8, .i = value}, pos);
+}
+
+static struct bx *call(struct binder *b, const struct func *f, struct bx **args, size_t n, int pos)
+{
+    struct bx *e = bx_new(b, BX_FUNC, f->result, pos);
+
+    e->func.func = f;
+    e->func.args = args;
+    e->func.n = n;
+    return e;
+}
+
+/* *out is the table of the block that e refers to, or NULL. */
+static enum status find_table(const struct block *k, const struct expr *e, const struct rte **out,
+                              struct err *err)
+{
+    const char *alias = e->column.n_names > 1 ? e->column.names[e->column.n_names - 2] : NULL;
+
+    *out = NULL;
+    for (size_t i = k->scope_lo; i < k->scope.n; i++) {
+        const struct scope_column *c = &k->scope.cols[i];
+
+        if (c->rte == NULL || c->rte->table == NULL || c->join != NULL ||
+            (alias != NULL && strcmp(c->table, alias) != 0))
+            continue;
+        if (*out != NULL && *out != c->rte) {
+            (void)err_set(err, ST_REJECT, SQLSTATE_AMBIGUOUS_COLUMN,
+                          "column reference \"ctid\" is ambiguous");
+            return err_position(err, e->pos);
+        }
+        *out = c->rte;
+    }
+    return ST_OK;
+}
+
+/* Returns home->scope.n if the column is not in sight, as behind a view. */
+static size_t find_column(const struct block *home, const struct rte *r, uint16_t column)
+{
+    size_t i = home->scope_lo;
+
+    while (i < home->scope.n &&
+           (home->scope.cols[i].rte != r || home->scope.cols[i].column != column ||
+            home->scope.cols[i].computed != NULL))
+        i++;
+    return i;
+}
+
+static bool is_stored(const struct binder *b, const struct block *k)
+{
+    return b->opts->uses != NULL || k->clause == CLAUSE_CHECK || k->clause == CLAUSE_TRANSFORM ||
+           k->clause == CLAUSE_GENERATED || k->clause == CLAUSE_INDEX ||
+           k->clause == CLAUSE_INDEX_WHERE;
+}
+
+enum status bind_ctid(struct binder *b, struct block *k, const struct expr *e, struct bx **out,
+                      struct err *err)
+{
+    const struct rte *r = NULL;
+    const struct index *key;
+    struct block *home = k;
+    struct bx **args;
+    enum status st = ST_OK;
+
+    for (bool opaque = false;; opaque = home->outer_opaque, home = home->outer) {
+        if (!opaque)
+            TRY(find_table(home, e, &r, err));
+        if (r != NULL || home->outer == NULL)
+            break;
+    }
+    if (r == NULL)
+        return ST_OK;
+    if (is_stored(b, k))
+        return bind_unsupported(err, e->pos, "ctid in a view or another stored expression");
+    key = &r->table->indexes[0];
+    args = arena_alloc(b->mem, (key->n_parts + 1) * sizeof *args);
+    args[0] = integer(b, r->table->id, e->pos);
+    for (size_t i = 0; i < key->n_parts; i++) {
+        size_t at = find_column(home, r, key->parts[i].column);
+
+        if (at == home->scope.n)
+            return ST_OK;
+        TRY(scope_value(b, k, home, at, e->pos, &args[i + 1], err));
+    }
+    *out = call(b, &func_ctid, args, key->n_parts + 1, e->pos);
+out:
+    return st;
+}
+
+static bool is_ctid(const struct bx *e)
+{
+    return e->kind == BX_FUNC && e->func.func == &func_ctid;
+}
+
+static struct bx *copy_leaf(struct binder *b, const struct bx *leaf)
+{
+    struct bx *copy = arena_alloc(b->mem, sizeof *copy);
+
+    *copy = *leaf;
+    return copy;
+}
+
+/* Returns part i of the key that `value` names in the table of `ctid`. */
+static struct bx *key_part(struct binder *b, const struct bx *ctid, const struct bx *value,
+                           size_t i)
+{
+    enum { N_ARGS = 4 };
+    enum sql_type type = ctid->func.args[i + 1]->type;
+    struct func *f = arena_alloc(b->mem, sizeof *f);
+    struct bx **args = arena_alloc(b->mem, N_ARGS * sizeof *args);
+
+    *f = func_ctid_part(type);
+    args[0] = copy_leaf(b, value);
+    args[1] = copy_leaf(b, ctid->func.args[0]);
+    args[2] = integer(b, (int64_t)i, value->pos);
+    args[3] = bx_const(b, datum_null(type), value->pos);
+    return call(b, f, args, N_ARGS, value->pos);
+}
+
+enum status bind_ctid_lookup(struct binder *b, struct bx **io, struct err *err)
+{
+    struct bx *equal = *io, *ctid, *value, **conds;
+    size_t n_parts;
+    enum status st = ST_OK;
+
+    if (equal->kind != BX_FUNC || equal->func.func->cmp != CMP_EQ)
+        return ST_OK;
+    ctid = equal->func.args[!is_ctid(equal->func.args[0])];
+    value = equal->func.args[ctid == equal->func.args[0]];
+    if (!is_ctid(ctid) ||
+        (value->kind != BX_CONST && value->kind != BX_PARAM && value->kind != BX_VAR))
+        return ST_OK;
+    n_parts = ctid->func.n - 1;
+    conds = arena_alloc(b->mem, (n_parts + 1) * sizeof *conds);
+    for (size_t i = 0; i < n_parts; i++)
+        TRY(bind_operator(b, NULL, "=", copy_leaf(b, ctid->func.args[i + 1]),
+                          key_part(b, ctid, value, i), equal->pos, &conds[i], err));
+    conds[n_parts] = equal; /* makes the result false where a part is NULL */
+    *io = bx_list(b, BX_AND, conds, n_parts + 1, equal->pos);
+out:
+    return st;
+}

@@ -1,0 +1,27 @@
+/*
+ * func_ctid.h - ctid: a 48-bit name for a row's primary key.
+ *
+ * Rows have no physical address. A key that is one small integer is its own ctid. Any other key is
+ * given a number when a transaction first asks for it, and keeps it until the transaction ends.
+ *
+ * Thread: the session's.
+ */
+#ifndef MRD_SQL_FUNC_FUNC_CTID_H
+#define MRD_SQL_FUNC_FUNC_CTID_H
+
+#include "sql/func/func.h"
+
+enum { ROW_NUMBERS_BYTES_MAX = 64 * 1024 * 1024 }; /* of one transaction; more is 54000 */
+
+/* Sessions with different seeds are unlikely to share numbers. */
+struct row_numbers *row_numbers_new(uint64_t seed);
+void row_numbers_free(struct row_numbers *r);  /* NULL is fine */
+void row_numbers_clear(struct row_numbers *r); /* NULL is fine */
+
+/* (table id, key parts ...) returns the row's ctid. */
+extern const struct func func_ctid;
+/* Returns the function (ctid, table id, i, NULL of `type`): part i of the key, or NULL if the table
+ * has no such row. It raises 55000 for a number from another transaction. */
+struct func func_ctid_part(enum sql_type type);
+
+#endif

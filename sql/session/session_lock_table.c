@@ -1,0 +1,202 @@
+/*
+ * LOCK TABLE, built from the ordinary locks of a transaction.
+ *
+ * Writers lock only the keys that they write, so the modes that exclude writers lock the whole
+ * range of the table's rows. The modes exclude each other through locks on markers: unused keys
+ * under the table's index id 0. ACCESS SHARE locks nothing, because readers have snapshots.
+ */
+#include "base/check.h"
+#include "sql/catalog/matview.h"
+#include "sql/catalog/names.h"
+#include "sql/catalog/row.h"
+#include "sql/session/session_int.h"
+#include "sql/session/session_mode.h"
+
+enum marker {
+    MARKER_NONE,
+    MARKER_READERS, /* locked shared, so it conflicts only with an exclusive lock on all markers */
+    MARKER_WRITER,  /* one for each transaction, so it conflicts with any lock on all markers */
+    MARKER_SINGLE   /* the same, but also conflicts with itself */
+};
+
+static const struct mode {
+    enum marker marker;
+    enum txn_lock range; /* on all markers, and on all rows */
+} modes[] = {
+    [LOCK_ACCESS_SHARE] = {MARKER_NONE, TXN_LOCK_NONE},
+    [LOCK_ROW_SHARE] = {MARKER_READERS, TXN_LOCK_NONE},
+    [LOCK_ROW_EXCLUSIVE] = {MARKER_WRITER, TXN_LOCK_NONE},
+    [LOCK_SHARE_UPDATE_EXCLUSIVE] = {MARKER_SINGLE, TXN_LOCK_NONE},
+    [LOCK_SHARE_TABLE] = {MARKER_NONE, TXN_LOCK_SHARED},
+    [LOCK_SHARE_ROW_EXCLUSIVE] = {MARKER_SINGLE, TXN_LOCK_SHARED},
+    [LOCK_EXCLUSIVE_TABLE] = {MARKER_NONE, TXN_LOCK_EXCLUSIVE},
+    [LOCK_ACCESS_EXCLUSIVE] = {MARKER_NONE, TXN_LOCK_EXCLUSIVE},
+};
+
+static bool reject_row(void *arg, struct bytes key, struct bytes value)
+{
+    (void)arg, (void)key, (void)value;
+    return false;
+}
+
+static bool skip_range(void *arg, struct bytes key, struct buf *out_start, struct buf *out_end)
+{
+    const struct txn_scan_options *range = arg;
+
+    (void)key;
+    buf_put(out_start, range->start.ptr, range->start.len);
+    buf_put(out_end, range->end.ptr, range->end.len);
+    return true;
+}
+
+/* Locks all keys with this prefix, by a scan that wants none of them. */
+static enum status lock_prefix(struct txn *txn, struct bytes prefix, enum txn_lock lock,
+                               struct err *err)
+{
+    struct txn_scan_options range = {
+        .start = prefix, .lock = lock, .filter = reject_row, .skip = skip_range};
+    struct txn_scan *scan = NULL;
+    struct bytes key, value;
+    struct buf end = {0};
+    enum status st;
+
+    buf_put(&end, prefix.ptr, prefix.len);
+    ASSERT(key_prefix_end(&end));
+    range.end = buf_bytes(&end);
+    range.filter_arg = &range;
+    st = txn_scan_open(txn, &range, &scan, err);
+    while (st == ST_OK)
+        st = txn_scan_next(scan, &key, &value, err);
+    txn_scan_close(scan);
+    buf_fini(&end);
+    return st == ST_NOTFOUND ? ST_OK : st;
+}
+
+static enum status lock_marker(struct txn *txn, uint32_t table, enum marker marker, struct err *err)
+{
+    struct txn_id id = txn_id_of(txn);
+    struct buf key = {0};
+    enum status st;
+
+    row_put_prefix(&key, table, 0);
+    buf_put_u8(&key, (uint8_t)marker);
+    if (marker == MARKER_WRITER) {
+        buf_put_u64(&key, (uint64_t)id.start);
+        buf_put_u64(&key, id.gateway);
+        buf_put_u64(&key, id.counter);
+    }
+    st = txn_lock_key(txn, buf_bytes(&key),
+                      marker == MARKER_READERS ? TXN_LOCK_SHARED : TXN_LOCK_EXCLUSIVE, err);
+    buf_fini(&key);
+    return st;
+}
+
+static enum status lock_table(struct txn *txn, const struct table *t, const struct mode *mode,
+                              struct err *err)
+{
+    struct buf prefix = {0};
+    enum status st = ST_OK;
+
+    if (mode->marker != MARKER_NONE)
+        TRY(lock_marker(txn, t->id, mode->marker, err));
+    if (mode->range == TXN_LOCK_NONE)
+        return ST_OK;
+    row_put_prefix(&prefix, t->id, 0);
+    TRY(lock_prefix(txn, buf_bytes(&prefix), mode->range, err));
+    buf_reset(&prefix);
+    row_put_start(&prefix, t, &t->indexes[0]);
+    TRY(lock_prefix(txn, buf_bytes(&prefix), mode->range, err));
+out:
+    buf_fini(&prefix);
+    return st;
+}
+
+/* Any one of the privileges that PostgreSQL accepts for the mode is enough. */
+static enum status check_rights(const struct session *s, const struct object *o,
+                                enum table_lock_mode mode, struct err *err)
+{
+    static const unsigned strong[] = {RIGHT_UPDATE, RIGHT_DELETE, RIGHT_TRUNCATE};
+
+    if (mode == LOCK_ACCESS_SHARE)
+        return session_check_right(s, o, RIGHT_SELECT, err);
+    if (mode == LOCK_ROW_EXCLUSIVE && session_check_right(s, o, RIGHT_INSERT, err) == ST_OK)
+        return ST_OK;
+    for (size_t i = 0; i < sizeof strong / sizeof strong[0]; i++) {
+        if (session_check_right(s, o, strong[i], err) == ST_OK)
+            return ST_OK;
+    }
+    return ST_REJECT;
+}
+
+static enum status find_relation(struct session *s, const struct qual_name *name,
+                                 enum table_lock_mode mode, const struct object **out,
+                                 struct err *err)
+{
+    const struct object *o = names_find(s->catalog, s->env.path, name);
+    enum status st = ST_OK;
+
+    if (o == NULL)
+        return names_missing(name, err);
+    TRY(names_check_usage(s->catalog, s->env.path, name->schema, err));
+    TRY(check_rights(s, o, mode, err));
+    *out = o;
+    if (mode == LOCK_ACCESS_SHARE || (o->table != NULL && !object_is_matview(o)))
+        return ST_OK;
+    if (o->view == NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "cannot lock relation \"%s\"",
+                       o->name);
+    (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                  "locking a view in this mode is not supported");
+    st = err_hint(err, "Lock the tables of view \"%s\".", o->name);
+out:
+    return st;
+}
+
+/* Makes sure that the session has a transaction that can hold locks. */
+static enum status enter_transaction(struct session *s, struct err *err)
+{
+    enum status st = ST_OK;
+
+    if (s->txn == NULL) {
+        TRY(session_begin(s, TXN_READ_WRITE, 0, s->age, err));
+        s->batch.shared = true;
+    }
+    if (s->mode == TXN_READ_ONLY || s->never_writes || !session_cluster_is_writable(s))
+        return err_set(err, ST_REJECT, SQLSTATE_READ_ONLY_SQL_TRANSACTION,
+                       "cannot execute LOCK TABLE in a read-only transaction");
+    s->touched = true; /* a silent restart would lose the locks */
+    session_limit_waits(s);
+out:
+    return st;
+}
+
+enum status session_lock_tables(struct session *s, const struct maintenance_stmt *lock,
+                                struct err *err)
+{
+    bool takes_locks = lock->mode != LOCK_ACCESS_SHARE;
+    struct catalog *catalog = NULL; /* the session may move to a newer one while it waits */
+    enum status st = ST_OK;
+
+    if (!session_in_block(s) && s->routines.frame == NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_NO_ACTIVE_SQL_TRANSACTION,
+                       "LOCK TABLE can only be used in transaction blocks");
+    if (takes_locks)
+        TRY(enter_transaction(s, err));
+    TRY(session_catalog(s, err));
+    if (takes_locks && lock->nowait)
+        txn_set_lock_timeout(s->txn, 1);
+    for (size_t i = 0; i < lock->tables.n; i++) {
+        const struct object *o = NULL;
+
+        catalog_unref(catalog);
+        catalog = catalog_ref(s->catalog);
+        TRY(find_relation(s, &lock->tables.items[i], lock->mode, &o, err));
+        if (takes_locks && !catalog_is_temp(o->id))
+            TRY(lock_table(s->txn, o->table, &modes[lock->mode], err));
+    }
+out:
+    catalog_unref(catalog);
+    if (takes_locks && s->txn != NULL)
+        session_limit_waits(s);
+    return session_check_timeout(s, st, err);
+}

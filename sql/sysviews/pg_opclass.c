@@ -1,0 +1,117 @@
+/*
+ * pg_opclass and pg_opfamily. Every index uses the default order of its key types, so these list
+ * one B-tree class for each type, under PostgreSQL's names and oids.
+ */
+#include "sql/sysviews/pg_int.h"
+
+PG_TABLE(opclass, PG_OPCLASS);
+PG_TABLE(opfamily, PG_OPFAMILY);
+
+static const struct opclass {
+    uint32_t oid;
+    const char *name;
+    uint32_t family_oid;
+    const char *family;
+    enum sql_type type;
+} classes[] = {
+    {10000, "array_ops", 397, "array_ops", FUNC_ARRAY},
+    {10002, "bit_ops", 423, "bit_ops", TYPE_BIT},
+    {10003, "bool_ops", 424, "bool_ops", TYPE_BOOL},
+    {10004, "bpchar_ops", 426, "bpchar_ops", TYPE_BPCHAR},
+    {10006, "bytea_ops", 428, "bytea_ops", TYPE_BYTEA},
+    {10007, "char_ops", 429, "char_ops", TYPE_CHAR},
+    {3122, "date_ops", 434, "datetime_ops", TYPE_DATE},
+    {10069, "enum_ops", 3522, "enum_ops", TYPE_ENUM},
+    {10012, "float4_ops", 1970, "float_ops", TYPE_FLOAT4},
+    {3123, "float8_ops", 1970, "float_ops", TYPE_FLOAT8},
+    {1979, "int2_ops", 1976, "integer_ops", TYPE_INT2},
+    {1978, "int4_ops", 1976, "integer_ops", TYPE_INT4},
+    {3124, "int8_ops", 1976, "integer_ops", TYPE_INT8},
+    {10022, "interval_ops", 1982, "interval_ops", TYPE_INTERVAL},
+    {10088, "jsonb_ops", 4033, "jsonb_ops", TYPE_JSONB},
+    {10028, "name_ops", 1994, "text_ops", TYPE_NAME},
+    {3125, "numeric_ops", 1988, "numeric_ops", TYPE_NUMERIC},
+    {1981, "oid_ops", 1989, "oid_ops", TYPE_OID},
+    {10032, "oidvector_ops", 1991, "oidvector_ops", TYPE_OIDVECTOR},
+    {10067, "pg_lsn_ops", 3253, "pg_lsn_ops", TYPE_LSN},
+    {3126, "text_ops", 1994, "text_ops", TYPE_TEXT},
+    {10038, "time_ops", 1996, "time_ops", TYPE_TIME},
+    {3128, "timestamp_ops", 434, "datetime_ops", TYPE_TIMESTAMP},
+    {3127, "timestamptz_ops", 434, "datetime_ops", TYPE_TIMESTAMPTZ},
+    {10041, "timetz_ops", 2000, "timetz_ops", TYPE_TIMETZ},
+    {10065, "uuid_ops", 2968, "uuid_ops", TYPE_UUID},
+    {10043, "varbit_ops", 2002, "varbit_ops", TYPE_VARBIT},
+};
+enum { N_CLASSES = sizeof classes / sizeof classes[0] };
+
+/* Returns the type whose class also serves `type`. */
+static enum sql_type class_type(enum sql_type type)
+{
+    if (type_is_array(type) || type == TYPE_INT2VECTOR)
+        return FUNC_ARRAY;
+    if (type >= TYPE_REGCLASS && type <= TYPE_REGROLE)
+        return TYPE_OID;
+    return type == TYPE_VARCHAR ? TYPE_TEXT : type_kind(type);
+}
+
+uint32_t pg_opclass_of(enum sql_type type)
+{
+    for (size_t i = 0; i < N_CLASSES; i++) {
+        if (classes[i].type == class_type(type))
+            return classes[i].oid;
+    }
+    return 0;
+}
+
+static enum status fill_opclass(const struct virtual_source *from, struct virtual_rows *out,
+                                struct err *err)
+{
+    (void)from, (void)err;
+    for (const struct opclass *c = classes; c < classes + N_CLASSES; c++) {
+        struct datum *row = PG_ROW(out, opclass);
+
+        row[pg_opclass_oid].i = c->oid;
+        row[pg_opclass_opcmethod].i = PG_OID_BTREE;
+        row[pg_opclass_opcname].s = bytes_str(c->name);
+        row[pg_opclass_opcnamespace].i = PG_OID_CATALOG;
+        row[pg_opclass_opcowner].i = PG_OID_OWNER;
+        row[pg_opclass_opcfamily].i = c->family_oid;
+        row[pg_opclass_opcintype].i = func_declared(c->type).oid;
+        row[pg_opclass_opcdefault].b = true;
+    }
+    return ST_OK;
+}
+
+static bool is_first_of_family(const struct opclass *c)
+{
+    const struct opclass *first = classes;
+
+    while (first->family_oid != c->family_oid)
+        first++;
+    return first == c;
+}
+
+static enum status fill_opfamily(const struct virtual_source *from, struct virtual_rows *out,
+                                 struct err *err)
+{
+    (void)from, (void)err;
+    for (const struct opclass *c = classes; c < classes + N_CLASSES; c++) {
+        struct datum *row;
+
+        if (!is_first_of_family(c))
+            continue;
+        row = PG_ROW(out, opfamily);
+        row[pg_opfamily_oid].i = c->family_oid;
+        row[pg_opfamily_opfmethod].i = PG_OID_BTREE;
+        row[pg_opfamily_opfname].s = bytes_str(c->family);
+        row[pg_opfamily_opfnamespace].i = PG_OID_CATALOG;
+        row[pg_opfamily_opfowner].i = PG_OID_OWNER;
+    }
+    return ST_OK;
+}
+
+static const struct pg_table tables[] = {
+    PG_ENTRY(2616, 'r', opclass, fill_opclass),
+    PG_ENTRY(2753, 'r', opfamily, fill_opfamily),
+};
+const struct pg_tables pg_opclasses = {tables, sizeof tables / sizeof tables[0]};

@@ -1,0 +1,24 @@
+-- What schema tools ask of the catalog.
+create type ct_mood as enum ('a');
+create table ct_t (id int primary key, s varchar(9), m ct_mood, a int[], r regclass, d date, n numeric);
+create index ct_i on ct_t (s, m, a, r, d, n, lower(s));
+select k.n, o.opcname, o.opcdefault, o.opcintype, f.opfname from pg_index i, unnest(i.indclass) with ordinality k(c, n), pg_opclass o, pg_opfamily f where i.indexrelid = 'ct_i'::regclass and o.oid = k.c and f.oid = o.opcfamily order by 1;
+select count(*) from pg_policies where tablename = 'ct_t';
+select count(*) from pg_rules where tablename = 'ct_t';
+select indkey::integer[], array[1] <@ indkey::integer[], indkey::text[] from pg_index where indexrelid = 'ct_t_pkey'::regclass;
+select '23 25'::oidvector::regtype[];
+select name, default_version, installed_version from pg_available_extensions where name = 'plpgsql';
+select name, comment from pg_available_extensions() where name = 'plpgsql';
+select extname, extversion, extnamespace::regnamespace from pg_extension where extname = 'plpgsql';
+create view ct_v1 as select id + 1 as x, s, id from ct_t;
+create view ct_v2 as select x, id from ct_v1;
+create view ct_v3 as select x from ct_v1;
+create view ct_v4 as select count(*) from ct_t;
+select relname, pg_relation_is_updatable(oid, true), pg_column_is_updatable(oid, 1::smallint, true), pg_column_is_updatable(oid, 2::smallint, true) from pg_class where relname in ('ct_t', 'ct_i', 'ct_v1', 'ct_v2', 'ct_v3', 'ct_v4') order by 1;
+select table_name, is_updatable, is_insertable_into from information_schema.views where table_name like 'ct\_v%' order by 1;
+select table_name, is_insertable_into from information_schema.tables where table_name like 'ct\_%' order by 1;
+select table_name, column_name, is_updatable from information_schema.columns where table_name like 'ct\_v%' order by 1, 2;
+select system_identifier > 0 from pg_control_system();
+drop view ct_v4, ct_v3, ct_v2, ct_v1;
+drop table ct_t;
+drop type ct_mood;

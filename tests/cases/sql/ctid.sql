@@ -1,0 +1,32 @@
+-- ctid identifies a row within a transaction, whatever the primary key is.
+create table ci_a (id int primary key, v int);
+create table ci_b (s text, n int, v int, primary key (s, n));
+create table ci_c (v int);
+insert into ci_a values (-1, 0), (1, 0), (2, 0);
+insert into ci_b values ('a', 1, 0), ('a', 2, 0), ('b', 1, 0);
+insert into ci_c values (1), (1), (1), (2);
+begin;
+select ctid as a from ci_a where id = -1 for update \gset
+select ctid as a2 from ci_a where id = 2 for update \gset
+select ctid as b from ci_b where s = 'a' and n = 2 for update \gset
+select id from ci_a where not (ctid = :'a') order by 1;
+prepare ci_p(tid, int) as update ci_b set v = $2 where ctid = $1 returning s, n, v;
+execute ci_p(:'b', 7);
+execute ci_p('(0,999)', 7);
+execute ci_p(null, 7);
+update ci_a set v = 1 where ctid = :'a' returning id;
+delete from ci_a where :'a2' = ci_a.ctid returning id;
+commit;
+deallocate ci_p;
+delete from ci_c a using ci_c b where a.v = b.v and a.ctid < b.ctid;
+insert into ci_c values (2);
+delete from ci_c where ctid not in (select min(ctid) from ci_c group by v);
+select v from ci_c order by 1;
+delete from ci_b where ctid in (select ctid from ci_b order by s, n limit 2);
+select s, n from ci_b;
+select count(b.ctid) from ci_a a left join ci_b b on false;
+select ctid from ci_a, ci_b;
+select '(4294967295,65535)'::tid, '(1,2)'::tid < '(2,1)', pg_typeof(ctid) from ci_b;
+select '(1,65536)'::tid;
+select '(1,2'::tid;
+drop table ci_a, ci_b, ci_c;

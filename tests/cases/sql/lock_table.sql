@@ -1,0 +1,27 @@
+-- LOCK TABLE within one session. tests/catalog_tools.test has the conflicts.
+create table lt_t (id int primary key);
+create sequence lt_s;
+lock table lt_t in exclusive mode;
+begin;
+lock lt_t in row share mode;
+lock lt_t in row exclusive mode;
+lock lt_t in share update exclusive mode nowait;
+lock lt_t in share mode;
+lock lt_t in share row exclusive mode;
+insert into lt_t values (1);
+lock table lt_t in exclusive mode;
+lock lt_t in access exclusive mode;
+lock lt_t;
+select * from lt_t;
+commit;
+lock lt_t \; insert into lt_t values (2);
+do $$ begin lock lt_t; insert into lt_t values (3); end $$;
+select count(*) from lt_t;
+begin;
+lock lt_t in row mode;
+rollback;
+begin;
+lock lt_s;
+rollback;
+drop table lt_t;
+drop sequence lt_s;
