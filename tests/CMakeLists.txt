@@ -38,6 +38,15 @@ function(mrd_is_for_tsan out floor module source)
   endif()
 endfunction()
 
+# A test intercepts the calls of a function NAME by defining __wrap_NAME.
+function(mrd_link_wrappers target source)
+  file(STRINGS ${source} wrappers REGEX "^[a-z].* __wrap_[a-z_]+\\(")
+  foreach(wrapper ${wrappers})
+    string(REGEX MATCH "__wrap_([a-z_]+)" unused "${wrapper}")
+    target_link_options(${target} PRIVATE LINKER:--wrap=${CMAKE_MATCH_1})
+  endforeach()
+endfunction()
+
 # Optimizing the unit tests' own code would take much longer than it saves when they run.
 set(unit_options -Og -g1 -Wno-format-truncation)
 
@@ -76,6 +85,7 @@ foreach(floor base timesvc storage txn placement sql)
     file(STRINGS ${source} has_world REGEX "#include .*txn_(world|fixture).h")
     if(has_world)
       target_link_libraries(${target} PRIVATE virtual_time)
+      mrd_link_wrappers(${target} ${source})
     endif()
     add_test(NAME unit.${floor}.${module} COMMAND ${target})
     # A failure is told at once: cmocka would first run the teardown, which may crash on what the case has left open.

@@ -201,7 +201,8 @@ static enum status put_rows(struct snapshot_install *in, struct engine_txn *x, s
             !good_xact_row(in, key, value) && !good_intents_row(in, key, value))
             return no_sense(in->tablet, "it contains a row outside the tablet", err);
         TRY(engine_put(x, ENGINE_DATA, key, value, err));
-        TRY(mvcc_index_copied(x, key, value, err)); /* CS2 */
+        if (!MUTATED(in->tablet, stream_snapshot_not_indexed))
+            TRY(mvcc_index_copied(x, key, value, err)); /* CS2 */
         snapshot_sum_add(sum, key, value);
         last = key;
     }
@@ -277,7 +278,9 @@ out:
 
 static enum status finish(struct snapshot_install *in, struct bytes horizons, struct err *err)
 {
-    struct horizons *h = horizons_decode(horizons);
+    struct horizons *h = MUTATED(in->tablet, stream_install_raises_horizon)
+                             ? horizons_of(in->head.ts)
+                             : horizons_decode(horizons);
     enum status st;
 
     if (h == NULL)

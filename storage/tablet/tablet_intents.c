@@ -246,7 +246,9 @@ static enum status put_versions(struct tablet *t, struct engine_txn *x, const st
     for (size_t i = 0; i < rec->n_writes; i++) {
         const struct record_write *w = &rec->writes[i];
 
-        TRY(tablet_put_version(x, w, ts, err));
+        TRY(MUTATED(t, stream_intents_not_indexed) && !w->tombstone
+                ? mvcc_put(x, w->key, ts, w->value, err)
+                : tablet_put_version(x, w, ts, err));
         bytes += w->key.len + MVCC_SUFFIX + 1 + w->value.len;
     }
     atomic_fetch_add_explicit(&t->sizing.written, bytes, memory_order_relaxed);

@@ -1,8 +1,9 @@
 /*
  * streams_model.c - change streams (docs/internals/streams.md) on random schedules.
  *
- *   streams_model [SCHEDULES | short]   the rules; exits with 1 at the first violation
+ *   streams_model [SCHEDULES]           the rules; exits with 1 at the first violation
  *   streams_model mutants [SCHEDULES]   each rule left out in turn; 1 if one is not caught
+ *   streams_model short                 both, with few schedules for the rules
  *   streams_model trace MUTANT SEED     prints one schedule
  *
  * Four keys, three stores, two readers. Commits in one group, in two, and with intents; leaders
@@ -386,32 +387,53 @@ static const char *run(uint64_t seed)
     return w.wrong;
 }
 
+/* Runs up to n schedules with the current mutant. Returns true at the first violation. */
+static bool finds_violation(long n)
+{
+    const char *why = NULL;
+    long seed = 0;
+
+    while (!why && seed < n)
+        why = run(++seed);
+    printf("%-28s %s %ld%s%s\n", names[mut], why ? "seed" : "no violation in", seed,
+           why ? ": " : "", why ? why : "");
+    return why != NULL;
+}
+
+static bool rules_hold(long n)
+{
+    bool hold = !finds_violation(n);
+
+    printf("%ld changes checked, %ld leaders, %ld splits, %ld merges, %ld installs, %ld "
+           "restarts, %ld tokens too old\n",
+           seen.changes, seen.leaders, seen.splits, seen.merges, seen.installs, seen.restarts,
+           seen.gone);
+    return hold;
+}
+
+static bool mutants_are_caught(long n)
+{
+    bool caught = true;
+
+    for (mut = 1; mut < N_MUTANTS; mut++)
+        caught &= finds_violation(n);
+    return caught;
+}
+
 int main(int argc, char **argv)
 {
-    bool all = argc > 1 && strcmp(argv[1], "mutants") == 0;
-    const char *count = argc > 1 + all ? argv[1 + all] : "100000";
-    long n = strcmp(count, "short") == 0 ? SHORT_SCHEDULES : strtol(count, NULL, 10), missed = 0;
+    enum { SCHEDULES = 100000 };
+    const char *mode = argc > 1 ? argv[1] : "";
 
-    if (argc == 4 && strcmp(argv[1], "trace") == 0) {
+    if (argc == 4 && strcmp(mode, "trace") == 0) {
         while (strcmp(names[mut], argv[2]) != 0 && mut + 1 < N_MUTANTS)
             mut++;
         tracing = true;
         return run(strtol(argv[3], NULL, 10)) != NULL;
     }
-    for (mut = all; mut < (all ? N_MUTANTS : 1); mut++) {
-        const char *why = NULL;
-        long seed = 0;
-
-        while (!why && seed < n)
-            why = run(++seed);
-        printf("%-28s %s %ld%s%s\n", names[mut], why ? "seed" : "no violation in", seed,
-               why ? ": " : "", why ? why : "");
-        missed += all ? !why : !!why;
-    }
-    if (!all)
-        printf("%ld changes checked, %ld leaders, %ld splits, %ld merges, %ld installs, %ld "
-               "restarts, %ld tokens too old\n",
-               seen.changes, seen.leaders, seen.splits, seen.merges, seen.installs, seen.restarts,
-               seen.gone);
-    return missed != 0;
+    if (strcmp(mode, "short") == 0)
+        return !rules_hold(SHORT_SCHEDULES) || !mutants_are_caught(SCHEDULES);
+    if (strcmp(mode, "mutants") == 0)
+        return !mutants_are_caught(argc > 2 ? strtol(argv[2], NULL, 10) : SCHEDULES);
+    return !rules_hold(argc > 1 ? strtol(mode, NULL, 10) : SCHEDULES);
 }

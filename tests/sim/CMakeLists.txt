@@ -31,6 +31,21 @@ else()
   add_test(NAME sim.mutants COMMAND nice -n 19 $<TARGET_FILE:meridian-sim> --mutants --seeds 1..3000
     --known ${CMAKE_CURRENT_SOURCE_DIR}/mutants.txt)
   set_tests_properties(sim.mutants PROPERTIES TIMEOUT 900 LABELS sim COST 800)
+
+  # The unit tests that mutants.txt names, linked with the mutants.
+  set(unit_mutant ${CMAKE_SOURCE_DIR}/tests/harness/unit_mutant.c)
+  foreach(module txn_changes txn_leases txn_moved txn_schema)
+    set(source ${CMAKE_SOURCE_DIR}/tests/unit/txn/test_${module}.c)
+    add_executable(mutated_${module} ${source} ${unit_mutant})
+    target_compile_options(mutated_${module} PRIVATE ${MRD_WARNINGS} -Wno-cast-qual
+      -Wno-missing-prototypes ${unit_options})
+    target_link_libraries(mutated_${module} PRIVATE mrd_mutable virtual_time ${CMOCKA_LIB})
+    mrd_link_wrappers(mutated_${module} ${source})
+    mrd_link_wrappers(mutated_${module} ${unit_mutant})
+  endforeach()
+  add_test(NAME sim.unit.mutants COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/unit_mutants.sh
+    ${CMAKE_CURRENT_SOURCE_DIR}/mutants.txt ${CMAKE_CURRENT_BINARY_DIR})
+  set_tests_properties(sim.unit.mutants PROPERTIES TIMEOUT 300 LABELS sim)
 endif()
 add_test(NAME sim.seeds COMMAND nice -n 19 $<TARGET_FILE:meridian-sim> --seeds ${SIM_SEEDS})
 add_test(NAME sim.more_seeds COMMAND nice -n 19 $<TARGET_FILE:meridian-sim> --seeds ${SIM_MORE_SEEDS})

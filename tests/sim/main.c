@@ -28,6 +28,7 @@ static void usage(void)
         "       meridian-sim --seed N [--salt N] [--clients N] [--plain-network] [--good-clocks]\n"
         "                    [--faults N,N,...]: as --minimize printed them\n"
         "  --only-commits   judge nothing but what the nodes recorded of their commits\n"
+        "  --dormant        the world of --mutant, without its bug\n"
         "  --until-failure  go on from the first seed until one fails\n"
         "  --mutants        find every deliberate bug within the seeds, or in a small world; fails "
         "if one survives\n"
@@ -44,6 +45,8 @@ static void print_replay(FILE *f, const struct sim_options *o, uint64_t seed)
         fputs(" --only-commits", f);
     if (sim_mutant_any(o->mutant))
         fprintf(f, " --mutant %s", sim_mutant_name(o->mutant));
+    if (o->dormant)
+        fputs(" --dormant", f);
     fputs(" --trace\n", f);
 }
 
@@ -158,19 +161,26 @@ static int run_seeds(const struct args *a)
     return 0;
 }
 
-/* The seed that found it before; 0: none is known. */
-static uint64_t known_seed(const char *file, const char *name)
+/* What has found a mutant before: a seed, a unit test, or neither. */
+struct known {
+    uint64_t seed;
+    char test[128];
+};
+
+static struct known look_up(const char *file, const char *name)
 {
     FILE *f = file == NULL ? NULL : fopen(file, "r");
+    struct known k = {0};
     char line[512], word[64];
-    uint64_t seed = 0, n;
 
-    while (f != NULL && seed == 0 && fgets(line, sizeof line, f) != NULL)
-        if (sscanf(line, "%63s found by seed %" SCNu64, word, &n) == 2 && strcmp(word, name) == 0)
-            seed = n;
+    while (f != NULL && fgets(line, sizeof line, f) != NULL)
+        if (sscanf(line, "%63s", word) == 1 && strcmp(word, name) == 0 &&
+            (sscanf(line, "%*s found by seed %" SCNu64, &k.seed) == 1 ||
+             sscanf(line, "%*s found by test %127s", k.test) == 1))
+            break;
     if (f != NULL)
         (void)fclose(f);
-    return seed;
+    return k;
 }
 
 static bool finds_mutant(const struct args *a, struct sim_mutant m, uint64_t seed)
@@ -188,9 +198,13 @@ static bool finds_mutant(const struct args *a, struct sim_mutant m, uint64_t see
 
 static bool find_mutant(const struct args *a, struct sim_mutant m)
 {
-    uint64_t known = known_seed(a->known, sim_mutant_name(m));
+    struct known known = look_up(a->known, sim_mutant_name(m));
 
-    if (known != 0 && finds_mutant(a, m, known))
+    if (known.test[0] != '\0') { /* unit_mutants.sh runs it */
+        printf("%-34s found by test %s\n", sim_mutant_name(m), known.test);
+        return true;
+    }
+    if (known.seed != 0 && finds_mutant(a, m, known.seed))
         return true;
     for (uint64_t seed = a->from; seed <= a->to; seed++)
         if (finds_mutant(a, m, seed))
@@ -311,6 +325,8 @@ static bool parse(int argc, char **argv, struct args *a)
             a->o.trace = true;
         } else if (strcmp(arg, "--only-commits") == 0) {
             a->o.only_proofs = true;
+        } else if (strcmp(arg, "--dormant") == 0) {
+            a->o.dormant = true;
         } else if (strcmp(arg, "--until-failure") == 0) {
             a->until_failure = true;
         } else if (strcmp(arg, "--minimize") == 0) {

@@ -182,6 +182,8 @@ static void setup(struct world *w, const struct sim_options *opts)
     arena_init(&w->mem, 0);
     rng_seed(&w->rng, opts->seed);
     fault_profile(w);
+    if (opts->dormant)
+        w->o.mutant = (struct sim_mutant){0};
     w->n_nodes = choose_nodes(w);
     w->n_clients = 3 + rng_below(&w->rng, CLIENTS_MAX - 2);
     w->n_founders = w->n_nodes == NODES_MAX && rng_chance(&w->rng, 0.4) ? NODES_MAX : 3;

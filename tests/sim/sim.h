@@ -65,6 +65,7 @@ struct sim_options {
     uint64_t seed;
     size_t n_nodes; /* 0: the seed chooses */
     struct sim_mutant mutant;
+    bool dormant; /* the mutant shapes the world, but its bug is off */
     bool trace;
     /* Of the faults, in the order in which they come, only those whose bit is set happen; NULL: all. For --minimize. */
     const uint8_t *faults_on;

@@ -63,7 +63,11 @@ static void suit_mutant(struct world *w)
 static void choose_streams(struct world *w)
 {
     enum txn_mutant m = w->o.mutant.txn;
-    bool mutated = m >= TXN_MUTANT_stream_ignores_in_flight && m <= TXN_MUTANT_stream_no_promise;
+    enum mutant stored = w->o.mutant.storage;
+    bool of_snapshots = stored == MUTANT_stream_snapshot_not_indexed ||
+                        stored == MUTANT_stream_install_raises_horizon;
+    bool mutated = of_snapshots || stored == MUTANT_stream_intents_not_indexed ||
+                   (m >= TXN_MUTANT_stream_ignores_in_flight && m <= TXN_MUTANT_stream_no_promise);
 
     w->prof.streams =
         mutated || (w->o.seed % 4 == 3 && !sim_mutant_any(w->o.mutant) && !w->prof.lying_clock);
@@ -75,6 +79,14 @@ static void choose_streams(struct world *w)
         w->prof.splits = true;
     if (m == TXN_MUTANT_stream_ignores_horizon)
         w->prof.history_ns = 200 * NS_PER_MS;
+    if (m == TXN_MUTANT_stream_intents_before_bound || m == TXN_MUTANT_stream_bound_after_read)
+        w->prof.preempt = 0.3;
+    if (of_snapshots) {
+        w->prof.history_ns = 0;
+        w->prof.keep_slots = 4;
+        w->prof.lag_slots = 5;
+        w->prof.checkpoint_ns = 300 * NS_PER_MS;
+    }
 }
 
 void fault_profile(struct world *w)

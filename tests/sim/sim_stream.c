@@ -38,6 +38,8 @@ static enum status read_round(struct session *s, struct change_reader *reader,
         sim_fail(w, "stream: history is reported as gone, though all of it is kept");
     if (st != ST_NOTFOUND)
         return st;
+    if (round.through >= w->now)
+        sim_fail(w, "stream: %lld is resolved before it has passed", (long long)round.through);
     round.changes =
         (const struct sim_change *)arena_copy(&w->mem, bytes_of(changes, round.n * sizeof *changes))
             .ptr;
@@ -88,12 +90,14 @@ void stream_check_key(struct world *w, const struct sim_round *round,
             sim_fail(w, "stream: the change at %lld is out of order", (long long)c->ts);
         if (c->key != key)
             continue;
-        if (at == n_truth || truth[at].ts != c->ts || truth[at].old != c->old ||
-            truth[at].new != c->new) {
+        if (at == n_truth || truth[at].ts != c->ts || truth[at].new != c->new) {
             sim_fail(w, "stream: the change of %c at %lld is not the log's next one",
                      (int)('a' + key), (long long)c->ts);
             return;
         }
+        if (truth[at].old != c->old)
+            sim_fail(w, "stream: the change of %c at %lld has the wrong old row", (int)('a' + key),
+                     (long long)c->ts);
         at++;
     }
     if (at < n_truth)

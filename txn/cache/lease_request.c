@@ -52,6 +52,8 @@ static bool has_writer_locked(struct leader *l, const struct read_span *s)
 {
     struct lock_owner youngest = {.age = TSTAMP_MAX};
 
+    if (TXN_MUTATED(&l->o, cache_grant_beside_writer))
+        return false;
     return !lock_is_free(l->locks, &youngest, s->start,
                          s->end.len == 0 ? bytes_of(NULL, 0) : s->end, LOCK_SHARED);
 }

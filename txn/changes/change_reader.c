@@ -131,7 +131,8 @@ static void ask(struct change_reader *r, struct span *p, tstamp want)
     a->op.rq.start = arena_copy(&a->mem, p->start);
     a->op.rq.end = arena_copy(&a->mem, p->end);
     a->op.rq.t = p->head.at.ts;
-    a->op.rq.changes.key = arena_copy(&a->mem, p->head.at.key);
+    if (!TXN_MUTATED(&r->s->o, stream_repeats_changes))
+        a->op.rq.changes.key = arena_copy(&a->mem, p->head.at.key);
     a->op.rq.changes.want = want;
     a->op.rq.limit = share < ANSWER_MIN_BYTES      ? ANSWER_MIN_BYTES
                      : share > REQUEST_SLICE_BYTES ? REQUEST_SLICE_BYTES
@@ -323,7 +324,7 @@ enum status change_reader_next(struct change_reader *r, tstamp through,
 
     skip_returned(r);
     r->pending = false;
-    if (through > r->passed) { /* CS8 */
+    if (through > r->passed && !TXN_MUTATED(&r->s->o, stream_delivers_early)) { /* CS8 */
         TRY(change_clock_wait(r->s, through, err));
         r->passed = through;
     }
@@ -333,6 +334,9 @@ enum status change_reader_next(struct change_reader *r, tstamp through,
             *out = p->head;
             return ST_OK;
         }
+        if (TXN_MUTATED(&r->s->o, stream_token_inside_commit) && p->head.at.ts == through &&
+            p->head.at.key.len > 0)
+            break;
         TRY(check_patience(r, how, err));
         ask_all(r, through);
         TRY(take_answers(r, &any, err));

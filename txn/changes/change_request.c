@@ -69,6 +69,7 @@ static enum status resolve(struct leader *l, struct bytes start, struct bytes en
 {
     struct tablet *t = group_tablet(l->o.group);
     struct tt_interval now = tt_now(l->o.tt);
+    const struct tablet_range *served;
     enum status st;
 
     leader_lock_mu(l);
@@ -79,13 +80,20 @@ static enum status resolve(struct leader *l, struct bytes start, struct bytes en
                                .held = tablet_range(t),
                                .end = end};
     TRY(leader_leading_locked(l, err));
-    if (!range_holds(leader_range(l), start) || !range_cut(leader_range(l), &start, &out->end))
+    served = TXN_MUTATED(&l->o, stream_of_frozen_keys) ? out->held : leader_range(l);
+    if (!range_holds(served, start) || !range_cut(served, &start, &out->end))
         TRY(leader_moved(l, w, err));
     if (tt_is_void(now) || atomic_load(&l->yields) ||
         !tsalloc_promise(&l->ts, TXN_MUTATED(&l->o, stream_no_promise) ? 0 : now.latest,
-                         group_lease_end(l->o.group, out->term)))
+                         TXN_MUTATED(&l->o, stream_beyond_lease)
+                             ? TSTAMP_MAX
+                             : group_lease_end(l->o.group, out->term)))
         TRY(err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
                     "the leader's lease does not cover the change stream's timestamp"));
+    if (TXN_MUTATED(&l->o, stream_two_sections)) {
+        leader_unlock_mu(l);
+        leader_lock_mu(l);
+    }
     out->pending = first_pending_locked(l);
     out->through = out->pending <= now.latest ? out->pending - 1 : now.latest;
     /* A commit is noted before it stops being pending, so this is read last. */
@@ -107,12 +115,16 @@ tstamp change_quiet_through(struct leader *l, struct bytes start, struct bytes e
 }
 
 /* Resolves the span's committed intents, also those before the position: they are old rows. */
-static enum status resolve_intents(struct leader *l, struct bytes start, const struct resolution *r,
-                                   struct arena *mem, bool *out_done, struct err *err)
+static enum status resolve_intents(struct leader *l, const struct request *rq,
+                                   const struct resolution *r, struct arena *mem, bool *out_done,
+                                   struct err *err)
 {
+    struct bytes start = rq->start;
     enum status st = ST_OK;
 
-    *out_done = TXN_MUTATED(&l->o, stream_skips_intents);
+    *out_done = TXN_MUTATED(&l->o, stream_skips_intents) ||
+                (TXN_MUTATED(&l->o, stream_skips_old_intents) &&
+                 tablet_unmoved_ts(group_tablet(l->o.group)) < rq->t);
     for (int i = 0; i < RESOLVE_STEPS_MAX && !*out_done; i++) {
         struct bytes end = r->end;
 
@@ -130,9 +142,12 @@ static enum status check_read(struct leader *l, const struct request *rq,
                               struct err *err)
 {
     struct tablet *t = group_tablet(l->o.group);
-    bool kept = group_keeps(l->o.group, rq->t - 1, rq->start, r->end);
+    bool kept = TXN_MUTATED(&l->o, stream_horizon_checked_first) ||
+                group_keeps(l->o.group, rq->t - 1, rq->start, r->end);
 
-    if (!tablet_same_epoch(t, r->epoch) || !tablet_usable(t) || tablet_range(t) != r->held)
+    if ((!tablet_same_epoch(t, r->epoch) && !TXN_MUTATED(&l->o, stream_epoch_not_rechecked)) ||
+        !tablet_usable(t) ||
+        (tablet_range(t) != r->held && !TXN_MUTATED(&l->o, stream_range_not_rechecked)))
         return leader_moved(l, w, err);
     if (st == ST_NOTFOUND || (!kept && !TXN_MUTATED(&l->o, stream_ignores_horizon)))
         return err_set(err, ST_REJECT, SQLSTATE_SNAPSHOT_TOO_OLD,
@@ -169,7 +184,14 @@ enum status request_run_changes(struct leader *l, struct request *rq, struct ans
 
     TRY(resolve(l, rq->start, rq->end, w, &r, err));
     txn_preempt(l->o.hand);
-    TRY(resolve_intents(l, rq->start, &r, a->mem, &resolved, err));
+    TRY(resolve_intents(l, rq, &r, a->mem, &resolved, err));
+    if (TXN_MUTATED(&l->o, stream_intents_before_bound)) {
+        txn_preempt(l->o.hand);
+        TRY(resolve(l, rq->start, rq->end, w, &r, err));
+    }
+    if (TXN_MUTATED(&l->o, stream_horizon_checked_first) &&
+        !group_keeps(l->o.group, rq->t - 1, rq->start, r.end))
+        TRY(check_read(l, rq, &r, ST_NOTFOUND, w, err));
     if (r.through >= rq->t && r.written < rq->t) {
         last.at = (struct change_position){.ts = r.through + 1}; /* CS11 */
     } else if (r.through >= rq->t && resolved) {
@@ -189,6 +211,10 @@ enum status request_run_changes(struct leader *l, struct request *rq, struct ans
     }
     txn_preempt(l->o.hand);
     TRY(check_read(l, rq, &r, st, w, err));
+    if (TXN_MUTATED(&l->o, stream_bound_after_read) && last.at.ts == r.through + 1) {
+        TRY(resolve(l, rq->start, rq->end, w, &r, err));
+        last.at.ts = r.through >= last.at.ts ? r.through + 1 : last.at.ts;
+    }
     if (batch.len == 0 && last.at.ts > r.through && r.through < rq->changes.want && !w->looked) {
         park(l, &r, rq->changes.want, w);
         if (w->parked)

@@ -316,7 +316,9 @@ static void revoke_lease(const struct revocation *r, struct lease *lease)
         metric_add(r->table->metrics->revocations, 1);
         add_news(r->table, h);
     }
-    deadline = lease->revoked ? lease->deadline : h->end;
+    deadline = lease->revoked && !TXN_MUTATED(r->table, cache_renewal_moves_deadline)
+                   ? lease->deadline
+                   : h->end;
     if (!has_passed(deadline, r->clock)) {
         wait_until(deadline, r->clock, r->until_mono);
     } else if (lease->revoked && !lease->timed_out) {

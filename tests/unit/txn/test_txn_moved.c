@@ -1,6 +1,7 @@
 /* Commits over several tablets, and votes, that meet a split or a merge: the two texts that say how each is done alone (README T12 to T18) have a
  * scenario for each place where they touch. */
 #include "txn/admin/admin.h"
+#include "txn/range/leader_int.h"
 #include "txn_fixture.h"
 
 /* A transaction that writes "k" and "x", each in a tablet of its own, and whose gateway sends one message at a time. */
@@ -114,6 +115,53 @@ static void split_waits_for_what_is_prepared(void **state)
     buf_fini(&h.anchors);
 }
 
+static struct halves *_Atomic to_bury; /* when its PREPARE has found nothing in the log */
+
+static bool has_no_commands(void *leader)
+{
+    struct leader *l = leader;
+    bool none;
+
+    leader_lock_mu(l);
+    none = l->commits == NULL;
+    leader_unlock_mu(l);
+    return none;
+}
+
+/* NOLINTBEGIN(bugprone-reserved-identifier): the linker chooses these names */
+__typeof__(leader_take_locks) __real_leader_take_locks;
+
+enum status __wrap_leader_take_locks(struct leader *l, struct leader_ref *ref,
+                                     struct leader_commit *c, struct leader_wait *wait,
+                                     struct err *err)
+{
+    struct halves *h = atomic_exchange(&to_bury, NULL);
+
+    if (h != NULL) {
+        must_say(h, REQUEST_FATE, 0, XACT_ABORTED);
+        world_wait(has_no_commands, l, "the burial has ended"); /* or the PREPARE starts again */
+    }
+    return __real_leader_take_locks(l, ref, c, wait, err);
+}
+/* NOLINTEND(bugprone-reserved-identifier) */
+
+static void part_buried_during_its_prepare_is_refused(void **state)
+{
+    struct leader_fate fate;
+    struct halves h;
+    struct err err;
+    enum status st;
+
+    (void)state;
+    must_split("m");
+    halves_begin(&h, world_leader(&w), 4);
+    to_bury = &h;
+    st = ask(&h, REQUEST_PREPARE, 0, WORLD_WAIT_S * 1000, &fate, &err);
+    assert_true(st == ST_ABORT || (st == ST_OK && fate.state == XACT_ABORTED));
+    assert_null(to_bury);
+    buf_fini(&h.anchors);
+}
+
 struct border {
     struct bytes at;
     struct leader_border left, right;
@@ -157,6 +205,58 @@ static void question_at_a_frozen_tablet_waits(void **state)
     must_say(&h, REQUEST_PREPARE, 1, XACT_ABORTED);
     assert_row("x", "-");
     buf_fini(&h.anchors);
+}
+
+static bool has_thawed(void *arg)
+{
+    (void)arg;
+    for (size_t i = 0; i < WORLD_NODES; i++) {
+        struct txn_space *s = world_space(&w, i);
+        struct leader *l = space_leads(s, bytes_str("x"));
+
+        txn_tend_frozen(s, &(struct txn_patience){0});
+        if (l != NULL && range_holds(leader_range(l), bytes_str("x")))
+            return true;
+    }
+    return false;
+}
+
+/* The node that began a merge falls silent, and its MERGE arrives after the tablet has thawed. */
+static void merge_after_the_thaw_is_refused(void **state)
+{
+    struct border b = {.at = bytes_str("m")};
+    struct err err;
+
+    (void)state;
+    must_split("m");
+    must(ask_border(REQUEST_VOID, &b, &b.left, &err), &err);
+    must(ask_border(REQUEST_FREEZE, &b, &b.right, &err), &err);
+    mono_sleep_until(mono_now() + w.op_timeout_ns / 2); /* virtual time: the longest freeze */
+    world_wait(has_thawed, NULL, "the tablet thaws");
+    assert_int_equal(ask_border(REQUEST_MERGE, &b, &b.right, &err), ST_ABORT);
+}
+
+/* A repeated request must not create the group again that a merge has ended. */
+static void split_repeated_after_a_merge_is_refused(void **state)
+{
+    struct border b = {.at = bytes_str("m")};
+    struct txn_space *s = world_space(&w, world_leader(&w));
+    uint64_t generation = leader_range(s->system)->generation;
+    struct err err;
+    struct op op;
+
+    (void)state;
+    must_split("m");
+    must(ask_border(REQUEST_VOID, &b, &b.left, &err), &err);
+    must(txn_merge(s, b.at, NULL, &err), &err);
+    op_init(&op, s, REQUEST_SPLIT, NULL);
+    op_limit(&op, NULL);
+    op.rq.start = b.at;
+    op.rq.child = b.left.right;
+    op.rq.generation = generation;
+    assert_int_equal(op_run(&op, &err), ST_REJECT);
+    assert_string_equal(err.sqlstate, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE);
+    op_fini(&op);
 }
 
 /* It is committed, and one half has been told. The other one is asked for after its tablet was taken in. */
@@ -213,6 +313,45 @@ static void merge_waits_for_lock_holders(void **state)
     assert_row("k", "1");
 }
 
+/* Reads "x" under a lock, and gets its leader's vote. The caller finishes the operation. */
+static void read_and_vote(struct txn *t, struct op *op)
+{
+    struct err err;
+    char got[16];
+
+    assert_int_equal(get_str(t, "x", TXN_LOCK_SHARED, got, sizeof got), ST_OK);
+    txn_op_init(t, op, REQUEST_VOTE, 0);
+    op->rq.start = bytes_str("x");
+    op->rq.group = t->part.group;
+    op->rq.ref.term = t->part.term;
+    op->rq.ref.hold = t->part.hold;
+    op->at = t->part.at;
+    must(op_run(op, &err), &err);
+}
+
+/* A vote binds the next leader of the tablet, where an older transaction may wound the voter. */
+static void stopping_leader_keeps_what_was_voted(void **state)
+{
+    size_t leader = world_leader(&w);
+    struct txn_space *gateway = world_space(&w, (leader + 1) % WORLD_NODES);
+    struct txn *older = begin_rw(gateway), *t;
+    struct err err;
+    struct op op;
+    tstamp ts;
+
+    (void)state;
+    assert_int_equal(put_str(older, "x", "2"), ST_OK);
+    (void)put("x", "1");
+    t = begin_rw(gateway);
+    read_and_vote(t, &op);
+    world_stop(&w, leader);
+    (void)world_leader(&w);
+    must(commit(older, &ts, &err), &err);
+    assert_true(ts > op.a.ts);
+    op_fini(&op);
+    txn_free(t);
+}
+
 /* A vote binds whoever comes after the tablet that gave it: a write there lies above it. */
 static void merge_keeps_what_was_voted(void **state)
 {
@@ -222,20 +361,12 @@ static void merge_keeps_what_was_voted(void **state)
     struct txn *t;
     struct op op;
     struct err err;
-    char got[16];
 
     (void)state;
     (void)put("x", "1");
     must_split("m");
     t = begin_rw(world_space(&w, 2));
-    assert_int_equal(get_str(t, "x", TXN_LOCK_SHARED, got, sizeof got), ST_OK);
-    txn_op_init(t, &op, REQUEST_VOTE, 0);
-    op.rq.start = bytes_str("x");
-    op.rq.group = t->part.group;
-    op.rq.ref.term = t->part.term;
-    op.rq.ref.hold = t->part.hold;
-    op.at = t->part.at;
-    must(op_run(&op, &err), &err);
+    read_and_vote(t, &op);
     led = store_group(world_space(&w, op.at - 1)->o.store, op.rq.group);
     leader_gateway_lost(space_leader(led), 3, UINT64_MAX); /* the pinned locks stay */
     do
@@ -286,9 +417,13 @@ int main(void)
 #define WORLD_TEST(name) cmocka_unit_test_setup_teardown(name, calm_world_up, world_down)
     const struct CMUnitTest tests[] = {
         WORLD_TEST(split_waits_for_what_is_prepared),
+        WORLD_TEST(part_buried_during_its_prepare_is_refused),
         WORLD_TEST(question_at_a_frozen_tablet_waits),
+        WORLD_TEST(merge_after_the_thaw_is_refused),
+        WORLD_TEST(split_repeated_after_a_merge_is_refused),
         WORLD_TEST(merged_tablet_remembers_how_parts_ended),
         WORLD_TEST(merge_waits_for_lock_holders),
+        WORLD_TEST(stopping_leader_keeps_what_was_voted),
         WORLD_TEST(merge_keeps_what_was_voted),
         WORLD_TEST(commit_that_missed_a_split_is_over_for_good),
     };
