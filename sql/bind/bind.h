@@ -290,7 +290,10 @@ struct dml {
     struct bx *conflict_where;    /* or NULL */
     struct merge_action *actions; /* MERGE: the first that fits is taken */
     size_t n_actions;
-    bool returning; /* query->targets are RETURNING's */
+    bool returning;                        /* query->targets are RETURNING's */
+    const struct bound_triggers *triggers; /* see triggers.h; NULL: none can fire */
+    const bool *assigned;                  /* with triggers, by column: it counts for UPDATE OF */
+    bool instead; /* the target is a view with INSTEAD OF triggers, and `table` has no indexes */
 };
 
 struct bind_access; /* bind_rights.c: a relation that is looked at or changed */

@@ -40,6 +40,7 @@ const char *clause_name(enum clause c)
                                         [CLAUSE_GENERATED] = "column generation expressions",
                                         [CLAUSE_INDEX] = "index expressions",
                                         [CLAUSE_INDEX_WHERE] = "index predicates",
+                                        [CLAUSE_TRIGGER] = "trigger WHEN conditions",
                                         [CLAUSE_FROM] = "functions in FROM"};
 
     return names[c];
@@ -594,6 +595,7 @@ static enum status subquery_place(const struct block *k, const struct expr *e, s
                         : k->clause == CLAUSE_GENERATED   ? "column generation expression"
                         : k->clause == CLAUSE_INDEX       ? "index expression"
                         : k->clause == CLAUSE_INDEX_WHERE ? "index predicate"
+                        : k->clause == CLAUSE_TRIGGER     ? "trigger WHEN condition"
                                                           : NULL;
 
     if (where == NULL)

@@ -151,8 +151,11 @@ enum status bind_target(struct binder *b, struct block *k, const struct qual_nam
     const struct object *o = names_find(b->opts->catalog, b->opts->env->path, name);
     unsigned rights = rights_for(d, insert);
     struct rte *r;
-    enum status st = find_target(b, k, name, alias, rights, d, &r, err);
+    enum status st;
 
+    if (o != NULL && o->view != NULL && view_has_instead(b->opts->catalog, o, d->kind))
+        return bind_instead_target(b, k, name, alias, rights, d, err);
+    st = find_target(b, k, name, alias, rights, d, &r, err);
     if (st == ST_OK && o != NULL)
         st =
             bind_note_change(b, &(struct bind_change){o, r, rights, d->view, NULL}, name->pos, err);
@@ -825,5 +828,5 @@ enum status bind_dml(struct binder *b, struct block *outer, const struct stmt *s
         d->kind = DML_DELETE;
         st = bind_delete(b, &k, stmt->delete, d, err);
     }
-    return st;
+    return st == ST_OK ? bind_dml_triggers(b, d, err) : st;
 }

@@ -423,7 +423,8 @@ static bool is_stored(const struct block *k)
 static enum status note_call(struct binder *b, const struct block *k, const struct expr *e,
                              const struct object *o, struct err *err)
 {
-    bool of_table = is_stored(k) || k->clause == CLAUSE_CHECK || k->clause == CLAUSE_DEFAULT;
+    bool of_table = is_stored(k) || k->clause == CLAUSE_CHECK || k->clause == CLAUSE_DEFAULT ||
+                    k->clause == CLAUSE_TRIGGER;
     struct bind_type_use *use;
 
     if (b->opts->uses != NULL && catalog_is_temp(o->id)) {

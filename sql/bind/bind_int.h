@@ -85,6 +85,7 @@ enum clause {
     CLAUSE_GENERATED,
     CLAUSE_INDEX,
     CLAUSE_INDEX_WHERE,
+    CLAUSE_TRIGGER,
     CLAUSE_FROM
 };
 
@@ -439,6 +440,20 @@ enum status bind_set_item(struct binder *b, struct block *k, const struct expr *
 
 /* bind_routine_writes.c: returns false if a call of the interpreted routine surely only reads. */
 bool routine_may_write(const struct catalog *c, const struct object *o, struct arena *mem);
+/* Returns false if it surely neither reads nor writes a table. */
+bool routine_may_query(const struct catalog *c, const struct object *o, struct arena *mem);
+
+/* bind_trigger.c */
+/* Sets d->triggers, once the rest of the statement is bound. */
+enum status bind_dml_triggers(struct binder *b, struct dml *d, struct err *err) MRD_CHECKED;
+bool view_has_instead(const struct catalog *c, const struct object *view, enum dml_kind kind);
+/* As bind_target(), for such a view. */
+enum status bind_instead_target(struct binder *b, struct block *k, const struct qual_name *name,
+                                const char *alias, unsigned rights, struct dml *d,
+                                struct err *err) MRD_CHECKED;
+/* *out stays NULL unless the item names a transition table of the running trigger. */
+enum status bind_transition_table(struct binder *b, struct block *k, const struct from_item *item,
+                                  struct rte **out, struct err *err) MRD_CHECKED;
 
 /* bind_routine.c */
 /* The function for arguments of these types and shapes, with its body bound. shape: that the query gives its records, or -1. */

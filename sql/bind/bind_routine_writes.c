@@ -21,7 +21,15 @@ static bool is_writing_word(const char *word)
     return false;
 }
 
-static bool has_writing_word(const char *body, struct arena *mem)
+static bool is_query_word(const char *word)
+{
+    return is_writing_word(word) || strcmp(word, "select") == 0 || strcmp(word, "perform") == 0 ||
+           strcmp(word, "table") == 0 || strcmp(word, "from") == 0 ||
+           strcmp(word, "currval") == 0 || strcmp(word, "lastval") == 0 ||
+           strcmp(word, "nextval") == 0;
+}
+
+static bool has_word(const char *body, bool (*is_wanted)(const char *word), struct arena *mem)
 {
     struct arena_mark mark = arena_mark(mem);
     struct lexer lx;
@@ -32,7 +40,7 @@ static bool has_writing_word(const char *body, struct arena *mem)
     lx.ranges = true;
     while (!found && t.kind != 0)
         found = lex_next(&lx, &t, NULL) != ST_OK ||
-                (body[t.begin] != '\'' && body[t.begin] != '"' && is_writing_word(t.str));
+                (body[t.begin] != '\'' && body[t.begin] != '"' && is_wanted(t.str));
     arena_cut(mem, &mark);
     return found;
 }
@@ -51,7 +59,7 @@ bool routine_may_write(const struct catalog *c, const struct object *o, struct a
     const struct function_def *f = o->function;
     bool views_call;
 
-    if (f->options.volatility == 'v' && has_writing_word(f->body.sql, mem))
+    if (f->options.volatility == 'v' && has_word(f->body.sql, is_writing_word, mem))
         return true;
     views_call = has_view_with_calls(c);
     for (const struct object *other = c->objects; other < c->objects + c->n_objects; other++) {
@@ -62,4 +70,9 @@ bool routine_may_write(const struct catalog *c, const struct object *o, struct a
             return true;
     }
     return false;
+}
+
+bool routine_may_query(const struct catalog *c, const struct object *o, struct arena *mem)
+{
+    return has_word(o->function->body.sql, is_query_word, mem) || routine_may_write(c, o, mem);
 }

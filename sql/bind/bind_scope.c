@@ -629,8 +629,10 @@ static enum status bind_leaf(struct binder *b, struct block *k, const struct fro
 
     if (item->kind == FROM_TABLE)
         TRY(bind_with_mention(b, k, item, &r, err));
+    if (item->kind == FROM_TABLE && r == NULL)
+        TRY(bind_transition_table(b, k, item, &r, err));
     if (r != NULL) {
-        ; /* a query of WITH */
+        ; /* a query of WITH, or a transition table */
     } else if (item->kind == FROM_TABLE) {
         TRY(bind_table(b, k, &item->table.name, item->alias.name, &r, err));
         added = true;

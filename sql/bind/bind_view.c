@@ -493,6 +493,10 @@ static enum status show_below(struct binder *b, struct block *k, const struct ob
     below = names_find(b->opts->catalog, NULL, &item->table.name);
     if (below == NULL || below->sequence != NULL || object_is_matview(below))
         return ST_OK;
+    if (below->view != NULL && view_has_instead(b->opts->catalog, below, how.kind)) {
+        (void)bind_unsupported(err, 0, "writing through a view of a view with INSTEAD OF triggers");
+        return err_hint(err, "Give the outer view an INSTEAD OF trigger, too.");
+    }
     /* The statement's conditions would stand beside the view's, in any order. */
     if (view->view->barrier && how.kind != DML_INSERT && s->where != NULL)
         return bind_unsupported(err, 0, "UPDATE or DELETE through a security_barrier view");

@@ -28,6 +28,7 @@ struct bind_variables {
     void (*use)(void *arg, unsigned slot);
     void *arg;
     enum name_conflict on_conflict;
+    const struct object *trigger; /* the one whose transition tables are visible; or NULL */
 };
 
 #endif

@@ -777,6 +777,7 @@ uint32_t catalog_home(const struct catalog *all, const struct object *o)
     case OBJECT_COMMENT:
     case OBJECT_COLUMN:
     case OBJECT_PLACEMENT:
+    case OBJECT_TRIGGER:
     case OBJECT_PLACED_ROWS:
         break;
     }

@@ -394,6 +394,7 @@ enum object_kind {
     OBJECT_PLACEMENT = 13, /* a policy: stands in the database or a table */
     OBJECT_FUNCTION = 15,
     OBJECT_PUBLICATION = 16,
+    OBJECT_TRIGGER = 20,
     OBJECT_PLACED_ROWS = 14 /* those of a table's rows, by a column */
 };
 #define COLUMN_OBJECT "c%u"
@@ -432,6 +433,7 @@ struct object {
     const struct role *role;
     const struct placed_rows *rows;
     const struct publication *publication; /* see sql/catalog/publication.h */
+    const struct trigger *trigger;         /* see sql/catalog/trigger.h */
     const char *
         comment; /* or the value of a setting, or a policy. A comment's name is the id of a column, "i" and that of an index, or empty */
 };

@@ -59,6 +59,10 @@ void column_decode(struct rd *r, struct arena *mem, struct column *out);
 void view_encode(struct buf *out, const struct view_def *v);
 bool view_decode(struct rd *r, struct arena *mem, struct view_def *v);
 
+/* trigger.c */
+void trigger_encode(struct buf *out, const struct trigger *t);
+bool trigger_decode(struct rd *r, struct arena *mem, struct object *io);
+
 /* publication.c */
 void publication_encode(struct buf *out, const struct publication *p);
 bool publication_decode(struct rd *r, struct arena *mem, struct object *io);

@@ -429,6 +429,9 @@ void body_encode(struct buf *out, const struct object *o)
     case OBJECT_ROLE:
         encode_role(out, o->role);
         break;
+    case OBJECT_TRIGGER:
+        trigger_encode(out, o->trigger);
+        break;
     case OBJECT_PUBLICATION:
         publication_encode(out, o->publication);
         break;
@@ -484,6 +487,8 @@ bool body_decode(struct rd *r, struct object *o, struct arena *mem)
     case OBJECT_ROLE:
         o->role = role = arena_zalloc(mem, sizeof *role);
         return decode_role(r, mem, role);
+    case OBJECT_TRIGGER:
+        return trigger_decode(r, mem, o);
     case OBJECT_PUBLICATION:
         return publication_decode(r, mem, o);
     }

@@ -346,6 +346,7 @@ static bool is_looked_up(const struct object *o, bool is_new)
     case OBJECT_FUNCTION:
     case OBJECT_COMMENT:
     case OBJECT_PLACEMENT:
+    case OBJECT_TRIGGER:
     case OBJECT_PLACED_ROWS:
     case OBJECT_PUBLICATION:
         return true;

@@ -41,6 +41,7 @@ unsigned rights_of_kind(enum object_kind kind)
                rights_of_kind(OBJECT_SCHEMA);
     case OBJECT_COMMENT:
     case OBJECT_PLACEMENT:
+    case OBJECT_TRIGGER:
     case OBJECT_PLACED_ROWS:
     case OBJECT_PUBLICATION:
     case OBJECT_SETTING:

@@ -10,6 +10,7 @@
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_matview.h"
 #include "sql/ddl/ddl_replication.h"
+#include "sql/ddl/ddl_trigger.h"
 
 enum { CHANGE_TRIES = 50, RETRY_NS = 2 * NS_PER_MS };
 
@@ -619,6 +620,13 @@ static const char *const create_as_tags[] = {[CREATE_AS_TABLE] = "CREATE TABLE A
                                              [CREATE_AS_MATVIEW] = "CREATE MATERIALIZED VIEW",
                                              [CREATE_AS_REFRESH] = "REFRESH MATERIALIZED VIEW"};
 
+static const char *role_tag(const struct role_stmt *s)
+{
+    if (s->of == SETTING_OF_DATABASE)
+        return "ALTER DATABASE";
+    return s->altered ? "ALTER ROLE" : role_tags[s->act];
+}
+
 const char *ddl_tag(const struct stmt *stmt)
 {
     switch (stmt->kind) {
@@ -654,12 +662,12 @@ const char *ddl_tag(const struct stmt *stmt)
         return placed_tags[stmt->placement->of.kind];
     case STMT_PUBLICATION:
         return ddl_publication_tag(stmt->publication);
+    case STMT_TRIGGER:
+        return ddl_trigger_tag(stmt->trigger);
     case STMT_GRANT:
         return stmt->grant->defaults ? "ALTER DEFAULT PRIVILEGES" : grant_tags[stmt->grant->act];
     case STMT_ROLE:
-        if (stmt->role->of == SETTING_OF_DATABASE)
-            return "ALTER DATABASE";
-        return stmt->role->altered ? "ALTER ROLE" : role_tags[stmt->role->act];
+        return role_tag(stmt->role);
     case STMT_CREATE_TYPE:
         return stmt->type->domain != NULL ? "CREATE DOMAIN" : "CREATE TYPE";
     case STMT_FUNCTION:
@@ -733,6 +741,8 @@ static enum status run(const struct ddl_env *env, const struct stmt *stmt, tstam
         return ddl_set_placement(env, stmt->placement, out_ts, err);
     if (stmt->kind == STMT_PUBLICATION)
         return ddl_change(env, ddl_publication, stmt->publication, NULL, out_ts, err);
+    if (stmt->kind == STMT_TRIGGER)
+        return ddl_change(env, ddl_trigger, stmt->trigger, NULL, out_ts, err);
     if (stmt->kind == STMT_TRUNCATE)
         return ddl_change(env, change_truncate, stmt->truncate, NULL, out_ts, err);
     if (stmt->kind == STMT_ALTER_TABLE)

@@ -4,6 +4,7 @@
 #include "sql/catalog/function.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/trigger.h"
 #include "sql/ddl/ddl_int.h"
 
 enum { LINES_BYTES = 220 }; /* what a message's detail has room for, with a last line */
@@ -173,6 +174,7 @@ static void add(struct drop_set *d, const struct object *o)
             ((k->kind == OBJECT_COMMENT || k->kind == OBJECT_COLUMN ||
               k->kind == OBJECT_PLACEMENT || k->kind == OBJECT_PLACED_ROWS) &&
              k->schema == o->id) ||
+            (k->trigger != NULL && (k->schema == o->id || k->trigger->referenced == o->id)) ||
             (k->kind == OBJECT_DEFAULTS && catalog_defaults_scope(k) == o->id))
             add(d, k);
     }
@@ -196,6 +198,8 @@ static bool view_needs(const struct object *o, uint32_t id, uint32_t column)
 {
     const struct view_def *v = o->function != NULL ? &o->function->body : object_query(o);
 
+    if (o->trigger != NULL)
+        return o->schema == id && trigger_needs_column(o->trigger, column);
     for (size_t i = 0; v != NULL && i < v->n_needs; i++) {
         const struct view_need *n = &v->needs[i];
         bool found = column == 0;
@@ -332,6 +336,8 @@ static void add_dependents(struct drop_set *d, const struct object *on)
             add_dependent(d, o, on);
             continue;
         }
+        if (by_id && o->trigger != NULL && trigger_needs(o->trigger, on->id))
+            add_dependent(d, o, on);
         if (by_id && o->table != NULL)
             add_type_uses(d, o, on);
         if (o->domain != NULL)
@@ -370,9 +376,14 @@ static const char *line_of(const struct drop_set *d, const struct dependent *f)
     const struct catalog *c = d->c->catalog;
     const struct search_path *path = d->c->env->env->path;
     struct arena *mem = d->c->mem;
-    const char *what = names_show(c, path, f->object, mem), *on = names_show(c, path, f->on, mem);
+    const struct object *whole =
+        f->object->trigger != NULL ? catalog_object_by_id(c, f->object->schema) : f->object;
+    const char *what = names_show(c, path, whole, mem), *on = names_show(c, path, f->on, mem);
 
-    if (changes_table(f))
+    if (f->object->trigger != NULL)
+        what = arena_printf(mem, "trigger %s on %s %s", trigger_name(f->object), object_noun(whole),
+                            what);
+    else if (changes_table(f))
         what = ddl_show_type_use(f->use, what, mem);
     else if (f->check != NULL)
         what = arena_printf(mem, "constraint %s", f->check->name);
@@ -462,7 +473,8 @@ static void forget_covered(struct drop_set *d)
         bool part =
             f->reference != NULL || f->check != NULL || f->default_of != NULL || changes_table(f);
 
-        if (!part || !goes(d, f->object->id))
+        if (f->object->trigger != NULL ? !goes(d, f->object->schema)
+                                       : !part || !goes(d, f->object->id))
             d->found[n++] = *f;
     }
     d->n_found = n;
@@ -812,6 +824,11 @@ enum status ddl_refuse_view_column(const struct change *c, const struct table *t
 
         if (!view_needs(o, t->id, column->id))
             continue;
+        if (o->trigger != NULL) {
+            (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                          "cannot alter type of a column used in a trigger definition");
+            return err_hint(err, "Drop trigger %s first.", trigger_name(o));
+        }
         (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                       "cannot alter type of a column used by a view or rule");
         return err_detail(err, "rule _RETURN on %s %s depends on column \"%s\"",

@@ -447,6 +447,7 @@ static struct object owned_object(const struct change *c, size_t i)
     if (c->catalog->objects[i].kind == OBJECT_COMMENT ||
         c->catalog->objects[i].kind == OBJECT_PLACEMENT ||
         c->catalog->objects[i].kind == OBJECT_PLACED_ROWS ||
+        c->catalog->objects[i].kind == OBJECT_TRIGGER ||
         c->catalog->objects[i].kind == OBJECT_SETTING ||
         c->catalog->objects[i].kind == OBJECT_ROLE ||
         c->catalog->objects[i].kind == OBJECT_DATABASE)

@@ -9,6 +9,7 @@
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/rights.h"
+#include "sql/catalog/trigger.h"
 #include "sql/dump/dump_int.h"
 #include "sql/parse/deparse.h"
 #include "sql/types/type_name.h"
@@ -221,10 +222,32 @@ static void put_comments(const struct dumper *d, const struct object *o)
     }
 }
 
+static void put_triggers(const struct dumper *d, const struct object *o)
+{
+    static const char *const states[] = {[TRIGGER_DISABLED] = "DISABLE",
+                                         [TRIGGER_ON_REPLICA] = "ENABLE REPLICA",
+                                         [TRIGGER_ALWAYS] = "ENABLE ALWAYS"};
+    struct trigger_list all = triggers_of(d->catalog, o->id);
+
+    for (size_t i = 0; i < all.n; i++) {
+        const struct object *t = all.items[i];
+        const char *name = dump_ident(trigger_name(t), d->mem), *text = dump_comment(d, t->id, "");
+
+        dump_emit(d, DUMP_DEFINITION, "%s", pg_trigger_text(&d->text, t));
+        if (t->trigger->state != TRIGGER_ON_ORIGIN)
+            dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s %s TRIGGER %s", dump_name(d, o),
+                      states[t->trigger->state], name);
+        if (text != NULL)
+            dump_emit(d, DUMP_DEFINITION, "COMMENT ON TRIGGER %s ON %s IS %s", name,
+                      dump_name(d, o), text);
+    }
+}
+
 static void print_selected(const struct dumper *d)
 {
     static void (*const passes[])(const struct dumper *, const struct object *) = {
-        complete, dump_foreign_keys, dump_expiry, put_comments, dump_owner, dump_privileges};
+        complete,     dump_foreign_keys, put_triggers,   dump_expiry,
+        put_comments, dump_owner,        dump_privileges};
     const struct catalog *c = d->catalog;
 
     for (size_t i = 0; i < c->n_objects; i++) {

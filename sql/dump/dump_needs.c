@@ -3,6 +3,7 @@
 
 #include "sql/bind/bind.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/trigger.h"
 #include "sql/dump/dump_int.h"
 #include "sql/parse/parse.h"
 
@@ -133,7 +134,16 @@ void dump_each_need(const struct dump_options *o, const struct object *of, dump_
     const struct search s = {o, fn, arg};
     size_t n;
     const struct column *columns = object_columns(of, &n);
+    struct trigger_list triggers = triggers_of(o->catalog, of->id);
 
+    for (size_t i = 0; i < triggers.n; i++) {
+        const struct trigger *t = triggers.items[i]->trigger;
+
+        need(&s, t->function);
+        need(&s, t->referenced);
+        if (t->when_sql != NULL)
+            need_types_and_functions(&s, t->when_sql);
+    }
     if (of->table != NULL)
         need_columns(&s, of);
     else

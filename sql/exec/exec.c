@@ -9,6 +9,7 @@
 #include "sql/exec/exec_freed.h"
 #include "sql/exec/exec_int.h"
 #include "sql/exec/exec_spill.h"
+#include "sql/exec/exec_trigger.h"
 #include "sql/limits.h"
 #include "txn/gateway/prefetch.h"
 
@@ -481,7 +482,7 @@ static enum status finish(struct run *r, struct err *err)
 
     if (r->o.bound->with_writes && !r->finished)
         TRY(with_finish(r, err));
-    if (r->foreign == NULL && r->freed == NULL && r->kept == NULL)
+    if (r->foreign == NULL && r->freed == NULL && r->kept == NULL && r->triggers == NULL)
         return ST_OK;
     if (r->view != 0)
         txn_view_use(r->o.txn, r->view_in_use = 0);
@@ -491,6 +492,8 @@ static enum status finish(struct run *r, struct err *err)
         st = freed_lock(r->freed, r->o.txn, err);
     if (st == ST_OK && r->kept != NULL)
         st = freed_lock(r->kept, r->o.txn, err);
+    if (st == ST_OK && r->triggers != NULL)
+        st = triggers_finish(r, err);
     if (r->view != 0)
         txn_view_use(r->o.txn, r->view_in_use = r->view);
 out:
@@ -590,6 +593,8 @@ void run_close(struct run *r)
     subqueries_close(r);
     with_close(r);
     foreign_free(r->foreign);
+    if (r->triggers != NULL)
+        triggers_close(r);
     if (r->view != 0) {
         txn_view_use(r->o.txn, 0);
         txn_view_close(r->o.txn, r->view);

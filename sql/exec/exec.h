@@ -18,6 +18,11 @@ enum { RUN_POOL_CLEARED = 32 };
 
 struct row_buffer;
 
+struct trigger_call; /* exec_trigger.h */
+
+/* Which triggers fire: those of a session_replication_role, or none. */
+enum trigger_mode { TRIGGERS_ORIGIN, TRIGGERS_REPLICA, TRIGGERS_OFF };
+
 /* A call of a routine whose body the session interprets. */
 struct interpreted_call {
     const struct routine *routine;
@@ -37,6 +42,8 @@ struct run_pool {
     struct run *running; /* the innermost that is making a row now; or NULL */
     /* Runs PL/pgSQL; NULL in a pool that belongs to no session. */
     enum status (*interpret)(void *session, const struct interpreted_call *call, struct err *err);
+    enum status (*fire)(void *session, const struct trigger_call *call, struct err *err);
+    const struct trigger_call *trigger; /* the innermost that is running; or NULL */
     void *session;
     /* Tables that no residency keeps from taking rows, under the catalog with that `from`. */
     struct cleared_table {
@@ -87,6 +94,7 @@ struct run_options {
     struct row_feed *feed;            /* of an INSERT that is a COPY; NULL */
     struct node_stats *stats;         /* by node id, zeroed; NULL: nothing is measured */
     bool read_only;                   /* the functions that it calls must not write */
+    enum trigger_mode trigger_mode;
     bool in_block; /* the transaction goes on: others wait for the rows that the statement writes */
 };
 

@@ -1,5 +1,6 @@
 /* Functions that give rows: in FROM, and among the targets. Several go on side by side, with NULLs for those that have ended. */
 #include "sql/exec/exec_int.h"
+#include "sql/exec/exec_trigger.h"
 #include "sql/func/func_record.h"
 #include "sql/func/func_rows.h"
 #include "sql/limits.h"
@@ -78,6 +79,8 @@ static enum status call_start(struct node *n, const struct bx *call, struct call
     TRY(keep_args(n, call, &args, &null, err));
     if (null && !call->func.func->lax)
         return ST_OK;
+    if (call->func.func == &func_transition_rows)
+        return trigger_transition_rows(n->run->o.pool, args, rows_of(n, out), err);
     if (call->func.func->routine != NULL)
         return routine_rows(call->func.func, ev.env, args, rows_of(n, out), err);
     out->state = (struct rows_state){.func = call->func.func,

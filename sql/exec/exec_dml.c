@@ -9,6 +9,7 @@
 #include "sql/exec/exec_join_batch.h"
 #include "sql/exec/exec_rules.h"
 #include "sql/exec/exec_spill.h"
+#include "sql/exec/exec_trigger.h"
 #include "sql/exec/exec_write.h"
 #include "sql/limits.h"
 #include "txn/gateway/bulk_reads.h"
@@ -49,6 +50,25 @@ static const struct dml *dml_of(const struct node *n)
 static bool writes_row_by_row(const struct node *n)
 {
     return n->run->o.bound->calls == FUNC_VOLATILE;
+}
+
+static bool has_before_row(const struct node *n, enum trigger_event event)
+{
+    return dml_of(n)->triggers != NULL && (dml_of(n)->triggers->before_row & event) != 0;
+}
+
+/* The queries of a BEFORE INSERT trigger see the earlier rows of the statement, too. */
+static bool inserts_row_by_row(const struct node *n)
+{
+    const struct bound_triggers *t = dml_of(n)->triggers;
+
+    return writes_row_by_row(n) || (t != NULL && (t->before_row_queries & TRIGGER_INSERT) != 0);
+}
+
+static struct trigger_target target_of(struct node *n)
+{
+    return (struct trigger_target){n->run, dml_of(n)->triggers, dml_of(n)->assigned, n->row_mem,
+                                   false};
 }
 
 struct datum *dml_target_row(struct node *n)
@@ -113,7 +133,8 @@ static enum status check_updated_row(struct node *n, const struct datum *row, st
 {
     struct rules_env e = rules_of(n);
 
-    return rules_check_update(&e, dml_of(n), row, err);
+    return has_before_row(n, TRIGGER_UPDATE) ? rules_check(&e, row, err)
+                                             : rules_check_update(&e, dml_of(n), row, err);
 }
 
 /* WITH CHECK OPTION comes after all that the table itself asks. The row is left in the target's slots. */
@@ -143,11 +164,18 @@ out:
 }
 
 /* old NULL: inserted; fresh NULL: deleted. */
-static enum status note_foreign(struct node *n, const struct datum *old, const struct datum *fresh,
-                                struct err *err)
+static enum status note_change(struct node *n, const struct datum *old, const struct datum *fresh,
+                               struct err *err)
 {
     struct run *r = n->run;
 
+    if (dml_of(n)->triggers != NULL) {
+        struct trigger_target t = target_of(n);
+        enum status st = triggers_after_row(&t, old, fresh, err);
+
+        if (st != ST_OK)
+            return st;
+    }
     if (!dml_of(n)->foreign)
         return ST_OK;
     if (r->foreign == NULL)
@@ -157,6 +185,7 @@ static enum status note_foreign(struct node *n, const struct datum *old, const s
                                                        .pool = r->o.pool,
                                                        .lock = TXN_LOCK_SHARED,
                                                        .deferred = r->o.deferred,
+                                                       .run = r,
                                                        .moved = r->o.moved,
                                                        .freed = run_freed(r),
                                                        .mem = run_take(r),
@@ -258,7 +287,19 @@ enum status dml_new_row(struct node *n, struct bx *const *values, struct datum *
 {
     enum status st = evaluate_row(n, values, row, err);
 
-    return st == ST_OK ? complete_row(n, row, err) : st;
+    return st == ST_OK && !has_before_row(n, TRIGGER_INSERT) ? complete_row(n, row, err) : st;
+}
+
+enum status dml_before_insert(struct node *n, struct datum *row, bool *out_wanted, struct err *err)
+{
+    struct trigger_target t = target_of(n);
+    enum status st;
+
+    *out_wanted = true;
+    if (!has_before_row(n, TRIGGER_INSERT))
+        return ST_OK;
+    st = triggers_before_row(&t, NULL, row, out_wanted, err);
+    return st == ST_OK && *out_wanted ? complete_row(n, row, err) : st;
 }
 
 static enum status proposed_row(struct node *n, struct datum *row, bool *out_wanted,
@@ -270,7 +311,8 @@ static enum status proposed_row(struct node *n, struct datum *row, bool *out_wan
     TRY(is_wanted(n, row, out_wanted, err));
     if (!*out_wanted)
         return ST_OK;
-    TRY(complete_row(n, row, err));
+    TRY(has_before_row(n, TRIGGER_INSERT) ? dml_before_insert(n, row, out_wanted, err)
+                                          : complete_row(n, row, err));
     TRY(limit_row(row, dml_of(n)->table->n_columns, err));
 out:
     return st;
@@ -314,7 +356,32 @@ enum status dml_updated_row(struct node *n, struct bx *const *values, struct dat
     }
     if (limit_row(out, t->n_columns, err) != ST_OK)
         return ST_REJECT;
-    return rules_complete(&rules, out, err);
+    return has_before_row(n, TRIGGER_UPDATE) ? ST_OK : rules_complete(&rules, out, err);
+}
+
+/* Fires the BEFORE triggers of an update, whose row *io_fresh they replace, or of a delete. */
+static enum status before_change(struct node *n, const struct datum *old,
+                                 const struct datum **io_fresh, bool *out_proceed, struct err *err)
+{
+    size_t size = dml_of(n)->table->n_columns * sizeof *old;
+    struct trigger_target t = target_of(n);
+    struct write_env w = env_of(n);
+    struct rules_env rules = rules_of(n);
+    struct datum *fresh = NULL;
+    enum status st;
+
+    TRY(triggers_check_unchanged(&w, n->run->view, old, *io_fresh == NULL, err));
+    if (!has_before_row(n, *io_fresh != NULL ? TRIGGER_UPDATE : TRIGGER_DELETE))
+        return ST_OK;
+    if (*io_fresh != NULL)
+        *io_fresh = fresh = memcpy(arena_alloc(n->row_mem, size), *io_fresh, size);
+    TRY(triggers_before_row(&t, old, fresh, out_proceed, err));
+    if (*out_proceed)
+        TRY(triggers_check_unchanged(&w, n->run->view, old, fresh == NULL, err));
+    if (*out_proceed && fresh != NULL)
+        TRY(rules_complete(&rules, fresh, err));
+out:
+    return st;
 }
 
 /* Shows the conflicting row in the target's slots, and computes what DO UPDATE makes of it. */
@@ -346,16 +413,19 @@ static enum status conflict_update(struct node *n, struct bytes old_key, struct 
     const struct table *t = dml_of(n)->table;
     struct write_env w = env_of(n);
     struct datum *old = dml_target_row(n);
-    struct datum *fresh = arena_alloc(n->row_mem, t->n_columns * sizeof *fresh);
+    struct datum *assigned = arena_alloc(n->row_mem, t->n_columns * sizeof *assigned);
+    const struct datum *fresh = assigned;
     enum status st = ST_OK;
 
     TRY(check_untouched(n, old_key, err));
-    TRY(updated_conflict(n, old_key, old_value, fresh, out_done, err));
+    TRY(updated_conflict(n, old_key, old_value, assigned, out_done, err));
+    if (*out_done && dml_of(n)->triggers != NULL)
+        TRY(before_change(n, old, &fresh, out_done, err));
     if (!*out_done)
         return ST_OK;
     TRY(check_updated_row(n, fresh, err));
     TRY(write_update(&w, old, fresh, err));
-    TRY(note_foreign(n, old, fresh, err));
+    TRY(note_change(n, old, fresh, err));
     TRY(check_views(n, fresh, err));
     memcpy(old, fresh, t->n_columns * sizeof *fresh);
 out:
@@ -443,7 +513,7 @@ enum status dml_insert_row(struct node *n, bool *out_done, struct err *err)
         TRY(require_complete(n, row, err));
         TRY(write_insert(&w, row, err));
         TRY(check_views(n, row, err));
-        return note_foreign(n, NULL, row, err);
+        return note_change(n, NULL, row, err);
     }
     if (n->dml.proposed == NULL)
         TRY(lock_rows_first(n, &w, &row, 1, n->row_mem, err));
@@ -453,7 +523,7 @@ enum status dml_insert_row(struct node *n, bool *out_done, struct err *err)
         TRY(require_complete(n, row, err));
     if (conflict.index == NULL) {
         TRY(write_insert(&w, row, err));
-        TRY(note_foreign(n, NULL, row, err));
+        TRY(note_change(n, NULL, row, err));
         TRY(check_views(n, row, err));
         memcpy(dml_target_row(n), row, d->table->n_columns * sizeof *row);
     } else if (d->conflict != CONFLICT_NONE && is_arbiter(d, conflict.index)) {
@@ -563,7 +633,7 @@ static bool looks_ahead(const struct node *n)
 
     if (dml_of(n)->copied != NULL)
         return true;
-    return !is_blind(n) && !writes_row_by_row(n) && source != NULL &&
+    return !is_blind(n) && !inserts_row_by_row(n) && source != NULL &&
            (source->root->kind != PLAN_VALUES || source->root->values.query->n_rows > 1);
 }
 
@@ -582,7 +652,7 @@ static void scale_batches(struct node *n, struct proposed *p)
 {
     const uint64_t *lines = p->lines;
 
-    p->scale = writes_row_by_row(n) ? 1 : txn_batch_scale(n->run->o.txn);
+    p->scale = inserts_row_by_row(n) ? 1 : txn_batch_scale(n->run->o.txn);
     if (p->scale == 1 || lines == NULL)
         return;
     p->lines = arena_alloc(n->run->mem, p->scale * PROPOSED_MAX * sizeof *p->lines);
@@ -610,7 +680,7 @@ static void gather_proposed(struct node *n, struct proposed *p)
     p->rows = (struct row_store){0};
     p->known.n = p->known_end = p->at = 0;
     p->size = p->size == 0 ? PROPOSED_FIRST : p->size < PROPOSED_MAX ? p->size * 2 : PROPOSED_MAX;
-    if (writes_row_by_row(n))
+    if (inserts_row_by_row(n))
         p->size = 1;
     while (p->end == ST_OK && !has_gathered_enough(n, p)) {
         arena_reset(n->row_mem);
@@ -874,7 +944,9 @@ enum status dml_change_row(struct node *n, const struct datum *old, const struct
     if (n->run->o.bound->with_writes)
         TRY(write_is_overtaken(&w, n->run->view, old, &overtaken, err));
     *out_done = !overtaken;
-    if (overtaken)
+    if (!overtaken && dml_of(n)->triggers != NULL)
+        TRY(before_change(n, old, &fresh, out_done, err));
+    if (!*out_done)
         return ST_OK;
     if (fresh != NULL) {
         TRY(check_updated_row(n, fresh, err));
@@ -882,7 +954,7 @@ enum status dml_change_row(struct node *n, const struct datum *old, const struct
     } else {
         TRY(write_delete(&w, old, err));
     }
-    TRY(note_foreign(n, old, fresh, err));
+    TRY(note_change(n, old, fresh, err));
     if (fresh != NULL)
         TRY(check_views(n, fresh, err));
     dml_count_row(n, true);
@@ -949,9 +1021,81 @@ out:
     return st;
 }
 
-enum status dml_next(struct node *n, struct err *err)
+static enum status table_next(struct node *n, struct err *err)
 {
     return dml_of(n)->kind == DML_INSERT  ? insert_next(n, err)
            : dml_of(n)->kind == DML_MERGE ? dml_merge_next(n, err)
                                           : change_next(n, err);
+}
+
+/* Triggers */
+
+/* The next row of a view, or for it. *out_old and *out_fresh stay NULL where there is none. */
+static enum status next_of_view(struct node *n, struct datum **out_old, struct datum **out_fresh,
+                                struct err *err)
+{
+    const struct dml *d = dml_of(n);
+    enum status st;
+
+    if (d->kind != DML_DELETE)
+        *out_fresh = n->frame->slots + d->new_slot;
+    if (d->kind == DML_INSERT) {
+        for (bool wanted = false; !wanted;) {
+            arena_reset(n->row_mem);
+            TRY(insert_source(n, err));
+            TRY(evaluate_row(n, d->values, *out_fresh, err));
+            TRY(is_wanted(n, *out_fresh, &wanted, err));
+        }
+        return ST_OK;
+    }
+    *out_old = dml_target_row(n);
+    TRY(node_next(n->child, err));
+    if (d->kind == DML_UPDATE)
+        TRY(dml_updated_row(n, d->values, *out_fresh, err));
+out:
+    return st;
+}
+
+static enum status instead_next(struct node *n, struct err *err)
+{
+    struct trigger_target t = target_of(n);
+    struct datum *old = NULL, *fresh = NULL;
+    bool done = false;
+    enum status st = ST_OK;
+
+    while (!done || !dml_of(n)->returning) {
+        arena_reset(n->row_mem);
+        TRY(run_check(n->run, err));
+        TRY(next_of_view(n, &old, &fresh, err));
+        TRY(triggers_before_row(&t, old, fresh, &done, err));
+        dml_count_row(n, done);
+    }
+    st = show_returning(n, fresh != NULL ? fresh : old, err);
+out:
+    return st;
+}
+
+static enum status triggered_next(struct node *n, struct err *err)
+{
+    struct trigger_target t = target_of(n);
+    enum status st;
+
+    if (n->dml.triggers_ended)
+        return ST_NOTFOUND;
+    if (!n->dml.triggers_begun)
+        TRY(triggers_begin_statement(&t, dml_events(dml_of(n)), err));
+    n->dml.triggers_begun = true;
+    st = dml_of(n)->instead ? instead_next(n, err) : table_next(n, err);
+    if (st != ST_NOTFOUND)
+        return st;
+    n->dml.triggers_ended = true;
+    TRY(triggers_end_statement(&t, dml_events(dml_of(n)), err));
+    st = ST_NOTFOUND;
+out:
+    return st;
+}
+
+enum status dml_next(struct node *n, struct err *err)
+{
+    return dml_of(n)->triggers == NULL ? table_next(n, err) : triggered_next(n, err);
 }

@@ -103,13 +103,16 @@ static enum status carry_out(struct node *n, const struct datum *kept, struct er
 {
     const struct dml *d = n->plan->dml.dml;
     size_t width = d->table->n_columns;
-    bool done = false;
+    bool done = false, wanted;
     enum status st = ST_OK;
 
     if (kept[2 * width].i != MERGE_INSERT)
         return dml_change_row(n, kept, kept[2 * width].i == MERGE_UPDATE ? kept + width : NULL,
                               &done, err);
     memcpy(n->frame->slots + d->new_slot, kept + width, width * sizeof *kept);
+    TRY(dml_before_insert(n, n->frame->slots + d->new_slot, &wanted, err));
+    if (!wanted)
+        return ST_OK;
     TRY(residency_await(n->run, d->table, err));
     TRY(dml_insert_row(n, &done, err));
     dml_count_row(n, done);

@@ -6,6 +6,7 @@
 #include "sql/catalog/rights.h"
 #include "sql/exec/exec_foreign_batch.h"
 #include "sql/exec/exec_foreign_int.h"
+#include "sql/exec/exec_trigger.h"
 #include "sql/limits.h"
 #include "sql/types/type_ops.h"
 #include "txn/gateway/prefetch.h"
@@ -257,7 +258,8 @@ static bool moves_from_check(const struct foreign *f, const struct link *l, cons
 {
     const struct index *pk = &l->child->indexes[0];
 
-    if (!l->noted &&
+    /* A check may also wait in a statement whose trigger has run this one. */
+    if (!l->noted && f->e.pool->trigger == NULL &&
         (f->e.deferred == NULL || f->e.deferred->foreign == NULL || !is_deferred(f->e.deferred, l)))
         return false;
     for (size_t i = 0; i < pk->n_parts; i++) {
@@ -524,6 +526,7 @@ static enum status defer(struct foreign *f, const struct event *e, struct err *e
 
     if (d->foreign == NULL) {
         env.deferred = NULL;
+        env.run = NULL;
         env.freed = NULL; /* the statement's, and the transaction ends then */
         env.mem = run_pool_take(env.pool);
         env.note_mem = run_pool_take(env.pool);
@@ -598,11 +601,13 @@ bool deferred_looks_at(const struct deferred_checks *d, uint32_t table)
          l = l->next)
         if (l->child->id == table || l->parent->id == table)
             return true;
-    return false;
+    return deferred_triggers_pending(d, table);
 }
 
 void deferred_forget(struct deferred_checks *d)
 {
+    if (d->triggers != NULL)
+        deferred_triggers_free(d);
     if (d->foreign != NULL)
         free_deferred(d->foreign);
     if (d->set != NULL) { /* free(NULL) takes the allocator's slow path, at every statement */

@@ -22,6 +22,7 @@ struct deferred_checks {
     bool *set_wait;
     size_t n_set; /* ROLLBACK TO takes the later ones back */
     struct foreign *foreign;
+    struct deferred_triggers *triggers; /* exec_trigger.h; NULL: there are none */
     size_t n_kept; /* so many of those that are settled now have been noted again */
     bool all_wait; /* even those that are not deferrable: RESTORE ... WITH (replace) */
 };
@@ -55,6 +56,7 @@ struct foreign_env {
     bool no_actions;                  /* every foreign key counts as NO ACTION */
     bool only_foreign;                /* keys are not looked at */
     struct deferred_checks *deferred; /* NULL: nothing may wait */
+    struct run *run;                  /* whose actions fire triggers; or NULL */
     struct freed_keys *freed;         /* as in write_env */
     struct moved_rows *moved;         /* as write_env has it */
 };

@@ -4,6 +4,7 @@
 #include "sql/catalog/roles.h"
 #include "sql/exec/exec_foreign_batch.h"
 #include "sql/exec/exec_foreign_find.h"
+#include "sql/exec/exec_trigger.h"
 #include "sql/limits.h"
 #include "txn/gateway/prefetch.h"
 
@@ -209,9 +210,76 @@ out:
     return st;
 }
 
-static enum status change_child(struct foreign *f, const struct event *e, enum fk_action action,
+/* The triggers of the children, while an action changes them. */
+struct action_triggers {
+    struct trigger_target target; /* its `triggers` are NULL if none can fire */
+    enum trigger_event event;
+    uint64_t view; /* of the time when the children were found */
+    bool skipped;  /* a trigger has kept a child as it was */
+};
+
+static enum status begin_triggers(struct foreign *f, const struct event *e,
+                                  struct action_triggers *out, struct err *err)
+{
+    struct bind_options opts = {.catalog = f->e.catalog, .env = f->e.env, .mem = f->e.mem};
+    struct link *l = (struct link *)(uintptr_t)e->link; /* ours, of f->links */
+    const struct table_rules *rules;
+    bool *assigned;
+    enum status st = ST_OK;
+
+    if (f->e.run != NULL && !l->has_triggers_bound)
+        TRY(bind_triggers(&opts, catalog_object_by_id(f->e.catalog, l->child->id),
+                          TRIGGER_UPDATE | TRIGGER_DELETE, &l->triggers, err));
+    l->has_triggers_bound = true;
+    if (l->triggers == NULL)
+        return ST_OK;
+    f->fired = true;
+    assigned = arena_zalloc(&f->event_mem, l->child->n_columns);
+    for (size_t i = 0; i < l->n; i++)
+        assigned[l->columns[i]] = is_set(l->foreign, e->fresh == NULL, i);
+    TRY(rules_of(f, l->child, &rules, err));
+    triggers_add_generated(l->triggers, rules, assigned);
+    out->target = (struct trigger_target){f->e.run, l->triggers, assigned, f->e.row_mem, true};
+    out->event =
+        event_action(e) == FK_CASCADE && e->fresh == NULL ? TRIGGER_DELETE : TRIGGER_UPDATE;
+    TRY(triggers_begin_statement(&out->target, out->event, err));
+    out->view = txn_view_open(f->e.txn);
+out:
+    return st;
+}
+
+static enum status before_child(struct action_triggers *a, struct write_env *w,
+                                const struct datum *old, struct datum *fresh, bool *out_proceed,
+                                struct err *err)
+{
+    enum status st;
+
+    *out_proceed = true;
+    if (a->target.triggers == NULL || (a->target.triggers->before_row & a->event) == 0)
+        return ST_OK;
+    TRY(triggers_before_row(&a->target, old, fresh, out_proceed, err));
+    a->skipped |= !*out_proceed;
+    if (*out_proceed)
+        TRY(triggers_check_unchanged(w, a->view, old, fresh == NULL, err));
+out:
+    return st;
+}
+
+/* Resets row_mem. */
+static enum status after_child(struct foreign *f, const struct action_triggers *a,
+                               const struct table *t, const struct datum *old,
+                               const struct datum *fresh, struct err *err)
+{
+    enum status st =
+        a->target.triggers != NULL ? triggers_after_row(&a->target, old, fresh, err) : ST_OK;
+
+    return st == ST_OK ? foreign_note(f, t, old, fresh, err) : st;
+}
+
+static enum status change_child(struct foreign *f, const struct event *e, struct action_triggers *a,
                                 struct datum *old, struct err *err)
 {
+    enum fk_action action = event_action(e);
     const struct table *t = e->link->child;
     struct write_env w = {.txn = f->e.txn,
                           .pool = f->e.pool,
@@ -221,20 +289,26 @@ static enum status change_child(struct foreign *f, const struct event *e, enum f
                           .moved = f->e.moved,
                           .freed = f->e.freed};
     struct rules_env rules = {.table = t, .env = f->e.env, .mem = f->e.row_mem};
-    struct datum *fresh;
+    struct datum *fresh = NULL;
+    bool proceed;
     enum status st = ST_OK;
 
     if (table_has_computed(t)) {
         TRY(rules_of(f, t, &rules.rules, err));
         TRY(rules_compute(&rules, old, err));
     }
-    if (action == FK_CASCADE && e->fresh == NULL) {
-        TRY(write_delete(&w, old, err));
-        return foreign_note(f, t, old, NULL, err);
+    if (action != FK_CASCADE || e->fresh != NULL) {
+        fresh = arena_alloc(f->e.row_mem, t->n_columns * sizeof *fresh);
+        memcpy(fresh, old, t->n_columns * sizeof *fresh);
+        TRY(changed_child(f, e, action, fresh, err));
     }
-    fresh = arena_alloc(f->e.row_mem, t->n_columns * sizeof *fresh);
-    memcpy(fresh, old, t->n_columns * sizeof *fresh);
-    TRY(changed_child(f, e, action, fresh, err));
+    TRY(before_child(a, &w, old, fresh, &proceed, err));
+    if (!proceed)
+        return ST_OK;
+    if (fresh == NULL) {
+        TRY(write_delete(&w, old, err));
+        return after_child(f, a, t, old, NULL, err);
+    }
     TRY(rules_of(f, t, &rules.rules, err));
     TRY(rules_complete(&rules, fresh, err));
     TRY(rules_check(&rules, fresh, err));
@@ -242,16 +316,18 @@ static enum status change_child(struct foreign *f, const struct event *e, enum f
     TRY(batch_note_update(f, t, old, fresh, err));
     /* The child's type may round the new key back to the old one. foreign_note() checks only keys
      * that change. */
-    if (action == FK_CASCADE && !columns_differ(old, fresh, e->link->columns, e->link->n))
+    if ((action == FK_CASCADE || a->target.triggers != NULL) &&
+        !columns_differ(old, fresh, e->link->columns, e->link->n))
         TRY(note_child(f, e->link, fresh, err));
-    TRY(foreign_note(f, t, old, fresh, err));
+    TRY(after_child(f, a, t, old, fresh, err));
 out:
     return st;
 }
 
 /* As the owner of the children's table, like PostgreSQL: its defaults and checks must not get the rights of whoever changes a parent. */
 static enum status change_children(struct foreign *f, const struct event *e,
-                                   struct row_buffer *children, struct err *err)
+                                   struct row_buffer *children, struct action_triggers *a,
+                                   struct err *err)
 {
     const struct func_env *env = f->e.env;
     const struct func_user *caller = env->user;
@@ -268,7 +344,7 @@ static enum status change_children(struct foreign *f, const struct event *e,
             TRY(prefetch_children(f, e, children, i, err));
         arena_reset(f->e.row_mem);
         TRY(buffer_read(children, i, f->e.row_mem, &row, err));
-        TRY(change_child(f, e, event_action(e), copy_row(row, children->width, f->e.row_mem), err));
+        TRY(change_child(f, e, a, copy_row(row, children->width, f->e.row_mem), err));
         TRY(limit_time(env, err));
     }
 out:
@@ -281,17 +357,24 @@ enum status settle_parent(struct foreign *f, const struct event *e, struct err *
 {
     enum fk_action action = event_action(e);
     struct row_buffer children;
+    struct action_triggers a = {0};
     enum status st = ST_OK;
 
     if (action == FK_NO_ACTION || action == FK_RESTRICT)
         return refuse_children(f, e, action == FK_NO_ACTION, err);
     buffer_init_apart(&children, f->e.spill_dir, &f->found_mem, e->link->child->n_columns);
+    TRY(begin_triggers(f, e, &a, err));
     TRY(children_find(f, e, &children, err));
     if (children.n > 0)
-        TRY(change_children(f, e, &children, err));
-    if (action == FK_SET_DEFAULT) /* the default may be the key that has gone */
+        TRY(change_children(f, e, &children, &a, err));
+    /* The default may be the key that has gone, and a trigger must not leave an orphan. */
+    if (action == FK_SET_DEFAULT || a.skipped)
         TRY(refuse_children(f, e, true, err));
+    if (a.target.triggers != NULL)
+        TRY(triggers_end_statement(&a.target, a.event, err));
 out:
+    if (a.view != 0)
+        txn_view_close(f->e.txn, a.view);
     buffer_clear(&children);
     return st;
 }

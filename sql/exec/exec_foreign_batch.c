@@ -344,7 +344,7 @@ tstamp batch_ts(const struct foreign *f)
 const struct child_list *batch_take_children(struct foreign *f)
 {
     struct batch_event *current = f->batch->events[f->batch->current];
-    bool listed = current->listed;
+    bool listed = current->listed && !f->fired;
 
     ASSERT(current->at == f->at);
     current->listed = false;

@@ -18,8 +18,10 @@ struct link {
     const struct table *child, *parent;
     const struct index *key; /* of the parent: what is referred to; or the deferrable one */
     uint16_t *columns, *parent_columns;
-    size_t n;   /* columns */
-    bool noted; /* there are checks of children to make */
+    size_t n; /* columns */
+    bool has_triggers_bound;
+    const struct bound_triggers *triggers; /* of the child; NULL: none can fire */
+    bool noted;                            /* there are checks of children to make */
     struct link *next;
 };
 
@@ -63,6 +65,7 @@ struct foreign {
     size_t at;                 /* where the next one begins */
     struct event_batch *batch; /* exec_foreign_batch.h; NULL: none has started */
     struct arena batch_mem;
+    bool fired;             /* triggers may have changed the children that a batch has listed */
     bool torn;              /* one could not be added */
     struct arena event_mem; /* of those that are being settled */
     struct arena found_mem; /* of the children of one key */

@@ -183,6 +183,7 @@ struct node {
             struct row_map touched;    /* primary keys of rows that this command has met */
             struct proposed *proposed; /* of many rows; NULL until wanted */
             bool incomplete; /* ON CONFLICT: an index expression has failed for a proposed row */
+            bool triggers_begun, triggers_ended;
         } dml;
     };
 };
@@ -234,6 +235,8 @@ struct run {
     struct foreign *foreign;         /* what its rows owe; NULL: nothing */
     struct freed_keys *freed, *kept; /* to be locked; NULL: none yet */
     bool finished;                   /* nothing is left to be written */
+    struct run_triggers *triggers;   /* exec_trigger.c; NULL: none has been met */
+    bool firing;                     /* it is waiting for one of its triggers */
     uint64_t affected;
     uint64_t ticks;
     struct spill_file *spill_file; /* exec_spill.h; NULL: memory was enough so far */
@@ -415,9 +418,12 @@ enum status setop_next(struct node *n, struct err *err) MRD_CHECKED;
 enum status dml_next(struct node *n, struct err *err) MRD_CHECKED;
 /* The slots of the row that is changed. */
 struct datum *dml_target_row(struct node *n);
-/* A row to be inserted, complete and checked. */
+/* A row to be inserted. Without BEFORE triggers it is complete and checked. */
 enum status dml_new_row(struct node *n, struct bx *const *values, struct datum *row,
                         struct err *err) MRD_CHECKED;
+/* Fires the BEFORE triggers of such a row, and then completes it. */
+enum status dml_before_insert(struct node *n, struct datum *row, bool *out_wanted,
+                              struct err *err) MRD_CHECKED;
 /* The target's row as it is to be. */
 enum status dml_updated_row(struct node *n, struct bx *const *values, struct datum *out,
                             struct err *err) MRD_CHECKED;

@@ -42,7 +42,8 @@ static bool may_change(const struct dml *inner, const struct dml *outer)
 static enum status check_callers(const struct run *caller, const struct dml *d, struct err *err)
 {
     for (; caller != NULL; caller = caller->caller) {
-        for (unsigned i = 0; i <= caller->o.bound->n_withs; i++) {
+        /* G2: one that is firing a trigger looks for such changes itself. */
+        for (unsigned i = 0; !caller->firing && i <= caller->o.bound->n_withs; i++) {
             const struct dml *outer = writer_at(caller->o.bound, i);
 
             if (outer != NULL && may_change(d, outer))

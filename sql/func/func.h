@@ -95,6 +95,7 @@ enum func_fact {
     FACT_INDEX,      /* definition; part: of that column alone */
     FACT_CONSTRAINT, /* definition */
     FACT_VIEW,       /* its query */
+    FACT_TRIGGER,    /* definition */
     FACT_VISIBLE,    /* is the relation found without its schema: "t" or "f" */
     FACT_ARGUMENTS,  /* of a function */
     FACT_IDENTITY,   /* the same without their defaults */
@@ -284,6 +285,7 @@ struct func_env {
     const char *database;
     const char *client, *server;    /* the connection's ends: "HOST:PORT", if they have ports */
     int32_t pid;                    /* pg_backend_pid() */
+    int32_t trigger_depth;          /* pg_trigger_depth() */
     const struct search_path *path; /* NULL: public alone */
     const char *version;            /* version(); NULL: a plain name */
     struct rng *rng;                /* random() */

@@ -28,6 +28,7 @@ static enum status tell(const struct func_env *env, const struct func_question *
     }
 DEFINITION(constraint_definition, FACT_CONSTRAINT)
 DEFINITION(view_definition, FACT_VIEW)
+DEFINITION(trigger_definition, FACT_TRIGGER)
 DEFINITION(function_arguments, FACT_ARGUMENTS)
 DEFINITION(function_result, FACT_RESULT)
 DEFINITION(function_identity, FACT_IDENTITY)
@@ -444,7 +445,7 @@ static const struct func table[] = {
      .result = TYPE_TEXT,
      .volatility = FUNC_VOLATILE,
      .call = current_query},
-    ASK_PRETTY("pg_get_triggerdef", nothing),
+    ASK_PRETTY("pg_get_triggerdef", trigger_definition),
     ASK_PRETTY("pg_get_ruledef", nothing),
     ASK("pg_get_statisticsobjdef_columns", TEXT, nothing),
     ASK("pg_get_statisticsobjdef", TEXT, nothing),

@@ -1,4 +1,4 @@
-/* What programs ask about the server itself. Where Meridian has nothing of a kind (triggers, log files), the answer is PostgreSQL's for none. */
+/* What programs ask about the server itself. Where Meridian has nothing of a kind (log files), the answer is PostgreSQL's for none. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -18,7 +18,7 @@
 ANSWER(no, datum_bool(false))
 ANSWER(unknown, datum_null(TYPE_BOOL))
 ANSWER(no_text, datum_null(TYPE_TEXT))
-ANSWER(zero, (struct datum){.type = TYPE_INT4})
+ANSWER(trigger_depth, ((struct datum){.type = TYPE_INT4, .i = env->trigger_depth}))
 ANSWER(zero_share, (struct datum){.type = TYPE_FLOAT8})
 
 static enum status no_pids(FUNC_ARGS)
@@ -219,7 +219,7 @@ static const struct func table[] = {
      .volatility = FUNC_STABLE,
      .call = collation_for},
     F0("pg_jit_available", TYPE_BOOL, no),
-    F0("pg_trigger_depth", TYPE_INT4, zero),
+    F0("pg_trigger_depth", TYPE_INT4, trigger_depth),
     F0("pg_notification_queue_usage", TYPE_FLOAT8, zero_share),
     F0("pg_current_logfile", TYPE_TEXT, no_text),
     F1("pg_current_logfile", TYPE_TEXT, no_text, TYPE_TEXT),

@@ -1025,6 +1025,7 @@ enum alter_kind {
     ALTER_DROP_IDENTITY,
     ALTER_TYPE,
     ALTER_SET_OPTIONS,
+    ALTER_TRIGGERS,  /* ENABLE or DISABLE TRIGGER; without a name, ALL or USER */
     ALTER_USE_INDEX, /* ADD CONSTRAINT name UNIQUE USING INDEX new_name */
     ALTER_REINDEX,   /* REINDEX of the table, or the index: always alone, as the next three */
     ALTER_RENAME,
@@ -1034,6 +1035,9 @@ enum alter_kind {
 
 /* Which columns of an old row logical replication sends. The numbers are stored. */
 enum replica_identity { REPLICA_DEFAULT, REPLICA_NOTHING, REPLICA_FULL, REPLICA_INDEX };
+
+/* Under which session_replication_role a trigger fires. The numbers are stored. */
+enum trigger_state { TRIGGER_ON_ORIGIN, TRIGGER_DISABLED, TRIGGER_ON_REPLICA, TRIGGER_ALWAYS };
 
 /* ALTER TABLE t action, ... */
 struct alter_action {
@@ -1049,6 +1053,8 @@ struct alter_action {
     bool resets;
     bool sets_replica_identity; /* REPLICA IDENTITY; its index is new_name */
     enum replica_identity replica_identity;
+    enum trigger_state trigger_state;
+    bool all_triggers;
     bool if_exists; /* ADD COLUMN: IF NOT EXISTS */
     bool cascade;
     int pos;
@@ -1281,7 +1287,7 @@ enum maintenance_kind {
     MAINT_UNWATCH,
     MAINT_LOCK,     /* LOCK TABLE */
     MAINT_CHECK,    /* CHECK TABLE: indexes against rows */
-    MAINT_ABSENT,   /* DROP of what there never is, as triggers; tables: its name */
+    MAINT_ABSENT,   /* DROP of what there never is, as rules; tables: its name */
     MAINT_EXTENSION /* CREATE EXTENSION of one that is always there; tables: its name */
 };
 
@@ -1314,7 +1320,7 @@ struct maintenance_stmt {
     struct analyzed_list analyzed; /* VACUUM, ANALYZE; n 0: all tables */
     struct qual_name_list tables;  /* of the others */
     const char *
-        name; /* ABSENT: "TRIGGER", "RULE"; DISCARD: "all", "plans", "sequences", "temp"; CLOSE: the cursor, NULL is ALL */
+        name; /* ABSENT: "RULE"; DISCARD: "all", "plans", "sequences", "temp"; CLOSE: the cursor, NULL is ALL */
     const char *payload;        /* NOTIFY */
     struct expr *where, *after; /* WATCH; each may be NULL */
     enum table_lock_mode mode;  /* LOCK */
@@ -1352,6 +1358,7 @@ enum stmt_kind {
     STMT_SPLIT,
     STMT_PLACEMENT,
     STMT_PUBLICATION, /* see ast_publication.h */
+    STMT_TRIGGER,     /* see ast_trigger.h */
     STMT_TXN,
     STMT_SET, /* also RESET */
     STMT_SHOW,
@@ -1403,6 +1410,7 @@ struct stmt {
         struct job_stmt *job;
         struct backup_stmt *backup;
         struct publication_stmt *publication;
+        struct trigger_stmt *trigger;
         struct txn_stmt *txn;
         struct set_stmt *set;
         struct show_stmt *show;

@@ -1153,6 +1153,7 @@ const char *deparse_stmt(const struct stmt *s, struct arena *mem)
     case STMT_BACKUP:
     case STMT_SPLIT:
     case STMT_PLACEMENT:
+    case STMT_TRIGGER:
     case STMT_PUBLICATION:
     case STMT_TXN:
     case STMT_SET:

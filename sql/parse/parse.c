@@ -119,10 +119,11 @@ static enum status parse_one(struct parser *p, struct lexer *lx, void *machine,
             p->begin = t.begin;
             return backup_stmt_read(p, lx, t, out_last, out_more);
         }
-        if (n == 0 && publication_stmt_begins(&t, *lx)) {
+        if (n == 0 && (publication_stmt_begins(&t, *lx) || trigger_stmt_begins(&t, *lx))) {
             *out_first = t;
             p->begin = t.begin;
-            return publication_stmt_read(p, lx, t, out_last, out_more);
+            return (trigger_stmt_begins(&t, *lx) ? trigger_stmt_read : publication_stmt_read)(
+                p, lx, t, out_last, out_more);
         }
         (void)fingerprint_add(&p->fingerprint, p->text, &t); /* only the hash is needed */
         if (n == 0 && is_job_verb(&t))

@@ -109,7 +109,6 @@ static const struct {
     {"TEXT SEARCH DICTIONARY", SQLSTATE_UNDEFINED_OBJECT},
     {"TEXT SEARCH PARSER", SQLSTATE_UNDEFINED_OBJECT},
     {"TEXT SEARCH TEMPLATE", SQLSTATE_UNDEFINED_OBJECT},
-    {"TRIGGER", SQLSTATE_UNDEFINED_OBJECT},
 };
 
 /* Are `first` and the next words these? Then it goes on behind them. */

@@ -508,6 +508,14 @@ alter_action(A) ::= ID(W) IDENTITY replica_identity(N). {
     A->replica_identity = N.kind;
     A->new_name = N.index;
 }
+alter_action(A) ::= ID(V) ID(T) colid(N). { A = alter_triggers_new(p, V, NULL, T, N.name); }
+alter_action(A) ::= ID(V) ID(T) USER. { A = alter_triggers_new(p, V, NULL, T, NULL); }
+alter_action(A) ::= ID(V) ID(T) ALL. {
+    A = alter_triggers_new(p, V, NULL, T, NULL);
+    A->all_triggers = true;
+}
+alter_action(A) ::= ID(V) ID(M) ID(T) colid(N). { A = alter_triggers_new(p, V, &M, T, N.name); }
+alter_action(A) ::= ID(V) ALWAYS(M) ID(T) colid(N). { A = alter_triggers_new(p, V, &M, T, N.name); }
 storage_value ::= ICONST.
 storage_value ::= MINUS ICONST.
 storage_value ::= ID.

@@ -91,6 +91,14 @@ enum status backup_stmt_read(struct parser *p, struct lexer *lx, struct token fi
 bool publication_stmt_begins(const struct token *first, struct lexer lx);
 enum status publication_stmt_read(struct parser *p, struct lexer *lx, struct token first,
                                   struct token *out_last, bool *out_more) MRD_CHECKED;
+/* parse_trigger.c: likewise, the statements of ast_trigger.h. */
+bool trigger_stmt_begins(const struct token *first, struct lexer lx);
+enum status trigger_stmt_read(struct parser *p, struct lexer *lx, struct token first,
+                              struct token *out_last, bool *out_more) MRD_CHECKED;
+/* {ENABLE | DISABLE} [mode] TRIGGER name. mode and name may be NULL. */
+struct alter_action *alter_triggers_new(struct parser *p, struct token verb,
+                                        const struct token *mode, struct token noun,
+                                        const char *name);
 /* Returns the timestamp of SET TRANSACTION SNAPSHOT 'name', as AS OF SYSTEM TIME takes it. */
 struct expr *snapshot_time(struct parser *p, struct token word, struct token name);
 struct replica_clause {

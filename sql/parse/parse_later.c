@@ -12,10 +12,10 @@ enum { WORDS_MAX = 2, WORDS_SIZE = WORDS_MAX * (IDENT_MAX + 1) };
 
 /* What CREATE, ALTER and DROP may be followed by. */
 static const char *const things[] = {
-    "access", "aggregate", "cast",      "collation",  "conversion",   "database", "default",
-    "domain", "event",     "extension", "foreign",    "language",     "large",    "operator",
-    "policy", "rule",      "server",    "statistics", "subscription", "system",   "tablespace",
-    "text",   "transform", "trigger",   "type",
+    "access",       "aggregate", "cast",       "collation", "conversion", "database",
+    "default",      "domain",    "event",      "extension", "foreign",    "language",
+    "large",        "operator",  "policy",     "rule",      "server",     "statistics",
+    "subscription", "system",    "tablespace", "text",      "transform",  "type",
 };
 
 /* Other statements, by their first words. */
@@ -161,12 +161,6 @@ static bool is_split(const struct parser *p, const struct token *t)
     return has_word(p, t->begin, "split") || has_word(p, t->begin, "unsplit");
 }
 
-/* PostgreSQL's triggers execute a function. One with a body of its own is of another dialect, and a syntax error there, too. */
-static bool is_foreign_trigger(const struct parser *p, const char *words)
-{
-    return begins_with(words, "create trigger") && !has_word(p, p->text.len, "execute");
-}
-
 static bool is_phrase(struct parser *p, const struct token *t)
 {
     const char *before = word_before(p, t);
@@ -191,8 +185,6 @@ bool parser_refuse_later(struct parser *p, const struct token *t)
     if (t->kind == 0) /* it broke off: a mistake, whatever was to come */
         return false;
     first_words(p, words);
-    if (is_foreign_trigger(p, words))
-        return false;
     if (is_thing(words)) {
         words[strlen(words) - 1] = '\0';
         return refuse(p, t, words, NULL);

@@ -398,8 +398,8 @@ static bool is_excluded(const struct dml *d, uint16_t column)
 static bool blind_upsert(const struct dml *d)
 {
     if (d->kind != DML_INSERT || d->conflict != CONFLICT_UPDATE || d->returning ||
-        d->conflict_where != NULL || d->table->n_indexes != 1 || d->arbiters != 1 ||
-        d->source == NULL || d->source->n_rows != 1)
+        d->triggers != NULL || d->conflict_where != NULL || d->table->n_indexes != 1 ||
+        d->arbiters != 1 || d->source == NULL || d->source->n_rows != 1)
         return false;
     for (uint16_t c = 0; c < d->table->n_columns; c++) {
         bool pk = table_column_in_pk(d->table, c);
@@ -447,7 +447,7 @@ static enum status plan_dml(struct planner *p, const struct dml *d, struct block
         n->rows = n->child->rows;
         n->cost = n->child->cost;
     }
-    for (uint16_t c = 0; d->kind == DML_UPDATE && c < d->table->n_columns; c++)
+    for (uint16_t c = 0; d->kind == DML_UPDATE && !d->instead && c < d->table->n_columns; c++)
         n->dml.pk_changes |= d->values[c] != NULL && table_column_in_pk(d->table, c);
     block->root = n;
     block->n_slots = d->query->n_slots;
@@ -498,6 +498,7 @@ static enum status rewrite_dml(struct planner *p, const struct dml *d, rewrite_f
     if (d->source != NULL)
         TRY(rewrite(p, d->source));
     if (rewrite == plan_simplify ||
+        (rewrite == plan_pushdown && d->instead && d->kind != DML_INSERT) ||
         (rewrite == plan_outer_joins && (d->kind == DML_UPDATE || d->kind == DML_DELETE)))
         return rewrite(p, d->query);
     for (size_t i = 0; i < d->query->n_rtes; i++)

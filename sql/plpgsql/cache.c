@@ -97,11 +97,12 @@ static enum status compile(struct pl_cache *cache, const struct object *o, struc
 /* Unlinks and returns the routine's entry, unless it is outdated. Version numbers cannot tell
  * that: a rollback lets another definition have the same one. */
 static struct pl_cached *take_entry(struct pl_cache *cache, const struct object *o,
-                                    tstamp catalog_from, struct buf *out_definition)
+                                    uint32_t trigger, tstamp catalog_from,
+                                    struct buf *out_definition)
 {
     struct pl_cached **at = &cache->programs, *entry;
 
-    while (*at != NULL && (*at)->id != o->id)
+    while (*at != NULL && ((*at)->id != o->id || (*at)->trigger != trigger))
         at = &(*at)->next;
     entry = *at;
     if (entry == NULL || entry->catalog_from != catalog_from)
@@ -119,16 +120,20 @@ static struct pl_cached *take_entry(struct pl_cache *cache, const struct object 
     return NULL;
 }
 
-enum status cache_acquire(struct pl_cache *cache, const struct object *o, tstamp catalog_from,
-                          struct pl_cached **out, struct err *err)
+enum status cache_acquire(struct pl_cache *cache, const struct object *o,
+                          const struct pl_call *call, struct pl_cached **out, struct err *err)
 {
+    tstamp catalog_from = call != NULL ? call->catalog->from : 0;
+    uint32_t trigger = call != NULL && call->trigger != NULL ? call->trigger->trigger->id : 0;
     struct buf definition = {0};
-    struct pl_cached *entry = o->id == 0 ? NULL : take_entry(cache, o, catalog_from, &definition);
+    struct pl_cached *entry =
+        o->id == 0 ? NULL : take_entry(cache, o, trigger, catalog_from, &definition);
     enum status st = ST_OK;
 
     if (entry == NULL)
         TRY(compile(cache, o, buf_bytes(&definition), &entry, err));
     entry->catalog_from = catalog_from;
+    entry->trigger = trigger;
     entry->n_running++;
     entry->next = cache->programs;
     *out = cache->programs = entry;

@@ -1,8 +1,10 @@
 /* Sets up and ends one call of a routine, or one DO block. */
 #include "sql/bind/routine.h"
 #include "sql/catalog/function.h"
+#include "sql/catalog/oids.h"
 #include "sql/limits.h"
 #include "sql/plpgsql/interpreter.h"
+#include "sql/types/array.h"
 
 /* `actual` replaces a polymorphic type. */
 static struct pl_type type_in_call(const struct function_type *t, enum sql_type actual)
@@ -52,6 +54,54 @@ out:
     return st;
 }
 
+static struct datum text_of(enum sql_type type, const char *text)
+{
+    return (struct datum){.type = type, .s = bytes_str(text)};
+}
+
+/* TG_ARGV is numbered from 0, and NULL without arguments. */
+static enum status pass_trigger_arguments(struct pl_frame *f, const struct trigger *t,
+                                          struct datum *io, struct err *err)
+{
+    struct array_shape shape = array_shape_of(t->n_args);
+    struct buf items = {0};
+
+    if (t->n_args == 0)
+        return ST_OK;
+    shape.lower[0] = 0;
+    for (size_t i = 0; i < t->n_args; i++)
+        array_put(&items, &(struct datum){.type = TYPE_TEXT, .s = bytes_str(t->args[i])});
+    return array_make(io->type, &shape, &items, f->host->env, f->mem, io, err);
+}
+
+/* The variables follow the result's slot, in the order of declare_trigger_variables(). */
+static enum status pass_trigger(struct pl_frame *f, const struct trigger_call *call,
+                                struct err *err)
+{
+    const struct trigger *t = call->trigger->trigger;
+    const struct object *relation = call->relation;
+    const struct pl_type row = {{TYPE_RECORD, -1, 0, false}, relation->id};
+    const struct datum values[] = {
+        call->fresh,
+        call->old,
+        text_of(TYPE_NAME, trigger_name(call->trigger)),
+        text_of(TYPE_TEXT, trigger_timing_name(t->timing)),
+        text_of(TYPE_TEXT, t->for_each_row ? "ROW" : "STATEMENT"),
+        text_of(TYPE_TEXT, trigger_event_name(call->event)),
+        {.type = TYPE_OID, .i = pg_oid(relation->id)},
+        text_of(TYPE_NAME, relation->name),
+        text_of(TYPE_NAME, relation->name),
+        text_of(TYPE_NAME, catalog_schema_name(call->catalog, relation->schema)),
+        {.type = TYPE_INT4, .i = (int64_t)t->n_args}};
+    unsigned first = f->program->result + 1;
+
+    frame_set_type(f, f->program->result, (struct pl_type){.base = row.base});
+    frame_set_type(f, first, row);
+    frame_set_type(f, first + 1, row);
+    memcpy(&f->values[first], values, sizeof values);
+    return pass_trigger_arguments(f, t, &f->values[first + sizeof values / sizeof values[0]], err);
+}
+
 static enum status run_body(struct pl_frame *f, struct err *err)
 {
     enum status st = ST_OK;
@@ -64,7 +114,8 @@ static enum status run_body(struct pl_frame *f, struct err *err)
     frame_set_found(f, false);
     TRY(limit_memory(f->mem, err));
     if (f->call != NULL)
-        TRY(pass_arguments(f, err));
+        TRY(f->call->trigger != NULL ? pass_trigger(f, f->call->trigger, err)
+                                     : pass_arguments(f, err));
     TRY(exec_list(f, &f->program->body, err));
     f->statement = NULL;
     if (f->call != NULL)
@@ -85,7 +136,7 @@ static enum status run(struct pl_cache *cache, const struct object *o, const str
     enum status st = ST_OK;
 
     TRY(limit_stack(err));
-    TRY(cache_acquire(cache, o, call != NULL ? call->catalog->from : 0, &entry, err));
+    TRY(cache_acquire(cache, o, call, &entry, err));
     f.program = entry->program;
     f.object = call != NULL ? o : NULL;
     f.mem = run_pool_take(pool);
@@ -114,6 +165,17 @@ enum status pl_call(struct pl_cache *cache, const struct pl_call *call, struct e
     if (o->function->procedure) /* the binder's copy has no OUT parameters */
         o = catalog_object_by_id(call->catalog, o->id);
     return run(cache, o, call, err);
+}
+
+enum status pl_call_trigger(struct pl_cache *cache, const struct object *function,
+                            const struct trigger_call *trigger, struct err *err)
+{
+    /* The result must have the fields of the row. */
+    const struct routine r = {.object = function,
+                              .blank = trigger->fresh.null ? trigger->old : trigger->fresh};
+
+    return run(cache, function,
+               &(struct pl_call){trigger->catalog, &r, NULL, trigger->result, trigger}, err);
 }
 
 enum status pl_run_block(struct pl_cache *cache, const char *body, struct err *err)

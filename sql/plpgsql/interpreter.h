@@ -8,6 +8,7 @@
 #ifndef MRD_SQL_PLPGSQL_INTERPRETER_H
 #define MRD_SQL_PLPGSQL_INTERPRETER_H
 
+#include "sql/exec/exec_trigger.h"
 #include "sql/plpgsql/host.h"
 #include "sql/plpgsql/plpgsql.h"
 #include "sql/plpgsql/program.h"
@@ -51,6 +52,7 @@ struct pl_cached {
     struct pl_program *program;
     int n_running;
     uint32_t id;             /* of the routine; 0 for DO, and once it has been replaced */
+    uint32_t trigger;        /* the id of the trigger that it is compiled for; or 0 */
     tstamp catalog_from;     /* the last catalog in which it had this definition */
     struct bytes definition; /* its encoded descriptor */
 };
@@ -60,9 +62,10 @@ struct pl_cache {
     struct pl_frame *frame;     /* the innermost running call */
     unsigned steps;             /* of all calls, so that short ones reach the clock too */
 };
-/* Returns the compiled routine, which stays valid until cache_release(). o->id 0: never reused. */
-enum status cache_acquire(struct pl_cache *cache, const struct object *o, tstamp catalog_from,
-                          struct pl_cached **out, struct err *err) MRD_CHECKED;
+/* Returns the compiled routine, which stays valid until cache_release(). call is NULL for DO. */
+enum status cache_acquire(struct pl_cache *cache, const struct object *o,
+                          const struct pl_call *call, struct pl_cached **out,
+                          struct err *err) MRD_CHECKED;
 void cache_release(struct pl_cache *cache, struct pl_cached *entry);
 
 /* values.c */

@@ -14,6 +14,7 @@ struct pl_cache;
 struct pl_host;
 struct routine;
 struct row_buffer;
+struct trigger_call;
 
 /* Checks the syntax of a routine's body and the types that it declares. The routine need not be in
  * the catalog yet. */
@@ -29,12 +30,15 @@ struct pl_call {
     const struct routine *routine;
     /* One value for each input parameter; for a procedure, for each parameter. */
     const struct datum *args;
-    struct row_buffer *results; /* receives one value for each row */
+    struct row_buffer *results;         /* receives one value for each row */
+    const struct trigger_call *trigger; /* set by pl_call_trigger() only */
 };
 
-/* err must not be NULL in these two: exception handlers read it. */
+/* err must not be NULL in these three: exception handlers read it. */
 enum status pl_call(struct pl_cache *cache, const struct pl_call *call,
                     struct err *err) MRD_CHECKED;
+enum status pl_call_trigger(struct pl_cache *cache, const struct object *function,
+                            const struct trigger_call *trigger, struct err *err) MRD_CHECKED;
 /* Runs the body of a DO statement. */
 enum status pl_run_block(struct pl_cache *cache, const char *body, struct err *err) MRD_CHECKED;
 

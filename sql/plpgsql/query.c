@@ -157,7 +157,10 @@ static enum status prepare(struct pl_frame *f, const struct pl_query *q, struct 
                            struct err *err)
 {
     *out = (struct statement){.frame = f};
-    out->variables = (struct bind_variables){NULL, use_variable, out, f->program->on_conflict};
+    out->variables =
+        (struct bind_variables){NULL, use_variable, out, f->program->on_conflict, NULL};
+    if (f->call != NULL && f->call->trigger != NULL)
+        out->variables.trigger = f->call->trigger->trigger;
     out->request =
         (struct pl_request){.variables = &out->variables, .is_used = is_used, .mem = f->scratch};
     return q->dynamic ? prepare_dynamic(out, q, err) : prepare_static(out, q->sql, err);

@@ -40,9 +40,11 @@ static enum status wrong_type(const char *message, enum sql_type type, enum sql_
 static enum status conform_record(struct pl_frame *f, const struct pl_stmt *s, struct datum *io,
                                   struct err *err)
 {
-    const char *message = s->kind == PL_RETURN
-                              ? "returned record type does not match expected record type"
-                              : "wrong record type supplied in RETURN NEXT";
+    const char *message =
+        f->call->trigger != NULL
+            ? "returned row structure does not match the structure of the triggering table"
+        : s->kind == PL_RETURN ? "returned record type does not match expected record type"
+                               : "wrong record type supplied in RETURN NEXT";
     size_t n_fields, n;
     struct record_field *fields = expected_fields(f, &n_fields);
     const struct datum *values;

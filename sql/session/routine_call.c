@@ -88,8 +88,8 @@ static enum status run_procedure(struct session *s, const struct pl_request *req
     /* The role and the settings of a frame belong to one transaction. */
     frame.may_commit = may_commit && !frame.changed_role && frame.n_overrides == 0;
     if (st == ST_OK)
-        st =
-            pl_call(routine_cache(s), &(struct pl_call){p->catalog, r, args.values, &results}, err);
+        st = pl_call(routine_cache(s),
+                     &(struct pl_call){p->catalog, r, args.values, &results, NULL}, err);
     routine_leave(s, st);
     if (st == ST_OK)
         st = send_outputs(r, &results, request->mem, sink, err);

@@ -8,6 +8,7 @@
 #include "sql/catalog/rights.h"
 #include "sql/limits.h"
 #include "sql/plpgsql/plpgsql.h"
+#include "sql/session/session_trigger.h"
 
 /* Roles */
 
@@ -86,7 +87,7 @@ enum status routine_enter(struct session *s, struct routine_frame *frame,
     *frame = (struct routine_frame){.outer = s->routines.frame,
                                     .caller = caller != NULL ? caller : session_routine_caller(s),
                                     .read_only = read_only,
-                                    .view = read_only ? run_view(caller) : 0,
+                                    .view = read_only && caller != NULL ? run_view(caller) : 0,
                                     .running = s->pool.running,
                                     .feed = s->feed,
                                     .batch = s->batch,
@@ -137,7 +138,7 @@ static enum status interpret(void *session, const struct interpreted_call *call,
 {
     struct session *s = session;
     const struct run_options *caller = run_options_of(call->caller);
-    struct pl_call body = {caller->catalog, call->routine, call->args, call->results};
+    struct pl_call body = {caller->catalog, call->routine, call->args, call->results, NULL};
     struct arena *mem = err == NULL ? run_pool_take(&s->pool) : NULL;
     struct routine_frame frame;
     enum status st;
@@ -278,6 +279,7 @@ struct pl_cache *routine_cache(struct session *s)
 void session_open_routines(struct session *s)
 {
     s->pool.interpret = interpret;
+    s->pool.fire = session_fire_trigger;
     s->pool.session = s;
 }
 

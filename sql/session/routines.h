@@ -28,7 +28,8 @@ struct session_routines {
     size_t cached_bytes;         /* the memory of the cache and its plans */
     uint64_t n_unnamed;          /* cursors that were given a generated name */
 
-    bool may_retry; /* the statement may run again, as the client has seen nothing of it */
+    bool no_triggers; /* the session restores rows as they were */
+    bool may_retry;   /* the statement may run again, as the client has seen nothing of it */
     /* The state before this attempt called its first routine (L4). */
     bool marked;
     size_t settings_mark;

@@ -576,7 +576,8 @@ static enum status find_table(struct session *s, const struct copy_stmt *t,
     const char *way = t->from ? "to" : "from";
 
     *out = o != NULL ? o->table : NULL;
-    if (o == NULL || (o->table != NULL && !object_is_matview(o)))
+    if (o == NULL || (o->table != NULL && !object_is_matview(o)) ||
+        (t->from && (trigger_events_of(s->catalog, o->id, TRIGGER_INSTEAD) & TRIGGER_INSERT) != 0))
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "cannot copy %s %s \"%s\"", way,
                   object_noun(o), o->name);

@@ -9,6 +9,7 @@
 #include "sql/session/session_mode.h"
 #include "sql/session/session_notify.h"
 #include "sql/session/session_past.h"
+#include "sql/session/session_trigger.h"
 
 enum {
     ENTER_TRIES = 3, /* with the rows that a plan uses; then with all */
@@ -330,6 +331,7 @@ enum status session_open_run(struct session *s, struct prepared *p, const struct
                                .deferred = &s->deferred,
                                .moved = s->moved.wanted ? &s->moved : NULL,
                                .feed = p->past != NULL ? past_query_feed(p->past) : s->feed,
+                               .trigger_mode = session_trigger_mode(s),
                                .read_only = is_read_only(s),
                                .in_block = s->state == SESSION_IN_TXN || s->routines.frame != NULL};
     enum status st;
@@ -350,6 +352,8 @@ uint64_t session_count_writes(struct session *s, const struct prepared *p, const
 {
     const struct dml *d = p->bound.dml;
 
+    if (d->instead)
+        return run_affected(run);
     stats_cache_wrote(s->db->stats, d->table->id, run_affected(run));
     if (d->kind == DML_INSERT)
         stats_cache_inserted(s->db->stats, d->table->id, run_affected(run));

@@ -191,6 +191,8 @@ static struct bytes answer(const struct session *s, const struct func_question *
         return tell_comment(s, q, mem);
     case FACT_EXPR:
         return tell_expr(s, q, &source);
+    case FACT_TRIGGER:
+        return not_null(o == NULL || o->trigger == NULL ? NULL : pg_trigger_text(&source, o));
     case FACT_VIEW:
         return o == NULL || object_query(o) == NULL
                    ? (struct bytes){0}

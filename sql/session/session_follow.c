@@ -209,6 +209,8 @@ static bool matters(const struct session *s, const struct ids *reach, const stru
     case OBJECT_TABLE:
     case OBJECT_VIEW:
         return is_among(reach, o->id);
+    case OBJECT_TRIGGER:
+        return is_among(reach, o->schema);
     case OBJECT_ENUM:
     case OBJECT_DOMAIN:
         return has_column_of(s->catalog, typed, o->id);

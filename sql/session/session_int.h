@@ -14,6 +14,7 @@
 #include "sql/exec/exec_buffer.h"
 #include "sql/exec/exec_foreign.h"
 #include "sql/exec/exec_moved.h"
+#include "sql/exec/exec_trigger.h"
 #include "sql/parse/parse.h"
 #include "sql/quota/quotas.h"
 #include "sql/session/catch_up.h"
@@ -151,12 +152,13 @@ struct savepoint {
     uint64_t n_made_portals;  /* those made later end with it */
     size_t settings;          /* settings_mark() */
     size_t n_set_constraints; /* deferred_checks.n_set */
-    size_t n_moved;           /* moved_rows.n */
-    size_t n_notifies;        /* session_notify_mark() */
-    bool no_writes;           /* as the session's */
-    bool changed_schema;      /* the block had, when it was set */
-    tstamp catalog_from;      /* of the session's catalog then */
-    bool first;               /* nothing of the transaction comes before it */
+    struct trigger_mark triggers;
+    size_t n_moved;      /* moved_rows.n */
+    size_t n_notifies;   /* session_notify_mark() */
+    bool no_writes;      /* as the session's */
+    bool changed_schema; /* the block had, when it was set */
+    tstamp catalog_from; /* of the session's catalog then */
+    bool first;          /* nothing of the transaction comes before it */
 };
 
 /* An implicit transaction: the statements of one text, or those between two Syncs. */

@@ -60,6 +60,7 @@ static enum status set_savepoint(struct session *s, const char *name, struct err
                             .n_made_portals = s->n_made_portals,
                             .settings = settings_mark(s->settings),
                             .n_set_constraints = s->deferred.n_set,
+                            .triggers = deferred_triggers_mark(&s->deferred),
                             .n_moved = s->moved.n,
                             .n_notifies = session_notify_mark(s),
                             .no_writes = s->no_writes,
@@ -106,6 +107,7 @@ static enum status restore(struct session *s, size_t n, bool schema_too, struct 
     settings_go_back(s->settings, p->settings);
     if (s->deferred.n_set > p->n_set_constraints)
         s->deferred.n_set = p->n_set_constraints;
+    deferred_triggers_go_back(&s->deferred, p->triggers);
     session_notify_go_back(s, p->n_notifies);
     moved_go_back(&s->moved, p->n_moved);
     s->no_writes = p->no_writes;

@@ -6,6 +6,7 @@
 #include "sql/catalog/roles.h"
 #include "sql/parse/deparse.h"
 #include "sql/session/session_int.h"
+#include "sql/session/session_trigger.h"
 
 static enum status set_characteristics(struct session *s, const struct txn_modes *m,
                                        struct err *err)
@@ -57,6 +58,18 @@ static bool constraint_of(const struct table *t, const char *name, struct refere
     return true;
 }
 
+static bool constraint_trigger_of(const struct catalog *c, const struct table *t, const char *name,
+                                  struct reference *out, bool *out_deferrable)
+{
+    const struct object *o = trigger_find(c, t->id, name);
+
+    if (o == NULL || !o->trigger->constraint)
+        return false;
+    *out = (struct reference){.child = o->id};
+    *out_deferrable = o->trigger->deferrable;
+    return true;
+}
+
 /* Tables of one schema may have constraints of one name: all are meant. */
 static enum status set_in_schema(struct session *s, uint32_t schema, const char *name, bool wait,
                                  bool *out_found, struct err *err)
@@ -67,7 +80,9 @@ static enum status set_in_schema(struct session *s, uint32_t schema, const char 
         struct reference one;
         bool deferrable;
 
-        if (c->tables[i]->schema != schema || !constraint_of(c->tables[i], name, &one, &deferrable))
+        if (c->tables[i]->schema != schema ||
+            !(constraint_of(c->tables[i], name, &one, &deferrable) ||
+              constraint_trigger_of(c, c->tables[i], name, &one, &deferrable)))
             continue;
         *out_found = true;
         if (wait && !deferrable)
@@ -114,6 +129,7 @@ static enum status set_constraints(struct session *s, const struct set_stmt *t, 
         TRY(set_constraint(s, &t->constraints.items[i], wait, err));
     if (t->constraints.n == 0 && session_in_block(s))
         deferred_set(&s->deferred, NULL, wait);
+    TRY(session_fire_deferred(s, false, err));
     TRY(session_settle_deferred(s, false, err));
 out:
     return st;

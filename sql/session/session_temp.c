@@ -24,6 +24,8 @@ static struct subjects subjects_of(const struct stmt *t)
         return (struct subjects){&t->create_index->table, 1, true};
     case STMT_ALTER_TABLE:
         return (struct subjects){&t->alter_table->table, 1, true};
+    case STMT_TRIGGER:
+        return (struct subjects){&t->trigger->relation, 1, true};
     case STMT_ALTER_SEQUENCE:
         return (struct subjects){&t->sequence->name, 1, true};
     case STMT_ALTER_TYPE:

@@ -11,6 +11,7 @@
 #include "sql/session/session_int.h"
 #include "sql/session/session_mode.h"
 #include "sql/session/session_notify.h"
+#include "sql/session/session_trigger.h"
 #include "sql/types/timestamp.h"
 #include "txn/admin/shown.h"
 #include "txn/commit/commit_hook.h"
@@ -456,8 +457,12 @@ static enum status commit_txn(struct session *s, struct err *err)
 
 enum status session_commit_own(struct session *s, struct err *err)
 {
-    enum status st;
+    enum status st = session_fire_deferred(s, true, err); /* first, since they may notify */
 
+    if (st != ST_OK) {
+        session_rollback_own(s);
+        return st;
+    }
     if (!session_txn_notifies(s))
         return commit_txn(s, err);
     close_runs(s);

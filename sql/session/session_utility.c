@@ -18,6 +18,7 @@
 #include "sql/session/session_int.h"
 #include "sql/session/session_mode.h"
 #include "sql/session/session_notify.h"
+#include "sql/session/session_trigger.h"
 #include "sql/session/session_watch.h"
 #include "sql/session/statement_log.h"
 #include "sql/sysviews/status_tables.h"
@@ -792,6 +793,15 @@ static enum status do_declare(struct session *s, const struct prepared *p,
     return session_declare(s, p, params, err);
 }
 
+static enum status do_ddl(struct session *s, const struct stmt *stmt, char *tag, size_t size,
+                          struct err *err)
+{
+    if (stmt->kind == STMT_TRUNCATE)
+        return session_truncate(s, stmt, tag, size, err);
+    return stmt->kind == STMT_CREATE_SCHEMA ? session_create_schema(s, stmt, tag, size, err)
+                                            : session_ddl(s, stmt, tag, size, err);
+}
+
 static enum status dispatch(struct session *s, struct prepared *p, const struct datum *params,
                             const struct row_out *out, char *tag, size_t tag_size, struct err *err)
 {
@@ -821,7 +831,6 @@ static enum status dispatch(struct session *s, struct prepared *p, const struct 
     case STMT_CREATE_TABLE:
     case STMT_CREATE_INDEX:
     case STMT_DROP:
-    case STMT_TRUNCATE:
     case STMT_ALTER_TABLE:
     case STMT_CREATE_SEQUENCE:
     case STMT_ALTER_SEQUENCE:
@@ -832,14 +841,15 @@ static enum status dispatch(struct session *s, struct prepared *p, const struct 
     case STMT_CREATE_TABLE_AS:
     case STMT_COMMENT:
     case STMT_PLACEMENT:
+    case STMT_TRIGGER:
     case STMT_PUBLICATION:
     case STMT_CREATE_TYPE:
     case STMT_ALTER_TYPE:
     case STMT_FUNCTION:
     case STMT_GRANT:
-        return session_ddl(s, stmt, tag, tag_size, err);
+    case STMT_TRUNCATE:
     case STMT_CREATE_SCHEMA:
-        return session_create_schema(s, stmt, tag, tag_size, err);
+        return do_ddl(s, stmt, tag, tag_size, err);
     case STMT_ALTER_CLUSTER:
         set_tag(tag, tag_size, "ALTER CLUSTER");
         return do_alter_cluster(s, stmt->alter_cluster, err);

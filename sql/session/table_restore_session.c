@@ -60,6 +60,7 @@ enum status restore_open_session(struct restore_run *run, struct err *err)
     job_task_on_stop(run->task, cancel_statement, run->session);
     for (size_t i = 0; i < sizeof settings / sizeof settings[0]; i++)
         TRY(session_set(run->session, settings[i][0], settings[i][1], err));
+    run->session->routines.no_triggers = true;
     /* The script grants privileges as their grantors, who have no USAGE on a staging schema. */
     settings_path(run->session->settings)->usable = NULL;
 out:

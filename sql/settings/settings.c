@@ -132,7 +132,8 @@ static const struct setting_def defs[] = {
      "PostgreSQL version with which the server is compatible."},
     {"server_version_num", "150000", SET_FIXED, false, "The value of server_version as a number."},
     {"session_authorization", "", SET_ROLE, true, "The user of this session."},
-    {"session_replication_role", "origin", SET_STRING, false, "For compatibility."},
+    {"session_replication_role", "origin", SET_STRING, false,
+     "With replica, only triggers that are enabled for replicas, or always, fire."},
     {"standard_conforming_strings", "on", SET_BOOL, true,
      "Backslashes in string literals are ordinary characters."},
     {"statement_timeout", "0", SET_TIME, false,
@@ -197,6 +198,7 @@ struct settings {
     struct search_path path;
     char *path_names[PATH_MAX_SCHEMAS];
     int64_t timeout_ns, lock_timeout_ns;
+    bool replica;
     int64_t idle_ms, idle_in_txn_ms;
     struct log_settings log;
     bool read_only;           /* default_transaction_read_only */
@@ -782,6 +784,8 @@ static void refresh(struct settings *s, int i)
         s->isolation = isolation_of_name(s->values[i].now);
     } else if (strcmp(defs[i].name, "statement_timeout") == 0) {
         s->timeout_ns = parse_ms(s->values[i].now) * 1000000;
+    } else if (strcmp(defs[i].name, "session_replication_role") == 0) {
+        s->replica = strcasecmp(s->values[i].now, "replica") == 0;
     } else if (defs[i].kind == SET_LOG_STATEMENT) {
         s->log.statements = (enum log_statements)log_class_of(s->values[i].now);
     } else if (strcmp(defs[i].name, "log_min_duration_statement") == 0) {
@@ -1145,6 +1149,11 @@ const struct zone *settings_zone(const struct settings *s)
 uint64_t settings_role_version(const struct settings *s)
 {
     return s->role_version;
+}
+
+bool settings_is_replica(const struct settings *s)
+{
+    return s->replica;
 }
 
 uint64_t settings_plan_version(const struct settings *s)

@@ -91,6 +91,7 @@ const char *settings_application_name(const struct settings *s); /* borrowed unt
 /* Whether the client wants messages of this severity ("NOTICE", "WARNING"). */
 bool settings_sends(struct settings *s, const char *severity);
 bool settings_read_only(const struct settings *s);           /* default_transaction_read_only */
+bool settings_is_replica(const struct settings *s);          /* session_replication_role */
 enum isolation settings_isolation(const struct settings *s); /* default_transaction_isolation */
 int64_t settings_timeout_ns(struct settings *s);             /* statement_timeout; 0 none */
 int64_t settings_idle_limit_ms(const struct settings *s, bool in_txn); /* 0 none */

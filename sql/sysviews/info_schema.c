@@ -852,8 +852,6 @@ FILL_BY_OBJECT(domains)
 FILL_BY_OBJECT(routines)
 FILL_BY_OBJECT(parameters)
 
-PG_TABLE(info_triggers, INFO_TRIGGERS); /* there are none */
-
 #define ENTRY(number, name) \
     PG_ENTRY_IN(number, 'v', "information_schema", #name, info_##name##_columns, fill_##name, 0)
 static const struct pg_table tables[] = {
@@ -878,7 +876,5 @@ static const struct pg_table tables[] = {
     ENTRY(13017, domains),
     ENTRY(13018, routines),
     ENTRY(13019, parameters),
-    PG_ENTRY_IN(13020, 'v', "information_schema", "triggers", info_triggers_columns,
-                pg_fill_nothing, 0),
 };
 const struct pg_tables info_schema = {tables, sizeof tables / sizeof tables[0]};

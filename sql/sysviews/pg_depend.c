@@ -9,6 +9,7 @@
 #include "sql/catalog/marks.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/trigger.h"
 #include "sql/parse/parse.h"
 #include "sql/sysviews/pg_int.h"
 #include "sql/types/array.h"
@@ -378,6 +379,17 @@ static void put_named_objects(const struct virtual_source *from, struct virtual_
     arena_fini(&s.mem);
 }
 
+static void put_trigger(struct virtual_rows *out, const struct object *o)
+{
+    struct pg_place trigger = address(PG_OID_TRIGGER, pg_oid(o->id));
+
+    put(out, trigger, address(PG_OID_PROC, pg_oid(o->trigger->function)), NORMAL);
+    put(out, trigger, relation(o->schema), AUTO);
+    if (o->trigger->referenced != 0)
+        put(out, trigger, relation(o->trigger->referenced), AUTO);
+    put_mentioned(out, trigger, o->trigger->when_sql);
+}
+
 static void put_schema(struct virtual_rows *out, const struct object *o)
 {
     struct pg_place schema = address(PG_OID_NAMESPACE, pg_oid(o->schema));
@@ -410,6 +422,8 @@ static enum status fill_depend(const struct virtual_source *from, struct virtual
             put_domain(out, c, o);
         else if (o->function != NULL)
             put_function(out, c, o);
+        else if (o->trigger != NULL)
+            put_trigger(out, o);
     }
     put_named_objects(from, out);
     return ST_OK;

@@ -202,6 +202,10 @@ static bool place_of(const struct catalog *c, const struct object *comment, stru
         out->class = PG_OID_PROC;
         return true;
     }
+    if (o->trigger != NULL) {
+        out->class = PG_OID_TRIGGER;
+        return true;
+    }
     if (object_is_type(o)) {
         *out = (struct pg_place){PG_OID_TYPE, type_oid(type_user(TYPE_ENUM, o->id)), 0};
         return true;

@@ -186,7 +186,6 @@ static enum status fill_available_extensions(const struct virtual_source *from,
 PG_TABLE(range, PG_RANGE);
 PG_TABLE(policy, PG_POLICY);
 PG_TABLE(statistic_ext, PG_STATISTIC_EXT);
-PG_TABLE(trigger, PG_TRIGGER);
 PG_TABLE(inherits, PG_INHERITS);
 PG_TABLE(partitioned_table, PG_PARTITIONED_TABLE);
 PG_TABLE(foreign_table, PG_FOREIGN_TABLE);
@@ -226,7 +225,6 @@ static const struct pg_table tables[] = {
     PG_ENTRY(3541, 'r', range, pg_fill_nothing),
     PG_ENTRY(3256, 'r', policy, pg_fill_nothing),
     PG_ENTRY(3381, 'r', statistic_ext, pg_fill_nothing),
-    PG_ENTRY(2620, 'r', trigger, pg_fill_nothing),
     PG_ENTRY(2611, 'r', inherits, pg_fill_nothing),
     PG_ENTRY(3350, 'r', partitioned_table, pg_fill_nothing),
     PG_ENTRY(3079, 'r', extension, fill_extension),

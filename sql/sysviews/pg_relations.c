@@ -3,6 +3,7 @@
 #include "sql/catalog/publication.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/sequence.h"
+#include "sql/catalog/trigger.h"
 #include "sql/parse/sequence_label.h"
 #include "sql/stats/stats_cache.h"
 #include "sql/sysviews/pg_int.h"
@@ -98,6 +99,7 @@ static void put_owned(const struct virtual_source *from, struct virtual_rows *ou
     if (o->table != NULL)
         row[pg_class_relreplident].s =
             pg_letter(out->mem, replica_identity_letter(o->table->replica_identity));
+    row[pg_class_relhastriggers].b |= triggers_of(from->catalog, o->id).n > 0;
     row[pg_class_relispopulated].b = o->table == NULL || !o->table->unpopulated;
     row[pg_class_relowner].i = pg_role_oid(o->owner);
     pg_put_acl(&row[pg_class_relacl], from, o, out->mem);

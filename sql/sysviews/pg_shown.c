@@ -1,6 +1,7 @@
 /* pg_tables, pg_views, pg_indexes, pg_sequences, pg_settings, pg_cursors, pg_prepared_statements: what PostgreSQL has views for. */
 #include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
+#include "sql/catalog/trigger.h"
 #include "sql/sysviews/pg_int.h"
 
 static struct bytes owner_name(const struct virtual_source *from, uint32_t owner)
@@ -28,7 +29,8 @@ static enum status fill_tables(const struct virtual_source *from, struct virtual
         row[pg_tables_tableowner].s = owner_name(from, t->owner);
         row[pg_tables_tablespace].null = true;
         row[pg_tables_hasindexes].b = t->n_indexes > pg_first_index(t);
-        row[pg_tables_hastriggers].b = table_has_late_checks(t);
+        row[pg_tables_hastriggers].b =
+            table_has_late_checks(t) || triggers_of(from->catalog, t->id).n > 0;
     }
     return ST_OK;
 }

@@ -499,7 +499,8 @@ static enum status fill_comments(const struct virtual_source *from, struct virtu
         const char *part = o == NULL ? NULL : part_of(o, k->name);
         struct datum *row;
 
-        if (k->kind != OBJECT_COMMENT || (part == NULL && k->name[0] != 0))
+        if (k->kind != OBJECT_COMMENT || (part == NULL && k->name[0] != 0) ||
+            (o != NULL && o->trigger != NULL))
             continue;
         row = virtual_row(out);
         row[0] = virtual_text(o == NULL ? CATALOG_SCHEMA : o->name);

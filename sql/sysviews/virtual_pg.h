@@ -64,6 +64,8 @@ const char *pg_domain_check_text(const struct pg_text_source *from, const struct
 /* "PRIMARY KEY (a, b)" */
 const char *pg_key_text(const struct pg_text_source *from, const struct table *t,
                         const struct index *ix);
+/* pg_trigger.c: "CREATE TRIGGER ..." */
+const char *pg_trigger_text(const struct pg_text_source *from, const struct object *o);
 /* " SELECT ...;" */
 const char *pg_view_text(const struct pg_text_source *from, const struct view_def *v);
 /* "CREATE INDEX i ON public.t USING btree (a)"; part: that column alone, from 1 on. */

@@ -1,0 +1,347 @@
+#include "sql/ddl/ddl_trigger.h"
+
+#include "placement/upgrade/cluster_rows.h"
+#include "sql/bind/triggers.h"
+#include "sql/catalog/function.h"
+#include "sql/catalog/matview.h"
+#include "sql/catalog/rights.h"
+
+const char *ddl_trigger_tag(const struct trigger_stmt *s)
+{
+    static const char *const tags[] = {[TRIGGER_CREATE] = "CREATE TRIGGER",
+                                       [TRIGGER_DROP] = "DROP TRIGGER",
+                                       [TRIGGER_RENAME] = "ALTER TRIGGER",
+                                       [TRIGGER_COMMENT] = "COMMENT"};
+
+    return tags[s->verb];
+}
+
+static enum status find_relation(const struct change *c, const struct qual_name *name,
+                                 const struct object **out, struct err *err)
+{
+    enum status st;
+
+    TRY(ddl_check_schema(c->catalog, name, err));
+    TRY(names_check_usage(c->catalog, c->env->env->path, name->schema, err));
+    *out = ddl_find(c, name);
+    if (*out == NULL)
+        return names_missing(&(struct qual_name){.schema = name->schema, .name = name->name}, err);
+out:
+    return st;
+}
+
+static enum status check_right(const struct change *c, const struct object *o, unsigned right,
+                               struct err *err)
+{
+    return ddl_is_free(c) ? ST_OK : rights_check(c->catalog, c->owner, o, right, err);
+}
+
+static enum status no_trigger(const char *name, const char *relation, struct err *err)
+{
+    return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
+                   "trigger \"%s\" for table \"%s\" does not exist", name, relation);
+}
+
+static enum status duplicate(const char *name, const char *relation, struct err *err)
+{
+    return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_OBJECT,
+                   "trigger \"%s\" for relation \"%s\" already exists", name, relation);
+}
+
+/* G1: plans and other schema changes learn of a trigger through its relation. */
+static enum status touch_relation(struct change *c, const struct object *relation, struct err *err)
+{
+    return relation->table != NULL ? put_table(c, table_copy(c, relation->table, 0), err)
+                                   : ddl_put_view(c, relation, relation->view, err);
+}
+
+/* CREATE */
+
+/* Returns why the relation cannot have such a trigger, or NULL. */
+static const char *wrong_relation(const struct trigger_stmt *s, const struct object *o)
+{
+    if (o->view == NULL && (o->table == NULL || object_is_matview(o)))
+        return "Only tables and views can have triggers.";
+    if (o->table != NULL)
+        return s->timing == TRIGGER_INSTEAD ? "Tables cannot have INSTEAD OF triggers." : NULL;
+    if (s->timing != TRIGGER_INSTEAD && s->for_each_row)
+        return "Views cannot have row-level BEFORE or AFTER triggers.";
+    if ((s->events & TRIGGER_TRUNCATE) != 0)
+        return "Views cannot have TRUNCATE triggers.";
+    return s->n_transitions > 0 ? "Triggers on views cannot have transition tables." : NULL;
+}
+
+/* Returns which of its clauses cannot be combined, or NULL. */
+static const char *wrong_clauses(const struct trigger_stmt *s)
+{
+    bool instead = s->timing == TRIGGER_INSTEAD, truncates = (s->events & TRIGGER_TRUNCATE) != 0;
+
+    if (truncates && s->for_each_row)
+        return "TRUNCATE FOR EACH ROW triggers are not supported";
+    if (instead && !s->for_each_row)
+        return "INSTEAD OF triggers must be FOR EACH ROW";
+    if (instead && (s->when != NULL || s->columns.n > 0))
+        return "INSTEAD OF triggers cannot have WHEN conditions or column lists";
+    if (truncates && s->when != NULL)
+        return "TRUNCATE triggers cannot have WHEN conditions";
+    for (size_t i = 0; i < s->n_transitions; i++) {
+        if (!s->transitions[i].is_table)
+            return "ROW variable naming in the REFERENCING clause is not supported";
+        if (s->timing == TRIGGER_AFTER &&
+            (truncates || (s->events & (s->events - 1)) != 0 || s->columns.n > 0))
+            return "transition tables require one event other than TRUNCATE, and no column list";
+    }
+    return NULL;
+}
+
+static enum status invalid(const char *message, struct err *err)
+{
+    return err_set(err, ST_REJECT, SQLSTATE_INVALID_OBJECT_DEFINITION, "%s", message);
+}
+
+static enum status set_transitions(const struct trigger_stmt *s, struct trigger *io,
+                                   struct err *err)
+{
+    for (const struct transition_name *t = s->transitions; t != s->transitions + s->n_transitions;
+         t++) {
+        const char **name = t->is_new ? &io->new_table : &io->old_table;
+
+        if (s->timing != TRIGGER_AFTER)
+            return invalid("transition table name can only be specified for an AFTER trigger", err);
+        if (s->events == (t->is_new ? TRIGGER_DELETE : TRIGGER_INSERT))
+            return invalid(t->is_new ? "a DELETE trigger cannot have a NEW TABLE"
+                                     : "an INSERT trigger cannot have an OLD TABLE",
+                           err);
+        if (*name != NULL)
+            return invalid("a transition table cannot be specified multiple times", err);
+        *name = t->name;
+    }
+    if (io->old_table != NULL && io->new_table != NULL && strcmp(io->old_table, io->new_table) == 0)
+        return invalid("OLD TABLE name and NEW TABLE name cannot be the same", err);
+    return ST_OK;
+}
+
+static enum status set_columns(struct change *c, const struct trigger_stmt *s,
+                               const struct object *relation, struct trigger *io, struct err *err)
+{
+    uint32_t *ids = arena_alloc(c->mem, (s->columns.n + 1) * sizeof *ids);
+    struct table all = {0};
+
+    all.columns = object_columns(relation, &all.n_columns);
+    io->columns.items = ids;
+    for (size_t i = 0; i < s->columns.n; i++) {
+        const char *name = s->columns.items[i].name;
+        int column = table_column(&all, name);
+
+        if (column < 0)
+            return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
+                           "column \"%s\" of relation \"%s\" does not exist", name, relation->name);
+        if (trigger_needs_column(io, all.columns[column].id))
+            return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_COLUMN,
+                           "column \"%s\" specified more than once", name);
+        ids[io->columns.n++] = all.columns[column].id;
+    }
+    return ST_OK;
+}
+
+static enum status no_function(const char *name, struct err *err)
+{
+    if (strcmp(name, "suppress_redundant_updates_trigger") != 0 &&
+        strncmp(name, "tsvector_update_trigger", strlen("tsvector_update_trigger")) != 0)
+        return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_FUNCTION, "function %s() does not exist",
+                       name);
+    (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                  "trigger function %s is not supported", name);
+    return err_hint(err, "Write the function in PL/pgSQL.");
+}
+
+static enum status set_function(struct change *c, const struct qual_name *name,
+                                const struct object *relation, struct trigger *io, struct err *err)
+{
+    const struct search_path *path = c->env->env->path;
+    const struct object *f = NULL;
+    uint32_t schema;
+    enum status st;
+
+    TRY(names_check_usage(c->catalog, path, name->schema, err));
+    for (size_t i = 0; f == NULL; i++) {
+        schema = function_schema_at(c->catalog, path, name->schema, i);
+        if (schema == 0)
+            return no_function(name->name, err);
+        f = function_find(c->catalog, schema, name->name, &(struct function_def){0});
+    }
+    TRY(check_right(c, f, RIGHT_EXECUTE, err));
+    if (!f->function->returns_trigger)
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_OBJECT_DEFINITION,
+                       "function %s must return type trigger", f->name);
+    if (catalog_is_temp(f->id) && !catalog_is_temp(relation->id))
+        return no_function(name->name, err);
+    io->function = f->id;
+out:
+    return st;
+}
+
+static enum status define(struct change *c, const struct trigger_stmt *s,
+                          const struct object *relation, struct trigger *out, struct err *err)
+{
+    struct bind_options opts = {.catalog = c->catalog, .env = c->env->env, .mem = c->mem};
+    const char **args = arena_alloc(c->mem, (s->args.n + 1) * sizeof *args);
+    const struct object *referenced = NULL;
+    enum status st;
+
+    *out = (struct trigger){.timing = s->timing,
+                            .events = s->events,
+                            .for_each_row = s->for_each_row,
+                            .constraint = s->constraint,
+                            .deferrable = s->deferrable,
+                            .deferred = s->deferred,
+                            .args = args,
+                            .n_args = s->args.n};
+    for (size_t i = 0; i < s->args.n; i++)
+        args[i] = s->args.items[i].name;
+    if (s->referenced.name != NULL)
+        TRY(find_relation(c, &s->referenced, &referenced, err));
+    out->referenced = referenced != NULL ? referenced->id : 0;
+    TRY(set_transitions(s, out, err));
+    TRY(set_columns(c, s, relation, out, err));
+    if (s->when != NULL)
+        TRY(bind_new_trigger_when(&opts, relation, s->when, out, err));
+    TRY(set_function(c, &s->function, relation, out, err));
+out:
+    return st;
+}
+
+static enum status check_create(struct change *c, const struct trigger_stmt *s,
+                                const struct object *relation, struct err *err)
+{
+    const struct txn_patience how = ddl_patience(c->env);
+    enum status st;
+
+    if (wrong_relation(s, relation) != NULL) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is a %s", relation->name,
+                      object_noun(relation));
+        return err_detail(err, "%s", wrong_relation(s, relation));
+    }
+    TRY(check_right(c, relation, RIGHT_TRIGGER, err));
+    if (wrong_clauses(s) != NULL) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED, "%s", wrong_clauses(s));
+        return err_hint(err, "See docs/sql/triggers.md for the clauses that can be combined.");
+    }
+    if (s->args.n > TRIGGER_ARGS_MAX || triggers_of(c->catalog, relation->id).n >= TRIGGERS_MAX)
+        return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                       "a relation can have at most %d triggers, with at most %d arguments each",
+                       TRIGGERS_MAX, TRIGGER_ARGS_MAX);
+    if (!catalog_is_temp(relation->id))
+        TRY(cluster_require(c->env->space, FEATURE_TRIGGERS, &how, err));
+out:
+    return st;
+}
+
+static enum status create(struct change *c, const struct trigger_stmt *s,
+                          const struct object *relation, struct err *err)
+{
+    const struct object *old = trigger_find(c->catalog, relation->id, s->name);
+    struct trigger t;
+    struct object o = {.kind = OBJECT_TRIGGER,
+                       .schema = relation->id,
+                       .name = arena_printf(c->mem, TRIGGER_PREFIX "%s", s->name),
+                       .trigger = &t};
+    enum status st;
+
+    TRY(check_create(c, s, relation, err));
+    TRY(define(c, s, relation, &t, err));
+    if (old != NULL && (!s->replace || old->trigger->constraint))
+        return duplicate(s->name, relation->name, err);
+    TRY(ddl_put_in(c, o, true, err));
+    TRY(touch_relation(c, relation, err));
+out:
+    return st;
+}
+
+/* Existing triggers */
+
+static enum status put_trigger(struct change *c, struct object o, struct err *err)
+{
+    o.version++;
+    c->changed = true;
+    return ddl_put_object(c, &o, err);
+}
+
+static enum status rename_trigger(struct change *c, struct object o, const struct object *relation,
+                                  const char *name, struct err *err)
+{
+    const struct object *other = trigger_find(c->catalog, relation->id, name);
+
+    if (other != NULL && other->id != o.id)
+        return duplicate(name, relation->name, err);
+    o.name = arena_printf(c->mem, TRIGGER_PREFIX "%s", name);
+    return put_trigger(c, o, err);
+}
+
+static enum status alter(struct change *c, const struct trigger_stmt *s,
+                         const struct object *relation, struct err *err)
+{
+    const struct object *o = trigger_find(c->catalog, relation->id, s->name);
+    enum status st = ST_OK;
+
+    if (o == NULL && s->if_exists) {
+        ddl_notice(c->env, SQLSTATE_OK, "NOTICE",
+                   "trigger \"%s\" for relation \"%s\" does not exist, skipping", s->name,
+                   relation->name);
+        return ST_OK;
+    }
+    if (o == NULL)
+        return no_trigger(s->name, relation->name, err);
+    if (!ddl_is_free(c))
+        TRY(ddl_check_owner(c, relation, err));
+    if (s->verb == TRIGGER_COMMENT)
+        return ddl_put_text(c, OBJECT_COMMENT, o->id, "",
+                            s->text != NULL && s->text[0] != '\0' ? s->text : NULL, err);
+    TRY(s->verb == TRIGGER_DROP ? ddl_drop_objects(c, &o, 1, false, err)
+                                : rename_trigger(c, *o, relation, s->text, err));
+    TRY(touch_relation(c, relation, err));
+out:
+    return st;
+}
+
+enum status ddl_trigger(struct change *c, const void *stmt, struct err *err)
+{
+    const struct trigger_stmt *s = stmt;
+    const struct object *relation = NULL;
+    enum status st;
+
+    if (s->if_exists && ddl_find(c, &s->relation) == NULL) {
+        ddl_notice(c->env, SQLSTATE_OK, "NOTICE", "relation \"%s\" does not exist, skipping",
+                   s->relation.name);
+        return ST_OK;
+    }
+    TRY(find_relation(c, &s->relation, &relation, err));
+    TRY(s->verb == TRIGGER_CREATE ? create(c, s, relation, err) : alter(c, s, relation, err));
+out:
+    return st;
+}
+
+enum status ddl_enable_triggers(struct change *c, const struct table *t,
+                                const struct alter_action *x, struct err *err)
+{
+    struct trigger_list all = triggers_of(c->catalog, t->id);
+    const char *name = x->name.name;
+    enum status st = ST_OK;
+
+    if (name != NULL && trigger_find(c->catalog, t->id, name) == NULL)
+        return no_trigger(name, t->name, err);
+    if (x->all_triggers && x->trigger_state == TRIGGER_DISABLED && table_has_late_checks(t))
+        ddl_notice(c->env, SQLSTATE_WARNING, "WARNING",
+                   "the constraints of table \"%s\" are still checked", t->name);
+    for (size_t i = 0; st == ST_OK && i < all.n; i++) {
+        struct object o = *all.items[i];
+        struct trigger changed = *o.trigger;
+
+        if (name != NULL && strcmp(trigger_name(&o), name) != 0)
+            continue;
+        changed.state = x->trigger_state;
+        o.trigger = &changed;
+        st = put_trigger(c, o, err);
+    }
+    return st;
+}

@@ -1,0 +1,17 @@
+/*
+ * ddl_trigger.h - schema changes about triggers. For sql/ddl only.
+ */
+#ifndef MRD_SQL_DDL_TRIGGER_H
+#define MRD_SQL_DDL_TRIGGER_H
+
+#include "sql/catalog/trigger.h"
+#include "sql/ddl/ddl_int.h"
+
+/* CREATE, ALTER, DROP and COMMENT ON TRIGGER. It checks privileges itself. */
+enum status ddl_trigger(struct change *c, const void *stmt, struct err *err) MRD_CHECKED;
+const char *ddl_trigger_tag(const struct trigger_stmt *s);
+/* ALTER TABLE ... ENABLE or DISABLE TRIGGER. The caller writes the table. */
+enum status ddl_enable_triggers(struct change *c, const struct table *t,
+                                const struct alter_action *x, struct err *err) MRD_CHECKED;
+
+#endif

@@ -1,0 +1,417 @@
+#include "sql/exec/exec_trigger.h"
+
+#include "sql/exec/exec_int.h"
+#include "sql/exec/exec_write.h"
+#include "sql/limits.h"
+#include "sql/types/record.h"
+
+enum { ROW_EVENTS = 3, EVENT_WIDTH = 3 /* a head, the old record and the new one */ };
+
+/* In the order of BEFORE STATEMENT triggers. AFTER STATEMENT triggers fire in reverse. */
+static const enum trigger_event row_events[ROW_EVENTS] = {TRIGGER_INSERT, TRIGGER_UPDATE,
+                                                          TRIGGER_DELETE};
+
+/* The state of one event on one relation. */
+struct event_state {
+    bool begun;
+    uint64_t n_ends; /* only the AFTER STATEMENT triggers of the last end fire */
+    struct row_buffer old_rows, new_rows;
+};
+
+struct relation_state {
+    const struct object *relation;
+    struct event_state events[ROW_EVENTS];
+    struct relation_state *next;
+};
+
+struct run_triggers {
+    struct relation_state *relations;
+    struct row_buffer queue;
+    size_t n_taken;
+};
+
+struct event_head {
+    const struct object *trigger, *relation;
+    struct event_state *state;
+    enum trigger_event event;
+    uint64_t n_ends;
+};
+
+/* Calls */
+
+enum status trigger_invoke(struct run_pool *pool, struct trigger_call *call, struct err *err)
+{
+    enum status st;
+
+    call->outer = pool->trigger;
+    pool->trigger = call;
+    st = pool->fire(pool->session, call, err);
+    pool->trigger = call->outer;
+    return st;
+}
+
+bool trigger_is_enabled(const struct trigger *t, enum trigger_mode mode)
+{
+    if (mode == TRIGGERS_OFF)
+        return false;
+    return t->state == TRIGGER_ALWAYS ||
+           t->state == (mode == TRIGGERS_REPLICA ? TRIGGER_ON_REPLICA : TRIGGER_ON_ORIGIN);
+}
+
+enum status trigger_transition_rows(const struct run_pool *pool, const struct datum *args,
+                                    struct row_buffer *out, struct err *err)
+{
+    const struct trigger_call *call = pool->trigger;
+    struct row_buffer *rows;
+    const struct datum *row;
+    struct arena mem;
+    enum status st = ST_OK;
+
+    while (call != NULL && call->trigger->id != args[0].i)
+        call = call->outer;
+    if (call == NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                       "a transition table cannot be read after its trigger has returned");
+    rows = args[1].b ? call->new_rows : call->old_rows;
+    arena_init(&mem, 0);
+    for (size_t i = 0; i < rows->n; i++) {
+        arena_reset(&mem);
+        TRY(buffer_read(rows, i, &mem, &row, err));
+        TRY(buffer_add(out, row, err));
+    }
+out:
+    arena_fini(&mem);
+    return st;
+}
+
+static enum status fire(struct run *r, struct trigger_call *call, struct arena *mem,
+                        struct datum *out, struct err *err)
+{
+    struct row_buffer result;
+    enum status st;
+
+    buffer_init_apart(&result, NULL, mem, 1);
+    call->catalog = r->o.catalog;
+    call->caller = r;
+    call->result = &result;
+    r->firing = true;
+    st = trigger_invoke(r->o.pool, call, err);
+    r->firing = false;
+    call->result = NULL;
+    *out = st == ST_OK ? *result.first.rows[0] : datum_null(TYPE_RECORD);
+    return st;
+}
+
+/* Rows */
+
+static enum status to_record(const struct trigger_target *t, const struct datum *row,
+                             struct datum *out, struct err *err)
+{
+    const struct table *table = t->triggers->table;
+    struct record_field *fields;
+    size_t n = 0;
+
+    *out = datum_null(TYPE_RECORD);
+    if (row == NULL)
+        return ST_OK;
+    fields = arena_alloc(t->mem, (table->n_columns + 1) * sizeof *fields);
+    for (size_t i = 0; i < table->n_columns; i++) {
+        const struct column *c = &table->columns[i];
+
+        if (c->hidden)
+            continue;
+        fields[n] = (struct record_field){bytes_str(c->name), c->typmod, row[i]};
+        fields[n++].value.type = c->type;
+    }
+    return record_make(fields, n, t->run->o.env, t->mem, out, err);
+}
+
+/* The interpreter has given the record the table's columns. */
+static void from_record(const struct trigger_target *t, const struct datum *record,
+                        struct datum *row)
+{
+    const struct table *table = t->triggers->table;
+    struct record_iter it;
+    struct record_field field;
+
+    record_open(record, &it);
+    for (size_t i = 0; i < table->n_columns; i++) {
+        if (!table->columns[i].hidden && record_next(&it, t->mem, &field))
+            row[i] = field.value;
+    }
+}
+
+enum status triggers_check_unchanged(struct write_env *w, uint64_t view, const struct datum *old,
+                                     bool deletes, struct err *err)
+{
+    bool changed = false;
+    enum status st = write_is_overtaken(w, view, old, &changed, err);
+
+    if (st != ST_OK || !changed)
+        return st;
+    (void)err_set(err, ST_REJECT, SQLSTATE_TRIGGERED_DATA_CHANGE_VIOLATION,
+                  "row to be %s was already modified by an operation triggered by the current "
+                  "command",
+                  deletes ? "deleted" : "updated");
+    return err_hint(err, "Change other rows in an AFTER trigger instead of a BEFORE trigger.");
+}
+
+/* Which triggers fire */
+
+struct occasion {
+    enum trigger_timing timing;
+    bool for_each_row;
+    enum trigger_event event;
+    const struct datum *old, *fresh;
+};
+
+static struct occasion row_occasion(enum trigger_timing timing, const struct datum *old,
+                                    const struct datum *fresh)
+{
+    enum trigger_event event = old == NULL     ? TRIGGER_INSERT
+                               : fresh == NULL ? TRIGGER_DELETE
+                                               : TRIGGER_UPDATE;
+
+    return (struct occasion){timing, true, event, old, fresh};
+}
+
+static bool assigns_column(const struct trigger_target *t, struct column_ids columns)
+{
+    for (size_t i = 0; i < columns.n; i++) {
+        if (t->assigned[table_column_of_id(t->triggers->table, columns.items[i])])
+            return true;
+    }
+    return columns.n == 0;
+}
+
+static enum status applies(const struct trigger_target *t, const struct bound_trigger *bound,
+                           const struct occasion *o, bool *out, struct err *err)
+{
+    const struct trigger *trigger = bound->object->trigger;
+    size_t n = t->triggers->table->n_columns;
+    struct frame frame = {0};
+    struct eval ev = {.frame = &frame, .env = t->run->o.env, .mem = t->mem};
+
+    *out = trigger->timing == o->timing && trigger->for_each_row == o->for_each_row &&
+           (trigger->events & o->event) != 0 &&
+           trigger_is_enabled(trigger, t->run->o.trigger_mode) &&
+           (o->event != TRIGGER_UPDATE || assigns_column(t, trigger->columns));
+    if (!*out || bound->when == NULL)
+        return ST_OK;
+    frame.slots = arena_alloc(t->mem, (2 * n + 1) * sizeof *frame.slots);
+    if (o->old != NULL)
+        memcpy(frame.slots, o->old, n * sizeof *o->old);
+    if (o->fresh != NULL)
+        memcpy(frame.slots + n, o->fresh, n * sizeof *o->fresh);
+    return bx_true(bound->when, &ev, out, err);
+}
+
+/* BEFORE and INSTEAD OF */
+
+static enum status fire_now(const struct trigger_target *t, const struct bound_trigger *bound,
+                            const struct occasion *o, struct datum *out, struct err *err)
+{
+    struct trigger_call call = {.trigger = bound->object,
+                                .relation = t->triggers->relation,
+                                .event = o->event,
+                                .in_action = t->in_action};
+    enum status st;
+
+    TRY(to_record(t, o->old, &call.old, err));
+    TRY(to_record(t, o->fresh, &call.fresh, err));
+    TRY(fire(t->run, &call, t->mem, out, err));
+out:
+    return st;
+}
+
+enum status triggers_before_row(const struct trigger_target *t, const struct datum *old,
+                                struct datum *fresh, bool *out_proceed, struct err *err)
+{
+    const struct bound_triggers *all = t->triggers;
+    struct occasion o =
+        row_occasion(all->relation->view != NULL ? TRIGGER_INSTEAD : TRIGGER_BEFORE, old, fresh);
+    enum status st = ST_OK;
+
+    for (size_t i = 0; fresh != NULL && i < all->table->n_columns; i++) {
+        if (all->table->columns[i].generated_sql != NULL)
+            fresh[i] = datum_null(all->table->columns[i].type);
+    }
+    *out_proceed = true;
+    for (size_t i = 0; *out_proceed && i < all->n; i++) {
+        struct datum result;
+        bool fires;
+
+        TRY(applies(t, &all->items[i], &o, &fires, err));
+        if (!fires)
+            continue;
+        TRY(fire_now(t, &all->items[i], &o, &result, err));
+        *out_proceed = !result.null;
+        if (fresh != NULL && !result.null)
+            from_record(t, &result, fresh);
+    }
+out:
+    return st;
+}
+
+static struct event_state *state_of(const struct trigger_target *t, enum trigger_event event)
+{
+    struct run *r = t->run;
+    struct relation_state *s;
+    size_t i = 0;
+
+    if (r->triggers == NULL) {
+        r->triggers = arena_zalloc(r->mem, sizeof *r->triggers);
+        buffer_init(&r->triggers->queue, r, run_take(r), EVENT_WIDTH);
+    }
+    for (s = r->triggers->relations; s != NULL && s->relation->id != t->triggers->relation->id;)
+        s = s->next;
+    if (s == NULL) {
+        s = arena_zalloc(r->mem, sizeof *s);
+        s->relation = t->triggers->relation;
+        s->next = r->triggers->relations;
+        r->triggers->relations = s;
+    }
+    while (row_events[i] != event)
+        i++;
+    return &s->events[i];
+}
+
+enum status triggers_begin_statement(const struct trigger_target *t, unsigned events,
+                                     struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (size_t e = 0; e < ROW_EVENTS; e++) {
+        const struct occasion o = {.timing = TRIGGER_BEFORE, .event = row_events[e]};
+        struct datum ignored;
+        bool fires;
+
+        if ((events & o.event) == 0 || state_of(t, o.event)->begun)
+            continue;
+        state_of(t, o.event)->begun = true;
+        for (size_t i = 0; i < t->triggers->n; i++) {
+            TRY(applies(t, &t->triggers->items[i], &o, &fires, err));
+            if (fires)
+                TRY(fire_now(t, &t->triggers->items[i], &o, &ignored, err));
+        }
+    }
+out:
+    return st;
+}
+
+/* AFTER */
+
+static enum status enqueue(const struct trigger_target *t, const struct occasion *o,
+                           struct err *err)
+{
+    struct event_head head = {.relation = t->triggers->relation, .event = o->event};
+    struct datum event[EVENT_WIDTH] = {{.type = TYPE_BYTEA, .s = bytes_of(&head, sizeof head)}};
+    enum status st = ST_OK;
+
+    head.state = state_of(t, o->event);
+    head.n_ends = head.state->n_ends;
+    for (size_t i = 0; i < t->triggers->n; i++) {
+        bool fires;
+
+        TRY(applies(t, &t->triggers->items[i], o, &fires, err));
+        if (!fires)
+            continue;
+        if (head.trigger == NULL) {
+            TRY(to_record(t, o->old, &event[1], err));
+            TRY(to_record(t, o->fresh, &event[2], err));
+        }
+        head.trigger = t->triggers->items[i].object;
+        TRY(buffer_add(&t->run->triggers->queue, event, err));
+    }
+out:
+    return st;
+}
+
+static enum status collect(const struct trigger_target *t, const struct datum *row,
+                           struct row_buffer *rows, struct err *err)
+{
+    struct datum record;
+    enum status st = to_record(t, row, &record, err);
+
+    if (rows->mem == NULL)
+        buffer_init(rows, t->run, run_take(t->run), 1);
+    return st == ST_OK ? buffer_add(rows, &record, err) : st;
+}
+
+enum status triggers_after_row(const struct trigger_target *t, const struct datum *old,
+                               const struct datum *fresh, struct err *err)
+{
+    struct occasion o = row_occasion(TRIGGER_AFTER, old, fresh);
+    enum status st;
+
+    if ((t->triggers->old_tables & o.event) != 0)
+        TRY(collect(t, old, &state_of(t, o.event)->old_rows, err));
+    if ((t->triggers->new_tables & o.event) != 0)
+        TRY(collect(t, fresh, &state_of(t, o.event)->new_rows, err));
+    TRY(enqueue(t, &o, err));
+out:
+    return st;
+}
+
+enum status triggers_end_statement(const struct trigger_target *t, unsigned events, struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (size_t e = ROW_EVENTS; st == ST_OK && e-- > 0;) {
+        if ((events & row_events[e]) == 0)
+            continue;
+        state_of(t, row_events[e])->n_ends++;
+        st = enqueue(t, &(struct occasion){.timing = TRIGGER_AFTER, .event = row_events[e]}, err);
+    }
+    return st;
+}
+
+static enum status fire_queued(struct run *r, const struct datum *event, struct arena *mem,
+                               struct err *err)
+{
+    struct event_head head;
+    struct trigger_call call;
+    struct datum ignored;
+
+    memcpy(&head, event[0].s.ptr, sizeof head);
+    if (!head.trigger->trigger->for_each_row && head.n_ends != head.state->n_ends)
+        return ST_OK;
+    call = (struct trigger_call){.trigger = head.trigger,
+                                 .relation = head.relation,
+                                 .event = head.event,
+                                 .old = event[1],
+                                 .fresh = event[2],
+                                 .old_rows = &head.state->old_rows,
+                                 .new_rows = &head.state->new_rows};
+    if (r->o.deferred != NULL && deferred_trigger_waits(r->o.deferred, head.trigger))
+        return deferred_trigger_add(r, &call, err);
+    return fire(r, &call, mem, &ignored, err);
+}
+
+enum status triggers_finish(struct run *r, struct err *err)
+{
+    struct run_triggers *all = r->triggers;
+    struct arena *mem = run_take(r);
+    const struct datum *event;
+    enum status st = ST_OK;
+
+    while (all->n_taken < all->queue.n) {
+        arena_reset(mem);
+        TRY(run_check(r, err));
+        TRY(buffer_read(&all->queue, all->n_taken++, mem, &event, err));
+        TRY(fire_queued(r, event, mem, err));
+    }
+out:
+    return st;
+}
+
+void triggers_close(struct run *r)
+{
+    buffer_clear(&r->triggers->queue);
+    for (struct relation_state *s = r->triggers->relations; s != NULL; s = s->next) {
+        for (size_t e = 0; e < ROW_EVENTS; e++) {
+            buffer_clear(&s->events[e].old_rows);
+            buffer_clear(&s->events[e].new_rows);
+        }
+    }
+}

@@ -1,0 +1,83 @@
+/*
+ * exec_trigger.h - fires triggers for the rows that a run changes.
+ *
+ * BEFORE and INSTEAD OF triggers fire at once. AFTER triggers are queued in the run, and deferred
+ * ones in the transaction. The session runs their functions. See docs/internals/triggers.md.
+ *
+ * Thread: the run's.
+ */
+#ifndef MRD_SQL_EXEC_TRIGGER_H
+#define MRD_SQL_EXEC_TRIGGER_H
+
+#include "sql/bind/triggers.h"
+#include "sql/exec/exec.h"
+
+/* One call of a trigger's function. */
+struct trigger_call {
+    const struct catalog *catalog;
+    const struct object *trigger, *relation;
+    enum trigger_event event;
+    struct datum old, fresh;                /* records; NULL where the event has no such row */
+    struct row_buffer *old_rows, *new_rows; /* the transition tables, of records; or NULL */
+    struct run *caller;                     /* NULL for TRUNCATE and deferred triggers */
+    uint32_t role;                          /* to run as; 0: the current one */
+    struct row_buffer *result;              /* receives the returned record */
+    bool in_action; /* a referential action counts as a level of pg_trigger_depth() */
+    const struct trigger_call *outer; /* set by trigger_invoke() */
+};
+enum status trigger_invoke(struct run_pool *pool, struct trigger_call *call,
+                           struct err *err) MRD_CHECKED;
+bool trigger_is_enabled(const struct trigger *t, enum trigger_mode mode);
+/* Copies the transition table that a call of func_transition_rows means. */
+enum status trigger_transition_rows(const struct run_pool *pool, const struct datum *args,
+                                    struct row_buffer *out, struct err *err) MRD_CHECKED;
+
+/* What a statement, or a referential action, does to a relation with triggers. */
+struct trigger_target {
+    struct run *run;
+    const struct bound_triggers *triggers;
+    const bool *assigned; /* by column: an UPDATE assigns it */
+    struct arena *mem;    /* of the current row */
+    bool in_action;       /* it is a referential action */
+};
+/* Fires the BEFORE STATEMENT triggers, once in a run for each event. */
+enum status triggers_begin_statement(const struct trigger_target *t, unsigned events,
+                                     struct err *err) MRD_CHECKED;
+/* Fires the BEFORE ROW or INSTEAD OF triggers, which may change `fresh`. old is NULL for an insert,
+ * and fresh for a delete. *out_proceed is false if a trigger has returned NULL. */
+enum status triggers_before_row(const struct trigger_target *t, const struct datum *old,
+                                struct datum *fresh, bool *out_proceed,
+                                struct err *err) MRD_CHECKED;
+/* Queues the AFTER ROW triggers for a row that has been written. */
+enum status triggers_after_row(const struct trigger_target *t, const struct datum *old,
+                               const struct datum *fresh, struct err *err) MRD_CHECKED;
+/* Queues the AFTER STATEMENT triggers, in place of those that the run has queued before. */
+enum status triggers_end_statement(const struct trigger_target *t, unsigned events,
+                                   struct err *err) MRD_CHECKED;
+/* Fires or defers what the run has queued. */
+enum status triggers_finish(struct run *r, struct err *err) MRD_CHECKED;
+void triggers_close(struct run *r);
+
+struct write_env;
+/* G2: 27000 if the row has been written since the view was opened. */
+enum status triggers_check_unchanged(struct write_env *w, uint64_t view, const struct datum *old,
+                                     bool deletes, struct err *err) MRD_CHECKED;
+
+/* exec_trigger_deferred.c: the constraint triggers that wait for the end of the transaction. */
+struct trigger_mark {
+    size_t n_events, n_fired;
+};
+enum status deferred_trigger_add(struct run *r, const struct trigger_call *call,
+                                 struct err *err) MRD_CHECKED;
+/* Returns whether SET CONSTRAINTS or its definition defers the trigger. */
+bool deferred_trigger_waits(const struct deferred_checks *d, const struct object *trigger);
+/* Fires all events, or those that are no longer deferred. Triggers may replace *catalog. */
+enum status deferred_triggers_fire(struct deferred_checks *d, struct catalog *const *catalog,
+                                   bool all, struct err *err) MRD_CHECKED;
+bool deferred_triggers_pending(const struct deferred_checks *d, uint32_t table);
+/* For savepoints: going back discards later events, and revives those that have fired since. */
+struct trigger_mark deferred_triggers_mark(const struct deferred_checks *d);
+void deferred_triggers_go_back(struct deferred_checks *d, struct trigger_mark mark);
+void deferred_triggers_free(struct deferred_checks *d);
+
+#endif

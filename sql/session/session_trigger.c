@@ -1,0 +1,175 @@
+#include "sql/session/session_trigger.h"
+
+#include <stdio.h>
+
+#include "sql/catalog/rights.h"
+#include "sql/limits.h"
+#include "sql/plpgsql/plpgsql.h"
+#include "sql/session/routine_frame.h"
+
+enum { TAG_MAX = 64 };
+
+enum trigger_mode session_trigger_mode(const struct session *s)
+{
+    return s->routines.no_triggers            ? TRIGGERS_OFF
+           : settings_is_replica(s->settings) ? TRIGGERS_REPLICA
+                                              : TRIGGERS_ORIGIN;
+}
+
+enum status session_fire_trigger(void *session, const struct trigger_call *call, struct err *err)
+{
+    struct session *s = session;
+    const struct object *function =
+        catalog_object_by_id(call->catalog, call->trigger->trigger->function);
+    struct arena *mem = err == NULL ? run_pool_take(&s->pool) : NULL;
+    struct routine_frame frame, as_role = {0};
+    enum status st;
+
+    if (mem != NULL)
+        err = arena_alloc(mem, sizeof *err);
+    uses_add_all(&s->uses);
+    /* G4: a deferred trigger never gains the privileges of the role that commits. */
+    if (call->role != 0 && call->role != s->env.user->role)
+        routine_assume_role(s, &as_role, call->role);
+    s->env.trigger_depth += 1 + call->in_action;
+    st = routine_enter(s, &frame, function, call->caller, err);
+    if (st == ST_OK)
+        st = pl_call_trigger(routine_cache(s), function, call, err);
+    routine_leave(s, st);
+    s->env.trigger_depth -= 1 + call->in_action;
+    if (as_role.changed_role)
+        routine_resume_role(s, &as_role);
+    if (mem != NULL)
+        run_pool_give(&s->pool, mem);
+    return st;
+}
+
+enum status session_fire_deferred(struct session *s, bool all, struct err *err)
+{
+    enum status st;
+
+    if (s->deferred.triggers == NULL)
+        return ST_OK;
+    session_limit_waits(s);
+    st = deferred_triggers_fire(&s->deferred, &s->catalog, all, err);
+    if (st == ST_OK) /* the lease may have run out meanwhile */
+        st = session_renew(s, err);
+    return session_answer_error(s, session_check_timeout(s, st, err), err);
+}
+
+/* TRUNCATE */
+
+struct truncation {
+    struct catalog *catalog; /* a reference */
+    struct {
+        ARRAY_OF(const struct object *)
+    } tables;
+    bool has_triggers;
+};
+
+static void add_table(struct truncation *t, const struct object *o)
+{
+    if (o == NULL || o->table == NULL)
+        return;
+    for (size_t i = 0; i < t->tables.n; i++) {
+        if (t->tables.items[i] == o)
+            return;
+    }
+    *ARRAY_PUSH(&t->tables) = o;
+    t->has_triggers |= ((trigger_events_of(t->catalog, o->id, TRIGGER_BEFORE) |
+                         trigger_events_of(t->catalog, o->id, TRIGGER_AFTER)) &
+                        TRIGGER_TRUNCATE) != 0;
+}
+
+/* Names that are wrong are left to the schema change to report. */
+static struct truncation truncation_of(struct session *s, const struct truncate_stmt *stmt)
+{
+    struct truncation t = {.catalog = catalog_ref(s->catalog)};
+
+    for (size_t i = 0; i < stmt->tables.n; i++)
+        add_table(&t, names_find(t.catalog, s->env.path, &stmt->tables.items[i]));
+    for (size_t i = 0; stmt->cascade && i < t.tables.n; i++) {
+        const struct table *parent = t.tables.items[i]->table;
+
+        for (size_t k = 0; k < parent->n_references; k++)
+            add_table(&t, catalog_object_by_id(t.catalog, parent->references[k].child));
+    }
+    return t;
+}
+
+static void truncation_fini(struct truncation *t)
+{
+    ARRAY_FINI(&t->tables);
+    catalog_unref(t->catalog);
+}
+
+static enum status fire_truncate(struct session *s, const struct truncation *t,
+                                 enum trigger_timing timing, struct err *err)
+{
+    struct arena *mem = run_pool_take(&s->pool);
+    struct row_buffer result;
+    struct trigger_call call = {.catalog = t->catalog,
+                                .event = TRIGGER_TRUNCATE,
+                                .old = datum_null(TYPE_RECORD),
+                                .fresh = datum_null(TYPE_RECORD),
+                                .result = &result};
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < t->tables.n; i++) {
+        struct trigger_list all = triggers_of(t->catalog, t->tables.items[i]->id);
+
+        call.relation = t->tables.items[i];
+        for (size_t k = 0; k < all.n; k++) {
+            const struct trigger *trigger = all.items[k]->trigger;
+
+            if (trigger->timing != timing || (trigger->events & TRIGGER_TRUNCATE) == 0 ||
+                !trigger_is_enabled(trigger, session_trigger_mode(s)))
+                continue;
+            call.trigger = all.items[k];
+            buffer_init_apart(&result, NULL, mem, 1);
+            TRY(trigger_invoke(&s->pool, &call, err));
+        }
+    }
+out:
+    run_pool_give(&s->pool, mem);
+    return session_answer_error(s, session_check_timeout(s, st, err), err);
+}
+
+static enum status truncate_with_triggers(struct session *s, const void *arg, struct err *err)
+{
+    const struct stmt *stmt = arg;
+    struct truncation t = {0};
+    char tag[TAG_MAX];
+    enum status st = ST_OK;
+
+    s->uses.all = true;
+    if (s->state == SESSION_IDLE)
+        TRY(session_join_batch(s, err));
+    TRY(session_catalog(s, err));
+    t = truncation_of(s, stmt->truncate);
+    for (size_t i = 0; !s->env.user->superuser && i < t.tables.n; i++)
+        TRY(rights_check(t.catalog, s->env.user->role, t.tables.items[i], RIGHT_TRUNCATE, err));
+    TRY(fire_truncate(s, &t, TRIGGER_BEFORE, err));
+    TRY(session_ddl(s, stmt, tag, sizeof tag, err));
+    TRY(fire_truncate(s, &t, TRIGGER_AFTER, err));
+out:
+    truncation_fini(&t);
+    return st;
+}
+
+enum status session_truncate(struct session *s, const struct stmt *stmt, char *tag, size_t size,
+                             struct err *err)
+{
+    struct truncation t;
+    enum status st = session_catalog(s, err);
+
+    if (st != ST_OK)
+        return st;
+    t = truncation_of(s, stmt->truncate);
+    truncation_fini(&t);
+    if (!t.has_triggers)
+        return session_ddl(s, stmt, tag, size, err);
+    (void)snprintf(tag, size, "%s", ddl_tag(stmt));
+    s->last = false;
+    return session_atomic_ddl(s, truncate_with_triggers, stmt, err);
+}
