@@ -712,14 +712,14 @@ static enum input_result read_and_run_line(struct shell *sh, struct input *in, s
 int shell_loop(struct shell *sh, struct input *in)
 {
     struct split split;
-    struct input *outer = sh->in;
+    struct input *outer = sh->in, *outer_script = sh->script;
     struct branches branches = {0}, *outer_branches = sh->branches;
     enum input_result got = INPUT_LINE;
     bool at_end;
 
     split_init(&split);
     split.vars = &sh->vars;
-    sh->in = in;
+    sh->in = sh->script = in;
     sh->branches = &branches;
     while (got != INPUT_END && got != INPUT_FAILED) {
         if (sh->interactive) { /* the user has been told */
@@ -747,6 +747,7 @@ int shell_loop(struct shell *sh, struct input *in)
     }
     split_fini(&split);
     sh->in = outer;
+    sh->script = outer_script;
     sh->branches = outer_branches;
     if (sh->cut_off || !mrd_connected(sh->conn))
         return SHELL_NO_CONNECTION;

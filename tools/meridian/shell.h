@@ -44,6 +44,7 @@ struct shell {
     int64_t n_rows;      /* that the running statement returned or changed */
     struct var *vars;
     struct input *in;             /* where the lines come from just now; borrowed */
+    struct input *script;         /* borrowed: where statements come from; NULL during -c */
     struct input *standard_input; /* borrowed; NULL while the rc file runs */
     struct branches *branches;    /* of that input; borrowed, NULL: there is none */
     FILE *data;                   /* the file of the \copy that runs */

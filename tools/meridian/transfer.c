@@ -15,6 +15,7 @@ enum { PROGRESS_EVERY_MS = 200 };
 struct transfer {
     struct shell *sh;
     struct bytes unsent; /* the rest of a line of the shell's input */
+    bool input_ended;    /* the end marker or the end of the input has been read */
     bool shows, shown;
     uint64_t bytes, lines;
     int64_t began, next_report;
@@ -61,10 +62,11 @@ static long read_input(void *arg, char *into, size_t size)
     if (t->unsent.len == 0) {
         enum input_result got = input_read_data(t->sh->in, ">> ", &t->unsent);
 
+        t->input_ended = got != INPUT_LINE || is_end_marker(t->unsent);
         if (got != INPUT_LINE)
             return got == INPUT_END ? 0 : -1;
         t->sh->line++;
-        if (is_end_marker(t->unsent))
+        if (t->input_ended)
             return 0;
     }
     if (size > t->unsent.len)
@@ -116,6 +118,15 @@ static const char *find_direction(const char *text)
     return NULL;
 }
 
+/* The data of a failed COPY FROM STDIN follows it in a script, and must not be run as SQL. */
+static void skip_input(struct transfer *t)
+{
+    char discarded[4096];
+
+    while (!t->input_ended && !shell_interrupted())
+        (void)read_input(t, discarded, sizeof discarded);
+}
+
 bool transfer_is_copy(const char *sql)
 {
     return split_begins_with(sql, "copy");
@@ -125,6 +136,9 @@ enum mrd_status transfer_run(struct shell *sh, const char *sql)
 {
     const char *direction = find_direction(sql);
     bool to_output = sh->data == NULL && direction != NULL && is_word_at(direction, "to");
+    bool from_script = sh->data == NULL && sh->in == sh->script && !sh->interactive &&
+                       direction != NULL && is_word_at(direction, "from") &&
+                       is_word_at(skip_blanks(direction + strlen("from")), "stdin");
     struct transfer t = {.sh = sh, .began = mono_now()};
     const struct mrd_copy io = {
         .read = sh->data != NULL ? read_file : read_input, .write = write_data, .arg = &t};
@@ -135,6 +149,8 @@ enum mrd_status transfer_run(struct shell *sh, const char *sql)
     t.next_report = t.began + PROGRESS_EVERY_MS * NS_PER_MS;
     st = mrd_copy(sh->conn, sql, &io, &rows);
     sh->n_rows = rows;
+    if (st != MRD_OK && from_script)
+        skip_input(&t);
     if (t.shown)
         (void)fputs("\r\033[K", stderr);
     if (st == MRD_OK && !sh->quiet && !to_output)
