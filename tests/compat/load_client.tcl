@@ -49,6 +49,7 @@ proc schema {c n} {
         "DROP INDEX by_balance" \
         "DROP TABLE scratch CASCADE"]
     set statement [lindex $statements [expr {$n % 13}]]
+    set began [cluster::now]
     try {
         $c run $statement
     } trap MRD {message options} {
@@ -58,6 +59,10 @@ proc schema {c n} {
             return -options $options $message
         }
         return refused
+    } finally {
+        if {[string match *UNSPLIT* $statement]} { ;# nor is its wait for the replicas a pause
+            incr ::last [expr {[cluster::now] - $began}]
+        }
     }
 }
 

@@ -883,6 +883,12 @@ void server_drain(struct server *sv)
     frontend_drain(sv->frontend, until);
 }
 
+static void give_up_schema_lease(struct server *sv)
+{
+    if (!txn_release_schema_lease(sv->space) && txn_outwait_schema_lease(sv->space))
+        hand_over(sv, INT64_MAX); /* the balancer may have moved leaders back meanwhile */
+}
+
 /* The reverse of server_open, but waits end before what they wait for: sessions stop waiting when the
  * transaction space stops, and only then can their threads be waited for. */
 void server_close(struct server *sv)
@@ -903,7 +909,7 @@ void server_close(struct server *sv)
         /* What is left after that, the leaders recover. */
         (void)txn_space_drain(sv->space, mono_now() + TXN_DRAIN_MS * (int64_t)NS_PER_MS);
         if (sv->store_running)
-            (void)txn_release_schema_lease(sv->space); /* otherwise it expires */
+            give_up_schema_lease(sv);
         txn_space_stop(sv->space);
     }
     http_server_close(sv->http);

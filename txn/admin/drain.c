@@ -1,6 +1,8 @@
 #include "txn/admin/drain.h"
 
 #include "base/clock.h"
+#include "base/version.h"
+#include "txn/admin/version.h"
 #include "txn/rpc/wire.h"
 #include "txn/space_int.h"
 
@@ -37,10 +39,16 @@ static bool may_hold_lease(struct txn_space *s)
     return renewing || tt_is_void(now) || gate_is_held(&s->gate, now.earliest);
 }
 
-static void request_release(struct txn_space *s)
+static node_id catalog_leader(struct txn_space *s)
 {
     struct route catalog = routes_find(&s->routes, leader_schema_key(), false, NULL);
-    node_id leader = space_leader_of(s, group_number(leader_group(s->system)), catalog.leader);
+
+    return space_leader_of(s, group_number(leader_group(s->system)), catalog.leader);
+}
+
+static void request_release(struct txn_space *s)
+{
+    node_id leader = catalog_leader(s);
 
     if (leader == s->o.node)
         leader_release_lease(s->system, leader);
@@ -64,5 +72,24 @@ bool txn_release_schema_lease(struct txn_space *s)
         }
         mono_sleep_until(mono_now() + POLL_MS * (int64_t)NS_PER_MS);
     }
+    return true;
+}
+
+static bool reaches_catalog_leader(struct txn_space *s)
+{
+    node_id leader = catalog_leader(s);
+
+    return leader != 0 && leader != s->o.node && rpc_peer_up(s->o.rpc, leader);
+}
+
+bool txn_outwait_schema_lease(struct txn_space *s)
+{
+    int64_t deadline = mono_now() + s->o.schema_lease_ns;
+
+    if (version_allows(txn_cluster_version(s), FEATURE_VERSIONED_PEERS) ||
+        !reaches_catalog_leader(s))
+        return false;
+    while (!txn_release_schema_lease(s) && reaches_catalog_leader(s) && mono_now() < deadline)
+        continue;
     return true;
 }

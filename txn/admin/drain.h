@@ -22,4 +22,10 @@ bool txn_space_drain(struct txn_space *s, int64_t deadline_mono_ns);
  * and three round trips. Call it before txn_space_stop. */
 bool txn_release_schema_lease(struct txn_space *s);
 
+/* A leader of release 0.1.0 cannot take a lease back, but its schema changes proceed while the
+ * holder answers. So in a cluster that may have such nodes, this waits until the lease has expired
+ * or was recalled, or the leader is out of reach. Call it when the release has failed. Returns
+ * whether it has waited. */
+bool txn_outwait_schema_lease(struct txn_space *s);
+
 #endif
