@@ -208,6 +208,7 @@ static void open_env(struct session *s, const struct session_options *opts)
     s->env.pid = (int32_t)opts->pid;
     s->env.rng = s->rng;
     s->env.cancel = &s->cancel;
+    s->env.clock_read = &s->clock_read;
 }
 
 enum status session_open(struct sql_database *db, const struct session_options *opts,

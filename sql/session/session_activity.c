@@ -66,6 +66,7 @@ void session_rests(struct session *s)
     }
     activity_rest(s->activity, &now);
     release_idle_memory(s);
+    s->clock_read = false;
 }
 
 /* Stopping others */

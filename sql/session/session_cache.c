@@ -13,7 +13,6 @@ struct session_cache {
     struct lease_request next; /* the next request, but for its duration */
     uint64_t end_id;           /* of the lease ids that it may use */
     tstamp leased_catalog;     /* the version of its last leased result; 0: none */
-    bool clock_read;           /* func_env.clock_read, since the last ReadyForQuery */
     struct buf grants;         /* not reported yet */
 };
 
@@ -89,7 +88,6 @@ static enum status attach(struct session *s, const struct datum *args, struct er
     TRY(take_id(s, &args[0], &first.cache, err));
     s->cache->next = first;
     s->cache->end_id = first.id + CACHE_LEASE_IDS;
-    s->env.clock_read = &s->cache->clock_read;
 out:
     return st;
 }
@@ -161,7 +159,7 @@ static bool has_marker(const char *text)
 /* A hit would bypass the audit log, and a literal such as 'today' has another value tomorrow. */
 void session_cache_planned(struct session *s, struct prepared *p, const struct bind_inputs *inputs)
 {
-    bool eligible = has_marker(p->text) && p->audited == NULL && !s->cache->clock_read;
+    bool eligible = has_marker(p->text) && p->audited == NULL && !s->clock_read;
 
     p->cache_lease_ns = eligible ? bind_inputs_cache_lease_ns(inputs, &p->bound) : 0;
 }
@@ -187,7 +185,7 @@ void session_cache_lease(struct session *s, const struct prepared *p)
     struct session_cache *c = s->cache;
     struct lease_request r;
 
-    if (c->clock_read) /* by a parameter, or by a cast of a row's value */
+    if (s->clock_read) /* by a parameter, or by a cast of a row's value */
         return;
     r = next_request(c, p->cache_lease_ns);
     c->leased_catalog = s->lease.from;
@@ -199,7 +197,6 @@ void session_cache_report(struct session *s, const struct sql_sink *sink)
 {
     struct session_cache *c = s->cache;
 
-    c->clock_read = false;
     if (c->grants.len == 0)
         return;
     buf_put_u8(&c->grants, '\0');
@@ -219,5 +216,4 @@ void session_cache_close(struct session *s)
     buf_fini(&c->grants);
     free(c);
     s->cache = NULL;
-    s->env.clock_read = NULL;
 }

@@ -35,6 +35,10 @@ enum status session_prepare(struct session *s, const char *name, const char *tex
         (void)session_drop_prepared(s, name,
                                     NULL); /* also if the new text is none; mostly there is none */
     TRY(prepared_new(s, name, text, param_types, n_params, &p, err));
+    if ((st = session_check_early_time(s, err)) != ST_OK) {
+        prepared_unref(p);
+        goto out;
+    }
     p->planning_ns = thread_time.ns[TIME_PLANNING] - planned_ns;
     TRY(session_add_prepared(s, p, err));
 out:
@@ -92,6 +96,7 @@ enum status session_describe(struct session *s, const char *name, const enum sql
     enum status st = ST_OK;
 
     TRY(find_statement(s, name, &p, err));
+    session_set_early_time(s); /* the caller converts the values of a Bind next */
     for (size_t i = 0; i < p->n_params; i++)
         if (type_user_id(p->types[i]) != 0)
             TRY(session_catalog(s, err)); /* the client's labels are read by it */
@@ -194,6 +199,7 @@ enum status session_bind(struct session *s, const char *portal, const char *stat
 
     TRY(find_statement(s, statement, &p, err));
     TRY(session_check_state(s, p->stmt, err));
+    TRY(session_check_early_time(s, err));
     if (n_params != p->n_params) {
         st = err_set(err, ST_REJECT, SQLSTATE_PROTOCOL_VIOLATION,
                      "bind message supplies %zu parameters, but prepared statement \"%s\" requires "

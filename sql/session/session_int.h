@@ -237,6 +237,8 @@ struct session {
     bool unsnapped; /* the statement at hand uses what is not the same there */
     tstamp as_of;   /* 0: none */
     int64_t txn_mono_ns;
+    bool has_early_time;      /* env.txn_us was set before the transaction that it is meant for */
+    bool clock_read;          /* env.clock_read, since the last ReadyForQuery */
     int64_t deadline_mono_ns; /* of the statement that runs; 0 none */
     uint64_t row_seq;
     const struct charset *result_charset; /* client_encoding, or the ENCODING of a COPY TO */
@@ -443,6 +445,11 @@ void session_notice(struct session *s, const char *sqlstate, const char *severit
 bool session_in_block(const struct session *s);
 /* A statement begins: statement_timeout counts from here. */
 void session_start_clock(struct session *s);
+/* Outside a transaction, sets the time that a value such as 'now' is read with. Once one has been
+ * read, that time stays, and becomes now() of the next transaction. */
+void session_set_early_time(struct session *s);
+/* 57P03 if such a value was read while the node did not know the time. */
+enum status session_check_early_time(const struct session *s, struct err *err) MRD_CHECKED;
 int64_t session_deadline(const struct session *s);     /* of the statement; 0 none */
 int64_t session_lock_timeout(const struct session *s); /* 0 none */
 /* The same for waits outside it. */

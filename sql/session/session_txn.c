@@ -45,6 +45,40 @@ bool session_in_block(const struct session *s)
     return s->state != SESSION_IDLE || s->batch.several;
 }
 
+static void set_times(struct session *s, tstamp start)
+{
+    s->env.txn_us = start / 1000;
+    s->env.stmt_us = s->env.txn_us;
+    s->txn_mono_ns = mono_now();
+}
+
+static bool keeps_early_time(const struct session *s)
+{
+    return s->has_early_time && s->clock_read && s->env.txn_us != 0;
+}
+
+void session_set_early_time(struct session *s)
+{
+    if (s->txn != NULL || keeps_early_time(s))
+        return;
+    set_times(s, txn_now(s->db->opts.space));
+    s->has_early_time = true;
+}
+
+enum status session_check_early_time(const struct session *s, struct err *err)
+{
+    if (!s->clock_read || s->env.txn_us != 0)
+        return ST_OK;
+    return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
+                   "this node cannot bound its clock error");
+}
+
+static void set_start_time(struct session *s, tstamp start)
+{
+    if (!keeps_early_time(s))
+        set_times(s, start);
+}
+
 void session_start_clock(struct session *s)
 {
     int64_t timeout = settings_timeout_ns(s->settings);
@@ -53,6 +87,7 @@ void session_start_clock(struct session *s)
     s->env.deadline_mono_ns = s->deadline_mono_ns;
     if (s->txn == NULL) /* a schema change has a transaction that the session does not see */
         s->txn_number = 0;
+    session_set_early_time(s);
     session_reset_sequence_demand(s);
     session_follow_roles(s);
 }
@@ -150,13 +185,6 @@ out:
     return st;
 }
 
-static void set_times(struct session *s, tstamp start)
-{
-    s->env.txn_us = start / 1000;
-    s->env.stmt_us = s->env.txn_us;
-    s->txn_mono_ns = mono_now();
-}
-
 /* It commits under the schema that it was planned for, or not at all. */
 static enum status bound_txn(struct session *s, struct err *err)
 {
@@ -215,15 +243,19 @@ static enum status begin_once(struct session *s, enum txn_mode mode, tstamp read
             *out_again = true;
             return ST_OK;
         }
-        set_times(s, read_ts != 0 ? read_ts : opts.read_ts != 0 ? txn_now(s->db->opts.space) : t);
+        if (read_ts != 0)
+            set_times(s, read_ts);
+        else
+            set_start_time(s, opts.read_ts != 0 ? txn_now(s->db->opts.space) : t);
     } else {
         tstamp start = txn_id_of(s->txn).start;
 
         txn_on_schema(s->txn, renew_between, s);
         txn_before_commit(s->txn, catch_up_in_commit);
         s->last_age = age != 0 ? age : start; /* a third attempt is as old as the first */
-        set_times(s, start);
+        set_start_time(s, start);
     }
+    s->has_early_time = false;
     s->mode = mode;
     st = mode == TXN_READ_WRITE ? bound_txn(s, err) : ST_OK;
     if (st != ST_OK) {
