@@ -85,6 +85,13 @@ static void put_record(const struct func_env *env, const struct datum *d, const 
     buf_put_u8(out, '}');
 }
 
+/* An oid and its relatives are in the numeric category, but are strings in JSON. */
+static bool is_number_type(enum sql_type t)
+{
+    return t == TYPE_INT2 || t == TYPE_INT4 || t == TYPE_INT8 || t == TYPE_FLOAT4 ||
+           t == TYPE_FLOAT8 || t == TYPE_NUMERIC;
+}
+
 void json_put_datum(const struct func_env *env, const struct datum *d, struct arena *mem,
                     struct buf *out)
 {
@@ -108,7 +115,7 @@ void json_put_datum(const struct func_env *env, const struct datum *d, struct ar
     }
     text = output(d, env, mem);
     if (d->type == TYPE_JSON || d->type == TYPE_JSONB ||
-        (type_info(d->type)->category == 'N' && isdigit(text.ptr[text.len - 1])))
+        (is_number_type(d->type) && isdigit(text.ptr[text.len - 1])))
         buf_put(out, text.ptr, text.len);
     else if (d->type == TYPE_TIMESTAMP || d->type == TYPE_TIMESTAMPTZ)
         put_iso_time(d, text, out);
