@@ -13,6 +13,10 @@ void json_put_datum(const struct func_env *env, const struct datum *d, struct ar
 void json_put_key(const struct func_env *env, const struct datum *d, struct arena *mem,
                   struct buf *out);
 
+/* The reverse of json_put_datum(). *io has the type that is wanted. */
+enum status json_get_datum(const struct func_env *env, struct bytes json, struct arena *mem,
+                           struct datum *io, struct err *err) MRD_CHECKED;
+
 /* As json it is that text, as jsonb its normal form. Takes the buffer. */
 enum status json_put_made(enum sql_type t, const struct func_env *env, struct buf *made_take,
                           struct arena *mem, struct datum *out, struct err *err) MRD_CHECKED;

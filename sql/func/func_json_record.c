@@ -96,6 +96,14 @@ out:
     return st;
 }
 
+enum status json_get_datum(const struct func_env *env, struct bytes json, struct arena *mem,
+                           struct datum *io, struct err *err)
+{
+    if (io->type == TYPE_JSON || io->type == TYPE_JSONB) /* they have a null of their own */
+        return datum_input(io->type, json, env, mem, io, err);
+    return fill_value(env, json, -1, mem, io, err);
+}
+
 /* Fields that the object does not name stay as they are in `base`. */
 static enum status fill_record(const struct func_env *env, const struct datum *base,
                                struct bytes object, struct arena *mem, struct datum *out,

@@ -91,29 +91,18 @@ out:
 
 static enum status read_prefix(struct poll *p, const struct rows_state *call, struct err *err)
 {
-    static const char rule[] = "a JSON array of strings, numbers and booleans";
     const struct datum *prefix = argument(call, ARG_PREFIX);
     struct bytes *values;
-    enum status st = ST_OK;
 
     if (prefix == NULL)
         return ST_OK;
     if (json_kind(prefix->s) != JSON_ARRAY)
-        return bad_argument("prefix", rule, err);
+        return bad_argument("prefix", "a JSON array", err);
     values = arena_alloc(call->keep, (json_count(prefix->s) + 1) * sizeof *values);
     p->options.prefix = values;
-    for (struct json_iter it = json_items(prefix->s); json_next(&it);) {
-        enum json_kind kind = json_kind(it.value);
-        struct bytes *text = &values[p->options.n_prefix++];
-
-        *text = json_trim(it.value);
-        if (kind == JSON_STRING)
-            TRY(json_unquote(*text, call->keep, text, err));
-        else if (kind != JSON_NUMBER && kind != JSON_BOOL)
-            return bad_argument("prefix", rule, err);
-    }
-out:
-    return st;
+    for (struct json_iter it = json_items(prefix->s); json_next(&it);)
+        values[p->options.n_prefix++] = json_trim(it.value);
+    return ST_OK;
 }
 
 static enum status read_limits(struct poll *p, const struct rows_state *call, struct err *err)

@@ -4,7 +4,8 @@
 #include "base/check.h"
 #include "sql/catalog/cluster_mode.h"
 #include "sql/catalog/row.h"
-#include "sql/types/cast.h"
+#include "sql/func/func_json.h"
+#include "sql/types/json.h"
 #include "txn/changes/change_reader.h"
 
 struct followed {
@@ -58,6 +59,30 @@ static enum status find_table(const struct catalog *c, const struct table *wante
     return ST_OK;
 }
 
+/* Reads a value of the prefix, in the form that it has in an event's key. */
+static enum status read_key_value(const struct func_env *env, const struct column *c,
+                                  struct bytes json, struct arena *mem, struct datum *out,
+                                  struct err *err)
+{
+    bool is_scalar = !type_is_array(c->type) && c->type != TYPE_JSONB;
+    enum json_kind kind = json_kind(json);
+    enum status st = ST_OK;
+    struct err why;
+
+    *out = (struct datum){.type = c->type};
+    if (is_scalar && (kind == JSON_ARRAY || kind == JSON_OBJECT))
+        st = err_set(&why, ST_REJECT, SQLSTATE_DATA_EXCEPTION, "it is a JSON %s",
+                     json_kind_name(kind));
+    else if ((st = json_get_datum(env, json, mem, out, &why)) == ST_OK && out->null)
+        st = err_set(&why, ST_REJECT, SQLSTATE_DATA_EXCEPTION, "it is null");
+    if (st != ST_OK && strncmp(why.sqlstate, "22", 2) == 0)
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                       "the prefix has an invalid value for column \"%s\": %s", c->name, why.msg);
+    if (st != ST_OK && err != NULL)
+        *err = why;
+    return st;
+}
+
 static enum status encode_prefix(const struct stream *s, struct followed *f, struct err *err)
 {
     const struct table *t = f->table;
@@ -77,7 +102,7 @@ static enum status encode_prefix(const struct stream *s, struct followed *f, str
     for (size_t i = 0; i < s->o.n_prefix; i++) {
         struct datum v;
 
-        TRY(datum_input(t->columns[pk->parts[i].column].type, s->o.prefix[i], &env, &mem, &v, err));
+        TRY(read_key_value(&env, &t->columns[pk->parts[i].column], s->o.prefix[i], &mem, &v, err));
         row_put_next(&f->prefix, t, pk, i, &v);
     }
     if (f->prefix.len > TXN_KEY_MAX)

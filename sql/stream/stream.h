@@ -31,7 +31,7 @@ struct stream_options {
     /* With `follows`: a table joins and leaves with a schema event. One that existed before it
      * joined then has a truncate, and its rows as inserts. */
     bool announces_tables;
-    const struct bytes *prefix; /* the text of the leading primary key values */
+    const struct bytes *prefix; /* the leading primary key values, each as JSON */
     size_t n_prefix;
     tstamp after;
     /* If set, it adds the spans to each new reader, in place of the stream. It is called at the
