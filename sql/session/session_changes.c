@@ -7,6 +7,7 @@
 #include "sql/catalog/rights.h"
 #include "sql/session/session_int.h"
 #include "sql/stream/stream_json.h"
+#include "sql/stream/stream_privileges.h"
 #include "sql/stream/stream_token.h"
 #include "sql/types/interval.h"
 #include "sql/watch/watch_hub.h"
@@ -138,6 +139,27 @@ out:
     return st;
 }
 
+/* Checks the privileges against the current catalog: a REVOKE may come after the call has begun. */
+static enum status check_privileges(const struct poll *p, struct err *err)
+{
+    struct txn_schema_lease lease;
+    struct catalog *now = NULL, *all;
+    enum status st;
+
+    TRY(catalog_cache_current(p->options.cache, &p->options.how, &lease, &now, err));
+    if (now->version == p->session->who.by->version)
+        goto out;
+    all = now;
+    now = catalog_of_database(all, p->session->database);
+    catalog_unref(all);
+    for (size_t i = 0; i < p->options.n_tables; i++)
+        TRY(stream_check_table(now, p->session->env.user->role, p->options.tables[i]->id,
+                               p->named_in, err));
+out:
+    catalog_unref(now);
+    return st;
+}
+
 static void release(void *poll)
 {
     struct poll *p = poll;
@@ -164,33 +186,9 @@ static enum status begin(struct session *s, struct rows_state *call, struct err 
     TRY(read_prefix(p, call, err));
     TRY(read_limits(p, call, err));
     TRY(read_position(p, call, err));
+    TRY(check_privileges(p, err));
     st = stream_open(&p->options, &p->stream, err);
 out:
-    return st;
-}
-
-/* Checks SELECT against the current catalog: a wait may outlast a REVOKE. */
-static enum status check_privileges(const struct poll *p, struct err *err)
-{
-    struct txn_schema_lease lease;
-    struct catalog *now = NULL, *all;
-    enum status st;
-
-    TRY(catalog_cache_current(p->options.cache, &p->options.how, &lease, &now, err));
-    if (now->version == p->session->who.by->version || p->session->who.trusted)
-        goto out;
-    all = now;
-    now = catalog_of_database(all, p->session->database);
-    catalog_unref(all);
-    for (size_t i = 0; i < p->options.n_tables; i++) {
-        uint32_t id = p->options.tables[i]->id;
-        const struct object *o = catalog_object_by_id(now, id);
-
-        TRY(rights_check(now, p->session->env.user->role,
-                         o != NULL ? o : catalog_object_by_id(p->named_in, id), RIGHT_SELECT, err));
-    }
-out:
-    catalog_unref(now);
     return st;
 }
 

@@ -2,7 +2,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "sql/catalog/rights.h"
+#include "sql/stream/stream_privileges.h"
 #include "sql/watch/watch_int.h"
 #include "txn/changes/change_reader.h"
 
@@ -153,21 +153,7 @@ static const struct catalog *current_catalog(struct subscriber *s)
 enum status watcher_check_table(const struct watcher *w, uint32_t id, const struct catalog *then,
                                 struct err *err)
 {
-    const struct catalog *now = current_catalog(w->subscriber);
-    const struct object *o = catalog_object_by_id(now, id);
-    enum status st = ST_OK;
-
-    if (o != NULL) {
-        struct object schema = rights_schema(now, o->schema);
-
-        TRY(rights_check(now, w->role, &schema, RIGHT_USAGE, err));
-    } else if (then != NULL) {
-        o = catalog_object_by_id(then, id);
-    }
-    if (o != NULL)
-        st = rights_check(now, w->role, o, RIGHT_SELECT, err);
-out:
-    return st;
+    return stream_check_table(current_catalog(w->subscriber), w->role, id, then, err);
 }
 
 static void check_privilege(struct watch_hub *h, struct watcher *w)
