@@ -4,11 +4,13 @@
 #include "base/clock.h"
 #include "placement/upgrade/cluster_rows.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/oids.h"
 #include "sql/catalog/rights.h"
 #include "sql/session/session_int.h"
 #include "sql/stream/stream_json.h"
 #include "sql/stream/stream_privileges.h"
 #include "sql/stream/stream_token.h"
+#include "sql/types/cast.h"
 #include "sql/types/interval.h"
 #include "sql/watch/watch_hub.h"
 #include "txn/changes/change_waiter.h"
@@ -24,6 +26,11 @@ enum {
 struct poll {
     struct session *session;
     struct catalog *named_in; /* a reference: it holds options.tables */
+    struct {
+        struct qual_name name;
+        uint32_t id;
+    } * names; /* the tables that were given by name */
+    size_t n_names;
     struct stream_options options;
     struct stream *stream;
     struct cluster_id cluster;
@@ -43,18 +50,54 @@ static enum status bad_argument(const char *name, const char *rule, struct err *
                    "argument \"%s\" of meridian.changes() must be %s", name, rule);
 }
 
+static bool is_oid(struct bytes text)
+{
+    for (size_t i = 0; i < text.len; i++)
+        if (text.ptr[i] < '0' || text.ptr[i] > '9')
+            return false;
+    return text.len > 0;
+}
+
+static enum status find_by_oid(struct poll *p, struct bytes text, struct arena *mem,
+                               const struct object **out, struct err *err)
+{
+    struct session *s = p->session;
+    struct datum oid;
+    enum status st;
+
+    TRY(datum_input(TYPE_OID, text, &s->env, mem, &oid, err));
+    *out = catalog_object_by_id(p->named_in, pg_id(oid.i));
+    if (*out == NULL || (*out)->table == NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_TABLE,
+                       "table with OID %lld does not exist", (long long)oid.i);
+    st = names_check_usage(p->named_in, s->env.path, (*out)->table->schema_name, err);
+out:
+    return st;
+}
+
+static enum status find_by_name(struct poll *p, struct bytes text, struct arena *mem,
+                                const struct object **out, struct err *err)
+{
+    struct qual_name *name = &p->names[p->n_names].name;
+    enum status st = session_split_name(p->session, text, mem, name, err);
+
+    if (st != ST_OK)
+        return st;
+    *out = names_find(p->named_in, p->session->env.path, name);
+    if (*out == NULL)
+        return names_missing(name, err);
+    p->names[p->n_names++].id = (*out)->id;
+    return ST_OK;
+}
+
 static enum status add_table(struct poll *p, struct bytes text, const struct table **tables,
                              struct arena *mem, struct err *err)
 {
     struct session *s = p->session;
-    const struct object *o;
-    struct qual_name name;
+    const struct object *o = NULL;
     enum status st;
 
-    TRY(session_split_name(s, text, mem, &name, err));
-    o = names_find(p->named_in, s->env.path, &name);
-    if (o == NULL)
-        return names_missing(&name, err);
+    TRY(is_oid(text) ? find_by_oid(p, text, mem, &o, err) : find_by_name(p, text, mem, &o, err));
     if (o->table == NULL || catalog_is_temp(o->id))
         return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE,
                        "\"%s\" is not a permanent table", o->name);
@@ -83,6 +126,7 @@ static enum status read_tables(struct poll *p, const struct rows_state *call, st
             "tables", arena_printf(call->keep, "an array of 1 to %d names", STREAM_TABLES_MAX),
             err);
     p->options.tables = tables = arena_alloc(call->keep, names.n * sizeof *tables);
+    p->names = arena_alloc(call->keep, names.n * sizeof *p->names);
     while (array_next(&names, call->keep, &name))
         TRY(name.null ? bad_argument("tables", "free of NULLs", err)
                       : add_table(p, name.s, tables, call->keep, err));
@@ -139,6 +183,35 @@ out:
     return st;
 }
 
+/* A name that has passed to another table since the token would hide the first one's changes. */
+static enum status check_names(const struct poll *p, struct err *err)
+{
+    struct catalog *all = NULL, *then = NULL;
+    enum status st = ST_OK;
+
+    if (p->options.after >= p->named_in->version && p->named_in->from > 0)
+        return ST_OK;
+    TRY(catalog_cache_as_of(p->options.cache, p->options.after, &p->options.how, &all, err));
+    then = catalog_of_database(all, p->session->database);
+    for (size_t i = 0; i < p->n_names && st == ST_OK; i++) {
+        const struct object *o = names_find(then, p->session->env.path, &p->names[i].name);
+
+        if (o == NULL || o->table == NULL || o->id == p->names[i].id)
+            continue;
+        (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                      "\"%s\" was the name of another table at timestamp %lld", o->name,
+                      (long long)p->options.after);
+        st = err_hint(err,
+                      "Start from a new snapshot. To continue with one of the tables, pass its "
+                      "OID: %u had the name then, and %u has it now.",
+                      pg_oid(o->id), pg_oid(p->names[i].id));
+    }
+out:
+    catalog_unref(then);
+    catalog_unref(all);
+    return st;
+}
+
 /* Checks the privileges against the current catalog: a REVOKE may come after the call has begun. */
 static enum status check_privileges(const struct poll *p, struct err *err)
 {
@@ -187,6 +260,7 @@ static enum status begin(struct session *s, struct rows_state *call, struct err 
     TRY(read_limits(p, call, err));
     TRY(read_position(p, call, err));
     TRY(check_privileges(p, err));
+    TRY(check_names(p, err));
     st = stream_open(&p->options, &p->stream, err);
 out:
     return st;
