@@ -381,7 +381,7 @@ struct bind_rights {
 };
 
 /* Where a value without columns stands: in errors. */
-enum bind_place { PLACE_DEFAULT, PLACE_EXECUTE, PLACE_SPLIT, PLACE_AS_OF };
+enum bind_place { PLACE_DEFAULT, PLACE_EXECUTE, PLACE_SPLIT, PLACE_AS_OF, PLACE_WATCH };
 
 struct bind_shared; /* bind_int.h */
 struct stats_cache;

@@ -35,6 +35,7 @@ const char *clause_name(enum clause c)
                                         [CLAUSE_EXECUTE] = "EXECUTE parameters",
                                         [CLAUSE_SPLIT] = "SPLIT AT",
                                         [CLAUSE_AS_OF] = "AS OF SYSTEM TIME",
+                                        [CLAUSE_WATCH] = "WATCH",
                                         [CLAUSE_CHECK] = "check constraints",
                                         [CLAUSE_TRANSFORM] = "transform expressions",
                                         [CLAUSE_GENERATED] = "column generation expressions",
@@ -591,6 +592,7 @@ static enum status subquery_place(const struct block *k, const struct expr *e, s
                         : k->clause == CLAUSE_EXECUTE     ? "EXECUTE parameter"
                         : k->clause == CLAUSE_SPLIT       ? "SPLIT AT"
                         : k->clause == CLAUSE_AS_OF       ? "AS OF SYSTEM TIME"
+                        : k->clause == CLAUSE_WATCH       ? "WATCH"
                         : k->clause == CLAUSE_TRANSFORM   ? "transform expression"
                         : k->clause == CLAUSE_GENERATED   ? "column generation expression"
                         : k->clause == CLAUSE_INDEX       ? "index expression"

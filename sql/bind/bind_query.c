@@ -870,7 +870,8 @@ out:
 static const enum clause clause_of[] = {[PLACE_DEFAULT] = CLAUSE_DEFAULT,
                                         [PLACE_EXECUTE] = CLAUSE_EXECUTE,
                                         [PLACE_SPLIT] = CLAUSE_SPLIT,
-                                        [PLACE_AS_OF] = CLAUSE_AS_OF};
+                                        [PLACE_AS_OF] = CLAUSE_AS_OF,
+                                        [PLACE_WATCH] = CLAUSE_WATCH};
 
 enum status bind_value(const struct bind_options *opts, const struct expr *e, enum sql_type want,
                        int32_t typmod, struct bx **out, struct err *err)

@@ -79,7 +79,7 @@ static enum status evaluate(struct request *r, const struct expr *e, enum sql_ty
 {
     struct session *s = r->session;
     struct bind_options opts = {
-        .catalog = s->catalog, .env = &s->env, .mem = &r->mem, .place = PLACE_EXECUTE};
+        .catalog = s->catalog, .env = &s->env, .mem = &r->mem, .place = PLACE_WATCH};
     enum status st = ST_OK;
     struct bx *bound;
     struct datum v;
@@ -108,25 +108,43 @@ static enum status refuse_condition(const struct request *r, const struct expr *
     return err_position(err, e->pos);
 }
 
+/* A column may be qualified as table.column or schema.table.column. */
+static enum status find_column(const struct request *r, const struct expr *e, int *out,
+                               struct err *err)
+{
+    const char *const *names = e->column.names;
+    size_t n = e->column.n_names;
+
+    if (n > 3)
+        return refuse_condition(r, e, err);
+    if ((n > 1 && strcmp(names[n - 2], r->table->name) != 0) ||
+        (n > 2 && strcmp(names[0], r->table->schema_name) != 0))
+        (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_TABLE,
+                      "the qualifier of column \"%s\" does not name the watched table \"%s\"",
+                      names[n - 1], r->table->name);
+    else if ((*out = table_column(r->table, names[n - 1])) < 0)
+        (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN, "column \"%s\" does not exist",
+                      names[n - 1]);
+    else
+        return ST_OK;
+    return err_position(err, e->pos);
+}
+
 /* Takes a condition of the form column = value. */
 static enum status take_equality(struct request *r, const struct expr *e, struct err *err)
 {
     const struct index *pk = &r->table->indexes[0];
     const struct expr *column, *value;
-    int number;
+    int number = -1;
 
     if (e->kind != EXPR_OP || e->op.left == NULL || strcmp(e->op.name, "=") != 0)
         return refuse_condition(r, e, err);
     column = e->op.left->kind == EXPR_COLUMN ? e->op.left : e->op.right;
     value = column == e->op.left ? e->op.right : e->op.left;
-    if (column->kind != EXPR_COLUMN || column->column.n_names != 1)
+    if (column->kind != EXPR_COLUMN)
         return refuse_condition(r, e, err);
-    number = table_column(r->table, column->column.names[0]);
-    if (number < 0) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN, "column \"%s\" does not exist",
-                      column->column.names[0]);
-        return err_position(err, column->pos);
-    }
+    if (find_column(r, column, &number, err) != ST_OK)
+        return ST_REJECT;
     for (size_t i = 0; i < pk->n_parts; i++) {
         if (pk->parts[i].column == number && r->values[i] == NULL) {
             r->values[i] = value;
