@@ -21,7 +21,8 @@ static const struct func_table *const func_tables[] = {
     &func_address_table,   &func_acl_table,         &func_control_table,    &func_notify_table,
     &func_lsn_table,       &func_replication_table, &func_extension_table,
 };
-static const struct func_table *const meridian_tables[] = {&func_changes_table, &func_cache_table};
+static const struct func_table *const meridian_tables[] = {&func_changes_table, &func_cache_table,
+                                                           &change_json_table};
 static const struct func_table *const binary_tables[] = {
     &oper_cmp_table,       &oper_arith_table,    &oper_time_table,  &oper_json_table,
     &oper_json_edit_table, &oper_regex_table,    &oper_array_table, &oper_like_table,

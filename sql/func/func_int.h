@@ -32,6 +32,7 @@ extern const struct func_table func_control_table; /* func_control.c */
 extern const struct func_table func_notify_table;  /* func_notify.c */
 extern const struct func_table func_changes_table; /* func_changes.c: in the schema meridian */
 extern const struct func_table func_cache_table;   /* func_cache.c: in the schema meridian */
+extern const struct func_table change_json_table;  /* change_json.c: in the schema meridian */
 extern const struct func_table func_address_table; /* func_address.c */
 extern const struct func_table func_acl_table;     /* func_acl.c */
 extern const struct func_table oper_record_table;  /* func_record.c */

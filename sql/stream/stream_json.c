@@ -2,19 +2,16 @@
 
 #include "sql/catalog/names.h"
 #include "sql/catalog/row.h"
+#include "sql/func/change_json.h"
 #include "sql/func/func_json.h"
 #include "sql/types/json.h"
 #include "sql/types/type_name.h"
-
-/* jsonb writes exponents out, so 1e100000 becomes 100 kB. A value may grow by this many digits, and
- * by a multiple of its size that admits any array of floats. */
-enum { GROWTH_ALLOWANCE = 4096, GROWTH_FACTOR = 64, EXPONENT_CAP = 1000000 };
 
 struct encoder {
     const struct stream_event *event;
     struct func_env env; /* with the enums of the event's catalog */
     struct arena *mem;
-    bool checks_values; /* the event has a value that jsonb cannot hold */
+    struct change_json values;
 };
 
 const char *stream_op_name(enum stream_op op)
@@ -42,62 +39,6 @@ static void put_name(struct buf *text, const char *name)
     buf_put_u8(text, ':');
 }
 
-/* Errors of the data, as opposed to those of resources or of a cancel request. */
-static bool is_refusal_of_value(const struct err *err)
-{
-    return strncmp(err->sqlstate, "22", 2) == 0 ||
-           strcmp(err->sqlstate, SQLSTATE_STATEMENT_TOO_COMPLEX) == 0;
-}
-
-/* Tells whether the exponents in a JSON text make it too large as jsonb. */
-static bool grows_too_much(struct bytes json)
-{
-    size_t growth = 0, exponent = 0;
-    bool in_string = false, in_exponent = false;
-
-    for (size_t i = 0; i < json.len; i++) {
-        uint8_t c = json.ptr[i];
-
-        if (in_string) {
-            i += c == '\\';
-            in_string = c != '"';
-        } else if (in_exponent && c >= '0' && c <= '9') {
-            exponent = exponent < EXPONENT_CAP ? exponent * 10 + (size_t)(c - '0') : exponent;
-        } else if (c != '+' && c != '-') {
-            growth += exponent;
-            exponent = 0;
-            in_exponent = c == 'e' || c == 'E';
-            in_string = c == '"';
-        }
-    }
-    return growth + exponent > GROWTH_ALLOWANCE + GROWTH_FACTOR * json.len;
-}
-
-/* Appends a value that lies `depth` levels deep. One that jsonb cannot hold there, such as the json
- * "\u0000", becomes a string of its JSON text: an error would block the stream for good. */
-static void put_value(const struct encoder *x, const struct datum *v, size_t depth,
-                      struct buf *text)
-{
-    size_t start = text->len;
-    struct bytes json, nested, normal;
-    struct err why;
-    bool too_large;
-
-    json_put_datum(&x->env, v, x->mem, text);
-    json = bytes_of(text->ptr + start, text->len - start);
-    too_large = json.ptr[0] != '"' && grows_too_much(json);
-    if (!x->checks_values && !too_large)
-        return;
-    json = arena_copy(x->mem, json);
-    nested = bytes_str(arena_printf(x->mem, "%.*s%.*s%.*s", (int)depth, "[[[", (int)json.len,
-                                    (const char *)json.ptr, (int)depth, "]]]"));
-    if (!too_large && (json_normalize(nested, &x->env, x->mem, &normal, &why) == ST_OK ||
-                       !is_refusal_of_value(&why)))
-        return;
-    text->len = start;
-    json_put_string(text, json);
-}
-
 static enum status encode_key(const struct encoder *x, const struct datum *row, struct datum *out,
                               struct err *err)
 {
@@ -107,7 +48,7 @@ static enum status encode_key(const struct encoder *x, const struct datum *row, 
     buf_put_u8(&text, '[');
     for (size_t i = 0; i < pk->n_parts; i++) {
         separate(&text);
-        put_value(x, &row[pk->parts[i].column], 1, &text);
+        change_json_put(&x->values, &row[pk->parts[i].column], 1, &text);
     }
     buf_put_u8(&text, ']');
     return json_put_made(TYPE_JSONB, &x->env, &text, x->mem, out, err);
@@ -133,7 +74,7 @@ static enum status encode_row(const struct encoder *x, struct bytes value, struc
         if (t->columns[i].hidden)
             continue;
         put_name(&text, t->columns[i].name);
-        put_value(x, &row[i], 1, &text);
+        change_json_put(&x->values, &row[i], 1, &text);
     }
     buf_put_u8(&text, '}');
     st = json_put_made(TYPE_JSONB, &x->env, &text, x->mem, out, err);
@@ -153,7 +94,7 @@ static void put_column(const struct encoder *x, const struct column *c, struct b
     json_put_string(text, bytes_str(names_show_types(x->event->catalog, NULL, type, x->mem)));
     if (c->missing != NULL) {
         put_name(text, "missing_value");
-        put_value(x, c->missing, 3, text);
+        change_json_put(&x->values, c->missing, 3, text);
     }
     buf_put_u8(text, '}');
 }
@@ -209,7 +150,7 @@ enum status stream_event_json(const struct stream_event *e, const struct func_en
     enum status st;
 
     x.env.enums = &e->catalog->enums;
+    x.values = (struct change_json){.env = &x.env, .mem = mem};
     st = encode_event(&x, out, err);
-    x.checks_values = st != ST_OK && is_refusal_of_value(err);
-    return x.checks_values ? encode_event(&x, out, err) : st;
+    return change_json_retries(&x.values, st, err) ? encode_event(&x, out, err) : st;
 }

@@ -174,9 +174,10 @@ static char *snapshot_query(struct mrd_conn *c, const struct flags *f, const str
                   " jsonb_build_array(",
                   name);
     for (size_t i = 0; i < t->n_key; i++)
-        (void)fprintf(out, "%s%s", i > 0 ? ", " : "", t->key[i]);
-    (void)fprintf(out, "), to_jsonb(watched.*) FROM %s watched AS OF SYSTEM TIME %" PRId64, t->name,
-                  at_ns);
+        (void)fprintf(out, "%smeridian.to_watch_json(%s)", i > 0 ? ", " : "", t->key[i]);
+    (void)fprintf(out,
+                  "), meridian.to_watch_json(watched.*) FROM %s watched AS OF SYSTEM TIME %" PRId64,
+                  t->name, at_ns);
     watch_put_condition(out, t, literals, f->n_prefix);
     (void)fclose(out);
     free(literals);
@@ -263,7 +264,8 @@ static int print_snapshot(const struct flags *f, const char *where, const char *
 
     if (mrd_connect(where, &c, &err) != MRD_OK)
         return report(&err);
-    st = mrd_run(c, "SET TimeZone = 'UTC'; SET client_encoding = 'UTF8'", NULL);
+    /* The other settings stay those of the watch's connection, which has read the same prefix. */
+    st = mrd_run(c, "SET client_encoding = 'UTF8'", NULL);
     if (st == MRD_OK)
         st = print_family(c, f, strtoll(token, NULL, 10));
     code = st == MRD_DONE ? EXIT_SUCCESS : report(mrd_error(c));
