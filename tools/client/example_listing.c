@@ -3,7 +3,7 @@
  *
  * It starts a watch, loads a snapshot at the watch's timestamp, and then applies the changes. It
  * prints the listing after each transaction, for as long as MEMBER has access. That is checked for
- * every event, which the cache makes nearly free. The tables:
+ * every event, which the cache makes nearly free. After a schema change it starts over. The tables:
  *
  *     CREATE TABLE files (ns BIGINT, id BIGINT, name TEXT, PRIMARY KEY (ns, id))
  *         WITH (changes = on);
@@ -24,6 +24,7 @@ struct file {
 struct listing {
     struct mrd_value ns;
     struct file *files; /* by id */
+    int64_t watch_id;
 };
 
 static _Noreturn void fail(const char *message)
@@ -69,7 +70,8 @@ static void print(const struct listing *l)
 
 static enum mrd_status read_files(struct mrd_conn *c, void *arg)
 {
-    const char *sql = "SELECT id, to_jsonb(f) FROM files f WHERE ns = $1 ORDER BY id DESC";
+    const char *sql = "SELECT id, meridian.to_watch_json(f) FROM public.files f"
+                      " WHERE ns = $1 ORDER BY id DESC";
     struct listing *l = arg;
     struct mrd_rows *rows = NULL;
     enum mrd_status st = mrd_query_values(c, sql, &l->ns, 1, &rows);
@@ -95,6 +97,13 @@ static void load_snapshot(const char *url, const char *token, struct listing *l)
     mrd_close(c);
 }
 
+static void start(const char *url, struct mrd_watch *watch, struct listing *l)
+{
+    if (mrd_watch_add(watch, "public.files", &l->ns, 1, NULL, &l->watch_id) != MRD_OK)
+        fail(mrd_watch_error(watch)->message);
+    load_snapshot(url, mrd_watch_token(watch, l->watch_id), l);
+}
+
 /* Never stale: once the removal of a member has been acknowledged, this returns false. */
 static bool has_access(struct mrd_cache *cache, const struct listing *l, const char *member)
 {
@@ -113,6 +122,8 @@ static bool has_access(struct mrd_cache *cache, const struct listing *l, const c
 
 static void apply(struct listing *l, const struct mrd_change *c)
 {
+    if (c->table == NULL || strcmp(c->table, "public.files") != 0)
+        return; /* a watch includes the table's interleaved children */
     if (c->op == MRD_CHANGE_TRUNCATE)
         clear(l);
     else if (c->op == MRD_CHANGE_INSERT || c->op == MRD_CHANGE_UPDATE || c->op == MRD_CHANGE_DELETE)
@@ -126,7 +137,6 @@ int main(int argc, char **argv)
     struct mrd_cache *cache;
     struct mrd_watch *watch;
     bool is_new = true; /* the listing is complete, and has not been printed */
-    int64_t id;
 
     if (argc != 4)
         fail("usage: meridian_listing URL NAMESPACE MEMBER");
@@ -134,9 +144,7 @@ int main(int argc, char **argv)
     if (mrd_cache_open(argv[1], &cache, &err) != MRD_OK ||
         mrd_watch_open(argv[1], &watch, &err) != MRD_OK)
         fail(err.message);
-    if (mrd_watch_add(watch, "files", &l.ns, 1, NULL, &id) != MRD_OK)
-        fail(mrd_watch_error(watch)->message);
-    load_snapshot(argv[1], mrd_watch_token(watch, id), &l);
+    start(argv[1], watch, &l);
     while (has_access(cache, &l, argv[3])) {
         const struct mrd_change *change;
         enum mrd_status st;
@@ -149,8 +157,13 @@ int main(int argc, char **argv)
             continue;
         if (st != MRD_OK || change->op == MRD_CHANGE_FAILED)
             fail(mrd_watch_error(watch)->message);
-        apply(&l, change);
-        is_new = change->op == MRD_CHANGE_COMMIT;
+        is_new = change->op == MRD_CHANGE_COMMIT || change->op == MRD_CHANGE_SCHEMA;
+        if (change->op == MRD_CHANGE_SCHEMA) { /* all rows may look different now */
+            mrd_watch_remove(watch, l.watch_id);
+            start(argv[1], watch, &l);
+        } else {
+            apply(&l, change);
+        }
     }
     (void)puts("no access");
     clear(&l);
