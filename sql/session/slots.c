@@ -9,7 +9,7 @@
 #include "sql/replication/ticks.h"
 #include "txn/changes/change_waiter.h"
 
-enum { RELEASE_WAIT_S = 1 };
+enum { RELEASE_WAIT_S = 1, HANDOVER_WAIT_S = 2, HANDOVER_POLL_MS = 5 };
 
 static struct slot_table table_of(const struct session *s)
 {
@@ -71,7 +71,9 @@ static void unlock(struct session *s, struct held_slot *h)
     free(h);
 }
 
-static enum status refuse_in_use(struct session *s, const char *name, struct err *err)
+/* Returns 0 if the row names no session: the lock is taken before the row is claimed, and released
+ * after the row is given up. */
+static uint32_t active_pid(struct session *s, const char *name)
 {
     struct slot_row *rows;
     struct arena mem;
@@ -83,15 +85,25 @@ static enum status refuse_in_use(struct session *s, const char *name, struct err
         for (size_t i = 0; i < n; i++)
             pid = strcmp(rows[i].name, name) == 0 ? rows[i].pid : pid;
     arena_fini(&mem);
-    (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_IN_USE,
-                  "replication slot \"%s\" is active for PID %u", name, pid);
+    return pid;
+}
+
+static enum status refuse_in_use(const char *name, uint32_t pid, struct err *err)
+{
+    if (pid != 0)
+        (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_IN_USE,
+                      "replication slot \"%s\" is active for PID %u", name, pid);
+    else
+        (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_IN_USE,
+                      "replication slot \"%s\" is being acquired or released by another session",
+                      name);
     return err_hint(err, "If that session's node has failed, the slot is free within %d seconds.",
                     ADVISORY_LEASE_S);
 }
 
-/* Locks the name, whether or not such a slot exists. */
-static enum status lock_name(struct session *s, const char *name, bool wait, struct held_slot **out,
-                             struct err *err)
+/* *out is NULL if another session has the lock. */
+static enum status try_lock(struct session *s, const char *name, bool wait, struct held_slot **out,
+                            struct err *err)
 {
     const struct advisory_wait how = {session_patience(s), session_lock_timeout(s), !wait};
     struct func_lock lock = slot_lock(name);
@@ -105,12 +117,28 @@ static enum status lock_name(struct session *s, const char *name, bool wait, str
     s->slots = h;
     s->batch.kept = true; /* the statement must not be run again */
     st = advisory_hold(s->db->advisory, &lock, &h->holder, false, &how, &got, err);
-    if (st == ST_OK && got) {
-        *out = h;
-        return ST_OK;
+    *out = st == ST_OK && got ? h : NULL;
+    if (*out == NULL)
+        unlock(s, h);
+    return st;
+}
+
+/* Locks the name, whether or not such a slot exists. It briefly waits for a session that is between
+ * the lock and the row, so that a slot which shows as inactive can be used. */
+static enum status lock_name(struct session *s, const char *name, bool wait, struct held_slot **out,
+                             struct err *err)
+{
+    int64_t until = mono_now() + HANDOVER_WAIT_S * (int64_t)NS_PER_S;
+    enum status st;
+
+    while ((st = try_lock(s, name, wait, out, err)) == ST_OK && *out == NULL) {
+        uint32_t pid = active_pid(s, name);
+
+        if (pid != 0 || mono_now() >= until)
+            return refuse_in_use(name, pid, err);
+        mono_sleep_until(mono_now() + HANDOVER_POLL_MS * (int64_t)NS_PER_MS);
     }
-    unlock(s, h);
-    return st == ST_OK ? refuse_in_use(s, name, err) : st;
+    return st;
 }
 
 /* Claims the row of a name that was just locked. ST_NOTFOUND if there is none, or if it was
@@ -141,7 +169,7 @@ static enum status take(struct session *s, const char *name, bool wait, struct h
     enum status st = ST_OK;
 
     if (h != NULL && h->in_use)
-        return refuse_in_use(s, name, err);
+        return refuse_in_use(name, (uint32_t)s->env.pid, err);
     if (h == NULL) {
         TRY(lock_name(s, name, wait, &h, err));
         st = claim(s, h, err);

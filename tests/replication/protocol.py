@@ -8,7 +8,7 @@ Each check has a database of its own. It prints nothing if it passes.
 import sys
 import threading
 
-from client import TICK, Connection, Keepalive, lsn_of, lsn_text, sqlstate, wait_for
+from client import TICK, Connection, Keepalive, Refused, lsn_of, lsn_text, sqlstate, wait_for
 
 NAME, *PORTS = sys.argv[1], *map(int, sys.argv[2:])
 Connection(PORTS[0]).run(f"CREATE DATABASE {NAME}")
@@ -296,6 +296,26 @@ def slots():
     other.stop()
     dropping.results()
     expect(slot("1"), None)
+
+
+def handover():
+    """LR6"""
+    publish("CREATE TABLE t (k int PRIMARY KEY)")
+    refusals = []
+
+    def take_repeatedly(node):
+        session = connect(node)
+        for _ in range(30):
+            try:
+                session.run(f"SELECT pg_replication_slot_advance('{NAME}', 'FFFFFFFF/0')")
+            except Refused as error:
+                refusals.append(error)
+    threads = [threading.Thread(target=take_repeatedly, args=(node,)) for node in range(3)]
+    for thread in threads:
+        thread.start()
+    for thread in threads:
+        thread.join()
+    expect([str(error) for error in refusals if "PID 0" in str(error)], [])
 
 
 def quiet():
