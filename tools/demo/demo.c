@@ -250,6 +250,9 @@ static bool story(struct local_cluster *lc, const struct demo_flags *f, const st
     mrd_close(c);
     if (!ok)
         return false;
+    demo_part("A listing stays in step");
+    if (!demo_listing(lc))
+        return false;
     demo_part("The leader dies");
     demo_say("Eight clients write journal entries, one per commit.");
     if (!demo_outage(lc))

@@ -21,6 +21,9 @@ bool demo_load(const struct local_cluster *lc, const struct tree *tree);
 /* Waits until the tablets are as small as they are to be, and lets different nodes lead them. */
 bool demo_spread(const struct local_cluster *lc, struct mrd_conn *c);
 
+/* Runs the example program that keeps a listing in step by snapshot, watch and cache. */
+bool demo_listing(const struct local_cluster *lc);
+
 /* Kills the leader under a write load, restarts it, checks every acknowledged write and the replicas. False: a
  * promise was broken, or the cluster did not come back. */
 bool demo_outage(struct local_cluster *lc);
