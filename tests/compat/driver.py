@@ -53,14 +53,25 @@ def dump_abi(library, work):
     return abi
 
 
+def upcoming_version():
+    """Returns the symbol version of this build's release, or None if that has been released."""
+    release = re.search(r'^#define MRD_VERSION "(\d+\.\d+)\.', (SOURCE / "meridian.h").read_text(),
+                        re.M)
+    version = f"MERIDIAN_{release[1]}"
+    scripts = HERE.glob("releases/*/libmeridian.map.txt")
+    return None if any(f"{version} {{" in script.read_text() for script in scripts) else version
+
+
 def check_abi(abi):
     must("abidiff", "--no-added-syms", "--no-default-suppression", RECORDED_ABI, abi)
     recorded, exported = symbol_versions(RECORDED_ABI), symbol_versions(abi)
     for name in sorted(declared_functions(SOURCE / "meridian.h") - exported.keys()):
         sys.exit(f"{name} is declared in meridian.h, but missing from libmeridian.map")
     for name in sorted(exported.keys() - recorded.keys()):
-        if exported[name] is None or exported[name] in recorded.values():
-            sys.exit(f"{name} is new, so libmeridian.map must list it under a new version")
+        if upcoming_version() is None:
+            sys.exit(f"{name} is new, so MRD_VERSION must be that of a new minor release")
+        if exported[name] != upcoming_version():
+            sys.exit(f"{name} is new, so libmeridian.map must list it under {upcoming_version()}")
     print(f"the ABI of {len(recorded)} functions is unchanged")
 
 
