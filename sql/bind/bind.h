@@ -94,6 +94,9 @@ struct rte {
     bool key_share;             /* FOR KEY SHARE of such a table, and nothing stronger */
     struct row_value *computed; /* TABLE: what its indexes are over that is no column */
     size_t n_computed;
+    /* TABLE: the conditions of row-level security. Its scan tests them before all others (RS1). */
+    struct bx **policies;
+    size_t n_policies;
 };
 /* The expression behind a computed column of the relation's table. */
 const struct bx *rte_computed(const struct rte *r, uint16_t column);
@@ -292,6 +295,7 @@ struct dml {
     size_t n_actions;
     bool returning;                        /* query->targets are RETURNING's */
     const struct bound_triggers *triggers; /* see triggers.h; NULL: none can fire */
+    const struct policy_checks *policies;  /* see policies.h; NULL: no row-level security */
     const bool *assigned;                  /* with triggers, by column: it counts for UPDATE OF */
     bool instead; /* the target is a view with INSTEAD OF triggers, and `table` has no indexes */
 };

@@ -42,6 +42,7 @@ const char *clause_name(enum clause c)
                                         [CLAUSE_INDEX] = "index expressions",
                                         [CLAUSE_INDEX_WHERE] = "index predicates",
                                         [CLAUSE_TRIGGER] = "trigger WHEN conditions",
+                                        [CLAUSE_POLICY] = "policy expressions",
                                         [CLAUSE_FROM] = "functions in FROM"};
 
     return names[c];

@@ -424,7 +424,7 @@ static enum status note_call(struct binder *b, const struct block *k, const stru
                              const struct object *o, struct err *err)
 {
     bool of_table = is_stored(k) || k->clause == CLAUSE_CHECK || k->clause == CLAUSE_DEFAULT ||
-                    k->clause == CLAUSE_TRIGGER;
+                    k->clause == CLAUSE_TRIGGER || b->in_policy;
     struct bind_type_use *use;
 
     if (b->opts->uses != NULL && catalog_is_temp(o->id)) {

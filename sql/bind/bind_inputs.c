@@ -35,6 +35,8 @@ int64_t bind_inputs_cache_lease_ns(const struct bind_inputs *inputs, const struc
 
         if (r == NULL ? !is_repeatable(i->call) : r->kind == RTE_VIRTUAL)
             return 0;
+        if (r != NULL && r->table != NULL && r->table->row_security)
+            return 0;
         if (r != NULL && r->table != NULL && r->table->cache_lease_ns < shortest)
             shortest = r->table->cache_lease_ns;
     }

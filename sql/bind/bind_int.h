@@ -87,6 +87,7 @@ enum clause {
     CLAUSE_INDEX,
     CLAUSE_INDEX_WHERE,
     CLAUSE_TRIGGER,
+    CLAUSE_POLICY,
     CLAUSE_FROM
 };
 
@@ -161,6 +162,7 @@ struct binder {
     struct bx **loose;                     /* parameters whose use gives them no type: IS NULL */
     size_t n_loose;
     struct bx *const *arguments; /* in an inlined function: what its parameters are; else NULL */
+    bool in_policy;              /* a stored condition of row-level security is being bound */
 };
 
 /* bind_routine.c: if r is one call of a set-returning SQL function that can run as a derived table,
@@ -250,11 +252,26 @@ enum status bind_note_change(struct binder *b, const struct bind_change *change,
                              struct err *err) MRD_CHECKED;
 /* For what the view's query names: those of its owner, or with security_invoker those of the statement. */
 const struct bind_rights *bind_rights_of_view(struct binder *b, const struct object *view);
+/* When the statement is bound: adds the policies of the tables that it and these policies use. */
+enum status bind_row_security(struct binder *b, const struct stmt *stmt,
+                              struct err *err) MRD_CHECKED;
 /* When all is bound: 42501. */
 enum status bind_check_rights(const struct binder *b, struct err *err) MRD_CHECKED;
 
 /* Notes it for opts->uses. */
 void bind_note_use(struct binder *b, struct bind_use use);
+
+/* bind_policy.c */
+struct policy_use {
+    const struct object *table; /* in the catalog that the statement is bound to */
+    const struct object *today; /* in the present one */
+    const struct bind_rights *whose;
+    struct rte *rte;
+    unsigned rights; /* that the statement needs on it */
+};
+/* Sets rte->policies and, of a target, dml.policies. The role must be subject to them. */
+enum status bind_policies(struct binder *b, const struct policy_use *use,
+                          struct err *err) MRD_CHECKED;
 
 /* bind_view.c */
 /* A view in FROM: its query, as a subquery that sees nothing around it. */

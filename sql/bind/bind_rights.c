@@ -6,7 +6,9 @@
 #include "sql/bind/bind_int.h"
 #include "sql/bind/routine.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/policy.h"
 #include "sql/catalog/rights.h"
+#include "sql/limits.h"
 
 struct bind_access {
     const struct object *object;
@@ -61,7 +63,7 @@ static enum status note_access(struct binder *b, struct bind_access a, int pos, 
     a.next = b->accesses;
     if (a.whose == NULL)
         return ST_OK;
-    if (!a.whose->all && !catalog_is_temp(a.object->id)) {
+    if (!a.whose->all && !b->in_policy && !catalog_is_temp(a.object->id)) {
         schema = rights_schema(a.whose->catalog, a.object->schema);
         if (rights_check(a.whose->catalog, a.whose->role, &schema, RIGHT_USAGE, err) != ST_OK)
             return err_position(err, pos);
@@ -258,6 +260,86 @@ enum status bind_check_rights(const struct binder *b, struct err *err)
     }
 out:
     return st;
+}
+
+/* Row-level security */
+
+/* The tables whose policies have led to a subquery, the innermost first. */
+struct policy_chain {
+    uint32_t table;
+    const struct policy_chain *outer;
+};
+
+static bool is_secured(const struct bind_access *a)
+{
+    const struct object *now =
+        a->whose->all || a->object->table == NULL ? NULL : today(a->whose, a->object);
+
+    return now != NULL && row_security_applies(a->whose->catalog, a->whose->role, now);
+}
+
+static enum status check_chain(const struct policy_chain *chain, const struct object *table,
+                               struct err *err)
+{
+    for (; chain != NULL; chain = chain->outer) {
+        if (chain->table == table->id)
+            return err_set(err, ST_REJECT, SQLSTATE_INVALID_OBJECT_DEFINITION,
+                           "infinite recursion detected in policy for relation \"%s\"",
+                           table->name);
+    }
+    return limit_stack(err);
+}
+
+/* RS2: a function's old body must not decide what is visible. */
+static enum status check_past_functions(const struct binder *b, const struct object *table,
+                                        struct err *err)
+{
+    if (!calls_replaced_function(b))
+        return ST_OK;
+    return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                   "cannot apply the policies of table \"%s\" to a time before a function changed",
+                   table->name);
+}
+
+/* For the accesses that were noted after `end`. */
+static enum status secure_accesses(struct binder *b, const struct bind_access *end,
+                                   const struct policy_chain *chain, struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (const struct bind_access *a = b->accesses; a != end; a = a->next) {
+        const struct bind_access *before = b->accesses;
+
+        if (!is_secured(a))
+            continue;
+        TRY(bind_policies(b,
+                          &(struct policy_use){a->object, today(a->whose, a->object), a->whose,
+                                               (struct rte *)(uintptr_t)a->rte, /* the binder's */
+                                               rights_of(a)},
+                          err));
+        TRY(check_past_functions(b, a->object, err));
+        if (b->accesses == before)
+            continue;
+        TRY(check_chain(chain, a->object, err));
+        TRY(secure_accesses(b, before, &(struct policy_chain){a->object->id, chain}, err));
+    }
+out:
+    return st;
+}
+
+enum status bind_row_security(struct binder *b, const struct stmt *stmt, struct err *err)
+{
+    enum status st;
+
+    if (b->opts->uses != NULL) /* the statement is stored, not run */
+        return ST_OK;
+    st = secure_accesses(b, NULL, NULL, err);
+    if (st != ST_OK || stmt->kind != STMT_INSERT || stmt->insert->copy == NULL ||
+        b->out->dml->policies == NULL)
+        return st;
+    (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                  "COPY FROM not supported with row-level security");
+    return err_hint(err, "Use INSERT statements instead.");
 }
 
 /* Of what the access needs, what the role has on the relation, or on a column that it is needed for. */

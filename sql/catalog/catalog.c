@@ -170,6 +170,27 @@ const struct object *const *catalog_functions(const struct catalog *c, uint32_t 
     return *out_n == 0 ? NULL : c->by_name + lo;
 }
 
+const struct object *const *catalog_children(const struct catalog *c, uint32_t parent,
+                                             const char *prefix, size_t *out_n)
+{
+    size_t end = c->n_objects - c->n_functions, lo = 0, hi = end;
+
+    while (lo < hi) {
+        size_t mid = (lo + hi) / 2;
+        const struct object *o = c->by_name[mid];
+
+        if (o->schema < parent || (o->schema == parent && strcmp(o->name, prefix) < 0))
+            lo = mid + 1;
+        else
+            hi = mid;
+    }
+    while (hi < end && c->by_name[hi]->schema == parent &&
+           strncmp(c->by_name[hi]->name, prefix, strlen(prefix)) == 0)
+        hi++;
+    *out_n = hi - lo;
+    return hi > lo ? c->by_name + lo : NULL;
+}
+
 const struct object *catalog_object_by_id(const struct catalog *c, uint32_t id)
 {
     size_t lo = 0, hi = c->n_objects;
@@ -778,6 +799,7 @@ uint32_t catalog_home(const struct catalog *all, const struct object *o)
     case OBJECT_COLUMN:
     case OBJECT_PLACEMENT:
     case OBJECT_TRIGGER:
+    case OBJECT_POLICY:
     case OBJECT_PLACED_ROWS:
         break;
     }

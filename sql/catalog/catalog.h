@@ -199,6 +199,8 @@ struct table {
     bool changes_implied;           /* `changes` is on only because the table is published */
     uint32_t n_truncations;         /* how often it was truncated with changes on */
     enum replica_identity replica_identity;
+    bool row_security;       /* its policies apply: see sql/catalog/policy.h */
+    bool force_row_security; /* ... to its owner, too */
     struct table_rewrite rewrite;
     const struct view_def *query; /* it is a materialized view of this query; or NULL */
     bool unpopulated;             /* such a view cannot be read before it is refreshed */
@@ -395,6 +397,7 @@ enum object_kind {
     OBJECT_FUNCTION = 15,
     OBJECT_PUBLICATION = 16,
     OBJECT_TRIGGER = 20,
+    OBJECT_POLICY = 24,     /* of row-level security */
     OBJECT_PLACED_ROWS = 14 /* those of a table's rows, by a column */
 };
 #define COLUMN_OBJECT "c%u"
@@ -434,6 +437,7 @@ struct object {
     const struct placed_rows *rows;
     const struct publication *publication; /* see sql/catalog/publication.h */
     const struct trigger *trigger;         /* see sql/catalog/trigger.h */
+    const struct row_policy *policy;       /* see sql/catalog/policy.h */
     const char *
         comment; /* or the value of a setting, or a policy. A comment's name is the id of a column, "i" and that of an index, or empty */
 };
@@ -470,6 +474,9 @@ void catalog_note_all(const struct catalog *c);
 const struct object *catalog_object(const struct catalog *c, uint32_t schema, const char *name);
 const struct object *const *catalog_functions(const struct catalog *c, uint32_t schema,
                                               const char *name, size_t *out_n);
+/* Returns the objects in `parent` whose names begin with the prefix, in order of name. */
+const struct object *const *catalog_children(const struct catalog *c, uint32_t parent,
+                                             const char *prefix, size_t *out_n);
 const struct object *catalog_object_by_id(const struct catalog *c, uint32_t id);
 /* 0: there is none. */
 uint32_t catalog_schema(const struct catalog *c, const char *name);

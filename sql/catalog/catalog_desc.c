@@ -43,6 +43,7 @@ enum section {
     SECTION_REWRITE = 13,
     SECTION_CONVERSIONS = 14,
     SECTION_MATVIEW = 30,
+    SECTION_ROW_SECURITY = 44,
     SECTION_CHANGES = 15, /* empty */
     SECTION_REPLICATION = 16,
     SECTION_CACHE_LEASE = 18
@@ -378,6 +379,24 @@ static void encode_matview(struct buf *out, const struct table *t)
     buf_fini(&content);
 }
 
+static void encode_row_security(struct buf *out, const struct table *t)
+{
+    struct buf content = {0};
+
+    if (!t->row_security && !t->force_row_security)
+        return;
+    buf_put_u8(&content, t->row_security);
+    buf_put_u8(&content, t->force_row_security);
+    put_section(out, SECTION_ROW_SECURITY, &content);
+    buf_fini(&content);
+}
+
+static void decode_row_security(struct rd *r, struct table *t)
+{
+    t->row_security = rd_u8(r) != 0;
+    t->force_row_security = rd_u8(r) != 0;
+}
+
 static void encode_sections(struct buf *out, const struct table *t)
 {
     struct buf content = {0};
@@ -441,6 +460,7 @@ static void encode_sections(struct buf *out, const struct table *t)
         put_section(out, SECTION_CACHE_LEASE, &content);
     }
     encode_matview(out, t);
+    encode_row_security(out, t);
     if (t->changes)
         put_section(out, SECTION_CHANGES, &content);
     if (table_replication_encode(&content, t))
@@ -844,6 +864,8 @@ static void decode_sections(struct rd *r, struct arena *mem, struct table *t)
             decode_conversions(&content, t);
         else if (tag == SECTION_CACHE_LEASE)
             t->cache_lease_ns = (int64_t)rd_varint(&content);
+        else if (tag == SECTION_ROW_SECURITY)
+            decode_row_security(&content, t);
         else if (tag == SECTION_CHANGES)
             t->changes = true;
         else if (tag == SECTION_REPLICATION)

@@ -59,6 +59,10 @@ void column_decode(struct rd *r, struct arena *mem, struct column *out);
 void view_encode(struct buf *out, const struct view_def *v);
 bool view_decode(struct rd *r, struct arena *mem, struct view_def *v);
 
+/* policy.c */
+void row_policy_encode(struct buf *out, const struct row_policy *p);
+bool row_policy_decode(struct rd *r, struct arena *mem, struct object *io);
+
 /* trigger.c */
 void trigger_encode(struct buf *out, const struct trigger *t);
 bool trigger_decode(struct rd *r, struct arena *mem, struct object *io);

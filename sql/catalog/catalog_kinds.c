@@ -429,6 +429,9 @@ void body_encode(struct buf *out, const struct object *o)
     case OBJECT_ROLE:
         encode_role(out, o->role);
         break;
+    case OBJECT_POLICY:
+        row_policy_encode(out, o->policy);
+        break;
     case OBJECT_TRIGGER:
         trigger_encode(out, o->trigger);
         break;
@@ -487,6 +490,8 @@ bool body_decode(struct rd *r, struct object *o, struct arena *mem)
     case OBJECT_ROLE:
         o->role = role = arena_zalloc(mem, sizeof *role);
         return decode_role(r, mem, role);
+    case OBJECT_POLICY:
+        return row_policy_decode(r, mem, o);
     case OBJECT_TRIGGER:
         return trigger_decode(r, mem, o);
     case OBJECT_PUBLICATION:

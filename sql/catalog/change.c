@@ -347,6 +347,7 @@ static bool is_looked_up(const struct object *o, bool is_new)
     case OBJECT_COMMENT:
     case OBJECT_PLACEMENT:
     case OBJECT_TRIGGER:
+    case OBJECT_POLICY:
     case OBJECT_PLACED_ROWS:
     case OBJECT_PUBLICATION:
         return true;

@@ -361,6 +361,8 @@ const char *object_kind_name(enum object_kind kind)
         return "type";
     case OBJECT_FUNCTION:
         return "function";
+    case OBJECT_POLICY:
+        return "policy";
     case OBJECT_TRIGGER:
         return "trigger";
     case OBJECT_PUBLICATION:

@@ -22,7 +22,9 @@ static const uint32_t role_oids[] = {[CATALOG_SUPERUSER] = PG_OID_OWNER,
                                      [ROLES_DATABASE_OWNER_ID] = PG_OID_PUBLIC_OWNER,
                                      [ROLES_MONITOR_ID] = PG_OID_MONITOR,
                                      [ROLES_READ_ALL_STATS_ID] = PG_OID_READ_ALL_STATS,
-                                     [ROLES_SIGNAL_BACKEND_ID] = PG_OID_SIGNAL_BACKEND};
+                                     [ROLES_SIGNAL_BACKEND_ID] = PG_OID_SIGNAL_BACKEND,
+                                     [ROLES_READ_ALL_DATA_ID] = PG_OID_READ_ALL_DATA,
+                                     [ROLES_WRITE_ALL_DATA_ID] = PG_OID_WRITE_ALL_DATA};
 enum { N_ROLE_OIDS = sizeof role_oids / sizeof role_oids[0] };
 
 uint32_t pg_role_oid(uint32_t id)

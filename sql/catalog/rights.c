@@ -42,6 +42,7 @@ unsigned rights_of_kind(enum object_kind kind)
     case OBJECT_COMMENT:
     case OBJECT_PLACEMENT:
     case OBJECT_TRIGGER:
+    case OBJECT_POLICY:
     case OBJECT_PLACED_ROWS:
     case OBJECT_PUBLICATION:
     case OBJECT_SETTING:
@@ -178,6 +179,19 @@ bool rights_user_may(const struct func_env *env, const struct func_user *user, u
            may;
 }
 
+bool rights_policies_apply(const struct func_env *env, const struct func_user *user, uint32_t table)
+{
+    struct func_question q = {.fact = FACT_ROW_SECURITY, .oid = pg_oid(table)};
+    struct bytes answer;
+
+    if (user == NULL || user->superuser)
+        return false;
+    q.part = user->role;
+    return env->catalog == NULL ||
+           env->catalog->tell(env->catalog->arg, &q, NULL, &answer) != ST_OK ||
+           answer.ptr[0] == 't';
+}
+
 bool rights_error_shows_rows(const struct func_env *env, const struct table *t)
 {
     const struct func_user *user = env->user;
@@ -185,7 +199,8 @@ bool rights_error_shows_rows(const struct func_env *env, const struct table *t)
     while (user != NULL && user->on_behalf != NULL)
         user = user->on_behalf;
     /* A job has no session, and its errors are shown to the table's owner alone. */
-    return env->catalog == NULL || rights_user_may(env, user, t->id, NULL, "SELECT");
+    return env->catalog == NULL || (rights_user_may(env, user, t->id, NULL, "SELECT") &&
+                                    !rights_policies_apply(env, user, t->id));
 }
 
 struct object rights_schema(const struct catalog *c, uint32_t id)

@@ -42,6 +42,9 @@ enum status rights_deny(const struct object *o, struct err *err);
  * NULL) on its column? By today's rights, whatever time is read; the session behind env knows them. */
 bool rights_user_may(const struct func_env *env, const struct func_user *user, uint32_t relation,
                      const char *column, const char *rights);
+/* Returns whether row-level security may hide rows of the table from `user`, likewise. */
+bool rights_policies_apply(const struct func_env *env, const struct func_user *user,
+                           uint32_t table);
 /* May an error show values of the table's rows? It goes to whose statement it is, also while an owner acts. */
 bool rights_error_shows_rows(const struct func_env *env, const struct table *t);
 

@@ -43,6 +43,16 @@ static const struct object built_in[] = {
      .schema = CATALOG_ROLES,
      .name = "pg_signal_backend",
      .role = &plain},
+    {.kind = OBJECT_ROLE,
+     .id = ROLES_READ_ALL_DATA_ID,
+     .schema = CATALOG_ROLES,
+     .name = "pg_read_all_data",
+     .role = &plain},
+    {.kind = OBJECT_ROLE,
+     .id = ROLES_WRITE_ALL_DATA_ID,
+     .schema = CATALOG_ROLES,
+     .name = "pg_write_all_data",
+     .role = &plain},
 };
 enum { N_BUILT_IN = sizeof built_in / sizeof built_in[0] };
 _Static_assert((int)N_BUILT_IN == (int)ROLES_BUILT_IN, "others count them, too");

@@ -2,8 +2,8 @@
  * roles.h - who there is, and who belongs to whom.
  *
  * A role is an object of the catalog like others; names of roles are a set of their own. Some are there without a row: the superuser from
- * whom all comes, until it is altered; pg_database_owner, to whom the schema public belongs; pg_monitor, pg_read_all_stats and
- * pg_signal_backend, which are there to be granted. Pure functions over a snapshot; no threads.
+ * whom all comes, until it is altered; pg_database_owner, to whom the schema public belongs; pg_monitor, pg_read_all_stats,
+ * pg_signal_backend, pg_read_all_data and pg_write_all_data, which are there to be granted. Pure functions over a snapshot; no threads.
  */
 #ifndef MRD_SQL_ROLES_H
 #define MRD_SQL_ROLES_H
@@ -14,13 +14,15 @@
 #define ROLES_SUPERUSER      "postgres"
 #define ROLES_DATABASE_OWNER "pg_database_owner"
 
-/* Those who have the rights of the last three may see what others' sessions do, or end them. */
+/* Those who have the rights of the second to fourth may see what others' sessions do, or end them. */
 enum {
     ROLES_DATABASE_OWNER_ID = 11,
     ROLES_MONITOR_ID,
     ROLES_READ_ALL_STATS_ID,
     ROLES_SIGNAL_BACKEND_ID,
-    ROLES_BUILT_IN = 5 /* with the superuser */
+    ROLES_READ_ALL_DATA_ID,
+    ROLES_WRITE_ALL_DATA_ID,
+    ROLES_BUILT_IN = 7 /* with the superuser */
 };
 
 /* As this user, or NULL, knows them: whom the server trusts without a role of his name is the superuser, under that name. NULL: there is

@@ -8,20 +8,10 @@ enum { ROW_BIT = 1, CONSTRAINT_BIT = 2, DEFERRABLE_BIT = 4, DEFERRED_BIT = 8 };
 
 struct trigger_list triggers_of(const struct catalog *c, uint32_t relation)
 {
-    size_t end = c->n_objects - c->n_functions, lo = 0, hi = end;
+    struct trigger_list all;
 
-    while (lo < hi) {
-        size_t mid = (lo + hi) / 2;
-        const struct object *o = c->by_name[mid];
-
-        if (o->schema < relation || (o->schema == relation && strcmp(o->name, TRIGGER_PREFIX) < 0))
-            lo = mid + 1;
-        else
-            hi = mid;
-    }
-    while (hi < end && c->by_name[hi]->schema == relation && c->by_name[hi]->trigger != NULL)
-        hi++;
-    return (struct trigger_list){hi > lo ? c->by_name + lo : NULL, hi - lo};
+    all.items = catalog_children(c, relation, TRIGGER_PREFIX, &all.n);
+    return all;
 }
 
 const struct object *trigger_find(const struct catalog *c, uint32_t relation, const char *name)

@@ -9,6 +9,7 @@
 #include "sql/catalog/placement.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_matview.h"
+#include "sql/ddl/ddl_policy.h"
 #include "sql/ddl/ddl_replication.h"
 #include "sql/ddl/ddl_trigger.h"
 
@@ -627,6 +628,13 @@ static const char *role_tag(const struct role_stmt *s)
     return s->altered ? "ALTER ROLE" : role_tags[s->act];
 }
 
+static const char *type_tag(const struct stmt *stmt)
+{
+    if (stmt->kind == STMT_CREATE_TYPE)
+        return stmt->type->domain != NULL ? "CREATE DOMAIN" : "CREATE TYPE";
+    return stmt->type->action != NULL ? "ALTER DOMAIN" : "ALTER TYPE";
+}
+
 const char *ddl_tag(const struct stmt *stmt)
 {
     switch (stmt->kind) {
@@ -662,18 +670,19 @@ const char *ddl_tag(const struct stmt *stmt)
         return placed_tags[stmt->placement->of.kind];
     case STMT_PUBLICATION:
         return ddl_publication_tag(stmt->publication);
+    case STMT_POLICY:
+        return ddl_policy_tag(stmt->policy);
     case STMT_TRIGGER:
         return ddl_trigger_tag(stmt->trigger);
     case STMT_GRANT:
         return stmt->grant->defaults ? "ALTER DEFAULT PRIVILEGES" : grant_tags[stmt->grant->act];
     case STMT_ROLE:
         return role_tag(stmt->role);
-    case STMT_CREATE_TYPE:
-        return stmt->type->domain != NULL ? "CREATE DOMAIN" : "CREATE TYPE";
     case STMT_FUNCTION:
         return ddl_function_tag(stmt->function);
+    case STMT_CREATE_TYPE:
     case STMT_ALTER_TYPE:
-        return stmt->type->action != NULL ? "ALTER DOMAIN" : "ALTER TYPE";
+        return type_tag(stmt);
     case STMT_SELECT:
     case STMT_INSERT:
     case STMT_UPDATE:
@@ -741,6 +750,8 @@ static enum status run(const struct ddl_env *env, const struct stmt *stmt, tstam
         return ddl_set_placement(env, stmt->placement, out_ts, err);
     if (stmt->kind == STMT_PUBLICATION)
         return ddl_change(env, ddl_publication, stmt->publication, NULL, out_ts, err);
+    if (stmt->kind == STMT_POLICY)
+        return ddl_change(env, ddl_policy, stmt->policy, NULL, out_ts, err);
     if (stmt->kind == STMT_TRIGGER)
         return ddl_change(env, ddl_trigger, stmt->trigger, NULL, out_ts, err);
     if (stmt->kind == STMT_TRUNCATE)

@@ -4,6 +4,7 @@
  */
 #include "sql/ddl/ddl_alter.h"
 #include "base/check.h"
+#include "sql/ddl/ddl_policy.h"
 #include "sql/ddl/ddl_replication.h"
 #include "sql/ddl/ddl_trigger.h"
 #include "sql/parse/parse.h"
@@ -441,6 +442,7 @@ static enum pass pass_of(const struct alter_action *x)
         return PASS_FOREIGN;
     case ALTER_SET_IDENTITY:
     case ALTER_SET_OPTIONS:
+    case ALTER_ROW_SECURITY:
     case ALTER_TRIGGERS:
     case ALTER_USE_INDEX:
     case ALTER_VALIDATE_CONSTRAINT:
@@ -487,6 +489,8 @@ static enum status apply(struct alter *a, const struct alter_action *x, struct e
         return alter_drop_identity(a, x, err);
     case ALTER_SET_OPTIONS:
         return set_options(a, x, err);
+    case ALTER_ROW_SECURITY:
+        return ddl_set_row_security(a->b.c, a->b.t, x->row_security, err);
     case ALTER_TRIGGERS:
         return ddl_enable_triggers(a->b.c, a->b.t, x, err);
     case ALTER_USE_INDEX:

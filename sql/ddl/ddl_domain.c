@@ -357,6 +357,7 @@ static enum status apply(struct work *w, uint32_t id, const struct alter_action 
     case ALTER_TYPE:
     case ALTER_SET_OPTIONS:
     case ALTER_CONSTRAINT:
+    case ALTER_ROW_SECURITY:
     case ALTER_TRIGGERS:
     case ALTER_USE_INDEX:
     case ALTER_REINDEX:

@@ -6,6 +6,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/trigger.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/ddl/ddl_policy.h"
 
 enum { LINES_BYTES = 220 }; /* what a message's detail has room for, with a last line */
 
@@ -172,7 +173,8 @@ static void add(struct drop_set *d, const struct object *o)
 
         if ((k->sequence != NULL && k->sequence->owner == o->id) ||
             ((k->kind == OBJECT_COMMENT || k->kind == OBJECT_COLUMN ||
-              k->kind == OBJECT_PLACEMENT || k->kind == OBJECT_PLACED_ROWS) &&
+              k->kind == OBJECT_PLACEMENT || k->kind == OBJECT_PLACED_ROWS ||
+              k->kind == OBJECT_POLICY) &&
              k->schema == o->id) ||
             (k->trigger != NULL && (k->schema == o->id || k->trigger->referenced == o->id)) ||
             (k->kind == OBJECT_DEFAULTS && catalog_defaults_scope(k) == o->id))
@@ -194,12 +196,8 @@ static void add_found(struct drop_set *d, struct dependent found)
 }
 
 /* column 0: any. */
-static bool view_needs(const struct object *o, uint32_t id, uint32_t column)
+static bool query_needs(const struct view_def *v, uint32_t id, uint32_t column)
 {
-    const struct view_def *v = o->function != NULL ? &o->function->body : object_query(o);
-
-    if (o->trigger != NULL)
-        return o->schema == id && trigger_needs_column(o->trigger, column);
     for (size_t i = 0; v != NULL && i < v->n_needs; i++) {
         const struct view_need *n = &v->needs[i];
         bool found = column == 0;
@@ -210,6 +208,16 @@ static bool view_needs(const struct object *o, uint32_t id, uint32_t column)
             return true;
     }
     return false;
+}
+
+static bool view_needs(const struct object *o, uint32_t id, uint32_t column)
+{
+    if (o->trigger != NULL)
+        return o->schema == id && trigger_needs_column(o->trigger, column);
+    if (o->policy != NULL)
+        return query_needs(o->policy->using, id, column) ||
+               query_needs(o->policy->check, id, column);
+    return query_needs(o->function != NULL ? &o->function->body : object_query(o), id, column);
 }
 
 static void add_dependents(struct drop_set *d, const struct object *on);
@@ -336,7 +344,8 @@ static void add_dependents(struct drop_set *d, const struct object *on)
             add_dependent(d, o, on);
             continue;
         }
-        if (by_id && o->trigger != NULL && trigger_needs(o->trigger, on->id))
+        if (by_id && ((o->trigger != NULL && trigger_needs(o->trigger, on->id)) ||
+                      (o->policy != NULL && row_policy_mentions(o->policy, on->id))))
             add_dependent(d, o, on);
         if (by_id && o->table != NULL)
             add_type_uses(d, o, on);
@@ -371,18 +380,26 @@ static bool changes_table(const struct dependent *f)
     return f->use != NULL && f->object->table != NULL && f->on->table == NULL;
 }
 
+/* Triggers and policies are named after their relation, and go with it. */
+static bool is_attached(const struct object *o)
+{
+    return o->trigger != NULL || o->policy != NULL;
+}
+
 static const char *line_of(const struct drop_set *d, const struct dependent *f)
 {
     const struct catalog *c = d->c->catalog;
     const struct search_path *path = d->c->env->env->path;
     struct arena *mem = d->c->mem;
     const struct object *whole =
-        f->object->trigger != NULL ? catalog_object_by_id(c, f->object->schema) : f->object;
+        is_attached(f->object) ? catalog_object_by_id(c, f->object->schema) : f->object;
     const char *what = names_show(c, path, whole, mem), *on = names_show(c, path, f->on, mem);
 
     if (f->object->trigger != NULL)
         what = arena_printf(mem, "trigger %s on %s %s", trigger_name(f->object), object_noun(whole),
                             what);
+    else if (f->object->policy != NULL)
+        what = ddl_show_policy(d->c, f->object);
     else if (changes_table(f))
         what = ddl_show_type_use(f->use, what, mem);
     else if (f->check != NULL)
@@ -473,8 +490,7 @@ static void forget_covered(struct drop_set *d)
         bool part =
             f->reference != NULL || f->check != NULL || f->default_of != NULL || changes_table(f);
 
-        if (f->object->trigger != NULL ? !goes(d, f->object->schema)
-                                       : !part || !goes(d, f->object->id))
+        if (is_attached(f->object) ? !goes(d, f->object->schema) : !part || !goes(d, f->object->id))
             d->found[n++] = *f;
     }
     d->n_found = n;
@@ -824,6 +840,12 @@ enum status ddl_refuse_view_column(const struct change *c, const struct table *t
 
         if (!view_needs(o, t->id, column->id))
             continue;
+        if (o->policy != NULL) {
+            (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                          "cannot alter type of a column used in a policy definition");
+            return err_detail(err, "%s depends on column \"%s\"", ddl_show_policy(c, o),
+                              column->name);
+        }
         if (o->trigger != NULL) {
             (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                           "cannot alter type of a column used in a trigger definition");

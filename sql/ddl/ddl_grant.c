@@ -3,6 +3,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/rights.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/ddl/ddl_policy.h"
 
 /* A list of rights that is being changed. */
 struct list {
@@ -448,6 +449,7 @@ static struct object owned_object(const struct change *c, size_t i)
         c->catalog->objects[i].kind == OBJECT_PLACEMENT ||
         c->catalog->objects[i].kind == OBJECT_PLACED_ROWS ||
         c->catalog->objects[i].kind == OBJECT_TRIGGER ||
+        c->catalog->objects[i].kind == OBJECT_POLICY ||
         c->catalog->objects[i].kind == OBJECT_SETTING ||
         c->catalog->objects[i].kind == OBJECT_ROLE ||
         c->catalog->objects[i].kind == OBJECT_DATABASE)
@@ -560,8 +562,10 @@ static enum status change_owned(struct change *c, const struct grant_stmt *s, st
         TRY(heir != NULL ? reassign(c, role->id, heir->id, err) : drop_owned(c, role, err));
         ids[i] = role->id;
     }
-    if (heir == NULL)
-        TRY(drop_rights(c, ids, s->roles.n, err));
+    if (heir != NULL)
+        return ST_OK;
+    TRY(drop_rights(c, ids, s->roles.n, err));
+    TRY(ddl_drop_policy_roles(c, ids, s->roles.n, err));
 out:
     return st;
 }
@@ -575,7 +579,8 @@ static size_t count_elsewhere(const struct change *c, const struct object *role)
     for (size_t i = 0; i < all->n_objects; i++) {
         const struct object *o = &all->objects[i];
 
-        n += (o->owner == role->id || mentions(o, role->id)) &&
+        n += (o->owner == role->id || mentions(o, role->id) ||
+              (o->policy != NULL && row_policy_lists(o->policy, role->id))) &&
              catalog_object_by_id(c->catalog, o->id) == NULL;
     }
     catalog_unref(all);
@@ -597,6 +602,11 @@ enum status ddl_check_role_unused(struct change *c, const struct object *role, s
                             o.owner == role->id ? "owner of" : "privileges for",
                             object_kind_name(o.kind), name_of(c, &o));
         buf_put(&lines, line, strlen(line));
+    }
+    for (const struct object *o = c->catalog->objects;
+         o < c->catalog->objects + c->catalog->n_objects; o++) {
+        if (o->policy != NULL && row_policy_lists(o->policy, role->id))
+            buf_printf(&lines, "%starget of %s", n++ == 0 ? "" : "\n", ddl_show_policy(c, o));
     }
     if (elsewhere > 0) {
         line = arena_printf(c->mem, "%s%zu objects in other databases", n++ == 0 ? "" : "\n",

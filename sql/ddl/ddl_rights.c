@@ -286,6 +286,7 @@ static enum status check_alter_action(const struct change *c, const struct stmt 
     case ALTER_DROP_IDENTITY:
     case ALTER_TYPE:
     case ALTER_SET_OPTIONS:
+    case ALTER_ROW_SECURITY:
     case ALTER_TRIGGERS:
     case ALTER_USE_INDEX:
     case ALTER_REINDEX:
@@ -387,6 +388,7 @@ enum status ddl_check_rights(struct change *c, const struct stmt *t, struct err 
     case STMT_ROLE:        /* ddl_role.c, by role attributes and admin options */
     case STMT_DATABASE:    /* ddl_database.c, by CREATEDB and ownership */
     case STMT_TRIGGER:     /* ddl_trigger.c */
+    case STMT_POLICY:      /* ddl_policy.c */
     case STMT_PUBLICATION: /* ddl_publication.c */
         return authorize_if(c, ST_OK);
     case STMT_SELECT: /* not schema changes: see sql/session/session_authorize.c */

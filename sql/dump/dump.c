@@ -8,6 +8,7 @@
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/policy.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/trigger.h"
 #include "sql/dump/dump_int.h"
@@ -243,11 +244,29 @@ static void put_triggers(const struct dumper *d, const struct object *o)
     }
 }
 
+static void put_row_security(const struct dumper *d, const struct object *o)
+{
+    struct row_policies all = row_policies_of(d->catalog, o->id);
+
+    if (o->table != NULL && o->table->row_security)
+        dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s ENABLE ROW LEVEL SECURITY", dump_name(d, o));
+    if (o->table != NULL && o->table->force_row_security)
+        dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s FORCE ROW LEVEL SECURITY", dump_name(d, o));
+    for (size_t i = 0; i < all.n; i++) {
+        const char *text = dump_comment(d, all.items[i]->id, "");
+
+        dump_emit(d, DUMP_DEFINITION, "%s", pg_policy_text(&d->text, all.items[i]));
+        if (text != NULL)
+            dump_emit(d, DUMP_DEFINITION, "COMMENT ON POLICY %s ON %s IS %s",
+                      dump_ident(row_policy_name(all.items[i]), d->mem), dump_name(d, o), text);
+    }
+}
+
 static void print_selected(const struct dumper *d)
 {
     static void (*const passes[])(const struct dumper *, const struct object *) = {
-        complete,     dump_foreign_keys, put_triggers,   dump_expiry,
-        put_comments, dump_owner,        dump_privileges};
+        complete,    dump_foreign_keys, put_triggers, put_row_security,
+        dump_expiry, put_comments,      dump_owner,   dump_privileges};
     const struct catalog *c = d->catalog;
 
     for (size_t i = 0; i < c->n_objects; i++) {

@@ -61,7 +61,7 @@ typedef void (*dump_need_fn)(void *arg, const struct object *needed);
  * parents of its foreign keys. An object may be reported more than once. */
 void dump_each_need(const struct dump_options *o, const struct object *of, dump_need_fn fn,
                     void *arg);
-/* Reports the roles that own the object, or have or gave privileges on it or its columns. */
+/* Reports the roles that own the object, or that its privileges or policies name. */
 void dump_each_role(const struct catalog *c, const struct object *of, dump_need_fn fn, void *arg);
 
 /* Return an identifier, quoted where it must be, and a string literal. */

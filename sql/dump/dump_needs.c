@@ -3,6 +3,7 @@
 
 #include "sql/bind/bind.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/policy.h"
 #include "sql/catalog/trigger.h"
 #include "sql/dump/dump_int.h"
 #include "sql/parse/parse.h"
@@ -135,7 +136,16 @@ void dump_each_need(const struct dump_options *o, const struct object *of, dump_
     size_t n;
     const struct column *columns = object_columns(of, &n);
     struct trigger_list triggers = triggers_of(o->catalog, of->id);
+    struct row_policies policies = row_policies_of(o->catalog, of->id);
 
+    for (size_t i = 0; i < policies.n; i++) {
+        const struct row_policy *p = policies.items[i]->policy;
+
+        if (p->using != NULL)
+            need_query(&s, p->using);
+        if (p->check != NULL)
+            need_query(&s, p->check);
+    }
     for (size_t i = 0; i < triggers.n; i++) {
         const struct trigger *t = triggers.items[i]->trigger;
 

@@ -1,4 +1,5 @@
 /* Owners, and the GRANT and REVOKE statements that turn a new object's privileges into its own. */
+#include "sql/catalog/policy.h"
 #include "sql/catalog/rights.h"
 #include "sql/dump/dump_int.h"
 
@@ -209,7 +210,12 @@ void dump_each_role(const struct catalog *c, const struct object *of, dump_need_
 {
     size_t n;
     const struct column *columns = object_columns(of, &n);
+    struct row_policies policies = row_policies_of(c, of->id);
 
+    for (size_t i = 0; i < policies.n; i++) {
+        for (size_t k = 0; k < policies.items[i]->policy->n_roles; k++)
+            report_role(c, policies.items[i]->policy->roles[k], fn, arg);
+    }
     report_role(c, of->owner, fn, arg);
     report_acl(c, of, fn, arg);
     for (size_t i = 0; i < n; i++)

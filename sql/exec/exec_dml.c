@@ -7,6 +7,7 @@
 #include "sql/exec/exec_foreign.h"
 #include "sql/exec/exec_int.h"
 #include "sql/exec/exec_join_batch.h"
+#include "sql/exec/exec_policy.h"
 #include "sql/exec/exec_rules.h"
 #include "sql/exec/exec_spill.h"
 #include "sql/exec/exec_trigger.h"
@@ -125,14 +126,18 @@ static struct rules_env rules_of(struct node *n)
 static enum status check_row(struct node *n, const struct datum *row, struct err *err)
 {
     struct rules_env e = rules_of(n);
+    enum status st = policies_check(n, CHECK_INSERTED, row, err);
 
-    return rules_check(&e, row, err);
+    return st == ST_OK ? rules_check(&e, row, err) : st;
 }
 
 static enum status check_updated_row(struct node *n, const struct datum *row, struct err *err)
 {
     struct rules_env e = rules_of(n);
+    enum status st = policies_check(n, CHECK_UPDATED, row, err);
 
+    if (st != ST_OK)
+        return st;
     return has_before_row(n, TRIGGER_UPDATE) ? rules_check(&e, row, err)
                                              : rules_check_update(&e, dml_of(n), row, err);
 }
@@ -397,12 +402,15 @@ static enum status updated_conflict(struct node *n, struct bytes old_key, struct
 
     TRY(row_decode(t, &t->indexes[0], old_key, old_value, d->query->rtes[0]->want, old, n->row_mem,
                    err));
+    TRY(policies_check(n, CHECK_CONFLICT_VISIBLE, old, err));
     TRY(rules_compute(&rules, old, err));
     *out_updates = true;
     if (d->conflict_where != NULL)
         TRY(bx_true(d->conflict_where, &ev, out_updates, err));
-    if (*out_updates)
-        st = dml_updated_row(n, d->conflict_values, out, err);
+    if (!*out_updates)
+        return ST_OK;
+    TRY(policies_check(n, CHECK_CONFLICT_UPDATE, old, err));
+    st = dml_updated_row(n, d->conflict_values, out, err);
 out:
     return st;
 }
@@ -752,7 +760,8 @@ static bool can_foresee_keys(const struct dml *d)
         for (size_t i = 0; i < d->table->n_indexes; i++)
             changes_key |= d->table->indexes[i].unique && index_has_part(&d->table->indexes[i], c);
     }
-    return changes_key && (d->conflict_where == NULL || expr_is_repeatable(d->conflict_where));
+    return changes_key && d->policies == NULL &&
+           (d->conflict_where == NULL || expr_is_repeatable(d->conflict_where));
 }
 
 /* Queues the unique keys that the update of the proposed row's conflicting row needs free. */

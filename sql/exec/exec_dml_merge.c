@@ -4,6 +4,7 @@
  */
 #include "base/check.h"
 #include "sql/exec/exec_int.h"
+#include "sql/exec/exec_policy.h"
 #include "sql/exec/exec_write.h"
 #include "txn/gateway/prefetch.h"
 
@@ -67,6 +68,9 @@ static enum status collect_one(struct node *n, struct err *err)
     TRY(choose(n, &a, err));
     if (a == NULL)
         return ST_OK;
+    if (a->act != MERGE_INSERT)
+        TRY(policies_check(n, a->act == MERGE_UPDATE ? CHECK_MERGE_UPDATE : CHECK_MERGE_DELETE, old,
+                           err));
     if (a->act == MERGE_INSERT)
         TRY(dml_new_row(n, a->values, fresh, err));
     else

@@ -164,6 +164,13 @@ static enum status look_again(struct node *n, bool *out_pass, struct err *err)
     struct eval ev = node_eval(n);
     enum status st = ST_OK;
 
+    for (size_t i = 0; i < n->lock.n_rels; i++) { /* RS1 */
+        const struct rte *r = n->lock.rels[i].r;
+
+        TRY(bx_all_true(r->policies, r->n_policies, &ev, out_pass, err));
+        if (!*out_pass)
+            return ST_OK;
+    }
     TRY(is_joined(n, q->from, out_pass, err));
     if (*out_pass)
         TRY(bx_all_true(q->where, q->n_where, &ev, out_pass, err));

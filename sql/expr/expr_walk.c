@@ -46,6 +46,7 @@ static void walk_rte(struct walk *w, const struct rte *r)
     if (r->kind == RTE_QUERY)
         walk_query(w, r->query);
     walk_list(w, r->calls, r->n_calls);
+    walk_list(w, r->policies, r->n_policies);
 }
 
 static void walk_calls(struct walk *w, const struct row_calls *calls)

@@ -92,13 +92,14 @@ struct func_locks {
 
 /* About an object by its oid; `about` is what the last lines say, else empty. */
 enum func_fact {
-    FACT_INDEX,      /* definition; part: of that column alone */
-    FACT_CONSTRAINT, /* definition */
-    FACT_VIEW,       /* its query */
-    FACT_TRIGGER,    /* definition */
-    FACT_VISIBLE,    /* is the relation found without its schema: "t" or "f" */
-    FACT_ARGUMENTS,  /* of a function */
-    FACT_IDENTITY,   /* the same without their defaults */
+    FACT_INDEX,        /* definition; part: of that column alone */
+    FACT_CONSTRAINT,   /* definition */
+    FACT_VIEW,         /* its query */
+    FACT_TRIGGER,      /* definition */
+    FACT_ROW_SECURITY, /* do the table's policies apply to role `part` (0: the current one) */
+    FACT_VISIBLE,      /* is the relation found without its schema: "t" or "f" */
+    FACT_ARGUMENTS,    /* of a function */
+    FACT_IDENTITY,     /* the same without their defaults */
     FACT_RESULT,
     FACT_FUNCTION, /* its definition */
     FACT_BODY,     /* RETURN ..., or BEGIN ATOMIC ... END */

@@ -52,16 +52,20 @@ HAS(on_wrapper, CLAIM_WRAPPER)
 HAS(on_parameter, CLAIM_PARAMETER)
 HAS(on_role, CLAIM_ROLE)
 
-/* No table has policies; one that is named must be there. */
 static enum status row_security(FUNC_ARGS)
 {
-    struct datum table;
+    struct func_question q = {.fact = FACT_ROW_SECURITY};
+    struct datum table = args[0];
+    struct bytes answer;
     enum status st = ST_OK;
 
     (void)n;
     if (args[0].type == TYPE_TEXT)
         TRY(datum_input(TYPE_REGCLASS, args[0].s, env, mem, &table, err));
-    *out = datum_bool(false);
+    q.oid = table.i;
+    *out = datum_bool(env->catalog != NULL && env->user != NULL && !env->user->superuser &&
+                      env->catalog->tell(env->catalog->arg, &q, mem, &answer) == ST_OK &&
+                      answer.ptr[0] == 't');
 out:
     return st;
 }

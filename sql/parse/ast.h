@@ -1025,6 +1025,7 @@ enum alter_kind {
     ALTER_DROP_IDENTITY,
     ALTER_TYPE,
     ALTER_SET_OPTIONS,
+    ALTER_ROW_SECURITY,
     ALTER_TRIGGERS,  /* ENABLE or DISABLE TRIGGER; without a name, ALL or USER */
     ALTER_USE_INDEX, /* ADD CONSTRAINT name UNIQUE USING INDEX new_name */
     ALTER_REINDEX,   /* REINDEX of the table, or the index: always alone, as the next three */
@@ -1038,6 +1039,13 @@ enum replica_identity { REPLICA_DEFAULT, REPLICA_NOTHING, REPLICA_FULL, REPLICA_
 
 /* Under which session_replication_role a trigger fires. The numbers are stored. */
 enum trigger_state { TRIGGER_ON_ORIGIN, TRIGGER_DISABLED, TRIGGER_ON_REPLICA, TRIGGER_ALWAYS };
+
+enum row_security_change {
+    ROW_SECURITY_ENABLE,
+    ROW_SECURITY_DISABLE,
+    ROW_SECURITY_FORCE,
+    ROW_SECURITY_NO_FORCE
+};
 
 /* ALTER TABLE t action, ... */
 struct alter_action {
@@ -1055,6 +1063,7 @@ struct alter_action {
     enum replica_identity replica_identity;
     enum trigger_state trigger_state;
     bool all_triggers;
+    enum row_security_change row_security;
     bool if_exists; /* ADD COLUMN: IF NOT EXISTS */
     bool cascade;
     int pos;
@@ -1359,6 +1368,7 @@ enum stmt_kind {
     STMT_PLACEMENT,
     STMT_PUBLICATION, /* see ast_publication.h */
     STMT_TRIGGER,     /* see ast_trigger.h */
+    STMT_POLICY,      /* see ast_policy.h */
     STMT_TXN,
     STMT_SET, /* also RESET */
     STMT_SHOW,
@@ -1411,6 +1421,7 @@ struct stmt {
         struct backup_stmt *backup;
         struct publication_stmt *publication;
         struct trigger_stmt *trigger;
+        struct policy_stmt *policy;
         struct txn_stmt *txn;
         struct set_stmt *set;
         struct show_stmt *show;

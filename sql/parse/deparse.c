@@ -1154,6 +1154,7 @@ const char *deparse_stmt(const struct stmt *s, struct arena *mem)
     case STMT_SPLIT:
     case STMT_PLACEMENT:
     case STMT_TRIGGER:
+    case STMT_POLICY:
     case STMT_PUBLICATION:
     case STMT_TXN:
     case STMT_SET:

@@ -90,12 +90,32 @@ static int first_word_kind(const struct token *t)
     return TK_ID;
 }
 
+typedef enum status stmt_reader(struct parser *p, struct lexer *lx, struct token first,
+                                struct token *out_last, bool *out_more);
+
+/* Returns the function that reads this statement word by word, or NULL if the grammar does. */
+static stmt_reader *reader_of(struct parser *p, const struct token *first, const struct lexer *lx)
+{
+    if (function_stmt_begins(p, first, *lx))
+        return function_stmt_read;
+    if (call_stmt_begins(p, first))
+        return call_stmt_read;
+    if (backup_stmt_begins(p, first, *lx))
+        return backup_stmt_read;
+    if (trigger_stmt_begins(first, *lx))
+        return trigger_stmt_read;
+    if (policy_stmt_begins(first, *lx))
+        return policy_stmt_read;
+    return publication_stmt_begins(first, *lx) ? publication_stmt_read : NULL;
+}
+
 /* Feeds one statement, up to a semicolon or the end. *out_last is the last token before that; it and the first
  * are the same kind-0 token if there was nothing. */
 static enum status parse_one(struct parser *p, struct lexer *lx, void *machine,
                              struct token *out_first, struct token *out_last, bool *out_more)
 {
     enum status st = ST_OK;
+    stmt_reader *reader;
     struct token t;
     int nesting = 0, before[2] = {0, 0};
     size_t n = 0;
@@ -104,26 +124,11 @@ static enum status parse_one(struct parser *p, struct lexer *lx, void *machine,
         TRY(lex_next(lx, &t, p->err));
         if (t.kind == 0 || t.kind == LEX_SEMICOLON)
             break;
-        if (n == 0 && function_stmt_begins(p, &t, *lx)) {
+        reader = n == 0 ? reader_of(p, &t, lx) : NULL;
+        if (reader != NULL) {
             *out_first = t;
             p->begin = t.begin;
-            return function_stmt_read(p, lx, t, out_last, out_more);
-        }
-        if (n == 0 && call_stmt_begins(p, &t)) {
-            *out_first = t;
-            p->begin = t.begin;
-            return call_stmt_read(p, lx, t, out_last, out_more);
-        }
-        if (n == 0 && backup_stmt_begins(p, &t, *lx)) {
-            *out_first = t;
-            p->begin = t.begin;
-            return backup_stmt_read(p, lx, t, out_last, out_more);
-        }
-        if (n == 0 && (publication_stmt_begins(&t, *lx) || trigger_stmt_begins(&t, *lx))) {
-            *out_first = t;
-            p->begin = t.begin;
-            return (trigger_stmt_begins(&t, *lx) ? trigger_stmt_read : publication_stmt_read)(
-                p, lx, t, out_last, out_more);
+            return reader(p, lx, t, out_last, out_more);
         }
         (void)fingerprint_add(&p->fingerprint, p->text, &t); /* only the hash is needed */
         if (n == 0 && is_job_verb(&t))

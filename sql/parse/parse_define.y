@@ -516,6 +516,9 @@ alter_action(A) ::= ID(V) ID(T) ALL. {
 }
 alter_action(A) ::= ID(V) ID(M) ID(T) colid(N). { A = alter_triggers_new(p, V, &M, T, N.name); }
 alter_action(A) ::= ID(V) ALWAYS(M) ID(T) colid(N). { A = alter_triggers_new(p, V, &M, T, N.name); }
+alter_action(A) ::= ID(V) ROW LEVEL ID(S). { A = alter_row_security_new(p, NULL, V, S); }
+alter_action(A) ::= FORCE(V) ROW LEVEL ID(S). { A = alter_row_security_new(p, NULL, V, S); }
+alter_action(A) ::= NO(N) FORCE(V) ROW LEVEL ID(S). { A = alter_row_security_new(p, &N, V, S); }
 storage_value ::= ICONST.
 storage_value ::= MINUS ICONST.
 storage_value ::= ID.

@@ -95,6 +95,13 @@ enum status publication_stmt_read(struct parser *p, struct lexer *lx, struct tok
 bool trigger_stmt_begins(const struct token *first, struct lexer lx);
 enum status trigger_stmt_read(struct parser *p, struct lexer *lx, struct token first,
                               struct token *out_last, bool *out_more) MRD_CHECKED;
+/* parse_policy.c: likewise, the statements of ast_policy.h. */
+bool policy_stmt_begins(const struct token *first, struct lexer lx);
+enum status policy_stmt_read(struct parser *p, struct lexer *lx, struct token first,
+                             struct token *out_last, bool *out_more) MRD_CHECKED;
+/* {ENABLE | DISABLE | [NO] FORCE} ROW LEVEL SECURITY. `no` may be NULL. */
+struct alter_action *alter_row_security_new(struct parser *p, const struct token *no,
+                                            struct token verb, struct token last);
 /* {ENABLE | DISABLE} [mode] TRIGGER name. mode and name may be NULL. */
 struct alter_action *alter_triggers_new(struct parser *p, struct token verb,
                                         const struct token *mode, struct token noun,

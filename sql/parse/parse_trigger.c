@@ -25,19 +25,11 @@ bool trigger_stmt_begins(const struct token *first, struct lexer lx)
     return false;
 }
 
-static bool accept_both(struct words *w, const char *first, const char *second)
-{
-    bool found = words_are(w, first, second);
-
-    w->at += found ? 2 : 0;
-    return found;
-}
-
 static void take_timing(struct words *w, struct trigger_stmt *s)
 {
     if (!s->constraint && words_accept(w, "before"))
         s->timing = TRIGGER_BEFORE;
-    else if (!s->constraint && accept_both(w, "instead", "of"))
+    else if (!s->constraint && words_accept_both(w, "instead", "of"))
         s->timing = TRIGGER_INSTEAD;
     else
         words_expect(w, "after");
@@ -75,11 +67,11 @@ static void take_constraint_options(struct words *w, struct trigger_stmt *s)
 
         if (words_accept(w, "deferrable"))
             s->deferrable = true;
-        else if (accept_both(w, "not", "deferrable"))
+        else if (words_accept_both(w, "not", "deferrable"))
             fixed = true;
-        else if (accept_both(w, "initially", "deferred"))
+        else if (words_accept_both(w, "initially", "deferred"))
             s->deferrable = s->deferred = true;
-        else if (accept_both(w, "initially", "immediate"))
+        else if (words_accept_both(w, "initially", "immediate"))
             immediate = true;
         else
             return;
@@ -123,28 +115,6 @@ static void take_level(struct words *w, struct trigger_stmt *s)
     }
 }
 
-/* Blanks before the text keep the positions in errors right. */
-static void take_condition(struct words *w, struct trigger_stmt *s)
-{
-    struct parser *p = w->p;
-    const struct token *first;
-    size_t depth = 0;
-
-    words_expect(w, "(");
-    first = words_next(w);
-    for (; w->at < w->list.n && (depth > 0 || words_next(w)->kind != TK_RP); w->at++)
-        depth += (words_next(w)->kind == TK_LP) - (words_next(w)->kind == TK_RP);
-    if (first == words_next(w) || w->at == w->list.n)
-        words_refuse(w);
-    if (p->st != ST_OK)
-        return;
-    p->st = sql_parse_expr(bytes_str(arena_printf(p->mem, "%*s%.*s", first->pos - 1, "",
-                                                  (int)(words_next(w)->begin - first->begin),
-                                                  (const char *)p->text.ptr + first->begin)),
-                           p->mem, &s->when, p->err);
-    w->at++;
-}
-
 /* Every argument is a string. As in PostgreSQL, a small integer loses its leading zeros. */
 static struct ident take_argument(struct words *w)
 {
@@ -176,7 +146,7 @@ static void take_call(struct words *w, struct trigger_stmt *s)
 static void take_create(struct words *w, struct trigger_stmt *s)
 {
     s->verb = TRIGGER_CREATE;
-    s->replace = accept_both(w, "or", "replace");
+    s->replace = words_accept_both(w, "or", "replace");
     s->constraint = words_accept(w, "constraint");
     words_expect(w, "trigger");
     s->name = words_name(w).name;
@@ -192,7 +162,7 @@ static void take_create(struct words *w, struct trigger_stmt *s)
         take_transitions(w, s);
     take_level(w, s);
     if (words_accept(w, "when"))
-        take_condition(w, s);
+        s->when = words_condition(w);
     take_call(w, s);
     if (s->constraint && s->replace)
         parser_fail(w->p, SQLSTATE_FEATURE_NOT_SUPPORTED, 0,
@@ -210,7 +180,7 @@ static void take_drop(struct words *w, struct trigger_stmt *s)
 {
     s->verb = TRIGGER_DROP;
     words_expect(w, "trigger");
-    s->if_exists = accept_both(w, "if", "exists");
+    s->if_exists = words_accept_both(w, "if", "exists");
     take_subject(w, s);
     if (!words_accept(w, "cascade")) /* nothing depends on a trigger */
         (void)words_accept(w, "restrict");

@@ -125,3 +125,35 @@ enum status words_read(struct words *w, struct lexer *lx, struct token first,
 out:
     return st;
 }
+
+bool words_accept_both(struct words *w, const char *first, const char *second)
+{
+    bool found = words_are(w, first, second);
+
+    w->at += found ? 2 : 0;
+    return found;
+}
+
+/* Blanks before the text keep the positions in errors right. */
+struct expr *words_condition(struct words *w)
+{
+    struct parser *p = w->p;
+    const struct token *first;
+    struct expr *e = NULL;
+    size_t depth = 0;
+
+    words_expect(w, "(");
+    first = words_next(w);
+    for (; w->at < w->list.n && (depth > 0 || words_next(w)->kind != TK_RP); w->at++)
+        depth += (words_next(w)->kind == TK_LP) - (words_next(w)->kind == TK_RP);
+    if (first == words_next(w) || w->at == w->list.n)
+        words_refuse(w);
+    if (p->st != ST_OK)
+        return NULL;
+    p->st = sql_parse_expr(bytes_str(arena_printf(p->mem, "%*s%.*s", first->pos - 1, "",
+                                                  (int)(words_next(w)->begin - first->begin),
+                                                  (const char *)p->text.ptr + first->begin)),
+                           p->mem, &e, p->err);
+    w->at++;
+    return e;
+}

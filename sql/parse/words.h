@@ -30,6 +30,10 @@ void words_end(struct words *w);
 struct ident words_name(struct words *w);
 struct qual_name words_qualified_name(struct words *w);
 const char *words_option_value(struct words *w);
+/* Consumes both words, or neither. */
+bool words_accept_both(struct words *w, const char *first, const char *second);
+/* Consumes an expression in parentheses. Returns NULL after an error. */
+struct expr *words_condition(struct words *w);
 /* Fills the list with a statement's tokens, from `first` to a semicolon (*out_more) or the end. */
 enum status words_read(struct words *w, struct lexer *lx, struct token first,
                        struct token *out_last, bool *out_more) MRD_CHECKED;

@@ -74,21 +74,35 @@ static bool has_subquery(const struct bx *e)
     return found;
 }
 
+/* The order in which a node tests its conditions: cheap ones first, but policies before all that
+ * could reveal a row (RS1). */
+enum filter_pass { PASS_POLICY, PASS_HARMLESS, PASS_POLICY_SUBQUERY, PASS_PLAIN, PASS_SUBQUERY };
+
+static enum filter_pass pass_of(const struct cond *c, bool has_policies)
+{
+    if (c->policy)
+        return has_subquery(c->e) ? PASS_POLICY_SUBQUERY : PASS_POLICY;
+    if (has_policies && plan_is_plain_comparison(c->e))
+        return PASS_HARMLESS;
+    return has_subquery(c->e) ? PASS_SUBQUERY : PASS_PLAIN;
+}
+
 void plan_take_filters(struct planner *p, const struct query *q, struct pool *pool, uint64_t mask,
                        struct plan *node)
 {
     struct shares shares = {.p = p, .q = q, .all = 1};
     struct bx **filter = arena_alloc(p->mem, (node->n_filter + pool->n + 1) * sizeof *filter);
+    bool has_policies = pool->n > 0 && pool->items[0].policy;
     size_t n = node->n_filter;
 
     if (n > 0)
         memcpy(filter, node->filter, n * sizeof *filter);
-    /* Cheap conditions first, those with subqueries last. */
-    for (int pass = 0; pass < 2; pass++) {
+    for (enum filter_pass pass = has_policies ? PASS_POLICY : PASS_PLAIN; pass <= PASS_SUBQUERY;
+         pass++) {
         for (size_t i = 0; i < pool->n; i++) {
             struct cond *c = &pool->items[i];
 
-            if (c->used || (c->mask & ~mask) != 0 || has_subquery(c->e) != (pass == 1))
+            if (c->used || (c->mask & ~mask) != 0 || pass_of(c, has_policies) != pass)
                 continue;
             filter[n++] = c->e;
             c->used = true;
@@ -398,8 +412,8 @@ static bool is_excluded(const struct dml *d, uint16_t column)
 static bool blind_upsert(const struct dml *d)
 {
     if (d->kind != DML_INSERT || d->conflict != CONFLICT_UPDATE || d->returning ||
-        d->triggers != NULL || d->conflict_where != NULL || d->table->n_indexes != 1 ||
-        d->arbiters != 1 || d->source == NULL || d->source->n_rows != 1)
+        d->triggers != NULL || d->policies != NULL || d->conflict_where != NULL ||
+        d->table->n_indexes != 1 || d->arbiters != 1 || d->source == NULL || d->source->n_rows != 1)
         return false;
     for (uint16_t c = 0; c < d->table->n_columns; c++) {
         bool pk = table_column_in_pk(d->table, c);

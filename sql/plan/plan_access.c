@@ -275,7 +275,10 @@ double plan_relation_rows(struct planner *p, const struct query *q, unsigned rte
 {
     struct shares s = {.p = p, .q = q, .all = 1};
     uint64_t self = UINT64_C(1) << rte;
+    bool has_policies = pool->n > 0 && pool->items[0].policy;
 
+    for (size_t i = 0; !has_policies && i < q->rtes[rte]->n_policies; i++)
+        shares_add(&s, q->rtes[rte]->policies[i]);
     for (size_t i = 0; i < pool->n; i++) {
         const struct cond *c = &pool->items[i];
 
@@ -560,7 +563,7 @@ const struct bx_list *access_meant(struct planner *p, const struct pool *pool, u
     return all;
 }
 
-struct plan *access_plan(struct planner *p, const struct query *q, unsigned rte, struct pool *pool,
+struct plan *access_scan(struct planner *p, const struct query *q, unsigned rte, struct pool *pool,
                          uint64_t avail, const struct access *a)
 {
     const struct rte *r = q->rtes[rte];
@@ -585,5 +588,22 @@ struct plan *access_plan(struct planner *p, const struct query *q, unsigned rte,
     plan_conds(p, pool, a, n);
     plan_gates(p, pool, avail, n);
     plan_take_filters(p, q, pool, known, n);
+    return n;
+}
+
+struct plan *access_plan(struct planner *p, const struct query *q, unsigned rte, struct pool *pool,
+                         uint64_t avail, const struct access *a)
+{
+    struct pool all;
+    struct plan *n;
+
+    ASSERT(a->n_policies == q->rtes[rte]->n_policies);
+    if (a->n_policies == 0)
+        return access_scan(p, q, rte, pool, avail, a);
+    all = pool_with_policies(p, q, rte, pool);
+    n = access_scan(p, q, rte, &all, avail, a);
+    for (size_t i = 0; i < a->n_policies; i++)
+        ASSERT(all.items[i].used); /* RS1 */
+    pool_settle(pool, &all);
     return n;
 }

@@ -84,7 +84,8 @@ static bool is_simple(const struct query *q)
         q->limit != NULL || q->offset != NULL)
         return false;
     for (size_t i = 0; i < q->n_rtes; i++)
-        if ((q->inner_only >> i & 1) == 0 && q->rtes[i]->kind != RTE_TABLE)
+        if (((q->inner_only >> i & 1) == 0 && q->rtes[i]->kind != RTE_TABLE) ||
+            !all_movable(q->rtes[i]->policies, q->rtes[i]->n_policies))
             return false;
     return jtree_is_movable(q->from) && all_movable(q->where, q->n_where) &&
            all_movable(q->targets, q->n_targets);

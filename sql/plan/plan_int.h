@@ -69,7 +69,8 @@ struct cond {
     struct bx *e;
     uint64_t mask; /* relations of this block that it looks at */
     bool used;
-    bool sure; /* it follows from others, and sorts nothing out; it only helps to join */
+    bool policy; /* of row-level security: it is tested before the others */
+    bool sure;   /* it follows from others, and sorts nothing out; it only helps to join */
     size_t
         link; /* it was derived from this one, from 1 on, which says the same once it is met; 0: it was written */
 };
@@ -270,6 +271,7 @@ struct access {
     } used[ANSWERED_MAX];
     size_t n_used;
     bool point, index_only, reverse;
+    size_t n_policies; /* `used` counts these first, and then the conditions of the pool */
     struct ordering ordering;
     struct access_union *united; /* several paths, and nothing of the above but used; NULL: one */
     double rows;                 /* that it meets */
@@ -287,6 +289,18 @@ const struct bx_list *access_meant(struct planner *p, const struct pool *pool, u
 void plan_gates(struct planner *p, struct pool *pool, uint64_t avail, struct plan *n);
 struct plan *access_plan(struct planner *p, const struct query *q, unsigned rte, struct pool *pool,
                          uint64_t avail, const struct access *a);
+/* The same for a pool that has the relation's policies already. */
+struct plan *access_scan(struct planner *p, const struct query *q, unsigned rte, struct pool *pool,
+                         uint64_t avail, const struct access *a);
+
+/* plan_policy.c: a table's policies are in no pool but the one from which its scan is made. */
+/* The relation's policies, followed by copies of the pool's conditions. */
+struct pool pool_with_policies(struct planner *p, const struct query *q, unsigned rte,
+                               const struct pool *pool);
+/* Copies to the pool what the scan has done with its conditions. */
+void pool_settle(struct pool *pool, const struct pool *with_policies);
+/* True if e compares columns and values, so that it can neither fail nor pass a row on. */
+bool plan_is_plain_comparison(const struct bx *e);
 
 /* plan_union.c */
 struct access_union {

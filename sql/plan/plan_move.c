@@ -86,6 +86,7 @@ struct rte *moved_rte(struct move *m, const struct rte *r, size_t n_before)
     out->slot += m->slots;
     out->deps <<= n_before;
     out->calls = moved_list(m, r->calls, r->n_calls);
+    out->policies = r->n_policies > 0 ? moved_list(m, r->policies, r->n_policies) : NULL;
     out->computed = arena_alloc(m->p->mem, (r->n_computed + 1) * sizeof *out->computed);
     for (size_t i = 0; i < r->n_computed; i++)
         out->computed[i] = (struct row_value){r->computed[i].column, moved(m, r->computed[i].value),
@@ -138,7 +139,8 @@ bool jtree_is_movable(const struct jtree *j)
 bool from_is_movable(const struct query *q)
 {
     for (size_t i = 0; i < q->n_rtes; i++) {
-        if (!all_movable(q->rtes[i]->calls, q->rtes[i]->n_calls))
+        if (!all_movable(q->rtes[i]->calls, q->rtes[i]->n_calls) ||
+            !all_movable(q->rtes[i]->policies, q->rtes[i]->n_policies))
             return false;
     }
     return plan_from_is_constant(q) && jtree_is_movable(q->from);

@@ -240,7 +240,9 @@ static void find_lookups(struct ordering_work *w, size_t unit)
 bool plan_looks_outside(const struct access *a, const struct pool *pool, uint64_t self)
 {
     for (size_t i = 0; i < a->n_used; i++) {
-        if ((pool->items[a->used[i].cond].mask & ~self) != 0)
+        size_t cond = a->used[i].cond;
+
+        if (cond >= a->n_policies && (pool->items[cond - a->n_policies].mask & ~self) != 0)
             return true;
     }
     return false;

@@ -420,6 +420,8 @@ enum status plan_simplify(struct planner *p, struct query *q)
         plan_push_having(p, q);
     simplify_conditions(p, &q->where, &q->n_where);
     simplify_joins(p, q->from);
+    for (size_t i = 0; i < q->n_rtes; i++)
+        simplify_conditions(p, &q->rtes[i]->policies, &q->rtes[i]->n_policies);
     simplify_sort_keys(p, q);
     /* A page of one table is read in the same way whatever its size. */
     if ((p->opts->params != NULL || q->n_rtes > 1 || q->grouped) && q->limit != NULL)

@@ -51,12 +51,16 @@ static struct pool pool_of_side(struct planner *p, const struct query *q, const 
     struct pool out = {0};
 
     for (size_t i = 0; i < pool->n; i++) {
+        size_t first = out.n;
+
         if (i != cond && !pool->items[i].used)
             pool_add(p, &out, q, pool->items[i].e);
         for (size_t k = 0; i == cond && k < nth; k++)
             pool_add(p, &out, q, is_not_true(p, sides[k]));
         if (i == cond)
             add_side(p, q, &out, sides[nth]);
+        while (first < out.n)
+            out.items[first++].policy = pool->items[i].policy;
     }
     return out;
 }
@@ -105,7 +109,12 @@ void access_choose(struct planner *p, const struct query *q, unsigned rte, const
                    uint64_t avail, const struct wanted_order *order, struct access *out)
 {
     uint64_t known = avail | UINT64_C(1) << rte;
+    struct pool all;
 
+    if (q->rtes[rte]->n_policies > 0) {
+        all = pool_with_policies(p, q, rte, pool);
+        pool = &all;
+    }
     access_choose_index(p, q, rte, pool, avail, order, out);
     for (size_t i = 0, n_tried = 0; i < pool->n; i++) {
         const struct cond *c = &pool->items[i];
@@ -116,6 +125,7 @@ void access_choose(struct planner *p, const struct query *q, unsigned rte, const
             n_tried++;
         }
     }
+    out->n_policies = q->rtes[rte]->n_policies;
 }
 
 struct plan *union_plan(struct planner *p, const struct query *q, unsigned rte, struct pool *pool,
@@ -128,7 +138,7 @@ struct plan *union_plan(struct planner *p, const struct query *q, unsigned rte, 
     if (q->rtes[rte]->lock != TXN_LOCK_NONE)
         p->meant = access_meant(p, pool, known);
     for (size_t i = u->n; i-- > 0;) {
-        struct plan *side = access_plan(p, q, rte, &u->sides[i].pool, avail, &u->sides[i].access);
+        struct plan *side = access_scan(p, q, rte, &u->sides[i].pool, avail, &u->sides[i].access);
 
         if (all == NULL) {
             all = side;

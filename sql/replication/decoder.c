@@ -112,6 +112,9 @@ static enum status queue_change(struct decoder *d, const struct applied_change *
     enum status st;
 
     ASSERT(c->ts > d->position);
+    for (size_t i = 0; i < c->n_tables; i++)
+        TRY(d->o.check_table(d->o.on_table_arg, catalog_object_by_id(c->catalog, c->tables[i]->id),
+                             err));
     if (d->tick <= d->position) {
         d->tick = tick_end(c->ts);
         d->n_changes = 0;

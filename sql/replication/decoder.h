@@ -16,7 +16,9 @@ struct decoder_options {
     struct apply_order_options source; /* `after` is the LSN at which to start */
     bool binary;
     void (*on_table)(void *arg, uint32_t id); /* runs when a table is described */
-    void *on_table_arg;
+    /* Runs before each change of a table, as of that change. An error ends the call. */
+    enum status (*check_table)(void *arg, const struct object *table, struct err *err);
+    void *on_table_arg; /* of both */
 };
 
 /* Valid until the next call. */

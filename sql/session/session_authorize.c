@@ -109,6 +109,7 @@ enum status session_authorize(struct session *s, const struct stmt *stmt, struct
     case STMT_GRANT:
     case STMT_PLACEMENT:
     case STMT_TRIGGER:
+    case STMT_POLICY:
     case STMT_PUBLICATION:
         return ST_OK;
     case STMT_SELECT: /* these run only through a plan */

@@ -102,6 +102,7 @@ static enum status add_table(struct poll *p, struct bytes text, const struct tab
         return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE,
                        "\"%s\" is not a permanent table", o->name);
     TRY(session_check_right(s, o, RIGHT_SELECT, err));
+    TRY(session_refuse_policies(s, o, "meridian.changes()", err));
     for (size_t i = 0; i < p->options.n_tables; i++)
         if (tables[i]->id == o->id)
             return ST_OK;

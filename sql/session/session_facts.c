@@ -1,6 +1,7 @@
 /* What functions and types of pg_catalog ask for: definitions as PostgreSQL writes them, names and oids, comments, settings. */
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/policy.h"
 #include "sql/catalog/roles.h"
 #include "sql/parse/deparse.h"
 #include "sql/parse/parse.h"
@@ -166,6 +167,17 @@ static struct bytes tell_updatable(const struct object *o, int64_t position,
     return truth((size_t)position <= o->view->n_columns && updatable.columns[position - 1]);
 }
 
+/* By today's catalog, whatever time is read. */
+static struct bytes tell_row_security(const struct session *s, const struct func_question *q)
+{
+    uint32_t id = pg_id(q->oid), role = q->part != 0 ? (uint32_t)q->part : s->env.user->role;
+    const struct object *o =
+        s->who.by == NULL ? NULL
+                          : catalog_object_by_id(catalog_is_temp(id) ? s->catalog : s->who.by, id);
+
+    return o == NULL ? (struct bytes){0} : truth(row_security_applies(s->who.by, role, o));
+}
+
 static struct bytes tell_reset(const struct session *s, const struct func_question *q,
                                struct arena *mem)
 {
@@ -191,6 +203,8 @@ static struct bytes answer(const struct session *s, const struct func_question *
         return tell_comment(s, q, mem);
     case FACT_EXPR:
         return tell_expr(s, q, &source);
+    case FACT_ROW_SECURITY:
+        return tell_row_security(s, q);
     case FACT_TRIGGER:
         return not_null(o == NULL || o->trigger == NULL ? NULL : pg_trigger_text(&source, o));
     case FACT_VIEW:
@@ -228,7 +242,8 @@ static enum status tell(void *arg, const struct func_question *q, struct arena *
 {
     struct session *s = arg;
 
-    catalog_note_all(s->catalog);
+    if (q->fact != FACT_ROW_SECURITY) /* that is asked for the detail of an error, too */
+        catalog_note_all(s->catalog);
     *out = s->catalog == NULL ? (struct bytes){0} : answer(s, q, mem);
     return out->ptr == NULL ? ST_NOTFOUND : ST_OK;
 }

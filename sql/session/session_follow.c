@@ -210,6 +210,7 @@ static bool matters(const struct session *s, const struct ids *reach, const stru
     case OBJECT_VIEW:
         return is_among(reach, o->id);
     case OBJECT_TRIGGER:
+    case OBJECT_POLICY:
         return is_among(reach, o->schema);
     case OBJECT_ENUM:
     case OBJECT_DOMAIN:

@@ -472,6 +472,9 @@ enum status session_split_name(const struct session *s, struct bytes text, struc
 /* 42501; for what has no plan. */
 enum status session_check_right(const struct session *s, const struct object *o, unsigned rights,
                                 struct err *err) MRD_CHECKED;
+/* 42501 if policies apply to the session on this table, which `reader` would ignore. */
+enum status session_refuse_policies(const struct session *s, const struct object *table,
+                                    const char *reader, struct err *err) MRD_CHECKED;
 enum status session_check_owner(const struct session *s, const struct object *o,
                                 struct err *err) MRD_CHECKED;
 enum status session_check_superuser(struct session *s, const char *what,

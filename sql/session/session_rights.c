@@ -3,6 +3,7 @@
 #include <strings.h>
 
 #include "sql/catalog/names.h"
+#include "sql/catalog/policy.h"
 #include "sql/catalog/rights.h"
 #include "sql/session/session_int.h"
 #include "sql/sysviews/virtual_pg.h"
@@ -413,6 +414,18 @@ enum status session_check_right(const struct session *s, const struct object *o,
         return ST_OK;
     return now == NULL ? rights_deny(o, err)
                        : rights_check(s->who.by, s->env.user->role, now, rights, err);
+}
+
+enum status session_refuse_policies(const struct session *s, const struct object *table,
+                                    const char *reader, struct err *err)
+{
+    const struct object *now;
+
+    if (s->env.user->superuser)
+        return ST_OK;
+    now = catalog_object_by_id(s->who.by, table->id);
+    return row_security_refuse(s->who.by, s->env.user->role, now != NULL ? now : table, reader,
+                               err);
 }
 
 enum status session_check_owner(const struct session *s, const struct object *o, struct err *err)

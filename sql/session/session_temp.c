@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "sql/catalog/names.h"
+#include "sql/parse/ast_policy.h"
 #include "sql/session/session_int.h"
 
 enum { BUDGET_SHARE = 4 }; /* a write buffer may take so much more memory than what it holds */
@@ -24,6 +25,8 @@ static struct subjects subjects_of(const struct stmt *t)
         return (struct subjects){&t->create_index->table, 1, true};
     case STMT_ALTER_TABLE:
         return (struct subjects){&t->alter_table->table, 1, true};
+    case STMT_POLICY:
+        return (struct subjects){&t->policy->table, 1, true};
     case STMT_TRIGGER:
         return (struct subjects){&t->trigger->relation, 1, true};
     case STMT_ALTER_SEQUENCE:

@@ -712,7 +712,7 @@ static void tell_client(void *session, const char *text)
 }
 
 static enum status do_alter_cluster(struct session *s, const struct alter_cluster_stmt *t,
-                                    struct err *err)
+                                    char *tag, size_t size, struct err *err)
 {
     const struct sql_database_options *o = &s->db->opts;
     const struct cluster_patience how = {.deadline_mono_ns = session_deadline(s),
@@ -722,6 +722,7 @@ static enum status do_alter_cluster(struct session *s, const struct alter_cluste
                                          .say_arg = s};
     enum status st;
 
+    set_tag(tag, size, "ALTER CLUSTER");
     TRY(session_check_alone(s, "ALTER CLUSTER", err));
     if (o->cluster_change == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
@@ -842,6 +843,7 @@ static enum status dispatch(struct session *s, struct prepared *p, const struct 
     case STMT_COMMENT:
     case STMT_PLACEMENT:
     case STMT_TRIGGER:
+    case STMT_POLICY:
     case STMT_PUBLICATION:
     case STMT_CREATE_TYPE:
     case STMT_ALTER_TYPE:
@@ -851,8 +853,7 @@ static enum status dispatch(struct session *s, struct prepared *p, const struct 
     case STMT_CREATE_SCHEMA:
         return do_ddl(s, stmt, tag, tag_size, err);
     case STMT_ALTER_CLUSTER:
-        set_tag(tag, tag_size, "ALTER CLUSTER");
-        return do_alter_cluster(s, stmt->alter_cluster, err);
+        return do_alter_cluster(s, stmt->alter_cluster, tag, tag_size, err);
     case STMT_BACKUP:
         return session_backup_stmt(s, stmt->backup, out, tag, tag_size, err);
     case STMT_SPLIT:

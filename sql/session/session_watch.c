@@ -198,6 +198,7 @@ static enum status find_table(struct request *r, const struct qual_name *name, s
         return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE,
                        "\"%s\" is not a permanent table", o->name);
     TRY(session_check_right(s, o, RIGHT_SELECT, err));
+    TRY(session_refuse_policies(s, o, "WATCH", err));
     r->table = o->table;
 out:
     return st;

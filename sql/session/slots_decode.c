@@ -64,6 +64,11 @@ static struct slot_row with_publications(struct held_slot *h, const struct outpu
     return row;
 }
 
+static enum status refuse_policies(void *session, const struct object *table, struct err *err)
+{
+    return session_refuse_policies(session, table, "a replication slot", err);
+}
+
 enum status slots_open_decoder(struct session *s, struct held_slot *h,
                                const struct output_options *output, struct decoder_options o,
                                struct decoder **out, struct err *err)
@@ -92,6 +97,7 @@ enum status slots_open_decoder(struct session *s, struct held_slot *h,
     o.source.publications.ids = ids;
     o.binary = output->binary;
     o.on_table = session_audit_changes;
+    o.check_table = refuse_policies;
     o.on_table_arg = s;
     TRY(decoder_open(&o, out, err));
     h->row = row;

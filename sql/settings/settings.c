@@ -123,7 +123,8 @@ static const struct setting_def defs[] = {
     {"random_page_cost", "4", SET_STRING, false, "For compatibility."},
     {"role", "none", SET_ROLE, false,
      "Role whose privileges the session uses; none means the session user."},
-    {"row_security", "on", SET_BOOL, false, "For compatibility."},
+    {"row_security", "on", SET_BOOL, false,
+     "With off, a query fails if row-level security policies would apply to it."},
     {"search_path", "\"$user\", public", SET_PATH, false,
      "Schemas that are searched for unqualified names."},
     {"seq_page_cost", "1", SET_STRING, false, "For compatibility."},
@@ -399,7 +400,8 @@ static int64_t parse_ms(const char *v)
 static bool affects_plans(const struct setting_def *d)
 {
     return d->kind == SET_ZONE || d->kind == SET_BYTEA || d->kind == SET_DATES ||
-           d->kind == SET_INTERVALS || d->kind == SET_PATH || d->kind == SET_ROLE;
+           d->kind == SET_INTERVALS || d->kind == SET_PATH || d->kind == SET_ROLE ||
+           (d->kind == SET_BOOL && strcmp(d->name, "row_security") == 0);
 }
 
 /* Gives the current values the number that they had recently, or a new one. */

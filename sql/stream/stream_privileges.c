@@ -1,5 +1,6 @@
 #include "sql/stream/stream_privileges.h"
 
+#include "sql/catalog/policy.h"
 #include "sql/catalog/rights.h"
 
 enum status stream_check_table(const struct catalog *now, uint32_t role, uint32_t table,
@@ -15,8 +16,10 @@ enum status stream_check_table(const struct catalog *now, uint32_t role, uint32_
     } else if (then != NULL) {
         o = catalog_object_by_id(then, table);
     }
-    if (o != NULL)
-        st = rights_check(now, role, o, RIGHT_SELECT, err);
+    if (o == NULL)
+        return ST_OK;
+    TRY(rights_check(now, role, o, RIGHT_SELECT, err));
+    st = row_security_refuse(now, role, o, "a change stream", err);
 out:
     return st;
 }

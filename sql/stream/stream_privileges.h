@@ -6,8 +6,8 @@
 
 #include "sql/catalog/catalog.h"
 
-/* 42501 unless the role has SELECT on the table and USAGE on its schema in `now`. A table that was
- * dropped has its privileges of `then`, or needs none if that is NULL. */
+/* 42501 unless the role has SELECT on the table and USAGE on its schema in `now`, and no policy
+ * applies to it. A dropped table has its privileges of `then`, or needs none if that is NULL. */
 enum status stream_check_table(const struct catalog *now, uint32_t role, uint32_t table,
                                const struct catalog *then, struct err *err) MRD_CHECKED;
 

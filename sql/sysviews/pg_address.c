@@ -2,6 +2,7 @@
 #include "sql/catalog/function.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/policy.h"
 #include "sql/catalog/roles.h"
 #include "sql/catalog/trigger.h"
 #include "sql/parse/deparse.h"
@@ -217,6 +218,18 @@ static void identify_trigger(const struct pg_text_source *from, const struct fun
     out->schema = NULL;
 }
 
+static void identify_policy(const struct pg_text_source *from, const struct func_address *at,
+                            struct func_identity *out)
+{
+    const struct object *o = catalog_object_by_id(from->catalog, pg_id(at->oid));
+
+    if (o == NULL || o->policy == NULL)
+        return;
+    identify_relation(from, &(struct func_address){.oid = pg_oid(o->schema)}, out);
+    name_part(from, "policy", "policy", row_policy_name(o), out);
+    out->schema = NULL;
+}
+
 static void identify_default(const struct pg_text_source *from, const struct func_address *at,
                              struct func_identity *out)
 {
@@ -368,6 +381,7 @@ enum status pg_identify(const struct pg_text_source *from, const struct func_add
     } classes[] = {{PG_OID_CLASS, "relation", identify_relation},
                    {PG_OID_REWRITE, "rule", identify_rule},
                    {PG_OID_TRIGGER, "trigger", identify_trigger},
+                   {PG_OID_POLICY, "policy", identify_policy},
                    {PG_OID_ATTRDEF, "default value", identify_default},
                    {PG_OID_TYPE, "type", identify_type},
                    {PG_OID_CONSTRAINT, "constraint", identify_constraint},

@@ -9,6 +9,7 @@
 #include "sql/catalog/marks.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/policy.h"
 #include "sql/catalog/trigger.h"
 #include "sql/parse/parse.h"
 #include "sql/sysviews/pg_int.h"
@@ -390,6 +391,20 @@ static void put_trigger(struct virtual_rows *out, const struct object *o)
     put_mentioned(out, trigger, o->trigger->when_sql);
 }
 
+static void put_policy(struct virtual_rows *out, const struct catalog *c, const struct object *o)
+{
+    struct pg_place policy = address(PG_OID_POLICY, pg_oid(o->id));
+    const struct view_def *conditions[] = {o->policy->using, o->policy->check};
+
+    put(out, policy, relation(o->schema), AUTO);
+    for (size_t i = 0; i < sizeof conditions / sizeof conditions[0]; i++) {
+        if (conditions[i] == NULL)
+            continue;
+        put_needs(out, c, policy, conditions[i]);
+        put_mentioned(out, policy, conditions[i]->sql);
+    }
+}
+
 static void put_schema(struct virtual_rows *out, const struct object *o)
 {
     struct pg_place schema = address(PG_OID_NAMESPACE, pg_oid(o->schema));
@@ -424,6 +439,8 @@ static enum status fill_depend(const struct virtual_source *from, struct virtual
             put_function(out, c, o);
         else if (o->trigger != NULL)
             put_trigger(out, o);
+        else if (o->policy != NULL)
+            put_policy(out, c, o);
     }
     put_named_objects(from, out);
     return ST_OK;

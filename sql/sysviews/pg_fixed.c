@@ -184,7 +184,6 @@ static enum status fill_available_extensions(const struct virtual_source *from,
 /* What Meridian does not have */
 
 PG_TABLE(range, PG_RANGE);
-PG_TABLE(policy, PG_POLICY);
 PG_TABLE(statistic_ext, PG_STATISTIC_EXT);
 PG_TABLE(inherits, PG_INHERITS);
 PG_TABLE(partitioned_table, PG_PARTITIONED_TABLE);
@@ -192,7 +191,6 @@ PG_TABLE(foreign_table, PG_FOREIGN_TABLE);
 PG_TABLE(foreign_server, PG_FOREIGN_SERVER);
 PG_TABLE(foreign_data_wrapper, PG_FOREIGN_DATA_WRAPPER);
 PG_TABLE(shdescription, PG_SHDESCRIPTION);
-PG_TABLE(policies, PG_POLICIES);
 PG_TABLE(rules, PG_RULES);
 PG_TABLE(cast, PG_CAST);
 PG_TABLE(conversion, PG_CONVERSION);
@@ -223,7 +221,6 @@ static const struct pg_table tables[] = {
     PG_ENTRY(PG_OID_COLLATION, 'r', collation, fill_collation),
     PG_ENTRY(PG_OID_LANGUAGE, 'r', language, fill_language),
     PG_ENTRY(3541, 'r', range, pg_fill_nothing),
-    PG_ENTRY(3256, 'r', policy, pg_fill_nothing),
     PG_ENTRY(3381, 'r', statistic_ext, pg_fill_nothing),
     PG_ENTRY(2611, 'r', inherits, pg_fill_nothing),
     PG_ENTRY(3350, 'r', partitioned_table, pg_fill_nothing),
@@ -233,7 +230,6 @@ static const struct pg_table tables[] = {
     PG_ENTRY(1417, 'r', foreign_server, pg_fill_nothing),
     PG_ENTRY(2328, 'r', foreign_data_wrapper, pg_fill_nothing),
     PG_ENTRY(2396, 'r', shdescription, pg_fill_nothing),
-    PG_ENTRY(12018, 'v', policies, pg_fill_nothing),
     PG_ENTRY(12023, 'v', rules, pg_fill_nothing),
     PG_ENTRY(2605, 'r', cast, pg_fill_nothing),
     PG_ENTRY(2607, 'r', conversion, pg_fill_nothing),

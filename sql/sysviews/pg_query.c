@@ -502,3 +502,96 @@ const char *pg_view_text(const struct pg_text_source *from, const struct view_de
     buf_fini(&out);
     return text;
 }
+
+/* Conditions of policies */
+
+/* Outside subqueries, columns stand without their table. */
+static const char *policy_table_name(void *arg, const struct bx *var)
+{
+    const struct printer *p = arg;
+
+    return p->scope->outer == NULL ? NULL : table_name(arg, var);
+}
+
+/* The stored query goes on using the names that the table and its columns had at first. */
+static void use_current_name(void *arg, const struct bx *e, unsigned level)
+{
+    const struct rte *r = arg;
+    struct bx *own = (struct bx *)(uintptr_t)e; /* bound only to be printed */
+
+    if (e->kind == BX_VAR && e->var.level == level && e->var.slot - r->slot < r->n_columns &&
+        strcmp(e->var.name, r->names[e->var.slot - r->slot]) == 0)
+        own->var.name = r->table->columns[e->var.slot - r->slot].name;
+    if (e->kind == BX_FUNC && func_makes_row(e->func.func) && !e->func.args[1]->konst.null &&
+        bytes_eq(e->func.args[1]->konst.s, bytes_str(r->alias)))
+        own->func.args[1]->konst.s = bytes_str(r->table->name);
+}
+
+static bool print_condition(const struct pg_text_source *from, const struct stmt *query,
+                            struct buf *out)
+{
+    struct bind_options opts = {
+        .catalog = from->catalog, .env = from->env, .mem = from->mem, .as_written = true};
+    struct func_env env = *from->env;
+    struct printer p = {.from = from, .text = {.buf = out, .env = &env, .pretty = from->pretty}};
+    struct scope scope = {0};
+    struct bound bound;
+    const char *name;
+
+    env.enums = NULL; /* labels get their names together with the types */
+    if (bind_stmt(&opts, query, &bound, NULL) != ST_OK)
+        return false;
+    query_walk(bound.query, use_current_name, bound.query->rtes[0]);
+    name = bound.query->rtes[0]->table->name;
+    scope = (struct scope){.q = bound.query, .names = &name};
+    p.scope = &scope;
+    deepen(&p, -DEEPER);
+    p.text.table = policy_table_name;
+    p.text.subquery = print_subquery;
+    p.text.arg = &p;
+    p.text.failed = &p.failed;
+    if (bound.query->n_where == 0)
+        put(&p, "true");
+    else
+        put_all(&p, bound.query->where, bound.query->n_where);
+    return !p.failed;
+}
+
+/* The condition as it was written. After a rename, a subquery gives it the names that it uses. */
+static void put_written_condition(struct buf *out, const struct table *t,
+                                  const struct select_stmt *s, struct arena *mem)
+{
+    const struct alias *alias = &s->from.items[0]->alias;
+
+    if (alias->name == NULL) {
+        buf_printf(out, "%s", deparse_expr(s->where, mem));
+        return;
+    }
+    buf_printf(out, "EXISTS (SELECT 1 FROM (SELECT ");
+    deparse_ident(out, t->name);
+    buf_printf(out, ".*) AS ");
+    deparse_ident(out, alias->name);
+    for (size_t i = 0; i < alias->columns.n; i++) {
+        buf_printf(out, "%s", i == 0 ? "(" : ", ");
+        deparse_ident(out, alias->columns.items[i].name);
+    }
+    buf_printf(out, "%s WHERE %s)", alias->columns.n > 0 ? ")" : "", deparse_expr(s->where, mem));
+}
+
+const char *pg_policy_condition_text(const struct pg_text_source *from, const struct table *t,
+                                     const struct view_def *condition)
+{
+    const char *sql = kept_query_show(from->catalog, from->env, condition, from->mem), *text;
+    struct stmt_list list;
+    struct buf out = {0};
+
+    if (sql_parse(bytes_str(sql), from->mem, &list, NULL) != ST_OK)
+        return sql;
+    if (strstr(sql, " OVER ") != NULL || !print_condition(from, list.items[0], &out)) {
+        buf_reset(&out);
+        put_written_condition(&out, t, list.items[0]->select, from->mem);
+    }
+    text = arena_strndup(from->mem, (const char *)out.ptr, out.len);
+    buf_fini(&out);
+    return names_show_types(from->catalog, from->env->path, text, from->mem);
+}

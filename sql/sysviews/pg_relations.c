@@ -100,6 +100,8 @@ static void put_owned(const struct virtual_source *from, struct virtual_rows *ou
         row[pg_class_relreplident].s =
             pg_letter(out->mem, replica_identity_letter(o->table->replica_identity));
     row[pg_class_relhastriggers].b |= triggers_of(from->catalog, o->id).n > 0;
+    row[pg_class_relrowsecurity].b = o->table != NULL && o->table->row_security;
+    row[pg_class_relforcerowsecurity].b = o->table != NULL && o->table->force_row_security;
     row[pg_class_relispopulated].b = o->table == NULL || !o->table->unpopulated;
     row[pg_class_relowner].i = pg_role_oid(o->owner);
     pg_put_acl(&row[pg_class_relacl], from, o, out->mem);

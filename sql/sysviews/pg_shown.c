@@ -29,6 +29,7 @@ static enum status fill_tables(const struct virtual_source *from, struct virtual
         row[pg_tables_tableowner].s = owner_name(from, t->owner);
         row[pg_tables_tablespace].null = true;
         row[pg_tables_hasindexes].b = t->n_indexes > pg_first_index(t);
+        row[pg_tables_rowsecurity].b = t->row_security;
         row[pg_tables_hastriggers].b =
             table_has_late_checks(t) || triggers_of(from->catalog, t->id).n > 0;
     }

@@ -88,7 +88,8 @@ static enum status fill_stats(const struct virtual_source *from, struct virtual_
             const struct column_stats *known = stats_column(s, t->columns[c].id);
 
             if (known != NULL && !t->columns[c].hidden &&
-                rights_user_may(from->env, from->env->user, t->id, t->columns[c].name, "SELECT"))
+                rights_user_may(from->env, from->env->user, t->id, t->columns[c].name, "SELECT") &&
+                !rights_policies_apply(from->env, from->env->user, t->id))
                 st = put_column(from, t, &t->columns[c], known, out, err);
         }
         stats_unref(s); /* the texts are in out's memory */

@@ -20,7 +20,8 @@ static void put_str(struct buf *out, const char *s)
 /* Keys are values of rows: for those who may read the table. */
 static bool shows_rows(const struct virtual_source *from, const struct table *t)
 {
-    return rights_user_may(from->env, from->env->user, t->id, NULL, "SELECT");
+    return rights_user_may(from->env, from->env->user, t->id, NULL, "SELECT") &&
+           !rights_policies_apply(from->env, from->env->user, t->id);
 }
 
 struct virtual_key virtual_key_of(const struct catalog *c, struct bytes key)

@@ -66,6 +66,11 @@ const char *pg_key_text(const struct pg_text_source *from, const struct table *t
                         const struct index *ix);
 /* pg_trigger.c: "CREATE TRIGGER ..." */
 const char *pg_trigger_text(const struct pg_text_source *from, const struct object *o);
+/* pg_policy.c: "CREATE POLICY ..." */
+const char *pg_policy_text(const struct pg_text_source *from, const struct object *o);
+/* pg_query.c: a condition of a policy of the table. */
+const char *pg_policy_condition_text(const struct pg_text_source *from, const struct table *t,
+                                     const struct view_def *condition);
 /* " SELECT ...;" */
 const char *pg_view_text(const struct pg_text_source *from, const struct view_def *v);
 /* "CREATE INDEX i ON public.t USING btree (a)"; part: that column alone, from 1 on. */

@@ -232,7 +232,7 @@ static bool may_depend(const struct object *o, uint32_t id, const struct table_n
 
     if (o->sequence != NULL)
         return o->sequence->owner == id;
-    if (o->function != NULL || o->domain != NULL || o->trigger != NULL)
+    if (o->function != NULL || o->domain != NULL || o->trigger != NULL || o->policy != NULL)
         return true;
     for (size_t i = 0; i < n_columns; i++) {
         if (may_name(columns[i].default_sql, table) || may_name(columns[i].generated_sql, table))

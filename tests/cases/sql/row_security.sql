@@ -1,0 +1,243 @@
+-- Row-level security. seen() fails on a row that its caller must not see.
+create role rs_owner;
+create role rs_ann;
+create role rs_bob;
+create role rs_staff;
+create role rs_admin bypassrls;
+grant rs_staff to rs_bob;
+create schema rs authorization rs_owner;
+grant usage, create on schema rs to public;
+set search_path = rs;
+set role rs_owner;
+create function seen(text) returns bool language plpgsql cost 0.0001 as $$
+begin
+  if $1 like 'secret%' then raise exception 'leak' using errcode = '22000'; end if;
+  return true;
+end $$;
+create table doc (id int primary key, who text not null default current_user, body text, n int check (n < 100));
+create index on doc (n);
+create index on doc (body);
+create table member (who text, team int, primary key (who, team));
+create table plan (id int primary key, team int, body text);
+insert into doc values (1, 'rs_ann', 'one', 1), (2, 'rs_ann', 'two', 2), (3, 'rs_bob', 'secret3', 0), (4, 'rs_bob', 'secret4', 4);
+insert into member values ('rs_ann', 1), ('rs_bob', 2);
+insert into plan values (1, 1, 'a'), (2, 2, 'secret'), (3, 1, 'c');
+grant all on doc, member, plan to public;
+alter table doc enable row level security;
+select count(*), row_security_active('doc') from doc;
+set role rs_ann;
+select count(*), row_security_active('doc'), row_security_active('plan'::regclass) from doc;
+insert into doc values (5);
+create policy own on doc using (true);
+alter table doc disable row level security;
+
+-- Definitions
+set role rs_owner;
+create policy own on doc using (who = current_user);
+create policy own on doc using (true);
+create policy x on doc using (id);
+create policy x on doc using (count(*) > 0);
+create policy x on doc using (rank() over () > 0);
+create policy x on doc using (generate_series(1, 2) > 0);
+create policy x on doc using (nothing_here);
+create policy x on doc using (id = $1);
+create policy x on doc for select with check (true);
+create policy x on doc for insert using (true);
+create policy x on doc as loose using (true);
+create policy x on doc to rs_nobody using (true);
+create policy x on nothing_here using (true);
+alter policy x on doc using (true);
+drop policy x on doc;
+drop policy if exists x on doc;
+drop policy if exists x on nothing_here;
+alter table plan enable row level security, force row level security;
+create policy team on plan using (exists (select 1 from member m where m.team = plan.team and m.who = current_user));
+select count(*) from plan;
+alter table plan no force row level security;
+select count(*) from plan;
+
+-- Reads
+set role rs_ann;
+select * from doc order by id;
+select id from doc where seen(body) order by id;
+select id from doc where 10 / n > 0 order by id;
+select id from doc where id = 3 and seen(body);
+select id from doc where (seen(body) and n = 4) or (seen(body) and id = 1);
+select id from doc where body like 's%' and seen(body);
+select min(n), max(n), max(body), count(*) from doc;
+select id from plan where seen(body) order by id;
+select d.id, p.id from doc d full join plan p on d.id = p.id order by 1, 2;
+select g, d.id from generate_series(1, 4) g left join doc d on d.id = g and seen(d.body) order by g;
+select g from generate_series(1, 4) g where exists (select from plan p where p.id = g and seen(p.body)) order by g;
+select g from generate_series(1, 4) g where g not in (select id from doc where seen(body)) order by g;
+select g, (select body from doc where id = g and seen(body)) from generate_series(1, 4) g order by g;
+select * from (select id, body from doc union all select id, body from plan) u where seen(body) order by 1, 2;
+with w as (select * from plan) select id from w join doc using (id) where seen(w.body) and seen(doc.body);
+create function bodies() returns setof text language sql stable as 'select body from doc';
+select * from bodies() b where seen(b) order by 1;
+copy doc to stdout;
+create table mine as select * from doc;
+select count(*) from mine;
+create materialized view kept as select id from doc;
+select count(*) from kept;
+set row_security = off;
+select count(*) from doc;
+select count(*) from member;
+reset row_security;
+
+-- Cached plans follow the role, the setting and the policies.
+prepare ids as select array_agg(id order by id) from doc;
+create function n_docs() returns bigint language plpgsql as 'begin return (select count(*) from doc); end';
+execute ids;
+select n_docs();
+set role rs_bob;
+execute ids;
+set role rs_admin;
+execute ids;
+select n_docs();
+set role rs_owner;
+create policy staff on doc for select to rs_staff using (n = 1);
+create function n_all() returns bigint language sql security definer as 'select n_docs()';
+set role rs_bob;
+execute ids;
+select n_docs(), n_all(), n_docs();
+set row_security = off;
+execute ids;
+reset row_security;
+set role rs_owner;
+create policy small on doc as restrictive using (n is null or n < 4);
+set role rs_bob;
+execute ids;
+deallocate ids;
+
+-- Writes
+select id from doc order by id for update;
+update doc set n = 3 where id = 1;
+delete from doc where id = 1;
+insert into doc values (1, 'rs_bob') on conflict (id) do update set n = 3;
+merge into doc using (values (1)) v(id) on doc.id = v.id when matched then update set n = 3;
+merge into doc using (values (1)) v(id) on doc.id = v.id when matched then delete;
+merge into doc using (values (1)) v(id) on doc.id = v.id when matched then do nothing;
+set role rs_ann;
+insert into doc (id, body) values (5, 'five') returning *;
+insert into doc values (6, 'rs_bob', 'six', 1000);
+insert into doc values (6, 'rs_ann', 'six', 50);
+insert into doc (id) values (3);
+insert into doc (id) values (3) on conflict do nothing;
+insert into doc values (3, 'rs_ann', 'x', 1) on conflict (id) do update set who = excluded.who, body = excluded.body, n = excluded.n;
+insert into doc (id) values (5) on conflict (id) do update set who = 'rs_bob';
+insert into doc (id) values (5), (6) on conflict (id) do update set n = 3 returning *;
+update doc set who = 'rs_bob' where id = 1;
+update doc set body = upper(body) where seen(body) returning id;
+update doc set n = 2 from plan where plan.id = doc.id and seen(plan.body) and seen(doc.body) returning doc.id;
+with gone as (delete from doc where seen(body) and id > 2 returning id) select * from gone order by 1;
+merge into doc using (values (3)) v(id) on doc.id = v.id and seen(body) when matched then delete when not matched then insert (id) values (7);
+merge into doc using (values (8)) v(id) on doc.id = v.id when not matched then insert values (8, 'rs_bob');
+merge into doc using (values (7)) v(id) on doc.id = v.id when matched then update set who = 'rs_bob';
+insert into plan values (4, 1, 'd'), (5, 2, 'e');
+insert into plan values (4, 1, 'd'), (5, 1, 'e');
+update plan set team = 2 where id = 4;
+delete from plan where id >= 2 and seen(body);
+
+-- SELECT policies apply to a write only if it reads its table.
+set role rs_owner;
+create table inbox (id int primary key, who text, body text);
+grant all on inbox to public;
+alter table inbox enable row level security;
+create policy put on inbox for insert with check (true);
+create policy change on inbox for update using (true);
+create policy get on inbox for select using (who = current_user);
+create function stamp() returns trigger language plpgsql as 'begin new.who := coalesce(new.who, current_user); return new; end';
+create trigger stamp before insert on inbox for each row execute function stamp();
+set role rs_ann;
+insert into inbox values (1, 'rs_bob', 'x');
+insert into inbox values (2, 'rs_bob', 'x') returning id;
+insert into inbox values (2, null, 'x') returning who;
+update inbox set body = 'y';
+update inbox set body = 'z' where id > 0;
+update inbox set who = 'rs_bob' where id = 2;
+delete from inbox;
+
+-- Views use the policies of their owner, unless they are security_invoker.
+set role rs_owner;
+create view by_owner as select * from doc;
+create view by_invoker with (security_invoker) as select * from doc;
+set role rs_bob;
+create view by_bob as select * from doc;
+reset role;
+grant all on by_owner, by_invoker, by_bob to public;
+set role rs_ann;
+select count(*) from by_owner;
+select id from by_invoker where seen(body) order by id;
+select id from by_bob where seen(body) order by id;
+select id from by_invoker order by id for share;
+update by_invoker set n = 1 where seen(body);
+insert into by_invoker values (9, 'rs_bob');
+insert into by_owner values (9, 'rs_bob');
+
+-- Foreign keys see all rows; a policy needs no privilege on its own table's columns.
+set role rs_owner;
+create table note (id int primary key, doc int references doc on delete cascade);
+grant all on note to public;
+alter table note enable row level security;
+create policy put on note for insert with check (true);
+revoke all on doc from public;
+grant select (id), delete on doc to public;
+revoke all on member from public;
+set role rs_ann;
+insert into note values (1, 3), (2, 7);
+delete from doc where id = 7;
+select id from doc order by id;
+select * from plan;
+set role rs_owner;
+select * from note;
+grant all on member, doc to public;
+
+-- Recursion, and statistics
+alter table member enable row level security;
+create policy loop on member using (team in (select team from plan));
+analyze doc;
+select count(*) > 0 from pg_stats where schemaname = 'rs' and tablename = 'doc';
+set role rs_ann;
+select * from plan;
+select count(*) from pg_stats where schemaname = 'rs' and tablename = 'doc';
+set role rs_owner;
+alter policy loop on member to rs_ann, rs_bob using (who = current_user) with check (false);
+alter policy loop on member rename to self;
+alter policy own on doc rename to small;
+alter policy put on note using (true);
+create policy x on by_owner using (true);
+alter table by_owner enable row level security;
+comment on policy self on member is 'Own rows';
+
+-- The catalog, also after renames
+create type mood as enum ('ok', 'bad');
+create function whole(member) returns bool language sql as 'select $1.team > 0';
+create policy typed on member as restrictive for delete to rs_staff using ('ok'::mood < 'bad' and whole(member) and team in (select id from doc where doc.who = member.who));
+alter table plan rename to plans;
+alter table plans rename column team to crew;
+select tablename, policyname, permissive, roles, cmd, qual, with_check from pg_policies where schemaname = 'rs' and policyname <> 'typed' order by 1, 2;
+alter table member rename column who to person;
+select polname, polcmd, polpermissive, polroles::regrole[], pg_get_expr(polwithcheck, polrelid), obj_description(oid, 'pg_policy'), pg_describe_object(tableoid, oid, 0) from pg_policy where polrelid = 'member'::regclass order by 1;
+select tablename, rowsecurity from pg_tables where schemaname = 'rs' order by 1;
+set role rs_ann;
+select * from plans;
+set role rs_bob;
+delete from member returning *;
+
+-- Dependencies
+reset role;
+alter table member drop column person;
+alter table plans alter column crew type bigint;
+drop table member;
+drop type mood;
+drop function whole;
+drop role rs_staff;
+drop function whole cascade;
+alter table plans drop column crew cascade;
+drop owned by rs_staff;
+drop role rs_staff;
+select tablename, policyname from pg_policies where schemaname = 'rs' order by 1, 2;
+drop schema rs cascade;
+select count(*) from pg_policy;
+drop role rs_owner, rs_ann, rs_bob, rs_admin;
