@@ -666,6 +666,61 @@ out:
     return st;
 }
 
+/* The branches of a long UNION get their types from left to right, as if it were not balanced.
+ * *io: the common type of column i in the branches before q. */
+static enum status fold_type(const struct query *q, const struct select_stmt *s, size_t i,
+                             enum sql_type *io, struct err *err)
+{
+    enum sql_type types[2] = {*io, TYPE_UNKNOWN};
+    enum status st;
+
+    if (s->regrouped) {
+        st = fold_type(q->left, s->left, i, io, err);
+        return st == ST_OK ? fold_type(q->right, s->right, i, io, err) : st;
+    }
+    if (i >= q->n_visible) /* unify_outputs() reports it */
+        return ST_OK;
+    if (q->kind != QUERY_SELECT || q->untyped[i] == NULL)
+        types[1] = q->out_vars[i]->type;
+    return type_common(types, 2, "UNION", s->pos, io, err);
+}
+
+static enum status type_branches(struct binder *b, struct query *q, const struct select_stmt *s,
+                                 const struct bind_targets *as, struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (size_t i = 0; !s->regrouped && i < q->n_visible && i < as->n; i++) {
+        TRY(retype_output(b, q, i, as->types[i], err));
+        if (q->kind == QUERY_SELECT)
+            q->untyped[i] = NULL;
+    }
+    if (!s->regrouped)
+        return ST_OK;
+    TRY(type_branches(b, q->left, s->left, as, err));
+    TRY(type_branches(b, q->right, s->right, as, err));
+    TRY(unify_outputs(b, q, s, err));
+    query_outputs(b, q);
+out:
+    return st;
+}
+
+static enum status type_regrouped(struct binder *b, struct query *q, const struct select_stmt *s,
+                                  struct err *err)
+{
+    size_t n = q->left->n_visible;
+    enum sql_type *types = arena_alloc(b->mem, (n + 1) * sizeof *types);
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < n; i++) {
+        types[i] = q->left->out_vars[i]->type;
+        TRY(fold_type(q->right, s->right, i, &types[i], err));
+    }
+    TRY(type_branches(b, q->right, s->right, &(struct bind_targets){types, n}, err));
+out:
+    return st;
+}
+
 static enum status bind_setop(struct binder *b, struct block *k, const struct select_stmt *s,
                               struct err *err)
 {
@@ -683,6 +738,10 @@ static enum status bind_setop(struct binder *b, struct block *k, const struct se
     b->barrier = barrier;
     q->setop = s->setop;
     q->setop_all = s->setop_all;
+    if (s->regrouped) /* its types depend on the branches before it */
+        return ST_OK;
+    if (s->right->regrouped)
+        TRY(type_regrouped(b, q, s, err));
     TRY(unify_outputs(b, q, s, err));
     query_outputs(b, q);
     for (size_t i = 0; i < s->order_by.n; i++) {

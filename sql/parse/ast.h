@@ -448,6 +448,7 @@ struct select_stmt {
     /* SELECT_SETOP */
     enum setop_kind setop;
     bool setop_all;
+    bool regrouped; /* consecutive branches of a long UNION, written without parentheses */
     struct select_stmt *left;
     struct select_stmt *right;
 

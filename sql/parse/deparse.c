@@ -803,18 +803,22 @@ static void put_values(struct buf *out, const struct select_stmt *s)
         put_paren_list(out, i > 0 ? ", " : "", &s->rows[i]);
 }
 
+static void put_branch(struct buf *out, const struct select_stmt *s)
+{
+    put(out, s->regrouped ? "" : "(");
+    put_select(out, s);
+    put(out, s->regrouped ? "" : ")");
+}
+
 static void put_setop(struct buf *out, const struct select_stmt *s)
 {
-    static const char *const words[] = {[SETOP_UNION] = ") UNION ",
-                                        [SETOP_INTERSECT] = ") INTERSECT ",
-                                        [SETOP_EXCEPT] = ") EXCEPT "};
+    static const char *const words[] = {
+        [SETOP_UNION] = " UNION ", [SETOP_INTERSECT] = " INTERSECT ", [SETOP_EXCEPT] = " EXCEPT "};
 
-    put(out, "(");
-    put_select(out, s->left);
+    put_branch(out, s->left);
     put(out, words[s->setop]);
-    put(out, s->setop_all ? "ALL (" : "(");
-    put_select(out, s->right);
-    put(out, ")");
+    put(out, s->setop_all ? "ALL " : "");
+    put_branch(out, s->right);
 }
 
 static void put_locking(struct buf *out, const struct locking *l)

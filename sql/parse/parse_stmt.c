@@ -307,8 +307,8 @@ struct select_stmt *select_values_add(struct parser *p, struct select_stmt *s, s
     return s;
 }
 
-struct select_stmt *select_setop(struct parser *p, enum setop_kind op, bool all,
-                                 struct select_stmt *left, struct select_stmt *right, int pos)
+static struct select_stmt *setop_new(struct parser *p, enum setop_kind op, bool all,
+                                     struct select_stmt *left, struct select_stmt *right, int pos)
 {
     struct select_stmt *s = select_new(p, SELECT_SETOP, pos);
 
@@ -319,6 +319,40 @@ struct select_stmt *select_setop(struct parser *p, enum setop_kind op, bool all,
     select_grow(p, s, left->depth);
     select_grow(p, s, right->depth);
     return s;
+}
+
+/* A UNION that is deeper than this is balanced, so that its depth grows with the logarithm of the
+ * number of branches. Their order stays, and the last one stays the right side of the root. */
+enum { UNION_DEPTH_AS_WRITTEN = 16 };
+
+static bool is_bare_union(const struct select_stmt *s, bool all)
+{
+    return s->kind == SELECT_SETOP && s->setop == SETOP_UNION && s->setop_all == all &&
+           s->with.n == 0 && s->order_by.n == 0 && s->limit == NULL && s->offset == NULL &&
+           s->locking.n == 0 && s->as_of == NULL;
+}
+
+/* Adds the right side of `last` behind the right side of s, which is lower than its left one. */
+static void append_branch(struct parser *p, struct select_stmt *s, const struct select_stmt *last)
+{
+    if (s->right->regrouped && s->right->right->depth < s->right->left->depth) {
+        append_branch(p, s->right, last);
+    } else {
+        s->right = setop_new(p, SETOP_UNION, last->setop_all, s->right, last->right, last->pos);
+        s->right->regrouped = true;
+    }
+    select_grow(p, s, s->right->depth);
+}
+
+struct select_stmt *select_setop(struct parser *p, enum setop_kind op, bool all,
+                                 struct select_stmt *left, struct select_stmt *right, int pos)
+{
+    if (op == SETOP_UNION && left->depth > UNION_DEPTH_AS_WRITTEN && is_bare_union(left, all) &&
+        is_bare_union(left->left, all) && left->left->right->depth < left->left->left->depth) {
+        append_branch(p, left->left, left);
+        left = left->left;
+    }
+    return setop_new(p, op, all, left, right, pos);
 }
 
 struct select_tail *tail_new(struct parser *p)

@@ -384,7 +384,7 @@ static void print_setop(struct printer *p, const struct select_stmt *s, const st
                         const struct column *names, bool named)
 {
     static const char *const words[] = {"UNION", "INTERSECT", "EXCEPT"};
-    bool apart = s->right->kind == SELECT_SETOP;
+    bool apart = s->right->kind == SELECT_SETOP && !s->right->regrouped;
 
     p->failed |= has_tail(s->left) || has_tail(s->right) ||
                  (s->left->kind == SELECT_SETOP && s->left->setop != s->setop);

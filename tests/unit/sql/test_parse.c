@@ -336,7 +336,7 @@ static void nesting_is_bounded_whatever_nests(void **state)
         {"select ", "array[", "1", "]"},
         {"select ", "(select ", "1", ")"},
         {"", "(", "select 1", ")"},
-        {"select 1", "", "", " union select 1"},
+        {"select 1", "", "", " except select 1"},
         {"select * from ", "(select * from ", "t", ") x"},
         {"select * from ", "(", "t join u on true", ")"},
         {"select * from t", "", "", " join u on true"},
