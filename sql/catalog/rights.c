@@ -78,6 +78,23 @@ bool rights_owns(const struct catalog *c, uint32_t role, const struct object *o)
     return role == o->owner || roles_has_rights_of(c, role, o->owner);
 }
 
+/* What pg_read_all_data and pg_write_all_data add to the rights that are held. */
+static unsigned data_rights(const struct catalog *c, uint32_t role, const struct object *o,
+                            unsigned held)
+{
+    bool is_relation = o->table != NULL || o->view != NULL || o->sequence != NULL;
+    unsigned usage = o->kind == OBJECT_SCHEMA ? RIGHT_USAGE : 0;
+    unsigned reads = is_relation ? RIGHT_SELECT : usage;
+    unsigned writes = is_relation ? RIGHT_INSERT | RIGHT_UPDATE | RIGHT_DELETE : usage;
+    unsigned added = 0;
+
+    if ((reads & ~held) != 0 && roles_has_rights_of(c, role, ROLES_READ_ALL_DATA_ID))
+        added |= reads;
+    if ((writes & ~held) != 0 && roles_has_rights_of(c, role, ROLES_WRITE_ALL_DATA_ID))
+        added |= writes;
+    return added & rights_of_kind(o->kind);
+}
+
 unsigned rights_held(const struct catalog *c, uint32_t role, const struct object *o, bool grantable)
 {
     struct acl_item room[RIGHTS_DEFAULT_MAX];
@@ -95,7 +112,7 @@ unsigned rights_held(const struct catalog *c, uint32_t role, const struct object
             (a->grantee == ACL_PUBLIC || roles_has_rights_of(c, role, a->grantee)))
             held |= has;
     }
-    return held;
+    return grantable ? held : held | data_rights(c, role, o, held);
 }
 
 enum status rights_deny(const struct object *o, struct err *err)

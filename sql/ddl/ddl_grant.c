@@ -1,9 +1,11 @@
 /* GRANT and REVOKE on objects, and to whom they belong: ALTER ... OWNER TO, REASSIGN OWNED, DROP OWNED. */
+#include "sql/catalog/change.h"
 #include "sql/catalog/grant_chains.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/rights.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_policy.h"
+#include "sql/ddl/ddl_replication.h"
 
 /* A list of rights that is being changed. */
 struct list {
@@ -491,52 +493,83 @@ static bool is_one_of(const uint32_t *roles, size_t n, uint32_t role)
     return false;
 }
 
-/* Their rights on what belongs to others, and those that they have given. All at once: an object is written from what it was before the statement. */
+/* Returns the database's catalog with what the change has written so far, as a reference. */
+static enum status catalog_so_far(const struct change *c, struct catalog **out, struct err *err)
+{
+    struct catalog *base = catalog_of_database(c->named, 0), *all = NULL;
+    struct catalog_writes written;
+    enum status st;
+
+    TRY(catalog_written(c->txn, c->mem, &written, err));
+    if (written.n > 0)
+        TRY(catalog_with_writes(base, &written, &all, err));
+    *out = catalog_of_database(all != NULL ? all : base, c->env->database);
+out:
+    catalog_unref(all);
+    catalog_unref(base);
+    return st;
+}
+
+/* Their rights on what is left, and those that they have given. All roles at once: an object is
+ * written only once. */
 static enum status drop_rights(struct change *c, const uint32_t *roles, size_t n, struct err *err)
 {
-    enum status st = ST_OK;
+    struct catalog *left = NULL;
+    enum status st = catalog_so_far(c, &left, err);
 
     for (size_t i = 0; st == ST_OK && i <= c->catalog->n_objects; i++) {
         struct object o = owned_object(c, i);
+        const struct object *now;
         bool mentioned = false;
         struct list l;
 
         for (size_t k = 0; k < n; k++)
             mentioned |= mentions(&o, roles[k]);
-        if (!mentioned ||
-            (o.kind == OBJECT_DEFAULTS && is_one_of(roles, n, o.owner))) /* that has gone */
+        if (!mentioned)
+            continue;
+        now = o.kind == OBJECT_DATABASE ? &o : catalog_object_by_id(left, o.id);
+        if (now == NULL)
             continue;
         l = list_of(c, &o);
         for (size_t k = 0; k < l.n; k++)
             if (is_one_of(roles, n, l.items[k].grantee) || is_one_of(roles, n, l.items[k].grantor))
                 l.items[k].rights = 0;
         forget_empty(&l);
-        st = put_list(c, &o, &l, err);
+        st = put_list(c, o.table != NULL ? &o : now, &l, err); /* it finds a table's latest copy */
     }
+    catalog_unref(left);
     return st;
 }
 
-static enum status drop_owned(struct change *c, const struct object *role, struct err *err)
+/* Databases stay, and so do temporary objects. What is part of a table goes with that. */
+static bool is_dropped_alone(const struct object *o)
 {
-    for (size_t i = 0; i <= c->catalog->n_objects; i++) {
+    return o->name != NULL && o->name[0] != '\0' && !catalog_is_temp(o->id) &&
+           o->kind != OBJECT_COLUMN && o->kind != OBJECT_PUBLICATION &&
+           (o->sequence == NULL || o->sequence->owner == 0);
+}
+
+static enum status drop_owned(struct change *c, const uint32_t *roles, size_t n, bool cascade,
+                              struct err *err)
+{
+    const struct object **owned = arena_alloc(c->mem, (c->catalog->n_objects + 1) * sizeof *owned);
+    size_t n_owned = 0;
+    enum status st;
+
+    TRY(ddl_drop_policy_roles(c, roles, n, err));
+    for (size_t i = 0; i < n; i++)
+        TRY(ddl_drop_publications_of(c, roles[i], err));
+    for (size_t i = 0; i < c->catalog->n_objects; i++) {
         struct object o = owned_object(c, i);
 
-        if (o.name == NULL || o.owner != role->id)
-            continue;
-        if (o.kind == OBJECT_DEFAULTS) {
-            enum status st = catalog_delete(c->txn, o.id, err);
-
-            c->changed = true;
-            if (st != ST_OK)
-                return st;
-            continue;
-        }
-        (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                      "DROP OWNED does not drop objects yet, and %s %s belongs to \"%s\"",
-                      object_kind_name(o.kind), o.name, role->name);
-        return err_hint(err, "Drop them one by one, or use REASSIGN OWNED first.");
+        if (is_dropped_alone(&o) && is_one_of(roles, n, o.owner))
+            owned[n_owned++] = &c->catalog->objects[i];
     }
-    return ST_OK;
+    if (n_owned > 0)
+        TRY(ddl_drop_objects(c, owned, n_owned, cascade, err));
+    TRY(drop_rights(c, roles, n, err));
+out:
+    return st;
 }
 
 static enum status change_owned(struct change *c, const struct grant_stmt *s, struct err *err)
@@ -559,13 +592,12 @@ static enum status change_owned(struct change *c, const struct grant_stmt *s, st
             return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
                            "permission denied to %s",
                            heir != NULL ? "reassign objects" : "drop objects");
-        TRY(heir != NULL ? reassign(c, role->id, heir->id, err) : drop_owned(c, role, err));
+        if (heir != NULL)
+            TRY(reassign(c, role->id, heir->id, err));
         ids[i] = role->id;
     }
-    if (heir != NULL)
-        return ST_OK;
-    TRY(drop_rights(c, ids, s->roles.n, err));
-    TRY(ddl_drop_policy_roles(c, ids, s->roles.n, err));
+    if (heir == NULL)
+        TRY(drop_owned(c, ids, s->roles.n, s->cascade, err));
 out:
     return st;
 }

@@ -371,3 +371,23 @@ out:
     catalog_unref(all);
     return st;
 }
+
+enum status ddl_drop_publications_of(struct change *c, uint32_t role, struct err *err)
+{
+    size_t n;
+    const struct object *const *list = catalog_publications(c->catalog, &n);
+    bool dropped = false;
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < n; i++) {
+        if (list[i]->owner != role || list[i]->publication->database != database_of(c))
+            continue;
+        ddl_note_publication(c, list[i]->id, NULL);
+        TRY(catalog_delete(c->txn, list[i]->id, err));
+        dropped = true;
+    }
+    if (dropped)
+        st = ddl_follow_members(c, err);
+out:
+    return st;
+}

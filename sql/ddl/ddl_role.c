@@ -1,5 +1,6 @@
 /* CREATE, ALTER, DROP ROLE; who is a member of whom. A role is an object of its own, and knows what it is a member of. */
 #include "base/scram.h"
+#include "placement/upgrade/cluster_rows.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
 #include "sql/ddl/ddl_int.h"
@@ -38,12 +39,16 @@ enum status ddl_find_role(const struct change *c, const struct role_name *name,
                              : name->word == ROLE_SESSION
                                  ? roles_find(c->catalog, user_of(c), user_of(c)->session)
                                  : roles_find(c->catalog, user_of(c), name->name);
+    struct txn_patience how;
 
     if (o == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT, "role \"%s\" does not exist",
                        name->name);
     *out = o;
-    return ST_OK;
+    if (o->id != ROLES_READ_ALL_DATA_ID && o->id != ROLES_WRITE_ALL_DATA_ID)
+        return ST_OK;
+    how = ddl_patience(c->env);
+    return cluster_require(c->env->space, FEATURE_DATA_ROLES, &how, err);
 }
 
 /* As this change has left it: a statement may name it more than once. */
