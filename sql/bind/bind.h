@@ -9,10 +9,11 @@
 #ifndef MRD_SQL_BIND_H
 #define MRD_SQL_BIND_H
 
+#include "sql/bind/rel_set.h"
 #include "sql/catalog/catalog.h"
 #include "sql/expr/expr.h"
 
-enum { BIND_RTES_MAX = 64, BIND_PARAMS_MAX = 65535, BIND_LEVELS_MAX = 64 };
+enum { BIND_RTES_MAX = REL_SET_BITS, BIND_PARAMS_MAX = 65535, BIND_LEVELS_MAX = 64 };
 enum {
     BIND_WINDOWS_MAX = 100
 }; /* orders of rows, of a whole statement: each is a node that calls the next */
@@ -84,7 +85,7 @@ struct rte {
     size_t *widths;     /* CALLS: the fields of each one's records; 0: it gives one plain column */
     bool ordinality;    /* CALLS: the last column counts the rows */
     bool by_key;        /* TABLE: columns are grouped because its primary key is */
-    uint64_t deps;      /* LATERAL: relations of this block that must come first */
+    rel_set deps;       /* LATERAL: relations of this block that must come first */
     enum txn_lock lock; /* FOR UPDATE, FOR SHARE: stronger than the statement's own; else NONE */
     enum txn_patience_for_locks wait; /* of these */
     /* FOR UPDATE or DELETE, and other tables refer to this one: nobody may come to refer to its rows */
@@ -120,8 +121,8 @@ struct jtree {
     bool as_inner; /* it does */
 };
 
-uint64_t jtree_mask(const struct jtree *j); /* the relations whose columns it gives */
-uint64_t
+rel_set jtree_mask(const struct jtree *j); /* the relations whose columns it gives */
+rel_set
 nullable_mask(const struct jtree *j); /* of these, those that an outer join may leave NULL */
 
 struct order_item {
@@ -155,7 +156,7 @@ struct query {
     size_t n_rtes;
     struct jtree *from; /* NULL: no FROM */
     /* Relations that only a SEMI or ANTI looks at: none of those that were written in FROM. */
-    uint64_t inner_only;
+    rel_set inner_only;
     unsigned n_nested; /* how deep these stand in each other, derived tables included */
     struct bx **where;
     size_t n_where;
@@ -206,7 +207,7 @@ struct query {
 /* Relations that FROM names. */
 static inline size_t query_n_shown(const struct query *q)
 {
-    return q->n_rtes - (size_t)__builtin_popcountll(q->inner_only);
+    return q->n_rtes - rel_count(q->inner_only);
 }
 
 /* Calls fn for each expression with which window functions look at rows; stops on false. */

@@ -100,7 +100,7 @@ struct block {
     size_t scope_lo; /* names before it cannot be seen now: ON sees its own join only */
     /* Within a join that has an alias, those of relations and columns before these may be used again. */
     size_t rte_lo, column_lo;
-    uint64_t *lateral_deps; /* while a FROM item is bound that may look at its neighbours */
+    rel_set *lateral_deps; /* while a FROM item is bound that may look at its neighbours */
     enum clause clause;
     bool in_agg;
     bool in_over;                /* in the arguments of a window function */

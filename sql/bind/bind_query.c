@@ -320,19 +320,19 @@ static enum status check_locked(const struct query *q, const struct locking *l, 
     return ST_OK;
 }
 
-uint64_t jtree_mask(const struct jtree *j)
+rel_set jtree_mask(const struct jtree *j)
 {
     size_t n = j->kind == JTREE_SEMI || j->kind == JTREE_ANTI ? 1 : j->n_parts;
-    uint64_t mask = j->kind == JTREE_RTE ? UINT64_C(1) << j->rte : 0;
+    rel_set mask = j->kind == JTREE_RTE ? rel_bit(j->rte) : 0;
 
     for (size_t i = 0; i < n; i++)
         mask |= jtree_mask(j->parts[i]);
     return mask;
 }
 
-uint64_t nullable_mask(const struct jtree *j)
+rel_set nullable_mask(const struct jtree *j)
 {
-    uint64_t mask = j->kind == JTREE_FULL ? jtree_mask(j) : 0;
+    rel_set mask = j->kind == JTREE_FULL ? jtree_mask(j) : 0;
 
     if (j->kind == JTREE_LEFT)
         mask = jtree_mask(j->parts[1]);
@@ -342,14 +342,14 @@ uint64_t nullable_mask(const struct jtree *j)
 }
 
 /* A view locks the rows that it shows, where they are rows of a table. */
-static enum status lock_relations(struct query *q, uint64_t which, const struct locking *l,
+static enum status lock_relations(struct query *q, rel_set which, const struct locking *l,
                                   struct err *err)
 {
     enum txn_lock lock = l->strength >= LOCK_NO_KEY_UPDATE ? TXN_LOCK_EXCLUSIVE : TXN_LOCK_SHARED;
     enum txn_patience_for_locks wait = l->wait == LOCK_NOWAIT ? TXN_FAILS
                                        : l->wait == LOCK_SKIP ? TXN_SKIPS
                                                               : TXN_WAITS;
-    uint64_t nullable = q->from != NULL ? nullable_mask(q->from) : 0;
+    rel_set nullable = q->from != NULL ? nullable_mask(q->from) : 0;
     enum status st = ST_OK;
 
     for (size_t i = 0; i < q->n_rtes; i++) {
@@ -362,7 +362,7 @@ static enum status lock_relations(struct query *q, uint64_t which, const struct 
                            "FOR UPDATE cannot be applied to the nullable side of an outer join");
         if (r->kind == RTE_QUERY) {
             r->locks_below = true;
-            TRY(lock_relations(r->query, UINT64_MAX, l, err));
+            TRY(lock_relations(r->query, REL_SET_ALL, l, err));
         }
         if (r->kind != RTE_TABLE)
             continue;
@@ -376,14 +376,14 @@ out:
     return st;
 }
 
-static uint64_t named_in(const struct query *q, const struct locking *l)
+static rel_set named_in(const struct query *q, const struct locking *l)
 {
-    uint64_t mask = l->of.n == 0 ? UINT64_MAX : 0;
+    rel_set mask = l->of.n == 0 ? REL_SET_ALL : 0;
 
     for (size_t r = 0; r < q->n_rtes; r++)
         for (size_t o = 0; o < l->of.n; o++)
             if (!q->rtes[r]->in_named_join && strcmp(l->of.items[o].name, q->rtes[r]->alias) == 0)
-                mask |= UINT64_C(1) << r;
+                mask |= rel_bit(r);
     return mask;
 }
 

@@ -310,7 +310,7 @@ static const struct scope_column *first_column_of(const struct block *k, const c
 
 static bool may_be_missing(const struct query *q, const struct rte *r)
 {
-    uint64_t mask = q->from != NULL ? nullable_mask(q->from) : 0;
+    rel_set mask = q->from != NULL ? nullable_mask(q->from) : 0;
 
     for (size_t i = 0; i < q->n_rtes; i++) {
         if (q->rtes[i] == r)

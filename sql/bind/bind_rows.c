@@ -235,7 +235,7 @@ enum status bind_from_func(struct binder *b, struct block *k, const struct from_
 {
     struct bound_calls all = {0};
     size_t room = 0, n_columns = item->func.ordinality;
-    uint64_t deps = 0;
+    rel_set deps = 0;
     struct rte *r;
     enum status st = ST_OK;
 

@@ -212,7 +212,7 @@ static void note_relation(void *arg, const struct bx *e, unsigned level)
         const struct rte *r = home->query->rtes[i];
 
         if (e->var.slot >= r->slot && e->var.slot < r->slot + r->n_columns)
-            *home->lateral_deps |= UINT64_C(1) << i;
+            *home->lateral_deps |= rel_bit(i);
     }
 }
 
@@ -225,7 +225,7 @@ static void note_dependency(struct block *home, const struct scope_column *c)
         bx_walk(c->value, note_relation, home);
     for (size_t i = 0; i < home->query->n_rtes; i++) {
         if (home->query->rtes[i] == c->rte)
-            *home->lateral_deps |= UINT64_C(1) << i;
+            *home->lateral_deps |= rel_bit(i);
     }
 }
 
@@ -606,7 +606,7 @@ enum status bind_from_query(struct binder *b, struct block *k, const struct sele
                             bool lateral, struct rte **out, struct err *err)
 {
     struct query *q;
-    uint64_t deps = 0;
+    rel_set deps = 0;
     enum status st;
 
     if (lateral)

@@ -126,7 +126,7 @@ out:
     return st;
 }
 
-static void set_null(struct node *n, uint64_t rtes)
+static void set_null(struct node *n, rel_set rtes)
 {
     const struct query *q = n->plan->lock.query;
 

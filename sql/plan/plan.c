@@ -18,7 +18,7 @@ struct plan *plan_new(struct planner *p, enum plan_kind kind)
 
 struct mask_walk {
     const struct query *q;
-    uint64_t mask;
+    rel_set mask;
 };
 
 static void add_to_mask(void *arg, const struct bx *e, unsigned level)
@@ -31,11 +31,11 @@ static void add_to_mask(void *arg, const struct bx *e, unsigned level)
         const struct rte *r = w->q->rtes[i];
 
         if (e->var.slot >= r->slot && e->var.slot < r->slot + r->n_columns)
-            w->mask |= UINT64_C(1) << i;
+            w->mask |= rel_bit(i);
     }
 }
 
-uint64_t plan_mask(const struct query *q, const struct bx *e)
+rel_set plan_mask(const struct query *q, const struct bx *e)
 {
     struct mask_walk w = {.q = q};
 
@@ -87,7 +87,7 @@ static enum filter_pass pass_of(const struct cond *c, bool has_policies)
     return has_subquery(c->e) ? PASS_SUBQUERY : PASS_PLAIN;
 }
 
-void plan_take_filters(struct planner *p, const struct query *q, struct pool *pool, uint64_t mask,
+void plan_take_filters(struct planner *p, const struct query *q, struct pool *pool, rel_set mask,
                        struct plan *node)
 {
     struct shares shares = {.p = p, .q = q, .all = 1};
@@ -457,7 +457,7 @@ static enum status plan_dml(struct planner *p, const struct dml *d, struct block
             n->child = plan_lock(p, d->query, n->child, false);
         n->dml.in_place = d->kind != DML_MERGE && single_point(n->child);
         if (d->returning && d->query->n_rtes > 1)
-            n->dml.joined = plan_slots_of(p, d->query, ~UINT64_C(1));
+            n->dml.joined = plan_slots_of(p, d->query, ~rel_bit(0));
         n->rows = n->child->rows;
         n->cost = n->child->cost;
     }

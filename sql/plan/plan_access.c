@@ -42,7 +42,7 @@ bool access_is_steady(const struct bx *e)
 }
 
 /* One value for each combination of rows of these relations. */
-static bool depends_only_on(const struct query *q, const struct bx *e, uint64_t relations)
+static bool depends_only_on(const struct query *q, const struct bx *e, rel_set relations)
 {
     return (plan_mask(q, e) & ~relations) == 0 && access_is_steady(e);
 }
@@ -110,7 +110,7 @@ static struct ordering ordering_of(const struct query *q, unsigned rte,
                                    bool *out_reverse)
 {
     struct order_walk w;
-    uint64_t decided = order->decided;
+    rel_set decided = order->decided;
     const struct bx *last_part = NULL;
     size_t i;
 
@@ -124,7 +124,7 @@ static struct ordering ordering_of(const struct query *q, unsigned rte,
         int column = access_column_of(w.r, e);
 
         if (at_one_row(&w))
-            decided |= UINT64_C(1) << rte;
+            decided |= rel_bit(rte);
         if (column >= 0
                 ? !fixed_column(a, column) && (decided >> rte & 1) == 0 && !take_part(&w, o, column)
                 : !depends_only_on(q, e, decided))
@@ -271,10 +271,10 @@ static double rank_of(struct planner *p, const struct query *q, const struct wan
 }
 
 double plan_relation_rows(struct planner *p, const struct query *q, unsigned rte,
-                          const struct pool *pool, uint64_t avail)
+                          const struct pool *pool, rel_set avail)
 {
     struct shares s = {.p = p, .q = q, .all = 1};
-    uint64_t self = UINT64_C(1) << rte;
+    rel_set self = rel_bit(rte);
     bool has_policies = pool->n > 0 && pool->items[0].policy;
 
     for (size_t i = 0; !has_policies && i < q->rtes[rte]->n_policies; i++)
@@ -293,7 +293,7 @@ struct search {
     const struct query *q;
     unsigned rte;
     const struct pool *pool;
-    uint64_t avail;
+    rel_set avail;
     const struct wanted_order *order;
     double found; /* rows that pass all conditions; 0: not asked yet */
     struct known known;
@@ -411,19 +411,19 @@ static void copy_access(struct access *to, const struct access *from)
 }
 
 void access_choose_index(struct planner *p, const struct query *q, unsigned rte,
-                         const struct pool *pool, uint64_t avail, const struct wanted_order *order,
+                         const struct pool *pool, rel_set avail, const struct wanted_order *order,
                          struct access *out)
 {
     struct search w = {.q = q, .rte = rte, .pool = pool, .avail = avail, .order = order};
     const struct rte *r = q->rtes[rte];
     struct access a;
 
-    access_learn(p, q, rte, pool, avail & ~(UINT64_C(1) << rte), &w.known);
+    access_learn(p, q, rte, pool, avail & ~rel_bit(rte), &w.known);
     try_index(p, &w, &r->table->indexes[0], out);
     /* Nothing is better than one row by its key, and most statements want just that. */
     for (size_t i = 1; !(out->point && out->rows <= 1) && i < r->table->n_indexes; i++) {
         if (r->table->indexes[i].state != INDEX_PUBLIC ||
-            !partial_has_all(p, r, &r->table->indexes[i], pool, avail | UINT64_C(1) << rte))
+            !partial_has_all(p, r, &r->table->indexes[i], pool, avail | rel_bit(rte)))
             continue;
         try_index(p, &w, &r->table->indexes[i], &a);
         if (a.rank < out->rank)
@@ -536,7 +536,7 @@ static void plan_conds(struct planner *p, struct pool *pool, const struct access
 
 /* Conditions that use no row are tested once, before anything is read. If one is false the whole
  * join has no rows, so each of its tables that is read only once tests it again. */
-void plan_gates(struct planner *p, struct pool *pool, uint64_t avail, struct plan *n)
+void plan_gates(struct planner *p, struct pool *pool, rel_set avail, struct plan *n)
 {
     struct bx_list *gates = &n->gates;
 
@@ -552,7 +552,7 @@ void plan_gates(struct planner *p, struct pool *pool, uint64_t avail, struct pla
     }
 }
 
-const struct bx_list *access_meant(struct planner *p, const struct pool *pool, uint64_t mask)
+const struct bx_list *access_meant(struct planner *p, const struct pool *pool, rel_set mask)
 {
     struct bx_list *all = arena_alloc(p->mem, sizeof *all);
 
@@ -564,10 +564,10 @@ const struct bx_list *access_meant(struct planner *p, const struct pool *pool, u
 }
 
 struct plan *access_scan(struct planner *p, const struct query *q, unsigned rte, struct pool *pool,
-                         uint64_t avail, const struct access *a)
+                         rel_set avail, const struct access *a)
 {
     const struct rte *r = q->rtes[rte];
-    uint64_t known = avail | UINT64_C(1) << rte;
+    rel_set known = avail | rel_bit(rte);
     struct plan *n;
 
     if (a->united != NULL)
@@ -592,7 +592,7 @@ struct plan *access_scan(struct planner *p, const struct query *q, unsigned rte,
 }
 
 struct plan *access_plan(struct planner *p, const struct query *q, unsigned rte, struct pool *pool,
-                         uint64_t avail, const struct access *a)
+                         rel_set avail, const struct access *a)
 {
     struct pool all;
     struct plan *n;

@@ -52,7 +52,7 @@ struct viewer {
     struct planner *p;
     const struct query *q;
     const struct rte *r;
-    uint64_t avail; /* relations whose values are known */
+    rel_set avail; /* relations whose values are known */
 };
 
 /* One value for the whole scan, whose items or which itself has a key code that compares with the column's. */
@@ -339,7 +339,7 @@ static void learn_row_in(const struct viewer *v, const struct pool *pool, struct
 }
 
 void access_learn(struct planner *p, const struct query *q, unsigned rte, const struct pool *pool,
-                  uint64_t avail, struct known *out)
+                  rel_set avail, struct known *out)
 {
     struct viewer v = {p, q, q->rtes[rte], avail};
 

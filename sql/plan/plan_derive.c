@@ -41,7 +41,7 @@ static struct bx *make_equal(struct planner *p, const struct bx *like, struct bx
 
 /* True if a condition is new. */
 static bool derive_from(struct planner *p, const struct query *q, struct pool *links, size_t i,
-                        const struct pool *fixed, uint64_t from)
+                        const struct pool *fixed, rel_set from)
 {
     const struct bx *e = links->items[i].e;
 
@@ -64,14 +64,14 @@ static bool derive_from(struct planner *p, const struct query *q, struct pool *l
 }
 
 void plan_derive(struct planner *p, const struct query *q, struct pool *links,
-                 const struct pool *fixed, uint64_t from)
+                 const struct pool *fixed, rel_set from)
 {
     bool more = true;
 
     while (more) {
         more = false;
         for (size_t i = 0, n = links->n; i < n; i++) {
-            uint64_t mask = links->items[i].mask;
+            rel_set mask = links->items[i].mask;
 
             if (limit_time(p->opts->env, NULL) != ST_OK)
                 return; /* the next plan_check() says so */

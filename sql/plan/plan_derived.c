@@ -21,10 +21,10 @@ static bool block_is_repeatable(const struct query *q)
     if (q->kind == QUERY_SETOP && !(block_is_repeatable(q->left) && block_is_repeatable(q->right)))
         return false;
     query_walk(q, note_volatile, &is_volatile);
-    return !is_volatile && plan_is_repeatable(q, UINT64_MAX);
+    return !is_volatile && plan_is_repeatable(q, REL_SET_ALL);
 }
 
-bool plan_is_repeatable(const struct query *q, uint64_t relations)
+bool plan_is_repeatable(const struct query *q, rel_set relations)
 {
     for (size_t i = 0; i < q->n_rtes; i++) {
         const struct rte *r = q->rtes[i];
@@ -45,7 +45,7 @@ bool plan_is_repeatable(const struct query *q, uint64_t relations)
 struct seek {
     struct planner *p;
     const struct query *q;
-    uint64_t relations;
+    rel_set relations;
 };
 
 static bool has_no_index(void *arg, struct bx **operand)
@@ -56,7 +56,7 @@ static bool has_no_index(void *arg, struct bx **operand)
            !plan_has_index_on(s->p, s->q, *operand);
 }
 
-bool plan_can_seek(struct planner *p, const struct query *q, const struct bx *e, uint64_t relations)
+bool plan_can_seek(struct planner *p, const struct query *q, const struct bx *e, rel_set relations)
 {
     struct prefix_range range;
 
@@ -76,8 +76,7 @@ bool plan_can_seek(struct planner *p, const struct query *q, const struct bx *e,
 static bool is_looked_up(struct planner *p, const struct query *q, unsigned rte)
 {
     for (size_t i = 0; i < q->n_where; i++)
-        if (plan_looks_outside_block(q->where[i]) &&
-            plan_can_seek(p, q, q->where[i], UINT64_C(1) << rte))
+        if (plan_looks_outside_block(q->where[i]) && plan_can_seek(p, q, q->where[i], rel_bit(rte)))
             return true;
     return false;
 }
@@ -103,9 +102,9 @@ void plan_place_with(struct planner *p, const struct query *q, unsigned rte)
 /* Conditions */
 
 static void push_conditions(struct planner *p, const struct query *q, unsigned rte,
-                            struct pool *pool, uint64_t avail, struct query *inner)
+                            struct pool *pool, rel_set avail, struct query *inner)
 {
-    uint64_t self = UINT64_C(1) << rte;
+    rel_set self = rel_bit(rte);
 
     for (size_t i = 0; i < pool->n; i++) {
         struct cond *c = &pool->items[i];
@@ -177,7 +176,7 @@ static double rows_for_limit(struct planner *p, const struct query *q, unsigned 
     struct shares s = {.p = p, .q = q, .all = 1};
 
     for (size_t i = 0; i < pool->n; i++)
-        if (!pool->items[i].used && pool->items[i].mask == UINT64_C(1) << rte)
+        if (!pool->items[i].used && pool->items[i].mask == rel_bit(rte))
             shares_add(&s, pool->items[i].e);
     return limit / shares_total(&s);
 }

@@ -29,12 +29,12 @@ static bool has_only_extremes(struct planner *p, const struct query *q)
             return false;
     }
     query_walk(q, note_volatile, &is_volatile);
-    return q->n_aggs == 1 || (!is_volatile && plan_is_repeatable(q, UINT64_MAX));
+    return q->n_aggs == 1 || (!is_volatile && plan_is_repeatable(q, REL_SET_ALL));
 }
 
 static const struct query *without_nulls(struct planner *p, const struct query *q, struct bx *arg)
 {
-    const struct rte *r = q->rtes[__builtin_ctzll(plan_mask(q, arg))];
+    const struct rte *r = q->rtes[rel_first(plan_mask(q, arg))];
     int column = r->kind == RTE_TABLE ? access_column_of(r, arg) : -1;
     struct query *out;
     struct bx *test;

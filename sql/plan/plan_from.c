@@ -170,7 +170,7 @@ enum status plan_from(struct planner *p, const struct query *q, const struct wan
         pool_add(p, &pool, q, never);
     *out = plan_new(p, PLAN_RESULT);
     *out_met = 0;
-    plan_take_filters(p, q, &pool, UINT64_MAX, *out);
+    plan_take_filters(p, q, &pool, REL_SET_ALL, *out);
 out:
     return st;
 }

@@ -234,7 +234,7 @@ static void inline_block(struct planner *p, struct query *q, unsigned rte,
     *at->node = moved_jtree(&m, inner->from, (unsigned)first);
     for (size_t i = 0; i < first; i++)
         if ((q->rtes[i]->deps >> rte & 1) != 0)
-            q->rtes[i]->deps ^= UINT64_C(1) << rte | jtree_mask(*at->node);
+            q->rtes[i]->deps ^= rel_bit(rte) | jtree_mask(*at->node);
     if (at->left_join != NULL)
         prepend(&m, &at->left_join->conds, &at->left_join->n_conds);
     else
@@ -250,7 +250,7 @@ static void inline_block(struct planner *p, struct query *q, unsigned rte,
         r->want = arena_zalloc(p->mem, r->n_columns + 1);
         query_walk(q, want_column, r);
     }
-    q->inner_only |= UINT64_C(1) << rte | inner->inner_only << first;
+    q->inner_only |= rel_bit(rte) | inner->inner_only << first;
     q->n_slots += inner->n_slots;
 }
 

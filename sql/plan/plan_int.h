@@ -67,7 +67,7 @@ struct planner {
 /* A condition on its way to the node that will check it. */
 struct cond {
     struct bx *e;
-    uint64_t mask; /* relations of this block that it looks at */
+    rel_set mask; /* relations of this block that it looks at */
     bool used;
     bool policy; /* of row-level security: it is tested before the others */
     bool sure;   /* it follows from others, and sorts nothing out; it only helps to join */
@@ -84,12 +84,12 @@ struct pool {
 struct wanted_order {
     struct bx *const *exprs; /* what items[i].target counts */
     const struct order_item *items;
-    size_t n;         /* 0: nothing is wanted */
-    double limit;     /* so many rows will be asked for; 0: all */
-    double rows;      /* of so many that there are in the end; 0: those of the relation */
-    bool partial;     /* with a limit, its first items alone let the reading stop early */
-    size_t from;      /* the items before it are met by the relations joined so far, */
-    uint64_t decided; /* which have only one row for each value of these */
+    size_t n;        /* 0: nothing is wanted */
+    double limit;    /* so many rows will be asked for; 0: all */
+    double rows;     /* of so many that there are in the end; 0: those of the relation */
+    bool partial;    /* with a limit, its first items alone let the reading stop early */
+    size_t from;     /* the items before it are met by the relations joined so far, */
+    rel_set decided; /* which have only one row for each value of these */
 };
 
 /* How far rows come as they are wanted. Where two rows tie in the items that are met, nothing is known of the later ones:
@@ -117,16 +117,16 @@ struct bx *plan_call(struct planner *p, const struct func *f, struct bx *const *
 struct bx *plan_compare(struct planner *p, enum cmp_op op, struct bx *a, struct bx *b);
 /* True if e calls a volatile function, also in a subquery. */
 bool plan_is_volatile(const struct bx *e);
-uint64_t plan_mask(const struct query *q, const struct bx *e);
+rel_set plan_mask(const struct query *q, const struct bx *e);
 void pool_add(struct planner *p, struct pool *pool, const struct query *q, struct bx *e);
 /* plan_derive.c: a = b and a = 1 make b = 1. The former stand in `links`, where the new ones go, the latter in `fixed`, which may be the same;
  * `from`: relations whose columns are fixed by it. */
 void plan_derive(struct planner *p, const struct query *q, struct pool *links,
-                 const struct pool *fixed, uint64_t from);
+                 const struct pool *fixed, rel_set from);
 /* The value that conditions of the same operator fix e to; NULL: none does. */
 struct bx *plan_fixed_value(const struct pool *fixed, const struct func *eq, const struct bx *e);
 /* Moves every unused condition that looks at nothing outside `mask` to the node's filter. */
-void plan_take_filters(struct planner *p, const struct query *q, struct pool *pool, uint64_t mask,
+void plan_take_filters(struct planner *p, const struct query *q, struct pool *pool, rel_set mask,
                        struct plan *node);
 
 /* plan_share.c: of the rows of a table, or of all combinations of several tables' rows, those that pass */
@@ -213,7 +213,7 @@ struct known {
     size_t n_ors;
 };
 void access_learn(struct planner *p, const struct query *q, unsigned rte, const struct pool *pool,
-                  uint64_t avail, struct known *out);
+                  rel_set avail, struct known *out);
 
 /* A bound, and the conditions of the pool that it answers. */
 struct path {
@@ -239,7 +239,7 @@ bool access_or(struct planner *p, const struct known *known, const struct known_
 /* plan_partial.c */
 /* Has every row that is looked for an entry? */
 bool partial_has_all(struct planner *p, const struct rte *r, const struct index *ix,
-                     const struct pool *pool, uint64_t known);
+                     const struct pool *pool, rel_set known);
 /* Does every row that has an entry pass the condition? */
 bool partial_answers(struct planner *p, const struct rte *r, const struct index *ix,
                      const struct cond *c);
@@ -256,7 +256,7 @@ void access_split_filters(struct planner *p, struct plan *scan);
 double plan_sort_cost(double rows);
 /* Rows of the table that pass all that is asked of it, for one combination of rows of the relations given. */
 double plan_relation_rows(struct planner *p, const struct query *q, unsigned rte,
-                          const struct pool *pool, uint64_t avail);
+                          const struct pool *pool, rel_set avail);
 struct access {
     const struct index *index;
     struct scan_part parts[CATALOG_KEY_PARTS_MAX];
@@ -280,18 +280,18 @@ struct access {
 };
 /* The cheapest path to a relation through one index when the relations of `avail` are given. */
 void access_choose_index(struct planner *p, const struct query *q, unsigned rte,
-                         const struct pool *pool, uint64_t avail, const struct wanted_order *order,
+                         const struct pool *pool, rel_set avail, const struct wanted_order *order,
                          struct access *out);
 /* Makes the scan, marks its conditions as used and adds all others that it can check. */
 /* Conditions of the pool that look at nothing else than the relations of the mask, and were not asked yet. */
-const struct bx_list *access_meant(struct planner *p, const struct pool *pool, uint64_t mask);
+const struct bx_list *access_meant(struct planner *p, const struct pool *pool, rel_set mask);
 /* Moves the conditions that use no row to the node's gates. */
-void plan_gates(struct planner *p, struct pool *pool, uint64_t avail, struct plan *n);
+void plan_gates(struct planner *p, struct pool *pool, rel_set avail, struct plan *n);
 struct plan *access_plan(struct planner *p, const struct query *q, unsigned rte, struct pool *pool,
-                         uint64_t avail, const struct access *a);
+                         rel_set avail, const struct access *a);
 /* The same for a pool that has the relation's policies already. */
 struct plan *access_scan(struct planner *p, const struct query *q, unsigned rte, struct pool *pool,
-                         uint64_t avail, const struct access *a);
+                         rel_set avail, const struct access *a);
 
 /* plan_policy.c: a table's policies are in no pool but the one from which its scan is made. */
 /* The relation's policies, followed by copies of the pool's conditions. */
@@ -313,9 +313,9 @@ struct access_union {
 };
 /* The cheapest path of all, that of several indexes for an OR included. */
 void access_choose(struct planner *p, const struct query *q, unsigned rte, const struct pool *pool,
-                   uint64_t avail, const struct wanted_order *order, struct access *out);
+                   rel_set avail, const struct wanted_order *order, struct access *out);
 struct plan *union_plan(struct planner *p, const struct query *q, unsigned rte, struct pool *pool,
-                        uint64_t avail, const struct access *a);
+                        rel_set avail, const struct access *a);
 
 /* plan_merge.c */
 struct merge {
@@ -336,8 +336,8 @@ struct plan *merge_plan(struct planner *p, const struct query *q, unsigned outer
 struct unit {
     const struct jtree *j;
     const struct jtree *semi; /* a SEMI or ANTI, of which j is the second part; NULL: none */
-    uint64_t mask;
-    uint64_t deps;     /* LATERAL, or semi: relations that must come first */
+    rel_set mask;
+    rel_set deps;      /* LATERAL, or semi: relations that must come first */
     size_t n_slots;    /* that anybody looks at */
     double rows, cost; /* semi: the share of rows that it lets pass */
     bool keeps_order;  /* it can be read as rows are wanted in the end, */
@@ -375,15 +375,15 @@ const struct join_way *order_joins(struct planner *p, const struct query *q, str
                                    size_t n, const struct pool *pool,
                                    const struct wanted_order *order);
 /* Does the path go by values of other relations? */
-bool plan_looks_outside(const struct access *a, const struct pool *pool, uint64_t self);
+bool plan_looks_outside(const struct access *a, const struct pool *pool, rel_set self);
 
 /* plan_join.c */
 void slots_add(struct planner *p, struct slot_set *s, unsigned slot);
 /* The slots of these relations that anybody looks at. */
-struct slot_set plan_slots_of(struct planner *p, const struct query *q, uint64_t mask);
+struct slot_set plan_slots_of(struct planner *p, const struct query *q, rel_set mask);
 /* The cost of one run of a unit that is no table, for a row of `avail`; below 0: no index helps. */
 double plan_unit_lookup_cost(struct planner *p, const struct query *q, const struct unit *u,
-                             const struct pool *pool, uint64_t avail);
+                             const struct pool *pool, rel_set avail);
 /* FROM and the conditions of the pool. *out_met: rows are sorted by so many items of `order`. */
 enum status plan_tree(struct planner *p, const struct query *q, struct pool *pool,
                       const struct wanted_order *order, struct plan **out,
@@ -447,7 +447,7 @@ struct derived_use {
     const struct query *q;
     unsigned rte;
     struct pool *pool;
-    uint64_t avail; /* the relations whose row is known */
+    rel_set avail; /* the relations whose row is known */
     const struct wanted_order *order;
 };
 
@@ -458,10 +458,9 @@ enum status plan_derived(struct planner *p, const struct derived_use *use, struc
  * correlated block that is done only if an index can find its rows; otherwise they are kept. */
 void plan_place_with(struct planner *p, const struct query *q, unsigned rte);
 /* True if running these relations again and again changes nothing but the cost. */
-bool plan_is_repeatable(const struct query *q, uint64_t relations);
+bool plan_is_repeatable(const struct query *q, rel_set relations);
 /* True if the condition compares something of these relations that is indexed. */
-bool plan_can_seek(struct planner *p, const struct query *q, const struct bx *e,
-                   uint64_t relations);
+bool plan_can_seek(struct planner *p, const struct query *q, const struct bx *e, rel_set relations);
 
 /* plan_function.c: the body of a one-expression SQL function with the call's arguments, or NULL. */
 struct bx *plan_inlined_call(struct planner *p, const struct bx *call);

@@ -14,9 +14,9 @@ static const struct wanted_order no_order = {.n = 0};
 
 struct joined {
     struct plan *plan; /* NULL: nothing yet */
-    uint64_t mask;
+    rel_set mask;
     struct ordering ordering; /* joins keep the order of their outer rows */
-    uint64_t avail;           /* relations whose row is given, as all of this runs anew for each */
+    rel_set avail;            /* relations whose row is given, as all of this runs anew for each */
 };
 
 static bool is_semi(enum jtree_kind kind)
@@ -24,9 +24,9 @@ static bool is_semi(enum jtree_kind kind)
     return kind == JTREE_SEMI || kind == JTREE_ANTI;
 }
 
-static uint64_t jtree_deps(const struct query *q, const struct jtree *j)
+static rel_set jtree_deps(const struct query *q, const struct jtree *j)
 {
-    uint64_t deps = 0;
+    rel_set deps = 0;
 
     if (j->kind == JTREE_RTE)
         return q->rtes[j->rte]->deps;
@@ -38,12 +38,12 @@ static uint64_t jtree_deps(const struct query *q, const struct jtree *j)
 }
 
 static enum status plan_jtree(struct planner *p, const struct query *q, const struct jtree *j,
-                              struct pool *pool, uint64_t avail, const struct wanted_order *order,
+                              struct pool *pool, rel_set avail, const struct wanted_order *order,
                               struct plan **out, struct ordering *out_ordering);
 
 /* A relation by itself. */
 static enum status plan_rte(struct planner *p, const struct query *q, unsigned rte,
-                            struct pool *pool, uint64_t avail, const struct wanted_order *order,
+                            struct pool *pool, rel_set avail, const struct wanted_order *order,
                             struct plan **out, struct ordering *out_ordering)
 {
     struct rte *r = q->rtes[rte];
@@ -80,7 +80,7 @@ static enum status plan_rte(struct planner *p, const struct query *q, unsigned r
         n->rows = n->cost = r->kind == RTE_CALLS ? plan_call_rows(r) : GUESS_WITH_ROWS;
         break;
     }
-    plan_take_filters(p, q, pool, avail | UINT64_C(1) << rte, n);
+    plan_take_filters(p, q, pool, avail | rel_bit(rte), n);
     if (n->kind == PLAN_VIRTUAL)
         view_plan_access(p, n);
     *out = n;
@@ -99,7 +99,7 @@ void slots_add(struct planner *p, struct slot_set *s, unsigned slot)
     s->slots[s->n++] = slot;
 }
 
-struct slot_set plan_slots_of(struct planner *p, const struct query *q, uint64_t mask)
+struct slot_set plan_slots_of(struct planner *p, const struct query *q, rel_set mask)
 {
     struct slot_set s = {0};
 
@@ -115,7 +115,7 @@ struct slot_set plan_slots_of(struct planner *p, const struct query *q, uint64_t
 }
 
 /* Is the condition outer-expression = inner-expression of one type? */
-static bool hash_key_of(const struct query *q, const struct bx *e, uint64_t outer, uint64_t inner,
+static bool hash_key_of(const struct query *q, const struct bx *e, rel_set outer, rel_set inner,
                         struct hash_key *out)
 {
     if (e->kind != BX_FUNC || e->func.func->cmp != CMP_EQ || e->func.n != 2 ||
@@ -123,7 +123,7 @@ static bool hash_key_of(const struct query *q, const struct bx *e, uint64_t oute
         return false;
     for (int side = 0; side < 2; side++) {
         struct bx *o = e->func.args[side], *i = e->func.args[1 - side];
-        uint64_t mo = plan_mask(q, o), mi = plan_mask(q, i);
+        rel_set mo = plan_mask(q, o), mi = plan_mask(q, i);
 
         if (mo != 0 && mi != 0 && (mo & ~outer) == 0 && (mi & ~inner) == 0) {
             *out = (struct hash_key){o, i};
@@ -134,8 +134,8 @@ static bool hash_key_of(const struct query *q, const struct bx *e, uint64_t oute
 }
 
 /* NOT IN: (outer = inner) IS NOT FALSE, and nothing else is left to be asked. */
-static bool take_null_aware(const struct query *q, struct pool *pool, uint64_t outer,
-                            uint64_t inner, struct hash_key *out)
+static bool take_null_aware(const struct query *q, struct pool *pool, rel_set outer, rel_set inner,
+                            struct hash_key *out)
 {
     struct cond *left = NULL;
 
@@ -155,12 +155,12 @@ static bool take_null_aware(const struct query *q, struct pool *pool, uint64_t o
 
 /* FULL and LEFT must count a row as unmatched only by the whole ON condition: filters are part of the join. */
 static struct plan *make_hash_join(struct planner *p, const struct query *q, enum jtree_kind kind,
-                                   struct joined *outer, struct plan *inner, uint64_t inner_mask,
+                                   struct joined *outer, struct plan *inner, rel_set inner_mask,
                                    struct pool *pool)
 {
     struct plan *n = plan_new(p, PLAN_HASHJOIN);
     struct shares shares = {.p = p, .q = q, .all = 1};
-    uint64_t known = outer->mask | outer->avail;
+    rel_set known = outer->mask | outer->avail;
 
     n->child = outer->plan;
     n->inner = inner;
@@ -191,7 +191,7 @@ static struct plan *make_hash_join(struct planner *p, const struct query *q, enu
 }
 
 static struct plan *make_nestloop(struct planner *p, const struct query *q, enum jtree_kind kind,
-                                  struct joined *outer, struct plan *inner, uint64_t inner_mask)
+                                  struct joined *outer, struct plan *inner, rel_set inner_mask)
 {
     struct plan *n = plan_new(p, PLAN_NESTLOOP);
 
@@ -239,7 +239,7 @@ static void join_by_lookup(struct planner *p, const struct query *q, enum jtree_
                            struct joined *outer, const struct unit *u, struct pool *pool,
                            const struct wanted_order *order, struct access *a)
 {
-    uint64_t known = outer->mask | outer->avail;
+    rel_set known = outer->mask | outer->avail;
 
     if (outer->ordering.unique && outer->ordering.met < order->n) {
         struct wanted_order rest = *order;
@@ -314,7 +314,7 @@ static void join_nullable(struct planner *p, const struct query *q, enum jtree_k
 }
 
 static enum status plan_side(struct planner *p, const struct query *q, const struct unit *u,
-                             const struct pool *on, uint64_t avail, struct semi_side *out);
+                             const struct pool *on, rel_set avail, struct semi_side *out);
 
 static struct pool copy_pool(struct planner *p, const struct pool *pool)
 {
@@ -327,7 +327,7 @@ static struct pool copy_pool(struct planner *p, const struct pool *pool)
 
 /* True if it is worth planning a unit that is no table as the inner side of a nested loop. */
 static bool may_look_up(struct planner *p, const struct query *q, const struct unit *u,
-                        const struct pool *pool, uint64_t avail)
+                        const struct pool *pool, rel_set avail)
 {
     bool seeks = false;
 
@@ -454,7 +454,7 @@ static double share_matched(struct planner *p, const struct query *q, const stru
 
 /* What only holds above the joins: conditions on the nullable side of an outer join. */
 static struct plan *filter_rest(struct planner *p, const struct query *q, struct pool *pool,
-                                uint64_t mask, struct plan *child)
+                                rel_set mask, struct plan *child)
 {
     struct plan *top = plan_new(p, PLAN_FILTER);
 
@@ -468,7 +468,7 @@ static struct plan *filter_rest(struct planner *p, const struct query *q, struct
 }
 
 static enum status plan_side(struct planner *p, const struct query *q, const struct unit *u,
-                             const struct pool *on, uint64_t avail, struct semi_side *out)
+                             const struct pool *on, rel_set avail, struct semi_side *out)
 {
     struct ordering any;
     enum status st;
@@ -488,7 +488,7 @@ static void release_conditions(const struct unit *u, struct pool *pool)
 }
 
 double plan_unit_lookup_cost(struct planner *p, const struct query *q, const struct unit *u,
-                             const struct pool *pool, uint64_t avail)
+                             const struct pool *pool, rel_set avail)
 {
     struct semi_side each;
     struct pool all;
@@ -527,7 +527,7 @@ out:
 
 /* What it takes to read the unit by itself. What is no table is planned here and now: where it stands changes nothing. */
 static enum status measure(struct planner *p, const struct query *q, struct unit *u,
-                           struct pool *pool, uint64_t avail, const struct wanted_order *order)
+                           struct pool *pool, rel_set avail, const struct wanted_order *order)
 {
     struct access a;
     struct pool before;
@@ -607,7 +607,7 @@ static void join_semi(const struct building *b, enum way_kind way, struct unit *
 }
 
 static struct joined join_by_merge(const struct building *b, const struct join_way *way,
-                                   uint64_t avail)
+                                   rel_set avail)
 {
     const struct unit *outer = &b->units[way->outer->unit], *inner = &b->units[way->unit];
     struct joined out = {.mask = outer->mask | inner->mask, .avail = avail};
@@ -618,7 +618,7 @@ static struct joined join_by_merge(const struct building *b, const struct join_w
 }
 
 /* The outermost relation first: it takes the conditions that look at none. */
-static enum status build_way(const struct building *b, const struct join_way *way, uint64_t avail,
+static enum status build_way(const struct building *b, const struct join_way *way, rel_set avail,
                              struct joined *out)
 {
     struct unit *u = &b->units[way->unit];
@@ -656,7 +656,7 @@ out:
 }
 
 static enum status plan_inner(struct planner *p, const struct query *q, const struct jtree *j,
-                              struct pool *pool, uint64_t avail, const struct wanted_order *order,
+                              struct pool *pool, rel_set avail, const struct wanted_order *order,
                               struct plan **out, struct ordering *out_ordering)
 {
     struct unit *units = arena_alloc(p->mem, (q->n_rtes + 1) * sizeof *units);
@@ -669,7 +669,7 @@ static enum status plan_inner(struct planner *p, const struct query *q, const st
     flatten(p, q, j, units, &n, pool);
     if (n == 1)
         return plan_jtree(p, q, units[0].j, pool, avail, order, out, out_ordering);
-    plan_derive(p, q, pool, pool, UINT64_MAX);
+    plan_derive(p, q, pool, pool, REL_SET_ALL);
     for (size_t i = 0; i < n; i++)
         TRY(measure(p, q, &units[i], pool, avail, order));
     way = order_joins(p, q, units, n, pool, order);
@@ -685,7 +685,7 @@ out:
 
 /* LEFT and FULL: the conditions of ON decide what matches; those of WHERE may only move into the kept side of LEFT. */
 static enum status plan_outer(struct planner *p, const struct query *q, const struct jtree *j,
-                              struct pool *pool, uint64_t avail, const struct wanted_order *order,
+                              struct pool *pool, rel_set avail, const struct wanted_order *order,
                               struct plan **out, struct ordering *out_ordering)
 {
     struct joined left = {.mask = jtree_mask(j->parts[0])};
@@ -713,7 +713,7 @@ out:
 }
 
 static enum status plan_jtree(struct planner *p, const struct query *q, const struct jtree *j,
-                              struct pool *pool, uint64_t avail, const struct wanted_order *order,
+                              struct pool *pool, rel_set avail, const struct wanted_order *order,
                               struct plan **out, struct ordering *out_ordering)
 {
     switch (j->kind) {
@@ -744,6 +744,6 @@ enum status plan_tree(struct planner *p, const struct query *q, struct pool *poo
         if (n->kind == PLAN_HASHJOIN)
             n->join.keeps_order = true;
     }
-    *out = filter_rest(p, q, pool, UINT64_MAX, *out);
+    *out = filter_rest(p, q, pool, REL_SET_ALL, *out);
     return ST_OK;
 }

@@ -104,11 +104,11 @@ out:
 double plan_rows_per_group(struct planner *p, const struct query *q, const struct bx *key)
 {
     double distinct = plan_distinct(p, q, key);
-    uint64_t mask = plan_mask(q, key);
+    rel_set mask = plan_mask(q, key);
 
-    if (distinct < 1 || mask == 0 || q->rtes[__builtin_ctzll(mask)]->kind != RTE_TABLE)
+    if (distinct < 1 || mask == 0 || q->rtes[rel_first(mask)]->kind != RTE_TABLE)
         return GUESS_GROUP_ROWS;
-    return plan_table_rows(p, q->rtes[__builtin_ctzll(mask)]) / distinct;
+    return plan_table_rows(p, q->rtes[rel_first(mask)]) / distinct;
 }
 
 void plan_estimate_ties(struct planner *p, const struct query *q, const struct wanted_order *order,

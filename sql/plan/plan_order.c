@@ -17,8 +17,8 @@ enum { ANY_ORDER, IN_ORDER, N_ORDERS };
 
 /* Units that are joined, as one. */
 struct part {
-    uint64_t units; /* by number */
-    uint64_t mask;  /* of their relations */
+    rel_set units; /* by number */
+    rel_set mask;  /* of their relations */
     double rows;
     size_t n_slots;
     struct join_way best[N_ORDERS]; /* of kind WAY_NONE: there is none */
@@ -27,8 +27,8 @@ struct part {
 /* A condition between units. */
 struct link {
     const struct bx *cond;
-    uint64_t units;
-    uint64_t sides[2]; /* of an equality that a hash table can serve; 0: it is none */
+    rel_set units;
+    rel_set sides[2]; /* of an equality that a hash table can serve; 0: it is none */
     double share;
 };
 
@@ -37,7 +37,7 @@ struct lookups_known {
     size_t n;
     struct {
         uint16_t column;
-        uint64_t needs; /* units */
+        rel_set needs; /* units */
     } facts[64];
     size_t columns[LOOKUP_COLUMNS_MAX];
     size_t n_columns;
@@ -60,12 +60,12 @@ struct ordering_work {
     double share;                  /* of the rows that will be asked for in their order */
 };
 
-static uint64_t units_of(const struct ordering_work *w, uint64_t mask)
+static rel_set units_of(const struct ordering_work *w, rel_set mask)
 {
-    uint64_t units = 0;
+    rel_set units = 0;
 
     for (size_t i = 0; i < w->n; i++)
-        units |= (mask & w->units[i].mask) != 0 ? UINT64_C(1) << i : 0;
+        units |= (mask & w->units[i].mask) != 0 ? rel_bit(i) : 0;
     return units;
 }
 
@@ -105,7 +105,7 @@ static bool links_column(const struct link *l, const struct rte *r, int column)
  * has: the last link makes up for the others. The columns of a table that links two others are
  * joined to different units, and stay independent. */
 static void correct_key(struct ordering_work *w, const struct rte *r, const struct index *ix,
-                        uint64_t units)
+                        rel_set units)
 {
     double wanted = 1 / plan_table_rows(w->p, r), share = 1;
     struct link *last = NULL;
@@ -141,7 +141,7 @@ static void correct_keys(struct ordering_work *w)
     }
 }
 
-static double rows_of(const struct ordering_work *w, uint64_t units)
+static double rows_of(const struct ordering_work *w, rel_set units)
 {
     double rows = 1;
 
@@ -153,14 +153,14 @@ static double rows_of(const struct ordering_work *w, uint64_t units)
 }
 
 /* Do all that a semi join asks for stand on the other side? */
-static bool is_semi_of(const struct ordering_work *w, uint64_t semi, uint64_t others)
+static bool is_semi_of(const struct ordering_work *w, rel_set semi, rel_set others)
 {
-    const struct unit *u = &w->units[__builtin_ctzll(semi)];
+    const struct unit *u = &w->units[rel_first(semi)];
 
     return (semi & (semi - 1)) == 0 && u->semi != NULL && (units_of(w, u->deps) & ~others) == 0;
 }
 
-static bool is_linked(const struct ordering_work *w, uint64_t a, uint64_t b)
+static bool is_linked(const struct ordering_work *w, rel_set a, rel_set b)
 {
     if (is_semi_of(w, a, b) || is_semi_of(w, b, a))
         return true;
@@ -174,10 +174,10 @@ static bool is_linked(const struct ordering_work *w, uint64_t a, uint64_t b)
 }
 
 /* Is there an equality with one side in each? */
-static bool is_equal_join(const struct ordering_work *w, uint64_t a, uint64_t b)
+static bool is_equal_join(const struct ordering_work *w, rel_set a, rel_set b)
 {
     for (size_t i = 0; i < w->n_links; i++) {
-        const uint64_t *sides = w->links[i].sides;
+        const rel_set *sides = w->links[i].sides;
 
         if (sides[0] != 0 && sides[1] != 0 &&
             (((sides[0] & ~a) == 0 && (sides[1] & ~b) == 0) ||
@@ -202,7 +202,7 @@ bool plan_is_indexed(const struct table *t, int column)
 static void add_lookup(struct ordering_work *w, size_t unit, size_t cond, size_t what)
 {
     struct lookups_known *l = &w->lookups[unit];
-    uint64_t needs = units_of(w, w->pool->items[cond].mask) & ~(UINT64_C(1) << unit);
+    rel_set needs = units_of(w, w->pool->items[cond].mask) & ~rel_bit(unit);
     size_t at = 0;
 
     while (at < l->n_columns && l->columns[at] != what)
@@ -237,7 +237,7 @@ static void find_lookups(struct ordering_work *w, size_t unit)
     }
 }
 
-bool plan_looks_outside(const struct access *a, const struct pool *pool, uint64_t self)
+bool plan_looks_outside(const struct access *a, const struct pool *pool, rel_set self)
 {
     for (size_t i = 0; i < a->n_used; i++) {
         size_t cond = a->used[i].cond;
@@ -253,7 +253,7 @@ static double view_lookup_cost(struct ordering_work *w, const struct part *outer
                                const struct unit *u)
 {
     return u->semi == NULL && outer->best[ANY_ORDER].total < COST_VIEW_SCAN &&
-                   is_linked(w, outer->units, UINT64_C(1) << (u - w->units)) &&
+                   is_linked(w, outer->units, rel_bit((size_t)(u - w->units))) &&
                    view_can_look_up(w->p, w->q, u->j->rte, w->pool, outer->mask)
                ? COST_VIEW_LOOKUP
                : -1;
@@ -389,7 +389,7 @@ static void offer_semi(struct ordering_work *w, const struct part *outer, size_t
 
 static bool is_large_table(const struct ordering_work *w, const struct part *part)
 {
-    const struct unit *u = &w->units[__builtin_ctzll(part->units)];
+    const struct unit *u = &w->units[rel_first(part->units)];
 
     return (part->units & (part->units - 1)) == 0 && u->semi == NULL && u->deps == 0 &&
            part->rows >= MERGE_ROWS_MIN && u->j->kind == JTREE_RTE &&
@@ -406,7 +406,7 @@ static void offer_merge(struct ordering_work *w, const struct part *outer, const
         return;
     m = arena_alloc(w->p->mem, sizeof *m);
     way.merge = m;
-    way.unit = (size_t)__builtin_ctzll(inner->units);
+    way.unit = rel_first(inner->units);
     if (!merge_find(w->p, w->q, w->units[way.outer->unit].j->rte, w->units[way.unit].j->rte,
                     w->pool, m))
         return;
@@ -418,7 +418,7 @@ static void offer_merge(struct ordering_work *w, const struct part *outer, const
 static void join_parts(struct ordering_work *w, const struct part *outer, const struct part *inner,
                        struct part *to)
 {
-    size_t unit = (size_t)__builtin_ctzll(inner->units);
+    size_t unit = rel_first(inner->units);
     const struct unit *u = &w->units[unit];
     double cost;
 
@@ -457,7 +457,7 @@ static struct part alone(const struct ordering_work *w, size_t unit)
 {
     const struct unit *u = &w->units[unit];
     struct part out = {
-        .units = UINT64_C(1) << unit, .mask = u->mask, .rows = u->rows, .n_slots = u->n_slots};
+        .units = rel_bit(unit), .mask = u->mask, .rows = u->rows, .n_slots = u->n_slots};
 
     if (u->deps != 0) /* it needs others before it */
         return out;
@@ -523,7 +523,7 @@ static const struct part *join_greedily(struct ordering_work *w)
 
         for (size_t a = 0; a < n; a++) {
             for (size_t b = a + 1; b < n; b++) {
-                uint64_t units = parts[a]->units | parts[b]->units;
+                rel_set units = parts[a]->units | parts[b]->units;
                 struct pair x = {a, b, 0, is_linked(w, parts[a]->units, parts[b]->units)};
                 struct part tried = {0};
 
@@ -561,7 +561,7 @@ const struct join_way *order_joins(struct planner *p, const struct query *q, str
     correct_keys(&w);
     for (size_t i = 0; i < n; i++)
         find_lookups(&w, i);
-    rows = rows_of(&w, UINT64_MAX);
+    rows = rows_of(&w, REL_SET_ALL);
     if (order->limit > 0 && order->limit < rows)
         w.share = order->limit / rows;
     for (size_t i = 0; i < n; i++) /* a partial order is read to the end of the last row's ties */

@@ -8,7 +8,7 @@
 #include "sql/plan/plan_int.h"
 
 /* The relation of q that a variable belongs to, if it stands `level` blocks further in. */
-static uint64_t relation_of(const struct query *q, const struct bx *var, unsigned level)
+static rel_set relation_of(const struct query *q, const struct bx *var, unsigned level)
 {
     struct bx own = *var;
 
@@ -17,9 +17,9 @@ static uint64_t relation_of(const struct query *q, const struct bx *var, unsigne
 }
 
 /* The relations whose NULL-extended row makes e NULL. */
-static uint64_t null_if_null(const struct query *q, const struct bx *e, unsigned level)
+static rel_set null_if_null(const struct query *q, const struct bx *e, unsigned level)
 {
-    uint64_t mask = 0;
+    rel_set mask = 0;
 
     if (e->kind == BX_VAR)
         return relation_of(q, e, level);
@@ -36,14 +36,13 @@ static uint64_t null_if_null(const struct query *q, const struct bx *e, unsigned
     return mask;
 }
 
-static uint64_t rejected_by(const struct query *q, const struct bx *e, unsigned level);
+static rel_set rejected_by(const struct query *q, const struct bx *e, unsigned level);
 
 /* IN needs an equal row. EXISTS needs a row that passes its WHERE, unless it aggregates. */
-static uint64_t rejected_by_subquery(const struct query *q, const struct subquery *s,
-                                     unsigned level)
+static rel_set rejected_by_subquery(const struct query *q, const struct subquery *s, unsigned level)
 {
     const struct query *inner = s->query;
-    uint64_t mask = 0;
+    rel_set mask = 0;
 
     if (s->negated ||
         (s->kind != SUBQUERY_EXISTS && s->kind != SUBQUERY_IN && s->kind != SUBQUERY_ANY))
@@ -59,9 +58,9 @@ static uint64_t rejected_by_subquery(const struct query *q, const struct subquer
 }
 
 /* The relations whose NULL-extended row does not pass the condition. */
-static uint64_t rejected_by(const struct query *q, const struct bx *e, unsigned level)
+static rel_set rejected_by(const struct query *q, const struct bx *e, unsigned level)
 {
-    uint64_t any = 0, all = UINT64_MAX;
+    rel_set any = 0, all = REL_SET_ALL;
 
     if (e->kind == BX_TEST) {
         bool passes_null = (e->test.test == TEST_NULL || e->test.test == TEST_UNKNOWN);
@@ -75,7 +74,7 @@ static uint64_t rejected_by(const struct query *q, const struct bx *e, unsigned 
     if (e->kind != BX_AND && e->kind != BX_OR)
         return null_if_null(q, e, level);
     for (size_t i = 0; i < e->list.n; i++) {
-        uint64_t mask = rejected_by(q, e->list.items[i], level);
+        rel_set mask = rejected_by(q, e->list.items[i], level);
 
         any |= mask;
         all &= mask;
@@ -83,18 +82,18 @@ static uint64_t rejected_by(const struct query *q, const struct bx *e, unsigned 
     return e->kind == BX_AND ? any : all;
 }
 
-static uint64_t rejected_by_all(const struct query *q, struct bx *const *conds, size_t n)
+static rel_set rejected_by_all(const struct query *q, struct bx *const *conds, size_t n)
 {
-    uint64_t mask = 0;
+    rel_set mask = 0;
 
     for (size_t i = 0; i < n; i++)
         mask |= rejected_by(q, conds[i], 0);
     return mask;
 }
 
-static void reduce(const struct query *q, struct jtree *j, uint64_t rejected)
+static void reduce(const struct query *q, struct jtree *j, rel_set rejected)
 {
-    uint64_t own = rejected_by_all(q, j->conds, j->n_conds);
+    rel_set own = rejected_by_all(q, j->conds, j->n_conds);
 
     if (j->kind == JTREE_FULL && (rejected & jtree_mask(j)) != 0) {
         struct jtree *first = j->parts[0];
@@ -141,11 +140,11 @@ void plan_reduce_outer_joins(struct planner *p, struct query *copy)
     }
 }
 
-static bool any_joins(const struct query *q, struct bx *const *conds, size_t n, uint64_t a,
-                      uint64_t b)
+static bool any_joins(const struct query *q, struct bx *const *conds, size_t n, rel_set a,
+                      rel_set b)
 {
     for (size_t i = 0; i < n; i++) {
-        uint64_t mask = plan_mask(q, conds[i]);
+        rel_set mask = plan_mask(q, conds[i]);
 
         if ((mask & a) != 0 && (mask & b) != 0)
             return true;
@@ -155,7 +154,7 @@ static bool any_joins(const struct query *q, struct bx *const *conds, size_t n, 
 
 static bool can_hoist(const struct query *q, const struct jtree *inner, const struct jtree *left)
 {
-    uint64_t right, others;
+    rel_set right, others;
 
     if (left->kind != JTREE_LEFT)
         return false;

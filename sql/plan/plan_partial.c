@@ -6,7 +6,7 @@
 #include "sql/plan/plan_int.h"
 
 bool partial_has_all(struct planner *p, const struct rte *r, const struct index *ix,
-                     const struct pool *pool, uint64_t known)
+                     const struct pool *pool, rel_set known)
 {
     struct bx **conds;
     size_t n = 0;

@@ -329,9 +329,9 @@ struct query *plan_copy_query(struct planner *p, const struct query *q)
 /* The only relation that e uses, or NULL. */
 static const struct rte *relation_of(const struct query *q, const struct bx *e)
 {
-    uint64_t mask = plan_mask(q, e);
+    rel_set mask = plan_mask(q, e);
 
-    return __builtin_popcountll(mask) == 1 ? q->rtes[__builtin_ctzll(mask)] : NULL;
+    return rel_count(mask) == 1 ? q->rtes[rel_first(mask)] : NULL;
 }
 
 const struct bx *plan_source_of(struct planner *p, const struct query *q, const struct bx *e,

@@ -69,7 +69,7 @@ enum { CONDS_MAX = 8 }; /* that are tried: each side of each copies all the othe
 
 /* One condition: *io becomes its union of paths, unless some side has no index, one index has them all, or *io is cheaper. */
 static void try_cond(struct planner *p, const struct query *q, unsigned rte,
-                     const struct pool *pool, size_t cond, uint64_t avail,
+                     const struct pool *pool, size_t cond, rel_set avail,
                      const struct wanted_order *order, struct access *io)
 {
     static const struct wanted_order no_order = {.n = 0};
@@ -106,9 +106,9 @@ static void try_cond(struct planner *p, const struct query *q, unsigned rte,
 }
 
 void access_choose(struct planner *p, const struct query *q, unsigned rte, const struct pool *pool,
-                   uint64_t avail, const struct wanted_order *order, struct access *out)
+                   rel_set avail, const struct wanted_order *order, struct access *out)
 {
-    uint64_t known = avail | UINT64_C(1) << rte;
+    rel_set known = avail | rel_bit(rte);
     struct pool all;
 
     if (q->rtes[rte]->n_policies > 0) {
@@ -129,10 +129,10 @@ void access_choose(struct planner *p, const struct query *q, unsigned rte, const
 }
 
 struct plan *union_plan(struct planner *p, const struct query *q, unsigned rte, struct pool *pool,
-                        uint64_t avail, const struct access *a)
+                        rel_set avail, const struct access *a)
 {
     struct access_union *u = a->united;
-    uint64_t known = avail | UINT64_C(1) << rte;
+    rel_set known = avail | rel_bit(rte);
     struct plan *all = NULL;
 
     if (q->rtes[rte]->lock != TXN_LOCK_NONE)

@@ -24,7 +24,7 @@ struct estimate {
 
 /* Can an expression be NULL? */
 
-static bool is_nullable_side(const struct jtree *j, uint64_t rte)
+static bool is_nullable_side(const struct jtree *j, rel_set rte)
 {
     if (j->kind == JTREE_FULL || (j->kind == JTREE_LEFT && (jtree_mask(j->parts[1]) & rte) != 0))
         return true;
@@ -63,7 +63,7 @@ static bool never_null(const struct query *q, const struct bx *e)
         if (r->kind == RTE_TABLE && e->var.slot >= r->slot &&
             e->var.slot < r->slot + r->n_columns &&
             r->table->columns[e->var.slot - r->slot].not_null &&
-            !is_nullable_side(q->from, UINT64_C(1) << i))
+            !is_nullable_side(q->from, rel_bit(i)))
             return true;
     }
     return asks_not_null(q, e);
@@ -341,14 +341,14 @@ static void add_unique(struct move *m, struct query *q, const struct subquery *s
         u->conds[u->n_conds++] = make_equal(
             p, a.eq[i], a.keys[i].outer, make_var(p, inner, r->slot + (unsigned)i, r->alias, name));
     }
-    q->inner_only |= UINT64_C(1) << q->n_rtes;
+    q->inner_only |= rel_bit(q->n_rtes);
     q->rtes[q->n_rtes++] = r;
     q->n_slots += (unsigned)a.n;
     j->unique = u;
 }
 
 /* The lowest place where all relations are that the conditions look at: fewer rows go up from there. */
-static struct jtree **place_of(struct jtree **at, uint64_t needs)
+static struct jtree **place_of(struct jtree **at, rel_set needs)
 {
     for (struct jtree **next = at; next != NULL;) {
         struct jtree *j = *next;
@@ -368,14 +368,14 @@ static struct jtree **place_of(struct jtree **at, uint64_t needs)
 static void join(struct move *m, struct query *q, const struct query *from, struct jtree *j)
 {
     size_t n_before = q->n_rtes;
-    uint64_t needs = 0;
+    rel_set needs = 0;
     struct jtree **at;
 
     j->n_parts = 2;
     j->parts = arena_alloc(m->p->mem, 2 * sizeof(struct jtree *));
     j->parts[1] = moved_jtree(m, from->from, (unsigned)n_before);
     for (size_t i = 0; i < from->n_rtes; i++) {
-        q->inner_only |= UINT64_C(1) << q->n_rtes;
+        q->inner_only |= rel_bit(q->n_rtes);
         q->rtes[q->n_rtes++] = moved_rte(m, from->rtes[i], n_before);
     }
     q->n_slots += from->n_slots;

@@ -146,9 +146,9 @@ bool view_is_key(const struct rte *r, const struct bx *e)
 }
 
 bool view_can_look_up(struct planner *p, const struct query *q, unsigned rte,
-                      const struct pool *pool, uint64_t avail)
+                      const struct pool *pool, rel_set avail)
 {
-    uint64_t self = UINT64_C(1) << rte;
+    rel_set self = rel_bit(rte);
 
     for (size_t i = 0; i < pool->n; i++) {
         const struct cond *c = &pool->items[i];

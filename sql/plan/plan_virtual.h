@@ -40,7 +40,7 @@ bool view_has_keys(const struct query *q, const struct jtree *j);
 bool view_is_key(const struct rte *r, const struct bx *e);
 /* Returns whether a condition looks up rows of the view by a key, given the rows of `avail`. */
 bool view_can_look_up(struct planner *p, const struct query *q, unsigned rte,
-                      const struct pool *pool, uint64_t avail);
+                      const struct pool *pool, rel_set avail);
 /* Chooses the probes of a PLAN_VIRTUAL node that has its filters, and estimates it. */
 void view_plan_access(struct planner *p, struct plan *n);
 
