@@ -330,10 +330,15 @@ out:
 static enum status resolve(struct binder *b, const struct expr_func *f, const enum sql_type *types,
                            int pos, const struct func **out, struct err *err)
 {
-    enum status st = func_resolve(f->schema, f->name, types, f->args.n, pos, out, err);
+    struct func_choice among = {f->schema, f->name, .pos = pos};
+    enum status st;
 
-    if (st == ST_OK && func_asks_catalog(*out))
+    TRY(bind_extension_candidates(b, f, &among, err));
+    TRY(func_choose(&among, types, f->args.n, out, err));
+    TRY(bind_extension_call(b, f, *out, err));
+    if (func_asks_catalog(*out))
         catalog_note_all(b->opts->catalog);
+out:
     return st;
 }
 
@@ -470,7 +475,7 @@ enum status bind_func(struct binder *b, struct block *k, const struct expr *e, s
     if (plain && call_may_be_users(b, f))
         TRY(bind_users_call(b, k, e, &call, err));
     if (call == NULL)
-        return bind_builtin(b, k, e, out, err);
+        return bind_builtin(b, k, bind_extension_aggregate(b, e), out, err);
     *out = call;
 out:
     return st;

@@ -151,7 +151,7 @@ static enum status note_literal(struct binder *b, const struct expr *at, const s
         return ST_OK;
     if (bind_literal_names(v->type))
         return note_names(b, at, v, err);
-    if (strchr("DET",
+    if (strchr("DETR",
                type_info(type_is_array(v->type) ? type_item_of(v->type) : v->type)->category) !=
         NULL)
         add_literal(b, at, v->type, datum_text(v, b->mem));

@@ -129,6 +129,9 @@ enum status bind_operator(struct binder *b, const char *schema, const char *op, 
         return bind_func_call(b, f, &right, 1, pos, out, err);
     }
     TRY(settle_pair(b, &left, &right, err));
+    /* Dumps name these by the extension's schema, which may be renamed after the text is stored. */
+    if (left->type == TYPE_CITEXT || right->type == TYPE_CITEXT)
+        schema = NULL;
     TRY(oper_resolve(schema, op, left->type, right->type, pos, &f, err));
     if (f->args[0] == TYPE_RECORD)
         TRY(check_records_compare(b, left, right, err));
@@ -424,9 +427,13 @@ static enum status bind_like(struct binder *b, struct block *k, const struct exp
     else if (bytes)
         TRY(n == 3 ? bind_func_call(b, &func_bytes_like_escaped, args, n, e->pos, out, err)
                    : bind_operator(b, NULL, "~~", args[0], args[1], e->pos, out, err));
+    else if (args[0]->type == TYPE_CITEXT && n == 2)
+        TRY(bind_operator(b, NULL, e->like.like == LIKE_ILIKE ? "~~*" : "~~", args[0], args[1],
+                          e->pos, out, err));
     else
-        TRY(bind_func_call(b, func_like(e->like.like == LIKE_ILIKE, n == 3), args, n, e->pos, out,
-                           err));
+        TRY(bind_func_call(
+            b, func_like(e->like.like == LIKE_ILIKE || args[0]->type == TYPE_CITEXT, n == 3), args,
+            n, e->pos, out, err));
     if (e->like.negated)
         *out = bx_not(b, *out, e->pos);
 out:

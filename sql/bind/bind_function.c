@@ -294,6 +294,8 @@ static enum status choose(struct call *c, const struct candidate **out, struct e
         return ST_OK;
     among.n_users = c->n_candidates;
     among.users_only = call_has_names(f) || f->variadic;
+    if (!among.users_only)
+        TRY(bind_extension_candidates(c->b, f, &among, err));
     TRY(func_choose(&among, c->types, c->n, &chosen, err));
     if (chosen->id != 0 && candidate_of(chosen)->ambiguous)
         return refuse(c->e, SQLSTATE_AMBIGUOUS_FUNCTION,

@@ -628,4 +628,14 @@ enum status insert_columns(struct binder *b, const struct insert_stmt *s, const 
 enum status bind_dml(struct binder *b, struct block *outer, const struct stmt *stmt,
                      struct dml **out, struct err *err) MRD_CHECKED;
 
+/* bind_extension.c */
+/* Adds the functions of extensions that the call may mean. 0A000 for one that is missing. */
+enum status bind_extension_candidates(struct binder *b, const struct expr_func *f,
+                                      struct func_choice *io, struct err *err) MRD_CHECKED;
+/* If the chosen function is an extension's, notes that for stored SQL and checks USAGE. */
+enum status bind_extension_call(struct binder *b, const struct expr_func *f,
+                                const struct func *chosen, struct err *err) MRD_CHECKED;
+/* Dumps name min() and max() of citext by its schema. Returns the call without that. */
+const struct expr *bind_extension_aggregate(struct binder *b, const struct expr *call);
+
 #endif

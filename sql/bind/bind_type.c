@@ -1,6 +1,8 @@
 /* Types as written, and enums as the catalog keeps them in texts: by the ids of types and the codes of labels. */
 #include "sql/bind/bind_int.h"
+#include "sql/catalog/extension.h"
 #include "sql/catalog/names.h"
+#include "sql/types/type_name.h"
 
 static bool is_by_id(const struct type_name *name)
 {
@@ -11,12 +13,13 @@ enum status bind_type(struct binder *b, const struct type_name *name, struct nam
                       struct err *err)
 {
     enum status st = names_type(b->opts->catalog, b->opts->env->path, name, out, err);
-    uint32_t id = st != ST_OK ? 0 : out->domain != 0 ? out->domain : type_user_id(out->type);
+    uint32_t id = st != ST_OK ? 0 : out->domain != 0 ? out->domain : type_mark_id(out->type);
     struct bind_type_use *use;
 
     if (id == 0 || is_by_id(name))
         return st;
-    st = bind_check_usage(b, catalog_object_by_id(b->opts->catalog, id), false, err);
+    if (extension_by_id(id) == NULL)
+        st = bind_check_usage(b, catalog_object_by_id(b->opts->catalog, id), false, err);
     if (st != ST_OK || b->opts->uses == NULL)
         return st;
     use = arena_alloc(b->mem, sizeof *use);
@@ -34,7 +37,8 @@ const struct expr *call_of_type(struct binder *b, const struct expr *e)
     struct expr *cast;
 
     if (f->args.n != 1 || f->variadic || func_exists(f->schema, f->name) ||
-        names_find_type(b->opts->catalog, b->opts->env->path, &name) == NULL)
+        (names_find_type(b->opts->catalog, b->opts->env->path, &name) == NULL &&
+         extension_find_type(b->opts->catalog, b->opts->env->path, &name) == TYPE_UNKNOWN))
         return NULL;
     /* Who keeps the tree must find the type in it. */
     cast = b->opts->uses != NULL ? (struct expr *)(uintptr_t)e : arena_alloc(b->mem, sizeof *cast);

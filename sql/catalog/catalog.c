@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "sql/catalog/extension.h"
 #include "sql/catalog/name_index.h"
 #include "sql/catalog/publication.h"
 #include "sql/catalog/snapshot.h"
@@ -782,6 +783,8 @@ uint32_t catalog_home(const struct catalog *all, const struct object *o)
     case OBJECT_DATABASE:
     case OBJECT_SETTING:
         return 0;
+    case OBJECT_EXTENSION:
+        return o->extension->database;
     case OBJECT_PUBLICATION:
         return o->publication->database;
     case OBJECT_DEFAULTS:

@@ -33,6 +33,7 @@ enum {
         3, /* id of the database that is always there, and where all have their names */
     CATALOG_TXN_NUMBERS = 4,  /* id of a sequence that is no object: see sequence.h */
     CATALOG_PUBLICATIONS = 5, /* the namespace of publications */
+    CATALOG_EXTENSIONS = 7,   /* the namespace of installed extensions */
     CATALOG_SUPERUSER = 10,   /* id of the role that is there from the start */
     CATALOG_FIRST_ID = 100,   /* first id of a user's object */
     CATALOG_TEMP = 1 << 29,   /* id of the schema pg_temp; all above it are temporary objects */
@@ -396,6 +397,7 @@ enum object_kind {
     OBJECT_PLACEMENT = 13, /* a policy: stands in the database or a table */
     OBJECT_FUNCTION = 15,
     OBJECT_PUBLICATION = 16,
+    OBJECT_EXTENSION = 17,
     OBJECT_TRIGGER = 20,
     OBJECT_POLICY = 24,     /* of row-level security */
     OBJECT_PLACED_ROWS = 14 /* those of a table's rows, by a column */
@@ -435,6 +437,7 @@ struct object {
     const struct function_def *function;
     const struct role *role;
     const struct placed_rows *rows;
+    const struct installation *extension;  /* see sql/catalog/extension.h */
     const struct publication *publication; /* see sql/catalog/publication.h */
     const struct trigger *trigger;         /* see sql/catalog/trigger.h */
     const struct row_policy *policy;       /* see sql/catalog/policy.h */

@@ -67,6 +67,10 @@ bool row_policy_decode(struct rd *r, struct arena *mem, struct object *io);
 void trigger_encode(struct buf *out, const struct trigger *t);
 bool trigger_decode(struct rd *r, struct arena *mem, struct object *io);
 
+/* extension.c */
+void installation_encode(struct buf *out, const struct installation *x);
+bool installation_decode(struct rd *r, struct arena *mem, struct object *io);
+
 /* publication.c */
 void publication_encode(struct buf *out, const struct publication *p);
 bool publication_decode(struct rd *r, struct arena *mem, struct object *io);

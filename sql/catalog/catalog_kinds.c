@@ -435,6 +435,9 @@ void body_encode(struct buf *out, const struct object *o)
     case OBJECT_TRIGGER:
         trigger_encode(out, o->trigger);
         break;
+    case OBJECT_EXTENSION:
+        installation_encode(out, o->extension);
+        break;
     case OBJECT_PUBLICATION:
         publication_encode(out, o->publication);
         break;
@@ -494,6 +497,8 @@ bool body_decode(struct rd *r, struct object *o, struct arena *mem)
         return row_policy_decode(r, mem, o);
     case OBJECT_TRIGGER:
         return trigger_decode(r, mem, o);
+    case OBJECT_EXTENSION:
+        return installation_decode(r, mem, o);
     case OBJECT_PUBLICATION:
         return publication_decode(r, mem, o);
     }

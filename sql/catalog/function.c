@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "sql/func/agg.h"
+#include "sql/types/type_name.h"
 
 enum { OID_ANYENUM = 3500 };
 
@@ -154,7 +155,7 @@ bool function_is_visible(const struct catalog *c, const struct search_path *path
 
 static bool type_needs(const struct function_type *t, uint32_t id)
 {
-    return type_user_id(t->type) == id || t->domain == id || t->rows_of == id;
+    return type_mark_id(t->type) == id || t->domain == id || t->rows_of == id;
 }
 
 bool function_needs(const struct function_def *f, uint32_t id)

@@ -301,7 +301,8 @@ struct qual_name names_shown(const struct catalog *c, const struct search_path *
     struct qual_name name = {.name = o->name};
 
     if (o->function != NULL ? !function_is_visible(c, path, o)
-                            : o->schema != 0 && find(c, path, &name, object_is_type(o)) != o)
+                            : o->schema != 0 && o->extension == NULL &&
+                                  find(c, path, &name, object_is_type(o)) != o)
         name.schema = catalog_schema_name(c, o->schema);
     return name;
 }
@@ -365,6 +366,8 @@ const char *object_kind_name(enum object_kind kind)
         return "policy";
     case OBJECT_TRIGGER:
         return "trigger";
+    case OBJECT_EXTENSION:
+        return "extension";
     case OBJECT_PUBLICATION:
         return "publication";
     case OBJECT_ROLE:

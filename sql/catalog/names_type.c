@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "sql/catalog/extension.h"
 #include "sql/catalog/marks.h"
 #include "sql/catalog/names.h"
 #include "sql/func/func.h"
@@ -54,6 +55,14 @@ enum status names_type(const struct catalog *c, const struct search_path *path,
         return err_position(err, name->pos);
     /* pg_catalog comes first on every path. */
     o = standard && type_by_name(name->name, &type) ? NULL : find_type(c, path, name, &array);
+    type = extension_find_type(c, path,
+                               &(struct qual_name){.schema = name->schema, .name = name->name});
+    if (o == NULL && type != TYPE_UNKNOWN && !name->setof) {
+        *out = (struct named_type){name->array_dims > 0 ? type_array_of(type) : type, .typmod = -1};
+        return name->mods.n == 0 ? ST_OK
+                                 : refuse(name, SQLSTATE_SYNTAX_ERROR,
+                                          "type modifier is not allowed for type", err);
+    }
     if (o == NULL && !standard && catalog_schema(c, name->schema) == 0) {
         (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_SCHEMA_NAME, "schema \"%s\" does not exist",
                       name->schema);
@@ -152,6 +161,27 @@ static bool put_labels(struct buf *out, const struct catalog *c, const struct ma
     return true;
 }
 
+/* Writes the type, function or operator of an extension. An operator is marked like a function
+ * whose name is its quoted sign. */
+static void put_member(struct buf *out, const struct catalog *c, const struct search_path *path,
+                       const struct extension *e, const struct mark *m)
+{
+    const struct object *installed = extension_installed(c, e);
+    bool qualified = installed != NULL && !extension_is_visible(c, path, e, NULL);
+    const char *name =
+        m->kind == MARK_TYPE ? type_info(e->type)->name : strstr(m->begin, "\".") + 2;
+    size_t len = m->kind == MARK_TYPE ? strlen(name) : (size_t)(m->end - name);
+    bool sign = len > 2 && name[0] == '"';
+
+    if (qualified) {
+        buf_printf(out, "%s", sign ? "OPERATOR(" : "");
+        deparse_ident(out, extension_schema_name(c, installed));
+        buf_put_u8(out, '.');
+    }
+    buf_put(out, name + sign, len - 2 * sign);
+    buf_put(out, ")", qualified && sign);
+}
+
 static const char *show_marks(const struct catalog *c, const struct search_path *path,
                               const char *text, bool (*next)(const char **, struct mark *),
                               struct arena *mem)
@@ -162,8 +192,14 @@ static const char *show_marks(const struct catalog *c, const struct search_path 
 
     while (next(&rest, &m)) {
         const struct object *o = catalog_object_by_id(c, m.id);
+        const struct extension *e = extension_by_id(m.id);
         struct qual_name name;
 
+        if (e != NULL) {
+            buf_put(&out, text, (size_t)(m.begin - text));
+            put_member(&out, c, path, e, &m);
+            text = m.end;
+        }
         if (o == NULL || (m.kind == MARK_FUNCTION) != (o->function != NULL))
             continue;
         if (!put_labels(&out, c, &m, text, mem))

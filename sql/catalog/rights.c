@@ -44,6 +44,7 @@ unsigned rights_of_kind(enum object_kind kind)
     case OBJECT_TRIGGER:
     case OBJECT_POLICY:
     case OBJECT_PLACED_ROWS:
+    case OBJECT_EXTENSION:
     case OBJECT_PUBLICATION:
     case OBJECT_SETTING:
     case OBJECT_ENUM:

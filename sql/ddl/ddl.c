@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/placement.h"
+#include "sql/ddl/ddl_extension.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_matview.h"
 #include "sql/ddl/ddl_policy.h"
@@ -668,6 +669,8 @@ const char *ddl_tag(const struct stmt *stmt)
         return database_tags[stmt->database->act];
     case STMT_PLACEMENT:
         return placed_tags[stmt->placement->of.kind];
+    case STMT_EXTENSION:
+        return ddl_extension_tag(stmt->extension);
     case STMT_PUBLICATION:
         return ddl_publication_tag(stmt->publication);
     case STMT_POLICY:
@@ -748,6 +751,8 @@ static enum status run(const struct ddl_env *env, const struct stmt *stmt, tstam
         return ddl_change(env, ddl_alter_sequence, stmt->sequence, NULL, out_ts, err);
     if (stmt->kind == STMT_PLACEMENT)
         return ddl_set_placement(env, stmt->placement, out_ts, err);
+    if (stmt->kind == STMT_EXTENSION)
+        return ddl_change(env, ddl_extension, stmt->extension, NULL, out_ts, err);
     if (stmt->kind == STMT_PUBLICATION)
         return ddl_change(env, ddl_publication, stmt->publication, NULL, out_ts, err);
     if (stmt->kind == STMT_POLICY)

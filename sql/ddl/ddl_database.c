@@ -1,4 +1,5 @@
 /* CREATE, DROP and ALTER DATABASE. A database is a name for schemas: all are in the one key space, and share roles and transactions. */
+#include "sql/catalog/extension.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
 #include "sql/ddl/ddl_int.h"
@@ -94,6 +95,15 @@ static enum status empty(struct change *c, uint32_t database, struct err *err)
     c->named = own;
     c->own_env.notice = NULL; /* it would be a long list */
     st = drop.names.n == 0 ? ST_OK : ddl_drop(c, &drop, err);
+    /* Extensions in pg_catalog, and their comments, go with no schema. */
+    for (size_t i = 0; st == ST_OK && i < own->n_objects; i++) {
+        const struct object *o = &own->objects[i];
+        const struct object *of =
+            o->kind == OBJECT_COMMENT ? catalog_object_by_id(own, o->schema) : o;
+
+        if (of != NULL && of->extension != NULL && of->extension->schema == 0)
+            st = catalog_delete(c->txn, o->id, err);
+    }
     c->own_env.notice = notice;
     c->named = named;
     c->catalog = was;

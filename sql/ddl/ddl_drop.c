@@ -1,12 +1,14 @@
 /* DROP: what is named, what belongs to it, and with CASCADE what depends on it. */
 #include "base/check.h"
 #include "sql/bind/kept.h"
+#include "sql/catalog/extension.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/trigger.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_policy.h"
+#include "sql/types/type_name.h"
 
 enum { LINES_BYTES = 220 }; /* what a message's detail has room for, with a last line */
 
@@ -276,7 +278,7 @@ static void add_sequence_checks(struct drop_set *d, const struct object *o,
 /* Whether kept texts name it by its id. */
 static bool is_named_by_id(const struct object *o)
 {
-    return object_is_type(o) || o->function != NULL;
+    return object_is_type(o) || o->function != NULL || o->extension != NULL;
 }
 
 /* A domain goes with what it is over, and with what its default needs; a check goes alone. */
@@ -288,14 +290,14 @@ static void add_domain_uses(struct drop_set *d, const struct object *o, const st
 
     if (!by_id && on->sequence == NULL)
         return;
-    if (by_id ? m->over == on->id || type_user_id(m->base) == on->id ||
-                    names_mention_type(m->default_sql, on->id)
+    if (by_id ? m->over == on->id || type_mark_id(m->base) == object_mark_id(on) ||
+                    names_mention_type(m->default_sql, object_mark_id(on))
               : kept_value_needs(c, m->default_sql, on->id)) {
         add_dependent(d, o, on);
         return;
     }
     for (size_t i = m->n_checks; i-- > 0;) {
-        if (by_id ? names_mention_type(m->checks[i].sql, on->id)
+        if (by_id ? names_mention_type(m->checks[i].sql, object_mark_id(on))
                   : kept_value_check_needs(c, m->base, m->checks[i].sql, on->id))
             add_found(d, (struct dependent){.object = o, .check = &m->checks[i], .on = on});
     }
@@ -310,9 +312,9 @@ static void add_defaults(struct drop_set *d, const struct object *o, const struc
     while (n-- > 0) {
         const char *sql = columns[n].default_sql;
 
-        if (on->sequence != NULL
-                ? kept_value_needs(d->c->catalog, sql, on->id)
-                : o->view != NULL && is_named_by_id(on) && names_mention_type(sql, on->id))
+        if (on->sequence != NULL ? kept_value_needs(d->c->catalog, sql, on->id)
+                                 : o->view != NULL && is_named_by_id(on) &&
+                                       names_mention_type(sql, object_mark_id(on)))
             add_found(d, (struct dependent){.object = o, .default_of = &columns[n], .on = on});
     }
 }
@@ -323,7 +325,7 @@ static bool matview_uses(const struct table *t, uint32_t id)
     bool uses = names_mention_type(t->query->sql, id);
 
     for (size_t i = 0; i < t->query->n_columns; i++)
-        uses |= type_user_id(t->columns[i].type) == id;
+        uses |= type_mark_id(t->columns[i].type) == id;
     return uses;
 }
 
@@ -340,20 +342,21 @@ static void add_dependents(struct drop_set *d, const struct object *on)
 
         if (goes(d, o->id))
             continue;
-        if (by_id && object_is_matview(o) && matview_uses(o->table, on->id)) {
+        if (by_id && object_is_matview(o) && matview_uses(o->table, object_mark_id(on))) {
             add_dependent(d, o, on);
             continue;
         }
-        if (by_id && ((o->trigger != NULL && trigger_needs(o->trigger, on->id)) ||
-                      (o->policy != NULL && row_policy_mentions(o->policy, on->id))))
+        if (by_id && ((o->trigger != NULL && trigger_needs(o->trigger, object_mark_id(on))) ||
+                      (o->policy != NULL && row_policy_mentions(o->policy, object_mark_id(on)))))
             add_dependent(d, o, on);
         if (by_id && o->table != NULL)
             add_type_uses(d, o, on);
         if (o->domain != NULL)
             add_domain_uses(d, o, on);
-        if (by_id && o->view != NULL && names_mention_type(o->view->sql, on->id))
+        if (by_id && o->view != NULL && names_mention_type(o->view->sql, object_mark_id(on)))
             add_dependent(d, o, on);
-        if (o->function != NULL && on != d->root && function_needs(o->function, on->id)) {
+        if (o->function != NULL && on != d->root &&
+            function_needs(o->function, object_mark_id(on))) {
             add_dependent(d, o, on);
             continue;
         }
@@ -367,6 +370,7 @@ static void add_dependents(struct drop_set *d, const struct object *on)
         }
         /* A sequence that belongs to a column goes with its table. */
         if (view_needs(o, on->id, on == d->root ? d->root_column : 0) ||
+            (o->extension != NULL && o->extension->schema == on->id) ||
             (on->kind == OBJECT_SCHEMA && o->schema == on->id && o->kind != OBJECT_COMMENT &&
              (o->sequence == NULL || o->sequence->owner == 0)))
             add_dependent(d, o, on);

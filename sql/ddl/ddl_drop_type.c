@@ -1,12 +1,14 @@
 /* What a table uses a type for, and how that goes when the type does. */
+#include "sql/catalog/extension.h"
 #include "sql/catalog/names.h"
 #include "sql/ddl/ddl_alter.h"
 #include "sql/parse/ast_walk.h"
 #include "sql/parse/parse.h"
+#include "sql/types/type_name.h"
 
 static bool is_of(const struct column *c, uint32_t type)
 {
-    return type_user_id(column_declared_type(c)) == type;
+    return type_mark_id(column_declared_type(c)) == type;
 }
 
 struct mention {
@@ -41,8 +43,8 @@ static bool stored_needs(const struct change *ch, const struct table *t, const s
     struct bind_options opts = {.catalog = ch->catalog, .env = ch->env->env, .mem = ch->mem};
     const char *sql = c->computed_sql != NULL ? c->computed_sql : c->generated_sql;
 
-    if (names_mention_type(sql, o->id))
-        return !goes_anyway(t, sql, o->id, ch->mem);
+    if (names_mention_type(sql, object_mark_id(o)))
+        return !goes_anyway(t, sql, object_mark_id(o), ch->mem);
     return o->function != NULL && bind_column_reaches(&opts, t, c, o) != REACH_NONE;
 }
 
@@ -61,7 +63,7 @@ size_t ddl_type_uses(const struct change *ch, const struct table *t, const struc
                      struct type_use **out)
 {
     struct arena *mem = ch->mem;
-    uint32_t type = o->id;
+    uint32_t type = object_mark_id(o);
     struct type_use *u =
         arena_alloc(mem, (2 * t->n_columns + t->n_constraints + t->n_indexes + 1) * sizeof *u);
     size_t n = 0;

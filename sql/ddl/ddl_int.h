@@ -612,4 +612,8 @@ enum status ddl_has_long_keys(struct change *c, const struct table *t, const str
 enum status ddl_exclude_long_keys(struct change *c, const struct table *t, const struct index *ix,
                                   struct err *err) MRD_CHECKED;
 
+/* ddl_type_gates.c: 0A000 if the object has a type that the cluster version does not allow. */
+enum status ddl_require_types(const struct change *c, const struct object *o,
+                              struct err *err) MRD_CHECKED;
+
 #endif

@@ -141,23 +141,3 @@ enum status ddl_set_replica_identity(struct change *c, struct table *t,
 out:
     return st;
 }
-
-static bool is_lsn(enum sql_type t)
-{
-    return t == TYPE_LSN || t == type_array_of(TYPE_LSN);
-}
-
-enum status ddl_require_types(const struct change *c, const struct object *o, struct err *err)
-{
-    const struct function_def *f = o->function;
-    size_t n_columns;
-    const struct column *columns = object_columns(o, &n_columns);
-    bool found =
-        (o->domain != NULL && is_lsn(o->domain->base)) || (f != NULL && is_lsn(f->result.type));
-
-    for (size_t i = 0; i < n_columns; i++)
-        found |= is_lsn(columns[i].type);
-    for (size_t i = 0; f != NULL && i < f->n_args; i++)
-        found |= is_lsn(f->args[i].type.type);
-    return found ? require_feature(c, err) : ST_OK;
-}

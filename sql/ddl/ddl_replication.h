@@ -28,8 +28,5 @@ enum status ddl_note_rewrite(struct change *c, const struct table *was, const st
 /* Applies REPLICA IDENTITY to the table's copy. */
 enum status ddl_set_replica_identity(struct change *c, struct table *t,
                                      const struct alter_action *x, struct err *err) MRD_CHECKED;
-/* The version gate of descriptors that name the type pg_lsn. */
-enum status ddl_require_types(const struct change *c, const struct object *o,
-                              struct err *err) MRD_CHECKED;
 
 #endif

@@ -389,6 +389,7 @@ enum status ddl_check_rights(struct change *c, const struct stmt *t, struct err 
     case STMT_DATABASE:    /* ddl_database.c, by CREATEDB and ownership */
     case STMT_TRIGGER:     /* ddl_trigger.c */
     case STMT_POLICY:      /* ddl_policy.c */
+    case STMT_EXTENSION:   /* ddl_extension.c */
     case STMT_PUBLICATION: /* ddl_publication.c */
         return authorize_if(c, ST_OK);
     case STMT_SELECT: /* not schema changes: see sql/session/session_authorize.c */

@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "sql/catalog/dump_options.h"
+#include "sql/catalog/extension.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/policy.h"
@@ -70,7 +71,7 @@ bool dump_is_printed(const struct dumper *d, uint32_t id)
 
 const char *dump_name(const struct dumper *d, const struct object *o)
 {
-    if (o->kind == OBJECT_SCHEMA)
+    if (o->kind == OBJECT_SCHEMA || o->extension != NULL)
         return dump_ident(o->name, d->mem);
     if (o->function == NULL)
         return names_show_full(d->catalog, o, d->mem);
@@ -82,13 +83,14 @@ const char *dump_keyword(const struct object *o)
 {
     if (object_is_matview(o))
         return "MATERIALIZED VIEW";
-    return o->table != NULL      ? "TABLE"
-           : o->view != NULL     ? "VIEW"
-           : o->sequence != NULL ? "SEQUENCE"
-           : o->labels != NULL   ? "TYPE"
-           : o->domain != NULL   ? "DOMAIN"
-           : o->function != NULL ? (o->function->procedure ? "PROCEDURE" : "FUNCTION")
-                                 : "SCHEMA";
+    return o->table != NULL       ? "TABLE"
+           : o->view != NULL      ? "VIEW"
+           : o->sequence != NULL  ? "SEQUENCE"
+           : o->labels != NULL    ? "TYPE"
+           : o->domain != NULL    ? "DOMAIN"
+           : o->extension != NULL ? "EXTENSION"
+           : o->function != NULL  ? (o->function->procedure ? "PROCEDURE" : "FUNCTION")
+                                  : "SCHEMA";
 }
 
 const char *dump_type(const struct dumper *d, const struct column *c)
@@ -171,6 +173,9 @@ static void create_with_needs(const struct dumper *d, const struct object *first
         *d->current = o;
         if (o->table != NULL)
             dump_create_table(d, o);
+        else if (o->extension != NULL)
+            dump_emit(d, DUMP_DEFINITION, "CREATE EXTENSION %s WITH SCHEMA %s", dump_name(d, o),
+                      dump_ident(extension_schema_name(d->catalog, o), d->mem));
         else
             dump_create_object(d, o);
         *state = DUMP_CREATED;
@@ -180,9 +185,9 @@ static void create_with_needs(const struct dumper *d, const struct object *first
 /* Functions come early, since those with a string as their body record no dependencies. */
 static void create_all(const struct dumper *d)
 {
-    static const enum object_kind order[] = {OBJECT_SCHEMA,   OBJECT_ENUM,   OBJECT_SEQUENCE,
-                                             OBJECT_FUNCTION, OBJECT_DOMAIN, OBJECT_TABLE,
-                                             OBJECT_VIEW};
+    static const enum object_kind order[] = {OBJECT_SCHEMA,   OBJECT_EXTENSION, OBJECT_ENUM,
+                                             OBJECT_SEQUENCE, OBJECT_FUNCTION,  OBJECT_DOMAIN,
+                                             OBJECT_TABLE,    OBJECT_VIEW};
 
     for (size_t k = 0; k < sizeof order / sizeof order[0]; k++) {
         for (size_t i = 0; i < d->catalog->n_objects; i++) {
@@ -279,7 +284,8 @@ static void print_selected(const struct dumper *d)
     for (size_t k = 0; k < sizeof passes / sizeof passes[0]; k++) {
         for (size_t i = 0; i < c->n_objects; i++) {
             *d->current = &c->objects[i];
-            if (d->states[i] != DUMP_OUTSIDE)
+            if (d->states[i] != DUMP_OUTSIDE &&
+                (c->objects[i].extension == NULL || passes[k] == put_comments))
                 passes[k](d, &c->objects[i]);
         }
     }
@@ -334,6 +340,8 @@ bool dump_is_content(const struct catalog *c, const struct object *o)
 {
     if (catalog_is_temp(o->id))
         return false;
+    if (o->extension != NULL)
+        return true;
     if (o->kind == OBJECT_SCHEMA) /* without a name it marks that "public" was dropped */
         return o->name[0] != '\0' && !is_staging_name(o->name);
     return (o->table != NULL || o->view != NULL || o->sequence != NULL || o->function != NULL ||

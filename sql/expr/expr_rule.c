@@ -7,6 +7,7 @@
 #include "sql/catalog/names.h"
 #include "sql/func/agg_within.h"
 #include "sql/func/func_array.h"
+#include "sql/func/func_extension.h"
 #include "sql/func/func_record.h"
 #include "sql/parse/deparse.h"
 #include "sql/types/type_name.h"
@@ -262,13 +263,24 @@ static const struct bx *operand(const struct bx *e)
                : e;
 }
 
+/* An operator of citext may need its schema: without it, PostgreSQL would take that of text. */
+static void put_sign(struct printer *p, enum sql_type left, const char *sign)
+{
+    if (left != TYPE_CITEXT || !is_sign(sign)) {
+        put(p, sign);
+        return;
+    }
+    names_put_function(p->text.buf, CITEXT_MARK_ID);
+    buf_printf(p->text.buf, "\"%s\"", sign);
+}
+
 static void print_binary(struct printer *p, const struct bx *e, const struct bx *left,
                          const char *sign, const struct bx *right)
 {
     open(p);
     print_inside(p, operand(left), e, true);
     put(p, " ");
-    put(p, sign);
+    put_sign(p, left->type, sign);
     put(p, " ");
     print_inside(p, operand(right), e, true);
     close(p);
@@ -304,6 +316,8 @@ static void print_call(struct printer *p, const struct bx *e)
     } else {
         if (e->func.func->id != 0) /* gets its name of today together with the types */
             names_put_function(p->text.buf, e->func.func->id);
+        else if (extension_of_function(e->func.func) != NULL)
+            names_put_function(p->text.buf, extension_of_function(e->func.func)->id);
         deparse_ident(p->text.buf, name);
     }
     put(p, "(");
@@ -501,7 +515,9 @@ static void print_in(struct printer *p, const struct bx *e)
     }
     open(p);
     print_inside(p, arg, e, true);
-    put(p, e->in.negated ? " <> ALL (" : " = ANY (");
+    put(p, " ");
+    put_sign(p, arg->type, e->in.negated ? "<>" : "=");
+    put(p, e->in.negated ? " ALL (" : " ANY (");
     put(p, cast && !p->text.pretty ? "(" : "");
     put(p, "ARRAY[");
     for (size_t i = 0; i < e->in.n; i++) {
@@ -524,7 +540,7 @@ static void print_any(struct printer *p, const struct bx *e)
     open(p);
     print_inside(p, e->any.arg, e, true);
     put(p, " ");
-    put(p, e->any.op->name);
+    put_sign(p, e->any.arg->type, e->any.op->name);
     put(p, e->any.all ? " ALL (" : " ANY (");
     print_inside(p, e->any.array, e, true);
     put(p, ")");
@@ -619,11 +635,12 @@ static void print_subquery(struct printer *p, const struct bx *e)
         print(p, operand(s->left[i]), true);
     }
     put(p, row ? ")" : "");
-    if (s->n_left > 0 && strcmp(s->cmp[0]->name, "=") == 0 && s->kind != SUBQUERY_ALL) {
+    if (s->n_left > 0 && strcmp(s->cmp[0]->name, "=") == 0 && s->kind != SUBQUERY_ALL &&
+        (row || s->cmp[0]->args[0] != TYPE_CITEXT)) {
         put(p, " IN (");
     } else if (s->n_left > 0) {
         put(p, " ");
-        put(p, s->cmp[0]->name);
+        put_sign(p, s->cmp[0]->args[0], s->cmp[0]->name);
         put(p, s->kind == SUBQUERY_ALL ? " ALL (" : " ANY (");
     }
     p->text.subquery(p->text.arg, e);
@@ -654,6 +671,8 @@ static void print_agg(struct printer *p, const struct bx *e)
 {
     const struct bx_agg *a = e->agg;
 
+    if (a->agg->result == TYPE_CITEXT) /* min or max */
+        names_put_function(p->text.buf, CITEXT_MARK_ID);
     deparse_ident(p->text.buf, a->agg->name);
     put(p, a->distinct ? "(DISTINCT " : "(");
     put(p, a->n_args == 0 && !agg_is_within(a->agg) ? "*" : "");

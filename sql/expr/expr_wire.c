@@ -114,6 +114,8 @@ static enum sql_type form_of(enum sql_type t)
         return is_text(type_item_of(t)) ? type_array_of(TYPE_TEXT) : t;
     if (is_text(t))
         return TYPE_TEXT;
+    if (t == TYPE_CIDR)
+        return TYPE_INET;
     return type_ops(t)->form == FORM_INT      ? TYPE_INT8
            : type_ops(t)->form == FORM_DOUBLE ? TYPE_FLOAT8
                                               : t;

@@ -630,15 +630,16 @@ enum status agg_combine(const struct agg *a, void *state, const struct agg_parti
         AGG_OF_NULLS("array_agg", TYPE_ARRAY_OF(T), TYPE_ARRAY_OF(T), array_state, array_agg_step, \
                      array_agg_final),                                                             \
         EXTREME("min", TYPE_ARRAY_OF(T), min_step), EXTREME("max", TYPE_ARRAY_OF(T), max_step),
-#define EXTREMES(fname, fn)                                                                      \
-    EXTREME(fname, TYPE_INT2, fn), EXTREME(fname, TYPE_INT4, fn), EXTREME(fname, TYPE_INT8, fn), \
-        EXTREME(fname, TYPE_FLOAT4, fn), EXTREME(fname, TYPE_FLOAT8, fn),                        \
-        EXTREME(fname, TYPE_NUMERIC, fn), EXTREME(fname, TYPE_TEXT, fn),                         \
-        EXTREME(fname, TYPE_BPCHAR, fn), EXTREME(fname, TYPE_TIMESTAMPTZ, fn),                   \
-        EXTREME(fname, TYPE_TIMESTAMP, fn), EXTREME(fname, TYPE_DATE, fn),                       \
-        EXTREME(fname, TYPE_TIME, fn), EXTREME(fname, TYPE_TIMETZ, fn),                          \
-        EXTREME(fname, TYPE_INTERVAL, fn), EXTREME(fname, TYPE_OID, fn),                         \
-        EXTREME(fname, TYPE_ENUM, fn), EXTREME(fname, TYPE_LSN, fn), EXTREME(fname, TYPE_TID, fn)
+#define EXTREMES(fname, fn)                                                                        \
+    EXTREME(fname, TYPE_INT2, fn), EXTREME(fname, TYPE_INT4, fn), EXTREME(fname, TYPE_INT8, fn),   \
+        EXTREME(fname, TYPE_FLOAT4, fn), EXTREME(fname, TYPE_FLOAT8, fn),                          \
+        EXTREME(fname, TYPE_NUMERIC, fn), EXTREME(fname, TYPE_TEXT, fn),                           \
+        EXTREME(fname, TYPE_BPCHAR, fn), EXTREME(fname, TYPE_TIMESTAMPTZ, fn),                     \
+        EXTREME(fname, TYPE_TIMESTAMP, fn), EXTREME(fname, TYPE_DATE, fn),                         \
+        EXTREME(fname, TYPE_TIME, fn), EXTREME(fname, TYPE_TIMETZ, fn),                            \
+        EXTREME(fname, TYPE_INTERVAL, fn), EXTREME(fname, TYPE_OID, fn),                           \
+        EXTREME(fname, TYPE_ENUM, fn), EXTREME(fname, TYPE_LSN, fn), EXTREME(fname, TYPE_TID, fn), \
+        EXTREME(fname, TYPE_INET, fn), EXTREME(fname, TYPE_CITEXT, fn)
 
 /* What tells how far values lie from their mean. */
 #define SPREAD(fname, fn)                                                                    \

@@ -19,17 +19,20 @@ static const struct func_table *const func_tables[] = {
     &func_rows_table,      &func_json_record_table, &func_trig_table,       &func_predicate_table,
     &func_to_number_table, &func_escape_table,      &func_unicode_table,    &func_system_table,
     &func_address_table,   &func_acl_table,         &func_control_table,    &func_notify_table,
-    &func_lsn_table,       &func_replication_table, &func_extension_table,
+    &func_lsn_table,       &func_replication_table, &func_extension_table,  &func_inet_table,
+    &func_macaddr_table,   &func_range_table,
 };
 static const struct func_table *const meridian_tables[] = {&func_changes_table, &func_cache_table,
                                                            &change_json_table};
 static const struct func_table *const binary_tables[] = {
-    &oper_cmp_table,       &oper_arith_table,    &oper_time_table,  &oper_json_table,
-    &oper_json_edit_table, &oper_regex_table,    &oper_array_table, &oper_like_table,
-    &oper_bits_table,      &oper_jsonpath_table, &oper_text_table,  &oper_record_table,
-    &oper_lsn_table};
+    &oper_cmp_table,       &oper_arith_table,    &oper_time_table,    &oper_json_table,
+    &oper_json_edit_table, &oper_regex_table,    &oper_array_table,   &oper_like_table,
+    &oper_bits_table,      &oper_jsonpath_table, &oper_text_table,    &oper_record_table,
+    &oper_lsn_table,       &oper_inet_table,     &oper_macaddr_table, &oper_range_table,
+    &oper_citext_table};
 static const struct func_table *const prefix_tables[] = {&oper_prefix_table, &prefix_bits_table,
-                                                         &prefix_math_table};
+                                                         &prefix_math_table, &prefix_inet_table,
+                                                         &prefix_macaddr_table};
 
 struct candidates {
     const struct func *item[CANDIDATES_MAX];

@@ -73,11 +73,38 @@ extern const struct func_table oper_lsn_table;
 extern const struct func_table func_extension_table;   /* func_extension.c */
 extern const struct func_table func_replication_table; /* func_replication.c */
 
+extern const struct func_table func_inet_table; /* func_inet.c */
+extern const struct func_table oper_inet_table, prefix_inet_table;
+extern const struct func_table func_macaddr_table; /* func_macaddr.c */
+extern const struct func_table oper_macaddr_table, prefix_macaddr_table;
+extern const struct func_table func_range_table; /* func_range.c */
+extern const struct func_table oper_range_table;
+extern const struct func_table func_citext_table; /* func_citext.c */
+extern const struct func_table oper_citext_table;
+extern const struct func_table func_pgcrypto_table;  /* func_pgcrypto.c */
+extern const struct func_table func_uuid_ossp_table; /* func_uuid_ossp.c */
+
 /* The signature that every function has; unused ones are marked where they are not looked at. */
 #define FUNC_ARGS                                                                      \
     const struct func_env *env, const struct datum *args, size_t n, struct arena *mem, \
         struct datum *out, struct err *err
 #define FUNC_UNUSED ((void)env, (void)args, (void)n, (void)mem, (void)err)
+
+/* Entries of tables, for immutable functions and operators. */
+#define FUNC_UNARY(fname, a, r, fn)                                                        \
+    {                                                                                      \
+        .name = (fname), .n_args = 1, .args = {TYPE_##a}, .result = TYPE_##r, .call = (fn) \
+    }
+#define FUNC_BINARY(fname, a, b, r, fn)                                                 \
+    {                                                                                   \
+        .name = (fname), .n_args = 2, .args = {TYPE_##a, TYPE_##b}, .result = TYPE_##r, \
+        .call = (fn)                                                                    \
+    }
+
+/* A UUID of version 4. (func_uuid.c) */
+enum status func_random_uuid(FUNC_ARGS) MRD_CHECKED;
+/* Is the name in the list, where each stands between two spaces? (func_later.c) */
+bool func_is_among(const char *name, const char *names);
 
 /* A time zone by name or abbreviation; zone_fini() is the caller's. 22023. (func_time.c) */
 enum status func_zone(struct bytes name, struct arena *mem, struct zone *out,

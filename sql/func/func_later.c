@@ -12,14 +12,11 @@ static const struct left_out groups[] = {
     {" to_tsvector to_tsquery plainto_tsquery phraseto_tsquery websearch_to_tsquery ts_rank"
      " ts_rank_cd ts_headline setweight array_to_tsvector json_to_tsvector jsonb_to_tsvector ",
      "Full-text search is not supported. Use ILIKE or regular expressions."},
-    {" int4range int8range numrange daterange tsrange tstzrange int4multirange int8multirange"
-     " nummultirange datemultirange tsmultirange tstzmultirange range_agg range_merge isempty ",
-     "Range types are not supported. Store the bounds in two columns, and compare periods with "
-     "OVERLAPS."},
+    {" int4multirange int8multirange nummultirange datemultirange tsmultirange tstzmultirange"
+     " multirange range_agg range_intersect_agg ",
+     "Multiranges and aggregates of ranges are not supported. Use arrays of ranges."},
     {" point line lseg box path polygon circle ",
      "Geometric types are not supported. Store the coordinates in arrays of numbers."},
-    {" host masklen netmask network broadcast set_masklen ",
-     "Network address types are not supported. Store addresses as text."},
     {" xpath xpath_exists xmlagg xmlcomment xmlconcat xml_is_well_formed query_to_xml "
      "table_to_xml ",
      "XML is not supported. Store documents as text or jsonb."},
@@ -29,7 +26,7 @@ static const struct left_out groups[] = {
      "A snapshot is a timestamp, not a list of transactions: see AS OF SYSTEM TIME."},
 };
 
-static bool is_among(const char *name, const char *names)
+bool func_is_among(const char *name, const char *names)
 {
     size_t len = strlen(name);
 
@@ -43,7 +40,7 @@ static bool is_among(const char *name, const char *names)
 enum status func_check_later(const char *name, struct err *err)
 {
     for (size_t i = 0; i < sizeof groups / sizeof groups[0]; i++) {
-        if (!is_among(name, groups[i].names))
+        if (!func_is_among(name, groups[i].names))
             continue;
         (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                       "function %s is not supported", name);

@@ -64,12 +64,6 @@ static enum status difference(FUNC_ARGS)
     return ST_OK;
 }
 
-#define BINARY(fname, a, b, r, fn)                                                      \
-    {                                                                                   \
-        .name = (fname), .n_args = 2, .args = {TYPE_##a, TYPE_##b}, .result = TYPE_##r, \
-        .call = (fn)                                                                    \
-    }
-
 static const struct func functions[] = {
     {.name = "pg_lsn",
      .n_args = 1,
@@ -77,14 +71,14 @@ static const struct func functions[] = {
      .result = TYPE_LSN,
      .call = from_number},
     {.name = "pg_lsn", .n_args = 1, .args = {TYPE_TEXT}, .result = TYPE_LSN, .call = from_text},
-    BINARY("pg_wal_lsn_diff", LSN, LSN, NUMERIC, difference),
+    FUNC_BINARY("pg_wal_lsn_diff", LSN, LSN, NUMERIC, difference),
 };
 
 static const struct func operators[] = {
-    BINARY("-", LSN, LSN, NUMERIC, difference),
-    BINARY("-", LSN, NUMERIC, LSN, minus),
-    BINARY("+", LSN, NUMERIC, LSN, plus),
-    BINARY("+", NUMERIC, LSN, LSN, plus),
+    FUNC_BINARY("-", LSN, LSN, NUMERIC, difference),
+    FUNC_BINARY("-", LSN, NUMERIC, LSN, minus),
+    FUNC_BINARY("+", LSN, NUMERIC, LSN, plus),
+    FUNC_BINARY("+", NUMERIC, LSN, LSN, plus),
 };
 
 const struct func_table func_lsn_table = {functions, sizeof functions / sizeof functions[0]};

@@ -5,7 +5,7 @@
 #include "sql/func/func_int.h"
 
 /* Version 4: 122 bits from the kernel. */
-static enum status random_uuid(FUNC_ARGS)
+enum status func_random_uuid(FUNC_ARGS)
 {
     struct datum d = {.type = TYPE_UUID};
 
@@ -23,12 +23,12 @@ static const struct func table[] = {
      .n_args = 0,
      .result = TYPE_UUID,
      .volatility = FUNC_VOLATILE,
-     .call = random_uuid},
+     .call = func_random_uuid},
     {.name = "gen_random_uuid",
      .n_args = 0,
      .result = TYPE_UUID,
      .volatility = FUNC_VOLATILE,
-     .call = random_uuid},
+     .call = func_random_uuid},
 };
 
 const struct func_table func_uuid_table = {table, sizeof table / sizeof table[0]};

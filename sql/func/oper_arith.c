@@ -314,10 +314,7 @@ static enum status text_cat(FUNC_ARGS)
 
     FUNC_UNUSED;
     for (int i = 0; i < 2; i++)
-        side[i] = is_string(args[i].type) ? args[i].s
-                  : args[i].type != TYPE_BOOL
-                      ? datum_output(&args[i], env, mem)
-                      : bytes_str(args[i].b ? "true" : "false"); /* as a cast */
+        side[i] = is_string(args[i].type) ? args[i].s : datum_as_text(&args[i], env, mem);
     return join(env, TYPE_TEXT, side[0], side[1], mem, out, err);
 }
 
@@ -365,6 +362,9 @@ static const struct func table[] = {
     TIME_CAT(TYPE_TIMESTAMP),
     TIME_CAT(TYPE_DATE),
     TIME_CAT(TYPE_INTERVAL),
+    TIME_CAT(TYPE_TSRANGE),
+    TIME_CAT(TYPE_TSTZRANGE),
+    TIME_CAT(TYPE_DATERANGE),
     BINARY("||", TYPE_TEXT, TYPE_TIME, TYPE_TEXT, text_cat), /* rather than as an interval */
     BINARY("||", TYPE_TIME, TYPE_TEXT, TYPE_TEXT, text_cat),
 };

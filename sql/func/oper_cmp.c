@@ -79,6 +79,16 @@ static const struct func table[] = {
     SAME(TYPE_LSN),
     SAME(TYPE_TID),
     SAME(TYPE_REFCURSOR),
+    SAME(TYPE_INET),
+    SAME(TYPE_MACADDR),
+    SAME(TYPE_MACADDR8),
+    SAME(TYPE_INT4RANGE),
+    SAME(TYPE_INT8RANGE),
+    SAME(TYPE_NUMRANGE),
+    SAME(TYPE_TSRANGE),
+    SAME(TYPE_TSTZRANGE),
+    SAME(TYPE_DATERANGE),
+    SAME(TYPE_CITEXT),
     /* A real is compared with a number of another type in double precision. */
     ALL_SIGNS(TYPE_FLOAT4, TYPE_FLOAT8),
     ALL_SIGNS(TYPE_FLOAT8, TYPE_FLOAT4),
@@ -102,6 +112,8 @@ const struct func *oper_same_type(enum cmp_op cmp, enum sql_type type)
     type = type_kind(type);
     if (type == TYPE_VARCHAR || type == TYPE_UNKNOWN)
         type = TYPE_TEXT;
+    if (type == TYPE_CIDR)
+        type = TYPE_INET;
     if (type >= TYPE_REGCLASS && type <= TYPE_REGROLE)
         type = TYPE_OID;
     if (type_is_array(type))

@@ -1295,10 +1295,9 @@ enum maintenance_kind {
     MAINT_NOTIFY,
     MAINT_WATCH,
     MAINT_UNWATCH,
-    MAINT_LOCK,     /* LOCK TABLE */
-    MAINT_CHECK,    /* CHECK TABLE: indexes against rows */
-    MAINT_ABSENT,   /* DROP of what there never is, as rules; tables: its name */
-    MAINT_EXTENSION /* CREATE EXTENSION of one that is always there; tables: its name */
+    MAINT_LOCK,  /* LOCK TABLE */
+    MAINT_CHECK, /* CHECK TABLE: indexes against rows */
+    MAINT_ABSENT /* DROP of what there never is, as rules; tables: its name */
 };
 
 /* ANALYZE table (columns) */
@@ -1367,6 +1366,7 @@ enum stmt_kind {
     STMT_BACKUP, /* also RESTORE and the other statements of ast_backup.h */
     STMT_SPLIT,
     STMT_PLACEMENT,
+    STMT_EXTENSION,   /* see ast_extension.h */
     STMT_PUBLICATION, /* see ast_publication.h */
     STMT_TRIGGER,     /* see ast_trigger.h */
     STMT_POLICY,      /* see ast_policy.h */
@@ -1420,6 +1420,7 @@ struct stmt {
         struct placement_stmt *placement;
         struct job_stmt *job;
         struct backup_stmt *backup;
+        struct extension_stmt *extension;
         struct publication_stmt *publication;
         struct trigger_stmt *trigger;
         struct policy_stmt *policy;

@@ -1159,6 +1159,7 @@ const char *deparse_stmt(const struct stmt *s, struct arena *mem)
     case STMT_PLACEMENT:
     case STMT_TRIGGER:
     case STMT_POLICY:
+    case STMT_EXTENSION:
     case STMT_PUBLICATION:
     case STMT_TXN:
     case STMT_SET:

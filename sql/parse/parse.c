@@ -100,6 +100,8 @@ static stmt_reader *reader_of(struct parser *p, const struct token *first, const
         return function_stmt_read;
     if (call_stmt_begins(p, first))
         return call_stmt_read;
+    if (extension_stmt_begins(first, *lx))
+        return extension_stmt_read;
     if (backup_stmt_begins(p, first, *lx))
         return backup_stmt_read;
     if (trigger_stmt_begins(first, *lx))

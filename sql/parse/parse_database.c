@@ -1,6 +1,5 @@
 /*
- * CREATE, DROP and ALTER DATABASE, word by word; and what scripts say of things that Meridian has none of, or always: DROP FUNCTION IF EXISTS,
- * CREATE EXTENSION IF NOT EXISTS.
+ * CREATE, DROP and ALTER DATABASE, word by word; and what scripts say of things that Meridian has none of: DROP RULE IF EXISTS.
  */
 #include <string.h>
 #include <strings.h>
@@ -92,7 +91,6 @@ static const struct {
     {"COLLATION", SQLSTATE_UNDEFINED_OBJECT},
     {"CONVERSION", SQLSTATE_UNDEFINED_OBJECT},
     {"EVENT TRIGGER", SQLSTATE_UNDEFINED_OBJECT},
-    {"EXTENSION", SQLSTATE_UNDEFINED_OBJECT},
     {"FOREIGN DATA WRAPPER", SQLSTATE_UNDEFINED_OBJECT},
     {"FOREIGN TABLE", SQLSTATE_UNDEFINED_OBJECT},
     {"LANGUAGE", SQLSTATE_UNDEFINED_OBJECT},
@@ -153,29 +151,6 @@ static struct stmt *drop_nothing(struct parser *p, const struct token *what, str
     return s;
 }
 
-/* CREATE EXTENSION [IF NOT EXISTS] of one whose functions, as far as they are here, are always here. */
-static struct stmt *create_extension(struct parser *p, struct words *w)
-{
-    static const char *const known[] = {"plpgsql", "pgcrypto", "uuid-ossp", "pg_stat_statements",
-                                        NULL};
-    bool if_not_exists = words_are(w, "if", "not");
-    struct token name;
-
-    w->at += if_not_exists ? 2 : 0;
-    if (if_not_exists)
-        words_expect(w, "exists");
-    name = take(w);
-    if (p->st != ST_OK)
-        return say_of(p, MAINT_EXTENSION, NULL, name);
-    if (!is_one_of(name.str, known))
-        parser_fail(p, SQLSTATE_FEATURE_NOT_SUPPORTED, name.pos,
-                    "extension \"%s\" is not available", name.str);
-    else if (!if_not_exists)
-        parser_fail(p, SQLSTATE_DUPLICATE_OBJECT, name.pos, "extension \"%s\" already exists",
-                    name.str);
-    return say_of(p, MAINT_EXTENSION, NULL, name);
-}
-
 struct stmt *database_new(struct parser *p, struct token what, bool drops, struct token_list words)
 {
     struct stmt *other;
@@ -183,8 +158,6 @@ struct stmt *database_new(struct parser *p, struct token what, bool drops, struc
     struct database_stmt *s = arena_zalloc(p->mem, sizeof *s);
     struct words w = {.p = p, .list = words};
 
-    if (!drops && strcasecmp(what.str, "extension") == 0)
-        return create_extension(p, &w);
     other = drops ? drop_nothing(p, &what, &w) : NULL;
     if (other != NULL)
         return other;

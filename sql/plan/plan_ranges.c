@@ -4,6 +4,7 @@
  */
 #include "sql/catalog/row.h"
 #include "sql/plan/plan_int.h"
+#include "sql/types/inet.h"
 #include "sql/types/interval.h"
 #include "sql/types/timestamp.h"
 #include "sql/types/zone.h"
@@ -140,6 +141,50 @@ static size_t time_facts(struct planner *p, const struct rte *r, const struct bx
     return 0;
 }
 
+/* Subnets */
+
+/* Arguments: a network, and whether its last address is wanted instead of the network itself. */
+static enum status call_subnet_bound(const struct func_env *env, const struct datum *args, size_t n,
+                                     struct arena *mem, struct datum *out, struct err *err)
+{
+    struct inet bound = inet_network_of(inet_of(&args[0]));
+
+    (void)env, (void)n, (void)err;
+    if (args[1].i != 0) {
+        for (int i = 0; i < bound.len; i++)
+            bound.bytes[i] |= (uint8_t)~inet_mask_byte(bound.prefix, i);
+        bound.prefix = 8 * bound.len;
+    }
+    *out = datum_inet(TYPE_INET, &bound, mem);
+    return ST_OK;
+}
+
+/* column << network, column <<= network, and the same from the other side. */
+static size_t subnet_facts(struct planner *p, const struct rte *r, const struct bx *e,
+                           struct fact *out)
+{
+    static const struct func bound = {.name = "subnet_bound",
+                                      .n_args = 2,
+                                      .args = {TYPE_INET, TYPE_INT4},
+                                      .result = TYPE_INET,
+                                      .call = call_subnet_bound};
+    const struct func *f = e->func.func;
+    bool reversed = strncmp(f->name, ">>", 2) == 0;
+    int column;
+
+    if (f->args[0] != TYPE_INET || (!reversed && strncmp(f->name, "<<", 2) != 0))
+        return 0;
+    column = access_column_of(r, e->func.args[reversed]);
+    if (column < 0)
+        return 0;
+    for (int high = 0; high < 2; high++) {
+        struct bx *args[] = {e->func.args[!reversed], plan_integer(p, high)};
+
+        out[high] = implied_fact(p, column, high ? CMP_LE : CMP_GE, plan_call(p, &bound, args, 2));
+    }
+    return 2;
+}
+
 size_t plan_implied_ranges(struct planner *p, const struct rte *r, const struct bx *e,
                            struct fact out[2])
 {
@@ -148,6 +193,8 @@ size_t plan_implied_ranges(struct planner *p, const struct rte *r, const struct 
     if (e->kind != BX_FUNC || e->func.n < 2 || e->func.func->routine != NULL)
         return 0;
     n = time_facts(p, r, e, out);
+    if (n == 0)
+        n = subnet_facts(p, r, e, out);
     return n > 0 ? n : prefix_facts(p, r, e, out);
 }
 

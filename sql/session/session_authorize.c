@@ -45,8 +45,7 @@ static enum status authorize_maintenance(struct session *s, const struct mainten
     case MAINT_LISTEN: /* these two are open to every role, as in PostgreSQL */
     case MAINT_NOTIFY:
     case MAINT_WATCH:  /* session_watch() checks SELECT */
-    case MAINT_ABSENT: /* these two change nothing */
-    case MAINT_EXTENSION:
+    case MAINT_ABSENT: /* changes nothing */
         return ST_OK;
     }
     return deny(err);
@@ -110,6 +109,7 @@ enum status session_authorize(struct session *s, const struct stmt *stmt, struct
     case STMT_PLACEMENT:
     case STMT_TRIGGER:
     case STMT_POLICY:
+    case STMT_EXTENSION:
     case STMT_PUBLICATION:
         return ST_OK;
     case STMT_SELECT: /* these run only through a plan */

@@ -221,6 +221,7 @@ static bool matters(const struct session *s, const struct ids *reach, const stru
     case OBJECT_COMMENT:
     case OBJECT_PLACEMENT:
     case OBJECT_PLACED_ROWS:
+    case OBJECT_EXTENSION:
     case OBJECT_PUBLICATION:
     case OBJECT_SETTING:
     case OBJECT_COLUMN:

@@ -614,21 +614,17 @@ out:
 static enum status say_nothing_to_do(struct session *s, const struct maintenance_stmt *t, char *tag,
                                      size_t size, struct err *err)
 {
-    bool absent = t->maint == MAINT_ABSENT;
     const char *name = t->tables.items[0].name;
-    char kind[32] = "extension";
+    char kind[32];
     struct err note;
 
-    for (size_t i = 0; absent && i < sizeof kind && (i == 0 || kind[i - 1] != 0); i++)
+    for (size_t i = 0; i < sizeof kind && (i == 0 || kind[i - 1] != 0); i++)
         kind[i] = (char)tolower(t->name[i]);
     if (t->sqlstate != NULL)
         return err_set(err, ST_REJECT, t->sqlstate, "%s \"%s\" does not exist", kind, name);
-    (void)snprintf(tag, size, absent ? "DROP %s" : "CREATE EXTENSION", t->name);
+    (void)snprintf(tag, size, "DROP %s", t->name);
     err_clear(&note);
-    (void)err_set(&note, ST_OK, absent ? SQLSTATE_OK : SQLSTATE_DUPLICATE_OBJECT,
-                  absent ? "%s \"%s\" does not exist, skipping"
-                         : "%s \"%s\" already exists, skipping",
-                  kind, name);
+    (void)err_set(&note, ST_OK, SQLSTATE_OK, "%s \"%s\" does not exist, skipping", kind, name);
     session_pass_notice(s, &note, "NOTICE");
     return ST_OK;
 }
@@ -667,7 +663,6 @@ static enum status do_maintenance(struct session *s, const struct maintenance_st
     case MAINT_UNWATCH:
         return session_watch_stmt(s, t, out, tag, size, err);
     case MAINT_ABSENT:
-    case MAINT_EXTENSION:
         return say_nothing_to_do(s, t, tag, size, err);
     case MAINT_DISCARD:
         return do_discard(s, t->name, tag, size, err);
@@ -844,6 +839,7 @@ static enum status dispatch(struct session *s, struct prepared *p, const struct 
     case STMT_PLACEMENT:
     case STMT_TRIGGER:
     case STMT_POLICY:
+    case STMT_EXTENSION:
     case STMT_PUBLICATION:
     case STMT_CREATE_TYPE:
     case STMT_ALTER_TYPE:

@@ -1,4 +1,5 @@
 /* information_schema: what the standard has programs ask, as far as they do. */
+#include "sql/catalog/extension.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/rights.h"
@@ -234,14 +235,18 @@ static void put_type(const struct sink *s, struct datum *data_type, struct datum
 {
     const struct catalog *all = s->from->catalog;
     const struct object *o = catalog_object_by_id(all, type_user_id(type));
+    const struct object *extension = extension_installed(all, extension_by_id(type_mark_id(type)));
+    const char *schema = o != NULL           ? catalog_schema_name(all, o->schema)
+                         : extension != NULL ? extension_schema_name(all, extension)
+                                             : "pg_catalog";
     const char *name = o == NULL             ? pg_type_name(type, s->out->mem)
                        : type_is_array(type) ? arena_printf(s->out->mem, "_%s", o->name)
                                              : o->name;
 
-    pg_put_text(data_type, type_is_array(type) ? "ARRAY"
-                           : o != NULL         ? "USER-DEFINED"
-                                               : type_info(type)->name);
-    put_names(s, udt, o == NULL ? "pg_catalog" : catalog_schema_name(all, o->schema), name);
+    pg_put_text(data_type, type_is_array(type)              ? "ARRAY"
+                           : o != NULL || extension != NULL ? "USER-DEFINED"
+                                                            : type_info(type)->name);
+    put_names(s, udt, schema, name);
 }
 
 /* A domain is told of besides the type below it. */

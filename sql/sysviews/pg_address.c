@@ -392,6 +392,7 @@ enum status pg_identify(const struct pg_text_source *from, const struct func_add
                    {PG_OID_AUTHID, "role", identify_global},
                    {PG_OID_DATABASES, "database", identify_global},
                    {PG_OID_TABLESPACES, "tablespace", identify_global},
+                   {PG_OID_EXTENSION, "extension", identify_global},
                    {PG_OID_LANGUAGE, "language", identify_global},
                    {PG_OID_AM, "access method", identify_global}};
 

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "sql/bind/kept.h"
+#include "sql/catalog/extension.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/marks.h"
 #include "sql/catalog/matview.h"
@@ -22,6 +23,7 @@ PG_TABLE(depend, PG_DEPEND);
 #define NORMAL   "n"
 #define AUTO     "a"
 #define INTERNAL "i"
+#define MEMBER   "e" /* of an extension */
 
 static struct pg_place address(uint32_t class, uint32_t oid)
 {
@@ -73,9 +75,11 @@ static void put_mentioned(struct virtual_rows *out, struct pg_place dependent, c
 {
     struct mark m;
 
-    while (mark_next(&sql, &m))
-        put(out, dependent,
-            m.kind == MARK_TYPE ? user_type(m.id) : address(PG_OID_PROC, pg_oid(m.id)), NORMAL);
+    while (mark_next(&sql, &m)) {
+        if (extension_by_id(m.id) == NULL)
+            put(out, dependent,
+                m.kind == MARK_TYPE ? user_type(m.id) : address(PG_OID_PROC, pg_oid(m.id)), NORMAL);
+    }
 }
 
 /* A stored default names its sequences by id: see sql/bind/kept.h. */
@@ -417,6 +421,24 @@ static void put_schema(struct virtual_rows *out, const struct object *o)
         put(out, address(PG_OID_PROC, pg_oid(o->id)), schema, NORMAL);
 }
 
+/* By these rows pg_dump knows that it must not create the type of an extension itself. */
+static void put_extensions(struct virtual_rows *out, const struct catalog *c)
+{
+    const struct extension *e;
+
+    for (size_t i = 0; (e = extension_at(i)) != NULL; i++) {
+        const struct object *o = extension_installed(c, e);
+        struct pg_place extension;
+
+        if (o == NULL)
+            continue;
+        extension = address(PG_OID_EXTENSION, pg_oid(o->id));
+        put(out, extension, address(PG_OID_NAMESPACE, pg_extension_schema(o)), NORMAL);
+        if (e->type != TYPE_UNKNOWN)
+            put(out, address(PG_OID_TYPE, type_oid(e->type)), extension, MEMBER);
+    }
+}
+
 static enum status fill_depend(const struct virtual_source *from, struct virtual_rows *out,
                                struct err *err)
 {
@@ -442,6 +464,7 @@ static enum status fill_depend(const struct virtual_source *from, struct virtual
         else if (o->policy != NULL)
             put_policy(out, c, o);
     }
+    put_extensions(out, c);
     put_named_objects(from, out);
     return ST_OK;
 }

@@ -202,6 +202,10 @@ static bool place_of(const struct catalog *c, const struct object *comment, stru
         out->class = PG_OID_PROC;
         return true;
     }
+    if (o->extension != NULL) {
+        out->class = PG_OID_EXTENSION;
+        return true;
+    }
     if (o->trigger != NULL || o->policy != NULL) {
         out->class = o->trigger != NULL ? PG_OID_TRIGGER : PG_OID_POLICY;
         return true;

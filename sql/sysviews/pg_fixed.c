@@ -1,6 +1,5 @@
 /* pg_database, pg_am and their like: what is the same for everybody, or not there at all. */
 #include "sql/catalog/rights.h"
-#include "sql/func/func_extension.h"
 #include "sql/sysviews/pg_int.h"
 #include "sql/types/type_ops.h"
 
@@ -143,47 +142,8 @@ static enum status fill_language(const struct virtual_source *from, struct virtu
     return ST_OK;
 }
 
-PG_TABLE(extension, PG_EXTENSION);
-PG_TABLE(available_extensions, PG_AVAILABLE_EXTENSIONS);
-
-static enum status fill_extension(const struct virtual_source *from, struct virtual_rows *out,
-                                  struct err *err)
-{
-    const struct extension *e;
-
-    (void)from, (void)err;
-    for (size_t i = 0; (e = extension_at(i)) != NULL; i++) {
-        struct datum *row = PG_ROW(out, extension);
-
-        row[pg_extension_oid].i = e->oid;
-        row[pg_extension_extname].s = bytes_str(e->name);
-        row[pg_extension_extowner].i = PG_OID_OWNER;
-        row[pg_extension_extnamespace].i = PG_OID_CATALOG;
-        pg_put_text(&row[pg_extension_extversion], e->version);
-    }
-    return ST_OK;
-}
-
-static enum status fill_available_extensions(const struct virtual_source *from,
-                                             struct virtual_rows *out, struct err *err)
-{
-    const struct extension *e;
-
-    (void)from, (void)err;
-    for (size_t i = 0; (e = extension_at(i)) != NULL; i++) {
-        struct datum *row = PG_ROW(out, available_extensions);
-
-        row[pg_available_name].s = bytes_str(e->name);
-        pg_put_text(&row[pg_available_default_version], e->version);
-        pg_put_text(&row[pg_available_installed_version], e->version);
-        pg_put_text(&row[pg_available_comment], e->comment);
-    }
-    return ST_OK;
-}
-
 /* What Meridian does not have */
 
-PG_TABLE(range, PG_RANGE);
 PG_TABLE(statistic_ext, PG_STATISTIC_EXT);
 PG_TABLE(inherits, PG_INHERITS);
 PG_TABLE(partitioned_table, PG_PARTITIONED_TABLE);
@@ -220,12 +180,9 @@ static const struct pg_table tables[] = {
     PG_ENTRY(PG_OID_AM, 'r', am, fill_am),
     PG_ENTRY(PG_OID_COLLATION, 'r', collation, fill_collation),
     PG_ENTRY(PG_OID_LANGUAGE, 'r', language, fill_language),
-    PG_ENTRY(3541, 'r', range, pg_fill_nothing),
     PG_ENTRY(3381, 'r', statistic_ext, pg_fill_nothing),
     PG_ENTRY(2611, 'r', inherits, pg_fill_nothing),
     PG_ENTRY(3350, 'r', partitioned_table, pg_fill_nothing),
-    PG_ENTRY(3079, 'r', extension, fill_extension),
-    PG_ENTRY(12081, 'v', available_extensions, fill_available_extensions),
     PG_ENTRY(3118, 'r', foreign_table, pg_fill_nothing),
     PG_ENTRY(1417, 'r', foreign_server, pg_fill_nothing),
     PG_ENTRY(2328, 'r', foreign_data_wrapper, pg_fill_nothing),

@@ -31,6 +31,7 @@ extern const struct pg_tables pg_shown;        /* pg_shown.c: the views for peop
 extern const struct pg_tables pg_stats;        /* pg_stats.c */
 extern const struct pg_tables pg_activity;     /* pg_activity.c: what sessions do */
 extern const struct pg_tables pg_monitoring;   /* pg_monitoring.c */
+extern const struct pg_tables pg_extensions;   /* pg_extension.c */
 extern const struct pg_tables pg_opclasses;    /* pg_opclass.c */
 extern const struct pg_tables pg_usage;        /* pg_usage.c */
 extern const struct pg_tables pg_replication;  /* pg_replication.c */
@@ -115,5 +116,8 @@ struct pg_layout {
     uint32_t collation;
 };
 struct pg_layout pg_layout(enum sql_type t);
+
+/* pg_extension.c: the oid of the schema that an extension is installed in. */
+uint32_t pg_extension_schema(const struct object *installed);
 
 #endif

@@ -3,6 +3,7 @@
  * one B-tree class for each type, under PostgreSQL's names and oids.
  */
 #include "sql/sysviews/pg_int.h"
+#include "sql/types/range.h"
 
 PG_TABLE(opclass, PG_OPCLASS);
 PG_TABLE(opfamily, PG_OPFAMILY);
@@ -20,20 +21,25 @@ static const struct opclass {
     {10004, "bpchar_ops", 426, "bpchar_ops", TYPE_BPCHAR},
     {10006, "bytea_ops", 428, "bytea_ops", TYPE_BYTEA},
     {10007, "char_ops", 429, "char_ops", TYPE_CHAR},
+    {12962, "citext_ops", 12963, "citext_ops", TYPE_CITEXT},
     {3122, "date_ops", 434, "datetime_ops", TYPE_DATE},
     {10069, "enum_ops", 3522, "enum_ops", TYPE_ENUM},
     {10012, "float4_ops", 1970, "float_ops", TYPE_FLOAT4},
     {3123, "float8_ops", 1970, "float_ops", TYPE_FLOAT8},
+    {10015, "inet_ops", 1974, "network_ops", TYPE_INET},
     {1979, "int2_ops", 1976, "integer_ops", TYPE_INT2},
     {1978, "int4_ops", 1976, "integer_ops", TYPE_INT4},
     {3124, "int8_ops", 1976, "integer_ops", TYPE_INT8},
     {10022, "interval_ops", 1982, "interval_ops", TYPE_INTERVAL},
     {10088, "jsonb_ops", 4033, "jsonb_ops", TYPE_JSONB},
+    {10026, "macaddr8_ops", 3371, "macaddr8_ops", TYPE_MACADDR8},
+    {10024, "macaddr_ops", 1984, "macaddr_ops", TYPE_MACADDR},
     {10028, "name_ops", 1994, "text_ops", TYPE_NAME},
     {3125, "numeric_ops", 1988, "numeric_ops", TYPE_NUMERIC},
     {1981, "oid_ops", 1989, "oid_ops", TYPE_OID},
     {10032, "oidvector_ops", 1991, "oidvector_ops", TYPE_OIDVECTOR},
     {10067, "pg_lsn_ops", 3253, "pg_lsn_ops", TYPE_LSN},
+    {10076, "range_ops", 3901, "range_ops", TYPE_INT4RANGE},
     {3126, "text_ops", 1994, "text_ops", TYPE_TEXT},
     {10038, "time_ops", 1996, "time_ops", TYPE_TIME},
     {3128, "timestamp_ops", 434, "datetime_ops", TYPE_TIMESTAMP},
@@ -42,7 +48,7 @@ static const struct opclass {
     {10065, "uuid_ops", 2968, "uuid_ops", TYPE_UUID},
     {10043, "varbit_ops", 2002, "varbit_ops", TYPE_VARBIT},
 };
-enum { N_CLASSES = sizeof classes / sizeof classes[0] };
+enum { N_CLASSES = sizeof classes / sizeof classes[0], ANYRANGE_OID = 3831 };
 
 /* Returns the type whose class also serves `type`. */
 static enum sql_type class_type(enum sql_type type)
@@ -51,6 +57,10 @@ static enum sql_type class_type(enum sql_type type)
         return FUNC_ARRAY;
     if (type >= TYPE_REGCLASS && type <= TYPE_REGROLE)
         return TYPE_OID;
+    if (type_is_range(type))
+        return TYPE_INT4RANGE;
+    if (type == TYPE_CIDR)
+        return TYPE_INET;
     return type == TYPE_VARCHAR ? TYPE_TEXT : type_kind(type);
 }
 
@@ -76,7 +86,8 @@ static enum status fill_opclass(const struct virtual_source *from, struct virtua
         row[pg_opclass_opcnamespace].i = PG_OID_CATALOG;
         row[pg_opclass_opcowner].i = PG_OID_OWNER;
         row[pg_opclass_opcfamily].i = c->family_oid;
-        row[pg_opclass_opcintype].i = func_declared(c->type).oid;
+        row[pg_opclass_opcintype].i =
+            type_is_range(c->type) ? ANYRANGE_OID : func_declared(c->type).oid;
         row[pg_opclass_opcdefault].b = true;
     }
     return ST_OK;

@@ -21,7 +21,8 @@ static const char *io_name(enum sql_type t, enum pg_io io, struct arena *mem)
 {
     bool apart = type_info(t)->category == 'D' || t == TYPE_INTERVAL || t == TYPE_NUMERIC ||
                  t == TYPE_UUID || t == TYPE_BIT || t == TYPE_VARBIT || t == TYPE_ENUM ||
-                 t == TYPE_JSON || t == TYPE_JSONB || t == TYPE_LSN;
+                 t == TYPE_JSON || t == TYPE_JSONB || t == TYPE_LSN ||
+                 (t >= TYPE_CIDR && t <= TYPE_DATERANGE);
 
     return type_is_array(t)
                ? arena_printf(mem, "array_%s", io_words[io])

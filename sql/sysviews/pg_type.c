@@ -1,10 +1,14 @@
-/* pg_type and pg_enum: the types that there always are, and those of users. */
+/* pg_type, pg_enum and pg_range: the types that there always are, and those of users. */
+#include "sql/catalog/extension.h"
 #include "sql/catalog/names.h"
 #include "sql/sysviews/pg_int.h"
+#include "sql/types/range.h"
+#include "sql/types/type_name.h"
 #include "sql/types/type_ops.h"
 
 PG_TABLE(type, PG_TYPE);
 PG_TABLE(enum, PG_ENUM);
+PG_TABLE(range, PG_RANGE);
 
 /* As PostgreSQL calls them inside; arrays have a _ before the name of their items. */
 static const char *const type_names[TYPE_ARRAYS] = {[TYPE_UNKNOWN] = "unknown",
@@ -49,6 +53,17 @@ static const char *const type_names[TYPE_ARRAYS] = {[TYPE_UNKNOWN] = "unknown",
                                                     [TYPE_RECORD] = "record",
                                                     [TYPE_ENUM] = "enum",
                                                     [TYPE_TID] = "tid",
+                                                    [TYPE_CIDR] = "cidr",
+                                                    [TYPE_INET] = "inet",
+                                                    [TYPE_MACADDR] = "macaddr",
+                                                    [TYPE_MACADDR8] = "macaddr8",
+                                                    [TYPE_INT4RANGE] = "int4range",
+                                                    [TYPE_INT8RANGE] = "int8range",
+                                                    [TYPE_NUMRANGE] = "numrange",
+                                                    [TYPE_TSRANGE] = "tsrange",
+                                                    [TYPE_TSTZRANGE] = "tstzrange",
+                                                    [TYPE_DATERANGE] = "daterange",
+                                                    [TYPE_CITEXT] = "citext",
                                                     [TYPE_LSN] = "pg_lsn"};
 
 const char *pg_type_name(enum sql_type t, struct arena *mem)
@@ -65,14 +80,16 @@ struct pg_layout pg_layout(enum sql_type t)
                   : one == TYPE_INTERVAL ? 16
                   : one == TYPE_TIMETZ   ? 12
                                          : type_info(one)->wire_len;
-    bool wide = len == 8 || one == TYPE_INTERVAL || one == TYPE_TIMETZ;
+    bool mac = one == TYPE_MACADDR || one == TYPE_MACADDR8;
+    bool wide = (len == 8 && !mac) || one == TYPE_INTERVAL || one == TYPE_TIMETZ ||
+                one == TYPE_INT8RANGE || one == TYPE_TSRANGE || one == TYPE_TSTZRANGE;
     struct pg_layout out = {.len = array ? -1 : len};
 
-    out.align = wide ? 'd' : array || len == 4 || len < 0 ? 'i' : len == 2 ? 's' : 'c';
-    out.storage = array                                                        ? 'x'
-                  : len > 0 || one == TYPE_INT2VECTOR || one == TYPE_OIDVECTOR ? 'p'
-                  : one == TYPE_NUMERIC                                        ? 'm'
-                                                                               : 'x';
+    out.align = wide ? 'd' : array || mac || len == 4 || len < 0 ? 'i' : len == 2 ? 's' : 'c';
+    out.storage = array                                                         ? 'x'
+                  : len > 0 || one == TYPE_INT2VECTOR || one == TYPE_OIDVECTOR  ? 'p'
+                  : one == TYPE_NUMERIC || one == TYPE_INET || one == TYPE_CIDR ? 'm'
+                                                                                : 'x';
     out.collation = one == TYPE_NAME                  ? PG_OID_COLLATION_C
                     : type_info(one)->category == 'S' ? PG_OID_COLLATION_DEFAULT
                                                       : 0;
@@ -92,8 +109,9 @@ static struct datum *put_type(struct virtual_rows *out, enum sql_type t)
     row[pg_type_typnamespace].i = PG_OID_CATALOG;
     row[pg_type_typowner].i = PG_OID_OWNER;
     row[pg_type_typlen].i = layout.len;
-    row[pg_type_typbyval].b = layout.len > 0 && layout.len <= 8;
-    row[pg_type_typtype].s = bytes_str(type_is_record(t) ? "p" : "b");
+    row[pg_type_typbyval].b =
+        layout.len > 0 && layout.len <= 8 && t != TYPE_MACADDR && t != TYPE_MACADDR8;
+    row[pg_type_typtype].s = bytes_str(type_is_record(t) ? "p" : type_is_range(t) ? "r" : "b");
     row[pg_type_typcategory].s = pg_letter(out->mem, info->category);
     row[pg_type_typispreferred].b = type_ops(t)->preferred;
     row[pg_type_typisdefined].b = true;
@@ -165,6 +183,19 @@ static void put_row_type(struct virtual_rows *out, const struct object *o)
     name_type(put_type(out, type_array_of(type)), o, out->mem);
 }
 
+/* The type of an extension is listed only where that is installed. */
+static void put_builtin(const struct virtual_source *from, struct virtual_rows *out,
+                        enum sql_type t)
+{
+    const struct extension *e = extension_by_id(type_mark_id(t));
+    const struct object *installed = extension_installed(from->catalog, e);
+
+    if (e == NULL)
+        (void)put_type(out, t);
+    else if (installed != NULL)
+        put_type(out, t)[pg_type_typnamespace].i = pg_extension_schema(installed);
+}
+
 static enum status fill_type(const struct virtual_source *from, struct virtual_rows *out,
                              struct err *err)
 {
@@ -173,7 +204,7 @@ static enum status fill_type(const struct virtual_source *from, struct virtual_r
         if (t != TYPE_ENUM && t != TYPE_ARRAY_OF(ENUM) &&
             scope_has_builtin(from, type_oid((enum sql_type)t),
                               pg_type_name((enum sql_type)t, out->mem)))
-            (void)put_type(out, (enum sql_type)t);
+            put_builtin(from, out, (enum sql_type)t);
     for (size_t i = 0; i < scope_n_objects(from); i++) {
         const struct object *o = scope_object_by_id(from, i);
         struct datum *row;
@@ -214,6 +245,21 @@ static enum status fill_enum(const struct virtual_source *from, struct virtual_r
     return ST_OK;
 }
 
+static enum status fill_range(const struct virtual_source *from, struct virtual_rows *out,
+                              struct err *err)
+{
+    (void)from, (void)err;
+    for (enum sql_type t = TYPE_INT4RANGE; type_is_range(t); t++) {
+        struct datum *row = PG_ROW(out, range);
+
+        row[pg_range_rngtypid].i = type_oid(t);
+        row[pg_range_rngsubtype].i = type_oid(range_subtype(t));
+        row[pg_range_rngsubopc].i = pg_opclass_of(range_subtype(t));
+    }
+    return ST_OK;
+}
+
 static const struct pg_table tables[] = {PG_ENTRY(PG_OID_TYPE, 'r', type, fill_type),
-                                         PG_ENTRY(3501, 'r', enum, fill_enum)};
+                                         PG_ENTRY(3501, 'r', enum, fill_enum),
+                                         PG_ENTRY(3541, 'r', range, fill_range)};
 const struct pg_tables pg_types = {tables, sizeof tables / sizeof tables[0]};

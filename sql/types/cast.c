@@ -8,6 +8,7 @@
 #include "sql/types/array.h"
 #include "sql/types/bits.h"
 #include "sql/types/cast_int.h"
+#include "sql/types/inet.h"
 #include "sql/types/numeric.h"
 
 static enum status range_error(enum sql_type t, struct err *err)
@@ -144,13 +145,22 @@ static enum status to_numeric(CAST_ARGS)
     return ST_OK;
 }
 
+struct bytes datum_as_text(const struct datum *d, const struct func_env *env, struct arena *mem)
+{
+    struct inet address;
+
+    if (d->type == TYPE_BOOL)
+        return bytes_str(d->b ? "true" : "false");
+    if (d->type != TYPE_INET)
+        return datum_output(d, env, mem);
+    address = inet_of(d);
+    return inet_text(&address, INET_FULL, mem);
+}
+
 static enum status to_text(CAST_ARGS)
 {
     CAST_UNUSED;
-    if (in->type == TYPE_BOOL)
-        out->s = bytes_str(in->b ? "true" : "false"); /* the cast, other than the output function */
-    else
-        out->s = datum_output(in, env, mem);
+    out->s = datum_as_text(in, env, mem);
     if (in->type == TYPE_BPCHAR)
         while (out->s.len > 0 && out->s.ptr[out->s.len - 1] == ' ')
             out->s.len--;
@@ -210,10 +220,12 @@ struct entry {
 #define TO_TEXT(t, immutable)                                     \
     ENTRY(t, TEXT, ASSIGNMENT, immutable, false, to_text),        \
         ENTRY(t, VARCHAR, ASSIGNMENT, immutable, false, to_text), \
+        ENTRY(t, CITEXT, ASSIGNMENT, immutable, false, to_text),  \
         ENTRY(t, BPCHAR, ASSIGNMENT, immutable, false, to_text)
 #define FROM_TEXT(t, immutable)                                   \
     ENTRY(TEXT, t, EXPLICIT, immutable, false, from_text),        \
         ENTRY(VARCHAR, t, EXPLICIT, immutable, false, from_text), \
+        ENTRY(CITEXT, t, EXPLICIT, immutable, false, from_text),  \
         ENTRY(BPCHAR, t, EXPLICIT, immutable, false, from_text)
 #define ARRAY_TEXT(t, immutable)                                                    \
     ONE(TYPE_ARRAY_OF(t), TYPE_TEXT, ASSIGNMENT, immutable, false, to_text),        \
@@ -250,6 +262,29 @@ static const struct entry casts[TYPE_COUNT][TYPE_COUNT] = {
     TEXT_FORM(UUID, true),
     TEXT_FORM(LSN, true),
     TEXT_FORM(TID, true),
+    TEXT_FORM(CIDR, true),
+    TEXT_FORM(INET, true),
+    TEXT_FORM(MACADDR, true),
+    TEXT_FORM(MACADDR8, true),
+    TEXT_FORM(INT4RANGE, true),
+    TEXT_FORM(INT8RANGE, true),
+    TEXT_FORM(NUMRANGE, true),
+    TEXT_FORM(TSRANGE, false),
+    TEXT_FORM(TSTZRANGE, false),
+    TEXT_FORM(DATERANGE, false),
+    RELABEL(CIDR, INET),
+    CAST(INET, CIDR, ASSIGNMENT, cast_inet_to_cidr),
+    CAST(MACADDR, MACADDR8, IMPLICIT, cast_to_macaddr8),
+    CAST(MACADDR8, MACADDR, IMPLICIT, cast_to_macaddr),
+    /* None of these is a relabelling, because that would promise the same order. */
+    TYPE_FORM(CITEXT, true),
+    CAST(CITEXT, TEXT, IMPLICIT, to_text),
+    CAST(CITEXT, VARCHAR, IMPLICIT, to_text),
+    CAST(CITEXT, BPCHAR, ASSIGNMENT, to_text),
+    CAST(TEXT, CITEXT, ASSIGNMENT, to_text),
+    CAST(VARCHAR, CITEXT, ASSIGNMENT, to_text),
+    CAST(BPCHAR, CITEXT, ASSIGNMENT, to_text),
+    CAST(NAME, CITEXT, ASSIGNMENT, to_text),
     TEXT_FORM(JSON, true),
     TEXT_FORM(JSONB, true),
     TEXT_FORM(JSONPATH, true),

@@ -68,6 +68,8 @@ enum status datum_input_typmod(enum sql_type t, int32_t typmod, struct bytes tex
                                struct err *err) MRD_CHECKED;
 /* Output function with an environment: timestamps in the session's zone, labels of enums. */
 struct bytes datum_output(const struct datum *d, const struct func_env *env, struct arena *mem);
+/* What a cast to text gives. It differs from the output of a boolean and of an inet. */
+struct bytes datum_as_text(const struct datum *d, const struct func_env *env, struct arena *mem);
 /* Like datum_output(), for error messages. A text can be a thousand times the size of its
  * value; one that would exceed the memory budget is replaced by a remark that says so. */
 struct bytes datum_display(const struct datum *d, const struct func_env *env, struct arena *mem);

@@ -15,6 +15,11 @@
 /* cast_json.c: a scalar of a jsonb as a boolean or a number. */
 enum status cast_from_jsonb(CAST_ARGS) MRD_CHECKED;
 
+/* type_inet.c and type_macaddr.c */
+enum status cast_inet_to_cidr(CAST_ARGS) MRD_CHECKED;
+enum status cast_to_macaddr(CAST_ARGS) MRD_CHECKED;
+enum status cast_to_macaddr8(CAST_ARGS) MRD_CHECKED;
+
 /* cast_time.c: among date, time, timestamp with and without zone, and interval. */
 enum status cast_to_date(CAST_ARGS) MRD_CHECKED;
 enum status cast_to_time(CAST_ARGS) MRD_CHECKED;

@@ -14,6 +14,7 @@
 #include "sql/types/charset.h"
 #include "sql/types/numeric.h"
 #include "sql/types/record.h"
+#include "sql/types/type_name.h"
 #include "sql/types/type_ops.h"
 
 const struct type_ops *const type_table[TYPE_COUNT] = {[TYPE_UNKNOWN] = &type_unknown,
@@ -59,6 +60,17 @@ const struct type_ops *const type_table[TYPE_COUNT] = {[TYPE_UNKNOWN] = &type_un
                                                        [TYPE_INT2VECTOR] = &type_int2vector,
                                                        [TYPE_OIDVECTOR] = &type_oidvector,
                                                        [TYPE_REFCURSOR] = &type_refcursor,
+                                                       [TYPE_CIDR] = &type_cidr,
+                                                       [TYPE_INET] = &type_inet,
+                                                       [TYPE_MACADDR] = &type_macaddr,
+                                                       [TYPE_MACADDR8] = &type_macaddr8,
+                                                       [TYPE_INT4RANGE] = &type_int4range,
+                                                       [TYPE_INT8RANGE] = &type_int8range,
+                                                       [TYPE_NUMRANGE] = &type_numrange,
+                                                       [TYPE_TSRANGE] = &type_tsrange,
+                                                       [TYPE_TSTZRANGE] = &type_tstzrange,
+                                                       [TYPE_DATERANGE] = &type_daterange,
+                                                       [TYPE_CITEXT] = &type_citext,
 #define ARRAY_ENTRY(T) [TYPE_ARRAY_OF(T)] = &type_arrays[TYPE_##T - TYPE_BOOL],
                                                        TYPES_OF_ITEMS(ARRAY_ENTRY)};
 
@@ -81,7 +93,7 @@ uint32_t type_oid(enum sql_type t)
 
 struct type_label type_called(enum sql_type t)
 {
-    uint32_t id = type_user_id(t);
+    uint32_t id = type_mark_id(t);
     struct type_label out;
 
     if (id == 0)
@@ -123,7 +135,8 @@ static bool is_called(const struct type_ops *t, const char *name)
 bool type_by_name(const char *name, enum sql_type *out)
 {
     for (int t = TYPE_UNKNOWN + 1; t < TYPE_COUNT; t++) {
-        if (is_called(type_table[t], name) && !is_any_enum(t)) {
+        if (is_called(type_table[t], name) && !is_any_enum(t) &&
+            type_mark_id((enum sql_type)t) == 0) {
             *out = (enum sql_type)t;
             return true;
         }
@@ -224,7 +237,7 @@ static const struct charset *wire_charset(enum sql_type t, const struct func_env
         return NULL;
     return t == TYPE_UNKNOWN || t == TYPE_TEXT || t == TYPE_VARCHAR || t == TYPE_BPCHAR ||
                    t == TYPE_NAME || t == TYPE_JSON || t == TYPE_JSONB || t == TYPE_JSONPATH ||
-                   type_ops(t)->send == NULL
+                   t == TYPE_CITEXT || type_ops(t)->send == NULL
                ? env->style->charset
                : NULL;
 }

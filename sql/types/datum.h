@@ -58,8 +58,19 @@ enum sql_type {
     TYPE_LSN,        /* pg_lsn; see lsn.h */
     TYPE_TID,        /* ctid: block << 16 | offset. No column is of this type */
     TYPE_REFCURSOR,  /* the name of a cursor. No column is of this type */
+    TYPE_CIDR,       /* see inet.h; before TYPE_INET, because casts within a key class go upwards */
+    TYPE_INET,
+    TYPE_MACADDR, /* see macaddr.h */
+    TYPE_MACADDR8,
+    TYPE_INT4RANGE, /* this and the next five: see range.h */
+    TYPE_INT8RANGE,
+    TYPE_NUMRANGE,
+    TYPE_TSRANGE,
+    TYPE_TSTZRANGE,
+    TYPE_DATERANGE,
+    TYPE_CITEXT, /* text that is compared in lower case; it belongs to an extension */
     TYPE_ARRAYS, /* from here on, in the same order, the arrays of those above: type_array_of() */
-    TYPE_COUNT = TYPE_ARRAYS + TYPE_REFCURSOR
+    TYPE_COUNT = TYPE_ARRAYS + TYPE_CITEXT
 };
 
 /*

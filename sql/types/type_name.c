@@ -53,24 +53,14 @@ static bool is_later(const char *name)
 {
     static const char *const names[] = {"box",
                                         "cid",
-                                        "cidr",
                                         "circle",
-                                        "daterange",
-                                        "inet",
-                                        "int4range",
-                                        "int8range",
                                         "line",
                                         "lseg",
-                                        "macaddr",
-                                        "macaddr8",
                                         "money",
-                                        "numrange",
                                         "path",
                                         "point",
                                         "polygon",
                                         "tsquery",
-                                        "tsrange",
-                                        "tstzrange",
                                         "tsvector",
                                         "xid",
                                         "xml",
@@ -123,7 +113,7 @@ enum status type_name_resolve(const struct type_name *name, enum sql_type *out_t
 
 const char *type_name_format(enum sql_type type, int32_t typmod, struct arena *mem)
 {
-    if (type_user_id(type) != 0)
+    if (type_mark_id(type) != 0)
         return arena_strdup(mem, type_called(type).s);
     if (!typmod_matters(type, typmod))
         return type_info(type)->name;

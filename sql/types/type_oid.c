@@ -6,19 +6,13 @@ static const struct {
     uint32_t oid, array_oid;
     const char *name;
 } types[] = {
-    {28, 1011, "xid"},         {29, 1012, "cid"},
-    {142, 143, "xml"},         {600, 1017, "point"},
-    {601, 1018, "lseg"},       {602, 1019, "path"},
-    {603, 1020, "box"},        {604, 1027, "polygon"},
-    {628, 629, "line"},        {650, 651, "cidr"},
-    {718, 719, "circle"},      {774, 775, "macaddr8"},
-    {790, 791, "money"},       {829, 1040, "macaddr"},
-    {869, 1041, "inet"},       {1033, 1034, "aclitem"},
-    {1560, 1561, "bit"},       {1562, 1563, "bit varying"},
-    {3614, 3643, "tsvector"},  {3615, 3645, "tsquery"},
-    {3734, 3735, "regconfig"}, {3769, 3770, "regdictionary"},
-    {4072, 4073, "jsonpath"},  {5038, 5039, "pg_snapshot"},
-    {5069, 271, "xid8"},
+    {28, 1011, "xid"},        {29, 1012, "cid"},           {142, 143, "xml"},
+    {600, 1017, "point"},     {601, 1018, "lseg"},         {602, 1019, "path"},
+    {603, 1020, "box"},       {604, 1027, "polygon"},      {628, 629, "line"},
+    {718, 719, "circle"},     {790, 791, "money"},         {1033, 1034, "aclitem"},
+    {1560, 1561, "bit"},      {1562, 1563, "bit varying"}, {3614, 3643, "tsvector"},
+    {3615, 3645, "tsquery"},  {3734, 3735, "regconfig"},   {3769, 3770, "regdictionary"},
+    {4072, 4073, "jsonpath"}, {5038, 5039, "pg_snapshot"}, {5069, 271, "xid8"},
 };
 
 enum status type_of_param(uint32_t oid, enum sql_type *out, struct err *err)

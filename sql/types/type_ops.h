@@ -115,6 +115,12 @@ extern const struct type_ops type_record;    /* record.c */
 extern const struct type_ops type_enum;      /* type_enum.c */
 extern const struct type_ops type_arrays[];  /* type_array.c: from TYPE_ARRAYS on */
 
+extern const struct type_ops type_inet, type_cidr;                          /* type_inet.c */
+extern const struct type_ops type_macaddr, type_macaddr8;                   /* type_macaddr.c */
+extern const struct type_ops type_int4range, type_int8range, type_numrange; /* type_range.c */
+extern const struct type_ops type_tsrange, type_tstzrange, type_daterange;
+extern const struct type_ops type_citext; /* type_citext.c */
+
 /* X(T) for each type that arrays can be made of: all but UNKNOWN. */
 /* clang-format off */
 #define TYPES_OF_ITEMS(X)                                                                 \
@@ -123,7 +129,9 @@ extern const struct type_ops type_arrays[];  /* type_array.c: from TYPE_ARRAYS o
     X(UUID) X(BIT) X(VARBIT) X(JSON) X(JSONB) X(JSONPATH) X(OID) X(REGCLASS) X(REGTYPE) X(REGPROC)                \
     X(REGPROCEDURE) X(REGOPER) X(REGOPERATOR) X(REGNAMESPACE) X(REGCOLLATION)             \
     X(REGROLE) X(NAME) X(CHAR) X(INT2VECTOR) X(OIDVECTOR) X(RECORD) X(ENUM) X(LSN) \
-    X(TID) X(REFCURSOR)
+    X(TID) X(REFCURSOR) X(INET) X(CIDR) X(MACADDR) X(MACADDR8) TYPES_OF_RANGES(X) X(CITEXT)
+#define TYPES_OF_RANGES(X) \
+    X(INT4RANGE) X(INT8RANGE) X(NUMRANGE) X(TSRANGE) X(TSTZRANGE) X(DATERANGE)
 /* clang-format on */
 #define TYPE_ARRAY_OF(T) ((enum sql_type)(TYPE_##T - TYPE_BOOL + TYPE_ARRAYS))
 

@@ -571,7 +571,7 @@ static void parameter_of_a_type_we_lack_is_refused(void **state)
     static const struct {
         Oid type;
         const char *sqlstate, *msg;
-    } cases[] = {{869, "0A000", "type \"inet\" is not supported yet"},
+    } cases[] = {{600, "0A000", "type \"point\" is not supported yet"},
                  {791, "0A000", "type \"money[]\" is not supported yet"},
                  {99999, "42704", "type with OID 99999 does not exist"},
                  {705, NULL, NULL},

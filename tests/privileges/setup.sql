@@ -13,6 +13,7 @@ GRANT CREATE ON SCHEMA s TO pv_owner, pv_grantee, pv_team;
 CREATE SCHEMA owned AUTHORIZATION pv_owner;
 GRANT ALL ON SCHEMA owned TO pv_grantee;
 CREATE TABLE owned.guest (k int);
+CREATE EXTENSION pgcrypto SCHEMA public;
 SET client_min_messages = error;
 CREATE PUBLICATION pv_pub FOR TABLE owned.guest;
 ALTER PUBLICATION pv_pub OWNER TO pv_owner;

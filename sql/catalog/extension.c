@@ -1,0 +1,76 @@
+#include "sql/catalog/extension.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "sql/catalog/catalog_int.h"
+#include "sql/catalog/function.h"
+
+enum { EXTENSION_FORMAT = 1 };
+
+const struct object *extension_installed(const struct catalog *c, const struct extension *e)
+{
+    return c == NULL || e == NULL ? NULL : catalog_object(c, CATALOG_EXTENSIONS, e->name);
+}
+
+const char *extension_schema_name(const struct catalog *c, const struct object *installed)
+{
+    uint32_t schema = installed->extension->schema;
+
+    return schema == 0 ? "pg_catalog" : catalog_schema_name(c, schema);
+}
+
+bool extension_is_visible(const struct catalog *c, const struct search_path *path,
+                          const struct extension *e, const char *schema)
+{
+    const struct object *o = extension_installed(c, e);
+    uint32_t id;
+
+    if (o == NULL)
+        return false;
+    if (o->extension->schema == 0)
+        return schema == NULL || strcmp(schema, "pg_catalog") == 0;
+    for (size_t i = 0; (id = function_schema_at(c, path, schema, i)) != 0; i++) {
+        if (id == o->extension->schema)
+            return true;
+    }
+    return false;
+}
+
+enum sql_type extension_find_type(const struct catalog *c, const struct search_path *path,
+                                  const struct qual_name *name)
+{
+    bool array = name->name[0] == '_';
+    const struct extension *e;
+
+    if (name->schema != NULL && strcmp(name->schema, TYPE_BY_ID_SCHEMA) == 0) {
+        e = extension_by_id((uint32_t)strtoul(name->name, NULL, 10));
+        return e == NULL ? TYPE_UNKNOWN : e->type;
+    }
+    for (size_t i = 0; (e = extension_at(i)) != NULL; i++) {
+        if (e->type != TYPE_UNKNOWN && strcmp(name->name + array, type_info(e->type)->name) == 0 &&
+            extension_is_visible(c, path, e, name->schema))
+            return array ? type_array_of(e->type) : e->type;
+    }
+    return TYPE_UNKNOWN;
+}
+
+void installation_encode(struct buf *out, const struct installation *x)
+{
+    buf_put_u8(out, EXTENSION_FORMAT);
+    buf_put_varint(out, x->database);
+    buf_put_varint(out, x->schema);
+}
+
+bool installation_decode(struct rd *r, struct arena *mem, struct object *io)
+{
+    struct installation *x = arena_alloc(mem, sizeof *x);
+    uint8_t format = rd_u8(r);
+
+    io->extension = x;
+    x->of = extension_named(io->name);
+    x->database = (uint32_t)rd_varint(r);
+    x->schema = (uint32_t)rd_varint(r);
+    return !r->bad && rd_left(r) == 0 && format == EXTENSION_FORMAT && x->of != NULL &&
+           io->schema == CATALOG_EXTENSIONS;
+}

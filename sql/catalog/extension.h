@@ -1,0 +1,36 @@
+/*
+ * extension.h - which extensions a database has installed, and in which schemas.
+ *
+ * An installation is an object that has the extension's name. It makes the extension's type and
+ * functions visible in its schema. Stored SQL names them by the extension's fixed id instead, so it
+ * is bound without a look at the catalog. Pure functions over a snapshot of one database.
+ */
+#ifndef MRD_SQL_CATALOG_EXTENSION_H
+#define MRD_SQL_CATALOG_EXTENSION_H
+
+#include "sql/catalog/names.h"
+#include "sql/func/func_extension.h"
+
+struct installation {
+    const struct extension *of;
+    uint32_t database; /* id */
+    uint32_t schema;   /* id; 0: pg_catalog */
+};
+
+/* Returns NULL if it is built in or not installed, or if e is NULL. */
+const struct object *extension_installed(const struct catalog *c, const struct extension *e);
+const char *extension_schema_name(const struct catalog *c, const struct object *installed);
+/* Is it installed in this schema; or, if that is NULL, in one on the path? */
+bool extension_is_visible(const struct catalog *c, const struct search_path *path,
+                          const struct extension *e, const char *schema);
+/* Returns the extension's type or array type that the name means, or TYPE_UNKNOWN. */
+enum sql_type extension_find_type(const struct catalog *c, const struct search_path *path,
+                                  const struct qual_name *name);
+
+/* Returns the id by which stored SQL names the object: see marks.h. */
+static inline uint32_t object_mark_id(const struct object *o)
+{
+    return o->extension != NULL ? o->extension->of->id : o->id;
+}
+
+#endif

@@ -1,0 +1,195 @@
+/* CREATE, DROP and COMMENT ON EXTENSION. All extensions are "trusted" in PostgreSQL's sense. */
+#include "sql/ddl/ddl_extension.h"
+
+#include <string.h>
+
+#include "placement/upgrade/cluster_rows.h"
+#include "sql/catalog/extension.h"
+#include "sql/catalog/rights.h"
+#include "sql/parse/ast_extension.h"
+
+static enum status missing(const char *name, struct err *err)
+{
+    return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT, "extension \"%s\" does not exist",
+                   name);
+}
+
+static enum status find_schema(const struct change *c, const char *name, uint32_t *out,
+                               struct err *err)
+{
+    *out = name == NULL ? names_creation_schema(c->catalog, c->env->env->path)
+                        : catalog_schema(c->catalog, name);
+    if (catalog_is_temp(*out))
+        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                       "an extension cannot be installed in a temporary schema");
+    if (*out != 0 || (name != NULL && strcmp(name, "pg_catalog") == 0))
+        return ST_OK;
+    return name == NULL ? err_set(err, ST_REJECT, SQLSTATE_INVALID_SCHEMA_NAME,
+                                  "no schema has been selected to create in")
+                        : err_set(err, ST_REJECT, SQLSTATE_INVALID_SCHEMA_NAME,
+                                  "schema \"%s\" does not exist", name);
+}
+
+static enum status check_installable(const struct change *c, const struct extension_stmt *s,
+                                     struct installation *io, struct err *err)
+{
+    const struct object database = rights_database(c->catalog);
+    const struct extension *e = io->of;
+    struct txn_patience how = ddl_patience(c->env);
+    const struct object *namesake;
+    enum status st;
+
+    if (s->version != NULL && strcmp(s->version, e->version) != 0)
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                       "extension \"%s\" has no version \"%s\", only \"%s\"", e->name, s->version,
+                       e->version);
+    TRY(find_schema(c, s->schema, &io->schema, err));
+    if (!ddl_is_free(c))
+        TRY(rights_check(c->catalog, c->owner, &database, RIGHT_CREATE, err));
+    namesake = e->type == TYPE_UNKNOWN || io->schema == 0
+                   ? NULL
+                   : catalog_object(c->catalog, io->schema, type_info(e->type)->name);
+    if (namesake != NULL && object_is_type(namesake))
+        return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_OBJECT, "type \"%s\" already exists",
+                       namesake->name);
+    st = cluster_require(c->env->space, FEATURE_EXTENSIONS, &how, err);
+out:
+    return st;
+}
+
+/* Release 0.1.0 accepts this from any role, for all but citext, as parts of them are built in.
+ * So it only warns where a privilege or the cluster version is lacking. */
+static bool may_be_skipped(const struct extension_stmt *s, const struct extension *e,
+                           const struct err *why)
+{
+    return s->conditional &&
+           (strcmp(e->name, "pgcrypto") == 0 || strcmp(e->name, "uuid-ossp") == 0 ||
+            strcmp(e->name, "pg_stat_statements") == 0) &&
+           (strcmp(why->sqlstate, SQLSTATE_INSUFFICIENT_PRIVILEGE) == 0 ||
+            strcmp(why->sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) == 0);
+}
+
+static enum status install(struct change *c, const struct extension_stmt *s,
+                           const struct extension *e, struct err *err)
+{
+    struct installation x = {e, c->env->database != 0 ? c->env->database : CATALOG_THE_DATABASE, 0};
+    struct object o = {.kind = OBJECT_EXTENSION,
+                       .version = 1,
+                       .schema = CATALOG_EXTENSIONS,
+                       .owner = c->owner,
+                       .name = e->name,
+                       .extension = &x};
+    struct err why;
+    enum status st;
+
+    err_clear(&why);
+    st = check_installable(c, s, &x, &why);
+    if (st != ST_OK && may_be_skipped(s, e, &why)) {
+        ddl_notice(c->env, why.sqlstate, "WARNING", "extension \"%s\" was not installed: %s",
+                   e->name, why.msg);
+        return ST_OK;
+    }
+    if (st != ST_OK && err != NULL)
+        *err = why;
+    TRY(st);
+    TRY(ddl_take_id(c, &o.id, err));
+    TRY(ddl_put_object(c, &o, err));
+    st = ddl_put_text(c, OBJECT_COMMENT, o.id, "", e->comment, err);
+out:
+    return st;
+}
+
+static enum status create(struct change *c, const struct extension_stmt *s, struct err *err)
+{
+    const struct ident *name = &s->names.items[0];
+    const struct extension *e = extension_named(name->name);
+
+    if (e == NULL) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                      "extension \"%s\" is not available", name->name);
+        return err_hint(err, "pg_available_extensions lists those that are.");
+    }
+    if (!extension_is_built_in(e) && extension_installed(c->catalog, e) == NULL)
+        return install(c, s, e, err);
+    if (!s->conditional)
+        return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_OBJECT, "extension \"%s\" already exists",
+                       e->name);
+    ddl_notice(c->env, SQLSTATE_DUPLICATE_OBJECT, "NOTICE",
+               "extension \"%s\" already exists, skipping", e->name);
+    return ST_OK;
+}
+
+static bool is_built_in(const char *name)
+{
+    const struct extension *e = extension_named(name);
+
+    return e != NULL && extension_is_built_in(e);
+}
+
+static enum status find_own(const struct change *c, const char *name, const struct object **out,
+                            struct err *err)
+{
+    *out = extension_installed(c->catalog, extension_named(name));
+    if (*out == NULL)
+        return missing(name, err);
+    return ddl_is_free(c) ? ST_OK : ddl_check_owner(c, *out, err);
+}
+
+static enum status drop(struct change *c, const struct extension_stmt *s, struct err *err)
+{
+    const struct object **found = arena_alloc(c->mem, s->names.n * sizeof *found);
+    size_t n = 0;
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < s->names.n; i++) {
+        const char *name = s->names.items[i].name;
+
+        if (s->conditional && extension_installed(c->catalog, extension_named(name)) == NULL)
+            ddl_notice(c->env, SQLSTATE_OK, "NOTICE", "extension \"%s\" %s, skipping", name,
+                       is_built_in(name) ? "is built in" : "does not exist");
+        else if (is_built_in(name))
+            return err_set(err, ST_REJECT, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST,
+                           "cannot drop extension %s because it is built in", name);
+        else
+            TRY(find_own(c, name, &found[n++], err));
+    }
+    if (n > 0)
+        st = ddl_drop_objects(c, found, n, s->cascade, err);
+out:
+    return st;
+}
+
+/* Dumps comment on the built-in extensions too, and must load. */
+static enum status comment(struct change *c, const struct extension_stmt *s, struct err *err)
+{
+    const char *name = s->names.items[0].name;
+    const char *text = s->comment == NULL || s->comment[0] == '\0' ? NULL : s->comment;
+    const struct object *o;
+    enum status st;
+
+    if (is_built_in(name)) {
+        ddl_notice(c->env, SQLSTATE_OK, "NOTICE",
+                   "extension \"%s\" is built in and keeps its comment, skipping", name);
+        return ST_OK;
+    }
+    TRY(find_own(c, name, &o, err));
+    st = ddl_put_text(c, OBJECT_COMMENT, o->id, "", text, err);
+out:
+    return st;
+}
+
+enum status ddl_extension(struct change *c, const void *stmt, struct err *err)
+{
+    const struct extension_stmt *s = stmt;
+
+    return s->verb == EXTENSION_CREATE ? create(c, s, err)
+           : s->verb == EXTENSION_DROP ? drop(c, s, err)
+                                       : comment(c, s, err);
+}
+
+const char *ddl_extension_tag(const struct extension_stmt *s)
+{
+    return s->verb == EXTENSION_CREATE ? "CREATE EXTENSION"
+           : s->verb == EXTENSION_DROP ? "DROP EXTENSION"
+                                       : "COMMENT";
+}

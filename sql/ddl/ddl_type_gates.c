@@ -1,0 +1,39 @@
+/* The version gates of built-in types that release 0.1.0 cannot read in a descriptor. */
+#include "placement/upgrade/cluster_rows.h"
+#include "sql/ddl/ddl_int.h"
+#include "sql/types/range.h"
+
+static enum status require_type(const struct change *c, enum sql_type type, struct err *err)
+{
+    enum sql_type t = type_is_array(type) ? type_item_of(type) : type;
+    struct txn_patience how = ddl_patience(c->env);
+
+    if (t == TYPE_LSN)
+        return cluster_require(c->env->space, FEATURE_LOGICAL_REPLICATION, &how, err);
+    if (t >= TYPE_CIDR && t <= TYPE_MACADDR8)
+        return cluster_require(c->env->space, FEATURE_NETWORK_TYPES, &how, err);
+    if (type_is_range(t))
+        return cluster_require(c->env->space, FEATURE_RANGE_TYPES, &how, err);
+    if (t == TYPE_CITEXT)
+        return cluster_require(c->env->space, FEATURE_EXTENSIONS, &how, err);
+    return ST_OK;
+}
+
+enum status ddl_require_types(const struct change *c, const struct object *o, struct err *err)
+{
+    const struct function_def *f = o->function;
+    size_t n_columns;
+    const struct column *columns = object_columns(o, &n_columns);
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < n_columns; i++)
+        TRY(require_type(c, columns[i].type, err));
+    if (o->domain != NULL)
+        TRY(require_type(c, o->domain->base, err));
+    for (size_t i = 0; f != NULL && i < f->n_args; i++)
+        TRY(require_type(c, f->args[i].type.type, err));
+    if (f != NULL)
+        TRY(require_type(c, f->result.type, err));
+out:
+    return st;
+}

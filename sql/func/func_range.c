@@ -1,0 +1,215 @@
+/* Functions and operators of the range types. Each type has overloads of its own. */
+#include "sql/func/func_int.h"
+#include "sql/types/range.h"
+
+/* Constructors: (lower, upper [, brackets]), where NULL stands for no bound. */
+
+static enum status construct(enum sql_type type, const struct datum *args, size_t n,
+                             struct arena *mem, struct datum *out, struct err *err)
+{
+    struct range r = {.lower = {.value = args[0]}, .upper = {.value = args[1], .upper = true}};
+    struct bytes brackets;
+
+    if (n == 3 && args[2].null)
+        return err_set(err, ST_REJECT, SQLSTATE_DATA_EXCEPTION,
+                       "range constructor flags argument must not be null");
+    brackets = n == 3 ? args[2].s : bytes_str("[)");
+    if (brackets.len != 2 || (brackets.ptr[0] != '[' && brackets.ptr[0] != '(') ||
+        (brackets.ptr[1] != ']' && brackets.ptr[1] != ')')) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR, "invalid range bound flags");
+        return err_hint(err, "Valid values are \"[]\", \"[)\", \"(]\", and \"()\".");
+    }
+    r.lower.inclusive = brackets.ptr[0] == '[';
+    r.upper.inclusive = brackets.ptr[1] == ']';
+    return range_make(type, r, mem, out, err);
+}
+
+#define CONSTRUCTOR(R)                                      \
+    static enum status make_##R(FUNC_ARGS)                  \
+    {                                                       \
+        (void)env;                                          \
+        return construct(TYPE_##R, args, n, mem, out, err); \
+    }
+TYPES_OF_RANGES(CONSTRUCTOR)
+
+/* Parts of a range. */
+
+#define PART(fn, value)                           \
+    static enum status fn(FUNC_ARGS)              \
+    {                                             \
+        struct range r = range_of(&args[0], mem); \
+                                                  \
+        FUNC_UNUSED;                              \
+        *out = value;                             \
+        return ST_OK;                             \
+    }
+PART(lower, r.lower.value)
+PART(upper, r.upper.value)
+PART(is_empty, datum_bool(r.empty))
+PART(lower_inc, datum_bool(r.lower.inclusive))
+PART(upper_inc, datum_bool(r.upper.inclusive))
+PART(lower_inf, datum_bool(!r.empty && r.lower.value.null))
+PART(upper_inf, datum_bool(!r.empty && r.upper.value.null))
+
+/* Positions of two ranges. */
+
+/* An element stands for the range that holds only it. */
+static struct range operand(const struct datum *d, struct arena *mem)
+{
+    if (type_is_range(d->type))
+        return range_of(d, mem);
+    return (struct range){.lower = {*d, true, false}, .upper = {*d, true, true}};
+}
+
+static bool neither_empty(const struct range *a, const struct range *b)
+{
+    return !a->empty && !b->empty;
+}
+
+static bool includes(const struct range *a, const struct range *b)
+{
+    return b->empty || (!a->empty && range_bound_cmp(&a->lower, &b->lower) <= 0 &&
+                        range_bound_cmp(&a->upper, &b->upper) >= 0);
+}
+
+static bool precedes(const struct range *a, const struct range *b)
+{
+    return neither_empty(a, b) && range_bound_cmp(&a->upper, &b->lower) < 0;
+}
+
+static bool intersect(const struct range *a, const struct range *b)
+{
+    return neither_empty(a, b) && !precedes(a, b) && !precedes(b, a);
+}
+
+/* Discrete ranges are canonical, so they too meet only in a value that exactly one of them has. */
+static bool meets(const struct range_bound *end, const struct range_bound *start)
+{
+    return !end->value.null && !start->value.null && end->inclusive != start->inclusive &&
+           datum_cmp(&end->value, &start->value) == 0;
+}
+
+static bool touch(const struct range *a, const struct range *b)
+{
+    return meets(&a->upper, &b->lower) || meets(&b->upper, &a->lower);
+}
+
+#define PREDICATE(fn, condition)                                             \
+    static enum status fn(FUNC_ARGS)                                         \
+    {                                                                        \
+        struct range a = operand(&args[0], mem), b = operand(&args[1], mem); \
+                                                                             \
+        FUNC_UNUSED;                                                         \
+        return func_put_truth(condition, out);                               \
+    }
+PREDICATE(contains, includes(&a, &b))
+PREDICATE(contained, includes(&b, &a))
+PREDICATE(overlaps, intersect(&a, &b))
+PREDICATE(before, precedes(&a, &b))
+PREDICATE(after, precedes(&b, &a))
+PREDICATE(adjacent, touch(&a, &b))
+PREDICATE(ends_no_later, neither_empty(&a, &b) && range_bound_cmp(&a.upper, &b.upper) <= 0)
+PREDICATE(starts_no_earlier, neither_empty(&a, &b) && range_bound_cmp(&a.lower, &b.lower) >= 0)
+
+/* Set operations. */
+
+static enum status not_contiguous(const char *operation, struct err *err)
+{
+    return err_set(err, ST_REJECT, SQLSTATE_DATA_EXCEPTION,
+                   "result of range %s would not be contiguous", operation);
+}
+
+static enum status merge(FUNC_ARGS)
+{
+    struct range a = range_of(&args[0], mem), b = range_of(&args[1], mem);
+
+    FUNC_UNUSED;
+    if (!neither_empty(&a, &b))
+        return range_make(args[0].type, a.empty ? b : a, mem, out, err);
+    if (range_bound_cmp(&b.lower, &a.lower) <= 0)
+        a.lower = b.lower;
+    if (range_bound_cmp(&b.upper, &a.upper) >= 0)
+        a.upper = b.upper;
+    return range_make(args[0].type, a, mem, out, err);
+}
+
+static enum status unite(FUNC_ARGS)
+{
+    struct range a = range_of(&args[0], mem), b = range_of(&args[1], mem);
+
+    if (neither_empty(&a, &b) && !intersect(&a, &b) && !touch(&a, &b))
+        return not_contiguous("union", err);
+    return merge(env, args, n, mem, out, err);
+}
+
+static enum status intersection(FUNC_ARGS)
+{
+    struct range a = range_of(&args[0], mem), b = range_of(&args[1], mem);
+
+    FUNC_UNUSED;
+    a.empty = !intersect(&a, &b);
+    if (range_bound_cmp(&b.lower, &a.lower) > 0)
+        a.lower = b.lower;
+    if (range_bound_cmp(&b.upper, &a.upper) < 0)
+        a.upper = b.upper;
+    return range_make(args[0].type, a, mem, out, err);
+}
+
+/* Returns the bound of what lies on the other side of b. */
+static struct range_bound complement(const struct range_bound *b)
+{
+    return (struct range_bound){b->value, !b->inclusive, !b->upper};
+}
+
+static enum status difference(FUNC_ARGS)
+{
+    struct range a = range_of(&args[0], mem), b = range_of(&args[1], mem);
+    bool rest_below = range_bound_cmp(&a.lower, &b.lower) < 0;
+    bool rest_above = range_bound_cmp(&a.upper, &b.upper) > 0;
+
+    FUNC_UNUSED;
+    if (!intersect(&a, &b))
+        return range_make(args[0].type, a, mem, out, err);
+    if (rest_below && rest_above)
+        return not_contiguous("difference", err);
+    if (rest_below)
+        a.upper = complement(&b.lower);
+    else if (rest_above)
+        a.lower = complement(&b.upper);
+    else
+        a.empty = true;
+    return range_make(args[0].type, a, mem, out, err);
+}
+
+#define MAKE(fname, n, R, E)                                                     \
+    {                                                                            \
+        .name = (fname), .n_args = (n), .args = {TYPE_##E, TYPE_##E, TYPE_TEXT}, \
+        .result = TYPE_##R, .lax = true, .call = make_##R                        \
+    }
+#define FUNCTIONS(fname, R, E)                                                                    \
+    MAKE(fname, 2, R, E), MAKE(fname, 3, R, E), FUNC_UNARY("lower", R, E, lower),                 \
+        FUNC_UNARY("upper", R, E, upper), FUNC_UNARY("isempty", R, BOOL, is_empty),               \
+        FUNC_UNARY("lower_inc", R, BOOL, lower_inc), FUNC_UNARY("upper_inc", R, BOOL, upper_inc), \
+        FUNC_UNARY("lower_inf", R, BOOL, lower_inf), FUNC_UNARY("upper_inf", R, BOOL, upper_inf), \
+        FUNC_BINARY("range_merge", R, R, R, merge),
+#define OPERATORS(fname, R, E)                                                              \
+    FUNC_BINARY("@>", R, R, BOOL, contains), FUNC_BINARY("@>", R, E, BOOL, contains),       \
+        FUNC_BINARY("<@", R, R, BOOL, contained), FUNC_BINARY("<@", E, R, BOOL, contained), \
+        FUNC_BINARY("&&", R, R, BOOL, overlaps), FUNC_BINARY("-|-", R, R, BOOL, adjacent),  \
+        FUNC_BINARY("<<", R, R, BOOL, before), FUNC_BINARY(">>", R, R, BOOL, after),        \
+        FUNC_BINARY("&<", R, R, BOOL, ends_no_later),                                       \
+        FUNC_BINARY("&>", R, R, BOOL, starts_no_earlier), FUNC_BINARY("+", R, R, R, unite), \
+        FUNC_BINARY("*", R, R, R, intersection), FUNC_BINARY("-", R, R, R, difference),
+#define EACH_RANGE(X)                      \
+    X("int4range", INT4RANGE, INT4)        \
+    X("int8range", INT8RANGE, INT8)        \
+    X("numrange", NUMRANGE, NUMERIC)       \
+    X("tsrange", TSRANGE, TIMESTAMP)       \
+    X("tstzrange", TSTZRANGE, TIMESTAMPTZ) \
+    X("daterange", DATERANGE, DATE)
+
+static const struct func functions[] = {EACH_RANGE(FUNCTIONS)};
+static const struct func operators[] = {EACH_RANGE(OPERATORS)};
+
+const struct func_table func_range_table = {functions, sizeof functions / sizeof functions[0]};
+const struct func_table oper_range_table = {operators, sizeof operators / sizeof operators[0]};

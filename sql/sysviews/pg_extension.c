@@ -1,0 +1,58 @@
+/* pg_extension and pg_available_extensions. */
+#include "sql/catalog/extension.h"
+#include "sql/sysviews/pg_int.h"
+
+PG_TABLE(extension, PG_EXTENSION);
+PG_TABLE(available_extensions, PG_AVAILABLE_EXTENSIONS);
+
+uint32_t pg_extension_schema(const struct object *installed)
+{
+    return installed->extension->schema == 0 ? PG_OID_CATALOG
+                                             : pg_oid(installed->extension->schema);
+}
+
+static enum status fill_extension(const struct virtual_source *from, struct virtual_rows *out,
+                                  struct err *err)
+{
+    const struct extension *e;
+
+    (void)err;
+    for (size_t i = 0; (e = extension_at(i)) != NULL; i++) {
+        const struct object *o = extension_installed(from->catalog, e);
+        struct datum *row;
+
+        if (o == NULL && !extension_is_built_in(e))
+            continue;
+        row = PG_ROW(out, extension);
+        row[pg_extension_oid].i = o == NULL ? e->id : pg_oid(o->id);
+        row[pg_extension_extname].s = bytes_str(e->name);
+        row[pg_extension_extowner].i = o == NULL ? PG_OID_OWNER : pg_role_oid(o->owner);
+        row[pg_extension_extnamespace].i = o == NULL ? PG_OID_CATALOG : pg_extension_schema(o);
+        pg_put_text(&row[pg_extension_extversion], e->version);
+    }
+    return ST_OK;
+}
+
+static enum status fill_available_extensions(const struct virtual_source *from,
+                                             struct virtual_rows *out, struct err *err)
+{
+    const struct extension *e;
+
+    (void)err;
+    for (size_t i = 0; (e = extension_at(i)) != NULL; i++) {
+        bool installed = extension_is_built_in(e) || extension_installed(from->catalog, e) != NULL;
+        struct datum *row = PG_ROW(out, available_extensions);
+
+        row[pg_available_name].s = bytes_str(e->name);
+        pg_put_text(&row[pg_available_default_version], e->version);
+        pg_put_text(&row[pg_available_installed_version], installed ? e->version : NULL);
+        pg_put_text(&row[pg_available_comment], e->comment);
+    }
+    return ST_OK;
+}
+
+static const struct pg_table tables[] = {
+    PG_ENTRY(PG_OID_EXTENSION, 'r', extension, fill_extension),
+    PG_ENTRY(12081, 'v', available_extensions, fill_available_extensions),
+};
+const struct pg_tables pg_extensions = {tables, sizeof tables / sizeof tables[0]};
