@@ -25,7 +25,7 @@ static inline uint8_t inet_mask_byte(int prefix, int i)
 {
     int bits = prefix - 8 * i;
 
-    return bits >= 8 ? 0xff : bits <= 0 ? 0 : (uint8_t)(0xff << (8 - bits));
+    return (uint8_t)(bits >= 8 ? 0xff : bits <= 0 ? 0 : 0xff << (8 - bits));
 }
 
 /* Returns the address with the bits behind the prefix cleared. */
