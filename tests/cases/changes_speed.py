@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Runs `meridian bench changes`, `catch-up` and `watches`, and then the same workloads on
+"""Runs `meridian bench changes`, `catchup` and `watches`, and then the same workloads on
 PostgreSQL's logical replication and on etcd's watches. Each system has three replicas on loopback,
 which this script starts and stops, and syncs a write on two of them."""
 import argparse
@@ -21,7 +21,7 @@ from pathlib import Path
 sys.dont_write_bytecode = True
 from etcd_client import Connection
 
-PARTS = ["changes", "catch-up", "watches"]
+PARTS = ["changes", "catchup", "watches"]
 SYSTEMS = ["meridian", "postgres", "etcd"]
 PATIENCE_S = 60
 # The defaults of `meridian bench`.
@@ -96,7 +96,7 @@ class Servers:
 
 def bench(args, part, *more):
     flags = {"changes": ["--rows", args.rows, "--turns", args.turns, "--seconds", args.seconds],
-             "catch-up": ["--rows", args.rows],
+             "catchup": ["--rows", args.rows],
              "watches": ["--seconds", args.idle_seconds]}[part]
     subprocess.run([args.meridian, "bench", part, *map(str, flags), *more], check=True)
 
@@ -301,7 +301,7 @@ async def etcd_watches(etcd, args):
 
 
 async def run_on_etcd(args, parts, rows):
-    measure = {"changes": etcd_changes, "catch-up": etcd_catch_up, "watches": etcd_watches}
+    measure = {"changes": etcd_changes, "catchup": etcd_catch_up, "watches": etcd_watches}
     with Servers() as servers:
         etcd = Etcd(servers)
         await etcd.load(rows)

@@ -17,7 +17,7 @@ static const struct {
     {"tablets", "Measure the cost of transactions that span several tablets.", bench_tablets},
     {"cache", "Measure hits, misses and writers' waits of the client cache.", bench_cache},
     {"changes", "Measure the CPU and the latency of change streams.", bench_changes},
-    {"catch-up", "Measure how fast a reader of changes catches up.", bench_catch_up},
+    {"catchup", "Measure how fast a reader of changes catches up.", bench_catch_up},
     {"watches", "Measure the memory, idle CPU and latency of many watches.", bench_watches},
 };
 enum { READY_MS = 30000 };

@@ -1,5 +1,5 @@
 /*
- * bench catch-up: how long a reader takes for the changes that were committed while it was away.
+ * bench catchup: how long a reader takes for the changes that were committed while it was away.
  *
  * In each turn all kinds of readers take a position, upserts run, and the readers then read them
  * one after the other.
@@ -11,14 +11,14 @@
 #include "tools/bench/consumer.h"
 
 static const char about[] =
-    "usage: meridian bench catch-up [flags]\n"
+    "usage: meridian bench catchup [flags]\n"
     "\n"
     "Measures how fast each kind of reader gets the single-row upserts that it has missed. It "
     "starts\n"
     "three local nodes. Run it with different --rows to see the effect of the table's size.\n";
 
 struct catch_up_bench {
-    struct source source;
+    struct bench_source source;
     int64_t n_rows, n_turns, n_changes, rate;
     /* By turn. */
     double changes[SOURCE_TURNS_MAX];
@@ -35,7 +35,7 @@ static bool run_turn(struct catch_up_bench *b, int64_t turn)
 
     for (enum consumer_kind kind = first; ok && kind < CONSUMER_KINDS; kind++)
         ok = (consumers[kind] = consumer_open(&b->source, kind, 0, ignored)) != NULL;
-    ok = ok && source_write(&b->source, b->rate, b->n_changes * NS_PER_S / b->rate, &run);
+    ok = ok && bench_source_write(&b->source, b->rate, b->n_changes * NS_PER_S / b->rate, &run);
     b->changes[turn] = (double)run.n_stamped;
     for (enum consumer_kind kind = first; kind < CONSUMER_KINDS; kind++) {
         if (ok)
@@ -54,10 +54,10 @@ static bool run_turn(struct catch_up_bench *b, int64_t turn)
 
 static bool measure(struct catch_up_bench *b)
 {
-    struct source *s = &b->source;
+    struct bench_source *s = &b->source;
     size_t n = (size_t)b->n_turns;
 
-    if (!source_open(s) || !source_load(s, b->n_rows) || !source_publish(s, true))
+    if (!bench_source_open(s) || !bench_source_load(s, b->n_rows) || !bench_source_publish(s, true))
         return false;
     for (int64_t turn = 0; turn < b->n_turns; turn++)
         if (!run_turn(b, turn))
@@ -73,7 +73,7 @@ static bool measure(struct catch_up_bench *b)
 int bench_catch_up(int argc, char **argv)
 {
     struct catch_up_bench b = {.n_rows = 100000, .n_turns = 3, .n_changes = 10000, .rate = 2000};
-    struct source *s = &b.source;
+    struct bench_source *s = &b.source;
     const struct bench_flag flags[] = {
         {"rows", "N", "Number of rows (default 100000).", FLAG_NUMBER, &b.n_rows, 1, INT64_MAX},
         {"tablets", "N", "Number of tablets that the table is split into (default 16).",
@@ -91,9 +91,9 @@ int bench_catch_up(int argc, char **argv)
     };
     int code;
 
-    source_init(s);
+    bench_source_init(s);
     s->warms_up = false; /* a reader would get those upserts too */
     if (!bench_flags(about, flags, &s->nodes, argc, argv, &code))
         return code;
-    return source_close(s, measure(&b));
+    return bench_source_close(s, measure(&b));
 }

@@ -21,7 +21,7 @@ static const char about[] =
     "the time until a reader has an upsert, at a fixed rate. It starts three local nodes.\n";
 
 struct changes_bench {
-    struct source source;
+    struct bench_source source;
     int64_t n_rows, n_turns, rate, run_ns;
 };
 
@@ -30,7 +30,7 @@ static bool run_case(struct changes_bench *b, int which, int64_t rate, struct hi
                      struct bench_run *out)
 {
     struct consumer *c = NULL;
-    bool ok = source_publish(&b->source, which != CASE_OFF);
+    bool ok = bench_source_publish(&b->source, which != CASE_OFF);
 
     *out = (struct bench_run){0};
     if (ok && which < CONSUMER_KINDS) {
@@ -39,14 +39,14 @@ static bool run_case(struct changes_bench *b, int which, int64_t rate, struct hi
     }
     if (c != NULL)
         consumer_start(c);
-    ok = ok && source_write(&b->source, rate, b->run_ns, out) &&
+    ok = ok && bench_source_write(&b->source, rate, b->run_ns, out) &&
          (c == NULL || consumers_await(&c, 1, out->n_stamped));
     consumer_close(c);
     return ok;
 }
 
 /* Lists the cases. PostgreSQL cannot turn its log off, so its first one is CASE_ON. */
-static size_t list_cases(const struct source *s, int out[CASES])
+static size_t list_cases(const struct bench_source *s, int out[CASES])
 {
     size_t n = 0;
 
@@ -133,7 +133,7 @@ static bool measure_latency(struct changes_bench *b)
 
 static bool measure(struct changes_bench *b)
 {
-    if (!source_open(&b->source) || !source_load(&b->source, b->n_rows))
+    if (!bench_source_open(&b->source) || !bench_source_load(&b->source, b->n_rows))
         return false;
     (void)printf("%" PRId64 " rows, %" PRId64 " tablets, %" PRId64 " writers, %" PRId64
                  " turns\n\n",
@@ -145,7 +145,7 @@ int bench_changes(int argc, char **argv)
 {
     struct changes_bench b = {
         .n_rows = 100000, .n_turns = 5, .rate = 2000, .run_ns = 3 * (int64_t)NS_PER_S};
-    struct source *s = &b.source;
+    struct bench_source *s = &b.source;
     const struct bench_flag flags[] = {
         {"rows", "N", "Number of rows (default 100000).", FLAG_NUMBER, &b.n_rows, 1, INT64_MAX},
         {"tablets", "N", "Number of tablets (default 16).", FLAG_NUMBER, &s->n_tablets, 1,
@@ -167,8 +167,8 @@ int bench_changes(int argc, char **argv)
     };
     int code;
 
-    source_init(s);
+    bench_source_init(s);
     if (!bench_flags(about, flags, &s->nodes, argc, argv, &code))
         return code;
-    return source_close(s, measure(&b));
+    return bench_source_close(s, measure(&b));
 }

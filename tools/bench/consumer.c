@@ -171,12 +171,12 @@ const char *consumer_kind_name(enum consumer_kind kind)
     return names[kind];
 }
 
-enum consumer_kind consumer_first_kind(const struct source *s)
+enum consumer_kind consumer_first_kind(const struct bench_source *s)
 {
     return s->postgres != NULL ? CONSUMER_REPLICATION : CONSUMER_STREAM;
 }
 
-struct consumer *consumer_open(const struct source *s, enum consumer_kind kind, size_t number,
+struct consumer *consumer_open(const struct bench_source *s, enum consumer_kind kind, size_t number,
                                struct hist *latency)
 {
     const char *where = s->kv.where[number % s->kv.n_where];

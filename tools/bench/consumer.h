@@ -16,11 +16,11 @@ struct consumer;
 
 const char *consumer_kind_name(enum consumer_kind kind);
 /* The kinds from this one on work with the source. */
-enum consumer_kind consumer_first_kind(const struct source *s);
+enum consumer_kind consumer_first_kind(const struct bench_source *s);
 
 /* Connects to the source's nodes in turn, by `number`. It is to get the changes from now on, but
  * requests none yet. `latency` is borrowed: it receives the time from each stamp to its arrival. */
-struct consumer *consumer_open(const struct source *s, enum consumer_kind kind, size_t number,
+struct consumer *consumer_open(const struct bench_source *s, enum consumer_kind kind, size_t number,
                                struct hist *latency);
 /* Before the start: watches one row. Without any such call, a watch covers the whole table. */
 bool consumer_watch_key(struct consumer *c, int64_t key);

@@ -6,16 +6,16 @@
 
 enum { VALUE_LEN = 100, WARMUP_PARTS = 10 /* a run is warmed up for one of so many */ };
 
-void source_init(struct source *s)
+void bench_source_init(struct bench_source *s)
 {
-    *s = (struct source){
+    *s = (struct bench_source){
         .nodes = {.opts = {.n_nodes = SOURCE_NODES, .time = "fixed:200us", .lease = "2s"}},
         .n_tablets = 16,
         .n_clients = 32,
         .warms_up = true};
 }
 
-static bool start_nodes(struct source *s)
+static bool start_nodes(struct bench_source *s)
 {
     struct bench *kv = &s->kv;
 
@@ -31,7 +31,7 @@ static bool start_nodes(struct source *s)
     return true;
 }
 
-static bool use_postgres(struct source *s)
+static bool use_postgres(struct bench_source *s)
 {
     struct bench *kv = &s->kv;
     char *end;
@@ -51,7 +51,7 @@ static bool use_postgres(struct source *s)
     return true;
 }
 
-bool source_open(struct source *s)
+bool bench_source_open(struct bench_source *s)
 {
     struct bench *kv = &s->kv;
     struct mrd_error err;
@@ -66,7 +66,7 @@ bool source_open(struct source *s)
     return true;
 }
 
-int source_close(struct source *s, bool ok)
+int bench_source_close(struct bench_source *s, bool ok)
 {
     if (ok)
         (void)printf("\n%s\n", s->kv.setting);
@@ -75,13 +75,13 @@ int source_close(struct source *s, bool ok)
     return ok ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
-static bool run_sql(struct source *s, const char *sql)
+static bool run_sql(struct bench_source *s, const char *sql)
 {
     return mrd_run(s->conn, sql, NULL) == MRD_OK ||
            bench_failed("%s: %s", sql, mrd_error(s->conn)->message);
 }
 
-bool source_load(struct source *s, int64_t n_rows)
+bool bench_source_load(struct bench_source *s, int64_t n_rows)
 {
     if (n_rows < s->kv.n_tablets)
         return bench_failed("the table needs at least one row for each tablet");
@@ -92,7 +92,7 @@ bool source_load(struct source *s, int64_t n_rows)
            run_sql(s, "ALTER TABLE kv REPLICA IDENTITY FULL");
 }
 
-bool source_publish(struct source *s, bool on)
+bool bench_source_publish(struct bench_source *s, bool on)
 {
     if (on == s->is_published)
         return true;
@@ -100,7 +100,7 @@ bool source_publish(struct source *s, bool on)
     return run_sql(s, on ? "CREATE PUBLICATION kv FOR TABLE kv" : "DROP PUBLICATION kv");
 }
 
-bool source_write(struct source *s, int64_t rate, int64_t run_ns, struct bench_run *out)
+bool bench_source_write(struct bench_source *s, int64_t rate, int64_t run_ns, struct bench_run *out)
 {
     *out = (struct bench_run){.op = BENCH_UPSERT,
                               .keys = BENCH_UNIFORM,

@@ -11,8 +11,8 @@
 
 enum { SOURCE_NODES = 3, SOURCE_TURNS_MAX = 99, SOURCE_RATE_MAX = 1000000 };
 
-struct source {
-    /* Set before source_open(). */
+struct bench_source {
+    /* Set before bench_source_open(). */
     struct bench_nodes nodes;
     const char *postgres; /* its URL; NULL: local nodes are started */
     const char *pids;     /* of its postmasters, with commas; may be NULL */
@@ -26,17 +26,18 @@ struct source {
 };
 
 /* Sets the defaults. */
-void source_init(struct source *s);
-bool source_open(struct source *s);
+void bench_source_init(struct bench_source *s);
+bool bench_source_open(struct bench_source *s);
 /* Keeps the nodes' logs unless `ok`. Returns the benchmark's exit code. */
-int source_close(struct source *s, bool ok);
+int bench_source_close(struct bench_source *s, bool ok);
 
 /* Makes the table anew, with changes off. */
-bool source_load(struct source *s, int64_t n_rows);
+bool bench_source_load(struct bench_source *s, int64_t n_rows);
 /* Creates or drops the publication "kv", which turns the table's changes on or off. */
-bool source_publish(struct source *s, bool on);
+bool bench_source_publish(struct bench_source *s, bool on);
 /* Runs stamped upserts at `rate` (0: a closed loop). Any failed upsert makes it fail. The caller
  * frees out->latency in both cases. */
-bool source_write(struct source *s, int64_t rate, int64_t run_ns, struct bench_run *out);
+bool bench_source_write(struct bench_source *s, int64_t rate, int64_t run_ns,
+                        struct bench_run *out);
 
 #endif

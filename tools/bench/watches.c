@@ -18,7 +18,7 @@ static const char about[] =
     "then the time until a watch has an upsert, at a fixed rate.\n";
 
 struct watches_bench {
-    struct source source;
+    struct bench_source source;
     int64_t n_watches, n_connections, rate, run_ns;
     struct consumer *consumers[CONNECTIONS_MAX];
     struct hist *latency;
@@ -90,7 +90,7 @@ static bool measure_cost(struct watches_bench *b)
 static bool measure_latency(struct watches_bench *b)
 {
     struct bench_run run;
-    bool ok = source_write(&b->source, b->rate, b->run_ns, &run) &&
+    bool ok = bench_source_write(&b->source, b->rate, b->run_ns, &run) &&
               consumers_await(b->consumers, (size_t)b->n_connections, run.n_stamped);
 
     if (ok) {
@@ -103,8 +103,9 @@ static bool measure_latency(struct watches_bench *b)
 
 static bool measure(struct watches_bench *b)
 {
-    struct source *s = &b->source;
-    bool ok = source_open(s) && source_load(s, b->n_watches) && source_publish(s, true);
+    struct bench_source *s = &b->source;
+    bool ok =
+        bench_source_open(s) && bench_source_load(s, b->n_watches) && bench_source_publish(s, true);
 
     b->latency = xcalloc(1, sizeof *b->latency);
     for (size_t i = 0; ok && i < (size_t)b->n_connections; i++)
@@ -123,7 +124,7 @@ int bench_watches(int argc, char **argv)
 {
     struct watches_bench b = {
         .n_watches = 10000, .n_connections = 10, .rate = 1000, .run_ns = 10 * (int64_t)NS_PER_S};
-    struct source *s = &b.source;
+    struct bench_source *s = &b.source;
     const struct bench_flag flags[] = {
         {"watches", "N", "Number of watches, and of rows (default 10000).", FLAG_NUMBER,
          &b.n_watches, 1, 10000000},
@@ -139,12 +140,12 @@ int bench_watches(int argc, char **argv)
     };
     int code;
 
-    source_init(s);
+    bench_source_init(s);
     if (!bench_flags(about, flags, &s->nodes, argc, argv, &code))
         return code;
     if (b.n_watches < b.n_connections) {
         (void)bench_failed("--watches must be at least --connections");
         return BENCH_USAGE;
     }
-    return source_close(s, measure(&b));
+    return bench_source_close(s, measure(&b));
 }
