@@ -50,6 +50,6 @@ ROLLBACK;
 SELECT count(*) FROM copy_t;
 BEGIN READ ONLY;
 COPY copy_t TO stdout;
-COPY copy_t FROM stdin;
+\copy copy_t FROM /dev/null
 ROLLBACK;
 DROP TABLE copy_t;

@@ -51,7 +51,7 @@ alter table t owner to gb;
 grant select on t to gg;
 revoke select on t from ga;
 copy t to stdout;
-copy t from stdin;
+\copy t from /dev/null
 explain select * from t;
 select relname from pg_class where relname = 'nosuch';
 -- Each of these needs one right, and another one for what it reads.
