@@ -173,6 +173,19 @@ out:
     return st;
 }
 
+/* Q5: a transaction that has lost its locks may have seen a violation that never existed. */
+static enum status confirm_row_error(struct txn *txn, enum status st, struct err *err)
+{
+    struct err why;
+
+    if (st != ST_REJECT || err == NULL ||
+        (memcmp(err->sqlstate, "22", 2) != 0 && memcmp(err->sqlstate, "23", 2) != 0) ||
+        txn_answer(txn, &why) == ST_OK)
+        return st;
+    *err = why;
+    return why.st;
+}
+
 /* Until it has run by a catalog that its locks keep as it is: ddl_claim.c. */
 static enum status run_claimed(struct order *o, struct err *err)
 {
@@ -192,6 +205,7 @@ static enum status run_claimed(struct order *o, struct err *err)
         TRY(txn_rollback_to(o->txn, start, err));
         uses_clear(&claims.seen);
     }
+    st = confirm_row_error(o->txn, st, err);
 out:
     txn_release(o->txn, start);
     claims_fini(&claims);

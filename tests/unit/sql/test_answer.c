@@ -110,6 +110,21 @@ static void portal_in_parts_tells_in_time(void **state)
     }
 }
 
+static void schema_change_in_a_block_fails_in_time(void **state)
+{
+    static const char *const changes[] = {"ALTER TABLE t ADD CHECK (n > 2)",
+                                          "ALTER TABLE t ALTER n TYPE bigint USING 10 / (n - 3)",
+                                          "CREATE UNIQUE INDEX ON t ((n % 2))"};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof changes / sizeof changes[0]; i++) {
+        assert_in_time("BEGIN");
+        assert_in_time(changes[i]);
+        assert_int_equal(session_state(t.s), SESSION_FAILED);
+        assert_in_time("ROLLBACK");
+    }
+}
+
 static int open_db(void **state)
 {
     (void)state;
@@ -134,6 +149,7 @@ int main(void)
         DB_TEST(statement_alone_tells_in_time),
         DB_TEST(statement_in_a_block_tells_in_time),
         DB_TEST(portal_in_parts_tells_in_time),
+        DB_TEST(schema_change_in_a_block_fails_in_time),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
