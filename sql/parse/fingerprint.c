@@ -1,6 +1,7 @@
 #include "sql/parse/fingerprint.h"
 
 #include <ctype.h>
+#include <string.h>
 
 #include "lemon/parse.h"
 
@@ -12,6 +13,16 @@ static bool is_constant(int kind)
 {
     return kind == TK_ICONST || kind == TK_FCONST || kind == TK_SCONST || kind == TK_BCONST ||
            kind == TK_PARAM;
+}
+
+/* Returns the kind that a token counts as. The name of a watch is a constant, because clients
+ * generate one for each. */
+static int kind_of(const struct fingerprint *f, const struct token *t)
+{
+    if (f->previous[0] == 0 && t->kind == TK_ID &&
+        (strcmp(t->str, "watch") == 0 || strcmp(t->str, "unwatch") == 0))
+        return TK_WATCH;
+    return f->previous[0] == TK_WATCH && t->kind != TK_STAR ? TK_SCONST : t->kind;
 }
 
 /* Recognizes the minus of a negative number where it cannot be a subtraction. */
@@ -50,9 +61,9 @@ static void continue_list(struct fingerprint *f, int kind)
     f->skipping = !ends && (f->skipping || kind == TK_COMMA);
 }
 
-static uint64_t hash_token(uint64_t hash, struct bytes text, const struct token *t)
+static uint64_t hash_token(uint64_t hash, struct bytes text, const struct token *t, int kind)
 {
-    if (is_constant(t->kind)) {
+    if (is_constant(kind)) {
         hash = (hash ^ '$') * FNV_PRIME;
     } else if (text.ptr[t->begin] == '"') {
         for (const char *c = t->str; *c != '\0'; c++)
@@ -66,6 +77,8 @@ static uint64_t hash_token(uint64_t hash, struct bytes text, const struct token 
 
 bool fingerprint_add(struct fingerprint *f, struct bytes text, const struct token *t)
 {
+    int kind = kind_of(f, t);
+
     if (f->list == LIST_NONE)
         begin_list(f, t->kind);
     else if (f->depth == f->list_depth)
@@ -73,9 +86,9 @@ bool fingerprint_add(struct fingerprint *f, struct bytes text, const struct toke
     f->depth += (t->kind == TK_LP || t->kind == TK_LB) - (t->kind == TK_RP || t->kind == TK_RB);
     if (f->skipping || is_sign(f, text, t))
         return false;
-    f->hash = hash_token(f->hash, text, t);
+    f->hash = hash_token(f->hash, text, t, kind);
     f->previous[1] = f->previous[0];
-    f->previous[0] = t->kind;
+    f->previous[0] = kind;
     return true;
 }
 
@@ -113,7 +126,7 @@ void fingerprint_normalize(struct bytes statement, size_t max_len, struct buf *o
             buf_put(out, omitted, sizeof omitted - 1);
         if (!f.skipping && t.begin > last_end && last_end > 0)
             buf_put_u8(out, ' ');
-        if (counts && is_constant(t.kind))
+        if (counts && is_constant(f.previous[0]))
             buf_printf(out, "$%u", ++n_constants);
         else if (counts)
             buf_put(out, statement.ptr + t.begin, t.end - t.begin);
