@@ -3,14 +3,19 @@
 #include <stdio.h>
 
 #include "base/clock.h"
+#include "base/keycodec.h"
 #include "placement/upgrade/cluster_rows.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/oids.h"
+#include "sql/catalog/placement.h"
 #include "sql/session/session_changes.h"
 #include "sql/session/session_outbox.h"
+#include "sql/stream/stream.h"
 #include "sql/stream/stream_token.h"
 #include "sql/types/cast.h"
 #include "sql/watch/subscriber.h"
+#include "txn/admin/shown.h"
+#include "txn/changes/change_reader.h"
 #include "txn/changes/change_waiter.h"
 
 #define RESERVED_PREFIX "meridian."
@@ -224,6 +229,31 @@ out:
     return st;
 }
 
+/* 72000 if the changes after the start are gone. The tablets may still have more than the table's
+ * history, so they are asked, but only about a start that is older than that. */
+static enum status check_history(const struct request *r, struct bytes prefix, tstamp after,
+                                 struct err *err)
+{
+    struct session *s = r->session;
+    struct txn_patience how = session_patience(s);
+    int64_t history_ns = place_table_history_ns(s->catalog, r->table, s->db->opts.history_ns);
+    struct change_reader *reader;
+    struct row_change first;
+    struct buf end = {0};
+    enum status st;
+
+    if (after >= txn_now(s->db->opts.space) - history_ns)
+        return ST_OK;
+    buf_assign(&end, prefix);
+    (void)key_prefix_end(&end); /* it begins with an id, so it has an end */
+    reader = change_reader_open(s->db->opts.space, after);
+    change_reader_add(reader, prefix, buf_bytes(&end));
+    st = change_reader_next(reader, after + 1, &how, &first, err);
+    change_reader_close(reader);
+    buf_fini(&end);
+    return st == ST_NOTFOUND ? ST_OK : st;
+}
+
 /* Checks that the target could be watched at the start, by the committed catalog of that time. */
 static enum status check_start(const struct request *r, const struct watch_options *o,
                                struct err *err)
@@ -232,13 +262,18 @@ static enum status check_start(const struct request *r, const struct watch_optio
     struct txn_patience how = session_patience(s);
     struct catalog *then = NULL;
     struct buf prefix = {0};
-    enum status st = catalog_cache_as_of(s->db->cache, o->after, &how, &then, err);
+    enum status st;
 
-    if (st == ST_OK && (st = watch_target_prefix(&o->target, then, &prefix, err)) != ST_OK) {
+    TRY(catalog_cache_as_of(s->db->cache, o->after, &how, &then, err));
+    TRY(stream_check_mode(then, o->after, err));
+    if ((st = watch_target_prefix(&o->target, then, &prefix, err)) != ST_OK) {
         (void)err_detail(err, "The watch would start at timestamp %lld.", (long long)o->after);
         (void)err_hint(err, "Run ALTER TABLE ... SET (changes = on) if needed, and start from a "
                             "snapshot taken after that.");
+        goto out;
     }
+    st = check_history(r, buf_bytes(&prefix), o->after, err);
+out:
     buf_fini(&prefix);
     catalog_unref(then);
     return stream_token_explain(st, err);

@@ -38,16 +38,25 @@ struct stream {
 
 /* Tables and spans. */
 
+enum status stream_check_mode(const struct catalog *c, tstamp ts, struct err *err)
+{
+    enum cluster_mode_kind mode = catalog_mode(c).kind;
+
+    if (!cluster_mode_is_loading(mode))
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                  "the cluster was %s at timestamp %lld",
+                  mode == CLUSTER_MODE_STANDBY ? "a standby" : "being restored", (long long)ts);
+    return err_hint(err, "Start from a new snapshot once the cluster accepts writes.");
+}
+
 static enum status find_table(const struct catalog *c, const struct table *wanted, tstamp ts,
                               const struct table **out, struct err *err)
 {
     const struct table *t = catalog_table_by_id(c, wanted->id);
 
-    if (cluster_mode_is_loading(catalog_mode(c).kind)) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-                      "the cluster was being restored at timestamp %lld", (long long)ts);
-        return err_hint(err, "Start from a new snapshot once the cluster accepts writes.");
-    }
+    if (stream_check_mode(c, ts, err) != ST_OK)
+        return ST_REJECT;
     if (t == NULL || !t->changes) {
         (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                       "table \"%s\" %s at timestamp %lld", wanted->name,

@@ -57,6 +57,9 @@ struct stream_event {
     struct bytes old_value, new_value; /* UPDATE and DELETE; INSERT and UPDATE */
 };
 
+/* 55000 if the cluster recorded no changes under `c`, the catalog of `ts`. */
+enum status stream_check_mode(const struct catalog *c, tstamp ts, struct err *err) MRD_CHECKED;
+
 /* 55000 if a table did not have changes on at `after`; 72000 if that is older than the history. */
 enum status stream_open(const struct stream_options *o, struct stream **out,
                         struct err *err) MRD_CHECKED;
