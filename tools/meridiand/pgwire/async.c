@@ -53,6 +53,9 @@ bool async_put_queued(struct conn *c)
 {
     struct err err;
 
+    /* A client that reads nothing is idle too. Its next message lifts this limit. */
+    if (c->idle_limit_ms != 0 && c->w.send_until_mono_ns == 0)
+        c->w.send_until_mono_ns = mono_now() + c->idle_limit_ms * NS_PER_MS;
     if (outbox_drain(c->outbox, put_notification, c, &err) == ST_OK)
         return true;
     metric_add(c->f->m_errors, 1);
@@ -84,5 +87,6 @@ bool async_serve_idle(struct conn *c)
         if (!async_put_queued(c) || !wire_flush(&c->w))
             return false;
     }
+    c->w.send_until_mono_ns = 0;
     return true;
 }

@@ -37,6 +37,7 @@ void *conn_main(void *conn_take)
 
     (void)pthread_setname_np(pthread_self(), "pg-conn"); /* bench and top tell threads by it */
     memory_pool_attach(c->f->opts.memory);
+    c->w.is_ending = &c->ended;
     arena_init(&c->msg_mem, memory_statement_limit());
     arena_init(&c->row_mem, memory_statement_limit());
     if (conn_startup(c))

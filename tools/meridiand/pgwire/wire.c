@@ -1,6 +1,7 @@
 #include "tools/meridiand/pgwire/wire.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/socket.h>
@@ -11,6 +12,7 @@
 #include "sql/types/charset.h"
 
 enum { SEALED_CHUNK = 8 * 1024, TLS_HANDSHAKE_RECORD = 0x16, TLS_MAJOR_VERSION = 3 };
+enum { SEND_POLL_MS = 200, ENDING_SEND_MS = 2000 };
 
 void wire_init(struct wire *w, int fd)
 {
@@ -293,22 +295,36 @@ bool wire_send_now(struct wire *w)
     return b->len == 0;
 }
 
+/* Waits a while for a peer that reads slowly. False: it has had its time. */
+static bool await_room(struct wire *w)
+{
+    struct pollfd room = {.fd = w->fd, .events = POLLOUT};
+    int64_t now = mono_now(), last = now + ENDING_SEND_MS * (int64_t)NS_PER_MS;
+
+    if (w->is_ending != NULL && *w->is_ending &&
+        (w->send_until_mono_ns == 0 || w->send_until_mono_ns > last))
+        w->send_until_mono_ns = last;
+    if (w->send_until_mono_ns != 0 && now >= w->send_until_mono_ns)
+        return false;
+    admission_release();
+    (void)poll(&room, 1, SEND_POLL_MS); /* the next send finds out what has happened */
+    return true;
+}
+
 bool wire_flush(struct wire *w)
 {
     struct buf *b = outgoing(w);
-    int flags = MSG_NOSIGNAL | MSG_DONTWAIT;
     size_t at = 0;
 
     if (b->cap > WIRE_OUT_KEEP) /* a slow client can make it stay for long */
         memory_charge_set(&w->out_charge, b->cap);
     while (at < b->len && !w->broken) {
-        ssize_t n = send(w->fd, b->ptr + at, b->len - at, flags);
+        ssize_t n = send(w->fd, b->ptr + at, b->len - at, MSG_NOSIGNAL | MSG_DONTWAIT);
 
         if (n >= 0) {
             at += (size_t)n;
-        } else if (errno == EAGAIN && flags != MSG_NOSIGNAL) {
-            admission_release(); /* the client reads slowly */
-            flags = MSG_NOSIGNAL;
+        } else if (errno == EAGAIN) {
+            w->broken = !await_room(w);
         } else if (errno != EINTR) {
             w->broken = true;
         }

@@ -39,6 +39,8 @@ struct wire {
     struct buf sealed;        /* what TLS has made of messages, and the socket has not taken yet */
     uint32_t message_max;     /* a longer one is not taken */
     int64_t deadline_mono_ns; /* of reading, 0 none: a client that drips bytes ends too */
+    int64_t send_until_mono_ns;    /* a send waits no longer for the peer; 0: no limit */
+    const _Atomic bool *is_ending; /* once it is true, a send waits only briefly; may be NULL */
     int64_t bytes_in, bytes_out;   /* for the metrics */
     const struct charset *charset; /* the session's client_encoding; borrowed; NULL: UTF-8 */
 };
