@@ -28,23 +28,27 @@ enum status slot_is_abandoned(struct sql_database *db, const struct catalog *all
 }
 
 /* Returns the shortest history among the tables that the slot has streamed last. Before its first
- * stream, that is any table with changes on. */
+ * stream it may be meant for any table with changes on, so the longest of those counts. */
 static int64_t history_of(const struct sql_database *db, struct catalog *all,
                           const struct slot_row *row)
 {
     struct catalog *c = catalog_of_database(all, row->publications.database);
-    int64_t shortest = INT64_MAX, longest = db->opts.history_ns;
+    int64_t shortest = INT64_MAX, of_any = 0, longest = db->opts.history_ns;
 
     for (size_t i = 0; i < c->n_tables; i++) {
         const struct table *t = c->tables[i];
         int64_t ns = place_table_history_ns(c, t, db->opts.history_ns);
 
         longest = ns > longest ? ns : longest;
-        if (ns < shortest && t->changes &&
-            (row->publications.n == 0 || publications_actions(all, &row->publications, t) != 0))
+        if (ns > of_any && t->changes)
+            of_any = ns;
+        if (ns < shortest && t->changes && row->publications.n > 0 &&
+            publications_actions(all, &row->publications, t) != 0)
             shortest = ns;
     }
     catalog_unref(c);
+    if (row->publications.n == 0 && of_any > 0)
+        return of_any;
     return shortest < longest ? shortest : longest; /* the catalog keeps the longest */
 }
 

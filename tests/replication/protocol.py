@@ -425,4 +425,12 @@ def lost():
     expect(slot("wal_status"), "lost")
 
 
+def unread():
+    publish("CREATE TABLE t (k int);"
+            "CREATE TABLE brief (k int) WITH (changes = on, history = '1s')", "FOR TABLE t")
+    wait_for("the slot is older than the short history",
+             lambda: slot("pg_current_wal_lsn() - restart_lsn > 2e9") == "t")
+    expect(slot("wal_status"), "reserved")
+
+
 globals()[NAME]()
