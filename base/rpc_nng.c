@@ -16,6 +16,9 @@ enum { TLS_RECEIVE_BYTES = 64 * 1024, TLS_SEND_BYTES = 256 * 1024 }; /* at a tim
 
 enum { FAILURES_KEPT = 8 };
 
+/* So that no caller keeps sending for others, every so many sends complete on a thread of nng. */
+enum { HAND_OVER_EVERY = 16 };
+
 struct dialler {
     struct link *link;
     struct resolver *resolver;        /* NULL until the first dial */
@@ -62,6 +65,8 @@ struct nng_conn {
     struct conn c;
     nng_stream *s;
     nng_aio *rx, *tx;
+    nng_aio *direct; /* has no callback, so its completion wakes no thread */
+    unsigned n_sends;
     struct bytes left;       /* of what is being sent */
     struct tls_layer *layer; /* NULL: in the clear */
 };
@@ -85,6 +90,7 @@ static struct conn *nconn_new(struct rpc *r, struct link *l, nng_stream *s)
     }
     ASSERT(nng_aio_alloc(&n->rx, on_received, n) == 0); /* it fails for want of memory alone */
     ASSERT(nng_aio_alloc(&n->tx, on_sent, n) == 0);
+    ASSERT(nng_aio_alloc(&n->direct, NULL, NULL) == 0);
     return &n->c;
 }
 
@@ -102,8 +108,35 @@ static void send_left(struct nng_conn *n)
     nng_stream_send(n->s, n->tx);
 }
 
-/* Sends what waits, unless something is on its way. Data waits for the end of the handshake. */
-static void layer_flush(struct nng_conn *n)
+/* Sends what the socket takes at once. An error leaves the data for send_left(), which meets the
+ * error again and reports it. */
+static void send_directly(struct nng_conn *n)
+{
+    size_t count;
+
+    set_iov(n->direct, n->left.ptr, n->left.len);
+    nng_stream_send(n->s, n->direct);
+    nng_aio_cancel(n->direct); /* no effect unless the socket was full */
+    nng_aio_wait(n->direct);
+    count = nng_aio_result(n->direct) == 0 ? nng_aio_count(n->direct) : 0;
+    ASSERT(count <= n->left.len);
+    n->left = bytes_of(n->left.ptr + count, n->left.len - count);
+}
+
+/* Returns true if all of n->left was sent. Otherwise on_sent() follows. */
+static bool send_or_start(struct nng_conn *n)
+{
+    if (++n->n_sends % HAND_OVER_EVERY != 0)
+        send_directly(n);
+    if (n->left.len == 0)
+        return true;
+    send_left(n);
+    return false;
+}
+
+/* Seals what waits, unless something is on its way. Data waits for the end of the handshake.
+ * Returns true if the caller must send n->left. */
+static bool layer_seal(struct nng_conn *n)
 {
     struct tls_layer *t = n->layer;
     bool good = true, sends = false;
@@ -126,14 +159,19 @@ static void layer_flush(struct nng_conn *n)
     pthread_mutex_unlock(&t->mu);
     if (!good)
         conn_doom(&n->c, "TLS has failed");
-    if (!sends)
-        return;
-    n->left = buf_bytes(&t->sealed);
-    send_left(n);
+    if (sends)
+        n->left = buf_bytes(&t->sealed);
+    return sends;
 }
 
-/* The stream has taken all that was sealed. */
-static void layer_sent(struct nng_conn *n)
+static void layer_flush(struct nng_conn *n)
+{
+    if (layer_seal(n))
+        send_left(n);
+}
+
+/* The stream has taken all that was sealed. Returns true if that completes the connection's send. */
+static bool layer_taken(struct nng_conn *n)
 {
     struct tls_layer *t = n->layer;
     bool complete;
@@ -143,9 +181,29 @@ static void layer_sent(struct nng_conn *n)
     complete = t->owes_pump && t->plain.len == 0;
     t->owes_pump &= !complete;
     pthread_mutex_unlock(&t->mu);
-    if (complete)
+    return complete;
+}
+
+static void layer_sent(struct nng_conn *n)
+{
+    if (layer_taken(n))
         conn_pump(&n->c);
     layer_flush(n);
+}
+
+static enum send_result layer_send(struct nng_conn *n, struct bytes data)
+{
+    bool complete;
+
+    pthread_mutex_lock(&n->layer->mu);
+    n->layer->plain = data;
+    n->layer->owes_pump = true;
+    pthread_mutex_unlock(&n->layer->mu);
+    if (!layer_seal(n) || !send_or_start(n))
+        return SEND_PENDING;
+    complete = layer_taken(n);
+    layer_flush(n);
+    return complete ? SEND_DONE : SEND_PENDING;
 }
 
 /* The other side dials again and again, so each reason is logged only once in a while. */
@@ -259,17 +317,10 @@ static enum send_result nconn_send(struct conn *c, struct bytes data)
 {
     struct nng_conn *n = (struct nng_conn *)c;
 
-    if (n->layer == NULL) {
-        n->left = data;
-        send_left(n);
-        return SEND_PENDING;
-    }
-    pthread_mutex_lock(&n->layer->mu);
-    n->layer->plain = data;
-    n->layer->owes_pump = true;
-    pthread_mutex_unlock(&n->layer->mu);
-    layer_flush(n);
-    return SEND_PENDING;
+    if (n->layer != NULL)
+        return layer_send(n, data);
+    n->left = data;
+    return send_or_start(n) ? SEND_DONE : SEND_PENDING;
 }
 
 static void on_sent(void *arg)
@@ -310,6 +361,7 @@ static void nconn_free(struct conn *c)
 
     nng_aio_free(n->rx);
     nng_aio_free(n->tx);
+    nng_aio_free(n->direct);
     nng_stream_free(n->s);
     if (n->layer != NULL) {
         tls_free(n->layer->tls);
