@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/rpc_batch.h"
 #include "base/rpc_int.h"
 
 static const struct end_reason end_down = {ST_RETRY, SQLSTATE_CONNECTION_FAILURE,
@@ -25,6 +26,8 @@ static const struct end_reason end_stuck = {ST_RETRY, SQLSTATE_CONNECTION_FAILUR
                                             "the deadline passed before the request was sent"};
 
 /* ---- sending ---- */
+
+enum { BATCH_LINKS_MAX = 32 };
 
 static bool something_to_send_locked(const struct link *l)
 {
@@ -56,6 +59,49 @@ static void pump(struct conn *c)
         return;
     conn_pump(c);
     atomic_fetch_sub_explicit(&c->users, 1, memory_order_release);
+}
+
+/* The links on which this thread has queued messages since rpc_batch_begin(). */
+static _Thread_local struct {
+    bool open;
+    size_t n;
+    struct link *links[BATCH_LINKS_MAX];
+} batch;
+
+/* Returns false if the caller must start the send itself. */
+static bool add_to_batch(struct link *l)
+{
+    for (size_t i = 0; i < batch.n; i++)
+        if (batch.links[i] == l)
+            return true;
+    if (!batch.open || batch.n == BATCH_LINKS_MAX)
+        return false;
+    batch.links[batch.n++] = l;
+    return true;
+}
+
+void rpc_batch_begin(void)
+{
+    batch.open = true;
+}
+
+void rpc_batch_flush(void)
+{
+    while (batch.n > 0) {
+        struct link *l = batch.links[--batch.n];
+        struct conn *c;
+
+        pthread_mutex_lock(&l->mu);
+        c = kick_locked(l);
+        pthread_mutex_unlock(&l->mu);
+        pump(c);
+    }
+}
+
+void rpc_batch_end(void)
+{
+    rpc_batch_flush();
+    batch.open = false;
 }
 
 /* What the fault layer adds to a round trip. One that a link does not live through is not measured, and must not end it: its pings do pass. */
@@ -172,7 +218,8 @@ enum enqueued link_put(struct link *l, enum msg_kind kind, uint16_t type, uint64
     else if (l->peer->self || !queue_fault_takes_locked(l, (uint8_t)kind, type, call_id, payload))
         (void)queue_append_locked(l, (uint8_t)kind, type, call_id, payload,
                                   &at); /* not looked for */
-    c = kick_locked(l);
+    if (!add_to_batch(l))
+        c = kick_locked(l);
     pthread_mutex_unlock(&l->mu);
     pump(c);
     return done;

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/neighbours.h"
+#include "base/rpc_batch.h"
 #include "storage/cluster/clocks.h"
 #include "storage/cluster/nodes.h"
 #include "storage/group/group_int.h"
@@ -435,9 +436,13 @@ static void *run(void *arg)
     pthread_setname_np(pthread_self(), "mrd-worker");
     (void)prctl(PR_SET_TIMERSLACK, 1, 0, 0, 0); /* commit waits are short; best effort */
     while (!store_failed(w->store)) {
-        bool busy = worker_round(w, &wake);
-        int stop = atomic_load(&w->stop);
+        bool busy;
+        int stop;
 
+        rpc_batch_begin();
+        busy = worker_round(w, &wake);
+        rpc_batch_end();
+        stop = atomic_load(&w->stop);
         if (stop == HALT || (stop == RETIRE && worker_retire(w)))
             break;
         mono = mono_now();

@@ -5,6 +5,7 @@
  */
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/rpc_batch.h"
 #include "base/rpc_types.h"
 #include "storage/cluster/clocks.h"
 #include "storage/cluster/nodes.h"
@@ -163,6 +164,7 @@ void worker_flush(struct worker *w)
     for (size_t i = 0; i < w->n_peers; i++)
         for (int ch = 0; ch < RPC_CHANNELS; ch++)
             flush_outbox(w, &w->peers[i], (enum rpc_channel)ch);
+    rpc_batch_flush();
     if (w->batch.n_marks > 0 || w->batch.rows.len > 0)
         logwriter_put(w->store->logwriter, &w->batch);
 }

@@ -1,5 +1,7 @@
 #include "rpc_world.h"
 
+#include "base/rpc_batch.h"
+
 static void open_pair(struct world *w)
 {
     node_open(w, 0, 1);
@@ -192,8 +194,24 @@ static void messages_keep_their_order(void **state)
         rpc_send(w->node[0].rpc, 2, RPC_CONSENSUS, ORDER, bytes_of(&i, sizeof i));
     AWAIT(w->node[1].order_next == N);
     assert_int_equal(w->node[1].disordered, 0);
-    /* Batching: far fewer frames than messages, in any but the unluckiest scheduling. */
-    assert_true(counter(w, 0, "meridian_rpc_frames_sent_total") < N);
+}
+
+static void messages_of_a_batch_share_frames(void **state)
+{
+    enum { N = 5000 };
+    struct world *w = *state;
+    int64_t before;
+
+    open_pair(w);
+    before = counter(w, 0, "meridian_rpc_frames_sent_total");
+    rpc_batch_begin();
+    for (uint32_t i = 0; i < N; i++)
+        rpc_send(w->node[0].rpc, 2, RPC_CONSENSUS, ORDER, bytes_of(&i, sizeof i));
+    rpc_batch_end();
+    AWAIT(w->node[1].order_next == N);
+    assert_int_equal(w->node[1].disordered, 0);
+    /* Each heartbeat is a frame, and takes the queued messages along in another. */
+    assert_true(counter(w, 0, "meridian_rpc_frames_sent_total") - before < N / 20);
 }
 
 static void node_calls_itself_through_a_queue(void **state)
@@ -674,6 +692,7 @@ int main(void)
         BOTH(strangers_beyond_the_limit_are_refused),
         BOTH(call_to_absent_peer_is_retry),
         BOTH(messages_keep_their_order),
+        BOTH(messages_of_a_batch_share_frames),
         BOTH(node_calls_itself_through_a_queue),
         BOTH(both_channels_carry_large_messages),
         BOTH(message_oversize_is_rejected),
