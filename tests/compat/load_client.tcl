@@ -2,8 +2,8 @@
 # libmeridian, and retries nothing itself.
 #
 # For each line on its standard input it prints a dict: the number of `steps` that were
-# acknowledged so far, and since the line before, the `errors` and the longest `pause` between two
-# acknowledgements, in ms. It ends after the line "stop".
+# acknowledged so far, and since the line before, the `errors`, the longest `merge` and the longest
+# other `pause` between two acknowledgements, in ms. It ends after the line "stop".
 package require mrd
 source [file dirname [info script]]/../harness/cluster.tcl
 lassign $argv kind id url
@@ -60,8 +60,10 @@ proc schema {c n} {
         }
         return refused
     } finally {
-        if {[string match *UNSPLIT* $statement]} { ;# nor is its wait for the replicas a pause
-            incr ::last [expr {[cluster::now] - $began}]
+        if {[string match *UNSPLIT* $statement]} {
+            set took [expr {[cluster::now] - $began}]
+            dict set ::report merge [expr {max([dict get $::report merge], $took)}]
+            incr ::last $took
         }
     }
 }
@@ -69,7 +71,7 @@ proc schema {c n} {
 set c [mrd::connect $url]
 fconfigure stdin -blocking 0
 fconfigure stdout -buffering line
-set report {steps 0 errors {} pause 0}
+set report {steps 0 errors {} pause 0 merge 0}
 set last [cluster::now]
 for {set n 0} {![eof stdin]} {incr n} {
     if {[catch {$kind $c $n} message options]} {
@@ -82,7 +84,7 @@ for {set n 0} {![eof stdin]} {incr n} {
     }
     if {[gets stdin line] >= 0} {
         puts $report
-        set report [dict merge $report {errors {} pause 0}]
+        set report [dict merge $report {errors {} pause 0 merge 0}]
         if {$line eq "stop"} {
             break
         }
