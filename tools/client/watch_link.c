@@ -136,7 +136,7 @@ static enum mrd_status look_up(struct mrd_watch *w, const struct watch_entry *e)
             return out_of_memory(w);
     }
     if (strcmp(w->table.name, e->oid) == 0) /* no table has that oid */
-        return watch_fail(w, MRD_ERROR, "42P01", "the watched table has been dropped");
+        return watch_fail(w, MRD_ERROR, "55000", "the watched table has been dropped");
     if (e->n_values > w->table.n_key)
         return watch_fail(w, MRD_ERROR, "22023",
                           "the prefix has more values than the table's primary key");
