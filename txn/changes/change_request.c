@@ -206,6 +206,10 @@ enum status request_run_changes(struct leader *l, struct request *rq, struct ans
             .arg = &batch};
 
         st = mvcc_read_changes(l->o.engine, &what, a->mem, &last.at, err);
+        if (st == ST_NOTFOUND && TXN_MUTATED(&l->o, stream_ignores_floor)) {
+            last.at = (struct change_position){.ts = r.through + 1};
+            st = ST_OK;
+        }
         if (TXN_MUTATED(&l->o, stream_full_answer_skips))
             last.at = (struct change_position){.ts = r.through + 1};
     }

@@ -445,6 +445,7 @@ enum status leader_newest_in(struct leader *l, const struct read_span *s, struct
                                .max_rows = VALIDATED_ROWS,
                                .max_ns = txn_slice_ns(l->o.hand),
                                .row = count_row};
+    const tstamp exposed = TXN_MUTATED(&l->o, cache_grant_skips_intents) ? 0 : TSTAMP_MAX;
     struct mvcc_read seen = {0};
     struct bytes value;
     tstamp ts;
@@ -453,11 +454,11 @@ enum status leader_newest_in(struct leader *l, const struct read_span *s, struct
 
     *out_resume = bytes_of(NULL, 0);
     if (s->end.len == 0) {
-        TRY(tablet_expose_key(tablet_of(l), TSTAMP_MAX, s->start, err));
+        TRY(tablet_expose_key(tablet_of(l), exposed, s->start, err));
         st = mvcc_get(l->o.engine, s->start, TSTAMP_MAX, mem, &value, &ts, &seen, err);
         st = st == ST_NOTFOUND ? ST_OK : st;
     } else {
-        TRY(tablet_expose(tablet_of(l), TSTAMP_MAX, false, &slice.start, &slice.end, mem, err));
+        TRY(tablet_expose(tablet_of(l), exposed, false, &slice.start, &slice.end, mem, err));
         st = mvcc_scan(l->o.engine, &slice, mem, &done, out_resume, &seen, err);
     }
     if (done)

@@ -292,6 +292,27 @@ static void collection_during_the_read_is_noticed(void **state)
     assert_string_equal(got.err.sqlstate, SQLSTATE_SNAPSHOT_TOO_OLD);
 }
 
+/* CS3: the index belongs to the store, so it can be trimmed above a tablet's GC horizon. */
+static void trimmed_index_is_noticed(void **state)
+{
+    struct horizons *h = horizons_of(written);
+    struct buf resume = {0};
+    struct reply got;
+    struct err err;
+    size_t n_removed;
+
+    (void)state;
+    world_wait(has_the_change, first_leader(), "the change is read");
+    must(mvcc_trim_changes(store_engine(w.node[leading].store), h, &resume, &n_removed, &err),
+         &err);
+    assert_int_equal(n_removed, 1);
+    got = request_changes(first_leader());
+    assert_int_equal(got.st, ST_REJECT);
+    assert_string_equal(got.err.sqlstate, SQLSTATE_SNAPSHOT_TOO_OLD);
+    buf_fini(&resume);
+    free(h);
+}
+
 int main(void)
 {
 #define WORLD_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, world_down)
@@ -302,6 +323,7 @@ int main(void)
         WORLD_TEST(split_during_the_read_is_noticed),
         WORLD_TEST(install_during_the_read_is_noticed),
         WORLD_TEST(collection_during_the_read_is_noticed),
+        WORLD_TEST(trimmed_index_is_noticed),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

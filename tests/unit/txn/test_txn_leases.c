@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "storage/group/members.h"
+#include "storage/tablet/tablet.h"
 #include "txn/cache/cache_gateway.h"
 #include "txn_fixture.h"
 
@@ -18,6 +19,18 @@ static struct {
     uint64_t next_id;
     uint64_t holder[3]; /* of the last grant: node, tablet, number */
 } cache = {.mu = PTHREAD_MUTEX_INITIALIZER};
+
+static atomic_bool keeps_intents; /* only readers resolve them */
+
+/* NOLINTBEGIN(bugprone-reserved-identifier): the linker chooses these names */
+__typeof__(tablet_move) __real_tablet_move;
+
+enum status __wrap_tablet_move(struct tablet *t, size_t n, bool *out_more, struct err *err)
+{
+    *out_more = false;
+    return keeps_intents ? ST_OK : __real_tablet_move(t, n, out_more, err);
+}
+/* NOLINTEND(bugprone-reserved-identifier) */
 
 static void on_message(void *arg, struct bytes message)
 {
@@ -47,11 +60,11 @@ static void send_record(enum cache_record kind, uint64_t number)
                bytes_str(text));
 }
 
-/* Reads the key and requests a lease. Returns its id, or 0 if it is refused. */
-static uint64_t lease(const char *key)
+/* Reads the key at ts (0: now) and requests a lease. Returns its id, or 0 if it is refused. */
+static uint64_t lease_at(const char *key, tstamp ts)
 {
     struct lease_request r = {cache.listener.cache, ++cache.next_id, MS(LEASE_MS), GATEWAY + 1};
-    struct txn *t = begin_ro(world_space(&w, GATEWAY), 0);
+    struct txn *t = begin_ro(world_space(&w, GATEWAY), ts);
     struct cache_reader message, record;
     struct buf grants = {0};
     bool kept = false;
@@ -68,6 +81,11 @@ static uint64_t lease(const char *key)
             assert_true(cache_read_numbers(&record, cache.holder, 3));
     buf_fini(&grants);
     return kept ? r.id : 0;
+}
+
+static uint64_t lease(const char *key)
+{
+    return lease_at(key, 0);
 }
 
 static struct members_wait patience(void)
@@ -181,22 +199,50 @@ static void uncooperative_cache_delays_a_writer_for_one_lease(void **state)
     join_writer(&wr);
 }
 
-/* Its spans also cover keys that it has not locked. Only the first of its batches meets the lease;
- * the others, which pass, must not end the suspension. */
-static void large_transaction_suspends_grants_while_it_waits(void **state)
+/* Writes the even keys from b0000 to b0998, which is enough to go ahead as intents. */
+static struct txn *writing_much(void)
 {
-    uint64_t id = lease("b0002");
     struct txn *t = begin_rw(world_space(&w, 2));
     char key[16], value[1000] = {0};
-    struct writer wr;
 
-    (void)state;
     memset(value, 'x', sizeof value - 1);
     for (int i = 0; i < 1000; i += 2) {
         (void)snprintf(key, sizeof key, "b%04d", i);
         assert_int_equal(put_str(t, key, value), ST_OK);
     }
-    start_writer(&wr, t, CACHE_REVOKED);
+    return t;
+}
+
+static bool is_leased(void *key)
+{
+    return lease(key) != 0;
+}
+
+/* RL2: the commit is applied and no longer pending, but its rows are not versions yet. */
+static void committed_intents_refuse_a_lease_on_an_earlier_read(void **state)
+{
+    struct tablet *tablet = group_tablet(leader_group(world_space(&w, 0)->system));
+    struct err err;
+    tstamp ts;
+
+    (void)state;
+    keeps_intents = true;
+    must(commit(writing_much(), &ts, &err), &err);
+    world_wait(is_leased, (char[]){"b0998"}, "the transaction has released its locks");
+    assert_int_equal(tablet_unmoved_ts(tablet), ts);
+    assert_int_equal(lease_at("b0002", ts - 1), 0);
+    keeps_intents = false;
+}
+
+/* Its spans also cover keys that it has not locked. Only the first of its batches meets the lease;
+ * the others, which pass, must not end the suspension. */
+static void large_transaction_suspends_grants_while_it_waits(void **state)
+{
+    uint64_t id = lease("b0002");
+    struct writer wr;
+
+    (void)state;
+    start_writer(&wr, writing_much(), CACHE_REVOKED);
     for (int ms = 0; ms < LEASE_MS / 4; ms += 50) {
         assert_int_equal(lease("b0001"), 0);
         mono_sleep_until(mono_now() + MS(50));
@@ -282,6 +328,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         WORLD_TEST(acknowledgement_ends_the_wait),
         WORLD_TEST(uncooperative_cache_delays_a_writer_for_one_lease),
+        WORLD_TEST(committed_intents_refuse_a_lease_on_an_earlier_read),
         WORLD_TEST(large_transaction_suspends_grants_while_it_waits),
         WORLD_TEST(many_revocations_end_the_holder),
         WORLD_TEST(split_that_gives_up_succeeds_when_retried),
