@@ -2,6 +2,7 @@
 
 #include "base/array.h"
 #include "base/check.h"
+#include "sql/mutant.h"
 #include "sql/replication/pgoutput.h"
 #include "sql/replication/ticks.h"
 
@@ -72,7 +73,7 @@ static bool note_described(struct decoder *d, const struct catalog *c, uint32_t 
 {
     size_t low = 0, high;
 
-    if (d->described_in != c->from)
+    if (d->described_in != c->from && !SQL_MUTATED(relation_sent_once))
         d->described.n = 0;
     d->described_in = c->from;
     for (high = d->described.n; low < high;) {
@@ -117,14 +118,15 @@ static enum status queue_change(struct decoder *d, const struct applied_change *
                              err));
     if (d->tick <= d->position) {
         d->tick = tick_end(c->ts);
-        d->n_changes = 0;
+        if (!SQL_MUTATED(lsn_differs_on_replay))
+            d->n_changes = 0;
         pgoutput_begin(&d->bytes, d->tick);
         end_message(d, tick_begin_lsn(d->tick));
     }
     for (size_t i = 0; i < c->n_tables; i++)
         describe(d, c->catalog, c->tables[i]);
     TRY(pgoutput_change(&d->format, &d->bytes, c, err));
-    end_message(d, tick_change_lsn(d->tick, d->n_changes++));
+    end_message(d, tick_change_lsn(d->tick, SQL_MUTATED(lsn_shared) ? 0 : d->n_changes++));
 out:
     return st;
 }

@@ -2,6 +2,7 @@
 
 #include "base/array.h"
 #include "placement/upgrade/cluster_rows.h"
+#include "sql/mutant.h"
 #include "sql/replication/command.h"
 
 enum { SLOT_FORMAT = 1 };
@@ -189,9 +190,23 @@ static enum status change(struct slot_table t, const struct slot_row *row,
     return st;
 }
 
+/* LR6: the creator's lock on the name may have expired. A row with its own claim is from an earlier
+ * try whose outcome was unknown. */
+static enum status create_row(struct txn *t, void *arg, struct err *err)
+{
+    const struct work *w = arg;
+    struct slot_row stored;
+    enum status st = lock_row(t, w->row.name, w->mem, &stored, err);
+
+    if (st == ST_OK && stored.claim != w->row.claim)
+        return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_OBJECT,
+                       "replication slot \"%s\" already exists", w->row.name);
+    return st == ST_NOTFOUND ? write_row(t, arg, err) : st;
+}
+
 enum status slot_row_create(struct slot_table t, const struct slot_row *row, struct err *err)
 {
-    return change(t, row, write_row, err);
+    return change(t, row, create_row, err);
 }
 
 /* ST_NOTFOUND unless the stored row has the claim of w->row. */
@@ -200,6 +215,8 @@ static enum status lock_claimed(struct txn *t, const struct work *w, struct err 
     struct slot_row stored;
     enum status st = lock_row(t, w->row.name, w->mem, &stored, err);
 
+    if (SQL_MUTATED(slot_claim_unchecked))
+        return st;
     return st == ST_OK && stored.claim != w->row.claim ? ST_NOTFOUND : st;
 }
 

@@ -42,7 +42,7 @@ enum status slot_rows_list(struct slot_table t, struct arena *mem, struct slot_r
 /* Claims a slot for the session `pid`, and returns its row in mem. ST_NOTFOUND: there is none. */
 enum status slot_row_claim(struct slot_table t, const char *name, uint32_t pid, struct arena *mem,
                            struct slot_row *out, struct err *err) MRD_CHECKED;
-/* Writes a new row, in place of any other of that name. */
+/* Writes a new row. 42710 if another session has created one of that name. */
 enum status slot_row_create(struct slot_table t, const struct slot_row *row,
                             struct err *err) MRD_CHECKED;
 /* 55006 if the slot was claimed or dropped by another session since. */

@@ -4,6 +4,7 @@
  */
 #include "base/clock.h"
 #include "sql/limits.h"
+#include "sql/mutant.h"
 #include "sql/replication/pgoutput.h"
 #include "sql/replication/ticks.h"
 #include "sql/session/copy_both.h"
@@ -37,19 +38,25 @@ struct sender {
 
 /* Messages. */
 
+static tstamp clock_of(const struct sender *x)
+{
+    return txn_now(x->s->db->opts.space);
+}
+
 static void put_time(struct sender *x)
 {
-    put_be(&x->head, (uint64_t)pgoutput_time(txn_now(x->s->db->opts.space)), 8);
+    put_be(&x->head, (uint64_t)pgoutput_time(clock_of(x)), 8);
 }
 
 /* LR3: it carries the end of what was sent, never the clock. */
 static void write_keepalive(struct sender *x)
 {
     bool wants_reply = x->timeout_ns > 0 && mono_now() - x->heard_mono > x->timeout_ns / 2;
+    tstamp sent = SQL_MUTATED(keepalive_carries_clock) ? clock_of(x) : decoder_position(x->decoder);
 
     buf_reset(&x->head);
     buf_put_u8(&x->head, 'k');
-    put_be(&x->head, (uint64_t)decoder_position(x->decoder), 8);
+    put_be(&x->head, (uint64_t)sent, 8);
     put_time(x);
     buf_put_u8(&x->head, wants_reply);
     (void)x->client->write(x->client_arg, buf_bytes(&x->head), (struct bytes){0});
@@ -62,7 +69,7 @@ static size_t write_message(struct sender *x, const struct decoded_message *m)
     buf_reset(&x->head);
     buf_put_u8(&x->head, 'w');
     put_be(&x->head, (uint64_t)m->lsn, 8);
-    put_be(&x->head, (uint64_t)m->lsn, 8);
+    put_be(&x->head, (uint64_t)(SQL_MUTATED(data_carries_clock) ? clock_of(x) : m->lsn), 8);
     put_time(x);
     if (m->ends_transaction)
         x->to_confirm = m->lsn;
@@ -111,7 +118,7 @@ static void note_progress(struct sender *x)
     struct slot_row *row = &x->slot->row;
 
     row->sent = decoder_position(x->decoder);
-    if (row->confirmed >= x->to_confirm) /* LR7 */
+    if (row->confirmed >= x->to_confirm || SQL_MUTATED(slot_skips_unconfirmed)) /* LR7 */
         row->quiet = row->sent;
 }
 
@@ -224,6 +231,8 @@ static enum status stream(struct sender *x, struct err *err)
     enum status st;
 
     x->client->begin(x->client_arg);
+    if (SQL_MUTATED(keepalive_late))
+        TRY(flush(x, err));
     write_keepalive(x); /* LR3: in the same write */
     TRY(flush(x, err));
     TRY(session_current_lsn(x->s, &through, err));

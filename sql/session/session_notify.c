@@ -5,6 +5,7 @@
 #include "base/array.h"
 #include "base/check.h"
 #include "placement/upgrade/cluster_rows.h"
+#include "sql/mutant.h"
 #include "sql/session/session_mode.h"
 #include "sql/session/session_watch.h"
 #include "sql/watch/notify_log.h"
@@ -63,6 +64,8 @@ void session_notify_go_back(struct session *s, size_t mark)
 {
     struct notify_actions *q = s->notifies;
 
+    if (mark > 0 && SQL_MUTATED(notify_survives_rollback))
+        return;
     while (q != NULL && q->n > mark) {
         struct action *a = q->items[--q->n];
 

@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "placement/upgrade/cluster_rows.h"
 #include "sql/catalog/roles.h"
+#include "sql/mutant.h"
 #include "sql/replication/ticks.h"
 #include "txn/changes/change_waiter.h"
 
@@ -117,7 +118,7 @@ static enum status try_lock(struct session *s, const char *name, bool wait, stru
     s->slots = h;
     s->batch.kept = true; /* the statement must not be run again */
     st = advisory_hold(s->db->advisory, &lock, &h->holder, false, &how, &got, err);
-    *out = st == ST_OK && got ? h : NULL;
+    *out = st == ST_OK && (got || SQL_MUTATED(slot_shared)) ? h : NULL;
     if (*out == NULL)
         unlock(s, h);
     return st;
@@ -334,7 +335,7 @@ static enum status write_new(struct session *s, struct held_slot *h, bool tempor
     enum status st;
 
     TRY(session_current_lsn(s, &lsn, err));
-    lsn += TICK_NS;
+    lsn += SQL_MUTATED(slot_starts_early) ? -1024 * TICK_NS : TICK_NS;
     h->row = (struct slot_row){.name = h->row.name,
                                .publications.database = s->database,
                                .temporary = temporary,

@@ -1,6 +1,7 @@
 /* The watchers of a feed: joining and leaving, their key spans, and finding those of an event. */
 #include "base/check.h"
 #include "base/keycodec.h"
+#include "sql/mutant.h"
 #include "sql/watch/notify_log.h"
 #include "sql/watch/watch_int.h"
 #include "txn/changes/change_reader.h"
@@ -113,7 +114,8 @@ bool feed_admit(struct feed *f)
     for (size_t i = 0; i < f->joining.n; i++) {
         struct watcher *w = f->joining.items[i];
 
-        keeps_reader = keeps_reader && w->after >= f->resolved && /* WA2 */
+        keeps_reader = keeps_reader && /* WA2 */
+                       (w->after >= f->resolved || SQL_MUTATED(feed_ahead_of_member)) &&
                        make_prefix(f, w, &ignored) == ST_OK && is_covered(f, w->by_prefix.key);
     }
     if (!keeps_reader)

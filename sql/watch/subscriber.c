@@ -3,6 +3,7 @@
 #include "base/admission.h"
 #include "base/check.h"
 #include "base/clock.h"
+#include "sql/mutant.h"
 #include "sql/watch/watch_int.h"
 
 enum { SYNC_WAIT_MS = 1000, CANCEL_POLL_MS = 20 };
@@ -179,7 +180,7 @@ enum status subscriber_listen(struct subscriber *s, const char *channel, struct 
     TRY(change_clock_now(s->hub->space, &now, err));
     c = xcalloc(1, sizeof *c + size);
     c->by_name.key = bytes_str(memcpy(c->name, channel, size));
-    c->after = now;
+    c->after = SQL_MUTATED(listen_gets_earlier) ? 0 : now;
     c->is_new = true;
     keytree_insert(&s->channels, &c->by_name);
     *ARRAY_PUSH(&s->channel_list) = c;
@@ -266,6 +267,6 @@ void subscriber_settle(struct subscriber *s, const bool *cancel)
     if (s->newest_start != 0 &&
         change_clock_wait(s->hub->space, s->newest_start, &ignored) == ST_OK)
         s->newest_start = 0;
-    if (s->listener != NULL)
+    if (s->listener != NULL && !SQL_MUTATED(listen_not_flushed))
         sync_listener(s, cancel);
 }

@@ -1,0 +1,30 @@
+# The SQL simulator. Sanitizers would have to be told about its fibers, so their builds lack it.
+if(MRD_SANITIZE)
+  return()
+endif()
+
+# The sources with the bugs of sql/mutant.def are compiled once more, and replace those of mrd_sql.
+set(mutable stream/stream.c replication/apply_order.c replication/decoder.c replication/slot_rows.c
+  session/replication_sender.c session/slots.c session/session_notify.c
+  watch/feed_members.c watch/subscriber.c)
+list(TRANSFORM mutable PREPEND ${CMAKE_SOURCE_DIR}/sql/)
+file(GLOB sources CONFIGURE_DEPENDS *.c)
+add_executable(sql-sim ${sources} ${mutable})
+target_compile_options(sql-sim PRIVATE ${MRD_WARNINGS})
+target_compile_definitions(sql-sim PRIVATE MRD_SQL_MUTANTS=1)
+target_link_libraries(sql-sim PRIVATE mrd_sql)
+set_source_files_properties(fibers.c PROPERTIES COMPILE_OPTIONS -Wno-missing-prototypes)
+foreach(source fibers.c session_seed.c)
+  mrd_link_wrappers(sql-sim ${CMAKE_CURRENT_SOURCE_DIR}/${source})
+endforeach()
+
+set(run nice -n 19 $<TARGET_FILE:sql-sim>)
+add_test(NAME sqlsim.seeds COMMAND ${run} --seeds 1..20)
+# A seed is the same history in another process, after other seeds, and with a trace.
+add_test(NAME sqlsim.replay COMMAND sh -c
+  [[test "$("$0" --seeds 1..2 | tail -n 1)" = "$("$0" --seeds 2 --trace 2>/dev/null)"]]
+  $<TARGET_FILE:sql-sim>)
+add_test(NAME sqlsim.more_seeds COMMAND ${run} --seeds 21..120)
+add_test(NAME sqlsim.mutants COMMAND ${run} --seeds 1..300 --mutants)
+set_tests_properties(sqlsim.seeds sqlsim.replay sqlsim.more_seeds sqlsim.mutants
+  PROPERTIES TIMEOUT 900 LABELS sim)
