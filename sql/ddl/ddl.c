@@ -650,35 +650,35 @@ static const char *type_tag(const struct stmt *stmt)
     return stmt->type->action != NULL ? "ALTER DOMAIN" : "ALTER TYPE";
 }
 
+/* The statements whose kind alone decides the tag. */
+static const char *const kind_tags[] = {
+    [STMT_CREATE_TABLE] = "CREATE TABLE",       [STMT_CREATE_INDEX] = "CREATE INDEX",
+    [STMT_CREATE_SEQUENCE] = "CREATE SEQUENCE", [STMT_CREATE_VIEW] = "CREATE VIEW",
+    [STMT_CREATE_SCHEMA] = "CREATE SCHEMA",     [STMT_ALTER_SEQUENCE] = "ALTER SEQUENCE",
+    [STMT_TRUNCATE] = "TRUNCATE TABLE",         [STMT_COMMENT] = "COMMENT"};
+
 const char *ddl_tag(const struct stmt *stmt)
 {
     switch (stmt->kind) {
     case STMT_CREATE_TABLE:
-        return "CREATE TABLE";
     case STMT_CREATE_INDEX:
-        return "CREATE INDEX";
+    case STMT_CREATE_SEQUENCE:
+    case STMT_CREATE_VIEW:
+    case STMT_CREATE_SCHEMA:
+    case STMT_ALTER_SEQUENCE:
     case STMT_TRUNCATE:
-        return "TRUNCATE TABLE";
+    case STMT_COMMENT:
+        return kind_tags[stmt->kind];
     case STMT_ALTER_TABLE:
         return alter_table_tag(stmt->alter_table);
     case STMT_DROP:
         return drop_tags[stmt->drop->drop];
-    case STMT_COMMENT:
-        return "COMMENT";
     case STMT_CREATE_TABLE_AS:
         return create_as_tags[stmt->create_as->kind];
-    case STMT_CREATE_SEQUENCE:
-        return "CREATE SEQUENCE";
-    case STMT_ALTER_SEQUENCE:
-        return "ALTER SEQUENCE";
-    case STMT_CREATE_VIEW:
-        return "CREATE VIEW";
     case STMT_RENAME:
         return alter_tags[stmt->rename->kind];
     case STMT_OWNER:
         return alter_tags[stmt->owner->kind];
-    case STMT_CREATE_SCHEMA:
-        return "CREATE SCHEMA";
     case STMT_DATABASE:
         return database_tags[stmt->database->act];
     case STMT_PLACEMENT:

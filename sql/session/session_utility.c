@@ -782,11 +782,33 @@ static enum status do_call(struct session *s, struct prepared *p, const struct d
     return session_call(s, p, params, out, err);
 }
 
-static enum status do_declare(struct session *s, const struct prepared *p,
-                              const struct datum *params, char *tag, size_t size, struct err *err)
+static enum status do_cursor(struct session *s, const struct prepared *p,
+                             const struct datum *params, const struct row_out *out, char *tag,
+                             size_t size, struct err *err)
 {
+    if (p->stmt->kind == STMT_FETCH)
+        return session_fetch(s, p->stmt->fetch, out, tag, size, err);
     set_tag(tag, size, "DECLARE CURSOR");
     return session_declare(s, p, params, err);
+}
+
+static enum status do_prepared(struct session *s, const struct prepared *p,
+                               const struct row_out *out, char *tag, size_t size, struct err *err)
+{
+    if (p->stmt->kind == STMT_PREPARE)
+        return do_prepare(s, p, tag, size, err);
+    if (p->stmt->kind == STMT_EXECUTE)
+        return do_execute(s, p->stmt->execute, out, tag, size, err);
+    return do_deallocate(s, p->stmt->deallocate.name, tag, size, err);
+}
+
+static enum status do_show_or_explain(struct session *s, const struct stmt *stmt,
+                                      const struct row_out *out, char *tag, size_t size,
+                                      struct err *err)
+{
+    set_tag(tag, size, stmt->kind == STMT_SHOW ? "SHOW" : "EXPLAIN");
+    return stmt->kind == STMT_SHOW ? do_show(s, stmt->show, out, err)
+                                   : do_explain(s, stmt->explain, out, err);
 }
 
 static enum status do_ddl(struct session *s, const struct stmt *stmt, char *tag, size_t size,
@@ -809,17 +831,12 @@ static enum status dispatch(struct session *s, struct prepared *p, const struct 
     case STMT_SET:
         return session_set_stmt(s, stmt->set, tag, tag_size, err);
     case STMT_SHOW:
-        set_tag(tag, tag_size, "SHOW");
-        return do_show(s, stmt->show, out, err);
-    case STMT_PREPARE:
-        return do_prepare(s, p, tag, tag_size, err);
-    case STMT_EXECUTE:
-        return do_execute(s, stmt->execute, out, tag, tag_size, err);
-    case STMT_DEALLOCATE:
-        return do_deallocate(s, stmt->deallocate.name, tag, tag_size, err);
     case STMT_EXPLAIN:
-        set_tag(tag, tag_size, "EXPLAIN");
-        return do_explain(s, stmt->explain, out, err);
+        return do_show_or_explain(s, stmt, out, tag, tag_size, err);
+    case STMT_PREPARE:
+    case STMT_EXECUTE:
+    case STMT_DEALLOCATE:
+        return do_prepared(s, p, out, tag, tag_size, err);
     case STMT_MAINTENANCE:
         return do_maintenance(s, stmt->maintenance, out, tag, tag_size, err);
     case STMT_ROLE:
@@ -861,9 +878,8 @@ static enum status dispatch(struct session *s, struct prepared *p, const struct 
     case STMT_CALL:
         return do_call(s, p, params, out, tag, tag_size, err);
     case STMT_DECLARE:
-        return do_declare(s, p, params, tag, tag_size, err);
     case STMT_FETCH:
-        return session_fetch(s, stmt->fetch, out, tag, tag_size, err);
+        return do_cursor(s, p, params, out, tag, tag_size, err);
     case STMT_SELECT:
     case STMT_INSERT:
     case STMT_UPDATE:
