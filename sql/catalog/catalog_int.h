@@ -44,6 +44,20 @@ static inline size_t get_count(struct rd *r, size_t max)
     return (size_t)n;
 }
 
+/* Returns the object in `parent` that is stored under the prefix and the name, or NULL. */
+static inline const struct object *find_child(const struct catalog *c, uint32_t parent,
+                                              const char *prefix, const char *name)
+{
+    size_t n;
+    const struct object *const *all = catalog_children(c, parent, prefix, &n);
+
+    for (size_t i = 0; i < n; i++) {
+        if (strcmp(all[i]->name + strlen(prefix), name) == 0)
+            return all[i];
+    }
+    return NULL;
+}
+
 /* What an object of its kind has besides. False: damaged, or of an unknown format; likewise of the others. */
 void body_encode(struct buf *out, const struct object *o);
 bool body_decode(struct rd *r, struct object *o, struct arena *mem);

@@ -16,13 +16,7 @@ struct row_policies row_policies_of(const struct catalog *c, uint32_t table)
 
 const struct object *row_policy_find(const struct catalog *c, uint32_t table, const char *name)
 {
-    struct row_policies all = row_policies_of(c, table);
-
-    for (size_t i = 0; i < all.n; i++) {
-        if (strcmp(row_policy_name(all.items[i]), name) == 0)
-            return all.items[i];
-    }
-    return NULL;
+    return find_child(c, table, ROW_POLICY_PREFIX, name);
 }
 
 const char *policy_command_name(enum policy_command command)

@@ -16,13 +16,7 @@ struct trigger_list triggers_of(const struct catalog *c, uint32_t relation)
 
 const struct object *trigger_find(const struct catalog *c, uint32_t relation, const char *name)
 {
-    struct trigger_list all = triggers_of(c, relation);
-
-    for (size_t i = 0; i < all.n; i++) {
-        if (strcmp(trigger_name(all.items[i]), name) == 0)
-            return all.items[i];
-    }
-    return NULL;
+    return find_child(c, relation, TRIGGER_PREFIX, name);
 }
 
 unsigned trigger_events_of(const struct catalog *c, uint32_t relation, enum trigger_timing timing)

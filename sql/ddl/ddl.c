@@ -449,6 +449,20 @@ const struct object *ddl_find(const struct change *c, const struct qual_name *na
     return o == NULL ? NULL : catalog_object_by_id(c->catalog, o->id);
 }
 
+enum status ddl_find_existing(const struct change *c, const struct qual_name *name,
+                              const struct object **out, struct err *err)
+{
+    enum status st;
+
+    TRY(ddl_check_schema(c->catalog, name, err));
+    TRY(names_check_usage(c->catalog, c->env->env->path, name->schema, err));
+    *out = ddl_find(c, name);
+    if (*out == NULL)
+        return names_missing(&(struct qual_name){.schema = name->schema, .name = name->name}, err);
+out:
+    return st;
+}
+
 bool ddl_names_relation(enum drop_kind kind)
 {
     return kind == DROP_TABLE || kind == DROP_INDEX || kind == DROP_VIEW || kind == DROP_MATVIEW ||

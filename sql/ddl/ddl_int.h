@@ -125,6 +125,9 @@ enum status ddl_follow_changes(struct change *c, const struct table *was, struct
                                struct err *err) MRD_CHECKED;
 /* NULL: there is none. */
 const struct object *ddl_find(const struct change *c, const struct qual_name *name);
+/* Likewise, but raises 3F000, 42P01, or 42501 without USAGE on the schema. */
+enum status ddl_find_existing(const struct change *c, const struct qual_name *name,
+                              const struct object **out, struct err *err) MRD_CHECKED;
 
 /* ddl_name.c: names that nobody gave, by PostgreSQL's rules. */
 /* In the change's schema. self: a table as the change has left it so far, or NULL. */

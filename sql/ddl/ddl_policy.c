@@ -36,11 +36,7 @@ static enum status find_table(const struct change *c, const struct qual_name *na
 {
     enum status st;
 
-    TRY(ddl_check_schema(c->catalog, name, err));
-    TRY(names_check_usage(c->catalog, c->env->env->path, name->schema, err));
-    *out = ddl_find(c, name);
-    if (*out == NULL)
-        return names_missing(&(struct qual_name){.schema = name->schema, .name = name->name}, err);
+    TRY(ddl_find_existing(c, name, out, err));
     if (!ddl_is_free(c))
         TRY(ddl_check_owner(c, *out, err));
     if ((*out)->table == NULL || object_is_matview(*out))

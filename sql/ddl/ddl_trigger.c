@@ -16,20 +16,6 @@ const char *ddl_trigger_tag(const struct trigger_stmt *s)
     return tags[s->verb];
 }
 
-static enum status find_relation(const struct change *c, const struct qual_name *name,
-                                 const struct object **out, struct err *err)
-{
-    enum status st;
-
-    TRY(ddl_check_schema(c->catalog, name, err));
-    TRY(names_check_usage(c->catalog, c->env->env->path, name->schema, err));
-    *out = ddl_find(c, name);
-    if (*out == NULL)
-        return names_missing(&(struct qual_name){.schema = name->schema, .name = name->name}, err);
-out:
-    return st;
-}
-
 static enum status check_right(const struct change *c, const struct object *o, unsigned right,
                                struct err *err)
 {
@@ -200,7 +186,7 @@ static enum status define(struct change *c, const struct trigger_stmt *s,
     for (size_t i = 0; i < s->args.n; i++)
         args[i] = s->args.items[i].name;
     if (s->referenced.name != NULL)
-        TRY(find_relation(c, &s->referenced, &referenced, err));
+        TRY(ddl_find_existing(c, &s->referenced, &referenced, err));
     out->referenced = referenced != NULL ? referenced->id : 0;
     TRY(set_transitions(s, out, err));
     TRY(set_columns(c, s, relation, out, err));
@@ -315,7 +301,7 @@ enum status ddl_trigger(struct change *c, const void *stmt, struct err *err)
                    s->relation.name);
         return ST_OK;
     }
-    TRY(find_relation(c, &s->relation, &relation, err));
+    TRY(ddl_find_existing(c, &s->relation, &relation, err));
     TRY(s->verb == TRIGGER_CREATE ? create(c, s, relation, err) : alter(c, s, relation, err));
 out:
     return st;
