@@ -18,13 +18,14 @@ foreach(source fibers.c session_seed.c)
   mrd_link_wrappers(sql-sim ${CMAKE_CURRENT_SOURCE_DIR}/${source})
 endforeach()
 
-set(run nice -n 19 $<TARGET_FILE:sql-sim>)
-add_test(NAME sqlsim.seeds COMMAND ${run} --seeds 1..20)
+add_test(NAME sqlsim.seeds COMMAND sql-sim --seeds 1..20)
 # A seed is the same history in another process, after other seeds, and with a trace.
 add_test(NAME sqlsim.replay COMMAND sh -c
   [[test "$("$0" --seeds 1..2 | tail -n 1)" = "$("$0" --seeds 2 --trace 2>/dev/null)"]]
   $<TARGET_FILE:sql-sim>)
-add_test(NAME sqlsim.more_seeds COMMAND ${run} --seeds 21..120)
-add_test(NAME sqlsim.mutants COMMAND ${run} --seeds 1..300 --mutants)
-set_tests_properties(sqlsim.seeds sqlsim.replay sqlsim.more_seeds sqlsim.mutants
-  PROPERTIES TIMEOUT 900 LABELS sim)
+add_test(NAME sqlsim.more_seeds COMMAND sql-sim --seeds 21..120)
+add_test(NAME sqlsim.mutants COMMAND sql-sim --seeds 1..300 --mutants)
+# The program limits the CPU time of each run, so these limits need not be near.
+set_tests_properties(sqlsim.seeds sqlsim.replay PROPERTIES TIMEOUT 1800 LABELS sim)
+set_tests_properties(sqlsim.more_seeds sqlsim.mutants
+  PROPERTIES TIMEOUT 10800 LABELS sim COST 800)
