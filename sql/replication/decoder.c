@@ -131,9 +131,27 @@ out:
     return st;
 }
 
+/* CS12: replaces a source that has failed, and skips the changes that were already returned. */
+static enum status reopen_source(struct decoder *d, struct err *err)
+{
+    bool skips = d->tick > d->position && !SQL_MUTATED(retry_repeats_messages);
+    struct applied_change returned;
+    enum status st;
+
+    apply_order_close(d->changes);
+    d->changes = NULL;
+    d->o.source.after = d->position;
+    st = apply_order_open(&d->o.source, &d->changes, err);
+    for (uint64_t i = 0; st == ST_OK && skips && i < d->n_changes; i++)
+        st = apply_order_next(d->changes, d->tick, &returned, err);
+    ASSERT(st != ST_NOTFOUND); /* LR2: every replay has the same changes */
+    return st;
+}
+
 static enum status refill(struct decoder *d, tstamp through, struct err *err)
 {
     bool in_transaction = d->tick > d->position;
+    tstamp limit = in_transaction ? d->tick : through;
     struct applied_change change;
     enum status st;
 
@@ -144,7 +162,9 @@ static enum status refill(struct decoder *d, tstamp through, struct err *err)
     d->queue.n = d->n_returned = 0;
     if (!in_transaction && through <= d->position)
         return ST_NOTFOUND;
-    st = apply_order_next(d->changes, in_transaction ? d->tick : through, &change, err);
+    st = apply_order_next(d->changes, limit, &change, err);
+    if (stream_got_no_answer(st, err) && (st = reopen_source(d, err)) == ST_OK)
+        st = apply_order_next(d->changes, limit, &change, err);
     if (st != ST_NOTFOUND)
         return st == ST_OK ? queue_change(d, &change, err) : st;
     if (!in_transaction) {
@@ -186,6 +206,8 @@ enum status decoder_wait(struct decoder *d, int64_t wait_ns, tstamp *out_through
 {
     enum status st = apply_order_wait(d->changes, wait_ns, out_through, err);
 
+    if (stream_got_no_answer(st, err) && (st = reopen_source(d, err)) == ST_OK)
+        st = apply_order_wait(d->changes, wait_ns, out_through, err);
     if (st == ST_OK)
         *out_through = tick_end(*out_through);
     return st;

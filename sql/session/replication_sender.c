@@ -135,7 +135,8 @@ static enum status run_round(struct sender *x, struct err *err)
         return st;
     x->ping = true;
     x->round_mono = mono_now() + round_ns;
-    return slots_check_decoding(x->s, x->slot, err);
+    st = slots_check_decoding(x->s, x->slot, err);
+    return stream_got_no_answer(st, err) ? slots_check_decoding(x->s, x->slot, err) : st;
 }
 
 static enum status check_timeout(struct sender *x, struct err *err)

@@ -6,6 +6,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/rights.h"
+#include "sql/mutant.h"
 #include "sql/session/session_int.h"
 #include "sql/stream/stream_json.h"
 #include "sql/stream/stream_privileges.h"
@@ -36,6 +37,8 @@ struct poll {
     struct cluster_id cluster;
     tstamp through;
     int64_t wait_until_mono, rows_left;
+    tstamp last_ts; /* of the last row */
+    uint64_t n_at_last_ts;
     bool has_rows, ended;
 };
 
@@ -289,6 +292,26 @@ out:
     return st;
 }
 
+/* CS12: replaces a stream that has failed, and skips the events that were already returned. */
+static enum status reopen_stream(struct poll *p, struct err *err)
+{
+    struct stream_options o = p->options;
+    struct stream *fresh = NULL;
+    struct stream_event returned;
+    enum status st;
+
+    o.after = p->has_rows ? p->last_ts - 1 : stream_resolved(p->stream);
+    TRY(check_privileges(p, err)); /* this may be what has failed */
+    TRY(stream_open(&o, &fresh, err));
+    stream_close(p->stream);
+    p->stream = fresh;
+    for (uint64_t i = 0; i < p->n_at_last_ts && !SQL_MUTATED(retry_repeats_rows); i++)
+        TRY(stream_next(p->stream, p->last_ts, &returned, err));
+out:
+    ASSERT(st != ST_NOTFOUND);
+    return st;
+}
+
 static struct datum text_of(const char *text)
 {
     return text == NULL ? datum_null(TYPE_TEXT)
@@ -314,6 +337,8 @@ static enum status put_event(struct poll *p, const struct stream_event *e, struc
     if (!p->has_rows)
         observe_lag(p, e->ts);
     p->has_rows = true;
+    p->n_at_last_ts = e->ts == p->last_ts ? p->n_at_last_ts + 1 : 1;
+    p->last_ts = e->ts;
     if (--p->rows_left == 0)
         p->through = e->ts; /* the transaction is completed */
     TRY(stream_event_json(e, &p->session->env, mem, &json, err));
@@ -353,6 +378,8 @@ static enum status next_columns(struct session *s, struct rows_state *call, stru
     if (p->ended)
         return ST_NOTFOUND;
     st = next_event(p, &event, err);
+    if (stream_got_no_answer(st, err) && (st = reopen_stream(p, err)) == ST_OK)
+        st = next_event(p, &event, err);
     if (st != ST_NOTFOUND)
         return st == ST_OK ? put_event(p, &event, mem, columns, err) : st;
     put_resolved(p, mem, columns);

@@ -477,6 +477,11 @@ out:
     return st;
 }
 
+bool stream_got_no_answer(enum status st, const struct err *err)
+{
+    return st == ST_RETRY && err != NULL && strcmp(err->sqlstate, SQLSTATE_CANNOT_CONNECT_NOW) == 0;
+}
+
 tstamp stream_resolved(const struct stream *s)
 {
     return s->resolved;

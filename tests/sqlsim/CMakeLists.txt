@@ -5,7 +5,7 @@ endif()
 
 # The sources with the bugs of sql/mutant.def are compiled once more, and replace those of mrd_sql.
 set(mutable stream/stream.c replication/apply_order.c replication/decoder.c replication/slot_rows.c
-  session/replication_sender.c session/slots.c session/session_notify.c
+  session/replication_sender.c session/slots.c session/session_changes.c session/session_notify.c
   watch/feed_members.c watch/subscriber.c)
 list(TRANSFORM mutable PREPEND ${CMAKE_SOURCE_DIR}/sql/)
 file(GLOB sources CONFIGURE_DEPENDS *.c)
@@ -14,7 +14,7 @@ target_compile_options(sql-sim PRIVATE ${MRD_WARNINGS})
 target_compile_definitions(sql-sim PRIVATE MRD_SQL_MUTANTS=1)
 target_link_libraries(sql-sim PRIVATE mrd_sql)
 set_source_files_properties(fibers.c PROPERTIES COMPILE_OPTIONS -Wno-missing-prototypes)
-foreach(source fibers.c session_seed.c)
+foreach(source failed_reads.c fibers.c session_seed.c)
   mrd_link_wrappers(sql-sim ${CMAKE_CURRENT_SOURCE_DIR}/${source})
 endforeach()
 

@@ -60,7 +60,7 @@ static void *run_watches(void *node)
     struct node *n = node;
 
     while (rest(n, sql_database_watch_round(n->db)))
-        continue;
+        failed_reads_plan(n->world, 20);
     return NULL;
 }
 

@@ -224,11 +224,13 @@ static bool stream_slot(struct consumer *me, struct connection *c)
     buf_reset(&me->unread);
     c->copy_both = &copy_both;
     c->copy_arg = me;
+    failed_reads_plan(w, 2);
     ok = connection_run(c,
                         "START_REPLICATION SLOT %s LOGICAL %X/%X "
                         "(proto_version '1', publication_names '%s')",
                         me->slot->name, (unsigned)(me->requested >> 32), (unsigned)me->requested,
                         me->publication);
+    failed_reads_expect_hidden(c);
     if (me->reader.batch != NULL && me->reader.batch->through > me->applied)
         me->applied = me->reader.batch->through;
     return ok;

@@ -30,12 +30,16 @@ static bool poll_once(struct world *w, struct connection *c, struct batch *b)
                          : b->tables == 1U << TABLE_BRIEF ? "brief"
                                                           : "steady,toggled";
     int wait_ms = world_pick(w, 2) * 300, max_rows = world_pick(w, 2) == 0 ? 3 : 1000;
+    bool ok;
 
-    if (!connection_run(c,
+    failed_reads_plan(w, 2);
+    ok = connection_run(c,
                         "SELECT commit_ts, op, table_name, old, new FROM meridian.changes('{%s}', "
                         "after => '%" PRId64 "', prefix => '[%.0d]', wait => '%d ms', "
                         "max_rows => %d)",
-                        tables, b->after, b->key, wait_ms, max_rows))
+                        tables, b->after, b->key, wait_ms, max_rows);
+    failed_reads_expect_hidden(c);
+    if (!ok)
         return false;
     if (c->n_rows == 0 || strcmp(c->items[c->n - c->n_columns + OUT_OP], "resolved") != 0)
         world_fail("%s: a call does not end with a token", b->consumer);

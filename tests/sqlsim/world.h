@@ -212,6 +212,12 @@ bool connection_failed_with(const struct connection *c, const char *sqlstate);
 void connection_expect_fault(const struct connection *c);
 int64_t connection_number(const struct connection *c, size_t row, size_t column);
 
+/* failed_reads.c */
+/* With a chance of 1 / one_in, one of the calling thread's next reads of changes fails. */
+void failed_reads_plan(struct world *w, int one_in);
+/* Ends the plan, and fails the run if the last statement has reported that failure. */
+void failed_reads_expect_hidden(const struct connection *c);
+
 /* rows.c: all fail the run on text that they do not know. */
 enum table_number table_by_name(const char *name);
 enum column_number column_by_name(const char *name);
