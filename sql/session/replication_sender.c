@@ -249,6 +249,21 @@ out:
     return st;
 }
 
+/* A client may have confirmed more just before it left. The server cancels the command of a
+ * connection that is ending, and then only this read gives the cause. */
+static enum status read_last_feedback(struct sender *x, enum status st, struct err *err)
+{
+    struct err why;
+
+    if (read_feedback(x, &why) == ST_OK)
+        return st;
+    if (x->blocked)
+        x->client->disconnect(x->client_arg);
+    if (strcmp(err->sqlstate, SQLSTATE_QUERY_CANCELED) == 0)
+        *err = why;
+    return st;
+}
+
 static enum status run(struct sender *x, struct err *err)
 {
     struct sql_database *db = x->s->db;
@@ -260,15 +275,11 @@ static enum status run(struct sender *x, struct err *err)
               "slot=%s session=%d client=%s user=\"%s\"", x->slot->row.name, (int)x->s->env.pid,
               x->s->client, x->s->user);
     st = slots_explain(x->slot, stream(x, err), err);
+    st = x->finishing ? ST_OK : read_last_feedback(x, st, err);
     log_event(db->opts.log, LOG_INFO, "replication.stream_ended", "slot=%s reason=\"%s\"",
               x->slot->row.name, err->msg);
     if (db->opts.metrics != NULL)
         metric_add(db->replication.senders, -1);
-    if (x->finishing)
-        return ST_OK;
-    /* A client may have confirmed more just before it left. */
-    if (read_feedback(x, NULL) != ST_OK && x->blocked)
-        x->client->disconnect(x->client_arg);
     return st;
 }
 

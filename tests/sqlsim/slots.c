@@ -33,7 +33,7 @@ struct consumer {
     /* The current START_REPLICATION. */
     struct connection *connection;
     tstamp asked_at, ends_at, requested, at_least;
-    bool confirms, is_slow;
+    bool confirms, is_slow, has_left;
     tstamp confirmed;
     struct pgoutput_reader reader; /* its batch is NULL before the first keepalive */
     struct buf unread;             /* messages, each after its length */
@@ -139,8 +139,13 @@ static enum status on_read(void *connection, struct bytes *out, struct err *err)
     tstamp through = me->reader.batch->through;
     bool ends = w->goal == 0 ? fibers_now() > me->ends_at : !world_wants_more(w, me->name, through);
 
-    if (!me->connection->node->up || (ends && world_pick(w, 2) == 0))
+    if (!me->connection->node->up || me->has_left || (ends && world_pick(w, 3) == 0))
         return err_set(err, ST_REJECT, SQLSTATE_CONNECTION_FAILURE, "the client is gone");
+    if (ends && world_pick(w, 2) == 0) { /* the port notices the closed socket before the sender */
+        me->has_left = true;
+        session_leave(me->connection->session);
+        return ST_RETRY;
+    }
     if (ends)
         return ST_NOTFOUND;
     if (!me->confirms || through == me->confirmed || world_pick(w, 3) != 0)
@@ -219,6 +224,7 @@ static bool stream_slot(struct consumer *me, struct connection *c)
     me->ends_at = me->asked_at + MS(world_pick(w, 2500));
     me->confirms = world_pick(w, 4) != 0;
     me->is_slow = world_pick(w, 4) == 0;
+    me->has_left = false;
     me->confirmed = 0;
     me->reader.batch = NULL;
     buf_reset(&me->unread);
