@@ -69,6 +69,17 @@ static enum status find_table(const struct catalog *c, const struct table *wante
     return ST_OK;
 }
 
+/* A nested array may be a dimension or an element of a jsonb[], and a null SQL's or JSON's. */
+static bool is_ambiguous(enum sql_type type, struct bytes json)
+{
+    if (!type_is_array(type) || type_item_of(type) != TYPE_JSONB || json_kind(json) != JSON_ARRAY)
+        return false;
+    for (struct json_iter it = json_items(json); json_next(&it);)
+        if (json_kind(it.value) == JSON_ARRAY || json_kind(it.value) == JSON_NULL)
+            return true;
+    return false;
+}
+
 /* Reads a value of the prefix, in the form that it has in an event's key. */
 static enum status read_key_value(const struct func_env *env, const struct column *c,
                                   struct bytes json, struct arena *mem, struct datum *out,
@@ -79,6 +90,13 @@ static enum status read_key_value(const struct func_env *env, const struct colum
     enum status st = ST_OK;
     struct err why;
 
+    if (is_ambiguous(c->type, json)) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                      "the prefix has an ambiguous value for column \"%s\": a jsonb[] with a "
+                      "nested array or a null",
+                      c->name);
+        return err_hint(err, "Give the array as a string of its text, such as \"{{1},{2}}\".");
+    }
     *out = (struct datum){.type = c->type};
     if (is_scalar && (kind == JSON_ARRAY || kind == JSON_OBJECT))
         st = err_set(&why, ST_REJECT, SQLSTATE_DATA_EXCEPTION, "it is a JSON %s",
