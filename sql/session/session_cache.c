@@ -76,6 +76,12 @@ static enum status send_message(struct session *s, const struct datum *args, str
     return ST_OK;
 }
 
+bool session_cache_is_message(const struct session *s, const struct prepared *p)
+{
+    return s->cache != NULL && s->cache->outbox != NULL && p->text != NULL &&
+           strcmp(p->text, CACHE_SEND_STATEMENT) == 0;
+}
+
 /* Leases. */
 
 static enum status attach(struct session *s, const struct datum *args, struct err *err)

@@ -3,7 +3,7 @@
  *
  * One session of a cache listens: it relays the messages between the cache and the leaders. Others
  * are attached: their queries request read leases. s->cache is NULL in any other session, for which
- * only session_cache_call() and session_cache_close() may be called. Thread: the session's.
+ * only session_cache_call(), _is_message() and _close() may be called. Thread: the session's.
  */
 #ifndef MRD_SQL_SESSION_SESSION_CACHE_H
 #define MRD_SQL_SESSION_SESSION_CACHE_H
@@ -15,6 +15,9 @@
 /* Implements func_catalog.cache_call. */
 enum status session_cache_call(void *session, const struct func_cache_call *call, struct arena *mem,
                                struct datum *out, struct err *err) MRD_CHECKED;
+
+/* Returns whether the statement only passes a message of the session's cache to the leaders. */
+bool session_cache_is_message(const struct session *s, const struct prepared *p);
 
 /* Sets p->cache_lease_ns of a new plan. */
 void session_cache_planned(struct session *s, struct prepared *p, const struct bind_inputs *inputs);

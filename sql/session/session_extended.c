@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "sql/limits.h"
 #include "sql/parse/fingerprint.h"
+#include "sql/session/session_cache.h"
 #include "sql/session/session_int.h"
 #include "txn/admin/shown.h"
 
@@ -360,7 +361,8 @@ static enum status execute(struct session *s, struct portal *p, uint64_t max_row
         set_tag(p, 0); /* a second Execute finds no more rows */
         return ST_OK;
     }
-    if (tenancy_may_be_limited(&s->tenancy))
+    /* Writers of any role wait for the messages of a cache (RL4). */
+    if (tenancy_may_be_limited(&s->tenancy) && !session_cache_is_message(s, p->prepared))
         TRY(session_check_quotas(s, p->prepared->stmt, err));
     if (s->db->statements != NULL)
         metric_add(s->db->statements, 1);

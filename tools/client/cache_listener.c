@@ -60,7 +60,7 @@ static bool begin_listening(struct mrd_cache *cache, struct mrd_conn *conn)
         return false;
     node = mrd_next(rows) == MRD_OK ? mrd_get_int64(rows, 0) : 0;
     mrd_rows_close(rows);
-    res = PQprepare(conn->pg, send_name, "SELECT meridian.cache_send($1, $2)", 0, NULL);
+    res = PQprepare(conn->pg, send_name, CACHE_SEND_STATEMENT, 0, NULL);
     ready = PQresultStatus(res) == PGRES_COMMAND_OK && PQenterPipelineMode(conn->pg) == 1 &&
             PQsetnonblocking(conn->pg, 1) == 0;
     PQclear(res);

@@ -43,6 +43,8 @@ enum {
 #define CACHE_GRANTS_PARAMETER "meridian_cache_grants"
 /* An attached session requests leases for the statements whose text ends with this. */
 #define CACHE_LEASE_MARKER "\n/* meridian:cache */"
+/* A listening session runs this for each message of the cache. Quotas do not apply to it. */
+#define CACHE_SEND_STATEMENT "SELECT meridian.cache_send($1, $2)"
 
 struct cache_reader {
     const char *at, *end;
