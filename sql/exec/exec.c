@@ -27,7 +27,7 @@ void run_pool_init(struct run_pool *p, size_t budget)
     *p = (struct run_pool){.budget = budget};
 }
 
-void run_pool_fini(struct run_pool *p)
+void run_pool_shrink(struct run_pool *p)
 {
     while (p->free != NULL) {
         struct lent *l = p->free;
@@ -36,9 +36,15 @@ void run_pool_fini(struct run_pool *p)
         arena_fini(&l->mem);
         free(l);
     }
+    p->n_free = 0;
     buf_fini(&p->key);
     buf_fini(&p->key2);
     buf_fini(&p->value);
+}
+
+void run_pool_fini(struct run_pool *p)
+{
+    run_pool_shrink(p);
     *p = (struct run_pool){0};
 }
 

@@ -55,6 +55,8 @@ void run_pool_init(struct run_pool *p, size_t budget);
 void run_pool_fini(struct run_pool *p); /* all must have come back */
 /* Frees what a large statement has left in the pool's buffers. No statement may be running. */
 void run_pool_trim(struct run_pool *p);
+/* Frees the arenas that nobody has, and the buffers. No statement may be running. */
+void run_pool_shrink(struct run_pool *p);
 struct arena *run_pool_take(struct run_pool *p);
 void run_pool_give(struct run_pool *p, struct arena *mem);
 

@@ -235,3 +235,10 @@ void session_name_conflict(struct session *s, struct err *err)
                          who, (long long)(c.waited_ns / NS_PER_MS));
     arena_fini(&mem);
 }
+
+void session_shrink(struct session *s)
+{
+    arena_fini(&s->simple.plan_mem);
+    arena_fini(&s->text_mem);
+    run_pool_shrink(&s->pool);
+}

@@ -2,7 +2,7 @@
 find_library(PQ_LIB pq REQUIRED)
 find_path(PQ_INCLUDE libpq-fe.h PATH_SUFFIXES postgresql REQUIRED)
 
-foreach(module frontend reply copy auth options sql_memory)
+foreach(module frontend reply park copy auth options sql_memory)
   add_executable(unit_tools_${module} test_${module}.c)
   target_compile_options(unit_tools_${module} PRIVATE ${MRD_WARNINGS} -Wno-cast-qual -Wno-missing-prototypes)
   target_include_directories(unit_tools_${module} SYSTEM PRIVATE ${PQ_INCLUDE})
@@ -12,6 +12,7 @@ foreach(module frontend reply copy auth options sql_memory)
 endforeach()
 target_sources(unit_tools_frontend PRIVATE fake_backend.c)
 target_sources(unit_tools_reply PRIVATE fake_backend.c ${CMAKE_SOURCE_DIR}/tools/meridian/cert.c)
+target_sources(unit_tools_park PRIVATE fake_backend.c ${CMAKE_SOURCE_DIR}/tools/meridian/cert.c)
 target_sources(unit_tools_copy PRIVATE fake_backend.c)
 target_sources(unit_tools_auth PRIVATE fake_backend.c ${CMAKE_SOURCE_DIR}/tools/meridian/cert.c)
 target_sources(unit_tools_options PRIVATE ${CMAKE_SOURCE_DIR}/tools/meridiand/options.c

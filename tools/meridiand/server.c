@@ -125,6 +125,7 @@ static const struct frontend_backend sql_backend = {
     .set = session_set,
     .get = session_get,
     .idle_limit_ms = session_idle_limit_ms,
+    .shrink = session_shrink,
     .env = session_env,
     .run = session_run,
     .prepare = session_prepare,

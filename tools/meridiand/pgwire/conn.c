@@ -5,7 +5,9 @@
 #include <strings.h>
 #include <sys/socket.h>
 #include <sys/time.h>
+#include <unistd.h>
 
+#include "base/check.h"
 #include "base/clock.h"
 #include "base/memory_guard.h"
 #include "sql/func/func.h"
@@ -28,21 +30,79 @@ enum {
 static const char stopping[] = "terminating connection due to administrator command";
 
 static bool conn_startup(struct conn *c);
-static void conn_serve(struct conn *c);
+static bool conn_serve(struct conn *c);
 static void conn_end(struct conn *c);
+
+/* jemalloc's; NULL in a program that has another allocator. */
+extern int mallctl(const char *name, void *out, size_t *io_len, void *value, size_t len)
+    __attribute__((weak));
+
+/* A thread's cache reserves whole slabs. A session that was allocated through it would pin one slab
+ * for each of its objects, long after the thread has ended. */
+static void use_thread_cache(bool enabled)
+{
+    if (mallctl != NULL)
+        (void)mallctl("thread.tcache.enabled", NULL, NULL, &enabled, sizeof enabled);
+}
+
+static void attach_thread(struct conn *c)
+{
+    (void)pthread_setname_np(pthread_self(), "pg-conn"); /* bench and top tell threads by it */
+    memory_pool_attach(c->f->opts.memory);
+    arena_init(&c->msg_mem, memory_statement_limit());
+    arena_init(&c->row_mem, memory_statement_limit());
+}
+
+static void release_idle_resources(struct conn *c)
+{
+    ASSERT(!c->rests && !c->handed_over);
+    if (c->wake_fd >= 0)
+        (void)close(c->wake_fd); /* nothing is written to it without a commit in flight */
+    c->wake_fd = -1;
+    if (c->f->opts.backend->shrink != NULL)
+        c->f->opts.backend->shrink(c->s);
+    wire_release_buffers(&c->w);
+    arena_fini(&c->msg_mem);
+    arena_fini(&c->row_mem);
+    memory_pool_attach(NULL);
+}
+
+static void serve_until_parked(struct conn *c)
+{
+    while (conn_serve(c)) {
+        release_idle_resources(c);
+        if (park_conn(c))
+            return;
+        attach_thread(c);
+        wire_restore_buffers(&c->w);
+    }
+    conn_end(c);
+}
 
 void *conn_main(void *conn_take)
 {
     struct conn *c = conn_take;
+    bool has_started;
 
-    (void)pthread_setname_np(pthread_self(), "pg-conn"); /* bench and top tell threads by it */
-    memory_pool_attach(c->f->opts.memory);
+    attach_thread(c);
     c->w.is_ending = &c->ended;
-    arena_init(&c->msg_mem, memory_statement_limit());
-    arena_init(&c->row_mem, memory_statement_limit());
-    if (conn_startup(c))
-        conn_serve(c);
-    conn_end(c);
+    use_thread_cache(false);
+    has_started = conn_startup(c);
+    use_thread_cache(true);
+    if (has_started)
+        serve_until_parked(c);
+    else
+        conn_end(c);
+    return NULL;
+}
+
+void *conn_resume(void *conn_take)
+{
+    struct conn *c = conn_take;
+
+    attach_thread(c);
+    wire_restore_buffers(&c->w);
+    serve_until_parked(c);
     return NULL;
 }
 
@@ -188,10 +248,13 @@ static bool read_failed(struct conn *c, enum wire_result r)
 
 void conn_set_receive_timeout(struct conn *c, int64_t ms)
 {
-    struct timeval tv = {.tv_sec = ms / 1000, .tv_usec = (ms % 1000) * 1000};
+    int64_t wait_ms = ms != 0 ? ms : c->f->opts.park_ms;
+    struct timeval tv = {.tv_sec = wait_ms / 1000, .tv_usec = (wait_ms % 1000) * 1000};
 
-    if (setsockopt(c->w.fd, SOL_SOCKET, SO_RCVTIMEO, &tv, sizeof tv) == 0)
-        c->idle_limit_ms = ms;
+    if (setsockopt(c->w.fd, SOL_SOCKET, SO_RCVTIMEO, &tv, sizeof tv) != 0)
+        return;
+    c->idle_limit_ms = ms;
+    c->w.timeout = ms != 0 ? TIMEOUT_FAILS : TIMEOUT_IGNORED;
 }
 
 /* A client that sits in a transaction holds locks; the limits are the session's own settings. */
@@ -460,7 +523,21 @@ static bool is_message(enum wire_result r)
     return r == WIRE_OK || r == WIRE_TOO_BIG || r == WIRE_NO_MEMORY;
 }
 
-static void conn_serve(struct conn *c)
+/* Without an idle limit, WIRE_TIMEOUT means that the connection can be parked. */
+static enum wire_result read_next(struct conn *c, struct wire_msg *out)
+{
+    enum wire_result r;
+
+    if (c->idle_limit_ms != 0 || !c->at_rest || c->outbox != NULL || c->w.out.len > 0)
+        return wire_read(&c->w, out);
+    c->w.timeout = TIMEOUT_IF_EMPTY;
+    r = wire_read(&c->w, out);
+    c->w.timeout = TIMEOUT_IGNORED;
+    return r;
+}
+
+/* Returns true if the connection has become idle, and false if it has ended. */
+static bool conn_serve(struct conn *c)
 {
     struct wire_msg msg;
     enum wire_result r = WIRE_OK;
@@ -478,9 +555,11 @@ static void conn_serve(struct conn *c)
             conn_follow_idle_limit(c); /* before Sync, a transaction may be open */
         if (c->outbox != NULL && c->at_rest && !async_serve_idle(c))
             break;
-        r = frontend_ends(c) ? WIRE_EOF : wire_read(&c->w, &msg);
+        r = frontend_ends(c) ? WIRE_EOF : read_next(c, &msg);
         if (frontend_ends(c))
             r = WIRE_EOF; /* a statement that came after the stop is not begun */
+        if (r == WIRE_TIMEOUT && c->idle_limit_ms == 0)
+            return true;
         if (!is_message(r))
             break;
         metric_add(c->f->m_messages, 1);
@@ -494,6 +573,7 @@ static void conn_serve(struct conn *c)
     reply_end(c);
     if (!is_message(r))
         (void)read_failed(c, r); /* false: it is over either way */
+    return false;
 }
 
 /* What the start-up packet asks for. Strings point into it. */

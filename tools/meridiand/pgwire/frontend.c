@@ -70,9 +70,11 @@ enum status frontend_open(const struct frontend_options *opts, struct frontend *
         f->opts.max_connections = FRONTEND_CONNECTIONS;
     if (f->opts.startup_ms == 0)
         f->opts.startup_ms = FRONTEND_STARTUP_MS;
+    if (f->opts.park_ms == 0)
+        f->opts.park_ms = FRONTEND_PARK_MS;
     if (f->opts.keepalive_ns == 0)
         f->opts.keepalive_ns = FRONTEND_KEEPALIVE_S * (int64_t)NS_PER_S;
-    f->listen_fd = f->local_fd = f->wake_fd = -1;
+    f->listen_fd = f->local_fd = f->wake_fd = f->parking.epoll_fd = f->parking.stop_fd = -1;
     pthread_mutex_init(&f->mu, NULL);
     pthread_cond_init(&f->gone, NULL);
     make_metrics(f, opts->metrics);
@@ -112,8 +114,12 @@ struct tls_context *frontend_tls(const struct frontend *f)
 
 enum status frontend_start(struct frontend *f, struct err *err)
 {
-    int rc = pthread_create(&f->acceptor, NULL, accept_main, f);
+    enum status st = park_start(f, err);
+    int rc;
 
+    if (st != ST_OK)
+        return st;
+    rc = pthread_create(&f->acceptor, NULL, accept_main, f);
     if (rc != 0)
         return err_set(err, ST_FATAL, SQLSTATE_INTERNAL_ERROR,
                        "cannot start the thread that accepts clients: %s", strerror(rc));
@@ -259,6 +265,7 @@ void frontend_close(struct frontend *f)
         return;
     frontend_stop(f);
     wait_until_gone(f);
+    park_stop(f);
     if (f->wake_fd >= 0)
         (void)close(f->wake_fd);
     tls_context_close(f->tls);
@@ -301,7 +308,7 @@ static bool add_conn(struct frontend *f, struct conn *c, bool has_evicted)
     return room;
 }
 
-static bool start_thread(struct conn *c)
+bool frontend_start_thread(struct conn *c, void *(*body)(void *conn_take))
 {
     pthread_attr_t attr;
     pthread_t thread;
@@ -310,7 +317,7 @@ static bool start_thread(struct conn *c)
     pthread_attr_init(&attr);
     pthread_attr_setstacksize(&attr, CONN_STACK);
     pthread_attr_setdetachstate(&attr, PTHREAD_CREATE_DETACHED);
-    rc = pthread_create(&thread, &attr, conn_main, c);
+    rc = pthread_create(&thread, &attr, body, c);
     pthread_attr_destroy(&attr);
     if (rc != 0)
         log_event(c->f->opts.log, LOG_ERROR, "pg.thread", "error=%s", strerror(rc));
@@ -405,7 +412,7 @@ static void start_conn(struct frontend *f, int fd, const struct sockaddr_storage
         wire_fini(&c->w);
         (void)close(fd);
         free(c);
-    } else if (!start_thread(c)) {
+    } else if (!frontend_start_thread(c, conn_main)) {
         frontend_leave(c);
     }
 }

@@ -30,6 +30,7 @@ struct frontend_backend {
     enum status (*set)(struct session *s, const char *name, const char *value, struct err *err);
     const char *(*get)(struct session *s, const char *name);
     int64_t (*idle_limit_ms)(const struct session *s);
+    void (*shrink)(struct session *s); /* may be NULL */
     const struct func_env *(*env)(const struct session *s);
     void (*report)(struct session *s, const struct sql_sink *sink);
     enum status (*run)(struct session *s, const char *text, const struct sql_sink *sink,
@@ -61,6 +62,7 @@ struct frontend_backend {
 enum {
     FRONTEND_CONNECTIONS = 500,
     FRONTEND_KEEPALIVE_S = 60,
+    FRONTEND_PARK_MS = 10000,
     FRONTEND_STARTUP_MS = 10000, /* from accept until the start-up packet is complete */
     FRONTEND_WATCH_MS =
         300 /* a statement that runs for longer is ended if its client has gone: within two of these */
@@ -93,6 +95,7 @@ struct frontend_options {
     const char *tls_ca;             /* clients need a certificate of these; NULL: they need none */
     unsigned max_connections;       /* 0: FRONTEND_CONNECTIONS; one more is 53300 */
     int64_t startup_ms;             /* 0: FRONTEND_STARTUP_MS */
+    int64_t park_ms; /* until an idle connection gives up its thread; 0: FRONTEND_PARK_MS */
     int64_t keepalive_ns;       /* until a vanished client is noticed; 0: FRONTEND_KEEPALIVE_S */
     struct logger *log;         /* borrowed, may be NULL */
     struct memory_pool *memory; /* borrowed; connections charge it. NULL: no limit for their sum */

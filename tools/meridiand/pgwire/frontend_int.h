@@ -63,7 +63,7 @@ struct conn {
     bool skip_to_sync;                 /* an error in the extended protocol: ignore until Sync */
     bool error_waits;                  /* it has not been sent */
     bool seen;                         /* something has left since the last ReadyForQuery */
-    int64_t idle_limit_ms;             /* the socket's receive timeout as it is set now; 0 none */
+    int64_t idle_limit_ms;             /* after which a read fails, as it is set now; 0 none */
     size_t complete_at, complete_end;  /* a CommandComplete that still is the last thing in w.out */
     bool rests; /* what is in w.out from rests_at on rests on a commit that may be on its way */
     size_t rests_at;
@@ -72,6 +72,13 @@ struct conn {
     int wake_fd;           /* calls the thread back to its reply; -1: none was left so far */
     bool called;           /* it has been; good once the commit is settled */
     struct outbox *outbox; /* a reference; NULL until the session asks for one */
+};
+
+struct parking {
+    int epoll_fd, stop_fd; /* -1: not open */
+    pthread_t thread;
+    bool is_running;
+    struct metric *m_parked;
 };
 
 struct frontend {
@@ -83,11 +90,12 @@ struct frontend {
     int local_fd; /* -1: no socket in the file system */
     pthread_t acceptor;
     bool accepting; /* the acceptor thread exists */
+    struct parking parking;
 
     pthread_mutex_t mu; /* lock 1 of tools/meridiand: see README.md */
     pthread_cond_t gone;
     struct conn *conns;       /* guarded by mu */
-    unsigned n_conns;         /* threads; guarded by mu */
+    unsigned n_conns;         /* parked ones too; guarded by mu */
     unsigned n_sessions;      /* of max_connections; guarded by mu */
     uint32_t next_number;     /* guarded by mu: of a session, for its pid */
     bool shut_out;            /* by a drill; guarded by mu */
@@ -109,6 +117,8 @@ struct frontend {
 
 /* Body of a connection thread: takes c, which is in f->conns. */
 void *conn_main(void *conn_take);
+void *conn_resume(void *conn_take); /* the same for a parked connection */
+bool frontend_start_thread(struct conn *c, void *(*body)(void *conn_take));
 /* Is the connection to end here, before it begins anything else? */
 static inline bool frontend_ends(const struct conn *c)
 {
@@ -128,6 +138,12 @@ enum status frontend_admit(struct conn *c, const char *user, const struct sql_lo
                            struct err *err) MRD_CHECKED;
 void frontend_publish_session(struct conn *c, struct session *s); /* NULL: before it is closed */
 void frontend_leave(struct conn *c); /* the connection thread's last call; frees c */
+
+/* frontend_park.c */
+enum status park_start(struct frontend *f, struct err *err) MRD_CHECKED;
+void park_stop(struct frontend *f); /* no connection is left; also after a failed start */
+/* Returns true if it has taken c. The calling thread must then end without touching it. */
+bool park_conn(struct conn *c);
 
 /* frontend_silent.c */
 void silent_keep_alive(const struct frontend *f, int fd);

@@ -18,6 +18,23 @@ void wire_init(struct wire *w, int fd)
 {
     *w =
         (struct wire){.fd = fd, .message_max = WIRE_STARTUP_MAX}; /* until it is known who speaks */
+    wire_restore_buffers(w);
+}
+
+void wire_release_buffers(struct wire *w)
+{
+    ASSERT(!wire_has_more(w) && w->out.len == 0 && w->sealed.len == 0);
+    free(w->in);
+    w->in = NULL;
+    w->in_cap = w->in_at = w->in_end = w->hold_at = 0;
+    buf_fini(&w->out);
+    buf_fini(&w->sealed);
+    memory_charge_set(&w->in_charge, 0);
+    memory_charge_set(&w->out_charge, 0);
+}
+
+void wire_restore_buffers(struct wire *w)
+{
     w->in_cap = WIRE_IN_SIZE;
     w->in = xmalloc(w->in_cap);
 }
@@ -156,7 +173,8 @@ static enum wire_result fill(struct wire *w, size_t want)
         } else if (n == 0) {
             return WIRE_EOF;
         } else if (errno == EAGAIN || errno == EWOULDBLOCK) {
-            return WIRE_TIMEOUT;
+            if (w->timeout == TIMEOUT_FAILS || (w->timeout == TIMEOUT_IF_EMPTY && !wire_has_more(w)))
+                return WIRE_TIMEOUT;
         } else if (errno != EINTR) {
             return WIRE_EOF;
         }

@@ -39,6 +39,8 @@ struct wire {
     struct buf sealed;        /* what TLS has made of messages, and the socket has not taken yet */
     uint32_t message_max;     /* a longer one is not taken */
     int64_t deadline_mono_ns; /* of reading, 0 none: a client that drips bytes ends too */
+    /* What the expiry of the socket's receive timeout means. */
+    enum wire_timeout { TIMEOUT_FAILS, TIMEOUT_IGNORED, TIMEOUT_IF_EMPTY } timeout;
     int64_t send_until_mono_ns;    /* a send waits no longer for the peer; 0: no limit */
     const _Atomic bool *is_ending; /* once it is true, a send waits only briefly; may be NULL */
     int64_t bytes_in, bytes_out;   /* for the metrics */
@@ -61,6 +63,9 @@ enum wire_result {
 
 void wire_init(struct wire *w, int fd);
 void wire_fini(struct wire *w);
+/* Frees the buffers, which must be empty. wire_restore_buffers() must precede any other call. */
+void wire_release_buffers(struct wire *w);
+void wire_restore_buffers(struct wire *w);
 
 /* The client wants to speak TLS from here on. False: it did not come to that; `why` says it. */
 bool wire_start_tls(struct wire *w, struct tls_context *context, char *why, size_t size);
