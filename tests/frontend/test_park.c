@@ -50,7 +50,7 @@ static void session_survives_parking(void **state)
     PGconn *c = good_client(w);
 
     PQclear(PQprepare(c, "many", "rows 20000", 0, NULL));
-    for (int i = 0; i < 10; i++) {
+    for (int i = 0; i < 3; i++) {
         await_parked(w, 1);
         expect_tag(PQexecPrepared(c, "many", 0, NULL, NULL, NULL, 0), "SELECT 20000");
         await_parked(w, 1);

@@ -95,9 +95,9 @@ struct frontend_options {
     const char *tls_ca;             /* clients need a certificate of these; NULL: they need none */
     unsigned max_connections;       /* 0: FRONTEND_CONNECTIONS; one more is 53300 */
     int64_t startup_ms;             /* 0: FRONTEND_STARTUP_MS */
-    int64_t park_ms; /* until an idle connection gives up its thread; 0: FRONTEND_PARK_MS */
-    int64_t keepalive_ns;       /* until a vanished client is noticed; 0: FRONTEND_KEEPALIVE_S */
-    struct logger *log;         /* borrowed, may be NULL */
+    int64_t park_ms;      /* until an idle connection gives up its thread; 0: FRONTEND_PARK_MS */
+    int64_t keepalive_ns; /* until a vanished client is noticed; 0: FRONTEND_KEEPALIVE_S */
+    struct logger *log;   /* borrowed, may be NULL */
     struct memory_pool *memory; /* borrowed; connections charge it. NULL: no limit for their sum */
     struct metrics *metrics;    /* borrowed */
 };

@@ -173,7 +173,8 @@ static enum wire_result fill(struct wire *w, size_t want)
         } else if (n == 0) {
             return WIRE_EOF;
         } else if (errno == EAGAIN || errno == EWOULDBLOCK) {
-            if (w->timeout == TIMEOUT_FAILS || (w->timeout == TIMEOUT_IF_EMPTY && !wire_has_more(w)))
+            if (w->timeout == TIMEOUT_FAILS ||
+                (w->timeout == TIMEOUT_IF_EMPTY && !wire_has_more(w)))
                 return WIRE_TIMEOUT;
         } else if (errno != EINTR) {
             return WIRE_EOF;
