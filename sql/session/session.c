@@ -22,6 +22,7 @@
 #include "sql/session/session_mode.h"
 #include "sql/session/session_past.h"
 #include "sql/session/session_replication.h"
+#include "sql/session/session_route.h"
 #include "sql/session/table_restore.h"
 #include "sql/watch/subscriber.h"
 
@@ -281,6 +282,7 @@ void session_close(struct session *s)
     subscriber_close(s->subscriber);
     session_free_portals(s);
     session_cache_close(s);
+    session_route_close(s);
     session_close_routines(s);
     while (s->statements != NULL)
         (void)session_drop_prepared(s, s->statements->name, NULL); /* it is there */
@@ -360,6 +362,8 @@ void session_report(struct session *s, const struct sql_sink *sink)
     session_report_state(s, sink);
     if (s->cache != NULL)
         session_cache_report(s, sink);
+    if (s->route != NULL)
+        session_route_report(s, sink);
 }
 
 /* Simple protocol */

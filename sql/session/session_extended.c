@@ -6,6 +6,7 @@
 #include "sql/parse/fingerprint.h"
 #include "sql/session/session_cache.h"
 #include "sql/session/session_int.h"
+#include "sql/session/session_route.h"
 #include "txn/admin/shown.h"
 
 /* Extended protocol */
@@ -277,6 +278,8 @@ static enum status run_whole(struct session *s, struct portal *p, const struct r
         return st;
     set_tag(p, count);
     s->stats.rows = (int64_t)count;
+    if (p->prepared->wants_hints && s->as_of == 0)
+        session_route_executed(s, p->prepared, p->params);
     return ST_OK;
 }
 

@@ -98,7 +98,9 @@ struct prepared {
     struct bound bound;
     struct statement_plan plan;
     struct plan_choice choice;
-    int64_t planning_ns; /* spent when it was prepared, and not counted yet */
+    bool wants_hints;            /* see session_route.h */
+    struct route_key *route_key; /* owned; NULL if it gets none */
+    int64_t planning_ns;         /* spent when it was prepared, and not counted yet */
     const struct datum
         *values;             /* of the parameters, while it is planned for an execution; or NULL */
     struct past_query *past; /* owned: the source of an INSERT that reads AS OF; or NULL */
@@ -302,6 +304,7 @@ struct session {
     struct row_feed *feed;       /* of the COPY FROM that runs; NULL */
     const struct sql_sink *sink; /* of the call that runs, for notices */
     struct session_cache *cache; /* owned; NULL unless it belongs to a client cache */
+    struct session_route *route; /* owned; NULL until a statement wants routing hints */
     struct session_routines routines;
     struct session_stats stats;
     struct tenancy tenancy;

@@ -4,10 +4,12 @@
 #include "base/check.h"
 #include "sql/catalog/names.h"
 #include "sql/limits.h"
+#include "sql/session/route_key.h"
 #include "sql/session/session_backup.h"
 #include "sql/session/session_cache.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_past.h"
+#include "sql/session/session_route.h"
 #include "sql/sysviews/virtual_pg.h"
 
 bool stmt_is_planned(const struct stmt *stmt)
@@ -67,6 +69,7 @@ void prepared_init_inner(struct session *s, struct prepared *p, const struct stm
 void prepared_fini(struct prepared *p)
 {
     past_query_free(p->past);
+    route_key_free(p->route_key);
     catalog_unref(p->catalog);
     arena_fini(&p->plan_mem);
     arena_fini(&p->ast_mem);
@@ -228,6 +231,7 @@ static enum status try_new(struct session *s, const char *name, const char *text
     prepared_init(s, p, NULL, &s->kept);
     p->made = ++s->n_made;
     TRY(keep_text(p, name, text, err));
+    session_route_named(s, p);
     TRY(parse_one(p, err));
     alloc_params(p, types, n_types);
     TRY(limit_memory(&p->ast_mem, err));
@@ -507,8 +511,11 @@ static enum status plan(struct session *s, struct prepared *p, struct catalog *c
     enum status st = ST_OK;
 
     session_follow_roles(s);
-    if (!prepared_is_current(s, p, catalog) || (p->choice.is_custom && !wants_custom(s, p)))
+    if (!prepared_is_current(s, p, catalog) || (p->choice.is_custom && !wants_custom(s, p))) {
         st = make_plan(s, p, catalog, NULL, err);
+        if (st == ST_OK && p->wants_hints)
+            session_route_planned(p);
+    }
     return st == ST_OK && wants_custom(s, p) ? make_plan(s, p, catalog, p->values, err) : st;
 }
 

@@ -11,6 +11,7 @@
 #include "txn/admin/admin.h"
 #include "txn/admin/distance.h"
 #include "txn/admin/erase.h"
+#include "txn/admin/locate.h"
 #include "txn/admin/space_admission.h"
 #include "txn/admin/span_size.h"
 #include "txn/admin/version.h"
@@ -1338,6 +1339,16 @@ const struct cluster_version *txn_cluster_version(struct txn_space *s)
 
     (void)s;
     return &latest;
+}
+
+enum txn_located txn_locate(struct txn_space *s, struct bytes key, struct arena *mem,
+                            struct txn_location *out)
+{
+    (void)s;
+    (void)key;
+    (void)mem;
+    (void)out;
+    return TXN_LED_HERE;
 }
 
 node_id txn_node(const struct txn_space *s)
