@@ -9,9 +9,11 @@ target_sources(meridian_objects PRIVATE
   host_order.c notification.c watch.c watch_link.c watch_message.c watch_sql.c)
 target_sources(meridian_objects PRIVATE
   cache.c cache_conn.c cache_holders.c cache_listener.c cache_table.c stored_rows.c)
+target_sources(meridian_objects PRIVATE
+  pipeline.c pool.c pool_conn.c pool_node.c pool_queue.c route_map.c)
 target_compile_options(meridian_objects PRIVATE ${MRD_WARNINGS} -Wno-cast-qual)
 target_include_directories(meridian_objects PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
-target_include_directories(meridian_objects PRIVATE ${CMAKE_SOURCE_DIR}) # the protocol of the cache
+target_include_directories(meridian_objects PRIVATE ${CMAKE_SOURCE_DIR}) # the protocol headers
 target_include_directories(meridian_objects SYSTEM PRIVATE ${PQ_INCLUDE})
 
 add_library(meridian_static STATIC $<TARGET_OBJECTS:meridian_objects>)

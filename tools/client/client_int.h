@@ -5,6 +5,7 @@
 #define MRD_TOOLS_CLIENT_CLIENT_INT_H
 
 #include <libpq-fe.h>
+#include <time.h>
 
 #include "meridian.h"
 
@@ -42,6 +43,17 @@ struct session_state {
 /* A node as its connection string names it. An empty host is no node. */
 struct node_address {
     char host[256], port[8];
+    char hostaddr[64]; /* set only by conn_list_nodes() */
+};
+
+/* The statements of a connection that were sent, and whose results have not been returned. */
+struct pipeline {
+    struct pipeline_entry *first, *last; /* owned */
+    size_t n;
+    PGresult *result, *error; /* of the first entry, so far; owned */
+    bool has_output;          /* libpq has bytes that the socket did not take */
+    bool broken;              /* no more results will come */
+    bool refused;             /* ... and the server has begun none of these statements */
 };
 
 struct mrd_conn {
@@ -63,8 +75,29 @@ struct mrd_conn {
     void *notice_arg;
     PGnotify *notified; /* owned, or NULL: `notification` points into it */
     struct mrd_notification notification;
-    struct node_address avoided; /* it is tried last */
+    struct node_address avoided;     /* it is tried last */
+    const struct node_address *only; /* while conn_open_at() dials; otherwise NULL */
+    struct pipeline pipeline;
+    struct pool_conn *pooled;                       /* its entry in a pool; or NULL */
+    void (*between_statements)(struct mrd_conn *c); /* may be NULL */
 };
+
+struct mrd_stmt {
+    struct mrd_conn *conn;
+    char *sql;
+    char name[32];
+    uint64_t generation; /* of the connection that knows it; another one is told again */
+    bool pooled;         /* it and its text belong to a pool */
+    struct pipeline_entry *preparing; /* whose Parse has not been answered; or NULL */
+};
+
+static inline int64_t monotonic_ms(void)
+{
+    struct timespec now = {0};
+
+    (void)clock_gettime(CLOCK_MONOTONIC, &now); /* cannot fail for this clock */
+    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+}
 
 /* Parameters as libpq takes them: arrays of n in one block. */
 struct params {
@@ -83,6 +116,10 @@ MRD_HIDDEN void nearest_first(const char *where, char **out_hosts, char **out_po
 /* host_order.c */
 MRD_HIDDEN bool conn_names_other_nodes(const struct mrd_conn *c);
 MRD_HIDDEN void node_address_of(const struct mrd_conn *c, struct node_address *out);
+/* Returns the nodes that the connection could have gone to, for free(); NULL if memory is short.
+ * *out_current is the index of the one that it has. */
+MRD_HIDDEN struct node_address *conn_list_nodes(const struct mrd_conn *c, size_t *out_n,
+                                                size_t *out_current);
 /* Rotates the lists so that they end with the node. They are for free(); NULL stands for the list
  * of `where`. */
 MRD_HIDDEN void host_order_put_last(const char *where, const struct node_address *node,
@@ -91,6 +128,10 @@ MRD_HIDDEN void host_order_put_last(const char *where, const struct node_address
 /* As mrd_connect(), but tries one node last. */
 MRD_HIDDEN enum mrd_status conn_open(const char *where, const struct node_address *avoided,
                                      struct mrd_conn **out, struct mrd_error *err);
+
+/* As mrd_connect(), but tries only this node. After a loss, the connection tries it last. */
+MRD_HIDDEN enum mrd_status conn_open_at(const char *where, const struct node_address *node,
+                                        struct mrd_conn **out, struct mrd_error *err);
 
 /* Fills c->error from what libpq knows and returns its status. */
 MRD_HIDDEN enum mrd_status conn_failed(struct mrd_conn *c, const PGresult *res);
@@ -121,6 +162,18 @@ MRD_HIDDEN void session_state_save(struct mrd_conn *c);
 MRD_HIDDEN void session_state_fini(struct mrd_conn *c);
 /* Reports session.lost as MRD_LOST. */
 MRD_HIDDEN enum mrd_status session_state_refuse(struct mrd_conn *c);
+
+/* pipeline.c. mrd_stmt_send(), with a tag that pipeline_take() returns. */
+MRD_HIDDEN enum mrd_status pipeline_send(struct mrd_stmt *s, const struct mrd_value *values,
+                                         size_t n, void *tag);
+/* Writes and reads what the socket allows without blocking. */
+MRD_HIDDEN void pipeline_transfer(struct mrd_conn *c);
+/* Returns the outcome of the oldest statement, or MRD_DONE if it has not been received yet. */
+MRD_HIDDEN enum mrd_status pipeline_take(struct mrd_conn *c, void **out_tag, struct mrd_rows **out);
+/* Ends the connection, so that the pending statements have unknown outcomes. */
+MRD_HIDDEN void pipeline_break(struct mrd_conn *c);
+MRD_HIDDEN void pipeline_forget_stmt(struct mrd_stmt *s);
+MRD_HIDDEN void pipeline_fini(struct mrd_conn *c);
 
 /* Takes what was sent: its rows, buffered or as they come. */
 enum fetch { FETCH_ALL, FETCH_STREAM };

@@ -144,7 +144,7 @@ static bool is_set_in_environment(const char *keyword)
 /* An empty string makes libpq look at the environment alone; dbname with expansion takes a URL or a list. */
 static PGconn *dial_once(const struct mrd_conn *c)
 {
-    const char *keys[N_DEFAULTS + 4] = {0}, *values[N_DEFAULTS + 4] = {0}, *where = c->where;
+    const char *keys[N_DEFAULTS + 5] = {0}, *values[N_DEFAULTS + 5] = {0}, *where = c->where;
     char *hosts = NULL, *ports = NULL;
     PGconn *pg;
     int n = 0;
@@ -157,10 +157,19 @@ static PGconn *dial_once(const struct mrd_conn *c)
         keys[n] = "dbname";
         values[n++] = where;
     }
-    if (c->nearest)
-        nearest_first(where, &hosts, &ports);
-    if (c->avoided.host[0] != '\0')
-        host_order_put_last(where, &c->avoided, &hosts, &ports);
+    if (c->only != NULL) { /* libpq ignores empty values */
+        keys[n] = "host";
+        values[n++] = c->only->host;
+        keys[n] = "hostaddr";
+        values[n++] = c->only->hostaddr;
+        keys[n] = "port";
+        values[n] = c->only->port;
+    } else {
+        if (c->nearest)
+            nearest_first(where, &hosts, &ports);
+        if (c->avoided.host[0] != '\0')
+            host_order_put_last(where, &c->avoided, &hosts, &ports);
+    }
     if (hosts != NULL && ports != NULL) {
         keys[n] = "host";
         values[n++] = hosts;
@@ -202,6 +211,7 @@ static enum mrd_status attach(struct mrd_conn *c)
 {
     c->generation++;
     c->was_in_txn = c->ended = false;
+    c->pipeline = (struct pipeline){0};
     if (c->pg == NULL || PQstatus(c->pg) != CONNECTION_OK) {
         c->error = (struct mrd_error){.status = MRD_LOST};
         copy(c->error.message, sizeof c->error.message,
@@ -224,13 +234,9 @@ static bool is_misspelled_url(const char *text)
                       : strchr(text, ':') != NULL && strchr(text, '=') == NULL;
 }
 
-enum mrd_status mrd_connect_v2(const char *where, struct mrd_conn **out, struct mrd_error *err)
-{
-    return conn_open(where, &(struct node_address){0}, out, err);
-}
-
-enum mrd_status conn_open(const char *where, const struct node_address *avoided,
-                          struct mrd_conn **out, struct mrd_error *err)
+static enum mrd_status open_conn(const char *where, const struct node_address *avoided,
+                                 const struct node_address *only, struct mrd_conn **out,
+                                 struct mrd_error *err)
 {
     struct mrd_conn *c = calloc(1, sizeof *c);
     struct timespec now = {0};
@@ -249,7 +255,9 @@ enum mrd_status conn_open(const char *where, const struct node_address *avoided,
              "carriage return");
     } else if (c->where != NULL) {
         c->nearest = take_route(c->where);
+        c->only = only;
         c->pg = dial(c);
+        c->only = NULL;
         st = attach(c);
     }
     if (err != NULL)
@@ -261,10 +269,28 @@ enum mrd_status conn_open(const char *where, const struct node_address *avoided,
     return st;
 }
 
+enum mrd_status mrd_connect_v2(const char *where, struct mrd_conn **out, struct mrd_error *err)
+{
+    return conn_open(where, &(struct node_address){0}, out, err);
+}
+
+enum mrd_status conn_open(const char *where, const struct node_address *avoided,
+                          struct mrd_conn **out, struct mrd_error *err)
+{
+    return open_conn(where, avoided, NULL, out, err);
+}
+
+enum mrd_status conn_open_at(const char *where, const struct node_address *node,
+                             struct mrd_conn **out, struct mrd_error *err)
+{
+    return open_conn(where, node, node, out, err);
+}
+
 void mrd_close(struct mrd_conn *c)
 {
     if (c == NULL)
         return;
+    pipeline_fini(c);
     PQfinish(c->pg);
     PQfreemem(c->notified);
     free(c->where);
@@ -274,6 +300,7 @@ void mrd_close(struct mrd_conn *c)
 
 enum mrd_status conn_redial(struct mrd_conn *c)
 {
+    pipeline_fini(c);
     session_state_save(c);
     PQfinish(c->pg);
     c->pg = dial(c);
@@ -304,6 +331,10 @@ enum mrd_status conn_ready(struct mrd_conn *c)
 {
     if (c->open != NULL)
         return conn_misuse(c, "rows of an earlier statement are still open");
+    if (c->pipeline.n > 0)
+        return conn_misuse(c, "results of mrd_stmt_send() have not been received");
+    if (c->between_statements != NULL)
+        c->between_statements(c);
     if (mrd_connected(c)) {
         c->was_in_txn = PQtransactionStatus(c->pg) != PQTRANS_IDLE;
         if (!c->ended)
@@ -353,12 +384,13 @@ const char *mrd_parameter(const struct mrd_conn *c, const char *name)
 
 bool mrd_connected(const struct mrd_conn *c)
 {
-    return PQstatus(c->pg) == CONNECTION_OK && c->session.in_place && !lacks_state(c);
+    return PQstatus(c->pg) == CONNECTION_OK && !c->pipeline.broken && c->session.in_place &&
+           !lacks_state(c);
 }
 
 enum mrd_txn_state mrd_txn_state(const struct mrd_conn *c)
 {
-    switch (PQtransactionStatus(c->pg)) {
+    switch (c->pipeline.broken ? PQTRANS_UNKNOWN : PQtransactionStatus(c->pg)) {
     case PQTRANS_INTRANS:
     case PQTRANS_ACTIVE:
         return MRD_IN_TRANSACTION;

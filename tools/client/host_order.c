@@ -1,4 +1,4 @@
-/* Reorders the hosts of a connection string, so that a node which has failed is tried last. */
+/* Lists the hosts of a connection string, and reorders them so that a failed one is tried last. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -63,6 +63,39 @@ void node_address_of(const struct mrd_conn *c, struct node_address *out)
 {
     (void)snprintf(out->host, sizeof out->host, "%s", PQhost(c->pg));
     (void)snprintf(out->port, sizeof out->port, "%s", PQport(c->pg));
+}
+
+static void copy_item(char *to, size_t size, const char *list, size_t i)
+{
+    const char *item = item_at(list, i);
+
+    (void)snprintf(to, size, "%.*s", (int)strcspn(item, ","), item);
+}
+
+struct node_address *conn_list_nodes(const struct mrd_conn *c, size_t *out_n, size_t *out_current)
+{
+    PQconninfoOption *options = PQconninfo(c->pg);
+    const char *hosts = value_of(options, "host"), *addresses = value_of(options, "hostaddr");
+    const char *ports = value_of(options, "port");
+    size_t n = count_items(*addresses != '\0' ? addresses : hosts);
+    struct node_address *nodes = options != NULL ? calloc(n, sizeof *nodes) : NULL;
+
+    *out_n = n;
+    *out_current = 0;
+    for (size_t i = n; nodes != NULL && i-- > 0;) {
+        struct node_address *node = &nodes[i];
+
+        copy_item(node->host, sizeof node->host, hosts, i);
+        copy_item(node->hostaddr, sizeof node->hostaddr, addresses, i);
+        copy_item(node->port, sizeof node->port, ports, i);
+        if (node->port[0] == '\0')
+            (void)snprintf(node->port, sizeof node->port, "5432");
+        if (item_is(node->host, PQhost(c->pg)) && item_is(node->hostaddr, PQhostaddr(c->pg)) &&
+            item_is(node->port, PQport(c->pg)))
+            *out_current = i;
+    }
+    PQconninfoFree(options);
+    return nodes;
 }
 
 void host_order_put_last(const char *where, const struct node_address *node, char **io_hosts,

@@ -223,6 +223,109 @@ enum mrd_status mrd_commit_token(struct mrd_conn *c, char out[MRD_TOKEN_SIZE]);
  * are strong again. MRD_MISUSE: that is no token. */
 enum mrd_status mrd_read_after(struct mrd_conn *c, const char *token);
 
+/* ---- pipelines ---- */
+
+/* Sends a statement without waiting for earlier ones. The server runs them in order, each as if it
+ * had been sent alone: outside a transaction block, each commits or fails by itself. The call
+ * blocks only if it must reconnect. While results are pending, the calls that run a statement
+ * return MRD_MISUSE, and mrd_reconnect() discards the results. MRD_RETRY: MRD_PENDING_MAX results
+ * are pending. After any failure, the statement was not sent. */
+enum { MRD_PENDING_MAX = 4096 };
+enum mrd_status mrd_stmt_send(struct mrd_stmt *s, const struct mrd_value *values, size_t n);
+/* Returns the outcome of the oldest pending statement. It waits for timeout_ms (negative: without
+ * limit). MRD_DONE: none is pending, the time is over, or a signal was handled. The rows belong to
+ * no connection, like those of mrd_cache_query(); `out` may be NULL. If the connection is lost, each
+ * pending statement returns MRD_UNKNOWN, or MRD_LOST if it surely was not begun. Further calls fail
+ * with MRD_LOST until mrd_reconnect(). */
+enum mrd_status mrd_receive(struct mrd_conn *c, int timeout_ms, struct mrd_rows **out);
+size_t mrd_pending(const struct mrd_conn *c);
+/* For event loops: once mrd_receive() has returned MRD_DONE, call it again when this socket is
+ * readable, or writable if *out_wants_write. The socket changes with a reconnect; -1 if none. */
+int mrd_socket(const struct mrd_conn *c, bool *out_wants_write);
+
+/* ---- the pool ---- */
+
+/* Connections to all nodes of a URL. A statement goes to the node that leads its key, which the
+ * pool learns from the servers. A wrong guess only makes the statement slower.
+ *
+ * A pool has one thread. Any number of threads may call it and its statements at once, except for
+ * mrd_pool_close. A child process cannot use its parent's pool. In all calls, err may be NULL and
+ * is written only on failure. */
+struct mrd_pool;
+struct mrd_pool_stmt;
+
+/* `where` is as for mrd_connect(), and gives the role and settings of all statements. The pool
+ * connects to no other address. Fails unless one of the nodes accepts a connection. */
+enum mrd_status mrd_pool_open(const char *where, struct mrd_pool **out, struct mrd_error *err);
+/* Release all connections and close all queues first. Rows that are still open stay valid. It may
+ * wait for a connection attempt to time out. */
+void mrd_pool_close(struct mrd_pool *pool);
+
+/* The statement lives until the pool is closed. The same text gives the same statement. */
+enum { MRD_POOL_STATEMENTS_MAX = 4096 };
+enum mrd_status mrd_pool_prepare(struct mrd_pool *pool, const char *sql, struct mrd_pool_stmt **out,
+                                 struct mrd_error *err);
+/* Run the statement as a transaction by itself. The rows belong to no connection. MRD_UNKNOWN: the
+ * node was lost while it ran. MRD_LOST: no node could be reached. MRD_RETRY: as usual, or no
+ * connection became free in time. MRD_MISUSE: it ran, but has changed its session or begun a
+ * transaction block, which is discarded. */
+enum mrd_status mrd_pool_query(struct mrd_pool_stmt *s, const struct mrd_value *values, size_t n,
+                               struct mrd_rows **out, struct mrd_error *err);
+enum mrd_status mrd_pool_run(struct mrd_pool_stmt *s, const struct mrd_value *values, size_t n,
+                             int64_t *affected, struct mrd_error *err);
+
+/* Borrows a connection, for mrd_transaction() or a pipeline. It is to the node that the statement
+ * `route` would go to with these values, or to any node if that is NULL. Do not close it. */
+enum mrd_status mrd_pool_acquire(struct mrd_pool *pool, struct mrd_pool_stmt *route,
+                                 const struct mrd_value *values, size_t n, struct mrd_conn **out,
+                                 struct mrd_error *err);
+/* Returns the statement as one of a borrowed connection, valid until that is released. The pool
+ * learns routes from its executions. NULL if the connection is not of its pool, or memory is short. */
+struct mrd_stmt *mrd_pool_stmt_on(struct mrd_pool_stmt *s, struct mrd_conn *c);
+/* Close the connection's rows, and its statements from mrd_prepare(), first. If it is in a
+ * transaction, has pending results or has changed its session, it is closed. NULL is fine. */
+void mrd_pool_release(struct mrd_conn *c);
+
+/* Later releases add to these two enums. */
+enum mrd_pool_option {
+    MRD_POOL_MAX_CONNECTIONS = 1, /* to each node; default 32, from 1 to 1024 */
+    MRD_POOL_WAIT_MS = 2,         /* for a free connection; default 30,000 */
+    MRD_POOL_IDLE_MS = 3 /* an unused connection is closed, but for one a node; default 60,000 */
+};
+enum mrd_pool_statistic {
+    MRD_POOL_NODES = 1,       /* that it can reach now */
+    MRD_POOL_CONNECTIONS = 2, /* that are open now, or being opened */
+    MRD_POOL_HINTS = 3        /* received: each tells of a statement that ran at the wrong node */
+};
+/* As mrd_cache_set() and mrd_cache_stat(). */
+enum mrd_status mrd_pool_set(struct mrd_pool *pool, enum mrd_pool_option option, int64_t value);
+int64_t mrd_pool_stat(struct mrd_pool *pool, enum mrd_pool_statistic stat);
+
+/* ---- queues ---- */
+
+/* Runs many statements of a pool at once without blocking, for one thread at a time. They are
+ * routed like those of mrd_pool_query(), and may run and complete in any order. */
+struct mrd_queue;
+
+/* Waits for a connection, which the queue keeps. It borrows more while it has work for them. */
+enum mrd_status mrd_queue_open(struct mrd_pool *pool, struct mrd_queue **out,
+                               struct mrd_error *err);
+/* Statements that are pending may or may not commit. */
+void mrd_queue_close(struct mrd_queue *q);
+/* Never blocks. After a failure the statement was not sent. MRD_RETRY: MRD_PENDING_MAX results are
+ * pending, or no connection is open at present. */
+enum mrd_status mrd_queue_send(struct mrd_queue *q, struct mrd_pool_stmt *s,
+                               const struct mrd_value *values, size_t n, void *tag,
+                               struct mrd_error *err);
+/* Returns the outcome of some statement, as mrd_pool_query() does, and its tag. The timeout,
+ * MRD_DONE and `out` are as for mrd_receive(). */
+enum mrd_status mrd_queue_next(struct mrd_queue *q, int timeout_ms, void **out_tag,
+                               struct mrd_rows **out, struct mrd_error *err);
+size_t mrd_queue_pending(const struct mrd_queue *q);
+/* For event loops: call mrd_queue_next() until it returns MRD_DONE, also after sending, and again
+ * when this descriptor is readable. It stays the same for the life of the queue. */
+int mrd_queue_fd(const struct mrd_queue *q);
+
 /* ---- the cache ---- */
 
 /* Keeps results of queries in this process's memory, and never returns a stale one: a query sees

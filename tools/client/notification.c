@@ -1,19 +1,19 @@
 /* mrd_notification_next: what LISTEN and WATCH send to an ordinary connection. */
 #include <poll.h>
 
-#include "watch_int.h"
+#include "client_int.h"
 
 enum mrd_status mrd_notification_next(struct mrd_conn *c, int timeout_ms,
                                       const struct mrd_notification **out)
 {
-    int64_t until_ms = watch_clock_ms() + timeout_ms;
+    int64_t until_ms = monotonic_ms() + timeout_ms;
     enum mrd_status st = conn_ready(c);
 
     PQfreemem(c->notified);
     c->notified = NULL;
     while (st == MRD_OK && (c->notified = PQnotifies(c->pg)) == NULL) {
         struct pollfd input = {.fd = PQsocket(c->pg), .events = POLLIN};
-        int64_t left_ms = until_ms - watch_clock_ms();
+        int64_t left_ms = until_ms - monotonic_ms();
 
         if (poll(&input, 1, timeout_ms < 0 ? -1 : left_ms > 0 ? (int)left_ms : 0) <= 0)
             st = MRD_DONE;

@@ -5,13 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct mrd_stmt {
-    struct mrd_conn *conn;
-    char *sql;
-    char name[32];
-    uint64_t generation; /* of the connection that knows it; another one is told again */
-};
-
 static enum mrd_status sent(struct mrd_conn *c, int ok)
 {
     return ok == 1 ? MRD_OK : conn_failed(c, NULL);
@@ -190,8 +183,9 @@ void mrd_stmt_close(struct mrd_stmt *s)
 {
     char sql[64];
 
-    if (s == NULL)
+    if (s == NULL || s->pooled)
         return;
+    pipeline_forget_stmt(s);
     if (s->conn->open == NULL && s->generation == s->conn->generation && mrd_connected(s->conn) &&
         mrd_txn_state(s->conn) != MRD_FAILED_TRANSACTION) {
         struct mrd_error last = s->conn->error;

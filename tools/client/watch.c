@@ -261,24 +261,24 @@ static void continue_message(struct mrd_watch *w, struct watch_entry *e)
 static enum mrd_status reconnect(struct mrd_watch *w, int64_t until_ms)
 {
     for (;;) {
-        int64_t now = watch_clock_ms();
+        int64_t now = monotonic_ms();
         int64_t pause_ms = (w->redial_ms < until_ms ? w->redial_ms : until_ms) - now;
 
         if (pause_ms > 0 && poll(NULL, 0, (int)pause_ms) < 0)
             return MRD_DONE;
-        if (watch_clock_ms() >= w->redial_ms) {
-            w->redial_ms = watch_clock_ms() + REDIAL_PAUSE_MS;
+        if (monotonic_ms() >= w->redial_ms) {
+            w->redial_ms = monotonic_ms() + REDIAL_PAUSE_MS;
             if (watch_relink(w) == MRD_OK)
                 return MRD_OK;
         }
-        if (watch_clock_ms() >= until_ms)
+        if (monotonic_ms() >= until_ms)
             return MRD_LOST;
     }
 }
 
 enum mrd_status mrd_watch_next(struct mrd_watch *w, int timeout_ms, const struct mrd_change **out)
 {
-    int64_t until_ms = timeout_ms < 0 ? INT64_MAX : watch_clock_ms() + timeout_ms;
+    int64_t until_ms = timeout_ms < 0 ? INT64_MAX : monotonic_ms() + timeout_ms;
     enum mrd_status st = MRD_OK;
 
     w->change.op = MRD_CHANGE_NONE;

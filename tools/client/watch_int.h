@@ -49,7 +49,6 @@ struct mrd_watch {
     struct mrd_change change;
 };
 
-MRD_HIDDEN int64_t watch_clock_ms(void);
 /* Sets w->error, and returns its status. */
 MRD_HIDDEN enum mrd_status watch_fail(struct mrd_watch *w, enum mrd_status st, const char *sqlstate,
                                       const char *message);

@@ -4,7 +4,6 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "watch_int.h"
 
@@ -12,14 +11,6 @@ enum {
     RESUME_BATCH = 256, /* WATCH statements in one query */
     PING_AFTER_MS = SILENCE_MAX_MS / 2
 };
-
-int64_t watch_clock_ms(void)
-{
-    struct timespec now = {0};
-
-    (void)clock_gettime(CLOCK_MONOTONIC, &now); /* cannot fail for this clock */
-    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
 
 enum mrd_status watch_fail(struct mrd_watch *w, enum mrd_status st, const char *sqlstate,
                            const char *message)
@@ -52,16 +43,16 @@ static enum mrd_status read_input(struct mrd_watch *w, int64_t until_ms)
 {
     struct pollfd input = {.fd = PQsocket(w->conn->pg), .events = POLLIN};
     int64_t silent_ms = w->heard_ms + SILENCE_MAX_MS;
-    int64_t wait_ms = (until_ms < silent_ms ? until_ms : silent_ms) - watch_clock_ms();
+    int64_t wait_ms = (until_ms < silent_ms ? until_ms : silent_ms) - monotonic_ms();
     int n = input.fd < 0 ? 1 : poll(&input, 1, wait_ms > 0 ? (int)wait_ms : 0);
 
-    if (n == 0 && watch_clock_ms() >= silent_ms)
+    if (n == 0 && monotonic_ms() >= silent_ms)
         return watch_fail(w, MRD_LOST, "08006", "the server has stopped sending");
     if (n == 0 || (n < 0 && errno == EINTR))
         return MRD_DONE;
     if (PQconsumeInput(w->conn->pg) == 0)
         return take_error(w, NULL);
-    w->heard_ms = watch_clock_ms();
+    w->heard_ms = monotonic_ms();
     return MRD_OK;
 }
 
@@ -100,7 +91,7 @@ static enum mrd_status read_results(struct mrd_watch *w,
 static enum mrd_status finish_query(struct mrd_watch *w,
                                     bool (*take)(void *arg, const PGresult *res), void *arg)
 {
-    w->heard_ms = watch_clock_ms();
+    w->heard_ms = monotonic_ms();
     return read_results(w, take, arg);
 }
 
@@ -272,7 +263,7 @@ enum mrd_status watch_relink(struct mrd_watch *w)
         w->n_failures++;
     }
     w->is_linked = true;
-    w->heard_ms = watch_clock_ms();
+    w->heard_ms = monotonic_ms();
     return MRD_OK;
 }
 
@@ -296,7 +287,7 @@ static enum mrd_status read_or_ping(struct mrd_watch *w, int64_t until_ms)
     int64_t ping_ms = w->heard_ms + PING_AFTER_MS;
     enum mrd_status st = read_input(w, until_ms < ping_ms ? until_ms : ping_ms);
 
-    if (st != MRD_DONE || watch_clock_ms() < ping_ms)
+    if (st != MRD_DONE || monotonic_ms() < ping_ms)
         return st;
     st = PQsendQuery(w->conn->pg, "") ? read_results(w, NULL, NULL) : take_error(w, NULL);
     w->is_linked &= st == MRD_OK;
