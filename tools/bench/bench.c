@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "meridian.h"
 #include "tools/bench/bench_int.h"
 
 static const struct {
@@ -12,6 +13,7 @@ static const struct {
     int (*run)(int argc, char **argv); /* argv[0] is the name; returns an exit code */
 } benches[] = {
     {"kv", "Measure throughput, latency and CPU of upserts and reads by key.", bench_kv},
+    {"metadata", "Measure the operations of a file-metadata service.", bench_metadata},
     {"failover", "Measure how long writes pause when the leader is killed.", bench_failover},
     {"groups", "Measure the cost of idle Paxos groups.", bench_groups},
     {"tablets", "Measure the cost of transactions that span several tablets.", bench_tablets},
@@ -101,6 +103,18 @@ void bench_stop(struct local_cluster *lc, bool keep)
     if (lc != NULL && keep)
         (void)fprintf(stderr, "bench: data and logs are kept in %s\n", local_cluster_dir(lc));
     local_cluster_free(lc, keep);
+}
+
+struct mrd_pool *bench_open_pool(const char *where, int n_clients)
+{
+    struct mrd_pool *pool = NULL;
+    struct mrd_error err = {0};
+
+    if (mrd_pool_open(where, &pool, &err) != MRD_OK)
+        (void)bench_failed("%s", err.message);
+    else
+        (void)mrd_pool_set(pool, MRD_POOL_MAX_CONNECTIONS, n_clients); /* it is in range */
+    return pool;
 }
 
 void bench_describe(const char *where, int n_nodes, const char *lease, const char *place, char *out,

@@ -19,6 +19,7 @@ enum { BENCH_USAGE = 64 };
 
 /* Each returns an exit code; argv[0] is its name. */
 int bench_kv(int argc, char **argv);
+int bench_metadata(int argc, char **argv);
 int bench_failover(int argc, char **argv);
 int bench_groups(int argc, char **argv);
 int bench_tablets(int argc, char **argv);
@@ -36,6 +37,8 @@ void bench_stop(struct local_cluster *lc, bool keep);
 /* Replicas, clock, bound and lease, for a report's head: `where` is asked. */
 void bench_describe(const char *where, int n_nodes, const char *lease, const char *place, char *out,
                     size_t size);
+/* Opens a pool with room for so many clients at each node. NULL: it has been said why not. */
+struct mrd_pool *bench_open_pool(const char *where, int n_clients);
 /* Sorts the figures, and returns the middle one, or the mean of the two in the middle. */
 double bench_median(double *figures, size_t n);
 
@@ -57,6 +60,7 @@ struct bench {
     char where[BENCH_NODES_MAX]
               [BENCH_WHERE_MAX]; /* client i connects to the i-th, round and round */
     size_t n_where;
+    char pool_where[BENCH_WHERE_MAX]; /* if set, clients share a pool with this URL instead */
     int64_t n_keys;
     int value_len; /* bytes */
     int64_t run_ns, warmup_ns;
@@ -106,6 +110,8 @@ void report_head(const struct bench *b);
 void report_run(const struct bench *b, const struct bench_run *run);
 void report_budget(const struct bench_run *run);
 
+/* Reads the value of --pids, which may be NULL. False: it has been said what is wrong. */
+bool bench_parse_pids(const char *list, pid_t out[BENCH_PIDS_MAX], size_t *out_n);
 const char *bench_op_name(enum bench_op op);
 const char *bench_keys_name(enum bench_keys keys);
 

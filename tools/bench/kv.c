@@ -1,5 +1,5 @@
 /*
- * The clients of one run: a thread and a connection each, and prepared statements.
+ * The clients of one run: a thread each, a connection each or one pool, and prepared statements.
  * The loop is closed, without think time, unless the run has a rate.
  */
 #include <inttypes.h>
@@ -32,6 +32,7 @@ enum phase { PHASE_CONNECT, PHASE_WARM, PHASE_MEASURE, PHASE_STOP };
 struct crowd {
     const struct bench *b;
     struct bench_run *run;
+    struct mrd_pool *pool; /* or NULL */
     _Atomic enum phase phase;
     _Atomic int connected, failed;
     _Atomic bool counted;     /* some operation was */
@@ -45,6 +46,8 @@ struct client {
     pthread_t thread;
     struct mrd_conn *conn;
     struct mrd_stmt *stmt;
+    struct mrd_pool_stmt *pooled; /* instead of those two; or NULL */
+    struct mrd_error pool_error;
     struct rng rng;
     struct hist *latency; /* own, merged at the end */
     int64_t ops, errors, retries, n_stamped;
@@ -72,6 +75,11 @@ static bool client_connect(struct client *cl)
     const struct bench *b = cl->crowd->b;
     struct mrd_error err = {0};
 
+    if (cl->crowd->pool != NULL) {
+        if (mrd_pool_prepare(cl->crowd->pool, sql[cl->crowd->run->op], &cl->pooled, &err) != MRD_OK)
+            remember_error(cl, err.message);
+        return cl->pooled != NULL;
+    }
     if (mrd_connect(b->where[cl->number % b->n_where], &cl->conn, &err) != MRD_OK) {
         remember_error(cl, err.message);
         return false;
@@ -92,6 +100,12 @@ static int64_t next_key(struct client *cl)
     return 1 + (int64_t)rng_below(&cl->rng, (uint64_t)b->n_keys);
 }
 
+static enum mrd_status write_row(struct client *cl, const struct mrd_value *values, size_t n)
+{
+    return cl->pooled != NULL ? mrd_pool_run(cl->pooled, values, n, NULL, &cl->pool_error)
+                              : mrd_stmt_run(cl->stmt, values, n, NULL);
+}
+
 /* The last eight bytes change, so that a write is a write. */
 static enum mrd_status upsert(struct client *cl, int64_t key)
 {
@@ -100,14 +114,16 @@ static enum mrd_status upsert(struct client *cl, int64_t key)
 
     (void)snprintf(cl->value + len - 8, 9, "%08" PRIu64, rng_below(&cl->rng, 100000000));
     values[1] = mrd_text(cl->value);
-    return mrd_stmt_run(cl->stmt, values, 2, NULL);
+    return write_row(cl, values, 2);
 }
 
 static enum mrd_status get(struct client *cl, int64_t key)
 {
     struct mrd_value value = mrd_int64(key);
     struct mrd_rows *rows = NULL;
-    enum mrd_status st = mrd_stmt_query(cl->stmt, &value, 1, &rows);
+    enum mrd_status st = cl->pooled != NULL
+                             ? mrd_pool_query(cl->pooled, &value, 1, &rows, &cl->pool_error)
+                             : mrd_stmt_query(cl->stmt, &value, 1, &rows);
 
     if (st != MRD_OK)
         return st;
@@ -125,7 +141,7 @@ static enum mrd_status count(struct client *cl)
 {
     struct mrd_value only = mrd_int64(1);
 
-    return mrd_stmt_run(cl->stmt, &only, 1, NULL);
+    return write_row(cl, &only, 1);
 }
 
 static enum mrd_status run_op(struct client *cl, int64_t key)
@@ -163,9 +179,9 @@ static void operate(struct client *cl)
     } while (st == MRD_RETRY && cl->crowd->phase != PHASE_STOP);
     cl->n_stamped += measured && st == MRD_OK;
     if (st != MRD_OK) {
-        remember_error(cl, mrd_error(cl->conn)->message);
+        remember_error(cl, (cl->conn != NULL ? mrd_error(cl->conn) : &cl->pool_error)->message);
         cl->errors += measured;
-        if (!mrd_connected(cl->conn))
+        if (cl->conn != NULL && !mrd_connected(cl->conn))
             (void)mrd_reconnect(cl->conn); /* the next operation says whether it helped */
     } else if (measured && cl->crowd->phase == PHASE_MEASURE) {
         cl->ops++;
@@ -191,7 +207,7 @@ static void *client_main(void *arg)
         cl->crowd->failed++;
     while (cl->crowd->phase == PHASE_CONNECT)
         mono_sleep_until(mono_now() + NS_PER_MS);
-    while (cl->crowd->phase != PHASE_STOP && cl->stmt != NULL) {
+    while (cl->crowd->phase != PHASE_STOP && (cl->stmt != NULL || cl->pooled != NULL)) {
         await_turn(cl->crowd);
         operate(cl);
     }
@@ -350,10 +366,14 @@ bool kv_run(const struct bench *b, struct bench_run *run)
 
     run->latency = xcalloc(1, sizeof *run->latency);
     pthread_mutex_init(&cr.mu, NULL);
-    ok = start_clients(&cr, clients, run->clients);
+    if (b->pool_where[0] != '\0' &&
+        (cr.pool = bench_open_pool(b->pool_where, run->clients)) == NULL)
+        (void)snprintf(run->first_error, sizeof run->first_error, "could not open the pool");
+    ok = run->first_error[0] == '\0' && start_clients(&cr, clients, run->clients);
     if (ok)
         measure(&cr);
     end_clients(&cr, clients, run->clients);
+    mrd_pool_close(cr.pool);
     pthread_mutex_destroy(&cr.mu);
     free(clients);
     return ok;

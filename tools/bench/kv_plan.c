@@ -8,7 +8,7 @@
 
 struct kv_flags {
     const char *where, *pids, *tsv, *ops, *keys, *clients;
-    bool start, no_load, spread;
+    bool start, no_load, spread, pool;
     struct bench_nodes nodes;
     int64_t n_nodes, n_keys, n_tablets, n_idle, value_len, run_ns, warmup_ns;
 };
@@ -138,21 +138,31 @@ static int bench_cluster(struct bench *b, const struct plan *p, bool load)
     return run_plan(b, p);
 }
 
-static int bench_where(struct bench *b, const struct kv_flags *f, const struct plan *p)
+bool bench_parse_pids(const char *list, pid_t out[BENCH_PIDS_MAX], size_t *out_n)
 {
-    const char *pids = f->pids;
     char word[32];
     int64_t pid;
 
+    *out_n = 0;
+    while (list != NULL && *out_n < BENCH_PIDS_MAX && next_word(&list, word, sizeof word)) {
+        if (!bench_number("--pids", word, 1, INT32_MAX, &pid))
+            return false;
+        out[(*out_n)++] = (pid_t)pid;
+    }
+    return true;
+}
+
+static int bench_where(struct bench *b, const struct kv_flags *f, const struct plan *p)
+{
     (void)snprintf(b->where[0], sizeof b->where[0], "%s", f->where);
     b->n_where = 1;
-    while (pids != NULL && b->n_pids < BENCH_PIDS_MAX && next_word(&pids, word, sizeof word)) {
-        if (!bench_number("--pids", word, 1, INT32_MAX, &pid))
-            return BENCH_USAGE;
-        b->pids[b->n_pids++] = (pid_t)pid;
-    }
-    bench_describe(b->where[0], (int)b->n_pids, "as configured on the servers", "the URL's node",
-                   b->setting, sizeof b->setting);
+    if (!bench_parse_pids(f->pids, b->pids, &b->n_pids))
+        return BENCH_USAGE;
+    if (f->pool)
+        (void)snprintf(b->pool_where, sizeof b->pool_where, "%s", f->where);
+    bench_describe(b->where[0], (int)b->n_pids, "as configured on the servers",
+                   f->pool ? "the URL's nodes, routed by a pool" : "the URL's node", b->setting,
+                   sizeof b->setting);
     return bench_cluster(b, p, !f->no_load);
 }
 
@@ -169,14 +179,18 @@ static int bench_started(struct bench *b, const struct kv_flags *f, const struct
     for (int i = 1; i <= opts.n_nodes; i++)
         b->pids[b->n_pids++] = local_cluster_pid(lc, i);
     leader = local_cluster_leader(lc);
-    b->n_where = f->spread || leader == 0 ? (size_t)opts.n_nodes : 1;
+    b->n_where = f->spread || f->pool || leader == 0 ? (size_t)opts.n_nodes : 1;
     for (size_t i = 0; i < b->n_where; i++)
         local_cluster_where_node(lc, b->n_where == 1 ? leader : (int)i + 1, b->where[i],
                                  sizeof b->where[i]);
+    if (f->pool)
+        local_cluster_where(lc, 1, b->pool_where, sizeof b->pool_where);
     b->disk_path = local_cluster_dir(lc);
     bench_describe(b->where[0], opts.n_nodes, opts.lease,
-                   b->n_where == 1 ? "the leader's node" : "all nodes", b->setting,
-                   sizeof b->setting);
+                   f->pool           ? "all nodes, routed by a pool"
+                   : b->n_where == 1 ? "the leader's node"
+                                     : "all nodes",
+                   b->setting, sizeof b->setting);
     rc = bench_cluster(b, p, !f->no_load);
     bench_stop(lc, f->nodes.keep || rc != EXIT_SUCCESS);
     return rc;
@@ -217,6 +231,10 @@ static bool parse_flags(struct kv_flags *f, int argc, char **argv, int *out_code
          0},
         {"spread", NULL, "Connect clients to all nodes (default: only to the leader's node).",
          FLAG_SWITCH, &f->spread, 0, 0},
+        {"pool", NULL,
+         "Share one pool, which sends each operation to the leader of its key. It uses all nodes, "
+         "as --spread does.",
+         FLAG_SWITCH, &f->pool, 0, 0},
         {0},
     };
 

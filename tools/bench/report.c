@@ -39,10 +39,11 @@ static double per_op(const struct bench_run *run, double x)
 void report_head(const struct bench *b)
 {
     (void)printf("%s\n"
-                 "%" PRId64 " keys, values of %d bytes, %.0f s per run, closed loop, one "
-                 "connection per client, prepared statements\n"
+                 "%" PRId64 " keys, values of %d bytes, %.0f s per run, closed loop, %s, "
+                 "prepared statements\n"
                  "\n",
-                 b->setting, b->n_keys, b->value_len, (double)b->run_ns / NS_PER_S);
+                 b->setting, b->n_keys, b->value_len, (double)b->run_ns / NS_PER_S,
+                 b->pool_where[0] != '\0' ? "one pool" : "one connection per client");
     (void)printf("%-7s %-8s %7s %9s %8s %8s %8s %8s %6s %9s %8s %8s %9s\n", "op", "keys", "clients",
                  "op/s", "p50 ms", "p99 ms", "p99.9", "max", "errors", "CPUs/1k", "cli/1k",
                  "PSS MiB", "flush/op");

@@ -8,7 +8,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-enum { PROC_KINDS_MAX = 32 };
+enum { PROC_KINDS_MAX = 64 };
 
 /* Threads of one name, of all processes together. "other" is what has ended since. */
 struct proc_kind {
