@@ -163,7 +163,7 @@ static enum status refill(struct decoder *d, tstamp through, struct err *err)
     if (!in_transaction && through <= d->position)
         return ST_NOTFOUND;
     st = apply_order_next(d->changes, limit, &change, err);
-    if (stream_got_no_answer(st, err) && (st = reopen_source(d, err)) == ST_OK)
+    if (stream_deserves_retry(st, err) && (st = reopen_source(d, err)) == ST_OK)
         st = apply_order_next(d->changes, limit, &change, err);
     if (st != ST_NOTFOUND)
         return st == ST_OK ? queue_change(d, &change, err) : st;
@@ -206,7 +206,7 @@ enum status decoder_wait(struct decoder *d, int64_t wait_ns, tstamp *out_through
 {
     enum status st = apply_order_wait(d->changes, wait_ns, out_through, err);
 
-    if (stream_got_no_answer(st, err) && (st = reopen_source(d, err)) == ST_OK)
+    if (stream_deserves_retry(st, err) && (st = reopen_source(d, err)) == ST_OK)
         st = apply_order_wait(d->changes, wait_ns, out_through, err);
     if (st == ST_OK)
         *out_through = tick_end(*out_through);

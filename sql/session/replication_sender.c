@@ -136,7 +136,7 @@ static enum status run_round(struct sender *x, struct err *err)
     x->ping = true;
     x->round_mono = mono_now() + round_ns;
     st = slots_check_decoding(x->s, x->slot, err);
-    return stream_got_no_answer(st, err) ? slots_check_decoding(x->s, x->slot, err) : st;
+    return stream_deserves_retry(st, err) ? slots_check_decoding(x->s, x->slot, err) : st;
 }
 
 static enum status check_timeout(struct sender *x, struct err *err)

@@ -378,7 +378,7 @@ static enum status next_columns(struct session *s, struct rows_state *call, stru
     if (p->ended)
         return ST_NOTFOUND;
     st = next_event(p, &event, err);
-    if (stream_got_no_answer(st, err) && (st = reopen_stream(p, err)) == ST_OK)
+    if (stream_deserves_retry(st, err) && (st = reopen_stream(p, err)) == ST_OK)
         st = next_event(p, &event, err);
     if (st != ST_NOTFOUND)
         return st == ST_OK ? put_event(p, &event, mem, columns, err) : st;

@@ -495,9 +495,12 @@ out:
     return st;
 }
 
-bool stream_got_no_answer(enum status st, const struct err *err)
+bool stream_deserves_retry(enum status st, const struct err *err)
 {
-    return st == ST_RETRY && err != NULL && strcmp(err->sqlstate, SQLSTATE_CANNOT_CONNECT_NOW) == 0;
+    if (err == NULL || (st != ST_RETRY && st != ST_REJECT))
+        return false;
+    return strcmp(err->sqlstate,
+                  st == ST_RETRY ? SQLSTATE_CANNOT_CONNECT_NOW : SQLSTATE_SNAPSHOT_TOO_OLD) == 0;
 }
 
 tstamp stream_resolved(const struct stream *s)

@@ -60,9 +60,8 @@ struct stream_event {
 /* 55000 if the cluster recorded no changes under `c`, the catalog of `ts`. */
 enum status stream_check_mode(const struct catalog *c, tstamp ts, struct err *err) MRD_CHECKED;
 
-/* Returns whether a call has failed for want of a leader's answer, and is worth a second try with a
- * new stream (CS12). */
-bool stream_got_no_answer(enum status st, const struct err *err);
+/* Returns whether a call that has failed might succeed on a new stream (CS12). */
+bool stream_deserves_retry(enum status st, const struct err *err);
 
 /* 55000 if a table did not have changes on at `after`; 72000 if that is older than the history. */
 enum status stream_open(const struct stream_options *o, struct stream **out,

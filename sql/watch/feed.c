@@ -81,7 +81,7 @@ static enum status open_source(struct feed *f, struct err *err)
     for (size_t i = 0; i < f->members.n; i++)
         if (f->members.items[i]->after < o.after)
             o.after = f->members.items[i]->after;
-    f->resolved = o.after;
+    f->resolved = f->opened = o.after;
     TRY(change_clock_now(h->space, &f->through, err));
     if (f->root == NOTIFICATIONS_ROOT)
         feed_add_spans(f, NULL, change_reader_open(h->space, o.after));
@@ -172,6 +172,8 @@ static void recover(struct feed *f, struct err *why)
     bool is_too_old = strcmp(why->sqlstate, SQLSTATE_SNAPSHOT_TOO_OLD) == 0;
 
     feed_close(f);
+    if (is_too_old && f->resolved > f->opened) /* CS12 */
+        return;
     if (!is_too_old && strcmp(why->sqlstate, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE) != 0) {
         f->retry_at_mono = mono_now() + RETRY_MS * (int64_t)NS_PER_MS;
         return;

@@ -114,6 +114,7 @@ struct feed {
 
     tstamp resolved; /* the members were given all transactions through it */
     tstamp through;  /* the end of the current round; 0 between rounds */
+    tstamp opened;   /* where the reader has started */
     int64_t retry_at_mono;
     bool stops_at_beat;      /* WA9: it does not pass the next beat before the heartbeats */
     struct feed_event held;  /* what a full outbox has interrupted */

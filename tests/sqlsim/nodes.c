@@ -60,7 +60,7 @@ static void *run_watches(void *node)
     struct node *n = node;
 
     while (rest(n, sql_database_watch_round(n->db)))
-        failed_reads_plan(n->world, 20);
+        failed_reads_plan(n->world, 20, SQLSTATE_CANNOT_CONNECT_NOW);
     return NULL;
 }
 

@@ -230,7 +230,7 @@ static bool stream_slot(struct consumer *me, struct connection *c)
     buf_reset(&me->unread);
     c->copy_both = &copy_both;
     c->copy_arg = me;
-    failed_reads_plan(w, 2);
+    failed_reads_plan_any(w);
     ok = connection_run(c,
                         "START_REPLICATION SLOT %s LOGICAL %X/%X "
                         "(proto_version '1', publication_names '%s')",

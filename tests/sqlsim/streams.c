@@ -32,7 +32,7 @@ static bool poll_once(struct world *w, struct connection *c, struct batch *b)
     int wait_ms = world_pick(w, 2) * 300, max_rows = world_pick(w, 2) == 0 ? 3 : 1000;
     bool ok;
 
-    failed_reads_plan(w, 2);
+    failed_reads_plan_any(w);
     ok = connection_run(c,
                         "SELECT commit_ts, op, table_name, old, new FROM meridian.changes('{%s}', "
                         "after => '%" PRId64 "', prefix => '[%.0d]', wait => '%d ms', "

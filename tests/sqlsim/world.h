@@ -214,7 +214,8 @@ int64_t connection_number(const struct connection *c, size_t row, size_t column)
 
 /* failed_reads.c */
 /* With a chance of 1 / one_in, one of the calling thread's next reads of changes fails. */
-void failed_reads_plan(struct world *w, int one_in);
+void failed_reads_plan(struct world *w, int one_in, const char *sqlstate);
+void failed_reads_plan_any(struct world *w); /* for the next statement: 57P03, 72000 or none */
 /* Ends the plan, and fails the run if the last statement has reported that failure. */
 void failed_reads_expect_hidden(const struct connection *c);
 
