@@ -93,6 +93,9 @@ struct index_part {
     enum key_dir dir;
 };
 
+/* The operator class of a part of an inverted index: see terms.h. Descriptors store these numbers. */
+enum term_class { TERMS_NONE = 0, TERMS_ARRAY = 1, TERMS_JSONB = 2, TERMS_JSONB_PATH = 3 };
+
 /* A write-only index is maintained by every writer and read by none. */
 enum index_state { INDEX_WRITE_ONLY = 1, INDEX_PUBLIC = 2 };
 
@@ -116,6 +119,7 @@ struct index {
     size_t n_included;
     bool partial; /* only rows whose computed column `where` is true have an entry */
     uint16_t where;
+    uint8_t classes[CATALOG_KEY_PARTS_MAX]; /* enum term_class of each part */
 };
 
 enum constraint_kind { CONSTRAINT_CHECK = 1, CONSTRAINT_FOREIGN_KEY = 2 };
@@ -235,6 +239,11 @@ const char *index_order_text(enum key_dir dir);
 static inline bool index_is_unique(const struct index *ix)
 {
     return ix->unique || ix->deferrable;
+}
+/* An inverted index has no order, and any number of entries for a row. */
+static inline bool index_is_inverted(const struct index *ix)
+{
+    return ix->classes[0] != TERMS_NONE;
 }
 bool index_has_part(const struct index *ix, uint16_t column);
 bool index_includes(const struct index *ix, uint16_t column);

@@ -44,7 +44,8 @@ enum section {
     SECTION_CONVERSIONS = 14,
     SECTION_MATVIEW = 30,
     SECTION_ROW_SECURITY = 44,
-    SECTION_CHANGES = 15, /* empty */
+    SECTION_INVERTED = 50, /* an index, and the class of each part */
+    SECTION_CHANGES = 15,  /* empty */
     SECTION_REPLICATION = 16,
     SECTION_CACHE_LEASE = 18
 };
@@ -324,6 +325,13 @@ static void encode_index_sections(struct buf *out, const struct table *t)
         buf_put_varint(&content, t->columns[i].id);
         put_string(&content, t->columns[i].computed_sql);
         put_section(out, SECTION_COMPUTED, &content);
+    }
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        if (!index_is_inverted(&t->indexes[i]))
+            continue;
+        buf_put_varint(&content, t->indexes[i].id);
+        buf_put(&content, t->indexes[i].classes, t->indexes[i].n_parts);
+        put_section(out, SECTION_INVERTED, &content);
     }
     for (size_t i = 0; i < t->n_indexes; i++) {
         if (!t->indexes[i].nulls_same)
@@ -731,6 +739,17 @@ static void decode_nulls_same(struct rd *r, const struct table *t)
         ix->nulls_same = true;
 }
 
+static void decode_inverted(struct rd *r, const struct table *t)
+{
+    struct index *ix = get_index(r, t);
+
+    for (size_t i = 0; ix != NULL && i < ix->n_parts; i++) {
+        ix->classes[i] = rd_u8(r);
+        r->bad |= ix->classes[i] == TERMS_NONE || ix->classes[i] > TERMS_JSONB_PATH ||
+                  ix->primary || ix->unique;
+    }
+}
+
 static void decode_deferrable(struct rd *r, const struct table *t)
 {
     struct index *ix = get_index(r, t);
@@ -854,6 +873,8 @@ static void decode_sections(struct rd *r, struct arena *mem, struct table *t)
             decode_ttl(&content, t);
         else if (tag == SECTION_DEFERRABLE)
             decode_deferrable(&content, t);
+        else if (tag == SECTION_INVERTED)
+            decode_inverted(&content, t);
         else if (tag == SECTION_NULLS_SAME)
             decode_nulls_same(&content, t);
         else if (tag == SECTION_INTERLEAVED)

@@ -1,6 +1,7 @@
 #include "sql/catalog/row.h"
 
 #include "base/check.h"
+#include "sql/catalog/terms.h"
 #include "sql/types/type_ops.h"
 
 /* How a field's content is laid out; stands in the low bits of its tag. */
@@ -299,12 +300,16 @@ static void put_parts(struct buf *out, const struct index *ix, const struct datu
         row_put_part(out, &row[ix->parts[i].column], ix->parts[i].dir);
 }
 
-enum status row_key(struct buf *out, const struct table *t, const struct index *ix,
-                    const struct datum *row, struct err *err)
+void row_put_term(struct buf *out, const struct table *t, const struct index *ix, int64_t term)
 {
     row_put_start(out, t, ix);
-    for (size_t i = 0; i < ix->n_parts; i++)
-        row_put_next(out, t, ix, i, &row[ix->parts[i].column]);
+    key_put_int(out, term, KEY_ASC);
+}
+
+/* Appends the primary key where the entry has it, and checks the length. */
+static enum status finish_key(struct buf *out, const struct table *t, const struct index *ix,
+                              const struct datum *row, struct err *err)
+{
     if (row_key_has_pk(ix, row))
         put_parts(out, &t->indexes[0], row);
     if (out->len > TXN_KEY_MAX)
@@ -312,6 +317,24 @@ enum status row_key(struct buf *out, const struct table *t, const struct index *
                        "index row size %zu exceeds maximum %d for index \"%s\"", out->len,
                        TXN_KEY_MAX, ix->name);
     return ST_OK;
+}
+
+enum status row_term_key(struct buf *out, const struct table *t, const struct index *ix,
+                         int64_t term, const struct datum *row, struct err *err)
+{
+    row_put_term(out, t, ix, term);
+    return finish_key(out, t, ix, row, err);
+}
+
+enum status row_key(struct buf *out, const struct table *t, const struct index *ix,
+                    const struct datum *row, struct err *err)
+{
+    if (index_is_inverted(ix))
+        return row_term_key(out, t, ix, TERM_MIN, row, err);
+    row_put_start(out, t, ix);
+    for (size_t i = 0; i < ix->n_parts; i++)
+        row_put_next(out, t, ix, i, &row[ix->parts[i].column]);
+    return finish_key(out, t, ix, row, err);
 }
 
 bool row_index_covers(const struct table *t, const struct index *ix, uint16_t column)
@@ -329,7 +352,7 @@ static bool value_has_column(const struct table *t, const struct index *ix, uint
 
     if (ix->primary)
         return t->columns[column].computed_sql == NULL && (!exact || !index_has_part(ix, column));
-    if (index_has_part(ix, column))
+    if (index_has_part(ix, column) && !index_is_inverted(ix))
         return !exact;
     if (table_column_in_pk(t, column))
         return ix->unique || !exact;
@@ -574,7 +597,10 @@ static enum status decode_key(const struct table *t, const struct index *ix, str
     (void)key_get_id(&r);
     if (key_get_id(&r) != t->id || key_get_id(&r) != ix->id || r.bad)
         return damaged(err, t, "a key does not belong to the index");
-    TRY(decode_parts(&r, t, ix, n_own, want, slots, mem, err));
+    if (index_is_inverted(ix))
+        (void)key_get_int(&r, KEY_ASC);
+    else
+        TRY(decode_parts(&r, t, ix, n_own, want, slots, mem, err));
     if (n_primary > 0 && (!ix->unique || rd_left(&r) > 0)) {
         TRY(decode_parts(&r, t, primary, n_primary, want, slots, mem, err));
         whole = n_primary == primary->n_parts;
@@ -616,7 +642,9 @@ enum status row_entry_pk(const struct table *t, const struct index *ix, struct b
         return ST_NOTFOUND;
     for (int i = 0; i < 3; i++)
         (void)key_get_id(&r);
-    for (size_t i = 0; i < ix->n_parts; i++)
+    if (index_is_inverted(ix))
+        (void)key_get_int(&r, KEY_ASC);
+    for (size_t i = 0; !index_is_inverted(ix) && i < ix->n_parts; i++)
         row_get_part(&r, t->columns[ix->parts[i].column].type, ix->parts[i].dir, &v, mem);
     if (r.bad)
         return damaged(err, t, "a key is malformed");

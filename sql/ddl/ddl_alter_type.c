@@ -1,6 +1,7 @@
 /* ALTER TABLE ... ALTER COLUMN ... TYPE. */
 #include "base/check.h"
 #include "sql/catalog/row.h"
+#include "sql/catalog/terms.h"
 #include "sql/ddl/ddl_alter.h"
 #include "sql/parse/parse.h"
 #include "sql/types/type_name.h"
@@ -128,6 +129,8 @@ out:
 /* An index must be able to order the new type. */
 static enum status check_indexes(const struct table *t, const struct column *c, struct err *err)
 {
+    if (terms_check_column(t, (uint16_t)(c - t->columns), c, err) != ST_OK)
+        return ST_REJECT;
     for (size_t i = 0; i < t->n_indexes; i++)
         if (index_has_part(&t->indexes[i], (uint16_t)(c - t->columns)))
             return row_check_key_type(c, err);

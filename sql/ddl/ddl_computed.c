@@ -5,6 +5,7 @@
 #include "sql/bind/kept.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/row.h"
+#include "sql/catalog/terms.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/sysviews/virtual_pg.h"
 
@@ -132,6 +133,7 @@ enum status ddl_retype_computed(struct change *c, struct table *t, size_t i, str
         column->type = values[k].value->type;
         column->typmod = values[k].value->typmod;
     }
+    TRY(terms_check_column(t, (uint16_t)i, column, err));
     TRY(row_check_key_type(column, err));
 out:
     if (st != ST_OK && err != NULL)

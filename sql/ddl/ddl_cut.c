@@ -1,6 +1,7 @@
 /* For tests: every new index, the primary one included, lies in several tablets before it has its first row. */
 #include "base/clock.h"
 #include "sql/catalog/row.h"
+#include "sql/catalog/terms.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/exec/exec_write.h"
 #include "sql/types/cast.h"
@@ -69,6 +70,14 @@ static enum status cut_index(const struct change *c, const struct table *t, cons
 
     row_put_start(&key, t, ix);
     TRY(cut_at(c, &key, err));
+    if (index_is_inverted(ix)) {
+        for (int64_t i = 1, n = (int64_t)c->env->tablets; i < n; i++) {
+            buf_reset(&key);
+            row_put_term(&key, t, ix, TERM_MIN + TERM_MIN / n * i);
+            TRY(cut_at(c, &key, err));
+        }
+        goto out;
+    }
     for (size_t i = 0; i + 1 < c->env->tablets && sample(c, &t->columns[first->column], i, &v);
          i++) {
         buf_reset(&key);

@@ -25,7 +25,8 @@ static enum status check_indexes(const struct table *t, const struct column *col
                                  struct err *err)
 {
     for (size_t i = 0; i < t->n_indexes; i++)
-        if (t->columns[t->indexes[i].parts[0].column].id != column->id)
+        if (t->columns[t->indexes[i].parts[0].column].id != column->id ||
+            index_is_inverted(&t->indexes[i]))
             return refuse_index(t, &t->indexes[i], column->name, err);
     return ST_OK;
 }

@@ -28,6 +28,12 @@ enum status ddl_require_types(const struct change *c, const struct object *o, st
 
     for (size_t i = 0; i < n_columns; i++)
         TRY(require_type(c, columns[i].type, err));
+    for (size_t i = 0; o->table != NULL && i < o->table->n_indexes; i++) {
+        const struct txn_patience how = ddl_patience(c->env);
+
+        if (index_is_inverted(&o->table->indexes[i]))
+            TRY(cluster_require(c->env->space, FEATURE_INVERTED_INDEXES, &how, err));
+    }
     if (o->domain != NULL)
         TRY(require_type(c, o->domain->base, err));
     for (size_t i = 0; f != NULL && i < f->n_args; i++)

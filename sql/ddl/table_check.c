@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "sql/catalog/roles.h"
 #include "sql/catalog/row.h"
+#include "sql/catalog/terms.h"
 #include "sql/ddl/ddl_ask.h"
 #include "sql/types/array.h"
 
@@ -227,6 +228,29 @@ static enum status check_enums(struct checker *c, struct err *err)
     return st;
 }
 
+static enum status expected_term(struct checker *c, const struct index *ix, int64_t term,
+                                 struct err *err)
+{
+    buf_reset(&c->key);
+    buf_reset(&c->value);
+    row_value(&c->value, c->t, ix, c->row);
+    return row_term_key(&c->key, c->t, ix, term, c->row, err);
+}
+
+static enum status digest_terms(struct checker *c, const struct index *ix, struct digest *d,
+                                struct err *err)
+{
+    struct terms terms = terms_of_row(ix, c->row, c->mem);
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < terms.n; i++) {
+        TRY(expected_term(c, ix, terms.items[i], err));
+        digest_add(d, buf_bytes(&c->key), buf_bytes(&c->value));
+    }
+out:
+    return st;
+}
+
 static enum status digest_row(struct checker *c, const struct index *pk, struct bytes key,
                               struct bytes value, void *arg, struct err *err)
 {
@@ -238,7 +262,9 @@ static enum status digest_row(struct checker *c, const struct index *pk, struct 
     TRY(check_enums(c, err));
     TRY(ask_row(&c->ask, c->row, err));
     for (size_t i = 1; i < c->t->n_indexes; i++) {
-        if (!index_takes(&c->t->indexes[i], c->row))
+        if (index_is_inverted(&c->t->indexes[i]))
+            TRY(digest_terms(c, &c->t->indexes[i], &wanted[i], err));
+        if (index_is_inverted(&c->t->indexes[i]) || !index_takes(&c->t->indexes[i], c->row))
             continue;
         TRY(expected_entry(c, &c->t->indexes[i], c->row, err));
         digest_add(&wanted[i], buf_bytes(&c->key), buf_bytes(&c->value));
@@ -305,6 +331,38 @@ static enum status entry_at_key(struct checker *c, const struct index *ix, struc
     return decode_entry(c, ix, arena_copy(c->mem, buf_bytes(&c->key)), value, out_named, err);
 }
 
+static enum status find_missing_term(struct checker *c, const struct index *ix, struct err *err)
+{
+    struct terms terms = terms_of_row(ix, c->row, c->mem);
+    struct datum *named;
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < terms.n; i++) {
+        TRY(expected_term(c, ix, terms.items[i], err));
+        TRY(entry_at_key(c, ix, &named, err));
+        if (named == NULL)
+            return report(c, ix, "missing", c->row, "a term of the row has no entry", err);
+    }
+out:
+    return st;
+}
+
+static enum status judge_term(struct checker *c, const struct index *ix, struct bytes key,
+                              struct err *err)
+{
+    struct terms terms = terms_of_row(ix, c->row, c->mem);
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < terms.n; i++) {
+        TRY(expected_term(c, ix, terms.items[i], err));
+        if (bytes_eq(buf_bytes(&c->key), key))
+            return ST_OK;
+    }
+    st = report(c, ix, "stale", c->row, "the row does not have the term of an entry", err);
+out:
+    return st;
+}
+
 static enum status find_missing(struct checker *c, const struct index *pk, struct bytes key,
                                 struct bytes value, void *arg, struct err *err)
 {
@@ -315,6 +373,8 @@ static enum status find_missing(struct checker *c, const struct index *pk, struc
     TRY(decode_row(c, key, value, err));
     if (!index_takes(ix, c->row))
         return ST_OK;
+    if (index_is_inverted(ix))
+        return find_missing_term(c, ix, err);
     TRY(expected_entry(c, ix, c->row, err));
     TRY(entry_at_key(c, ix, &named, err));
     if (named == NULL)
@@ -344,6 +404,8 @@ static enum status judge_entry(struct checker *c, const struct index *ix, const 
     TRY(decode_row(c, arena_copy(c->mem, buf_bytes(&c->key)), row, err));
     if (!index_takes(ix, c->row))
         return report(c, ix, "stale", said, "the index leaves the row out", err);
+    if (index_is_inverted(ix))
+        return judge_term(c, ix, key, err);
     TRY(expected_entry(c, ix, c->row, err));
     if (bytes_eq(buf_bytes(&c->key), key)) {
         if (!bytes_eq(row_value_fields(buf_bytes(&c->value)), row_value_fields(value)))

@@ -258,12 +258,14 @@ static void put_index(const struct dumper *d, const struct object *o, const stru
     const struct table *t = o->table;
     struct buf sql = {0};
 
-    buf_printf(&sql, "CREATE %sINDEX %s ON %s (", index_is_unique(ix) ? "UNIQUE " : "",
-               dump_ident(ix->name, d->mem), dump_name(d, o));
+    buf_printf(&sql, "CREATE %sINDEX %s ON %s %s(", index_is_unique(ix) ? "UNIQUE " : "",
+               dump_ident(ix->name, d->mem), dump_name(d, o),
+               index_is_inverted(ix) ? "USING gin " : "");
     for (size_t i = 0; i < ix->n_parts; i++)
         buf_printf(&sql, "%s%s%s", i > 0 ? ", " : "",
                    pg_column_text(&d->text, t, ix->parts[i].column),
-                   index_order_text(ix->parts[i].dir));
+                   ix->classes[i] == TERMS_JSONB_PATH ? " jsonb_path_ops"
+                                                      : index_order_text(ix->parts[i].dir));
     for (size_t i = 0; i < ix->n_included; i++)
         buf_printf(&sql, "%s%s", i > 0 ? ", " : ") INCLUDE (",
                    pg_column_text(&d->text, t, ix->included[i]));

@@ -8,6 +8,7 @@
 #include "sql/exec/exec_foreign.h"
 #include "sql/exec/exec_freed.h"
 #include "sql/exec/exec_int.h"
+#include "sql/exec/exec_inverted.h"
 #include "sql/exec/exec_spill.h"
 #include "sql/exec/exec_trigger.h"
 #include "sql/limits.h"
@@ -577,7 +578,7 @@ size_t run_uncounted_bytes(const struct run *r)
     for (const struct lent *l = r->taken; l != NULL; l = l->next)
         bytes += arena_capacity(&l->mem) - l->mem.used;
     for (const struct node *n = r->scans; n != NULL; n = n->scan.next_scan)
-        bytes += n->scan.scan != NULL ? txn_scan_bytes(n->scan.scan) : 0;
+        bytes += n->scan.scan != NULL ? txn_scan_bytes(n->scan.scan) : search_bytes(n->scan.search);
     return bytes;
 }
 

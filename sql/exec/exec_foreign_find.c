@@ -43,7 +43,8 @@ static const struct index *child_index(const struct link *l, size_t *out_parts)
     *out_parts = usable_parts(l, best);
     for (size_t i = 1; i < l->child->n_indexes; i++) {
         const struct index *ix = &l->child->indexes[i];
-        size_t n = ix->state == INDEX_PUBLIC && !ix->partial ? usable_parts(l, ix) : 0;
+        bool usable = ix->state == INDEX_PUBLIC && !ix->partial && !index_is_inverted(ix);
+        size_t n = usable ? usable_parts(l, ix) : 0;
 
         if (n > *out_parts) {
             best = ix;

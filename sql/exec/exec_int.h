@@ -58,6 +58,7 @@ struct node {
             struct txn_scan *scan;
             struct node *next_scan; /* in run.scans */
             struct spans spans;
+            struct term_search *search; /* of an inverted index, in place of the spans */
             size_t at;
             struct lookups points;   /* of spans that are whole keys */
             struct lookups rows;     /* behind entries of an index */

@@ -5,6 +5,7 @@
 #include "sql/activity/usage.h"
 #include "sql/catalog/row.h"
 #include "sql/exec/exec_int.h"
+#include "sql/exec/exec_inverted.h"
 #include "sql/exec/exec_partial.h"
 #include "sql/exec/exec_push.h"
 #include "sql/exec/exec_rules.h"
@@ -214,11 +215,16 @@ out:
     return st;
 }
 
+static enum txn_lock lock_of(const struct node *n);
+
 static enum status build_spans(struct node *n, struct buf *key, struct err *err)
 {
     const struct plan *p = n->plan;
-    enum status st = build_set(n, &p->scan.sets[0], key, &n->scan.spans, err);
+    enum status st;
 
+    if (p->scan.n_terms > 0)
+        return search_open(n, lock_of(n), err);
+    st = build_set(n, &p->scan.sets[0], key, &n->scan.spans, err);
     for (size_t i = 1; st == ST_OK && i < p->scan.n_sets; i++) {
         struct spans other = {0};
 
@@ -287,6 +293,8 @@ void scan_close(struct node *n)
 {
     txn_scan_close(n->scan.scan);
     n->scan.scan = NULL;
+    search_close(n->scan.search);
+    n->scan.search = NULL;
 }
 
 static enum txn_lock lock_of(const struct node *n)
@@ -486,6 +494,8 @@ static enum status next_entry(struct node *n, struct bytes *out_key, struct byte
 
     if (p->scan.point)
         return next_point(n, out_key, out_value, err);
+    if (p->scan.n_terms > 0)
+        return search_next(n->scan.search, out_key, out_value, err);
     for (;;) {
         struct span span;
         enum status st;

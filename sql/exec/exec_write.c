@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "sql/activity/usage.h"
 #include "sql/catalog/rights.h"
+#include "sql/catalog/terms.h"
 #include "sql/exec/exec_freed.h"
 #include "sql/exec/exec_moved.h"
 #include "sql/exec/exec_rewrite.h"
@@ -190,11 +191,46 @@ static bool is_tracked(const struct write_env *w, const struct index *ix)
     return w->table->changes && ix->primary;
 }
 
+/* Writes the difference between the terms of two versions of a row. Either may be NULL. */
+static enum status change_terms(struct write_env *w, const struct index *ix, bool pk_moves,
+                                const struct datum *old, const struct datum *fresh, struct err *err)
+{
+    struct buf *key = &w->pool->key, *value = &w->pool->value;
+    struct terms was, is;
+    struct arena mem;
+    enum status st = ST_OK;
+
+    arena_init(&mem, 0);
+    was = terms_of_row(ix, old, &mem);
+    is = terms_of_row(ix, fresh, &mem);
+    for (size_t i = 0; i < was.n; i++) {
+        if (!pk_moves && terms_have(&is, was.items[i]))
+            continue;
+        buf_reset(key);
+        TRY(row_term_key(key, w->table, ix, was.items[i], old, err));
+        TRY(txn_delete(w->txn, buf_bytes(key), err));
+    }
+    for (size_t i = 0; i < is.n; i++) {
+        if (!pk_moves && terms_have(&was, is.items[i]))
+            continue;
+        buf_reset(key);
+        buf_reset(value);
+        row_value(value, w->table, ix, fresh);
+        TRY(row_term_key(key, w->table, ix, is.items[i], fresh, err));
+        TRY(txn_put(w->txn, buf_bytes(key), buf_bytes(value), err));
+    }
+out:
+    arena_fini(&mem);
+    return st;
+}
+
 static enum status put_entry(struct write_env *w, const struct index *ix, const struct datum *row,
                              struct err *err)
 {
     enum status st = ST_OK;
 
+    if (index_is_inverted(ix))
+        return change_terms(w, ix, false, NULL, row, err);
     TRY(entry_key(w, &w->pool->key, ix, row, err));
     buf_reset(&w->pool->value);
     row_value(&w->pool->value, w->table, ix, row);
@@ -530,6 +566,8 @@ static enum status remove_entry(struct write_env *w, const struct index *ix,
     *out_had = owner == ENTRY_OWN && index_takes(ix, old);
     if (!*out_had)
         return ST_OK;
+    if (index_is_inverted(ix))
+        return change_terms(w, ix, false, old, NULL, err);
     TRY(entry_key(w, &w->pool->key, ix, old, err));
     st = drop_entry(w, ix, old, err);
 out:
@@ -599,12 +637,23 @@ out:
     return st;
 }
 
+/* If not, entries hold the primary key in their values too, and it may change in place. */
+static bool has_exact_key(const struct table *t)
+{
+    for (size_t i = 0; i < t->indexes[0].n_parts; i++)
+        if (!row_key_exact(t->columns[t->indexes[0].parts[i].column].type))
+            return false;
+    return true;
+}
+
 static enum status update_entry(struct write_env *w, const struct index *ix, bool pk_moves,
                                 const struct datum *old, const struct datum *fresh, struct err *err)
 {
-    bool moves = parts_differ(ix, old, fresh);
+    bool moves = !index_is_inverted(ix) && parts_differ(ix, old, fresh);
     enum status st = ST_OK;
 
+    if (index_is_inverted(ix))
+        return change_terms(w, ix, pk_moves || !has_exact_key(w->table), old, fresh, err);
     if (!index_takes(ix, old) || !index_takes(ix, fresh))
         return cross_border(w, ix, old, fresh, err);
     if (!moves && !ix->primary && !pk_moves && !value_may_differ(w->table, ix, old, fresh))

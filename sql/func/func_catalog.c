@@ -136,21 +136,20 @@ static enum status column_is_updatable(FUNC_ARGS)
     return q.part < 1 ? ST_OK : tell_truth(env, &q, mem, out);
 }
 
-/* Every index is a btree. */
 static enum status method_has(FUNC_ARGS)
 {
-    enum { BTREE_OID = 403 };
+    enum { BTREE_OID = 403, GIN_OID = 2742 };
     static const char *const has[] = {"can_order", "can_unique", "can_multi_col", "can_include"};
 
     FUNC_UNUSED;
     *out = datum_null(TYPE_BOOL);
-    if (args[0].i != BTREE_OID)
+    if (args[0].i != BTREE_OID && args[0].i != GIN_OID)
         return ST_OK;
     if (bytes_eq(args[1].s, bytes_str("can_exclude")))
         *out = datum_bool(false);
     for (size_t i = 0; i < sizeof has / sizeof has[0]; i++)
         if (bytes_eq(args[1].s, bytes_str(has[i])))
-            *out = datum_bool(true);
+            *out = datum_bool(args[0].i == BTREE_OID || strcmp(has[i], "can_multi_col") == 0);
     return ST_OK;
 }
 

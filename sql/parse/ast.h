@@ -695,6 +695,7 @@ struct index_column {
     bool desc;
     enum sort_nulls nulls;
     int pos;
+    const char *opclass; /* without its schema; or NULL */
 };
 
 struct create_index_stmt {

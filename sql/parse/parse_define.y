@@ -287,9 +287,9 @@ opt_include(A) ::= INCLUDE LP names(L) RP. { A = L; }
 index_columns(A) ::= index_column(C). { A = index_add(p, NULL, C); }
 index_columns(A) ::= index_columns(L) COMMA index_column(C). { A = index_add(p, L, C); }
 %type index_column {struct index_column *}
-index_column(A) ::= index_key(E) opt_collate opt_opclass asc_desc(D) nulls(N). {
+index_column(A) ::= index_key(E) opt_collate opt_opclass(C) asc_desc(D) nulls(N). {
     A = arena_zalloc(p->mem, sizeof *A);
-    *A = (struct index_column){E, D != 0, (enum sort_nulls)N, E->pos};
+    *A = (struct index_column){E, D != 0, (enum sort_nulls)N, E->pos, C};
 }
 %type index_key {struct expr *}
 index_key(A) ::= colid(N). { A = expr_column(p, one_ident(p, N)); }
@@ -298,8 +298,9 @@ index_key(A) ::= func_word(A).
 index_key(A) ::= LP expr(E) RP. { A = E; }
 opt_collate ::= .
 opt_collate ::= COLLATE dotted.
-opt_opclass ::= .
-opt_opclass ::= dotted.
+%type opt_opclass {const char *}
+opt_opclass(A) ::= . { A = NULL; }
+opt_opclass(A) ::= dotted(L). { A = L.items[L.n - 1].name; }
 
 %type drop {struct stmt *}
 drop(A) ::= DROP drop_kind(K) opt_if_exists(E) relations(L) drop_behavior(B). {

@@ -11,6 +11,7 @@
 #define MRD_SQL_PLAN_H
 
 #include "sql/bind/bind.h"
+#include "sql/catalog/terms.h"
 #include "sql/stats/stats_cache.h"
 
 enum plan_kind {
@@ -70,6 +71,14 @@ struct scan_set {
     size_t n;
 };
 
+/* A condition that an inverted index is searched for: part op value. It also stays a filter. */
+struct term_cond {
+    size_t part;
+    enum term_op op;
+    struct bx *value;
+};
+enum { TERM_CONDS_MAX = 8 }; /* of one scan; more are only filters */
+
 /* The tree of one query block. */
 struct block_plan {
     struct plan *root;
@@ -126,6 +135,8 @@ struct plan {
             bool *entry_want;  /* what is decoded from the entry */
             struct bx **conds; /* what the path answers, for EXPLAIN */
             size_t n_conds;
+            const struct term_cond *terms; /* of an inverted index, in place of `sets` */
+            size_t n_terms;
         } scan;
         struct {
             const struct rte *rte;

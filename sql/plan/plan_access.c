@@ -389,7 +389,7 @@ static void try_index(struct planner *p, struct search *w, const struct index *i
 
     a->index = ix;
     a->united = NULL;
-    a->n_ors = a->n_used = 0;
+    a->n_ors = a->n_used = a->n_terms = 0;
     a->base_implied = false;
     a->base.bound.parts = a->parts;
     access_bound(known, ix, &a->base);
@@ -402,6 +402,22 @@ static void try_index(struct planner *p, struct search *w, const struct index *i
     }
     add_partial(p, r, w->pool, a);
     rate(p, w, a);
+}
+
+static bool try_inverted(struct planner *p, struct search *w, const struct index *ix,
+                         struct access *a)
+{
+    const struct rte *r = w->q->rtes[w->rte];
+    double rows = plan_table_rows(p, r);
+
+    if (!inverted_access(p, w->q, w->rte, w->pool, w->avail, ix, a))
+        return false;
+    a->cost = COST_OPEN + a->rows * row_cost(p, r, a);
+    a->ordering.met = w->order->from;
+    a->rank = a->cost + (w->order->n > 0 ? plan_sort_cost(a->rows) : 0);
+    if (rows < ROWS_EXPECTED)
+        a->rank *= ROWS_EXPECTED / rows;
+    return true;
 }
 
 static void copy_access(struct access *to, const struct access *from)
@@ -425,7 +441,10 @@ void access_choose_index(struct planner *p, const struct query *q, unsigned rte,
         if (r->table->indexes[i].state != INDEX_PUBLIC ||
             !partial_has_all(p, r, &r->table->indexes[i], pool, avail | rel_bit(rte)))
             continue;
-        try_index(p, &w, &r->table->indexes[i], &a);
+        if (!index_is_inverted(&r->table->indexes[i]))
+            try_index(p, &w, &r->table->indexes[i], &a);
+        else if (!try_inverted(p, &w, &r->table->indexes[i], &a))
+            continue;
         if (a.rank < out->rank)
             copy_access(out, &a);
     }
@@ -479,7 +498,7 @@ void access_split_filters(struct planner *p, struct plan *scan)
 
     scan->scan.n_early = 0;
     scan->scan.early_want = arena_zalloc(p->mem, r->n_columns + 1);
-    if (scan->scan.point)
+    if (scan->scan.point || scan->scan.n_terms > 0)
         return;
     for (size_t i = 0; i < scan->n_filter; i++) {
         a.want = arena_alloc(p->mem, r->n_columns + 1);
@@ -520,6 +539,7 @@ static void plan_conds(struct planner *p, struct pool *pool, const struct access
         if (!a->used[i].silent)
             conds[n->scan.n_conds++] = c->e;
         c->used = a->used[i].exact;
+        c->sure |= a->n_terms > 0; /* the search has counted its share */
     }
     for (size_t i = 0; i < a->base.n_implied; i++) {
         const struct fact *f = a->base.implied[i];
@@ -579,6 +599,9 @@ struct plan *access_scan(struct planner *p, const struct query *q, unsigned rte,
     n->scan.index = a->index;
     plan_sets(p, a, n);
     n->scan.point = a->point;
+    n->scan.n_terms = a->n_terms;
+    if (a->n_terms > 0)
+        n->scan.terms = memcpy(arena_alloc(p->mem, sizeof a->terms), a->terms, sizeof a->terms);
     n->scan.index_only = a->index_only;
     n->scan.reverse = a->reverse;
     n->scan.lock = r->lock;

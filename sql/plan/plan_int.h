@@ -271,6 +271,8 @@ struct access {
     } used[ANSWERED_MAX];
     size_t n_used;
     bool point, index_only, reverse;
+    struct term_cond terms[TERM_CONDS_MAX]; /* of an inverted index */
+    size_t n_terms;
     size_t n_policies; /* `used` counts these first, and then the conditions of the pool */
     struct ordering ordering;
     struct access_union *united; /* several paths, and nothing of the above but used; NULL: one */
@@ -292,6 +294,12 @@ struct plan *access_plan(struct planner *p, const struct query *q, unsigned rte,
 /* The same for a pool that has the relation's policies already. */
 struct plan *access_scan(struct planner *p, const struct query *q, unsigned rte, struct pool *pool,
                          rel_set avail, const struct access *a);
+
+/* plan_inverted.c: fills in the index, the conditions and the rows of a search. False: no condition
+ * of the pool can use the index. */
+bool inverted_access(struct planner *p, const struct query *q, unsigned rte,
+                     const struct pool *pool, rel_set avail, const struct index *ix,
+                     struct access *out);
 
 /* plan_policy.c: a table's policies are in no pool but the one from which its scan is made. */
 /* The relation's policies, followed by copies of the pool's conditions. */

@@ -91,7 +91,7 @@ static void try_cond(struct planner *p, const struct query *q, unsigned rte,
         rows += s->access.rows;
         cost += s->access.cost;
         rank += s->access.rank;
-        several |= s->access.index != u->sides[0].access.index;
+        several |= s->access.index != u->sides[0].access.index || s->access.n_terms > 0;
         if (rank + (order->n > 0 ? plan_sort_cost(rows) : 0) >= io->rank)
             return;
     }

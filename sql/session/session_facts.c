@@ -82,6 +82,7 @@ static struct bytes tell_index_has(const struct session *s, const struct func_qu
     const struct table *t;
     const struct index *ix = pg_index(s->catalog, q->oid, &t);
     bool of_column = ix != NULL && q->part > 0 && (size_t)q->part <= ix->n_parts;
+    bool ordered = ix != NULL && !index_is_inverted(ix);
     enum key_dir dir = of_column ? ix->parts[q->part - 1].dir : KEY_ASC;
     const struct {
         const char *name;
@@ -89,16 +90,16 @@ static struct bytes tell_index_has(const struct session *s, const struct func_qu
     } all[] = {{"clusterable", false, false},
                {"index_scan", false, true},
                {"bitmap_scan", false, false},
-               {"backward_scan", false, true},
+               {"backward_scan", false, ordered},
                {"asc", true, !key_is_desc(dir)},
                {"desc", true, key_is_desc(dir)},
                {"nulls_first", true, key_has_nulls_first(dir)},
                {"nulls_last", true, !key_has_nulls_first(dir)},
-               {"orderable", true, true},
+               {"orderable", true, ordered},
                {"distance_orderable", true, false},
-               {"returnable", true, true},
-               {"search_array", true, true},
-               {"search_nulls", true, true}};
+               {"returnable", true, ordered},
+               {"search_array", true, ordered},
+               {"search_nulls", true, ordered}};
 
     for (size_t i = 0; ix != NULL && (of_column || q->part == 0) && i < sizeof all / sizeof all[0];
          i++)

@@ -53,6 +53,9 @@ static enum status put_key(struct session *s, const struct border *at,
     const struct index *ix = at->index;
     enum status st = ST_OK;
 
+    if (index_is_inverted(ix))
+        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                       "inverted index \"%s\" cannot be split at a value", ix->name);
     if (values->n > ix->n_parts)
         return err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR,
                        "%zu values were specified for an index of %zu columns", values->n,

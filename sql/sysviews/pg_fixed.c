@@ -76,11 +76,12 @@ static enum status fill_am(const struct virtual_source *from, struct virtual_row
     static const struct {
         int64_t oid;
         const char *name, *type;
-    } methods[] = {{PG_OID_HEAP, "heap", "t"}, {PG_OID_BTREE, "btree", "i"}};
+    } methods[] = {
+        {PG_OID_HEAP, "heap", "t"}, {PG_OID_BTREE, "btree", "i"}, {PG_OID_GIN, "gin", "i"}};
 
     (void)from;
     (void)err;
-    for (size_t i = 0; i < 2; i++) {
+    for (size_t i = 0; i < sizeof methods / sizeof methods[0]; i++) {
         struct datum *row = PG_ROW(out, am);
 
         row[pg_am_oid].i = methods[i].oid;

@@ -1,7 +1,9 @@
 /*
  * pg_opclass and pg_opfamily. Every index uses the default order of its key types, so these list
- * one B-tree class for each type, under PostgreSQL's names and oids.
+ * one B-tree class for each type, and the classes of inverted indexes,
+ * under PostgreSQL's names and oids.
  */
+#include "sql/catalog/terms.h"
 #include "sql/sysviews/pg_int.h"
 #include "sql/types/range.h"
 
@@ -50,6 +52,9 @@ static const struct opclass {
 };
 enum { N_CLASSES = sizeof classes / sizeof classes[0], ANYRANGE_OID = 3831 };
 
+static const uint32_t gin_families[] = {
+    [TERMS_ARRAY] = 2745, [TERMS_JSONB] = 4036, [TERMS_JSONB_PATH] = 4037};
+
 /* Returns the type whose class also serves `type`. */
 static enum sql_type class_type(enum sql_type type)
 {
@@ -90,6 +95,18 @@ static enum status fill_opclass(const struct virtual_source *from, struct virtua
             type_is_range(c->type) ? ANYRANGE_OID : func_declared(c->type).oid;
         row[pg_opclass_opcdefault].b = true;
     }
+    for (enum term_class c = TERMS_ARRAY; c <= TERMS_JSONB_PATH; c++) {
+        struct datum *row = PG_ROW(out, opclass);
+
+        row[pg_opclass_oid].i = term_class_oid(c);
+        row[pg_opclass_opcmethod].i = PG_OID_GIN;
+        row[pg_opclass_opcname].s = bytes_str(term_class_name(c));
+        row[pg_opclass_opcnamespace].i = PG_OID_CATALOG;
+        row[pg_opclass_opcowner].i = PG_OID_OWNER;
+        row[pg_opclass_opcfamily].i = gin_families[c];
+        row[pg_opclass_opcintype].i = func_declared(c == TERMS_ARRAY ? FUNC_ARRAY : TYPE_JSONB).oid;
+        row[pg_opclass_opcdefault].b = c != TERMS_JSONB_PATH;
+    }
     return ST_OK;
 }
 
@@ -115,6 +132,15 @@ static enum status fill_opfamily(const struct virtual_source *from, struct virtu
         row[pg_opfamily_oid].i = c->family_oid;
         row[pg_opfamily_opfmethod].i = PG_OID_BTREE;
         row[pg_opfamily_opfname].s = bytes_str(c->family);
+        row[pg_opfamily_opfnamespace].i = PG_OID_CATALOG;
+        row[pg_opfamily_opfowner].i = PG_OID_OWNER;
+    }
+    for (enum term_class c = TERMS_ARRAY; c <= TERMS_JSONB_PATH; c++) {
+        struct datum *row = PG_ROW(out, opfamily);
+
+        row[pg_opfamily_oid].i = gin_families[c];
+        row[pg_opfamily_opfmethod].i = PG_OID_GIN;
+        row[pg_opfamily_opfname].s = bytes_str(term_class_name(c));
         row[pg_opfamily_opfnamespace].i = PG_OID_CATALOG;
         row[pg_opfamily_opfowner].i = PG_OID_OWNER;
     }

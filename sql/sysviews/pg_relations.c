@@ -3,6 +3,7 @@
 #include "sql/catalog/publication.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/sequence.h"
+#include "sql/catalog/terms.h"
 #include "sql/catalog/trigger.h"
 #include "sql/parse/sequence_label.h"
 #include "sql/stats/stats_cache.h"
@@ -154,6 +155,8 @@ static void put_table_class(const struct virtual_source *from, struct virtual_ro
                                               .n_columns = ix->n_parts + ix->n_included});
 
         row[pg_class_relowner].i = pg_role_oid(o->owner);
+        if (index_is_inverted(ix))
+            row[pg_class_relam].i = PG_OID_GIN;
         if (creates_indexes)
             pg_put_created_with_table(&row[pg_class_reloptions], from, out->mem);
     }
@@ -404,7 +407,8 @@ static void put_index(const struct pg_text_source *from, struct virtual_rows *ou
     for (size_t i = 0; i < ix->n_parts; i++) {
         options[i] = key_is_desc(ix->parts[i].dir) | key_has_nulls_first(ix->parts[i].dir) << 1;
         collations[i] = pg_layout(t->columns[ix->parts[i].column].type).collation;
-        classes[i] = pg_opclass_of(t->columns[ix->parts[i].column].type);
+        classes[i] = index_is_inverted(ix) ? term_class_oid(ix->classes[i])
+                                           : pg_opclass_of(t->columns[ix->parts[i].column].type);
     }
     row[pg_index_indexrelid].i = pg_part_oid(from->catalog, t, ix->id);
     row[pg_index_indrelid].i = pg_oid(t->id);

@@ -199,6 +199,7 @@ static void put_parts(const struct pg_text_source *from, struct buf *out, const 
     for (size_t i = 0; i < ix->n_parts; i++) {
         put_str(out, i > 0 ? ", " : "");
         put_str(out, pg_column_text(from, t, ix->parts[i].column));
+        put_str(out, ix->classes[i] == TERMS_JSONB_PATH ? " jsonb_path_ops" : "");
         put_str(out, directions ? index_order_text(ix->parts[i].dir) : "");
     }
     put_str(out, ")");
@@ -280,7 +281,7 @@ const char *pg_index_text(const struct pg_text_source *from, const struct table 
     deparse_ident(&out, ix->name);
     put_str(&out, " ON ");
     put_str(&out, table_name(from, t, from->pretty));
-    put_str(&out, " USING btree ");
+    put_str(&out, index_is_inverted(ix) ? " USING gin " : " USING btree ");
     put_parts(from, &out, t, ix, true);
     put_included(&out, t, ix);
     put_str(&out, ix->nulls_same ? " NULLS NOT DISTINCT" : "");

@@ -69,6 +69,10 @@ static void put_parts(struct buf *out, const struct func_env *env, const struct 
     const struct index *ix = k->index;
     struct rd r = k->rest;
 
+    if (index_is_inverted(ix)) {
+        buf_printf(out, "(term %llx", (unsigned long long)key_get_int(&r, KEY_ASC));
+        return;
+    }
     for (size_t i = 0; i < ix->n_parts && rd_left(&r) > 0 && !r.bad; i++) {
         struct bytes s =
             part_text(&r, k->table->columns[ix->parts[i].column].type, ix->parts[i].dir, env, mem);

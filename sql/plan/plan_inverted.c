@@ -1,0 +1,62 @@
+/* The conditions that an inverted index can be searched for. */
+#include "sql/plan/plan_int.h"
+
+#define GUESS_TERM 0.005 /* of the rows match a search */
+
+static const struct {
+    const char *sign;
+    int side; /* of the column */
+    enum term_op op;
+} operators[] = {
+    {"@>", 0, TERM_CONTAINS},    {"<@", 1, TERM_CONTAINS},    {"<@", 0, TERM_CONTAINED},
+    {"@>", 1, TERM_CONTAINED},   {"&&", 0, TERM_OVERLAPS},    {"&&", 1, TERM_OVERLAPS},
+    {"=", 0, TERM_EQUALS},       {"=", 1, TERM_EQUALS},       {"?", 0, TERM_HAS_KEY},
+    {"?|", 0, TERM_HAS_ANY_KEY}, {"?&", 0, TERM_HAS_ALL_KEYS}};
+
+static bool match(const struct query *q, const struct rte *r, const struct index *ix, rel_set avail,
+                  const struct bx *e, struct term_cond *out)
+{
+    if (e->kind != BX_FUNC || e->func.n != 2 || e->func.func->routine != NULL)
+        return false;
+    for (size_t i = 0; i < sizeof operators / sizeof operators[0]; i++) {
+        struct bx *column = e->func.args[operators[i].side];
+        struct bx *value = e->func.args[1 - operators[i].side];
+        enum term_op op = operators[i].op;
+
+        if (strcmp(e->func.func->name, operators[i].sign) != 0 ||
+            (op < TERM_HAS_KEY && value->type != column->type) || plan_is_volatile(value) ||
+            (plan_mask(q, value) & ~avail) != 0)
+            continue;
+        for (size_t k = 0; k < ix->n_parts; k++) {
+            if (ix->parts[k].column == access_column_at(r, column) &&
+                term_class_supports(ix->classes[k], op)) {
+                *out = (struct term_cond){k, op, value};
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+bool inverted_access(struct planner *p, const struct query *q, unsigned rte,
+                     const struct pool *pool, rel_set avail, const struct index *ix,
+                     struct access *out)
+{
+    const struct rte *r = q->rtes[rte];
+
+    *out = (struct access){.index = ix};
+    for (size_t i = 0; i < pool->n && out->n_terms < TERM_CONDS_MAX; i++) {
+        const struct cond *c = &pool->items[i];
+
+        /* The work of a search would tell what hidden rows contain (RS1). */
+        if (c->used || (r->n_policies > 0 && !c->policy) ||
+            !match(q, r, ix, avail & ~rel_bit(rte), c->e, &out->terms[out->n_terms]))
+            continue;
+        out->n_terms++;
+        out->used[out->n_used++] = (struct answered){.cond = i};
+    }
+    if (out->n_terms == 0)
+        return false;
+    out->rows = 1 + plan_table_rows(p, r) * GUESS_TERM / (double)out->n_terms;
+    return true;
+}
