@@ -94,7 +94,14 @@ struct index_part {
 };
 
 /* The operator class of a part of an inverted index: see terms.h. Descriptors store these numbers. */
-enum term_class { TERMS_NONE = 0, TERMS_ARRAY = 1, TERMS_JSONB = 2, TERMS_JSONB_PATH = 3 };
+enum term_class {
+    TERMS_NONE = 0,
+    TERMS_ARRAY = 1,
+    TERMS_JSONB = 2,
+    TERMS_JSONB_PATH = 3,
+    TERMS_TRIGRAM = 4,
+    TERMS_SCALAR = 5 /* the classes of btree_gin */
+};
 
 /* A write-only index is maintained by every writer and read by none. */
 enum index_state { INDEX_WRITE_ONLY = 1, INDEX_PUBLIC = 2 };

@@ -4,16 +4,19 @@
 #include <xxhash.h>
 
 #include "sql/catalog/row.h"
+#include "sql/parse/deparse.h"
 #include "sql/types/array.h"
 #include "sql/types/json.h"
+#include "sql/types/utf8.h"
 
 /* What a term says about a value. These numbers seed the stored hashes. */
 enum term_kind {
     TERM_PRESENT = 1, /* it is not NULL */
     TERM_EMPTY = 2,   /* it is an array without items */
     TERM_ITEM = 3,
-    TERM_KEY = 4, /* the operator ? is true of this string */
-    TERM_PATH = 5 /* it has this scalar below these keys, with any arrays between them */
+    TERM_KEY = 4,    /* the operator ? is true of this string */
+    TERM_PATH = 5,   /* it has this scalar below these keys, with any arrays between them */
+    TERM_TRIGRAM = 6 /* its lower case has these three characters in a row */
 };
 enum { TERM_KIND_BITS = 8 };
 
@@ -22,7 +25,9 @@ static const struct {
     uint32_t oid;
 } classes[] = {[TERMS_ARRAY] = {"array_ops", 10064},
                [TERMS_JSONB] = {"jsonb_ops", 10090},
-               [TERMS_JSONB_PATH] = {"jsonb_path_ops", 10091}};
+               [TERMS_JSONB_PATH] = {"jsonb_path_ops", 10091},
+               [TERMS_TRIGRAM] = {"gin_trgm_ops", 12970},
+               [TERMS_SCALAR] = {"btree_gin", 0}}; /* it has a name and an oid for each type */
 
 const char *term_class_name(enum term_class class)
 {
@@ -36,7 +41,7 @@ uint32_t term_class_oid(enum term_class class)
 
 enum term_class term_class_named(const char *name)
 {
-    for (enum term_class c = TERMS_ARRAY; c <= TERMS_JSONB_PATH; c++)
+    for (enum term_class c = TERMS_ARRAY; c <= TERMS_TRIGRAM; c++)
         if (strcmp(classes[c].name, name) == 0)
             return c;
     return TERMS_NONE;
@@ -47,11 +52,43 @@ enum term_class term_class_default(enum sql_type type)
     if (type_is_array(type) &&
         row_check_key_type(&(struct column){.type = type_item_of(type)}, NULL) == ST_OK)
         return TERMS_ARRAY;
-    return type == TYPE_JSONB ? TERMS_JSONB : TERMS_NONE;
+    if (type == TYPE_JSONB)
+        return TERMS_JSONB;
+    return !type_is_array(type) && row_check_key_type(&(struct column){.type = type}, NULL) == ST_OK
+               ? TERMS_SCALAR
+               : TERMS_NONE;
+}
+
+const struct extension *term_class_extension(enum term_class class)
+{
+    if (class == TERMS_TRIGRAM)
+        return extension_named("pg_trgm");
+    return class == TERMS_SCALAR ? extension_named("btree_gin") : NULL;
+}
+
+const char *term_class_text(const struct catalog *c, const struct search_path *path,
+                            enum term_class class, struct arena *mem)
+{
+    const struct extension *e = term_class_extension(class);
+    const struct object *installed = extension_installed(c, e);
+    struct buf schema = {0};
+    const char *text;
+
+    if (class != TERMS_JSONB_PATH && class != TERMS_TRIGRAM)
+        return "";
+    if (installed == NULL || (path != NULL && extension_is_visible(c, path, e, NULL)))
+        return arena_printf(mem, " %s", classes[class].name);
+    deparse_ident(&schema, extension_schema_name(c, installed));
+    text = arena_printf(mem, " %.*s.%s", (int)schema.len, (const char *)schema.ptr,
+                        classes[class].name);
+    buf_fini(&schema);
+    return text;
 }
 
 bool term_class_supports(enum term_class class, enum term_op op)
 {
+    if (class == TERMS_TRIGRAM || class == TERMS_SCALAR)
+        return op == (class == TERMS_TRIGRAM ? TERM_LIKE : TERM_EQUALS);
     if (class == TERMS_ARRAY)
         return op <= TERM_EQUALS;
     return op == TERM_CONTAINS || (class == TERMS_JSONB && op >= TERM_HAS_KEY);
@@ -63,6 +100,8 @@ enum status term_class_check(enum term_class class, enum sql_type type, struct e
         return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
                        "data type %s has no default operator class for access method \"gin\"",
                        type_info(type)->name);
+    if (class == TERMS_TRIGRAM && (type == TYPE_TEXT || type == TYPE_VARCHAR))
+        return ST_OK;
     if (term_class_default(type) == (class == TERMS_JSONB_PATH ? TERMS_JSONB : class))
         return ST_OK;
     return err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
@@ -166,6 +205,39 @@ static void add_keys(struct collector *c, struct bytes v)
         add_if_string(c, it.object ? it.key : it.value);
 }
 
+static void add_scalar(struct collector *c, const struct datum *v)
+{
+    buf_reset(&c->code);
+    row_put_part(&c->code, v, KEY_ASC);
+    add(c, TERM_ITEM, buf_bytes(&c->code));
+}
+
+/* In a LIKE pattern, wildcards end a run of characters and a backslash escapes the next one. */
+static void add_trigrams(struct collector *c, struct bytes text, bool is_pattern)
+{
+    struct bytes s = utf8_lower(text, c->mem), run[3] = {0};
+    bool escaped = false;
+
+    for (size_t at = 0; at < s.len; at += utf8_step(s, at)) {
+        bool special = is_pattern && !escaped;
+
+        escaped = special && s.ptr[at] == '\\';
+        if (escaped)
+            continue;
+        run[0] = run[1];
+        run[1] = run[2];
+        run[2] = bytes_of(s.ptr + at, utf8_step(s, at));
+        if (special && (s.ptr[at] == '%' || s.ptr[at] == '_'))
+            memset(run, 0, sizeof run);
+        if (run[0].len == 0)
+            continue;
+        buf_reset(&c->code);
+        for (int i = 0; i < 3; i++)
+            buf_put(&c->code, run[i].ptr, run[i].len);
+        add(c, TERM_TRIGRAM, buf_bytes(&c->code));
+    }
+}
+
 static int by_value(const void *a, const void *b)
 {
     int64_t x = *(const int64_t *)a, y = *(const int64_t *)b;
@@ -197,8 +269,14 @@ struct terms terms_of_row(const struct index *ix, const struct datum *row, struc
 
         if (v->null)
             continue;
+        if (ix->classes[c.part] == TERMS_SCALAR) {
+            add_scalar(&c, v);
+            continue;
+        }
         add(&c, TERM_PRESENT, bytes_str(""));
-        if (ix->classes[c.part] != TERMS_ARRAY)
+        if (ix->classes[c.part] == TERMS_TRIGRAM)
+            add_trigrams(&c, v->s, false);
+        else if (ix->classes[c.part] != TERMS_ARRAY)
             add_paths(&c, seed_of(&c, TERM_PATH), v->s);
         else if (add_items(&c, TERM_ITEM, v) == 0)
             add(&c, TERM_EMPTY, bytes_str(""));
@@ -217,7 +295,8 @@ struct terms terms_of_search(const struct index *ix, size_t part, enum term_op o
                              const struct datum *value, struct arena *mem, bool *out_all)
 {
     struct collector c = {.part = part, .mem = mem};
-    bool all = op == TERM_CONTAINS || op == TERM_EQUALS || op == TERM_HAS_ALL_KEYS;
+    bool all =
+        op == TERM_CONTAINS || op == TERM_EQUALS || op == TERM_LIKE || op == TERM_HAS_ALL_KEYS;
 
     *out_all = all && !value->null;
     if (value->null)
@@ -227,6 +306,10 @@ struct terms terms_of_search(const struct index *ix, size_t part, enum term_op o
 
         if (op == TERM_CONTAINED || (op == TERM_EQUALS && n_items == 0))
             add(&c, TERM_EMPTY, bytes_str(""));
+    } else if (op == TERM_EQUALS) {
+        add_scalar(&c, value);
+    } else if (op == TERM_LIKE) {
+        add_trigrams(&c, value->s, true);
     } else if (op == TERM_CONTAINS) {
         add_paths(&c, seed_of(&c, TERM_PATH), value->s);
     } else if (op == TERM_HAS_KEY) {

@@ -8,7 +8,7 @@
 #ifndef MRD_SQL_CATALOG_TERMS_H
 #define MRD_SQL_CATALOG_TERMS_H
 
-#include "sql/catalog/catalog.h"
+#include "sql/catalog/extension.h"
 
 /* Terms are in [TERM_MIN, 2 * TERM_MIN). */
 #define TERM_MIN (INT64_C(1) << 61)
@@ -23,6 +23,7 @@ enum term_op {
     TERM_CONTAINED,
     TERM_OVERLAPS,
     TERM_EQUALS,
+    TERM_LIKE, /* also ILIKE */
     TERM_HAS_KEY,
     TERM_HAS_ANY_KEY,
     TERM_HAS_ALL_KEYS
@@ -39,6 +40,11 @@ const char *term_class_name(enum term_class class);
 enum term_class term_class_named(const char *name);
 enum term_class term_class_default(enum sql_type type);
 uint32_t term_class_oid(enum term_class class);
+/* Returns the extension that provides the class, or NULL. */
+const struct extension *term_class_extension(enum term_class class);
+/* Returns what follows a part in CREATE INDEX: nothing for a default class. */
+const char *term_class_text(const struct catalog *c, const struct search_path *path,
+                            enum term_class class, struct arena *mem);
 bool term_class_supports(enum term_class class, enum term_op op);
 /* 42704 for TERMS_NONE; 42804 if the class is for another type. */
 enum status term_class_check(enum term_class class, enum sql_type type,

@@ -1,6 +1,7 @@
 /* What a table uses a type for, and how that goes when the type does. */
 #include "sql/catalog/extension.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/terms.h"
 #include "sql/ddl/ddl_alter.h"
 #include "sql/parse/ast_walk.h"
 #include "sql/parse/parse.h"
@@ -51,6 +52,10 @@ static bool stored_needs(const struct change *ch, const struct table *t, const s
 static bool index_needs(const struct change *ch, const struct table *t, const struct index *ix,
                         const struct object *o)
 {
+    for (size_t i = 0; o->extension != NULL && i < ix->n_parts; i++) {
+        if (term_class_extension(ix->classes[i]) == o->extension->of)
+            return true;
+    }
     for (uint16_t i = 0; i < t->n_columns; i++) {
         if ((index_has_part(ix, i) || (ix->partial && ix->where == i)) &&
             t->columns[i].computed_sql != NULL && stored_needs(ch, t, &t->columns[i], o))

@@ -64,8 +64,8 @@ static enum status not_in_gin(const char *what, struct err *err)
                    "access method \"gin\" does not support %s", what);
 }
 
-static enum status choose_class(const struct index_column *col, enum sql_type type, uint8_t *out,
-                                struct err *err)
+static enum status choose_class(const struct change *c, const struct index_column *col,
+                                enum sql_type type, uint8_t *out, struct err *err)
 {
     enum term_class class =
         col->opclass != NULL ? term_class_named(col->opclass) : term_class_default(type);
@@ -76,7 +76,20 @@ static enum status choose_class(const struct index_column *col, enum sql_type ty
         (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                       "operator class \"%s\" is not supported for access method \"gin\"",
                       col->opclass);
-        return err_hint(err, "The classes are array_ops, jsonb_ops and jsonb_path_ops.");
+        return err_hint(err, "The classes are array_ops, jsonb_ops, jsonb_path_ops and "
+                             "gin_trgm_ops. For btree_gin, name none.");
+    }
+    if (term_class_extension(class) != NULL &&
+        extension_installed(c->catalog, term_class_extension(class)) == NULL) {
+        if (col->opclass == NULL)
+            (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
+                          "data type %s has no default operator class for access method \"gin\"",
+                          type_info(type)->name);
+        else
+            (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
+                          "operator class \"%s\" does not exist for access method \"gin\"",
+                          col->opclass);
+        return err_hint(err, "Run CREATE EXTENSION %s.", term_class_extension(class)->name);
     }
     *out = (uint8_t) class;
     return term_class_check(class, type, err);
@@ -100,7 +113,7 @@ static enum status index_parts(struct change *c, const struct create_index_stmt 
         else
             TRY(ddl_add_computed(c, t, col->expr, false, &parts[i].column, err));
         if (wants_inverted(s))
-            TRY(choose_class(col, t->columns[parts[i].column].type, &ix->classes[i], err));
+            TRY(choose_class(c, col, t->columns[parts[i].column].type, &ix->classes[i], err));
         else if (row_check_key_type(&t->columns[parts[i].column], err) != ST_OK)
             return at(err, col->pos);
         parts[i].dir = col->desc ? (first ? KEY_DESC : KEY_DESC_NULLS_LAST)

@@ -5,6 +5,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/publication.h"
+#include "sql/catalog/terms.h"
 #include "sql/dump/dump_int.h"
 #include "sql/parse/deparse.h"
 #include "sql/types/interval.h"
@@ -264,8 +265,8 @@ static void put_index(const struct dumper *d, const struct object *o, const stru
     for (size_t i = 0; i < ix->n_parts; i++)
         buf_printf(&sql, "%s%s%s", i > 0 ? ", " : "",
                    pg_column_text(&d->text, t, ix->parts[i].column),
-                   ix->classes[i] == TERMS_JSONB_PATH ? " jsonb_path_ops"
-                                                      : index_order_text(ix->parts[i].dir));
+                   index_is_inverted(ix) ? term_class_text(d->catalog, NULL, ix->classes[i], d->mem)
+                                         : index_order_text(ix->parts[i].dir));
     for (size_t i = 0; i < ix->n_included; i++)
         buf_printf(&sql, "%s%s", i > 0 ? ", " : ") INCLUDE (",
                    pg_column_text(&d->text, t, ix->included[i]));

@@ -6,16 +6,27 @@
 #include "sql/func/func_rows.h"
 #include "sql/types/type_name.h"
 
-enum { UUID_OSSP_MARK_ID = 20, PGCRYPTO_MARK_ID = 21, STATEMENTS_MARK_ID = 23 }; /* stored */
+enum {
+    UUID_OSSP_MARK_ID = 20,
+    PGCRYPTO_MARK_ID = 21,
+    STATEMENTS_MARK_ID = 23,
+    TRGM_MARK_ID = 24,
+    BTREE_GIN_MARK_ID = 25
+}; /* stored */
 
 /* The view and the function of pg_stat_statements work whether or not it is installed. */
 static const struct func_table no_functions = {NULL, 0};
 
 static const struct extension all[] = {
+    {BTREE_GIN_MARK_ID, "btree_gin", "1.3", "scalar columns in inverted indexes", &no_functions,
+     TYPE_UNKNOWN, NULL},
     {CITEXT_MARK_ID, "citext", "1.6", "text that is compared without regard to case",
      &func_citext_table, TYPE_CITEXT, NULL},
     {STATEMENTS_MARK_ID, "pg_stat_statements", "1.10", "statistics of the statements of all nodes",
      &no_functions, TYPE_UNKNOWN, NULL},
+    {TRGM_MARK_ID, "pg_trgm", "1.6", "trigram indexes and the similarity of texts",
+     &func_trgm_table, TYPE_UNKNOWN,
+     " set_limit show_limit strict_word_similarity word_similarity "},
     {PGCRYPTO_MARK_ID, "pgcrypto", "1.3", "digests, password hashes and random bytes",
      &func_pgcrypto_table, TYPE_UNKNOWN,
      " armor dearmor decrypt decrypt_iv encrypt encrypt_iv pgp_armor_headers pgp_key_id"
@@ -81,7 +92,9 @@ enum status extension_check_function(const struct extension *e, const char *name
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                   "function %s of extension %s is not supported", name, e->name);
-    return err_hint(err, "Encrypt and decrypt in the application.");
+    return err_hint(err, "%s",
+                    e->id == TRGM_MARK_ID ? "Compare similarity() with a threshold."
+                                          : "Encrypt and decrypt in the application.");
 }
 
 static const struct func_columns columns = {

@@ -82,6 +82,7 @@ extern const struct func_table oper_range_table;
 extern const struct func_table func_citext_table; /* func_citext.c */
 extern const struct func_table oper_citext_table;
 extern const struct func_table func_pgcrypto_table;  /* func_pgcrypto.c */
+extern const struct func_table func_trgm_table;      /* func_trgm.c */
 extern const struct func_table func_uuid_ossp_table; /* func_uuid_ossp.c */
 
 /* The signature that every function has; unused ones are marked where they are not looked at. */

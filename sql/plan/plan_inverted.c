@@ -1,5 +1,6 @@
 /* The conditions that an inverted index can be searched for. */
 #include "sql/plan/plan_int.h"
+#include "sql/types/type_ops.h"
 
 #define GUESS_TERM 0.005 /* of the rows match a search */
 
@@ -8,10 +9,17 @@ static const struct {
     int side; /* of the column */
     enum term_op op;
 } operators[] = {
-    {"@>", 0, TERM_CONTAINS},    {"<@", 1, TERM_CONTAINS},    {"<@", 0, TERM_CONTAINED},
-    {"@>", 1, TERM_CONTAINED},   {"&&", 0, TERM_OVERLAPS},    {"&&", 1, TERM_OVERLAPS},
-    {"=", 0, TERM_EQUALS},       {"=", 1, TERM_EQUALS},       {"?", 0, TERM_HAS_KEY},
-    {"?|", 0, TERM_HAS_ANY_KEY}, {"?&", 0, TERM_HAS_ALL_KEYS}};
+    {"@>", 0, TERM_CONTAINS},    {"<@", 1, TERM_CONTAINS},     {"<@", 0, TERM_CONTAINED},
+    {"@>", 1, TERM_CONTAINED},   {"&&", 0, TERM_OVERLAPS},     {"&&", 1, TERM_OVERLAPS},
+    {"=", 0, TERM_EQUALS},       {"=", 1, TERM_EQUALS},        {"?", 0, TERM_HAS_KEY},
+    {"?|", 0, TERM_HAS_ANY_KEY}, {"?&", 0, TERM_HAS_ALL_KEYS}, {"~~", 0, TERM_LIKE},
+    {"~~*", 0, TERM_LIKE}};
+
+static bool has_same_terms(enum sql_type a, enum sql_type b)
+{
+    return type_is_array(a) || type_is_array(b) ? a == b
+                                                : type_ops(a)->key_class == type_ops(b)->key_class;
+}
 
 static bool match(const struct query *q, const struct rte *r, const struct index *ix, rel_set avail,
                   const struct bx *e, struct term_cond *out)
@@ -24,11 +32,13 @@ static bool match(const struct query *q, const struct rte *r, const struct index
         enum term_op op = operators[i].op;
 
         if (strcmp(e->func.func->name, operators[i].sign) != 0 ||
-            (op < TERM_HAS_KEY && value->type != column->type) || plan_is_volatile(value) ||
-            (plan_mask(q, value) & ~avail) != 0)
+            (op < TERM_HAS_KEY && !has_same_terms(value->type, column->type)) ||
+            plan_is_volatile(value) || (plan_mask(q, value) & ~avail) != 0)
             continue;
         for (size_t k = 0; k < ix->n_parts; k++) {
-            if (ix->parts[k].column == access_column_at(r, column) &&
+            if (ix->parts[k].column == (type_is_array(column->type)
+                                            ? access_column_at(r, column)
+                                            : access_column_of(r, column)) &&
                 term_class_supports(ix->classes[k], op)) {
                 *out = (struct term_cond){k, op, value};
                 return true;
@@ -44,19 +54,21 @@ bool inverted_access(struct planner *p, const struct query *q, unsigned rte,
 {
     const struct rte *r = q->rtes[rte];
 
-    *out = (struct access){.index = ix};
+    *out = (struct access){.index = ix, .rows = plan_table_rows(p, r)};
     for (size_t i = 0; i < pool->n && out->n_terms < TERM_CONDS_MAX; i++) {
         const struct cond *c = &pool->items[i];
+        const struct term_cond *found;
 
         /* The work of a search would tell what hidden rows contain (RS1). */
         if (c->used || (r->n_policies > 0 && !c->policy) ||
             !match(q, r, ix, avail & ~rel_bit(rte), c->e, &out->terms[out->n_terms]))
             continue;
-        out->n_terms++;
+        found = &out->terms[out->n_terms++];
+        out->rows *= ix->classes[found->part] == TERMS_SCALAR
+                         ? plan_share_equal(p, q, r, ix->parts[found->part].column, found->value)
+                         : GUESS_TERM;
         out->used[out->n_used++] = (struct answered){.cond = i};
     }
-    if (out->n_terms == 0)
-        return false;
-    out->rows = 1 + plan_table_rows(p, r) * GUESS_TERM / (double)out->n_terms;
-    return true;
+    out->rows += 1;
+    return out->n_terms > 0;
 }

@@ -421,6 +421,15 @@ static void put_schema(struct virtual_rows *out, const struct object *o)
         put(out, address(PG_OID_PROC, pg_oid(o->id)), schema, NORMAL);
 }
 
+static void put_class_member(void *out, uint32_t oid, const struct object *installed)
+{
+    enum { OPCLASS_OID = 2616, OPFAMILY_OID = 2753 };
+    struct pg_place extension = address(PG_OID_EXTENSION, pg_oid(installed->id));
+
+    put(out, address(OPCLASS_OID, oid), extension, MEMBER);
+    put(out, address(OPFAMILY_OID, oid), extension, MEMBER);
+}
+
 /* By these rows pg_dump knows that it must not create the type of an extension itself. */
 static void put_extensions(struct virtual_rows *out, const struct catalog *c)
 {
@@ -465,6 +474,7 @@ static enum status fill_depend(const struct virtual_source *from, struct virtual
             put_policy(out, c, o);
     }
     put_extensions(out, c);
+    pg_each_extension_class(c, put_class_member, out);
     put_named_objects(from, out);
     return ST_OK;
 }

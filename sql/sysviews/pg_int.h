@@ -96,6 +96,12 @@ const char *pg_placement_setting(const struct virtual_source *from, struct arena
 
 /* pg_opclass.c: the operator class that orders index keys of this type; 0 if there is none. */
 uint32_t pg_opclass_of(enum sql_type type);
+/* The class of part i of an index. */
+uint32_t pg_opclass_of_part(const struct table *t, const struct index *ix, size_t i);
+/* Calls fn with the oid of each class of an installed extension; its family has the same. */
+void pg_each_extension_class(const struct catalog *c,
+                             void (*fn)(void *arg, uint32_t oid, const struct object *installed),
+                             void *arg);
 
 /* pg_function.c: the row of pg_proc of a function that is written in SQL. */
 void pg_put_function(const struct virtual_source *from, struct virtual_rows *out,

@@ -50,7 +50,11 @@ static const struct opclass {
     {10065, "uuid_ops", 2968, "uuid_ops", TYPE_UUID},
     {10043, "varbit_ops", 2002, "varbit_ops", TYPE_VARBIT},
 };
-enum { N_CLASSES = sizeof classes / sizeof classes[0], ANYRANGE_OID = 3831 };
+enum {
+    N_CLASSES = sizeof classes / sizeof classes[0],
+    ANYRANGE_OID = 3831,
+    BTREE_GIN_FIRST_OID = 12971
+};
 
 static const uint32_t gin_families[] = {
     [TERMS_ARRAY] = 2745, [TERMS_JSONB] = 4036, [TERMS_JSONB_PATH] = 4037};
@@ -78,10 +82,81 @@ uint32_t pg_opclass_of(enum sql_type type)
     return 0;
 }
 
+uint32_t pg_opclass_of_part(const struct table *t, const struct index *ix, size_t i)
+{
+    enum sql_type type = t->columns[ix->parts[i].column].type;
+
+    for (uint32_t k = 0; ix->classes[i] == TERMS_SCALAR && k < N_CLASSES; k++)
+        if (classes[k].type == class_type(type))
+            return BTREE_GIN_FIRST_OID + k;
+    return index_is_inverted(ix) ? term_class_oid(ix->classes[i]) : pg_opclass_of(type);
+}
+
+/* Each class of an extension has a family of its own, with the same name and oid. */
+static void put_extension_class(struct virtual_rows *out, bool family,
+                                const struct object *installed, const struct opclass *c,
+                                bool is_default)
+{
+    struct datum *row = family ? PG_ROW(out, opfamily) : PG_ROW(out, opclass);
+
+    if (family) {
+        row[pg_opfamily_oid].i = c->oid;
+        row[pg_opfamily_opfmethod].i = PG_OID_GIN;
+        row[pg_opfamily_opfname].s = bytes_str(c->name);
+        row[pg_opfamily_opfnamespace].i = pg_extension_schema(installed);
+        row[pg_opfamily_opfowner].i = PG_OID_OWNER;
+        return;
+    }
+    row[pg_opclass_oid].i = row[pg_opclass_opcfamily].i = c->oid;
+    row[pg_opclass_opcmethod].i = PG_OID_GIN;
+    row[pg_opclass_opcname].s = bytes_str(c->name);
+    row[pg_opclass_opcnamespace].i = pg_extension_schema(installed);
+    row[pg_opclass_opcowner].i = PG_OID_OWNER;
+    row[pg_opclass_opcintype].i =
+        type_is_range(c->type) ? ANYRANGE_OID : func_declared(c->type).oid;
+    row[pg_opclass_opcdefault].b = is_default;
+}
+
+/* Calls put_extension_class() for the classes of the installed extensions. */
+static void put_extension_classes(struct virtual_rows *out, bool family, const struct catalog *c)
+{
+    const struct object *trgm = extension_installed(c, term_class_extension(TERMS_TRIGRAM));
+    const struct object *scalar = extension_installed(c, term_class_extension(TERMS_SCALAR));
+
+    if (trgm != NULL)
+        put_extension_class(out, family, trgm,
+                            &(struct opclass){.oid = term_class_oid(TERMS_TRIGRAM),
+                                              .name = term_class_name(TERMS_TRIGRAM),
+                                              .type = TYPE_TEXT},
+                            false);
+    for (uint32_t k = 0; scalar != NULL && k < N_CLASSES; k++) {
+        struct opclass one = classes[k];
+
+        one.oid = BTREE_GIN_FIRST_OID + k;
+        if (one.type != FUNC_ARRAY && one.type != TYPE_JSONB)
+            put_extension_class(out, family, scalar, &one, true);
+    }
+}
+
+void pg_each_extension_class(const struct catalog *c,
+                             void (*fn)(void *arg, uint32_t oid, const struct object *installed),
+                             void *arg)
+{
+    const struct object *trgm = extension_installed(c, term_class_extension(TERMS_TRIGRAM));
+    const struct object *scalar = extension_installed(c, term_class_extension(TERMS_SCALAR));
+
+    if (trgm != NULL)
+        fn(arg, term_class_oid(TERMS_TRIGRAM), trgm);
+    for (uint32_t k = 0; scalar != NULL && k < N_CLASSES; k++)
+        if (classes[k].type != FUNC_ARRAY && classes[k].type != TYPE_JSONB)
+            fn(arg, BTREE_GIN_FIRST_OID + k, scalar);
+}
+
 static enum status fill_opclass(const struct virtual_source *from, struct virtual_rows *out,
                                 struct err *err)
 {
-    (void)from, (void)err;
+    (void)err;
+    put_extension_classes(out, false, from->catalog);
     for (const struct opclass *c = classes; c < classes + N_CLASSES; c++) {
         struct datum *row = PG_ROW(out, opclass);
 
@@ -122,7 +197,8 @@ static bool is_first_of_family(const struct opclass *c)
 static enum status fill_opfamily(const struct virtual_source *from, struct virtual_rows *out,
                                  struct err *err)
 {
-    (void)from, (void)err;
+    (void)err;
+    put_extension_classes(out, true, from->catalog);
     for (const struct opclass *c = classes; c < classes + N_CLASSES; c++) {
         struct datum *row;
 

@@ -3,7 +3,6 @@
 #include "sql/catalog/publication.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/sequence.h"
-#include "sql/catalog/terms.h"
 #include "sql/catalog/trigger.h"
 #include "sql/parse/sequence_label.h"
 #include "sql/stats/stats_cache.h"
@@ -407,8 +406,7 @@ static void put_index(const struct pg_text_source *from, struct virtual_rows *ou
     for (size_t i = 0; i < ix->n_parts; i++) {
         options[i] = key_is_desc(ix->parts[i].dir) | key_has_nulls_first(ix->parts[i].dir) << 1;
         collations[i] = pg_layout(t->columns[ix->parts[i].column].type).collation;
-        classes[i] = index_is_inverted(ix) ? term_class_oid(ix->classes[i])
-                                           : pg_opclass_of(t->columns[ix->parts[i].column].type);
+        classes[i] = pg_opclass_of_part(t, ix, i);
     }
     row[pg_index_indexrelid].i = pg_part_oid(from->catalog, t, ix->id);
     row[pg_index_indrelid].i = pg_oid(t->id);

@@ -1,6 +1,7 @@
 /* Expressions and definitions as pg_get_expr(), pg_get_constraintdef() and pg_get_indexdef() write them. */
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/terms.h"
 #include "sql/expr/expr_rule.h"
 #include "sql/parse/deparse.h"
 #include "sql/parse/parse.h"
@@ -199,7 +200,7 @@ static void put_parts(const struct pg_text_source *from, struct buf *out, const 
     for (size_t i = 0; i < ix->n_parts; i++) {
         put_str(out, i > 0 ? ", " : "");
         put_str(out, pg_column_text(from, t, ix->parts[i].column));
-        put_str(out, ix->classes[i] == TERMS_JSONB_PATH ? " jsonb_path_ops" : "");
+        put_str(out, term_class_text(from->catalog, from->env->path, ix->classes[i], from->mem));
         put_str(out, directions ? index_order_text(ix->parts[i].dir) : "");
     }
     put_str(out, ")");

@@ -1,0 +1,22 @@
+-- pg_trgm and btree_gin
+CREATE TABLE files (id int PRIMARY KEY, ns bigint, name varchar(80));
+CREATE INDEX ON files USING gin (name gin_trgm_ops);
+CREATE EXTENSION pg_trgm;
+CREATE EXTENSION btree_gin;
+INSERT INTO files SELECT i, i % 3, 'File_' || md5(i::text) FROM generate_series(1, 300) i;
+CREATE INDEX files_name ON files USING gin (ns, name gin_trgm_ops);
+INSERT INTO files VALUES (401, 1, '100% Report.pdf'), (402, NULL, 'ab'), (403, 1, NULL), (404, 2, 'a\b\c');
+UPDATE files SET name = upper(name), ns = 1 WHERE name LIKE '%c4c%';
+SELECT id FROM files WHERE name ILIKE '%C4c%' AND ns = 1 ORDER BY id;
+SELECT id FROM files WHERE name LIKE '%c4c%';
+SELECT id FROM files WHERE name ILIKE '%00\% r_port%';
+SELECT id FROM files WHERE name LIKE '%a\\b\\%' OR name LIKE 'ab' ORDER BY id;
+SELECT count(*) FROM files WHERE name LIKE '%e\_1%';
+SELECT count(*) FROM files WHERE ns = 2;
+SELECT similarity('word', 'two Words'), similarity('', ''), show_trgm('a, Cat cat 9');
+SELECT pg_get_indexdef('files_name'::regclass);
+DROP EXTENSION pg_trgm;
+DROP EXTENSION btree_gin CASCADE;
+SELECT count(*) FROM pg_indexes WHERE tablename = 'files';
+DROP TABLE files;
+DROP EXTENSION pg_trgm;
