@@ -30,6 +30,7 @@ find_library(GMP_LIB gmp REQUIRED)
 find_package(OpenSSL REQUIRED)
 find_library(PCRE2_LIB pcre2-8 REQUIRED)
 find_library(UNISTRING_LIB unistring REQUIRED)
+find_library(STEMMER_LIB stemmer REQUIRED)
 find_library(CRYPT_LIB crypt REQUIRED)
 find_library(ZSTD_LIB zstd REQUIRED)
 find_library(JANSSON_LIB jansson REQUIRED)
@@ -51,7 +52,8 @@ file(GLOB placement_core CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/placement/core/*.
 add_library(mrd_placement_core STATIC ${placement_core})
 target_compile_options(mrd_placement_core PRIVATE ${MRD_WARNINGS})
 target_link_libraries(mrd_placement_core PUBLIC mrd_base m)
-mrd_floor(sql BELOW placement USES ${GMP_LIB} ${PCRE2_LIB} ${UNISTRING_LIB} ${CRYPT_LIB} m)
+mrd_floor(sql BELOW placement USES ${GMP_LIB} ${PCRE2_LIB} ${UNISTRING_LIB} ${STEMMER_LIB}
+  ${CRYPT_LIB} m)
 
 add_subdirectory(tools)
 if(MRD_TESTS)

@@ -99,13 +99,20 @@ out:
 }
 
 /* An item of a path: a text, or an integer as one. */
-static enum status bind_json_key(struct binder *b, struct block *k, const struct expr *e,
-                                 struct bx **out, struct err *err)
+static enum status bind_json_key(struct binder *b, struct block *k, const struct expr *subscript,
+                                 struct bx **out, bool *out_integer, struct err *err)
 {
+    const struct expr *e = subscript->subscript.low;
     enum status st = ST_OK;
 
+    if (subscript->subscript.slice) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
+                      "jsonb subscript does not support slices");
+        return at(err, subscript->pos);
+    }
     TRY(bind_expr(b, k, e, out, err));
-    if ((*out)->type == TYPE_INT2 || (*out)->type == TYPE_INT4)
+    *out_integer = (*out)->type == TYPE_INT2 || (*out)->type == TYPE_INT4;
+    if (*out_integer)
         return coerce(b, *out, TYPE_TEXT, CAST_EXPLICIT, out, err);
     if (coerce(b, *out, TYPE_TEXT, CAST_IMPLICIT, out, NULL) == ST_OK)
         return ST_OK;
@@ -123,18 +130,11 @@ static enum status bind_json_subscripts(struct binder *b, struct block *k, struc
 {
     struct bx **args = arena_alloc(b->mem, (n + 1) * sizeof *args);
     const struct func *extract;
+    bool integer;
     enum status st = ST_OK;
 
-    for (size_t i = 0; i < n; i++) {
-        const struct expr *s = subscripts[i];
-
-        if (s->subscript.slice) {
-            (void)err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
-                          "jsonb subscript does not support slices");
-            return at(err, s->pos);
-        }
-        TRY(bind_json_key(b, k, s->subscript.low, &args[i + 1], err));
-    }
+    for (size_t i = 0; i < n; i++)
+        TRY(bind_json_key(b, k, subscripts[i], &args[i + 1], &integer, err));
     args[0] = json;
     TRY(func_resolve(NULL, "jsonb_extract_path", (enum sql_type[]){TYPE_JSONB, TYPE_TEXT}, 2, 0,
                      &extract, err));
@@ -223,6 +223,28 @@ out:
     return st;
 }
 
+/* A NULL starts as an array if the first subscript is an integer, and else as an object. */
+static enum status bind_set_json(struct binder *b, struct block *k, const struct expr *part,
+                                 struct bx *json, struct bx *value, struct bx **out,
+                                 struct err *err)
+{
+    struct bx **args = arena_alloc(b->mem, (SUBSCRIPTS_MAX + 3) * sizeof *args);
+    bool integer[SUBSCRIPTS_MAX] = {false};
+    struct subscripts s;
+    enum status st = ST_OK;
+
+    TRY(collect_subscripts(part, &s, err));
+    for (size_t i = 0; i < s.n; i++)
+        TRY(bind_json_key(b, k, s.items[i], &args[i + 3], &integer[i], err));
+    args[0] = json;
+    args[1] = bx_new(b, BX_CONST, TYPE_JSONB, part->pos);
+    args[1]->konst = (struct datum){.type = TYPE_JSONB, .s = bytes_str(integer[0] ? "[]" : "{}")};
+    TRY(coerce(b, value, TYPE_JSONB, CAST_ASSIGNMENT, &args[2], err));
+    TRY(call_array_func(b, &func_jsonb_assign, TYPE_JSONB, args, s.n + 3, part->pos, out, err));
+out:
+    return st;
+}
+
 enum status bind_set_part(struct binder *b, struct block *k, const struct expr *part,
                           struct bx *array, struct bx *value, const struct column *c,
                           struct bx **out, struct err *err)
@@ -233,7 +255,7 @@ enum status bind_set_part(struct binder *b, struct block *k, const struct expr *
     enum status st = ST_OK;
 
     if (c->type == TYPE_JSONB)
-        return bind_unsupported(err, part->pos, "an assignment to a part of a jsonb");
+        return bind_set_json(b, k, part, array, value, out, err);
     if (!type_is_array(c->type))
         return no_subscripts(array, part->pos, err);
     TRY(collect_subscripts(part, &s, err));

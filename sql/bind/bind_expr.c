@@ -132,7 +132,9 @@ enum status bind_operator(struct binder *b, const char *schema, const char *op, 
     /* Dumps name these by the extension's schema, which may be renamed after the text is stored. */
     if (left->type == TYPE_CITEXT || right->type == TYPE_CITEXT)
         schema = NULL;
-    TRY(oper_resolve(schema, op, left->type, right->type, pos, &f, err));
+    if (schema == NULL || oper_resolve(NULL, op, left->type, right->type, pos, &f, NULL) != ST_OK ||
+        !oper_is_trigram(f))
+        TRY(oper_resolve(schema, op, left->type, right->type, pos, &f, err));
     if (f->args[0] == TYPE_RECORD)
         TRY(check_records_compare(b, left, right, err));
     return bind_func_call(b, f, (struct bx *[]){left, right}, 2, pos, out, err);

@@ -189,7 +189,8 @@ static void add_events(const struct bind_options *opts, const struct trigger *t,
     if (!t->for_each_row || t->timing != TRIGGER_BEFORE)
         return;
     io->before_row |= t->events;
-    if (routine_may_query(opts->catalog, catalog_object_by_id(opts->catalog, t->function),
+    if (t->function != 0 &&
+        routine_may_query(opts->catalog, catalog_object_by_id(opts->catalog, t->function),
                           opts->mem))
         io->before_row_queries |= t->events;
 }

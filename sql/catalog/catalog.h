@@ -99,8 +99,9 @@ enum term_class {
     TERMS_ARRAY = 1,
     TERMS_JSONB = 2,
     TERMS_JSONB_PATH = 3,
-    TERMS_TRIGRAM = 4,
-    TERMS_SCALAR = 5 /* the classes of btree_gin */
+    TERMS_TSVECTOR = 4,
+    TERMS_TRIGRAM = 5,
+    TERMS_SCALAR = 6 /* the classes of btree_gin */
 };
 
 /* A write-only index is maintained by every writer and read by none. */

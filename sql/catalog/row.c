@@ -300,10 +300,22 @@ static void put_parts(struct buf *out, const struct index *ix, const struct datu
         row_put_part(out, &row[ix->parts[i].column], ix->parts[i].dir);
 }
 
-void row_put_term(struct buf *out, const struct table *t, const struct index *ix, int64_t term)
+void row_put_term(struct buf *out, const struct table *t, const struct index *ix,
+                  const struct term *term)
 {
     row_put_start(out, t, ix);
-    key_put_int(out, term, KEY_ASC);
+    key_put_int(out, term->code, KEY_ASC);
+    if (term->code < TERM_HASH_MIN)
+        key_put_bytes(out, term->word, KEY_ASC);
+}
+
+struct term row_get_term(struct rd *r, struct arena *mem)
+{
+    struct term term = {.code = key_get_int(r, KEY_ASC)};
+
+    if (term.code < TERM_HASH_MIN)
+        term.word = key_get_bytes(r, KEY_ASC, mem);
+    return term;
 }
 
 /* Appends the primary key where the entry has it, and checks the length. */
@@ -320,7 +332,7 @@ static enum status finish_key(struct buf *out, const struct table *t, const stru
 }
 
 enum status row_term_key(struct buf *out, const struct table *t, const struct index *ix,
-                         int64_t term, const struct datum *row, struct err *err)
+                         const struct term *term, const struct datum *row, struct err *err)
 {
     row_put_term(out, t, ix, term);
     return finish_key(out, t, ix, row, err);
@@ -329,8 +341,13 @@ enum status row_term_key(struct buf *out, const struct table *t, const struct in
 enum status row_key(struct buf *out, const struct table *t, const struct index *ix,
                     const struct datum *row, struct err *err)
 {
-    if (index_is_inverted(ix))
-        return row_term_key(out, t, ix, TERM_MIN, row, err);
+    if (index_is_inverted(ix)) {
+        uint8_t longest[TERM_WORD_MAX];
+
+        memset(longest, 'a', sizeof longest);
+        return row_term_key(out, t, ix, &(struct term){.word = bytes_of(longest, sizeof longest)},
+                            row, err);
+    }
     row_put_start(out, t, ix);
     for (size_t i = 0; i < ix->n_parts; i++)
         row_put_next(out, t, ix, i, &row[ix->parts[i].column]);
@@ -598,7 +615,7 @@ static enum status decode_key(const struct table *t, const struct index *ix, str
     if (key_get_id(&r) != t->id || key_get_id(&r) != ix->id || r.bad)
         return damaged(err, t, "a key does not belong to the index");
     if (index_is_inverted(ix))
-        (void)key_get_int(&r, KEY_ASC);
+        (void)row_get_term(&r, mem);
     else
         TRY(decode_parts(&r, t, ix, n_own, want, slots, mem, err));
     if (n_primary > 0 && (!ix->unique || rd_left(&r) > 0)) {
@@ -643,7 +660,7 @@ enum status row_entry_pk(const struct table *t, const struct index *ix, struct b
     for (int i = 0; i < 3; i++)
         (void)key_get_id(&r);
     if (index_is_inverted(ix))
-        (void)key_get_int(&r, KEY_ASC);
+        (void)row_get_term(&r, mem);
     for (size_t i = 0; !index_is_inverted(ix) && i < ix->n_parts; i++)
         row_get_part(&r, t->columns[ix->parts[i].column].type, ix->parts[i].dir, &v, mem);
     if (r.bad)

@@ -58,11 +58,16 @@ void row_get_part(struct rd *r, enum sql_type type, enum key_dir dir, struct dat
  * of the table. 54000 if it is longer than TXN_KEY_MAX. */
 enum status row_key(struct buf *out, const struct table *t, const struct index *ix,
                     const struct datum *row, struct err *err) MRD_CHECKED;
-/* The same for one term of an inverted index. For such an index row_key() gives a key of the same length. */
+struct term; /* terms.h */
+/* The same for one term of an inverted index. For such an index row_key() gives the longest key. */
 enum status row_term_key(struct buf *out, const struct table *t, const struct index *ix,
-                         int64_t term, const struct datum *row, struct err *err) MRD_CHECKED;
+                         const struct term *term, const struct datum *row,
+                         struct err *err) MRD_CHECKED;
 /* What all entries of a term begin with. The parts of the primary key follow. */
-void row_put_term(struct buf *out, const struct table *t, const struct index *ix, int64_t term);
+void row_put_term(struct buf *out, const struct table *t, const struct index *ix,
+                  const struct term *term);
+/* Reads a term from behind row_put_start()'s part of a key. */
+struct term row_get_term(struct rd *r, struct arena *mem);
 /* True if the entry of this row carries the primary key in its key, too. */
 bool row_key_has_pk(const struct index *ix, const struct datum *row);
 /* Value of the entry. */

@@ -42,6 +42,12 @@ const char *trigger_timing_name(enum trigger_timing timing)
     return timing == TRIGGER_BEFORE ? "BEFORE" : timing == TRIGGER_AFTER ? "AFTER" : "INSTEAD OF";
 }
 
+const char *trigger_builtin_name(enum trigger_builtin builtin)
+{
+    return builtin == TRIGGER_TSVECTOR ? "tsvector_update_trigger"
+                                       : "tsvector_update_trigger_column";
+}
+
 bool trigger_needs(const struct trigger *t, uint32_t id)
 {
     return t->function == id || names_mention_type(t->when_sql, id);
@@ -86,6 +92,8 @@ void trigger_encode(struct buf *out, const struct trigger *t)
 
     buf_put_u8(out, TRIGGER_FORMAT);
     buf_put_varint(out, t->function);
+    if (t->function == 0)
+        buf_put_u8(out, (uint8_t)t->builtin);
     buf_put_u8(out, (uint8_t)t->timing);
     buf_put_u8(out, (uint8_t)t->events);
     buf_put_u8(out, (uint8_t)t->state);
@@ -118,6 +126,10 @@ bool trigger_decode(struct rd *r, struct arena *mem, struct object *io)
     uint8_t format = rd_u8(r), flags;
 
     t->function = (uint32_t)rd_varint(r);
+    if (t->function == 0) {
+        t->builtin = (enum trigger_builtin)rd_u8(r);
+        r->bad |= t->builtin != TRIGGER_TSVECTOR && t->builtin != TRIGGER_TSVECTOR_COLUMN;
+    }
     t->timing = (enum trigger_timing)rd_u8(r);
     t->events = rd_u8(r);
     t->state = (enum trigger_state)rd_u8(r);

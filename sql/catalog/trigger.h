@@ -20,8 +20,16 @@ struct column_ids {
     size_t n;
 };
 
+/* Built-in trigger functions. These numbers are stored. */
+enum trigger_builtin {
+    TRIGGER_USER_FUNCTION = 0,
+    TRIGGER_TSVECTOR = 1,
+    TRIGGER_TSVECTOR_COLUMN = 2
+};
+
 struct trigger {
-    uint32_t function; /* id */
+    uint32_t function; /* id; 0 if it is built in */
+    enum trigger_builtin builtin;
     enum trigger_timing timing;
     unsigned events; /* enum trigger_event */
     bool for_each_row;
@@ -55,6 +63,7 @@ static inline const char *trigger_name(const struct object *o)
 }
 const char *trigger_event_name(enum trigger_event event);    /* "INSERT" ... */
 const char *trigger_timing_name(enum trigger_timing timing); /* "BEFORE" ... */
+const char *trigger_builtin_name(enum trigger_builtin builtin);
 
 /* Returns whether it calls the function, or its condition names the function or type. */
 bool trigger_needs(const struct trigger *t, uint32_t id);

@@ -1,7 +1,7 @@
 /* ALTER TABLE ... ALTER COLUMN ... TYPE. */
 #include "base/check.h"
 #include "sql/catalog/row.h"
-#include "sql/catalog/terms.h"
+#include "sql/catalog/term_class.h"
 #include "sql/ddl/ddl_alter.h"
 #include "sql/parse/parse.h"
 #include "sql/types/type_name.h"

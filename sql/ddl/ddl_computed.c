@@ -5,7 +5,7 @@
 #include "sql/bind/kept.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/row.h"
-#include "sql/catalog/terms.h"
+#include "sql/catalog/term_class.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/sysviews/virtual_pg.h"
 

@@ -73,7 +73,8 @@ static enum status cut_index(const struct change *c, const struct table *t, cons
     if (index_is_inverted(ix)) {
         for (int64_t i = 1, n = (int64_t)c->env->tablets; i < n; i++) {
             buf_reset(&key);
-            row_put_term(&key, t, ix, TERM_MIN + TERM_MIN / n * i);
+            row_put_term(&key, t, ix,
+                         &(struct term){.code = TERM_HASH_MIN + TERM_HASH_MIN / n * i});
             TRY(cut_at(c, &key, err));
         }
         goto out;

@@ -1,7 +1,7 @@
 /* What a table uses a type for, and how that goes when the type does. */
 #include "sql/catalog/extension.h"
 #include "sql/catalog/names.h"
-#include "sql/catalog/terms.h"
+#include "sql/catalog/term_class.h"
 #include "sql/ddl/ddl_alter.h"
 #include "sql/parse/ast_walk.h"
 #include "sql/parse/parse.h"

@@ -8,7 +8,6 @@
 #include "base/clock.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/row.h"
-#include "sql/catalog/terms.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/sysviews/virtual_pg.h"
 
@@ -53,48 +52,6 @@ static enum status named_column(const struct table *t, const char *name, uint16_
     return ST_OK;
 }
 
-static bool wants_inverted(const struct create_index_stmt *s)
-{
-    return s->method != NULL && strcmp(s->method, "gin") == 0;
-}
-
-static enum status not_in_gin(const char *what, struct err *err)
-{
-    return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                   "access method \"gin\" does not support %s", what);
-}
-
-static enum status choose_class(const struct change *c, const struct index_column *col,
-                                enum sql_type type, uint8_t *out, struct err *err)
-{
-    enum term_class class =
-        col->opclass != NULL ? term_class_named(col->opclass) : term_class_default(type);
-
-    if (col->desc || col->nulls != NULLS_DEFAULT)
-        return not_in_gin(col->desc ? "ASC/DESC options" : "NULLS FIRST/LAST options", err);
-    if (col->opclass != NULL && class == TERMS_NONE) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                      "operator class \"%s\" is not supported for access method \"gin\"",
-                      col->opclass);
-        return err_hint(err, "The classes are array_ops, jsonb_ops, jsonb_path_ops and "
-                             "gin_trgm_ops. For btree_gin, name none.");
-    }
-    if (term_class_extension(class) != NULL &&
-        extension_installed(c->catalog, term_class_extension(class)) == NULL) {
-        if (col->opclass == NULL)
-            (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
-                          "data type %s has no default operator class for access method \"gin\"",
-                          type_info(type)->name);
-        else
-            (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
-                          "operator class \"%s\" does not exist for access method \"gin\"",
-                          col->opclass);
-        return err_hint(err, "Run CREATE EXTENSION %s.", term_class_extension(class)->name);
-    }
-    *out = (uint8_t) class;
-    return term_class_check(class, type, err);
-}
-
 static enum status index_parts(struct change *c, const struct create_index_stmt *s, struct table *t,
                                struct index *ix, struct err *err)
 {
@@ -112,15 +69,12 @@ static enum status index_parts(struct change *c, const struct create_index_stmt 
             TRY(named_column(t, col->expr->column.names[0], &parts[i].column, err));
         else
             TRY(ddl_add_computed(c, t, col->expr, false, &parts[i].column, err));
-        if (wants_inverted(s))
-            TRY(choose_class(c, col, t->columns[parts[i].column].type, &ix->classes[i], err));
-        else if (row_check_key_type(&t->columns[parts[i].column], err) != ST_OK)
-            return at(err, col->pos);
         parts[i].dir = col->desc ? (first ? KEY_DESC : KEY_DESC_NULLS_LAST)
                                  : (first ? KEY_ASC_NULLS_FIRST : KEY_ASC);
     }
     ix->parts = parts;
     ix->n_parts = s->n_columns;
+    TRY(ddl_choose_classes(c, s, t, ix, err));
 out:
     return st;
 }
@@ -138,20 +92,6 @@ static enum status index_included(struct change *c, const struct create_index_st
     }
     ix->included = included;
     ix->n_included = s->include.n;
-    return ST_OK;
-}
-
-static enum status check_statement(const struct create_index_stmt *s, struct err *err)
-{
-    if (wants_inverted(s) && (s->unique || s->include.n > 0))
-        return not_in_gin(s->unique ? "unique indexes" : "included columns", err);
-    if (wants_inverted(s))
-        return ST_OK;
-    /* What hash and brin can do an ordered index can. */
-    if (s->method != NULL && strcmp(s->method, "btree") != 0 && strcmp(s->method, "hash") != 0 &&
-        strcmp(s->method, "brin") != 0)
-        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                       "access method \"%s\" is not supported", s->method);
     return ST_OK;
 }
 
@@ -310,7 +250,7 @@ enum status ddl_create_index(const struct ddl_env *env, const struct create_inde
 
     if (env->jobs == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED, "this server runs no jobs");
-    TRY(check_statement(s, err));
+    TRY(ddl_check_index_method(s, err));
     TRY(ddl_change(env, change_add, &q, &job, out_ts, err));
     TRY(ddl_wait(env, job, err));
 out:

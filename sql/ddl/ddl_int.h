@@ -594,6 +594,12 @@ bool ddl_job_can_verify(struct change *c, const struct table *t, const struct al
 /* Makes the one action of the statement hold for writers, and a job that looks at what is there. */
 enum status ddl_verify_action(struct change *c, const void *stmt, struct err *err) MRD_CHECKED;
 void ddl_register_verify(const struct ddl_env *env);
+/* ddl_index_method.c: 0A000 for an access method that is missing, or cannot do what is asked. */
+enum status ddl_check_index_method(const struct create_index_stmt *s, struct err *err) MRD_CHECKED;
+/* Checks the types of the parts, and sets their classes if the index is inverted. */
+enum status ddl_choose_classes(const struct change *c, const struct create_index_stmt *s,
+                               const struct table *t, struct index *io,
+                               struct err *err) MRD_CHECKED;
 /* ddl_index.c: CREATE INDEX and ALTER TABLE ADD UNIQUE. */
 /* 54000 if the table can have no other index. */
 enum status ddl_check_room(const struct table *t, struct err *err) MRD_CHECKED;

@@ -132,13 +132,30 @@ static enum status set_columns(struct change *c, const struct trigger_stmt *s,
 
 static enum status no_function(const char *name, struct err *err)
 {
-    if (strcmp(name, "suppress_redundant_updates_trigger") != 0 &&
-        strncmp(name, "tsvector_update_trigger", strlen("tsvector_update_trigger")) != 0)
+    if (strcmp(name, "suppress_redundant_updates_trigger") != 0)
         return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_FUNCTION, "function %s() does not exist",
                        name);
     (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                   "trigger function %s is not supported", name);
     return err_hint(err, "Write the function in PL/pgSQL.");
+}
+
+static enum trigger_builtin builtin_named(const struct qual_name *name)
+{
+    for (enum trigger_builtin b = TRIGGER_TSVECTOR; b <= TRIGGER_TSVECTOR_COLUMN; b++)
+        if (strcmp(name->name, trigger_builtin_name(b)) == 0 &&
+            (name->schema == NULL || strcmp(name->schema, "pg_catalog") == 0))
+            return b;
+    return TRIGGER_USER_FUNCTION;
+}
+
+static enum status check_builtin(const struct trigger *t, struct err *err)
+{
+    if (t->timing == TRIGGER_BEFORE && t->for_each_row && (t->events & TRIGGER_DELETE) == 0)
+        return ST_OK;
+    return err_set(err, ST_REJECT, SQLSTATE_INVALID_OBJECT_DEFINITION,
+                   "%s must fire BEFORE INSERT or UPDATE, FOR EACH ROW",
+                   trigger_builtin_name(t->builtin));
 }
 
 static enum status set_function(struct change *c, const struct qual_name *name,
@@ -149,6 +166,9 @@ static enum status set_function(struct change *c, const struct qual_name *name,
     uint32_t schema;
     enum status st;
 
+    io->builtin = builtin_named(name);
+    if (io->builtin != TRIGGER_USER_FUNCTION)
+        return check_builtin(io, err);
     TRY(names_check_usage(c->catalog, path, name->schema, err));
     for (size_t i = 0; f == NULL; i++) {
         schema = function_schema_at(c->catalog, path, name->schema, i);

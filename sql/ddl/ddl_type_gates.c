@@ -16,6 +16,8 @@ static enum status require_type(const struct change *c, enum sql_type type, stru
         return cluster_require(c->env->space, FEATURE_RANGE_TYPES, &how, err);
     if (t == TYPE_CITEXT)
         return cluster_require(c->env->space, FEATURE_EXTENSIONS, &how, err);
+    if (t >= TYPE_TSVECTOR && t <= TYPE_REGCONFIG)
+        return cluster_require(c->env->space, FEATURE_TEXT_SEARCH, &how, err);
     return ST_OK;
 }
 

@@ -228,7 +228,7 @@ static enum status check_enums(struct checker *c, struct err *err)
     return st;
 }
 
-static enum status expected_term(struct checker *c, const struct index *ix, int64_t term,
+static enum status expected_term(struct checker *c, const struct index *ix, const struct term *term,
                                  struct err *err)
 {
     buf_reset(&c->key);
@@ -244,7 +244,7 @@ static enum status digest_terms(struct checker *c, const struct index *ix, struc
     enum status st = ST_OK;
 
     for (size_t i = 0; i < terms.n; i++) {
-        TRY(expected_term(c, ix, terms.items[i], err));
+        TRY(expected_term(c, ix, &terms.items[i], err));
         digest_add(d, buf_bytes(&c->key), buf_bytes(&c->value));
     }
 out:
@@ -338,7 +338,7 @@ static enum status find_missing_term(struct checker *c, const struct index *ix, 
     enum status st = ST_OK;
 
     for (size_t i = 0; i < terms.n; i++) {
-        TRY(expected_term(c, ix, terms.items[i], err));
+        TRY(expected_term(c, ix, &terms.items[i], err));
         TRY(entry_at_key(c, ix, &named, err));
         if (named == NULL)
             return report(c, ix, "missing", c->row, "a term of the row has no entry", err);
@@ -354,7 +354,7 @@ static enum status judge_term(struct checker *c, const struct index *ix, struct 
     enum status st = ST_OK;
 
     for (size_t i = 0; i < terms.n; i++) {
-        TRY(expected_term(c, ix, terms.items[i], err));
+        TRY(expected_term(c, ix, &terms.items[i], err));
         if (bytes_eq(buf_bytes(&c->key), key))
             return ST_OK;
     }

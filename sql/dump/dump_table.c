@@ -5,7 +5,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/publication.h"
-#include "sql/catalog/terms.h"
+#include "sql/catalog/term_class.h"
 #include "sql/dump/dump_int.h"
 #include "sql/parse/deparse.h"
 #include "sql/types/interval.h"

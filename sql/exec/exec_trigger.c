@@ -244,6 +244,10 @@ enum status triggers_before_row(const struct trigger_target *t, const struct dat
         TRY(applies(t, &all->items[i], &o, &fires, err));
         if (!fires)
             continue;
+        if (all->items[i].object->trigger->function == 0) {
+            TRY(trigger_update_tsvector(t, all->items[i].object->trigger, old == NULL, fresh, err));
+            continue;
+        }
         TRY(fire_now(t, &all->items[i], &o, &result, err));
         *out_proceed = !result.null;
         if (fresh != NULL && !result.null)

@@ -58,6 +58,10 @@ enum status triggers_end_statement(const struct trigger_target *t, unsigned even
 enum status triggers_finish(struct run *r, struct err *err) MRD_CHECKED;
 void triggers_close(struct run *r);
 
+/* exec_trigger_tsvector.c: runs a built-in trigger function on the new row. */
+enum status trigger_update_tsvector(const struct trigger_target *t, const struct trigger *trigger,
+                                    bool inserts, struct datum *fresh, struct err *err) MRD_CHECKED;
+
 struct write_env;
 /* G2: 27000 if the row has been written since the view was opened. */
 enum status triggers_check_unchanged(struct write_env *w, uint64_t view, const struct datum *old,

@@ -12,6 +12,7 @@
 #include "sql/exec/exec_rewrite.h"
 #include "sql/exec/exec_rules.h"
 #include "sql/limits.h"
+#include "sql/types/type_ops.h"
 #include "txn/changes/tracked.h"
 #include "txn/gateway/bulk_reads.h"
 #include "txn/gateway/prefetch.h"
@@ -204,19 +205,19 @@ static enum status change_terms(struct write_env *w, const struct index *ix, boo
     was = terms_of_row(ix, old, &mem);
     is = terms_of_row(ix, fresh, &mem);
     for (size_t i = 0; i < was.n; i++) {
-        if (!pk_moves && terms_have(&is, was.items[i]))
+        if (!pk_moves && terms_have(&is, &was.items[i]))
             continue;
         buf_reset(key);
-        TRY(row_term_key(key, w->table, ix, was.items[i], old, err));
+        TRY(row_term_key(key, w->table, ix, &was.items[i], old, err));
         TRY(txn_delete(w->txn, buf_bytes(key), err));
     }
     for (size_t i = 0; i < is.n; i++) {
-        if (!pk_moves && terms_have(&was, is.items[i]))
+        if (!pk_moves && terms_have(&was, &is.items[i]))
             continue;
         buf_reset(key);
         buf_reset(value);
         row_value(value, w->table, ix, fresh);
-        TRY(row_term_key(key, w->table, ix, is.items[i], fresh, err));
+        TRY(row_term_key(key, w->table, ix, &is.items[i], fresh, err));
         TRY(txn_put(w->txn, buf_bytes(key), buf_bytes(value), err));
     }
 out:
@@ -637,13 +638,20 @@ out:
     return st;
 }
 
-/* If not, entries hold the primary key in their values too, and it may change in place. */
-static bool has_exact_key(const struct table *t)
+/* Entries hold an inexact primary key in their values too, where 1.0 may become 1.00. */
+static bool key_changes_in_place(const struct table *t, const struct datum *old,
+                                 const struct datum *fresh)
 {
-    for (size_t i = 0; i < t->indexes[0].n_parts; i++)
-        if (!row_key_exact(t->columns[t->indexes[0].parts[i].column].type))
-            return false;
-    return true;
+    const struct index *pk = &t->indexes[0];
+
+    for (size_t i = 0; i < pk->n_parts; i++) {
+        const struct datum *a = &old[pk->parts[i].column], *b = &fresh[pk->parts[i].column];
+
+        if (!row_key_exact(a->type) &&
+            (type_ops(a->type)->form != FORM_BYTES || !bytes_eq(a->s, b->s)))
+            return true;
+    }
+    return false;
 }
 
 static enum status update_entry(struct write_env *w, const struct index *ix, bool pk_moves,
@@ -652,8 +660,13 @@ static enum status update_entry(struct write_env *w, const struct index *ix, boo
     bool moves = !index_is_inverted(ix) && parts_differ(ix, old, fresh);
     enum status st = ST_OK;
 
-    if (index_is_inverted(ix))
-        return change_terms(w, ix, pk_moves || !has_exact_key(w->table), old, fresh, err);
+    if (index_is_inverted(ix)) {
+        bool all = pk_moves || key_changes_in_place(w->table, old, fresh);
+
+        if (!all && index_takes(ix, old) == index_takes(ix, fresh) && !parts_differ(ix, old, fresh))
+            return ST_OK;
+        return change_terms(w, ix, all, old, fresh, err);
+    }
     if (!index_takes(ix, old) || !index_takes(ix, fresh))
         return cross_border(w, ix, old, fresh, err);
     if (!moves && !ix->primary && !pk_moves && !value_may_differ(w->table, ix, old, fresh))

@@ -10,29 +10,31 @@
 enum { CANDIDATES_MAX = 64 + FUNC_OVERLOADS_MAX };
 
 static const struct func_table *const func_tables[] = {
-    &func_math_table,      &func_text_table,        &func_bytes_table,      &func_time_table,
-    &func_extract_table,   &func_session_table,     &func_uuid_table,       &func_sequence_table,
-    &func_lock_table,      &func_to_char_table,     &func_from_char_table,  &func_json_table,
-    &func_json_make_table, &func_json_edit_table,   &func_regex_table,      &func_catalog_table,
-    &func_rights_table,    &func_array_table,       &func_array_text_table, &func_quote_table,
-    &func_enum_table,      &func_window_table,      &func_bits_table,       &func_jsonpath_table,
-    &func_rows_table,      &func_json_record_table, &func_trig_table,       &func_predicate_table,
-    &func_to_number_table, &func_escape_table,      &func_unicode_table,    &func_system_table,
-    &func_address_table,   &func_acl_table,         &func_control_table,    &func_notify_table,
-    &func_lsn_table,       &func_replication_table, &func_extension_table,  &func_inet_table,
-    &func_macaddr_table,   &func_range_table,
+    &func_math_table,        &func_text_table,        &func_bytes_table,      &func_time_table,
+    &func_extract_table,     &func_session_table,     &func_uuid_table,       &func_sequence_table,
+    &func_lock_table,        &func_to_char_table,     &func_from_char_table,  &func_json_table,
+    &func_json_make_table,   &func_json_edit_table,   &func_regex_table,      &func_catalog_table,
+    &func_rights_table,      &func_array_table,       &func_array_text_table, &func_quote_table,
+    &func_enum_table,        &func_window_table,      &func_bits_table,       &func_jsonpath_table,
+    &func_rows_table,        &func_json_record_table, &func_trig_table,       &func_predicate_table,
+    &func_to_number_table,   &func_escape_table,      &func_unicode_table,    &func_system_table,
+    &func_address_table,     &func_acl_table,         &func_control_table,    &func_notify_table,
+    &func_lsn_table,         &func_replication_table, &func_extension_table,  &func_inet_table,
+    &func_macaddr_table,     &func_range_table,       &func_tsvector_table,   &func_tsquery_table,
+    &func_text_search_table,
 };
 static const struct func_table *const meridian_tables[] = {&func_changes_table, &func_cache_table,
                                                            &change_json_table};
 static const struct func_table *const binary_tables[] = {
-    &oper_cmp_table,       &oper_arith_table,    &oper_time_table,    &oper_json_table,
-    &oper_json_edit_table, &oper_regex_table,    &oper_array_table,   &oper_like_table,
-    &oper_bits_table,      &oper_jsonpath_table, &oper_text_table,    &oper_record_table,
-    &oper_lsn_table,       &oper_inet_table,     &oper_macaddr_table, &oper_range_table,
-    &oper_citext_table};
-static const struct func_table *const prefix_tables[] = {&oper_prefix_table, &prefix_bits_table,
-                                                         &prefix_math_table, &prefix_inet_table,
-                                                         &prefix_macaddr_table};
+    &oper_cmp_table,        &oper_arith_table,    &oper_time_table,     &oper_json_table,
+    &oper_json_edit_table,  &oper_regex_table,    &oper_array_table,    &oper_like_table,
+    &oper_bits_table,       &oper_jsonpath_table, &oper_text_table,     &oper_record_table,
+    &oper_lsn_table,        &oper_inet_table,     &oper_macaddr_table,  &oper_range_table,
+    &oper_citext_table,     &oper_trgm_table,     &oper_tsvector_table, &oper_tsquery_table,
+    &oper_text_search_table};
+static const struct func_table *const prefix_tables[] = {
+    &oper_prefix_table, &prefix_bits_table,    &prefix_math_table,
+    &prefix_inet_table, &prefix_macaddr_table, &prefix_tsquery_table};
 
 struct candidates {
     const struct func *item[CANDIDATES_MAX];
@@ -313,6 +315,11 @@ bool func_asks_catalog(const struct func *f)
            is_in(&func_address_table, f) || is_in(&func_acl_table, f);
 }
 
+bool oper_is_trigram(const struct func *f)
+{
+    return is_in(&oper_trgm_table, f);
+}
+
 const struct func *func_at(size_t i)
 {
     for (size_t t = 0; t < sizeof func_tables / sizeof func_tables[0]; t++) {
@@ -556,9 +563,8 @@ enum status oper_resolve(const char *schema, const char *op, enum sql_type left,
         }
     }
     n = choose(&cs, &c);
-    if (n == 0 && strcmp(op, "@@") == 0 && reachable(left, TYPE_TEXT) &&
-        reachable(right, TYPE_TEXT) &&
-        func_check_later("to_tsvector", err) != ST_OK) /* which is what it does to a text */
+    if (n == 0 && reachable(left, TYPE_TEXT) && reachable(right, TYPE_TEXT) &&
+        oper_check_later(op, err) != ST_OK)
         return err_position(err, pos);
     if (n != 1)
         return no_operator(n, op, type_called(left).s, type_called(right).s, pos, err);

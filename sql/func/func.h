@@ -51,6 +51,12 @@ struct text_style {
     const struct charset *charset; /* client_encoding (sql/types/charset.h); NULL: UTF-8 */
 };
 
+/* The settings of searches in texts. */
+struct search_settings {
+    uint32_t config;   /* default_text_search_config */
+    double similarity; /* pg_trgm.similarity_threshold */
+};
+
 /* Sequences by their oids. Each call is carried out at once, and for good. */
 struct func_sequences {
     /* The one that goes with a column; ST_NOTFOUND without an error: there is none. */
@@ -281,8 +287,9 @@ struct func_env {
     bool *clock_read;        /* set when a conversion uses txn_us, as for 'today'; may be NULL */
     int64_t node_start_us;   /* pg_postmaster_start_time() */
     const struct zone *zone; /* the session's; NULL is UTC */
-    const struct text_style *style; /* NULL: the default */
-    const struct func_user *user;   /* NULL: nobody, who may do all */
+    const struct text_style *style;       /* NULL: the default */
+    const struct search_settings *search; /* NULL: the defaults */
+    const struct func_user *user;         /* NULL: nobody, who may do all */
     const char *database;
     const char *client, *server;    /* the connection's ends: "HOST:PORT", if they have ports */
     int32_t pid;                    /* pg_backend_pid() */
@@ -307,6 +314,9 @@ struct func_env {
     const bool *cancel;       /* the statement shall end; NULL: nobody asks */
     int64_t deadline_mono_ns; /* statement_timeout; 0 none */
 };
+
+/* env may be NULL. */
+struct search_settings func_search_settings(const struct func_env *env);
 
 struct func_regex *func_regex_new(void);
 void func_regex_free(struct func_regex *r); /* NULL is fine */
@@ -494,6 +504,11 @@ const struct func *oper_same_type(enum cmp_op cmp, enum sql_type type);
  * Their arguments are resolved as those of a function. */
 const struct func *func_like(bool ilike, bool with_escape);
 extern const struct func func_bytes_like_escaped; /* the latter, of bytea */
+
+/* j[k]... = v as a function of (j, what stands for a NULL j, v, k...). */
+extern const struct func func_jsonb_assign;
+/* Is it one of pg_trgm's operators? */
+bool oper_is_trigram(const struct func *f);
 
 /* nextval() as the default of an identity column. */
 extern const struct func func_next_identity;

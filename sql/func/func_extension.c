@@ -10,8 +10,8 @@ enum {
     UUID_OSSP_MARK_ID = 20,
     PGCRYPTO_MARK_ID = 21,
     STATEMENTS_MARK_ID = 23,
-    TRGM_MARK_ID = 24,
-    BTREE_GIN_MARK_ID = 25
+    BTREE_GIN_MARK_ID = 25,
+    BTREE_GIST_MARK_ID = 26
 }; /* stored */
 
 /* The view and the function of pg_stat_statements work whether or not it is installed. */
@@ -20,13 +20,14 @@ static const struct func_table no_functions = {NULL, 0};
 static const struct extension all[] = {
     {BTREE_GIN_MARK_ID, "btree_gin", "1.3", "scalar columns in inverted indexes", &no_functions,
      TYPE_UNKNOWN, NULL},
+    {BTREE_GIST_MARK_ID, "btree_gist", "1.7", "scalar columns in indexes USING gist", &no_functions,
+     TYPE_UNKNOWN, NULL},
     {CITEXT_MARK_ID, "citext", "1.6", "text that is compared without regard to case",
      &func_citext_table, TYPE_CITEXT, NULL},
     {STATEMENTS_MARK_ID, "pg_stat_statements", "1.10", "statistics of the statements of all nodes",
      &no_functions, TYPE_UNKNOWN, NULL},
     {TRGM_MARK_ID, "pg_trgm", "1.6", "trigram indexes and the similarity of texts",
-     &func_trgm_table, TYPE_UNKNOWN,
-     " set_limit show_limit strict_word_similarity word_similarity "},
+     &func_trgm_table, TYPE_UNKNOWN, " set_limit strict_word_similarity word_similarity "},
     {PGCRYPTO_MARK_ID, "pgcrypto", "1.3", "digests, password hashes and random bytes",
      &func_pgcrypto_table, TYPE_UNKNOWN,
      " armor dearmor decrypt decrypt_iv encrypt encrypt_iv pgp_armor_headers pgp_key_id"
@@ -93,8 +94,9 @@ enum status extension_check_function(const struct extension *e, const char *name
     (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                   "function %s of extension %s is not supported", name, e->name);
     return err_hint(err, "%s",
-                    e->id == TRGM_MARK_ID ? "Compare similarity() with a threshold."
-                                          : "Encrypt and decrypt in the application.");
+                    e->id == TRGM_MARK_ID
+                        ? "Use similarity(), or % with pg_trgm.similarity_threshold."
+                        : "Encrypt and decrypt in the application.");
 }
 
 static const struct func_columns columns = {

@@ -12,6 +12,8 @@
 
 struct func_table;
 
+enum { TRGM_MARK_ID = 24 }; /* stored */
+
 struct extension {
     /* Of a built-in one: its oid, below those of users' objects, so that pg_dump leaves it out.
      * Of another: the id by which stored SQL names its type and functions; no object has it. */

@@ -81,9 +81,16 @@ extern const struct func_table func_range_table; /* func_range.c */
 extern const struct func_table oper_range_table;
 extern const struct func_table func_citext_table; /* func_citext.c */
 extern const struct func_table oper_citext_table;
-extern const struct func_table func_pgcrypto_table;  /* func_pgcrypto.c */
-extern const struct func_table func_trgm_table;      /* func_trgm.c */
+extern const struct func_table func_pgcrypto_table; /* func_pgcrypto.c */
+extern const struct func_table func_trgm_table;     /* func_trgm.c */
+extern const struct func_table oper_trgm_table;
 extern const struct func_table func_uuid_ossp_table; /* func_uuid_ossp.c */
+
+extern const struct func_table func_tsvector_table, oper_tsvector_table; /* func_tsvector.c */
+extern const struct func_table func_tsquery_table;                       /* func_tsquery.c */
+extern const struct func_table oper_tsquery_table, prefix_tsquery_table;
+extern const struct func_table func_text_search_table; /* func_text_search.c */
+extern const struct func_table oper_text_search_table;
 
 /* The signature that every function has; unused ones are marked where they are not looked at. */
 #define FUNC_ARGS                                                                      \
@@ -100,6 +107,11 @@ extern const struct func_table func_uuid_ossp_table; /* func_uuid_ossp.c */
     {                                                                                   \
         .name = (fname), .n_args = 2, .args = {TYPE_##a, TYPE_##b}, .result = TYPE_##r, \
         .call = (fn)                                                                    \
+    }
+#define FUNC_TERNARY(fname, a, b, c, r, fn)                                                       \
+    {                                                                                             \
+        .name = (fname), .n_args = 3, .args = {TYPE_##a, TYPE_##b, TYPE_##c}, .result = TYPE_##r, \
+        .call = (fn)                                                                              \
     }
 
 /* A UUID of version 4. (func_uuid.c) */
@@ -122,6 +134,8 @@ enum status func_regex_like(const struct func_env *env, struct bytes text, struc
 
 /* 0A000 and a hint if PostgreSQL has a function of this name that is left out here on purpose; else ST_OK. (func_later.c) */
 enum status func_check_later(const char *name, struct err *err) MRD_CHECKED;
+/* The same for an operator of two texts. */
+enum status oper_check_later(const char *sign, struct err *err) MRD_CHECKED;
 
 /* A result of several columns, from a value for each. (func_record.c) */
 enum status func_put_row(const struct func_columns *columns, const struct datum *values,
@@ -174,6 +188,12 @@ static inline enum status func_put_truth(bool v, struct datum *out)
 static inline enum status func_put_double(double v, struct datum *out)
 {
     *out = (struct datum){.type = TYPE_FLOAT8, .d = v};
+    return ST_OK;
+}
+
+static inline enum status func_put_real(float v, struct datum *out)
+{
+    *out = (struct datum){.type = TYPE_FLOAT4, .d = v};
     return ST_OK;
 }
 

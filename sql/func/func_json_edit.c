@@ -141,7 +141,14 @@ static enum status remove_item(FUNC_ARGS)
 
 /* Changes at the end of a path. */
 
-enum edit { EDIT_SET, EDIT_SET_EXISTING, EDIT_INSERT_BEFORE, EDIT_INSERT_AFTER, EDIT_REMOVE };
+enum edit {
+    EDIT_SET,
+    EDIT_SET_EXISTING,
+    EDIT_INSERT_BEFORE,
+    EDIT_INSERT_AFTER,
+    EDIT_REMOVE,
+    EDIT_ASSIGN /* j[k] = v: also creates the path, and pads arrays with nulls */
+};
 
 struct change {
     enum edit edit;
@@ -152,6 +159,22 @@ struct change {
 };
 
 static enum status change_at(const struct change *c, size_t level, struct bytes v, struct buf *out);
+
+/* Appends an item that the path names but the value lacks. What is to be in it starts empty. */
+static enum status add_item(const struct change *c, size_t level, const struct json_iter *it,
+                            struct buf *out)
+{
+    int64_t index;
+
+    if (level + 1 == c->path->n) {
+        put_item(out, it, c->value);
+        return ST_OK;
+    }
+    put_item(out, it, bytes_str(""));
+    return change_at(c, level + 1,
+                     bytes_str(json_path_index(c->path->items[level + 1], &index) ? "[]" : "{}"),
+                     out);
+}
 
 /* The item that the path names: changed, replaced or gone. */
 static enum status change_item(const struct change *c, size_t level, const struct json_iter *it,
@@ -178,13 +201,19 @@ static enum status change_item(const struct change *c, size_t level, const struc
     return st;
 }
 
+static bool adds_at(const struct change *c, size_t level)
+{
+    return c->edit == EDIT_ASSIGN ||
+           (level + 1 == c->path->n && c->edit != EDIT_REMOVE && c->edit != EDIT_SET_EXISTING);
+}
+
 static enum status change_array(const struct change *c, size_t level, struct bytes v,
                                 struct buf *out)
 {
     struct json_iter it = json_items(v);
     struct bytes item = c->path->items[level];
     int64_t at, n = (int64_t)json_count(v);
-    bool adds = level + 1 == c->path->n && c->edit != EDIT_REMOVE && c->edit != EDIT_SET_EXISTING;
+    bool adds = adds_at(c, level);
     enum status st = ST_OK;
 
     if (!json_path_index(item, &at))
@@ -192,6 +221,10 @@ static enum status change_array(const struct change *c, size_t level, struct byt
                        "path element at position %zu is not an integer: \"%.*s\"", level + 1,
                        (int)item.len, (const char *)item.ptr);
     at = at < 0 ? at + n : at;
+    if (at < 0 && c->edit == EDIT_ASSIGN)
+        return err_set(c->err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                       "path element at position %zu is out of range: %.*s", level + 1,
+                       (int)item.len, (const char *)item.ptr);
     if (at < 0 && adds)
         put_item(out, &it, c->value);
     for (int64_t i = 0; json_next(&it); i++) {
@@ -200,8 +233,10 @@ static enum status change_array(const struct change *c, size_t level, struct byt
         else
             put_item(out, &it, it.value);
     }
+    for (int64_t i = n; c->edit == EDIT_ASSIGN && i < at; i++)
+        put_item(out, &it, bytes_str("null"));
     if (at >= n && adds)
-        put_item(out, &it, c->value);
+        st = add_item(c, level, &it, out);
 out:
     return st;
 }
@@ -224,8 +259,8 @@ static enum status change_object(const struct change *c, size_t level, struct by
         }
     }
     added.key = buf_bytes(&key);
-    if (!found && level + 1 == c->path->n && c->edit != EDIT_REMOVE && c->edit != EDIT_SET_EXISTING)
-        put_item(out, &added, c->value);
+    if (!found && adds_at(c, level))
+        st = add_item(c, level, &added, out);
 out:
     buf_fini(&key);
     return st;
@@ -237,6 +272,8 @@ static enum status change_at(const struct change *c, size_t level, struct bytes 
     bool object = json_kind(v) == JSON_OBJECT;
     enum status st;
 
+    if (json_kind(v) < JSON_ARRAY && c->edit == EDIT_ASSIGN)
+        return reject(c->err, "cannot replace existing key");
     if (json_kind(v) < JSON_ARRAY) {
         put_bytes(out, v); /* the path ends here */
         return ST_OK;
@@ -321,6 +358,35 @@ static enum status insert_path(FUNC_ARGS)
     return change(n == 4 && args[3].b ? EDIT_INSERT_AFTER : EDIT_INSERT_BEFORE, args[2].s, env,
                   args, n, mem, out, err);
 }
+
+static enum status assign(FUNC_ARGS)
+{
+    enum { FIRST_KEY = 3 };
+    struct json_path path = {arena_alloc(mem, n * sizeof *path.items), n - FIRST_KEY, false};
+    struct change c = {EDIT_ASSIGN, &path, args[2].null ? bytes_str("null") : args[2].s, mem, err};
+    struct buf text = {0};
+    enum status st;
+
+    for (size_t i = 0; i < path.n; i++) {
+        if (args[FIRST_KEY + i].null)
+            return err_set(err, ST_REJECT, SQLSTATE_NULL_VALUE_NOT_ALLOWED,
+                           "jsonb subscript in assignment must not be null");
+        path.items[i] = args[FIRST_KEY + i].s;
+    }
+    st = change_at(&c, 0, args[0].null ? args[1].s : args[0].s, &text);
+    if (st == ST_OK)
+        return put_jsonb(env, &text, mem, out, err);
+    buf_fini(&text);
+    return st;
+}
+
+const struct func func_jsonb_assign = {.name = "[]=",
+                                       .n_args = 4,
+                                       .args = {TYPE_JSONB, TYPE_JSONB, TYPE_JSONB, TYPE_TEXT},
+                                       .result = TYPE_JSONB,
+                                       .lax = true,
+                                       .variadic = true,
+                                       .call = assign};
 
 /* Members that are null go; items stay. Calls itself as above. */
 static void put_stripped(struct bytes v, struct buf *out)

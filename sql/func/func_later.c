@@ -9,9 +9,8 @@ struct left_out {
 };
 
 static const struct left_out groups[] = {
-    {" to_tsvector to_tsquery plainto_tsquery phraseto_tsquery websearch_to_tsquery ts_rank"
-     " ts_rank_cd ts_headline setweight array_to_tsvector json_to_tsvector jsonb_to_tsvector ",
-     "Full-text search is not supported. Use ILIKE or regular expressions."},
+    {" ts_debug ts_lexize ts_rewrite ts_stat ",
+     "See docs/sql/full-text-search.md for the functions of full-text search."},
     {" int4multirange int8multirange nummultirange datemultirange tsmultirange tstzmultirange"
      " multirange range_agg range_intersect_agg ",
      "Multiranges and aggregates of ranges are not supported. Use arrays of ranges."},
@@ -47,4 +46,13 @@ enum status func_check_later(const char *name, struct err *err)
         return err_hint(err, "%s", groups[i].hint);
     }
     return ST_OK;
+}
+
+enum status oper_check_later(const char *sign, struct err *err)
+{
+    if (!func_is_among(sign, " <% %> <<% %>> <<-> <->> <<<-> <->>> "))
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                  "operator %s of extension pg_trgm is not supported", sign);
+    return err_hint(err, "Use %% or <->, which compare whole texts.");
 }

@@ -224,7 +224,6 @@ static const struct func table[] = {
     F0("pg_current_logfile", TYPE_TEXT, no_text),
     F1("pg_current_logfile", TYPE_TEXT, no_text, TYPE_TEXT),
     F1("pg_safe_snapshot_blocking_pids", TYPE_ARRAY_OF(INT4), no_pids, TYPE_INT4),
-    F1("pg_ts_config_is_visible", TYPE_BOOL, unknown, TYPE_OID),
     F1("pg_ts_dict_is_visible", TYPE_BOOL, unknown, TYPE_OID),
     F1("pg_ts_parser_is_visible", TYPE_BOOL, unknown, TYPE_OID),
     F1("pg_ts_template_is_visible", TYPE_BOOL, unknown, TYPE_OID),

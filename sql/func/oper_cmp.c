@@ -89,6 +89,8 @@ static const struct func table[] = {
     SAME(TYPE_TSTZRANGE),
     SAME(TYPE_DATERANGE),
     SAME(TYPE_CITEXT),
+    SAME(TYPE_TSVECTOR),
+    SAME(TYPE_TSQUERY),
     /* A real is compared with a number of another type in double precision. */
     ALL_SIGNS(TYPE_FLOAT4, TYPE_FLOAT8),
     ALL_SIGNS(TYPE_FLOAT8, TYPE_FLOAT4),
@@ -114,7 +116,7 @@ const struct func *oper_same_type(enum cmp_op cmp, enum sql_type type)
         type = TYPE_TEXT;
     if (type == TYPE_CIDR)
         type = TYPE_INET;
-    if (type >= TYPE_REGCLASS && type <= TYPE_REGROLE)
+    if ((type >= TYPE_REGCLASS && type <= TYPE_REGROLE) || type == TYPE_REGCONFIG)
         type = TYPE_OID;
     if (type_is_array(type))
         return cmp == CMP_NONE || type_ops(type)->key_class == TYPE_UNKNOWN

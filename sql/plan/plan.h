@@ -11,7 +11,7 @@
 #define MRD_SQL_PLAN_H
 
 #include "sql/bind/bind.h"
-#include "sql/catalog/terms.h"
+#include "sql/catalog/term_class.h"
 #include "sql/stats/stats_cache.h"
 
 enum plan_kind {
@@ -266,7 +266,8 @@ static inline bool scan_is_whole(const struct plan *n)
 {
     const struct scan_bound *b = n->scan.sets[0].bounds;
 
-    return n->scan.n_sets == 1 && n->scan.sets[0].n == 1 && b->n_parts == 0 && !bound_has_range(b);
+    return n->scan.n_terms == 0 && n->scan.n_sets == 1 && n->scan.sets[0].n == 1 &&
+           b->n_parts == 0 && !bound_has_range(b);
 }
 
 /* Plans the statement and all of its subqueries. */

@@ -1,4 +1,5 @@
 /* The conditions that an inverted index can be searched for. */
+#include "sql/catalog/terms.h"
 #include "sql/plan/plan_int.h"
 #include "sql/types/type_ops.h"
 
@@ -13,7 +14,9 @@ static const struct {
     {"@>", 1, TERM_CONTAINED},   {"&&", 0, TERM_OVERLAPS},     {"&&", 1, TERM_OVERLAPS},
     {"=", 0, TERM_EQUALS},       {"=", 1, TERM_EQUALS},        {"?", 0, TERM_HAS_KEY},
     {"?|", 0, TERM_HAS_ANY_KEY}, {"?&", 0, TERM_HAS_ALL_KEYS}, {"~~", 0, TERM_LIKE},
-    {"~~*", 0, TERM_LIKE}};
+    {"~~*", 0, TERM_LIKE},       {"%", 0, TERM_SIMILAR},       {"%", 1, TERM_SIMILAR},
+    {"@@", 0, TERM_MATCHES},     {"@@", 1, TERM_MATCHES},      {"@@@", 0, TERM_MATCHES},
+    {"@@@", 1, TERM_MATCHES}};
 
 static bool has_same_terms(enum sql_type a, enum sql_type b)
 {
@@ -48,6 +51,16 @@ static bool match(const struct query *q, const struct rte *r, const struct index
     return false;
 }
 
+/* A search that reads the entries of all rows is slower than a scan of the table. */
+static bool narrows(struct planner *p, const struct index *ix, const struct term_cond *c)
+{
+    enum { TRIED_BYTES_MAX = 1024 }; /* a longer value nearly always has terms */
+
+    return c->value->kind != BX_CONST || c->value->konst.null || c->op == TERM_EQUALS ||
+           c->value->konst.s.len > TRIED_BYTES_MAX ||
+           terms_of_search(ix, c->part, c->op, &c->value->konst, NULL, p->mem) != NULL;
+}
+
 bool inverted_access(struct planner *p, const struct query *q, unsigned rte,
                      const struct pool *pool, rel_set avail, const struct index *ix,
                      struct access *out)
@@ -61,7 +74,8 @@ bool inverted_access(struct planner *p, const struct query *q, unsigned rte,
 
         /* The work of a search would tell what hidden rows contain (RS1). */
         if (c->used || (r->n_policies > 0 && !c->policy) ||
-            !match(q, r, ix, avail & ~rel_bit(rte), c->e, &out->terms[out->n_terms]))
+            !match(q, r, ix, avail & ~rel_bit(rte), c->e, &out->terms[out->n_terms]) ||
+            !narrows(p, ix, &out->terms[out->n_terms]))
             continue;
         found = &out->terms[out->n_terms++];
         out->rows *= ix->classes[found->part] == TERMS_SCALAR

@@ -198,6 +198,7 @@ static void open_env(struct session *s, const struct session_options *opts)
 
     s->env.zone = settings_zone(s->settings);
     s->env.style = settings_text_style(s->settings);
+    s->env.search = settings_search(s->settings);
     s->result_charset = s->env.style->charset;
     path->usable = session_may_use_schema;
     path->usable_arg = s;

@@ -12,6 +12,7 @@
 #include "sql/catalog/names.h"
 #include "sql/func/func.h"
 #include "sql/types/charset.h"
+#include "sql/types/ts_config.h"
 #include "sql/types/utf8.h"
 #include "sql/types/zone.h"
 
@@ -31,6 +32,8 @@ enum setting_kind {
     SET_LOG_STATEMENT,
     SET_ISOLATION,
     SET_ROLE,
+    SET_TEXT_SEARCH,
+    SET_SIMILARITY,
     SET_FIXED
 };
 enum { CUSTOM_MAX = 64, PATH_MAX_SCHEMAS = 64 };
@@ -63,6 +66,8 @@ static const struct setting_def defs[] = {
      "Output format of dates, and the order of day, month and year."},
     {"default_table_access_method", "heap", SET_STRING, false, "For compatibility."},
     {"default_tablespace", "", SET_STRING, false, "For compatibility."},
+    {"default_text_search_config", "pg_catalog.english", SET_TEXT_SEARCH, false,
+     "Configuration of full-text search for calls that name none."},
     {"default_transaction_deferrable", "off", SET_BOOL, false, "For compatibility."},
     {"default_transaction_isolation", "serializable", SET_ISOLATION, false,
      "Isolation level of transactions that do not specify one."},
@@ -118,6 +123,8 @@ static const struct setting_def defs[] = {
     {"max_parallel_workers_per_gather", "0", SET_INT, false, "For compatibility."},
     {"max_replication_slots", "100", SET_FIXED, false, "Maximum number of replication slots."},
     {"max_wal_senders", "100", SET_FIXED, false, "Each replication slot can have one sender."},
+    {"pg_trgm.similarity_threshold", "0.3", SET_SIMILARITY, false,
+     "Lowest similarity, from 0 to 1, for which the operator % is true."},
     {"plan_cache_mode", "auto", SET_STRING, false,
      "Planning with parameter values: auto, force_custom_plan or force_generic_plan."},
     {"random_page_cost", "4", SET_STRING, false, "For compatibility."},
@@ -195,6 +202,7 @@ struct settings {
     size_t n_custom;
     struct zone zone;
     struct text_style style;
+    struct search_settings search;
     struct charset charset;
     struct search_path path;
     char *path_names[PATH_MAX_SCHEMAS];
@@ -401,6 +409,7 @@ static bool affects_plans(const struct setting_def *d)
 {
     return d->kind == SET_ZONE || d->kind == SET_BYTEA || d->kind == SET_DATES ||
            d->kind == SET_INTERVALS || d->kind == SET_PATH || d->kind == SET_ROLE ||
+           d->kind == SET_TEXT_SEARCH || d->kind == SET_SIMILARITY ||
            (d->kind == SET_BOOL && strcmp(d->name, "row_security") == 0);
 }
 
@@ -442,6 +451,7 @@ struct settings *settings_new(const char *user, const char *application_name)
     set_path(s, s->values[find("search_path")].now);
     update_plan_version(s);
     s->style.charset = &s->charset;
+    s->search = func_search_settings(NULL);
     s->isolation = ISOLATION_SERIALIZABLE;
     s->log.min_duration_ns = -1;
     s->idle_in_txn_ms = parse_ms(s->values[find("idle_in_transaction_session_timeout")].now);
@@ -689,6 +699,24 @@ const struct log_settings *settings_log(const struct settings *s)
     return &s->log;
 }
 
+static const char *put_search_config(const char *v, char *room)
+{
+    uint32_t config = ts_config_named(bytes_str(v));
+
+    if (config == 0)
+        return NULL;
+    (void)snprintf(room, ZONE_NAME_MAX, "pg_catalog.%s", ts_config_name(config));
+    return room;
+}
+
+static bool is_fraction(const char *v)
+{
+    char *end;
+    double n = strtod(v, &end);
+
+    return end != v && *end == '\0' && n >= 0 && n <= 1;
+}
+
 /* The value as it is kept, or NULL if it is not valid. `room` has ZONE_NAME_MAX bytes. */
 static const char *normalise(const struct setting_def *d, const char *v,
                              const struct text_style *style, char *room)
@@ -727,6 +755,10 @@ static const char *normalise(const struct setting_def *d, const char *v,
         return level_of(v) >= 0 ? levels[level_of(v)] : NULL;
     case SET_LOG_STATEMENT:
         return log_class_of(v) >= 0 ? log_classes[log_class_of(v)] : NULL;
+    case SET_TEXT_SEARCH:
+        return put_search_config(v, room);
+    case SET_SIMILARITY:
+        return is_fraction(v) ? v : NULL;
     case SET_PATH:
     case SET_STRING:
     case SET_ROLE:
@@ -775,6 +807,10 @@ static void refresh(struct settings *s, int i)
         int extra = (int)strtol(s->values[i].now, NULL, 10);
 
         s->style.float_cut = extra > 0 ? 0 : 1 - extra;
+    } else if (defs[i].kind == SET_TEXT_SEARCH) {
+        s->search.config = ts_config_named(bytes_str(s->values[i].now));
+    } else if (defs[i].kind == SET_SIMILARITY) {
+        s->search.similarity = strtod(s->values[i].now, NULL);
     } else if (defs[i].kind == SET_PATH) {
         set_path(s, s->values[i].now);
     } else if (defs[i].kind == SET_ROLE) {
@@ -1141,6 +1177,11 @@ int64_t settings_sender_timeout_ms(const struct settings *s)
 const struct text_style *settings_text_style(const struct settings *s)
 {
     return &s->style;
+}
+
+const struct search_settings *settings_search(const struct settings *s)
+{
+    return &s->search;
 }
 
 const struct zone *settings_zone(const struct settings *s)

@@ -22,6 +22,7 @@ enum isolation isolation_of_name(const char *name);
 
 struct settings;
 struct text_style;
+struct search_settings;
 struct search_path;
 struct zone;
 
@@ -114,8 +115,9 @@ const struct log_settings *settings_log(const struct settings *s);
 
 /* The session's time zone; the same object whatever it is set to. */
 const struct zone *settings_zone(const struct settings *s);
-struct search_path *settings_path(struct settings *s);                  /* likewise */
-const struct text_style *settings_text_style(const struct settings *s); /* likewise */
+struct search_path *settings_path(struct settings *s);                   /* likewise */
+const struct text_style *settings_text_style(const struct settings *s);  /* likewise */
+const struct search_settings *settings_search(const struct settings *s); /* likewise */
 /* Identifies the values of the settings that plans depend on (TimeZone and the like). A recent
  * number returns with its values, so a function's SET clause invalidates no plan. */
 uint64_t settings_plan_version(const struct settings *s);

@@ -388,7 +388,8 @@ static void put_trigger(struct virtual_rows *out, const struct object *o)
 {
     struct pg_place trigger = address(PG_OID_TRIGGER, pg_oid(o->id));
 
-    put(out, trigger, address(PG_OID_PROC, pg_oid(o->trigger->function)), NORMAL);
+    if (o->trigger->function != 0)
+        put(out, trigger, address(PG_OID_PROC, pg_oid(o->trigger->function)), NORMAL);
     put(out, trigger, relation(o->schema), AUTO);
     if (o->trigger->referenced != 0)
         put(out, trigger, relation(o->trigger->referenced), AUTO);

@@ -1,6 +1,7 @@
 /* pg_database, pg_am and their like: what is the same for everybody, or not there at all. */
 #include "sql/catalog/rights.h"
 #include "sql/sysviews/pg_int.h"
+#include "sql/types/ts_config.h"
 #include "sql/types/type_ops.h"
 
 enum status pg_fill_nothing(const struct virtual_source *from, struct virtual_rows *out,
@@ -143,6 +144,39 @@ static enum status fill_language(const struct virtual_source *from, struct virtu
     return ST_OK;
 }
 
+PG_TABLE(ts_parser, PG_TS_PARSER);
+PG_TABLE(ts_config, PG_TS_CONFIG);
+
+enum { DEFAULT_PARSER_OID = 3722 };
+
+static enum status fill_ts_parser(const struct virtual_source *from, struct virtual_rows *out,
+                                  struct err *err)
+{
+    struct datum *row = PG_ROW(out, ts_parser);
+
+    (void)from, (void)err;
+    row[pg_ts_parser_oid].i = DEFAULT_PARSER_OID;
+    row[pg_ts_parser_prsname].s = bytes_str("default");
+    row[pg_ts_parser_prsnamespace].i = PG_OID_CATALOG;
+    return ST_OK;
+}
+
+static enum status fill_ts_config(const struct virtual_source *from, struct virtual_rows *out,
+                                  struct err *err)
+{
+    (void)from, (void)err;
+    for (size_t i = 0; ts_config_at(i) != 0; i++) {
+        struct datum *row = PG_ROW(out, ts_config);
+
+        row[pg_ts_config_oid].i = ts_config_at(i);
+        row[pg_ts_config_cfgname].s = bytes_str(ts_config_name(ts_config_at(i)));
+        row[pg_ts_config_cfgnamespace].i = PG_OID_CATALOG;
+        row[pg_ts_config_cfgowner].i = PG_OID_OWNER;
+        row[pg_ts_config_cfgparser].i = DEFAULT_PARSER_OID;
+    }
+    return ST_OK;
+}
+
 /* What Meridian does not have */
 
 PG_TABLE(statistic_ext, PG_STATISTIC_EXT);
@@ -161,10 +195,8 @@ PG_TABLE(user_mapping, PG_USER_MAPPING);
 PG_TABLE(largeobject_metadata, PG_LARGEOBJECT_METADATA);
 PG_TABLE(shdepend, PG_SHDEPEND);
 PG_TABLE(init_privs, PG_INIT_PRIVS);
-PG_TABLE(ts_parser, PG_TS_PARSER);
 PG_TABLE(ts_template, PG_TS_TEMPLATE);
 PG_TABLE(ts_dict, PG_TS_DICT);
-PG_TABLE(ts_config, PG_TS_CONFIG);
 PG_TABLE(ts_config_map, PG_TS_CONFIG_MAP);
 PG_TABLE(transform, PG_TRANSFORM);
 PG_TABLE(amop, PG_AMOP);
@@ -197,10 +229,10 @@ static const struct pg_table tables[] = {
     PG_ENTRY(2995, 'r', largeobject_metadata, pg_fill_nothing),
     PG_ENTRY(1214, 'r', shdepend, pg_fill_nothing),
     PG_ENTRY(3394, 'r', init_privs, pg_fill_nothing),
-    PG_ENTRY(3601, 'r', ts_parser, pg_fill_nothing),
+    PG_ENTRY(3601, 'r', ts_parser, fill_ts_parser),
     PG_ENTRY(3764, 'r', ts_template, pg_fill_nothing),
     PG_ENTRY(3600, 'r', ts_dict, pg_fill_nothing),
-    PG_ENTRY(3602, 'r', ts_config, pg_fill_nothing),
+    PG_ENTRY(3602, 'r', ts_config, fill_ts_config),
     PG_ENTRY(3603, 'r', ts_config_map, pg_fill_nothing),
     PG_ENTRY(3576, 'r', transform, pg_fill_nothing),
     PG_ENTRY(2602, 'r', amop, pg_fill_nothing),

@@ -3,7 +3,7 @@
  * one B-tree class for each type, and the classes of inverted indexes,
  * under PostgreSQL's names and oids.
  */
-#include "sql/catalog/terms.h"
+#include "sql/catalog/term_class.h"
 #include "sql/sysviews/pg_int.h"
 #include "sql/types/range.h"
 
@@ -47,6 +47,8 @@ static const struct opclass {
     {3128, "timestamp_ops", 434, "datetime_ops", TYPE_TIMESTAMP},
     {3127, "timestamptz_ops", 434, "datetime_ops", TYPE_TIMESTAMPTZ},
     {10041, "timetz_ops", 2000, "timetz_ops", TYPE_TIMETZ},
+    {10074, "tsquery_ops", 3683, "tsquery_ops", TYPE_TSQUERY},
+    {10071, "tsvector_ops", 3626, "tsvector_ops", TYPE_TSVECTOR},
     {10065, "uuid_ops", 2968, "uuid_ops", TYPE_UUID},
     {10043, "varbit_ops", 2002, "varbit_ops", TYPE_VARBIT},
 };
@@ -57,14 +59,14 @@ enum {
 };
 
 static const uint32_t gin_families[] = {
-    [TERMS_ARRAY] = 2745, [TERMS_JSONB] = 4036, [TERMS_JSONB_PATH] = 4037};
+    [TERMS_ARRAY] = 2745, [TERMS_JSONB] = 4036, [TERMS_JSONB_PATH] = 4037, [TERMS_TSVECTOR] = 3659};
 
 /* Returns the type whose class also serves `type`. */
 static enum sql_type class_type(enum sql_type type)
 {
     if (type_is_array(type) || type == TYPE_INT2VECTOR)
         return FUNC_ARRAY;
-    if (type >= TYPE_REGCLASS && type <= TYPE_REGROLE)
+    if ((type >= TYPE_REGCLASS && type <= TYPE_REGROLE) || type == TYPE_REGCONFIG)
         return TYPE_OID;
     if (type_is_range(type))
         return TYPE_INT4RANGE;
@@ -90,6 +92,11 @@ uint32_t pg_opclass_of_part(const struct table *t, const struct index *ix, size_
         if (classes[k].type == class_type(type))
             return BTREE_GIN_FIRST_OID + k;
     return index_is_inverted(ix) ? term_class_oid(ix->classes[i]) : pg_opclass_of(type);
+}
+
+static bool is_scalar(enum sql_type type)
+{
+    return type != FUNC_ARRAY && term_class_default(type) == TERMS_SCALAR;
 }
 
 /* Each class of an extension has a family of its own, with the same name and oid. */
@@ -133,7 +140,7 @@ static void put_extension_classes(struct virtual_rows *out, bool family, const s
         struct opclass one = classes[k];
 
         one.oid = BTREE_GIN_FIRST_OID + k;
-        if (one.type != FUNC_ARRAY && one.type != TYPE_JSONB)
+        if (is_scalar(one.type))
             put_extension_class(out, family, scalar, &one, true);
     }
 }
@@ -148,7 +155,7 @@ void pg_each_extension_class(const struct catalog *c,
     if (trgm != NULL)
         fn(arg, term_class_oid(TERMS_TRIGRAM), trgm);
     for (uint32_t k = 0; scalar != NULL && k < N_CLASSES; k++)
-        if (classes[k].type != FUNC_ARRAY && classes[k].type != TYPE_JSONB)
+        if (is_scalar(classes[k].type))
             fn(arg, BTREE_GIN_FIRST_OID + k, scalar);
 }
 
@@ -170,7 +177,7 @@ static enum status fill_opclass(const struct virtual_source *from, struct virtua
             type_is_range(c->type) ? ANYRANGE_OID : func_declared(c->type).oid;
         row[pg_opclass_opcdefault].b = true;
     }
-    for (enum term_class c = TERMS_ARRAY; c <= TERMS_JSONB_PATH; c++) {
+    for (enum term_class c = TERMS_ARRAY; c <= TERMS_TSVECTOR; c++) {
         struct datum *row = PG_ROW(out, opclass);
 
         row[pg_opclass_oid].i = term_class_oid(c);
@@ -179,7 +186,10 @@ static enum status fill_opclass(const struct virtual_source *from, struct virtua
         row[pg_opclass_opcnamespace].i = PG_OID_CATALOG;
         row[pg_opclass_opcowner].i = PG_OID_OWNER;
         row[pg_opclass_opcfamily].i = gin_families[c];
-        row[pg_opclass_opcintype].i = func_declared(c == TERMS_ARRAY ? FUNC_ARRAY : TYPE_JSONB).oid;
+        row[pg_opclass_opcintype].i = func_declared(c == TERMS_ARRAY      ? FUNC_ARRAY
+                                                    : c == TERMS_TSVECTOR ? TYPE_TSVECTOR
+                                                                          : TYPE_JSONB)
+                                          .oid;
         row[pg_opclass_opcdefault].b = c != TERMS_JSONB_PATH;
     }
     return ST_OK;
@@ -211,7 +221,7 @@ static enum status fill_opfamily(const struct virtual_source *from, struct virtu
         row[pg_opfamily_opfnamespace].i = PG_OID_CATALOG;
         row[pg_opfamily_opfowner].i = PG_OID_OWNER;
     }
-    for (enum term_class c = TERMS_ARRAY; c <= TERMS_JSONB_PATH; c++) {
+    for (enum term_class c = TERMS_ARRAY; c <= TERMS_TSVECTOR; c++) {
         struct datum *row = PG_ROW(out, opfamily);
 
         row[pg_opfamily_oid].i = gin_families[c];

@@ -1,7 +1,7 @@
 /* Expressions and definitions as pg_get_expr(), pg_get_constraintdef() and pg_get_indexdef() write them. */
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/names.h"
-#include "sql/catalog/terms.h"
+#include "sql/catalog/term_class.h"
 #include "sql/expr/expr_rule.h"
 #include "sql/parse/deparse.h"
 #include "sql/parse/parse.h"

@@ -45,8 +45,10 @@ static const char *condition_text(const struct pg_text_source *from, const struc
 
 static const char *call_text(const struct pg_text_source *from, const struct trigger *t)
 {
-    const char *name = names_show(from->catalog, from->env->path,
-                                  catalog_object_by_id(from->catalog, t->function), from->mem);
+    const char *name =
+        t->function == 0 ? arena_printf(from->mem, "%s()", trigger_builtin_name(t->builtin))
+                         : names_show(from->catalog, from->env->path,
+                                      catalog_object_by_id(from->catalog, t->function), from->mem);
     struct buf out = {0};
 
     buf_printf(&out, "EXECUTE FUNCTION %.*s", (int)(strlen(name) - strlen(")")), name);
@@ -119,6 +121,8 @@ const char *pg_trigger_text(const struct pg_text_source *from, const struct obje
 
 PG_TABLE(trigger, PG_TRIGGER);
 
+enum { BUILTIN_OIDS = 3751 }; /* those of PostgreSQL for enum trigger_builtin follow it */
+
 static void put_trigger(const struct pg_text_source *from, struct virtual_rows *out,
                         const struct object *o)
 {
@@ -132,7 +136,7 @@ static void put_trigger(const struct pg_text_source *from, struct virtual_rows *
     row[pg_trigger_oid].i = pg_oid(o->id);
     row[pg_trigger_tgrelid].i = pg_oid(o->schema);
     row[pg_trigger_tgname].s = bytes_str(trigger_name(o));
-    row[pg_trigger_tgfoid].i = pg_oid(t->function);
+    row[pg_trigger_tgfoid].i = t->function != 0 ? pg_oid(t->function) : BUILTIN_OIDS + t->builtin;
     row[pg_trigger_tgtype].i = (unsigned)t->for_each_row | t->timing | t->events;
     row[pg_trigger_tgenabled].s = pg_letter(out->mem, "ODRA"[t->state]);
     row[pg_trigger_tgconstrrelid].i = t->referenced != 0 ? pg_oid(t->referenced) : 0;

@@ -71,6 +71,9 @@ const struct type_ops *const type_table[TYPE_COUNT] = {[TYPE_UNKNOWN] = &type_un
                                                        [TYPE_TSTZRANGE] = &type_tstzrange,
                                                        [TYPE_DATERANGE] = &type_daterange,
                                                        [TYPE_CITEXT] = &type_citext,
+                                                       [TYPE_TSVECTOR] = &type_tsvector,
+                                                       [TYPE_TSQUERY] = &type_tsquery,
+                                                       [TYPE_REGCONFIG] = &type_regconfig,
 #define ARRAY_ENTRY(T) [TYPE_ARRAY_OF(T)] = &type_arrays[TYPE_##T - TYPE_BOOL],
                                                        TYPES_OF_ITEMS(ARRAY_ENTRY)};
 

@@ -68,9 +68,12 @@ enum sql_type {
     TYPE_TSRANGE,
     TYPE_TSTZRANGE,
     TYPE_DATERANGE,
-    TYPE_CITEXT, /* text that is compared in lower case; it belongs to an extension */
+    TYPE_CITEXT,    /* text that is compared in lower case; it belongs to an extension */
+    TYPE_TSVECTOR,  /* see tsvector.h */
+    TYPE_TSQUERY,   /* see tsquery.h */
+    TYPE_REGCONFIG, /* see ts_config.h */
     TYPE_ARRAYS, /* from here on, in the same order, the arrays of those above: type_array_of() */
-    TYPE_COUNT = TYPE_ARRAYS + TYPE_CITEXT
+    TYPE_COUNT = TYPE_ARRAYS + TYPE_REGCONFIG
 };
 
 /*

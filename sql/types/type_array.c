@@ -338,4 +338,7 @@ const struct type_ops type_arrays[] = {
     ARRAY(TSTZRANGE, "tstzrange", "tstzrange", 3911, TSTZRANGE, NULL),
     ARRAY(DATERANGE, "daterange", "daterange", 3913, DATERANGE, NULL),
     ARRAY(CITEXT, "citext", "citext", 12961, CITEXT, NULL),
+    ARRAY(TSVECTOR, "tsvector", "tsvector", 3643, TSVECTOR, NULL),
+    ARRAY(TSQUERY, "tsquery", "tsquery", 3645, TSQUERY, NULL),
+    ARRAY(REGCONFIG, "regconfig", "regconfig", 3735, OID, NULL),
 };

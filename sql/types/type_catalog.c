@@ -6,6 +6,7 @@
 #include "base/memory_guard.h"
 #include "sql/types/array.h"
 #include "sql/types/cast.h"
+#include "sql/types/ts_config.h"
 #include "sql/types/type_ops.h"
 
 /* oid */
@@ -112,6 +113,35 @@ const struct type_ops type_regoperator = REG(TYPE_REGOPERATOR, "regoperator", 22
 const struct type_ops type_regnamespace = REG(TYPE_REGNAMESPACE, "regnamespace", 4089);
 const struct type_ops type_regcollation = REG(TYPE_REGCOLLATION, "regcollation", 4191);
 const struct type_ops type_regrole = REG(TYPE_REGROLE, "regrole", 4096);
+
+/* regconfig needs no catalog, because all configurations are built in. */
+
+static enum status regconfig_in(const struct type_input *in, struct datum *out, struct err *err)
+{
+    struct bytes t = text_trim(in->text);
+    uint32_t oid;
+    enum status st;
+
+    if (is_number(t) || bytes_eq(t, bytes_str("-")))
+        return reg_in(in, out, err);
+    st = ts_config_find(t, &oid, err);
+    out->i = oid;
+    return st;
+}
+
+static struct bytes regconfig_out(const struct datum *d, const struct func_env *env,
+                                  struct arena *mem)
+{
+    const char *name = ts_config_name((uint32_t)d->i);
+
+    (void)env;
+    return name != NULL ? bytes_str(name) : reg_out(d, NULL, mem);
+}
+
+const struct type_ops type_regconfig = {.info = {TYPE_REGCONFIG, "regconfig", 3734, 4, 'N'},
+                                        .input = regconfig_in,
+                                        .output = regconfig_out,
+                                        OID_OPS};
 
 /* name: text of at most 63 bytes */
 

@@ -60,8 +60,6 @@ static bool is_later(const char *name)
                                         "path",
                                         "point",
                                         "polygon",
-                                        "tsquery",
-                                        "tsvector",
                                         "xid",
                                         "xml",
                                         "aclitem",

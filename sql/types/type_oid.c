@@ -10,8 +10,7 @@ static const struct {
     {600, 1017, "point"},     {601, 1018, "lseg"},         {602, 1019, "path"},
     {603, 1020, "box"},       {604, 1027, "polygon"},      {628, 629, "line"},
     {718, 719, "circle"},     {790, 791, "money"},         {1033, 1034, "aclitem"},
-    {1560, 1561, "bit"},      {1562, 1563, "bit varying"}, {3614, 3643, "tsvector"},
-    {3615, 3645, "tsquery"},  {3734, 3735, "regconfig"},   {3769, 3770, "regdictionary"},
+    {1560, 1561, "bit"},      {1562, 1563, "bit varying"}, {3769, 3770, "regdictionary"},
     {4072, 4073, "jsonpath"}, {5038, 5039, "pg_snapshot"}, {5069, 271, "xid8"},
 };
 

@@ -14,7 +14,8 @@ LAYERS = ["base", "timesvc", "storage", "txn", "placement", "sql", "tools/meridi
 FORMAT_NAME = re.compile(r"(^|_)FORMAT(_|$)|(^|_)VERSION(_|$)|^RPC_WIRE_")
 # Enums whose values are stored or sent, by the file that defines them.
 ENCODED_ENUMS = {
-    "catalog.h": "object_kind constraint_kind index_state column_identity",
+    "catalog.h": "object_kind constraint_kind index_state column_identity term_class",
+    "terms.c": "term_kind", "trigger.h": "trigger_builtin", "tsquery.h": "tsquery_kind",
     "catalog_desc.c": "section", "row.c": "field_kind", "datum.h": "sql_type",
     "expr_wire.c": "code", "jobs.h": "job_state job_wish", "request_kinds.h": "request_kind",
     "record.h": "record_kind record_flags", "tablet_int.h": "state_kind", "xacts.h": "xact_state",

@@ -364,8 +364,7 @@ static void schema_changes_and_their_errors(void **state)
     expect(t, "CREATE TABLE x (a int, a int)",
            "ERROR 42701 column \"a\" specified more than once [24]");
     expect(t, "CREATE TABLE x (a nope)", "ERROR 42704 type \"nope\" does not exist [19]");
-    expect(t, "CREATE TABLE x (a tsvector)",
-           "ERROR 0A000 type \"tsvector\" is not supported yet [19]");
+    expect(t, "CREATE TABLE x (a money)", "ERROR 0A000 type \"money\" is not supported yet [19]");
     expect_deep_rows_refused(t);
     expect(t, "LOCK TABLE s", "ERROR 25P01 LOCK TABLE can only be used in transaction blocks");
     expect(t, "SELECT to_date('1', repeat('D', 70000))",
@@ -375,7 +374,7 @@ static void schema_changes_and_their_errors(void **state)
     expect(t, "ALTER TABLE typed RENAME a TO b",
            "ERROR 0A000 cannot rename a column of a row type that view field uses");
     expect(t, "DROP VIEW field; DROP TABLE typed", "DROP VIEW\nDROP TABLE");
-    expect(t, "SELECT to_tsvector('a')", "ERROR 0A000 function to_tsvector is not supported [8]");
+    expect(t, "SELECT ts_debug('a')", "ERROR 0A000 function ts_debug is not supported [8]");
     expect(t, "ALTER TABLE s SPLIT AT VALUES ((SELECT 'x'))",
            "ERROR 0A000 cannot use subquery in SPLIT AT [33]");
     expect(t, "PREPARE one(int) AS SELECT $1; EXECUTE one(sum(1))",
