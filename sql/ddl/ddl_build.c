@@ -10,6 +10,7 @@
 #include "sql/catalog/placement.h"
 #include "sql/catalog/roles.h"
 #include "sql/catalog/row.h"
+#include "sql/catalog/terms.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/exec/exec_rewrite.h"
 #include "sql/exec/exec_rules.h"
@@ -21,6 +22,7 @@ enum {
     CHUNK_ROWS_MIN = 4, /* a small chunk gets through between writers */
     CHUNK_WAIT_MS = 25, /* for a lock: writers of all its rows wait behind it */
     CHUNK_BYTES = 2 * 1024 * 1024, /* of rows */
+    CHUNK_TERMS = 4096,            /* of an inverted index */
     BATCH_ROWS = TXN_GETS_MAX,
     ROWS_NOW = 20000 /* in a block */
 };
@@ -237,7 +239,8 @@ struct chunk {
     struct row *rows;          /* a batch: BATCH_ROWS */
     size_t n_batch;
     size_t n_rows;    /* dealt with */
-    size_t bytes_max; /* of rows */
+    size_t n_terms;   /* of these rows and the batch */
+    size_t bytes_max; /* of rows; terms count too */
     struct buf next;  /* where the next chunk begins */
     bool done;        /* there is none */
 };
@@ -349,6 +352,8 @@ static enum status take_row(struct chunk *k, struct bytes key, struct bytes valu
         TRY(row_key(&k->pool.key, k->table, k->index, r->values, err));
         r->key = arena_copy(k->mem, buf_bytes(&k->pool.key));
         k->n_batch++;
+        if (index_is_inverted(k->index))
+            k->n_terms += terms_of_row(k->index, r->values, k->mem).n;
     } else {
         k->n_rows++;
     }
@@ -372,7 +377,8 @@ static enum status fill_rows(struct chunk *k, struct bytes start, struct bytes e
 
     row_leave_out_others(&o, k->table, &k->table->indexes[0]);
     TRY(txn_scan_open(k->txn, &o, &scan, err));
-    while (k->n_rows + k->n_batch < n_max && bytes < k->bytes_max) {
+    while (k->n_rows + k->n_batch < n_max &&
+           bytes + k->n_terms * (CHUNK_BYTES / CHUNK_TERMS) < k->bytes_max) {
         st = txn_scan_next(scan, &key, &value, err);
         k->done = st == ST_NOTFOUND;
         if (k->done)

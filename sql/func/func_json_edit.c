@@ -233,6 +233,8 @@ static enum status change_array(const struct change *c, size_t level, struct byt
         else
             put_item(out, &it, it.value);
     }
+    if (c->edit == EDIT_ASSIGN && at > n)
+        TRY(limit_room(c->mem, (size_t)(at - n) * strlen("null, "), c->err));
     for (int64_t i = n; c->edit == EDIT_ASSIGN && i < at; i++)
         put_item(out, &it, bytes_str("null"));
     if (at >= n && adds)

@@ -301,6 +301,7 @@ opt_collate ::= COLLATE dotted.
 %type opt_opclass {const char *}
 opt_opclass(A) ::= . { A = NULL; }
 opt_opclass(A) ::= dotted(L). { A = L.items[L.n - 1].name; }
+opt_opclass(A) ::= dotted(L) LP storages RP. { A = L.items[L.n - 1].name; }
 
 %type drop {struct stmt *}
 drop(A) ::= DROP drop_kind(K) opt_if_exists(E) relations(L) drop_behavior(B). {

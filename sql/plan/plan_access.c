@@ -420,6 +420,19 @@ static bool try_inverted(struct planner *p, struct search *w, const struct index
     return true;
 }
 
+/* Nothing says how rare a term is, so no other path may count on an early end at a LIMIT. */
+static void expect_rare_terms(struct planner *p, struct search *w)
+{
+    const struct table *t = w->q->rtes[w->rte]->table;
+    struct access a;
+
+    for (const struct index *ix = t->indexes + 1; ix < t->indexes + t->n_indexes; ix++) {
+        if (index_is_inverted(ix) && ix->state == INDEX_PUBLIC &&
+            inverted_access(p, w->q, w->rte, w->pool, w->avail, ix, &a))
+            w->found = 1;
+    }
+}
+
 static void copy_access(struct access *to, const struct access *from)
 {
     *to = *from;
@@ -435,6 +448,8 @@ void access_choose_index(struct planner *p, const struct query *q, unsigned rte,
     struct access a;
 
     access_learn(p, q, rte, pool, avail & ~rel_bit(rte), &w.known);
+    if (order->limit > 0)
+        expect_rare_terms(p, &w);
     try_index(p, &w, &r->table->indexes[0], out);
     /* Nothing is better than one row by its key, and most statements want just that. */
     for (size_t i = 1; !(out->point && out->rows <= 1) && i < r->table->n_indexes; i++) {

@@ -17,9 +17,10 @@
 #define GUESS_LIST             0.06 /* at most, of a list of values: always better than all rows */
 #define GUESS_PARTIAL          0.1  /* of the rows have an entry in a partial index */
 #define GUESS_WITH_ROWS        100.0
-#define GUESS_RECURSION_GROWTH 10.0 /* rows in a round of WITH RECURSIVE, for each of the first */
-#define GUESS_CALL_ROWS        10.0 /* of a function among the targets, for each row */
-#define GUESS_ARRAY_ITEMS      10   /* of an array that is not known yet */
+#define GUESS_RECURSION_GROWTH 10.0  /* rows in a round of WITH RECURSIVE, for each of the first */
+#define GUESS_CALL_ROWS        10.0  /* of a function among the targets, for each row */
+#define GUESS_ARRAY_ITEMS      10    /* of an array that is not known yet */
+#define GUESS_TERM             0.005 /* a condition that an inverted index serves */
 #define GUESS_LATE             4.0 /* how much later rows may come than they would if they were spread evenly */
 #define GUESS_GROUP_ROWS       10.0  /* with one value of a column */
 #define GUESS_LIMIT            100.0 /* rows, of a LIMIT that is not known yet */
@@ -300,6 +301,8 @@ struct plan *access_scan(struct planner *p, const struct query *q, unsigned rte,
 bool inverted_access(struct planner *p, const struct query *q, unsigned rte,
                      const struct pool *pool, rel_set avail, const struct index *ix,
                      struct access *out);
+/* Can an inverted index of one of the query's tables be searched for this condition? */
+bool inverted_serves(struct planner *p, const struct query *q, const struct bx *e);
 
 /* plan_policy.c: a table's policies are in no pool but the one from which its scan is made. */
 /* The relation's policies, followed by copies of the pool's conditions. */

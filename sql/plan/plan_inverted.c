@@ -3,8 +3,6 @@
 #include "sql/plan/plan_int.h"
 #include "sql/types/type_ops.h"
 
-#define GUESS_TERM 0.005 /* of the rows match a search */
-
 static const struct {
     const char *sign;
     int side; /* of the column */
@@ -59,6 +57,23 @@ static bool narrows(struct planner *p, const struct index *ix, const struct term
     return c->value->kind != BX_CONST || c->value->konst.null || c->op == TERM_EQUALS ||
            c->value->konst.s.len > TRIED_BYTES_MAX ||
            terms_of_search(ix, c->part, c->op, &c->value->konst, NULL, p->mem) != NULL;
+}
+
+bool inverted_serves(struct planner *p, const struct query *q, const struct bx *e)
+{
+    struct term_cond c;
+
+    for (unsigned i = 0; e->kind == BX_FUNC && i < q->n_rtes; i++) {
+        const struct rte *r = q->rtes[i];
+
+        for (size_t k = 1; r->kind == RTE_TABLE && k < r->table->n_indexes; k++) {
+            const struct index *ix = &r->table->indexes[k];
+
+            if (index_is_inverted(ix) && match(q, r, ix, ~rel_bit(i), e, &c) && narrows(p, ix, &c))
+                return true;
+        }
+    }
+    return false;
 }
 
 bool inverted_access(struct planner *p, const struct query *q, unsigned rte,

@@ -445,6 +445,8 @@ void shares_add(struct shares *s, const struct bx *e)
         s->all *= share_of_subquery(s, e->subquery);
     } else if (e->kind == BX_FUNC && e->func.n == 2 && e->func.func->cmp != CMP_NONE) {
         add_compare(s, e);
+    } else if (inverted_serves(s->p, s->q, e)) {
+        s->all *= GUESS_TERM;
     } else if (e->kind != BX_CONST || !datum_is_true(&e->konst)) {
         s->all *= GUESS_FILTER;
     }

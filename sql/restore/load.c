@@ -16,6 +16,7 @@ enum {
      * residency. */
     BATCH_KEYS = 4000,
     BATCH_BYTES = 512 * 1024,
+    BATCH_INVERTED_BYTES = 16 * 1024, /* nearly every byte of a row can be a term */
     BATCH_TRIES = 20,
     RETRY_MS = 10
 };
@@ -195,12 +196,15 @@ static enum status read_batch(struct loader *l, struct err *err)
 {
     const struct table *from = l->o->from;
     struct bytes key, value;
+    size_t bytes_max = BATCH_BYTES;
     enum status st = ST_OK;
 
+    for (size_t i = 0; i < from->n_indexes; i++)
+        bytes_max = index_is_inverted(&from->indexes[i]) ? BATCH_INVERTED_BYTES : bytes_max;
     arena_reset(&l->batch_mem);
     l->batch.n = 0;
     /* A decoded row takes a datum for each column, even if most of them are NULL. */
-    while (l->batch.n * from->n_indexes < BATCH_KEYS && l->batch_mem.used < BATCH_BYTES &&
+    while (l->batch.n * from->n_indexes < BATCH_KEYS && l->batch_mem.used < bytes_max &&
            l->batch.n * from->n_columns < BATCH_BYTES) {
         TRY(restore_rows_next(l->o->source, from, &key, &value, err));
         *ARRAY_PUSH(&l->batch) =
