@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
+#include "sql/catalog/extension.h"
 #include "sql/catalog/names.h"
 #include "sql/limits.h"
 #include "sql/types/type_name.h"
@@ -129,6 +130,10 @@ enum status bind_operator(struct binder *b, const char *schema, const char *op, 
         return bind_func_call(b, f, &right, 1, pos, out, err);
     }
     TRY(settle_pair(b, &left, &right, err));
+    if (left->type == TYPE_UNKNOWN && right->type == TYPE_UNKNOWN && strcmp(op, "%") == 0 &&
+        b->opts->catalog != NULL &&
+        extension_installed(b->opts->catalog, extension_by_id(TRGM_MARK_ID)) != NULL)
+        TRY(coerce(b, left, TYPE_TEXT, CAST_IMPLICIT, &left, err)); /* else it is ambiguous */
     /* Dumps name these by the extension's schema, which may be renamed after the text is stored. */
     if (left->type == TYPE_CITEXT || right->type == TYPE_CITEXT)
         schema = NULL;

@@ -241,7 +241,7 @@ static bool ambiguous_elsewhere(const struct call *c)
     static const struct {
         const char *name;
         size_t n;
-    } calls[] = {{"+", 2}, {"-", 2}, {"*", 2},     {"/", 2},
+    } calls[] = {{"+", 2}, {"-", 2}, {"*", 2},     {"/", 2},     {"%", 2},
                  {"-", 1}, {"~", 1}, {"trunc", 1}, {"unnest", 1}};
 
     for (size_t i = 0; i < c->n; i++)

@@ -1,7 +1,9 @@
 -- pg_trgm and btree_gin
 CREATE TABLE files (id int PRIMARY KEY, ns bigint, name varchar(80));
 CREATE INDEX ON files USING gin (name gin_trgm_ops);
+SELECT '5' % '3';
 CREATE EXTENSION pg_trgm;
+SELECT 'word' % 'words', 'word' <-> 'words';
 CREATE EXTENSION btree_gin;
 INSERT INTO files SELECT i, i % 3, 'File_' || md5(i::text) FROM generate_series(1, 300) i;
 CREATE INDEX files_name ON files USING gin (ns, name gin_trgm_ops);
