@@ -6,7 +6,7 @@ find_file(LEMPAR lempar.c PATHS /usr/share/lemon /usr/local/share/lemon REQUIRED
 set(MRD_GENERATED ${CMAKE_BINARY_DIR}/generated)
 set(lemon_dir ${MRD_GENERATED}/lemon)
 set(grammar)
-foreach(part parse parse_expr parse_query parse_define parse_object parse_session)
+foreach(part parse parse_expr parse_query parse_define parse_partition parse_object parse_session)
   list(APPEND grammar ${CMAKE_SOURCE_DIR}/sql/parse/${part}.y)
 endforeach()
 file(MAKE_DIRECTORY ${lemon_dir})

@@ -98,6 +98,9 @@ struct rte {
     /* TABLE: the conditions of row-level security. Its scan tests them before all others (RS1). */
     struct bx **policies;
     size_t n_policies;
+    bool only; /* TABLE: a partitioned one without its partitions, and so without rows */
+    /* Of a partitioned table, by partition: the relations that the planner has made; or NULL. */
+    struct rte **members;
 };
 /* The expression behind a computed column of the relation's table. */
 const struct bx *rte_computed(const struct rte *r, uint16_t column);
@@ -236,6 +239,7 @@ struct table_rules {
     size_t n_generated;
     struct row_value *computed; /* likewise, for indexes */
     size_t n_computed;
+    const struct partition_rule *partition; /* see partition_key.h; or NULL */
 };
 
 /* COPY FROM: the client sends values of these columns, in the types that they have. */
@@ -299,7 +303,10 @@ struct dml {
     const struct policy_checks *policies;  /* see policies.h; NULL: no row-level security */
     const bool *assigned;                  /* with triggers, by column: it counts for UPDATE OF */
     bool instead; /* the target is a view with INSTEAD OF triggers, and `table` has no indexes */
+    bool partition_triggers; /* the table is partitioned, and a partition has triggers */
 };
+/* Returns what late_arbiter has to be. */
+const struct index *dml_late_arbiter(const struct dml *d);
 
 struct bind_access; /* bind_rights.c: a relation that is looked at or changed */
 

@@ -78,6 +78,10 @@ enum status bind_ctid(struct binder *b, struct block *k, const struct expr *e, s
         return ST_OK;
     if (is_stored(b, k))
         return bind_unsupported(err, e->pos, "ctid in a view or another stored expression");
+    if (r->table->partitioning != NULL) {
+        (void)bind_unsupported(err, e->pos, "ctid of a partitioned table");
+        return err_hint(err, "Use the primary key, or name a partition.");
+    }
     key = &r->table->indexes[0];
     args = arena_alloc(b->mem, (key->n_parts + 1) * sizeof *args);
     args[0] = integer(b, r->table->id, e->pos);

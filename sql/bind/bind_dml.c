@@ -168,13 +168,14 @@ enum status bind_target(struct binder *b, struct block *k, const struct qual_nam
         r->want[i] = true;
     r->lock = TXN_LOCK_EXCLUSIVE;
     r->deleted = d->kind == DML_DELETE;
-    r->lock_keys = r->deleted && r->table->n_references > 0;
+    r->lock_keys = r->deleted && rte_may_be_referenced(r);
+    r->only |= d->view == NULL && name->only;
     scope_add_target(b, k, r, d);
     d->table = r->table;
     d->name = name->name;
     d->query = k->query;
     d->new_slot = query_slots(k->query, r->n_columns);
-    d->foreign = table_has_late_checks(d->table);
+    d->foreign = table_has_late_checks(d->table) || d->table->partitioning != NULL;
     return d->kind == DML_DELETE ? ST_OK : bind_rules(b->opts, d->table, &d->rules, err);
 }
 
@@ -675,6 +676,15 @@ static void note_excluded(void *arg, const struct bx *e, unsigned level)
         d->query->rtes[0]->uses[e->var.slot - d->new_slot] |= RIGHT_SELECT;
 }
 
+const struct index *dml_late_arbiter(const struct dml *d)
+{
+    for (size_t i = 0; i < d->table->n_indexes; i++) {
+        if (d->table->indexes[i].deferrable && (d->arbiters == 0 || (d->arbiters >> i & 1) != 0))
+            return &d->table->indexes[i];
+    }
+    return NULL;
+}
+
 static enum status bind_conflict(struct binder *b, struct block *k, const struct on_conflict *c,
                                  struct dml *d, struct err *err)
 {
@@ -685,10 +695,7 @@ static enum status bind_conflict(struct binder *b, struct block *k, const struct
     if (c->action == CONFLICT_NONE)
         return ST_OK;
     TRY(bind_arbiter(b, k, c, d, err));
-    for (size_t i = d->table->n_indexes; i-- > 0;) {
-        if (d->table->indexes[i].deferrable && (d->arbiters == 0 || (d->arbiters >> i & 1) != 0))
-            d->late_arbiter = &d->table->indexes[i];
-    }
+    d->late_arbiter = dml_late_arbiter(d);
     if (c->action == CONFLICT_NOTHING)
         return ST_OK;
     add_excluded(b, k, d);

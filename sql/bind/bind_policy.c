@@ -51,7 +51,8 @@ static enum status bind_stored(const struct securing *s, const struct view_def *
     if (select->from.n != 1 || select->from.items[0]->kind != FROM_TABLE || select->where == NULL)
         return err_set(s->err, ST_REJECT, SQLSTATE_DATA_CORRUPTED, "a policy is damaged");
     k.query->n_slots = slot;
-    r = rte_of_table(b, &k, s->use->table->table, select->from.items[0]->alias.name);
+    r = rte_of_table(b, &k, bind_layout(b, s->use->table->table),
+                     select->from.items[0]->alias.name);
     r->object = s->use->table;
     r->want = s->use->rte->want;
     if (!name_columns(r, select->from.items[0]))

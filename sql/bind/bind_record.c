@@ -349,7 +349,7 @@ static const struct column *column_behind(const struct scope_column *c)
 
     if (o == NULL || o->sequence != NULL)
         return NULL;
-    return &(o->table != NULL ? o->table->columns : o->view->columns)[c->column];
+    return &(o->table != NULL ? c->rte->table->columns : o->view->columns)[c->column];
 }
 
 static enum status whole_row(struct binder *b, struct block *k, struct block *home,

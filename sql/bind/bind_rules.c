@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
+#include "sql/bind/partition_key.h"
 #include "sql/bind/routine.h"
 #include "sql/catalog/roles.h"
 #include "sql/func/func_record.h"
@@ -449,6 +450,8 @@ enum status bind_rules(const struct bind_options *opts, const struct table *t,
     }
     if (table_has_computed(t))
         TRY(bind_computed(opts, t, 0, &rules.computed, &rules.n_computed, err));
+    if (t->partition_of != 0)
+        TRY(bind_partition_rule(opts, t, t, &rules.partition, err));
     *out = rules;
 out:
     return st;

@@ -5,6 +5,7 @@
 #include "sql/bind/bind_inputs.h"
 #include "sql/bind/bind_int.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/partition_image.h"
 #include "sql/sysviews/virtual_pg.h"
 
 struct bx *bx_var(struct binder *b, unsigned level, unsigned slot, enum sql_type type,
@@ -229,11 +230,27 @@ static void note_dependency(struct block *home, const struct scope_column *c)
     }
 }
 
+/* In a partitioned table it differs from row to row, and is the last column of the layout. */
+static struct bx *partition_oid(struct binder *b, struct block *k, struct block *home,
+                                const struct scope_column *c)
+{
+    struct rte *r = c->rte;
+    unsigned level = 0, column = image_tableoid(r->table);
+
+    for (; k != home; k = k->outer, level++)
+        k->query->correlated = true;
+    note_dependency(home, c);
+    r->want[column] = r->asked = true;
+    return bx_var(b, level, r->slot + column, TYPE_OID, -1, c->table, "tableoid");
+}
+
 /* tableoid, which no table has: the number of the relation. */
-static struct bx *bind_tableoid(struct binder *b, const struct block *k, const char *schema,
+static struct bx *bind_tableoid(struct binder *b, struct block *from, const char *schema,
                                 const char *table, int pos)
 {
-    for (unsigned level = 0; k != NULL; k = k->outer, level++) {
+    unsigned level = 0;
+
+    for (struct block *k = from; k != NULL; k = k->outer, level++) {
         for (size_t i = k->scope_lo; i < k->scope.n; i++) {
             const struct scope_column *c = &k->scope.cols[i];
             struct bx *e;
@@ -243,6 +260,9 @@ static struct bx *bind_tableoid(struct binder *b, const struct block *k, const c
                 continue;
             if (b->opts->as_written)
                 return bx_var(b, level, c->rte->slot, TYPE_OID, -1, c->table, "tableoid");
+            if (c->rte->table != NULL && c->rte->table->partitioning != NULL &&
+                c->rte->table->columns[c->rte->n_columns - 1].id == 0)
+                return partition_oid(b, from, k, c);
             e = bx_new(b, BX_CONST, TYPE_OID, pos);
             e->konst = (struct datum){
                 .type = TYPE_OID,
@@ -443,6 +463,11 @@ void bind_note_use(struct binder *b, struct bind_use use)
     u->items[u->n++] = use;
 }
 
+const struct table *bind_layout(struct binder *b, const struct table *t)
+{
+    return t->partitioning != NULL ? partition_layout(b->opts->catalog, t, b->mem) : t;
+}
+
 struct rte *rte_of_table(struct binder *b, struct block *k, const struct table *t,
                          const char *alias)
 {
@@ -495,7 +520,7 @@ static enum status rte_of_object(struct binder *b, struct block *k, const struct
     if (o->view != NULL)
         TRY(bind_view(b, k, o, &r, err));
     else if (o->table != NULL)
-        r = rte_of_table(b, k, o->table, name->name);
+        r = rte_of_table(b, k, bind_layout(b, o->table), name->name);
     else
         r = rte_of_virtual(b, k, &virtual_sequence);
     r->object = o;
@@ -636,6 +661,7 @@ static enum status bind_leaf(struct binder *b, struct block *k, const struct fro
     } else if (item->kind == FROM_TABLE) {
         TRY(bind_table(b, k, &item->table.name, item->alias.name, &r, err));
         added = true;
+        r->only = item->table.only;
         if (r->object != NULL)
             bind_note_use(b, (struct bind_use){.object = r->object, .from = item, .rte = r});
     } else if (item->kind == FROM_SUBQUERY) {

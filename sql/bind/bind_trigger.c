@@ -5,6 +5,7 @@
 #include "sql/bind/kept.h"
 #include "sql/bind/triggers.h"
 #include "sql/bind/variables.h"
+#include "sql/catalog/partition.h"
 #include "sql/func/func_record.h"
 #include "sql/parse/ast_walk.h"
 #include "sql/parse/deparse.h"
@@ -179,6 +180,28 @@ out:
     return st;
 }
 
+enum status trigger_for_partition(const struct trigger *t, const struct table *from,
+                                  const struct table *to, struct arena *mem, struct trigger *out,
+                                  struct err *err)
+{
+    struct expr *e;
+    enum status st = ST_OK;
+
+    *out = *t;
+    out->inherited = true;
+    out->columns.items = partition_column_ids(from, t->columns.items, t->columns.n, to, mem);
+    out->when_columns.items =
+        partition_column_ids(from, t->when_columns.items, t->when_columns.n, to, mem);
+    if (t->when_sql == NULL)
+        return ST_OK;
+    TRY(sql_parse_kept_expr(t->when_sql, mem, &e, err));
+    expr_each_column(e, id_to_name, &(struct renaming){.table = from});
+    expr_each_column(e, name_to_id, &(struct renaming){to, mem, arena_alloc(mem, to->n_columns)});
+    out->when_sql = deparse_expr(e, mem);
+out:
+    return st;
+}
+
 /* The triggers of a statement */
 
 static void add_events(const struct bind_options *opts, const struct trigger *t,
@@ -195,6 +218,13 @@ static void add_events(const struct bind_options *opts, const struct trigger *t,
         io->before_row_queries |= t->events;
 }
 
+/* The row triggers of a partitioned table fire as their copies on its partitions. */
+static bool can_fire(const struct object *relation, const struct trigger *t)
+{
+    return t->state != TRIGGER_DISABLED &&
+           !(t->for_each_row && relation->table != NULL && relation->table->partitioning != NULL);
+}
+
 enum status bind_triggers(const struct bind_options *opts, const struct object *relation,
                           unsigned events, const struct bound_triggers **out, struct err *err)
 {
@@ -207,7 +237,7 @@ enum status bind_triggers(const struct bind_options *opts, const struct object *
     for (size_t i = 0; i < all.n; i++) {
         const struct trigger *t = all.items[i]->trigger;
 
-        wanted |= t->state != TRIGGER_DISABLED && (t->events & events) != 0;
+        wanted |= can_fire(relation, t) && (t->events & events) != 0;
     }
     if (!wanted)
         return ST_OK;
@@ -218,7 +248,7 @@ enum status bind_triggers(const struct bind_options *opts, const struct object *
     for (size_t i = 0; i < all.n; i++) {
         const struct trigger *t = all.items[i]->trigger;
 
-        if (t->state == TRIGGER_DISABLED)
+        if (!can_fire(relation, t))
             continue;
         if (t->when_sql != NULL)
             TRY(bind_trigger_when(opts, relation, t, &bound->items[bound->n].when, err));
@@ -271,24 +301,40 @@ unsigned dml_events(const struct dml *d)
     return d->conflict == CONFLICT_UPDATE ? events | TRIGGER_UPDATE : events;
 }
 
+struct trigger_search {
+    const struct catalog *catalog;
+    bool found;
+};
+
+static void note_triggers(void *arg, const struct object *partition)
+{
+    struct trigger_search *search = arg;
+
+    search->found = search->found || triggers_of(search->catalog, partition->id).n > 0;
+}
+
 enum status bind_dml_triggers(struct binder *b, struct dml *d, struct err *err)
 {
     const struct catalog *c = b->opts->catalog;
     const struct rte *r = d->query->rtes[0];
     struct bind_options opts = *b->opts;
+    struct trigger_search below = {c, false};
     bool *assigned;
     enum status st;
 
+    partition_each(c, d->table, note_triggers, &below);
+    d->partition_triggers = below.found;
     opts.params = NULL;
     TRY(bind_triggers(&opts, catalog_object_by_id(c, d->table->id), dml_events(d), &d->triggers,
                       err));
-    if (d->triggers == NULL)
+    if (d->triggers == NULL && !d->partition_triggers)
         return ST_OK;
     binder_shared(b)->interpreted = binder_shared(b)->writes = true;
     d->assigned = assigned = arena_alloc(b->mem, r->n_columns + 1);
     for (size_t i = 0; i < r->n_columns; i++)
         assigned[i] = (r->uses[i] & RIGHT_UPDATE) != 0;
-    triggers_add_generated(d->triggers, &d->rules, assigned);
+    if (d->triggers != NULL)
+        triggers_add_generated(d->triggers, &d->rules, assigned);
 out:
     return st;
 }

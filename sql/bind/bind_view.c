@@ -296,9 +296,9 @@ static struct shown_row *row_new(struct binder *b, size_t room)
 static enum status show_table(struct binder *b, struct block *k, const struct table *t,
                               const char *alias, struct shown *out, struct err *err)
 {
-    out->rte = rte_of_table(b, k, t, alias);
+    out->rte = rte_of_table(b, k, bind_layout(b, t), alias);
     out->row = row_new(b, t->n_columns);
-    out->defaults = arena_zalloc(b->mem, t->n_columns * sizeof *out->defaults);
+    out->defaults = arena_zalloc(b->mem, out->rte->n_columns * sizeof *out->defaults);
     for (; out->row->n < t->n_columns; out->row->n++)
         out->row->columns[out->row->n].column = (uint16_t)out->row->n;
     return rte_compute(b, out->rte, err);
@@ -508,6 +508,7 @@ static enum status show_below(struct binder *b, struct block *k, const struct ob
         TRY(show_table(b, k, below->table, how.alias, out, err));
     if (!*out_simple)
         return ST_OK;
+    out->rte->only |= below->table != NULL && item->table.only;
     TRY(bind_note_change(
         b, &(struct bind_change){below, out->rte, how.rights, out->row, &item->table.name}, 0,
         err));

@@ -434,11 +434,11 @@ static void show_relation(const struct catalog *c, const struct search_path *pat
     bool renamed = false;
 
     for (size_t i = 0; i < r->n_columns; i++) {
-        const char *now = o->table != NULL  ? o->table->columns[i].name
+        const char *now = o->table != NULL  ? r->table->columns[i].name
                           : o->view != NULL ? o->view->columns[i].name
                                             : r->names[i];
 
-        if (o->table != NULL && o->table->columns[i].hidden)
+        if (o->table != NULL && r->table->columns[i].hidden)
             continue;
         names.items[names.n++] = (struct ident){!r->hidden[i]         ? r->names[i]
                                                 : is_in_the_way(r, i) ? spare_name(spare, mem)

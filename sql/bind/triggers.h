@@ -43,6 +43,10 @@ enum status bind_trigger_when(const struct bind_options *opts, const struct obje
 enum status bind_new_trigger_when(const struct bind_options *opts, const struct object *relation,
                                   const struct expr *when, struct trigger *io,
                                   struct err *err) MRD_CHECKED;
+/* Copies a trigger of `from` for one of the partitions below it. */
+enum status trigger_for_partition(const struct trigger *t, const struct table *from,
+                                  const struct table *to, struct arena *mem, struct trigger *out,
+                                  struct err *err) MRD_CHECKED;
 /* Adds the generated columns that count as assigned for UPDATE OF. `io` has a flag per column. */
 void triggers_add_generated(const struct bound_triggers *triggers, const struct table_rules *rules,
                             bool *io);

@@ -128,6 +128,9 @@ struct index {
     bool partial; /* only rows whose computed column `where` is true have an entry */
     uint16_t where;
     uint8_t classes[CATALOG_KEY_PARTS_MAX]; /* enum term_class of each part */
+    /* Of a partitioned table: its first id. The indexes of partitions name it in `parent_link`. */
+    uint32_t link;
+    uint32_t parent_link; /* 0: it is not attached */
 };
 
 enum constraint_kind { CONSTRAINT_CHECK = 1, CONSTRAINT_FOREIGN_KEY = 2 };
@@ -158,6 +161,7 @@ struct constraint {
     bool not_valid;                    /* rows that were there before it may break it */
     const char *check_sql;             /* CHECK: the condition, with the columns' bare names */
     const struct foreign_key *foreign; /* FOREIGN_KEY */
+    uint32_t parent_id; /* of the constraint that a partition has inherited it from; or 0 */
 };
 
 /* A foreign key of which this table is the parent: who changes its rows must know. */
@@ -215,8 +219,16 @@ struct table {
     bool row_security;       /* its policies apply: see sql/catalog/policy.h */
     bool force_row_security; /* ... to its owner, too */
     struct table_rewrite rewrite;
-    const struct view_def *query; /* it is a materialized view of this query; or NULL */
-    bool unpopulated;             /* such a view cannot be read before it is refreshed */
+    const struct view_def *query;            /* it is a materialized view of this query; or NULL */
+    bool unpopulated;                        /* such a view cannot be read before it is refreshed */
+    const struct partitioning *partitioning; /* see partition.h; NULL: it holds rows itself */
+    uint32_t partition_of;                   /* id; 0: it is no partition */
+    uint32_t n_bound_changes;                /* how often its partition constraint got stricter */
+    /* Only of an image (partition_image.h). Column i of `original` stands at places[i]. The places
+     * of the other columns follow. */
+    const struct table *original;
+    const uint16_t *places;
+    bool reordered; /* the ids of its columns do not grow with their places */
 };
 
 /* Position of a visible column; -1 if there is none. */

@@ -43,6 +43,8 @@ enum section {
     SECTION_REWRITE = 13,
     SECTION_CONVERSIONS = 14,
     SECTION_MATVIEW = 30,
+    SECTION_PARTITIONING = 35,
+    SECTION_PARTITION_LINKS = 36, /* after the constraints */
     SECTION_ROW_SECURITY = 44,
     SECTION_INVERTED = 50, /* an index, and the class of each part */
     SECTION_CHANGES = 15,  /* empty */
@@ -287,20 +289,12 @@ static void encode_constraint(struct buf *out, const struct constraint *k)
         encode_foreign(out, k->foreign);
 }
 
-/* Enums are kept as their codes, which no catalog is needed for. */
-static enum sql_type missing_type(const struct column *c)
-{
-    if (type_user_id(c->type) == 0)
-        return c->type;
-    return type_is_array(c->type) ? type_array_of(TYPE_INT8) : TYPE_INT8;
-}
-
 static void encode_missing(struct buf *out, const struct column *c)
 {
     struct datum v = *c->missing;
     struct buf value = {0};
 
-    v.type = missing_type(c);
+    v.type = stored_value_type(c->type);
     buf_put_varint(out, c->id);
     buf_put_varint(out, c->since);
     datum_to_binary(&v, &value);
@@ -384,6 +378,19 @@ static void encode_matview(struct buf *out, const struct table *t)
     buf_put_u8(&content, t->unpopulated);
     view_encode(&content, t->query);
     put_section(out, SECTION_MATVIEW, &content);
+    buf_fini(&content);
+}
+
+static void encode_partitions(struct buf *out, const struct table *t)
+{
+    struct buf content = {0};
+
+    if (t->partitioning != NULL) {
+        partitioning_encode(&content, t->partitioning);
+        put_section(out, SECTION_PARTITIONING, &content);
+    }
+    if (table_links_encode(&content, t))
+        put_section(out, SECTION_PARTITION_LINKS, &content);
     buf_fini(&content);
 }
 
@@ -483,6 +490,7 @@ void table_encode(struct buf *out, const struct table *t)
     struct buf sections = {0};
 
     encode_sections(&sections, t);
+    encode_partitions(&sections, t);
     buf_put_u8(out, sections.len > 0 ? TABLE_SECTIONS : TABLE_PLAIN);
     buf_put_varint(out, t->next_column_id);
     buf_put_varint(out, t->next_index_id);
@@ -670,8 +678,8 @@ static void decode_missing(struct rd *r, struct arena *mem, struct table *t)
     struct bytes wire = rd_bytes(r);
     struct datum *v = arena_alloc(mem, sizeof *v);
 
-    if (r->bad ||
-        datum_from_binary(missing_type(c), arena_copy(mem, wire), mem, v, NULL) != ST_OK) {
+    if (r->bad || datum_from_binary(stored_value_type(c->type), arena_copy(mem, wire), mem, v,
+                                    NULL) != ST_OK) {
         r->bad = true;
         return;
     }
@@ -869,6 +877,10 @@ static void decode_sections(struct rd *r, struct arena *mem, struct table *t)
             t->history_ns = (int64_t)rd_varint(&content);
         else if (tag == SECTION_MATVIEW)
             decode_matview(&content, mem, t);
+        else if (tag == SECTION_PARTITIONING)
+            partitioning_decode(&content, mem, t);
+        else if (tag == SECTION_PARTITION_LINKS)
+            table_links_decode(&content, t);
         else if (tag == SECTION_TTL)
             decode_ttl(&content, t);
         else if (tag == SECTION_DEFERRABLE)

@@ -58,6 +58,15 @@ static inline const struct object *find_child(const struct catalog *c, uint32_t 
     return NULL;
 }
 
+/* The type in which a descriptor holds a value. Enums are kept as their codes, which no catalog is
+ * needed for. */
+static inline enum sql_type stored_value_type(enum sql_type type)
+{
+    if (type_user_id(type) == 0)
+        return type;
+    return type_is_array(type) ? type_array_of(TYPE_INT8) : TYPE_INT8;
+}
+
 /* What an object of its kind has besides. False: damaged, or of an unknown format; likewise of the others. */
 void body_encode(struct buf *out, const struct object *o);
 bool body_decode(struct rd *r, struct object *o, struct arena *mem);
@@ -72,6 +81,13 @@ void column_decode(struct rd *r, struct arena *mem, struct column *out);
 /* A view's definition takes up the rest of the input. */
 void view_encode(struct buf *out, const struct view_def *v);
 bool view_decode(struct rd *r, struct arena *mem, struct view_def *v);
+
+/* partition.c */
+void partitioning_encode(struct buf *out, const struct partitioning *p);
+void partitioning_decode(struct rd *r, struct arena *mem, struct table *io);
+/* What ties partitions to their parents. Returns false, and writes nothing, for other tables. */
+bool table_links_encode(struct buf *out, const struct table *t);
+void table_links_decode(struct rd *r, struct table *io);
 
 /* policy.c */
 void row_policy_encode(struct buf *out, const struct row_policy *p);

@@ -64,7 +64,7 @@ bool table_is_publishable(const struct catalog *c, const struct table *t)
 {
     const struct object *schema = catalog_object_by_id(c, t->schema);
 
-    return !catalog_is_temp(t->id) && t->query == NULL &&
+    return !catalog_is_temp(t->id) && t->query == NULL && t->partitioning == NULL &&
            (schema == NULL || !is_staging_name(schema->name));
 }
 

@@ -410,11 +410,24 @@ static void put_field(struct buf *out, uint32_t column_id, const struct datum *v
     }
 }
 
+static void put_image_fields(struct buf *out, const struct table *t, const struct index *ix,
+                             const struct datum *row)
+{
+    for (const uint16_t *c = t->places; c < t->places + t->original->n_columns; c++) {
+        if (!row[*c].null && value_has_column(t, ix, *c))
+            put_field(out, t->columns[*c].id, &row[*c]);
+    }
+}
+
 void row_value(struct buf *out, const struct table *t, const struct index *ix,
                const struct datum *row)
 {
     buf_put_u8(out, ROW_FORMAT);
     buf_put_varint(out, t->version);
+    if (t->original != NULL) {
+        put_image_fields(out, t, ix, row);
+        return;
+    }
     for (uint16_t c = 0; c < t->n_columns; c++) {
         if (!row[c].null && value_has_column(t, ix, c))
             put_field(out, t->columns[c].id, &row[c]);
@@ -525,9 +538,9 @@ static void put_missing(const struct table *t, uint64_t version, const bool *wan
 
 /* Fields come in order of column position; ids grow with it, so one walk serves both. It ends behind the last column
  * that is wanted. */
-static enum status decode_value(const struct table *t, struct bytes value, const bool *want,
-                                size_t n_columns, struct datum *slots, struct arena *mem,
-                                struct err *err)
+static inline __attribute__((always_inline)) enum status
+decode_value(const struct table *t, struct bytes value, const bool *want, size_t n_columns,
+             struct datum *slots, struct arena *mem, struct err *err)
 {
     struct rd r = rd_of(value);
     uint64_t format = varint(&r); /* one byte */
@@ -557,6 +570,30 @@ static enum status decode_value(const struct table *t, struct bytes value, const
         }
     }
     return ST_OK;
+}
+
+/* The same for an image whose columns are in another order than the fields. */
+static enum status decode_reordered(const struct table *t, struct bytes value, const bool *want,
+                                    struct datum *slots, struct arena *mem, struct err *err)
+{
+    const struct table *original = t->original;
+    bool *wanted = arena_alloc(mem, original->n_columns);
+    struct datum *row = arena_alloc(mem, original->n_columns * sizeof *row);
+    size_t last = t->n_columns - 1;
+    enum status st;
+
+    for (size_t i = 0; i < original->n_columns; i++) {
+        wanted[i] = want[t->places[i]];
+        row[i] = wanted[i] ? slots[t->places[i]] : datum_null(TYPE_UNKNOWN);
+    }
+    st = decode_value(original, value, wanted, original->n_columns, row, mem, err);
+    for (size_t i = 0; i < original->n_columns; i++) {
+        if (wanted[i])
+            slots[t->places[i]] = row[i];
+    }
+    if (want[last])
+        slots[last] = *t->columns[last].missing;
+    return st;
 }
 
 struct bytes row_value_fields(struct bytes value)
@@ -644,6 +681,8 @@ enum status row_decode(const struct table *t, const struct index *ix, struct byt
         n_columns = c + 1;
     }
     TRY(decode_key(t, ix, key, want, slots, mem, err));
+    if (t->reordered)
+        return decode_reordered(t, value, want, slots, mem, err);
     TRY(decode_value(t, value, want, n_columns, slots, mem, err));
 out:
     return st;

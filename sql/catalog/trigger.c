@@ -4,7 +4,7 @@
 #include "sql/catalog/names.h"
 
 enum { TRIGGER_FORMAT = 1 };
-enum { ROW_BIT = 1, CONSTRAINT_BIT = 2, DEFERRABLE_BIT = 4, DEFERRED_BIT = 8 };
+enum { ROW_BIT = 1, CONSTRAINT_BIT = 2, DEFERRABLE_BIT = 4, DEFERRED_BIT = 8, INHERITED_BIT = 16 };
 
 struct trigger_list triggers_of(const struct catalog *c, uint32_t relation)
 {
@@ -99,7 +99,8 @@ void trigger_encode(struct buf *out, const struct trigger *t)
     buf_put_u8(out, (uint8_t)t->state);
     buf_put_u8(out,
                (uint8_t)((t->for_each_row ? ROW_BIT : 0) | (t->constraint ? CONSTRAINT_BIT : 0) |
-                         (t->deferrable ? DEFERRABLE_BIT : 0) | (t->deferred ? DEFERRED_BIT : 0)));
+                         (t->deferrable ? DEFERRABLE_BIT : 0) | (t->deferred ? DEFERRED_BIT : 0) |
+                         (t->inherited ? INHERITED_BIT : 0)));
     buf_put_varint(out, t->referenced);
     put_ids(out, t->columns);
     put_ids(out, t->when_columns);
@@ -138,6 +139,7 @@ bool trigger_decode(struct rd *r, struct arena *mem, struct object *io)
     t->constraint = (flags & CONSTRAINT_BIT) != 0;
     t->deferrable = (flags & DEFERRABLE_BIT) != 0;
     t->deferred = (flags & DEFERRED_BIT) != 0;
+    t->inherited = (flags & INHERITED_BIT) != 0;
     t->referenced = (uint32_t)rd_varint(r);
     t->columns = get_ids(r, mem);
     t->when_columns = get_ids(r, mem);
@@ -151,6 +153,6 @@ bool trigger_decode(struct rd *r, struct arena *mem, struct object *io)
     for (size_t i = 0; i < t->n_args; i++)
         args[i] = get_string(r, mem);
     io->trigger = t;
-    return !r->bad && rd_left(r) == 0 && format == TRIGGER_FORMAT && flags < 2 * DEFERRED_BIT &&
+    return !r->bad && rd_left(r) == 0 && format == TRIGGER_FORMAT && flags < 2 * INHERITED_BIT &&
            is_valid(t) && bytes_starts(bytes_str(io->name), bytes_str(TRIGGER_PREFIX));
 }

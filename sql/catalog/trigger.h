@@ -35,7 +35,8 @@ struct trigger {
     bool for_each_row;
     enum trigger_state state;
     bool constraint, deferrable, deferred;
-    uint32_t referenced;       /* the relation in a constraint trigger's FROM; or 0 */
+    bool inherited;      /* it copies the trigger of the same name of the partition's parent */
+    uint32_t referenced; /* the relation in a constraint trigger's FROM; or 0 */
     struct column_ids columns; /* UPDATE OF */
     /* The WHEN condition, stored as in sql/bind/kept.h, with ids for column names; or NULL. */
     const char *when_sql;

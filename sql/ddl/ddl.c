@@ -10,6 +10,7 @@
 #include "sql/ddl/ddl_extension.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_matview.h"
+#include "sql/ddl/ddl_partition.h"
 #include "sql/ddl/ddl_policy.h"
 #include "sql/ddl/ddl_replication.h"
 #include "sql/ddl/ddl_trigger.h"
@@ -386,6 +387,16 @@ const struct table *ddl_latest(const struct change *c, const struct table *t)
     return t;
 }
 
+bool ddl_made_index(const struct change *c, const struct table *self, const char *name)
+{
+    for (const struct touched *x = c->touched; x != NULL; x = x->next) {
+        if (x->now != NULL && x->now->schema == c->schema && (self == NULL || x->id != self->id) &&
+            table_index(x->now, name) != NULL)
+            return true;
+    }
+    return false;
+}
+
 /* Does the table keep what a rewrite that is under way relies on? Names, rights and references may change. */
 static bool keeps_shape(const struct table *was, const struct table *t)
 {
@@ -401,6 +412,8 @@ enum status put_table(struct change *c, struct table *t, struct err *err)
     TRY(check_scope(c, t->id, t->name, err));
     if (t->query != NULL)
         TRY(ddl_follow_matview(c, t, err));
+    if (t->partitioning != NULL || t->partition_of != 0)
+        TRY(ddl_follow_partitioning(c, t, err));
     TRY(ddl_follow_ttl(c, was, t, err));
     TRY(ddl_require_types(c, &(struct object){.table = t}, err));
     ddl_follow_publications(c, was, t);
@@ -566,18 +579,40 @@ out:
     return st;
 }
 
+struct truncated {
+    const struct table **list;
+    size_t *n;
+};
+
+static bool is_truncated(const struct truncated *all, uint32_t id)
+{
+    for (size_t i = 0; i < *all->n; i++) {
+        if (all->list[i]->id == id)
+            return true;
+    }
+    return false;
+}
+
+static void add_truncated(void *arg, const struct object *o)
+{
+    const struct truncated *all = arg;
+
+    if (!is_truncated(all, o->id))
+        all->list[(*all->n)++] = o->table;
+}
+
 static enum status change_truncate(struct change *c, const void *arg, struct err *err)
 {
     const struct truncate_stmt *s = arg;
     const struct table **list =
         arena_alloc(c->mem, (s->tables.n + c->catalog->n_tables) * sizeof *list);
     size_t n = 0;
+    struct truncated all = {list, &n};
     enum status st = ST_OK;
 
     for (size_t i = 0; i < s->tables.n; i++) {
         const struct object *o = ddl_find(c, &s->tables.items[i]);
         const struct table *t = o == NULL || object_is_matview(o) ? NULL : o->table;
-        bool listed = false;
 
         TRY(ddl_check_schema(c->catalog, &s->tables.items[i], err));
         if (t == NULL && o != NULL)
@@ -589,15 +624,17 @@ static enum status change_truncate(struct change *c, const void *arg, struct err
             return err != NULL ? err_position(err, s->tables.items[i].pos) : ST_REJECT;
         }
         TRY(ddl_check_table(c, t, RIGHT_TRUNCATE, err));
-        for (size_t k = 0; k < n; k++)
-            listed |= list[k] == t;
-        if (!listed)
-            list[n++] = t;
+        if (s->tables.items[i].only && t->partitioning != NULL)
+            return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE,
+                           "cannot truncate only a partitioned table");
+        add_truncated(&all, o);
+        partition_each(c->catalog, t, add_truncated, &all);
     }
     for (size_t i = 0; i < n; i++)
         TRY(ddl_truncated_too(c, list[i], list, &n, s->cascade, err));
     for (size_t i = 0; i < n; i++) {
-        TRY(ddl_check_table(c, list[i], RIGHT_TRUNCATE, err));
+        if (!is_truncated(&all, list[i]->partition_of))
+            TRY(ddl_check_table(c, list[i], RIGHT_TRUNCATE, err));
         TRY(truncate(c, list[i], err));
         if (s->restart_identity)
             TRY(restart_identity(c, list[i]->id, err));

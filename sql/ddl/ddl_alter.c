@@ -4,6 +4,7 @@
  */
 #include "sql/ddl/ddl_alter.h"
 #include "base/check.h"
+#include "sql/ddl/ddl_partition.h"
 #include "sql/ddl/ddl_policy.h"
 #include "sql/ddl/ddl_replication.h"
 #include "sql/ddl/ddl_trigger.h"
@@ -451,6 +452,9 @@ static enum pass pass_of(const struct alter_action *x)
     case ALTER_RENAME:
     case ALTER_RENAME_COLUMN:
     case ALTER_RENAME_CONSTRAINT:
+    case ALTER_ATTACH_PARTITION:
+    case ALTER_DETACH_PARTITION:
+    case ALTER_ATTACH_INDEX:
         break;
     }
     return PASS_REST;
@@ -492,13 +496,16 @@ static enum status apply(struct alter *a, const struct alter_action *x, struct e
     case ALTER_ROW_SECURITY:
         return ddl_set_row_security(a->b.c, a->b.t, x->row_security, err);
     case ALTER_TRIGGERS:
-        return ddl_enable_triggers(a->b.c, a->b.t, x, err);
+        return ddl_enable_triggers(a->b.c, a->b.t, x, a->s->table.only, err);
     case ALTER_USE_INDEX:
         return use_index(a, x, err);
     case ALTER_REINDEX:
     case ALTER_RENAME:
     case ALTER_RENAME_COLUMN:
     case ALTER_RENAME_CONSTRAINT:
+    case ALTER_ATTACH_PARTITION:
+    case ALTER_DETACH_PARTITION:
+    case ALTER_ATTACH_INDEX:
         break;
     }
     (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
@@ -510,7 +517,8 @@ static enum status apply(struct alter *a, const struct alter_action *x, struct e
 static void copy_table(struct alter *a, struct change *c)
 {
     const struct table *old = a->old;
-    size_t more = 1;
+    const struct table *parent = a->from.parent;
+    size_t more = 1 + (parent != NULL ? parent->n_columns + parent->n_constraints : 0);
 
     for (size_t i = 0; i < a->s->n_actions; i++)
         more += 2 + (a->s->actions[i].column != NULL ? a->s->actions[i].column->n_constraints : 0);
@@ -557,6 +565,48 @@ static enum status settle_order(struct alter *a, struct err *err)
     return st;
 }
 
+/* Builds the indexes from number `first` on. */
+static enum status fill_inherited(struct alter *a, size_t first, struct err *err)
+{
+    struct table *t = a->b.t;
+    uint32_t id;
+    enum status st;
+
+    TRY(ddl_take_index_ids(a->b.c, t, t->n_indexes - first, &id, err));
+    for (size_t i = first; i < t->n_indexes; i++)
+        a->b.indexes[i].id = id++;
+    TRY(ddl_cut_new(a->b.c, a->old, t, err));
+    for (size_t i = first; i < t->n_indexes; i++)
+        TRY(ddl_fill_all(a->b.c, t, &t->indexes[i], err));
+out:
+    return st;
+}
+
+static size_t count_rules(const struct table *t)
+{
+    size_t n = t->n_constraints;
+
+    for (size_t i = 0; i < t->n_columns; i++)
+        n += t->columns[i].not_null;
+    return n;
+}
+
+static enum status inherit(struct alter *a, struct err *err)
+{
+    struct table *t = a->b.t;
+    size_t n_indexes = t->n_indexes, n_rules = count_rules(t);
+    bool had_pk = a->b.has_pk;
+    enum status st;
+
+    TRY(ddl_inherit(&a->b, a->from.parent, a->from.first, err));
+    a->ask |= count_rules(t) != n_rules;
+    a->rewrite |= a->b.has_pk != had_pk || (t->n_indexes != n_indexes && a->s->n_actions > 0);
+    if (!a->rewrite && t->n_indexes != n_indexes)
+        TRY(fill_inherited(a, n_indexes, err));
+out:
+    return st;
+}
+
 static enum status ask_rows(struct alter *a, struct err *err)
 {
     enum status st = ST_OK;
@@ -595,11 +645,10 @@ static enum status forget_indexes(const struct alter *a, struct err *err)
     return ST_OK;
 }
 
-enum status ddl_alter_actions(struct change *c, const struct table *t,
-                              const struct alter_table_stmt *s, size_t *io_rows_left,
-                              struct err *err)
+static enum status alter(struct change *c, struct alter a, struct err *err)
 {
-    struct alter a = {.old = t, .s = s, .rows_left = io_rows_left};
+    const struct table *t = a.old;
+    const struct alter_table_stmt *s = a.s;
     enum status st = ST_OK;
 
     TRY(ddl_check_unused(c, t, "ALTER TABLE", err));
@@ -619,7 +668,9 @@ enum status ddl_alter_actions(struct change *c, const struct table *t,
         if (pass == PASS_TYPE)
             TRY(alter_types_end(&a, err));
     }
-    if (io_rows_left != NULL && s->actions[0].kind == ALTER_TYPE) {
+    if (a.from.parent != NULL)
+        TRY(inherit(&a, err));
+    if (a.rows_left != NULL && s->actions[0].kind == ALTER_TYPE) {
         TRY(alter_rewrite_by_job(&a, err));
         if (c->job != 0)
             return ST_OK;
@@ -632,4 +683,18 @@ enum status ddl_alter_actions(struct change *c, const struct table *t,
     TRY(put_table(c, a.b.t, err));
 out:
     return st;
+}
+
+enum status ddl_alter_actions(struct change *c, const struct table *t,
+                              const struct alter_table_stmt *s, size_t *io_rows_left,
+                              struct err *err)
+{
+    return alter(c, (struct alter){.old = t, .s = s, .rows_left = io_rows_left}, err);
+}
+
+enum status ddl_alter_inheriting(struct change *c, const struct table *t,
+                                 const struct alter_table_stmt *s, struct inheritance from,
+                                 struct err *err)
+{
+    return alter(c, (struct alter){.old = t, .s = s, .from = from}, err);
 }

@@ -12,11 +12,18 @@ struct new_value {
     struct bx *value; /* over the row as it was: slot i is column i of the old table */
 };
 
+/* What a partition takes over from its parent: see ddl_inherit(). */
+struct inheritance {
+    const struct table *parent; /* NULL: nothing */
+    uint32_t first;
+};
+
 struct alter {
     struct building b; /* the table as it will be */
     const struct table *old;
     const struct alter_table_stmt *s;
     struct new_value *values;
+    struct inheritance from;
     size_t n_values;
     size_t *rows_left; /* to be asked; NULL: no matter how many there are */
     bool rewrite;      /* rows get new bytes, under new ids of indexes */
@@ -29,6 +36,10 @@ struct alter {
 enum status ddl_alter_actions(struct change *c, const struct table *t,
                               const struct alter_table_stmt *s, size_t *io_rows_left,
                               struct err *err) MRD_CHECKED;
+/* The same for any number of rows. The statement may have no actions. */
+enum status ddl_alter_inheriting(struct change *c, const struct table *t,
+                                 const struct alter_table_stmt *s, struct inheritance from,
+                                 struct err *err) MRD_CHECKED;
 enum status alter_find_column(const struct alter *a, const char *name, struct column **out,
                               struct err *err) MRD_CHECKED;
 enum status alter_no_column(const struct alter *a, const char *name, struct err *err) MRD_CHECKED;

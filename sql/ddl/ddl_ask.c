@@ -30,6 +30,7 @@ enum status ask_init(struct ask *a, const struct ask_options *o, struct err *err
     arena_init(&a->row_mem, o->memory);
     asked = arena_alloc(&a->mem, (t->n_constraints + 1) * sizeof *asked);
     a->table.constraints = asked;
+    a->table.partition_of = 0;
     a->table.n_constraints = a->table.n_references = 0;
     for (size_t i = 0; i < t->n_constraints; i++) {
         if (t->constraints[i].not_valid)

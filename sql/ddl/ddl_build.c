@@ -460,13 +460,12 @@ static bool may_be_refused(const struct table *t, const struct index *ix)
     return computes || index_is_unique(ix);
 }
 
-enum status ddl_fill_now(struct change *c, const struct table *t, const struct index *ix, bool *out,
-                         struct err *err)
+static enum status fill_in_change(struct change *c, const struct table *t, const struct index *ix,
+                                  size_t n_max, bool *out, struct err *err)
 {
     struct buf start = {0}, end = {0};
     struct arena row_mem;
     struct chunk k = {.mem = &row_mem, .txn = c->txn};
-    size_t n_max = ROWS_NOW;
     bool whole;
     enum status st = ST_OK;
 
@@ -475,7 +474,8 @@ enum status ddl_fill_now(struct change *c, const struct table *t, const struct i
     k.env.cancel = c->env->cancel;
     k.env.deadline_mono_ns = c->env->deadline_mono_ns;
     /* No job would see temporary rows; no writer waits for the transaction's own; and what rows can refuse must be known before COMMIT. */
-    whole = catalog_is_temp(t->id) || ddl_rows_are_own(c, t) || may_be_refused(t, ix);
+    whole = n_max == SIZE_MAX || catalog_is_temp(t->id) || ddl_rows_are_own(c, t) ||
+            may_be_refused(t, ix);
     if (!whole)
         TRY(ddl_has_long_keys(c, t, ix, &whole, err));
     if (whole)
@@ -490,6 +490,20 @@ out:
     buf_fini(&start);
     buf_fini(&end);
     return st;
+}
+
+enum status ddl_fill_now(struct change *c, const struct table *t, const struct index *ix, bool *out,
+                         struct err *err)
+{
+    return fill_in_change(c, t, ix, ROWS_NOW, out, err);
+}
+
+enum status ddl_fill_all(struct change *c, const struct table *t, const struct index *ix,
+                         struct err *err)
+{
+    bool done;
+
+    return fill_in_change(c, t, ix, SIZE_MAX, &done, err);
 }
 
 /* One transaction. The catalog is that of now: other changes may run beside the filling. */

@@ -1,5 +1,6 @@
 /* COMMENT ON: a comment is an object that stands in the one that it is about. Other texts do so, too. */
 #include "sql/catalog/names.h"
+#include "sql/catalog/partition.h"
 #include "sql/ddl/ddl_int.h"
 
 /* What the comment is about, and its name there. */
@@ -114,6 +115,12 @@ enum status ddl_put_in(struct change *c, struct object o, bool there, struct err
 
     if (!there && old == NULL)
         return ST_OK;
+    if (o.kind == OBJECT_PLACEMENT || o.kind == OBJECT_PLACED_ROWS) {
+        const struct table *t = catalog_table_by_id(c->catalog, o.schema);
+        const struct table created = {.id = o.schema};
+
+        TRY(partitioned_refuse(ddl_latest(c, t != NULL ? t : &created), "placement", err));
+    }
     c->changed = true;
     if (!there)
         return catalog_delete(c->txn, old->id, err);

@@ -4,6 +4,7 @@
  */
 #include "sql/bind/kept.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/partition.h"
 #include "sql/catalog/row.h"
 #include "sql/catalog/term_class.h"
 #include "sql/ddl/ddl_int.h"
@@ -107,7 +108,7 @@ static bool is_used(const struct table *t, uint16_t column)
         if (index_has_part(ix, column) || (ix->partial && ix->where == column))
             return true;
     }
-    return false;
+    return partition_key_has(t, t->columns[column].id);
 }
 
 void ddl_forget_computed(struct change *c, struct table *t)

@@ -6,6 +6,8 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/row.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/ddl/ddl_partition.h"
+#include "sql/ddl/ddl_trigger.h"
 #include "sql/parse/ast_walk.h"
 
 static enum status at(struct err *err, int pos)
@@ -196,8 +198,8 @@ enum status ddl_check_column(const char *table, const struct column_def *def, st
     return ST_OK;
 }
 
-static enum status column_constraint(struct building *b, struct column *c,
-                                     const struct column_constraint *k, struct err *err)
+enum status ddl_add_column_option(struct building *b, struct column *c,
+                                  const struct column_constraint *k, struct err *err)
 {
     struct ident id = {c->name, k->pos};
     struct ident_list one = {&id, 1};
@@ -271,7 +273,7 @@ enum status ddl_add_column(struct building *b, const struct column_def *def, str
     }
     b->t->n_columns++;
     for (size_t i = 0; i < def->n_constraints; i++)
-        TRY(column_constraint(b, c, &def->constraints[i], err));
+        TRY(ddl_add_column_option(b, c, &def->constraints[i], err));
 out:
     return st;
 }
@@ -404,11 +406,14 @@ void ddl_add_row_id(struct building *b)
                                    .n_parts = 1};
 }
 
-static enum status build(struct building *b, const struct create_table_stmt *s, struct err *err)
+static enum status build(struct building *b, const struct create_table_stmt *s,
+                         const struct table *parent, struct err *err)
 {
     enum status st = ST_OK;
 
-    for (size_t i = 0, k = 0; i <= s->n_columns; i++) {
+    if (parent != NULL)
+        TRY(ddl_inherit_columns(b, parent, s, err));
+    for (size_t i = 0, k = 0; parent == NULL && i <= s->n_columns; i++) {
         for (; k < s->n_likes && s->likes[k].n_columns == i; k++)
             TRY(ddl_like_columns(b, &s->likes[k], err));
         if (i < s->n_columns)
@@ -430,6 +435,10 @@ static enum status build(struct building *b, const struct create_table_stmt *s, 
         if (s->constraints[i].kind == TABLE_FOREIGN_KEY)
             TRY(ddl_add_constraint(b, &s->constraints[i], err));
     }
+    if (s->partition_by != NULL)
+        TRY(ddl_set_partition_key(b, s->partition_by, err));
+    if (parent != NULL)
+        TRY(ddl_inherit(b, parent, 0, err));
     if (s->interleave != NULL)
         TRY(ddl_interleave(b, s, err));
     if (!b->has_pk)
@@ -444,6 +453,7 @@ enum status ddl_create_table(struct change *c, const void *stmt, struct err *err
 {
     const struct create_table_stmt *s = stmt;
     struct building b = {.c = c};
+    const struct table *parent;
     size_t n_like, n_constraints;
     bool skip;
     enum status st = ST_OK;
@@ -459,6 +469,10 @@ enum status ddl_create_table(struct change *c, const void *stmt, struct err *err
     for (size_t i = 0; s->if_not_exists && i < s->n_columns; i++)
         TRY(ddl_check_column(s->table.name, &s->columns[i], err));
     TRY(ddl_count_like(c, s, &n_like, &n_constraints, err));
+    TRY(ddl_find_parent(c, s, &parent, err));
+    n_like += (parent != NULL ? parent->n_columns : 0) +
+              (s->partition_by != NULL ? s->partition_by->n_columns : 0);
+    n_constraints += parent != NULL ? parent->n_constraints : 0;
     if (s->n_columns + n_like > CATALOG_COLUMNS_MAX - 1)
         return err_set(err, ST_REJECT, SQLSTATE_TOO_MANY_COLUMNS,
                        "tables can have at most %d columns", CATALOG_COLUMNS_MAX - 1);
@@ -481,12 +495,16 @@ enum status ddl_create_table(struct change *c, const void *stmt, struct err *err
     TRY(ddl_take_id(c, &b.t->id, err));
     c->changed = true;
     TRY(ddl_set_options(c, b.t, &s->options, false, err));
-    TRY(build(&b, s, err));
+    TRY(build(&b, s, parent, err));
     ddl_own_indexes(c, b.t);
     TRY(ddl_set_ttl(b.t, &s->options, false, err));
     TRY(ddl_tell_parents(c, NULL, b.t, err));
     TRY(put_table(c, b.t, err));
     TRY(ddl_like_texts(c, s, b.t, err));
+    if (parent != NULL) {
+        TRY(ddl_add_member(c, parent, b.t, s->bound, err));
+        TRY(ddl_inherit_triggers(c, parent, b.t, err));
+    }
 out:
     return st;
 }

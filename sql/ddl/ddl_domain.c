@@ -361,6 +361,9 @@ static enum status apply(struct work *w, uint32_t id, const struct alter_action 
     case ALTER_TRIGGERS:
     case ALTER_USE_INDEX:
     case ALTER_REINDEX:
+    case ALTER_ATTACH_PARTITION:
+    case ALTER_DETACH_PARTITION:
+    case ALTER_ATTACH_INDEX:
     case ALTER_RENAME:
     case ALTER_RENAME_COLUMN:
         break;

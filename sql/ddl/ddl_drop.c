@@ -7,6 +7,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/trigger.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/ddl/ddl_partition.h"
 #include "sql/ddl/ddl_policy.h"
 #include "sql/types/type_name.h"
 
@@ -137,6 +138,7 @@ static enum status drop_index(struct change *c, const struct drop_stmt *s,
     const struct index *ix = NULL;
     const struct object *other = ddl_find(c, name);
     const struct table *t = ddl_latest(c, names_find_index(c->named, c->env->env->path, name, &ix));
+    enum status st;
 
     if (other != NULL)
         return ddl_wrong_kind(s->drop, name->name, object_noun(other), err);
@@ -148,7 +150,15 @@ static enum status drop_index(struct change *c, const struct drop_stmt *s,
                       ix->name, ix->name, t->name);
         return err_hint(err, "You can drop constraint %s on table %s instead.", ix->name, t->name);
     }
-    return ddl_take_out_index(c, t, ix, s->cascade, err);
+    if (ix->parent_link != 0) {
+        const char *above = partition_parent_index(partition_parent(c->catalog, t), ix)->name;
+
+        (void)err_set(err, ST_REJECT, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST,
+                      "cannot drop index %s because index %s requires it", ix->name, above);
+        return err_hint(err, "You can drop index %s instead.", above);
+    }
+    st = ddl_drop_attached(c, t, ix, s->cascade, err);
+    return st == ST_OK ? ddl_take_out_index(c, t, ix, s->cascade, err) : st;
 }
 
 /* Objects */
@@ -162,7 +172,7 @@ static bool goes(const struct drop_set *d, uint32_t id)
     return false;
 }
 
-/* With the sequences that belong to its columns, and what was said of it. */
+/* With its partitions, the sequences that belong to its columns, and what was said of it. */
 static void add(struct drop_set *d, const struct object *o)
 {
     const struct catalog *c = d->c->catalog;
@@ -174,6 +184,7 @@ static void add(struct drop_set *d, const struct object *o)
         const struct object *k = &c->objects[i];
 
         if ((k->sequence != NULL && k->sequence->owner == o->id) ||
+            (k->table != NULL && k->table->partition_of == o->id) ||
             ((k->kind == OBJECT_COMMENT || k->kind == OBJECT_COLUMN ||
               k->kind == OBJECT_PLACEMENT || k->kind == OBJECT_PLACED_ROWS ||
               k->kind == OBJECT_POLICY) &&
@@ -342,7 +353,9 @@ static void add_dependents(struct drop_set *d, const struct object *on)
 
         if (goes(d, o->id))
             continue;
-        if (by_id && object_is_matview(o) && matview_uses(o->table, object_mark_id(on))) {
+        if (by_id && o->table != NULL &&
+            (object_is_matview(o) ? matview_uses(o->table, object_mark_id(on))
+                                  : ddl_key_needs(d->c, o->table, on))) {
             add_dependent(d, o, on);
             continue;
         }
@@ -604,6 +617,7 @@ static enum status delete_object(struct change *c, const struct object *o, struc
     }
     if (o->kind == OBJECT_TABLE) {
         TRY(ddl_tell_parents(c, ddl_latest(c, o->table), NULL, err));
+        TRY(ddl_remove_member(c, o->table, err));
         return delete_table(c, o->table, err);
     }
     TRY(catalog_delete(c->txn, o->id, err));

@@ -1,6 +1,7 @@
 /* What a table uses a type for, and how that goes when the type does. */
 #include "sql/catalog/extension.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/partition.h"
 #include "sql/catalog/term_class.h"
 #include "sql/ddl/ddl_alter.h"
 #include "sql/parse/ast_walk.h"
@@ -59,6 +60,19 @@ static bool index_needs(const struct change *ch, const struct table *t, const st
     for (uint16_t i = 0; i < t->n_columns; i++) {
         if ((index_has_part(ix, i) || (ix->partial && ix->where == i)) &&
             t->columns[i].computed_sql != NULL && stored_needs(ch, t, &t->columns[i], o))
+            return true;
+    }
+    return false;
+}
+
+bool ddl_key_needs(const struct change *ch, const struct table *t, const struct object *o)
+{
+    for (const struct column *c = t->columns; c < t->columns + t->n_columns; c++) {
+        if (partition_key_has(t, c->id) &&
+            (is_of(c, object_mark_id(o)) ||
+             (c->computed_sql != NULL &&
+              (stored_needs(ch, t, c, o) ||
+               goes_anyway(t, c->computed_sql, object_mark_id(o), ch->mem)))))
             return true;
     }
     return false;

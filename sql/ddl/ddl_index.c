@@ -9,6 +9,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/row.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/ddl/ddl_partition.h"
 #include "sql/sysviews/virtual_pg.h"
 
 enum { NOTICE_FIRST_S = 2, NOTICE_S = 5 }; /* how often a client hears of progress */
@@ -155,6 +156,26 @@ out:
     return st;
 }
 
+/* The table itself has no rows. Its partitions build their indexes in this transaction. */
+static enum status add_to_partitioned(struct change *c, const struct create_index_stmt *s,
+                                      struct table *copy, struct index *ix, struct err *err)
+{
+    enum status st;
+
+    if (s->concurrently) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                      "cannot create index on partitioned table \"%s\" concurrently", copy->name);
+        return err_hint(err,
+                        "Create it ON ONLY the table and on each partition, and attach these.");
+    }
+    ix->state = INDEX_PUBLIC;
+    TRY(put_table(c, copy, err));
+    for (size_t i = 0; !s->table.only && i < copy->partitioning->n; i++)
+        TRY(ddl_inherit_tree(c, ddl_member(c, copy, i), copy, ix->id, err));
+out:
+    return st;
+}
+
 static enum status change_add(struct change *c, const void *arg, struct err *err)
 {
     const struct request *q = arg;
@@ -182,6 +203,8 @@ static enum status change_add(struct change *c, const void *arg, struct err *err
     ix = (struct index *)(uintptr_t)&copy->indexes[copy->n_indexes - 1]; /* our own */
     TRY(ddl_take_index_ids(c, copy, 1, &ix->id, err));
     ix->name = s->name != NULL ? s->name : default_name(c, q, copy, ix);
+    if (t->partitioning != NULL)
+        return add_to_partitioned(c, s, copy, ix, err);
     TRY(ddl_cut_new(c, t, copy, err));
     if (c->env->txn != NULL)
         TRY(ddl_fill_now(c, copy, ix, &filled, err));

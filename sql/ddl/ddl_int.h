@@ -146,6 +146,8 @@ struct table *table_copy(struct change *c, const struct table *t, size_t more_in
 enum status put_table(struct change *c, struct table *t, struct err *err) MRD_CHECKED;
 /* The table as this change has left it so far; NULL: dropped, or t is NULL. */
 const struct table *ddl_latest(const struct change *c, const struct table *t);
+/* Has the change given an index of this name to another table of its schema than `self`? */
+bool ddl_made_index(const struct change *c, const struct table *self, const char *name);
 enum status delete_table(struct change *c, const struct table *t, struct err *err) MRD_CHECKED;
 /* ddl_delete.c: catalog_forget, of a table or an index as it was; rows that have a residency keep it. */
 enum status ddl_forget(struct change *c, const struct table *t, uint32_t index_id,
@@ -195,6 +197,8 @@ struct type_use {
 };
 size_t ddl_type_uses(const struct change *ch, const struct table *t, const struct object *o,
                      struct type_use **out);
+/* Does the table's partition key need the type or function? */
+bool ddl_key_needs(const struct change *ch, const struct table *t, const struct object *o);
 /* "column m of table t" */
 const char *ddl_show_type_use(const struct type_use *u, const char *table, struct arena *mem);
 enum status ddl_drop_type_use(struct change *c, const struct table *t, const struct type_use *u,
@@ -489,6 +493,9 @@ enum status ddl_count_like(const struct change *c, const struct create_table_stm
                            struct err *err) MRD_CHECKED;
 enum status ddl_like_columns(struct building *b, const struct table_like *like,
                              struct err *err) MRD_CHECKED;
+/* Adds an index like `ix` of `from`, with the id 0. *out is NULL if there is nothing to copy. */
+enum status ddl_copy_index(struct building *b, const struct table *from, const struct index *ix,
+                           struct index **out, struct err *err) MRD_CHECKED;
 /* What needs all columns. */
 enum status ddl_like_rest(struct building *b, const struct table_like *like,
                           struct err *err) MRD_CHECKED;
@@ -505,6 +512,9 @@ enum status ddl_column_type(const struct change *c, const struct type_name *name
 /* With all its constraints but DEFAULT, CHECK, GENERATED and REFERENCES, which may need columns that come later. */
 enum status ddl_add_column(struct building *b, const struct column_def *def,
                            struct err *err) MRD_CHECKED;
+/* One of those constraints. */
+enum status ddl_add_column_option(struct building *b, struct column *c,
+                                  const struct column_constraint *k, struct err *err) MRD_CHECKED;
 /* DEFAULT and GENERATED */
 enum status ddl_add_values(struct building *b, const struct column_def *def,
                            struct err *err) MRD_CHECKED;
@@ -550,6 +560,9 @@ void ddl_remove_index(struct table *copy, const struct index *ix);
 /* In a block: all entries at once. *out: false if there are too many rows for that, and a job may do it after COMMIT. */
 enum status ddl_fill_now(struct change *c, const struct table *t, const struct index *ix, bool *out,
                          struct err *err) MRD_CHECKED;
+/* All entries at once, however many rows there are. */
+enum status ddl_fill_all(struct change *c, const struct table *t, const struct index *ix,
+                         struct err *err) MRD_CHECKED;
 void ddl_register_build(struct ddl_env *env);
 struct write_env;
 /* 23505 "could not create unique index", with the key. */
@@ -558,6 +571,9 @@ enum status ddl_duplicated(struct write_env *w, const struct index *ix, const st
 /* The same if the index is deferrable, and another row has this one's key. Both have their entries. */
 enum status ddl_check_key(struct write_env *w, const struct index *ix, const struct datum *row,
                           struct err *err) MRD_CHECKED;
+/* ddl_rows.c: all rows of a table, which stay as they are until the change is committed. limit: as in txn_scan_options. */
+enum status ddl_open_rows(struct change *c, const struct table *t, uint64_t limit,
+                          struct txn_scan **out, struct err *err) MRD_CHECKED;
 /* ddl_reindex.c */
 enum status ddl_reindex(const struct ddl_env *env, const struct alter_table_stmt *s, tstamp *out_ts,
                         struct err *err) MRD_CHECKED;

@@ -119,7 +119,8 @@ static uint16_t place_of(struct building *b, const struct table *from, uint16_t 
     if (!was->hidden)
         return (uint16_t)table_column(b->t, was->name);
     for (size_t i = 0; i < b->t->n_columns; i++) {
-        if (b->columns[i].hidden && strcmp(b->columns[i].computed_sql, was->computed_sql) == 0)
+        if (b->columns[i].computed_sql != NULL &&
+            strcmp(b->columns[i].computed_sql, was->computed_sql) == 0)
             return (uint16_t)i;
     }
     c = &b->columns[b->t->n_columns];
@@ -142,14 +143,15 @@ static const char *index_name(struct building *b, const struct index *ix)
                            ix->constraint ? "key" : "idx");
 }
 
-static enum status copy_index(struct building *b, const struct table *from, const struct index *ix,
-                              struct err *err)
+enum status ddl_copy_index(struct building *b, const struct table *from, const struct index *ix,
+                           struct index **out, struct err *err)
 {
     struct index_part *parts = arena_alloc(b->c->mem, (ix->n_parts + 1) * sizeof *parts);
     uint16_t *included = arena_alloc(b->c->mem, (ix->n_included + 1) * sizeof *included);
     bool primary = ix->primary || (ix->declared_primary && !ix->deferrable);
     struct index *to;
 
+    *out = NULL;
     /* Rows without a key go by a hidden column. */
     if (!ddl_index_counts(b->c, from, ix) ||
         (ix->primary && from->columns[ix->parts[0].column].hidden))
@@ -168,6 +170,7 @@ static enum status copy_index(struct building *b, const struct table *from, cons
     *to = *ix;
     to->state = INDEX_PUBLIC;
     to->replica_identity = false;
+    to->id = to->link = to->parent_link = 0;
     to->primary = primary;
     to->declared_primary = ix->declared_primary && !primary;
     to->parts = parts;
@@ -177,6 +180,7 @@ static enum status copy_index(struct building *b, const struct table *from, cons
     to->name = index_name(b, to);
     b->t->n_indexes += !primary;
     b->has_pk |= primary;
+    *out = to;
     return ST_OK;
 }
 
@@ -184,6 +188,7 @@ enum status ddl_like_rest(struct building *b, const struct table_like *like, str
 {
     const struct object *o;
     const struct table *t;
+    struct index *copy;
     enum status st = ST_OK;
 
     TRY(find_model(b->c, like, &o, err));
@@ -195,11 +200,12 @@ enum status ddl_like_rest(struct building *b, const struct table_like *like, str
         struct constraint k = t->constraints[i];
 
         k.not_valid = false; /* there are no rows yet */
+        k.parent_id = 0;
         if (k.kind == CONSTRAINT_CHECK)
             TRY(ddl_append_constraint(b->t, &k, err));
     }
     for (size_t i = 0; t != NULL && (like->parts & LIKE_INDEXES) != 0 && i < t->n_indexes; i++)
-        TRY(copy_index(b, t, &t->indexes[i], err));
+        TRY(ddl_copy_index(b, t, &t->indexes[i], &copy, err));
 out:
     return st;
 }

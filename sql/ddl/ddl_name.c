@@ -82,7 +82,8 @@ const char *free_index_name(struct change *c, const struct table *self, const ch
     for (int i = 0;; i++) {
         const char *name = object_name(c->mem, table, columns, numbered(c, label, i));
 
-        if (!name_taken(c, self, name) && !constraint_taken(c, self, name))
+        if (!name_taken(c, self, name) && !constraint_taken(c, self, name) &&
+            !ddl_made_index(c, self, name))
             return name;
     }
 }

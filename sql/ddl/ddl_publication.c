@@ -5,6 +5,7 @@
 #include "placement/upgrade/cluster_rows.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/partition.h"
 #include "sql/catalog/publication.h"
 #include "sql/catalog/rights.h"
 #include "sql/ddl/ddl_replication.h"
@@ -101,6 +102,7 @@ static enum status find_table(const struct draft *d, const struct qual_name *nam
         return names_missing(name, err);
     if (d->stmt->verb != PUBLICATION_DROP_MEMBERS && !ddl_is_free(c))
         TRY(ddl_check_owner(c, o, err));
+    TRY(partitioned_refuse(o->table, "membership in a publication", err));
     if (o->table == NULL || !table_is_publishable(c->catalog, o->table)) {
         (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
                       "cannot add relation \"%s\" to publication", o->name);

@@ -3,6 +3,7 @@
  * themselves, so there is nothing to do for it.
  */
 #include "sql/catalog/names.h"
+#include "sql/catalog/partition.h"
 #include "sql/ddl/ddl_int.h"
 
 /* The indexes of a statement. */
@@ -30,6 +31,7 @@ static enum status list_indexes(struct change *c, const void *arg, struct err *e
     if (t == NULL || r->s->index != (named != NULL))
         return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not %s", name->name,
                        r->s->index ? "an index" : "a table or materialized view");
+    TRY(partitioned_refuse(t, "REINDEX", err));
     r->table_id = t->id;
     r->n = 0;
     for (size_t i = 1; i < t->n_indexes; i++) {
@@ -78,6 +80,7 @@ static enum status add_twin(struct change *c, uint32_t table_id, uint32_t index_
     twin->state = INDEX_WRITE_ONLY;
     twin->declared_primary = false;
     twin->replica_identity = false;
+    twin->parent_link = 0;
     TRY(ddl_cut_new(c, t, copy, err));
     if (c->env->txn != NULL)
         TRY(ddl_fill_now(c, copy, twin, &filled, err));

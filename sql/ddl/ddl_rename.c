@@ -3,6 +3,7 @@
 #include "sql/catalog/names.h"
 #include "sql/ddl/ddl_alter.h"
 #include "sql/ddl/ddl_matview.h"
+#include "sql/ddl/ddl_partition.h"
 #include "sql/parse/ast_walk.h"
 #include "sql/parse/deparse.h"
 #include "sql/parse/parse.h"
@@ -140,6 +141,37 @@ out:
     return st;
 }
 
+static enum status rename_in_tree(struct change *c, const struct table *t,
+                                  const struct alter_action *x, struct err *err)
+{
+    enum status st = x->kind == ALTER_RENAME_COLUMN ? rename_column(c, t, x, err)
+                                                    : rename_constraint(c, t, x, err);
+
+    for (size_t i = 0; st == ST_OK && t->partitioning != NULL && i < t->partitioning->n; i++)
+        st = rename_in_tree(c, ddl_member(c, t, i), x, err);
+    return st;
+}
+
+/* Columns and checks have the same names in all tables of a tree of partitions. */
+static enum status rename_part(struct change *c, const struct table *t,
+                               const struct alter_table_stmt *s, struct err *err)
+{
+    const struct alter_action *x = &s->actions[0];
+    const struct constraint *k = table_constraint(t, x->name.name);
+    bool is_column = x->kind == ALTER_RENAME_COLUMN;
+
+    if (!is_column && (k == NULL || k->kind != CONSTRAINT_CHECK))
+        return rename_constraint(c, t, x, err);
+    if (is_column ? t->partition_of != 0 && table_column(t, x->name.name) >= 0 : k->parent_id != 0)
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_TABLE_DEFINITION,
+                       "cannot rename inherited %s \"%s\"", is_column ? "column" : "constraint",
+                       x->name.name);
+    if (s->table.only && t->partitioning != NULL && t->partitioning->n > 0)
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_TABLE_DEFINITION,
+                       "\"%s\" must be renamed in the partitions too", x->name.name);
+    return rename_in_tree(c, t, x, err);
+}
+
 /* What the statement names. *out stays NULL if it need not be there, and is not; an index counts for its new name only. */
 static enum status find_relation(struct change *c, const struct alter_table_stmt *s,
                                  const struct table **out, struct err *err)
@@ -190,6 +222,8 @@ static enum status change_alter(struct change *c, const void *arg, struct err *e
     const struct table *t;
     enum status st;
 
+    if (x->kind == ALTER_ATTACH_INDEX)
+        return ddl_attach_index(c, s, err);
     if (o != NULL && ddl_check_matview_alter(o, s, err) != ST_OK)
         return ST_REJECT;
     if (o != NULL && ((o->view != NULL && x->kind == ALTER_RENAME_COLUMN) ||
@@ -207,13 +241,13 @@ static enum status change_alter(struct change *c, const void *arg, struct err *e
     c->schema = t->schema;
     if (s->actions[0].kind == ALTER_RENAME)
         return rename_relation(c, s, err);
-    if (s->actions[0].kind == ALTER_RENAME_COLUMN)
-        return rename_column(c, t, &s->actions[0], err);
-    if (s->actions[0].kind == ALTER_RENAME_CONSTRAINT)
-        return rename_constraint(c, t, &s->actions[0], err);
+    if (x->kind == ALTER_RENAME_COLUMN || x->kind == ALTER_RENAME_CONSTRAINT)
+        return rename_part(c, t, s, err);
+    if (x->kind == ALTER_ATTACH_PARTITION || x->kind == ALTER_DETACH_PARTITION)
+        return ddl_attach_or_detach(c, t, x, err);
     if (q->rows_left != NULL)
         *q->rows_left = LOCKED_ROWS;
-    return ddl_alter_actions(c, t, s, ddl_job_can_verify(c, t, x) ? q->rows_left : NULL, err);
+    return ddl_alter_tree(c, t, s, ddl_job_can_verify(c, t, x) ? q->rows_left : NULL, err);
 }
 
 /* Only asks rows or converts a column, and is alone: a job can do that in a large table, while others write. */

@@ -5,6 +5,7 @@
 
 #include "placement/upgrade/cluster_rows.h"
 #include "sql/catalog/publication.h"
+#include "sql/ddl/ddl_partition.h"
 
 /* No publication has this name. Changes of publications lock it, and those of tables share it
  * (LR1). */
@@ -54,6 +55,54 @@ void ddl_follow_publications(struct change *c, const struct table *was, struct t
     t->changes = t->changes_implied = is_published(c, t);
 }
 
+static bool covers_schema(const struct publication *p, const struct table *t)
+{
+    return p->all_tables || publication_lists(p, t->schema);
+}
+
+/* `covered`: the publication covers a partitioned table above `t`. */
+static enum status check_tree(const struct change *c, const struct object *publication,
+                              const struct table *t, bool covered, struct err *err)
+{
+    const struct publication *p = publication->publication;
+    enum status st = ST_OK;
+
+    if (t->partitioning == NULL && covered &&
+        (p->via_root || !(covers_schema(p, t) || publication_lists(p, t->id)))) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                      "publication \"%s\" cannot publish partition \"%s\" through its parent",
+                      publication->name, t->name);
+        return err_hint(err, "Publish the partition or its schema, and turn "
+                             "publish_via_partition_root off.");
+    }
+    for (size_t i = 0; st == ST_OK && t->partitioning != NULL && i < t->partitioning->n; i++) {
+        const struct table *member = ddl_member(c, t, i);
+
+        if (member != NULL)
+            st = check_tree(c, publication, member, covered || covers_schema(p, t), err);
+    }
+    return st;
+}
+
+enum status ddl_check_published_tree(const struct change *c, const struct table *t, struct err *err)
+{
+    size_t n = c->n_publications;
+    const struct object *const *all =
+        c->publications != NULL ? c->publications : catalog_publications(c->catalog, &n);
+    enum status st = ST_OK;
+
+    /* A job sees the publications of all databases, and changes no membership. */
+    for (size_t i = 0; st == ST_OK && c->env->database != 0 && i < n; i++) {
+        const struct table *up = t;
+        bool covered = false;
+
+        while ((up = ddl_latest(c, partition_parent(c->catalog, up))) != NULL)
+            covered |= covers_schema(all[i]->publication, up);
+        st = check_tree(c, all[i], t, covered, err);
+    }
+    return st;
+}
+
 enum status ddl_follow_members(struct change *c, struct err *err)
 {
     enum status st = ST_OK;
@@ -62,6 +111,8 @@ enum status ddl_follow_members(struct change *c, struct err *err)
         const struct table *t = ddl_latest(c, c->catalog->tables[i]);
         struct table *copy;
 
+        if (t->partitioning != NULL && t->partition_of == 0)
+            TRY(ddl_check_published_tree(c, t, err));
         if (catalog_is_temp(t->id) || t->changes != t->changes_implied ||
             t->changes == is_published(c, t))
             continue;

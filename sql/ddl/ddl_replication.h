@@ -28,5 +28,9 @@ enum status ddl_note_rewrite(struct change *c, const struct table *was, const st
 /* Applies REPLICA IDENTITY to the table's copy. */
 enum status ddl_set_replica_identity(struct change *c, struct table *t,
                                      const struct alter_action *x, struct err *err) MRD_CHECKED;
+/* Partitions are published one by one, under their own names. Raises 0A000 if a publication that
+ * covers `t`, or a table above it, would have to do more than that. */
+enum status ddl_check_published_tree(const struct change *c, const struct table *t,
+                                     struct err *err) MRD_CHECKED;
 
 #endif

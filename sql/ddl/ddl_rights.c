@@ -290,6 +290,9 @@ static enum status check_alter_action(const struct change *c, const struct stmt 
     case ALTER_TRIGGERS:
     case ALTER_USE_INDEX:
     case ALTER_REINDEX:
+    case ALTER_ATTACH_PARTITION: /* ddl_attach_or_detach() checks the owner of the other table */
+    case ALTER_DETACH_PARTITION:
+    case ALTER_ATTACH_INDEX:
     case ALTER_RENAME_COLUMN:
     case ALTER_RENAME_CONSTRAINT:
         return ST_OK;

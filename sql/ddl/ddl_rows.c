@@ -250,9 +250,8 @@ out:
     return st;
 }
 
-/* All rows of a table, which stay as they are until the change is committed. limit: as in txn_scan_options. */
-static enum status open_rows(struct change *c, const struct table *t, uint64_t limit,
-                             struct txn_scan **out, struct err *err)
+enum status ddl_open_rows(struct change *c, const struct table *t, uint64_t limit,
+                          struct txn_scan **out, struct err *err)
 {
     enum status st;
 
@@ -289,7 +288,7 @@ static enum status ask_children(struct alter *a, const struct table *child,
                                        .table = &asked,
                                        .altered = a->b.t},
                  err));
-    TRY(open_rows(c, child, 0, &scan, err));
+    TRY(ddl_open_rows(c, child, 0, &scan, err));
     while ((st = txn_scan_next(scan, &key, &value, err)) == ST_OK) {
         arena_reset(&row_mem);
         TRY(row_decode(child, &child->indexes[0], key, value, all, row, &row_mem, err));
@@ -329,7 +328,7 @@ static enum status walk_rows(struct alter *a, struct err *err)
     enum status st = ST_OK;
 
     TRY(walk_init(&w, a, err));
-    TRY(open_rows(a->b.c, a->old, all ? 0 : 1, &scan, err));
+    TRY(ddl_open_rows(a->b.c, a->old, all ? 0 : 1, &scan, err));
     while ((all || w.n_rows == 0) && (st = txn_scan_next(scan, &key, &value, err)) == ST_OK)
         TRY(take_row(&w, key, value, err));
     if (st == ST_OK || st == ST_NOTFOUND)

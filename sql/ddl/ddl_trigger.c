@@ -5,6 +5,7 @@
 #include "sql/catalog/function.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/rights.h"
+#include "sql/ddl/ddl_partition.h"
 
 const char *ddl_trigger_tag(const struct trigger_stmt *s)
 {
@@ -39,6 +40,107 @@ static enum status touch_relation(struct change *c, const struct object *relatio
 {
     return relation->table != NULL ? put_table(c, table_copy(c, relation->table, 0), err)
                                    : ddl_put_view(c, relation, relation->view, err);
+}
+
+/* Partitions have copies of their parent's row triggers, under the same names. */
+
+static enum status refuse_transitions(struct err *err)
+{
+    (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                  "row triggers with transition tables are not supported for partitioned tables "
+                  "and partitions");
+    return err_hint(err, "Use a statement trigger.");
+}
+
+static bool is_row_trigger_with_tables(const struct trigger *t)
+{
+    return t->for_each_row && (t->old_table != NULL || t->new_table != NULL);
+}
+
+/* Copies the trigger `model` of `from` to `t` and the partitions below it. */
+static enum status copy_down(struct change *c, const struct object *model, const struct table *from,
+                             const struct table *t, bool replaces, struct err *err)
+{
+    const struct object *old = trigger_find(c->catalog, t->id, trigger_name(model));
+    struct trigger copy;
+    const struct object o = {
+        .kind = OBJECT_TRIGGER, .schema = t->id, .name = model->name, .trigger = &copy};
+    enum status st;
+
+    if (old != NULL && !replaces)
+        return duplicate(trigger_name(model), t->name, err);
+    TRY(trigger_for_partition(model->trigger, from, t, c->mem, &copy, err));
+    TRY(ddl_put_in(c, o, true, err));
+    TRY(put_table(c, table_copy(c, ddl_latest(c, t), 0), err)); /* G1 */
+    for (size_t i = 0; t->partitioning != NULL && i < t->partitioning->n; i++)
+        TRY(copy_down(c, model, from, ddl_member(c, t, i), replaces, err));
+out:
+    return st;
+}
+
+enum status ddl_inherit_triggers(struct change *c, const struct table *parent,
+                                 const struct table *t, struct err *err)
+{
+    struct trigger_list own = triggers_of(c->catalog, t->id);
+    struct trigger_list all = triggers_of(c->catalog, parent->id);
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < own.n; i++) {
+        if (is_row_trigger_with_tables(own.items[i]->trigger))
+            return refuse_transitions(err);
+    }
+    for (size_t i = 0; i < all.n; i++) {
+        if (all.items[i]->trigger->for_each_row)
+            TRY(copy_down(c, all.items[i], parent, t, false, err));
+    }
+out:
+    return st;
+}
+
+typedef enum status change_trigger_fn(struct change *c, const struct object *trigger,
+                                      const void *arg, struct err *err);
+
+/* Calls fn for the copies of a trigger at all levels below its table. */
+static enum status change_copies(struct change *c, const struct object *trigger,
+                                 change_trigger_fn *fn, const void *arg, struct err *err)
+{
+    const struct table *t = catalog_table_by_id(c->catalog, trigger->schema);
+    enum status st = ST_OK;
+
+    for (size_t i = 0; t != NULL && t->partitioning != NULL && i < t->partitioning->n; i++) {
+        const struct table *member = ddl_member(c, t, i);
+        const struct object *copy = trigger_find(c->catalog, member->id, trigger_name(trigger));
+
+        if (copy == NULL || !copy->trigger->inherited)
+            continue;
+        TRY(fn(c, copy, arg, err));
+        TRY(put_table(c, table_copy(c, member, 0), err)); /* G1 */
+        TRY(change_copies(c, copy, fn, arg, err));
+    }
+out:
+    return st;
+}
+
+static enum status drop_trigger(struct change *c, const struct object *o, const void *arg,
+                                struct err *err)
+{
+    (void)arg;
+    return ddl_drop_objects(c, &o, 1, false, err);
+}
+
+enum status ddl_drop_inherited_triggers(struct change *c, const struct table *t, struct err *err)
+{
+    struct trigger_list all = triggers_of(c->catalog, t->id);
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < all.n; i++) {
+        if (!all.items[i]->trigger->inherited)
+            continue;
+        TRY(drop_trigger(c, all.items[i], NULL, err));
+        TRY(change_copies(c, all.items[i], drop_trigger, NULL, err));
+    }
+out:
+    return st;
 }
 
 /* CREATE */
@@ -247,6 +349,8 @@ static enum status create(struct change *c, const struct trigger_stmt *s,
                           const struct object *relation, struct err *err)
 {
     const struct object *old = trigger_find(c->catalog, relation->id, s->name);
+    const struct table *table = relation->table;
+    const struct partitioning *p = table != NULL ? table->partitioning : NULL;
     struct trigger t;
     struct object o = {.kind = OBJECT_TRIGGER,
                        .schema = relation->id,
@@ -256,10 +360,16 @@ static enum status create(struct change *c, const struct trigger_stmt *s,
 
     TRY(check_create(c, s, relation, err));
     TRY(define(c, s, relation, &t, err));
-    if (old != NULL && (!s->replace || old->trigger->constraint))
+    if (old != NULL && (!s->replace || old->trigger->constraint || old->trigger->inherited))
         return duplicate(s->name, relation->name, err);
+    if (table != NULL && (p != NULL || table->partition_of != 0) && is_row_trigger_with_tables(&t))
+        return refuse_transitions(err);
     TRY(ddl_put_in(c, o, true, err));
     TRY(touch_relation(c, relation, err));
+    if (old != NULL && !t.for_each_row)
+        TRY(change_copies(c, old, drop_trigger, NULL, err));
+    for (size_t i = 0; t.for_each_row && p != NULL && i < p->n; i++)
+        TRY(copy_down(c, &o, table, ddl_member(c, table, i), s->replace, err));
 out:
     return st;
 }
@@ -273,9 +383,12 @@ static enum status put_trigger(struct change *c, struct object o, struct err *er
     return ddl_put_object(c, &o, err);
 }
 
-static enum status rename_trigger(struct change *c, struct object o, const struct object *relation,
-                                  const char *name, struct err *err)
+static enum status rename_trigger(struct change *c, const struct object *trigger, const void *arg,
+                                  struct err *err)
 {
+    const char *name = arg;
+    struct object o = *trigger;
+    const struct object *relation = catalog_object_by_id(c->catalog, o.schema);
     const struct object *other = trigger_find(c->catalog, relation->id, name);
 
     if (other != NULL && other->id != o.id)
@@ -288,6 +401,7 @@ static enum status alter(struct change *c, const struct trigger_stmt *s,
                          const struct object *relation, struct err *err)
 {
     const struct object *o = trigger_find(c->catalog, relation->id, s->name);
+    change_trigger_fn *change = s->verb == TRIGGER_DROP ? drop_trigger : rename_trigger;
     enum status st = ST_OK;
 
     if (o == NULL && s->if_exists) {
@@ -303,8 +417,15 @@ static enum status alter(struct change *c, const struct trigger_stmt *s,
     if (s->verb == TRIGGER_COMMENT)
         return ddl_put_text(c, OBJECT_COMMENT, o->id, "",
                             s->text != NULL && s->text[0] != '\0' ? s->text : NULL, err);
-    TRY(s->verb == TRIGGER_DROP ? ddl_drop_objects(c, &o, 1, false, err)
-                                : rename_trigger(c, *o, relation, s->text, err));
+    if (o->trigger->inherited) {
+        (void)err_set(err, ST_REJECT,
+                      s->verb == TRIGGER_DROP ? SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST
+                                              : SQLSTATE_FEATURE_NOT_SUPPORTED,
+                      "trigger \"%s\" of partition \"%s\" is inherited", s->name, relation->name);
+        return err_hint(err, "Drop or rename it on the partitioned table.");
+    }
+    TRY(change(c, o, s->text, err));
+    TRY(change_copies(c, o, change, s->text, err));
     TRY(touch_relation(c, relation, err));
 out:
     return st;
@@ -327,8 +448,19 @@ out:
     return st;
 }
 
+static enum status set_state(struct change *c, const struct object *trigger, const void *state,
+                             struct err *err)
+{
+    struct object o = *trigger;
+    struct trigger changed = *o.trigger;
+
+    changed.state = *(const enum trigger_state *)state;
+    o.trigger = &changed;
+    return put_trigger(c, o, err);
+}
+
 enum status ddl_enable_triggers(struct change *c, const struct table *t,
-                                const struct alter_action *x, struct err *err)
+                                const struct alter_action *x, bool only, struct err *err)
 {
     struct trigger_list all = triggers_of(c->catalog, t->id);
     const char *name = x->name.name;
@@ -340,14 +472,11 @@ enum status ddl_enable_triggers(struct change *c, const struct table *t,
         ddl_notice(c->env, SQLSTATE_WARNING, "WARNING",
                    "the constraints of table \"%s\" are still checked", t->name);
     for (size_t i = 0; st == ST_OK && i < all.n; i++) {
-        struct object o = *all.items[i];
-        struct trigger changed = *o.trigger;
-
-        if (name != NULL && strcmp(trigger_name(&o), name) != 0)
+        if (name != NULL && strcmp(trigger_name(all.items[i]), name) != 0)
             continue;
-        changed.state = x->trigger_state;
-        o.trigger = &changed;
-        st = put_trigger(c, o, err);
+        st = set_state(c, all.items[i], &x->trigger_state, err);
+        if (st == ST_OK && !only)
+            st = change_copies(c, all.items[i], set_state, &x->trigger_state, err);
     }
     return st;
 }

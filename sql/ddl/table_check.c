@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "sql/catalog/partition.h"
 #include "sql/catalog/roles.h"
 #include "sql/catalog/row.h"
 #include "sql/catalog/terms.h"
@@ -479,6 +480,7 @@ enum status table_check(const struct table_check_options *opts, const struct sea
                                  "\"%s\" is not a table", o->name);
         goto out;
     }
+    TRY(partitioned_refuse(o->table, "CHECK TABLE", err));
     c.t = o->table;
     c.owner = roles_owner_of(catalog, c.t, opts->env->user);
     c.env = *opts->env;

@@ -230,6 +230,17 @@ static void put_comments(const struct dumper *d, const struct object *o)
 
 static void put_triggers(const struct dumper *d, const struct object *o)
 {
+    struct trigger_list all = triggers_of(d->catalog, o->id);
+
+    for (size_t i = 0; i < all.n; i++) {
+        if (!all.items[i]->trigger->inherited || !dump_is_attached(d, o->table))
+            dump_emit(d, DUMP_DEFINITION, "%s", pg_trigger_text(&d->text, all.items[i]));
+    }
+}
+
+/* A later pass, because a partition gets its triggers when its parent does. */
+static void complete_triggers(const struct dumper *d, const struct object *o)
+{
     static const char *const states[] = {[TRIGGER_DISABLED] = "DISABLE",
                                          [TRIGGER_ON_REPLICA] = "ENABLE REPLICA",
                                          [TRIGGER_ALWAYS] = "ENABLE ALWAYS"};
@@ -239,10 +250,10 @@ static void put_triggers(const struct dumper *d, const struct object *o)
         const struct object *t = all.items[i];
         const char *name = dump_ident(trigger_name(t), d->mem), *text = dump_comment(d, t->id, "");
 
-        dump_emit(d, DUMP_DEFINITION, "%s", pg_trigger_text(&d->text, t));
         if (t->trigger->state != TRIGGER_ON_ORIGIN)
-            dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s %s TRIGGER %s", dump_name(d, o),
-                      states[t->trigger->state], name);
+            dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s%s %s TRIGGER %s",
+                      o->table != NULL && o->table->partitioning != NULL ? "ONLY " : "",
+                      dump_name(d, o), states[t->trigger->state], name);
         if (text != NULL)
             dump_emit(d, DUMP_DEFINITION, "COMMENT ON TRIGGER %s ON %s IS %s", name,
                       dump_name(d, o), text);
@@ -270,8 +281,8 @@ static void put_row_security(const struct dumper *d, const struct object *o)
 static void print_selected(const struct dumper *d)
 {
     static void (*const passes[])(const struct dumper *, const struct object *) = {
-        complete,    dump_foreign_keys, put_triggers, put_row_security,
-        dump_expiry, put_comments,      dump_owner,   dump_privileges};
+        complete,         dump_attach, dump_foreign_keys, put_triggers, complete_triggers,
+        put_row_security, dump_expiry, put_comments,      dump_owner,   dump_privileges};
     const struct catalog *c = d->catalog;
 
     for (size_t i = 0; i < c->n_objects; i++) {

@@ -38,6 +38,8 @@ struct dump_options {
     /* A table that has its residency from the cluster's policy keeps it wherever it is created. */
     bool carry_residency;
     bool omit_placement;
+    /* A partition whose partitioned table is not printed becomes an ordinary table. */
+    bool detach_partitions;
     bool rows_follow; /* a populated materialized view is created empty, but readable */
     /* Leaves out foreign keys to tables that are not printed, and interleaving in such tables. */
     bool omit_outside_parents;

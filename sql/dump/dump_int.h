@@ -55,8 +55,11 @@ bool dump_is_ready(const struct dumper *d, const struct object *of, const char *
 /* dump_table.c, in the order of the script */
 void dump_create_table(const struct dumper *d, const struct object *o);
 void dump_complete_table(const struct dumper *d, const struct object *o);
+void dump_attach(const struct dumper *d, const struct object *o);
 void dump_foreign_keys(const struct dumper *d, const struct object *o);
 void dump_expiry(const struct dumper *d, const struct object *o);
+/* Does the script attach the table? It then inherits its parent's foreign keys and triggers. */
+bool dump_is_attached(const struct dumper *d, const struct table *t);
 
 /* dump_object.c: all other kinds */
 void dump_create_object(const struct dumper *d, const struct object *o);

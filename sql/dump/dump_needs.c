@@ -3,6 +3,7 @@
 
 #include "sql/bind/bind.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/partition.h"
 #include "sql/catalog/policy.h"
 #include "sql/catalog/trigger.h"
 #include "sql/dump/dump_int.h"
@@ -107,6 +108,9 @@ static void need_columns(const struct search *s, const struct object *o)
         need(s, c->domain != 0 ? c->domain : type_user_id(c->type));
         need_expression(s, o, c->generated_sql);
     }
+    for (size_t i = 0; t->partitioning != NULL && i < t->partitioning->n_columns; i++)
+        need_expression(
+            s, o, t->columns[table_column_of_id(t, t->partitioning->columns[i])].computed_sql);
     if (t->query != NULL)
         need_query(s, t->query);
 }

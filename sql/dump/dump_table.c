@@ -8,6 +8,7 @@
 #include "sql/catalog/term_class.h"
 #include "sql/dump/dump_int.h"
 #include "sql/parse/deparse.h"
+#include "sql/sysviews/pg_partition.h"
 #include "sql/types/interval.h"
 
 static const char *duration(const struct dumper *d, int64_t us)
@@ -166,7 +167,8 @@ static bool is_plain_interleaving(const struct dumper *d, const struct table *t,
 static void put_options(const struct dumper *d, struct buf *out, const struct table *t)
 {
     const struct constraint *parent_key = interleaving(d, t);
-    const char *inherited = d->o->carry_residency && !d->o->omit_placement && parent_key == NULL
+    const char *inherited = d->o->carry_residency && !d->o->omit_placement && parent_key == NULL &&
+                                    t->partitioning == NULL
                                 ? inherited_residency(d, t)
                                 : NULL;
     const char *options[6];
@@ -226,6 +228,8 @@ void dump_create_table(const struct dumper *d, const struct object *o)
     }
     put_constraints(d, &sql, o);
     buf_printf(&sql, "\n)");
+    if (t->partitioning != NULL)
+        buf_printf(&sql, " PARTITION BY %s", pg_partition_key_text(&d->text, t));
     put_options(d, &sql, t);
     dump_emit_buf(d, &sql);
 }
@@ -360,6 +364,21 @@ void dump_complete_table(const struct dumper *d, const struct object *o)
         put_placement(d, o);
 }
 
+bool dump_is_attached(const struct dumper *d, const struct table *t)
+{
+    return t->partition_of != 0 &&
+           (!d->o->detach_partitions || dump_is_printed(d, t->partition_of));
+}
+
+/* The partition has its indexes and checks by now, so they keep their names. */
+void dump_attach(const struct dumper *d, const struct object *o)
+{
+    if (o->table != NULL && dump_is_attached(d, o->table))
+        dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s ATTACH PARTITION %s %s",
+                  dump_name(d, catalog_object_by_id(d->catalog, o->table->partition_of)),
+                  dump_name(d, o), pg_partition_bound_text(&d->text, o->table));
+}
+
 void dump_foreign_keys(const struct dumper *d, const struct object *o)
 {
     const struct table *t = o->table;
@@ -369,7 +388,7 @@ void dump_foreign_keys(const struct dumper *d, const struct object *o)
         const struct dump_statement about = {.part = DUMP_FOREIGN_KEY, .table = t, .constraint = k};
 
         if (k->kind != CONSTRAINT_FOREIGN_KEY || k->foreign->interleaved ||
-            is_omitted(d, k->foreign))
+            is_omitted(d, k->foreign) || (k->parent_id != 0 && dump_is_attached(d, t)))
             continue;
         add_constraint(d, o, k, about);
         put_constraint_comment(d, o, k->id, k->name, about);

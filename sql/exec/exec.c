@@ -9,6 +9,8 @@
 #include "sql/exec/exec_freed.h"
 #include "sql/exec/exec_int.h"
 #include "sql/exec/exec_inverted.h"
+#include "sql/exec/exec_partitions.h"
+#include "sql/exec/exec_route.h"
 #include "sql/exec/exec_spill.h"
 #include "sql/exec/exec_trigger.h"
 #include "sql/limits.h"
@@ -169,8 +171,13 @@ struct node *node_new(struct run *r, const struct plan *p, struct frame *frame)
         n->setop.left = block_new(r, p->setop.left, frame);
         n->setop.right = block_new(r, p->setop.right, frame);
     }
-    if (p->kind == PLAN_DML && p->dml.source != NULL)
-        n->dml.source = block_new(r, p->dml.source, frame);
+    if (p->kind == PLAN_DML) {
+        n->dml.target = p->dml.dml;
+        if (p->dml.dml->table->partitioning != NULL)
+            n->dml.router = router_new(r, p->dml.dml);
+        if (p->dml.source != NULL)
+            n->dml.source = block_new(r, p->dml.source, frame);
+    }
     return n;
 }
 
@@ -224,6 +231,8 @@ static enum status dispatch(struct node *n, struct err *err)
         return append_next(n, err);
     case PLAN_SCAN:
         return scan_next(n, err);
+    case PLAN_PARTITIONS:
+        return partitions_next(n, err);
     case PLAN_QUERY:
         return query_next(n, err);
     case PLAN_WITH:
@@ -336,6 +345,8 @@ void node_rescan(struct node *n)
     }
     if (n->plan->kind == PLAN_SCAN)
         scan_close(n);
+    if (n->plan->kind == PLAN_PARTITIONS)
+        partitions_rescan(n);
     n->started = false;
     n->done = false;
     n->counted = false;
@@ -361,6 +372,8 @@ void node_close(struct node *n)
         scan_close(n);
         spans_clear(&n->scan.spans);
     }
+    if (n->plan->kind == PLAN_PARTITIONS)
+        partitions_close(n);
     if (n->plan->kind == PLAN_SORT)
         sorter_clear(&n->sort.sorter);
     if (n->plan->kind == PLAN_WINDOW)

@@ -109,6 +109,8 @@ enum status run_next(struct run *r, const struct datum **out_values, struct err 
 void run_set_deadline(struct run *r, int64_t deadline_mono_ns);
 /* It reads through this view of its transaction, which its owner has in use whenever it asks for a row. */
 void run_set_view(struct run *r, uint64_t view);
+/* Tells the statistics how many rows a writing statement has changed in each table. */
+void run_count_writes(const struct run *r, struct stats_cache *stats);
 uint64_t run_affected(const struct run *r); /* rows inserted, updated, deleted */
 /* Roughly: the rows that its operators have handled so far. */
 uint64_t run_rows_examined(const struct run *r);

@@ -11,6 +11,7 @@
  */
 #include "base/check.h"
 #include "sql/exec/exec_partial.h"
+#include "sql/exec/exec_partitions.h"
 #include "sql/exec/exec_spill.h"
 #include "sql/func/agg_within.h"
 #include "sql/limits.h"
@@ -370,23 +371,25 @@ out:
     return st;
 }
 
-static enum status add_summary(struct node *n, struct datum *key, struct err *err)
+static enum status add_summary(struct node *n, struct node *scan, struct datum *key,
+                               struct err *err)
 {
     struct node_stats *stats = n->run->o.stats;
     struct partial_summary summary;
     struct bytes group;
     enum status st = ST_OK;
 
-    TRY(partial_open_summary(n->child->scan.summary, &summary, err));
+    TRY(partial_open_summary(scan->scan.summary, &summary, err));
     while ((st = partial_next_group(&summary, &group, err)) == ST_OK)
         TRY(add_partial(n, group, key, err));
     if (st != ST_NOTFOUND)
         goto out;
     st = ST_OK;
     if (!partial_pays(&summary))
-        n->child->scan.reduced_for = NULL;
+        scan->scan.reduced_for = NULL;
     if (stats != NULL) { /* the scan has counted the summary as one row */
-        stats[n->child->plan->id].rows += summary.n_rows - 1;
+        stats[scan->plan->id].rows += summary.n_rows - 1;
+        stats[n->child->plan->id].rows += scan != n->child ? summary.n_rows - 1 : 0;
         stats[n->plan->id].n_reduced += summary.n_rows;
     }
 out:
@@ -397,9 +400,12 @@ out:
 static enum status add_next(struct node *n, struct datum *key, struct err *err)
 {
     const struct datum *waited = &n->agg.row[n->plan->agg.slots.n];
+    struct node *scan = n->agg.reduces && n->agg.turns.rows == NULL ? n->child : NULL;
 
-    if (n->agg.reduces && n->agg.turns.rows == NULL && n->child->scan.summary.len > 0)
-        return add_summary(n, key, err);
+    if (scan != NULL && scan->plan->kind != PLAN_SCAN)
+        scan = partitions_scan(scan);
+    if (scan != NULL && scan->scan.summary.len > 0)
+        return add_summary(n, scan, key, err);
     if (n->agg.reduces && n->agg.turns.rows != NULL && !waited->null)
         return add_partial(n, waited->s, key, err);
     return add_row(n, key, err);
@@ -611,8 +617,8 @@ enum status agg_next(struct node *n, struct err *err)
         n->agg.set = 0;
         n->agg.input.holds_row = false;
         n->agg.grow = groups_grow(q);
-        n->agg.reduces = n->child->plan->kind == PLAN_SCAN && n->plan->agg.n_presorted == 0 &&
-                         partial_is_possible(q) && scan_reduce_for(n->child, q);
+        n->agg.reduces = n->plan->agg.n_presorted == 0 && partial_is_possible(q) &&
+                         partitions_reduce_for(n->child, q);
         TRY(collect(n, err));
         n->started = true;
     }

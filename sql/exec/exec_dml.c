@@ -4,10 +4,12 @@
  * does, under exclusive locks on the keys that are looked at.
  */
 #include "base/check.h"
+#include "sql/catalog/partition_image.h"
 #include "sql/exec/exec_foreign.h"
 #include "sql/exec/exec_int.h"
 #include "sql/exec/exec_join_batch.h"
 #include "sql/exec/exec_policy.h"
+#include "sql/exec/exec_route.h"
 #include "sql/exec/exec_rules.h"
 #include "sql/exec/exec_spill.h"
 #include "sql/exec/exec_trigger.h"
@@ -41,9 +43,51 @@ struct proposed {
     struct err why;
 };
 
+/* The statement, as it applies to the current row. */
 static const struct dml *dml_of(const struct node *n)
 {
+    return n->dml.target;
+}
+
+static const struct dml *statement_of(const struct node *n)
+{
     return n->plan->dml.dml;
+}
+
+enum status dml_enter(struct node *n, const struct datum *row, struct err *err)
+{
+    return n->dml.router == NULL ? ST_OK
+                                 : router_by_tableoid(n->dml.router, row, &n->dml.target, err);
+}
+
+/* Chooses the partition of a new row. */
+static enum status route(struct node *n, struct datum *row, struct err *err)
+{
+    enum status st;
+
+    if (n->dml.router == NULL)
+        return ST_OK;
+    TRY(router_by_key(n->dml.router, row, n->row_mem, &n->dml.target, err));
+    router_place(n->dml.router, dml_of(n), row, n->row_mem);
+    TRY(residency_await(n->run, dml_of(n)->table->original, err));
+out:
+    return st;
+}
+
+/* 0A000 if the row no longer belongs to the current partition. `by` has changed it. */
+static enum status check_stays(struct node *n, const struct datum *row, const char *by,
+                               struct err *err)
+{
+    const struct dml *to = dml_of(n);
+    enum status st = ST_OK;
+
+    if (n->dml.router != NULL)
+        st = router_by_key(n->dml.router, row, n->row_mem, &to, err);
+    if (st != ST_OK || to == dml_of(n))
+        return st;
+    (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                  "%s cannot move a row to another partition", by);
+    return err_hint(err, "Change the partition key with a plain UPDATE.");
 }
 
 /* A volatile function sees the rows that its caller has written so far: each is written before the next one is computed. The
@@ -61,15 +105,37 @@ static bool has_before_row(const struct node *n, enum trigger_event event)
 /* The queries of a BEFORE INSERT trigger see the earlier rows of the statement, too. */
 static bool inserts_row_by_row(const struct node *n)
 {
-    const struct bound_triggers *t = dml_of(n)->triggers;
+    const struct bound_triggers *t = statement_of(n)->triggers;
 
-    return writes_row_by_row(n) || (t != NULL && (t->before_row_queries & TRIGGER_INSERT) != 0);
+    return writes_row_by_row(n) || statement_of(n)->partition_triggers ||
+           (t != NULL && (t->before_row_queries & TRIGGER_INSERT) != 0);
 }
 
-static struct trigger_target target_of(struct node *n)
+static struct trigger_target target_of(struct node *n, const struct dml *d)
 {
-    return (struct trigger_target){n->run, dml_of(n)->triggers, dml_of(n)->assigned, n->row_mem,
-                                   false};
+    return (struct trigger_target){n->run, d->triggers, d->assigned, n->row_mem, false};
+}
+
+/* Triggers and foreign keys know a partition's rows as its own descriptor has them. */
+static const struct datum *own_row(struct node *n, const struct datum *row)
+{
+    return n->dml.router == NULL ? row : image_to_original(dml_of(n)->table, row, n->row_mem);
+}
+
+static enum status fire_before(struct node *n, const struct datum *old, struct datum *fresh,
+                               bool *out_proceed, struct err *err)
+{
+    struct trigger_target t = target_of(n, dml_of(n));
+    struct datum *own;
+    enum status st;
+
+    if (n->dml.router == NULL)
+        return triggers_before_row(&t, old, fresh, out_proceed, err);
+    own = image_to_original(dml_of(n)->table, fresh, n->row_mem);
+    st = triggers_before_row(&t, own_row(n, old), own, out_proceed, err);
+    if (fresh != NULL)
+        image_from_original(dml_of(n)->table, own, fresh);
+    return st;
 }
 
 struct datum *dml_target_row(struct node *n)
@@ -169,13 +235,13 @@ out:
 }
 
 /* old NULL: inserted; fresh NULL: deleted. */
-static enum status note_change(struct node *n, const struct datum *old, const struct datum *fresh,
-                               struct err *err)
+static enum status note_in_table(struct node *n, const struct table *table, const struct datum *old,
+                                 const struct datum *fresh, struct err *err)
 {
     struct run *r = n->run;
 
     if (dml_of(n)->triggers != NULL) {
-        struct trigger_target t = target_of(n);
+        struct trigger_target t = target_of(n, dml_of(n));
         enum status st = triggers_after_row(&t, old, fresh, err);
 
         if (st != ST_OK)
@@ -197,7 +263,38 @@ static enum status note_change(struct node *n, const struct datum *old, const st
                                                        .note_mem = run_take(r),
                                                        .row_mem = run_take(r),
                                                        .spill_dir = r->o.spill_dir});
-    return foreign_note(r->foreign, dml_of(n)->table, old, fresh, err);
+    return foreign_note(r->foreign, table, old, fresh, err);
+}
+
+static enum status note_in_partition(struct node *n, const struct datum *old,
+                                     const struct datum *fresh, struct err *err)
+{
+    const struct dml *d = dml_of(n);
+
+    router_count(d, old == NULL);
+    if (d->triggers == NULL && !d->foreign)
+        return ST_OK;
+    return note_in_table(n, d->table->original, own_row(n, old), own_row(n, fresh), err);
+}
+
+/* Fills the transition tables of the partitioned table. */
+static enum status note_in_parent(struct node *n, const struct datum *old,
+                                  const struct datum *fresh, struct err *err)
+{
+    struct trigger_target t = target_of(n, statement_of(n));
+
+    return t.triggers != NULL ? triggers_after_row(&t, old, fresh, err) : ST_OK;
+}
+
+static enum status note_change(struct node *n, const struct datum *old, const struct datum *fresh,
+                               struct err *err)
+{
+    enum status st;
+
+    if (n->dml.router == NULL)
+        return note_in_table(n, dml_of(n)->table, old, fresh, err);
+    st = note_in_partition(n, old, fresh, err);
+    return st == ST_OK ? note_in_parent(n, old, fresh, err) : st;
 }
 
 /* Rows that are collected before the first one is written */
@@ -270,7 +367,7 @@ static enum status evaluate_row(struct node *n, struct bx *const *values, struct
 
         if (st != ST_OK)
             return st;
-        if (t->columns[c].hidden && t->columns[c].computed_sql == NULL)
+        if (t->columns[c].hidden && t->columns[c].computed_sql == NULL && n->dml.router == NULL)
             row[c] = write_row_id(n->run->o.txn, (*n->run->o.row_seq)++, n->row_mem);
     }
     return ST_OK;
@@ -292,19 +389,25 @@ enum status dml_new_row(struct node *n, struct bx *const *values, struct datum *
 {
     enum status st = evaluate_row(n, values, row, err);
 
+    if (st == ST_OK)
+        st = route(n, row, err);
     return st == ST_OK && !has_before_row(n, TRIGGER_INSERT) ? complete_row(n, row, err) : st;
 }
 
 enum status dml_before_insert(struct node *n, struct datum *row, bool *out_wanted, struct err *err)
 {
-    struct trigger_target t = target_of(n);
-    enum status st;
+    enum status st = dml_enter(n, row, err);
 
     *out_wanted = true;
-    if (!has_before_row(n, TRIGGER_INSERT))
+    if (st != ST_OK || !has_before_row(n, TRIGGER_INSERT))
+        return st;
+    TRY(fire_before(n, NULL, row, out_wanted, err));
+    if (!*out_wanted)
         return ST_OK;
-    st = triggers_before_row(&t, NULL, row, out_wanted, err);
-    return st == ST_OK && *out_wanted ? complete_row(n, row, err) : st;
+    TRY(check_stays(n, row, "a BEFORE INSERT trigger", err));
+    TRY(complete_row(n, row, err));
+out:
+    return st;
 }
 
 static enum status proposed_row(struct node *n, struct datum *row, bool *out_wanted,
@@ -316,6 +419,7 @@ static enum status proposed_row(struct node *n, struct datum *row, bool *out_wan
     TRY(is_wanted(n, row, out_wanted, err));
     if (!*out_wanted)
         return ST_OK;
+    TRY(route(n, row, err));
     TRY(has_before_row(n, TRIGGER_INSERT) ? dml_before_insert(n, row, out_wanted, err)
                                           : complete_row(n, row, err));
     TRY(limit_row(row, dml_of(n)->table->n_columns, err));
@@ -369,7 +473,6 @@ static enum status before_change(struct node *n, const struct datum *old,
                                  const struct datum **io_fresh, bool *out_proceed, struct err *err)
 {
     size_t size = dml_of(n)->table->n_columns * sizeof *old;
-    struct trigger_target t = target_of(n);
     struct write_env w = env_of(n);
     struct rules_env rules = rules_of(n);
     struct datum *fresh = NULL;
@@ -380,7 +483,7 @@ static enum status before_change(struct node *n, const struct datum *old,
         return ST_OK;
     if (*io_fresh != NULL)
         *io_fresh = fresh = memcpy(arena_alloc(n->row_mem, size), *io_fresh, size);
-    TRY(triggers_before_row(&t, old, fresh, out_proceed, err));
+    TRY(fire_before(n, old, fresh, out_proceed, err));
     if (*out_proceed)
         TRY(triggers_check_unchanged(&w, n->run->view, old, fresh == NULL, err));
     if (*out_proceed && fresh != NULL)
@@ -431,6 +534,7 @@ static enum status conflict_update(struct node *n, struct bytes old_key, struct 
         TRY(before_change(n, old, &fresh, out_done, err));
     if (!*out_done)
         return ST_OK;
+    TRY(check_stays(n, fresh, "ON CONFLICT DO UPDATE", err));
     TRY(check_updated_row(n, fresh, err));
     TRY(write_update(&w, old, fresh, err));
     TRY(note_change(n, old, fresh, err));
@@ -554,7 +658,7 @@ static enum status next_source(struct node *n, struct err *err)
     enum status st;
 
     if (dml_of(n)->copied != NULL)
-        return feed->next(feed->arg, dml_of(n), n->frame->slots + dml_of(n)->source_slot,
+        return feed->next(feed->arg, statement_of(n), n->frame->slots + dml_of(n)->source_slot,
                           n->row_mem, err);
     if (b == NULL) {
         if (n->done)
@@ -706,6 +810,23 @@ static void gather_proposed(struct node *n, struct proposed *p)
     p->rows_end = arena_mark(p->mem);
 }
 
+/* Lets `io` look ahead for rows of several partitions. */
+static enum status find_partitions(struct node *n, struct datum *const *rows, size_t n_rows,
+                                   struct arena *mem, struct write_env *io, struct err *err)
+{
+    const struct table **tables = arena_alloc(mem, (n_rows + 1) * sizeof(struct table *));
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < n_rows; i++) {
+        TRY(dml_enter(n, rows[i], err));
+        io->table = tables[i] = dml_of(n)->table;
+        TRY(lock_rows_first(n, io, &rows[i], 1, mem, err));
+    }
+    io->tables = tables;
+out:
+    return st;
+}
+
 /* Locks and reads the keys of the next gathered rows. bulk NULL: of a few; otherwise of all. */
 static enum status look_up_proposed(struct node *n, struct proposed *p, struct txn_bulk *bulk,
                                     struct err *err)
@@ -721,7 +842,8 @@ static enum status look_up_proposed(struct node *n, struct proposed *p, struct t
     arena_cut(p->mem, &p->rows_end);
     p->known.n = 0;
     p->known_end = p->at + n_rows;
-    TRY(lock_rows_first(n, &w, rows, n_rows, p->mem, err));
+    TRY(n->dml.router != NULL ? find_partitions(n, rows, n_rows, p->mem, &w, err)
+                              : lock_rows_first(n, &w, rows, n_rows, p->mem, err));
     if (n_rows >= 2)
         st = write_look_ahead(&w, rows, n_rows, 0, p->mem, &p->known, err);
 out:
@@ -789,7 +911,7 @@ static enum status prefetch_conflicts(struct node *n, const struct proposed *p, 
     struct write_env w = env_of(n);
     enum status st = ST_OK;
 
-    if (p->known.n == 0 || dml_of(n)->conflict != CONFLICT_UPDATE)
+    if (p->known.n == 0 || dml_of(n)->conflict != CONFLICT_UPDATE || n->dml.router != NULL)
         return ST_OK;
     TRY(write_prefetch_conflicts(&w, p->rows.rows + p->at, n_rows, dml_of(n)->arbiters, err));
     if (txn_round_trips(w.txn) == 0 || !can_foresee_keys(dml_of(n)))
@@ -822,7 +944,7 @@ static enum status take_proposed(struct node *n, struct err *err)
     if (p->at < p->rows.n) {
         memcpy(n->frame->slots + dml_of(n)->new_slot, p->rows.rows[p->at++],
                dml_of(n)->table->n_columns * sizeof(struct datum));
-        return ST_OK;
+        return dml_enter(n, p->rows.rows[p->at - 1], err);
     }
     st = p->end;
     if (st != ST_NOTFOUND && err != NULL)
@@ -847,7 +969,7 @@ static enum status insert_next(struct node *n, struct err *err)
     enum status st = ST_OK;
     bool done;
 
-    TRY(residency_await(n->run, dml_of(n)->table, err));
+    TRY(residency_await(n->run, statement_of(n)->table, err));
     for (;;) {
         arena_reset(n->row_mem);
         TRY(run_check(n->run, err));
@@ -866,11 +988,22 @@ out:
 enum status dml_touch(struct node *n, const struct datum *row, bool *out_first, struct err *err)
 {
     const struct index *pk = &dml_of(n)->table->indexes[0];
-    struct datum *key = arena_alloc(n->row_mem, (pk->n_parts + 1) * sizeof *key);
+    size_t width = n->dml.router != NULL ? 1 : pk->n_parts;
+    struct datum *key = arena_alloc(n->row_mem, (width + 1) * sizeof *key);
 
     if (n->dml.touched.mem == NULL)
-        row_map_init(&n->dml.touched, n->run, run_take(n->run), pk->n_parts, 0);
-    for (size_t i = 0; i < pk->n_parts; i++)
+        row_map_init(&n->dml.touched, n->run, run_take(n->run), width, 0);
+    if (n->dml.router != NULL) { /* each partition may have another key */
+        struct buf *code = &n->run->o.pool->key;
+        enum status st;
+
+        buf_reset(code);
+        st = row_key(code, dml_of(n)->table, pk, row, err);
+        if (st != ST_OK)
+            return st;
+        *key = (struct datum){.type = TYPE_BYTEA, .s = arena_copy(n->row_mem, buf_bytes(code))};
+    }
+    for (size_t i = 0; n->dml.router == NULL && i < width; i++)
         key[i] = row[pk->parts[i].column];
     return row_map_add_new(&n->dml.touched, key, out_first, err);
 }
@@ -898,7 +1031,9 @@ static enum status collect_targets(struct node *n, struct err *err)
         bool first = true;
 
         arena_reset(n->row_mem);
-        if (n->child->plan->kind != PLAN_SCAN) /* a row met twice through a join is changed once */
+        TRY(dml_enter(n, dml_target_row(n), err));
+        /* A row that a join meets twice is changed once. */
+        if (n->child->plan->kind != PLAN_SCAN && n->child->plan->kind != PLAN_PARTITIONS)
             TRY(dml_touch(n, dml_target_row(n), &first, err));
         if (!first)
             continue;
@@ -931,15 +1066,89 @@ static enum status look_ahead(struct node *n, struct err *err)
     size_t left = n->dml.rows.n - n->dml.at;
     struct write_env w = env_of(n);
     struct proposed *p = n->dml.proposed;
+    struct datum *const *rows = n->dml.rows.rows + n->dml.at;
+    size_t n_rows = left < PROPOSED_MAX ? left : PROPOSED_MAX;
+    enum status st = ST_OK;
 
     if (n->dml.rows.n < 2 || n->dml.at % PROPOSED_MAX != 0)
         return ST_OK;
     if (p == NULL)
         p = propose(n);
     arena_reset(p->mem);
-    return write_look_ahead(&w, n->dml.rows.rows + n->dml.at,
-                            left < PROPOSED_MAX ? left : PROPOSED_MAX, dml_of(n)->table->n_columns,
-                            p->mem, &p->known, err);
+    if (n->dml.router != NULL)
+        TRY(find_partitions(n, rows, n_rows, p->mem, &w, err));
+    TRY(write_look_ahead(&w, rows, n_rows, dml_of(n)->table->n_columns, p->mem, &p->known, err));
+out:
+    return st;
+}
+
+/* The second half of a move. *out_done is false if a trigger has discarded the row. */
+static enum status move_in(struct node *n, struct datum *row, bool *out_done, struct err *err)
+{
+    struct rules_env rules = rules_of(n);
+    struct write_env w = env_of(n);
+    struct write_conflict conflict;
+    enum status st;
+
+    router_place(n->dml.router, dml_of(n), row, n->row_mem);
+    TRY(residency_await(n->run, w.table->original, err));
+    if (has_before_row(n, TRIGGER_INSERT))
+        TRY(fire_before(n, NULL, row, out_done, err));
+    if (!*out_done)
+        return ST_OK;
+    TRY(check_stays(n, row, "a BEFORE INSERT trigger", err));
+    TRY(rules_complete(&rules, row, err));
+    TRY(policies_check(n, CHECK_UPDATED, row, err));
+    TRY(rules_check(&rules, row, err));
+    TRY(write_find_conflict(&w, row, 0, false, &conflict, err));
+    if (conflict.index != NULL)
+        return write_duplicate(&w, conflict.index, row, err);
+    TRY(write_insert(&w, row, err));
+    TRY(note_in_partition(n, NULL, row, err));
+out:
+    return st;
+}
+
+/* As in PostgreSQL, the partitions see a DELETE and an INSERT, and their parent an UPDATE. */
+static enum status move_row(struct node *n, const struct dml *to, const struct datum *old,
+                            const struct datum **io_fresh, bool *out_done, struct err *err)
+{
+    struct datum *row = copy_row(*io_fresh, to->table->n_columns, n->row_mem);
+    struct write_env w = env_of(n);
+    const struct datum *none = NULL;
+    enum status st = ST_OK;
+
+    if (dml_of(n)->triggers != NULL)
+        TRY(before_change(n, old, &none, out_done, err));
+    if (!*out_done)
+        return ST_OK;
+    TRY(write_move_out(&w, old, to->table, err));
+    TRY(note_in_partition(n, old, NULL, err));
+    n->dml.target = to;
+    TRY(move_in(n, row, out_done, err));
+    if (*out_done)
+        TRY(note_in_parent(n, old, row, err));
+    *io_fresh = row;
+out:
+    return st;
+}
+
+static enum status update_row(struct node *n, const struct datum *old,
+                              const struct datum **io_fresh, bool *out_done, struct err *err)
+{
+    const struct dml *to = dml_of(n);
+    struct write_env w = env_of(n);
+    enum status st = ST_OK;
+
+    if (n->dml.router != NULL)
+        TRY(router_by_key(n->dml.router, *io_fresh, n->row_mem, &to, err));
+    if (to != dml_of(n))
+        return move_row(n, to, old, io_fresh, out_done, err);
+    TRY(check_updated_row(n, *io_fresh, err));
+    TRY(write_update(&w, old, *io_fresh, err));
+    TRY(note_change(n, old, *io_fresh, err));
+out:
+    return st;
 }
 
 enum status dml_change_row(struct node *n, const struct datum *old, const struct datum *fresh,
@@ -958,14 +1167,14 @@ enum status dml_change_row(struct node *n, const struct datum *old, const struct
     if (!*out_done)
         return ST_OK;
     if (fresh != NULL) {
-        TRY(check_updated_row(n, fresh, err));
-        TRY(write_update(&w, old, fresh, err));
+        TRY(update_row(n, old, &fresh, out_done, err));
+        if (!*out_done)
+            return ST_OK;
+        TRY(check_views(n, fresh, err));
     } else {
         TRY(write_delete(&w, old, err));
+        TRY(note_change(n, old, NULL, err));
     }
-    TRY(note_change(n, old, fresh, err));
-    if (fresh != NULL)
-        TRY(check_views(n, fresh, err));
     dml_count_row(n, true);
     if (dml_of(n)->returning)
         st = show_returning(n, fresh != NULL ? fresh : old, err);
@@ -985,6 +1194,7 @@ static enum status change_in_place(struct node *n, struct err *err)
         n->done = n->plan->dml.in_place; /* its path can meet only one */
         arena_reset(n->row_mem);
         TRY(node_next(n->child, err));
+        TRY(dml_enter(n, dml_target_row(n), err));
         if (update)
             TRY(dml_updated_row(n, dml_of(n)->values, fresh, err));
         TRY(dml_change_row(n, dml_target_row(n), fresh, &done, err));
@@ -1021,6 +1231,7 @@ static enum status change_next(struct node *n, struct err *err)
         TRY(run_check(n->run, err));
         for (size_t i = 0; i < joined->n; i++)
             n->frame->slots[joined->slots[i]] = kept[2 * width + i];
+        TRY(dml_enter(n, kept, err));
         TRY(dml_change_row(n, kept, dml_of(n)->kind == DML_UPDATE ? kept + width : NULL, &done,
                            err));
         if (done && dml_of(n)->returning)
@@ -1067,7 +1278,7 @@ out:
 
 static enum status instead_next(struct node *n, struct err *err)
 {
-    struct trigger_target t = target_of(n);
+    struct trigger_target t = target_of(n, dml_of(n));
     struct datum *old = NULL, *fresh = NULL;
     bool done = false;
     enum status st = ST_OK;
@@ -1086,7 +1297,7 @@ out:
 
 static enum status triggered_next(struct node *n, struct err *err)
 {
-    struct trigger_target t = target_of(n);
+    struct trigger_target t = target_of(n, statement_of(n));
     enum status st;
 
     if (n->dml.triggers_ended)
@@ -1106,5 +1317,5 @@ out:
 
 enum status dml_next(struct node *n, struct err *err)
 {
-    return dml_of(n)->triggers == NULL ? table_next(n, err) : triggered_next(n, err);
+    return statement_of(n)->triggers == NULL ? table_next(n, err) : triggered_next(n, err);
 }

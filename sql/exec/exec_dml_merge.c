@@ -3,6 +3,7 @@
  * that order.
  */
 #include "base/check.h"
+#include "sql/catalog/partition_image.h"
 #include "sql/exec/exec_int.h"
 #include "sql/exec/exec_policy.h"
 #include "sql/exec/exec_write.h"
@@ -18,8 +19,10 @@ static size_t kept_width(const struct dml *d)
 static enum status choose(struct node *n, const struct merge_action **out, struct err *err)
 {
     const struct dml *d = n->plan->dml.dml;
-    /* A part of the primary key is NULL only where the join has found no row. */
-    bool matched = !dml_target_row(n)[d->table->indexes[0].parts[0].column].null, fits;
+    /* This column is NULL only where the join has found no row. */
+    uint16_t key = d->table->partitioning != NULL ? image_tableoid(d->table)
+                                                  : d->table->indexes[0].parts[0].column;
+    bool matched = !dml_target_row(n)[key].null, fits;
     struct eval ev = node_eval(n);
 
     *out = NULL;
@@ -68,9 +71,11 @@ static enum status collect_one(struct node *n, struct err *err)
     TRY(choose(n, &a, err));
     if (a == NULL)
         return ST_OK;
-    if (a->act != MERGE_INSERT)
+    if (a->act != MERGE_INSERT) {
         TRY(policies_check(n, a->act == MERGE_UPDATE ? CHECK_MERGE_UPDATE : CHECK_MERGE_DELETE, old,
                            err));
+        TRY(dml_enter(n, old, err));
+    }
     if (a->act == MERGE_INSERT)
         TRY(dml_new_row(n, a->values, fresh, err));
     else
@@ -110,9 +115,11 @@ static enum status carry_out(struct node *n, const struct datum *kept, struct er
     bool done = false, wanted;
     enum status st = ST_OK;
 
-    if (kept[2 * width].i != MERGE_INSERT)
+    if (kept[2 * width].i != MERGE_INSERT) {
+        TRY(dml_enter(n, kept, err));
         return dml_change_row(n, kept, kept[2 * width].i == MERGE_UPDATE ? kept + width : NULL,
                               &done, err);
+    }
     memcpy(n->frame->slots + d->new_slot, kept + width, width * sizeof *kept);
     TRY(dml_before_insert(n, n->frame->slots + d->new_slot, &wanted, err));
     if (!wanted)
@@ -159,7 +166,7 @@ enum status dml_merge_next(struct node *n, struct err *err)
     while (n->dml.at < n->dml.merged.n) {
         const struct datum *kept;
 
-        if (n->dml.at % TXN_GETS_MAX == 0 && n->dml.merged.n > 1)
+        if (n->dml.at % TXN_GETS_MAX == 0 && n->dml.merged.n > 1 && n->dml.router == NULL)
             TRY(prefetch_keys(n, err));
         arena_reset(n->row_mem);
         TRY(run_check(n->run, err));

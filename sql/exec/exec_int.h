@@ -78,6 +78,13 @@ struct node {
             uint64_t wanted; /* of its rows, that pass its filters; 0: nobody knows */
         } scan;
         struct {
+            struct node **nodes;    /* by partition; NULL until it is read */
+            struct reading *chosen; /* exec_partitions.c */
+            size_t n_chosen, n_opened, at;
+            uint64_t wanted, n_rows; /* that are expected, or 0; that have been returned */
+            const struct query *reduced_for;
+        } partitions;
+        struct {
             struct block_run *block;
         } query;
         struct {
@@ -174,6 +181,9 @@ struct node {
                 *row; /* one that waits, or has waited; behind its values: is it counted? */
         } setop;
         struct {
+            /* The statement; or its copy for the partition of the current row (exec_route.h). */
+            const struct dml *target;
+            struct router *router; /* NULL: the table is not partitioned */
             struct row_store rows; /* UPDATE, DELETE: rows met, before anything is written */
             struct spill
                 *met; /* ... where there are too many for memory: rows has the next ones; NULL */
@@ -237,6 +247,7 @@ struct run {
     struct freed_keys *freed, *kept; /* to be locked; NULL: none yet */
     bool finished;                   /* nothing is left to be written */
     struct run_triggers *triggers;   /* exec_trigger.c; NULL: none has been met */
+    struct router *routers;          /* exec_route.c */
     bool firing;                     /* it is waiting for one of its triggers */
     uint64_t affected;
     uint64_t ticks;
@@ -357,6 +368,8 @@ enum status join_filter(struct node *n, bool *out, struct err *err) MRD_CHECKED;
 /* by kind */
 enum status scan_next(struct node *n, struct err *err) MRD_CHECKED;
 void scan_close(struct node *n);
+/* Frees the memory of a scan that has ended. */
+void scan_release(struct node *n);
 /* Before its first row: summaries for this query's aggregates may come in place of rows. False: none will. */
 bool scan_reduce_for(struct node *n, const struct query *q);
 /* What the two ways to read a table share: where it begins, the next of its spans, the next row that passes as the snapshot or a lock shows it, and a row that is known. */
@@ -417,6 +430,8 @@ void window_close(struct node *n);
 enum status limit_next(struct node *n, struct err *err) MRD_CHECKED;
 enum status setop_next(struct node *n, struct err *err) MRD_CHECKED;
 enum status dml_next(struct node *n, struct err *err) MRD_CHECKED;
+/* With a partitioned table: makes the row's partition the one that the calls below work on. */
+enum status dml_enter(struct node *n, const struct datum *row, struct err *err) MRD_CHECKED;
 /* The slots of the row that is changed. */
 struct datum *dml_target_row(struct node *n);
 /* A row to be inserted. Without BEFORE triggers it is complete and checked. */

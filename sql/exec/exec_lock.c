@@ -123,6 +123,16 @@ static bool has_gone_on(const struct mvcc_item *item, tstamp since)
     return item->moved.len > 0 && (item->ts > since || (item->ts == since && !item->found));
 }
 
+/* Returns false if the row has moved to another partition. Keys begin with two ids. */
+static bool is_in_same_table(const struct mvcc_item *item)
+{
+    struct rd key = rd_of(item->key);
+
+    (void)key_get_id(&key);
+    (void)key_get_id(&key);
+    return bytes_starts(item->moved, bytes_of(item->key.ptr, item->key.len - rd_left(&key)));
+}
+
 /* The row that was at this key has another one since, and perhaps yet another: there it is locked. *io: as it is now; not found if it
  * is no more, or if somebody has it whom this statement does not wait for. */
 static enum status follow(struct node *n, const struct rte *r, struct mvcc_item *io,
@@ -135,6 +145,10 @@ static enum status follow(struct node *n, const struct rte *r, struct mvcc_item 
     do {
         struct bytes key = arena_copy(n->row_mem, io->moved);
 
+        if (!is_in_same_table(io))
+            return err_set(
+                err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
+                "row to be locked was moved to another partition by a concurrent update");
         at_once = io->ts == how.at ? at_once + 1 : 0;
         how.at = io->ts;
         *io = (struct mvcc_item){.key = key};
@@ -192,7 +206,8 @@ static enum status take(struct node *n, struct mvcc_item item, bool *out_pass, s
 
     *out_pass = false;
     if (is_direct(n)) {
-        item.moved.len = 0; /* nothing but the key says which row is meant */
+        if (item.moved.len > 0 && is_in_same_table(&item))
+            item.moved.len = 0; /* nothing but the key says which row is meant */
         if (!item.found && r->wait != TXN_SKIPS)
             TRY(is_visible(n, item.key, &visible, err));
         if (!visible)

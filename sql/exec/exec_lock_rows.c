@@ -4,6 +4,7 @@
  * as it was read, unless the statement does not wait for it.
  */
 #include "base/check.h"
+#include "sql/catalog/partition_image.h"
 #include "sql/catalog/row.h"
 #include "sql/exec/exec_int.h"
 #include "sql/limits.h"
@@ -76,6 +77,14 @@ static void remember_last(struct node *n)
         n->lock.last[i] = n->frame->slots[slots->slots[i]];
 }
 
+/* Returns the relation itself, or the one for the partition of its current row. */
+static const struct rte *storing(const struct node *n, const struct rte *r)
+{
+    if (r->table->partitioning == NULL)
+        return r;
+    return plan_partition_rte(r, image_partition_of_row(r->table, n->frame->slots + r->slot));
+}
+
 static enum status add_keys(struct node *n, struct err *err)
 {
     struct buf *key = &n->run->o.pool->key;
@@ -83,7 +92,7 @@ static enum status add_keys(struct node *n, struct err *err)
 
     for (size_t i = 0; i < n->lock.n_rels; i++) {
         struct locked_rel *rel = &n->lock.rels[i];
-        const struct table *t = rel->r->table;
+        const struct table *t = storing(n, rel->r)->table;
 
         buf_reset(key);
         TRY(row_key(key, t, &t->indexes[0], n->frame->slots + rel->r->slot, err));
@@ -196,7 +205,7 @@ static enum status take(struct node *n, bool *out_pass, struct err *err)
         gone |= fate == ROW_GONE;
         changed |= fate == ROW_CHANGED;
         if (fate == ROW_CHANGED)
-            TRY(lock_show(n, r, &item, err));
+            TRY(lock_show(n, storing(n, r), &item, err));
     }
     *out_pass = !gone;
     if (!gone && changed)

@@ -13,19 +13,27 @@ enum { NO_NAME = UINT16_MAX };
 
 /* Writing. Columns that nobody needs are left out; the others are called by their place among those that go. */
 
+/* The reader needs the columns in the order of their ids. */
+static uint16_t stored_column(const struct table *t, uint16_t i)
+{
+    return t->places != NULL ? t->places[i] : i;
+}
+
 static bool put_columns(struct buf *out, const struct plan *p, const bool *want, uint16_t *names)
 {
     const struct table *t = p->scan.rte->table;
     const struct index *ix = p->scan.index, *primary = &t->indexes[0];
     uint16_t n = 0;
 
-    for (uint16_t c = 0; c < t->n_columns; c++) {
+    for (uint16_t i = 0; i < t->n_columns; i++) {
+        uint16_t c = stored_column(t, i);
         bool needed = want[c] || index_has_part(ix, c) || index_has_part(primary, c);
 
         names[c] = needed ? n++ : NO_NAME;
     }
     buf_put_varint(out, n);
-    for (uint16_t c = 0; c < t->n_columns; c++) {
+    for (uint16_t i = 0; i < t->n_columns; i++) {
+        uint16_t c = stored_column(t, i);
         const struct column *column = &t->columns[c];
 
         if (names[c] == NO_NAME)

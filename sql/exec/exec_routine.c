@@ -149,11 +149,8 @@ static enum status run_step(struct invocation *v, const struct routine_step *ste
     if (!plan.views)
         run_set_view(run, view);
     TRY(take_rows(v, run, last, err));
-    if (step->bound.dml != NULL && opts.statistics != NULL) {
-        stats_cache_wrote(opts.statistics, step->bound.dml->table->id, run_affected(run));
-        if (step->bound.dml->kind == DML_INSERT)
-            stats_cache_inserted(opts.statistics, step->bound.dml->table->id, run_affected(run));
-    }
+    if (step->bound.dml != NULL && opts.statistics != NULL)
+        run_count_writes(run, opts.statistics);
 out:
     run_close(run);
     txn_view_use(opts.txn, v->caller->view_in_use);

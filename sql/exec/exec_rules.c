@@ -249,6 +249,56 @@ enum status rules_check_domains(const struct rules_env *e, const struct datum *r
     return check_domains(e, NULL, row, err);
 }
 
+enum status rules_route(const struct rules_env *e, const struct partition_key *key,
+                        const struct datum *row, struct datum *out_key,
+                        const struct partition **out, struct err *err)
+{
+    const struct partitioning *p = key->table->partitioning;
+    struct frame frame = {.slots = (struct datum *)(uintptr_t)row}; /* only read */
+    struct func_env env = *e->env;
+    struct eval ev = {.frame = &frame, .env = &env, .mem = e->mem};
+    struct buf code = {0};
+    enum status st = ST_OK;
+
+    env.style = NULL;
+    for (size_t i = 0; i < p->n_columns; i++)
+        TRY(bx_eval(key->values[i], &ev, &out_key[i], err));
+    *out = partitioning_route(p, out_key, &code);
+    buf_fini(&code);
+out:
+    return st;
+}
+
+enum status rules_fit_partition(const struct rules_env *e, const struct datum *row, bool *out,
+                                struct err *err)
+{
+    struct datum key[CATALOG_KEY_PARTS_MAX];
+    const struct partition *member;
+    enum status st = ST_OK;
+
+    *out = true;
+    for (const struct partition_rule *r = e->rules->partition; *out && r != NULL; r = r->above) {
+        TRY(rules_route(e, &r->key, row, key, &member, err));
+        *out = member != NULL && member->table == r->member;
+    }
+out:
+    return st;
+}
+
+enum status rules_check_partition(const struct rules_env *e, const struct datum *row,
+                                  struct err *err)
+{
+    bool fits;
+    enum status st = rules_fit_partition(e, row, &fits, err);
+
+    if (st != ST_OK || fits)
+        return st;
+    (void)err_set(err, ST_REJECT, SQLSTATE_CHECK_VIOLATION,
+                  "new row for relation \"%s\" violates partition constraint", e->table->name);
+    (void)err_table(err, e->table->schema_name, e->table->name, NULL, NULL);
+    return rules_failing_row(e, row, err);
+}
+
 enum status rules_check(const struct rules_env *e, const struct datum *row, struct err *err)
 {
     return rules_check_update(e, NULL, row, err);
@@ -275,6 +325,8 @@ enum status rules_check_update(const struct rules_env *e, const struct dml *upda
         (void)err_table(err, t->schema_name, t->name, NULL, c->constraint->name);
         return rules_failing_row(e, row, err);
     }
+    if (e->rules->partition != NULL)
+        TRY(rules_check_partition(e, row, err));
 out:
     return st;
 }

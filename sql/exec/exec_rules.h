@@ -7,6 +7,7 @@
 #define MRD_SQL_EXEC_RULES_H
 
 #include "sql/bind/bind.h"
+#include "sql/bind/partition_key.h"
 
 /* Where the expressions of rules are evaluated. */
 struct rules_env {
@@ -44,6 +45,17 @@ enum status rules_check_domains(const struct rules_env *e, const struct datum *r
 /* 23502 and 23514, with the row in the detail. */
 enum status rules_check(const struct rules_env *e, const struct datum *row,
                         struct err *err) MRD_CHECKED;
+
+/* The partition constraint alone. */
+enum status rules_check_partition(const struct rules_env *e, const struct datum *row,
+                                  struct err *err) MRD_CHECKED;
+/* Computes the row's key, and finds the partition that takes it; *out is NULL if none does. */
+enum status rules_route(const struct rules_env *e, const struct partition_key *key,
+                        const struct datum *row, struct datum *out_key,
+                        const struct partition **out, struct err *err) MRD_CHECKED;
+/* Tells whether the row meets e->rules->partition. */
+enum status rules_fit_partition(const struct rules_env *e, const struct datum *row, bool *out,
+                                struct err *err) MRD_CHECKED;
 
 /* "Failing row contains (1, a, null)." as the error's detail, for who may see it. Returns ST_REJECT. */
 enum status rules_failing_row(const struct rules_env *e, const struct datum *row, struct err *err);

@@ -297,6 +297,18 @@ void scan_close(struct node *n)
     n->scan.search = NULL;
 }
 
+void scan_release(struct node *n)
+{
+    struct arena *all[] = {n->row_mem,       n->keep_mem,        n->scan.points.mem,
+                           n->scan.rows.mem, n->scan.locked.mem, n->scan.early_mem};
+
+    spans_clear(&n->scan.spans);
+    for (size_t i = 0; i < sizeof all / sizeof all[0]; i++) {
+        if (all[i] != NULL)
+            arena_trim(all[i]);
+    }
+}
+
 static enum txn_lock lock_of(const struct node *n)
 {
     if (n->run->o.mode == TXN_READ_ONLY)

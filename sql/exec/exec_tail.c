@@ -143,6 +143,8 @@ void node_expect_rows(struct node *n, uint64_t rows)
     if (n->plan->kind == PLAN_APPEND) {
         node_expect_rows(n->child, rows);
         node_expect_rows(n->inner, rows);
+    } else if (n->plan->kind == PLAN_PARTITIONS) {
+        n->partitions.wanted = rows;
     } else if (n->plan->kind == PLAN_QUERY) {
         node_expect_rows(n->query.block->root, rows);
     } else if (n->plan->kind == PLAN_SETOP && n->plan->setop.op == SETOP_UNION) {

@@ -375,22 +375,38 @@ out:
     return st;
 }
 
-enum status write_look_ahead(struct write_env *w, struct datum *const *rows, size_t n, size_t fresh,
-                             struct arena *mem, struct known_keys *out, struct err *err)
+static enum status add_wanted_keys(struct write_env *w, const struct datum *old, size_t fresh,
+                                   struct arena *mem, struct known_keys *io, struct err *err)
 {
-    const struct table *t = w->table;
+    const struct datum *row = old + fresh;
     enum status st = ST_OK;
 
-    out->items = arena_alloc(mem, n * t->n_indexes * sizeof *out->items);
-    out->n = 0;
-    for (size_t i = 0; i < n * t->n_indexes; i++) {
-        const struct index *ix = &t->indexes[i % t->n_indexes];
-        const struct datum *old = rows[i / t->n_indexes], *row = old + fresh;
+    for (size_t i = 0; i < w->table->n_indexes; i++) {
+        const struct index *ix = &w->table->indexes[i];
 
         if (!must_be_free(w, ix, row) || (fresh > 0 && !parts_differ(ix, old, row)))
             continue;
         TRY(entry_key(w, &w->pool->key, ix, row, err));
-        out->items[out->n++] = (struct mvcc_item){.key = arena_copy(mem, buf_bytes(&w->pool->key))};
+        io->items[io->n++] = (struct mvcc_item){.key = arena_copy(mem, buf_bytes(&w->pool->key))};
+    }
+out:
+    return st;
+}
+
+enum status write_look_ahead(struct write_env *w, struct datum *const *rows, size_t n, size_t fresh,
+                             struct arena *mem, struct known_keys *out, struct err *err)
+{
+    struct write_env own = *w;
+    size_t n_keys = 0;
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < n; i++)
+        n_keys += (w->tables != NULL ? w->tables[i] : w->table)->n_indexes;
+    out->items = arena_alloc(mem, n_keys * sizeof *out->items);
+    out->n = 0;
+    for (size_t i = 0; i < n; i++) {
+        own.table = w->tables != NULL ? w->tables[i] : w->table;
+        TRY(add_wanted_keys(&own, rows[i], fresh, mem, out, err));
     }
     qsort(out->items, out->n, sizeof *out->items, by_key);
     TRY(get_all(w, out->items, out->n, w->yields ? TXN_LOCK_PLAIN : TXN_LOCK_EXCLUSIVE, mem, err));
@@ -713,6 +729,22 @@ enum status write_delete(struct write_env *w, const struct datum *old, struct er
     }
     count_write(w, USAGE_DELETED);
     return follow_change(w, old, NULL, err);
+}
+
+enum status write_move_out(struct write_env *w, const struct datum *old, const struct table *to,
+                           struct err *err)
+{
+    const struct index *pk = &w->table->indexes[0];
+    enum status st;
+
+    TRY(write_delete(w, old, err));
+    TRY(entry_key(w, &w->pool->key, pk, old, err));
+    buf_reset(&w->pool->value);
+    row_put_start(&w->pool->value, to, &to->indexes[0]);
+    st = (is_tracked(w, pk) ? txn_move_tracked : txn_move)(w->txn, buf_bytes(&w->pool->key),
+                                                           buf_bytes(&w->pool->value), err);
+out:
+    return st;
 }
 
 enum status write_is_overtaken(struct write_env *w, uint64_t view, const struct datum *row,

@@ -29,8 +29,9 @@ struct write_env {
     const struct known_keys *known; /* NULL: nothing is */
     struct moved_rows *moved;       /* NULL: no cursor asks */
     bool yields; /* ON CONFLICT DO NOTHING: a row that is there is neither waited for nor locked */
-    struct freed_keys *freed; /* NULL: the transaction ends with the statement */
-    bool is_copy;             /* a rewrite repeats a write that has been counted */
+    struct freed_keys *freed;          /* NULL: the transaction ends with the statement */
+    bool is_copy;                      /* a rewrite repeats a write that has been counted */
+    const struct table *const *tables; /* write_look_ahead(): of each row; NULL: `table` */
     /* How to look ahead for thousands of rows; NULL: there are few. If it ends up `incomplete`,
      * the known keys are void. */
     struct txn_bulk *bulk;
@@ -88,6 +89,9 @@ enum status write_insert(struct write_env *w, const struct datum *row, struct er
 enum status write_update(struct write_env *w, const struct datum *old, const struct datum *fresh,
                          struct err *err) MRD_CHECKED;
 enum status write_delete(struct write_env *w, const struct datum *old, struct err *err) MRD_CHECKED;
+/* Deletes a row that goes to another partition, so that whoever waits for it learns that. */
+enum status write_move_out(struct write_env *w, const struct datum *old, const struct table *to,
+                           struct err *err) MRD_CHECKED;
 /* Has the row been written since the view was opened? */
 enum status write_is_overtaken(struct write_env *w, uint64_t view, const struct datum *row,
                                bool *out, struct err *err) MRD_CHECKED;

@@ -98,10 +98,12 @@ struct func_locks {
 
 /* About an object by its oid; `about` is what the last lines say, else empty. */
 enum func_fact {
-    FACT_INDEX,        /* definition; part: of that column alone */
-    FACT_CONSTRAINT,   /* definition */
-    FACT_VIEW,         /* its query */
-    FACT_TRIGGER,      /* definition */
+    FACT_INDEX,      /* definition; part: of that column alone */
+    FACT_CONSTRAINT, /* definition */
+    FACT_VIEW,       /* its query */
+    FACT_TRIGGER,    /* definition */
+    FACT_PARTITION_KEY,
+    FACT_PARTITION_CONSTRAINT,
     FACT_ROW_SECURITY, /* do the table's policies apply to role `part` (0: the current one) */
     FACT_VISIBLE,      /* is the relation found without its schema: "t" or "f" */
     FACT_ARGUMENTS,    /* of a function */
@@ -124,6 +126,16 @@ struct func_question {
     int64_t oid, part;
     struct bytes about;
     bool pretty; /* with no more parentheses and schemas than are needed */
+};
+
+struct func_partition {
+    uint32_t oid, parent;
+    bool is_leaf;
+    int level;
+};
+struct func_partitions {
+    const struct func_partition *items;
+    size_t n;
 };
 
 /* May a role do one of these things with an object? */
@@ -262,6 +274,9 @@ struct func_catalog {
     void (*each_stream)(void *arg, void (*fn)(void *fn_arg, const struct func_stream *s),
                         void *fn_arg);
     const struct func_replication *replication; /* its calls take `arg` too */
+    /* A table or index that is partitioned or a partition, and then all those below it level by
+     * level, or else all those above it. Empty for other relations. */
+    struct func_partitions (*partitions)(void *arg, int64_t oid, bool below, struct arena *mem);
     void *arg;
 };
 

@@ -29,6 +29,8 @@ static enum status tell(const struct func_env *env, const struct func_question *
 DEFINITION(constraint_definition, FACT_CONSTRAINT)
 DEFINITION(view_definition, FACT_VIEW)
 DEFINITION(trigger_definition, FACT_TRIGGER)
+DEFINITION(partition_key, FACT_PARTITION_KEY)
+DEFINITION(partition_constraint, FACT_PARTITION_CONSTRAINT)
 DEFINITION(function_arguments, FACT_ARGUMENTS)
 DEFINITION(function_result, FACT_RESULT)
 DEFINITION(function_identity, FACT_IDENTITY)
@@ -57,6 +59,56 @@ static enum status index_definition(FUNC_ARGS)
 
     (void)err;
     return tell(env, &q, mem, out);
+}
+
+static const struct func_partition *next_partition(struct rows_state *s, bool below)
+{
+    const struct func_catalog *c = s->env->catalog;
+
+    if (s->n_rows == 0)
+        s->partitions = c == NULL ? (struct func_partitions){0}
+                                  : c->partitions(c->arg, s->args[0].i, below, s->keep);
+    return s->n_rows < s->partitions.n ? &s->partitions.items[s->n_rows] : NULL;
+}
+
+static enum status partition_ancestors(ROWS_ARGS)
+{
+    const struct func_partition *p = next_partition(s, false);
+
+    (void)mem;
+    (void)err;
+    return p == NULL ? ST_NOTFOUND : func_put_int(TYPE_REGCLASS, p->oid, out);
+}
+
+static enum status partition_tree(ROWS_ARGS)
+{
+    const struct func_partition *p = next_partition(s, true);
+
+    if (p == NULL)
+        return ST_NOTFOUND;
+    return func_put_row(
+        s->func->columns,
+        (struct datum[]){{.type = TYPE_REGCLASS, .i = p->oid},
+                         {.type = TYPE_REGCLASS, .null = p->parent == 0, .i = p->parent},
+                         datum_bool(p->is_leaf),
+                         {.type = TYPE_INT4, .i = p->level}},
+        s->env, mem, out, err);
+}
+
+static const struct func_columns relid = {1, {"relid"}, {0}};
+static const struct func_columns tree_node = {4,
+                                              {"relid", "parentrelid", "isleaf", "level"},
+                                              {TYPE_REGCLASS, TYPE_REGCLASS, TYPE_BOOL, TYPE_INT4}};
+
+static enum status partition_root(FUNC_ARGS)
+{
+    struct func_partitions above = {0};
+
+    FUNC_UNUSED;
+    if (env->catalog != NULL)
+        above = env->catalog->partitions(env->catalog->arg, args[0].i, false, mem);
+    *out = datum_null(TYPE_REGCLASS);
+    return above.n == 0 ? ST_OK : func_put_int(TYPE_REGCLASS, above.items[above.n - 1].oid, out);
 }
 
 static enum status comment_of(FUNC_ARGS)
@@ -448,7 +500,9 @@ static const struct func table[] = {
     ASK_PRETTY("pg_get_ruledef", nothing),
     ASK("pg_get_statisticsobjdef_columns", TEXT, nothing),
     ASK("pg_get_statisticsobjdef", TEXT, nothing),
-    ASK("pg_get_partkeydef", TEXT, nothing),
+    ASK("pg_get_partkeydef", TEXT, partition_key),
+    ASK("pg_get_partition_constraintdef", TEXT, partition_constraint),
+    F("pg_partition_root", REGCLASS, partition_root, TYPE_REGCLASS),
     ASK("pg_get_function_arguments", TEXT, function_arguments),
     ASK("pg_get_function_identity_arguments", TEXT, function_identity),
     ASK("pg_get_function_result", TEXT, function_result),
@@ -500,6 +554,22 @@ static const struct func table[] = {
     F("current_setting", TEXT, current_setting, TYPE_TEXT),
     F("current_setting", TEXT, current_setting, TYPE_TEXT, TYPE_BOOL),
     F("pg_settings_get_flags", ARRAY_OF(TEXT), setting_flags, TYPE_TEXT),
+    {.name = "pg_partition_ancestors",
+     .n_args = 1,
+     .args = {TYPE_REGCLASS},
+     .result = TYPE_REGCLASS,
+     .columns = &relid,
+     .gives_rows = true,
+     .volatility = FUNC_STABLE,
+     .next = partition_ancestors},
+    {.name = "pg_partition_tree",
+     .n_args = 1,
+     .args = {TYPE_REGCLASS},
+     .result = TYPE_RECORD,
+     .columns = &tree_node,
+     .gives_rows = true,
+     .volatility = FUNC_STABLE,
+     .next = partition_tree},
     {.name = "pg_tablespace_databases",
      .n_args = 1,
      .args = {TYPE_OID},

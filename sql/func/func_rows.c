@@ -271,17 +271,7 @@ static enum status keywords(ROWS_ARGS)
                         s->env, mem, out, err);
 }
 
-/* What tools ask about things that Meridian does not have: partitions. */
-static enum status no_rows(ROWS_ARGS)
-{
-    (void)s;
-    (void)mem;
-    (void)out;
-    (void)err;
-    return ST_NOTFOUND;
-}
-
-static const struct func_columns value = {1, {"value"}, {0}}, relid = {1, {"relid"}, {0}};
+static const struct func_columns value = {1, {"value"}, {0}};
 static const struct func_columns json_pair = {2, {"key", "value"}, {TYPE_TEXT, TYPE_JSON}};
 static const struct func_columns jsonb_pair = {2, {"key", "value"}, {TYPE_TEXT, TYPE_JSONB}};
 static const struct func_columns text_pair = {2, {"key", "value"}, {TYPE_TEXT, TYPE_TEXT}};
@@ -340,7 +330,6 @@ static const struct func table[] = {
      .columns = &keyword,
      .gives_rows = true,
      .next = keywords},
-    ROWS("pg_partition_ancestors", TYPE_REGCLASS, &relid, no_rows, TYPE_REGCLASS),
     ROWS("pg_options_to_table", TYPE_RECORD, &options, split_options, TYPE_ARRAY_OF(TEXT)),
 };
 

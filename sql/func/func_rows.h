@@ -27,6 +27,7 @@ struct rows_state {
         struct json_iter json;
         struct array_iter array;
         size_t at;
+        struct func_partitions partitions;
         struct {
             struct array_iter list;
             struct datum item; /* the one at hand, */

@@ -43,6 +43,7 @@ struct qual_name {
     const char *schema;
     const char *name;
     int pos;
+    bool only; /* ONLY, except in FROM: without the table's partitions */
 };
 
 struct qual_name_list {
@@ -687,7 +688,10 @@ struct create_table_stmt {
     struct table_like *likes;
     size_t n_likes;
     struct table_options options;
-    struct references *interleave; /* INTERLEAVE IN PARENT; or NULL */
+    struct references *interleave;           /* INTERLEAVE IN PARENT; or NULL */
+    const struct partition_by *partition_by; /* ast_partition.h; or NULL */
+    const struct partition_for *bound;       /* with PARTITION OF; its columns then have no types */
+    struct qual_name parent;
 };
 
 struct index_column {
@@ -1033,7 +1037,10 @@ enum alter_kind {
     ALTER_REINDEX,   /* REINDEX of the table, or the index: always alone, as the next three */
     ALTER_RENAME,
     ALTER_RENAME_COLUMN,
-    ALTER_RENAME_CONSTRAINT
+    ALTER_RENAME_CONSTRAINT,
+    ALTER_ATTACH_PARTITION, /* these three are always alone, too */
+    ALTER_DETACH_PARTITION,
+    ALTER_ATTACH_INDEX
 };
 
 /* Which columns of an old row logical replication sends. The numbers are stored. */
@@ -1066,7 +1073,9 @@ struct alter_action {
     enum trigger_state trigger_state;
     bool all_triggers;
     enum row_security_change row_security;
-    bool if_exists; /* ADD COLUMN: IF NOT EXISTS */
+    struct qual_name partition;        /* ATTACH, DETACH */
+    const struct partition_for *bound; /* ATTACH of a table */
+    bool if_exists;                    /* ADD COLUMN: IF NOT EXISTS */
     bool cascade;
     int pos;
 };

@@ -5,7 +5,8 @@
 /* ---- definition ---- */
 
 %type create_table {struct stmt *}
-create_table(A) ::= CREATE opt_temp(T) TABLE opt_if_not_exists(E) relation(R) LP opt_elements(L) RP opt_storage(O) on_commit(C) opt_interleave(I). {
+create_table(A) ::= CREATE opt_temp(T) TABLE opt_if_not_exists(E) relation(R) LP opt_elements(L) RP partition_by(B) opt_storage(O) on_commit(C) opt_interleave(I). {
+    L->partition_by = B;
     L->table = R;
     L->interleave = I;
     L->options = O;
@@ -276,7 +277,7 @@ index_name(A) ::= IF NOT EXISTS colid(N). {
 }
 %type only_relation {struct qual_name}
 only_relation(A) ::= relation(A).
-only_relation(A) ::= ONLY relation(R). { A = R; }
+only_relation(A) ::= ONLY relation(R). { A = R; A.only = true; }
 %type opt_method {const char *}
 opt_method(A) ::= . { A = NULL; }
 opt_method(A) ::= USING colid(N). { A = N.name; }

@@ -11,6 +11,7 @@
 #include "base/arena.h"
 #include "base/status.h"
 #include "sql/parse/ast.h"
+#include "sql/parse/ast_partition.h"
 #include "sql/parse/fingerprint.h"
 #include "sql/parse/lex.h"
 #include "sql/parse/parse.h"
@@ -404,5 +405,15 @@ struct copy_option copy_old_force(struct parser *p, struct token force, struct t
 struct stmt *copy_new(struct parser *p, struct token way, struct copy_end end,
                       struct copy_list options);
 const char *dotted_text(struct parser *p, struct ident_list names);
+
+/* parse_partition.c */
+const struct partition_by *partition_by_new(struct parser *p, struct ident strategy,
+                                            const struct create_index_stmt *key);
+struct partition_for *partition_for_new(struct parser *p, enum partition_strategy strategy,
+                                        int pos);
+void partition_hash_option(struct parser *p, struct partition_for *f, struct token name,
+                           struct token value);
+struct stmt *alter_partition_new(struct parser *p, enum alter_kind kind, struct token verb,
+                                 struct qual_name parent, struct qual_name partition);
 
 #endif

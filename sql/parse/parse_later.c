@@ -33,7 +33,6 @@ static const struct {
     {"create table", "exclude"},
     {"create table", "inherits"},
     {"create table", "of"},
-    {"create table", "partition"},
     {"create table", "storage"},
     {"create table", "tablespace"},
     {"create table", "using"},

@@ -508,7 +508,7 @@ dml_target(A) ::= dml_relation(R) AS colid(N). {
 %type dml_relation {struct qual_name}
 dml_relation(A) ::= relation(A).
 dml_relation(A) ::= relation(R) STAR. { A = R; }
-dml_relation(A) ::= ONLY relation(R). { A = R; }
+dml_relation(A) ::= ONLY relation(R). { A = R; A.only = true; }
 %type sets {struct set_list}
 sets(A) ::= set_item(A).
 sets(A) ::= sets(L) COMMA set_item(S). { A = set_concat(p, L, S); }

@@ -198,6 +198,9 @@ static void put_title(struct buf *out, const struct plan *n)
     case PLAN_SCAN:
         put_scan(out, n);
         return;
+    case PLAN_PARTITIONS:
+        put_str(out, n->partitions.n_keys > 0 ? "Merge Append" : "Append");
+        return;
     case PLAN_QUERY:
         put_str(out, "Subquery Scan on ");
         deparse_ident(out, n->query.rte->alias);
@@ -472,6 +475,12 @@ static void print_children(struct printer *p, int depth, const struct plan *n)
 
     for (; n->kind == PLAN_APPEND && n->inner->kind == PLAN_APPEND; n = n->inner)
         print_node(p, depth, n->child, member);
+    for (size_t k = 0; n->kind == PLAN_PARTITIONS && k < n->partitions.n; k++) {
+        size_t i = n->partitions.backwards ? n->partitions.n - 1 - k : k;
+
+        if (n->partitions.members[i] != NULL)
+            print_node(p, depth, n->partitions.members[i], member);
+    }
     if (n->child != NULL)
         print_node(p, depth, n->child, n->kind == PLAN_APPEND ? member : outer);
     if (n->inner != NULL)

@@ -44,7 +44,7 @@ int explain_width(const struct plan *n)
         return 0;
     if (n->kind == PLAN_SETOP)
         return explain_width(n->setop.right->root);
-    r = relation_of(n);
+    r = n->kind == PLAN_PARTITIONS ? n->partitions.rte : relation_of(n);
     if (r == NULL)
         return explain_width(n->child) + (n->kind == PLAN_APPEND ? 0 : explain_width(n->inner));
     for (size_t i = 0; i < r->n_columns; i++) {
@@ -86,6 +86,8 @@ static const char *node_type(const struct plan *n)
         return plan_is_seq_scan(n)  ? "Seq Scan"
                : n->scan.index_only ? "Index Only Scan"
                                     : "Index Scan";
+    if (n->kind == PLAN_PARTITIONS)
+        return n->partitions.n_keys > 0 ? "Merge Append" : "Append";
     if (n->kind == PLAN_HASHJOIN && n->join.n_keys == 0)
         return names[PLAN_NESTLOOP];
     if (n->kind == PLAN_SETOP && n->setop.op == SETOP_UNION && n->setop.all)

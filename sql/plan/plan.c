@@ -193,14 +193,14 @@ static bool locks_rows(const struct query *q)
     return found && !q->grouped && !q->distinct;
 }
 
-/* A LOCK finds rows by their keys. */
+/* A LOCK finds rows by their keys. Each partition may have another key. */
 static void want_keys(const struct query *q)
 {
     for (size_t i = 0; i < q->n_rtes; i++) {
         const struct rte *r = q->rtes[i];
 
         for (uint16_t c = 0; r->lock != TXN_LOCK_NONE && c < r->table->n_columns; c++)
-            r->want[c] |= table_column_in_pk(r->table, c);
+            r->want[c] |= r->table->partitioning != NULL || table_column_in_pk(r->table, c);
     }
 }
 
@@ -210,6 +210,8 @@ static void leave_locks(struct plan *n)
         return;
     if (n->kind == PLAN_SCAN)
         n->scan.late = true;
+    for (size_t i = 0; n->kind == PLAN_PARTITIONS && i < n->partitions.n; i++)
+        leave_locks(n->partitions.members[i]);
     leave_locks(n->child);
     leave_locks(n->inner);
 }
@@ -412,8 +414,9 @@ static bool is_excluded(const struct dml *d, uint16_t column)
 static bool blind_upsert(const struct dml *d)
 {
     if (d->kind != DML_INSERT || d->conflict != CONFLICT_UPDATE || d->returning ||
-        d->triggers != NULL || d->policies != NULL || d->conflict_where != NULL ||
-        d->table->n_indexes != 1 || d->arbiters != 1 || d->source == NULL || d->source->n_rows != 1)
+        d->table->partitioning != NULL || d->triggers != NULL || d->policies != NULL ||
+        d->conflict_where != NULL || d->table->n_indexes != 1 || d->arbiters != 1 ||
+        d->source == NULL || d->source->n_rows != 1)
         return false;
     for (uint16_t c = 0; c < d->table->n_columns; c++) {
         bool pk = table_column_in_pk(d->table, c);
@@ -575,6 +578,7 @@ enum status plan_stmt(const struct plan_options *opts, const struct bound *b,
         TRY(plan_block(&p, b->query, &out->root));
     for (unsigned i = 0; i < b->n_withs; i++)
         TRY(plan_with(&p, b->withs[i]));
+    TRY(p.failure);
     out->by_stats = p.known != NULL || b->routines != NULL;
     out->n_nodes = p.n_nodes;
     out->writes = b->dml != NULL || b->with_writes;

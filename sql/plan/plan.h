@@ -15,16 +15,17 @@
 #include "sql/stats/stats_cache.h"
 
 enum plan_kind {
-    PLAN_RESULT,   /* one row without columns */
-    PLAN_APPEND,   /* rows of child, then those of inner: of one relation, by several paths */
-    PLAN_SCAN,     /* a table through one of its indexes */
-    PLAN_QUERY,    /* a derived table, or a query of WITH at its only mention */
-    PLAN_WITH,     /* the rows of a query of WITH */
-    PLAN_CALLS,    /* functions in FROM */
-    PLAN_VIRTUAL,  /* a table made up from the catalog */
-    PLAN_VALUES,   /* rows of expressions into the targets' slots */
-    PLAN_NESTLOOP, /* inner is run anew for every row of child */
-    PLAN_HASHJOIN, /* inner is read once and kept; without keys: every row of it */
+    PLAN_RESULT,     /* one row without columns */
+    PLAN_APPEND,     /* rows of child, then those of inner: of one relation, by several paths */
+    PLAN_SCAN,       /* a table through one of its indexes */
+    PLAN_PARTITIONS, /* a partitioned table, through a plan for each partition */
+    PLAN_QUERY,      /* a derived table, or a query of WITH at its only mention */
+    PLAN_WITH,       /* the rows of a query of WITH */
+    PLAN_CALLS,      /* functions in FROM */
+    PLAN_VIRTUAL,    /* a table made up from the catalog */
+    PLAN_VALUES,     /* rows of expressions into the targets' slots */
+    PLAN_NESTLOOP,   /* inner is run anew for every row of child */
+    PLAN_HASHJOIN,   /* inner is read once and kept; without keys: every row of it */
     PLAN_MERGEJOIN, /* both sides come in the order of its keys, of which the inner one has each once */
     PLAN_KEYED, /* rows of child with the key that the rows around the block give; it is read once for all runs, and kept */
     PLAN_AGG,
@@ -138,6 +139,16 @@ struct plan {
             const struct term_cond *terms; /* of an inverted index, in place of `sets` */
             size_t n_terms;
         } scan;
+        struct {
+            const struct rte *rte;
+            struct plan **members; /* by partition; NULL: it is pruned */
+            size_t n;
+            const struct scan_set *sets; /* of its key, for pruning at each run */
+            size_t n_sets;
+            const struct bx_sort *keys; /* by which the members are merged */
+            size_t n_keys;
+            bool backwards;
+        } partitions;
         struct {
             const struct rte *rte;
             struct block_plan *block;
@@ -273,6 +284,9 @@ static inline bool scan_is_whole(const struct plan *n)
 /* Plans the statement and all of its subqueries. */
 enum status plan_stmt(const struct plan_options *opts, const struct bound *b,
                       struct statement_plan *out, struct err *err) MRD_CHECKED;
+
+/* Returns the relation that reads the partition with this id for `r`, or NULL if it was pruned. */
+const struct rte *plan_partition_rte(const struct rte *r, uint32_t id);
 
 /* plan_walk.c */
 /* Calls fn for each SCAN of the statement, subqueries included; stops on false. */

@@ -389,6 +389,7 @@ static void try_index(struct planner *p, struct search *w, const struct index *i
 
     a->index = ix;
     a->united = NULL;
+    a->partitions = NULL;
     a->n_ors = a->n_used = a->n_terms = 0;
     a->base_implied = false;
     a->base.bound.parts = a->parts;
@@ -636,6 +637,8 @@ struct plan *access_plan(struct planner *p, const struct query *q, unsigned rte,
     struct plan *n;
 
     ASSERT(a->n_policies == q->rtes[rte]->n_policies);
+    if (a->partitions != NULL)
+        return partitions_plan(p, q, rte, pool, avail, a);
     if (a->n_policies == 0)
         return access_scan(p, q, rte, pool, avail, a);
     all = pool_with_policies(p, q, rte, pool);

@@ -58,10 +58,12 @@ struct planner {
     bool has_calls;        /* of SQL functions, likewise */
     unsigned inline_depth; /* so many levels of these may still be inlined */
     struct err *err;
+    enum status failure; /* of a step that cannot return it */
     struct known_table {
         struct known_table *next;
         const struct table *table;
         const struct table_stats *stats; /* a reference; NULL: there are none */
+        double rows;                     /* of the partitions; 0: not added up yet */
     } * known;                           /* those that anybody has asked for */
 };
 
@@ -277,9 +279,10 @@ struct access {
     size_t n_policies; /* `used` counts these first, and then the conditions of the pool */
     struct ordering ordering;
     struct access_union *united; /* several paths, and nothing of the above but used; NULL: one */
-    double rows;                 /* that it meets */
-    double cost;                 /* of reading all of them */
-    double rank;                 /* the least is chosen: with what the order is worth */
+    struct partition_access *partitions; /* likewise for a partitioned table; else NULL */
+    double rows;                         /* that it meets */
+    double cost;                         /* of reading all of them */
+    double rank;                         /* the least is chosen: with what the order is worth */
 };
 /* The cheapest path to a relation through one index when the relations of `avail` are given. */
 void access_choose_index(struct planner *p, const struct query *q, unsigned rte,
@@ -327,6 +330,13 @@ void access_choose(struct planner *p, const struct query *q, unsigned rte, const
                    rel_set avail, const struct wanted_order *order, struct access *out);
 struct plan *union_plan(struct planner *p, const struct query *q, unsigned rte, struct pool *pool,
                         rel_set avail, const struct access *a);
+
+/* plan_partition.c: access_choose() and access_plan() for a partitioned table. */
+void partitions_choose(struct planner *p, const struct query *q, unsigned rte,
+                       const struct pool *pool, rel_set avail, const struct wanted_order *order,
+                       struct access *out);
+struct plan *partitions_plan(struct planner *p, const struct query *q, unsigned rte,
+                             struct pool *pool, rel_set avail, const struct access *a);
 
 /* plan_merge.c */
 struct merge {

@@ -57,6 +57,8 @@ bool merge_find(struct planner *p, const struct query *q, unsigned outer, unsign
 {
     const struct rte *o = q->rtes[outer], *in = q->rtes[inner];
 
+    if (in->table->partitioning != NULL) /* its unique indexes may be incomplete */
+        return false;
     for (size_t k = 0; k < in->table->n_indexes; k++) {
         const struct index *ix = &in->table->indexes[k];
 

@@ -84,6 +84,7 @@ struct rte *moved_rte(struct move *m, const struct rte *r, size_t n_before)
 
     *out = *r;
     out->slot += m->slots;
+    out->members = NULL;
     out->deps <<= n_before;
     out->calls = moved_list(m, r->calls, r->n_calls);
     out->policies = r->n_policies > 0 ? moved_list(m, r->policies, r->n_policies) : NULL;

@@ -4,6 +4,7 @@
  */
 #include <math.h>
 
+#include "sql/catalog/partition.h"
 #include "sql/catalog/row.h"
 #include "sql/plan/plan_int.h"
 #include "sql/types/type_ops.h"
@@ -14,7 +15,7 @@
 
 enum { LIST_LOOKED_AT = 32 }; /* values of a list: the others are like them */
 
-static const struct table_stats *stats_of(struct planner *p, const struct table *t)
+static struct known_table *known_of(struct planner *p, const struct table *t)
 {
     struct known_table *k = p->known;
 
@@ -32,7 +33,12 @@ static const struct table_stats *stats_of(struct planner *p, const struct table 
         }
         p->known = k;
     }
-    return k->stats;
+    return k;
+}
+
+static const struct table_stats *stats_of(struct planner *p, const struct table *t)
+{
+    return known_of(p, t)->stats;
 }
 
 void plan_forget_stats(struct planner *p)
@@ -47,12 +53,38 @@ bool plan_knows(struct planner *p, const struct rte *r)
     return stats_of(p, r->table) != NULL;
 }
 
+struct row_sum {
+    struct stats_cache *statistics;
+    double rows;
+};
+
+static void add_rows(void *arg, const struct object *partition)
+{
+    struct row_sum *sum = arg;
+    const struct table_stats *s = stats_cache_get(sum->statistics, partition->id);
+
+    sum->rows += s != NULL ? s->rows : 0;
+    stats_unref(s);
+}
+
+static double partitioned_rows(struct planner *p, const struct table *t)
+{
+    struct known_table *k = known_of(p, t);
+    struct row_sum sum = {p->opts->statistics, 0};
+
+    if (k->rows == 0 && sum.statistics != NULL)
+        partition_each(p->opts->catalog, t, add_rows, &sum);
+    if (k->rows == 0)
+        k->rows = sum.rows >= 1 ? sum.rows : GUESS_TABLE_ROWS;
+    return k->rows;
+}
+
 double plan_table_rows(struct planner *p, const struct rte *r)
 {
     const struct table_stats *s = stats_of(p, r->table);
 
     if (s == NULL)
-        return GUESS_TABLE_ROWS;
+        return r->table->partitioning != NULL ? partitioned_rows(p, r->table) : GUESS_TABLE_ROWS;
     return s->rows < 1 ? 1 : s->rows;
 }
 

@@ -111,6 +111,10 @@ void access_choose(struct planner *p, const struct query *q, unsigned rte, const
     rel_set known = avail | rel_bit(rte);
     struct pool all;
 
+    if (q->rtes[rte]->table->partitioning != NULL) {
+        partitions_choose(p, q, rte, pool, avail, order, out);
+        return;
+    }
     if (q->rtes[rte]->n_policies > 0) {
         all = pool_with_policies(p, q, rte, pool);
         pool = &all;

@@ -15,6 +15,10 @@ static bool walk_node(const struct walk *w, const struct plan *n)
         return true;
     if (n->kind == PLAN_SCAN && !w->fn(w->arg, n))
         return false;
+    for (size_t i = 0; n->kind == PLAN_PARTITIONS && i < n->partitions.n; i++) {
+        if (!walk_node(w, n->partitions.members[i]))
+            return false;
+    }
     if (n->kind == PLAN_QUERY && !walk_block(w, n->query.block))
         return false;
     if (n->kind == PLAN_SETOP && !(walk_block(w, n->setop.left) && walk_block(w, n->setop.right)))
@@ -95,6 +99,7 @@ static bool goes_back(const struct plan *n)
 {
     switch (n->kind) {
     case PLAN_SCAN:
+    case PLAN_PARTITIONS:
     case PLAN_WITH:
     case PLAN_CALLS:
     case PLAN_VIRTUAL:

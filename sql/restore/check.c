@@ -1,6 +1,7 @@
 #include "sql/restore/check.h"
 
 #include "sql/catalog/names.h"
+#include "sql/catalog/partition.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/rights.h"
 #include "sql/restore/check_int.h"
@@ -329,6 +330,28 @@ static enum status check_types(const struct restore_check *c, size_t table, stru
     return ST_OK;
 }
 
+/* A partitioned table has no rows of its own, so alone it would come back empty. */
+static enum status check_partitions(const struct restore_check *c, size_t i, struct err *err)
+{
+    const struct restore_spec *r = c->request;
+    const struct table *t = catalog_table_by_id(c->then->catalog, r->tables[i].source);
+
+    if (r->kind == RESTORE_REPLACE)
+        return partitioned_refuse(t, "RESTORE TABLE ... WITH (replace)", err);
+    for (size_t k = 0; t->partitioning != NULL && k < t->partitioning->n; k++) {
+        uint32_t id = t->partitioning->items[k].table;
+
+        if (restore_spec_has(r, id))
+            continue;
+        (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                      "partitioned table \"%s\" cannot be restored without its partition %s",
+                      t->name, check_shown(c, catalog_object_by_id(c->then->catalog, id)));
+        return err_hint(err, "List all its partitions in the same statement, or restore the whole "
+                             "database under another name.");
+    }
+    return ST_OK;
+}
+
 static enum status check_table(const struct restore_check *c, size_t i, struct err *err)
 {
     const struct catalog *then = c->then->catalog;
@@ -382,6 +405,8 @@ enum status restore_check(const struct restore_check *c, struct err *err)
 
     if (r->kind == RESTORE_DATABASE)
         TRY(check_database(c, err));
+    for (size_t i = 0; r->kind != RESTORE_DATABASE && i < r->n_tables; i++)
+        TRY(check_partitions(c, i, err));
     for (size_t i = 0; r->kind == RESTORE_TABLES && i < r->n_tables; i++)
         TRY(check_table(c, i, err));
     for (size_t i = 0; r->kind == RESTORE_REPLACE && i < r->n_tables; i++)

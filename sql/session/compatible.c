@@ -83,6 +83,7 @@ bool table_is_compatible(const struct table *was, const struct table *is)
            (is->rewrite.column == 0 || was->n_indexes == is->n_indexes) &&
            was->n_levels == is->n_levels && was->has_inner == is->has_inner &&
            was->changes == is->changes && /* CS1 */
+           was->partition_of == is->partition_of && was->n_bound_changes == is->n_bound_changes &&
            columns_are_compatible(was, is) && indexes_are_compatible(was, is);
 }
 

@@ -79,12 +79,18 @@ static const struct bx *inserted_value(const struct dml *d, uint16_t column)
     return source->kind == QUERY_VALUES ? source->rows[0][i] : source->targets[i];
 }
 
+/* The key of a row in a partitioned table also depends on its partition. */
+static bool is_routable(const struct table *t)
+{
+    return !catalog_is_temp(t->id) && t->partitioning == NULL && t->original == NULL;
+}
+
 static bool take_insert(struct route_key *k, const struct dml *d)
 {
     const struct index *ix;
     size_t i = 0;
 
-    if (d == NULL || d->kind != DML_INSERT || d->instead || catalog_is_temp(d->table->id))
+    if (d == NULL || d->kind != DML_INSERT || d->instead || !is_routable(d->table))
         return false;
     ix = &d->table->indexes[0];
     start_key(k, d->table, ix);
@@ -115,7 +121,7 @@ static bool pass_scan(void *arg, const struct plan *scan)
     const struct index *ix = scan->scan.index;
     size_t i = 0;
 
-    if (scan->scan.sets[0].n == 0 || catalog_is_temp(t->id))
+    if (scan->scan.sets[0].n == 0 || !is_routable(t))
         return true;
     start_key(arg, t, ix);
     while (i < ix->n_parts && add_part(arg, t, ix, i, scanned_value(scan, i)))

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "sql/bind/routine.h"
+#include "sql/catalog/partition.h"
 #include "sql/catalog/rights.h"
 #include "sql/limits.h"
 #include "sql/plpgsql/plpgsql.h"
@@ -163,18 +164,24 @@ static enum status interpret(void *session, const struct interpreted_call *call,
 /* Schema changes under a calling statement */
 
 struct table_change {
-    const struct catalog *now;
+    const struct catalog *now, *then;
     const struct object *changed;
 };
 
-static void note_change(void *arg, const struct object *o, unsigned rights)
+static void note_version(void *arg, const struct object *o)
 {
     struct table_change *change = arg;
     const struct table *now = catalog_table_by_id(change->now, o->id);
 
-    (void)rights;
     if (o->table != NULL && (now == NULL || now->version != o->table->version))
         change->changed = o;
+}
+
+static void note_change(void *arg, const struct object *o, unsigned rights)
+{
+    (void)rights;
+    note_version(arg, o);
+    partition_each(((struct table_change *)arg)->then, o->table, note_version, arg);
 }
 
 /* Its checks and referential actions may reach any table that has a foreign key. */
@@ -186,7 +193,7 @@ static void note_foreign_changes(const struct catalog *then, struct table_change
         for (size_t i = 0; o->table != NULL && i < o->table->n_constraints; i++)
             is_linked |= o->table->constraints[i].foreign != NULL;
         if (is_linked)
-            note_change(change, o, 0);
+            note_version(change, o);
     }
 }
 
@@ -197,6 +204,7 @@ enum status session_check_callers(struct session *s, const struct stmt *by, stru
     for (const struct run *r = session_routine_caller(s); r != NULL; r = run_caller(r)) {
         const struct run_options *o = run_options_of(r);
 
+        change.then = o->catalog;
         bind_each_access(o->bound, note_change, &change);
         if (o->bound->with_writes || (o->bound->dml != NULL && o->bound->dml->foreign))
             note_foreign_changes(o->catalog, &change);

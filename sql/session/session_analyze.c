@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/partition.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
@@ -142,7 +143,7 @@ static enum status analyze(struct sql_database *db, const struct txn_patience *h
     arena_init(&mem, 0);
     TRY(catalog_cache_consistent(db->cache, db->opts.space, how, &txn, &catalog, err));
     t = catalog_table_by_id(catalog, table);
-    if (t == NULL)
+    if (t == NULL || t->partitioning != NULL)
         goto out;
     places = arena_alloc(&mem, (t->n_columns + 1) * sizeof *places);
     o.txn = txn;
@@ -204,11 +205,28 @@ static bool may_analyze(struct session *s, const struct table *t)
     return false;
 }
 
+/* A partitioned table has no statistics of its own. */
+static enum status analyze_tree(struct session *s, const struct txn_patience *how,
+                                const struct table *t, const struct ident_list *columns,
+                                struct err *err)
+{
+    uint32_t ids[CATALOG_COLUMNS_MAX];
+    enum status st;
+
+    TRY(column_ids(t, columns, ids, err));
+    if (t->partitioning == NULL)
+        return analyze(s->db, how, t->id, ids, columns->n, err);
+    for (size_t i = 0; i < t->partitioning->n; i++)
+        TRY(analyze_tree(s, how, catalog_table_by_id(s->catalog, t->partitioning->items[i].table),
+                         columns, err));
+out:
+    return st;
+}
+
 static enum status analyze_named(struct session *s, const struct txn_patience *how,
                                  const struct analyzed *a, struct err *err)
 {
     const struct object *o = names_find(s->catalog, s->env.path, &a->table);
-    uint32_t ids[CATALOG_COLUMNS_MAX];
     enum status st;
 
     TRY(names_check_usage(s->catalog, s->env.path, a->table.schema, err));
@@ -222,8 +240,7 @@ static enum status analyze_named(struct session *s, const struct txn_patience *h
     }
     if (!may_analyze(s, o->table))
         return ST_OK;
-    TRY(column_ids(o->table, &a->columns, ids, err));
-    st = analyze(s->db, how, o->id, ids, a->columns.n, err);
+    st = analyze_tree(s, how, o->table, &a->columns, err);
 out:
     return st;
 }

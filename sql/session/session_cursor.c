@@ -436,6 +436,11 @@ enum status session_at_cursor(struct session *s, const struct stmt *stmt,
     if (p->made == 0)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_CURSOR_STATE,
                        "cursor \"%s\" is held from a previous transaction", cursor);
+    if (o->table != NULL && o->table->partitioning != NULL) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                      "WHERE CURRENT OF is not supported for a partitioned table");
+        return err_hint(err, "Find the row by its key, or open the cursor on a partition.");
+    }
     if (p->prepared->n_hidden == 0 || p->prepared->bound.query->rtes[0]->table->id != o->id)
         return not_updatable(cursor, o->name, err);
     if (p->failed || p->at == 0 || p->at > p->n_read)
@@ -532,7 +537,8 @@ enum status prepared_add_key(struct session *s, struct prepared *q, struct err *
 {
     const struct query *b = q->bound.query;
     const struct rte *r = query_n_shown(b) == 1 ? b->rtes[0] : NULL;
-    const struct index *key = r == NULL || r->table == NULL ? NULL : cursor_key(r->table);
+    bool has_rows = r != NULL && r->table != NULL && r->table->partitioning == NULL;
+    const struct index *key = has_rows ? cursor_key(r->table) : NULL;
     struct select_stmt *select = q->stmt->select;
     struct target *items;
     size_t n = select->targets.n;

@@ -350,13 +350,8 @@ enum status session_open_run(struct session *s, struct prepared *p, const struct
 
 uint64_t session_count_writes(struct session *s, const struct prepared *p, const struct run *run)
 {
-    const struct dml *d = p->bound.dml;
-
-    if (d->instead)
-        return run_affected(run);
-    stats_cache_wrote(s->db->stats, d->table->id, run_affected(run));
-    if (d->kind == DML_INSERT)
-        stats_cache_inserted(s->db->stats, d->table->id, run_affected(run));
+    if (!p->bound.dml->instead)
+        run_count_writes(run, s->db->stats);
     return run_affected(run);
 }
 

@@ -11,6 +11,7 @@
 #include "sql/session/session_notify.h"
 #include "sql/session/session_replication.h"
 #include "sql/session/session_watch.h"
+#include "sql/sysviews/pg_partition.h"
 #include "sql/sysviews/virtual_pg.h"
 #include "sql/sysviews/virtual_scope.h"
 #include "sql/types/type_name.h"
@@ -208,6 +209,12 @@ static struct bytes answer(const struct session *s, const struct func_question *
         return tell_row_security(s, q);
     case FACT_TRIGGER:
         return not_null(o == NULL || o->trigger == NULL ? NULL : pg_trigger_text(&source, o));
+    case FACT_PARTITION_KEY:
+        return not_null(o == NULL || o->table == NULL ? NULL
+                                                      : pg_partition_key_text(&source, o->table));
+    case FACT_PARTITION_CONSTRAINT:
+        return not_null(
+            o == NULL || o->table == NULL ? NULL : pg_partition_constraint_text(&source, o->table));
     case FACT_VIEW:
         return o == NULL || object_query(o) == NULL
                    ? (struct bytes){0}
@@ -247,6 +254,15 @@ static enum status tell(void *arg, const struct func_question *q, struct arena *
         catalog_note_all(s->catalog);
     *out = s->catalog == NULL ? (struct bytes){0} : answer(s, q, mem);
     return out->ptr == NULL ? ST_NOTFOUND : ST_OK;
+}
+
+static struct func_partitions partitions(void *arg, int64_t oid, bool below, struct arena *mem)
+{
+    struct session *s = arg;
+
+    catalog_note_all(s->catalog);
+    return s->catalog == NULL ? (struct func_partitions){0}
+                              : pg_partitions(s->catalog, oid, below, mem);
 }
 
 static enum status identify(void *arg, const struct func_address *at, struct arena *mem,
@@ -494,6 +510,7 @@ void session_open_facts(struct session *s)
                                      .each_stream = session_each_stream,
                                      .cache_call = session_cache_call,
                                      .replication = &session_replication_functions,
+                                     .partitions = partitions,
                                      .arg = s};
     s->env.catalog = &s->facts;
     s->env.node_start_us = s->db->opts.start_us;

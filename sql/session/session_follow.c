@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "sql/catalog/partition.h"
 #include "sql/catalog/rights.h"
 #include "sql/session/compatible.h"
 #include "sql/session/session_int.h"
@@ -44,6 +45,15 @@ static bool is_writing(unsigned rights)
     return (rights & ~(unsigned)RIGHT_SELECT) != 0;
 }
 
+static void note_unsnapped(void *arg, const struct object *o)
+{
+    struct session *s = arg;
+    const struct object *then = catalog_object_by_id(s->snapped, o->id);
+    const struct object *now = catalog_object_by_id(without_own(s), o->id);
+
+    s->unsnapped |= now != NULL && (then == NULL || !is_same(then, now));
+}
+
 static void note(void *arg, const struct object *o, unsigned rights)
 {
     struct session *s = arg;
@@ -55,10 +65,8 @@ static void note(void *arg, const struct object *o, unsigned rights)
         return;
     }
     if (s->snapped != NULL && !catalog_is_temp(o->id)) {
-        const struct object *then = catalog_object_by_id(s->snapped, o->id);
-        const struct object *now = catalog_object_by_id(without_own(s), o->id);
-
-        s->unsnapped |= now != NULL && (then == NULL || !is_same(then, now));
+        note_unsnapped(s, o);
+        partition_each(s->catalog, o->table, note_unsnapped, s);
     }
     if (s->n_used == s->cap_used) {
         s->cap_used = s->cap_used == 0 ? 8 : 2 * s->cap_used;
@@ -105,6 +113,18 @@ static void add(struct ids *l, uint32_t id)
     l->items[l->n++] = id;
 }
 
+static void add_partition(void *arg, const struct object *partition)
+{
+    add(arg, partition->id);
+}
+
+/* A statement on a partitioned table may have used any of its partitions. */
+static void add_with_partitions(const struct catalog *c, struct ids *l, uint32_t id)
+{
+    add(l, id);
+    partition_each(c, catalog_table_by_id(c, id), add_partition, l);
+}
+
 static bool has_actions(const struct foreign_key *fk)
 {
     return (fk->on_delete != FK_NO_ACTION && fk->on_delete != FK_RESTRICT) ||
@@ -131,20 +151,32 @@ static void add_reach(const struct catalog *c, struct ids written, struct ids *i
     free(written.items);
 }
 
+struct linked_tables {
+    const struct catalog *catalog;
+    struct ids ids;
+};
+
+static void add_linked(void *arg, const struct object *o)
+{
+    if (table_has_late_checks(o->table))
+        add(&((struct linked_tables *)arg)->ids, o->id);
+}
+
 static void add_written(void *arg, const struct object *o, unsigned rights)
 {
-    const struct table *t = o->table;
-
-    if (is_writing(rights) && t != NULL && t->n_constraints + t->n_references > 0)
-        add(arg, o->id);
+    if (!is_writing(rights) || o->table == NULL)
+        return;
+    add_linked(arg, o);
+    partition_each(((struct linked_tables *)arg)->catalog, o->table, add_linked, arg);
 }
 
 void prepared_note_reach(struct prepared *p)
 {
-    struct ids written = {0}, reach = {0};
+    struct linked_tables written = {.catalog = p->catalog};
+    struct ids reach = {0};
 
     bind_each_access(&p->bound, add_written, &written);
-    add_reach(p->catalog, written, &reach);
+    add_reach(p->catalog, written.ids, &reach);
     for (size_t i = 0; i < reach.n; i++) {
         const struct table *t = catalog_table_by_id(p->catalog, reach.items[i]);
 
@@ -169,9 +201,9 @@ static struct ids gather_reach(const struct session *s, bool with_reads)
 
     for (size_t i = 0; i < s->n_used; i++) {
         if (with_reads || s->used[i].written)
-            add(&reach, s->used[i].id);
+            add_with_partitions(s->catalog, &reach, s->used[i].id);
         if (s->used[i].written)
-            add(&written, s->used[i].id);
+            add_with_partitions(s->catalog, &written, s->used[i].id);
     }
     add_reach(s->catalog, written, &reach);
     return reach;

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/partition.h"
 #include "sql/catalog/row.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_mode.h"
@@ -170,6 +171,16 @@ out:
     return st;
 }
 
+static enum status lock_tree(struct txn *txn, const struct catalog *c, const struct table *t,
+                             const struct mode *mode, struct err *err)
+{
+    enum status st = lock_table(txn, t, mode, err);
+
+    for (size_t i = 0; st == ST_OK && t->partitioning != NULL && i < t->partitioning->n; i++)
+        st = lock_tree(txn, c, catalog_table_by_id(c, t->partitioning->items[i].table), mode, err);
+    return st;
+}
+
 enum status session_lock_tables(struct session *s, const struct maintenance_stmt *lock,
                                 struct err *err)
 {
@@ -192,7 +203,7 @@ enum status session_lock_tables(struct session *s, const struct maintenance_stmt
         catalog = catalog_ref(s->catalog);
         TRY(find_relation(s, &lock->tables.items[i], lock->mode, &o, err));
         if (takes_locks && !catalog_is_temp(o->id))
-            TRY(lock_table(s->txn, o->table, &modes[lock->mode], err));
+            TRY(lock_tree(s->txn, catalog, o->table, &modes[lock->mode], err));
     }
 out:
     catalog_unref(catalog);

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/partition.h"
 #include "sql/catalog/row.h"
 #include "sql/func/func.h"
 #include "sql/session/session_int.h"
@@ -23,6 +24,8 @@ static enum status find(struct session *s, const struct split_stmt *t, struct bo
 
     if (t->index) {
         out->table = names_find_index(s->catalog, s->env.path, &t->of, &out->index);
+        if (out->table != NULL && out->table->partitioning != NULL)
+            return partitioned_refuse(out->table, "splitting", err);
         return out->table != NULL && !catalog_is_temp(out->table->id) ? ST_OK
                                                                       : names_missing(&t->of, err);
     }
@@ -32,6 +35,8 @@ static enum status find(struct session *s, const struct split_stmt *t, struct bo
     if (o->table == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a table",
                        o->name);
+    if (o->table->partitioning != NULL)
+        return partitioned_refuse(o->table, "splitting", err);
     if (t->at != NULL && o->table->columns[o->table->indexes[0].parts[0].column].hidden)
         return err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                        "cannot split table \"%s\" because it has no primary key", o->name);

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "sql/catalog/partition.h"
 #include "sql/catalog/rights.h"
 #include "sql/limits.h"
 #include "sql/plpgsql/plpgsql.h"
@@ -67,14 +68,21 @@ struct truncation {
     bool has_triggers;
 };
 
-static void add_table(struct truncation *t, const struct object *o)
+static bool is_listed(const struct truncation *t, uint32_t id)
 {
-    if (o == NULL || o->table == NULL)
-        return;
     for (size_t i = 0; i < t->tables.n; i++) {
-        if (t->tables.items[i] == o)
-            return;
+        if (t->tables.items[i]->id == id)
+            return true;
     }
+    return false;
+}
+
+static void add_table(void *arg, const struct object *o)
+{
+    struct truncation *t = arg;
+
+    if (o == NULL || o->table == NULL || is_listed(t, o->id))
+        return;
     *ARRAY_PUSH(&t->tables) = o;
     t->has_triggers |= ((trigger_events_of(t->catalog, o->id, TRIGGER_BEFORE) |
                          trigger_events_of(t->catalog, o->id, TRIGGER_AFTER)) &
@@ -88,10 +96,11 @@ static struct truncation truncation_of(struct session *s, const struct truncate_
 
     for (size_t i = 0; i < stmt->tables.n; i++)
         add_table(&t, names_find(t.catalog, s->env.path, &stmt->tables.items[i]));
-    for (size_t i = 0; stmt->cascade && i < t.tables.n; i++) {
+    for (size_t i = 0; i < t.tables.n; i++) {
         const struct table *parent = t.tables.items[i]->table;
 
-        for (size_t k = 0; k < parent->n_references; k++)
+        partition_each(t.catalog, parent, add_table, &t);
+        for (size_t k = 0; stmt->cascade && k < parent->n_references; k++)
             add_table(&t, catalog_object_by_id(t.catalog, parent->references[k].child));
     }
     return t;
@@ -147,8 +156,10 @@ static enum status truncate_with_triggers(struct session *s, const void *arg, st
         TRY(session_join_batch(s, err));
     TRY(session_catalog(s, err));
     t = truncation_of(s, stmt->truncate);
-    for (size_t i = 0; !s->env.user->superuser && i < t.tables.n; i++)
-        TRY(rights_check(t.catalog, s->env.user->role, t.tables.items[i], RIGHT_TRUNCATE, err));
+    for (size_t i = 0; !s->env.user->superuser && i < t.tables.n; i++) {
+        if (!is_listed(&t, t.tables.items[i]->table->partition_of))
+            TRY(rights_check(t.catalog, s->env.user->role, t.tables.items[i], RIGHT_TRUNCATE, err));
+    }
     TRY(fire_truncate(s, &t, TRIGGER_BEFORE, err));
     TRY(session_ddl(s, stmt, tag, sizeof tag, err));
     TRY(fire_truncate(s, &t, TRIGGER_AFTER, err));

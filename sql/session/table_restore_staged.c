@@ -81,6 +81,7 @@ static enum status print_script(struct staged *g, struct err *err)
                              .arg = g,
                              .carry_residency = true,
                              .rows_follow = true,
+                             .detach_partitions = true,
                              .omit_placement = r->drop_placement,
                              .omit_outside_parents = r->drop_foreign_keys};
     struct session_names saved;
@@ -350,6 +351,7 @@ static enum status add_foreign_key(const struct staged *g, const struct dump_sta
 {
     struct restore_run *run = g->run;
     const struct constraint *k = statement->constraint;
+    bool validates_later = !k->not_valid && statement->table->partitioning == NULL;
     const struct object *o;
     enum status st;
 
@@ -358,11 +360,11 @@ static enum status add_foreign_key(const struct staged *g, const struct dump_sta
     if (table_constraint(o->table, k->name) == NULL)
         TRY(restore_in_transaction(
             run, run_one,
-            arena_printf(&run->mem, "%s%s", statement->sql, k->not_valid ? "" : " NOT VALID"),
+            arena_printf(&run->mem, "%s%s", statement->sql, validates_later ? " NOT VALID" : ""),
             err));
     else if (strncmp(statement->sql, "COMMENT", strlen("COMMENT")) == 0)
         return restore_in_transaction(run, run_one, arena_strdup(&run->mem, statement->sql), err);
-    if (k->not_valid)
+    if (!validates_later)
         return ST_OK;
     job_task_progress(run->task, run->n_rows,
                       arena_printf(&run->mem, "the validation of foreign key %s", k->name));

@@ -14,16 +14,18 @@
 #include "sql/catalog/trigger.h"
 #include "sql/parse/parse.h"
 #include "sql/sysviews/pg_int.h"
+#include "sql/sysviews/pg_partition.h"
 #include "sql/types/array.h"
 #include "sql/types/cast.h"
 
 PG_TABLE(depend, PG_DEPEND);
 
 /* deptype: whether the dependent object is dropped silently with the other, or is a part of it. */
-#define NORMAL   "n"
-#define AUTO     "a"
-#define INTERNAL "i"
-#define MEMBER   "e" /* of an extension */
+#define NORMAL    "n"
+#define AUTO      "a"
+#define INTERNAL  "i"
+#define MEMBER    "e" /* of an extension */
+#define PARTITION "P"
 
 static struct pg_place address(uint32_t class, uint32_t oid)
 {
@@ -138,6 +140,8 @@ static void put_index(struct virtual_rows *out, const struct catalog *c, const s
     for (size_t i = 0; i < ix->n_parts + ix->n_included; i++)
         put(out, owner, column_at(t, index_column(ix, i)), AUTO);
     put_index_expressions(out, index, t, ix);
+    if (ix->parent_link != 0)
+        put(out, owner, address(owner.class, pg_parent_index_oid(c, t, ix)), PARTITION);
 }
 
 static void put_constraint(struct virtual_rows *out, const struct catalog *c, const struct table *t,
@@ -170,6 +174,11 @@ static void put_table(const struct virtual_source *from, struct virtual_rows *ou
     bool creates_indexes = pg_creates_indexes(from->catalog, from->env, t);
 
     put_columns(out, from->catalog, t);
+    if (t->partition_of != 0)
+        put(out, relation(t->id), relation(t->partition_of), AUTO);
+    for (size_t i = 0; t->partitioning != NULL && i < t->partitioning->n_columns; i++)
+        put_mentioned(out, relation(t->id),
+                      t->columns[table_column_of_id(t, t->partitioning->columns[i])].computed_sql);
     for (size_t i = pg_first_index(t); i < t->n_indexes; i++) {
         put_index(out, from->catalog, t, &t->indexes[i]);
         if (creates_indexes)
@@ -384,7 +393,7 @@ static void put_named_objects(const struct virtual_source *from, struct virtual_
     arena_fini(&s.mem);
 }
 
-static void put_trigger(struct virtual_rows *out, const struct object *o)
+static void put_trigger(struct virtual_rows *out, const struct catalog *c, const struct object *o)
 {
     struct pg_place trigger = address(PG_OID_TRIGGER, pg_oid(o->id));
 
@@ -393,6 +402,8 @@ static void put_trigger(struct virtual_rows *out, const struct object *o)
     put(out, trigger, relation(o->schema), AUTO);
     if (o->trigger->referenced != 0)
         put(out, trigger, relation(o->trigger->referenced), AUTO);
+    if (o->trigger->inherited)
+        put(out, trigger, address(PG_OID_TRIGGER, pg_parent_trigger_oid(c, o)), PARTITION);
     put_mentioned(out, trigger, o->trigger->when_sql);
 }
 
@@ -470,7 +481,7 @@ static enum status fill_depend(const struct virtual_source *from, struct virtual
         else if (o->function != NULL)
             put_function(out, c, o);
         else if (o->trigger != NULL)
-            put_trigger(out, o);
+            put_trigger(out, c, o);
         else if (o->policy != NULL)
             put_policy(out, c, o);
     }

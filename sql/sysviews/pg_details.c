@@ -5,6 +5,7 @@
 #include "sql/catalog/names.h"
 #include "sql/parse/parse.h"
 #include "sql/sysviews/pg_int.h"
+#include "sql/sysviews/pg_partition.h"
 
 /* pg_constraint */
 
@@ -29,6 +30,14 @@ static struct datum *put_constraint(struct virtual_rows *out, const struct catal
     return row;
 }
 
+/* `parent` is the constraint that this one is a partition of; checks have none. */
+static void put_inherited(struct datum *row, uint32_t parent)
+{
+    row[pg_constraint_conparentid].i = parent;
+    row[pg_constraint_conislocal].b = row[pg_constraint_connoinherit].b = false;
+    row[pg_constraint_coninhcount].i = 1;
+}
+
 static void put_key(struct virtual_rows *out, const struct catalog *c, const struct table *t,
                     const struct index *ix)
 {
@@ -41,6 +50,8 @@ static void put_key(struct virtual_rows *out, const struct catalog *c, const str
     row[pg_constraint_condeferrable].b = ix->deferrable;
     row[pg_constraint_condeferred].b = ix->deferred;
     row[pg_constraint_conindid].i = pg_part_oid(c, t, ix->id);
+    if (ix->parent_link != 0)
+        put_inherited(row, pg_parent_index_oid(c, t, ix));
     pg_put_numbers(&row[pg_constraint_conkey], columns, ix->n_parts, out->mem);
 }
 
@@ -77,6 +88,8 @@ static void put_foreign(struct virtual_rows *out, const struct catalog *c, const
     row[pg_constraint_confmatchtype].s = bytes_str(f->match == MATCH_FULL ? "f" : "s");
     put_ids(&row[pg_constraint_conkey], t, f->columns, f->n, out->mem);
     put_ids(&row[pg_constraint_confkey], parent, f->parent_columns, f->n, out->mem);
+    if (k->parent_id != 0)
+        put_inherited(row, pg_part_oid(c, partition_parent(c, t), k->parent_id));
     if (f->n_set > 0)
         put_ids(&row[pg_constraint_confdelsetcols], t, f->set_columns, f->n_set, out->mem);
 }
@@ -115,6 +128,8 @@ static void put_check(const struct virtual_source *from, struct virtual_rows *ou
     struct bx *bound;
 
     row[pg_constraint_convalidated].b = !k->not_valid;
+    if (k->parent_id != 0)
+        put_inherited(row, 0);
     if (sql_parse_kept_expr(k->check_sql, out->mem, &e, NULL) == ST_OK &&
         bind_check(&opts, t, e, NULL, &bound, NULL) == ST_OK)
         bx_walk(bound, note_column, &l);

@@ -180,8 +180,6 @@ static enum status fill_ts_config(const struct virtual_source *from, struct virt
 /* What Meridian does not have */
 
 PG_TABLE(statistic_ext, PG_STATISTIC_EXT);
-PG_TABLE(inherits, PG_INHERITS);
-PG_TABLE(partitioned_table, PG_PARTITIONED_TABLE);
 PG_TABLE(foreign_table, PG_FOREIGN_TABLE);
 PG_TABLE(foreign_server, PG_FOREIGN_SERVER);
 PG_TABLE(foreign_data_wrapper, PG_FOREIGN_DATA_WRAPPER);
@@ -214,8 +212,6 @@ static const struct pg_table tables[] = {
     PG_ENTRY(PG_OID_COLLATION, 'r', collation, fill_collation),
     PG_ENTRY(PG_OID_LANGUAGE, 'r', language, fill_language),
     PG_ENTRY(3381, 'r', statistic_ext, pg_fill_nothing),
-    PG_ENTRY(2611, 'r', inherits, pg_fill_nothing),
-    PG_ENTRY(3350, 'r', partitioned_table, pg_fill_nothing),
     PG_ENTRY(3118, 'r', foreign_table, pg_fill_nothing),
     PG_ENTRY(1417, 'r', foreign_server, pg_fill_nothing),
     PG_ENTRY(2328, 'r', foreign_data_wrapper, pg_fill_nothing),

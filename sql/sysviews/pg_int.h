@@ -22,6 +22,7 @@ extern const struct pg_tables pg_details;      /* pg_details.c: what hangs on it
 extern const struct pg_tables pg_dependencies; /* pg_depend.c */
 extern const struct pg_tables pg_triggers;     /* pg_trigger.c */
 extern const struct pg_tables pg_row_policies; /* pg_policy.c */
+extern const struct pg_tables pg_partitioning; /* pg_partition.c */
 extern const struct pg_tables pg_fixed;        /* pg_fixed.c: what is always the same */
 extern const struct pg_tables pg_who;          /* pg_role.c: roles */
 extern const struct pg_tables pg_procs;        /* pg_proc.c */

@@ -166,7 +166,7 @@ static void add_table(struct options *o, const struct object *table)
         if (t->n_references > 0)
             add(o, OPTION_TTL_AWAITS_REFERENCES, arena_printf(o->from.mem, "%zu", t->n_references));
     }
-    if (!catalog_is_temp(t->id))
+    if (!catalog_is_temp(t->id) && t->partitioning == NULL)
         add_placement(o, table);
 }
 

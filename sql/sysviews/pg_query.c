@@ -169,6 +169,7 @@ static void print_leaf(struct printer *p, const struct from_item *item, const st
         inner_query(p, item->subquery.select, r->query, true);
         put(p, ") ");
     } else if (r->object != NULL) {
+        put(p, item->table.only ? "ONLY " : "");
         put(p, names_show(p->from->catalog, p->from->env->path, r->object, p->from->mem));
     } else {
         if (r->virt != NULL && strcmp(r->virt->schema, "pg_catalog") != 0)

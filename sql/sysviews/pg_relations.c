@@ -7,6 +7,7 @@
 #include "sql/parse/sequence_label.h"
 #include "sql/stats/stats_cache.h"
 #include "sql/sysviews/pg_int.h"
+#include "sql/sysviews/pg_partition.h"
 
 /* pg_namespace */
 
@@ -58,7 +59,7 @@ PG_TABLE(class, PG_CLASS);
 struct relation {
     uint32_t oid, schema;
     const char *name;
-    char kind; /* r, m, i, v, S */
+    char kind; /* r, p, m, i, I, v, S */
     size_t n_columns, n_checks;
     bool indexed, references;
     double rows; /* of a table, as counted last; -1: nobody has */
@@ -73,7 +74,9 @@ static struct datum *put_class(struct virtual_rows *out, const struct relation *
     row[pg_class_relname].s = bytes_str(r->name);
     row[pg_class_relnamespace].i = r->schema;
     row[pg_class_relowner].i = PG_OID_OWNER;
-    row[pg_class_relam].i = r->kind == 'i' ? PG_OID_BTREE : heap ? PG_OID_HEAP : 0;
+    row[pg_class_relam].i = r->kind == 'i' || r->kind == 'I' ? PG_OID_BTREE
+                            : heap                           ? PG_OID_HEAP
+                                                             : 0;
     row[pg_class_relfilenode].i = stored ? r->oid : 0;
     row[pg_class_relpages].i = r->kind == 'i';
     row[pg_class_reltuples].d = r->rows;
@@ -96,9 +99,16 @@ static void put_owned(const struct virtual_source *from, struct virtual_rows *ou
 
     if (names_row_type_number(o) != TYPE_UNKNOWN)
         row[pg_class_reltype].i = type_oid(names_row_type_number(o));
-    if (o->table != NULL)
+    if (o->table != NULL) {
+        const struct pg_text_source source = {from->catalog, from->env, out->mem, false};
+        const struct partitioning *p = o->table->partitioning;
+
         row[pg_class_relreplident].s =
             pg_letter(out->mem, replica_identity_letter(o->table->replica_identity));
+        row[pg_class_relhassubclass].b = p != NULL && p->n > 0;
+        row[pg_class_relispartition].b = o->table->partition_of != 0;
+        pg_put_text(&row[pg_class_relpartbound], pg_partition_bound_text(&source, o->table));
+    }
     row[pg_class_relhastriggers].b |= triggers_of(from->catalog, o->id).n > 0;
     row[pg_class_relrowsecurity].b = o->table != NULL && o->table->row_security;
     row[pg_class_relforcerowsecurity].b = o->table != NULL && o->table->force_row_security;
@@ -133,7 +143,9 @@ static void put_table_class(const struct virtual_source *from, struct virtual_ro
     struct relation r = {.oid = pg_oid(o->id),
                          .schema = pg_oid(o->schema),
                          .name = o->name,
-                         .kind = t->query != NULL ? 'm' : 'r',
+                         .kind = t->query != NULL          ? 'm'
+                                 : t->partitioning != NULL ? 'p'
+                                                           : 'r',
                          .n_columns = shown_columns(t),
                          .indexed = t->n_indexes > pg_first_index(t),
                          .references = table_has_late_checks(t),
@@ -149,13 +161,15 @@ static void put_table_class(const struct virtual_source *from, struct virtual_ro
             put_class(out, &(struct relation){.oid = pg_part_oid(from->catalog, t, ix->id),
                                               .schema = pg_oid(o->schema),
                                               .name = ix->name,
-                                              .kind = 'i',
+                                              .kind = t->partitioning != NULL ? 'I' : 'i',
                                               .rows = r.rows < 0 || ix->partial ? 0 : r.rows,
                                               .n_columns = ix->n_parts + ix->n_included});
 
         row[pg_class_relowner].i = pg_role_oid(o->owner);
         if (index_is_inverted(ix))
             row[pg_class_relam].i = PG_OID_GIN;
+        row[pg_class_relhassubclass].b = pg_index_has_partitions(from->catalog, t, ix);
+        row[pg_class_relispartition].b = ix->parent_link != 0;
         if (creates_indexes)
             pg_put_created_with_table(&row[pg_class_reloptions], from, out->mem);
     }
@@ -311,10 +325,16 @@ static void put_object_attributes(const struct virtual_source *from, struct virt
             put_index_attributes(from, out, t, &t->indexes[k]);
     if (!pg_wants(from, pg_oid(o->id)))
         return;
-    for (uint16_t k = 0; t != NULL && k < t->n_columns; k++)
-        if (!t->columns[k].hidden)
-            put_column_rights(from, out, o, t->columns[k].id,
-                              put_attribute(out, pg_oid(o->id), &t->columns[k], ++position));
+    for (uint16_t k = 0; t != NULL && k < t->n_columns; k++) {
+        struct datum *row;
+
+        if (t->columns[k].hidden)
+            continue;
+        row = put_attribute(out, pg_oid(o->id), &t->columns[k], ++position);
+        row[pg_attribute_attislocal].b = t->partition_of == 0;
+        row[pg_attribute_attinhcount].i = t->partition_of != 0;
+        put_column_rights(from, out, o, t->columns[k].id, row);
+    }
     for (size_t k = 0; o->view != NULL && k < o->view->n_columns; k++)
         put_column_rights(from, out, o, (uint32_t)k + 1,
                           put_attribute(out, pg_oid(o->id), &o->view->columns[k], ++position));
@@ -417,7 +437,7 @@ static void put_index(const struct pg_text_source *from, struct virtual_rows *ou
     row[pg_index_indisprimary].b = ix == table_primary_key(t);
     row[pg_index_indimmediate].b = !ix->deferrable;
     row[pg_index_indisreplident].b = ix->replica_identity;
-    row[pg_index_indisvalid].b = ix->state == INDEX_PUBLIC;
+    row[pg_index_indisvalid].b = partition_index_is_valid(from->catalog, t, ix);
     row[pg_index_indisready].b = row[pg_index_indislive].b = true;
     pg_put_numbers(&row[pg_index_indkey], columns, n, out->mem);
     pg_put_numbers(&row[pg_index_indcollation], collations, ix->n_parts, out->mem);

@@ -280,7 +280,7 @@ const char *pg_index_text(const struct pg_text_source *from, const struct table 
         return pg_column_text(from, t, index_column(ix, part - 1));
     put_str(&out, index_is_unique(ix) ? "CREATE UNIQUE INDEX " : "CREATE INDEX ");
     deparse_ident(&out, ix->name);
-    put_str(&out, " ON ");
+    put_str(&out, t->partitioning != NULL ? " ON ONLY " : " ON ");
     put_str(&out, table_name(from, t, from->pretty));
     put_str(&out, index_is_inverted(ix) ? " USING gin " : " USING btree ");
     put_parts(from, &out, t, ix, true);

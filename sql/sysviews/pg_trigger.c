@@ -5,6 +5,7 @@
 #include "sql/expr/expr_rule.h"
 #include "sql/parse/deparse.h"
 #include "sql/sysviews/pg_int.h"
+#include "sql/sysviews/pg_partition.h"
 #include "sql/sysviews/virtual.h"
 
 static const enum trigger_event all_events[] = {TRIGGER_INSERT, TRIGGER_DELETE, TRIGGER_UPDATE,
@@ -135,6 +136,8 @@ static void put_trigger(const struct pg_text_source *from, struct virtual_rows *
 
     row[pg_trigger_oid].i = pg_oid(o->id);
     row[pg_trigger_tgrelid].i = pg_oid(o->schema);
+    if (t->inherited)
+        row[pg_trigger_tgparentid].i = pg_parent_trigger_oid(from->catalog, o);
     row[pg_trigger_tgname].s = bytes_str(trigger_name(o));
     row[pg_trigger_tgfoid].i = t->function != 0 ? pg_oid(t->function) : BUILTIN_OIDS + t->builtin;
     row[pg_trigger_tgtype].i = (unsigned)t->for_each_row | t->timing | t->events;

@@ -1,6 +1,6 @@
 /*
  * pg_catalog, as far as programs look for anything there. The same facts as in meridian.*, under PostgreSQL's names, numbers and
- * letters. What Meridian does not have at all (inheritance, extensions) is there, and empty.
+ * letters. What Meridian does not have at all (rules, foreign tables) is there, and empty.
  */
 #include "sql/sysviews/virtual_pg.h"
 
@@ -16,7 +16,7 @@ static const struct pg_tables *const groups[] = {
     &pg_relations, &pg_details,    &pg_dependencies, &pg_fixed,       &pg_procs,
     &pg_types,     &info_schema,   &pg_shown,        &pg_who,         &pg_stats,
     &pg_activity,  &pg_statements, &pg_monitoring,   &pg_replication, &pg_opclasses,
-    &pg_usage,     &pg_triggers,   &pg_row_policies, &pg_extensions};
+    &pg_usage,     &pg_triggers,   &pg_row_policies, &pg_extensions,  &pg_partitioning};
 
 static const struct pg_table *find(const char *schema, const char *name, int64_t oid)
 {

@@ -30,6 +30,7 @@ static const struct key_column {
     {"pg_index", "indrelid", KEY_OID},
     {"pg_indexes", "indexname", KEY_PART_NAME},
     {"pg_indexes", "tablename", KEY_NAME},
+    {"pg_inherits", "inhrelid", KEY_OID},
     {"pg_rewrite", "ev_class", KEY_OID},
     {"pg_sequence", "seqrelid", KEY_OID},
     {"pg_sequences", "sequencename", KEY_NAME},
@@ -233,6 +234,8 @@ static bool may_depend(const struct object *o, uint32_t id, const struct table_n
     if (o->sequence != NULL)
         return o->sequence->owner == id;
     if (o->function != NULL || o->domain != NULL || o->trigger != NULL || o->policy != NULL)
+        return true;
+    if (o->table != NULL && o->table->partition_of == id)
         return true;
     for (size_t i = 0; i < n_columns; i++) {
         if (may_name(columns[i].default_sql, table) || may_name(columns[i].generated_sql, table))

@@ -1,0 +1,206 @@
+/* ATTACH PARTITION, of tables and of indexes, and DETACH PARTITION. */
+#include "sql/catalog/matview.h"
+#include "sql/catalog/names.h"
+#include "sql/ddl/ddl_partition.h"
+#include "sql/ddl/ddl_trigger.h"
+
+static enum status mismatch(const char *format, const char *name, const struct table *t,
+                            struct err *err)
+{
+    return err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH, "table \"%s\" %s \"%s\"", t->name,
+                   format, name);
+}
+
+static bool same_text(const char *a, const char *b)
+{
+    return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
+}
+
+static enum status check_column(const struct table *t, const struct column *wanted, struct err *err)
+{
+    int at = table_column(t, wanted->name);
+    const struct column *own = at >= 0 ? &t->columns[at] : NULL;
+
+    if (own == NULL)
+        return mismatch("is missing column", wanted->name, t, err);
+    if (own->type != wanted->type || own->typmod != wanted->typmod ||
+        own->domain != wanted->domain || own->domain_items != wanted->domain_items)
+        return mismatch("has a different type for column", wanted->name, t, err);
+    if (wanted->not_null && !own->not_null)
+        return mismatch("must have NOT NULL for column", wanted->name, t, err);
+    if (!same_text(own->generated_sql, wanted->generated_sql))
+        return mismatch("has a different generation expression for column", wanted->name, t, err);
+    return ST_OK;
+}
+
+/* PT1. The definitions of checks are compared when they are inherited. */
+static enum status check_shape(const struct table *parent, const struct table *t, struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (const struct column *c = t->columns; c < t->columns + t->n_columns; c++) {
+        if (!c->hidden && table_column(parent, c->name) < 0)
+            return mismatch("has a column that its parent lacks:", c->name, t, err);
+    }
+    for (size_t i = 0; i < parent->n_columns; i++) {
+        if (!parent->columns[i].hidden)
+            TRY(check_column(t, &parent->columns[i], err));
+    }
+    for (size_t i = 0; i < parent->n_constraints; i++) {
+        const struct constraint *k = &parent->constraints[i];
+
+        if (k->kind == CONSTRAINT_CHECK && table_constraint(t, k->name) == NULL)
+            return mismatch("is missing constraint", k->name, t, err);
+    }
+out:
+    return st;
+}
+
+static enum status attach(struct change *c, const struct table *parent, const struct object *o,
+                          const struct partition_for *bound, struct err *err)
+{
+    const struct table *t = o->table;
+    enum status st;
+
+    if (!ddl_is_free(c))
+        TRY(ddl_check_owner(c, o, err));
+    if (t->partition_of != 0)
+        return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is already a partition",
+                       t->name);
+    for (const struct table *up = parent; up != NULL; up = partition_parent(c->catalog, up)) {
+        if (up->id == t->id)
+            return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_TABLE,
+                           "circular inheritance not allowed");
+    }
+    TRY(check_shape(parent, t, err));
+    TRY(ddl_add_member(c, parent, t, bound, err));
+    TRY(ddl_inherit_tree(c, ddl_latest(c, t), ddl_latest(c, parent), 0, err));
+    TRY(ddl_inherit_triggers(c, parent, t, err));
+out:
+    return st;
+}
+
+static enum status detach(struct change *c, const struct table *parent, const struct table *t,
+                          struct err *err)
+{
+    struct table *copy = table_copy(c, t, 0);
+    struct index *indexes = (struct index *)(uintptr_t)copy->indexes; /* our own copy */
+    struct constraint *constraints =
+        arena_alloc(c->mem, (t->n_constraints + 1) * sizeof *constraints);
+    enum status st;
+
+    if (t->partition_of != parent->id)
+        return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_TABLE,
+                       "relation \"%s\" is not a partition of relation \"%s\"", t->name,
+                       parent->name);
+    for (size_t i = 0; i < t->n_indexes; i++)
+        indexes[i].parent_link = 0;
+    for (size_t i = 0; i < t->n_constraints; i++) {
+        constraints[i] = t->constraints[i];
+        constraints[i].parent_id = 0;
+    }
+    copy->constraints = constraints;
+    copy->partition_of = 0;
+    TRY(put_table(c, copy, err));
+    TRY(ddl_remove_member(c, t, err));
+    TRY(ddl_drop_inherited_triggers(c, t, err));
+out:
+    return st;
+}
+
+enum status ddl_attach_or_detach(struct change *c, const struct table *parent,
+                                 const struct alter_action *x, struct err *err)
+{
+    const struct object *o = ddl_find(c, &x->partition);
+    enum status st;
+
+    if (parent->partitioning == NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_OBJECT_DEFINITION,
+                       "table \"%s\" is not partitioned", parent->name);
+    TRY(ddl_check_schema(c->catalog, &x->partition, err));
+    TRY(names_check_usage(c->catalog, c->env->env->path, x->partition.schema, err));
+    if (o == NULL)
+        return names_missing(&x->partition, err);
+    if (o->table == NULL || object_is_matview(o))
+        return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a table",
+                       o->name);
+    st = x->kind == ALTER_ATTACH_PARTITION ? attach(c, parent, o, x->bound, err)
+                                           : detach(c, parent, o->table, err);
+out:
+    return st;
+}
+
+/* Indexes */
+
+struct named_index {
+    const struct table *table;
+    const struct index *index;
+};
+
+static enum status find_index(const struct change *c, const struct qual_name *name,
+                              struct named_index *out, struct err *err)
+{
+    enum status st;
+
+    TRY(ddl_check_schema(c->catalog, name, err));
+    TRY(names_check_usage(c->catalog, c->env->env->path, name->schema, err));
+    out->table = names_find_index(c->named, c->env->env->path, name, &out->index);
+    if (out->table == NULL && ddl_find(c, name) != NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_OBJECT_DEFINITION, "\"%s\" is not an index",
+                       name->name);
+    if (out->table == NULL)
+        return names_missing(name, err);
+out:
+    return st;
+}
+
+static enum status cannot_attach(const char *sqlstate, const struct named_index *parent,
+                                 const struct named_index *own, const char *why, struct err *err)
+{
+    (void)err_set(err, ST_REJECT, sqlstate,
+                  "cannot attach index \"%s\" as a partition of index \"%s\"", own->index->name,
+                  parent->index->name);
+    return err_detail(err, "%s", why);
+}
+
+static enum status link_index(struct change *c, const struct named_index *parent,
+                              const struct named_index *own, struct err *err)
+{
+    const char *state = SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE;
+    struct table *copy = table_copy(c, own->table, 0);
+    struct index *indexes = (struct index *)(uintptr_t)copy->indexes; /* our own copy */
+
+    if (own->table->partition_of != parent->table->id)
+        return cannot_attach(state, parent, own, "Its table is not a partition of that one.", err);
+    if (own->index->parent_link == parent->index->link)
+        return ST_OK;
+    if (own->index->parent_link != 0 || partition_index(own->table, parent->index) != NULL)
+        return cannot_attach(state, parent, own, "One of them has such a partner already.", err);
+    if (!ddl_index_counts(c, own->table, own->index))
+        return cannot_attach(state, parent, own, "It is still being built.", err);
+    if (!ddl_index_matches(own->table, own->index, parent->table, parent->index))
+        return cannot_attach(SQLSTATE_INVALID_OBJECT_DEFINITION, parent, own,
+                             "The index definitions do not match.", err);
+    indexes[own->index - own->table->indexes].parent_link = parent->index->link;
+    return put_table(c, copy, err);
+}
+
+enum status ddl_attach_index(struct change *c, const struct alter_table_stmt *s, struct err *err)
+{
+    struct named_index parent = {0}, own = {0};
+    enum status st = find_index(c, &s->table, &parent, err);
+
+    if (st != ST_OK && s->if_exists && parent.table == NULL) {
+        ddl_notice(c->env, SQLSTATE_OK, "NOTICE", "relation \"%s\" does not exist, skipping",
+                   s->table.name);
+        return ST_OK;
+    }
+    TRY(st);
+    if (parent.index->link == 0)
+        return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE,
+                       "\"%s\" is not a partitioned index", parent.index->name);
+    TRY(find_index(c, &s->actions[0].partition, &own, err));
+    TRY(link_index(c, &parent, &own, err));
+out:
+    return st;
+}
