@@ -38,7 +38,7 @@ unsigned rights_of_kind(enum object_kind kind)
         return RIGHT_INSERT | RIGHT_SELECT | RIGHT_UPDATE | RIGHT_REFERENCES;
     case OBJECT_DEFAULTS: /* any of those above: who changes them looks closer */
         return rights_of_kind(OBJECT_TABLE) | rights_of_kind(OBJECT_SEQUENCE) |
-               rights_of_kind(OBJECT_SCHEMA);
+               rights_of_kind(OBJECT_SCHEMA) | rights_of_kind(OBJECT_FUNCTION);
     case OBJECT_COMMENT:
     case OBJECT_PLACEMENT:
     case OBJECT_TRIGGER:

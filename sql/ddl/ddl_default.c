@@ -3,6 +3,7 @@
  * the role. Those of a schema come on top of those that hold everywhere.
  */
 #include "base/check.h"
+#include "placement/upgrade/cluster_rows.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/rights.h"
 #include "sql/ddl/ddl_int.h"
@@ -13,6 +14,7 @@ static const struct {
     char letter; /* as pg_default_acl has it */
 } kinds[] = {{GRANT_ON_TABLE, OBJECT_TABLE, 'r'},
              {GRANT_ON_SEQUENCE, OBJECT_SEQUENCE, 'S'},
+             {GRANT_ON_FUNCTION, OBJECT_FUNCTION, 'f'},
              {GRANT_ON_SCHEMA, OBJECT_SCHEMA, 'n'}};
 enum { N_KINDS = sizeof kinds / sizeof kinds[0] };
 
@@ -41,12 +43,21 @@ static struct acl plain(struct change *c, enum object_kind kind, uint32_t owner)
 bool ddl_is_plain_default(struct change *c, const struct object *o)
 {
     struct acl was = {NULL, 0};
+    size_t n_same = 0;
 
     for (size_t i = 0; i < N_KINDS; i++)
         if (o->name[0] == kinds[i].letter && catalog_defaults_schema(c->catalog, o) == 0)
             was = plain(c, kinds[i].kind, o->owner);
-    return o->acl->n == was.n && (was.n == 0 || (o->acl->items[0].grantee == was.items[0].grantee &&
-                                                 o->acl->items[0].rights == was.items[0].rights));
+    for (size_t i = 0; i < was.n; i++) {
+        const struct acl_item *a = &was.items[i];
+
+        for (size_t k = 0; k < o->acl->n; k++) {
+            const struct acl_item *b = &o->acl->items[k];
+
+            n_same += a->grantee == b->grantee && a->rights == b->rights && b->options == 0;
+        }
+    }
+    return o->acl->n == was.n && n_same == was.n;
 }
 
 static void merge(struct acl_item *items, size_t *io_n, const struct acl *more)
@@ -119,12 +130,15 @@ enum status ddl_default_rights(struct change *c, const struct grant_stmt *s, str
 {
     struct role_name self = {.word = ROLE_CURRENT};
     struct role_names of = s->of.n > 0 ? s->of : (struct role_names){&self, 1};
+    const struct txn_patience how = ddl_patience(c->env);
     const struct object *role;
     enum status st = ST_OK;
 
     if (s->on == GRANT_ON_SCHEMA && s->objects.n > 0)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_GRANT_OPERATION,
                        "cannot use IN SCHEMA clause when using GRANT/REVOKE ON SCHEMAS");
+    if (s->on == GRANT_ON_FUNCTION)
+        TRY(cluster_require(c->env->space, FEATURE_FUNCTION_DEFAULTS, &how, err));
     for (size_t i = 0; i < of.n; i++) {
         TRY(ddl_find_role(c, &of.items[i], &role, err));
         TRY(ddl_check_member(c, role, err));

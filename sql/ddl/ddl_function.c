@@ -572,6 +572,7 @@ static enum status create(struct change *c, const struct function_stmt *s, struc
         o.function = &f;
     } else {
         TRY(ddl_take_id(c, &o.id, err));
+        o.acl = ddl_new_acl(c, OBJECT_FUNCTION, o.schema);
         c->changed = true;
         TRY(ddl_check_not_stored(c, &o, REACH_BY_NAME,
                                  err)); /* it may take the place of another one */

@@ -125,6 +125,7 @@ static const char *name_of(const struct change *c, const struct object *o)
         return arena_printf(c->mem, "privileges on new %s belonging to role %s",
                             o->name[0] == 'r'   ? "relations"
                             : o->name[0] == 'S' ? "sequences"
+                            : o->name[0] == 'f' ? "functions"
                                                 : "schemas",
                             roles_by_id(c->catalog, o->owner)->name);
     if (t == NULL)

@@ -170,6 +170,7 @@ void dump_default_privileges(const struct dumper *d, const struct object *defaul
     char letter = defaults->name[0];
     const struct object like = {.kind = letter == 'r'   ? OBJECT_TABLE
                                         : letter == 'S' ? OBJECT_SEQUENCE
+                                        : letter == 'f' ? OBJECT_FUNCTION
                                                         : OBJECT_SCHEMA,
                                 .name = "",
                                 .owner = defaults->owner,
@@ -178,6 +179,7 @@ void dump_default_privileges(const struct dumper *d, const struct object *defaul
     struct grant_target t = target_of(d, &like,
                                       letter == 'r'   ? "TABLES"
                                       : letter == 'S' ? "SEQUENCES"
+                                      : letter == 'f' ? "FUNCTIONS"
                                                       : "SCHEMAS");
 
     t.prefix = arena_printf(d->mem, "ALTER DEFAULT PRIVILEGES FOR ROLE %s ",

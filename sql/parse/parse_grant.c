@@ -3,7 +3,7 @@
  *
  *     GRANT {ALL [PRIVILEGES] | right, ...} [(column, ...)] ON objects TO role, ... [WITH GRANT OPTION] [GRANTED BY role]
  *     REVOKE [GRANT OPTION FOR] {ALL [PRIVILEGES] | right, ...} ON objects FROM role, ... [GRANTED BY role] [CASCADE | RESTRICT]
- *     ALTER DEFAULT PRIVILEGES [FOR ROLE role, ...] [IN SCHEMA name, ...] {GRANT ... | REVOKE ...}, ON {TABLES | SEQUENCES | SCHEMAS}
+ *     ALTER DEFAULT PRIVILEGES [FOR ROLE role, ...] [IN SCHEMA name, ...] {GRANT ... | REVOKE ...}, ON {TABLES | SEQUENCES | FUNCTIONS | SCHEMAS}
  *     REASSIGN OWNED BY role, ... TO role
  *     DROP OWNED BY role, ... [CASCADE | RESTRICT]
  *
@@ -121,8 +121,9 @@ static void take_kind(struct words *w, struct grant_stmt *s)
         s->on = GRANT_ON_SEQUENCE;
     else if (words_accept(w, "schemas"))
         s->on = GRANT_ON_SCHEMA;
-    else if (words_are(w, "functions", NULL) || words_are(w, "routines", NULL) ||
-             words_are(w, "types", NULL))
+    else if (words_accept(w, "functions") || words_accept(w, "routines"))
+        s->on = GRANT_ON_FUNCTION;
+    else if (words_are(w, "types", NULL))
         refuse_later(w, "GRANT on this kind of object");
     else
         words_refuse(w);
