@@ -144,9 +144,10 @@ static void note_misuse(const struct mrd_rows *r, const char *what)
 enum mrd_status rows_drain(struct mrd_conn *c, int64_t *affected)
 {
     enum mrd_status st = MRD_OK;
+    int n_results = 0;
     PGresult *res;
 
-    while (st == MRD_OK && (res = PQgetResult(c->pg)) != NULL) {
+    for (; st == MRD_OK && (res = PQgetResult(c->pg)) != NULL; n_results++) {
         session_state_answered(c, res);
         if (is_error(res))
             st = conn_failed(c, res);
@@ -156,6 +157,9 @@ enum mrd_status rows_drain(struct mrd_conn *c, int64_t *affected)
             *affected = affected_of(res);
         PQclear(res);
     }
+    /* D6: the session was ended between the statement and its Sync, so it may have committed. */
+    if (n_results > 1 && conn_was_refused(c, st, 0))
+        st = c->error.status = MRD_UNKNOWN;
     if (st != MRD_OK) {
         struct mrd_error first = c->error;
 
