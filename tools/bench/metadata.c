@@ -189,7 +189,7 @@ static bool parse_flags(struct metadata_bench *b, struct metadata_flags *f, int 
          1, BENCH_CLIENTS_MAX},
         {"seconds", "N", "Duration of the run, in seconds (default 10).", FLAG_SECONDS, &b->run_ns,
          NS_PER_MS, BENCH_TIME_MAX},
-        {"warmup", "N", "Warm-up before it, in seconds (default 2).", FLAG_SECONDS, &b->warmup_ns,
+        {"warmup", "N", "Warm-up before it, in seconds (default 10).", FLAG_SECONDS, &b->warmup_ns,
          0, BENCH_TIME_MAX},
         {"no-routing", NULL, "Send operations to the nodes in turn, and not to their leaders.",
          FLAG_SWITCH, &b->no_routing, 0, 0},
@@ -229,7 +229,7 @@ int bench_metadata(int argc, char **argv)
                                .n_tablets = 9,
                                .n_clients = 32,
                                .run_ns = 10 * (int64_t)NS_PER_S,
-                               .warmup_ns = 2 * (int64_t)NS_PER_S};
+                               .warmup_ns = 10 * (int64_t)NS_PER_S};
     int rc;
 
     if (!parse_flags(&b, &f, argc, argv, &rc))

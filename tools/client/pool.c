@@ -33,6 +33,7 @@ static void free_pool(struct mrd_pool *pool)
 {
     for (size_t i = 0; i < pool->n_stmts; i++) {
         route_map_fini(&pool->stmts[i]->routes);
+        route_map_fini(&pool->stmts[i]->former_routes);
         pthread_mutex_destroy(&pool->stmts[i]->mu);
         free(pool->stmts[i]->sql);
         free(pool->stmts[i]);
@@ -219,6 +220,8 @@ uint32_t pool_stmt_leader(struct mrd_pool_stmt *s, const struct mrd_value *value
 
     pthread_mutex_lock(&s->mu);
     leader = route_map_find(&s->routes, values, n);
+    if (leader == 0)
+        leader = route_map_find(&s->former_routes, values, n);
     pthread_mutex_unlock(&s->mu);
     return leader;
 }
@@ -237,6 +240,12 @@ void pool_learn(struct mrd_pool *pool, const char *text)
     if (s == NULL)
         return;
     pthread_mutex_lock(&s->mu);
+    if (!route_map_fits(&s->routes, &hint)) {
+        struct route_map other = s->former_routes;
+
+        s->former_routes = s->routes;
+        s->routes = other;
+    }
     route_map_learn(&s->routes, &hint);
     pthread_mutex_unlock(&s->mu);
 }

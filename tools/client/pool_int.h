@@ -50,6 +50,8 @@ struct mrd_pool_stmt {
     size_t index;       /* in the pool */
     pthread_mutex_t mu; /* guards the routes */
     struct route_map routes;
+    /* Those of another shape: nodes can have different plans until their statistics agree. */
+    struct route_map former_routes;
 };
 
 /* It belongs to whoever has taken it; while it is idle, to its node. */

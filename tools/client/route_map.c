@@ -133,11 +133,16 @@ static bool cut_at(struct route_map *map, const struct route_bytes *key, size_t 
     return true;
 }
 
+bool route_map_fits(const struct route_map *map, const struct route_hint *hint)
+{
+    return memcmp(&map->shape, &hint->shape, sizeof map->shape) == 0;
+}
+
 void route_map_learn(struct route_map *map, const struct route_hint *hint)
 {
     size_t first, end;
 
-    if (map->n >= ROUTE_RANGES_MAX || memcmp(&map->shape, &hint->shape, sizeof map->shape) != 0) {
+    if (map->n >= ROUTE_RANGES_MAX || !route_map_fits(map, hint)) {
         route_map_fini(map);
         memcpy(&map->shape, &hint->shape, sizeof map->shape);
     }

@@ -41,6 +41,8 @@ struct route_map {
 
 /* Parses a hint from the comma after its serial. Returns false if it is malformed. */
 MRD_HIDDEN bool route_hint_parse(const char *text, struct route_hint *out);
+/* Whether the hint's key has the map's shape. Otherwise learning it empties the map. */
+MRD_HIDDEN bool route_map_fits(const struct route_map *map, const struct route_hint *hint);
 /* The hint replaces what was known of its range. If memory is short, less is known afterwards. */
 MRD_HIDDEN void route_map_learn(struct route_map *map, const struct route_hint *hint);
 /* Returns the id of the node that leads the key of these values, or 0 if it is not known. */
