@@ -160,7 +160,16 @@ enum status bind_agg_call(struct binder *b, const struct expr *e, struct bx **ar
 
     for (size_t i = 0; i < f->args.n; i++)
         types[i] = args[i]->type;
-    TRY(agg_resolve(f->schema, f->name, f->star, types, f->args.n, e->pos, &agg, err));
+    st = agg_resolve(f->schema, f->name, f->star, types, f->args.n, e->pos, &agg, err);
+    if (f->args.n <= AGG_ARGS_MAX && call_is_users_aggregate(b, f) &&
+        (st != ST_OK || memcmp(agg->args, types, f->args.n * sizeof *types) != 0))
+        st = bind_users_aggregate(b, e, args, st == ST_OK ? agg : NULL, &agg, err);
+    TRY(st);
+    if (agg->id != 0) {
+        *out_type = agg->result;
+        *out = agg;
+        return ST_OK;
+    }
     for (size_t i = 0; i < f->args.n; i++) {
         if (agg->args[i] == FUNC_ANY)
             TRY(settle_unknown(b, args[i], &args[i], err));
@@ -414,7 +423,7 @@ static enum status bind_builtin(struct binder *b, struct block *k, const struct 
         return bind_agg(b, k, e, out, err);
     if (call_is_grouping(f))
         return bind_grouping_call(b, k, e, out, err);
-    if (agg_exists(f->schema, f->name))
+    if (agg_exists(f->schema, f->name) || call_is_users_aggregate(b, f))
         return bind_agg(b, k, e, out, err);
     if (f->star || f->distinct || f->filter != NULL || f->order_by.n > 0) {
         const char *form = f->star       ? "(*)"
@@ -472,7 +481,7 @@ enum status bind_func(struct binder *b, struct block *k, const struct expr *e, s
         return bind_procedure_call(b, k, e, out, err);
     if (f->form == FUNC_SET_ITEM)
         return bind_set_item(b, k, e, out, err);
-    if (plain && call_may_be_users(b, f))
+    if (plain && call_may_be_users(b, f) && !call_is_users_aggregate(b, f))
         TRY(bind_users_call(b, k, e, &call, err));
     if (call == NULL)
         return bind_builtin(b, k, bind_extension_aggregate(b, e), out, err);

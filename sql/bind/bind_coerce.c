@@ -3,6 +3,7 @@
 #include "sql/bind/bind_inputs.h"
 #include "sql/bind/bind_int.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/row_type.h"
 #include "sql/sysviews/virtual_pg.h"
 #include "sql/types/array.h"
 #include "sql/types/type_name.h"
@@ -143,6 +144,25 @@ out:
     return st;
 }
 
+static bool changes_meaning(const struct column *c)
+{
+    return type_has_labels(c->type) || bind_literal_names(c->type);
+}
+
+/* A stored literal must not depend on the session's settings, or on names that can change. */
+static enum status note_composite(struct binder *b, const struct expr *at, const struct datum *v,
+                                  struct err *err)
+{
+    if (row_type_contains(b->opts->catalog, v->type, changes_meaning)) {
+        (void)bind_unsupported(err, at->pos,
+                               "in a stored definition, a composite literal with an enum or an "
+                               "object name among its fields");
+        return err != NULL ? err_hint(err, "Write the value as ROW(...).") : ST_REJECT;
+    }
+    add_literal(b, at, v->type, datum_text(v, b->mem));
+    return ST_OK;
+}
+
 /* For opts->uses. */
 static enum status note_literal(struct binder *b, const struct expr *at, const struct datum *v,
                                 struct err *err)
@@ -151,6 +171,8 @@ static enum status note_literal(struct binder *b, const struct expr *at, const s
         return ST_OK;
     if (bind_literal_names(v->type))
         return note_names(b, at, v, err);
+    if (type_is_record(v->type))
+        return note_composite(b, at, v, err);
     if (strchr("DETR",
                type_info(type_is_array(v->type) ? type_item_of(v->type) : v->type)->category) !=
         NULL)
@@ -176,7 +198,8 @@ static enum status input_literal(struct binder *b, const struct bx *e, enum sql_
         return st;
     }
     if (b->opts->by_names && type_user_id(to) != 0)
-        binder_shared(b)->n_labels += type_user_id(to) == binder_shared(b)->watched;
+        binder_shared(b)->n_labels += type_user_id(to) == binder_shared(b)->watched ||
+                                      row_type_contains(b->opts->catalog, to, changes_meaning);
     *out = k;
     return ST_OK;
 }
@@ -231,6 +254,8 @@ enum status coerce(struct binder *b, struct bx *e, enum sql_type to, enum cast_c
                       "cannot cast type %s to %s", type_called(e->type).s, type_called(to).s);
         return err != NULL ? err_position(err, e->pos) : ST_REJECT;
     }
+    if (type_is_record(to) && type_kind(to) == type_kind(e->type))
+        return coerce_row(b, e, to, context, out, err);
     return apply_cast(b, e, cast, to, context, out, err);
 }
 

@@ -468,6 +468,8 @@ static enum status set_part(struct binder *b, struct block *k, const struct set_
     if (array == NULL) /* not by its name: that would want the right to read it */
         array = bx_var(b, 0, r->slot + (unsigned)(c - d->table->columns), c->type, c->typmod,
                        r->alias, item->column.name);
+    if (item->part->kind == EXPR_FIELD)
+        return bind_set_field(b, item->part, array, value, c, io, err);
     return bind_set_part(b, k, item->part, array, value, c, io, err);
 }
 

@@ -455,7 +455,7 @@ static enum status bind_test(struct binder *b, struct block *k, const struct exp
     enum status st = ST_OK;
 
     TRY(bind_expr(b, k, e->test.arg, &arg, err));
-    if (e->test.test == TEST_NULL && arg->type == TYPE_RECORD) {
+    if (e->test.test == TEST_NULL && type_is_row(arg->type)) {
         *out = bx_record_test(b, arg, e->test.negated, e->pos);
         return ST_OK;
     }
@@ -539,21 +539,44 @@ out:
     return st;
 }
 
-/* x::t, where t is a table or a view: a record with its columns. What is kept as text could not follow their changes, but for NULL::t in a query. */
+static bool is_null_cast(const struct expr *e)
+{
+    return e->cast.arg->kind == EXPR_CONST && e->cast.arg->konst.value.null;
+}
+
+/* The table or view t of x::t, where bind_row_cast() does the cast; else NULL. */
+static const struct object *relation_of_cast(struct binder *b, const struct expr *e)
+{
+    const struct bind_options *o = b->opts;
+    struct named_type type;
+    struct err unknown;
+    const struct object *relation;
+
+    if (names_type(o->catalog, o->env->path, &e->cast.type, &type, &unknown) != ST_OK)
+        return names_row_type(o->catalog, o->env->path, &e->cast.type);
+    if (!type_is_composite(type.type) || o->uses == NULL || !o->uses->of_query || !is_null_cast(e))
+        return NULL;
+    relation = catalog_object_by_id(o->catalog, type_user_id(type.type));
+    return relation->composite == NULL ? relation : NULL;
+}
+
+/* A cast to the rows of a temporary table, which have no type; or NULL::t in a stored query, which lets t get more columns. */
 static enum status bind_row_cast(struct binder *b, struct block *k, const struct expr *e,
                                  const struct object *relation, struct bx **out, struct err *err)
 {
-    bool is_null = e->cast.arg->kind == EXPR_CONST && e->cast.arg->konst.value.null;
+    enum sql_type type = names_row_type_number(relation);
     struct bx *arg;
     int32_t shape;
     enum status st = ST_OK;
 
-    if (b->opts->uses != NULL && !(b->opts->uses->of_query && is_null))
+    if (b->opts->uses != NULL && !(b->opts->uses->of_query && is_null_cast(e)))
         return bind_unsupported(err, e->pos,
-                                "a cast to the type of a table's rows in a definition");
+                                "a cast to the row type of a temporary table in a definition");
     bind_note_use(b, (struct bind_use){.object = relation, .row_type = &e->cast.type});
     TRY(shape_of_relation(b, relation, &shape, err));
     TRY(bind_expr(b, k, e->cast.arg, &arg, err));
+    if (type != TYPE_UNKNOWN)
+        return coerce(b, arg, type, CAST_EXPLICIT, out, err);
     TRY(coerce_record(b, arg, shape, CAST_EXPLICIT, out, err));
 out:
     return st;
@@ -564,15 +587,15 @@ static enum status bind_cast(struct binder *b, struct block *k, const struct exp
 {
     struct bx *arg;
     struct named_type to;
-    enum status st = bind_type(b, &e->cast.type, &to, err);
-    const struct object *relation =
-        st == ST_OK ? NULL : names_row_type(b->opts->catalog, b->opts->env->path, &e->cast.type);
+    const struct object *relation = relation_of_cast(b, e);
+    enum status st;
 
+    if (relation != NULL)
+        return bind_row_cast(b, k, e, relation, out, err);
+    st = bind_type(b, &e->cast.type, &to, err);
     if (st != ST_OK && strcmp(e->cast.type.name, "unknown") == 0 && e->cast.arg->kind == EXPR_CONST)
         return bind_expr(b, k, e->cast.arg, out,
                          err); /* as PostgreSQL shows a NULL without a type */
-    if (relation != NULL)
-        return bind_row_cast(b, k, e, relation, out, err);
     TRY(st);
     if (to.domain == 0 && bind_enum_code(b, e, to.type, out))
         return ST_OK;

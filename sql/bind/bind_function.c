@@ -1,6 +1,7 @@
 /* Calls of functions that are written in SQL: which one is meant, and what its arguments are. PostgreSQL's manual, 4.3 and 10.3. */
 #include <stdlib.h>
 
+#include "sql/bind/aggregate.h"
 #include "sql/bind/bind_int.h"
 #include "sql/bind/routine.h"
 #include "sql/catalog/function.h"
@@ -28,6 +29,7 @@ struct call {
     uint32_t *domains; /* of each argument; 0: none is known */
     const struct func *candidates[FUNC_OVERLOADS_MAX];
     size_t n_candidates;
+    bool of_aggregate;
 };
 
 static enum status refuse(const struct expr *e, const char *sqlstate, const char *why,
@@ -79,6 +81,17 @@ bool call_may_be_users(struct binder *b, const struct expr_func *f)
     return !f->builtin && function_at(b, f, 0) != NULL && !agg_exists(f->schema, f->name);
 }
 
+bool call_is_users_aggregate(struct binder *b, const struct expr_func *f)
+{
+    const struct object *o;
+
+    for (size_t i = 0; !f->builtin && (o = function_at(b, f, i)) != NULL; i++) {
+        if (function_count(o->function, function_arg_comes_in) == f->args.n)
+            return o->function->aggregate != NULL;
+    }
+    return false;
+}
+
 /* Which ones can take the arguments */
 
 static size_t place_of_name(const struct function_def *f, const char *name)
@@ -104,7 +117,7 @@ static bool fits_row(const struct call *c, const struct bx *arg, const struct fu
     const struct object *relation = catalog_object_by_id(c->b->opts->catalog, t->rows_of);
     int32_t shape;
 
-    if (t->rows_of == 0 || relation == NULL || shape_of(c->b, arg) == NULL ||
+    if (t->type != TYPE_RECORD || relation == NULL || shape_of(c->b, arg) == NULL ||
         (arg->kind == BX_FUNC && func_makes_row(arg->func.func) && arg->func.args[1]->konst.null))
         return true;
     return shape_of_relation(c->b, relation, &shape, NULL) == ST_OK && shape == arg->typmod;
@@ -287,13 +300,13 @@ static enum status choose(struct call *c, const struct candidate **out, struct e
     for (size_t i = 0; (o = function_at(c->b, f, i)) != NULL; i++) {
         struct candidate *k = candidate_new(c, as_called(c, o));
 
-        if (k != NULL)
+        if (k != NULL && (o->function->aggregate != NULL) == c->of_aggregate)
             TRY(add_candidate(c, k, err));
     }
-    if (c->n_candidates == 0 && func_exists(f->schema, f->name))
+    if (c->n_candidates == 0 && !c->of_aggregate && func_exists(f->schema, f->name))
         return ST_OK;
     among.n_users = c->n_candidates;
-    among.users_only = call_has_names(f) || f->variadic;
+    among.users_only = c->of_aggregate || call_has_names(f) || f->variadic;
     if (!among.users_only)
         TRY(bind_extension_candidates(c->b, f, &among, err));
     TRY(func_choose(&among, c->types, c->n, &chosen, err));
@@ -377,7 +390,7 @@ static enum status fit_arg(struct binder *b, const struct function_type *t, enum
     if (t->domain != 0 && !b->opts->as_written)
         TRY(bind_to_domain(b, *io, &(struct named_type){type, -1, t->domain, t->domain_items}, io,
                            err));
-    if (t->rows_of != 0 && relation != NULL) {
+    if (type == TYPE_RECORD && relation != NULL) {
         TRY(shape_of_relation(b, relation, &shape, err));
         TRY(coerce_record(b, *io, shape, CAST_IMPLICIT, io, err));
     }
@@ -410,7 +423,7 @@ static enum status settle_args(struct binder *b, struct bx **args, size_t n,
     for (size_t i = 0; i < n; i++) {
         use->types[i] = func_type_in(&use->settled, declared[i]);
         TRY(fit_arg(b, &function_input(f, i)->type, use->types[i], &args[i], err));
-        use->typmods[i] = type_is_record(args[i]->type) ? args[i]->typmod : -1;
+        use->typmods[i] = shape_number(b, args[i]->type, args[i]->typmod);
     }
 out:
     return st;
@@ -550,6 +563,39 @@ out:
     return st;
 }
 
+enum status bind_users_aggregate(struct binder *b, const struct expr *e, struct bx **args,
+                                 const struct agg *builtin, const struct agg **out, struct err *err)
+{
+    const char *names[AGG_ARGS_MAX] = {0};
+    enum sql_type types[AGG_ARGS_MAX];
+    uint32_t domains[AGG_ARGS_MAX] = {0};
+    struct call c = {b, e, e->func.args.n, names, args, types, domains, .of_aggregate = true};
+    struct routine_use use = {.shape = -1};
+    const struct candidate *chosen;
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < c.n; i++)
+        types[i] = args[i]->type;
+    if (c.n == 0 && !e->func.star)
+        return refuse(e, SQLSTATE_WRONG_OBJECT_TYPE,
+                      arena_printf(b->mem,
+                                   "%s(*) must be used to call a parameterless aggregate function",
+                                   e->func.name),
+                      err);
+    st = choose(&c, &chosen, err);
+    *out = builtin;
+    if (builtin != NULL &&
+        (st != ST_OK || memcmp(chosen->func.user_args, types, c.n * sizeof *types) != 0))
+        return ST_OK;
+    TRY(st);
+    use.object = chosen->object;
+    TRY(note_call(b, &(struct block){.clause = CLAUSE_TARGET}, e, use.object, err));
+    TRY(settle_args(b, args, c.n, &use, err));
+    TRY(aggregate_for(b, &use, out, err));
+out:
+    return st;
+}
+
 enum status bind_procedure_call(struct binder *b, struct block *k, const struct expr *e,
                                 struct bx **out, struct err *err)
 {
@@ -602,7 +648,7 @@ enum status bind_param_name(struct binder *b, const struct expr *e, struct bx **
     }
     if (*out == NULL || used == n)
         return ST_OK;
-    if (used + 1 == n && (*out)->type == TYPE_RECORD)
+    if (used + 1 == n && type_is_row((*out)->type))
         return bx_field(b, *out, names[used], e->pos, out, err);
     *out = NULL;
     return ST_OK;

@@ -134,6 +134,7 @@ struct bind_shared {
     size_t n_shapes;
     struct routine *routines;
     size_t n_routines;
+    struct user_agg *aggregates;
     bool writes;                  /* one of them changes data, or locks rows */
     bool interpreted;             /* see bound.calls_interpreted */
     enum func_volatility calls;   /* bound.calls of the statement that is being bound */
@@ -387,11 +388,20 @@ enum status shape_of_relation(struct binder *b, const struct object *o, int32_t 
 const struct shape *shape_at(struct binder *b, int32_t number); /* NULL: -1 */
 /* NULL: it is no record, or nobody knows its fields. */
 const struct shape *shape_of(struct binder *b, const struct bx *e);
+/* The shape of a row, or of the rows in an array: a composite type's own, else the typmod. -1: none. */
+int32_t shape_number(struct binder *b, enum sql_type type, int32_t typmod);
+/* Between a composite type and an anonymous record, or arrays of them. */
+enum status coerce_row(struct binder *b, struct bx *e, enum sql_type to, enum cast_context context,
+                       struct bx **out, struct err *err) MRD_CHECKED;
+/* SET c.a.b = value, where `row` is the value of column c so far. */
+enum status bind_set_field(struct binder *b, const struct expr *part, struct bx *row,
+                           struct bx *value, const struct column *c, struct bx **out,
+                           struct err *err) MRD_CHECKED;
 /* A record of these values. names: NULL for f1, f2 ... */
 enum status bx_row(struct binder *b, struct bx **values, const char *const *names, size_t n,
                    int pos, struct bx **out, struct err *err) MRD_CHECKED;
 /* The values as a record of this shape, which has as many fields. 42846 */
-enum status bx_row_as(struct binder *b, struct bx **values, int32_t shape,
+enum status bx_row_as(struct binder *b, struct bx **values, enum sql_type type, int32_t shape,
                       enum cast_context context, struct bx **out, struct err *err) MRD_CHECKED;
 /* A record, or NULL, likewise. */
 enum status coerce_record(struct binder *b, struct bx *e, int32_t shape, enum cast_context context,
@@ -492,6 +502,16 @@ struct routine_use {
 };
 enum status routine_for(struct binder *b, const struct routine_use *use, struct routine **out,
                         struct err *err) MRD_CHECKED;
+/* 42501 unless the session's role may call it. */
+enum status routine_check_execute(const struct binder *b, const struct object *o,
+                                  struct err *err) MRD_CHECKED;
+/* Does the name mean an aggregate of the users' that takes so many arguments? */
+bool call_is_users_aggregate(struct binder *b, const struct expr_func *f);
+/* Chooses that aggregate and converts the arguments. `builtin`: a built-in one that takes them after a cast, or NULL; it is chosen
+ * unless one of the users' takes them as they are. */
+enum status bind_users_aggregate(struct binder *b, const struct expr *e, struct bx **args,
+                                 const struct agg *builtin, const struct agg **out,
+                                 struct err *err) MRD_CHECKED;
 
 /* bind_coerce.c */
 enum status coerce(struct binder *b, struct bx *e, enum sql_type to, enum cast_context context,

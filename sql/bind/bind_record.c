@@ -1,7 +1,9 @@
 /* Rows as values: ROW(a, b), a relation's whole row, their fields. */
 #include "sql/bind/bind_int.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/row_type.h"
 #include "sql/func/func_record.h"
+#include "sql/types/composite.h"
 
 struct bind_shared *binder_shared(struct binder *b)
 {
@@ -50,14 +52,9 @@ out:
 enum status shape_of_relation(struct binder *b, const struct object *o, int32_t *out,
                               struct err *err)
 {
-    size_t n_columns, n = 0;
-    const struct column *columns = object_columns(o, &n_columns);
-    struct record_field *fields = arena_alloc(b->mem, (n_columns + 1) * sizeof *fields);
+    size_t n;
+    const struct record_field *fields = row_type_fields(o, b->mem, &n);
 
-    for (const struct column *c = columns; c < columns + n_columns; c++) {
-        if (!c->hidden)
-            fields[n++] = (struct record_field){bytes_str(c->name), c->typmod, datum_null(c->type)};
-    }
     return shape_add(b, fields, n, out, err);
 }
 
@@ -68,9 +65,20 @@ const struct shape *shape_at(struct binder *b, int32_t number)
     return number >= 0 && (size_t)number < all->n_shapes ? all->shapes[number] : NULL;
 }
 
+int32_t shape_number(struct binder *b, enum sql_type type, int32_t typmod)
+{
+    const struct object *o;
+    int32_t number;
+
+    if (!type_is_record(type) || type_user_id(type) == 0)
+        return type_is_record(type) ? typmod : -1;
+    o = catalog_object_by_id(b->opts->catalog, type_user_id(type));
+    return o != NULL && shape_of_relation(b, o, &number, NULL) == ST_OK ? number : -1;
+}
+
 const struct shape *shape_of(struct binder *b, const struct bx *e)
 {
-    return e->type == TYPE_RECORD ? shape_at(b, e->typmod) : NULL;
+    return type_is_row(e->type) ? shape_at(b, shape_number(b, e->type, e->typmod)) : NULL;
 }
 
 /* Making records */
@@ -104,6 +112,12 @@ static struct bx *row_of(struct binder *b, struct bx *const *values, int32_t num
     return e;
 }
 
+/* Gives a row that row_of() has made a composite type with just its fields. */
+static void name_row(struct bx *row, enum sql_type type)
+{
+    row->type = row->func.args[0]->type = row->func.args[0]->konst.type = type;
+}
+
 /* A literal without a type counts as a text, but stays as it is: a cast of the row may give it another. */
 enum status bx_row(struct binder *b, struct bx **values, const char *const *names, size_t n,
                    int pos, struct bx **out, struct err *err)
@@ -127,15 +141,23 @@ out:
     return st;
 }
 
-static enum status cannot_cast(const char *why, int pos, struct err *err)
+static enum status cannot_cast(enum sql_type to, const char *why, int pos, struct err *err)
 {
-    (void)err_set(err, ST_REJECT, SQLSTATE_CANNOT_COERCE,
-                  "cannot cast type record to this row type");
-    (void)err_detail(err, "%s", why);
-    return err_position(err, pos);
+    (void)composite_cannot_cast(to, why, err);
+    return err != NULL ? err_position(err, pos) : ST_REJECT;
 }
 
-enum status bx_row_as(struct binder *b, struct bx **values, int32_t number,
+static enum status check_count(enum sql_type type, const struct shape *from, const struct shape *to,
+                               int pos, struct err *err)
+{
+    if (from == NULL || to == NULL || from->n == to->n)
+        return ST_OK;
+    return cannot_cast(
+        type, from->n < to->n ? "Input has too few columns." : "Input has too many columns.", pos,
+        err);
+}
+
+enum status bx_row_as(struct binder *b, struct bx **values, enum sql_type type, int32_t number,
                       enum cast_context context, struct bx **out, struct err *err)
 {
     const struct shape *shape = shape_at(b, number);
@@ -147,15 +169,20 @@ enum status bx_row_as(struct binder *b, struct bx **values, int32_t number,
         enum sql_type from = values[i]->type, to = f->value.type;
 
         if (from != TYPE_UNKNOWN && from != to && cast_find(from, to, context) == NULL)
-            return cannot_cast(arena_printf(b->mem, "Cannot cast type %s to %s in column %zu.",
+            return cannot_cast(type,
+                               arena_printf(b->mem, "Cannot cast type %s to %s in column %zu.",
                                             type_called(from).s, type_called(to).s, i + 1),
                                values[i]->pos, err);
         if (to == TYPE_RECORD)
             TRY(coerce_record(b, values[i], f->typmod, context, &cast[i], err));
+        else if (from == to && values[i]->typmod == f->typmod)
+            cast[i] = values[i];
         else
             TRY(coerce_typmod(b, values[i], to, f->typmod, context, &cast[i], err));
     }
     *out = row_of(b, cast, number, 0);
+    (*out)->func.worded = context == CAST_EXPLICIT;
+    name_row(*out, type);
 out:
     return st;
 }
@@ -195,10 +222,7 @@ enum status coerce_record(struct binder *b, struct bx *e, int32_t number, enum c
     TRY(coerce(b, e, TYPE_RECORD, context, out, err));
     if (to == NULL)
         return ST_OK;
-    if (from != NULL && from->n != to->n)
-        return cannot_cast(from->n < to->n ? "Input has too few columns."
-                                           : "Input has too many columns.",
-                           e->pos, err);
+    TRY(check_count(TYPE_RECORD, from, to, e->pos, err));
     if (from == NULL || same_types(from, to)) {
         e = *out;
         *out = arena_alloc(b->mem, sizeof **out);
@@ -209,9 +233,31 @@ enum status coerce_record(struct binder *b, struct bx *e, int32_t number, enum c
     values = arena_alloc(b->mem, (to->n + 1) * sizeof *values);
     for (size_t i = 0; i < to->n; i++)
         values[i] = written ? e->func.args[ROW_FIRST_VALUE + i] : field_at(b, e, i, e->pos);
-    TRY(bx_row_as(b, values, number, context, out, err));
+    TRY(bx_row_as(b, values, TYPE_RECORD, number, context, out, err));
     if (!written)
         (*out)->func.func = &func_row_or_null;
+out:
+    return st;
+}
+
+enum status coerce_row(struct binder *b, struct bx *e, enum sql_type to, enum cast_context context,
+                       struct bx **out, struct err *err)
+{
+    int32_t number = shape_number(b, to == type_kind(to) ? e->type : to, -1);
+    struct bx *cast = bx_new(b, BX_CAST, to, e->pos);
+    enum status st = ST_OK;
+
+    if (type_is_composite(to))
+        TRY(check_count(to, shape_of(b, e), shape_at(b, number), e->pos, err));
+    if (type_is_composite(to) && number >= 0 && e->kind == BX_FUNC && e->func.func == &func_row &&
+        e->func.args[1]->konst.null)
+        return bx_row_as(b, e->func.args + ROW_FIRST_VALUE, to, number, context, out, err);
+    /* Not folded: a function that takes any record finds the type of its argument below the cast. */
+    cast->typmod = number;
+    cast->cast.arg = e;
+    cast->cast.cast = cast_find(e->type, to, context);
+    cast->cast.context = context;
+    *out = cast;
 out:
     return st;
 }
@@ -226,7 +272,7 @@ static enum status need_shape(struct binder *b, const struct bx *e, const char *
 {
     if (shape_of(b, e) != NULL)
         return ST_OK;
-    if (e->type != TYPE_RECORD)
+    if (!type_is_row(e->type))
         (void)err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE,
                       "column notation .%s applied to type %s, which is not a composite type",
                       name != NULL ? name : "*", type_called(e->type).s);
@@ -352,6 +398,13 @@ static const struct column *column_behind(const struct scope_column *c)
     return &(o->table != NULL ? c->rte->table->columns : o->view->columns)[c->column];
 }
 
+static bool has_row_type(struct binder *b, const struct object *relation, const struct bx *row)
+{
+    const struct shape *own = shape_at(b, shape_number(b, names_row_type_number(relation), -1));
+
+    return own != NULL && own->n == shape_of(b, row)->n && same_types(own, shape_of(b, row));
+}
+
 static enum status whole_row(struct binder *b, struct block *k, struct block *home,
                              const struct scope_column *first, int pos, struct bx **out,
                              struct err *err)
@@ -382,6 +435,8 @@ static enum status whole_row(struct binder *b, struct block *k, struct block *ho
         return ST_OK;
     }
     TRY(bx_row(b, values, names, n, pos, out, err));
+    if (r != NULL && r->object != NULL && has_row_type(b, r->object, *out))
+        name_row(*out, names_row_type_number(r->object));
     (*out)->func.args[1] = text_const(b, bytes_str(first->table), pos);
     own->shape = (*out)->typmod;
     own->next = b->field_names;
@@ -430,6 +485,17 @@ static size_t field_called(struct binder *b, const struct bx *record, const char
     return i;
 }
 
+static enum status no_field(enum sql_type type, const char *name, int pos, struct err *err)
+{
+    if (type_is_composite(type))
+        (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
+                      "column \"%s\" not found in data type %s", name, type_called(type).s);
+    else
+        (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
+                      "could not identify column \"%s\" in record data type", name);
+    return err_position(err, pos);
+}
+
 enum status bx_field(struct binder *b, struct bx *record, const char *name, int pos,
                      struct bx **out, struct err *err)
 {
@@ -443,9 +509,53 @@ enum status bx_field(struct binder *b, struct bx *record, const char *name, int 
         *out = field_at(b, record, i, pos);
         return ST_OK;
     }
-    (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
-                  "could not identify column \"%s\" in record data type", name);
-    return err_position(err, pos);
+    return no_field(record->type, name, pos, err);
+}
+
+/* Appends the numbers of the fields that `part` names. *io begins as the column and ends as the last field. */
+static enum status field_path(struct binder *b, const struct expr *part, struct column *io,
+                              struct bx *call, struct err *err)
+{
+    struct bx row = {.typmod = -1};
+    const struct record_field *f;
+    size_t i;
+    enum status st = ST_OK;
+
+    if (part->kind != EXPR_FIELD)
+        return ST_OK;
+    TRY(field_path(b, part->field.arg, io, call, err));
+    row.type = io->type;
+    if (shape_of(b, &row) == NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
+                       "cannot assign to field \"%s\" of column \"%s\" because its type %s is not "
+                       "a composite type",
+                       part->field.name, io->name, type_called(io->type).s);
+    i = field_called(b, &row, part->field.name);
+    if (i == shape_of(b, &row)->n)
+        return no_field(row.type, part->field.name, part->pos, err);
+    f = &shape_of(b, &row)->fields[i];
+    *io = (struct column){.name = part->field.name, .type = f->value.type, .typmod = f->typmod};
+    call->func.args[call->func.n++] =
+        bx_const(b, (struct datum){.type = TYPE_INT4, .i = (int64_t)i}, part->pos);
+out:
+    return st;
+}
+
+enum status bind_set_field(struct binder *b, const struct expr *part, struct bx *row,
+                           struct bx *value, const struct column *c, struct bx **out,
+                           struct err *err)
+{
+    struct bx *call = call_of(b, &func_set_field, c->type, 2 + RECORD_DEPTH_MAX, part->pos);
+    struct column field = *c;
+    enum status st = ST_OK;
+
+    call->func.n = 2;
+    call->func.args[0] = row;
+    TRY(field_path(b, part, &field, call, err));
+    TRY(coerce_column(b, value, &field, &call->func.args[1], err));
+    *out = call;
+out:
+    return st;
 }
 
 enum status bind_field(struct binder *b, struct block *k, const struct expr *e, struct bx **out,

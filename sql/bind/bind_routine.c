@@ -109,10 +109,14 @@ static enum status describe_result(struct binder *b, const struct routine_use *u
     if (function_count(f, function_arg_goes_out) > (f->procedure ? 0 : 1))
         return shape_of_outputs(b, use, &r->shape, err);
     for (const struct function_arg *a = f->args; a < f->args + f->n_args; a++) {
-        if (!function_arg_goes_out(a) || a->name == NULL || r->func.result == TYPE_RECORD)
+        if (!function_arg_goes_out(a) || a->name == NULL || type_is_row(r->func.result))
             continue;
         r->func.columns = columns = arena_zalloc(b->mem, sizeof *columns);
         *columns = (struct func_columns){1, {a->name}, {r->func.result}};
+    }
+    if (type_is_composite(r->func.result)) {
+        r->shape = shape_number(b, r->func.result, -1);
+        return ST_OK;
     }
     if (f->result.rows_of != 0)
         return shape_of_type(b, &f->result, &r->shape, err);
@@ -141,10 +145,15 @@ static enum status bind_record_result(struct binder *b, const struct routine *r,
                                       struct err *err)
 {
     const struct shape *shape = shape_at(b, r->shape);
+    enum sql_type type = r->func.result;
+    bool whole = q->n_visible == 1 && type_is_row(columns[0]->type) &&
+                 cast_find(columns[0]->type, type, CAST_ASSIGNMENT) != NULL;
     struct err why;
     enum status st;
 
-    if (q->n_visible == 1 && columns[0]->type == TYPE_RECORD)
+    if (whole && type_is_composite(type))
+        st = coerce(b, columns[0], type, CAST_ASSIGNMENT, out, &why);
+    else if (whole)
         st = coerce_record(b, columns[0], r->shape, CAST_ASSIGNMENT, out, &why);
     else if (shape == NULL)
         return bx_row(b, columns, q->names, q->n_visible, 0, out, err);
@@ -154,7 +163,7 @@ static enum status bind_record_result(struct binder *b, const struct routine *r,
                                                 : "Final statement returns too few columns.",
                         err);
     else
-        st = bx_row_as(b, columns, r->shape, CAST_ASSIGNMENT, out, &why);
+        st = bx_row_as(b, columns, type, r->shape, CAST_ASSIGNMENT, out, &why);
     return st == ST_OK ? ST_OK : mismatch(b, r, why.detail, err);
 }
 
@@ -166,7 +175,7 @@ static enum status bind_result(struct binder *b, const struct routine *r, const 
     enum sql_type type = r->func.result;
     enum status st = ST_OK;
 
-    if (type == TYPE_RECORD)
+    if (type_is_row(type))
         return bind_record_result(b, r, q, columns, out, err);
     if (q->n_visible != 1)
         return mismatch(b, r, "Final statement must return exactly one column.", err);
@@ -277,7 +286,7 @@ out:
 static void leave_to_interpreter(struct binder *b, struct routine *r)
 {
     struct bind_shared *all = binder_shared(b);
-    const struct shape *shape = r->func.result == TYPE_RECORD ? shape_at(b, r->shape) : NULL;
+    const struct shape *shape = type_is_row(r->func.result) ? shape_at(b, r->shape) : NULL;
 
     r->blank = shape != NULL ? shape->record : datum_null(TYPE_RECORD);
     r->interpreted = r->ready = true;
@@ -334,6 +343,11 @@ static enum status check_execute(const struct bind_rights *whose, const struct o
     today = catalog_object_by_id(whose->catalog, o->id);
     return today == NULL ? rights_deny(o, err)
                          : rights_check(whose->catalog, whose->role, today, RIGHT_EXECUTE, err);
+}
+
+enum status routine_check_execute(const struct binder *b, const struct object *o, struct err *err)
+{
+    return check_execute(callers_rights(b), o, err);
 }
 
 /* Errors of the statement as a whole (classes 53, 54, 57), which no body is to blame for. */

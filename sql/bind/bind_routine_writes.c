@@ -63,7 +63,8 @@ bool routine_may_write(const struct catalog *c, const struct object *o, struct a
         return true;
     views_call = has_view_with_calls(c);
     for (const struct object *other = c->objects; other < c->objects + c->n_objects; other++) {
-        bool may_write = other->function != NULL ? other->function->options.volatility == 'v'
+        bool may_write = other->function != NULL ? other->function->options.volatility == 'v' ||
+                                                       other->function->aggregate != NULL
                                                  : other->view != NULL && views_call;
 
         if (may_write && other->id != o->id && strcasestr(f->body.sql, other->name) != NULL)

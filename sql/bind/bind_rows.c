@@ -51,9 +51,14 @@ static enum status pass_shape(struct binder *b, const struct block *k, const str
                               struct bx *io, struct err *err)
 {
     bool in_from = k->from_call != NULL && k->from_call->pos == e->pos;
+    const struct bx *base = io->func.args[0];
+    struct datum blank;
 
-    if (shape_of(b, io->func.args[0]) != NULL)
-        io->typmod = io->func.args[0]->typmod;
+    if (base->kind == BX_CAST && base->type == TYPE_RECORD &&
+        type_is_composite(base->cast.arg->type))
+        io->type = base->cast.arg->type;
+    if (shape_of(b, base) != NULL)
+        io->typmod = base->typmod;
     else if (in_from)
         io->typmod = k->from_shape;
     if (shape_of(b, io) == NULL && !in_from)
@@ -61,8 +66,11 @@ static enum status pass_shape(struct binder *b, const struct block *k, const str
                       arena_printf(b->mem, "could not determine row type for result of %s",
                                    io->func.func->name),
                       e->pos, err);
-    if (shape_of(b, io) != NULL && !b->opts->as_written) /* there is room for one more */
-        io->func.args[io->func.n++] = bx_const(b, shape_of(b, io)->record, e->pos);
+    if (shape_of(b, io) == NULL || b->opts->as_written)
+        return ST_OK;
+    blank = shape_of(b, io)->record;
+    blank.type = io->type;
+    io->func.args[io->func.n++] = bx_const(b, blank, e->pos); /* there is room for one more */
     return ST_OK;
 }
 

@@ -148,7 +148,7 @@ enum status bind_index_expr(const struct bind_options *opts, const struct table 
         TRY(bind_expr(&r.b, &r.k, e, out, err));
         TRY(settle_unknown(&r.b, *out, out, err));
     }
-    if (type_is_record((*out)->type))
+    if (type_is_record((*out)->type) && type_user_id((*out)->type) == 0)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_TABLE_DEFINITION,
                        "an index column cannot have pseudo-type record");
     if (!bind_is_immutable(*out))

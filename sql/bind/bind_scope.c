@@ -513,6 +513,11 @@ static enum status rte_of_object(struct binder *b, struct block *k, const struct
         (void)err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is an index", name->name);
         return err_position(err, name->pos);
     }
+    if (o == NULL && names_find_composite(b->opts->catalog, b->opts->env->path, name) != NULL) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is a composite type",
+                      name->name);
+        return err_position(err, name->pos);
+    }
     if (o == NULL)
         return names_missing(name, err);
     if (o->kind == OBJECT_SCHEMA)

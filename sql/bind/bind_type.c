@@ -56,7 +56,7 @@ bool bind_enum_code(struct binder *b, const struct expr *cast, enum sql_type typ
     enum sql_type codes = type_is_array(type) ? type_array_of(TYPE_INT8) : TYPE_INT8;
     struct datum v;
 
-    if (!is_by_id(&cast->cast.type) || type_user_id(type) == 0 || arg->kind != EXPR_CONST ||
+    if (!is_by_id(&cast->cast.type) || !type_has_labels(type) || arg->kind != EXPR_CONST ||
         arg->konst.value.type != TYPE_UNKNOWN || arg->konst.value.null ||
         datum_from_text(codes, arg->konst.value.s, b->mem, &v, NULL) != ST_OK)
         return false;

@@ -32,7 +32,7 @@ static enum status shape_of_value(struct binder *b, const struct datum *record, 
     enum status st = ST_OK;
 
     *out = -1;
-    if (record->null || record->type != TYPE_RECORD)
+    if (record->null || !type_is_row(record->type))
         return ST_OK;
     fields = record_fields(record, b->mem, &n);
     for (size_t i = 0; i < n; i++) {
@@ -54,11 +54,11 @@ static enum status variable_param(struct binder *b, const struct bind_variable *
     struct bx *x = bx_new(b, BX_PARAM, v->type, pos);
 
     x->param = v->slot;
-    x->typmod = v->typmod;
+    x->typmod = type_is_record(v->type) ? -1 : v->typmod;
     *out = x;
     if (relation != NULL)
         return shape_of_relation(b, relation, &x->typmod, err);
-    return type_is_record(v->type) ? shape_of_value(b, v->value, &x->typmod, err) : ST_OK;
+    return v->type == TYPE_RECORD ? shape_of_value(b, v->value, &x->typmod, err) : ST_OK;
 }
 
 static bool has_field(const struct shape *shape, const char *name)
@@ -78,7 +78,7 @@ bool names_variable(struct binder *b, const struct expr *e)
 
     if (used == 0 || used == e->column.n_names)
         return used > 0;
-    return used + 1 == e->column.n_names && v.type == TYPE_RECORD &&
+    return used + 1 == e->column.n_names && type_is_row(v.type) &&
            variable_param(b, &v, e->pos, &x, NULL) == ST_OK &&
            has_field(shape_of(b, x), e->column.names[used]);
 }
@@ -101,7 +101,7 @@ enum status bind_variable(struct binder *b, const struct expr *e, struct bx **ou
     enum status st = ST_OK;
 
     *out = NULL;
-    if (used == 0 || used + 1 < n || ((used < n || e->kind == EXPR_STAR) && v.type != TYPE_RECORD))
+    if (used == 0 || used + 1 < n || ((used < n || e->kind == EXPR_STAR) && !type_is_row(v.type)))
         return ST_OK;
     variables_of(b)->use(variables_of(b)->arg, v.slot);
     TRY(variable_param(b, &v, e->pos, out, err));
@@ -151,7 +151,7 @@ struct expr *variable_star_as_fields(struct binder *b, const struct block *k, st
     struct expr *fields;
 
     if (e->kind != EXPR_STAR || e->column.n_names == 0 || find(b, e, &v) != e->column.n_names ||
-        v.type != TYPE_RECORD || has_relation(k, e->column.names[e->column.n_names - 1]))
+        !type_is_row(v.type) || has_relation(k, e->column.names[e->column.n_names - 1]))
         return e;
     fields = arena_zalloc(b->mem, sizeof *fields);
     *fields = (struct expr){.kind = EXPR_FIELD, .pos = e->pos, .depth = 2, .field.arg = e};

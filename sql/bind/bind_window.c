@@ -441,7 +441,7 @@ enum status bind_over(struct binder *b, struct block *k, const struct expr *e, s
                       struct err *err)
 {
     const struct expr_func *f = &e->func;
-    bool aggregate = agg_exists(f->schema, f->name);
+    bool aggregate = agg_exists(f->schema, f->name) || call_is_users_aggregate(b, f);
     struct bx_over *call = arena_zalloc(b->mem, sizeof *call);
     struct window_spec spec;
     struct bx_window *w;

@@ -317,6 +317,8 @@ static enum status view_columns(const struct query *q, const struct ident_list *
                                      .name = i < given->n ? given->items[i].name : q->names[i],
                                      .type = q->out_vars[i]->type,
                                      .typmod = q->out_vars[i]->typmod};
+        if (type_is_record(columns[i].type)) /* the number of a shape */
+            columns[i].typmod = -1;
         if (names_check_column_type(columns[i].name, columns[i].type, err) != ST_OK)
             return ST_REJECT;
         for (size_t k = 0; k < i; k++) {

@@ -9,6 +9,7 @@
 #include "sql/catalog/extension.h"
 #include "sql/catalog/name_index.h"
 #include "sql/catalog/publication.h"
+#include "sql/catalog/row_type.h"
 #include "sql/catalog/snapshot.h"
 
 enum { WORN_SLACK_BYTES = 1024 * 1024, DEAD_ROW_SLACK_BYTES = 128 * 1024 };
@@ -239,6 +240,10 @@ enum sql_type column_declared_type(const struct column *c)
 
 const struct column *object_columns(const struct object *o, size_t *out_n)
 {
+    if (o->composite != NULL) {
+        *out_n = o->composite->n_columns;
+        return o->composite->columns;
+    }
     *out_n = o->table != NULL ? o->table->n_columns : o->view != NULL ? o->view->n_columns : 0;
     return o->table != NULL ? o->table->columns : o->view != NULL ? o->view->columns : NULL;
 }
@@ -334,6 +339,9 @@ static void gather_enums(struct snapshot *s)
     struct enum_def *all = arena_alloc(&s->mem, (s->pub.n_objects + 1) * sizeof *all);
 
     s->pub.enums.items = all;
+    s->pub.enums.objects = s->pub.objects;
+    s->pub.enums.n_objects = s->pub.n_objects;
+    s->pub.enums.fields_of = row_type_fields_by_id;
     for (size_t i = 0; i < s->pub.n_objects; i++)
         if (s->pub.objects[i].labels != NULL)
             all[s->pub.enums.n++] = *s->pub.objects[i].labels;
@@ -797,6 +805,7 @@ uint32_t catalog_home(const struct catalog *all, const struct object *o)
     case OBJECT_VIEW:
     case OBJECT_ENUM:
     case OBJECT_DOMAIN:
+    case OBJECT_COMPOSITE:
     case OBJECT_FUNCTION:
     case OBJECT_COMMENT:
     case OBJECT_COLUMN:

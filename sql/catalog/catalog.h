@@ -336,6 +336,18 @@ struct function_arg {
     const char *default_sql; /* or NULL */
 };
 
+/* A function that an aggregate calls. */
+struct aggregate_call {
+    uint32_t id;         /* of a user's function; or 0 */
+    const char *builtin; /* else the name of a built-in one; NULL: there is none */
+};
+
+struct aggregate_def {
+    struct function_type state;
+    const char *initial; /* the text of the first state; NULL: it is NULL */
+    struct aggregate_call step, final;
+};
+
 /* See sql/catalog/function.h. */
 struct function_def {
     const struct function_arg *args; /* those that come in and those that go out, as written */
@@ -343,6 +355,7 @@ struct function_def {
     struct function_type result; /* a record, where several go out */
     bool gives_rows, returns_void, returns_trigger;
     bool procedure;
+    const struct aggregate_def *aggregate; /* it is one, and its body is empty; or NULL */
     enum function_language language;
     const struct function_setting *settings; /* in effect during a call; each has a value */
     size_t n_settings;
@@ -368,6 +381,12 @@ struct domain {
     bool not_null;
     const struct domain_check *checks;
     size_t n_checks;
+};
+
+/* CREATE TYPE ... AS (...). See sql/catalog/row_type.h. */
+struct composite {
+    const struct column *columns; /* ids, names, types and typmods only */
+    size_t n_columns;
 };
 
 /* Policies of rows, by their value in the column that begins the table's primary key and all of its indexes: its region column. */
@@ -427,6 +446,7 @@ enum object_kind {
     OBJECT_FUNCTION = 15,
     OBJECT_PUBLICATION = 16,
     OBJECT_EXTENSION = 17,
+    OBJECT_COMPOSITE = 19,
     OBJECT_TRIGGER = 20,
     OBJECT_POLICY = 24,     /* of row-level security */
     OBJECT_PLACED_ROWS = 14 /* those of a table's rows, by a column */
@@ -463,6 +483,7 @@ struct object {
     const struct view_def *view;
     const struct enum_def *labels; /* of an enum */
     const struct domain *domain;
+    const struct composite *composite;
     const struct function_def *function;
     const struct role *role;
     const struct placed_rows *rows;
@@ -490,7 +511,7 @@ struct catalog {
 
 /* As people know the column's type. */
 enum sql_type column_declared_type(const struct column *c);
-/* Of a table, the hidden ones too, or of a view; other objects have none. */
+/* Of a table, the hidden ones too, or of a view or composite type; other objects have none. */
 const struct column *object_columns(const struct object *o, size_t *out_n);
 /* Its default, or that of its domain; NULL: neither has one. */
 const char *column_default_sql(const struct catalog *c, const struct column *column);

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "sql/catalog/catalog_int.h"
 #include "sql/catalog/roles.h"
+#include "sql/types/type_ops.h"
 
 /* FORMAT_TABLE: earlier versions knew tables only, and wrote neither kind nor schema. FORMAT_OWNED: with owner and rights, where they are
  * not the default. */
@@ -684,6 +685,7 @@ static void decode_missing(struct rd *r, struct arena *mem, struct table *t)
         return;
     }
     v->type = c->type;
+    r->bad |= type_is_record(v->type) && type_ops(v->type)->unpack(v->s, mem, v, NULL) != ST_OK;
     c->missing = v;
     c->since = since;
     if (since > t->missing_until)

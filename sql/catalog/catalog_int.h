@@ -64,6 +64,8 @@ static inline enum sql_type stored_value_type(enum sql_type type)
 {
     if (type_user_id(type) == 0)
         return type;
+    if (type_is_record(type)) /* its own bytes, for the same reason */
+        return TYPE_BYTEA;
     return type_is_array(type) ? type_array_of(TYPE_INT8) : TYPE_INT8;
 }
 

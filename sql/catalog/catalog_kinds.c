@@ -2,6 +2,7 @@
 #include "placement/core/policy.h"
 #include "sql/catalog/catalog_int.h"
 #include "sql/catalog/function.h"
+#include "sql/func/agg.h"
 
 enum {
     SEQUENCE_FORMAT = 1,
@@ -12,10 +13,12 @@ enum {
     VIEW_IS_INVOKER = 2,
     ENUM_FORMAT = 1,
     DOMAIN_FORMAT = 1,
+    COMPOSITE_FORMAT = 1,
     ROLE_FORMAT = 1,
     FUNCTION_FORMAT = 1,
     FUNCTION_EXTENDED_FORMAT = 2,
-    PLACEMENT_FORMAT = 1, /* the text that policy_print makes */
+    FUNCTION_AGGREGATE_FORMAT = 3, /* FUNCTION_FORMAT, with an aggregate_def before the body */
+    PLACEMENT_FORMAT = 1,          /* the text that policy_print makes */
     PLACED_ROWS_FORMAT = 1
 };
 enum { DOMAIN_NOT_NULL_BIT = 1, DOMAIN_DEFAULT_BIT = 2 };
@@ -111,8 +114,10 @@ bool view_decode(struct rd *r, struct arena *mem, struct view_def *v)
 
 static void encode_function_type(struct buf *out, const struct function_type *t)
 {
-    buf_put_varint(out, function_type_is_polymorphic(t->type) ? function_type_oid(t)
-                                                              : type_oid(t->type));
+    /* The row type of a table is a record with rows_of, as in release 0.1.0. */
+    buf_put_varint(out, function_type_is_polymorphic(t->type)
+                            ? function_type_oid(t)
+                            : type_oid(t->rows_of != 0 ? TYPE_RECORD : t->type));
     buf_put_varint(out, t->domain);
     buf_put_u8(out, t->domain_items);
     buf_put_varint(out, t->rows_of);
@@ -124,6 +129,8 @@ static void decode_function_type(struct rd *r, struct function_type *t)
     t->domain = (uint32_t)rd_varint(r);
     t->domain_items = rd_u8(r) != 0;
     t->rows_of = (uint32_t)rd_varint(r);
+    if (t->rows_of != 0 && t->rows_of <= TYPE_USER_ID_MAX)
+        t->type = type_user(TYPE_RECORD, t->rows_of);
     r->bad |= t->type == TYPE_UNKNOWN;
 }
 
@@ -171,13 +178,44 @@ static void decode_extension(struct rd *r, struct arena *mem, struct function_de
     }
 }
 
+static void encode_aggregate(struct buf *out, const struct aggregate_def *a)
+{
+    const struct aggregate_call calls[] = {a->step, a->final};
+
+    encode_function_type(out, &a->state);
+    buf_put_u8(out, a->initial != NULL);
+    if (a->initial != NULL)
+        put_string(out, a->initial);
+    for (size_t i = 0; i < sizeof calls / sizeof calls[0]; i++) {
+        buf_put_varint(out, calls[i].id);
+        put_string(out, calls[i].builtin != NULL ? calls[i].builtin : "");
+    }
+}
+
+static void decode_aggregate(struct rd *r, struct arena *mem, struct function_def *f)
+{
+    struct aggregate_def *a = arena_zalloc(mem, sizeof *a);
+    struct aggregate_call *calls[] = {&a->step, &a->final};
+
+    decode_function_type(r, &a->state);
+    a->initial = rd_u8(r) != 0 ? get_string(r, mem) : NULL;
+    for (size_t i = 0; i < sizeof calls / sizeof calls[0]; i++) {
+        calls[i]->id = (uint32_t)rd_varint(r);
+        calls[i]->builtin = get_optional(r, mem);
+    }
+    r->bad |= !aggregate_call_exists(a->step) || f->n_args > AGG_ARGS_MAX;
+    f->aggregate = a;
+}
+
 static void encode_function(struct buf *out, const struct function_def *f)
 {
     const struct function_options *o = &f->options;
     const char letters[] = {o->volatility, o->parallel, o->strict, o->leakproof};
     uint64_t bits[2];
 
-    buf_put_u8(out, function_is_extended(f) ? FUNCTION_EXTENDED_FORMAT : FUNCTION_FORMAT);
+    buf_put_u8(out, f->aggregate != NULL      ? FUNCTION_AGGREGATE_FORMAT
+                    : function_is_extended(f) ? FUNCTION_EXTENDED_FORMAT
+                                              : FUNCTION_FORMAT);
     buf_put_varint(out, f->n_args);
     for (const struct function_arg *a = f->args; a < f->args + f->n_args; a++) {
         put_string(out, a->name != NULL ? a->name : "");
@@ -193,7 +231,9 @@ static void encode_function(struct buf *out, const struct function_def *f)
     buf_put_u64(out, bits[0]);
     buf_put_u64(out, bits[1]);
     buf_put_u8(out, (uint8_t)f->form);
-    if (function_is_extended(f))
+    if (f->aggregate != NULL)
+        encode_aggregate(out, f->aggregate);
+    else if (function_is_extended(f))
         encode_extension(out, f);
     view_encode(out, &f->body);
 }
@@ -228,7 +268,9 @@ static bool decode_function(struct rd *r, struct arena *mem, struct function_def
     f->options.definer = 'f';
     if (format == FUNCTION_EXTENDED_FORMAT)
         decode_extension(r, mem, f);
-    return (format == FUNCTION_FORMAT || format == FUNCTION_EXTENDED_FORMAT) &&
+    if (format == FUNCTION_AGGREGATE_FORMAT)
+        decode_aggregate(r, mem, f);
+    return format >= FUNCTION_FORMAT && format <= FUNCTION_AGGREGATE_FORMAT &&
            f->form <= BODY_ATOMIC &&
            function_count(f, function_arg_comes_in) <= FUNC_USER_ARGS_MAX &&
            view_decode(r, mem, &f->body);
@@ -301,6 +343,28 @@ static bool decode_domain(struct rd *r, struct arena *mem, struct domain *d)
     }
     return !r->bad && format == DOMAIN_FORMAT && rd_left(r) == 0 && d->base != TYPE_UNKNOWN &&
            flags <= (DOMAIN_NOT_NULL_BIT | DOMAIN_DEFAULT_BIT);
+}
+
+static void encode_composite(struct buf *out, const struct composite *t)
+{
+    buf_put_u8(out, COMPOSITE_FORMAT);
+    buf_put_varint(out, t->n_columns);
+    for (size_t i = 0; i < t->n_columns; i++)
+        column_encode(out, &t->columns[i]);
+}
+
+static bool decode_composite(struct rd *r, struct arena *mem, struct object *o)
+{
+    struct composite *t = arena_alloc(mem, sizeof *t);
+    uint8_t format = rd_u8(r);
+    struct column *columns;
+
+    o->composite = t;
+    t->n_columns = get_count(r, CATALOG_COLUMNS_MAX);
+    t->columns = columns = arena_zalloc(mem, (t->n_columns + 1) * sizeof *columns);
+    for (size_t i = 0; i < t->n_columns && !r->bad; i++)
+        column_decode(r, mem, &columns[i]);
+    return !r->bad && format == COMPOSITE_FORMAT && rd_left(r) == 0;
 }
 
 static void encode_role(struct buf *out, const struct role *r)
@@ -423,6 +487,9 @@ void body_encode(struct buf *out, const struct object *o)
     case OBJECT_DOMAIN:
         encode_domain(out, o->domain);
         break;
+    case OBJECT_COMPOSITE:
+        encode_composite(out, o->composite);
+        break;
     case OBJECT_FUNCTION:
         encode_function(out, o->function);
         break;
@@ -487,6 +554,8 @@ bool body_decode(struct rd *r, struct object *o, struct arena *mem)
     case OBJECT_DOMAIN:
         o->domain = domain = arena_zalloc(mem, sizeof *domain);
         return decode_domain(r, mem, domain);
+    case OBJECT_COMPOSITE:
+        return decode_composite(r, mem, o);
     case OBJECT_FUNCTION:
         o->function = function = arena_zalloc(mem, sizeof *function);
         return decode_function(r, mem, function);

@@ -354,6 +354,7 @@ static bool is_looked_up(const struct object *o, bool is_new)
     case OBJECT_SCHEMA:
     case OBJECT_ENUM:
     case OBJECT_DOMAIN:
+    case OBJECT_COMPOSITE:
     case OBJECT_EXTENSION:
     case OBJECT_ROLE:
         return is_new && o->id >= CATALOG_FIRST_ID;

@@ -81,7 +81,8 @@ enum sql_type function_type_by_oid(uint32_t oid)
 
 bool function_types_equal(const struct function_type *a, const struct function_type *b)
 {
-    return a->type == b->type && a->domain == b->domain && a->rows_of == b->rows_of;
+    return a->type == b->type && a->domain == b->domain &&
+           (a->type != TYPE_RECORD || a->rows_of == b->rows_of);
 }
 
 bool function_same_inputs(const struct function_def *a, const struct function_def *b)
@@ -160,6 +161,10 @@ static bool type_needs(const struct function_type *t, uint32_t id)
 
 bool function_needs(const struct function_def *f, uint32_t id)
 {
+    const struct aggregate_def *a = f->aggregate;
+
+    if (a != NULL && (a->step.id == id || a->final.id == id || type_needs(&a->state, id)))
+        return true;
     for (size_t i = 0; i < f->n_args; i++) {
         if (type_needs(&f->args[i].type, id) || names_mention_type(f->args[i].default_sql, id))
             return true;

@@ -30,10 +30,14 @@ static inline bool function_is_interpreted(const struct function_def *f)
 }
 /* Returns whether the definition needs FEATURE_PROCEDURAL_ROUTINES. */
 bool function_is_extended(const struct function_def *f);
-/* Returns "function" or "procedure". */
+/* Returns "function", "procedure" or "aggregate". */
 static inline const char *function_kind_name(const struct function_def *f)
 {
-    return f->procedure ? "procedure" : "function";
+    return f->procedure ? "procedure" : f->aggregate != NULL ? "aggregate" : "function";
+}
+static inline bool aggregate_call_exists(struct aggregate_call call)
+{
+    return call.id != 0 || call.builtin != NULL;
 }
 size_t function_count(const struct function_def *f, bool (*is)(const struct function_arg *a));
 /* Number i of those that come in; NULL behind the last. */

@@ -95,7 +95,7 @@ uint32_t names_creation_schema(const struct catalog *c, const struct search_path
 
 bool object_is_type(const struct object *o)
 {
-    return o->kind == OBJECT_ENUM || o->kind == OBJECT_DOMAIN;
+    return o->kind == OBJECT_ENUM || o->kind == OBJECT_DOMAIN || o->kind == OBJECT_COMPOSITE;
 }
 
 /* Relations are looked for among the temporary ones first, unless the path says when. */
@@ -359,6 +359,7 @@ const char *object_kind_name(enum object_kind kind)
         return "setting";
     case OBJECT_ENUM:
     case OBJECT_DOMAIN:
+    case OBJECT_COMPOSITE:
         return "type";
     case OBJECT_FUNCTION:
         return "function";

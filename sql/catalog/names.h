@@ -38,6 +38,8 @@ const struct object *names_find(const struct catalog *c, const struct search_pat
                                 const struct qual_name *name);
 const struct object *names_find_type(const struct catalog *c, const struct search_path *path,
                                      const struct qual_name *name);
+const struct object *names_find_composite(const struct catalog *c, const struct search_path *path,
+                                          const struct qual_name *name);
 bool object_is_type(const struct object *o);
 const struct table *names_find_index(const struct catalog *c, const struct search_path *path,
                                      const struct qual_name *name, const struct index **out);
@@ -79,8 +81,14 @@ enum status names_type(const struct catalog *c, const struct search_path *path,
 /* The table or view whose rows the name means as a type; NULL: there is none. */
 const struct object *names_row_type(const struct catalog *c, const struct search_path *path,
                                     const struct type_name *name);
-/* What pg_type and regtype know that type by, as they do a domain; values are of TYPE_RECORD. TYPE_UNKNOWN: it has no such number. */
+/* The composite type that the object is, or that its rows have. TYPE_UNKNOWN: none; the rows of a temporary table are plain records. */
 enum sql_type names_row_type_number(const struct object *o);
+/* The type that an enum, a domain, a composite type or a relation stands for. */
+static inline enum sql_type object_type(const struct object *o)
+{
+    return o->labels != NULL || o->domain != NULL ? type_user(TYPE_ENUM, o->id)
+                                                  : names_row_type_number(o);
+}
 /* 42P16 if no column can be of this type. */
 enum status names_check_column_type(const char *column, enum sql_type type,
                                     struct err *err) MRD_CHECKED;

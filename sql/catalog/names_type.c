@@ -15,7 +15,28 @@ static const struct object *type_by_id(const struct catalog *c, uint32_t id)
 {
     const struct object *o = catalog_object_by_id(c, id);
 
-    return o != NULL && object_is_type(o) ? o : NULL;
+    return o != NULL && (object_is_type(o) || names_row_type_number(o) != TYPE_UNKNOWN) ? o : NULL;
+}
+
+/* A type, or a table or view for its row type: whichever comes first on the path. */
+static const struct object *type_by_path(const struct catalog *c, const struct search_path *path,
+                                         const struct qual_name *name)
+{
+    const struct object *type = names_find_type(c, path, name), *relation;
+    const char *schema;
+
+    if (name->schema != NULL && schema_is_internal(name->schema))
+        return type;
+    relation = names_find(c, path, name);
+    if (relation == NULL || names_row_type_number(relation) == TYPE_UNKNOWN)
+        return type;
+    for (size_t i = 0; type != NULL && (schema = names_path_schema(c, path, i)) != NULL; i++) {
+        if (catalog_schema(c, schema) == type->schema)
+            return type;
+        if (catalog_schema(c, schema) == relation->schema)
+            break;
+    }
+    return relation;
 }
 
 /* "_mood" is the array of mood. */
@@ -28,11 +49,11 @@ static const struct object *find_type(const struct catalog *c, const struct sear
     *out_array = name->array_dims > 0;
     if (q.schema != NULL && strcmp(q.schema, TYPE_BY_ID_SCHEMA) == 0)
         return type_by_id(c, (uint32_t)strtoul(q.name, NULL, 10));
-    o = names_find_type(c, path, &q);
+    o = type_by_path(c, path, &q);
     if (o == NULL && q.name[0] == '_') {
         q.name++;
         *out_array = true;
-        o = names_find_type(c, path, &q);
+        o = type_by_path(c, path, &q);
     }
     return o;
 }
@@ -83,7 +104,7 @@ enum status names_type(const struct catalog *c, const struct search_path *path,
                                    array};
         return ST_OK;
     }
-    type = type_user(TYPE_ENUM, o->id);
+    type = object_type(o);
     *out = (struct named_type){array ? type_array_of(type) : type, .typmod = -1};
     return ST_OK;
 }
@@ -100,10 +121,22 @@ const struct object *names_row_type(const struct catalog *c, const struct search
                : NULL;
 }
 
+const struct object *names_find_composite(const struct catalog *c, const struct search_path *path,
+                                          const struct qual_name *name)
+{
+    const struct object *o = names_find_type(c, path, name);
+
+    return o != NULL && o->composite != NULL &&
+                   names_check_usage(c, path, name->schema, NULL) == ST_OK
+               ? o
+               : NULL;
+}
+
 enum sql_type names_row_type_number(const struct object *o)
 {
-    return (o->table != NULL || o->view != NULL) && o->id <= TYPE_USER_ID_MAX
-               ? type_user(TYPE_ENUM, o->id)
+    return (o->table != NULL || o->view != NULL || o->composite != NULL) &&
+                   o->id <= TYPE_USER_ID_MAX
+               ? type_user(TYPE_RECORD, o->id)
                : TYPE_UNKNOWN;
 }
 
@@ -119,7 +152,7 @@ enum status names_check_column_type(const char *column, enum sql_type type, stru
                       "column \"%s\" cannot be of type tid", column);
         return err_hint(err, "A ctid is valid only within a transaction. Store the primary key.");
     }
-    return !type_is_record(type)
+    return !type_is_record(type) || type_user_id(type) != 0
                ? ST_OK
                : err_set(err, ST_REJECT, SQLSTATE_INVALID_TABLE_DEFINITION,
                          "column \"%s\" has pseudo-type %s", column, type_called(type).s);

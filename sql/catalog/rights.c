@@ -49,6 +49,7 @@ unsigned rights_of_kind(enum object_kind kind)
     case OBJECT_SETTING:
     case OBJECT_ENUM:
     case OBJECT_DOMAIN:
+    case OBJECT_COMPOSITE:
     case OBJECT_ROLE:
         break;
     }

@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/placement.h"
+#include "sql/ddl/ddl_composite.h"
 #include "sql/ddl/ddl_extension.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_matview.h"
@@ -316,6 +317,8 @@ enum status ddl_put_object(struct change *c, const struct object *o, struct err 
 
     if (st == ST_OK)
         st = ddl_require_types(c, o, err);
+    if (st == ST_OK)
+        st = ddl_check_row_types(c, o, err);
     if (st != ST_OK)
         return st;
     if (database == 0 || database == CATALOG_THE_DATABASE)
@@ -416,6 +419,7 @@ enum status put_table(struct change *c, struct table *t, struct err *err)
         TRY(ddl_follow_partitioning(c, t, err));
     TRY(ddl_follow_ttl(c, was, t, err));
     TRY(ddl_require_types(c, &(struct object){.table = t}, err));
+    TRY(ddl_check_row_types(c, &(struct object){.id = t->id, .name = t->name, .table = t}, err));
     ddl_follow_publications(c, was, t);
     TRY(ddl_note_rewrite(c, was, t, err));
     TRY(ddl_follow_changes(c, was, t, err));
@@ -521,7 +525,7 @@ enum status ddl_check_new(struct change *c, const struct qual_name *name, bool i
     if (!name_taken(c, NULL, name->name))
         return ST_OK;
     other = catalog_object(c->catalog, c->schema, name->name);
-    if (other != NULL && object_is_type(other)) {
+    if (other != NULL && object_is_type(other) && other->composite == NULL) {
         (void)err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_OBJECT, "type \"%s\" already exists",
                       name->name);
         return err_hint(err, "A relation has an associated type of the same name, so you must use "

@@ -17,11 +17,11 @@ static enum status make_columns(const struct create_as_stmt *s, const struct ddl
         return err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR,
                        "too many column names were specified");
     for (size_t i = 0; i < r->n_columns; i++) {
-        out[i] = (struct column){.id = (uint32_t)i + 1,
-                                 .name = i < s->columns.n ? s->columns.items[i].name
-                                                          : r->columns[i].name,
-                                 .type = r->columns[i].type,
-                                 .typmod = r->columns[i].typmod};
+        out[i] = (struct column){
+            .id = (uint32_t)i + 1,
+            .name = i < s->columns.n ? s->columns.items[i].name : r->columns[i].name,
+            .type = r->columns[i].type,
+            .typmod = type_is_record(r->columns[i].type) ? -1 : r->columns[i].typmod};
         if (names_check_column_type(out[i].name, out[i].type, err) != ST_OK)
             return ST_REJECT;
         for (size_t k = 0; k < i; k++) {

@@ -5,7 +5,9 @@
 #include "sql/catalog/function.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/row_type.h"
 #include "sql/catalog/trigger.h"
+#include "sql/ddl/ddl_composite.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_partition.h"
 #include "sql/ddl/ddl_policy.h"
@@ -25,10 +27,12 @@ struct drop_set {
         const struct column *default_of;
         const struct reference *reference; /* or this foreign key */
         const struct domain_check *check;  /* or a domain that loses this */
+        const struct column *attribute;    /* or a composite type that loses this */
         const struct object *on;           /* why */
         const struct type_use
-            *use; /* or what it uses a type for; of a view: the column that it needs */
-    } * found;    /* those that were not named, the last one first */
+            *use;       /* or what it uses a type for; of a view: the column that it needs */
+        bool loses_use; /* it is a table, which stays */
+    } * found;          /* those that were not named, the last one first */
     size_t n_found;
     struct buf lines; /* that tell of them */
     /* A column goes, and its table stays. */
@@ -266,7 +270,8 @@ static void add_type_uses(struct drop_set *d, const struct object *o, const stru
         }
     }
     for (size_t i = 0; i < n; i++)
-        add_found(d, (struct dependent){.object = o, .on = type, .use = &uses[i]});
+        add_found(d,
+                  (struct dependent){.object = o, .on = type, .use = &uses[i], .loses_use = true});
 }
 
 /* Checks of a table that name the sequence. */
@@ -282,14 +287,27 @@ static void add_sequence_checks(struct drop_set *d, const struct object *o,
             continue;
         use = arena_alloc(d->c->mem, sizeof *use);
         *use = (struct type_use){.kind = ALTER_DROP_CONSTRAINT, .name = k->name};
-        add_found(d, (struct dependent){.object = o, .on = sequence, .use = use});
+        add_found(d,
+                  (struct dependent){.object = o, .on = sequence, .use = use, .loses_use = true});
     }
 }
 
-/* Whether kept texts name it by its id. */
-static bool is_named_by_id(const struct object *o)
+/* Whether `user` may have columns of `on` as a type, or name it by its id in kept texts. */
+static bool is_named_by_id(const struct object *on, const struct object *user)
 {
-    return object_is_type(o) || o->function != NULL || o->extension != NULL;
+    if (on->table != NULL || on->view != NULL)
+        return object_column_of_type(user, on->id) != NULL || object_mentions(user, on->id);
+    return object_is_type(on) || on->function != NULL || on->extension != NULL;
+}
+
+static void add_attributes(struct drop_set *d, const struct object *o, const struct object *on)
+{
+    for (size_t i = o->composite->n_columns; i-- > 0;) {
+        const struct column *c = &o->composite->columns[i];
+
+        if (type_mark_id(c->type) == object_mark_id(on))
+            add_found(d, (struct dependent){.object = o, .attribute = c, .on = on});
+    }
 }
 
 /* A domain goes with what it is over, and with what its default needs; a check goes alone. */
@@ -297,10 +315,8 @@ static void add_domain_uses(struct drop_set *d, const struct object *o, const st
 {
     const struct catalog *c = d->c->catalog;
     const struct domain *m = o->domain;
-    bool by_id = is_named_by_id(on);
+    bool by_id = on->sequence == NULL;
 
-    if (!by_id && on->sequence == NULL)
-        return;
     if (by_id ? m->over == on->id || type_mark_id(m->base) == object_mark_id(on) ||
                     names_mention_type(m->default_sql, object_mark_id(on))
               : kept_value_needs(c, m->default_sql, on->id)) {
@@ -324,7 +340,7 @@ static void add_defaults(struct drop_set *d, const struct object *o, const struc
         const char *sql = columns[n].default_sql;
 
         if (on->sequence != NULL ? kept_value_needs(d->c->catalog, sql, on->id)
-                                 : o->view != NULL && is_named_by_id(on) &&
+                                 : o->view != NULL && is_named_by_id(on, o) &&
                                        names_mention_type(sql, object_mark_id(on)))
             add_found(d, (struct dependent){.object = o, .default_of = &columns[n], .on = on});
     }
@@ -349,7 +365,7 @@ static void add_dependents(struct drop_set *d, const struct object *on)
 
     for (size_t i = c->n_objects; i-- > 0;) {
         const struct object *o = &c->objects[i];
-        bool by_id = is_named_by_id(on);
+        bool by_id = is_named_by_id(on, o);
 
         if (goes(d, o->id))
             continue;
@@ -364,10 +380,14 @@ static void add_dependents(struct drop_set *d, const struct object *on)
             add_dependent(d, o, on);
         if (by_id && o->table != NULL)
             add_type_uses(d, o, on);
-        if (o->domain != NULL)
+        if (by_id && o->composite != NULL)
+            add_attributes(d, o, on);
+        if (o->domain != NULL && (by_id || on->sequence != NULL))
             add_domain_uses(d, o, on);
-        if (by_id && o->view != NULL && names_mention_type(o->view->sql, object_mark_id(on)))
+        if (by_id && o->view != NULL && names_mention_type(o->view->sql, object_mark_id(on))) {
             add_dependent(d, o, on);
+            continue;
+        }
         if (o->function != NULL && on != d->root &&
             function_needs(o->function, object_mark_id(on))) {
             add_dependent(d, o, on);
@@ -391,12 +411,6 @@ static void add_dependents(struct drop_set *d, const struct object *on)
     ddl_end_search(d->c, watching);
 }
 
-/* Is it a table's use of a type or function, rather than a view that needs such a column? */
-static bool changes_table(const struct dependent *f)
-{
-    return f->use != NULL && f->object->table != NULL && f->on->table == NULL;
-}
-
 /* Triggers and policies are named after their relation, and go with it. */
 static bool is_attached(const struct object *o)
 {
@@ -417,8 +431,10 @@ static const char *line_of(const struct drop_set *d, const struct dependent *f)
                             what);
     else if (f->object->policy != NULL)
         what = ddl_show_policy(d->c, f->object);
-    else if (changes_table(f))
+    else if (f->loses_use)
         what = ddl_show_type_use(f->use, what, mem);
+    else if (f->attribute != NULL)
+        what = arena_printf(mem, "column %s of composite type %s", f->attribute->name, what);
     else if (f->check != NULL)
         what = arena_printf(mem, "constraint %s", f->check->name);
     else if (f->reference != NULL)
@@ -436,7 +452,8 @@ static const char *line_of(const struct drop_set *d, const struct dependent *f)
         return arena_printf(mem, "%s depends on %s", what, d->root_name);
     if (f->use != NULL && object_query(f->object) != NULL)
         return arena_printf(mem, "%s depends on %s", what, ddl_show_type_use(f->use, on, mem));
-    return arena_printf(mem, "%s depends on %s %s%s", what, object_noun(f->on), on,
+    return arena_printf(mem, "%s depends on %s %s%s", what,
+                        f->loses_use && f->on->table != NULL ? "type" : object_noun(f->on), on,
                         f->use != NULL && f->use->array ? "[]" : "");
 }
 
@@ -504,8 +521,8 @@ static void forget_covered(struct drop_set *d)
 
     for (size_t i = 0; i < d->n_found; i++) {
         const struct dependent *f = &d->found[i];
-        bool part =
-            f->reference != NULL || f->check != NULL || f->default_of != NULL || changes_table(f);
+        bool part = f->reference != NULL || f->check != NULL || f->attribute != NULL ||
+                    f->default_of != NULL || f->loses_use;
 
         if (is_attached(f->object) ? !goes(d, f->object->schema) : !part || !goes(d, f->object->id))
             d->found[n++] = *f;
@@ -532,7 +549,7 @@ static enum status drop_type_uses(struct drop_set *d, struct err *err)
         const struct dependent *f = &d->found[i];
         enum status st = ST_OK;
 
-        if (changes_table(f))
+        if (f->loses_use)
             st = ddl_drop_type_use(d->c, f->object->table, f->use, err);
         if (st != ST_OK)
             return st;
@@ -540,8 +557,8 @@ static enum status drop_type_uses(struct drop_set *d, struct err *err)
     return ST_OK;
 }
 
-/* Domains that stay, but lose checks: each all of them at once, where it was found first. */
-static enum status drop_domain_checks(struct drop_set *d, struct err *err)
+/* Types that stay, but lose checks or attributes: each all of them at once, where it was found first. */
+static enum status drop_type_parts(struct drop_set *d, struct err *err)
 {
     enum status st = ST_OK;
 
@@ -549,17 +566,20 @@ static enum status drop_domain_checks(struct drop_set *d, struct err *err)
         const struct object *o = d->found[i].object;
         bool *lost, first = true;
 
-        if (d->found[i].check == NULL)
+        if (d->found[i].check == NULL && d->found[i].attribute == NULL)
             continue;
-        lost = arena_zalloc(d->c->mem, o->domain->n_checks * sizeof *lost);
+        lost = arena_zalloc(d->c->mem,
+                            o->domain != NULL ? o->domain->n_checks : o->composite->n_columns);
         for (size_t k = 0; k < d->n_found; k++) {
             if (d->found[k].object != o)
                 continue;
-            lost[d->found[k].check - o->domain->checks] = true;
+            lost[o->domain != NULL ? d->found[k].check - o->domain->checks
+                                   : d->found[k].attribute - o->composite->columns] = true;
             first &= k >= i;
         }
         if (first)
-            TRY(ddl_drop_domain_checks(d->c, o, lost, err));
+            TRY(o->domain != NULL ? ddl_drop_domain_checks(d->c, o, lost, err)
+                                  : ddl_drop_attributes(d->c, o, lost, err));
     }
 out:
     return st;
@@ -664,7 +684,7 @@ static enum status drop_all(struct drop_set *d, struct err *err)
     TRY(drop_references(d, err));
     TRY(drop_defaults(d, err));
     TRY(drop_type_uses(d, err));
-    TRY(drop_domain_checks(d, err));
+    TRY(drop_type_parts(d, err));
     for (size_t i = 0; i < d->n; i++)
         TRY(delete_object(d->c, d->items[i], err));
 out:

@@ -6,6 +6,7 @@
 #include "sql/bind/routine.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/rights.h"
+#include "sql/ddl/ddl_aggregate.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/plpgsql/plpgsql.h"
 #include "sql/settings/settings.h"
@@ -52,6 +53,14 @@ static enum status type_of_column(struct change *c, const struct ident_list *lik
 }
 
 /* Modifiers do not count: varchar(3) is varchar. */
+static struct function_type function_type_of(const struct change *c, const struct named_type *t)
+{
+    uint32_t id = type_is_composite(t->type) ? type_user_id(t->type) : 0;
+    bool of_table = id != 0 && catalog_object_by_id(c->catalog, id)->composite == NULL;
+
+    return (struct function_type){t->type, t->domain, t->domain_items, of_table ? id : 0};
+}
+
 static enum status resolve_type(struct change *c, const struct function_param *p,
                                 struct function_type *out, struct err *err)
 {
@@ -71,7 +80,7 @@ static enum status resolve_type(struct change *c, const struct function_param *p
     if (out->type != TYPE_UNKNOWN)
         return ST_OK;
     if (names_type(c->named, c->env->env->path, &p->type, &t, err) == ST_OK) {
-        *out = (struct function_type){t.type, t.domain, t.domain_items, 0};
+        *out = function_type_of(c, &t);
         return ST_OK;
     }
     relation = names_row_type(c->catalog, c->env->env->path, &p->type);
@@ -108,11 +117,17 @@ out:
 
 static const char *kind_named(const struct function_stmt *s)
 {
-    return s->procedure ? "procedure" : "function";
+    return s->procedure ? "procedure" : s->aggregate ? "aggregate" : "function";
 }
 
 static bool is_of_kind(const struct function_stmt *s, const struct object *o)
 {
+    bool aggregate = o->function->aggregate != NULL;
+
+    if (s->aggregate)
+        return aggregate;
+    if (aggregate && s->act == FUNCTION_DROP)
+        return s->routine;
     return s->routine || s->procedure == o->function->procedure;
 }
 
@@ -190,9 +205,9 @@ static enum status find(struct change *c, const struct function_stmt *s,
                        kind_named(s), f->name.name,
                        function_types_text(c->catalog, path, &wanted, ", ", c->mem));
     if (!is_of_kind(s, *out))
-        return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "%s(%s) is not a %s",
+        return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "%s(%s) is not %s %s",
                        f->name.name, function_types_text(c->catalog, path, &wanted, ", ", c->mem),
-                       kind_named(s));
+                       s->aggregate ? "an" : "a", kind_named(s));
 out:
     return st;
 }
@@ -231,6 +246,8 @@ static enum status put(struct change *c, struct object *o, struct err *err)
         if (st != ST_OK)
             return st;
     }
+    if (ddl_check_aggregate_name(c, o, err) != ST_OK)
+        return ST_REJECT;
     c->changed = true;
     o->version++;
     return ddl_put_object(c, o, err);
@@ -293,7 +310,8 @@ static enum status check_arg(const struct function_def *f, size_t i, struct err 
         function_count(&(struct function_def){.args = f->args, .n_args = i}, has_default) > 0)
         return invalid("procedure OUT parameters cannot appear after one with a default value",
                        err);
-    if (in && type_is_record(type) && a->type.rows_of == 0 && f->language == LANGUAGE_SQL)
+    if (in && type_is_record(type) && type_user_id(type) == 0 && a->type.rows_of == 0 &&
+        f->language == LANGUAGE_SQL)
         return invalid("SQL functions cannot have arguments of type record", err);
     return out ? check_deducible(f, type, err) : ST_OK;
 }
@@ -499,9 +517,10 @@ static enum status check_replacement(const struct change *c, const struct object
     const struct function_def *was = old->function;
     const struct function_arg *a;
 
-    if (was->procedure != f->procedure) {
+    if (was->procedure != f->procedure || (was->aggregate == NULL) != (f->aggregate == NULL)) {
         (void)err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "cannot change routine kind");
-        return err_detail(err, "\"%s\" is a %s.", old->name, function_kind_name(was));
+        return err_detail(err, "\"%s\" is %s %s.", old->name, was->aggregate != NULL ? "an" : "a",
+                          function_kind_name(was));
     }
     if (!function_types_equal(&was->result, &f->result) || was->gives_rows != f->gives_rows ||
         was->returns_trigger != f->returns_trigger || was->returns_void != f->returns_void ||
@@ -542,6 +561,19 @@ static enum status check_body(const struct bind_options *opts, const struct obje
     return pl_check(opts->catalog, opts->env->path, o, opts->mem, err);
 }
 
+static enum status make_aggregate(struct change *c, const struct function_stmt *s,
+                                  struct function_def *io, struct err *err)
+{
+    struct function_type state;
+    enum status st = ST_OK;
+
+    TRY(resolve_type(c, &s->definition.state, &state, err));
+    TRY(check_deducible(io, state.type, err));
+    TRY(ddl_define_aggregate(c, &s->definition, &state, io, err));
+out:
+    return st;
+}
+
 static enum status create(struct change *c, const struct function_stmt *s, struct err *err)
 {
     struct bind_options opts = {.catalog = c->named, .env = c->env->env, .mem = c->mem};
@@ -560,7 +592,7 @@ static enum status create(struct change *c, const struct function_stmt *s, struc
     TRY(enter_schema(c, &s->names[0].name, err));
     o.schema = c->schema;
     TRY(make_args(c, &s->names[0], &f, err));
-    TRY(make_result(c, s, &f, err));
+    TRY(s->aggregate ? make_aggregate(c, s, &f, err) : make_result(c, s, &f, err));
     TRY(set_options(c, s, &f, err));
     if (f.form != BODY_STRING)
         TRY(routine_keep(&opts, &o, &f.body, err));
@@ -578,7 +610,7 @@ static enum status create(struct change *c, const struct function_stmt *s, struc
                                  err)); /* it may take the place of another one */
     }
     opts.catalog = c->catalog; /* a string may name temporary tables */
-    if (ddl_checks_bodies(c))
+    if (ddl_checks_bodies(c) && !s->aggregate)
         TRY(check_body(&opts, &o, err));
     TRY(put(c, &o, err));
 out:
@@ -648,6 +680,9 @@ static enum status alter(struct change *c, const struct function_stmt *s, const 
     struct object o = *old;
     enum status st = ST_OK;
 
+    if (f.aggregate != NULL && s->act == FUNCTION_ALTER)
+        return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE,
+                       "\"%s\" is an aggregate function", o.name);
     o.function = &f;
     TRY(set_options(c, s, &f, err));
     if (!computes_the_same(&f, old->function))
@@ -699,6 +734,10 @@ out:
 
 const char *ddl_function_tag(const struct function_stmt *s)
 {
+    if (s->aggregate && s->act != FUNCTION_COMMENT)
+        return s->act == FUNCTION_CREATE ? "CREATE AGGREGATE"
+               : s->act == FUNCTION_DROP ? "DROP AGGREGATE"
+                                         : "ALTER AGGREGATE";
     switch (s->act) {
     case FUNCTION_CREATE:
         return s->procedure ? "CREATE PROCEDURE" : "CREATE FUNCTION";

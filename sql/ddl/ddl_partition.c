@@ -127,6 +127,9 @@ static enum status add_key_part(struct building *b, enum partition_strategy stra
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_OBJECT_DEFINITION,
                        "cannot use constant expression as partition key");
     TRY(row_check_key_type(&b->columns[column], err));
+    if (type_is_record(b->columns[column].type))
+        return unsupported("a partition key cannot be of a composite type",
+                           "Partition by its fields.", err);
     if (strategy == PARTITION_HASH && !partition_can_hash(b->columns[column].type))
         return unsupported("hash partitioning is not supported for a key of this type",
                            "Use a number, text, bytea, uuid, boolean, date or time.", err);

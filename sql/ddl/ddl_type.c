@@ -1,5 +1,6 @@
 /* CREATE TYPE ... AS ENUM, ALTER TYPE, and what domains have in common with enums. */
 #include "sql/catalog/names.h"
+#include "sql/ddl/ddl_composite.h"
 #include "sql/ddl/ddl_int.h"
 
 static enum status taken(const char *name, struct err *err)
@@ -96,6 +97,8 @@ enum status ddl_create_type(struct change *c, const void *stmt, struct err *err)
 {
     const struct type_stmt *s = stmt;
 
+    if (s->change == TYPE_ATTRIBUTES)
+        return ddl_create_composite(c, s, err);
     return s->domain != NULL ? ddl_create_domain(c, s, err) : create_enum(c, s, err);
 }
 
@@ -112,6 +115,8 @@ enum status ddl_find_type(const struct change *c, const struct qual_name *name,
     *out_type = named_type_declared(&t);
     if (type_user_id(*out_type) != 0 && !type_is_array(*out_type))
         *out = catalog_object_by_id(c->catalog, type_user_id(*out_type));
+    if (*out != NULL && !object_is_type(*out)) /* the row type of a table */
+        *out = NULL;
     return st;
 }
 
@@ -210,6 +215,8 @@ enum status ddl_alter_type(struct change *c, const void *stmt, struct err *err)
 {
     const struct type_stmt *s = stmt;
 
+    if (s->change == TYPE_ATTRIBUTES)
+        return ddl_alter_composite(c, s, err);
     return s->action != NULL ? ddl_alter_domain(c, s, err) : alter_enum(c, s, err);
 }
 
@@ -224,6 +231,11 @@ enum status ddl_rename_type(struct change *c, const struct rename_stmt *s, struc
     if (s->kind == DROP_DOMAIN && (old == NULL || old->domain == NULL))
         return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "%s is not a domain",
                        type_called(type).s);
+    if (old == NULL && type_is_composite(type)) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "%s is a table's row type",
+                      type_called(type).s);
+        return err_hint(err, "Use ALTER TABLE instead.");
+    }
     if (old == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE, "must be owner of type %s",
                        type_called(type).s);

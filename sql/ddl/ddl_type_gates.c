@@ -1,5 +1,7 @@
 /* The version gates of built-in types that release 0.1.0 cannot read in a descriptor. */
 #include "placement/upgrade/cluster_rows.h"
+#include "sql/catalog/names.h"
+#include "sql/catalog/row_type.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/types/range.h"
 
@@ -8,6 +10,8 @@ static enum status require_type(const struct change *c, enum sql_type type, stru
     enum sql_type t = type_is_array(type) ? type_item_of(type) : type;
     struct txn_patience how = ddl_patience(c->env);
 
+    if (type_is_composite(t))
+        return cluster_require(c->env->space, FEATURE_COMPOSITE_TYPES, &how, err);
     if (t == TYPE_LSN)
         return cluster_require(c->env->space, FEATURE_LOGICAL_REPLICATION, &how, err);
     if (t >= TYPE_CIDR && t <= TYPE_MACADDR8)
@@ -21,27 +25,44 @@ static enum status require_type(const struct change *c, enum sql_type type, stru
     return ST_OK;
 }
 
+/* Release 0.1.0 knows functions of a table's rows. */
+static enum status require_function_type(const struct change *c, const struct function_type *t,
+                                         struct err *err)
+{
+    return t->rows_of != 0 ? ST_OK : require_type(c, t->type, err);
+}
+
+static bool is_row_type(const void *catalog, uint32_t id)
+{
+    const struct object *o = catalog_object_by_id(catalog, id);
+
+    return o != NULL && names_row_type_number(o) != TYPE_UNKNOWN;
+}
+
 enum status ddl_require_types(const struct change *c, const struct object *o, struct err *err)
 {
     const struct function_def *f = o->function;
     size_t n_columns;
     const struct column *columns = object_columns(o, &n_columns);
+    struct txn_patience how = ddl_patience(c->env);
     enum status st = ST_OK;
 
     for (size_t i = 0; i < n_columns; i++)
         TRY(require_type(c, columns[i].type, err));
     for (size_t i = 0; o->table != NULL && i < o->table->n_indexes; i++) {
-        const struct txn_patience how = ddl_patience(c->env);
-
         if (index_is_inverted(&o->table->indexes[i]))
             TRY(cluster_require(c->env->space, FEATURE_INVERTED_INDEXES, &how, err));
     }
     if (o->domain != NULL)
         TRY(require_type(c, o->domain->base, err));
     for (size_t i = 0; f != NULL && i < f->n_args; i++)
-        TRY(require_type(c, f->args[i].type.type, err));
+        TRY(require_function_type(c, &f->args[i].type, err));
     if (f != NULL)
-        TRY(require_type(c, f->result.type, err));
+        TRY(require_function_type(c, &f->result, err));
+    if (f != NULL && f->aggregate != NULL)
+        TRY(cluster_require(c->env->space, FEATURE_AGGREGATES, &how, err));
+    if (o->composite != NULL || object_any_mark(o, is_row_type, c->catalog))
+        TRY(cluster_require(c->env->space, FEATURE_COMPOSITE_TYPES, &how, err));
 out:
     return st;
 }

@@ -83,11 +83,13 @@ const char *dump_keyword(const struct object *o)
 {
     if (object_is_matview(o))
         return "MATERIALIZED VIEW";
+    if (o->function != NULL && o->function->aggregate != NULL)
+        return "AGGREGATE";
     return o->table != NULL       ? "TABLE"
            : o->view != NULL      ? "VIEW"
            : o->sequence != NULL  ? "SEQUENCE"
-           : o->labels != NULL    ? "TYPE"
            : o->domain != NULL    ? "DOMAIN"
+           : object_is_type(o)    ? "TYPE"
            : o->extension != NULL ? "EXTENSION"
            : o->function != NULL  ? (o->function->procedure ? "PROCEDURE" : "FUNCTION")
                                   : "SCHEMA";
@@ -185,9 +187,9 @@ static void create_with_needs(const struct dumper *d, const struct object *first
 /* Functions come early, since those with a string as their body record no dependencies. */
 static void create_all(const struct dumper *d)
 {
-    static const enum object_kind order[] = {OBJECT_SCHEMA,   OBJECT_EXTENSION, OBJECT_ENUM,
-                                             OBJECT_SEQUENCE, OBJECT_FUNCTION,  OBJECT_DOMAIN,
-                                             OBJECT_TABLE,    OBJECT_VIEW};
+    static const enum object_kind order[] = {OBJECT_SCHEMA,    OBJECT_EXTENSION, OBJECT_ENUM,
+                                             OBJECT_SEQUENCE,  OBJECT_FUNCTION,  OBJECT_DOMAIN,
+                                             OBJECT_COMPOSITE, OBJECT_TABLE,     OBJECT_VIEW};
 
     for (size_t k = 0; k < sizeof order / sizeof order[0]; k++) {
         for (size_t i = 0; i < d->catalog->n_objects; i++) {

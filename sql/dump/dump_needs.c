@@ -31,7 +31,7 @@ static void need_marked(const struct search *s, const char *sql, const char *pre
 
         sql += strlen(prefix);
         o = catalog_object_by_id(s->o->catalog, (uint32_t)strtoul(sql + (*sql == '"'), NULL, 10));
-        if (o != NULL && (o->function != NULL || object_is_type(o)))
+        if (o != NULL && (o->function != NULL || object_type(o) != TYPE_UNKNOWN))
             s->fn(s->arg, o);
     }
 }
@@ -94,6 +94,11 @@ static void need_function(const struct search *s, const struct object *o)
         need_expression(s, o, f->args[i].default_sql);
     }
     need_function_type(s, &f->result);
+    if (f->aggregate != NULL) {
+        need_function_type(s, &f->aggregate->state);
+        need(s, f->aggregate->step.id);
+        need(s, f->aggregate->final.id);
+    }
     if (f->form != BODY_STRING)
         need_query(s, &f->body);
 }
@@ -131,6 +136,8 @@ void dump_each_early_need(const struct dump_options *o, const struct object *of,
     } else if (of->domain != NULL) {
         need(&s, of->domain->over != 0 ? of->domain->over : type_user_id(of->domain->base));
     }
+    for (size_t i = 0; of->composite != NULL && i < of->composite->n_columns; i++)
+        need(&s, type_user_id(of->composite->columns[i].type));
 }
 
 void dump_each_need(const struct dump_options *o, const struct object *of, dump_need_fn fn,

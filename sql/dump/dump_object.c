@@ -34,6 +34,15 @@ static void put_labels(const struct dumper *d, struct buf *out, const struct enu
     buf_printf(out, ")");
 }
 
+static void put_attributes(const struct dumper *d, struct buf *out, const struct composite *t)
+{
+    buf_printf(out, " AS (");
+    for (size_t i = 0; i < t->n_columns; i++)
+        buf_printf(out, "%s%s %s", i > 0 ? ", " : "", dump_ident(t->columns[i].name, d->mem),
+                   dump_type(d, &t->columns[i]));
+    buf_printf(out, ")");
+}
+
 static const char *domain_check_text(const struct dumper *d, const struct domain *domain, size_t i)
 {
     return arena_printf(d->mem, "CONSTRAINT %s %s", dump_ident(domain->checks[i].name, d->mem),
@@ -102,6 +111,8 @@ void dump_create_object(const struct dumper *d, const struct object *o)
         dump_sequence_options(&sql, o->sequence, TYPE_INT8);
     else if (o->labels != NULL)
         put_labels(d, &sql, o->labels);
+    else if (o->composite != NULL)
+        put_attributes(d, &sql, o->composite);
     else if (o->domain != NULL)
         put_domain(d, &sql, o);
     else if (o->view != NULL)

@@ -140,7 +140,9 @@ void dump_privileges(const struct dumper *d, const struct object *o)
         return;
     t = target_of(d, o,
                   arena_printf(d->mem, "%s %s",
-                               o->view != NULL || o->table != NULL ? "TABLE" : dump_keyword(o),
+                               o->view != NULL || o->table != NULL              ? "TABLE"
+                               : o->function != NULL && !o->function->procedure ? "FUNCTION"
+                                                                                : dump_keyword(o),
                                dump_name(d, o)));
     put_acl(d, &t);
     t.initial.n = 0;

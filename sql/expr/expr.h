@@ -163,7 +163,8 @@ struct bx {
             struct bx **args;
             size_t n;
             bool spread; /* the last one is an array of arguments: VARIADIC */
-            bool worded; /* written with words between the arguments, as EXTRACT(year FROM d) */
+            bool
+                worded; /* written with words between the arguments, as EXTRACT(year FROM d); a row: with a cast */
         } func;
         struct {
             struct bx **items;

@@ -217,7 +217,9 @@ static void print_cast_to(struct printer *p, const struct bx *e, const struct bx
 
 static void print_cast(struct printer *p, const struct bx *e, bool implicit)
 {
-    if (e->cast.context == CAST_EXPLICIT || implicit)
+    bool to_record = type_is_record(e->type) && type_user_id(e->type) == 0;
+
+    if (!to_record && (e->cast.context == CAST_EXPLICIT || implicit))
         print_cast_to(p, e, e->cast.arg, e->type, -1);
     else
         print_inside(p, e->cast.arg, e, false);
@@ -414,6 +416,8 @@ static bool print_record(struct printer *p, const struct bx *e)
         put(p, "ROW(");
         print_list(p, args + ROW_FIRST_VALUE, e->func.n - ROW_FIRST_VALUE);
         put(p, ")");
+        if (type_is_composite(e->type) && e->func.worded)
+            put_type(p, e->type, -1);
     } else if (f == &func_field) {
         print_part(p, "(", args[0]);
         put(p, ").");
@@ -671,7 +675,9 @@ static void print_agg(struct printer *p, const struct bx *e)
 {
     const struct bx_agg *a = e->agg;
 
-    if (a->agg->result == TYPE_CITEXT) /* min or max */
+    if (a->agg->id != 0)
+        names_put_function(p->text.buf, a->agg->id);
+    else if (a->agg->result == TYPE_CITEXT) /* min or max */
         names_put_function(p->text.buf, CITEXT_MARK_ID);
     deparse_ident(p->text.buf, a->agg->name);
     put(p, a->distinct ? "(DISTINCT " : "(");
@@ -756,8 +762,9 @@ void rule_trim(struct buf *out)
 
 bool rule_is_call(const struct bx *e)
 {
-    return e->kind == BX_AGG || (e->kind == BX_FUNC && shape_of(e) == SHAPE_CLOSED &&
-                                 e->func.func != &func_array_of && !is_subscript(e));
+    return e->kind == BX_AGG ||
+           (e->kind == BX_FUNC && shape_of(e) == SHAPE_CLOSED && e->func.func != &func_array_of &&
+            e->func.func != &func_field && !is_subscript(e));
 }
 
 void rule_print(const struct bx *e, const struct rule_text *out)

@@ -59,7 +59,7 @@ static enum sql_type carrier(enum sql_type t)
 {
     if (t == TYPE_UNKNOWN)
         return TYPE_TEXT;
-    if (type_user_id(t) == 0)
+    if (!type_has_labels(t))
         return t;
     return type_is_array(t) ? type_array_of(TYPE_INT8) : TYPE_INT8;
 }
@@ -353,7 +353,7 @@ bool expr_put(struct expr_writer *w, const struct bx *e)
 {
     struct datum v;
 
-    if (w->out->len > EXPR_WIRE_BYTES_MAX)
+    if (w->out->len > EXPR_WIRE_BYTES_MAX || type_is_record(e->type))
         return false;
     if (is_own(w, e)) {
         buf_put_u8(w->out, CODE_VARIABLE);

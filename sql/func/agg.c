@@ -825,7 +825,9 @@ enum sql_type agg_type(const struct agg *a, enum sql_type arg)
 {
     if (a->result == TYPE_ENUM)
         return arg;
-    return a->result == TYPE_ARRAY_OF(ENUM) ? type_array_of(arg) : a->result;
+    return a->result == TYPE_ARRAY_OF(ENUM) || a->result == TYPE_ARRAY_OF(RECORD)
+               ? type_array_of(arg)
+               : a->result;
 }
 
 enum status agg_resolve(const char *schema, const char *name, bool star, const enum sql_type *args,

@@ -17,7 +17,7 @@
 #include "sql/func/func.h"
 #include "sql/types/datum.h"
 
-enum { AGG_STATE_MAX = 128, AGG_ARGS_MAX = 2 };
+enum { AGG_STATE_MAX = 128, AGG_ARGS_MAX = 8 };
 
 struct agg {
     const char *name;
@@ -30,6 +30,8 @@ struct agg {
         first_of_type; /* planner's hint: min is the first of an ascending index, max of a descending one */
     bool
         in_order; /* the result shows in which order the rows came; those of DISTINCT come sorted */
+    /* Of one that a user has defined, its object in the catalog; else 0. Its state begins with a pointer to this struct. */
+    uint32_t id;
     void (*init)(void *state);
     enum status (*step)(const struct func_env *env, void *state, const struct datum *args,
                         struct arena *mem, struct err *err);
@@ -48,13 +50,15 @@ enum status agg_resolve(const char *schema, const char *name, bool star, const e
 static inline void agg_init(const struct agg *a, void *state)
 {
     a->init(state);
+    if (a->id != 0)
+        *(const struct agg **)state = a;
 }
 
 /* What a call gives whose first argument is of this type: agg->result does not say which enum. */
 enum sql_type agg_type(const struct agg *a, enum sql_type arg);
 
 /* a->step and a->final under the memory budget of `mem` (base/memory_guard.h), for the aggregates
- * whose results grow with their input: those that are `in_order`. */
+ * whose results grow with their input: the built-in ones that are `in_order`. */
 enum status agg_step_guarded(const struct agg *a, const struct func_env *env, void *state,
                              const struct datum *args, struct arena *mem,
                              struct err *err) MRD_CHECKED;
@@ -68,7 +72,7 @@ static inline MRD_CHECKED enum status agg_step(const struct agg *a, const struct
 {
     if (!a->lax && a->n_args > 0 && args[0].null)
         return ST_OK;
-    if (a->in_order)
+    if (a->in_order && a->id == 0)
         return agg_step_guarded(a, env, state, args, mem, err);
     return a->step(env, state, args, mem, err);
 }
@@ -84,8 +88,8 @@ static inline MRD_CHECKED enum status agg_final(const struct agg *a, const struc
                                                 const void *state, struct arena *mem,
                                                 struct datum *out, struct err *err)
 {
-    enum status st = a->in_order ? agg_final_guarded(a, env, state, mem, out, err)
-                                 : a->final(env, state, mem, out, err);
+    enum status st = a->in_order && a->id == 0 ? agg_final_guarded(a, env, state, mem, out, err)
+                                               : a->final(env, state, mem, out, err);
 
     /* A state that serves several types does not know it; one of an enum does. */
     if (st == ST_OK && type_kind(out->type) != a->result)

@@ -92,7 +92,7 @@ static enum status convert(const struct change_json *x, const struct datum *v, s
 {
     struct buf text = {0};
 
-    if (v->type == TYPE_RECORD)
+    if (type_is_row(v->type))
         put_row(x, v, &text);
     else
         change_json_put(x, v, 1, &text);

@@ -2,6 +2,7 @@
 #include <math.h>
 
 #include "sql/func/func_int.h"
+#include "sql/func/func_poly.h"
 #include "sql/func/func_rows.h"
 #include "sql/types/cast.h"
 #include "sql/types/type_name.h"
@@ -398,6 +399,8 @@ static enum status format_type(FUNC_ARGS)
     FUNC_UNUSED;
     if (args[0].null)
         *out = datum_null(TYPE_TEXT);
+    else if (func_polymorphic_name(args[0].i) != NULL)
+        (void)func_put_text(bytes_str(func_polymorphic_name(args[0].i)), out);
     else
         (void)func_put_text(
             bytes_str(t == TYPE_UNKNOWN                                 ? "???"

@@ -109,7 +109,7 @@ void json_put_datum(const struct func_env *env, const struct datum *d, struct ar
         put_array(env, d, "", mem, out);
         return;
     }
-    if (d->type == TYPE_RECORD) {
+    if (type_is_row(d->type)) {
         put_record(env, d, "", mem, out);
         return;
     }
@@ -165,7 +165,7 @@ static enum status whole_to_json(FUNC_ARGS)
     const char *between = n > 1 && args[1].b ? "\n " : "";
     struct buf made = {0};
 
-    if (args[0].type == TYPE_RECORD)
+    if (type_is_row(args[0].type))
         put_record(env, &args[0], between, mem, &made);
     else
         put_array(env, &args[0], between, mem, &made);
@@ -210,8 +210,8 @@ static enum status make_object(enum sql_type t, FUNC_ARGS)
             return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
                            "argument %zu cannot be null", i + 1);
         }
-        if (type_is_array(args[i].type) || args[i].type == TYPE_RECORD ||
-            args[i].type == TYPE_JSON || args[i].type == TYPE_JSONB) {
+        if (type_is_array(args[i].type) || type_is_row(args[i].type) || args[i].type == TYPE_JSON ||
+            args[i].type == TYPE_JSONB) {
             buf_fini(&made);
             return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
                            "key value must be scalar, not array, composite, or json");

@@ -3,8 +3,7 @@
 #include "sql/func/func_json.h"
 #include "sql/func/func_rows.h"
 #include "sql/types/cast.h"
-#include "sql/types/record.h"
-#include "sql/types/type_ops.h"
+#include "sql/types/composite.h"
 
 /* Records from objects */
 
@@ -20,6 +19,10 @@ struct filling {
 static enum status fill_value(const struct func_env *env, struct bytes json, int32_t typmod,
                               struct arena *mem, struct datum *io, struct err *err);
 
+static enum status fill_record(const struct func_env *env, const struct datum *base,
+                               struct bytes object, struct arena *mem, struct datum *out,
+                               struct err *err);
+
 static enum status bad_array(const char *why, struct err *err)
 {
     return err_set(err, ST_REJECT, SQLSTATE_INVALID_TEXT_REPRESENTATION, "%s", why);
@@ -28,7 +31,7 @@ static enum status bad_array(const char *why, struct err *err)
 static enum status fill_dimension(struct filling *f, struct bytes json, int dim, struct err *err)
 {
     struct json_iter it = json_items(json);
-    struct datum item = {.type = f->item};
+    struct datum item;
     enum status st = ST_OK;
 
     if (json_kind(json) != JSON_ARRAY)
@@ -39,6 +42,7 @@ static enum status fill_dimension(struct filling *f, struct bytes json, int dim,
         if (dim + 1 < f->shape.n_dims) {
             TRY(fill_dimension(f, it.value, dim + 1, err));
         } else {
+            item = datum_null(f->item);
             TRY(fill_value(f->env, it.value, f->typmod, f->mem, &item, err));
             array_put(&f->items, &item);
         }
@@ -81,6 +85,8 @@ static enum status fill_value(const struct func_env *env, struct bytes json, int
     enum json_kind kind = json_kind(json);
     enum status st = ST_OK;
 
+    if (type_is_composite(type) && kind != JSON_NULL && kind != JSON_STRING)
+        return fill_record(env, io, json, mem, io, err);
     io->null = kind == JSON_NULL;
     if (io->null)
         return ST_OK;
@@ -110,40 +116,50 @@ static enum status fill_record(const struct func_env *env, const struct datum *b
                                struct err *err)
 {
     size_t n;
-    struct record_field *fields = record_fields(base, mem, &n);
+    struct record_field *fields;
     struct bytes member;
     enum status st = ST_OK;
 
     if (json_kind(object) != JSON_OBJECT)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
                        "cannot make a record of a JSON %s", json_kind_name(json_kind(object)));
+    if (base->null)
+        TRY(composite_fields(base->type, env, mem, &fields, &n, err));
+    else
+        fields = record_fields(base, mem, &n);
     for (size_t i = 0; i < n; i++) {
         TRY(limit_time(env, err));
         if (json_member(object, fields[i].name, mem, &member))
             TRY(fill_value(env, member, fields[i].typmod, mem, &fields[i].value, err));
     }
-    TRY(record_make(fields, n, env, mem, out, err));
+    TRY(composite_make(base->type, fields, n, env, mem, out, err));
 out:
     return st;
 }
 
 /* The arguments are ([base,] json, shape). */
-static const struct datum *base_of(const struct datum *args, size_t n)
+static struct datum base_of(const struct datum *args, size_t n)
 {
-    return n == 3 && !args[0].null ? &args[0] : &args[n - 1];
+    struct datum base = n == 3 && !args[0].null ? args[0] : args[n - 1];
+
+    base.type = args[n - 1].type;
+    return base;
 }
 
 static enum status to_record(FUNC_ARGS)
 {
+    struct datum base = base_of(args, n);
+
     if (!args[n - 2].null)
-        return fill_record(env, base_of(args, n), args[n - 2].s, mem, out, err);
-    *out = n == 3 ? args[0] : datum_null(TYPE_RECORD);
+        return fill_record(env, &base, args[n - 2].s, mem, out, err);
+    *out = n == 3 && !args[0].null ? base : datum_null(base.type);
     return ST_OK;
 }
 
 static enum status to_records(ROWS_ARGS)
 {
     const struct datum *json = &s->args[s->n_args - 2];
+    struct datum base = base_of(s->args, s->n_args);
 
     if (json->null)
         return ST_NOTFOUND;
@@ -154,7 +170,7 @@ static enum status to_records(ROWS_ARGS)
         s->json = json_items(json->s);
     if (!json_next(&s->json))
         return ST_NOTFOUND;
-    return fill_record(s->env, base_of(s->args, s->n_args), s->json.value, mem, out, err);
+    return fill_record(s->env, &base, s->json.value, mem, out, err);
 }
 
 /* Objects from arrays */

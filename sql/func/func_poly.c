@@ -1,19 +1,30 @@
 /* Polymorphic functions: what their types stand for. The rules of PostgreSQL's manual, 38.2.5. */
+#include "sql/func/func_poly.h"
+
 #include "base/check.h"
 #include "sql/func/func.h"
 #include "sql/types/cast.h"
 #include "sql/types/type_ops.h"
 
+static const struct func_declared polymorphic[] = {
+    {FUNC_ANY, 2276, "\"any\""},
+    {FUNC_NONARRAY, 2776, "anynonarray"},
+    {FUNC_ARRAY, 2277, "anyarray"},
+    {FUNC_ELEMENT, 2283, "anyelement"},
+    {FUNC_COMPATIBLE_ARRAY, 5078, "anycompatiblearray"},
+    {FUNC_COMPATIBLE, 5077, "anycompatible"}};
+
+const char *func_polymorphic_name(int64_t oid)
+{
+    for (size_t i = 0; i < sizeof polymorphic / sizeof polymorphic[0]; i++) {
+        if (polymorphic[i].oid == oid)
+            return polymorphic[i].name;
+    }
+    return oid == type_info(TYPE_ENUM)->oid ? type_info(TYPE_ENUM)->name : NULL;
+}
+
 struct func_declared func_declared(enum sql_type t)
 {
-    static const struct func_declared polymorphic[] = {
-        {FUNC_ANY, 2276, "\"any\""},
-        {FUNC_NONARRAY, 2776, "anynonarray"},
-        {FUNC_ARRAY, 2277, "anyarray"},
-        {FUNC_ELEMENT, 2283, "anyelement"},
-        {FUNC_COMPATIBLE_ARRAY, 5078, "anycompatiblearray"},
-        {FUNC_COMPATIBLE, 5077, "anycompatible"}};
-
     for (size_t i = 0; i < sizeof polymorphic / sizeof polymorphic[0]; i++) {
         if (polymorphic[i].type == t)
             return polymorphic[i];

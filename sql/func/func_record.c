@@ -1,7 +1,7 @@
 #include "sql/func/func_record.h"
 
 #include "sql/func/func_int.h"
-#include "sql/types/record.h"
+#include "sql/types/composite.h"
 
 static enum status make_row(FUNC_ARGS)
 {
@@ -13,7 +13,7 @@ static enum status make_row(FUNC_ARGS)
         fields[i].value = args[ROW_FIRST_VALUE + i];
         fields[i].value.type = type;
     }
-    return record_make(fields, n, env, mem, out, err);
+    return composite_make(args[0].type, fields, n, env, mem, out, err);
 }
 
 static enum status make_row_or_null(FUNC_ARGS)
@@ -22,7 +22,7 @@ static enum status make_row_or_null(FUNC_ARGS)
         if (!args[i].null)
             return make_row(env, args, n, mem, out, err);
     }
-    *out = datum_null(TYPE_RECORD);
+    *out = datum_null(args[0].type);
     return ST_OK;
 }
 
@@ -44,12 +44,51 @@ static enum status field(FUNC_ARGS)
     }
     record_open(&args[0], &it);
     while (record_next(&it, mem, &f)) {
-        if ((int64_t)it.at == args[1].i + 1 && f.value.type == args[3].type) {
+        if ((int64_t)it.at == args[1].i + 1 && f.value.type == args[3].type &&
+            (!type_is_composite(args[0].type) || bytes_eq(f.name, args[2].s))) {
             *out = f.value;
             return ST_OK;
         }
     }
     return other_row(err);
+}
+
+/* `path`: the numbers of n fields, each inside the one before. A NULL on the way becomes a row of NULLs. */
+static enum status replace_field(const struct func_env *env, const struct datum *path, size_t n,
+                                 const struct datum *value, struct arena *mem, struct datum *io,
+                                 struct err *err)
+{
+    struct record_field *fields, *f;
+    size_t n_fields;
+    enum status st = ST_OK;
+
+    if (n == 0) {
+        *io = *value;
+        return ST_OK;
+    }
+    if (!type_is_composite(io->type))
+        return other_row(err);
+    if (io->null)
+        TRY(composite_fields(io->type, env, mem, &fields, &n_fields, err));
+    else
+        fields = record_fields(io, mem, &n_fields);
+    if ((size_t)path->i >= n_fields)
+        return other_row(err);
+    f = &fields[path->i];
+    TRY(replace_field(env, path + 1, n - 1, value, mem, &f->value, err));
+    TRY(composite_make(io->type, fields, n_fields, env, mem, io, err));
+out:
+    return st;
+}
+
+static enum status set_field(FUNC_ARGS)
+{
+    struct datum row = args[0];
+    enum status st = replace_field(env, args + 2, n - 2, &args[1], mem, &row, err);
+
+    if (st == ST_OK)
+        *out = row;
+    return st;
 }
 
 enum status record_spread(const struct datum *record, const enum sql_type *types, size_t n,
@@ -189,5 +228,6 @@ const struct func_table oper_record_table = {opers, sizeof opers / sizeof opers[
 const struct func func_row = OWN("row", TYPE_RECORD, make_row);
 const struct func func_row_or_null = OWN("row", TYPE_RECORD, make_row_or_null);
 const struct func func_field = OWN("field", FUNC_ANY, field);
+const struct func func_set_field = OWN("set_field", FUNC_ANY, set_field);
 const struct func func_record_is_null = OWN("IS NULL", TYPE_BOOL, is_null);
 const struct func func_record_is_not_null = OWN("IS NOT NULL", TYPE_BOOL, is_not_null);

@@ -15,6 +15,8 @@ extern const struct func func_row_or_null;
 enum { ROW_FIRST_VALUE = 2 };
 /* (r).name: the record, the field's number and name, and a NULL of the type that it must have (42804). */
 extern const struct func func_field;
+/* SET c.a.b = v: a composite value, v, and the numbers of the fields a and b. */
+extern const struct func func_set_field;
 /* r IS NULL: all fields are; r IS NOT NULL: none is. */
 extern const struct func func_record_is_null, func_record_is_not_null;
 

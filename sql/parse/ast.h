@@ -967,13 +967,23 @@ struct function_setting {
     bool from_current;
 };
 
-/* Whatever is said about functions and procedures. */
+/* The options of CREATE AGGREGATE. A function that is not given has no name. */
+struct aggregate_options {
+    struct qual_name step, final;
+    struct function_param state;
+    const char *initial; /* or NULL */
+    const char *ignored; /* one of the options that only help PostgreSQL's planner; or NULL */
+};
+
+/* Whatever is said about functions, procedures and aggregates. */
 struct function_stmt {
     enum function_act act;
     struct function_name *names; /* one, but for DROP and GRANT */
     size_t n_names;
     bool routine;   /* they are called ROUTINE */
     bool procedure; /* they are called PROCEDURE */
+    bool aggregate; /* they are called AGGREGATE */
+    struct aggregate_options definition;
     enum function_language language;
     struct function_setting *settings;
     size_t n_settings;
@@ -993,7 +1003,7 @@ struct call_stmt {
     const struct stmt *query; /* of CALL: a SELECT of one call, whose form is FUNC_PROCEDURE */
 };
 
-enum type_change { TYPE_ADD_VALUE, TYPE_RENAME_VALUE };
+enum type_change { TYPE_ADD_VALUE, TYPE_RENAME_VALUE, TYPE_ATTRIBUTES };
 
 /* CREATE TYPE name AS ENUM (labels), ALTER TYPE name ADD VALUE label, RENAME VALUE label TO label;
  * CREATE DOMAIN name AS domain, ALTER DOMAIN name action */
@@ -1001,6 +1011,9 @@ struct type_stmt {
     struct qual_name name;
     const struct column_def *domain;
     const struct alter_action *action;
+    /* TYPE_ATTRIBUTES: ALTER TYPE name ... ATTRIBUTE; CREATE TYPE name AS (...) adds each one. */
+    struct alter_action *attributes;
+    size_t n_attributes;
     struct ident_list labels;
     enum type_change change;
     bool if_not_exists;

@@ -4,6 +4,7 @@
  */
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "lemon/parse.h"
 #include "sql/limits.h"
@@ -47,7 +48,7 @@ static bool accept_two(struct words *w, const char *word, const char *second)
 static bool says_function(const struct words *w)
 {
     return words_are(w, "function", NULL) || words_are(w, "routine", NULL) ||
-           words_are(w, "procedure", NULL);
+           words_are(w, "procedure", NULL) || words_are(w, "aggregate", NULL);
 }
 
 bool function_stmt_begins(struct parser *p, const struct token *first, struct lexer lx)
@@ -68,7 +69,7 @@ bool function_stmt_begins(struct parser *p, const struct token *first, struct le
     }
     while (w.at < w.list.n && !accept_kind(&w, TK_ON))
         w.at++;
-    if (!says_function(&w))
+    if (!says_function(&w) || (first->kind != TK_COMMENT && words_are(&w, "aggregate", NULL)))
         return false;
     w.at++; /* a table may be called so */
     return words_next(&w)->kind != TK_TO && words_next(&w)->kind != TK_FROM &&
@@ -236,12 +237,42 @@ static void take_params(struct words *w, enum function_mode mode, struct functio
     expect_kind(w, TK_RP);
 }
 
+static void refuse_aggregate(struct words *w, const char *what, const char *hint)
+{
+    if (!good(w))
+        return;
+    parser_fail(w->p, SQLSTATE_FEATURE_NOT_SUPPORTED, words_next(w)->pos,
+                "aggregates with %s are not supported", what);
+    if (w->p->err != NULL)
+        (void)err_hint(w->p->err, "%s", hint);
+}
+
+/* (*) is no parameter. The old form of CREATE AGGREGATE has its options here instead. */
+static void take_aggregate_params(struct words *w, struct function_name *f)
+{
+    const struct token *t = &w->list.items[w->at];
+    size_t left = w->list.n - w->at;
+
+    if (left > 2 && t[2].kind == TK_EQ)
+        return;
+    for (size_t i = 0; i < left; i++) {
+        if (t[i].kind == TK_ORDER)
+            refuse_aggregate(w, "ORDER BY", "Sort in the call: agg(x ORDER BY y).");
+    }
+    if (left > 2 && t[1].kind == TK_STAR && t[2].kind == TK_RP)
+        w->at += 3;
+    else
+        take_params(w, MODE_IN, f);
+}
+
 static void take_function(struct words *w, struct function_stmt *s)
 {
     struct function_name f = {.name = qual_of(w->p, take_dotted(w))};
 
     f.has_params = words_next(w)->kind == TK_LP || s->act == FUNCTION_CREATE;
-    if (good(w) && f.has_params)
+    if (good(w) && s->aggregate)
+        take_aggregate_params(w, &f);
+    else if (good(w) && f.has_params)
         take_params(w, MODE_IN, &f);
     s->names = vec_grow(w->p, s->names, s->n_names, sizeof *s->names);
     s->names[s->n_names++] = f;
@@ -481,6 +512,79 @@ static void take_create(struct words *w, struct function_stmt *s)
                     language != NULL ? language : "sql");
 }
 
+/* CREATE AGGREGATE */
+
+/* These take any value. */
+static bool is_planner_hint(const char *option)
+{
+    return strcmp(option, "sspace") == 0 || strcmp(option, "combinefunc") == 0 ||
+           strcmp(option, "sortop") == 0 || strcmp(option, "finalfunc_modify") == 0;
+}
+
+static void take_option_type(struct words *w, struct function_param *out)
+{
+    if (!accept_type(w, item_end(w, false), out))
+        words_refuse(w);
+}
+
+static void take_base_type(struct words *w, struct function_name *f)
+{
+    if (strcasecmp(words_next(w)->str, "any") == 0) {
+        w->at++;
+        return;
+    }
+    f->params = arena_zalloc(w->p->mem, sizeof *f->params);
+    f->params->mode = MODE_IN;
+    f->n_params = 1;
+    take_option_type(w, f->params);
+}
+
+static void take_aggregate_option(struct words *w, struct function_stmt *s)
+{
+    struct aggregate_options *a = &s->definition;
+    const char *option = take_name(w).name;
+
+    (void)accept_kind(w, TK_EQ);
+    if (!good(w))
+        return;
+    if (strcmp(option, "sfunc") == 0) {
+        a->step = qual_of(w->p, take_dotted(w));
+    } else if (strcmp(option, "finalfunc") == 0) {
+        a->final = qual_of(w->p, take_dotted(w));
+    } else if (strcmp(option, "stype") == 0) {
+        take_option_type(w, &a->state);
+    } else if (strcmp(option, "basetype") == 0 && s->names[0].n_params == 0) {
+        take_base_type(w, &s->names[0]);
+    } else if (strcmp(option, "initcond") == 0) {
+        const char *sign = accept_kind(w, TK_MINUS) ? "-" : "";
+
+        a->initial = arena_printf(w->p->mem, "%s%s", sign, words_option_value(w));
+    } else if (strcmp(option, "parallel") == 0) {
+        (void)set_parallel(w, &s->options.parallel);
+    } else if (is_planner_hint(option)) {
+        a->ignored = option;
+        w->at = item_end(w, false);
+    } else {
+        refuse_aggregate(w, arena_printf(w->p->mem, "option \"%s\"", option),
+                         "Define it with SFUNC, STYPE, INITCOND and FINALFUNC.");
+    }
+}
+
+static void take_aggregate(struct words *w, struct function_stmt *s)
+{
+    take_function(w, s);
+    expect_kind(w, TK_LP);
+    do
+        take_aggregate_option(w, s);
+    while (good(w) && accept_kind(w, TK_COMMA));
+    expect_kind(w, TK_RP);
+    if (s->definition.state.type.name == NULL)
+        refuse_definition(w, "aggregate stype must be specified");
+    if (s->definition.step.name == NULL)
+        refuse_definition(w, "aggregate sfunc must be specified");
+    s->text = "";
+}
+
 /* The others */
 
 static void take_alter(struct words *w, struct function_stmt *s)
@@ -534,13 +638,16 @@ static void take_stmt(struct words *w, struct function_stmt *s)
         words_expect(w, "on");
     s->routine = verb != TK_CREATE && words_accept(w, "routine");
     s->procedure = !s->routine && words_accept(w, "procedure");
-    if (!s->routine && !s->procedure)
+    s->aggregate = !s->routine && !s->procedure && words_accept(w, "aggregate");
+    if (!s->routine && !s->procedure && !s->aggregate)
         words_expect(w, "function");
     s->act = verb == TK_CREATE  ? FUNCTION_CREATE
              : verb == TK_ALTER ? FUNCTION_ALTER
              : verb == TK_DROP  ? FUNCTION_DROP
                                 : FUNCTION_COMMENT;
-    if (verb == TK_CREATE)
+    if (verb == TK_CREATE && s->aggregate)
+        take_aggregate(w, s);
+    else if (verb == TK_CREATE)
         take_create(w, s);
     else if (verb == TK_ALTER)
         take_alter(w, s);

@@ -211,6 +211,15 @@ struct expr *expr_case_when(struct parser *p, struct expr *kase, struct expr *wh
 struct expr *expr_cast(struct parser *p, struct expr *arg, struct type_name *type, int pos);
 struct expr *expr_subscript(struct parser *p, struct expr *arg, struct expr *low, struct expr *high,
                             int pos);
+/* parse_composite.c. `s` may be NULL in attribute_add(). */
+struct type_stmt *attribute_add(struct parser *p, struct type_stmt *s,
+                                const struct alter_action *x);
+struct stmt *attributes_stmt(struct parser *p, enum stmt_kind kind, struct qual_name name,
+                             struct type_stmt *s);
+void attribute_word(struct parser *p, struct token word);
+/* Fails unless the target of a SET has only subscripts or only fields. */
+struct expr *part_check(struct parser *p, struct expr *part);
+
 struct expr *expr_field(struct parser *p, struct expr *arg, const char *name, int pos);
 struct expr *expr_collate(struct parser *p, struct expr *arg, struct qual_name collation, int pos);
 /* name(args); COALESCE and its like become their own kinds. `end` is the closing parenthesis. */

@@ -279,6 +279,45 @@ user_type(A) ::= ALTER TYPE relation(R) RENAME VALUE SCONST(O) TO SCONST(N). {
     A = type_stmt_new(p, STMT_ALTER_TYPE, R, ident_add(p, one_ident(p, ident_of(O)), ident_of(N)));
     A->type->change = TYPE_RENAME_VALUE;
 }
+user_type(A) ::= CREATE TYPE relation(R) AS LP opt_attributes(L) RP. {
+    A = attributes_stmt(p, STMT_CREATE_TYPE, R, L);
+}
+user_type(A) ::= ALTER TYPE relation(R) attribute_actions(L). {
+    A = attributes_stmt(p, STMT_ALTER_TYPE, R, L);
+}
+user_type(A) ::= ALTER TYPE relation(R) RENAME(T) attribute_word colid(O) TO colid(N) drop_behavior. {
+    struct alter_action *x = action_new(p, ALTER_RENAME_COLUMN, O, T.pos);
+
+    x->new_name = N.name;
+    A = attributes_stmt(p, STMT_ALTER_TYPE, R, attribute_add(p, NULL, x));
+}
+%type opt_attributes {struct type_stmt *}
+opt_attributes(A) ::= . { A = arena_zalloc(p->mem, sizeof *A); }
+opt_attributes(A) ::= attributes(A).
+%type attributes {struct type_stmt *}
+attributes(A) ::= attribute(X). { A = attribute_add(p, NULL, X); }
+attributes(A) ::= attributes(L) COMMA attribute(X). { A = attribute_add(p, L, X); }
+%type attribute {struct alter_action *}
+attribute(A) ::= colid(N) typename(T) opt_collate. {
+    A = action_new(p, ALTER_ADD_COLUMN, N, N.pos);
+    A->type = T;
+}
+%type attribute_actions {struct type_stmt *}
+attribute_actions(A) ::= attribute_action(X) drop_behavior. { A = attribute_add(p, NULL, X); }
+attribute_actions(A) ::= attribute_actions(L) COMMA attribute_action(X) drop_behavior. {
+    A = attribute_add(p, L, X);
+}
+%type attribute_action {struct alter_action *}
+attribute_action(A) ::= ADD attribute_word attribute(X). { A = X; }
+attribute_action(A) ::= DROP(T) attribute_word opt_if_exists(E) colid(N). {
+    A = action_new(p, ALTER_DROP_COLUMN, N, T.pos);
+    A->if_exists = E != 0;
+}
+attribute_action(A) ::= ALTER(T) attribute_word colid(N) opt_set_data TYPE typename(Y) opt_collate. {
+    A = action_new(p, ALTER_TYPE, N, T.pos);
+    A->type = Y;
+}
+attribute_word ::= ID(W). { attribute_word(p, W); }
 %type opt_labels {struct ident_list}
 opt_labels(A) ::= . { A = (struct ident_list){NULL, 0}; }
 opt_labels(A) ::= labels(A).

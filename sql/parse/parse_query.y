@@ -517,7 +517,7 @@ set_item(A) ::= colid(N) EQ expr(E). {
     A = set_add(p, (struct set_list){NULL, 0}, (struct set_item){N, E, 0, 1, NULL});
 }
 set_item(A) ::= part(P) EQ expr(E). {
-    A = set_add(p, (struct set_list){NULL, 0}, (struct set_item){part_column(P), E, 0, 1, P});
+    A = set_add(p, (struct set_list){NULL, 0}, (struct set_item){part_column(P), E, 0, 1, part_check(p, P)});
 }
 %type part {struct expr *}
 part(A) ::= parted(X) LB(T) expr(I) RB. { A = expr_subscript(p, X, I, NULL, T.pos); }
@@ -525,6 +525,7 @@ part(A) ::= parted(X) LB(T) slice_end(L) COLON slice_end(H) RB. {
     A = expr_subscript(p, X, L, H, T.pos);
     A->subscript.slice = true;
 }
+part(A) ::= parted(X) DOT ID(N). { A = expr_field(p, X, N.str, N.pos); }
 %type parted {struct expr *}
 parted(A) ::= colid(N). { A = expr_column(p, ident_add(p, (struct ident_list){NULL, 0}, N)); }
 parted(A) ::= part(A).

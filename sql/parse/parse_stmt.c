@@ -101,8 +101,8 @@ struct set_list set_add(struct parser *p, struct set_list l, struct set_item s)
 
 struct ident part_column(const struct expr *part)
 {
-    while (part->kind == EXPR_SUBSCRIPT)
-        part = part->subscript.arg;
+    while (part->kind == EXPR_SUBSCRIPT || part->kind == EXPR_FIELD)
+        part = part->kind == EXPR_FIELD ? part->field.arg : part->subscript.arg;
     return (struct ident){part->column.names[0], part->pos};
 }
 

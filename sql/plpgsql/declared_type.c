@@ -51,17 +51,23 @@ enum status pl_resolve_type(const struct catalog *c, const struct search_path *p
         return ST_OK;
     out->base = (struct named_type){.type = TYPE_RECORD, .typmod = -1};
     relation = names_row_type(c, path, name);
+    if (relation == NULL)
+        relation = names_find_composite(
+            c, path, &(struct qual_name){.schema = name->schema, .name = name->name});
     if (relation != NULL && v->source == TYPE_OF_COLUMN)
         return type_of_column(relation, v, out, err);
     if (relation != NULL) {
+        if (names_row_type_number(relation) != TYPE_UNKNOWN)
+            out->base.type = names_row_type_number(relation);
         out->rows_of = relation->id;
         return ST_OK;
     }
     if (name->array_dims > 0 &&
         names_row_type(c, path, &(struct type_name){.schema = name->schema, .name = name->name})) {
         (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                      "an array of row type \"%s\" is not supported", name->name);
-        return err_hint(err, "Use a temporary table, or an array of jsonb.");
+                      "an array of the row type of temporary table \"%s\" is not supported",
+                      name->name);
+        return err_hint(err, "Create a composite type with the same columns.");
     }
     view = virtual_table_find(name->schema != NULL ? name->schema : "pg_catalog", name->name);
     if (view != NULL && name->array_dims == 0)

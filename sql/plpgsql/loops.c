@@ -169,7 +169,7 @@ static enum status assign_element(struct pl_frame *f, const struct pl_targets *i
 
     if (into->n == 1)
         return frame_assign(f, into->items[0], element, err);
-    if (element.type != TYPE_RECORD)
+    if (!type_is_row(element.type))
         return err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
                        "cannot assign non-composite value to a row variable");
     if (!element.null)

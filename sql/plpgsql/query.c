@@ -23,7 +23,7 @@ static int find_variable(void *arg, const char *const *names, int n, struct bind
     const struct pl_name *name = pl_find(s->sql->scope, names[0]), *labelled = NULL;
     const struct pl_type *type;
 
-    if (n > 1 && (name == NULL || f->values[name->slot].type != TYPE_RECORD))
+    if (n > 1 && (name == NULL || !type_is_row(f->values[name->slot].type)))
         name = labelled = pl_find_labelled(s->sql->scope, names[0], names[1]);
     if (name == NULL)
         return 0;

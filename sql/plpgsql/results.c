@@ -49,16 +49,17 @@ static enum status conform_record(struct pl_frame *f, const struct pl_stmt *s, s
     struct record_field *fields = expected_fields(f, &n_fields);
     const struct datum *values;
 
-    if (io->type != TYPE_RECORD)
+    if (!type_is_row(io->type))
         return err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
                        "cannot return non-composite value from function returning composite type");
-    if (fields == NULL)
+    if (fields == NULL || (type_is_composite(io->type) && io->type == result_type(f)->type))
         return ST_OK;
     values = frame_row_values(f, io, &n);
     if (n != n_fields)
         return wrong_count(message, n, n_fields, err);
     for (size_t i = 0; i < n; i++) {
-        if (values[i].type != fields[i].value.type && values[i].type != TYPE_TEXT)
+        if (values[i].type != fields[i].value.type && values[i].type != TYPE_TEXT &&
+            !(type_is_row(values[i].type) && type_is_row(fields[i].value.type)))
             return wrong_type(message, values[i].type, fields[i].value.type, i, err);
     }
     return frame_make_row(f, fields, n, values, n, io, err);
@@ -93,7 +94,7 @@ enum status exec_return(struct pl_frame *f, const struct pl_stmt *s, struct err 
 
     if (s->expr != NULL) {
         TRY(frame_eval(f, s->expr, &value, err));
-        if (result_type(f)->type == TYPE_RECORD && !value.null)
+        if (type_is_row(result_type(f)->type) && !value.null)
             TRY(conform_record(f, s, &value, err));
         TRY(frame_convert(f, result_type(f), &value, err));
         TRY(buffer_add(f->call->results, &value, err));
@@ -145,8 +146,8 @@ static enum status check_columns(struct pl_sink *sink, struct record_field *colu
 
     r->has_columns = true;
     r->as_record =
-        single.value.type == TYPE_RECORD &&
-        (exact || n != 1 || columns[0].value.type != TYPE_RECORD || f->object->function->procedure);
+        type_is_row(single.value.type) &&
+        (exact || n != 1 || !type_is_row(columns[0].value.type) || f->object->function->procedure);
     r->n = 1;
     if (r->as_record)
         expected = r->fields = expected_fields(f, &r->n);
@@ -175,10 +176,12 @@ static enum status emit_row(struct pl_sink *sink, const struct datum *values, st
 
     if (!f->object->function->gives_rows && f->call->results->n > 0)
         return ST_OK;
-    if (r->as_record)
+    if (r->as_record) {
         TRY(frame_make_row(f, r->fields, r->n, values, r->n, &value, err));
-    else
+        value.type = result_type(f)->type;
+    } else {
         value = values[0];
+    }
     TRY(frame_convert(f, result_type(f), &value, err));
     TRY(buffer_add(f->call->results, &value, err));
 out:

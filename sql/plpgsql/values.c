@@ -2,6 +2,7 @@
 #include <xxhash.h>
 
 #include "base/memory_guard.h"
+#include "sql/catalog/row_type.h"
 #include "sql/limits.h"
 #include "sql/plpgsql/interpreter.h"
 
@@ -21,7 +22,7 @@ static uint64_t hash_fields(const struct datum *record, struct arena *mem)
     struct record_field field;
     uint64_t hash = 0;
 
-    if (record->null || record->type != TYPE_RECORD)
+    if (record->null || !type_is_row(record->type))
         return 0;
     record_open(record, &it);
     while (record_next(&it, mem, &field)) {
@@ -36,8 +37,11 @@ static uint64_t hash_fields(const struct datum *record, struct arena *mem)
 
 void frame_set_type(struct pl_frame *f, unsigned slot, struct pl_type type)
 {
-    uint32_t detail = type.rows_of != 0 ? type.rows_of : (uint32_t)type.base.typmod;
+    uint32_t detail;
 
+    if (type_is_composite(type.base.type))
+        type.rows_of = type_user_id(type.base.type);
+    detail = type.rows_of != 0 ? type.rows_of : (uint32_t)type.base.typmod;
     f->slots[slot] = (struct pl_slot){type, (uint64_t)type.base.type << 32 | detail};
     if (has_loose_fields(&f->slots[slot]))
         f->slots[slot].signature = 0;
@@ -184,21 +188,12 @@ static enum status fields_of_type(struct pl_frame *f, unsigned slot, struct reco
 {
     const struct object *relation =
         catalog_object_by_id(f->host->catalog(f->host->arg), f->slots[slot].type.rows_of);
-    const struct column *columns;
-    size_t n;
 
     if (relation == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_TABLE,
                        "the row type of variable \"%s\" has been dropped",
                        f->program->variables[slot]->name);
-    columns = object_columns(relation, &n);
-    *out = arena_alloc(f->scratch, (n + 1) * sizeof **out);
-    *out_n = 0;
-    for (const struct column *c = columns; c < columns + n; c++) {
-        if (!c->hidden)
-            (*out)[(*out_n)++] =
-                (struct record_field){bytes_str(c->name), c->typmod, datum_null(c->type)};
-    }
+    *out = row_type_fields(relation, f->scratch, out_n);
     return ST_OK;
 }
 
@@ -221,7 +216,7 @@ static enum status assign_field(struct pl_frame *f, struct pl_target target, str
     size_t n = 0, i = 0;
     enum status st = ST_OK;
 
-    if (record.type != TYPE_RECORD)
+    if (!type_is_row(record.type))
         return err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR, "\"%s.%s\" is not a known variable",
                        name, target.field);
     if (!record.null)
@@ -258,6 +253,8 @@ enum status frame_store(struct pl_frame *f, unsigned slot, const struct datum *v
             limit_room(f->values_mem, value->s.len, err) != ST_OK)
             return ST_REJECT;
         f->values[slot] = datum_copy(value, f->values_mem);
+        if (type_is_row(s->type.base.type))
+            f->values[slot].type = s->type.base.type;
     }
     if (has_loose_fields(s))
         s->signature = hash_fields(&f->values[slot], f->scratch);
@@ -279,14 +276,15 @@ enum status frame_assign(struct pl_frame *f, struct pl_target target, struct dat
         return err_set(err, ST_REJECT, SQLSTATE_NULL_VALUE_NOT_ALLOWED,
                        "null value cannot be assigned to variable \"%s\" declared NOT NULL",
                        v->name);
-    if (type->base.type == TYPE_RECORD && value.type != TYPE_RECORD && !value.null) {
+    if (type->base.type == TYPE_RECORD && !type_is_row(value.type) && !value.null) {
         (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                       "cannot assign a value of type %s to record variable \"%s\"",
                       type_called(value.type).s, v->name);
         return err_hint(err, "Assign a row, such as ROW(1, 'a').");
     }
-    TRY(frame_convert(f, &type->base, &value, err));
-    if (type->rows_of != 0 && !value.null) {
+    if (type->rows_of == 0 || value.null || !type_is_row(value.type)) {
+        TRY(frame_convert(f, &type->base, &value, err));
+    } else if (!type_is_composite(value.type) || value.type != type->base.type) {
         size_t n;
         const struct datum *values = frame_row_values(f, &value, &n);
 
@@ -328,7 +326,7 @@ enum status frame_assign_row(struct pl_frame *f, const struct pl_targets *into,
     const struct pl_target *first = &into->items[0];
     enum status st = ST_OK;
 
-    if (into->n == 1 && first->field == NULL && f->values[first->slot].type == TYPE_RECORD)
+    if (into->n == 1 && first->field == NULL && type_is_row(f->values[first->slot].type))
         return assign_record(f, first->slot, columns, values, n, err);
     for (size_t i = 0; st == ST_OK && i < into->n; i++)
         st = frame_assign(f, into->items[i],

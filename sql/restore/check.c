@@ -4,6 +4,7 @@
 #include "sql/catalog/partition.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/rights.h"
+#include "sql/catalog/row_type.h"
 #include "sql/restore/check_int.h"
 #include "sql/restore/sequences.h"
 #include "sql/types/type_name.h"
@@ -124,6 +125,25 @@ static enum status check_base_type(const struct restore_check *c, const struct o
                          "database under another name.");
 }
 
+/* A stored value carries the names and types of its fields. */
+static enum status check_attributes(const struct restore_check *c, const struct object *then,
+                                    const struct object *now, struct err *err)
+{
+    size_t n, n_now;
+    const struct record_field *was = row_type_fields(then, c->then->mem, &n);
+    const struct record_field *is = row_type_fields(now, c->then->mem, &n_now);
+    bool same = n == n_now;
+
+    for (size_t i = 0; same && i < n; i++)
+        same = bytes_eq(was[i].name, is[i].name) && was[i].typmod == is[i].typmod &&
+               type_kind(was[i].value.type) == type_kind(is[i].value.type);
+    if (same)
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
+                  "type %s had other attributes at the source", check_shown(c, then));
+    return err_hint(err, "Restore the whole database under another name.");
+}
+
 static void require_object(void *arg, const struct object *needed)
 {
     struct subject *s = arg;
@@ -138,6 +158,8 @@ static void require_object(void *arg, const struct object *needed)
     if (found != NULL) {
         if (needed->labels != NULL)
             s->st = check_labels(c, needed, found, s->err);
+        else if (object_column_of_type(s->object, needed->id) != NULL && needed->domain == NULL)
+            s->st = check_attributes(c, needed, found, s->err);
         else if (needed->domain != NULL && found->domain != NULL)
             s->st = check_base_type(c, needed, found, s->err);
         return;

@@ -101,7 +101,8 @@ enum status row_mapping_value(const struct row_mapping *m, size_t column, struct
         return ST_OK;
     }
     from = &m->from->columns[source];
-    if (from->type == to->type && (m->same_ids || type_user_id(to->type) == 0))
+    if (from->type == to->type &&
+        (type_user_id(to->type) == 0 || (m->same_ids && !type_is_record(to->type))))
         *out = m->decoded[source];
     else
         TRY(convert(m, &m->decoded[source], to->type, mem, out, err));

@@ -3,6 +3,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/policy.h"
 #include "sql/catalog/roles.h"
+#include "sql/func/func_poly.h"
 #include "sql/parse/deparse.h"
 #include "sql/parse/parse.h"
 #include "sql/session/session_cache.h"
@@ -117,7 +118,7 @@ static bool type_is_visible(const struct session *s, int64_t oid)
 
     if (id != 0 && o != NULL && !object_is_type(o))
         return names_shown(s->catalog, s->env.path, o).schema == NULL;
-    return o == NULL || (o->kind != OBJECT_ENUM && o->kind != OBJECT_DOMAIN) ||
+    return o == NULL || !object_is_type(o) ||
            names_find_type(s->catalog, s->env.path, &(struct qual_name){.name = o->name}) == o;
 }
 
@@ -300,6 +301,8 @@ static enum status class_oid(const struct session *s, const struct qual_name *na
     if (*out != 0)
         return ST_OK;
     o = names_find(s->catalog, s->env.path, name);
+    if (o == NULL)
+        o = names_find_composite(s->catalog, s->env.path, name);
     t = o != NULL ? NULL : names_find_index(s->catalog, s->env.path, name, &ix);
     if (o == NULL && t == NULL)
         return name->schema != NULL && catalog_schema(s->catalog, name->schema) == 0
@@ -389,6 +392,10 @@ static enum status name_of(void *arg, enum sql_type reg, int64_t oid, struct are
     if (s->catalog == NULL)
         return ST_NOTFOUND;
     o = catalog_object_by_id(s->catalog, pg_id(oid));
+    if (reg == TYPE_REGTYPE && func_polymorphic_name(oid) != NULL) {
+        *out = bytes_str(func_polymorphic_name(oid));
+        return ST_OK;
+    }
     if (reg == TYPE_REGTYPE) {
         *out = bytes_str(
             names_show_types(s->catalog, s->env.path, arena_strdup(mem, type_called(type).s), mem));

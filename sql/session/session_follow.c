@@ -216,7 +216,8 @@ static bool is_of_type(const struct catalog *c, const struct column *column, uin
 
     while (id != 0 && id != type)
         id = catalog_object_by_id(c, id)->domain->over;
-    return id == type || type_user_id(column->type) == type;
+    /* A composite value may contain the type. */
+    return id == type || type_user_id(column->type) == type || type_is_record(column->type);
 }
 
 /* Only values that stand in rows outlast a statement. */
@@ -246,6 +247,7 @@ static bool matters(const struct session *s, const struct ids *reach, const stru
         return is_among(reach, o->schema);
     case OBJECT_ENUM:
     case OBJECT_DOMAIN:
+    case OBJECT_COMPOSITE:
         return has_column_of(s->catalog, typed, o->id);
     case OBJECT_FUNCTION:
     case OBJECT_SEQUENCE:

@@ -156,7 +156,7 @@ static enum status settle_user_types(const struct catalog *c, struct prepared *p
 
         if (type_user_id(*t) == 0)
             continue;
-        if (o == NULL || !object_is_type(o))
+        if (o == NULL || object_type(o) != (type_is_array(*t) ? type_item_of(*t) : *t))
             return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
                            "type with OID %u does not exist", type_oid(*t));
         if (o->domain != NULL)

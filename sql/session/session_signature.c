@@ -6,20 +6,6 @@
 #include "sql/types/type_name.h"
 #include "sql/types/type_ops.h"
 
-static bool find_row_type(const struct session *s, struct type_name name, struct named_type *out)
-{
-    bool array = name.array_dims > 0;
-    const struct object *o;
-
-    name.array_dims = 0;
-    o = names_row_type(s->catalog, s->env.path, &name);
-    if (o == NULL || names_row_type_number(o) == TYPE_UNKNOWN)
-        return false;
-    *out = (struct named_type){.type = array ? type_array_of(names_row_type_number(o))
-                                             : names_row_type_number(o)};
-    return true;
-}
-
 /* The type as it stands behind :: in an expression. */
 enum status session_type_named(const struct session *s, struct bytes text, struct arena *mem,
                                int64_t *out, struct err *err)
@@ -33,9 +19,7 @@ enum status session_type_named(const struct session *s, struct bytes text, struc
     if (e->kind != EXPR_CAST || e->cast.arg->kind != EXPR_CONST)
         return err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR, "invalid type name \"%.*s\"",
                        (int)text.len, (const char *)text.ptr);
-    if (names_type(s->catalog, s->env.path, &e->cast.type, &type, err) != ST_OK &&
-        !find_row_type(s, e->cast.type, &type))
-        return ST_REJECT;
+    TRY(names_type(s->catalog, s->env.path, &e->cast.type, &type, err));
     *out = type_oid(named_type_declared(&type));
 out:
     return st;

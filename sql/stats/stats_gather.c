@@ -212,7 +212,9 @@ static int by_key(const void *a, const void *b)
 static void take_column(struct gatherer *g, size_t column, struct arena *mem,
                         struct column_sample *out)
 {
-    bool ordered = type_ops(g->t->columns[g->columns[column]].type)->key_class != TYPE_UNKNOWN;
+    enum sql_type type = g->t->columns[g->columns[column]].type;
+    /* Composite values cannot be read back from their binary form without the catalog. */
+    bool ordered = type_ops(type)->key_class != TYPE_UNKNOWN && !type_is_record(type);
     struct buf key = {0};
 
     *out = (struct column_sample){0};

@@ -801,7 +801,8 @@ static void routines(const struct sink *s, const struct object *o)
     udt = &row[pg_info_routines_type_udt_catalog];
     put_specific(s, row, o);
     put_object(s, &row[pg_info_routines_routine_catalog], o);
-    pg_put_text(&row[pg_info_routines_routine_type], f->procedure ? "PROCEDURE" : "FUNCTION");
+    if (f->aggregate == NULL)
+        pg_put_text(&row[pg_info_routines_routine_type], f->procedure ? "PROCEDURE" : "FUNCTION");
     if (!f->procedure && (f->returns_void || f->returns_trigger))
         put_pseudo_type(s, type, udt, f->returns_void ? "void" : "trigger");
     else if (!f->procedure)

@@ -255,7 +255,8 @@ static void identify_type(const struct pg_text_source *from, const struct func_a
     enum sql_type type = type_by_oid((uint32_t)at->oid);
     const struct object *o = catalog_object_by_id(from->catalog, type_user_id(type));
 
-    if (type == TYPE_UNKNOWN || (type_user_id(type) != 0 && (o == NULL || !object_is_type(o))))
+    if (type == TYPE_UNKNOWN ||
+        (type_user_id(type) != 0 && (o == NULL || object_type(o) == TYPE_UNKNOWN)))
         return;
     out->schema =
         quoted(from, o == NULL ? "pg_catalog" : catalog_schema_name(from->catalog, o->schema));

@@ -66,21 +66,29 @@ static void put(struct virtual_rows *out, struct pg_place dependent, struct pg_p
 static void put_type(struct virtual_rows *out, struct pg_place dependent, enum sql_type type,
                      uint32_t domain)
 {
-    uint32_t id = domain != 0 ? domain : type_user_id(type);
-
-    if (id != 0)
-        put(out, dependent, user_type(id), NORMAL);
+    if (domain != 0)
+        put(out, dependent, user_type(domain), NORMAL);
+    else if (type_user_id(type) != 0)
+        put(out, dependent,
+            address(PG_OID_TYPE, type_oid(type_is_array(type) ? type_item_of(type) : type)),
+            NORMAL);
 }
 
 /* Adds the types and functions that stored SQL mentions. sql may be NULL. */
-static void put_mentioned(struct virtual_rows *out, struct pg_place dependent, const char *sql)
+static void put_mentioned(struct virtual_rows *out, const struct catalog *c,
+                          struct pg_place dependent, const char *sql)
 {
     struct mark m;
 
     while (mark_next(&sql, &m)) {
-        if (extension_by_id(m.id) == NULL)
+        const struct object *o =
+            extension_by_id(m.id) == NULL ? catalog_object_by_id(c, m.id) : NULL;
+
+        if (o != NULL)
             put(out, dependent,
-                m.kind == MARK_TYPE ? user_type(m.id) : address(PG_OID_PROC, pg_oid(m.id)), NORMAL);
+                m.kind == MARK_TYPE ? address(PG_OID_TYPE, type_oid(object_type(o)))
+                                    : address(PG_OID_PROC, pg_oid(m.id)),
+                NORMAL);
     }
 }
 
@@ -114,17 +122,19 @@ static void put_columns(struct virtual_rows *out, const struct catalog *c, const
             continue;
         put(out, attrdef, column_at(t, (uint16_t)i), k->generated_sql != NULL ? INTERNAL : AUTO);
         put_sequences(out, c, attrdef, k->default_sql);
-        put_mentioned(out, attrdef, k->generated_sql != NULL ? k->generated_sql : k->default_sql);
+        put_mentioned(out, c, attrdef,
+                      k->generated_sql != NULL ? k->generated_sql : k->default_sql);
     }
 }
 
-static void put_index_expressions(struct virtual_rows *out, struct pg_place dependent,
-                                  const struct table *t, const struct index *ix)
+static void put_index_expressions(struct virtual_rows *out, const struct catalog *c,
+                                  struct pg_place dependent, const struct table *t,
+                                  const struct index *ix)
 {
     for (size_t i = 0; i < ix->n_parts; i++)
-        put_mentioned(out, dependent, t->columns[ix->parts[i].column].computed_sql);
+        put_mentioned(out, c, dependent, t->columns[ix->parts[i].column].computed_sql);
     if (ix->partial)
-        put_mentioned(out, dependent, t->columns[ix->where].computed_sql);
+        put_mentioned(out, c, dependent, t->columns[ix->where].computed_sql);
 }
 
 /* The index of a key is a part of its constraint, and the constraint depends on the columns. */
@@ -139,7 +149,7 @@ static void put_index(struct virtual_rows *out, const struct catalog *c, const s
     }
     for (size_t i = 0; i < ix->n_parts + ix->n_included; i++)
         put(out, owner, column_at(t, index_column(ix, i)), AUTO);
-    put_index_expressions(out, index, t, ix);
+    put_index_expressions(out, c, index, t, ix);
     if (ix->parent_link != 0)
         put(out, owner, address(owner.class, pg_parent_index_oid(c, t, ix)), PARTITION);
 }
@@ -154,7 +164,7 @@ static void put_constraint(struct virtual_rows *out, const struct catalog *c, co
 
     if (k->kind == CONSTRAINT_CHECK) {
         put(out, constraint, relation(t->id), AUTO);
-        put_mentioned(out, constraint, k->check_sql);
+        put_mentioned(out, c, constraint, k->check_sql);
         return;
     }
     parent = catalog_table_by_id(c, f->parent);
@@ -177,12 +187,12 @@ static void put_table(const struct virtual_source *from, struct virtual_rows *ou
     if (t->partition_of != 0)
         put(out, relation(t->id), relation(t->partition_of), AUTO);
     for (size_t i = 0; t->partitioning != NULL && i < t->partitioning->n_columns; i++)
-        put_mentioned(out, relation(t->id),
+        put_mentioned(out, from->catalog, relation(t->id),
                       t->columns[table_column_of_id(t, t->partitioning->columns[i])].computed_sql);
     for (size_t i = pg_first_index(t); i < t->n_indexes; i++) {
         put_index(out, from->catalog, t, &t->indexes[i]);
         if (creates_indexes)
-            put_index_expressions(out, relation(t->id), t, &t->indexes[i]);
+            put_index_expressions(out, from->catalog, relation(t->id), t, &t->indexes[i]);
     }
     for (size_t i = 0; i < t->n_constraints; i++)
         put_constraint(out, from->catalog, t, &t->constraints[i]);
@@ -215,7 +225,7 @@ static void put_view(struct virtual_rows *out, const struct catalog *c, const st
         put_columns(out, c, pg_as_table(o, &as_table));
     put(out, rule, relation(o->id), INTERNAL);
     put_needs(out, c, rule, object_query(o));
-    put_mentioned(out, rule, object_query(o)->sql);
+    put_mentioned(out, c, rule, object_query(o)->sql);
 }
 
 static void put_sequence(struct virtual_rows *out, const struct catalog *c, const struct object *o)
@@ -235,12 +245,12 @@ static void put_domain(struct virtual_rows *out, const struct catalog *c, const 
 
     put_type(out, user_type(o->id), d->base, d->over);
     put_sequences(out, c, user_type(o->id), d->default_sql);
-    put_mentioned(out, user_type(o->id), d->default_sql);
+    put_mentioned(out, c, user_type(o->id), d->default_sql);
     for (size_t i = 0; i < d->n_checks; i++) {
         struct pg_place check = address(PG_OID_CONSTRAINT, pg_domain_check_oid(c, o, i));
 
         put(out, check, user_type(o->id), AUTO);
-        put_mentioned(out, check, d->checks[i].sql);
+        put_mentioned(out, c, check, d->checks[i].sql);
     }
 }
 
@@ -259,13 +269,19 @@ static void put_function(struct virtual_rows *out, const struct catalog *c, cons
     const struct function_def *f = o->function;
 
     put_function_type(out, function, &f->result);
+    if (f->aggregate != NULL && f->aggregate->step.id != 0)
+        put(out, function, address(PG_OID_PROC, pg_oid(f->aggregate->step.id)), NORMAL);
+    if (f->aggregate != NULL && f->aggregate->final.id != 0)
+        put(out, function, address(PG_OID_PROC, pg_oid(f->aggregate->final.id)), NORMAL);
+    if (f->aggregate != NULL && !function_types_equal(&f->aggregate->state, &f->result))
+        put_function_type(out, function, &f->aggregate->state);
     for (size_t i = 0; i < f->n_args; i++) {
         put_function_type(out, function, &f->args[i].type);
-        put_mentioned(out, function, f->args[i].default_sql);
+        put_mentioned(out, c, function, f->args[i].default_sql);
     }
     put_needs(out, c, function, &f->body);
     if (f->form != BODY_STRING)
-        put_mentioned(out, function, f->body.sql);
+        put_mentioned(out, c, function, f->body.sql);
 }
 
 /* Objects that literals name, such as 't'::regclass. Only the binder knows which literals do. */
@@ -404,7 +420,7 @@ static void put_trigger(struct virtual_rows *out, const struct catalog *c, const
         put(out, trigger, relation(o->trigger->referenced), AUTO);
     if (o->trigger->inherited)
         put(out, trigger, address(PG_OID_TRIGGER, pg_parent_trigger_oid(c, o)), PARTITION);
-    put_mentioned(out, trigger, o->trigger->when_sql);
+    put_mentioned(out, c, trigger, o->trigger->when_sql);
 }
 
 static void put_policy(struct virtual_rows *out, const struct catalog *c, const struct object *o)
@@ -417,8 +433,23 @@ static void put_policy(struct virtual_rows *out, const struct catalog *c, const 
         if (conditions[i] == NULL)
             continue;
         put_needs(out, c, policy, conditions[i]);
-        put_mentioned(out, policy, conditions[i]->sql);
+        put_mentioned(out, c, policy, conditions[i]->sql);
     }
+}
+
+/* A composite type owns its relation; any other relation owns its row type. */
+static void put_row_type(struct virtual_rows *out, const struct object *o)
+{
+    struct pg_place type = address(PG_OID_TYPE, type_oid(object_type(o)));
+
+    if (o->composite == NULL) {
+        put(out, type, relation(o->id), INTERNAL);
+        return;
+    }
+    put(out, relation(o->id), type, INTERNAL);
+    for (size_t i = 0; i < o->composite->n_columns; i++)
+        put_type(out, (struct pg_place){PG_OID_CLASS, pg_oid(o->id), (int32_t)i + 1},
+                 o->composite->columns[i].type, 0);
 }
 
 static void put_schema(struct virtual_rows *out, const struct object *o)
@@ -428,7 +459,7 @@ static void put_schema(struct virtual_rows *out, const struct object *o)
     if (o->table != NULL || o->view != NULL || o->sequence != NULL)
         put(out, relation(o->id), schema, NORMAL);
     else if (object_is_type(o))
-        put(out, user_type(o->id), schema, NORMAL);
+        put(out, address(PG_OID_TYPE, type_oid(object_type(o))), schema, NORMAL);
     else if (o->function != NULL)
         put(out, address(PG_OID_PROC, pg_oid(o->id)), schema, NORMAL);
 }
@@ -470,6 +501,8 @@ static enum status fill_depend(const struct virtual_source *from, struct virtual
         const struct object *o = scope_object(from, i);
 
         put_schema(out, o);
+        if (names_row_type_number(o) != TYPE_UNKNOWN)
+            put_row_type(out, o);
         if (o->table != NULL)
             put_table(from, out, o->table);
         if (object_query(o) != NULL)

@@ -226,7 +226,7 @@ static bool place_of(const struct catalog *c, const struct object *comment, stru
         return true;
     }
     if (object_is_type(o)) {
-        *out = (struct pg_place){PG_OID_TYPE, type_oid(type_user(TYPE_ENUM, o->id)), 0};
+        *out = (struct pg_place){PG_OID_TYPE, type_oid(object_type(o)), 0};
         return true;
     }
     if (of_constraint) {

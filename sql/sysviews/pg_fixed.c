@@ -202,7 +202,6 @@ PG_TABLE(amproc, PG_AMPROC);
 PG_TABLE(shseclabel, PG_SHSECLABEL);
 PG_TABLE(parameter_acl, PG_PARAMETER_ACL);
 PG_TABLE(user_mappings, PG_USER_MAPPINGS);
-PG_TABLE(aggregate, PG_AGGREGATE);
 PG_TABLE(subscription_rel, PG_SUBSCRIPTION_REL);
 
 static const struct pg_table tables[] = {
@@ -236,7 +235,6 @@ static const struct pg_table tables[] = {
     PG_ENTRY(3592, 'r', shseclabel, pg_fill_nothing),
     PG_ENTRY(6243, 'r', parameter_acl, pg_fill_nothing),
     PG_ENTRY(12327, 'v', user_mappings, pg_fill_nothing),
-    PG_ENTRY(2600, 'r', aggregate, pg_fill_nothing),
     PG_ENTRY(6102, 'r', subscription_rel, pg_fill_nothing),
 };
 const struct pg_tables pg_fixed = {tables, sizeof tables / sizeof tables[0]};

@@ -168,6 +168,35 @@ static void put_definition(const struct pg_text_source *from, const struct objec
     put(out, "\n");
 }
 
+static const char *call_name(const struct pg_text_source *from, struct aggregate_call call)
+{
+    return call.id != 0 ? names_show_full(from->catalog,
+                                          catalog_object_by_id(from->catalog, call.id), from->mem)
+                        : arena_printf(from->mem, "pg_catalog.%s", call.builtin);
+}
+
+static void put_aggregate(const struct pg_text_source *from, const struct object *o,
+                          struct buf *out)
+{
+    const struct function_def *f = o->function;
+    const struct aggregate_def *a = f->aggregate;
+
+    buf_printf(out, "CREATE OR REPLACE AGGREGATE %s(%s",
+               names_show_full(from->catalog, o, from->mem), f->n_args == 0 ? "*" : "");
+    put_args(from, f, SHOWN_ARGUMENTS, out);
+    buf_printf(out, ") (SFUNC = %s, STYPE = ", call_name(from, a->step));
+    put_type(from, &a->state, out);
+    if (a->initial != NULL) {
+        put(out, ", INITCOND = ");
+        put_literal(out, a->initial, strlen(a->initial));
+    }
+    if (aggregate_call_exists(a->final))
+        buf_printf(out, ", FINALFUNC = %s", call_name(from, a->final));
+    if (f->options.parallel != 'u')
+        put(out, f->options.parallel == 's' ? ", PARALLEL = safe" : ", PARALLEL = restricted");
+    put(out, ")\n");
+}
+
 static const char *builtin_text(enum func_fact fact, int64_t oid, struct arena *mem)
 {
     if (fact == FACT_FUNCTION_VISIBLE)
@@ -192,6 +221,8 @@ const char *pg_function_text(const struct pg_text_source *from, enum func_fact f
         return NULL;
     if (fact == FACT_BODY)
         put_standard_body(from, o, &out);
+    else if (fact == FACT_FUNCTION && o->function->aggregate != NULL)
+        put_aggregate(from, o, &out);
     else if (fact == FACT_FUNCTION)
         put_definition(from, o, &out);
     else if (fact == FACT_RESULT)
@@ -307,7 +338,7 @@ void pg_put_function(const struct virtual_source *from, struct virtual_rows *out
     row[pg_proc_prolang].i = f->language == LANGUAGE_SQL ? PG_OID_SQL : PG_OID_PLPGSQL;
     row[pg_proc_procost].d = (double)(float)f->options.cost;
     row[pg_proc_prorows].d = (double)(float)f->options.rows;
-    row[pg_proc_prokind].s = bytes_str(f->procedure ? "p" : "f");
+    row[pg_proc_prokind].s = bytes_str(f->procedure ? "p" : f->aggregate != NULL ? "a" : "f");
     row[pg_proc_prosecdef].b = f->options.definer == 't';
     put_config(&row[pg_proc_proconfig], f, out->mem);
     row[pg_proc_proleakproof].b = f->options.leakproof == 't';
@@ -322,4 +353,8 @@ void pg_put_function(const struct virtual_source *from, struct virtual_rows *out
     pg_put_text(&row[pg_proc_prosqlbody], f->form == BODY_STRING ? NULL : f->body.sql);
     pg_put_acl(&row[pg_proc_proacl], from, o, out->mem);
     put_parameters(row, f, out->mem);
+    if (f->aggregate != NULL) {
+        row[pg_proc_prolang].i = PG_OID_INTERNAL;
+        pg_put_text(&row[pg_proc_prosrc], "aggregate_dummy");
+    }
 }

@@ -1,4 +1,5 @@
 /* pg_proc: the functions that there are, and the names of those that PostgreSQL has for each type. pg_operator. */
+#include "sql/catalog/function.h"
 #include "sql/parse/deparse.h"
 #include "sql/sysviews/pg_int.h"
 
@@ -206,6 +207,7 @@ const char *pg_signature_text(int64_t oid, bool oper, struct arena *mem)
 
 PG_TABLE(proc, PG_PROC);
 PG_TABLE(operator, PG_OPERATOR);
+PG_TABLE(aggregate, PG_AGGREGATE);
 
 static struct datum *put_proc(struct virtual_rows *out, int64_t oid, const char *name)
 {
@@ -290,6 +292,36 @@ static enum status fill_operator(const struct virtual_source *from, struct virtu
     return ST_OK;
 }
 
-static const struct pg_table tables[] = {PG_ENTRY(PG_OID_PROC, 'r', proc, fill_proc),
+static uint32_t call_oid(struct aggregate_call call)
+{
+    return call.builtin != NULL ? pg_proc_named(bytes_str(call.builtin)) : pg_oid(call.id);
+}
+
+/* Those that users have defined. */
+static enum status fill_aggregate(const struct virtual_source *from, struct virtual_rows *out,
+                                  struct err *err)
+{
+    (void)err;
+    for (size_t i = 0; i < from->catalog->n_objects; i++) {
+        const struct object *o = &from->catalog->objects[i];
+        const struct aggregate_def *a = o->function != NULL ? o->function->aggregate : NULL;
+        struct datum *row;
+
+        if (a == NULL)
+            continue;
+        row = PG_ROW(out, aggregate);
+        row[pg_aggregate_aggfnoid].i = pg_oid(o->id);
+        row[pg_aggregate_aggkind].s = bytes_str("n");
+        row[pg_aggregate_aggtransfn].i = call_oid(a->step);
+        row[pg_aggregate_aggfinalfn].i = call_oid(a->final);
+        row[pg_aggregate_aggfinalmodify].s = row[pg_aggregate_aggmfinalmodify].s = bytes_str("r");
+        row[pg_aggregate_aggtranstype].i = function_type_oid(&a->state);
+        pg_put_text(&row[pg_aggregate_agginitval], a->initial);
+    }
+    return ST_OK;
+}
+
+static const struct pg_table tables[] = {PG_ENTRY(2600, 'r', aggregate, fill_aggregate),
+                                         PG_ENTRY(PG_OID_PROC, 'r', proc, fill_proc),
                                          PG_ENTRY(PG_OID_OPERATOR, 'r', operator, fill_operator)};
 const struct pg_tables pg_procs = {tables, sizeof tables / sizeof tables[0]};

@@ -59,7 +59,7 @@ PG_TABLE(class, PG_CLASS);
 struct relation {
     uint32_t oid, schema;
     const char *name;
-    char kind; /* r, p, m, i, I, v, S */
+    char kind; /* r, p, m, i, I, v, S, c */
     size_t n_columns, n_checks;
     bool indexed, references;
     double rows; /* of a table, as counted last; -1: nobody has */
@@ -114,6 +114,8 @@ static void put_owned(const struct virtual_source *from, struct virtual_rows *ou
     row[pg_class_relforcerowsecurity].b = o->table != NULL && o->table->force_row_security;
     row[pg_class_relispopulated].b = o->table == NULL || !o->table->unpopulated;
     row[pg_class_relowner].i = pg_role_oid(o->owner);
+    if (o->composite != NULL)
+        return;
     pg_put_acl(&row[pg_class_relacl], from, o, out->mem);
     pg_put_options(&row[pg_class_reloptions], from, o, out->mem);
 }
@@ -208,6 +210,14 @@ static enum status fill_class(const struct virtual_source *from, struct virtual_
 
         if (o->table != NULL)
             put_table_class(from, out, o);
+        else if (o->composite != NULL)
+            put_owned(from, out, o,
+                      &(struct relation){.oid = pg_oid(o->id),
+                                         .schema = pg_oid(o->schema),
+                                         .name = o->name,
+                                         .kind = 'c',
+                                         .rows = -1,
+                                         .n_columns = o->composite->n_columns});
         else if (o->view != NULL || o->sequence != NULL)
             put_owned(from, out, o,
                       &(struct relation){.oid = pg_oid(o->id),
@@ -338,6 +348,8 @@ static void put_object_attributes(const struct virtual_source *from, struct virt
     for (size_t k = 0; o->view != NULL && k < o->view->n_columns; k++)
         put_column_rights(from, out, o, (uint32_t)k + 1,
                           put_attribute(out, pg_oid(o->id), &o->view->columns[k], ++position));
+    for (size_t k = 0; o->composite != NULL && k < o->composite->n_columns; k++)
+        (void)put_attribute(out, pg_oid(o->id), &o->composite->columns[k], ++position);
     if (o->sequence != NULL)
         put_virtual_attributes(out, pg_oid(o->id), &virtual_sequence);
 }

@@ -85,7 +85,8 @@ struct pg_layout pg_layout(enum sql_type t)
                                          : type_info(one)->wire_len;
     bool mac = one == TYPE_MACADDR || one == TYPE_MACADDR8;
     bool wide = (len == 8 && !mac) || one == TYPE_INTERVAL || one == TYPE_TIMETZ ||
-                one == TYPE_INT8RANGE || one == TYPE_TSRANGE || one == TYPE_TSTZRANGE;
+                type_is_row(one) || one == TYPE_INT8RANGE || one == TYPE_TSRANGE ||
+                one == TYPE_TSTZRANGE;
     struct pg_layout out = {.len = array ? -1 : len};
 
     out.align = wide ? 'd' : array || mac || len == 4 || len < 0 ? 'i' : len == 2 ? 's' : 'c';
@@ -114,7 +115,9 @@ static struct datum *put_type(struct virtual_rows *out, enum sql_type t)
     row[pg_type_typlen].i = layout.len;
     row[pg_type_typbyval].b =
         layout.len > 0 && layout.len <= 8 && t != TYPE_MACADDR && t != TYPE_MACADDR8;
-    row[pg_type_typtype].s = bytes_str(type_is_record(t) ? "p" : type_is_range(t) ? "r" : "b");
+    row[pg_type_typtype].s = bytes_str(type_is_record(t) && type_user_id(t) == 0 ? "p"
+                                       : type_is_range(t)                        ? "r"
+                                                                                 : "b");
     row[pg_type_typcategory].s = pg_letter(out->mem, info->category);
     row[pg_type_typispreferred].b = type_ops(t)->preferred;
     row[pg_type_typisdefined].b = true;
@@ -171,7 +174,7 @@ static void put_domain(const struct virtual_source *from, struct virtual_rows *o
         name_type(put_type(out, type_array_of(type)), o, out->mem);
 }
 
-/* That of the rows of a table or a view. */
+/* A composite type, or that of the rows of a table or a view. */
 static void put_row_type(struct virtual_rows *out, const struct object *o)
 {
     enum sql_type type = names_row_type_number(o);

@@ -82,6 +82,11 @@ bool pg_relation(const struct catalog *c, const struct search_path *path, int64_
                                     names_find(c, path, &(struct qual_name){.name = o->name}) == o};
         return true;
     }
+    if (o != NULL && o->composite != NULL) {
+        *out = (struct pg_relation){"composite type", catalog_schema_name(c, o->schema), o->name,
+                                    names_shown(c, path, o).schema == NULL};
+        return true;
+    }
     ix = pg_index(c, oid, &t);
     if (ix == NULL)
         return false;

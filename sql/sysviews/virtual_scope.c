@@ -6,6 +6,7 @@
 #include "base/array.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/name_index.h"
+#include "sql/catalog/row_type.h"
 #include "sql/sysviews/virtual_pg.h"
 
 /* The fill function of each view that is named here must go through scope_object() and the like. */
@@ -233,6 +234,8 @@ static bool may_depend(const struct object *o, uint32_t id, const struct table_n
 
     if (o->sequence != NULL)
         return o->sequence->owner == id;
+    if (object_column_of_type(o, id) != NULL)
+        return true;
     if (o->function != NULL || o->domain != NULL || o->trigger != NULL || o->policy != NULL)
         return true;
     if (o->table != NULL && o->table->partition_of == id)

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "sql/limits.h"
+#include "sql/types/record.h"
 #include "sql/types/type_ops.h"
 
 enum { ARRAY_FORMAT = 1 };
@@ -318,7 +319,8 @@ enum status array_check(enum sql_type type, struct bytes in, struct arena *mem, 
     bool good = read_shape(&it.rest, &it.shape, &it.n);
 
     for (; good && it.at < it.n; it.at++)
-        good = next_item(&it, mem, &item);
+        good = next_item(&it, mem, &item) &&
+               (item.null || !type_is_row(item.type) || record_is_sound(item.s, mem));
     if (good && !it.rest.bad && rd_left(&it.rest) == 0)
         return ST_OK;
     return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED, "an array is damaged");

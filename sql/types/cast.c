@@ -423,6 +423,11 @@ static const struct entry casts[TYPE_COUNT][TYPE_COUNT] = {
     RELABEL(BPCHAR, BPCHAR),
 };
 
+/* From anonymous records, and arrays of them. */
+static const struct cast to_composite[] = {
+    {TYPE_RECORD, TYPE_RECORD, false, false, cast_to_composite},
+    {TYPE_ARRAY_OF(RECORD), TYPE_ARRAY_OF(RECORD), false, false, cast_items}};
+
 const struct cast *cast_find(enum sql_type from, enum sql_type to, enum cast_context context)
 {
     const struct entry *e = &casts[type_kind(from)][type_kind(to)];
@@ -430,6 +435,8 @@ const struct cast *cast_find(enum sql_type from, enum sql_type to, enum cast_con
 
     if (from != to && type_user_id(from) != 0 && type_user_id(to) != 0)
         return NULL; /* one enum is not another */
+    if (from != to && from == type_kind(to) && type_is_record(to))
+        return &to_composite[type_is_array(to)];
     return there && e->least <= context ? &e->cast : NULL;
 }
 

@@ -15,6 +15,9 @@
 /* cast_json.c: a scalar of a jsonb as a boolean or a number. */
 enum status cast_from_jsonb(CAST_ARGS) MRD_CHECKED;
 
+/* composite.c: an anonymous record, field by field. */
+enum status cast_to_composite(CAST_ARGS) MRD_CHECKED;
+
 /* type_inet.c and type_macaddr.c */
 enum status cast_inet_to_cidr(CAST_ARGS) MRD_CHECKED;
 enum status cast_to_macaddr(CAST_ARGS) MRD_CHECKED;

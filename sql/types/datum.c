@@ -12,6 +12,7 @@
 #include "sql/types/array_text.h"
 #include "sql/types/cast.h"
 #include "sql/types/charset.h"
+#include "sql/types/composite.h"
 #include "sql/types/numeric.h"
 #include "sql/types/record.h"
 #include "sql/types/type_name.h"
@@ -85,13 +86,15 @@ const struct type_info *type_info(enum sql_type t)
 
 /* Above all that PostgreSQL has itself, and below 2^31, as some drivers read them as signed: two for each object, its own and that of
  * its array. */
-enum { USER_OID_FIRST = 1 << 25 };
+enum { USER_OID_FIRST = 1 << 25, COMPOSITE_OID_FIRST = 1 << 26 };
 
 uint32_t type_oid(enum sql_type t)
 {
     uint32_t id = type_user_id(t);
 
-    return id == 0 ? type_info(t)->oid : USER_OID_FIRST + 2 * id + type_is_array(t);
+    if (id == 0)
+        return type_info(t)->oid;
+    return (type_is_record(t) ? COMPOSITE_OID_FIRST : USER_OID_FIRST) + 2 * id + type_is_array(t);
 }
 
 struct type_label type_called(enum sql_type t)
@@ -115,14 +118,23 @@ static bool is_any_enum(int t)
 
 enum sql_type type_by_oid(uint32_t oid)
 {
-    uint32_t id = (oid - USER_OID_FIRST) / 2;
+    uint32_t first = oid >= COMPOSITE_OID_FIRST ? COMPOSITE_OID_FIRST : USER_OID_FIRST;
+    enum sql_type kind = first == COMPOSITE_OID_FIRST ? TYPE_RECORD : TYPE_ENUM;
+    uint32_t id = (oid - first) / 2;
 
-    if (oid >= USER_OID_FIRST + 2 && id <= TYPE_USER_ID_MAX)
-        return type_user(oid % 2 == 0 ? TYPE_ENUM : TYPE_ARRAY_OF(ENUM), id);
+    if (oid >= first + 2 && id <= TYPE_USER_ID_MAX)
+        return type_user(oid % 2 == 0 ? kind : type_array_of(kind), id);
     for (int t = 0; t < TYPE_COUNT; t++)
         if (type_table[t]->info.oid == oid && !is_any_enum(t))
             return type_table[t]->info.type;
     return TYPE_UNKNOWN;
+}
+
+bool type_accepts_oid(enum sql_type t, uint32_t oid)
+{
+    enum { FIRST_USER_OID_OF_POSTGRES = 16384 };
+
+    return oid == type_oid(t) || (type_user_id(t) != 0 && oid >= FIRST_USER_OID_OF_POSTGRES);
 }
 
 static bool is_called(const struct type_ops *t, const char *name)
@@ -236,7 +248,7 @@ enum status datum_from_text(enum sql_type t, struct bytes text, struct arena *me
 static const struct charset *wire_charset(enum sql_type t, const struct func_env *env)
 {
     if (env == NULL || env->style == NULL || !charset_converts(env->style->charset) ||
-        type_is_array(t) || t == TYPE_RECORD)
+        type_is_array(t) || type_is_row(t))
         return NULL;
     return t == TYPE_UNKNOWN || t == TYPE_TEXT || t == TYPE_VARCHAR || t == TYPE_BPCHAR ||
                    t == TYPE_NAME || t == TYPE_JSON || t == TYPE_JSONB || t == TYPE_JSONPATH ||
@@ -267,7 +279,7 @@ void datum_send(const struct datum *d, const struct func_env *env, struct buf *o
     ASSERT(!d->null);
     if (type_is_array(d->type)) {
         array_send(d, env, out);
-    } else if (d->type == TYPE_RECORD) {
+    } else if (type_is_row(d->type)) {
         record_send(d, env, out);
     } else if (type_ops(d->type)->send != NULL) {
         type_ops(d->type)->send(d, out);
@@ -299,6 +311,8 @@ static enum status read_binary(void *arg)
     wire = r->in.text;
     if (type_is_array(t))
         return array_receive(wire, r->in.env, r->in.mem, &r->value, r->err);
+    if (type_is_composite(t))
+        return composite_receive(wire, r->in.env, r->in.mem, &r->value, r->err);
     if (type_ops(t)->receive == NULL)
         return read_text(r);
     if (info->wire_len > 0 && wire.len != (size_t)info->wire_len)

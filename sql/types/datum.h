@@ -53,7 +53,7 @@ enum sql_type {
     TYPE_CHAR,       /* "char": one byte, or none */
     TYPE_INT2VECTOR, /* the bytes of a smallint[] that counts from 0 */
     TYPE_OIDVECTOR,  /* of an oid[] */
-    TYPE_RECORD,     /* a row as a value; see record.h. No column is of this type */
+    TYPE_RECORD,     /* a row as a value; see record.h. With an id: a composite type */
     TYPE_ENUM,       /* any of those that users define: see type_user() */
     TYPE_LSN,        /* pg_lsn; see lsn.h */
     TYPE_TID,        /* ctid: block << 16 | offset. No column is of this type */
@@ -112,10 +112,25 @@ static inline enum sql_type type_item_of(enum sql_type array)
     return (enum sql_type)(array - TYPE_ARRAYS + TYPE_BOOL);
 }
 
-/* A record, or an array of them. */
+/* An anonymous record or a composite type. */
+static inline bool type_is_row(enum sql_type t)
+{
+    return type_kind(t) == TYPE_RECORD;
+}
+/* A type made by CREATE TYPE ... AS (...), or the row type of a table or view. */
+static inline bool type_is_composite(enum sql_type t)
+{
+    return type_is_row(t) && t != TYPE_RECORD;
+}
+/* A row, or an array of them. */
 static inline bool type_is_record(enum sql_type t)
 {
-    return t == TYPE_RECORD || t == type_array_of(TYPE_RECORD);
+    return type_is_row(t) || type_kind(t) == type_array_of(TYPE_RECORD);
+}
+/* An enum that a user has defined, or an array of it. */
+static inline bool type_has_labels(enum sql_type t)
+{
+    return type_user_id(t) != 0 && !type_is_record(t);
 }
 
 /* What a vector is when somebody wants an array; other types stay. */

@@ -7,6 +7,7 @@
 #include "sql/limits.h"
 #include "sql/types/array.h"
 #include "sql/types/cast.h"
+#include "sql/types/composite.h"
 #include "sql/types/type_ops.h"
 
 enum { RECORD_FORMAT = 1, DEPTH_AT = 1 };
@@ -20,7 +21,7 @@ static unsigned depth_of(const struct datum *d, struct arena *mem)
 
     if (d->null || !type_is_record(d->type))
         return !d->null && type_is_array(d->type);
-    if (d->type == TYPE_RECORD)
+    if (type_is_row(d->type))
         return d->s.ptr[DEPTH_AT];
     array_open(d, &it);
     while (array_next(&it, mem, &item)) {
@@ -67,7 +68,7 @@ out:
 
 void record_open(const struct datum *record, struct record_iter *out)
 {
-    ASSERT(record->type == TYPE_RECORD && !record->null);
+    ASSERT(type_is_row(record->type) && !record->null);
     *out = (struct record_iter){.rest = rd_of(record->s)};
     (void)rd_raw(&out->rest, DEPTH_AT + 1);
     out->n = (size_t)rd_varint(&out->rest);
@@ -101,10 +102,51 @@ struct record_field *record_fields(const struct datum *record, struct arena *mem
     return fields;
 }
 
+static bool is_sound(struct bytes in, unsigned depth_max, struct arena *mem);
+
+static bool field_is_sound(const struct datum *d, unsigned depth_max, struct arena *mem)
+{
+    if (!d->null && type_is_row(d->type))
+        return is_sound(d->s, depth_max, mem);
+    return d->null || !type_is_array(d->type) || array_check(d->type, d->s, mem, NULL) == ST_OK;
+}
+
+static bool is_sound(struct bytes in, unsigned depth_max, struct arena *mem)
+{
+    struct rd r = rd_of(in);
+    uint8_t format = rd_u8(&r), depth = rd_u8(&r);
+    uint64_t n = rd_varint(&r);
+    bool good = format == RECORD_FORMAT && depth > 0 && depth <= depth_max;
+
+    for (; good && n > 0; n--) {
+        struct datum value = {0};
+
+        (void)rd_bytes(&r);
+        value.type = type_by_oid((uint32_t)rd_varint(&r));
+        (void)rd_varint(&r);
+        good = array_take(&r, mem, &value) && field_is_sound(&value, depth - 1u, mem);
+    }
+    return good && !r.bad && rd_left(&r) == 0;
+}
+
+bool record_is_sound(struct bytes in, struct arena *mem)
+{
+    return is_sound(in, RECORD_DEPTH_MAX, mem);
+}
+
+static enum status record_unpack(struct bytes in, struct arena *mem, struct datum *out,
+                                 struct err *err)
+{
+    out->s = in;
+    return record_is_sound(in, mem)
+               ? ST_OK
+               : err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED, "a composite value is damaged");
+}
+
 static enum status record_in(const struct type_input *in, struct datum *out, struct err *err)
 {
-    (void)in;
-    (void)out;
+    if (type_is_composite(out->type))
+        return composite_input(in, out, err);
     return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                    "input of anonymous composite types is not implemented");
 }
@@ -178,7 +220,7 @@ static int field_cmp(const struct datum *a, const struct datum *b)
 {
     if (a->null || b->null)
         return a->null - b->null;
-    if (a->type != b->type)
+    if (a->type != b->type && !(type_is_row(a->type) && type_is_row(b->type)))
         return a->type < b->type ? -1 : 1;
     return is_ordered(a->type) ? datum_cmp(a, b) : bytes_cmp(a->s, b->s);
 }
@@ -216,7 +258,29 @@ static uint64_t record_hash(const struct datum *d)
     return h ^ h >> 32;
 }
 
-/* No index is over records, so there is no key code. */
+/* In the order of record_cmp(), for records with the same types of fields. */
+static void record_put_key(struct buf *out, const struct datum *d, enum key_dir dir)
+{
+    struct record_iter it;
+    struct record_field f;
+    struct buf order = {0};
+    struct arena mem;
+
+    arena_init(&mem, 0);
+    record_open(d, &it);
+    while (record_next(&it, &mem, &f)) {
+        if (f.value.null)
+            key_put_null(&order, KEY_ASC);
+        else if (is_ordered(f.value.type))
+            type_ops(f.value.type)->put_key(&order, &f.value, KEY_ASC);
+        else
+            key_put_bytes(&order, f.value.s, KEY_ASC);
+    }
+    key_put_bytes(out, buf_bytes(&order), dir);
+    buf_fini(&order);
+    arena_fini(&mem);
+}
+
 const struct type_ops type_record = {
     .info = {TYPE_RECORD, "record", 2249, -1, 'P'},
     .form = FORM_BYTES,
@@ -226,4 +290,7 @@ const struct type_ops type_record = {
     .hash = record_hash,
     .key_class = TYPE_RECORD,
     .key_inexact = true,
+    .put_key = record_put_key,
+    .get_key = key_skip_bytes,
+    .unpack = record_unpack,
 };

@@ -1,8 +1,8 @@
 /*
  * record.h - a row as one value: ROW(a, b), a relation's name in an expression, the result of a function with several columns.
  *
- * A record describes itself: its bytes are a format, how deeply it is nested, and each field with its name, type and value. It lives
- * within a statement and is never stored in a table. Pure functions; no threads.
+ * A record describes itself: its bytes are a format, how deeply it is nested, and each field with its name, type and value. Only
+ * values of composite types (composite.h) are stored. Pure functions; no threads.
  */
 #ifndef MRD_SQL_RECORD_H
 #define MRD_SQL_RECORD_H
@@ -33,6 +33,8 @@ void record_open(const struct datum *record, struct record_iter *out);
 bool record_next(struct record_iter *it, struct arena *mem, struct record_field *out);
 /* All fields at once, in mem. */
 struct record_field *record_fields(const struct datum *record, struct arena *mem, size_t *out_n);
+/* Are these the bytes of a record? For what comes from a disk. */
+bool record_is_sound(struct bytes in, struct arena *mem);
 /* PostgreSQL's binary form. */
 void record_send(const struct datum *d, const struct func_env *env, struct buf *out);
 

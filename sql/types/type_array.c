@@ -131,7 +131,7 @@ static enum status receive_shape(struct rd *r, enum sql_type item, struct array_
         return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
                        "number of array dimensions (%d) exceeds the maximum allowed (%d)", n_dims,
                        ARRAY_DIMS_MAX);
-    if (!r->bad && oid != type_oid(item))
+    if (!r->bad && !type_accepts_oid(item, oid))
         return err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
                        "binary data has array element type %u instead of expected %u (%s)", oid,
                        type_oid(item), type_called(item).s);

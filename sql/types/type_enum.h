@@ -10,6 +10,8 @@
 #include "sql/types/datum.h"
 
 struct func_env;
+struct object;
+struct record_field;
 
 enum { ENUM_LABELS_MAX = 10000 };
 
@@ -29,6 +31,11 @@ struct enum_def {
 struct enum_defs {
     const struct enum_def *items;
     size_t n;
+    /* The same catalog's composite types: see composite.h. */
+    const struct object *objects;
+    size_t n_objects;
+    struct record_field *(*fields_of)(const struct enum_defs *all, uint32_t id, struct arena *mem,
+                                      size_t *out_n);
 };
 
 /* NULL: there is none; `type` may be an array of it. */

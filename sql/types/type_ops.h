@@ -154,6 +154,8 @@ void bytes_get_key(struct rd *r, enum key_dir dir, struct datum *out, struct are
 /* For types whose keys do not give the value back: a step over it that leaves NULL. */
 void key_skip_bytes(struct rd *r, enum key_dir dir, struct datum *out, struct arena *mem);
 
+/* May binary data of this type name this OID? Those of user-defined types differ between clusters. */
+bool type_accepts_oid(enum sql_type t, uint32_t oid);
 /* As many bytes of a text as a name may have. */
 struct bytes type_cut_name(struct bytes s);
 /* 22P02: "invalid input syntax for type ..." */

@@ -1,0 +1,32 @@
+/*
+ * row_type.h - composite types and the row types of relations: their fields and their uses.
+ *
+ * Stored values carry their own fields (sql/types/composite.h), so the fields of a type must not
+ * change while a column has that type. Pure functions over a snapshot; no threads.
+ */
+#ifndef MRD_SQL_CATALOG_ROW_TYPE_H
+#define MRD_SQL_CATALOG_ROW_TYPE_H
+
+#include "sql/catalog/catalog.h"
+#include "sql/types/record.h"
+
+/* The visible columns as fields that are NULL. */
+struct record_field *row_type_fields(const struct object *o, struct arena *mem, size_t *out_n);
+/* The same for enum_defs.fields_of. NULL: there is no such type. */
+struct record_field *row_type_fields_by_id(const struct enum_defs *all, uint32_t id,
+                                           struct arena *mem, size_t *out_n);
+/* How many visible columns at the start of the two have the same names and types. */
+size_t row_type_common_fields(const struct object *a, const struct object *b);
+size_t row_type_count_fields(const struct object *o);
+/* Does a column of a row type, at any depth, or an array of it, satisfy the test? */
+bool row_type_contains(const struct catalog *c, enum sql_type type,
+                       bool (*test)(const struct column *column));
+
+/* The first column of the object that has the type of this id, or an array of it; or NULL. */
+const struct column *object_column_of_type(const struct object *o, uint32_t id);
+/* Does the test hold for an id by which the object's stored SQL names a type or a function? */
+bool object_any_mark(const struct object *o, bool (*test)(const void *arg, uint32_t id),
+                     const void *arg);
+bool object_mentions(const struct object *o, uint32_t id);
+
+#endif

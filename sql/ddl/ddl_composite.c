@@ -1,0 +1,264 @@
+#include "sql/ddl/ddl_composite.h"
+
+#include "sql/catalog/function.h"
+#include "sql/catalog/matview.h"
+#include "sql/catalog/names.h"
+#include "sql/catalog/row_type.h"
+#include "sql/types/type_name.h"
+
+/* Values may nest RECORD_DEPTH_MAX levels, and an array counts as one. */
+enum { COMPOSITE_DEPTH_MAX = 6 };
+
+struct attributes {
+    struct change *c;
+    const char *type_name;
+    struct column *columns;
+    size_t n;
+    uint32_t next_id;
+};
+
+static struct attributes attributes_of(struct change *c, const char *type_name,
+                                       const struct composite *old, size_t n_more)
+{
+    struct attributes all = {c, type_name, .n = old->n_columns, .next_id = 1};
+
+    all.columns = arena_alloc(c->mem, (all.n + n_more + 1) * sizeof *all.columns);
+    for (size_t i = 0; i < all.n; i++) {
+        all.columns[i] = old->columns[i];
+        all.next_id = old->columns[i].id + 1;
+    }
+    return all;
+}
+
+static struct column *find(const struct attributes *all, const char *name)
+{
+    for (size_t i = 0; i < all->n; i++) {
+        if (strcmp(all->columns[i].name, name) == 0)
+            return &all->columns[i];
+    }
+    return NULL;
+}
+
+static enum status check_free(const struct attributes *all, const char *name, struct err *err)
+{
+    if (find(all, name) == NULL)
+        return ST_OK;
+    return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_COLUMN,
+                   "column \"%s\" of relation \"%s\" already exists", name, all->type_name);
+}
+
+static enum status set_type(const struct attributes *all, const struct type_name *type,
+                            struct column *io, struct err *err)
+{
+    enum status st = ddl_column_type(all->c, type, io, err);
+
+    if (st != ST_OK || io->domain == 0)
+        return st;
+    (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                  "attribute \"%s\" of a composite type cannot be of a domain", io->name);
+    return err_hint(err, "Use the domain's base type, and a CHECK constraint on the table.");
+}
+
+static enum status add(struct attributes *all, const struct alter_action *x, struct err *err)
+{
+    struct column fresh = {.id = all->next_id++, .name = x->name.name};
+    enum status st = ST_OK;
+
+    if (all->n == CATALOG_COLUMNS_MAX)
+        return err_set(err, ST_REJECT, SQLSTATE_TOO_MANY_COLUMNS,
+                       "composite types can have at most %d attributes", CATALOG_COLUMNS_MAX);
+    TRY(check_free(all, fresh.name, err));
+    TRY(set_type(all, x->type, &fresh, err));
+    all->columns[all->n++] = fresh;
+out:
+    return st;
+}
+
+static enum status apply(struct attributes *all, const struct alter_action *x, struct err *err)
+{
+    struct column *column = find(all, x->name.name);
+
+    if (x->kind == ALTER_ADD_COLUMN)
+        return add(all, x, err);
+    if (column == NULL && x->if_exists) {
+        ddl_notice(all->c->env, SQLSTATE_OK, "NOTICE",
+                   "column \"%s\" of relation \"%s\" does not exist, skipping", x->name.name,
+                   all->type_name);
+        return ST_OK;
+    }
+    if (column == NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_COLUMN,
+                       "column \"%s\" of relation \"%s\" does not exist", x->name.name,
+                       all->type_name);
+    if (x->kind == ALTER_TYPE)
+        return set_type(all, x->type, column, err);
+    if (x->kind == ALTER_DROP_COLUMN) {
+        all->n--;
+        memmove(column, column + 1, (size_t)(all->columns + all->n - column) * sizeof *column);
+        return ST_OK;
+    }
+    if (check_free(all, x->new_name, err) != ST_OK)
+        return ST_REJECT;
+    column->name = x->new_name;
+    return ST_OK;
+}
+
+enum status ddl_create_composite(struct change *c, const struct type_stmt *s, struct err *err)
+{
+    struct composite t = {0};
+    struct attributes all = attributes_of(c, s->name.name, &t, s->n_attributes);
+    struct object o = {
+        .kind = OBJECT_COMPOSITE, .version = 1, .name = s->name.name, .composite = &t};
+    enum status st = ST_OK;
+
+    TRY(ddl_check_new_type(c, &s->name, err));
+    for (size_t i = 0; i < s->n_attributes; i++)
+        TRY(add(&all, &s->attributes[i], err));
+    t = (struct composite){all.columns, all.n};
+    TRY(ddl_make_type(c, &o, err));
+out:
+    return st;
+}
+
+static enum status put_attributes(const struct attributes *all, const struct object *old,
+                                  struct err *err)
+{
+    struct composite t = {all->columns, all->n};
+    struct object o = *old;
+
+    o.composite = &t;
+    return ddl_put_type(all->c, old, &o, err);
+}
+
+enum status ddl_alter_composite(struct change *c, const struct type_stmt *s, struct err *err)
+{
+    const struct object *old;
+    struct attributes all;
+    enum sql_type type;
+    enum status st = ST_OK;
+
+    TRY(ddl_find_type(c, &s->name, &type, &old, err));
+    if (old == NULL || old->composite == NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a composite type",
+                       s->name.name);
+    all = attributes_of(c, old->name, old->composite, s->n_attributes);
+    for (size_t i = 0; i < s->n_attributes; i++)
+        TRY(apply(&all, &s->attributes[i], err));
+    TRY(put_attributes(&all, old, err));
+out:
+    return st;
+}
+
+enum status ddl_drop_attributes(struct change *c, const struct object *type, const bool *lost,
+                                struct err *err)
+{
+    struct attributes all = attributes_of(c, type->name, type->composite, 0);
+
+    all.n = 0;
+    for (size_t i = 0; i < type->composite->n_columns; i++) {
+        if (!lost[i])
+            all.columns[all.n++] = type->composite->columns[i];
+    }
+    return put_attributes(&all, type, err);
+}
+
+/* Columns of row types */
+
+static bool has_domain(const struct column *column)
+{
+    return column->domain != 0;
+}
+
+/* Has the type more than `depth` levels of rows? */
+static bool is_deeper(const struct catalog *c, enum sql_type type, int depth)
+{
+    const struct object *o =
+        type_is_record(type) ? catalog_object_by_id(c, type_user_id(type)) : NULL;
+    size_t n = 0;
+    const struct column *columns = o != NULL ? object_columns(o, &n) : NULL;
+
+    for (size_t i = 0; depth > 0 && i < n; i++) {
+        if (is_deeper(c, columns[i].type, depth - 1))
+            return true;
+    }
+    return o != NULL && depth == 0;
+}
+
+static enum status check_column(const struct change *c, const struct object *o,
+                                const struct column *column, struct err *err)
+{
+    if (type_user_id(column->type) == o->id)
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_TABLE_DEFINITION,
+                       "composite type %s cannot be made a member of itself", o->name);
+    if (is_deeper(c->catalog, column->type, COMPOSITE_DEPTH_MAX - 1))
+        return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                       "composite types can be nested at most %d levels deep", COMPOSITE_DEPTH_MAX);
+    if (o->view != NULL || !row_type_contains(c->catalog, column->type, has_domain))
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                  "column \"%s\" cannot have a row type that contains a domain", column->name);
+    return err_hint(err, "Create a composite type with the base types, or use jsonb.");
+}
+
+struct type_in {
+    const struct catalog *catalog;
+    uint32_t id;
+};
+
+static bool is_function_of(const void *arg, uint32_t id)
+{
+    const struct type_in *type = arg;
+    const struct object *o = catalog_object_by_id(type->catalog, id);
+
+    return o != NULL && o->function != NULL && function_needs(o->function, type->id);
+}
+
+/* `appends`: the fields that there were stay as they are. */
+static bool pins_fields(const struct catalog *c, const struct object *user,
+                        const struct object *type, bool appends)
+{
+    if (object_mentions(user, type->id) || object_column_of_type(user, type->id) != NULL)
+        return true;
+    /* Stored SQL selects the fields of a function's result by name. */
+    return !appends && type->composite != NULL &&
+           object_any_mark(user, is_function_of, &(struct type_in){c, type->id});
+}
+
+static enum status check_unused(const struct change *c, const struct object *type, bool appends,
+                                struct err *err)
+{
+    for (size_t i = 0; i < c->catalog->n_objects; i++) {
+        const struct object *user = &c->catalog->objects[i];
+
+        if (!pins_fields(c->catalog, user, type, appends))
+            continue;
+        if (user->trigger != NULL || user->policy != NULL)
+            user = catalog_object_by_id(c->catalog, user->schema);
+        (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                      "cannot alter %s \"%s\" because %s \"%s\" uses its row type",
+                      object_noun(type), type->name, object_noun(user), user->name);
+        return err_hint(err, "Drop that use first, or convert its column to another type.");
+    }
+    return ST_OK;
+}
+
+enum status ddl_check_row_types(const struct change *c, const struct object *o, struct err *err)
+{
+    const struct object *was;
+    size_t n, n_same;
+    const struct column *columns = object_columns(o, &n);
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < n; i++) {
+        if (type_is_record(columns[i].type))
+            TRY(check_column(c, o, &columns[i], err));
+    }
+    was = object_type(o) == TYPE_UNKNOWN ? NULL : catalog_object_by_id(c->catalog, o->id);
+    if (was == NULL)
+        return ST_OK;
+    n_same = row_type_common_fields(was, o);
+    if (n_same < row_type_count_fields(was) || n_same < row_type_count_fields(o))
+        TRY(check_unused(c, was, n_same == row_type_count_fields(was), err));
+out:
+    return st;
+}

@@ -1,0 +1,22 @@
+-- PostgreSQL allows these. Meridian refuses them: see docs/sql/composite-types.md.
+CREATE TYPE mood AS ENUM ('sad');
+CREATE DOMAIN amount AS int;
+CREATE TYPE pair AS (m mood, a int[]);
+CREATE TABLE item (id int);
+CREATE TABLE priced (n amount);
+CREATE TABLE t (p pair, ps pair[], i item);
+ALTER TABLE t ALTER p SET DEFAULT '(sad,)';
+UPDATE t SET p.a[1] = 1;
+ALTER TYPE pair ADD ATTRIBUTE c int;
+ALTER TYPE pair RENAME ATTRIBUTE a TO b;
+ALTER TABLE item ADD name text;
+ALTER TABLE item RENAME id TO k;
+ALTER TABLE t ADD q priced;
+UPDATE t SET ps[1].m = 'sad';
+CREATE TYPE counted AS (n amount);
+CREATE DOMAIN checked AS pair;
+CREATE TYPE result AS (a int, b int);
+CREATE FUNCTION f() RETURNS result RETURN NULL::text::result;
+ALTER TYPE result DROP ATTRIBUTE b;
+DROP TABLE t, item, priced;
+DROP TYPE IF EXISTS checked, counted, pair, result, mood, amount CASCADE;
