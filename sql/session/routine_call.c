@@ -159,6 +159,7 @@ enum status routine_end_transaction(void *session, const struct txn_stmt *how, s
     s->routines.marked = false; /* the settings have no marks any more */
     TRY(st);
     s->batch.kept = true; /* L4: the statement cannot run again */
+    s->has_committed_part |= how->txn == TXN_COMMIT;
     session_keep_attempt(s);
     session_end_portals(s, 0);
     s->isolation = how->chain ? level : ISOLATION_UNSET;

@@ -347,9 +347,15 @@ int64_t session_idle_limit_ms(const struct session *s)
     return settings_idle_limit_ms(s->settings, s->state != SESSION_IDLE || may_hold_locks);
 }
 
+bool session_has_committed_part(const struct session *s)
+{
+    return s->has_committed_part;
+}
+
 void session_start_call(struct session *s, const struct sql_sink *sink)
 {
     ASSERT(s->left_commit.txn == NULL);
+    s->has_committed_part = false;
     s->sink = sink;
     s->last = false;
     __atomic_store_n(&s->cancel, false, __ATOMIC_RELAXED);

@@ -275,7 +275,7 @@ static enum status copy_from(struct session *s, const struct copy_stmt *t,
 
     if (o->batch != 0) {
         TRY(session_check_alone(s, "COPY with BATCH", err));
-        s->batch.apart = s->batch.kept = true;
+        s->batch.apart = s->batch.kept = s->has_committed_part = true;
     }
     s->last = false;
     in.feed =

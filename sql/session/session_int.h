@@ -274,6 +274,7 @@ struct session {
     } who;
     struct sql_login stale_login; /* valid while .stale is set: see login_confirm() */
 
+    bool has_committed_part; /* see session_has_committed_part() */
     bool last; /* nothing but Sync follows in this call: its commit may be left to itself */
     struct {
         struct txn *txn; /* NULL: none */

@@ -67,6 +67,7 @@ struct mrd_conn {
     struct session_state session;
     bool settling;      /* the outcome of a commit is being queried, which needs no session state */
     bool was_in_txn;    /* when the last statement was sent */
+    bool deallocated;   /* the session has dropped all prepared statements */
     bool ended;         /* the server has said that it ends the connection */
     int64_t after_ns;   /* mrd_read_after; 0 none */
     int64_t settled_ns; /* timestamp of the last commit that had to be asked for; 0 none */
@@ -144,6 +145,8 @@ MRD_HIDDEN enum mrd_status conn_ready(struct mrd_conn *c);
 /* Replaces the connection and restores the settings. Unlike mrd_reconnect, it does not forgive
  * the loss of other state. */
 MRD_HIDDEN enum mrd_status conn_redial(struct mrd_conn *c);
+/* PQgetResult(), which also notes commands that drop the prepared statements. */
+MRD_HIDDEN PGresult *conn_next_result(struct mrd_conn *c);
 /* Whether the server refused to begin the statement because it is stopping, so that the statement
  * can be sent to another node. */
 MRD_HIDDEN bool conn_was_refused(const struct mrd_conn *c, enum mrd_status st, int n_tried);

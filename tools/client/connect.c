@@ -316,6 +316,16 @@ enum mrd_status mrd_reconnect(struct mrd_conn *c)
     return conn_redial(c);
 }
 
+PGresult *conn_next_result(struct mrd_conn *c)
+{
+    PGresult *res = PQgetResult(c->pg);
+
+    if (PQresultStatus(res) == PGRES_COMMAND_OK)
+        c->deallocated |= strcmp(PQcmdStatus(res), "DISCARD ALL") == 0 ||
+                          strcmp(PQcmdStatus(res), "DEALLOCATE ALL") == 0;
+    return res;
+}
+
 bool conn_was_refused(const struct mrd_conn *c, enum mrd_status st, int n_tried)
 {
     return st == MRD_LOST && !c->was_in_txn && n_tried < REFUSED_MAX &&

@@ -140,7 +140,8 @@ static void note_error(struct mrd_conn *c, PGresult *res)
     bool is_fatal = !has_field(res, PG_DIAG_SEVERITY_NONLOCALIZED, "ERROR");
 
     if (is_fatal) {
-        pl->refused = pl->result == NULL && has_field(res, PG_DIAG_SQLSTATE, "57P01");
+        pl->refused =
+            pl->result == NULL && pl->error == NULL && has_field(res, PG_DIAG_SQLSTATE, "57P01");
         pipeline_break(c);
     }
     if (is_fatal || pl->error != NULL)
@@ -180,7 +181,7 @@ static bool read_results(struct mrd_conn *c)
 
         if (PQisBusy(c->pg) == 1 && PQstatus(c->pg) == CONNECTION_OK)
             return false;
-        res = PQgetResult(c->pg);
+        res = conn_next_result(c);
         n_ends = res == NULL ? n_ends + 1 : 0;
         if (res == NULL) {
             if (n_ends > 1)

@@ -74,6 +74,14 @@ bool pool_conn_is_alive(const struct pool_conn *pc)
     return mrd_connected(pc->conn) && !pc->conn->ended && poll(&input, 1, 0) <= 0;
 }
 
+static void forget_prepared(struct pool_conn *pc)
+{
+    for (size_t i = 0; i < pc->n_stmts; i++)
+        if (pc->stmts[i] != NULL)
+            pc->stmts[i]->generation = 0;
+    pc->conn->deallocated = false;
+}
+
 struct mrd_stmt *mrd_pool_stmt_on(struct mrd_pool_stmt *s, struct mrd_conn *c)
 {
     struct pool_conn *pc = c->pooled;
@@ -81,6 +89,8 @@ struct mrd_stmt *mrd_pool_stmt_on(struct mrd_pool_stmt *s, struct mrd_conn *c)
 
     if (pc == NULL || pc->pool != s->pool)
         return NULL;
+    if (c->deallocated)
+        forget_prepared(pc);
     if (s->index >= pc->n_stmts) {
         size_t n = 2 * s->index + 8;
         struct mrd_stmt **stmts = realloc(pc->stmts, n * sizeof *stmts);

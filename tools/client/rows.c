@@ -59,7 +59,7 @@ static enum mrd_status drain(struct mrd_conn *c)
     enum mrd_status st = MRD_OK;
     PGresult *res;
 
-    while ((res = PQgetResult(c->pg)) != NULL) {
+    while ((res = conn_next_result(c)) != NULL) {
         session_state_answered(c, res);
         if (end_copy(c, res))
             st = conn_misuse(c, "COPY must be run as a single statement with mrd_copy");
@@ -83,7 +83,7 @@ static enum mrd_status take(struct mrd_rows *r)
     PQclear(r->res);
     r->at = -1;
     r->held = r->ended = false;
-    r->res = PQgetResult(c->pg);
+    r->res = conn_next_result(c);
     if (r->res == NULL)
         return MRD_DONE;
     session_state_answered(c, r->res);
@@ -147,7 +147,7 @@ enum mrd_status rows_drain(struct mrd_conn *c, int64_t *affected)
     int n_results = 0;
     PGresult *res;
 
-    for (; st == MRD_OK && (res = PQgetResult(c->pg)) != NULL; n_results++) {
+    for (; st == MRD_OK && (res = conn_next_result(c)) != NULL; n_results++) {
         session_state_answered(c, res);
         if (is_error(res))
             st = conn_failed(c, res);

@@ -126,6 +126,7 @@ static const struct frontend_backend sql_backend = {
     .get = session_get,
     .idle_limit_ms = session_idle_limit_ms,
     .shrink = session_shrink,
+    .has_committed_part = session_has_committed_part,
     .env = session_env,
     .run = session_run,
     .prepare = session_prepare,

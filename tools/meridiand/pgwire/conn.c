@@ -155,6 +155,19 @@ bool conn_again(struct conn *c, const struct err *err)
     return wire_rewind(&c->w);
 }
 
+/* F8: 57P01 tells the client that it can send the statement again. */
+static void explain_stop(const struct conn *c, struct err *out)
+{
+    const struct frontend_backend *be = c->f->opts.backend;
+
+    if (be->has_committed_part == NULL || !be->has_committed_part(c->s)) {
+        (void)err_set(out, ST_REJECT, SQLSTATE_ADMIN_SHUTDOWN, "%s", stopping);
+        return;
+    }
+    (void)err_set(out, ST_UNKNOWN, SQLSTATE_STATEMENT_COMPLETION_UNKNOWN, "%s", stopping);
+    (void)err_detail(out, "The statement may have committed part of its work.");
+}
+
 void conn_error(struct conn *c, const struct err *err)
 {
     struct err stop;
@@ -165,7 +178,7 @@ void conn_error(struct conn *c, const struct err *err)
         err = &c->row_error;
     }
     if ((c->f->stopping || c->ended) && strcmp(err->sqlstate, SQLSTATE_QUERY_CANCELED) == 0) {
-        (void)err_set(&stop, ST_REJECT, SQLSTATE_ADMIN_SHUTDOWN, "%s", stopping);
+        explain_stop(c, &stop);
         err = &stop; /* it was not the user who cancelled it */
     }
     metric_add(c->f->m_errors, 1);

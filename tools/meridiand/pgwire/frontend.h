@@ -30,7 +30,8 @@ struct frontend_backend {
     enum status (*set)(struct session *s, const char *name, const char *value, struct err *err);
     const char *(*get)(struct session *s, const char *name);
     int64_t (*idle_limit_ms)(const struct session *s);
-    void (*shrink)(struct session *s); /* may be NULL */
+    void (*shrink)(struct session *s);                   /* may be NULL */
+    bool (*has_committed_part)(const struct session *s); /* may be NULL */
     const struct func_env *(*env)(const struct session *s);
     void (*report)(struct session *s, const struct sql_sink *sink);
     enum status (*run)(struct session *s, const char *text, const struct sql_sink *sink,
