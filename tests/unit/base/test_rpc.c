@@ -194,6 +194,8 @@ static void messages_keep_their_order(void **state)
         rpc_send(w->node[0].rpc, 2, RPC_CONSENSUS, ORDER, bytes_of(&i, sizeof i));
     AWAIT(w->node[1].order_next == N);
     assert_int_equal(w->node[1].disordered, 0);
+    /* Batching: far fewer frames than messages, in any but the unluckiest scheduling. */
+    assert_true(counter(w, 0, "meridian_rpc_frames_sent_total") < N);
 }
 
 static void messages_of_a_batch_share_frames(void **state)
