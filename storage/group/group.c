@@ -288,13 +288,26 @@ void group_hurry(struct group *g)
     worker_call(g->worker, g);
 }
 
+/* A group that is only read becomes quiescent again at once, so each read would wake the worker. */
+static bool is_time_to_wake(struct group *g)
+{
+    enum { WAKE_EVERY_MS = 20 };
+    int64_t now = store_mono(g->store);
+
+    if (now < atomic_load_explicit(&g->next_wake_mono, memory_order_relaxed))
+        return false;
+    atomic_store_explicit(&g->next_wake_mono, now + WAKE_EVERY_MS * (int64_t)NS_PER_MS,
+                          memory_order_relaxed);
+    return true;
+}
+
 tstamp group_lease_end(struct group *g, uint64_t term)
 {
     tstamp end;
 
     if (term == 0 || atomic_load(&g->term) != term)
         return 0;
-    if (atomic_load_explicit(&g->resting, memory_order_relaxed))
+    if (atomic_load_explicit(&g->resting, memory_order_relaxed) && is_time_to_wake(g))
         worker_call(g->worker, g); /* its lease will hold again soon */
     end = atomic_load(&g->lease_end);
     /* Read again: the end may be the next term's. */

@@ -210,6 +210,7 @@ struct group {
     uint64_t handed_term;       /* ... and which term that ends */
     int64_t hand_over_again_mono;
     enum { GROUP_SERVING, GROUP_HANDING_OVER, GROUP_RETIRING, GROUP_RELEASING, GROUP_GONE } stage;
+    _Atomic int64_t next_wake_mono; /* limits the wake-ups by reads of a quiescent group */
 };
 
 /* Any thread, before the worker runs. */
