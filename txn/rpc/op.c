@@ -620,6 +620,7 @@ static void leave_leader_of_old(struct op *op)
                   "node %u is no longer the leader of the tablet", op->called);
     op_reply_drop(op->reply);
     op->reply = NULL;
+    op->alone_since = space_mono(op->s); /* the new leader gets the whole timeout */
     on_call_failed(op, ST_UNKNOWN);
 }
 
