@@ -10,6 +10,22 @@ enum {
     REPEAT_AFTER_S = 60
 };
 
+/* A replica remembers a leader's announcement until it sees a later one, and without a majority
+ * none comes. */
+node_id reachable_leader(const struct cluster_info *info, struct group *g)
+{
+    node_id leader = group_leader(g);
+
+    if (leader == 0 || leader == info->options->node || rpc_peer_up(info->rpc, leader))
+        return leader;
+    return 0;
+}
+
+static bool catalog_has_leader(const struct cluster_info *info)
+{
+    return reachable_leader(info, store_group(info->store, CATALOG_GROUP)) != 0;
+}
+
 static bool reaches_majority(const struct cluster_info *info, const struct group_report *r,
                              uint32_t voters)
 {
@@ -35,12 +51,12 @@ static bool lists_decommissioned_node(const struct cluster_info *info, const str
  * is told who leads the catalog, so without that leader the trouble is not this replica's alone. */
 static bool lacks_quorum(const struct cluster_info *info, struct group *g, struct group_report *out)
 {
-    if (group_is_over(g) || group_leader(g) != 0)
+    if (group_is_over(g) || reachable_leader(info, g) != 0)
         return false;
     group_describe(g, out);
     if (!out->is_listed || out->applied == 0)
         return false;
-    if (group_leader(store_group(info->store, CATALOG_GROUP)) == 0)
+    if (!catalog_has_leader(info))
         return true;
     return !lists_decommissioned_node(info, out) && !(reaches_majority(info, out, out->voters) &&
                                                       reaches_majority(info, out, out->old_voters));
@@ -61,7 +77,7 @@ bool leaderless_bytes(const struct cluster_info *info, uint64_t *out)
         struct tablet *t = group_tablet(g);
         struct tablet_size size;
 
-        if (group_is_over(g) || group_leader(g) != 0 || !replica_is_held(info, g) ||
+        if (group_is_over(g) || reachable_leader(info, g) != 0 || !replica_is_held(info, g) ||
             tablet_is_witness(t) || tablet_range(t)->none)
             continue;
         tablet_size(t, bytes_of(NULL, 0), NULL, &size);
@@ -89,7 +105,7 @@ void quorum_watch_init(struct quorum_watch *w, const struct cluster_info *info, 
  * start it takes a while to tell whether a majority is still lost. */
 static void guard_history(struct quorum_watch *w, int64_t n_lost, int64_t n_leaderless)
 {
-    if (group_leader(store_group(w->info->store, CATALOG_GROUP)) == 0 ||
+    if (!catalog_has_leader(w->info) ||
         mono_now() - w->started_mono < REPORT_AFTER_S * (int64_t)NS_PER_S)
         return;
     if (n_lost > 0 || n_leaderless == 0)

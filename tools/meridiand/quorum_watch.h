@@ -12,6 +12,9 @@
 #include "tools/meridiand/recover/history_guard.h"
 #include "tools/meridiand/status/cluster_info.h"
 
+/* Returns the replica's leader, or 0 if it knows none or this node has no link to it. */
+node_id reachable_leader(const struct cluster_info *info, struct group *g);
+
 /* Returns true unless the replica is empty or, as far as this node can tell, was removed. */
 bool replica_is_held(const struct cluster_info *info, struct group *g);
 

@@ -61,7 +61,7 @@ static void read_tablets(const struct cluster_info *info, struct arena *mem, str
     struct rates_list active = {0};
 
     for (struct group *g = NULL; (g = store_next_group(info->store, g)) != NULL;) {
-        node_id leader = group_leader(g);
+        node_id leader = reachable_leader(info, g);
 
         if (group_is_over(g) || !replica_is_held(info, g))
             continue;

@@ -205,7 +205,7 @@ static void count_groups(const struct cluster_info *info, struct arena *mem, str
             add_left(g, r);
             continue;
         }
-        leader = group_leader(g);
+        leader = reachable_leader(info, g);
         r->replicas++;
         if (has_old_log(g))
             r->old_logs.ids[r->old_logs.n++] = group_number(g);
