@@ -108,6 +108,11 @@ bool memory_pool_is_short(const struct memory_pool *pool)
     return metric_get(pool->used) > (int64_t)(pool->limit - pool->limit / SPILL_PARTS);
 }
 
+bool memory_pool_is_attached(void)
+{
+    return this_thread()->pool != NULL;
+}
+
 int64_t memory_pool_thread_balance(void)
 {
     return this_thread()->published + this_thread()->unpublished;

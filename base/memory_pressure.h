@@ -12,5 +12,7 @@
 bool memory_pool_is_short(const struct memory_pool *pool);
 /* Returns the calling thread's charges less its releases. Only differences have a meaning. */
 int64_t memory_pool_thread_balance(void);
+/* Returns whether the calling thread's allocations are charged to a pool. */
+bool memory_pool_is_attached(void);
 
 #endif

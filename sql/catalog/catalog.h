@@ -570,7 +570,8 @@ uint32_t catalog_database(const struct catalog *c, const char *name);
 
 /* Snapshots by version. */
 struct catalog_cache;
-struct catalog_cache *catalog_cache_new(struct txn_space *space);
+/* Versions are charged to `memory`, which is borrowed and may be NULL. */
+struct catalog_cache *catalog_cache_new(struct txn_space *space, struct memory_pool *memory);
 void catalog_cache_free(struct catalog_cache *c);
 /* The catalog under the lease that holds now, and that lease. A reference is returned. */
 enum status catalog_cache_current(struct catalog_cache *c, const struct txn_patience *how,

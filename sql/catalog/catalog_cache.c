@@ -5,6 +5,7 @@
 #include "base/admission.h"
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/memory_pressure.h"
 #include "sql/catalog/change.h"
 #include "sql/catalog/snapshot.h"
 
@@ -17,18 +18,20 @@ enum {
 
 struct catalog_cache {
     struct txn_space *space;
+    struct memory_pool *memory;              /* borrowed; may be NULL */
     pthread_mutex_t mu;                      /* guards all below */
     pthread_cond_t loaded;                   /* `loading` has ended */
     bool loading;                            /* a thread is reading the leased version */
     struct catalog *recent[CACHE_SNAPSHOTS]; /* most recently used first; owns a reference each */
 };
 
-struct catalog_cache *catalog_cache_new(struct txn_space *space)
+struct catalog_cache *catalog_cache_new(struct txn_space *space, struct memory_pool *memory)
 {
     struct catalog_cache *c = xcalloc(1, sizeof *c);
     pthread_condattr_t attr;
 
     c->space = space;
+    c->memory = memory;
     pthread_mutex_init(&c->mu, NULL);
     pthread_condattr_init(&attr);
     pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
@@ -132,8 +135,15 @@ static enum status read_version(struct catalog_cache *c, struct txn *t, struct c
                                 struct err *err)
 {
     struct catalog *known = catalog_cache_last(c);
-    enum status st = catalog_read(t, known, out, err);
+    bool in_background = !memory_pool_is_attached();
+    enum status st;
 
+    /* Sessions share the version, so it is charged whichever thread happens to load it. */
+    if (in_background)
+        memory_pool_attach(c->memory);
+    st = catalog_read(t, known, out, err);
+    if (in_background)
+        memory_pool_attach(NULL);
     catalog_unref(known);
     return st;
 }

@@ -41,7 +41,7 @@ enum status sql_database_open(const struct sql_database_options *opts, struct sq
     db->opts = *opts;
     if (db->opts.statement_memory == 0)
         db->opts.statement_memory = DEFAULT_STATEMENT_MEMORY;
-    db->cache = catalog_cache_new(opts->space);
+    db->cache = catalog_cache_new(opts->space, opts->memory);
     db->sequences = sequence_blocks_new(opts->space);
     db->advisory = advisory_new(opts->space, 0);
     db->stats = stats_cache_new(opts->space);

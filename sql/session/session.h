@@ -52,9 +52,10 @@ struct sql_database_options {
     const char
         *audit; /* role whose rights say which statements the log tells of; borrowed; NULL: none */
     struct metrics *metrics;
-    struct faults *faults;   /* borrowed; may be NULL */
-    int64_t start_us;        /* when the node started, since the Unix epoch */
-    int64_t history_ns;      /* as the stores keep it */
+    struct faults *faults;      /* borrowed; may be NULL */
+    int64_t start_us;           /* when the node started, since the Unix epoch */
+    int64_t history_ns;         /* as the stores keep it */
+    struct memory_pool *memory; /* borrowed: for the catalog; may be NULL */
     size_t statement_memory; /* budget of one statement's arena, bytes; 0: 256 MiB; more is 53200 */
     unsigned
         tablets; /* tests: each new index is cut into so many, up to SQL_TABLETS_MAX; 0, 1: none is */

@@ -591,6 +591,7 @@ static enum status open_sql(struct server *sv, const struct options *o, struct l
                                         .audit = o->audit,
                                         .metrics = sv->metrics,
                                         .faults = sv->faults,
+                                        .memory = &sv->sql_memory,
                                         .statement_memory = (size_t)o->statement_memory,
                                         .tablets = o->tablets,
                                         .spill_dir = o->data,

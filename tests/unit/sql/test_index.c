@@ -95,7 +95,7 @@ static void index_left_half_made_gets_a_job(void **state)
     struct table *copy;
     struct txn *x;
     struct err err;
-    struct catalog_cache *cache = catalog_cache_new(t->space);
+    struct catalog_cache *cache = catalog_cache_new(t->space, NULL);
     static const char public[] = "SELECT state FROM meridian.indexes WHERE index_name = 'w_a'";
     int64_t deadline = mono_now() + 10 * (int64_t)NS_PER_S;
     pthread_t runner;
