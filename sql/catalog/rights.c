@@ -34,6 +34,10 @@ unsigned rights_of_kind(enum object_kind kind)
         return RIGHT_CREATE | RIGHT_TEMP | RIGHT_CONNECT;
     case OBJECT_FUNCTION:
         return RIGHT_EXECUTE;
+    case OBJECT_ENUM:
+    case OBJECT_DOMAIN:
+    case OBJECT_COMPOSITE:
+        return RIGHT_USAGE;
     case OBJECT_COLUMN:
         return RIGHT_INSERT | RIGHT_SELECT | RIGHT_UPDATE | RIGHT_REFERENCES;
     case OBJECT_DEFAULTS: /* any of those above: who changes them looks closer */
@@ -47,9 +51,6 @@ unsigned rights_of_kind(enum object_kind kind)
     case OBJECT_EXTENSION:
     case OBJECT_PUBLICATION:
     case OBJECT_SETTING:
-    case OBJECT_ENUM:
-    case OBJECT_DOMAIN:
-    case OBJECT_COMPOSITE:
     case OBJECT_ROLE:
         break;
     }
@@ -59,10 +60,10 @@ unsigned rights_of_kind(enum object_kind kind)
 struct acl rights_list(const struct object *o, struct acl_item room[RIGHTS_DEFAULT_MAX])
 {
     unsigned all = rights_of_kind(o->kind);
-    unsigned everybody = o->kind == OBJECT_DATABASE   ? RIGHT_TEMP | RIGHT_CONNECT
-                         : o->kind == OBJECT_FUNCTION ? RIGHT_EXECUTE
-                         : o->id == CATALOG_PUBLIC    ? RIGHT_USAGE
-                                                      : 0;
+    unsigned everybody = o->kind == OBJECT_DATABASE                     ? RIGHT_TEMP | RIGHT_CONNECT
+                         : o->kind == OBJECT_FUNCTION                   ? RIGHT_EXECUTE
+                         : o->id == CATALOG_PUBLIC || object_is_type(o) ? RIGHT_USAGE
+                                                                        : 0;
     size_t n = 0;
 
     if (o->acl != NULL)
@@ -220,6 +221,28 @@ bool rights_error_shows_rows(const struct func_env *env, const struct table *t)
     /* A job has no session, and its errors are shown to the table's owner alone. */
     return env->catalog == NULL || (rights_user_may(env, user, t->id, NULL, "SELECT") &&
                                     !rights_policies_apply(env, user, t->id));
+}
+
+const struct default_kind *rights_default_kind(size_t i)
+{
+    static const struct default_kind kinds[] = {
+        {GRANT_ON_TABLE, OBJECT_TABLE, 'r', "TABLES", "relations"},
+        {GRANT_ON_SEQUENCE, OBJECT_SEQUENCE, 'S', "SEQUENCES", "sequences"},
+        {GRANT_ON_FUNCTION, OBJECT_FUNCTION, 'f', "FUNCTIONS", "functions"},
+        {GRANT_ON_TYPE, OBJECT_ENUM, 'T', "TYPES", "types"},
+        {GRANT_ON_SCHEMA, OBJECT_SCHEMA, 'n', "SCHEMAS", "schemas"}};
+
+    return i < sizeof kinds / sizeof kinds[0] ? &kinds[i] : NULL;
+}
+
+const struct default_kind *rights_kind_of_defaults(const struct object *defaults)
+{
+    size_t i = 0;
+
+    while (rights_default_kind(i)->letter != defaults->name[0] &&
+           rights_default_kind(i + 1) != NULL)
+        i++;
+    return rights_default_kind(i);
 }
 
 struct object rights_schema(const struct catalog *c, uint32_t id)

@@ -48,6 +48,17 @@ bool rights_policies_apply(const struct func_env *env, const struct func_user *u
 /* May an error show values of the table's rows? It goes to whose statement it is, also while an owner acts. */
 bool rights_error_shows_rows(const struct func_env *env, const struct table *t);
 
+/* A kind of object that ALTER DEFAULT PRIVILEGES can name. */
+struct default_kind {
+    enum grant_on on;
+    enum object_kind kind; /* OBJECT_TABLE stands for views too, OBJECT_ENUM for all types */
+    char letter;           /* as pg_default_acl has it */
+    const char *keyword, *plural;
+};
+/* Returns NULL after the last one. */
+const struct default_kind *rights_default_kind(size_t i);
+const struct default_kind *rights_kind_of_defaults(const struct object *defaults);
+
 /* A schema, and the database, which need no row. */
 struct object rights_schema(const struct catalog *c, uint32_t id);
 struct object rights_database(const struct catalog *c);

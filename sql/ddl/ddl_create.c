@@ -242,6 +242,8 @@ enum status ddl_column_type(const struct change *c, const struct type_name *name
 
     if (st == ST_OK)
         st = names_check_column_type(out->name != NULL ? out->name : "?", t.type, err);
+    if (st == ST_OK)
+        st = ddl_check_type_usage(c, named_type_declared(&t), err);
     if (st != ST_OK)
         return st;
     out->type = t.type;
@@ -496,6 +498,7 @@ enum status ddl_create_table(struct change *c, const void *stmt, struct err *err
     c->changed = true;
     TRY(ddl_set_options(c, b.t, &s->options, false, err));
     TRY(build(&b, s, parent, err));
+    TRY(ddl_check_column_types(c, b.t->columns, b.t->n_columns, err)); /* the copied ones */
     ddl_own_indexes(c, b.t);
     TRY(ddl_set_ttl(b.t, &s->options, false, err));
     TRY(ddl_tell_parents(c, NULL, b.t, err));

@@ -136,6 +136,7 @@ enum status ddl_create_as(struct change *c, const void *stmt, struct err *err)
         return err_set(err, ST_REJECT, SQLSTATE_TOO_MANY_COLUMNS,
                        "tables can have at most %d columns", CATALOG_COLUMNS_MAX - 1);
     TRY(make_columns(s, r, columns, err));
+    TRY(ddl_check_column_types(c, columns, r->n_columns, err));
     t.schema = c->schema;
     t.owner = c->owner;
     t.acl = ddl_new_acl(c, OBJECT_TABLE, c->schema);

@@ -8,16 +8,6 @@
 #include "sql/catalog/rights.h"
 #include "sql/ddl/ddl_int.h"
 
-static const struct {
-    enum grant_on on;
-    enum object_kind kind;
-    char letter; /* as pg_default_acl has it */
-} kinds[] = {{GRANT_ON_TABLE, OBJECT_TABLE, 'r'},
-             {GRANT_ON_SEQUENCE, OBJECT_SEQUENCE, 'S'},
-             {GRANT_ON_FUNCTION, OBJECT_FUNCTION, 'f'},
-             {GRANT_ON_SCHEMA, OBJECT_SCHEMA, 'n'}};
-enum { N_KINDS = sizeof kinds / sizeof kinds[0] };
-
 /* schema 0: in the whole of this database. */
 static const char *name_of(const struct change *c, char letter, uint32_t schema)
 {
@@ -45,9 +35,8 @@ bool ddl_is_plain_default(struct change *c, const struct object *o)
     struct acl was = {NULL, 0};
     size_t n_same = 0;
 
-    for (size_t i = 0; i < N_KINDS; i++)
-        if (o->name[0] == kinds[i].letter && catalog_defaults_schema(c->catalog, o) == 0)
-            was = plain(c, kinds[i].kind, o->owner);
+    if (catalog_defaults_schema(c->catalog, o) == 0)
+        was = plain(c, rights_kind_of_defaults(o)->kind, o->owner);
     for (size_t i = 0; i < was.n; i++) {
         const struct acl_item *a = &was.items[i];
 
@@ -81,11 +70,11 @@ const struct acl *ddl_new_acl(struct change *c, enum object_kind kind, uint32_t 
     struct acl *acl = arena_zalloc(c->mem, sizeof *acl), first;
     struct acl_item *items;
 
-    for (size_t i = 0; i < N_KINDS && c->env->temp_id == NULL; i++) {
-        if (kinds[i].kind != (kind == OBJECT_VIEW ? OBJECT_TABLE : kind))
+    for (size_t i = 0; rights_default_kind(i) != NULL && c->env->temp_id == NULL; i++) {
+        if (rights_default_kind(i)->kind != (kind == OBJECT_VIEW ? OBJECT_TABLE : kind))
             continue;
-        all = find(c, c->owner, kinds[i].letter, 0);
-        here = schema == 0 ? NULL : find(c, c->owner, kinds[i].letter, schema);
+        all = find(c, c->owner, rights_default_kind(i)->letter, 0);
+        here = schema == 0 ? NULL : find(c, c->owner, rights_default_kind(i)->letter, schema);
     }
     /* A restored table gets the privileges that it had, and no others. */
     if ((all == NULL && here == NULL) ||
@@ -106,18 +95,18 @@ static enum status change_one(struct change *c, const struct grant_stmt *s, uint
     struct object o = {.kind = OBJECT_DEFAULTS, .schema = role, .owner = role};
     const struct object *old;
     struct acl acl = {NULL, 0};
-    size_t k = 0;
+    const struct default_kind *kind = rights_default_kind(0);
     unsigned rights;
     enum status st = ST_OK;
 
-    while (kinds[k].on != s->on)
-        k++;
-    TRY(ddl_read_rights(s, &(struct object){.kind = kinds[k].kind}, &rights, err));
-    old = find(c, role, kinds[k].letter, schema);
+    for (size_t i = 1; kind->on != s->on; i++)
+        kind = rights_default_kind(i);
+    TRY(ddl_read_rights(s, &(struct object){.kind = kind->kind}, &rights, err));
+    old = find(c, role, kind->letter, schema);
     if (old == NULL) {
         if (schema == 0)
-            acl = plain(c, kinds[k].kind, role);
-        o.name = name_of(c, kinds[k].letter, schema);
+            acl = plain(c, kind->kind, role);
+        o.name = name_of(c, kind->letter, schema);
         o.acl = &acl;
         TRY(ddl_take_id(c, &o.id, err));
     }
@@ -139,6 +128,8 @@ enum status ddl_default_rights(struct change *c, const struct grant_stmt *s, str
                        "cannot use IN SCHEMA clause when using GRANT/REVOKE ON SCHEMAS");
     if (s->on == GRANT_ON_FUNCTION)
         TRY(cluster_require(c->env->space, FEATURE_FUNCTION_DEFAULTS, &how, err));
+    if (s->on == GRANT_ON_TYPE)
+        TRY(cluster_require(c->env->space, FEATURE_TYPE_PRIVILEGES, &how, err));
     for (size_t i = 0; i < of.n; i++) {
         TRY(ddl_find_role(c, &of.items[i], &role, err));
         TRY(ddl_check_member(c, role, err));

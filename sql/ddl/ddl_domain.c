@@ -140,6 +140,7 @@ enum status ddl_create_domain(struct change *c, const struct type_stmt *s, struc
 
     TRY(ddl_check_new_type(c, &s->name, err));
     TRY(names_type(c->catalog, c->env->env->path, &def->type, &base, err));
+    TRY(ddl_check_type_usage(c, named_type_declared(&base), err));
     if (type_is_record(base.type) && type_user_id(base.type) != 0) {
         (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                       "domains over composite types are not supported");

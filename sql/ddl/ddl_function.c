@@ -574,6 +574,26 @@ out:
     return st;
 }
 
+static enum status check_type_usage(const struct change *c, const struct function_type *t,
+                                    struct err *err)
+{
+    return ddl_check_type_usage(c, t->domain != 0 ? type_user(TYPE_ENUM, t->domain) : t->type, err);
+}
+
+static enum status check_types_usable(const struct change *c, const struct function_def *f,
+                                      struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < f->n_args; i++)
+        TRY(check_type_usage(c, &f->args[i].type, err));
+    if (f->aggregate != NULL)
+        TRY(check_type_usage(c, &f->aggregate->state, err));
+    TRY(check_type_usage(c, &f->result, err));
+out:
+    return st;
+}
+
 static enum status create(struct change *c, const struct function_stmt *s, struct err *err)
 {
     struct bind_options opts = {.catalog = c->named, .env = c->env->env, .mem = c->mem};
@@ -593,6 +613,7 @@ static enum status create(struct change *c, const struct function_stmt *s, struc
     o.schema = c->schema;
     TRY(make_args(c, &s->names[0], &f, err));
     TRY(s->aggregate ? make_aggregate(c, s, &f, err) : make_result(c, s, &f, err));
+    TRY(check_types_usable(c, &f, err));
     TRY(set_options(c, s, &f, err));
     if (f.form != BODY_STRING)
         TRY(routine_keep(&opts, &o, &f.body, err));

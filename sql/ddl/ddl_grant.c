@@ -123,10 +123,7 @@ static const char *name_of(const struct change *c, const struct object *o)
 
     if (o->kind == OBJECT_DEFAULTS)
         return arena_printf(c->mem, "privileges on new %s belonging to role %s",
-                            o->name[0] == 'r'   ? "relations"
-                            : o->name[0] == 'S' ? "sequences"
-                            : o->name[0] == 'f' ? "functions"
-                                                : "schemas",
+                            rights_kind_of_defaults(o)->plural,
                             roles_by_id(c->catalog, o->owner)->name);
     if (t == NULL)
         return o->name;
@@ -370,12 +367,35 @@ static enum status in_schema(struct change *c, const struct grant_stmt *s, const
     return st;
 }
 
+static enum status find_type(struct change *c, const struct grant_stmt *s,
+                             const struct qual_name *name, struct object *out, struct err *err)
+{
+    const struct object *o;
+    enum sql_type type;
+    enum status st = ST_OK;
+
+    TRY(ddl_find_type(c, name, &type, &o, err));
+    if (s->on == GRANT_ON_DOMAIN && (o == NULL || o->domain == NULL))
+        return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a domain",
+                       name->name);
+    if (o == NULL) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                      "privileges on type \"%s\" are not supported", name->name);
+        return err_hint(err, "Only types made by CREATE TYPE or CREATE DOMAIN have privileges.");
+    }
+    *out = *o;
+out:
+    return st;
+}
+
 static enum status find_object(struct change *c, const struct grant_stmt *s,
                                const struct qual_name *name, struct object *out, struct err *err)
 {
     const struct object *o;
     enum status st = ST_OK;
 
+    if (s->on == GRANT_ON_TYPE || s->on == GRANT_ON_DOMAIN)
+        return find_type(c, s, name, out, err);
     if (s->on == GRANT_ON_SCHEMA) {
         TRY(ddl_check_schema(c->catalog, &(struct qual_name){.schema = name->name}, err));
         *out = rights_schema(c->catalog, catalog_schema(c->catalog, name->name));

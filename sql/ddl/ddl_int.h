@@ -273,6 +273,11 @@ enum status ddl_check_table(const struct change *c, const struct table *t, unsig
 /* The same where it is enough to have them on the columns with these ids. */
 enum status ddl_check_columns(const struct change *c, const struct table *t, unsigned rights,
                               const uint32_t *ids, size_t n, struct err *err) MRD_CHECKED;
+/* 42501 without USAGE on the type, or on that of its items. */
+enum status ddl_check_type_usage(const struct change *c, enum sql_type type,
+                                 struct err *err) MRD_CHECKED;
+enum status ddl_check_column_types(const struct change *c, const struct column *columns, size_t n,
+                                   struct err *err) MRD_CHECKED;
 /* 42501 "must be member of role": who gives something away must be able to take it back. */
 enum status ddl_check_member(const struct change *c, const struct object *role,
                              struct err *err) MRD_CHECKED;

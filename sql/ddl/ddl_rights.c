@@ -58,6 +58,29 @@ enum status ddl_check_columns(const struct change *c, const struct table *t, uns
                           : rights_check_columns(c->catalog, role_of(c), &o, rights, uses, n, err);
 }
 
+enum status ddl_check_type_usage(const struct change *c, enum sql_type type, struct err *err)
+{
+    const struct object *o;
+
+    if (type_user_id(type) == 0 || ddl_is_free(c))
+        return ST_OK;
+    o = catalog_object_by_id(c->catalog, type_user_id(type));
+    return o == NULL || !object_is_type(o)
+               ? ST_OK
+               : rights_check(c->catalog, role_of(c), o, RIGHT_USAGE, err);
+}
+
+enum status ddl_check_column_types(const struct change *c, const struct column *columns, size_t n,
+                                   struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (size_t i = 0; st == ST_OK && i < n; i++)
+        if (!columns[i].hidden)
+            st = ddl_check_type_usage(c, column_declared_type(&columns[i]), err);
+    return st;
+}
+
 enum status ddl_check_create_in(const struct change *c, uint32_t role, uint32_t schema,
                                 struct err *err)
 {

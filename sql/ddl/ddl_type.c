@@ -63,6 +63,7 @@ enum status ddl_make_type(struct change *c, struct object *o, struct err *err)
 
     o->schema = c->schema;
     o->owner = c->owner;
+    o->acl = ddl_new_acl(c, OBJECT_ENUM, c->schema);
     TRY(ddl_take_id(c, &o->id, err));
     if (o->id > TYPE_USER_ID_MAX)
         return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,

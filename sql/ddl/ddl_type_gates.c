@@ -53,6 +53,8 @@ enum status ddl_require_types(const struct change *c, const struct object *o, st
         if (index_is_inverted(&o->table->indexes[i]))
             TRY(cluster_require(c->env->space, FEATURE_INVERTED_INDEXES, &how, err));
     }
+    if (object_is_type(o) && o->acl != NULL)
+        TRY(cluster_require(c->env->space, FEATURE_TYPE_PRIVILEGES, &how, err));
     if (o->domain != NULL)
         TRY(require_type(c, o->domain->base, err));
     for (size_t i = 0; f != NULL && i < f->n_args; i++)

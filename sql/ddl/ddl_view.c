@@ -74,6 +74,8 @@ static enum status replace(struct change *c, const struct object *old, struct vi
         return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a view",
                        old->name);
     TRY(check_columns(c, old->view, v, err));
+    TRY(ddl_check_column_types(c, v->columns + old->view->n_columns,
+                               v->n_columns - old->view->n_columns, err));
     if (needs(c->catalog, v, old->id))
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_OBJECT_DEFINITION,
                        "infinite recursion detected in rules for relation \"%s\"", old->name);
@@ -111,6 +113,7 @@ enum status ddl_create_view(struct change *c, const void *stmt, struct err *err)
     if (old != NULL && s->replace)
         return replace(c, old, &v, err);
     TRY(ddl_check_new(c, &s->name, false, &skip, err));
+    TRY(ddl_check_column_types(c, v.columns, v.n_columns, err));
     o.schema = c->schema;
     o.acl = ddl_new_acl(c, OBJECT_VIEW, c->schema);
     TRY(ddl_take_id(c, &o.id, err));

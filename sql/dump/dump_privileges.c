@@ -169,20 +169,11 @@ void dump_database_privileges(const struct dumper *d, const char *name)
 
 void dump_default_privileges(const struct dumper *d, const struct object *defaults)
 {
-    char letter = defaults->name[0];
-    const struct object like = {.kind = letter == 'r'   ? OBJECT_TABLE
-                                        : letter == 'S' ? OBJECT_SEQUENCE
-                                        : letter == 'f' ? OBJECT_FUNCTION
-                                                        : OBJECT_SCHEMA,
-                                .name = "",
-                                .owner = defaults->owner,
-                                .acl = defaults->acl};
+    const struct default_kind *kind = rights_kind_of_defaults(defaults);
+    const struct object like = {
+        .kind = kind->kind, .name = "", .owner = defaults->owner, .acl = defaults->acl};
     uint32_t schema = catalog_defaults_schema(d->catalog, defaults);
-    struct grant_target t = target_of(d, &like,
-                                      letter == 'r'   ? "TABLES"
-                                      : letter == 'S' ? "SEQUENCES"
-                                      : letter == 'f' ? "FUNCTIONS"
-                                                      : "SCHEMAS");
+    struct grant_target t = target_of(d, &like, kind->keyword);
 
     t.prefix = arena_printf(d->mem, "ALTER DEFAULT PRIVILEGES FOR ROLE %s ",
                             dump_role(d, defaults->owner));

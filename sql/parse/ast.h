@@ -898,7 +898,9 @@ enum grant_on {
     GRANT_ON_SEQUENCE,
     GRANT_ON_SCHEMA,
     GRANT_ON_DATABASE,
-    GRANT_ON_FUNCTION
+    GRANT_ON_FUNCTION,
+    GRANT_ON_TYPE,
+    GRANT_ON_DOMAIN
 };
 
 /* GRANT rights ON objects TO roles, REVOKE; REASSIGN OWNED BY roles TO heir, DROP OWNED BY roles */

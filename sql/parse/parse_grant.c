@@ -3,11 +3,11 @@
  *
  *     GRANT {ALL [PRIVILEGES] | right, ...} [(column, ...)] ON objects TO role, ... [WITH GRANT OPTION] [GRANTED BY role]
  *     REVOKE [GRANT OPTION FOR] {ALL [PRIVILEGES] | right, ...} ON objects FROM role, ... [GRANTED BY role] [CASCADE | RESTRICT]
- *     ALTER DEFAULT PRIVILEGES [FOR ROLE role, ...] [IN SCHEMA name, ...] {GRANT ... | REVOKE ...}, ON {TABLES | SEQUENCES | FUNCTIONS | SCHEMAS}
+ *     ALTER DEFAULT PRIVILEGES [FOR ROLE role, ...] [IN SCHEMA name, ...] {GRANT ... | REVOKE ...}, ON {TABLES | SEQUENCES | FUNCTIONS | TYPES | SCHEMAS}
  *     REASSIGN OWNED BY role, ... TO role
  *     DROP OWNED BY role, ... [CASCADE | RESTRICT]
  *
- * where objects are [TABLE] name, ... | SEQUENCE name, ... | SCHEMA name, ... | DATABASE name, ... | ALL {TABLES | SEQUENCES | FUNCTIONS | ROUTINES} IN SCHEMA name, ...
+ * where objects are [TABLE] name, ... | SEQUENCE name, ... | SCHEMA name, ... | DATABASE name, ... | {TYPE | DOMAIN} name, ... | ALL {TABLES | SEQUENCES | FUNCTIONS | ROUTINES} IN SCHEMA name, ...
  */
 #include <string.h>
 
@@ -70,11 +70,21 @@ static struct qual_name take_object(struct words *w)
     return qual_of(w->p, parts);
 }
 
+/* Accepts a word for a kind of object, unless it is itself the name of a table. */
+static bool accept_kind(struct words *w, const char *kind)
+{
+    static const char *const after_name[] = {"to", "from", ",", "."};
+
+    for (size_t i = 0; i < sizeof after_name / sizeof after_name[0]; i++)
+        if (words_are(w, kind, after_name[i]))
+            return false;
+    return words_accept(w, kind);
+}
+
 static void take_objects(struct words *w, struct grant_stmt *s)
 {
-    static const char *const later[] = {"function", "procedure", "routine", "type",
-                                        "domain",   "language",  "foreign", "tablespace",
-                                        "large",    "parameter"};
+    static const char *const later[] = {"function", "procedure",  "routine", "language",
+                                        "foreign",  "tablespace", "large",   "parameter"};
 
     words_expect(w, "on");
     if (words_accept(w, "all")) {
@@ -98,6 +108,10 @@ static void take_objects(struct words *w, struct grant_stmt *s)
         s->on = GRANT_ON_SCHEMA;
     } else if (words_accept(w, "database")) {
         s->on = GRANT_ON_DATABASE;
+    } else if (accept_kind(w, "type")) {
+        s->on = GRANT_ON_TYPE;
+    } else if (accept_kind(w, "domain")) {
+        s->on = GRANT_ON_DOMAIN;
     } else {
         (void)words_accept(w, "table");
         /* Two words side by side: the first is no name. */
@@ -123,8 +137,8 @@ static void take_kind(struct words *w, struct grant_stmt *s)
         s->on = GRANT_ON_SCHEMA;
     else if (words_accept(w, "functions") || words_accept(w, "routines"))
         s->on = GRANT_ON_FUNCTION;
-    else if (words_are(w, "types", NULL))
-        refuse_later(w, "GRANT on this kind of object");
+    else if (words_accept(w, "types"))
+        s->on = GRANT_ON_TYPE;
     else
         words_refuse(w);
 }

@@ -178,7 +178,7 @@ static enum status find_schema(const struct session *s, const char *name, int64_
     return id == 0 ? ST_NOTFOUND : ST_OK;
 }
 
-/* A function or a type, by a text as `reg` reads it. Everybody may use a type. */
+/* A function or a type, by a text as `reg` reads it. */
 static enum status find_registered(struct session *s, const struct func_named *n, enum sql_type reg,
                                    struct arena *mem, struct object *out, struct err *err)
 {
@@ -189,9 +189,10 @@ static enum status find_registered(struct session *s, const struct func_named *n
 
     TRY(n->name.ptr != NULL ? s->facts.oid_of(s, reg, n->name, &oid, err)
                             : s->facts.name_of(s, reg, oid, mem, &name));
-    o = catalog_object_by_id(s->catalog, pg_id(oid));
+    o = catalog_object_by_id(
+        s->catalog, reg == TYPE_REGTYPE ? type_user_id(type_by_oid((uint32_t)oid)) : pg_id(oid));
     *out = system_object(reg == TYPE_REGTYPE ? OBJECT_SCHEMA : OBJECT_FUNCTION);
-    if (reg != TYPE_REGTYPE && o != NULL && o->function != NULL)
+    if (o != NULL && (reg == TYPE_REGTYPE ? object_is_type(o) : o->function != NULL))
         st = as_of_today(s, o, out);
 out:
     return st;

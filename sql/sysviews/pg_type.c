@@ -136,7 +136,8 @@ static struct datum *put_type(struct virtual_rows *out, enum sql_type t)
 }
 
 /* Whose name users have chosen. */
-static void name_type(struct datum *row, const struct object *o, struct arena *mem)
+static void name_type(const struct virtual_source *from, struct datum *row, const struct object *o,
+                      struct arena *mem)
 {
     bool array = row[pg_type_typelem].i != 0;
 
@@ -145,6 +146,8 @@ static void name_type(struct datum *row, const struct object *o, struct arena *m
     row[pg_type_typowner].i = pg_role_oid(o->owner);
     if (array)
         row[pg_type_typcategory].s = bytes_str("A");
+    else if (object_is_type(o))
+        pg_put_acl(&row[pg_type_typacl], from, o, mem);
 }
 
 /* Values are those of the type below; the domain has its number all the same. */
@@ -158,7 +161,7 @@ static void put_domain(const struct virtual_source *from, struct virtual_rows *o
     const char *text;
 
     row[pg_type_typelem].i = 0;
-    name_type(row, o, out->mem);
+    name_type(from, row, o, out->mem);
     row[pg_type_oid].i = type_oid(type);
     row[pg_type_typtype].s = bytes_str("d");
     row[pg_type_typispreferred].b = false;
@@ -171,22 +174,23 @@ static void put_domain(const struct virtual_source *from, struct virtual_rows *o
     pg_put_text(&row[pg_type_typdefault], text);
     pg_put_text(&row[pg_type_typdefaultbin], text);
     if (!type_is_array(d->base))
-        name_type(put_type(out, type_array_of(type)), o, out->mem);
+        name_type(from, put_type(out, type_array_of(type)), o, out->mem);
 }
 
 /* A composite type, or that of the rows of a table or a view. */
-static void put_row_type(struct virtual_rows *out, const struct object *o)
+static void put_row_type(const struct virtual_source *from, struct virtual_rows *out,
+                         const struct object *o)
 {
     enum sql_type type = names_row_type_number(o);
     struct datum *row = put_type(out, TYPE_RECORD);
 
-    name_type(row, o, out->mem);
+    name_type(from, row, o, out->mem);
     row[pg_type_oid].i = type_oid(type);
     row[pg_type_typtype].s = bytes_str("c");
     row[pg_type_typcategory].s = bytes_str("C");
     row[pg_type_typrelid].i = pg_oid(o->id);
     row[pg_type_typarray].i = type_oid(type_array_of(type));
-    name_type(put_type(out, type_array_of(type)), o, out->mem);
+    name_type(from, put_type(out, type_array_of(type)), o, out->mem);
 }
 
 /* The type of an extension is listed only where that is installed. */
@@ -218,13 +222,13 @@ static enum status fill_type(const struct virtual_source *from, struct virtual_r
         if (o->domain != NULL)
             put_domain(from, out, o);
         if (names_row_type_number(o) != TYPE_UNKNOWN)
-            put_row_type(out, o);
+            put_row_type(from, out, o);
         if (o->labels == NULL)
             continue;
         row = put_type(out, type_user(TYPE_ENUM, o->id));
         row[pg_type_typtype].s = bytes_str("e");
-        name_type(row, o, out->mem);
-        name_type(put_type(out, type_array_of(type_user(TYPE_ENUM, o->id))), o, out->mem);
+        name_type(from, row, o, out->mem);
+        name_type(from, put_type(out, type_array_of(type_user(TYPE_ENUM, o->id))), o, out->mem);
     }
     return ST_OK;
 }
