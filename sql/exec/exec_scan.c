@@ -302,6 +302,7 @@ void scan_release(struct node *n)
     struct arena *all[] = {n->row_mem,       n->keep_mem,        n->scan.points.mem,
                            n->scan.rows.mem, n->scan.locked.mem, n->scan.early_mem};
 
+    scan_close(n); /* a search lives in keep_mem */
     spans_clear(&n->scan.spans);
     for (size_t i = 0; i < sizeof all / sizeof all[0]; i++) {
         if (all[i] != NULL)

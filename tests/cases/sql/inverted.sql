@@ -31,3 +31,16 @@ CREATE UNIQUE INDEX ON inv USING gin (a);
 CREATE INDEX ON inv USING gin (id);
 CREATE INDEX ON inv USING gin (a jsonb_ops);
 DROP TABLE inv;
+-- A search in each of several partitions, with a prefix whose entries fill more than one block.
+CREATE TABLE inv_parts (id int PRIMARY KEY, tv tsvector) PARTITION BY HASH (id);
+CREATE TABLE inv_part0 PARTITION OF inv_parts FOR VALUES WITH (MODULUS 2, REMAINDER 0);
+CREATE TABLE inv_part1 PARTITION OF inv_parts FOR VALUES WITH (MODULUS 2, REMAINDER 1);
+CREATE INDEX ON inv_parts USING gin (tv);
+INSERT INTO inv_parts SELECT i, (ARRAY['c b', 'abc c', 'c ab', 'b a'])[i % 4 + 1]::tsvector FROM generate_series(1, 200) i;
+PREPARE inv_count (tsquery) AS SELECT count(*) FROM inv_parts WHERE tv @@ $1;
+EXECUTE inv_count('b');
+EXECUTE inv_count('b');
+EXECUTE inv_count('a:*');
+EXECUTE inv_count('c:* & a:*');
+EXECUTE inv_count('a:*');
+DROP TABLE inv_parts;
