@@ -108,22 +108,39 @@ static enum status register_table(struct mrd_conn *c, void *arg, struct err *err
     return st == ST_OK ? journal_read_totals(c, s->plan, s->table, err) : st;
 }
 
-enum status tables_prepare(struct mrd_conn *c, struct import_plan *p, struct err *err)
+static enum status prepare_table(struct mrd_conn *c, struct import_plan *p, struct target_table *t,
+                                 struct err *err)
 {
-    if (destination_transaction(c, create_schema, p, err) != ST_OK)
-        return err_context(err, "schema %s", p->options->schema);
-    for (size_t i = 0; i < p->tables.n; i++) {
-        struct step s = {.plan = p, .table = p->tables.items[i]};
+    struct step s = {.plan = p, .table = t};
 
-        if (destination_transaction(c, create_table, &s, err) != ST_OK ||
-            destination_retry(c, describe_table, &s, err) != ST_OK ||
-            destination_transaction(c, register_table, &s, err) != ST_OK)
-            return err_context(err, "table %s", s.table->name);
-    }
+    if (destination_transaction(c, create_table, &s, err) != ST_OK ||
+        destination_retry(c, describe_table, &s, err) != ST_OK ||
+        destination_transaction(c, register_table, &s, err) != ST_OK)
+        return err_context(err, "table %s", t->name);
     return ST_OK;
 }
 
-/* setval() does nothing for a column without a sequence, whose name is NULL. */
+/* The server names the sequence and the primary key of table t like t_id_seq and t_pkey, unless
+ * those names are taken. So tables with longer names are created first. */
+enum status tables_prepare(struct mrd_conn *c, struct import_plan *p, struct err *err)
+{
+    enum status st = ST_OK;
+    size_t longest = 0;
+
+    if (destination_transaction(c, create_schema, p, err) != ST_OK)
+        return err_context(err, "schema %s", p->options->schema);
+    for (size_t i = 0; i < p->tables.n; i++)
+        if (strlen(p->tables.items[i]->name) > longest)
+            longest = strlen(p->tables.items[i]->name);
+    for (size_t len = longest + 1; len-- > 0;) {
+        for (size_t i = 0; i < p->tables.n; i++)
+            if (strlen(p->tables.items[i]->name) == len)
+                TRY(prepare_table(c, p, p->tables.items[i], err));
+    }
+out:
+    return st;
+}
+
 static enum status advance_sequences(struct mrd_conn *c, void *arg, struct err *err)
 {
     const struct step *s = arg;
