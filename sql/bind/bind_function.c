@@ -469,7 +469,8 @@ static enum status check_stored(const struct block *k, const struct expr *e,
         return ST_OK;
     return bind_unsupported(
         err, e->pos,
-        "in an index or a generated column, a function that is more than one expression");
+        "in an index, a partition key or a generated column, a function that is more than one "
+        "expression");
 }
 
 /* A text that is shown leaves out the defaults at its end, and names a variadic parameter's array. */

@@ -319,6 +319,21 @@ out:
     return st;
 }
 
+/* A row trigger also runs for those who write to a partition directly. */
+static enum status check_partition_rights(struct change *c, const struct table *t, struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (size_t i = 0; t != NULL && t->partitioning != NULL && i < t->partitioning->n; i++) {
+        const struct table *member = ddl_member(c, t, i);
+
+        TRY(check_right(c, catalog_object_by_id(c->catalog, member->id), RIGHT_TRIGGER, err));
+        TRY(check_partition_rights(c, member, err));
+    }
+out:
+    return st;
+}
+
 static enum status check_create(struct change *c, const struct trigger_stmt *s,
                                 const struct object *relation, struct err *err)
 {
@@ -360,6 +375,8 @@ static enum status create(struct change *c, const struct trigger_stmt *s,
 
     TRY(check_create(c, s, relation, err));
     TRY(define(c, s, relation, &t, err));
+    if (t.for_each_row)
+        TRY(check_partition_rights(c, table, err));
     if (old != NULL && (!s->replace || old->trigger->constraint || old->trigger->inherited))
         return duplicate(s->name, relation->name, err);
     if (table != NULL && (p != NULL || table->partition_of != 0) && is_row_trigger_with_tables(&t))

@@ -218,6 +218,33 @@ struct action_triggers {
     bool skipped;  /* a trigger has kept a child as it was */
 };
 
+/* Switches to the owner of the child table, whose record is stored in `owner`. Returns false if
+ * that is the current user. Otherwise the caller switches back. */
+static bool act_as_owner(struct foreign *f, const struct event *e, struct func_user *owner)
+{
+    const struct func_env *env = f->e.env;
+
+    *owner = roles_owner_of(f->e.catalog, e->link->child, env->user);
+    if (env->user == NULL || env->catalog == NULL || env->user->role == owner->role)
+        return false;
+    env->catalog->act_as(env->catalog->arg, owner);
+    return true;
+}
+
+static enum status fire_before_statement(struct foreign *f, const struct event *e,
+                                         struct action_triggers *a, struct err *err)
+{
+    const struct func_env *env = f->e.env;
+    const struct func_user *caller = env->user;
+    struct func_user owner;
+    bool acts = act_as_owner(f, e, &owner);
+    enum status st = triggers_begin_statement(&a->target, a->event, err);
+
+    if (acts)
+        env->catalog->act_as(env->catalog->arg, caller);
+    return st;
+}
+
 static enum status begin_triggers(struct foreign *f, const struct event *e,
                                   struct action_triggers *out, struct err *err)
 {
@@ -242,7 +269,7 @@ static enum status begin_triggers(struct foreign *f, const struct event *e,
     out->target = (struct trigger_target){f->e.run, l->triggers, assigned, f->e.row_mem, true};
     out->event =
         event_action(e) == FK_CASCADE && e->fresh == NULL ? TRIGGER_DELETE : TRIGGER_UPDATE;
-    TRY(triggers_begin_statement(&out->target, out->event, err));
+    TRY(fire_before_statement(f, e, out, err));
     out->view = txn_view_open(f->e.txn);
 out:
     return st;
@@ -331,12 +358,10 @@ static enum status change_children(struct foreign *f, const struct event *e,
 {
     const struct func_env *env = f->e.env;
     const struct func_user *caller = env->user;
-    struct func_user owner = roles_owner_of(f->e.catalog, e->link->child, caller);
-    bool acts = caller != NULL && env->catalog != NULL && caller->role != owner.role;
+    struct func_user owner;
+    bool acts = act_as_owner(f, e, &owner);
     enum status st = ST_OK;
 
-    if (acts)
-        env->catalog->act_as(env->catalog->arg, &owner);
     for (size_t i = 0; i < children->n; i++) {
         const struct datum *row;
 
