@@ -1,13 +1,12 @@
 #include "sql/types/composite.h"
 
-#include "sql/func/func.h"
 #include "sql/types/cast_int.h"
 #include "sql/types/type_enum.h"
 
 enum status composite_fields(enum sql_type type, const struct func_env *env, struct arena *mem,
                              struct record_field **out, size_t *out_n, struct err *err)
 {
-    const struct enum_defs *all = env != NULL ? env->enums : NULL;
+    const struct enum_defs *all = enum_defs_of(env);
 
     *out = all == NULL || all->fields_of == NULL
                ? NULL

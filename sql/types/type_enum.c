@@ -10,6 +10,11 @@
 enum { CODE_STEP_BITS = 32, CODE_SHARE_BITS = 4 };
 #define CODE_STEP ((int64_t)1 << CODE_STEP_BITS)
 
+const struct enum_defs *enum_defs_of(const struct func_env *env)
+{
+    return env != NULL ? env->enums : NULL;
+}
+
 const struct enum_def *enum_find(const struct enum_defs *all, enum sql_type type)
 {
     uint32_t id = type_user_id(type);
@@ -100,7 +105,7 @@ static const char *shown_name(const struct type_input *in, enum sql_type type)
 
 static enum status enum_in(const struct type_input *in, struct datum *out, struct err *err)
 {
-    const struct enum_def *e = enum_find(in->env == NULL ? NULL : in->env->enums, out->type);
+    const struct enum_def *e = enum_find(enum_defs_of(in->env), out->type);
     const struct enum_label *l = e == NULL ? NULL : enum_label(e, in->text);
 
     if (e == NULL)
@@ -117,8 +122,7 @@ static enum status enum_in(const struct type_input *in, struct datum *out, struc
 /* The number, where nobody knows the label. */
 static struct bytes enum_out(const struct datum *d, const struct func_env *env, struct arena *mem)
 {
-    const struct enum_label *l =
-        label_of(enum_find(env == NULL ? NULL : env->enums, d->type), d->i);
+    const struct enum_label *l = label_of(enum_find(enum_defs_of(env), d->type), d->i);
 
     /* A copy: the text may outlive the catalog. */
     return bytes_str(l != NULL ? arena_strdup(mem, l->name)

@@ -38,6 +38,9 @@ struct enum_defs {
                                       size_t *out_n);
 };
 
+struct func_env;
+/* The user-defined types that a statement sees. `env` and the result may be NULL. */
+const struct enum_defs *enum_defs_of(const struct func_env *env);
 /* NULL: there is none; `type` may be an array of it. */
 const struct enum_def *enum_find(const struct enum_defs *all, enum sql_type type);
 const struct enum_label *enum_label(const struct enum_def *e, struct bytes name);
