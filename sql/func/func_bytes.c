@@ -6,6 +6,7 @@
 #include "base/sha2.h"
 #include "sql/func/func_int.h"
 #include "sql/types/cast.h"
+#include "sql/types/lookup3.h"
 #include "sql/types/utf8.h"
 
 /* MD5 (RFC 1321), as PostgreSQL's md5() has it: for checksums, not for secrets. */
@@ -96,6 +97,20 @@ static enum status md5_hex(FUNC_ARGS)
     FUNC_UNUSED;
     md5(args[0].s, sum);
     return func_put_text(hex(bytes_of(sum, sizeof sum), mem), out);
+}
+
+static enum status hash_text(FUNC_ARGS)
+{
+    FUNC_UNUSED;
+    *out = (struct datum){.type = TYPE_INT4, .i = (int32_t)lookup3(args[0].s, 0)};
+    return ST_OK;
+}
+
+static enum status hash_text_extended(FUNC_ARGS)
+{
+    FUNC_UNUSED;
+    *out = (struct datum){.type = TYPE_INT8, .i = (int64_t)lookup3(args[0].s, (uint64_t)args[1].i)};
+    return ST_OK;
 }
 
 static const char base64_digits[] =
@@ -410,6 +425,12 @@ static const struct func table[] = {
     OF_TWO("overlay", TYPE_BYTEA, bytea_overlay, 4, TYPE_INT4, TYPE_INT4),
     F1("md5", TYPE_TEXT, TYPE_TEXT, md5_hex),
     F1("md5", TYPE_BYTEA, TYPE_TEXT, md5_hex),
+    F1("hashtext", TYPE_TEXT, TYPE_INT4, hash_text),
+    {.name = "hashtextextended",
+     .n_args = 2,
+     .args = {TYPE_TEXT, TYPE_INT8},
+     .result = TYPE_INT8,
+     .call = hash_text_extended},
     F1("sha224", TYPE_BYTEA, TYPE_BYTEA, sha224),
     F1("sha256", TYPE_BYTEA, TYPE_BYTEA, sha256),
     F1("sha384", TYPE_BYTEA, TYPE_BYTEA, sha384),

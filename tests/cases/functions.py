@@ -19,7 +19,7 @@ CHAPTERS = {
         power radians round scale sign sqrt trim_scale trunc width_bucket random setseed acos acosd asin asind atan
         atand atan2 atan2d cos cosd cot cotd sin sind tan tand sinh cosh tanh asinh acosh atanh""",
     "9.4 strings": """bit_length char_length character_length lower normalize is_normalized octet_length overlay position
-        substring upper ascii btrim chr concat concat_ws format initcap left length lpad ltrim md5 parse_ident
+        substring upper ascii btrim chr concat concat_ws format initcap left length lpad ltrim md5 hashtext hashtextextended parse_ident
         pg_client_encoding quote_ident quote_literal quote_nullable regexp_count regexp_instr regexp_like regexp_match
         regexp_matches regexp_replace regexp_split_to_array regexp_split_to_table regexp_substr repeat replace reverse
         right rpad rtrim split_part starts_with string_to_array string_to_table strpos substr to_ascii to_hex
