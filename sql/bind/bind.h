@@ -298,7 +298,8 @@ struct dml {
     struct bx *conflict_where;    /* or NULL */
     struct merge_action *actions; /* MERGE: the first that fits is taken */
     size_t n_actions;
-    bool returning;                        /* query->targets are RETURNING's */
+    unsigned xmax_slot; /* for RETURNING xmax: 1 if ON CONFLICT updated the row, or 0; 0: unused */
+    bool returning;     /* query->targets are RETURNING's */
     const struct bound_triggers *triggers; /* see triggers.h; NULL: none can fire */
     const struct policy_checks *policies;  /* see policies.h; NULL: no row-level security */
     const bool *assigned;                  /* with triggers, by column: it counts for UPDATE OF */

@@ -743,6 +743,7 @@ static enum status bind_insert(struct binder *b, struct block *k, const struct i
     TRY(bind_target(b, k, &s->table, s->alias, s, d, err));
     TRY(bind_source(b, k, s, d, err));
     TRY(bind_conflict(b, k, &s->conflict, d, err));
+    k->insert = d->view == NULL && !d->instead ? d : NULL;
     TRY(bind_returning(b, k, &s->returning, d, err));
 out:
     return st;

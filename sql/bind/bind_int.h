@@ -102,6 +102,7 @@ struct block {
     size_t rte_lo, column_lo;
     rel_set *lateral_deps; /* while a FROM item is bound that may look at its neighbours */
     enum clause clause;
+    struct dml *insert; /* whose RETURNING is being bound; or NULL */
     bool in_agg;
     bool in_over;                /* in the arguments of a window function */
     struct window_spec *windows; /* those of WINDOW that can be seen */

@@ -293,6 +293,18 @@ enum status scope_value(struct binder *b, struct block *k, struct block *home, s
     return ST_OK;
 }
 
+/* Applications ask for xmax in INSERT ... RETURNING to learn whether the row is new. */
+static struct bx *bind_xmax(struct binder *b, struct block *k, const char *schema,
+                            const char *table)
+{
+    if (k->insert == NULL || k->scope.n == 0 ||
+        (table != NULL && !is_of_table(&k->scope.cols[0], schema, table)))
+        return NULL;
+    if (k->insert->xmax_slot == 0)
+        k->insert->xmax_slot = query_slots(k->query, 1);
+    return bx_var(b, 0, k->insert->xmax_slot, TYPE_INT8, -1, k->scope.cols[0].table, "xmax");
+}
+
 /* What a name means that is no column's: tableoid, a relation's whole row, a parameter of a function. */
 static enum status bind_other_name(struct binder *b, struct block *k, const struct expr *e,
                                    struct bx **out, struct err *err)
@@ -306,6 +318,8 @@ static enum status bind_other_name(struct binder *b, struct block *k, const stru
 
     if (strcmp(name, "tableoid") == 0)
         found = bind_tableoid(b, k, schema, table, e->pos);
+    if (strcmp(name, "xmax") == 0)
+        found = bind_xmax(b, k, schema, table);
     if (strcmp(name, "ctid") == 0)
         TRY(bind_ctid(b, k, e, &found, err));
     if (found == NULL && table == NULL)

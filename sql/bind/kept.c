@@ -479,6 +479,8 @@ static void show_call(const struct catalog *c, const struct search_path *path,
     const struct function_arg *a;
     struct expr *cast;
 
+    ((struct expr_func *)(uintptr_t)u->call)->renamed =
+        f != NULL && strcmp(f->name, u->call->name) != 0;
     if (f == NULL || !is_overloaded(c, f) || call_has_names(u->call))
         return;
     for (size_t i = 0; i < u->call->args.n && (a = function_input(f->function, i)) != NULL; i++) {

@@ -167,6 +167,7 @@ struct constraint {
 /* A foreign key of which this table is the parent: who changes its rows must know. */
 struct reference {
     uint32_t child, constraint; /* ids */
+    bool inherited;             /* it refers to a partitioned table above this one */
 };
 
 /* INTERLEAVE IN PARENT: the table's rows lie behind those of its parent, whose parent may lie so itself. */

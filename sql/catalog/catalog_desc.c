@@ -46,6 +46,7 @@ enum section {
     SECTION_MATVIEW = 30,
     SECTION_PARTITIONING = 35,
     SECTION_PARTITION_LINKS = 36, /* after the constraints */
+    SECTION_INHERITED_REFERENCE = 37,
     SECTION_ROW_SECURITY = 44,
     SECTION_INVERTED = 50, /* an index, and the class of each part */
     SECTION_CHANGES = 15,  /* empty */
@@ -413,6 +414,20 @@ static void decode_row_security(struct rd *r, struct table *t)
     t->force_row_security = rd_u8(r) != 0;
 }
 
+static void encode_references(struct buf *out, const struct table *t)
+{
+    struct buf content = {0};
+
+    for (size_t i = 0; i < t->n_references; i++) {
+        buf_put_varint(&content, t->references[i].child);
+        buf_put_varint(&content, t->references[i].constraint);
+        put_section(out,
+                    t->references[i].inherited ? SECTION_INHERITED_REFERENCE : SECTION_REFERENCE,
+                    &content);
+    }
+    buf_fini(&content);
+}
+
 static void encode_sections(struct buf *out, const struct table *t)
 {
     struct buf content = {0};
@@ -421,11 +436,7 @@ static void encode_sections(struct buf *out, const struct table *t)
         encode_constraint(&content, &t->constraints[i]);
         put_section(out, SECTION_CONSTRAINT, &content);
     }
-    for (size_t i = 0; i < t->n_references; i++) {
-        buf_put_varint(&content, t->references[i].child);
-        buf_put_varint(&content, t->references[i].constraint);
-        put_section(out, SECTION_REFERENCE, &content);
-    }
+    encode_references(out, t);
     for (size_t i = 0; i < t->n_columns; i++) {
         if (t->columns[i].generated_sql == NULL)
             continue;
@@ -838,12 +849,13 @@ static void decode_matview(struct rd *r, struct arena *mem, struct table *t)
     t->query = query;
 }
 
-static void decode_reference(struct rd *r, struct table *t)
+static void decode_reference(struct rd *r, bool inherited, struct table *t)
 {
     struct reference *out = (struct reference *)(uintptr_t)&t->references[t->n_references++];
 
     out->child = (uint32_t)rd_varint(r);
     out->constraint = (uint32_t)rd_varint(r);
+    out->inherited = inherited;
 }
 
 static void decode_sections(struct rd *r, struct arena *mem, struct table *t)
@@ -873,8 +885,8 @@ static void decode_sections(struct rd *r, struct arena *mem, struct table *t)
             decode_computed(&content, mem, t);
         else if (tag == SECTION_INDEX)
             decode_index_more(&content, mem, t);
-        else if (tag == SECTION_REFERENCE)
-            decode_reference(&content, t);
+        else if (tag == SECTION_REFERENCE || tag == SECTION_INHERITED_REFERENCE)
+            decode_reference(&content, tag == SECTION_INHERITED_REFERENCE, t);
         else if (tag == SECTION_HISTORY)
             t->history_ns = (int64_t)rd_varint(&content);
         else if (tag == SECTION_MATVIEW)

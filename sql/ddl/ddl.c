@@ -433,6 +433,8 @@ enum status put_table(struct change *c, struct table *t, struct err *err)
     t->version++;
     TRY(catalog_put_table(c->txn, t, err));
     remember(c, t->id, t);
+    if (t->partitioning != NULL && (t->n_references > 0 || (was != NULL && was->n_references > 0)))
+        TRY(ddl_pass_references_down(c, t, err));
 out:
     return st;
 }

@@ -80,7 +80,7 @@ static enum status retype_foreign(struct alter *a, struct err *err)
         const struct table *child = alter_table_now(a, t->references[i].child);
         const struct constraint *k = table_constraint_by_id(child, t->references[i].constraint);
 
-        if (k != NULL) /* else this statement has dropped it */
+        if (k != NULL && !t->references[i].inherited) /* NULL: this statement has dropped it */
             TRY(ddl_check_foreign_types(k, child, t, c->mem, err));
     }
 out:

@@ -40,4 +40,11 @@ enum status ask_row(struct ask *a, const struct datum *row, struct err *err) MRD
 enum status ask_end(struct ask *a, struct err *err) MRD_CHECKED;
 void ask_fini(struct ask *a); /* after ask_init(), whatever it said */
 
+struct change;
+/* ddl_rows.c: checks that each row of `child` has a parent by the foreign key `k`. Of `how`, only
+ * `altered`, `broken` and `arg` are used. */
+enum status ddl_ask_children(struct change *c, const struct table *child,
+                             const struct constraint *k, struct ask_options how,
+                             struct err *err) MRD_CHECKED;
+
 #endif

@@ -212,6 +212,21 @@ static void add_found(struct drop_set *d, struct dependent found)
     d->found[d->n_found++] = found;
 }
 
+/* A partitioned table and its partitions list the same foreign key; it is dropped once. */
+static void add_reference(struct drop_set *d, const struct object *child, const struct reference *r,
+                          const struct object *on)
+{
+    if (r->inherited && goes(d, on->table->partition_of))
+        return;
+    for (size_t i = 0; i < d->n_found; i++) {
+        const struct reference *other = d->found[i].reference;
+
+        if (other != NULL && other->child == r->child && other->constraint == r->constraint)
+            return;
+    }
+    add_found(d, (struct dependent){.object = child, .reference = r, .on = on});
+}
+
 /* column 0: any. */
 static bool query_needs(const struct view_def *v, uint32_t id, uint32_t column)
 {
@@ -398,8 +413,7 @@ static void add_dependents(struct drop_set *d, const struct object *on)
         add_defaults(d, o, on);
         for (size_t k = on->table == NULL ? 0 : on->table->n_references; k-- > 0;) {
             if (on->table->references[k].child == o->id)
-                add_found(d, (struct dependent){
-                                 .object = o, .reference = &on->table->references[k], .on = on});
+                add_reference(d, o, &on->table->references[k], on);
         }
         /* A sequence that belongs to a column goes with its table. */
         if (view_needs(o, on->id, on == d->root ? d->root_column : 0) ||

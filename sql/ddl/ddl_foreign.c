@@ -1,7 +1,7 @@
 /* Foreign keys: both tables know of them. */
 #include "base/check.h"
 #include "sql/catalog/names.h"
-#include "sql/ddl/ddl_int.h"
+#include "sql/ddl/ddl_partition.h"
 #include "sql/exec/exec_foreign.h"
 #include "sql/types/type_name.h"
 
@@ -209,6 +209,16 @@ static enum status check_actions(const struct making *m, struct err *err)
     return ST_OK;
 }
 
+static enum status check_partitions(const struct making *m, struct err *err)
+{
+    if (m->parent->partitioning == NULL || ddl_has_referenced_key(m->b->c, m->parent, m->k))
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_FOREIGN_KEY,
+                  "not all partitions of referenced table \"%s\" have its unique key",
+                  m->parent->name);
+    return err_hint(err, "Add the key to all of them in an earlier statement.");
+}
+
 enum status ddl_add_foreign_key(struct building *b, const struct foreign_def *def, struct err *err)
 {
     const struct references *r = def->references;
@@ -245,6 +255,7 @@ enum status ddl_add_foreign_key(struct building *b, const struct foreign_def *de
     if (n_parent != m.k->n)
         return invalid(err,
                        "number of referencing and referenced columns for foreign key disagree");
+    TRY(check_partitions(&m, err));
     m.c = (struct constraint){.kind = CONSTRAINT_FOREIGN_KEY, .name = def->name, .foreign = m.k};
     m.c.not_valid = def->options->not_valid && b->t->version > 0;
     if (def->name == NULL)
@@ -278,7 +289,7 @@ static enum status change_references(struct change *c, uint32_t parent, uint32_t
     for (size_t i = 0; i < t->n_references; i++) {
         uint32_t id = t->references[i].constraint;
 
-        if (t->references[i].child != child ||
+        if (t->references[i].child != child || t->references[i].inherited ||
             (is != NULL && was != NULL && table_constraint_by_id(is, id) != NULL &&
              table_constraint_by_id(was, id) != NULL))
             refs[n++] = t->references[i];
@@ -288,7 +299,7 @@ static enum status change_references(struct change *c, uint32_t parent, uint32_t
 
         if (k->kind == CONSTRAINT_FOREIGN_KEY && k->foreign->parent == parent &&
             (was == NULL || table_constraint_by_id(was, k->id) == NULL))
-            refs[n++] = (struct reference){child, k->id};
+            refs[n++] = (struct reference){.child = child, .constraint = k->id};
         inner |= k->kind == CONSTRAINT_FOREIGN_KEY && k->foreign->interleaved &&
                  k->foreign->parent == parent;
     }
@@ -345,9 +356,11 @@ enum status ddl_drop_reference(struct change *c, struct table *self, const struc
     const struct table *child = child_of(c, self, r);
     struct table *copy = child == self ? self : table_copy(c, child, 0);
     struct constraint *rest = arena_alloc(c->mem, (child->n_constraints + 1) * sizeof *rest);
+    const struct foreign_key *f = table_constraint_by_id(child, r->constraint)->foreign;
     size_t n = 0;
+    enum status st = ST_OK;
 
-    if (table_constraint_by_id(child, r->constraint)->foreign->interleaved) {
+    if (f->interleaved) {
         (void)err_set(err, ST_REJECT, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST,
                       "table \"%s\" is interleaved in its parent", child->name);
         return err_hint(err, "Drop table \"%s\" first, or in the same statement.", child->name);
@@ -358,7 +371,9 @@ enum status ddl_drop_reference(struct change *c, struct table *self, const struc
     }
     copy->constraints = rest;
     copy->n_constraints = n;
-    return copy == self ? ST_OK : put_table(c, copy, err);
+    if (r->inherited) /* only a partition goes: the table that is referred to stays */
+        st = ddl_tell_parents(c, child, copy, err);
+    return st != ST_OK || copy == self ? st : put_table(c, copy, err);
 }
 
 enum status ddl_refuse_drop(const char *what, const char *list, struct err *err)
@@ -404,7 +419,7 @@ static bool is_founded(struct change *c, const struct table *t, const struct ref
 {
     const struct constraint *k = table_constraint_by_id(child_of(c, t, r), r->constraint);
 
-    return k == NULL || table_key_of(t, k->foreign->parent_columns, k->foreign->n) != NULL;
+    return k == NULL || r->inherited || ddl_has_referenced_key(c, t, k->foreign);
 }
 
 enum status ddl_drop_unfounded(struct change *c, const struct dropping *d, struct table *t,

@@ -187,8 +187,7 @@ static enum status check_unique(const struct table *t, const struct index *ix, s
 /* Returns the name of a feature that needs the table to have rows, or NULL. */
 static const char *row_feature(const struct table *t)
 {
-    return t->n_references > 0      ? "being referenced by a foreign key"
-           : t->changes             ? "a change stream"
+    return t->changes               ? "a change stream"
            : t->cache_lease_ns != 0 ? "a cache lease"
            : t->ttl_column != 0     ? "a ttl"
            : t->history_ns != 0     ? "a history setting"
@@ -204,6 +203,7 @@ enum status ddl_follow_partitioning(struct change *c, struct table *t, struct er
         return unsupported("partitioning and interleaving cannot be combined",
                            "Use a plain foreign key instead of INTERLEAVE IN PARENT.", err);
     TRY(ddl_check_published_tree(c, t, err));
+    ddl_inherit_references(c, t);
     if (t->partitioning == NULL)
         return ST_OK;
     if (row_feature(t) != NULL)

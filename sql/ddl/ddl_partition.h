@@ -48,6 +48,25 @@ enum status ddl_inherit(struct building *b, const struct table *parent, uint32_t
 bool ddl_index_matches(const struct table *t, const struct index *ix, const struct table *parent,
                        const struct index *of_parent);
 
+/* ddl_partition_referenced.c: foreign keys that refer to a partitioned table (PT4). */
+/* Replaces the inherited references of the table's copy by those of its parent, if it has one. */
+void ddl_inherit_references(struct change *c, struct table *t);
+/* Writes the partitions of `t` whose inherited references are out of date. */
+enum status ddl_pass_references_down(struct change *c, const struct table *t,
+                                     struct err *err) MRD_CHECKED;
+/* Returns whether the table, and every partition below it, has the unique key that `f` needs. */
+bool ddl_has_referenced_key(const struct change *c, const struct table *t,
+                            const struct foreign_key *f);
+/* After ATTACH: 42830 if a new partition below `parent` lacks a key that is referenced. */
+enum status ddl_check_referenced_keys(const struct change *c, const struct table *parent,
+                                      struct err *err) MRD_CHECKED;
+/* After DETACH from `parent`: 23503 if a row refers to one of the detached table. */
+enum status ddl_check_detached(struct change *c, const struct table *parent,
+                               const struct table *detached, struct err *err) MRD_CHECKED;
+/* 0A000 if a foreign key refers to this column of the partitioned table. */
+enum status ddl_check_not_referenced(const struct change *c, const struct table *t,
+                                     const char *column, struct err *err) MRD_CHECKED;
+
 /* ddl_partition_alter.c */
 /* Like ddl_alter_actions(), and also for the partitions of `t`. */
 enum status ddl_alter_tree(struct change *c, const struct table *t,

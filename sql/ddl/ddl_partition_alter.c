@@ -108,8 +108,13 @@ static bool needs_sequence(const struct column_def *def)
 static enum status check_parent_action(struct change *c, const struct table *t,
                                        const struct alter_action *x, struct err *err)
 {
-    if (x->kind == ALTER_DROP_COLUMN || x->kind == ALTER_TYPE)
-        return check_not_in_key(c, t, x, err);
+    if (x->kind == ALTER_DROP_COLUMN || x->kind == ALTER_TYPE) {
+        enum status st = check_not_in_key(c, t, x, err);
+
+        return st == ST_OK && x->kind == ALTER_TYPE
+                   ? ddl_check_not_referenced(c, t, x->name.name, err)
+                   : st;
+    }
     if (x->kind == ALTER_USE_INDEX)
         return partitioned_refuse(t, "ADD CONSTRAINT ... USING INDEX", err);
     if (x->kind == ALTER_ADD_CONSTRAINT && x->constraint.kind == TABLE_FOREIGN_KEY &&

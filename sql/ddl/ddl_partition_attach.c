@@ -76,6 +76,7 @@ static enum status attach(struct change *c, const struct table *parent, const st
     TRY(ddl_add_member(c, parent, t, bound, err));
     TRY(ddl_inherit_tree(c, ddl_latest(c, t), ddl_latest(c, parent), 0, err));
     TRY(ddl_inherit_triggers(c, parent, t, err));
+    TRY(ddl_check_referenced_keys(c, parent, err));
 out:
     return st;
 }
@@ -101,9 +102,11 @@ static enum status detach(struct change *c, const struct table *parent, const st
     }
     copy->constraints = constraints;
     copy->partition_of = 0;
+    ddl_inherit_references(c, copy);
     TRY(put_table(c, copy, err));
     TRY(ddl_remove_member(c, t, err));
     TRY(ddl_drop_inherited_triggers(c, t, err));
+    TRY(ddl_check_detached(c, parent, t, err));
 out:
     return st;
 }

@@ -4,6 +4,7 @@
  */
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
+#include "sql/catalog/rights.h"
 #include "sql/ddl/ddl_int.h"
 
 /* The indexes of a statement. */
@@ -103,15 +104,13 @@ static enum status add_twins(struct change *c, const void *arg, struct err *err)
     return st;
 }
 
-enum status ddl_reindex(const struct ddl_env *env, const struct alter_table_stmt *s, tstamp *out_ts,
-                        struct err *err)
+static enum status reindex_relation(const struct ddl_env *env, const struct alter_table_stmt *s,
+                                    tstamp *out_ts, struct err *err)
 {
     struct reindex r = {.s = s}, *io = &r;
     uint64_t job;
     enum status st = ST_OK;
 
-    if (env->jobs == NULL)
-        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED, "this server runs no jobs");
     TRY(ddl_change(env, list_indexes, &io, NULL, out_ts, err));
     for (; r.first < r.n; r.first = r.end) {
         r.end = env->txn != NULL ? r.n : r.first + 1; /* outside a block one job after the other */
@@ -120,4 +119,95 @@ enum status ddl_reindex(const struct ddl_env *env, const struct alter_table_stmt
     }
 out:
     return st;
+}
+
+/* REINDEX SCHEMA and REINDEX DATABASE */
+
+struct table_list {
+    const struct alter_table_stmt *s;
+    struct arena *mem;
+    struct qual_name *names;
+    size_t n;
+};
+
+static bool is_alias_of_first(const struct change *c, const char *name)
+{
+    return (c->env->database == 0 || c->env->database == CATALOG_THE_DATABASE) &&
+           names_check_database(name, NULL) == ST_OK;
+}
+
+static enum status find_scope(struct change *c, const struct alter_table_stmt *s,
+                              struct object *out, struct err *err)
+{
+    const char *name = s->actions[0].name.name;
+    enum status st = ST_OK;
+
+    if (s->reindexes == REINDEX_SCHEMA) {
+        TRY(ddl_check_schema(c->catalog, &(struct qual_name){.schema = name}, err));
+        *out = rights_schema(c->catalog, catalog_schema(c->catalog, name));
+    } else {
+        *out = rights_database(c->catalog);
+        if (strcmp(name, out->name) != 0 && !is_alias_of_first(c, name))
+            return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                           "can only reindex the currently open database");
+    }
+    if (!ddl_is_free(c))
+        TRY(ddl_check_owner(c, out, err));
+out:
+    return st;
+}
+
+static enum status list_tables(struct change *c, const void *arg, struct err *err)
+{
+    struct table_list *l = *(struct table_list *const *)arg;
+    struct object scope;
+    enum status st = ST_OK;
+
+    TRY(find_scope(c, l->s, &scope, err));
+    catalog_note_all(c->catalog);
+    l->names = arena_alloc(l->mem, (c->catalog->n_tables + 1) * sizeof *l->names);
+    l->n = 0;
+    for (size_t i = 0; i < c->catalog->n_tables; i++) {
+        const struct table *t = c->catalog->tables[i];
+
+        if (t->partitioning == NULL && !catalog_is_temp(t->id) &&
+            (scope.kind == OBJECT_DATABASE || t->schema == scope.id))
+            l->names[l->n++] = (struct qual_name){.schema = arena_strdup(l->mem, t->schema_name),
+                                                  .name = arena_strdup(l->mem, t->name)};
+    }
+out:
+    return st;
+}
+
+/* As in PostgreSQL, the owner of the schema or database needs no privilege on its tables. */
+static enum status reindex_all(const struct ddl_env *env, const struct alter_table_stmt *s,
+                               tstamp *out_ts, struct err *err)
+{
+    struct ddl_env unchecked = *env;
+    struct arena mem;
+    struct table_list l = {.s = s, .mem = &mem}, *io = &l;
+    enum status st = ST_OK;
+
+    if (env->txn != NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_ACTIVE_SQL_TRANSACTION,
+                       "REINDEX %s cannot run inside a transaction block",
+                       s->reindexes == REINDEX_SCHEMA ? "SCHEMA" : "DATABASE");
+    unchecked.stmt = NULL;
+    arena_init(&mem, env->memory);
+    TRY(ddl_change(&unchecked, list_tables, &io, NULL, out_ts, err));
+    for (size_t i = 0; i < l.n; i++)
+        TRY(reindex_relation(&unchecked, &(struct alter_table_stmt){.table = l.names[i]}, out_ts,
+                             err));
+out:
+    arena_fini(&mem);
+    return st;
+}
+
+enum status ddl_reindex(const struct ddl_env *env, const struct alter_table_stmt *s, tstamp *out_ts,
+                        struct err *err)
+{
+    if (env->jobs == NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED, "this server runs no jobs");
+    return s->reindexes == REINDEX_RELATION ? reindex_relation(env, s, out_ts, err)
+                                            : reindex_all(env, s, out_ts, err);
 }

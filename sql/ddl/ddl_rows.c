@@ -262,11 +262,9 @@ out:
     return st;
 }
 
-/* Does each row of another table still find its parent among the rows that have been written anew? */
-static enum status ask_children(struct alter *a, const struct table *child,
-                                const struct constraint *k, struct err *err)
+enum status ddl_ask_children(struct change *c, const struct table *child,
+                             const struct constraint *k, struct ask_options how, struct err *err)
 {
-    struct change *c = a->b.c;
     struct table asked = *child;
     struct datum *row = arena_alloc(c->mem, child->n_columns * sizeof *row);
     bool *all = memset(arena_alloc(c->mem, child->n_columns), true, child->n_columns);
@@ -279,15 +277,13 @@ static enum status ask_children(struct alter *a, const struct table *child,
     asked.constraints = k;
     asked.n_constraints = 1;
     arena_init(&row_mem, c->env->memory);
-    TRY(ask_init(&ask,
-                 &(struct ask_options){.catalog = c->catalog,
-                                       .env = c->env->env,
-                                       .txn = c->txn,
-                                       .lock = TXN_LOCK_SHARED,
-                                       .memory = c->env->memory,
-                                       .table = &asked,
-                                       .altered = a->b.t},
-                 err));
+    how.catalog = c->catalog;
+    how.env = c->env->env;
+    how.txn = c->txn;
+    how.lock = TXN_LOCK_SHARED;
+    how.memory = c->env->memory;
+    how.table = &asked;
+    TRY(ask_init(&ask, &how, err));
     TRY(ddl_open_rows(c, child, 0, &scan, err));
     while ((st = txn_scan_next(scan, &key, &value, err)) == ST_OK) {
         arena_reset(&row_mem);
@@ -313,7 +309,7 @@ static enum status ask_referrers(struct alter *a, struct err *err)
         const struct constraint *k = table_constraint_by_id(child, t->references[i].constraint);
 
         if (child != t && k != NULL && !k->not_valid && parent_converted(a, k->foreign))
-            TRY(ask_children(a, child, k, err));
+            TRY(ddl_ask_children(a->b.c, child, k, (struct ask_options){.altered = t}, err));
     }
 out:
     return st;

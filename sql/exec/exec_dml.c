@@ -234,36 +234,47 @@ out:
     return st;
 }
 
+static struct foreign *foreign_of(struct run *r)
+{
+    if (r->foreign == NULL)
+        r->foreign =
+            foreign_new(&(struct foreign_env){.catalog = r->o.catalog,
+                                              .txn = r->o.txn,
+                                              .env = r->o.env,
+                                              .pool = r->o.pool,
+                                              .lock = TXN_LOCK_SHARED,
+                                              .replica = r->o.trigger_mode == TRIGGERS_REPLICA,
+                                              .deferred = r->o.deferred,
+                                              .run = r,
+                                              .moved = r->o.moved,
+                                              .freed = run_freed(r),
+                                              .mem = run_take(r),
+                                              .note_mem = run_take(r),
+                                              .row_mem = run_take(r),
+                                              .spill_dir = r->o.spill_dir});
+    return r->foreign;
+}
+
+static enum status note_for_triggers(struct node *n, const struct datum *old,
+                                     const struct datum *fresh, struct err *err)
+{
+    struct trigger_target t;
+
+    if (dml_of(n)->triggers == NULL)
+        return ST_OK;
+    t = target_of(n, dml_of(n));
+    return triggers_after_row(&t, old, fresh, err);
+}
+
 /* old NULL: inserted; fresh NULL: deleted. */
 static enum status note_in_table(struct node *n, const struct table *table, const struct datum *old,
                                  const struct datum *fresh, struct err *err)
 {
-    struct run *r = n->run;
+    enum status st = note_for_triggers(n, old, fresh, err);
 
-    if (dml_of(n)->triggers != NULL) {
-        struct trigger_target t = target_of(n, dml_of(n));
-        enum status st = triggers_after_row(&t, old, fresh, err);
-
-        if (st != ST_OK)
-            return st;
-    }
-    if (!dml_of(n)->foreign)
-        return ST_OK;
-    if (r->foreign == NULL)
-        r->foreign = foreign_new(&(struct foreign_env){.catalog = r->o.catalog,
-                                                       .txn = r->o.txn,
-                                                       .env = r->o.env,
-                                                       .pool = r->o.pool,
-                                                       .lock = TXN_LOCK_SHARED,
-                                                       .deferred = r->o.deferred,
-                                                       .run = r,
-                                                       .moved = r->o.moved,
-                                                       .freed = run_freed(r),
-                                                       .mem = run_take(r),
-                                                       .note_mem = run_take(r),
-                                                       .row_mem = run_take(r),
-                                                       .spill_dir = r->o.spill_dir});
-    return foreign_note(r->foreign, table, old, fresh, err);
+    if (st != ST_OK || !dml_of(n)->foreign)
+        return st;
+    return foreign_note(foreign_of(n->run), table, old, fresh, err);
 }
 
 static enum status note_in_partition(struct node *n, const struct datum *old,
@@ -646,6 +657,9 @@ enum status dml_insert_row(struct node *n, bool *out_done, struct err *err)
     } else {
         st = write_duplicate(&w, conflict.index, row, err);
     }
+    if (d->xmax_slot != 0)
+        n->frame->slots[d->xmax_slot] =
+            (struct datum){.type = TYPE_INT8, .i = conflict.index != NULL};
 out:
     return st;
 }
@@ -1104,7 +1118,8 @@ static enum status move_in(struct node *n, struct datum *row, bool *out_done, st
     if (conflict.index != NULL)
         return write_duplicate(&w, conflict.index, row, err);
     TRY(write_insert(&w, row, err));
-    TRY(note_in_partition(n, NULL, row, err));
+    router_count(dml_of(n), true);
+    TRY(note_for_triggers(n, NULL, own_row(n, row), err));
 out:
     return st;
 }
@@ -1115,7 +1130,8 @@ static enum status move_row(struct node *n, const struct dml *to, const struct d
 {
     struct datum *row = copy_row(*io_fresh, to->table->n_columns, n->row_mem);
     struct write_env w = env_of(n);
-    const struct datum *none = NULL;
+    const struct dml *from = dml_of(n);
+    const struct datum *none = NULL, *own_old = own_row(n, old);
     enum status st = ST_OK;
 
     if (dml_of(n)->triggers != NULL)
@@ -1123,9 +1139,13 @@ static enum status move_row(struct node *n, const struct dml *to, const struct d
     if (!*out_done)
         return ST_OK;
     TRY(write_move_out(&w, old, to->table, err));
-    TRY(note_in_partition(n, old, NULL, err));
+    router_count(from, false);
+    TRY(note_for_triggers(n, own_old, NULL, err));
     n->dml.target = to;
     TRY(move_in(n, row, out_done, err));
+    if (from->foreign || to->foreign)
+        TRY(foreign_note_move(foreign_of(n->run), from->table->original, own_old,
+                              to->table->original, *out_done ? own_row(n, row) : NULL, err));
     if (*out_done)
         TRY(note_in_parent(n, old, row, err));
     *io_fresh = row;

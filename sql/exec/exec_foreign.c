@@ -5,7 +5,7 @@
 #include "base/check.h"
 #include "sql/catalog/rights.h"
 #include "sql/exec/exec_foreign_batch.h"
-#include "sql/exec/exec_foreign_int.h"
+#include "sql/exec/exec_foreign_find.h"
 #include "sql/exec/exec_trigger.h"
 #include "sql/limits.h"
 #include "sql/types/type_ops.h"
@@ -44,50 +44,6 @@ void foreign_free(struct foreign *f)
     buf_fini(&f->key);
 }
 
-static const struct table *parent_of(const struct foreign *f, const struct table *child,
-                                     const struct foreign_key *k)
-{
-    if (k->parent == child->id)
-        return child;
-    if (f->e.altered != NULL && k->parent == f->e.altered->id)
-        return f->e.altered;
-    return catalog_table_by_id(f->e.catalog, k->parent);
-}
-
-/* The constraint as it is looked at here, made once. */
-static const struct link *link_of(struct foreign *f, const struct table *child,
-                                  const struct constraint *k)
-{
-    const struct foreign_key *fk = k->foreign;
-    struct link *l = f->links;
-
-    while (l != NULL && l->constraint != k)
-        l = l->next;
-    if (l != NULL)
-        return l;
-    l = arena_alloc(f->e.mem, sizeof *l);
-    *l = (struct link){.id = k->id,
-                       .deferrable = fk->deferrable,
-                       .deferred = fk->deferred,
-                       .no_actions = f->e.no_actions,
-                       .constraint = k,
-                       .foreign = fk,
-                       .child = child,
-                       .parent = parent_of(f, child, fk),
-                       .n = fk->n,
-                       .next = f->links};
-    l->columns = arena_alloc(f->e.mem, 2 * fk->n * sizeof *l->columns);
-    l->parent_columns = l->columns + fk->n;
-    for (size_t i = 0; i < fk->n; i++) {
-        l->columns[i] = table_column_of_id(child, fk->columns[i]);
-        l->parent_columns[i] = table_column_of_id(l->parent, fk->parent_columns[i]);
-    }
-    l->key = table_key_of(l->parent, fk->parent_columns, fk->n);
-    ASSERT(l->key != NULL);
-    f->links = l;
-    return l;
-}
-
 /* They are good as long as the row, and row_mem. */
 static struct datum *take_values(struct foreign *f, const struct datum *row,
                                  const uint16_t *columns, size_t n)
@@ -119,27 +75,23 @@ bool columns_differ(const struct datum *a, const struct datum *b, const uint16_t
     return false;
 }
 
-/* Key of the parent with these values, which are the child's. */
-enum status parent_key(struct foreign *f, const struct link *l, const struct datum *values,
-                       struct bytes *out, struct arena *mem, struct err *err)
+/* Sets the key of the parent that a child event looks for, and the link to its partition. */
+static enum status set_parent_key(struct foreign *f, const struct datum *child, struct event *io,
+                                  struct err *err)
 {
-    const struct table *p = l->parent;
-    struct datum *row = arena_zalloc(f->e.row_mem, p->n_columns * sizeof *row);
+    const struct datum *key;
+    const struct link *l;
+    struct datum *row;
     enum status st = ST_OK;
 
-    for (size_t i = 0; i < l->foreign->n; i++) {
-        struct datum *v = &row[l->parent_columns[i]];
-        enum sql_type type = p->columns[l->parent_columns[i]].type;
-
-        *v = values[i];
-        if (!same_key_code(v->type, type))
-            TRY(cast_run(cast_find(v->type, type, CAST_IMPLICIT), f->e.env, &values[i],
-                         f->e.row_mem, v, err));
-        v->type = type;
-    }
+    TRY(referenced_key(f, io->link, child, &key, err));
+    io->link = l = link_for_key(f, io->link, key);
+    row = arena_zalloc(f->e.row_mem, l->parent->n_columns * sizeof *row);
+    for (size_t i = 0; i < l->n; i++)
+        row[l->parent_columns[i]] = key[i];
     buf_reset(&f->key);
-    TRY(row_key(&f->key, p, l->key, row, err));
-    *out = arena_copy(mem, buf_bytes(&f->key));
+    TRY(row_key(&f->key, l->parent, l->key, row, err));
+    io->parent_key = arena_copy(f->e.row_mem, buf_bytes(&f->key));
 out:
     return st;
 }
@@ -153,13 +105,13 @@ enum status note_child(struct foreign *f, const struct link *l, const struct dat
 
     if (nulls == n || (nulls > 0 && l->foreign->match == MATCH_SIMPLE))
         return ST_OK;
-    ((struct link *)(uintptr_t)l)->noted = true; /* ours, of f->links */
+    l->named->noted = true;
     buf_reset(&f->key);
     TRY(row_key(&f->key, l->child, &l->child->indexes[0], fresh, err));
     e.row_key = arena_copy(f->e.row_mem, buf_bytes(&f->key));
     if (!e.mixed) {
         e.values = take_values(f, fresh, l->columns, n);
-        TRY(parent_key(f, l, e.values, &e.parent_key, f->e.row_mem, err));
+        TRY(set_parent_key(f, fresh, &e, err));
     }
     st = event_add(f, &e, err);
 out:
@@ -192,19 +144,26 @@ static bool key_changed(const struct link *l, const struct datum *old, const str
     return changed;
 }
 
+/* `to` is the link to the table that has the fresh row: another one if the row has moved. */
 static enum status note_parent(struct foreign *f, const struct link *l, const struct datum *old,
-                               const struct datum *fresh, struct err *err)
+                               const struct link *to, const struct datum *fresh, struct err *err)
 {
     size_t n = l->foreign->n;
     struct event e = {.link = l, .kind = EVENT_PARENT};
 
     if (count_nulls(old, l->parent_columns, n) > 0 ||
-        (fresh != NULL && !key_changed(l, old, fresh)))
+        (fresh != NULL && to == l && !key_changed(l, old, fresh)))
         return ST_OK;
     e.values = take_values(f, old, l->parent_columns, n);
     if (fresh != NULL)
-        e.fresh = take_values(f, fresh, l->parent_columns, n);
+        e.fresh = take_values(f, fresh, to->parent_columns, n);
     return event_add(f, &e, err);
+}
+
+/* An interleaved row cannot be stored without its parent. */
+static bool is_enforced(const struct foreign *f, const struct constraint *k)
+{
+    return !f->e.replica || k->foreign->interleaved;
 }
 
 /* The constraints on both sides of a table, looked up once. */
@@ -222,13 +181,14 @@ static const struct sides *sides_of(struct foreign *f, const struct table *t)
     s->parents = arena_alloc(f->e.mem, (t->n_constraints + 1) * sizeof *s->parents);
     for (size_t i = 0; i < t->n_references; i++) {
         const struct table *child = catalog_table_by_id(f->e.catalog, t->references[i].child);
+        const struct constraint *k = table_constraint_by_id(child, t->references[i].constraint);
 
-        s->children[s->n_children++] =
-            link_of(f, child, table_constraint_by_id(child, t->references[i].constraint));
+        if (is_enforced(f, k))
+            s->children[s->n_children++] = link_of(f, child, k, t);
     }
     for (size_t i = 0; i < t->n_constraints; i++) {
-        if (t->constraints[i].kind == CONSTRAINT_FOREIGN_KEY)
-            s->parents[s->n_parents++] = link_of(f, t, &t->constraints[i]);
+        if (t->constraints[i].kind == CONSTRAINT_FOREIGN_KEY && is_enforced(f, &t->constraints[i]))
+            s->parents[s->n_parents++] = link_of(f, t, &t->constraints[i], NULL);
     }
     s->keys = arena_alloc(f->e.mem, (t->n_indexes + 1) * sizeof *s->keys);
     for (size_t i = 0; i < t->n_indexes; i++) {
@@ -298,7 +258,7 @@ enum status foreign_note(struct foreign *f, const struct table *t, const struct 
 
     TRY(note_keys(f, s, true, old, fresh, err));
     for (size_t i = 0; old != NULL && i < s->n_children; i++)
-        TRY(note_parent(f, s->children[i], old, fresh, err));
+        TRY(note_parent(f, s->children[i], old, s->children[i], fresh, err));
     for (size_t i = 0; fresh != NULL && i < s->n_parents; i++) {
         const struct link *l = s->parents[i];
 
@@ -308,6 +268,32 @@ enum status foreign_note(struct foreign *f, const struct table *t, const struct 
     }
     TRY(note_keys(f, s, false, old, fresh, err));
     arena_reset(f->e.row_mem);
+out:
+    return st;
+}
+
+/* Returns the link of the same constraint to the table of these sides, or NULL. */
+static const struct link *counterpart(const struct link *l, const struct sides *s)
+{
+    for (size_t i = 0; i < s->n_children; i++) {
+        if (s->children[i]->named == l->named)
+            return s->children[i];
+    }
+    return NULL;
+}
+
+enum status foreign_note_move(struct foreign *f, const struct table *from, const struct datum *old,
+                              const struct table *to, const struct datum *fresh, struct err *err)
+{
+    const struct sides *source = sides_of(f, from), *target = sides_of(f, to);
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < source->n_children; i++) {
+        const struct link *l = source->children[i], *other = counterpart(l, target);
+
+        TRY(note_parent(f, l, old, other, other != NULL ? fresh : NULL, err));
+    }
+    TRY(foreign_note(f, to, NULL, fresh, err));
 out:
     return st;
 }
@@ -350,7 +336,7 @@ static enum status orphan(const struct foreign *f, const struct event *e, struct
     if (!rights_error_shows_rows(f->e.env, l->child))
         return ST_REJECT;
     shown_key(key, sizeof key, f->e.env, l->child, l->columns, e->values, l->foreign->n);
-    return err_detail(err, "Key %s is not present in table \"%s\".", key, l->parent->name);
+    return err_detail(err, "Key %s is not present in table \"%s\".", key, l->named->parent->name);
 }
 
 /* Does the row still refer to this parent? The statement may have changed it since. */
@@ -534,7 +520,7 @@ static enum status defer(struct foreign *f, const struct event *e, struct err *e
         d->foreign = foreign_new(&env);
     }
     copy.link = e->kind == EVENT_KEY ? link_of_key(d->foreign, l->child, l->key)
-                                     : link_of(d->foreign, l->child, l->constraint);
+                                     : link_of(d->foreign, l->child, l->constraint, l->parent);
     return event_add(d->foreign, &copy, err);
 }
 

@@ -54,6 +54,7 @@ struct foreign_env {
                           struct err *err);
     void *arg;
     bool no_actions;                  /* every foreign key counts as NO ACTION */
+    bool replica;                     /* session_replication_role: only interleaving is enforced */
     bool only_foreign;                /* keys are not looked at */
     struct deferred_checks *deferred; /* NULL: nothing may wait */
     struct run *run;                  /* whose actions fire triggers; or NULL */
@@ -65,6 +66,11 @@ struct foreign *foreign_new(const struct foreign_env *e);
 /* old NULL: inserted; fresh NULL: deleted. */
 enum status foreign_note(struct foreign *f, const struct table *t, const struct datum *old,
                          const struct datum *fresh, struct err *err) MRD_CHECKED;
+/* For a row that an UPDATE has moved to another partition. To a foreign key that does not cover both
+ * partitions, it was deleted. fresh NULL: a trigger has discarded the row. */
+enum status foreign_note_move(struct foreign *f, const struct table *from, const struct datum *old,
+                              const struct table *to, const struct datum *fresh,
+                              struct err *err) MRD_CHECKED;
 /* 23503. The transaction's newest writes must be in sight: no view is in use. */
 enum status foreign_settle(struct foreign *f, struct err *err) MRD_CHECKED;
 void foreign_free(struct foreign *f); /* NULL is fine */

@@ -16,6 +16,9 @@ struct link {
     const struct constraint *constraint; /* NULL: a key */
     const struct foreign_key *foreign;
     const struct table *child, *parent;
+    /* Where a partitioned table is referred to, each partition is the parent in a link of its own.
+     * This is the link to the table that the constraint names; it may be this one. */
+    struct link *named;
     const struct index *key; /* of the parent: what is referred to; or the deferrable one */
     uint16_t *columns, *parent_columns;
     size_t n; /* columns */
@@ -74,8 +77,6 @@ struct foreign {
 
 /* Are keys of the two types the same bytes? */
 bool same_key_code(enum sql_type a, enum sql_type b);
-enum status parent_key(struct foreign *f, const struct link *l, const struct datum *values,
-                       struct bytes *out, struct arena *mem, struct err *err) MRD_CHECKED;
 void shown_key(char *out, size_t size, const struct func_env *env, const struct table *t,
                const uint16_t *columns, const struct datum *values, size_t n);
 
@@ -91,6 +92,15 @@ enum status keep_parents(struct foreign *f, struct event *const *events, size_t 
                          struct err *err) MRD_CHECKED;
 /* Returns whether the event is deferred to the end of the transaction. */
 bool event_may_wait(const struct foreign *f, const struct event *e);
+
+/* exec_foreign_link.c */
+/* Returns the link of the constraint to `parent`, which is the table that it names or a partition
+ * below that. NULL stands for the former. Each link is made once. */
+const struct link *link_of(struct foreign *f, const struct table *child, const struct constraint *k,
+                           const struct table *parent);
+/* Returns the link to the partition that holds this key, which has the parent's types. If none can
+ * hold it, the link is to a partitioned table, which has no rows. */
+const struct link *link_for_key(struct foreign *f, const struct link *l, const struct datum *key);
 
 /* exec_foreign_event.c */
 enum fk_action event_action(const struct event *e); /* of an EVENT_PARENT */

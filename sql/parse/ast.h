@@ -190,10 +190,11 @@ struct expr_func {
     const char *name;
     struct expr_list args;
     enum func_form form;
-    bool builtin;              /* it means none of the users' functions, whatever the path has */
-    bool star;                 /* count(*) */
-    bool distinct;             /* count(DISTINCT x) */
-    bool variadic;             /* the last argument is VARIADIC */
+    bool builtin;  /* it means none of the users' functions, whatever the path has */
+    bool renamed;  /* the function has another name by now; `name` still names the result */
+    bool star;     /* count(*) */
+    bool distinct; /* count(DISTINCT x) */
+    bool variadic; /* the last argument is VARIADIC */
     struct sort_list order_by; /* string_agg(x, y ORDER BY z) */
     bool within_group;         /* order_by came from WITHIN GROUP (ORDER BY ..) */
     struct expr *filter;       /* FILTER (WHERE ..), or NULL */
@@ -1095,8 +1096,11 @@ struct alter_action {
     int pos;
 };
 
+enum reindex_scope { REINDEX_RELATION, REINDEX_SCHEMA, REINDEX_DATABASE };
+
 struct alter_table_stmt {
     struct qual_name table;
+    enum reindex_scope reindexes; /* of a schema or database, the action has the name */
     bool if_exists;
     bool index; /* ALTER INDEX */
     bool view;  /* ALTER VIEW */

@@ -629,15 +629,30 @@ static void put_expr(struct buf *out, const struct expr *e)
 
 /* Queries. */
 
+enum { NAME_OF_RENAMED = 3 }; /* the strength of a name that a renamed function used to have */
+static const char *figure_name(const struct expr *e, int *out_strength);
+
+/* Returns the name that a call of a renamed function must keep by an alias, or NULL. */
+static const char *former_name(const struct expr *e)
+{
+    int strength;
+    const char *name = figure_name(e, &strength);
+
+    return strength == NAME_OF_RENAMED ? name : NULL;
+}
+
 static void put_targets(struct buf *out, const struct target_list *l)
 {
     for (size_t i = 0; i < l->n; i++) {
+        const struct target *t = &l->items[i];
+        const char *alias = t->alias != NULL ? t->alias : former_name(t->expr);
+
         if (i > 0)
             put(out, ", ");
-        put_expr(out, l->items[i].expr);
-        if (l->items[i].alias != NULL) {
+        put_expr(out, t->expr);
+        if (alias != NULL) {
             put(out, " AS ");
-            deparse_ident(out, l->items[i].alias);
+            deparse_ident(out, alias);
         }
     }
 }
@@ -701,6 +716,8 @@ static void put_join(struct buf *out, const struct from_item *f)
 
 static void put_from_item(struct buf *out, const struct from_item *f)
 {
+    struct alias alias = f->alias;
+
     switch (f->kind) {
     case FROM_TABLE:
         put(out, f->table.only ? "ONLY " : "");
@@ -718,7 +735,9 @@ static void put_from_item(struct buf *out, const struct from_item *f)
         put_join(out, f);
         break;
     }
-    put_alias(out, &f->alias);
+    if (f->kind == FROM_FUNC && alias.name == NULL)
+        alias.name = former_name(f->func.calls[0].call);
+    put_alias(out, &alias);
 }
 
 static void put_from(struct buf *out, const char *word, const struct from_list *l)
@@ -1193,6 +1212,8 @@ static const char *figure_name(const struct expr *e, int *out_strength)
     case EXPR_SUBSCRIPT:
         return figure_name(e->subscript.arg, out_strength);
     case EXPR_FUNC:
+        if (e->func.renamed)
+            *out_strength = NAME_OF_RENAMED;
         return e->func.name;
     case EXPR_COALESCE:
         return "coalesce";

@@ -367,6 +367,14 @@ alter_table(A) ::= REINDEX(T) reindexed(K) opt_concurrently(C) relation(R). {
     a->index = K == DROP_INDEX;
     A = stmt_new(p, STMT_ALTER_TABLE, a);
 }
+alter_table(A) ::= REINDEX(T) SCHEMA opt_concurrently colid(N). {
+    A = reindex_all_new(p, REINDEX_SCHEMA, N, T.pos);
+}
+alter_table(A) ::= REINDEX(T) ID(W) opt_concurrently colid(N). {
+    if (strcmp(W.str, "database") != 0)
+        parser_syntax_error(p, &W);
+    A = reindex_all_new(p, REINDEX_DATABASE, N, T.pos);
+}
 %type reindexed {enum drop_kind}
 reindexed(A) ::= TABLE. { A = DROP_TABLE; }
 reindexed(A) ::= INDEX. { A = DROP_INDEX; }
@@ -491,6 +499,12 @@ alter_action(A) ::= RESET(T) LP storages(L) RP. {
 alter_action(A) ::= ALTER(T) opt_column colid(N) SET ID(W) storage_value. {
     A = alter_storage(p, W, (const char *const[]){"statistics", "storage", "compression", NULL}, T.pos);
     A->name = N;
+}
+alter_action(A) ::= ALTER(T) opt_column colid(N) SET LP storages(L) RP. {
+    A = alter_column_options(p, N, L, T.pos);
+}
+alter_action(A) ::= ALTER(T) opt_column colid(N) RESET LP storages(L) RP. {
+    A = alter_column_options(p, N, L, T.pos);
 }
 alter_action(A) ::= SET(T) ID(W). {
     A = alter_storage(p, W, (const char *const[]){"logged", NULL}, T.pos);

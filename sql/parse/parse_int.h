@@ -333,6 +333,11 @@ struct table_constraint *constraint_attributes(struct parser *p, struct table_co
 struct alter_action *alter_storage(struct parser *p, struct token word, const char *const *words,
                                    int pos);
 struct alter_action *action_new(struct parser *p, enum alter_kind kind, struct ident name, int pos);
+/* ALTER COLUMN ... SET (...) and RESET (...): hints for PostgreSQL's planner, which are ignored. */
+struct alter_action *alter_column_options(struct parser *p, struct ident column,
+                                          struct table_options options, int pos);
+struct stmt *reindex_all_new(struct parser *p, enum reindex_scope scope, struct ident name,
+                             int pos);
 struct create_index_stmt *index_add(struct parser *p, struct create_index_stmt *x,
                                     const struct index_column *c);
 struct alter_table_stmt *alter_add(struct parser *p, struct alter_table_stmt *a,

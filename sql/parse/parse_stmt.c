@@ -648,6 +648,30 @@ struct alter_action *alter_storage(struct parser *p, struct token word, const ch
     return action_new(p, ALTER_SET_OPTIONS, (struct ident){NULL, 0}, pos);
 }
 
+struct alter_action *alter_column_options(struct parser *p, struct ident column,
+                                          struct table_options options, int pos)
+{
+    for (size_t i = 0; i < options.n; i++) {
+        const struct ident *name = &options.items[i].name;
+
+        if (strcmp(name->name, "n_distinct") != 0 &&
+            strcmp(name->name, "n_distinct_inherited") != 0)
+            parser_fail(p, SQLSTATE_INVALID_PARAMETER_VALUE, name->pos,
+                        "unrecognized parameter \"%s\"", name->name);
+    }
+    return action_new(p, ALTER_SET_OPTIONS, column, pos);
+}
+
+struct stmt *reindex_all_new(struct parser *p, enum reindex_scope scope, struct ident name, int pos)
+{
+    struct alter_table_stmt *a =
+        alter_add(p, NULL, &(struct alter_action){.kind = ALTER_REINDEX, .name = name, .pos = pos});
+
+    a->table.name = "";
+    a->reindexes = scope;
+    return stmt_new(p, STMT_ALTER_TABLE, a);
+}
+
 struct create_index_stmt *index_add(struct parser *p, struct create_index_stmt *x,
                                     const struct index_column *c)
 {

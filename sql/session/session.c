@@ -240,6 +240,8 @@ enum status session_open(struct sql_database *db, const struct session_options *
     s->client = xstrdup(opts->client_name != NULL ? opts->client_name : "");
     s->server = xstrdup(opts->server_name != NULL ? opts->server_name : "");
     s->settings = settings_new(s->user, opts->application_name);
+    if (db->opts.max_connections != 0)
+        settings_tell_max_connections(s->settings, db->opts.max_connections);
     run_pool_init(&s->pool, db->opts.statement_memory);
     arena_init_shared(&s->text_mem, s->pool.budget, &s->pool.held);
     prepared_init(s, &s->simple, NULL, &s->pool.held);

@@ -61,6 +61,7 @@ struct sql_database_options {
         tablets; /* tests: each new index is cut into so many, up to SQL_TABLETS_MAX; 0, 1: none is */
     /* Borrowed. Where sorts, groups and joins put rows above that; NULL: nowhere, it is 53200 for them, too. */
     const char *spill_dir;
+    unsigned max_connections;    /* for the setting of that name; 0: its default */
     struct status_server status; /* for SHOW CLUSTER; may be zeroed */
     /* ALTER CLUSTER: returns when it is done. */
     enum status (*cluster_change)(void *arg, const struct alter_cluster_stmt *what,

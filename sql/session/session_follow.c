@@ -139,7 +139,7 @@ static void add_reach(const struct catalog *c, struct ids written, struct ids *i
 
         for (size_t k = 0; t != NULL && k < t->n_constraints; k++)
             if (t->constraints[k].kind == CONSTRAINT_FOREIGN_KEY)
-                add(io, t->constraints[k].foreign->parent);
+                add_with_partitions(c, io, t->constraints[k].foreign->parent);
         for (size_t k = 0; t != NULL && k < t->n_references; k++) {
             const struct table *child = catalog_table_by_id(c, t->references[k].child);
 

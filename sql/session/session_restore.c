@@ -289,7 +289,7 @@ static enum status check_key_now(struct session *s, const struct table *t, const
 
     if (!ix->deferrable || !deferred_looks_at(&s->deferred, t->id))
         return ST_OK;
-    deferred_set(&s->deferred, &(struct reference){t->id, ix->id}, false);
+    deferred_set(&s->deferred, &(struct reference){.child = t->id, .constraint = ix->id}, false);
     st = session_settle_deferred(s, false, err);
     s->deferred.n_set = n_set;
     return st;

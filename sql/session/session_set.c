@@ -51,7 +51,7 @@ static bool constraint_of(const struct table *t, const char *name, struct refere
 
     if (k == NULL && (ix == NULL || !ix->constraint))
         return false;
-    *out = (struct reference){t->id, k != NULL ? k->id : ix->id};
+    *out = (struct reference){.child = t->id, .constraint = k != NULL ? k->id : ix->id};
     *out_deferrable = k == NULL            ? ix->deferrable
                       : k->foreign != NULL ? k->foreign->deferrable
                                            : false;

@@ -118,6 +118,7 @@ static const struct setting_def defs[] = {
     {"log_statement", "none", SET_LOG_STATEMENT, false,
      "Statements that are logged before they run: none, ddl, mod or all."},
     {"maintenance_work_mem", "64MB", SET_STRING, false, "For compatibility."},
+    {"max_connections", "500", SET_FIXED, false, "Maximum number of connections to this node."},
     {"max_identifier_length", "63", SET_FIXED, false, "Maximum length of an identifier, in bytes."},
     {"max_index_keys", "32", SET_FIXED, false, "Maximum number of columns in an index."},
     {"max_parallel_workers_per_gather", "0", SET_INT, false, "For compatibility."},
@@ -141,7 +142,8 @@ static const struct setting_def defs[] = {
     {"server_version_num", "150000", SET_FIXED, false, "The value of server_version as a number."},
     {"session_authorization", "", SET_ROLE, true, "The user of this session."},
     {"session_replication_role", "origin", SET_STRING, false,
-     "With replica, only triggers that are enabled for replicas, or always, fire."},
+     "With replica, foreign keys are not enforced, and only triggers that are enabled for "
+     "replicas, or always, fire."},
     {"standard_conforming_strings", "on", SET_BOOL, true,
      "Backslashes in string literals are ordinary characters."},
     {"statement_timeout", "0", SET_TIME, false,
@@ -947,6 +949,14 @@ static void tell_fact(struct settings *s, const char *name, bool on)
 void settings_tell_superuser(struct settings *s, bool superuser)
 {
     tell_fact(s, "is_superuser", superuser);
+}
+
+void settings_tell_max_connections(struct settings *s, unsigned n)
+{
+    char text[16];
+
+    (void)snprintf(text, sizeof text, "%u", n);
+    put(&s->values[find("max_connections")].now, text);
 }
 
 void settings_tell_hot_standby(struct settings *s, bool read_only)

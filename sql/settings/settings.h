@@ -50,6 +50,7 @@ bool settings_outlasts_reset(const char *name); /* is it one of those two? */
 /* is_superuser, which nobody can set. */
 void settings_tell_superuser(struct settings *s, bool superuser);
 void settings_tell_hot_standby(struct settings *s, bool read_only);
+void settings_tell_max_connections(struct settings *s, unsigned n);
 /* The transaction is over: LOCAL values go; after a rollback all values set in it go. */
 void settings_end_txn(struct settings *s, bool committed);
 /* A place in the transaction that its settings can go back to, as often as one likes. */

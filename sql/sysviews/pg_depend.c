@@ -418,8 +418,13 @@ static void put_trigger(struct virtual_rows *out, const struct catalog *c, const
     put(out, trigger, relation(o->schema), AUTO);
     if (o->trigger->referenced != 0)
         put(out, trigger, relation(o->trigger->referenced), AUTO);
-    if (o->trigger->inherited)
-        put(out, trigger, address(PG_OID_TRIGGER, pg_parent_trigger_oid(c, o)), PARTITION);
+    /* pg_dump leaves out the copies in between, so pg_restore -j needs the original, too. */
+    for (const struct object *up = o; up != NULL && up->trigger->inherited;) {
+        uint32_t oid = pg_parent_trigger_oid(c, up);
+
+        put(out, trigger, address(PG_OID_TRIGGER, oid), up == o ? PARTITION : AUTO);
+        up = catalog_object_by_id(c, pg_id(oid));
+    }
     put_mentioned(out, c, trigger, o->trigger->when_sql);
 }
 

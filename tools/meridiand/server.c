@@ -595,6 +595,7 @@ static enum status open_sql(struct server *sv, const struct options *o, struct l
                                         .statement_memory = (size_t)o->statement_memory,
                                         .tablets = o->tablets,
                                         .spill_dir = o->data,
+                                        .max_connections = o->max_connections,
                                         .status = {cluster_info_rows, &sv->info},
                                         .cluster_change = cluster_change,
                                         .cluster_info_arg = &sv->info,
