@@ -219,6 +219,7 @@ struct table {
     enum replica_identity replica_identity;
     bool row_security;       /* its policies apply: see sql/catalog/policy.h */
     bool force_row_security; /* ... to its owner, too */
+    bool foreign_keys_off;   /* DISABLE TRIGGER ALL: its writes start no checks or actions */
     struct table_rewrite rewrite;
     const struct view_def *query;            /* it is a materialized view of this query; or NULL */
     bool unpopulated;                        /* such a view cannot be read before it is refreshed */

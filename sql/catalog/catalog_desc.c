@@ -47,6 +47,7 @@ enum section {
     SECTION_PARTITIONING = 35,
     SECTION_PARTITION_LINKS = 36, /* after the constraints */
     SECTION_INHERITED_REFERENCE = 37,
+    SECTION_FOREIGN_KEYS_OFF = 38, /* empty */
     SECTION_ROW_SECURITY = 44,
     SECTION_INVERTED = 50, /* an index, and the class of each part */
     SECTION_CHANGES = 15,  /* empty */
@@ -488,6 +489,8 @@ static void encode_sections(struct buf *out, const struct table *t)
     }
     encode_matview(out, t);
     encode_row_security(out, t);
+    if (t->foreign_keys_off)
+        put_section(out, SECTION_FOREIGN_KEYS_OFF, &content);
     if (t->changes)
         put_section(out, SECTION_CHANGES, &content);
     if (table_replication_encode(&content, t))
@@ -913,6 +916,8 @@ static void decode_sections(struct rd *r, struct arena *mem, struct table *t)
             t->cache_lease_ns = (int64_t)rd_varint(&content);
         else if (tag == SECTION_ROW_SECURITY)
             decode_row_security(&content, t);
+        else if (tag == SECTION_FOREIGN_KEYS_OFF)
+            t->foreign_keys_off = true;
         else if (tag == SECTION_CHANGES)
             t->changes = true;
         else if (tag == SECTION_REPLICATION)

@@ -476,8 +476,41 @@ static enum status set_state(struct change *c, const struct object *trigger, con
     return put_trigger(c, o, err);
 }
 
-enum status ddl_enable_triggers(struct change *c, const struct table *t,
-                                const struct alter_action *x, bool only, struct err *err)
+static bool has_foreign_keys(const struct table *t)
+{
+    bool any = t->n_references > 0;
+
+    for (size_t i = 0; i < t->n_constraints; i++)
+        any |= t->constraints[i].kind == CONSTRAINT_FOREIGN_KEY;
+    return any;
+}
+
+/* In PostgreSQL, ALL includes the triggers that implement foreign keys. The caller writes `t`. */
+static enum status switch_foreign_keys(struct change *c, struct table *t, bool off, bool only,
+                                       struct err *err)
+{
+    const struct txn_patience how = ddl_patience(c->env);
+    enum status st = ST_OK;
+
+    if (has_foreign_keys(t) && !ddl_is_free(c))
+        return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                       "must be superuser to enable or disable the foreign keys of table \"%s\"",
+                       t->name);
+    t->foreign_keys_off = off && has_foreign_keys(t);
+    if (t->foreign_keys_off && !catalog_is_temp(t->id))
+        TRY(cluster_require(c->env->space, FEATURE_TRIGGERS, &how, err));
+    for (size_t i = 0; !only && t->partitioning != NULL && i < t->partitioning->n; i++) {
+        struct table *member = table_copy(c, ddl_member(c, t, i), 0);
+
+        TRY(switch_foreign_keys(c, member, off, false, err));
+        TRY(put_table(c, member, err));
+    }
+out:
+    return st;
+}
+
+enum status ddl_enable_triggers(struct change *c, struct table *t, const struct alter_action *x,
+                                bool only, struct err *err)
 {
     struct trigger_list all = triggers_of(c->catalog, t->id);
     const char *name = x->name.name;
@@ -485,9 +518,8 @@ enum status ddl_enable_triggers(struct change *c, const struct table *t,
 
     if (name != NULL && trigger_find(c->catalog, t->id, name) == NULL)
         return no_trigger(name, t->name, err);
-    if (x->all_triggers && x->trigger_state == TRIGGER_DISABLED && table_has_late_checks(t))
-        ddl_notice(c->env, SQLSTATE_WARNING, "WARNING",
-                   "the constraints of table \"%s\" are still checked", t->name);
+    if (x->all_triggers)
+        st = switch_foreign_keys(c, t, x->trigger_state == TRIGGER_DISABLED, only, err);
     for (size_t i = 0; st == ST_OK && i < all.n; i++) {
         if (name != NULL && strcmp(trigger_name(all.items[i]), name) != 0)
             continue;

@@ -11,9 +11,8 @@
 enum status ddl_trigger(struct change *c, const void *stmt, struct err *err) MRD_CHECKED;
 const char *ddl_trigger_tag(const struct trigger_stmt *s);
 /* ALTER TABLE ... ENABLE or DISABLE TRIGGER. The caller writes the table. */
-enum status ddl_enable_triggers(struct change *c, const struct table *t,
-                                const struct alter_action *x, bool only,
-                                struct err *err) MRD_CHECKED;
+enum status ddl_enable_triggers(struct change *c, struct table *t, const struct alter_action *x,
+                                bool only, struct err *err) MRD_CHECKED;
 /* Copies the row triggers of `parent` to its new partition `t`, and to those below it. */
 enum status ddl_inherit_triggers(struct change *c, const struct table *parent,
                                  const struct table *t, struct err *err) MRD_CHECKED;

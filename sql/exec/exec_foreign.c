@@ -160,10 +160,13 @@ static enum status note_parent(struct foreign *f, const struct link *l, const st
     return event_add(f, &e, err);
 }
 
-/* An interleaved row cannot be stored without its parent. */
-static bool is_enforced(const struct foreign *f, const struct constraint *k)
+/* For writes to `t`. Only statements skip foreign keys; validations do not. An interleaved row
+ * cannot be stored without its parent. */
+static bool is_enforced(const struct foreign *f, const struct table *t, const struct constraint *k)
 {
-    return !f->e.replica || k->foreign->interleaved;
+    bool off = f->e.replica || (t->foreign_keys_off && f->e.run != NULL);
+
+    return !off || k->foreign->interleaved;
 }
 
 /* The constraints on both sides of a table, looked up once. */
@@ -183,11 +186,12 @@ static const struct sides *sides_of(struct foreign *f, const struct table *t)
         const struct table *child = catalog_table_by_id(f->e.catalog, t->references[i].child);
         const struct constraint *k = table_constraint_by_id(child, t->references[i].constraint);
 
-        if (is_enforced(f, k))
+        if (is_enforced(f, t, k))
             s->children[s->n_children++] = link_of(f, child, k, t);
     }
     for (size_t i = 0; i < t->n_constraints; i++) {
-        if (t->constraints[i].kind == CONSTRAINT_FOREIGN_KEY && is_enforced(f, &t->constraints[i]))
+        if (t->constraints[i].kind == CONSTRAINT_FOREIGN_KEY &&
+            is_enforced(f, t, &t->constraints[i]))
             s->parents[s->n_parents++] = link_of(f, t, &t->constraints[i], NULL);
     }
     s->keys = arena_alloc(f->e.mem, (t->n_indexes + 1) * sizeof *s->keys);

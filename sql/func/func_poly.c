@@ -1,6 +1,8 @@
 /* Polymorphic functions: what their types stand for. The rules of PostgreSQL's manual, 38.2.5. */
 #include "sql/func/func_poly.h"
 
+#include <string.h>
+
 #include "base/check.h"
 #include "sql/func/func.h"
 #include "sql/types/cast.h"
@@ -13,6 +15,29 @@ static const struct func_declared polymorphic[] = {
     {FUNC_ELEMENT, 2283, "anyelement"},
     {FUNC_COMPATIBLE_ARRAY, 5078, "anycompatiblearray"},
     {FUNC_COMPATIBLE, 5077, "anycompatible"}};
+
+static const struct {
+    int64_t oid;
+    const char *name;
+} result_only[] = {{FUNC_OID_VOID, "void"}, {FUNC_OID_TRIGGER, "trigger"}};
+
+int64_t func_result_only_oid(const char *name)
+{
+    for (size_t i = 0; i < sizeof result_only / sizeof result_only[0]; i++) {
+        if (strcmp(result_only[i].name, name) == 0)
+            return result_only[i].oid;
+    }
+    return 0;
+}
+
+const char *func_result_only_name(int64_t oid)
+{
+    for (size_t i = 0; i < sizeof result_only / sizeof result_only[0]; i++) {
+        if (result_only[i].oid == oid)
+            return result_only[i].name;
+    }
+    return NULL;
+}
 
 const char *func_polymorphic_name(int64_t oid)
 {

@@ -10,5 +10,9 @@
 
 /* "anyelement" and its like; NULL for any other OID. */
 const char *func_polymorphic_name(int64_t oid);
+/* Types that only the result of a function can have. Unknown ones give 0 and NULL. */
+enum { FUNC_OID_VOID = 2278, FUNC_OID_TRIGGER = 2279 };
+int64_t func_result_only_oid(const char *name);
+const char *func_result_only_name(int64_t oid);
 
 #endif

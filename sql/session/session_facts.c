@@ -387,13 +387,16 @@ static enum status name_of(void *arg, enum sql_type reg, int64_t oid, struct are
     struct pg_text_source source = {s->catalog, &s->env, mem, false};
     struct pg_relation r = {.visible = true};
     enum sql_type type = type_by_oid((uint32_t)oid);
+    const char *pseudo = func_polymorphic_name(oid);
     const struct object *o;
 
     if (s->catalog == NULL)
         return ST_NOTFOUND;
     o = catalog_object_by_id(s->catalog, pg_id(oid));
-    if (reg == TYPE_REGTYPE && func_polymorphic_name(oid) != NULL) {
-        *out = bytes_str(func_polymorphic_name(oid));
+    if (pseudo == NULL)
+        pseudo = func_result_only_name(oid);
+    if (reg == TYPE_REGTYPE && pseudo != NULL) {
+        *out = bytes_str(pseudo);
         return ST_OK;
     }
     if (reg == TYPE_REGTYPE) {

@@ -1,5 +1,6 @@
 /* regtype, regprocedure, regoper and regoperator: types, and functions and operators with what they take, as people write them. */
 #include "sql/catalog/names.h"
+#include "sql/func/func_poly.h"
 #include "sql/parse/parse.h"
 #include "sql/session/session_int.h"
 #include "sql/sysviews/virtual_pg.h"
@@ -19,6 +20,11 @@ enum status session_type_named(const struct session *s, struct bytes text, struc
     if (e->kind != EXPR_CAST || e->cast.arg->kind != EXPR_CONST)
         return err_set(err, ST_REJECT, SQLSTATE_SYNTAX_ERROR, "invalid type name \"%.*s\"",
                        (int)text.len, (const char *)text.ptr);
+    if (e->cast.type.array_dims == 0 && func_result_only_oid(e->cast.type.name) != 0 &&
+        (e->cast.type.schema == NULL || strcmp(e->cast.type.schema, "pg_catalog") == 0)) {
+        *out = func_result_only_oid(e->cast.type.name);
+        return ST_OK;
+    }
     TRY(names_type(s->catalog, s->env.path, &e->cast.type, &type, err));
     *out = type_oid(named_type_declared(&type));
 out:

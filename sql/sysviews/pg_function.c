@@ -1,11 +1,10 @@
 /* Functions that are written in SQL, as pg_catalog shows them: rows of pg_proc, and the texts that \df and pg_dump ask for. */
 #include "sql/bind/routine.h"
 #include "sql/catalog/function.h"
+#include "sql/func/func_poly.h"
 #include "sql/parse/deparse.h"
 #include "sql/sysviews/pg_int.h"
 #include "sql/types/array.h"
-
-enum { OID_VOID = 2278, OID_TRIGGER = 2279 };
 
 static void put(struct buf *out, const char *text)
 {
@@ -346,8 +345,8 @@ void pg_put_function(const struct virtual_source *from, struct virtual_rows *out
     row[pg_proc_proretset].b = f->gives_rows;
     row[pg_proc_provolatile].s = pg_letter(out->mem, f->options.volatility);
     row[pg_proc_proparallel].s = pg_letter(out->mem, f->options.parallel);
-    row[pg_proc_prorettype].i = f->returns_void      ? OID_VOID
-                                : f->returns_trigger ? OID_TRIGGER
+    row[pg_proc_prorettype].i = f->returns_void      ? FUNC_OID_VOID
+                                : f->returns_trigger ? FUNC_OID_TRIGGER
                                                      : function_type_oid(&f->result);
     pg_put_text(&row[pg_proc_prosrc], f->form == BODY_STRING ? f->body.sql : "");
     pg_put_text(&row[pg_proc_prosqlbody], f->form == BODY_STRING ? NULL : f->body.sql);
