@@ -84,6 +84,8 @@ int bench_catch_up(int argc, char **argv)
          SOURCE_RATE_MAX},
         {"turns", "N", "Number of turns (default 3).", FLAG_NUMBER, &b.n_turns, 1,
          SOURCE_TURNS_MAX},
+        {"cache", "SIZE", "Memory for cached data pages on each node (default: the server's).",
+         FLAG_TEXT, &s->cache, 0, 0},
         {"postgres", "URL",
          "Measure this PostgreSQL server instead; replaces its tables kv and hits.", FLAG_TEXT,
          &s->postgres, 0, 0},

@@ -19,6 +19,11 @@ static bool start_nodes(struct bench_source *s)
 {
     struct bench *kv = &s->kv;
 
+    if (s->cache != NULL) {
+        s->node_flags[0] = "--cache";
+        s->node_flags[1] = s->cache;
+        s->nodes.opts.more = s->node_flags;
+    }
     s->cluster = bench_start(&s->nodes.opts);
     if (s->cluster == NULL)
         return false;

@@ -16,11 +16,13 @@ struct bench_source {
     struct bench_nodes nodes;
     const char *postgres; /* its URL; NULL: local nodes are started */
     const char *pids;     /* of its postmasters, with commas; may be NULL */
+    const char *cache;    /* the nodes' --cache; NULL: their default */
     int64_t n_tablets, n_clients;
     bool warms_up; /* a run begins with upserts that are not measured */
 
     struct bench kv; /* kv.where lists the nodes */
     struct local_cluster *cluster;
+    const char *node_flags[3];
     struct mrd_conn *conn;
     bool is_published;
 };
