@@ -2,6 +2,7 @@
 
 #include "base/array.h"
 #include "base/check.h"
+#include "base/clock.h"
 #include "sql/catalog/row.h"
 #include "sql/mutant.h"
 #include "sql/replication/row_keys.h"
@@ -74,7 +75,8 @@ static enum status open_stream(struct apply_order *a, tstamp after, struct strea
                                      .how = a->o.how,
                                      .follows = is_published,
                                      .follows_arg = a,
-                                     .after = after};
+                                     .after = after,
+                                     .wait_ahead_ns = NS_PER_S};
 
     return stream_open(&o, out, err);
 }

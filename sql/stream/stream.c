@@ -174,6 +174,7 @@ static enum status open_reader(struct stream *s, struct err *err)
         TRY(encode_prefix(s, &s->tables[i], err));
     change_reader_close(s->reader);
     s->reader = change_reader_open(s->o.space, s->resolved);
+    change_reader_wait_ahead(s->reader, s->o.wait_ahead_ns);
     if (s->o.add_spans != NULL)
         s->o.add_spans(s->o.spans_arg, s->catalog, s->reader);
     for (size_t i = 0; i < s->o.n_tables && s->o.add_spans == NULL; i++)

@@ -34,6 +34,7 @@ struct stream_options {
     const struct bytes *prefix; /* the leading primary key values, each as JSON */
     size_t n_prefix;
     tstamp after;
+    int64_t wait_ahead_ns; /* see change_reader_wait_ahead() */
     /* If set, it adds the spans to each new reader, in place of the stream. It is called at the
      * start, and when a catalog version changes the tables or their keys. If it attaches the reader
      * to a waiter, stream_next() also returns ST_NOTFOUND while the reader is pending. */

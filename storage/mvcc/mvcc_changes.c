@@ -10,6 +10,8 @@ enum {
     HEAD_LEN = 3, /* 0x00, 0xfd, the length of the table prefix */
     TS_LEN = 8,
     SPARSE_RATIO = 8, /* a span is sparse if it has less than one in so many entries */
+    PROBE_EXAMINED = 1024,
+    PROBE_SPARSE_RATIO = 64,
     READ_FOUND_MAX = 2048,
     TRIM_STEPS_MAX = 2048
 };
@@ -179,6 +181,28 @@ out:
     return st;
 }
 
+/* As list_entries(), but after the first few entries it tries the versions of a very sparse span,
+ * in case they are few too. */
+static enum status probe_and_list(struct engine_cursor *c, const struct mvcc_changes *what,
+                                  struct arena *mem, struct positions *out,
+                                  struct change_position *io_next, struct err *err)
+{
+    struct change_position probed = *io_next;
+    struct mvcc_changes part = *what;
+    enum status st;
+
+    part.max_examined = PROBE_EXAMINED;
+    TRY(list_entries(c, &part, mem, out, &probed, err));
+    if (probed.ts <= what->through && out->n < PROBE_EXAMINED / PROBE_SPARSE_RATIO)
+        TRY(list_versions(c, &part, mem, out, &probed, err));
+    part.from = probed;
+    part.max_examined = what->max_examined - PROBE_EXAMINED;
+    if (probed.ts <= what->through)
+        st = list_entries(c, &part, mem, out, io_next, err);
+out:
+    return st;
+}
+
 static bool is_notification(struct bytes key)
 {
     struct rd r = rd_of(key);
@@ -224,7 +248,8 @@ enum status mvcc_read_changes(struct engine *e, const struct mvcc_changes *what,
 
     ASSERT(what->from.ts <= what->through && what->max_bytes > 0);
     TRY(engine_cursor_open(e, ENGINE_DATA, &c, err));
-    TRY(list_entries(c, what, mem, &found, &next, err));
+    TRY(what->max_examined > PROBE_EXAMINED ? probe_and_list(c, what, mem, &found, &next, err)
+                                            : list_entries(c, what, mem, &found, &next, err));
     if (next.ts <= what->through && found.n < what->max_examined / SPARSE_RATIO)
         TRY(list_versions(c, what, mem, &found, &next, err));
     for (size_t i = 0; i < found.n; i++) {

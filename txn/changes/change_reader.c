@@ -41,6 +41,7 @@ struct change_reader {
     struct async_group *group;
     tstamp after, passed;
     int64_t round_at_mono; /* when a wait may send its next requests */
+    int64_t ahead_ns;      /* the least time for which they may be parked */
     bool returned;         /* the least head has been returned to the caller */
     bool attached, pending;
 };
@@ -401,6 +402,7 @@ enum status change_reader_wait(struct change_reader *r, int64_t wait_ns,
 {
     const int64_t poll_ns = CANCEL_POLL_MS * (int64_t)NS_PER_MS;
     int64_t until = space_mono(r->s) + wait_ns;
+    int64_t ahead_ns = wait_ns > r->ahead_ns ? wait_ns : r->ahead_ns;
     tstamp latest;
     enum status st;
 
@@ -408,7 +410,7 @@ enum status change_reader_wait(struct change_reader *r, int64_t wait_ns,
     for (;;) {
         int64_t pause_ns, left_ns;
 
-        TRY(change_reader_poll(r, latest + wait_ns, out_through, &pause_ns, err));
+        TRY(change_reader_poll(r, latest + ahead_ns, out_through, &pause_ns, err));
         if (*out_through != 0)
             return ST_OK;
         left_ns = until - space_mono(r->s);
@@ -421,6 +423,11 @@ enum status change_reader_wait(struct change_reader *r, int64_t wait_ns,
     }
 out:
     return st;
+}
+
+void change_reader_wait_ahead(struct change_reader *r, int64_t ahead_ns)
+{
+    r->ahead_ns = ahead_ns;
 }
 
 void change_reader_attach(struct change_reader *r, struct change_waiter *w)

@@ -31,6 +31,9 @@ enum status change_reader_next(struct change_reader *r, tstamp through,
 enum status change_reader_wait(struct change_reader *r, int64_t wait_ns,
                                const struct txn_patience *how, tstamp *out_through,
                                struct err *err) MRD_CHECKED;
+/* For a caller that waits in short steps: the requests of a wait stay parked for at least ahead_ns,
+ * instead of being sent anew in each step. */
+void change_reader_wait_ahead(struct change_reader *r, int64_t ahead_ns);
 
 /* Makes a reader non-blocking, before its first read. Where change_reader_next() would wait for an
  * answer, it returns ST_NOTFOUND with change_reader_is_pending() true; the answer wakes `w`. */

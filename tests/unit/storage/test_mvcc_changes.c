@@ -48,23 +48,28 @@ static void close_store(struct store s)
     memdisk_free(s.disk);
 }
 
-static struct store filled_store(void)
+static struct store store_of(int n_rows, tstamp n_times)
 {
     struct store s = open_store();
     struct engine_txn *x;
     struct buf key = {0};
 
     assert_int_equal(engine_begin(s.engine, &x, NULL), ST_OK);
-    for (tstamp t = 1; t <= TIMES; t++) {
+    for (tstamp t = 1; t <= n_times; t++) {
         struct record_write w = {.value = bytes_of(&t, sizeof t), .tracked = true};
 
-        put_key(&key, (int)(t % ROWS));
+        put_key(&key, (int)(t % n_rows));
         w.key = buf_bytes(&key);
         assert_int_equal(mvcc_put_tracked(x, &w, t, NULL), ST_OK);
     }
     assert_int_equal(engine_commit(x, ENGINE_NOSYNC, NULL), ST_OK);
     buf_fini(&key);
     return s;
+}
+
+static struct store filled_store(void)
+{
+    return store_of(ROWS, TIMES);
 }
 
 static void check_change(void *reading, const struct row_change *c)
@@ -81,15 +86,9 @@ static void check_change(void *reading, const struct row_change *c)
     r->n_changes++;
 }
 
-static enum status read_all(struct store s, struct reading *r, size_t max_bytes)
+static enum status read_slices(struct store s, struct reading *r, struct mvcc_changes what)
 {
     struct buf start = {0}, end = {0};
-    struct mvcc_changes what = {.from = {.ts = r->from},
-                                .through = TIMES,
-                                .max_bytes = max_bytes,
-                                .max_examined = EXAMINED_MAX,
-                                .change = check_change,
-                                .arg = r};
     enum status st = ST_OK;
     struct arena mem;
 
@@ -98,12 +97,24 @@ static enum status read_all(struct store s, struct reading *r, size_t max_bytes)
     put_key(&end, r->end_row);
     what.start = buf_bytes(&start);
     what.end = buf_bytes(&end);
-    for (; st == ST_OK && what.from.ts <= TIMES; r->n_slices++)
+    what.from.ts = r->from;
+    what.arg = r;
+    for (; st == ST_OK && what.from.ts <= what.through; r->n_slices++)
         st = mvcc_read_changes(s.engine, &what, &mem, &what.from, NULL);
     arena_fini(&mem);
     buf_fini(&start);
     buf_fini(&end);
     return st;
+}
+
+static enum status read_all(struct store s, struct reading *r, size_t max_bytes)
+{
+    const struct mvcc_changes how = {.through = TIMES,
+                                     .max_bytes = max_bytes,
+                                     .max_examined = EXAMINED_MAX,
+                                     .change = check_change};
+
+    return read_slices(s, r, how);
 }
 
 static void slices_of_any_size_return_every_change(void **state)
@@ -131,6 +142,36 @@ static void narrow_span_skips_the_changes_of_others(void **state)
     assert_int_equal(read_all(s, &r, SIZE_MAX), ST_OK);
     assert_int_equal(r.n_changes, 2 * TIMES / ROWS);
     assert_int_equal(r.n_slices, 1);
+    close_store(s);
+}
+
+static void count_change(void *reading, const struct row_change *c)
+{
+    struct reading *r = reading;
+
+    assert_true(c->at.ts > r->last);
+    r->last = c->at.ts;
+    r->n_changes++;
+}
+
+/* The probe succeeds for one row, finds too many versions of two, and is not tried for more. */
+static void long_slices_return_every_change(void **state)
+{
+    enum { MANY_ROWS = 200, VERSIONS = 600 };
+    static const int widths[] = {1, 2, 20, MANY_ROWS};
+    struct store s = store_of(MANY_ROWS, MANY_ROWS * VERSIONS);
+
+    (void)state;
+    for (size_t i = 0; i < sizeof widths / sizeof widths[0]; i++) {
+        struct reading r = {.from = 1, .end_row = widths[i]};
+        const struct mvcc_changes how = {.through = MANY_ROWS * VERSIONS,
+                                         .max_bytes = SIZE_MAX,
+                                         .max_examined = 4096,
+                                         .change = count_change};
+
+        assert_int_equal(read_slices(s, &r, how), ST_OK);
+        assert_int_equal(r.n_changes, VERSIONS * widths[i]);
+    }
     close_store(s);
 }
 
@@ -181,6 +222,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(slices_of_any_size_return_every_change),
         cmocka_unit_test(narrow_span_skips_the_changes_of_others),
+        cmocka_unit_test(long_slices_return_every_change),
         cmocka_unit_test(copied_rows_are_indexed),
         cmocka_unit_test(trimmed_entries_fail_the_read),
     };
