@@ -1,7 +1,6 @@
 #include "base/cluster_id.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -25,7 +24,12 @@ bool cluster_id_equal(const struct cluster_id *a, const struct cluster_id *b)
 
 const char *cluster_id_format(const struct cluster_id *id, char out[static CLUSTER_ID_TEXT])
 {
-    for (size_t i = 0; i < CLUSTER_ID_BYTES; i++)
-        (void)snprintf(out + 2 * i, 3, "%02x", id->bytes[i]); /* two digits always fit */
+    static const char digits[] = "0123456789abcdef";
+
+    for (size_t i = 0; i < CLUSTER_ID_BYTES; i++) {
+        out[2 * i] = digits[id->bytes[i] >> 4];
+        out[2 * i + 1] = digits[id->bytes[i] & 15];
+    }
+    out[2 * CLUSTER_ID_BYTES] = '\0';
     return out;
 }

@@ -195,23 +195,29 @@ void json_put_string(struct buf *out, struct bytes s)
 {
     static const char escapes[] = "bfnrt\"\\", plain[] = "\b\f\n\r\t\"\\",
                       hex[] = "0123456789abcdef";
+    size_t n_done = 0;
 
     buf_put_u8(out, '"');
     for (size_t i = 0; i < s.len; i++) {
         uint8_t c = s.ptr[i];
-        const char *at = c == 0 ? NULL : strchr(plain, c);
+        const char *at;
 
+        if (c >= 0x20 && c != '"' && c != '\\')
+            continue;
+        buf_put(out, s.ptr + n_done, i - n_done);
+        n_done = i + 1;
+        at = c == 0 ? NULL : strchr(plain, c);
         if (at != NULL) {
             buf_put_u8(out, '\\');
             buf_put_u8(out, (uint8_t)escapes[at - plain]);
-        } else if (c < 0x20) {
+        } else {
             buf_put(out, "\\u00", 4);
             buf_put_u8(out, (uint8_t)hex[c >> 4]);
             buf_put_u8(out, (uint8_t)hex[c & 15]);
-        } else {
-            buf_put_u8(out, c);
         }
     }
+    if (n_done < s.len)
+        buf_put(out, s.ptr + n_done, s.len - n_done);
     buf_put_u8(out, '"');
 }
 

@@ -12,6 +12,11 @@ enum { BATCHED_BYTES_MAX = 1024 * 1024 }; /* of one feed */
 
 /* Messages. */
 
+static void put_text(struct buf *text, const char *s)
+{
+    buf_put(text, s, strlen(s));
+}
+
 /* `token` is the timestamp of the payload's token, or 0. */
 static void post(struct watcher *w, struct bytes payload, tstamp token)
 {
@@ -34,14 +39,14 @@ static void post_batch(struct watcher *w, bool is_last)
         return;
     buf_printf(&text, "{\"commit_ts\":\"%lld\",", (long long)w->event_ts);
     if (is_last) {
-        buf_printf(&text, "\"token\":\"");
+        put_text(&text, "\"token\":\"");
         stream_token_put(&text, w->event_ts, &w->subscriber->o.cluster);
-        buf_printf(&text, "\",\"changes\":[");
+        put_text(&text, "\",\"changes\":[");
     } else {
-        buf_printf(&text, "\"more\":true,\"changes\":[");
+        put_text(&text, "\"more\":true,\"changes\":[");
     }
     buf_put(&text, w->batch.ptr, w->batch.len);
-    buf_printf(&text, "]}");
+    put_text(&text, "]}");
     post(w, buf_bytes(&text), is_last ? w->event_ts : 0);
     w->is_begun = !is_last;
     w->feed->batched_bytes -= w->batch.len;
@@ -107,7 +112,7 @@ void watcher_fail(struct watcher *w, const struct err *why)
     }
     buf_printf(&text, "{\"error\":{\"sqlstate\":\"%s\",\"message\":", why->sqlstate);
     json_put_string(&text, bytes_str(why->msg));
-    buf_printf(&text, "}}");
+    put_text(&text, "}}");
     pthread_mutex_lock(&h->mu);
     w->failed = true;
     if (!w->removed)
@@ -143,11 +148,11 @@ struct encoding {
     struct err err;
 };
 
-static void put_member(struct buf *text, const char *name, const struct datum *jsonb)
+static void put_member(struct buf *text, const char *before, const struct datum *jsonb)
 {
     struct bytes value = jsonb->null ? bytes_str("null") : jsonb->s;
 
-    buf_printf(text, ",\"%s\":", name);
+    put_text(text, before);
     buf_put(text, value.ptr, value.len);
 }
 
@@ -163,11 +168,13 @@ static enum status encode_change(void *arg)
     enum status st;
 
     TRY(stream_event_json(e, &x->hub->env, mem, &json, &x->err));
-    buf_printf(&text, "{\"op\":\"%s\",\"table_name\":", stream_op_name(e->op));
+    put_text(&text, "{\"op\":\"");
+    put_text(&text, stream_op_name(e->op));
+    put_text(&text, "\",\"table_name\":");
     json_put_string(&text, bytes_str(table));
-    put_member(&text, "key", &json.key);
-    put_member(&text, "old", &json.old);
-    put_member(&text, "new", &json.new);
+    put_member(&text, ",\"key\":", &json.key);
+    put_member(&text, ",\"old\":", &json.old);
+    put_member(&text, ",\"new\":", &json.new);
     buf_put_u8(&text, '}');
     x->json = arena_copy(mem, buf_bytes(&text));
 out:
