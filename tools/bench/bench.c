@@ -21,6 +21,7 @@ static const struct {
     {"changes", "Measure the CPU and the latency of change streams.", bench_changes},
     {"catchup", "Measure how fast a reader of changes catches up.", bench_catch_up},
     {"watches", "Measure the memory, idle CPU and latency of many watches.", bench_watches},
+    {"readers", "Measure readers of changes in a failover, far behind, or idle.", bench_readers},
 };
 enum { READY_MS = 30000 };
 enum { N_BENCHES = sizeof benches / sizeof benches[0] };

@@ -27,6 +27,7 @@ int bench_cache(int argc, char **argv);
 int bench_changes(int argc, char **argv);
 int bench_catch_up(int argc, char **argv);
 int bench_watches(int argc, char **argv);
+int bench_readers(int argc, char **argv);
 
 /* Says what went wrong; returns false. */
 bool bench_failed(const char *fmt, ...) MRD_PRINTF(1, 2);

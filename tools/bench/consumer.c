@@ -22,6 +22,7 @@ struct consumer {
 
     struct mrd_conn *conn;
     struct mrd_stmt *poll;
+    int64_t poll_wait_ms;
     struct mrd_watch *watch;
     bool has_watches;
     struct slot_reader *replication;
@@ -84,10 +85,15 @@ static bool open_stream(struct consumer *c)
            poll_changes(c, 0);
 }
 
+void consumer_set_poll_wait(struct consumer *c, int64_t wait_ns)
+{
+    c->poll_wait_ms = wait_ns / NS_PER_MS;
+}
+
 static bool read_stream(struct consumer *c)
 {
     while (!c->ends)
-        if (!poll_changes(c, WAIT_MS))
+        if (!poll_changes(c, c->poll_wait_ms))
             return false;
     return true;
 }
@@ -185,6 +191,7 @@ struct consumer *consumer_open(const struct bench_source *s, enum consumer_kind 
     bool ok = mrd_connect(where, &c->conn, &err) == MRD_OK || bench_failed("%s", err.message);
 
     c->kind = kind;
+    c->poll_wait_ms = WAIT_MS;
     c->latency = latency;
     if (kind == CONSUMER_REPLICATION)
         ok = ok && open_replication(c, s->postgres);
@@ -242,6 +249,11 @@ bool consumers_await(struct consumer *const *all, size_t n, int64_t n_changes)
 int64_t consumer_elapsed_ns(const struct consumer *c)
 {
     return c->last_arrival - c->started;
+}
+
+int64_t consumer_last_arrival(const struct consumer *c)
+{
+    return c->last_arrival;
 }
 
 void consumer_close(struct consumer *c)

@@ -24,12 +24,15 @@ struct consumer *consumer_open(const struct bench_source *s, enum consumer_kind 
                                struct hist *latency);
 /* Before the start: watches one row. Without any such call, a watch covers the whole table. */
 bool consumer_watch_key(struct consumer *c, int64_t key);
+/* Before the start: how long a call of meridian.changes() waits. Closing may take as long. */
+void consumer_set_poll_wait(struct consumer *c, int64_t wait_ns);
 void consumer_start(struct consumer *c);
 /* B7: waits until the consumers together have n_changes, and fails if they get more or fewer. */
 bool consumers_await(struct consumer *const *all, size_t n, int64_t n_changes);
 /* The time from the start to the arrival of the last change. */
 int64_t consumer_elapsed_ns(const struct consumer *c);
-void consumer_close(struct consumer *c); /* NULL is fine */
+int64_t consumer_last_arrival(const struct consumer *c); /* by mono_now() */
+void consumer_close(struct consumer *c);                 /* NULL is fine */
 
 /* The table of latencies: its head, and the line of one run. */
 void consumer_print_head(void);

@@ -80,7 +80,7 @@ int bench_source_close(struct bench_source *s, bool ok)
     return ok ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
-static bool run_sql(struct bench_source *s, const char *sql)
+bool bench_source_run(struct bench_source *s, const char *sql)
 {
     return mrd_run(s->conn, sql, NULL) == MRD_OK ||
            bench_failed("%s: %s", sql, mrd_error(s->conn)->message);
@@ -93,8 +93,8 @@ bool bench_source_load(struct bench_source *s, int64_t n_rows)
     s->kv.n_keys = n_rows;
     s->is_published = false;
     /* Replication then has the old rows, like streams and watches. */
-    return run_sql(s, "DROP PUBLICATION IF EXISTS kv") && kv_load(&s->kv) &&
-           run_sql(s, "ALTER TABLE kv REPLICA IDENTITY FULL");
+    return bench_source_run(s, "DROP PUBLICATION IF EXISTS kv") && kv_load(&s->kv) &&
+           bench_source_run(s, "ALTER TABLE kv REPLICA IDENTITY FULL");
 }
 
 bool bench_source_publish(struct bench_source *s, bool on)
@@ -102,7 +102,7 @@ bool bench_source_publish(struct bench_source *s, bool on)
     if (on == s->is_published)
         return true;
     s->is_published = on;
-    return run_sql(s, on ? "CREATE PUBLICATION kv FOR TABLE kv" : "DROP PUBLICATION kv");
+    return bench_source_run(s, on ? "CREATE PUBLICATION kv FOR TABLE kv" : "DROP PUBLICATION kv");
 }
 
 bool bench_source_write(struct bench_source *s, int64_t rate, int64_t run_ns, struct bench_run *out)
@@ -117,4 +117,19 @@ bool bench_source_write(struct bench_source *s, int64_t rate, int64_t run_ns, st
     if (!kv_run(&s->kv, out) || out->errors > 0)
         return bench_failed("an upsert failed: %s", out->first_error);
     return out->ops > 0 || bench_failed("no upsert was acknowledged");
+}
+
+struct bench_idle bench_source_idle(const struct bench_source *s, int64_t run_ns)
+{
+    struct proc_usage before, after;
+    double elapsed_s;
+    int64_t began;
+
+    mono_sleep_until(mono_now() + run_ns); /* the nodes return freed memory, and come to rest */
+    proc_usage_of(s->kv.pids, s->kv.n_pids, &before);
+    began = mono_now();
+    mono_sleep_until(began + run_ns);
+    elapsed_s = (double)(mono_now() - began) / NS_PER_S;
+    proc_usage_of(s->kv.pids, s->kv.n_pids, &after);
+    return (struct bench_idle){100 * (after.cpu_s - before.cpu_s) / elapsed_s, after.pss_mib};
 }

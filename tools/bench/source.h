@@ -33,6 +33,7 @@ bool bench_source_open(struct bench_source *s);
 /* Keeps the nodes' logs unless `ok`. Returns the benchmark's exit code. */
 int bench_source_close(struct bench_source *s, bool ok);
 
+bool bench_source_run(struct bench_source *s, const char *sql);
 /* Makes the table anew, with changes off. */
 bool bench_source_load(struct bench_source *s, int64_t n_rows);
 /* Creates or drops the publication "kv", which turns the table's changes on or off. */
@@ -41,5 +42,14 @@ bool bench_source_publish(struct bench_source *s, bool on);
  * frees out->latency in both cases. */
 bool bench_source_write(struct bench_source *s, int64_t rate, int64_t run_ns,
                         struct bench_run *out);
+
+/* What the nodes use while nothing is written. */
+struct bench_idle {
+    double cpu_percent; /* of one core */
+    double pss_mib;
+};
+
+/* Pauses for run_ns, and then measures for as long. */
+struct bench_idle bench_source_idle(const struct bench_source *s, int64_t run_ns);
 
 #endif

@@ -24,27 +24,10 @@ struct watches_bench {
     struct hist *latency;
 };
 
-/* What the nodes use while nothing is written. */
-struct idle {
-    double cpu_percent; /* of one core */
-    double pss_mib;
-};
-
-static struct idle measure_idle(const struct watches_bench *b, int64_t n_watches)
+static struct bench_idle measure_idle(const struct watches_bench *b, int64_t n_watches)
 {
-    const struct bench *kv = &b->source.kv;
-    struct proc_usage before, after;
-    struct idle idle;
-    int64_t began;
+    struct bench_idle idle = bench_source_idle(&b->source, b->run_ns);
 
-    mono_sleep_until(mono_now() + b->run_ns); /* the nodes return freed memory, and come to rest */
-    proc_usage_of(kv->pids, kv->n_pids, &before);
-    began = mono_now();
-    mono_sleep_until(began + b->run_ns);
-    idle.cpu_percent = 100.0 * NS_PER_S / (double)(mono_now() - began);
-    proc_usage_of(kv->pids, kv->n_pids, &after);
-    idle.cpu_percent *= after.cpu_s - before.cpu_s;
-    idle.pss_mib = after.pss_mib;
     (void)printf("%10" PRId64 " %15.2f %12.1f\n", n_watches, idle.cpu_percent, idle.pss_mib);
     (void)fflush(stdout);
     return idle;
@@ -72,7 +55,7 @@ static bool add_watches(struct watches_bench *b)
 
 static bool measure_cost(struct watches_bench *b)
 {
-    struct idle without, with;
+    struct bench_idle without, with;
 
     (void)printf("%10s %15s %12s\n", "watches", "idle, % of core", "PSS, MiB");
     without = measure_idle(b, 0);
