@@ -111,9 +111,12 @@ static int64_t idle_ns(const struct world *w)
 
 static void begin_rest(struct world *w)
 {
+    struct sim_node *n = leader(w);
+
     w->idle_from = w->now;
     w->idle_until = w->now + idle_ns(w);
-    w->leaders_before = w->r.n_leaders;
+    /* A leader may still owe a transfer that it deferred for an open transaction (T21). */
+    w->leaders_before = w->r.n_leaders + (n != NULL && node_group(n)->view.yield_to != 0);
     sim_trace(w, "clients are idle for %.3f s", (double)(w->idle_until - w->now) / 1e9);
     sim_event(w, w->idle_until, EV_CALM, 0, TRANSFERS + 1, 0, NULL);
 }
@@ -164,7 +167,7 @@ static void check_rest(struct world *w)
 {
     node_id active = never_quiescent(w);
 
-    if (w->r.n_leaders != w->leaders_before)
+    if (w->r.n_leaders > w->leaders_before)
         sim_fail(w, "another leader came, though nothing went wrong and nobody wanted anything");
     if (!w->prof.may_rest) {
         check_awake(w);
