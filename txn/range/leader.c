@@ -712,6 +712,7 @@ static void on_leading(void *arg, uint64_t term, tstamp lease_start, tstamp floo
     l->firm = 0;
     tsalloc_lead(&l->ts, lease_start, floor_ts);
     l->lease_start = lease_start;
+    l->inherited = floor_ts;
     leader_schema_lead_locked(l);
     leader_part_recover_locked(l);
     if (l->last_hold < (uint64_t)lease_start)

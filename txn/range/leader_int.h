@@ -170,6 +170,7 @@ struct leader {
     struct lcommit *commits;    /* all that are not freed */
     struct leader_wait *events; /* EVENT waits */
     tstamp agreed;              /* a majority of clocks has passed it, in this term */
+    tstamp inherited;           /* at or above all versions that other leaders committed */
     tstamp lost;                /* the earliest commit of the term that failed; 0 none */
     tstamp closing;             /* an empty command at or above it is on its way; 0 none */
     tstamp lease_start;

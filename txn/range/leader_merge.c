@@ -219,6 +219,8 @@ static enum status propose_merge_locked(struct leader *l, uint64_t generation,
     record_put_members(&members, right->members, right->n_members);
     rec.members = buf_bytes(&members);
     st = propose_locked(l, &rec, right->ts + 1, err);
+    if (st == ST_OK && right->ts > l->inherited)
+        l->inherited = right->ts;
     buf_fini(&members);
     return st;
 }

@@ -90,6 +90,20 @@ static tstamp firm_until(struct leader *l, struct part_proof *proof)
 
 /* Votes. */
 
+/* T12: versions from a split, a merge or an earlier term are visible once they are applied, which
+ * can be before their timestamps have passed. Returns true if the vote waits for that. */
+static bool awaits_inherited_locked(struct leader *l, struct leader_wait *w)
+{
+    struct tt_interval now = tt_now(l->o.tt);
+    int64_t left_ns = tt_is_void(now) ? NS_PER_MS : l->inherited - now.earliest + 1;
+
+    if (l->inherited <= l->agreed || tt_passed(now, l->inherited) ||
+        TXN_MUTATED(&l->o, vote_before_inherited_passed))
+        return false;
+    leader_park_event_locked(l, w, leader_mono(l) + left_ns);
+    return true;
+}
+
 enum status leader_vote(struct leader *l, struct leader_ref *ref, struct leader_wait *w,
                         struct part_proof *proof, tstamp *out_until, struct err *err)
 {
@@ -113,7 +127,7 @@ enum status leader_vote(struct leader *l, struct leader_ref *ref, struct leader_
         goto out;
     }
     TRY(leader_chosen_locked(l, ref, w, err)); /* T11: a vote tells what was read */
-    if (w->parked || leader_waits_for_quiet_locked(l, w))
+    if (w->parked || awaits_inherited_locked(l, w) || leader_waits_for_quiet_locked(l, w))
         goto out;
     if (x->owner.state == LOCK_OWNER_ACTIVE && !TXN_MUTATED(&l->o, vote_that_is_not_firm))
         lock_protect(&x->owner);
