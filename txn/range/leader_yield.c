@@ -27,11 +27,12 @@ enum {
     SIMULATED_LOCKS_MAX = 4,
     FIRM_PATIENCE_MS = 200, /* a round trip between continents, and a sync */
     FIRM_ROUND_TRIPS = 2,   /* added to that if the transfer is optional */
-    LOCK_BYTES = 11,        /* in the record, at most: a lock without its keys, */
-    TXN_BYTES = 64,         /* a transaction without its locks, */
-    CARRIED_BYTES = 17,     /* a split that has carried its locks, */
-    GRANT_BYTES = 16,       /* and a schema lease */
-    KIND_LOCK = 1,          /* always */
+    ADOPTED_GRACE_S = 4,
+    LOCK_BYTES = 11,    /* in the record, at most: a lock without its keys, */
+    TXN_BYTES = 64,     /* a transaction without its locks, */
+    CARRIED_BYTES = 17, /* a split that has carried its locks, */
+    GRANT_BYTES = 16,   /* and a schema lease */
+    KIND_LOCK = 1,      /* always */
     KIND_EXCLUSIVE = 2,
     KIND_POINT = 4
 };
@@ -371,7 +372,18 @@ static void take_carried(struct rd *r, struct carried_list *out)
     }
 }
 
-static void take_txn(struct leader *l, struct rd *r, uint8_t version, int64_t now)
+/* The time without a leader counts as silence, because a release may have been lost in it. A live
+ * gateway still gets some time to find this leader. */
+static int64_t silence_after_gap(int64_t silent_ns, int64_t gap_ns)
+{
+    const int64_t most_ns = (TXN_IDLE_TIMEOUT_S - ADOPTED_GRACE_S) * (int64_t)NS_PER_S;
+
+    if (silent_ns >= most_ns)
+        return silent_ns;
+    return gap_ns < most_ns - silent_ns ? silent_ns + gap_ns : most_ns;
+}
+
+static void take_txn(struct leader *l, struct rd *r, uint8_t version, int64_t now, int64_t gap_ns)
 {
     struct leader_ref ref = {.id = wire_get_id(r)};
     struct ltxn *x;
@@ -397,7 +409,7 @@ static void take_txn(struct leader *l, struct rd *r, uint8_t version, int64_t no
     x->ahead = ahead;
     x->sealed = ahead != 0; /* the record does not tell */
     x->handed = true;
-    x->heard_mono = now - silent_ns;
+    x->heard_mono = now - silence_after_gap(silent_ns, gap_ns);
     while (get_lock(r, &w))
         all = all && take_lock(l, x, &w, now);
     if (version == CARRIED_VERSION)
@@ -409,9 +421,10 @@ static void take_txn(struct leader *l, struct rd *r, uint8_t version, int64_t no
 static void take_txns(struct leader *l, struct rd *r, uint8_t version)
 {
     int64_t now = leader_mono(l);
+    int64_t gap_ns = l->lease_start > l->inherited ? l->lease_start - l->inherited : 0;
 
     while (rd_left(r) > 0 && !r->bad)
-        take_txn(l, r, version, now);
+        take_txn(l, r, version, now, gap_ns);
     atomic_store(&l->took_over, true);
 }
 
