@@ -283,6 +283,7 @@ struct dml {
         *view_defaults; /* likewise: for each column the default that views give it, or NULL */
     struct table_rules rules;                     /* INSERT, UPDATE */
     const struct view_condition *view_conditions; /* that new rows must meet; NULL: none */
+    const struct view_condition *view_filters;    /* that the row of a DO UPDATE must meet */
     bool foreign;                                 /* its rows refer to others, or others to them */
     struct query *query;
     struct query *source;

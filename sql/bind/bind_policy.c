@@ -170,8 +170,8 @@ static enum status secure_target(struct securing *s, struct dml *d)
     if ((rights & RIGHT_UPDATE) != 0)
         TRY(add_write_checks(s, CHECK_UPDATED, POLICY_FOR_UPDATE, reads));
     if (d->conflict == CONFLICT_UPDATE) {
-        TRY(add_check(s, CHECK_CONFLICT_VISIBLE, POLICY_FOR_SELECT, CLAUSE_USING));
-        TRY(add_check(s, CHECK_CONFLICT_UPDATE, POLICY_FOR_UPDATE, CLAUSE_USING));
+        TRY(add_check(s, CHECK_CONFLICT, POLICY_FOR_UPDATE, CLAUSE_USING));
+        TRY(add_check(s, CHECK_CONFLICT, POLICY_FOR_SELECT, CLAUSE_USING));
     }
     if (d->kind == DML_MERGE && (rights & RIGHT_UPDATE) != 0)
         TRY(add_check(s, CHECK_MERGE_UPDATE, POLICY_FOR_UPDATE, CLAUSE_USING));

@@ -274,6 +274,7 @@ struct shown {
     struct rte *rte;
     struct shown_row *row;
     const struct view_condition **conditions; /* where the next one goes */
+    const struct view_condition **filters;    /* likewise; NULL without DO UPDATE */
     const char **defaults;                    /* as dml.view_defaults */
 };
 
@@ -423,12 +424,24 @@ static enum status bind_view_where(struct binder *b, struct block *k, const stru
                           err);
 }
 
+static enum status append_view_condition(struct binder *b, struct block *k,
+                                         const struct object *view, const struct select_stmt *s,
+                                         const struct shown *shown,
+                                         const struct view_condition ***io_end, struct err *err)
+{
+    struct view_condition *c = arena_zalloc(b->mem, sizeof *c);
+
+    c->view = view->name;
+    **io_end = c;
+    *io_end = &c->next;
+    return bind_view_where(b, k, s, shown, &c->cond, err);
+}
+
 /* It says which rows there are to change, and with a check option what new ones must be like. */
 static enum status add_view_where(struct binder *b, struct block *k, const struct object *view,
                                   const struct select_stmt *s, struct through how, struct shown *io,
                                   struct err *err)
 {
-    struct view_condition *checked;
     struct bx *cond;
     enum status st = ST_OK;
 
@@ -436,13 +449,10 @@ static enum status add_view_where(struct binder *b, struct block *k, const struc
         TRY(bind_view_where(b, k, s, io, &cond, err));
         add_conjuncts(b, cond, &k->query->where, &k->query->n_where);
     }
-    if (how.kind == DML_DELETE || (!how.cascaded && view->view->check == VIEW_CHECK_NONE))
-        return ST_OK;
-    checked = arena_zalloc(b->mem, sizeof *checked);
-    checked->view = view->name;
-    TRY(bind_view_where(b, k, s, io, &checked->cond, err));
-    *io->conditions = checked;
-    io->conditions = &checked->next;
+    if (io->filters != NULL)
+        TRY(append_view_condition(b, k, view, s, io, &io->filters, err));
+    if (how.kind != DML_DELETE && (how.cascaded || view->view->check != VIEW_CHECK_NONE))
+        TRY(append_view_condition(b, k, view, s, io, &io->conditions, err));
 out:
     return st;
 }
@@ -561,7 +571,9 @@ enum status bind_through_view(struct binder *b, struct block *k, const struct ob
 {
     struct through how = {
         .kind = d->kind, .rights = rights, .alias = alias != NULL ? alias : view->name};
-    struct shown s = {.conditions = &d->view_conditions};
+    bool upserts = d->kind == DML_INSERT && (rights & RIGHT_UPDATE) != 0;
+    struct shown s = {.conditions = &d->view_conditions,
+                      .filters = upserts ? &d->view_filters : NULL};
     bool simple;
     enum status st = ST_OK;
 

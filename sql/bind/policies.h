@@ -17,11 +17,10 @@ struct policy_check {
 };
 
 enum policy_point {
-    CHECK_INSERTED,         /* a new row */
-    CHECK_UPDATED,          /* the new version of a row */
-    CHECK_CONFLICT_VISIBLE, /* the row that ON CONFLICT DO UPDATE meets, before its WHERE */
-    CHECK_CONFLICT_UPDATE,  /* the same, after its WHERE */
-    CHECK_MERGE_UPDATE,     /* the row that MERGE is about to update */
+    CHECK_INSERTED,     /* a new row */
+    CHECK_UPDATED,      /* the new version of a row */
+    CHECK_CONFLICT,     /* the row that ON CONFLICT DO UPDATE meets, before its WHERE */
+    CHECK_MERGE_UPDATE, /* the row that MERGE is about to update */
     CHECK_MERGE_DELETE,
     N_POLICY_POINTS
 };

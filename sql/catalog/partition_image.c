@@ -145,3 +145,16 @@ void image_from_original(const struct table *image, const struct datum *original
     for (size_t i = 0; i < image->original->n_columns; i++)
         out[image->places[i]] = original[i];
 }
+
+struct datum *image_row(const struct table *image, const struct datum *original, struct arena *mem)
+{
+    struct datum *out;
+
+    if (original == NULL)
+        return NULL;
+    out = arena_alloc(mem, image->n_columns * sizeof *out);
+    for (size_t i = 0; i < image->n_columns; i++)
+        out[i] = datum_null(image->columns[i].type);
+    image_from_original(image, original, out);
+    return out;
+}

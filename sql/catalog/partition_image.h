@@ -30,5 +30,7 @@ struct datum *image_to_original(const struct table *image, const struct datum *r
                                 struct arena *mem);
 void image_from_original(const struct table *image, const struct datum *original,
                          struct datum *out);
+/* The same into a new row, whose other columns are NULL; NULL for NULL. */
+struct datum *image_row(const struct table *image, const struct datum *original, struct arena *mem);
 
 #endif

@@ -74,20 +74,61 @@ out:
     return st;
 }
 
+static struct rules_env rules_of(struct node *n)
+{
+    return (struct rules_env){.table = dml_of(n)->table,
+                              .rules = &dml_of(n)->rules,
+                              .env = n->run->o.env,
+                              .mem = n->row_mem};
+}
+
+/* Whether the row belongs to the current partition. An image has no partition constraint. */
+static enum status fits_partition(struct node *n, const struct datum *row, bool *out,
+                                  struct err *err)
+{
+    struct rules_env rules = rules_of(n);
+    const struct dml *to = NULL;
+    enum status st;
+
+    if (n->dml.router == NULL)
+        return rules_fit_partition(&rules, row, out, err);
+    st = router_find(n->dml.router, row, n->row_mem, &to, err);
+    *out = to == dml_of(n);
+    return st;
+}
+
 /* 0A000 if the row no longer belongs to the current partition. `by` has changed it. */
 static enum status check_stays(struct node *n, const struct datum *row, const char *by,
                                struct err *err)
 {
-    const struct dml *to = dml_of(n);
-    enum status st = ST_OK;
+    bool fits;
+    enum status st = fits_partition(n, row, &fits, err);
 
-    if (n->dml.router != NULL)
-        st = router_by_key(n->dml.router, row, n->row_mem, &to, err);
-    if (st != ST_OK || to == dml_of(n))
+    if (st != ST_OK || fits)
         return st;
     (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                   "%s cannot move a row to another partition", by);
     return err_hint(err, "Change the partition key with a plain UPDATE.");
+}
+
+/* trigger_target.check_changed */
+static enum status check_changed(void *node, const struct datum *own, struct err *err)
+{
+    struct node *n = node;
+
+    return check_stays(n,
+                       n->dml.router == NULL ? own : image_row(dml_of(n)->table, own, n->row_mem),
+                       "a BEFORE INSERT trigger", err);
+}
+
+/* After BEFORE INSERT triggers, routing no longer stands in for the partition constraint. */
+static enum status check_routed(struct node *n, const struct datum *row, struct err *err)
+{
+    struct rules_env rules = rules_of(n);
+    bool fits = true;
+    enum status st = n->dml.router != NULL ? fits_partition(n, row, &fits, err) : ST_OK;
+
+    return st != ST_OK || fits ? st : rules_outside_partition(&rules, row, err);
 }
 
 /* A volatile function sees the rows that its caller has written so far: each is written before the next one is computed. The
@@ -102,18 +143,29 @@ static bool has_before_row(const struct node *n, enum trigger_event event)
     return dml_of(n)->triggers != NULL && (dml_of(n)->triggers->before_row & event) != 0;
 }
 
-/* The queries of a BEFORE INSERT trigger see the earlier rows of the statement, too. */
+/* The queries of a BEFORE INSERT trigger see the earlier rows of the statement, too. It also fires
+ * after their BEFORE UPDATE triggers. */
 static bool inserts_row_by_row(const struct node *n)
 {
-    const struct bound_triggers *t = statement_of(n)->triggers;
+    const struct dml *d = statement_of(n);
+    const struct bound_triggers *t = d->triggers;
 
-    return writes_row_by_row(n) || statement_of(n)->partition_triggers ||
-           (t != NULL && (t->before_row_queries & TRIGGER_INSERT) != 0);
+    if (writes_row_by_row(n) || d->partition_triggers)
+        return true;
+    if (t == NULL || (t->before_row & TRIGGER_INSERT) == 0)
+        return false;
+    return (t->before_row_queries & TRIGGER_INSERT) != 0 ||
+           (d->conflict == CONFLICT_UPDATE && (t->before_row & TRIGGER_UPDATE) != 0);
 }
 
 static struct trigger_target target_of(struct node *n, const struct dml *d)
 {
-    return (struct trigger_target){n->run, d->triggers, d->assigned, n->row_mem, false};
+    return (struct trigger_target){.run = n->run,
+                                   .triggers = d->triggers,
+                                   .assigned = d->assigned,
+                                   .mem = n->row_mem,
+                                   .check_changed = check_changed,
+                                   .arg = n};
 }
 
 /* Triggers and foreign keys know a partition's rows as its own descriptor has them. */
@@ -178,14 +230,6 @@ void dml_count_row(struct node *n, bool done)
 {
     if (n == n->run->root->root)
         n->run->affected += done;
-}
-
-static struct rules_env rules_of(struct node *n)
-{
-    return (struct rules_env){.table = dml_of(n)->table,
-                              .rules = &dml_of(n)->rules,
-                              .env = n->run->o.env,
-                              .mem = n->row_mem};
 }
 
 /* Just before the row is written: an error of an earlier row comes first. */
@@ -415,8 +459,8 @@ enum status dml_before_insert(struct node *n, struct datum *row, bool *out_wante
     TRY(fire_before(n, NULL, row, out_wanted, err));
     if (!*out_wanted)
         return ST_OK;
-    TRY(check_stays(n, row, "a BEFORE INSERT trigger", err));
     TRY(complete_row(n, row, err));
+    TRY(check_routed(n, row, err));
 out:
     return st;
 }
@@ -503,6 +547,23 @@ out:
     return st;
 }
 
+/* DO UPDATE through a view neither reads nor changes a row that the view hides. */
+static enum status check_in_views(struct node *n, struct err *err)
+{
+    struct eval ev = node_eval(n);
+    bool holds;
+    enum status st = ST_OK;
+
+    for (const struct view_condition *c = dml_of(n)->view_filters; c != NULL; c = c->next) {
+        TRY(bx_true(c->cond, &ev, &holds, err));
+        if (!holds)
+            return err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                           "conflicting row is not visible through view \"%s\"", c->view);
+    }
+out:
+    return st;
+}
+
 /* Shows the conflicting row in the target's slots, and computes what DO UPDATE makes of it. */
 static enum status updated_conflict(struct node *n, struct bytes old_key, struct bytes old_value,
                                     struct datum *out, bool *out_updates, struct err *err)
@@ -516,15 +577,14 @@ static enum status updated_conflict(struct node *n, struct bytes old_key, struct
 
     TRY(row_decode(t, &t->indexes[0], old_key, old_value, d->query->rtes[0]->want, old, n->row_mem,
                    err));
-    TRY(policies_check(n, CHECK_CONFLICT_VISIBLE, old, err));
+    TRY(policies_check(n, CHECK_CONFLICT, old, err));
+    TRY(check_in_views(n, err));
     TRY(rules_compute(&rules, old, err));
     *out_updates = true;
     if (d->conflict_where != NULL)
         TRY(bx_true(d->conflict_where, &ev, out_updates, err));
-    if (!*out_updates)
-        return ST_OK;
-    TRY(policies_check(n, CHECK_CONFLICT_UPDATE, old, err));
-    st = dml_updated_row(n, d->conflict_values, out, err);
+    if (*out_updates)
+        st = dml_updated_row(n, d->conflict_values, out, err);
 out:
     return st;
 }
@@ -896,7 +956,7 @@ static bool can_foresee_keys(const struct dml *d)
         for (size_t i = 0; i < d->table->n_indexes; i++)
             changes_key |= d->table->indexes[i].unique && index_has_part(&d->table->indexes[i], c);
     }
-    return changes_key && d->policies == NULL &&
+    return changes_key && d->policies == NULL && d->view_filters == NULL &&
            (d->conflict_where == NULL || expr_is_repeatable(d->conflict_where));
 }
 
@@ -1110,10 +1170,11 @@ static enum status move_in(struct node *n, struct datum *row, bool *out_done, st
         TRY(fire_before(n, NULL, row, out_done, err));
     if (!*out_done)
         return ST_OK;
-    TRY(check_stays(n, row, "a BEFORE INSERT trigger", err));
     TRY(rules_complete(&rules, row, err));
     TRY(policies_check(n, CHECK_UPDATED, row, err));
     TRY(rules_check(&rules, row, err));
+    if (has_before_row(n, TRIGGER_INSERT))
+        TRY(check_routed(n, row, err));
     TRY(write_find_conflict(&w, row, 0, false, &conflict, err));
     if (conflict.index != NULL)
         return write_duplicate(&w, conflict.index, row, err);

@@ -1,5 +1,6 @@
 /* A key that others may refer to has gone: no child must be left, or what its constraint says is done with them. */
 #include "base/check.h"
+#include "sql/catalog/partition_image.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
 #include "sql/exec/exec_foreign_batch.h"
@@ -210,9 +211,18 @@ out:
     return st;
 }
 
+/* As in PostgreSQL, an action is a statement on the table that declares the constraint. Either set
+ * is NULL if none of it can fire. */
+struct link_triggers {
+    const struct bound_triggers *row;       /* of the child */
+    const struct bound_triggers *statement; /* of that table */
+    const struct table *image; /* of the child, if that table is another one and has triggers */
+};
+
 /* The triggers of the children, while an action changes them. */
 struct action_triggers {
-    struct trigger_target target; /* its `triggers` are NULL if none can fire */
+    struct trigger_target target, statement; /* their `triggers` are as in link_triggers */
+    const struct table *image;
     enum trigger_event event;
     uint64_t view; /* of the time when the children were found */
     bool skipped;  /* a trigger has kept a child as it was */
@@ -238,38 +248,94 @@ static enum status fire_before_statement(struct foreign *f, const struct event *
     const struct func_user *caller = env->user;
     struct func_user owner;
     bool acts = act_as_owner(f, e, &owner);
-    enum status st = triggers_begin_statement(&a->target, a->event, err);
+    enum status st = triggers_begin_statement(&a->statement, a->event, err);
 
     if (acts)
         env->catalog->act_as(env->catalog->arg, caller);
     return st;
 }
 
+/* The table on which the constraint was declared: the child, or a partitioned table above it. */
+static const struct table *declaring_table(const struct foreign *f, const struct link *l)
+{
+    const struct table *t = l->child;
+
+    for (const struct constraint *k = l->constraint; k->parent_id != 0;) {
+        t = partition_parent(f->e.catalog, t);
+        k = table_constraint_by_id(t, k->parent_id);
+    }
+    return t;
+}
+
+static enum status bind_link_triggers(struct foreign *f, struct link *l, struct err *err)
+{
+    struct bind_options opts = {.catalog = f->e.catalog, .env = f->e.env, .mem = f->e.mem};
+    struct link_triggers *all = arena_zalloc(f->e.mem, sizeof *all);
+    const struct table *declaring = declaring_table(f, l);
+    enum status st;
+
+    TRY(bind_triggers(&opts, catalog_object_by_id(f->e.catalog, l->child->id),
+                      TRIGGER_UPDATE | TRIGGER_DELETE, &all->row, err));
+    all->statement = all->row;
+    if (declaring != l->child)
+        TRY(bind_triggers(&opts, catalog_object_by_id(f->e.catalog, declaring->id),
+                          TRIGGER_UPDATE | TRIGGER_DELETE, &all->statement, err));
+    if (declaring != l->child && all->statement != NULL)
+        TRY(partition_image(f->e.catalog, partition_layout(f->e.catalog, declaring, f->e.mem),
+                            l->child->id, f->e.mem, &all->image, err));
+    l->triggers = all;
+out:
+    return st;
+}
+
+/* `places` leads from the child's columns to those of the triggers' table; NULL if that is it. */
+static enum status make_target(struct foreign *f, const struct event *e,
+                               const struct bound_triggers *triggers, const uint16_t *places,
+                               struct trigger_target *out, struct err *err)
+{
+    const struct link *l = e->link;
+    const struct table_rules *rules;
+    bool *assigned;
+    enum status st;
+
+    if (triggers == NULL)
+        return ST_OK;
+    assigned = arena_zalloc(&f->event_mem, triggers->table->n_columns);
+    for (size_t i = 0; i < l->n; i++)
+        assigned[places != NULL ? places[l->columns[i]] : l->columns[i]] =
+            is_set(l->foreign, e->fresh == NULL, i);
+    TRY(rules_of(f, triggers->table, &rules, err));
+    triggers_add_generated(triggers, rules, assigned);
+    *out = (struct trigger_target){.run = f->e.run,
+                                   .triggers = triggers,
+                                   .assigned = assigned,
+                                   .mem = f->e.row_mem,
+                                   .in_action = true};
+out:
+    return st;
+}
+
 static enum status begin_triggers(struct foreign *f, const struct event *e,
                                   struct action_triggers *out, struct err *err)
 {
-    struct bind_options opts = {.catalog = f->e.catalog, .env = f->e.env, .mem = f->e.mem};
     struct link *l = (struct link *)(uintptr_t)e->link; /* ours, of f->links */
-    const struct table_rules *rules;
-    bool *assigned;
     enum status st = ST_OK;
 
-    if (f->e.run != NULL && !l->has_triggers_bound)
-        TRY(bind_triggers(&opts, catalog_object_by_id(f->e.catalog, l->child->id),
-                          TRIGGER_UPDATE | TRIGGER_DELETE, &l->triggers, err));
-    l->has_triggers_bound = true;
+    if (f->e.run == NULL)
+        return ST_OK;
     if (l->triggers == NULL)
+        TRY(bind_link_triggers(f, l, err));
+    if (l->triggers->row == NULL && l->triggers->statement == NULL)
         return ST_OK;
     f->fired = true;
-    assigned = arena_zalloc(&f->event_mem, l->child->n_columns);
-    for (size_t i = 0; i < l->n; i++)
-        assigned[l->columns[i]] = is_set(l->foreign, e->fresh == NULL, i);
-    TRY(rules_of(f, l->child, &rules, err));
-    triggers_add_generated(l->triggers, rules, assigned);
-    out->target = (struct trigger_target){f->e.run, l->triggers, assigned, f->e.row_mem, true};
+    out->image = l->triggers->image;
     out->event =
         event_action(e) == FK_CASCADE && e->fresh == NULL ? TRIGGER_DELETE : TRIGGER_UPDATE;
-    TRY(fire_before_statement(f, e, out, err));
+    TRY(make_target(f, e, l->triggers->row, NULL, &out->target, err));
+    TRY(make_target(f, e, l->triggers->statement, out->image != NULL ? out->image->places : NULL,
+                    &out->statement, err));
+    if (out->statement.triggers != NULL)
+        TRY(fire_before_statement(f, e, out, err));
     out->view = txn_view_open(f->e.txn);
 out:
     return st;
@@ -297,10 +363,16 @@ static enum status after_child(struct foreign *f, const struct action_triggers *
                                const struct table *t, const struct datum *old,
                                const struct datum *fresh, struct err *err)
 {
-    enum status st =
-        a->target.triggers != NULL ? triggers_after_row(&a->target, old, fresh, err) : ST_OK;
+    enum status st = ST_OK;
 
-    return st == ST_OK ? foreign_note(f, t, old, fresh, err) : st;
+    if (a->target.triggers != NULL)
+        TRY(triggers_after_row(&a->target, old, fresh, err));
+    if (a->image != NULL) /* for the transition tables of the partitioned table */
+        TRY(triggers_after_row(&a->statement, image_row(a->image, old, f->e.row_mem),
+                               image_row(a->image, fresh, f->e.row_mem), err));
+    TRY(foreign_note(f, t, old, fresh, err));
+out:
+    return st;
 }
 
 static enum status change_child(struct foreign *f, const struct event *e, struct action_triggers *a,
@@ -395,8 +467,8 @@ enum status settle_parent(struct foreign *f, const struct event *e, struct err *
     /* The default may be the key that has gone, and a trigger must not leave an orphan. */
     if (action == FK_SET_DEFAULT || a.skipped)
         TRY(refuse_children(f, e, true, err));
-    if (a.target.triggers != NULL)
-        TRY(triggers_end_statement(&a.target, a.event, err));
+    if (a.statement.triggers != NULL)
+        TRY(triggers_end_statement(&a.statement, a.event, err));
 out:
     if (a.view != 0)
         txn_view_close(f->e.txn, a.view);

@@ -21,10 +21,9 @@ struct link {
     struct link *named;
     const struct index *key; /* of the parent: what is referred to; or the deferrable one */
     uint16_t *columns, *parent_columns;
-    size_t n; /* columns */
-    bool has_triggers_bound;
-    const struct bound_triggers *triggers; /* of the child; NULL: none can fire */
-    bool noted;                            /* there are checks of children to make */
+    size_t n;                             /* columns */
+    const struct link_triggers *triggers; /* NULL until an action needs them */
+    bool noted;                           /* there are checks of children to make */
     struct link *next;
 };
 

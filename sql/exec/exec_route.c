@@ -187,6 +187,21 @@ out:
     return st;
 }
 
+enum status router_find(struct router *x, const struct datum *row, struct arena *mem,
+                        const struct dml **out, struct err *err)
+{
+    struct err why;
+    enum status st = router_by_key(x, row, mem, out, &why);
+
+    if (st == ST_REJECT && strcmp(why.sqlstate, SQLSTATE_CHECK_VIOLATION) == 0) {
+        *out = NULL;
+        return ST_OK;
+    }
+    if (st != ST_OK && err != NULL)
+        *err = why;
+    return st;
+}
+
 void router_place(struct router *x, const struct dml *partition, struct datum *row,
                   struct arena *mem)
 {

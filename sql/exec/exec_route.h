@@ -14,6 +14,9 @@ struct router *router_new(struct run *r, const struct dml *statement);
 /* Routes by the row's values. 23514 if no partition takes it. `mem` is for the row. */
 enum status router_by_key(struct router *x, const struct datum *row, struct arena *mem,
                           const struct dml **out, struct err *err) MRD_CHECKED;
+/* The same, but *out is NULL if no partition takes the row. */
+enum status router_find(struct router *x, const struct datum *row, struct arena *mem,
+                        const struct dml **out, struct err *err) MRD_CHECKED;
 /* For a row that has been read from a partition, or placed in one. */
 enum status router_by_tableoid(struct router *x, const struct datum *row, const struct dml **out,
                                struct err *err) MRD_CHECKED;

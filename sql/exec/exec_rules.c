@@ -291,8 +291,12 @@ enum status rules_check_partition(const struct rules_env *e, const struct datum 
     bool fits;
     enum status st = rules_fit_partition(e, row, &fits, err);
 
-    if (st != ST_OK || fits)
-        return st;
+    return st != ST_OK || fits ? st : rules_outside_partition(e, row, err);
+}
+
+enum status rules_outside_partition(const struct rules_env *e, const struct datum *row,
+                                    struct err *err)
+{
     (void)err_set(err, ST_REJECT, SQLSTATE_CHECK_VIOLATION,
                   "new row for relation \"%s\" violates partition constraint", e->table->name);
     (void)err_table(err, e->table->schema_name, e->table->name, NULL, NULL);

@@ -49,6 +49,9 @@ enum status rules_check(const struct rules_env *e, const struct datum *row,
 /* The partition constraint alone. */
 enum status rules_check_partition(const struct rules_env *e, const struct datum *row,
                                   struct err *err) MRD_CHECKED;
+/* Raises the violation of that constraint. */
+enum status rules_outside_partition(const struct rules_env *e, const struct datum *row,
+                                    struct err *err) MRD_CHECKED;
 /* Computes the row's key, and finds the partition that takes it; *out is NULL if none does. */
 enum status rules_route(const struct rules_env *e, const struct partition_key *key,
                         const struct datum *row, struct datum *out_key,

@@ -209,17 +209,37 @@ static enum status applies(const struct trigger_target *t, const struct bound_tr
 /* BEFORE and INSTEAD OF */
 
 static enum status fire_now(const struct trigger_target *t, const struct bound_trigger *bound,
-                            const struct occasion *o, struct datum *out, struct err *err)
+                            const struct occasion *o, struct trigger_call *call, struct datum *out,
+                            struct err *err)
 {
-    struct trigger_call call = {.trigger = bound->object,
-                                .relation = t->triggers->relation,
-                                .event = o->event,
-                                .in_action = t->in_action};
     enum status st;
 
-    TRY(to_record(t, o->old, &call.old, err));
-    TRY(to_record(t, o->fresh, &call.fresh, err));
-    TRY(fire(t->run, &call, t->mem, out, err));
+    *call = (struct trigger_call){.trigger = bound->object,
+                                  .relation = t->triggers->relation,
+                                  .event = o->event,
+                                  .in_action = t->in_action};
+    TRY(to_record(t, o->old, &call->old, err));
+    TRY(to_record(t, o->fresh, &call->fresh, err));
+    TRY(fire(t->run, call, t->mem, out, err));
+out:
+    return st;
+}
+
+static enum status fire_before_row(const struct trigger_target *t,
+                                   const struct bound_trigger *bound, const struct occasion *o,
+                                   struct datum *fresh, bool *out_proceed, struct err *err)
+{
+    struct trigger_call call;
+    struct datum result;
+    enum status st;
+
+    TRY(fire_now(t, bound, o, &call, &result, err));
+    *out_proceed = !result.null;
+    if (fresh == NULL || result.null || bytes_eq(result.s, call.fresh.s))
+        return ST_OK;
+    from_record(t, &result, fresh);
+    if (o->event == TRIGGER_INSERT && bound->object->trigger->inherited && t->check_changed != NULL)
+        st = t->check_changed(t->arg, fresh, err);
 out:
     return st;
 }
@@ -232,26 +252,20 @@ enum status triggers_before_row(const struct trigger_target *t, const struct dat
         row_occasion(all->relation->view != NULL ? TRIGGER_INSTEAD : TRIGGER_BEFORE, old, fresh);
     enum status st = ST_OK;
 
-    for (size_t i = 0; fresh != NULL && i < all->table->n_columns; i++) {
+    for (size_t i = 0; o.event == TRIGGER_UPDATE && i < all->table->n_columns; i++) {
         if (all->table->columns[i].generated_sql != NULL)
             fresh[i] = datum_null(all->table->columns[i].type);
     }
     *out_proceed = true;
     for (size_t i = 0; *out_proceed && i < all->n; i++) {
-        struct datum result;
+        const struct trigger *trigger = all->items[i].object->trigger;
         bool fires;
 
         TRY(applies(t, &all->items[i], &o, &fires, err));
-        if (!fires)
-            continue;
-        if (all->items[i].object->trigger->function == 0) {
-            TRY(trigger_update_tsvector(t, all->items[i].object->trigger, old == NULL, fresh, err));
-            continue;
-        }
-        TRY(fire_now(t, &all->items[i], &o, &result, err));
-        *out_proceed = !result.null;
-        if (fresh != NULL && !result.null)
-            from_record(t, &result, fresh);
+        if (fires && trigger->function == 0)
+            TRY(trigger_update_tsvector(t, trigger, old == NULL, fresh, err));
+        else if (fires)
+            TRY(fire_before_row(t, &all->items[i], &o, fresh, out_proceed, err));
     }
 out:
     return st;
@@ -287,6 +301,7 @@ enum status triggers_begin_statement(const struct trigger_target *t, unsigned ev
 
     for (size_t e = 0; e < ROW_EVENTS; e++) {
         const struct occasion o = {.timing = TRIGGER_BEFORE, .event = row_events[e]};
+        struct trigger_call call;
         struct datum ignored;
         bool fires;
 
@@ -296,7 +311,7 @@ enum status triggers_begin_statement(const struct trigger_target *t, unsigned ev
         for (size_t i = 0; i < t->triggers->n; i++) {
             TRY(applies(t, &t->triggers->items[i], &o, &fires, err));
             if (fires)
-                TRY(fire_now(t, &t->triggers->items[i], &o, &ignored, err));
+                TRY(fire_now(t, &t->triggers->items[i], &o, &call, &ignored, err));
         }
     }
 out:

@@ -39,6 +39,9 @@ struct trigger_target {
     const bool *assigned; /* by column: an UPDATE assigns it */
     struct arena *mem;    /* of the current row */
     bool in_action;       /* it is a referential action */
+    /* Checks a new row that a trigger inherited by a partition has changed; may be NULL. */
+    enum status (*check_changed)(void *arg, const struct datum *row, struct err *err);
+    void *arg;
 };
 /* Fires the BEFORE STATEMENT triggers, once in a run for each event. */
 enum status triggers_begin_statement(const struct trigger_target *t, unsigned events,

@@ -415,8 +415,8 @@ static bool blind_upsert(const struct dml *d)
 {
     if (d->kind != DML_INSERT || d->conflict != CONFLICT_UPDATE || d->returning ||
         d->table->partitioning != NULL || d->triggers != NULL || d->policies != NULL ||
-        d->conflict_where != NULL || d->table->n_indexes != 1 || d->arbiters != 1 ||
-        d->source == NULL || d->source->n_rows != 1)
+        d->view_filters != NULL || d->conflict_where != NULL || d->table->n_indexes != 1 ||
+        d->arbiters != 1 || d->source == NULL || d->source->n_rows != 1)
         return false;
     for (uint16_t c = 0; c < d->table->n_columns; c++) {
         bool pk = table_column_in_pk(d->table, c);

@@ -1,0 +1,24 @@
+-- ON CONFLICT DO UPDATE refuses a row that a view or a policy hides, before it evaluates anything.
+create table t (id int primary key, k int, v int);
+insert into t values (1, 4, 0), (2, 5, 0), (3, 6, 0);
+create view inner_view as select * from t where k <> 4;
+create view outer_view with (security_barrier) as select * from inner_view where k not in (select 5);
+insert into inner_view values (1, 1, 1) on conflict (id) do update set k = excluded.k, v = excluded.v;
+insert into inner_view values (1, 1, 1) on conflict (id) do update set v = 1 where 1 / (inner_view.k - 4) = 1;
+insert into inner_view values (1, 1, 1) on conflict do nothing;
+insert into outer_view values (1, 1, 1) on conflict (id) do update set v = 1;
+insert into outer_view values (3, 1, 1), (2, 1, 1) on conflict (id) do update set v = 1 where false;
+insert into outer_view values (3, 1, 1), (4, 4, 1) on conflict (id) do update set k = 4 returning *;
+create role upsert_hidden_row;
+grant all on t to upsert_hidden_row;
+alter table t enable row level security;
+create policy reads on t for select using (true);
+create policy inserts on t for insert with check (true);
+create policy updates on t for update using (id > 1);
+set role upsert_hidden_row;
+insert into t values (1, 1, 1) on conflict (id) do update set v = 1 where false;
+insert into t values (2, 1, 1) on conflict (id) do update set v = 1 where false;
+reset role;
+select * from t order by id;
+drop table t cascade;
+drop role upsert_hidden_row;
