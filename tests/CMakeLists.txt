@@ -128,6 +128,7 @@ endif()
 set_tests_properties(tcl.jobs tcl.residency tcl.meridian tcl.clients tcl.large tcl.gray
   PROPERTIES COST 100) # the longest begin first
 set_tests_properties(tcl.recover PROPERTIES TIMEOUT 3600) # the full tier repeats it 100 times
+set_tests_properties(tcl.lockstep PROPERTIES TIMEOUT 7200) # the full tier makes it long
 
 file(GLOB test_dirs CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*/CMakeLists.txt)
 # Last comes chaos, whose campaigns mostly wait, but want the machine: they begin when MRD_TESTS_BEFORE are done. Only the
