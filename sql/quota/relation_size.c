@@ -77,3 +77,20 @@ enum status size_of_tenant(struct size_meter *m, const struct catalog *all, uint
     }
     return measure_and_free(m, &spans, err);
 }
+
+void size_of_descriptors(struct size_meter *m, const struct catalog *all,
+                         const struct object *database)
+{
+    struct buf row = {0};
+
+    object_encode(&row, database);
+    m->bytes += row.len;
+    for (const struct object *o = all->objects; o < all->objects + all->n_objects; o++) {
+        if (catalog_home(all, o) != database->id)
+            continue;
+        buf_reset(&row);
+        object_encode(&row, o);
+        m->bytes += row.len;
+    }
+    buf_fini(&row);
+}

@@ -146,6 +146,7 @@ static enum status measure_database(struct session *s, const struct func_named *
     if (!roles_has_rights_of(all, role, ROLES_READ_ALL_STATS_ID))
         TRY(rights_check(all, role, &database, RIGHT_CONNECT, err));
     TRY(size_of_tenant(m, all, id, err));
+    size_of_descriptors(m, all, &database);
 out:
     catalog_unref(all);
     return st;
