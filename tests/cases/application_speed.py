@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """Measures PL/pgSQL loops, row triggers, searches in an inverted index and `meridian import`. It
-starts one Meridian node and one PostgreSQL 15 on loopback, and gives them the same work in turns."""
+starts one Meridian node and one PostgreSQL 15 on loopback, and gives them the same work in turns.
+"""
 import argparse
 import os
 import random
@@ -34,7 +35,9 @@ END $$;
 CREATE FUNCTION records(n int) RETURNS bigint LANGUAGE plpgsql AS $$
 DECLARE total bigint := 0; r record;
 BEGIN
-    FOR r IN SELECT i, i % 7 AS k FROM generate_series(1, n) i LOOP total := total + r.i * r.k; END LOOP;
+    FOR r IN SELECT i, i % 7 AS k FROM generate_series(1, n) i LOOP
+        total := total + r.i * r.k;
+    END LOOP;
     RETURN total;
 END $$;
 CREATE TABLE audit (id int PRIMARY KEY, size bigint);
@@ -49,10 +52,12 @@ CREATE TRIGGER stamp BEFORE INSERT ON stamped FOR EACH ROW EXECUTE FUNCTION stam
 CREATE TRIGGER log AFTER INSERT ON logged FOR EACH ROW EXECUTE FUNCTION log()"""
 LOOPS = {"arithmetic": 1_000_000, "calls": 200_000, "records": 300_000}
 TRIGGER_ROWS = 20_000
-SEARCHES = {"a rare item": "ARRAY[$1::int]", "a rare item and one that all rows have": "ARRAY[-1, $1::int]"}
+SEARCHES = {"a rare item": "ARRAY[$1::int]",
+            "a rare item and one that all rows have": "ARRAY[-1, $1::int]"}
 N_SEARCHES, MATCHES = 1000, 10
-FILES = ("CREATE TABLE files (id bigint PRIMARY KEY, owner int NOT NULL, size bigint, name varchar(80),"
-         " changed timestamp(0), price numeric(8, 2)); CREATE INDEX ON files (owner);")
+FILES = ("CREATE TABLE files (id bigint PRIMARY KEY, owner int NOT NULL, size bigint,"
+         " name varchar(80), changed timestamp(0), price numeric(8, 2));"
+         "CREATE INDEX ON files (owner);")
 DUMP_HEAD = ("CREATE TABLE `files` (`id` bigint NOT NULL, `owner` int NOT NULL, `size` bigint,"
              " `name` varchar(80), `changed` datetime, `price` decimal(8,2), PRIMARY KEY (`id`),"
              " KEY `by_owner` (`owner`)) DEFAULT CHARSET=utf8mb4;\n")
@@ -77,8 +82,8 @@ class System:
 
 
 def answers(port, query):
-    return subprocess.run(["psql", "-XAt", "-h", "127.0.0.1", "-p", str(port), "-U", "postgres", "-c",
-                           query], capture_output=True, text=True, check=False).stdout == "t\n"
+    command = ["psql", "-XAt", "-h", "127.0.0.1", "-p", str(port), "-U", "postgres", "-c", query]
+    return subprocess.run(command, capture_output=True, text=True, check=False).stdout == "t\n"
 
 
 def start_meridian(servers, build):
@@ -156,11 +161,13 @@ def search_cost_us(system, rows, items):
 
 def await_rest(system):
     """Splits and checkpoints follow a load, and would count as the cost of what comes next."""
-    wait_for("a server to come to rest", lambda: system.cost_us(lambda _: time.sleep(1), 1) < 30_000)
+    wait_for("a server to come to rest",
+             lambda: system.cost_us(lambda _: time.sleep(1), 1) < 30_000)
 
 
 def measure_searches(args, systems):
-    heading(f"Inverted index: CPU for a search that finds {MATCHES} rows (target: equal at both sizes)")
+    heading(f"Inverted index: CPU for a search that finds {MATCHES} rows "
+            "(target: equal at both sizes)")
     sizes = [args.search_rows // 10, args.search_rows]
     for system in systems:
         for rows in sizes:
@@ -176,7 +183,8 @@ def measure_searches(args, systems):
         print(what)
         for rows, at in zip(sizes, (0, 2)):
             report(f"  {rows:,} rows", *costs[at:at + 2])
-        print(f"  large to small: Meridian {costs[2] / costs[0]:.2f}, PostgreSQL {costs[3] / costs[1]:.2f}")
+        print(f"  large to small: Meridian {costs[2] / costs[0]:.2f}, "
+              f"PostgreSQL {costs[3] / costs[1]:.2f}")
 
 
 def write_files(directory, rows):
@@ -186,8 +194,9 @@ def write_files(directory, rows):
         dump.write(DUMP_HEAD)
         csv.write("id,owner,size,name,changed,price\n")
         for first in range(0, rows, DUMP_STATEMENT_ROWS):
-            lines = [f"{i},{i * 7919 % 100_000},{i * 104_729 % 10**9},'/home/{i * 2654435761 % 2**32:x}/"
-                     f"file-{i}.dat','2024-05-{1 + i % 28:02} 12:{i % 60:02}:00',{i % 9999}.50"
+            lines = [f"{i},{i * 7919 % 100_000},{i * 104_729 % 10**9},"
+                     f"'/home/{i * 2654435761 % 2**32:x}/file-{i}.dat',"
+                     f"'2024-05-{1 + i % 28:02} 12:{i % 60:02}:00',{i % 9999}.50"
                      for i in range(first, min(first + DUMP_STATEMENT_ROWS, rows))]
             dump.write(f"INSERT INTO `files` VALUES ({'),('.join(lines)});\n")
             csv.write("\n".join(lines).replace("'", "") + "\n")
@@ -216,7 +225,8 @@ def measure_import(args, meridian, directory):
 
     def copy(options):
         return [program, "sql", "-X", url, "-c",
-                f"\\copy files FROM '{directory}/{rows}/files.csv' WITH (FORMAT csv, HEADER{options})"]
+                f"\\copy files FROM '{directory}/{rows}/files.csv' "
+                f"WITH (FORMAT csv, HEADER{options})"]
 
     def import_(n, extension):
         return [program, "import", "--to", url, f"{directory}/{n}/files.{extension}"]
@@ -224,9 +234,11 @@ def measure_import(args, meridian, directory):
     for n in rows, small:
         write_files(directory / str(n), n)
     loads = [("COPY", rows, copy("")), ("COPY with BATCH 10000", rows, copy(", BATCH 10000")),
-             ("import of a dump", rows, import_(rows, "sql")), ("import of CSV", rows, import_(rows, "csv")),
+             ("import of a dump", rows, import_(rows, "sql")),
+             ("import of CSV", rows, import_(rows, "csv")),
              ("import of a dump", small, import_(small, "sql"))]
-    turns = [[load(meridian, n, command) for _, n, command in loads] for _ in range(args.import_turns)]
+    turns = [[load(meridian, n, command) for _, n, command in loads]
+             for _ in range(args.import_turns)]
     results = [[statistics.median(figures) for figures in zip(*runs)] for runs in zip(*turns)]
     best = max(results[0][0], results[1][0])
     for (what, n, _), (rate, cpu_us, peak_mib) in zip(loads, results):
@@ -237,7 +249,8 @@ def measure_import(args, meridian, directory):
 def main():
     parts = ["loops", "triggers", "import", "searches"]
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("build", type=lambda path: Path(path).resolve(), help="such as build/release")
+    parser.add_argument("build", type=lambda path: Path(path).resolve(),
+                        help="such as build/release")
     parser.add_argument("--only", nargs="+", choices=parts, default=parts)
     parser.add_argument("--turns", type=int, default=5)
     parser.add_argument("--search-rows", type=int, default=1_000_000, help="of the larger table")

@@ -36,8 +36,9 @@ def describe(wanted, found, is_ordered):
               for item in essence(answer, is_ordered)] for answer in (wanted, found)]
     own = [list((collections.Counter(a) - collections.Counter(b)).elements())
            for a, b in (sides, sides[::-1])]
-    return "\n".join(f"--- {name}: {answer.error}\n" + "\n".join(lines[:12]) for name, answer, lines
-                     in zip(["PostgreSQL", "Meridian"], (wanted, found), own if any(own) else sides))
+    shown = zip(["PostgreSQL", "Meridian"], (wanted, found), own if any(own) else sides)
+    return "\n".join(f"--- {name}: {answer.error}\n" + "\n".join(lines[:12])
+                     for name, answer, lines in shown)
 
 
 class Run:
@@ -84,7 +85,8 @@ class Run:
     def create(self):
         for server in self.servers:
             server.run("DROP SCHEMA IF EXISTS s CASCADE")
-        self.require("CREATE SCHEMA s; GRANT ALL ON SCHEMA s TO PUBLIC; SET search_path = s, public")
+        self.require("CREATE SCHEMA s; GRANT ALL ON SCHEMA s TO PUBLIC;"
+                     "SET search_path = s, public")
         self.require(f"SET app.tenant = 'a'; SET ROLE {OWNER}")
         for text in self.schema.statements():
             self.require(text)
@@ -101,7 +103,8 @@ class Run:
         self.counts["statements"] += 1
         state = self.ask(text, values, data, template.is_ordered, template.most_written > 1)
         self.counts["failed"] += bool(state)
-        if not state and template.most_written and (self.args.verbose or self.n_statements % 8 == 0):
+        is_due = self.args.verbose or self.n_statements % 8 == 0
+        if not state and template.most_written and is_due:
             self.compare_contents()
         return not state
 
@@ -137,7 +140,8 @@ class Run:
                 self.require(f"ROLLBACK TO s{depth}")
             elif depth > 0 and self.chance(0.1):
                 depth = self.rng.randint(max(depth - 3, 0), depth - 1)
-                self.require(f"{self.rng.choice(['RELEASE', 'RELEASE', 'ROLLBACK TO'])} s{depth + 1}")
+                verb = self.rng.choice(["RELEASE", "RELEASE", "ROLLBACK TO"])
+                self.require(f"{verb} s{depth + 1}")
         if self.chance(0.1):
             self.compare_contents()
             self.require("ROLLBACK")

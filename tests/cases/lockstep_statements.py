@@ -19,18 +19,21 @@ COLUMNS = ", ".join(TYPES)
 PLACEHOLDER = re.compile(r"<(\w+)(?::(\w+))?>")
 
 SEARCHES = [
-    "@tags @> <tags>", "@tags && <tags>", "@tags <@ <tags>", "@tags = <tags>", "@tags @> ARRAY[<tag>]",
-    "@meta @> <part>", "<part> <@ @meta", "@meta ? <field>", "@meta ?| <fields>", "@meta ?& <fields>",
-    "@meta -> 'l' @> to_jsonb(<tag>)", "@words @@ <query>", "@words @@ plainto_tsquery('english', <word>)",
+    "@tags @> <tags>", "@tags && <tags>", "@tags <@ <tags>", "@tags = <tags>",
+    "@tags @> ARRAY[<tag>]", "@meta @> <part>", "<part> <@ @meta", "@meta ? <field>",
+    "@meta ?| <fields>", "@meta ?& <fields>", "@meta -> 'l' @> to_jsonb(<tag>)",
+    "@words @@ <query>", "@words @@ plainto_tsquery('english', <word>)",
     "to_tsvector('simple', @name) @@ <query>", "@name LIKE <pattern>", "@name ILIKE <pattern>",
     "@name % <name>", "@name = <name>"]
 COMPARISONS = [
-    "@id = <id>", "@id < <id>", "@id BETWEEN <id> AND <id>", "@id = ANY (<ids>)", "@k = <k>", "@k >= <k>",
-    "@k < <k>", "@k <> <k>", "@k IN (<k>, <k>)", "@k IS NULL", "(@k, @id) > (<k>, <id>)", "@k % 4 = <k>",
-    "@k = (SELECT <k>)", "@k <= <k>::bigint", "@tenant = <tenant>", "@tenant IS NULL", "@v < <v>", "@v < 50",
-    "@v = <v>", "@ref = <id>", "@tenant = current_setting('app.tenant')"]
+    "@id = <id>", "@id < <id>", "@id BETWEEN <id> AND <id>", "@id = ANY (<ids>)", "@k = <k>",
+    "@k >= <k>", "@k < <k>", "@k <> <k>", "@k IN (<k>, <k>)", "@k IS NULL",
+    "(@k, @id) > (<k>, <id>)", "@k % 4 = <k>", "@k = (SELECT <k>)", "@k <= <k>::bigint",
+    "@tenant = <tenant>", "@tenant IS NULL", "@v < <v>", "@v < 50", "@v = <v>", "@ref = <id>",
+    "@tenant = current_setting('app.tenant')"]
 ASSIGNMENTS = {
-    "v": ["<v>", "(@v + <tag>) % 99", "DEFAULT"], "name": ["<name>", "left(<word> || ' ' || @name, 30)"],
+    "v": ["<v>", "(@v + <tag>) % 99", "DEFAULT"],
+    "name": ["<name>", "left(<word> || ' ' || @name, 30)"],
     "tags": ["<tags>", "@tags[1:3] || <tag>", "array_remove(@tags, <tag>)"], "ref": ["<ref>"],
     "meta": ["<meta>", "@meta || <part>", "@meta - <field>"], "tenant": ["<tenant>"],
     "words": ["<words>", "to_tsvector('english', @name)"], "k": ["<k>"], "code": ["<code>"]}
@@ -65,13 +68,15 @@ VALUES = {
     "pattern": ("text", 0.02, lambda rng: rng.choice(["%{}%", "{}%", "%{}", "%{}_%"]).format(
         rng.choice(WORDS)[rng.randrange(2):])),
     "tag": ("int", 0.02, lambda rng: rng.randrange(8)),
-    "tags": ("int[]", 0.05, lambda rng: array(rng.choices([*range(8)] * 4 + ["NULL"], k=rng.randint(0, 3)))),
+    "tags": ("int[]", 0.05,
+             lambda rng: array(rng.choices([*range(8)] * 4 + ["NULL"], k=rng.randint(0, 3)))),
     "meta": ("jsonb", 0.05, lambda rng: document(rng, 4)),
     "part": ("jsonb", 0.02, lambda rng: document(rng, 2)),
     "field": ("text", 0.02, lambda rng: rng.choice("abloz")),
     "fields": ("text[]", 0.02, lambda rng: array(rng.sample("abloz", rng.randint(0, 2)))),
     "words": ("tsvector", 0.05, lambda rng: " ".join(
-        f"{word.lower()}:{i + 1}" for i, word in enumerate(rng.choices(WORDS, k=rng.randint(0, 4))))),
+        f"{word.lower()}:{i + 1}"
+        for i, word in enumerate(rng.choices(WORDS, k=rng.randint(0, 4))))),
     "query": ("tsquery", 0.02, text_query),
 }
 
@@ -120,8 +125,9 @@ class Statements:
         relation = table.name
         if self.chance(0.2):
             relation = self.rng.choice([f"{table.name}_view", *table.partitions])
-        make = self.rng.choice([self.select] * 6 + [self.insert] * 3 + [self.upsert] * 3 + [self.update] * 5
-                               + [self.delete] * 2 + [self.merge] * 2 + [self.copy, self.insert_select])
+        make = self.rng.choice([self.select] * 6 + [self.insert] * 3 + [self.upsert] * 3
+                               + [self.update] * 5 + [self.delete] * 2 + [self.merge] * 2
+                               + [self.copy, self.insert_select])
         self.recent.append(make(table, relation))
         return self.recent[-1]
 
@@ -130,11 +136,13 @@ class Statements:
             simple = self.rng.choice(self.rng.choice([SEARCHES, COMPARISONS]))
             return re.sub(r"@(?=[a-z])", alias + ".", simple)
         a, b = (self.condition(alias, depth - 1) for _ in range(2))
-        return self.rng.choice([f"{a} AND {b}", f"{a} AND {b}", f"({a} OR {b})", f"{a} AND NOT ({b})"])
+        return self.rng.choice([f"{a} AND {b}", f"{a} AND {b}", f"({a} OR {b})",
+                                f"{a} AND NOT ({b})"])
 
     def assignments(self, columns, more=()):
         chosen = self.rng.sample(columns, self.rng.randint(1, 3))
-        return ", ".join(f"{c} = " + self.rng.choice(ASSIGNMENTS[c] + [f"{m}.{c}" for m in more] * 2)
+        return ", ".join(f"{c} = "
+                         + self.rng.choice(ASSIGNMENTS[c] + [f"{m}.{c}" for m in more] * 2)
                          for c in chosen).replace("@", "t.")
 
     def returning(self, relation):
@@ -154,15 +162,18 @@ class Statements:
 
     def select(self, _table, relation):
         source, other = f"FROM {relation} t WHERE {self.condition()}", self.other()
-        join = self.rng.choice(["o.id = t.ref", "o.k = t.k AND o.id = t.id", "o.tags @> t.tags AND t.id < 3"])
+        join = self.rng.choice(["o.id = t.ref", "o.k = t.k AND o.id = t.id",
+                                "o.tags @> t.tags AND t.id < 3"])
         if self.chance(0.15):
             order = self.rng.choice(["id, k", "k DESC, id DESC", "k, id", "id DESC, k"])
             return Template(f"SELECT id, k {source} ORDER BY {order} LIMIT <tag>", is_ordered=True)
         return Template(self.rng.choice([
             f"SELECT * {source}", f"SELECT id, k, v {source}", f"SELECT id, k, v {source}",
             f"SELECT id, tags {source} FOR {self.rng.choice(['UPDATE', 'SHARE'])}",
-            f"SELECT k, count(*), sum(v), min(id) {source} GROUP BY k", f"SELECT min(k), max(id) {source}",
-            f"SELECT t.id, t.k, o.id, o.v FROM {relation} t {self.rng.choice(['', 'LEFT', 'FULL'][:2 + ('=' in join)])}"
+            f"SELECT k, count(*), sum(v), min(id) {source} GROUP BY k",
+            f"SELECT min(k), max(id) {source}",
+            f"SELECT t.id, t.k, o.id, o.v FROM {relation} t "
+            f"{self.rng.choice(['', 'LEFT', 'FULL'][:2 + ('=' in join)])}"
             f" JOIN {other} o ON {join} WHERE {self.condition()}",
             f"SELECT id, k {source} AND {self.rng.choice(['', 'NOT'])} EXISTS "
             f"(SELECT FROM {other} o WHERE {join} AND {self.condition('o', 1)})",
@@ -187,9 +198,11 @@ class Statements:
         source, prefix = f"{self.other()} o WHERE {self.condition('o')}", ""
         if not source.startswith(relation[:2]) and self.chance(0.3):
             source, prefix = "gone", f"WITH gone AS (DELETE FROM {source} RETURNING *) "
-        changed = COLUMNS.replace("id, k,", self.rng.choice(["id, k,", "id, <k>,", "(id + 1) % 40, k,"]))
-        return Template(f"{prefix}INSERT INTO {relation} AS t ({COLUMNS}) SELECT {changed} FROM {source} "
-                        f"ORDER BY {COLUMNS} LIMIT 12 ON CONFLICT DO NOTHING{self.returning(relation)}",
+        changed = COLUMNS.replace("id, k,",
+                                  self.rng.choice(["id, k,", "id, <k>,", "(id + 1) % 40, k,"]))
+        return Template(f"{prefix}INSERT INTO {relation} AS t ({COLUMNS}) "
+                        f"SELECT {changed} FROM {source} ORDER BY {COLUMNS} LIMIT 12 "
+                        f"ON CONFLICT DO NOTHING{self.returning(relation)}",
                         math.inf, not prefix)
 
     def copy(self, table, relation):
@@ -203,8 +216,10 @@ class Statements:
             key = f"({', '.join(table.key)})"
             where = (f"{key} = (SELECT {key[1:-1]} FROM {relation} WHERE id >= <id> "
                      f"ORDER BY id, k LIMIT 1)")
-            changes = self.rng.choice([changes, "id = <id>", "k = (k + 1) % 11", "id = <id>, k = <k>"])
-            return Template(f"UPDATE {relation} t SET {changes} WHERE {where}{self.returning(relation)}",
+            changes = self.rng.choice([changes, "id = <id>", "k = (k + 1) % 11",
+                                       "id = <id>, k = <k>"])
+            return Template(f"UPDATE {relation} t SET {changes} "
+                            f"WHERE {where}{self.returning(relation)}",
                             1, True)
         source = "WHERE"
         if self.chance(0.15):
@@ -215,12 +230,13 @@ class Statements:
 
     def delete(self, _table, relation):
         source = f"USING {self.other()} o WHERE o.ref = t.id AND" if self.chance(0.15) else "WHERE"
-        return Template(f"DELETE FROM {relation} t {source} {self.condition()} AND {self.condition('t', 0)}"
-                        + self.returning(relation), math.inf)
+        return Template(f"DELETE FROM {relation} t {source} {self.condition()} "
+                        f"AND {self.condition('t', 0)}{self.returning(relation)}", math.inf)
 
     def merge(self, table, relation):
         relation = table.name if relation.endswith("view") else relation
-        changes = self.assignments([c for c in ASSIGNMENTS if c not in ("k", "code", "tenant")], ["s"])
+        changes = self.assignments([c for c in ASSIGNMENTS if c not in ("k", "code", "tenant")],
+                                   ["s"])
         matched = [f"UPDATE SET {changes}"] * 2 + ["DELETE", "DO NOTHING"]
         if table.may_merge_move_rows():
             matched += ["UPDATE SET k = <k>, tenant = s.tenant, code = NULL"] * 2
@@ -230,5 +246,5 @@ class Statements:
                    f"WHEN MATCHED THEN {second}",
                    f"WHEN NOT MATCHED THEN INSERT ({COLUMNS}) VALUES ({new})" * self.chance(0.7)]
         on = " AND ".join(f"t.{column} = s.{column}" for column in table.key or ["id"])
-        return Template(f"MERGE INTO {relation} t USING (VALUES {self.rows(table, 5)}) s ({COLUMNS}) "
-                        f"ON {on} {' '.join(clauses)}", math.inf)
+        return Template(f"MERGE INTO {relation} t USING (VALUES {self.rows(table, 5)}) "
+                        f"s ({COLUMNS}) ON {on} {' '.join(clauses)}", math.inf)
