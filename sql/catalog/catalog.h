@@ -101,7 +101,8 @@ enum term_class {
     TERMS_JSONB_PATH = 3,
     TERMS_TSVECTOR = 4,
     TERMS_TRIGRAM = 5,
-    TERMS_SCALAR = 6 /* the classes of btree_gin */
+    TERMS_SCALAR = 6, /* the classes of btree_gin */
+    TERMS_HASH = 7    /* the only part of a hash index */
 };
 
 /* A write-only index is maintained by every writer and read by none. */
@@ -266,6 +267,12 @@ static inline bool index_is_unique(const struct index *ix)
 static inline bool index_is_inverted(const struct index *ix)
 {
     return ix->classes[0] != TERMS_NONE;
+}
+/* A hash index is an inverted index with one term for a row. So the entries of a value are a span,
+ * which may also hold those of other values. */
+static inline bool index_is_hash(const struct index *ix)
+{
+    return ix->classes[0] == TERMS_HASH;
 }
 bool index_has_part(const struct index *ix, uint16_t column);
 bool index_includes(const struct index *ix, uint16_t column);

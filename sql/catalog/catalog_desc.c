@@ -769,8 +769,8 @@ static void decode_inverted(struct rd *r, const struct table *t)
 
     for (size_t i = 0; ix != NULL && i < ix->n_parts; i++) {
         ix->classes[i] = rd_u8(r);
-        r->bad |= ix->classes[i] == TERMS_NONE || ix->classes[i] > TERMS_SCALAR || ix->primary ||
-                  ix->unique;
+        r->bad |= ix->classes[i] == TERMS_NONE || ix->classes[i] > TERMS_HASH || ix->primary ||
+                  ix->unique || (ix->classes[i] == TERMS_HASH && ix->n_parts > 1);
     }
 }
 

@@ -20,6 +20,7 @@ enum {
     PG_OID_WRITE_ALL_DATA = 6182,
     PG_OID_HEAP = 2,
     PG_OID_BTREE = 403,
+    PG_OID_HASH = 405,
     PG_OID_GIN = 2742,
     PG_OID_INTERNAL = 12, /* languages */
     PG_OID_SQL = 14,

@@ -125,7 +125,10 @@ void row_put_start(struct buf *out, const struct table *t, const struct index *i
 void row_put_next(struct buf *out, const struct table *t, const struct index *ix, size_t i,
                   const struct datum *v)
 {
-    row_put_part(out, v, ix->parts[i].dir);
+    if (index_is_hash(ix))
+        key_put_int(out, term_of_hashed_value(v).code, KEY_ASC);
+    else
+        row_put_part(out, v, ix->parts[i].dir);
     if (ix->primary && t->n_levels > 0)
         put_levels(out, t, i + 1);
 }

@@ -17,8 +17,14 @@ static const struct {
                [TERMS_TSVECTOR] = {"tsvector_ops", 10073, 1 << TERM_MATCHES},
                [TERMS_TRIGRAM] = {"gin_trgm_ops", 12970,
                                   1 << TERM_LIKE | 1 << TERM_SIMILAR | 1 << TERM_EQUALS},
-               [TERMS_SCALAR] = {"btree_gin", 0,
-                                 1 << TERM_EQUALS}}; /* it has a name and an oid for each type */
+               /* These two have a name and an oid for each type. */
+               [TERMS_SCALAR] = {"btree_gin", 0, 1 << TERM_EQUALS},
+               [TERMS_HASH] = {"hash", 0, 0}}; /* it is scanned in spans, not searched */
+
+const char *index_method_name(const struct index *ix)
+{
+    return index_is_hash(ix) ? "hash" : index_is_inverted(ix) ? "gin" : "btree";
+}
 
 const char *term_class_name(enum term_class class)
 {
@@ -89,6 +95,8 @@ enum status term_class_check(enum term_class class, enum sql_type type, struct e
         return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
                        "data type %s has no default operator class for access method \"gin\"",
                        type_info(type)->name);
+    if (class == TERMS_HASH)
+        return row_check_key_type(&(struct column){.type = type}, err);
     if (class == TERMS_TRIGRAM && (type == TYPE_TEXT || type == TYPE_VARCHAR))
         return ST_OK;
     if (term_class_default(type) == (class == TERMS_JSONB_PATH ? TERMS_JSONB : class))

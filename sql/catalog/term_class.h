@@ -21,6 +21,8 @@ enum term_op {
     TERM_MATCHES
 };
 
+/* Returns what follows USING in the definition of an index. */
+const char *index_method_name(const struct index *ix);
 const char *term_class_name(enum term_class class);
 /* Returns TERMS_NONE if there is no such class. */
 enum term_class term_class_named(const char *name);

@@ -103,6 +103,17 @@ static void add_scalar(struct collector *c, const struct datum *v)
     add(c, TERM_ITEM, buf_bytes(&c->code));
 }
 
+struct term term_of_hashed_value(const struct datum *v)
+{
+    struct buf code = {0};
+    struct term term;
+
+    row_put_part(&code, v, KEY_ASC);
+    term = hashed(seed_of(0, TERM_ITEM), buf_bytes(&code));
+    buf_fini(&code);
+    return term;
+}
+
 /* Skips NULL items. Returns the number of all items. */
 static size_t add_items(struct collector *c, enum term_kind kind, const struct datum *array)
 {
@@ -172,6 +183,9 @@ static void add_value(struct collector *c, enum term_class class, const struct d
     case TERMS_NONE:
     case TERMS_SCALAR:
         add_scalar(c, v);
+        return;
+    case TERMS_HASH:
+        add_term(c, term_of_hashed_value(v));
         return;
     case TERMS_ARRAY:
         if (add_items(c, TERM_ITEM, v) == 0)

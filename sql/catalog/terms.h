@@ -35,6 +35,8 @@ struct terms terms_of_row(const struct index *ix, const struct datum *row, struc
 bool terms_have(const struct terms *terms, const struct term *term);
 /* Returns the term of all rows in which the part is not NULL. Classes of btree_gin have none. */
 struct term term_of_presence(size_t part);
+/* Returns the term of a value, which is not NULL, in a hash index. */
+struct term term_of_hashed_value(const struct datum *v);
 
 /* What the entries of a matching row must be like. */
 struct term_query {

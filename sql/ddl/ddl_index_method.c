@@ -1,4 +1,6 @@
 /* What USING and the operator classes of CREATE INDEX mean: an index is ordered or inverted. */
+#include "placement/upgrade/cluster_rows.h"
+#include "sql/catalog/placement.h"
 #include "sql/catalog/row.h"
 #include "sql/catalog/term_class.h"
 #include "sql/ddl/ddl_int.h"
@@ -17,7 +19,6 @@ static enum status unsupported(const struct create_index_stmt *s, const char *wh
 
 enum status ddl_check_index_method(const struct create_index_stmt *s, struct err *err)
 {
-    /* What hash and brin can do an ordered index can. */
     if (s->method == NULL || uses(s, "btree") || uses(s, "hash") || uses(s, "brin"))
         return ST_OK;
     if (!uses(s, "gin") && !uses(s, "gist"))
@@ -89,6 +90,28 @@ static enum status check_ordered(const struct change *c, const struct create_ind
     return ST_OK;
 }
 
+/* Release 0.1.0 made an ordered index of every USING hash. That remains so for the definitions that
+ * a hash index cannot serve, and at cluster version 1. */
+static enum status choose_hash(const struct change *c, const struct create_index_stmt *s,
+                               const struct table *t, struct index *io, struct err *err)
+{
+    struct txn_patience how = ddl_patience(c->env);
+    struct err why;
+    enum status st;
+
+    if (s->unique || s->include.n > 0 || io->n_parts > 1 || io->parts[0].dir != KEY_ASC ||
+        place_rows(c->catalog, t) != NULL)
+        return ST_OK;
+    st = cluster_require(c->env->space, FEATURE_INVERTED_INDEXES, &how, &why);
+    if (st == ST_OK)
+        io->classes[0] = TERMS_HASH;
+    else if (st == ST_REJECT && strcmp(why.sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) == 0)
+        st = ST_OK;
+    else if (err != NULL)
+        *err = why;
+    return st;
+}
+
 enum status ddl_choose_classes(const struct change *c, const struct create_index_stmt *s,
                                const struct table *t, struct index *io, struct err *err)
 {
@@ -106,6 +129,8 @@ enum status ddl_choose_classes(const struct change *c, const struct create_index
         TRY(inverted ? choose_class(c, s, &s->columns[i], column->type, &io->classes[i], err)
                      : check_ordered(c, s, &s->columns[i], column, err));
     }
+    if (uses(s, "hash"))
+        TRY(choose_hash(c, s, t, io, err));
 out:
     return st;
 }

@@ -265,7 +265,8 @@ static void put_index(const struct dumper *d, const struct object *o, const stru
 
     buf_printf(&sql, "CREATE %sINDEX %s ON %s %s(", index_is_unique(ix) ? "UNIQUE " : "",
                dump_ident(ix->name, d->mem), dump_name(d, o),
-               index_is_inverted(ix) ? "USING gin " : "");
+               index_is_inverted(ix) ? arena_printf(d->mem, "USING %s ", index_method_name(ix))
+                                     : "");
     for (size_t i = 0; i < ix->n_parts; i++)
         buf_printf(&sql, "%s%s%s", i > 0 ? ", " : "",
                    pg_column_text(&d->text, t, ix->parts[i].column),

@@ -43,7 +43,8 @@ static const struct index *child_index(const struct link *l, size_t *out_parts)
     *out_parts = usable_parts(l, best);
     for (size_t i = 1; i < l->child->n_indexes; i++) {
         const struct index *ix = &l->child->indexes[i];
-        bool usable = ix->state == INDEX_PUBLIC && !ix->partial && !index_is_inverted(ix);
+        bool usable = ix->state == INDEX_PUBLIC && !ix->partial &&
+                      (!index_is_inverted(ix) || index_is_hash(ix));
         size_t n = usable ? usable_parts(l, ix) : 0;
 
         if (n > *out_parts) {
@@ -69,7 +70,7 @@ struct child_span child_span_of(struct foreign *f, const struct event *e, struct
         row_put_next(&f->key, l->child, span.index, i, &e->values[k]);
         covered |= UINT64_C(1) << k;
     }
-    span.exact = (size_t)__builtin_popcountll(covered) == l->n;
+    span.exact = !index_is_hash(span.index) && (size_t)__builtin_popcountll(covered) == l->n;
     span.start = arena_copy(mem, buf_bytes(&f->key));
     ASSERT(key_prefix_end(&f->key));
     span.end = arena_copy(mem, buf_bytes(&f->key));

@@ -117,6 +117,8 @@ static struct ordering ordering_of(const struct query *q, unsigned rte,
     *out_reverse = false;
     if (order->n == 0)
         return (struct ordering){0};
+    if (index_is_hash(a->index))
+        return (struct ordering){.met = order->from};
     order_walk_init(&w, q->rtes[rte], a);
     for (i = order->from; i < order->n; i++) {
         const struct order_item *o = &order->items[i];
@@ -306,8 +308,8 @@ static void rate(struct planner *p, struct search *w, struct access *a)
 
     count_rows(p, w->q, r, a);
     /* Who locks rows has to come to them. */
-    a->index_only =
-        !a->index->primary && r->lock == TXN_LOCK_NONE && covers(p, w->q, r, a->index, w->pool);
+    a->index_only = !a->index->primary && !index_is_hash(a->index) && r->lock == TXN_LOCK_NONE &&
+                    covers(p, w->q, r, a->index, w->pool);
     rows = a->point && a->rows > most && !plan_knows(p, r) ? most : a->rows;
     a->cost = COST_OPEN + rows * row_cost(p, r, a);
     a->ordering = ordering_of(w->q, w->rte, w->order, a, &a->reverse);
@@ -401,8 +403,17 @@ static void try_index(struct planner *p, struct search *w, const struct index *i
         if (access_or(p, known, &known->ors[i], ix, &a->ors[a->n_ors]))
             add_or(a);
     }
+    for (size_t i = 0; index_is_hash(ix) && i < a->n_used; i++)
+        a->used[i].exact = false; /* other values may have the same hash */
     add_partial(p, r, w->pool, a);
     rate(p, w, a);
+}
+
+/* A hash index is never read as a whole: it has no entries for NULL. */
+static bool try_hash(struct planner *p, struct search *w, const struct index *ix, struct access *a)
+{
+    try_index(p, w, ix, a);
+    return a->base.bound.n_parts > 0 || a->n_ors > 0;
 }
 
 static bool try_inverted(struct planner *p, struct search *w, const struct index *ix,
@@ -454,12 +465,13 @@ void access_choose_index(struct planner *p, const struct query *q, unsigned rte,
     try_index(p, &w, &r->table->indexes[0], out);
     /* Nothing is better than one row by its key, and most statements want just that. */
     for (size_t i = 1; !(out->point && out->rows <= 1) && i < r->table->n_indexes; i++) {
-        if (r->table->indexes[i].state != INDEX_PUBLIC ||
-            !partial_has_all(p, r, &r->table->indexes[i], pool, avail | rel_bit(rte)))
+        const struct index *ix = &r->table->indexes[i];
+
+        if (ix->state != INDEX_PUBLIC || !partial_has_all(p, r, ix, pool, avail | rel_bit(rte)))
             continue;
-        if (!index_is_inverted(&r->table->indexes[i]))
-            try_index(p, &w, &r->table->indexes[i], &a);
-        else if (!try_inverted(p, &w, &r->table->indexes[i], &a))
+        if (!index_is_inverted(ix))
+            try_index(p, &w, ix, &a);
+        else if (index_is_hash(ix) ? !try_hash(p, &w, ix, &a) : !try_inverted(p, &w, ix, &a))
             continue;
         if (a.rank < out->rank)
             copy_access(out, &a);
@@ -514,7 +526,7 @@ void access_split_filters(struct planner *p, struct plan *scan)
 
     scan->scan.n_early = 0;
     scan->scan.early_want = arena_zalloc(p->mem, r->n_columns + 1);
-    if (scan->scan.point || scan->scan.n_terms > 0)
+    if (scan->scan.point || index_is_inverted(a.ix))
         return;
     for (size_t i = 0; i < scan->n_filter; i++) {
         a.want = arena_alloc(p->mem, r->n_columns + 1);
@@ -555,7 +567,7 @@ static void plan_conds(struct planner *p, struct pool *pool, const struct access
         if (!a->used[i].silent)
             conds[n->scan.n_conds++] = c->e;
         c->used = a->used[i].exact;
-        c->sure |= a->n_terms > 0; /* the search has counted its share */
+        c->sure |= index_is_inverted(a->index); /* the path has counted its share */
     }
     for (size_t i = 0; i < a->base.n_implied; i++) {
         const struct fact *f = a->base.implied[i];

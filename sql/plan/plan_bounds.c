@@ -400,7 +400,8 @@ static const struct fact *find_equality(const struct view *v, int column, size_t
     const struct fact *found = NULL, *f;
 
     for (size_t i = 0; (f = nth_fact(v, i)) != NULL; i++) {
-        if (f->column != column || f->op != CMP_EQ || (found != NULL && f->n >= found->n))
+        if (f->column != column || f->op != CMP_EQ || (found != NULL && f->n >= found->n) ||
+            (f->is_null && index_is_hash(v->ix)))
             continue;
         found = f;
         *out_i = i;
@@ -449,7 +450,8 @@ static void find_bound(struct view *v)
         bool same_row = f != NULL && f->lossy && has_row; /* it multiplies nothing */
 
         if (f == NULL || (!same_row && product > 1 && product * f->n > IN_PRODUCT_MAX)) {
-            find_range(v, v->ix->parts[i].column);
+            if (!index_is_hash(v->ix))
+                find_range(v, v->ix->parts[i].column);
             return;
         }
         has_row |= f->lossy;

@@ -121,7 +121,7 @@ static bool pass_scan(void *arg, const struct plan *scan)
     const struct index *ix = scan->scan.index;
     size_t i = 0;
 
-    if (scan->scan.sets[0].n == 0 || !is_routable(t))
+    if (scan->scan.sets[0].n == 0 || !is_routable(t) || index_is_inverted(ix))
         return true;
     start_key(arg, t, ix);
     while (i < ix->n_parts && add_part(arg, t, ix, i, scanned_value(scan, i)))

@@ -77,8 +77,10 @@ static enum status fill_am(const struct virtual_source *from, struct virtual_row
     static const struct {
         int64_t oid;
         const char *name, *type;
-    } methods[] = {
-        {PG_OID_HEAP, "heap", "t"}, {PG_OID_BTREE, "btree", "i"}, {PG_OID_GIN, "gin", "i"}};
+    } methods[] = {{PG_OID_HEAP, "heap", "t"},
+                   {PG_OID_BTREE, "btree", "i"},
+                   {PG_OID_HASH, "hash", "i"},
+                   {PG_OID_GIN, "gin", "i"}};
 
     (void)from;
     (void)err;

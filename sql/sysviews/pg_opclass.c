@@ -1,7 +1,7 @@
 /*
  * pg_opclass and pg_opfamily. Every index uses the default order of its key types, so these list
- * one B-tree class for each type, and the classes of inverted indexes,
- * under PostgreSQL's names and oids.
+ * one B-tree class and one hash class for each type, and the classes of inverted indexes, under
+ * PostgreSQL's names. Those of hash indexes and of extensions have oids of their own.
  */
 #include "sql/catalog/term_class.h"
 #include "sql/sysviews/pg_int.h"
@@ -55,7 +55,8 @@ static const struct opclass {
 enum {
     N_CLASSES = sizeof classes / sizeof classes[0],
     ANYRANGE_OID = 3831,
-    BTREE_GIN_FIRST_OID = 12971
+    BTREE_GIN_FIRST_OID = 12971,
+    HASH_FIRST_OID = 10100 /* of the classes, and of their families */
 };
 
 static const uint32_t gin_families[] = {
@@ -88,9 +89,10 @@ uint32_t pg_opclass_of_part(const struct table *t, const struct index *ix, size_
 {
     enum sql_type type = t->columns[ix->parts[i].column].type;
 
-    for (uint32_t k = 0; ix->classes[i] == TERMS_SCALAR && k < N_CLASSES; k++)
+    for (uint32_t k = 0; (ix->classes[i] == TERMS_SCALAR || index_is_hash(ix)) && k < N_CLASSES;
+         k++)
         if (classes[k].type == class_type(type))
-            return BTREE_GIN_FIRST_OID + k;
+            return (index_is_hash(ix) ? HASH_FIRST_OID : BTREE_GIN_FIRST_OID) + k;
     return index_is_inverted(ix) ? term_class_oid(ix->classes[i]) : pg_opclass_of(type);
 }
 
@@ -159,23 +161,43 @@ void pg_each_extension_class(const struct catalog *c,
             fn(arg, BTREE_GIN_FIRST_OID + k, scalar);
 }
 
+static const struct opclass *first_of_family(const struct opclass *c)
+{
+    const struct opclass *first = classes;
+
+    while (first->family_oid != c->family_oid)
+        first++;
+    return first;
+}
+
+static uint32_t hash_oid(const struct opclass *c)
+{
+    return HASH_FIRST_OID + (uint32_t)(c - classes);
+}
+
+static void put_class(struct virtual_rows *out, const struct opclass *c, bool is_hash)
+{
+    struct datum *row = PG_ROW(out, opclass);
+
+    row[pg_opclass_oid].i = is_hash ? hash_oid(c) : c->oid;
+    row[pg_opclass_opcmethod].i = is_hash ? PG_OID_HASH : PG_OID_BTREE;
+    row[pg_opclass_opcname].s = bytes_str(c->name);
+    row[pg_opclass_opcnamespace].i = PG_OID_CATALOG;
+    row[pg_opclass_opcowner].i = PG_OID_OWNER;
+    row[pg_opclass_opcfamily].i = is_hash ? hash_oid(first_of_family(c)) : c->family_oid;
+    row[pg_opclass_opcintype].i =
+        type_is_range(c->type) ? ANYRANGE_OID : func_declared(c->type).oid;
+    row[pg_opclass_opcdefault].b = true;
+}
+
 static enum status fill_opclass(const struct virtual_source *from, struct virtual_rows *out,
                                 struct err *err)
 {
     (void)err;
     put_extension_classes(out, false, from->catalog);
     for (const struct opclass *c = classes; c < classes + N_CLASSES; c++) {
-        struct datum *row = PG_ROW(out, opclass);
-
-        row[pg_opclass_oid].i = c->oid;
-        row[pg_opclass_opcmethod].i = PG_OID_BTREE;
-        row[pg_opclass_opcname].s = bytes_str(c->name);
-        row[pg_opclass_opcnamespace].i = PG_OID_CATALOG;
-        row[pg_opclass_opcowner].i = PG_OID_OWNER;
-        row[pg_opclass_opcfamily].i = c->family_oid;
-        row[pg_opclass_opcintype].i =
-            type_is_range(c->type) ? ANYRANGE_OID : func_declared(c->type).oid;
-        row[pg_opclass_opcdefault].b = true;
+        put_class(out, c, false);
+        put_class(out, c, true);
     }
     for (enum term_class c = TERMS_ARRAY; c <= TERMS_TSVECTOR; c++) {
         struct datum *row = PG_ROW(out, opclass);
@@ -195,13 +217,15 @@ static enum status fill_opclass(const struct virtual_source *from, struct virtua
     return ST_OK;
 }
 
-static bool is_first_of_family(const struct opclass *c)
+static void put_family(struct virtual_rows *out, uint32_t oid, uint32_t method, const char *name)
 {
-    const struct opclass *first = classes;
+    struct datum *row = PG_ROW(out, opfamily);
 
-    while (first->family_oid != c->family_oid)
-        first++;
-    return first == c;
+    row[pg_opfamily_oid].i = oid;
+    row[pg_opfamily_opfmethod].i = method;
+    row[pg_opfamily_opfname].s = bytes_str(name);
+    row[pg_opfamily_opfnamespace].i = PG_OID_CATALOG;
+    row[pg_opfamily_opfowner].i = PG_OID_OWNER;
 }
 
 static enum status fill_opfamily(const struct virtual_source *from, struct virtual_rows *out,
@@ -210,26 +234,13 @@ static enum status fill_opfamily(const struct virtual_source *from, struct virtu
     (void)err;
     put_extension_classes(out, true, from->catalog);
     for (const struct opclass *c = classes; c < classes + N_CLASSES; c++) {
-        struct datum *row;
-
-        if (!is_first_of_family(c))
+        if (first_of_family(c) != c)
             continue;
-        row = PG_ROW(out, opfamily);
-        row[pg_opfamily_oid].i = c->family_oid;
-        row[pg_opfamily_opfmethod].i = PG_OID_BTREE;
-        row[pg_opfamily_opfname].s = bytes_str(c->family);
-        row[pg_opfamily_opfnamespace].i = PG_OID_CATALOG;
-        row[pg_opfamily_opfowner].i = PG_OID_OWNER;
+        put_family(out, c->family_oid, PG_OID_BTREE, c->family);
+        put_family(out, hash_oid(c), PG_OID_HASH, c->family);
     }
-    for (enum term_class c = TERMS_ARRAY; c <= TERMS_TSVECTOR; c++) {
-        struct datum *row = PG_ROW(out, opfamily);
-
-        row[pg_opfamily_oid].i = gin_families[c];
-        row[pg_opfamily_opfmethod].i = PG_OID_GIN;
-        row[pg_opfamily_opfname].s = bytes_str(term_class_name(c));
-        row[pg_opfamily_opfnamespace].i = PG_OID_CATALOG;
-        row[pg_opfamily_opfowner].i = PG_OID_OWNER;
-    }
+    for (enum term_class c = TERMS_ARRAY; c <= TERMS_TSVECTOR; c++)
+        put_family(out, gin_families[c], PG_OID_GIN, term_class_name(c));
     return ST_OK;
 }
 

@@ -169,7 +169,7 @@ static void put_table_class(const struct virtual_source *from, struct virtual_ro
 
         row[pg_class_relowner].i = pg_role_oid(o->owner);
         if (index_is_inverted(ix))
-            row[pg_class_relam].i = PG_OID_GIN;
+            row[pg_class_relam].i = index_is_hash(ix) ? PG_OID_HASH : PG_OID_GIN;
         row[pg_class_relhassubclass].b = pg_index_has_partitions(from->catalog, t, ix);
         row[pg_class_relispartition].b = ix->parent_link != 0;
         if (creates_indexes)

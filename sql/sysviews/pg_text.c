@@ -282,7 +282,7 @@ const char *pg_index_text(const struct pg_text_source *from, const struct table 
     deparse_ident(&out, ix->name);
     put_str(&out, t->partitioning != NULL ? " ON ONLY " : " ON ");
     put_str(&out, table_name(from, t, from->pretty));
-    put_str(&out, index_is_inverted(ix) ? " USING gin " : " USING btree ");
+    buf_printf(&out, " USING %s ", index_method_name(ix));
     put_parts(from, &out, t, ix, true);
     put_included(&out, t, ix);
     put_str(&out, ix->nulls_same ? " NULLS NOT DISTINCT" : "");

@@ -32,7 +32,8 @@ BODIES = {
     "search": "RAISE INFO '%', TG_NAME USING DETAIL = "
               "(SELECT count(*) FROM @ WHERE tags @> coalesce(NEW.tags, OLD.tags));",
     "total": ADD.format("TG_TABLE_NAME", "coalesce(NEW.v, 0) - coalesce(OLD.v, 0)"),
-    "catch": "BEGIN " + ADD.format("'new'", 1) + " INSERT INTO seen VALUES (coalesce(NEW.id, OLD.id));"
+    "catch": "BEGIN " + ADD.format("'new'", 1)
+             + " INSERT INTO seen VALUES (coalesce(NEW.id, OLD.id));"
              " EXCEPTION WHEN unique_violation THEN " + ADD.format("'again'", 1) + " END;",
     "refuse": "IF NEW.v % 29 = 13 OR OLD.v = 77 THEN RAISE SQLSTATE 'U0001'; END IF;",
     "skip": "IF coalesce(NEW.v, OLD.v) % 7 = 3 THEN RETURN NULL; END IF;",
@@ -113,7 +114,8 @@ class Schema:
         for table in self.tables:
             parents = [parent for parent, _ in table.partitions.values()]
             names += [name for name in [table.name, *table.partitions] if name not in parents]
-        return " UNION ALL ".join(f"SELECT '{name}' AS place, r::text FROM {name} r" for name in names)
+        return " UNION ALL ".join(f"SELECT '{name}' AS place, r::text FROM {name} r"
+                                  for name in names)
 
     # Tables
 
@@ -127,9 +129,11 @@ class Schema:
         table.is_generating, table.has_transition_tables = self.chance(0.2), self.chance(0.6)
         parts = self.columns(table)
         if table.key:
-            parts.append(f"{self.rng.choice(['PRIMARY KEY'] * 3 + ['UNIQUE'])} ({', '.join(table.key)})")
+            kind = self.rng.choice(["PRIMARY KEY"] * 3 + ["UNIQUE"])
+            parts.append(f"{kind} ({', '.join(table.key)})")
         may_be_parent = table.key == ["id"] and not table.earlier
-        by, bounds = self.partitioning(table) if self.chance(0.2 if may_be_parent else 0.75) else ("", [])
+        is_partitioned = self.chance(0.2 if may_be_parent else 0.75)
+        by, bounds = self.partitioning(table) if is_partitioned else ("", [])
         yield f"CREATE TABLE {table.name} ({', '.join(parts)}) {by}"
         yield from self.create_partitions(table, table.name, bounds)
         if table.key and self.chance(0.3):
@@ -138,8 +142,10 @@ class Schema:
                    f"({', '.join(['code', *sorted(table.partition_columns)])})")
         if parents := [t for t in table.earlier if t.key == ["id"] and not t.partitions]:
             table.parent = self.rng.choice(parents)
-            on_delete, on_update = self.rng.choices(["CASCADE"] * 3 + ["SET NULL", "NO ACTION"], k=2)
-            yield (f"ALTER TABLE {table.name} ADD FOREIGN KEY (ref) REFERENCES {table.parent.name} (id) "
+            on_delete, on_update = self.rng.choices(["CASCADE"] * 3 + ["SET NULL", "NO ACTION"],
+                                                    k=2)
+            yield (f"ALTER TABLE {table.name} ADD FOREIGN KEY (ref) "
+                   f"REFERENCES {table.parent.name} (id) "
                    f"ON DELETE {on_delete} ON UPDATE {on_update}"
                    + " DEFERRABLE INITIALLY DEFERRED" * self.chance(0.15))
 
@@ -149,7 +155,8 @@ class Schema:
         table.partition_columns.add(column)
         method = self.rng.choice(["RANGE", "LIST", "HASH"][column == "tenant":])
         if method == "HASH":
-            shares = self.rng.choice([[(2, 0), (2, 1)], [(2, 0), (4, 1), (4, 3)], [(3, 0), (3, 1), (3, 2)]])
+            shares = self.rng.choice([[(2, 0), (2, 1)], [(2, 0), (4, 1), (4, 3)],
+                                      [(3, 0), (3, 1), (3, 2)]])
             return f"PARTITION BY HASH ({column})", [
                 f"FOR VALUES WITH (MODULUS {m}, REMAINDER {r})" for m, r in shares]
         if method == "LIST":
@@ -158,7 +165,8 @@ class Schema:
             bounds = [f"FOR VALUES IN ({', '.join(values[i::2])})" for i in range(2)]
         else:
             cuts = [str(cut) for cut in sorted(self.rng.sample([1, 2, 3, 5, 6, 10, 30], 2))]
-            cuts = [self.rng.choice(["MINVALUE", "0"]), *cuts, self.rng.choice(["MAXVALUE", "1001"])]
+            cuts = [self.rng.choice(["MINVALUE", "0"]), *cuts,
+                    self.rng.choice(["MAXVALUE", "1001"])]
             if len(table.key) == 2 and self.chance(0.3):
                 column = ", ".join(table.key)
                 table.partition_columns.update(table.key)
@@ -189,14 +197,17 @@ class Schema:
     def index(self, table):
         if self.chance(0.15):
             how = f"({self.rng.choice(['ref', 'v', 'tenant, v DESC', 'name'])})"
+        elif self.chance(0.2):
+            how = f"USING hash ({self.rng.choice(['ref', 'v', 'k', 'tenant', 'name', 'tags'])})"
         else:
             how = f"USING gin ({', '.join(self.rng.sample(INVERTED, self.rng.randint(1, 3)))})"
         where = " WHERE v < 50" * self.chance(0.15)
         yield f"CREATE INDEX {self.new_name(table, 'INDEX')} ON {table.name} {how}{where}"
 
     def policy(self, table):
-        conditions = POLICIES + [f"ref IS NULL OR EXISTS (SELECT FROM {t.name} p WHERE p.id = {table.name}.ref)"
-                                 for t in table.earlier]
+        conditions = POLICIES + [
+            f"ref IS NULL OR EXISTS (SELECT FROM {t.name} p WHERE p.id = {table.name}.ref)"
+            for t in table.earlier]
         command = self.rng.choice(["ALL", "SELECT", *EVENTS])
         using = f" USING ({self.rng.choice(conditions)})" * (command != "INSERT")
         has_check = command == "INSERT" or command in ("ALL", "UPDATE") and self.chance(0.5)
@@ -207,7 +218,8 @@ class Schema:
 
     def trigger(self, table):
         name = self.new_name(table, "TRIGGER")
-        make = self.rng.choice([self.before_row] * 3 + [self.after_row] * 2 + [self.statement_trigger]
+        make = self.rng.choice([self.before_row] * 3 + [self.after_row] * 2
+                               + [self.statement_trigger]
                                + [self.transition_trigger] * 3 * table.has_transition_tables)
         body, definition = make(table)
         body = BODIES[body].replace("FROM @", f"FROM {table.name}")
@@ -235,7 +247,8 @@ class Schema:
 
     def row_trigger(self, table, timing, allowed, options=""):
         events = self.events(allowed)
-        target = self.rng.choice(list(table.partitions) + [table.name] * (1 + 3 * len(table.partitions)))
+        target = self.rng.choice(list(table.partitions)
+                                 + [table.name] * (1 + 3 * len(table.partitions)))
         return f"{timing} {events} ON {target} {options} FOR EACH ROW{self.when(events)}"
 
     def before_row(self, table):
@@ -262,8 +275,9 @@ class Schema:
             f"ON {self.rng.choice([table.name] * 8 + list(table.partitions))}")
 
     def transition_trigger(self, table):
-        event, body = self.rng.choice([("INSERT", "new_rows"), ("DELETE", "old_rows"), ("UPDATE", "new_rows"),
-                                       ("UPDATE", "old_rows"), ("UPDATE", "both_rows")])
+        event, body = self.rng.choice([("INSERT", "new_rows"), ("DELETE", "old_rows"),
+                                       ("UPDATE", "new_rows"), ("UPDATE", "old_rows"),
+                                       ("UPDATE", "both_rows")])
         tables = ("OLD TABLE old_rows " * (body != "new_rows")
                   + "NEW TABLE new_rows " * (body != "old_rows"))
         level = "ROW" if not table.partitions and self.chance(0.2) else "STATEMENT"
@@ -289,8 +303,8 @@ class Schema:
                 yield f"DROP {kind} {name}" + f" ON {table.name}" * (kind != "INDEX")
             yield from make(table)
         elif how == 8:
-            yield (f"ALTER TABLE {table.name} {self.rng.choice(['ENABLE', 'DISABLE', 'FORCE', 'NO FORCE'])}"
-                   " ROW LEVEL SECURITY")
+            verb = self.rng.choice(["ENABLE", "DISABLE", "FORCE", "NO FORCE"])
+            yield f"ALTER TABLE {table.name} {verb} ROW LEVEL SECURITY"
         elif how == 9:
             yield (f"ALTER TABLE {table.name} {self.rng.choice(['ENABLE', 'ENABLE', 'DISABLE'])} "
                    f"TRIGGER {self.rng.choice(['USER', *table.objects['TRIGGER']])}")

@@ -1,0 +1,43 @@
+-- A hash index takes values of any length, and serves every form of equality.
+create table t (id int primary key, url text, n numeric);
+insert into t select i, 'page ' || i % 500, i / 10.0 from generate_series(1, 1000) i;
+create function long_url(int) returns text language sql immutable as $$ select string_agg(md5(g::text), '') || $1 from generate_series(1, 1000) g $$;
+insert into t values (1001, long_url(1), null), (1002, null, 1);
+create index on t using hash (url);
+create index on t using hash (n) where id > 5;
+create index on t using hash (upper(url));
+insert into t values (1003, long_url(2), null), (1004, long_url(2), null);
+analyze t;
+select id from t where url = long_url(2) order by id desc;
+select id, url from t where url in ('page 7', 'page 3', 'page 7', null) order by url, id;
+select id from t where url = any ('{"page 1",none}') or url = long_url(1) order by 1;
+select id from t where url = 'page 1' or url is null order by 1;
+select id from t where url is null;
+select count(*), max(length(url)) from t where url < 'page 1';
+select min(url) from t where url like 'page 49%';
+select count(*) from t where url in (select 'page ' || i from generate_series(1, 3) i);
+select a.id, b.id from t a join t b on b.url = a.url where a.id = 1003 order by 2;
+select id from t where upper(url) = 'PAGE 9' order by 1;
+select id from t where n = 1.000 and id > 5 order by 1;
+update t set url = long_url(3) where url = 'page 9';
+update t set url = null where url = long_url(1);
+delete from t where url = long_url(2);
+select id from t where url in (long_url(1), long_url(2), long_url(3), 'page 9') order by 1;
+alter table t alter url type varchar(40000), alter n type int;
+select id from t where url = long_url(3) or (n = 100 and id > 999) order by 1;
+select pg_get_indexdef(indexrelid), amname, opcname from pg_index join pg_class c on c.oid = indexrelid join pg_am a on a.oid = relam
+    join pg_opclass o on o.oid = indclass[0] and opcmethod = a.oid where indrelid = 't'::regclass and indpred is null and indexprs is null order by 1;
+-- Foreign keys find their rows in it, and partitions inherit it.
+create table parent (name text primary key);
+create table child (id int, name text references parent on delete cascade) partition by list (id);
+create table child1 partition of child for values in (1);
+create index on child using hash (name);
+create table child2 partition of child default;
+insert into parent values ('a'), ('b');
+insert into child values (1, 'a'), (2, 'a'), (2, 'b'), (1, null);
+update parent set name = 'c' where name = 'b';
+delete from parent where name = 'a';
+select * from child where name in ('a', 'b');
+select indexdef from pg_indexes where tablename = 'child2';
+drop table t, child, parent;
+drop function long_url;
