@@ -14,6 +14,15 @@ static inline const struct table *ddl_member(const struct change *c, const struc
     return ddl_latest(c, catalog_table_by_id(c->catalog, t->partitioning->items[i].table));
 }
 
+/* ddl_partition_rights.c: a partition may have another owner than its parent. */
+/* 42501 unless the role owns the partition. */
+enum status ddl_check_member_owner(const struct change *c, const struct table *t,
+                                   struct err *err) MRD_CHECKED;
+/* The same, if the actions or what `t` inherits from `parent` (see ddl_inherit()) need that. */
+enum status ddl_check_member_change(const struct change *c, const struct table *t,
+                                    const struct alter_table_stmt *s, const struct table *parent,
+                                    uint32_t first, struct err *err) MRD_CHECKED;
+
 /* ddl_partition.c */
 /* Checks the clauses of CREATE TABLE. *out_parent is NULL without PARTITION OF. */
 enum status ddl_find_parent(struct change *c, const struct create_table_stmt *s,
@@ -44,6 +53,8 @@ enum status ddl_attach_index(struct change *c, const struct alter_table_stmt *s,
  * or id is at least `first`. Equivalent ones are attached. A new index has the id 0. */
 enum status ddl_inherit(struct building *b, const struct table *parent, uint32_t first,
                         struct err *err) MRD_CHECKED;
+/* Returns whether each NOT NULL column of the parent is one of `t` too. */
+bool ddl_has_not_nulls_of(const struct table *t, const struct table *parent);
 /* Returns whether `ix` of `t` can be attached to the index `of_parent`. */
 bool ddl_index_matches(const struct table *t, const struct index *ix, const struct table *parent,
                        const struct index *of_parent);

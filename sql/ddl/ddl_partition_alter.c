@@ -150,15 +150,6 @@ static enum status refuse_only(const struct table *t, struct err *err)
     return err_hint(err, "Do not specify the ONLY keyword.");
 }
 
-static bool has_not_nulls_of(const struct table *t, const struct table *parent)
-{
-    for (const struct column *c = parent->columns; c < parent->columns + parent->n_columns; c++) {
-        if (!c->hidden && c->not_null && !t->columns[table_column(t, c->name)].not_null)
-            return false;
-    }
-    return true;
-}
-
 /* Passing actions on */
 
 /* The column's keys, checks and references are inherited afterwards, under the parent's names. */
@@ -230,7 +221,7 @@ static enum status alter_members(struct change *c, const struct table *was,
         struct alter_table_stmt own = {
             .actions = arena_alloc(c->mem, (s->n_actions + 1) * sizeof *own.actions)};
 
-        if (s->table.only && !has_not_nulls_of(t, now))
+        if (s->table.only && !ddl_has_not_nulls_of(t, now))
             return refuse_only(now, err);
         for (size_t k = 0; k < s->n_actions; k++) {
             own.actions[own.n_actions] = s->actions[k];
@@ -249,6 +240,8 @@ static enum status alter_level(struct change *c, const struct table *t,
 {
     enum status st = ST_OK;
 
+    if (from.parent != NULL)
+        TRY(ddl_check_member_change(c, t, s, from.parent, from.first, err));
     for (size_t i = 0; t->partitioning != NULL && i < s->n_actions; i++) {
         TRY(check_parent_action(c, t, &s->actions[i], err));
         if (s->table.only && t->partitioning->n > 0 && needs_all(t, &s->actions[i]))

@@ -150,6 +150,15 @@ static enum status inherit_foreign_key(struct building *b, const struct table *p
     return ddl_append_constraint(b->t, &k, err);
 }
 
+bool ddl_has_not_nulls_of(const struct table *t, const struct table *parent)
+{
+    for (const struct column *c = parent->columns; c < parent->columns + parent->n_columns; c++) {
+        if (!c->hidden && c->not_null && !t->columns[table_column(t, c->name)].not_null)
+            return false;
+    }
+    return true;
+}
+
 enum status ddl_inherit(struct building *b, const struct table *parent, uint32_t first,
                         struct err *err)
 {

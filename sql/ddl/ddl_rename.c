@@ -147,8 +147,11 @@ static enum status rename_in_tree(struct change *c, const struct table *t,
     enum status st = x->kind == ALTER_RENAME_COLUMN ? rename_column(c, t, x, err)
                                                     : rename_constraint(c, t, x, err);
 
-    for (size_t i = 0; st == ST_OK && t->partitioning != NULL && i < t->partitioning->n; i++)
-        st = rename_in_tree(c, ddl_member(c, t, i), x, err);
+    for (size_t i = 0; st == ST_OK && t->partitioning != NULL && i < t->partitioning->n; i++) {
+        st = ddl_check_member_owner(c, ddl_member(c, t, i), err);
+        if (st == ST_OK)
+            st = rename_in_tree(c, ddl_member(c, t, i), x, err);
+    }
     return st;
 }
 

@@ -57,7 +57,8 @@ static bool is_row_trigger_with_tables(const struct trigger *t)
     return t->for_each_row && (t->old_table != NULL || t->new_table != NULL);
 }
 
-/* Copies the trigger `model` of `from` to `t` and the partitions below it. */
+/* Copies the trigger `model` of `from` to `t` and the partitions below it. That needs the privilege
+ * on each, because a row trigger also runs for those who write to a partition directly. */
 static enum status copy_down(struct change *c, const struct object *model, const struct table *from,
                              const struct table *t, bool replaces, struct err *err)
 {
@@ -67,6 +68,7 @@ static enum status copy_down(struct change *c, const struct object *model, const
         .kind = OBJECT_TRIGGER, .schema = t->id, .name = model->name, .trigger = &copy};
     enum status st;
 
+    TRY(ddl_check_table(c, t, RIGHT_TRIGGER, err));
     if (old != NULL && !replaces)
         return duplicate(trigger_name(model), t->name, err);
     TRY(trigger_for_partition(model->trigger, from, t, c->mem, &copy, err));
@@ -319,21 +321,6 @@ out:
     return st;
 }
 
-/* A row trigger also runs for those who write to a partition directly. */
-static enum status check_partition_rights(struct change *c, const struct table *t, struct err *err)
-{
-    enum status st = ST_OK;
-
-    for (size_t i = 0; t != NULL && t->partitioning != NULL && i < t->partitioning->n; i++) {
-        const struct table *member = ddl_member(c, t, i);
-
-        TRY(check_right(c, catalog_object_by_id(c->catalog, member->id), RIGHT_TRIGGER, err));
-        TRY(check_partition_rights(c, member, err));
-    }
-out:
-    return st;
-}
-
 static enum status check_create(struct change *c, const struct trigger_stmt *s,
                                 const struct object *relation, struct err *err)
 {
@@ -375,8 +362,6 @@ static enum status create(struct change *c, const struct trigger_stmt *s,
 
     TRY(check_create(c, s, relation, err));
     TRY(define(c, s, relation, &t, err));
-    if (t.for_each_row)
-        TRY(check_partition_rights(c, table, err));
     if (old != NULL && (!s->replace || old->trigger->constraint || old->trigger->inherited))
         return duplicate(s->name, relation->name, err);
     if (table != NULL && (p != NULL || table->partition_of != 0) && is_row_trigger_with_tables(&t))

@@ -213,6 +213,8 @@ static enum status analyze_tree(struct session *s, const struct txn_patience *ho
     uint32_t ids[CATALOG_COLUMNS_MAX];
     enum status st;
 
+    if (!may_analyze(s, t))
+        return ST_OK;
     TRY(column_ids(t, columns, ids, err));
     if (t->partitioning == NULL)
         return analyze(s->db, how, t->id, ids, columns->n, err);
@@ -238,8 +240,6 @@ static enum status analyze_named(struct session *s, const struct txn_patience *h
                        o->name);
         return ST_OK;
     }
-    if (!may_analyze(s, o->table))
-        return ST_OK;
     st = analyze_tree(s, how, o->table, &a->columns, err);
 out:
     return st;
