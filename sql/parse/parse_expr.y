@@ -381,9 +381,12 @@ opt_else(A) ::= ELSE expr(X). { A = X; }
 
 /* ---- functions ---- */
 
+/* These can name a function but not a column. The other such keywords fall back to ID. */
+%token_class func_keyword CROSS|FULL|INNER|IS|ISNULL|JOIN|LIKE|NATURAL|NOTNULL|OUTER|SIMILAR.
 %type func_name {struct ident_list}
 func_name(A) ::= ID(T). { A = one_ident(p, ident_of(T)); }
 func_name(A) ::= DOUBLE(T). { A = one_ident(p, ident_of(T)); }
+func_name(A) ::= func_keyword(T). { A = one_ident(p, ident_of(T)); }
 func_name(A) ::= qdotted(A).
 
 %type func {struct expr *}
