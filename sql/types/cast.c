@@ -167,6 +167,12 @@ static enum status to_text(CAST_ARGS)
     return ST_OK;
 }
 
+/* The input function cuts a text that is too long for a name. */
+static enum status to_name(CAST_ARGS)
+{
+    return datum_input(TYPE_NAME, datum_output(in, env, mem), env, mem, out, err);
+}
+
 static enum status from_text(CAST_ARGS)
 {
     return datum_input(out->type, in->s, env, mem, out, err);
@@ -221,17 +227,21 @@ struct entry {
     ENTRY(t, TEXT, ASSIGNMENT, immutable, false, to_text),        \
         ENTRY(t, VARCHAR, ASSIGNMENT, immutable, false, to_text), \
         ENTRY(t, CITEXT, ASSIGNMENT, immutable, false, to_text),  \
+        ENTRY(t, NAME, ASSIGNMENT, immutable, false, to_name),    \
         ENTRY(t, BPCHAR, ASSIGNMENT, immutable, false, to_text)
 #define FROM_TEXT(t, immutable)                                   \
     ENTRY(TEXT, t, EXPLICIT, immutable, false, from_text),        \
         ENTRY(VARCHAR, t, EXPLICIT, immutable, false, from_text), \
         ENTRY(CITEXT, t, EXPLICIT, immutable, false, from_text),  \
+        ENTRY(NAME, t, EXPLICIT, immutable, false, from_text),    \
         ENTRY(BPCHAR, t, EXPLICIT, immutable, false, from_text)
 #define ARRAY_TEXT(t, immutable)                                                    \
     ONE(TYPE_ARRAY_OF(t), TYPE_TEXT, ASSIGNMENT, immutable, false, to_text),        \
         ONE(TYPE_ARRAY_OF(t), TYPE_VARCHAR, ASSIGNMENT, immutable, false, to_text), \
         ONE(TYPE_ARRAY_OF(t), TYPE_BPCHAR, ASSIGNMENT, immutable, false, to_text),  \
+        ONE(TYPE_ARRAY_OF(t), TYPE_NAME, ASSIGNMENT, immutable, false, to_name),    \
         ONE(TYPE_UNKNOWN, TYPE_ARRAY_OF(t), IMPLICIT, immutable, false, from_text), \
+        ONE(TYPE_NAME, TYPE_ARRAY_OF(t), EXPLICIT, immutable, false, from_text),    \
         ONE(TYPE_TEXT, TYPE_ARRAY_OF(t), EXPLICIT, immutable, false, from_text),    \
         ONE(TYPE_VARCHAR, TYPE_ARRAY_OF(t), EXPLICIT, immutable, false, from_text), \
         ONE(TYPE_BPCHAR, TYPE_ARRAY_OF(t), EXPLICIT, immutable, false, from_text)
@@ -285,6 +295,7 @@ static const struct entry casts[TYPE_COUNT][TYPE_COUNT] = {
     CAST(VARCHAR, CITEXT, ASSIGNMENT, to_text),
     CAST(BPCHAR, CITEXT, ASSIGNMENT, to_text),
     CAST(NAME, CITEXT, ASSIGNMENT, to_text),
+    CAST(CITEXT, NAME, ASSIGNMENT, to_name),
     TEXT_FORM(JSON, true),
     TEXT_FORM(JSONB, true),
     TEXT_FORM(JSONPATH, true),
@@ -384,6 +395,7 @@ static const struct entry casts[TYPE_COUNT][TYPE_COUNT] = {
     STABLE(TEXT, REGCLASS, IMPLICIT, from_text),
     STABLE(VARCHAR, REGCLASS, IMPLICIT, from_text),
     STABLE(BPCHAR, REGCLASS, EXPLICIT, from_text),
+    STABLE(NAME, REGCLASS, EXPLICIT, from_text),
     TYPE_FORM(NAME, true),
     RELABEL(NAME, TEXT),
     RELABEL_TO(NAME, VARCHAR, ASSIGNMENT),
@@ -395,6 +407,8 @@ static const struct entry casts[TYPE_COUNT][TYPE_COUNT] = {
     CAST(CHAR, TEXT, IMPLICIT, to_text),
     CAST(CHAR, VARCHAR, ASSIGNMENT, to_text),
     CAST(CHAR, BPCHAR, ASSIGNMENT, to_text),
+    CAST(CHAR, NAME, ASSIGNMENT, to_name),
+    CAST(NAME, CHAR, EXPLICIT, from_text),
     CAST(CHAR, INT4, EXPLICIT, char_to_int),
     CAST(INT4, CHAR, EXPLICIT, int_to_char),
     CAST(TEXT, CHAR, ASSIGNMENT, from_text),
