@@ -71,6 +71,7 @@ struct rte {
     /* NULL, or for each hidden column: it has a name that was looked for here. Noted for bind_options.uses. */
     bool *shadowing;
     bool asked;                       /* an expression looks at one of them */
+    bool reads_tableoid;              /* which needs SELECT on the whole table */
     uint8_t *uses;                    /* rights that the statement needs on each column */
     const struct table *table;        /* TABLE */
     const struct virtual_table *virt; /* VIRTUAL */

@@ -241,6 +241,8 @@ static enum status check_one(const struct binder *b, const struct bind_access *a
         return rights_deny(a->object, err);
     for (size_t i = 0; i < n; i++)
         uses[i] = use_of(a, i);
+    if (a->rte->reads_tableoid && (rights_of(a) & RIGHT_SELECT) != 0)
+        TRY(rights_check(c, whose->role, now, RIGHT_SELECT, err));
     TRY(rights_check_columns(c, whose->role, now, rights_of(a), uses, n, err));
     if (then_too && !rights_owns(whose->catalog, whose->role, now))
         TRY(rights_check_columns(whose->bound, whose->role, a->object, rights_of(a), uses, n, err));

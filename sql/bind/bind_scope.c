@@ -240,7 +240,7 @@ static struct bx *partition_oid(struct binder *b, struct block *k, struct block 
     for (; k != home; k = k->outer, level++)
         k->query->correlated = true;
     note_dependency(home, c);
-    r->want[column] = r->asked = true;
+    r->want[column] = true;
     return bx_var(b, level, r->slot + column, TYPE_OID, -1, c->table, "tableoid");
 }
 
@@ -258,6 +258,7 @@ static struct bx *bind_tableoid(struct binder *b, struct block *from, const char
             if ((table != NULL && !is_of_table(c, schema, table)) || c->rte == NULL ||
                 c->join != NULL || (c->rte->virt == NULL && c->rte->table == NULL))
                 continue;
+            c->rte->asked = c->rte->reads_tableoid = true;
             if (b->opts->as_written)
                 return bx_var(b, level, c->rte->slot, TYPE_OID, -1, c->table, "tableoid");
             if (c->rte->table != NULL && c->rte->table->partitioning != NULL &&

@@ -1,0 +1,28 @@
+-- tableoid needs SELECT on the table: a privilege on some of its columns is not enough.
+create role tr_user;
+create table plain (id int, secret text);
+create table parted (id int, secret text) partition by list (id);
+create table parted1 partition of parted default;
+create view shown as select tableoid as place, id from plain;
+insert into plain values (1);
+insert into parted values (1);
+alter table plain enable row level security;
+create policy by_place on plain using (tableoid <> 0);
+grant select (id), insert, update, delete on plain, parted to tr_user;
+grant select on shown to tr_user;
+set role tr_user;
+select id from plain;
+select place::regclass from shown;
+select tableoid from plain;
+select id from parted p where exists (select where p.tableoid <> 0);
+insert into plain values (2) returning tableoid;
+delete from parted where tableoid = 0;
+update parted set id = 2 where id = 1;
+reset role;
+grant select on plain, parted to tr_user;
+set role tr_user;
+select a.tableoid::regclass, b.tableoid::regclass from plain a, parted b;
+reset role;
+drop view shown;
+drop table plain, parted;
+drop role tr_user;
