@@ -32,6 +32,13 @@ static enum status other_row(struct err *err)
                    "function return row and query-specified return row do not match");
 }
 
+static enum status outdated_row(struct err *err)
+{
+    (void)err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
+                  "the columns of a row type have changed since this row was made");
+    return err_hint(err, "Assign the variable again after the schema change.");
+}
+
 static enum status field(FUNC_ARGS)
 {
     struct record_iter it;
@@ -50,7 +57,7 @@ static enum status field(FUNC_ARGS)
             return ST_OK;
         }
     }
-    return other_row(err);
+    return type_is_composite(args[0].type) ? outdated_row(err) : other_row(err);
 }
 
 /* `path`: the numbers of n fields, each inside the one before. A NULL on the way becomes a row of NULLs. */

@@ -127,6 +127,10 @@ static enum status hold_loops(struct session *s, struct err *err)
     for (struct portal *p = s->portals; st == ST_OK && p != NULL; p = p->next) {
         if (!p->pinned || p->made == 0)
             continue;
+        if (p->prepared->stmt->kind != STMT_SELECT || stmt_changes_data(p->prepared->stmt))
+            return err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                           "cannot end the transaction inside a loop over a statement that is not "
+                           "a read-only query");
         st = portal_hold(s, p, err);
         if (st == ST_OK)
             p->made = 0;
