@@ -67,6 +67,8 @@ struct bench {
     int64_t run_ns, warmup_ns;
     int64_t n_tablets; /* that the table is cut into */
     int64_t n_idle;    /* tablets of another table, which nobody asks */
+    /* The cluster is the benchmark's own, with nodes 1 to n_where, so it may move leaders. */
+    bool assigns_leaders;
     struct zipf zipf;
     pid_t pids[BENCH_PIDS_MAX];
     size_t n_pids;

@@ -462,9 +462,33 @@ bool kv_add_idle_tablets(struct mrd_conn *c, int64_t n, size_t n_nodes)
     return create_idle_table(c, n) && (n <= (int64_t)n_nodes || await_shares(c, n_nodes));
 }
 
+/* Assigns the leaders of kv to the nodes in turn, which is faster than the nodes' own balancing.
+ * That takes care of the transfers that fail. */
+static bool assign_leaders(const struct bench *b, struct mrd_conn *c)
+{
+    int64_t ids[BENCH_TABLETS_MAX];
+    struct mrd_rows *rows = NULL;
+    size_t n = 0;
+    char sql[80];
+
+    if (mrd_query(c, "SELECT tablet_id FROM meridian.tablets WHERE start_key LIKE 'kv%'", &rows) !=
+        MRD_OK)
+        return load_failed(c);
+    while (n < BENCH_TABLETS_MAX && mrd_next(rows) == MRD_OK)
+        ids[n++] = mrd_get_int64(rows, 0);
+    mrd_rows_close(rows);
+    for (size_t i = 0; i < n; i++) {
+        (void)snprintf(sql, sizeof sql, "ALTER CLUSTER GROUP %" PRId64 " SET LEADER TO NODE %zu",
+                       ids[i], i % b->n_where + 1);
+        (void)mrd_run(c, sql, NULL);
+    }
+    return true;
+}
+
 static bool cut_all(const struct bench *b, struct mrd_conn *c)
 {
-    if (!cut(c, "kv", b->n_tablets, b->n_keys / b->n_tablets))
+    if (!cut(c, "kv", b->n_tablets, b->n_keys / b->n_tablets) ||
+        (b->assigns_leaders && !assign_leaders(b, c)))
         return false;
     return (b->n_idle == 0 || create_idle_table(c, b->n_idle)) &&
            (b->n_where == 1 || b->n_tablets + b->n_idle <= (int64_t)b->n_where ||

@@ -33,6 +33,7 @@ static bool start_nodes(struct bench_source *s)
     }
     kv->n_pids = kv->n_where = SOURCE_NODES;
     kv->n_tablets = s->n_tablets;
+    kv->assigns_leaders = true;
     return true;
 }
 
