@@ -129,6 +129,7 @@ set_tests_properties(tcl.jobs tcl.residency tcl.meridian tcl.clients tcl.large t
   PROPERTIES COST 100) # the longest begin first
 set_tests_properties(tcl.recover PROPERTIES TIMEOUT 3600) # the full tier repeats it 100 times
 set_tests_properties(tcl.lockstep PROPERTIES TIMEOUT 7200) # the full tier makes it long
+set_tests_properties(tcl.stopped_consumers PROPERTIES TIMEOUT 1800 COST 100)
 
 file(GLOB test_dirs CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*/CMakeLists.txt)
 # Last comes chaos, whose campaigns mostly wait, but want the machine: they begin when MRD_TESTS_BEFORE are done. Only the
