@@ -303,6 +303,7 @@ void sim_run(const struct sim_options *opts, struct sim_result *out)
     free(w->leads);
     free(w->txns);
     free(w->handed);
+    free(w->gaps);
     fibers_drop(w);
     buf_fini(&w->proofs);
     free(w->released);

@@ -416,6 +416,10 @@ struct world {
     size_t n_txns, cap_txns;
     struct txn_id *handed; /* r.n_handed; owned */
     size_t cap_handed;
+    struct leader_gap {
+        int64_t ended_at, length_ns;
+    } * gaps; /* the periods between two leaders of the first tablet; owned */
+    size_t n_gaps, cap_gaps;
     struct buf proofs;       /* of all nodes, as text */
     bool judges_proofs;      /* what fails now is their fault */
     struct ballot *released; /* ballots that their owners released */

@@ -243,6 +243,9 @@ static void on_leading(void *arg, uint64_t term, tstamp lease_start, tstamp floo
         return;
     sim_trace(n->world, "n%u serves in term %llu", n->id, (unsigned long long)term);
     n->world->r.n_leaders++;
+    if (lease_start > floor_ts)
+        VEC_PUSH(n->world->gaps, n->world->n_gaps, n->world->cap_gaps) =
+            (struct leader_gap){n->world->now, lease_start - floor_ts};
     check_leading(n->world, n);
     calm_serves(n->world, n);
 }
@@ -464,6 +467,19 @@ static bool is_left_behind(const struct look *l, const struct ltxn *x)
                          x->node.id.start < l->world->heal_at);
 }
 
+/* The time since `since` in which a leader could have accepted a release. */
+static int64_t time_with_leader_ns(const struct world *w, int64_t since)
+{
+    int64_t ns = w->now - since;
+
+    for (size_t i = w->n_gaps; i > 0 && w->gaps[i - 1].ended_at > since; i--) {
+        const struct leader_gap *gap = &w->gaps[i - 1];
+
+        ns -= gap->length_ns < gap->ended_at - since ? gap->length_ns : gap->ended_at - since;
+    }
+    return ns;
+}
+
 /* A gateway names its open transactions to their leader, every two seconds. */
 static void check_wanted(void *arg, struct idnode *idn)
 {
@@ -473,7 +489,7 @@ static void check_wanted(void *arg, struct idnode *idn)
 
     if (!is_left_behind(l, x) && !session_is_open(l->world, idn->id) && x->gateway != l->node->id &&
         x->commit == NULL && heard_at > l->world->heal_at &&
-        l->world->now - heard_at > 2 * SPACE_HEARD_MS * (int64_t)NS_PER_MS)
+        time_with_leader_ns(l->world, heard_at) > 2 * SPACE_HEARD_MS * (int64_t)NS_PER_MS)
         sim_fail(l->world, "n%u keeps locks of transaction %lld.%u.%u, which has ended",
                  l->node->id, (long long)idn->id.start, idn->id.gateway, idn->id.counter);
 }
