@@ -483,9 +483,9 @@ static inline struct bytes content(struct rd *r)
 }
 
 /* Reads one field's content; the column's type says what it must be. */
-static enum status get_field(struct rd *r, unsigned kind, const struct table *t,
-                             const struct column *c, struct datum *out, struct arena *mem,
-                             struct err *err)
+static inline __attribute__((always_inline)) enum status
+get_field(struct rd *r, unsigned kind, const struct table *t, const struct column *c,
+          struct datum *out, struct arena *mem, struct err *err)
 {
     uint64_t bits;
     struct bytes s;
