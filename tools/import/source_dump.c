@@ -24,6 +24,7 @@ struct dump {
     enum charset charset;  /* from SET NAMES */
     bool is_lossy;         /* that character set is unknown, or lacks some characters */
     bool is_utc;           /* SET TIME_ZONE chose UTC */
+    bool prepared_setting; /* the last PREPARE was one of Percona's */
     const char *database;  /* from USE; in the schema's arena */
 };
 
@@ -205,6 +206,22 @@ static enum status parse_create(struct dump *d, struct err *err)
     return ST_OK;
 }
 
+/* Percona's mysqldump prepares and executes statements that find and set a MyRocks variable. */
+static bool is_percona_setting(struct dump *d)
+{
+    static const char variables[] = "rocksdb_get_is_supported rocksdb_enable_bulk_load "
+                                    "enable_bulk_load disable_bulk_load";
+    struct statement *s = &d->statement;
+
+    if (statement_accept(s, "PREPARE s FROM @")) {
+        d->prepared_setting = statement_at_any(s, variables);
+        return d->prepared_setting;
+    }
+    return statement_accept(s, "SELECT COUNT ( * ) INTO @") ||
+           statement_accept(s, "DEALLOCATE PREPARE") ||
+           (d->prepared_setting && statement_accept(s, "EXECUTE s"));
+}
+
 static enum status parse_definition(struct dump *d, struct err *err)
 {
     static const char ignored[] = "DROP LOCK UNLOCK BEGIN START STOP COMMIT FLUSH CHANGE ANALYZE";
@@ -221,7 +238,7 @@ static enum status parse_definition(struct dump *d, struct err *err)
     }
     if (statement_ended(s) || statement_at_any(s, ignored) ||
         statement_accept(s, "ALTER DATABASE") || statement_accept(s, "SELECT SETVAL") ||
-        statement_accept(s, "DO SETVAL"))
+        statement_accept(s, "DO SETVAL") || is_percona_setting(d))
         return ST_OK;
     if (statement_at_any(s, "UPDATE DELETE TRUNCATE LOAD ALTER RENAME GRANT CALL SOURCE SELECT"))
         (void)import_error(err, "line %" PRId64 ": %s statements cannot be imported", first->line,
