@@ -131,7 +131,8 @@ static enum status run(struct expiry_session *e, struct buf *sql, struct results
 enum status expiry_open(struct expiry_session *e, struct sql_database *db,
                         struct expiry_timeouts timeouts, struct err *err)
 {
-    const struct session_options opts = {.application_name = EXPIRY_JOB_KIND,
+    const struct session_options opts = {.user = roles_name(e->catalog, NULL, CATALOG_SUPERUSER),
+                                         .application_name = EXPIRY_JOB_KIND,
                                          .database = database_of(e->catalog, e->table)};
     /* Keys make a round trip through text, whatever the database's own settings are. */
     const char *const settings[][2] = {{"statement_timeout", timeouts.statement},
@@ -147,6 +148,7 @@ enum status expiry_open(struct expiry_session *e, struct sql_database *db,
     /* The statements are the first superuser's, and whatever they call runs as the owner. */
     e->owner = roles_owner_of(e->catalog, e->table, &e->session->who.shown);
     e->owner.session = e->owner.current;
+    e->session->who.job_owner = e->owner.role;
     e->session->env.user = &e->owner;
 out:
     return st;

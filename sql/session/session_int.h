@@ -270,6 +270,7 @@ struct session {
         uint32_t login;   /* the role that has connected; 0: no catalog has said it yet */
         bool trusted;     /* there is no role of its name: it is the first superuser */
         uint32_t definer; /* the owner of the running SECURITY DEFINER function; or 0 */
+        uint32_t job_owner;     /* in a job's session, the session_user of its routines; or 0 */
         struct func_user shown; /* names: heap */
     } who;
     struct sql_login stale_login; /* valid while .stale is set: see login_confirm() */

@@ -83,6 +83,10 @@ static void know_definer(struct session *s)
     set_name(&s->who.shown.current, role != 0 ? roles_name(s->who.by, &s->who.shown, role) : "");
     s->who.shown.role = role;
     s->who.shown.superuser = roles_is_superuser(s->who.by, role);
+    if (roles_by_id(s->who.by, s->who.job_owner) != NULL) {
+        set_name(&s->who.shown.session, roles_name(s->who.by, NULL, s->who.job_owner));
+        settings_tell_superuser(s->settings, roles_is_superuser(s->who.by, s->who.job_owner));
+    }
 }
 
 void session_know_roles(struct session *s)
