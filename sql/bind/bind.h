@@ -308,6 +308,10 @@ struct dml {
     bool instead; /* the target is a view with INSTEAD OF triggers, and `table` has no indexes */
     bool partition_triggers; /* the table is partitioned, and a partition has triggers */
 };
+static inline bool dml_only_inserts(const struct dml *d)
+{
+    return d->kind == DML_INSERT && d->conflict != CONFLICT_UPDATE;
+}
 /* Returns what late_arbiter has to be. */
 const struct index *dml_late_arbiter(const struct dml *d);
 

@@ -1240,7 +1240,9 @@ enum status dml_change_row(struct node *n, const struct datum *old, const struct
     enum status st = ST_OK;
 
     /* Of several writers in one statement the first to change a row is the only one. */
-    if (n->run->o.bound->with_writes)
+    if (n->run->trigger_changed_target)
+        TRY(triggers_check_unchanged(&w, n->run->view, old, fresh == NULL, err));
+    else if (n->run->o.bound->with_writes)
         TRY(write_is_overtaken(&w, n->run->view, old, &overtaken, err));
     *out_done = !overtaken;
     if (!overtaken && dml_of(n)->triggers != NULL)

@@ -248,7 +248,8 @@ struct run {
     bool finished;                   /* nothing is left to be written */
     struct run_triggers *triggers;   /* exec_trigger.c; NULL: none has been met */
     struct router *routers;          /* exec_route.c */
-    bool firing;                     /* it is waiting for one of its triggers */
+    bool *firing; /* while it waits for a trigger, &trigger_changed_target; otherwise NULL */
+    bool trigger_changed_target; /* a trigger may have changed rows that the statement writes */
     uint64_t affected;
     uint64_t ticks;
     struct spill_file *spill_file; /* exec_spill.h; NULL: memory was enough so far */

@@ -3,6 +3,7 @@
  * the one that calls it. Recursion ends where the stack does (54001).
  */
 #include "sql/bind/routine.h"
+#include "sql/catalog/partition.h"
 #include "sql/exec/exec_int.h"
 #include "sql/limits.h"
 
@@ -29,28 +30,38 @@ static bool has_actions(const struct table *t)
     return false;
 }
 
-/* May the one change rows of the other's table, perhaps by the actions of foreign keys? */
-static bool may_change(const struct dml *inner, const struct dml *outer)
+/* Returns whether `t` is `ancestor` or one of its partitions, at any level. */
+static bool is_within(const struct catalog *c, const struct table *t, const struct table *ancestor)
 {
-    bool only_adds = inner->kind == DML_INSERT && inner->conflict != CONFLICT_UPDATE;
+    while (t != NULL && t->id != ancestor->id)
+        t = partition_parent(c, t);
+    return t != NULL;
+}
 
-    return inner->table->id == outer->table->id ||
-           (!only_adds && inner->table->n_references > 0 && has_actions(outer->table));
+/* May the one change rows of the other's table, perhaps by the actions of foreign keys? */
+static bool may_change(const struct catalog *c, const struct dml *inner, const struct dml *outer)
+{
+    return is_within(c, inner->table, outer->table) || is_within(c, outer->table, inner->table) ||
+           (!dml_only_inserts(inner) && inner->table->n_references > 0 &&
+            has_actions(outer->table));
 }
 
 /* A statement that writes has read rows, and looked for keys, ahead of time: nobody may change them under it (Q3). */
 static enum status check_callers(const struct run *caller, const struct dml *d, struct err *err)
 {
     for (; caller != NULL; caller = caller->caller) {
-        /* G2: one that is firing a trigger looks for such changes itself. */
-        for (unsigned i = 0; !caller->firing && i <= caller->o.bound->n_withs; i++) {
+        for (unsigned i = 0; i <= caller->o.bound->n_withs; i++) {
             const struct dml *outer = writer_at(caller->o.bound, i);
 
-            if (outer != NULL && may_change(d, outer))
+            if (outer == NULL || !may_change(caller->o.catalog, d, outer))
+                continue;
+            if (caller->firing == NULL)
                 return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                                "a function cannot modify table \"%s\" while the calling statement "
                                "is modifying it",
                                outer->table->name);
+            /* G2: one that is firing a trigger looks for such changes itself. */
+            *caller->firing |= !dml_only_inserts(d);
         }
     }
     return ST_OK;

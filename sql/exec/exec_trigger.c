@@ -94,9 +94,9 @@ static enum status fire(struct run *r, struct trigger_call *call, struct arena *
     call->catalog = r->o.catalog;
     call->caller = r;
     call->result = &result;
-    r->firing = true;
+    r->firing = &r->trigger_changed_target;
     st = trigger_invoke(r->o.pool, call, err);
-    r->firing = false;
+    r->firing = NULL;
     call->result = NULL;
     *out = st == ST_OK ? *result.first.rows[0] : datum_null(TYPE_RECORD);
     return st;

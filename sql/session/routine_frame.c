@@ -5,7 +5,6 @@
 
 #include "base/check.h"
 #include "sql/bind/routine.h"
-#include "sql/catalog/partition.h"
 #include "sql/catalog/rights.h"
 #include "sql/limits.h"
 #include "sql/plpgsql/plpgsql.h"
@@ -159,61 +158,6 @@ static enum status interpret(void *session, const struct interpreted_call *call,
     if (mem != NULL)
         run_pool_give(&s->pool, mem);
     return st;
-}
-
-/* Schema changes under a calling statement */
-
-struct table_change {
-    const struct catalog *now, *then;
-    const struct object *changed;
-};
-
-static void note_version(void *arg, const struct object *o)
-{
-    struct table_change *change = arg;
-    const struct table *now = catalog_table_by_id(change->now, o->id);
-
-    if (o->table != NULL && (now == NULL || now->version != o->table->version))
-        change->changed = o;
-}
-
-static void note_change(void *arg, const struct object *o, unsigned rights)
-{
-    (void)rights;
-    note_version(arg, o);
-    partition_each(((struct table_change *)arg)->then, o->table, note_version, arg);
-}
-
-/* Its checks and referential actions may reach any table that has a foreign key. */
-static void note_foreign_changes(const struct catalog *then, struct table_change *change)
-{
-    for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
-        bool is_linked = o->table != NULL && o->table->n_references > 0;
-
-        for (size_t i = 0; o->table != NULL && i < o->table->n_constraints; i++)
-            is_linked |= o->table->constraints[i].foreign != NULL;
-        if (is_linked)
-            note_version(change, o);
-    }
-}
-
-enum status session_check_callers(struct session *s, const struct stmt *by, struct err *err)
-{
-    struct table_change change = {.now = s->catalog};
-
-    for (const struct run *r = session_routine_caller(s); r != NULL; r = run_caller(r)) {
-        const struct run_options *o = run_options_of(r);
-
-        change.then = o->catalog;
-        bind_each_access(o->bound, note_change, &change);
-        if (o->bound->with_writes || (o->bound->dml != NULL && o->bound->dml->foreign))
-            note_foreign_changes(o->catalog, &change);
-    }
-    if (change.changed == NULL)
-        return ST_OK;
-    return err_set(err, ST_REJECT, SQLSTATE_OBJECT_IN_USE,
-                   "cannot %s \"%s\" because it is being used by active queries in this session",
-                   by->kind == STMT_TRUNCATE ? "TRUNCATE" : ddl_tag(by), change.changed->name);
 }
 
 /* The host */
