@@ -25,6 +25,7 @@ enum {
     PG_OID_INTERNAL = 12, /* languages */
     PG_OID_SQL = 14,
     PG_OID_PLPGSQL = 15,
+    PG_OID_BUILTIN_TRIGGERS = 3751, /* plus an enum trigger_builtin */
     PG_OID_COLLATION_DEFAULT = 100,
     PG_OID_COLLATION_C = 950,
     PG_OID_TABLESPACE = 1663,

@@ -97,7 +97,8 @@ enum status term_class_check(enum term_class class, enum sql_type type, struct e
                        type_info(type)->name);
     if (class == TERMS_HASH)
         return row_check_key_type(&(struct column){.type = type}, err);
-    if (class == TERMS_TRIGRAM && (type == TYPE_TEXT || type == TYPE_VARCHAR))
+    if (class == TERMS_TRIGRAM &&
+        (type == TYPE_TEXT || type == TYPE_VARCHAR || type == TYPE_CITEXT))
         return ST_OK;
     if (term_class_default(type) == (class == TERMS_JSONB_PATH ? TERMS_JSONB : class))
         return ST_OK;

@@ -4,6 +4,7 @@
 #include "sql/func/func_int.h"
 #include "sql/func/func_poly.h"
 #include "sql/func/func_rows.h"
+#include "sql/types/array.h"
 #include "sql/types/cast.h"
 #include "sql/types/type_name.h"
 
@@ -399,6 +400,8 @@ static enum status format_type(FUNC_ARGS)
     FUNC_UNUSED;
     if (args[0].null)
         *out = datum_null(TYPE_TEXT);
+    else if (func_result_only_name(args[0].i) != NULL)
+        (void)func_put_text(bytes_str(func_result_only_name(args[0].i)), out);
     else if (func_polymorphic_name(args[0].i) != NULL)
         (void)func_put_text(bytes_str(func_polymorphic_name(args[0].i)), out);
     else
@@ -410,6 +413,27 @@ static enum status format_type(FUNC_ARGS)
                           : func_show_type(env, type_name_format(t, typmod, mem), mem)),
             out);
     return ST_OK;
+}
+
+static enum status oidvectortypes(FUNC_ARGS)
+{
+    struct datum one[2] = {[1] = datum_null(TYPE_INT4)}, name = {.type = TYPE_TEXT};
+    struct datum oids = {.type = type_array_behind(TYPE_OIDVECTOR), .s = args[0].s};
+    struct buf list = {0};
+    struct array_iter it;
+    enum status st = ST_OK;
+
+    FUNC_UNUSED;
+    array_open(&oids, &it);
+    while (array_next(&it, mem, &one[0])) {
+        TRY(format_type(env, one, 2, mem, &name, err));
+        buf_printf(&list, "%s%.*s", list.len > 0 ? ", " : "", (int)name.s.len,
+                   (const char *)name.s.ptr);
+    }
+    st = func_put_text(list.len > 0 ? arena_copy(mem, buf_bytes(&list)) : bytes_str(""), out);
+out:
+    buf_fini(&list);
+    return st;
 }
 
 static enum status encoding_name(FUNC_ARGS)
@@ -593,6 +617,7 @@ static const struct func table[] = {
      .lax = true,
      .volatility = FUNC_STABLE,
      .call = format_type},
+    F("oidvectortypes", TEXT, oidvectortypes, TYPE_OIDVECTOR),
 };
 
 const struct func_table func_catalog_table = {table, sizeof table / sizeof table[0]};

@@ -22,6 +22,17 @@ static bool has_same_terms(enum sql_type a, enum sql_type b)
                                                 : type_ops(a)->key_class == type_ops(b)->key_class;
 }
 
+/* Returns the column whose terms of this class are those of `e`, or -1. */
+static int indexed_column(const struct rte *r, const struct bx *e, enum term_class class)
+{
+    if (type_is_array(e->type))
+        return access_column_at(r, e);
+    if (class == TERMS_TRIGRAM && e->kind == BX_CAST && e->cast.cast->from == TYPE_CITEXT &&
+        e->type == TYPE_TEXT)
+        e = e->cast.arg;
+    return access_column_of(r, e);
+}
+
 static bool match(const struct query *q, const struct rte *r, const struct index *ix, rel_set avail,
                   const struct bx *e, struct term_cond *out)
 {
@@ -37,9 +48,7 @@ static bool match(const struct query *q, const struct rte *r, const struct index
             plan_is_volatile(value) || (plan_mask(q, value) & ~avail) != 0)
             continue;
         for (size_t k = 0; k < ix->n_parts; k++) {
-            if (ix->parts[k].column == (type_is_array(column->type)
-                                            ? access_column_at(r, column)
-                                            : access_column_of(r, column)) &&
+            if (ix->parts[k].column == indexed_column(r, column, ix->classes[k]) &&
                 term_class_supports(ix->classes[k], op)) {
                 *out = (struct term_cond){k, op, value};
                 return true;

@@ -299,6 +299,21 @@
     C(available, name, NAME) C(available, default_version, TEXT)                                  \
     C(available, installed_version, TEXT) C(available, comment, TEXT)
 
+#define PG_AVAILABLE_EXTENSION_VERSIONS(C)                                                        \
+    C(versions, name, NAME) C(versions, version, TEXT) C(versions, installed, BOOL)               \
+    C(versions, superuser, BOOL) C(versions, trusted, BOOL) C(versions, relocatable, BOOL)        \
+    C(versions, schema, NAME) C(versions, requires, ARRAY_OF(NAME)) C(versions, comment, TEXT)
+
+#define PG_PREPARED_XACTS(C)                                                                      \
+    C(prepared_xacts, transaction, INT8) C(prepared_xacts, gid, TEXT)                             \
+    C(prepared_xacts, prepared, TIMESTAMPTZ) C(prepared_xacts, owner, NAME)                       \
+    C(prepared_xacts, database, NAME)
+
+#define PG_STAT_USER_FUNCTIONS(C)                                                                 \
+    C(user_functions, funcid, OID) C(user_functions, schemaname, NAME)                            \
+    C(user_functions, funcname, NAME) C(user_functions, calls, INT8)                              \
+    C(user_functions, total_time, FLOAT8) C(user_functions, self_time, FLOAT8)
+
 #define PG_REWRITE(C)                                                                             \
     C(rewrite, oid, OID) C(rewrite, rulename, NAME) C(rewrite, ev_class, OID)                     \
     C(rewrite, ev_type, CHAR) C(rewrite, ev_enabled, CHAR) C(rewrite, is_instead, BOOL)           \

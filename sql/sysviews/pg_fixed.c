@@ -141,6 +141,7 @@ static enum status fill_language(const struct virtual_source *from, struct virtu
     row = PG_ROW(out, language);
     row[pg_language_oid].i = PG_OID_PLPGSQL;
     row[pg_language_lanname].s = bytes_str("plpgsql");
+    row[pg_language_lanispl].b = true;
     row[pg_language_lanowner].i = PG_OID_OWNER;
     row[pg_language_lanpltrusted].b = true;
     return ST_OK;
@@ -205,6 +206,8 @@ PG_TABLE(shseclabel, PG_SHSECLABEL);
 PG_TABLE(parameter_acl, PG_PARAMETER_ACL);
 PG_TABLE(user_mappings, PG_USER_MAPPINGS);
 PG_TABLE(subscription_rel, PG_SUBSCRIPTION_REL);
+PG_TABLE(prepared_xacts, PG_PREPARED_XACTS);
+PG_TABLE(stat_user_functions, PG_STAT_USER_FUNCTIONS); /* as with track_functions = none */
 
 static const struct pg_table tables[] = {
     PG_ENTRY(PG_OID_DATABASES, 'r', database, fill_database),
@@ -238,5 +241,7 @@ static const struct pg_table tables[] = {
     PG_ENTRY(6243, 'r', parameter_acl, pg_fill_nothing),
     PG_ENTRY(12327, 'v', user_mappings, pg_fill_nothing),
     PG_ENTRY(6102, 'r', subscription_rel, pg_fill_nothing),
+    PG_ENTRY(12090, 'v', prepared_xacts, pg_fill_nothing),
+    PG_ENTRY(12275, 'v', stat_user_functions, pg_fill_nothing),
 };
 const struct pg_tables pg_fixed = {tables, sizeof tables / sizeof tables[0]};

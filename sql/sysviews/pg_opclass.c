@@ -51,6 +51,7 @@ static const struct opclass {
     {10071, "tsvector_ops", 3626, "tsvector_ops", TYPE_TSVECTOR},
     {10065, "uuid_ops", 2968, "uuid_ops", TYPE_UUID},
     {10043, "varbit_ops", 2002, "varbit_ops", TYPE_VARBIT},
+    {10034, "record_ops", 2994, "record_ops", TYPE_RECORD},
 };
 enum {
     N_CLASSES = sizeof classes / sizeof classes[0],
@@ -71,6 +72,8 @@ static enum sql_type class_type(enum sql_type type)
         return TYPE_OID;
     if (type_is_range(type))
         return TYPE_INT4RANGE;
+    if (type_is_row(type))
+        return TYPE_RECORD;
     if (type == TYPE_CIDR)
         return TYPE_INET;
     return type == TYPE_VARCHAR ? TYPE_TEXT : type_kind(type);

@@ -1,5 +1,7 @@
 /* pg_proc: the functions that there are, and the names of those that PostgreSQL has for each type. pg_operator. */
 #include "sql/catalog/function.h"
+#include "sql/catalog/trigger.h"
+#include "sql/func/func_poly.h"
 #include "sql/parse/deparse.h"
 #include "sql/sysviews/pg_int.h"
 
@@ -87,6 +89,8 @@ const char *pg_proc_name(int64_t oid, struct arena *mem)
 
     if (f != NULL)
         return f->name;
+    if (oid > PG_OID_BUILTIN_TRIGGERS && oid <= PG_OID_BUILTIN_TRIGGERS + TRIGGER_TSVECTOR_COLUMN)
+        return trigger_builtin_name((enum trigger_builtin)(oid - PG_OID_BUILTIN_TRIGGERS));
     (void)each_io(is_sought, &s);
     return s.found;
 }
@@ -266,6 +270,12 @@ static enum status fill_proc(const struct virtual_source *from, struct virtual_r
     for (size_t i = 0; (f = func_at(i)) != NULL; i++)
         put_func(out, f, i);
     (void)each_io(put_io, out);
+    for (enum trigger_builtin b = TRIGGER_TSVECTOR; b <= TRIGGER_TSVECTOR_COLUMN; b++) {
+        struct datum *row = put_proc(out, PG_OID_BUILTIN_TRIGGERS + b, trigger_builtin_name(b));
+
+        row[pg_proc_prorettype].i = FUNC_OID_TRIGGER;
+        row[pg_proc_provolatile].s = bytes_str("v");
+    }
     return ST_OK;
 }
 

@@ -163,7 +163,6 @@ static void print_leaf(struct printer *p, const struct from_item *item, const st
         print_call(p, item, r, alias);
         return;
     }
-    p->failed |= item->alias.columns.n > 0;
     if (item->kind == FROM_SUBQUERY) {
         put(p, item->subquery.lateral ? "LATERAL (" : "(");
         inner_query(p, item->subquery.select, r->query, true);
@@ -176,10 +175,15 @@ static void print_leaf(struct printer *p, const struct from_item *item, const st
             put(p, arena_printf(p->from->mem, "%s.", r->virt->schema));
         deparse_ident(p->text.buf, name);
     }
-    if (name != NULL && strcmp(name, alias) == 0)
+    if (name != NULL && strcmp(name, alias) == 0 && item->alias.columns.n == 0)
         return;
     put(p, name != NULL ? " " : "");
     deparse_ident(p->text.buf, alias);
+    for (size_t i = 0; i < item->alias.columns.n; i++) {
+        put(p, i == 0 ? "(" : ", ");
+        deparse_ident(p->text.buf, item->alias.columns.items[i].name);
+    }
+    put(p, item->alias.columns.n > 0 ? ")" : "");
 }
 
 static void print_from(struct printer *p, const struct from_item *item, const struct jtree *j,

@@ -122,8 +122,6 @@ const char *pg_trigger_text(const struct pg_text_source *from, const struct obje
 
 PG_TABLE(trigger, PG_TRIGGER);
 
-enum { BUILTIN_OIDS = 3751 }; /* those of PostgreSQL for enum trigger_builtin follow it */
-
 static void put_trigger(const struct pg_text_source *from, struct virtual_rows *out,
                         const struct object *o)
 {
@@ -139,7 +137,8 @@ static void put_trigger(const struct pg_text_source *from, struct virtual_rows *
     if (t->inherited)
         row[pg_trigger_tgparentid].i = pg_parent_trigger_oid(from->catalog, o);
     row[pg_trigger_tgname].s = bytes_str(trigger_name(o));
-    row[pg_trigger_tgfoid].i = t->function != 0 ? pg_oid(t->function) : BUILTIN_OIDS + t->builtin;
+    row[pg_trigger_tgfoid].i =
+        t->function != 0 ? pg_oid(t->function) : PG_OID_BUILTIN_TRIGGERS + t->builtin;
     row[pg_trigger_tgtype].i = (unsigned)t->for_each_row | t->timing | t->events;
     row[pg_trigger_tgenabled].s = pg_letter(out->mem, "ODRA"[t->state]);
     row[pg_trigger_tgconstrrelid].i = t->referenced != 0 ? pg_oid(t->referenced) : 0;

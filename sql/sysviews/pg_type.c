@@ -1,6 +1,7 @@
 /* pg_type, pg_enum and pg_range: the types that there always are, and those of users. */
 #include "sql/catalog/extension.h"
 #include "sql/catalog/names.h"
+#include "sql/func/func_poly.h"
 #include "sql/sysviews/pg_int.h"
 #include "sql/types/range.h"
 #include "sql/types/type_name.h"
@@ -206,6 +207,23 @@ static void put_builtin(const struct virtual_source *from, struct virtual_rows *
         put_type(out, t)[pg_type_typnamespace].i = pg_extension_schema(installed);
 }
 
+/* A type that only the result of a function can have. */
+static void put_pseudo_type(const struct virtual_source *from, struct virtual_rows *out,
+                            uint32_t oid)
+{
+    struct datum *row;
+
+    if (!scope_has_builtin(from, oid, func_result_only_name(oid)))
+        return;
+    row = put_type(out, TYPE_INT4);
+    row[pg_type_oid].i = oid;
+    row[pg_type_typname].s = bytes_str(func_result_only_name(oid));
+    row[pg_type_typtype].s = bytes_str("p");
+    row[pg_type_typcategory].s = bytes_str("P");
+    row[pg_type_typarray].i = row[pg_type_typinput].i = row[pg_type_typoutput].i = 0;
+    row[pg_type_typreceive].i = row[pg_type_typsend].i = 0;
+}
+
 static enum status fill_type(const struct virtual_source *from, struct virtual_rows *out,
                              struct err *err)
 {
@@ -215,6 +233,8 @@ static enum status fill_type(const struct virtual_source *from, struct virtual_r
             scope_has_builtin(from, type_oid((enum sql_type)t),
                               pg_type_name((enum sql_type)t, out->mem)))
             put_builtin(from, out, (enum sql_type)t);
+    put_pseudo_type(from, out, FUNC_OID_VOID);
+    put_pseudo_type(from, out, FUNC_OID_TRIGGER);
     for (size_t i = 0; i < scope_n_objects(from); i++) {
         const struct object *o = scope_object_by_id(from, i);
         struct datum *row;
