@@ -20,6 +20,7 @@ struct drop_set {
     struct change *c;
     const struct drop_stmt *s;
     const struct object **items; /* whole objects */
+    uint32_t *ids;               /* theirs, in ascending order */
     size_t n;
     struct dependent {
         const struct object
@@ -167,22 +168,47 @@ static enum status drop_index(struct change *c, const struct drop_stmt *s,
 
 /* Objects */
 
+static void reserve_items(struct drop_set *d)
+{
+    size_t most = d->c->catalog->n_objects + 1;
+
+    d->items = arena_alloc(d->c->mem, most * sizeof *d->items);
+    d->ids = arena_alloc(d->c->mem, most * sizeof *d->ids);
+}
+
+/* Returns the position of the first id that is not below `id`. */
+static size_t position_of(const struct drop_set *d, uint32_t id)
+{
+    size_t low = 0, high = d->n;
+
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+
+        if (d->ids[middle] < id)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
 static bool goes(const struct drop_set *d, uint32_t id)
 {
-    for (size_t i = 0; i < d->n; i++) {
-        if (d->items[i]->id == id)
-            return true;
-    }
-    return false;
+    size_t at = position_of(d, id);
+
+    return at < d->n && d->ids[at] == id;
 }
 
 /* With its partitions, the sequences that belong to its columns, and what was said of it. */
 static void add(struct drop_set *d, const struct object *o)
 {
     const struct catalog *c = d->c->catalog;
+    size_t at = position_of(d, o->id);
 
     if (goes(d, o->id))
         return;
+    memmove(d->ids + at + 1, d->ids + at, (d->n - at) * sizeof *d->ids);
+    d->ids[at] = o->id;
     d->items[d->n++] = o;
     for (size_t i = 0; i < c->n_objects; i++) {
         const struct object *k = &c->objects[i];
@@ -355,7 +381,7 @@ static void add_defaults(struct drop_set *d, const struct object *o, const struc
         const char *sql = columns[n].default_sql;
 
         if (on->sequence != NULL ? kept_value_needs(d->c->catalog, sql, on->id)
-                                 : o->view != NULL && is_named_by_id(on, o) &&
+                                 : sql != NULL && o->view != NULL && is_named_by_id(on, o) &&
                                        names_mention_type(sql, object_mark_id(on)))
             add_found(d, (struct dependent){.object = o, .default_of = &columns[n], .on = on});
     }
@@ -380,10 +406,11 @@ static void add_dependents(struct drop_set *d, const struct object *on)
 
     for (size_t i = c->n_objects; i-- > 0;) {
         const struct object *o = &c->objects[i];
-        bool by_id = is_named_by_id(on, o);
+        bool by_id;
 
         if (goes(d, o->id))
             continue;
+        by_id = is_named_by_id(on, o);
         if (by_id && o->table != NULL &&
             (object_is_matview(o) ? matview_uses(o->table, object_mark_id(on))
                                   : ddl_key_needs(d->c, o->table, on))) {
@@ -794,7 +821,7 @@ enum status ddl_drop(struct change *c, const void *stmt, struct err *err)
     struct drop_set d = {.c = c, .s = s};
     enum status st = ST_OK;
 
-    d.items = arena_alloc(c->mem, (c->catalog->n_objects + 1) * sizeof *d.items);
+    reserve_items(&d);
     for (size_t i = 0; i < s->names.n; i++)
         TRY(drop_name(&d, &s->names.items[i], err));
     if (d.n > 0)
@@ -811,7 +838,7 @@ enum status ddl_drop_objects(struct change *c, const struct object *const *objec
     struct drop_set d = {.c = c, .s = &s};
     enum status st;
 
-    d.items = arena_alloc(c->mem, (c->catalog->n_objects + 1) * sizeof *d.items);
+    reserve_items(&d);
     for (size_t i = 0; i < n; i++)
         add(&d, objects[i]);
     st = drop_all(&d, err);
@@ -833,7 +860,7 @@ enum status ddl_drop_column_users(struct change *c, const struct table *t, uint3
         arena_printf(c->mem, key ? "constraint %s on table %s" : "column %s of table %s",
                      key ? t->indexes[0].name : t->columns[table_column_of_id(t, column)].name,
                      names_show(c->catalog, c->env->env->path, d.root, c->mem));
-    d.items = arena_alloc(c->mem, (c->catalog->n_objects + 1) * sizeof *d.items);
+    reserve_items(&d);
     for (size_t i = c->catalog->n_objects; i-- > 0;) {
         const struct object *o = &c->catalog->objects[i];
 
@@ -864,7 +891,7 @@ enum status ddl_drop_identity_sequence(struct change *c, const struct object *se
     size_t n = 0;
     enum status st = ST_OK;
 
-    d.items = arena_alloc(c->mem, (c->catalog->n_objects + 1) * sizeof *d.items);
+    reserve_items(&d);
     add(&d, sequence);
     add_dependents(&d, sequence);
     for (size_t i = 0; i < d.n_found; i++) {
