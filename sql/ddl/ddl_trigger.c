@@ -311,6 +311,8 @@ static enum status define(struct change *c, const struct trigger_stmt *s,
         args[i] = s->args.items[i].name;
     if (s->referenced.name != NULL)
         TRY(ddl_find_existing(c, &s->referenced, &referenced, err));
+    if (referenced != NULL)
+        TRY(check_right(c, referenced, RIGHT_TRIGGER, err));
     out->referenced = referenced != NULL ? referenced->id : 0;
     TRY(set_transitions(s, out, err));
     TRY(set_columns(c, s, relation, out, err));

@@ -72,6 +72,16 @@ static bool begins_rows_from(const struct token *t, struct lexer ahead)
            next.kind == TK_FROM && lex_next(&ahead, &next, &unsaid) == ST_OK && next.kind == TK_LP;
 }
 
+/* OPERATOR is a keyword only before a parenthesis. */
+static bool is_operator_name(const struct token *t, struct lexer ahead)
+{
+    struct token next;
+    struct err ignored; /* the next call of the lexer reports it */
+
+    return t->kind == TK_OPERATOR &&
+           (lex_next(&ahead, &next, &ignored) != ST_OK || next.kind != TK_LP);
+}
+
 /* Returns the token kind of a name that is a keyword only at the start of a statement. */
 static int first_word_kind(const struct token *t)
 {
@@ -143,6 +153,8 @@ static enum status parse_one(struct parser *p, struct lexer *lx, void *machine,
             t.kind = TK_INTERLEAVE;
         if (begins_rows_from(&t, *lx))
             t.kind = TK_ROWS_LA;
+        if (is_operator_name(&t, *lx))
+            t.kind = TK_ID;
         if (is_interval_field(&t, before))
             t.kind = TK_INTERVAL_FIELD;
         if (n > 1 && opens_policy(&t, out_last, before[1]))

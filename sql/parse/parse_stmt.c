@@ -516,12 +516,33 @@ struct stmt *stmt_new(struct parser *p, enum stmt_kind kind, void *body)
     return s;
 }
 
+/* Only the binder knows how many values ROW(t.*) has, so such a row becomes (SELECT t.*). */
+static struct expr *row_with_star_as_query(struct parser *p, struct expr *value)
+{
+    struct select_stmt *s;
+    bool has_star = false;
+
+    for (size_t i = 0; value->kind == EXPR_ROW && i < value->list.n; i++)
+        has_star |= value->list.items[i]->kind == EXPR_STAR;
+    if (!has_star)
+        return value;
+    s = select_new(p, SELECT_PLAIN, value->pos);
+    for (size_t i = 0; i < value->list.n; i++) {
+        struct expr *item = value->list.items[i];
+
+        s->targets = target_add(p, s->targets, (struct target){item, NULL, item->pos});
+    }
+    return expr_subquery(p, SUBQUERY_SCALAR, select_done(p, s), value->pos);
+}
+
 /* (a, b) = (1, 2): plain items where the source is a row as long as the names; else items that share it. */
 struct set_list set_row(struct parser *p, struct ident_list columns, struct expr *value, int pos)
 {
     struct set_list l = {NULL, 0};
-    bool row = value->kind == EXPR_ROW;
+    bool row;
 
+    value = row_with_star_as_query(p, value);
+    row = value->kind == EXPR_ROW;
     if (row && value->list.n != columns.n)
         parser_fail(p, SQLSTATE_SYNTAX_ERROR, value->pos,
                     "number of columns does not match number of values");

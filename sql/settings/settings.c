@@ -73,6 +73,7 @@ static const struct setting_def defs[] = {
      "Isolation level of transactions that do not specify one."},
     {"default_transaction_read_only", "off", SET_BOOL, true,
      "Whether new transactions are read-only by default."},
+    {"default_with_oids", "off", SET_BOOL, false, "For old dumps. Only off is accepted."},
     {"effective_cache_size", "4GB", SET_STRING, false, "For compatibility."},
     {"enable_bitmapscan", "on", SET_BOOL, false, "For compatibility."},
     {"enable_hashagg", "on", SET_BOOL, false, "For compatibility."},
@@ -778,6 +779,9 @@ static enum status check_supported(const struct setting_def *d, const char *v, s
     if (strcmp(d->name, "standard_conforming_strings") == 0 && strcmp(v, "on") != 0)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "standard_conforming_strings = off is not supported");
+    if (strcmp(d->name, "default_with_oids") == 0 && strcmp(v, "off") != 0)
+        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                       "tables declared WITH OIDS are not supported");
     return ST_OK;
 }
 
