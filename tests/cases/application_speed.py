@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Measures PL/pgSQL loops, row triggers, searches in an inverted index and `meridian import`. It
 starts one Meridian node and one PostgreSQL 15 on loopback, and gives them the same work in turns.
-"""
+With --baseline it also compares statements on a table without triggers with an older Meridian."""
 import argparse
 import os
 import random
@@ -52,6 +52,11 @@ CREATE TRIGGER stamp BEFORE INSERT ON stamped FOR EACH ROW EXECUTE FUNCTION stam
 CREATE TRIGGER log AFTER INSERT ON logged FOR EACH ROW EXECUTE FUNCTION log()"""
 LOOPS = {"arithmetic": 1_000_000, "calls": 200_000, "records": 300_000}
 TRIGGER_ROWS = 20_000
+PLAIN_STATEMENTS = {"INSERT": "INSERT INTO bare VALUES ($1, 0, 'file')",
+                    "UPDATE": "UPDATE bare SET size = size + 1 WHERE id = $1",
+                    "SELECT": "SELECT size, name FROM bare WHERE id = $1",
+                    "DELETE": "DELETE FROM bare WHERE id = $1"}
+PLAIN_ROWS = 5000
 SEARCHES = {"a rare item": "ARRAY[$1::int]",
             "a rare item and one that all rows have": "ARRAY[-1, $1::int]"}
 N_SEARCHES, MATCHES = 1000, 10
@@ -86,13 +91,12 @@ def answers(port, query):
     return subprocess.run(command, capture_output=True, text=True, check=False).stdout == "t\n"
 
 
-def start_meridian(servers, build):
+def start_meridian(servers, build, ready_query):
     port, rpc = free_ports(2)
     servers.start(build / "tools/meridiand/meridiand", "--node=1", "--cluster=speed", "--data=n1",
                   f"--listen-pg=127.0.0.1:{port}", f"--listen-rpc=127.0.0.1:{rpc}",
                   "--time=fixed:200us", "--cache=512MB")
-    wait_for("Meridian", lambda: answers(
-        port, "SELECT min(cluster_version) >= 2 FROM meridian.cluster_version"))
+    wait_for("Meridian", lambda: answers(port, ready_query))
     return System(port, servers.processes[0].pid)
 
 
@@ -146,6 +150,32 @@ def measure_triggers(args, systems):
     for what, at in ("BEFORE, sets two columns", 2), ("AFTER, inserts a row", 4):
         report(what, *costs[at:at + 2])
         report("  the trigger alone", costs[at] - costs[0], costs[at + 1] - costs[1])
+
+
+def plain_costs_us(system):
+    """The statements share a transaction, so that commits do not hide their own cost."""
+    system.run("BEGIN")
+    costs = [system.cost_us(lambda run, text=text: [run(text, [str(i)]) for i in range(PLAIN_ROWS)],
+                            PLAIN_ROWS) for text in PLAIN_STATEMENTS.values()]
+    costs.append(system.cost_us(lambda run: run(
+        f"INSERT INTO bare SELECT i, i, 'file' FROM generate_series(1, {TRIGGER_ROWS}) i"),
+        TRIGGER_ROWS))
+    system.run("ROLLBACK")
+    return costs
+
+
+def measure_plain(args, meridian):
+    heading("A table without triggers or policies: CPU for each row (target: a ratio of at most 1)")
+    with Servers() as servers:
+        systems = [meridian, start_meridian(servers, args.baseline,
+                                            "SELECT count(*) = 0 FROM meridian.tables")]
+        for system in systems:
+            system.run("CREATE TABLE bare (id int PRIMARY KEY, size bigint, name text)")
+        turns = [[plain_costs_us(system) for system in systems] for _ in range(args.turns + 1)]
+    new, old = ([statistics.median(costs) for costs in zip(*runs)] for runs in zip(*turns[1:]))
+    for what, ours, theirs in zip([*PLAIN_STATEMENTS, "INSERT ... SELECT"], new, old):
+        print(f"{what:44} Meridian {ours:7.3f} us, baseline {theirs:7.3f} us, "
+              f"ratio {ours / theirs:.2f}", flush=True)
 
 
 def search_cost_us(system, rows, items):
@@ -247,11 +277,13 @@ def measure_import(args, meridian, directory):
 
 
 def main():
-    parts = ["loops", "triggers", "import", "searches"]
+    parts = ["loops", "triggers", "plain", "import", "searches"]
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=lambda path: Path(path).resolve(),
                         help="such as build/release")
     parser.add_argument("--only", nargs="+", choices=parts, default=parts)
+    parser.add_argument("--baseline", type=lambda path: Path(path).resolve(),
+                        help="a build of release 0.1.0, for the part `plain`")
     parser.add_argument("--turns", type=int, default=5)
     parser.add_argument("--search-rows", type=int, default=1_000_000, help="of the larger table")
     parser.add_argument("--import-rows", type=int, default=200_000)
@@ -259,13 +291,17 @@ def main():
     parser.add_argument("--postgres-bin", type=Path, default=Path("/usr/lib/postgresql/15/bin"))
     args = parser.parse_args()
     with Servers() as ours, Servers("postgres" if os.getuid() == 0 else None) as theirs:
-        systems = [start_meridian(ours, args.build), start_postgres(theirs, args.postgres_bin)]
+        finalized = "SELECT min(cluster_version) >= 2 FROM meridian.cluster_version"
+        systems = [start_meridian(ours, args.build, finalized),
+                   start_postgres(theirs, args.postgres_bin)]
         for system in systems:
             system.run(ROUTINES)
         if "loops" in args.only:
             measure_loops(args, systems)
         if "triggers" in args.only:
             measure_triggers(args, systems)
+        if "plain" in args.only and args.baseline:
+            measure_plain(args, systems[0])
         if "import" in args.only:
             measure_import(args, systems[0], ours.dir)
         if "searches" in args.only:
