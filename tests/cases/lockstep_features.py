@@ -101,7 +101,9 @@ class Run:
         text, values, data = template.fill(self.rng, self.chance(0.5))
         self.n_statements += 1
         self.counts["statements"] += 1
-        state = self.ask(text, values, data, template.is_ordered, template.most_written > 1)
+        spreads = template.most_written > 0 and self.schema.has_unordered_writes
+        state = self.ask(text, values, data, template.is_ordered and not spreads,
+                         template.most_written > 1 or spreads)
         self.counts["failed"] += bool(state)
         is_due = self.args.verbose or self.n_statements % 8 == 0
         if not state and template.most_written and is_due:

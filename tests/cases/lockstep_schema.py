@@ -79,6 +79,7 @@ class Table:
 class Schema:
     def __init__(self, rng):
         self.rng, self.tables, self.n_names = rng, [], 0
+        self.has_unordered_writes = False  # a trigger updates several rows, in any order
 
     def chance(self, p):
         return self.rng.random() < p
@@ -224,7 +225,9 @@ class Schema:
         body, definition = make(table)
         body = BODIES[body].replace("FROM @", f"FROM {table.name}")
         if table.earlier:
-            body = body.replace("^", self.rng.choice(table.earlier).name)
+            other = self.rng.choice(table.earlier)
+            self.has_unordered_writes |= "^" in body and other.key != ["id"]
+            body = body.replace("^", other.name)
         yield (f"CREATE FUNCTION {name}() RETURNS trigger LANGUAGE plpgsql"
                f"{' SECURITY DEFINER' * self.chance(0.2)} AS $$ BEGIN {body} {RETURN} END $$")
         yield (f"CREATE {'CONSTRAINT ' * ('DEFERRED' in definition)}TRIGGER {name} {definition} "

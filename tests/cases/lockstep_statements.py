@@ -218,9 +218,10 @@ class Statements:
                      f"ORDER BY id, k LIMIT 1)")
             changes = self.rng.choice([changes, "id = <id>", "k = (k + 1) % 11",
                                        "id = <id>, k = <k>"])
+            cascades = "id = <id>" in changes and any(t.parent is table for t in self.schema.tables)
             return Template(f"UPDATE {relation} t SET {changes} "
                             f"WHERE {where}{self.returning(relation)}",
-                            1, True)
+                            math.inf if cascades else 1, not cascades)
         source = "WHERE"
         if self.chance(0.15):
             source = f"FROM (SELECT DISTINCT ref FROM {self.other()}) o WHERE o.ref = t.id AND"
