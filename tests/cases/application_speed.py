@@ -60,6 +60,7 @@ PLAIN_ROWS = 5000
 SEARCHES = {"a rare item": "ARRAY[$1::int]",
             "a rare item and one that all rows have": "ARRAY[-1, $1::int]"}
 N_SEARCHES, MATCHES = 1000, 10
+SEARCH_LOAD_ROWS = 10_000  # for each statement
 FILES = ("CREATE TABLE files (id bigint PRIMARY KEY, owner int NOT NULL, size bigint,"
          " name varchar(80), changed timestamp(0), price numeric(8, 2));"
          "CREATE INDEX ON files (owner);")
@@ -202,9 +203,11 @@ def measure_searches(args, systems):
     for system in systems:
         for rows in sizes:
             system.run(f"""CREATE TABLE tagged_{rows} (id int PRIMARY KEY, name text, tags int[]);
-                CREATE INDEX ON tagged_{rows} USING gin (tags);
-                INSERT INTO tagged_{rows} SELECT i, 'file-' || i, ARRAY[-1, i % {rows // MATCHES}]
-                FROM generate_series(1, {rows}) i""")
+                CREATE INDEX ON tagged_{rows} USING gin (tags)""")
+            for first in range(1, rows + 1, SEARCH_LOAD_ROWS):
+                system.run(f"""INSERT INTO tagged_{rows}
+                    SELECT i, 'file-' || i, ARRAY[-1, i % {rows // MATCHES}]
+                    FROM generate_series({first}, {min(first + SEARCH_LOAD_ROWS - 1, rows)}) i""")
             system.run(f"VACUUM ANALYZE tagged_{rows}")
         await_rest(system)
     for what, items in SEARCHES.items():
