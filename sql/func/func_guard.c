@@ -3,6 +3,7 @@
 #include "sql/func/agg.h"
 #include "sql/func/func.h"
 #include "sql/func/func_int.h"
+#include "sql/func/func_record.h"
 #include "sql/func/func_rows.h"
 
 struct call {
@@ -61,7 +62,8 @@ enum status func_call_guarded(const struct func *f, FUNC_ARGS)
     struct call c = {
         .func = f, .env = env, .args = args, .n_args = n, .mem = mem, .out = out, .err = err};
 
-    return run(call_scalar, &c);
+    /* Reading a field of a record allocates at most one number, and row loops do little else. */
+    return f == &func_field ? call_scalar(&c) : run(call_scalar, &c);
 }
 
 static enum status call_next(void *arg)

@@ -50,12 +50,11 @@ static enum status field(FUNC_ARGS)
         return ST_OK;
     }
     record_open(&args[0], &it);
-    while (record_next(&it, mem, &f)) {
-        if ((int64_t)it.at == args[1].i + 1 && f.value.type == args[3].type &&
-            (!type_is_composite(args[0].type) || bytes_eq(f.name, args[2].s))) {
-            *out = f.value;
-            return ST_OK;
-        }
+    record_skip(&it, (size_t)args[1].i);
+    if (record_next(&it, mem, &f) && f.value.type == args[3].type &&
+        (!type_is_composite(args[0].type) || bytes_eq(f.name, args[2].s))) {
+        *out = f.value;
+        return ST_OK;
     }
     return type_is_composite(args[0].type) ? outdated_row(err) : other_row(err);
 }

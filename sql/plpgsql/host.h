@@ -70,6 +70,10 @@ struct pl_host {
                            struct err *err);
     /* Returns the expression of a plan that is still valid and needs no executor; else NULL. */
     const struct bx *(*expression)(void *arg, const struct prepared *plan);
+    /* Executes a plan that is one expression, with less overhead than execute(). The value is in
+     * mem. ST_NOTFOUND, before anything has run: the plan is of another kind, or outdated. */
+    enum status (*evaluate)(void *arg, struct prepared *plan, const struct datum *values,
+                            struct arena *mem, struct datum *out, struct err *err);
     void (*release)(struct prepared *plan);
 
     enum status (*open)(void *arg, const struct pl_request *request,

@@ -289,13 +289,17 @@ static enum status eval_as_query(struct pl_frame *f, struct pl_sql *sql, struct 
 
 enum status frame_eval(struct pl_frame *f, struct pl_sql *sql, struct datum *out, struct err *err)
 {
-    const struct bx *e = sql->plan != NULL && fits_variables(f, sql)
-                             ? f->host->expression(f->host->arg, sql->plan)
-                             : NULL;
     struct eval ev = {.params = f->values, .env = f->host->env, .mem = f->scratch};
+    const struct bx *e;
+    enum status st;
 
-    return e != NULL ? blame(f, sql, bx_eval_typed(e, &ev, out, err), err)
-                     : eval_as_query(f, sql, out, err);
+    if (sql->plan == NULL || !fits_variables(f, sql))
+        return eval_as_query(f, sql, out, err);
+    e = f->host->expression(f->host->arg, sql->plan);
+    if (e != NULL)
+        return blame(f, sql, bx_eval_typed(e, &ev, out, err), err);
+    st = f->host->evaluate(f->host->arg, sql->plan, f->values, f->scratch, out, err);
+    return st == ST_NOTFOUND ? eval_as_query(f, sql, out, err) : blame(f, sql, st, err);
 }
 
 enum status frame_eval_as(struct pl_frame *f, struct pl_sql *sql, enum sql_type type,

@@ -15,6 +15,17 @@ static bool has_loose_fields(const struct pl_slot *slot)
     return slot->type.base.type == TYPE_RECORD && slot->type.rows_of == 0;
 }
 
+static uint64_t hash_fields(const struct datum *record, struct arena *mem);
+
+static uint64_t hash_field(uint64_t hash, const struct record_field *field, struct arena *mem)
+{
+    uint64_t detail = type_is_record(field->value.type) ? hash_fields(&field->value, mem)
+                                                        : (uint32_t)field->typmod;
+
+    return XXH3_64bits_withSeed(field->name.ptr, field->name.len,
+                                (hash * 31 + detail) * 31 + field->value.type);
+}
+
 /* A collision makes a plan read a wrong field, whose type the executor still checks. */
 static uint64_t hash_fields(const struct datum *record, struct arena *mem)
 {
@@ -25,13 +36,8 @@ static uint64_t hash_fields(const struct datum *record, struct arena *mem)
     if (record->null || !type_is_row(record->type))
         return 0;
     record_open(record, &it);
-    while (record_next(&it, mem, &field)) {
-        uint64_t detail = type_is_record(field.value.type) ? hash_fields(&field.value, mem)
-                                                           : (uint32_t)field.typmod;
-
-        hash = XXH3_64bits_withSeed(field.name.ptr, field.name.len,
-                                    (hash * 31 + detail) * 31 + field.value.type);
-    }
+    while (record_next(&it, mem, &field))
+        hash = hash_field(hash, &field, mem);
     return hash | 1;
 }
 
@@ -240,10 +246,11 @@ out:
 
 /* Assignment */
 
-enum status frame_store(struct pl_frame *f, unsigned slot, const struct datum *value,
-                        struct err *err)
+/* Leaves the slot's signature to the caller. */
+static inline enum status store_value(struct pl_frame *f, unsigned slot, const struct datum *value,
+                                      struct err *err)
 {
-    struct pl_slot *s = &f->slots[slot];
+    const struct pl_slot *s = &f->slots[slot];
 
     if (value->null || value->type <= TYPE_FLOAT8) { /* nothing to copy */
         f->values[slot] = *value;
@@ -256,9 +263,17 @@ enum status frame_store(struct pl_frame *f, unsigned slot, const struct datum *v
         if (type_is_row(s->type.base.type))
             f->values[slot].type = s->type.base.type;
     }
-    if (has_loose_fields(s))
-        s->signature = hash_fields(&f->values[slot], f->scratch);
     return ST_OK;
+}
+
+enum status frame_store(struct pl_frame *f, unsigned slot, const struct datum *value,
+                        struct err *err)
+{
+    enum status st = store_value(f, slot, value, err);
+
+    if (st == ST_OK && has_loose_fields(&f->slots[slot]))
+        f->slots[slot].signature = hash_fields(&f->values[slot], f->scratch);
+    return st;
 }
 
 enum status frame_assign(struct pl_frame *f, struct pl_target target, struct datum value,
@@ -301,6 +316,7 @@ static enum status assign_record(struct pl_frame *f, unsigned slot,
 {
     struct record_field *fields;
     struct datum record;
+    uint64_t hash = 0;
     enum status st = ST_OK;
 
     if (!has_loose_fields(&f->slots[slot])) {
@@ -312,9 +328,11 @@ static enum status assign_record(struct pl_frame *f, unsigned slot,
         fields[i] = columns[i];
         if (values != NULL && !values[i].null)
             fields[i].value = values[i];
+        hash = hash_field(hash, &fields[i], f->scratch);
     }
     TRY(record_make(fields, n, f->host->env, f->scratch, &record, err));
-    TRY(frame_store(f, slot, &record, err));
+    TRY(store_value(f, slot, &record, err));
+    f->slots[slot].signature = hash | 1; /* as hash_fields() has it, without decoding the record */
 out:
     return st;
 }

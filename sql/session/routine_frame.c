@@ -214,6 +214,7 @@ struct pl_cache *routine_cache(struct session *s)
                                            .settings_version = path_version,
                                            .execute = routine_execute,
                                            .expression = routine_expression,
+                                           .evaluate = routine_evaluate,
                                            .release = prepared_unref,
                                            .open = routine_open,
                                            .next = routine_next,

@@ -61,10 +61,12 @@ enum status routine_run_plan(struct session *s, struct prepared *p,
                              const struct pl_request *request, struct pl_sink *sink,
                              struct err *err) MRD_CHECKED;
 struct record_field *routine_columns(const struct column_desc *cols, size_t n, struct arena *mem);
-/* pl_host.execute and pl_host.expression */
+/* pl_host.execute, pl_host.expression and pl_host.evaluate */
 enum status routine_execute(void *session, const struct pl_request *request, struct pl_sink *sink,
                             struct err *err) MRD_CHECKED;
 const struct bx *routine_expression(void *session, const struct prepared *plan);
+enum status routine_evaluate(void *session, struct prepared *plan, const struct datum *values,
+                             struct arena *mem, struct datum *out, struct err *err) MRD_CHECKED;
 
 /* routine_cursor.c: the cursor calls of pl_host */
 enum status routine_open(void *session, const struct pl_request *request,

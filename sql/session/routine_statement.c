@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "sql/bind/routine.h"
+#include "sql/limits.h"
 #include "sql/session/routine_frame.h"
 
 /* The transaction */
@@ -134,14 +135,22 @@ enum status routine_plan(struct session *s, struct prepared *p, const struct pl_
     return st == ST_OK ? check_plan(s, p, err) : st;
 }
 
-enum status routine_start(struct session *s, const struct pl_request *request,
-                          struct prepared **out, struct err *err)
+static enum status begin_unplanned(struct session *s, const struct pl_request *request,
+                                   struct err *err)
 {
     const struct stmt *stmt = request->stmt;
     struct prepared described = {.stmt = stmt->kind == STMT_CALL ? stmt->call->query : stmt,
                                  .text = request->text};
+
+    return routine_begin_statement(s, &described, err);
+}
+
+enum status routine_start(struct session *s, const struct pl_request *request,
+                          struct prepared **out, struct err *err)
+{
     struct prepared *cached = request->plan != NULL ? *request->plan : NULL;
-    enum status st = routine_begin_statement(s, &described, err);
+    enum status st =
+        cached != NULL ? routine_begin_statement(s, cached, err) : begin_unplanned(s, request, err);
 
     if (st != ST_OK)
         return st;
@@ -155,22 +164,71 @@ enum status routine_start(struct session *s, const struct pl_request *request,
     return ST_OK;
 }
 
-const struct bx *routine_expression(void *session, const struct prepared *plan)
+static bool is_current_expression(const struct session *s, const struct prepared *plan)
 {
-    const struct session *s = session;
     const struct bound *b = &plan->bound;
     const struct query *q = b->query;
 
-    if (!prepared_is_current(s, plan, s->catalog) || q == NULL || q->kind != QUERY_SELECT ||
-        q->n_targets != 1 || q->from != NULL || q->n_where > 0 || q->grouped || q->n_windows > 0 ||
-        q->target_calls.n > 0 || q->limit != NULL || q->offset != NULL || b->n_subqueries > 0 ||
-        b->n_withs > 0 || plan->choice.is_custom)
+    return prepared_is_current(s, plan, s->catalog) && q != NULL && q->kind == QUERY_SELECT &&
+           q->n_targets == 1 && q->from == NULL && q->n_where == 0 && !q->grouped &&
+           q->n_windows == 0 && q->target_calls.n == 0 && q->limit == NULL && q->offset == NULL &&
+           b->n_subqueries == 0 && b->n_withs == 0 && !plan->choice.is_custom;
+}
+
+const struct bx *routine_expression(void *session, const struct prepared *plan)
+{
+    const struct bound *b = &plan->bound;
+
+    if (!is_current_expression(session, plan))
         return NULL;
     for (const struct routine *r = b->routines; r != NULL; r = r->next) {
         if (r->value == NULL)
             return NULL;
     }
-    return q->targets[0];
+    return b->query->targets[0];
+}
+
+static enum status run_expression(struct session *s, struct prepared *p, const struct datum *values,
+                                  struct arena *mem, struct datum *out, struct err *err)
+{
+    const struct datum *row;
+    struct run *run = NULL;
+    enum status st;
+
+    TRY(prepared_reuse(s, p, err));
+    TRY(check_plan(s, p, err));
+    TRY(session_open_run(s, p, values, NULL, &run, err));
+    if (!p->plan.views)
+        run_set_view(run, s->routines.frame->view);
+    *out = datum_null(p->cols[0].type);
+    while ((st = run_next(run, &row, err)) == ST_OK) {
+        if (!row[0].null)
+            *out = datum_copy(&row[0], mem);
+        TRY(limit_memory(mem, err));
+    }
+    st = st == ST_NOTFOUND ? ST_OK : st;
+out:
+    run_close(run);
+    return st;
+}
+
+enum status routine_evaluate(void *session, struct prepared *plan, const struct datum *values,
+                             struct arena *mem, struct datum *out, struct err *err)
+{
+    struct session *s = session;
+    enum status st;
+
+    if (!is_current_expression(s, plan) || plan->choice.candidate)
+        return ST_NOTFOUND;
+    plan->refs++;                               /* L6 */
+    TRY(routine_begin_statement(s, plan, err)); /* may move to a newer catalog */
+    session_follow_roles(s);
+    st = prepared_is_current(s, plan, s->catalog) ? run_expression(s, plan, values, mem, out, err)
+                                                  : ST_NOTFOUND;
+out:
+    prepared_unref(plan);
+    routine_end_statement(s);
+    return st;
 }
 
 /* Statements with a plan */

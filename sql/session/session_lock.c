@@ -193,11 +193,12 @@ enum status session_unlock_all(struct session *s, struct err *err)
 enum status session_bound_commit(struct session *s, tstamp *io_until, struct err *err)
 {
     struct txn_patience how = session_patience(s);
-    tstamp now = s->env.txn_us * 1000 + mono_now() - s->txn_mono_ns, until;
+    tstamp now, until;
     enum status st = ST_OK;
 
     if (s->mode == TXN_READ_ONLY || s->locks->n == s->locks->n_for_txn)
         return ST_OK;
+    now = s->env.txn_us * 1000 + mono_now() - s->txn_mono_ns;
     TRY(advisory_lease(s->db->advisory, &s->locks->me, now, &how, &until, err));
     *io_until = until < *io_until ? until : *io_until;
 out:

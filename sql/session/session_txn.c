@@ -615,7 +615,8 @@ enum status session_renew(struct session *s, struct err *err)
 
     if (s->as_of != 0)
         return ST_OK;
-    s->env.stmt_us = s->env.txn_us + (mono_now() - s->txn_mono_ns) / 1000;
+    if (s->routines.frame == NULL) /* a routine's statements keep the time of the client's */
+        s->env.stmt_us = s->env.txn_us + (mono_now() - s->txn_mono_ns) / 1000;
     if (session_keeps_catalog(s))
         return ST_OK;
     st = txn_schema_lease(s->db->opts.space, &how, session_uses(s), &lease, err);

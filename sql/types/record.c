@@ -89,6 +89,19 @@ bool record_next(struct record_iter *it, struct arena *mem, struct record_field 
     return true;
 }
 
+void record_skip(struct record_iter *it, size_t n)
+{
+    for (; n > 0 && it->at < it->n; n--, it->at++) {
+        uint64_t len;
+
+        (void)rd_bytes(&it->rest);  /* name */
+        (void)rd_varint(&it->rest); /* type */
+        (void)rd_varint(&it->rest); /* typmod */
+        len = rd_varint(&it->rest); /* as array_put() writes it */
+        (void)rd_raw(&it->rest, len > 0 ? (size_t)(len - 1) : 0);
+    }
+}
+
 struct record_field *record_fields(const struct datum *record, struct arena *mem, size_t *out_n)
 {
     struct record_field *fields;

@@ -31,6 +31,8 @@ enum status record_make(const struct record_field *fields, size_t n, const struc
 void record_open(const struct datum *record, struct record_iter *out);
 /* False behind the last. Text points into the record, numbers into mem. */
 bool record_next(struct record_iter *it, struct arena *mem, struct record_field *out);
+/* Passes over up to n fields without decoding them. */
+void record_skip(struct record_iter *it, size_t n);
 /* All fields at once, in mem. */
 struct record_field *record_fields(const struct datum *record, struct arena *mem, size_t *out_n);
 /* Are these the bytes of a record? For what comes from a disk. */
