@@ -224,6 +224,9 @@ class Schema:
                                + [self.transition_trigger] * 3 * table.has_transition_tables)
         body, definition = make(table)
         body = BODIES[body].replace("FROM @", f"FROM {table.name}")
+        if table.is_generating and table.partitions and "AFTER INSERT" in definition:
+            # PostgreSQL 15 has NULL for g if the partition's columns are in another order.
+            body = body.replace("n::text", "(to_jsonb(n) - 'g')::text")
         if table.earlier:
             other = self.rng.choice(table.earlier)
             self.has_unordered_writes |= "^" in body and other.key != ["id"]
