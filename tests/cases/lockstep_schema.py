@@ -22,6 +22,7 @@ EVENT = "concat_ws(' ', TG_NAME, TG_WHEN, TG_LEVEL, TG_OP, TG_TABLE_NAME, OLD::t
 SHORT_EVENT = EVENT.replace("OLD::text, NEW::text", "left(OLD::text, 90), left(NEW::text, 90)")
 ADD = ("INSERT INTO totals VALUES ({}, {}) "
        "ON CONFLICT (what) DO UPDATE SET n = totals.n + excluded.n;")
+CHANGE_V = "NEW.v := coalesce((NEW.v + 7) % 97, 0);"
 # The bodies of trigger functions. `@` is the table, and `^` one that was created before it.
 BODIES = {
     "log": f"INSERT INTO audit VALUES ({EVENT}, current_user);",
@@ -37,7 +38,7 @@ BODIES = {
              " EXCEPTION WHEN unique_violation THEN " + ADD.format("'again'", 1) + " END;",
     "refuse": "IF NEW.v % 29 = 13 OR OLD.v = 77 THEN RAISE SQLSTATE 'U0001'; END IF;",
     "skip": "IF coalesce(NEW.v, OLD.v) % 7 = 3 THEN RETURN NULL; END IF;",
-    "change": "NEW.v := coalesce((NEW.v + 7) % 97, 0); NEW.tags := NEW.tags[2:3] || NEW.v % 8;",
+    "change": CHANGE_V + " NEW.tags := NEW.tags[2:3] || NEW.v % 8;",
     "describe": "IF NEW.words IS DISTINCT FROM to_tsvector('english', NEW.name) THEN"
                 " NEW.words := to_tsvector('english', NEW.name);"
                 " NEW.meta := NEW.meta || jsonb_build_object('b', NEW.v % 3); END IF;",
@@ -224,9 +225,11 @@ class Schema:
                                + [self.transition_trigger] * 3 * table.has_transition_tables)
         body, definition = make(table)
         body = BODIES[body].replace("FROM @", f"FROM {table.name}")
-        if table.is_generating and table.partitions and "AFTER INSERT" in definition:
+        if table.is_generating and table.partitions and "INSERT" in definition:
             # PostgreSQL 15 has NULL for g if the partition's columns are in another order.
             body = body.replace("n::text", "(to_jsonb(n) - 'g')::text")
+            # It also stores an outdated g if the trigger changes v in a row that is moving.
+            body = body.replace(CHANGE_V, "")
         if table.earlier:
             other = self.rng.choice(table.earlier)
             self.has_unordered_writes |= "^" in body and other.key != ["id"]
