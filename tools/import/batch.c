@@ -107,6 +107,8 @@ static void add_row(struct batch_reader *r, struct batch *b)
 
     if (r->row.oversized)
         row.reason = "the row is larger than 8 MiB";
+    if (r->row.unmappable)
+        row.reason = "a text has bytes that are no characters in its column's character set";
     if (n_added > 0) {
         char shard[16];
 

@@ -23,6 +23,7 @@ struct target_column {
 struct foreign_key {
     const char *name;
     const char *add_sql; /* ALTER TABLE ... ADD CONSTRAINT */
+    const char *parent;  /* the name of the referenced table */
 };
 
 struct target_table {

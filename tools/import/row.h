@@ -33,8 +33,9 @@ struct row {
         ARRAY_OF(struct field)
     } fields;
     enum charset charset;
-    int64_t line;   /* where the row begins in its file; 0 for a server */
-    bool oversized; /* values beyond ROW_BYTES_MAX were left out */
+    int64_t line;    /* where the row begins in its file; 0 for a server */
+    bool oversized;  /* values beyond ROW_BYTES_MAX were left out */
+    bool unmappable; /* the source has replaced a character that Unicode lacks by "?" */
 };
 
 static inline void row_reset(struct row *row, int64_t line)
@@ -43,7 +44,7 @@ static inline void row_reset(struct row *row, int64_t line)
     (void)buf_reserve(&row->data, 1);
     row->fields.n = 0;
     row->line = line;
-    row->oversized = false;
+    row->oversized = row->unmappable = false;
 }
 
 static inline void row_add(struct row *row, enum field_form form, struct bytes value)

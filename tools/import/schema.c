@@ -150,6 +150,15 @@ enum charset source_column_charset(const struct source_table *t, const struct so
     return collation != NULL && has_charset(c) ? charset_named(collation) : CHARSET_UTF8;
 }
 
+bool source_column_may_lose_text(const struct source_table *t, const struct source_column *c)
+{
+    const char *collation = collation_of(t, c);
+
+    return source_column_charset(t, c) == CHARSET_OTHER ||
+           (has_charset(c) && collation != NULL &&
+            bytes_starts(bytes_str(collation), bytes_str("ascii")));
+}
+
 /* The default collation of every character set except binary ignores case. */
 bool source_column_ignores_case(const struct source_table *t, const struct source_column *c)
 {

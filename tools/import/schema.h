@@ -86,6 +86,8 @@ void source_key_fini(struct source_key *key);
 /* Column names are compared in any case. Returns NULL if there is no such column. */
 struct source_column *source_table_column(const struct source_table *t, const char *name);
 enum charset source_column_charset(const struct source_table *t, const struct source_column *c);
+/* Returns whether the column can hold bytes that have no equivalent in Unicode. */
+bool source_column_may_lose_text(const struct source_table *t, const struct source_column *c);
 bool source_column_ignores_case(const struct source_table *t, const struct source_column *c);
 /* Classifies the name of a MySQL character set or collation. */
 enum charset charset_named(const char *name);

@@ -24,6 +24,7 @@ struct dump {
     enum charset charset;  /* from SET NAMES */
     bool is_lossy;         /* that character set is unknown, or lacks some characters */
     bool is_utc;           /* SET TIME_ZONE chose UTC */
+    bool awaits_restore;   /* of UNIQUE_CHECKS, in place of the last comment */
     bool prepared_setting; /* the last PREPARE was one of Percona's */
     const char *database;  /* from USE; in the schema's arena */
 };
@@ -147,6 +148,11 @@ static enum status parse_set(struct dump *d, struct err *err)
         (void)import_error(err, "line %" PRId64 ": character set %s is not supported", line, name);
         return err_hint(err, "Create the dump with --default-character-set=utf8mb4.");
     }
+    /* Without comments, a dump is complete once it has restored this setting. */
+    if (!d->lexer.awaits_trailer && statement_accept(s, "@ OLD_UNIQUE_CHECKS ="))
+        d->lexer.awaits_trailer = d->awaits_restore = true;
+    if (d->awaits_restore && statement_accept(s, "UNIQUE_CHECKS ="))
+        d->lexer.awaits_trailer = d->awaits_restore = false;
     if (statement_accept(s, "TIME_ZONE =") && statement_peek(s, 0)->kind == TOKEN_STRING)
         d->is_utc = text_in_list(bytes_str(statement_take(s)->text), "+00:00 UTC");
     return ST_OK;

@@ -263,6 +263,23 @@ out:
     return st;
 }
 
+/* Adds a last field, which is 1 if converting the row to Unicode adds question marks. */
+static void put_loss_check(struct buf *sql, const struct source_table *definition)
+{
+    buf_printf(sql, ", 0");
+    for (size_t i = 0; i < definition->columns.n; i++) {
+        const struct source_column *c = &definition->columns.items[i];
+
+        if (!source_column_may_lose_text(definition, c))
+            continue;
+        buf_printf(sql, " OR CHAR_LENGTH(REPLACE(CONVERT(");
+        text_put_quoted(sql, '`', c->name);
+        buf_printf(sql, " USING utf8mb4), '?', '')) < CHAR_LENGTH(REPLACE(");
+        text_put_quoted(sql, '`', c->name);
+        buf_printf(sql, ", '?', ''))");
+    }
+}
+
 static void put_select(struct buf *sql, const char *name, const struct source_table *definition)
 {
     for (size_t i = 0; i < definition->columns.n; i++) {
@@ -272,6 +289,7 @@ static void put_select(struct buf *sql, const char *name, const struct source_ta
         if (strcmp(definition->columns.items[i].type, "float") == 0)
             buf_printf(sql, " + 0e0");
     }
+    put_loss_check(sql, definition);
     buf_printf(sql, " FROM ");
     text_put_quoted(sql, '`', name);
     for (size_t k = 0; k < definition->keys.n; k++) {
@@ -306,10 +324,14 @@ out:
 static enum status live_next(void *reader, struct row *row, struct err *err)
 {
     struct connection *c = reader;
+    enum status st;
 
     if (row->header.len == 0)
         row_add_name(row, c->table);
-    return fetch(c, row, err);
+    st = fetch(c, row, err);
+    if (st == ST_OK)
+        row->unmappable = bytes_eq(row_value(row, --row->fields.n), bytes_str("1"));
+    return st;
 }
 
 static void live_close(void *reader)

@@ -192,6 +192,23 @@ static enum status analyze(struct mrd_conn *c, void *arg, struct err *err)
     return destination_run(c, err, "ANALYZE %s", s->table->sql_name);
 }
 
+/* If shards share a key, the rows that refer to the rejected row now refer to the other one. */
+static void note_rejected_parents(struct import_plan *p, const struct target_table *t,
+                                  const struct foreign_key *key)
+{
+    if (p->options->shard_column != NULL || p->streams.n == p->tables.n)
+        return;
+    for (size_t i = 0; i < p->tables.n; i++) {
+        if (strcmp(p->tables.items[i]->name, key->parent) == 0 &&
+            p->tables.items[i]->n_rejected > 0)
+            import_plan_note(
+                p,
+                "table %s refers to %s, which has rejected rows: where a key "
+                "collided, its rows now refer to another shard's; consider --shard-column",
+                t->name, key->parent);
+    }
+}
+
 static enum status finish_table(struct mrd_conn *c, struct import_plan *p, struct target_table *t,
                                 size_t *io_n_failed, struct err *err)
 {
@@ -203,6 +220,7 @@ static enum status finish_table(struct mrd_conn *c, struct import_plan *p, struc
     for (size_t i = 0; i < t->foreign_keys.n; i++) {
         s.key = &t->foreign_keys.items[i];
         s.key_exists = false;
+        note_rejected_parents(p, t, s.key);
         if (destination_retry(c, add_foreign_key, &s, err) == ST_OK)
             continue;
         if (!text_in_list(bytes_of(err->sqlstate, 2), "0A 23 42"))

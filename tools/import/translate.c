@@ -231,7 +231,8 @@ static void add_foreign_key(struct translation *t, const struct source_key *key)
     put_action(t, key, "DELETE", key->on_delete);
     put_action(t, key, "UPDATE", key->on_update);
     *ARRAY_PUSH(&t->table->foreign_keys) =
-        (struct foreign_key){name, arena_strdup(t->mem, text_of(&t->sql))};
+        (struct foreign_key){name, arena_strdup(t->mem, text_of(&t->sql)),
+                             import_plan_target_name(t->plan, key->parent)};
 }
 
 static void put_comments(struct translation *t)
