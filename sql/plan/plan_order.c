@@ -231,8 +231,9 @@ static void find_lookups(struct ordering_work *w, size_t unit)
     for (size_t i = 0; i < w->pool->n; i++) {
         const struct cond *c = &w->pool->items[i];
 
-        if (!c->used && (c->mask & u->mask) != 0 && (!is_table || c->e->kind == BX_OR) &&
-            plan_can_seek(w->p, w->q, c->e, u->mask))
+        if (!c->used && (c->mask & u->mask) != 0 &&
+            (((!is_table || c->e->kind == BX_OR) && plan_can_seek(w->p, w->q, c->e, u->mask)) ||
+             inverted_serves(w->p, w->q, c->e)))
             add_lookup(w, unit, i, UINT16_MAX + 1 + i);
     }
 }
