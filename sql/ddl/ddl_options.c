@@ -231,6 +231,17 @@ static enum status truth_of(const struct table_option *o, struct arena *mem, boo
     return ST_OK;
 }
 
+static enum status check_no_oids(struct change *c, const struct table_option *o, struct err *err)
+{
+    bool has_oids = false;
+    enum status st = truth_of(o, c->mem, &has_oids, err);
+
+    if (st == ST_OK && has_oids)
+        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                       "tables declared WITH OIDS are not supported");
+    return st;
+}
+
 /* Streams see only committed catalog versions, so they would miss the writes in between (CS1). */
 static enum status check_not_turned_off(const struct change *c, const struct table *t,
                                         struct err *err)
@@ -331,6 +342,10 @@ enum status ddl_set_options(struct change *c, struct table *t, const struct tabl
         }
         if (strcmp(o->name.name, "cache_lease") == 0) {
             TRY(set_cache_lease(c, t, o, resets, err));
+            continue;
+        }
+        if (strcmp(o->name.name, "oids") == 0) {
+            TRY(check_no_oids(c, o, err));
             continue;
         }
         if (strcmp(o->name.name, "history") != 0) {

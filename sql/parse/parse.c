@@ -72,6 +72,27 @@ static bool begins_rows_from(const struct token *t, struct lexer ahead)
            next.kind == TK_FROM && lex_next(&ahead, &next, &unsaid) == ST_OK && next.kind == TK_LP;
 }
 
+static bool is_name(const struct token *t, const char *name)
+{
+    return t->kind == TK_ID && strcmp(t->str, name) == 0;
+}
+
+/* Skips [USING INDEX] TABLESPACE pg_default, which scripts write although it changes nothing. */
+static bool skip_default_tablespace(struct token t, struct lexer *lx)
+{
+    struct lexer ahead = *lx;
+    struct err ignored; /* the next call of the lexer reports it */
+
+    if (t.kind == TK_USING && (lex_next(&ahead, &t, &ignored) != ST_OK || t.kind != TK_INDEX ||
+                               lex_next(&ahead, &t, &ignored) != ST_OK))
+        return false;
+    if (!is_name(&t, "tablespace") || lex_next(&ahead, &t, &ignored) != ST_OK ||
+        !is_name(&t, "pg_default"))
+        return false;
+    *lx = ahead;
+    return true;
+}
+
 /* OPERATOR is a keyword only before a parenthesis. */
 static bool is_operator_name(const struct token *t, struct lexer ahead)
 {
@@ -142,6 +163,9 @@ static enum status parse_one(struct parser *p, struct lexer *lx, void *machine,
             p->begin = t.begin;
             return reader(p, lx, t, out_last, out_more);
         }
+        if (n > 2 && (out_first->kind == TK_CREATE || out_first->kind == TK_ALTER) &&
+            before[0] != TK_SET && skip_default_tablespace(t, lx))
+            continue;
         (void)fingerprint_add(&p->fingerprint, p->text, &t); /* only the hash is needed */
         if (n == 0 && is_job_verb(&t))
             t.kind = TK_JOB_VERB;

@@ -84,6 +84,8 @@ static const struct setting_def defs[] = {
     {"enable_memoize", "on", SET_BOOL, false, "For compatibility."},
     {"enable_mergejoin", "on", SET_BOOL, false, "For compatibility."},
     {"enable_nestloop", "on", SET_BOOL, false, "For compatibility."},
+    {"enable_partition_pruning", "on", SET_BOOL, false, "For compatibility."},
+    {"enable_partitionwise_join", "off", SET_BOOL, false, "For compatibility."},
     {"enable_seqscan", "on", SET_BOOL, false, "For compatibility."},
     {"enable_sort", "on", SET_BOOL, false, "For compatibility."},
     {"escape_string_warning", "on", SET_BOOL, false, "For compatibility."},

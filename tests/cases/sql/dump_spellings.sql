@@ -10,7 +10,10 @@ UPDATE rule SET (operator, id) = ROW(t.*, id + 1) FROM (SELECT 'Gt') t WHERE id 
 UPDATE rule SET (id, operator) = ROW(t.*) FROM (SELECT 1) t;
 SELECT * FROM rule ORDER BY id;
 CREATE ROLE watcher;
-CREATE TABLE own (id int);
+CREATE TABLE own (id int, UNIQUE (id) USING INDEX TABLESPACE pg_default)
+    WITH (OIDS = FALSE) TABLESPACE pg_default;
+CREATE INDEX ON own USING btree (id) TABLESPACE pg_default WHERE id > 0;
+CREATE TABLE with_oids (id int) WITH (OIDS = TRUE);
 ALTER TABLE own OWNER TO watcher;
 CREATE FUNCTION watch() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END';
 SET ROLE watcher;
