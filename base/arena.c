@@ -68,6 +68,15 @@ void arena_fini(struct arena *a)
     count_none(a);
 }
 
+bool arena_owns(const struct arena *a, const void *p)
+{
+    for (const struct arena_block *b = a->blocks; b != NULL; b = b->next) {
+        if ((uintptr_t)p - (uintptr_t)b->data < b->used)
+            return true;
+    }
+    return false;
+}
+
 static void reset_keeping(struct arena *a, size_t block_max)
 {
     struct arena_block *b = a->blocks;

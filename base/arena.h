@@ -49,6 +49,8 @@ struct arena_mark {
 };
 struct arena_mark arena_mark(const struct arena *a);
 void arena_cut(struct arena *a, const struct arena_mark *m);
+/* Returns whether `p` points into memory that the arena has allocated. */
+bool arena_owns(const struct arena *a, const void *p);
 
 /* Aligned for any type; not zeroed. */
 void *arena_alloc(struct arena *a, size_t size) __attribute__((malloc, returns_nonnull));

@@ -324,11 +324,17 @@ struct func_env {
     const struct topology_source *topology; /* which nodes there are; NULL: nobody knows */
     const struct status_server *status;     /* the rows of SHOW CLUSTER */
     struct run_pool *runs;                  /* knows the statement that runs; NULL: none does */
-    struct func_regex *regex; /* the session's last pattern; NULL: made anew each time */
+    struct item_offsets **offsets; /* those of the innermost routine; either pointer may be NULL */
+    struct func_regex *regex;      /* the session's last pattern; NULL: made anew each time */
     size_t result_max; /* bytes that one text value may have; 0: LIMIT_VALUE_BYTES; more is 54000 */
     const bool *cancel;       /* the statement shall end; NULL: nobody asks */
     int64_t deadline_mono_ns; /* statement_timeout; 0 none */
 };
+
+static inline struct item_offsets *func_item_offsets(const struct func_env *env)
+{
+    return env != NULL && env->offsets != NULL ? *env->offsets : NULL;
+}
 
 /* env may be NULL. */
 struct search_settings func_search_settings(const struct func_env *env);

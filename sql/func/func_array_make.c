@@ -88,10 +88,10 @@ static enum status array_item(FUNC_ARGS)
         at = at * (size_t)it.shape.len[i] + (size_t)from_first;
     }
     item = datum_null(it.item);
-    while (inside && it.at < at)
-        (void)array_next_raw(&it);
-    if (inside)
+    if (inside) {
+        array_seek(&it, at, func_item_offsets(env));
         (void)array_next(&it, mem, &item);
+    }
     *out = item;
     return ST_OK;
 }

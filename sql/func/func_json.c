@@ -67,8 +67,9 @@ static enum status get_part(bool text, FUNC_ARGS)
 {
     enum sql_type t = args[0].type;
     struct bytes v;
-    bool found = args[1].type == TYPE_TEXT ? json_member(args[0].s, args[1].s, mem, &v)
-                                           : json_item(args[0].s, args[1].i, &v);
+    bool found = args[1].type == TYPE_TEXT
+                     ? json_member(args[0].s, args[1].s, mem, &v)
+                     : json_item(args[0].s, args[1].i, func_item_offsets(env), &v);
 
     FUNC_UNUSED;
     if (!found && args[1].type != TYPE_TEXT && t == TYPE_JSONB &&
@@ -101,7 +102,7 @@ static enum status follow(bool text, const struct datum *from, const struct json
     for (size_t i = 0; i < path->n; i++) {
         int64_t at;
         bool found = json_kind(v) == JSON_ARRAY
-                         ? json_path_index(path->items[i], &at) && json_item(v, at, &v)
+                         ? json_path_index(path->items[i], &at) && json_item(v, at, NULL, &v)
                          : json_member(v, path->items[i], mem, &v);
 
         if (!found) {

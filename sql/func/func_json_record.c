@@ -60,7 +60,7 @@ static enum status fill_array(const struct func_env *env, struct bytes json, int
     bool more = json_kind(json) == JSON_ARRAY;
     enum status st = ST_OK;
 
-    for (; more; more = json_item(first, 0, &first) && json_kind(first) == JSON_ARRAY) {
+    for (; more; more = json_item(first, 0, NULL, &first) && json_kind(first) == JSON_ARRAY) {
         if (f.shape.n_dims == ARRAY_DIMS_MAX)
             return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
                            "number of array dimensions exceeds the maximum allowed (%d)",

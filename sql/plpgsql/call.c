@@ -145,7 +145,10 @@ static enum status run(struct pl_cache *cache, const struct object *o, const str
     f.values = arena_alloc(f.mem, f.program->n_variables * sizeof *f.values);
     f.slots = arena_alloc(f.mem, f.program->n_variables * sizeof *f.slots);
     cache->frame = &f;
+    f.offsets.mem = f.values_mem;
+    *f.host->env->offsets = &f.offsets;
     st = run_body(&f, err);
+    *f.host->env->offsets = f.caller != NULL ? &f.caller->offsets : NULL;
     cache->frame = f.caller;
     run_pool_give(pool, f.scratch);
     run_pool_give(pool, f.values_mem);

@@ -12,6 +12,7 @@
 #include "sql/plpgsql/host.h"
 #include "sql/plpgsql/plpgsql.h"
 #include "sql/plpgsql/program.h"
+#include "sql/types/item_offsets.h"
 
 /* The type of a variable in one call. */
 struct pl_slot {
@@ -36,7 +37,8 @@ struct pl_frame {
     struct pl_slot *slots;
     struct arena *mem; /* lives as long as the call */
     struct arena *values_mem, *scratch;
-    size_t compact_at; /* the size of values_mem at which it is compacted */
+    size_t compact_at;           /* the size of values_mem at which it is compacted */
+    struct item_offsets offsets; /* into the large values of values_mem */
 
     enum pl_flow flow;
     const struct pl_stmt *flow_target; /* of EXIT and CONTINUE */

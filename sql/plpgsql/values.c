@@ -365,6 +365,7 @@ void frame_compact(struct pl_frame *f)
     for (size_t i = 0; i < f->program->n_variables; i++)
         f->values[i] = datum_copy(&f->values[i], fresh);
     run_pool_give(f->host->pool, f->values_mem);
-    f->values_mem = fresh;
+    f->values_mem = f->offsets.mem = fresh;
+    f->offsets.n = 0;
     f->compact_at = 2 * fresh->used + COMPACT_SLACK;
 }

@@ -234,6 +234,7 @@ void session_open_routines(struct session *s)
     s->pool.interpret = interpret;
     s->pool.fire = session_fire_trigger;
     s->pool.session = s;
+    s->env.offsets = &s->routines.offsets;
 }
 
 void session_close_routines(struct session *s)

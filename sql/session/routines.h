@@ -23,10 +23,11 @@ struct held_notice {
 };
 
 struct session_routines {
-    struct pl_cache *cache;      /* compiled bodies; owned; NULL until the first call */
-    struct routine_frame *frame; /* the innermost running routine; or NULL */
-    size_t cached_bytes;         /* the memory of the cache and its plans */
-    uint64_t n_unnamed;          /* cursors that were given a generated name */
+    struct pl_cache *cache;       /* compiled bodies; owned; NULL until the first call */
+    struct routine_frame *frame;  /* the innermost running routine; or NULL */
+    struct item_offsets *offsets; /* of the innermost PL/pgSQL call; or NULL */
+    size_t cached_bytes;          /* the memory of the cache and its plans */
+    uint64_t n_unnamed;           /* cursors that were given a generated name */
 
     bool no_triggers; /* the session restores rows as they were */
     bool may_retry;   /* the statement may run again, as the client has seen nothing of it */

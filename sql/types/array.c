@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "sql/limits.h"
+#include "sql/types/item_offsets.h"
 #include "sql/types/record.h"
 #include "sql/types/type_ops.h"
 
@@ -249,6 +250,27 @@ struct bytes array_next_raw(struct array_iter *it)
         (void)rd_raw(&it->rest, (size_t)len - 1);
     ASSERT(!it->rest.bad);
     return bytes_of(start, (size_t)(it->rest.ptr - start));
+}
+
+static bool skip_item(struct bytes *io_items)
+{
+    struct rd r = rd_of(*io_items);
+    uint64_t len = item_length(&r);
+
+    if (len > 0)
+        (void)rd_raw(&r, (size_t)len - 1);
+    ASSERT(!r.bad);
+    *io_items = bytes_of(r.ptr, rd_left(&r));
+    return true;
+}
+
+void array_seek(struct array_iter *it, size_t at, struct item_offsets *offsets)
+{
+    struct bytes items = bytes_of(it->rest.ptr, rd_left(&it->rest));
+
+    ASSERT(it->at == 0 && at < it->n);
+    it->rest = rd_of(item_offsets_skip(offsets, items, at, skip_item));
+    it->at = at;
 }
 
 bool array_find(struct array_iter *it, const struct datum *value, bool *out_null)

@@ -11,6 +11,7 @@
 #include "sql/types/datum.h"
 
 struct func_env;
+struct item_offsets;
 
 enum { ARRAY_DIMS_MAX = 6, ARRAY_ITEMS_MAX = 134217727 };
 
@@ -46,6 +47,8 @@ bool array_next(struct array_iter *it, struct arena *mem, struct datum *out);
 bool array_find(struct array_iter *it, const struct datum *value, bool *out_null);
 /* The next one's bytes as array_put() wrote them, to be appended to the items of another array of this type. */
 struct bytes array_next_raw(struct array_iter *it);
+/* Moves a new iterator to the item at this position, which must exist. `offsets` may be NULL. */
+void array_seek(struct array_iter *it, size_t at, struct item_offsets *offsets);
 
 /* Items are put into a buffer one after another; array_make() puts the shape before them, and takes the buffer. `type` is
  * that of the array. 54000, 53200. */

@@ -6,6 +6,7 @@
 
 #include "base/keycodec.h"
 #include "sql/limits.h"
+#include "sql/types/item_offsets.h"
 #include "sql/types/numeric.h"
 #include "sql/types/type_ops.h"
 #include "sql/types/utf8.h"
@@ -238,7 +239,12 @@ bool json_member(struct bytes v, struct bytes key, struct arena *mem, struct byt
     return found;
 }
 
-bool json_item(struct bytes v, int64_t i, struct bytes *out)
+static bool skip_item(struct bytes *io_items)
+{
+    return next_value(io_items).len > 0;
+}
+
+bool json_item(struct bytes v, int64_t i, struct item_offsets *offsets, struct bytes *out)
 {
     struct json_iter it = json_items(v);
 
@@ -246,13 +252,13 @@ bool json_item(struct bytes v, int64_t i, struct bytes *out)
         return false;
     if (i < 0)
         i += (int64_t)json_count(v);
-    while (i >= 0 && json_next(&it)) {
-        if (i-- == 0) {
-            *out = it.value;
-            return true;
-        }
-    }
-    return false;
+    if (i < 0)
+        return false;
+    it.rest = item_offsets_skip(offsets, it.rest, (size_t)i, skip_item);
+    if (!json_next(&it))
+        return false;
+    *out = it.value;
+    return true;
 }
 
 static bool is_scalar(struct bytes v)

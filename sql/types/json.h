@@ -18,6 +18,7 @@
 #include "base/status.h"
 
 struct func_env;
+struct item_offsets;
 
 enum { JSON_DEPTH_MAX = 1000 };
 
@@ -49,9 +50,9 @@ enum status json_unquote(struct bytes quoted, struct arena *mem, struct bytes *o
                          struct err *err) MRD_CHECKED;
 void json_put_string(struct buf *out, struct bytes s); /* in quotes */
 
-/* A member, or an item (from the end if negative). False if there is none. */
+/* A member, or an item (from the end if negative). False if there is none. `offsets` may be NULL. */
 bool json_member(struct bytes v, struct bytes key, struct arena *mem, struct bytes *out);
-bool json_item(struct bytes v, int64_t i, struct bytes *out);
+bool json_item(struct bytes v, int64_t i, struct item_offsets *offsets, struct bytes *out);
 
 /* Bytes in the order of values, of a jsonb: PostgreSQL's. Equal values have equal bytes. */
 void json_order(struct bytes v, struct buf *out);
