@@ -304,6 +304,8 @@ struct plan *access_scan(struct planner *p, const struct query *q, unsigned rte,
 bool inverted_access(struct planner *p, const struct query *q, unsigned rte,
                      const struct pool *pool, rel_set avail, const struct index *ix,
                      struct access *out);
+/* Returns whether some inverted index could serve this operator. */
+bool inverted_has_operator(const struct func *f);
 /* Can an inverted index of one of the query's tables be searched for this condition? */
 bool inverted_serves(struct planner *p, const struct query *q, const struct bx *e);
 

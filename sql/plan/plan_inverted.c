@@ -16,6 +16,15 @@ static const struct {
     {"@@", 0, TERM_MATCHES},     {"@@", 1, TERM_MATCHES},      {"@@@", 0, TERM_MATCHES},
     {"@@@", 1, TERM_MATCHES}};
 
+bool inverted_has_operator(const struct func *f)
+{
+    for (size_t i = 0; f->routine == NULL && i < sizeof operators / sizeof operators[0]; i++) {
+        if (strcmp(f->name, operators[i].sign) == 0)
+            return true;
+    }
+    return false;
+}
+
 static bool has_same_terms(enum sql_type a, enum sql_type b)
 {
     return type_is_array(a) || type_is_array(b) ? a == b

@@ -4,7 +4,7 @@
  *
  * Only comparisons of plain columns or indexed expressions with values move. They cannot fail, and
  * hand the row to no other function: so it does not show that they are now asked of rows which the
- * view hides (security_barrier).
+ * view hides (security_barrier). Searches, such as LIKE and @>, move where no view is a barrier.
  *
  * Before planning, conditions move for good, and their values depend on no row. Later, those that
  * use the rows of other relations are added to a copy of the query (plan_derived.c).
@@ -161,6 +161,26 @@ static bool compares(const struct func *f)
     return f->cmp != CMP_NONE && f->routine == NULL;
 }
 
+static bool is_barrier(const struct rte *r)
+{
+    return r->object != NULL && r->object->view != NULL && r->object->view->barrier;
+}
+
+/* Returns whether `e` is a search that an index may serve, and that may see hidden rows. */
+static bool is_movable_search(const struct pushdown *d, const struct bx *e)
+{
+    const struct func *f = e->kind == BX_FUNC && e->func.n == 2 ? e->func.func : NULL;
+
+    if (f == NULL || f->routine != NULL || e->type != TYPE_BOOL || is_barrier(d->from) ||
+        (!inverted_has_operator(f) && f->args[0] != TYPE_INET))
+        return false;
+    for (size_t i = 0; i < d->into->n_rtes; i++) {
+        if ((d->into->inner_only >> i & 1) != 0 && is_barrier(d->into->rtes[i]))
+            return false; /* it was inlined */
+    }
+    return true;
+}
+
 /* Of a condition such as LIKE 'abc%', the range that it implies moves. */
 static struct bx *push_prefix(struct pushdown *d, const struct bx *e)
 {
@@ -213,6 +233,9 @@ static struct bx *push_condition(struct pushdown *d, struct bx *e)
         good = (out->test.arg = push_operand(d, e->test.arg)) != NULL;
     } else if (e->kind == BX_SUBQUERY) {
         good = push_membership(d, out);
+    } else if (is_movable_search(d, e)) {
+        out->func.args = push_all(d, e->func.args, e->func.n, push_operand);
+        return out->func.args != NULL ? out : push_prefix(d, e);
     } else {
         return push_prefix(d, e);
     }
