@@ -72,6 +72,8 @@ bool slow_rows_add(struct slow_rows *q, uint32_t table, const char *key);
 /* A row stays SLOW_ROW_FAILED, with its error in *out_why, until it may be tried again. */
 enum slow_row_state slow_rows_state(struct slow_rows *q, uint32_t table, const char *key,
                                     struct err *out_why);
+/* Cancels the running DELETE if its table has been altered or dropped. */
+void slow_rows_cancel_outdated(struct slow_rows *q, const struct catalog *c);
 /* Returns the number of rows deleted since the last call. */
 uint64_t slow_rows_take_deleted(struct slow_rows *q);
 

@@ -1,6 +1,6 @@
 /*
  * Deletes expired rows that need more time than the job can spare, typically because of a large
- * cascade. Each is one DELETE without a time limit, so the row and its children still go
+ * cascade. Each is one DELETE with a long time limit, so the row and its children still go
  * atomically. The queue is in memory: after a restart the job finds the rows again.
  */
 #include <pthread.h>
@@ -32,6 +32,7 @@ struct slow_rows {
     struct slow_row rows[SLOW_ROWS_MAX];
     uint64_t n_added, n_deleted;
     struct session *running; /* borrowed, for cancelling */
+    uint32_t running_table, running_version;
     bool stopping;
 };
 
@@ -97,6 +98,17 @@ uint64_t slow_rows_take_deleted(struct slow_rows *q)
     return n;
 }
 
+void slow_rows_cancel_outdated(struct slow_rows *q, const struct catalog *c)
+{
+    const struct table *t;
+
+    pthread_mutex_lock(&q->mu);
+    t = catalog_table_by_id(c, q->running_table);
+    if (q->running != NULL && (t == NULL || t->version > q->running_version))
+        session_cancel(q->running);
+    pthread_mutex_unlock(&q->mu);
+}
+
 /* Returns the oldest pending row, or NULL. Only this thread frees slots, so the row stays valid. */
 static struct slow_row *next_row(struct slow_rows *q)
 {
@@ -115,12 +127,14 @@ static struct slow_row *next_row(struct slow_rows *q)
 }
 
 /* Returns false if the node is stopping. */
-static bool set_running(struct slow_rows *q, struct session *s)
+static bool set_running(struct slow_rows *q, struct session *s, const struct table *t)
 {
     bool stopping;
 
     pthread_mutex_lock(&q->mu);
     q->running = s;
+    q->running_table = t->id;
+    q->running_version = t->version;
     stopping = q->stopping;
     pthread_mutex_unlock(&q->mu);
     return !stopping;
@@ -141,10 +155,10 @@ static enum status delete_row(struct sql_database *db, const struct slow_row *ro
     e.table = catalog_table_by_id(catalog, row->table);
     if (e.table == NULL || e.table->ttl_column == 0 || expiry_key(e.table) == NULL)
         goto out;
-    TRY(expiry_open(&e, db, (struct expiry_timeouts){.statement = "0", .lock = "10s"}, err));
-    if (set_running(db->slow_rows, e.session))
+    TRY(expiry_open(&e, db, (struct expiry_timeouts){.statement = "10min", .lock = "10s"}, err));
+    if (set_running(db->slow_rows, e.session, e.table))
         st = expiry_delete(&e, &key, 1, io_deleted, err);
-    if (set_running(db->slow_rows, NULL) && st != ST_OK)
+    if (set_running(db->slow_rows, NULL, e.table) && st != ST_OK)
         expiry_log_failure(db, catalog, e.table, err);
 out:
     expiry_close(&e);

@@ -430,6 +430,7 @@ static void run_slice(struct expiry *x)
     struct progress *p;
     tstamp due, now, soon = now_of(x) + EARLY_MS * (int64_t)NS_PER_MS;
 
+    slow_rows_cancel_outdated(x->db->slow_rows, x->catalog);
     list_tables(x);
     load(x);
     p = next_table(x, &due);
