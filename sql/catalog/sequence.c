@@ -2,11 +2,6 @@
 
 enum { STATE_FORMAT = 1 };
 
-bool sequence_is_ordered(const struct catalog *c, const struct object *seq)
-{
-    return seq->sequence->cache == 1 && catalog_object(c, seq->id, SEQUENCE_ORDERED_MARK) != NULL;
-}
-
 void sequence_key(struct buf *key, uint32_t id)
 {
     key_put_id(key, catalog_is_temp(id) ? CATALOG_LOCAL_DATABASE : CATALOG_DATABASE);

@@ -12,15 +12,6 @@
 
 #include "sql/catalog/catalog.h"
 
-/*
- * An ordered sequence has an OBJECT_COMMENT of this name, since its descriptor has no room for the
- * flag. Servers that do not know the name read the "i" as a comment on an index that does not
- * exist: they hide it, and drop it with the sequence.
- */
-#define SEQUENCE_ORDERED_MARK "in order"
-/* Was the sequence given an explicit CACHE 1? */
-bool sequence_is_ordered(const struct catalog *c, const struct object *seq);
-
 /* Until when nodes may hand out values of the blocks that they hold. */
 struct sequence_leases {
     struct txn_id taker; /* the transaction that took the last block; zero: unknown */

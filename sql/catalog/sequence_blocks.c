@@ -9,6 +9,7 @@
 #include "sql/catalog/sequence_blocks_int.h"
 #include "sql/limits.h"
 #include "txn/admin/shown.h"
+#include "txn/admin/version.h"
 
 enum { TAKE_TRIES = 50, RETRY_NS = NS_PER_MS };
 
@@ -19,12 +20,13 @@ const struct object sequence_of_txns = {
     .sequence = &(const struct sequence){
         .type = TYPE_INT8, .start = 1, .increment = 1, .min = 1, .max = INT64_MAX, .cache = 1}};
 
-struct sequence_blocks *sequence_blocks_new(struct txn_space *space)
+struct sequence_blocks *sequence_blocks_new(struct txn_space *space, struct sequence_peers peers)
 {
     struct sequence_blocks *b = xcalloc(1, sizeof *b);
     pthread_condattr_t attr;
 
     b->space = space;
+    b->peers = peers;
     pthread_mutex_init(&b->mu, NULL);
     pthread_condattr_init(&attr);
     pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
@@ -95,6 +97,8 @@ enum status sequence_change_row(struct txn_space *space, struct row_change *c,
             break;
         if (st == ST_OK || st == ST_NOTFOUND)
             st = c->apply(c, txn_id_of(t), err);
+        if (st == ST_OK && c->skip)
+            break;
         if (st == ST_OK)
             st = sequence_put(t, seq->id, &c->state, err);
         if (st == ST_OK)
@@ -125,6 +129,20 @@ static size_t find(const struct sequence_blocks *b, uint32_t id)
             hi = mid;
     }
     return lo;
+}
+
+struct block *sequence_find_locked(const struct sequence_blocks *b, uint32_t id)
+{
+    size_t at = find(b, id);
+
+    return at < b->n && b->items[at]->id == id ? b->items[at] : NULL;
+}
+
+/* The order of bit-reversed values and of transaction numbers has no meaning. */
+static bool is_ordered(const struct sequence_blocks *b, const struct object *seq)
+{
+    return seq->sequence->cache == 1 && !seq->sequence->reversed && seq != &sequence_of_txns &&
+           version_allows(txn_cluster_version(b->space), FEATURE_ORDERED_SEQUENCES);
 }
 
 static void remove_oldest_locked(struct sequence_blocks *b)
@@ -166,6 +184,8 @@ struct block *sequence_block_locked(struct sequence_blocks *b, const struct obje
         k->version = seq->version;
         k->left = 0;
     }
+    if (seq->version == k->version)
+        k->ordered = is_ordered(b, seq);
     return k;
 }
 
@@ -175,6 +195,17 @@ bool sequence_took_last(const struct block *k, const struct sequence_state *row)
 
     return last.start != 0 && last.start == k->taker.start && last.gateway == k->taker.gateway &&
            last.counter == k->taker.counter;
+}
+
+void sequence_drop_lease(const struct block *k, struct sequence_state *io)
+{
+    struct sequence_leases *leases = &io->leases;
+
+    if (!sequence_took_last(k, io))
+        return;
+    if (k->lent && leases->taker_until > leases->others_until)
+        leases->others_until = leases->taker_until;
+    leases->taker_until = 0;
 }
 
 void sequence_return_unused(const struct block *k, const struct sequence *s,
@@ -191,26 +222,35 @@ enum status sequence_check_cancelled(const struct txn_patience *how, struct err 
     return limit_time(&env, err);
 }
 
-/* setval() */
+/* Ending leases */
 
-struct reset {
-    struct block old; /* a copy */
-    int64_t value;
-    bool called;
-    struct sequence_blocks *blocks;
-    struct sequence_peers peers;
-    const struct txn_patience *how;
-};
+void sequence_revoke_locked(struct block *k)
+{
+    k->expires_ns = 0;
+    k->revoked = true; /* a refill that has committed may be about to return */
+}
 
 void sequence_revoke(struct sequence_blocks *b, uint32_t id)
 {
-    size_t at;
+    struct block *k;
 
     pthread_mutex_lock(&b->mu);
-    at = find(b, id);
-    if (at < b->n && b->items[at]->id == id) {
-        b->items[at]->expires_ns = 0;
-        b->items[at]->revoked = true; /* a refill that has committed may be about to return */
+    k = sequence_find_locked(b, id);
+    if (k != NULL)
+        sequence_revoke_locked(k);
+    pthread_mutex_unlock(&b->mu);
+}
+
+/* With the row locked: ends this node's lease, and records that in the row. */
+static void end_own_lease(struct sequence_blocks *b, uint32_t id, struct sequence_state *io)
+{
+    struct block *k;
+
+    pthread_mutex_lock(&b->mu);
+    k = sequence_find_locked(b, id);
+    if (k != NULL) {
+        sequence_revoke_locked(k);
+        sequence_drop_lease(k, io);
     }
     pthread_mutex_unlock(&b->mu);
 }
@@ -232,6 +272,71 @@ static enum status wait_for_leases(int64_t rest, const struct txn_patience *how,
     return st;
 }
 
+int64_t sequence_peer_timeout(const struct txn_patience *how, int64_t limit_ns)
+{
+    int64_t rest = how->deadline_mono_ns - mono_now();
+
+    return how->deadline_mono_ns != 0 && rest < limit_ns ? rest : limit_ns;
+}
+
+enum status sequence_ask_holder(struct sequence_blocks *b, const struct row_change *c,
+                                uint32_t n_values, const struct txn_patience *how,
+                                struct sequence_loan *out, struct err *err)
+{
+    const struct sequence_leases *leases = &c->state.leases;
+    const struct sequence_borrow request = {c->seq->id, c->seq->version, n_values, true};
+    int64_t longest = SEQUENCE_LEASE_MAX_MS * (int64_t)NS_PER_MS;
+    int64_t rest = leases->taker_until - txn_earliest(b->space);
+
+    *out = (struct sequence_loan){0};
+    if (rest <= 0 || leases->taker.gateway == txn_node(b->space))
+        return ST_OK;
+    if (b->peers.borrow(b->peers.arg, leases->taker.gateway, &request,
+                        sequence_peer_timeout(how, rest < longest ? rest : longest), out))
+        return ST_OK;
+    return wait_for_leases(leases->taker_until - txn_earliest(b->space), how, err);
+}
+
+static enum status apply_release(struct row_change *c, struct txn_id txn, struct err *err)
+{
+    (void)txn;
+    (void)err;
+    end_own_lease(c->arg, c->seq->id, &c->state);
+    return ST_OK;
+}
+
+void sequence_blocks_release(struct sequence_blocks *b)
+{
+    struct object seq = sequence_of_txns; /* only the id matters */
+    struct row_change c = {.apply = apply_release, .seq = &seq, .arg = b};
+    struct err err;
+    enum status st = ST_OK; /* ST_ABORT: the sequence was dropped */
+
+    pthread_mutex_lock(&b->mu);
+    for (size_t i = 0; i < b->n && (st == ST_OK || st == ST_ABORT); i++) {
+        const struct block *k = b->items[i];
+        struct txn_patience how = {.deadline_mono_ns = k->expires_ns};
+
+        if (!k->ordered || k->borrowed || k->expires_ns <= mono_now())
+            continue;
+        seq.id = k->id;
+        pthread_mutex_unlock(&b->mu);
+        st = sequence_change_row(b->space, &c, &how, &err);
+        pthread_mutex_lock(&b->mu);
+    }
+    pthread_mutex_unlock(&b->mu);
+}
+
+/* setval() */
+
+struct reset {
+    int64_t value;
+    bool called;
+    bool ordered;
+    struct sequence_blocks *blocks;
+    const struct txn_patience *how;
+};
+
 /* Would the sequence give values again that nodes have already taken? */
 static bool goes_back(const struct sequence *s, const struct sequence_state *row,
                       const struct reset *r)
@@ -249,32 +354,31 @@ static enum status apply_reset(struct row_change *c, struct txn_id txn, struct e
     const struct reset *r = c->arg;
     const struct txn_space *space = r->blocks->space;
     bool back = goes_back(c->seq->sequence, &c->state, r);
-    enum status st;
+    struct sequence_loan none;
+    enum status st = ST_OK;
 
     (void)txn;
-    if (sequence_took_last(&r->old, &c->state))
-        c->state.leases.taker_until = 0; /* this node discards its block itself */
-    st = sequence_reset(c->seq, &c->state, r->value, r->called, err);
+    end_own_lease(r->blocks, c->seq->id, &c->state);
+    if (r->ordered)
+        st = sequence_ask_holder(r->blocks, c, 0, r->how, &none, err);
+    if (st == ST_OK)
+        st = sequence_reset(c->seq, &c->state, r->value, r->called, err);
     if (st != ST_OK || !back)
         return st;
-    sequence_revoke(r->blocks, c->seq->id);
     if (c->state.leases.others_until > txn_now(space))
-        r->peers.revoke(r->peers.arg, c->seq->id);
+        r->blocks->peers.revoke(r->blocks->peers.arg, c->seq->id);
     return wait_for_leases(c->state.leases.others_until - txn_now(space), r->how, err);
 }
 
 enum status sequence_set(struct sequence_blocks *b, const struct object *seq, int64_t value,
-                         bool called, struct sequence_peers peers, const struct txn_patience *how,
-                         struct err *err)
+                         bool called, const struct txn_patience *how, struct err *err)
 {
-    struct reset r = {.value = value, .called = called, .blocks = b, .peers = peers, .how = how};
+    struct reset r = {
+        .value = value, .called = called, .ordered = is_ordered(b, seq), .blocks = b, .how = how};
     struct row_change c = {.apply = apply_reset, .seq = seq, .arg = &r};
     struct block *k;
     enum status st;
 
-    pthread_mutex_lock(&b->mu);
-    r.old = *sequence_block_locked(b, seq);
-    pthread_mutex_unlock(&b->mu);
     st = sequence_change_row(b->space, &c, how, err);
     pthread_mutex_lock(&b->mu);
     k = sequence_block_locked(b, seq);

@@ -10,9 +10,10 @@
  * A setval() that goes back takes effect only after that wait. It first revokes the leases, so that
  * nodes wait for it too, instead of handing out values that it is about to give again.
  *
- * An ordered sequence (explicit CACHE 1) serves a statement only from blocks that were taken after
- * the statement first asked. So its values exceed those of every statement that ended earlier, on
- * any node. Concurrent statements of a node share one commit.
+ * A sequence with CACHE 1, the default, is ordered: a value exceeds those of every statement that
+ * ended earlier, on any node. Only the last block taken is in use, and other nodes borrow from the
+ * node that holds it. Borrowed values serve only statements that asked before the loan. A node
+ * takes the next block only when the holder has ended its lease, or the lease has expired.
  *
  * Threads: any. Calls run transactions of their own and block as those do. The caller's
  * transaction must not hold the lock on the sequence's row (see sequence_own.h).
@@ -35,20 +36,45 @@ enum {
 /* The source of txid_current(). It always exists, and has no row until it is first used. */
 extern const struct object sequence_of_txns;
 
-struct sequence_blocks;
-struct sequence_blocks *sequence_blocks_new(struct txn_space *space);
-void sequence_blocks_free(struct sequence_blocks *b); /* NULL is fine */
+/* A request for values of an ordered sequence, to the node that holds its block. */
+struct sequence_borrow {
+    uint32_t id, version; /* of the sequence's descriptor */
+    uint32_t n_values;
+    bool or_revoke; /* the holder ends its lease if it lends nothing */
+};
 
-/* What one statement has taken from ordered sequences. Zero it when the statement begins. */
+struct sequence_loan {
+    struct sequence_range values; /* n is 0 if the node has none */
+    uint64_t generation;
+    int64_t lease_ns;                 /* the rest of the holder's lease */
+    int64_t block_size, block_age_ns; /* for sizing the next block, whichever node takes it */
+};
+
+/* How the other nodes are reached. */
+struct sequence_peers {
+    /* Has each of them call sequence_revoke(). Best effort: it must return soon. */
+    void (*revoke)(void *arg, uint32_t id);
+    /* Has one call sequence_lend(). Returns false if there is no answer in time. */
+    bool (*borrow)(void *arg, node_id from, const struct sequence_borrow *request,
+                   int64_t timeout_ns, struct sequence_loan *out);
+    void *arg;
+};
+
+struct sequence_blocks;
+struct sequence_blocks *sequence_blocks_new(struct txn_space *space, struct sequence_peers peers);
+void sequence_blocks_free(struct sequence_blocks *b); /* NULL is fine */
+/* Records that this node no longer uses its blocks of ordered sequences, so that the others need
+ * not wait for the leases. Best effort; it takes at most the time that the leases have left. */
+void sequence_blocks_release(struct sequence_blocks *b);
+
+/* What one statement has asked of sequences. Zero it when the statement begins. */
 struct sequence_demand {
     int64_t first_mono_ns;
-    int64_t n_taken;
+    int64_t n_borrowed;
 };
 
 struct sequence_call {
     struct txn_patience how;
-    /* The catalog that holds the sequence; NULL: it is not ordered. */
-    const struct catalog *catalog;
     struct sequence_demand *demand; /* required */
     /* The value must follow all that any node has taken, whatever this node has cached. */
     bool uncached;
@@ -58,16 +84,12 @@ struct sequence_call {
 enum status sequence_next(struct sequence_blocks *b, const struct object *seq,
                           const struct sequence_call *call, int64_t *out,
                           struct err *err) MRD_CHECKED;
-/* How setval() reaches the other nodes. */
-struct sequence_peers {
-    /* Has each of them call sequence_revoke(). Best effort: it must return soon. */
-    void (*revoke)(void *arg, uint32_t id);
-    void *arg;
-};
+/* Serves another node's nextval(). Does not block. */
+struct sequence_loan sequence_lend(struct sequence_blocks *b,
+                                   const struct sequence_borrow *request);
 /* setval(). Returns once the blocks of other nodes have expired. 22003 beyond the bounds. */
 enum status sequence_set(struct sequence_blocks *b, const struct object *seq, int64_t value,
-                         bool called, struct sequence_peers peers, const struct txn_patience *how,
-                         struct err *err) MRD_CHECKED;
+                         bool called, const struct txn_patience *how, struct err *err) MRD_CHECKED;
 /* Ends this node's lease, so that its next value needs the lock on the row. Does not block. */
 void sequence_revoke(struct sequence_blocks *b, uint32_t id);
 /* Reads the row, adjusted by sequence_given(). */

@@ -39,12 +39,16 @@ struct block {
     bool busy;          /* a thread is changing the row */
     bool revoked;       /* since the last refill began */
     bool ordered;
-    uint32_t ordered_version; /* of the descriptor that `ordered` holds for; 0: none */
+    bool borrowed;            /* the values are from another node's block */
+    bool lent;                /* another node may still have values of this block */
+    node_id holder;           /* the node to borrow from ... */
+    int64_t holder_until_ns;  /* ... until its lease ends, as far as is known */
     struct request *requests; /* oldest first */
 };
 
 struct sequence_blocks {
     struct txn_space *space;
+    struct sequence_peers peers;
     pthread_mutex_t mu; /* guards all below, and the blocks */
     pthread_cond_t done;
     struct block **items; /* by id */
@@ -59,6 +63,7 @@ struct row_change {
     struct sequence_state state; /* as read; afterwards as committed */
     int64_t began_ns;            /* of the last attempt, before its transaction began */
     tstamp committed;
+    bool skip; /* set by `apply`: the row is not written */
 };
 
 /* Runs the change in a transaction of its own, and retries after conflicts. After a commit with an
@@ -66,10 +71,23 @@ struct row_change {
 enum status sequence_change_row(struct txn_space *space, struct row_change *c,
                                 const struct txn_patience *how, struct err *err) MRD_CHECKED;
 
+/* With the row locked: if another node holds the block of this ordered sequence, borrows up to
+ * n_values from it. If *out has none, no other node uses a block any longer. */
+enum status sequence_ask_holder(struct sequence_blocks *b, const struct row_change *c,
+                                uint32_t n_values, const struct txn_patience *how,
+                                struct sequence_loan *out, struct err *err) MRD_CHECKED;
+/* Limits the wait for another node to the statement's deadline. */
+int64_t sequence_peer_timeout(const struct txn_patience *how, int64_t limit_ns);
+
+/* Returns NULL if this node has no block of the sequence. The caller holds b->mu. */
+struct block *sequence_find_locked(const struct sequence_blocks *b, uint32_t id);
 /* Finds or creates the block. The caller holds b->mu. */
 struct block *sequence_block_locked(struct sequence_blocks *b, const struct object *seq);
+void sequence_revoke_locked(struct block *k);
 /* Is this the last block that was taken from the row? */
 bool sequence_took_last(const struct block *k, const struct sequence_state *row);
+/* Records that this node no longer uses the block. The lease of lent values stays in the row. */
+void sequence_drop_lease(const struct block *k, struct sequence_state *io);
 /* Sets the row back to the last value handed out, if the rest up to io->last is in this block. */
 void sequence_return_unused(const struct block *k, const struct sequence *s,
                             struct sequence_state *io);

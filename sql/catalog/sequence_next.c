@@ -1,4 +1,4 @@
-/* nextval(): hands out the values of this node's block, and refills it. */
+/* nextval(): hands out the values of this node's block, refills it, and lends to other nodes. */
 #include "base/check.h"
 #include "base/clock.h"
 #include "sql/catalog/sequence_blocks_int.h"
@@ -19,15 +19,26 @@ static int64_t hand_out(struct block *k)
 }
 
 struct refill {
+    struct sequence_blocks *blocks;
+    const struct txn_patience *how;
     struct block old; /* a copy; old.left > 0: keep these values if they are still valid */
     int64_t want, lease_ns;
     struct sequence_range taken; /* n is 0 if only the lease was renewed */
     int64_t n_waiting;           /* requests that are served as soon as the commit returns */
+    uint32_t n_to_borrow;
+    struct sequence_loan loan; /* if it has values, nothing was committed */
+    node_id lender;
 };
 
 static bool needs_lease(const struct refill *r)
 {
     return r->taken.n == 0 || r->taken.n > r->n_waiting;
+}
+
+static bool can_renew(const struct block *k, const struct sequence_state *row)
+{
+    return k->left > 0 && k->generation == row->generation &&
+           (!k->ordered || sequence_took_last(k, row));
 }
 
 static enum status apply_refill(struct row_change *c, struct txn_id txn, struct err *err)
@@ -38,15 +49,21 @@ static enum status apply_refill(struct row_change *c, struct txn_id txn, struct 
     enum status st = ST_OK;
 
     r->taken.n = 0;
-    if (r->old.left > 0 && r->old.generation == c->state.generation) {
+    if (r->old.ordered) {
+        r->lender = leases->taker.gateway;
+        TRY(sequence_ask_holder(r->blocks, c, r->n_to_borrow, r->how, &r->loan, err));
+        c->skip = r->loan.values.n > 0;
+        if (c->skip)
+            return ST_OK;
+    }
+    if (can_renew(&r->old, &c->state)) {
         tstamp *recorded =
             sequence_took_last(&r->old, &c->state) ? &leases->taker_until : &leases->others_until;
 
         *recorded = until > *recorded ? until : *recorded;
         return ST_OK;
     }
-    if (sequence_took_last(&r->old, &c->state))
-        leases->taker_until = 0; /* that block is no longer used */
+    sequence_drop_lease(&r->old, &c->state);
     sequence_return_unused(&r->old, c->seq->sequence, &c->state);
     TRY(sequence_take(c->seq, &c->state, r->want, &r->taken, err));
     leases->taker = txn;
@@ -69,24 +86,31 @@ static int64_t block_size(struct block *k, const struct sequence *s)
     return k->size;
 }
 
-static struct refill plan_refill(struct block *k, const struct sequence *s,
-                                 const struct sequence_call *call)
+/* What a statement borrows doubles with each loan. */
+static uint32_t loan_size(const struct sequence_call *call, int64_t n_waiting)
+{
+    int64_t n = call->demand->n_borrowed > n_waiting ? call->demand->n_borrowed : n_waiting;
+
+    return (uint32_t)(n < SEQUENCE_BLOCK_MAX ? n : SEQUENCE_BLOCK_MAX);
+}
+
+static struct refill plan_refill(struct sequence_blocks *b, struct block *k,
+                                 const struct sequence *s, const struct sequence_call *call)
 {
     int64_t lease_max = SEQUENCE_LEASE_MAX_MS * (int64_t)NS_PER_MS;
-    struct refill r = {.lease_ns = SEQUENCE_LEASE_MIN_MS * (int64_t)NS_PER_MS +
+    struct refill r = {.blocks = b,
+                       .how = &call->how,
+                       .lease_ns = SEQUENCE_LEASE_MIN_MS * (int64_t)NS_PER_MS +
                                    COMMITS_PER_BLOCK * k->cost_ns};
 
     if (r.lease_ns > lease_max)
         r.lease_ns = lease_max;
     for (const struct request *q = k->requests; q != NULL; q = q->next)
         r.n_waiting += !q->served;
-    if (k->ordered || call->uncached)
+    if (k->borrowed || call->uncached)
         k->left = 0;
-    if (k->ordered) /* doubles within a statement */
-        r.want =
-            call->demand->n_taken < SEQUENCE_BLOCK_MAX ? call->demand->n_taken : SEQUENCE_BLOCK_MAX;
-    else
-        r.want = k->left > 0 ? s->cache : block_size(k, s);
+    r.n_to_borrow = call->uncached ? 0 : loan_size(call, r.n_waiting);
+    r.want = k->left > 0 ? s->cache : block_size(k, s);
     if (r.want < r.n_waiting)
         r.want = r.n_waiting;
     r.old = *k;
@@ -95,47 +119,96 @@ static struct refill plan_refill(struct block *k, const struct sequence *s,
 
 /* Requests that were made before the transaction began take effect at its commit, so they need no
  * lease. Every refill therefore makes progress, however slow commits are. */
-static void serve_requests(struct block *k, bool renewed)
+static void serve_requests(struct block *k, bool is_new_block)
 {
     for (struct request *q = k->requests; q != NULL && k->left > 0; q = q->next) {
-        if (q->served || q->called_ns > k->asked_ns || (renewed && q->uncached))
+        if (q->served || q->called_ns > k->asked_ns || (q->uncached && !is_new_block))
             continue;
         q->counter = hand_out(k);
         q->served = true;
     }
 }
 
-/* Takes a new block, or renews the lease of the current one. Releases the mutex meanwhile. */
+/* Asks the node that lent last time, which spares the lock on the row. */
+static bool borrow_again(struct refill *r, const struct object *seq)
+{
+    const struct sequence_peers *peers = &r->blocks->peers;
+    const struct sequence_borrow request = {seq->id, seq->version, r->n_to_borrow, false};
+    int64_t rest = r->old.holder_until_ns - mono_now();
+
+    if (!r->old.ordered || rest <= 0 || r->n_to_borrow == 0)
+        return false;
+    r->lender = r->old.holder;
+    return peers->borrow(peers->arg, r->lender, &request, sequence_peer_timeout(r->how, rest),
+                         &r->loan) &&
+           r->loan.values.n > 0;
+}
+
+static void set_values(struct block *k, const struct object *seq, struct sequence_range values,
+                       uint64_t generation)
+{
+    k->generation = generation;
+    k->next = values.first;
+    k->left = values.n;
+    k->step = seq->sequence->increment;
+    k->any = k->lent = false;
+}
+
+static void accept_loan(struct block *k, const struct refill *r, const struct row_change *c)
+{
+    const struct sequence_loan *loan = &r->loan;
+
+    set_values(k, c->seq, loan->values, loan->generation);
+    k->borrowed = true;
+    k->taker = (struct txn_id){0};
+    k->holder = r->lender;
+    k->holder_until_ns = c->began_ns + loan->lease_ns - loan->lease_ns / DRIFT_PARTS;
+    k->expires_ns = loan->values.n > 1 ? k->holder_until_ns : 0; /* see sequence_lend() */
+    k->size = loan->block_size;
+    k->got_ns = mono_now() - loan->block_age_ns;
+}
+
+static void accept_commit(struct block *k, const struct refill *r, const struct row_change *c)
+{
+    k->expires_ns = needs_lease(r) ? c->began_ns + r->lease_ns : 0;
+    k->cost_ns = mono_now() - c->began_ns;
+    if (r->taken.n == 0)
+        return;
+    set_values(k, c->seq, r->taken, c->state.generation);
+    k->borrowed = false;
+    k->taker = c->state.leases.taker;
+    k->got_ns = c->began_ns + k->cost_ns;
+}
+
+/* Borrows values, takes a new block, or renews the lease. Releases the mutex meanwhile. */
 static enum status refill_locked(struct sequence_blocks *b, struct block *k,
                                  const struct object *seq, const struct sequence_call *call,
                                  struct err *err)
 {
-    struct refill r = plan_refill(k, seq->sequence, call);
-    struct row_change c = {.apply = apply_refill, .seq = seq, .arg = &r};
+    struct refill r = plan_refill(b, k, seq->sequence, call);
+    struct row_change c = {.apply = apply_refill, .seq = seq, .arg = &r, .began_ns = mono_now()};
     enum status st;
+    bool borrowed;
 
     k->busy = true;
     k->revoked = false;
+    k->holder_until_ns = 0;
     pthread_mutex_unlock(&b->mu);
-    st = sequence_change_row(b->space, &c, &call->how, err);
+    st = borrow_again(&r, seq) ? ST_OK : sequence_change_row(b->space, &c, &call->how, err);
     pthread_mutex_lock(&b->mu);
     k->busy = false;
     pthread_cond_broadcast(&b->done);
-    if (st != ST_OK || c.state.generation < k->generation) /* or setval() has overtaken it */
-        return st;
+    borrowed = r.loan.values.n > 0;
+    if (st != ST_OK || (borrowed ? r.loan.generation : c.state.generation) < k->generation)
+        return st; /* failed, or overtaken by setval() */
+    if (borrowed)
+        accept_loan(k, &r, &c);
+    else
+        accept_commit(k, &r, &c);
+    if (k->revoked)
+        k->expires_ns = 0;
     k->asked_ns = c.began_ns;
-    k->expires_ns = needs_lease(&r) && !k->revoked ? c.began_ns + r.lease_ns : 0;
-    k->cost_ns = mono_now() - c.began_ns;
-    if (r.taken.n > 0) {
-        k->generation = c.state.generation;
-        k->taker = c.state.leases.taker;
-        k->next = r.taken.first;
-        k->left = r.taken.n;
-        k->step = seq->sequence->increment;
-        k->any = false;
-        k->got_ns = c.began_ns + k->cost_ns;
-    }
-    serve_requests(k, r.taken.n == 0);
+    serve_requests(k, r.taken.n > 0);
     return ST_OK;
 }
 
@@ -153,11 +226,15 @@ static enum status wait_locked(struct sequence_blocks *b, const struct txn_patie
     return sequence_check_cancelled(how, err);
 }
 
+static bool has_leased_values(const struct block *k, int64_t now)
+{
+    return !k->busy && k->left > 0 && now < k->expires_ns;
+}
+
 static bool is_usable(const struct block *k, const struct sequence_call *call, int64_t now)
 {
-    if (k->busy || k->left == 0 || now >= k->expires_ns || call->uncached)
-        return false;
-    return !k->ordered || k->asked_ns >= call->demand->first_mono_ns;
+    return has_leased_values(k, now) && !call->uncached &&
+           (!k->borrowed || k->asked_ns >= call->demand->first_mono_ns);
 }
 
 /* Returns the link that points to `q`; for NULL, the one at the end of the list. */
@@ -200,20 +277,40 @@ enum status sequence_next(struct sequence_blocks *b, const struct object *seq,
     pthread_mutex_lock(&b->mu);
     now = mono_now();
     k = sequence_block_locked(b, seq);
-    if (call->catalog != NULL && seq->version > k->ordered_version) {
-        k->ordered = sequence_is_ordered(call->catalog, seq);
-        k->ordered_version = seq->version;
-    }
     if (call->demand->first_mono_ns == 0)
         call->demand->first_mono_ns = now;
     if (is_usable(k, call, now))
         counter = hand_out(k);
     else
         TRY(request_locked(b, k, seq, call, &counter, err));
-    if (k->ordered)
-        call->demand->n_taken++;
+    call->demand->n_borrowed += k->borrowed;
     *out = sequence_value(seq->sequence, counter);
 out:
     pthread_mutex_unlock(&b->mu);
     return st;
+}
+
+struct sequence_loan sequence_lend(struct sequence_blocks *b, const struct sequence_borrow *request)
+{
+    struct sequence_loan loan = {0};
+    struct block *k;
+    int64_t now;
+
+    pthread_mutex_lock(&b->mu);
+    now = mono_now();
+    k = sequence_find_locked(b, request->id);
+    if (k != NULL && k->version == request->version && !k->borrowed && has_leased_values(k, now)) {
+        loan = (struct sequence_loan){.values.first = k->next,
+                                      .generation = k->generation,
+                                      .lease_ns = k->expires_ns - now,
+                                      .block_size = k->size,
+                                      .block_age_ns = now - k->got_ns};
+        for (; loan.values.n < request->n_values && k->left > 0; loan.values.n++)
+            (void)hand_out(k);
+        k->lent |= loan.values.n > 1; /* a single value goes to the call that asked for it */
+    }
+    if (k != NULL && loan.values.n == 0 && request->or_revoke)
+        sequence_revoke_locked(k);
+    pthread_mutex_unlock(&b->mu);
+    return loan;
 }

@@ -101,7 +101,7 @@ static enum status copy_identity(struct building *b, const struct object *model,
     items[options.n++] = number(b->c->mem, SEQUENCE_MIN, o->sequence->min);
     items[options.n++] = number(b->c->mem, SEQUENCE_MAX, o->sequence->max);
     items[options.n++] = number(b->c->mem, SEQUENCE_START, o->sequence->start);
-    if (o->sequence->cache > 1 || sequence_is_ordered(b->c->catalog, o))
+    if (o->sequence->cache > 1)
         items[options.n++] = number(b->c->mem, SEQUENCE_CACHE, o->sequence->cache);
     items[options.n++] = (struct sequence_option){.kind = SEQUENCE_CYCLE, .on = o->sequence->cycle};
     if (o->sequence->reversed)

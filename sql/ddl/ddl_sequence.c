@@ -176,8 +176,6 @@ static enum status apply(const struct sequence_options *o, bool init, struct seq
     }
     TRY(check_value("RESTART", state->last, s, err));
     if ((k = option(o, SEQUENCE_CACHE)) != NULL)
-        s->cache = 1; /* CACHE DEFAULT */
-    if (k != NULL && k->value != NULL)
         TRY(number(k, &s->cache, err));
     if (s->cache <= 0)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
@@ -185,29 +183,6 @@ static enum status apply(const struct sequence_options *o, bool init, struct seq
     TRY(check_reversed(s, err));
 out:
     return st;
-}
-
-/* pg_dump writes CACHE 1 for every sequence that was created without CACHE. It spells out all
- * options, and turns check_function_bodies off. */
-static bool is_from_dump(const struct change *c, const struct sequence_options *o)
-{
-    bool written = o->n > 0 && o->items[0].pos != 0; /* not copied by LIKE */
-
-    return written && option(o, SEQUENCE_START) != NULL && option(o, SEQUENCE_INCREMENT) != NULL &&
-           option(o, SEQUENCE_MIN) != NULL && option(o, SEQUENCE_MAX) != NULL &&
-           !ddl_checks_bodies(c);
-}
-
-static bool asks_for_order(const struct sequence_options *o, const struct sequence *s)
-{
-    const struct sequence_option *cache = option(o, SEQUENCE_CACHE);
-
-    return cache != NULL && cache->value != NULL && s->cache == 1;
-}
-
-static enum status put_ordered(struct change *c, uint32_t id, bool ordered, struct err *err)
-{
-    return ddl_put_text(c, OBJECT_COMMENT, id, SEQUENCE_ORDERED_MARK, ordered ? "" : NULL, err);
 }
 
 /* OWNED BY */
@@ -334,7 +309,6 @@ enum status ddl_put_sequences(struct change *c, struct err *err)
 }
 
 static enum status put_sequence(struct change *c, const char *name, struct sequence *s,
-                                const struct sequence_options *options,
                                 const struct sequence_state *state, uint32_t *out_id,
                                 struct err *err)
 {
@@ -348,8 +322,6 @@ static enum status put_sequence(struct change *c, const char *name, struct seque
     c->changed = true;
     TRY(ddl_put_object(c, &o, err));
     TRY(sequence_put(c->txn, o.id, state, err));
-    if (asks_for_order(options, s) && !is_from_dump(c, options))
-        TRY(put_ordered(c, o.id, true, err));
     remember(c, &o, state);
     *out_id = o.id;
 out:
@@ -374,7 +346,7 @@ enum status ddl_create_sequence(struct change *c, const void *stmt, struct err *
     if (owned != NULL)
         TRY(find_owner(c, &owned->owner, &(struct object){.schema = c->schema, .owner = c->owner},
                        &seq.owner, &seq.owner_column, err));
-    TRY(put_sequence(c, s->name.name, &seq, &s->options, &state, &id, err));
+    TRY(put_sequence(c, s->name.name, &seq, &state, &id, err));
 out:
     return st;
 }
@@ -435,8 +407,6 @@ static enum status change_options(struct change *c, const struct object *o,
     TRY(apply(how, false, io, &state, err));
     state.generation++; /* what nodes have taken before is void */
     TRY(sequence_put(c->txn, o->id, &state, err));
-    if (option(how, SEQUENCE_CACHE) != NULL)
-        TRY(put_ordered(c, o->id, asks_for_order(how, io), err));
 out:
     return st;
 }
@@ -445,7 +415,6 @@ out:
 struct altered_sequence {
     struct object object;
     struct sequence options;
-    bool cache_set;
     struct altered_sequence *next;
 };
 
@@ -458,7 +427,7 @@ static struct altered_sequence *open_altered(struct change *c, const struct obje
     if (a != NULL)
         return a;
     a = arena_alloc(c->mem, sizeof *a);
-    *a = (struct altered_sequence){*o, *o->sequence, false, c->altered_sequences};
+    *a = (struct altered_sequence){*o, *o->sequence, c->altered_sequences};
     a->object.sequence = &a->options;
     a->object.version++;
     c->altered_sequences = a;
@@ -469,15 +438,10 @@ enum status ddl_restart_sequence(struct change *c, const struct object *o,
                                  const struct sequence_options *how, struct err *err)
 {
     const struct sequence_option *owned = option(how, SEQUENCE_OWNED);
-    const struct sequence_option *cache = option(how, SEQUENCE_CACHE);
     struct altered_sequence *a = open_altered(c, o);
     enum status st = ST_OK;
 
     TRY(refuse_name(how, err));
-    if (cache != NULL && a->cache_set)
-        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                       "cannot set CACHE of sequence \"%s\" twice in one statement", o->name);
-    a->cache_set |= cache != NULL;
     if (owned == NULL || how->n > 1)
         TRY(change_options(c, o, how, &a->options, err));
     if (owned != NULL)
@@ -579,7 +543,7 @@ enum status ddl_own_sequence(struct change *c, const struct table *t, struct col
     TRY(ddl_check_identity_type(column, err));
     TRY(apply(options, true, &seq, &state, err));
     TRY(own_name(c, t, column, options, &name, err));
-    TRY(put_sequence(c, name, &seq, options, &state, &id, err));
+    TRY(put_sequence(c, name, &seq, &state, &id, err));
     column->default_sql = arena_printf(c->mem, "nextval('%u')", id);
     column->not_null = true;
 out:

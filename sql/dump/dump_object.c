@@ -124,9 +124,6 @@ static void complete_sequence(const struct dumper *d, const struct object *o)
 {
     const struct sequence *s = o->sequence;
 
-    /* CREATE SEQUENCE may take CACHE 1 for the default that pg_dump spells out. */
-    if (sequence_is_ordered(d->catalog, o))
-        dump_emit(d, DUMP_DEFINITION, "ALTER SEQUENCE %s CACHE 1", dump_name(d, o));
     if (s->owner != 0 && !s->identity && dump_is_printed(d, s->owner)) {
         const struct object *owner = catalog_object_by_id(d->catalog, s->owner);
         const struct table *t = owner->table;

@@ -343,7 +343,6 @@ sequence_option(A) ::= AS(T) typename(N). {
     A = (struct sequence_option){.kind = SEQUENCE_AS, .type = N, .pos = T.pos};
 }
 sequence_option(A) ::= CACHE(T) number(V). { A = sequence_number(SEQUENCE_CACHE, V, T.pos); }
-sequence_option(A) ::= CACHE(T) DEFAULT. { A = sequence_number(SEQUENCE_CACHE, NULL, T.pos); }
 sequence_option(A) ::= CYCLE(T). { A = sequence_word(SEQUENCE_CYCLE, true, T.pos); }
 sequence_option(A) ::= NO(T) CYCLE. { A = sequence_word(SEQUENCE_CYCLE, false, T.pos); }
 sequence_option(A) ::= INCREMENT(T) opt_by number(V). {

@@ -59,23 +59,15 @@ struct stmt *sequence_label_new(struct parser *p, struct token word, struct toke
                                 struct qual_name name, struct token label)
 {
     struct sequence_stmt *s = arena_zalloc(p->mem, sizeof *s);
-    struct expr *one = arena_alloc(p->mem, sizeof *one);
-    bool both = strcmp(label.str, SEQUENCE_LABEL_BOTH) == 0;
 
     if (strcmp(word.str, "label") != 0)
         parser_syntax_error(p, &word);
     if (strcmp(provider.str, SEQUENCE_LABEL_PROVIDER) != 0)
         parser_syntax_error(p, &provider);
-    *one =
-        (struct expr){.kind = EXPR_CONST, .depth = 1, .konst.value = {.type = TYPE_INT8, .i = 1}};
-    s->name = name;
-    if (both || strcmp(label.str, SEQUENCE_LABEL_ORDERED) == 0)
-        s->options = sequence_add(p, s->options, sequence_number(SEQUENCE_CACHE, one, label.pos));
-    if (both || strcmp(label.str, SEQUENCE_LABEL_REVERSED) == 0)
-        s->options = sequence_add(p, s->options, sequence_word(SEQUENCE_REVERSED, true, label.pos));
-    if (s->options.n == 0)
+    if (strcmp(label.str, SEQUENCE_LABEL_REVERSED) != 0)
         parser_fail(p, SQLSTATE_INVALID_PARAMETER_VALUE, label.pos,
-                    "the label of a sequence must be '" SEQUENCE_LABEL_ORDERED
-                    "', '" SEQUENCE_LABEL_REVERSED "' or '" SEQUENCE_LABEL_BOTH "'");
+                    "the label of a sequence must be '" SEQUENCE_LABEL_REVERSED "'");
+    s->name = name;
+    s->options = sequence_add(p, s->options, sequence_word(SEQUENCE_REVERSED, true, label.pos));
     return stmt_new(p, STMT_ALTER_SEQUENCE, s);
 }

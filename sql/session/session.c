@@ -15,7 +15,7 @@
 #include "sql/func/func_ctid.h"
 #include "sql/session/advisory.h"
 #include "sql/session/expiry.h"
-#include "sql/session/sequence_revoke.h"
+#include "sql/session/sequence_peers.h"
 #include "sql/session/session_backup.h"
 #include "sql/session/session_cache.h"
 #include "sql/session/session_int.h"
@@ -42,7 +42,7 @@ enum status sql_database_open(const struct sql_database_options *opts, struct sq
     if (db->opts.statement_memory == 0)
         db->opts.statement_memory = DEFAULT_STATEMENT_MEMORY;
     db->cache = catalog_cache_new(opts->space, opts->memory);
-    db->sequences = sequence_blocks_new(opts->space);
+    db->sequences = sequence_blocks_new(opts->space, sequence_peers_of(db));
     db->advisory = advisory_new(opts->space, 0);
     db->stats = stats_cache_new(opts->space);
     db->slow_rows = slow_rows_new();
@@ -98,6 +98,11 @@ struct cluster_restore *sql_database_restore(struct sql_database *db)
     return db->restore;
 }
 
+void sql_database_release_sequences(struct sql_database *db)
+{
+    sequence_blocks_release(db->sequences);
+}
+
 void sql_database_close(struct sql_database *db)
 {
     if (db == NULL)
@@ -118,7 +123,7 @@ void sql_database_close(struct sql_database *db)
 
 void sql_database_answer(struct sql_database *db, struct bytes question, struct buf *out)
 {
-    if (!sequence_revoke_serve(db, question) && !quotas_serve(db->quotas, question, out) &&
+    if (!sequence_peers_serve(db, question, out) && !quotas_serve(db->quotas, question, out) &&
         !statement_cluster_serve(db->statement_stats, question, out) &&
         !usage_cluster_serve(db->usage, question, out))
         activities_answer(db->activities, question, out);

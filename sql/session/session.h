@@ -88,6 +88,8 @@ void sql_database_slot_round(struct sql_database *db, const struct txn_patience 
  * sql_database_stop_expiry(), from any thread, cancels the current round and all later ones. */
 int64_t sql_database_expiry_round(struct sql_database *db);
 void sql_database_stop_expiry(struct sql_database *db);
+/* For a node that stops: see sequence_blocks_release(). */
+void sql_database_release_sequences(struct sql_database *db);
 /* Serves this node's watches and listeners, by a thread of its own. It waits for work itself, until
  * sql_database_stop_watches() is called from any thread. */
 int64_t sql_database_watch_round(struct sql_database *db);

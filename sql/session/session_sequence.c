@@ -4,7 +4,6 @@
 #include "base/check.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/rights.h"
-#include "sql/session/sequence_revoke.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_mode.h"
 #include "sql/sysviews/virtual_pg.h"
@@ -121,7 +120,6 @@ static enum status take_value(struct session *s, int64_t oid, struct sequence_ca
     TRY(check_writable(s, o, "nextval", err));
     shared = shared_sequence(s, o);
     call->how = session_patience(s);
-    call->catalog = s->catalog;
     call->demand = &s->sequences->demand;
     TRY(shared == NULL ? own_sequences_next(&s->own_sequences, s->txn, o, out, err)
                        : sequence_next(s->db->sequences, shared, call, out, err));
@@ -175,8 +173,7 @@ static enum status set(void *arg, int64_t oid, int64_t value, bool called, struc
     TRY(check_writable(s, o, "setval", err));
     shared = shared_sequence(s, o);
     TRY(shared == NULL ? own_sequences_set(&s->own_sequences, s->txn, o, value, called, err)
-                       : sequence_set(s->db->sequences, shared, value, called,
-                                      sequence_revoke_peers(s->db), &how, err));
+                       : sequence_set(s->db->sequences, shared, value, called, &how, err));
     if (called)
         see(s->sequences, o->id, value);
 out:

@@ -506,13 +506,6 @@ static enum status fill_sequence(const struct virtual_source *from, struct virtu
 
 PG_TABLE(seclabels, PG_SECLABELS);
 
-static const char *sequence_label(const struct catalog *c, const struct object *o)
-{
-    if (sequence_is_ordered(c, o))
-        return o->sequence->reversed ? SEQUENCE_LABEL_BOTH : SEQUENCE_LABEL_ORDERED;
-    return o->sequence->reversed ? SEQUENCE_LABEL_REVERSED : NULL;
-}
-
 static enum status fill_seclabels(const struct virtual_source *from, struct virtual_rows *out,
                                   struct err *err)
 {
@@ -521,7 +514,8 @@ static enum status fill_seclabels(const struct virtual_source *from, struct virt
     (void)err;
     for (size_t i = 0; i < c->n_objects; i++) {
         const struct object *o = &c->objects[i];
-        const char *label = o->sequence == NULL ? NULL : sequence_label(c, o);
+        const char *label =
+            o->sequence != NULL && o->sequence->reversed ? SEQUENCE_LABEL_REVERSED : NULL;
         struct datum *row;
 
         if (label == NULL)

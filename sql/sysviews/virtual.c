@@ -348,7 +348,6 @@ static const struct virtual_column sequences_columns[] = {
     {"data_type", TYPE_TEXT},   {"start_value", TYPE_INT8},  {"min_value", TYPE_INT8},
     {"max_value", TYPE_INT8},   {"increment_by", TYPE_INT8}, {"cycle", TYPE_BOOL},
     {"cache_size", TYPE_INT8},  {"bit_reversed", TYPE_BOOL}, {"owned_by", TYPE_TEXT},
-    {"ordered", TYPE_BOOL},
 };
 
 static const char *owner_of(const struct catalog *c, const struct sequence *s, struct arena *mem)
@@ -396,7 +395,6 @@ static enum status fill_sequences(const struct virtual_source *from, struct virt
         row[9] = virtual_number(s->cache);
         row[10] = virtual_flag(s->reversed);
         row[11] = virtual_text(owner_of(c, s, out->mem));
-        row[12] = virtual_flag(sequence_is_ordered(c, o));
     }
     return ST_OK;
 }

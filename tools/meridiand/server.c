@@ -909,6 +909,8 @@ void server_close(struct server *sv)
     backups_stop(sv->backups);
     if (sv->frontend != NULL)
         frontend_stop(sv->frontend);
+    if (sv->db != NULL)
+        sql_database_release_sequences(sv->db);
     if (sv->space != NULL) {
         /* What is left after that, the leaders recover. */
         (void)txn_space_drain(sv->space, mono_now() + TXN_DRAIN_MS * (int64_t)NS_PER_MS);

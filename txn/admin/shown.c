@@ -104,3 +104,10 @@ tstamp txn_now(const struct txn_space *s)
 
     return tt_is_void(now) ? 0 : now.latest;
 }
+
+tstamp txn_earliest(const struct txn_space *s)
+{
+    struct tt_interval now = tt_now(s->o.tt);
+
+    return tt_is_void(now) ? 0 : now.earliest;
+}

@@ -39,5 +39,7 @@ uint64_t txn_n_writes(const struct txn *t); /* keys that it has written */
 node_id txn_node(const struct txn_space *s);
 /* About now, for people; 0: this node does not know. */
 tstamp txn_now(const struct txn_space *s);
+/* A time that has certainly passed; 0 if this node has no clock bound. */
+tstamp txn_earliest(const struct txn_space *s);
 
 #endif

@@ -1365,6 +1365,11 @@ tstamp txn_now(const struct txn_space *s)
     return (tstamp)now.tv_sec * 1000000000 + now.tv_nsec;
 }
 
+tstamp txn_earliest(const struct txn_space *s)
+{
+    return txn_now(s);
+}
+
 enum status txn_schema_lease(struct txn_space *s, const struct txn_patience *how,
                              const struct schema_scope *uses, struct txn_schema_lease *out,
                              struct err *err)

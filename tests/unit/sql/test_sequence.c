@@ -213,7 +213,7 @@ static void a_dropped_sequence_is_a_conflict(void **state)
     struct sqltest *t = *state;
     struct sequence s = {.type = TYPE_INT8, .start = 1, .increment = 1, .min = 1, .max = 9};
     struct object gone = {.kind = OBJECT_SEQUENCE, .id = 4711, .name = "q", .sequence = &s};
-    struct sequence_blocks *b = sequence_blocks_new(t->space);
+    struct sequence_blocks *b = sequence_blocks_new(t->space, (struct sequence_peers){0});
     struct sequence_call call = {.demand = &(struct sequence_demand){0}};
     struct err err;
     int64_t v;
