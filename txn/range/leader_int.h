@@ -204,7 +204,8 @@ struct leader {
         tstamp inherited; /* leases of earlier leaders may reach up to it */
         uint64_t number;  /* of the last grant */
         enum { CHANGE_NONE, CHANGE_ANNOUNCED, CHANGE_FROZEN, CHANGE_PROPOSED } change;
-        int64_t frozen_mono;
+        int64_t announced_mono; /* when the change first asked the gateways */
+        int64_t thaw_mono;      /* when it stops waiting for their leases, if it is frozen */
         struct txn_id changer;
         bool narrow; /* it calls back only these rows: */
         struct schema_scope scope;

@@ -12,7 +12,8 @@ enum {
     THERE_MS = 1500, /* a gateway heard of since then will answer */
     ASK_MS = 50,     /* a silent one is asked so often */
     LAPSE_MS = 100,  /* ... and its lease looked at */
-    FROZEN_MS = 1500 /* so long all others wait for one that does not answer after all */
+    FROZEN_MIN_MS = 400, /* bounds of the time for which a silent gateway delays all others */
+    FROZEN_MAX_MS = 1500
 };
 
 /*
@@ -406,10 +407,21 @@ static bool all_there_locked(const struct leader *l)
 /* Each gateway has to answer once more before the leases are called back: one that has just fallen silent would make all others wait. */
 static void announce_locked(struct leader *l)
 {
+    l->schema.announced_mono = leader_mono(l);
     for (size_t i = 0; i < l->schema.n_grants; i++) {
         l->schema.grants[i].unconfirmed = true;
         l->schema.grants[i].asked_mono = 0;
     }
+}
+
+/* The answers to the announcement took a round trip, so those to the revocation get three. After a
+ * timeout, the next attempt therefore waits longer. */
+static int64_t thaw_time_locked(const struct leader *l)
+{
+    int64_t mono = leader_mono(l), longest = FROZEN_MAX_MS * NS_PER_MS;
+    int64_t wait = FROZEN_MIN_MS * NS_PER_MS + 3 * (mono - l->schema.announced_mono);
+
+    return mono + (wait < longest ? wait : longest);
 }
 
 static enum status change_locked(struct leader *l, struct leader_ref *ref,
@@ -442,7 +454,7 @@ static enum status change_locked(struct leader *l, struct leader_ref *ref,
         if (x->owner.state == LOCK_OWNER_ACTIVE && !TXN_MUTATED(&l->o, wounded_on_its_way))
             lock_protect(&x->owner);
         l->schema.change = CHANGE_FROZEN;
-        l->schema.frozen_mono = leader_mono(l);
+        l->schema.thaw_mono = thaw_time_locked(l);
         l->schema.narrow = rows != NULL;
         if (rows != NULL)
             l->schema.scope = *rows;
@@ -458,7 +470,7 @@ static void give_up_mute_locked(struct leader *l, tstamp latest)
 {
     bool any = false;
 
-    if (leader_mono(l) - l->schema.frozen_mono < FROZEN_MS * NS_PER_MS)
+    if (leader_mono(l) < l->schema.thaw_mono)
         return;
     for (size_t i = 0; i < l->schema.n_grants; i++) {
         struct lgrant *g = &l->schema.grants[i];

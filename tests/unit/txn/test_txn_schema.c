@@ -549,6 +549,39 @@ static void silent_gateway_delays_only_the_change(void **state)
     txn_free(t);
 }
 
+/* A node that stops between the two questions must not stall a nearby cluster for the full 1.5 s. */
+static void wait_for_a_silent_gateway_follows_the_round_trip(void **state)
+{
+    size_t leader = world_leader(&w), other = (leader + 1) % WORLD_NODES;
+    struct txn_space *s = world_space(&w, leader);
+    struct rpc_fault cut = {.cut = true}, healed = {0};
+    struct txn_schema_lease lease;
+    int64_t began, thaw, now;
+    pthread_t thread;
+    struct txn *t;
+    struct err err;
+
+    (void)state;
+    must(txn_schema_lease(world_space(&w, other), NULL, NULL, &lease, &err), &err);
+    rpc_set_fault(w.node[other].rpc, 0, &cut);
+    began = mono_now();
+    t = begin_rw(s);
+    must(txn_schema_change(t, NULL, &err), &err);
+    assert_int_equal(put_str(t, "catalog", "new"), ST_OK);
+    pthread_create(&thread, NULL, commit_change, t);
+    fall_silent_between_questions(s->system, w.node[other].id);
+    leader_lock_mu(s->system);
+    thaw = s->system->schema.thaw_mono;
+    leader_unlock_mu(s->system);
+    now = mono_now();
+    rpc_set_fault(w.node[other].rpc, 0, &healed);
+    pthread_join(thread, NULL);
+    assert_true(thaw - now <= 400 * (int64_t)NS_PER_MS + 3 * (now - began));
+    t = begin_ro(s, 0);
+    assert_reads(t, "catalog", TXN_LOCK_NONE, "new");
+    txn_free(t);
+}
+
 static enum status write_under(struct txn_space *s, const struct txn_schema_lease *lease)
 {
     struct txn *t = begin_rw(s);
@@ -647,6 +680,7 @@ int main(void)
         WORLD_TEST(change_rolled_back_leaves_version),
         WORLD_TEST(split_waits_for_a_frozen_change),
         WORLD_TEST(silent_gateway_delays_only_the_change),
+        WORLD_TEST(wait_for_a_silent_gateway_follows_the_round_trip),
         WORLD_TEST(change_of_some_rows_leaves_the_others_leased),
         WORLD_TEST(later_recall_does_not_concern_a_running_statement),
         WORLD_TEST(gateway_lost_change_waits_for_its_lease),
