@@ -54,15 +54,10 @@ void buf_printf(struct buf *b, const char *fmt, ...)
     va_end(ap);
 }
 
-void buf_put_u8(struct buf *b, uint8_t v)
+static void put_le(uint8_t *p, uint64_t v, size_t n)
 {
-    *buf_extend(b, 1) = v;
-}
-
-static void put_le(uint8_t *p, uint64_t v, int n)
-{
-    for (int i = 0; i < n; i++)
-        p[i] = (uint8_t)(v >> (8 * i));
+    v = htole64(v);
+    memcpy(p, &v, n);
 }
 
 void buf_put_u16(struct buf *b, uint16_t v)
@@ -80,7 +75,7 @@ void buf_put_u64(struct buf *b, uint64_t v)
     put_le(buf_extend(b, 8), v, 8);
 }
 
-void buf_put_varint(struct buf *b, uint64_t v)
+void buf_put_long_varint(struct buf *b, uint64_t v)
 {
     uint8_t *p = buf_reserve(b, 10);
     size_t n = 0;
@@ -105,56 +100,12 @@ void buf_set_u32(struct buf *b, size_t at, uint32_t v)
     put_le(b->ptr + at, v, 4);
 }
 
-static const uint8_t *take(struct rd *r, size_t n)
-{
-    const uint8_t *p = r->ptr;
-
-    if (r->bad || rd_left(r) < n) {
-        r->bad = true;
-        return NULL;
-    }
-    r->ptr += n;
-    return p;
-}
-
-static uint64_t get_le(struct rd *r, int n)
-{
-    const uint8_t *p = take(r, (size_t)n);
-    uint64_t v = 0;
-
-    if (p == NULL)
-        return 0;
-    for (int i = n - 1; i >= 0; i--)
-        v = v << 8 | p[i];
-    return v;
-}
-
-uint8_t rd_u8(struct rd *r)
-{
-    return (uint8_t)get_le(r, 1);
-}
-
-uint16_t rd_u16(struct rd *r)
-{
-    return (uint16_t)get_le(r, 2);
-}
-
-uint32_t rd_u32(struct rd *r)
-{
-    return (uint32_t)get_le(r, 4);
-}
-
-uint64_t rd_u64(struct rd *r)
-{
-    return get_le(r, 8);
-}
-
-uint64_t rd_varint(struct rd *r)
+uint64_t rd_long_varint(struct rd *r)
 {
     uint64_t v = 0;
 
     for (int shift = 0; shift < 64; shift += 7) {
-        const uint8_t *p = take(r, 1);
+        const uint8_t *p = rd_take(r, 1);
 
         if (p == NULL)
             return 0;
@@ -166,22 +117,4 @@ uint64_t rd_varint(struct rd *r)
     }
     r->bad = true;
     return 0;
-}
-
-struct bytes rd_raw(struct rd *r, size_t len)
-{
-    const uint8_t *p = take(r, len);
-
-    return p == NULL ? bytes_of(NULL, 0) : bytes_of(p, len);
-}
-
-struct bytes rd_bytes(struct rd *r)
-{
-    uint64_t len = rd_varint(r);
-
-    if (len > rd_left(r)) {
-        r->bad = true;
-        return bytes_of(NULL, 0);
-    }
-    return rd_raw(r, (size_t)len);
 }

@@ -82,11 +82,22 @@ static inline void buf_assign(struct buf *b, struct bytes v) /* in place of what
     buf_reset(b);
     buf_put(b, v.ptr, v.len);
 }
-void buf_put_u8(struct buf *b, uint8_t v);
+static inline void buf_put_u8(struct buf *b, uint8_t v)
+{
+    *buf_extend(b, 1) = v;
+}
 void buf_put_u16(struct buf *b, uint16_t v);
 void buf_put_u32(struct buf *b, uint32_t v);
 void buf_put_u64(struct buf *b, uint64_t v);
-void buf_put_varint(struct buf *b, uint64_t v);         /* LEB128, 1-10 bytes */
+void buf_put_long_varint(struct buf *b, uint64_t v); /* the general case of buf_put_varint() */
+/* LEB128, 1-10 bytes */
+static inline void buf_put_varint(struct buf *b, uint64_t v)
+{
+    if (v < 0x80)
+        buf_put_u8(b, (uint8_t)v);
+    else
+        buf_put_long_varint(b, v);
+}
 void buf_put_bytes(struct buf *b, struct bytes v);      /* varint length, then bytes */
 void buf_set_u32(struct buf *b, size_t at, uint32_t v); /* overwrite at an offset */
 void buf_printf(struct buf *b, const char *fmt, ...) MRD_PRINTF(2, 3); /* without a zero */
@@ -127,12 +138,70 @@ static inline size_t rd_left(const struct rd *r)
     return (size_t)(r->end - r->ptr);
 }
 
-uint8_t rd_u8(struct rd *r);
-uint16_t rd_u16(struct rd *r);
-uint32_t rd_u32(struct rd *r);
-uint64_t rd_u64(struct rd *r);
-uint64_t rd_varint(struct rd *r);
-struct bytes rd_bytes(struct rd *r); /* varint length, then bytes; points into the input */
-struct bytes rd_raw(struct rd *r, size_t len); /* exactly len bytes */
+/* Returns the next n bytes, or NULL if there are fewer. */
+static inline const uint8_t *rd_take(struct rd *r, size_t n)
+{
+    const uint8_t *p = r->ptr;
+
+    if (r->bad || rd_left(r) < n) {
+        r->bad = true;
+        return NULL;
+    }
+    r->ptr += n;
+    return p;
+}
+
+static inline uint64_t rd_little_endian(struct rd *r, size_t n)
+{
+    const uint8_t *p = rd_take(r, n);
+    uint64_t v = 0;
+
+    if (p != NULL)
+        memcpy(&v, p, n);
+    return le64toh(v);
+}
+
+static inline uint8_t rd_u8(struct rd *r)
+{
+    return (uint8_t)rd_little_endian(r, 1);
+}
+
+static inline uint16_t rd_u16(struct rd *r)
+{
+    return (uint16_t)rd_little_endian(r, 2);
+}
+
+static inline uint32_t rd_u32(struct rd *r)
+{
+    return (uint32_t)rd_little_endian(r, 4);
+}
+
+static inline uint64_t rd_u64(struct rd *r)
+{
+    return rd_little_endian(r, 8);
+}
+
+uint64_t rd_long_varint(struct rd *r); /* the general case of rd_varint() */
+static inline uint64_t rd_varint(struct rd *r)
+{
+    if (!r->bad && r->ptr < r->end && *r->ptr < 0x80)
+        return *r->ptr++;
+    return rd_long_varint(r);
+}
+
+/* Exactly len bytes. */
+static inline struct bytes rd_raw(struct rd *r, size_t len)
+{
+    const uint8_t *p = rd_take(r, len);
+
+    return bytes_of(p, p == NULL ? 0 : len);
+}
+
+/* A varint length, then bytes. The result points into the input. */
+static inline struct bytes rd_bytes(struct rd *r)
+{
+    _Static_assert(sizeof(size_t) == sizeof(uint64_t), "a length is not truncated");
+    return rd_raw(r, rd_varint(r));
+}
 
 #endif
