@@ -41,6 +41,7 @@ struct block {
     bool ordered;
     bool borrowed;            /* the values are from another node's block */
     bool lent;                /* another node may still have values of this block */
+    int64_t loan_cost_ns;     /* how long the last loan took */
     node_id holder;           /* the node to borrow from ... */
     int64_t holder_until_ns;  /* ... until its lease ends, as far as is known */
     struct request *requests; /* oldest first */

@@ -5,6 +5,7 @@
 
 enum {
     BUSY_NS = 50 * NS_PER_MS, /* a block that lasts no longer was too small */
+    SLOW_NS = 20 * NS_PER_MS, /* a commit or loan that takes longer is worth larger gaps */
     COMMITS_PER_BLOCK = 8     /* a block should last as long as this many commits */
 };
 
@@ -72,6 +73,11 @@ out:
     return st;
 }
 
+static int64_t grown(int64_t size, int64_t factor)
+{
+    return size < SEQUENCE_BLOCK_MAX / factor ? size * factor : SEQUENCE_BLOCK_MAX;
+}
+
 /* Without CACHE, a block that was used up quickly for what it cost is followed by a larger one. */
 static int64_t block_size(struct block *k, const struct sequence *s)
 {
@@ -79,19 +85,20 @@ static int64_t block_size(struct block *k, const struct sequence *s)
 
     if (s->cache > 1 || k->got_ns == 0)
         return s->cache;
-    if (lasted < aim && k->size < SEQUENCE_BLOCK_MAX)
-        k->size *= 2;
+    if (lasted < aim)
+        k->size = grown(k->size, k->cost_ns > SLOW_NS ? 16 : 2);
     else if (lasted > 4 * aim)
         k->size = k->size > 4 ? k->size / 4 : 1;
     return k->size;
 }
 
-/* What a statement borrows doubles with each loan. */
-static uint32_t loan_size(const struct sequence_call *call, int64_t n_waiting)
+/* What a statement has borrowed doubles with each loan, or grows faster if the lender is far. */
+static uint32_t loan_size(const struct block *k, const struct sequence_call *call,
+                          int64_t n_waiting)
 {
-    int64_t n = call->demand->n_borrowed > n_waiting ? call->demand->n_borrowed : n_waiting;
+    int64_t n = grown(call->demand->n_borrowed, k->loan_cost_ns > SLOW_NS ? 16 : 1);
 
-    return (uint32_t)(n < SEQUENCE_BLOCK_MAX ? n : SEQUENCE_BLOCK_MAX);
+    return (uint32_t)(n > n_waiting ? n : n_waiting);
 }
 
 static struct refill plan_refill(struct sequence_blocks *b, struct block *k,
@@ -109,7 +116,7 @@ static struct refill plan_refill(struct sequence_blocks *b, struct block *k,
         r.n_waiting += !q->served;
     if (k->borrowed || call->uncached)
         k->left = 0;
-    r.n_to_borrow = call->uncached ? 0 : loan_size(call, r.n_waiting);
+    r.n_to_borrow = call->uncached ? 0 : loan_size(k, call, r.n_waiting);
     r.want = k->left > 0 ? s->cache : block_size(k, s);
     if (r.want < r.n_waiting)
         r.want = r.n_waiting;
@@ -164,6 +171,7 @@ static void accept_loan(struct block *k, const struct refill *r, const struct ro
     k->holder = r->lender;
     k->holder_until_ns = c->began_ns + loan->lease_ns - loan->lease_ns / DRIFT_PARTS;
     k->expires_ns = loan->values.n > 1 ? k->holder_until_ns : 0; /* see sequence_lend() */
+    k->loan_cost_ns = mono_now() - c->began_ns;
     k->size = loan->block_size;
     k->got_ns = mono_now() - loan->block_age_ns;
 }

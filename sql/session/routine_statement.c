@@ -42,6 +42,7 @@ enum status routine_begin_statement(struct session *s, const struct prepared *p,
     if (s->routines.notices.n > 0)
         routine_flush_notices(s);
     s->uses.all = true;
+    session_reset_sequence_demand(s);
     session_thin_catalogs(s);
     TRY(session_renew(s, err));
     do { /* each of the two may move the transaction to a newer catalog */
