@@ -123,7 +123,8 @@ struct txn_part {
     struct txn_part *more;        /* the transaction's next one; owned */
     struct txn_part *next, *prev; /* in one of space.open */
     bool listed;
-    bool held_before_commit; /* `term` was set when the last commit attempt began */
+    bool released_by_attempt; /* an aborted commit has released the locks that it took here */
+    bool held_before_commit;  /* `term` was set when the last commit attempt began */
 };
 
 struct txn {

@@ -68,6 +68,7 @@ static void reopen(struct txn *t)
     for (struct txn_part *p = &t->part; p != NULL; p = p->more) {
         if (!p->held_before_commit || TXN_MUTATED(&t->s->o, retry_forgets_epochs))
             p->term = 0;
+        p->released_by_attempt = !p->held_before_commit;
         txn_list(p);
     }
 }

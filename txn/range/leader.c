@@ -406,7 +406,7 @@ struct ltxn *leader_new_txn_locked(struct leader *l, const struct leader_ref *re
     x->node.id = ref->id;
     x->gateway = ref->gateway;
     x->process = ref->process;
-    x->hold = ++l->last_hold;
+    x->hold = x->first_hold = ++l->last_hold;
     idmap_put(&l->txns, &x->node);
     return x;
 }
@@ -451,6 +451,8 @@ enum status leader_find_locked(struct leader *l, struct leader_ref *ref, struct 
         return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
                        "the tablet is being merged with an adjacent tablet");
     x = n != NULL ? KEYTREE_OWNER(n, struct ltxn, node) : leader_new_txn_locked(l, ref);
+    if (n == NULL)
+        ref->created_hold = x->hold;
     if (x->owner.state == LOCK_OWNER_WOUNDED)
         return wounded(x, err);
     if (ref->term != term)
@@ -581,8 +583,9 @@ void leader_forget(struct leader *l, struct leader_ref *ref)
     leader_lock_mu(l);
     n = idmap_get(&l->txns, ref->id);
     x = n != NULL ? KEYTREE_OWNER(n, struct ltxn, node) : NULL;
-    /* Locks that came with a split or a transfer are not this request's. */
-    if (x != NULL && x->commit == NULL && x->owner.waiting == NULL && !x->handed)
+    /* A request that was routed by a stale boundary can meet the locks of earlier ones. */
+    if (x != NULL && x->commit == NULL && x->owner.waiting == NULL &&
+        x->first_hold == ref->created_hold)
         leader_drop_locked(l, x);
     leader_unlock_mu(l);
     ref->term = 0;

@@ -148,6 +148,8 @@ struct leader_ref {
     /* It has read the value of a commit that was on its way, with this timestamp; 0: none. Nothing that rests on it may leave the
      * node before leader_chosen, but for a commit of its own, which stands behind that one in the log. */
     tstamp rests;
+    /* Not sent: the first lock epoch of the transaction at a leader where this request began it. */
+    uint64_t created_hold;
 };
 
 /* All return ST_RETRY 57P03 where this node does not lead (and nothing is held), ST_ABORT 40001 where the

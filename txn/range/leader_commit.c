@@ -77,7 +77,8 @@ void lcommit_end_locked(struct leader *l, struct lcommit *c)
             leader_end_locked(l, x);
         else
             leader_drop_locked(l, x); /* its gateway may send the same commit again */
-    } else if (c->has_id && c->state == LCOMMIT_CHOSEN) {
+    } else if (c->has_id && c->state == LCOMMIT_CHOSEN &&
+               (c->kind != RECORD_PREPARE || c->decided != 0)) { /* T32: an abort may be retried */
         leader_note_ended_locked(l, c->node.id);
     }
 }

@@ -46,6 +46,7 @@ struct ltxn {
     struct lock_owner owner; /* first */
     struct idnode node;      /* in leader.txns */
     uint64_t hold;           /* leader_ref.hold */
+    uint64_t first_hold;     /* before any split */
     node_id gateway;
     uint64_t process;         /* leader_ref.process */
     int64_t heard_mono;       /* remote gateways: last sign of life */

@@ -1,6 +1,7 @@
 /* Locks outlast splits (T31) and aborted commit attempts (T32), from every gateway. */
 #include "storage/group/members.h"
 #include "txn/admin/admin.h"
+#include "txn/range/leader.h"
 #include "txn/space_int.h"
 #include "txn_fixture.h"
 
@@ -263,6 +264,54 @@ static void participant_of_a_merged_tablet_leaves_the_locks_alone(void **state)
     must_commit(t);
 }
 
+/* The gateway took the key for another tablet's, and its request was sent on to the one of "a". */
+static void misrouted_request_leaves_the_locks_alone(void **state)
+{
+    (void)state;
+    split("m");
+    for (size_t node = 0; node < WORLD_NODES; node++) {
+        struct txn *t = begin_weak(node);
+        struct leader_ref misrouted = t->ref;
+
+        lock(t, "a");
+        for (size_t i = 0; i < WORLD_NODES; i++)
+            leader_forget(world_space(&w, i)->system, &misrouted);
+        assert_locked("a");
+        txn_free(t);
+    }
+}
+
+/* The first participant carries the transaction's id, which must stay usable for the retry. */
+static void retry_can_lock_where_a_participant_without_locks_was_aborted(void **state)
+{
+    const struct bytes anchors[] = {bytes_str("a"), bytes_str("x")};
+    const struct record_write write = {.key = anchors[0], .value = bytes_str("1")};
+    struct txn *t = begin_weak((world_leader(&w) + 1) % WORLD_NODES);
+    struct leader_part part = {.id = space_new_id(t->s, t->id.start), .since = t->id.start};
+    struct buf encoded = {0};
+    struct err err;
+    struct op op;
+
+    (void)state;
+    record_put_anchors(&encoded, anchors, 2);
+    part.anchors = buf_bytes(&encoded);
+    part.alias = t->id;
+    txn_op_init(t, &op, REQUEST_PREPARE, 0);
+    op.rq.start = write.key;
+    op.rq.part = part;
+    op.rq.commit = (struct leader_commit){
+        .id = t->id, .until = TSTAMP_MAX, .blind = true, .writes = &write, .n_writes = 1};
+    must(op_run(&op, &err), &err);
+    op_fini(&op);
+    op_init(&op, t->s, REQUEST_DECIDE, NULL);
+    op.rq.part = part;
+    must(op_run(&op, &err), &err);
+    op_fini(&op);
+    buf_fini(&encoded);
+    lock(t, "a");
+    txn_free(t);
+}
+
 static void *transfer_then_roll_back(void *arg)
 {
     pause_s(0.1);
@@ -375,6 +424,8 @@ int main(void)
         WORLD_TEST(distributed_commit_outwaits_a_reader),
         WORLD_TEST(own_query_for_the_outcome_keeps_the_locks),
         WORLD_TEST(participant_of_a_merged_tablet_leaves_the_locks_alone),
+        WORLD_TEST(misrouted_request_leaves_the_locks_alone),
+        WORLD_TEST(retry_can_lock_where_a_participant_without_locks_was_aborted),
         WORLD_TEST(transfer_waits_for_a_participant_that_may_be_retried),
         WORLD_TEST(probes_follow_a_wait_into_the_new_tablet),
         WORLD_TEST(report_of_a_wait_reaches_carried_locks),
