@@ -255,9 +255,7 @@ static struct plan *plan_tail(struct planner *p, const struct query *q, struct p
         root->limit.limit = q->limit;
         root->limit.offset = q->offset;
         root->limit.ties = q->with_ties ? q : NULL;
-        if (q->limit != NULL && q->limit->kind == BX_CONST && !q->limit->konst.null &&
-            (double)q->limit->konst.i < root->rows)
-            root->rows = (double)q->limit->konst.i;
+        root->rows = plan_rows_after_limit(q, root->rows);
     }
     return root;
 }
@@ -555,6 +553,7 @@ enum status plan_stmt(const struct plan_options *opts, const struct bound *b,
     struct planner p = {.opts = opts, .mem = opts->mem, .err = err};
     enum status st = ST_OK;
 
+    p.outermost = b->dml != NULL ? b->dml->source : b->query;
     TRY(rewrite_all(&p, b, plan_simplify));
     TRY(rewrite_all(&p, b, plan_outer_joins));
     TRY(rewrite_all(&p, b, plan_inline));

@@ -54,6 +54,7 @@ struct planner {
     const struct bx_list *
         meant; /* of the relation whose path is a union: scan.meant of all its sides; NULL: none is */
     const struct query *simplifying;
+    const struct query *outermost; /* the statement's SELECT, or the source of its INSERT */
     bool has_parameters;   /* in conditions */
     bool has_calls;        /* of SQL functions, likewise */
     unsigned inline_depth; /* so many levels of these may still be inlined */
@@ -432,6 +433,8 @@ void plan_estimate_ties(struct planner *p, const struct query *q, const struct w
                         struct ordering *o);
 /* The rows that LIMIT and OFFSET read, or else those that the block's reader expects; 0: all. */
 double plan_rows_wanted(const struct query *q, double expected);
+/* The estimated number of rows that the block's LIMIT returns of so many. */
+double plan_rows_after_limit(const struct query *q, double rows);
 /* True if an ORDER BY can be added to the block. */
 bool plan_takes_order(const struct query *q);
 /* Removes a sort of all rows from the top of the block. False: there is none. */

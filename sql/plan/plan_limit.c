@@ -18,6 +18,13 @@ double plan_rows_wanted(const struct query *q, double expected)
     return rows < 1 ? 1 : rows;
 }
 
+double plan_rows_after_limit(const struct query *q, double rows)
+{
+    if (q->limit == NULL || (q->limit->kind == BX_CONST && q->limit->konst.null))
+        return rows;
+    return count_of(q->limit) < rows ? count_of(q->limit) : rows;
+}
+
 bool plan_takes_order(const struct query *q)
 {
     for (size_t i = 0; i < q->n_rtes; i++)

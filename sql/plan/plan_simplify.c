@@ -407,6 +407,13 @@ static void simplify_sort_keys(struct planner *p, struct query *q)
     q->n_order = n;
 }
 
+/* A page of one table is read in the same way whatever its size. The size of an inner block decides
+ * how the blocks around it are read. */
+static bool limit_affects_plan(const struct planner *p, const struct query *q)
+{
+    return q != p->outermost || q->n_rtes > 1 || q->grouped;
+}
+
 enum status plan_simplify(struct planner *p, struct query *q)
 {
     enum status st = ST_OK;
@@ -423,8 +430,7 @@ enum status plan_simplify(struct planner *p, struct query *q)
     for (size_t i = 0; i < q->n_rtes; i++)
         simplify_conditions(p, &q->rtes[i]->policies, &q->rtes[i]->n_policies);
     simplify_sort_keys(p, q);
-    /* A page of one table is read in the same way whatever its size. */
-    if ((p->opts->params != NULL || q->n_rtes > 1 || q->grouped) && q->limit != NULL)
+    if (q->limit != NULL && (p->opts->params != NULL || limit_affects_plan(p, q)))
         q->limit = simplify(p, q->limit);
     if (p->opts->params != NULL && q->offset != NULL)
         q->offset = simplify(p, q->offset);
