@@ -171,14 +171,29 @@ static struct bx *simplify_coalesce(struct bx *e)
     return i + 1 == e->list.n || e->list.items[i]->kind == BX_CONST ? e->list.items[i] : e;
 }
 
+/* Evaluates the value that CASE tests, below any casts, for a constant. NULL if that fails. */
+static struct bx *tested_value(struct planner *p, const struct bx *e, struct bx *value)
+{
+    struct bx *cast;
+
+    if (e->kind != BX_CAST)
+        return e->kind == BX_TESTED ? value : NULL;
+    cast = copy_of(p, e);
+    cast->cast.arg = tested_value(p, e->cast.arg, value);
+    return cast->cast.arg != NULL ? bx_folded(cast, p->opts->env, p->mem) : NULL;
+}
+
 /* The condition of a branch, with the value that CASE tests if both are constants. */
 static const struct bx *when_of(struct planner *p, const struct bx *e, size_t i)
 {
     const struct bx *when = e->kase.whens[i].when, *folded = NULL;
+    struct bx *tested = e->kase.arg != NULL && is_comparison(when)
+                            ? tested_value(p, when->func.args[0], e->kase.arg)
+                            : NULL;
 
-    if (e->kase.arg != NULL && is_comparison(when) && when->func.args[0]->kind == BX_TESTED)
-        folded = bx_folded(compare(p, when->func.func, e->kase.arg, when->func.args[1]),
-                           p->opts->env, p->mem);
+    if (tested != NULL)
+        folded = bx_folded(compare(p, when->func.func, tested, when->func.args[1]), p->opts->env,
+                           p->mem);
     return folded != NULL ? folded : when;
 }
 
@@ -236,6 +251,20 @@ static struct bx *simplify_pattern_operator(struct planner *p, struct bx *e)
     return e;
 }
 
+static bool has_null(struct bx *const *items, size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        if (is_null(items[i]))
+            return true;
+    return false;
+}
+
+static bool is_strict_call_of_null(const struct bx *e)
+{
+    return e->kind == BX_FUNC && !e->func.func->lax && !e->func.spread && !bx_gives_rows(e) &&
+           has_null(e->func.args, e->func.n);
+}
+
 static struct bx *simplify_node(struct planner *p, struct bx *e)
 {
     struct bx *pushed;
@@ -244,14 +273,14 @@ static struct bx *simplify_node(struct planner *p, struct bx *e)
         return simplify_list(p, e);
     if (e->kind == BX_IN || e->kind == BX_ANY)
         bx_prepare_set(e, p->mem);
+    if (is_strict_call_of_null(e))
+        return constant(p, e, datum_null(e->type));
     if (e->kind == BX_FUNC && e->func.func->routine != NULL)
         return simplify_call(p, e);
     if (e->kind == BX_COALESCE)
         return simplify_coalesce(e);
     if (e->kind == BX_CASE)
         return simplify_case(p, e);
-    if (is_comparison(e) && (is_null(e->func.args[0]) || is_null(e->func.args[1])))
-        return constant(p, e, datum_null(TYPE_BOOL));
     if (is_comparison(e) && e->func.args[0]->type == TYPE_BOOL)
         return simplify_boolean_comparison(p, e);
     if (e->kind == BX_FUNC && e->func.func->name[0] == '~' && e->func.n == 2)
@@ -319,11 +348,50 @@ static struct bx *simplify(struct planner *p, struct bx *e)
 
 /* Conditions, where NULL means false */
 
-/* An equivalent that an index can answer. */
+static struct bx *as_condition(struct planner *p, struct bx *e);
+
+/* Returns whether e is false or NULL for every row. */
+static bool is_never_true(const struct bx *e)
+{
+    if (e->kind == BX_IN)
+        return e->in.negated && !e->in.eq->lax && has_null(e->in.items, e->in.n) &&
+               access_is_steady(e);
+    if (e->kind == BX_ANY)
+        return is_null(e->any.array) && access_is_steady(e);
+    return is_null(e);
+}
+
+/* The operands of AND and OR are conditions too. The node may be shared, so it is copied. */
+static struct bx *list_as_condition(struct planner *p, struct bx *e)
+{
+    struct bx *out = e;
+
+    for (size_t i = 0; i < e->list.n; i++) {
+        struct bx *item = as_condition(p, e->list.items[i]);
+        size_t size = e->list.n * sizeof *e->list.items;
+
+        if (item == e->list.items[i])
+            continue;
+        if (out == e) {
+            out = copy_of(p, e);
+            out->list.items = memcpy(arena_alloc(p->mem, size), e->list.items, size);
+        }
+        out->list.items[i] = item;
+    }
+    return out == e ? e : simplify_list(p, out);
+}
+
+/* Returns a condition that passes the same rows, in a form that an index can answer. */
 static struct bx *as_condition(struct planner *p, struct bx *e)
 {
     struct bx *left, *right, *test;
 
+    if (is_indexed_expression(p, e))
+        return e;
+    if (is_never_true(e))
+        return constant(p, e, (struct datum){.b = false});
+    if (e->kind == BX_AND || e->kind == BX_OR)
+        return list_as_condition(p, e);
     if (e->kind == BX_TEST && e->test.test == TEST_TRUE && !e->test.negated &&
         e->test.arg->kind != BX_VAR)
         return e->test.arg;
@@ -349,8 +417,7 @@ struct conditions {
 
 static void add_condition(struct planner *p, struct conditions *all, struct bx *e)
 {
-    if (!is_indexed_expression(p, e))
-        e = as_condition(p, e);
+    e = as_condition(p, e);
     if (e->kind == BX_AND) {
         for (size_t i = 0; i < e->list.n; i++)
             add_condition(p, all, e->list.items[i]);
