@@ -36,7 +36,7 @@ int access_column_of(const struct rte *r, const struct bx *e)
     int column = access_column_at(r, e);
 
     while (column < 0 && e->kind == BX_CAST && one_key_class(e->cast.cast->from, e->type) &&
-           e->cast.cast->from <= e->type) {
+           (e->cast.cast->from <= e->type || plan_is_text_relabel(e))) {
         e = e->cast.arg;
         column = access_column_at(r, e);
     }

@@ -30,6 +30,17 @@ struct bx *plan_compare(struct planner *p, enum cmp_op op, struct bx *a, struct 
     return plan_call(p, oper_same_type(op, b->type), (struct bx *[]){a, b}, 2);
 }
 
+static bool is_text(enum sql_type type)
+{
+    return type == TYPE_TEXT || type == TYPE_VARCHAR;
+}
+
+bool plan_is_text_relabel(const struct bx *e)
+{
+    return e->kind == BX_CAST && e->cast.cast->relabel && is_text(e->type) &&
+           is_text(e->cast.arg->type);
+}
+
 static void note_volatile(void *arg, const struct bx *e, unsigned level)
 {
     (void)level;

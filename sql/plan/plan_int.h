@@ -119,6 +119,8 @@ struct bx *plan_constant(struct planner *p, struct datum value);
 struct bx *plan_integer(struct planner *p, int32_t value);
 struct bx *plan_call(struct planner *p, const struct func *f, struct bx *const *args, size_t n);
 struct bx *plan_compare(struct planner *p, enum cmp_op op, struct bx *a, struct bx *b);
+/* True if e casts between text and varchar, which changes neither a value nor its order. */
+bool plan_is_text_relabel(const struct bx *e);
 /* True if e calls a volatile function, also in a subquery. */
 bool plan_is_volatile(const struct bx *e);
 rel_set plan_mask(const struct query *q, const struct bx *e);

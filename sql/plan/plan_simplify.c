@@ -251,6 +251,17 @@ static struct bx *simplify_pattern_operator(struct planner *p, struct bx *e)
     return e;
 }
 
+/* A cast from text to varchar and back, or the reverse, is dropped. */
+static struct bx *simplify_text_relabel(struct planner *p, struct bx *e)
+{
+    const struct bx *inner = e->cast.arg;
+
+    if (!plan_is_text_relabel(inner) || inner->cast.arg->type != e->type ||
+        is_indexed_expression(p, inner))
+        return e;
+    return inner->cast.arg;
+}
+
 static bool has_null(struct bx *const *items, size_t n)
 {
     for (size_t i = 0; i < n; i++)
@@ -277,6 +288,8 @@ static struct bx *simplify_node(struct planner *p, struct bx *e)
         return constant(p, e, datum_null(e->type));
     if (e->kind == BX_FUNC && e->func.func->routine != NULL)
         return simplify_call(p, e);
+    if (plan_is_text_relabel(e))
+        return simplify_text_relabel(p, e);
     if (e->kind == BX_COALESCE)
         return simplify_coalesce(e);
     if (e->kind == BX_CASE)
