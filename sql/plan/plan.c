@@ -242,7 +242,7 @@ static struct plan *plan_tail(struct planner *p, const struct query *q, struct p
     if (locks_rows(q) && (q->n_rtes > 1 || root->kind == PLAN_SORT))
         root = plan_lock(p, q, root, true);
     else if (met < q->n_order)
-        root = plan_postpone_volatile(p, q, root);
+        root = plan_postpone_targets(p, q, root);
     if (q->n_distinct_on > 0) {
         root = plan_over(p, PLAN_UNIQUE, root);
         root->distinct.out_slot = q->out_slot;

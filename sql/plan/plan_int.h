@@ -455,9 +455,9 @@ double plan_rows_per_group(struct planner *p, const struct query *q, const struc
  * one row for each. Otherwise it is NULL. */
 enum status plan_extremes(struct planner *p, const struct query *q, struct plan **out) MRD_CHECKED;
 
-/* plan_postpone.c: moves volatile targets from the projection below the sort to one above it.
- * Returns the new top. */
-struct plan *plan_postpone_volatile(struct planner *p, const struct query *q, struct plan *sort);
+/* plan_postpone.c: moves volatile and expensive targets from the projection below the sort to one
+ * above it. Returns the new top. */
+struct plan *plan_postpone_targets(struct planner *p, const struct query *q, struct plan *sort);
 
 /* plan_window.c */
 bool plan_has_windows(const struct query *q);

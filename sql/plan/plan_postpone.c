@@ -1,15 +1,28 @@
 /*
  * Volatile expressions of the select list that are no sort keys are evaluated after the sort, as in
- * PostgreSQL: in the order of the result, and not for the rows that LIMIT leaves unread.
+ * PostgreSQL: in the order of the result, and not for the rows that LIMIT leaves unread. Under a LIMIT,
+ * so are correlated subqueries and calls of users' functions, which may be expensive.
  */
 #include "sql/plan/plan_int.h"
 
+static void note_expensive(void *arg, const struct bx *e, unsigned level)
+{
+    (void)level;
+    if ((e->kind == BX_SUBQUERY && e->subquery->correlated) ||
+        (e->kind == BX_FUNC && e->func.func->routine != NULL))
+        *(bool *)arg = true;
+}
+
 static bool is_postponed(const struct query *q, size_t target)
 {
+    bool expensive = false;
+
     for (size_t i = 0; i < q->n_order; i++)
         if (q->order[i].target == target)
             return false;
-    return plan_is_volatile(q->targets[target]);
+    if (q->limit != NULL)
+        bx_walk(q->targets[target], note_expensive, &expensive);
+    return expensive || plan_is_volatile(q->targets[target]);
 }
 
 struct inputs {
@@ -40,7 +53,7 @@ static struct bx *sorted_value(struct planner *p, const struct query *q, size_t 
     return e;
 }
 
-struct plan *plan_postpone_volatile(struct planner *p, const struct query *q, struct plan *sort)
+struct plan *plan_postpone_targets(struct planner *p, const struct query *q, struct plan *sort)
 {
     struct plan *before = sort->child, *after;
     bool any = false;
