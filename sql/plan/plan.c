@@ -550,7 +550,7 @@ out:
 enum status plan_stmt(const struct plan_options *opts, const struct bound *b,
                       struct statement_plan *out, struct err *err)
 {
-    struct planner p = {.opts = opts, .mem = opts->mem, .err = err};
+    struct planner p = {.opts = opts, .mem = opts->mem, .impure = b->impure, .err = err};
     enum status st = ST_OK;
 
     p.outermost = b->dml != NULL ? b->dml->source : b->query;

@@ -276,8 +276,9 @@ enum status plan_inline(struct planner *p, struct query *q)
         TRY(plan_inline(p, q->left));
         return plan_inline(p, q->right);
     }
+    plan_drop_unused(p, q);
     for (unsigned i = 0, n = (unsigned)q->n_rtes; i < n; i++) {
-        if (q->rtes[i]->kind != RTE_QUERY)
+        if (q->rtes[i]->kind != RTE_QUERY || (q->inner_only >> i & 1) != 0)
             continue;
         TRY(plan_check(p));
         TRY(plan_inline(p, q->rtes[i]->query));

@@ -55,9 +55,10 @@ struct planner {
         meant; /* of the relation whose path is a union: scan.meant of all its sides; NULL: none is */
     const struct query *simplifying;
     const struct query *outermost; /* the statement's SELECT, or the source of its INSERT */
-    bool has_parameters;   /* in conditions */
-    bool has_calls;        /* of SQL functions, likewise */
-    unsigned inline_depth; /* so many levels of these may still be inlined */
+    bool impure;                   /* the statement calls a volatile function or locks rows */
+    bool has_parameters;           /* in conditions */
+    bool has_calls;                /* of SQL functions, likewise */
+    unsigned inline_depth;         /* so many levels of these may still be inlined */
     struct err *err;
     enum status failure; /* of a step that cannot return it */
     struct known_table {
@@ -492,6 +493,9 @@ bool plan_can_seek(struct planner *p, const struct query *q, const struct bx *e,
 
 /* plan_function.c: the body of a one-expression SQL function with the call's arguments, or NULL. */
 struct bx *plan_inlined_call(struct planner *p, const struct bx *call);
+
+/* plan_unused.c: drops the unused columns of a SELECT's derived tables, and unused left joins. */
+void plan_drop_unused(struct planner *p, struct query *q);
 
 /* plan_inline.c: simple derived tables become a part of the block. */
 enum status plan_inline(struct planner *p, struct query *q) MRD_CHECKED;

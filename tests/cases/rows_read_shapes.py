@@ -186,7 +186,22 @@ WRITES = [
     "SELECT sh.id FROM sh JOIN {x} ON x.id = sh.file ORDER BY sh.who, sh.id DESC LIMIT {k} "
     "FOR UPDATE OF sh",
 ]
-USES = FILTERS * 3 + JOINS + PAGES + WRITES
+# Work that depends on the size of an inner page, or whose result is never used.
+AVOIDABLE = [
+    "SELECT p.id, x.id FROM (SELECT id FROM sh ORDER BY id LIMIT <<{k}>>) p "
+    "LEFT JOIN {x} ON x.id = p.id + 5",
+    "UPDATE f SET size = 0 WHERE id IN (SELECT id FROM sh ORDER BY id "
+    "FETCH FIRST <<{k}>> ROWS ONLY FOR UPDATE SKIP LOCKED) RETURNING id",
+    "SELECT x.id, (SELECT count(*) FROM sh WHERE other + 0 > x.id) FROM {x} "
+    "WHERE x.id < 60 ORDER BY x.id % 7, x.id LIMIT 2",
+    "SELECT id FROM (SELECT x.id, (SELECT count(*) FROM sh WHERE other + 0 > x.id) FROM {x}) y "
+    "WHERE id = <<{n}>>",
+    "SELECT x.id FROM {x} LEFT JOIN (SELECT other, count(*) FROM sh GROUP BY other) g "
+    "ON g.other = x.id WHERE {p}",
+    "SELECT x.id FROM {x} LEFT JOIN (SELECT DISTINCT other FROM sh) g ON g.other = x.up WHERE {p}",
+    "SELECT x.id FROM {x} ORDER BY CASE <<2>>::int2 WHEN 1.0 THEN x.up ELSE x.id END LIMIT {k}",
+]
+USES = FILTERS * 3 + JOINS + PAGES + WRITES + AVOIDABLE
 
 SELECTIVE = [
     "x.{c} = <<{n}>>", "x.{c} IN (<<{n}>>, 5, NULL)", "x.{c} = ANY (<<'{{{n},9}}'>>)",
@@ -199,6 +214,10 @@ SELECTIVE = [
     "(x.path LIKE <<'/d{n}/%'>> OR x.path LIKE '/d77/%')", "NOT x.{c} <> ALL (<<'{{{n},9}}'>>)",
     "x.{c} > <<0>> AND x.{c} >= <<{n}>> AND x.{c} < <<9999>> AND x.{c} < {n} + 5",
     "same(x.{c}, <<{n}>>)", "near(x.{c}, <<{n}>>)",
+    "(x.{c} = <<{n}>> OR x.path LIKE nullif(<<''>>, ''))",
+    "(x.{c} = <<{n}>> OR x.id NOT IN (<<1>>, NULL))",
+    "x.path::varchar IN (<<'/d1/9'>>, '/d2/17')", "x.path::varchar LIKE <<'/d{n}/%'>>",
+    "upper(x.path::varchar)::varchar = <<'/D1/9'>>",
 ]
 WEAK = ["x.id % 3 <> <<1>>", "x.size IS NOT NULL", "x.path <> <<'/d1/9'>>", "x.up > <<1>>"]
 DRIVERS = ["sh.who = <<{n}>>", "sh.id IN (<<{n}>>, 13)", "sh.id < <<{k}>>"]

@@ -662,6 +662,22 @@ static void comparisons_move_into_views(void **state)
     expect(t, "DROP VIEW sized", "DROP VIEW");
 }
 
+static void generic_plan_expects_few_rows_of_an_inner_limit(void **state)
+{
+    struct sqltest *t = *state;
+
+    expect(t, "SET plan_cache_mode = force_generic_plan", "SET");
+    expect(t,
+           "PREPARE take AS DELETE FROM files WHERE name IN "
+           "(SELECT name FROM files ORDER BY name LIMIT $1)",
+           "PREPARE");
+    explain(t, "EXECUTE take(2)",
+            "Delete on files\n  ->  Point Get using by_name on files\n"
+            "        Index Cond: (name IN (SubPlan 1))\n  SubPlan 1 (run once)\n  ->  Limit\n"
+            "        ->  Index Only Scan using by_name on files");
+    expect(t, "EXECUTE take(2)", "DELETE 2");
+}
+
 int main(void)
 {
 #define CASE(fn) cmocka_unit_test_setup_teardown(fn, set_up, tear_down)
@@ -693,6 +709,7 @@ int main(void)
         CASE(windows_of_a_statement_are_bounded),
         CASE(analyze_counts_what_ran),
         CASE(comparisons_move_into_views),
+        CASE(generic_plan_expects_few_rows_of_an_inner_limit),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
