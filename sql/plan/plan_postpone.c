@@ -1,7 +1,7 @@
 /*
  * Volatile expressions of the select list that are no sort keys are evaluated after the sort, as in
- * PostgreSQL: in the order of the result, and not for the rows that LIMIT leaves unread. Under a LIMIT,
- * so are correlated subqueries and calls of users' functions, which may be expensive.
+ * PostgreSQL: in the order of the result, and not for the rows that LIMIT leaves unread. Under a
+ * LIMIT, so are correlated subqueries and user-defined functions, which may be expensive.
  */
 #include "sql/plan/plan_int.h"
 
