@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
 #include "sql/catalog/names.h"
+#include "sql/expr/expr_match.h"
 #include "sql/func/agg_within.h"
 #include "sql/sysviews/virtual_pg.h"
 #include "sql/types/type_ops.h"
@@ -126,8 +127,8 @@ static enum status check_distinct_order(const struct bx_agg *a, const struct exp
             const struct bx *arg = a->args[k];
             bool coerced = arg->kind == BX_CAST && arg->cast.context != CAST_EXPLICIT;
 
-            found |= bx_equal(a->order[i].key, arg) ||
-                     (coerced && bx_equal(a->order[i].key, arg->cast.arg));
+            found |= bx_matches(a->order[i].key, arg) ||
+                     (coerced && bx_matches(a->order[i].key, arg->cast.arg));
         }
         if (!found) {
             (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_COLUMN_REFERENCE,

@@ -6,6 +6,7 @@
  */
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
+#include "sql/expr/expr_match.h"
 #include "sql/func/agg_within.h"
 #include "sql/limits.h"
 
@@ -136,23 +137,39 @@ static void check_inner(void *arg, const struct bx *e, unsigned level)
     }
 }
 
+/* Returns the number of the key that `e` means, or n_group_keys. A target that GROUP BY names is
+ * its own key, even if an earlier key has the same volatile call. */
+static size_t key_of(const struct query *q, const struct bx *e)
+{
+    size_t i = 0;
+
+    /* A constant is a key, and NULL in sets without it, only if GROUP BY names that very target. */
+    if (e->kind == BX_CONST && q->n_sets == 0)
+        return q->n_group_keys;
+    while (i < q->n_group_keys && e != q->group_keys[i])
+        i++;
+    if (i < q->n_group_keys || e->kind == BX_CONST)
+        return i;
+    for (i = 0; i < q->n_group_keys && !bx_matches(e, q->group_keys[i]);)
+        i++;
+    return i;
+}
+
 static bool replace(void *arg, struct bx **child)
 {
     struct regroup *g = arg;
     struct query *q = g->q;
     struct bx *e = *child;
+    size_t key;
 
     g->st = limit_time(g->b->opts->env, g->err);
     if (g->st != ST_OK)
         return false;
-    for (size_t i = 0; i < q->n_group_keys; i++) {
-        /* A constant is a key, and NULL in sets without it, only where GROUP BY has named that very target. */
-        if (e->kind == BX_CONST ? q->n_sets > 0 && e == q->group_keys[i]
-                                : bx_equal(e, q->group_keys[i])) {
-            if (e->kind != BX_VAR)
-                *child = bx_var(g->b, 0, q->group_slots[i], e->type, e->typmod, NULL, NULL);
-            return true;
-        }
+    key = key_of(q, e);
+    if (key < q->n_group_keys) {
+        if (e->kind != BX_VAR)
+            *child = bx_var(g->b, 0, q->group_slots[key], e->type, e->typmod, NULL, NULL);
+        return true;
     }
     if (e->kind == BX_AGG) {
         *child = bx_var(g->b, 0, e->agg->slot, e->type, e->typmod, NULL, e->agg->agg->name);

@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
+#include "sql/expr/expr_match.h"
 #include "sql/limits.h"
 #include "sql/parse/deparse.h"
 
@@ -160,7 +161,7 @@ static int output_named(const struct query *q, const struct expr *e)
     for (size_t i = 0; i < q->n_visible; i++) {
         if (strcmp(q->names[i], e->column.names[0]) != 0)
             continue;
-        if (found >= 0 && !bx_equal(q->targets[found], q->targets[i]))
+        if (found >= 0 && !bx_matches(q->targets[found], q->targets[i]))
             return -2;
         if (found < 0)
             found = (int)i;
@@ -186,6 +187,7 @@ static enum status sort_target(struct binder *b, struct block *k, const struct e
     struct bx *bound;
     int64_t ordinal;
     int named = output_named(q, e);
+    size_t n_aggs = q->n_aggs;
     enum status st = ST_OK;
 
     if (ordinal_of(e, &ordinal)) {
@@ -211,7 +213,8 @@ static enum status sort_target(struct binder *b, struct block *k, const struct e
     TRY(bind_expr(b, k, e, &bound, err));
     TRY(settle_unknown(b, bound, &bound, err));
     for (unsigned i = 0; i < q->n_targets; i++) {
-        if (bx_equal(q->targets[i], bound)) {
+        if (bx_matches(q->targets[i], bound)) {
+            q->n_aggs = n_aggs; /* the target has its own aggregates */
             *out = i;
             return ST_OK;
         }
@@ -419,6 +422,21 @@ static void note_aggregate(void *arg, const struct bx *e, unsigned level)
     *(bool *)arg |= e->kind == BX_AGG && level == 0;
 }
 
+/* Returns the target or earlier key that a volatile `key` repeats, so that they share one
+ * evaluation. Other keys are returned unchanged. */
+static struct bx *first_mention(const struct query *q, struct bx *key)
+{
+    for (size_t i = 0; i < q->n_targets; i++) {
+        if (bx_matches(q->targets[i], key))
+            return bx_equal(q->targets[i], key) ? key : q->targets[i];
+    }
+    for (size_t i = 0; i < q->n_group_keys; i++) {
+        if (bx_matches(q->group_keys[i], key))
+            return bx_equal(q->group_keys[i], key) ? key : q->group_keys[i];
+    }
+    return key;
+}
+
 enum status bind_group_key(struct binder *b, struct block *k, const struct expr *e, struct bx **out,
                            struct err *err)
 {
@@ -444,6 +462,8 @@ enum status bind_group_key(struct binder *b, struct block *k, const struct expr 
             if (err != NULL)
                 *err = tried;
             return st;
+        } else {
+            *out = first_mention(q, *out);
         }
     }
     bx_walk(*out, note_aggregate, &aggregates); /* a target that was named or counted */

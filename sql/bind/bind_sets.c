@@ -4,6 +4,7 @@
  */
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
+#include "sql/expr/expr_match.h"
 #include "sql/limits.h"
 
 enum { SETS_MAX = 4096, CUBE_MAX = 12, GROUPING_ARGS_MAX = 31 };
@@ -265,7 +266,7 @@ enum status bind_grouping_value(struct binder *b, const struct query *q, struct 
     size_t *keys = arena_zalloc(b->mem, n * sizeof *keys);
 
     for (size_t i = 0; i < n; i++) {
-        while (keys[i] < q->n_group_keys && !bx_equal(q->group_keys[keys[i]], io->func.args[i]))
+        while (keys[i] < q->n_group_keys && !bx_matches(q->group_keys[keys[i]], io->func.args[i]))
             keys[i]++;
         if (keys[i] == q->n_group_keys)
             return refuse(err, SQLSTATE_GROUPING_ERROR,

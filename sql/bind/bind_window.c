@@ -4,6 +4,7 @@
  */
 #include "base/check.h"
 #include "sql/bind/bind_int.h"
+#include "sql/expr/expr_match.h"
 
 /* What stands in the parentheses of OVER, with what it has from another window. */
 struct window_spec {
@@ -234,11 +235,11 @@ static bool same_order(const struct bx_window *w, const struct window_spec *spec
     if (w->n_partition != spec->n_partition || w->n_order != spec->n_order)
         return false;
     for (size_t i = 0; i < w->n_partition; i++) {
-        if (!bx_equal(w->partition[i], spec->partition[i]))
+        if (!bx_matches(w->partition[i], spec->partition[i]))
             return false;
     }
     for (size_t i = 0; i < w->n_order; i++) {
-        if (!bx_equal(w->order[i].key, spec->order[i].key) ||
+        if (!bx_matches(w->order[i].key, spec->order[i].key) ||
             w->order[i].desc != spec->order[i].desc ||
             w->order[i].nulls_first != spec->order[i].nulls_first)
             return false;
@@ -373,7 +374,7 @@ out:
 
 static bool same_edge(const struct bx_edge *a, const struct bx_edge *b)
 {
-    return a->edge == b->edge && (a->offset == NULL || bx_equal(a->offset, b->offset));
+    return a->edge == b->edge && (a->offset == NULL || bx_matches(a->offset, b->offset));
 }
 
 static bool same_call(const struct bx_over *a, const struct bx_over *b)
@@ -384,10 +385,10 @@ static bool same_call(const struct bx_over *a, const struct bx_over *b)
         !same_edge(&a->frame->end, &b->frame->end))
         return false;
     for (size_t i = 0; i < a->n_args; i++) {
-        if (!bx_equal(a->args[i], b->args[i]))
+        if (!bx_matches(a->args[i], b->args[i]))
             return false;
     }
-    return a->filter == NULL || bx_equal(a->filter, b->filter);
+    return a->filter == NULL || bx_matches(a->filter, b->filter);
 }
 
 /* Equal calls are computed once. */

@@ -13,6 +13,7 @@
 #include "sql/exec/exec_partial.h"
 #include "sql/exec/exec_partitions.h"
 #include "sql/exec/exec_spill.h"
+#include "sql/expr/expr_match.h"
 #include "sql/func/agg_within.h"
 #include "sql/limits.h"
 
@@ -64,6 +65,20 @@ static bool met_before(const struct node *n, const struct bx_agg *a, struct agg_
     return false;
 }
 
+/* A sort key that repeats an argument takes its value, so a volatile call runs once. */
+static enum status eval_sort_key(const struct bx_agg *a, const struct bx *key,
+                                 const struct datum *args, const struct eval *ev, struct datum *out,
+                                 struct err *err)
+{
+    for (size_t i = 0; key->kind != BX_VAR && i < n_row_args(a); i++) {
+        if (bx_matches(key, a->args[i])) {
+            *out = args[i];
+            return ST_OK;
+        }
+    }
+    return bx_eval(key, ev, out, err);
+}
+
 static enum status keep_ordered(const struct bx_agg *a, struct agg_cell *cell,
                                 const struct datum *args, const struct eval *ev, struct arena *mem,
                                 struct err *err)
@@ -73,7 +88,7 @@ static enum status keep_ordered(const struct bx_agg *a, struct agg_cell *cell,
     enum status st = ST_OK;
 
     for (size_t i = 0; i < a->n_order; i++)
-        TRY(bx_eval(a->order[i].key, ev, &row[i], err));
+        TRY(eval_sort_key(a, a->order[i].key, args, ev, &row[i], err));
     if (agg_is_within(a->agg) && !a->agg->lax && row[0].null)
         return ST_OK;
     memcpy(row + a->n_order, args, n_row_args(a) * sizeof *row);

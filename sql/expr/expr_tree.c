@@ -1,6 +1,7 @@
 /* Walking and comparing bound expressions. */
 #include "sql/expr/expr.h"
 
+#include "sql/expr/expr_match.h"
 #include "sql/parse/deparse.h"
 
 static bool each_item(struct bx **items, size_t n, bool (*fn)(void *arg, struct bx **child),
@@ -122,7 +123,23 @@ static bool same_func(const struct func *a, const struct func *b)
     return a == b || (a->id != 0 && a->id == b->id);
 }
 
-static bool same_node(const struct bx *a, const struct bx *b)
+/* Compares everything but the subexpressions. */
+static bool same_aggregate(const struct bx_agg *a, const struct bx_agg *b)
+{
+    if (a->agg != b->agg || a->n_args != b->n_args || a->distinct != b->distinct ||
+        a->n_order != b->n_order)
+        return false;
+    for (size_t i = 0; i < a->n_order; i++) {
+        if (a->order[i].desc != b->order[i].desc ||
+            a->order[i].nulls_first != b->order[i].nulls_first)
+            return false;
+    }
+    return true;
+}
+
+enum sameness { SAME_VALUE, SAME_STRUCTURE };
+
+static bool same_node(const struct bx *a, const struct bx *b, enum sameness how)
 {
     switch (a->kind) {
     case BX_CONST:
@@ -133,7 +150,7 @@ static bool same_node(const struct bx *a, const struct bx *b)
         return a->var.level == b->var.level && a->var.slot == b->var.slot;
     case BX_FUNC:
         return same_func(a->func.func, b->func.func) && a->func.spread == b->func.spread &&
-               a->func.func->volatility != FUNC_VOLATILE;
+               (how == SAME_STRUCTURE || a->func.func->volatility != FUNC_VOLATILE);
     case BX_TEST:
         return a->test.test == b->test.test && a->test.negated == b->test.negated;
     case BX_DISTINCT:
@@ -153,7 +170,7 @@ static bool same_node(const struct bx *a, const struct bx *b)
     case BX_SUBQUERY:
         return a->column == b->column && same_subquery(a->subquery, b->subquery);
     case BX_AGG:
-        return a->agg == b->agg;
+        return a->agg == b->agg || (how == SAME_STRUCTURE && same_aggregate(a->agg, b->agg));
     case BX_AND:
     case BX_OR:
     case BX_NOT:
@@ -165,23 +182,33 @@ static bool same_node(const struct bx *a, const struct bx *b)
     return true;
 }
 
-bool bx_equal(const struct bx *a, const struct bx *b)
+static bool same_tree(const struct bx *a, const struct bx *b, enum sameness how)
 {
     struct children ca = {.n = 0}, cb = {.n = 0};
 
     if (a == b)
         return true;
-    if (a->kind != b->kind || a->type != b->type || !same_node(a, b))
+    if (a->kind != b->kind || a->type != b->type || !same_node(a, b, how))
         return false;
     (void)bx_each(a, collect, &ca);
     (void)bx_each(b, collect, &cb);
     if (ca.overflow || cb.overflow || ca.n != cb.n)
         return false;
     for (size_t i = 0; i < ca.n; i++) {
-        if (!bx_equal(ca.items[i], cb.items[i]))
+        if (!same_tree(ca.items[i], cb.items[i], how))
             return false;
     }
     return true;
+}
+
+bool bx_equal(const struct bx *a, const struct bx *b)
+{
+    return same_tree(a, b, SAME_VALUE);
+}
+
+bool bx_matches(const struct bx *a, const struct bx *b)
+{
+    return same_tree(a, b, SAME_STRUCTURE);
 }
 
 static bool foldable_child(void *arg, struct bx **child)
