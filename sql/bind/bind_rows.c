@@ -1,6 +1,7 @@
 /* Functions that give rows: in FROM, where any function may stand, and among the targets and keys of a query. */
 #include "sql/bind/bind_int.h"
 #include "sql/catalog/names.h"
+#include "sql/expr/expr_match.h"
 #include "sql/parse/deparse.h"
 
 static enum status refuse(const char *sqlstate, const char *what, int pos, struct err *err)
@@ -285,8 +286,9 @@ struct lifting {
     struct binder *b;
     struct query *q;
     struct row_calls *calls;
-    unsigned level;          /* above those of all calls met so far */
-    const char *conditional; /* CASE or COALESCE stands around; NULL: neither */
+    unsigned level;            /* above those of all calls met so far */
+    const char *conditional;   /* CASE or COALESCE stands around; NULL: neither */
+    const struct bx *separate; /* a call that shares no evaluation if it is volatile, or NULL */
     struct err *err;
 };
 
@@ -296,7 +298,8 @@ static const struct row_call *add_call(struct lifting *l, struct bx *call)
     struct row_call *grown;
 
     for (size_t i = 0; i < all->n; i++) {
-        if (bx_equal(all->items[i].call, call))
+        if (call == l->separate ? bx_equal(all->items[i].call, call)
+                                : bx_matches(all->items[i].call, call))
             return &all->items[i];
     }
     grown = arena_alloc(l->b->mem, (all->n + 1) * sizeof *grown);
@@ -340,9 +343,48 @@ static bool lift(void *arg, struct bx **child)
     return true;
 }
 
+static bool note_depth(void *arg, struct bx **child)
+{
+    unsigned *deepest = arg, depth = 0;
+
+    (void)bx_each(*child, note_depth, &depth); /* it never stops the walk */
+    depth += bx_gives_rows(*child);
+    *deepest = depth > *deepest ? depth : *deepest;
+    return true;
+}
+
+/* Returns how deeply set-returning calls are nested in `e`; 0 if it has none. */
+static unsigned call_depth(struct bx *e)
+{
+    unsigned depth = 0;
+
+    (void)note_depth(&depth, &e); /* it always returns true */
+    return depth;
+}
+
+/* Identical set-returning calls run once, as in (f()).*. PostgreSQL makes one exception: if all the
+ * deepest targets are bare calls, as in SELECT f(), f(), each of them runs. Returns their depth in
+ * that case, and otherwise 0. */
+static unsigned depth_of_separate_calls(const struct query *q)
+{
+    unsigned deepest = 0;
+    bool bare = true;
+
+    for (size_t i = 0; i < q->n_targets; i++) {
+        unsigned depth = call_depth(q->targets[i]);
+
+        if (depth >= deepest) {
+            bare = (bare || depth > deepest) && bx_gives_rows(q->targets[i]);
+            deepest = depth;
+        }
+    }
+    return bare ? deepest : 0;
+}
+
 enum status bind_row_calls(struct binder *b, struct query *q, struct err *err)
 {
     struct lifting l = {.b = b, .q = q, .calls = &q->key_calls, .err = err};
+    unsigned separate_depth = depth_of_separate_calls(q);
 
     for (size_t i = 0; i < q->n_group_keys; i++) {
         if (!lift(&l, &q->group_keys[i]))
@@ -350,6 +392,7 @@ enum status bind_row_calls(struct binder *b, struct query *q, struct err *err)
     }
     l.calls = &q->target_calls;
     for (size_t i = 0; i < q->n_targets; i++) {
+        l.separate = call_depth(q->targets[i]) == separate_depth ? q->targets[i] : NULL;
         if (!lift(&l, &q->targets[i]))
             return ST_REJECT;
     }
