@@ -1,5 +1,7 @@
 #include "sql/parse/ast_walk.h"
 
+#include <string.h>
+
 struct column_walk {
     void (*fn)(void *arg, struct expr_column *c);
     void *arg;
@@ -48,7 +50,9 @@ static void walk(const struct column_walk *w, struct expr *e)
         w->fn(w->arg, &e->column);
         return;
     case EXPR_OP:
-        walk_three(w, e->op.left, e->op.right, NULL);
+        if (strcmp(e->op.name, "=>") != 0) /* the left side of => names an argument */
+            walk(w, e->op.left);
+        walk(w, e->op.right);
         return;
     case EXPR_AND:
     case EXPR_OR:
