@@ -451,7 +451,10 @@ static enum status bind_builtin(struct binder *b, struct block *k, const struct 
         return bind_spread(b, e, args, types, out, err);
     if (f->args.n == 1 && call_is_cast(f, args[0], &type))
         return coerce(b, args[0], type, CAST_EXPLICIT, out, err);
-    TRY(resolve(b, f, types, e->pos, &func, err));
+    st = resolve(b, f, types, e->pos, &func, err);
+    if (st != ST_OK && retype_addresses(args, f->args.n, types))
+        st = resolve(b, f, types, e->pos, &func, err);
+    TRY(st);
     if (func->window != WINDOW_NONE) {
         (void)err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE,
                       "window function %s requires an OVER clause", func->name);

@@ -226,6 +226,43 @@ static enum status apply_cast(struct binder *b, struct bx *e, const struct cast 
     return bx_fold(b, c, out, err);
 }
 
+bool bx_is_address(const struct bx *e)
+{
+    bool found = false;
+
+    if (e->type != TYPE_TEXT)
+        return false;
+    if (e->kind == BX_FUNC)
+        return e->func.func->id == 0 && (strcmp(e->func.func->name, "inet_client_addr") == 0 ||
+                                         strcmp(e->func.func->name, "inet_server_addr") == 0);
+    for (size_t i = 0; e->kind == BX_COALESCE && i < e->list.n; i++) {
+        if (e->list.items[i]->kind == BX_CONST)
+            continue;
+        if (!bx_is_address(e->list.items[i]))
+            return false;
+        found = true;
+    }
+    return found;
+}
+
+bool retype_addresses(struct bx *const *args, size_t n, enum sql_type *io_types)
+{
+    bool changed = false;
+
+    for (size_t i = 0; i < n; i++) {
+        if (bx_is_address(args[i])) {
+            io_types[i] = TYPE_INET;
+            changed = true;
+        }
+    }
+    return changed;
+}
+
+static const struct cast *cast_of(const struct bx *e, enum sql_type to, enum cast_context context)
+{
+    return cast_find(e->type, to, to == TYPE_INET && bx_is_address(e) ? CAST_EXPLICIT : context);
+}
+
 enum status coerce(struct binder *b, struct bx *e, enum sql_type to, enum cast_context context,
                    struct bx **out, struct err *err)
 {
@@ -239,7 +276,7 @@ enum status coerce(struct binder *b, struct bx *e, enum sql_type to, enum cast_c
     }
     if (e->type == TYPE_UNKNOWN && e->kind == BX_CONST)
         return input_literal(b, e, to, -1, out, err);
-    cast = cast_find(e->type, to, context);
+    cast = cast_of(e, to, context);
     if (cast == NULL && context == CAST_EXPLICIT && type_is_array(to) &&
         cast_find(type_array_behind(e->type), to, context) != NULL) {
         /* An oidvector or int2vector has the casts of the array that it is. */
@@ -319,8 +356,7 @@ enum status coerce_column(struct binder *b, struct bx *e, const struct column *c
     enum sql_type from = e->type;
     enum status st;
 
-    if (from != TYPE_UNKNOWN && from != c->type &&
-        cast_find(from, c->type, CAST_ASSIGNMENT) == NULL) {
+    if (from != TYPE_UNKNOWN && from != c->type && cast_of(e, c->type, CAST_ASSIGNMENT) == NULL) {
         st = err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
                      "column \"%s\" is of type %s but expression is of type %s", c->name,
                      type_called(column_declared_type(c)).s, type_called(from).s);
@@ -356,6 +392,8 @@ enum status coerce_common(struct binder *b, struct bx **items, size_t n, const c
     for (size_t i = 0; i < n; i++)
         types[i] = items[i]->type;
     st = type_common(types, n, what, pos, out_type, err);
+    if (st != ST_OK && retype_addresses(items, n, types))
+        st = type_common(types, n, what, pos, out_type, err);
     for (size_t i = 0; i < n && st == ST_OK; i++)
         st = coerce(b, items[i], *out_type, CAST_IMPLICIT, &items[i], err);
     return st;

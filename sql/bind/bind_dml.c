@@ -382,7 +382,8 @@ static enum status bind_source(struct binder *b, struct block *k, const struct i
                 d->values[map[i]] = v;
                 continue;
             }
-            if (d->source == NULL && is_enum_literal(source, i, &t->columns[map[i]]))
+            if ((d->source == NULL && is_enum_literal(source, i, &t->columns[map[i]])) ||
+                (t->columns[map[i]].type == TYPE_INET && bx_is_address(source->targets[i])))
                 TRY(coerce(b, v, t->columns[map[i]].type, CAST_EXPLICIT, &v, err));
             TRY(insert_generated(&t->columns[map[i]], err));
             TRY(identity_value(s, &t->columns[map[i]], &whose, err));

@@ -119,6 +119,17 @@ static enum status settle_pair(struct binder *b, struct bx **left, struct bx **r
     return st;
 }
 
+static enum status resolve_operator(const char *schema, const char *op, struct bx *const sides[2],
+                                    int pos, const struct func **out, struct err *err)
+{
+    enum sql_type types[] = {sides[0]->type, sides[1]->type};
+    enum status st = oper_resolve(schema, op, types[0], types[1], pos, out, err);
+
+    if (st != ST_OK && retype_addresses(sides, 2, types))
+        st = oper_resolve(schema, op, types[0], types[1], pos, out, err);
+    return st;
+}
+
 enum status bind_operator(struct binder *b, const char *schema, const char *op, struct bx *left,
                           struct bx *right, int pos, struct bx **out, struct err *err)
 {
@@ -139,7 +150,7 @@ enum status bind_operator(struct binder *b, const char *schema, const char *op, 
         schema = NULL;
     if (schema == NULL || oper_resolve(NULL, op, left->type, right->type, pos, &f, NULL) != ST_OK ||
         !oper_is_trigram(f))
-        TRY(oper_resolve(schema, op, left->type, right->type, pos, &f, err));
+        TRY(resolve_operator(schema, op, (struct bx *[]){left, right}, pos, &f, err));
     if (f->args[0] == TYPE_RECORD)
         TRY(check_records_compare(b, left, right, err));
     return bind_func_call(b, f, (struct bx *[]){left, right}, 2, pos, out, err);

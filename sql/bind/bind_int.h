@@ -523,6 +523,13 @@ enum status coerce_column(struct binder *b, struct bx *e, const struct column *c
 /* Implicitly, for an operand of a comparison: see cast_for_comparison(). */
 enum status coerce_compared(struct binder *b, struct bx *e, enum sql_type to, struct bx **out,
                             struct err *err) MRD_CHECKED;
+/* Returns whether `e` is inet_client_addr(), inet_server_addr(), or a COALESCE of them and
+ * constants. These are text, on which stored definitions of release 0.1.0 rely, but they also
+ * convert to inet implicitly. */
+bool bx_is_address(const struct bx *e);
+/* Sets the type of each such address among `args` to inet, for a second attempt at resolving a
+ * call. Returns whether there was one. */
+bool retype_addresses(struct bx *const *args, size_t n, enum sql_type *io_types);
 /* With the type's modifier (-1: none) applied. */
 enum status coerce_typmod(struct binder *b, struct bx *e, enum sql_type to, int32_t typmod,
                           enum cast_context context, struct bx **out, struct err *err) MRD_CHECKED;

@@ -60,7 +60,7 @@ static enum status temp_schema(FUNC_ARGS)
     return func_put_int(TYPE_OID, oid, out);
 }
 
-/* Of "10.0.0.7:5433" or "[::1]:5433"; NULL of a socket in the file system. There is no type inet, so it is a text. */
+/* Of "10.0.0.7:5433" or "[::1]:5433"; NULL of a socket in the file system. See bx_is_address() for its type. */
 static struct datum host_of(const char *address)
 {
     const char *colon = address == NULL ? NULL : strrchr(address, ':');
