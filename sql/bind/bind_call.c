@@ -682,6 +682,40 @@ out:
     return st;
 }
 
+static void note_volatile(void *arg, const struct bx *e, unsigned level)
+{
+    (void)level;
+    *(bool *)arg |= e->kind == BX_FUNC && e->func.func->volatility == FUNC_VOLATILE;
+}
+
+/* The conditions under which PostgreSQL discards the select list of EXISTS. */
+static bool exists_ignores_targets(const struct query *q)
+{
+    const struct bx *limit = q->limit;
+
+    for (size_t i = 0; i < q->n_rtes; i++) {
+        if (q->rtes[i]->lock != TXN_LOCK_NONE || q->rtes[i]->locks_below)
+            return false;
+    }
+    return q->kind == QUERY_SELECT && q->n_aggs == 0 && q->n_sets == 0 && q->n_windows == 0 &&
+           q->target_calls.n == 0 && q->having == NULL && q->offset == NULL && !q->with_ties &&
+           (limit == NULL || limit->kind == BX_CONST);
+}
+
+/* Replaces the volatile targets of an EXISTS with NULL, so that they have no side effects. */
+static void drop_volatile_targets(struct binder *b, struct query *q)
+{
+    if (b->opts->as_written || !exists_ignores_targets(q))
+        return;
+    for (size_t i = 0; i < q->n_targets; i++) {
+        bool is_volatile = false;
+
+        bx_walk(q->targets[i], note_volatile, &is_volatile);
+        if (is_volatile)
+            q->targets[i] = bx_const(b, datum_null(q->targets[i]->type), q->targets[i]->pos);
+    }
+}
+
 enum status bind_subquery(struct binder *b, struct block *k, const struct expr *e, struct bx **out,
                           struct err *err)
 {
@@ -702,7 +736,9 @@ enum status bind_subquery(struct binder *b, struct block *k, const struct expr *
                         &s->collect, err));
         x->type = agg_type(s->collect, s->query->out_vars[0]->type);
         x->typmod = s->query->out_vars[0]->typmod;
-    } else if (s->kind != SUBQUERY_EXISTS) {
+    } else if (s->kind == SUBQUERY_EXISTS) {
+        drop_volatile_targets(b, s->query);
+    } else {
         TRY(subquery_width(e, s->n_left, s->query->n_visible, err));
         TRY(subquery_compare(b, s, op, e->pos, err));
     }
