@@ -30,6 +30,7 @@ struct call {
     const struct func *candidates[FUNC_OVERLOADS_MAX];
     size_t n_candidates;
     bool of_aggregate;
+    bool plain[FUNC_USER_ARGS_MAX]; /* the argument is known not to be of a domain */
 };
 
 static enum status refuse(const struct expr *e, const char *sqlstate, const char *why,
@@ -208,26 +209,32 @@ static enum status add_candidate(struct call *c, struct candidate *k, struct err
     return ST_OK;
 }
 
-/* Values have the type below their domain. But a cast names it, and a table's column knows it. */
-static uint32_t domain_of_arg(struct binder *b, const struct block *k, const struct expr *e,
-                              const struct bx *bound)
+/* Values have their domain's base type, but a cast names the domain and a table's column knows it.
+ * Returns false for other arguments. *out is 0 for a type that is not a domain. */
+static bool domain_of_arg(struct binder *b, const struct block *k, const struct expr *e,
+                          const struct bx *bound, uint32_t *out)
 {
     struct named_type to;
 
-    if (e->kind == EXPR_CAST)
-        return bind_type(b, &e->cast.type, &to, NULL) == ST_OK ? to.domain : 0;
+    *out = 0;
+    if (e->kind == EXPR_CAST && bind_type(b, &e->cast.type, &to, NULL) == ST_OK) {
+        *out = to.domain;
+        return true;
+    }
     if (e->kind != EXPR_COLUMN || bound->kind != BX_VAR)
-        return 0;
+        return e->kind == EXPR_CONST;
     for (unsigned up = 0; k != NULL && up < bound->var.level; up++)
         k = k->outer;
     for (size_t i = 0; k != NULL && i < k->query->n_rtes; i++) {
         const struct rte *r = k->query->rtes[i];
 
         if (r->table != NULL && bound->var.slot >= r->slot &&
-            bound->var.slot < r->slot + r->n_columns)
-            return r->table->columns[bound->var.slot - r->slot].domain;
+            bound->var.slot < r->slot + r->n_columns) {
+            *out = r->table->columns[bound->var.slot - r->slot].domain;
+            return true;
+        }
     }
-    return 0;
+    return false;
 }
 
 static enum status bind_args(struct call *c, struct block *k, struct err *err)
@@ -256,7 +263,7 @@ static enum status bind_args(struct call *c, struct block *k, struct err *err)
             arg = arg->op.right;
         TRY(bind_expr(c->b, k, arg, &c->args[i], err));
         c->types[i] = c->args[i]->type;
-        c->domains[i] = domain_of_arg(c->b, k, arg, c->args[i]);
+        c->plain[i] = domain_of_arg(c->b, k, arg, c->args[i], &c->domains[i]) && c->domains[i] == 0;
     }
 out:
     return st;
@@ -287,6 +294,57 @@ static const struct object *as_called(const struct call *c, const struct object 
     return copy;
 }
 
+static bool takes_plain_as_domain(const struct call *c, const struct func *f, size_t i)
+{
+    const struct candidate *k = candidate_of(f);
+
+    return f->id != 0 && c->plain[i] &&
+           function_input(k->object->function, k->places[i])->type.domain != 0;
+}
+
+/* Ranks a candidate as PostgreSQL does: by its exact matches, then by its preferred types. */
+static size_t match_rank(const struct call *c, const struct func *f)
+{
+    size_t rank = 0;
+
+    for (size_t i = 0; i < c->n; i++) {
+        enum sql_type type = func_arg_type(f, i);
+
+        if (c->types[i] == TYPE_UNKNOWN || takes_plain_as_domain(c, f, i))
+            continue;
+        if (type == c->types[i])
+            rank += c->n + 1;
+        else
+            rank += type_kind(type) < TYPE_COUNT && type_ops(type)->preferred;
+    }
+    return rank;
+}
+
+/* func_choose() sees only base types, so to it a varchar matches a domain over varchar exactly.
+ * Returns the function that fits better than such a match, or else `chosen`. */
+static const struct func *prefer_plain_types(const struct call *c, struct func_choice among,
+                                             const struct func *chosen)
+{
+    const struct func **others, *other;
+    size_t i = 0, n = 0;
+
+    while (i < c->n && !takes_plain_as_domain(c, chosen, i))
+        i++;
+    if (i == c->n)
+        return chosen;
+    others = arena_alloc(c->b->mem, among.n_users * sizeof *others);
+    for (i = 0; i < among.n_users; i++) {
+        if (among.users[i] != chosen)
+            others[n++] = among.users[i];
+    }
+    among.users = others;
+    among.n_users = n;
+    among.users_only = true;
+    if (func_choose(&among, c->types, c->n, &other, NULL) != ST_OK || other->id == 0)
+        return chosen;
+    return match_rank(c, other) > match_rank(c, chosen) ? other : chosen;
+}
+
 /* *out NULL: a built-in function is meant. */
 static enum status choose(struct call *c, const struct candidate **out, struct err *err)
 {
@@ -309,7 +367,11 @@ static enum status choose(struct call *c, const struct candidate **out, struct e
     among.users_only = c->of_aggregate || call_has_names(f) || f->variadic;
     if (!among.users_only)
         TRY(bind_extension_candidates(c->b, f, &among, err));
-    TRY(func_choose(&among, c->types, c->n, &chosen, err));
+    st = func_choose(&among, c->types, c->n, &chosen, err);
+    if (st != ST_OK && retype_addresses(c->args, c->n, c->types))
+        st = func_choose(&among, c->types, c->n, &chosen, err);
+    TRY(st);
+    chosen = prefer_plain_types(c, among, chosen);
     if (chosen->id != 0 && candidate_of(chosen)->ambiguous)
         return refuse(c->e, SQLSTATE_AMBIGUOUS_FUNCTION,
                       arena_printf(c->b->mem, "function %s is not unique", f->name), err);
@@ -561,6 +623,34 @@ enum status bind_users_call(struct binder *b, struct block *k, const struct expr
     if (r->value != NULL) /* others need a statement that runs */
         TRY(bx_fold(b, x, out, err));
 out:
+    return st;
+}
+
+enum status bind_field_call(struct binder *b, struct block *k, const struct expr *e,
+                            const char *name, struct expr *row, struct bx **out, struct err *err)
+{
+    const struct expr written = *e;
+    struct expr_func f = {.name = name, .form = FUNC_PLAIN, .args.n = 1};
+    struct expr *call;
+    struct err why;
+    enum status st;
+
+    *out = NULL;
+    if (!call_may_be_users(b, &f) || call_is_users_aggregate(b, &f))
+        return ST_OK;
+    f.args.items = arena_alloc(b->mem, sizeof *f.args.items);
+    f.args.items[0] = row;
+    /* A definition that is to be stored is rewritten in place, so that it names the function. */
+    call = b->opts->uses != NULL ? (struct expr *)(uintptr_t)e : arena_alloc(b->mem, sizeof *call);
+    *call =
+        (struct expr){.kind = EXPR_FUNC, .pos = written.pos, .depth = row->depth + 1, .func = f};
+    st = bind_users_call(b, k, call, out, &why);
+    if (st != ST_OK || *out == NULL)
+        *call = written;
+    if (st == ST_OK || strcmp(why.sqlstate, SQLSTATE_UNDEFINED_FUNCTION) == 0)
+        return ST_OK;
+    if (err != NULL)
+        *err = why;
     return st;
 }
 

@@ -448,6 +448,11 @@ bool call_may_be_users(struct binder *b, const struct expr_func *f);
 /* *out stays NULL if it means a built-in function. */
 enum status bind_users_call(struct binder *b, struct block *k, const struct expr *e,
                             struct bx **out, struct err *err) MRD_CHECKED;
+/* Functional notation: binds `e`, which is row.name, as name(row). Leaves *out NULL if no function
+ * of the users' fits. */
+enum status bind_field_call(struct binder *b, struct block *k, const struct expr *e,
+                            const char *name, struct expr *row, struct bx **out,
+                            struct err *err) MRD_CHECKED;
 /* A parameter of the function whose body is bound, or a field of one; *out stays NULL if e names none. */
 enum status bind_param_name(struct binder *b, const struct expr *e, struct bx **out,
                             struct err *err) MRD_CHECKED;

@@ -567,6 +567,12 @@ enum status bind_field(struct binder *b, struct block *k, const struct expr *e, 
     if (e->field.name == NULL)
         return bind_unsupported(err, e->pos, "row expansion via \"*\" here");
     TRY(bind_expr(b, k, e->field.arg, &record, err));
+    if (shape_of(b, record) != NULL &&
+        field_called(b, record, e->field.name) == shape_of(b, record)->n) {
+        TRY(bind_field_call(b, k, e, e->field.name, e->field.arg, out, err));
+        if (*out != NULL)
+            return ST_OK;
+    }
     TRY(bx_field(b, record, e->field.name, e->pos, out, err));
 out:
     return st;

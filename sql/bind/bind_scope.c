@@ -306,6 +306,24 @@ static struct bx *bind_xmax(struct binder *b, struct block *k, const char *schem
     return bx_var(b, 0, k->insert->xmax_slot, TYPE_INT8, -1, k->scope.cols[0].table, "xmax");
 }
 
+/* Binds table.name as name(table.*), if the table is in scope. */
+static enum status bind_table_call(struct binder *b, struct block *k, const struct expr *e,
+                                   struct bx **out, struct err *err)
+{
+    int n = e->column.n_names;
+    const char *table = e->column.names[n - 2], *schema = n > 2 ? e->column.names[n - 3] : NULL;
+    const struct block *home = k;
+    struct expr *row;
+
+    while (home != NULL && !block_has_table(home, NULL, table))
+        home = home->outer;
+    if (home == NULL || !block_has_table(home, schema, table))
+        return ST_OK;
+    row = arena_alloc(b->mem, sizeof *row);
+    *row = (struct expr){.kind = EXPR_STAR, .pos = e->pos, .depth = 1, .column = {1, {table}}};
+    return bind_field_call(b, k, e, e->column.names[n - 1], row, out, err);
+}
+
 /* What a name means that is no column's: tableoid, a relation's whole row, a parameter of a function. */
 static enum status bind_other_name(struct binder *b, struct block *k, const struct expr *e,
                                    struct bx **out, struct err *err)
@@ -331,6 +349,8 @@ static enum status bind_other_name(struct binder *b, struct block *k, const stru
     }
     if (found == NULL)
         TRY(bind_param_name(b, e, &found, err));
+    if (found == NULL && table != NULL)
+        TRY(bind_table_call(b, k, e, &found, err));
     if (found == NULL)
         return no_such_column(k, schema, table, name, e->pos, err);
     *out = found;
