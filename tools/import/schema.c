@@ -159,6 +159,21 @@ bool source_column_may_lose_text(const struct source_table *t, const struct sour
             bytes_starts(bytes_str(collation), bytes_str("ascii")));
 }
 
+bool source_column_default_is_suspect(const struct source_column *c)
+{
+    return c->default_kind == DEFAULT_LITERAL && c->default_form == FIELD_STRING &&
+           memchr(c->default_value.ptr, '?', c->default_value.len) != NULL;
+}
+
+bool source_column_labels_are_suspect(const struct source_column *c)
+{
+    for (size_t i = 0; i < c->labels.n; i++) {
+        if (strchr(c->labels.items[i], '?') != NULL)
+            return true;
+    }
+    return false;
+}
+
 /* The default collation of every character set except binary ignores case. */
 bool source_column_ignores_case(const struct source_table *t, const struct source_column *c)
 {

@@ -25,6 +25,7 @@ struct source_column {
     bool is_unsigned, not_null, auto_increment, generated;
     bool holds_json;      /* MariaDB's JSON: text with a json_valid() check */
     bool holds_serial_id; /* it is AUTO_INCREMENT, or references such a column */
+    bool has_exact_text;  /* the labels and the default were read as values, not from metadata */
     enum default_kind default_kind;
     enum field_form default_form;
     struct bytes default_value;
@@ -88,6 +89,10 @@ struct source_column *source_table_column(const struct source_table *t, const ch
 enum charset source_column_charset(const struct source_table *t, const struct source_column *c);
 /* Returns whether the column can hold bytes that have no equivalent in Unicode. */
 bool source_column_may_lose_text(const struct source_table *t, const struct source_column *c);
+/* Return whether the default or a label has a question mark. The server's metadata shows one in
+ * place of each character outside the Basic Multilingual Plane. */
+bool source_column_default_is_suspect(const struct source_column *c);
+bool source_column_labels_are_suspect(const struct source_column *c);
 bool source_column_ignores_case(const struct source_table *t, const struct source_column *c);
 /* Classifies the name of a MySQL character set or collation. */
 enum charset charset_named(const char *name);

@@ -201,6 +201,73 @@ out:
     return st;
 }
 
+/* Returns the single value of a query, or ST_NOTFOUND if it is NULL. */
+static enum status query_value(struct connection *c, const char *sql, struct arena *mem,
+                               struct row *row, struct bytes *out, struct err *err)
+{
+    struct bytes value = {0};
+    enum status st = start_query(c, sql, err);
+
+    while (st == ST_OK && (st = fetch(c, row, err)) == ST_OK) {
+        if (row->fields.items[0].form != FIELD_NULL)
+            value = bytes_of(field_text(row, 0, mem), row_value(row, 0).len);
+    }
+    if (st != ST_NOTFOUND || value.ptr == NULL)
+        return st;
+    *out = value;
+    return ST_OK;
+}
+
+/* The outer join gives DEFAULT() a row also if the table is empty. */
+static enum status read_exact_default(struct connection *c, const char *table,
+                                      struct source_column *column, struct arena *mem,
+                                      struct row *row, struct err *err)
+{
+    const char *name = text_quoted(mem, '`', column->name);
+    const char *sql = arena_printf(mem,
+                                   "SELECT DEFAULT(t.%s) FROM (SELECT 1) one"
+                                   " LEFT JOIN (SELECT %s FROM %s LIMIT 0) t ON TRUE",
+                                   name, name, table);
+
+    return query_value(c, sql, mem, row, &column->default_value, err);
+}
+
+/* A variable of the column's type turns a number into its label. Only MariaDB has TYPE OF. */
+static enum status read_exact_label(struct connection *c, const char *table,
+                                    struct source_column *column, size_t i, struct arena *mem,
+                                    struct row *row, struct err *err)
+{
+    const char *sql = arena_printf(mem,
+                                   "BEGIN NOT ATOMIC DECLARE v TYPE OF %s.%s;"
+                                   " SET v = %zu, @label = v; END",
+                                   table, text_quoted(mem, '`', column->name), i + 1);
+    struct bytes label;
+    enum status st;
+
+    if (c->lib.query(c->mysql, sql) != 0)
+        return server_error(c, err);
+    st = query_value(c, "SELECT @label", mem, row, &label, err);
+    if (st == ST_OK)
+        column->labels.items[i] = (const char *)label.ptr;
+    return st;
+}
+
+/* Reads the default and ENUM labels that SHOW CREATE TABLE may have garbled. Returns false if the
+ * server refuses; the translation then adds a note. */
+static bool read_exact_text(struct connection *c, const char *table, struct source_column *column,
+                            struct arena *mem, struct row *row)
+{
+    struct err ignored;
+
+    for (size_t i = 0; strcmp(column->type, "enum") == 0 && i < column->labels.n; i++) {
+        if (strchr(column->labels.items[i], '?') != NULL &&
+            read_exact_label(c, table, column, i, mem, row, &ignored) != ST_OK)
+            return false;
+    }
+    return !source_column_default_is_suspect(column) ||
+           read_exact_default(c, table, column, mem, row, &ignored) == ST_OK;
+}
+
 static enum status read_definition(struct connection *c, struct schema *schema,
                                    struct source_table *table, struct row *row, struct err *err)
 {
@@ -211,6 +278,11 @@ static enum status read_definition(struct connection *c, struct schema *schema,
     st = start_query(c, arena_printf(&schema->mem, "SHOW CREATE TABLE %s", name), err);
     while (st == ST_OK && (st = fetch(c, row, err)) == ST_OK)
         st = parse_definition(schema, table, row_value(row, row->fields.n - 1), err);
+    for (size_t i = 0; st == ST_NOTFOUND && i < table->columns.n; i++) {
+        struct source_column *column = &table->columns.items[i];
+
+        column->has_exact_text = read_exact_text(c, name, column, &schema->mem, row);
+    }
     c->table = NULL;
     return st == ST_NOTFOUND ? ST_OK : st;
 }

@@ -120,6 +120,13 @@ static void put_column(struct translation *t, const struct target_column *c)
         put_default(t, c, &how);
     if (source->labels.n > 0 && strcmp(source->type, "enum") == 0)
         put_labels(t, c, &how);
+    if (!source->has_exact_text &&
+        (source_column_default_is_suspect(source) ||
+         (source_column_labels_are_suspect(source) && strcmp(source->type, "enum") == 0)))
+        import_plan_note(t->plan,
+                         "table %s: a \"?\" in the default or labels of column %s may stand for a "
+                         "character that the source's definition does not show",
+                         t->table->name, c->name);
     if (column_type_is_spatial(source))
         import_plan_note(t->plan,
                          "table %s: column %s keeps its %s values as bytes in MySQL's format",
