@@ -437,6 +437,9 @@ static const struct func table[] = {
     L2("array_cat", CA, CA, CA, array_cat),
     L2("array_remove", CA, C, CA, array_remove),
     L3("array_replace", CA, C, C, CA, array_replace),
+    F2("arraycontains", A, A, TYPE_BOOL, array_contains),
+    F2("arraycontained", A, A, TYPE_BOOL, array_contained),
+    F2("arrayoverlap", A, A, TYPE_BOOL, array_overlaps),
 };
 
 const struct func_table func_array_table = {table, sizeof table / sizeof table[0]};

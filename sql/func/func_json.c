@@ -285,6 +285,8 @@ static const struct func table[] = {
     ONE("jsonb_typeof", JSONB, TEXT, type_of),
     ONE("json_array_length", JSON, INT4, array_length),
     ONE("jsonb_array_length", JSONB, INT4, array_length),
+    OP("jsonb_contains", JSONB, JSONB, BOOL, contains),
+    OP("jsonb_contained", JSONB, JSONB, BOOL, contained),
     OP("jsonb_exists", JSONB, TEXT, BOOL, exists),
     OP("jsonb_exists_any", JSONB, ARRAY_OF(TEXT), BOOL, exists_any),
     OP("jsonb_exists_all", JSONB, ARRAY_OF(TEXT), BOOL, exists_all),

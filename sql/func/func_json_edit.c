@@ -495,6 +495,7 @@ static const struct func opers[] = {
 const struct func_table oper_json_edit_table = {opers, sizeof opers / sizeof opers[0]};
 
 static const struct func table[] = {
+    OP("jsonb_concat", JSONB, concat),
     SET("jsonb_set", 3, set_path),
     SET("jsonb_set", 4, set_path),
     SET_LAX(3),

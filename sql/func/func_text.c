@@ -148,6 +148,20 @@ static uint8_t *put(uint8_t *to, const uint8_t *from, size_t n)
     return to + n;
 }
 
+static enum status text_textcat(FUNC_ARGS)
+{
+    struct bytes a = args[0].s, b = args[1].s;
+    enum status st = limit_value(env, mem, a.len + b.len, err);
+    uint8_t *p;
+
+    FUNC_UNUSED;
+    if (st != ST_OK)
+        return st;
+    p = arena_alloc(mem, a.len + b.len);
+    (void)put(put(p, a.ptr, a.len), b.ptr, b.len);
+    return func_put_text(bytes_of(p, a.len + b.len), out);
+}
+
 /* `len` bytes of fill, over and over: what is there is copied behind itself. */
 static void put_fill(uint8_t *p, struct bytes fill, uint64_t len)
 {
@@ -466,6 +480,7 @@ static const struct func table[] = {
     F2("right", T, I, T, text_right),
     F2("position", T, T, I, text_strpos),
     F2("strpos", T, T, I, text_strpos),
+    F2("textcat", T, T, T, text_textcat),
     F3("replace", T, T, T, T, text_replace),
     F1("btrim", T, T, text_btrim),
     F2("btrim", T, T, T, text_btrim),

@@ -28,6 +28,7 @@ extern const struct pg_tables pg_who;          /* pg_role.c: roles */
 extern const struct pg_tables pg_procs;        /* pg_proc.c */
 extern const struct pg_tables pg_types;        /* pg_type.c */
 extern const struct pg_tables info_schema;     /* info_schema.c */
+extern const struct pg_tables info_usage;      /* info_usage.c */
 extern const struct pg_tables pg_shown;        /* pg_shown.c: the views for people */
 extern const struct pg_tables pg_stats;        /* pg_stats.c */
 extern const struct pg_tables pg_activity;     /* pg_activity.c: what sessions do */

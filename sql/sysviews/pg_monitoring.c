@@ -1,8 +1,10 @@
 /*
- * The views that PostgreSQL's monitoring agents query. Meridian has no archiver or background
- * writer, so those views are zero.
+ * Views about the server and its host, which monitoring agents and other tools query. Meridian has
+ * no archiver or background writer, so those views are zero.
  */
 #include "sql/sysviews/pg_int.h"
+#include "sql/types/zone.h"
+#include "sql/types/zone_names.h"
 
 /* clang-format off */
 #define PG_STAT_BGWRITER(C)                                                                       \
@@ -17,10 +19,14 @@
     C(arch, last_archived_time, TIMESTAMPTZ) C(arch, failed_count, INT8)                          \
     C(arch, last_failed_wal, TEXT) C(arch, last_failed_time, TIMESTAMPTZ)                         \
     C(arch, stats_reset, TIMESTAMPTZ)
+
+#define PG_TIMEZONE_NAMES(C)                                                                      \
+    C(tz, name, TEXT) C(tz, abbrev, TEXT) C(tz, utc_offset, INTERVAL) C(tz, is_dst, BOOL)
 /* clang-format on */
 
 PG_TABLE(stat_bgwriter, PG_STAT_BGWRITER);
 PG_TABLE(stat_archiver, PG_STAT_ARCHIVER);
+PG_TABLE(timezone_names, PG_TIMEZONE_NAMES);
 
 static enum status fill_bgwriter(const struct virtual_source *from, struct virtual_rows *out,
                                  struct err *err)
@@ -41,8 +47,38 @@ static enum status fill_archiver(const struct virtual_source *from, struct virtu
     return ST_OK;
 }
 
+static void put_zone(struct virtual_rows *out, const struct zone *z, int64_t now_us)
+{
+    struct datum *row = PG_ROW(out, timezone_names);
+    int32_t offset_s = zone_offset(z, now_us);
+
+    pg_put_text(&row[pg_tz_name], arena_strdup(out->mem, z->name));
+    pg_put_text(&row[pg_tz_abbrev], arena_strdup(out->mem, zone_abbreviation(z, now_us)));
+    row[pg_tz_utc_offset].span = (struct interval){.us = offset_s * INT64_C(1000000)};
+    row[pg_tz_is_dst].b = z->has_dst && offset_s == z->dst_s;
+}
+
+static enum status fill_zones(const struct virtual_source *from, struct virtual_rows *out,
+                              struct err *err)
+{
+    struct buf names = {0};
+    struct zone z;
+
+    (void)err;
+    zone_list_names(&names);
+    for (size_t at = 0; at < names.len; at += strlen((const char *)names.ptr + at) + 1) {
+        if (zone_find((const char *)names.ptr + at, &z)) {
+            put_zone(out, &z, from->env->txn_us);
+            zone_fini(&z);
+        }
+    }
+    buf_fini(&names);
+    return ST_OK;
+}
+
 static const struct pg_table tables[] = {
     PG_ENTRY(12903, 'v', stat_bgwriter, fill_bgwriter),
     PG_ENTRY(12904, 'v', stat_archiver, fill_archiver),
+    PG_ENTRY(12907, 'v', timezone_names, fill_zones),
 };
 const struct pg_tables pg_monitoring = {tables, sizeof tables / sizeof tables[0]};

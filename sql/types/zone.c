@@ -12,12 +12,15 @@
 #include "base/check.h"
 #include "base/memory_guard.h"
 #include "sql/types/timestamp.h"
+#include "sql/types/zone_names.h"
 
 #define ZONE_DIR "/usr/share/zoneinfo"
 #define US_PER_S INT64_C(1000000)
 
 enum {
     ZONE_FILE_MAX = 256 * 1024,
+    ZONE_LIST_BYTES_MAX = 64 * 1024,
+    ZONE_DEPTH_MAX = 4, /* of directories */
     ZONE_CHANGES_MAX = 10000,
     ZONE_HOURS_MAX = 167, /* of an offset or of a rule's time: a week */
     SECONDS_PER_DAY = 86400
@@ -302,6 +305,36 @@ static bool load_file(const char *name, struct zone *z)
 }
 
 /* Names */
+
+/* `path` is a directory, or else a file to list. "posix" and "right" repeat the whole tree. */
+static void list_path(char *path, size_t size, int depth, struct buf *out)
+{
+    size_t at = strlen(path);
+    DIR *dir = opendir(path);
+    const struct dirent *e;
+
+    if (dir == NULL) {
+        if (depth > 0 && out->len + ZONE_NAME_MAX < ZONE_LIST_BYTES_MAX)
+            buf_put(out, path + sizeof ZONE_DIR, at + 1 - sizeof ZONE_DIR);
+        return;
+    }
+    while (depth < ZONE_DEPTH_MAX && (e = readdir(dir)) != NULL) {
+        if (e->d_name[0] == '.' || strcmp(e->d_name, "posix") == 0 ||
+            strcmp(e->d_name, "right") == 0)
+            continue;
+        if ((size_t)snprintf(path + at, size - at, "/%s", e->d_name) < size - at)
+            list_path(path, size, depth + 1, out);
+    }
+    (void)closedir(dir); /* it was only read */
+}
+
+void zone_list_names(struct buf *out)
+{
+    char path[sizeof ZONE_DIR + ZONE_NAME_MAX] = ZONE_DIR;
+
+    (void)buf_reserve(out, ZONE_LIST_BYTES_MAX); /* a memory guard must not find a directory open */
+    list_path(path, sizeof path, 0, out);
+}
 
 /* "<-05>+05": what PostgreSQL shows for a number of hours. */
 static void name_offset(struct zone *z)
