@@ -143,7 +143,14 @@ static size_t key_of(const struct query *q, const struct bx *e)
 {
     size_t i = 0;
 
-    /* A constant is a key, and NULL in sets without it, only if GROUP BY names that very target. */
+    for (size_t k = 0; e->kind == BX_CONST && e->stands_for != NULL && k < q->n_group_keys; k++) {
+        const struct bx *key = q->group_keys[k];
+
+        if (key->kind == BX_CONST && key->stands_for != NULL &&
+            bx_matches(e->stands_for, key->stands_for))
+            return k;
+    }
+    /* Another constant is a key, and NULL in sets without it, only if GROUP BY names it. */
     if (e->kind == BX_CONST && q->n_sets == 0)
         return q->n_group_keys;
     while (i < q->n_group_keys && e != q->group_keys[i])

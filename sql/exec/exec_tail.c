@@ -169,10 +169,17 @@ static void hint_lock(struct node *n, uint64_t rows)
         hint_limit(n->child, rows);
 }
 
+/* The rows of a set-returning target are ties, and the heap of a limited sort would shuffle them. */
+static bool sorts_set_results(const struct plan *sort)
+{
+    return sort->child->kind == PLAN_PROJECT && sort->child->child != NULL &&
+           sort->child->child->kind == PLAN_PROJECT_SET;
+}
+
 /* Input that is partly in order need not be read to its end. */
 static void hint_sort(struct node *n, uint64_t rows)
 {
-    n->sort.top = rows;
+    n->sort.top = sorts_set_results(n->plan) ? 0 : rows;
     if (n->plan->sort.n_presorted > 0)
         node_expect_rows(n, rows == 0 ? 0 : rows + 1);
 }
