@@ -5,7 +5,7 @@
 
 enum {
     BUSY_NS = 50 * NS_PER_MS, /* a block that lasts no longer was too small */
-    SLOW_NS = 20 * NS_PER_MS, /* a commit or loan that takes longer is worth larger gaps */
+    SLOW_NS = 20 * NS_PER_MS, /* a loan that takes longer is worth larger gaps */
     COMMITS_PER_BLOCK = 8     /* a block should last as long as this many commits */
 };
 
@@ -86,7 +86,7 @@ static int64_t block_size(struct block *k, const struct sequence *s)
     if (s->cache > 1 || k->got_ns == 0)
         return s->cache;
     if (lasted < aim)
-        k->size = grown(k->size, k->cost_ns > SLOW_NS ? 16 : 2);
+        k->size = grown(k->size, 2);
     else if (lasted > 4 * aim)
         k->size = k->size > 4 ? k->size / 4 : 1;
     return k->size;
