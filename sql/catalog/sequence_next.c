@@ -6,6 +6,7 @@
 enum {
     BUSY_NS = 50 * NS_PER_MS, /* a block that lasts no longer was too small */
     SLOW_NS = 20 * NS_PER_MS, /* a loan that takes longer is worth larger gaps */
+    SLOW_LOAN_GROWTH = 16,    /* the factor by which such loans grow */
     COMMITS_PER_BLOCK = 8     /* a block should last as long as this many commits */
 };
 
@@ -96,7 +97,7 @@ static int64_t block_size(struct block *k, const struct sequence *s)
 static uint32_t loan_size(const struct block *k, const struct sequence_call *call,
                           int64_t n_waiting)
 {
-    int64_t n = grown(call->demand->n_borrowed, k->loan_cost_ns > SLOW_NS ? 16 : 1);
+    int64_t n = grown(call->demand->n_borrowed, k->loan_cost_ns > SLOW_NS ? SLOW_LOAN_GROWTH : 1);
 
     return (uint32_t)(n > n_waiting ? n : n_waiting);
 }

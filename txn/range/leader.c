@@ -583,9 +583,10 @@ void leader_forget(struct leader *l, struct leader_ref *ref)
     leader_lock_mu(l);
     n = idmap_get(&l->txns, ref->id);
     x = n != NULL ? KEYTREE_OWNER(n, struct ltxn, node) : NULL;
-    /* A request that was routed by a stale boundary can meet the locks of earlier ones. */
+    /* A request that was routed by a stale boundary can meet the locks of earlier ones. At cluster
+     * version 1 they go too, as in release 0.1.0, unless they came with a transfer. */
     if (x != NULL && x->commit == NULL && x->owner.waiting == NULL &&
-        x->first_hold == ref->created_hold)
+        (leader_retains_locks(l) ? x->first_hold == ref->created_hold : !x->handed))
         leader_drop_locked(l, x);
     leader_unlock_mu(l);
     ref->term = 0;
