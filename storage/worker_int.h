@@ -11,7 +11,7 @@
 #include "storage/roster.h"
 #include "storage/worker.h"
 
-enum { UNKNOWN_MAX = 16 };
+enum { UNKNOWN_MAX = 64 };
 
 struct outbox {
     node_id node;
@@ -57,7 +57,7 @@ struct worker {
     struct unknown { /* groups that others take this node for a member of */
         group_id group;
         int64_t since_mono;
-        struct paxos_msg ask; /* of the last candidate; kind 0: none has asked */
+        struct paxos_msg last; /* the latest ASK or ACCEPT, without its entries */
     } unknown[UNKNOWN_MAX];
     size_t n_unknown;
     size_t n_resting_told;

@@ -226,8 +226,9 @@ static void on_unknown_group(struct worker *w, const struct paxos_msg *m)
         return;
     if (i == w->n_unknown)
         w->unknown[w->n_unknown++] = (struct unknown){.group = group, .since_mono = mono};
-    if (m->kind == PAXOS_ASK)
-        w->unknown[i].ask = *m;
+    w->unknown[i].last = *m;
+    w->unknown[i].last.entries = NULL;
+    w->unknown[i].last.n_entries = 0;
     if (mono - w->unknown[i].since_mono < UNKNOWN_NS)
         return;
     w->unknown[i] = w->unknown[--w->n_unknown];
@@ -247,7 +248,8 @@ static void hear(struct worker *w, struct group *g, const struct paxos_msg *m)
     group_on_message(g, m);
 }
 
-/* The leader of a split campaigns for the new tablet before others have applied it: their answer would be late by the time after which it asks again. */
+/* Answers the candidate or leader of a tablet as soon as its split is applied here. Otherwise a
+ * node that missed a chain of splits would wait for one retry per split. */
 bool worker_hear_again(struct worker *w)
 {
     size_t kept = 0, n = w->n_unknown;
@@ -257,8 +259,8 @@ bool worker_hear_again(struct worker *w)
 
         if (g == NULL)
             w->unknown[kept++] = w->unknown[i];
-        else if (w->unknown[i].ask.kind == PAXOS_ASK)
-            hear(w, g, &w->unknown[i].ask);
+        else
+            hear(w, g, &w->unknown[i].last);
     }
     w->n_unknown = kept;
     return kept < n;

@@ -261,6 +261,16 @@ static int64_t resend_ns(const struct paxos *p, const struct peer *peer)
     return p->o.resend_ns * (int64_t)(1 + (more < RESEND_MORE_MAX ? more : RESEND_MORE_MAX));
 }
 
+/* Its node is up, but it has not answered: it may have yet to apply the split that creates it. */
+static bool is_expected_soon(const struct paxos *p, const struct peer *peer)
+{
+    uint64_t epoch;
+    tstamp until;
+
+    return peer->probing && support_received(p->sup, peer->node, &epoch, &until) &&
+           !tt_passed(p->now, until);
+}
+
 static int64_t heartbeat_ns(const struct paxos *p, const struct peer *peer)
 {
     /* Without the lease every answer counts; and so does that of a peer that this log cannot help. */
@@ -269,6 +279,8 @@ static int64_t heartbeat_ns(const struct paxos *p, const struct peer *peer)
     /* Nobody is answered in the group until it has checkpointed that. */
     if (peer->kept < p->watched)
         return p->o.resend_ns / WATCHED_RATE;
+    if (is_expected_soon(p, peer))
+        return p->o.resend_ns;
     return px_lease_holds(p) && !waits ? p->o.heartbeat_ns : p->o.resend_ns;
 }
 

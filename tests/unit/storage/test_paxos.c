@@ -484,6 +484,24 @@ static void idle_cluster_sends_little(void **state)
     calm_free(c);
 }
 
+static void silent_voter_on_a_live_node_is_probed_at_the_resend_rate(void **state)
+{
+    (void)state;
+    for (int64_t away = 110 * MS; away < 500 * MS; away += 30 * MS) {
+        struct cluster *c = calm_new();
+        node_id id = calm_wait_leader(c, 400 * MS), other = id % N + 1;
+        slot_no slot;
+
+        calm_isolate(c, other, true);
+        slot = calm_propose(c, id, "missed");
+        calm_run(c, away);
+        calm_isolate(c, other, false);
+        calm_run(c, 105 * MS);
+        assert_int_equal(c->node[other].last, slot);
+        calm_free(c);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -507,6 +525,7 @@ int main(void)
         cmocka_unit_test(one_way_deaf_node_leaves_a_healthy_leader_alone),
         cmocka_unit_test(voter_with_higher_promise_is_won_back_in_place),
         cmocka_unit_test(idle_cluster_sends_little),
+        cmocka_unit_test(silent_voter_on_a_live_node_is_probed_at_the_resend_rate),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
