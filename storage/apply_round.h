@@ -1,9 +1,7 @@
 /*
- * apply_round.h - applies the chosen slots of many groups together, on several threads.
+ * apply_round.h - applies the chosen slots of many groups in shared engine transactions.
  *
- * Ordinary slots of different tablets commute (M19). So the worker divides the groups that have
- * such slots into shares. Each share is one engine transaction, and belongs to one thread until all
- * shares are done. Thread: the worker, which steps no group meanwhile.
+ * Ordinary slots of different tablets commute (M19). Thread: that of the groups' shard.
  */
 #ifndef MRD_STORAGE_APPLY_ROUND_H
 #define MRD_STORAGE_APPLY_ROUND_H
@@ -14,7 +12,6 @@ struct apply_round;
 struct group;
 struct store;
 
-/* Starts store_options.workers - 1 threads, unless the store is stepped by hand. */
 struct apply_round *apply_round_new(struct store *s);
 void apply_round_free(struct apply_round *r); /* NULL is fine */
 

@@ -9,9 +9,14 @@ enum {
     BATCH_NS = 10 * NS_PER_MS /* elections that start together share their syncs and frames */
 };
 
+static int64_t interval_ns(const struct election_queue *q)
+{
+    return INTERVAL_NS * ((int64_t)q->n_others + 1);
+}
+
 static int64_t next_start_mono(const struct election_queue *q)
 {
-    return q->paid_mono - (int64_t)q->burst * INTERVAL_NS;
+    return q->paid_mono - (int64_t)q->burst * interval_ns(q);
 }
 
 bool election_queue_admits(const struct election_queue *q, const struct election_entry *e,
@@ -22,7 +27,7 @@ bool election_queue_admits(const struct election_queue *q, const struct election
 
 void election_queue_note_start(struct election_queue *q, int64_t mono_ns)
 {
-    q->paid_mono = (q->paid_mono > mono_ns ? q->paid_mono : mono_ns) + INTERVAL_NS;
+    q->paid_mono = (q->paid_mono > mono_ns ? q->paid_mono : mono_ns) + interval_ns(q);
 }
 
 void election_queue_add(struct election_queue *q, struct election_entry *e)

@@ -4,7 +4,7 @@
  * Thousands of elections at once delay each other's messages beyond their timeouts, so that all
  * fail and start again. Groups beyond the limit therefore wait in the order of their arrival.
  *
- * Thread: the worker's.
+ * Thread: that of its shard.
  */
 #ifndef MRD_STORAGE_ELECTION_QUEUE_H
 #define MRD_STORAGE_ELECTION_QUEUE_H
@@ -23,6 +23,7 @@ struct election_entry {
 /* Zeroed memory is an empty queue that admits one election at a time. */
 struct election_queue {
     unsigned burst;    /* so many more may start at once after a quiet time */
+    unsigned n_others; /* queues of the same node, with which it shares the rate */
     int64_t paid_mono; /* at the steady rate, those that have started would have taken until then */
     struct election_entry *first, *last;
     struct election_entry *admitted; /* by the last election_queue_next() */

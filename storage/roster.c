@@ -28,6 +28,7 @@ void roster_call(struct roster *r, struct group *g)
 
     if (atomic_exchange(&g->called, true))
         return; /* it is in the list */
+    atomic_fetch_add(&r->n_called, 1);
     head = atomic_load_explicit(&r->called, memory_order_relaxed);
     do {
         g->next_called = head;
@@ -43,6 +44,7 @@ struct group *roster_next_called(struct roster *r)
         ;
     if (g == NULL)
         return NULL;
+    atomic_fetch_sub(&r->n_called, 1);
     atomic_store(&g->called, false); /* before it is looked at: a later call is not lost */
     return g;
 }

@@ -12,6 +12,7 @@
 
 struct roster {
     struct group *_Atomic called; /* a stack, by next_called */
+    atomic_size_t n_called;       /* at least as many as it holds */
     struct timers timers;         /* of those that sleep */
     struct group **active;        /* owned; in the order in which they became it */
     size_t n_active, cap_active;

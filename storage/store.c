@@ -70,11 +70,13 @@ static void make_metrics(struct store *s)
     COUNTER(writes_applied, "writes_applied_total", "Row versions written by applied commands.");
     COUNTER(duplicates, "duplicate_commands_total",
             "Duplicate commands, whose id already had an outcome.");
-    COUNTER(apply_ns, "apply_ns_total", "Wall time that the worker spent applying commands.");
+    COUNTER(apply_ns, "apply_ns_total", "Wall time that the workers spent applying commands.");
     COUNTER(apply_transactions, "apply_transactions_total",
             "Engine transactions that applied commands, each for one or more tablets.");
-    COUNTER(apply_parallel, "apply_parallel_transactions_total",
-            "Engine transactions that applied commands on an additional thread (--workers).");
+    COUNTER(worker_parallel_tasks, "worker_parallel_tasks_total",
+            "Times that an additional thread ran a shard of the groups (--workers).");
+    COUNTER(worker_parallel_ns, "worker_parallel_ns_total",
+            "Wall time in which the shards of the groups ran in parallel (--workers).");
     COUNTER(checkpoints, "checkpoints_total", "Completed checkpoints.");
     COUNTER(checkpoint_ns, "checkpoint_ns_total", "Wall time of checkpoints.");
     COUNTER(versions_collected, "versions_collected_total",
@@ -171,7 +173,7 @@ enum status store_make_group(struct store *s, group_id number, const struct grou
     awake_set_add(&s->awake, g);
     registry_add(s->groups, g);
     store_place_group(s, g);
-    worker_take(s->worker, g);
+    worker_take(g);
 out:
     return st;
 }

@@ -53,7 +53,7 @@ struct store_options {
     uint64_t cache_bytes;           /* engine cache; 0: 64 MiB */
     uint64_t reserve_bytes;         /* of the disk, for a restart (engine.h); 0: none */
     int64_t gc_retention_ns;        /* history that stays readable; 0: 1 h */
-    uint32_t workers;               /* threads that apply commands, up to STORE_WORKERS_MAX; 0: 1 */
+    uint32_t workers;               /* threads that run the groups, up to STORE_WORKERS_MAX; 0: 1 */
     uint64_t keep_slots;            /* of the log's end, never dropped; 0: 1,024 */
     /* A voter that is absent keeps the others' logs from being cut up to here; beyond, it gets a snapshot. */
     uint64_t lag_slots;            /* 0: 1,000,000 */

@@ -28,7 +28,7 @@ struct store_metrics {
     struct metric *worker_cpu_ns, *worker_rounds, *worker_drops, *messages_in, *messages_out;
     struct metric *slots_proposed, *commands_proposed, *commands_done, *queue_length;
     struct metric *slots_applied, *commands_applied, *writes_applied, *duplicates, *apply_ns;
-    struct metric *apply_transactions, *apply_parallel;
+    struct metric *apply_transactions, *worker_parallel_tasks, *worker_parallel_ns;
     struct metric *checkpoints, *checkpoint_ns, *versions_collected, *read_only;
     struct metric *groups_resting, *logs_too_long;
     struct metric *clock_contradictions, *clock_bound_ns, *clock_age_ns, *clock_distrusted;

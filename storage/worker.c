@@ -8,7 +8,6 @@
 #include "base/cpu_load.h"
 #include "base/neighbours.h"
 #include "base/rpc_batch.h"
-#include "storage/apply_round.h"
 #include "storage/cluster/clocks.h"
 #include "storage/cluster/nodes.h"
 #include "storage/group/group_int.h"
@@ -46,11 +45,9 @@ struct worker *worker_new(struct store *s, const node_id *peers, size_t n_peers,
     };
 
     w->store = s;
-    w->apply_round = apply_round_new(s);
+    shard_set_init(&w->shards, s);
+    pthread_mutex_init(&w->mail_mu, NULL);
     w->cpu_load = s->o.hand == NULL ? cpu_load_new(NULL) : NULL;
-    w->elections.burst = s->o.hand == NULL ? ELECTIONS_BURST : 0; /* simulated groups are few */
-    arena_init(&w->mem, 0);
-    arena_init(&w->step_mem, 0);
     inbox_init(&w->inbox, INBOX_MAX, &w->waker);
     inbox_init(&w->early, EARLY_MAX, &w->waker);
     for (size_t i = 0; i < n_peers; i++) {
@@ -131,9 +128,9 @@ struct pacer *worker_pacer(struct worker *w)
     return &w->pacer;
 }
 
-struct election_queue *worker_elections(struct worker *w)
+struct shard *worker_assign_shard(struct worker *w)
 {
-    return &w->elections;
+    return shard_set_assign(&w->shards);
 }
 
 struct log_batch *worker_batch(struct worker *w)
@@ -141,34 +138,7 @@ struct log_batch *worker_batch(struct worker *w)
     return &w->batch;
 }
 
-struct arena *worker_mem(struct worker *w)
-{
-    return &w->mem;
-}
-
-struct arena *worker_step_mem(struct worker *w)
-{
-    return &w->step_mem;
-}
-
 /* A round. */
-
-static void sync_groups(struct worker *w)
-{
-    struct roster *r = &w->roster;
-    size_t n = r->n_writing, kept = 0;
-
-    for (size_t i = 0; i < n; i++) {
-        struct group *g = r->writing[i];
-
-        roster_activate(r, g);
-        group_on_durable(g); /* it may write again: then it stays where it is */
-        g->writing = g->durable_seen < g->write_last;
-        if (g->writing)
-            r->writing[kept++] = g;
-    }
-    r->n_writing = kept;
-}
 
 /* While it is, the regular renewals keep the groups' leases going. */
 static bool is_own_support_fresh(struct worker *w)
@@ -182,20 +152,21 @@ static bool is_own_support_fresh(struct worker *w)
            until - now.latest > w->store->o.lease_ns / 2;
 }
 
-static void take_syncs(struct worker *w)
+/* Returns whether the log writer has completed a sync. */
+static bool take_syncs(struct worker *w)
 {
     uint64_t n = logwriter_syncs(w->store->logwriter);
     struct support_in in = {.kind = SUPPORT_IN_SYNCED};
 
     if (n == w->n_syncs_seen)
-        return;
-    sync_groups(w);
+        return false;
     w->n_syncs_seen = n;
     w->sync_asked = false;
     /* Stepping every awake group is costly, and few syncs revive a lease or give what was owed. */
     w->support_moved |= !is_own_support_fresh(w);
     w->support_moved |= worker_step_support(w, &in);
     greet_synced(w);
+    return true;
 }
 
 /* Support of the other nodes is asked for by leaders and candidates alone. In one bundle with their first words:
@@ -203,7 +174,7 @@ static void take_syncs(struct worker *w)
 static void want_support(struct worker *w)
 {
     struct support_in in = {.kind = SUPPORT_IN_TICK};
-    bool wanted = w->roster.n_wanting > 0;
+    bool wanted = shard_set_wants_support(&w->shards);
 
     if (wanted == w->support_wanted)
         return;
@@ -212,11 +183,18 @@ static void want_support(struct worker *w)
     worker_step_support(w, &in);
 }
 
-void worker_needs(struct worker *w, node_id node)
+/* Asks for the support of the peers that worker_needs() has named in this round. */
+static void ask_needed(struct worker *w)
 {
     struct support_in in = {.kind = SUPPORT_IN_TICK};
+    bool is_new = false;
 
-    if (support_need(w->support, node))
+    for (size_t i = 0; i < w->n_peers; i++) {
+        if (w->peers[i].is_needed)
+            is_new |= support_need(w->support, w->peers[i].node);
+        w->peers[i].is_needed = false;
+    }
+    if (is_new)
         worker_step_support(w, &in);
 }
 
@@ -287,51 +265,15 @@ static bool wake_resting(struct worker *w, bool all)
     watch_lapse(w, now, mono);
     if (MUTATED(&w->store->o, rest_through_lapse))
         return turned;
-    if (turned && w->roster.n_resting > 0)
+    if (turned && shard_set_count_quiescent(&w->shards) > 0)
         for (struct group *g = NULL; (g = registry_next(w->store->groups, g)) != NULL;)
             if (atomic_load_explicit(&g->resting, memory_order_relaxed))
-                roster_activate(&w->roster, g);
+                worker_take(g);
     return turned;
 }
 
-/* `moved`: leases must be looked at. `judged`: what we think of our clock has changed. */
-static void tick_groups(struct worker *w, bool moved, bool judged)
-{
-    struct roster *r = &w->roster;
-    size_t n_asleep;
-    struct group *g;
-
-    if (moved || judged || store_mono(w->store) >= w->lapse_wake_mono) {
-        if (wake_resting(w, judged))
-            moved = true;
-    }
-    while (moved && (n_asleep = r->timers.n) > 0) {
-        roster_activate(r, (struct group *)((char *)r->timers.heap[n_asleep - 1] -
-                                            offsetof(struct group, timer)));
-    }
-    for (size_t i = 0; i < r->n_active; i++)
-        group_tick(r->active[i], moved);
-    while ((g = roster_next_called(r)) != NULL) {
-        roster_activate(r, g);
-        group_tick(g, g->view.rests); /* what it knows of its lease may be old */
-    }
-    while ((g = roster_next_due(r, store_mono(w->store))) != NULL)
-        group_tick(g, false);
-}
-
-static void start_elections(struct worker *w)
-{
-    int64_t mono = store_mono(w->store);
-
-    for (struct election_entry *e; (e = election_queue_next(&w->elections, mono)) != NULL;) {
-        struct group *g = (struct group *)((char *)e - offsetof(struct group, election));
-
-        roster_activate(&w->roster, g);
-        group_tick(g, true);
-    }
-}
-
-static void tick(struct worker *w)
+/* Returns whether the groups must compute their leases again. */
+static bool tick(struct worker *w)
 {
     struct support_in in = {.kind = SUPPORT_IN_TICK};
     bool moved = w->support_moved, judged;
@@ -344,9 +286,9 @@ static void tick(struct worker *w)
     clocks_tick(w->clocks);
     judged = clocks_changed(w->clocks);
     w->support_moved = false;
-    tick_groups(w, moved || judged, judged);
-    start_elections(w);
-    want_support(w);
+    if (moved || judged || store_mono(w->store) >= w->lapse_wake_mono)
+        moved |= wake_resting(w, judged);
+    return moved || judged;
 }
 
 static void tell_cpu(struct worker *w, int64_t mono)
@@ -357,86 +299,83 @@ static void tell_cpu(struct worker *w, int64_t mono)
     metric_set(w->store->m.worker_cpu_ns, thread_cpu_ns());
 }
 
-/* What the active groups do next: true if one has more to do at once. */
-static bool work_groups(struct worker *w)
+/* Sends and writes what a parallel phase has produced. */
+static void end_phase(struct worker *w)
 {
-    struct roster *r = &w->roster;
-    size_t n = r->n_active, kept = 0;
-
-    for (size_t i = 0; i < n; i++)
-        group_begin_work(r->active[i]);
-    apply_round_run(w->apply_round, r->active, n);
-    for (size_t i = 0; i < n; i++) {
-        struct group *g = r->active[i];
-        int64_t wake = group_end_work(g);
-
-        if (group_is_busy(g))
-            r->active[kept++] = g;
-        else if (group_may_rest(g))
-            roster_rest(r, g);
-        else
-            roster_sleep(r, g, wake);
-    }
-    for (size_t i = n; i < r->n_active; i++) /* born meanwhile */
-        r->active[kept++] = r->active[i];
-    r->n_active = kept;
-    if (r->n_resting != w->n_resting_told) {
-        w->n_resting_told = r->n_resting;
-        metric_set(w->store->m.groups_resting, (int64_t)r->n_resting);
-    }
-    return kept > 0;
+    want_support(w);
+    ask_needed(w);
+    worker_tell(w);
+    worker_flush(w);
 }
 
-void worker_take(struct worker *w, struct group *g)
+static void tell_quiescent(struct worker *w)
 {
-    roster_activate(&w->roster, g);
+    size_t n = shard_set_count_quiescent(&w->shards);
+
+    if (n != w->n_resting_told)
+        metric_set(w->store->m.groups_resting, (int64_t)n);
+    w->n_resting_told = n;
+}
+
+void worker_take(struct group *g)
+{
+    roster_activate(&g->shard->roster, g);
 }
 
 void worker_call(struct worker *w, struct group *g)
 {
-    worker_note(w, g);
+    worker_note(g);
     waker_call(&w->waker);
 }
 
-void worker_note(struct worker *w, struct group *g)
+void worker_note(struct group *g)
 {
-    roster_call(&w->roster, g);
+    roster_call(&g->shard->roster, g);
 }
 
 /* The worker ends a pause before it takes the calls, so one of the two sees the other. */
 void worker_offer(struct worker *w, struct group *g)
 {
-    worker_note(w, g);
+    worker_note(g);
     if (!pacer_is_pausing(&w->pacer))
         waker_call(&w->waker);
 }
 
-void worker_writes(struct worker *w, struct group *g)
-{
-    roster_writes(&w->roster, g);
-}
-
-void worker_wants(struct worker *w, int more)
-{
-    w->roster.n_wanting += more;
-}
-
-static void pace_proposals(struct worker *w)
+static void pace_proposals(struct worker *w, size_t n_proposing)
 {
     const double simulated_load = 2;
     int64_t mono;
 
-    if (w->pacer.n_groups == 0)
+    if (n_proposing == 0)
         return;
+    w->pacer.n_groups = n_proposing;
     mono = store_mono(w->store);
     pacer_end_round(&w->pacer, mono,
                     w->cpu_load != NULL ? cpu_load_now(w->cpu_load, mono) : simulated_load);
 }
 
+static int64_t next_wake_mono(struct worker *w)
+{
+    int64_t wake = shard_set_wake_mono(&w->shards);
+
+    if (w->support_wake_mono < wake)
+        wake = w->support_wake_mono;
+    if (pacer_is_pausing(&w->pacer) && atomic_load(&w->pacer.resume_mono) < wake)
+        wake = atomic_load(&w->pacer.resume_mono);
+    if (clocks_wake_mono(w->clocks) < wake)
+        wake = clocks_wake_mono(w->clocks);
+    if (nodes_wake_mono(w->store->nodes) < wake)
+        wake = nodes_wake_mono(w->store->nodes);
+    if (w->greet_wake_mono < wake)
+        wake = w->greet_wake_mono;
+    if (w->n_resting_told > 0 && w->lapse_wake_mono < wake)
+        wake = w->lapse_wake_mono;
+    return wake;
+}
+
 bool worker_round(struct worker *w, int64_t *out_wake_mono)
 {
-    bool busy;
-    int64_t wake;
+    struct shard_events events;
 
     metric_add(w->store->m.worker_rounds, 1);
     if (atomic_load_explicit(&w->store->forked_by, memory_order_relaxed) != 0) {
@@ -446,33 +385,16 @@ bool worker_round(struct worker *w, int64_t *out_wake_mono)
     }
     pacer_begin_round(&w->pacer, store_mono(w->store));
     worker_take_inbox(w);
-    take_syncs(w);
-    tick(w);
-    for (size_t i = 0; i < w->roster.n_active; i++)
-        group_output(w->roster.active[i]);
-    pace_proposals(w);
-    worker_tell(w);
-    worker_flush(w);
-    wake = w->support_wake_mono;
-    if (pacer_is_pausing(&w->pacer) && atomic_load(&w->pacer.resume_mono) < wake)
-        wake = atomic_load(&w->pacer.resume_mono);
-    if (clocks_wake_mono(w->clocks) < wake)
-        wake = clocks_wake_mono(w->clocks);
-    if (nodes_wake_mono(w->store->nodes) < wake)
-        wake = nodes_wake_mono(w->store->nodes);
-    if (w->greet_wake_mono < wake)
-        wake = w->greet_wake_mono;
-    busy = work_groups(w);
-    busy |= worker_hear_again(w);
-    if (roster_wake(&w->roster) < wake)
-        wake = roster_wake(&w->roster);
-    if (election_queue_wake(&w->elections) < wake)
-        wake = election_queue_wake(&w->elections);
-    if (w->roster.n_resting > 0 && w->lapse_wake_mono < wake)
-        wake = w->lapse_wake_mono;
-    worker_flush(w);
-    *out_wake_mono = wake;
-    return busy;
+    events.has_synced = take_syncs(w);
+    events.has_support_moved = tick(w);
+    pace_proposals(w, shard_set_step(&w->shards, events));
+    end_phase(w);
+    shard_set_work(&w->shards);
+    end_phase(w);
+    worker_hear_again(w);
+    tell_quiescent(w);
+    *out_wake_mono = next_wake_mono(w);
+    return shard_set_is_busy(&w->shards);
 }
 
 bool worker_retire(struct worker *w)
@@ -484,7 +406,7 @@ bool worker_retire(struct worker *w)
         w->stop_mono = mono;
     for (struct group *g = NULL; (g = registry_next(w->store->groups, g)) != NULL;) {
         if (!group_gone(g))
-            roster_activate(&w->roster, g);
+            worker_take(g);
         group_retire(g);
         gone &= group_gone(g);
     }
@@ -558,14 +480,12 @@ void worker_free(struct worker *w)
     if (w == NULL)
         return;
     ASSERT(!w->started);
-    apply_round_free(w->apply_round);
+    shard_set_fini(&w->shards);
+    pthread_mutex_destroy(&w->mail_mu);
     cpu_load_free(w->cpu_load);
     support_free(w->support);
     clocks_free(w->clocks);
     log_batch_fini(&w->batch);
-    arena_fini(&w->mem);
-    arena_fini(&w->step_mem);
-    roster_fini(&w->roster);
     inbox_fini(&w->inbox);
     inbox_fini(&w->early);
     for (size_t i = 0; i < w->n_peers; i++)

@@ -1,9 +1,10 @@
 /*
- * worker.h - the thread that steps support and Paxos of its groups and applies what they choose.
+ * worker.h - the main worker thread: it steps the node's support, and runs its groups in rounds,
+ * with further threads where there are several shards (shard.h).
  *
  * Hides the inbox, the timers, and how what a round produced leaves: appends as one batch to the log writer,
  * messages as one bundle to each peer. It sleeps when there is nothing to do. Threads: worker_deliver
- * from any thread; worker_send and worker_batch from its groups, on its own; the rest from the
+ * from any thread; worker_send from its groups, on their shard's thread; the rest from the
  * thread that wires the store.
  */
 #ifndef MRD_STORAGE_WORKER_H
@@ -13,22 +14,21 @@
 #include "storage/log/logwriter.h"
 #include "storage/paxos/paxos.h"
 
-struct arena;
 struct clocks;
-struct election_queue;
 struct pacer;
+struct shard;
 struct worker;
 struct group;
 struct store;
 
 /* peers: every node that this one may meet; itself among them does no harm. */
 struct worker *worker_new(struct store *s, const node_id *peers, size_t n_peers, bool store_is_new);
-void worker_take(struct worker *w, struct group *g); /* before it runs: steps this one, too */
+struct shard *worker_assign_shard(struct worker *w); /* for a group that is being opened */
+void worker_take(struct group *g); /* between parallel phases: steps this one, too */
 struct waker *worker_waker(struct worker *w);
 struct support *worker_support(struct worker *w);
 struct clocks *worker_clocks(struct worker *w);
 struct pacer *worker_pacer(struct worker *w);
-struct election_queue *worker_elections(struct worker *w);
 void worker_start(struct worker *w);
 /* Clean: groups give up their leases, for as long as that takes but not beyond the lease. */
 void worker_stop(struct worker *w);
@@ -52,19 +52,16 @@ void worker_part(struct worker *w, node_id node);
 /* Somebody wants something of this group. Any thread. */
 void worker_call(struct worker *w, struct group *g);
 /* The same, but that it may sleep on. */
-void worker_note(struct worker *w, struct group *g);
+void worker_note(struct group *g);
 /* As worker_call, for a command to propose: the worker sleeps on while proposals pause. */
 void worker_offer(struct worker *w, struct group *g);
 
 /* For groups, within a round. */
-void worker_writes(struct worker *w, struct group *g); /* it has put something into the batch */
-void worker_wants(struct worker *w, int more);         /* so many more groups lead, or try to */
-void worker_needs(struct worker *w, node_id node);     /* one of them speaks to that node */
+void worker_needs(struct worker *w, node_id node); /* a leader or candidate speaks to that node */
 void worker_herald(struct worker *w); /* a group that stays awake leads here: all nodes are told */
 void worker_send(struct worker *w, const struct paxos_msg *m);
+
+/* For the node's own rows, between the parallel phases. Groups use the batch of their shard. */
 struct log_batch *worker_batch(struct worker *w);
-/* Memory that a group uses for the length of a call, and Paxos for that of a step: so that groups need none to keep. */
-struct arena *worker_mem(struct worker *w);
-struct arena *worker_step_mem(struct worker *w);
 
 #endif

@@ -5,10 +5,9 @@
 #ifndef MRD_STORAGE_WORKER_INT_H
 #define MRD_STORAGE_WORKER_INT_H
 
-#include "storage/election_queue.h"
 #include "storage/inbox.h"
 #include "storage/pacer.h"
-#include "storage/roster.h"
+#include "storage/shard_set.h"
 #include "storage/worker.h"
 
 enum { UNKNOWN_MAX = 64 };
@@ -20,15 +19,15 @@ struct outbox {
     bool knows_us; /* this start of our store: it need not be greeted */
     bool asked;    /* ... and whether we know its own, which it does not know yet */
     int64_t greet_mono, greet_pause_ns; /* when it is greeted next */
+    bool is_needed;                     /* worker_needs() has named it in this phase */
     struct buf bundle[RPC_CHANNELS];
 };
 
 struct worker {
-    struct store *store;             /* borrowed */
-    struct support *support;         /* owned */
-    struct clocks *clocks;           /* owned */
-    struct apply_round *apply_round; /* owned */
-    struct cpu_load *cpu_load;       /* owned; NULL in the simulator */
+    struct store *store;       /* borrowed */
+    struct support *support;   /* owned */
+    struct clocks *clocks;     /* owned */
+    struct cpu_load *cpu_load; /* owned; NULL in the simulator */
     struct pacer pacer;
     struct waker waker;
     pthread_t thread;
@@ -38,14 +37,14 @@ struct worker {
     struct inbox early; /* from starts that are known, but not yet durably */
 
     /* The thread's. */
-    struct roster roster; /* roster_call: any thread */
+    struct shard_set shards;
+    pthread_mutex_t mail_mu; /* in a parallel phase, guards `peers` and `has_new_leader` */
+    bool has_new_leader;     /* worker_herald() was called in this phase */
     struct outbox peers[SUPPORT_PEERS_MAX];
     size_t n_peers;
     node_id parted[SUPPORT_PEERS_MAX]; /* whom support cannot forget yet */
     size_t n_parted;
-    struct election_queue elections;
     struct log_batch batch;
-    struct arena mem, step_mem; /* see worker.h */
     uint64_t n_syncs_seen;
     int64_t support_wake_mono, greet_wake_mono;
     bool support_moved;      /* groups must look at it */
@@ -77,9 +76,9 @@ enum item {
 };
 
 /* worker_mail.c, within a round. */
-void worker_take_inbox(struct worker *w); /* steps whomever it concerns */
-/* Groups that were born since a candidate of theirs has asked hear it now. True: some did. */
-bool worker_hear_again(struct worker *w);
+void worker_take_inbox(struct worker *w); /* posts the groups' messages to their shards */
+/* Posts to new groups what their leader or candidate had sent before they existed. */
+void worker_hear_again(struct worker *w);
 bool worker_step_support(struct worker *w, struct support_in *in); /* true: it sent something */
 void worker_tell(struct worker *w);  /* what is due to other nodes besides the groups' messages */
 void worker_flush(struct worker *w); /* bundles and writes leave */

@@ -5,6 +5,7 @@
  */
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/neighbours.h"
 #include "base/rpc_batch.h"
 #include "base/rpc_types.h"
 #include "storage/cluster/clocks.h"
@@ -66,13 +67,25 @@ void worker_send(struct worker *w, const struct paxos_msg *m)
 
     for (size_t i = 0; i < m->n_entries; i++)
         room += m->entries[i].payload.len + 32;
+    pthread_mutex_lock(&w->mail_mu);
     b = worker_begin_item(w, m->to, ch, ITEM_PAXOS, room);
-    if (b == NULL)
-        return;
-    at = b->len;
-    paxos_msg_encode(b, m);
-    worker_end_item(b, at);
-    metric_add(w->store->m.messages_out, 1);
+    if (b != NULL) {
+        at = b->len;
+        paxos_msg_encode(b, m);
+        worker_end_item(b, at);
+        metric_add(w->store->m.messages_out, 1);
+    }
+    pthread_mutex_unlock(&w->mail_mu);
+}
+
+void worker_needs(struct worker *w, node_id node)
+{
+    if (!cluster_is_large(w->n_peers + w->n_parted))
+        return; /* all peers are asked anyway */
+    pthread_mutex_lock(&w->mail_mu);
+    for (size_t i = 0; i < w->n_peers; i++)
+        w->peers[i].is_needed |= w->peers[i].node == node;
+    pthread_mutex_unlock(&w->mail_mu);
 }
 
 static void send_support(struct worker *w, const struct support_send *send)
@@ -107,8 +120,16 @@ static void send_leads(struct worker *w, node_id to)
 
 void worker_herald(struct worker *w)
 {
-    for (size_t i = 0; i < w->n_peers; i++)
+    pthread_mutex_lock(&w->mail_mu);
+    w->has_new_leader = true;
+    pthread_mutex_unlock(&w->mail_mu);
+}
+
+static void send_new_leader(struct worker *w)
+{
+    for (size_t i = 0; w->has_new_leader && i < w->n_peers; i++)
         send_leads(w, w->peers[i].node);
+    w->has_new_leader = false;
 }
 
 static void send_clocks(struct worker *w)
@@ -153,6 +174,7 @@ static void send_nodes(struct worker *w)
 
 void worker_tell(struct worker *w)
 {
+    send_new_leader(w);
     greet_tell(w);
     send_clocks(w);
     send_nodes(w);
@@ -165,6 +187,7 @@ void worker_flush(struct worker *w)
         for (int ch = 0; ch < RPC_CHANNELS; ch++)
             flush_outbox(w, &w->peers[i], (enum rpc_channel)ch);
     rpc_batch_flush();
+    shard_set_take_writes(&w->shards, &w->batch);
     if (w->batch.n_marks > 0 || w->batch.rows.len > 0)
         logwriter_put(w->store->logwriter, &w->batch);
 }
@@ -239,18 +262,17 @@ static void on_unknown_group(struct worker *w, const struct paxos_msg *m)
         store_fatal(w->store, &err);
 }
 
-static void hear(struct worker *w, struct group *g, const struct paxos_msg *m)
+static void hear(struct group *g, const struct paxos_msg *m)
 {
     if (atomic_load(&g->over))
-        return; /* others will hear of it by the log that took it in */
-    group_note_vouched(g, m);
-    roster_activate(&w->roster, g);
-    group_on_message(g, m);
+        return;               /* others will hear of it by the log that took it in */
+    group_note_vouched(g, m); /* K10: at once, because the next bundle may be of a new start */
+    shard_post(g, m);
 }
 
 /* Answers the candidate or leader of a tablet as soon as its split is applied here. Otherwise a
  * node that missed a chain of splits would wait for one retry per split. */
-bool worker_hear_again(struct worker *w)
+void worker_hear_again(struct worker *w)
 {
     size_t kept = 0, n = w->n_unknown;
 
@@ -260,10 +282,9 @@ bool worker_hear_again(struct worker *w)
         if (g == NULL)
             w->unknown[kept++] = w->unknown[i];
         else
-            hear(w, g, &w->unknown[i].last);
+            hear(g, &w->unknown[i].last);
     }
     w->n_unknown = kept;
-    return kept < n;
 }
 
 static bool on_paxos_item(struct worker *w, const struct arrival *a, struct rd *r)
@@ -278,7 +299,7 @@ static bool on_paxos_item(struct worker *w, const struct arrival *a, struct rd *
     m.mono_ns = a->mono_ns;
     g = store_group(w->store, m.group);
     if (g != NULL)
-        hear(w, g, &m);
+        hear(g, &m);
     else if (m.kind == PAXOS_ACCEPT || m.kind == PAXOS_ASK)
         on_unknown_group(w, &m);
     return true;

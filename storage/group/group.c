@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "storage/group/group_erase.h"
 #include "storage/group/group_int.h"
+#include "storage/shard.h"
 #include "storage/store_int.h"
 
 /* Lives of one store that share a ballot by chance: one in so many pairs. */
@@ -45,7 +46,7 @@ static struct paxos *make_paxos(struct group *g, const node_id *voters, size_t n
         .lease_cap_ns = o->lease_ns + o->bound_cap_ns,
         .cache_bytes = o->log_cache_bytes,
         .may_rest = true,
-        .mem = worker_step_mem(g->worker),
+        .mem = &g->shard->step_mem,
         .trace = paxos_line,
         .trace_arg = g,
     };
@@ -132,7 +133,8 @@ enum status group_open(struct store *s, struct worker *w, group_id number,
     g->store = s;
     g->worker = w;
     pthread_mutex_init(&g->mu, NULL);
-    g->mem = worker_mem(w);
+    g->shard = worker_assign_shard(w);
+    g->mem = &g->shard->mem;
     TRY(plog_voters(s->engine, number,
                     &(struct plog_origin){.voters = first->voters,
                                           .n_voters = first->n_voters,
@@ -274,7 +276,7 @@ enum status group_propose(struct group *g, struct command *c, struct err *err)
     pthread_mutex_unlock(&g->mu);
     /* The first one wakes, and the one that fills a slot that is being gathered; nobody else needs to. */
     if (wake && c->quiet)
-        worker_note(g->worker, g);
+        worker_note(g);
     else if (wake)
         worker_offer(g->worker, g);
 out:
@@ -525,7 +527,7 @@ void group_end(struct group *g)
     group_refuse_asks(g);
     fail_all(g);
     group_tell_lost(g, "merge");
-    worker_wants(g->worker, g->view.role == PAXOS_FOLLOWER ? 0 : -1);
+    g->shard->roster.n_wanting -= g->view.role != PAXOS_FOLLOWER;
     g->view = (struct group_view){.role = PAXOS_FOLLOWER, .wake_mono = INT64_MAX, .rests = true};
     g->won = g->lost = false;
     g->won_term = 0;

@@ -257,12 +257,11 @@ static struct bytes ordinary_payload(struct group *g, slot_no slot)
     return payload.ptr == NULL || record_is_alone(payload) ? bytes_of(NULL, 0) : payload;
 }
 
-void group_apply_unless_ordinary(struct group *g)
+bool group_must_apply_alone(struct group *g)
 {
     slot_no next = tablet_applied(g->tablet) + 1;
 
-    if (g->view.apply >= next && ordinary_payload(g, next).ptr == NULL)
-        group_apply(g);
+    return g->view.apply >= next && ordinary_payload(g, next).ptr == NULL;
 }
 
 bool group_next_batch(struct group *g, struct arena *mem, struct tablet_batch *out)

@@ -1,7 +1,7 @@
 /*
  * group_int.h - a group as the store's own threads see it; for storage/ only.
  *
- * Every call is the worker's unless said otherwise.
+ * Every call is the worker's unless said otherwise: the thread that runs the group's shard.
  */
 #ifndef MRD_STORAGE_GROUP_INT_H
 #define MRD_STORAGE_GROUP_INT_H
@@ -154,6 +154,7 @@ struct group {
     uint64_t write_last; /* last write that was given to the log writer */
 
     struct worker *worker; /* borrowed */
+    struct shard *shard;   /* borrowed; constant */
     struct group_view view;
     uint64_t durable_seen;
     slot_no log_last;   /* of what was given to the log writer */
@@ -263,12 +264,16 @@ void group_tell_lost(struct group *g, const char *why); /* once a term; not befo
 void group_watch_frozen(struct group *g);
 /* What is chosen, as far as one engine transaction goes. */
 void group_apply(struct group *g);
-/* The same, if the next slot changes the range or must be read from the log. */
-void group_apply_unless_ordinary(struct group *g);
+/* Tells whether the next slot to apply changes the range, or must be read from the log. */
+bool group_must_apply_alone(struct group *g);
 /* The other slots, for apply_round.h. False: there are none to apply now. The payloads are valid
  * until the group is stepped; their list is in mem. */
 bool group_next_batch(struct group *g, struct arena *mem, struct tablet_batch *out);
 void group_applied(struct group *g, size_t n_slots, enum status st, const struct err *err);
+/* Splits, merges, snapshots and group_ask() may touch other groups or the registry. They are done
+ * while no shard runs (M19). */
+bool group_has_exclusive_work(struct group *g);
+void group_work_exclusively(struct group *g);
 /* A group's work before and after the apply round. The second returns when the group wants to run
  * again at the latest. */
 void group_begin_work(struct group *g);
@@ -310,6 +315,7 @@ bool group_may_give_way(struct group *g, group_id heir, const struct tablet_rang
 enum group_install group_install_state(struct group *g);
 void group_install_end(struct group *g, bool installed);
 void group_want_snapshots(struct group *g, const struct paxos_out *out);
+bool group_has_snapshot_work(struct group *g); /* for group_settle_install() */
 void group_settle_install(struct group *g);
 /* Tells Paxos of the snapshot that the tablet stands on. */
 enum status group_take_installed(struct group *g, struct err *err) MRD_CHECKED;

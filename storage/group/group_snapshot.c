@@ -224,6 +224,12 @@ static bool make_room(struct group *g)
     return true;
 }
 
+bool group_has_snapshot_work(struct group *g)
+{
+    return group_install_state(g) != GROUP_INSTALL_NONE || g->n_behind > 0 ||
+           atomic_load(&g->snapshot_asked) != 0;
+}
+
 void group_settle_install(struct group *g)
 {
     struct err err;

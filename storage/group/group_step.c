@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "storage/shard.h"
 #include "storage/store_int.h"
 
 static void hold(struct group *g, const struct paxos_send *send)
@@ -36,7 +37,7 @@ static void release_held(struct group *g, struct tt_interval now)
 
 static void take_write(struct group *g, const struct paxos_out *out)
 {
-    struct log_batch *batch = worker_batch(g->worker);
+    struct log_batch *batch = &g->shard->batch;
 
     if (out->write_seq == 0)
         return;
@@ -70,7 +71,7 @@ static void take_write(struct group *g, const struct paxos_out *out)
     }
     log_batch_mark(batch, &g->durable, out->write_seq);
     g->write_last = out->write_seq;
-    worker_writes(g->worker, g);
+    roster_writes(&g->shard->roster, g);
 }
 
 static void take_view(struct group *g, const struct paxos_out *out, int64_t mono_ns)
@@ -79,7 +80,7 @@ static void take_view(struct group *g, const struct paxos_out *out, int64_t mono
 
     ASSERT((out->apply >= v->apply && out->apply <= out->chosen) ||
            MUTATED(&g->store->o, apply_beyond_chosen)); /* M3 */
-    worker_wants(g->worker, (out->role != PAXOS_FOLLOWER) - (v->role != PAXOS_FOLLOWER));
+    g->shard->roster.n_wanting += (out->role != PAXOS_FOLLOWER) - (v->role != PAXOS_FOLLOWER);
     *v = (struct group_view){
         .role = out->role,
         .ballot = out->ballot,
@@ -137,7 +138,7 @@ static void stop_if_replaced(struct group *g, const struct paxos_out *out)
 void group_step(struct group *g, struct paxos_in *in)
 {
     slot_no applied = tablet_applied(g->tablet);
-    struct election_queue *elections = worker_elections(g->worker);
+    struct election_queue *elections = &g->shard->elections;
     struct paxos_out out;
 
     in->now = store_now(g->store, &in->mono_ns);

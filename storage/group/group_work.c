@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "storage/pacer.h"
+#include "storage/shard.h"
 #include "storage/store_int.h"
 
 enum {
@@ -145,7 +146,7 @@ static void propose(struct group *g)
         take_batch(g, &batch);
         propose_batch(g, &batch);
     }
-    pacer->n_groups += g->view.last > last;
+    g->shard->n_proposing += g->view.last > last;
 }
 
 /* Acknowledging. */
@@ -355,7 +356,6 @@ void group_output(struct group *g)
 {
     if (atomic_load(&g->over))
         return;
-    group_answer(g);
     tell_checkpoint(g);
     agree_to_drop(g);
     urge(g);
@@ -363,13 +363,27 @@ void group_output(struct group *g)
     propose(g);
 }
 
-void group_begin_work(struct group *g)
+bool group_has_exclusive_work(struct group *g)
 {
-    if (atomic_load(&g->over))
+    return !atomic_load(&g->over) &&
+           (atomic_load(&g->asked) != 0 || group_has_snapshot_work(g) || group_must_apply_alone(g));
+}
+
+void group_work_exclusively(struct group *g)
+{
+    if (atomic_load(&g->over)) /* merged since it was listed */
         return;
+    group_answer(g);
     acknowledge(g);
     group_settle_install(g);
-    group_apply_unless_ordinary(g);
+    if (group_must_apply_alone(g))
+        group_apply(g);
+}
+
+void group_begin_work(struct group *g)
+{
+    if (!atomic_load(&g->over))
+        acknowledge(g);
 }
 
 int64_t group_end_work(struct group *g)

@@ -63,6 +63,20 @@ static void clear(struct log_batch *b)
     b->n_marks = 0;
 }
 
+void log_batch_move(struct log_batch *to, struct log_batch *from)
+{
+    if (from->rows.len == 0 && from->n_marks == 0)
+        return;
+    if (to->rows.len == 0 && to->n_marks == 0) {
+        swap(to, from);
+        return;
+    }
+    buf_put(&to->rows, from->rows.ptr, from->rows.len);
+    for (size_t i = 0; i < from->n_marks; i++)
+        log_batch_mark(to, from->marks[i].durable, from->marks[i].seq);
+    clear(from);
+}
+
 struct logwriter *logwriter_new(struct store *s, struct waker *done)
 {
     struct logwriter *lw = xcalloc(1, sizeof *lw);
@@ -76,15 +90,8 @@ struct logwriter *logwriter_new(struct store *s, struct waker *done)
 void logwriter_put(struct logwriter *lw, struct log_batch *batch)
 {
     pthread_mutex_lock(&lw->mu);
-    if (lw->waiting.rows.len == 0 && lw->waiting.n_marks == 0) {
-        swap(&lw->waiting, batch);
-    } else {
-        buf_put(&lw->waiting.rows, batch->rows.ptr, batch->rows.len);
-        for (size_t i = 0; i < batch->n_marks; i++)
-            log_batch_mark(&lw->waiting, batch->marks[i].durable, batch->marks[i].seq);
-    }
+    log_batch_move(&lw->waiting, batch);
     pthread_mutex_unlock(&lw->mu);
-    clear(batch);
     waker_call(&lw->waker);
 }
 

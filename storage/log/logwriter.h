@@ -32,6 +32,8 @@ struct log_batch {
 };
 
 void log_batch_mark(struct log_batch *b, _Atomic uint64_t *durable, uint64_t seq);
+/* Appends `from` to `to`, and leaves `from` empty. */
+void log_batch_move(struct log_batch *to, struct log_batch *from);
 void log_batch_fini(struct log_batch *b);
 
 /* `done` is called after each sync. */

@@ -1,5 +1,6 @@
 #include "storage/paxos/support.h"
 
+#include <stdatomic.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,12 +23,14 @@ struct asked {
     tstamp earliest; /* ours, before the request left */
 };
 
+/* Queries run on several threads at once, and may end an epoch or the quiet period: so those two
+ * fields are atomic. Nothing else changes except in calls that exclude all queries (M19). */
 struct peer {
     node_id node;
     uint64_t incarnation; /* highest heard of */
     /* given to it */
     uint64_t epoch;                 /* the last one that was begun; 0 none */
-    bool live;                      /* that epoch has not ended */
+    atomic_bool live;               /* that epoch has not ended */
     tstamp end;                     /* of what was given in that epoch; never decreases (S1) */
     tstamp old_end;                 /* the same for all earlier epochs */
     int64_t end_mono, old_end_mono; /* and by our monotonic clock, whatever the calendar does */
@@ -46,8 +49,8 @@ struct support {
     struct peer peers[SUPPORT_PEERS_MAX];
     size_t n_peers;
     uint64_t n_epochs, n_nonces;
-    bool wanted;        /* somebody here leads, or tries to */
-    tstamp quiet_until; /* TSTAMP_MAX: unknown, time was void so far; 0: not quiet */
+    bool wanted;                /* somebody here leads, or tries to */
+    _Atomic tstamp quiet_until; /* TSTAMP_MAX: unknown, time was void so far; 0: not quiet */
     bool synced_ever;
     int64_t synced_mono;
     tstamp self_until;

@@ -314,7 +314,7 @@ static void shorten_log(struct world *w, struct sim_node *n)
     if (hold != 0 && hold < in.slot)
         in.slot = hold;
     sim_trace(w, "n%u drops its log up to %llu", n->id, (unsigned long long)in.slot);
-    worker_take(g->worker, g); /* it may rest, and must look at what the step comes to */
+    worker_take(g); /* it may rest, and must look at what the step comes to */
     group_step(g, &in);
     group_settle_role(g);
     node_poke(w, n);

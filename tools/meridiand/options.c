@@ -726,8 +726,8 @@ static const struct option_def defs[] = {
     {"max-tablets", "N", "Stop splitting automatically at this number of tablets (default 1000).",
      set_max_tablets},
     {"workers", "N",
-     "Threads that apply replicated writes to the tablets, 1 to 16 (default: half of the CPUs, at "
-     "most 8).",
+     "Threads that replicate and apply writes, each for a share of the tablets: 1 to 16 (default: "
+     "half of the CPUs, at most 8).",
      set_workers},
     {"merge-after", "TIME",
      "Merge adjacent tablets that together stay below half of both split limits for this long; 0 "
