@@ -233,15 +233,36 @@ static void *work(void *arg)
     return NULL;
 }
 
-/* threads N RUNS KEYS: answers how many runs have succeeded, and how many have unknown outcomes. */
-static enum mrd_status run_threads(struct client *c)
+/* The statement returns its key, or fails with 22012 if that is a multiple of 10. */
+static void *read_own_keys(void *arg)
+{
+    struct worker *w = arg;
+
+    for (int64_t i = 0; i < number(w->client, 1); i++) {
+        int64_t key = (w->index * 7 + i * 37) % number(w->client, 2);
+        struct mrd_value value = mrd_int64(key);
+        struct mrd_rows *rows = NULL;
+        struct mrd_error err;
+        enum mrd_status st = mrd_pool_query(w->client->stmt, &value, 1, &rows, &err);
+
+        if (key % 10 == 0)
+            w->n_done += st == MRD_ERROR && strcmp(err.sqlstate, "22012") == 0;
+        else if (st == MRD_OK && mrd_next(rows) == MRD_OK)
+            w->n_done += strtoll(mrd_get_text(rows, 0), NULL, 10) == key;
+        w->n_unknown += st == MRD_UNKNOWN;
+        mrd_rows_close(rows);
+    }
+    return NULL;
+}
+
+static enum mrd_status run_workers(struct client *c, void *(*run)(void *arg))
 {
     struct worker workers[THREADS_MAX];
     int64_t n = 0, n_done = 0, n_unknown = 0;
 
     for (; n < number(c, 0) && n < THREADS_MAX; n++) {
         workers[n] = (struct worker){.client = c, .index = n};
-        if (pthread_create(&workers[n].thread, NULL, work, &workers[n]) != 0)
+        if (pthread_create(&workers[n].thread, NULL, run, &workers[n]) != 0)
             break;
     }
     while (n-- > 0) {
@@ -253,15 +274,27 @@ static enum mrd_status run_threads(struct client *c)
     return MRD_OK;
 }
 
+/* threads N RUNS KEYS: answers how many runs have succeeded, and how many have unknown outcomes. */
+static enum mrd_status run_threads(struct client *c)
+{
+    return run_workers(c, work);
+}
+
+/* readers N RUNS KEYS: likewise, but counts the runs with the right result for their key. */
+static enum mrd_status run_readers(struct client *c)
+{
+    return run_workers(c, read_own_keys);
+}
+
 static const struct {
     const char *name;
     enum mrd_status (*run)(struct client *c);
-} commands[] = {{"prepare", prepare},    {"query", query},      {"set", set_option},
-                {"stat", statistic},     {"acquire", acquire},  {"release", release},
-                {"sql", run_text},       {"run", run_borrowed}, {"parameter", parameter},
-                {"send", send_borrowed}, {"receive", receive},  {"reconnect", reconnect},
-                {"plain", run_plain},    {"enqueue", enqueue},  {"dequeue", dequeue},
-                {"threads", run_threads}};
+} commands[] = {{"prepare", prepare},     {"query", query},        {"set", set_option},
+                {"stat", statistic},      {"acquire", acquire},    {"release", release},
+                {"sql", run_text},        {"run", run_borrowed},   {"parameter", parameter},
+                {"send", send_borrowed},  {"receive", receive},    {"reconnect", reconnect},
+                {"plain", run_plain},     {"enqueue", enqueue},    {"dequeue", dequeue},
+                {"threads", run_threads}, {"readers", run_readers}};
 
 static void print_answer(struct client *c, enum mrd_status st)
 {

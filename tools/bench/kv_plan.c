@@ -10,7 +10,7 @@ struct kv_flags {
     const char *where, *pids, *tsv, *ops, *keys, *clients;
     bool start, no_load, spread, pool;
     struct bench_nodes nodes;
-    int64_t n_nodes, n_keys, n_tablets, n_idle, value_len, run_ns, warmup_ns;
+    int64_t n_nodes, n_keys, n_tablets, n_idle, read_batch, value_len, run_ns, warmup_ns;
 };
 
 /* The three lists that a bench goes through, one run for each combination. */
@@ -92,6 +92,8 @@ static bool make_plan(const struct kv_flags *f, struct plan *p)
     *p = (struct plan){0};
     if (f->start == (f->where != NULL))
         return bench_failed("specify either --start or --where URL");
+    if (f->read_batch != 0 && !f->pool)
+        return bench_failed("--read-batch needs --pool");
     if (!plan_ops(p, f->ops))
         return bench_failed("--op must be a list of upsert, get and count, not \"%s\"", f->ops);
     if (!plan_keys(p, f->keys))
@@ -235,6 +237,8 @@ static bool parse_flags(struct kv_flags *f, int argc, char **argv, int *out_code
          "Share one pool, which sends each operation to the leader of its key. It uses all nodes, "
          "as --spread does.",
          FLAG_SWITCH, &f->pool, 0, 0},
+        {"read-batch", "N", "With --pool: reads that may share one exchange (default 1).",
+         FLAG_NUMBER, &f->read_batch, 1, 64},
         {0},
     };
 
@@ -264,6 +268,7 @@ int bench_kv(int argc, char **argv)
     b.n_keys = f.n_keys;
     b.n_tablets = f.n_tablets;
     b.n_idle = f.n_idle;
+    b.read_batch = f.read_batch;
     b.value_len = (int)f.value_len;
     b.run_ns = f.run_ns;
     b.warmup_ns = f.warmup_ns;

@@ -9,6 +9,7 @@ enum {
     CONNECTIONS_MAX = 1024,
     WAIT_DEFAULT_MS = 30000,
     IDLE_DEFAULT_MS = 60000,
+    READ_BATCH_MAX = 64,
     RESENDS_MAX = 3 /* of a statement that was not begun */
 };
 
@@ -123,6 +124,10 @@ enum mrd_status mrd_pool_set(struct mrd_pool *pool, enum mrd_pool_option option,
                      : option == MRD_POOL_IDLE_MS ? &pool->idle_ms
                                                   : NULL;
 
+    if (option == MRD_POOL_READ_BATCH && value >= 1 && value <= READ_BATCH_MAX) {
+        pool->read_batch = value;
+        return MRD_OK;
+    }
     if (field == NULL || value < (is_count ? 1 : 0) ||
         value > (is_count ? CONNECTIONS_MAX : INT32_MAX))
         return MRD_MISUSE;
@@ -136,6 +141,8 @@ int64_t mrd_pool_stat(struct mrd_pool *pool, enum mrd_pool_statistic stat)
 {
     int64_t sum = 0;
 
+    if (stat == MRD_POOL_BATCHED)
+        return pool->n_batched;
     if (stat != MRD_POOL_NODES && stat != MRD_POOL_CONNECTIONS)
         return stat == MRD_POOL_HINTS ? pool->n_hints : -1;
     pthread_mutex_lock(&pool->mu);
@@ -277,26 +284,6 @@ void mrd_pool_release(struct mrd_conn *c)
     pool_return(c->pooled, pool_conn_verdict(c->pooled));
 }
 
-/* *out_not_begun: the statement has failed for a reason that another connection does not have. */
-static enum mrd_status query_once(struct mrd_pool_stmt *s, const struct mrd_value *values, size_t n,
-                                  struct mrd_rows **out, bool *out_not_begun, struct mrd_error *err)
-{
-    struct mrd_rows *rows = NULL;
-    struct mrd_conn *c;
-    enum mrd_status st = mrd_pool_acquire(s->pool, s, values, n, &c, err);
-
-    *out_not_begun = false;
-    if (st != MRD_OK)
-        return st;
-    st = pool_conn_send(c->pooled, s, values, n, NULL);
-    while (mrd_pending(c) > 0)
-        st = mrd_receive(c, -1, &rows);
-    st = report(pool_conn_finish(c->pooled, st, rows, out), &c->error, err);
-    *out_not_begun = (st == MRD_LOST && c->pipeline.refused) || pool_conn_is_outdated(c->pooled);
-    mrd_pool_release(c);
-    return st;
-}
-
 enum mrd_status mrd_pool_query(struct mrd_pool_stmt *s, const struct mrd_value *values, size_t n,
                                struct mrd_rows **out, struct mrd_error *err)
 {
@@ -305,7 +292,7 @@ enum mrd_status mrd_pool_query(struct mrd_pool_stmt *s, const struct mrd_value *
     enum mrd_status st = MRD_LOST;
 
     for (int i = 0; again && i <= RESENDS_MAX; i++)
-        st = query_once(s, values, n, out, &again, &why);
+        st = pool_run_once(s, values, n, out, &again, &why);
     return report(st, &why, err);
 }
 

@@ -1,5 +1,5 @@
 /*
- * pool_int.h - what the parts of a pool share: pool.c, pool_conn.c, pool_node.c, pool_queue.c.
+ * pool_int.h - what pool.c and the pool_*.c files share.
  *
  * No lock is held during I/O, or while another one is taken.
  */
@@ -13,6 +13,12 @@
 
 enum { POOL_NODES_MAX = 256 }; /* as many as a cluster can have; further hosts are ignored */
 
+/* The batches of reads for one node: those under way, and the calls of the next. */
+struct pool_batches {
+    int64_t n_running, n_waiting;
+    struct pool_call *first, *last;
+};
+
 /* One address of the URL. The pool's mutex guards everything but that. */
 struct pool_node {
     struct node_address address;
@@ -25,6 +31,7 @@ struct pool_node {
     int64_t n_conns;             /* idle, in use, or being opened */
     struct pool_conn *idle;      /* owned; the one that was used last is first */
     struct pool_waiter *waiters; /* the oldest is first */
+    struct pool_batches batches;
 };
 
 struct mrd_pool {
@@ -33,7 +40,7 @@ struct mrd_pool {
     struct pool_node *nodes; /* owned */
     size_t n_nodes;
     pthread_t thread;
-    _Atomic int64_t n_hints;
+    _Atomic int64_t n_hints, n_batched, read_batch;
 
     pthread_mutex_t mu;  /* guards what follows */
     pthread_cond_t wake; /* of the thread */
@@ -46,9 +53,10 @@ struct mrd_pool {
 
 struct mrd_pool_stmt {
     struct mrd_pool *pool;
-    char *sql;          /* owned */
-    size_t index;       /* in the pool */
-    pthread_mutex_t mu; /* guards the routes */
+    char *sql;           /* owned */
+    size_t index;        /* in the pool */
+    atomic_bool is_read; /* it has run as a SELECT */
+    pthread_mutex_t mu;  /* guards the routes */
     struct route_map routes;
     /* Those of another shape: nodes can have different plans until their statistics agree. */
     struct route_map former_routes;
@@ -85,6 +93,12 @@ MRD_HIDDEN void pool_learn(struct mrd_pool *pool, const char *hint);
 /* Fills *err, which may be NULL, and returns st. */
 MRD_HIDDEN enum mrd_status pool_fail(struct mrd_error *err, enum mrd_status st,
                                      const char *message);
+
+/* pool_batch.c. *out_may_resend: the statement has failed before it began, for a reason that
+ * another connection does not have. err is not NULL. */
+MRD_HIDDEN enum mrd_status pool_run_once(struct mrd_pool_stmt *s, const struct mrd_value *values,
+                                         size_t n, struct mrd_rows **out, bool *out_may_resend,
+                                         struct mrd_error *err);
 
 /* pool_conn.c. Takes conn, also on failure. */
 MRD_HIDDEN enum mrd_status pool_conn_new(struct mrd_pool *pool, struct pool_node *node,

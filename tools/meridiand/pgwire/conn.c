@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "base/memory_guard.h"
 #include "sql/func/func.h"
+#include "sql/session/route_protocol.h"
 #include "sql/stream/outbox.h"
 #include "tools/meridiand/pgwire/database_alias.h"
 #include "tools/meridiand/pgwire/frontend_int.h"
@@ -279,10 +280,25 @@ void conn_follow_idle_limit(struct conn *c)
         conn_set_receive_timeout(c, limit_ms);
 }
 
+/* The replies to a pool's pipeline share packets for as long as its statements are quick. */
+static bool may_delay_reply(const struct conn *c)
+{
+    enum { QUICK_NS = 500 * NS_PER_US };
+    const char *next = wire_next_statement(&c->w);
+
+    return next != NULL && bytes_starts(bytes_str(next), bytes_str(ROUTE_NAME_PREFIX)) &&
+           mono_now() - c->w.received_mono_ns < QUICK_NS;
+}
+
 bool conn_turn(struct conn *c)
 {
+    bool is_sent;
+
     seen_answer(c);
-    if (!conn_flush(c))
+    c->w.is_more_coming = may_delay_reply(c);
+    is_sent = conn_flush(c);
+    c->w.is_more_coming = false;
+    if (!is_sent)
         return false;
     c->seen = false;
     wire_hold(&c->w);

@@ -138,6 +138,7 @@ static ssize_t receive(struct wire *w, int flags)
     if (w->tls == NULL) {
         n = recv(w->fd, w->in + w->in_end, room, flags);
         w->in_end += n > 0 ? (size_t)n : 0;
+        w->received_mono_ns = mono_now();
         return n;
     }
     waiting = tls_waiting(w->tls);
@@ -145,6 +146,7 @@ static ssize_t receive(struct wire *w, int flags)
         return 0;
     room -= waiting;
     n = recv(w->fd, raw, room < sizeof raw ? room : sizeof raw, flags);
+    w->received_mono_ns = mono_now();
     if (n > 0) {
         tls_put(w->tls, bytes_of(raw, (size_t)n));
         unseal(w);
@@ -252,6 +254,26 @@ static bool fill_at_once(struct wire *w)
     return true;
 }
 
+const char *wire_next_statement(const struct wire *w)
+{
+    struct wire_rd bind = {.bad = true};
+    const char *name;
+
+    for (size_t at = w->in_at, len; at + 5 <= w->in_end; at += len + 1) {
+        len = get_be32(w->in + at + 1);
+        if (len < 4 || len >= w->in_end - at || (at == w->in_at && w->in[at] != 'B'))
+            return NULL;
+        if (at == w->in_at)
+            bind = wire_rd_of(bytes_of(w->in + at + 5, len - 4));
+        if (w->in[at] == 'S') {
+            (void)wire_get_str(&bind); /* the portal */
+            name = wire_get_str(&bind);
+            return bind.bad ? NULL : name;
+        }
+    }
+    return NULL;
+}
+
 uint8_t wire_peek(struct wire *w, size_t *io_at)
 {
     size_t at = w->in_at + *io_at;
@@ -333,12 +355,13 @@ static bool await_room(struct wire *w)
 bool wire_flush(struct wire *w)
 {
     struct buf *b = outgoing(w);
+    int flags = MSG_NOSIGNAL | MSG_DONTWAIT | (w->is_more_coming ? MSG_MORE : 0);
     size_t at = 0;
 
     if (b->cap > WIRE_OUT_KEEP) /* a slow client can make it stay for long */
         memory_charge_set(&w->out_charge, b->cap);
     while (at < b->len && !w->broken) {
-        ssize_t n = send(w->fd, b->ptr + at, b->len - at, MSG_NOSIGNAL | MSG_DONTWAIT);
+        ssize_t n = send(w->fd, b->ptr + at, b->len - at, flags);
 
         if (n >= 0) {
             at += (size_t)n;

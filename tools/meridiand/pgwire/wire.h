@@ -43,6 +43,8 @@ struct wire {
     enum wire_timeout { TIMEOUT_FAILS, TIMEOUT_IGNORED, TIMEOUT_IF_EMPTY } timeout;
     int64_t send_until_mono_ns;    /* a send waits no longer for the peer; 0: no limit */
     const _Atomic bool *is_ending; /* once it is true, a send waits only briefly; may be NULL */
+    int64_t received_mono_ns;      /* when bytes last came */
+    bool is_more_coming;           /* the kernel may keep what is flushed, for up to 200 ms */
     int64_t bytes_in, bytes_out;   /* for the metrics */
     const struct charset *charset; /* the session's client_encoding; borrowed; NULL: UTF-8 */
 };
@@ -81,6 +83,9 @@ void wire_hold(struct wire *w);
 /* Back to where wire_hold() was called. False: it was too much to keep. */
 bool wire_rewind(struct wire *w);
 bool wire_has_message(const struct wire *w); /* the next wire_read() will not wait */
+/* Returns the name of the statement that the next message binds, if that and all up to a Sync have
+ * come. Otherwise NULL. It is good until the next read. */
+const char *wire_next_statement(const struct wire *w);
 /* After a refused start-up packet: was it the beginning of a TLS handshake? */
 bool wire_begins_with_tls(const struct wire *w);
 bool wire_has_more(const struct wire *w); /* something has come behind what was read */
