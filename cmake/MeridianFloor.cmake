@@ -6,6 +6,9 @@ set(MRD_WARNINGS
   -Wimplicit-fallthrough -Wswitch-enum -Werror)
 
 add_compile_options(-fno-common -fno-omit-frame-pointer)
+# All code is position-independent, which by default forbids inlining a non-static function even
+# within its file, and sends each call to a shared library through a stub.
+add_compile_options(-fno-semantic-interposition -fno-plt)
 add_compile_definitions(_GNU_SOURCE)
 if(MRD_SANITIZE)
   # -Og compiles as quickly as -O0 and runs twice as fast; lines of a report are all that anybody reads of the rest of -g.
