@@ -125,7 +125,7 @@ struct wt_engine {
     pthread_mutex_t look_mu; /* guards statistics */
     WT_CURSOR *statistics;
     _Atomic int64_t look_at_ns; /* when to look at the cache again */
-    _Atomic int64_t cold_mono;  /* when a file was last read, or the cache was short of room */
+    _Atomic int64_t cold_mono;  /* when the disk was last read, or the cache was short of room */
     atomic_bool is_tight;
     atomic_bool in_checkpoint;
     atomic_bool has_written_data; /* since it was opened */
@@ -600,19 +600,16 @@ static int step(WT_CURSOR *c, enum engine_move how, struct bytes key)
     return EINVAL;
 }
 
-static int load(struct wt_session *s)
+/* For the format "u", get_key() and get_value() return exactly these fields of the cursor, but each
+ * call costs almost as much as the step to the row. */
+static void load(struct wt_session *s)
 {
-    WT_ITEM key, value;
-    int ret = s->at->get_key(s->at, &key);
+    const WT_CURSOR *c = s->at;
 
-    if (ret == 0)
-        ret = s->at->get_value(s->at, &value);
-    if (ret != 0)
-        return ret;
-    s->cursor.key = bytes_of(key.data, key.size);
-    s->cursor.value = bytes_of(value.data, value.size);
+    ASSERT((c->flags & WT_CURSTD_KEY_SET) != 0 && (c->flags & WT_CURSTD_VALUE_SET) != 0);
+    s->cursor.key = bytes_of(c->key.data, c->key.size);
+    s->cursor.value = bytes_of(c->value.data, c->value.size);
     s->has_delivered = true;
-    return 0;
 }
 
 static enum status wt_move(struct engine_cursor *c, enum engine_move how, struct bytes key,
@@ -629,11 +626,10 @@ static enum status wt_move(struct engine_cursor *c, enum engine_move how, struct
         if (ret == 0)
             ret = step(s->at, how, key);
     }
-    if (ret == 0)
-        ret = load(s);
-    if (ret == 0)
-        return ST_OK;
-    return ret == WT_NOTFOUND ? ST_NOTFOUND : wt_raise(wt(c->e), ret, "read", err);
+    if (ret != 0)
+        return ret == WT_NOTFOUND ? ST_NOTFOUND : wt_raise(wt(c->e), ret, "read", err);
+    load(s);
+    return ST_OK;
 }
 
 static bool wt_is_warm(struct engine *base)

@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/uio.h>
 #include <unistd.h>
 #include <wiredtiger.h>
 #include <wiredtiger_ext.h>
@@ -150,14 +151,28 @@ static ssize_t read_some(int fd, void *to, size_t len, wt_off_t offset)
     return n;
 }
 
+/* Reads as much as the kernel has in its page cache, and returns the length. A file system that
+ * cannot tell has nothing there. */
+static size_t read_cached(int fd, void *to, size_t len, wt_off_t offset)
+{
+    ssize_t n;
+
+    UNSEEN_BEGIN();
+    n = preadv2(fd, &(struct iovec){to, len}, 1, offset, RWF_NOWAIT);
+    UNSEEN_END();
+    return n > 0 ? (size_t)n : 0;
+}
+
 static int file_read(WT_FILE_HANDLE *fh, WT_SESSION *ws, wt_off_t offset, size_t len, void *buf)
 {
-    uint8_t *at = buf;
+    uint8_t *to = buf;
+    size_t done = read_cached(fd_of(fh), to, len, offset);
 
     (void)ws;
-    atomic_store_explicit(env_of(fh->file_system)->read_mono, mono_now(), memory_order_relaxed);
-    while (len > 0) {
-        ssize_t n = read_some(fd_of(fh), at, len, offset);
+    if (done < len)
+        atomic_store_explicit(env_of(fh->file_system)->read_mono, mono_now(), memory_order_relaxed);
+    while (done < len) {
+        ssize_t n = read_some(fd_of(fh), to + done, len - done, offset + (wt_off_t)done);
 
         if (n < 0 && errno == EINTR)
             continue;
@@ -165,9 +180,7 @@ static int file_read(WT_FILE_HANDLE *fh, WT_SESSION *ws, wt_off_t offset, size_t
             damage_note(env_of(fh->file_system)->damage, fh->name, "it is truncated");
         if (n <= 0)
             return n == 0 ? WT_ERROR : errno;
-        at += n;
-        offset += n;
-        len -= (size_t)n;
+        done += (size_t)n;
     }
     return 0;
 }

@@ -19,7 +19,7 @@ struct engine_wt_files {
     struct reserve *reserve;
     struct log_mark *mark;
     struct damage *damage;
-    _Atomic int64_t *read_mono; /* borrowed: set when a read of a file begins */
+    _Atomic int64_t *read_mono; /* borrowed: set when a read has to wait for the disk */
     /* Runs once, when the library has locked the directory and has not yet read or changed the
      * store. Returning false makes wiredtiger_open fail. */
     bool (*on_locked)(void *arg);

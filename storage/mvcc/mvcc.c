@@ -22,19 +22,10 @@ static const uint8_t first_user_key[] = {0x01};
  * and the inversion. */
 static void put_suffix(uint8_t *at, tstamp ts)
 {
-    uint64_t v = (uint64_t)ts ^ INT64_MAX;
+    uint64_t v = htobe64((uint64_t)ts ^ INT64_MAX);
 
-    *at++ = 0x00;
-    for (int shift = 56; shift >= 0; shift -= 8)
-        *at++ = (uint8_t)(v >> shift);
-}
-
-static tstamp get_suffix(const uint8_t *at)
-{
-    uint64_t v;
-
-    memcpy(&v, at + 1, sizeof v);
-    return (tstamp)(be64toh(v) ^ INT64_MAX);
+    at[0] = 0x00;
+    memcpy(at + 1, &v, sizeof v);
 }
 
 void mvcc_encode(struct buf *out, struct bytes key, tstamp ts)
@@ -45,16 +36,7 @@ void mvcc_encode(struct buf *out, struct bytes key, tstamp ts)
 
 bool mvcc_decode(struct bytes engine_key, struct bytes *out_key, tstamp *out_ts)
 {
-    size_t len;
-
-    if (engine_key.len <= MVCC_SUFFIX || engine_key.ptr[0] == 0x00)
-        return false;
-    len = engine_key.len - MVCC_SUFFIX;
-    if (engine_key.ptr[len] != 0x00)
-        return false;
-    *out_key = bytes_of(engine_key.ptr, len);
-    *out_ts = get_suffix(engine_key.ptr + len);
-    return true;
+    return mvcc_split_key(engine_key, out_key, out_ts);
 }
 
 static enum status put_version(struct engine_txn *x, struct bytes key, tstamp ts,
@@ -154,7 +136,7 @@ bool mvcc_value_is_good(struct bytes value)
     return read_value(value, &v);
 }
 
-enum status mvcc_version(struct engine_cursor *c, struct mvcc_version *out, struct err *err)
+enum status mvcc_any_version(struct engine_cursor *c, struct mvcc_version *out, struct err *err)
 {
     if (!mvcc_decode(engine_key(c), &out->key, &out->ts))
         return err_set(err, ST_FATAL, SQLSTATE_DATA_CORRUPTED,
@@ -194,12 +176,6 @@ enum status mvcc_seek_version(struct engine_cursor *c, struct bytes key, tstamp 
     enum status st = version_key(key, t, at, &target, err);
 
     return st != ST_OK ? st : engine_seek(c, target, err);
-}
-
-void mvcc_after(struct buf *out, struct bytes key)
-{
-    buf_assign(out, key);
-    buf_put_u8(out, 0x01); /* versions go on with 0x00, further parts with 0x01 or more */
 }
 
 enum status mvcc_get(struct engine *e, struct bytes key, tstamp t, struct arena *mem,

@@ -5,6 +5,7 @@
 #define MRD_STORAGE_MVCC_INT_H
 
 #include "base/check.h"
+#include "storage/engine/engine_int.h"
 #include "storage/mvcc/mvcc.h"
 
 /* MOVED comes on top: u16 length of a key, the key. */
@@ -29,9 +30,36 @@ struct mvcc_version {
 enum status mvcc_put_flagged(struct engine_txn *x, const struct mvcc_version *v,
                              struct err *err) MRD_CHECKED;
 
+/* mvcc_decode(), inline. */
+static inline bool mvcc_split_key(struct bytes stored, struct bytes *out_key, tstamp *out_ts)
+{
+    size_t len = stored.len - MVCC_SUFFIX;
+
+    if (stored.len <= MVCC_SUFFIX || stored.ptr[0] == 0x00 || stored.ptr[len] != 0x00)
+        return false;
+    *out_key = bytes_of(stored.ptr, len);
+    *out_ts = (tstamp)(be64_get(stored.ptr + len + 1) ^ INT64_MAX);
+    return true;
+}
+
+/* The general case of mvcc_version(). */
+enum status mvcc_any_version(struct engine_cursor *c, struct mvcc_version *out,
+                             struct err *err) MRD_CHECKED;
+
 /* What stands under the cursor. ST_FATAL: no version, which in the range of user keys is damage. */
-enum status mvcc_version(struct engine_cursor *c, struct mvcc_version *out,
-                         struct err *err) MRD_CHECKED;
+static inline MRD_CHECKED enum status mvcc_version(struct engine_cursor *c,
+                                                   struct mvcc_version *out, struct err *err)
+{
+    struct bytes value = c->value;
+
+    if (!c->placed || value.len == 0 || (value.ptr[0] & ~MVCC_TRACKED) != MVCC_VALUE ||
+        !mvcc_split_key(c->key, &out->key, &out->ts))
+        return mvcc_any_version(c, out, err);
+    out->tombstone = false;
+    out->value = bytes_of(value.ptr + 1, value.len - 1);
+    out->moved = bytes_of(value.ptr + 1, 0);
+    return ST_OK;
+}
 
 /* User keys begin with 0x01 or more; an empty start is the first of them, an empty end is above all. */
 struct bytes mvcc_range_start(struct bytes start);
@@ -45,7 +73,16 @@ enum status mvcc_seek_version(struct engine_cursor *c, struct bytes key, tstamp 
                               struct err *err) MRD_CHECKED;
 
 /* The smallest string above every version of key, and not above the next user key. */
-void mvcc_after(struct buf *out, struct bytes key);
+static inline void mvcc_after(struct buf *out, struct bytes key)
+{
+    uint8_t *at;
+
+    buf_reset(out);
+    at = buf_extend(out, key.len + 1);
+    if (key.len > 0)
+        memcpy(at, key.ptr, key.len);
+    at[key.len] = 0x01; /* versions go on with 0x00, further parts with 0x01 or more */
+}
 
 static inline void mvcc_note(struct mvcc_read *seen, tstamp ts)
 {

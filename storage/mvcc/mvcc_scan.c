@@ -72,7 +72,7 @@ static bool slice_over(struct scan *s)
     return s->over || s->n_versions >= VERSIONS_MAX;
 }
 
-static void show(struct scan *s, tstamp ts, bool tombstone, struct bytes value)
+static inline void show(struct scan *s, tstamp ts, bool tombstone, struct bytes value)
 {
     mvcc_note(s->seen, ts);
     if (tombstone)
@@ -124,8 +124,10 @@ out:
 }
 
 /* Reports the current run to the cache if it is long, and ends it. */
-static void end_run(struct scan *s)
+static inline void end_run(struct scan *s)
 {
+    if (s->run.cost == 0)
+        return;
     if (s->run.cost >= VOID_LEAST)
         voids_found(s->voids, buf_bytes(&s->run.start), buf_bytes(&s->run.end), s->run.newest,
                     s->voids_clock);
@@ -165,7 +167,7 @@ static bool pass_deleted(struct scan *s, tstamp ts)
 }
 
 /* V10. Returns true if the key in `at` lies in an unwanted span, from skip_start to skip_end. */
-static bool is_unwanted(struct scan *s)
+static inline bool is_unwanted(struct scan *s)
 {
     const struct mvcc_skip *skip = &s->slice->skip;
 

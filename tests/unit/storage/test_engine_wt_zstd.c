@@ -1,14 +1,17 @@
 /* Compressed pages (E10): when they are written, and that they can always be read. */
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdatomic.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include <cmocka.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
+#include <sys/uio.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include <wiredtiger.h>
@@ -255,25 +258,52 @@ static void damage_row(const char *dir)
     assert_int_equal(close(fd), 0);
 }
 
-static void engine_is_cold_after_it_has_read_a_page(void **state)
-{
-    struct engine *e = open_at(*state);
-    struct engine_cursor *c;
-    uint8_t key[8];
-    int64_t began;
+/* How much of each read the kernel's page cache seems to hold. */
+static _Atomic size_t cached_percent = 100;
 
-    (void)add_rows(e, 0);
-    engine_close(e);
-    e = open_at(*state);
+/* Replaces libc's, which the engine calls only with RWF_NOWAIT. */
+ssize_t preadv2(int fd, const struct iovec *iov, int count, off_t offset, int flags)
+{
+    size_t len = iov->iov_len * cached_percent / 100;
+
+    (void)count;
+    (void)flags;
+    errno = EAGAIN;
+    return len == 0 ? -1 : pread(fd, iov->iov_base, len, offset);
+}
+
+/* Reads all rows of a store that was just opened. Returns true if that left the engine cold. */
+static bool is_cold_after_reading(const char *dir, size_t percent, int64_t *out_ns)
+{
+    struct engine *e = open_at(dir);
+    int64_t began;
+    uint64_t n;
+    bool cold;
+
     for (began = mono_now(); !engine_is_warm(e); mono_sleep_until(mono_now() + NS_PER_MS))
         assert_true(mono_now() - began < 60 * (int64_t)NS_PER_S);
     began = mono_now();
-    be64_put(key, ROWS / 2);
-    assert_int_equal(engine_cursor_open(e, ENGINE_DATA, &c, NULL), ST_OK);
-    assert_int_equal(engine_seek(c, bytes_of(key, sizeof key), NULL), ST_OK);
-    assert_true(!engine_is_warm(e) || mono_now() - began >= ENGINE_COLD_MS * (int64_t)NS_PER_MS);
-    engine_cursor_close(c);
+    cached_percent = percent;
+    assert_int_equal(read_rows(e, &n, NULL), ST_OK);
+    cached_percent = 100;
+    cold = !engine_is_warm(e);
+    *out_ns = mono_now() - began;
+    assert_int_equal(n, ROWS);
     engine_close(e);
+    return cold;
+}
+
+static void engine_is_cold_only_after_it_has_read_from_the_disk(void **state)
+{
+    const int64_t cold_ns = ENGINE_COLD_MS * (int64_t)NS_PER_MS;
+    struct engine *e = open_at(*state);
+    int64_t ns;
+
+    (void)add_rows(e, 0);
+    engine_close(e);
+    assert_false(is_cold_after_reading(*state, 100, &ns));
+    assert_true(is_cold_after_reading(*state, 50, &ns) || ns >= cold_ns);
+    assert_true(is_cold_after_reading(*state, 0, &ns) || ns >= cold_ns);
 }
 
 static void flipped_bit_in_a_compressed_page_is_detected(void **state)
@@ -310,7 +340,7 @@ int main(void)
         TEST(compression_starts_when_the_version_is_in_force),
         TEST(store_with_a_full_cache_switches_at_its_next_start),
         TEST(switch_does_not_disturb_an_open_cursor),
-        TEST(engine_is_cold_after_it_has_read_a_page),
+        TEST(engine_is_cold_only_after_it_has_read_from_the_disk),
         TEST(flipped_bit_in_a_compressed_page_is_detected),
     };
 
