@@ -1,15 +1,9 @@
 /* Many rows by key at once. */
-#include <stdlib.h>
-
 #include "base/check.h"
+#include "base/key_order.h"
 #include "sql/exec/exec_int.h"
 
 enum { BATCH_FIRST = 8 };
-
-struct wanted {
-    struct bytes key;
-    size_t nth;
-};
 
 void lookups_begin(struct run *r, struct lookups *l, size_t batch)
 {
@@ -40,29 +34,24 @@ void lookups_add(struct lookups *l, struct bytes key)
     l->items[l->n++] = (struct mvcc_item){.key = arena_copy(l->mem, key)};
 }
 
-static int by_key(const void *a, const void *b)
-{
-    return bytes_cmp(((const struct wanted *)a)->key, ((const struct wanted *)b)->key);
-}
-
 /* The key space wants them in order; nothing to do if they came so. */
 static void sort_items(struct lookups *l)
 {
-    struct wanted *wanted;
+    struct bytes keys[TXN_GETS_MAX];
+    const size_t *order;
     size_t i = 1;
 
     while (i < l->n && bytes_cmp(l->items[i - 1].key, l->items[i].key) <= 0)
         i++;
     if (i >= l->n)
         return;
-    wanted = arena_alloc(l->mem, l->n * sizeof *wanted);
-    l->place = arena_alloc(l->mem, l->n * sizeof *l->place);
     for (i = 0; i < l->n; i++)
-        wanted[i] = (struct wanted){l->items[i].key, i};
-    qsort(wanted, l->n, sizeof *wanted, by_key);
+        keys[i] = l->items[i].key;
+    order = key_order(keys, l->n, l->mem);
+    l->place = arena_alloc(l->mem, l->n * sizeof *l->place);
     for (i = 0; i < l->n; i++) {
-        l->items[i].key = wanted[i].key;
-        l->place[wanted[i].nth] = i;
+        l->items[i].key = keys[order[i]];
+        l->place[order[i]] = i;
     }
 }
 
