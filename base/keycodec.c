@@ -19,41 +19,48 @@ enum {
 /* Bytes strings escape 0x00 as 0x00 0xff and end with 0x00 0x01: the end sorts below any content. */
 enum { ESCAPED_ZERO = 0xff, END_MARK = 0x01 };
 
-void key_put_id(struct buf *b, uint64_t id)
+/* The long codes are handled out of line, so that the short ones need no stack frame. */
+static __attribute__((noinline)) void put_long_id(struct buf *b, uint64_t id)
 {
-    uint8_t be[8];
-    int n = 8;
+    int n = 8 - __builtin_clzll(id) / 8;
+    uint8_t *p = buf_extend(b, 1 + (size_t)n);
 
     ASSERT(id < UINT64_MAX - ID_ONE_BYTE_MAX);
-    if (id < ID_ONE_BYTE_MAX) {
+    p[0] = (uint8_t)(ID_ONE_BYTE_MAX + n);
+    for (; n > 0; n--, id >>= 8)
+        p[n] = (uint8_t)id;
+}
+
+void key_put_id(struct buf *b, uint64_t id)
+{
+    if (id < ID_ONE_BYTE_MAX)
         buf_put_u8(b, (uint8_t)(id + 1));
-        return;
-    }
-    be64_put(be, id);
-    while (n > 1 && be[8 - n] == 0)
-        n--;
-    buf_put_u8(b, (uint8_t)(ID_ONE_BYTE_MAX + n));
-    buf_put(b, be + 8 - n, (size_t)n);
+    else
+        put_long_id(b, id);
+}
+
+static __attribute__((noinline)) uint64_t get_long_id(struct rd *r, uint8_t first)
+{
+    size_t n = (size_t)first - ID_ONE_BYTE_MAX;
+    const uint8_t *p = first == 0 || n > 8 ? NULL : rd_take(r, n);
+    uint64_t id = 0;
+
+    for (size_t i = 0; p != NULL && i < n; i++)
+        id = id << 8 | p[i];
+    /* Only the shortest code is valid: two codes for one id would break the order. */
+    if (id >= ID_ONE_BYTE_MAX && p[0] != 0)
+        return id;
+    r->bad = true;
+    return 0;
 }
 
 uint64_t key_get_id(struct rd *r)
 {
-    uint8_t first = rd_u8(r);
-    uint64_t id = 0;
-    int n;
+    const uint8_t *p = rd_take(r, 1);
 
-    if (first >= 1 && first <= ID_ONE_BYTE_MAX)
-        return first - 1u;
-    n = first - ID_ONE_BYTE_MAX;
-    if (first == 0 || n > 8) {
-        r->bad = true;
+    if (p == NULL)
         return 0;
-    }
-    for (int i = 0; i < n; i++)
-        id = id << 8 | rd_u8(r);
-    if (id < ID_ONE_BYTE_MAX || (n > 1 && id >> (8 * (n - 1)) == 0))
-        r->bad = true; /* not the shortest code: two codes for one id would break the order */
-    return r->bad ? 0 : id;
+    return *p >= 1 && *p <= ID_ONE_BYTE_MAX ? *p - 1u : get_long_id(r, *p);
 }
 
 void key_put_null(struct buf *b, enum key_dir dir)
@@ -78,10 +85,9 @@ static void put_u64(struct buf *b, uint64_t v, enum key_dir dir)
 {
     uint8_t *p = buf_extend(b, 9);
 
-    if (key_is_desc(dir))
-        v = ~v;
+    v = htobe64(key_is_desc(dir) ? ~v : v);
     p[0] = TAG_VALUE;
-    be64_put(p + 1, v);
+    memcpy(p + 1, &v, sizeof v);
 }
 
 static bool take_tag(struct rd *r)
@@ -91,18 +97,15 @@ static bool take_tag(struct rd *r)
     return !r->bad;
 }
 
-static uint64_t get_u64(struct rd *r, enum key_dir dir)
+static inline uint64_t get_u64(struct rd *r, enum key_dir dir)
 {
-    struct bytes raw;
-    uint64_t v;
+    const uint8_t *p = rd_take(r, 9);
 
-    if (!take_tag(r))
+    if (p == NULL || p[0] != TAG_VALUE) {
+        r->bad = true;
         return 0;
-    raw = rd_raw(r, 8);
-    if (r->bad)
-        return 0;
-    v = be64_get(raw.ptr);
-    return key_is_desc(dir) ? ~v : v;
+    }
+    return key_is_desc(dir) ? ~be64_get(p + 1) : be64_get(p + 1);
 }
 
 #define SIGN_BIT ((uint64_t)1 << 63)

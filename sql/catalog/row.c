@@ -442,91 +442,84 @@ static enum status damaged(struct err *err, const struct table *t, const char *w
     return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED, "table \"%s\": %s", t->name, what);
 }
 
-/* A reader whose address goes to no other file can stay in registers: so this and take_raw() work on copies or in place. */
-static inline uint64_t long_varint(struct rd *r)
-{
-    struct rd copy = *r;
-    uint64_t v = rd_varint(&copy);
+/* The readers of a value take a position and return the next one, or NULL if the value is malformed.
+ * Unlike a struct rd, a position stays in a register. */
 
-    r->ptr = copy.ptr;
-    r->bad = copy.bad;
-    return v;
+static __attribute__((noinline)) const uint8_t *long_varint(const uint8_t *at, const uint8_t *end,
+                                                            uint64_t *out)
+{
+    struct rd r = {at, end, false};
+
+    *out = rd_varint(&r);
+    return r.bad ? NULL : r.ptr;
 }
 
-static inline struct bytes take_raw(struct rd *r, size_t len)
+/* A varint of 2 to 8 bytes is decoded from one word, without a branch on its length. */
+static inline const uint8_t *get_varint(const uint8_t *at, const uint8_t *end, uint64_t *out)
 {
-    r->bad |= rd_left(r) < len;
-    if (r->bad)
-        return bytes_of(NULL, 0);
-    r->ptr += len;
-    return bytes_of(r->ptr - len, len);
-}
+    uint64_t word = 0, stops = 0, v;
 
-/* Most varints of a row are one byte, and nearly all others two or three. */
-static inline uint64_t varint(struct rd *r)
-{
-    const uint8_t *p = r->ptr;
-    uint64_t v;
-
-    if (p < r->end && p[0] < 0x80)
-        return *r->ptr++;
-    if (rd_left(r) < 3 || (p[1] >= 0x80 && p[2] >= 0x80))
-        return long_varint(r);
-    v = (p[0] & 0x7fu) | (p[1] & 0x7fu) << 7;
-    r->ptr += p[1] < 0x80 ? 2 : 3;
-    return p[1] < 0x80 ? v : v | (uint64_t)p[2] << 14;
-}
-
-static inline struct bytes content(struct rd *r)
-{
-    return take_raw(r, (size_t)varint(r));
-}
-
-/* Reads one field's content; the column's type says what it must be. */
-static inline __attribute__((always_inline)) enum status
-get_field(struct rd *r, unsigned kind, const struct table *t, const struct column *c,
-          struct datum *out, struct arena *mem, struct err *err)
-{
-    uint64_t bits;
-    struct bytes s;
-
-    if (kind != (unsigned)kind_of(c->type))
-        return damaged(err, t, "a stored field does not match the type of its column");
-    datum_set_null(out, c->type);
-    out->null = false;
-    if (kind == FIELD_INT) {
-        bits = varint(r);
-        bits = (bits >> 1) ^ (~(bits & 1) + 1);
-        if (c->type == TYPE_BOOL)
-            out->b = bits != 0;
-        else
-            out->i = (int64_t)bits;
-    } else if (kind == FIELD_DOUBLE) {
-        s = take_raw(r, sizeof bits);
-        bits = r->bad ? 0 : rd_u64(&(struct rd){s.ptr, s.ptr + s.len, false});
-        memcpy(&out->d, &bits, sizeof bits);
-    } else {
-        s = content(r);
-        if (r->bad)
-            return damaged(err, t, "a stored row is truncated");
-        if (type_ops(c->type)->unpack != NULL)
-            return type_ops(c->type)->unpack(s, mem, out, err);
-        out->s = s;
+    if (at < end && *at < 0x80) {
+        *out = *at;
+        return at + 1;
     }
-    return r->bad ? damaged(err, t, "a stored row is truncated") : ST_OK;
+    if ((size_t)(end - at) >= sizeof word) {
+        memcpy(&word, at, sizeof word);
+        word = le64toh(word);
+        stops = ~word & 0x8080808080808080u;
+    }
+    if (stops == 0) {
+        at = long_varint(at, end, &v);
+        *out = v;
+        return at;
+    }
+    word &= stops ^ (stops - 1);
+    word = (word & 0x007f007f007f007fu) | (word & 0x7f007f007f007f00u) >> 1;
+    word = (word & 0x00003fff00003fffu) | (word & 0x3fff00003fff0000u) >> 2;
+    *out = (word & 0x000000000fffffffu) | (word & 0x0fffffff00000000u) >> 4;
+    return at + __builtin_ctzll(stops) / 8 + 1;
 }
 
-static bool skip_field(struct rd *r, unsigned kind)
+/* Passes a field's content. *out is the number of a FIELD_INT; for the other kinds it is the length
+ * of the content, which ends at the returned position. */
+static inline const uint8_t *get_content(const uint8_t *at, const uint8_t *end, unsigned kind,
+                                         uint64_t *out)
 {
     if (kind == FIELD_INT)
-        (void)varint(r);
+        return get_varint(at, end, out);
+    if (kind == FIELD_BYTES)
+        at = get_varint(at, end, out);
     else if (kind == FIELD_DOUBLE)
-        (void)take_raw(r, sizeof(double));
-    else if (kind == FIELD_BYTES)
-        (void)content(r);
+        *out = sizeof(double);
     else
-        return false;
-    return !r->bad;
+        return NULL;
+    return at == NULL || *out > (size_t)(end - at) ? NULL : at + *out;
+}
+
+/* Makes a datum of what get_content() returned. *io_slot is a datum of the column's type. */
+static inline enum status set_field(const struct table *t, unsigned kind, uint64_t content,
+                                    const uint8_t *behind, struct datum *io_slot, struct arena *mem,
+                                    struct err *err)
+{
+    enum sql_type type = io_slot->type;
+
+    if (kind != (unsigned)kind_of(type))
+        return damaged(err, t, "a stored field does not match the type of its column");
+    io_slot->null = false;
+    if (kind == FIELD_INT && type == TYPE_BOOL) {
+        io_slot->b = content != 0;
+    } else if (kind == FIELD_INT) {
+        io_slot->i = (int64_t)((content >> 1) ^ (~(content & 1) + 1));
+    } else if (kind == FIELD_DOUBLE) {
+        uint64_t bits = rd_u64(&(struct rd){behind - content, behind, false});
+
+        memcpy(&io_slot->d, &bits, sizeof bits);
+    } else if (type_ops(type)->unpack != NULL) {
+        return type_ops(type)->unpack(bytes_of(behind - content, content), mem, io_slot, err);
+    } else {
+        io_slot->s = bytes_of(behind - content, content);
+    }
+    return ST_OK;
 }
 
 /* Columns that the table has got since the row was written. */
@@ -541,43 +534,53 @@ static void put_missing(const struct table *t, uint64_t version, const bool *wan
 
 /* Fields come in order of column position; ids grow with it, so one walk serves both. It ends behind the last column
  * that is wanted. */
-static inline __attribute__((always_inline)) enum status
-decode_value(const struct table *t, struct bytes value, const bool *want, size_t n_columns,
-             struct datum *slots, struct arena *mem, struct err *err)
+static enum status decode_value(const struct table *t, struct bytes value, const bool *want,
+                                size_t n_columns, struct datum *slots, struct arena *mem,
+                                struct err *err)
 {
-    struct rd r = rd_of(value);
-    uint64_t format = varint(&r); /* one byte */
-    uint64_t version = varint(&r);
+    const uint8_t *at = value.ptr, *end = at + value.len;
+    const struct column *column = t->columns;
+    uint64_t version, tag, content;
     size_t c = 0;
 
-    if (r.bad || format != ROW_FORMAT)
+    if (value.len == 0 || *at != ROW_FORMAT || (at = get_varint(at + 1, end, &version)) == NULL)
         return damaged(err, t, "a row has an unknown format");
     if (version < t->missing_until)
         put_missing(t, version, want, n_columns, slots);
-    while (rd_left(&r) > 0) {
-        uint64_t tag = varint(&r);
-        uint64_t id = tag >> FIELD_KIND_BITS;
-        unsigned kind = (unsigned)(tag & ((1u << FIELD_KIND_BITS) - 1));
+    while (c < n_columns && at < end) {
+        unsigned kind;
 
-        while (c < n_columns && t->columns[c].id < id)
-            c++;
-        if (c == n_columns)
-            return r.bad ? damaged(err, t, "a stored row is truncated") : ST_OK;
-        if (t->columns[c].id == id && want[c]) {
-            enum status st = get_field(&r, kind, t, &t->columns[c], &slots[c], mem, err);
+        at = get_varint(at, end, &tag);
+        if (at == NULL)
+            return damaged(err, t, "a stored row is truncated");
+        for (; column->id < tag >> FIELD_KIND_BITS; column++)
+            if (++c == n_columns)
+                return ST_OK;
+        kind = (unsigned)(tag & ((1u << FIELD_KIND_BITS) - 1));
+        at = get_content(at, end, kind, &content);
+        if (at == NULL)
+            return damaged(err, t, "a stored row is truncated or has a field of an unknown kind");
+        if (column->id != tag >> FIELD_KIND_BITS)
+            continue;
+        if (want[c]) {
+            enum status st;
 
+            datum_set_null(&slots[c], column->type);
+            st = set_field(t, kind, content, at, &slots[c], mem, err);
             if (st != ST_OK)
                 return st;
-        } else if (!skip_field(&r, kind)) {
-            return damaged(err, t, "a stored row is truncated or has a field of an unknown kind");
         }
+        column++;
+        c++;
     }
     return ST_OK;
 }
 
 /* The same for an image whose columns are in another order than the fields. */
-static enum status decode_reordered(const struct table *t, struct bytes value, const bool *want,
-                                    struct datum *slots, struct arena *mem, struct err *err)
+static __attribute__((noinline)) enum status decode_reordered(const struct table *t,
+                                                              struct bytes value, const bool *want,
+                                                              struct datum *slots,
+                                                              struct arena *mem, struct err *err)
 {
     const struct table *original = t->original;
     bool *wanted = arena_alloc(mem, original->n_columns);
@@ -604,7 +607,7 @@ struct bytes row_value_fields(struct bytes value)
     struct rd r = rd_of(value);
 
     (void)rd_u8(&r);
-    (void)varint(&r);
+    (void)rd_varint(&r);
     return bytes_of(r.ptr, rd_left(&r));
 }
 
@@ -632,9 +635,10 @@ static enum status decode_parts(struct rd *r, const struct table *t, const struc
     return r->bad ? damaged(err, t, "a key is malformed") : ST_OK;
 }
 
-static enum status decode_key(const struct table *t, const struct index *ix, struct bytes key,
-                              const bool *want, struct datum *slots, struct arena *mem,
-                              struct err *err)
+static __attribute__((noinline)) enum status decode_key(const struct table *t,
+                                                        const struct index *ix, struct bytes key,
+                                                        const bool *want, struct datum *slots,
+                                                        struct arena *mem, struct err *err)
 {
     const struct index *primary = &t->indexes[0];
     struct rd r = rd_of(key);
@@ -674,19 +678,19 @@ enum status row_decode(const struct table *t, const struct index *ix, struct byt
                        struct bytes value, const bool *want, struct datum *slots, struct arena *mem,
                        struct err *err)
 {
-    size_t n_columns = 0; /* up to the last that is wanted */
+    size_t n_columns = t->n_columns; /* up to the last that is wanted */
     enum status st = ST_OK;
 
-    for (size_t c = 0; c < t->n_columns; c++) {
-        if (!want[c])
-            continue;
-        datum_set_null(&slots[c], t->columns[c].type);
-        n_columns = c + 1;
-    }
-    TRY(decode_key(t, ix, key, want, slots, mem, err));
+    while (n_columns > 0 && !want[n_columns - 1])
+        n_columns--;
+    for (size_t c = 0; c < n_columns; c++)
+        if (want[c])
+            datum_set_null(&slots[c], t->columns[c].type);
+    if (!ix->primary || parts_wanted(ix, want) > 0)
+        TRY(decode_key(t, ix, key, want, slots, mem, err));
     if (t->reordered)
         return decode_reordered(t, value, want, slots, mem, err);
-    TRY(decode_value(t, value, want, n_columns, slots, mem, err));
+    return decode_value(t, value, want, n_columns, slots, mem, err);
 out:
     return st;
 }
@@ -696,11 +700,14 @@ enum status row_entry_pk(const struct table *t, const struct index *ix, struct b
 {
     struct rd r = rd_of(entry);
     struct datum v;
+    size_t table_len; /* of the database and table ids, with which the row's key begins too */
 
     if (t->n_levels > 0) /* the parts stand there, but a row's key has more between them */
         return ST_NOTFOUND;
-    for (int i = 0; i < 3; i++)
-        (void)key_get_id(&r);
+    (void)key_get_id(&r);
+    (void)key_get_id(&r);
+    table_len = entry.len - rd_left(&r);
+    (void)key_get_id(&r);
     if (index_is_inverted(ix))
         (void)row_get_term(&r, mem);
     for (size_t i = 0; !index_is_inverted(ix) && i < ix->n_parts; i++)
@@ -709,8 +716,8 @@ enum status row_entry_pk(const struct table *t, const struct index *ix, struct b
         return damaged(err, t, "a key is malformed");
     if (rd_left(&r) == 0)
         return ST_NOTFOUND;
-    buf_reset(out);
-    row_put_prefix(out, t->id, t->indexes[0].id);
+    buf_assign(out, bytes_of(entry.ptr, table_len));
+    key_put_id(out, t->indexes[0].id);
     buf_put(out, r.ptr, rd_left(&r));
     return ST_OK;
 }

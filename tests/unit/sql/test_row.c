@@ -167,6 +167,38 @@ static void row_damaged_value_is_an_error(void **state)
     assert_string_equal(err.sqlstate, SQLSTATE_DATA_CORRUPTED);
 }
 
+/* The first field is followed by enough bytes for a load of a whole word, the last one is not. */
+static void row_integers_of_every_length_round_trip(void **state)
+{
+    static const struct column ints[] = {{.id = 1, .type = TYPE_INT8},
+                                         {.id = 2, .type = TYPE_INT8},
+                                         {.id = 40, .type = TYPE_TEXT},
+                                         {.id = 5000, .type = TYPE_INT8}};
+    static const struct index pk = {.id = 1, .primary = true, .parts = pk_parts, .n_parts = 1};
+    static const struct table t = {
+        .id = 300, .version = 200, .columns = ints, .n_columns = 4, .indexes = &pk, .n_indexes = 1};
+    static const bool both[] = {false, true, false, true}, last[] = {false, false, false, true};
+    struct fixture *f = *state;
+    struct datum out[4];
+
+    for (unsigned i = 0; i < 4 * 64; i++) {
+        uint64_t bits = (i & 2 ? UINT64_MAX : 0x9a5b3c7d1e6f4821u) >> i / 4;
+        const struct datum v = {.type = TYPE_INT8, .i = (int64_t)(i & 1 ? ~bits : bits)};
+        struct bytes none = {0}, value;
+
+        buf_reset(&f->value);
+        row_value(&f->value, &t, &pk, (struct datum[]){v, v, text("12345678"), v});
+        value = buf_bytes(&f->value);
+        assert_int_equal(row_decode(&t, &pk, none, value, both, out, &f->mem, NULL), ST_OK);
+        assert_int_equal(out[1].i, v.i);
+        assert_int_equal(out[3].i, v.i);
+        assert_int_equal(row_decode(&t, &pk, none, value, last, out, &f->mem, NULL), ST_OK);
+        assert_int_equal(out[3].i, v.i);
+        value.len--;
+        assert_int_equal(row_decode(&t, &pk, none, value, last, out, &f->mem, NULL), ST_REJECT);
+    }
+}
+
 static void row_key_of_another_index_is_an_error(void **state)
 {
     struct fixture *f = *state;
@@ -526,6 +558,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(row_unique_entry_with_null_carries_primary_key, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(row_damaged_value_is_an_error, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(row_integers_of_every_length_round_trip, set_up, tear_down),
         cmocka_unit_test_setup_teardown(row_key_of_another_index_is_an_error, set_up, tear_down),
         cmocka_unit_test_setup_teardown(row_numeric_keys_keep_order, set_up, tear_down),
         cmocka_unit_test_setup_teardown(row_numeric_keys_ignore_trailing_zeros, set_up, tear_down),
