@@ -101,6 +101,9 @@ struct reducer {
     struct reduced_agg *aggs;
     size_t n_keys, n_aggs;
     size_t states_size;
+    bool computes;     /* it has a key, a FILTER or an argument that is not a plain column */
+    bool keeps_values; /* it has a key, min or max, so a long value can get into the summary */
+    uint8_t *states;   /* of the last row's group; NULL before the first */
     struct datum *key; /* of the row at hand */
     struct arena groups_mem;
     struct hash_table *groups; /* the payload is the states */
@@ -143,6 +146,7 @@ static bool get_keys(struct rd *in, struct reducer *r)
         if (e == NULL || !can_travel(e->type))
             return false;
     }
+    r->computes = r->keeps_values = n > 0;
     return true;
 }
 
@@ -161,6 +165,9 @@ static bool get_aggs(struct rd *in, struct reducer *r)
         a->value = a->arg == NULL ? NULL : bx_peek(a->arg, &r->scan.ev);
         if (a->value == NULL)
             a->value = &a->computed;
+        a->passes = true;
+        r->computes |= a->filter != NULL || (a->arg != NULL && a->value == &a->computed);
+        r->keeps_values |= a->agg->first_of_type;
         a->offset = r->states_size;
         r->states_size += (a->agg->state_size + STATE_ALIGN - 1) / STATE_ALIGN * STATE_ALIGN;
     }
@@ -206,7 +213,6 @@ static enum status eval_row(struct reducer *r, struct err *err)
     for (size_t i = 0; i < r->n_aggs; i++) {
         struct reduced_agg *a = &r->aggs[i];
 
-        a->passes = true;
         if (a->filter != NULL)
             TRY(bx_true(a->filter, ev, &a->passes, err));
         if (a->passes && a->arg != NULL && a->value == &a->computed)
@@ -242,8 +248,6 @@ static uint8_t *find_states(struct reducer *r)
     struct hash_entry *e;
     uint8_t *states;
 
-    if (r->n_keys == 0 && r->n_rows > 0)
-        return hash_at(r->groups, 0)->payload;
     hash = row_hash(r->key, r->n_keys);
     e = hash_find(r->groups, r->key, hash, &pos);
     if (e != NULL)
@@ -259,19 +263,20 @@ static enum txn_reduced reduce_row(void *reducer, struct bytes key, struct bytes
 {
     struct reducer *r = reducer;
     enum pushed_verdict verdict = pushed_ask(&r->scan, key, value);
-    uint8_t *states;
     struct err err;
 
     if (verdict == PUSHED_FAILS)
         return TXN_ROW_TAKEN;
-    if (verdict == PUSHED_UNKNOWN || eval_row(r, &err) != ST_OK || is_too_long(r))
+    if (verdict == PUSHED_UNKNOWN || (r->computes && eval_row(r, &err) != ST_OK) ||
+        (r->keeps_values && is_too_long(r)))
         return TXN_ROW_LEFT;
-    states = find_states(r);
+    if (r->n_keys > 0 || r->states == NULL)
+        r->states = find_states(r);
     for (size_t i = 0; i < r->n_aggs; i++) {
         const struct reduced_agg *a = &r->aggs[i];
         enum status st = !a->passes ? ST_OK
-                                    : agg_step(a->agg, &r->scan.env, states + a->offset, a->value,
-                                               &r->groups_mem, &err);
+                                    : agg_step(a->agg, &r->scan.env, r->states + a->offset,
+                                               a->value, &r->groups_mem, &err);
 
         ASSERT(st == ST_OK); /* agg_can_combine() */
     }
