@@ -408,50 +408,6 @@ void wire_end_tls(struct wire *w)
     (void)wire_send_now(w); /* nobody waits for a client that does not listen */
 }
 
-size_t wire_begin(struct wire *w, char type)
-{
-    size_t at = w->out.len;
-    uint8_t *p = buf_extend(&w->out, 5);
-
-    p[0] = (uint8_t)type;
-    return at + 1;
-}
-
-void wire_end(struct wire *w, size_t handle)
-{
-    ASSERT(handle + 4 <= w->out.len);
-    wire_set_u32(&w->out, handle, (uint32_t)(w->out.len - handle));
-}
-
-void wire_set_u32(struct buf *out, size_t at, uint32_t v)
-{
-    uint8_t *p = out->ptr + at;
-
-    p[0] = (uint8_t)(v >> 24);
-    p[1] = (uint8_t)(v >> 16);
-    p[2] = (uint8_t)(v >> 8);
-    p[3] = (uint8_t)v;
-}
-
-void wire_put_u8(struct wire *w, uint8_t v)
-{
-    *buf_extend(&w->out, 1) = v;
-}
-
-void wire_put_u16(struct wire *w, uint16_t v)
-{
-    uint8_t *p = buf_extend(&w->out, 2);
-
-    p[0] = (uint8_t)(v >> 8);
-    p[1] = (uint8_t)v;
-}
-
-void wire_put_u32(struct wire *w, uint32_t v)
-{
-    (void)buf_extend(&w->out, 4); /* filled by offset below */
-    wire_set_u32(&w->out, w->out.len - 4, v);
-}
-
 void wire_put_str(struct wire *w, const char *s)
 {
     size_t start = w->out.len;

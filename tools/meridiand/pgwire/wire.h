@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "base/check.h"
 #include "base/memory_pool.h"
 #include "base/tls.h"
 
@@ -100,13 +101,47 @@ bool wire_flush(struct wire *w);
 bool wire_send_now(struct wire *w);
 
 /* A message: begin, put, end. Begin returns the handle that end wants. */
-size_t wire_begin(struct wire *w, char type);
-void wire_end(struct wire *w, size_t handle);
-void wire_put_u8(struct wire *w, uint8_t v);
-void wire_put_u16(struct wire *w, uint16_t v);
-void wire_put_u32(struct wire *w, uint32_t v);
+static inline void wire_set_u32(struct buf *out, size_t at, uint32_t v)
+{
+    v = htobe32(v);
+    memcpy(out->ptr + at, &v, sizeof v);
+}
+
+static inline size_t wire_begin(struct wire *w, char type)
+{
+    size_t at = w->out.len;
+    uint8_t *p = buf_extend(&w->out, 5);
+
+    p[0] = (uint8_t)type;
+    return at + 1;
+}
+
+static inline void wire_end(struct wire *w, size_t handle)
+{
+    ASSERT(handle + 4 <= w->out.len);
+    wire_set_u32(&w->out, handle, (uint32_t)(w->out.len - handle));
+}
+
+static inline void wire_put_u8(struct wire *w, uint8_t v)
+{
+    *buf_extend(&w->out, 1) = v;
+}
+
+static inline void wire_put_u16(struct wire *w, uint16_t v)
+{
+    uint8_t *p = buf_extend(&w->out, 2);
+
+    p[0] = (uint8_t)(v >> 8);
+    p[1] = (uint8_t)v;
+}
+
+static inline void wire_put_u32(struct wire *w, uint32_t v)
+{
+    (void)buf_extend(&w->out, 4); /* filled by offset below */
+    wire_set_u32(&w->out, w->out.len - 4, v);
+}
+
 void wire_put_str(struct wire *w, const char *s); /* in `charset`, with its terminating zero */
-void wire_set_u32(struct buf *out, size_t at, uint32_t v);
 
 /* Reads a body front to back; after the first thing that is wrong, `bad` is set and all reads give zero. */
 struct wire_rd {
