@@ -12,6 +12,7 @@
 #include "sql/limits.h"
 #include "sql/types/array.h"
 #include "sql/types/interval.h"
+#include "txn/gateway/near.h"
 #include "txn/gateway/prefetch.h"
 
 /* Spans: the stretches of the index that the path's values name. */
@@ -471,6 +472,8 @@ static enum status open_span(struct node *n, const struct span *s, struct err *e
         o.filter_packed = early_packed;
         o.skip = mixed ? skip_other_tables : NULL;
     }
+    if (!p->scan.index->primary && !p->scan.index_only) /* the rows are read next */
+        txn_expect_more_reads(n->run->o.txn, s->start, o.lock);
     return txn_scan_open(n->run->o.txn, &o, &n->scan.scan, err);
 }
 

@@ -3,8 +3,10 @@
  * serves all who wait; who comes while it is under way shares the next one.
  *
  * A question costs what a read of some rows costs. So the first answer that a transaction wants comes from the leader, and the question is for
- * whoever wants more: the next statement, or the next slice of a scan.
+ * whoever wants more: the next statement, the next slice of a scan, or the rows behind an index.
  */
+#include "txn/gateway/near.h"
+
 #include <stdlib.h>
 
 #include "base/check.h"
@@ -136,6 +138,13 @@ static bool reach(struct txn *t, struct group *g, struct bytes key)
     st = op_run(&op, NULL);
     op_fini(&op);
     return st == ST_OK;
+}
+
+void txn_expect_more_reads(struct txn *t, struct bytes key, enum txn_lock lock)
+{
+    if (t->n_journeys == 0 && txn_lock_mode(t, lock) == 0 && !local_has(t->local, key) &&
+        space_leads(t->s, key) == NULL)
+        t->n_journeys = 1;
 }
 
 struct group *txn_replica_of(struct txn *t, struct bytes start, struct bytes end, bool below)

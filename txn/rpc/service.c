@@ -628,17 +628,21 @@ static enum status admit_locked(struct service *v, struct served *x, struct err 
     return ST_OK;
 }
 
-/* A read by key takes less time than waking a pool thread. The receiving thread serves it, unless
- * it might wait for the disk or have to move intents. */
+/* A read by key and a read index request (T22) take less time than waking a pool thread. The
+ * receiving thread serves them, unless a read might wait for the disk or have to move intents. */
 static bool is_quick(struct served *x, int64_t received_mono)
 {
     struct txn_space *s = x->v->s;
     struct group *g;
     struct err err;
 
-    if (x->type != WIRE_CALL || s->o.hand != NULL || !wire_is_get(x->payload) ||
-        mono_now() - received_mono > INLINE_MAX_US * (int64_t)NS_PER_US ||
-        !engine_is_warm(s->engine) || decode(x, &err) != ST_OK)
+    if (x->type != WIRE_CALL || s->o.hand != NULL ||
+        mono_now() - received_mono > INLINE_MAX_US * (int64_t)NS_PER_US)
+        return false;
+    if (wire_is_kind(x->payload, REQUEST_POINT))
+        return decode(x, &err) == ST_OK;
+    if (!wire_is_kind(x->payload, REQUEST_GET) || !engine_is_warm(s->engine) ||
+        decode(x, &err) != ST_OK)
         return false; /* the pool reports a malformed request */
     g = store_group_at(s->o.store, x->rq.start);
     return g != NULL && !tablet_has_intents(group_tablet(g));

@@ -41,9 +41,9 @@ static inline bool wire_has_reducer(struct bytes in)
 }
 
 /* Looks at a request's kind without decoding the rest. */
-static inline bool wire_is_get(struct bytes in)
+static inline bool wire_is_kind(struct bytes in, enum request_kind kind)
 {
-    return in.len > 1 && in.ptr[1] == REQUEST_GET;
+    return in.len > 1 && in.ptr[1] == kind;
 }
 
 /* What became of a request: its end, or it still waits and should be sent again, or somebody else should be asked: a->where says

@@ -19,6 +19,7 @@
 #include "txn/gateway/bulk_reads.h"
 #include "txn/gateway/key_fence.h"
 #include "txn/gateway/local.h"
+#include "txn/gateway/near.h"
 #include "txn/gateway/prefetch.h"
 #include "txn/rpc/op_time.h"
 
@@ -538,6 +539,7 @@ void txn_prefetch_begin(struct txn *t) {}
 void txn_prefetch_key(struct txn *t, struct bytes key, enum txn_lock lock) {}
 void txn_prefetch_scan(struct txn *t, const struct txn_scan_options *scan) {}
 void txn_prefetch_clear(struct txn *t) {}
+void txn_expect_more_reads(struct txn *t, struct bytes key, enum txn_lock lock) {}
 
 enum status txn_prefetch_fetch(struct txn *t, size_t *out_n, struct err *err)
 {
