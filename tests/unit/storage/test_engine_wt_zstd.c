@@ -284,7 +284,7 @@ static bool is_cold_after_reading(const char *dir, size_t percent, int64_t *out_
         assert_true(mono_now() - began < 60 * (int64_t)NS_PER_S);
     began = mono_now();
     cached_percent = percent;
-    assert_int_equal(read_rows(e, &n, NULL), ST_OK);
+    assert_int_equal(read_rows(e, &n, NULL), ST_NOTFOUND);
     cached_percent = 100;
     cold = !engine_is_warm(e);
     *out_ns = mono_now() - began;
