@@ -451,6 +451,17 @@ bool scan_reduce_for(struct node *n, const struct query *q)
     return n->scan.reduced_for != NULL;
 }
 
+/* Announces that the rows behind the span's entries will be read next. */
+static void expect_rows(struct node *n, const struct span *s)
+{
+    const struct table *t = n->plan->scan.rte->table;
+    struct buf *first_row = &n->run->o.pool->key;
+
+    buf_reset(first_row);
+    row_put_start(first_row, t, &t->indexes[0]);
+    txn_expect_read(n->run->o.txn, s->start, buf_bytes(first_row), lock_of(n));
+}
+
 static enum status open_span(struct node *n, const struct span *s, struct err *err)
 {
     const struct plan *p = n->plan;
@@ -472,8 +483,8 @@ static enum status open_span(struct node *n, const struct span *s, struct err *e
         o.filter_packed = early_packed;
         o.skip = mixed ? skip_other_tables : NULL;
     }
-    if (!p->scan.index->primary && !p->scan.index_only) /* the rows are read next */
-        txn_expect_more_reads(n->run->o.txn, s->start, o.lock);
+    if (!p->scan.index->primary && !p->scan.index_only)
+        expect_rows(n, s);
     return txn_scan_open(n->run->o.txn, &o, &n->scan.scan, err);
 }
 

@@ -140,10 +140,16 @@ static bool reach(struct txn *t, struct group *g, struct bytes key)
     return st == ST_OK;
 }
 
-void txn_expect_more_reads(struct txn *t, struct bytes key, enum txn_lock lock)
+/* With two tablets nothing is saved, and a shared question takes longer than a request for rows. */
+void txn_expect_read(struct txn *t, struct bytes key, struct bytes next, enum txn_lock lock)
 {
-    if (t->n_journeys == 0 && txn_lock_mode(t, lock) == 0 && !local_has(t->local, key) &&
-        space_leads(t->s, key) == NULL)
+    struct group *g;
+
+    if (t->n_journeys > 0 || txn_lock_mode(t, lock) != 0 || local_has(t->local, key))
+        return;
+    g = store_group_at(t->s->o.store, key);
+    if (g != NULL && leader_term(space_leader(g)) == 0 &&
+        range_holds(tablet_range(group_tablet(g)), next))
         t->n_journeys = 1;
 }
 

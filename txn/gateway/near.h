@@ -1,5 +1,5 @@
 /*
- * near.h - lets a caller announce that one read will be followed by more (T22).
+ * near.h - lets a caller announce that one read will be followed by another (T22).
  *
  * Thread: the transaction's.
  */
@@ -8,9 +8,9 @@
 
 #include "txn/txn.h"
 
-/* The read that begins at `key` is not the transaction's last. If it takes no locks and another
- * node leads the key, it may use the replica on this node, as later reads do. Never changes a
- * result. */
-void txn_expect_more_reads(struct txn *t, struct bytes key, enum txn_lock lock);
+/* A read that begins at `key` will be followed by one at or above `next`. If they take no locks and
+ * both keys lie in one tablet that another node leads, the first may already use the replica on this
+ * node, which saves a request. Never changes a result. */
+void txn_expect_read(struct txn *t, struct bytes key, struct bytes next, enum txn_lock lock);
 
 #endif
