@@ -442,7 +442,7 @@ static enum status damaged(struct err *err, const struct table *t, const char *w
     return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED, "table \"%s\": %s", t->name, what);
 }
 
-/* The readers of a value take a position and return the next one, or NULL if the value is malformed.
+/* The readers of a value take a position and return the next one, or NULL if it is malformed.
  * Unlike a struct rd, a position stays in a register. */
 
 static __attribute__((noinline)) const uint8_t *long_varint(const uint8_t *at, const uint8_t *end,

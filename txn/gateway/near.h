@@ -9,8 +9,8 @@
 #include "txn/txn.h"
 
 /* A read that begins at `key` will be followed by one at or above `next`. If they take no locks and
- * both keys lie in one tablet that another node leads, the first may already use the replica on this
- * node, which saves a request. Never changes a result. */
+ * both keys lie in one tablet that another node leads, the first may already use the replica on
+ * this node, which saves a request. Never changes a result. */
 void txn_expect_read(struct txn *t, struct bytes key, struct bytes next, enum txn_lock lock);
 
 #endif

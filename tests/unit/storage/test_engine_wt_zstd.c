@@ -262,14 +262,14 @@ static void damage_row(const char *dir)
 static _Atomic size_t cached_percent = 100;
 
 /* Replaces libc's, which the engine calls only with RWF_NOWAIT. */
-ssize_t preadv2(int fd, const struct iovec *iov, int count, off_t offset, int flags)
+ssize_t preadv2(int fp, const struct iovec *iovec, int count, off_t offset, int flags)
 {
-    size_t len = iov->iov_len * cached_percent / 100;
+    size_t len = iovec->iov_len * cached_percent / 100;
 
     (void)count;
     (void)flags;
     errno = EAGAIN;
-    return len == 0 ? -1 : pread(fd, iov->iov_base, len, offset);
+    return len == 0 ? -1 : pread(fp, iovec->iov_base, len, offset);
 }
 
 /* Reads all rows of a store that was just opened. Returns true if that left the engine cold. */
