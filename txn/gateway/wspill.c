@@ -4,12 +4,14 @@
 
 #include "base/check.h"
 #include "txn/core/keyfilter.h"
+#include "txn/gateway/wspill_blocks.h"
 
 enum { ROW_TOMBSTONE = 1, ROW_TRACKED = 2 };
 enum {
-    PREFIX = 10,      /* 0x00 0xfe, number */
-    SUFFIX = 9,       /* 0x00, inverse */
-    BATCH_ROWS = 256, /* of one engine transaction */
+    PREFIX = WSPILL_PREFIX, /* 0x00 0xfe, number */
+    NUMBERS = 2,            /* of a buffer: one for its rows, one for its blocks */
+    SUFFIX = 9,             /* 0x00, inverse */
+    BATCH_ROWS = 256,       /* of one engine transaction */
     BATCH_BYTES = 256 * 1024,
     FILTER_ROWS_MAX = 3000000, /* keeps the filter below 10 MiB */
     SWEEP_ROWS = 1024,         /* under one cursor */
@@ -31,12 +33,13 @@ struct wspill {
     uint64_t bytes;          /* of keys and values in all rows, at least */
     uint64_t
         held; /* ... that the last sweep left although they are not the last ones of their key */
-    struct buf
-        highest; /* no row has a key above it: a load in order of key asks the engine nothing */
+    /* Rows in blocks do not count for the next three fields until they are unpacked. */
+    struct buf highest; /* no row has a key above it */
     /* The keys of all rows while n_rows <= FILTER_ROWS_MAX. It helps where `highest` does not: in a
      * table with secondary indexes, and in an unsorted load. */
     struct keyfilter filter;
     uint64_t n_rows; /* ever written */
+    struct wspill_blocks blocks;
     struct buf key, value;
 };
 
@@ -59,12 +62,32 @@ enum status wspill_clear(struct engine *e, struct err *err)
     return engine_truncate(e, ENGINE_DATA, bytes_of("\x00\xfe", 2), bytes_of("\x00\xff", 2), err);
 }
 
+static void note_key(struct wspill *s, struct bytes key)
+{
+    if (bytes_cmp(key, buf_bytes(&s->highest)) > 0)
+        buf_assign(&s->highest, key);
+    if (++s->n_rows <= FILTER_ROWS_MAX)
+        keyfilter_add(&s->filter, key);
+    else
+        keyfilter_fini(&s->filter);
+}
+
+static void note_unpacked(void *arg, struct bytes row_key)
+{
+    note_key(arg, bytes_of(row_key.ptr + PREFIX, row_key.len - PREFIX - SUFFIX));
+}
+
 struct wspill *wspill_new(struct wspill_room *room)
 {
     struct wspill *s = xcalloc(1, sizeof *s);
+    uint64_t number = NUMBERS * atomic_fetch_add(&room->n_spill, 1);
+    uint8_t block_prefix[PREFIX];
 
     s->room = room;
-    put_prefix(s->prefix, atomic_fetch_add(&room->n_spill, 1));
+    put_prefix(s->prefix, number);
+    put_prefix(block_prefix, number + 1);
+    wspill_blocks_init(&s->blocks, room->engine, block_prefix,
+                       (struct wspill_unpacked){note_unpacked, s});
     return s;
 }
 
@@ -75,11 +98,12 @@ void wspill_free(struct wspill *s)
 
     if (s == NULL)
         return;
-    put_prefix(end, be64_get(s->prefix + 2) + 1);
+    put_prefix(end, be64_get(s->prefix + 2) + NUMBERS);
     if (s->tried > 0)
         st = engine_truncate(s->room->engine, ENGINE_DATA, bytes_of(s->prefix, PREFIX),
                              bytes_of(end, PREFIX), NULL);
     (void)st; /* what is left is removed when the space opens again */
+    wspill_blocks_fini(&s->blocks);
     free(s->gone);
     buf_fini(&s->highest);
     keyfilter_fini(&s->filter);
@@ -194,17 +218,7 @@ static uint64_t least(uint64_t a, uint64_t b)
     return a < b ? a : b;
 }
 
-static void note_key(struct wspill *s, struct bytes key)
-{
-    if (bytes_cmp(key, buf_bytes(&s->highest)) > 0)
-        buf_assign(&s->highest, key);
-    if (++s->n_rows <= FILTER_ROWS_MAX)
-        keyfilter_add(&s->filter, key);
-    else
-        keyfilter_fini(&s->filter);
-}
-
-/* False: no row has ever had this key. */
+/* False: no row outside of blocks has ever had this key. */
 static bool may_have(const struct wspill *s, struct bytes key)
 {
     return bytes_cmp(key, buf_bytes(&s->highest)) <= 0 &&
@@ -219,6 +233,7 @@ enum status wspill_get(struct wspill *s, struct bytes key, uint64_t seq, struct 
     enum status st;
     bool end;
 
+    TRY(wspill_blocks_unpack(&s->blocks, key, key, err));
     if (!may_have(s, key))
         return ST_NOTFOUND;
     seq = least(seq, s->upto);
@@ -241,6 +256,11 @@ out:
     return st;
 }
 
+static enum status unpack_all(struct wspill *s, struct err *err)
+{
+    return wspill_blocks_unpack(&s->blocks, bytes_of(NULL, 0), bytes_of(NULL, 0), err);
+}
+
 /* Writing. */
 
 static void close_look(struct wspill_writer *x)
@@ -252,12 +272,18 @@ static void close_look(struct wspill_writer *x)
 
 enum status wspill_write_begin(struct wspill *s, struct wspill_writer *out, struct err *err)
 {
-    *out = (struct wspill_writer){.s = s};
+    enum status st = ST_OK;
+
+    *out = (struct wspill_writer){.s = s, .packs = wspill_blocks_pay(&s->blocks)};
     if (engine_room(s->room->engine) != DISK_ROOM)
         return err_set(err, ST_REJECT, SQLSTATE_DISK_FULL,
                        "the transaction's writes do not fit in memory, and the disk is too full to "
                        "spill them");
-    return engine_begin(s->room->engine, &out->x, err);
+    if (!out->packs)
+        TRY(unpack_all(s, err));
+    st = engine_begin(s->room->engine, &out->x, err);
+out:
+    return st;
 }
 
 /* Keys ascend: a cursor that stands behind this one has nothing to seek. */
@@ -297,6 +323,17 @@ out:
     return st;
 }
 
+/* Unpacks the key's older rows, and makes the open block ready for its new ones. */
+static enum status prepare_blocks(struct wspill_writer *x, struct bytes key, struct err *err)
+{
+    struct wspill_blocks *b = &x->s->blocks;
+
+    if (!x->packs || wspill_blocks_take(b, key))
+        return ST_OK;
+    close_look(x);
+    return wspill_blocks_make_room(b, key, err);
+}
+
 enum status wspill_write_key(struct wspill_writer *x, struct bytes key, struct wspill_old *out,
                              struct err *err)
 {
@@ -305,6 +342,7 @@ enum status wspill_write_key(struct wspill_writer *x, struct bytes key, struct w
 
     *out = (struct wspill_old){0, 0};
     TRY(make_room(x, err));
+    TRY(prepare_blocks(x, key, err));
     if (x->s->upto == 0 || !may_have(x->s, key))
         return ST_OK;
     while ((st = look(x, key, &row, err)) == ST_RETRY)
@@ -321,17 +359,21 @@ enum status wspill_write(struct wspill_writer *x, struct bytes key, const struct
                          struct err *err)
 {
     struct wspill *s = x->s;
-    enum status st;
+    enum status st = ST_OK;
 
-    note_key(s, key);
     buf_reset(&s->value);
     buf_put_u8(&s->value,
                (uint8_t)((v->tombstone ? ROW_TOMBSTONE : 0) | (v->tracked ? ROW_TRACKED : 0)));
     buf_put_bytes(&s->value, v->moved);
     buf_put(&s->value, v->value.ptr, v->value.len);
-    TRY(engine_put(x->x, ENGINE_DATA, row_key(s, key, v->seq), buf_bytes(&s->value), err));
-    x->n++;
-    x->bytes += key.len + v->value.len;
+    if (x->packs) {
+        wspill_blocks_add(&s->blocks, key, row_key(s, key, v->seq), buf_bytes(&s->value));
+    } else {
+        note_key(s, key);
+        TRY(engine_put(x->x, ENGINE_DATA, row_key(s, key, v->seq), buf_bytes(&s->value), err));
+        x->n++;
+        x->bytes += key.len + v->value.len;
+    }
     s->bytes += key.len + v->value.len;
 out:
     return st;
@@ -353,6 +395,7 @@ out:
 void wspill_write_drop(struct wspill_writer *x, uint64_t upto)
 {
     close_look(x);
+    wspill_blocks_discard(&x->s->blocks);
     engine_abort(x->x);
     x->x = NULL;
     x->s->tried = upto;
@@ -366,6 +409,7 @@ enum status wspill_write_end(struct wspill_writer *x, uint64_t upto, struct err 
     x->x = NULL;
     close_look(x);
     TRY(engine_commit(last, ENGINE_NOSYNC, err));
+    TRY(wspill_blocks_flush(&x->s->blocks, err));
     x->s->tried = x->s->upto = upto;
 out:
     return st;
@@ -453,6 +497,7 @@ enum status wspill_walk_begin(struct wspill *s, struct bytes from, struct bytes 
 
     *out = (struct wspill_walk){
         .s = s, .mem = mem, .seq = least(seq, s->upto), .limit = limit, .reverse = reverse};
+    TRY(wspill_blocks_unpack(&s->blocks, reverse ? limit : from, reverse ? from : limit, err));
     TRY(engine_cursor_open(s->room->engine, ENGINE_DATA, &out->c, err));
     st = reverse ? engine_seek_before(out->c, at, err) : engine_seek(out->c, at, err);
     if (st == ST_NOTFOUND)
@@ -559,9 +604,9 @@ enum status wspill_sweep(struct wspill *s, size_t live, const struct wspill_hold
     if (s->n_gone <= GONE_MAX && s->bytes <= 2 * (live + s->held) + s->room->memory_max)
         return ST_OK;
     buf_put(&w.at, s->prefix, PREFIX);
-    do
+    st = unpack_all(s, err);
+    while (st == ST_OK)
         st = sweep_slice(&w, err);
-    while (st == ST_OK);
     if (st == ST_NOTFOUND) {
         s->bytes = w.kept;
         s->held = w.held;

@@ -6,6 +6,8 @@
  * there: group state has a group's number behind the 0x00, and user keys begin with 0x01 or more. Nothing of it outlives the
  * process, so the format has no version: wspill_clear() removes what a crash has left.
  *
+ * Rows that nothing has read yet may be packed into blocks (wspill_blocks.h).
+ *
  * For wbuf.c, which says what is still wanted. Each call has a cursor or a commit of its own, for one slice of work. Thread: the
  * transaction's; the room is shared by all.
  */
@@ -56,6 +58,7 @@ struct wspill_writer {
     struct wspill *s;
     struct engine_txn *x;
     struct engine_cursor *c;
+    bool packs;          /* rows go into blocks (wspill_blocks.h) */
     bool placed, at_end; /* c */
     size_t n, bytes;     /* in x */
 };

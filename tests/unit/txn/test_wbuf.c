@@ -732,6 +732,121 @@ static void new_keys_are_not_looked_up_in_the_engine(void **state)
     rig_close(&g);
 }
 
+enum { SORTED_ROWS = 20000, SORTED_MEMORY = 1024 * 1024 };
+
+static struct bytes sorted_key(char text[static 16], char span, int i)
+{
+    (void)snprintf(text, 16, "%c%07d", span, i);
+    return bytes_str(text);
+}
+
+/* Writes rows and index entries in turn. Each value is its key, `version` and some padding. */
+static void load_sorted(struct wbuf *w, int step, int version)
+{
+    char key[16], value[96];
+
+    for (int i = 0; i < 2 * SORTED_ROWS; i += i % 2 == 0 ? 1 : 2 * step - 1) {
+        (void)sorted_key(key, i % 2 == 0 ? 'r' : 'x', i / 2);
+        (void)snprintf(value, sizeof value, "%s %d %60s", key, version, "");
+        assert_int_equal(wbuf_put(w, bytes_str(key), bytes_str(value), false, 1 << 30, NULL),
+                         ST_OK);
+    }
+}
+
+static void assert_version(struct bytes key, struct bytes value, int version)
+{
+    assert_true(bytes_starts(value, key));
+    assert_int_equal(value.ptr[key.len + 1], '0' + version);
+}
+
+/* Keys whose number is a multiple of `step` have version 2, the others version 1. */
+static void assert_sorted_scan(struct wbuf *w, bool reverse, int step)
+{
+    struct wbuf_reader r = {0};
+    char key[16];
+    enum status st;
+    int n = 0;
+
+    arena_init(&r.mem, 0);
+    st = wbuf_read_from(w, &r, bytes_str(reverse ? "z" : "a"), reverse, UINT64_MAX, NULL);
+    for (; st == ST_OK; st = wbuf_read_next(w, &r, NULL), n++) {
+        int at = reverse ? 2 * SORTED_ROWS - 1 - n : n, i = at % SORTED_ROWS;
+
+        assert_true(bytes_eq(r.row.key, sorted_key(key, at < SORTED_ROWS ? 'r' : 'x', i)));
+        assert_version(r.row.key, r.row.value, step != 0 && i % step == 0 ? 2 : 1);
+    }
+    assert_int_equal(st, ST_NOTFOUND);
+    assert_int_equal(n, 2 * SORTED_ROWS);
+    wbuf_reader_fini(&r);
+}
+
+static void open_sorted(struct rig *g, struct wbuf *w)
+{
+    rig_open(g, false);
+    g->room.memory_max = SORTED_MEMORY;
+    wbuf_init(w);
+    wbuf_use_room(w, &g->room);
+    load_sorted(w, 1, 1);
+}
+
+static void close_sorted(struct rig *g, struct wbuf *w)
+{
+    size_t bytes;
+
+    wbuf_fini(w);
+    assert_int_equal(count_rows(g, &bytes), 0);
+    rig_close(g);
+}
+
+static void sorted_load_spills_in_blocks_that_reads_unpack(void **state)
+{
+    const struct wbuf_value *v;
+    struct wbuf w;
+    struct rig g;
+    char key[16];
+    size_t bytes;
+
+    (void)state;
+    for (int reverse = 0; reverse < 2; reverse++) {
+        open_sorted(&g, &w);
+        assert_in_range(count_rows(&g, &bytes), 1, SORTED_ROWS / 10);
+        for (int i = 0; i < SORTED_ROWS; i += SORTED_ROWS / 4) {
+            assert_int_equal(wbuf_get_at(&w, sorted_key(key, 'r', i), UINT64_MAX, &v, NULL), ST_OK);
+            assert_non_null(v);
+            assert_version(bytes_str(key), v->value, 1);
+        }
+        assert_in_range(count_rows(&g, &bytes), 1, SORTED_ROWS / 4);
+        assert_sorted_scan(&w, reverse, 0);
+        close_sorted(&g, &w);
+    }
+}
+
+static void keys_in_blocks_are_rewritten_and_rolled_back(void **state)
+{
+    static const int steps[] = {1, 7, 3001};
+    struct wbuf w;
+    struct rig g;
+
+    (void)state;
+    for (size_t i = 0; i < 2 * (sizeof steps / sizeof *steps); i++) {
+        bool rolls_back = i % 2 == 1;
+        size_t bytes, mark;
+
+        open_sorted(&g, &w);
+        assert_int_equal(wbuf_spill(&w, NULL), ST_OK);
+        bytes = w.bytes;
+        mark = wbuf_mark(&w);
+        load_sorted(&w, steps[i / 2], 2);
+        assert_int_equal(wbuf_spill(&w, NULL), ST_OK);
+        assert_int_equal(w.n_respilled, 2 * ((SORTED_ROWS - 1) / steps[i / 2] + 1));
+        if (rolls_back)
+            wbuf_go_back(&w, mark);
+        assert_int_equal(w.bytes, bytes);
+        assert_sorted_scan(&w, false, rolls_back ? 0 : steps[i / 2]);
+        close_sorted(&g, &w);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -747,6 +862,8 @@ int main(void)
         cmocka_unit_test(rewritten_keys_take_bounded_room),
         cmocka_unit_test(what_a_crash_left_is_cleared),
         cmocka_unit_test(new_keys_are_not_looked_up_in_the_engine),
+        cmocka_unit_test(sorted_load_spills_in_blocks_that_reads_unpack),
+        cmocka_unit_test(keys_in_blocks_are_rewritten_and_rolled_back),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
