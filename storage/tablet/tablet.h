@@ -131,7 +131,9 @@ enum status tablet_expose(struct tablet *t, tstamp ts, bool reverse, struct byte
                           struct bytes *io_end, struct arena *mem, struct err *err) MRD_CHECKED;
 enum status tablet_expose_key(struct tablet *t, tstamp ts, struct bytes key,
                               struct err *err) MRD_CHECKED;
-/* The same for up to n parts that nobody has asked for; also removes what was dropped. *out_more: something is left to do. */
+/* Returns false if a reader at ts has nothing to expose in [first, last]. Never waits for a move. */
+bool tablet_may_hide(struct tablet *t, tstamp ts, struct bytes first, struct bytes last);
+/* Exposes up to n parts that nobody has asked for; also removes what was dropped. *out_more: something is left to do. */
 enum status tablet_move(struct tablet *t, size_t n, bool *out_more, struct err *err) MRD_CHECKED;
 bool tablet_has_intents(struct tablet *t);  /* of any state: its borders must stay */
 tstamp tablet_unmoved_ts(struct tablet *t); /* the horizon stays below it */

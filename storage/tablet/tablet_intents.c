@@ -386,6 +386,22 @@ out:
 
 /* Asking. */
 
+bool tablet_may_hide(struct tablet *t, tstamp ts, struct bytes first, struct bytes last)
+{
+    struct picked p = {0};
+    struct buf end = {0};
+    bool found;
+
+    if (tablet_unmoved_ts(t) > ts || atomic_load(&t->n_unmoved) == 0)
+        return false;
+    buf_put(&end, last.ptr, last.len);
+    buf_put_u8(&end, 0x00);
+    found = pick_in(t, ts, false, first, buf_bytes(&end), &p);
+    picked_fini(&p);
+    buf_fini(&end);
+    return found;
+}
+
 bool tablet_has_intents(struct tablet *t)
 {
     bool has;

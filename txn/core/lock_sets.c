@@ -61,22 +61,20 @@ static struct lock *set_new(struct lock_table *t, const struct lock *like)
     return l;
 }
 
-/* The set that the key is in, or belongs into; NULL: there is none yet. */
-static struct lock *set_for(const struct lock_owner *o, enum lock_mode mode, struct bytes key)
+/* The set that the point is in, or belongs into; NULL: there is none yet. */
+static struct lock *set_for(const struct lock *point)
 {
-    const struct keytree *sets = sets_of(o, mode);
-    struct keynode *n = keytree_find(sets, key);
+    const struct keytree *sets = sets_of(point->owner, point->mode);
+    struct keynode *n = keytree_below(sets, point->end);
 
     if (n == NULL)
-        n = keytree_below(sets, key);
-    if (n == NULL)
-        n = keytree_at_least(sets, key);
+        n = keytree_at_least(sets, point->node.key);
     return n == NULL ? NULL : KEYTREE_OWNER(n, struct lock_set, own)->lock;
 }
 
 static void add(struct lock_table *t, const struct lock *l)
 {
-    struct lock *set = set_for(l->owner, l->mode, l->node.key), *upper;
+    struct lock *set = set_for(l), *upper;
 
     if (set == NULL) {
         set = set_new(t, l);

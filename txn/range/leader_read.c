@@ -207,6 +207,9 @@ static enum status expose_items(struct leader *l, const struct mvcc_item *items,
 {
     enum status st = ST_OK;
 
+    /* The keys ascend. In a sorted load they lie beyond the previous transaction's intents. */
+    if (!tablet_may_hide(tablet_of(l), t, items[0].key, items[n - 1].key))
+        return ST_OK;
     for (size_t i = 0; i < n && st == ST_OK && tablet_unmoved_ts(tablet_of(l)) <= t; i++)
         st = tablet_expose_key(tablet_of(l), t, items[i].key, err);
     return st;
