@@ -151,8 +151,12 @@ bool sizing_is_current(struct sizing *s, uint64_t epoch)
 
 bool sizing_can_defer(struct sizing *s, uint64_t epoch)
 {
-    return s->now == NULL && s->last != NULL && s->last->epoch == epoch &&
-           written_since(s, s->last) <= DEFER_BYTES;
+    uint64_t written;
+
+    if (s->now != NULL || s->last == NULL || s->last->epoch != epoch)
+        return false;
+    written = written_since(s, s->last);
+    return written <= DEFER_BYTES || written <= s->last->bytes / STALE_PART;
 }
 
 enum status sizing_walk(struct sizing *s, struct engine *e, uint64_t epoch,

@@ -681,8 +681,8 @@ enum status tablet_walk(struct tablet *t, size_t *io_versions, bool *out_more, s
     *out_more = false;
     if (tablet_is_witness(t) || !tablet_usable(t) || range->none)
         return ST_OK;
-    /* While intents are being resolved a walk is soon outdated, and the tablet cannot split. */
-    if (tablet_unmoved_ts(t) != TSTAMP_MAX && sizing_can_defer(&t->sizing, epoch))
+    /* While the tablet has intents a walk is soon outdated, and the tablet cannot split. */
+    if (sizing_can_defer(&t->sizing, epoch) && tablet_has_intents(t))
         return ST_OK;
     return sizing_walk(&t->sizing, t->engine, epoch, range, io_versions, out_more, err);
 }

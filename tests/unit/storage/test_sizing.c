@@ -242,15 +242,32 @@ static void walk_begins_anew_behind_a_split(void **state)
 static void walk_waits_until_intents_are_resolved(void **state)
 {
     struct world *w = *state;
+    struct intents *open;
 
     write_rows(w, 0, 100, 100);
     assert_int_equal(walk(w), 100);
     write_rows(w, 100, 1000, 100);
-    atomic_store(&w->t->unmoved_ts, w->ts);
+    open = intents_add(&w->t->intents, &(struct intents){.state = INTENTS_OPEN});
     assert_int_equal(walk(w), 0);
     assert_true(size_of(w, "").bytes > 1000 * 100);
-    atomic_store(&w->t->unmoved_ts, TSTAMP_MAX);
+    intents_remove(&w->t->intents, open);
     assert_int_equal(walk(w), 1000);
+}
+
+static void walk_of_a_large_tablet_waits_until_it_has_grown_by_half(void **state)
+{
+    const uint64_t mib = 1024 * 1024;
+    struct world *w = *state;
+    struct sizing *s = &w->t->sizing;
+
+    write_rows(w, 0, 100, 100);
+    assert_int_equal(walk(w), 100);
+    (void)intents_add(&w->t->intents, &(struct intents){.state = INTENTS_OPEN});
+    s->last->bytes = 400 * mib;
+    atomic_fetch_add(&s->written, 200 * mib);
+    assert_int_equal(walk(w), 0);
+    atomic_fetch_add(&s->written, 1);
+    assert_int_equal(walk(w), 100);
 }
 
 int main(void)
@@ -264,6 +281,7 @@ int main(void)
         SIZING_TEST(both_parts_of_a_split_and_a_restart_are_walked_anew),
         SIZING_TEST(walk_begins_anew_behind_a_split),
         SIZING_TEST(walk_waits_until_intents_are_resolved),
+        SIZING_TEST(walk_of_a_large_tablet_waits_until_it_has_grown_by_half),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
