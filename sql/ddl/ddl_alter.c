@@ -682,6 +682,12 @@ enum status ddl_alter_actions(struct change *c, const struct table *t,
     return alter(c, (struct alter){.old = t, .s = s, .rows_left = io_rows_left}, err);
 }
 
+enum status ddl_alter_unlocked(struct change *c, const struct table *t,
+                               const struct alter_table_stmt *s, struct err *err)
+{
+    return alter(c, (struct alter){.old = t, .s = s, .unlocked = true}, err);
+}
+
 enum status ddl_alter_inheriting(struct change *c, const struct table *t,
                                  const struct alter_table_stmt *s, struct inheritance from,
                                  struct err *err)

@@ -27,8 +27,9 @@ struct alter {
     size_t n_values;
     size_t *rows_left; /* to be asked; NULL: no matter how many there are */
     bool rewrite;      /* rows get new bytes, under new ids of indexes */
-    bool ask_one; /* new columns must, which are the same in all these rows: one answers for all */
-    bool ask;     /* rows that are there must obey something new */
+    bool ask_one;  /* new columns must, which are the same in all these rows: one answers for all */
+    bool ask;      /* rows that are there must obey something new */
+    bool unlocked; /* rows are read from a snapshot, and locked only afterwards */
 };
 
 /* ddl_alter.c: everything but renaming. *io_rows_left (NULL: all) rows may be asked; if there are more it is 0 afterwards, and
@@ -40,6 +41,10 @@ enum status ddl_alter_actions(struct change *c, const struct table *t,
 enum status ddl_alter_inheriting(struct change *c, const struct table *t,
                                  const struct alter_table_stmt *s, struct inheritance from,
                                  struct err *err) MRD_CHECKED;
+/* Like ddl_alter_actions() for any number of rows, but does not make writers wait while it reads
+ * them. ST_ABORT: the table was written meanwhile. */
+enum status ddl_alter_unlocked(struct change *c, const struct table *t,
+                               const struct alter_table_stmt *s, struct err *err) MRD_CHECKED;
 enum status alter_find_column(const struct alter *a, const char *name, struct column **out,
                               struct err *err) MRD_CHECKED;
 enum status alter_no_column(const struct alter *a, const char *name, struct err *err) MRD_CHECKED;
@@ -78,6 +83,13 @@ enum status alter_set_identity(struct alter *a, const struct alter_action *x,
                                struct err *err) MRD_CHECKED;
 enum status alter_drop_identity(struct alter *a, const struct alter_action *x,
                                 struct err *err) MRD_CHECKED;
+/* ddl_optimistic.c */
+/* Tries ADD PRIMARY KEY without jobs. If *out_done is false, the table is as it was. */
+enum status ddl_try_key_in_one_pass(const struct ddl_env *env, const struct alter_table_stmt *s,
+                                    bool *out_done, tstamp *out_ts, struct err *err) MRD_CHECKED;
+/* Locks the rows that an unlocked change has read. ST_ABORT: they have or had a writer. */
+enum status alter_lock_unchanged(const struct alter *a, struct err *err) MRD_CHECKED;
+
 /* ddl_rewrite.c: the one action has converted a column. If a job can write the rows, and they are many, it is made (change.job), and the table is put. */
 enum status alter_rewrite_by_job(struct alter *a, struct err *err) MRD_CHECKED;
 /* ddl_rows.c: does the table have at least *rows_left rows? They are counted without locks. */

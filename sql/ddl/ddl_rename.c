@@ -345,7 +345,8 @@ static void order_by_key(const struct ddl_env *env, const struct alter_table_stm
             s->table.name, why.msg);
 }
 
-/* Of a large table: its columns become NOT NULL, and get a unique index that is called the primary key. Then the rows are moved there. */
+/* Adds the key of a large table. If one pass cannot do that, jobs make its columns NOT NULL, build
+ * a unique index that is called the primary key, and move the rows there. */
 static enum status add_primary_key(const struct ddl_env *env, const struct alter_table_stmt *s,
                                    tstamp *out_ts, struct err *err)
 {
@@ -353,8 +354,12 @@ static enum status add_primary_key(const struct ddl_env *env, const struct alter
     bool nullable[CATALOG_KEY_PARTS_MAX] = {false};
     struct nullable n = {s, nullable};
     tstamp ts;
+    bool done;
     enum status st = ST_OK;
 
+    TRY(ddl_try_key_in_one_pass(env, s, &done, out_ts, err));
+    if (done)
+        return ST_OK;
     TRY(ddl_change(env, note_nullable, &n, NULL, &ts, err));
     for (size_t i = 0; i < names->n; i++) {
         if (nullable[i])

@@ -1,6 +1,7 @@
 /*
  * Rows that are there when their table changes: do they obey what is new, and what do they look like from now on? Part of the
  * change's own transaction, which locks them all for reading: writers of this table wait until it is committed, nobody else does.
+ * An unlocked change takes that lock only after the last row (ddl_optimistic.c).
  */
 #include "base/check.h"
 #include "sql/catalog/row.h"
@@ -315,6 +316,18 @@ out:
     return st;
 }
 
+static enum status open_snapshot(const struct alter *a, struct txn_scan **out, struct err *err)
+{
+    struct change *c = a->b.c;
+    enum status st;
+
+    TRY(ddl_claim_table(c, a->old, err));
+    TRY(txn_look(c->txn, err));
+    TRY(scan_table(c->txn, a->old, TXN_LOCK_LOOSE, 0, out, err));
+out:
+    return st;
+}
+
 static enum status walk_rows(struct alter *a, struct err *err)
 {
     bool all = a->rewrite || a->ask || !a->ask_one;
@@ -324,13 +337,16 @@ static enum status walk_rows(struct alter *a, struct err *err)
     enum status st = ST_OK;
 
     TRY(walk_init(&w, a, err));
-    TRY(ddl_open_rows(a->b.c, a->old, all ? 0 : 1, &scan, err));
+    TRY(a->unlocked ? open_snapshot(a, &scan, err)
+                    : ddl_open_rows(a->b.c, a->old, all ? 0 : 1, &scan, err));
     while ((all || w.n_rows == 0) && (st = txn_scan_next(scan, &key, &value, err)) == ST_OK)
         TRY(take_row(&w, key, value, err));
     if (st == ST_OK || st == ST_NOTFOUND)
         st = ask_end(&w.ask, err);
     if (st == ST_OK && a->rewrite)
         st = ask_referrers(a, err);
+    if (st == ST_OK && a->unlocked)
+        st = alter_lock_unchanged(a, err);
 out:
     txn_scan_close(scan);
     ask_fini(&w.ask);

@@ -1,6 +1,7 @@
 /* Reads of read-write transactions that take no locks, and the moment when these are made up for: T19. */
 #include "base/check.h"
 #include "base/clock.h"
+#include "txn/gateway/unchanged.h"
 #include "txn/space_int.h"
 
 /* Reads at this moment will go by the schema that is set. */
@@ -129,43 +130,38 @@ enum status txn_take_wanted(struct txn *t, struct bytes key, enum txn_lock lock,
 }
 
 /* One question for as many stretches as a leader takes. */
-static enum status validate_some(struct txn *t, struct arena *mem, size_t *io_at, struct err *err)
+static enum status validate_some(struct txn *t, struct readset *r, struct arena *mem, size_t *io_at,
+                                 struct err *err)
 {
-    size_t left = t->reads.n - *io_at;
+    size_t left = r->n - *io_at;
     struct op op;
     enum status st;
 
     arena_reset(mem);
     txn_op_init(t, &op, REQUEST_VALIDATE, LOCK_SHARED);
     op.a.mem = mem;
-    op.rq.spans = &t->reads.spans[*io_at];
+    op.rq.spans = &r->spans[*io_at];
     op.rq.n_spans = left < REQUEST_SPANS_MAX ? left : REQUEST_SPANS_MAX;
     st = txn_op_run(t, &op, err);
     if (st == ST_OK) {
         *io_at += op.a.n_got;
         if (op.a.resume.len > 0)
-            t->reads.spans[*io_at].start = arena_copy(&t->reads.mem, op.a.resume);
+            r->spans[*io_at].start = arena_copy(&r->mem, op.a.resume);
     }
     op_fini(&op);
     return st;
 }
 
-enum status txn_validate(struct txn *t, struct err *err)
+/* Locks and empties the read set. */
+static enum status validate_reads(struct txn *t, struct readset *r, struct err *err)
 {
     struct arena mem;
     enum status st = ST_OK;
 
-    if (!t->lockless || t->isolation != TXN_SERIALIZABLE)
-        return ST_OK;
-    t->lockless = false;
-    if (TXN_MUTATED(&t->s->o, written_before_validated))
-        t->reads.n = 0;
-    if (t->reads.n == 0)
-        return ST_OK;
     arena_init(&mem, 0);
-    readset_unite(&t->reads);
-    for (size_t at = 0; at < t->reads.n && st == ST_OK;)
-        st = validate_some(t, &mem, &at, err);
+    readset_unite(r);
+    for (size_t at = 0; at < r->n && st == ST_OK;)
+        st = validate_some(t, r, &mem, &at, err);
     arena_fini(&mem);
     /* Half of it is locked: a later call would take the rest for validated. */
     if (st != ST_OK && st != ST_ABORT) {
@@ -177,8 +173,28 @@ enum status txn_validate(struct txn *t, struct err *err)
                                "could not be locked"),
                        &why);
     }
-    readset_fini(&t->reads);
+    readset_fini(r);
     return st;
+}
+
+enum status txn_validate(struct txn *t, struct err *err)
+{
+    if (!t->lockless || t->isolation != TXN_SERIALIZABLE)
+        return ST_OK;
+    t->lockless = false;
+    if (TXN_MUTATED(&t->s->o, written_before_validated))
+        t->reads.n = 0;
+    return t->reads.n == 0 ? ST_OK : validate_reads(t, &t->reads, err);
+}
+
+enum status txn_lock_unchanged(struct txn *t, struct bytes start, struct bytes end, struct err *err)
+{
+    struct readset span;
+
+    ASSERT(t->read_ts != 0);
+    readset_init(&span);
+    readset_add(&span, start, end);
+    return validate_reads(t, &span, err);
 }
 
 enum status txn_note_read(struct txn *t, struct bytes start, struct bytes end, struct err *err)

@@ -21,6 +21,7 @@
 #include "txn/gateway/local.h"
 #include "txn/gateway/near.h"
 #include "txn/gateway/prefetch.h"
+#include "txn/gateway/unchanged.h"
 #include "txn/rpc/op_time.h"
 
 struct version {
@@ -320,6 +321,13 @@ enum status txn_validate(struct txn *t, struct err *err)
 {
     (void)t; /* at its commit all that it has read must be as it was */
     (void)err;
+    return ST_OK;
+}
+
+enum status txn_lock_unchanged(struct txn *t, struct bytes start, struct bytes end, struct err *err)
+{
+    (void)err;
+    note_read(t, start, end); /* checked at the commit */
     return ST_OK;
 }
 
