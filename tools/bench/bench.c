@@ -121,17 +121,18 @@ struct mrd_pool *bench_open_pool(const char *where, int n_clients)
 void bench_describe(const char *where, int n_nodes, const char *lease, const char *place, char *out,
                     size_t size)
 {
-    char source[64], bound[32];
+    char source[64], bound[32], replicas[32] = "";
 
+    if (n_nodes > 0)
+        (void)snprintf(replicas, sizeof replicas, "%d replicas, ", n_nodes);
     local_cluster_info(where, "TIME", "source", source, sizeof source);
     local_cluster_info(where, "TIME", "bound", bound, sizeof bound);
     if (*source == '\0') /* another server: what it promises is not ours to say */
         (void)snprintf(out, size,
                        "the server reports no clock; durability depends on its configuration");
     else
-        (void)snprintf(
-            out, size,
-            "%d replicas, every commit synced by a majority; clock %s, bound %s; lease %s; "
-            "clients on %s",
-            n_nodes, source, *bound == '\0' ? "?" : bound, lease, place);
+        (void)snprintf(out, size,
+                       "%severy commit synced by a majority; clock %s, bound %s; lease %s; "
+                       "clients on %s",
+                       replicas, source, *bound == '\0' ? "?" : bound, lease, place);
 }

@@ -162,7 +162,9 @@ static int bench_where(struct bench *b, const struct kv_flags *f, const struct p
         return BENCH_USAGE;
     if (f->pool)
         (void)snprintf(b->pool_where, sizeof b->pool_where, "%s", f->where);
-    bench_describe(b->where[0], (int)b->n_pids, "as configured on the servers",
+    if (b->n_pids == 0)
+        (void)fprintf(stderr, "bench: without --pids the servers' CPU and memory show as 0\n");
+    bench_describe(b->where[0], 0, "as configured on the servers",
                    f->pool ? "the URL's nodes, routed by a pool" : "the URL's node", b->setting,
                    sizeof b->setting);
     return bench_cluster(b, p, !f->no_load);

@@ -76,7 +76,7 @@ static void print_setting(const struct metadata_bench *b, const struct metadata_
 {
     char setting[256];
 
-    bench_describe(b->where, (int)b->n_pids,
+    bench_describe(b->where, f->where != NULL ? 0 : (int)b->n_pids,
                    f->start ? f->nodes.opts.lease : "as configured on the servers",
                    b->no_routing ? "all nodes in turn" : "all nodes, routed by a pool", setting,
                    sizeof setting);

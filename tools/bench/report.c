@@ -106,7 +106,7 @@ static const char *part_of(const char *thread)
         {"pg-conn", "sockets, sql, txn: session threads"},
         {"pg-accept", "accepting clients"},
         {"mrd-worker", "consensus and apply"},
-        {"mrd-apply", "apply on further threads"},
+        {"mrd-shard", "the same on further threads"},
         {"mrd-log", "log writer and its syncs"},
         {"mrd-txn", "requests from other nodes, commits"},
         {"mrd-tick", "transactions' timers"},
