@@ -133,7 +133,7 @@ static void run_batch(struct pool_batches *b, uint32_t leader, struct pool_call 
     }
 }
 
-/* The first call of a batch waits only briefly for its turn. False: `wake` is about to be posted. */
+/* The first call of a batch waits only briefly for its turn. False: `wake` will be posted. */
 static bool await_turn(struct pool_batches *b, struct pool_call *first)
 {
     struct mrd_pool *pool = first->stmt->pool;
