@@ -10,7 +10,7 @@ target_sources(meridian_objects PRIVATE
 target_sources(meridian_objects PRIVATE
   cache.c cache_conn.c cache_holders.c cache_listener.c cache_table.c stored_rows.c)
 target_sources(meridian_objects PRIVATE
-  pipeline.c pool.c pool_batch.c pool_conn.c pool_node.c pool_queue.c route_map.c)
+  backlog.c pipeline.c pool.c pool_batch.c pool_conn.c pool_node.c pool_queue.c route_map.c)
 target_compile_options(meridian_objects PRIVATE ${MRD_WARNINGS} -Wno-cast-qual)
 target_include_directories(meridian_objects PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_include_directories(meridian_objects PRIVATE ${CMAKE_SOURCE_DIR}) # the protocol headers

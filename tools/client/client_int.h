@@ -47,6 +47,14 @@ struct node_address {
 };
 
 /* The statements of a connection that were sent, and whose results have not been returned. */
+#define USER_TIMEOUT_MS 15000 /* the default of libpq's tcp_user_timeout */
+
+/* What a pipeline or COPY has sent since the connection was last idle. */
+struct backlog {
+    size_t bytes;
+    bool has_suspended; /* the TCP user timeout */
+};
+
 struct pipeline {
     struct pipeline_entry *first, *last; /* owned */
     size_t n;
@@ -79,6 +87,7 @@ struct mrd_conn {
     struct node_address avoided;     /* it is tried last */
     const struct node_address *only; /* while conn_open_at() dials; otherwise NULL */
     struct pipeline pipeline;
+    struct backlog backlog;
     struct pool_conn *pooled;                       /* its entry in a pool; or NULL */
     void (*between_statements)(struct mrd_conn *c); /* may be NULL */
 };
@@ -175,6 +184,9 @@ MRD_HIDDEN void pipeline_transfer(struct mrd_conn *c);
 MRD_HIDDEN enum mrd_status pipeline_take(struct mrd_conn *c, void **out_tag, struct mrd_rows **out);
 /* Ends the connection, so that the pending statements have unknown outcomes. */
 MRD_HIDDEN void pipeline_break(struct mrd_conn *c);
+/* backlog.c */
+MRD_HIDDEN void backlog_add(struct mrd_conn *c, size_t bytes);
+MRD_HIDDEN void backlog_end(struct mrd_conn *c);
 MRD_HIDDEN void pipeline_forget_stmt(struct mrd_stmt *s);
 MRD_HIDDEN void pipeline_fini(struct mrd_conn *c);
 

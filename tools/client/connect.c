@@ -5,9 +5,12 @@
 #include <string.h>
 #include <time.h>
 
+#define QUOTE(x)   #x
+#define TEXT_OF(x) QUOTE(x)
+
 /* libpq's own defaults wait for minutes. Given first, so that what the caller says wins. */
 static const char *const defaults[][2] = {
-    {"connect_timeout", "3"},  {"tcp_user_timeout", "15000"},
+    {"connect_timeout", "3"},  {"tcp_user_timeout", TEXT_OF(USER_TIMEOUT_MS)},
     {"keepalives_idle", "15"}, {"keepalives_interval", "5"},
     {"keepalives_count", "3"}, {"fallback_application_name", "libmeridian"},
 };

@@ -8,9 +8,11 @@ static void send_data(struct mrd_conn *c, const struct mrd_copy *io)
     char piece[COPY_PIECE];
     long n = -1;
 
-    while (io->read != NULL && (n = io->read(io->arg, piece, sizeof piece)) > 0)
+    while (io->read != NULL && (n = io->read(io->arg, piece, sizeof piece)) > 0) {
+        backlog_add(c, (size_t)n);
         if (PQputCopyData(c->pg, piece, (int)n) != 1)
             break;
+    }
     (void)PQputCopyEnd(c->pg, n == 0 ? NULL : "the client could not read the data");
 }
 
@@ -67,8 +69,10 @@ enum mrd_status mrd_copy(struct mrd_conn *c, const char *sql, const struct mrd_c
     bool began = false;
     int n = 0;
 
-    do
+    do {
         st = copy_once(c, sql, io, rows, &began);
-    while (!began && conn_was_refused(c, st, n++));
+        if (began)
+            backlog_end(c);
+    } while (!began && conn_was_refused(c, st, n++));
     return st;
 }

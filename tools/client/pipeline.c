@@ -48,6 +48,20 @@ static bool put_messages(struct mrd_stmt *s, const struct params *p, struct pipe
     return PQsendQueryPrepared(pg, s->name, n, p->value, p->length, p->format, 0) == 1;
 }
 
+/* An upper estimate of what put_messages() sends. */
+static size_t request_bytes(const struct mrd_stmt *s, const struct params *p)
+{
+    enum { FRAMING = 128, PARAM_FRAMING = 8 };
+    size_t bytes = FRAMING + (s->generation != s->conn->generation ? strlen(s->sql) : 0);
+
+    for (size_t i = 0; i < p->n; i++) {
+        bytes += PARAM_FRAMING;
+        if (p->value[i] != NULL)
+            bytes += p->format[i] == 0 ? strlen(p->value[i]) : (size_t)p->length[i];
+    }
+    return bytes;
+}
+
 static enum mrd_status refuse(struct mrd_conn *c, enum mrd_status st, const char *sqlstate,
                               const char *message)
 {
@@ -84,6 +98,8 @@ enum mrd_status pipeline_send(struct mrd_stmt *s, const struct mrd_value *values
         return conn_misuse(c, "out of memory");
     }
     e->tag = tag;
+    if (pl->n > 0) /* the server reads the first statement at once */
+        backlog_add(c, request_bytes(s, &p));
     *(pl->n == 0 ? &pl->first : &pl->last->next) = e;
     pl->last = e;
     session_state_sending(c, s->sql);
@@ -228,7 +244,8 @@ static void drop_first(struct mrd_conn *c)
     PQclear(pl->error);
     pl->result = pl->error = NULL;
     pl->first = e->next;
-    pl->n--;
+    if (--pl->n == 0)
+        backlog_end(c);
     free(e);
 }
 
