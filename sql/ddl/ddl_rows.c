@@ -205,6 +205,7 @@ out:
 static enum status too_large(const struct alter *a, enum status st, struct err *err)
 {
     if (st == ST_REJECT && a->rewrite && err != NULL &&
+        strstr(err->msg, "index row size") == NULL &&
         (strcmp(err->sqlstate, SQLSTATE_PROGRAM_LIMIT_EXCEEDED) == 0 ||
          strcmp(err->sqlstate, SQLSTATE_CONFIGURATION_LIMIT_EXCEEDED) == 0))
         (void)err_hint(err, "This ALTER TABLE rewrites all rows in one transaction. Add a new "
