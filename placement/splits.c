@@ -168,13 +168,18 @@ static void look_for_pairs(struct splits *s)
     forget_unseen(s);
 }
 
+int64_t splits_thaw_round(struct splits *s)
+{
+    txn_tend_frozen(s->o.space, &(struct txn_patience){.cancel = &s->stop});
+    return SPLITS_LOOK_MS / 2 * (int64_t)NS_PER_MS;
+}
+
 int64_t splits_round(struct splits *s)
 {
     const int64_t look_ns = SPLITS_LOOK_MS * (int64_t)NS_PER_MS;
     const struct txn_patience how = {.cancel = &s->stop};
     bool limited = s->o.limits.bytes != 0 || s->o.limits.keys_per_s != 0;
 
-    txn_tend_frozen(s->o.space, &how);
     txn_write_map(s->o.space, &how);
     if (s->left_ns <= 0) {
         cut_all(s);

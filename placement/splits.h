@@ -8,7 +8,7 @@
  * Neighbours that would be at most half of each limit together, and have been for a while, are joined again: so no border comes and goes. One that
  * people have asked for stays.
  *
- * Threads: one steps splits_round.
+ * Threads: one steps splits_round, and one splits_thaw_round.
  */
 #ifndef MRD_PLACEMENT_SPLITS_H
 #define MRD_PLACEMENT_SPLITS_H
@@ -37,7 +37,10 @@ struct splits_options {
 };
 struct splits *splits_new(const struct splits_options *opts);
 int64_t splits_round(struct splits *s); /* blocks; returns how long to pause until the next */
-void splits_stop(struct splits *s);     /* any thread: what blocks ends */
-void splits_free(struct splits *s);     /* NULL is fine */
+/* Likewise: thaws the tablets of abandoned merges. It needs a thread of its own, because
+ * splits_round() may be waiting for such a tablet. */
+int64_t splits_thaw_round(struct splits *s);
+void splits_stop(struct splits *s); /* any thread: what blocks ends */
+void splits_free(struct splits *s); /* NULL is fine */
 
 #endif

@@ -340,8 +340,10 @@ static void run_splits(void *arg)
     struct sim_node *n = arg;
 
     while (n->up && !n->stopping) {
-        int64_t pause = splits_round(n->splits);
+        int64_t pause;
 
+        (void)splits_thaw_round(n->splits);
+        pause = splits_round(n->splits);
         fiber_sleep(n->world, NULL, pause < 2LL * NS_PER_S ? pause : 2LL * NS_PER_S);
     }
 }

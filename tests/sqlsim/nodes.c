@@ -77,8 +77,9 @@ static void *run_splits(void *node)
 {
     struct node *n = node;
 
-    while (rest(n, splits_round(n->splits)))
-        continue;
+    do
+        (void)splits_thaw_round(n->splits);
+    while (rest(n, splits_round(n->splits)));
     return NULL;
 }
 

@@ -93,7 +93,7 @@ struct server {
     struct rounds split_rounds, leader_rounds, driver_rounds, stats_rounds, lock_rounds,
         health_rounds, drill_rounds, history_rounds, expiry_rounds;
     struct rounds quota_rounds, watch_rounds;
-    struct rounds close_rounds, restore_rounds;
+    struct rounds close_rounds, restore_rounds, thaw_rounds;
     struct idle_closer idle_closer;
     bool histories_stale; /* of history_rounds: the last refresh has failed */
     struct metric *m_history_failures;
@@ -403,6 +403,11 @@ static int64_t split_round(void *arg)
     return splits_round(arg);
 }
 
+static int64_t thaw_round(void *arg)
+{
+    return splits_thaw_round(arg);
+}
+
 static int64_t leader_round(void *arg)
 {
     struct server *sv = arg;
@@ -516,6 +521,7 @@ static enum status start_keepers(struct server *sv, struct err *err)
                         "Failed attempts to read the tables' history settings from the catalog.");
     TRY(rounds_start(&sv->upgrade_rounds, "mrd-version", version_round, sv->upgrade, err));
     TRY(rounds_start(&sv->split_rounds, "mrd-splits", split_round, sv->splits, err));
+    TRY(rounds_start(&sv->thaw_rounds, "mrd-thaw", thaw_round, sv->splits, err));
     TRY(rounds_start(&sv->leader_rounds, "mrd-leaders", leader_round, sv, err));
     TRY(rounds_start(&sv->driver_rounds, "mrd-placement", placement_round, sv->driver, err));
     TRY(rounds_start(&sv->health_rounds, "mrd-health", one_health_round, sv->health, err));
@@ -555,6 +561,7 @@ static void stop_keepers(struct server *sv)
     rounds_stop(&sv->expiry_rounds);
     rounds_stop(&sv->watch_rounds);
     rounds_stop(&sv->split_rounds);
+    rounds_stop(&sv->thaw_rounds);
     rounds_stop(&sv->leader_rounds);
     rounds_stop(&sv->driver_rounds);
     rounds_stop(&sv->stats_rounds);

@@ -154,6 +154,18 @@ static int64_t frozen_max_ns(const struct txn_space *s)
     return s->o.op_timeout_ns / 2;
 }
 
+/* How long a merge waits for its FREEZE. It waits half as long again for its MERGE. */
+static int64_t freeze_wait_ns(struct txn_space *s)
+{
+    return FROZEN_MS * (int64_t)NS_PER_MS + FROZEN_ROUND_TRIPS * atomic_load(&s->farthest_rtt_ns);
+}
+
+/* Tells whether the merge for which a tablet has been frozen this long has given up. */
+static bool is_abandoned(struct txn_space *s, int64_t frozen_ns)
+{
+    return frozen_ns > frozen_max_ns(s) || frozen_ns > freeze_wait_ns(s) * 3 / 2;
+}
+
 /* Whatever it answers. */
 static bool answers(struct txn_space *s, node_id node, struct bytes key)
 {
@@ -198,8 +210,7 @@ static enum status check_replicas(struct txn_space *s, struct bytes at,
 static enum status try_merge(struct txn_space *s, struct bytes at, const struct txn_patience *how,
                              struct err *err)
 {
-    int64_t most =
-        FROZEN_MS * (int64_t)NS_PER_MS + FROZEN_ROUND_TRIPS * atomic_load(&s->farthest_rtt_ns);
+    int64_t most = freeze_wait_ns(s);
     struct txn_patience own = {.cancel = how == NULL ? NULL : how->cancel};
     struct leader_border left = {0}, right = {0};
     enum status st;
@@ -461,7 +472,7 @@ void txn_tend_frozen(struct txn_space *s, const struct txn_patience *how)
         if (tablet_range(group_tablet(g))->frozen == 0)
             continue;
         group_mark(g);
-        if (leader_frozen_ns(space_leader(g), &generation) > frozen_max_ns(s) &&
+        if (is_abandoned(s, leader_frozen_ns(space_leader(g), &generation)) &&
             !(how->cancel != NULL && __atomic_load_n(how->cancel, __ATOMIC_RELAXED)))
             take_back(s, tablet_range(group_tablet(g))->start, generation);
     }

@@ -89,8 +89,10 @@ static struct found look(void)
 
 static void rounds(void)
 {
-    for (size_t i = 0; i < WORLD_NODES; i++)
+    for (size_t i = 0; i < WORLD_NODES; i++) {
+        (void)splits_thaw_round(splits[i]);
         (void)splits_round(splits[i]);
+    }
 }
 
 static bool all_are_small(void *arg)
