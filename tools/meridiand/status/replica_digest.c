@@ -21,6 +21,8 @@ struct node_sum {
 struct comparison {
     const struct cluster_info *info;
     tstamp ts;
+    struct txn_note *dropped; /* the spans that are dropped at `ts` */
+    size_t n_dropped;
     struct node_sum *nodes;
     size_t n_nodes;
 };
@@ -74,6 +76,62 @@ static enum status await_link(const struct cluster_info *info, node_id node, str
     return ST_OK;
 }
 
+static enum status list_dropped(struct comparison *c, struct arena *mem, struct err *err)
+{
+    const struct txn_options opts = {.mode = TXN_READ_ONLY, .read_ts = c->ts};
+    struct txn *t = NULL;
+    size_t n_max = 16;
+    enum status st;
+
+    TRY(txn_begin(c->info->space, &opts, &t, err));
+    do {
+        n_max *= 4;
+        TRY(txn_forgotten(t, TXN_LOCK_NONE, n_max, mem, &c->dropped, &c->n_dropped, err));
+    } while (c->n_dropped == n_max);
+out:
+    txn_free(t);
+    return st;
+}
+
+/* Lowers *io_end to where keys turn from live to dropped or back. Returns whether they are live. */
+static bool next_span(const struct comparison *c, struct bytes start, struct bytes *io_end)
+{
+    bool is_live = true;
+
+    for (size_t i = 0; i < c->n_dropped; i++) {
+        const struct txn_note *d = &c->dropped[i];
+        bool has_begun = bytes_cmp(d->start, start) <= 0;
+        struct bytes border = has_begun ? d->end : d->start;
+
+        if (bytes_cmp(border, start) <= 0)
+            continue;
+        is_live &= !has_begun;
+        if (bytes_cmp(border, *io_end) < 0)
+            *io_end = border;
+    }
+    return is_live;
+}
+
+/* A node without the catalog does not know which spans are dropped, so it is not asked for them. */
+static enum status digest_live_keys(const struct comparison *c, struct bytes start,
+                                    struct bytes end, struct replica_digest *io, struct err *err)
+{
+    enum status st = ST_OK;
+
+    while (bytes_cmp(start, end) < 0) {
+        struct bytes span_end = end;
+        struct mvcc_digest part;
+
+        if (next_span(c, start, &span_end)) {
+            TRY(txn_digest(c->info->space, io->node, start, span_end, c->ts, &part, err));
+            mvcc_digest_add(&io->digest, &part);
+        }
+        start = span_end;
+    }
+out:
+    return st;
+}
+
 static enum status read_replica(const struct comparison *c, const struct txn_tablet *tablet,
                                 struct replica_digest *io, struct err *err)
 {
@@ -83,7 +141,7 @@ static enum status read_replica(const struct comparison *c, const struct txn_tab
     enum status st = await_link(c->info, io->node, &cause);
 
     if (st == ST_OK)
-        st = txn_digest(c->info->space, io->node, tablet->start, end, c->ts, &io->digest, &cause);
+        st = digest_live_keys(c, tablet->start, end, io, &cause);
     if (st == ST_OK)
         return ST_OK;
     (void)err_set(err, ST_REJECT, cause.sqlstate,
@@ -151,6 +209,7 @@ enum status replica_digest_rows(const struct cluster_info *info, group_row_fn fn
 
     arena_init(&mem, 0);
     TRY(txn_stable_ts(info->space, &c.ts, err));
+    TRY(list_dropped(&c, &mem, err));
     do {
         struct bytes start = tablet.end;
 
