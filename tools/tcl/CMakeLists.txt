@@ -8,7 +8,7 @@ set(client ${CMAKE_SOURCE_DIR}/tools/client)
 add_library(mrd_tcl MODULE mrd_tcl.c ${client}/connect.c ${client}/nearest.c ${client}/rows.c ${client}/stmt.c
   ${client}/session_state.c
             ${client}/transaction.c ${client}/value.c)
-foreach(source cache cache_conn cache_holders cache_listener cache_table host_order pipeline
+foreach(source backlog cache cache_conn cache_holders cache_listener cache_table host_order pipeline
     stored_rows)
   target_sources(mrd_tcl PRIVATE ${client}/${source}.c)
 endforeach()
