@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/long_lived.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/name_index.h"
 #include "sql/catalog/publication.h"
@@ -41,7 +42,7 @@ struct snapshot {
 
 static struct snapshot *snapshot_new(void)
 {
-    struct snapshot *s = xcalloc(1, sizeof *s);
+    struct snapshot *s = long_lived_alloc(sizeof *s); /* an idle session keeps one */
 
     atomic_init(&s->refs, 1);
     arena_init(&s->mem, 0);

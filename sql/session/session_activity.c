@@ -241,4 +241,9 @@ void session_shrink(struct session *s)
     arena_fini(&s->simple.plan_mem);
     arena_fini(&s->text_mem);
     run_pool_shrink(&s->pool);
+    if (s->state == SESSION_IDLE && s->txn == NULL) {
+        free(s->used);
+        s->used = NULL;
+        s->n_used = s->cap_used = 0;
+    }
 }

@@ -9,6 +9,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/long_lived.h"
 #include "base/memory_guard.h"
 #include "sql/func/func.h"
 #include "sql/session/route_protocol.h"
@@ -33,18 +34,6 @@ static const char stopping[] = "terminating connection due to administrator comm
 static bool conn_startup(struct conn *c);
 static bool conn_serve(struct conn *c);
 static void conn_end(struct conn *c);
-
-/* jemalloc's; NULL in a program that has another allocator. */
-extern int mallctl(const char *name, void *out, size_t *io_len, void *value, size_t len)
-    __attribute__((weak));
-
-/* A thread's cache reserves whole slabs. A session that was allocated through it would pin one slab
- * for each of its objects, long after the thread has ended. */
-static void use_thread_cache(bool enabled)
-{
-    if (mallctl != NULL)
-        (void)mallctl("thread.tcache.enabled", NULL, NULL, &enabled, sizeof enabled);
-}
 
 static void attach_thread(struct conn *c)
 {
@@ -83,13 +72,14 @@ static void serve_until_parked(struct conn *c)
 void *conn_main(void *conn_take)
 {
     struct conn *c = conn_take;
+    unsigned arena;
     bool has_started;
 
     attach_thread(c);
     c->w.is_ending = &c->ended;
-    use_thread_cache(false);
+    arena = long_lived_begin();
     has_started = conn_startup(c);
-    use_thread_cache(true);
+    long_lived_end(arena);
     if (has_started)
         serve_until_parked(c);
     else
