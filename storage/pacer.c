@@ -18,6 +18,7 @@ void pacer_end_round(struct pacer *p, int64_t mono_ns, double cpu_load)
 {
     double pause_us = PAUSE_US * ((double)p->n_groups - 1) * (cpu_load - 1);
 
+    p->is_overloaded = cpu_load > 1;
     if (p->n_groups < 2 || cpu_load <= 1)
         return;
     ASSERT(!pacer_is_pausing(p)); /* nobody proposes during a pause */

@@ -21,6 +21,7 @@ enum { PACER_PAUSE_MAX_US = 4000 };
 struct pacer {
     _Atomic int64_t resume_mono; /* 0: there is no pause */
     bool has_resumed;            /* a pause ended with this round */
+    bool is_overloaded;          /* threads queued for the CPUs when slots were last proposed */
     size_t n_groups;             /* that have proposed in this round */
 };
 

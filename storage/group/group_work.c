@@ -9,6 +9,7 @@
 enum {
     GATHER_NS = 300 * NS_PER_US,
     LAZY_NS = 20 * NS_PER_MS,
+    GATHER_OVERLOADED = 4,           /* times as long, while threads queue for the CPUs (M22) */
     GATHER_BEHIND_NS = 1 * NS_PER_MS /* while another slot is under way */
 };
 
@@ -85,12 +86,27 @@ static bool may_dawdle_locked(struct group *g)
     return mono < g->gather_mono && !atomic_load(&g->hurried);
 }
 
+static size_t commands_wanted(const struct group *g, const struct pacer *pacer)
+{
+    if (pacer->has_resumed)
+        return 1;
+    return pacer->is_overloaded ? g->usual : (g->usual * 3 + 3) / 4;
+}
+
+static int64_t gather_ns(const struct group *g, const struct pacer *pacer)
+{
+    int64_t ns = g->view.last > g->view.chosen ? GATHER_BEHIND_NS : GATHER_NS;
+
+    return pacer->is_overloaded ? GATHER_OVERLOADED * ns : ns;
+}
+
 /* A slot costs three syncs and a dozen messages whatever it carries, and clients that were answered
  * together come back together: a slot waits a moment for about as many commands as slots lately had; and longer for
  * those whose slot is still under way, or the stragglers would have one of their own. A lone client never waits. */
 static bool worth_a_slot(struct group *g)
 {
-    size_t n, enough = worker_pacer(g->worker)->has_resumed ? 1 : (g->usual * 3 + 3) / 4;
+    const struct pacer *pacer = worker_pacer(g->worker);
+    size_t n, enough = commands_wanted(g, pacer);
     bool go;
 
     pthread_mutex_lock(&g->mu);
@@ -109,7 +125,7 @@ static bool worth_a_slot(struct group *g)
         int64_t mono = store_mono(g->store);
 
         if (g->gather_mono == 0)
-            g->gather_mono = mono + (g->view.last > g->view.chosen ? GATHER_BEHIND_NS : GATHER_NS);
+            g->gather_mono = mono + gather_ns(g, pacer);
         go = mono >= g->gather_mono;
     }
     g->call_at = go || n == 0 ? 1 : enough + g->n_lazy;
