@@ -1,6 +1,5 @@
 #include "base/long_lived.h"
 
-#include <pthread.h>
 #include <stdbool.h>
 
 #include "base/check.h"
@@ -12,30 +11,32 @@ extern int mallctl(const char *name, void *out, size_t *io_len, void *value, siz
 
 enum { MALLOCX_ZERO = 0x40, MALLOCX_TCACHE_NONE = 0x100, MALLOCX_ARENA_SHIFT = 20 };
 
-static pthread_once_t once = PTHREAD_ONCE_INIT;
-static unsigned arena;
-static bool is_created;
-
-static void create_arena(void)
+void long_lived_init(void)
 {
+    unsigned arena;
     size_t len = sizeof arena;
 
-    is_created = mallctl != NULL && mallctl("arenas.create", &arena, &len, NULL, 0) == 0;
+    if (mallctl != NULL)
+        (void)mallctl("arenas.create", &arena, &len, NULL, 0); /* a failure only costs memory */
 }
 
-static bool has_arena(void)
+/* Returns the arena of long_lived_init(), which is the last one. */
+static unsigned last_arena(void)
 {
-    (void)pthread_once(&once, create_arena);
-    return is_created;
+    unsigned n = 1;
+    size_t len = sizeof n;
+
+    (void)mallctl("arenas.narenas", &n, &len, NULL, 0); /* otherwise the first one will do */
+    return n - 1;
 }
 
 void *long_lived_alloc(size_t size)
 {
     void *ptr = NULL;
 
-    if (size > 0 && has_arena())
+    if (size > 0 && mallocx != NULL)
         ptr = mallocx(size, MALLOCX_ZERO | MALLOCX_TCACHE_NONE |
-                                (int)((arena + 1) << MALLOCX_ARENA_SHIFT));
+                                (int)((last_arena() + 1) << MALLOCX_ARENA_SHIFT));
     return ptr != NULL ? ptr : xcalloc(1, size);
 }
 
@@ -52,11 +53,11 @@ static unsigned switch_thread(unsigned to, bool uses_cache)
 
 unsigned long_lived_begin(void)
 {
-    return has_arena() ? switch_thread(arena, false) : 0;
+    return mallctl != NULL ? switch_thread(last_arena(), false) : 0;
 }
 
 void long_lived_end(unsigned previous)
 {
-    if (has_arena())
+    if (mallctl != NULL)
         (void)switch_thread(previous, true);
 }

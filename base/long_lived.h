@@ -10,6 +10,8 @@
 
 #include <stddef.h>
 
+void long_lived_init(void); /* once, when the program starts */
+
 /* Like xcalloc(1, size), but slower. The caller calls free(). */
 void *long_lived_alloc(size_t size);
 

@@ -12,6 +12,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/log_json.h"
+#include "base/long_lived.h"
 #include "base/standard_streams.h"
 #include "tools/build_info/build_info.h"
 #include "tools/meridiand/backup_command.h"
@@ -191,6 +192,7 @@ int main(int argc, char **argv)
         return backup_command(argc - 1, argv + 1);
     if (argc > 1 && strcmp(argv[1], "recover") == 0)
         return recover_command(argc - 1, argv + 1);
+    long_lived_init();
     block_signals(&process.wait_for);
     raise_descriptor_limit();
     options_init(&opts);
