@@ -1,15 +1,11 @@
 #include "base/long_lived.h"
 
 #include <stdbool.h>
-
-#include "base/check.h"
+#include <stddef.h>
 
 /* jemalloc's; NULL in a program that has another allocator. */
-extern void *mallocx(size_t size, int flags) __attribute__((weak));
 extern int mallctl(const char *name, void *out, size_t *io_len, void *value, size_t len)
     __attribute__((weak));
-
-enum { MALLOCX_ZERO = 0x40, MALLOCX_TCACHE_NONE = 0x100, MALLOCX_ARENA_SHIFT = 20 };
 
 void long_lived_init(void)
 {
@@ -28,16 +24,6 @@ static unsigned last_arena(void)
 
     (void)mallctl("arenas.narenas", &n, &len, NULL, 0); /* otherwise the first one will do */
     return n - 1;
-}
-
-void *long_lived_alloc(size_t size)
-{
-    void *ptr = NULL;
-
-    if (size > 0 && mallocx != NULL)
-        ptr = mallocx(size, MALLOCX_ZERO | MALLOCX_TCACHE_NONE |
-                                (int)((last_arena() + 1) << MALLOCX_ARENA_SHIFT));
-    return ptr != NULL ? ptr : xcalloc(1, size);
 }
 
 /* Returns the thread's previous arena. A failure only costs memory. */
@@ -59,5 +45,5 @@ unsigned long_lived_begin(void)
 void long_lived_end(unsigned previous)
 {
     if (mallctl != NULL)
-        (void)switch_thread(previous, true);
+        (void)switch_thread(previous, previous != last_arena());
 }

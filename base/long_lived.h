@@ -8,15 +8,10 @@
 #ifndef MRD_BASE_LONG_LIVED_H
 #define MRD_BASE_LONG_LIVED_H
 
-#include <stddef.h>
-
 void long_lived_init(void); /* once, when the program starts */
 
-/* Like xcalloc(1, size), but slower. The caller calls free(). */
-void *long_lived_alloc(size_t size);
-
 /* All allocations of this thread between the two calls are long-lived. The second takes the result
- * of the first. */
+ * of the first. Pairs may nest. Each flushes the thread's cache, so keep them off hot paths. */
 unsigned long_lived_begin(void);
 void long_lived_end(unsigned previous);
 

@@ -42,7 +42,7 @@ struct snapshot {
 
 static struct snapshot *snapshot_new(void)
 {
-    struct snapshot *s = long_lived_alloc(sizeof *s); /* an idle session keeps one */
+    struct snapshot *s = xcalloc(1, sizeof *s);
 
     atomic_init(&s->refs, 1);
     arena_init(&s->mem, 0);
@@ -87,8 +87,10 @@ void catalog_unref(struct catalog *c)
 
 struct catalog *catalog_watched(struct catalog *c, struct watch *w)
 {
+    unsigned arena = long_lived_begin(); /* an idle session keeps this snapshot */
     struct snapshot *of = (struct snapshot *)c, *s = snapshot_new();
 
+    long_lived_end(arena);
     s->pub = *c;
     s->pub.watch = w;
     s->base = c;
