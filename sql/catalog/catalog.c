@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "base/long_lived.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/name_index.h"
 #include "sql/catalog/publication.h"
@@ -87,10 +86,8 @@ void catalog_unref(struct catalog *c)
 
 struct catalog *catalog_watched(struct catalog *c, struct watch *w)
 {
-    unsigned arena = long_lived_begin(); /* an idle session keeps this snapshot */
     struct snapshot *of = (struct snapshot *)c, *s = snapshot_new();
 
-    long_lived_end(arena);
     s->pub = *c;
     s->pub.watch = w;
     s->base = c;

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/long_lived.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/rights.h"
 #include "sql/func/func_ctid.h"
@@ -149,10 +150,13 @@ enum status session_read_catalog(struct session *s, struct txn_schema_lease *out
 {
     struct txn_patience how = session_patience(s);
     struct catalog *fresh = NULL;
+    unsigned arena;
     enum status st;
 
     TRY(catalog_cache_for(s->db->cache, &how, session_uses(s), out_lease, &fresh, err));
+    arena = long_lived_begin(); /* an idle session keeps its view of the catalog */
     session_see_database(s, &fresh);
+    long_lived_end(arena);
     if (s->local != NULL)
         TRY(catalog_with_temp(fresh, s->local, -++s->n_own_catalogs, out, err));
     else
