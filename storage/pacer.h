@@ -5,7 +5,7 @@
  * after a round in which several groups proposed, the next proposals wait for a moment. That adds
  * latency to save CPU, and therefore happens only while threads are queueing for the CPUs.
  *
- * Thread: the worker's, except for pacer_is_pausing().
+ * Thread: the main worker's. Shards only read it, and any thread may call pacer_is_pausing().
  */
 #ifndef MRD_STORAGE_PACER_H
 #define MRD_STORAGE_PACER_H
