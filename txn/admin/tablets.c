@@ -15,6 +15,7 @@ enum {
     FIRST_NUMBER =
         1000, /* those below are of the first tablets of a database, and of measurements */
     TRIES_MAX = 100,
+    FREEZE_POLL_MS = 100,   /* a merge that waits for its FREEZE checks the replicas this often */
     FROZEN_ROUND_TRIPS = 6, /* added to FROZEN_MS */
     FROZEN_MS =
         1000 /* so long a tablet is frozen at most, unless whoever wants that falls silent */
@@ -127,6 +128,8 @@ static enum status ask_border(struct txn_space *s, enum request_kind kind, struc
     op.rq.border = *io;
     op.rq.child = io->right;
     op_limit(&op, how);
+    if (kind == REQUEST_FREEZE)
+        op.lock_timeout_ns = FREEZE_POLL_MS * (int64_t)NS_PER_MS;
     st = op_run(&op, err);
     if (st == ST_OK && (kind == REQUEST_FREEZE || kind == REQUEST_VOID))
         *io = op.a.border;
@@ -188,6 +191,12 @@ static bool answers(struct txn_space *s, node_id node, struct bytes key)
     return space_mono(s) < until;
 }
 
+static enum status say_not_responding(node_id node, struct err *err)
+{
+    return err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                   "cannot merge the tablets: node %u is not responding", node);
+}
+
 /* One that is silent could not say that it has a checkpoint, and the tablet would be frozen in vain. */
 static enum status check_replicas(struct txn_space *s, struct bytes at,
                                   const struct txn_patience *how, struct err *err)
@@ -200,10 +209,28 @@ static enum status check_replicas(struct txn_space *s, struct bytes at,
     st = txn_tablet_at(s, at, how, &mem, &right, err);
     for (size_t i = 0; st == ST_OK && i < right.n_replicas; i++)
         if (right.replicas[i] != s->o.node && !answers(s, right.replicas[i], at))
-            st = err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-                         "cannot merge the tablets: node %u is not responding", right.replicas[i]);
+            st = say_not_responding(right.replicas[i], err);
     arena_fini(&mem);
     return st;
+}
+
+/* Freezes the right tablet and waits for its replicas' checkpoints. The tablet serves nothing
+ * meanwhile, so the wait ends as soon as one of the nodes is down. */
+static enum status freeze(struct txn_space *s, struct bytes at, const struct leader_border *left,
+                          const struct txn_patience *how, struct leader_border *out_right,
+                          struct err *err)
+{
+    for (;;) {
+        enum status st = ask_border(s, REQUEST_FREEZE, at, left->generation, how, out_right, err);
+
+        if (st != ST_REJECT || memcmp(err->sqlstate, SQLSTATE_LOCK_NOT_AVAILABLE, 5) != 0)
+            return st;
+        for (size_t i = 0; i < left->n_members; i++)
+            if (left->members[i] != s->o.node && !space_peer_up(s, left->members[i]))
+                return say_not_responding(left->members[i], err);
+        if (space_mono(s) >= how->deadline_mono_ns)
+            return ST_RETRY;
+    }
 }
 
 /* ST_ABORT: one of them was split or merged meanwhile. */
@@ -218,7 +245,7 @@ static enum status try_merge(struct txn_space *s, struct bytes at, const struct 
     TRY(check_replicas(s, at, how, err));
     TRY(ask_border(s, REQUEST_VOID, at, 0, how, &left, err));
     own.deadline_mono_ns = space_mono(s) + (most < frozen_max_ns(s) ? most : frozen_max_ns(s));
-    st = ask_border(s, REQUEST_FREEZE, at, left.generation, &own, &right, err);
+    st = freeze(s, at, &left, &own, &right, err);
     if (st == ST_RETRY && space_mono(s) >= own.deadline_mono_ns)
         st = err_set(err, st, SQLSTATE_OBJECT_IN_USE,
                      "cannot merge the tablets now: their nodes did not persist the merge in time");

@@ -179,6 +179,7 @@ struct leader {
     struct leader_served *all_served;          /* owned */
     bool moving;                               /* a command that changes its range is on its way */
     bool freezing;                             /* ... FREEZE: nothing may come behind it */
+    uint64_t thawed_generation;                /* of the last request to thaw; 0: none */
     int64_t
         split_mono; /* until then nobody votes or prepares, so that a split finds its moment; 0: none wants one */
     int64_t yield_mono; /* likewise, for a hand-over */

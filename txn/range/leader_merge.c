@@ -106,6 +106,11 @@ static enum status freeze_locked(struct leader *l, struct bytes at, uint64_t gen
             leader_park_event_locked(l, w, leader_mono(l) + KEPT_LOOK_MS * (int64_t)NS_PER_MS);
         goto out;
     }
+    if (generation == l->thawed_generation) { /* its sender has given up, and would not thaw it */
+        st = err_set(err, ST_ABORT, SQLSTATE_OBJECT_IN_USE,
+                     "cannot merge the tablets: the merge was canceled");
+        goto out;
+    }
     if (held->frozen != 0 || !plain) {
         st = not_now(plain ? "one of them is already being merged"
                            : "one of them has witnesses or read replicas, or a membership change "
@@ -147,8 +152,11 @@ static enum status thaw_locked(struct leader *l, struct bytes at, uint64_t gener
         st = leader_moved(l, w, err);
         goto out;
     }
-    if (held_by(l)->frozen != generation)
+    l->thawed_generation = generation;
+    if (held_by(l)->frozen != generation) {
+        st = l->freezing ? ST_NOTFOUND : ST_OK; /* the FREEZE may be in flight */
         goto out;
+    }
     if (right != group_number(l->o.group)) { /* it was taken in, and will find out by that log */
         st = not_now("they are already merged", err);
         goto out;

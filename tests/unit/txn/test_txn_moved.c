@@ -236,6 +236,64 @@ static void merge_after_the_thaw_is_refused(void **state)
     assert_int_equal(ask_border(REQUEST_MERGE, &b, &b.right, &err), ST_ABORT);
 }
 
+/* A FREEZE that its sender has given up may still be parked at the leader, or on its way. */
+static void freeze_after_the_thaw_is_refused(void **state)
+{
+    struct border b = {.at = bytes_str("m")};
+    struct err err;
+
+    (void)state;
+    must_split("m");
+    must(ask_border(REQUEST_VOID, &b, &b.left, &err), &err);
+    must(ask_border(REQUEST_FREEZE, &b, &b.right, &err), &err);
+    mono_sleep_until(mono_now() + w.op_timeout_ns / 2); /* virtual time: the longest freeze */
+    world_wait(has_thawed, NULL, "the tablet thaws");
+    assert_int_equal(ask_border(REQUEST_FREEZE, &b, &b.right, &err), ST_ABORT);
+    must(txn_merge(world_space(&w, 0), b.at, NULL, &err), &err);
+}
+
+struct merger {
+    size_t node;
+    enum status st;
+    struct err err;
+};
+
+static void *run_merger(void *arg)
+{
+    struct merger *m = arg;
+
+    m->st = txn_merge(world_space(&w, m->node), bytes_str("m"), NULL, &m->err);
+    return NULL;
+}
+
+/* The node answers the merge's first check, and stops before the FREEZE. */
+static void merge_ends_when_a_replica_stops(void **state)
+{
+    size_t leader = world_leader(&w), stopped = (leader + 2) % WORLD_NODES;
+    struct merger m = {.node = (leader + 1) % WORLD_NODES};
+    struct txn *t = begin_rw(world_space(&w, leader));
+    pthread_t thread;
+    struct err err;
+    int64_t began;
+    char got[16];
+
+    (void)state;
+    must_split("m");
+    assert_int_equal(get_str(t, "x", TXN_LOCK_SHARED, got, sizeof got), ST_NOTFOUND);
+    began = mono_now();
+    assert_int_equal(pthread_create(&thread, NULL, run_merger, &m), 0);
+    mono_sleep_until(began + 20 * NS_PER_MS); /* virtual time: the merge waits for the lock */
+    world_stop(&w, stopped);
+    txn_free(t);
+    assert_int_equal(pthread_join(thread, NULL), 0);
+    assert_int_equal(m.st, ST_REJECT);
+    assert_non_null(strstr(m.err.msg, "is not responding"));
+    t = begin_rw(world_space(&w, leader));
+    assert_int_equal(put_str(t, "x", "1"), ST_OK);
+    must(commit(t, NULL, &err), &err);
+    assert_true(mono_now() - began < 500 * (int64_t)NS_PER_MS);
+}
+
 /* A repeated request must not create the group again that a merge has ended. */
 static void split_repeated_after_a_merge_is_refused(void **state)
 {
@@ -439,6 +497,8 @@ int main(void)
         WORLD_TEST(part_buried_during_its_prepare_is_refused),
         WORLD_TEST(question_at_a_frozen_tablet_waits),
         WORLD_TEST(merge_after_the_thaw_is_refused),
+        WORLD_TEST(freeze_after_the_thaw_is_refused),
+        WORLD_TEST(merge_ends_when_a_replica_stops),
         WORLD_TEST(split_repeated_after_a_merge_is_refused),
         WORLD_TEST(merged_tablet_remembers_how_parts_ended),
         WORLD_TEST(merge_waits_for_lock_holders),
